@@ -50,8 +50,8 @@ type Metadata struct {
 
 // Spec is the specification of a drill.
 type Spec struct {
-	Cluster Cluster `json:"cluster,omitempty"`
-	Repeat  int     `json:"repeat,omitempty"`
+	Cluster     Cluster `json:"cluster,omitempty"`
+	Repetitions int     `json:"repeat,omitempty"`
 	// Parallel is the number of concurrent runs.
 	Parallel int `json:"parallel,omitempty"`
 	// Releases lists the versions to test for each component. They apply to every scenario that
@@ -63,15 +63,15 @@ type Spec struct {
 
 // Cluster describes the cluster that a drill runs on.
 type Cluster struct {
-	Provider   string `json:"provider,omitempty"`
-	Kubernetes string `json:"kubernetes,omitempty"`
-	// ControllerManager overrides the version of kube-controller-manager, as during an upgrade. It
+	Provider          string `json:"provider,omitempty"`
+	KubernetesVersion string `json:"kubernetes,omitempty"`
+	// ControllerManagerVersion overrides the version of kube-controller-manager, as during an upgrade. It
 	// defaults to the Kubernetes version.
-	ControllerManager string `json:"controllerManager,omitempty"`
-	// Nodes is the number of simulated nodes in an embedded cluster. Workers is the number of
+	ControllerManagerVersion string `json:"controllerManager,omitempty"`
+	// SimulatedNodes is the number of simulated nodes in an embedded cluster. Workers is the number of
 	// worker nodes in a kind cluster.
-	Nodes   int `json:"nodes,omitempty"`
-	Workers int `json:"workers,omitempty"`
+	SimulatedNodes int `json:"nodes,omitempty"`
+	Workers        int `json:"workers,omitempty"`
 	// NodeImage selects the node image of a kind cluster: "auto" (or empty), "build" or an image
 	// reference.
 	NodeImage string `json:"nodeImage,omitempty"`
@@ -85,8 +85,8 @@ type Scenario struct {
 	Params map[string]any `json:"params,omitempty"`
 	// Matrix lists the values of each component version or parameter that varies. Every combination
 	// becomes a cell.
-	Matrix map[string][]any   `json:"matrix,omitempty"`
-	Guards map[string]float64 `json:"guards,omitempty"`
+	Matrix      map[string][]any   `json:"matrix,omitempty"`
+	GuardLimits map[string]float64 `json:"guards,omitempty"`
 }
 
 var nameForm = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
@@ -138,14 +138,14 @@ func checkIsDrill(root strictyaml.Node) error {
 func ForScenario(name string) *Drill {
 	d := &Drill{APIVersion: APIVersion, Kind: Kind, Metadata: Metadata{Name: name}}
 	d.Spec.Scenarios = []Scenario{{Name: name}}
-	d.Spec.Repeat, d.Spec.Parallel = 1, 1
+	d.Spec.Repetitions, d.Spec.Parallel = 1, 1
 	d.defaults()
 	return d
 }
 
-// Node returns the YAML node at a path of keys, for error messages. It returns the zero Node if the
+// YAMLNodeAt returns the YAML node at a path of keys, for error messages. It returns the zero Node if the
 // drill was not loaded from a file.
-func (d *Drill) Node(keys ...string) strictyaml.Node {
+func (d *Drill) YAMLNodeAt(keys ...string) strictyaml.Node {
 	if d.doc == nil {
 		return strictyaml.Node{}
 	}
@@ -153,11 +153,13 @@ func (d *Drill) Node(keys ...string) strictyaml.Node {
 }
 
 // ScenarioNode returns the YAML node of the drill's i-th scenario.
-func (d *Drill) ScenarioNode(i int) strictyaml.Node { return d.Node("spec", "scenarios").Index(i) }
+func (d *Drill) ScenarioNode(i int) strictyaml.Node {
+	return d.YAMLNodeAt("spec", "scenarios").Index(i)
+}
 
 func (d *Drill) defaults() {
 	if d.Spec.Cluster.Provider == "" {
-		d.Spec.Cluster.Provider = cluster.Default
+		d.Spec.Cluster.Provider = cluster.DefaultProvider
 	}
 	if d.Spec.Gate.Claims == "" {
 		d.Spec.Gate.Claims = "fail"
@@ -179,12 +181,12 @@ func (d *Drill) validate() error {
 		return orRoot(root.Find("metadata", "name"), root).Errorf("the drill needs a name of lower-case letters, digits and dashes, not %q",
 			d.Metadata.Name)
 	}
-	if node := d.Node("spec", "repeat"); node.IsZero() {
-		d.Spec.Repeat = 1
-	} else if d.Spec.Repeat < 1 || d.Spec.Repeat > 1000 {
-		return node.Errorf("%d is no number of repetitions, expected 1 to 1000", d.Spec.Repeat)
+	if node := d.YAMLNodeAt("spec", "repeat"); node.IsZero() {
+		d.Spec.Repetitions = 1
+	} else if d.Spec.Repetitions < 1 || d.Spec.Repetitions > 1000 {
+		return node.Errorf("%d is no number of repetitions, expected 1 to 1000", d.Spec.Repetitions)
 	}
-	if node := d.Node("spec", "parallel"); node.IsZero() {
+	if node := d.YAMLNodeAt("spec", "parallel"); node.IsZero() {
 		d.Spec.Parallel = 1
 	} else if d.Spec.Parallel < 1 || d.Spec.Parallel > MaxParallel {
 		return node.Errorf("%d is no number of runs at a time, expected 1 to %d", d.Spec.Parallel, MaxParallel)
@@ -201,24 +203,25 @@ func (d *Drill) validate() error {
 func (d *Drill) validateCluster() error {
 	c := d.Spec.Cluster
 	if _, err := cluster.Describe(c.Provider); err != nil {
-		return d.Node("spec", "cluster", "provider").Errorf("%v", err)
+		return d.YAMLNodeAt("spec", "cluster", "provider").Errorf("%v", err)
 	}
-	for _, v := range []struct{ field, version string }{{"kubernetes", c.Kubernetes}, {"controllerManager", c.ControllerManager}} {
+	for _, v := range []struct{ field, version string }{{"kubernetes", c.KubernetesVersion},
+		{"controllerManager", c.ControllerManagerVersion}} {
 		if v.version == "" {
 			continue
 		}
 		if err := CheckVersion(v.version); err != nil {
-			return d.Node("spec", "cluster", v.field).Errorf("%v", err)
+			return d.YAMLNodeAt("spec", "cluster", v.field).Errorf("%v", err)
 		}
 	}
-	if node := d.Node("spec", "cluster", "nodes"); !node.IsZero() && (c.Nodes < 1 || c.Nodes > 1000) {
-		return node.Errorf("%d is no number of nodes, expected 1 to 1000", c.Nodes)
+	if node := d.YAMLNodeAt("spec", "cluster", "nodes"); !node.IsZero() && (c.SimulatedNodes < 1 || c.SimulatedNodes > 1000) {
+		return node.Errorf("%d is no number of nodes, expected 1 to 1000", c.SimulatedNodes)
 	}
 	if err := cluster.CheckWorkers(c.Workers); err != nil {
-		return d.Node("spec", "cluster", "workers").Errorf("%v", err)
+		return d.YAMLNodeAt("spec", "cluster", "workers").Errorf("%v", err)
 	}
 	if err := cluster.CheckNodeImage(c.NodeImage); err != nil {
-		return d.Node("spec", "cluster", "nodeImage").Errorf("%v", err)
+		return d.YAMLNodeAt("spec", "cluster", "nodeImage").Errorf("%v", err)
 	}
 	return nil
 }
@@ -226,8 +229,8 @@ func (d *Drill) validateCluster() error {
 func (d *Drill) validateGate() error {
 	for _, gate := range []struct{ field, value string }{{"claims", d.Spec.Gate.Claims}, {"guards", d.Spec.Gate.Guards}} {
 		if values := []string{"fail", "report"}; !slices.Contains(values, gate.value) {
-			return d.Node("spec", "gate", gate.field).Errorf("%q is unknown, expected fail or report%s",
-				gate.value, suggest.Hint(gate.value, values))
+			return d.YAMLNodeAt("spec", "gate", gate.field).Errorf("%q is unknown, expected fail or report%s",
+				gate.value, suggest.DidYouMean(gate.value, values))
 		}
 	}
 	return nil
@@ -235,7 +238,7 @@ func (d *Drill) validateGate() error {
 
 func (d *Drill) validateScenarios() error {
 	if len(d.Spec.Scenarios) == 0 {
-		return orRoot(d.Node("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s",
+		return orRoot(d.YAMLNodeAt("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s",
 			strings.Join(scenarios.Names(), ", "))
 	}
 	var components []string
@@ -252,7 +255,7 @@ func (d *Drill) validateScenarios() error {
 			return err
 		}
 		components = append(components,
-			scenario.VersionedComponents(s, cluster.CapabilitiesOf(cmp.Or(d.Spec.Cluster.Provider, cluster.Default)))...)
+			scenario.VersionedComponents(s, cluster.CapabilitiesOf(cmp.Or(d.Spec.Cluster.Provider, cluster.DefaultProvider)))...)
 	}
 	return d.checkReleases(slices.Compact(slices.Sorted(slices.Values(components))))
 }
@@ -260,10 +263,10 @@ func (d *Drill) validateScenarios() error {
 // checkReleases rejects entries of spec.releases that are empty or that no scenario uses.
 func (d *Drill) checkReleases(components []string) error {
 	for _, key := range slices.Sorted(maps.Keys(d.Spec.Releases)) {
-		switch node := d.Node("spec", "releases", key); {
+		switch node := d.YAMLNodeAt("spec", "releases", key); {
 		case !slices.Contains(components, key):
 			return node.Errorf("no scenario of the drill has a choice of it%s; expected one of %s",
-				suggest.Hint(key, components), strings.Join(components, ", "))
+				suggest.DidYouMean(key, components), strings.Join(components, ", "))
 		case len(d.Spec.Releases[key]) == 0:
 			return node.Errorf("the list is empty, so there would be no cell")
 		}
@@ -277,24 +280,24 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 	for _, key := range slices.Sorted(maps.Keys(sc.Params)) {
 		if !slices.Contains(params, key) {
 			return node.Find("params", key).Errorf("scenario %s has no parameter %q%s; expected one of %s",
-				sc.Name, key, suggest.Hint(key, params), strings.Join(params, ", "))
+				sc.Name, key, suggest.DidYouMean(key, params), strings.Join(params, ", "))
 		}
 	}
 	axes := append(scenario.VersionedComponents(s, cluster.AllCapabilities()), params...)
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
 		if !slices.Contains(axes, key) {
 			return node.Find("matrix", key).Errorf("neither a component nor a parameter of scenario %s%s; expected one of %s",
-				sc.Name, suggest.Hint(key, axes), strings.Join(axes, ", "))
+				sc.Name, suggest.DidYouMean(key, axes), strings.Join(axes, ", "))
 		}
 		if len(sc.Matrix[key]) == 0 {
 			return node.Find("matrix", key).Errorf("the list is empty, so the scenario would have no cell")
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(sc.Guards)) {
+	for _, key := range slices.Sorted(maps.Keys(sc.GuardLimits)) {
 		if err := checkGuard(node.Find("guards", key), key, s); err != nil {
 			return err
 		}
-		if limit := sc.Guards[key]; limit < 0 {
+		if limit := sc.GuardLimits[key]; limit < 0 {
 			return node.Find("guards", key).Errorf("%g is no limit, expected 0 or more", limit)
 		}
 	}
@@ -310,7 +313,7 @@ func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 	case len(guards) == 0:
 		return node.Errorf("scenario %s has no guards", s.Name)
 	}
-	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name, key, suggest.Hint(key, guards),
+	return node.Errorf("scenario %s has no guard %q%s; expected one of %s", s.Name, key, suggest.DidYouMean(key, guards),
 		strings.Join(guards, ", "))
 }
 

@@ -155,10 +155,10 @@ func TestSchemaIsStable(t *testing.T) {
 
 func TestShippedDrillsArePlanned(t *testing.T) {
 	t.Parallel()
-	for _, name := range drills.Shipped() {
+	for _, name := range drills.BuiltInNames() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d, err := drills.LoadShipped(name)
+			d, err := drills.LoadBuiltIn(name)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -173,7 +173,7 @@ func TestShippedDrillsArePlanned(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, c := range p.Cells {
-				if _, _, err := c.Load(); err != nil {
+				if _, _, err := c.LoadScenario(); err != nil {
 					t.Errorf("cell %s: %v", c.Name, err)
 				}
 			}
@@ -204,12 +204,12 @@ func TestFind(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if d.Metadata.Name != c.drill || d.Spec.Repeat != 1 || d.Spec.Cluster.Provider == "" || d.Spec.Gate.Claims == "" {
+			if d.Metadata.Name != c.drill || d.Spec.Repetitions != 1 || d.Spec.Cluster.Provider == "" || d.Spec.Gate.Claims == "" {
 				t.Errorf("got %+v", d)
 			}
 		})
 	}
-	if _, err := drills.LoadShipped("rollback-control"); err == nil ||
+	if _, err := drills.LoadBuiltIn("rollback-control"); err == nil ||
 		err.Error() != `no shipped drill "rollback-control", did you mean "rollback-controls"?` {
 		t.Errorf("error %v", err)
 	}

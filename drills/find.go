@@ -18,8 +18,8 @@ import (
 //go:embed *.yaml
 var shipped embed.FS
 
-// Shipped lists the names of the built-in drills.
-func Shipped() []string {
+// BuiltInNames lists the names of the built-in drills.
+func BuiltInNames() []string {
 	files, err := fs.Glob(shipped, "*.yaml")
 	if err != nil {
 		panic(err) // the pattern is a constant
@@ -30,11 +30,11 @@ func Shipped() []string {
 	return files
 }
 
-// LoadShipped loads a built-in drill by name.
-func LoadShipped(name string) (*Drill, error) {
+// LoadBuiltIn loads a built-in drill by name.
+func LoadBuiltIn(name string) (*Drill, error) {
 	text, err := shipped.ReadFile(name + ".yaml")
 	if err != nil {
-		return nil, fmt.Errorf("no shipped drill %q%s", name, suggest.Hint(name, Shipped()))
+		return nil, fmt.Errorf("no shipped drill %q%s", name, suggest.DidYouMean(name, BuiltInNames()))
 	}
 	return Load("drills/"+name+".yaml", text)
 }
@@ -42,8 +42,8 @@ func LoadShipped(name string) (*Drill, error) {
 // ScenarioPrefix marks a name as that of a scenario rather than a drill.
 const ScenarioPrefix = "scenario:"
 
-// Stdin is the drill name that selects standard input.
-const Stdin = "-"
+// StdinName is the drill name that selects standard input.
+const StdinName = "-"
 
 // Find resolves a command-line argument to a drill: a file, StdinName, a built-in drill, or a
 // scenario with its defaults. A path (it contains a slash or has a YAML or JSON extension) always
@@ -57,18 +57,18 @@ func Find(arg string) (*Drill, error) {
 		return nil, fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", "))
 	case scenario:
 		return ForScenario(name), nil
-	case arg == Stdin:
+	case arg == StdinName:
 		return read("standard input", os.Stdin)
 	case IsFile(arg):
 		return open(arg)
-	case slices.Contains(Shipped(), arg):
-		return LoadShipped(arg)
+	case slices.Contains(BuiltInNames(), arg):
+		return LoadBuiltIn(arg)
 	case slices.Contains(scenarios.Names(), arg):
 		return ForScenario(arg), nil
 	}
-	all := append(Shipped(), scenarios.Names()...)
+	all := append(BuiltInNames(), scenarios.Names()...)
 	return nil, fmt.Errorf("no drill file, shipped drill or scenario %q%s; `reckon drills` and `reckon scenarios` list what there is",
-		arg, suggest.Hint(arg, all))
+		arg, suggest.DidYouMean(arg, all))
 }
 
 // IsFile reports whether Find treats arg as a file path.
@@ -77,7 +77,7 @@ func IsFile(arg string) bool {
 		return true
 	}
 	info, err := os.Stat(arg)
-	return err == nil && info.Mode().IsRegular() && !slices.Contains(Shipped(), arg) && !slices.Contains(scenarios.Names(), arg)
+	return err == nil && info.Mode().IsRegular() && !slices.Contains(BuiltInNames(), arg) && !slices.Contains(scenarios.Names(), arg)
 }
 
 func open(path string) (*Drill, error) {
@@ -102,7 +102,7 @@ func isInheritedStream(path string) bool {
 
 // read loads a drill from a stream. It stops at the size limit, because a stream can be endless.
 func read(source string, from io.Reader) (*Drill, error) {
-	text, err := io.ReadAll(io.LimitReader(from, strictyaml.MaxSize+1))
+	text, err := io.ReadAll(io.LimitReader(from, strictyaml.MaxDocumentBytes+1))
 	if err != nil {
 		return nil, fmt.Errorf("reading the drill: %w", err)
 	}

@@ -41,7 +41,7 @@ func TestFindInStreams(t *testing.T) {
 		"something else":  {text: "apiVersion: apps/v1\nkind: Deployment\n", err: "this is a Deployment of apps/v1, expected a drill"},
 		"a Helm template": {text: "metadata: {name: {{ .Values.name }}\n", err: "it looks like a template: render it first"},
 	} {
-		for _, arg := range []string{drills.Stdin, ""} {
+		for _, arg := range []string{drills.StdinName, ""} {
 			from, to, err := os.Pipe()
 			if err != nil {
 				t.Fatal(err)

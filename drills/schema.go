@@ -66,7 +66,7 @@ func Schema() (*jsonschema.Schema, error) {
 func options() (*jsonschema.ForOptions, error) {
 	durations := &jsonschema.ForOptions{TypeSchemas: map[reflect.Type]*jsonschema.Schema{
 		reflect.TypeFor[scenario.Duration](): {Type: "string", Pattern: "^" + durationPattern + "$"},
-		reflect.TypeFor[rolloutspec.Length](): {
+		reflect.TypeFor[rolloutspec.PauseDuration](): {
 			Types: []string{"integer", "string"}, Minimum: jsonschema.Ptr(0.0), Pattern: "^([0-9]+|" + durationPattern + ")$",
 		},
 		reflect.TypeFor[deployment.IntOrPercent]():   numberOrPercentage(),
@@ -107,11 +107,11 @@ func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	forbidNull(whole)
 	whole.MinProperties = jsonschema.Ptr(1)
 	for _, field := range []string{"lose", "regain"} {
-		whole.Properties[field].Properties["of"].Enum = anys(rollout.Roles())
+		whole.Properties[field].Properties["of"].Enum = anys(rollout.VersionRoles())
 		setBounds(whole.Properties[field].Properties["pods"], "1", "")
 	}
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
-		{Type: "string", Enum: anys(rollout.Keywords())},
+		{Type: "string", Enum: anys(rollout.MoveKeywords())},
 		{Type: "string", Pattern: rollout.MovePattern()},
 		whole,
 	}}, nil
@@ -130,7 +130,7 @@ func numberOrPercentage() *jsonschema.Schema {
 func cores() *jsonschema.Schema {
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
 		{Type: "number", Minimum: jsonschema.Ptr(0.0)},
-		{Type: "string", Pattern: cpumodel.Pattern},
+		{Type: "string", Pattern: cpumodel.LimitPattern},
 	}}
 }
 

@@ -43,11 +43,11 @@ func TestDrill(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := s.Close(context.Background()); err != nil {
+		if err := s.RemoveSharedClusters(context.Background()); err != nil {
 			t.Error(err)
 		}
 	})
-	s.Register(ctx)
+	s.RegisterSpecs(ctx)
 	gomega.RegisterFailHandler(ginkgo.Fail)
 	config, reporter := ginkgo.GinkgoConfiguration()
 	config.FailOnEmpty = true // fail if the filter selects nothing

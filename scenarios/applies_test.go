@@ -13,26 +13,29 @@ import (
 func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 	t.Parallel()
 	const apply, budget = "../results/baselines/applies/autoscaled-apply-field-kept-1", "../results/baselines/applies/shared-budget-one-pod-each-1"
-	set := func(resource string, match func(*series.View) bool, value any, path ...string) func(*enginetest.Recording) {
+	set := func(resource string, match func(*series.ObjectView) bool, value any, path ...string) func(*enginetest.Recording) {
 		return func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts {
+			for i, f := range tp.Records {
 				if f.Object != nil &&
-					tp.Matches(i, func(o *recording.Object, v *series.View) bool { return o.Resource == resource && match(v) }) {
-					tp.Set(i, value, path...)
+					tp.ObjectMatches(i, func(o *recording.Object, v *series.ObjectView) bool {
+						return o.Resource == resource &&
+							match(v)
+					}) {
+					tp.SetObjectField(i, value, path...)
 				}
 			}
 		}
 	}
 	granted := func(tp *enginetest.Recording) {
-		for _, f := range tp.Facts {
-			if f.Call != nil && f.Call.Code == 429 {
-				f.Call.Code = 201
+		for _, f := range tp.Records {
+			if f.APICall != nil && f.APICall.HTTPStatusCode == 429 {
+				f.APICall.HTTPStatusCode = 201
 			}
 		}
 	}
 	waits := func(tp *enginetest.Recording) {
-		update := tp.StepBegin(workload.StepUpdate)
-		tp.Keep(func(i int, f *recording.Record) bool {
+		update := tp.IndexOfStepStart(workload.StepUpdate)
+		tp.KeepRecordsWhere(func(i int, f *recording.Record) bool {
 			return i < update || f.Object == nil || f.Object.Name != "drill-b-0"
 		})
 	}
@@ -41,13 +44,13 @@ func TestAlteredRecordingsOfAppliesBreakTheirClaims(t *testing.T) {
 		alter           func(*enginetest.Recording)
 	}{
 		{"four more", apply, "replicas",
-			set(workload.Deployments, func(v *series.View) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
+			set(workload.ResourceDeployments, func(v *series.ObjectView) bool { return *v.Spec.Replicas == 6 }, 7, "spec", "replicas")},
 		{"one set waits", budget, "floor", waits},
 		{"updates do not count", budget, "allowed",
-			set(workload.PDBs, func(*series.View) bool { return true }, 1, "status", "disruptionsAllowed")},
+			set(workload.ResourcePDBs, func(*series.ObjectView) bool { return true }, 1, "status", "disruptionsAllowed")},
 		{"the eviction is granted", budget, "answer", granted},
 		{"new pods are never ready", budget, "final-ready",
-			set(workload.Pods, func(v *series.View) bool {
+			set(workload.ResourcePods, func(v *series.ObjectView) bool {
 				return v.Metadata.Labels[driver.VersionLabel] == workload.V2
 			}, []any{}, "status", "conditions")},
 	} {

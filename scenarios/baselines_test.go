@@ -32,7 +32,7 @@ const baselines = "../results/baselines/"
 
 func unheld(v judge.Verdict) (out []string) {
 	for _, c := range v.Claims {
-		if c.Status != judge.Held {
+		if c.Status != judge.StatusHeld {
 			out = append(out, c.ID)
 		}
 	}
@@ -45,15 +45,15 @@ func wantNoDifference(t *testing.T, run report.RunData) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := compare.Sides("A", []compare.JudgedRun{same}, "B", []compare.JudgedRun{same}, compare.Options{})
+	got, err := compare.RunSets("A", []compare.JudgedRun{same}, "B", []compare.JudgedRun{same}, compare.Options{})
 	if err != nil || len(got.Cells) != 1 {
 		t.Fatalf("compared with itself: %d cells, %v", len(got.Cells), err)
 	}
 	c := got.Cells[0]
 	if run.Verdict.Scenario == kubernetesupgrade.Scenario.Name { // replacing the API server interrupts every watch
-		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Kind == compare.Transition })
+		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Kind == compare.KindTransition })
 	}
-	if run.Verdict.Outcome == judge.Undecided { // a comparison reports such claims as unsure
+	if run.Verdict.Outcome == judge.OutcomeInconclusive { // a comparison reports such claims as unsure
 		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Unreliable })
 	}
 	if len(c.Differences)+len(c.Unsettled)+len(c.Varies) > 0 {
@@ -68,7 +68,7 @@ const expectedFile = baselines + "expected.tsv"
 // resultRow returns a recording's row of expectedFile.
 func resultRow(name string, v judge.Verdict) string {
 	mark := func(s judge.Status) string {
-		if s == judge.Held {
+		if s == judge.StatusHeld {
 			return ""
 		}
 		return ":" + string(s)
@@ -104,7 +104,7 @@ func TestBaselines(t *testing.T) {
 		expected[name] = row
 	}
 	if !*update {
-		recordings = enginetest.Sample(recordings)
+		recordings = enginetest.SampleRecordings(recordings)
 	}
 	for _, recording := range recordings {
 		dir := engine.RunDir(filepath.Dir(recording))
@@ -132,7 +132,7 @@ func TestBaselines(t *testing.T) {
 			if err := report.JSON(&verdict, run.Verdict); err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(dir.File(engine.VerdictFile), verdict.Bytes(), 0o644); err != nil {
+			if err := os.WriteFile(dir.FilePath(engine.VerdictFile), verdict.Bytes(), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		})

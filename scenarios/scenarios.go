@@ -81,11 +81,11 @@ func Get(name string) (scenario.Scenario, error) {
 			return s, nil
 		}
 	}
-	return nil, fmt.Errorf("unknown scenario %q%s", name, suggest.Hint(name, Names()))
+	return nil, fmt.Errorf("unknown scenario %q%s", name, suggest.DidYouMean(name, Names()))
 }
 
-// Recorded is like Get, but also knows the scenarios of imported recordings.
-func Recorded(name string) (scenario.Scenario, error) {
+// GetIncludingImported is like Get, but also knows the scenarios of imported recordings.
+func GetIncludingImported(name string) (scenario.Scenario, error) {
 	for _, s := range []scenario.Scenario{imported.LogScenario.Erase(), imported.GaugesScenario.Erase()} {
 		if s.Name == name {
 			return s, nil

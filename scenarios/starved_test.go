@@ -24,17 +24,17 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 		"and all holds":            {false, 100 * time.Millisecond, judge.Pass},
 	} {
 		tp := enginetest.Load(t, "../results/baselines/applies/shared-budget-one-pod-each-1")
-		for _, f := range tp.Facts {
-			if c.broken && f.Call != nil {
-				f.Call.Code = 201
+		for _, f := range tp.Records {
+			if c.broken && f.APICall != nil {
+				f.APICall.HTTPStatusCode = 201
 			}
 		}
-		for at, end := c.every, tp.Facts[len(tp.Facts)-1].At(); at < end; at += c.every {
-			tp.Facts = append(tp.Facts,
-				recording.Record{T: int64(at),
-					Late: &recording.LateTick{Sampler: recording.PodSampler, ByNS: int64(70 * time.Millisecond)}})
+		for at, end := c.every, tp.Records[len(tp.Records)-1].ReceivedAt(); at < end; at += c.every {
+			tp.Records = append(tp.Records,
+				recording.Record{ReceivedNS: int64(at),
+					LateTick: &recording.LateTick{Sampler: recording.RunnerPodSampler, DelayNS: int64(70 * time.Millisecond)}})
 		}
-		slices.SortStableFunc(tp.Facts, func(a, b recording.Record) int { return cmp.Compare(a.T, b.T) })
+		slices.SortStableFunc(tp.Records, func(a, b recording.Record) int { return cmp.Compare(a.ReceivedNS, b.ReceivedNS) })
 		if v := tp.Verdict(); v.Outcome != c.want {
 			t.Errorf("%s: %s, want %s: %v", name, v.Outcome, c.want, v.Reasons)
 		}
@@ -44,7 +44,8 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 // Both were recorded on a machine that was overloaded twentyfold.
 func TestProxiesThatPileUpTellNothing(t *testing.T) {
 	for _, dir := range []string{"testdata/istiod-cost-overloaded", "testdata/istiod-throttle-overloaded"} {
-		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.Undecided || !strings.Contains(v.Reasons[0], "too slow to tell") {
+		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.OutcomeInconclusive ||
+			!strings.Contains(v.Reasons[0], "too slow to tell") {
 			t.Errorf("%s: %s: %q", dir, v.Outcome, v.Reasons)
 		}
 	}

@@ -58,7 +58,7 @@ func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
 	moves = append(moves, rollout.ScriptMove{Keyword: rollout.MovePromoteFull})
 	if random.IntN(2) == 0 {
 		replicas := p.Replicas + pick(random, -1, 1, 2)
-		moves = append(moves, rollout.ScriptMove{Details: rollout.Details{Scale: &replicas}})
+		moves = append(moves, rollout.ScriptMove{Details: rollout.Details{ScaleTo: &replicas}})
 	}
 	return moves
 }
@@ -71,10 +71,10 @@ func randomParams(random *rand.Rand, version string) (string, error) {
 		p := &rollout.Params{
 			Replicas: 2 + random.IntN(5), Routing: pick(random, "services", "services", "subsets", "subsets", "none"),
 			RollbackWindow: pick(random, 0, 1, 3),
-			ScaleDownDelay: pick(random, 5, 5, longDelay, 3600), AbortDelay: -1, Quiet: scenario.Duration(5 * time.Second),
+			ScaleDownDelay: pick(random, 5, 5, longDelay, 3600), AbortScaleDownDelay: -1, QuietPeriod: scenario.Duration(5 * time.Second),
 		}
 		if p.Routing != "none" {
-			p.DynamicStableScale, p.MinPodsPerReplicaSet, p.AbortDelay = random.IntN(3) == 0, pick(random, 0, 0, 2),
+			p.DynamicStableScale, p.MinPodsPerReplicaSet, p.AbortScaleDownDelay = random.IntN(3) == 0, pick(random, 0, 0, 2),
 				pick(random, -1, 0, 5, 5, 3600)
 		}
 		steps := pick(random, `[50, "pause forever", 100]`, `[20, "pause forever", 60, "pause forever"]`,
@@ -82,7 +82,7 @@ func randomParams(random *rand.Rand, version string) (string, error) {
 		if err := json.Unmarshal([]byte(steps), &p.Steps); err != nil {
 			return "", err
 		}
-		p.Script = (&rolloutsearch.SearchTarget{Rules: rules, Spec: p.Model()}).RandomScript(random,
+		p.Script = (&rolloutsearch.SearchTarget{Rules: rules, Spec: p.ModelSpec()}).RandomScript(random,
 			opening(random, p), 1+random.IntN(maxMoves-1))
 		if rollout.Scenario.Check(p, map[string]string{scenario.ArgoRollouts: version}) == nil {
 			return strings.ReplaceAll(strings.Join(scenario.NonDefaultSettings(rollout.Scenario.Defaults(), p), ", "), "=", ": "), nil

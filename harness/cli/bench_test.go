@@ -42,11 +42,11 @@ func BenchmarkStart(b *testing.B) {
 	var help, predict measure.Samples
 	for b.Loop() {
 		for range runs {
-			help.Time(func() { reckon(b, "--help") })
-			predict.Time(func() { reckon(b, "predict", "rollback-window") })
+			help.AppendDurationOf(func() { reckon(b, "--help") })
+			predict.AppendDurationOf(func() { reckon(b, "predict", "rollback-window") })
 		}
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	help.Scaled(1000).Report(b, "help_ms")
 	predict.Scaled(1000).Report(b, "predict_ms")
 }
@@ -64,12 +64,12 @@ func benchmarkRun(b *testing.B, args ...string) {
 	results := b.TempDir()
 	var whole, script, rest measure.Samples
 	for b.Loop() {
-		whole.Time(func() { reckon(b, append([]string{"run", "--quiet", "--results", results}, args...)...) })
+		whole.AppendDurationOf(func() { reckon(b, append([]string{"run", "--quiet", "--results", results}, args...)...) })
 		took := scriptTime(b, filepath.Join(results, "runs", "latest", "recording.jsonl.zst")).Seconds()
 		script = append(script, took)
 		rest = append(rest, whole[len(whole)-1]-took)
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	whole.Report(b, "seconds")
 	script.Report(b, "script_s")
 	rest.Report(b, "around_s")
@@ -98,7 +98,7 @@ func scriptTime(b *testing.B, file string) time.Duration {
 			b.Fatal(err)
 		}
 		if fact.Step != nil {
-			if last = fact.At(); first == 0 {
+			if last = fact.ReceivedAt(); first == 0 {
 				first = last
 			}
 		}
@@ -120,8 +120,8 @@ func BenchmarkCompare(b *testing.B) {
 	}
 	var whole measure.Samples
 	for b.Loop() {
-		whole.Time(func() { reckon(b, "compare", "--quiet", campaign, campaign) })
+		whole.AppendDurationOf(func() { reckon(b, "compare", "--quiet", campaign, campaign) })
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	whole.Report(b, "seconds")
 }

@@ -28,7 +28,7 @@ Durations do not count. Where a difference comes and goes between the two, a
 release is found in which it begins, and not always the first. With --baselines
 every release is compared, from the good one on.
 
-` + exitCodesHelp(exit.Pass, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Cleanup),
+` + exitCodesHelp(exit.CodePass, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon bisect rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1",
 			"reckon bisect scenario:rollback-window --good v1.7.2 --bad v1.10.1 --baselines"),
 		Args:              baselinesArgs(1),
@@ -37,10 +37,10 @@ every release is compared, from the good one on.
 	}
 	addOverrideFlags(cmd, &f.Overrides)
 	a.addFromFlag(cmd)
-	cmd.Flags().StringVar(&f.Good, "good", "", "version to compare with")
-	cmd.Flags().StringVar(&f.Bad, "bad", "", "later version that differs from it")
+	cmd.Flags().StringVar(&f.GoodVersion, "good", "", "version to compare with")
+	cmd.Flags().StringVar(&f.BadVersion, "bad", "", "later version that differs from it")
 	cmd.Flags().StringVar(&f.Component, "component", "", "component whose versions these are (default: the one that the drill is about)")
-	addBaselinesFlag(cmd, &f.Baselines, "search the versions that this directory has recordings of, and run nothing")
+	addBaselinesFlag(cmd, &f.BaselinesDir, "search the versions that this directory has recordings of, and run nothing")
 	addResultsFlag(cmd, &f.results)
 	addParallelFlag(cmd, &f.Parallel)
 	addOutputFlag(cmd, &f.output, "text", "json")

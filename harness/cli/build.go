@@ -100,7 +100,7 @@ func buildRequests(ctx context.Context, args, drills []string) ([]toolchain.Requ
 		out = append(out, req)
 	}
 	for _, drill := range drills {
-		p, err := lookup.Plan(ctx, drill, plan.Overrides{})
+		p, err := lookup.PlanDrill(ctx, drill, plan.Overrides{})
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 // exportArtifacts writes the bundle for --export and the image for --image.
 func (a *app) exportArtifacts(built []toolchain.Artifact, f buildFlags) error {
 	if f.export != "" {
-		if err := writeAtomically(f.export, func(w io.Writer) error { return toolchain.Export(w, built) }); err != nil {
+		if err := writeAtomically(f.export, func(w io.Writer) error { return toolchain.ExportBundle(w, built) }); err != nil {
 			return err
 		}
 	}
@@ -262,7 +262,7 @@ type componentEntry struct {
 func encodeEntries(w io.Writer, entries []toolchain.ComponentVersions) error {
 	out := make([]componentEntry, len(entries))
 	for i, e := range entries {
-		out[i] = componentEntry{Component: e.Component, Default: e.Default, Cached: append([]toolchain.Artifact{}, e.Cached...),
+		out[i] = componentEntry{Component: e.Component, Default: e.DefaultVersion, Cached: append([]toolchain.Artifact{}, e.Cached...),
 			Available: append([]string{}, e.Available...)}
 		if e.RegistryErr != nil {
 			out[i].Offline = e.RegistryErr.Error()
@@ -293,10 +293,10 @@ func (a *app) buildList(ctx context.Context, output string) error {
 		if e.RegistryErr != nil {
 			available += " (versions known to build: " + registryProblem(e.RegistryErr) + ")"
 		}
-		rows = append(rows, []string{e.Component, e.Default, strings.Join(cached, ", "), available})
+		rows = append(rows, []string{e.Component, e.DefaultVersion, strings.Join(cached, ", "), available})
 	}
 	page := a.page()
-	page.Table([]string{"COMPONENT", "DEFAULT", "CACHED", "CAN BE HAD"}, rows...)
+	page.PrintTable([]string{"COMPONENT", "DEFAULT", "CACHED", "CAN BE HAD"}, rows...)
 	return page.Err()
 }
 
@@ -308,7 +308,7 @@ func cachedVersions(artifacts []toolchain.Artifact) []string {
 		if _, known := sizes[a.Version]; !known {
 			versions = append(versions, a.Version)
 		}
-		sizes[a.Version] += a.Size
+		sizes[a.Version] += a.SizeBytes
 	}
 	out := make([]string, len(versions))
 	for i, v := range versions {

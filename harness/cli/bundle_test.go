@@ -18,14 +18,14 @@ func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
 	if err != nil || !slices.Contains(bundle, toolchain.Request{Component: "kubernetes"}) {
 		t.Fatalf("the default bundle has %v, %v", bundle, err)
 	}
-	want := toolchain.ByName("kubernetes").Default
+	want := toolchain.ComponentByName("kubernetes").Default
 	aboutVersions := []string{"kubernetes-upgrade", "nightly"}
-	for _, name := range drills.Shipped() {
+	for _, name := range drills.BuiltInNames() {
 		d, err := drills.Find(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := d.Spec.Cluster.Kubernetes; got != "" {
+		if got := d.Spec.Cluster.KubernetesVersion; got != "" {
 			t.Errorf("%s pins Kubernetes %s; remove it, so that the drill follows the default", name, got)
 		}
 		if slices.Contains(aboutVersions, name) {

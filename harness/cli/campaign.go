@@ -28,7 +28,7 @@ var (
 // addResumeFlag registers --resume.
 func addResumeFlag(cmd *cobra.Command, campaignOf *string) {
 	cmd.Flags().StringVar(campaignOf, resumeFlag, "", "run what is left of a campaign, by default the latest, and report all of it")
-	cmd.Flags().Lookup(resumeFlag).NoOptDefVal = campaign.Latest
+	cmd.Flags().Lookup(resumeFlag).NoOptDefVal = campaign.LatestAlias
 }
 
 // campaignToResume returns the campaign that --resume selects, either by its value or by the
@@ -44,7 +44,7 @@ func campaignToResume(cmd *cobra.Command, args []string, value string, planned [
 		return "", fmt.Errorf("--%s: the campaign is missing", resumeFlag)
 	case len(args) == 0:
 		return value, nil
-	case value != campaign.Latest:
+	case value != campaign.LatestAlias:
 		return "", fmt.Errorf("--%s: %s and %s are two campaigns", resumeFlag, value, args[0])
 	}
 	return args[0], nil
@@ -58,16 +58,16 @@ func (a *app) newExecutor(f *runFlags) (*executor.Executor, error) {
 		return nil, err
 	}
 	o := executor.Options{
-		Results: f.results, Keep: f.keep, Parallel: f.Parallel, JUnit: f.junit, Ginkgo: f.ginkgo,
+		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
 		LabelFilter: f.label, SemVerFilter: f.versions, Shard: f.shard,
-		Pods: f.pods.JobSpec, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
+		Job: f.pods.JobSpec, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
 	}
 	return executor.New(e, progress.NewTracker(st, a.verbose), a.Err, o, executor.Hooks{
 		BeforeBuild: func(cells []plan.Cell) { a.previewPredictions(e.Builder, st, cells) },
 		PrintResults: func(results []suite.Result, page string, codes ...int) error {
 			return a.printResults(results, f.output, page, codes...)
 		},
-		OpenCluster: func(ctx context.Context, w trust.Request) (*trust.Access, error) {
+		OpenCluster: func(ctx context.Context, w trust.AccessRequest) (*trust.Access, error) {
 			return a.openTrusted(ctx, f.cluster, w)
 		},
 		RequireLinux: a.requireLinux,

@@ -56,9 +56,9 @@ func listCampaigns(results string) ([]campaignLine, error) {
 		}
 		outcomes, answers := campaign.CountOutcomes(verdicts), "-"
 		if len(verdicts) > 0 {
-			answers = report.Totals(verdicts)
+			answers = report.FormatTotals(verdicts)
 		}
-		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.StartTime, m.RunCount(), outcomes.Done(), outcomes,
+		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.StartTime, m.RunCount(), outcomes.FinalCount(), outcomes,
 			campaignState(results, m, outcomes), answers})
 	}
 	return out, err
@@ -74,13 +74,13 @@ func (a *app) printCampaigns(results string, all []campaignLine) error {
 	for _, c := range all {
 		rows = append(rows, []string{c.ID, fmt.Sprintf("%d of %d", c.Done, c.Runs), c.totals, c.State})
 	}
-	page.Table([]string{"CAMPAIGN", "DONE", "OUTCOMES", "STATE"}, rows...)
+	page.PrintTable([]string{"CAMPAIGN", "DONE", "OUTCOMES", "STATE"}, rows...)
 	return page.Err()
 }
 
 func campaignState(results string, m *campaign.Manifest, outcomes campaign.OutcomeCounts) string {
 	by, running := campaign.RunningProcess(results, m.ID)
-	switch left := m.RunCount() - outcomes.Done(); {
+	switch left := m.RunCount() - outcomes.FinalCount(); {
 	case running:
 		return fmt.Sprintf("being run by process %d", by.PID)
 	case left == 0:

@@ -46,7 +46,7 @@ autoscaler allows; and to Deployments and StatefulSets when they are restarted, 
 or drained. Paths are manifests, Helm charts, and directories with both and with
 Applications of Argo CD.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Aborted),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeAborted),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
 			"reckon check . --from v1.8.3 --to v1.9.2"),
@@ -54,16 +54,16 @@ Applications of Argo CD.
 		RunE: func(cmd *cobra.Command, args []string) error { return a.check(cmd.Context(), args, f) },
 	}
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.Values, "values", nil,
+	flags.StringArrayVar(&f.ValuesFiles, "values", nil,
 		"values file of the charts, in the order in which Helm takes them; one with * or {name} makes a release of each file that fits")
-	flags.StringVar(&f.Release, "release", "", "name of a chart's release (default: the chart's)")
+	flags.StringVar(&f.ReleaseName, "release", "", "name of a chart's release (default: the chart's)")
 	flags.StringVarP(&f.Namespace, "namespace", "n", "",
 		"namespace of objects that name none (default: the one that their file names, else default)")
 	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil,
 		"directory outside the repository that symbolic links and chart dependencies may lead to; may be repeated")
-	flags.DurationVar(&f.Timeout, "render-timeout", 0,
+	flags.DurationVar(&f.RenderCPULimit, "render-timeout", 0,
 		"CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
-	flags.StringVar(&f.version, "version", toolchain.ByName(scenario.ArgoRollouts).Default, "version of Argo Rollouts")
+	flags.StringVar(&f.version, "version", toolchain.ComponentByName(scenario.ArgoRollouts).Default, "version of Argo Rollouts")
 	flags.StringVar(&f.from, "from", "", "tell what comes and goes with another version of Argo Rollouts: the old one")
 	flags.StringVar(&f.to, "to", "", "the new one")
 	flags.StringVar(&f.against, "against", "",
@@ -85,15 +85,15 @@ const gcPercent = 200
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
-	outputs, err := a.parseCheckOutputs(f.outputs, slices.Concat(paths, f.Values))
+	outputs, err := a.parseCheckOutputs(f.outputs, slices.Concat(paths, f.ValuesFiles))
 	if err == nil {
 		err = cmp.Or(f.validateVersions(), f.validatePaths(paths))
 	}
 	if f.deep < 0 {
 		err = fmt.Errorf("--deep: %s is no time to search for, expected one such as --deep=5m", f.deep)
 	}
-	if f.Timeout < 0 {
-		err = fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.Timeout)
+	if f.RenderCPULimit < 0 {
+		err = fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.RenderCPULimit)
 	}
 	if err != nil {
 		return exit.UsageError(err)
@@ -102,16 +102,16 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	if err != nil {
 		return err
 	}
-	code := exit.Pass
+	code := exit.CodePass
 	if shouldFail(r) {
-		code = exit.Fail
+		code = exit.CodeFail
 	}
 	for _, o := range outputs {
 		if err := o.write(r, code); err != nil {
 			return err
 		}
 	}
-	if code != exit.Pass {
+	if code != exit.CodePass {
 		return &exit.Error{Code: code}
 	}
 	return nil
@@ -120,7 +120,7 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 // shouldFail reports whether r has an unsafe finding that is not accepted, or a workload that the
 // controller upgrade alone would disturb.
 func shouldFail(r *findings.Report) bool {
-	return len(r.Failing()) > 0 || r.Change != nil && r.Change.NumDisrupted() > 0
+	return len(r.Failing()) > 0 || r.Diff != nil && r.Diff.NumDisrupted() > 0
 }
 
 // validateVersions validates --version, --from and --to, and sets f.version to the version to
@@ -146,13 +146,13 @@ func (f *checkFlags) validateVersions() error {
 // validatePaths rejects a duration that was meant for --deep and, with --against, a path that would
 // refer to the same files in both states.
 func (f *checkFlags) validatePaths(paths []string) error {
-	for _, path := range slices.Concat(paths, f.Values) {
+	for _, path := range slices.Concat(paths, f.ValuesFiles) {
 		_, missing := os.Stat(path)
 		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.deep > 0 {
 			return fmt.Errorf("%s is no file: a time is given as --deep=%s", path, path)
 		}
 		_, noDirectory := os.Stat(f.against) // a commit also contains the parent directories
-		if f.against != "" && (filepath.IsAbs(path) || path == manifest.Stdin || noDirectory == nil && !filepath.IsLocal(path)) {
+		if f.against != "" && (filepath.IsAbs(path) || path == manifest.StdinPath || noDirectory == nil && !filepath.IsLocal(path)) {
 			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory",
 				path)
 		}
@@ -181,28 +181,29 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			return nil, exit.UsageError(err)
 		}
 		defer source.Close()
-		r := check.Run(source.Objects, check.Options{Version: f.version, SearchTime: f.deep, Origin: source.Origin})
-		r.AcceptAnnotated(check.RuleIDs(), source.Text)
+		r := check.Run(source.Objects,
+			check.Options{ArgoRolloutsVersion: f.version, FaultSearchDuration: f.deep, LocateField: source.FieldOrigin})
+		r.AcceptAnnotated(check.RuleIDs(), source.FileContent)
 		r.AcceptKnown(known, "it is in "+f.baseline)
 		switch {
 		case f.from != "":
-			was := check.Run(source.Objects, check.Options{Version: f.from, Origin: source.Origin})
+			was := check.Run(source.Objects, check.Options{ArgoRolloutsVersion: f.from, LocateField: source.FieldOrigin})
 			r.Compare(was, f.from, f.to)
 			for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
 				r.AddCaveats(c.Location, c.Text)
 			}
-			r.Change.UpgradeEffects = check.UpgradeEffects(source.Objects, f.from, f.to)
+			r.Diff.UpgradeEffects = check.UpgradeEffects(source.Objects, f.from, f.to)
 		case dir != "":
 			o := f.Options
-			o.Dir = dir
+			o.BaseDir = dir
 			old, err := render.Read(ctx, paths, o)
 			if err != nil {
 				return nil, exit.UsageError(fmt.Errorf("--against %s, which stands for the working directory: %w", f.against, err))
 			}
 			defer old.Close()
-			was := check.Run(old.Objects, check.Options{Version: f.version, Origin: old.Origin})
+			was := check.Run(old.Objects, check.Options{ArgoRolloutsVersion: f.version, LocateField: old.FieldOrigin})
 			r.Compare(was, f.against, "here")
-			r.Change.Edited = check.EditedRollouts(old.Objects, source.Objects, was, r)
+			r.Diff.EditedRollouts = check.EditedRollouts(old.Objects, source.Objects, was, r)
 		}
 		return r, nil
 	})
@@ -216,7 +217,7 @@ func readBaseline(file string) ([]findings.Finding, error) {
 	if file == "" {
 		return nil, nil
 	}
-	text, err := bounded.ReadPath(file, maxBaselineSize)
+	text, err := bounded.ReadFileOrPipe(file, maxBaselineSize)
 	if err == nil {
 		text, err = strictyaml.ToUTF8(text) // PowerShell's > writes UTF-16
 	}
@@ -230,5 +231,5 @@ func readBaseline(file string) ([]findings.Finding, error) {
 	if err := json.Unmarshal(text, &known); err != nil || known.Format != report.CheckFormat {
 		return nil, errors.Join(fmt.Errorf("--baseline %s: expected what reckon check -o json=%s writes", file, file), err)
 	}
-	return slices.Concat(known.Findings, known.Accepted), nil
+	return slices.Concat(known.Findings, known.AcceptedFindings), nil
 }

@@ -141,7 +141,7 @@ func TestCheckReportsEachEscape(t *testing.T) {
 				t.Fatal(err)
 			}
 			code, output := checkInAllFormats(t, top, args...)
-			if code != exit.Fail || strings.Contains(output, decoy) || !strings.Contains(output, "leads out of the repository") {
+			if code != exit.CodeFail || strings.Contains(output, decoy) || !strings.Contains(output, "leads out of the repository") {
 				t.Errorf("exit code %d:\n%s", code, output)
 			}
 			_, output = checkInAllFormats(t, top, append(args, "--allow-dir", "../outside")...)
@@ -171,7 +171,7 @@ func TestCheckNeverPrintsContentFromOutside(t *testing.T) {
 			rt.Fatal(err)
 		}
 		code, output := checkInAllFormats(t, top, args...)
-		if code != exit.Fail || strings.Contains(output, decoy) || !strings.Contains(output, "shop/pay") {
+		if code != exit.CodeFail || strings.Contains(output, decoy) || !strings.Contains(output, "shop/pay") {
 			rt.Fatalf("exit code %d:\n%s", code, output)
 		}
 	})
@@ -210,31 +210,31 @@ func TestManifestInput(t *testing.T) {
 		code int
 		want string
 	}{
-		"predict rollback-window --rollout broken.yaml": {exit.Usage, "broken.yaml:22: yaml: "},
-		"search --rollout broken.yaml":                  {exit.Usage, "broken.yaml:22: yaml: "},
-		"predict eviction --deployment web":             {exit.Usage, "pdb.yaml:1: yaml: "},
-		"predict eviction --deployment web.yaml":        {exit.Pass, "unknown field spec.replica"},
-		"predict rollout --rollout misspelt.yaml":       {exit.Pass, "misspelt.yaml:5: Rollout shop/pay: unknown field spec.replica"},
-		"predict rollout --rollout no-target.yaml":      {exit.Pass, "so this autoscaler is ignored"},
-		"predict rollout --rollout no-maximum.yaml":     {exit.Usage, "spec.maxReplicas: expected a number"},
-		"predict rollout --rollout no-namespace.yaml":   {exit.Pass, "replicas are 20"},
-		"check no-target.yaml":                          {exit.Pass, "no-target.yaml:20: HorizontalPodAutoscaler: spec.scaleTargetRef.name is not set"},
-		"check chart --values services/*/values.yaml":   {exit.Usage, "leads out of the repository"},
-		"check misspelt.yaml": {exit.Pass,
+		"predict rollback-window --rollout broken.yaml": {exit.CodeUsage, "broken.yaml:22: yaml: "},
+		"search --rollout broken.yaml":                  {exit.CodeUsage, "broken.yaml:22: yaml: "},
+		"predict eviction --deployment web":             {exit.CodeUsage, "pdb.yaml:1: yaml: "},
+		"predict eviction --deployment web.yaml":        {exit.CodePass, "unknown field spec.replica"},
+		"predict rollout --rollout misspelt.yaml":       {exit.CodePass, "misspelt.yaml:5: Rollout shop/pay: unknown field spec.replica"},
+		"predict rollout --rollout no-target.yaml":      {exit.CodePass, "so this autoscaler is ignored"},
+		"predict rollout --rollout no-maximum.yaml":     {exit.CodeUsage, "spec.maxReplicas: expected a number"},
+		"predict rollout --rollout no-namespace.yaml":   {exit.CodePass, "replicas are 20"},
+		"check no-target.yaml":                          {exit.CodePass, "no-target.yaml:20: HorizontalPodAutoscaler: spec.scaleTargetRef.name is not set"},
+		"check chart --values services/*/values.yaml":   {exit.CodeUsage, "leads out of the repository"},
+		"check misspelt.yaml": {exit.CodePass,
 			`note: misspelt.yaml:5: Rollout: unknown field spec.replica is ignored, did you mean "replicas"?`},
-		"check misspelt.yaml -o github":              {exit.Pass, "::warning file=misspelt.yaml,line=5,"},
-		"check chart":                                {exit.Pass, "chart/templates/r.yml:6: Rollout: field spec.replicas is set twice"},
-		"check unsafe.yaml --version=":               {exit.Usage, "--version: the version is missing"},
-		"check unsafe.yaml --version=argo-rollouts=": {exit.Usage, "--version: the version is missing"},
-		"check unsafe.yaml --from=v1.8.3 --to=":      {exit.Usage, "one of the two versions is missing"},
-		"check unsafe.yaml --baseline bom.json":      {exit.Pass, "1 finding accepted"},
-		"check unsafe.yaml --baseline utf16.json":    {exit.Pass, "1 finding accepted"},
-		"check unsafe.yaml --allow-dir missing":      {exit.Usage, "allowed directory missing: no such file"},
-		"check piped":                                {exit.Fail, "piped/p.yaml:1: cannot be read: is no regular file"},
-		"check large.yaml":                           {exit.Usage, "limit of 512 MiB"},
-		"check .":                                    {exit.Fail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
-		"predict rollout --rollout large.yaml":       {exit.Usage, "limit of 512 MiB"},
-		"check unsafe.yaml --baseline large.yaml":    {exit.Usage, "limit of 256 MiB"},
+		"check misspelt.yaml -o github":              {exit.CodePass, "::warning file=misspelt.yaml,line=5,"},
+		"check chart":                                {exit.CodePass, "chart/templates/r.yml:6: Rollout: field spec.replicas is set twice"},
+		"check unsafe.yaml --version=":               {exit.CodeUsage, "--version: the version is missing"},
+		"check unsafe.yaml --version=argo-rollouts=": {exit.CodeUsage, "--version: the version is missing"},
+		"check unsafe.yaml --from=v1.8.3 --to=":      {exit.CodeUsage, "one of the two versions is missing"},
+		"check unsafe.yaml --baseline bom.json":      {exit.CodePass, "1 finding accepted"},
+		"check unsafe.yaml --baseline utf16.json":    {exit.CodePass, "1 finding accepted"},
+		"check unsafe.yaml --allow-dir missing":      {exit.CodeUsage, "allowed directory missing: no such file"},
+		"check piped":                                {exit.CodeFail, "piped/p.yaml:1: cannot be read: is no regular file"},
+		"check large.yaml":                           {exit.CodeUsage, "limit of 512 MiB"},
+		"check .":                                    {exit.CodeFail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
+		"predict rollout --rollout large.yaml":       {exit.CodeUsage, "limit of 512 MiB"},
+		"check unsafe.yaml --baseline large.yaml":    {exit.CodeUsage, "limit of 256 MiB"},
 	} {
 		if code, stdout, stderr := inProcess(t, strings.Fields(args)...); code != c.code || !strings.Contains(stdout+stderr, c.want) {
 			t.Errorf("%s: exit code %d, want %d and %q:\n%s%s", args, code, c.code, c.want, stdout, stderr)
@@ -249,7 +249,7 @@ func TestCheckOutputKeepsFileNames(t *testing.T) {
 	for _, name := range []string{"it's a file.yaml", "a\x1b[31m\a.yaml", "two\nlines\t'.yaml", "::error::x.yaml",
 		"##[error]\\ü\xff.yaml"} {
 		at := findings.Location{File: name, Line: 1}
-		f := findings.Finding{Rule: "rollback", Manifest: at, FixLocation: at, Run: []string{name}}
+		f := findings.Finding{Rule: "rollback", Manifest: at, FixLocation: at, ReproduceArgs: []string{name}}
 		out, err := exec.CommandContext(t.Context(), "bash", "-c", `reckon() { printf %s "$1"; }; `+report.Sanitize(f.Command())).Output()
 		if err != nil || string(out) != name {
 			t.Errorf("%s names %q, want %q (%v)", f.Command(), out, name, err)

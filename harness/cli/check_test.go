@@ -48,30 +48,30 @@ func TestCheck(t *testing.T) {
 	accepted := file("accepted.yaml", "# reckon.dev/accept: rollback: we roll forward\n"+unsafeRollout)
 	none := file("none.yaml", "apiVersion: v1\nkind: Service\nmetadata: {name: x}\n")
 	sarif, known := filepath.Join(dir, "out.sarif"), filepath.Join(dir, "known.json")
-	if code, _, stderr := inProcess(t, "check", bad, "-o", "json="+known); code != exit.Fail {
+	if code, _, stderr := inProcess(t, "check", bad, "-o", "json="+known); code != exit.CodeFail {
 		t.Fatalf("code %d: %s", code, stderr)
 	}
 	for args, c := range map[string]struct {
 		code int
 		want string
 	}{
-		"good":                          {exit.Pass, "1 Rollout on Argo Rollouts v1.8.2: 0 unsafe"},
-		"bad":                           {exit.Fail, "edit   delete setWeight 100"},
-		"bad -o github":                 {exit.Fail, "::error file=" + bad + ",line=16,title=reckon rollback::shop/pay: it is rolled back"},
-		"bad -o sarif=" + sarif:         {exit.Fail, "1 unsafe"},
-		"accepted":                      {exit.Pass, "0 unsafe; 1 finding accepted"},
-		"bad --baseline " + known:       {exit.Pass, "0 unsafe; 1 finding accepted"},
-		"good bad --version v1.9.2":     {exit.Fail, "2 Rollouts on Argo Rollouts v1.9.2: 1 unsafe"},
-		"bad --from v1.8.3 --to v1.9.2": {exit.Pass, "0 new and 0 gone since v1.8.3"},
-		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.Fail, "2 disturbed by v1.9.2"},
-		"none":                  {exit.Usage, "the fleet has no Rollout"},
-		"gone":                  {exit.Usage, "no such file"},
-		"bad --baseline " + bad: {exit.Usage, "expected what reckon check -o json="},
-		"bad --from v1.8.3":     {exit.Usage, "[to]"},
-		"bad --version 1.9":     {exit.Usage, `"1.9" is no version, expected one such as v1.9.2`},
-		"bad -o json -o github": {exit.Usage, "json goes to standard output already, expected github=FILE"},
-		"bad -o srif=x":         {exit.Usage, `did you mean "sarif"?`},
-		"":                      {exit.Usage, "requires at least 1 arg"},
+		"good":                          {exit.CodePass, "1 Rollout on Argo Rollouts v1.8.2: 0 unsafe"},
+		"bad":                           {exit.CodeFail, "edit   delete setWeight 100"},
+		"bad -o github":                 {exit.CodeFail, "::error file=" + bad + ",line=16,title=reckon rollback::shop/pay: it is rolled back"},
+		"bad -o sarif=" + sarif:         {exit.CodeFail, "1 unsafe"},
+		"accepted":                      {exit.CodePass, "0 unsafe; 1 finding accepted"},
+		"bad --baseline " + known:       {exit.CodePass, "0 unsafe; 1 finding accepted"},
+		"good bad --version v1.9.2":     {exit.CodeFail, "2 Rollouts on Argo Rollouts v1.9.2: 1 unsafe"},
+		"bad --from v1.8.3 --to v1.9.2": {exit.CodePass, "0 new and 0 gone since v1.8.3"},
+		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 disturbed by v1.9.2"},
+		"none":                  {exit.CodeUsage, "the fleet has no Rollout"},
+		"gone":                  {exit.CodeUsage, "no such file"},
+		"bad --baseline " + bad: {exit.CodeUsage, "expected what reckon check -o json="},
+		"bad --from v1.8.3":     {exit.CodeUsage, "[to]"},
+		"bad --version 1.9":     {exit.CodeUsage, `"1.9" is no version, expected one such as v1.9.2`},
+		"bad -o json -o github": {exit.CodeUsage, "json goes to standard output already, expected github=FILE"},
+		"bad -o srif=x":         {exit.CodeUsage, `did you mean "sarif"?`},
+		"":                      {exit.CodeUsage, "requires at least 1 arg"},
 	} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
@@ -112,12 +112,12 @@ func TestCheckAgainstAnotherState(t *testing.T) {
 		code int
 		want []string
 	}{
-		"worse": {unsafeRollout, exit.Fail, []string{
+		"worse": {unsafeRollout, exit.CodeFail, []string{
 			"NEW  1 Rollout: spec.strategy.canary.steps is [5, 100]", "EDITED  shop/pay: spec.strategy.canary.steps is [5, 100], not [5]",
 		}},
-		"no worse": {strings.Replace(safeRollout, "setWeight: 5", "setWeight: 4", 1), exit.Pass,
+		"no worse": {strings.Replace(safeRollout, "setWeight: 5", "setWeight: 4", 1), exit.CodePass,
 			[]string{"steps is [4], not [5]; no situation goes otherwise"}},
-		"the same": {safeRollout, exit.Pass, []string{"0 new and 0 gone"}},
+		"the same": {safeRollout, exit.CodePass, []string{"0 new and 0 gone"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			here := t.TempDir()

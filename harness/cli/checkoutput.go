@@ -67,15 +67,15 @@ func (o checkOutput) write(r *findings.Report, code int) error {
 func (o checkOutput) render(w io.Writer, r *findings.Report, code int, options report.TextOptions) error {
 	switch o.format {
 	case "json":
-		return report.CheckJSON(w, r, code)
+		return report.WriteCheckJSON(w, r, code)
 	case "markdown":
-		return report.CheckMarkdown(w, r)
+		return report.WriteCheckMarkdown(w, r)
 	case "junit":
-		return report.CheckJUnit(w, r)
+		return report.WriteCheckJUnit(w, r)
 	case "sarif":
 		return report.SARIF(w, r)
 	case "github":
 		return report.GitHubAnnotations(w, r)
 	}
-	return report.CheckText(w, r, options)
+	return report.WriteCheckText(w, r, options)
 }

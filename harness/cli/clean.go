@@ -57,7 +57,7 @@ func (a *app) clean(ctx context.Context, all bool) error {
 		if r.Cluster != "" {
 			of = " of cluster " + r.Cluster
 		}
-		fmt.Fprintf(a.Out, "removed %s%s: %s\n", r.Kind, of, r.What)
+		fmt.Fprintf(a.Out, "removed %s%s: %s\n", r.Kind, of, r.Description)
 	}
 	b, err := a.builder(a.newStatus())
 	if err != nil {
@@ -68,7 +68,7 @@ func (a *app) clean(ctx context.Context, all bool) error {
 		fmt.Fprintf(a.Out, "removed %s\n", p)
 	}
 	if err := errors.Join(clusterErr, buildErr); err != nil {
-		return &exit.Error{Code: exit.Cleanup,
+		return &exit.Error{Code: exit.CodeCleanupFailed,
 			Err: fmt.Errorf("clean-up incomplete (is it another user's, or is something mounted there?): %w", err)}
 	}
 	if len(removed)+len(paths) == 0 {

@@ -43,11 +43,11 @@ func Main(ctx context.Context, args []string, streams IO) int {
 	root.SetErr(streams.Err)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		return exit.Pass
+		return exit.CodePass
 	}
 	code, ok := errors.AsType[*exit.Error](err)
 	if !ok { // cobra rejected a flag or the number of arguments
-		code = &exit.Error{Code: exit.Usage, Err: fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
+		code = &exit.Error{Code: exit.CodeUsage, Err: fmt.Errorf("%w (usage: %s)", err, cmd.UseLine())}
 	}
 	if code = code.OrInterrupted(ctx); code.Err != nil {
 		progress.PrintError(streams.Err, a.withCacheHint(code.Err).Error())
@@ -87,7 +87,8 @@ func newRoot(a *app) *cobra.Command {
 what really happened, and holds the recording against what a model of that
 controller version predicts.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid,
+			exit.CodeAborted, exit.CodeRefused, exit.CodeCleanupFailed),
 		Example: examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default",
 			"reckon gate argo-rollouts v1.8.3 v1.9.2"),
 		SilenceErrors: true, SilenceUsage: true,
@@ -138,7 +139,7 @@ func asGroup(cmd *cobra.Command) *cobra.Command {
 			names = append(names, c.Name())
 		}
 		return exit.UsageError(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(),
-			suggest.Hint(args[0], names), strings.Join(names, ", ")))
+			suggest.DidYouMean(args[0], names), strings.Join(names, ", ")))
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	return cmd

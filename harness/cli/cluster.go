@@ -63,7 +63,7 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 	}
 	a.addFromFlag(cmd)
 	cmd.Flags().StringVar(&f.name, "name", "", "name (default: a random one)")
-	cmd.Flags().StringVar(&f.provider, "provider", cluster.Default,
+	cmd.Flags().StringVar(&f.provider, "provider", cluster.DefaultProvider,
 		"embedded (processes, simulated nodes) or kind (containers, nothing simulated)")
 	cmd.Flags().StringVar(&f.version, "kubernetes", "", "Kubernetes version")
 	cmd.Flags().StringArrayVar(&f.versions, "version", nil,
@@ -76,7 +76,7 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 		"embedded: write down each request that changes something, in logs/audit.log beside the kubeconfig")
 	addOutputFlag(cmd, &f.output, "text", "json")
 	complete(cmd, "provider", cluster.Providers())
-	complete(cmd, "kubernetes", toolchain.ByName(scenario.Kubernetes).Known)
+	complete(cmd, "kubernetes", toolchain.ComponentByName(scenario.Kubernetes).Known)
 	completeBy(cmd, "version", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return versionsOfComponents(upComponents), cobra.ShellCompDirectiveNoFileComp
 	})
@@ -94,7 +94,7 @@ func (f *upFlags) check(changed func(string) bool) error {
 			return fmt.Errorf("--%s means nothing to the provider %s", name, f.provider)
 		}
 	}
-	if f.audit && provider.Capabilities.Has(cluster.Kubelet) {
+	if f.audit && provider.Capabilities.Has(cluster.CapabilityKubelet) {
 		return fmt.Errorf("--audit means nothing to the provider %s", f.provider)
 	}
 	if f.name != "" {
@@ -136,7 +136,7 @@ var upComponents = []string{scenario.ArgoRollouts, scenario.Kubernetes}
 
 func (f *upFlags) setVersion(component, version string) error {
 	if !slices.Contains(upComponents, component) {
-		return fmt.Errorf("no component %q%s; there are %s", component, suggest.Hint(component, upComponents),
+		return fmt.Errorf("no component %q%s; there are %s", component, suggest.DidYouMean(component, upComponents),
 			strings.Join(upComponents, ", "))
 	}
 	if err := drills.CheckVersion(version); err != nil {
@@ -158,7 +158,7 @@ func (f *upFlags) setVersion(component, version string) error {
 
 func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	st := a.newStatus()
-	opts := cluster.Options{Name: f.name, Nodes: f.nodes, Audit: f.audit, Detached: true}
+	opts := cluster.Options{Name: f.name, Nodes: f.nodes, EnableAuditLog: f.audit, Detached: true}
 	if of, _ := cluster.Describe(f.provider); of.UsesField(cluster.FieldWorkers) {
 		opts.Nodes = f.workers + 1
 	}
@@ -171,11 +171,11 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 		return err
 	}
 	c, err := provider.Up(ctx, opts)
-	if errors.Is(err, kind.ErrNoImage) && ctx.Err() == nil {
+	if errors.Is(err, kind.ErrNoNodeImage) && ctx.Err() == nil {
 		return exit.UsageError(err)
 	}
 	if err != nil {
-		return &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
+		return &exit.Error{Code: exit.MostSevereCode(exit.CodesForFailure(ctx, err)), Err: err}
 	}
 	err = livewatch.AnnotateLocalCluster(ctx, c, scenario.ModelVersion(f.rollouts))
 	if err == nil && rollouts != nil {
@@ -184,7 +184,7 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	}
 	if err != nil {
 		err = errors.Join(err, cluster.WrapCleanupError("cluster "+c.Name(), provider.Down(context.WithoutCancel(ctx), c.Name())))
-		return &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
+		return &exit.Error{Code: exit.MostSevereCode(exit.CodesForFailure(ctx, err)), Err: err}
 	}
 	st.Printf("cluster %s is up: %s", c.Name(), c.Fidelity())
 	if f.output == "json" {
@@ -209,12 +209,13 @@ func (a *app) buildRollouts(ctx context.Context, f upFlags, st *progress.Printer
 		return nil, exit.UsageError(err)
 	}
 	dir, version := plan.SplitVersion(f.rollouts)
-	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, Dir: dir,
-		SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.Kubelet)})
+	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, SourceDir: dir,
+		SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.CapabilityKubelet)})
 	if err != nil {
 		return nil, exit.BuildError(ctx, err)
 	}
-	return &engine.RolloutsAddon{Builder: b, Clock: a.Clock, Root: root, Parts: engine.Artifacts{scenario.ArgoRollouts: artifact}}, nil
+	return &engine.RolloutsAddon{Builder: b, Clock: a.Clock, ClustersDir: root,
+		Artifacts: engine.Artifacts{scenario.ArgoRollouts: artifact}}, nil
 }
 
 // provider returns the provider for `reckon cluster up` and builds the binaries that it needs.
@@ -227,9 +228,9 @@ func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cl
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	m := providers.Config{Root: root, Builder: e.Builder, Kubernetes: f.version, NodeImage: f.nodeImage,
-		Progress: func(step string) { st.Printf("%s", step) }}
-	if !cluster.CapabilitiesOf(f.provider).Has(cluster.Kubelet) { // a real node's image already contains the binaries
+	m := providers.Config{ClustersDir: root, Builder: e.Builder, KubernetesVersion: f.version, NodeImage: f.nodeImage,
+		OnProgress: func(step string) { st.Printf("%s", step) }}
+	if !cluster.CapabilitiesOf(f.provider).Has(cluster.CapabilityKubelet) { // a real node's image already contains the binaries
 		if m.Artifacts, err = e.Build(ctx,
 			plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
 			return nil, exit.BuildError(ctx, err)
@@ -279,8 +280,9 @@ func (a *app) clusterDown(ctx context.Context, args []string) error {
 			continue
 		}
 		if err := p.Down(ctx, chosen.Name); err != nil {
-			return &exit.Error{Code: exit.Cleanup,
-				Err: &cluster.CleanupError{Resources: "cluster " + chosen.Name, Remedy: "reckon cluster down " + chosen.Name, Err: err}}
+			return &exit.Error{Code: exit.CodeCleanupFailed,
+				Err: &cluster.CleanupError{Resources: "cluster " + chosen.Name, CleanupCommand: "reckon cluster down " + chosen.Name,
+					Err: err}}
 		}
 	}
 	fmt.Fprintf(a.Out, "removed cluster %s (%s), with all that ran in it\n", chosen.Name, chosen.Provider)
@@ -297,7 +299,7 @@ func chooseCluster(all []cluster.Summary, args []string) (cluster.Summary, error
 			}
 		}
 		return cluster.Summary{}, fmt.Errorf("%w: %q%s; see reckon cluster list", cluster.ErrNotFound, args[0],
-			suggest.Hint(args[0], namesOf(all)))
+			suggest.DidYouMean(args[0], namesOf(all)))
 	}
 	up := slices.DeleteFunc(slices.Clone(all), func(c cluster.Summary) bool { return !c.Detached })
 	switch len(up) {
@@ -357,11 +359,11 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 	}
 	var rows [][]string
 	for _, c := range clusters {
-		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.Running, c.Processes),
+		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.RunningCount, c.Processes),
 			c.Created.Format("2006-01-02 15:04:05"), owner(c), c.Kubeconfig})
 	}
 	page := a.page()
-	page.Table([]string{"NAME", "PROVIDER", "PHASE", "RUNNING", "CREATED", "OWNER", "KUBECONFIG"}, rows...)
+	page.PrintTable([]string{"NAME", "PROVIDER", "PHASE", "RUNNING", "CREATED", "OWNER", "KUBECONFIG"}, rows...)
 	return page.Err()
 }
 

@@ -173,7 +173,7 @@ func (c *command) expectExit(want int) {
 	}
 }
 
-func (p *sandbox) processes() []process.Stray {
+func (p *sandbox) processes() []process.MarkedProcess {
 	strays, err := process.Marked(func(m process.Mark) bool { return m.Root == p.clusters })
 	if err != nil {
 		p.t.Error(err)

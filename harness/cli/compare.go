@@ -46,7 +46,7 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	var sides [2][]report.RunData
 	for i, arg := range names {
 		var err error
-		if sides[i], err = lookup.Load(ctx, arg, results); err != nil {
+		if sides[i], err = lookup.LoadJudgedRuns(ctx, arg, results); err != nil {
 			return err
 		}
 	}
@@ -61,7 +61,7 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	if !a.quiet {
 		fmt.Fprintln(a.Err, report.ComparisonSummary(c))
 	}
-	if code == exit.Pass {
+	if code == exit.CodePass {
 		return nil
 	}
 	return &exit.Error{Code: code}
@@ -72,11 +72,11 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 func comparisonExitCode(c compare.Comparison) int {
 	switch {
 	case c.Differences() > 0:
-		return exit.Fail
+		return exit.CodeFail
 	case !c.Complete():
-		return exit.Inconclusive
+		return exit.CodeInconclusive
 	}
-	return exit.Pass
+	return exit.CodePass
 }
 
 func (a *app) printComparison(c compare.Comparison, sideA, sideB []report.RunData, output string, code int) error {

@@ -62,12 +62,12 @@ func TestCompareAsPage(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "compare", "-o", "html", defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.8.2",
 		defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.9.2")
-	if code != exit.Pass || strings.Contains(stdout, `class="chart"`) {
+	if code != exit.CodePass || strings.Contains(stdout, `class="chart"`) {
 		t.Errorf("code %d of what does not differ, or a timeline of it", code)
 	}
 	code, stdout, _ = inProcess(t, "compare", "-o", "html", defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.8.2",
 		defaultBaselines+"@drill=rollback-versions,argo-rollouts=v1.8.3")
-	if n := strings.Count(stdout, `class="chart"`); code != exit.Fail || n != 2 || strings.Contains(stdout, "http") {
+	if n := strings.Count(stdout, `class="chart"`); code != exit.CodeFail || n != 2 || strings.Contains(stdout, "http") {
 		t.Errorf("code %d, %d timelines", code, n)
 	}
 	for _, want := range []string{"claim exposure: ", "100, first at 2 available", "100, first at 1 available",

@@ -30,7 +30,7 @@ func completeDrills(_ *cobra.Command, args []string, _ string) ([]string, cobra.
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	names := append(drills.Shipped(), scenarios.Names()...)
+	names := append(drills.BuiltInNames(), scenarios.Names()...)
 	slices.Sort(names)
 	return slices.Compact(names), cobra.ShellCompDirectiveDefault
 }
@@ -54,7 +54,7 @@ func completeSet(_ *cobra.Command, args []string, typed string) ([]string, cobra
 }
 
 func scenariosOf(args []string) []scenario.Scenario {
-	if len(args) == 0 || args[0] == drills.Stdin {
+	if len(args) == 0 || args[0] == drills.StdinName {
 		return scenarios.All()
 	}
 	d, err := drills.Find(args[0])
@@ -83,7 +83,7 @@ func completeVersion(_ *cobra.Command, args []string, _ string) ([]string, cobra
 func versionsOfComponents(names []string) []string {
 	var out []string
 	for _, name := range names {
-		for _, version := range toolchain.ByName(name).Known {
+		for _, version := range toolchain.ComponentByName(name).Known {
 			out = append(out, name+"="+version)
 		}
 	}
@@ -110,5 +110,5 @@ func completeGate(_ *cobra.Command, args []string, _ string) ([]string, cobra.Sh
 	if len(args) == 0 {
 		return []string{scenario.ArgoRollouts, scenario.Kubernetes}, cobra.ShellCompDirectiveNoFileComp
 	}
-	return toolchain.ByName(args[0]).Known, cobra.ShellCompDirectiveNoFileComp
+	return toolchain.ComponentByName(args[0]).Known, cobra.ShellCompDirectiveNoFileComp
 }

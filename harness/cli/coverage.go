@@ -17,7 +17,7 @@ func planVersionNotes(p *plan.Plan) []string {
 			used.Add(component, c.UpgradeVersions[component]...)
 		}
 	}
-	return used.Notes()
+	return used.CoverageNotes()
 }
 
 // runVersionNotes returns the notes on the versions of runs that the models do not cover.
@@ -25,8 +25,8 @@ func runVersionNotes(runs []report.RunData) []string {
 	used := scenario.VersionSet{}
 	for _, r := range runs {
 		for _, c := range r.Header.Components {
-			used.Add(c.Name, cmp.Or(c.Base, c.Version))
+			used.Add(c.Name, cmp.Or(c.BaseRelease, c.Version))
 		}
 	}
-	return used.Notes()
+	return used.CoverageNotes()
 }

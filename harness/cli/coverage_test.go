@@ -24,7 +24,7 @@ const (
 // unmodeledVersionFlags returns, for each component of s, the flags that select v1.99.0 of it.
 func unmodeledVersionFlags(s scenario.Scenario) [][]string {
 	var out [][]string
-	for _, component := range scenario.VersionedComponents(s, cluster.CapabilitiesOf(cluster.Embedded)) {
+	for _, component := range scenario.VersionedComponents(s, cluster.CapabilitiesOf(cluster.ProviderEmbedded)) {
 		if component != scenario.ControllerManager { // it must stay within one minor version of Kubernetes
 			out = append(out, []string{"--version", component + "=v1.99.0"})
 		}
@@ -49,7 +49,7 @@ func TestEveryScenarioNotesUnmodeledVersions(t *testing.T) {
 				for _, command := range []string{"predict", "plan"} {
 					args := slices.Concat([]string{command, "scenario:" + s.Name, "-o", "json"}, flags)
 					code, stdout, stderr := inProcess(t, args...)
-					if code != exit.Pass || !json.Valid([]byte(stdout)) {
+					if code != exit.CodePass || !json.Valid([]byte(stdout)) {
 						t.Fatalf("%q: exit code %d: %s", args, code, stderr)
 					}
 					want := min(1, len(flags)) // the models cover all default versions

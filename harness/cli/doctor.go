@@ -59,7 +59,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	for _, diagnose := range checks {
 		found := withDiagnosisTimeout(ctx, diagnose)
 		if ctx.Err() != nil { // the results of an interrupted check are unreliable
-			return &exit.Error{Code: exit.Aborted, Err: errors.New("interrupted: not everything was looked at")}
+			return &exit.Error{Code: exit.CodeAborted, Err: errors.New("interrupted: not everything was looked at")}
 		}
 		if all = append(all, found...); output == "text" { // print each result as soon as it is known
 			a.printDiagnoses(found)
@@ -71,7 +71,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 		}
 	}
 	if bad := countFailures(all); bad > 0 {
-		return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("%d lacks: see above", bad)}
+		return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("%d lacks: see above", bad)}
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (a *app) builder(st *progress.Printer) (*toolchain.Builder, error) {
 	if err != nil {
 		return nil, exit.UsageError(fmt.Errorf("--from: %w", err))
 	}
-	return &toolchain.Builder{Cache: cache, Progress: st, Now: a.Clock.Now, From: from}, nil
+	return &toolchain.Builder{CacheDir: cache, Progress: st, Now: a.Clock.Now, AllowedSources: from}, nil
 }
 
 func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.Engine, error) {
@@ -41,12 +41,12 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 		return nil, err
 	}
 	return &engine.Engine{
-		Results: results, Builder: builder, Clock: a.Clock, KeepCluster: keep, ReckonVersion: ownVersion(), Progress: st.RunStep,
-		Provider: func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
-			m := providers.Config{Root: clusters, Artifacts: parts, Builder: builder,
-				Kubernetes: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
-			if cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) { // real nodes start slowly, so report each step
-				m.Progress = func(step string) { st.Printf("%s", step) }
+		ResultsDir: results, Builder: builder, Clock: a.Clock, KeepCluster: keep, ReckonVersion: ownVersion(), OnProgress: st.PrintRunStep,
+		ProviderFor: func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
+			m := providers.Config{ClustersDir: clusters, Artifacts: parts, Builder: builder,
+				KubernetesVersion: cell.Versions[scenario.Kubernetes], NodeImage: cell.NodeImage}
+			if cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) { // real nodes start slowly, so report each step
+				m.OnProgress = func(step string) { st.Printf("%s", step) }
 			}
 			return providers.New(cell.Provider, m)
 		},

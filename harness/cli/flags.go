@@ -37,7 +37,7 @@ func checkOneOf(what, got string, known []string) error {
 	if slices.Contains(known, got) {
 		return nil
 	}
-	return fmt.Errorf("unknown %s %q%s, expected one of %s", what, got, suggest.Hint(got, known), strings.Join(known, ", "))
+	return fmt.Errorf("unknown %s %q%s, expected one of %s", what, got, suggest.DidYouMean(got, known), strings.Join(known, ", "))
 }
 
 // explainUnknownFlag adds a suggestion to the error for an unknown flag: --set if the name is a
@@ -58,7 +58,7 @@ func explainUnknownFlag(cmd *cobra.Command, err error) error {
 	if slices.Contains(known, name) {
 		return fmt.Errorf("%w; a parameter is set with --set %s=VALUE", err, name)
 	}
-	return fmt.Errorf("%w%s", err, suggest.Hint(name, known))
+	return fmt.Errorf("%w%s", err, suggest.DidYouMean(name, known))
 }
 
 // targetFlags maps the flags that select a command's target to a description of their value. They
@@ -126,16 +126,17 @@ func addParallelFlag(cmd *cobra.Command, parallel *int) {
 }
 
 func addResultsFlag(cmd *cobra.Command, dir *string) {
-	cmd.Flags().StringVar(dir, "results", lookup.DefaultResults, "directory for results")
+	cmd.Flags().StringVar(dir, "results", lookup.DefaultResultsDir, "directory for results")
 }
 
 // exitCodeMeanings describes each exit code for the help text.
 var exitCodeMeanings = map[int]string{
-	exit.Pass: "all pass", exit.Fail: "a claim, or a guard that the drill counts, is broken",
-	exit.Usage:        "usage, drill file, or a component that cannot be had",
-	exit.Inconclusive: "inconclusive: too little was seen to tell", exit.Invalid: "invalid: the environment or the recorder failed",
-	exit.Aborted: "interrupted", exit.Refused: "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on",
-	exit.Cleanup: "something is left that reckon clean removes",
+	exit.CodePass: "all pass", exit.CodeFail: "a claim, or a guard that the drill counts, is broken",
+	exit.CodeUsage:        "usage, drill file, or a component that cannot be had",
+	exit.CodeInconclusive: "inconclusive: too little was seen to tell", exit.CodeInvalid: "invalid: the environment or the recorder failed",
+	exit.CodeAborted:       "interrupted",
+	exit.CodeRefused:       "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on",
+	exit.CodeCleanupFailed: "something is left that reckon clean removes",
 }
 
 // exitCodesHelp formats a list of exit codes for a command's help text.

@@ -41,7 +41,8 @@ Durations that differ are told and decide nothing. What will be run is told by
 reckon plan gate; all runs are a campaign, and --resume [CAMPAIGN] does what an
 interrupted one left.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup)
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid,
+		exit.CodeAborted, exit.CodeRefused, exit.CodeCleanupFailed)
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests",
 		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --fleet ./manifests", "reckon gate --resume")
@@ -54,7 +55,7 @@ interrupted one left.
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !cmd.Flags().Changed(resumeFlag) {
-			f.Component, f.From, f.To = args[0], args[1], args[2]
+			f.Component, f.OldVersion, f.NewVersion = args[0], args[1], args[2]
 			return a.gate(cmd.Context(), f)
 		}
 		name, err := campaignToResume(cmd, args, f.resume, gatePlanFlags)
@@ -79,7 +80,7 @@ func newGatePlan(a *app) *cobra.Command {
 	cmd.Short = "Print what a gate runs"
 	cmd.Example = examples("reckon plan gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		f.Component, f.From, f.To = args[0], args[1], args[2]
+		f.Component, f.OldVersion, f.NewVersion = args[0], args[1], args[2]
 		p, err := f.Plan(cmd.Context())
 		if err != nil {
 			return err
@@ -98,11 +99,11 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	a.addFromFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "",
 		"drill file, shipped drill or scenario (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
-	cmd.Flags().StringVar(&f.Fleet, "fleet", "",
+	cmd.Flags().StringVar(&f.ManifestsPath, "fleet", "",
 		"manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
-	addBaselinesFlag(cmd, &f.Baselines, "take the old version's runs from this directory of recordings in place of running it")
+	addBaselinesFlag(cmd, &f.BaselinesDir, "take the old version's runs from this directory of recordings in place of running it")
 	addParallelFlag(cmd, &f.Parallel)
-	cmd.Flags().IntVar(&f.Search, "search", 0,
+	cmd.Flags().IntVar(&f.SearchCellCount, "search", 0,
 		"argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
 	completeBy(cmd, "drill", completeDrills)
@@ -153,14 +154,14 @@ func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
 }
 
 func (a *app) decider(output string) upgrade.DecideFunc {
-	return func(g *upgrade.Gate, sides upgrade.Runs, codes []int) error {
+	return func(g *upgrade.Gate, sides upgrade.GateRuns, codes []int) error {
 		return a.decide(g, sides, codes, output)
 	}
 }
 
 // decide compares the gate's runs, prints the decision, and returns an error with its exit code.
-func (a *app) decide(f *upgrade.Gate, sides upgrade.Runs, codes []int, output string) error {
-	c, err := lookup.Compare(f.Component+" "+f.From, sides[0], f.Component+" "+f.To, sides[1])
+func (a *app) decide(f *upgrade.Gate, sides upgrade.GateRuns, codes []int, output string) error {
+	c, err := lookup.Compare(f.Component+" "+f.OldVersion, sides[0], f.Component+" "+f.NewVersion, sides[1])
 	if err != nil {
 		return err
 	}
@@ -168,9 +169,9 @@ func (a *app) decide(f *upgrade.Gate, sides upgrade.Runs, codes []int, output st
 	for _, r := range sides[2] {
 		swaps = append(swaps, r.Verdict)
 	}
-	d := gate.Decide(f.Component, f.From, f.To, c, swaps)
+	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, swaps)
 	d.Notes = runVersionNotes(slices.Concat(sides[:]...))
-	code := exit.Worst(append(codes, exit.ForOutcome(d.Outcome)))
+	code := exit.MostSevereCode(append(codes, exit.CodeForOutcome(d.Outcome)))
 	switch output {
 	case "json":
 		err = report.GateJSON(a.Out, d, code)
@@ -181,7 +182,7 @@ func (a *app) decide(f *upgrade.Gate, sides upgrade.Runs, codes []int, output st
 	default:
 		err = report.GateText(a.Out, d, a.textOptions())
 	}
-	if err != nil || code == exit.Pass {
+	if err != nil || code == exit.CodePass {
 		return err
 	}
 	return &exit.Error{Code: code}

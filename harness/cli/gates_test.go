@@ -12,7 +12,7 @@ import (
 // regenerates them.
 func TestGatePages(t *testing.T) {
 	t.Parallel()
-	for change, want := range map[string]int{"v1.9.2 v1.10.1": exit.Pass, "v1.9.2 v1.8.3": exit.Fail} {
+	for change, want := range map[string]int{"v1.9.2 v1.10.1": exit.CodePass, "v1.9.2 v1.8.3": exit.CodeFail} {
 		t.Run(change, func(t *testing.T) {
 			t.Parallel()
 			args := append([]string{"gate", "argo-rollouts"}, strings.Fields(change)...)

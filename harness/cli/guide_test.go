@@ -227,8 +227,8 @@ func (g *guide) stopDrill(plan, run string) {
 	}
 	expectStopped := func(c *command, reason string) {
 		output := g.finish(c, 5, "STOPPED", reason, "the spec is the same as before the drill")
-		if v := g.lastVerdict(); v.Outcome != judge.Invalid || !v.Stopped || strings.Contains(output, "INVALID") {
-			g.t.Errorf("outcome %s, stopped %t", v.Outcome, v.Stopped)
+		if v := g.lastVerdict(); v.Outcome != judge.Invalid || !v.StoppedDeliberately || strings.Contains(output, "INVALID") {
+			g.t.Errorf("outcome %s, stopped %t", v.Outcome, v.StoppedDeliberately)
 		}
 		g.expectSpec(before)
 	}

@@ -35,10 +35,10 @@ type importFlags struct {
 }
 
 // flagsByKind lists the flags that apply to each kind of evidence.
-var flagsByKind = map[importer.Kind][]string{
-	importer.Log:    {"name", "version", "revision", "rollout"},
-	importer.Watch:  {"name", "version"},
-	importer.Gauges: {"connection-age", "request-limit"},
+var flagsByKind = map[importer.InputKind][]string{
+	importer.KindControllerLog: {"name", "version", "revision", "rollout"},
+	importer.KindKubectlWatch:  {"name", "version"},
+	importer.KindIstiodGauges:  {"connection-age", "request-limit"},
 }
 
 func newImport(a *app) *cobra.Command {
@@ -54,7 +54,7 @@ func newImport(a *app) *cobra.Command {
 
 What the evidence cannot answer is said first, and is never counted as held.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive),
 		Example: examples("reckon import controller.log --rollout checkout.yaml --version argo-rollouts=v1.8.2",
 			"reckon import rollouts.json replicasets.json --version argo-rollouts=v1.9.2",
 			"reckon import connections.csv --connection-age 30m"),
@@ -70,13 +70,13 @@ What the evidence cannot answer is said first, and is never counted as held.
 			return a.importEvidence(cmd.Context(), files, f)
 		},
 	}
-	cmd.Flags().StringVar(&f.Name, "name", "", "which of several Rollouts, NAME or NAMESPACE/NAME")
+	cmd.Flags().StringVar(&f.RolloutName, "name", "", "which of several Rollouts, NAME or NAMESPACE/NAME")
 	cmd.Flags().IntVar(&f.Revision, "revision", 0, "of a log: which update (default: the last)")
 	cmd.Flags().StringVar(&f.manifest, "rollout", "", "of a log: the Rollout's manifest as it was then, FILE or FILE#NAMESPACE/NAME")
 	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that ran, argo-rollouts=VERSION (default: as a log's first line says)")
 	cmd.Flags().DurationVar(&f.ConnectionAge, "connection-age", 0,
 		"of gauges: istiod's keepaliveMaxServerConnectionAge; the chart's is 30m")
-	cmd.Flags().Float64Var(&f.RequestLimit, "request-limit", 0,
+	cmd.Flags().Float64Var(&f.IstiodStreamsPerSecond, "request-limit", 0,
 		"of gauges: PILOT_MAX_REQUESTS_PER_SECOND (default: istiod's own on one core, 20)")
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit")
@@ -88,7 +88,7 @@ func (f *importFlags) check(files []importer.File, given func(flag string) bool)
 	if err != nil {
 		return err
 	}
-	for _, flag := range slices.Concat(flagsByKind[importer.Log], flagsByKind[importer.Gauges]) {
+	for _, flag := range slices.Concat(flagsByKind[importer.KindControllerLog], flagsByKind[importer.KindIstiodGauges]) {
 		if given(flag) && !slices.Contains(flagsByKind[kind], flag) {
 			return fmt.Errorf("--%s says nothing of %s, expected --%s", flag, kind, strings.Join(flagsByKind[kind], ", --"))
 		}
@@ -96,12 +96,12 @@ func (f *importFlags) check(files []importer.File, given func(flag string) bool)
 	switch {
 	case given("connection-age") && (f.ConnectionAge < 10*time.Second || f.ConnectionAge > 24*time.Hour):
 		return fmt.Errorf("--connection-age: expected 10s to 24h, not %s", f.ConnectionAge)
-	case given("request-limit") && !(f.RequestLimit > 0 && f.RequestLimit <= 10000):
-		return fmt.Errorf("--request-limit: expected up to 10000 streams a second, not %g", f.RequestLimit)
+	case given("request-limit") && !(f.IstiodStreamsPerSecond > 0 && f.IstiodStreamsPerSecond <= 10000):
+		return fmt.Errorf("--request-limit: expected up to 10000 streams a second, not %g", f.IstiodStreamsPerSecond)
 	case f.results == "":
 		return errors.New("--results: the directory is missing")
 	}
-	f.Version, err = parseRolloutsVersion(f.versions)
+	f.ArgoRolloutsVersion, err = parseRolloutsVersion(f.versions)
 	return err
 }
 
@@ -138,7 +138,7 @@ func readEvidence(paths []string) ([]importer.File, error) {
 			name = "standard input"
 			text, err = bounded.ReadAll(os.Stdin, name, maxEvidenceFile)
 		} else {
-			text, err = bounded.ReadPath(name, maxEvidenceFile)
+			text, err = bounded.ReadFileOrPipe(name, maxEvidenceFile)
 		}
 		if errors.Is(err, bounded.ErrTooLarge) {
 			return nil, fmt.Errorf("%w: %s", err, shortenEvidence)
@@ -159,28 +159,28 @@ func readEvidence(paths []string) ([]importer.File, error) {
 
 func (a *app) importEvidence(ctx context.Context, files []importer.File, f importFlags) error {
 	if f.manifest != "" {
-		p, err := lookup.Plan(ctx, drills.ScenarioPrefix+rollout.Scenario.Name,
-			plan.Overrides{Rollout: f.manifest, Set: []string{"script=[update]"}, Versions: f.versions})
+		p, err := lookup.PlanDrill(ctx, drills.ScenarioPrefix+rollout.Scenario.Name,
+			plan.Overrides{RolloutPath: f.manifest, ParamAssignments: []string{"script=[update]"}, Versions: f.versions})
 		if err != nil {
 			return err
 		}
 		if err := json.Unmarshal(p.Cells[0].Params, &f.Rollout); err != nil {
 			return exit.UsageError(err)
 		}
-		f.Name = cmp.Or(f.Name, f.Rollout.UserRollout.Object().Name)
+		f.RolloutName = cmp.Or(f.RolloutName, f.Rollout.UserRollout.RolloutObject().Name)
 	}
 	h, recorded, err := importer.Import(files, f.Options, ownVersion())
 	if errors.Is(err, infer.ErrNoMoves) {
-		return &exit.Error{Code: exit.Inconclusive, Err: err}
+		return &exit.Error{Code: exit.CodeInconclusive, Err: err}
 	}
 	if err != nil {
 		return exit.UsageError(err)
 	}
 	cell := plan.Cell{Name: h.Cell, Drill: h.Drill, Scenario: h.Scenario, Params: h.Params, Versions: h.ModelVersions(),
-		Provider: h.Cluster.Provider, Repeat: 1}
-	out, err := (&engine.Engine{Results: f.results, Clock: a.Clock}).ImportRun(cell, 1, recorded)
+		Provider: h.Cluster.Provider, Repetitions: 1}
+	out, err := (&engine.Engine{ResultsDir: f.results, Clock: a.Clock}).ImportRun(cell, 1, recorded)
 	if err != nil {
-		return &exit.Error{Code: exit.Invalid, Err: err}
+		return &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
 	if f.output == "text" {
 		out.Run.Verdict.Notes = a.printSkippedNotes(out.Run.Verdict.Notes)
@@ -193,7 +193,7 @@ func (a *app) importEvidence(ctx context.Context, files []importer.File, f impor
 func (a *app) printSkippedNotes(notes []string) (others []string) {
 	page := a.page()
 	for _, note := range notes {
-		if strings.HasPrefix(note, imported.SkippedPrefix) {
+		if strings.HasPrefix(note, imported.SkippedClaimNotePrefix) {
 			page.Text("", note)
 		} else {
 			others = append(others, note)

@@ -30,7 +30,7 @@ func TestOversizedInputIsRejected(t *testing.T) {
 		"steps: 501 steps exceed the limit of 500":          {"predict", "rollback-window", "--set", "steps=" + list("5", 501)},
 		"script[0].steps: 501 steps exceed the limit":       {"predict", "rollout", "--set", "script=[{steps: " + list("5", 501) + "}]"},
 	} {
-		if code, _, stderr := inProcess(t, args...); code != exit.Usage || !strings.Contains(stderr, want) {
+		if code, _, stderr := inProcess(t, args...); code != exit.CodeUsage || !strings.Contains(stderr, want) {
 			t.Errorf("got code %d and %.300s, want %q", code, stderr, want)
 		}
 	}

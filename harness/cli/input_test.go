@@ -40,7 +40,7 @@ func TestInterruptEndsBlockedRead(t *testing.T) {
 			var out, stderr bytes.Buffer
 			code := cli.Main(ctx, append(args, "--cache", t.TempDir()),
 				cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
-			if code != exit.Aborted || out.Len() > 0 || stderr.String() != "reckon: interrupted\n" {
+			if code != exit.CodeAborted || out.Len() > 0 || stderr.String() != "reckon: interrupted\n" {
 				t.Errorf("code %d, %s%s", code, out.String(), stderr.String())
 			}
 		})
@@ -68,7 +68,7 @@ func TestJSON(t *testing.T) {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, append(strings.Fields(args), "-o", "json")...)
-			if code != exit.Pass || !json.Valid([]byte(stdout)) || !strings.Contains(stdout, want) {
+			if code != exit.CodePass || !json.Valid([]byte(stdout)) || !strings.Contains(stdout, want) {
 				t.Errorf("code %d, no %s in\n%s%s", code, want, stdout, stderr)
 			}
 		})
@@ -82,7 +82,7 @@ func TestOutputHasTwoNames(t *testing.T) {
 	for _, args := range [][]string{{"drills"}, {"plan", "default"}, {"predict", "scaling"}, {"report", run}, {"judge", run}} {
 		_, want, _ := inProcess(t, append(args, "-o", "json")...)
 		for _, flag := range []string{"--output", "--format"} {
-			if code, got, stderr := inProcess(t, append(args, flag, "json")...); code != exit.Pass || got != want ||
+			if code, got, stderr := inProcess(t, append(args, flag, "json")...); code != exit.CodePass || got != want ||
 				!json.Valid([]byte(got)) {
 				t.Errorf("%s %s: code %d, %s%s", args, flag, code, got, stderr)
 			}
@@ -136,16 +136,16 @@ func TestCompareCampaigns(t *testing.T) {
 	} {
 		_, picked, _ := strings.Cut(side, "@")
 		code, stdout, stderr := inProcess(t, "compare", "--results", results, side, strings.TrimSuffix("latest@"+picked, "@"))
-		if code != exit.Pass || stdout != "" || stderr != want {
+		if code != exit.CodePass || stdout != "" || stderr != want {
 			t.Errorf("%s: code %d, %s%s", side, code, stdout, stderr)
 		}
 	}
 	code, _, stderr := inProcess(t, "compare", "--results", results, name+"@argo-rollouts=v1.8.2", name+"@argo-rollouts=v1.8.3")
-	if code != exit.Fail || !strings.HasPrefix(stderr, "2 cells compared: ") {
+	if code != exit.CodeFail || !strings.HasPrefix(stderr, "2 cells compared: ") {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	code, _, stderr = inProcess(t, "compare", "--results", results, name, "yesterday")
-	if code != exit.Usage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+
+	if code != exit.CodeUsage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+
 		results+", which `reckon campaigns` lists\n" {
 		t.Errorf("code %d, %s", code, stderr)
 	}
@@ -155,7 +155,7 @@ func TestCompareCampaigns(t *testing.T) {
 func TestGateCampaignIsResumedOnlyByGate(t *testing.T) {
 	t.Parallel()
 	results := completedCampaign(t, func(m *campaign.Manifest) {
-		m.Gate = &campaign.GateSpec{Component: "argo-rollouts", From: "v1.8.2", To: "v1.8.3"}
+		m.Gate = &campaign.GateSpec{Component: "argo-rollouts", OldVersion: "v1.8.2", NewVersion: "v1.8.3"}
 	})
 	const name = "20261130T120000Z-rollback-versions"
 	for args, want := range map[string]string{
@@ -167,7 +167,7 @@ func TestGateCampaignIsResumedOnlyByGate(t *testing.T) {
 			" argo v1.8.2 v1.8.3": "4 arguments, expected 3: a directory of recordings is given as --baselines=DIR",
 	} {
 		code, stdout, stderr := inProcess(t, append(strings.Fields(args), "--quiet", "--results", results)...)
-		if code == exit.Pass || stdout != "" || !strings.HasPrefix(stderr, "reckon: "+want) {
+		if code == exit.CodePass || stdout != "" || !strings.HasPrefix(stderr, "reckon: "+want) {
 			t.Errorf("%s: code %d, %s%s", args, code, stdout, stderr)
 		}
 	}
@@ -184,18 +184,18 @@ func TestResumeCompletedGate(t *testing.T) {
 	}
 	code, stdout, stderr := inProcess(t, "plan", "gate", "kubernetes", "v1.34.2", "v1.37.2", "--drill", drill, "-o", "json")
 	p := &plan.Plan{Parallel: 1}
-	if err := json.Unmarshal([]byte(stdout), p); code != exit.Pass || err != nil || len(p.Cells) != 4 {
+	if err := json.Unmarshal([]byte(stdout), p); code != exit.CodePass || err != nil || len(p.Cells) != 4 {
 		t.Fatalf("code %d, %v, %d cells, %s", code, err, len(p.Cells), stderr)
 	}
 	results := campaignFromBaselines(t, campaign.Manifest{
 		StartTime: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), ReckonVersion: "another", Drill: drill, Plan: p,
-		Gate: &campaign.GateSpec{Component: "kubernetes", From: "v1.34.2", To: "v1.37.2"},
+		Gate: &campaign.GateSpec{Component: "kubernetes", OldVersion: "v1.34.2", NewVersion: "v1.37.2"},
 	})
 	code, stdout, stderr = inProcess(t, "gate", "--resume", "--results", results, "-o", "json", "--cache", t.TempDir())
-	if code != exit.Pass || !strings.Contains(stdout, `"outcome": "pass"`) || strings.Count(stdout, `"class": "unchanged"`) != 2 {
+	if code != exit.CodePass || !strings.Contains(stdout, `"outcome": "pass"`) || strings.Count(stdout, `"class": "unchanged"`) != 2 {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
-	if pages, _ := filepath.Glob(filepath.Join(results, "campaigns", "*", campaign.PageFile)); len(pages) == 0 {
+	if pages, _ := filepath.Glob(filepath.Join(results, "campaigns", "*", campaign.HTMLReportFile)); len(pages) == 0 {
 		t.Error("the gate's campaign has no page")
 	}
 }

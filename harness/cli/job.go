@@ -23,7 +23,7 @@ type jobFlags struct {
 var jobOnlyFlags = []string{"namespace", "image", "shards", "cpu", "arch"}
 
 func (f *jobFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.Context, "on", "", "run the cells in the pods of one Job, on the cluster of this context")
+	cmd.Flags().StringVar(&f.KubeContext, "on", "", "run the cells in the pods of one Job, on the cluster of this context")
 	cmd.Flags().StringVarP(&f.Namespace, "namespace", "n", "", "with --on: the Job's namespace (default: the one that is trusted for jobs)")
 	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: where nodes get the image that reckon build --image made")
 	cmd.Flags().IntVar(&f.Shards, "shards", 0, "with --on: how many pods")
@@ -62,7 +62,7 @@ func (f *jobFlags) check(given func(flag string) bool) error {
 	switch i := slices.IndexFunc(local, given); {
 	case i >= 0:
 		return fmt.Errorf("--on and --%s: that is for cells which this machine runs", local[i])
-	case f.Context == "":
+	case f.KubeContext == "":
 		return errors.New("--on: the context is missing")
 	case f.Image == "":
 		return errors.New("--image is missing: `reckon build --for DRILL --image FILE` makes one to push")

@@ -104,8 +104,8 @@ func (y *jobFixture) expectAllCells(c *command, cells int) {
 	y.must(json.Unmarshal([]byte(c.stdout.String()), &out))
 	seen := map[string]bool{}
 	for _, v := range out.Runs {
-		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Facts[recording.RanInKey], "pod reckon-") {
-			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Facts[recording.RanInKey])
+		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Facts[recording.RunLocationKey], "pod reckon-") {
+			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Facts[recording.RunLocationKey])
 		}
 	}
 	if len(out.Runs) != cells || len(seen) != cells {
@@ -116,15 +116,15 @@ func (y *jobFixture) expectAllCells(c *command, cells int) {
 func TestACampaignAsAJob(t *testing.T) {
 	y := newJobFixture(t)
 	y.start("trust", "-n", y.namespace, "--tier", "template").expectExit(0)
-	y.expectEnd(y.campaign(1, 1), exit.Refused, "this command needs jobs")
+	y.expectEnd(y.campaign(1, 1), exit.CodeRefused, "this command needs jobs")
 	y.start("trust", "-n", y.namespace, "--tier", "jobs").expectExit(0)
-	y.expectEnd(y.campaign(1, 1, "--kubernetes", "v1.33.4"), exit.Usage, "it lacks kubernetes v1.33.4")
-	y.expectEnd(y.campaign(1, 1, "--image", "No/Name"), exit.Usage, "InvalidImageName")
+	y.expectEnd(y.campaign(1, 1, "--kubernetes", "v1.33.4"), exit.CodeUsage, "it lacks kubernetes v1.33.4")
+	y.expectEnd(y.campaign(1, 1, "--image", "No/Name"), exit.CodeUsage, "InvalidImageName")
 
 	c := y.campaign(8, 1)
 	await.Until(t, "a pod", func() bool { return len(y.pods()) > 0 })
 	c.signal(syscall.SIGINT)
-	y.expectEnd(c, exit.Aborted)
+	y.expectEnd(c, exit.CodeAborted)
 
 	y.testLostLogs()
 	y.testLostPods()
@@ -135,7 +135,7 @@ func (y *jobFixture) testLostLogs() {
 	c := y.campaign(4, 2)
 	c.await("2 shards")
 	y.proxy.setDown(true)
-	c.expectExit(exit.Cleanup)
+	c.expectExit(exit.CodeCleanupFailed)
 	await.Until(y.t, "the end of both pods", func() bool {
 		all := y.pods()
 		return len(all) == 2 && all[0].Status.Phase == corev1.PodSucceeded && all[1].Status.Phase == corev1.PodSucceeded
@@ -147,9 +147,9 @@ func (y *jobFixture) testLostLogs() {
 	}
 	y.proxy.setDown(false)
 	c = y.reckon("--resume")
-	y.expectEnd(c, exit.Inconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
+	y.expectEnd(c, exit.CodeInconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
 	c = y.reckon("--resume")
-	y.expectEnd(c, exit.Pass)
+	y.expectEnd(c, exit.CodePass)
 	y.expectAllCells(c, 4)
 }
 
@@ -167,7 +167,7 @@ func (y *jobFixture) testLostPods() {
 			y.must(client.IgnoreNotFound(y.client.SubResource("eviction").Create(ctx, &pod, &policyv1.Eviction{})))
 		}
 	}
-	y.expectEnd(c, exit.Pass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
+	y.expectEnd(c, exit.CodePass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
 	if y.expectAllCells(c, 24); len(y.runDirs()) != before+24 {
 		y.t.Errorf("%d runs were filed", len(y.runDirs())-before)
 	}

@@ -28,7 +28,7 @@ func newJudge(a *app) *cobra.Command {
 as it is; a verdict that changed is said so. A recording that was cut or edited
 is refused.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid),
 		Example: examples("reckon judge results/runs/latest", "reckon judge results/runs/*-nightly-* -o junit"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -49,18 +49,18 @@ func (a *app) judge(dirs []string, output string) error {
 		run, err := engine.Judge(engine.RunDir(dir), engine.PredictFromHeader)
 		if err != nil {
 			progress.PrintError(a.Err, "refused: "+err.Error())
-			codes = append(codes, exit.Invalid)
+			codes = append(codes, exit.CodeInvalid)
 			continue
 		}
 		a.warnIfVerdictChanged(dir, run.Verdict)
 		runs = append(runs, run)
-		codes = append(codes, exit.ForOutcome(run.Verdict.Outcome))
+		codes = append(codes, exit.CodeForOutcome(run.Verdict.Outcome))
 	}
-	code := exit.Worst(codes)
+	code := exit.MostSevereCode(codes)
 	if err := errors.Join(a.print(runs, output, code), a.printSummary(runs, 0, output)); err != nil {
 		return err
 	}
-	if code == exit.Pass {
+	if code == exit.CodePass {
 		return nil
 	}
 	return &exit.Error{Code: code}
@@ -69,7 +69,7 @@ func (a *app) judge(dirs []string, output string) error {
 // checkRunDir returns a usage error if dir does not exist, so that a mistyped path is not reported
 // as an invalid run.
 func checkRunDir(dir string) error {
-	if slices.Contains(lookup.Embedded(), engine.RunDir(filepath.Clean(dir))) {
+	if slices.Contains(lookup.EmbeddedRecordings(), engine.RunDir(filepath.Clean(dir))) {
 		return nil
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
@@ -80,7 +80,7 @@ func checkRunDir(dir string) error {
 
 // warnIfVerdictChanged prints a warning if v differs from the verdict stored in dir.
 func (a *app) warnIfVerdictChanged(dir string, v judge.Verdict) {
-	old, err := bounded.ReadFile(engine.RunDir(dir).File(engine.VerdictFile), engine.MaxJSONSize)
+	old, err := bounded.ReadFile(engine.RunDir(dir).FilePath(engine.VerdictFile), engine.MaxJSONSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
@@ -103,7 +103,7 @@ func newReport(a *app) *cobra.Command {
 			}
 			run, err := engine.Judge(engine.RunDir(args[0]), engine.PredictFromHeader)
 			if err != nil {
-				return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %w", err)}
+				return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %w", err)}
 			}
 			switch output {
 			case "html":

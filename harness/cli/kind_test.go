@@ -27,11 +27,11 @@ func TestWithoutAContainerEngineOnlyKindIsRefused(t *testing.T) {
 	withoutEngine(t)
 	clusters := filepath.Join(t.TempDir(), "clusters")
 	code, _, stderr := inProcess(t, "cluster", "up", "--provider", "kind", "--clusters", clusters)
-	if code != exit.Invalid || !strings.Contains(stderr, "no container engine answers") {
+	if code != exit.CodeInvalid || !strings.Contains(stderr, "no container engine answers") {
 		t.Errorf("up: code %d, %s", code, stderr)
 	}
 	for _, args := range [][]string{{"clean"}, {"cluster", "list"}} {
-		if code, _, stderr := inProcess(t, append(args, "--clusters", clusters)...); code != exit.Pass {
+		if code, _, stderr := inProcess(t, append(args, "--clusters", clusters)...); code != exit.CodePass {
 			t.Errorf("%v: code %d, %s", args, code, stderr)
 		}
 	}
@@ -75,7 +75,7 @@ func TestUnavailableNodeImageIsUsageError(t *testing.T) {
 			args[1] = "scenario:" + args[1]
 		}
 		code, _, stderr := inProcess(t, args...)
-		if code != exit.Usage || !strings.Contains(stderr, "no image for the nodes: my/node:v9 is not here and cannot be pulled") {
+		if code != exit.CodeUsage || !strings.Contains(stderr, "no image for the nodes: my/node:v9 is not here and cannot be pulled") {
 			t.Errorf("%v: code %d, %s", args, code, stderr)
 		}
 	}
@@ -95,7 +95,7 @@ func TestInterruptedDoctorReportsNoResult(t *testing.T) {
 	var out, stderr bytes.Buffer
 	code := cli.Main(ctx, []string{"doctor", "--clusters", t.TempDir()},
 		cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
-	if code != exit.Aborted || !strings.Contains(stderr.String(), "interrupted") || strings.Contains(out.String(), "kind:") {
+	if code != exit.CodeAborted || !strings.Contains(stderr.String(), "interrupted") || strings.Contains(out.String(), "kind:") {
 		t.Errorf("code %d, %s\n%s", code, stderr.String(), out.String())
 	}
 }
@@ -112,10 +112,10 @@ func TestLeftoverKindClusterIsReportedWithoutEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, _ := inProcess(t, "cluster", "list", "--clusters", clusters)
-	if code != exit.Pass || !strings.Contains(stdout, "crashed  kind      creating  0 of 1") {
+	if code != exit.CodePass || !strings.Contains(stdout, "crashed  kind      creating  0 of 1") {
 		t.Errorf("list: code %d, %s", code, stdout)
 	}
-	if code, _, stderr := inProcess(t, "clean", "--clusters", clusters); code != exit.Cleanup ||
+	if code, _, stderr := inProcess(t, "clean", "--clusters", clusters); code != exit.CodeCleanupFailed ||
 		!strings.Contains(stderr, "cannot be removed") {
 		t.Errorf("clean: code %d, %s", code, stderr)
 	}

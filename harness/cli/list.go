@@ -58,7 +58,7 @@ func (a *app) list(all []listEntry, output string) error {
 	for _, l := range all {
 		rows = append(rows, []string{l.Name, l.Summary})
 	}
-	page.List(rows...)
+	page.PrintColumns(rows...)
 	return page.Err()
 }
 
@@ -119,14 +119,14 @@ func (a *app) printDescription(d scenarioDescription, needs string) error {
 	for _, p := range d.Parameters {
 		rows = append(rows, []string{p.Name, p.Type, p.Default, p.Bounds, p.Doc})
 	}
-	page.Table([]string{"PARAMETER", "TYPE", "DEFAULT", "BOUNDS", "MEANING"}, rows...)
+	page.PrintTable([]string{"PARAMETER", "TYPE", "DEFAULT", "BOUNDS", "MEANING"}, rows...)
 	if len(d.Guards) > 0 {
 		page.Text("", "")
 		rows = nil
 		for _, name := range slices.Sorted(maps.Keys(d.Guards)) {
 			rows = append(rows, []string{name, d.Guards[name]})
 		}
-		page.Table([]string{"GUARD", "MEANING"}, rows...)
+		page.PrintTable([]string{"GUARD", "MEANING"}, rows...)
 	}
 	return page.Err()
 }
@@ -139,8 +139,8 @@ func newDrills(a *app) *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			var all []listEntry
-			for _, name := range drills.Shipped() {
-				d, err := drills.LoadShipped(name)
+			for _, name := range drills.BuiltInNames() {
+				d, err := drills.LoadBuiltIn(name)
 				if err != nil {
 					return err
 				}

@@ -52,13 +52,13 @@ func (a *app) journalDir() (string, error) {
 // newLiveDrill returns a drill for a Rollout on an existing cluster. It does not contact the
 // cluster.
 func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
-	namespace, name, ok := strings.Cut(o.Rollout, "/")
+	namespace, name, ok := strings.Cut(o.RolloutPath, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
 		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q",
-			o.Rollout))
+			o.RolloutPath))
 	}
-	o.Rollout, o.Versions = "", nil // both are read from the cluster later
-	p, err := lookup.Plan(ctx, arg, o)
+	o.RolloutPath, o.Versions = "", nil // both are read from the cluster later
+	p, err := lookup.PlanDrill(ctx, arg, o)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 	journals, err := a.journalDir()
 	return &livedrill.Drill{
 		Run: livewatch.Run{Site: livewatch.Site{Namespace: namespace}, Drill: p.Drill,
-			Cell: fmt.Sprintf("%s[%s/%s]", cell.Scenario, namespace, name), Guards: cell.Guards, Gate: cell.Gate,
+			Cell: fmt.Sprintf("%s[%s/%s]", cell.Scenario, namespace, name), GuardLimits: cell.GuardLimits, Gate: cell.Gate,
 			ProductionReplicas: params.ProductionReplicas, ReckonVersion: ownVersion()},
 		Name: name, Script: params.Script, JournalDir: journals,
 	}, err
@@ -82,7 +82,7 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 
 // loadLiveDrill loads a drill for the Rollout that --rollout names, and the tier needed to run it.
 func (a *app) loadLiveDrill(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
-	if o.Rollout == "" {
+	if o.RolloutPath == "" {
 		return nil, "", exit.UsageError(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
 	}
 	d, err := a.newLiveDrill(ctx, arg, o)
@@ -104,7 +104,7 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 		return a.printRBAC(f.rbac, slices.Concat(livedrill.RequiredPermissions(d.Namespace, d.Name, d.Script),
 			d.OptionalPermissions(), d.ControllerPermissions(f.rbac.controllerNamespace)))
 	}
-	if d.Site, d.Version, err = a.openNamespace(ctx, f.contextFlags, d.Namespace, trust.Watch, o.Versions); err != nil {
+	if d.Site, d.ArgoRolloutsVersion, err = a.openNamespace(ctx, f.contextFlags, d.Namespace, trust.TierWatch, o.Versions); err != nil {
 		return err
 	}
 	p, err := d.Plan(ctx)
@@ -123,7 +123,7 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 	}
 	var prerequisites []string
 	if !d.Access.Tier.Allows(tier) {
-		prerequisites = append(prerequisites, "raise the tier: "+trust.CommandLine(f.context, d.Namespace, tier))
+		prerequisites = append(prerequisites, "raise the tier: "+trust.TrustCommand(f.context, d.Namespace, tier))
 	}
 	for _, r := range missing {
 		prerequisites = append(prerequisites, "grant "+r.String()+" (-o role prints the RBAC objects)")
@@ -134,7 +134,7 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	page := a.page()
 	page.Text("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill,
-		p.Rollout, p.Context, p.Server, p.Replicas, p.Version, p.Template))
+		p.Rollout, p.Context, p.Server, p.Replicas, p.ArgoRolloutsVersion, p.PodTemplateHash))
 	page.Text("", "")
 	var rows [][]string
 	for i, s := range p.Moves {
@@ -142,21 +142,21 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 		if s.Skipped {
 			takes = "skipped"
 		}
-		rows = append(rows, []string{s.Title(i), s.By, s.Writes, takes, describeStateAfterCrash(s.IfInterrupted)})
+		rows = append(rows, []string{s.Title(i), s.By, s.WrittenField, takes, describeStateAfterCrash(s.StateIfInterrupted)})
 	}
-	page.Table([]string{"MOVE", "MADE BY", "WRITES", "TAKES", "LEFT IF RECKON DIES THEN"}, rows...)
+	page.PrintTable([]string{"MOVE", "MADE BY", "WRITES", "TAKES", "LEFT IF RECKON DIES THEN"}, rows...)
 	page.Text("", "")
 	page.Text("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
 		"Pod start-up, analyses, moves that you make and the restore add to that.", p.Duration()))
 	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.Skipped }) {
 		page.Text("", "skipped: the update will have finished by then. The move is made only if it has not.")
 	}
-	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.Until != nil }) {
+	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.UntilCanaryWeight != nil }) {
 		page.Text("", "until: the report shows the weight that was reached, which can be higher.")
 	}
 	page.Text("", "")
 	head, rows := []string{"GUARD", "LIMIT"}, nil
-	for i, w := range p.Worst {
+	for i, w := range p.GuardForecasts {
 		row := []string{w.Guard, formatNumber(w.Limit)}
 		for _, at := range w.Points {
 			if i == 0 {
@@ -166,19 +166,19 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 		}
 		rows = append(rows, row)
 	}
-	page.Table(head, rows...)
-	if len(p.Worst) > 0 {
-		for _, at := range p.Worst[0].Points[1:] {
+	page.PrintTable(head, rows...)
+	if len(p.GuardForecasts) > 0 {
+		for _, at := range p.GuardForecasts[0].Points[1:] {
 			page.Text("", fmt.Sprintf("%d replicas: %s", at.Replicas, at.Reason))
 		}
 	}
 	page.Text("", "")
-	for _, w := range p.Writes {
+	for _, w := range p.AllowedWrites {
 		page.Text("", "writes: "+w.String())
 	}
-	page.Text("", "others who write to it: "+strings.Join(p.Managers, ", "))
+	page.Text("", "others who write to it: "+strings.Join(p.OtherFieldManagers, ", "))
 	page.Text("", "restore: after the last move or a stop, Reckon undoes its own changes to the spec, and may promote the original version")
-	page.Text("", "to stop the drill: "+p.Stop)
+	page.Text("", "to stop the drill: "+p.StopCommand)
 	for _, n := range p.Notes {
 		page.Text("", "note: "+n)
 	}
@@ -193,15 +193,15 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 func formatNumber(v float64) string { return strconv.FormatFloat(v, 'g', 4, 64) }
 
 func describeStateAfterCrash(r livedrill.SteadyState) string {
-	text := fmt.Sprintf("%s has all traffic", r.Stable)
+	text := fmt.Sprintf("%s has all traffic", r.StableHash)
 	switch {
 	case r.Aborted:
-		text = fmt.Sprintf("%s has all traffic, the update to %s is aborted", r.Stable, r.Desired)
-	case r.Stable != r.Desired:
-		text = fmt.Sprintf("%s has %d %%, %s the rest, until somebody promotes", r.Desired, r.Weight, r.Stable)
+		text = fmt.Sprintf("%s has all traffic, the update to %s is aborted", r.StableHash, r.DesiredHash)
+	case r.StableHash != r.DesiredHash:
+		text = fmt.Sprintf("%s has %d %%, %s the rest, until somebody promotes", r.DesiredHash, r.CanaryWeight, r.StableHash)
 	}
-	if len(r.Unsafe) > 0 {
-		text += "; UNSAFE: " + strings.Join(r.Unsafe, ", ")
+	if len(r.ExceededGuards) > 0 {
+		text += "; UNSAFE: " + strings.Join(r.ExceededGuards, ", ")
 	}
 	return text
 }
@@ -209,44 +209,44 @@ func describeStateAfterCrash(r livedrill.SteadyState) string {
 // runLiveDrill runs a drill on an existing cluster, provided that its plan has the hash in --plan.
 func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f *runFlags) error {
 	if f.planHash == "" {
-		return &exit.Error{Code: exit.Refused,
+		return &exit.Error{Code: exit.CodeRefused,
 			Err: errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
 	}
 	d, tier, err := a.loadLiveDrill(ctx, arg, f.Overrides, f.allowDrift)
 	if err != nil {
 		return err
 	}
-	if d.Site, d.Version, err = a.openNamespace(ctx, live, d.Namespace, tier, f.Versions); err != nil {
+	if d.Site, d.ArgoRolloutsVersion, err = a.openNamespace(ctx, live, d.Namespace, tier, f.Versions); err != nil {
 		return err
 	}
-	d.Results, d.Logf = f.results, a.newStatus().Printf
+	d.ResultsDir, d.Logf = f.results, a.newStatus().Printf
 	result, playErr := d.Execute(ctx, f.planHash)
 	if _, refused := errors.AsType[*trust.RefusalError](playErr); refused {
-		return &exit.Error{Code: exit.Refused, Err: playErr}
+		return &exit.Error{Code: exit.CodeRefused, Err: playErr}
 	}
 	var codes []int
 	if result.Run.Verdict.Outcome != "" {
-		codes = append(codes, exit.ForOutcome(result.Run.Verdict.Outcome))
+		codes = append(codes, exit.CodeForOutcome(result.Run.Verdict.Outcome))
 	}
 	if playErr != nil {
 		codes = append(codes, liveDrillExitCode(ctx, playErr))
 	}
-	code := exit.Worst(codes)
+	code := exit.MostSevereCode(codes)
 	err = a.printLiveRun(result, f.output, code)
-	if livedrill.IsStop(playErr) {
+	if livedrill.IsDeliberateStop(playErr) {
 		progress.PrintError(a.Err, "stopped: "+playErr.Error())
 	} else if playErr != nil {
 		progress.PrintError(a.Err, playErr.Error())
 	}
-	if result.Restored != "" {
+	if result.RestoredState != "" {
 		// Other formats are read by programs, and must stay alone on standard output.
 		to := a.Err
 		if f.output == "text" {
 			to = a.Out
 		}
-		fmt.Fprintln(to, report.Sanitize(result.Restored))
+		fmt.Fprintln(to, report.Sanitize(result.RestoredState))
 	}
-	if err != nil || code == exit.Pass {
+	if err != nil || code == exit.CodePass {
 		return err
 	}
 	return &exit.Error{Code: code}
@@ -269,19 +269,19 @@ func (a *app) printLiveRun(result livedrill.Result, output string, code int) err
 
 // liveDrillExitCode returns the exit code of a drill that ended early with err.
 func liveDrillExitCode(ctx context.Context, err error) int {
-	_, ended := errors.AsType[*livedrill.EndedError](err)
+	_, ended := errors.AsType[*livedrill.EndedEarlyError](err)
 	switch {
 	case cluster.AsCleanupError(err) != nil:
-		return exit.Cleanup
+		return exit.CodeCleanupFailed
 	case ended || ctx.Err() != nil:
-		return exit.Aborted
+		return exit.CodeAborted
 	}
-	return exit.Invalid
+	return exit.CodeInvalid
 }
 
 // cleanLiveCluster reverts the changes that drills left on an existing cluster.
 func (a *app) cleanLiveCluster(ctx context.Context, f contextFlags) error {
-	access, err := a.openTrusted(ctx, f, trust.Request{Context: f.context, Tier: trust.Watch})
+	access, err := a.openTrusted(ctx, f, trust.AccessRequest{Context: f.context, Tier: trust.TierWatch})
 	if err != nil {
 		return err
 	}
@@ -289,7 +289,7 @@ func (a *app) cleanLiveCluster(ctx context.Context, f contextFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	left, err := livedrill.LoadJournals(dir, access.UID)
+	left, err := livedrill.LoadJournals(dir, access.KubeSystemUID)
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -297,22 +297,22 @@ func (a *app) cleanLiveCluster(ctx context.Context, f contextFlags) error {
 		fmt.Fprintf(a.Out, "no drill left anything on %s\n", access.Context)
 		return nil
 	}
-	err = livedrill.Clean(ctx, left, func(j *livedrill.Journal) (*livedrill.Drill, error) {
+	err = livedrill.UndoUnfinishedDrills(ctx, left, func(j *livedrill.Journal) (*livedrill.Drill, error) {
 		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(),
-			trust.Request{Context: f.context, Namespace: j.Namespace, Tier: trust.Template})
+			trust.AccessRequest{Context: f.context, Namespace: j.Namespace, Tier: trust.TierTemplate})
 		return &livedrill.Drill{
 			Run: livewatch.Run{Site: livewatch.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock},
-				Version: j.Version, Logf: func(format string, args ...any) {
+				ArgoRolloutsVersion: j.ArgoRolloutsVersion, Logf: func(format string, args ...any) {
 					fmt.Fprintf(a.Out, format+"\n", args...)
 				}},
-			Name: j.Name, JournalDir: dir,
+			Name: j.RolloutName, JournalDir: dir,
 		}, err
 	})
 	if _, refused := errors.AsType[*trust.RefusalError](err); refused {
-		return &exit.Error{Code: exit.Refused, Err: err}
+		return &exit.Error{Code: exit.CodeRefused, Err: err}
 	}
 	if err != nil {
-		return &exit.Error{Code: exit.Cleanup, Err: err}
+		return &exit.Error{Code: exit.CodeCleanupFailed, Err: err}
 	}
 	return nil
 }

@@ -203,7 +203,7 @@ func (s *shop) awaitPlannedState(p livedrill.Plan, found string) (writes int) {
 	s.t.Helper()
 	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
 		writes = min(len(s.writes()), len(p.Moves))
-		return inPlannedState(ro, p.Moves[writes-1].IfInterrupted, found)
+		return inPlannedState(ro, p.Moves[writes-1].StateIfInterrupted, found)
 	})
 	s.t.Logf("left after write %d", writes)
 	return writes
@@ -219,8 +219,8 @@ func inPlannedState(ro *v1alpha1.Rollout, want livedrill.SteadyState, found stri
 		weight = int(ro.Status.Canary.Weights.Canary.Weight)
 	}
 	rest := ro.Status.Phase == v1alpha1.RolloutPhaseHealthy || ro.Status.Phase == v1alpha1.RolloutPhasePaused
-	return rest && is(ro.Status.StableRS, want.Stable) && is(ro.Status.CurrentPodHash, want.Desired) &&
-		weight == want.Weight && ro.Status.Abort == want.Aborted
+	return rest && is(ro.Status.StableRS, want.StableHash) && is(ro.Status.CurrentPodHash, want.DesiredHash) &&
+		weight == want.CanaryWeight && ro.Status.Abort == want.Aborted
 }
 
 // testConnectionLost checks that a drill that loses its connection exits and reports what remains,

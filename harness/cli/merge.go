@@ -24,7 +24,7 @@ a campaign's own directory. Runs are copied below RESULTS and judged anew.
 Every cell must be there once, of the same plan. What lacks is named, and can be
 run here: ` + "`reckon run --resume`" + `.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted),
 		Example: examples("reckon merge shards/*", "reckon merge results -o markdown"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -44,9 +44,10 @@ func (a *app) merge(ctx context.Context, paths []string, f *runFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	missing, err := campaign.FindMissing(pieces)
+	missing, err := campaign.FindMissingShardsOrCells(pieces)
 	if err != nil {
-		return &exit.Error{Code: exit.Inconclusive, Err: fmt.Errorf("%w. Name those that belong together, by their own directories", err)}
+		return &exit.Error{Code: exit.CodeInconclusive,
+			Err: fmt.Errorf("%w. Name those that belong together, by their own directories", err)}
 	}
 	w, err := a.newExecutor(f)
 	if err != nil {

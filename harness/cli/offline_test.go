@@ -60,7 +60,7 @@ func TestOutputsMatchTheirGoldenFiles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, strings.Fields(args)...)
-			if code != exit.Pass || stderr != "" {
+			if code != exit.CodePass || stderr != "" {
 				t.Fatalf("code %d, %s", code, stderr)
 			}
 			golden.Check(t, name+".golden", []byte(stdout))
@@ -222,16 +222,16 @@ func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 	t.Parallel()
 	code, _, stderr := inProcess(t, "plan", "single-replica-restart", "--provider", "kind")
 	const want = "this is the drill single-replica-restart, and the scenario of that name can run so: scenario:single-replica-restart"
-	if code != exit.Usage || !strings.Contains(stderr, want) {
+	if code != exit.CodeUsage || !strings.Contains(stderr, want) {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 	code, stdout, stderr := inProcess(t, "plan", "scenario:single-replica-restart", "--provider", "kind")
-	if code != exit.Pass || !strings.Contains(stdout, "drill single-replica-restart: 1 cell") {
+	if code != exit.CodePass || !strings.Contains(stdout, "drill single-replica-restart: 1 cell") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 	code, _, stderr = inProcess(t, "plan", "single-replica-restart", "--provider", "kind", "--set", "flap=true",
 		"--set", "minReadySeconds=4")
-	if code != exit.Usage || strings.Contains(stderr, "scenario:") {
+	if code != exit.CodeUsage || strings.Contains(stderr, "scenario:") {
 		t.Errorf("what the scenario cannot do either: code %d, %s", code, stderr)
 	}
 }
@@ -239,7 +239,7 @@ func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 func TestGroupsPrintTheirHelp(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{nil, {"cluster"}} {
-		if code, stdout, stderr := inProcess(t, args...); code != exit.Pass || !strings.Contains(stdout, "Available Commands") ||
+		if code, stdout, stderr := inProcess(t, args...); code != exit.CodePass || !strings.Contains(stdout, "Available Commands") ||
 			stderr != "" {
 			t.Errorf("%q: code %d, %s%s", args, code, stdout, stderr)
 		}
@@ -263,7 +263,7 @@ func TestSchemaIsThatOfTheDrills(t *testing.T) {
 	}
 	var escaped bytes.Buffer
 	json.HTMLEscape(&escaped, got.Bytes())
-	if code != exit.Pass || stderr != "" || escaped.String() != string(want) {
+	if code != exit.CodePass || stderr != "" || escaped.String() != string(want) {
 		t.Errorf("code %d, %s, schema\n%s\nwant\n%s", code, stderr, escaped.String(), want)
 	}
 }
@@ -271,7 +271,7 @@ func TestSchemaIsThatOfTheDrills(t *testing.T) {
 func TestVersionNamesEveryComponent(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "version")
-	if code != exit.Pass || !strings.HasPrefix(stdout, "reckon ") || !strings.Contains(stdout, runtime.Version()) {
+	if code != exit.CodePass || !strings.HasPrefix(stdout, "reckon ") || !strings.Contains(stdout, runtime.Version()) {
 		t.Errorf("code %d, %s", code, stdout)
 	}
 	for _, c := range toolchain.Catalogue() {
@@ -302,7 +302,7 @@ func runDir(t *testing.T, facts ...recording.Record) string {
 		RunID: "20261129T212545Z-default-1", Drill: "default", Cell: "rollback-window", Repetition: 1,
 		Scenario: "rollback-window", Params: json.RawMessage(`{"replicas":4}`),
 		Components: []recording.Component{{Name: "argo-rollouts", Version: "v1.8.2"}}, Cluster: recording.Cluster{Provider: "embedded"},
-		Gate: map[string]string{"claims": "fail", "guards": "report"},
+		GateModes: map[string]string{"claims": "fail", "guards": "report"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -327,7 +327,7 @@ func dirWith(t *testing.T, file []byte) string {
 	return dir
 }
 
-var fault = recording.Record{T: 5e8, Fault: &recording.Fault{What: "kwok", Detail: "exited with status 1"}}
+var fault = recording.Record{ReceivedNS: 5e8, Fault: &recording.Fault{FailedPart: "kwok", Detail: "exited with status 1"}}
 
 func TestJudgeRefusesCorruptRecordings(t *testing.T) {
 	t.Parallel()
@@ -347,12 +347,12 @@ func TestJudgeRefusesCorruptRecordings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, "judge", c.dir)
-			if code != exit.Invalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") ||
+			if code != exit.CodeInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") ||
 				!strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 				t.Errorf("code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}
 			code, stdout, stderr = inProcess(t, "report", c.dir)
-			if code != exit.Invalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") {
+			if code != exit.CodeInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") {
 				t.Errorf("report: code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}
 		})
@@ -363,7 +363,7 @@ func TestAMistypedRunDirectoryIsAUsageError(t *testing.T) {
 	t.Parallel()
 	for _, verb := range []string{"judge", "report"} {
 		code, stdout, stderr := inProcess(t, verb, filepath.Join(t.TempDir(), "no"))
-		if code != exit.Usage || stdout != "" || !strings.HasSuffix(stderr, "is no run directory\n") {
+		if code != exit.CodeUsage || stdout != "" || !strings.HasSuffix(stderr, "is no run directory\n") {
 			t.Errorf("%s: code %d\nstdout %s\nstderr %s", verb, code, stdout, stderr)
 		}
 	}
@@ -378,10 +378,10 @@ func TestJudgeEndsWithTheWorstCode(t *testing.T) {
 		outcome string
 		runs    int
 	}{
-		"an empty recording":          {[]string{empty}, exit.Inconclusive, "inconclusive", 1},
-		"a recording with a fault":    {[]string{faulty}, exit.Invalid, "invalid", 1},
-		"both":                        {[]string{empty, faulty}, exit.Invalid, "invalid", 2},
-		"one of two cannot be judged": {[]string{t.TempDir(), empty}, exit.Invalid, "inconclusive", 1},
+		"an empty recording":          {[]string{empty}, exit.CodeInconclusive, "inconclusive", 1},
+		"a recording with a fault":    {[]string{faulty}, exit.CodeInvalid, "invalid", 1},
+		"both":                        {[]string{empty, faulty}, exit.CodeInvalid, "invalid", 2},
+		"one of two cannot be judged": {[]string{t.TempDir(), empty}, exit.CodeInvalid, "inconclusive", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -427,7 +427,7 @@ func TestReportFormats(t *testing.T) {
 		"text": "INVALID", "json": `"outcome": "invalid"`, "markdown": "| ", "html": "<!doctype html>", "junit": "<testsuite",
 	} {
 		code, stdout, stderr := inProcess(t, "report", "--format", format, dir)
-		if code != exit.Pass || stderr != "" || !strings.Contains(strings.ToLower(stdout), strings.ToLower(want)) {
+		if code != exit.CodePass || stderr != "" || !strings.Contains(strings.ToLower(stdout), strings.ToLower(want)) {
 			t.Errorf("%s: code %d, %s, %.200s", format, code, stderr, stdout)
 		}
 	}

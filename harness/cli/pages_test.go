@@ -140,8 +140,8 @@ func drillsPage(t *testing.T, w io.Writer) {
 	fmt.Fprintf(w, "# Shipped drills\n\n`reckon run NAME` runs one, `reckon plan NAME` says what that would be. Each is a [drill file](drills.md) to copy from.\n%s\n\n",
 		generatedNotice)
 	fmt.Fprint(w, "| drill | plays | runs | on |\n|---|---|---:|---|\n")
-	for _, name := range drills.Shipped() {
-		d, err := drills.LoadShipped(name)
+	for _, name := range drills.BuiltInNames() {
+		d, err := drills.LoadBuiltIn(name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,7 +151,7 @@ func drillsPage(t *testing.T, w io.Writer) {
 		}
 		runs := 0
 		for _, c := range p.Cells {
-			runs += c.Repeat
+			runs += c.Repetitions
 		}
 		fmt.Fprintf(w, "| [`%s`](../drills/%s.yaml) | %s | %d | %s |\n", name, name, escapeCell(d.Metadata.Summary),
 			runs, p.Cells[0].Provider)

@@ -43,7 +43,7 @@ func TestPatchedControllerBreaksClaims(t *testing.T) {
 		if c.ID != "weights" {
 			continue
 		}
-		if c.Status != judge.Broken || !strings.HasPrefix(c.Observed, "0 → 50") || len(c.Objects) == 0 ||
+		if c.Status != judge.StatusBroken || !strings.HasPrefix(c.Observed, "0 → 50") || len(c.Objects) == 0 ||
 			!strings.Contains(c.Objects[0], "virtualservices.networking.istio.io/drill@") {
 			t.Fatalf("claim weights: %+v", c)
 		}
@@ -54,7 +54,7 @@ func TestPatchedControllerBreaksClaims(t *testing.T) {
 		}
 	}
 	for _, c := range v.Components {
-		if c.Name == "argo-rollouts" && (c.Source != "directory" || c.Base != patchedVersion) {
+		if c.Name == "argo-rollouts" && (c.Source != "directory" || c.BaseRelease != patchedVersion) {
 			t.Errorf("component: %+v", c)
 		}
 	}
@@ -132,7 +132,7 @@ func TestAVersionThatDoesNotStartBreaksAClaim(t *testing.T) {
 	v := wantVerdict(t, p.runDirs()[0], judge.Fail)
 	for _, c := range v.Claims {
 		starts := strings.HasPrefix(c.ID, "starts ")
-		if starts != (c.Status == judge.Broken) && !strings.HasPrefix(c.ID, "lives ") {
+		if starts != (c.Status == judge.StatusBroken) && !strings.HasPrefix(c.ID, "lives ") {
 			t.Errorf("claim %s: %s, observed %s", c.ID, c.Status, c.Observed)
 		}
 		if starts && !strings.Contains(c.Why, "does not like its configuration") {

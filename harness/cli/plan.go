@@ -38,7 +38,7 @@ is written, and read access is enough. -o role prints the RBAC objects for the r
 			if live.context != "" || output == roleOutput {
 				return a.planLiveDrill(cmd.Context(), args[0], live, o, output)
 			}
-			p, err := lookup.Plan(cmd.Context(), args[0], o)
+			p, err := lookup.PlanDrill(cmd.Context(), args[0], o)
 			if err != nil {
 				return err
 			}
@@ -88,10 +88,11 @@ func (a *app) printPlan(p *plan.Plan) error {
 	page.Text("", "")
 	var rows [][]string
 	for _, c := range p.Cells {
-		rows = append(rows, []string{c.Name, strings.Join(c.Components(), ", "), c.Provider, clusterOf(c), strconv.Itoa(c.Repeat),
+		rows = append(rows, []string{c.Name, strings.Join(c.DescribeComponents(), ", "), c.Provider, clusterOf(c),
+			strconv.Itoa(c.Repetitions),
 			c.ExpectedDuration().Round(time.Second).String(), fmt.Sprintf("claims %s, guards %s", c.Gate.Claims, c.Gate.Guards)})
 	}
-	page.Table([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "EXPECTED", "GATE"}, rows...)
+	page.PrintTable([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "EXPECTED", "GATE"}, rows...)
 	page.Text("", "")
 	for _, note := range planVersionNotes(p) {
 		page.Text("note: ", note)

@@ -51,7 +51,7 @@ func TestCommandsOnMacOS(t *testing.T) {
 			if !refused {
 				return
 			}
-			if exitErr, ok := errors.AsType[*exit.Error](err); !ok || exitErr.Code != exit.Usage ||
+			if exitErr, ok := errors.AsType[*exit.Error](err); !ok || exitErr.Code != exit.CodeUsage ||
 				!strings.HasSuffix(err.Error(), "\n"+docker+line) {
 				t.Errorf("want exit code 2 and the docker command: %v", err)
 			}
@@ -66,7 +66,8 @@ func TestDoctorOnMacOSPointsToTheImage(t *testing.T) {
 	t.Parallel()
 	out, err := runOnMacOS(t, []string{"doctor"})
 	exitErr, ok := errors.AsType[*exit.Error](err)
-	if !ok || exitErr.Code != exit.Invalid || !strings.Contains(out, "localhost/reckon run default") || strings.Contains(out, "memory") {
+	if !ok || exitErr.Code != exit.CodeInvalid || !strings.Contains(out, "localhost/reckon run default") ||
+		strings.Contains(out, "memory") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
@@ -82,7 +83,7 @@ func TestDockerRunQuotesArguments(t *testing.T) {
 func TestJobsRunOnThisArchitectureByDefault(t *testing.T) {
 	t.Parallel()
 	for flag, want := range map[string]string{"": runtime.GOARCH, "arm64": "arm64", "any": ""} {
-		f := jobFlags{JobSpec: campaign.JobSpec{Context: "ci", Image: "reckon", Shards: 1, Arch: flag}, cpu: "1"}
+		f := jobFlags{JobSpec: campaign.JobSpec{KubeContext: "ci", Image: "reckon", Shards: 1, Arch: flag}, cpu: "1"}
 		if err := f.check(func(name string) bool { return name == "on" }); err != nil || f.Arch != want {
 			t.Errorf("--arch %q selects %q, want %q: %v", flag, f.Arch, want, err)
 		}

@@ -37,7 +37,7 @@ func newPredict(a *app) *cobra.Command {
 			if slices.Contains(scenarios.Names(), name) { // prefer the scenario to a drill of the same name
 				name = drills.ScenarioPrefix + name
 			}
-			p, err := lookup.Plan(cmd.Context(), name, o)
+			p, err := lookup.PlanDrill(cmd.Context(), name, o)
 			if err != nil {
 				return err
 			}
@@ -82,12 +82,12 @@ type guardPrediction struct {
 func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 	var keys []cellPrediction
 	for _, c := range p.Cells {
-		s, params, err := c.Load()
+		s, params, err := c.LoadScenario()
 		if err != nil {
 			return exit.UsageError(err)
 		}
 		in := scenario.Input{Versions: plan.ModelVersions(c.Versions),
-			Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards}
+			Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits}
 		prediction, err := scenario.Predict(s, params, in)
 		if err != nil {
 			return exit.UsageError(err)
@@ -150,10 +150,10 @@ func printPrediction(page *report.Printer, k cellPrediction, c plan.Cell, basis 
 	if len(k.Notes) > 0 || !k.tablesFirst {
 		page.Text("", "")
 	}
-	page.Table([]string{"CLAIM", "PREDICTED", "MEANING"}, rows...)
+	page.PrintTable([]string{"CLAIM", "PREDICTED", "MEANING"}, rows...)
 	if len(k.Guards) > 0 {
 		page.Text("", "")
-		page.Table([]string{"GUARD", "LIMIT", "PREDICTED WORST", "MEANING"}, guardRows(k.Guards)...)
+		page.PrintTable([]string{"GUARD", "LIMIT", "PREDICTED WORST", "MEANING"}, guardRows(k.Guards)...)
 	}
 	for _, t := range k.turns {
 		page.Text(t.Guard+": ", t.String())
@@ -167,7 +167,7 @@ func printTables(page *report.Printer, tables []judge.Table) {
 	for _, t := range tables {
 		page.Text("", "")
 		page.Text("", t.Title)
-		page.Table(strings.Split(strings.ToUpper(strings.Join(t.Head, "\t")), "\t"), t.Rows...)
+		page.PrintTable(strings.Split(strings.ToUpper(strings.Join(t.Head, "\t")), "\t"), t.Rows...)
 	}
 }
 
@@ -189,7 +189,7 @@ func guardRows(guards []guardPrediction) [][]string {
 // describeVersions lists a cell's component versions. It omits Kubernetes if the cell tests Argo
 // Rollouts.
 func describeVersions(c plan.Cell) string {
-	out := slices.DeleteFunc(c.Components(), func(text string) bool {
+	out := slices.DeleteFunc(c.DescribeComponents(), func(text string) bool {
 		return strings.HasPrefix(text, scenario.Kubernetes+" ") && c.Versions[scenario.ArgoRollouts] != ""
 	})
 	return strings.Join(out, ", ")

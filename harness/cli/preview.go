@@ -37,7 +37,7 @@ func uncachedComponents(b *toolchain.Builder, cells []plan.Cell) []toolchain.Req
 	var out []toolchain.Request
 	for _, c := range cells {
 		for _, req := range engine.BuildRequests(c) {
-			if !slices.Contains(out, req) && !b.Cached(req) {
+			if !slices.Contains(out, req) && !b.IsCached(req) {
 				out = append(out, req)
 			}
 		}
@@ -50,8 +50,8 @@ func describeBuildWait(missing []toolchain.Request, processors int) string {
 	var names []string
 	var compiling time.Duration
 	for _, req := range missing {
-		c := toolchain.ByName(req.Component)
-		names = append(names, req.Component+" "+cmp.Or(req.Dir, req.Version, c.Default))
+		c := toolchain.ComponentByName(req.Component)
+		names = append(names, req.Component+" "+cmp.Or(req.SourceDir, req.Version, c.Default))
 		compiling += c.CompileTime
 	}
 	return fmt.Sprintf("%s: minutes where they are downloaded, up to about %s where they are compiled",

@@ -26,11 +26,11 @@ func TestPreviewPredictions(t *testing.T) {
 			t.Parallel()
 			var out, printed strings.Builder
 			a := &app{IO: IO{Out: &out, Err: &printed, Clock: clock.RealClock{}}, quiet: c.quiet}
-			p, err := lookup.Plan(t.Context(), c.drill, plan.Overrides{})
+			p, err := lookup.PlanDrill(t.Context(), c.drill, plan.Overrides{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			a.previewPredictions(&toolchain.Builder{Cache: t.TempDir()}, a.newStatus(), p.Cells)
+			a.previewPredictions(&toolchain.Builder{CacheDir: t.TempDir()}, a.newStatus(), p.Cells)
 			if out.String() != "" || len(c.want) == 0 && printed.String() != "" {
 				t.Errorf("on standard output %q, beside it %q", out.String(), printed.String())
 			}

@@ -24,7 +24,7 @@ func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
 	root := t.TempDir()
 	reported := func(name string) engine.RunDir {
 		dir := engine.RunDir(filepath.Join(root, name))
-		if err := errors.Join(os.MkdirAll(string(dir), 0o755), os.WriteFile(dir.File(engine.HTMLFile), nil, 0o644)); err != nil {
+		if err := errors.Join(os.MkdirAll(string(dir), 0o755), os.WriteFile(dir.FilePath(engine.HTMLFile), nil, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 		return dir
@@ -69,7 +69,7 @@ func TestRunsWithoutVerdictAreReported(t *testing.T) {
 		var out strings.Builder
 		a := &app{IO: IO{Out: &out, Err: io.Discard}}
 		err := a.printResults(results, output, "")
-		if code, ok := errors.AsType[*exit.Error](err); !ok || code.Code != exit.Invalid {
+		if code, ok := errors.AsType[*exit.Error](err); !ok || code.Code != exit.CodeInvalid {
 			t.Errorf("%s: %v", output, err)
 		}
 		if !strings.Contains(out.String(), want) {
@@ -94,8 +94,8 @@ func TestRunsThatWereNotBegunAreCounted(t *testing.T) {
 
 func TestEachCachedVersionIsListedOnce(t *testing.T) {
 	t.Parallel()
-	got := cachedVersions([]toolchain.Artifact{{Version: "v1", Size: 3 << 20}, {Version: "v2", Size: 1 << 20},
-		{Version: "v1", Size: 2 << 20}})
+	got := cachedVersions([]toolchain.Artifact{{Version: "v1", SizeBytes: 3 << 20}, {Version: "v2", SizeBytes: 1 << 20},
+		{Version: "v1", SizeBytes: 2 << 20}})
 	if want := []string{"v1 (5 MB)", "v2 (1 MB)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -104,13 +104,13 @@ func TestEachCachedVersionIsListedOnce(t *testing.T) {
 func TestAReportThatCouldNotBeWrittenIsNotNamed(t *testing.T) {
 	t.Parallel()
 	dir := engine.RunDir(t.TempDir())
-	if got, want := executor.ReportLine(dir), "report: none could be written in "+string(dir); got != want {
+	if got, want := executor.FormatReportPath(dir), "report: none could be written in "+string(dir); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if err := os.WriteFile(dir.File(engine.HTMLFile), nil, 0o644); err != nil {
+	if err := os.WriteFile(dir.FilePath(engine.HTMLFile), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := executor.ReportLine(dir), "report: "+dir.File(engine.HTMLFile); got != want {
+	if got, want := executor.FormatReportPath(dir), "report: "+dir.FilePath(engine.HTMLFile); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -42,7 +42,7 @@ func (a *app) printRBAC(f rbacFlags, permissions []trust.Permission) error {
 		}
 		subject = &parsed
 	}
-	text, err := trust.RBAC(permissions, subject)
+	text, err := trust.RBACManifests(permissions, subject)
 	fmt.Fprint(a.Out, text)
 	return err
 }

@@ -43,13 +43,13 @@ func completedCampaign(t *testing.T, change func(m *campaign.Manifest)) string {
 func campaignFromBaselines(t *testing.T, m campaign.Manifest) string {
 	t.Helper()
 	results := t.TempDir()
-	c, err := campaign.Begin(results, m, m.Plan.Cells)
+	c, err := campaign.CreateAndLock(results, m, m.Plan.Cells)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Release()
+	c.Unlock()
 	for _, cell := range m.Plan.Cells {
-		of := engine.RunPlan{Campaign: c.ID, Repetition: 1, Cell: cell}
+		of := engine.RunPlan{CampaignID: c.ID, Repetition: 1, Cell: cell}
 		dir, err := engine.NewRunDir(results, of, m.StartTime)
 		if err != nil {
 			t.Fatal(err)
@@ -57,7 +57,7 @@ func campaignFromBaselines(t *testing.T, m campaign.Manifest) string {
 		_, name, _ := strings.Cut(filepath.Base(string(dir)), "-"+cell.Drill+"-")
 		for _, file := range []string{engine.RecordingFile, engine.VerdictFile} {
 			text, err := os.ReadFile(filepath.Join(defaultBaselines, cell.Drill, name, file))
-			if err := errors.Join(err, os.WriteFile(dir.File(file), text, 0o644)); err != nil {
+			if err := errors.Join(err, os.WriteFile(dir.FilePath(file), text, 0o644)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -79,7 +79,7 @@ func TestResumeCompletedCampaign(t *testing.T) {
 		if err := json.Unmarshal([]byte(stdout), &out); err != nil {
 			t.Fatalf("%v in %s%s", err, stdout, stderr)
 		}
-		if code != exit.Pass || out.Outcome != "pass" || len(out.Runs) != 10 ||
+		if code != exit.CodePass || out.Outcome != "pass" || len(out.Runs) != 10 ||
 			out.Runs[0].Cell != "rollback-window[argo-rollouts=v1.7.2,routing=services]" {
 			t.Errorf("%s: code %d, %s, %d runs\n%s", name, code, out.Outcome, len(out.Runs), stderr)
 		}
@@ -95,11 +95,11 @@ func TestResumeErrorsAreOneLine(t *testing.T) {
 	t.Parallel()
 	whole := completedCampaign(t, nil)
 	held := completedCampaign(t, nil)
-	c, err := campaign.Resume(held, campaign.Latest)
+	c, err := campaign.Resume(held, campaign.LatestAlias)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(c.Release)
+	t.Cleanup(c.Unlock)
 	gone := filepath.Join(t.TempDir(), "gone.yaml")
 	for name, c := range map[string]struct {
 		results string
@@ -116,7 +116,7 @@ func TestResumeErrorsAreOneLine(t *testing.T) {
 		"a campaign under way":    {held, "--resume", 6, "the campaign 20261130T120000Z-rollback-versions is being run by process "},
 		"a drill that is gone": {completedCampaign(t, func(m *campaign.Manifest) { m.Drill = gone }), "--resume",
 			6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: reading the drill: open " + gone},
-		"a drill that has changed": {completedCampaign(t, func(m *campaign.Manifest) { m.Overrides.Repeat = 2 }),
+		"a drill that has changed": {completedCampaign(t, func(m *campaign.Manifest) { m.Overrides.Repetitions = 2 }),
 			"--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: cell rollback-window[argo-rollouts=v1.7.2,routing=services]: repetitions was 1 and is 2 (and 9 more)"},
 		"a verdict that has changed": {withChangedVerdict(t, completedCampaign(t, nil)), "--resume", 6,
 			"the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: today's models give another verdict on "},
@@ -147,7 +147,7 @@ func withChangedVerdict(t *testing.T, results string) string {
 
 func TestCampaignsListsRemainingRuns(t *testing.T) {
 	t.Parallel()
-	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != exit.Pass ||
+	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != exit.CodePass ||
 		stdout != "no campaign has begun in no/such\n" {
 		t.Errorf("code %d, %s", code, stdout)
 	}
@@ -155,7 +155,7 @@ func TestCampaignsListsRemainingRuns(t *testing.T) {
 	list := func(want string) {
 		t.Helper()
 		code, stdout, stderr := inProcess(t, "campaigns", "--results", results)
-		if code != exit.Pass || !regexp.MustCompile(want).MatchString(stdout) {
+		if code != exit.CodePass || !regexp.MustCompile(want).MatchString(stdout) {
 			t.Errorf("code %d, %s%s, want %s", code, stdout, stderr, want)
 		}
 	}
@@ -168,10 +168,10 @@ func TestCampaignsListsRemainingRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +1 left$`)
-	c, err := campaign.Resume(results, campaign.Latest)
+	c, err := campaign.Resume(results, campaign.LatestAlias)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Release()
+	defer c.Unlock()
 	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +being run by process [0-9]+$`)
 }

@@ -61,7 +61,8 @@ tier jobs, and are filed here. -o role with -n prints the RBAC objects that this
 With --context a script is played on a Rollout of yours, as plan has shown it with the
 same flags: --plan takes the hash that it prints.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Refused, exit.Cleanup),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid,
+			exit.CodeAborted, exit.CodeRefused, exit.CodeCleanupFailed),
 		Example: examples("reckon run default", "reckon run my-drill.yaml --parallel 2 --junit junit.xml -o markdown",
 			"reckon run rollback-window --set replicas=3 --version argo-rollouts=v1.9.2", "reckon run --resume",
 			"reckon run nightly --on ci --image registry.example/reckon:1 --shards 12",
@@ -129,24 +130,24 @@ func (a *app) startRun(cmd *cobra.Command, drill string, f *runFlags) error {
 
 // addOverrideFlags registers the flags that override a drill's parameters, versions and provider.
 func addOverrideFlags(cmd *cobra.Command, o *plan.Overrides) {
-	cmd.Flags().StringArrayVar(&o.Set, "set", nil, "set a parameter, PARAMETER=YAML")
-	cmd.Flags().StringVar(&o.Rollout, "rollout", "",
+	cmd.Flags().StringArrayVar(&o.ParamAssignments, "set", nil, "set a parameter, PARAMETER=YAML")
+	cmd.Flags().StringVar(&o.RolloutPath, "rollout", "",
 		"ask about a Rollout of your own: its manifest, - for standard input, or FILE#NAMESPACE/NAME; with --context NAMESPACE/NAME")
-	cmd.Flags().StringVar(&o.Deployment, "deployment", "", "ask about a Deployment of your own, likewise")
-	cmd.Flags().StringVar(&o.StatefulSet, "statefulset", "", "ask about a StatefulSet of your own, likewise")
+	cmd.Flags().StringVar(&o.DeploymentPath, "deployment", "", "ask about a Deployment of your own, likewise")
+	cmd.Flags().StringVar(&o.StatefulSetPath, "statefulset", "", "ask about a StatefulSet of your own, likewise")
 	cmd.Flags().StringArrayVar(&o.Versions, "version", nil, "use a component version or directory, COMPONENT=VERSION")
-	cmd.Flags().StringVar(&o.Kubernetes, "kubernetes", "", "short for --version kubernetes=VERSION")
+	cmd.Flags().StringVar(&o.KubernetesVersion, "kubernetes", "", "short for --version kubernetes=VERSION")
 	cmd.Flags().StringVar(&o.Provider, "provider", "", "cluster provider: embedded (simulated pods) or kind (real pods)")
 	cmd.Flags().StringVar(&o.NodeImage, "node-image", "",
 		"kind: auto (kind's own if the engine has or can pull it, else build), build, or a reference")
-	cmd.Flags().IntVar(&o.Repeat, "repeat", 0, "repetitions of each cell (default: as the drill says)")
+	cmd.Flags().IntVar(&o.Repetitions, "repeat", 0, "repetitions of each cell (default: as the drill says)")
 	completeBy(cmd, "set", completeSet)
 	completeBy(cmd, "version", completeVersion)
-	complete(cmd, "kubernetes", toolchain.ByName(scenario.Kubernetes).Known)
+	complete(cmd, "kubernetes", toolchain.ComponentByName(scenario.Kubernetes).Known)
 	complete(cmd, "provider", cluster.Providers())
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
-		if cmd.Flags().Changed("repeat") && o.Repeat < 1 {
-			return fmt.Errorf("--repeat: %d is no number of repetitions, expected at least 1", o.Repeat)
+		if cmd.Flags().Changed("repeat") && o.Repetitions < 1 {
+			return fmt.Errorf("--repeat: %d is no number of repetitions, expected at least 1", o.Repetitions)
 		}
 		return nil
 	})
@@ -166,12 +167,12 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	if err := f.check(); err != nil {
 		return exit.UsageError(err)
 	}
-	p, err := lookup.Plan(ctx, arg, f.Overrides)
+	p, err := lookup.PlanDrill(ctx, arg, f.Overrides)
 	if err != nil {
 		return err
 	}
 	if f.planHash != "" && f.planHash != p.Hash() {
-		return &exit.Error{Code: exit.Refused,
+		return &exit.Error{Code: exit.CodeRefused,
 			Err: fmt.Errorf("the plan has the hash %s, not %s: look at `reckon plan %s` again", p.Hash(), f.planHash, arg)}
 	}
 	w, err := a.newExecutor(f)
@@ -193,18 +194,18 @@ func Suite(p *plan.Plan, results string, streams IO) (*suite.Suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &suite.Suite{Plan: p, Run: executor.BuildAndRun(e), Close: e.Close}, nil
+	return &suite.Suite{Plan: p, RunCell: executor.BuildAndRun(e), RemoveSharedClusters: e.Close}, nil
 }
 
 // printResults prints the verdicts and returns an error with the worst exit code of the results and
 // of codes. page is the path of the campaign's HTML page.
 func (a *app) printResults(results []suite.Result, output, page string, codes ...int) error {
 	for _, r := range results {
-		codes = append(codes, exit.ForResult(r)...)
+		codes = append(codes, exit.CodesForResult(r)...)
 	}
 	executor.PrintRunErrors(a.Err, results)
 	runs, dirs := executor.JudgedRuns(results)
-	code, missing := exit.Worst(codes), len(results)-len(runs)
+	code, missing := exit.MostSevereCode(codes), len(results)-len(runs)
 	if missing > 0 && output == "markdown" { // must come first: the headline ignores missing runs
 		fmt.Fprintf(a.Out, "> **NOT DONE**: %d of %d runs have no verdict\n\n", missing, len(results))
 	}
@@ -217,7 +218,7 @@ func (a *app) printResults(results []suite.Result, output, page string, codes ..
 	if err := a.printSummary(runs, missing, output); err != nil {
 		return err
 	}
-	if code == exit.Pass {
+	if code == exit.CodePass {
 		return nil
 	}
 	return &exit.Error{Code: code}
@@ -230,7 +231,7 @@ func (a *app) printPaths(runs []report.RunData, dirs []engine.RunDir, page strin
 	fmt.Fprintln(a.Out)
 	for i, dir := range dirs {
 		if !many || a.verbose || runs[i].Verdict.Outcome != judge.Pass {
-			fmt.Fprintln(a.Out, executor.ReportLine(dir))
+			fmt.Fprintln(a.Out, executor.FormatReportPath(dir))
 		}
 	}
 	if many {

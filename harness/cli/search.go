@@ -49,7 +49,8 @@ Of a Deployment: ` + scripted.SearchMovesHelp + `.
 
 With --confirm each script that is told is played on the real controller.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Aborted, exit.Cleanup),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid,
+			exit.CodeAborted, exit.CodeCleanupFailed),
 		Example: examples("reckon search --rollout checkout.yaml",
 			"reckon search --rollout checkout.yaml --from v1.8.3 --to v1.9.2 --confirm",
 			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml",
@@ -57,18 +58,19 @@ With --confirm each script that is told is played on the real controller.
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.search(cmd.Context(), f) },
 	}
-	cmd.Flags().StringVar(&f.Rollout, "rollout", "", "manifest of a Rollout of your own, - for standard input, or FILE#NAMESPACE/NAME")
-	cmd.Flags().StringVar(&f.Deployment, "deployment", "", "a Deployment of your own, likewise")
-	cmd.Flags().StringVar(&f.StatefulSet, "statefulset", "", "a StatefulSet of your own, likewise")
-	cmd.Flags().StringArrayVar(&f.Set, "set", nil, "set a parameter of scenario rollout, deployment or statefulset, PARAMETER=YAML")
+	cmd.Flags().StringVar(&f.RolloutPath, "rollout", "", "manifest of a Rollout of your own, - for standard input, or FILE#NAMESPACE/NAME")
+	cmd.Flags().StringVar(&f.DeploymentPath, "deployment", "", "a Deployment of your own, likewise")
+	cmd.Flags().StringVar(&f.StatefulSetPath, "statefulset", "", "a StatefulSet of your own, likewise")
+	cmd.Flags().StringArrayVar(&f.ParamAssignments, "set", nil,
+		"set a parameter of scenario rollout, deployment or statefulset, PARAMETER=YAML")
 	cmd.Flags().StringArrayVar(&f.Versions, "version", nil, "version of the controller, argo-rollouts=VERSION or kubernetes=VERSION")
 	cmd.Flags().StringArrayVar(&f.Guards, "guard", nil,
 		"look for this only, one of "+strings.Join(search.RolloutGuards(), ", ")+", or of the other kinds "+
 			strings.Join(search.WorkloadGuards(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
 	cmd.Flags().IntVar(&f.MaxMoves, "moves", 5, "most moves of a script")
 	cmd.Flags().IntVar(&f.MaxFaults, "most", 5, "tell so many of what is found, the fewest moves first; 0: all")
-	cmd.Flags().StringVar(&f.From, "from", "", "release that --to is compared with")
-	cmd.Flags().StringVar(&f.To, "to", "", "later release of the controller")
+	cmd.Flags().StringVar(&f.OldVersion, "from", "", "release that --to is compared with")
+	cmd.Flags().StringVar(&f.NewVersion, "to", "", "later release of the controller")
 	cmd.Flags().BoolVar(&f.confirm, "confirm", false, "play what is told on the real controller")
 	addResultsFlag(cmd, &f.results)
 	cmd.Flags().StringVar(&f.DrillFile, "drill", "", "write what is told to this drill file, which reckon run and reckon gate take")
@@ -82,7 +84,7 @@ With --confirm each script that is told is played on the real controller.
 	}
 	complete(cmd, "guard", guards)
 	for _, flag := range []string{"from", "to"} {
-		complete(cmd, flag, toolchain.ByName(scenario.ArgoRollouts).Known)
+		complete(cmd, flag, toolchain.ComponentByName(scenario.ArgoRollouts).Known)
 	}
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
@@ -105,12 +107,12 @@ func (f *searchFlags) check(cmd *cobra.Command) error {
 	case slices.ContainsFunc(f.Versions, func(v string) bool { return strings.HasPrefix(v, "kube-controller-manager=") }):
 		return errors.New("--version kube-controller-manager: a search is about whole releases, expected kubernetes=VERSION")
 	}
-	for _, v := range []struct{ flag, version string }{{"--from", f.From}, {"--to", f.To}} {
+	for _, v := range []struct{ flag, version string }{{"--from", f.OldVersion}, {"--to", f.NewVersion}} {
 		if v.version != "" && !semver.IsValid(scenario.ModelVersion(v.version)) {
 			return fmt.Errorf("%s: %q is no version, expected one such as v1.9.2, or directory@v1.9.2", v.flag, v.version)
 		}
 	}
-	for _, set := range f.Set {
+	for _, set := range f.ParamAssignments {
 		if strings.HasPrefix(set, "script=") {
 			return errors.New("--set script: it is what is looked for")
 		}
@@ -126,14 +128,14 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(searchMemoryLimit))
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	out := s.Run(ctx)
-	codes := []int{exit.Pass}
+	codes := []int{exit.CodePass}
 	if len(out.Faults) > 0 {
-		codes = append(codes, exit.Fail)
-	} else if len(out.Unmodeled) > 0 || out.HitMemoryLimit {
-		codes = append(codes, exit.Inconclusive)
+		codes = append(codes, exit.CodeFail)
+	} else if len(out.UnmodeledVersions) > 0 || out.HitMemoryLimit {
+		codes = append(codes, exit.CodeInconclusive)
 	}
 	if ctx.Err() != nil {
-		codes, out.Interrupted = append(codes, exit.Aborted), true
+		codes, out.Interrupted = append(codes, exit.CodeAborted), true
 	} else if f.confirm && len(out.Faults) > 0 {
 		more, err := s.Confirm(ctx, a.planRunner(f.results), &out)
 		if err != nil {
@@ -141,7 +143,7 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 		}
 		codes = append(codes, more...)
 	}
-	out.ExitCode = exit.Worst(codes)
+	out.ExitCode = exit.MostSevereCode(codes)
 	if f.output == "json" {
 		err = encodeJSON(a.Out, out)
 	} else {
@@ -153,7 +155,7 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	if err := s.WriteDrill(out.Faults); err != nil {
 		return exit.UsageError(err)
 	}
-	if out.ExitCode == exit.Pass {
+	if out.ExitCode == exit.CodePass {
 		return nil
 	}
 	return &exit.Error{Code: out.ExitCode}

@@ -19,7 +19,7 @@ func stuckAbortArgs(more ...string) []string {
 func TestSearchPrintsFaults(t *testing.T) {
 	t.Parallel()
 	code, stdout, stderr := inProcess(t, stuckAbortArgs("--version", "argo-rollouts=v1.9.2", "--guard", "stuck", "--moves", "2")...)
-	if code != exit.Fail || stderr != "" {
+	if code != exit.CodeFail || stderr != "" {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
 	for _, want := range []string{
@@ -38,7 +38,8 @@ func TestSearchPrintsFaults(t *testing.T) {
 func TestSearchWithoutFaultsPrintsDepth(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, stuckAbortArgs("--version", "argo-rollouts=v1.8.3", "--guard", "stuck", "--moves", "2")...)
-	if code != exit.Pass || !strings.Contains(stdout, "None: stuck. Played on the model: all scripts of up to 2 moves, which lead to ") {
+	if code != exit.CodePass || !strings.Contains(stdout,
+		"None: stuck. Played on the model: all scripts of up to 2 moves, which lead to ") {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }
@@ -46,7 +47,7 @@ func TestSearchWithoutFaultsPrintsDepth(t *testing.T) {
 func TestSearchOnUnmodeledReleaseIsInconclusive(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "search", "--deployment", "../../manifests/examples/web.yaml", "--version", "kubernetes=v1.99.0")
-	if code != exit.Inconclusive || !strings.Contains(stdout, "The model has not read v1.99.0") {
+	if code != exit.CodeInconclusive || !strings.Contains(stdout, "The model has not read v1.99.0") {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }
@@ -58,7 +59,7 @@ func TestSearchDrillReproducesFaults(t *testing.T) {
 	code, _, stderr := inProcess(t, "search", "--rollout", "../../manifests/examples/checkout.yaml", "--set",
 		"rollbackWindow=3", "--from", "v1.8.3", "--to", "v1.9.2",
 		"--moves", "3", "--drill", file, "-o", "json")
-	if code != exit.Pass || stderr != "" {
+	if code != exit.CodePass || stderr != "" {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
 	if _, err := os.Stat(file); err == nil {
@@ -73,7 +74,7 @@ func TestSearchDrillReproducesFaults(t *testing.T) {
 		}
 		More int
 	}
-	if err := json.Unmarshal([]byte(stdout), &out); err != nil || code != exit.Fail || stderr != "" || len(out.Faults) == 0 {
+	if err := json.Unmarshal([]byte(stdout), &out); err != nil || code != exit.CodeFail || stderr != "" || len(out.Faults) == 0 {
 		t.Fatalf("code %d, %v, %s%s", code, err, stderr, stdout)
 	}
 	code, stdout, stderr = inProcess(t, "predict", file, "-o", "json")
@@ -84,7 +85,7 @@ func TestSearchDrillReproducesFaults(t *testing.T) {
 			Limit, Expected float64
 		}
 	}
-	if err := json.Unmarshal([]byte(stdout), &keys); err != nil || code != exit.Pass || len(keys) != len(out.Faults) {
+	if err := json.Unmarshal([]byte(stdout), &keys); err != nil || code != exit.CodePass || len(keys) != len(out.Faults) {
 		t.Fatalf("code %d, %v, %d cells of %d: %s", code, err, len(keys), len(out.Faults), stderr)
 	}
 	for i, key := range keys {
@@ -120,7 +121,7 @@ func TestSearchRejectsInvalidFlags(t *testing.T) {
 		{"more", `unknown command "more" for "reckon search"`},
 	} {
 		code, _, stderr := inProcess(t, append([]string{"search"}, strings.Fields(c.args)...)...)
-		if code != exit.Usage || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
+		if code != exit.CodeUsage || !strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 			t.Errorf("%s: code %d, %s", c.args, code, stderr)
 		}
 	}

@@ -58,7 +58,7 @@ func (a *app) printShards(p *plan.Plan, shards []shardSummary) error {
 	page.Text("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill,
 		len(p.Cells), len(shards), formatSeconds(longest), p.ExpectedDuration().Round(time.Second), p.Hash()))
 	page.Text("", "")
-	page.Table([]string{"SHARD", "CELLS", "EXPECTED"}, rows...)
+	page.PrintTable([]string{"SHARD", "CELLS", "EXPECTED"}, rows...)
 	return page.Err()
 }
 

@@ -25,11 +25,11 @@ func (f *contextFlags) add(cmd *cobra.Command) {
 }
 
 func (a *app) trustConfig(f contextFlags) trust.Config {
-	return trust.Config{Kubeconfig: f.kubeconfig, File: f.trust, Getenv: a.Getenv}
+	return trust.Config{Kubeconfig: f.kubeconfig, TrustFilePath: f.trust, Getenv: a.Getenv}
 }
 
 // openTrusted opens a trusted cluster. A signal ends it at once, even during a login.
-func (a *app) openTrusted(ctx context.Context, f contextFlags, w trust.Request) (*trust.Access, error) {
+func (a *app) openTrusted(ctx context.Context, f contextFlags, w trust.AccessRequest) (*trust.Access, error) {
 	return exit.Interruptible(ctx, func() (*trust.Access, error) {
 		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(), w)
 		return access, exit.AccessError(err)
@@ -53,7 +53,7 @@ UID of its namespace kube-system. watch, run, plan and clean refuse any other cl
 Run it again to change the tier or renew the entry. Only the namespaces that you name
 change. This command reads the namespace kube-system and writes nothing to the cluster.
 
-` + exitCodesHelp(exit.Pass, exit.Usage, exit.Refused),
+` + exitCodesHelp(exit.CodePass, exit.CodeUsage, exit.CodeRefused),
 		Example: examples("reckon trust --context stage -n shop",
 			"reckon trust --context stage -n shop --tier template --expires 2027-03-31"),
 		Args: cobra.NoArgs,
@@ -65,9 +65,9 @@ change. This command reads the namespace kube-system and writes nothing to the c
 	f.add(cmd)
 	cmd.Flags().StringSliceVarP(&c.Namespaces, "namespace", "n", nil,
 		"a namespace that may be touched; several with commas, or the flag again")
-	cmd.Flags().StringVar(&tier, "tier", string(trust.Watch),
+	cmd.Flags().StringVar(&tier, "tier", string(trust.TierWatch),
 		"how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs; jobs makes those of run --on, and nothing else")
-	cmd.Flags().StringVar(&c.Expires, "expires", "",
+	cmd.Flags().StringVar(&c.ExpiryDate, "expires", "",
 		fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", defaultTrustDays))
 	complete(cmd, "tier", trust.Tiers())
 	return cmd
@@ -76,27 +76,27 @@ change. This command reads the namespace kube-system and writes nothing to the c
 func (a *app) trust(ctx context.Context, f contextFlags, c trust.Cluster) error {
 	now := a.Clock.Now().UTC()
 	c.Namespaces = slices.Compact(slices.Sorted(slices.Values(c.Namespaces)))
-	if c.Expires == "" {
-		c.Expires = now.AddDate(0, 0, defaultTrustDays).Format(time.DateOnly)
+	if c.ExpiryDate == "" {
+		c.ExpiryDate = now.AddDate(0, 0, defaultTrustDays).Format(time.DateOnly)
 	}
-	end, err := time.Parse(time.DateOnly, c.Expires)
+	end, err := time.Parse(time.DateOnly, c.ExpiryDate)
 	switch {
 	case err != nil:
-		return exit.UsageError(fmt.Errorf("--expires: %q is no day, expected one such as 2027-01-31", c.Expires))
+		return exit.UsageError(fmt.Errorf("--expires: %q is no day, expected one such as 2027-01-31", c.ExpiryDate))
 	case end.AddDate(0, 0, 1).Before(now):
-		return exit.UsageError(fmt.Errorf("--expires: %s is over", c.Expires))
+		return exit.UsageError(fmt.Errorf("--expires: %s is over", c.ExpiryDate))
 	case !slices.Contains(trust.Tiers(), string(c.Tier)):
 		return exit.UsageError(checkOneOf("tier", string(c.Tier), trust.Tiers()))
 	case len(c.Namespaces) == 0 || slices.Contains(c.Namespaces, ""):
 		return exit.UsageError(errors.New("--namespace is missing: name what may be touched, such as -n shop"))
 	}
 	config := a.trustConfig(f)
-	seen, err := config.Identify(ctx, f.context)
+	seen, err := config.IdentifyCluster(ctx, f.context)
 	if err != nil {
 		return exit.AccessError(err)
 	}
-	c.Context, c.Server, c.CA, c.UID = seen.Context, seen.Server, seen.CA, seen.UID
-	previous, err := trust.Add(f.trust, c)
+	c.Context, c.Server, c.CAFingerprint, c.KubeSystemUID = seen.Context, seen.Server, seen.CAFingerprint, seen.KubeSystemUID
+	previous, err := trust.AddCluster(f.trust, c)
 	if err != nil {
 		return exit.UsageError(err)
 	}
@@ -106,6 +106,6 @@ func (a *app) trust(ctx context.Context, f contextFlags, c trust.Cluster) error 
 		}
 	}
 	fmt.Fprintf(a.Out, "%s now trusts %s (%s, kube-system %s) in %s, for the tier %s, until %s: look at it before you commit it\n",
-		f.trust, c.Context, c.Server, c.UID, strings.Join(c.Namespaces, ", "), c.Tier, c.Expires)
+		f.trust, c.Context, c.Server, c.KubeSystemUID, strings.Join(c.Namespaces, ", "), c.Tier, c.ExpiryDate)
 	return nil
 }

@@ -56,7 +56,7 @@ func (a *app) printVersions(v versionInfo) error {
 		rows = append(rows, []string{"commit", v.Commit})
 	}
 	page := a.page()
-	page.List(rows...)
+	page.PrintColumns(rows...)
 	return page.Err()
 }
 

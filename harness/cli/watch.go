@@ -58,7 +58,7 @@ namespace: which of them does it touch? Its own namespace has to be trusted too.
 Nothing is written to the cluster. -o role prints the RBAC objects that watch and plan
 need. With --all they include the controller's namespace, by default argo-rollouts.
 
-` + exitCodesHelp(exit.Pass, exit.Fail, exit.Usage, exit.Inconclusive, exit.Invalid, exit.Refused),
+` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid, exit.CodeRefused),
 		Example: examples("reckon watch -n shop -o role | kubectl --context stage apply -f -",
 			"reckon watch --context stage -n shop rollout/checkout", "reckon watch --context stage -n shop --all"),
 		Args: cobra.MaximumNArgs(1),
@@ -127,7 +127,7 @@ func (a *app) openNamespace(ctx context.Context, f contextFlags, namespace strin
 	if err != nil {
 		return livewatch.Site{}, "", exit.UsageError(err)
 	}
-	access, err := a.openTrusted(ctx, f, trust.Request{Context: f.context, Namespace: namespace, Tier: tier})
+	access, err := a.openTrusted(ctx, f, trust.AccessRequest{Context: f.context, Namespace: namespace, Tier: tier})
 	if err != nil {
 		return livewatch.Site{}, "", err
 	}
@@ -140,15 +140,16 @@ func (a *app) openNamespace(ctx context.Context, f contextFlags, namespace strin
 	case err == nil:
 		a.newStatus().Printf("found Argo Rollouts %s in Deployment %s/%s", controller.Version, controller.Namespace, controller.Name)
 		return site, controller.Version, nil
-	case errors.Is(err, livewatch.ErrNoVersion) && site.LocalVersion() != "":
-		return site, site.LocalVersion(), nil
+	case errors.Is(err, livewatch.ErrNoVersion) && site.LocalRolloutsVersion() != "":
+		return site, site.LocalRolloutsVersion(), nil
 	}
 	return site, "", exit.UsageError(fmt.Errorf("%w. To name the version, pass --version %s=VERSION", err, scenario.ArgoRollouts))
 }
 
 // watchAll records and judges an upgrade of the controller.
 func (a *app) watchAll(ctx context.Context, f watchFlags) error {
-	access, err := a.openTrusted(ctx, f.contextFlags, trust.Request{Context: f.context, Namespace: f.namespace, Tier: trust.Watch})
+	access, err := a.openTrusted(ctx, f.contextFlags,
+		trust.AccessRequest{Context: f.context, Namespace: f.namespace, Tier: trust.TierWatch})
 	if err != nil {
 		return err
 	}
@@ -163,16 +164,16 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 
 func (a *app) newWatchRun(site livewatch.Site, f watchFlags, cell, version string) livewatch.Run {
 	return livewatch.Run{
-		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), Version: version,
-		Gate:    judge.Gate{Claims: "fail", Guards: "report"},
-		Results: f.results, ReckonVersion: ownVersion(), Logf: a.newStatus().Printf,
+		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), ArgoRolloutsVersion: version,
+		Gate:       judge.Gate{Claims: "fail", Guards: "report"},
+		ResultsDir: f.results, ReckonVersion: ownVersion(), Logf: a.newStatus().Printf,
 	}
 }
 
 // printWatchResult prints the run that a watch recorded, or maps its error to an exit code.
 func (a *app) printWatchResult(out report.RunData, dir engine.RunDir, err error, f watchFlags) error {
 	if errors.Is(err, infer.ErrNoMoves) {
-		return &exit.Error{Code: exit.Inconclusive, Err: fmt.Errorf("%s: %w", f.namespace, err)}
+		return &exit.Error{Code: exit.CodeInconclusive, Err: fmt.Errorf("%s: %w", f.namespace, err)}
 	}
 	if err != nil {
 		return exit.AccessError(err)
@@ -185,7 +186,7 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	site, version, err := a.openNamespace(ctx, f.contextFlags, f.namespace, trust.Watch, f.versions)
+	site, version, err := a.openNamespace(ctx, f.contextFlags, f.namespace, trust.TierWatch, f.versions)
 	if err != nil {
 		return err
 	}
@@ -203,16 +204,16 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 func (a *app) printObservedRuns(runs []report.RunData, dirs []engine.RunDir, output string) error {
 	var codes []int
 	for _, r := range runs {
-		codes = append(codes, exit.ForOutcome(r.Verdict.Outcome))
+		codes = append(codes, exit.CodeForOutcome(r.Verdict.Outcome))
 	}
-	code := exit.Worst(codes)
+	code := exit.MostSevereCode(codes)
 	if err := a.print(runs, output, code); err != nil {
 		return err
 	}
 	if output == "text" {
 		a.printPaths(runs, dirs, "")
 	}
-	if err := a.printSummary(runs, 0, output); err != nil || code == exit.Pass {
+	if err := a.printSummary(runs, 0, output); err != nil || code == exit.CodePass {
 		return err
 	}
 	return &exit.Error{Code: code}

@@ -25,12 +25,12 @@ func newWorker(a *app) *cobra.Command {
 			if o.ReckonVersion != ownVersion() {
 				return exit.UsageError(fmt.Errorf("it has reckon %s, and the campaign is one of %s", ownVersion(), o.ReckonVersion))
 			}
-			index, err := strconv.Atoi(a.Getenv(job.IndexVariable))
-			if err != nil || index < 0 || index >= len(o.Shards) {
-				return exit.UsageError(fmt.Errorf("%s: expected 0 to %d", job.IndexVariable, len(o.Shards)-1))
+			index, err := strconv.Atoi(a.Getenv(job.CompletionIndexEnvVar))
+			if err != nil || index < 0 || index >= len(o.RunsByShard) {
+				return exit.UsageError(fmt.Errorf("%s: expected 0 to %d", job.CompletionIndexEnvVar, len(o.RunsByShard)-1))
 			}
 			a.quiet = true // a container runtime may interleave standard error with a long frame
-			return executor.RunShard(cmd.Context(), a.Out, o.Shards[index], o.Parallel, a.podEngine)
+			return executor.RunShard(cmd.Context(), a.Out, o.RunsByShard[index], o.Parallel, a.podEngine)
 		},
 	}
 }
@@ -41,6 +41,6 @@ func (a *app) podEngine(results string) (*engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.Pod = fmt.Sprintf("pod %s on node %s", a.Getenv(job.PodVariable), a.Getenv(job.NodeVariable))
+	e.HostPodName = fmt.Sprintf("pod %s on node %s", a.Getenv(job.PodNameEnvVar), a.Getenv(job.NodeNameEnvVar))
 	return e, nil
 }

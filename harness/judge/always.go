@@ -7,17 +7,19 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Always checks that a condition holds throughout the window.
-type Always struct {
+// AlwaysHoldsCheck checks that a condition holds throughout the window.
+type AlwaysHoldsCheck struct {
 	Cond   Cond
 	Window series.Window
 }
 
-func (c Always) Series() []string         { return []string{c.Cond.Series} }
-func (c Always) Predicted() string        { return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value) }
-func (c Always) Expected() []series.Value { return append(Texts(c.Cond.Op), c.Cond.Value) }
+func (c AlwaysHoldsCheck) Series() []string { return []string{c.Cond.Series} }
+func (c AlwaysHoldsCheck) Predicted() string {
+	return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value)
+}
+func (c AlwaysHoldsCheck) Expected() []series.Value { return append(Texts(c.Cond.Op), c.Cond.Value) }
 
-func (c Always) Eval(set *series.Set) (Finding, error) {
+func (c AlwaysHoldsCheck) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.Cond.Series, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
@@ -26,14 +28,14 @@ func (c Always) Eval(set *series.Set) (Finding, error) {
 	if len(points) == 0 {
 		return inconclusive(0, "no sample of %s inside the window", c.Cond.Series), nil
 	}
-	f := Finding{Status: Held, Observed: "always", Samples: len(points)}
+	f := Finding{Status: StatusHeld, Observed: "always", SampleCount: len(points)}
 	wrong := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool { return c.Cond.Holds(p.Value) })
 	if len(wrong) == 0 {
 		return checkGaps(set, in, false, f, c.Cond.Series), nil
 	}
 	p, gap := firstCertain(set, s, in, wrong)
 	f = f.at(p)
-	f.Status, f.Observed, f.Why = Broken, p.Value.String(), fmt.Sprintf("%s became %s", c.Cond.Series, p.Value)
+	f.Status, f.Observed, f.Reason = StatusBroken, p.Value.String(), fmt.Sprintf("%s became %s", c.Cond.Series, p.Value)
 	f.Values = []series.Value{p.Value}
 	if gap != nil {
 		return inconclusiveForGap(f, *gap), nil

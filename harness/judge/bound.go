@@ -17,19 +17,19 @@ const (
 	Highest Extreme = "highest"
 )
 
-// Bound checks that the minimum or maximum of a series is between Low and High, inclusive. It
+// BoundCheck checks that the minimum or maximum of a series is between Low and High, inclusive. It
 // reports the extreme as the observed value, so that the reader sees the margin.
-type Bound struct {
-	Of        string
-	Extreme   Extreme
-	Low, High float64
-	Unit      string
-	Window    series.Window
+type BoundCheck struct {
+	SeriesName string
+	Extreme    Extreme
+	Low, High  float64
+	Unit       string
+	Window     series.Window
 }
 
-func (c Bound) Series() []string { return []string{c.Of} }
+func (c BoundCheck) Series() []string { return []string{c.SeriesName} }
 
-func (c Bound) Predicted() string {
+func (c BoundCheck) Predicted() string {
 	switch {
 	case c.Low == c.High:
 		return fmt.Sprintf("%s exactly %.6g%s", c.Extreme, c.Low, c.unit(c.Low))
@@ -45,14 +45,16 @@ func (c Bound) Predicted() string {
 	return fmt.Sprintf("%s %.6g to %.6g%s", c.Extreme, c.Low, c.High, c.unit(c.High))
 }
 
-func (c Bound) Expected() []series.Value {
+func (c BoundCheck) Expected() []series.Value {
 	return append(Texts(c.Extreme), Floats(c.Low, c.High)...)
 }
 
-func (c Bound) format(v float64) string { return fmt.Sprintf("%s %.6g%s", c.Extreme, v, c.unit(v)) }
+func (c BoundCheck) format(v float64) string {
+	return fmt.Sprintf("%s %.6g%s", c.Extreme, v, c.unit(v))
+}
 
 // unit returns the unit to print after n: " pod" for 1, " pods" for 2.
-func (c Bound) unit(n float64) string {
+func (c BoundCheck) unit(n float64) string {
 	switch {
 	case c.Unit == "":
 		return ""
@@ -62,14 +64,14 @@ func (c Bound) unit(n float64) string {
 	return " " + c.Unit
 }
 
-func (c Bound) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.Of, c.Window)
+func (c BoundCheck) Eval(set *series.Set) (Finding, error) {
+	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
 	points := s.Changes(in)
 	if len(points) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.Of), nil
+		return inconclusive(0, "no sample of %s inside the window", c.SeriesName), nil
 	}
 	passed := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool {
 		return !c.exceeds(p.Value.Num) || obscuringGap(set, s, in, p) != nil
@@ -77,16 +79,16 @@ func (c Bound) Eval(set *series.Set) (Finding, error) {
 	if len(passed) > 0 {
 		return c.finding(passed, len(points)), nil // a gap cannot undo an observed violation
 	}
-	return checkGaps(set, in, false, c.finding(points, len(points)), c.Of), nil
+	return checkGaps(set, in, false, c.finding(points, len(points)), c.SeriesName), nil
 }
 
 // exceeds reports whether v is past the limit in the direction of the extreme. Values missed in a
 // gap cannot change that result.
-func (c Bound) exceeds(v float64) bool {
+func (c BoundCheck) exceeds(v float64) bool {
 	return c.Extreme == Lowest && v < c.Low || c.Extreme == Highest && v > c.High
 }
 
-func (c Bound) finding(points []series.Point, samples int) Finding {
+func (c BoundCheck) finding(points []series.Point, samples int) Finding {
 	extreme := points[0]
 	for _, p := range points[1:] {
 		if c.isMoreExtreme(p.Value.Num, extreme.Value.Num) {
@@ -94,17 +96,17 @@ func (c Bound) finding(points []series.Point, samples int) Finding {
 		}
 	}
 	v := extreme.Value.Num
-	f := Finding{Status: Held, Observed: c.format(v), Values: Floats(v), Samples: samples}.at(extreme)
+	f := Finding{Status: StatusHeld, Observed: c.format(v), Values: Floats(v), SampleCount: samples}.at(extreme)
 	if c.Unit == Seconds {
 		f.Unit = Seconds
 	}
 	if v < c.Low || v > c.High {
-		f.Status, f.Why = Broken, fmt.Sprintf("%s was %.6g at the %s; predicted: %s", c.Of, v, c.Extreme, c.Predicted())
+		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%s was %.6g at the %s; predicted: %s", c.SeriesName, v, c.Extreme, c.Predicted())
 	}
 	return f
 }
 
-func (c Bound) isMoreExtreme(v, than float64) bool {
+func (c BoundCheck) isMoreExtreme(v, than float64) bool {
 	if c.Extreme == Lowest {
 		return v < than
 	}

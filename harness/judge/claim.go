@@ -58,10 +58,10 @@ type Guard struct {
 	Limit float64
 	// Expected is the worst value that the model predicts, or nil if it predicts none.
 	Expected *float64
-	// Client names the traffic client, if the series measures requests. The guard is inconclusive
+	// TrafficClient names the traffic client, if the series measures requests. The guard is inconclusive
 	// if that client sent too few requests on schedule.
-	Client string
-	Window series.Window
+	TrafficClient string
+	Window        series.Window
 }
 
 // Prediction holds the expected results of one cell and describes how to report them.
@@ -74,15 +74,15 @@ type Prediction struct {
 	Notes []string
 	// NoOpMoves counts the scenario's moves (scripted actions) that have nothing to act on.
 	NoOpMoves int
-	// Definitions define the series that claims, guards and charts read.
-	Definitions []series.Definition
-	// Computed optionally derives more series from a recording, for example by running a model with
+	// SeriesDefinitions define the series that claims, guards and charts read.
+	SeriesDefinitions []series.Definition
+	// ComputeExtraSeries optionally derives more series from a recording, for example by running a model with
 	// the recorded event times. A series that cannot be computed is returned without points.
-	Computed func(set *series.Set) []*series.Series
+	ComputeExtraSeries func(set *series.Set) []*series.Series
 	// Chart describes the report's timeline.
 	Chart Chart
-	// Measures are traffic statistics that are reported but do not affect the outcome.
-	Measures []Measure
+	// TrafficMeasures are traffic statistics that are reported but do not affect the outcome.
+	TrafficMeasures []Measure
 	// Tables show the prediction in readable form, such as the model's trace.
 	Tables []Table
 	// TablesFirst prints the tables before the claims. Set it if they are the main result, such as
@@ -92,11 +92,11 @@ type Prediction struct {
 
 // Counted returns the description and unit of a series, or "" if it is not defined.
 func (p Prediction) Counted(name string) string {
-	i := slices.IndexFunc(p.Definitions, func(d series.Definition) bool { return d.Name == name })
+	i := slices.IndexFunc(p.SeriesDefinitions, func(d series.Definition) bool { return d.Name == name })
 	if i < 0 {
 		return ""
 	}
-	text, unit := p.Definitions[i].Doc, p.Definitions[i].Unit
+	text, unit := p.SeriesDefinitions[i].Description, p.SeriesDefinitions[i].Unit
 	if unit == "" || unit == "x" || strings.Contains(text, unit) {
 		return text
 	}
@@ -115,10 +115,10 @@ type Chart struct {
 	// Window is the part of the run that the chart shows.
 	Window series.Window
 	Panels []Panel
-	// Ages is the bucket width of the plot of proxy connection ages. Zero omits the plot.
-	Ages time.Duration
-	// Marks are event series drawn as marks on the time axis.
-	Marks []string
+	// ConnectionAgeBucketWidth is the bucket width of the plot of proxy connection ages. Zero omits the plot.
+	ConnectionAgeBucketWidth time.Duration
+	// EventMarkSeries are event series drawn as marks on the time axis.
+	EventMarkSeries []string
 }
 
 // Panel is one plot of the timeline.
@@ -155,14 +155,14 @@ type Line struct {
 }
 
 // Band names the series of a confidence interval's bounds, as made by series.ShareDefinitions.
-type Band struct{ Low, High string }
+type Band struct{ LowerBoundSeries, UpperBoundSeries string }
 
 // Status is the result of a claim or guard.
 type Status string
 
 const (
-	Held         Status = "held"
-	Broken       Status = "broken"
+	StatusHeld   Status = "held"
+	StatusBroken Status = "broken"
 	Inconclusive Status = "inconclusive"
 )
 
@@ -175,14 +175,14 @@ type Finding struct {
 	Values []series.Value
 	// Unit is Seconds if Values depends on timing, and otherwise empty.
 	Unit string
-	// Why explains a broken or inconclusive finding, in one sentence.
-	Why string
-	// At is when the deciding state was received, or nil if there is none.
-	At *time.Duration
-	// Objects identifies the recorded Kubernetes object versions that determined the result.
-	Objects []string
-	// Samples is the number of data points behind the finding.
-	Samples int
+	// Reason explains a broken or inconclusive finding, in one sentence.
+	Reason string
+	// DecidedAt is when the deciding state was received, or nil if there is none.
+	DecidedAt *time.Duration
+	// EvidenceRefs identifies the recorded Kubernetes object versions that determined the result.
+	EvidenceRefs []string
+	// SampleCount is the number of data points behind the finding.
+	SampleCount int
 	// Detail is an optional breakdown of Observed.
 	Detail *Table
 	// Disagreements is set by WeightAgreement checks.
@@ -193,13 +193,13 @@ type Finding struct {
 func Inconclusivef(format string, args ...any) Finding { return inconclusive(0, format, args...) }
 
 func inconclusive(samples int, format string, args ...any) Finding {
-	return Finding{Status: Inconclusive, Observed: "-", Why: fmt.Sprintf(format, args...), Samples: samples}
+	return Finding{Status: Inconclusive, Observed: "-", Reason: fmt.Sprintf(format, args...), SampleCount: samples}
 }
 
 func (f Finding) at(p series.Point) Finding {
-	t := p.T
-	f.At = &t
-	f.Objects = append(f.Objects, p.Ref)
+	t := p.Time
+	f.DecidedAt = &t
+	f.EvidenceRefs = append(f.EvidenceRefs, p.SourceRef)
 	return f
 }
 

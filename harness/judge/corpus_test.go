@@ -82,7 +82,7 @@ func secs(s float64) time.Duration {
 // set writes the case's recording and reads it.
 func (c *corpusCase) set(t testing.TB) *series.Set {
 	t.Helper()
-	sort.SliceStable(c.facts, func(i, j int) bool { return c.facts[i].T < c.facts[j].T })
+	sort.SliceStable(c.facts, func(i, j int) bool { return c.facts[i].ReceivedNS < c.facts[j].ReceivedNS })
 	var file bytes.Buffer
 	w, err := recording.NewWriter(&file, recording.Header{})
 	if err != nil {
@@ -90,9 +90,9 @@ func (c *corpusCase) set(t testing.TB) *series.Set {
 	}
 	for i, f := range c.facts {
 		if f.Object != nil {
-			f.Object.RV = f.rv
+			f.Object.ResourceVersion = f.rv
 			if f.rv == 0 {
-				f.Object.RV = uint64(i+1) * 10
+				f.Object.ResourceVersion = uint64(i+1) * 10
 			}
 		}
 		if err := w.Append(f.Record); err != nil {
@@ -206,8 +206,8 @@ func (p *parser) parse(line string) {
 		p.gap(c)
 	case "fault":
 		what, at := p.point()
-		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(at),
-			Fault: &recording.Fault{What: what, Detail: strings.Join(p.rest(), " ")}}})
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(at),
+			Fault: &recording.Fault{FailedPart: what, Detail: strings.Join(p.rest(), " ")}}})
 	case "signs":
 		p.heartbeats(c)
 	case "end":
@@ -308,14 +308,14 @@ func (p *parser) source(c *corpusCase, verb string) {
 	def := series.Definition{Name: name}
 	switch verb {
 	case "state":
-		def.Object = &series.FromObject{Resource: name, Value: func(v *series.View) (series.Value, bool) {
+		def.Object = &series.FromObject{Resource: name, Value: func(v *series.ObjectView) (series.Value, bool) {
 			return valueOf(v.Message),
 				true
 		}}
 	case "sample":
-		def.Sample = &series.FromSample{Series: name}
+		def.Sample = &series.FromSample{MetricName: name}
 	case "delivered":
-		def.Sample = &series.FromSample{Series: name, Resource: recording.DeliveredResource}
+		def.Sample = &series.FromSample{MetricName: name, GapResource: recording.XDSStreamGapResource}
 	case "events":
 		def.Log = &series.FromLog{Component: name, Match: regexp.MustCompile(`.+`)}
 	}
@@ -323,7 +323,7 @@ func (p *parser) source(c *corpusCase, verb string) {
 	for len(p.words) > 0 {
 		rv := p.version()
 		value, at := p.point()
-		f := recording.Record{T: int64(at)}
+		f := recording.Record{ReceivedNS: int64(at)}
 		switch verb {
 		case "state":
 			body, err := json.Marshal(map[string]string{"message": value})
@@ -349,7 +349,7 @@ func (p *parser) part(c *corpusCase) {
 	p.expect("=")
 	of, n := p.next("a state"), int(p.number())
 	c.defs = append(c.defs, series.Definition{Name: name,
-		Object: &series.FromObject{Resource: of, Value: func(v *series.View) (series.Value, bool) {
+		Object: &series.FromObject{Resource: of, Value: func(v *series.ObjectView) (series.Value, bool) {
 			parts := strings.Split(v.Message, ",")
 			if n < 1 || n > len(parts) {
 				return series.Value{}, false
@@ -362,7 +362,7 @@ func (p *parser) part(c *corpusCase) {
 func (p *parser) total(c *corpusCase) {
 	name := p.next("a name")
 	c.defs = append(c.defs, series.Definition{Name: name,
-		Sum: &series.SumOfObjects{Resource: name, Value: func(*series.View) (float64, bool) { return 1, true }}})
+		Sum: &series.SumOfObjects{Resource: name, Value: func(*series.ObjectView) (float64, bool) { return 1, true }}})
 	for len(p.words) > 0 {
 		rv := p.version()
 		object, at := p.point()
@@ -371,7 +371,7 @@ func (p *parser) total(c *corpusCase) {
 			object, change = gone, recording.Deleted
 		}
 		c.facts = append(c.facts, corpusRecord{rv: rv,
-			Record: recording.Record{T: int64(at),
+			Record: recording.Record{ReceivedNS: int64(at),
 				Object: &recording.Object{Change: change, Resource: name, Name: object, Body: json.RawMessage("{}")}}})
 	}
 }
@@ -412,8 +412,9 @@ func (p *parser) limits() (low, high float64) {
 func (p *parser) heartbeats(c *corpusCase) {
 	part := p.next("a part")
 	for len(p.words) > 0 {
-		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(secs(p.number())), Sample: &recording.Sample{
-			Series: recording.HeartbeatSeries, Labels: map[string]string{recording.PartLabel: part}, Value: float64(len(p.words)),
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(secs(p.number())), Sample: &recording.Sample{
+			Series: recording.HeartbeatSeries, Labels: map[string]string{recording.HeartbeatComponentLabel: part},
+			Value: float64(len(p.words)),
 		}}})
 	}
 }
@@ -421,10 +422,10 @@ func (p *parser) heartbeats(c *corpusCase) {
 func (p *parser) step(c *corpusCase) {
 	name := p.next("a name")
 	from, to := p.span()
-	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(from),
+	c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(from),
 		Step: &recording.StepEvent{Name: name, Phase: "begin"}}})
 	if to >= 0 {
-		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to),
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(to),
 			Step: &recording.StepEvent{Name: name, Phase: "end"}}})
 	}
 }
@@ -436,7 +437,7 @@ func (p *parser) gap(c *corpusCase) {
 	if kind != "lossy" && kind != "lossless" {
 		p.fail("expected lossy or lossless, not %q", kind)
 	}
-	c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: int64(to),
+	c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(to),
 		Gap: &recording.Gap{Resource: resource, FromNS: int64(from), ToNS: int64(to), Lossless: kind == "lossless", Reason: kind}}})
 }
 
@@ -449,7 +450,7 @@ func (p *parser) window() series.Window {
 	if !ok {
 		p.fail("%q is no STEP..STEP", word)
 	}
-	return series.Window{From: from, To: to}
+	return series.Window{FirstStep: from, LastStep: to}
 }
 
 func (p *parser) cond() judge.Cond {
@@ -480,30 +481,30 @@ func (p *parser) claim(c *corpusCase, line string) {
 	w := func() series.Window { return p.window() }
 	switch kind := p.next("a check"); kind {
 	case "sequence":
-		check := judge.Sequence{Of: p.next("a series")}
+		check := judge.SequenceCheck{SeriesName: p.next("a series")}
 		p.expect("=")
 		for len(p.words) > 0 && p.words[0] != "in" && p.words[0] != "witness" {
-			check.Want = append(check.Want, p.value())
+			check.ExpectedValues = append(check.ExpectedValues, p.value())
 		}
 		check.LivenessSeries, check.Window = p.livenessSeries(), w()
 		claim.Check = check
 	case "extremum":
-		check := judge.Extremum{Of: p.next("a series")}
+		check := judge.ConditionalMaxCheck{SeriesName: p.next("a series")}
 		p.expect("while")
-		check.While = p.cond()
+		check.WhileCondition = p.cond()
 		p.expect("=")
-		check.Want = p.number()
+		check.ExpectedMax = p.number()
 		if p.accept("first") {
 			of := p.next("a series")
 			p.expect("=")
-			check.First = &judge.FirstAt{Of: of, Want: p.number(), Unit: p.next("a unit")}
+			check.AtFirstMax = &judge.ValueAtFirstMax{SeriesName: of, ExpectedValue: p.number(), Unit: p.next("a unit")}
 		}
 		check.Window = w()
 		claim.Check = check
 	case "always":
-		claim.Check = judge.Always{Cond: p.cond(), Window: w()}
+		claim.Check = judge.AlwaysHoldsCheck{Cond: p.cond(), Window: w()}
 	case "count":
-		check := judge.Count{Of: p.next("a series")}
+		check := judge.EventCountCheck{SeriesName: p.next("a series")}
 		p.expect("=")
 		low, high, ranged := strings.Cut(p.next("a count"), "..")
 		if !ranged {
@@ -515,56 +516,56 @@ func (p *parser) claim(c *corpusCase, line string) {
 		if errLow != nil || errHigh != nil {
 			p.fail("%s..%s is no count", low, high)
 		}
-		check.LivenessSeries, check.For, check.Window = p.livenessSeries(), p.lived(), w()
+		check.LivenessSeries, check.MinWindowLength, check.Window = p.livenessSeries(), p.lived(), w()
 		claim.Check = check
 	case "final":
-		check := judge.Final{Of: p.next("a series")}
+		check := judge.FinalValueCheck{SeriesName: p.next("a series")}
 		p.expect("=")
-		check.Want, check.Window = p.value(), w()
+		check.ExpectedValue, check.Window = p.value(), w()
 		claim.Check = check
 	case "quiet":
-		check := judge.Quiet{Of: strings.Split(p.next("series"), ",")}
+		check := judge.NoChangeCheck{SeriesNames: strings.Split(p.next("series"), ",")}
 		p.expect("for")
-		check.For = secs(p.number())
+		check.MinQuietDuration = secs(p.number())
 		if p.accept("without") {
 			check.AbsentComponent = p.next("a part")
 		}
 		if p.accept("alive") {
-			check.Alive = p.next("a series")
+			check.LivenessSeries = p.next("a series")
 			p.expect("within")
 			check.MaxSilence = secs(p.number())
 		}
 		check.Window = w()
 		if p.accept("proof") {
-			check.Proof = &judge.LivenessProof{Cond: p.cond(), Window: w()}
+			check.LivenessProof = &judge.LivenessProof{Cond: p.cond(), Window: w()}
 		}
 		claim.Check = check
 	case "growth":
-		check := judge.Growth{Of: p.next("a series")}
+		check := judge.CounterGrowthCheck{SeriesName: p.next("a series")}
 		p.expect("in")
 		check.Min, check.Max = p.limits()
-		check.For = p.lived()
+		check.MinWindowLength = p.lived()
 		if p.accept("alive") {
-			check.Alive = p.next("a series")
+			check.LivenessSeries = p.next("a series")
 			p.expect("within")
 			check.MaxSilence = secs(p.number())
 		}
 		check.Window = w()
 		claim.Check = check
 	case "within":
-		check := judge.Within{From: p.cond()}
+		check := judge.ElapsedTimeCheck{StartCondition: p.cond()}
 		p.expect("then")
-		check.To = p.cond()
+		check.EndCondition = p.cond()
 		p.expect("took")
 		check.Min, check.Max = p.span()
 		check.Window = w()
 		claim.Check = check
 	case "bound":
-		check := judge.Bound{Extreme: judge.Extreme(p.next("lowest or highest"))}
+		check := judge.BoundCheck{Extreme: judge.Extreme(p.next("lowest or highest"))}
 		if check.Extreme != judge.Lowest && check.Extreme != judge.Highest {
 			p.fail("expected lowest or highest, not %q", check.Extreme)
 		}
-		check.Of = p.next("a series")
+		check.SeriesName = p.next("a series")
 		p.expect("in")
 		check.Low, check.High = p.limits()
 		if p.accept("unit") {
@@ -573,11 +574,11 @@ func (p *parser) claim(c *corpusCase, line string) {
 		check.Window = w()
 		claim.Check = check
 	case "path":
-		check := judge.StatePath{Of: strings.Split(p.next("series"), ",")}
+		check := judge.StatePath{SeriesNames: strings.Split(p.next("series"), ",")}
 		p.expect("rule")
-		check.Rule = p.next("a rule")
-		if check.NewValidator = rules[check.Rule]; check.NewValidator == nil {
-			p.fail("unknown rule %q", check.Rule)
+		check.ModelDescription = p.next("a rule")
+		if check.NewValidator = rules[check.ModelDescription]; check.NewValidator == nil {
+			p.fail("unknown rule %q", check.ModelDescription)
 		}
 		if p.accept("least") {
 			check.MinTransitions = int(p.number())
@@ -593,11 +594,11 @@ func (p *parser) claim(c *corpusCase, line string) {
 		if err != nil {
 			return "error: " + err.Error()
 		}
-		out := fmt.Sprintf("%s %q, %d samples", f.Status, f.Observed, f.Samples)
-		if f.At != nil {
-			out += fmt.Sprintf(" at %gs", f.At.Seconds())
+		out := fmt.Sprintf("%s %q, %d samples", f.Status, f.Observed, f.SampleCount)
+		if f.DecidedAt != nil {
+			out += fmt.Sprintf(" at %gs", f.DecidedAt.Seconds())
 		}
-		return out + formatEvidence(f.Objects, f.Why) + disagreements(f.Disagreements)
+		return out + formatEvidence(f.EvidenceRefs, f.Reason) + disagreements(f.Disagreements)
 	})
 }
 

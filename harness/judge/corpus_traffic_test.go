@@ -22,19 +22,19 @@ func (p *parser) requests(c *corpusCase) {
 	for len(p.words) > 0 {
 		switch {
 		case p.accept("due"): // overrides the sum of the outcomes
-			one.Due = int64(p.number())
+			one.ScheduledRequests = int64(p.number())
 			continue
 		case p.accept("late"):
-			one.LateNS = int64(secs(p.number()))
+			one.MaxSendDelayNS = int64(secs(p.number()))
 			continue
 		}
-		one.Due += p.outcome(&one)
+		one.ScheduledRequests += p.outcome(&one)
 	}
 	for at := from; at < to; at += length {
 		tr := one
 		tr.Seq, tr.FromNS, tr.ToNS = c.seq[client], int64(at), int64(at+length)
 		c.seq[client]++
-		c.facts = append(c.facts, corpusRecord{Record: recording.Record{T: tr.ToNS, Traffic: &tr}})
+		c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: tr.ToNS, Traffic: &tr}})
 	}
 }
 
@@ -50,11 +50,11 @@ func (p *parser) outcome(tr *recording.Traffic) int64 {
 	cause, target, _ := strings.Cut(what, "/")
 	if slices.Contains(recording.Causes(), recording.Cause(cause)) {
 		tr.Failures = append(tr.Failures,
-			recording.Failure{Cause: recording.Cause(cause), Target: target, Version: version, N: n, Text: cause + " it was"})
+			recording.Failure{Cause: recording.Cause(cause), Target: target, Version: version, Count: n, FirstError: cause + " it was"})
 		return n
 	}
-	tr.Answers = append(tr.Answers, recording.PodResponses{Version: what, Pod: what + "-0", N: n})
-	tr.Latency = append(tr.Latency, recording.Bucket{US: 2000, N: n})
+	tr.Responses = append(tr.Responses, recording.PodResponses{Version: what, Pod: what + "-0", Count: n})
+	tr.Latency = append(tr.Latency, recording.Bucket{LowMicroseconds: 2000, Count: n})
 	return n
 }
 
@@ -69,12 +69,12 @@ func (p *parser) traffic(c *corpusCase) {
 	case "p99":
 		def.Unit, from.Value = "ms", series.LatencyMS(0.99)
 	case "due":
-		from.Value = series.CountDue()
+		from.Value = series.CountScheduled()
 	default:
 		p.fail("unknown number %q", kind)
 	}
 	p.expect("over")
-	from.Over = secs(p.number())
+	from.SlidingWindow = secs(p.number())
 	c.defs = append(c.defs, def)
 }
 
@@ -95,11 +95,11 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 	case "requests":
 		return p.requestsCheck()
 	case "propagated":
-		check := judge.Propagated{From: p.next("a series")}
+		check := judge.PropagationCheck{SourceSeries: p.next("a series")}
 		p.expect("to")
-		check.To = p.next("a series")
+		check.FollowerSeries = p.next("a series")
 		p.expect("within")
-		check.Within, check.Window = secs(p.number()), p.window()
+		check.MaxDelay, check.Window = secs(p.number()), p.window()
 		return check
 	case "agree":
 		return p.agree()
@@ -109,17 +109,17 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 }
 
 func (p *parser) share() judge.Check {
-	check := judge.TrafficShare{Weight: p.next("a series")}
+	check := judge.TrafficShare{WeightSeries: p.next("a series")}
 	p.expect("of")
 	check.RequestTarget = p.requestTarget()
 	if p.accept("after") {
-		check.Propagation = secs(p.number())
+		check.PropagationDelay = secs(p.number())
 	}
 	if p.accept("also") {
 		check.TargetSeries = strings.Split(p.next("series"), ",")
 	}
 	if p.accept("tell") {
-		check.Resolution = p.number()
+		check.ResolutionPercentPoints = p.number()
 	}
 	check.Window = p.window()
 	return check
@@ -137,21 +137,21 @@ func (p *parser) causes() []recording.Cause {
 }
 
 func (p *parser) requestsCheck() judge.Check {
-	check := judge.Requests{Client: p.next("a client"), Count: judge.RequestKind(p.next("due, answered or failed"))}
+	check := judge.RequestCountCheck{Client: p.next("a client"), CountedKind: judge.RequestKind(p.next("due, answered or failed"))}
 	check.Causes = p.causes()
 	if p.accept("by") {
 		check.Versions = strings.Split(p.next("versions"), ",")
 	}
 	p.expect("=")
 	low, high := p.limits()
-	check.Min, check.Max = int64(max(low, 0)), judge.Unlimited
+	check.Min, check.Max = int64(max(low, 0)), judge.UnlimitedRequests
 	if high < 1e15 {
 		check.Max = int64(high)
 	}
 	if outside := p.accept("outside"); outside || p.accept("while") {
-		check.Part = &judge.WindowPart{While: []judge.Cond{p.cond()}, Outside: outside}
+		check.Part = &judge.WindowPart{WhileConditions: []judge.Cond{p.cond()}, Inverted: outside}
 		p.expect("moved")
-		check.Part.From, check.Part.To = secs(p.number()), secs(p.number())
+		check.Part.StartOffset, check.Part.EndOffset = secs(p.number()), secs(p.number())
 	}
 	check.Window = p.window()
 	return check
@@ -163,20 +163,21 @@ func (p *parser) agree() judge.Check {
 	if len(names) != 3 {
 		p.fail("expected three series, not %q", names)
 	}
-	check.Status, check.Stored, check.Delivered = names[0], names[1], names[2]
+	check.RolloutStatusSeries, check.VirtualServiceSeries, check.DeliveredSeries = names[0], names[1], names[2]
 	p.expect("of")
 	check.RequestTarget = p.requestTarget()
 	p.expect("limits")
-	check.Limits = judge.LagLimits{Write: secs(p.number()), Deliver: secs(p.number()), Answer: secs(p.number())}
+	check.Limits = judge.LagLimits{StatusToVirtualService: secs(p.number()), VirtualServiceToClient: secs(p.number()),
+		ClientToResponses: secs(p.number())}
 	if p.accept("meant") {
-		check.Intended = p.next("a series")
+		check.IntendedSeries = p.next("a series")
 	}
 	if p.accept("also") {
 		check.TargetSeries = strings.Split(p.next("series"), ",")
 	}
 	if p.accept("resolvable") {
 		cond := p.cond()
-		check.Resolvable = &cond
+		check.TargetsResolvableWhen = &cond
 	}
 	check.Window = p.window()
 	return check
@@ -185,20 +186,20 @@ func (p *parser) agree() judge.Check {
 func disagreements(ds []judge.Disagreement) string {
 	out := ""
 	for _, d := range ds {
-		out += fmt.Sprintf(" [%s, %s for %s", d.Between, time.Duration(d.FromSec*1e9).Round(time.Millisecond),
-			time.Duration(d.ForSec*1e9).Round(time.Millisecond))
+		out += fmt.Sprintf(" [%s, %s for %s", d.HopPair, time.Duration(d.FromSec*1e9).Round(time.Millisecond),
+			time.Duration(d.DurationSec*1e9).Round(time.Millisecond))
 		if d.Ongoing {
 			out += " to the end"
 		}
-		for _, w := range []*float64{d.Status, d.Stored, d.Delivered} {
+		for _, w := range []*float64{d.RolloutStatusWeight, d.VirtualServiceWeight, d.DeliveredWeight} {
 			if w == nil {
 				out += " -"
 				continue
 			}
 			out += fmt.Sprintf(" %g", *w)
 		}
-		if d.Served != nil {
-			out += fmt.Sprintf(" %d/%d", d.Served.K, d.Served.N)
+		if d.ServedShare != nil {
+			out += fmt.Sprintf(" %d/%d", d.ServedShare.MatchingRequests, d.ServedShare.TotalRequests)
 		}
 		out += ": " + d.Cause + "]"
 	}

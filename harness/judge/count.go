@@ -8,24 +8,24 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Unbounded is the Max of a EventCountCheck or CounterGrowthCheck with no upper limit.
-const Unbounded = math.MaxInt32
+// UnboundedCount is the Max of a EventCountCheck or CounterGrowthCheck with no upper limit.
+const UnboundedCount = math.MaxInt32
 
-// Count checks the number of events of a series in the window. A missing event proves nothing if
+// EventCountCheck checks the number of events of a series in the window. A missing event proves nothing if
 // the source was not recorded: a log that was never read has no errors either. LivenessSeries
 // therefore names a series that must have points in the window. Without it, a count of zero is
 // inconclusive. MinWindowLength is how long every component must have been running in the window,
 // as in NoChangeCheck; zero disables that requirement.
-type Count struct {
-	Of             string
-	Min, Max       int // Max may be UnboundedCount
-	LivenessSeries string
-	For            time.Duration
-	Window         series.Window
+type EventCountCheck struct {
+	SeriesName      string
+	Min, Max        int // Max may be UnboundedCount
+	LivenessSeries  string
+	MinWindowLength time.Duration
+	Window          series.Window
 }
 
-func (c Count) Series() []string        { return withLiveness(c.Of, c.LivenessSeries) }
-func (c Count) livenessNames() []string { return []string{c.LivenessSeries} }
+func (c EventCountCheck) Series() []string        { return withLiveness(c.SeriesName, c.LivenessSeries) }
+func (c EventCountCheck) livenessNames() []string { return []string{c.LivenessSeries} }
 
 func withLiveness(of, liveness string) []string {
 	if liveness == "" {
@@ -34,52 +34,52 @@ func withLiveness(of, liveness string) []string {
 	return []string{of, liveness}
 }
 
-func (c Count) Predicted() string {
+func (c EventCountCheck) Predicted() string {
 	if c.Min == c.Max {
 		return fmt.Sprint(c.Min)
 	}
-	if c.Max == Unbounded {
+	if c.Max == UnboundedCount {
 		return fmt.Sprintf("at least %d", c.Min)
 	}
 	return fmt.Sprintf("%d to %d", c.Min, c.Max)
 }
 
-func (c Count) Expected() []series.Value { return Numbers(c.Min, c.Max) }
+func (c EventCountCheck) Expected() []series.Value { return IntsToValues(c.Min, c.Max) }
 
-func (c Count) Eval(set *series.Set) (Finding, error) {
-	s, err := set.Get(c.Of)
+func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
+	s, err := set.Get(c.SeriesName)
 	if err != nil {
 		return Finding{}, err
 	}
-	if s.Kind != series.Event {
-		return Finding{}, fmt.Errorf("%s is a state, only events can be counted", c.Of)
+	if s.Kind != series.KindEvent {
+		return Finding{}, fmt.Errorf("%s is a state, only events can be counted", c.SeriesName)
 	}
-	in, ok := set.Resolve(c.Window)
+	in, ok := set.ResolveWindow(c.Window)
 	if !ok {
-		return inconclusive(0, "the script did not run from step %q to the end of step %q", c.Window.From, c.Window.To), nil
+		return inconclusive(0, "the script did not run from step %q to the end of step %q", c.Window.FirstStep, c.Window.LastStep), nil
 	}
 	points := s.Changes(in)
-	f := Finding{Status: Held, Observed: fmt.Sprint(len(points)), Values: Numbers(len(points)), Samples: len(points)}
+	f := Finding{Status: StatusHeld, Observed: fmt.Sprint(len(points)), Values: IntsToValues(len(points)), SampleCount: len(points)}
 	if c.LivenessSeries != "" {
 		seen, early, err := countLivenessPoints(set, c.LivenessSeries, c.Window)
 		if err != nil || early != nil {
 			return deref(early), err
 		}
-		f.Samples = max(len(points), seen)
+		f.SampleCount = max(len(points), seen)
 	} else if len(points) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.Of), nil
+		return inconclusive(0, "no sample of %s inside the window", c.SeriesName), nil
 	}
-	if why := LivenessProblem(set, in, c.For, ""); why != "" && len(points) <= c.Max {
-		return inconclusive(f.Samples, "%s, so there may have been more of %s", why, c.Of), nil
+	if why := LivenessProblem(set, in, c.MinWindowLength, ""); why != "" && len(points) <= c.Max {
+		return inconclusive(f.SampleCount, "%s, so there may have been more of %s", why, c.SeriesName), nil
 	}
 	if len(points) < c.Min || len(points) > c.Max {
-		f.Status = Broken
-		f.Why = fmt.Sprintf("%s was seen %s", c.Of, times(len(points)))
+		f.Status = StatusBroken
+		f.Reason = fmt.Sprintf("%s was seen %s", c.SeriesName, times(len(points)))
 	}
 	if len(points) > c.Max {
 		return f.at(points[c.Max]), nil
 	}
-	return checkGaps(set, in, false, f, c.Of), nil
+	return checkGaps(set, in, false, f, c.SeriesName), nil
 }
 
 func times(n int) string {

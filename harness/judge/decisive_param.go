@@ -9,8 +9,8 @@ type DecisiveParam struct {
 	Param, Current, Alternative string
 	// Worst is the guard's predicted worst value if the parameter is set to Alternative.
 	// SafeWithAlternative reports whether that value is within the guard's limit.
-	Worst float64
-	Safe  bool
+	Worst               float64
+	SafeWithAlternative bool
 }
 
 // maxCurrentLen is the maximum length of the clause that repeats the current value.
@@ -18,7 +18,7 @@ const maxCurrentLen = 20
 
 func (t DecisiveParam) String() string {
 	word := "an unsafe"
-	if t.Safe {
+	if t.SafeWithAlternative {
 		word = "a safe"
 	}
 	now := fmt.Sprintf(", not %s,", t.Current)

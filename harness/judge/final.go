@@ -6,30 +6,30 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Final checks the value of a series at the end of the window.
-type Final struct {
-	Of     string
-	Want   series.Value
-	Window series.Window
+// FinalValueCheck checks the value of a series at the end of the window.
+type FinalValueCheck struct {
+	SeriesName    string
+	ExpectedValue series.Value
+	Window        series.Window
 }
 
-func (c Final) Series() []string         { return []string{c.Of} }
-func (c Final) Predicted() string        { return c.Want.String() }
-func (c Final) Expected() []series.Value { return []series.Value{c.Want} }
+func (c FinalValueCheck) Series() []string         { return []string{c.SeriesName} }
+func (c FinalValueCheck) Predicted() string        { return c.ExpectedValue.String() }
+func (c FinalValueCheck) Expected() []series.Value { return []series.Value{c.ExpectedValue} }
 
-func (c Final) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.Of, c.Window)
+func (c FinalValueCheck) Eval(set *series.Set) (Finding, error) {
+	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
 	last, ok := s.At(in.To)
 	if !ok {
-		return inconclusive(0, "no sample of %s before the end of the window", c.Of), nil
+		return inconclusive(0, "no sample of %s before the end of the window", c.SeriesName), nil
 	}
-	f := Finding{Status: Held, Observed: last.Value.String(), Values: []series.Value{last.Value}, Samples: 1}.at(last)
-	if last.Value != c.Want {
-		f.Status = Broken
-		f.Why = fmt.Sprintf("%s ended as %s", c.Of, last.Value)
+	f := Finding{Status: StatusHeld, Observed: last.Value.String(), Values: []series.Value{last.Value}, SampleCount: 1}.at(last)
+	if last.Value != c.ExpectedValue {
+		f.Status = StatusBroken
+		f.Reason = fmt.Sprintf("%s ended as %s", c.SeriesName, last.Value)
 	}
-	return checkGaps(set, series.Interval{From: in.To, To: in.To}, false, f, c.Of), nil
+	return checkGaps(set, series.Interval{From: in.To, To: in.To}, false, f, c.SeriesName), nil
 }

@@ -14,9 +14,9 @@ func resolveSeries(set *series.Set, name string, w series.Window) (*series.Serie
 	if err != nil {
 		return nil, series.Interval{}, nil, err
 	}
-	in, ok := set.Resolve(w)
+	in, ok := set.ResolveWindow(w)
 	if !ok {
-		f := inconclusive(0, "the script did not run from step %q to the end of step %q", w.From, w.To)
+		f := inconclusive(0, "the script did not run from step %q to the end of step %q", w.FirstStep, w.LastStep)
 		return s, in, &f, nil
 	}
 	if len(s.Points) == 0 {
@@ -46,7 +46,7 @@ func checkGaps(set *series.Set, in series.Interval, timing bool, f Finding, name
 
 func inconclusiveForGap(f Finding, g series.Gap) Finding {
 	f.Status = Inconclusive
-	f.Why = fmt.Sprintf("%s, which could hide a change", describeGap(g))
+	f.Reason = fmt.Sprintf("%s, which could hide a change", describeGap(g))
 	return f
 }
 
@@ -58,7 +58,7 @@ func describeGap(g series.Gap) string {
 // change that could have happened on either side of it.
 func straddles(g series.Gap, s *series.Series, in series.Interval) bool {
 	return slices.ContainsFunc(s.Points, func(p series.Point) bool {
-		return p.T <= g.To && (g.From <= in.From && in.From < p.T || g.From <= in.To && in.To < p.T)
+		return p.Time <= g.To && (g.From <= in.From && in.From < p.Time || g.From <= in.To && in.To < p.Time)
 	})
 }
 
@@ -68,13 +68,13 @@ func straddles(g series.Gap, s *series.Series, in series.Interval) bool {
 // several objects during a lossy gap may describe a state that never existed.
 func obscuringGap(set *series.Set, s *series.Series, in series.Interval, p series.Point) *series.Gap {
 	for _, g := range set.GapsOf(s.Resources, series.Interval{From: in.From, To: in.From}) {
-		late := func(p series.Point) bool { return in.From < p.T && p.T <= g.To }
-		if late(p) || p.T <= in.From && (slices.ContainsFunc(s.Points, late) || !g.Lossless && in.To < g.To) {
+		late := func(p series.Point) bool { return in.From < p.Time && p.Time <= g.To }
+		if late(p) || p.Time <= in.From && (slices.ContainsFunc(s.Points, late) || !g.Lossless && in.To < g.To) {
 			return &g
 		}
 	}
-	for _, g := range set.GapsOf(s.Resources, series.Interval{From: p.T, To: p.T}) {
-		if s.Composed && !g.Lossless {
+	for _, g := range set.GapsOf(s.Resources, series.Interval{From: p.Time, To: p.Time}) {
+		if s.CombinesObjects && !g.Lossless {
 			return &g
 		}
 	}

@@ -7,22 +7,22 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Growth checks that a counter, such as a controller's reconcile count, grows by Min to Max
+// CounterGrowthCheck checks that a counter, such as a controller's reconcile count, grows by Min to Max
 // (inclusive) in the window. Samplers record only changes, so LivenessSeries and MinWindowLength
 // distinguish a constant counter from one that was not sampled, as in NoChangeCheck.
-type Growth struct {
-	Of         string
-	Min, Max   float64 // Max may be UnboundedCount
-	For        time.Duration
-	Alive      string
-	MaxSilence time.Duration
-	Window     series.Window
+type CounterGrowthCheck struct {
+	SeriesName      string
+	Min, Max        float64 // Max may be UnboundedCount
+	MinWindowLength time.Duration
+	LivenessSeries  string
+	MaxSilence      time.Duration
+	Window          series.Window
 }
 
-func (c Growth) Series() []string { return withLiveness(c.Of, c.Alive) }
+func (c CounterGrowthCheck) Series() []string { return withLiveness(c.SeriesName, c.LivenessSeries) }
 
-func (c Growth) Predicted() string {
-	if c.Max >= Unbounded {
+func (c CounterGrowthCheck) Predicted() string {
+	if c.Max >= UnboundedCount {
 		return fmt.Sprintf("grows by at least %.6g", c.Min)
 	}
 	if c.Min <= 0 {
@@ -31,39 +31,40 @@ func (c Growth) Predicted() string {
 	return fmt.Sprintf("grows by %.6g to %.6g", c.Min, c.Max)
 }
 
-func (c Growth) Expected() []series.Value { return Floats(c.Min, c.Max) }
+func (c CounterGrowthCheck) Expected() []series.Value { return Floats(c.Min, c.Max) }
 
-func (c Growth) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.Of, c.Window)
+func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
+	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
 	first, known := s.At(in.From)
 	if !known {
-		return inconclusive(0, "no sample of %s before the window", c.Of), nil
+		return inconclusive(0, "no sample of %s before the window", c.SeriesName), nil
 	}
-	if c.Alive != "" {
-		alive, err := set.Get(c.Alive)
+	if c.LivenessSeries != "" {
+		alive, err := set.Get(c.LivenessSeries)
 		if err != nil {
 			return Finding{}, err
 		}
 		if d := longestSilence(alive, in); d > c.MaxSilence {
-			return inconclusive(0, "%s gave no sign of life for %s, so what %s shows proves nothing", c.Alive, seconds(d), c.Of), nil
+			return inconclusive(0, "%s gave no sign of life for %s, so what %s shows proves nothing",
+				c.LivenessSeries, seconds(d), c.SeriesName), nil
 		}
 	}
-	if why := LivenessProblem(set, in, c.For, ""); why != "" {
-		return inconclusive(0, "%s, so what %s shows proves nothing", why, c.Of), nil
+	if why := LivenessProblem(set, in, c.MinWindowLength, ""); why != "" {
+		return inconclusive(0, "%s, so what %s shows proves nothing", why, c.SeriesName), nil
 	}
 	last, _ := s.At(in.To)
 	by := last.Value.Num - first.Value.Num
-	f := Finding{Status: Held, Observed: fmt.Sprintf("grew by %.6g", by), Values: Floats(by), Samples: len(s.Changes(in))}
+	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("grew by %.6g", by), Values: Floats(by), SampleCount: len(s.Changes(in))}
 	switch {
 	case by < 0:
-		return inconclusive(f.Samples, "%s fell, so it was reset inside the window", c.Of), nil
+		return inconclusive(f.SampleCount, "%s fell, so it was reset inside the window", c.SeriesName), nil
 	case by < c.Min, by > c.Max:
-		f.Status = Broken
-		f.Why = fmt.Sprintf("%s went from %.6g to %.6g", c.Of, first.Value.Num, last.Value.Num)
+		f.Status = StatusBroken
+		f.Reason = fmt.Sprintf("%s went from %.6g to %.6g", c.SeriesName, first.Value.Num, last.Value.Num)
 		f = f.at(last)
 	}
-	return checkGaps(set, in, true, f, c.Of), nil
+	return checkGaps(set, in, true, f, c.SeriesName), nil
 }

@@ -25,7 +25,7 @@ func verdict(t *testing.T) judge.Verdict {
 		p.parse(line)
 	}
 	expected := 100.0 / 3
-	window := series.Window{From: "drill", To: "drill"}
+	window := series.Window{FirstStep: "drill", LastStep: "drill"}
 	v, err := judge.Judge(
 		recording.Header{
 			RunID: "run", Drill: "d", Cell: "c", Repetition: 2, Scenario: "s",
@@ -36,8 +36,8 @@ func verdict(t *testing.T) judge.Verdict {
 			Model: "m", Notes: []string{"note"},
 			Claims: []judge.Claim{
 				{ID: "w", Sentence: "weights", Basis: []string{"file.go:1"},
-					Check: judge.Sequence{Of: "weight", Want: judge.Numbers(0, 100), Window: window}},
-				{ID: "f", Sentence: "the end", Check: judge.Final{Of: "weight", Want: series.Number(0)}},
+					Check: judge.SequenceCheck{SeriesName: "weight", ExpectedValues: judge.IntsToValues(0, 100), Window: window}},
+				{ID: "f", Sentence: "the end", Check: judge.FinalValueCheck{SeriesName: "weight", ExpectedValue: series.Number(0)}},
 			},
 			Guards: []judge.Guard{{ID: "load", Sentence: "load", Basis: []string{"weight / available"},
 				Series: "load", Limit: 1.5, Expected: &expected, Window: window}},
@@ -71,7 +71,7 @@ func TestVerdictIdentifiesRun(t *testing.T) {
 	v := verdict(t)
 	if v.Format != judge.VerdictFormat || v.RunID != "run" || v.Drill != "d" || v.Cell != "c" || v.Repetition != 2 ||
 		v.Scenario != "s" || v.Model != "m" ||
-		v.Outcome != judge.Fail || v.LastedSec != 10 || v.Facts != 7 || len(v.Components) != 1 ||
+		v.Outcome != judge.Fail || v.DurationSec != 10 || v.Facts != 7 || len(v.Components) != 1 ||
 		v.Cluster.Provider != "embedded" || !slices.Equal(v.Notes, []string{"note"}) {
 		t.Errorf("verdict %+v", v)
 	}
@@ -80,7 +80,7 @@ func TestVerdictIdentifiesRun(t *testing.T) {
 		t.Errorf("reasons %q", v.Reasons)
 	}
 	g := v.Guards[0]
-	if g.Series != "load" || g.Unit != "x" || g.Status != judge.Broken || g.AboveSec != 5 || *g.AtSec != 4 ||
+	if g.Series != "load" || g.Unit != "x" || g.Status != judge.StatusBroken || g.AboveSec != 5 || *g.AtSec != 4 ||
 		len(g.Notes) != 1 || !strings.Contains(g.Notes[0], "uncertain") {
 		t.Errorf("guard %+v", g)
 	}
@@ -107,17 +107,21 @@ func TestChecksReportPredictionAndSeries(t *testing.T) {
 		predicted string
 		series    []string
 	}{
-		"sequence":            {judge.Sequence{Of: "w", Want: judge.Numbers(0, 100)}, "0 → 100", []string{"w"}},
-		"sequence of nothing": {judge.Sequence{Of: "w", LivenessSeries: "l"}, "(nothing)", []string{"w", "l"}},
-		"extremum":            {judge.Extremum{Of: "w", While: below, Want: 100}, "100", []string{"w", "available"}},
-		"extremum with its companion": {judge.Extremum{Of: "w", While: below, Want: 100,
-			First: &judge.FirstAt{Of: "size", Want: 2, Unit: "pods"}}, "100, first at 2 pods", []string{"w", "available", "size"}},
-		"always":               {judge.Always{Cond: below}, "always < 20", []string{"available"}},
-		"count":                {judge.Count{Of: "e", Min: 1, Max: 1, LivenessSeries: "l"}, "1", []string{"e", "l"}},
-		"count between bounds": {judge.Count{Of: "e", Min: 1, Max: 3}, "1 to 3", []string{"e"}},
-		"final":                {judge.Final{Of: "p", Want: series.Text("Healthy")}, "Healthy", []string{"p"}},
-		"quiet":                {judge.Quiet{Of: []string{"a", "b"}, For: 10 * time.Second}, "no change for 10.000 s", []string{"a", "b"}},
-		"within": {judge.Within{From: below, To: judge.Cond{Series: "w"}, Min: time.Second, Max: 2 * time.Second},
+		"sequence":            {judge.SequenceCheck{SeriesName: "w", ExpectedValues: judge.IntsToValues(0, 100)}, "0 → 100", []string{"w"}},
+		"sequence of nothing": {judge.SequenceCheck{SeriesName: "w", LivenessSeries: "l"}, "(nothing)", []string{"w", "l"}},
+		"extremum": {judge.ConditionalMaxCheck{SeriesName: "w", WhileCondition: below, ExpectedMax: 100},
+			"100", []string{"w", "available"}},
+		"extremum with its companion": {judge.ConditionalMaxCheck{SeriesName: "w", WhileCondition: below, ExpectedMax: 100,
+			AtFirstMax: &judge.ValueAtFirstMax{SeriesName: "size", ExpectedValue: 2, Unit: "pods"}},
+			"100, first at 2 pods", []string{"w", "available", "size"}},
+		"always":               {judge.AlwaysHoldsCheck{Cond: below}, "always < 20", []string{"available"}},
+		"count":                {judge.EventCountCheck{SeriesName: "e", Min: 1, Max: 1, LivenessSeries: "l"}, "1", []string{"e", "l"}},
+		"count between bounds": {judge.EventCountCheck{SeriesName: "e", Min: 1, Max: 3}, "1 to 3", []string{"e"}},
+		"final":                {judge.FinalValueCheck{SeriesName: "p", ExpectedValue: series.Text("Healthy")}, "Healthy", []string{"p"}},
+		"quiet": {judge.NoChangeCheck{SeriesNames: []string{"a", "b"}, MinQuietDuration: 10 * time.Second},
+			"no change for 10.000 s", []string{"a", "b"}},
+		"within": {judge.ElapsedTimeCheck{StartCondition: below, EndCondition: judge.Cond{Series: "w"},
+			Min: time.Second, Max: 2 * time.Second},
 			"1.000 s to 2.000 s", []string{"available", "w"}},
 	} {
 		if got := c.check.Predicted(); got != c.predicted {

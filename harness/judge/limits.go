@@ -25,11 +25,11 @@ const defaultLatencyLimit = 500
 func RequestGuards(client string, sentences map[string]string, limits map[string]float64, defaultErrors float64,
 	window series.Window) (errors, latency Guard) {
 	of := func(id, name string, fallback float64) Guard {
-		return Guard{ID: id, Sentence: sentences[id], Client: client, Series: series.OnTimeName(name),
+		return Guard{ID: id, Sentence: sentences[id], TrafficClient: client, Series: series.OnTimeSeriesName(name),
 			Limit: LimitOf(limits, id, fallback), Window: window}
 	}
 	errors = of(ErrorsGuard, series.FailedShareName(client), defaultErrors)
-	latency = of(LatencyGuard, series.P99Name(client), defaultLatencyLimit)
+	latency = of(LatencyGuard, series.P99LatencySeriesName(client), defaultLatencyLimit)
 	latency.Basis = []string{"the time of a request and of its way"}
 	return errors, latency
 }

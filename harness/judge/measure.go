@@ -19,37 +19,37 @@ type Measure struct {
 	Periods []Period
 	// Versions lists the versions whose shares are reported. It defaults to all that responded.
 	Versions []string
-	// TopPods is the number of busiest pods whose request rate is reported.
-	TopPods int
-	// Delays are the propagation delays to report.
-	Delays []Delay
-	// Level is the confidence level of each share's interval. The default is 0.95, which readers
+	// BusiestPodCount is the number of busiest pods whose request rate is reported.
+	BusiestPodCount int
+	// PropagationDelays are the propagation delays to report.
+	PropagationDelays []Delay
+	// ConfidenceLevel is the confidence level of each share's interval. The default is 0.95, which readers
 	// expect of an error bar.
-	Level float64
+	ConfidenceLevel float64
 }
 
 // Period is a named window, optionally narrowed to the times when all WhileConditions conditions
 // hold.
 type Period struct {
-	Name   string
-	While  []Cond
-	Window series.Window
+	Name            string
+	WhileConditions []Cond
+	Window          series.Window
 }
 
 // Delay measures how long weight changes take to propagate: until another series has the same
 // value, or until the first response that the old weight could not have produced.
 type Delay struct {
 	Name string
-	// From names the series of the weight, in percent.
-	From string
-	// To names the series that follows WeightSeries. It is empty if ResponseTarget is set.
-	To string
-	// Answers selects the requests whose responses reveal a weight change. One response can reveal
+	// WeightSeries names the series of the weight, in percent.
+	WeightSeries string
+	// FollowerSeries names the series that follows WeightSeries. It is empty if ResponseTarget is set.
+	FollowerSeries string
+	// ResponseTarget selects the requests whose responses reveal a weight change. One response can reveal
 	// only a change from 0 % or from 100 %, and only if the request rate is high enough.
-	Answers *RequestTarget
-	// Within is the longest time to wait for a change to arrive.
-	Within time.Duration
-	Window series.Window
+	ResponseTarget *RequestTarget
+	// MaxWait is the longest time to wait for a change to arrive.
+	MaxWait time.Duration
+	Window  series.Window
 }
 
 // MeasureResult holds the statistics of one Measure.
@@ -64,14 +64,14 @@ type MeasureResult struct {
 type PeriodResult struct {
 	Name string `json:"name"`
 	// Seconds is the total length of the request intervals that the result covers.
-	Seconds  float64             `json:"seconds"`
-	Due      int64               `json:"due"`
-	Served   int64               `json:"answered"`
-	Failed   int64               `json:"failed"`
-	Causes   []series.CauseCount `json:"causes,omitempty"`
-	Versions []VersionResult     `json:"versions,omitempty"`
-	Latency  *LatencyResult      `json:"latency,omitempty"`
-	Pods     []PodResult         `json:"pods,omitempty"`
+	Seconds           float64             `json:"seconds"`
+	ScheduledRequests int64               `json:"due"`
+	Served            int64               `json:"answered"`
+	Failed            int64               `json:"failed"`
+	Causes            []series.CauseCount `json:"causes,omitempty"`
+	Versions          []VersionResult     `json:"versions,omitempty"`
+	Latency           *LatencyResult      `json:"latency,omitempty"`
+	Pods              []PodResult         `json:"pods,omitempty"`
 	// Note explains missing data.
 	Note string `json:"note,omitempty"`
 }
@@ -85,41 +85,41 @@ type VersionResult struct {
 // LatencyResult holds response latencies in milliseconds. Each number is the lower bound of its
 // histogram bucket; the true value is up to ErrorPercent higher.
 type LatencyResult struct {
-	N            int64   `json:"n"`
-	P50          float64 `json:"p50"`
-	P90          float64 `json:"p90"`
-	P99          float64 `json:"p99"`
-	Max          float64 `json:"max"`
-	ErrorPercent float64 `json:"errorPercent"`
+	ResponseCount int64   `json:"n"`
+	P50           float64 `json:"p50"`
+	P90           float64 `json:"p90"`
+	P99           float64 `json:"p99"`
+	Max           float64 `json:"max"`
+	ErrorPercent  float64 `json:"errorPercent"`
 }
 
 // PodResult counts the requests that one pod served.
 type PodResult struct {
-	Pod       string  `json:"pod"`
-	Version   string  `json:"version"`
-	N         int64   `json:"n"`
-	PerSecond float64 `json:"perSecond"`
+	Pod            string  `json:"pod"`
+	Version        string  `json:"version"`
+	RequestsServed int64   `json:"n"`
+	PerSecond      float64 `json:"perSecond"`
 }
 
 // DelayResult summarizes the propagation delays of a Delay, in seconds.
 type DelayResult struct {
 	Name string `json:"name"`
-	// Changes counts the traffic weight changes. MeasuredChanges counts those whose propagation
+	// WeightChanges counts the traffic weight changes. MeasuredChanges counts those whose propagation
 	// delay could be measured.
-	Changes int     `json:"changes"`
-	N       int     `json:"n"`
-	Min     float64 `json:"min"`
-	Median  float64 `json:"median"`
-	Max     float64 `json:"max"`
-	// Error is the maximum amount, in seconds, by which a measured delay may exceed the true delay.
-	Error float64 `json:"error"`
-	Note  string  `json:"note,omitempty"`
+	WeightChanges   int     `json:"changes"`
+	MeasuredChanges int     `json:"n"`
+	Min             float64 `json:"min"`
+	Median          float64 `json:"median"`
+	Max             float64 `json:"max"`
+	// MaxOverestimateSec is the maximum amount, in seconds, by which a measured delay may exceed the true delay.
+	MaxOverestimateSec float64 `json:"error"`
+	Note               string  `json:"note,omitempty"`
 }
 
 func (m Measure) measure(set *series.Set) (MeasureResult, error) {
 	out := MeasureResult{Title: m.Title, Client: m.Client}
 	if len(m.Versions) == 0 {
-		m.Versions = slices.Sorted(maps.Keys(series.Sum(reliableBins(set.Traffic[m.Client])).Versions))
+		m.Versions = slices.Sorted(maps.Keys(series.Sum(reliableBins(set.Traffic[m.Client])).SuccessesByVersion))
 	}
 	for _, p := range m.Periods {
 		r, err := m.period(set, p)
@@ -128,7 +128,7 @@ func (m Measure) measure(set *series.Set) (MeasureResult, error) {
 		}
 		out.Periods = append(out.Periods, r)
 	}
-	for _, d := range m.Delays {
+	for _, d := range m.PropagationDelays {
 		r, err := d.measure(set)
 		if err != nil {
 			return out, err
@@ -142,14 +142,14 @@ func (m Measure) measure(set *series.Set) (MeasureResult, error) {
 func (m Measure) Series() []string {
 	var out []string
 	for _, p := range m.Periods {
-		for _, c := range p.While {
+		for _, c := range p.WhileConditions {
 			out = append(out, c.Series)
 		}
 	}
-	for _, d := range m.Delays {
-		out = append(out, d.From)
-		if d.To != "" {
-			out = append(out, d.To)
+	for _, d := range m.PropagationDelays {
+		out = append(out, d.WeightSeries)
+		if d.FollowerSeries != "" {
+			out = append(out, d.FollowerSeries)
 		}
 	}
 	return out
@@ -157,8 +157,8 @@ func (m Measure) Series() []string {
 
 func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
 	r := PeriodResult{Name: p.Name}
-	in, ok := set.Resolve(p.Window)
-	parts, err := intervalsWhere(set, p.While, in)
+	in, ok := set.ResolveWindow(p.Window)
+	parts, err := intervalsWhere(set, p.WhileConditions, in)
 	switch {
 	case err != nil:
 		return r, err
@@ -187,7 +187,7 @@ func (m Measure) note(set *series.Set, parts []series.Interval, tally *series.Ta
 			return describeGap(g)
 		}
 	}
-	if tally.Bins == 0 {
+	if tally.BinCount == 0 {
 		return "shorter than an interval of the client"
 	}
 	return ""
@@ -213,39 +213,39 @@ func intervalsWhere(set *series.Set, conds []Cond, in series.Interval) ([]series
 			all = all && c.Holds(st.Points[i].Value)
 		}
 		switch n := len(out); {
-		case !all || st.T == st.Until:
-		case n > 0 && out[n-1].To == st.T:
+		case !all || st.Since == st.Until:
+		case n > 0 && out[n-1].To == st.Since:
 			out[n-1].To = st.Until
 		default:
-			out = append(out, series.Interval{From: st.T, To: st.Until})
+			out = append(out, series.Interval{From: st.Since, To: st.Until})
 		}
 	}
 	return out, nil
 }
 
 func (m Measure) fill(r *PeriodResult, t *series.Tally) {
-	r.Seconds, r.Due, r.Served = round(t.Span), t.Due, t.Succeeded()
-	r.Failed, r.Causes = t.Due-t.Succeeded(), t.CausesByFrequency()
+	r.Seconds, r.ScheduledRequests, r.Served = round(t.Duration), t.ScheduledRequests, t.Succeeded()
+	r.Failed, r.Causes = t.ScheduledRequests-t.Succeeded(), t.CausesByFrequency()
 	for _, version := range m.Versions {
-		if t.Due > 0 {
-			answered := targetCounts{n: t.Due, k: t.Succeeded(version)}
-			r.Versions = append(r.Versions, VersionResult{version, answered.estimate(orDefault(m.Level, 0.95))})
+		if t.ScheduledRequests > 0 {
+			answered := targetCounts{n: t.ScheduledRequests, k: t.Succeeded(version)}
+			r.Versions = append(r.Versions, VersionResult{version, answered.estimate(orDefault(m.ConfidenceLevel, 0.95))})
 		}
 	}
 	r.Latency = latencies(&t.Latency)
-	r.Pods = busiestPods(t, m.TopPods)
+	r.Pods = busiestPods(t, m.BusiestPodCount)
 }
 
 func latencies(h *series.Histogram) *LatencyResult {
-	if h.N() <= 0 {
+	if h.TotalCount() <= 0 {
 		return nil
 	}
-	r := &LatencyResult{N: h.N()}
+	r := &LatencyResult{ResponseCount: h.TotalCount()}
 	for q, into := range map[float64]*float64{0.5: &r.P50, 0.9: &r.P90, 0.99: &r.P99, 1: &r.Max} {
 		at, _ := h.Quantile(q)
-		*into = float64(at.US) / 1000
-		if at.US > 0 {
-			r.ErrorPercent = max(r.ErrorPercent, hundredths(100*float64(at.Width-1)/float64(at.US)))
+		*into = float64(at.LowMicroseconds) / 1000
+		if at.LowMicroseconds > 0 {
+			r.ErrorPercent = max(r.ErrorPercent, hundredths(100*float64(at.WidthMicroseconds-1)/float64(at.LowMicroseconds)))
 		}
 	}
 	return r
@@ -254,38 +254,38 @@ func latencies(h *series.Histogram) *LatencyResult {
 // busiestPods returns the n pods that served the most requests.
 func busiestPods(t *series.Tally, n int) []PodResult {
 	var out []PodResult
-	for pod, count := range t.Pods {
-		out = append(out, PodResult{Pod: pod.Name, Version: pod.Version, N: count,
-			PerSecond: hundredths(float64(count) / t.Span.Seconds())})
+	for pod, count := range t.SuccessesByPod {
+		out = append(out, PodResult{Pod: pod.Name, Version: pod.Version, RequestsServed: count,
+			PerSecond: hundredths(float64(count) / t.Duration.Seconds())})
 	}
 	slices.SortFunc(out, func(a, b PodResult) int {
-		return cmp.Or(cmp.Compare(b.N, a.N), strings.Compare(a.Pod, b.Pod), strings.Compare(a.Version, b.Version))
+		return cmp.Or(cmp.Compare(b.RequestsServed, a.RequestsServed), strings.Compare(a.Pod, b.Pod), strings.Compare(a.Version, b.Version))
 	})
 	return out[:min(max(n, 0), len(out))]
 }
 
 func (d Delay) measure(set *series.Set) (DelayResult, error) {
 	r := DelayResult{Name: d.Name}
-	from, err := set.Get(d.From)
+	from, err := set.Get(d.WeightSeries)
 	if err != nil {
 		return r, err
 	}
 	var to *series.Series
-	if d.Answers == nil {
-		if to, err = set.Get(d.To); err != nil {
+	if d.ResponseTarget == nil {
+		if to, err = set.Get(d.FollowerSeries); err != nil {
 			return r, err
 		}
 	}
-	in, ok := set.Resolve(d.Window)
+	in, ok := set.ResolveWindow(d.Window)
 	if !ok {
 		r.Note = "the script did not get there"
 		return r, nil
 	}
-	if d.Answers != nil {
+	if d.ResponseTarget != nil {
 		d.measureResponses(set, from, in, &r)
 		return r, nil
 	}
-	all := matchChanges(from, to, in, d.Within)
+	all := matchChanges(from, to, in, d.MaxWait)
 	var took []time.Duration
 	for _, f := range all {
 		if f.arrived {
@@ -297,7 +297,7 @@ func (d Delay) measure(set *series.Set) (DelayResult, error) {
 }
 
 func (r *DelayResult) put(changes int, took []time.Duration) {
-	r.Changes, r.N = changes, len(took)
+	r.WeightChanges, r.MeasuredChanges = changes, len(took)
 	d, ok := summarizeDurations(took)
 	if !ok {
 		r.Note = joinNotes(r.Note, "nothing to measure")
@@ -324,20 +324,20 @@ func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.
 	var worst time.Duration
 	changes, few, unseen := changesOf(from, in), 0, 0
 	for _, p := range changes {
-		before, known := from.At(p.T - 1)
+		before, known := from.At(p.Time - 1)
 		if !known || before.Value.Num != 0 && before.Value.Num != 100 {
 			unseen++
 			continue
 		}
-		after := series.Interval{From: p.T, To: p.T + d.Within}
-		bins := reliableBins(set.OverlappingBins(d.Answers.Client, after))
+		after := series.Interval{From: p.Time, To: p.Time + d.MaxWait}
+		bins := reliableBins(set.OverlappingBins(d.ResponseTarget.Client, after))
 		wait, enough := d.detectionDelay(bins, before.Value.Num, p.Value.Num)
 		if !enough {
 			few++
 			continue
 		}
 		if at, ok := d.firstShiftedResponse(bins, before.Value.Num); ok {
-			took, worst = append(took, at-p.T), max(worst, wait)
+			took, worst = append(took, at-p.Time), max(worst, wait)
 		}
 	}
 	if unseen > 0 {
@@ -347,7 +347,7 @@ func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.
 		r.Note = joinNotes(r.Note, fmt.Sprintf("%s with too few requests", changeCount(few)))
 	}
 	r.put(len(changes), took)
-	r.Error = round(worst)
+	r.MaxOverestimateSec = round(worst)
 }
 
 // detectionDelay returns how long after a change takes effect its first response may be counted,
@@ -359,12 +359,12 @@ func (d Delay) detectionDelay(bins []series.Bin, before, after float64) (time.Du
 		moved = 100 - after
 	}
 	t := series.Sum(bins)
-	expected := float64(t.Due) * moved / 100
-	if t.Bins == 0 || expected <= 0 {
+	expected := float64(t.ScheduledRequests) * moved / 100
+	if t.BinCount == 0 || expected <= 0 {
 		return 0, false
 	}
-	coming := time.Duration(4.6 / expected * float64(t.Span))
-	return coming + t.Span/time.Duration(t.Bins), coming <= maxDetectionDelay
+	coming := time.Duration(4.6 / expected * float64(t.Duration))
+	return coming + t.Duration/time.Duration(t.BinCount), coming <= maxDetectionDelay
 }
 
 // firstShiftedResponse returns the end of the first bin with a response from the version (old
@@ -372,7 +372,7 @@ func (d Delay) detectionDelay(bins []series.Bin, before, after float64) (time.Du
 func (d Delay) firstShiftedResponse(bins []series.Bin, before float64) (time.Duration, bool) {
 	for i := range bins {
 		t := series.Sum(bins[i : i+1])
-		moved := t.Succeeded(d.Answers.Version)
+		moved := t.Succeeded(d.ResponseTarget.Version)
 		if before == 100 {
 			moved = t.Succeeded() - moved
 		}

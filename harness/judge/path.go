@@ -10,9 +10,9 @@ import (
 // StatePath checks that a model allows every transition of the combined state of several series. It
 // starts from the state at the start of the window and follows resourceVersion order.
 type StatePath struct {
-	Of []string
-	// Rule is a short description of the model for reports.
-	Rule string
+	SeriesNames []string
+	// ModelDescription is a short description of the model for reports.
+	ModelDescription string
 	// Want is the data behind Rule, if Rule varies with the model or the parameters.
 	Want []series.Value
 	// NewValidator returns a validator for one evaluation. The validator receives every state in
@@ -32,23 +32,23 @@ type StatePath struct {
 // StateValidator returns a one-line error if state cannot follow the states it received before.
 type StateValidator func(state []series.Value) error
 
-func (c StatePath) Series() []string         { return c.Of }
-func (c StatePath) Predicted() string        { return c.Rule }
+func (c StatePath) Series() []string         { return c.SeriesNames }
+func (c StatePath) Predicted() string        { return c.ModelDescription }
 func (c StatePath) Expected() []series.Value { return c.Want }
 
 func (c StatePath) Eval(set *series.Set) (Finding, error) {
-	for _, name := range c.Of {
+	for _, name := range c.SeriesNames {
 		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
 			return deref(early), err
 		}
 	}
-	in, _ := set.Resolve(c.Window)
-	states, err := set.Join(in, c.Of...)
+	in, _ := set.ResolveWindow(c.Window)
+	states, err := set.Join(in, c.SeriesNames...)
 	if err != nil {
 		return Finding{}, err
 	}
 	if len(states) == 0 {
-		return inconclusive(0, "%s were never known together inside the window", strings.Join(c.Of, ", ")), nil
+		return inconclusive(0, "%s were never known together inside the window", strings.Join(c.SeriesNames, ", ")), nil
 	}
 	walk, all := c.NewValidator(), make([][]series.Value, len(states))
 	for i, st := range states {
@@ -61,15 +61,16 @@ func (c StatePath) Eval(set *series.Set) (Finding, error) {
 		}
 	}
 	moves := len(states) - 1
-	f := Finding{Status: Held, Observed: fmt.Sprintf("%d moves, all allowed", moves), Values: Numbers(moves), Samples: len(states)}
+	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("%d moves, all allowed", moves), Values: IntsToValues(moves),
+		SampleCount: len(states)}
 	if c.Describe != nil {
 		f.Observed, f.Values = c.Describe(all)
 		f.Unit = c.Unit
 	}
 	if moves < c.MinTransitions {
-		f.Status, f.Why = Broken, fmt.Sprintf("%d moves were seen, at least %d were predicted", moves, c.MinTransitions)
+		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%d moves were seen, at least %d were predicted", moves, c.MinTransitions)
 	}
-	return checkGaps(set, in, false, f, c.Of...), nil
+	return checkGaps(set, in, false, f, c.SeriesNames...), nil
 }
 
 // broken returns the finding for an invalid transition. The finding is inconclusive if an earlier
@@ -77,24 +78,24 @@ func (c StatePath) Eval(set *series.Set) (Finding, error) {
 // or end.
 func (c StatePath) broken(set *series.Set, in series.Interval, states []series.JointState, why error) Finding {
 	last := states[len(states)-1]
-	at := last.T
+	at := last.Since
 	f := Finding{
-		Status: Broken, Observed: fmt.Sprintf("move %d is not allowed", len(states)-1), Why: why.Error(),
-		Values: append(Texts(Broken), Numbers(len(states)-1)...), Samples: len(states), At: &at,
+		Status: StatusBroken, Observed: fmt.Sprintf("move %d is not allowed", len(states)-1), Reason: why.Error(),
+		Values: append(Texts(StatusBroken), IntsToValues(len(states)-1)...), SampleCount: len(states), DecidedAt: &at,
 	}
 	var changed []series.Point
 	for i, p := range last.Points {
-		if len(states) == 1 || states[len(states)-2].Points[i].Ref != p.Ref {
+		if len(states) == 1 || states[len(states)-2].Points[i].SourceRef != p.SourceRef {
 			changed = append(changed, p)
 		}
 	}
-	f.Objects = distinctRefs(changed)
-	for _, name := range c.Of {
+	f.EvidenceRefs = distinctRefs(changed)
+	for _, name := range c.SeriesNames {
 		s, err := set.Get(name)
 		if err != nil {
 			continue
 		}
-		for _, g := range set.GapsOf(s.Resources, series.Interval{From: in.From, To: last.T}) {
+		for _, g := range set.GapsOf(s.Resources, series.Interval{From: in.From, To: last.Since}) {
 			if !g.Lossless || straddles(g, s, in) {
 				return inconclusiveForGap(f, g)
 			}

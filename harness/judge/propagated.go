@@ -8,37 +8,37 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Propagated checks that series FollowerSeries follows every change of series SourceSeries within a
+// PropagationCheck checks that series FollowerSeries follows every change of series SourceSeries within a
 // limit, for example that istiod delivers each stored weight. A change that is superseded within
 // the limit need not arrive. Neither does a following change back to the value that FollowerSeries
 // still has.
-type Propagated struct {
-	From, To string
-	Within   time.Duration
-	Window   series.Window
+type PropagationCheck struct {
+	SourceSeries, FollowerSeries string
+	MaxDelay                     time.Duration
+	Window                       series.Window
 }
 
-func (c Propagated) Series() []string { return []string{c.From, c.To} }
-func (c Propagated) Predicted() string {
-	return fmt.Sprintf("each change of %s reaches %s within %s", c.From, c.To, seconds(c.Within))
+func (c PropagationCheck) Series() []string { return []string{c.SourceSeries, c.FollowerSeries} }
+func (c PropagationCheck) Predicted() string {
+	return fmt.Sprintf("each change of %s reaches %s within %s", c.SourceSeries, c.FollowerSeries, seconds(c.MaxDelay))
 }
 
-func (c Propagated) Expected() []series.Value {
-	return append(Texts(c.From, c.To), durations(c.Within)...)
+func (c PropagationCheck) Expected() []series.Value {
+	return append(Texts(c.SourceSeries, c.FollowerSeries), durations(c.MaxDelay)...)
 }
 
-func (c Propagated) Eval(set *series.Set) (Finding, error) {
-	from, in, early, err := resolveSeries(set, c.From, c.Window)
+func (c PropagationCheck) Eval(set *series.Set) (Finding, error) {
+	from, in, early, err := resolveSeries(set, c.SourceSeries, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
-	to, _, early, err := resolveSeries(set, c.To, c.Window)
+	to, _, early, err := resolveSeries(set, c.FollowerSeries, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
-	all := matchChanges(from, to, in, c.Within)
+	all := matchChanges(from, to, in, c.MaxDelay)
 	if len(all) == 0 {
-		return checkTimingGaps(set, in, inconclusive(0, "%s never changed inside the window", c.From), from), nil
+		return checkTimingGaps(set, in, inconclusive(0, "%s never changed inside the window", c.SourceSeries), from), nil
 	}
 	return c.finding(set, from, to, in, all), nil
 }
@@ -56,7 +56,7 @@ type propagation struct {
 	already bool
 }
 
-func (f propagation) took() time.Duration { return f.at.T - f.change.T }
+func (f propagation) took() time.Duration { return f.at.Time - f.change.Time }
 
 // watchLag is how much later than istiod the recorder may receive a change. The API server sends it
 // to both at once, but the recorder may be busy.
@@ -71,9 +71,9 @@ func matchChanges(from, to *series.Series, in series.Interval, within time.Durat
 	next := 0
 	changes := changesOf(from, in)
 	for i, p := range changes {
-		f := propagation{change: p, overtaken: i+1 < len(changes) && changes[i+1].T-p.T < within}
-		for j := next; j < len(targets) && targets[j].T <= p.T+within; j++ {
-			if targets[j].Value == p.Value && targets[j].T >= p.T-watchLag {
+		f := propagation{change: p, overtaken: i+1 < len(changes) && changes[i+1].Time-p.Time < within}
+		for j := next; j < len(targets) && targets[j].Time <= p.Time+within; j++ {
+			if targets[j].Value == p.Value && targets[j].Time >= p.Time-watchLag {
 				if !repeated(changes[i+1:], targets[j]) {
 					f.at, f.arrived, next = targets[j], true, j+1
 				}
@@ -81,7 +81,7 @@ func matchChanges(from, to *series.Series, in series.Interval, within time.Durat
 			}
 		}
 		if !f.arrived && i > 0 && !out[i-1].arrived {
-			at, known := to.At(p.T)
+			at, known := to.At(p.Time)
 			if f.already = known && at.Value == p.Value; f.already {
 				f.at = at
 			}
@@ -94,7 +94,7 @@ func matchChanges(from, to *series.Series, in series.Interval, within time.Durat
 // repeated reports whether a later change of the source series set the same value before that value
 // was delivered.
 func repeated(later []series.Point, delivered series.Point) bool {
-	return slices.ContainsFunc(later, func(p series.Point) bool { return p.Value == delivered.Value && p.T <= delivered.T })
+	return slices.ContainsFunc(later, func(p series.Point) bool { return p.Value == delivered.Value && p.Time <= delivered.Time })
 }
 
 // changesOf returns the changes in an interval, without the initial value.
@@ -103,13 +103,13 @@ func changesOf(s *series.Series, in series.Interval) []series.Point {
 	return points[min(1, len(points)):]
 }
 
-func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.Interval, all []propagation) Finding {
-	f := Finding{Status: Held, Unit: Seconds, Samples: len(all)}
+func (c PropagationCheck) finding(set *series.Set, from, to *series.Series, in series.Interval, all []propagation) Finding {
+	f := Finding{Status: StatusHeld, Unit: Seconds, SampleCount: len(all)}
 	f.Observed, f.Values = describeDelays(all)
 	unclear := f
 	for _, p := range all {
 		switch miss := c.evalChange(set, from, to, f, p); miss.Status {
-		case Broken:
+		case StatusBroken:
 			return miss // a gap elsewhere cannot undo an observed violation
 		case Inconclusive:
 			unclear = miss
@@ -118,26 +118,26 @@ func (c Propagated) finding(set *series.Set, from, to *series.Series, in series.
 	if unclear.Status == Inconclusive {
 		return unclear
 	}
-	return checkGaps(set, in, false, f, c.From)
+	return checkGaps(set, in, false, f, c.SourceSeries)
 }
 
 // evalChange evaluates one change. Only gaps that may have delayed this change affect it.
-func (c Propagated) evalChange(set *series.Set, from, to *series.Series, f Finding, p propagation) Finding {
+func (c PropagationCheck) evalChange(set *series.Set, from, to *series.Series, f Finding, p propagation) Finding {
 	if p.arrived || p.already {
-		return checkTimingGaps(set, series.Interval{From: min(p.change.T, p.at.T), To: max(p.change.T, p.at.T)}, f, from, to)
+		return checkTimingGaps(set, series.Interval{From: min(p.change.Time, p.at.Time), To: max(p.change.Time, p.at.Time)}, f, from, to)
 	}
 	if p.overtaken {
 		return f
 	}
 	f = f.at(p.change)
-	when := series.Interval{From: p.change.T - watchLag, To: p.change.T + c.Within}
+	when := series.Interval{From: p.change.Time - watchLag, To: p.change.Time + c.MaxDelay}
 	if set.End < when.To {
-		f.Status, f.Why = Inconclusive,
-			fmt.Sprintf("%s became %s less than %s before the end of the recording", c.From, p.change.Value, seconds(c.Within))
+		f.Status, f.Reason = Inconclusive,
+			fmt.Sprintf("%s became %s less than %s before the end of the recording", c.SourceSeries, p.change.Value, seconds(c.MaxDelay))
 		return f
 	}
-	f.Status = Broken
-	f.Why = fmt.Sprintf("%s became %s, and %s did not within %s", c.From, p.change.Value, c.To, seconds(c.Within))
+	f.Status = StatusBroken
+	f.Reason = fmt.Sprintf("%s became %s, and %s did not within %s", c.SourceSeries, p.change.Value, c.FollowerSeries, seconds(c.MaxDelay))
 	return checkTimingGaps(set, when, f, from, to)
 }
 
@@ -169,7 +169,7 @@ func describeDelays(all []propagation) (string, []series.Value) {
 		}
 	}
 	text := fmt.Sprintf("%s: none arrived", changeCount(len(all)))
-	values := Numbers(len(all))
+	values := IntsToValues(len(all))
 	switch d, ok := summarizeDurations(took); {
 	case len(took) == 1 && len(all) == 1:
 		text = "1 change: " + seconds(took[0])

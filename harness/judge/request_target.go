@@ -21,9 +21,9 @@ type RequestTarget struct {
 	Targets []string
 }
 
-// DefaultLevel is the confidence level of statistical claims. At most one in a thousand correct
+// DefaultConfidenceLevel is the confidence level of statistical claims. At most one in a thousand correct
 // runs breaks such a claim by chance.
-const DefaultLevel = 0.999
+const DefaultConfidenceLevel = 0.999
 
 // targetCounts counts the requests for a RequestTarget.
 type targetCounts struct {
@@ -39,11 +39,11 @@ type targetCounts struct {
 }
 
 func (a RequestTarget) count(t *series.Tally) targetCounts {
-	out := targetCounts{k: t.Succeeded(a.Version), races: t.Failed(recording.ClientRace)}
-	out.n = t.Due - out.races
+	out := targetCounts{k: t.Succeeded(a.Version), races: t.Failed(recording.CauseClientRace)}
+	out.n = t.ScheduledRequests - out.races
 	for kind, n := range t.Failures {
 		switch {
-		case kind.Cause == recording.ClientRace:
+		case kind.Cause == recording.CauseClientRace:
 		case a.ownsFailure(kind):
 			out.k += n
 		case a.mayOwnFailure(kind):
@@ -74,16 +74,16 @@ func (a targetCounts) interval(level float64) (low, high float64) {
 // ShareEstimate is a measured share of requests (MatchingRequests of TotalRequests) with its
 // binomial confidence interval in percent.
 type ShareEstimate struct {
-	N       int64   `json:"n"`
-	K       int64   `json:"k"`
-	Percent float64 `json:"percent"`
-	Low     float64 `json:"low"`
-	High    float64 `json:"high"`
+	TotalRequests    int64   `json:"n"`
+	MatchingRequests int64   `json:"k"`
+	Percent          float64 `json:"percent"`
+	LowerPercent     float64 `json:"low"`
+	UpperPercent     float64 `json:"high"`
 }
 
 func (a targetCounts) estimate(level float64) ShareEstimate {
 	low, high := a.interval(level)
-	e := ShareEstimate{N: a.n, K: a.k, Low: hundredths(100 * low), High: hundredths(100 * high)}
+	e := ShareEstimate{TotalRequests: a.n, MatchingRequests: a.k, LowerPercent: hundredths(100 * low), UpperPercent: hundredths(100 * high)}
 	if a.n > 0 {
 		e.Percent = hundredths(100 * float64(a.k) / float64(a.n))
 	}
@@ -103,11 +103,11 @@ func percent(v float64) string {
 
 // formatInterval formats the confidence interval: "17.2 to 23.1 %".
 func (e ShareEstimate) formatInterval() string {
-	return strconv.FormatFloat(e.Low, 'f', -1, 64) + " to " + percent(e.High)
+	return strconv.FormatFloat(e.LowerPercent, 'f', -1, 64) + " to " + percent(e.UpperPercent)
 }
 
 func (e ShareEstimate) String() string {
-	return fmt.Sprintf("%d of %d, %s (%s)", e.K, e.N, percent(e.Percent), e.formatInterval())
+	return fmt.Sprintf("%d of %d, %s (%s)", e.MatchingRequests, e.TotalRequests, percent(e.Percent), e.formatInterval())
 }
 
 // reliableBins returns the bins with consistent counts, without duplicates.
@@ -124,9 +124,9 @@ func reliableBins(bins []series.Bin) []series.Bin {
 // resolveRequestWindow resolves the window of a claim on a client's requests. It returns an
 // inconclusive finding if the window was not reached or no request was recorded.
 func resolveRequestWindow(set *series.Set, client string, w series.Window) (series.Interval, *Finding) {
-	in, ok := set.Resolve(w)
+	in, ok := set.ResolveWindow(w)
 	if !ok {
-		f := inconclusive(0, "the script did not run from step %q to the end of step %q", w.From, w.To)
+		f := inconclusive(0, "the script did not run from step %q to the end of step %q", w.FirstStep, w.LastStep)
 		return in, &f
 	}
 	if len(set.Traffic[client]) == 0 {
@@ -140,7 +140,7 @@ func resolveRequestWindow(set *series.Set, client string, w series.Window) (seri
 // a run with a crashed client cannot pass.
 func checkTrafficGaps(set *series.Set, client string, in series.Interval, f Finding) Finding {
 	for _, g := range set.GapsOf([]string{series.TrafficResource(client)}, in) {
-		f.Status, f.Why = Inconclusive, describeGap(g)+", so requests may be missing"
+		f.Status, f.Reason = Inconclusive, describeGap(g)+", so requests may be missing"
 		break
 	}
 	return f

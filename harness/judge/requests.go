@@ -15,16 +15,16 @@ import (
 type RequestKind string
 
 const (
-	RequestsDue    RequestKind = "due"
-	RequestsServed RequestKind = "answered"
-	RequestsFailed RequestKind = "failed"
+	RequestsScheduled RequestKind = "due"
+	RequestsServed    RequestKind = "answered"
+	RequestsFailed    RequestKind = "failed"
 )
 
-// Requests checks that the number of a client's scheduled, served or failed requests in the window
+// RequestCountCheck checks that the number of a client's scheduled, served or failed requests in the window
 // is between Min and Max, inclusive.
-type Requests struct {
-	Client string
-	Count  RequestKind
+type RequestCountCheck struct {
+	Client      string
+	CountedKind RequestKind
 	// Versions limits the count to responses from these versions. Empty means all.
 	Versions []string
 	// Causes limits the count to failures with these causes. Empty means all except
@@ -40,20 +40,20 @@ type Requests struct {
 // WindowPart selects the periods of a window in which all WhileConditions conditions hold.
 // StartOffset and EndOffset shift the start and end of each period. Inverted inverts the selection.
 type WindowPart struct {
-	While    []Cond
-	From, To time.Duration
-	Outside  bool
+	WhileConditions        []Cond
+	StartOffset, EndOffset time.Duration
+	Inverted               bool
 }
 
-// Unlimited is the Max of a RequestCountCheck check with no upper limit.
-const Unlimited = math.MaxInt64
+// UnlimitedRequests is the Max of a RequestCountCheck check with no upper limit.
+const UnlimitedRequests = math.MaxInt64
 
 // NoFailures returns a check that no request of the client fails with these causes in the window.
-func NoFailures(client string, window series.Window, causes ...recording.Cause) Requests {
-	return Requests{Client: client, Count: RequestsFailed, Causes: causes, Window: window}
+func NoFailures(client string, window series.Window, causes ...recording.Cause) RequestCountCheck {
+	return RequestCountCheck{Client: client, CountedKind: RequestsFailed, Causes: causes, Window: window}
 }
 
-func (c Requests) Series() []string {
+func (c RequestCountCheck) Series() []string {
 	if c.Part == nil {
 		return nil
 	}
@@ -62,7 +62,7 @@ func (c Requests) Series() []string {
 
 func (p *WindowPart) series() []string {
 	var out []string
-	for _, cond := range p.While {
+	for _, cond := range p.WhileConditions {
 		out = append(out, cond.Series)
 	}
 	return out
@@ -70,13 +70,13 @@ func (p *WindowPart) series() []string {
 
 // intervals returns the periods of in that the part selects.
 func (p *WindowPart) intervals(set *series.Set, in series.Interval) ([]series.Interval, error) {
-	stretches, err := intervalsWhere(set, p.While, in)
+	stretches, err := intervalsWhere(set, p.WhileConditions, in)
 	if err != nil {
 		return nil, err
 	}
 	var inside []series.Interval
 	for _, s := range stretches {
-		s = series.Interval{From: max(s.From+p.From, in.From), To: min(s.To+p.To, in.To)}
+		s = series.Interval{From: max(s.From+p.StartOffset, in.From), To: min(s.To+p.EndOffset, in.To)}
 		switch n := len(inside); {
 		case s.From >= s.To:
 		case n > 0 && s.From <= inside[n-1].To:
@@ -85,7 +85,7 @@ func (p *WindowPart) intervals(set *series.Set, in series.Interval) ([]series.In
 			inside = append(inside, s)
 		}
 	}
-	if !p.Outside {
+	if !p.Inverted {
 		return inside, nil
 	}
 	var outside []series.Interval
@@ -99,18 +99,18 @@ func (p *WindowPart) intervals(set *series.Set, in series.Interval) ([]series.In
 	return outside, nil
 }
 
-func (c Requests) Predicted() string {
-	what := string(c.Count)
+func (c RequestCountCheck) Predicted() string {
+	what := string(c.CountedKind)
 	switch {
-	case c.Count == RequestsServed && len(c.Versions) > 0:
+	case c.CountedKind == RequestsServed && len(c.Versions) > 0:
 		what += " by " + strings.Join(c.Versions, ", ")
-	case c.Count == RequestsFailed && len(c.Causes) > 0:
+	case c.CountedKind == RequestsFailed && len(c.Causes) > 0:
 		what += " of " + joinCauses(c.Causes)
 	}
 	switch {
 	case c.Min == c.Max:
 		return fmt.Sprintf("%d %s", c.Min, what)
-	case c.Max == Unlimited:
+	case c.Max == UnlimitedRequests:
 		return fmt.Sprintf("at least %d %s", c.Min, what)
 	case c.Min <= 0:
 		return fmt.Sprintf("at most %d %s", c.Max, what)
@@ -118,8 +118,8 @@ func (c Requests) Predicted() string {
 	return fmt.Sprintf("%d to %d %s", c.Min, c.Max, what)
 }
 
-func (c Requests) Expected() []series.Value {
-	return slices.Concat(Counts(c.Min, c.Max), Texts(c.Count), Texts(c.Versions...), Texts(c.Causes...))
+func (c RequestCountCheck) Expected() []series.Value {
+	return slices.Concat(Counts(c.Min, c.Max), Texts(c.CountedKind), Texts(c.Versions...), Texts(c.Causes...))
 }
 
 func joinCauses(causes []recording.Cause) string {
@@ -130,7 +130,7 @@ func joinCauses(causes []recording.Cause) string {
 	return strings.Join(out, ", ")
 }
 
-func (c Requests) Eval(set *series.Set) (Finding, error) {
+func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
 	in, early := resolveRequestWindow(set, c.Client, c.Window)
 	if early != nil {
 		return *early, nil
@@ -140,12 +140,12 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 		return Finding{}, err
 	}
 	tally := series.Sum(whole)
-	if tally.Due == 0 {
+	if tally.ScheduledRequests == 0 {
 		return checkTrafficGaps(set, c.Client, in, inconclusive(0, "no request of client %s was due inside the window", c.Client)), nil
 	}
 	least := c.count(tally)
 	most := least + c.count(series.Sum(edges))
-	f := Finding{Status: Held, Samples: int(tally.Due)}
+	f := Finding{Status: StatusHeld, SampleCount: int(tally.ScheduledRequests)}
 	f.Observed, f.Values = c.describe(tally, least, most)
 	switch {
 	case least > c.Max && c.Part == nil:
@@ -153,16 +153,16 @@ func (c Requests) Eval(set *series.Set) (Finding, error) {
 	case least > c.Max:
 		f = c.broken(f, whole, least)
 	case most < c.Min:
-		f.Status, f.Why = Broken, c.why(most)
+		f.Status, f.Reason = StatusBroken, c.why(most)
 	case least < c.Min || most > c.Max:
-		f.Status, f.Why = Inconclusive,
+		f.Status, f.Reason = Inconclusive,
 			fmt.Sprintf("%d of the requests were due in an interval across the begin or end of the window", most-least)
 	}
 	return checkTrafficGaps(set, c.Client, in, checkGaps(set, in, true, f, c.Series()...)), nil
 }
 
 // bins returns the bins inside the window and those that span its start or end.
-func (c Requests) bins(set *series.Set, in series.Interval) (whole, edges []series.Bin, err error) {
+func (c RequestCountCheck) bins(set *series.Set, in series.Interval) (whole, edges []series.Bin, err error) {
 	if c.Part == nil {
 		return reliableBins(set.WholeBins(c.Client, in)), reliableBins(set.EdgeBins(c.Client, in)), nil
 	}
@@ -173,10 +173,10 @@ func (c Requests) bins(set *series.Set, in series.Interval) (whole, edges []seri
 	return whole, nil, err
 }
 
-func (c Requests) count(t *series.Tally) int64 {
-	switch c.Count {
-	case RequestsDue:
-		return t.Due
+func (c RequestCountCheck) count(t *series.Tally) int64 {
+	switch c.CountedKind {
+	case RequestsScheduled:
+		return t.ScheduledRequests
 	case RequestsServed:
 		return t.Succeeded(c.Versions...)
 	}
@@ -184,18 +184,18 @@ func (c Requests) count(t *series.Tally) int64 {
 }
 
 // describe formats the observed count. For failures it lists all causes, including uncounted ones.
-func (c Requests) describe(t *series.Tally, least, most int64) (string, []series.Value) {
-	text, values := fmt.Sprintf("%d of %d", least, t.Due), Counts(least, t.Due)
+func (c RequestCountCheck) describe(t *series.Tally, least, most int64) (string, []series.Value) {
+	text, values := fmt.Sprintf("%d of %d", least, t.ScheduledRequests), Counts(least, t.ScheduledRequests)
 	if most > least {
-		text, values = fmt.Sprintf("%d to %d of %d", least, most, t.Due), Counts(least, most, t.Due)
+		text, values = fmt.Sprintf("%d to %d of %d", least, most, t.ScheduledRequests), Counts(least, most, t.ScheduledRequests)
 	}
-	if c.Count != RequestsFailed {
+	if c.CountedKind != RequestsFailed {
 		return text, values
 	}
 	var mine, others []string
 	for _, cause := range t.CausesByFrequency() {
-		count := fmt.Sprintf("%s %d", cause.Cause, cause.N)
-		values = slices.Concat(values, Texts(cause.Cause), Counts(cause.N))
+		count := fmt.Sprintf("%s %d", cause.Cause, cause.Count)
+		values = slices.Concat(values, Texts(cause.Cause), Counts(cause.Count))
 		if c.count(&series.Tally{Failures: map[series.FailureKind]int64{{Cause: cause.Cause}: 1}}) > 0 {
 			mine = append(mine, count)
 		} else {
@@ -211,25 +211,25 @@ func (c Requests) describe(t *series.Tally, least, most int64) (string, []series
 	return text, values
 }
 
-func (c Requests) why(n int64) string {
-	were := "were " + string(c.Count)
-	if c.Count == RequestsFailed {
+func (c RequestCountCheck) why(n int64) string {
+	were := "were " + string(c.CountedKind)
+	if c.CountedKind == RequestsFailed {
 		were = "failed"
 	}
 	return fmt.Sprintf("%d requests %s; predicted: %s", n, were, c.Predicted())
 }
 
 // broken marks f as broken at the first bin with a counted request.
-func (c Requests) broken(f Finding, bins []series.Bin, n int64) Finding {
-	f.Status, f.Why = Broken, c.why(n)
+func (c RequestCountCheck) broken(f Finding, bins []series.Bin, n int64) Finding {
+	f.Status, f.Reason = StatusBroken, c.why(n)
 	for i := range bins {
 		b := &bins[i]
 		if c.count(series.Sum(bins[i:i+1])) == 0 {
 			continue
 		}
-		f = f.at(series.Point{T: b.Span().From, Ref: b.Ref()})
+		f = f.at(series.Point{Time: b.Span().From, SourceRef: b.Ref()})
 		if text := c.firstError(b); text != "" {
-			f.Why += "; the first failed so: " + text
+			f.Reason += "; the first failed so: " + text
 		}
 		break
 	}
@@ -237,13 +237,13 @@ func (c Requests) broken(f Finding, bins []series.Bin, n int64) Finding {
 }
 
 // firstError returns the error message of the bin's first counted failure.
-func (c Requests) firstError(b *series.Bin) string {
-	if c.Count != RequestsFailed {
+func (c RequestCountCheck) firstError(b *series.Bin) string {
+	if c.CountedKind != RequestsFailed {
 		return ""
 	}
 	for _, f := range b.Failures {
-		if c.count(&series.Tally{Failures: map[series.FailureKind]int64{{Cause: f.Cause}: f.N}}) > 0 {
-			return f.Text
+		if c.count(&series.Tally{Failures: map[series.FailureKind]int64{{Cause: f.Cause}: f.Count}}) > 0 {
+			return f.FirstError
 		}
 	}
 	return ""

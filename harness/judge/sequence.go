@@ -8,18 +8,18 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Sequence checks that a series takes exactly the given values, in order. For event series,
+// SequenceCheck checks that a series takes exactly the given values, in order. For event series,
 // LivenessSeries works as in EventCountCheck: if it has points, an empty sequence is a valid
 // observation.
-type Sequence struct {
-	Of             string
-	Want           []series.Value
+type SequenceCheck struct {
+	SeriesName     string
+	ExpectedValues []series.Value
 	LivenessSeries string
 	Window         series.Window
 }
 
-// Numbers converts integers to series values.
-func Numbers(ns ...int) []series.Value {
+// IntsToValues converts integers to series values.
+func IntsToValues(ns ...int) []series.Value {
 	out := make([]series.Value, len(ns))
 	for i, n := range ns {
 		out[i] = series.Number(float64(n))
@@ -27,13 +27,13 @@ func Numbers(ns ...int) []series.Value {
 	return out
 }
 
-func (c Sequence) Series() []string         { return withLiveness(c.Of, c.LivenessSeries) }
-func (c Sequence) Predicted() string        { return joinValues(c.Want) }
-func (c Sequence) Expected() []series.Value { return c.Want }
-func (c Sequence) livenessNames() []string  { return []string{c.LivenessSeries} }
+func (c SequenceCheck) Series() []string         { return withLiveness(c.SeriesName, c.LivenessSeries) }
+func (c SequenceCheck) Predicted() string        { return joinValues(c.ExpectedValues) }
+func (c SequenceCheck) Expected() []series.Value { return c.ExpectedValues }
+func (c SequenceCheck) livenessNames() []string  { return []string{c.LivenessSeries} }
 
-func (c Sequence) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.Of, c.Window)
+func (c SequenceCheck) Eval(set *series.Set) (Finding, error) {
+	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
 	if err != nil {
 		return Finding{}, err
 	}
@@ -48,36 +48,36 @@ func (c Sequence) Eval(set *series.Set) (Finding, error) {
 		return *early, nil
 	}
 	if len(s.Changes(in)) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.Of), nil
+		return inconclusive(0, "no sample of %s inside the window", c.SeriesName), nil
 	}
 	return c.compare(set, s, in, 0), nil
 }
 
-func (c Sequence) compare(set *series.Set, s *series.Series, in series.Interval, livenessPoints int) Finding {
+func (c SequenceCheck) compare(set *series.Set, s *series.Series, in series.Interval, livenessPoints int) Finding {
 	points := s.Changes(in)
 	got := make([]series.Value, len(points))
 	for i, p := range points {
 		got[i] = p.Value
 	}
-	f := Finding{Status: Held, Observed: joinValues(got), Values: got, Samples: max(len(points), livenessPoints)}
-	if slices.Equal(got, c.Want) {
-		return checkGaps(set, in, false, f, c.Of)
+	f := Finding{Status: StatusHeld, Observed: joinValues(got), Values: got, SampleCount: max(len(points), livenessPoints)}
+	if slices.Equal(got, c.ExpectedValues) {
+		return checkGaps(set, in, false, f, c.SeriesName)
 	}
-	f.Status = Broken
-	i := firstDifference(got, c.Want)
+	f.Status = StatusBroken
+	i := firstDifference(got, c.ExpectedValues)
 	switch {
 	case i < len(points):
 		f = f.at(points[i])
-		f.Why = fmt.Sprintf("value %d is %s where %s was predicted", i+1, got[i], orNothing(c.Want, i))
+		f.Reason = fmt.Sprintf("value %d is %s where %s was predicted", i+1, got[i], orNothing(c.ExpectedValues, i))
 	case i > 0:
 		f = f.at(points[i-1])
-		f.Why = fmt.Sprintf("the sequence ends after %s; %s was predicted next", got[i-1], c.Want[i])
+		f.Reason = fmt.Sprintf("the sequence ends after %s; %s was predicted next", got[i-1], c.ExpectedValues[i])
 	default:
-		f.Why = fmt.Sprintf("%s was never seen; %s was predicted", c.Of, c.Want[i])
+		f.Reason = fmt.Sprintf("%s was never seen; %s was predicted", c.SeriesName, c.ExpectedValues[i])
 	}
 	for _, g := range set.GapsOf(s.Resources, in) {
 		// A missing value may have been lost in a gap, and an extra one may predate the window.
-		if !g.Lossless && isSubsequence(got, c.Want) || straddles(g, s, in) {
+		if !g.Lossless && isSubsequence(got, c.ExpectedValues) || straddles(g, s, in) {
 			return inconclusiveForGap(f, g)
 		}
 	}

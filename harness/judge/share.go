@@ -18,40 +18,40 @@ import (
 // weight. A weight of 0 or 100 tolerates no stray request.
 type TrafficShare struct {
 	RequestTarget
-	// Weight names the series of the version's delivered weight, in percent. Requests are ignored
+	// WeightSeries names the series of the version's delivered weight, in percent. Requests are ignored
 	// while a gap makes the weight uncertain.
-	Weight string
+	WeightSeries string
 	// TargetSeries names the series that track which pods the route's destinations select. A change
 	// in one starts a new measurement segment, because it takes as long to propagate as a weight
 	// change.
 	TargetSeries []string
-	// Propagation is the time ignored at the start of each segment, while responses may still
+	// PropagationDelay is the time ignored at the start of each segment, while responses may still
 	// follow the old weight. PropagationBasis cites the source of that number.
-	Propagation      time.Duration
+	PropagationDelay time.Duration
 	PropagationBasis string
-	// Level is the confidence level over all segments (Bonferroni correction). It defaults to
+	// ConfidenceLevel is the confidence level over all segments (Bonferroni correction). It defaults to
 	// DefaultConfidenceLevel.
-	Level float64
-	// Resolution is the deviation, in percentage points, that the total number of requests must be
+	ConfidenceLevel float64
+	// ResolutionPercentPoints is the deviation, in percentage points, that the total number of requests must be
 	// able to detect. It defaults to DefaultShareResolution.
-	Resolution float64
-	Window     series.Window
+	ResolutionPercentPoints float64
+	Window                  series.Window
 }
 
-// DefaultResolution, in percentage points, distinguishes any two steps of a typical canary.
-const DefaultResolution = 5
+// DefaultShareResolution, in percentage points, distinguishes any two steps of a typical canary.
+const DefaultShareResolution = 5
 
-func (c TrafficShare) Series() []string { return append([]string{c.Weight}, c.TargetSeries...) }
+func (c TrafficShare) Series() []string { return append([]string{c.WeightSeries}, c.TargetSeries...) }
 
 func (c TrafficShare) Predicted() string {
-	return fmt.Sprintf("%s in proportion to %s, at %s", c.Version, c.Weight, percent(100*c.level()))
+	return fmt.Sprintf("%s in proportion to %s, at %s", c.Version, c.WeightSeries, percent(100*c.level()))
 }
 
 func (c TrafficShare) Expected() []series.Value {
-	return append(Texts(c.Version, c.Weight), Floats(c.level())...)
+	return append(Texts(c.Version, c.WeightSeries), Floats(c.level())...)
 }
 
-func (c TrafficShare) level() float64 { return orDefault(c.Level, DefaultLevel) }
+func (c TrafficShare) level() float64 { return orDefault(c.ConfidenceLevel, DefaultConfidenceLevel) }
 
 func orDefault(v, fallback float64) float64 {
 	if v == 0 {
@@ -75,7 +75,7 @@ type segment struct {
 }
 
 func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
-	s, in, early, err := resolveSeries(set, c.Weight, c.Window)
+	s, in, early, err := resolveSeries(set, c.WeightSeries, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
 	}
@@ -87,16 +87,16 @@ func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
 		return Finding{}, err
 	}
 	if len(all) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.Weight), nil
+		return inconclusive(0, "no sample of %s inside the window", c.WeightSeries), nil
 	}
 	f := c.finding(all)
-	if f.Status == Broken {
+	if f.Status == StatusBroken {
 		return f, nil // a gap cannot undo an observed violation
 	}
-	if need := c.requiredRequests(all); int64(f.Samples) < need {
-		f.Status, f.Why = Inconclusive,
+	if need := c.requiredRequests(all); int64(f.SampleCount) < need {
+		f.Status, f.Reason = Inconclusive,
 			fmt.Sprintf("%d requests in all stretches together are too few: to tell a share that is off by %.6g points takes %d",
-				f.Samples, c.resolution(), need)
+				f.SampleCount, c.resolution(), need)
 		return f, nil
 	}
 	return checkTrafficGaps(set, c.Client, in, f), nil
@@ -113,9 +113,9 @@ func (c TrafficShare) segments(set *series.Set, s *series.Series, in series.Inte
 	for i, p := range points {
 		until := time.Duration(math.MaxInt64)
 		if i+1 < len(points) {
-			until = points[i+1].T
+			until = points[i+1].Time
 		}
-		st := segment{point: p, from: max(in.From, p.T), to: min(in.To, until)}
+		st := segment{point: p, from: max(in.From, p.Time), to: min(in.To, until)}
 		if st.from < st.to {
 			c.count(set, s, bins, &st, until)
 			out = append(out, st)
@@ -136,13 +136,13 @@ func splitPoints(set *series.Set, weight *series.Series, also []string, in serie
 			return nil, err
 		}
 		for _, p := range s.Changes(until) {
-			if now, ok := weight.At(p.T); ok {
-				out = append(out, series.Point{T: p.T, Value: now.Value, Ref: p.Ref})
+			if now, ok := weight.At(p.Time); ok {
+				out = append(out, series.Point{Time: p.Time, Value: now.Value, SourceRef: p.SourceRef})
 			}
 		}
 	}
-	slices.SortStableFunc(out, func(a, b series.Point) int { return cmp.Compare(a.T, b.T) })
-	return slices.CompactFunc(out, func(a, b series.Point) bool { return a.T == b.T }), nil
+	slices.SortStableFunc(out, func(a, b series.Point) int { return cmp.Compare(a.Time, b.Time) })
+	return slices.CompactFunc(out, func(a, b series.Point) bool { return a.Time == b.Time }), nil
 }
 
 // count sums the bins that lie entirely in the segment: their requests were scheduled after the
@@ -152,12 +152,12 @@ func (c TrafficShare) count(set *series.Set, s *series.Series, bins []series.Bin
 	for i := range bins {
 		b := &bins[i]
 		span := b.Span()
-		sent := span.To + b.Late()
-		if span.From < max(st.from, st.point.T+c.Propagation) || span.To > st.to || sent > until {
+		sent := span.To + b.MaxSendDelay()
+		if span.From < max(st.from, st.point.Time+c.PropagationDelay) || span.To > st.to || sent > until {
 			continue
 		}
-		if unknownWeight(set, s, series.Interval{From: span.From, To: sent}, c.Propagation) {
-			st.leftOut += b.Due
+		if unknownWeight(set, s, series.Interval{From: span.From, To: sent}, c.PropagationDelay) {
+			st.leftOut += b.ScheduledRequests
 			continue
 		}
 		tally.Add(b)
@@ -209,7 +209,7 @@ func (st segment) holds() bool {
 }
 
 func (c TrafficShare) finding(all []segment) Finding {
-	f := Finding{Status: Held, Detail: c.table(all)}
+	f := Finding{Status: StatusHeld, Detail: c.table(all)}
 	var shares []string
 	var races, leftOut int64
 	off, judged := 0, 0
@@ -219,26 +219,26 @@ func (c TrafficShare) finding(all []segment) Finding {
 			continue
 		}
 		judged++
-		f.Samples += int(st.n)
+		f.SampleCount += int(st.n)
 		e := st.estimate(st.level)
 		shares = append(shares, fmt.Sprintf("%s: %s", percent(st.point.Value.Num), e))
-		f.Values = slices.Concat(f.Values, Floats(st.point.Value.Num), Counts(e.K, e.N), Floats(e.Percent))
+		f.Values = slices.Concat(f.Values, Floats(st.point.Value.Num), Counts(e.MatchingRequests, e.TotalRequests), Floats(e.Percent))
 		if st.holds() {
 			continue
 		}
 		if off++; off == 1 {
-			f.Status, f.Why = Broken, c.why(st, e)
-			f = f.at(series.Point{T: st.from, Ref: st.point.Ref})
+			f.Status, f.Reason = StatusBroken, c.why(st, e)
+			f = f.at(series.Point{Time: st.from, SourceRef: st.point.SourceRef})
 			if st.stray != nil {
-				f.At, f.Objects = nil, nil
-				f = f.at(series.Point{T: st.stray.Span().From, Ref: st.stray.Ref()})
+				f.DecidedAt, f.EvidenceRefs = nil, nil
+				f = f.at(series.Point{Time: st.stray.Span().From, SourceRef: st.stray.Ref()})
 			}
 		}
 	}
 	f.Observed = strings.Join(shares, "; ")
 	if judged > maxInlineSegments {
-		f.Observed = fmt.Sprintf("in proportion in %d of %d stretches, %d requests", judged-off, judged, f.Samples)
-		f.Values, f.Unit = Numbers(judged-off, judged, f.Samples), Seconds // longer runs send more requests
+		f.Observed = fmt.Sprintf("in proportion in %d of %d stretches, %d requests", judged-off, judged, f.SampleCount)
+		f.Values, f.Unit = IntsToValues(judged-off, judged, f.SampleCount), Seconds // longer runs send more requests
 	}
 	if judged == 0 {
 		f.Observed = "-"
@@ -257,7 +257,7 @@ func (c TrafficShare) why(st segment, e ShareEstimate) string {
 			st.n-st.k-st.unknown, st.n, c.Version)
 	}
 	return fmt.Sprintf("at a weight of %s, %d of %d requests were for %s, %s (%s)", percent(st.point.Value.Num),
-		e.K, e.N, c.Version, percent(e.Percent), e.formatInterval())
+		e.MatchingRequests, e.TotalRequests, c.Version, percent(e.Percent), e.formatInterval())
 }
 
 // maxInlineSegments is the maximum number of segments listed in the one-line summary. The detail
@@ -275,8 +275,8 @@ func countSuffix(n int64, what string) string {
 func (c TrafficShare) title() string {
 	text := fmt.Sprintf("share of %s for each stretch of a constant weight, with binomial intervals at %s over all",
 		c.Version, percent(100*c.level()))
-	if c.Propagation > 0 {
-		text += fmt.Sprintf("; %s after each change are left out", seconds(c.Propagation))
+	if c.PropagationDelay > 0 {
+		text += fmt.Sprintf("; %s after each change are left out", seconds(c.PropagationDelay))
 	}
 	if c.PropagationBasis != "" {
 		text += " (" + c.PropagationBasis + ")"
@@ -305,7 +305,9 @@ func (c TrafficShare) table(all []segment) *Table {
 	return t
 }
 
-func (c TrafficShare) resolution() float64 { return orDefault(c.Resolution, DefaultResolution) }
+func (c TrafficShare) resolution() float64 {
+	return orDefault(c.ResolutionPercentPoints, DefaultShareResolution)
+}
 
 // requiredRequests returns the total number of requests needed to reach the resolution at the most
 // demanding weight.

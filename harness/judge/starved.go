@@ -21,11 +21,11 @@ func starvationReason(set *series.Set) string {
 	if len(set.Steps) == 0 {
 		return ""
 	}
-	late := set.LateIn(recording.PodSampler, series.Interval{From: set.Steps[0].Begin, To: set.End})
+	late := set.SamplerDelaysIn(recording.RunnerPodSampler, series.Interval{From: set.Steps[0].Begin, To: set.End})
 	first, stood := 0, time.Duration(0)
 	for i, l := range late {
-		for stood += l.By(); first < i && late[first].From < l.To-starvedWithin; first++ {
-			stood -= late[first].By()
+		for stood += l.Duration(); first < i && late[first].From < l.To-starvedWithin; first++ {
+			stood -= late[first].Duration()
 		}
 		if from := late[first].From; stood >= starvedFor {
 			return fmt.Sprintf("the pod was throttled or starved: from %s on it stood still for %s of %s, so what broke may be its doing; --cpu gives it more",
@@ -39,20 +39,20 @@ func starvationReason(set *series.Set) string {
 // Measurements gave 0.05 s normally and 3.4 s at twentyfold overload.
 const acceptLimit = time.Second
 
-// ExcuseSlowHost turns a broken finding into an inconclusive one if the host was too slow to accept
+// InconclusiveIfHostSlow turns a broken finding into an inconclusive one if the host was too slow to accept
 // the proxies that connected during the interval.
-func ExcuseSlowHost(f Finding, set *series.Set, in series.Interval) Finding {
-	if f.Status != Broken || set.Mesh == nil {
+func InconclusiveIfHostSlow(f Finding, set *series.Set, in series.Interval) Finding {
+	if f.Status != StatusBroken || set.ConnectionHistory == nil {
 		return f
 	}
 	var longest time.Duration
-	for _, a := range set.Mesh.Attempts {
+	for _, a := range set.ConnectionHistory.Attempts {
 		if in.Contains(a.From) {
-			longest = max(longest, a.Accepted-a.From)
+			longest = max(longest, a.AcceptedAt-a.From)
 		}
 	}
 	if longest <= acceptLimit {
 		return f
 	}
-	return Inconclusivef("the machine was too slow to tell, it took %.1f s to accept a connection: %s", longest.Seconds(), f.Why)
+	return Inconclusivef("the machine was too slow to tell, it took %.1f s to accept a connection: %s", longest.Seconds(), f.Reason)
 }

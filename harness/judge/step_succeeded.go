@@ -16,7 +16,7 @@ func (c StepSucceeded) Eval(set *series.Set) (Finding, error) {
 	}
 	at := step.End
 	if step.Error != "" {
-		return Finding{Status: Broken, Observed: "no", Why: step.Error, Samples: 1, At: &at}, nil
+		return Finding{Status: StatusBroken, Observed: "no", Reason: step.Error, SampleCount: 1, DecidedAt: &at}, nil
 	}
-	return Finding{Status: Held, Observed: "yes", Samples: 1, At: &at}, nil
+	return Finding{Status: StatusHeld, Observed: "yes", SampleCount: 1, DecidedAt: &at}, nil
 }

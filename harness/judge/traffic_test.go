@@ -22,7 +22,7 @@ import (
 var canary = judge.RequestTarget{Client: "grpc", Version: "v2", Targets: []string{"canary"}}
 
 // delivered defines the series of the delivered weight.
-var delivered = series.Definition{Name: "w", Sample: &series.FromSample{Series: "w", Resource: recording.DeliveredResource}}
+var delivered = series.Definition{Name: "w", Sample: &series.FromSample{MetricName: "w", GapResource: recording.XDSStreamGapResource}}
 
 // rollout simulates a client's requests in 100 ms bins of n requests, with a weight that changes
 // every second. share returns the fraction that v2 serves at a weight.
@@ -30,7 +30,7 @@ func rollout(t testing.TB, rng *rand.Rand, weights []int, n int64, share func(we
 	t.Helper()
 	var facts []recording.Record
 	for i, w := range weights {
-		facts = append(facts, recording.Record{T: int64(secs(float64(i))),
+		facts = append(facts, recording.Record{ReceivedNS: int64(secs(float64(i))),
 			Sample: &recording.Sample{Series: "w", Value: float64(w), AtNS: int64(secs(float64(i))) + 1}})
 		for j := range 10 {
 			k := int64(0)
@@ -40,9 +40,9 @@ func rollout(t testing.TB, rng *rand.Rand, weights []int, n int64, share func(we
 				}
 			}
 			from := secs(float64(i) + float64(j)/10)
-			facts = append(facts, recording.Record{T: int64(from + 100*time.Millisecond), Traffic: &recording.Traffic{
-				Client: "grpc", Seq: int64(10*i + j), FromNS: int64(from), ToNS: int64(from + 100*time.Millisecond), Due: n,
-				Answers: []recording.PodResponses{{Version: "v1", Pod: "a", N: n - k}, {Version: "v2", Pod: "b", N: k}},
+			facts = append(facts, recording.Record{ReceivedNS: int64(from + 100*time.Millisecond), Traffic: &recording.Traffic{
+				Client: "grpc", Seq: int64(10*i + j), FromNS: int64(from), ToNS: int64(from + 100*time.Millisecond), ScheduledRequests: n,
+				Responses: []recording.PodResponses{{Version: "v1", Pod: "a", Count: n - k}, {Version: "v2", Pod: "b", Count: k}},
 			}})
 		}
 	}
@@ -51,7 +51,7 @@ func rollout(t testing.TB, rng *rand.Rand, weights []int, n int64, share func(we
 
 func readFacts(t testing.TB, facts []recording.Record, end time.Duration, defs ...series.Definition) *series.Set {
 	t.Helper()
-	slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.T - b.T) })
+	slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.ReceivedNS - b.ReceivedNS) })
 	set, err := series.Read(recordingtest.NewReader(t, end, facts...), defs)
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +82,8 @@ func TestTrafficShareFalseAlarmRate(t *testing.T) {
 			weights = append(weights, rng.IntN(101))
 		}
 		set := rollout(t, rng, weights, 1+rng.Int64N(60), inProportion)
-		if eval(t, judge.TrafficShare{RequestTarget: canary, Weight: "w", Level: 0.9, Resolution: 100}, set).Status == judge.Broken {
+		if eval(t, judge.TrafficShare{RequestTarget: canary, WeightSeries: "w", ConfidenceLevel: 0.9, ResolutionPercentPoints: 100},
+			set).Status == judge.StatusBroken {
 			broken++
 		}
 	}
@@ -101,10 +102,11 @@ func TestTrafficShareDetectsDeviation(t *testing.T) {
 		if off > 100 || rapid.Bool().Draw(rt, "below") && float64(weight) >= 2*points {
 			off = float64(weight) - 2*points
 		}
-		n := 2 * judge.RequiredSampleSize(float64(weight), points, judge.DefaultLevel) / 10
+		n := 2 * judge.RequiredSampleSize(float64(weight), points, judge.DefaultConfidenceLevel) / 10
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		set := rollout(t, rng, []int{weight}, n+1, func(int) float64 { return off / 100 })
-		if f := eval(t, judge.TrafficShare{RequestTarget: canary, Weight: "w", Resolution: points}, set); f.Status != judge.Broken {
+		if f := eval(t, judge.TrafficShare{RequestTarget: canary, WeightSeries: "w", ResolutionPercentPoints: points},
+			set); f.Status != judge.StatusBroken {
 			rt.Errorf("a share of %g %% at a weight of %d is %s: %s", off, weight, f.Status, f.Observed)
 		}
 	})
@@ -116,7 +118,7 @@ func TestRequiredSampleSizeIsMinimal(t *testing.T) {
 		weight, points float64
 		want           int64
 	}{{0, 5, 149}, {100, 5, 149}, {20, 5, 791}, {50, 5, 1083}, {50, 0.5, 108_333}, {5, 5, 358}} {
-		got := judge.RequiredSampleSize(c.weight, c.points, judge.DefaultLevel)
+		got := judge.RequiredSampleSize(c.weight, c.points, judge.DefaultConfidenceLevel)
 		if got < c.want-c.want/50-2 || got > c.want+c.want/50+2 {
 			t.Errorf("%g points at %g %% take %d requests, want about %d", c.points, c.weight, got, c.want)
 		}
@@ -125,7 +127,7 @@ func TestRequiredSampleSizeIsMinimal(t *testing.T) {
 
 func TestZeroResolutionIsUnreachable(t *testing.T) {
 	t.Parallel()
-	if got := judge.RequiredSampleSize(50, 0, judge.DefaultLevel); got != math.MaxInt64 {
+	if got := judge.RequiredSampleSize(50, 0, judge.DefaultConfidenceLevel); got != math.MaxInt64 {
 		t.Errorf("got %d", got)
 	}
 }
@@ -136,9 +138,9 @@ func TestWeightAgreementFalseAlarmRate(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 100 {
 		set := rollout(t, rng, []int{0, 5, 5, 40, 40, 80, 100, 100}, 30, inProportion)
-		check := judge.WeightAgreement{RequestTarget: canary, Delivered: "w", Limits: judge.LagLimits{}}
-		if f := eval(t, check, set); f.Status == judge.Broken {
-			t.Fatalf("%s: %+v", f.Why, f.Disagreements)
+		check := judge.WeightAgreement{RequestTarget: canary, DeliveredSeries: "w", Limits: judge.LagLimits{}}
+		if f := eval(t, check, set); f.Status == judge.StatusBroken {
+			t.Fatalf("%s: %+v", f.Reason, f.Disagreements)
 		}
 	}
 }
@@ -157,15 +159,16 @@ func TestWeightAgreementMeasuresResponseLag(t *testing.T) {
 			}
 			return float64(w) / 100
 		})
-		f := eval(t, judge.WeightAgreement{RequestTarget: canary, Delivered: "w", Limits: judge.LagLimits{Answer: 500 * time.Millisecond}},
+		f := eval(t, judge.WeightAgreement{RequestTarget: canary, DeliveredSeries: "w",
+			Limits: judge.LagLimits{ClientToResponses: 500 * time.Millisecond}},
 			set)
-		if len(f.Disagreements) != 1 || f.Status != judge.Broken {
+		if len(f.Disagreements) != 1 || f.Status != judge.StatusBroken {
 			rt.Fatalf("%s, %+v", f.Observed, f.Disagreements)
 		}
 		d := f.Disagreements[0]
 		// The end is only as precise as the sliding window, which is 1 s.
-		if want := float64(lag) / 10; math.Abs(d.FromSec-2) > 0.01 || d.ForSec > want+0.01 || d.ForSec < want-1 ||
-			d.Cause != judge.Unexplained {
+		if want := float64(lag) / 10; math.Abs(d.FromSec-2) > 0.01 || d.DurationSec > want+0.01 || d.DurationSec < want-1 ||
+			d.Cause != judge.CauseUnexplained {
 			rt.Errorf("%+v, want 2 s and %g s", d, want)
 		}
 	})
@@ -178,23 +181,23 @@ func TestMeasuresReportPeriods(t *testing.T) {
 		"requests grpc 1..4 every 0.5 v1=100", "requests grpc 4..6 every 0.5 v1=90 overloaded:v1=9 client-race=1",
 		"requests grpc 6..8.5 every 0.5 v1=80 v2=20", "requests grpc 8.5..12 every 0.5 v2=100",
 		"step drill 2..11", "end 12")
-	window := series.Window{From: "drill", To: "drill"}
+	window := series.Window{FirstStep: "drill", LastStep: "drill"}
 	short := judge.Cond{Series: "pods", Op: judge.Less, Value: series.Number(3)}
 	m := judge.Measure{
-		Title: "requests", Client: "grpc", TopPods: 1,
+		Title: "requests", Client: "grpc", BusiestPodCount: 1,
 		Periods: []judge.Period{
 			{Name: "drill", Window: window},
-			{Name: "while pods are missing", While: []judge.Cond{short}, Window: window},
-			{Name: "never", While: []judge.Cond{{Series: "pods", Op: judge.Greater, Value: series.Number(9)}}, Window: window},
-			{Name: "not there", Window: series.Window{From: "later"}},
+			{Name: "while pods are missing", WhileConditions: []judge.Cond{short}, Window: window},
+			{Name: "never", WhileConditions: []judge.Cond{{Series: "pods", Op: judge.Greater, Value: series.Number(9)}}, Window: window},
+			{Name: "not there", Window: series.Window{FirstStep: "later"}},
 			{Name: "to the end"},
 		},
-		Delays: []judge.Delay{
-			{Name: "to the first answer", From: "w", Answers: &canary, Within: 2 * time.Second, Window: window},
-			{Name: "from the pods to the weight", From: "pods", To: "w", Within: time.Second, Window: window},
+		PropagationDelays: []judge.Delay{
+			{Name: "to the first answer", WeightSeries: "w", ResponseTarget: &canary, MaxWait: 2 * time.Second, Window: window},
+			{Name: "from the pods to the weight", WeightSeries: "pods", FollowerSeries: "w", MaxWait: time.Second, Window: window},
 		},
 	}
-	v, err := judge.Judge(recording.Header{}, judge.Prediction{Measures: []judge.Measure{m}}, set, judge.Gate{})
+	v, err := judge.Judge(recording.Header{}, judge.Prediction{TrafficMeasures: []judge.Measure{m}}, set, judge.Gate{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,8 +213,8 @@ from the pods to the weight: 0 of 2 changes, 0 to 0 (0), error 0: nothing to mea
 	if diff := cmp.Diff(want, formatMeasure(v.Measures[0])); diff != "" {
 		t.Error(diff)
 	}
-	m.Periods[1].While[0].Series = "no such"
-	if _, err := judge.Judge(recording.Header{}, judge.Prediction{Measures: []judge.Measure{m}}, set, judge.Gate{}); err == nil {
+	m.Periods[1].WhileConditions[0].Series = "no such"
+	if _, err := judge.Judge(recording.Header{}, judge.Prediction{TrafficMeasures: []judge.Measure{m}}, set, judge.Gate{}); err == nil {
 		t.Error("a measure of an unknown series is no error")
 	}
 	if !slices.Contains(m.Series(), "no such") {
@@ -223,18 +226,19 @@ func formatMeasure(m judge.MeasureResult) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", m.Client)
 	for _, p := range m.Periods {
-		fmt.Fprintf(&b, "%s: %g s, %d due, %d answered, %d failed %v ", p.Name, p.Seconds, p.Due, p.Served, p.Failed, p.Causes)
+		fmt.Fprintf(&b, "%s: %g s, %d due, %d answered, %d failed %v ", p.Name, p.Seconds, p.ScheduledRequests,
+			p.Served, p.Failed, p.Causes)
 		for _, v := range p.Versions {
 			fmt.Fprintf(&b, "%s: %s ", v.Version, v.ShareEstimate)
 		}
 		if p.Latency != nil {
-			fmt.Fprintf(&b, "p99 %g of %d ", p.Latency.P99, p.Latency.N)
+			fmt.Fprintf(&b, "p99 %g of %d ", p.Latency.P99, p.Latency.ResponseCount)
 		}
 		fmt.Fprintf(&b, "%v %s\n", p.Pods, p.Note)
 	}
 	for _, d := range m.Delays {
-		fmt.Fprintf(&b, "%s: %d of %d changes, %g to %g (%g), error %g: %s\n", d.Name, d.N, d.Changes, d.Min,
-			d.Max, d.Median, d.Error, d.Note)
+		fmt.Fprintf(&b, "%s: %d of %d changes, %g to %g (%g), error %g: %s\n", d.Name, d.MeasuredChanges, d.WeightChanges, d.Min,
+			d.Max, d.Median, d.MaxOverestimateSec, d.Note)
 	}
 	return b.String()
 }
@@ -253,17 +257,17 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 	t.Parallel()
 	set := corpusSet(t, "state vs 0@1 20@5", "delivered w 0@1 20@9", "requests grpc 2..9 every 0.1 v1=100",
 		"requests grpc 9..14 every 0.1 v1=80 v2=20", "step drill 3..13", "end 14")
-	window := series.Window{From: "drill", To: "drill"}
+	window := series.Window{FirstStep: "drill", LastStep: "drill"}
 	v, err := judge.Judge(recording.Header{}, judge.Prediction{Claims: []judge.Claim{
-		{ID: "weights-agree", Check: judge.WeightAgreement{RequestTarget: canary, Stored: "vs", Delivered: "w",
-			Limits: judge.LagLimits{Deliver: time.Second, Answer: time.Second}, Window: window}},
-		{ID: "shares", Check: judge.TrafficShare{RequestTarget: canary, Weight: "w", Propagation: 200 * time.Millisecond,
+		{ID: "weights-agree", Check: judge.WeightAgreement{RequestTarget: canary, VirtualServiceSeries: "vs", DeliveredSeries: "w",
+			Limits: judge.LagLimits{VirtualServiceToClient: time.Second, ClientToResponses: time.Second}, Window: window}},
+		{ID: "shares", Check: judge.TrafficShare{RequestTarget: canary, WeightSeries: "w", PropagationDelay: 200 * time.Millisecond,
 			PropagationBasis: "measured", Window: window}},
 	}}, set, judge.Gate{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Outcome != judge.Pass || len(v.Disagreements) != 1 || v.Disagreements[0].Claim != "weights-agree" {
+	if v.Outcome != judge.Pass || len(v.Disagreements) != 1 || v.Disagreements[0].ClaimID != "weights-agree" {
 		t.Errorf("%s %q %+v", v.Outcome, v.Reasons, v.Disagreements)
 	}
 	title := "share of v2 for each stretch of a constant weight, with binomial intervals at 99.9 % over all; 0.200 s after each change are left out (measured)"
@@ -275,17 +279,18 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 func TestPredictionsOfTrafficReadWell(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]judge.Check{
-		"v2 in proportion to w, at 99.9 %": judge.TrafficShare{RequestTarget: canary, Weight: "w",
-			Propagation: 500 * time.Millisecond, PropagationBasis: "measured"},
+		"v2 in proportion to w, at 99.9 %": judge.TrafficShare{RequestTarget: canary, WeightSeries: "w",
+			PropagationDelay: 500 * time.Millisecond, PropagationBasis: "measured"},
 		"0 failed":                   judge.NoFailures("grpc", series.Window{}),
-		"0 failed of reset, refused": judge.NoFailures("grpc", series.Window{}, recording.Reset, recording.Refused),
-		"at least 5 answered by v2": judge.Requests{Client: "grpc", Count: judge.RequestsServed,
-			Versions: []string{"v2"}, Min: 5, Max: judge.Unlimited},
-		"at most 5 failed": judge.Requests{Client: "grpc", Count: judge.RequestsFailed, Max: 5},
-		"2 to 5 due":       judge.Requests{Client: "grpc", Count: judge.RequestsDue, Min: 2, Max: 5},
-		"each change of a reaches b within 1.000 s": judge.Propagated{From: "a", To: "b", Within: time.Second},
+		"0 failed of reset, refused": judge.NoFailures("grpc", series.Window{}, recording.CauseReset, recording.CauseRefused),
+		"at least 5 answered by v2": judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsServed,
+			Versions: []string{"v2"}, Min: 5, Max: judge.UnlimitedRequests},
+		"at most 5 failed": judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsFailed, Max: 5},
+		"2 to 5 due":       judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsScheduled, Min: 2, Max: 5},
+		"each change of a reaches b within 1.000 s": judge.PropagationCheck{SourceSeries: "a", FollowerSeries: "b", MaxDelay: time.Second},
 		"agree, but for 0.500 s (writing), 1.000 s (delivery) and 2.000 s (answers), or explained": judge.WeightAgreement{
-			Limits: judge.LagLimits{Write: 500 * time.Millisecond, Deliver: time.Second, Answer: 2 * time.Second}},
+			Limits: judge.LagLimits{StatusToVirtualService: 500 * time.Millisecond, VirtualServiceToClient: time.Second,
+				ClientToResponses: 2 * time.Second}},
 	} {
 		if got := c.Predicted(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

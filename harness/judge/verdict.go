@@ -18,18 +18,18 @@ const VerdictFormat = "reckon/verdict/v1"
 type Outcome string
 
 const (
-	Pass      Outcome = "pass"
-	Fail      Outcome = "fail"
-	Undecided Outcome = "inconclusive"
-	Invalid   Outcome = "invalid"
+	Pass                Outcome = "pass"
+	Fail                Outcome = "fail"
+	OutcomeInconclusive Outcome = "inconclusive"
+	Invalid             Outcome = "invalid"
 )
 
 // Gate sets whether broken claims and guards fail the run ("fail") or are only reported ("report").
 type Gate struct {
 	Claims string `json:"claims,omitempty"`
 	Guards string `json:"guards,omitempty"`
-	// Abort stops a drill on an existing cluster as soon as a guard is broken.
-	Abort bool `json:"abort,omitempty"`
+	// AbortOnBrokenGuard stops a drill on an existing cluster as soon as a guard is broken.
+	AbortOnBrokenGuard bool `json:"abort,omitempty"`
 }
 
 // Verdict is the result of judging one run. It contains no wall-clock time or file path, so judging
@@ -45,8 +45,8 @@ type Verdict struct {
 	Reasons    []string      `json:"reasons,omitempty"`
 	Claims     []ClaimResult `json:"claims"`
 	Guards     []GuardResult `json:"guards"`
-	// Stopped reports that the outcome is invalid only because the run was stopped deliberately.
-	Stopped bool `json:"stopped,omitempty"`
+	// StoppedDeliberately reports that the outcome is invalid only because the run was stopped deliberately.
+	StoppedDeliberately bool `json:"stopped,omitempty"`
 	// Disagreements lists when and why traffic weights and responses did not match.
 	Disagreements []Disagreement        `json:"disagreements,omitempty"`
 	Measures      []MeasureResult       `json:"measures,omitempty"`
@@ -56,8 +56,8 @@ type Verdict struct {
 	Components    []recording.Component `json:"components"`
 	Cluster       recording.Cluster     `json:"cluster"`
 	// Facts is the number of records in the recording, and DurationSec is its duration.
-	Facts     int64   `json:"facts"`
-	LastedSec float64 `json:"lastedSeconds"`
+	Facts       int64   `json:"facts"`
+	DurationSec float64 `json:"lastedSeconds"`
 }
 
 // ClaimResult is the result of one claim.
@@ -110,7 +110,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 	v := Verdict{
 		Format: VerdictFormat, RunID: h.RunID, Drill: h.Drill, Cell: h.Cell, Repetition: h.Repetition,
 		Scenario: h.Scenario, Gate: gate, Model: p.Model, Notes: p.Notes, Components: h.Components,
-		Cluster: h.Cluster, Facts: set.Facts, LastedSec: round(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
+		Cluster: h.Cluster, Facts: set.Facts, DurationSec: round(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
 	}
 	for _, c := range p.Claims {
 		f, err := c.Check.Eval(set)
@@ -119,11 +119,12 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		}
 		v.Claims = append(v.Claims, ClaimResult{
 			ID: c.ID, Sentence: c.Sentence, Basis: c.Basis, Predicted: c.Check.Predicted(), Observed: f.Observed,
-			Status: f.Status, Why: f.Why, AtSec: roundPtr(f.At), Objects: f.Objects, Samples: f.Samples, Detail: f.Detail,
+			Status: f.Status, Why: f.Reason, AtSec: roundPtr(f.DecidedAt), Objects: f.EvidenceRefs,
+			Samples: f.SampleCount, Detail: f.Detail,
 			Expected: expectedOrText(c.Check), Values: f.valuesOrText(), Unit: f.Unit,
 		})
 		for _, d := range f.Disagreements {
-			d.Claim = c.ID
+			d.ClaimID = c.ID
 			v.Disagreements = append(v.Disagreements, d)
 		}
 	}
@@ -134,7 +135,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 		}
 		v.Guards = append(v.Guards, r)
 	}
-	for _, m := range p.Measures {
+	for _, m := range p.TrafficMeasures {
 		r, err := m.measure(set)
 		if err != nil {
 			return Verdict{}, fmt.Errorf("measure %s: %w", m.Title, err)
@@ -158,22 +159,22 @@ func UnreadableVerdict(h recording.Header, why string) Verdict {
 // inconclusive ones. A prediction without claims never passes.
 func (v *Verdict) decide(set *series.Set) {
 	for _, f := range set.Faults {
-		v.Reasons = append(v.Reasons, fmt.Sprintf("%s at %s: %s", f.What, seconds(f.At), f.Detail))
+		v.Reasons = append(v.Reasons, fmt.Sprintf("%s at %s: %s", f.FailedPart, seconds(f.At), f.Detail))
 	}
 	broken, unclear := v.count()
 	switch {
 	case len(set.Faults) > 0:
 		v.Outcome, v.Reasons = Invalid, append(v.Reasons, broken...)
-		v.Stopped = !slices.ContainsFunc(set.Faults, func(f series.Fault) bool { return f.What != recording.FaultStop })
+		v.StoppedDeliberately = !slices.ContainsFunc(set.Faults, func(f series.Fault) bool { return f.FailedPart != recording.FaultStop })
 	case len(broken) > 0:
 		v.Outcome, v.Reasons = Fail, broken
 		if why := starvationReason(set); why != "" {
 			v.Outcome, v.Reasons = Invalid, append([]string{why}, broken...)
 		}
 	case len(v.Claims) == 0:
-		v.Outcome, v.Reasons = Undecided, []string{"the prediction makes no claim"}
+		v.Outcome, v.Reasons = OutcomeInconclusive, []string{"the prediction makes no claim"}
 	case len(unclear) > 0:
-		v.Outcome, v.Reasons = Undecided, unclear
+		v.Outcome, v.Reasons = OutcomeInconclusive, unclear
 	default:
 		v.Outcome = Pass
 	}
@@ -182,7 +183,7 @@ func (v *Verdict) decide(set *series.Set) {
 func (v *Verdict) count() (broken, unclear []string) {
 	note := func(kind, id string, s Status, why, gate string) {
 		text := fmt.Sprintf("%s %s: %s", kind, id, why)
-		if s == Broken && gate != "report" {
+		if s == StatusBroken && gate != "report" {
 			broken = append(broken, text)
 		}
 		if s == Inconclusive {
@@ -204,7 +205,7 @@ var ErrNotFinite = errors.New("not a finite number")
 
 func (g Guard) eval(set *series.Set) (GuardResult, error) {
 	r, err := g.evalLimit(set)
-	if g.Client != "" && err == nil {
+	if g.TrafficClient != "" && err == nil {
 		g.checkPunctuality(set, &r)
 	}
 	return r, err
@@ -213,14 +214,14 @@ func (g Guard) eval(set *series.Set) (GuardResult, error) {
 // checkPunctuality notes in how many request intervals the load client sent late. It makes the
 // result inconclusive if more than half of the intervals were late.
 func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
-	in, ok := set.Resolve(g.Window)
+	in, ok := set.ResolveWindow(g.Window)
 	if !ok {
 		return
 	}
-	bins := set.WholeBins(g.Client, in)
+	bins := set.WholeBins(g.TrafficClient, in)
 	late, most := 0, time.Duration(0)
 	for i := range bins {
-		if most = max(most, bins[i].Late()); !series.IsOnTime(bins, i) {
+		if most = max(most, bins[i].MaxSendDelay()); !series.IsOnTime(bins, i) {
 			late++
 		}
 	}
@@ -235,7 +236,8 @@ func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 }
 
 func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
-	r := GuardResult{ID: g.ID, Sentence: g.Sentence, Basis: g.Basis, Series: g.Series, Limit: g.Limit, Expected: g.Expected, Status: Held}
+	r := GuardResult{ID: g.ID, Sentence: g.Sentence, Basis: g.Basis, Series: g.Series, Limit: g.Limit,
+		Expected: g.Expected, Status: StatusHeld}
 	if !finite(g.Limit) || g.Expected != nil && !finite(*g.Expected) {
 		return r, fmt.Errorf("limit or expected value: %w", ErrNotFinite)
 	}
@@ -245,7 +247,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	}
 	r.Unit = s.Unit
 	if early != nil {
-		r.Status, r.Why = Inconclusive, early.Why
+		r.Status, r.Why = Inconclusive, early.Reason
 		return r, nil
 	}
 	states, err := set.Join(in, g.Series)
@@ -259,13 +261,13 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	worst, tooLong := worstOf(states, g.Limit)
 	value := worst.Points[0].Value.Num
 	r.Worst, r.AboveSec, r.Samples = &value, round(tooLong), len(states)
-	r.AtSec, r.Objects = roundPtr(&worst.T), distinctRefs(worst.Points)
+	r.AtSec, r.Objects = roundPtr(&worst.Since), distinctRefs(worst.Points)
 	if value <= g.Limit {
-		f := checkGaps(set, in, false, Finding{Status: Held}, g.Series)
-		r.Status, r.Why = f.Status, f.Why
+		f := checkGaps(set, in, false, Finding{Status: StatusHeld}, g.Series)
+		r.Status, r.Why = f.Status, f.Reason
 		return r, nil
 	}
-	r.Status = Broken
+	r.Status = StatusBroken
 	r.Why = fmt.Sprintf("%s reached %.4g, the limit is %.4g", g.Series, value, g.Limit)
 	if _, gap := firstCertain(set, s, in, above(states, g.Limit)); gap != nil {
 		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so that nobody can tell whether the limit was passed", describeGap(*gap))
@@ -296,7 +298,7 @@ func worstOf(states []series.JointState, limit float64) (worst series.JointState
 			worst = st
 		}
 		if value > limit {
-			above += st.Until - st.T
+			above += st.Until - st.Since
 		}
 	}
 	return worst, above

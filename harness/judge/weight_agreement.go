@@ -13,65 +13,65 @@ import (
 // explains it.
 type WeightAgreement struct {
 	RequestTarget
-	// Status, VirtualServiceSeries and DeliveredSeries name the weight's series, in percent, for
+	// RolloutStatusSeries, VirtualServiceSeries and DeliveredSeries name the weight's series, in percent, for
 	// the Rollout status, the VirtualService and istiod. An empty name skips that hop.
-	Status, Stored, Delivered string
-	// Intended names the series that responses are compared with, in percent. It defaults to
+	RolloutStatusSeries, VirtualServiceSeries, DeliveredSeries string
+	// IntendedSeries names the series that responses are compared with, in percent. It defaults to
 	// DeliveredSeries. Set it if other routes also reach the version, as when a canary has become
 	// stable.
-	Intended string
+	IntendedSeries string
 	// TargetSeries names the series that track which pods the route's destinations select.
 	// Responses may lag behind a change in one of them, as they do behind a weight change.
 	TargetSeries []string
 	// Limits sets how long a weight change may take to pass from the Rollout status to the
 	// VirtualService, from there to istiod's clients, and from there to responses.
 	Limits LagLimits
-	// Over is the sliding window in which a share is counted; the default is 1 s. For weights
+	// SlidingWindow is the sliding window in which a share is counted; the default is 1 s. For weights
 	// between 0 and 100 it is also the time resolution of a disagreement.
-	Over time.Duration
-	// Level is the confidence level over all windows (Bonferroni correction). It defaults to
+	SlidingWindow time.Duration
+	// ConfidenceLevel is the confidence level over all windows (Bonferroni correction). It defaults to
 	// DefaultConfidenceLevel.
-	Level float64
-	// Resolvable is an optional condition that holds while the client can resolve every target of
+	ConfidenceLevel float64
+	// TargetsResolvableWhen is an optional condition that holds while the client can resolve every target of
 	// its route, for example while the DestinationRule has the subset.
-	Resolvable *Cond
-	Window     series.Window
+	TargetsResolvableWhen *Cond
+	Window                series.Window
 }
 
 // LagLimits holds the maximum lag of each hop: from the Rollout status to the VirtualService
 // (StatusToVirtualService), from there to istiod's clients (VirtualServiceToClient), and from there
 // to responses (ClientToResponses).
-type LagLimits struct{ Write, Deliver, Answer time.Duration }
+type LagLimits struct{ StatusToVirtualService, VirtualServiceToClient, ClientToResponses time.Duration }
 
 // Disagreement is a period in which two adjacent hops had different weights for longer than their
 // limit. The weights are those at its start; ServedShare covers the whole period.
 type Disagreement struct {
-	// Claim is the id of the claim that found it.
-	Claim   string  `json:"claim"`
-	FromSec float64 `json:"fromSeconds"`
-	ForSec  float64 `json:"forSeconds"`
+	// ClaimID is the id of the claim that found it.
+	ClaimID     string  `json:"claim"`
+	FromSec     float64 `json:"fromSeconds"`
+	DurationSec float64 `json:"forSeconds"`
 	// Ongoing reports that the disagreement lasted until the end of the window.
 	Ongoing bool `json:"ongoing,omitempty"`
-	// Between names the two adjacent sources of the traffic weight that disagreed, such as "status
+	// HopPair names the two adjacent sources of the traffic weight that disagreed, such as "status
 	// and VirtualService".
-	Between string `json:"between"`
+	HopPair string `json:"between"`
 	// The weights are in percent, or nil if unknown.
-	Status    *float64 `json:"status,omitempty"`
-	Stored    *float64 `json:"stored,omitempty"`
-	Delivered *float64 `json:"delivered,omitempty"`
-	// Intended is the percentage of requests that the version should get. It is set only if that is
+	RolloutStatusWeight  *float64 `json:"status,omitempty"`
+	VirtualServiceWeight *float64 `json:"stored,omitempty"`
+	DeliveredWeight      *float64 `json:"delivered,omitempty"`
+	// IntendedWeight is the percentage of requests that the version should get. It is set only if that is
 	// not the weight that istiod delivered.
-	Intended *float64       `json:"meant,omitempty"`
-	Served   *ShareEstimate `json:"answered,omitempty"`
-	Cause    string         `json:"cause"`
+	IntendedWeight *float64       `json:"meant,omitempty"`
+	ServedShare    *ShareEstimate `json:"answered,omitempty"`
+	Cause          string         `json:"cause"`
 	// Explained reports whether the recording shows the cause.
 	Explained bool `json:"explained"`
 
 	at series.Interval
 }
 
-// Unexplained is the Cause of a disagreement that the recording does not explain.
-const Unexplained = "unexplained"
+// CauseUnexplained is the Cause of a disagreement that the recording does not explain.
+const CauseUnexplained = "unexplained"
 
 // Values of Disagreement.HopPair.
 const (
@@ -82,32 +82,32 @@ const (
 
 func (c WeightAgreement) Series() []string {
 	var out []string
-	for _, name := range []string{c.Status, c.Stored, c.Delivered, c.Intended} {
+	for _, name := range []string{c.RolloutStatusSeries, c.VirtualServiceSeries, c.DeliveredSeries, c.IntendedSeries} {
 		if name != "" {
 			out = append(out, name)
 		}
 	}
 	out = append(out, c.TargetSeries...)
-	if c.Resolvable != nil {
-		out = append(out, c.Resolvable.Series)
+	if c.TargetsResolvableWhen != nil {
+		out = append(out, c.TargetsResolvableWhen.Series)
 	}
 	return out
 }
 
 func (c WeightAgreement) intendedSeries() string {
-	if c.Intended != "" {
-		return c.Intended
+	if c.IntendedSeries != "" {
+		return c.IntendedSeries
 	}
-	return c.Delivered
+	return c.DeliveredSeries
 }
 
 func (c WeightAgreement) Predicted() string {
 	return fmt.Sprintf("agree, but for %s (writing), %s (delivery) and %s (answers), or explained",
-		seconds(c.Limits.Write), seconds(c.Limits.Deliver), seconds(c.Limits.Answer))
+		seconds(c.Limits.StatusToVirtualService), seconds(c.Limits.VirtualServiceToClient), seconds(c.Limits.ClientToResponses))
 }
 
 func (c WeightAgreement) Expected() []series.Value {
-	return durations(c.Limits.Write, c.Limits.Deliver, c.Limits.Answer)
+	return durations(c.Limits.StatusToVirtualService, c.Limits.VirtualServiceToClient, c.Limits.ClientToResponses)
 }
 
 func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
@@ -121,10 +121,12 @@ func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
 		return *early, nil
 	}
 	w := &agreementEvaluator{WeightAgreement: c, set: set, in: in}
-	if err := w.comparePair(c.Status, c.Stored, BetweenStatusAndStored, c.Limits.Write, w.unwrittenCause); err != nil {
+	if err := w.comparePair(c.RolloutStatusSeries, c.VirtualServiceSeries, BetweenStatusAndStored,
+		c.Limits.StatusToVirtualService, w.unwrittenCause); err != nil {
 		return Finding{}, err
 	}
-	if err := w.comparePair(c.Stored, c.Delivered, BetweenStoredAndDelivered, c.Limits.Deliver, w.undeliveredCause); err != nil {
+	if err := w.comparePair(c.VirtualServiceSeries, c.DeliveredSeries, BetweenStoredAndDelivered,
+		c.Limits.VirtualServiceToClient, w.undeliveredCause); err != nil {
 		return Finding{}, err
 	}
 	if c.intendedSeries() != "" {
@@ -147,7 +149,8 @@ type agreementEvaluator struct {
 }
 
 func (w *agreementEvaluator) finding() Finding {
-	f := Finding{Status: Held, Observed: fmt.Sprintf("agree throughout, %d requests", w.due), Values: Counts(w.due), Samples: int(w.due)}
+	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("agree throughout, %d requests", w.due),
+		Values: Counts(w.due), SampleCount: int(w.due)}
 	sortByTime(w.out)
 	f.Disagreements = w.out
 	unexplained := 0
@@ -156,13 +159,13 @@ func (w *agreementEvaluator) finding() Finding {
 			continue
 		}
 		if unexplained++; unexplained == 1 {
-			f.Status, f.At = Broken, &w.out[i].at.From
-			f.Why = fmt.Sprintf("%s disagreed for %s, and nothing in the recording says why", d.Between, seconds(d.at.To-d.at.From))
+			f.Status, f.DecidedAt = StatusBroken, &w.out[i].at.From
+			f.Reason = fmt.Sprintf("%s disagreed for %s, and nothing in the recording says why", d.HopPair, seconds(d.at.To-d.at.From))
 		}
 	}
 	if n := len(w.out); n > 0 {
 		f.Observed = fmt.Sprintf("%s, %d unexplained", disagreementCount(n), unexplained)
-		f.Values = Numbers(n, unexplained)
+		f.Values = IntsToValues(n, unexplained)
 		if n == 1 { // an isolated disagreement is a category of its own in comparisons
 			f.Values[0] = series.Text("isolated")
 		}
@@ -181,7 +184,7 @@ func (w *agreementEvaluator) finding() Finding {
 // outage of the istiod stream causes a disagreement and hides none.
 func (w *agreementEvaluator) storedSeries() []string {
 	var out []string
-	for _, name := range []string{w.Status, w.Stored} {
+	for _, name := range []string{w.RolloutStatusSeries, w.VirtualServiceSeries} {
 		if name != "" {
 			out = append(out, name)
 		}
@@ -215,7 +218,7 @@ func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Durati
 			i++
 			continue
 		}
-		if at := (series.Interval{From: states[i].T, To: states[n-1].Until}); at.To-at.From > limit {
+		if at := (series.Interval{From: states[i].Since, To: states[n-1].Until}); at.To-at.From > limit {
 			w.add(between, at, cause(at, states[i:n]), nil)
 		}
 		i = n
@@ -225,10 +228,11 @@ func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Durati
 
 func (w *agreementEvaluator) add(between string, at series.Interval, cause string, answered *ShareEstimate) {
 	w.out = append(w.out, Disagreement{
-		Between: between, FromSec: round(at.From), ForSec: round(at.To - at.From), Ongoing: at.To >= w.in.To,
-		Status: w.weightAt(w.Status, at.From), Stored: w.weightAt(w.Stored, at.From), Delivered: w.weightAt(w.Delivered, at.From),
-		Intended: w.weightAt(w.Intended, at.From),
-		Served:   answered, Cause: cause, Explained: cause != Unexplained, at: at,
+		HopPair: between, FromSec: round(at.From), DurationSec: round(at.To - at.From), Ongoing: at.To >= w.in.To,
+		RolloutStatusWeight: w.weightAt(w.RolloutStatusSeries, at.From), VirtualServiceWeight: w.weightAt(w.VirtualServiceSeries, at.From),
+		DeliveredWeight: w.weightAt(w.DeliveredSeries, at.From),
+		IntendedWeight:  w.weightAt(w.IntendedSeries, at.From),
+		ServedShare:     answered, Cause: cause, Explained: cause != CauseUnexplained, at: at,
 	})
 }
 
@@ -272,7 +276,7 @@ func (w *agreementEvaluator) watchGapCause(at series.Interval, names ...string) 
 
 // unwrittenCause explains why the VirtualService differs from the Rollout status.
 func (w *agreementEvaluator) unwrittenCause(at series.Interval, states []series.JointState) string {
-	if why := w.watchGapCause(at, w.Status, w.Stored); why != "" {
+	if why := w.watchGapCause(at, w.RolloutStatusSeries, w.VirtualServiceSeries); why != "" {
 		return why
 	}
 	status, stored := states[0].Points[0], states[0].Points[1]
@@ -284,30 +288,30 @@ func (w *agreementEvaluator) unwrittenCause(at series.Interval, states []series.
 
 // newer reports whether a came after b. It uses resourceVersions if both points have one.
 func newer(a, b series.Point) bool {
-	if a.RV != 0 && b.RV != 0 {
-		return a.RV > b.RV
+	if a.ResourceVersion != 0 && b.ResourceVersion != 0 {
+		return a.ResourceVersion > b.ResourceVersion
 	}
-	return a.T > b.T
+	return a.Time > b.Time
 }
 
 // undeliveredCause explains why the delivered weight differs from the stored one.
 func (w *agreementEvaluator) undeliveredCause(at series.Interval, states []series.JointState) string {
-	if why := w.watchGapCause(at, w.Stored); why != "" {
+	if why := w.watchGapCause(at, w.VirtualServiceSeries); why != "" {
 		return why
 	}
-	if g := w.firstGap(w.Delivered, at); g != nil {
+	if g := w.firstGap(w.DeliveredSeries, at); g != nil {
 		return fmt.Sprintf("not delivered: stream from istiod was down for %s", seconds(g.To-g.From))
 	}
 	if newer(states[0].Points[1], states[0].Points[0]) {
-		return Unexplained // istiod delivered a weight that was never stored
+		return CauseUnexplained // istiod delivered a weight that was never stored
 	}
 	delivered := states[0].Points[1].Value
 	for _, st := range states[1:] {
 		if st.Points[1].Value == delivered {
 			continue
 		}
-		if !w.wasStored(st.Points[1].Value, st.T) {
-			return Unexplained
+		if !w.wasStored(st.Points[1].Value, st.Since) {
+			return CauseUnexplained
 		}
 		return fmt.Sprintf("not delivered: istiod was behind and delivered older weights for %s", seconds(at.To-at.From))
 	}
@@ -316,12 +320,12 @@ func (w *agreementEvaluator) undeliveredCause(at series.Interval, states []serie
 
 // wasStored reports whether the VirtualService had weight v at or before the given time.
 func (w *agreementEvaluator) wasStored(v series.Value, before time.Duration) bool {
-	s, err := w.set.Get(w.Stored)
+	s, err := w.set.Get(w.VirtualServiceSeries)
 	if err != nil {
 		return false
 	}
 	for _, p := range s.Points {
-		if p.T <= before && p.Value == v {
+		if p.Time <= before && p.Value == v {
 			return true
 		}
 	}

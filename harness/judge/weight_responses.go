@@ -37,12 +37,12 @@ func (w *agreementEvaluator) compareResponses() error {
 	tests := 0
 	for _, p := range phases {
 		w.windows += len(p.bins)
-		w.due += series.Sum(p.bins).Due
+		w.due += series.Sum(p.bins).ScheduledRequests
 		if 0 < p.weight && p.weight < 100 {
 			tests += len(p.bins)
 		}
 	}
-	level := 1 - (1-orDefault(w.Level, DefaultLevel))/float64(max(tests, 1))
+	level := 1 - (1-orDefault(w.ConfidenceLevel, DefaultConfidenceLevel))/float64(max(tests, 1))
 	var runs []series.Interval
 	for _, p := range phases {
 		for _, r := range p.mismatches(w.RequestTarget, level, w.slidingWindow()) {
@@ -60,10 +60,10 @@ func (w *agreementEvaluator) compareResponses() error {
 }
 
 func (w *agreementEvaluator) slidingWindow() time.Duration {
-	if w.Over == 0 {
+	if w.SlidingWindow == 0 {
 		return time.Second
 	}
-	return w.Over
+	return w.SlidingWindow
 }
 
 // phases splits the window wherever the intended weight changes. It drops bins that span a change
@@ -76,16 +76,16 @@ func (w *agreementEvaluator) phases(s *series.Series) ([]phase, error) {
 	}
 	var out []phase
 	for i, p := range points {
-		ph := phase{weight: p.Value.Num, from: max(p.T, w.in.From), to: w.in.To}
+		ph := phase{weight: p.Value.Num, from: max(p.Time, w.in.From), to: w.in.To}
 		if i+1 < len(points) {
-			ph.to = min(ph.to, points[i+1].T)
+			ph.to = min(ph.to, points[i+1].Time)
 		}
 		if ph.from >= ph.to {
 			continue
 		}
 		for j := range bins {
 			span := bins[j].Span()
-			sent := span.To + bins[j].Late()
+			sent := span.To + bins[j].MaxSendDelay()
 			within := ph.from <= span.From && span.To <= ph.to && (sent <= ph.to || ph.to == w.in.To)
 			if within && !unknownWeight(w.set, s, series.Interval{From: span.From, To: sent}, 0) {
 				ph.bins = append(ph.bins, bins[j])
@@ -140,10 +140,10 @@ type prefixSums struct{ served, due []int64 }
 func (p phase) sums(aim RequestTarget) prefixSums {
 	s := prefixSums{make([]int64, len(p.bins)+1), make([]int64, len(p.bins)+1)}
 	for i := range p.bins {
-		s.served[i+1], s.due[i+1] = s.served[i], s.due[i]+p.bins[i].Due
-		for _, a := range p.bins[i].Answers {
+		s.served[i+1], s.due[i+1] = s.served[i], s.due[i]+p.bins[i].ScheduledRequests
+		for _, a := range p.bins[i].Responses {
 			if a.Version == aim.Version {
-				s.served[i+1] += a.N
+				s.served[i+1] += a.Count
 			}
 		}
 	}
@@ -168,20 +168,20 @@ func isPlausible(least, most, n int64, weight, level float64) bool {
 // have different causes, so the time before the first failure and after the last is recorded
 // separately if it exceeds the limit.
 func (w *agreementEvaluator) recordMismatch(at series.Interval, phases []phase, level float64) {
-	if at.To-at.From <= w.Limits.Answer {
+	if at.To-at.From <= w.Limits.ClientToResponses {
 		return
 	}
 	bins := reliableBins(w.set.WholeBins(w.Client, at))
 	from, to := at.From, at.To
 	if first, last, some := w.failureSpan(bins); some {
-		if first-from > w.Limits.Answer {
+		if first-from > w.Limits.ClientToResponses {
 			if !w.recordPart(series.Interval{From: from, To: first}, phases, level) {
 				w.recordMismatch(series.Interval{From: first, To: to}, phases, level)
 				return
 			}
 			from = first
 		}
-		if to-last > w.Limits.Answer {
+		if to-last > w.Limits.ClientToResponses {
 			w.recordPart(series.Interval{From: from, To: last}, phases, level)
 			from = last
 		}
@@ -215,7 +215,7 @@ func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, leve
 	}
 	bins := reliableBins(w.set.WholeBins(w.Client, at))
 	t := series.Sum(bins)
-	e := targetCounts{n: t.Due, k: t.Succeeded(w.Version)}.estimate(orDefault(w.Level, DefaultLevel))
+	e := targetCounts{n: t.ScheduledRequests, k: t.Succeeded(w.Version)}.estimate(orDefault(w.ConfidenceLevel, DefaultConfidenceLevel))
 	w.add(BetweenDeliveredAndServed, at, w.responseCause(at, bins, phases, level), &e)
 	return true
 }
@@ -223,7 +223,7 @@ func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, leve
 // responseCause explains why the share of responses differs from the intended weight.
 func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.Bin, phases []phase, level float64) string {
 	if g := w.firstGap(w.intendedSeries(), at); g != nil {
-		if g.Resource == recording.DeliveredResource {
+		if g.Resource == recording.XDSStreamGapResource {
 			return "answers lag: stream from istiod was down"
 		}
 		return w.watchGapCause(at, w.intendedSeries())
@@ -235,7 +235,7 @@ func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.Bin
 	}
 	before, ok := w.previousWeight(at)
 	if !ok || !w.matchesWeight(bins, before, level) {
-		return Unexplained
+		return CauseUnexplained
 	}
 	return w.lagCause(at)
 }
@@ -245,7 +245,7 @@ func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.Bin
 func (w *agreementEvaluator) settledRequests(p phase, at series.Interval) *series.Tally {
 	var out []series.Bin
 	for i := range p.bins {
-		if span := p.bins[i].Span(); at.From <= span.From && span.To <= at.To && span.From >= p.from+w.Limits.Answer {
+		if span := p.bins[i].Span(); at.From <= span.From && span.To <= at.To && span.From >= p.from+w.Limits.ClientToResponses {
 			out = append(out, p.bins[i])
 		}
 	}
@@ -257,7 +257,7 @@ func (w *agreementEvaluator) settledRequests(p phase, at series.Interval) *serie
 func (w *agreementEvaluator) tolerated(at series.Interval, phases []phase, level float64) bool {
 	for _, p := range phases {
 		t := w.settledRequests(p, at)
-		if k := t.Succeeded(w.Version); !isPlausible(k, k, t.Due, p.weight, level) {
+		if k := t.Succeeded(w.Version); !isPlausible(k, k, t.ScheduledRequests, p.weight, level) {
 			return false
 		}
 	}
@@ -268,7 +268,7 @@ func (w *agreementEvaluator) tolerated(at series.Interval, phases []phase, level
 func (w *agreementEvaluator) failuresExplain(at series.Interval, phases []phase, level float64) bool {
 	for _, p := range phases {
 		t := w.settledRequests(p, at)
-		if k := t.Succeeded(w.Version); t.Due > 0 && isPlausible(k, k+w.failures(t), t.Due, p.weight, level) {
+		if k := t.Succeeded(w.Version); t.ScheduledRequests > 0 && isPlausible(k, k+w.failures(t), t.ScheduledRequests, p.weight, level) {
 			return true
 		}
 	}
@@ -277,15 +277,15 @@ func (w *agreementEvaluator) failuresExplain(at series.Interval, phases []phase,
 
 // failureDescriptions holds the text that a disagreement shows for each failure cause.
 var failureDescriptions = map[recording.Cause]string{
-	recording.Overloaded:  "its pods are overloaded",
-	recording.Injected:    "its pods were told to fail them",
-	recording.NoEndpoint:  "no endpoint",
-	recording.Refused:     "connections are refused",
-	recording.Reset:       "connections are reset",
-	recording.TimedOut:    "no answer in time",
-	recording.NoRoute:     "no route",
-	recording.ClientLimit: "the client is at its limit",
-	recording.OtherCause:  "other errors",
+	recording.CauseOverloaded:  "its pods are overloaded",
+	recording.CauseInjected:    "its pods were told to fail them",
+	recording.NoEndpoint:       "no endpoint",
+	recording.CauseRefused:     "connections are refused",
+	recording.CauseReset:       "connections are reset",
+	recording.TimedOut:         "no answer in time",
+	recording.NoRoute:          "no route",
+	recording.CauseClientLimit: "the client is at its limit",
+	recording.OtherCause:       "other errors",
 }
 
 // failureCause describes the most frequent cause among the version's failures.
@@ -297,14 +297,14 @@ func (w *agreementEvaluator) failureCause(t *series.Tally) string {
 		}
 	}
 	most := mine.CausesByFrequency()[0]
-	if most.Cause == recording.ClientRace {
-		return fmt.Sprintf("client race (%d requests)", most.N)
+	if most.Cause == recording.CauseClientRace {
+		return fmt.Sprintf("client race (%d requests)", most.Count)
 	}
 	words, ok := failureDescriptions[most.Cause]
 	if !ok {
 		words = string(most.Cause)
 	}
-	return fmt.Sprintf("requests of that share fail: %s (%d requests)", words, most.N)
+	return fmt.Sprintf("requests of that share fail: %s (%d requests)", words, most.Count)
 }
 
 // previousWeight returns the intended weight before the last change that preceded the interval.
@@ -317,7 +317,7 @@ func (w *agreementEvaluator) previousWeight(at series.Interval) (float64, bool) 
 	if !ok {
 		return 0, false
 	}
-	p, ok := s.At(now.T - 1)
+	p, ok := s.At(now.Time - 1)
 	return p.Value.Num, ok
 }
 
@@ -326,7 +326,7 @@ func (w *agreementEvaluator) previousWeight(at series.Interval) (float64, bool) 
 func (w *agreementEvaluator) matchesWeight(bins []series.Bin, weight, level float64) bool {
 	t := series.Sum(bins[:max(min(1, len(bins)), len(bins)-1)])
 	k := t.Succeeded(w.Version)
-	return t.Due > 0 && isPlausible(k, k+w.failures(t), t.Due, weight, level)
+	return t.ScheduledRequests > 0 && isPlausible(k, k+w.failures(t), t.ScheduledRequests, weight, level)
 }
 
 // grpc-go waits 15 s for a missing xDS resource (xds/internal/xdsclient, defaultWatchExpiryTimeout,
@@ -342,12 +342,12 @@ func (w *agreementEvaluator) lagCause(at series.Interval) string {
 	if took := at.To - at.From; took > watchExpiry-watchExpirySlack && took < watchExpiry+watchExpirySlack {
 		return waits
 	}
-	if w.Resolvable != nil {
-		if s, err := w.set.Get(w.Resolvable.Series); err == nil {
-			if p, ok := s.At(at.From); ok && !w.Resolvable.Holds(p.Value) {
+	if w.TargetsResolvableWhen != nil {
+		if s, err := w.set.Get(w.TargetsResolvableWhen.Series); err == nil {
+			if p, ok := s.At(at.From); ok && !w.TargetsResolvableWhen.Holds(p.Value) {
 				return waits
 			}
 		}
 	}
-	return Unexplained
+	return CauseUnexplained
 }

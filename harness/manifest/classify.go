@@ -64,7 +64,7 @@ func (f *Set) classify(all []Object, namespace string) {
 	for _, o := range all {
 		switch {
 		case isLoadedKind(o):
-			name := o.Rendering + "\n" + o.String()
+			name := o.RenderingID + "\n" + o.String()
 			first := seen[name]
 			if first == nil {
 				seen[name] = &o
@@ -79,12 +79,13 @@ func (f *Set) classify(all []Object, namespace string) {
 				f.DuplicateRollouts = append(f.DuplicateRollouts, o)
 			}
 		case slices.Contains(unneededKinds, o.GetKind()):
-			f.LeftOut = append(f.LeftOut, Remark{o.Location(), o.String() + ": not needed, pods are simulated"})
+			f.UnneededObjects = append(f.UnneededObjects, Remark{o.Location(), o.String() + ": not needed, pods are simulated"})
 		case o.GroupVersionKind().Group == argo && strings.EqualFold(strings.Trim(o.GetKind(), ".s"), "Rollout"):
 			f.Problems = append(f.Problems,
 				Remark{o.Location(), fmt.Sprintf("%s: there is no kind %s, did you mean Rollout?", o, o.GetKind())})
 		default:
-			f.Unknown = append(f.Unknown, Remark{o.Location(), fmt.Sprintf("%s of %s: a kind that is not loaded", o, o.GetAPIVersion())})
+			f.UnknownKindObjects = append(f.UnknownKindObjects,
+				Remark{o.Location(), fmt.Sprintf("%s of %s: a kind that is not loaded", o, o.GetAPIVersion())})
 		}
 	}
 	for _, o := range sorted {
@@ -120,7 +121,7 @@ func normalize(o *Object, namespace string) {
 	if o.GroupVersionKind().Group == istio {
 		o.SetAPIVersion(istio + "/v1alpha3") // the version that the controller reads
 	}
-	o.Exported = o.Exported || o.GetUID() != ""
+	o.ExportedFromCluster = o.ExportedFromCluster || o.GetUID() != ""
 	delete(o.Object, "status")
 	metadata, _ := o.Object["metadata"].(map[string]any)
 	for _, field := range []string{"resourceVersion", "uid", "creationTimestamp", "generation", "managedFields",
@@ -158,7 +159,7 @@ func (f *Set) resolveReferences() {
 		unwanted := slices.Contains(workloads, o.GetKind()) && !wanted[o.String()] ||
 			o.GetKind() == "HorizontalPodAutoscaler" && targetKind(o) != "Rollout"
 		if unwanted {
-			f.LeftOut = append(f.LeftOut, Remark{o.Location(), o.String() + ": no Rollout needs it"})
+			f.UnneededObjects = append(f.UnneededObjects, Remark{o.Location(), o.String() + ": no Rollout needs it"})
 		}
 		return unwanted
 	})

@@ -25,13 +25,13 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 			}
 		case "HorizontalPodAutoscaler.autoscaling", "ScaledObject.keda.sh":
 			normalize(&o, namespace)
-			s, _ := ScalerOf(o)
+			s, _ := AsAutoscaler(o)
 			f.scalers[s.Target.String()] = append(f.scalers[s.Target.String()], s)
 		case "PodDisruptionBudget.policy":
 			f.indexPDB(o)
 		}
-		if IsCompanion(o) {
-			f.Companions = append(f.Companions, o)
+		if IsAutoscalerOrPDB(o) {
+			f.AutoscalersAndPDBs = append(f.AutoscalersAndPDBs, o)
 		}
 	}
 	for _, w := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
@@ -62,14 +62,14 @@ func pdbKeys(o Object, labels map[string]any) [][3]string {
 // PodTemplate returns a workload's pod template, following a Rollout's workloadRef.
 func (f *Set) PodTemplate(w Object) map[string]any {
 	if name := StringAt(w.Object, "spec", "workloadRef", "name"); name != "" {
-		w = *cmp.Or(f.Resolve(w, "Deployment", name), &w)
+		w = *cmp.Or(f.ResolveReference(w, "Deployment", name), &w)
 	}
 	return MapAt(w.Object, "spec", "template")
 }
 
-// CompanionsOf returns the PodDisruptionBudgets that may select a workload's pods, and its
+// AutoscalerAndPDBsOf returns the PodDisruptionBudgets that may select a workload's pods, and its
 // autoscaler. Among objects with the same name it chooses as AutoscalerFor does.
-func (f *Set) CompanionsOf(w Object) []Object {
+func (f *Set) AutoscalerAndPDBsOf(w Object) []Object {
 	named := map[string][]Object{}
 	for _, key := range pdbKeys(w, MapAt(f.PodTemplate(w), "metadata", "labels")) {
 		for _, o := range f.pdbs[key] {
@@ -83,7 +83,7 @@ func (f *Set) CompanionsOf(w Object) []Object {
 			out = append(out, o)
 		}
 	}
-	if s := f.Scaler(w); s != nil {
+	if s := f.AutoscalerFor(w); s != nil {
 		out = append(out, s.Object)
 	}
 	return out
@@ -92,9 +92,9 @@ func (f *Set) CompanionsOf(w Object) []Object {
 // namespacedKinds are the kinds that are matched with each other by namespace.
 var namespacedKinds = []string{"Rollout", "Deployment", "StatefulSet", "HorizontalPodAutoscaler", "ScaledObject", "PodDisruptionBudget"}
 
-// ShareNamespaces sets the namespace of objects that have none, if their file uses exactly one. In
+// InferMissingNamespaces sets the namespace of objects that have none, if their file uses exactly one. In
 // the output of `helm template -n`, only some objects have a namespace.
-func (found *Parsed) ShareNamespaces() {
+func (found *Parsed) InferMissingNamespaces() {
 	named := map[string][]string{}
 	for _, o := range found.Objects {
 		if ns := o.GetNamespace(); ns != "" && slices.Contains(namespacedKinds, o.GetKind()) {

@@ -34,11 +34,11 @@ type FieldWarning struct {
 // server has validated that object and may know newer fields.
 func (o Object) FieldWarnings() []FieldWarning {
 	apiType := apiTypes[o.GetAPIVersion()+" "+o.GetKind()]
-	if apiType == nil || o.Exported {
+	if apiType == nil || o.ExportedFromCluster {
 		return nil
 	}
 	out := unknownFields(o.Object, apiType, nil)
-	if s, ok := ScalerOf(o); ok && s.Target.Name == "" && out == nil {
+	if s, ok := AsAutoscaler(o); ok && s.Target.Name == "" && out == nil {
 		const field = "spec.scaleTargetRef.name"
 		out = append(out, FieldWarning{field, field + " is not set, so this autoscaler is ignored"})
 	}
@@ -48,13 +48,13 @@ func (o Object) FieldWarnings() []FieldWarning {
 	return out
 }
 
-// FieldNotes returns the field warnings of objects that were read from files, each with its file
+// FormatFieldWarnings returns the field warnings of objects that were read from files, each with its file
 // and line.
-func FieldNotes(objects ...Object) []string {
+func FormatFieldWarnings(objects ...Object) []string {
 	var out []string
 	for _, o := range objects {
 		for _, w := range o.FieldWarnings() {
-			out = append(out, fmt.Sprintf("%s:%d: %s: %s", o.File, o.Find(yamlpos.SplitPath(w.Field)...).Line, o, w.Text))
+			out = append(out, fmt.Sprintf("%s:%d: %s: %s", o.File, o.FieldPosition(yamlpos.SplitPath(w.Field)...).Line, o, w.Text))
 		}
 	}
 	return out
@@ -117,7 +117,7 @@ func unknownFields(value any, t reflect.Type, path []string) []FieldWarning {
 			} else if !strings.HasPrefix(name, "$") { // a directive of a strategic merge patch
 				field := yamlpos.JoinPath(append(path, name))
 				out = append(out, FieldWarning{field, "unknown field " + field + " is ignored" +
-					suggest.Hint(name, slices.Sorted(maps.Keys(fields)))})
+					suggest.DidYouMean(name, slices.Sorted(maps.Keys(fields)))})
 			}
 		}
 		slices.SortFunc(out, func(a, b FieldWarning) int { return strings.Compare(a.Field, b.Field) })
@@ -156,7 +156,7 @@ func (o *Object) findDuplicates() {
 	}
 	text, above := o.textRef.parse()
 	var out []FieldWarning
-	for _, path := range text.Duplicates(above...) {
+	for _, path := range text.DuplicateKeyPaths(above...) {
 		field := yamlpos.JoinPath(path)
 		out = append(out, FieldWarning{field, "field " + field + " is set twice; only the last value counts"})
 	}

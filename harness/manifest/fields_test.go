@@ -45,7 +45,7 @@ func TestFieldWarnings(t *testing.T) {
 		"patch directive":      {rollout + "  $patch: replace\n", nil},
 	} {
 		found := Parse("f", []byte(c.text))
-		if got := FieldNotes(found.Objects...); !slices.Equal(got, c.want) || len(found.Problems) > 0 {
+		if got := FormatFieldWarnings(found.Objects...); !slices.Equal(got, c.want) || len(found.Problems) > 0 {
 			t.Errorf("%s: got %q, want %q; problems %q", name, got, c.want, found.Problems)
 		}
 	}
@@ -80,7 +80,7 @@ func TestReview(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		notes, err := Review(f.Problems)
+		notes, err := TriageProblems(f.Problems)
 		if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got error %v, want %q", name, err, c.err)
 		}
@@ -97,7 +97,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		found := Parse("f", []byte(text))
-		for _, note := range append(FieldNotes(found.Objects...), texts(found.Problems)...) {
+		for _, note := range append(FormatFieldWarnings(found.Objects...), texts(found.Problems)...) {
 			if !strings.HasPrefix(note, "f:") {
 				t.Errorf("%q does not name the file", note)
 			}

@@ -23,8 +23,8 @@ import (
 // extensions are the file extensions that are read in a directory.
 var extensions = []string{".yaml", ".yml", ".json"}
 
-// Stdin is the path that stands for standard input.
-const Stdin = "-"
+// StdinPath is the path that stands for standard input.
+const StdinPath = "-"
 
 // Size limits of manifests. docs/limits.md lists them.
 const (
@@ -74,7 +74,7 @@ func (r *reader) parseAll() *Parsed {
 	all := &Parsed{}
 	for _, c := range r.charts {
 		if r.skipCharts {
-			all.Charts = append(all.Charts, c.dir)
+			all.ChartDirs = append(all.ChartDirs, c.dir)
 		} else {
 			c.summarizeProblems(r.files[c.from:c.to])
 		}
@@ -88,7 +88,7 @@ func (r *reader) parseAll() *Parsed {
 // open reads a path that the user named: a directory, a file of any name, a pipe or standard
 // input.
 func (r *reader) open(name string) error {
-	if name == Stdin {
+	if name == StdinPath {
 		text, err := stdin()
 		if err != nil {
 			return fmt.Errorf("standard input: %w", err)
@@ -108,16 +108,16 @@ func (r *reader) open(name string) error {
 	if info.IsDir() {
 		return r.readDirectory(filepath.Clean(name))
 	}
-	file, err := os.Open(r.repo.Path(name))
+	file, err := os.Open(r.repo.AbsPath(name))
 	if err != nil {
-		return repofs.Cause(err)
+		return repofs.UnwrapPathError(err)
 	}
 	defer file.Close()
 	text, err := bounded.ReadAll(file, "the file", MaxFileSize)
 	if err == nil {
 		r.add(filepath.Clean(name), text)
 	}
-	return repofs.Cause(err)
+	return repofs.UnwrapPathError(err)
 }
 
 // missing handles a named path that cannot be found: it may be one of the shipped examples.
@@ -178,7 +178,7 @@ const chartFile = "Chart.yaml"
 func (c chart) summarizeProblems(files []*file) {
 	count := 0
 	for _, f := range files {
-		others := slices.DeleteFunc(f.Problems, func(p Remark) bool { return isChartPart(strings.TrimPrefix(p.Place, c.dir+"/")) })
+		others := slices.DeleteFunc(f.Problems, func(p Remark) bool { return isChartPart(strings.TrimPrefix(p.Location, c.dir+"/")) })
 		count += len(f.Problems) - len(others)
 		f.Problems = others
 	}
@@ -236,18 +236,18 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 // mayBeDirectory reports whether a link that was not followed may lead to a directory that would
 // have been read.
 func mayBeDirectory(link string, err error) bool {
-	if outside, ok := errors.AsType[*repofs.OutsideError](err); ok {
+	if outside, ok := errors.AsType[*repofs.OutsideAllowedDirsError](err); ok {
 		return !outside.IsFile && !strings.HasPrefix(link, ".")
 	}
 	return filepath.Ext(link) == ""
 }
 
 func (r *reader) unreadable(name string, err error) {
-	r.files = append(r.files, &file{Parsed: Parsed{Problems: []Remark{Unreadable(name, err)}}})
+	r.files = append(r.files, &file{Parsed: Parsed{Problems: []Remark{UnreadableFileRemark(name, err)}}})
 }
 
-// Unreadable returns a Remark that reports that a file could not be read.
-func Unreadable(name string, err error) Remark {
+// UnreadableFileRemark returns a Remark that reports that a file could not be read.
+func UnreadableFileRemark(name string, err error) Remark {
 	return Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}
 }
 

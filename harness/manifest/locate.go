@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Locate resolves a path in a drill file. It tries the file's directory first, then the working
+// ResolveDrillPath resolves a path in a drill file. It tries the file's directory first, then the working
 // directory.
-func Locate(dir, path string) string {
-	if dir == "" || dir == "." || path == "" || path == Stdin || filepath.IsAbs(path) {
+func ResolveDrillPath(dir, path string) string {
+	if dir == "" || dir == "." || path == "" || path == StdinPath || filepath.IsAbs(path) {
 		return path
 	}
 	from := filepath.Join(dir, path)
@@ -23,7 +23,7 @@ func Locate(dir, path string) string {
 
 // JoinDir resolves a relative path against dir. It leaves Stdin unchanged.
 func JoinDir(dir, path string) string {
-	if dir == "" || path == Stdin || filepath.IsAbs(path) {
+	if dir == "" || path == StdinPath || filepath.IsAbs(path) {
 		return path
 	}
 	return filepath.Join(dir, path)

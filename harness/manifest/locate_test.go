@@ -24,7 +24,7 @@ func TestAFleetLiesBesideItsDrill(t *testing.T) {
 		"from the root of the file system": {"drills", "/both", "/both"},
 		"a generated one":                  {"drills", "", ""},
 	} {
-		if got := manifest.Locate(c.dir, c.path); got != c.want {
+		if got := manifest.ResolveDrillPath(c.dir, c.path); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

@@ -186,7 +186,7 @@ func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error)
 
 func (f *file) keep(o Object, uniqueKeys bool) {
 	if field, err := invalidCompanion(o); err != nil {
-		f.Problems = append(f.Problems, Remark{fmt.Sprintf("%s:%d", f.name, o.Find(field...).Line), err.Error()})
+		f.Problems = append(f.Problems, Remark{fmt.Sprintf("%s:%d", f.name, o.FieldPosition(field...).Line), err.Error()})
 		return
 	}
 	if !uniqueKeys {

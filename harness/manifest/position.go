@@ -27,18 +27,18 @@ type textRef struct {
 	item int
 }
 
-// Find returns the position of a field, or of its nearest ancestor if the field is not set.
-func (o Object) Find(path ...string) yamlpos.Position { return o.Finder()(path...) }
+// FieldPosition returns the position of a field, or of its nearest ancestor if the field is not set.
+func (o Object) FieldPosition(path ...string) yamlpos.Position { return o.FieldPositionFunc()(path...) }
 
-// Finder returns a function like FieldPosition that parses the text only once.
-func (o Object) Finder() func(path ...string) yamlpos.Position {
+// FieldPositionFunc returns a function like FieldPosition that parses the text only once.
+func (o Object) FieldPositionFunc() func(path ...string) yamlpos.Position {
 	if o.textRef == nil {
 		return func(...string) yamlpos.Position { return yamlpos.Position{Line: o.Line} }
 	}
 	parsed, above := o.textRef.parse()
 	return func(path ...string) yamlpos.Position {
 		found := parsed.Find(slices.Concat(above, path)...)
-		found.Depth = max(0, found.Depth-len(above))
+		found.MatchedDepth = max(0, found.MatchedDepth-len(above))
 		return found
 	}
 }
@@ -48,7 +48,7 @@ func (w *textRef) parse() (parsed *yamlpos.Source, above []string) {
 	text, item := w.text()
 	parsed, _ = yamlpos.Parse(text.text, text.line) // it parsed before
 	above = []string{"items", strconv.Itoa(item)}
-	for len(above) > 0 && parsed.Find(above...).Depth < len(above) {
+	for len(above) > 0 && parsed.Find(above...).MatchedDepth < len(above) {
 		above = above[1:]
 	}
 	return parsed, above

@@ -39,11 +39,12 @@ func TestFieldsOfObjectsHaveTheirLines(t *testing.T) {
 			}
 			split := strings.Split(text, "\n")
 			for _, o := range found.Objects {
-				at := o.Find("metadata", "name")
-				if at.Depth != 2 || !strings.Contains(split[at.Line-1], o.GetName()) {
+				at := o.FieldPosition("metadata", "name")
+				if at.MatchedDepth != 2 || !strings.Contains(split[at.Line-1], o.GetName()) {
 					t.Errorf("name of %s: %+v in\n%s", o, at, text)
 				}
-				if none := o.Find("metadata", "labels", "x"); none.Depth != 1 || !strings.Contains(split[none.Line-1], "metadata") {
+				if none := o.FieldPosition("metadata", "labels", "x"); none.MatchedDepth != 1 ||
+					!strings.Contains(split[none.Line-1], "metadata") {
 					t.Errorf("labels of %s: %+v in\n%s", o, none, text)
 				}
 			}
@@ -53,7 +54,7 @@ func TestFieldsOfObjectsHaveTheirLines(t *testing.T) {
 
 func TestGeneratedObjectsHaveOneLine(t *testing.T) {
 	t.Parallel()
-	if got := (Object{Line: 7}).Find("spec"); got != (yamlpos.Position{Line: 7}) {
+	if got := (Object{Line: 7}).FieldPosition("spec"); got != (yamlpos.Position{Line: 7}) {
 		t.Errorf("%+v", got)
 	}
 }
@@ -70,25 +71,25 @@ func TestObjectsAreMatchedByRendering(t *testing.T) {
 			fmt.Sprintf(scaler, "cart", 1, "cart"), "dev": routed, "": fmt.Sprintf(scaler, "other", 9, "other"),
 	} {
 		for _, o := range Parse("x", []byte(text)).Objects {
-			o.Rendering = rendering
+			o.RenderingID = rendering
 			all.Objects = append(all.Objects, o)
 		}
 	}
-	f, err := all.Group("")
+	f, err := all.GroupIntoSet("")
 	if err != nil || len(f.Rollouts) != 3 || len(f.Problems) > 0 {
 		t.Fatalf("%d Rollouts, problems %v, %v", len(f.Rollouts), f.Problems, err)
 	}
 	for _, ro := range f.Rollouts {
 		most := 0
-		if s := f.Scaler(ro); s != nil {
-			most = s.Max
+		if s := f.AutoscalerFor(ro); s != nil {
+			most = s.MaxReplicas
 		}
 		// An environment does not borrow another's autoscaler, but its references still resolve.
-		if want := map[string]int{"prod": 360, "stage": 1}[ro.Rendering]; most != want {
-			t.Errorf("%s scales up to %d, want %d", ro.Rendering, most, want)
+		if want := map[string]int{"prod": 360, "stage": 1}[ro.RenderingID]; most != want {
+			t.Errorf("%s scales up to %d, want %d", ro.RenderingID, most, want)
 		}
-		if web := f.Resolve(ro, "Service", "web"); web == nil || ro.Rendering != "dev" && web.Rendering != ro.Rendering {
-			t.Errorf("%s has %v", ro.Rendering, web)
+		if web := f.ResolveReference(ro, "Service", "web"); web == nil || ro.RenderingID != "dev" && web.RenderingID != ro.RenderingID {
+			t.Errorf("%s has %v", ro.RenderingID, web)
 		}
 	}
 }

@@ -27,11 +27,11 @@ func (r Remark) MayHideWorkload() bool {
 	return r.Text != noObject && r.Text != noKind && !strings.Contains(r.Text, notLoaded)
 }
 
-// Review sorts the problems of manifests from which a scenario takes one workload. A document
+// TriageProblems sorts the problems of manifests from which a scenario takes one workload. A document
 // that cannot be read is an error: it may be the workload's autoscaler or PodDisruptionBudget,
 // without which the prediction could wrongly be safe. Unrendered input of Kustomize or Helm and
 // objects that occur twice are notes.
-func Review(problems []Remark) (notes []string, err error) {
+func TriageProblems(problems []Remark) (notes []string, err error) {
 	const maxNotes = 3
 	for _, p := range problems {
 		switch {
@@ -52,8 +52,8 @@ func Review(problems []Remark) (notes []string, err error) {
 var companionGroups = map[string]string{"HorizontalPodAutoscaler": "autoscaling", "ScaledObject": "keda.sh",
 	"PodDisruptionBudget": "policy"}
 
-// IsCompanion reports whether an object is an autoscaler or a PodDisruptionBudget.
-func IsCompanion(o Object) bool {
+// IsAutoscalerOrPDB reports whether an object is an autoscaler or a PodDisruptionBudget.
+func IsAutoscalerOrPDB(o Object) bool {
 	group, known := companionGroups[o.GetKind()]
 	return known && group == o.GroupVersionKind().Group
 }
@@ -64,13 +64,13 @@ func invalidCompanion(o Object) (field []string, err error) {
 	gvk := o.GroupVersionKind()
 	for kind, group := range companionGroups {
 		switch {
-		case gvk.Kind == kind && gvk.Group != group && (gvk.Group == "" || suggest.Hint(gvk.Group, []string{group}) != ""):
+		case gvk.Kind == kind && gvk.Group != group && (gvk.Group == "" || suggest.DidYouMean(gvk.Group, []string{group}) != ""):
 			return []string{"apiVersion"}, fmt.Errorf("%s: apiVersion is %q, expected the group %s", o, o.GetAPIVersion(), group)
 		case gvk.Kind != kind && gvk.Group == group && isMisspelling(gvk.Kind, kind):
 			return []string{"kind"}, fmt.Errorf("unknown kind %q, did you mean %q?", gvk.Kind, kind)
 		}
 	}
-	if s, ok := ScalerOf(o); ok {
+	if s, ok := AsAutoscaler(o); ok {
 		for _, at := range []string{s.MinField, s.MaxField} {
 			field = strings.Split(at, ".")
 			switch value := MapAt(o.Object, "spec")[field[1]]; value.(type) {
@@ -86,5 +86,5 @@ func invalidCompanion(o Object) (field []string, err error) {
 // isMisspelling reports whether got is near kind and is not another kind of the same API group.
 func isMisspelling(got, kind string) bool {
 	others := []string{"ScaledJob", "PodSecurityPolicy"}
-	return !slices.Contains(others, got) && suggest.Hint(got, []string{kind}) != ""
+	return !slices.Contains(others, got) && suggest.DidYouMean(got, []string{kind}) != ""
 }

@@ -121,8 +121,8 @@ func (r *referenceCollector) pod(spec map[string]any) {
 	r.put(Reference{Kind: "RuntimeClass", Name: StringAt(spec, "runtimeClassName"), CanBeStubbed: true})
 }
 
-// Routers returns the traffic routers that a Rollout configures, such as "istio" or "nginx".
-func Routers(ro Object) []string {
+// TrafficRouters returns the traffic routers that a Rollout configures, such as "istio" or "nginx".
+func TrafficRouters(ro Object) []string {
 	var out []string
 	for router := range MapAt(ro.Object, "spec", "strategy", "canary", "trafficRouting") {
 		if router != "managedRoutes" && router != "maxTrafficWeight" {

@@ -9,8 +9,8 @@ import (
 // Scaler is a HorizontalPodAutoscaler or a KEDA ScaledObject.
 type Scaler struct {
 	Object
-	// Min and MaxReplicas are the bounds of the replica count.
-	Min, Max int
+	// MinReplicas and MaxReplicas are the bounds of the replica count.
+	MinReplicas, MaxReplicas int
 	// MinField and MaxField are the paths of the fields that set the bounds.
 	MinField, MaxField string
 	// Target is the workload that it scales.
@@ -22,14 +22,14 @@ func (s Scaler) Scales(o Object) bool {
 	return s.Target.Kind == o.GetKind() && s.Target.Namespace == o.GetNamespace() && s.Target.Name == o.GetName()
 }
 
-// ScalerOf returns o as an autoscaler, and false if it is not one. Unset bounds get the defaults of
+// AsAutoscaler returns o as an autoscaler, and false if it is not one. Unset bounds get the defaults of
 // autoscaling/v2 and of KEDA (https://keda.sh/docs/latest/reference/scaledobject-spec/).
-func ScalerOf(o Object) (Scaler, bool) {
-	least, most, from := "minReplicas", "maxReplicas", Scaler{Object: o, Min: 1}
+func AsAutoscaler(o Object) (Scaler, bool) {
+	least, most, from := "minReplicas", "maxReplicas", Scaler{Object: o, MinReplicas: 1}
 	switch group := o.GroupVersionKind().Group; {
 	case o.GetKind() == "HorizontalPodAutoscaler" && group == groups[o.GetKind()]:
 	case o.GetKind() == "ScaledObject" && group == "keda.sh":
-		least, most, from = "minReplicaCount", "maxReplicaCount", Scaler{Object: o, Max: 100}
+		least, most, from = "minReplicaCount", "maxReplicaCount", Scaler{Object: o, MaxReplicas: 100}
 	default:
 		return Scaler{}, false
 	}
@@ -38,18 +38,18 @@ func ScalerOf(o Object) (Scaler, bool) {
 	from.Target = Reference{Kind: cmp.Or(targetKind(o), "Deployment"), Namespace: o.GetNamespace(),
 		Name: StringAt(spec, "scaleTargetRef", "name")}
 	if n, ok := spec[least].(int64); ok {
-		from.Min = int(n)
+		from.MinReplicas = int(n)
 	}
 	if n, ok := spec[most].(int64); ok {
-		from.Max = int(n)
+		from.MaxReplicas = int(n)
 	}
 	return from, true
 }
 
-// Scaler returns a workload's autoscaler, or nil. If there are several, as with one directory for
+// AutoscalerFor returns a workload's autoscaler, or nil. If there are several, as with one directory for
 // each environment, it prefers the one rendered with the workload, then the one in the nearest
 // file.
-func (f *Set) Scaler(w Object) *Scaler {
+func (f *Set) AutoscalerFor(w Object) *Scaler {
 	of := f.scalers[w.String()]
 	if i := nearestObject(len(of), func(i int) Object { return of[i].Object }, w); i >= 0 && f.sameEnvironment(of[i].Object, w) {
 		return &of[i]
@@ -60,8 +60,8 @@ func (f *Set) Scaler(w Object) *Scaler {
 // sameEnvironment reports whether o belongs to the workload w and not to another workload of that
 // name in a nearer file.
 func (f *Set) sameEnvironment(o, w Object) bool {
-	if o.Rendering != "" {
-		return o.Rendering == w.Rendering
+	if o.RenderingID != "" {
+		return o.RenderingID == w.RenderingID
 	}
 	near := commonPrefixLength(o.File, w.File)
 	return o.File == w.File || !slices.ContainsFunc(f.filesByName[w.String()], func(file string) bool {
@@ -69,9 +69,9 @@ func (f *Set) sameEnvironment(o, w Object) bool {
 	})
 }
 
-// Resolve returns the object of a kind and name that a Rollout refers to, or nil. Among several it
+// ResolveReference returns the object of a kind and name that a Rollout refers to, or nil. Among several it
 // chooses as AutoscalerFor does.
-func (f *Set) Resolve(ro Object, kind, name string) *Object {
+func (f *Set) ResolveReference(ro Object, kind, name string) *Object {
 	of := f.byName[Reference{Kind: kind, Namespace: ro.GetNamespace(), Name: name}.String()]
 	if i := nearestObject(len(of), func(i int) Object { return of[i] }, ro); i >= 0 {
 		return &of[i]
@@ -86,9 +86,9 @@ func nearestObject(n int, object func(i int) Object, ro Object) int {
 	for i := range n {
 		o, near := object(i), 0
 		switch {
-		case o.Rendering == ro.Rendering && o.Rendering != "":
+		case o.RenderingID == ro.RenderingID && o.RenderingID != "":
 			return i
-		case o.Rendering == "":
+		case o.RenderingID == "":
 			near = 1 + commonPrefixLength(o.File, ro.File)
 		}
 		if near > best {

@@ -24,15 +24,15 @@ type Object struct {
 	File string
 	// Line is the first line of its document, counted from 1.
 	Line int
-	// Rendering distinguishes objects with the same name that were rendered with different values,
+	// RenderingID distinguishes objects with the same name that were rendered with different values,
 	// such as those of two environments. It is empty for plain manifests.
-	Rendering string
+	RenderingID string
 	// InvalidReason is why the API server or the controller would reject a Rollout, or "".
 	InvalidReason string
 	// UnhealthyReason is why a Rollout cannot become healthy with the objects in the set, or "".
 	UnhealthyReason string
-	// Exported reports that the object comes from a cluster and includes fields set by controllers.
-	Exported bool
+	// ExportedFromCluster reports that the object comes from a cluster and includes fields set by controllers.
+	ExportedFromCluster bool
 	// textRef locates the object in its document. It is nil for generated objects.
 	textRef *textRef
 	// duplicates lists the keys that occur twice in its text; nil if there are none.
@@ -58,11 +58,11 @@ func (o Object) String() string {
 
 // Remark is a message about a source location.
 type Remark struct {
-	Place string `json:"place"`
-	Text  string `json:"text"`
+	Location string `json:"place"`
+	Text     string `json:"text"`
 }
 
-func (r Remark) String() string { return r.Place + ": " + r.Text }
+func (r Remark) String() string { return r.Location + ": " + r.Text }
 
 // Set holds the objects read from a path, grouped by their role.
 type Set struct {
@@ -71,19 +71,19 @@ type Set struct {
 	DuplicateRollouts []Object
 	// Workloads are the Deployments and StatefulSets that no Rollout refers to.
 	Workloads []Object
-	// Companions are all autoscalers and PodDisruptionBudgets, also those that select no workload.
-	Companions []Object
+	// AutoscalersAndPDBs are all autoscalers and PodDisruptionBudgets, also those that select no workload.
+	AutoscalersAndPDBs []Object
 	// Dependencies are the objects to create before the Rollouts, in order.
 	Dependencies []Object
-	// LeftOut lists objects of known kinds that are not needed when pods are simulated.
-	LeftOut []Remark
-	// Unknown lists objects of kinds that Reckon does not load.
-	Unknown []Remark
+	// UnneededObjects lists objects of known kinds that are not needed when pods are simulated.
+	UnneededObjects []Remark
+	// UnknownKindObjects lists objects of kinds that Reckon does not load.
+	UnknownKindObjects []Remark
 	// Problems lists unreadable documents and duplicate objects.
 	Problems []Remark
-	// Unavailable lists deployed sources that cannot be read here, such as charts in other
+	// UnavailableSources lists deployed sources that cannot be read here, such as charts in other
 	// repositories.
-	Unavailable []Remark
+	UnavailableSources []Remark
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
 	// Collect.
 	Digest string
@@ -118,14 +118,14 @@ func readPath(path, namespace string) (*Parsed, error) {
 		return nil, err
 	}
 	defer repo.Close()
-	repo.TrustRepository(path)
+	repo.AllowRepository(path)
 	if info, err := repo.Stat(path); err == nil && info.IsDir() {
 		repo.SetBase(path)
 		path = "."
-	} else if err == nil && path != Stdin {
+	} else if err == nil && path != StdinPath {
 		repo.SetBase(filepath.Dir(path))
 		path = filepath.Base(path)
-		repo.Trust(path)
+		repo.AllowPath(path)
 	}
 	r := &reader{repo: repo, seen: map[string]bool{}}
 	if err := r.open(path); err != nil {
@@ -133,7 +133,7 @@ func readPath(path, namespace string) (*Parsed, error) {
 	}
 	found := r.parseAll()
 	if namespace == "" {
-		found.ShareNamespaces()
+		found.InferMissingNamespaces()
 	}
 	return found, nil
 }
@@ -151,9 +151,9 @@ func NewSet(objects []*unstructured.Unstructured, namespace string) (*Set, error
 type Parsed struct {
 	Objects               []Object
 	Problems, Unavailable []Remark
-	// Charts are the directories of Helm charts. Their files were not read; the caller renders
+	// ChartDirs are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
-	Charts []string
+	ChartDirs []string
 }
 
 // Collect reads several files and directories, or standard input. Paths are relative to the base
@@ -176,10 +176,10 @@ func Parse(name string, text []byte) *Parsed {
 	return &f.Parsed
 }
 
-// Group sorts the objects into a Set. Objects without a namespace get the given one. It fails if
+// GroupIntoSet sorts the objects into a Set. Objects without a namespace get the given one. It fails if
 // there is no Rollout, Deployment or StatefulSet.
-func (found *Parsed) Group(namespace string) (*Set, error) {
-	f := &Set{Problems: found.Problems, Unavailable: found.Unavailable}
+func (found *Parsed) GroupIntoSet(namespace string) (*Set, error) {
+	f := &Set{Problems: found.Problems, UnavailableSources: found.Unavailable}
 	f.classify(found.Objects, namespace)
 	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads) == 0 {
 		return nil, f.noRollout()
@@ -194,7 +194,7 @@ func (f *Set) noRollout() error {
 
 // groupWithDigest is GroupIntoSet for callers that need at least one Rollout and the digest.
 func (found *Parsed) groupWithDigest(namespace string) (*Set, error) {
-	f, err := found.Group(namespace)
+	f, err := found.GroupIntoSet(namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +208,7 @@ func (found *Parsed) groupWithDigest(namespace string) (*Set, error) {
 // firstProblem describes the most likely reason why nothing was loaded. Input that must be rendered
 // first takes precedence.
 func (f *Set) firstProblem() string {
-	all := slices.Concat(f.Problems, f.Unavailable, f.Unknown)
+	all := slices.Concat(f.Problems, f.UnavailableSources, f.UnknownKindObjects)
 	if len(all) == 0 {
 		return ""
 	}

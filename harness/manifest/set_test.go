@@ -87,7 +87,7 @@ func TestDocumentsAreRead(t *testing.T) {
 	if _, status := one.Object["status"]; status || one.GetUID() != "" {
 		t.Errorf("what a server adds is kept: %v", one.Object)
 	}
-	if len(f.Problems)+len(f.Unknown)+len(f.LeftOut) > 0 || !strings.HasPrefix(f.Digest, "sha256:") {
+	if len(f.Problems)+len(f.UnknownKindObjects)+len(f.UnneededObjects) > 0 || !strings.HasPrefix(f.Digest, "sha256:") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -110,8 +110,8 @@ func TestWhatIsNotLoadedIsListedWithItsLine(t *testing.T) {
 			"a.yaml:9: has no apiVersion", "a.yaml:13: ", "a.yaml:15: is a Helm template: render it first", "a.yaml:17: is no object",
 			"b.yaml:1: Rollout shop/cart was read from a.yaml:1 already",
 		}},
-		{f.Unknown, []string{"c.yaml:1: KafkaTopic orders"}},
-		{f.LeftOut, []string{"c.yaml:5: Secret", "c.yaml:9: Deployment drill/other: no Rollout needs it"}},
+		{f.UnknownKindObjects, []string{"c.yaml:1: KafkaTopic orders"}},
+		{f.UnneededObjects, []string{"c.yaml:5: Secret", "c.yaml:9: Deployment drill/other: no Rollout needs it"}},
 	} {
 		got := texts(c.list)
 		for _, want := range c.want {
@@ -424,8 +424,8 @@ func TestAutoscalersAreFoundByWhatTheyScaleAndWhereTheyStand(t *testing.T) {
 	}
 	got := map[string]string{}
 	for _, ro := range slices.Concat(f.Rollouts, f.DuplicateRollouts) {
-		if s := f.Scaler(ro); s != nil {
-			got[ro.File] = fmt.Sprintf("%d to %d by %s", s.Min, s.Max, s.MaxField)
+		if s := f.AutoscalerFor(ro); s != nil {
+			got[ro.File] = fmt.Sprintf("%d to %d by %s", s.MinReplicas, s.MaxReplicas, s.MaxField)
 		}
 	}
 	want := map[string]string{"prod/cart.yaml": "1 to 360 by spec.maxReplicas", "stage/cart.yaml": "1 to 1 by spec.maxReplicas",

@@ -102,7 +102,7 @@ func BenchmarkRead(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		f, err := found.Group("")
+		f, err := found.GroupIntoSet("")
 		if err != nil || len(f.Rollouts) != 10_000 || f.Rollouts[0].UnhealthyReason != "" {
 			b.Fatalf("%d Rollouts, %q, %v", len(f.Rollouts), f.Rollouts[0].UnhealthyReason, err)
 		}

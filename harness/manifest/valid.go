@@ -25,7 +25,7 @@ func InvalidReason(ro Object) string {
 		return fmt.Sprintf("it is not valid: its name is %q: %s", ro.GetName(), wrong[0])
 	}
 	var typed v1alpha1.Rollout
-	if err := Convert(ro.Object, &typed); err != nil {
+	if err := ConvertUnstructured(ro.Object, &typed); err != nil {
 		return "it is not valid: " + err.Error()
 	}
 	if typed.Spec.Selector == nil && typed.Spec.WorkloadRef == nil {
@@ -37,9 +37,9 @@ func InvalidReason(ro Object) string {
 	return ""
 }
 
-// Convert converts an unstructured object to its API type. Unlike the standard converter, it names
+// ConvertUnstructured converts an unstructured object to its API type. Unlike the standard converter, it names
 // the field that has the wrong type.
-func Convert(object map[string]any, into any) error {
+func ConvertUnstructured(object map[string]any, into any) error {
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(object, into)
 	if err == nil {
 		return nil

@@ -13,9 +13,9 @@ type Workloads struct {
 	Objects []Object
 	// ScaledObjects are KEDA's autoscalers, which are not created.
 	ScaledObjects []Object
-	// LeftOut lists objects that have an owner or that simulated pods do not need. Problems lists
+	// SkippedObjects lists objects that have an owner or that simulated pods do not need. Problems lists
 	// unreadable documents.
-	LeftOut, Problems []Remark
+	SkippedObjects, Problems []Remark
 	// Digest is a hash of the objects and their locations.
 	Digest string
 }
@@ -79,7 +79,7 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 			why = "it scales a Rollout"
 		}
 		if why != "" {
-			out.LeftOut = append(out.LeftOut, Remark{o.Location(), o.String() + ": " + why})
+			out.SkippedObjects = append(out.SkippedObjects, Remark{o.Location(), o.String() + ": " + why})
 			continue
 		}
 		normalize(&o, namespace)

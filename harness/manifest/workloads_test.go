@@ -57,8 +57,9 @@ metadata: {name: shop}
 	if want := []string{"Namespace shop", "Deployment shop/web", "HorizontalPodAutoscaler shop/web"}; !slices.Equal(names, want) {
 		t.Errorf("%q, want %q", names, want)
 	}
-	if len(got.LeftOut) != 3 || len(got.Problems) != 1 || !strings.Contains(got.Problems[0].Text, "was read from all.yaml:15 already") {
-		t.Errorf("left out %q, problems %q", got.LeftOut, got.Problems)
+	if len(got.SkippedObjects) != 3 || len(got.Problems) != 1 ||
+		!strings.Contains(got.Problems[0].Text, "was read from all.yaml:15 already") {
+		t.Errorf("left out %q, problems %q", got.SkippedObjects, got.Problems)
 	}
 }
 

@@ -19,9 +19,9 @@ func BucketIndex(us int64) int {
 	return halfBuckets*shift + int(v>>shift)
 }
 
-// BucketAt returns the lowest value and the width of a bucket, in microseconds. The bucket covers
+// BucketBounds returns the lowest value and the width of a bucket, in microseconds. The bucket covers
 // low to low+width-1.
-func BucketAt(index int) (low, width int64) {
+func BucketBounds(index int) (low, width int64) {
 	if index < 2*halfBuckets {
 		return int64(max(index, 0)), 1
 	}
@@ -29,9 +29,9 @@ func BucketAt(index int) (low, width int64) {
 	return int64(index-halfBuckets*shift) << shift, 1 << shift
 }
 
-// BucketOf returns the lowest value of the bucket for a latency in microseconds. Recordings
+// BucketLowerBound returns the lowest value of the bucket for a latency in microseconds. Recordings
 // identify buckets by this value.
-func BucketOf(us int64) int64 {
-	low, _ := BucketAt(BucketIndex(us))
+func BucketLowerBound(us int64) int64 {
+	low, _ := BucketBounds(BucketIndex(us))
 	return low
 }

@@ -187,14 +187,14 @@ func (r *Reader) parseObjectLine(text []byte, l *line) bool {
 	}
 	h := cursor{rest: head}
 	var o Object
-	l.T = int64(h.number(`{"t":`))
-	o.Change = Change(h.text(`,"object":{"change":"`))
+	l.ReceivedNS = int64(h.number(`{"t":`))
+	o.Change = WatchEventType(h.text(`,"object":{"change":"`))
 	o.Resource = h.text(`,"resource":"`)
 	if bytes.HasPrefix(h.rest, []byte(`,"namespace"`)) {
 		o.Namespace = h.text(`,"namespace":"`)
 	}
 	o.Name = h.text(`,"name":"`)
-	o.RV = h.number(`,"rv":`)
+	o.ResourceVersion = h.number(`,"rv":`)
 	o.Body = bytes.Clone(bytes.TrimSpace(body))
 	l.Object = &o
 	return !h.failed && len(h.rest) == 0

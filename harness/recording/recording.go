@@ -27,14 +27,14 @@ type Header struct {
 	Params     json.RawMessage `json:"params"`
 	// Guards are the drill's safety limits by name.
 	Guards map[string]float64 `json:"guards,omitempty"`
-	// Gate maps "claims" and "guards" to "fail" or "report", which selects whether they affect the
+	// GateModes maps "claims" and "guards" to "fail" or "report", which selects whether they affect the
 	// outcome.
-	Gate       map[string]string `json:"gate,omitempty"`
+	GateModes  map[string]string `json:"gate,omitempty"`
 	Components []Component       `json:"components"`
 	Cluster    Cluster           `json:"cluster"`
-	// Base is the wall-clock time at t = 0. Records carry monotonic offsets from it.
-	Base   time.Time `json:"base"`
-	Reckon string    `json:"reckon"`
+	// StartTime is the wall-clock time at t = 0. Records carry monotonic offsets from it.
+	StartTime     time.Time `json:"base"`
+	ReckonVersion string    `json:"reckon"`
 }
 
 // ModelVersions returns, by component, the release that the models should simulate. For a build
@@ -47,8 +47,8 @@ func (h Header) ModelVersions() map[string]string {
 			continue
 		}
 		out[c.Name] = c.Version
-		if c.Base != "" {
-			out[c.Name] = c.Base
+		if c.BaseRelease != "" {
+			out[c.Name] = c.BaseRelease
 		}
 	}
 	return out
@@ -58,8 +58,8 @@ func (h Header) ModelVersions() map[string]string {
 type Component struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
-	// Base is the release that a build from a directory declares as its base.
-	Base string `json:"base,omitempty"`
+	// BaseRelease is the release that a build from a directory declares as its base.
+	BaseRelease string `json:"base,omitempty"`
 	// Source is where the binary came from, such as "module" or "directory".
 	Source string `json:"source,omitempty"`
 	// Digests maps each binary's name to its digest, "sha256:...".
@@ -79,24 +79,24 @@ type Cluster struct {
 
 // Names used by runs that execute inside a pod.
 const (
-	// RanInKey is the key in Cluster.Properties that names the pod and node of the run.
-	RanInKey = "ran in"
-	// PodSampler is the sampler whose late ticks show that the pod was starved of CPU.
-	PodSampler = "pod"
+	// RunLocationKey is the key in Cluster.Properties that names the pod and node of the run.
+	RunLocationKey = "ran in"
+	// RunnerPodSampler is the sampler whose late ticks show that the pod was starved of CPU.
+	RunnerPodSampler = "pod"
 )
 
 // Record is one observation. Exactly one of the pointers is set.
 type Record struct {
-	// T is the receipt time in nanoseconds since Header.StartTime, monotonic.
-	T      int64      `json:"t"`
-	Object *Object    `json:"object,omitempty"`
-	Step   *StepEvent `json:"step,omitempty"`
-	Sample *Sample    `json:"sample,omitempty"`
-	Call   *APICall   `json:"call,omitempty"`
-	Log    *Log       `json:"log,omitempty"`
-	Gap    *Gap       `json:"gap,omitempty"`
-	Late   *LateTick  `json:"late,omitempty"`
-	Fault  *Fault     `json:"fault,omitempty"`
+	// ReceivedNS is the receipt time in nanoseconds since Header.StartTime, monotonic.
+	ReceivedNS int64      `json:"t"`
+	Object     *Object    `json:"object,omitempty"`
+	Step       *StepEvent `json:"step,omitempty"`
+	Sample     *Sample    `json:"sample,omitempty"`
+	APICall    *APICall   `json:"call,omitempty"`
+	Log        *Log       `json:"log,omitempty"`
+	Gap        *Gap       `json:"gap,omitempty"`
+	LateTick   *LateTick  `json:"late,omitempty"`
+	Fault      *Fault     `json:"fault,omitempty"`
 	// Traffic holds a load client's request results for one interval.
 	Traffic *Traffic `json:"traffic,omitempty"`
 	// Connection is a lifecycle event of a proxy's connection to istiod.
@@ -105,29 +105,29 @@ type Record struct {
 	Replica *Replica `json:"replica,omitempty"`
 }
 
-// At returns the receipt time as an offset from Header.StartTime.
-func (f *Record) At() time.Duration { return time.Duration(f.T) }
+// ReceivedAt returns the receipt time as an offset from Header.StartTime.
+func (f *Record) ReceivedAt() time.Duration { return time.Duration(f.ReceivedNS) }
 
-// Change is the type of a watch event.
-type Change string
+// WatchEventType is the type of a watch event.
+type WatchEventType string
 
 const (
-	// Listed marks an object returned by the initial list or by a relist.
-	Listed   Change = "listed"
-	Added    Change = "added"
-	Modified Change = "modified"
-	Deleted  Change = "deleted"
+	// ChangeListed marks an object returned by the initial list or by a relist.
+	ChangeListed WatchEventType = "listed"
+	Added        WatchEventType = "added"
+	Modified     WatchEventType = "modified"
+	Deleted      WatchEventType = "deleted"
 )
 
 // Object is one version of an API object, as delivered by a list or watch.
 type Object struct {
-	Change Change `json:"change"`
+	Change WatchEventType `json:"change"`
 	// Resource is plural.group, such as "replicasets.apps", or only the plural for the core group.
 	Resource  string `json:"resource"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
-	// RV is metadata.resourceVersion. All kinds share one etcd, so it orders objects across kinds.
-	RV uint64 `json:"rv"`
+	// ResourceVersion is metadata.resourceVersion. All kinds share one etcd, so it orders objects across kinds.
+	ResourceVersion uint64 `json:"rv"`
 	// Body is the object without managedFields (pods are trimmed further).
 	Body json.RawMessage `json:"body"`
 }
@@ -160,12 +160,12 @@ type Traffic struct {
 	// FromNS and ToNS bound the interval, in nanoseconds since the start of the recording.
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
-	// Due is the number of requests scheduled in the interval.
-	Due      int64          `json:"due"`
-	Answers  []PodResponses `json:"answers,omitempty"`
-	Failures []Failure      `json:"failures,omitempty"`
-	// LateNS is the maximum delay between a request's scheduled and actual send time.
-	LateNS int64 `json:"lateNS,omitempty"`
+	// ScheduledRequests is the number of requests scheduled in the interval.
+	ScheduledRequests int64          `json:"due"`
+	Responses         []PodResponses `json:"answers,omitempty"`
+	Failures          []Failure      `json:"failures,omitempty"`
+	// MaxSendDelayNS is the maximum delay between a request's scheduled and actual send time.
+	MaxSendDelayNS int64 `json:"lateNS,omitempty"`
 	// Latency is a histogram of the time from a request's scheduled start to its response, in
 	// microseconds. It is an HDR histogram with two significant digits. Only non-empty buckets are
 	// listed, by their lowest value.
@@ -176,10 +176,10 @@ type Traffic struct {
 type PodResponses struct {
 	// Version is the value of the pod's reckon.dev/version label.
 	Version string `json:"version"`
-	// Hash is the pod's rollouts-pod-template-hash or pod-template-hash label.
-	Hash string `json:"hash,omitempty"`
-	Pod  string `json:"pod"`
-	N    int64  `json:"n"`
+	// PodTemplateHash is the pod's rollouts-pod-template-hash or pod-template-hash label.
+	PodTemplateHash string `json:"hash,omitempty"`
+	Pod             string `json:"pod"`
+	Count           int64  `json:"n"`
 }
 
 // Failure counts the requests that failed with one cause.
@@ -189,43 +189,43 @@ type Failure struct {
 	Version string `json:"version,omitempty"`
 	// Target is the subset or Service that the client had picked, if the error names it.
 	Target string `json:"target,omitempty"`
-	// Text is the first error message of this kind in the interval.
-	Text string `json:"text"`
-	N    int64  `json:"n"`
+	// FirstError is the first error message of this kind in the interval.
+	FirstError string `json:"text"`
+	Count      int64  `json:"n"`
 }
 
 // Cause is the reason why a request failed.
 type Cause string
 
 const (
-	// Overloaded means that the server was at its concurrency limit.
-	Overloaded Cause = "overloaded"
-	// Injected means that the server was configured to fail a fraction of requests.
-	Injected Cause = "injected"
+	// CauseOverloaded means that the server was at its concurrency limit.
+	CauseOverloaded Cause = "overloaded"
+	// CauseInjected means that the server was configured to fail a fraction of requests.
+	CauseInjected Cause = "injected"
 	// NoEndpoint means that the request was routed to a version with no ready pod.
 	NoEndpoint Cause = "no-endpoint"
-	// Refused means that nothing was listening at the endpoint.
-	Refused Cause = "refused"
-	// Reset means that the connection closed before the response arrived.
-	Reset Cause = "reset"
+	// CauseRefused means that nothing was listening at the endpoint.
+	CauseRefused Cause = "refused"
+	// CauseReset means that the connection closed before the response arrived.
+	CauseReset Cause = "reset"
 	// TimedOut means that no response arrived within the client's timeout.
 	TimedOut Cause = "timed-out"
 	// NoRoute means that the client had no route for the request.
 	NoRoute Cause = "no-route"
-	// ClientRace means that grpc-go picked a cluster that its balancer did not know yet. This is a
+	// CauseClientRace means that grpc-go picked a cluster that its balancer did not know yet. This is a
 	// client fault, never the controller's.
-	ClientRace Cause = "client-race"
-	// ClientLimit means that the client hit its circuit breaker or ran out of ports or file
+	CauseClientRace Cause = "client-race"
+	// CauseClientLimit means that the client hit its circuit breaker or ran out of ports or file
 	// descriptors.
-	ClientLimit Cause = "client-limit"
+	CauseClientLimit Cause = "client-limit"
 	// OtherCause covers all remaining failures. Failure.FirstError has the error.
 	OtherCause Cause = "other"
 )
 
 // Bucket is one latency histogram bucket: its lowest value in microseconds and its count.
 type Bucket struct {
-	US int64 `json:"us"`
-	N  int64 `json:"n"`
+	LowMicroseconds int64 `json:"us"`
+	Count           int64 `json:"n"`
 }
 
 // Connection is a lifecycle event of a proxy's connection to istiod, as observed by the proxy. A
@@ -240,16 +240,16 @@ type Connection struct {
 	AtNS int64 `json:"atNS"`
 	// AgeNS is the time since the first response on the connection's stream.
 	AgeNS int64 `json:"ageNS,omitempty"`
-	// TookNS is the duration of the attempt that ended in Connected or Rejected. AcceptedNS is the
+	// AttemptDurationNS is the duration of the attempt that ended in Connected or Rejected. AcceptedNS is the
 	// part until the server accepted the connection; the rest is stream admission. Both are 0 if
 	// not observed.
-	TookNS     int64 `json:"tookNS,omitempty"`
-	AcceptedNS int64 `json:"acceptedNS,omitempty"`
-	// Code is the gRPC status code name of a closed or rejected connection. It is empty if the
+	AttemptDurationNS int64 `json:"tookNS,omitempty"`
+	AcceptedNS        int64 `json:"acceptedNS,omitempty"`
+	// GRPCCode is the gRPC status code name of a closed or rejected connection. It is empty if the
 	// proxy closed the connection itself.
-	Code string `json:"code,omitempty"`
-	// Text is the error.
-	Text string `json:"text,omitempty"`
+	GRPCCode string `json:"code,omitempty"`
+	// ErrorMessage is the error.
+	ErrorMessage string `json:"text,omitempty"`
 }
 
 // ConnectionEvent is the type of a Connection record.
@@ -271,11 +271,11 @@ const (
 )
 
 const (
-	// ConnectionsResource is the Gap.Resource for missing connection events.
-	ConnectionsResource = "connections.xds"
-	// FleetSampler is the sampler whose late ticks show that the simulated proxies were starved of
+	// ConnectionsGapResource is the Gap.Resource for missing connection events.
+	ConnectionsGapResource = "connections.xds"
+	// SimulatedProxiesSampler is the sampler whose late ticks show that the simulated proxies were starved of
 	// CPU, which makes their event times unreliable.
-	FleetSampler = "fleet"
+	SimulatedProxiesSampler = "fleet"
 )
 
 // Replica is a lifecycle event of an istiod replica.
@@ -285,8 +285,8 @@ type Replica struct {
 	Event ReplicaEvent `json:"event"`
 	// AtNS is the event time in nanoseconds since Header.StartTime.
 	AtNS int64 `json:"atNS"`
-	// How is the method used to remove the replica, such as "SIGKILL" or "eviction".
-	How string `json:"how,omitempty"`
+	// RemovalMethod is the method used to remove the replica, such as "SIGKILL" or "eviction".
+	RemovalMethod string `json:"how,omitempty"`
 }
 
 // ReplicaEvent is the type of a Replica record.
@@ -312,8 +312,8 @@ const (
 	// DeliveredWeight is the weight that istiod delivered for a target (label
 	// "target") of a route (label "route"), in percent.
 	DeliveredWeight = "delivered_weight"
-	// DeliveredResource is the Gap.Resource for interruptions of the xDS stream from istiod.
-	DeliveredResource = "delivered.xds"
+	// XDSStreamGapResource is the Gap.Resource for interruptions of the xDS stream from istiod.
+	XDSStreamGapResource = "delivered.xds"
 )
 
 // CFS metrics of a container with a CPU limit, named as the kubelet exports them. For a local
@@ -338,17 +338,17 @@ const (
 	ResidentMemory  = "memory_resident_bytes"
 	PeakMemory      = "memory_peak_bytes"
 	AnonymousMemory = "memory_anonymous_bytes"
-	// LiveHeap is the Go heap in use after a garbage collection that the script forced. The label
+	// LiveHeapMetric is the Go heap in use after a garbage collection that the script forced. The label
 	// "at" names the point in the script.
-	LiveHeap = "heap_live_bytes"
+	LiveHeapMetric = "heap_live_bytes"
 )
 
 // HeartbeatSeries is the metric that counts responses which prove that a component is working.
 // HeartbeatComponentLabel names the component. Older recordings have no heartbeats and so do not
 // show when a component was working.
 const (
-	HeartbeatSeries = "signs_of_life_total"
-	PartLabel       = "part"
+	HeartbeatSeries         = "signs_of_life_total"
+	HeartbeatComponentLabel = "part"
 )
 
 // APICall is a write request that Reckon sent to the API server, with its response and duration.
@@ -359,22 +359,22 @@ type APICall struct {
 	Name     string          `json:"name"`
 	Body     json.RawMessage `json:"body,omitempty"`
 	Error    string          `json:"error,omitempty"`
-	// Code is the HTTP status code, or 0 if there was no response.
-	Code int `json:"code,omitempty"`
-	// Failure is the Status object of a rejected request, including its causes.
-	Failure    json.RawMessage `json:"failure,omitempty"`
-	DurationNS int64           `json:"durationNS"`
-	// RV is the resourceVersion that the write produced, 0 if none.
-	RV uint64 `json:"rv,omitempty"`
+	// HTTPStatusCode is the HTTP status code, or 0 if there was no response.
+	HTTPStatusCode int `json:"code,omitempty"`
+	// FailureStatus is the Status object of a rejected request, including its causes.
+	FailureStatus json.RawMessage `json:"failure,omitempty"`
+	DurationNS    int64           `json:"durationNS"`
+	// ResourceVersion is the resourceVersion that the write produced, 0 if none.
+	ResourceVersion uint64 `json:"rv,omitempty"`
 }
 
 // Log is one line that a component wrote.
 type Log struct {
 	Component string `json:"component"`
-	// Process numbers the component's processes from 1 in start order. It is 0 if the run has only
+	// ProcessNumber numbers the component's processes from 1 in start order. It is 0 if the run has only
 	// one.
-	Process int    `json:"process,omitempty"`
-	Line    string `json:"line"`
+	ProcessNumber int    `json:"process,omitempty"`
+	Line          string `json:"line"`
 }
 
 // Gap marks an interval in which the watch of a resource was interrupted.
@@ -393,7 +393,7 @@ type Gap struct {
 // LateTick marks a sampler tick that was delayed by more than its interval allows.
 type LateTick struct {
 	Sampler string `json:"sampler"`
-	ByNS    int64  `json:"byNS"`
+	DelayNS int64  `json:"byNS"`
 	// AtNS is when the tick finally ran, in nanoseconds since Header.StartTime. It is set only if
 	// it differs from the receipt time.
 	AtNS int64 `json:"atNS,omitempty"`
@@ -404,10 +404,10 @@ const FaultStop = "stop"
 
 // Fault records a failure of the environment or the recorder, which invalidates the run.
 type Fault struct {
-	// What names the part that failed, such as "argo-rollouts", "kube-apiserver", "recorder" or
+	// FailedPart names the part that failed, such as "argo-rollouts", "kube-apiserver", "recorder" or
 	// "script".
-	What   string `json:"what"`
-	Detail string `json:"detail"`
+	FailedPart string `json:"what"`
+	Detail     string `json:"detail"`
 }
 
 // Trailer is the last line of a recording. A file without one is truncated.

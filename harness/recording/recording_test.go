@@ -17,29 +17,31 @@ import (
 )
 
 var sample = []Record{
-	{T: 1, Object: &Object{Change: Listed, Resource: "pods", Namespace: "n", Name: "a", RV: 7,
+	{ReceivedNS: 1, Object: &Object{Change: ChangeListed, Resource: "pods", Namespace: "n", Name: "a", ResourceVersion: 7,
 		Body: json.RawMessage(`{"metadata":{"name":"a"},"data":{"x":"<&>,\"body\":1"}}`)}},
-	{T: 2, Object: &Object{Change: Deleted, Resource: "pods", Name: `,"body":{}`, RV: 8, Body: json.RawMessage(`null`)}},
-	{T: 3, Step: &StepEvent{Name: "upgrade", Phase: "end", Error: "no"}},
-	{T: 4, Sample: &Sample{Series: "s", Labels: map[string]string{"a": "b"}, Value: -1.5}},
-	{T: 5, Call: &APICall{Verb: "patch", Resource: "pods", Name: "a", Body: json.RawMessage(`{"a":{"b":[1]}}`), DurationNS: 9, RV: 9}},
-	{T: 6, Call: &APICall{Verb: "patch", Resource: `,"object":{`, Name: "a", Body: json.RawMessage(`{"a":{}}`)}},
-	{T: 7, Log: &Log{Component: "istiod", Line: "line\nwith a newline and \x00"}},
-	{T: 8, Gap: &Gap{Resource: "pods", FromNS: 1, ToNS: 2, Lossless: true, Reason: "cut"}},
-	{T: 9, Late: &LateTick{Sampler: "s", ByNS: 3}},
-	{T: 10, Fault: &Fault{What: "istiod", Detail: "exit"}},
-	{T: 11, Connection: &Connection{Event: Closed, Proxy: "p", Replica: "istiod-0", AtNS: 10, AgeNS: 4,
-		Code: "Unavailable", Text: `a "quoted" <text>`}},
-	{T: 12, Connection: &Connection{Event: ProxyStarted, Proxy: `,"body":`}},
-	{T: 13, Replica: &Replica{Name: "istiod-0", Event: ReplicaGone, AtNS: 12, How: "SIGKILL"}},
-	{T: 14, Late: &LateTick{Sampler: FleetSampler, ByNS: 3, AtNS: 13}},
+	{ReceivedNS: 2, Object: &Object{Change: Deleted, Resource: "pods", Name: `,"body":{}`, ResourceVersion: 8,
+		Body: json.RawMessage(`null`)}},
+	{ReceivedNS: 3, Step: &StepEvent{Name: "upgrade", Phase: "end", Error: "no"}},
+	{ReceivedNS: 4, Sample: &Sample{Series: "s", Labels: map[string]string{"a": "b"}, Value: -1.5}},
+	{ReceivedNS: 5, APICall: &APICall{Verb: "patch", Resource: "pods", Name: "a", Body: json.RawMessage(`{"a":{"b":[1]}}`),
+		DurationNS: 9, ResourceVersion: 9}},
+	{ReceivedNS: 6, APICall: &APICall{Verb: "patch", Resource: `,"object":{`, Name: "a", Body: json.RawMessage(`{"a":{}}`)}},
+	{ReceivedNS: 7, Log: &Log{Component: "istiod", Line: "line\nwith a newline and \x00"}},
+	{ReceivedNS: 8, Gap: &Gap{Resource: "pods", FromNS: 1, ToNS: 2, Lossless: true, Reason: "cut"}},
+	{ReceivedNS: 9, LateTick: &LateTick{Sampler: "s", DelayNS: 3}},
+	{ReceivedNS: 10, Fault: &Fault{FailedPart: "istiod", Detail: "exit"}},
+	{ReceivedNS: 11, Connection: &Connection{Event: Closed, Proxy: "p", Replica: "istiod-0", AtNS: 10, AgeNS: 4,
+		GRPCCode: "Unavailable", ErrorMessage: `a "quoted" <text>`}},
+	{ReceivedNS: 12, Connection: &Connection{Event: ProxyStarted, Proxy: `,"body":`}},
+	{ReceivedNS: 13, Replica: &Replica{Name: "istiod-0", Event: ReplicaGone, AtNS: 12, RemovalMethod: "SIGKILL"}},
+	{ReceivedNS: 14, LateTick: &LateTick{Sampler: SimulatedProxiesSampler, DelayNS: 3, AtNS: 13}},
 }
 
 // written returns a complete recording of the records.
 func written(t testing.TB, facts ...Record) []byte {
 	t.Helper()
 	var file bytes.Buffer
-	w, err := NewWriter(&file, Header{RunID: "r", Base: time.Unix(1, 0).UTC(), Params: json.RawMessage(`{"replicas":20}`)})
+	w, err := NewWriter(&file, Header{RunID: "r", StartTime: time.Unix(1, 0).UTC(), Params: json.RawMessage(`{"replicas":20}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,10 +87,10 @@ func TestRoundTrip(t *testing.T) {
 
 func TestLinesMatchEncodingJSON(t *testing.T) {
 	facts := append(slices.Clone(sample),
-		Record{T: 15, Object: &Object{Name: "<&>\u2028\"\\"}},
-		Record{T: 16, Object: &Object{Body: json.RawMessage("{\n\t\"a\": \"<&>\"\r}")}},
-		Record{T: 17, Object: &Object{Body: json.RawMessage(`1`)}, Late: &LateTick{}},
-		Record{T: 18},
+		Record{ReceivedNS: 15, Object: &Object{Name: "<&>\u2028\"\\"}},
+		Record{ReceivedNS: 16, Object: &Object{Body: json.RawMessage("{\n\t\"a\": \"<&>\"\r}")}},
+		Record{ReceivedNS: 17, Object: &Object{Body: json.RawMessage(`1`)}, LateTick: &LateTick{}},
+		Record{ReceivedNS: 18},
 	)
 	var want bytes.Buffer
 	enc := json.NewEncoder(&want)
@@ -259,10 +261,10 @@ func TestAWriteErrorStaysAndLeavesNoTrailer(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := 0; w.Err() == nil && i < 1e6; i++ {
-		_ = w.Append(Record{T: int64(i), Log: &Log{Line: fmt.Sprint(i * i)}})
+		_ = w.Append(Record{ReceivedNS: int64(i), Log: &Log{Line: fmt.Sprint(i * i)}})
 		_ = w.Flush()
 	}
-	written := w.Facts()
+	written := w.RecordCount()
 	for what, err := range map[string]error{
 		"Append": w.Append(Record{}), "Flush": w.Flush(), "Err": w.Err(), "Close": w.Close(0),
 	} {
@@ -270,7 +272,7 @@ func TestAWriteErrorStaysAndLeavesNoTrailer(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if w.Facts() != written {
+	if w.RecordCount() != written {
 		t.Error("a lost fact was counted")
 	}
 }

@@ -82,8 +82,8 @@ func (w *Writer) Err() error {
 	return w.err
 }
 
-// Facts returns the number of records written so far.
-func (w *Writer) Facts() int64 {
+// RecordCount returns the number of records written so far.
+func (w *Writer) RecordCount() int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.records

@@ -15,12 +15,12 @@ const (
 // ages draws a heat map of connection ages, with one row per age bucket and the oldest on top.
 // Connections that opened together form a dark diagonal.
 func (b *chartBuilder) ages() {
-	width := b.run.Prediction.Chart.Ages
-	if width <= 0 || b.set.Mesh == nil || b.x.in.To <= b.x.in.From {
+	width := b.run.Prediction.Chart.ConnectionAgeBucketWidth
+	if width <= 0 || b.set.ConnectionHistory == nil || b.x.in.To <= b.x.in.From {
 		return
 	}
 	every := max(time.Second, (b.x.in.To-b.x.in.From).Truncate(time.Second)/ageColumns)
-	columns := b.set.Mesh.Ages(b.x.in, every, width)
+	columns := b.set.ConnectionHistory.AgeHistograms(b.x.in, every, width)
 	upper := 0
 	for _, c := range columns {
 		for _, n := range c.Counts {

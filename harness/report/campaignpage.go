@@ -20,8 +20,8 @@ var campaignPage = lazyTemplate("campaign.html.tmpl")
 type CampaignPage struct {
 	ID, Drill string
 	Runs      []LinkedRun
-	// Missing is the number of runs without a verdict.
-	Missing int
+	// RunsWithoutVerdict is the number of runs without a verdict.
+	RunsWithoutVerdict int
 }
 
 // LinkedRun is a run with the URL of its report, relative to the campaign page.
@@ -71,9 +71,9 @@ func CampaignHTML(w io.Writer, c CampaignPage) error {
 		r.Course = cmp.Or(r.Course, Sparkline(r.RunData))
 		v.Repeated = v.Repeated || r.Verdict.Repetition > 1
 		v.Rows = append(v.Rows, campaignRow{
-			LinkedRun: r, Answers: badges(of), Answer: of.Plain(), Story: headline(r.Verdict),
+			LinkedRun: r, Answers: badges(of), Answer: of.PlainText(), Story: headline(r.Verdict),
 			Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
-			RanIn: r.Verdict.Cluster.Facts[recording.RanInKey],
+			RanIn: r.Verdict.Cluster.Facts[recording.RunLocationKey],
 		})
 		if f := fidelity(r.Verdict); !slices.Contains(v.Fidelities, f) {
 			v.Fidelities = append(v.Fidelities, f)
@@ -81,9 +81,9 @@ func CampaignHTML(w io.Writer, c CampaignPage) error {
 	}
 	first, second := totals("run", summaries)
 	v.Answers, v.Story = badges(combineSummaries(summaries)), first+second+"."
-	if c.Missing > 0 {
-		v.Answers = []badge{{Word: "INCOMPLETE", Class: string(judge.Undecided)}}
-		v.Story = fmt.Sprintf("%s without a verdict; %s", count(c.Missing, "run"), v.Story)
+	if c.RunsWithoutVerdict > 0 {
+		v.Answers = []badge{{Word: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}}
+		v.Story = fmt.Sprintf("%s without a verdict; %s", count(c.RunsWithoutVerdict, "run"), v.Story)
 	}
 	slices.SortStableFunc(v.Rows, func(a, b campaignRow) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(last(b.Answers).Word, last(a.Answers).Word)) // UNSAFE before SAFE
@@ -147,11 +147,11 @@ const (
 // Sparkline returns an SVG path of the first numeric line of a run's chart. It returns "" if the
 // run has no series or no such line.
 func Sparkline(r RunData) string {
-	if r.Set == nil {
+	if r.SeriesSet == nil {
 		return ""
 	}
-	in, _ := r.Set.Resolve(r.Prediction.Chart.Window)
-	b := &chartBuilder{run: r, set: r.Set, x: timeScale{in}}
+	in, _ := r.SeriesSet.ResolveWindow(r.Prediction.Chart.Window)
+	b := &chartBuilder{run: r, set: r.SeriesSet, x: timeScale{in}}
 	for _, p := range r.Prediction.Chart.Panels {
 		for _, l := range b.lines(p) {
 			if t, err := b.track(l); err == nil && len(t.points) > 0 && !t.text() {

@@ -11,7 +11,7 @@ import (
 
 func campaignOf(t *testing.T, missing int, all ...RunData) []byte {
 	t.Helper()
-	c := CampaignPage{ID: "20261224T120000Z-d", Drill: "d", Missing: missing}
+	c := CampaignPage{ID: "20261224T120000Z-d", Drill: "d", RunsWithoutVerdict: missing}
 	for i, r := range all {
 		c.Runs = append(c.Runs, LinkedRun{r, "../../runs/" + string(rune('a'+i)) + "/report.html"})
 	}
@@ -60,7 +60,7 @@ func TestSparklineIsKeptWithoutSeries(t *testing.T) {
 	r := passing(t)
 	want := campaignOf(t, 0, r)
 	r.Course = Sparkline(r)
-	r.Set = nil
+	r.SeriesSet = nil
 	if r.Course == "" || !bytes.Equal(campaignOf(t, 0, r), want) {
 		t.Error("the page of a run without series is another")
 	}

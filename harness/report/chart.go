@@ -66,11 +66,11 @@ type chartBuilder struct {
 // newChart lays out the timeline. It returns nil for a run without series, and an error if the
 // chart uses an undefined series.
 func newChart(r RunData) (*chart, error) {
-	if r.Set == nil {
+	if r.SeriesSet == nil {
 		return nil, nil
 	}
-	in, reached := r.Set.Resolve(r.Prediction.Chart.Window)
-	b := &chartBuilder{run: r, set: r.Set, x: timeScale{in}, out: &chart{}, reached: reached, color: map[string]int{}}
+	in, reached := r.SeriesSet.ResolveWindow(r.Prediction.Chart.Window)
+	b := &chartBuilder{run: r, set: r.SeriesSet, x: timeScale{in}, out: &chart{}, reached: reached, color: map[string]int{}}
 	b.out.Caption = b.caption()
 	b.out.Ticks = b.x.ticks()
 	b.out.Hover.Seconds = (in.To - in.From).Seconds()
@@ -92,8 +92,8 @@ func newChart(r RunData) (*chart, error) {
 func (b *chartBuilder) caption() string {
 	w := b.run.Prediction.Chart.Window
 	text := "Seconds since the begin of the recording."
-	if w.From != "" && b.set.Step(w.From) != nil {
-		text = fmt.Sprintf("Seconds since the begin of step %s, which was %s into the recording.", w.From, secs(msec(b.x.in.From)))
+	if w.FirstStep != "" && b.set.Step(w.FirstStep) != nil {
+		text = fmt.Sprintf("Seconds since the begin of step %s, which was %s into the recording.", w.FirstStep, secs(msec(b.x.in.From)))
 	}
 	if !b.reached {
 		text += " The script did not get to the end of the chart's window, so the chart goes to the end of the recording."
@@ -150,12 +150,12 @@ func (b *chartBuilder) findings() {
 		}
 	}
 	for _, c := range b.run.Verdict.Claims {
-		if c.Status == judge.Broken {
+		if c.Status == judge.StatusBroken {
 			put("finding", "claim "+c.ID+": "+shorten(c.Why, 100), c.AtSec, c.Why)
 		}
 	}
 	for _, g := range b.run.Verdict.Guards {
-		if g.Status == judge.Broken {
+		if g.Status == judge.StatusBroken {
 			put("finding", "guard "+g.ID+": "+shorten(g.Why, 100), g.AtSec, g.Why)
 		}
 	}
@@ -173,7 +173,7 @@ func (b *chartBuilder) recorder() {
 		l.Rows = append(l.Rows, barRow("gap", label, b.x.bar(g.From, g.To, label+" ("+g.Reason+")")))
 	}
 	for _, f := range b.set.Faults {
-		text := fmt.Sprintf("%s failed at %s: %s", f.What, b.clock(f.At), shorten(f.Detail, 100))
+		text := fmt.Sprintf("%s failed at %s: %s", f.FailedPart, b.clock(f.At), shorten(f.Detail, 100))
 		m := mark{b.x.percent(f.At), text}
 		b.out.Faults = append(b.out.Faults, m)
 		l.Rows = append(l.Rows, tickRow("fault", text, []mark{m}))
@@ -182,7 +182,7 @@ func (b *chartBuilder) recorder() {
 }
 
 func gapMeaning(g series.Gap) string {
-	if series.IsTraffic(g.Resource) || g.Resource == recording.ConnectionsResource {
+	if series.IsTraffic(g.Resource) || g.Resource == recording.ConnectionsGapResource {
 		return g.Reason
 	}
 	if g.Lossless {
@@ -193,7 +193,7 @@ func gapMeaning(g series.Gap) string {
 
 // events collects the chart's marks: events and changes of state series.
 func (b *chartBuilder) events() error {
-	for _, name := range b.run.Prediction.Chart.Marks {
+	for _, name := range b.run.Prediction.Chart.EventMarkSeries {
 		s, err := b.set.Get(name)
 		if err != nil {
 			return err
@@ -210,7 +210,7 @@ func (b *chartBuilder) events() error {
 // eventTitle returns the title of the event lane, which names the sources of the events.
 func (b *chartBuilder) eventTitle() string {
 	var others []string
-	for _, name := range b.run.Prediction.Chart.Marks {
+	for _, name := range b.run.Prediction.Chart.EventMarkSeries {
 		source := b.source(name)
 		ofRun := func(c recording.Component) bool { return c.Name == source }
 		if !slices.ContainsFunc(b.run.Verdict.Components, ofRun) && !slices.Contains(others, source) {
@@ -225,7 +225,7 @@ func (b *chartBuilder) eventTitle() string {
 
 // source returns the component whose log a series comes from, or else the series name.
 func (b *chartBuilder) source(name string) string {
-	for _, d := range b.run.Prediction.Definitions {
+	for _, d := range b.run.Prediction.SeriesDefinitions {
 		if d.Name == name && d.Log != nil {
 			return d.Log.Component
 		}
@@ -236,10 +236,10 @@ func (b *chartBuilder) source(name string) string {
 func (b *chartBuilder) mark(s *series.Series) {
 	for _, p := range s.Changes(b.x.in) {
 		text := p.Value.String()
-		if s.Kind == series.State {
+		if s.Kind == series.KindState {
 			text = s.Name + " became " + text
 		}
-		b.out.Events = append(b.out.Events, event{b.x.percent(p.T), p.T, b.clock(p.T), s.Name, text})
+		b.out.Events = append(b.out.Events, event{b.x.percent(p.Time), p.Time, b.clock(p.Time), s.Name, text})
 	}
 }
 

@@ -10,20 +10,20 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 )
 
-// CheckText writes the findings of a check for a terminal, grouped by cause, worst first.
-func CheckText(w io.Writer, r *findings.Report, o TextOptions) error {
+// WriteCheckText writes the findings of a check for a terminal, grouped by cause, worst first.
+func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 	if o.Width <= 0 {
 		o.Width = 100
 	}
 	t := &textWriter{w: w, o: o}
-	if r.Change == nil {
+	if r.Diff == nil {
 		t.causes("UNSAFE", r.Findings)
 	} else {
-		t.change(r.Change)
+		t.change(r.Diff)
 	}
 	for _, c := range findings.GroupByCause(r.Advisories) {
 		worst := c.Findings[0]
-		when := worst.When
+		when := worst.TriggerEvent
 		if c.Precondition != "" {
 			when = "once " + c.Precondition + ", and " + when
 		}
@@ -32,25 +32,25 @@ func CheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 	}
 	if o.Verbose {
 		for _, u := range r.Skipped {
-			t.paragraph("not asked: ", fmt.Sprintf("%s, of %s, such as %s", u.When, count(u.Rollouts, "Rollout"), u.Why))
+			t.paragraph("not asked: ", fmt.Sprintf("%s, of %s, such as %s", u.TriggerEvent, count(u.NumRollouts, "Rollout"), u.Reason))
 		}
-		for _, f := range r.Accepted {
-			t.paragraph("accepted: ", fmt.Sprintf("%s, %s: %s", f.Rollout, f.When, f.AcceptReason))
+		for _, f := range r.AcceptedFindings {
+			t.paragraph("accepted: ", fmt.Sprintf("%s, %s: %s", f.WorkloadName, f.TriggerEvent, f.AcceptReason))
 		}
 	}
 	for _, n := range r.AllNotes() {
 		t.paragraph("note: ", n)
 	}
 	reported := slices.Concat(r.Failing(), r.Advisories)
-	if r.Change != nil {
-		reported = append(reported, r.Change.Resolved...)
+	if r.Diff != nil {
+		reported = append(reported, r.Diff.Resolved...)
 	}
-	for _, guard := range slices.Sorted(maps.Keys(r.Guards)) {
+	for _, guard := range slices.Sorted(maps.Keys(r.GuardDescriptions)) {
 		harmed := func(f findings.Finding) bool {
 			return slices.ContainsFunc(f.Violations, func(h findings.Violation) bool { return h.Guard == guard })
 		}
 		if slices.ContainsFunc(reported, harmed) {
-			t.paragraph(guard+": ", r.Guards[guard])
+			t.paragraph(guard+": ", r.GuardDescriptions[guard])
 		}
 	}
 	t.paragraph("", checkSummary(r))
@@ -62,10 +62,10 @@ func (t *textWriter) change(c *findings.ReportDiff) {
 	t.causes("NEW", c.Added)
 	for _, gone := range findings.GroupByCause(c.Resolved) {
 		t.labelled("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.NumWorkloads(), gone.Kind()), causeTitle(gone),
-			gone.Findings[0].When, formatViolations(gone.Findings[0])))
+			gone.Findings[0].TriggerEvent, formatViolations(gone.Findings[0])))
 		t.print("\n")
 	}
-	for _, e := range c.Edited {
+	for _, e := range c.EditedRollouts {
 		text := nameRollouts(e.Rollouts) + ": " + fieldsOf(e)
 		if !e.AffectsFindings {
 			text += "; no situation goes otherwise"
@@ -73,9 +73,9 @@ func (t *textWriter) change(c *findings.ReportDiff) {
 		t.labelled("EDITED", text)
 	}
 	for _, touched := range c.UpgradeEffects {
-		t.labelled("TOUCHED", fmt.Sprintf("%s: %s by %s alone: %s", nameRollouts(touched.Rollouts), touched.Effect, c.To, touched.Why))
+		t.labelled("TOUCHED", fmt.Sprintf("%s: %s by %s alone: %s", nameRollouts(touched.Rollouts), touched.Effect, c.To, touched.Reason))
 	}
-	if len(c.Edited)+len(c.UpgradeEffects) > 0 {
+	if len(c.EditedRollouts)+len(c.UpgradeEffects) > 0 {
 		t.print("\n")
 	}
 }
@@ -119,17 +119,17 @@ func (t *textWriter) labelled(word, text string) {
 // causes prints each cause with its effects, locations, fixes and reproduction command.
 func (t *textWriter) causes(word string, found []findings.Finding) {
 	for _, c := range findings.GroupByCause(found) {
-		if c.Findings[0].Rule == findings.Unchecked {
+		if c.Findings[0].Rule == findings.RuleIDUnchecked {
 			t.labelled("NOT CHECKED", "")
 			for _, f := range c.Findings {
-				t.paragraph("  ", strings.TrimSpace(f.Manifest.String()+" "+f.Rollout)+": "+f.Violations[0].BadOutcome)
+				t.paragraph("  ", strings.TrimSpace(f.Manifest.String()+" "+f.WorkloadName)+": "+f.Violations[0].BadOutcome)
 			}
 			t.print("\n")
 			continue
 		}
 		t.labelled(word, count(c.NumWorkloads(), c.Kind())+": "+causeTitle(c))
 		for _, f := range c.WorstPerRule() {
-			t.paragraph("  when   ", f.When+": "+formatViolations(f))
+			t.paragraph("  when   ", f.TriggerEvent+": "+formatViolations(f))
 		}
 		upper := maxListed
 		if t.o.Verbose {
@@ -139,7 +139,7 @@ func (t *textWriter) causes(word string, found []findings.Finding) {
 		if c.Field != "" {
 			t.paragraph("  edit   ", formatCounts(c.Edits(), upper))
 		}
-		if f := c.Reproducible(); f != nil {
+		if f := c.WorstReproducible(); f != nil {
 			t.command("  prove  ", f.CommandWords())
 		}
 		t.print("\n")
@@ -149,9 +149,9 @@ func (t *textWriter) causes(word string, found []findings.Finding) {
 // causeTitle returns the offending field and its value, or else the rule's description.
 func causeTitle(c findings.Cause) string {
 	if c.Field == "" {
-		return c.Findings[0].When
+		return c.Findings[0].TriggerEvent
 	}
-	return c.Field + " is " + c.Current
+	return c.Field + " is " + c.CurrentValue
 }
 
 // maxListed is the maximum number of locations and fixes listed without --verbose.
@@ -161,9 +161,9 @@ const maxListed = 3
 func formatCounts(of []findings.WorkloadCount, upper int) string {
 	var out []string
 	for _, c := range of[:min(upper, len(of))] {
-		text := c.Of
+		text := c.SharedValue
 		if len(of) > 1 {
-			text += fmt.Sprintf(" (%s)", grouped(int64(c.Rollouts)))
+			text += fmt.Sprintf(" (%s)", grouped(int64(c.NumWorkloads)))
 		}
 		out = append(out, text)
 	}
@@ -181,9 +181,9 @@ func formatViolations(f findings.Finding) string {
 	}
 	text := strings.Join(out, "; ")
 	if f.Replicas > 0 {
-		text += fmt.Sprintf(", at %s (%s)", count(f.Replicas, "replica"), f.Rollout)
+		text += fmt.Sprintf(", at %s (%s)", count(f.Replicas, "replica"), f.WorkloadName)
 	} else if f.Kind != "" {
-		text += ", of " + f.Rollout
+		text += ", of " + f.WorkloadName
 	}
 	if f.MaxSafeReplicas > 0 {
 		text += fmt.Sprintf("; safe up to %d", f.MaxSafeReplicas)
@@ -214,7 +214,7 @@ func (t *textWriter) command(lead string, words []string) {
 // checkSummary returns the last line of a check's report.
 func checkSummary(r *findings.Report) string {
 	bad, not := r.Counts()
-	text := fmt.Sprintf("%s on Argo Rollouts %s", count(len(r.Rollouts), "Rollout"), r.Version)
+	text := fmt.Sprintf("%s on Argo Rollouts %s", count(len(r.Rollouts), "Rollout"), r.ArgoRolloutsVersion)
 	if n := len(r.Workloads); n > 0 {
 		text += " and " + count(n, "other workload")
 	}
@@ -222,10 +222,10 @@ func checkSummary(r *findings.Report) string {
 	if not > 0 {
 		text += fmt.Sprintf(", %d not checked", not)
 	}
-	if n := len(r.Accepted); n > 0 {
+	if n := len(r.AcceptedFindings); n > 0 {
 		text += fmt.Sprintf("; %s accepted", count(n, "finding"))
 	}
-	if c := r.Change; c != nil {
+	if c := r.Diff; c != nil {
 		text += fmt.Sprintf("; %d new and %d gone since %s", len(c.Added), len(c.Resolved), c.From)
 		if n := c.NumDisrupted(); n > 0 {
 			text += fmt.Sprintf("; %d disturbed by %s", n, c.To)

@@ -12,8 +12,8 @@ import (
 // CheckFormat names the schema of the JSON of a check.
 const CheckFormat = "reckon/check/v1"
 
-// CheckJSON writes the report of a check as JSON, with the command's exit code.
-func CheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
+// WriteCheckJSON writes the report of a check as JSON, with the command's exit code.
+func WriteCheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 	return encode(w, struct {
 		Format   string `json:"format"`
 		ExitCode int    `json:"exitCode"`
@@ -21,12 +21,12 @@ func CheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 	}{CheckFormat, exitCode, r})
 }
 
-// CheckMarkdown writes a table of causes for a pull request.
-func CheckMarkdown(w io.Writer, r *findings.Report) error {
+// WriteCheckMarkdown writes a table of causes for a pull request.
+func WriteCheckMarkdown(w io.Writer, r *findings.Report) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", md(checkSummary(r)))
 	markdownCauses(&b, "", r.Findings)
-	if c := r.Change; c != nil {
+	if c := r.Diff; c != nil {
 		markdownCauses(&b, fmt.Sprintf("New with %s", c.To), c.Added)
 		markdownCauses(&b, fmt.Sprintf("Gone since %s", c.From), c.Resolved)
 		markdownEdited(&b, c)
@@ -51,7 +51,7 @@ func markdownCauses(b *strings.Builder, title string, found []findings.Finding) 
 	for _, c := range findings.GroupByCause(found) {
 		var when []string
 		for _, f := range c.WorstPerRule() {
-			when = append(when, md(f.When+": "+formatViolations(f)))
+			when = append(when, md(f.TriggerEvent+": "+formatViolations(f)))
 		}
 		markdownRow(b, fmt.Sprint(c.NumWorkloads()), md(causeTitle(c)), strings.Join(when, "<br>"),
 			md(formatCounts(c.Locations(), maxListed)), md(formatCounts(c.Edits(), maxListed)))
@@ -59,21 +59,22 @@ func markdownCauses(b *strings.Builder, title string, found []findings.Finding) 
 }
 
 func markdownEdited(b *strings.Builder, c *findings.ReportDiff) {
-	if len(c.Edited) == 0 {
+	if len(c.EditedRollouts) == 0 {
 		return
 	}
-	fmt.Fprintf(b, "\n## %s\n\n", count(len(c.Edited), "difference"))
+	fmt.Fprintf(b, "\n## %s\n\n", count(len(c.EditedRollouts), "difference"))
 	markdownRow(b, "Rollouts", "What", "Matters")
 	markdownRow(b, "---", "---", "---")
-	for _, e := range c.Edited {
+	for _, e := range c.EditedRollouts {
 		markdownRow(b, md(nameRollouts(e.Rollouts)), md(fieldsOf(e)), yesNo(e.AffectsFindings))
 	}
 }
 
-// CheckJUnit writes one test case per workload. An object that could not be checked is an error,
+// WriteCheckJUnit writes one test case per workload. An object that could not be checked is an error,
 // because CI systems treat skipped tests as passed.
-func CheckJUnit(w io.Writer, r *findings.Report) error {
-	suite := junitSuite{Name: "reckon check", Time: seconds(0), Properties: []junitProperty{{"version argo-rollouts", r.Version}}}
+func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
+	suite := junitSuite{Name: "reckon check", Time: seconds(0),
+		Properties: []junitProperty{{"version argo-rollouts", r.ArgoRolloutsVersion}}}
 	for _, c := range r.Caveats {
 		suite.Properties = append(suite.Properties, junitProperty{"note", sanitize(c.Text)})
 	}
@@ -84,8 +85,8 @@ func CheckJUnit(w io.Writer, r *findings.Report) error {
 	add := func(name, class string, found []findings.Finding) {
 		c := junitCase{Name: name, Class: class}
 		for _, f := range found {
-			m := &junitMessage{Message: f.When + ": " + formatViolations(f), Type: f.Rule, Text: lines(findingLines(found)...)}
-			if f.Rule == findings.Unchecked {
+			m := &junitMessage{Message: f.TriggerEvent + ": " + formatViolations(f), Type: f.Rule, Text: lines(findingLines(found)...)}
+			if f.Rule == findings.RuleIDUnchecked {
 				c.Error = m
 			} else if c.Failure == nil {
 				c.Failure = m
@@ -118,9 +119,9 @@ func CheckJUnit(w io.Writer, r *findings.Report) error {
 func findingLines(found []findings.Finding) []string {
 	var out []string
 	for _, f := range found {
-		text := fmt.Sprintf("%s: %s, decided at %s", f.When, formatViolations(f), f.FixLocation)
-		if f.Edit != nil {
-			text += fmt.Sprintf("; %s: %s", f.Edit.Field, f.Edit.Instruction)
+		text := fmt.Sprintf("%s: %s, decided at %s", f.TriggerEvent, formatViolations(f), f.FixLocation)
+		if f.SuggestedEdit != nil {
+			text += fmt.Sprintf("; %s: %s", f.SuggestedEdit.Field, f.SuggestedEdit.Instruction)
 		}
 		if run := f.Command(); run != "" {
 			text += "; prove it with: " + run
@@ -144,7 +145,7 @@ func GitHubAnnotations(w io.Writer, r *findings.Report) error {
 		fmt.Fprintf(&b, "::%s %stitle=%s::%s\n", level, location, property.Replace(title), value.Replace(sanitize(message)))
 	}
 	for _, a := range findings.GroupByLine(r.Failing()) {
-		annotate("error", a.FixLocation, "reckon "+a.Rule, alertMessage(a))
+		annotate("error", a.FixLocation, "reckon "+a.RuleID, alertMessage(a))
 	}
 	for _, warning := range slices.Concat(r.Caveats, r.Warnings) { // GitHub shows only the first few
 		annotate("warning", warning.Location, "reckon", warning.Text)
@@ -157,7 +158,7 @@ func GitHubAnnotations(w io.Writer, r *findings.Report) error {
 func alertMessage(a findings.Alert) string {
 	text := findingLines(a.Findings[:1])[0]
 	if n := len(a.Findings); n > 1 {
-		return fmt.Sprintf("%d Rollouts, such as %s: %s", n, a.Findings[0].Rollout, text)
+		return fmt.Sprintf("%d Rollouts, such as %s: %s", n, a.Findings[0].WorkloadName, text)
 	}
-	return strings.TrimPrefix(a.Findings[0].Rollout+": ", ": ") + text
+	return strings.TrimPrefix(a.Findings[0].WorkloadName+": ", ": ") + text
 }

@@ -35,7 +35,7 @@ func ComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error {
 
 // isNoteworthy reports whether the cells differ, may differ, or could not be compared.
 func isNoteworthy(c compare.CellPair) bool {
-	return c.Missing != "" || len(c.Differences) > 0 || len(nonNumeric(c.Unsettled)) > 0
+	return c.NotComparedReason != "" || len(c.Differences) > 0 || len(nonNumeric(c.Unsettled)) > 0
 }
 
 // nonNumeric drops the differences between measurements. With few runs, all measurements differ, so
@@ -47,7 +47,7 @@ func nonNumeric(ds []compare.Difference) []compare.Difference {
 // cellWord returns the result label of a pair of cells.
 func cellWord(c compare.CellPair) string {
 	switch {
-	case c.Missing != "":
+	case c.NotComparedReason != "":
 		return "NOT COMPARED"
 	case len(c.Differences) > 0:
 		return "DIFFERS"
@@ -62,8 +62,8 @@ func (t *textWriter) compared(c compare.Comparison, cell compare.CellPair, headi
 	a, b := sideLines(cell)
 	t.paragraph(indent+"A  ", a)
 	t.paragraph(indent+"B  ", b)
-	if cell.Missing != "" {
-		t.paragraph(indent, cell.Missing)
+	if cell.NotComparedReason != "" {
+		t.paragraph(indent, cell.NotComparedReason)
 	}
 	t.rows(differenceTable(cell.Differences, t.o.Verbose))
 	unsettled := nonNumeric(cell.Unsettled)
@@ -72,7 +72,7 @@ func (t *textWriter) compared(c compare.Comparison, cell compare.CellPair, headi
 	}
 	if len(unsettled) > 0 {
 		t.print("\n")
-		t.paragraph(indent, "Not told from chance by "+runCounts(cell.A.Runs, cell.B.Runs)+runsNeededHint(c)+":")
+		t.paragraph(indent, "Not told from chance by "+runCounts(cell.A.ValidRunCount, cell.B.ValidRunCount)+runsNeededHint(c)+":")
 		t.rows(differenceTable(unsettled, t.o.Verbose))
 	}
 	if len(cell.Varies) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(nonNumeric(cell.Unsettled)) > 0) {
@@ -101,7 +101,7 @@ func (t *textWriter) unpaired(c compare.Comparison) {
 	for _, side := range []struct {
 		name  string
 		cells []compare.CellID
-	}{{"A", c.OnlyA}, {"B", c.OnlyB}} {
+	}{{"A", c.OnlyInBaseline}, {"B", c.OnlyInCandidate}} {
 		for _, n := range side.cells {
 			t.print("%s\n", t.colored("ONLY IN", "ONLY IN "+side.name)+"  "+sanitize(n.Cell)+" ("+sanitize(n.Provider)+")")
 			if len(n.NearestDifferences) > 0 {
@@ -114,7 +114,7 @@ func (t *textWriter) unpaired(c compare.Comparison) {
 // sideLines describes each side: its number of runs and the versions that differ from the other.
 func sideLines(c compare.CellPair) (a, b string) {
 	line := func(own, other compare.Side) string {
-		out := count(own.Runs, "run")
+		out := count(own.ValidRunCount, "run")
 		var differ []string
 		for _, v := range own.Versions {
 			if !slices.Contains(other.Versions, v) {
@@ -146,7 +146,7 @@ func runsNeededHint(c compare.Comparison) string {
 func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
 	out := judge.Table{Title: "what differs", Head: []string{"What", "A", "B", "How so"}}
 	for _, d := range ds {
-		what := string(d.Kind) + " " + d.Of
+		what := string(d.Kind) + " " + d.SubjectID
 		if verbose && d.Sentence != "" {
 			what += ": " + d.Sentence
 		}
@@ -157,7 +157,7 @@ func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
 
 // sideText returns a side's observed value, with its prediction if the result did not hold.
 func sideText(s compare.SideResult) string {
-	if s.Result == "" || s.Result == string(judge.Held) || s.Predicted == "" {
+	if s.Result == "" || s.Result == string(judge.StatusHeld) || s.Predicted == "" {
 		return s.Observed
 	}
 	if s.Predicted == s.Observed {
@@ -170,11 +170,11 @@ func sideText(s compare.SideResult) string {
 func evidenceText(d compare.Difference) string {
 	var out []string
 	switch {
-	case d.Known:
+	case d.PredictedByModels:
 		out = append(out, "as both models predict")
-	case d.Basis == compare.BasisModel:
+	case d.Basis == compare.EvidenceFromModel:
 		out = append(out, "not as predicted")
-	case d.Basis == compare.BasisRuns && d.Shift == nil:
+	case d.Basis == compare.EvidenceFromRuns && d.Shift == nil:
 		out = append(out, "no model says so")
 	}
 	if d.Worse {
@@ -183,7 +183,7 @@ func evidenceText(d compare.Difference) string {
 	if d.Better {
 		out = append(out, "better")
 	}
-	if s := d.Shift; s != nil && d.Basis != compare.BasisModel {
+	if s := d.Shift; s != nil && d.Basis != compare.EvidenceFromModel {
 		out = append(out, shiftText(*s, d.Unit))
 	}
 	return strings.Join(out, ", ")
@@ -194,9 +194,9 @@ func shiftText(s stats.Shift, unit string) string {
 	if unit != "" {
 		unit = " " + unit
 	}
-	text := fmt.Sprintf("%+.4g%s", s.Median, unit)
-	if s.Bounded {
-		text += fmt.Sprintf(" (%+.4g to %+.4g)", s.Low, s.High)
+	text := fmt.Sprintf("%+.4g%s", s.MedianDifference, unit)
+	if s.HasInterval {
+		text += fmt.Sprintf(" (%+.4g to %+.4g)", s.ConfidenceLow, s.ConfidenceHigh)
 	}
 	return text
 }
@@ -205,7 +205,7 @@ func shiftText(s stats.Shift, unit string) string {
 func variations(c compare.CellPair) []string {
 	var out []string
 	for _, v := range c.Varies {
-		out = append(out, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.Of, v.Side, v.What))
+		out = append(out, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description))
 	}
 	return out
 }
@@ -228,7 +228,7 @@ func ComparisonSummary(c compare.Comparison) string {
 	default:
 		out += fmt.Sprintf("%s in %s", count(n, "difference"), count(differing, "cell"))
 	}
-	if n := len(c.OnlyA) + len(c.OnlyB); n > 0 {
+	if n := len(c.OnlyInBaseline) + len(c.OnlyInCandidate); n > 0 {
 		out += fmt.Sprintf("; %s without a partner", count(n, "cell"))
 	}
 	if measured > 0 {
@@ -257,7 +257,7 @@ func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	for _, side := range []struct {
 		name  string
 		cells []compare.CellID
-	}{{"A", c.OnlyA}, {"B", c.OnlyB}} {
+	}{{"A", c.OnlyInBaseline}, {"B", c.OnlyInCandidate}} {
 		if len(side.cells) > 0 {
 			fmt.Fprintf(&b, "\n## Only in %s\n\n", side.name)
 			for _, n := range side.cells {
@@ -272,15 +272,15 @@ func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.CellPair, heading string) {
 	lineA, lineB := sideLines(cell)
 	fmt.Fprintf(b, "\n## %s: %s\n\n- A: %s\n- B: %s\n", heading, md(cell.Cell), md(lineA), md(lineB))
-	if cell.Missing != "" {
-		fmt.Fprintf(b, "- %s\n", md(cell.Missing))
+	if cell.NotComparedReason != "" {
+		fmt.Fprintf(b, "- %s\n", md(cell.NotComparedReason))
 	}
 	if t := differenceTable(cell.Differences, true); len(t.Rows) > 0 {
 		b.WriteString("\n")
 		markdownTable(b, t)
 	}
 	if t := differenceTable(nonNumeric(cell.Unsettled), true); len(t.Rows) > 0 {
-		fmt.Fprintf(b, "\nNot told from chance by %s%s:\n\n", runCounts(cell.A.Runs, cell.B.Runs), runsNeededHint(c))
+		fmt.Fprintf(b, "\nNot told from chance by %s%s:\n\n", runCounts(cell.A.ValidRunCount, cell.B.ValidRunCount), runsNeededHint(c))
 		markdownTable(b, t)
 	}
 	for i, v := range variations(cell) {

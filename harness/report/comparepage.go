@@ -44,7 +44,7 @@ func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
 	case c.Differences() > 0:
 		v.Answers[0] = badge{Word: "DIFFERS", Class: "bad"}
 	case !c.Complete():
-		v.Answers[0] = badge{Word: "INCOMPLETE", Class: string(judge.Undecided)}
+		v.Answers[0] = badge{Word: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}
 	}
 	for _, cell := range c.Cells {
 		if isNoteworthy(cell) {
@@ -78,14 +78,14 @@ func (v comparedView) write(w io.Writer) error {
 func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b []RunData) (comparedCell, error) {
 	out := comparedCell{Name: cell.Cell, Word: word, Varies: variations(cell)}
 	out.LineA, out.LineB = sideLines(cell)
-	if cell.Missing != "" {
-		out.Notes = append(out.Notes, cell.Missing)
+	if cell.NotComparedReason != "" {
+		out.Notes = append(out.Notes, cell.NotComparedReason)
 	}
 	if t := differenceTable(cell.Differences, true); len(t.Rows) > 0 {
 		out.Settled = &t
 	}
 	if t := differenceTable(cell.Unsettled, true); len(t.Rows) > 0 {
-		t.Title = "Not told from chance by " + runCounts(cell.A.Runs, cell.B.Runs) + runsNeededHint(c)
+		t.Title = "Not told from chance by " + runCounts(cell.A.ValidRunCount, cell.B.ValidRunCount) + runsNeededHint(c)
 		out.Unsettled = &t
 	}
 	var err error
@@ -99,7 +99,7 @@ func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b 
 // chartOf returns the timeline of the side's first valid run that has series.
 func chartOf(side compare.Side, runs []RunData) (*chart, error) {
 	for _, r := range runs {
-		if r.Set != nil && r.Verdict.Outcome != judge.Invalid && slices.Contains(side.RunIDs, r.Header.RunID) {
+		if r.SeriesSet != nil && r.Verdict.Outcome != judge.Invalid && slices.Contains(side.RunIDs, r.Header.RunID) {
 			return newChart(r)
 		}
 	}
@@ -108,10 +108,10 @@ func chartOf(side compare.Side, runs []RunData) (*chart, error) {
 
 func unpairedLines(c compare.Comparison) []string {
 	var out []string
-	for _, n := range c.OnlyA {
+	for _, n := range c.OnlyInBaseline {
 		out = append(out, "only in A: "+describeUnpaired(n))
 	}
-	for _, n := range c.OnlyB {
+	for _, n := range c.OnlyInCandidate {
 		out = append(out, "only in B: "+describeUnpaired(n))
 	}
 	return out

@@ -17,7 +17,7 @@ func TestTextCannotFormCICommands(t *testing.T) {
 			var out strings.Builder
 			page := NewPrinter(&out, width)
 			page.Text("  ", name)
-			page.List([]string{name, name})
+			page.PrintColumns([]string{name, name})
 			if command.MatchString(out.String() + md(name)) {
 				t.Errorf("%q at width %d:\n%s%s", name, width, out.String(), md(name))
 			}

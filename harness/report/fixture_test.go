@@ -47,8 +47,8 @@ func (tp *recordingBuilder) object(sec float64, resource, name string, body any)
 		tp.t.Fatal(err)
 	}
 	tp.rv += 3
-	tp.fact(recording.Record{T: at9(sec), Object: &recording.Object{Change: recording.Modified, Resource: resource,
-		Namespace: "reckon-1", Name: name, RV: tp.rv, Body: raw}})
+	tp.fact(recording.Record{ReceivedNS: at9(sec), Object: &recording.Object{Change: recording.Modified, Resource: resource,
+		Namespace: "reckon-1", Name: name, ResourceVersion: tp.rv, Body: raw}})
 }
 
 type obj = map[string]any
@@ -68,15 +68,15 @@ func (tp *recordingBuilder) rollout(sec float64, phase, stable string) {
 }
 
 func (tp *recordingBuilder) step(begin, end float64, name, fault string, during func()) {
-	tp.fact(recording.Record{T: at9(begin), Step: &recording.StepEvent{Name: name, Phase: "begin"}})
+	tp.fact(recording.Record{ReceivedNS: at9(begin), Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 	during()
 	if end > 0 {
-		tp.fact(recording.Record{T: at9(end), Step: &recording.StepEvent{Name: name, Phase: "end", Error: fault}})
+		tp.fact(recording.Record{ReceivedNS: at9(end), Step: &recording.StepEvent{Name: name, Phase: "end", Error: fault}})
 	}
 }
 
 func (tp *recordingBuilder) log(sec float64, format string, args ...any) {
-	tp.fact(recording.Record{T: at9(sec),
+	tp.fact(recording.Record{ReceivedNS: at9(sec),
 		Log: &recording.Log{Component: "argo-rollouts", Line: fmt.Sprintf("level=info msg=%q", fmt.Sprintf(format, args...))}})
 }
 
@@ -91,7 +91,7 @@ func (tp *recordingBuilder) run(end float64, p judge.Prediction, gate judge.Gate
 		tp.t.Fatal(err)
 	}
 	defer r.Close()
-	set, err := series.Read(r, p.Definitions)
+	set, err := series.Read(r, p.SeriesDefinitions)
 	if err != nil {
 		tp.t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func (tp *recordingBuilder) run(end float64, p judge.Prediction, gate judge.Gate
 	if err != nil {
 		tp.t.Fatal(err)
 	}
-	return RunData{Header: tp.h, Verdict: v, Prediction: p, Set: set}
+	return RunData{Header: tp.h, Verdict: v, Prediction: p, SeriesSet: set}
 }
 
 const (
@@ -127,13 +127,13 @@ func header(cell string, repetition int) recording.Header {
 			Provider: "embedded", Fidelity: "etcd, kube-apiserver, controller manager and every controller under test are real; nodes and pods are simulated by kwok, so there is no traffic",
 			Facts: map[string]string{"kubernetes": "v1.37.2", "nodes": "4 (kwok)", "cpus": "8", "os": "linux/amd64"},
 		},
-		Base: time.Date(2026, 11, 29, 21, 25, 45, 0, time.UTC), Reckon: "v0.1.0",
+		StartTime: time.Date(2026, 11, 29, 21, 25, 45, 0, time.UTC), ReckonVersion: "v0.1.0",
 	}
 }
 
-func replicaSetSeries(name, set string, value func(*series.View) int) series.Definition {
+func replicaSetSeries(name, set string, value func(*series.ObjectView) int) series.Definition {
 	return series.Definition{Name: name, Unit: "pods",
-		Object: &series.FromObject{Resource: replicaSets, Value: func(v *series.View) (series.Value, bool) {
+		Object: &series.FromObject{Resource: replicaSets, Value: func(v *series.ObjectView) (series.Value, bool) {
 			if v.Metadata.Name != set {
 				return series.Value{}, false
 			}
@@ -142,20 +142,21 @@ func replicaSetSeries(name, set string, value func(*series.View) int) series.Def
 }
 
 func definitions() []series.Definition {
-	available := func(v *series.View) int { return v.Status.AvailableReplicas }
-	size := func(v *series.View) int { return *v.Spec.Replicas }
+	available := func(v *series.ObjectView) int { return v.Status.AvailableReplicas }
+	size := func(v *series.ObjectView) int { return *v.Spec.Replicas }
 	return []series.Definition{
-		{Name: "weight", Unit: "%", Object: &series.FromObject{Resource: virtualServices, Value: func(v *series.View) (series.Value, bool) {
-			return series.Number(float64(v.Spec.HTTP[0].Route[1].Weight)), true
-		}}},
+		{Name: "weight", Unit: "%",
+			Object: &series.FromObject{Resource: virtualServices, Value: func(v *series.ObjectView) (series.Value, bool) {
+				return series.Number(float64(v.Spec.HTTP[0].Route[1].Weight)), true
+			}}},
 		replicaSetSeries("available{v1}", "shop-v1", available), replicaSetSeries("available{v2}", "shop-v2", available),
 		replicaSetSeries("size{v1}", "shop-v1", size), replicaSetSeries("size{v2}", "shop-v2", size),
-		{Name: "stable", Object: &series.FromObject{Resource: rollouts, Value: func(v *series.View) (series.Value, bool) {
+		{Name: "stable", Object: &series.FromObject{Resource: rollouts, Value: func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(map[string]float64{"v1": 1, "v2": 2}[v.Status.StableRS]), true
 		}}},
 		{Name: "overload", Unit: "×",
 			Derive: &series.Derived{Inputs: []string{"weight", "available{v1}", "available{v2}", "stable"}, Value: overload}},
-		{Name: "phase", Object: &series.FromObject{Resource: rollouts, Value: func(v *series.View) (series.Value, bool) {
+		{Name: "phase", Object: &series.FromObject{Resource: rollouts, Value: func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Status.Phase), true
 		}}},
 		{Name: "events", Log: &series.FromLog{Component: "argo-rollouts", Match: regexp.MustCompile(`msg="(.*)"$`)}},
@@ -182,7 +183,7 @@ func upTo(n int) []float64 {
 
 // prediction returns the prediction of the rollback-window scenario for Argo Rollouts 1.8.
 func prediction() judge.Prediction {
-	window := series.Window{From: "roll back", To: "stay quiet"}
+	window := series.Window{FirstStep: "roll back", LastStep: "stay quiet"}
 	source := func(at string) []string { return []string{"argo-rollouts v1.8.2 " + at} }
 	twenty := 20.0
 	return judge.Prediction{
@@ -190,29 +191,30 @@ func prediction() judge.Prediction {
 		Claims: []judge.Claim{
 			{ID: "weights", Sentence: "The canary weight jumps to 100 at once and to 0 when the rollback is done, with nothing between.",
 				Basis: source("rollout/trafficrouting.go:214"),
-				Check: judge.Sequence{Of: "weight", Want: judge.Numbers(0, 100, 0), Window: window}},
+				Check: judge.SequenceCheck{SeriesName: "weight", ExpectedValues: judge.IntsToValues(0, 100, 0), Window: window}},
 			{ID: "sizes", Sentence: "The old ReplicaSet is scaled to minPodsPerReplicaSet first, then to full size in one step.",
 				Basis: append(source("rollout/canary.go:117"), "utils/replicaset/canary.go:341"),
-				Check: judge.Sequence{Of: "size{v1}", Want: judge.Numbers(0, 2, 20), Window: window}},
+				Check: judge.SequenceCheck{SeriesName: "size{v1}", ExpectedValues: judge.IntsToValues(0, 2, 20), Window: window}},
 			{ID: "v2-kept", Sentence: "The new ReplicaSet keeps its pods until the rollback is done.",
 				Basis: source("rollout/canary.go:171"),
-				Check: judge.Sequence{Of: "size{v2}", Want: judge.Numbers(20, 0), Window: window}},
+				Check: judge.SequenceCheck{SeriesName: "size{v2}", ExpectedValues: judge.IntsToValues(20, 0), Window: window}},
 			{ID: "worst-moment", Sentence: "The weight is 100 while v1 has not one available pod.",
 				Basis: source("rollout/trafficrouting.go:214"),
-				Check: judge.Extremum{Of: "weight", While: judge.Cond{Series: "available{v1}", Op: judge.Less, Value: series.Number(20)},
-					Want:  100,
-					First: &judge.FirstAt{Of: "available{v1}", Want: 0, Unit: "pods of v1"}, Window: window}},
+				Check: judge.ConditionalMaxCheck{SeriesName: "weight",
+					WhileCondition: judge.Cond{Series: "available{v1}", Op: judge.Less, Value: series.Number(20)},
+					ExpectedMax:    100,
+					AtFirstMax:     &judge.ValueAtFirstMax{SeriesName: "available{v1}", ExpectedValue: 0, Unit: "pods of v1"}, Window: window}},
 			{ID: "duration", Sentence: "From the jump to the return of the weight it takes as long as 20 pods need.",
 				Basis: []string{"formula: 5 s + 20 × 1 s ± 2 s"},
-				Check: judge.Within{From: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(100)},
-					To:  judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(0)},
-					Min: 23 * time.Second, Max: 27 * time.Second, Window: window}},
+				Check: judge.ElapsedTimeCheck{StartCondition: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(100)},
+					EndCondition: judge.Cond{Series: "weight", Op: judge.Equal, Value: series.Number(0)},
+					Min:          23 * time.Second, Max: 27 * time.Second, Window: window}},
 			{ID: "no-errors", Sentence: "The controller logs no error.",
 				Basis: []string{"docs/features/rollback.md, section Rollback windows"},
-				Check: judge.Count{Of: "errors", LivenessSeries: "events", Window: window}},
+				Check: judge.EventCountCheck{SeriesName: "errors", LivenessSeries: "events", Window: window}},
 			{ID: "quiet", Sentence: "Nothing more happens once the rollback is done.", Basis: source("rollout/controller.go:402"),
-				Check: judge.Quiet{Of: []string{"weight", "size{v1}", "size{v2}"}, For: 5 * time.Second,
-					Window: series.Window{From: "stay quiet", To: "stay quiet"}}},
+				Check: judge.NoChangeCheck{SeriesNames: []string{"weight", "size{v1}", "size{v2}"}, MinQuietDuration: 5 * time.Second,
+					Window: series.Window{FirstStep: "stay quiet", LastStep: "stay quiet"}}},
 		},
 		Guards: []judge.Guard{
 			{ID: "overload", Sentence: "No pod gets more than 1.5 times the requests that it was sized for.",
@@ -221,8 +223,8 @@ func prediction() judge.Prediction {
 			{ID: "surge", Sentence: "The old ReplicaSet never asks for more than 25 pods.", Series: "size{v1}",
 				Limit: 25, Expected: &twenty, Window: window},
 		},
-		Definitions: definitions(),
-		Chart: judge.Chart{Window: window, Marks: []string{"events"}, Panels: []judge.Panel{
+		SeriesDefinitions: definitions(),
+		Chart: judge.Chart{Window: window, EventMarkSeries: []string{"events"}, Panels: []judge.Panel{
 			{Title: "Canary weight", Unit: "% of requests to v1",
 				Lines: []judge.Line{{Series: "weight", Label: "weight", Predicted: []float64{0, 100, 0}}}},
 			{Title: "Available", Unit: "pods",
@@ -274,13 +276,14 @@ func rollback(t testing.TB, h recording.Header, q runVariant) *recordingBuilder 
 	})
 	if q.faultAt > 0 {
 		tp.step(4.2, 0, "release one pod a second", "", func() { pods(tp, int(q.faultAt-9.08)) })
-		tp.fact(recording.Record{T: at9(q.faultAt),
-			Fault: &recording.Fault{What: "kube-apiserver", Detail: "exited with status 2: etcdserver: mvcc: database space exceeded"}})
+		tp.fact(recording.Record{ReceivedNS: at9(q.faultAt),
+			Fault: &recording.Fault{FailedPart: "kube-apiserver",
+				Detail: "exited with status 2: etcdserver: mvcc: database space exceeded"}})
 		return tp
 	}
 	tp.step(4.2, 29.2, "release one pod a second", "", func() { pods(tp, 20) })
 	if q.gap != nil {
-		tp.fact(recording.Record{T: q.gap.ToNS, Gap: q.gap})
+		tp.fact(recording.Record{ReceivedNS: q.gap.ToNS, Gap: q.gap})
 	}
 	tp.step(29.2, 30, "wait for the end", "", func() {
 		tp.rollout(29.22, "Progressing", "v1")
@@ -350,19 +353,19 @@ func hostile(t testing.TB) RunData {
 	p := prediction()
 	p.Notes, p.Model, p.Tables[0].Rows[0][0] = []string{evil}, evil, evil
 	p.Claims = append(p.Claims, judge.Claim{ID: evil, Sentence: evil, Basis: []string{evil},
-		Check: judge.Final{Of: "phase", Want: series.Text(evil)}})
+		Check: judge.FinalValueCheck{SeriesName: "phase", ExpectedValue: series.Text(evil)}})
 	p.Chart.Panels[0].Title, p.Chart.Panels[0].Lines[0].Label = evil, evil
 	tp := rollback(t, h, runVariant{back: straightBack})
 	tp.step(36.1, 36.15, evil, evil, func() {})
 	tp.rollout(36.16, "</script><script>alert(2)</script>", "v1")
 	tp.log(31, "</script> <!-- %s", "<img src=x onerror=alert(3)>")
-	tp.fact(recording.Record{T: at9(33), Fault: &recording.Fault{What: evil, Detail: evil}})
+	tp.fact(recording.Record{ReceivedNS: at9(33), Fault: &recording.Fault{FailedPart: evil, Detail: evil}})
 	r := tp.run(36.2, p, judge.Gate{})
-	r.Verdict.Disagreements = []judge.Disagreement{{Claim: evil, Between: evil, Cause: evil}}
+	r.Verdict.Disagreements = []judge.Disagreement{{ClaimID: evil, HopPair: evil, Cause: evil}}
 	r.Verdict.Claims[0].Detail = &judge.Table{Title: evil, Head: []string{evil, evil}, Rows: [][]string{{evil, evil}}}
 	r.Verdict.Measures = []judge.MeasureResult{{
 		Title: evil, Client: evil, Delays: []judge.DelayResult{{Name: evil, Note: evil}},
-		Periods: []judge.PeriodResult{{Name: evil, Note: evil, Failed: 1, Causes: []series.CauseCount{{Cause: evil, N: 1}},
+		Periods: []judge.PeriodResult{{Name: evil, Note: evil, Failed: 1, Causes: []series.CauseCount{{Cause: evil, Count: 1}},
 			Versions: []judge.VersionResult{{Version: evil}}, Pods: []judge.PodResult{{Pod: evil, Version: evil}}}},
 	}}
 	return r

@@ -47,8 +47,8 @@ func measuredRun(t testing.TB) RunData {
 			}
 		}
 		tp.delivered(44.2, 100)
-		tp.fact(recording.Record{T: at9(44.3),
-			Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at9(39.8), ToNS: at9(44.2),
+		tp.fact(recording.Record{ReceivedNS: at9(44.3),
+			Gap: &recording.Gap{Resource: recording.XDSStreamGapResource, FromNS: at9(39.8), ToNS: at9(44.2),
 				Reason: "istiod closed it: max_age"}})
 		tp.requests(rng, 4, 60)
 	})
@@ -57,7 +57,7 @@ func measuredRun(t testing.TB) RunData {
 }
 
 func (tp *recordingBuilder) delivered(sec float64, weight int) {
-	tp.fact(recording.Record{T: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight,
+	tp.fact(recording.Record{ReceivedNS: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight,
 		Labels: map[string]string{"target": "canary", "route": "primary"}, Value: float64(weight), AtNS: at9(sec)}})
 }
 
@@ -88,19 +88,22 @@ func (tp *recordingBuilder) requests(rng *rand.Rand, from, to float64) {
 				canary++
 			}
 		}
-		tr := &recording.Traffic{Client: gatewayClient, Seq: int64(i), FromNS: int64(i) * 1e8, ToNS: int64(i+1) * 1e8, Due: 30}
+		tr := &recording.Traffic{Client: gatewayClient, Seq: int64(i), FromNS: int64(i) * 1e8, ToNS: int64(i+1) * 1e8,
+			ScheduledRequests: 30}
 		if sec >= 29 && sec < 32 {
-			tr.Failures = []recording.Failure{{Cause: recording.NoEndpoint, Text: "weighted-target: no targets to pick from", N: canary}}
+			tr.Failures = []recording.Failure{{Cause: recording.NoEndpoint, FirstError: "weighted-target: no targets to pick from",
+				Count: canary}}
 			canary = 0
-			tr.Answers = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", N: 30 - tr.Failures[0].N}}
+			tr.Responses = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", Count: 30 - tr.Failures[0].Count}}
 		} else {
-			tr.Answers = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", N: 30 - canary},
-				{Version: "v2", Pod: "shop-v2-b", N: canary}}
+			tr.Responses = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", Count: 30 - canary},
+				{Version: "v2", Pod: "shop-v2-b", Count: canary}}
 		}
 		if sec > 24.1 && sec < 24.3 {
-			tr.Failures, tr.Answers[0].N = append(tr.Failures,
-				recording.Failure{Cause: recording.ClientRace, Target: "canary", Text: "unknown cluster selected for RPC", N: 2}),
-				tr.Answers[0].N-2
+			tr.Failures, tr.Responses[0].Count = append(tr.Failures,
+				recording.Failure{Cause: recording.CauseClientRace, Target: "canary",
+					FirstError: "unknown cluster selected for RPC", Count: 2}),
+				tr.Responses[0].Count-2
 		}
 		slow := int64(0)
 		for range 30 {
@@ -108,18 +111,18 @@ func (tp *recordingBuilder) requests(rng *rand.Rand, from, to float64) {
 			if slow++; slow == 30 {
 				us *= 6
 			}
-			tr.Latency = append(tr.Latency, recording.Bucket{US: recording.BucketOf(us), N: 1})
+			tr.Latency = append(tr.Latency, recording.Bucket{LowMicroseconds: recording.BucketLowerBound(us), Count: 1})
 		}
-		tp.fact(recording.Record{T: tr.ToNS, Traffic: tr})
+		tp.fact(recording.Record{ReceivedNS: tr.ToNS, Traffic: tr})
 	}
 }
 
 func measuredPrediction() judge.Prediction {
-	window := series.Window{From: "release v2", To: "stay quiet"}
+	window := series.Window{FirstStep: "release v2", LastStep: "stay quiet"}
 	aim := judge.RequestTarget{Client: gatewayClient, Version: "v2", Targets: []string{"canary"}}
 	defs := definitions()[:5]
 	defs = append(defs, series.Definition{Name: "delivered", Unit: "%", Sample: &series.FromSample{
-		Series: recording.DeliveredWeight, Labels: map[string]string{"target": "canary"}, Resource: recording.DeliveredResource}})
+		MetricName: recording.DeliveredWeight, Labels: map[string]string{"target": "canary"}, GapResource: recording.XDSStreamGapResource}})
 	defs = append(defs, series.RequestDefinitions(gatewayClient, "v1", "v2")...)
 	missing := judge.Cond{Series: "available{v2}", Op: judge.Equal, Value: series.Number(0)}
 	chart := judge.Chart{Window: window, Panels: append(
@@ -128,37 +131,41 @@ func measuredPrediction() judge.Prediction {
 		judge.Panel{Title: "Available", Unit: "pods",
 			Lines: []judge.Line{{Series: "available{v1}", Label: "v1"}, {Series: "available{v2}", Label: "v2"}}})}
 	return judge.Prediction{
-		Model: "rollouts 1.8.0-1.8.2", Definitions: defs, Chart: chart,
+		Model: "rollouts 1.8.0-1.8.2", SeriesDefinitions: defs, Chart: chart,
 		Claims: []judge.Claim{
 			{ID: "shares", Sentence: "Requests are answered in proportion to the delivered weights.",
 				Basis: []string{"docs/features/traffic-management/istio.md"},
-				Check: judge.TrafficShare{RequestTarget: aim, Weight: "delivered", Propagation: 500 * time.Millisecond,
+				Check: judge.TrafficShare{RequestTarget: aim, WeightSeries: "delivered", PropagationDelay: 500 * time.Millisecond,
 					PropagationBasis: "measured: 7 to 190 ms", Window: window}},
 			{ID: "none-lost", Sentence: "No request fails.", Basis: []string{"formula: available > 0"},
 				Check: judge.NoFailures(gatewayClient, window)},
 			{ID: "delivery", Sentence: "Each weight is delivered within a second.", Basis: []string{"measured"},
-				Check: judge.Propagated{From: "weight", To: "delivered", Within: time.Second, Window: window}},
+				Check: judge.PropagationCheck{SourceSeries: "weight", FollowerSeries: "delivered", MaxDelay: time.Second, Window: window}},
 			{ID: "weights-agree", Sentence: "The weights and the answers agree, or the recording says why.", Basis: []string{"measured"},
-				Check: judge.WeightAgreement{RequestTarget: aim, Stored: "weight", Delivered: "delivered",
-					Limits: judge.LagLimits{Write: time.Second, Deliver: time.Second, Answer: time.Second}, Window: window}},
+				Check: judge.WeightAgreement{RequestTarget: aim, VirtualServiceSeries: "weight", DeliveredSeries: "delivered",
+					Limits: judge.LagLimits{StatusToVirtualService: time.Second, VirtualServiceToClient: time.Second,
+						ClientToResponses: time.Second}, Window: window}},
 		},
 		Guards: []judge.Guard{
 			{ID: "errors", Sentence: "At most 5 % of the requests of a second fail.", Series: series.FailedShareName(gatewayClient),
 				Limit: 5, Window: window},
 			{ID: "p99", Sentence: "Of a hundred answers one takes longer than 100 ms at most.",
-				Series: series.P99Name(gatewayClient), Limit: 100, Window: window},
+				Series: series.P99LatencySeriesName(gatewayClient), Limit: 100, Window: window},
 		},
-		Measures: []judge.Measure{{
-			Title: "rollout", Client: gatewayClient, TopPods: 1,
+		TrafficMeasures: []judge.Measure{{
+			Title: "rollout", Client: gatewayClient, BusiestPodCount: 1,
 			Periods: []judge.Period{
 				{Name: "all of it", Window: window},
-				{Name: "while v2 has no pods", While: []judge.Cond{missing, {Series: "weight", Op: judge.Greater, Value: series.Number(0)}},
-					Window: window},
-				{Name: "after", Window: series.Window{From: "stay quiet", To: "stay quiet"}},
+				{Name: "while v2 has no pods",
+					WhileConditions: []judge.Cond{missing, {Series: "weight", Op: judge.Greater, Value: series.Number(0)}},
+					Window:          window},
+				{Name: "after", Window: series.Window{FirstStep: "stay quiet", LastStep: "stay quiet"}},
 			},
-			Delays: []judge.Delay{
-				{Name: "VirtualService to istiod", From: "weight", To: "delivered", Within: 10 * time.Second, Window: window},
-				{Name: "istiod to the first answer", From: "delivered", Answers: &aim, Within: 5 * time.Second, Window: window},
+			PropagationDelays: []judge.Delay{
+				{Name: "VirtualService to istiod", WeightSeries: "weight", FollowerSeries: "delivered",
+					MaxWait: 10 * time.Second, Window: window},
+				{Name: "istiod to the first answer", WeightSeries: "delivered", ResponseTarget: &aim,
+					MaxWait: 5 * time.Second, Window: window},
 			},
 		}},
 	}

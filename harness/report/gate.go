@@ -54,7 +54,7 @@ func gateSummaries(d gate.Decision) []Summary {
 		case gate.UnpredictedChange:
 			out[i].Predicted = unpredicted
 		case gate.Inconclusive:
-			out[i].Predicted = string(judge.Undecided)
+			out[i].Predicted = string(judge.OutcomeInconclusive)
 		}
 	}
 	return out
@@ -75,11 +75,11 @@ func gateEnding(d gate.Decision) string {
 		}
 	}
 	ending := map[judge.Outcome]string{judge.Pass: ": the gate passes", judge.Fail: ": the gate fails",
-		judge.Undecided: ": the gate is inconclusive"}[d.Outcome]
+		judge.OutcomeInconclusive: ": the gate is inconclusive"}[d.Outcome]
 	switch {
 	case worse > 0:
 		return fmt.Sprintf(", %d worse than before%s", worse, ending)
-	case combineSummaries(gateSummaries(d)).Safe == unsafe:
+	case combineSummaries(gateSummaries(d)).SafetyLabel == unsafe:
 		return ", none worse than before" + ending
 	}
 	return ending
@@ -113,7 +113,7 @@ func (t *textWriter) detail(cell string, of judge.Table) {
 }
 
 func gateTitle(d gate.Decision) string {
-	return fmt.Sprintf("%s %s → %s", d.Component, d.Old, d.New)
+	return fmt.Sprintf("%s %s → %s", d.Component, d.OldVersion, d.NewVersion)
 }
 
 // gateClassCounts counts the cells by class.
@@ -122,7 +122,7 @@ func gateClassCounts(d gate.Decision) string {
 		return "no cell was compared, so nothing is told"
 	}
 	var parts []string
-	for _, class := range []gate.Class{gate.UnpredictedChange, gate.GuardRegression, gate.Inconclusive,
+	for _, class := range []gate.UpgradeEffect{gate.UnpredictedChange, gate.GuardRegression, gate.Inconclusive,
 		gate.PredictedChange, gate.Unchanged} {
 		n := 0
 		for _, c := range d.Cells {
@@ -148,7 +148,7 @@ func cellFinding(d gate.Decision, c gate.CellResult) string {
 	case c.PairIndex >= 0:
 		var of []string
 		for _, diff := range d.Comparison.Cells[c.PairIndex].Differences {
-			if what := string(diff.Kind) + " " + diff.Of; !slices.Contains(of, what) {
+			if what := string(diff.Kind) + " " + diff.SubjectID; !slices.Contains(of, what) {
 				of = append(of, what)
 			}
 		}

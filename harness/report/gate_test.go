@@ -18,58 +18,63 @@ import (
 // compared returns a comparison with one cell of each kind.
 func compared() compare.Comparison {
 	cell := func(name string) compare.CellPair {
-		guard := judge.Held
+		guard := judge.StatusHeld
 		if name == "worse" || name == "same" { // the guard of "same" was already broken before
-			guard = judge.Broken
+			guard = judge.StatusBroken
 		}
 		return compare.CellPair{
 			CellID: compare.CellID{Scenario: "toy", Cell: name, Provider: "embedded"},
-			A:      compare.Side{Runs: 2, Versions: []string{"argo-rollouts v1", "kubernetes v1.37.2"}, Model: "rollouts 1"},
+			A:      compare.Side{ValidRunCount: 2, Versions: []string{"argo-rollouts v1", "kubernetes v1.37.2"}, Model: "rollouts 1"},
 			B: compare.Side{
-				Runs: 2, Versions: []string{"argo-rollouts v2", "kubernetes v1.37.2"}, Model: "rollouts 2",
+				ValidRunCount: 2, Versions: []string{"argo-rollouts v2", "kubernetes v1.37.2"}, Model: "rollouts 2",
 				Verdicts: []judge.Verdict{{Outcome: judge.Pass, Guards: []judge.GuardResult{{Status: guard}}}},
 			},
 		}
 	}
-	held, broken := string(judge.Held), string(judge.Broken)
+	held, broken := string(judge.StatusHeld), string(judge.StatusBroken)
 	known, unknown, worse, flaky, slower, unsettled := cell("known"), cell("unknown | odd"), cell("worse"),
 		cell("flaky"), cell("slower"), cell("unsettled")
 	known.Differences = []compare.Difference{{
-		Kind: compare.Claim, Of: "exposure", Sentence: "the greatest weight", Basis: compare.BasisModel, Known: true,
-		A: compare.SideResult{Observed: "1", Predicted: "1", Result: held},
-		B: compare.SideResult{Observed: "2", Predicted: "2", Result: held},
+		Kind: compare.KindClaim, SubjectID: "exposure", Sentence: "the greatest weight", Basis: compare.EvidenceFromModel,
+		PredictedByModels: true,
+		A:                 compare.SideResult{Observed: "1", Predicted: "1", Result: held},
+		B:                 compare.SideResult{Observed: "2", Predicted: "2", Result: held},
 	}}
 	unknown.Differences = []compare.Difference{{
-		Kind: compare.Claim, Of: "weights", Basis: compare.BasisModel,
+		Kind: compare.KindClaim, SubjectID: "weights", Basis: compare.EvidenceFromModel,
 		A: compare.SideResult{Observed: "0 → 100", Predicted: "0 → 100", Result: held},
 		B: compare.SideResult{Observed: "0 → 50", Predicted: "0 → 100", Result: broken},
 	}, {
-		Kind: compare.Transition, Of: "weight", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "0 → 100"},
+		Kind: compare.KindTransition, SubjectID: "weight", Basis: compare.EvidenceFromRuns, A: compare.SideResult{Observed: "0 → 100"},
 		B: compare.SideResult{Observed: "0 → 50"},
 	}}
 	worse.Differences = []compare.Difference{{
-		Kind: compare.Guard, Of: "overload", Basis: compare.BasisModel, Known: true, Worse: true,
+		Kind: compare.KindGuard, SubjectID: "overload", Basis: compare.EvidenceFromModel, PredictedByModels: true, Worse: true,
 		A: compare.SideResult{Observed: "worst 10", Predicted: "worst 10", Result: broken},
 		B: compare.SideResult{Observed: "worst 20", Predicted: "worst 20", Result: broken},
 	}}
-	flaky.Varies = []compare.Variation{{Side: "B", Kind: compare.Claim, Of: "weights", What: "held in 1 of 2, broken in 1 of 2",
-		Unreliable: true, Held: &[2]compare.Fraction{{K: 2, N: 2}, {K: 1, N: 2}}}}
+	flaky.Varies = []compare.Variation{{Side: "B", Kind: compare.KindClaim, SubjectID: "weights",
+		Description: "held in 1 of 2, broken in 1 of 2",
+		Unreliable:  true, HeldFractions: &[2]compare.Fraction{{Count: 2, Total: 2}, {Count: 1, Total: 2}}}}
 	slower.Differences = []compare.Difference{{
-		Kind: compare.Duration, Of: "step go", Basis: compare.BasisRuns, A: compare.SideResult{Observed: "1 s"},
+		Kind: compare.KindDuration, SubjectID: "step go", Basis: compare.EvidenceFromRuns, A: compare.SideResult{Observed: "1 s"},
 		B:    compare.SideResult{Observed: "2 s"},
-		Unit: "s", Shift: &stats.Shift{N: 4, M: 4, Median: 1, Low: 0.9, High: 1.25, Bounded: true, P: 0.03},
+		Unit: "s", Shift: &stats.Shift{FirstSampleSize: 4, SecondSampleSize: 4, MedianDifference: 1,
+			ConfidenceLow: 0.9, ConfidenceHigh: 1.25, HasInterval: true, PValue: 0.03},
 	}}
 	unsettled.Unsettled = []compare.Difference{{
-		Kind: compare.Order, Of: "weight = 100", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "before pods = 2"},
+		Kind: compare.KindOrder, SubjectID: "weight = 100", Basis: compare.EvidenceTooFewRuns,
+		A: compare.SideResult{Observed: "before pods = 2"},
 		B: compare.SideResult{Observed: "after pods = 2"},
 	}, {
-		Kind: compare.Duration, Of: "step stop", Basis: compare.BasisTooFewRuns, A: compare.SideResult{Observed: "1 s"},
-		B: compare.SideResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{Median: 1},
+		Kind: compare.KindDuration, SubjectID: "step stop", Basis: compare.EvidenceTooFewRuns, A: compare.SideResult{Observed: "1 s"},
+		B: compare.SideResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{MedianDifference: 1},
 	}}
 	return compare.Comparison{
-		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", Alpha: stats.Alpha, RunsNeeded: 4,
-		Cells: []compare.CellPair{known, unknown, worse, flaky, slower, unsettled, cell("same")},
-		OnlyA: []compare.CellID{{Cell: "gone", Provider: "embedded"}},
+		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", SignificanceLevel: stats.DefaultSignificanceLevel,
+		RunsNeeded:     4,
+		Cells:          []compare.CellPair{known, unknown, worse, flaky, slower, unsettled, cell("same")},
+		OnlyInBaseline: []compare.CellID{{Cell: "gone", Provider: "embedded"}},
 	}
 }
 
@@ -79,9 +84,9 @@ func TestGatesAndComparisonsMatchTheirGoldenFiles(t *testing.T) {
 	d := gate.Decide("argo-rollouts", "v1", "v2", c, []judge.Verdict{{
 		Scenario: "upgrade-noop", Cell: "upgrade-noop", Outcome: judge.Pass,
 		Claims: []judge.ClaimResult{
-			{ID: "loaded", Status: judge.Held, Observed: "1 problem",
+			{ID: "loaded", Status: judge.StatusHeld, Observed: "1 problem",
 				Detail: &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}, Rows: [][]string{{"a.yaml:3: no name"}}}},
-			{ID: "fleet under v2", Status: judge.Held, Observed: "9 untouched, 1 redeployed", Detail: &judge.Table{
+			{ID: "fleet under v2", Status: judge.StatusHeld, Observed: "9 untouched, 1 redeployed", Detail: &judge.Table{
 				Title: "Rollouts, by v2: 9 untouched, 1 redeployed", Head: []string{"rollout", "what to do"},
 				Rows: [][]string{{"shop/cart", "schedule it"}},
 			}},

@@ -91,9 +91,9 @@ func badges(a Summary) []badge {
 		b := badge{strings.ToUpper(word), word, "?"}
 		switch word {
 		case predicted, safe:
-			b.Class, b.Glyph = "good", glyph(judge.Held)
+			b.Class, b.Glyph = "good", glyph(judge.StatusHeld)
 		case unpredicted, unsafe:
-			b.Class, b.Glyph = "bad", glyph(judge.Broken)
+			b.Class, b.Glyph = "bad", glyph(judge.StatusBroken)
 		}
 		out = append(out, b)
 	}
@@ -138,13 +138,13 @@ func newView(r RunData, c *chart) (pageView, error) {
 		CSS: template.CSS(css), JS: template.JS(js), // embedded in the binary, so trusted
 		Title: Summarize(v).String() + " " + v.Cell, Answers: badges(Summarize(v)),
 		Story: runSentence(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), Edits: edits(v),
-		Recorded: count(int(v.Facts), "fact") + " in " + secs(v.LastedSec),
+		Recorded: count(int(v.Facts), "fact") + " in " + secs(v.DurationSec),
 		Chart:    c, Tables: r.Prediction.Tables,
 		Facts: pairs(v.Cluster.Facts), Params: params(r.Header.Params), Run: runPairs(r),
 		Changed: strings.Join(r.Changed, " "),
 	}
-	if !r.Header.Base.IsZero() {
-		out.Started = r.Header.Base.UTC().Format("2006-01-02 15:04:05 UTC")
+	if !r.Header.StartTime.IsZero() {
+		out.Started = r.Header.StartTime.UTC().Format("2006-01-02 15:04:05 UTC")
 	}
 	if v.Outcome == judge.Fail || len(v.Reasons) > 1 { // otherwise the summary sentence already gives the only reason
 		out.Reasons = v.Reasons
@@ -184,7 +184,7 @@ func (p *pageView) results(r RunData) {
 	for i, c := range v.Claims {
 		p.Claims = append(p.Claims, claimView{
 			ClaimResult: c, DOM: fmt.Sprintf("claim-%d", i+1), Word: claimWord(c, v.Gate),
-			Class: string(c.Status), Glyph: glyph(c.Status), At: instant(c.AtSec, r), Quote: c.Status != judge.Held,
+			Class: string(c.Status), Glyph: glyph(c.Status), At: instant(c.AtSec, r), Quote: c.Status != judge.StatusHeld,
 		})
 	}
 	meanings := r.meanings()
@@ -214,9 +214,9 @@ func withSoftBreaks(s string) template.HTML {
 // glyph returns a symbol for a status, for quick scanning.
 func glyph(s judge.Status) string {
 	switch s {
-	case judge.Held:
+	case judge.StatusHeld:
 		return "✓"
-	case judge.Broken:
+	case judge.StatusBroken:
 		return "✕"
 	}
 	return "?"
@@ -229,10 +229,10 @@ func instant(sec *float64, r RunData) string {
 		return ""
 	}
 	text := secs(*sec) + " of the recording"
-	if r.Set == nil {
+	if r.SeriesSet == nil {
 		return text
 	}
-	in, _ := r.Set.Resolve(r.Prediction.Chart.Window)
+	in, _ := r.SeriesSet.ResolveWindow(r.Prediction.Chart.Window)
 	begin := msec(in.From)
 	if begin == 0 || *sec < begin || *sec > msec(in.To) {
 		return text
@@ -297,7 +297,7 @@ func runPairs(r RunData) []pair {
 	v := r.Verdict
 	out := []pair{{"run", v.RunID}, {"drill", v.Drill}, {"cell", v.Cell}, {"repetition", fmt.Sprint(v.Repetition)}}
 	if r.Header.RunID != "" {
-		out = append(out, pair{"seed", fmt.Sprint(r.Header.Seed)}, pair{"recorded by", "reckon " + r.Header.Reckon})
+		out = append(out, pair{"seed", fmt.Sprint(r.Header.Seed)}, pair{"recorded by", "reckon " + r.Header.ReckonVersion})
 	}
 	out = append(out, pair{"gate", fmt.Sprintf("claims %s, guards %s", gateWord(v.Gate.Claims), gateWord(v.Gate.Guards))})
 	return out

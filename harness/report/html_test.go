@@ -176,7 +176,7 @@ func TestHostileTextStaysText(t *testing.T) {
 
 func TestPageWithoutSeriesHasNoTimeline(t *testing.T) {
 	r := passing(t)
-	r.Set = nil
+	r.SeriesSet = nil
 	if text := plainText(t, renderHTML(t, r)); strings.Contains(text, "Timeline") || !strings.Contains(text, "AS PREDICTED") {
 		t.Error("want the verdict and no timeline")
 	}
@@ -185,14 +185,14 @@ func TestPageWithoutSeriesHasNoTimeline(t *testing.T) {
 func TestChartOfAnUnknownSeriesIsAnError(t *testing.T) {
 	for name, chart := range map[string]judge.Chart{
 		"line": {Panels: []judge.Panel{{Title: "p", Lines: []judge.Line{{Series: "no such"}}}}},
-		"mark": {Marks: []string{"no such"}},
+		"mark": {EventMarkSeries: []string{"no such"}},
 		"band": {Panels: []judge.Panel{{Title: "p",
-			Lines: []judge.Line{{Series: "weight", Band: &judge.Band{Low: "weight", High: "no such"}}}}}},
+			Lines: []judge.Line{{Series: "weight", Band: &judge.Band{LowerBoundSeries: "weight", UpperBoundSeries: "no such"}}}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := passing(t)
 			r.Prediction.Chart = chart
-			if err := HTML(&bytes.Buffer{}, r); !errors.Is(err, series.ErrUnknown) {
+			if err := HTML(&bytes.Buffer{}, r); !errors.Is(err, series.ErrUnknownSeries) {
 				t.Errorf("got %v", err)
 			}
 		})
@@ -204,15 +204,15 @@ func long(t testing.TB) RunData {
 	tp := newRecordingBuilder(t, header("long", 1))
 	tp.step(0, 500, "roll back", "", func() {
 		for i := range 5000 {
-			tp.fact(recording.Record{T: at9(float64(i) / 10),
+			tp.fact(recording.Record{ReceivedNS: at9(float64(i) / 10),
 				Sample: &recording.Sample{Series: "qps", Value: 100 + 50*math.Sin(float64(i)/40) + float64(i%7)}})
 		}
 	})
 	return tp.run(500.5, judge.Prediction{
-		Definitions: []series.Definition{{Name: "qps", Unit: "1/s", Sample: &series.FromSample{Series: "qps"}}},
-		Guards:      []judge.Guard{{ID: "rate", Series: "qps", Limit: 140}},
-		Claims:      []judge.Claim{{ID: "steady", Check: judge.Final{Of: "qps", Want: series.Number(100)}}},
-		Chart: judge.Chart{Marks: []string{"qps"},
+		SeriesDefinitions: []series.Definition{{Name: "qps", Unit: "1/s", Sample: &series.FromSample{MetricName: "qps"}}},
+		Guards:            []judge.Guard{{ID: "rate", Series: "qps", Limit: 140}},
+		Claims:            []judge.Claim{{ID: "steady", Check: judge.FinalValueCheck{SeriesName: "qps", ExpectedValue: series.Number(100)}}},
+		Chart: judge.Chart{EventMarkSeries: []string{"qps"},
 			Panels: []judge.Panel{{Title: "Requests", Lines: []judge.Line{{Series: "qps", Predicted: upTo(2000)}}}}},
 	}, judge.Gate{})
 }

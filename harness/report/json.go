@@ -28,15 +28,15 @@ func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
 	return encode(w, out)
 }
 
-// Aborted is the overall outcome if some runs were interrupted.
-const Aborted judge.Outcome = "aborted"
+// OutcomeAborted is the overall outcome if some runs were interrupted.
+const OutcomeAborted judge.Outcome = "aborted"
 
 // exitAborted is the documented exit code for interrupted runs.
 const exitAborted = 5
 
 func overallOutcome(vs []judge.Verdict, exitCode int) judge.Outcome {
 	if exitCode == exitAborted {
-		return Aborted
+		return OutcomeAborted
 	}
 	return WorstOutcome(vs)
 }
@@ -44,9 +44,9 @@ func overallOutcome(vs []judge.Verdict, exitCode int) judge.Outcome {
 // WorstOutcome returns the worst outcome of the runs, in the order fail, invalid, inconclusive,
 // pass. It returns inconclusive if there are no runs.
 func WorstOutcome(vs []judge.Verdict) judge.Outcome {
-	rank := map[judge.Outcome]int{judge.Pass: 0, judge.Undecided: 1, judge.Invalid: 2, judge.Fail: 3}
+	rank := map[judge.Outcome]int{judge.Pass: 0, judge.OutcomeInconclusive: 1, judge.Invalid: 2, judge.Fail: 3}
 	if len(vs) == 0 {
-		return judge.Undecided
+		return judge.OutcomeInconclusive
 	}
 	worst := judge.Pass
 	for _, v := range vs {

@@ -94,10 +94,10 @@ type junitMessage struct {
 }
 
 func (s *junitSuite) add(v judge.Verdict) {
-	s.seconds += v.LastedSec
+	s.seconds += v.DurationSec
 	s.properties(v)
 	run := runCase(v)
-	run.Time = seconds(v.LastedSec) // some tools compute a suite's time from its cases
+	run.Time = seconds(v.DurationSec) // some tools compute a suite's time from its cases
 	s.put(v, "run", run)
 	for _, c := range v.Claims {
 		s.put(v, "claim "+c.ID, claimCase(v, c))
@@ -138,12 +138,12 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	put("run", v.RunID)
 	put("drill", v.Drill)
 	put("scenario", v.Scenario)
-	put("answers", Summarize(v).Plain())
+	put("answers", Summarize(v).PlainText())
 	put("model", v.Model)
 	for _, c := range v.Components {
 		put("version "+c.Name, c.Version)
-		if c.Base != "" {
-			put("base "+c.Name, c.Base)
+		if c.BaseRelease != "" {
+			put("base "+c.Name, c.BaseRelease)
 		}
 		for _, d := range digests(c) {
 			put("digest "+c.Name+"/"+d.Binary, d.Digest)
@@ -161,7 +161,7 @@ func (s *junitSuite) properties(v judge.Verdict) {
 
 // runCase returns the "run" test case. It is an error if the run is invalid or has no claims.
 func runCase(v judge.Verdict) junitCase {
-	if v.Outcome == judge.Invalid || v.Outcome == judge.Undecided && len(v.Claims) == 0 {
+	if v.Outcome == judge.Invalid || v.Outcome == judge.OutcomeInconclusive && len(v.Claims) == 0 {
 		return junitCase{Error: &junitMessage{runSentence(v), string(v.Outcome), lines(v.Reasons...)}}
 	}
 	return junitCase{SystemOut: &junitText{lines(append([]string{Summarize(v).String() + ": " + runSentence(v)}, measureLines(v)...)...)}}
@@ -192,7 +192,7 @@ func namedCells(head, row []string) string {
 func disagreementLines(v judge.Verdict, claim string) []string {
 	var out []string
 	for _, d := range v.Disagreements {
-		if d.Claim == claim {
+		if d.ClaimID == claim {
 			out = append(out, namedCells(disagreementTable(v).Head, disagreementRow(d)))
 		}
 	}
@@ -215,7 +215,7 @@ func guardCase(v judge.Verdict, g judge.GuardResult) junitCase {
 		field("basis", strings.Join(g.Basis, "; ")), field("object versions", formatObjectRefs(g.Objects...)))
 	summary := fmt.Sprintf("limit %s, predicted worst %s, observed worst %s", number(g.Limit), optional(g.Expected), optional(g.Worst))
 	label := guardWord(g)
-	if g.Status == judge.Broken && v.Gate.Guards == "report" {
+	if g.Status == judge.StatusBroken && v.Gate.Guards == "report" {
 		label += " (reported only)"
 	}
 	return result(v, g.Status, v.Gate.Guards, label, summary, g.Why, text)
@@ -229,7 +229,7 @@ func result(v judge.Verdict, s judge.Status, gate, label, summary, why, text str
 		return junitCase{Error: &junitMessage{"the run is invalid: " + first(v.Reasons), "invalid", label + "\n" + text}}
 	case s == judge.Inconclusive:
 		return junitCase{Error: &junitMessage{why, "inconclusive", text}}
-	case s == judge.Broken && gate != "report":
+	case s == judge.StatusBroken && gate != "report":
 		return junitCase{Failure: &junitMessage{summary, "broken", text}}
 	}
 	return junitCase{SystemOut: &junitText{label + "\n" + text}}

@@ -13,9 +13,9 @@ type tally struct{ held, broken, unclear, all int }
 func (t *tally) add(s judge.Status) {
 	t.all++
 	switch s {
-	case judge.Held:
+	case judge.StatusHeld:
 		t.held++
-	case judge.Broken:
+	case judge.StatusBroken:
 		t.broken++
 	default:
 		t.unclear++
@@ -42,7 +42,7 @@ func word(s judge.Status) string { return strings.ToUpper(string(s)) }
 // whyTitle returns the heading for the reasons of a run that did not pass.
 func whyTitle(v judge.Verdict) string {
 	switch {
-	case v.Stopped:
+	case v.StoppedDeliberately:
 		return "Why the run is incomplete"
 	case v.Outcome == judge.Fail:
 		return "Why the run failed"
@@ -52,7 +52,7 @@ func whyTitle(v judge.Verdict) string {
 
 // claimWord returns a claim's label, and notes if the gate only reports broken claims.
 func claimWord(c judge.ClaimResult, gate judge.Gate) string {
-	if c.Status == judge.Broken && gate.Claims == "report" {
+	if c.Status == judge.StatusBroken && gate.Claims == "report" {
 		return word(c.Status) + " (reported only)"
 	}
 	return word(c.Status)
@@ -65,9 +65,9 @@ func guardWord(g judge.GuardResult) string {
 	}
 	foreseen := *g.Expected > g.Limit
 	switch {
-	case g.Status == judge.Held && foreseen:
+	case g.Status == judge.StatusHeld && foreseen:
 		return "HELD (predicted to break)"
-	case g.Status != judge.Broken:
+	case g.Status != judge.StatusBroken:
 		return word(g.Status)
 	case asPredicted(g):
 		return "BROKEN (as predicted)"
@@ -87,7 +87,7 @@ func asPredicted(g judge.GuardResult) bool {
 
 // guardMeaning explains a broken guard in one sentence. It returns "" for other guards.
 func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
-	if g.Status != judge.Broken || g.Worst == nil {
+	if g.Status != judge.StatusBroken || g.Worst == nil {
 		return ""
 	}
 	worst, text := number(*g.Worst), ""
@@ -110,13 +110,13 @@ func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 // runSentence summarizes a run in one sentence.
 func runSentence(v judge.Verdict) string {
 	claims := tallyClaims(v)
-	if v.Stopped {
+	if v.StoppedDeliberately {
 		return "The drill was stopped deliberately, so its results are incomplete: " + first(v.Reasons) + "."
 	}
 	switch v.Outcome {
 	case judge.Invalid:
 		return "The environment or the recorder failed, so the run proves nothing: " + first(v.Reasons) + "."
-	case judge.Undecided:
+	case judge.OutcomeInconclusive:
 		return fmt.Sprintf("Too little was seen to tell: %s.", first(v.Reasons))
 	}
 	if claims.broken > 0 {
@@ -141,7 +141,7 @@ func first(reasons []string) string {
 // brokenClaimClause gives the predicted and observed values of the first broken claim.
 func brokenClaimClause(v judge.Verdict, t tally) string {
 	for _, c := range v.Claims {
-		if c.Status == judge.Broken {
+		if c.Status == judge.StatusBroken {
 			return fmt.Sprintf("%d of %s broke: %s was predicted as %s and observed as %s",
 				t.broken, count(t.all, "claim"), c.ID, c.Predicted, c.Observed)
 		}
@@ -166,7 +166,7 @@ func guardClause(v judge.Verdict, claimsHeld bool) string {
 	var broken []judge.GuardResult
 	reported := 0
 	for _, g := range v.Guards {
-		if g.Status != judge.Broken || g.Worst == nil {
+		if g.Status != judge.StatusBroken || g.Worst == nil {
 			continue
 		}
 		broken = append(broken, g)

@@ -33,12 +33,12 @@ func Markdown(w io.Writer, rs []RunData) error {
 }
 
 func markdownSummary(b *strings.Builder, vs []judge.Verdict) {
-	fmt.Fprintf(b, "# %s\n\n", Totals(vs))
+	fmt.Fprintf(b, "# %s\n\n", FormatTotals(vs))
 	markdownRow(b, "Outcome", "Safety", "Scenario", "Cell", "Repetition", "Claims held", "Guards held")
 	markdownRow(b, "---", "---", "---", "---", "---:", "---:", "---:")
 	for _, v := range vs {
 		a, c, g := Summarize(v), tallyClaims(v), tallyGuards(v)
-		markdownRow(b, markdownLabel(a.Predicted), markdownLabel(a.Safe), md(v.Scenario), md(v.Cell), fmt.Sprint(v.Repetition),
+		markdownRow(b, markdownLabel(a.Predicted), markdownLabel(a.SafetyLabel), md(v.Scenario), md(v.Cell), fmt.Sprint(v.Repetition),
 			fmt.Sprintf("%d of %d", c.held, c.all), fmt.Sprintf("%d of %d", g.held, g.all))
 	}
 }
@@ -151,7 +151,7 @@ func markdownTable(b *strings.Builder, t judge.Table) {
 
 // strong makes text bold unless the status is held.
 func strong(s judge.Status, text string) string {
-	if s == judge.Held {
+	if s == judge.StatusHeld {
 		return text
 	}
 	return "**" + text + "**"
@@ -161,7 +161,7 @@ func strong(s judge.Status, text string) string {
 func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 	var out []string
 	put := func(id string, s judge.Status, why string, sec *float64, objects []string) {
-		if s == judge.Held {
+		if s == judge.StatusHeld {
 			return
 		}
 		text := fmt.Sprintf("- **%s**: %s", md(id), md(why))

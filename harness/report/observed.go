@@ -67,7 +67,7 @@ func observed(v judge.Verdict, id string) string {
 	for _, c := range v.Claims {
 		switch {
 		case c.ID != id:
-		case c.Status == judge.Held:
+		case c.Status == judge.StatusHeld:
 			return c.Observed
 		default:
 			return fmt.Sprintf("%s (%s: %s was predicted)", c.Observed, c.Status, c.Predicted)

@@ -181,7 +181,7 @@ func (b *chartBuilder) track(l judge.Line) (track, error) {
 	if l.Band == nil {
 		return t, nil
 	}
-	for name, into := range map[string]*[]series.Point{l.Band.Low: &t.low, l.Band.High: &t.high} {
+	for name, into := range map[string]*[]series.Point{l.Band.LowerBoundSeries: &t.low, l.Band.UpperBoundSeries: &t.high} {
 		end, err := b.set.Get(name)
 		if err != nil {
 			return track{}, err
@@ -196,7 +196,7 @@ func (b *chartBuilder) track(l judge.Line) (track, error) {
 func (b *chartBuilder) points(s *series.Series) []series.Point {
 	points := slices.Clone(s.Changes(b.x.in))
 	for i := 1; i < len(points); i++ {
-		points[i].T = max(points[i].T, points[i-1].T)
+		points[i].Time = max(points[i].Time, points[i-1].Time)
 	}
 	return slices.DeleteFunc(points, func(p series.Point) bool {
 		return math.IsNaN(p.Value.Num) || math.IsInf(p.Value.Num, 0)
@@ -292,9 +292,9 @@ func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
 func (b *chartBuilder) hoverTrack(t track) hoverTrack {
 	h := hoverTrack{T: make([]float64, len(t.points)), V: make([]string, len(t.points))}
 	for i, p := range t.points {
-		h.T[i] = math.Round(b.x.seconds(p.T)*1000) / 1000
+		h.T[i] = math.Round(b.x.seconds(p.Time)*1000) / 1000
 		h.V[i] = t.format(p.Value)
-		if low, high, ok := t.ends(p.T); ok {
+		if low, high, ok := t.ends(p.Time); ok {
 			h.V[i] += " (" + t.format(low) + " to " + t.format(high) + ")"
 		}
 	}
@@ -304,7 +304,7 @@ func (b *chartBuilder) hoverTrack(t track) hoverTrack {
 // ends returns the bounds of the confidence interval at a time.
 func (t track) ends(at time.Duration) (low, high series.Value, ok bool) {
 	value := func(points []series.Point) (series.Value, bool) {
-		after, _ := slices.BinarySearchFunc(points, at+1, func(p series.Point, t time.Duration) int { return cmp.Compare(p.T, t) })
+		after, _ := slices.BinarySearchFunc(points, at+1, func(p series.Point, t time.Duration) int { return cmp.Compare(p.Time, t) })
 		if after == 0 {
 			return series.Value{}, false
 		}
@@ -318,7 +318,7 @@ func (t track) ends(at time.Duration) (low, high series.Value, ok bool) {
 // end returns the time until which point i applies.
 func (b *chartBuilder) end(points []series.Point, i int) time.Duration {
 	if i+1 < len(points) {
-		return points[i+1].T
+		return points[i+1].Time
 	}
 	return b.x.in.To
 }
@@ -328,7 +328,7 @@ func (b *chartBuilder) stepPath(points []series.Point, y valueScale) string {
 	var d strings.Builder
 	for i, p := range points {
 		if i == 0 {
-			d.WriteString("M" + permille(b.x.percent(p.T)) + " " + px(y.y(p.Value.Num)))
+			d.WriteString("M" + permille(b.x.percent(p.Time)) + " " + px(y.y(p.Value.Num)))
 		} else {
 			d.WriteString("V" + px(y.y(p.Value.Num)))
 		}
@@ -342,7 +342,7 @@ func (b *chartBuilder) between(low, high []series.Point, y valueScale) string {
 	var d strings.Builder
 	d.WriteString(b.stepPath(high, y))
 	for i, p := range slices.Backward(low) {
-		d.WriteString("V" + px(y.y(p.Value.Num)) + "H" + permille(b.x.percent(low[i].T)))
+		d.WriteString("V" + px(y.y(p.Value.Num)) + "H" + permille(b.x.percent(low[i].Time)))
 	}
 	return d.String() + "Z"
 }
@@ -355,7 +355,7 @@ func (b *chartBuilder) sparseArea(points []series.Point, y valueScale) string {
 	for i, p := range points {
 		switch {
 		case p.Value.Num > 0 && !up:
-			d.WriteString("M" + permille(b.x.percent(p.T)) + " " + zero)
+			d.WriteString("M" + permille(b.x.percent(p.Time)) + " " + zero)
 		case p.Value.Num <= 0 && up:
 			d.WriteString("V" + zero)
 		}
@@ -375,7 +375,7 @@ func (b *chartBuilder) drawPrediction(out *panel, l *plotLine, t track, y valueS
 	a := align(t.values(), t.line.Predicted)
 	var ghost, departed strings.Builder
 	for i, p := range t.points {
-		from, to := permille(b.x.percent(p.T)), permille(b.x.percent(b.end(t.points, i)))
+		from, to := permille(b.x.percent(p.Time)), permille(b.x.percent(b.end(t.points, i)))
 		level := px(y.y(p.Value.Num))
 		switch {
 		case a.match[i] < 0:
@@ -417,7 +417,7 @@ func (b *chartBuilder) departures(out *panel, t track, a alignment, y valueScale
 		}
 		if extra++; notes < maxNotes {
 			notes++
-			b.note(out, p.T, y.y(p.Value.Num), p.Value.String()+", not predicted", "departed")
+			b.note(out, p.Time, y.y(p.Value.Num), p.Value.String()+", not predicted", "departed")
 		}
 	}
 	for i := 0; i < len(a.missing) && notes < maxNotes; notes++ {
@@ -428,7 +428,7 @@ func (b *chartBuilder) departures(out *panel, t track, a alignment, y valueScale
 		}
 		when := b.x.in.To
 		if first.after < len(t.points) {
-			when = t.points[first.after].T
+			when = t.points[first.after].Time
 		}
 		b.note(out, when, y.y(skipped[0]), sequence(skipped)+" predicted, not seen", "missing")
 	}
@@ -487,7 +487,7 @@ func (b *chartBuilder) above(points []series.Point, lim float64, y valueScale) s
 	var d strings.Builder
 	for i, p := range points {
 		if p.Value.Num > lim {
-			fmt.Fprintf(&d, "M%s %sV%sH%sV%sZ", permille(b.x.percent(p.T)), px(y.y(lim)), px(y.y(p.Value.Num)),
+			fmt.Fprintf(&d, "M%s %sV%sH%sV%sZ", permille(b.x.percent(p.Time)), px(y.y(lim)), px(y.y(p.Value.Num)),
 				permille(b.x.percent(b.end(points, i))), px(y.y(lim)))
 		}
 	}
@@ -497,7 +497,7 @@ func (b *chartBuilder) above(points []series.Point, lim float64, y valueScale) s
 // worst marks the worst value of a broken guard where it was reached.
 func (b *chartBuilder) worst(out *panel, g judge.Guard, y valueScale) {
 	for _, r := range b.run.Verdict.Guards {
-		if r.ID != g.ID || r.Status != judge.Broken || r.Worst == nil || r.AtSec == nil {
+		if r.ID != g.ID || r.Status != judge.StatusBroken || r.Worst == nil || r.AtSec == nil {
 			continue
 		}
 		if t, ok := b.inWindow(*r.AtSec); ok {
@@ -526,7 +526,7 @@ func (b *chartBuilder) gaps(out *panel, t track) {
 func (b *chartBuilder) strip(t track) laneRow {
 	r := laneRow{Class: "strip", Label: t.line.Label, Over: true, Width: 100}
 	for i, p := range t.points {
-		r.Bars = append(r.Bars, b.x.bar(p.T, b.end(t.points, i), p.Value.String()))
+		r.Bars = append(r.Bars, b.x.bar(p.Time, b.end(t.points, i), p.Value.String()))
 	}
 	return r
 }

@@ -32,15 +32,15 @@ func (p *Printer) Text(lead, text string) {
 	p.t.paragraph(lead, text)
 }
 
-// List writes rows in columns.
-func (p *Printer) List(rows ...[]string) {
+// PrintColumns writes rows in columns.
+func (p *Printer) PrintColumns(rows ...[]string) {
 	if len(rows) > 0 {
-		p.Table(make([]string, len(rows[0])), rows...)
+		p.PrintTable(make([]string, len(rows[0])), rows...)
 	}
 }
 
-// Table writes rows below column headings.
-func (p *Printer) Table(heads []string, rows ...[]string) {
+// PrintTable writes rows below column headings.
+func (p *Printer) PrintTable(heads []string, rows ...[]string) {
 	tab := &table{}
 	for _, head := range heads {
 		tab.columns = append(tab.columns, column{head: sanitize(head)})

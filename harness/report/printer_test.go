@@ -15,8 +15,8 @@ func TestPagesFitTheirTerminal(t *testing.T) {
 		var out strings.Builder
 		page := report.NewPrinter(&out, width)
 		page.Text("lead: ", sentence)
-		page.Table([]string{"NAME", "NUMBER", "MEANING"}, []string{name, "5", sentence}, []string{"x", "12", "short"})
-		page.List([]string{name, sentence})
+		page.PrintTable([]string{"NAME", "NUMBER", "MEANING"}, []string{name, "5", sentence}, []string{"x", "12", "short"})
+		page.PrintColumns([]string{name, sentence})
 		if err := page.Err(); err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func TestPagesShowControlCharacters(t *testing.T) {
 	var out strings.Builder
 	page := report.NewPrinter(&out, 80)
 	page.Text("", evil)
-	page.Table([]string{"A", "B"}, []string{evil, "x"})
+	page.PrintTable([]string{"A", "B"}, []string{evil, "x"})
 	if got := out.String(); strings.ContainsAny(got, "\x1b\x07\u202e") || strings.Count(got, `\x1b[31mred\a\u202e`) != 2 {
 		t.Errorf("%q", got)
 	}

@@ -22,7 +22,7 @@ type RunData struct {
 	// Changed lists the parameters that differ from their defaults, as NAME=VALUE.
 	Changed    []string
 	Prediction judge.Prediction
-	Set        *series.Set
+	SeriesSet  *series.Set
 	// Course caches the result of Sparkline, so that the caller can release SeriesSet.
 	Course string
 	// DecisiveParams optionally queries the model for the parameters that flip a guard's result.
@@ -83,8 +83,8 @@ func versions(v judge.Verdict) []string {
 	out := make([]string, len(v.Components))
 	for i, c := range v.Components {
 		out[i] = c.Name + " " + c.Version
-		if c.Base != "" {
-			out[i] += " (based on " + c.Base + ")"
+		if c.BaseRelease != "" {
+			out[i] += " (based on " + c.BaseRelease + ")"
 		}
 	}
 	return out

@@ -23,19 +23,23 @@ func TestGuardLabelShowsPrediction(t *testing.T) {
 		guard judge.GuardResult
 		want  string
 	}{
-		"held":              {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1)}, "HELD"},
-		"held as predicted": {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1), Expected: ptr(1)}, "HELD"},
-		"predicted to break": {judge.GuardResult{Status: judge.Held, Limit: 1.5, Worst: ptr(1), Expected: ptr(20)},
+		"held":              {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: ptr(1)}, "HELD"},
+		"held as predicted": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: ptr(1), Expected: ptr(1)}, "HELD"},
+		"predicted to break": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: ptr(1), Expected: ptr(20)},
 			"HELD (predicted to break)"},
-		"no prediction": {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(20)}, "BROKEN"},
-		"as predicted":  {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(20), Expected: ptr(20)}, "BROKEN (as predicted)"},
-		"equal but for digits": {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(6.666666666666667),
+		"no prediction": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(20)}, "BROKEN"},
+		"as predicted": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(20), Expected: ptr(20)},
+			"BROKEN (as predicted)"},
+		"equal but for digits": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(6.666666666666667),
 			Expected: ptr(20.0 / 3)},
 			"BROKEN (as predicted)"},
-		"worse":          {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(21), Expected: ptr(20)}, "BROKEN (worse than predicted)"},
-		"milder":         {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(2), Expected: ptr(20)}, "BROKEN (milder than predicted)"},
-		"predicted safe": {judge.GuardResult{Status: judge.Broken, Limit: 1.5, Worst: ptr(2), Expected: ptr(1)}, "BROKEN (predicted safe)"},
-		"nothing seen":   {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, Expected: ptr(20)}, "INCONCLUSIVE"},
+		"worse": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(21), Expected: ptr(20)},
+			"BROKEN (worse than predicted)"},
+		"milder": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(2), Expected: ptr(20)},
+			"BROKEN (milder than predicted)"},
+		"predicted safe": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(2), Expected: ptr(1)},
+			"BROKEN (predicted safe)"},
+		"nothing seen": {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, Expected: ptr(20)}, "INCONCLUSIVE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := guardWord(c.guard); got != c.want {
@@ -46,7 +50,7 @@ func TestGuardLabelShowsPrediction(t *testing.T) {
 }
 
 func TestRunSentenceForEachOutcome(t *testing.T) {
-	noClaim := judge.Verdict{Outcome: judge.Undecided, Reasons: []string{"the prediction makes no claim"}}
+	noClaim := judge.Verdict{Outcome: judge.OutcomeInconclusive, Reasons: []string{"the prediction makes no claim"}}
 	for name, c := range map[string]struct {
 		verdict judge.Verdict
 		want    string
@@ -71,7 +75,7 @@ func TestRunSentenceForEachOutcome(t *testing.T) {
 
 func TestHeadlinePrefersUnpredictedGuard(t *testing.T) {
 	guard := func(id string, expected, worst float64) judge.GuardResult {
-		return judge.GuardResult{ID: id, Limit: 1, Expected: &expected, Worst: &worst, AboveSec: 2, Status: judge.Broken}
+		return judge.GuardResult{ID: id, Limit: 1, Expected: &expected, Worst: &worst, AboveSec: 2, Status: judge.StatusBroken}
 	}
 	foreseen, worse := guard("overload", 20, 20), guard("errors", 0, 35)
 	for name, c := range map[string]struct {
@@ -163,11 +167,11 @@ func TestOutcomeOfSeveralRuns(t *testing.T) {
 		runs []judge.Outcome
 		want judge.Outcome
 	}{
-		"no run is never green":       {nil, judge.Undecided},
+		"no run is never green":       {nil, judge.OutcomeInconclusive},
 		"all pass":                    {[]judge.Outcome{judge.Pass, judge.Pass}, judge.Pass},
-		"one undecided":               {[]judge.Outcome{judge.Pass, judge.Undecided}, judge.Undecided},
-		"invalid outranks undecided":  {[]judge.Outcome{judge.Undecided, judge.Invalid, judge.Pass}, judge.Invalid},
-		"failure outranks everything": {[]judge.Outcome{judge.Invalid, judge.Fail, judge.Undecided}, judge.Fail},
+		"one undecided":               {[]judge.Outcome{judge.Pass, judge.OutcomeInconclusive}, judge.OutcomeInconclusive},
+		"invalid outranks undecided":  {[]judge.Outcome{judge.OutcomeInconclusive, judge.Invalid, judge.Pass}, judge.Invalid},
+		"failure outranks everything": {[]judge.Outcome{judge.Invalid, judge.Fail, judge.OutcomeInconclusive}, judge.Fail},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var vs []judge.Verdict
@@ -256,7 +260,8 @@ func TestJSONHasNoNullLists(t *testing.T) {
 }
 
 func TestJUnitNeverTurnsGreenSilently(t *testing.T) {
-	reported, noClaim := failing(t).Verdict, judge.Verdict{Outcome: judge.Undecided, Reasons: []string{"the prediction makes no claim"}}
+	reported, noClaim := failing(t).Verdict,
+		judge.Verdict{Outcome: judge.OutcomeInconclusive, Reasons: []string{"the prediction makes no claim"}}
 	reported.Gate, reported.Outcome = judge.Gate{Claims: "report", Guards: "report"}, judge.Pass
 	for name, c := range map[string]struct {
 		verdict                 judge.Verdict
@@ -437,7 +442,7 @@ func TestEndLabelsDoNotOverlap(t *testing.T) {
 func TestEveryFormatShowsSourceEdits(t *testing.T) {
 	r := passing(t)
 	r.Verdict.Components = append(r.Verdict.Components,
-		recording.Component{Name: "istiod", Version: "../fork", Base: "1.28.0", Edits: []string{"push debounce 1s"}})
+		recording.Component{Name: "istiod", Version: "../fork", BaseRelease: "1.28.0", Edits: []string{"push debounce 1s"}})
 	for name, render := range map[string]func(*bytes.Buffer) error{
 		"text":     func(b *bytes.Buffer) error { return Text(b, []RunData{r}, TextOptions{}) },
 		"json":     func(b *bytes.Buffer) error { return JSON(b, r.Verdict) },

@@ -73,17 +73,17 @@ func SARIF(w io.Writer, r *findings.Report) error {
 	driver := sarifDriver{Name: "reckon", Rules: []sarifRule{}}
 	results := []sarifResult{}
 	for _, a := range findings.GroupByLine(r.Findings) {
-		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == a.Rule })
+		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == a.RuleID })
 		if rule < 0 {
 			rule = len(driver.Rules)
-			driver.Rules = append(driver.Rules, sarifRule{a.Rule, sarifText{"Unsafe when " + a.Findings[0].When}})
+			driver.Rules = append(driver.Rules, sarifRule{a.RuleID, sarifText{"Unsafe when " + a.Findings[0].TriggerEvent}})
 		}
 		level := "error"
-		if a.Rule == findings.Unchecked {
+		if a.RuleID == findings.RuleIDUnchecked {
 			level = "warning"
 		}
 		results = append(results, sarifResult{
-			RuleID: a.Rule, RuleIndex: rule, Level: level, Message: sarifText{sanitize(alertMessage(a))},
+			RuleID: a.RuleID, RuleIndex: rule, Level: level, Message: sarifText{sanitize(alertMessage(a))},
 			Locations: []sarifLocation{{sarifPhysical{sarifArtifact{(&url.URL{Path: filepath.ToSlash(a.FixLocation.File)}).String()},
 				sarifRegion{a.FixLocation.Line}}}},
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},

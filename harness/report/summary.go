@@ -10,7 +10,7 @@ import (
 
 // Summary holds the two headline results of a run: whether the controller behaved as predicted, and
 // whether that was safe. They are separate because a run can be "as predicted, unsafe".
-type Summary struct{ Predicted, Safe string }
+type Summary struct{ Predicted, SafetyLabel string }
 
 // Labels of a Summary, in addition to the outcomes invalid and inconclusive. Safe is "" if it is
 // unknown.
@@ -22,9 +22,9 @@ const (
 	unsafe      = "unsafe"
 )
 
-// predictionLabels returns the values of Summary.PredictionLabel, worst first.
+// predictionLabels returns the values of Summary.Predicted, worst first.
 func predictionLabels() []string {
-	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.Undecided), predicted}
+	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.OutcomeInconclusive), predicted}
 }
 
 // Summarize derives Predicted from a run's claims and Safe from its guards. An invalid run has
@@ -34,57 +34,57 @@ func Summarize(v judge.Verdict) Summary {
 	claims, guards := tallyClaims(v), tallyGuards(v)
 	out := Summary{Predicted: predicted}
 	switch {
-	case v.Stopped:
+	case v.StoppedDeliberately:
 		out.Predicted = stopped
 	case v.Outcome == judge.Invalid:
 		return Summary{Predicted: string(judge.Invalid)}
-	case v.Outcome == judge.Undecided:
-		out.Predicted = string(judge.Undecided)
+	case v.Outcome == judge.OutcomeInconclusive:
+		out.Predicted = string(judge.OutcomeInconclusive)
 	case claims.broken > 0, slices.ContainsFunc(v.Guards, brokeUnexpectedly), v.Outcome == judge.Fail && guards.broken == 0:
 		out.Predicted = unpredicted
 	case claims.unclear > 0:
-		out.Predicted = string(judge.Undecided)
+		out.Predicted = string(judge.OutcomeInconclusive)
 	}
 	switch {
 	case guards.broken > 0:
-		out.Safe = unsafe
-	case guards.all > 0 && guards.unclear == 0 && v.Outcome != judge.Undecided && !v.Stopped:
-		out.Safe = safe
+		out.SafetyLabel = unsafe
+	case guards.all > 0 && guards.unclear == 0 && v.Outcome != judge.OutcomeInconclusive && !v.StoppedDeliberately:
+		out.SafetyLabel = safe
 	}
 	return out
 }
 
 // brokeUnexpectedly reports whether g broke although the model predicted a value within its limit.
 func brokeUnexpectedly(g judge.GuardResult) bool {
-	return g.Status == judge.Broken && g.Expected != nil && *g.Expected <= g.Limit
+	return g.Status == judge.StatusBroken && g.Expected != nil && *g.Expected <= g.Limit
 }
 
 // String returns the labels in upper case: "AS PREDICTED, UNSAFE".
-func (a Summary) String() string { return strings.ToUpper(a.Plain()) }
+func (a Summary) String() string { return strings.ToUpper(a.PlainText()) }
 
-// Plain returns the labels in lower case.
-func (a Summary) Plain() string { return strings.Join(a.words(), ", ") }
+// PlainText returns the labels in lower case.
+func (a Summary) PlainText() string { return strings.Join(a.words(), ", ") }
 
 // words returns the non-empty labels.
 func (a Summary) words() []string {
-	if a.Safe == "" {
+	if a.SafetyLabel == "" {
 		return []string{a.Predicted}
 	}
-	return []string{a.Predicted, a.Safe}
+	return []string{a.Predicted, a.SafetyLabel}
 }
 
 // combineSummaries returns the worst of each label. The result is safe only if all runs are.
 func combineSummaries(of []Summary) Summary {
 	if len(of) == 0 {
-		return Summary{Predicted: string(judge.Undecided)}
+		return Summary{Predicted: string(judge.OutcomeInconclusive)}
 	}
 	out := of[0]
 	for _, a := range of[1:] {
 		if slices.Index(predictionLabels(), a.Predicted) < slices.Index(predictionLabels(), out.Predicted) {
 			out.Predicted = a.Predicted
 		}
-		if a.Safe == unsafe || out.Safe == safe {
-			out.Safe = a.Safe
+		if a.SafetyLabel == unsafe || out.SafetyLabel == safe {
+			out.SafetyLabel = a.SafetyLabel
 		}
 	}
 	return out
@@ -98,8 +98,8 @@ func summarizeAll(vs []judge.Verdict) []Summary {
 	return out
 }
 
-// Totals counts runs by result: "3 runs as predicted, 2 of them unsafe".
-func Totals(vs []judge.Verdict) string {
+// FormatTotals counts runs by result: "3 runs as predicted, 2 of them unsafe".
+func FormatTotals(vs []judge.Verdict) string {
 	first, second := totals("run", summarizeAll(vs))
 	return first + second
 }
@@ -122,14 +122,16 @@ func totals(noun string, of []Summary) (first, second string) {
 // safetyTotals formats the safety counts. If some runs are safe and the rest are unknown, it gives
 // both numbers, because the rest may be unsafe.
 func safetyTotals(of []Summary, lead, them string) string {
-	is := func(word string) int { return countSummaries(of, func(a Summary) bool { return a.Safe == word }) }
+	is := func(word string) int {
+		return countSummaries(of, func(a Summary) bool { return a.SafetyLabel == word })
+	}
 	switch bad, good := is(unsafe), is(safe); {
 	case len(of) == 0, bad+good == 0:
 		return ""
 	case len(of) == 1:
-		return lead + of[0].Safe
+		return lead + of[0].SafetyLabel
 	case bad == len(of) || good == len(of):
-		return lead + "all " + of[0].Safe
+		return lead + "all " + of[0].SafetyLabel
 	case bad > 0:
 		return fmt.Sprintf("%s%d of %s unsafe", lead, bad, them)
 	default:

@@ -21,7 +21,7 @@ func verdictOf(o judge.Outcome, claims, guards []judge.Status) judge.Verdict {
 
 func TestSummarize(t *testing.T) {
 	type all = []judge.Status
-	const held, broken, unclear = judge.Held, judge.Broken, judge.Inconclusive
+	const held, broken, unclear = judge.StatusHeld, judge.StatusBroken, judge.Inconclusive
 	for name, c := range map[string]struct {
 		outcome        judge.Outcome
 		claims, guards all
@@ -33,8 +33,8 @@ func TestSummarize(t *testing.T) {
 		"without guards nothing is safe":         {judge.Pass, all{held}, nil, "AS PREDICTED"},
 		"a broken claim":                         {judge.Fail, all{held, broken}, all{held}, "NOT AS PREDICTED, SAFE"},
 		"a broken claim that is reported only":   {judge.Pass, all{broken}, all{held}, "NOT AS PREDICTED, SAFE"},
-		"a claim that nobody can tell":           {judge.Undecided, all{held, unclear}, all{held}, "INCONCLUSIVE"},
-		"inconclusive, and seen to be unsafe":    {judge.Undecided, all{unclear}, all{broken}, "INCONCLUSIVE, UNSAFE"},
+		"a claim that nobody can tell":           {judge.OutcomeInconclusive, all{held, unclear}, all{held}, "INCONCLUSIVE"},
+		"inconclusive, and seen to be unsafe":    {judge.OutcomeInconclusive, all{unclear}, all{broken}, "INCONCLUSIVE, UNSAFE"},
 		"a guard that nobody can tell":           {judge.Fail, all{broken}, all{held, unclear}, "NOT AS PREDICTED"},
 		"unsafe fails it, and a claim is untold": {judge.Fail, all{unclear}, all{broken}, "INCONCLUSIVE, UNSAFE"},
 		"invalid says nothing else":              {judge.Invalid, all{broken}, all{broken}, "INVALID"},
@@ -55,12 +55,13 @@ func TestSummarizeStoppedAndMispredictedRuns(t *testing.T) {
 		verdict judge.Verdict
 		story   string
 	}{
-		"STOPPED": {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Held, 1, 1)}, "stopped deliberately"},
-		"STOPPED, UNSAFE": {judge.Verdict{Outcome: judge.Invalid, Stopped: true, Guards: guard(judge.Broken, 2, 2)},
+		"STOPPED": {judge.Verdict{Outcome: judge.Invalid, StoppedDeliberately: true, Guards: guard(judge.StatusHeld, 1, 1)},
 			"stopped deliberately"},
-		"NOT AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 1, 2)},
+		"STOPPED, UNSAFE": {judge.Verdict{Outcome: judge.Invalid, StoppedDeliberately: true, Guards: guard(judge.StatusBroken, 2, 2)},
+			"stopped deliberately"},
+		"NOT AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.StatusBroken, 1, 2)},
 			"although the model predicted it safe"},
-		"AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.Broken, 2, 2)},
+		"AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.StatusBroken, 2, 2)},
 			"what the model predicts is unsafe"},
 	} {
 		if got := Summarize(c.verdict).String(); got != want || !strings.Contains(runSentence(c.verdict), c.story) {
@@ -71,10 +72,10 @@ func TestSummarizeStoppedAndMispredictedRuns(t *testing.T) {
 
 func TestTotalsCountPredictionAndSafety(t *testing.T) {
 	run := func(o judge.Outcome, guards ...judge.Status) judge.Verdict {
-		return verdictOf(o, []judge.Status{judge.Held}, guards)
+		return verdictOf(o, []judge.Status{judge.StatusHeld}, guards)
 	}
-	good, bad, unguarded := run(judge.Pass, judge.Held), run(judge.Pass, judge.Broken), run(judge.Pass)
-	wrong := verdictOf(judge.Fail, []judge.Status{judge.Broken}, nil)
+	good, bad, unguarded := run(judge.Pass, judge.StatusHeld), run(judge.Pass, judge.StatusBroken), run(judge.Pass)
+	wrong := verdictOf(judge.Fail, []judge.Status{judge.StatusBroken}, nil)
 	for want, c := range map[string]struct {
 		of      []judge.Verdict
 		missing int
@@ -86,9 +87,9 @@ func TestTotalsCountPredictionAndSafety(t *testing.T) {
 		"1 run as predicted, unsafe":            {of: []judge.Verdict{bad}},
 		"2 runs as predicted":                   {of: []judge.Verdict{unguarded, unguarded}},
 		"3 runs as predicted, 1 of them safe, 2 not told": {of: []judge.Verdict{unguarded, good, unguarded}},
-		"1 run invalid": {of: []judge.Verdict{run(judge.Invalid, judge.Broken)}},
+		"1 run invalid": {of: []judge.Verdict{run(judge.Invalid, judge.StatusBroken)}},
 		"4 runs: 1 not as predicted, 1 inconclusive, 2 as predicted; 1 of the 4 unsafe": {of: []judge.Verdict{good,
-			bad, run(judge.Undecided), wrong}},
+			bad, run(judge.OutcomeInconclusive), wrong}},
 		"NOT DONE  2 of 3 runs without a verdict; 1 run as predicted, safe": {of: []judge.Verdict{good}, missing: 2},
 		"NOT DONE  1 of 1 run without a verdict":                            {missing: 1},
 	} {
@@ -107,7 +108,7 @@ func TestTotalsCountPredictionAndSafety(t *testing.T) {
 // Prediction and safety must stay distinguishable, with or without colour.
 func TestSummaryLabelsHaveSeparateColors(t *testing.T) {
 	var b strings.Builder
-	if err := PrintTotals(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.Held}, []judge.Status{judge.Broken})},
+	if err := PrintTotals(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.StatusHeld}, []judge.Status{judge.StatusBroken})},
 		0, TextOptions{Color: true}); err != nil {
 		t.Fatal(err)
 	}

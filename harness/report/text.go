@@ -79,7 +79,7 @@ func PrintTotals(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) er
 func (t *textWriter) totals(noun string, of []Summary) {
 	first, second := totals(noun, of)
 	all := combineSummaries(of)
-	t.print("%s%s", t.colored(strings.ToUpper(all.Predicted), first), t.colored(strings.ToUpper(all.Safe), second))
+	t.print("%s%s", t.colored(strings.ToUpper(all.Predicted), first), t.colored(strings.ToUpper(all.SafetyLabel), second))
 }
 
 // needsAttention reports whether the run did not pass or has a broken guard.
@@ -96,7 +96,7 @@ func (t *textWriter) summary(rs []RunData) {
 	}
 	for _, r := range rs {
 		a := Summarize(r.Verdict)
-		row := []string{strings.ToUpper(a.Predicted), strings.ToUpper(cmp.Or(a.Safe, "-")), r.Verdict.Cell, headline(r.Verdict)}
+		row := []string{strings.ToUpper(a.Predicted), strings.ToUpper(cmp.Or(a.SafetyLabel, "-")), r.Verdict.Cell, headline(r.Verdict)}
 		if repeated {
 			row = slices.Insert(row, 3, strconv.Itoa(r.Verdict.Repetition))
 		}
@@ -160,7 +160,7 @@ func (t *textWriter) colored(result, text string) string {
 	}
 	code := "33"
 	switch strings.ToLower(result) {
-	case predicted, safe, string(judge.Held):
+	case predicted, safe, string(judge.StatusHeld):
 		code = "32"
 	case unpredicted, unsafe:
 		code = "31"
@@ -181,7 +181,7 @@ func (t *textWriter) printSummary(a Summary) int {
 		}
 		t.print("%s", t.colored(word, strings.ToUpper(word)))
 	}
-	return utf8.RuneCountInString(a.Plain())
+	return utf8.RuneCountInString(a.PlainText())
 }
 
 func (t *textWriter) run(r RunData) {
@@ -212,7 +212,7 @@ func (t *textWriter) run(r RunData) {
 	if !t.many {
 		t.paragraph(indent+"fidelity  ", fidelity(v))
 	}
-	t.print("%srecorded  %s, %s\n", indent, count(int(v.Facts), "fact"), secs(v.LastedSec))
+	t.print("%srecorded  %s, %s\n", indent, count(int(v.Facts), "fact"), secs(v.DurationSec))
 }
 
 // headline writes the summary labels and a title.
@@ -295,7 +295,7 @@ func (t *textWriter) reasons(v judge.Verdict) {
 // versions that decided it.
 func (t *textWriter) evidence(v judge.Verdict) {
 	for _, c := range v.Claims {
-		if c.Status == judge.Held {
+		if c.Status == judge.StatusHeld {
 			continue
 		}
 		t.print("\n")
@@ -303,7 +303,7 @@ func (t *textWriter) evidence(v judge.Verdict) {
 		t.evidenceFields(c.Why, c.AtSec, c.Objects, c.Basis, c.Samples)
 	}
 	for _, g := range v.Guards {
-		if g.Status == judge.Held {
+		if g.Status == judge.StatusHeld {
 			continue
 		}
 		t.print("\n")

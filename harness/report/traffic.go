@@ -44,7 +44,7 @@ func periodTable(m judge.MeasureResult) judge.Table {
 	}
 	t.Head = append(t.Head, "p50 / p90 / p99 / max, ms")
 	for _, p := range m.Periods {
-		row := []string{withNote(p.Name, p.Note), secs(p.Seconds), grouped(p.Due), grouped(p.Served), failures(p)}
+		row := []string{withNote(p.Name, p.Note), secs(p.Seconds), grouped(p.ScheduledRequests), grouped(p.Served), failures(p)}
 		for _, version := range versions {
 			row = append(row, shareOf(p, version))
 		}
@@ -84,7 +84,7 @@ func failures(p judge.PeriodResult) string {
 func causes(counts []series.CauseCount) string {
 	out := make([]string, len(counts))
 	for i, c := range counts {
-		out[i] = string(c.Cause) + " " + grouped(c.N)
+		out[i] = string(c.Cause) + " " + grouped(c.Count)
 	}
 	return strings.Join(out, ", ")
 }
@@ -100,10 +100,10 @@ func shareOf(p judge.PeriodResult, version string) string {
 
 // estimate formats a share with its confidence interval: "20.1 % (18.9 to 21.3)".
 func estimate(e *judge.ShareEstimate) string {
-	if e == nil || e.N == 0 {
+	if e == nil || e.TotalRequests == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%s %% (%s to %s)", decimals(e.Percent), decimals(e.Low), decimals(e.High))
+	return fmt.Sprintf("%s %% (%s to %s)", decimals(e.Percent), decimals(e.LowerPercent), decimals(e.UpperPercent))
 }
 
 // decimals formats a value that is already rounded to two decimals.
@@ -125,7 +125,7 @@ func podTable(m judge.MeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "busiest pods"), Head: []string{"period", "pod", "version", "requests", "per second"}}
 	for _, p := range m.Periods {
 		for _, pod := range p.Pods {
-			t.Rows = append(t.Rows, []string{p.Name, pod.Pod, pod.Version, grouped(pod.N), decimals(pod.PerSecond)})
+			t.Rows = append(t.Rows, []string{p.Name, pod.Pod, pod.Version, grouped(pod.RequestsServed), decimals(pod.PerSecond)})
 		}
 	}
 	return t
@@ -135,9 +135,9 @@ func delayTable(m judge.MeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "delays"),
 		Head: []string{"delay", "changes", "measured", "min", "median", "max", "too long by up to"}}
 	for _, d := range m.Delays {
-		row := []string{withNote(d.Name, d.Note), strconv.Itoa(d.Changes), strconv.Itoa(d.N)}
-		for _, s := range []float64{d.Min, d.Median, d.Max, d.Error} {
-			if d.N == 0 {
+		row := []string{withNote(d.Name, d.Note), strconv.Itoa(d.WeightChanges), strconv.Itoa(d.MeasuredChanges)}
+		for _, s := range []float64{d.Min, d.Median, d.Max, d.MaxOverestimateSec} {
+			if d.MeasuredChanges == 0 {
 				row = append(row, "-")
 				continue
 			}
@@ -160,21 +160,22 @@ func disagreementTable(v judge.Verdict) judge.Table {
 }
 
 func disagreementRow(d judge.Disagreement) []string {
-	lasted, cause := secs(d.ForSec), d.Cause
+	lasted, cause := secs(d.DurationSec), d.Cause
 	if d.Ongoing {
 		lasted += ", to the end"
 	}
 	if !d.Explained {
 		cause = strings.ToUpper(cause)
 	}
-	return []string{secs(d.FromSec), lasted, weight(d.Status), weight(d.Stored), delivered(d), estimate(d.Served), cause}
+	return []string{secs(d.FromSec), lasted, weight(d.RolloutStatusWeight), weight(d.VirtualServiceWeight),
+		delivered(d), estimate(d.ServedShare), cause}
 }
 
 // delivered formats the delivered weight, and adds the intended share if it differs.
 func delivered(d judge.Disagreement) string {
-	text := weight(d.Delivered)
-	if d.Intended != nil && (d.Delivered == nil || *d.Intended != *d.Delivered) {
-		text += " (meant: " + weight(d.Intended) + ")"
+	text := weight(d.DeliveredWeight)
+	if d.IntendedWeight != nil && (d.DeliveredWeight == nil || *d.IntendedWeight != *d.DeliveredWeight) {
+		text += " (meant: " + weight(d.IntendedWeight) + ")"
 	}
 	return text
 }

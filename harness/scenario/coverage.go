@@ -25,7 +25,7 @@ func Predict(s Scenario, params any, in Input) (judge.Prediction, error) {
 	for component, versions := range s.Releases(params) {
 		used.Add(component, versions...)
 	}
-	out.Notes = slices.Concat(used.Notes(), out.Notes)
+	out.Notes = slices.Concat(used.CoverageNotes(), out.Notes)
 	return out, nil
 }
 
@@ -42,9 +42,9 @@ func (s VersionSet) Add(component string, versions ...string) {
 	}
 }
 
-// Notes returns a note for each version whose source was not compared with a model, and for
+// CoverageNotes returns a note for each version whose source was not compared with a model, and for
 // rules that no run has confirmed.
-func (s VersionSet) Notes() []string {
+func (s VersionSet) CoverageNotes() []string {
 	var out []string
 	for _, component := range slices.Sorted(maps.Keys(s)) {
 		for _, version := range s[component] {
@@ -68,12 +68,12 @@ func uncomparedNote(component, version string) string {
 		rules, read = rollouts.RulesFor(version)
 		name, nearest = "Argo Rollouts", "the nearest release line, "+string(rules.Group)
 	case Kubernetes:
-		_, read = k8sversion.FindGroup(version)
+		_, read = k8sversion.FindReleaseGroup(version)
 		name = "Kubernetes"
 	case ControllerManager:
-		_, read = k8sversion.FindGroup(version)
+		_, read = k8sversion.FindReleaseGroup(version)
 	case Istiod:
-		read, nearest = connmodel.IsReviewedVersion(version), "the nearest modelled source, "+connmodel.Source
+		read, nearest = connmodel.IsReviewedVersion(version), "the nearest modelled source, "+connmodel.ModelledIstioVersion
 	}
 	if read {
 		return ""
@@ -83,8 +83,8 @@ func uncomparedNote(component, version string) string {
 
 // UnconfirmedNote returns a note if no run has confirmed the rules for a version, and "" otherwise.
 func UnconfirmedNote(component, version string) string {
-	if component != Kubernetes && component != ControllerManager || k8sversion.IsConfirmed(version) {
+	if component != Kubernetes && component != ControllerManager || k8sversion.IsConfirmedByRuns(version) {
 		return ""
 	}
-	return k8sversion.Unconfirmed
+	return k8sversion.UnconfirmedRulesNote
 }

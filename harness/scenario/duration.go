@@ -9,8 +9,8 @@ import (
 // Duration is a time.Duration that is encoded as a string with a unit, such as "1s".
 type Duration time.Duration
 
-// Std converts d to a time.Duration.
-func (d Duration) Std() time.Duration { return time.Duration(d) }
+// AsTimeDuration converts d to a time.Duration.
+func (d Duration) AsTimeDuration() time.Duration { return time.Duration(d) }
 
 // String formats d as time.Duration does.
 func (d Duration) String() string { return time.Duration(d).String() }

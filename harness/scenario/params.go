@@ -150,7 +150,7 @@ func checkField(f reflect.StructField, v reflect.Value) error {
 	}
 	if enum := f.Tag.Get("enum"); enum != "" && !slices.Contains(strings.Split(enum, ","), v.String()) {
 		return NewFieldError(name, "%q is unknown, expected %s%s", v.String(), bounds(f),
-			suggest.Hint(v.String(), strings.Split(enum, ",")))
+			suggest.DidYouMean(v.String(), strings.Split(enum, ",")))
 	}
 	return nil
 }

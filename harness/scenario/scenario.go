@@ -17,7 +17,7 @@ const (
 	// Kubernetes version; see ControllerManagerVersion.
 	ControllerManager = component.ControllerManager
 	ArgoRollouts      = "argo-rollouts"
-	// Istiod runs if a scenario routes requests to real pods, or needs cluster.ScriptedMesh.
+	// Istiod runs if a scenario routes requests to real pods, or needs cluster.CapabilityScriptedMesh.
 	Istiod = "istiod"
 )
 

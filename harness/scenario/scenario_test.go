@@ -159,7 +159,7 @@ func TestDuration(t *testing.T) {
 			}
 			continue
 		}
-		if err != nil || got.Std() != c.want {
+		if err != nil || got.AsTimeDuration() != c.want {
 			t.Errorf("%s: %s, error %v", text, got, err)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // unsafe. now is the prediction for the unchanged parameters. It skips invalid values. It also
 // skips values that turn more moves into no-ops, because skipping a move does not make it safe.
 func FindDecisiveParams(s Scenario, params any, in Input, now judge.Prediction) []judge.DecisiveParam {
-	tried := Variants(s.Defaults(), params)
+	tried := SingleParamVariants(s.Defaults(), params)
 	found := make([][]judge.DecisiveParam, len(tried))
 	var all sync.WaitGroup
 	for i, v := range tried {
@@ -61,16 +61,16 @@ func (v Variant) flippedGuards(now, then []judge.Guard) []judge.DecisiveParam {
 		worst := *then[i].Expected
 		if safe := worst <= then[i].Limit; safe != (*g.Expected <= g.Limit) {
 			out = append(out, judge.DecisiveParam{Guard: g.ID, Param: v.Name, Current: v.OldValue,
-				Alternative: v.NewValue, Worst: worst, Safe: safe})
+				Alternative: v.NewValue, Worst: worst, SafeWithAlternative: safe})
 		}
 	}
 	return out
 }
 
-// Variants returns copies of params that each differ in one parameter. It does not vary derived
+// SingleParamVariants returns copies of params that each differ in one parameter. It does not vary derived
 // fields. It also keeps fields tagged "asked", such as the list of moves, because they define what
 // is being tested.
-func Variants(defaults, params any) []Variant {
+func SingleParamVariants(defaults, params any) []Variant {
 	value, defaultValue := reflect.Indirect(reflect.ValueOf(params)), reflect.Indirect(reflect.ValueOf(defaults))
 	var out []Variant
 	for _, f := range fields(value.Type()) {

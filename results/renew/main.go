@@ -69,8 +69,8 @@ func storeRun(to, from engine.RunDir) error {
 		return err
 	}
 	for _, file := range []string{engine.RecordingFile, engine.VerdictFile} {
-		text, err := os.ReadFile(from.File(file))
-		if err := errors.Join(err, os.WriteFile(to.File(file), text, 0o644)); err != nil {
+		text, err := os.ReadFile(from.FilePath(file))
+		if err := errors.Join(err, os.WriteFile(to.FilePath(file), text, 0o644)); err != nil {
 			return err
 		}
 	}
@@ -102,13 +102,13 @@ func resultKey(run engine.RunDir) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(run.File(engine.VerdictFile))
+	text, err := os.ReadFile(run.FilePath(engine.VerdictFile))
 	if err != nil {
 		return nil, err
 	}
 	var v judge.Verdict
 	if err := json.Unmarshal(text, &v); err != nil {
-		return nil, fmt.Errorf("%s: %w", run.File(engine.VerdictFile), err)
+		return nil, fmt.Errorf("%s: %w", run.FilePath(engine.VerdictFile), err)
 	}
 	claims, guards := slices.Clone(v.Claims), slices.Clone(v.Guards)
 	for i, c := range claims {

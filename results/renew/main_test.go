@@ -39,14 +39,14 @@ func TestRenewTakesWhatAnswersOtherwise(t *testing.T) {
 			committed := engine.RunDir(filepath.Join(to, "rollback-controls", name))
 			if c.committed != "" {
 				copyRun(t, c.committed, committed)
-				edit(t, committed.File(engine.VerdictFile), c.old, c.new)
+				edit(t, committed.FilePath(engine.VerdictFile), c.old, c.new)
 			}
-			before, _ := os.ReadFile(committed.File(engine.RecordingFile))
+			before, _ := os.ReadFile(committed.FilePath(engine.RecordingFile))
 			var out bytes.Buffer
 			if err := renew(&out, from, to); err != nil {
 				t.Fatal(err)
 			}
-			after, err := os.ReadFile(committed.File(engine.RecordingFile))
+			after, err := os.ReadFile(committed.FilePath(engine.RecordingFile))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -33,27 +33,27 @@ type covBandCheck struct {
 }
 
 func (b covBandCheck) Predicted() string { return b.predicted }
-func (b covBandCheck) Series() []string  { return []string{series.CoVName} }
+func (b covBandCheck) Series() []string  { return []string{series.ConnectionCoVSeries} }
 
 func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
-	cov, err := set.Get(series.CoVName)
+	cov, err := set.Get(series.ConnectionCoVSeries)
 	if err != nil {
 		return judge.Finding{}, err
 	}
 	bounds, err := b.bounds(set)
 	if err != nil {
-		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: err.Error()}, nil
+		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: err.Error()}, nil
 	}
-	f, peak := judge.Finding{Status: judge.Held, Samples: len(bounds)}, 0.0
+	f, peak := judge.Finding{Status: judge.StatusHeld, SampleCount: len(bounds)}, 0.0
 	for _, in := range bounds {
 		p, ok := cov.At(in.at)
 		if !ok {
-			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: fmt.Sprintf("nothing was read at %s", in.at)}, nil
+			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: fmt.Sprintf("nothing was read at %s", in.at)}, nil
 		}
 		peak = max(peak, p.Value.Num)
-		if ratio := p.Value.Num / 100; f.Status == judge.Held && (ratio < in.low || ratio > in.high) {
-			f.Status, f.At = judge.Broken, &in.at
-			f.Why = fmt.Sprintf("a CoV of %.1f %% where the model has %.1f to %.1f %%: are connection age and request limit those of the time, and is each 0 a pod that ran?",
+		if ratio := p.Value.Num / 100; f.Status == judge.StatusHeld && (ratio < in.low || ratio > in.high) {
+			f.Status, f.DecidedAt = judge.StatusBroken, &in.at
+			f.Reason = fmt.Sprintf("a CoV of %.1f %% where the model has %.1f to %.1f %%: are connection age and request limit those of the time, and is each 0 a pod that ran?",
 				p.Value.Num, 100*max(0, in.low), 100*in.high)
 		}
 	}
@@ -70,7 +70,7 @@ func maxRandomCoV(f connmodel.ProxyPool) float64 {
 // steadyStateBounds returns the bounds for the samples at which only random imbalance should
 // remain.
 func (f *GaugeData) steadyStateBounds(set *series.Set) ([]covBound, error) {
-	connected, err := set.Get(series.ConnectedName)
+	connected, err := set.Get(series.ConnectedProxiesSeries)
 	if err != nil {
 		return nil, err
 	}
@@ -90,14 +90,14 @@ func (f *GaugeData) simulatedBounds(*series.Set) ([]covBound, error) {
 	for i, at := range f.SampleTimes {
 		out[i] = covBound{at, math.Inf(1), 0}
 	}
-	for _, went := range f.eventTimeEstimates(func(r ReplicaSpan) bool { return r.To+1 < len(f.SampleTimes) }) {
-		for _, came := range f.eventTimeEstimates(func(r ReplicaSpan) bool { return r.From > 0 }) {
+	for _, went := range f.eventTimeEstimates(func(r ReplicaSpan) bool { return r.LastSampleIndex+1 < len(f.SampleTimes) }) {
+		for _, came := range f.eventTimeEstimates(func(r ReplicaSpan) bool { return r.FirstSampleIndex > 0 }) {
 			bands, err := connmodel.Simulate(context.Background(), f.plan(went, came), simulationRuns, 1)
 			if err != nil {
 				return nil, err
 			}
-			for i, b := range bands.Curve(connmodel.CoV) {
-				out[i].low, out[i].high = min(out[i].low, b.Mean-maxSigmas*b.SD), max(out[i].high, b.Mean+maxSigmas*b.SD)
+			for i, b := range bands.BandsOverTime(connmodel.CoV) {
+				out[i].low, out[i].high = min(out[i].low, b.Mean-maxSigmas*b.StdDev), max(out[i].high, b.Mean+maxSigmas*b.StdDev)
 			}
 		}
 	}
@@ -116,27 +116,30 @@ func (f *GaugeData) eventTimeEstimates(did func(ReplicaSpan) bool) []eventTimeEs
 		return []eventTimeEstimate{nil}
 	}
 	return []eventTimeEstimate{
-		func(reading int) time.Duration { return max(time.Millisecond, f.SampleTimes[reading-1]-f.Step) },
+		func(reading int) time.Duration {
+			return max(time.Millisecond, f.SampleTimes[reading-1]-f.SampleInterval)
+		},
 		func(reading int) time.Duration { return f.SampleTimes[reading-1] + time.Millisecond },
 		func(reading int) time.Duration { return f.SampleTimes[reading] - time.Millisecond },
-		func(reading int) time.Duration { return f.SampleTimes[reading] + f.Step },
+		func(reading int) time.Duration { return f.SampleTimes[reading] + f.SampleInterval },
 	}
 }
 
 func (f *GaugeData) plan(went, came eventTimeEstimate) connmodel.SimulationPlan {
 	out := connmodel.SimulationPlan{
-		Connections: f.First, Replicas: f.replicasAt(0), Lifetime: f.settings().Lifetime(),
-		RequestLimit: f.settings().EffectiveRequestLimit(),
-		Start:        connmodel.Equilibrium, Gap: connmodel.EnvoyGap, Readings: f.SampleTimes,
+		Connections: f.FirstConnectionTotal, Replicas: f.replicasAt(0), Lifetime: f.settings().ConnectionLifetime(),
+		RequestLimit:        f.settings().EffectiveRequestLimit(),
+		InitialDistribution: connmodel.AgesInEquilibrium, MaxReconnectDelay: connmodel.EnvoyMaxReconnectDelay, ReadingTimes: f.SampleTimes,
 	}
 	for i, r := range f.Replicas {
 		ready := time.Duration(0)
-		if r.From > 0 {
-			ready = came(r.From)
-			out.Events = append(out.Events, connmodel.Ready(ready)...)
+		if r.FirstSampleIndex > 0 {
+			ready = came(r.FirstSampleIndex)
+			out.Events = append(out.Events, connmodel.ReplicaReadyEvents(ready)...)
 		}
-		if r.To+1 < len(f.SampleTimes) {
-			out.Events = append(out.Events, connmodel.Leave(max(ready+time.Millisecond, went(r.To+1)), connmodel.Cut(), i)...)
+		if r.LastSampleIndex+1 < len(f.SampleTimes) {
+			out.Events = append(out.Events,
+				connmodel.ReplicaLeaveEvents(max(ready+time.Millisecond, went(r.LastSampleIndex+1)), connmodel.AbruptDeparture(), i)...)
 		}
 	}
 	return out

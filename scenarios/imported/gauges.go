@@ -13,7 +13,7 @@ import (
 )
 
 // GaugeData summarizes imported istiod connection gauges. The recording holds the samples:
-// series.ConnectionsToName per replica, and series.CoVName, MaxOverMeanName and ConnectedName
+// series.ConnectionsToName per replica, and series.ConnectionCoVSeries, MaxOverMeanName and ConnectedProxiesSeries
 // overall.
 type GaugeData struct {
 	// ConnectionAge and RequestLimit are istiod's settings, or 0 if the user did not specify them.
@@ -21,15 +21,15 @@ type GaugeData struct {
 	RequestLimit  float64           `json:"requestLimit"`
 	// SampleTimes are the times at which all replicas were sampled. SampleInterval is their usual
 	// spacing.
-	SampleTimes []time.Duration `json:"readings" derived:"yes"`
-	Step        time.Duration   `json:"step" derived:"yes"`
+	SampleTimes    []time.Duration `json:"readings" derived:"yes"`
+	SampleInterval time.Duration   `json:"step" derived:"yes"`
 	// Replicas lists the replicas in order of appearance.
 	Replicas []ReplicaSpan `json:"replicas" derived:"yes"`
-	// First, PeakConnectionTotal and LastConnectionTotal count the connections of all replicas at
+	// FirstConnectionTotal, PeakConnectionTotal and LastConnectionTotal count the connections of all replicas at
 	// the first, highest and last sample.
-	First int `json:"first" derived:"yes"`
-	Peak  int `json:"most" derived:"yes"`
-	Last  int `json:"last" derived:"yes"`
+	FirstConnectionTotal int `json:"first" derived:"yes"`
+	PeakConnectionTotal  int `json:"most" derived:"yes"`
+	LastConnectionTotal  int `json:"last" derived:"yes"`
 	// FirstCoV is the coefficient of variation of connections per replica in the first sample.
 	// MaxOverMean is the highest ratio of the busiest replica's connections to the mean.
 	FirstCoV    float64 `json:"firstCoV" derived:"yes"`
@@ -40,9 +40,9 @@ type GaugeData struct {
 
 // ReplicaSpan is one istiod process and the inclusive range of sample indexes in which it appears.
 type ReplicaSpan struct {
-	Name string `json:"name"`
-	From int    `json:"from"`
-	To   int    `json:"to"`
+	Name             string `json:"name"`
+	FirstSampleIndex int    `json:"from"`
+	LastSampleIndex  int    `json:"to"`
 }
 
 // GaugesScenario evaluates imported istiod connection gauges.
@@ -59,13 +59,13 @@ func defaultGaugeData() *GaugeData { return &GaugeData{} }
 // predict returns the claims of the istiod connection scenarios that gauges can verify.
 func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 	out := judge.Prediction{
-		Model: connections.ModelName, Definitions: f.definitions(),
+		Model: connections.ModelName, SeriesDefinitions: f.definitions(),
 		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+
 			connections.NoControlPlaneGuard,
-			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.Step))},
+			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.SampleInterval))},
 		Chart: judge.Chart{Panels: []judge.Panel{
 			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ConnectionsToName("")},
-			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.CoVName, Label: "observed"}}},
+			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.ConnectionCoVSeries, Label: "observed"}}},
 		}},
 	}
 	addClaim := func(id, sentence string, rule connmodel.Rule, check judge.Check, why string) {
@@ -79,16 +79,16 @@ func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 		}
 	}
 	addClaim("spread", "how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
-		connmodel.RulePlateau, covBandCheck{"within the model's runs", f.simulatedBounds}, f.spreadSkipReason())
+		connmodel.RuleImbalancePlateau, covBandCheck{"within the model's runs", f.simulatedBounds}, f.spreadSkipReason())
 	addClaim("even-again", "once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
-		connmodel.RuleHardEnd, covBandCheck{fmt.Sprintf("after %s", f.settleTime()), f.steadyStateBounds}, f.evenSkipReason())
-	if f.MaxOverMean > connections.DefaultHottestReplicaLimit {
-		id := connections.HottestReplicaGuard
+		connmodel.RuleRebalanceDeadline, covBandCheck{fmt.Sprintf("after %s", f.settleTime()), f.steadyStateBounds}, f.evenSkipReason())
+	if f.MaxOverMean > connections.DefaultBusiestReplicaLimit {
+		id := connections.BusiestReplicaGuard
 		out.Guards = []judge.Guard{{ID: id, Sentence: connections.GuardDescriptions()[id],
-			Series: series.MaxOverMeanName, Limit: connections.DefaultHottestReplicaLimit}}
+			Series: series.MaxOverMeanName, Limit: connections.DefaultBusiestReplicaLimit}}
 	} else {
 		out.Notes = append(out.Notes,
-			skippedNote("guard "+connections.HottestReplicaGuard,
+			skippedNote("guard "+connections.BusiestReplicaGuard,
 				fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.MaxOverMean)))
 	}
 	out.Notes = append(out.Notes, f.Notes...)
@@ -97,9 +97,9 @@ func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 
 func (f *GaugeData) definitions() []series.Definition {
 	out := []series.Definition{
-		sampled(series.CoVName, "%", "standard deviation of the replicas' connections by their mean"),
+		sampled(series.ConnectionCoVSeries, "%", "standard deviation of the replicas' connections by their mean"),
 		sampled(series.MaxOverMeanName, "x", "connections of the fullest replica by the mean"),
-		sampled(series.ConnectedName, "connections", "connections of all replicas"),
+		sampled(series.ConnectedProxiesSeries, "connections", "connections of all replicas"),
 	}
 	for i, r := range f.Replicas {
 		if slices.IndexFunc(f.Replicas, func(other ReplicaSpan) bool { return other.Name == r.Name }) == i {
@@ -117,7 +117,7 @@ func (f *GaugeData) settings() connections.MeshParams {
 func (f *GaugeData) replicasAt(reading int) int {
 	n := 0
 	for _, r := range f.Replicas {
-		if r.From <= reading && reading <= r.To {
+		if r.FirstSampleIndex <= reading && reading <= r.LastSampleIndex {
 			n++
 		}
 	}
@@ -128,19 +128,21 @@ func (f *GaugeData) replicasAt(reading int) int {
 // first, whose history is unknown.
 func (f *GaugeData) changed(reading int) bool {
 	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r ReplicaSpan) bool {
-		return r.From == reading || r.To == reading-1
+		return r.FirstSampleIndex == reading || r.LastSampleIndex == reading-1
 	})
 }
 
 // gapBefore reports whether more data is missing before a sample than failed scrapes explain.
 // Prometheus bridges those for five minutes.
 func (f *GaugeData) gapBefore(reading int) bool {
-	return reading > 0 && f.SampleTimes[reading]-f.SampleTimes[reading-1] > max(5*time.Minute, 3*f.Step)
+	return reading > 0 && f.SampleTimes[reading]-f.SampleTimes[reading-1] > max(5*time.Minute, 3*f.SampleInterval)
 }
 
 // settleTime returns how long after a change all older connections have ended. It adds one scrape
 // interval because a replica is scraped shortly before it is Ready.
-func (f *GaugeData) settleTime() time.Duration { return f.settings().Lifetime().Longest() + f.Step }
+func (f *GaugeData) settleTime() time.Duration {
+	return f.settings().ConnectionLifetime().Longest() + f.SampleInterval
+}
 
 // settledSamples returns the indexes of the samples at least settleTime after the last change.
 func (f *GaugeData) settledSamples() []int {
@@ -172,9 +174,10 @@ func (f *GaugeData) spreadSkipReason() string {
 		}
 	}
 	switch {
-	case 10*f.Peak > 11*f.First || 10*f.Last < 9*f.First:
-		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last", f.First, f.Peak, f.Last)
-	case f.FirstCoV > maxRandomCoV(connmodel.ProxyPool{Connections: f.First, Replicas: f.replicasAt(0)}):
+	case 10*f.PeakConnectionTotal > 11*f.FirstConnectionTotal || 10*f.LastConnectionTotal < 9*f.FirstConnectionTotal:
+		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last",
+			f.FirstConnectionTotal, f.PeakConnectionTotal, f.LastConnectionTotal)
+	case f.FirstCoV > maxRandomCoV(connmodel.ProxyPool{Connections: f.FirstConnectionTotal, Replicas: f.replicasAt(0)}):
 		return "the first reading is uneven already: export from before what happened"
 	}
 	return ""

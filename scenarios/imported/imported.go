@@ -14,16 +14,16 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// SkippedPrefix starts each note about a claim that the imported data cannot verify.
-const SkippedPrefix = "not asked: "
+// SkippedClaimNotePrefix starts each note about a claim that the imported data cannot verify.
+const SkippedClaimNotePrefix = "not asked: "
 
-func skippedNote(what, why string) string { return SkippedPrefix + what + " (" + why + ")" }
+func skippedNote(what, why string) string { return SkippedClaimNotePrefix + what + " (" + why + ")" }
 
 var errNotRunnable = errors.New("what was imported cannot be played")
 
 // define completes the definition of an imported scenario, which can be evaluated but not run.
 func define[P any](d scenario.Definition[P]) scenario.Definition[P] {
-	d.Needs = scenario.Always[P](cluster.Existing.Capabilities)
+	d.Needs = scenario.Always[P](cluster.ExistingClusterDescription.Capabilities)
 	d.Check = func(P, map[string]string) error { return errNotRunnable }
 	d.Script = func(P, context.Context, *driver.Driver) error { return errNotRunnable }
 	d.ExpectedDuration = scenario.Always[P](time.Duration(0))
@@ -32,5 +32,5 @@ func define[P any](d scenario.Definition[P]) scenario.Definition[P] {
 
 // sampled defines a series from the samples of the same name.
 func sampled(name, unit, doc string) series.Definition {
-	return series.Definition{Name: name, Unit: unit, Doc: doc, Sample: &series.FromSample{Series: name}}
+	return series.Definition{Name: name, Unit: unit, Description: doc, Sample: &series.FromSample{MetricName: name}}
 }

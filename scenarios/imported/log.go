@@ -17,27 +17,27 @@ import (
 const (
 	WeightSeries    = "weight"
 	AvailableSeries = "canary-available"
-	OverloadSeries  = runner.Overload
+	OverloadSeries  = runner.GuardOverload
 )
 
 // RolloutUpdate is one revision of a Rollout, reconstructed from the controller's log.
 type RolloutUpdate struct {
 	Revision int `json:"revision" derived:"yes"`
-	// Weights lists the canary weights in the order logged.
-	Weights []int `json:"weights" derived:"yes"`
+	// CanaryWeights lists the canary weights in the order logged.
+	CanaryWeights []int `json:"weights" derived:"yes"`
 	// Replicas is 0 if unknown.
-	Replicas int  `json:"replicas" derived:"yes"`
-	InWindow bool `json:"inWindow" derived:"yes"`
-	// Promoted is the reason for the promotion, or "" if the log ends earlier.
-	Promoted string `json:"promoted,omitempty" derived:"yes"`
+	Replicas         int  `json:"replicas" derived:"yes"`
+	InRollbackWindow bool `json:"inWindow" derived:"yes"`
+	// PromotionReason is the reason for the promotion, or "" if the log ends earlier.
+	PromotionReason string `json:"promoted,omitempty" derived:"yes"`
 	// HasLoadData is true if the log shows the canary pods' load until the promotion or the first
 	// overload.
 	HasLoadData bool `json:"loads,omitempty" derived:"yes"`
-	// Interference describes another event during the update that the log does not show in enough
+	// InterferingEvent describes another event during the update that the log does not show in enough
 	// detail.
-	Interference string `json:"disturbed,omitempty" derived:"yes"`
-	// Rollout holds the settings from the manifest, if the user provided one.
-	Rollout *rollout.Params `json:"rollout,omitempty" derived:"yes"`
+	InterferingEvent string `json:"disturbed,omitempty" derived:"yes"`
+	// ManifestParams holds the settings from the manifest, if the user provided one.
+	ManifestParams *rollout.Params `json:"rollout,omitempty" derived:"yes"`
 }
 
 // LogScenario evaluates a RolloutUpdate imported from a controller log.
@@ -58,7 +58,7 @@ func (u *RolloutUpdate) predict(in scenario.Input) (judge.Prediction, error) {
 		Model: "none",
 		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing",
 			"a log has the Rollout's status, and no other object")},
-		Definitions: []series.Definition{
+		SeriesDefinitions: []series.Definition{
 			sampled(WeightSeries, "%", "canary weight in the Rollout's status"),
 			sampled(AvailableSeries, "pods", "available pods beyond all those of other versions"),
 			sampled(OverloadSeries, "x", "load on each available canary pod, in units of its fair share"),
@@ -87,16 +87,16 @@ func (u *RolloutUpdate) predict(in scenario.Input) (judge.Prediction, error) {
 // String summarizes the update in one line.
 func (u *RolloutUpdate) String() string {
 	text := fmt.Sprintf("revision %d", u.Revision)
-	if u.InWindow {
+	if u.InRollbackWindow {
 		text += ", a rollback inside the window"
 	}
-	if len(u.Weights) > 0 {
-		text += ": weights " + formatWeights(u.Weights)
+	if len(u.CanaryWeights) > 0 {
+		text += ": weights " + formatWeights(u.CanaryWeights)
 	}
-	if u.Promoted == "" {
+	if u.PromotionReason == "" {
 		return text + "; not promoted"
 	}
-	return text + "; promoted: " + u.Promoted
+	return text + "; promoted: " + u.PromotionReason
 }
 
 func formatWeights(weights []int) string {
@@ -106,13 +106,13 @@ func formatWeights(weights []int) string {
 // skipReason returns why the weights cannot be predicted, or "" if they can.
 func (u *RolloutUpdate) skipReason(version string) string {
 	switch {
-	case len(u.Weights) < 2:
+	case len(u.CanaryWeights) < 2:
 		return "the log shows no weight that changes"
-	case u.Interference != "":
-		return u.Interference
-	case u.Rollout == nil:
+	case u.InterferingEvent != "":
+		return u.InterferingEvent
+	case u.ManifestParams == nil:
 		return "the steps are not in the log: --rollout FILE gives them"
-	case u.InWindow && u.Rollout.Model().WindowRevisions == 0:
+	case u.InRollbackWindow && u.ManifestParams.ModelSpec().RollbackWindowRevisions == 0:
 		return "the log tells of a rollbackWindow, and the manifest has none: expected that of the time"
 	case version == "":
 		return "the log does not begin with the controller's release: --version " + scenario.ArgoRollouts + "=VERSION names it"
@@ -125,7 +125,7 @@ func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 	out.Model = "rollouts " + string(rules.Group)
 	out.Claims = []judge.Claim{{
 		ID: "weights", Sentence: "the canary weight takes no other values than these, in this order; quick pods and commands may skip some",
-		Basis: []string{rules.Basis(rollouts.RuleBranchF1).String(), rules.Basis(rollouts.RuleBranchF2).String()},
+		Basis: []string{rules.Basis(rollouts.RuleWeightOfPreviousStep).String(), rules.Basis(rollouts.RuleWeightOfCurrentStep).String()},
 		Check: subsequenceCheck(u.simulate(rules)),
 	}}
 }
@@ -133,15 +133,15 @@ func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 // simulate returns the weights of the slowest possible update, in which pods become ready one at a
 // time.
 func (u *RolloutUpdate) simulate(rules rollouts.Rules) []int {
-	spec := u.Rollout.Model()
-	spec.Replicas, spec.WindowRevisions = u.Replicas, 1
+	spec := u.ManifestParams.ModelSpec()
+	spec.Replicas, spec.RollbackWindowRevisions = u.Replicas, 1
 	c := rollout.NewSimulation(rules, spec)
 	do := func(word string) {
 		c.ApplyMove(rollout.ScriptMove{Keyword: word})
 		c.AdvanceAllTimers()
 	}
 	do(rollout.MoveUpdate)
-	if u.InWindow {
+	if u.InRollbackWindow {
 		do(rollout.MovePromoteFull)
 		c.Machine().ResetTrace()
 		do(rollout.MoveRollBack)
@@ -151,14 +151,14 @@ func (u *RolloutUpdate) simulate(rules rollouts.Rules) []int {
 			do(rollout.MovePromote)
 		}
 	}
-	return c.Machine().Trace().Sequence(func(r rollouts.Row) int { return r.StatusWeight })
+	return c.Machine().Trace().ValueSequence(func(r rollouts.Row) int { return r.StatusWeight })
 }
 
 // subsequenceCheck checks that the observed weights are a subsequence of the predicted ones.
 type subsequenceCheck []int
 
 func (a subsequenceCheck) Predicted() string        { return formatWeights(a) }
-func (a subsequenceCheck) Expected() []series.Value { return judge.Numbers(a...) }
+func (a subsequenceCheck) Expected() []series.Value { return judge.IntsToValues(a...) }
 func (a subsequenceCheck) Series() []string         { return []string{WeightSeries} }
 
 func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
@@ -168,18 +168,18 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	points := s.Changes(series.Interval{To: set.End})
 	if len(points) == 0 {
-		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: "no weight was recorded"}, nil
+		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: "no weight was recorded"}, nil
 	}
-	f, rest := judge.Finding{Status: judge.Held, Samples: len(points)}, []int(a)
+	f, rest := judge.Finding{Status: judge.StatusHeld, SampleCount: len(points)}, []int(a)
 	var observed []int
 	for _, p := range points {
 		observed = append(observed, int(p.Value.Num))
 		i := slices.Index(rest, int(p.Value.Num))
-		if rest = rest[i+1:]; i < 0 && f.Status == judge.Held {
-			f.Status, f.At, f.Why = judge.Broken, &p.T,
+		if rest = rest[i+1:]; i < 0 && f.Status == judge.StatusHeld {
+			f.Status, f.DecidedAt, f.Reason = judge.StatusBroken, &p.Time,
 				fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", formatWeights(observed))
 		}
 	}
-	f.Observed, f.Values = formatWeights(observed), judge.Numbers(observed...)
+	f.Observed, f.Values = formatWeights(observed), judge.IntsToValues(observed...)
 	return f, nil
 }

@@ -27,11 +27,11 @@ const advice = "run as root, or under `systemd-run --user --scope -p Delegate=ye
 
 // Stat holds the kernel's CPU counters for a group.
 type Stat struct {
-	// Periods counts the CFS periods in which the group was runnable. ThrottledPeriods counts those
+	// RunnablePeriods counts the CFS periods in which the group was runnable. ThrottledPeriods counts those
 	// in which it was throttled.
-	Periods, ThrottledPeriods int64
-	// Usage is the CPU time consumed. ThrottledTime is the time spent throttled, summed over CPUs.
-	Usage, ThrottledTime time.Duration
+	RunnablePeriods, ThrottledPeriods int64
+	// CPUUsage is the CPU time consumed. ThrottledTime is the time spent throttled, summed over CPUs.
+	CPUUsage, ThrottledTime time.Duration
 }
 
 // Group is a cgroup created by Reckon.
@@ -183,7 +183,7 @@ func (g *Group) Stat() (Stat, error) {
 		return Stat{}, err
 	}
 	ns, err := strconv.ParseInt(strings.TrimSpace(string(raw)), 10, 64)
-	s.Usage = time.Duration(ns)
+	s.CPUUsage = time.Duration(ns)
 	return s, err
 }
 
@@ -202,10 +202,10 @@ func parseStat(text string, version int) (Stat, error) {
 	if _, ok := values["nr_periods"]; !ok {
 		return Stat{}, errors.New("cpu.stat has no nr_periods: the kernel limits nothing")
 	}
-	s := Stat{Periods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"],
+	s := Stat{RunnablePeriods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"],
 		ThrottledTime: time.Duration(values["throttled_time"])}
 	if version == 2 {
-		s.ThrottledTime, s.Usage = time.Duration(values["throttled_usec"])*time.Microsecond,
+		s.ThrottledTime, s.CPUUsage = time.Duration(values["throttled_usec"])*time.Microsecond,
 			time.Duration(values["usage_usec"])*time.Microsecond
 	}
 	return s, nil

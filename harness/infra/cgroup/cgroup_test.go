@@ -26,9 +26,9 @@ func TestParseStat(t *testing.T) {
 		want    Stat
 	}{
 		"version 1": {"nr_periods 17\nnr_throttled 5\nthrottled_time 123456789\nnr_bursts 0\nburst_time 0\n",
-			1, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 123456789}},
+			1, Stat{RunnablePeriods: 17, ThrottledPeriods: 5, ThrottledTime: 123456789}},
 		"version 2": {"usage_usec 2500000\nuser_usec 1\nsystem_usec 2\nnr_periods 17\nnr_throttled 5\nthrottled_usec 1200\n",
-			2, Stat{Periods: 17, ThrottledPeriods: 5, ThrottledTime: 1200 * time.Microsecond, Usage: 2500 * time.Millisecond}},
+			2, Stat{RunnablePeriods: 17, ThrottledPeriods: 5, ThrottledTime: 1200 * time.Microsecond, CPUUsage: 2500 * time.Millisecond}},
 	} {
 		if got, err := parseStat(c.text, c.version); err != nil || got != c.want {
 			t.Errorf("%s: %+v, %v", name, got, err)
@@ -106,7 +106,7 @@ func TestALimitIsEnforced(t *testing.T) {
 	})
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
-	if s.ThrottledPeriods < 3 || s.Periods < s.ThrottledPeriods || s.ThrottledTime <= 0 || s.Usage <= 0 {
+	if s.ThrottledPeriods < 3 || s.RunnablePeriods < s.ThrottledPeriods || s.ThrottledTime <= 0 || s.CPUUsage <= 0 {
 		t.Errorf("an endless loop with a tenth of a CPU: %+v", s)
 	}
 	abandoned := g.dirs

@@ -10,26 +10,26 @@ type Capability string
 
 // The capabilities that a scenario can require.
 const (
-	// Kubelet means that pods are real processes with probes, signals and sockets.
-	Kubelet Capability = "kubelet"
-	// Traffic means that pods are reachable over the network.
-	Traffic Capability = "traffic"
-	// Mesh means that istiod can run against the cluster.
-	Mesh Capability = "mesh"
-	// ScriptedMesh means that the scenario controls istiod's replicas and the proxies that connect
+	// CapabilityKubelet means that pods are real processes with probes, signals and sockets.
+	CapabilityKubelet Capability = "kubelet"
+	// CapabilityTraffic means that pods are reachable over the network.
+	CapabilityTraffic Capability = "traffic"
+	// CapabilityMesh means that istiod can run against the cluster.
+	CapabilityMesh Capability = "mesh"
+	// CapabilityScriptedMesh means that the scenario controls istiod's replicas and the proxies that connect
 	// to them. Such a run needs its own cluster, because a cluster has only one istiod.
-	ScriptedMesh Capability = "scripted-mesh"
-	// IstiodProcesses means that istiod's replicas are local processes. The scenario can send them
+	CapabilityScriptedMesh Capability = "scripted-mesh"
+	// CapabilityIstiodProcesses means that istiod's replicas are local processes. The scenario can send them
 	// any signal and decides when they are replaced.
-	IstiodProcesses Capability = "processes"
-	// StartupTime means that the time pods take to become Ready can be configured.
-	StartupTime Capability = "start-up-time"
-	// ScriptedReadiness means that the scenario sets pod readiness through the ReadinessGate
+	CapabilityIstiodProcesses Capability = "processes"
+	// CapabilityStartupTime means that the time pods take to become Ready can be configured.
+	CapabilityStartupTime Capability = "start-up-time"
+	// CapabilityScriptedReadiness means that the scenario sets pod readiness through the ReadinessGate
 	// condition.
-	ScriptedReadiness Capability = "scripted-readiness"
-	// ObserveOnly means that Reckon applies the drill's moves and otherwise only watches the
+	CapabilityScriptedReadiness Capability = "scripted-readiness"
+	// CapabilityObserveOnly means that Reckon applies the drill's moves and otherwise only watches the
 	// cluster.
-	ObserveOnly Capability = "observed"
+	CapabilityObserveOnly Capability = "observed"
 )
 
 // Capabilities is a set of cluster features.

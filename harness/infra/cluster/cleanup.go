@@ -12,13 +12,14 @@ const CleanCommand = "reckon clean"
 // CleanupError reports that a teardown left resources behind. Providers return it alone or joined
 // with other errors.
 type CleanupError struct {
-	Resources string // what remains, such as "cluster c (its containers, and /dir)"
-	Remedy    string // command that removes it; empty means CleanCommand
-	Err       error  // why the teardown failed
+	Resources      string // what remains, such as "cluster c (its containers, and /dir)"
+	CleanupCommand string // command that removes it; empty means CleanCommand
+	Err            error  // why the teardown failed
 }
 
 func (e *CleanupError) Error() string {
-	return fmt.Sprintf("clean-up incomplete, left: %s, to be removed with `%s`: %v", e.Resources, cmp.Or(e.Remedy, CleanCommand), e.Err)
+	return fmt.Sprintf("clean-up incomplete, left: %s, to be removed with `%s`: %v", e.Resources,
+		cmp.Or(e.CleanupCommand, CleanCommand), e.Err)
 }
 
 func (e *CleanupError) Unwrap() error { return e.Err }

@@ -11,7 +11,7 @@ import (
 func TestCleanupError(t *testing.T) {
 	t.Parallel()
 	cause := errors.New("docker rm: no answer")
-	inner := &cluster.CleanupError{Resources: "cluster c", Remedy: "reckon cluster down c", Err: cause}
+	inner := &cluster.CleanupError{Resources: "cluster c", CleanupCommand: "reckon cluster down c", Err: cause}
 	for name, c := range map[string]struct {
 		err  error
 		want string

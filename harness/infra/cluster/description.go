@@ -11,25 +11,25 @@ import (
 
 // Provider names, as written in drills.
 const (
-	Embedded = "embedded"
-	Kind     = "kind"
-	// Default is the provider used when none is specified.
-	Default = Embedded
+	ProviderEmbedded = "embedded"
+	ProviderKind     = "kind"
+	// DefaultProvider is the provider used when none is specified.
+	DefaultProvider = ProviderEmbedded
 )
 
-// Description holds the static properties of a cluster provider.
-type Description struct {
+// ProviderDescription holds the static properties of a cluster provider.
+type ProviderDescription struct {
 	Name string
 	// Capabilities lists the features of the provider's clusters.
 	Capabilities Capabilities
-	// Fields lists the provider-specific fields of a drill's spec.cluster that this provider uses.
-	Fields []string
-	// Overhead is the approximate time to create and delete a cluster, including its components.
-	Overhead time.Duration
+	// SupportedFields lists the provider-specific fields of a drill's spec.cluster that this provider uses.
+	SupportedFields []string
+	// SetupAndTeardownTime is the approximate time to create and delete a cluster, including its components.
+	SetupAndTeardownTime time.Duration
 	// PlanText describes what the provider creates. It is printed in a drill's plan.
 	PlanText string
-	// ReleasesOnly is true if the whole control plane must come from one Kubernetes release.
-	ReleasesOnly bool
+	// RequiresSingleRelease is true if the whole control plane must come from one Kubernetes release.
+	RequiresSingleRelease bool
 }
 
 // Provider-specific fields of a drill's spec.cluster.
@@ -39,42 +39,46 @@ const (
 	FieldNodeImage = "nodeImage"
 )
 
-var descriptions = []Description{
+var descriptions = []ProviderDescription{
 	{
-		Name: Embedded, Capabilities: Capabilities{Mesh, ScriptedMesh, IstiodProcesses, StartupTime, ScriptedReadiness},
-		Fields: []string{FieldNodes}, Overhead: 8 * time.Second,
+		Name: ProviderEmbedded, Capabilities: Capabilities{CapabilityMesh, CapabilityScriptedMesh,
+			CapabilityIstiodProcesses, CapabilityStartupTime, CapabilityScriptedReadiness},
+		SupportedFields: []string{FieldNodes}, SetupAndTeardownTime: 8 * time.Second,
 		PlanText: "one embedded cluster (processes on loopback ports, one directory in the cache).",
 	},
 	{
-		Name: Kind, Capabilities: Capabilities{Kubelet, Traffic, Mesh, ScriptedMesh, StartupTime},
-		Fields: []string{FieldWorkers, FieldNodeImage}, Overhead: 45 * time.Second, ReleasesOnly: true,
+		Name: ProviderKind, Capabilities: Capabilities{CapabilityKubelet, CapabilityTraffic, CapabilityMesh,
+			CapabilityScriptedMesh, CapabilityStartupTime},
+		SupportedFields: []string{FieldWorkers, FieldNodeImage}, SetupAndTeardownTime: 45 * time.Second, RequiresSingleRelease: true,
 		PlanText: "one kind cluster (containers and a network of the local container engine, one directory in the cache).",
 	},
 }
 
-// Existing describes a user's own cluster. It is selected on the command line, never in a drill.
-var Existing = Description{Name: "existing", Capabilities: Capabilities{ObserveOnly}}
+// ExistingClusterDescription describes a user's own cluster. It is selected on the command line, never in a drill.
+var ExistingClusterDescription = ProviderDescription{Name: "existing", Capabilities: Capabilities{CapabilityObserveOnly}}
 
 // Describe returns the description of the named provider. For an unknown name, the error suggests
 // the closest match.
-func Describe(name string) (Description, error) {
+func Describe(name string) (ProviderDescription, error) {
 	for _, d := range descriptions {
 		if d.Name == name {
 			return d, nil
 		}
 	}
-	return Description{}, fmt.Errorf("unknown provider %q%s; there are %s", name, suggest.Hint(name, Providers()),
+	return ProviderDescription{}, fmt.Errorf("unknown provider %q%s; there are %s", name, suggest.DidYouMean(name, Providers()),
 		strings.Join(Providers(), ", "))
 }
 
 // UsesField reports whether the provider uses a field of a drill's spec.cluster.
-func (d Description) UsesField(field string) bool { return slices.Contains(d.Fields, field) }
+func (d ProviderDescription) UsesField(field string) bool {
+	return slices.Contains(d.SupportedFields, field)
+}
 
 // UnsupportedFields returns the spec.cluster fields that only other providers use.
-func (d Description) UnsupportedFields() []string {
+func (d ProviderDescription) UnsupportedFields() []string {
 	var out []string
 	for _, other := range descriptions {
-		for _, field := range other.Fields {
+		for _, field := range other.SupportedFields {
 			if !d.UsesField(field) {
 				out = append(out, field)
 			}
@@ -84,21 +88,21 @@ func (d Description) UnsupportedFields() []string {
 }
 
 // Providers lists the providers that a drill can name.
-func Providers() []string { return providersMatching(func(Description) bool { return true }) }
+func Providers() []string { return providersMatching(func(ProviderDescription) bool { return true }) }
 
 // SimulatedProviders returns the names of providers with simulated pods, joined by "or". Error
 // messages suggest them when a drill is too large for real nodes.
 func SimulatedProviders() string {
-	return strings.Join(providersMatching(func(d Description) bool { return !d.Capabilities.Has(Kubelet) }), " or ")
+	return strings.Join(providersMatching(func(d ProviderDescription) bool { return !d.Capabilities.Has(CapabilityKubelet) }), " or ")
 }
 
 // CustomBuildProviders returns the names of providers that can run a custom-built control plane,
 // joined by "or".
 func CustomBuildProviders() string {
-	return strings.Join(providersMatching(func(d Description) bool { return !d.ReleasesOnly }), " or ")
+	return strings.Join(providersMatching(func(d ProviderDescription) bool { return !d.RequiresSingleRelease }), " or ")
 }
 
-func providersMatching(is func(Description) bool) []string {
+func providersMatching(is func(ProviderDescription) bool) []string {
 	var out []string
 	for _, d := range descriptions {
 		if is(d) {
@@ -128,15 +132,15 @@ func AllCapabilities() Capabilities {
 // claims are evaluated, so an unknown one is an error. Recordings without any date from when
 // embedded was the only provider.
 func ParseRecordedCapabilities(provider string, offers []string) (Capabilities, error) {
-	if len(offers) == 0 && (provider == Embedded || provider == "") {
-		return CapabilitiesOf(Embedded), nil
+	if len(offers) == 0 && (provider == ProviderEmbedded || provider == "") {
+		return CapabilitiesOf(ProviderEmbedded), nil
 	}
 	if len(offers) == 0 {
 		return nil, fmt.Errorf("provider %s, but not what it offers", provider)
 	}
 	var out Capabilities
 	for _, name := range offers {
-		if !slices.Contains(append(AllCapabilities(), Existing.Capabilities...), Capability(name)) {
+		if !slices.Contains(append(AllCapabilities(), ExistingClusterDescription.Capabilities...), Capability(name)) {
 			return nil, fmt.Errorf("offers %q, and what is known is %s", name, AllCapabilities())
 		}
 		out = append(out, Capability(name))

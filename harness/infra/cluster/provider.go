@@ -19,9 +19,9 @@ var ErrNotFound = errors.New("no such cluster")
 // A pod template lists it in spec.readinessGates.
 const ReadinessGate = "reckon.dev/ready"
 
-// LingerAnnotation sets how long a simulated pod stays Terminating after deletion, such as "5s".
+// TerminationDelayAnnotation sets how long a simulated pod stays Terminating after deletion, such as "5s".
 // Without it, the pod is removed immediately.
-const LingerAnnotation = "reckon.dev/linger"
+const TerminationDelayAnnotation = "reckon.dev/linger"
 
 // Options configures a new cluster. A provider ignores options that do not apply to it and rejects
 // values that it cannot support.
@@ -34,11 +34,11 @@ type Options struct {
 	Detached bool
 	// Labels are recorded with the cluster, e.g. the run that it is for.
 	Labels map[string]string
-	// Audit makes the API server log every mutating request to audit.log in the log directory.
-	Audit bool
-	// Logs is a directory that receives the logs if the cluster fails to start. If empty, the logs
+	// EnableAuditLog makes the API server log every mutating request to audit.log in the log directory.
+	EnableAuditLog bool
+	// StartFailureLogDir is a directory that receives the logs if the cluster fails to start. If empty, the logs
 	// are deleted with the cluster.
-	Logs string
+	StartFailureLogDir string
 }
 
 // Provider creates, lists and removes clusters.
@@ -105,9 +105,9 @@ type ComponentReplacer interface {
 	ReplaceComponent(ctx context.Context, component, binary string) error
 }
 
-// Host is a cluster whose controllers under test run as local processes. They are started with its
+// ProcessHost is a cluster whose controllers under test run as local processes. They are started with its
 // supervisor and killed with the cluster.
-type Host interface {
+type ProcessHost interface {
 	Supervisor() *process.Supervisor
 	LogDir() string
 	// ReservePorts reserves n free loopback ports for those processes.
@@ -130,22 +130,22 @@ type Metadata map[string]string
 
 // Summary describes one cluster in the result of Provider.List.
 type Summary struct {
-	Name       string            `json:"name"`
-	Provider   string            `json:"provider"`
-	Phase      string            `json:"phase"`
-	Server     string            `json:"server"`
-	Kubeconfig string            `json:"kubeconfig"`
-	Created    time.Time         `json:"created"`
-	Detached   bool              `json:"detached"`
-	OwnerAlive bool              `json:"ownerAlive"`
-	Running    int               `json:"running"`
-	Processes  int               `json:"processes"`
-	Labels     map[string]string `json:"labels,omitempty"`
+	Name         string            `json:"name"`
+	Provider     string            `json:"provider"`
+	Phase        string            `json:"phase"`
+	Server       string            `json:"server"`
+	Kubeconfig   string            `json:"kubeconfig"`
+	Created      time.Time         `json:"created"`
+	Detached     bool              `json:"detached"`
+	OwnerAlive   bool              `json:"ownerAlive"`
+	RunningCount int               `json:"running"`
+	Processes    int               `json:"processes"`
+	Labels       map[string]string `json:"labels,omitempty"`
 }
 
 // RemovedResource describes one resource that Clean removed.
 type RemovedResource struct {
-	Cluster string `json:"cluster"`
-	Kind    string `json:"kind"` // "process", "directory", "container", "network" or "image"
-	What    string `json:"what"`
+	Cluster     string `json:"cluster"`
+	Kind        string `json:"kind"` // "process", "directory", "container", "network" or "image"
+	Description string `json:"what"`
 }

@@ -14,33 +14,33 @@ const (
 	ControllerManager = "kube-controller-manager"
 )
 
-// ErrNotReached is recorded when an awaited state does not occur in time. It is an observation
+// ErrStateNotReached is recorded when an awaited state does not occur in time. It is an observation
 // about the components under test, not a failure of the scenario.
-var ErrNotReached = errors.New("not reached")
+var ErrStateNotReached = errors.New("not reached")
 
 // IstiodSpec specifies how to run istiod.
 type IstiodSpec struct {
 	// Version is the istiod version. Empty means the cell's version.
 	Version  string
 	Replicas int
-	// ConnectionAge sets keepaliveMaxServerConnectionAge.
-	ConnectionAge time.Duration
-	// RequestLimit sets PILOT_MAX_REQUESTS_PER_SECOND, in new streams per second per replica. 0
+	// MaxConnectionAge sets keepaliveMaxServerConnectionAge.
+	MaxConnectionAge time.Duration
+	// MaxStreamsPerSecond sets PILOT_MAX_REQUESTS_PER_SECOND, in new streams per second per replica. 0
 	// means istiod's default, 15 + 5 * GOMAXPROCS.
-	RequestLimit float64
+	MaxStreamsPerSecond float64
 	// CPUs sets GOMAXPROCS. 0 means 1, which charts up to Istio 1.31 set for limits up to one core.
 	// Pods also get a limit of that many cores; processes do not. CPULimitMillicores overrides it.
 	CPUs int
-	// CPULimit is limits.cpu in millicores, enforced by the kernel. Rounded up to cores, it also
+	// CPULimitMillicores is limits.cpu in millicores, enforced by the kernel. Rounded up to cores, it also
 	// sets GOMAXPROCS. 0 means that CPUs applies.
-	CPULimit int
+	CPULimitMillicores int
 	// DefaultGOMAXPROCS leaves GOMAXPROCS unset so that the Go runtime chooses it, as in Istio 1.32
 	// and later. Charts up to 1.31 always set it, so with those versions this works only for
 	// processes.
 	DefaultGOMAXPROCS bool
-	// MemoryLimit is in bytes, and 0 means no limit. A pod that exceeds it is killed. A process
+	// MemoryLimitBytes is in bytes, and 0 means no limit. A pod that exceeds it is killed. A process
 	// only gets GOMEMLIMIT at 90 % of it, as istiod would set in a pod.
-	MemoryLimit int64
+	MemoryLimitBytes int64
 	// Args are additional istiod arguments.
 	Args []string
 }
@@ -50,7 +50,7 @@ type Eviction struct {
 	// Method is "SIGTERM", "SIGKILL" or "SIGSTOP" for processes. For pods it is "eviction" (the
 	// Eviction API), "delete" or "force" (no grace period).
 	Method string
-	// ReplacedAfter is the delay before a removed process is replaced. Negative means never. Pods
+	// ReplacementDelay is the delay before a removed process is replaced. Negative means never. Pods
 	// are replaced immediately by their Deployment.
-	ReplacedAfter time.Duration
+	ReplacementDelay time.Duration
 }

@@ -79,7 +79,7 @@ func modulesOf(program string) ([]string, error) {
 	if err == nil {
 		err = json.Unmarshal(raw, &a)
 	}
-	if c := toolchain.ByName(a.Component); c.Recipe == "" && c.Module != "" {
+	if c := toolchain.ComponentByName(a.Component); c.Recipe == "" && c.Module != "" {
 		out = append(out, c.Module+"@"+a.Version)
 	}
 	return out, err

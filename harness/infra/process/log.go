@@ -42,8 +42,8 @@ func openLog(spec Spec) (*logSink, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("log: %w", err), file.Close())
 	}
-	sink := &logSink{writer: file, file: file, offset: info.Size(), onLine: spec.OnLine, done: make(chan struct{})}
-	if spec.OnLine == nil {
+	sink := &logSink{writer: file, file: file, offset: info.Size(), onLine: spec.OnLogLine, done: make(chan struct{})}
+	if spec.OnLogLine == nil {
 		return sink, nil
 	}
 	if sink.reader, sink.writer, err = os.Pipe(); err != nil {

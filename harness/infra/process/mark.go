@@ -59,8 +59,8 @@ func parseMark(environ []string) (Mark, bool) {
 	return m, found == 4 && m.Cluster != ""
 }
 
-// Stray is a running process that was found by its Mark.
-type Stray struct {
+// MarkedProcess is a running process that was found by its Mark.
+type MarkedProcess struct {
 	Identity Identity
 	Mark     Mark
 	Command  string

@@ -40,9 +40,9 @@ type ExitError struct {
 	PID     int
 	State   *os.ProcessState
 	LogPath string
-	// Crash is the panic or fatal error message of a crashed Go program.
-	Crash string
-	Tail  []string
+	// PanicMessage is the panic or fatal error message of a crashed Go program.
+	PanicMessage string
+	LogTail      []string
 }
 
 // errorTailLines is the number of log lines quoted in an ExitError's message.
@@ -51,9 +51,9 @@ const errorTailLines = 5
 // Error returns the exit status with the crash message or the end of the log.
 func (e *ExitError) Error() string {
 	ended := fmt.Sprintf("%s (pid %d) ended by itself: %s", e.Name, e.PID, e.State)
-	switch last := e.Tail[max(0, len(e.Tail)-errorTailLines):]; {
-	case e.Crash != "":
-		return fmt.Sprintf("%s: %s; see its log %s", ended, e.Crash, e.LogPath)
+	switch last := e.LogTail[max(0, len(e.LogTail)-errorTailLines):]; {
+	case e.PanicMessage != "":
+		return fmt.Sprintf("%s: %s; see its log %s", ended, e.PanicMessage, e.LogPath)
 	case len(last) > 0:
 		return fmt.Sprintf("%s; its log %s ends:\n%s", ended, e.LogPath, strings.Join(last, "\n"))
 	}
@@ -138,10 +138,10 @@ func (p *Process) exitError(waitErr error) error {
 	if p.cmd.ProcessState == nil {
 		return fmt.Errorf("%s (pid %d): %w", p.spec.Name, p.identity.PID, waitErr)
 	}
-	lines := p.Tail(math.MaxInt)
+	lines := p.LogTail(math.MaxInt)
 	return &ExitError{
 		Name: p.spec.Name, PID: p.identity.PID, State: p.cmd.ProcessState, LogPath: p.spec.LogPath,
-		Crash: crashMessage(lines), Tail: lines[max(0, len(lines)-tailLines):],
+		PanicMessage: crashMessage(lines), LogTail: lines[max(0, len(lines)-tailLines):],
 	}
 }
 
@@ -184,8 +184,8 @@ func (p *Process) Err() error {
 	}
 }
 
-// Tail returns the last n lines that the child wrote.
-func (p *Process) Tail(n int) []string { return tail(p.spec.LogPath, p.log.offset, n) }
+// LogTail returns the last n lines that the child wrote.
+func (p *Process) LogTail(n int) []string { return tail(p.spec.LogPath, p.log.offset, n) }
 
 // Stop sends SIGTERM, then SIGKILL after the grace period or when ctx ends. It returns when the
 // child has exited. Stopping an exited child is not an error.

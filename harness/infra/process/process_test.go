@@ -31,8 +31,8 @@ func TestUnexpectedEndCarriesStatusAndTail(t *testing.T) {
 	if exit.State.ExitCode() != 3 {
 		t.Errorf("exit code %d, want 3", exit.State.ExitCode())
 	}
-	if len(exit.Tail) != tailLines || exit.Tail[0] != "line 11" || exit.Tail[29] != "last words without a newline" {
-		t.Errorf("tail = %q", exit.Tail)
+	if len(exit.LogTail) != tailLines || exit.LogTail[0] != "line 11" || exit.LogTail[29] != "last words without a newline" {
+		t.Errorf("tail = %q", exit.LogTail)
 	}
 	if !strings.Contains(p.Err().Error(), "exit status 3") || !strings.Contains(p.Err().Error(), "line 39") {
 		t.Errorf("message lacks status or log: %v", p.Err())
@@ -44,7 +44,7 @@ func TestTeeDeliversEveryLineInOrder(t *testing.T) {
 	spec := roleSpec(t, "lines")
 	var mu sync.Mutex
 	var lines []string
-	spec.OnLine = func(line string) {
+	spec.OnLogLine = func(line string) {
 		mu.Lock()
 		defer mu.Unlock()
 		lines = append(lines, line)
@@ -56,7 +56,7 @@ func TestTeeDeliversEveryLineInOrder(t *testing.T) {
 	if len(lines) != 41 || lines[0] != "line 0" || lines[40] != "last words without a newline" {
 		t.Errorf("got %d lines: %q", len(lines), lines)
 	}
-	if got := p.Tail(1); !slices.Equal(got, lines[40:]) {
+	if got := p.LogTail(1); !slices.Equal(got, lines[40:]) {
 		t.Errorf("file ends with %q", got)
 	}
 }
@@ -95,7 +95,7 @@ func TestTailStopsAtThisStart(t *testing.T) {
 	}
 	p := mustStart(t, sup, spec)
 	waitDone(t, p)
-	if got := p.Tail(1000); len(got) != 41 || got[0] != "line 0" {
+	if got := p.LogTail(1000); len(got) != 41 || got[0] != "line 0" {
 		t.Errorf("tail = %q", got)
 	}
 }
@@ -120,7 +120,7 @@ func TestStopKillsAfterGrace(t *testing.T) {
 	spec := roleSpec(t, "stubborn")
 	ready := make(chan struct{})
 	signal := sync.OnceFunc(func() { close(ready) }) // the child may print several lines
-	spec.OnLine = func(string) { signal() }
+	spec.OnLogLine = func(string) { signal() }
 	p := mustStart(t, sup, spec)
 	<-ready
 	stopped := make(chan error, 1)
@@ -140,7 +140,7 @@ func TestStopKillsWhenContextEnds(t *testing.T) {
 	spec := roleSpec(t, "stubborn")
 	ready := make(chan struct{})
 	signal := sync.OnceFunc(func() { close(ready) }) // the child may print several lines
-	spec.OnLine = func(string) { signal() }
+	spec.OnLogLine = func(string) { signal() }
 	p := mustStart(t, sup, spec)
 	<-ready
 	ctx, cancel := context.WithCancel(context.Background())
@@ -158,7 +158,7 @@ func TestGroupDiesWithItsLeader(t *testing.T) {
 	sup := newTestSupervisor(t, Options{})
 	spec := roleSpec(t, "grandchild")
 	line := make(chan string, 1)
-	spec.OnLine = func(l string) { line <- l }
+	spec.OnLogLine = func(l string) { line <- l }
 	p := mustStart(t, sup, spec)
 	grandchild, err := Of(atoi(t, <-line))
 	if err != nil {
@@ -196,7 +196,7 @@ func TestDetachedChildSurvivesAndCanBeFound(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return slices.ContainsFunc(strays, func(s Stray) bool { return s.Identity == child && s.Mark.Name == "child" })
+		return slices.ContainsFunc(strays, func(s MarkedProcess) bool { return s.Identity == child && s.Mark.Name == "child" })
 	})
 	if err := child.Kill(context.Background()); err != nil {
 		t.Fatal(err)
@@ -275,7 +275,7 @@ func TestSpecIsChecked(t *testing.T) {
 		func(s *Spec) { s.LogPath = "" },
 		func(s *Spec) { s.Path = "/nonexistent/binary" },
 		func(s *Spec) { s.LogPath = "/nonexistent/dir/log" },
-		func(s *Spec) { s.Detached, s.OnLine = true, func(string) {} },
+		func(s *Spec) { s.Detached, s.OnLogLine = true, func(string) {} },
 	} {
 		spec := ok
 		breakIt(&spec)

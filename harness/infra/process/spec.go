@@ -34,10 +34,10 @@ type Spec struct {
 	Detached bool
 	// HighPriority gives a timing-sensitive child a higher CPU priority.
 	HighPriority bool
-	// OnLine, if set, is called with each line of the child's log, in order, from one goroutine. A
+	// OnLogLine, if set, is called with each line of the child's log, in order, from one goroutine. A
 	// blocking call eventually blocks the child. It cannot be combined with Detached, because the
 	// pipe closes when this program exits.
-	OnLine func(line string)
+	OnLogLine func(line string)
 	// Stdin and Stdout are duplicated as the child's standard input and output. By default there is
 	// no input, and output goes to the log.
 	Stdin, Stdout *os.File
@@ -57,7 +57,7 @@ func (s Spec) validate() error {
 		return fmt.Errorf("process %s: no binary given", s.Name)
 	case s.LogPath == "":
 		return fmt.Errorf("process %s: no log path given", s.Name)
-	case s.Detached && s.OnLine != nil:
+	case s.Detached && s.OnLogLine != nil:
 		return fmt.Errorf("process %s: the log of a detached process cannot be teed", s.Name)
 	}
 	return nil

@@ -141,9 +141,9 @@ func awaitPidfd(ctx context.Context, fd int, i Identity) error {
 
 // Marked returns the running processes whose mark satisfies match, excluding this process and its
 // ancestors.
-func Marked(match func(Mark) bool) ([]Stray, error) {
+func Marked(match func(Mark) bool) ([]MarkedProcess, error) {
 	pids, err := otherPIDs()
-	var out []Stray
+	var out []MarkedProcess
 	for _, pid := range pids {
 		if stray, ok := inspect(pid); ok && match(stray.Mark) {
 			out = append(out, stray)
@@ -184,22 +184,22 @@ func otherPIDs() ([]int, error) {
 
 // inspect reads a process's mark. It returns false if the process has no mark, has exited or
 // belongs to another user.
-func inspect(pid int) (Stray, bool) {
+func inspect(pid int) (MarkedProcess, bool) {
 	before, err := identify(pid)
 	if err != nil {
-		return Stray{}, false
+		return MarkedProcess{}, false
 	}
 	environ, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	if err != nil {
-		return Stray{}, false
+		return MarkedProcess{}, false
 	}
 	mark, ok := parseMark(strings.Split(string(environ), "\x00"))
 	if !ok || !before.Alive() {
-		return Stray{}, false
+		return MarkedProcess{}, false
 	}
 	command, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	name, _, _ := strings.Cut(string(command), "\x00")
-	return Stray{Identity: before, Mark: mark, Command: name}, true
+	return MarkedProcess{Identity: before, Mark: mark, Command: name}, true
 }
 
 // ancestors returns the PIDs of this process and all its ancestors.

@@ -35,4 +35,4 @@ func (i Identity) Kill(context.Context) error { return ErrUnsupported }
 func Mentioning(string) ([]Identity, error) { return nil, ErrUnsupported }
 
 // Marked returns ErrUnsupported on this platform.
-func Marked(func(Mark) bool) ([]Stray, error) { return nil, ErrUnsupported }
+func Marked(func(Mark) bool) ([]MarkedProcess, error) { return nil, ErrUnsupported }

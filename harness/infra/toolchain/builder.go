@@ -21,22 +21,22 @@ import (
 // Builder downloads or compiles components into a cache. The zero value is ready to use. A Builder
 // is safe for concurrent use, and several processes can share one cache.
 type Builder struct {
-	Cache      string           // directory; default: reckon below the user's cache directory
+	CacheDir   string           // directory; default: reckon below the user's cache directory
 	Components []Component      // default: Catalogue()
 	Progress   Progress         // default: none
 	Now        func() time.Time // default: time.Now
-	Go         string           // go command, a name or a path; default: go
+	GoCommand  string           // go command, a name or a path; default: go
 	Env        []string         // environment for subprocesses; default: os.Environ()
 
-	// From lists the allowed sources in the order they are tried. Default: RECKON_FROM in Env,
+	// AllowedSources lists the allowed sources in the order they are tried. Default: RECKON_FROM in Env,
 	// otherwise SelectableSources().
-	From []string
+	AllowedSources []string
 	// Mirrors redirect downloads to other hosts. Default: RECKON_MIRRORS in Env.
 	Mirrors []Mirror
 	// IdleTimeout is how long a host may send no data before the download fails. Default: 20 s.
 	IdleTimeout time.Duration
-	// Backoff is the wait before the first retry of a failed download. Default: 1 s.
-	Backoff time.Duration
+	// InitialRetryDelay is the wait before the first retry of a failed download. Default: 1 s.
+	InitialRetryDelay time.Duration
 
 	hasIPv6Loopback func() bool // replaces the probe in tests
 }
@@ -71,8 +71,8 @@ func (b *Builder) Build(ctx context.Context, req Request) (Artifact, error) {
 	return s.obtain(ctx, o)
 }
 
-// Cached reports whether Build would find the component in the cache.
-func (b *Builder) Cached(req Request) bool {
+// IsCached reports whether Build would find the component in the cache.
+func (b *Builder) IsCached(req Request) bool {
 	s, err := b.newSession()
 	if err != nil {
 		return false
@@ -98,14 +98,14 @@ func (s *session) plan(req Request) (buildPlan, error) {
 	if err != nil {
 		return buildPlan{}, err
 	}
-	if req.Version == "" && req.Dir == "" {
+	if req.Version == "" && req.SourceDir == "" {
 		req.Version = c.Default
 	}
 	if req.SkipEdits {
 		c.Edits = nil
 	}
 	var skipped []string
-	if req.Dir == "" && c.releaseNeedsIPv6() && c.Release.hasVersion(req.Version) && s.allows(FromRelease) && !s.hasIPv6Loopback() {
+	if req.SourceDir == "" && c.releaseNeedsIPv6() && c.Release.hasVersion(req.Version) && s.allows(FromRelease) && !s.hasIPv6Loopback() {
 		req.ipv4Only, skipped = true, []string{FromRelease + ": " + noIPv6Loopback}
 	}
 	m := newProgressReporter(s.builder.Progress, c.Name, req.Version)
@@ -131,7 +131,7 @@ func (s *session) candidates(c Component, sources []Source) ([]candidate, error)
 			return nil, err
 		}
 		a := Artifact{Component: c.Name, Version: id.Version, Origin: Origin{Kind: id.Kind}, Platform: runtime.GOOS + "/" + runtime.GOARCH}
-		a.Key = s.key(c, a, id)
+		a.CacheKey = s.key(c, a, id)
 		out = append(out, candidate{src, a})
 	}
 	return out, nil
@@ -149,7 +149,8 @@ type session struct {
 }
 
 func (b *Builder) newSession() (*session, error) {
-	s := &session{components: b.Components, cache: cache{b.Cache}, env: b.Env, from: b.From, mirrors: b.Mirrors, now: b.Now, builder: b}
+	s := &session{components: b.Components, cache: cache{b.CacheDir}, env: b.Env, from: b.AllowedSources,
+		mirrors: b.Mirrors, now: b.Now, builder: b}
 	if s.components == nil {
 		s.components = Catalogue()
 	}
@@ -182,7 +183,7 @@ func (b *Builder) newSession() (*session, error) {
 
 // findGo locates the go command and reads its version.
 func (s *session) findGo(ctx context.Context) (*goCommand, error) {
-	g, err := newGoCommand(cmp.Or(s.builder.Go, "go"), s.env)
+	g, err := newGoCommand(cmp.Or(s.builder.GoCommand, "go"), s.env)
 	if err != nil {
 		return nil, err
 	}
@@ -219,8 +220,8 @@ func (s *session) key(c Component, a Artifact, id SourceIdentity) string {
 // missing.
 func (s *session) findCached(offers []candidate) (Artifact, bool) {
 	for _, o := range offers {
-		got, err := load(s.cache.entryDir(o.artifact.Component, o.artifact.Version, o.artifact.Key))
-		if err == nil && got.Key == o.artifact.Key {
+		got, err := load(s.cache.entryDir(o.artifact.Component, o.artifact.Version, o.artifact.CacheKey))
+		if err == nil && got.CacheKey == o.artifact.CacheKey {
 			return got, true
 		}
 	}
@@ -273,14 +274,14 @@ func withEarlierErrors(refused []string, err error) error {
 // make builds a candidate and adds it to the cache atomically.
 func (s *session) make(ctx context.Context, c Component, o candidate) (Artifact, error) {
 	a, began := o.artifact, s.now()
-	entry := s.cache.entryDir(a.Component, a.Version, a.Key)
+	entry := s.cache.entryDir(a.Component, a.Version, a.CacheKey)
 	err := s.cache.inTemp(a.Component, a.Version, func(dir, work string) error {
 		var err error
 		if a.Origin, err = o.source.Make(ctx, dir, work); err != nil {
 			return err
 		}
-		a.Go, a.Built = o.source.compiler(), s.now().UTC()
-		a.Took = a.Built.Sub(began).Seconds()
+		a.GoVersion, a.BuiltAt = o.source.compiler(), s.now().UTC()
+		a.BuildSeconds = a.BuiltAt.Sub(began).Seconds()
 		if err := writeManifest(dir, a, c.Programs); err != nil {
 			return err
 		}
@@ -295,7 +296,7 @@ func (s *session) make(ctx context.Context, c Component, o candidate) (Artifact,
 // Clean removes temporary directories that killed builders left more than olderThan ago, and
 // returns their paths. It does not affect running builds.
 func (b *Builder) Clean(_ context.Context, olderThan time.Duration) ([]string, error) {
-	dir, now := b.Cache, time.Now
+	dir, now := b.CacheDir, time.Now
 	if b.Now != nil {
 		now = b.Now
 	}

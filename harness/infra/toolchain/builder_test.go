@@ -22,17 +22,17 @@ func TestBuildCompilesAModuleAndKeepsItsAssets(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
-	path, err := a.Path("widgetd")
+	path, err := a.BinaryPath("widgetd")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if out := run(t, path); !strings.HasPrefix(out, "v1.0.0 ") {
 		t.Errorf("the binary says %q, want its version first", out)
 	}
-	if _, err := os.Stat(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil {
+	if _, err := os.Stat(filepath.Join(a.AssetsDir, "crds", "widget.yaml")); err != nil {
 		t.Error(err)
 	}
-	if a.Version != "v1.0.0" || a.Origin.Kind != FromModule || !strings.HasPrefix(a.Origin.Sum, "h1:") {
+	if a.Version != "v1.0.0" || a.Origin.Kind != FromModule || !strings.HasPrefix(a.Origin.ModuleChecksum, "h1:") {
 		t.Errorf("artifact %+v", a)
 	}
 	if err := a.Verify(t.Context()); err != nil {
@@ -44,7 +44,7 @@ func TestBuildCompilesAModuleAndKeepsItsAssets(t *testing.T) {
 		t.Errorf("phases %v, want %v", got, want)
 	}
 	for _, e := range b.events.events {
-		if e.Phase == PhaseCompile && (e.Total < 2 || e.Done > e.Total) {
+		if e.Phase == PhaseCompile && (e.TotalItems < 2 || e.CompletedItems > e.TotalItems) {
 			t.Errorf("compile event %+v: want at least two packages, none too many", e)
 		}
 	}
@@ -53,12 +53,12 @@ func TestBuildCompilesAModuleAndKeepsItsAssets(t *testing.T) {
 func TestBuildOfACachedVersionIsFastAndNeedsNoRegistry(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
-	if b.builder.Cached(Request{Component: "widget"}) {
+	if b.builder.IsCached(Request{Component: "widget"}) {
 		t.Error("it is cached before it is built")
 	}
 	first := b.build(Request{Component: "widget"})
 	for version, want := range map[string]bool{"": true, "v1.0.0": true, "v1.1.0": false, "1.0.0": false} {
-		if got := b.builder.Cached(Request{Component: "widget", Version: version}); got != want {
+		if got := b.builder.IsCached(Request{Component: "widget", Version: version}); got != want {
 			t.Errorf("version %q is cached: %v, want %v", version, got, want)
 		}
 	}
@@ -66,7 +66,7 @@ func TestBuildOfACachedVersionIsFastAndNeedsNoRegistry(t *testing.T) {
 		t.Fatal(err)
 	}
 	second := b.build(Request{Component: "widget", Version: "v1.0.0"})
-	if first.Key != second.Key || !first.Built.Equal(second.Built) || first.Dir != second.Dir {
+	if first.CacheKey != second.CacheKey || !first.BuiltAt.Equal(second.BuiltAt) || first.Dir != second.Dir {
 		t.Errorf("another entry: %+v and %+v", first, second)
 	}
 }
@@ -89,7 +89,7 @@ func TestTwoBuildersAtOnceMakeOneEntry(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if artifacts[0].Key == "" || artifacts[0].Dir != artifacts[1].Dir {
+	if artifacts[0].CacheKey == "" || artifacts[0].Dir != artifacts[1].Dir {
 		t.Errorf("different entries: %s and %s", artifacts[0].Dir, artifacts[1].Dir)
 	}
 	if raw, _ := os.ReadFile(marks); string(raw) != "x\n" {
@@ -104,7 +104,7 @@ func TestTwoBuildersAtOnceMakeOneEntry(t *testing.T) {
 func TestCancelEndsTheWaitForAnotherBuilder(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
-	l, err := filelock.TryLock(cache{b.builder.Cache}.lockPath("widget@v1.0.0"))
+	l, err := filelock.TryLock(cache{b.builder.CacheDir}.lockPath("widget@v1.0.0"))
 	if err != nil || l == nil {
 		t.Fatal(l, err)
 	}
@@ -137,7 +137,7 @@ func TestCancelEndsTheCompilersAndLeavesNothing(t *testing.T) {
 	}
 	awaitExit(t, child)
 	b.noLeftovers()
-	b.builder.Go = ""
+	b.builder.GoCommand = ""
 	b.build(Request{Component: "widget"})
 }
 
@@ -150,7 +150,7 @@ func TestAKilledGoCommandIsAnErrorAndTheNextBuildSucceeds(t *testing.T) {
 		t.Errorf("error %v, want one that says killed", err)
 	}
 	b.noLeftovers()
-	b.builder.Go = ""
+	b.builder.GoCommand = ""
 	b.build(Request{Component: "widget"})
 }
 
@@ -161,7 +161,7 @@ func TestAKilledBuilderLeavesOnlyTempThatTheNextOneRemoves(t *testing.T) {
 	pidFile := filepath.Join(t.TempDir(), "pid")
 	b.fakeGo("sleep 300 & echo $! > " + pidFile + ".new; mv " + pidFile + ".new " + pidFile + "; wait")
 	cmd := exec.Command(os.Args[0], "-test.run=^TestHelperBuilder$")
-	cmd.Env = append(b.builder.Env, "HELPER_CACHE="+b.builder.Cache, "HELPER_GO="+b.builder.Go)
+	cmd.Env = append(b.builder.Env, "HELPER_CACHE="+b.builder.CacheDir, "HELPER_GO="+b.builder.GoCommand)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func TestAKilledBuilderLeavesOnlyTempThatTheNextOneRemoves(t *testing.T) {
 	if len(b.leftovers()) != 1 {
 		t.Errorf("leftovers %v, want those of the killed builder", b.leftovers())
 	}
-	b.builder.Go = ""
+	b.builder.GoCommand = ""
 	b.build(Request{Component: "widget"})
 	b.noLeftovers()
 }
@@ -182,7 +182,7 @@ func TestHelperBuilder(t *testing.T) {
 	if dir == "" {
 		t.Skip("only as a helper of another test")
 	}
-	b := &Builder{Cache: dir, Components: []Component{widget()}, Go: os.Getenv("HELPER_GO")}
+	b := &Builder{CacheDir: dir, Components: []Component{widget()}, GoCommand: os.Getenv("HELPER_GO")}
 	_, _ = b.Build(t.Context(), Request{Component: "widget"})
 }
 
@@ -190,10 +190,10 @@ func TestCleanRemovesOldLeftoversButNotABuilderAtWork(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	b.builder.Now = time.Now
-	dead, busy := filepath.Join(b.builder.Cache, "tmp", "widget@v0.1.0"), filepath.Join(b.builder.Cache, "tmp", "widget@v0.2.0")
+	dead, busy := filepath.Join(b.builder.CacheDir, "tmp", "widget@v0.1.0"), filepath.Join(b.builder.CacheDir, "tmp", "widget@v0.2.0")
 	writeFiles(t, dead, map[string]string{"1/work/x": "x"})
 	writeFiles(t, busy, map[string]string{"1/work/x": "x"})
-	l, err := filelock.TryLock(cache{b.builder.Cache}.lockPath("widget@v0.2.0"))
+	l, err := filelock.TryLock(cache{b.builder.CacheDir}.lockPath("widget@v0.2.0"))
 	if err != nil || l == nil {
 		t.Fatal(l, err)
 	}
@@ -213,7 +213,7 @@ func TestDamagedEntriesAreBuiltAgain(t *testing.T) {
 		"binary gone":         func(a Artifact) error { return os.Remove(a.Binaries[0].Path) },
 		"binary unexecutable": func(a Artifact) error { return os.Chmod(a.Binaries[0].Path, 0o644) },
 		"manifest garbage":    func(a Artifact) error { return os.WriteFile(filepath.Join(a.Dir, manifest), []byte("{"), 0o644) },
-		"assets gone":         func(a Artifact) error { return os.RemoveAll(a.Assets) },
+		"assets gone":         func(a Artifact) error { return os.RemoveAll(a.AssetsDir) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -222,7 +222,7 @@ func TestDamagedEntriesAreBuiltAgain(t *testing.T) {
 			if err := damage(a); err != nil {
 				t.Fatal(err)
 			}
-			if got := b.build(Request{Component: "widget"}); got.Verify(t.Context()) != nil || got.Key != a.Key {
+			if got := b.build(Request{Component: "widget"}); got.Verify(t.Context()) != nil || got.CacheKey != a.CacheKey {
 				t.Errorf("not repaired: %+v", got)
 			}
 		})
@@ -242,7 +242,7 @@ func TestVerifyFindsABinaryOfTheSameSizeWithOtherContent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := a.Verify(t.Context()); !errors.Is(err, ErrDamaged) {
+	if err := a.Verify(t.Context()); !errors.Is(err, ErrCachedBinaryDamaged) {
 		t.Errorf("error %v, want ErrDamaged", err)
 	}
 }
@@ -270,7 +270,7 @@ func TestFailuresHaveAKindAndOneClearMessage(t *testing.T) {
 			says: []string{"cannot be reached"}},
 		{name: "registry unreachable", req: Request{Version: "v1.0.0"}, env: "GOPROXY=http://127.0.0.1:1", kind: ErrNoNetwork},
 		{name: "disk full", onBuild: "echo 'write out: no space left on device' >&2; exit 1", kind: ErrNoSpace},
-		{name: "directory without module", req: Request{Dir: "testdata"}, kind: ErrDirectory, says: []string{"go.mod"}},
+		{name: "directory without module", req: Request{SourceDir: "testdata"}, kind: ErrUnbuildableDirectory, says: []string{"go.mod"}},
 		{name: "no go command", kind: ErrNoGo, onBuild: "missing"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -282,7 +282,7 @@ func TestFailuresHaveAKindAndOneClearMessage(t *testing.T) {
 			switch tt.onBuild {
 			case "":
 			case "missing":
-				b.builder.Go = filepath.Join(t.TempDir(), "go")
+				b.builder.GoCommand = filepath.Join(t.TempDir(), "go")
 			default:
 				b.fakeGo(tt.onBuild)
 			}
@@ -337,7 +337,7 @@ func TestListCachedAndAvailable(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := entries[0]
-	if len(entries) != 1 || len(e.Cached) != 1 || e.Cached[0].Key != a.Key || e.RegistryErr != nil ||
+	if len(entries) != 1 || len(e.Cached) != 1 || e.Cached[0].CacheKey != a.CacheKey || e.RegistryErr != nil ||
 		!slices.Equal(e.Available, []string{"v1.0.0", "v1.2.0", "v1.3.0"}) {
 		t.Errorf("entries %+v", entries)
 	}

@@ -20,11 +20,11 @@ import (
 // A bundle is a zstd-compressed tar archive of cache entries. It provides components to machines
 // that have no Go, registry or network.
 
-// ErrBundle means that a file is not a valid, complete bundle.
-var ErrBundle = errors.New("no whole bundle of components")
+// ErrInvalidBundle means that a file is not a valid, complete bundle.
+var ErrInvalidBundle = errors.New("no whole bundle of components")
 
-// Export writes components as a bundle.
-func Export(w io.Writer, artifacts []Artifact) error {
+// ExportBundle writes components as a bundle.
+func ExportBundle(w io.Writer, artifacts []Artifact) error {
 	z, err := zstd.NewWriter(w)
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (a Artifact) files(yield func(name, file string, info fs.FileInfo) error) e
 
 func exportEntry(t *tar.Writer, a Artifact) error {
 	return a.files(func(name, file string, info fs.FileInfo) error {
-		h := &tar.Header{Name: name, Mode: int64(info.Mode().Perm()), Size: info.Size(), ModTime: a.Built}
+		h := &tar.Header{Name: name, Mode: int64(info.Mode().Perm()), Size: info.Size(), ModTime: a.BuiltAt}
 		if err := t.WriteHeader(h); err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (s *session) installEntries(ctx context.Context, dir string) ([]Artifact, e
 			err = a.Verify(ctx)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", ErrBundle, filepath.Base(d), err)
+			return nil, fmt.Errorf("%w: %s: %w", ErrInvalidBundle, filepath.Base(d), err)
 		}
 	}
 	var out []Artifact

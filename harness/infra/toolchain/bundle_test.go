@@ -20,26 +20,26 @@ func TestABundleIsAllThatAnotherMachineNeeds(t *testing.T) {
 	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
 	var bundle bytes.Buffer
-	if err := Export(&bundle, []Artifact{a}); err != nil {
+	if err := ExportBundle(&bundle, []Artifact{a}); err != nil {
 		t.Fatal(err)
 	}
 	whole := bundle.Bytes()
-	other := &Builder{Cache: t.TempDir(), Components: b.builder.Components, Go: filepath.Join(t.TempDir(), "go"),
-		From: b.builder.From, Env: []string{"GOPROXY=off"}}
+	other := &Builder{CacheDir: t.TempDir(), Components: b.builder.Components, GoCommand: filepath.Join(t.TempDir(), "go"),
+		AllowedSources: b.builder.AllowedSources, Env: []string{"GOPROXY=off"}}
 	got, err := other.Import(t.Context(), bytes.NewReader(whole))
-	if err != nil || len(got) != 1 || got[0].Key != a.Key {
+	if err != nil || len(got) != 1 || got[0].CacheKey != a.CacheKey {
 		t.Fatalf("%+v, %v", got, err)
 	}
 	again, err := other.Build(t.Context(), Request{Component: "widget"})
-	if err != nil || again.Verify(t.Context()) != nil || again.Assets == "" {
+	if err != nil || again.Verify(t.Context()) != nil || again.AssetsDir == "" {
 		t.Errorf("%+v, %v", again, err)
 	}
 	for name, bad := range map[string][]byte{"cut": whole[:len(whole)/2], "something else": []byte("hello"), "empty": nil} {
-		fresh := &Builder{Cache: t.TempDir(), Components: b.builder.Components}
-		if _, err := fresh.Import(t.Context(), bytes.NewReader(bad)); !errors.Is(err, ErrBundle) {
-			t.Errorf("%s: error %v, want %v", name, err, ErrBundle)
+		fresh := &Builder{CacheDir: t.TempDir(), Components: b.builder.Components}
+		if _, err := fresh.Import(t.Context(), bytes.NewReader(bad)); !errors.Is(err, ErrInvalidBundle) {
+			t.Errorf("%s: error %v, want %v", name, err, ErrInvalidBundle)
 		}
-		if left, _ := filepath.Glob(filepath.Join(fresh.Cache, "bin", "*")); len(left) > 0 {
+		if left, _ := filepath.Glob(filepath.Join(fresh.CacheDir, "bin", "*")); len(left) > 0 {
 			t.Errorf("%s: left %v", name, left)
 		}
 	}
@@ -63,7 +63,7 @@ func TestBundlesWorkWithoutIPv6(t *testing.T) {
 			p.files[binaryAt] = text(program)
 			noGo := filepath.Join(t.TempDir(), "go")
 			if !c.hasGo {
-				b.builder.Go = noGo
+				b.builder.GoCommand = noGo
 				b.builder.Env = append(b.builder.Env, "GOPROXY="+serve(t, http.FileServer(http.Dir(b.proxy))))
 			}
 			req := Request{Component: "widget"}
@@ -73,11 +73,11 @@ func TestBundlesWorkWithoutIPv6(t *testing.T) {
 				t.Fatalf("origin %+v, %v", a.Origin, err)
 			}
 			var bundle bytes.Buffer
-			if err := Export(&bundle, []Artifact{a}); err != nil {
+			if err := ExportBundle(&bundle, []Artifact{a}); err != nil {
 				t.Fatal(err)
 			}
 			other := *b.builder
-			other.Cache, other.Go, other.hasIPv6Loopback = t.TempDir(), noGo, func() bool { return false }
+			other.CacheDir, other.GoCommand, other.hasIPv6Loopback = t.TempDir(), noGo, func() bool { return false }
 			if _, err := other.Import(t.Context(), &bundle); err != nil {
 				t.Fatal(err)
 			}
@@ -159,12 +159,13 @@ func TestEditedBundlesAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := &fixture{t: t, builder: &Builder{Cache: t.TempDir()}}
+			b := &fixture{t: t, builder: &Builder{CacheDir: t.TempDir()}}
 			_, err := b.builder.Import(t.Context(), packBundle(t, c.files))
-			if errors.Is(err, ErrBundle) != (c.want != "") || (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			if errors.Is(err, ErrInvalidBundle) != (c.want != "") || (err == nil) != (c.want == "") ||
+				!strings.Contains(fmt.Sprint(err), c.want) {
 				t.Errorf("error %v, want %q", err, c.want)
 			}
-			if added, _ := filepath.Glob(filepath.Join(b.builder.Cache, "bin", "*")); (len(added) == 0) != (c.want != "") {
+			if added, _ := filepath.Glob(filepath.Join(b.builder.CacheDir, "bin", "*")); (len(added) == 0) != (c.want != "") {
 				t.Errorf("the cache has %v", added)
 			}
 			b.noLeftovers()
@@ -180,7 +181,7 @@ func FuzzManifestStaysInTheCache(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if dir := (cache{}).entryDir(a.Component, a.Version, a.Key); !filepath.IsLocal(dir) || strings.Count(dir, "/") != 2 {
+		if dir := (cache{}).entryDir(a.Component, a.Version, a.CacheKey); !filepath.IsLocal(dir) || strings.Count(dir, "/") != 2 {
 			t.Errorf("the entry's directory is %q", dir)
 		}
 	})

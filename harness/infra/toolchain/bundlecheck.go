@@ -30,7 +30,7 @@ const (
 func walkBundle(ctx context.Context, r io.Reader, visit func(entry, name string, h *tar.Header, content io.Reader) error) error {
 	z, err := zstd.NewReader(r, zstd.WithDecoderMaxWindow(maxBundleWindow))
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrBundle, err)
+		return fmt.Errorf("%w: %w", ErrInvalidBundle, err)
 	}
 	defer z.Close()
 	t := tar.NewReader(cancelableReader{ctx, z})
@@ -41,18 +41,18 @@ func walkBundle(ctx context.Context, r io.Reader, visit func(entry, name string,
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return fmt.Errorf("%w: %w", ErrBundle, err)
+			return fmt.Errorf("%w: %w", ErrInvalidBundle, err)
 		case files > maxBundleFiles:
-			return fmt.Errorf("%w: it has more than the limit of %d files", ErrBundle, maxBundleFiles)
+			return fmt.Errorf("%w: it has more than the limit of %d files", ErrInvalidBundle, maxBundleFiles)
 		case h.Size > maxBundleSize-size:
-			return fmt.Errorf("%w: it unpacks to more than the limit of %d GiB", ErrBundle, maxBundleSize>>30)
+			return fmt.Errorf("%w: it unpacks to more than the limit of %d GiB", ErrInvalidBundle, maxBundleSize>>30)
 		case h.Typeflag == tar.TypeDir: // tar adds these when a user repacks a bundle
 			continue
 		}
 		size += h.Size
 		parts := strings.SplitN(path.Clean(h.Name), "/", 4)
 		if h.Typeflag != tar.TypeReg || !filepath.IsLocal(h.Name) || len(h.Name) > maxBundleName || len(parts) < 4 || parts[0] != "bin" {
-			return fmt.Errorf("%w: unexpected file %.200q", ErrBundle, h.Name)
+			return fmt.Errorf("%w: unexpected file %.200q", ErrInvalidBundle, h.Name)
 		}
 		if err := visit(path.Join(parts[:3]...), parts[3], h, t); err != nil {
 			return err
@@ -90,22 +90,22 @@ func checkBundle(ctx context.Context, r io.Reader) error {
 		}
 		e := entries[dir]
 		if _, seen := e.sizes[name]; seen || name == manifest && e.manifest != nil {
-			return fmt.Errorf("%w: it contains %q twice", ErrBundle, h.Name)
+			return fmt.Errorf("%w: it contains %q twice", ErrInvalidBundle, h.Name)
 		}
 		if name != manifest {
 			e.sizes[name] = h.Size
 			return nil
 		}
 		if manifestBytes += h.Size; manifestBytes > maxManifestSize {
-			return fmt.Errorf("%w: its manifests exceed the limit of %d MiB", ErrBundle, maxManifestSize>>20)
+			return fmt.Errorf("%w: its manifests exceed the limit of %d MiB", ErrInvalidBundle, maxManifestSize>>20)
 		}
 		raw, err := io.ReadAll(content)
 		if err != nil {
-			return fmt.Errorf("%w: %w", ErrBundle, err)
+			return fmt.Errorf("%w: %w", ErrInvalidBundle, err)
 		}
 		a, err := parseManifest(raw)
 		if err != nil {
-			return fmt.Errorf("%w: %s: %w", ErrBundle, h.Name, err)
+			return fmt.Errorf("%w: %s: %w", ErrInvalidBundle, h.Name, err)
 		}
 		e.manifest = &a
 		return nil
@@ -114,11 +114,11 @@ func checkBundle(ctx context.Context, r io.Reader) error {
 		return err
 	}
 	if len(entries) == 0 {
-		return fmt.Errorf("%w: it contains no component", ErrBundle)
+		return fmt.Errorf("%w: it contains no component", ErrInvalidBundle)
 	}
 	for _, dir := range slices.Sorted(maps.Keys(entries)) {
 		if err := entries[dir].check(dir); err != nil {
-			return fmt.Errorf("%w: %s: %w", ErrBundle, dir, err)
+			return fmt.Errorf("%w: %s: %w", ErrInvalidBundle, dir, err)
 		}
 	}
 	return nil
@@ -131,7 +131,7 @@ func (e *bundleEntry) check(dir string) error {
 	if a == nil {
 		return fmt.Errorf("%s is missing", manifest)
 	}
-	if want := (cache{}).entryDir(a.Component, a.Version, a.Key); dir != want {
+	if want := (cache{}).entryDir(a.Component, a.Version, a.CacheKey); dir != want {
 		return fmt.Errorf("%s describes %s", manifest, want)
 	}
 	listed := map[string]bool{imageList: len(a.Images) > 0}
@@ -143,13 +143,13 @@ func (e *bundleEntry) check(dir string) error {
 	}
 	var total int64
 	for _, name := range slices.Sorted(maps.Keys(e.sizes)) {
-		if isAsset := a.Assets != "" && strings.HasPrefix(name, a.Assets+"/"); !listed[name] && !isAsset {
+		if isAsset := a.AssetsDir != "" && strings.HasPrefix(name, a.AssetsDir+"/"); !listed[name] && !isAsset {
 			return fmt.Errorf("%s does not list %q", manifest, name)
 		}
 		total += e.sizes[name]
 	}
-	if total != a.Size {
-		return fmt.Errorf("its files have %d bytes, but %s lists %d; a file was added, removed or edited", total, manifest, a.Size)
+	if total != a.SizeBytes {
+		return fmt.Errorf("its files have %d bytes, but %s lists %d; a file was added, removed or edited", total, manifest, a.SizeBytes)
 	}
 	return nil
 }

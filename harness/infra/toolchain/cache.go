@@ -29,19 +29,19 @@ type cache struct{ dir string }
 
 // Artifact is a built component in the cache.
 type Artifact struct {
-	Component string    `json:"component"`
-	Version   string    `json:"version"`
-	Key       string    `json:"key"` // hex SHA-256 of all build inputs
-	Origin    Origin    `json:"origin"`
-	Binaries  []Binary  `json:"binaries"`
-	Images    []Image   `json:"images,omitempty"`
-	Assets    string    `json:"assets,omitempty"` // directory of the component's manifests, or empty
-	Go        string    `json:"go"`               // e.g. go1.26.8; empty if not compiled locally
-	Platform  string    `json:"platform"`         // e.g. linux/amd64
-	Built     time.Time `json:"built"`            // when the artifact was built, in UTC
-	Took      float64   `json:"tookSeconds"`      // wall time of the build, in seconds
-	Size      int64     `json:"size"`             // total size of the artifact's files, in bytes
-	Dir       string    `json:"-"`                // the artifact's directory in the cache
+	Component    string    `json:"component"`
+	Version      string    `json:"version"`
+	CacheKey     string    `json:"key"` // hex SHA-256 of all build inputs
+	Origin       Origin    `json:"origin"`
+	Binaries     []Binary  `json:"binaries"`
+	Images       []Image   `json:"images,omitempty"`
+	AssetsDir    string    `json:"assets,omitempty"` // directory of the component's manifests, or empty
+	GoVersion    string    `json:"go"`               // e.g. go1.26.8; empty if not compiled locally
+	Platform     string    `json:"platform"`         // e.g. linux/amd64
+	BuiltAt      time.Time `json:"built"`            // when the artifact was built, in UTC
+	BuildSeconds float64   `json:"tookSeconds"`      // wall time of the build, in seconds
+	SizeBytes    int64     `json:"size"`             // total size of the artifact's files, in bytes
+	Dir          string    `json:"-"`                // the artifact's directory in the cache
 }
 
 // Binary is one executable of an artifact.
@@ -61,8 +61,8 @@ type Image struct {
 	Size   int64  `json:"size"`   // size of the image archive, in bytes
 }
 
-// Path returns the path of the named binary, or an error that lists the available ones.
-func (a Artifact) Path(program string) (string, error) {
+// BinaryPath returns the path of the named binary, or an error that lists the available ones.
+func (a Artifact) BinaryPath(program string) (string, error) {
 	names := make([]string, len(a.Binaries))
 	for i, b := range a.Binaries {
 		if b.Name == program {
@@ -81,10 +81,10 @@ func (a Artifact) Verify(ctx context.Context) error {
 		}
 		got, _, err := digestFile(b.Path)
 		if err != nil {
-			return fmt.Errorf("%w: %w", ErrDamaged, err)
+			return fmt.Errorf("%w: %w", ErrCachedBinaryDamaged, err)
 		}
 		if got != b.SHA256 {
-			return fmt.Errorf("%w: %s has SHA-256 %s, was built with %s", ErrDamaged, b.Path, got, b.SHA256)
+			return fmt.Errorf("%w: %s has SHA-256 %s, was built with %s", ErrCachedBinaryDamaged, b.Path, got, b.SHA256)
 		}
 	}
 	return nil
@@ -170,10 +170,10 @@ func parseManifest(raw []byte) (Artifact, error) {
 		return Artifact{}, fmt.Errorf("invalid component %.80q", a.Component)
 	case !pathElement.MatchString(a.Version):
 		return Artifact{}, fmt.Errorf("invalid version %.80q", a.Version)
-	case !sha256sum.MatchString(a.Key):
-		return Artifact{}, fmt.Errorf("invalid key %.80q, expected 64 hexadecimal digits", a.Key)
+	case !sha256sum.MatchString(a.CacheKey):
+		return Artifact{}, fmt.Errorf("invalid key %.80q, expected 64 hexadecimal digits", a.CacheKey)
 	}
-	paths := []string{cmp.Or(a.Assets, "assets")}
+	paths := []string{cmp.Or(a.AssetsDir, "assets")}
 	for _, b := range a.Binaries {
 		paths = append(paths, b.Path)
 	}
@@ -198,7 +198,7 @@ func load(dir string) (Artifact, error) {
 	}
 	a, err := parseManifest(raw)
 	if err != nil {
-		return Artifact{}, fmt.Errorf("%w: %s: %w", ErrDamaged, filepath.Join(dir, manifest), err)
+		return Artifact{}, fmt.Errorf("%w: %s: %w", ErrCachedBinaryDamaged, filepath.Join(dir, manifest), err)
 	}
 	a.Dir = dir
 	for i := range a.Binaries {
@@ -206,20 +206,20 @@ func load(dir string) (Artifact, error) {
 		b.Path = filepath.Join(dir, b.Path)
 		info, err := os.Stat(b.Path)
 		if err != nil || info.Size() != b.Size || info.Mode()&0o100 == 0 {
-			return Artifact{}, fmt.Errorf("%w: %s is not the file that was built", ErrDamaged, b.Path)
+			return Artifact{}, fmt.Errorf("%w: %s is not the file that was built", ErrCachedBinaryDamaged, b.Path)
 		}
 	}
 	for i := range a.Images {
 		img := &a.Images[i]
 		img.Path = filepath.Join(dir, img.Path)
 		if info, err := os.Stat(img.Path); err != nil || info.Size() != img.Size {
-			return Artifact{}, fmt.Errorf("%w: %s is not the archive that was made", ErrDamaged, img.Path)
+			return Artifact{}, fmt.Errorf("%w: %s is not the archive that was made", ErrCachedBinaryDamaged, img.Path)
 		}
 	}
-	if a.Assets != "" {
-		a.Assets = filepath.Join(dir, a.Assets)
-		if _, err := os.Stat(a.Assets); err != nil {
-			return Artifact{}, fmt.Errorf("%w: %w", ErrDamaged, err)
+	if a.AssetsDir != "" {
+		a.AssetsDir = filepath.Join(dir, a.AssetsDir)
+		if _, err := os.Stat(a.AssetsDir); err != nil {
+			return Artifact{}, fmt.Errorf("%w: %w", ErrCachedBinaryDamaged, err)
 		}
 	}
 	return a, nil
@@ -236,7 +236,7 @@ func writeManifest(dir string, a Artifact, programs []Program) error {
 		a.Binaries = append(a.Binaries, Binary{Name: p.Name, Path: rel, SHA256: digest, Size: size})
 	}
 	if _, err := os.Stat(filepath.Join(dir, "assets")); err == nil {
-		a.Assets = "assets"
+		a.AssetsDir = "assets"
 	}
 	raw, err := os.ReadFile(filepath.Join(dir, imageList))
 	if err == nil {
@@ -253,7 +253,7 @@ func writeManifest(dir string, a Artifact, programs []Program) error {
 		}
 		info, err := d.Info()
 		if err == nil {
-			a.Size += info.Size()
+			a.SizeBytes += info.Size()
 		}
 		return err
 	})

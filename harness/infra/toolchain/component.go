@@ -19,9 +19,9 @@ type Request struct {
 	// v0.0.0.
 	Version string
 
-	// Dir, if set, is a directory with the component's own sources and
+	// SourceDir, if set, is a directory with the component's own sources and
 	// go.mod. It is read, never written.
-	Dir string
+	SourceDir string
 
 	// SkipEdits builds the component without Component.Edits. Use it for pods, which must listen on
 	// all addresses as upstream does.
@@ -49,7 +49,7 @@ func ParseRequest(s string) (Request, error) {
 	case value == "":
 		return Request{}, fmt.Errorf("%q: nothing after %q", s, s[i:i+1])
 	case strings.HasPrefix(value, ".") || strings.ContainsRune(value, filepath.Separator):
-		r.Dir = value
+		r.SourceDir = value
 	default:
 		r.Version = value
 	}
@@ -66,7 +66,7 @@ func find(components []Component, name string) (Component, error) {
 		names[i] = c.Name
 	}
 	return Component{}, fmt.Errorf("%w %q%s; there are %s",
-		ErrUnknownComponent, name, suggest.Hint(name, names), strings.Join(names, ", "))
+		ErrUnknownComponent, name, suggest.DidYouMean(name, names), strings.Join(names, ", "))
 }
 
 // checkVersion requires a full semantic version. It runs before the version is used in a network

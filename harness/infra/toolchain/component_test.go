@@ -15,10 +15,10 @@ func TestParseRequest(t *testing.T) {
 		"etcd":                         {Component: "etcd"},
 		"etcd@v3.6.16":                 {Component: "etcd", Version: "v3.6.16"},
 		"argo-rollouts=v1.8.2":         {Component: "argo-rollouts", Version: "v1.8.2"},
-		"argo-rollouts=../my-fork":     {Component: "argo-rollouts", Dir: "../my-fork"},
-		"argo-rollouts=.":              {Component: "argo-rollouts", Dir: "."},
-		"argo-rollouts=forks/rollouts": {Component: "argo-rollouts", Dir: "forks/rollouts"},
-		"argo-rollouts=/a/b@c":         {Component: "argo-rollouts", Dir: "/a/b@c"},
+		"argo-rollouts=../my-fork":     {Component: "argo-rollouts", SourceDir: "../my-fork"},
+		"argo-rollouts=.":              {Component: "argo-rollouts", SourceDir: "."},
+		"argo-rollouts=forks/rollouts": {Component: "argo-rollouts", SourceDir: "forks/rollouts"},
+		"argo-rollouts=/a/b@c":         {Component: "argo-rollouts", SourceDir: "/a/b@c"},
 	} {
 		if got, err := ParseRequest(in); err != nil || got != want {
 			t.Errorf("%q: %+v, %v; want %+v", in, got, err, want)
@@ -37,7 +37,7 @@ func FuzzParseRequest(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		r, err := ParseRequest(s)
-		if err == nil && (r.Component == "" || r.Version != "" && r.Dir != "" || !strings.HasPrefix(s, r.Component)) {
+		if err == nil && (r.Component == "" || r.Version != "" && r.SourceDir != "" || !strings.HasPrefix(s, r.Component)) {
 			t.Errorf("%q: %+v", s, r)
 		}
 	})

@@ -39,7 +39,7 @@ type Component struct {
 	Conda map[string][]string `json:"-"`
 
 	// Recipe selects a special build method. Empty means the published release or module.
-	Recipe Recipe `json:",omitempty"`
+	Recipe BuildRecipe `json:",omitempty"`
 
 	// Sources holds the code of a Reckon program that shares packages with Reckon itself. It is
 	// built as the module Module. Nil means the directory own/<Name>.
@@ -64,14 +64,14 @@ type Component struct {
 	NeedsGo map[string]string // minimum Go version of releases that need an unusually new one
 }
 
-// Recipe is a special method of building a component.
-type Recipe string
+// BuildRecipe is a special method of building a component.
+type BuildRecipe string
 
 // Recipes for components that do not come from a published release or module.
 const (
-	RecipeEmbedded Recipe = "own"         // compiled from sources embedded in Reckon
-	RecipeDebian   Recipe = "debian-root" // a root file system of Debian packages
-	RecipeNode     Recipe = "kind-node"   // a kind node image assembled from other components
+	RecipeEmbedded BuildRecipe = "own"         // compiled from sources embedded in Reckon
+	RecipeDebian   BuildRecipe = "debian-root" // a root file system of Debian packages
+	RecipeNode     BuildRecipe = "kind-node"   // a kind node image assembled from other components
 )
 
 // Program is one binary of a component.
@@ -86,8 +86,8 @@ func Catalogue() []Component {
 		nodeComponents()...)
 }
 
-// ByName returns the named component from the catalogue, or the zero Component.
-func ByName(name string) Component {
+// ComponentByName returns the named component from the catalogue, or the zero Component.
+func ComponentByName(name string) Component {
 	c, _ := find(Catalogue(), name)
 	return c
 }
@@ -170,14 +170,14 @@ func argoRollouts() Component {
 		// The listen address is a constant without a flag: controller/controller.go:101 (v1.8.2).
 		Edits: []Edit{{
 			File: "controller/controller.go", Old: `"0.0.0.0:%d"`, New: `"127.0.0.1:%d"`,
-			Why: "makes health and metrics listen on loopback only",
+			Reason: "makes health and metrics listen on loopback only",
 		}},
 		Release: &Release{
 			Image: "quay.io/argoproj/argo-rollouts:{version}", ProgramPath: "bin/{program}",
 			// Patch the same constant in the binary, keeping its length.
 			Edits: []Edit{{
 				File: "rollouts-controller", Old: `0.0.0.0:%d`, New: `[00::1]:%d`,
-				Why: "makes health and metrics listen on loopback only",
+				Reason: "makes health and metrics listen on loopback only",
 			}},
 		},
 		CompileTime: 10 * time.Minute,

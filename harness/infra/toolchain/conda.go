@@ -49,7 +49,7 @@ func (s *condaSource) Make(ctx context.Context, dir, work string) (Origin, error
 		if err != nil {
 			return Origin{}, err
 		}
-		origin.Files = append(origin.Files, about)
+		origin.Downloads = append(origin.Downloads, about)
 		for _, program := range s.component.Conda[name] {
 			if err := copyFile(filepath.Join(prefix, "bin", program), filepath.Join(dir, "bin", program), 0o755); err != nil {
 				return Origin{}, err

@@ -31,7 +31,7 @@ func TestCondaSource(t *testing.T) {
 	b := newFixture(t)
 	c := widget()
 	c.Assets, c.Conda = nil, map[string][]string{"widget-server": {"widgetd"}}
-	b.builder.Components, b.builder.From = []Component{c}, []string{FromConda}
+	b.builder.Components, b.builder.AllowedSources = []Component{c}, []string{FromConda}
 	tools := t.TempDir()
 	b.builder.Env = append(b.builder.Env, "PATH="+tools+":/usr/bin:/bin")
 	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrNoConda) {
@@ -41,9 +41,9 @@ func TestCondaSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := b.build(Request{Component: "widget"})
-	path, _ := a.Path("widgetd")
+	path, _ := a.BinaryPath("widgetd")
 	if out := run(t, path); out != "packaged" || a.Origin.Kind != FromConda ||
-		a.Origin.Files[0] != "widget-server-1.0.0-h0_0.conda@sha256:abc" {
+		a.Origin.Downloads[0] != "widget-server-1.0.0-h0_0.conda@sha256:abc" {
 		t.Errorf("the program says %q, its origin %+v", out, a.Origin)
 	}
 	_, err := b.builder.Build(t.Context(), Request{Component: "widget", Version: "v1.1.0"})

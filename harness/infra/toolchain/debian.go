@@ -44,7 +44,7 @@ func (s *debianSource) inputs() []string {
 // Make installs the packages in a scratch directory and stores the result as image layers.
 func (s *debianSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	sum := sha256.Sum256([]byte(strings.Join(s.inputs(), " ")))
-	origin := Origin{Kind: FromDebian, Module: debianSuite, Hash: hex.EncodeToString(sum[:])}
+	origin := Origin{Kind: FromDebian, Module: debianSuite, DirContentHash: hex.EncodeToString(sum[:])}
 	root := filepath.Join(work, "root")
 	if err := s.debootstrap(ctx, root); err != nil {
 		return Origin{}, err

@@ -32,9 +32,9 @@ func (s *session) directory(job compilation, req Request) ([]Source, error) {
 			return nil, err
 		}
 	}
-	dir, err := filepath.Abs(req.Dir)
+	dir, err := filepath.Abs(req.SourceDir)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrDirectory, err)
+		return nil, fmt.Errorf("%w: %w", ErrUnbuildableDirectory, err)
 	}
 	return []Source{&directorySource{compilation: job, dir: dir, base: req.Version}}, nil
 }
@@ -75,7 +75,7 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 	}
 	gomod, err := os.ReadFile(filepath.Join(s.dir, "go.mod"))
 	if err != nil {
-		return Origin{}, fmt.Errorf("%w: %w", ErrDirectory, err)
+		return Origin{}, fmt.Errorf("%w: %w", ErrUnbuildableDirectory, err)
 	}
 	if err := s.requireGo(ctx, gomod); err != nil {
 		return Origin{}, err
@@ -100,9 +100,9 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 		return Origin{}, err
 	}
 	if after != s.hash {
-		return Origin{}, fmt.Errorf("%w: %s changed during the build, build again", ErrDirectory, s.dir)
+		return Origin{}, fmt.Errorf("%w: %s changed during the build, build again", ErrUnbuildableDirectory, s.dir)
 	}
-	return Origin{Kind: FromDirectory, Module: s.component.Module, Dir: s.dir, Hash: s.hash, Base: s.base,
+	return Origin{Kind: FromDirectory, Module: s.component.Module, Dir: s.dir, DirContentHash: s.hash, BaseRelease: s.base,
 		LDFlag: s.ldflags(), Edits: s.component.Edits}, nil
 }
 
@@ -110,18 +110,18 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 func (s *directorySource) content() (string, error) {
 	mod, err := os.ReadFile(filepath.Join(s.dir, "go.mod"))
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrDirectory, err)
+		return "", fmt.Errorf("%w: %w", ErrUnbuildableDirectory, err)
 	}
 	f, err := modfile.Parse(filepath.Join(s.dir, "go.mod"), mod, nil)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrDirectory, err)
+		return "", fmt.Errorf("%w: %w", ErrUnbuildableDirectory, err)
 	}
 	if f.Module == nil || f.Module.Mod.Path != s.component.Module {
-		return "", fmt.Errorf("%w: %s is not the root of module %s (see its go.mod)", ErrDirectory, s.dir, s.component.Module)
+		return "", fmt.Errorf("%w: %s is not the root of module %s (see its go.mod)", ErrUnbuildableDirectory, s.dir, s.component.Module)
 	}
 	h := sha256.New()
 	if err := hashTree(h, s.dir); err != nil {
-		return "", fmt.Errorf("%w: %w", ErrDirectory, err)
+		return "", fmt.Errorf("%w: %w", ErrUnbuildableDirectory, err)
 	}
 	for _, r := range f.Replace {
 		if r.New.Version != "" || filepath.IsLocal(r.New.Path) {
@@ -133,7 +133,7 @@ func (s *directorySource) content() (string, error) {
 		}
 		fmt.Fprintf(h, "replace %s %s\n", r.Old.Path, r.Old.Version)
 		if err := hashTree(h, other); err != nil {
-			return "", fmt.Errorf("%w: %w", ErrDirectory, err)
+			return "", fmt.Errorf("%w: %w", ErrUnbuildableDirectory, err)
 		}
 	}
 	return hex.EncodeToString(h.Sum(nil)), nil

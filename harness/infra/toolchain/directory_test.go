@@ -15,24 +15,25 @@ func TestAPatchedDirectoryIsBuiltAndNotTouched(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))
 	before := treeOf(t, dir)
-	first := b.build(Request{Component: "widget", Dir: dir, Version: "v1.0.0"})
+	first := b.build(Request{Component: "widget", SourceDir: dir, Version: "v1.0.0"})
 	if after := treeOf(t, dir); before != after {
 		t.Error("the build changed the directory")
 	}
-	if first.Origin.Kind != FromDirectory || first.Version != "dir:"+first.Origin.Hash[:12] || first.Origin.Base != "v1.0.0" {
+	if first.Origin.Kind != FromDirectory || first.Version != "dir:"+first.Origin.DirContentHash[:12] ||
+		first.Origin.BaseRelease != "v1.0.0" {
 		t.Errorf("artifact %+v", first)
 	}
-	path, _ := first.Path("widgetd")
-	if out := run(t, path); !strings.HasPrefix(out, "v1.0.0+dir."+first.Origin.Hash[:12]+" ") {
+	path, _ := first.BinaryPath("widgetd")
+	if out := run(t, path); !strings.HasPrefix(out, "v1.0.0+dir."+first.Origin.DirContentHash[:12]+" ") {
 		t.Errorf("the binary says %q", out)
 	}
-	if again := b.build(Request{Component: "widget", Dir: dir, Version: "v1.0.0"}); again.Dir != first.Dir {
+	if again := b.build(Request{Component: "widget", SourceDir: dir, Version: "v1.0.0"}); again.Dir != first.Dir {
 		t.Error("the same content made another entry")
 	}
 	writeFiles(t, dir, map[string]string{"gear/gear.go": "package gear\n\nfunc Teeth() string { return \"patched\" }\n"})
-	second := b.build(Request{Component: "widget", Dir: dir, Version: "v1.0.0"})
-	path, _ = second.Path("widgetd")
-	if out := run(t, path); out != "patched" || second.Key == first.Key {
+	second := b.build(Request{Component: "widget", SourceDir: dir, Version: "v1.0.0"})
+	path, _ = second.BinaryPath("widgetd")
+	if out := run(t, path); out != "patched" || second.CacheKey == first.CacheKey {
 		t.Errorf("after a patch the binary says %q", out)
 	}
 	b.noLeftovers()
@@ -85,8 +86,8 @@ func TestADirectoryOfAnotherModuleIsRefused(t *testing.T) {
 	b := newFixture(t)
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"go.mod": "module example.test/gadget\n"})
-	_, err := b.builder.Build(t.Context(), Request{Component: "widget", Dir: dir})
-	if !errors.Is(err, ErrDirectory) || !strings.Contains(err.Error(), widgetModule) {
+	_, err := b.builder.Build(t.Context(), Request{Component: "widget", SourceDir: dir})
+	if !errors.Is(err, ErrUnbuildableDirectory) || !strings.Contains(err.Error(), widgetModule) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -97,8 +98,8 @@ func TestADirectoryThatChangesDuringTheBuildIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))
 	b.fakeGo("echo '// later' >> " + filepath.Join(dir, "gear", "gear.go"))
-	_, err := b.builder.Build(t.Context(), Request{Component: "widget", Dir: dir})
-	if !errors.Is(err, ErrDirectory) || !strings.Contains(err.Error(), "changed during the build") {
+	_, err := b.builder.Build(t.Context(), Request{Component: "widget", SourceDir: dir})
+	if !errors.Is(err, ErrUnbuildableDirectory) || !strings.Contains(err.Error(), "changed during the build") {
 		t.Errorf("error %v", err)
 	}
 	b.noLeftovers()

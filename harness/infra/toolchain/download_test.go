@@ -29,7 +29,7 @@ var widgetImage = Release{Image: "images.example/org/widget:{version}", ProgramP
 // downloadOnly publishes the widget on p and disables all other sources.
 func (b *fixture) downloadOnly(p *publisher, r Release) {
 	b.released(p, r)
-	b.builder.From = []string{FromRelease}
+	b.builder.AllowedSources = []string{FromRelease}
 }
 
 // serve starts a loopback server and returns its URL.
@@ -125,12 +125,12 @@ func TestRetryWaits(t *testing.T) {
 			defer cancel()
 			var waits []string
 			m := newProgressReporter(ProgressFunc(func(e BuildEvent) {
-				_, wait, _ := strings.Cut(e.Item, "retrying in ")
+				_, wait, _ := strings.Cut(e.CurrentItem, "retrying in ")
 				if waits = append(waits, wait); len(waits) == len(c.want) {
 					cancel()
 				}
 			}), "widget", "v1.0.0")
-			s := &session{builder: &Builder{Backoff: time.Millisecond}}
+			s := &session{builder: &Builder{InitialRetryDelay: time.Millisecond}}
 			err := s.retry(ctx, m, func() error {
 				return newStatusError("file",
 					&http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {c.retryAfter}}})
@@ -221,7 +221,7 @@ func TestImageDigestsAreKeptPerArchitecture(t *testing.T) {
 	// Earlier versions stored the digest without the platform.
 	for _, key := range []string{"multi#linux/arm64", "multi"} {
 		writeFiles(t, s.cache.dir, map[string]string{"releases.sha256": amd + "  images.example/org/widget:" + key + "\n"})
-		if _, err := pull("multi", "arm64"); !errors.Is(err, ErrChecksum) {
+		if _, err := pull("multi", "arm64"); !errors.Is(err, ErrChecksumMismatch) {
 			t.Errorf("a wrong digest stored as %s: %v", key, err)
 		}
 	}
@@ -271,7 +271,7 @@ func TestWithoutGoATagIsResolvedByTheFirstProxyThatHasIt(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
 	b.downloadOnly(p, Release{File: binary, Query: "{number}"})
-	b.builder.Go = filepath.Join(t.TempDir(), "go")
+	b.builder.GoCommand = filepath.Join(t.TempDir(), "go")
 	p.files[binaryAt] = text(program)
 	const pseudo = "v0.0.0-20260102030405-abcdefabcdef"
 	b.publish(pseudo, widgetFiles("1.24"))
@@ -288,7 +288,8 @@ func TestWithoutGoATagIsResolvedByTheFirstProxyThatHasIt(t *testing.T) {
 
 func wantManifests(t *testing.T, a Artifact) {
 	t.Helper()
-	if _, err := os.Stat(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil || !strings.HasPrefix(a.Origin.Sum, "h1:") {
+	if _, err := os.Stat(filepath.Join(a.AssetsDir, "crds", "widget.yaml")); err != nil ||
+		!strings.HasPrefix(a.Origin.ModuleChecksum, "h1:") {
 		t.Errorf("%v; origin %+v", err, a.Origin)
 	}
 }
@@ -299,7 +300,7 @@ func TestDownloadDoesNotNeedTheModulesGoVersion(t *testing.T) {
 	b.downloadOnly(p, Release{File: binary})
 	p.files[strings.Replace(binaryAt, "v1.0.0", "v1.1.0", 1)] = text(program)
 	// The cache may be inside a module that requires a newer Go, too.
-	writeFiles(t, filepath.Dir(b.builder.Cache), map[string]string{"go.mod": "module above\n\ngo 1.999\n"})
+	writeFiles(t, filepath.Dir(b.builder.CacheDir), map[string]string{"go.mod": "module above\n\ngo 1.999\n"})
 	wantManifests(t, b.build(Request{Component: "widget", Version: "v1.1.0"}))
 	if versions, err := b.builder.Versions(t.Context(), "widget"); err != nil || !slices.Contains(versions, "v1.1.0") {
 		t.Errorf("available: %v, %v", versions, err)

@@ -85,8 +85,9 @@ func (s *embeddedSource) Make(ctx context.Context, dir, work string) (Origin, er
 		return Origin{}, err
 	}
 	ldflags := s.component.ldflags("", "")
-	return Origin{Kind: FromReckon, Module: s.component.Module, Hash: sum, Sum: p.moduleSum(s.component.Module, s.version),
-			LDFlag: ldflags},
+	return Origin{Kind: FromReckon, Module: s.component.Module, DirContentHash: sum,
+			ModuleChecksum: p.moduleSum(s.component.Module, s.version),
+			LDFlag:         ldflags},
 		s.compile(ctx, src, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work)
 }
 

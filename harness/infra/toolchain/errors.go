@@ -10,15 +10,15 @@ import (
 
 // Build errors, for use with errors.Is. Their messages are one line, unlike a CompileError's.
 var (
-	ErrUnknownComponent   = errors.New("unknown component")
-	ErrVersionUnavailable = errors.New("version cannot be had")
-	ErrGoTooOld           = errors.New("a newer Go is needed")
-	ErrNoGo               = errors.New("no usable go command")
-	ErrNoNetwork          = errors.New("the module registry cannot be reached")
-	ErrChecksum           = errors.New("checksum differs")
-	ErrNoSpace            = errors.New("no space left")
-	ErrDirectory          = errors.New("directory cannot be built")
-	ErrDamaged            = errors.New("cached binary is damaged")
+	ErrUnknownComponent     = errors.New("unknown component")
+	ErrVersionUnavailable   = errors.New("version cannot be had")
+	ErrGoTooOld             = errors.New("a newer Go is needed")
+	ErrNoGo                 = errors.New("no usable go command")
+	ErrNoNetwork            = errors.New("the module registry cannot be reached")
+	ErrChecksumMismatch     = errors.New("checksum differs")
+	ErrNoSpace              = errors.New("no space left")
+	ErrUnbuildableDirectory = errors.New("directory cannot be built")
+	ErrCachedBinaryDamaged  = errors.New("cached binary is damaged")
 )
 
 // VersionError explains why a version cannot be built and lists those that can. It matches
@@ -83,7 +83,7 @@ func classify(output string) error {
 	case strings.Contains(output, syscall.ENOSPC.Error()), strings.Contains(output, "disk quota exceeded"):
 		return ErrNoSpace
 	case strings.Contains(output, "checksum mismatch"), strings.Contains(output, "SECURITY ERROR"):
-		return ErrChecksum
+		return ErrChecksumMismatch
 	case needsGo.MatchString(output):
 		return ErrGoTooOld
 	case offline.MatchString(output):

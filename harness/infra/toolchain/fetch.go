@@ -113,7 +113,7 @@ func (e expectedDigest) check(at, digest string) error {
 	if e.digest == "" || e.digest == digest {
 		return nil
 	}
-	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s as %s has it", ErrChecksum, at, digest, e.digest, e.source)
+	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s as %s has it", ErrChecksumMismatch, at, digest, e.digest, e.source)
 }
 
 // get downloads url to the writer to, and fails if the body exceeds limit bytes.
@@ -165,7 +165,7 @@ func (f *fetcher) publishedDigest(ctx context.Context, url, name string) (expect
 			return expectedDigest{fields[0], at}, nil
 		}
 	}
-	return expectedDigest{}, fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksum, at, name)
+	return expectedDigest{}, fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksumMismatch, at, name)
 }
 
 // pinnedDigests lists the digests of the releases that the shipped drills use, in sha256sum format

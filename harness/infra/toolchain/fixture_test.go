@@ -41,12 +41,12 @@ func newFixture(t *testing.T) *fixture {
 	delete(bare, "crds/widget.yaml")
 	b.publish("v1.3.0", bare)
 	b.builder = &Builder{
-		Cache:      filepath.Join(root, "cache"),
-		Components: []Component{widget()},
-		Progress:   b.events,
-		From:       []string{FromModule},
-		Backoff:    time.Millisecond,
-		Now:        func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) },
+		CacheDir:          filepath.Join(root, "cache"),
+		Components:        []Component{widget()},
+		Progress:          b.events,
+		AllowedSources:    []string{FromModule},
+		InitialRetryDelay: time.Millisecond,
+		Now:               func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) },
 		Env: append(os.Environ(),
 			"GOPROXY=file://"+filepath.ToSlash(b.proxy), "GOSUMDB=off", "GONOSUMDB=*", "GONOPROXY=none", "GOPRIVATE=",
 			"GOMODCACHE="+filepath.Join(root, "mod"), "GOFLAGS=-modcacherw", "GOTOOLCHAIN=local"),
@@ -127,13 +127,13 @@ func (b *fixture) fakeGo(onBuild string) {
 	if err := os.WriteFile(path, []byte(script), 0o755); err != nil {
 		b.t.Fatal(err)
 	}
-	b.builder.Go = path
+	b.builder.GoCommand = path
 }
 
 // leftovers lists what is in the cache's tmp directory.
 func (b *fixture) leftovers() []string {
 	var out []string
-	targets, _ := os.ReadDir(filepath.Join(b.builder.Cache, "tmp"))
+	targets, _ := os.ReadDir(filepath.Join(b.builder.CacheDir, "tmp"))
 	for _, t := range targets {
 		out = append(out, t.Name())
 	}

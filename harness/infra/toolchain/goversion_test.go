@@ -37,16 +37,16 @@ func TestOldGoSwitchesToolchainsIfAllowed(t *testing.T) {
 		t.Run(setting, func(t *testing.T) {
 			t.Parallel()
 			b := newFixture(t)
-			b.builder.Go = filepath.Join(t.TempDir(), "go")
-			if err := os.WriteFile(b.builder.Go, []byte(oldGo), 0o755); err != nil {
+			b.builder.GoCommand = filepath.Join(t.TempDir(), "go")
+			if err := os.WriteFile(b.builder.GoCommand, []byte(oldGo), 0o755); err != nil {
 				t.Fatal(err)
 			}
 			b.builder.Env = append(b.builder.Env, "GOTOOLCHAIN="+setting, "GOROOT=", "REAL_GO="+realGo)
 			dir := t.TempDir()
 			writeFiles(t, dir, widgetFiles("1.24"))
-			a, err := b.builder.Build(t.Context(), Request{Component: "widget", Dir: dir})
-			if want == "" && (err != nil || a.Go == "" || a.Go == "go1.22.0") {
-				t.Errorf("compiled by %q, %v", a.Go, err)
+			a, err := b.builder.Build(t.Context(), Request{Component: "widget", SourceDir: dir})
+			if want == "" && (err != nil || a.GoVersion == "" || a.GoVersion == "go1.22.0") {
+				t.Errorf("compiled by %q, %v", a.GoVersion, err)
 			}
 			if want != "" && (!errors.Is(err, ErrGoTooOld) || !strings.Contains(err.Error(), want)) {
 				t.Errorf("error %v, want %s", err, want)

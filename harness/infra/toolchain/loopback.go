@@ -37,7 +37,7 @@ func (b *Builder) BuildPortable(ctx context.Context, req Request) (Artifact, err
 		portable := req
 		portable.ipv4Only = true
 		a, err := b.Build(ctx, portable)
-		if err == nil || ctx.Err() != nil || req.Dir != "" || !s.allows(FromRelease) {
+		if err == nil || ctx.Err() != nil || req.SourceDir != "" || !s.allows(FromRelease) {
 			return a, err
 		}
 		newProgressReporter(b.Progress, c.Name, cmp.Or(req.Version, c.Default)).message(PhaseFallback, FromModule+": "+oneLine(err.Error()))

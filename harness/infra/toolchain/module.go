@@ -67,7 +67,7 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 	if err := s.compile(ctx, build, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work); err != nil {
 		return Origin{}, s.withVersions(ctx, err)
 	}
-	return Origin{Kind: FromModule, Module: s.component.Module, Sum: sum, LDFlag: ldflags, Edits: s.component.Edits},
+	return Origin{Kind: FromModule, Module: s.component.Module, ModuleChecksum: sum, LDFlag: ldflags, Edits: s.component.Edits},
 		copyAssets(s.component, root, dir)
 }
 

@@ -102,7 +102,7 @@ func (s *releaseSource) moduleSum(archive, version string) (string, error) {
 		return "", err
 	}
 	if want := p.moduleSum(s.component.Module, version); sum != want {
-		return "", fmt.Errorf("%w: it is %s, expected %s", ErrChecksum, sum, want)
+		return "", fmt.Errorf("%w: it is %s, expected %s", ErrChecksumMismatch, sum, want)
 	}
 	return sum, nil
 }

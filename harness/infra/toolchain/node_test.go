@@ -20,7 +20,7 @@ func TestEmbeddedSourcesCompile(t *testing.T) {
 	b := newFixture(t)
 	b.builder.Components = []Component{pause()}
 	a := b.build(Request{Component: "pause"})
-	path, err := a.Path("pause")
+	path, err := a.BinaryPath("pause")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestEmbeddedSourcesCompile(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait() // killed by the signal if it was not yet listening
-	if a.Origin.Kind != FromReckon || a.Origin.Hash == "" {
+	if a.Origin.Kind != FromReckon || a.Origin.DirContentHash == "" {
 		t.Errorf("origin %+v", a.Origin)
 	}
 	b.noLeftovers()
@@ -131,7 +131,7 @@ func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 	if err := writeImages(dir, map[string]v1.Image{"localhost/reckon/hello:v1": img}); err != nil {
 		t.Fatal(err)
 	}
-	if err := writeManifest(dir, Artifact{Component: "hello", Version: "v1", Key: sha("hello")}, nil); err != nil {
+	if err := writeManifest(dir, Artifact{Component: "hello", Version: "v1", CacheKey: sha("hello")}, nil); err != nil {
 		t.Fatal(err)
 	}
 	a, err := load(dir)
@@ -170,7 +170,7 @@ func TestAnImageOfProgramsIsMadeOnceAndItsDigestFollowsThem(t *testing.T) {
 		t.Errorf("made again: %v", err)
 	}
 	other := *b.builder // a different cache directory must produce the same image
-	other.Cache = t.TempDir()
+	other.CacheDir = t.TempDir()
 	same, err := other.Image(t.Context(), a, ImageSpec{User: "65532"})
 	if err != nil || same.Digest != first.Digest || same.Ref != first.Ref {
 		t.Errorf("%+v, %v; want the digest %s", same, err, first.Digest)

@@ -63,7 +63,7 @@ func (s *nodeSource) Identify() (SourceIdentity, error) {
 		if err != nil {
 			return SourceIdentity{}, err
 		}
-		inputs = append(inputs, name+" "+offers[0].artifact.Key)
+		inputs = append(inputs, name+" "+offers[0].artifact.CacheKey)
 	}
 	return SourceIdentity{Version: s.version, Kind: FromReckon, Inputs: inputs}, nil
 }
@@ -101,8 +101,8 @@ func (a Artifact) content() (string, error) {
 	for _, b := range a.Binaries {
 		fmt.Fprintln(h, b.Name, b.SHA256)
 	}
-	if a.Assets != "" {
-		if err := hashTree(h, a.Assets); err != nil {
+	if a.AssetsDir != "" {
+		if err := hashTree(h, a.AssetsDir); err != nil {
 			return "", err
 		}
 	}
@@ -115,7 +115,7 @@ func (s *nodeSource) Make(ctx context.Context, dir, work string) (Origin, error)
 	if err != nil {
 		return Origin{}, err
 	}
-	origin := Origin{Kind: FromReckon, Module: s.component.Module, Hash: content}
+	origin := Origin{Kind: FromReckon, Module: s.component.Module, DirContentHash: content}
 	return origin, s.assemble(ctx, dir, work, s.version+"-"+content[:12])
 }
 
@@ -150,7 +150,7 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 
 // layer opens a layer stored in a part's assets.
 func (s *nodeSource) layer(part, file string) (v1.Layer, error) {
-	return image.OpenLayer(filepath.Join(s.parts[part].Assets, file))
+	return image.OpenLayer(filepath.Join(s.parts[part].AssetsDir, file))
 }
 
 // kindFiles is where kind's module keeps the files of its base image.
@@ -159,7 +159,7 @@ const kindFiles = "images/base/files"
 // addFiles adds kind's own files, with the modes that its Dockerfile gives them,
 // and enables the services that it enables.
 func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) error {
-	root := filepath.Join(s.parts["kind"].Assets, filepath.FromSlash(kindFiles))
+	root := filepath.Join(s.parts["kind"].AssetsDir, filepath.FromSlash(kindFiles))
 	err := filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -245,7 +245,7 @@ func (s *nodeSource) runtimePart() Artifact {
 // addSpec adds the base OCI runtime spec: containerd's default without rlimits, plus kind's hook
 // that hides the host's identity (images/base/Dockerfile).
 func (s *nodeSource) addSpec(ctx context.Context, tree *image.Tree, _ string) error {
-	ctr, err := s.runtimePart().Path("ctr")
+	ctr, err := s.runtimePart().BinaryPath("ctr")
 	if err != nil {
 		return err
 	}
@@ -288,7 +288,7 @@ var sandboxImage = regexp.MustCompile(`(?m)^\s*sandbox_image\s*=\s*"([^"]+)"`)
 // imageNames returns the images that kubeadm needs, with the pause image from containerd's
 // configuration.
 func (s *nodeSource) imageNames(ctx context.Context) ([]string, error) {
-	kubeadm, err := s.parts["kubernetes-node"].Path("kubeadm")
+	kubeadm, err := s.parts["kubernetes-node"].BinaryPath("kubeadm")
 	if err != nil {
 		return nil, err
 	}
@@ -297,7 +297,7 @@ func (s *nodeSource) imageNames(ctx context.Context) ([]string, error) {
 		return nil, fmt.Errorf("kubeadm config images list: %w", err)
 	}
 	refs := slices.DeleteFunc(strings.Fields(string(out)), func(ref string) bool { return repository(ref) == "pause" })
-	config, err := os.ReadFile(filepath.Join(s.parts["kind"].Assets, filepath.FromSlash(kindFiles), "etc/containerd/config.toml"))
+	config, err := os.ReadFile(filepath.Join(s.parts["kind"].AssetsDir, filepath.FromSlash(kindFiles), "etc/containerd/config.toml"))
 	if err != nil {
 		return nil, err
 	}
@@ -334,7 +334,7 @@ func (s *nodeSource) writeImage(ref, file string) error {
 	if !ok {
 		return fmt.Errorf("kubeadm %s wants the image %s, which reckon does not know how to make", s.version, ref)
 	}
-	program, err := s.parts[of.part].Path(filepath.Base(of.path))
+	program, err := s.parts[of.part].BinaryPath(filepath.Base(of.path))
 	if err != nil {
 		return err
 	}

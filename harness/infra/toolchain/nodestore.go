@@ -50,7 +50,7 @@ func (s *nodeSource) importImages(ctx context.Context, tree *image.Tree, work st
 
 // withContainerd calls do while a containerd runs in dir.
 func (s *nodeSource) withContainerd(ctx context.Context, dir string, do func(context.Context) error) error {
-	program, err := s.runtimePart().Path("containerd")
+	program, err := s.runtimePart().BinaryPath("containerd")
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (s *nodeSource) withContainerd(ctx context.Context, dir string, do func(con
 }
 
 func (s *nodeSource) importAll(ctx context.Context, dir string, archives []string) error {
-	ctr, err := s.runtimePart().Path("ctr")
+	ctr, err := s.runtimePart().BinaryPath("ctr")
 	if err != nil {
 		return err
 	}

@@ -14,10 +14,10 @@ import (
 // directory is overlaid, and a module is copied because -overlay rejects files in the module cache.
 // Edits are part of the cache key and the recorded Origin.
 type Edit struct {
-	File string `json:"file"` // relative to the module's root
-	Old  string `json:"old"`  // must occur exactly once
-	New  string `json:"new"`
-	Why  string `json:"why"`
+	File   string `json:"file"` // relative to the module's root
+	Old    string `json:"old"`  // must occur exactly once
+	New    string `json:"new"`
+	Reason string `json:"why"`
 }
 
 // editedFiles returns the new content of each edited file under root, by path. It skips files that
@@ -29,7 +29,7 @@ func (c *compilation) editedFiles(root string) (map[string]string, error) {
 		path := filepath.Join(root, filepath.FromSlash(e.File))
 		text, err := os.ReadFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s %s has no %s, where reckon %s", c.component.Name, c.version, e.File, e.Why)
+			return nil, fmt.Errorf("%s %s has no %s, where reckon %s", c.component.Name, c.version, e.File, e.Reason)
 		}
 		if err != nil {
 			return nil, err
@@ -38,7 +38,7 @@ func (c *compilation) editedFiles(root string) (map[string]string, error) {
 		case strings.Count(string(text), e.Old) == 1:
 			out[path] = strings.Replace(string(text), e.Old, e.New, 1)
 		case !strings.Contains(string(text), e.New):
-			return nil, fmt.Errorf("%s %s: %s does not hold %q once, where reckon %s", c.component.Name, c.version, e.File, e.Old, e.Why)
+			return nil, fmt.Errorf("%s %s: %s does not hold %q once, where reckon %s", c.component.Name, c.version, e.File, e.Old, e.Reason)
 		}
 	}
 	return out, nil

@@ -8,7 +8,7 @@ import (
 )
 
 func TestOverlay(t *testing.T) {
-	edit := Edit{File: "a.go", Old: `"0.0.0.0"`, New: `"127.0.0.1"`, Why: "binds loopback"}
+	edit := Edit{File: "a.go", Old: `"0.0.0.0"`, New: `"127.0.0.1"`, Reason: "binds loopback"}
 	for name, c := range map[string]struct{ source, want, err string }{
 		"edits the one place":                {source: `x = "0.0.0.0"`, want: `x = "127.0.0.1"`},
 		"leaves what is as wanted":           {source: `x = "127.0.0.1"`},
@@ -54,18 +54,18 @@ func TestSkipEditsUsesSeparateCacheEntry(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	c := widget()
-	c.Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear", Why: "says so"}}
+	c.Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear", Reason: "says so"}}
 	b.builder.Components = []Component{c}
 	dir := t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))
 	for name, req := range map[string]Request{"module": {Component: "widget"},
-		"directory": {Component: "widget", Dir: dir, Version: "v1.0.0"}} {
+		"directory": {Component: "widget", SourceDir: dir, Version: "v1.0.0"}} {
 		keys := map[string]bool{}
 		for _, unedited := range []bool{false, true, false} {
 			req.SkipEdits = unedited
 			a := b.build(req)
-			keys[a.Key] = true
-			path, _ := a.Path("widgetd")
+			keys[a.CacheKey] = true
+			path, _ := a.BinaryPath("widgetd")
 			if out := run(t, path); strings.HasPrefix(out, "edited ") == unedited || len(a.Origin.Edits) == 0 != unedited {
 				t.Errorf("%s, unedited %t: the binary says %q, its origin %+v", name, unedited, out, a.Origin)
 			}

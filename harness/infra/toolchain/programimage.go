@@ -79,7 +79,7 @@ func (b *Builder) Image(ctx context.Context, a Artifact, spec ImageSpec) (Image,
 		return Image{}, err
 	}
 	defer l.Release()
-	if img, err := loadImage(entry); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrDamaged) {
+	if img, err := loadImage(entry); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrCachedBinaryDamaged) {
 		return img, err
 	}
 	err = s.cache.inTemp(a.Component+"-image", a.Version, func(dir, work string) error {
@@ -106,7 +106,7 @@ func digestsOf(a Artifact) []Binary {
 func writeProgramImage(a Artifact, spec ImageSpec, tag, dir, work string) error {
 	tree := image.NewTree()
 	for path, program := range spec.Programs {
-		from, err := a.Path(program)
+		from, err := a.BinaryPath(program)
 		if err != nil {
 			return err
 		}
@@ -169,11 +169,11 @@ func loadImage(dir string) (Image, error) {
 	}
 	var img Image
 	if err := json.Unmarshal(raw, &img); err != nil {
-		return Image{}, fmt.Errorf("%w: %w", ErrDamaged, err)
+		return Image{}, fmt.Errorf("%w: %w", ErrCachedBinaryDamaged, err)
 	}
 	img.Path = filepath.Join(dir, img.Path)
 	if info, err := os.Stat(img.Path); err != nil || info.Size() != img.Size {
-		return Image{}, fmt.Errorf("%w: %s is not the archive that was made", ErrDamaged, img.Path)
+		return Image{}, fmt.Errorf("%w: %s is not the archive that was made", ErrCachedBinaryDamaged, img.Path)
 	}
 	return img, nil
 }

@@ -22,12 +22,12 @@ const (
 
 // BuildEvent reports the progress of a build.
 type BuildEvent struct {
-	Component string
-	Version   string
-	Phase     BuildPhase
-	Done      int    // items completed in this phase; never above the total, unless the total is unknown
-	Total     int    // 0 means unknown
-	Item      string // the package, module or URL just started, if any
+	Component      string
+	Version        string
+	Phase          BuildPhase
+	CompletedItems int    // items completed in this phase; never above the total, unless the total is unknown
+	TotalItems     int    // 0 means unknown
+	CurrentItem    string // the package, module or URL just started, if any
 }
 
 // Progress receives build events. One Build sends them sequentially, but concurrent builds call
@@ -65,7 +65,7 @@ func (m *progressReporter) send(p BuildPhase, done, total int, item string) {
 		return
 	}
 	e := m.event
-	e.Phase, e.Done, e.Total, e.Item = p, done, total, item
+	e.Phase, e.CompletedItems, e.TotalItems, e.CurrentItem = p, done, total, item
 	m.to.Update(e)
 }
 

@@ -30,7 +30,7 @@ func TestProgressNeverExceedsTotal(t *testing.T) {
 			t.Parallel()
 			var got []string
 			m := newProgressReporter(ProgressFunc(func(e BuildEvent) {
-				got = append(got, string(e.Phase)+" "+strconv.Itoa(e.Done)+"/"+strconv.Itoa(e.Total))
+				got = append(got, string(e.Phase)+" "+strconv.Itoa(e.CompletedItems)+"/"+strconv.Itoa(e.TotalItems))
 			}), "c", "v")
 			m.expect(tt.stale, []string{"main"})
 			for _, l := range tt.lines {
@@ -62,7 +62,7 @@ func TestGoErrorsAreClassified(t *testing.T) {
 	for output, want := range map[string]error{
 		"dial tcp: lookup proxy.test: no such host":                       ErrNoNetwork,
 		"module lookup disabled by GOPROXY=off":                           ErrNoNetwork,
-		"verifying m@v1: checksum mismatch":                               ErrChecksum,
+		"verifying m@v1: checksum mismatch":                               ErrChecksumMismatch,
 		"link: write out: no space left on device":                        ErrNoSpace,
 		"m@v1.9.3 requires go >= 1.26.10 (running go 1.26.8)":             ErrGoTooOld,
 		"go: go.mod requires go >= 1.99 (running go 1.26.8; GOTOOLCHAIN)": ErrGoTooOld,

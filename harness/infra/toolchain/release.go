@@ -71,7 +71,7 @@ func (s *releaseSource) Make(ctx context.Context, dir, work string) (Origin, err
 		}
 		if _, again := seen[from]; !again {
 			seen[from] = digest
-			origin.Files = append(origin.Files, from+"@sha256:"+digest)
+			origin.Downloads = append(origin.Downloads, from+"@sha256:"+digest)
 		}
 	}
 	if err := s.patch(filepath.Join(dir, "bin")); err != nil {
@@ -82,7 +82,7 @@ func (s *releaseSource) Make(ctx context.Context, dir, work string) (Origin, err
 		return Origin{}, err
 	}
 	if sum != "" {
-		origin.Module, origin.Sum = s.component.Module, sum
+		origin.Module, origin.ModuleChecksum = s.component.Module, sum
 	}
 	return origin, nil
 }
@@ -96,7 +96,7 @@ func (s *releaseSource) patch(bin string) error {
 			return err
 		}
 		if n := bytes.Count(program, []byte(e.Old)); n != 1 || len(e.Old) != len(e.New) {
-			return fmt.Errorf("%s %s holds %q %d times, where reckon %s", e.File, s.version, e.Old, n, e.Why)
+			return fmt.Errorf("%s %s holds %q %d times, where reckon %s", e.File, s.version, e.Old, n, e.Reason)
 		}
 		if err := os.WriteFile(file, bytes.Replace(program, []byte(e.Old), []byte(e.New), 1), 0o755); err != nil {
 			return err

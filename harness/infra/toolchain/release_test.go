@@ -80,7 +80,7 @@ func (b *fixture) released(p *publisher, r Release) {
 	c := widget()
 	c.Release = &r
 	b.builder.Components = []Component{c}
-	b.builder.From = []string{FromRelease, FromModule}
+	b.builder.AllowedSources = []string{FromRelease, FromModule}
 	b.builder.Mirrors = []Mirror{{"dl.example", p.url}, {"images.example", p.host()}}
 }
 
@@ -165,20 +165,20 @@ func TestReleaseFormats(t *testing.T) {
 			}
 			b.released(p, c.release)
 			a := b.build(Request{Component: "widget"})
-			path, _ := a.Path("widgetd")
+			path, _ := a.BinaryPath("widgetd")
 			if out := run(t, path); out != "official 0.0.0.0:%d" {
 				t.Errorf("the program says %q", out)
 			}
-			if a.Origin.Kind != FromRelease || len(a.Origin.Files) != 1 || !strings.Contains(a.Origin.Files[0], "example/") ||
-				!strings.Contains(a.Origin.Files[0], "@sha256:") {
+			if a.Origin.Kind != FromRelease || len(a.Origin.Downloads) != 1 || !strings.Contains(a.Origin.Downloads[0], "example/") ||
+				!strings.Contains(a.Origin.Downloads[0], "@sha256:") {
 				t.Errorf("origin %+v", a.Origin)
 			}
 			if !slices.ContainsFunc(b.events.events, func(e BuildEvent) bool {
-				return e.Phase == PhaseTrustOnFirstUse && e.Item == a.Origin.Files[0]
+				return e.Phase == PhaseTrustOnFirstUse && e.CurrentItem == a.Origin.Downloads[0]
 			}) {
-				t.Errorf("nobody said that %s is trusted", a.Origin.Files[0])
+				t.Errorf("nobody said that %s is trusted", a.Origin.Downloads[0])
 			}
-			if _, err := os.Stat(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil {
+			if _, err := os.Stat(filepath.Join(a.AssetsDir, "crds", "widget.yaml")); err != nil {
 				t.Error(err)
 			}
 			b.noLeftovers()
@@ -278,7 +278,7 @@ func TestMirrorLoginIsSentButNotPrinted(t *testing.T) {
 					b.builder.Mirrors[i].Location = "http://me:" + password + "@" + p.host()
 				}
 				a := b.build(Request{Component: "widget"})
-				kept, _ := os.ReadFile(cache{b.builder.Cache}.digests()) // missing if the login was rejected
+				kept, _ := os.ReadFile(cache{b.builder.CacheDir}.digests()) // missing if the login was rejected
 				if printed := fmt.Sprint(a.Origin, b.events.events, string(kept)); a.Origin.Kind != want ||
 					strings.Contains(printed, "secret") {
 					t.Errorf("want from %s, and no password in %s", want, printed)
@@ -311,10 +311,10 @@ func (b *fixture) wantNextSource(t *testing.T, says string) {
 	if i < 0 {
 		t.Fatal("nobody said that the next source is tried")
 	}
-	if said := b.events.events[i].Item; !strings.Contains(said, says) || strings.Contains(said, "\n") {
+	if said := b.events.events[i].CurrentItem; !strings.Contains(said, says) || strings.Contains(said, "\n") {
 		t.Errorf("said %q, want one line with %q", said, says)
 	}
-	if kept, err := os.ReadFile(cache{b.builder.Cache}.digests()); err == nil {
+	if kept, err := os.ReadFile(cache{b.builder.CacheDir}.digests()); err == nil {
 		t.Errorf("kept %s", kept)
 	}
 	b.noLeftovers()
@@ -325,23 +325,23 @@ func TestChangedReleaseIsRejected(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
 	b.released(p, Release{File: binary})
-	b.builder.From = []string{FromRelease}
+	b.builder.AllowedSources = []string{FromRelease}
 	p.files[binaryAt] = text(program)
 	a := b.build(Request{Component: "widget"})
 	if err := os.RemoveAll(a.Dir); err != nil {
 		t.Fatal(err)
 	}
 	p.files[binaryAt] = text(program + "# and more\n")
-	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrChecksum) ||
-		!strings.Contains(err.Error(), cache{b.builder.Cache}.digests()) {
-		t.Errorf("error %v, want %v and the file that has the first one", err, ErrChecksum)
+	if _, err := b.builder.Build(t.Context(), Request{Component: "widget"}); !errors.Is(err, ErrChecksumMismatch) ||
+		!strings.Contains(err.Error(), cache{b.builder.CacheDir}.digests()) {
+		t.Errorf("error %v, want %v and the file that has the first one", err, ErrChecksumMismatch)
 	}
 }
 
 func TestBinaryEditKeepsLength(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
-	edit := Edit{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d", Why: "listens on loopback only"}
+	edit := Edit{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d", Reason: "listens on loopback only"}
 	b.released(p, Release{File: binary, Edits: []Edit{edit}})
 	p.files[binaryAt] = text(program)
 	b.builder.Components[0].Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear"}}
@@ -350,7 +350,7 @@ func TestBinaryEditKeepsLength(t *testing.T) {
 		want     string
 	}{{false, "official [00::1]:%d"}, {true, "official 0.0.0.0:%d"}} {
 		a := b.build(Request{Component: "widget", SkipEdits: c.unedited})
-		path, _ := a.Path("widgetd")
+		path, _ := a.BinaryPath("widgetd")
 		if out := run(t, path); out != c.want || len(a.Origin.Edits) == 0 != c.unedited {
 			t.Errorf("unedited %t: the program says %q, its origin %+v", c.unedited, out, a.Origin)
 		}
@@ -361,7 +361,7 @@ func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
 	b.released(p, Release{File: binary})
-	b.builder.Go = filepath.Join(t.TempDir(), "go")
+	b.builder.GoCommand = filepath.Join(t.TempDir(), "go")
 	p.files[binaryAt] = text(program)
 	zip, err := os.ReadFile(filepath.Join(b.proxy, widgetModule, "@v", "v1.0.0.zip"))
 	if err != nil {
@@ -370,11 +370,11 @@ func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
 	p.files["/"+widgetModule+"/@v/v1.0.0.zip"] = text(string(zip))
 	b.builder.Env = append(b.builder.Env, "GOPROXY="+p.url+",direct")
 	a := b.build(Request{Component: "widget"})
-	if got, err := os.ReadFile(filepath.Join(a.Assets, "crds", "widget.yaml")); err != nil ||
+	if got, err := os.ReadFile(filepath.Join(a.AssetsDir, "crds", "widget.yaml")); err != nil ||
 		!strings.Contains(string(got), "CustomResource") {
 		t.Errorf("%s, %v", got, err)
 	}
-	if !strings.HasPrefix(a.Origin.Sum, "h1:") {
+	if !strings.HasPrefix(a.Origin.ModuleChecksum, "h1:") {
 		t.Errorf("origin %+v", a.Origin)
 	}
 	// A cached component needs neither Go nor the network.

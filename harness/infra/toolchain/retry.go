@@ -23,7 +23,7 @@ const (
 // retry calls download until it succeeds, fails permanently, or has used its retries. The wait
 // doubles after each failure.
 func (s *session) retry(ctx context.Context, m *progressReporter, download func() error) error {
-	backoff := cmp.Or(s.builder.Backoff, time.Second)
+	backoff := cmp.Or(s.builder.InitialRetryDelay, time.Second)
 	for retried := 0; ; retried++ {
 		err := download()
 		if err == nil || ctx.Err() != nil || retried >= retriesFor(err) {

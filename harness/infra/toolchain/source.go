@@ -33,15 +33,15 @@ type SourceIdentity struct {
 
 // Origin records where a binary came from.
 type Origin struct {
-	Kind   string   `json:"kind"`              // the kind of source, such as FromRelease or FromModule
-	Module string   `json:"module,omitempty"`  // module path
-	Sum    string   `json:"sum,omitempty"`     // go.sum's checksum of the module
-	Files  []string `json:"files,omitempty"`   // downloaded URLs or packages, each with its digest
-	Dir    string   `json:"dir,omitempty"`     // absolute path at the time of the build
-	Hash   string   `json:"hash,omitempty"`    // of the directory's content, hex
-	Base   string   `json:"base,omitempty"`    // release that the directory is based on, if stated
-	LDFlag string   `json:"ldflags,omitempty"` // value of -ldflags
-	Edits  []Edit   `json:"edits,omitempty"`   // patches applied to the sources or the binary
+	Kind           string   `json:"kind"`              // the kind of source, such as FromRelease or FromModule
+	Module         string   `json:"module,omitempty"`  // module path
+	ModuleChecksum string   `json:"sum,omitempty"`     // go.sum's checksum of the module
+	Downloads      []string `json:"files,omitempty"`   // downloaded URLs or packages, each with its digest
+	Dir            string   `json:"dir,omitempty"`     // absolute path at the time of the build
+	DirContentHash string   `json:"hash,omitempty"`    // of the directory's content, hex
+	BaseRelease    string   `json:"base,omitempty"`    // release that the directory is based on, if stated
+	LDFlag         string   `json:"ldflags,omitempty"` // value of -ldflags
+	Edits          []Edit   `json:"edits,omitempty"`   // patches applied to the sources or the binary
 }
 
 // Kinds of origin.
@@ -68,7 +68,7 @@ func ParseSources(s string) ([]string, error) {
 		kind = strings.TrimSpace(kind)
 		if !slices.Contains(SelectableSources(), kind) {
 			return nil, fmt.Errorf("%q is no source of components%s: expected a list of %s",
-				kind, suggest.Hint(kind, SelectableSources()), strings.Join(SelectableSources(), ", "))
+				kind, suggest.DidYouMean(kind, SelectableSources()), strings.Join(SelectableSources(), ", "))
 		}
 		out = append(out, kind)
 	}
@@ -79,8 +79,8 @@ func ParseSources(s string) ([]string, error) {
 // orders them, unless the component has only one source.
 func (s *session) sources(c Component, req Request, m *progressReporter) ([]Source, error) {
 	job := compilation{component: c, version: req.Version, session: s, meter: m}
-	if req.Dir != "" && c.Recipe != "" {
-		return nil, fmt.Errorf("%w: %s is not compiled from sources of its own", ErrDirectory, c.Name)
+	if req.SourceDir != "" && c.Recipe != "" {
+		return nil, fmt.Errorf("%w: %s is not compiled from sources of its own", ErrUnbuildableDirectory, c.Name)
 	}
 	switch c.Recipe {
 	case RecipeEmbedded:
@@ -94,7 +94,7 @@ func (s *session) sources(c Component, req Request, m *progressReporter) ([]Sour
 	case RecipeNode:
 		return []Source{&nodeSource{compilation: job}}, nil
 	}
-	if req.Dir != "" {
+	if req.SourceDir != "" {
 		return s.directory(job, req)
 	}
 	if err := checkVersion(c, req.Version); err != nil {

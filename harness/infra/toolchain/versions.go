@@ -13,9 +13,9 @@ import (
 
 // ComponentVersions lists the cached and available versions of one component.
 type ComponentVersions struct {
-	Component string
-	Default   string
-	Cached    []Artifact
+	Component      string
+	DefaultVersion string
+	Cached         []Artifact
 
 	// Available lists the releases that can be downloaded or compiled here, oldest first. If the
 	// registry query failed, RegistryErr is set and Available has only the known releases.
@@ -34,7 +34,7 @@ func (b *Builder) List(ctx context.Context) ([]ComponentVersions, error) {
 	g, ctx := errgroup.WithContext(ctx)
 	for i, c := range s.components {
 		g.Go(func() error {
-			e := ComponentVersions{Component: c.Name, Default: c.Default}
+			e := ComponentVersions{Component: c.Name, DefaultVersion: c.Default}
 			var err error
 			if e.Cached, err = s.cache.entries(c.Name); err != nil {
 				return err

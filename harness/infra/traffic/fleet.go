@@ -8,24 +8,24 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// FleetSettings is the configuration of a fleet of simulated proxies.
-type FleetSettings struct {
-	// Proxies is the initial number of proxies.
-	Proxies int `json:"proxies"`
+// SimulatedProxySettings is the configuration of a fleet of simulated proxies.
+type SimulatedProxySettings struct {
+	// InitialProxies is the initial number of proxies.
+	InitialProxies int `json:"proxies"`
 	// ProxyVersion is the version that the proxies report to istiod.
 	ProxyVersion string `json:"cohort"`
-	// Istiod is the address that all proxies connect to. If empty, each connection picks one of the
+	// IstiodAddress is the address that all proxies connect to. If empty, each connection picks one of the
 	// Ready replicas listed on the fleet's standard input.
-	Istiod string `json:"istiod,omitempty"`
-	// RampNS is the time over which the proxies start.
-	RampNS int64 `json:"overNS,omitempty"`
-	// Synchronized is true if proxies never close a connection themselves. Otherwise each closes
+	IstiodAddress string `json:"istiod,omitempty"`
+	// RampUpNS is the time over which the proxies start.
+	RampUpNS int64 `json:"overNS,omitempty"`
+	// NoLifetimeStagger is true if proxies never close a connection themselves. Otherwise each closes
 	// its first one after a random remaining lifetime, which staggers connection ages.
-	Synchronized bool `json:"together,omitempty"`
-	// AgeNS and GraceNS are istiod's maximum connection age and grace period, in nanoseconds. They
+	NoLifetimeStagger bool `json:"together,omitempty"`
+	// MaxConnectionAgeNS and GraceNS are istiod's maximum connection age and grace period, in nanoseconds. They
 	// determine the range of the random lifetimes of the proxies' first connections.
-	AgeNS   int64 `json:"ageNS,omitempty"`
-	GraceNS int64 `json:"graceNS,omitempty"`
+	MaxConnectionAgeNS int64 `json:"ageNS,omitempty"`
+	GraceNS            int64 `json:"graceNS,omitempty"`
 	// CloseOnGoAway is true if proxies disconnect as soon as they receive GOAWAY.
 	CloseOnGoAway bool   `json:"closeOnGoAway,omitempty"`
 	Seed          uint64 `json:"seed"`
@@ -47,29 +47,29 @@ type ConnectionBatch struct {
 // FleetTotals counts the connection events of all simulated proxies.
 type FleetTotals struct {
 	Intervals int64 `json:"intervals"`
-	// Proxies is the number of proxies ever started.
-	Proxies  int64 `json:"proxies"`
-	Connects int64 `json:"connects"`
-	GoAways  int64 `json:"goaways"`
-	Closes   int64 `json:"closes"`
-	Rejects  int64 `json:"rejects"`
-	// Open counts the connections that are open, or were open when their proxy stopped.
-	Open int64 `json:"open"`
+	// ProxiesStarted is the number of proxies ever started.
+	ProxiesStarted int64 `json:"proxies"`
+	Connects       int64 `json:"connects"`
+	GoAways        int64 `json:"goaways"`
+	Closes         int64 `json:"closes"`
+	Rejects        int64 `json:"rejects"`
+	// OpenConnections counts the connections that are open, or were open when their proxy stopped.
+	OpenConnections int64 `json:"open"`
 }
 
 // Add counts an event.
 func (t *FleetTotals) Add(e recording.ConnectionEvent) {
 	switch e {
 	case recording.ProxyStarted:
-		t.Proxies++
+		t.ProxiesStarted++
 	case recording.Connected:
 		t.Connects++
-		t.Open++
+		t.OpenConnections++
 	case recording.GoAway:
 		t.GoAways++
 	case recording.Closed:
 		t.Closes++
-		t.Open--
+		t.OpenConnections--
 	case recording.Rejected:
 		t.Rejects++
 	}
@@ -134,7 +134,8 @@ func (t *OutputReader) connections(c *ConnectionBatch) error {
 		t.send(recording.Record{Connection: &e})
 	}
 	if c.LateNS > int64(maxTickDelay) {
-		t.send(recording.Record{Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: c.LateNS, AtNS: t.offset(c.ToNS)}})
+		t.send(recording.Record{LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler,
+			DelayNS: c.LateNS, AtNS: t.offset(c.ToNS)}})
 	}
 	return nil
 }
@@ -227,8 +228,8 @@ func (p *proxy) validate(e *recording.Connection) error {
 		return impossible("its connection is to %q, not to %q", p.replica, e.Replica)
 	case p.open && e.AgeNS != e.AtNS-p.sinceNS, !p.open && e.AgeNS != 0:
 		return impossible("with an age of %v, for a connection since %d at %d", time.Duration(e.AgeNS), p.sinceNS, e.AtNS)
-	case e.AcceptedNS < 0 || e.AcceptedNS > e.TookNS:
-		return impossible("after an attempt of %v, accepted after %v", time.Duration(e.TookNS), time.Duration(e.AcceptedNS))
+	case e.AcceptedNS < 0 || e.AcceptedNS > e.AttemptDurationNS:
+		return impossible("after an attempt of %v, accepted after %v", time.Duration(e.AttemptDurationNS), time.Duration(e.AcceptedNS))
 	}
 	return nil
 }
@@ -250,7 +251,7 @@ func (t *OutputReader) emitFleetGap() {
 		return
 	}
 	t.send(recording.Record{Gap: &recording.Gap{
-		Resource: recording.ConnectionsResource, FromNS: t.offset(t.edgeNS), ToNS: t.cfg.Now().Sub(t.cfg.Base).Nanoseconds(),
+		Resource: recording.ConnectionsGapResource, FromNS: t.offset(t.edgeNS), ToNS: t.cfg.Now().Sub(t.cfg.RecordingStart).Nanoseconds(),
 		Reason: "the record of the proxies' connections broke off",
 	}})
 }

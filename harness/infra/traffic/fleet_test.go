@@ -13,7 +13,8 @@ import (
 )
 
 func (s *outputBuilder) fleet() *outputBuilder {
-	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000), Fleet: FleetSettings{Proxies: 2, ProxyVersion: "c"}}})
+	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000),
+		ProxySettings: SimulatedProxySettings{InitialProxies: 2, ProxyVersion: "c"}}})
 }
 
 // interval appends the 100 ms batch number seq. Events without a time are placed in its middle.
@@ -28,7 +29,7 @@ func (s *outputBuilder) interval(seq int64, events ...recording.Connection) *out
 }
 
 func (s *outputBuilder) fleetEnd(totals FleetTotals) *outputBuilder {
-	return s.add(Line{End: &Summary{AtNS: at(1000 + 100*totals.Intervals), Fleet: totals}})
+	return s.add(Line{Summary: &Summary{AtNS: at(1000 + 100*totals.Intervals), ProxyTotals: totals}})
 }
 
 // proxyEvent returns an event of proxy "p" with the given connection age.
@@ -43,7 +44,7 @@ func fullLifecycle() *outputBuilder {
 		proxyEvent(recording.Connected, "a", 0)).
 		interval(2, proxyEvent(recording.GoAway, "a", 100)).interval(3, proxyEvent(recording.Closed, "a", 200)).
 		interval(4, proxyEvent(recording.Connected, "b", 0)).interval(5, proxyEvent(recording.ProxyStopped, "b", 100)).
-		fleetEnd(FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1})
+		fleetEnd(FleetTotals{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, OpenConnections: 1})
 }
 
 func TestFleetOutputBecomesRecords(t *testing.T) {
@@ -57,20 +58,21 @@ func TestFleetOutputBecomesRecords(t *testing.T) {
 		t.Errorf("%v, ended %t", err, r.Ended())
 	}
 	fact := func(event recording.ConnectionEvent, replica string, atMS, ageMS int64) recording.Record {
-		return recording.Record{T: 1700 * ms,
+		return recording.Record{ReceivedNS: 1700 * ms,
 			Connection: &recording.Connection{Event: event, Proxy: "p", Replica: replica, AtNS: atMS * ms, AgeNS: ageMS * ms}}
 	}
 	want := []recording.Record{
 		fact(recording.ProxyStarted, "", 1050, 0), fact(recording.Rejected, "b", 1050, 0), fact(recording.Connected, "a", 1150, 0),
 		fact(recording.GoAway, "a", 1250, 100),
-		{T: 1700 * ms, Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: 51 * ms, AtNS: 1300 * ms}},
+		{ReceivedNS: 1700 * ms, LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler,
+			DelayNS: 51 * ms, AtNS: 1300 * ms}},
 		fact(recording.Closed, "a", 1350, 200), fact(recording.Connected, "b", 1450, 0), fact(recording.ProxyStopped, "b", 1550, 100),
 	}
 	if diff := cmp.Diff(want, r.facts); diff != "" {
 		t.Error(diff)
 	}
 	if got, want := r.FleetTotals(),
-		(FleetTotals{Intervals: 6, Proxies: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, Open: 1}); got != want {
+		(FleetTotals{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, OpenConnections: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }
@@ -83,7 +85,7 @@ func TestTruncatedFleetOutputLeavesAGap(t *testing.T) {
 	if err := r.Close(); !errors.Is(err, ErrInvalidOutput) {
 		t.Errorf("error %v", err)
 	}
-	want := recording.Gap{Resource: recording.ConnectionsResource, FromNS: 1100 * ms, ToNS: 1900 * ms,
+	want := recording.Gap{Resource: recording.ConnectionsGapResource, FromNS: 1100 * ms, ToNS: 1900 * ms,
 		Reason: "the record of the proxies' connections broke off"}
 	if last := r.facts[len(r.facts)-1].Gap; last == nil || *last != want {
 		t.Errorf("%+v, want %+v", last, want)
@@ -102,7 +104,7 @@ func TestInvalidFleetOutputIsRejected(t *testing.T) {
 		change(s.lines[1].Connections)
 		return s
 	}
-	totals := FleetTotals{Intervals: 2, Proxies: 1}
+	totals := FleetTotals{Intervals: 2, ProxiesStarted: 1}
 	for _, tt := range []struct {
 		name string
 		s    *outputBuilder
@@ -137,11 +139,12 @@ func TestInvalidFleetOutputIsRejected(t *testing.T) {
 		{"an age without a connection", begun().interval(1, proxyEvent(recording.Rejected, "", 1)), "with an age of 1ms"},
 		{"an attempt that was accepted after it was over",
 			begun().interval(1, recording.Connection{Event: recording.Rejected, Proxy: "p", AtNS: at(1150),
-				TookNS: ms, AcceptedNS: 2 * ms}),
+				AttemptDurationNS: ms, AcceptedNS: 2 * ms}),
 			"after an attempt of 1ms, accepted after 2ms"},
 		{"an event that there is none", begun().interval(1, proxyEvent("lost", "", 0)), "there is no such event"},
-		{"other totals", left().fleetEnd(FleetTotals{Intervals: 2, Proxies: 2}), "the client counts"},
-		{"totals of requests", left().add(Line{End: &Summary{AtNS: at(1200), Due: 1, Fleet: totals}}), "the client counts"},
+		{"other totals", left().fleetEnd(FleetTotals{Intervals: 2, ProxiesStarted: 2}), "the client counts"},
+		{"totals of requests", left().add(Line{Summary: &Summary{AtNS: at(1200), ScheduledRequests: 1, ProxyTotals: totals}}),
+			"the client counts"},
 		{"a proxy that did not leave", begun().interval(1).fleetEnd(totals), `proxy "p" has not left`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

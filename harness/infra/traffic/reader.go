@@ -42,8 +42,8 @@ type OutputReaderConfig struct {
 	// Client is the name that the client must report. Lines that are not JSON are recorded as log
 	// lines of the component "traffic-<client>".
 	Client string
-	// Base is the time at which the recording started.
-	Base time.Time
+	// RecordingStart is the time at which the recording started.
+	RecordingStart time.Time
 	// Now returns the current time on the recording's clock. Like the recording's start time, the
 	// result should have a monotonic reading.
 	Now func() time.Time
@@ -121,7 +121,7 @@ func (t *OutputReader) Read(r io.Reader) error {
 // Close emits any open gaps. It returns an error if the client's summary line is missing.
 func (t *OutputReader) Close() error {
 	if t.down != nil {
-		t.gap(t.cfg.Now().Sub(t.cfg.Base).Nanoseconds(), "not back when the record ended", false)
+		t.gap(t.cfg.Now().Sub(t.cfg.RecordingStart).Nanoseconds(), "not back when the record ended", false)
 	}
 	if t.ended == nil {
 		t.emitFleetGap()
@@ -155,20 +155,20 @@ func (t *OutputReader) line(raw []byte, last int64) (int64, error) {
 		return last, invalidOutput("a line after number %d: %v: %.120s", t.next-1, err, raw)
 	}
 	switch {
-	case last >= 0 && l.N != last+1:
-		return last, invalidOutput("line %d follows line %d", l.N, last)
-	case l.N < 0 || l.N > t.next:
-		return last, invalidOutput("lines %d to %d are missing", t.next, l.N-1)
-	case l.N < t.next:
-		return l.N, t.checkNotRestarted(l)
+	case last >= 0 && l.LineNumber != last+1:
+		return last, invalidOutput("line %d follows line %d", l.LineNumber, last)
+	case l.LineNumber < 0 || l.LineNumber > t.next:
+		return last, invalidOutput("lines %d to %d are missing", t.next, l.LineNumber-1)
+	case l.LineNumber < t.next:
+		return l.LineNumber, t.checkNotRestarted(l)
 	case t.ended != nil:
-		return last, invalidOutput("line %d comes after the last one", l.N)
+		return last, invalidOutput("line %d comes after the last one", l.LineNumber)
 	}
 	if err := t.handleLine(l); err != nil {
-		return last, fmt.Errorf("line %d: %w", l.N, err)
+		return last, fmt.Errorf("line %d: %w", l.LineNumber, err)
 	}
 	t.next++
-	return l.N, nil
+	return l.LineNumber, nil
 }
 
 // checkNotRestarted rejects a repeated line that comes from a new client process.
@@ -192,7 +192,7 @@ func (t *OutputReader) handleLine(l Line) error {
 	case l.Connections != nil:
 		return t.connections(l.Connections)
 	}
-	return t.end(l.End)
+	return t.end(l.Summary)
 }
 
 func (t *OutputReader) handleHello(h *Hello) error {
@@ -201,13 +201,13 @@ func (t *OutputReader) handleHello(h *Hello) error {
 		return invalidOutput("the client says hello twice")
 	case h.Client != t.cfg.Client:
 		return invalidOutput("the client is %q, want %q", h.Client, t.cfg.Client)
-	case h.Fleet == (FleetSettings{}) && h.Settings.Rate <= 0:
-		return invalidOutput("a rate of %g requests a second", h.Settings.Rate)
+	case h.ProxySettings == (SimulatedProxySettings{}) && h.Settings.RequestsPerSecond <= 0:
+		return invalidOutput("a rate of %g requests a second", h.Settings.RequestsPerSecond)
 	case h.Settings.TimeoutNS < 0:
 		return invalidOutput("a time limit of %d ns", h.Settings.TimeoutNS)
 	}
 	t.hello, t.edgeNS = h, h.StartNS
-	if h.Fleet != (FleetSettings{}) {
+	if h.ProxySettings != (SimulatedProxySettings{}) {
 		t.fleet = newProxyTracker()
 	}
 	close(t.started)
@@ -222,12 +222,12 @@ func (t *OutputReader) bin(b *Bin) error {
 	t.seq++
 	t.edgeNS = b.ToNS
 	t.totals.Bins++
-	t.totals.Due += b.Due
-	t.totals.Answered += answered
+	t.totals.ScheduledRequests += b.ScheduledRequests
+	t.totals.Succeeded += answered
 	t.totals.Failed += failed
 	t.send(recording.Record{Traffic: &recording.Traffic{
-		Client: t.cfg.Client, Seq: b.Seq, FromNS: t.offset(b.FromNS), ToNS: t.offset(b.ToNS), Due: b.Due,
-		Answers: b.Answers, Failures: b.Failures, LateNS: b.LateNS, Latency: b.Latency,
+		Client: t.cfg.Client, Seq: b.Seq, FromNS: t.offset(b.FromNS), ToNS: t.offset(b.ToNS), ScheduledRequests: b.ScheduledRequests,
+		Responses: b.Responses, Failures: b.Failures, MaxSendDelayNS: b.MaxSendDelayNS, Latency: b.Latency,
 	}})
 	return nil
 }
@@ -246,15 +246,15 @@ func (t *OutputReader) checkBin(b *Bin) error {
 		return invalidOutput("bin %d begins %v after the last one ended", b.Seq, time.Duration(b.FromNS-t.edgeNS))
 	case b.ToNS <= b.FromNS:
 		return invalidOutput("bin %d lasts %v", b.Seq, time.Duration(b.ToNS-b.FromNS))
-	case b.LateNS < 0:
-		return invalidOutput("bin %d was sent %v before it was due", b.Seq, time.Duration(-b.LateNS))
+	case b.MaxSendDelayNS < 0:
+		return invalidOutput("bin %d was sent %v before it was due", b.Seq, time.Duration(-b.MaxSendDelayNS))
 	}
 	if err := checkCounts(b); err != nil {
 		return err
 	}
 	if !t.onSchedule(b) {
-		return invalidOutput("bin %d has %d requests due in %v, at %g a second", b.Seq, b.Due,
-			time.Duration(b.ToNS-b.FromNS), t.hello.Settings.Rate)
+		return invalidOutput("bin %d has %d requests due in %v, at %g a second", b.Seq, b.ScheduledRequests,
+			time.Duration(b.ToNS-b.FromNS), t.hello.Settings.RequestsPerSecond)
 	}
 	return t.checkClock(b)
 }
@@ -262,28 +262,28 @@ func (t *OutputReader) checkBin(b *Bin) error {
 // onSchedule reports whether the bin's request count matches the configured rate, within one for
 // rounding. A lower count would mean unmeasured requests.
 func (t *OutputReader) onSchedule(b *Bin) bool {
-	want := t.hello.Settings.Rate * time.Duration(b.ToNS-b.FromNS).Seconds()
-	return math.Abs(float64(b.Due)-want) <= 1
+	want := t.hello.Settings.RequestsPerSecond * time.Duration(b.ToNS-b.FromNS).Seconds()
+	return math.Abs(float64(b.ScheduledRequests)-want) <= 1
 }
 
 func checkCounts(b *Bin) error {
 	var slow int64
 	least := int64(1)
-	for _, x := range b.Answers {
-		least = min(least, x.N)
+	for _, x := range b.Responses {
+		least = min(least, x.Count)
 	}
 	for _, x := range b.Failures {
-		least = min(least, x.N)
+		least = min(least, x.Count)
 	}
 	for _, x := range b.Latency {
-		least, slow = min(least, x.N), slow+x.N
+		least, slow = min(least, x.Count), slow+x.Count
 	}
 	answered, failed := b.Counts()
 	switch {
 	case least < 1:
 		return invalidOutput("bin %d counts %d of something", b.Seq, least)
-	case answered+failed != b.Due:
-		return invalidOutput("bin %d: %d requests were due, %d were answered and %d failed", b.Seq, b.Due, answered, failed)
+	case answered+failed != b.ScheduledRequests:
+		return invalidOutput("bin %d: %d requests were due, %d were answered and %d failed", b.Seq, b.ScheduledRequests, answered, failed)
 	case slow != answered:
 		return invalidOutput("bin %d: %d requests were answered, %d have a latency", b.Seq, answered, slow)
 	}
@@ -292,14 +292,14 @@ func checkCounts(b *Bin) error {
 
 // checkClock detects clock skew: a bin must arrive after its end, and not too long after.
 func (t *OutputReader) checkClock(b *Bin) error {
-	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.LateNS)+t.cfg.MaxDelay)
+	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.MaxSendDelayNS)+t.cfg.MaxDelay)
 }
 
 // checkAge returns an error if an interval that ended at toNS arrived too early, or more than limit
 // late.
 func (t *OutputReader) checkAge(what string, toNS int64, limit time.Duration) error {
 	now := t.cfg.Now()
-	age := now.Sub(t.cfg.Base) - time.Duration(t.offset(toNS))
+	age := now.Sub(t.cfg.RecordingStart) - time.Duration(t.offset(toNS))
 	if age < -t.cfg.MaxClockSkew {
 		return invalidOutput("%s was received %v before it ended: the clocks disagree", what, -age)
 	}
@@ -314,22 +314,22 @@ func (t *OutputReader) weights(w *Weights) error {
 	if !t.up {
 		return invalidOutput("weights of route %q without a stream", w.Route)
 	}
-	for _, target := range slices.Sorted(maps.Keys(w.Percent)) {
+	for _, target := range slices.Sorted(maps.Keys(w.PercentByTarget)) {
 		t.send(recording.Record{Sample: &recording.Sample{
 			Series: recording.DeliveredWeight, Labels: map[string]string{"route": w.Route, "target": target},
-			Value: w.Percent[target], AtNS: t.offset(w.AtNS),
+			Value: w.PercentByTarget[target], AtNS: t.offset(w.AtNS),
 		}})
 	}
 	return nil
 }
 
 func (t *OutputReader) stream(s *StreamEvent) error {
-	if s.Up == t.up {
-		return invalidOutput("the stream from istiod is said to be up (%t) twice", s.Up)
+	if s.Connected == t.up {
+		return invalidOutput("the stream from istiod is said to be up (%t) twice", s.Connected)
 	}
-	t.up = s.Up
+	t.up = s.Connected
 	switch {
-	case !s.Up:
+	case !s.Connected:
 		t.down = s
 	case t.down != nil:
 		away := time.Duration(s.AtNS - t.down.AtNS)
@@ -346,15 +346,15 @@ func (t *OutputReader) stream(s *StreamEvent) error {
 // gap emits a gap for the time in which the xDS stream was down.
 func (t *OutputReader) gap(toNS int64, how string, lossless bool) {
 	t.send(recording.Record{Gap: &recording.Gap{
-		Resource: recording.DeliveredResource, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless,
+		Resource: recording.XDSStreamGapResource, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless,
 		Reason: t.down.Reason + "; " + how,
 	}})
 	t.down = nil
 }
 
 func (t *OutputReader) end(e *Summary) error {
-	if want := (Summary{AtNS: e.AtNS, Bins: t.totals.Bins, Due: t.totals.Due, Answered: t.totals.Answered,
-		Failed: t.totals.Failed, Fleet: t.FleetTotals()}); *e != want {
+	if want := (Summary{AtNS: e.AtNS, Bins: t.totals.Bins, ScheduledRequests: t.totals.ScheduledRequests, Succeeded: t.totals.Succeeded,
+		Failed: t.totals.Failed, ProxyTotals: t.FleetTotals()}); *e != want {
 		return invalidOutput("the client counts %+v, its lines %+v", *e, want)
 	}
 	if t.fleet != nil {
@@ -370,10 +370,10 @@ func (t *OutputReader) end(e *Summary) error {
 }
 
 // offset converts a client's Unix time to an offset from the recording's base.
-func (t *OutputReader) offset(unixNS int64) int64 { return unixNS - t.cfg.Base.UnixNano() }
+func (t *OutputReader) offset(unixNS int64) int64 { return unixNS - t.cfg.RecordingStart.UnixNano() }
 
 func (t *OutputReader) send(f recording.Record) {
-	f.T = t.cfg.Now().Sub(t.cfg.Base).Nanoseconds()
+	f.ReceivedNS = t.cfg.Now().Sub(t.cfg.RecordingStart).Nanoseconds()
 	t.emit(f)
 }
 

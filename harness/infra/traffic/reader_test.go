@@ -29,21 +29,21 @@ type outputBuilder struct {
 }
 
 func (s *outputBuilder) add(l Line) *outputBuilder {
-	l.N = int64(len(s.lines))
+	l.LineNumber = int64(len(s.lines))
 	s.lines = append(s.lines, l)
 	return s
 }
 
 func (s *outputBuilder) hello() *outputBuilder {
 	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000),
-		Settings: LoadSettings{Transport: "grpc", Rate: 100, TimeoutNS: 1000 * ms, BinNS: 100 * ms}}})
+		Settings: LoadSettings{Transport: "grpc", RequestsPerSecond: 100, TimeoutNS: 1000 * ms, BinWidthNS: 100 * ms}}})
 }
 
 func (s *outputBuilder) bin(seq int64, change ...func(*Bin)) *outputBuilder {
-	b := &Bin{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), Due: 10,
-		Answers:  []recording.PodResponses{{Version: "v1", Pod: "a", N: 6}, {Version: "v2", Pod: "b", N: 1}},
-		Failures: []recording.Failure{{Cause: recording.Refused, Text: "no", N: 3}},
-		Latency:  []recording.Bucket{{US: 100, N: 7}}}
+	b := &Bin{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), ScheduledRequests: 10,
+		Responses: []recording.PodResponses{{Version: "v1", Pod: "a", Count: 6}, {Version: "v2", Pod: "b", Count: 1}},
+		Failures:  []recording.Failure{{Cause: recording.CauseRefused, FirstError: "no", Count: 3}},
+		Latency:   []recording.Bucket{{LowMicroseconds: 100, Count: 7}}}
 	for _, f := range change {
 		f(b)
 	}
@@ -53,11 +53,12 @@ func (s *outputBuilder) bin(seq int64, change ...func(*Bin)) *outputBuilder {
 func (s *outputBuilder) stream(x StreamEvent) *outputBuilder { return s.add(Line{Stream: &x}) }
 
 func (s *outputBuilder) weights(atMS int64, percent map[string]float64) *outputBuilder {
-	return s.add(Line{Weights: &Weights{AtNS: at(atMS), Route: "primary", Percent: percent}})
+	return s.add(Line{Weights: &Weights{AtNS: at(atMS), Route: "primary", PercentByTarget: percent}})
 }
 
 func (s *outputBuilder) end(bins int64) *outputBuilder {
-	return s.add(Line{End: &Summary{AtNS: at(1000 + 100*bins), Bins: bins, Due: 10 * bins, Answered: 7 * bins, Failed: 3 * bins}})
+	return s.add(Line{Summary: &Summary{AtNS: at(1000 + 100*bins), Bins: bins, ScheduledRequests: 10 * bins,
+		Succeeded: 7 * bins, Failed: 3 * bins}})
 }
 
 // log returns the output starting at line number from.
@@ -82,7 +83,7 @@ type readerRig struct {
 
 func newReaderRig(nowMS int64) *readerRig {
 	r := &readerRig{nowMS: nowMS}
-	r.OutputReader = NewOutputReader(OutputReaderConfig{Client: "grpc", Base: testBase, Now: func() time.Time {
+	r.OutputReader = NewOutputReader(OutputReaderConfig{Client: "grpc", RecordingStart: testBase, Now: func() time.Time {
 		return testBase.Add(time.Duration(r.nowMS * ms))
 	}},
 		func(f recording.Record) { r.facts = append(r.facts, f) })
@@ -98,7 +99,7 @@ func (r *readerRig) read(t *testing.T, text string) {
 
 func TestLoadOutputBecomesRecords(t *testing.T) {
 	t.Parallel()
-	s := new(outputBuilder).stream(StreamEvent{AtNS: at(900), Up: true}).weights(900,
+	s := new(outputBuilder).stream(StreamEvent{AtNS: at(900), Connected: true}).weights(900,
 		map[string]float64{"stable": 95, "canary": 5}).hello().bin(0).bin(1).end(2)
 	r := newReaderRig(1300)
 	r.read(t, s.log(0))
@@ -108,15 +109,15 @@ func TestLoadOutputBecomesRecords(t *testing.T) {
 	<-r.Started()
 	const now = 1300 * int64(time.Millisecond)
 	traffic := func(seq int64) recording.Record {
-		return recording.Record{T: now, Traffic: &recording.Traffic{
-			Client: "grpc", Seq: seq, FromNS: (1000 + 100*seq) * ms, ToNS: (1100 + 100*seq) * ms, Due: 10,
-			Answers:  []recording.PodResponses{{Version: "v1", Pod: "a", N: 6}, {Version: "v2", Pod: "b", N: 1}},
-			Failures: []recording.Failure{{Cause: recording.Refused, Text: "no", N: 3}},
-			Latency:  []recording.Bucket{{US: 100, N: 7}},
+		return recording.Record{ReceivedNS: now, Traffic: &recording.Traffic{
+			Client: "grpc", Seq: seq, FromNS: (1000 + 100*seq) * ms, ToNS: (1100 + 100*seq) * ms, ScheduledRequests: 10,
+			Responses: []recording.PodResponses{{Version: "v1", Pod: "a", Count: 6}, {Version: "v2", Pod: "b", Count: 1}},
+			Failures:  []recording.Failure{{Cause: recording.CauseRefused, FirstError: "no", Count: 3}},
+			Latency:   []recording.Bucket{{LowMicroseconds: 100, Count: 7}},
 		}}
 	}
 	sample := func(target string, percent float64) recording.Record {
-		return recording.Record{T: now, Sample: &recording.Sample{
+		return recording.Record{ReceivedNS: now, Sample: &recording.Sample{
 			Series: recording.DeliveredWeight, Labels: map[string]string{"route": "primary", "target": target},
 			Value: percent, AtNS: 900 * ms,
 		}}
@@ -167,21 +168,22 @@ func TestInvalidLoadOutputIsRejected(t *testing.T) {
 		{"a bin is missing", new(outputBuilder).hello().bin(1).log(0), "bin 1 follows bin -1"},
 		{"a hole between bins", bin(func(b *Bin) { b.FromNS += ms }), "begins 1ms after the last one ended"},
 		{"a bin without length", bin(func(b *Bin) { b.ToNS = b.FromNS }), "bin 0 lasts 0s"},
-		{"a request without an end", bin(func(b *Bin) { b.Due++ }), "11 requests were due, 7 were answered and 3 failed"},
+		{"a request without an end", bin(func(b *Bin) { b.ScheduledRequests++ }), "11 requests were due, 7 were answered and 3 failed"},
 		{"fewer requests than the schedule has", bin(func(b *Bin) {
-			b.Due, b.Answers, b.Failures, b.Latency = 0, nil, nil, nil
+			b.ScheduledRequests, b.Responses, b.Failures, b.Latency = 0, nil, nil, nil
 		}), "0 requests due in 100ms, at 100 a second"},
 		{"no schedule", strings.Replace(good.log(0), `"rate":100`, `"rate":0`, 1), "a rate of 0 requests a second"},
-		{"an answer without latency", bin(func(b *Bin) { b.Latency[0].N = 6 }), "7 requests were answered, 6 have a latency"},
-		{"a negative count", bin(func(b *Bin) { b.Failures[0].N = -3; b.Due = 4 }), "counts -3"},
-		{"sent before it was due", bin(func(b *Bin) { b.LateNS = -ms }), "sent 1ms before it was due"},
+		{"an answer without latency", bin(func(b *Bin) { b.Latency[0].Count = 6 }), "7 requests were answered, 6 have a latency"},
+		{"a negative count", bin(func(b *Bin) { b.Failures[0].Count = -3; b.ScheduledRequests = 4 }), "counts -3"},
+		{"sent before it was due", bin(func(b *Bin) { b.MaxSendDelayNS = -ms }), "sent 1ms before it was due"},
 		{"bins before hello", new(outputBuilder).bin(0).log(0), "before the client said hello"},
 		{"hello twice", new(outputBuilder).hello().hello().log(0), "hello twice"},
 		{"another client", strings.Replace(good.log(0), `"client":"grpc"`, `"client":"http"`, 1), `the client is "http", want "grpc"`},
 		{"other totals", new(outputBuilder).hello().bin(0).end(2).log(0), "the client counts"},
 		{"more after the end", new(outputBuilder).hello().bin(0).end(1).bin(1).log(0), "line 3 comes after the last one"},
 		{"weights without a stream", new(outputBuilder).weights(900, nil).log(0), "without a stream"},
-		{"a stream that comes twice", new(outputBuilder).stream(StreamEvent{Up: true}).stream(StreamEvent{Up: true}).log(0), "twice"},
+		{"a stream that comes twice", new(outputBuilder).stream(StreamEvent{Connected: true}).stream(StreamEvent{Connected: true}).log(0),
+			"twice"},
 		{"an unknown field", `{"n":0,"hullo":{}}` + "\n", "unknown field"},
 		{"nothing", `{"n":0}` + "\n", "0 messages, want one"},
 		{"two values", `{"n":0,"end":{}} {}` + "\n", "more than one value"},
@@ -266,9 +268,10 @@ func TestGapsOfTheStreamAreLosslessOnlyIfNothingCanHaveBeenMissed(t *testing.T) 
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			r := newReaderRig(3500)
-			r.read(t, new(outputBuilder).stream(StreamEvent{AtNS: at(0), Up: true}).stream(tt.down).stream(StreamEvent{AtNS: at(tt.backMS),
-				Up: true, SameWeights: tt.same}).log(0))
-			want := &recording.Gap{Resource: recording.DeliveredResource, FromNS: 2000 * ms, ToNS: tt.backMS * ms,
+			r.read(t, new(outputBuilder).stream(StreamEvent{AtNS: at(0),
+				Connected: true}).stream(tt.down).stream(StreamEvent{AtNS: at(tt.backMS),
+				Connected: true, SameWeights: tt.same}).log(0))
+			want := &recording.Gap{Resource: recording.XDSStreamGapResource, FromNS: 2000 * ms, ToNS: tt.backMS * ms,
 				Lossless: tt.lossless, Reason: tt.reason}
 			if len(r.facts) != 1 || cmp.Diff(want, r.facts[0].Gap) != "" {
 				t.Errorf("%+v", r.facts)
@@ -279,14 +282,14 @@ func TestGapsOfTheStreamAreLosslessOnlyIfNothingCanHaveBeenMissed(t *testing.T) 
 
 func TestLostStreamLeavesAGapUntilTheEnd(t *testing.T) {
 	t.Parallel()
-	s := new(outputBuilder).hello().stream(StreamEvent{Up: true}).bin(0).stream(StreamEvent{AtNS: at(1050), Reason: "EOF"})
+	s := new(outputBuilder).hello().stream(StreamEvent{Connected: true}).bin(0).stream(StreamEvent{AtNS: at(1050), Reason: "EOF"})
 	r := newReaderRig(1700)
 	r.read(t, s.log(0))
 	if err := r.Close(); !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), "did not say that it ended") {
 		t.Errorf("error %v", err)
 	}
 	last := r.facts[len(r.facts)-1].Gap
-	if want := (recording.Gap{Resource: recording.DeliveredResource, FromNS: 1050 * ms, ToNS: 1700 * ms,
+	if want := (recording.Gap{Resource: recording.XDSStreamGapResource, FromNS: 1050 * ms, ToNS: 1700 * ms,
 		Reason: "EOF; not back when the record ended"}); last == nil || *last != want {
 		t.Errorf("%+v", last)
 	}
@@ -310,8 +313,8 @@ func TestReadErrorIsNotInvalidOutput(t *testing.T) {
 
 // FuzzOutputReader checks that any input yields only consistent records.
 func FuzzOutputReader(f *testing.F) {
-	s := new(outputBuilder).stream(StreamEvent{AtNS: at(0), Up: true}).weights(900, map[string]float64{"stable": 95}).hello().bin(0).
-		stream(StreamEvent{AtNS: at(1100)}).stream(StreamEvent{AtNS: at(1150), Up: true}).bin(1).end(2)
+	s := new(outputBuilder).stream(StreamEvent{AtNS: at(0), Connected: true}).weights(900, map[string]float64{"stable": 95}).hello().bin(0).
+		stream(StreamEvent{AtNS: at(1100)}).stream(StreamEvent{AtNS: at(1150), Connected: true}).bin(1).end(2)
 	f.Add(s.log(0), s.log(3))
 	f.Add(fullLifecycle().log(0), fullLifecycle().log(2))
 	f.Add("x\n{\n", "{}\n")
@@ -338,11 +341,11 @@ func checkTrafficRecords(facts []recording.Record) error {
 		if b == nil {
 			continue
 		}
-		answered, failed := Bin{Answers: b.Answers, Failures: b.Failures}.Counts()
+		answered, failed := Bin{Responses: b.Responses, Failures: b.Failures}.Counts()
 		switch {
 		case last == nil && b.Seq != 0, last != nil && (b.Seq != last.Seq+1 || b.FromNS != last.ToNS):
 			return fmt.Errorf("%+v after %+v", b, last)
-		case answered+failed != b.Due:
+		case answered+failed != b.ScheduledRequests:
 			return fmt.Errorf("%+v does not add up", b)
 		}
 		last = b

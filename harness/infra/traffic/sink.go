@@ -26,8 +26,8 @@ func NewSink(out io.Writer, failed func(error)) *Sink {
 	return s
 }
 
-// Put queues a line and never blocks.
-func (s *Sink) Put(l Line) {
+// Enqueue queues a line and never blocks.
+func (s *Sink) Enqueue(l Line) {
 	s.mu.Lock()
 	s.lines = append(s.lines, l)
 	s.mu.Unlock()

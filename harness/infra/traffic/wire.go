@@ -18,15 +18,15 @@ import (
 // Line is one line of JSON that a client writes to its standard output. Exactly
 // one of the pointers is set. All instants are nanoseconds since the Unix epoch.
 type Line struct {
-	// N numbers the lines consecutively from 0.
-	N       int64        `json:"n"`
-	Hello   *Hello       `json:"hello,omitempty"`
-	Bin     *Bin         `json:"bin,omitempty"`
-	Weights *Weights     `json:"weights,omitempty"`
-	Stream  *StreamEvent `json:"stream,omitempty"`
+	// LineNumber numbers the lines consecutively from 0.
+	LineNumber int64        `json:"n"`
+	Hello      *Hello       `json:"hello,omitempty"`
+	Bin        *Bin         `json:"bin,omitempty"`
+	Weights    *Weights     `json:"weights,omitempty"`
+	Stream     *StreamEvent `json:"stream,omitempty"`
 	// Connections holds a batch of connection events. Only simulated proxies write it.
 	Connections *ConnectionBatch `json:"connections,omitempty"`
-	End         *Summary         `json:"end,omitempty"`
+	Summary     *Summary         `json:"end,omitempty"`
 }
 
 // Hello is written once, when the client has its routes and connections and starts its schedule.
@@ -39,8 +39,8 @@ type Hello struct {
 	// begins here.
 	StartNS  int64        `json:"startNS"`
 	Settings LoadSettings `json:"settings,omitzero"`
-	// Fleet is set if the client is a fleet of proxies, which send no requests.
-	Fleet FleetSettings `json:"fleet,omitzero"`
+	// ProxySettings is set if the client is a fleet of proxies, which send no requests.
+	ProxySettings SimulatedProxySettings `json:"fleet,omitzero"`
 }
 
 // LoadSettings is the configuration of a load client.
@@ -49,12 +49,12 @@ type LoadSettings struct {
 	Transport string `json:"transport"`
 	// Target is a host and port, or a URL.
 	Target string `json:"target"`
-	// Rate is in requests per second.
-	Rate float64 `json:"rate"`
+	// RequestsPerSecond is in requests per second.
+	RequestsPerSecond float64 `json:"rate"`
 	// TimeoutNS is the time limit for a response, measured from sending.
 	TimeoutNS int64 `json:"timeoutNS"`
-	// BinNS is the length of each interval for which request results are reported, in nanoseconds.
-	BinNS int64 `json:"binNS"`
+	// BinWidthNS is the length of each interval for which request results are reported, in nanoseconds.
+	BinWidthNS int64 `json:"binNS"`
 	// MaxInFlight is the maximum number of concurrent requests.
 	MaxInFlight int `json:"maxInFlight"`
 	// KeepAlive is true if HTTP connections are reused.
@@ -64,23 +64,23 @@ type LoadSettings struct {
 // Bin counts the requests scheduled in [FromNS, ToNS). It is written after all of them have
 // finished and after the previous bin. The fields match those of recording.Traffic.
 type Bin struct {
-	Seq      int64                    `json:"seq"`
-	FromNS   int64                    `json:"fromNS"`
-	ToNS     int64                    `json:"toNS"`
-	Due      int64                    `json:"due"`
-	Answers  []recording.PodResponses `json:"answers,omitempty"`
-	Failures []recording.Failure      `json:"failures,omitempty"`
-	LateNS   int64                    `json:"lateNS,omitempty"`
-	Latency  []recording.Bucket       `json:"latency,omitempty"`
+	Seq               int64                    `json:"seq"`
+	FromNS            int64                    `json:"fromNS"`
+	ToNS              int64                    `json:"toNS"`
+	ScheduledRequests int64                    `json:"due"`
+	Responses         []recording.PodResponses `json:"answers,omitempty"`
+	Failures          []recording.Failure      `json:"failures,omitempty"`
+	MaxSendDelayNS    int64                    `json:"lateNS,omitempty"`
+	Latency           []recording.Bucket       `json:"latency,omitempty"`
 }
 
 // Counts returns the number of successful and failed requests.
 func (b Bin) Counts() (answered, failed int64) {
-	for _, a := range b.Answers {
-		answered += a.N
+	for _, a := range b.Responses {
+		answered += a.Count
 	}
 	for _, f := range b.Failures {
-		failed += f.N
+		failed += f.Count
 	}
 	return answered, failed
 }
@@ -88,16 +88,16 @@ func (b Bin) Counts() (answered, failed int64) {
 // Weights holds a route's weights as delivered by istiod, in percent by target. It is written on
 // every change. A target removed from the route has weight 0.
 type Weights struct {
-	AtNS    int64              `json:"atNS"`
-	Route   string             `json:"route"`
-	Percent map[string]float64 `json:"percent"`
+	AtNS            int64              `json:"atNS"`
+	Route           string             `json:"route"`
+	PercentByTarget map[string]float64 `json:"percent"`
 }
 
 // StreamEvent reports that the xDS stream from istiod connected or disconnected.
 type StreamEvent struct {
 	AtNS int64 `json:"atNS"`
-	// Up is true if the stream's first response arrived, and false if the stream ended.
-	Up bool `json:"up"`
+	// Connected is true if the stream's first response arrived, and false if the stream ended.
+	Connected bool `json:"up"`
 	// SameWeights is true if that response had the same weights as the previous stream.
 	SameWeights bool `json:"same,omitempty"`
 	// MaxAgeReached is true if istiod closed the connection because of its maximum age.
@@ -108,12 +108,12 @@ type StreamEvent struct {
 
 // Summary is a client's last line. It holds the totals of all requests or connection events.
 type Summary struct {
-	AtNS     int64       `json:"atNS"`
-	Bins     int64       `json:"bins"`
-	Due      int64       `json:"due"`
-	Answered int64       `json:"answered"`
-	Failed   int64       `json:"failed"`
-	Fleet    FleetTotals `json:"fleet,omitzero"`
+	AtNS              int64       `json:"atNS"`
+	Bins              int64       `json:"bins"`
+	ScheduledRequests int64       `json:"due"`
+	Succeeded         int64       `json:"answered"`
+	Failed            int64       `json:"failed"`
+	ProxyTotals       FleetTotals `json:"fleet,omitzero"`
 }
 
 // Encoder numbers and writes lines. It is not safe for concurrent use.
@@ -127,13 +127,13 @@ func NewEncoder(w io.Writer) *Encoder { return &Encoder{w: w} }
 
 // Encode gives the line its number and writes it, in one Write.
 func (e *Encoder) Encode(l Line) error {
-	l.N = e.n
+	l.LineNumber = e.n
 	raw, err := json.Marshal(l)
 	if err != nil {
 		return err
 	}
 	if _, err := e.w.Write(append(raw, '\n')); err != nil {
-		return fmt.Errorf("writing line %d: %w", l.N, err)
+		return fmt.Errorf("writing line %d: %w", l.LineNumber, err)
 	}
 	e.n++
 	return nil
@@ -151,7 +151,7 @@ func decode(raw []byte) (Line, error) {
 		return Line{}, fmt.Errorf("more than one value")
 	}
 	set := 0
-	for _, is := range []bool{l.Hello != nil, l.Bin != nil, l.Weights != nil, l.Stream != nil, l.Connections != nil, l.End != nil} {
+	for _, is := range []bool{l.Hello != nil, l.Bin != nil, l.Weights != nil, l.Stream != nil, l.Connections != nil, l.Summary != nil} {
 		if is {
 			set++
 		}

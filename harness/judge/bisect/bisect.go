@@ -8,10 +8,10 @@ import "fmt"
 type Outcome string
 
 const (
-	Same    Outcome = "the same"
-	Differs Outcome = "differs"
-	// Skip means that the trial was inconclusive, so the version is left out.
-	Skip Outcome = "not told"
+	OutcomeSame    Outcome = "the same"
+	OutcomeDiffers Outcome = "differs"
+	// OutcomeSkipped means that the trial was inconclusive, so the version is left out.
+	OutcomeSkipped Outcome = "not told"
 )
 
 // Result holds the version indexes that a search ended with. LastSameIndex is the last version
@@ -20,9 +20,9 @@ const (
 // the versions before LastSameIndex that were not tried; an intermittent difference may start
 // there.
 type Result struct {
-	LastSame, FirstDifferent int
-	Skipped                  []int
-	Untried                  []int
+	LastSameIndex, FirstDifferentIndex int
+	Skipped                            []int
+	Untried                            []int
 }
 
 // Search bisects n versions, where the first is the reference and the last is known to differ. It
@@ -34,7 +34,7 @@ func Search(n int, trial func(i int) (Outcome, error)) (Result, error) {
 	if n < 2 {
 		return Result{}, fmt.Errorf("%d versions have nothing between them, expected 2 at least", n)
 	}
-	out := Result{LastSame: 0, FirstDifferent: n - 1}
+	out := Result{LastSameIndex: 0, FirstDifferentIndex: n - 1}
 	tried := make([]bool, n)
 	for {
 		i, ok := next(out, tried)
@@ -47,16 +47,16 @@ func Search(n int, trial func(i int) (Outcome, error)) (Result, error) {
 		}
 		tried[i] = true
 		switch outcome {
-		case Same:
-			out.LastSame = i
-		case Differs:
-			out.FirstDifferent = i
+		case OutcomeSame:
+			out.LastSameIndex = i
+		case OutcomeDiffers:
+			out.FirstDifferentIndex = i
 		}
 	}
-	for i := out.LastSame + 1; i < out.FirstDifferent; i++ {
+	for i := out.LastSameIndex + 1; i < out.FirstDifferentIndex; i++ {
 		out.Skipped = append(out.Skipped, i)
 	}
-	for i := 1; i < out.LastSame; i++ {
+	for i := 1; i < out.LastSameIndex; i++ {
 		if !tried[i] {
 			out.Untried = append(out.Untried, i)
 		}
@@ -67,17 +67,17 @@ func Search(n int, trial func(i int) (Outcome, error)) (Result, error) {
 // SearchLinear tries the versions in order. It suits cheap trials and finds the first difference
 // even if later versions revert it.
 func SearchLinear(n int, trial func(i int) (Outcome, error)) (Result, error) {
-	out := Result{FirstDifferent: n - 1}
+	out := Result{FirstDifferentIndex: n - 1}
 	for i := 1; i < n-1; i++ {
 		outcome, err := trial(i)
 		switch {
 		case err != nil:
 			return out, err
-		case outcome == Differs:
-			out.FirstDifferent = i
+		case outcome == OutcomeDiffers:
+			out.FirstDifferentIndex = i
 			return out, nil
-		case outcome == Same:
-			out.LastSame, out.Skipped = i, nil
+		case outcome == OutcomeSame:
+			out.LastSameIndex, out.Skipped = i, nil
 		default:
 			out.Skipped = append(out.Skipped, i)
 		}
@@ -87,10 +87,10 @@ func SearchLinear(n int, trial func(i int) (Outcome, error)) (Result, error) {
 
 // next returns the untried version closest to the middle.
 func next(f Result, tried []bool) (int, bool) {
-	middle := (f.LastSame + f.FirstDifferent) / 2
-	for offset := 0; offset < f.FirstDifferent-f.LastSame; offset++ {
+	middle := (f.LastSameIndex + f.FirstDifferentIndex) / 2
+	for offset := 0; offset < f.FirstDifferentIndex-f.LastSameIndex; offset++ {
 		for _, i := range []int{middle - offset, middle + offset} {
-			if f.LastSame < i && i < f.FirstDifferent && !tried[i] {
+			if f.LastSameIndex < i && i < f.FirstDifferentIndex && !tried[i] {
 				return i, true
 			}
 		}

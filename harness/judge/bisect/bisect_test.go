@@ -17,20 +17,20 @@ func TestSearch(t *testing.T) {
 		want    Result
 		trials  int
 	}{
-		"two versions need no trial":                  {"sd", Result{LastSame: 0, FirstDifferent: 1}, 0},
-		"the first that differs is found":             {"sssddddd", Result{LastSame: 2, FirstDifferent: 3}, 3},
-		"a version that is not told is passed by":     {"sss-dddd", Result{LastSame: 2, FirstDifferent: 4, Skipped: []int{3}}, 3},
-		"where none is told, all are left":            {"s---d", Result{LastSame: 0, FirstDifferent: 4, Skipped: []int{1, 2, 3}}, 3},
-		"one that is not told elsewhere costs a step": {"s-ssdd-d", Result{LastSame: 3, FirstDifferent: 4}, 3},
+		"two versions need no trial":                  {"sd", Result{LastSameIndex: 0, FirstDifferentIndex: 1}, 0},
+		"the first that differs is found":             {"sssddddd", Result{LastSameIndex: 2, FirstDifferentIndex: 3}, 3},
+		"a version that is not told is passed by":     {"sss-dddd", Result{LastSameIndex: 2, FirstDifferentIndex: 4, Skipped: []int{3}}, 3},
+		"where none is told, all are left":            {"s---d", Result{LastSameIndex: 0, FirstDifferentIndex: 4, Skipped: []int{1, 2, 3}}, 3},
+		"one that is not told elsewhere costs a step": {"s-ssdd-d", Result{LastSameIndex: 3, FirstDifferentIndex: 4}, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			trials := 0
 			got, err := Search(len(c.answers), func(i int) (Outcome, error) {
 				trials++
-				return map[byte]Outcome{'s': Same, 'd': Differs, '-': Skip}[c.answers[i]], nil
+				return map[byte]Outcome{'s': OutcomeSame, 'd': OutcomeDiffers, '-': OutcomeSkipped}[c.answers[i]], nil
 			})
-			if err != nil || got.LastSame != c.want.LastSame || got.FirstDifferent != c.want.FirstDifferent ||
+			if err != nil || got.LastSameIndex != c.want.LastSameIndex || got.FirstDifferentIndex != c.want.FirstDifferentIndex ||
 				!slices.Equal(got.Skipped, c.want.Skipped) {
 				t.Errorf("got %+v, %v, want %+v", got, err, c.want)
 			}
@@ -47,16 +47,16 @@ func TestSearchLinear(t *testing.T) {
 		answers string // as in TestSearch
 		want    Result
 	}{
-		"two versions need no trial":                         {"sd", Result{LastSame: 0, FirstDifferent: 1}},
-		"the first is found where the difference goes again": {"sdsddd", Result{LastSame: 0, FirstDifferent: 1}},
-		"what is not told before it is left":                 {"s-s-dsd", Result{LastSame: 2, FirstDifferent: 4, Skipped: []int{3}}},
-		"what is not told after it does not matter":          {"ssd-d", Result{LastSame: 1, FirstDifferent: 2}},
-		"where only the last differs":                        {"ssss-d", Result{LastSame: 3, FirstDifferent: 5, Skipped: []int{4}}},
+		"two versions need no trial":                         {"sd", Result{LastSameIndex: 0, FirstDifferentIndex: 1}},
+		"the first is found where the difference goes again": {"sdsddd", Result{LastSameIndex: 0, FirstDifferentIndex: 1}},
+		"what is not told before it is left":                 {"s-s-dsd", Result{LastSameIndex: 2, FirstDifferentIndex: 4, Skipped: []int{3}}},
+		"what is not told after it does not matter":          {"ssd-d", Result{LastSameIndex: 1, FirstDifferentIndex: 2}},
+		"where only the last differs":                        {"ssss-d", Result{LastSameIndex: 3, FirstDifferentIndex: 5, Skipped: []int{4}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			got, err := SearchLinear(len(c.answers), func(i int) (Outcome, error) {
-				return map[byte]Outcome{'s': Same, 'd': Differs, '-': Skip}[c.answers[i]], nil
+				return map[byte]Outcome{'s': OutcomeSame, 'd': OutcomeDiffers, '-': OutcomeSkipped}[c.answers[i]], nil
 			})
 			if err != nil || !reflect.DeepEqual(got, c.want) {
 				t.Errorf("got %+v, %v, want %+v", got, err, c.want)
@@ -69,9 +69,9 @@ func TestSearchReportsUntriedVersions(t *testing.T) {
 	t.Parallel()
 	const outcomes = "sdsssddd" // version 3 is tried first, then only later ones
 	got, err := Search(len(outcomes), func(i int) (Outcome, error) {
-		return map[byte]Outcome{'s': Same, 'd': Differs}[outcomes[i]], nil
+		return map[byte]Outcome{'s': OutcomeSame, 'd': OutcomeDiffers}[outcomes[i]], nil
 	})
-	if want := (Result{LastSame: 4, FirstDifferent: 5, Untried: []int{1, 2}}); err != nil || !reflect.DeepEqual(got, want) {
+	if want := (Result{LastSameIndex: 4, FirstDifferentIndex: 5, Untried: []int{1, 2}}); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }
@@ -79,7 +79,7 @@ func TestSearchReportsUntriedVersions(t *testing.T) {
 func TestSearchEndsWithAnError(t *testing.T) {
 	t.Parallel()
 	stop := errors.New("stop")
-	if _, err := Search(5, func(int) (Outcome, error) { return Same, stop }); !errors.Is(err, stop) {
+	if _, err := Search(5, func(int) (Outcome, error) { return OutcomeSame, stop }); !errors.Is(err, stop) {
 		t.Errorf("got %v", err)
 	}
 	if _, err := Search(1, nil); err == nil {
@@ -111,19 +111,19 @@ func TestSearchFindsFirstDifference(t *testing.T) {
 			trials++
 			switch {
 			case untold[i]:
-				return Skip, nil
+				return OutcomeSkipped, nil
 			case i < begin:
-				return Same, nil
+				return OutcomeSame, nil
 			}
-			return Differs, nil
+			return OutcomeDiffers, nil
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.LastSame >= begin || got.FirstDifferent < begin {
+		if got.LastSameIndex >= begin || got.FirstDifferentIndex < begin {
 			t.Fatalf("found %+v, it begins at %d", got, begin)
 		}
-		if len(got.Skipped) != got.FirstDifferent-got.LastSame-1 {
+		if len(got.Skipped) != got.FirstDifferentIndex-got.LastSameIndex-1 {
 			t.Fatalf("found %+v", got)
 		}
 		for _, i := range got.Skipped {

@@ -100,8 +100,8 @@ func versionsOf(h recording.Header) []string {
 	out := make([]string, len(h.Components))
 	for i, c := range h.Components {
 		out[i] = c.Name + " " + c.Version
-		if c.Base != "" {
-			out[i] += " (based on " + c.Base + ")"
+		if c.BaseRelease != "" {
+			out[i] += " (based on " + c.BaseRelease + ")"
 		}
 	}
 	slices.Sort(out)
@@ -109,11 +109,13 @@ func versionsOf(h recording.Header) []string {
 }
 
 func (c cellRuns) valid() []JudgedRun {
-	return slices.DeleteFunc(slices.Clone(c.runs), func(r JudgedRun) bool { return r.Verdict.Outcome == judge.Invalid || r.Set == nil })
+	return slices.DeleteFunc(slices.Clone(c.runs), func(r JudgedRun) bool {
+		return r.Verdict.Outcome == judge.Invalid || r.SeriesSet == nil
+	})
 }
 
 func (c cellRuns) side() Side {
-	out := Side{Runs: len(c.valid()), Outcomes: map[judge.Outcome]int{}, Versions: versionsOf(c.runs[0].Header),
+	out := Side{ValidRunCount: len(c.valid()), Outcomes: map[judge.Outcome]int{}, Versions: versionsOf(c.runs[0].Header),
 		Model: c.runs[0].Verdict.Model}
 	for _, r := range c.runs {
 		out.Outcomes[r.Verdict.Outcome]++

@@ -14,16 +14,17 @@ import (
 func (c *pairComparer) claims() {
 	for _, id := range claimIDs(c.a, c.b) {
 		a, b := claimsOf(c.a, id), claimsOf(c.b, id)
-		d := Difference{Kind: Claim, Of: id, A: claimSummary(a), B: claimSummary(b),
+		d := Difference{Kind: KindClaim, SubjectID: id, A: claimSummary(a), B: claimSummary(b),
 			series: append(checkedSeries(c.a, id), checkedSeries(c.b, id)...), p: 1}
 		d.Sentence = append(slices.Clone(a), b...)[0].Sentence
-		c.noteUnreliable(Claim, id, claimStatuses(a), claimStatuses(b))
+		c.noteUnreliable(KindClaim, id, claimStatuses(a), claimStatuses(b))
 		switch {
 		case !samePrediction(a, b):
-			d.Basis, d.Known = BasisModel, all(claimStatuses(a), judge.Held) && all(claimStatuses(b), judge.Held)
+			d.Basis, d.PredictedByModels = EvidenceFromModel, all(claimStatuses(a), judge.StatusHeld) &&
+				all(claimStatuses(b), judge.StatusHeld)
 			c.add(d)
 		case opposed(claimStatuses(a), claimStatuses(b)):
-			d.Basis = BasisModel
+			d.Basis = EvidenceFromModel
 			c.add(d)
 		default:
 			c.compareObservations(d, conclusive(a), conclusive(b))
@@ -109,7 +110,7 @@ func formatStatuses(statuses []judge.Status) string {
 		return string(statuses[0])
 	}
 	var out []string
-	for _, s := range []judge.Status{judge.Held, judge.Broken, judge.Inconclusive} {
+	for _, s := range []judge.Status{judge.StatusHeld, judge.StatusBroken, judge.Inconclusive} {
 		if n := count(statuses, s); n > 0 {
 			out = append(out, fmt.Sprintf("%s in %d of %d", s, n, len(statuses)))
 		}
@@ -134,19 +135,20 @@ func all(statuses []judge.Status, s judge.Status) bool {
 
 // opposed reports whether one side always held and the other always broke.
 func opposed(a, b []judge.Status) bool {
-	return all(a, judge.Held) && all(b, judge.Broken) || all(a, judge.Broken) && all(b, judge.Held)
+	return all(a, judge.StatusHeld) && all(b, judge.StatusBroken) || all(a, judge.StatusBroken) && all(b, judge.StatusHeld)
 }
 
 // noteUnreliable records a result that is inconclusive or differs between repetitions.
 func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status) {
 	var held *[2]Fraction
 	if count(a, judge.Inconclusive)+count(b, judge.Inconclusive) == 0 {
-		held = &[2]Fraction{{count(a, judge.Held), len(a)}, {count(b, judge.Held), len(b)}}
+		held = &[2]Fraction{{count(a, judge.StatusHeld), len(a)}, {count(b, judge.StatusHeld), len(b)}}
 	}
 	for i, statuses := range [][]judge.Status{a, b} {
-		if len(statuses) > 0 && !all(statuses, judge.Held) && !all(statuses, judge.Broken) {
+		if len(statuses) > 0 && !all(statuses, judge.StatusHeld) && !all(statuses, judge.StatusBroken) {
 			c.Varies = append(c.Varies,
-				Variation{Side: []string{"A", "B"}[i], Kind: kind, Of: id, What: formatStatuses(statuses), Unreliable: true, Held: held})
+				Variation{Side: []string{"A", "B"}[i], Kind: kind, SubjectID: id, Description: formatStatuses(statuses),
+					Unreliable: true, HeldFractions: held})
 		}
 	}
 }
@@ -198,7 +200,8 @@ func (c *pairComparer) compareCategories(d Difference, a, b []judge.ClaimResult)
 	for i, rs := range [][]judge.ClaimResult{a, b} {
 		if !allMatch(rs, sameValue) {
 			d.separated = false
-			c.Varies = append(c.Varies, Variation{Side: []string{"A", "B"}[i], Kind: d.Kind, Of: d.Of, What: claimSummary(rs).Observed})
+			c.Varies = append(c.Varies,
+				Variation{Side: []string{"A", "B"}[i], Kind: d.Kind, SubjectID: d.SubjectID, Description: claimSummary(rs).Observed})
 		}
 	}
 	if d.separated {
@@ -228,12 +231,12 @@ const timeResolution = 0.05
 
 // compareNumbers compares measurements with a rank test.
 func (c *pairComparer) compareNumbers(d Difference, a, b []float64, unit string) {
-	shift := stats.EstimateShift(a, b, stats.Alpha)
+	shift := stats.EstimateShift(a, b, stats.DefaultSignificanceLevel)
 	if len(a) == 0 || len(b) == 0 || slices.Equal(a, b) ||
-		unit == seconds && shift.Median > -timeResolution && shift.Median < timeResolution {
+		unit == seconds && shift.MedianDifference > -timeResolution && shift.MedianDifference < timeResolution {
 		return
 	}
-	d.Shift, d.Unit, d.p = &shift, unit, shift.P
+	d.Shift, d.Unit, d.p = &shift, unit, shift.PValue
 	d.separated = slices.Max(a) < slices.Min(b) || slices.Max(b) < slices.Min(a)
 	c.add(d)
 }
@@ -242,14 +245,14 @@ func (c *pairComparer) compareNumbers(d Difference, a, b []float64, unit string)
 func (c *pairComparer) guards() {
 	for _, id := range guardIDs(c.a, c.b) {
 		a, b := guardsOf(c.a, id), guardsOf(c.b, id)
-		c.noteUnreliable(Guard, id, guardStatuses(a), guardStatuses(b))
+		c.noteUnreliable(KindGuard, id, guardStatuses(a), guardStatuses(b))
 		if len(a) == 0 || len(b) == 0 {
-			c.add(Difference{Kind: Guard, Of: id, A: guardSummary(a), B: guardSummary(b),
-				Sentence: append(slices.Clone(a), b...)[0].Sentence, Basis: BasisModel})
+			c.add(Difference{Kind: KindGuard, SubjectID: id, A: guardSummary(a), B: guardSummary(b),
+				Sentence: append(slices.Clone(a), b...)[0].Sentence, Basis: EvidenceFromModel})
 			continue
 		}
 		c.guard(id, a, b)
-		of := Difference{Kind: Duration, Of: "above the limit of " + id, p: 1}
+		of := Difference{Kind: KindDuration, SubjectID: "above the limit of " + id, p: 1}
 		above, over := aboveOf(a), aboveOf(b)
 		of.A, of.B = SideResult{Observed: formatRange(above, seconds)}, SideResult{Observed: formatRange(over, seconds)}
 		c.compareNumbers(of, above, over, seconds)
@@ -257,21 +260,21 @@ func (c *pairComparer) guards() {
 }
 
 func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
-	d := Difference{Kind: Guard, Of: id, Sentence: a[0].Sentence, A: guardSummary(a), B: guardSummary(b),
+	d := Difference{Kind: KindGuard, SubjectID: id, Sentence: a[0].Sentence, A: guardSummary(a), B: guardSummary(b),
 		series: []string{a[0].Series}, p: 1}
 	worst, then := worstOf(a), worstOf(b)
 	if len(worst) == 0 || len(then) == 0 {
 		return
 	}
-	shift := stats.EstimateShift(worst, then, stats.Alpha)
-	d.Worse = shift.Median > 0 || all(guardStatuses(a), judge.Held) && all(guardStatuses(b), judge.Broken)
-	d.Better = !d.Worse && shift.Median < 0
+	shift := stats.EstimateShift(worst, then, stats.DefaultSignificanceLevel)
+	d.Worse = shift.MedianDifference > 0 || all(guardStatuses(a), judge.StatusHeld) && all(guardStatuses(b), judge.StatusBroken)
+	d.Better = !d.Worse && shift.MedianDifference < 0
 	switch {
 	case !sameExpectedWorst(a[0].Expected, b[0].Expected):
-		d.Basis, d.Known = BasisModel, withinPrediction(a) && withinPrediction(b)
+		d.Basis, d.PredictedByModels = EvidenceFromModel, withinPrediction(a) && withinPrediction(b)
 		c.add(d)
 	case opposed(guardStatuses(a), guardStatuses(b)):
-		d.Basis = BasisModel
+		d.Basis = EvidenceFromModel
 		c.add(d)
 	case worstAsPredicted(a) && worstAsPredicted(b): // both sides match the same prediction
 	default:
@@ -360,7 +363,8 @@ func withinPrediction(rs []judge.GuardResult) bool {
 		if r.Expected == nil || r.Worst == nil || r.Status == judge.Inconclusive {
 			return true
 		}
-		return (*r.Expected > r.Limit) != (r.Status == judge.Broken) || *r.Worst > *r.Expected && number(*r.Worst) != number(*r.Expected)
+		return (*r.Expected > r.Limit) != (r.Status == judge.StatusBroken) ||
+			*r.Worst > *r.Expected && number(*r.Worst) != number(*r.Expected)
 	})
 }
 

@@ -30,7 +30,7 @@ type JudgedRun struct {
 	Header     recording.Header
 	Verdict    judge.Verdict
 	Prediction judge.Prediction
-	Set        *series.Set
+	SeriesSet  *series.Set
 	// Params are the parameters converted to the current format, so that old and new recordings can
 	// be paired.
 	Params json.RawMessage
@@ -38,24 +38,24 @@ type JudgedRun struct {
 
 // Options configures a comparison.
 type Options struct {
-	// Alpha is the significance level over all cells: the probability of reporting a difference
+	// SignificanceLevel is the significance level over all cells: the probability of reporting a difference
 	// where there is none. It defaults to stats.DefaultSignificanceLevel.
-	Alpha float64
+	SignificanceLevel float64
 }
 
 // Comparison holds the differences between two sets of runs.
 type Comparison struct {
-	Format string     `json:"format"`
-	A      string     `json:"a"`
-	B      string     `json:"b"`
-	Alpha  float64    `json:"alpha"`
-	Cells  []CellPair `json:"cells"`
-	// OnlyA and OnlyInCandidate list the cells that exist only in the baseline runs or only in the
+	Format            string     `json:"format"`
+	A                 string     `json:"a"`
+	B                 string     `json:"b"`
+	SignificanceLevel float64    `json:"alpha"`
+	Cells             []CellPair `json:"cells"`
+	// OnlyInBaseline and OnlyInCandidate list the cells that exist only in the baseline runs or only in the
 	// candidate runs.
-	OnlyA []CellID `json:"onlyA"`
-	OnlyB []CellID `json:"onlyB"`
-	// Tests is the number of statistical tests performed.
-	Tests int `json:"tests"`
+	OnlyInBaseline  []CellID `json:"onlyA"`
+	OnlyInCandidate []CellID `json:"onlyB"`
+	// StatisticalTestCount is the number of statistical tests performed.
+	StatisticalTestCount int `json:"tests"`
 	// RunsNeeded is the number of runs of each compared version needed to confirm the unconfirmed
 	// differences, or 0 if there are none.
 	RunsNeeded int `json:"enough,omitempty"`
@@ -83,18 +83,18 @@ type CellPair struct {
 	Unsettled   []Difference `json:"unsettled"`
 	// Varies lists what differs between the repetitions of one side.
 	Varies []Variation `json:"varies"`
-	// Missing explains why the cells could not be compared. It is empty if they were.
-	Missing string `json:"missing,omitempty"`
+	// NotComparedReason explains why the cells could not be compared. It is empty if they were.
+	NotComparedReason string `json:"missing,omitempty"`
 }
 
 // Side summarizes the runs on one side of a CellPair.
 type Side struct {
-	// Runs is the number of runs compared, which excludes invalid ones.
-	Runs     int                   `json:"runs"`
-	Outcomes map[judge.Outcome]int `json:"outcomes"`
-	Versions []string              `json:"versions"`
-	Model    string                `json:"model,omitempty"`
-	RunIDs   []string              `json:"runIDs"`
+	// ValidRunCount is the number of runs compared, which excludes invalid ones.
+	ValidRunCount int                   `json:"runs"`
+	Outcomes      map[judge.Outcome]int `json:"outcomes"`
+	Versions      []string              `json:"versions"`
+	Model         string                `json:"model,omitempty"`
+	RunIDs        []string              `json:"runIDs"`
 	// Verdicts holds the verdict of each run.
 	Verdicts []judge.Verdict `json:"-"`
 }
@@ -104,40 +104,40 @@ type Kind string
 
 // The kinds of differences, in report order.
 const (
-	Claim      Kind = "claim"
-	Guard      Kind = "guard"
-	Transition Kind = "transition" // the values that a series takes
-	Order      Kind = "order"      // which of two transitions comes first
-	Extreme    Kind = "extreme"    // the highest or lowest value of a series
-	Duration   Kind = "duration"   // the length of a step, or the time above a guard's limit
+	KindClaim      Kind = "claim"
+	KindGuard      Kind = "guard"
+	KindTransition Kind = "transition" // the values that a series takes
+	KindOrder      Kind = "order"      // which of two transitions comes first
+	KindExtreme    Kind = "extreme"    // the highest or lowest value of a series
+	KindDuration   Kind = "duration"   // the length of a step, or the time above a guard's limit
 )
 
-// Basis is the kind of evidence for a Difference.
-type Basis string
+// EvidenceKind is the kind of evidence for a Difference.
+type EvidenceKind string
 
 const (
-	// BasisModel means that the predictions differ, or that only one side met its prediction.
-	BasisModel Basis = "model"
-	// BasisRuns means that the difference is statistically significant.
-	BasisRuns Basis = "runs"
-	// BasisTooFewRuns means that no model predicts the difference and there are too few runs to
+	// EvidenceFromModel means that the predictions differ, or that only one side met its prediction.
+	EvidenceFromModel EvidenceKind = "model"
+	// EvidenceFromRuns means that the difference is statistically significant.
+	EvidenceFromRuns EvidenceKind = "runs"
+	// EvidenceTooFewRuns means that no model predicts the difference and there are too few runs to
 	// confirm it.
-	BasisTooFewRuns Basis = "too few runs"
+	EvidenceTooFewRuns EvidenceKind = "too few runs"
 )
 
 // Difference describes one way in which the candidate runs (side B) differ from the baseline runs
 // (side A).
 type Difference struct {
 	Kind Kind `json:"kind"`
-	// Of identifies what differs: the ID of a claim or guard, or the name of a series or scenario
+	// SubjectID identifies what differs: the ID of a claim or guard, or the name of a series or scenario
 	// step.
-	Of       string     `json:"of"`
-	Sentence string     `json:"sentence,omitempty"`
-	A        SideResult `json:"a"`
-	B        SideResult `json:"b"`
-	Basis    Basis      `json:"basis"`
-	// Known reports that the models predict this difference and each side met its prediction.
-	Known bool `json:"known"`
+	SubjectID string       `json:"of"`
+	Sentence  string       `json:"sentence,omitempty"`
+	A         SideResult   `json:"a"`
+	B         SideResult   `json:"b"`
+	Basis     EvidenceKind `json:"basis"`
+	// PredictedByModels reports that the models predict this difference and each side met its prediction.
+	PredictedByModels bool `json:"known"`
 	// Worse and Better report how a guard's worst value in the candidate runs compares with that in
 	// the baseline runs.
 	Worse  bool `json:"worse,omitempty"`
@@ -155,7 +155,9 @@ type Difference struct {
 
 // IsTiming reports whether the difference is a duration, which depends on the host as much as on
 // the component.
-func (d Difference) IsTiming() bool { return d.Kind == Duration || d.Shift != nil && d.Unit == seconds }
+func (d Difference) IsTiming() bool {
+	return d.Kind == KindDuration || d.Shift != nil && d.Unit == seconds
+}
 
 // SideResult holds the predicted and observed values of one side of a Difference.
 type SideResult struct {
@@ -167,30 +169,31 @@ type SideResult struct {
 
 // Variation is something that differs between the repetitions of one side.
 type Variation struct {
-	Side string `json:"side"`
-	Kind Kind   `json:"kind"`
-	Of   string `json:"of"`
-	What string `json:"what"`
+	Side        string `json:"side"`
+	Kind        Kind   `json:"kind"`
+	SubjectID   string `json:"of"`
+	Description string `json:"what"`
 	// Unreliable reports that a status or outcome varies, so the cell's result cannot be trusted.
 	Unreliable bool `json:"unsure,omitempty"`
-	// Held is the fraction of baseline runs and of candidate runs in which the varying claim or
+	// HeldFractions is the fraction of baseline runs and of candidate runs in which the varying claim or
 	// guard held.
-	Held *[2]Fraction `json:"held,omitempty"`
+	HeldFractions *[2]Fraction `json:"held,omitempty"`
 }
 
 // Fraction is a number of runs out of a total.
 type Fraction struct {
-	K int `json:"k"`
-	N int `json:"n"`
+	Count int `json:"k"`
+	Total int `json:"n"`
 }
 
-// Sides compares the runs of side A (before) with those of side B (after). It returns an error if
+// RunSets compares the runs of side A (before) with those of side B (after). It returns an error if
 // pairing is ambiguous because one side has a cell in several versions.
-func Sides(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) (Comparison, error) {
-	if o.Alpha == 0 {
-		o.Alpha = stats.Alpha
+func RunSets(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) (Comparison, error) {
+	if o.SignificanceLevel == 0 {
+		o.SignificanceLevel = stats.DefaultSignificanceLevel
 	}
-	out := Comparison{Format: Format, A: nameA, B: nameB, Alpha: o.Alpha, Cells: []CellPair{}, OnlyA: []CellID{}, OnlyB: []CellID{}}
+	out := Comparison{Format: Format, A: nameA, B: nameB, SignificanceLevel: o.SignificanceLevel, Cells: []CellPair{},
+		OnlyInBaseline: []CellID{}, OnlyInCandidate: []CellID{}}
 	before, after, err := groupSides(nameA, a, nameB, b)
 	if err != nil {
 		return out, err
@@ -200,13 +203,13 @@ func Sides(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) 
 			out.Cells = append(out.Cells, pair(g, *other))
 		} else {
 			g.name.NearestDifferences = nearestDifferences(g, "B", after)
-			out.OnlyA = append(out.OnlyA, g.name)
+			out.OnlyInBaseline = append(out.OnlyInBaseline, g.name)
 		}
 	}
 	for _, g := range after {
 		if find(before, g.key) == nil {
 			g.name.NearestDifferences = nearestDifferences(g, "A", before)
-			out.OnlyB = append(out.OnlyB, g.name)
+			out.OnlyInCandidate = append(out.OnlyInCandidate, g.name)
 		}
 	}
 	out.testSignificance()
@@ -229,13 +232,13 @@ func (c CellPair) BehaviourDifferences() []Difference {
 
 // Unreliable reports whether the cell's repetitions disagree, are inconclusive or are missing.
 func (c CellPair) Unreliable() bool {
-	return c.Missing != "" || slices.ContainsFunc(c.Varies, func(v Variation) bool { return v.Unreliable })
+	return c.NotComparedReason != "" || slices.ContainsFunc(c.Varies, func(v Variation) bool { return v.Unreliable })
 }
 
 // Complete reports whether every cell is paired and every pair has valid runs on both sides.
 func (c Comparison) Complete() bool {
-	return len(c.Cells) > 0 && len(c.OnlyA)+len(c.OnlyB) == 0 &&
-		!slices.ContainsFunc(c.Cells, func(c CellPair) bool { return c.Missing != "" })
+	return len(c.Cells) > 0 && len(c.OnlyInBaseline)+len(c.OnlyInCandidate) == 0 &&
+		!slices.ContainsFunc(c.Cells, func(c CellPair) bool { return c.NotComparedReason != "" })
 }
 
 // testSignificance tests the candidate differences of all cells together, correcting for multiple
@@ -258,12 +261,12 @@ func (c *Comparison) testSignificance() {
 	for i, d := range tested {
 		ps[i] = d.p
 	}
-	for i, found := range stats.Significant(ps, c.Alpha) {
+	for i, found := range stats.Significant(ps, c.SignificanceLevel) {
 		switch {
 		case found:
-			tested[i].Basis = BasisRuns
+			tested[i].Basis = EvidenceFromRuns
 		case tested[i].separated:
-			tested[i].Basis = BasisTooFewRuns
+			tested[i].Basis = EvidenceTooFewRuns
 		}
 	}
 	unsettled := 0
@@ -271,8 +274,8 @@ func (c *Comparison) testSignificance() {
 		c.Cells[i].partitionDifferences()
 		unsettled += len(c.Cells[i].Unsettled)
 	}
-	if c.Tests = len(tested); unsettled > 0 {
-		c.RunsNeeded = stats.MinSampleSize(c.Alpha * float64(parted) / float64(c.Tests))
+	if c.StatisticalTestCount = len(tested); unsettled > 0 {
+		c.RunsNeeded = stats.MinSampleSize(c.SignificanceLevel * float64(parted) / float64(c.StatisticalTestCount))
 	}
 }
 
@@ -281,11 +284,11 @@ func (c *Comparison) testSignificance() {
 func (c *CellPair) partitionDifferences() {
 	all := c.Differences
 	c.Differences, c.Unsettled = []Difference{}, []Difference{}
-	for _, kind := range []Kind{Claim, Guard, Transition, Order, Extreme, Duration} {
+	for _, kind := range []Kind{KindClaim, KindGuard, KindTransition, KindOrder, KindExtreme, KindDuration} {
 		for _, d := range all {
 			switch {
 			case d.Kind != kind || d.Basis == "":
-			case d.Basis == BasisTooFewRuns:
+			case d.Basis == EvidenceTooFewRuns:
 				c.Unsettled = append(c.Unsettled, d)
 			default:
 				c.Differences = append(c.Differences, d)
@@ -301,7 +304,7 @@ func (c *CellPair) partitionDifferences() {
 func pair(a, b cellRuns) CellPair {
 	c := pairComparer{CellPair: CellPair{CellID: a.name, A: a.side(), B: b.side()}, a: a.valid(), b: b.valid()}
 	if len(c.a) == 0 || len(c.b) == 0 {
-		c.Missing = strings.Join(slices.Concat(a.missing("A", c.a), b.missing("B", c.b)), "; ")
+		c.NotComparedReason = strings.Join(slices.Concat(a.missing("A", c.a), b.missing("B", c.b)), "; ")
 		return c.CellPair
 	}
 	c.outcomes()
@@ -325,10 +328,11 @@ func (c *pairComparer) outcomes() {
 		name string
 		Side
 	}{{"A", c.A}, {"B", c.B}} {
-		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.Undecided]
+		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.OutcomeInconclusive]
 		if len(side.Outcomes) > 1 || flawed > 0 {
 			c.Varies = append(c.Varies,
-				Variation{Side: side.name, Kind: Claim, Of: "outcome", What: formatOutcomes(side.Outcomes), Unreliable: true})
+				Variation{Side: side.name, Kind: KindClaim, SubjectID: "outcome", Description: formatOutcomes(side.Outcomes),
+					Unreliable: true})
 		}
 	}
 }
@@ -336,7 +340,7 @@ func (c *pairComparer) outcomes() {
 // formatOutcomes formats counts by outcome: "1 invalid, 2 pass".
 func formatOutcomes(outcomes map[judge.Outcome]int) string {
 	var out []string
-	for _, o := range []judge.Outcome{judge.Fail, judge.Invalid, judge.Undecided, judge.Pass} {
+	for _, o := range []judge.Outcome{judge.Fail, judge.Invalid, judge.OutcomeInconclusive, judge.Pass} {
 		if n := outcomes[o]; n > 0 {
 			out = append(out, fmt.Sprintf("%d %s", n, o))
 		}

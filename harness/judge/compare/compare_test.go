@@ -33,10 +33,10 @@ func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 		switch {
 		case len(words) == 0:
 		case words[0] == "claim":
-			of := judge.Sequence{Of: words[6]}
+			of := judge.SequenceCheck{SeriesName: words[6]}
 			var check judge.Check = of
 			if names := strings.Split(words[6], ","); len(names) > 1 {
-				check = judge.StatePath{Of: names}
+				check = judge.StatePath{SeriesNames: names}
 			}
 			r.Prediction.Claims = append(r.Prediction.Claims, judge.Claim{ID: words[1], Check: check})
 			r.Verdict.Claims = append(r.Verdict.Claims,
@@ -69,17 +69,17 @@ func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 			}
 		}
 	}
-	slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.T - b.T) })
+	slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.ReceivedNS - b.ReceivedNS) })
 	for i := range facts {
 		if facts[i].Object != nil {
-			facts[i].Object.RV = uint64(i + 1)
+			facts[i].Object.ResourceVersion = uint64(i + 1)
 		}
 	}
 	set, err := series.Read(recordingtest.NewReader(t, time.Hour, facts...), defs)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Set = set
+	r.SeriesSet = set
 	return r
 }
 
@@ -93,12 +93,12 @@ func number(t *testing.T, text string) float64 {
 }
 
 func fact(at float64, f recording.Record) recording.Record {
-	f.T = int64(at * 1e9)
+	f.ReceivedNS = int64(at * 1e9)
 	return f
 }
 
 func state(name string) series.Definition {
-	return series.Definition{Name: name, Object: &series.FromObject{Resource: name, Value: func(v *series.View) (series.Value, bool) {
+	return series.Definition{Name: name, Object: &series.FromObject{Resource: name, Value: func(v *series.ObjectView) (series.Value, bool) {
 		return value(v.Message), true
 	}}}
 }
@@ -237,7 +237,7 @@ func TestSides(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, err := compare.Sides("A", c.a, "B", c.b, compare.Options{})
+			got, err := compare.RunSets("A", c.a, "B", c.b, compare.Options{})
 			if err != nil || len(got.Cells) != 1 {
 				t.Fatalf("%v, %d cells", err, len(got.Cells))
 			}
@@ -272,11 +272,11 @@ func steps(t *testing.T, seconds ...float64) []compare.JudgedRun {
 func brief(c compare.CellPair) string {
 	var out []string
 	line := func(mark string, d compare.Difference, basis string) {
-		out = append(out, fmt.Sprintf("%s%s %s: %s | %s%s", mark, d.Kind, d.Of, d.A.Observed, d.B.Observed, basis))
+		out = append(out, fmt.Sprintf("%s%s %s: %s | %s%s", mark, d.Kind, d.SubjectID, d.A.Observed, d.B.Observed, basis))
 	}
 	for _, d := range c.Differences {
 		basis := []string{string(d.Basis)}
-		if d.Known {
+		if d.PredictedByModels {
 			basis = append(basis, "known")
 		}
 		if d.Worse {
@@ -288,7 +288,7 @@ func brief(c compare.CellPair) string {
 		line("? ", d, "")
 	}
 	for _, v := range c.Varies {
-		text := fmt.Sprintf("~ %s %s in %s: %s", v.Kind, v.Of, v.Side, v.What)
+		text := fmt.Sprintf("~ %s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description)
 		if v.Unreliable {
 			text += " (unsure)"
 		}
@@ -307,18 +307,18 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 	}
 	old := []compare.JudgedRun{cell(`{"n":1}`, "v1", "toy[argo-rollouts=v1,n=1]"), cell(`{"n":2}`, "v1", "toy[argo-rollouts=v1,n=2]")}
 	new := []compare.JudgedRun{cell(`{"n":3}`, "v2", "toy[argo-rollouts=v2,n=3]"), cell(`{"n":1}`, "v2", "other[argo-rollouts=v2]")}
-	got, err := compare.Sides("old", old, "new", new, compare.Options{})
+	got, err := compare.RunSets("old", old, "new", new, compare.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Cells) != 1 || got.Cells[0].Cell != "toy[n=1]" || len(got.OnlyA) != 1 || got.OnlyA[0].Cell != "toy[n=2]" ||
-		len(got.OnlyB) != 1 || got.OnlyB[0].Cell != "toy[n=3]" {
+	if len(got.Cells) != 1 || got.Cells[0].Cell != "toy[n=1]" || len(got.OnlyInBaseline) != 1 || got.OnlyInBaseline[0].Cell != "toy[n=2]" ||
+		len(got.OnlyInCandidate) != 1 || got.OnlyInCandidate[0].Cell != "toy[n=3]" {
 		t.Errorf("got %+v", got)
 	}
 	if got.Complete() {
 		t.Error("complete, with cells that have no partner")
 	}
-	_, err = compare.Sides("old", append(old, cell(`{"n":1}`, "v3", "toy")), "new", new, compare.Options{})
+	_, err = compare.RunSets("old", append(old, cell(`{"n":1}`, "v3", "toy")), "new", new, compare.Options{})
 	if want := "old has toy[n=1] with several versions, of which one must be chosen: argo-rollouts v1, and argo-rollouts v3"; err == nil ||
 		err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
@@ -328,13 +328,13 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 func TestInvalidRunsAreLeftOut(t *testing.T) {
 	t.Parallel()
 	valid, invalid := seriesList("weight 0@1").run(t, 0), seriesList("outcome invalid\nweight 7@1").run(t, 0)
-	got, err := compare.Sides("A", []compare.JudgedRun{valid, invalid}, "B", []compare.JudgedRun{valid}, compare.Options{})
-	if err != nil || len(got.Cells) != 1 || got.Cells[0].A.Runs != 1 || !got.Cells[0].Unreliable() || got.Differences() != 0 {
+	got, err := compare.RunSets("A", []compare.JudgedRun{valid, invalid}, "B", []compare.JudgedRun{valid}, compare.Options{})
+	if err != nil || len(got.Cells) != 1 || got.Cells[0].A.ValidRunCount != 1 || !got.Cells[0].Unreliable() || got.Differences() != 0 {
 		t.Errorf("one invalid run of two: %+v, %v", got, err)
 	}
 	invalid.Verdict.Reasons = []string{"set-up: too late"}
-	got, err = compare.Sides("A", []compare.JudgedRun{valid}, "B", []compare.JudgedRun{invalid}, compare.Options{})
-	if err != nil || got.Cells[0].Missing != "none of the runs of B is valid (set-up: too late)" || got.Complete() {
+	got, err = compare.RunSets("A", []compare.JudgedRun{valid}, "B", []compare.JudgedRun{invalid}, compare.Options{})
+	if err != nil || got.Cells[0].NotComparedReason != "none of the runs of B is valid (set-up: too late)" || got.Complete() {
 		t.Errorf("no valid run: %+v, %v", got, err)
 	}
 }

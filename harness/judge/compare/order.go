@@ -45,7 +45,7 @@ func (h *trajectoryComparer) order() {
 		delete(left, i)
 	}
 	if len(o.swapped) == 0 && o.uneven > 0 { // it still counts as a statistical test
-		h.add(Difference{Kind: Order, p: 1})
+		h.add(Difference{Kind: KindOrder, p: 1})
 	}
 }
 
@@ -147,7 +147,7 @@ func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others map[int]bool
 			about = append(about, o.all[j].series)
 		}
 	}
-	d := Difference{Kind: Order, Of: o.all[i].String(), series: about, separated: true}
+	d := Difference{Kind: KindOrder, SubjectID: o.all[i].String(), series: about, separated: true}
 	d.A.Observed, d.B.Observed = neighbours(before, after), neighbours(after, before)
 	d.p = min(1, float64(max(o.uneven, 1))*stats.MinPValue(len(h.a), len(h.b)))
 	h.attributeOrderToModel(&d)
@@ -185,7 +185,7 @@ func (h *trajectoryComparer) attributeOrderToModel(d *Difference) {
 		}
 		of := Difference{series: []string{d.series[0], other}}
 		if h.attributeToModel(&of); of.Basis != "" {
-			d.Basis, d.Known = of.Basis, of.Known
+			d.Basis, d.PredictedByModels = of.Basis, of.PredictedByModels
 			return
 		}
 	}

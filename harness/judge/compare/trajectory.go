@@ -61,26 +61,26 @@ const maxEvents = 40
 func trajectoryOf(r JudgedRun) trajectory {
 	t := trajectory{values: map[string][]string{}, at: map[transition]moment{}, highest: map[string]float64{},
 		lowest: map[string]float64{}, steps: map[string]float64{}}
-	in, reached := r.Set.Resolve(r.Prediction.Chart.Window)
+	in, reached := r.SeriesSet.ResolveWindow(r.Prediction.Chart.Window)
 	if !reached {
-		in = series.Interval{To: r.Set.End}
+		in = series.Interval{To: r.SeriesSet.End}
 	}
 	for _, name := range seriesList(r) {
-		s, err := r.Set.Get(name)
+		s, err := r.SeriesSet.Get(name)
 		if err != nil {
 			continue
 		}
 		t.add(s, in)
-		if slices.ContainsFunc(r.Set.GapsOf(s.Resources, in), func(g series.Gap) bool { return !g.Lossless }) {
+		if slices.ContainsFunc(r.SeriesSet.GapsOf(s.Resources, in), func(g series.Gap) bool { return !g.Lossless }) {
 			t.gapped = append(t.gapped, name)
 		}
 	}
-	for _, d := range r.Prediction.Definitions {
+	for _, d := range r.Prediction.SeriesDefinitions {
 		if d.Derive != nil {
 			t.computed = append(t.computed, d.Name)
 		}
 	}
-	for _, step := range r.Set.Steps {
+	for _, step := range r.SeriesSet.Steps {
 		if !step.Ended || step.Begin < in.From || step.End > in.To {
 			continue
 		}
@@ -109,9 +109,9 @@ func seriesList(r JudgedRun) []string {
 		}
 	}
 	var out []string
-	for _, name := range r.Set.Names() {
-		s, err := r.Set.Get(name)
-		if err == nil && referenced[name] && (s.Kind == series.Event || s.Stored()) {
+	for _, name := range r.SeriesSet.Names() {
+		s, err := r.SeriesSet.Get(name)
+		if err == nil && referenced[name] && (s.Kind == series.KindEvent || s.HasResourceVersions()) {
 			out = append(out, name)
 		}
 	}
@@ -120,15 +120,15 @@ func seriesList(r JudgedRun) []string {
 
 func (t *trajectory) add(s *series.Series, in series.Interval) {
 	points := s.Changes(in)
-	if s.Kind == series.Event && len(points) > maxEvents {
+	if s.Kind == series.KindEvent && len(points) > maxEvents {
 		return
 	}
 	t.names = append(t.names, s.Name)
 	for i, p := range points {
 		text := p.Value.String()
-		t.at[t.next(s.Name, text)] = moment{t: p.T, rv: p.RV, begin: s.Kind == series.State && p.T <= in.From}
+		t.at[t.next(s.Name, text)] = moment{t: p.Time, rv: p.ResourceVersion, begin: s.Kind == series.KindState && p.Time <= in.From}
 		t.values[s.Name] = append(t.values[s.Name], text)
-		if p.Value.Text != "" || s.Kind != series.State {
+		if p.Value.Text != "" || s.Kind != series.KindState {
 			continue
 		}
 		if i == 0 || p.Value.Num > t.highest[s.Name] {

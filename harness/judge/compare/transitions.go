@@ -49,7 +49,7 @@ func (h *trajectoryComparer) names() []string {
 		}
 		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return slices.Contains(t.gapped, name) }) {
 			h.Varies = append(h.Varies,
-				Variation{Side: h.cutSide(name), Kind: Transition, Of: name, What: "its watch was cut: not compared"})
+				Variation{Side: h.cutSide(name), Kind: KindTransition, SubjectID: name, Description: "its watch was cut: not compared"})
 			continue
 		}
 		out = append(out, name)
@@ -100,7 +100,7 @@ func (h *trajectoryComparer) values(name string) {
 		return
 	}
 	h.varying(name)
-	d := Difference{Kind: Transition, Of: name, series: []string{name}, separated: len(parted) > 0, p: 1}
+	d := Difference{Kind: KindTransition, SubjectID: name, series: []string{name}, separated: len(parted) > 0, p: 1}
 	a, b := commonSequence(h.a, name), commonSequence(h.b, name)
 	matter := withNeighbours(parted, a, b, name)
 	d.A.Observed, d.B.Observed = abridged(a, name, matter), abridged(b, name, matter)
@@ -128,8 +128,9 @@ func (h *trajectoryComparer) varying(name string) {
 		texts []string
 	}{{"A", all(h.a)}, {"B", all(h.b)}} {
 		if !same(side.texts) {
-			h.Varies = append(h.Varies, Variation{Side: side.name, Kind: Transition, Of: name,
-				What: fmt.Sprintf("%d courses in %d runs", len(slices.Compact(slices.Sorted(slices.Values(side.texts)))), len(side.texts))})
+			h.Varies = append(h.Varies, Variation{Side: side.name, Kind: KindTransition, SubjectID: name,
+				Description: fmt.Sprintf("%d courses in %d runs", len(slices.Compact(slices.Sorted(slices.Values(side.texts)))),
+					len(side.texts))})
 		}
 	}
 }
@@ -216,7 +217,7 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) (fl
 		slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
 		return
 	}
-	d := Difference{Kind: Extreme, Of: which + " " + name, A: SideResult{Observed: formatRange(a, "")},
+	d := Difference{Kind: KindExtreme, SubjectID: which + " " + name, A: SideResult{Observed: formatRange(a, "")},
 		B: SideResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
 	h.attributeToModel(&d)
 	h.compareNumbers(d, a, b, "")
@@ -225,7 +226,7 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) (fl
 // steps compares how long the script's steps took.
 func (h *trajectoryComparer) steps() {
 	var names []string
-	for _, s := range h.pairComparer.a[0].Set.Steps {
+	for _, s := range h.pairComparer.a[0].SeriesSet.Steps {
 		if _, ok := h.a[0].steps[s.Name]; ok && !slices.Contains(names, s.Name) {
 			names = append(names, s.Name)
 		}
@@ -241,7 +242,7 @@ func (h *trajectoryComparer) steps() {
 			return out
 		}
 		a, b := collect(h.a), collect(h.b)
-		h.compareNumbers(Difference{Kind: Duration, Of: "step " + name, A: SideResult{Observed: formatRange(a, seconds)},
+		h.compareNumbers(Difference{Kind: KindDuration, SubjectID: "step " + name, A: SideResult{Observed: formatRange(a, seconds)},
 			B: SideResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
 	}
 }
@@ -251,14 +252,14 @@ func (h *trajectoryComparer) steps() {
 func (c *pairComparer) attributeToModel(d *Difference) {
 	var settled, unknown bool
 	for _, of := range c.Differences {
-		if of.Basis != BasisModel || of.Kind != Claim && of.Kind != Guard || !c.covers(of.series, d.series) {
+		if of.Basis != EvidenceFromModel || of.Kind != KindClaim && of.Kind != KindGuard || !c.covers(of.series, d.series) {
 			continue
 		}
 		settled = true
-		unknown = unknown || !of.Known
+		unknown = unknown || !of.PredictedByModels
 	}
 	if settled {
-		d.Basis, d.Known = BasisModel, !unknown && c.heldAbout(d.series)
+		d.Basis, d.PredictedByModels = EvidenceFromModel, !unknown && c.heldAbout(d.series)
 	}
 }
 
@@ -275,7 +276,8 @@ func (c *pairComparer) covers(about, happened []string) bool {
 func (c *pairComparer) heldAbout(names []string) bool {
 	for _, r := range slices.Concat(c.a, c.b) {
 		for i, claim := range r.Prediction.Claims {
-			if i < len(r.Verdict.Claims) && c.covers(judge.CheckedSeries(claim.Check), names) && r.Verdict.Claims[i].Status != judge.Held {
+			if i < len(r.Verdict.Claims) && c.covers(judge.CheckedSeries(claim.Check), names) &&
+				r.Verdict.Claims[i].Status != judge.StatusHeld {
 				return false
 			}
 		}

@@ -20,9 +20,9 @@ var acceptComment = regexp.MustCompile(`(?m)#[ \t]*` + regexp.QuoteMeta(AcceptAn
 // comment in its manifest or in the file to fix. text returns a file's content. An unknown rule or
 // a missing reason accepts nothing and adds a note.
 func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) {
-	s := acceptanceParser{report: r, known: append(slices.Clone(rules), Unchecked), bySource: map[string]map[string]string{}}
+	s := acceptanceParser{report: r, known: append(slices.Clone(rules), RuleIDUnchecked), bySource: map[string]map[string]string{}}
 	r.Accept(func(f Finding) string {
-		if reason := s.parse("annotation of "+f.Rollout, f.AcceptAnnotation)[f.Rule]; reason != "" {
+		if reason := s.parse("annotation of "+f.WorkloadName, f.AcceptAnnotation)[f.Rule]; reason != "" {
 			return reason
 		}
 		for _, file := range []string{f.Manifest.File, f.FixLocation.File} {
@@ -66,7 +66,7 @@ func (s *acceptanceParser) parse(source, text string) map[string]string {
 		case rule == "":
 		case !slices.Contains(s.known, rule):
 			s.report.note("%s: %s: there is no situation %q%s; there are %s", source, AcceptAnnotation, rule,
-				suggest.Hint(rule, s.known), strings.Join(s.known, ", "))
+				suggest.DidYouMean(rule, s.known), strings.Join(s.known, ", "))
 		case reason == "":
 			s.report.note("%s: %s: %s has no reason, and so accepts nothing: write %q", source, AcceptAnnotation, rule, rule+": why")
 		default:

@@ -9,7 +9,7 @@ import (
 // Alert groups the findings of one rule that point to the same line, so that a code review shows
 // one comment per line.
 type Alert struct {
-	Rule        string
+	RuleID      string
 	FixLocation Location
 	// Findings has one entry per workload, worst first.
 	Findings []Finding
@@ -30,7 +30,7 @@ func GroupByLine(findings []Finding) []Alert {
 			i, seen := number[k]
 			if !seen {
 				i, number[k] = len(out), len(out)
-				out = append(out, Alert{Rule: f.Rule, FixLocation: f.FixLocation})
+				out = append(out, Alert{RuleID: f.Rule, FixLocation: f.FixLocation})
 			}
 			out[i].Findings = append(out[i].Findings, f)
 		}
@@ -41,12 +41,12 @@ func GroupByLine(findings []Finding) []Alert {
 // Fingerprint returns an ID that does not change when lines move or more Rollouts inherit the line.
 func (a Alert) Fingerprint() string {
 	worst := a.Findings[0]
-	parts := []string{a.Rule, a.FixLocation.File}
-	if worst.Edit != nil {
-		parts = append(parts, worst.Edit.Field)
+	parts := []string{a.RuleID, a.FixLocation.File}
+	if worst.SuggestedEdit != nil {
+		parts = append(parts, worst.SuggestedEdit.Field)
 	}
-	if !worst.Shared {
-		parts = append(parts, worst.Rollout)
+	if !worst.FixLineIsShared {
+		parts = append(parts, worst.WorkloadName)
 	}
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\n")))
 	return hex.EncodeToString(sum[:16])

@@ -10,7 +10,7 @@ import (
 type Cause struct {
 	// Field and CurrentValue are the field to edit and its value. They are empty if no fix is
 	// known.
-	Field, Current string
+	Field, CurrentValue string
 	// Precondition is the Precondition that the findings share.
 	Precondition string
 	// Findings has one entry per rule and workload, worst first.
@@ -24,14 +24,14 @@ func GroupByCause(findings []Finding) []Cause {
 	var out []Cause
 	for _, f := range findings {
 		k := key{behind: f.Precondition, rule: f.Rule}
-		if f.Edit != nil {
-			k = key{field: f.Edit.Field, now: f.Edit.Current, behind: f.Precondition}
+		if f.SuggestedEdit != nil {
+			k = key{field: f.SuggestedEdit.Field, now: f.SuggestedEdit.CurrentValue, behind: f.Precondition}
 		}
 		k.kind = f.Kind
 		i, seen := number[k]
 		if !seen {
 			i, number[k] = len(out), len(out)
-			out = append(out, Cause{Field: k.field, Current: k.now, Precondition: k.behind})
+			out = append(out, Cause{Field: k.field, CurrentValue: k.now, Precondition: k.behind})
 		}
 		out[i].Findings = append(out[i].Findings, f)
 	}
@@ -60,8 +60,8 @@ func (f Finding) Severity() float64 {
 
 // WorkloadCount is the number of workloads that share a value, such as a location or a fix.
 type WorkloadCount struct {
-	Of       string
-	Rollouts int
+	SharedValue  string
+	NumWorkloads int
 }
 
 // Locations returns the lines to fix, each with its number of workloads.
@@ -72,10 +72,10 @@ func (c Cause) Locations() []WorkloadCount {
 // Edits returns the suggested fixes, each with its number of workloads.
 func (c Cause) Edits() []WorkloadCount {
 	return c.tally(func(f Finding) string {
-		if f.Edit == nil {
+		if f.SuggestedEdit == nil {
 			return "none is known"
 		}
-		return f.Edit.Instruction
+		return f.SuggestedEdit.Instruction
 	})
 }
 
@@ -97,16 +97,16 @@ func (c Cause) tally(of func(Finding) string) []WorkloadCount {
 		i, known := number[p.of]
 		if !known {
 			i, number[p.of] = len(out), len(out)
-			out = append(out, WorkloadCount{Of: p.of})
+			out = append(out, WorkloadCount{SharedValue: p.of})
 		}
-		out[i].Rollouts++
+		out[i].NumWorkloads++
 	}
-	slices.SortStableFunc(out, func(a, b WorkloadCount) int { return cmp.Compare(b.Rollouts, a.Rollouts) })
+	slices.SortStableFunc(out, func(a, b WorkloadCount) int { return cmp.Compare(b.NumWorkloads, a.NumWorkloads) })
 	return out
 }
 
 // NumWorkloads returns the number of affected workloads.
-func (c Cause) NumWorkloads() int { return c.tally(func(Finding) string { return "" })[0].Rollouts }
+func (c Cause) NumWorkloads() int { return c.tally(func(Finding) string { return "" })[0].NumWorkloads }
 
 // Kind returns the Kubernetes kind of the affected workloads.
 func (c Cause) Kind() string { return cmp.Or(c.Findings[0].Kind, "Rollout") }
@@ -124,10 +124,10 @@ func (c Cause) WorstPerRule() []Finding {
 	return out
 }
 
-// Reproducible returns the worst finding that has a command to reproduce it, or nil.
-func (c Cause) Reproducible() *Finding {
+// WorstReproducible returns the worst finding that has a command to reproduce it, or nil.
+func (c Cause) WorstReproducible() *Finding {
 	for i := range c.Findings {
-		if len(c.Findings[i].Run) > 0 {
+		if len(c.Findings[i].ReproduceArgs) > 0 {
 			return &c.Findings[i]
 		}
 	}

@@ -11,8 +11,8 @@ type ReportDiff struct {
 	// Added lists the new or worse findings, and Resolved those that no longer occur.
 	Added    []Finding `json:"come"`
 	Resolved []Finding `json:"gone"`
-	// Edited lists the Rollouts whose manifests changed.
-	Edited []EditedRollouts `json:"edited,omitempty"`
+	// EditedRollouts lists the Rollouts whose manifests changed.
+	EditedRollouts []EditedRollouts `json:"edited,omitempty"`
 	// UpgradeEffects lists the Rollouts that the controller upgrade itself changes.
 	UpgradeEffects []UpgradeEffect `json:"touched,omitempty"`
 }
@@ -36,7 +36,7 @@ type FieldChange struct {
 type UpgradeEffect struct {
 	Rollouts []WorkloadRef `json:"rollouts"`
 	Effect   string        `json:"effect"`
-	Why      string        `json:"why"`
+	Reason   string        `json:"why"`
 	// Disruptive reports whether pods are replaced or traffic shifts.
 	Disruptive bool `json:"disturbs"`
 }
@@ -55,8 +55,8 @@ func (c *ReportDiff) NumDisrupted() (rollouts int) {
 type key struct{ rule, rollout, file, end string }
 
 func (f Finding) key() key {
-	k := key{f.Rule, f.Rollout, f.Manifest.File, ""}
-	if f.Rule == Unchecked {
+	k := key{f.Rule, f.WorkloadName, f.Manifest.File, ""}
+	if f.Rule == RuleIDUnchecked {
 		k.end = f.Violations[0].BadOutcome
 	}
 	return k
@@ -78,9 +78,9 @@ func NewOrWorse(findings, others []Finding) []Finding {
 // Compare computes the difference between an older report and this one, and stores it in this
 // report.
 func (r *Report) Compare(was *Report, from, to string) {
-	now, then := slices.Concat(r.Findings, r.Accepted), slices.Concat(was.Findings, was.Accepted)
-	r.Change = &ReportDiff{From: from, To: to, Added: NewOrWorse(r.Findings, then), Resolved: NewOrWorse(then, now)}
-	r.Change.Resolved = slices.DeleteFunc(r.Change.Resolved, func(f Finding) bool { // a finding that only became milder is not resolved
+	now, then := slices.Concat(r.Findings, r.AcceptedFindings), slices.Concat(was.Findings, was.AcceptedFindings)
+	r.Diff = &ReportDiff{From: from, To: to, Added: NewOrWorse(r.Findings, then), Resolved: NewOrWorse(then, now)}
+	r.Diff.Resolved = slices.DeleteFunc(r.Diff.Resolved, func(f Finding) bool { // a finding that only became milder is not resolved
 		return slices.ContainsFunc(now, func(other Finding) bool { return other.key() == f.key() })
 	})
 }

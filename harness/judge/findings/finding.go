@@ -19,26 +19,26 @@ func (p Location) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) 
 // Finding reports that one workload violates one rule.
 type Finding struct {
 	// Rule is the rule's ID, and TriggerEvent describes the event that the rule simulates.
-	Rule string `json:"situation"`
-	When string `json:"when"`
+	Rule         string `json:"situation"`
+	TriggerEvent string `json:"when"`
 	// Kind is the workload's kind. It is empty for a Rollout.
 	Kind string `json:"kind,omitempty"`
-	// Rollout is the workload's "namespace/name", prefixed with Kind if that is set.
-	Rollout    string      `json:"rollout"`
-	Manifest   Location    `json:"manifest"`
-	Violations []Violation `json:"harms"`
+	// WorkloadName is the workload's "namespace/name", prefixed with Kind if that is set.
+	WorkloadName string      `json:"rollout"`
+	Manifest     Location    `json:"manifest"`
+	Violations   []Violation `json:"harms"`
 	// Replicas is the replica count at which the violations occur.
 	Replicas int `json:"replicas,omitempty"`
 	// MaxSafeReplicas is the highest count such that all counts from 1 up to it are safe.
 	MaxSafeReplicas int `json:"safeUpToReplicas"`
-	// Edit is the smallest fix, or nil if none is known.
-	Edit *Edit `json:"edit,omitempty"`
+	// SuggestedEdit is the smallest fix, or nil if none is known.
+	SuggestedEdit *Edit `json:"edit,omitempty"`
 	// FixLocation is the line to edit, or the start of the manifest if no fix is known.
 	// FixLineIsShared reports that other releases inherit the same line.
-	FixLocation Location `json:"decided"`
-	Shared      bool     `json:"shared,omitempty"`
-	// Run holds the reckon arguments that reproduce the finding on the real controller.
-	Run []string `json:"run,omitempty"`
+	FixLocation     Location `json:"decided"`
+	FixLineIsShared bool     `json:"shared,omitempty"`
+	// ReproduceArgs holds the reckon arguments that reproduce the finding on the real controller.
+	ReproduceArgs []string `json:"run,omitempty"`
 	// Precondition is a manifest change that the finding depends on. If it is set, the workload is
 	// not affected yet.
 	Precondition string `json:"behind,omitempty"`
@@ -54,7 +54,7 @@ func (f Finding) Command() string { return strings.Join(f.CommandWords(), " ") }
 // CommandWords returns the words of Command, quoted where needed.
 func (f Finding) CommandWords() []string {
 	var out []string
-	for i, word := range f.Run {
+	for i, word := range f.ReproduceArgs {
 		if i == 0 {
 			out = append(out, "reckon")
 		}
@@ -95,13 +95,13 @@ type Violation struct {
 	Worst      float64 `json:"worst,omitempty"`
 	Limit      float64 `json:"limit,omitempty"`
 	BadOutcome string  `json:"end,omitempty"`
-	// Claim is the claim value that shows BadOutcome in a run: "final-promoted is 0".
-	Claim string `json:"claim,omitempty"`
+	// OutcomeClaim is the claim value that shows BadOutcome in a run: "final-promoted is 0".
+	OutcomeClaim string `json:"claim,omitempty"`
 }
 
 func (h Violation) String() string {
-	if h.Claim != "" {
-		return fmt.Sprintf("%s (%s)", h.BadOutcome, h.Claim)
+	if h.OutcomeClaim != "" {
+		return fmt.Sprintf("%s (%s)", h.BadOutcome, h.OutcomeClaim)
 	}
 	if h.Guard == "" {
 		return h.BadOutcome
@@ -112,10 +112,10 @@ func (h Violation) String() string {
 // Edit is a suggested change to one field of a manifest.
 type Edit struct {
 	// Field is a path such as "spec.strategy.canary.steps", and CurrentValue is its value.
-	Field   string `json:"field"`
-	Current string `json:"now"`
-	// At is the offending element of Field: "spec.strategy.canary.steps[2]".
-	At string `json:"at"`
+	Field        string `json:"field"`
+	CurrentValue string `json:"now"`
+	// OffendingPath is the offending element of Field: "spec.strategy.canary.steps[2]".
+	OffendingPath string `json:"at"`
 	// Instruction describes the change to the user.
 	Instruction string `json:"do"`
 }

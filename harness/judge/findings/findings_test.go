@@ -11,16 +11,16 @@ import (
 // newFinding returns an overload finding with the given worst value and a limit of 1.
 func newFinding(rule, rollout, file string, worst float64) Finding {
 	return Finding{
-		Rule: rule, Rollout: rollout, Manifest: Location{file, 1}, FixLocation: Location{file, 7},
-		Violations: []Violation{{Guard: "overload", Worst: worst, Limit: 1}},
-		Edit:       &Edit{Field: "spec.strategy.canary.steps", Current: "[100]", Instruction: "delete setWeight 100"},
+		Rule: rule, WorkloadName: rollout, Manifest: Location{file, 1}, FixLocation: Location{file, 7},
+		Violations:    []Violation{{Guard: "overload", Worst: worst, Limit: 1}},
+		SuggestedEdit: &Edit{Field: "spec.strategy.canary.steps", CurrentValue: "[100]", Instruction: "delete setWeight 100"},
 	}
 }
 
 func names(all []Finding) string {
 	var out []string
 	for _, f := range all {
-		out = append(out, f.Rule+" "+f.Rollout)
+		out = append(out, f.Rule+" "+f.WorkloadName)
 	}
 	return strings.Join(out, ", ")
 }
@@ -51,10 +51,10 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 			return map[string]string{"pay.yaml": c.manifest, "base.yaml": c.decider}[file]
 		})
 		got := ""
-		if len(r.Accepted) > 0 {
-			got = r.Accepted[0].AcceptReason
+		if len(r.AcceptedFindings) > 0 {
+			got = r.AcceptedFindings[0].AcceptReason
 		}
-		if got != c.accepted || len(r.Findings)+len(r.Accepted) != 1 {
+		if got != c.accepted || len(r.Findings)+len(r.AcceptedFindings) != 1 {
 			t.Errorf("%s: accepted for %q, want %q", name, got, c.accepted)
 		}
 		if notes := strings.Join(r.Notes, "\n"); c.note == "" && notes != "" || !strings.Contains(notes, c.note) {
@@ -80,8 +80,8 @@ func TestBaselineFailsOnlyNewOrWorseFindings(t *testing.T) {
 		t.Errorf("left are %s, want %s", got, want)
 	}
 	now.Compare(was, "main", "here")
-	if names(now.Change.Added) != names(r.Findings) || names(now.Change.Resolved) != "abort shop/gone" {
-		t.Errorf("came %s, went %s", names(now.Change.Added), names(now.Change.Resolved))
+	if names(now.Diff.Added) != names(r.Findings) || names(now.Diff.Resolved) != "abort shop/gone" {
+		t.Errorf("came %s, went %s", names(now.Diff.Added), names(now.Diff.Resolved))
 	}
 }
 
@@ -96,10 +96,10 @@ func TestGroupByCause(t *testing.T) {
 		all = append(all, f, aborted)
 	}
 	other := newFinding("size", "shop/0", "0.yaml", 0)
-	other.Edit = &Edit{Field: "spec.strategy.canary.minPodsPerReplicaSet", Current: "2", Instruction: "make it 1"}
+	other.SuggestedEdit = &Edit{Field: "spec.strategy.canary.minPodsPerReplicaSet", CurrentValue: "2", Instruction: "make it 1"}
 	causes := GroupByCause(append(all, other))
 	if len(causes) != 2 || causes[0].NumWorkloads() != 5 || len(causes[0].WorstPerRule()) != 2 ||
-		causes[0].Findings[0].Rollout != "shop/4" {
+		causes[0].Findings[0].WorkloadName != "shop/4" {
 		t.Errorf("%+v", causes)
 	}
 	if want := []WorkloadCount{{"base.yaml:7", 5}}; !reflect.DeepEqual(causes[0].Locations(), want) {
@@ -125,7 +125,7 @@ func TestFingerprintsSurviveEdits(t *testing.T) {
 	}{
 		"the line moved":    {func(f *Finding) { f.FixLocation.Line = 70 }, true},
 		"it got worse":      {func(f *Finding) { f.Violations[0].Worst = 30 }, true},
-		"another Rollout":   {func(f *Finding) { f.Rollout = "shop/cart" }, false},
+		"another Rollout":   {func(f *Finding) { f.WorkloadName = "shop/cart" }, false},
 		"another situation": {func(f *Finding) { f.Rule = "abort" }, false},
 		"another file":      {func(f *Finding) { f.FixLocation.File = "b.yaml" }, false},
 	} {
@@ -134,7 +134,7 @@ func TestFingerprintsSurviveEdits(t *testing.T) {
 		}
 	}
 	inherited := func(rollout string) string {
-		return of(func(f *Finding) { f.Shared, f.Rollout = true, rollout })
+		return of(func(f *Finding) { f.FixLineIsShared, f.WorkloadName = true, rollout })
 	}
 	if inherited("shop/pay") != inherited("shop/cart") {
 		t.Error("a line that many inherit has a fingerprint for each")
@@ -143,7 +143,7 @@ func TestFingerprintsSurviveEdits(t *testing.T) {
 
 func TestCommandsAreShellQuoted(t *testing.T) {
 	t.Parallel()
-	f := Finding{Run: []string{"run", "rollout", "--rollout", "a b.yaml#pay", "--set", "script=[update, abort]",
+	f := Finding{ReproduceArgs: []string{"run", "rollout", "--rollout", "a b.yaml#pay", "--set", "script=[update, abort]",
 		"--set", "x=it's", "--set", "replicas=3"}}
 	if got, want := f.Command(), `reckon run rollout --rollout 'a b.yaml#pay' --set 'script=[update, abort]' --set 'x=it'\''s' --set replicas=3`; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -4,23 +4,23 @@ import "slices"
 
 // Report lists the workloads that were checked and the findings about them.
 type Report struct {
-	// Version is the Argo Rollouts version.
-	Version string `json:"version"`
+	// ArgoRolloutsVersion is the Argo Rollouts version.
+	ArgoRolloutsVersion string `json:"version"`
 	// Rollouts lists all Rollouts in the manifests.
 	Rollouts []WorkloadRef `json:"rollouts"`
 	// Workloads lists all Deployments and StatefulSets.
 	Workloads []WorkloadRef `json:"workloads,omitempty"`
 	// Findings lists the violations and the objects that could not be checked.
 	Findings []Finding `json:"findings"`
-	// Accepted lists the findings that the user has accepted.
-	Accepted []Finding `json:"accepted,omitempty"`
+	// AcceptedFindings lists the findings that the user has accepted.
+	AcceptedFindings []Finding `json:"accepted,omitempty"`
 	// Advisories are findings that do not fail the check. They either have a Precondition or cannot
 	// be fixed by editing the workload.
 	Advisories []Finding `json:"aside,omitempty"`
 	// Skipped lists the rules whose scenarios do not support some Rollouts.
 	Skipped []SkippedRule `json:"unasked,omitempty"`
-	// Guards describes what each violated guard measures, by guard ID.
-	Guards map[string]string `json:"guards,omitempty"`
+	// GuardDescriptions describes what each violated guard measures, by guard ID.
+	GuardDescriptions map[string]string `json:"guards,omitempty"`
 	// Notes are additional remarks for the reader.
 	Notes []string `json:"notes,omitempty"`
 	// Caveats are the Notes that limit the verdict, such as a version that no model covers. The
@@ -28,8 +28,8 @@ type Report struct {
 	Caveats []Warning `json:"-"`
 	// Warnings are unknown and duplicated fields. They do not fail the check.
 	Warnings []Warning `json:"warnings,omitempty"`
-	// Change is the difference from another revision or version, or nil if none was compared.
-	Change *ReportDiff `json:"change,omitempty"`
+	// Diff is the difference from another revision or version, or nil if none was compared.
+	Diff *ReportDiff `json:"change,omitempty"`
 }
 
 // Warning is a remark about one line of a file.
@@ -64,21 +64,21 @@ type WorkloadRef struct {
 
 // SkippedRule is a rule that could not be evaluated for some Rollouts.
 type SkippedRule struct {
-	Rule     string `json:"situation"`
-	When     string `json:"when"`
-	Rollouts int    `json:"rollouts"`
-	// Why gives the reason for one of those Rollouts.
-	Why string `json:"why"`
+	Rule         string `json:"situation"`
+	TriggerEvent string `json:"when"`
+	NumRollouts  int    `json:"rollouts"`
+	// Reason gives the reason for one of those Rollouts.
+	Reason string `json:"why"`
 }
 
-// Unchecked is the rule ID of a finding about an object that could not be checked.
-const Unchecked = "unchecked"
+// RuleIDUnchecked is the rule ID of a finding about an object that could not be checked.
+const RuleIDUnchecked = "unchecked"
 
 // Counts returns the number of unsafe workloads and of objects that could not be checked.
 func (r *Report) Counts() (unsafe, unchecked int) {
 	seen := map[WorkloadRef]bool{}
 	for _, f := range r.Findings {
-		if f.Rule == Unchecked {
+		if f.Rule == RuleIDUnchecked {
 			unchecked++
 		} else {
 			seen[f.Workload()] = true
@@ -88,7 +88,7 @@ func (r *Report) Counts() (unsafe, unchecked int) {
 }
 
 // Workload returns the workload that the finding is about.
-func (f Finding) Workload() WorkloadRef { return WorkloadRef{f.Rollout, f.Manifest} }
+func (f Finding) Workload() WorkloadRef { return WorkloadRef{f.WorkloadName, f.Manifest} }
 
 // Accept moves each finding for which reason returns a non-empty string to r.Accepted.
 func (r *Report) Accept(reason func(Finding) string) {
@@ -96,15 +96,15 @@ func (r *Report) Accept(reason func(Finding) string) {
 		if f.AcceptReason = reason(f); f.AcceptReason == "" {
 			return false
 		}
-		r.Accepted = append(r.Accepted, f)
+		r.AcceptedFindings = append(r.AcceptedFindings, f)
 		return true
 	})
 }
 
 // Failing returns the findings that fail the check. After Compare, only new or worse ones do.
 func (r *Report) Failing() []Finding {
-	if r.Change != nil {
-		return r.Change.Added
+	if r.Diff != nil {
+		return r.Diff.Added
 	}
 	return r.Findings
 }

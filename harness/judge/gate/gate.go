@@ -15,29 +15,29 @@ import (
 // Format names the schema of a gate's decision as JSON.
 const Format = "reckon/gate/v1"
 
-// Class is the effect of the upgrade on one cell.
-type Class string
+// UpgradeEffect is the effect of the upgrade on one cell.
+type UpgradeEffect string
 
 // The classes, from worst to best.
 const (
 	// UnpredictedChange means that behaviour changed in a way that the models do not predict.
-	UnpredictedChange Class = "changed, unknown"
+	UnpredictedChange UpgradeEffect = "changed, unknown"
 	// GuardRegression means that the new version breaks a guard, with a worse value than before.
-	GuardRegression Class = "guard got worse"
+	GuardRegression UpgradeEffect = "guard got worse"
 	// Inconclusive means that the runs disagree or are missing.
-	Inconclusive Class = "inconclusive"
+	Inconclusive UpgradeEffect = "inconclusive"
 	// PredictedChange means that behaviour changed as the models of both versions predict.
-	PredictedChange Class = "changed, known"
+	PredictedChange UpgradeEffect = "changed, known"
 	// Unchanged means that both versions behaved the same.
-	Unchanged Class = "unchanged"
+	Unchanged UpgradeEffect = "unchanged"
 )
 
 // Decision is the result of gating one upgrade.
 type Decision struct {
-	Format    string `json:"format"`
-	Component string `json:"component"`
-	Old       string `json:"old"`
-	New       string `json:"new"`
+	Format     string `json:"format"`
+	Component  string `json:"component"`
+	OldVersion string `json:"old"`
+	NewVersion string `json:"new"`
 	// Outcome is pass, fail or inconclusive.
 	Outcome judge.Outcome `json:"outcome"`
 	Cells   []CellResult  `json:"cells"`
@@ -51,8 +51,8 @@ type Decision struct {
 // CellResult is the classification of one cell.
 type CellResult struct {
 	compare.CellID
-	Class   Class    `json:"class"`
-	Reasons []string `json:"reasons,omitempty"`
+	Class   UpgradeEffect `json:"class"`
+	Reasons []string      `json:"reasons,omitempty"`
 	// RepetitionsNeeded estimates how many runs per side would settle an inconclusive cell. It is 0
 	// if the cell is conclusive or more runs would not help.
 	RepetitionsNeeded int `json:"repeat,omitempty"`
@@ -65,20 +65,20 @@ type CellResult struct {
 }
 
 // Fails reports whether the class blocks the upgrade.
-func (c Class) Fails() bool { return c == UnpredictedChange || c == GuardRegression }
+func (c UpgradeEffect) Fails() bool { return c == UnpredictedChange || c == GuardRegression }
 
 // Decide classifies every cell of a comparison that has the old version on side A. swaps are the
 // verdicts of runs that upgraded the component in place. Those are unpaired and are classified by
 // their own verdicts.
 func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verdict) Decision {
-	d := Decision{Format: Format, Component: component, Old: from, New: to, Comparison: c, Cells: []CellResult{}}
+	d := Decision{Format: Format, Component: component, OldVersion: from, NewVersion: to, Comparison: c, Cells: []CellResult{}}
 	for i, cell := range c.Cells {
-		d.Cells = append(d.Cells, classifyPair(i, cell, c.Alpha))
+		d.Cells = append(d.Cells, classifyPair(i, cell, c.SignificanceLevel))
 	}
 	for _, alone := range []struct {
 		side  string
 		names []compare.CellID
-	}{{from, c.OnlyB}, {to, c.OnlyA}} {
+	}{{from, c.OnlyInCandidate}, {to, c.OnlyInBaseline}} {
 		for _, n := range alone.names {
 			d.Cells = append(d.Cells,
 				CellResult{CellID: n, Class: Inconclusive, Reasons: []string{"there is no run of it with " + alone.side},
@@ -95,14 +95,14 @@ func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verd
 // outcome combines the cells' classes. A failure takes precedence over an inconclusive cell, and a
 // gate without cells is inconclusive.
 func outcome(cells []CellResult) judge.Outcome {
-	has := func(which func(Class) bool) bool {
+	has := func(which func(UpgradeEffect) bool) bool {
 		return slices.ContainsFunc(cells, func(c CellResult) bool { return which(c.Class) })
 	}
 	switch {
-	case has(Class.Fails):
+	case has(UpgradeEffect.Fails):
 		return judge.Fail
-	case len(cells) == 0, has(func(c Class) bool { return c == Inconclusive }):
-		return judge.Undecided
+	case len(cells) == 0, has(func(c UpgradeEffect) bool { return c == Inconclusive }):
+		return judge.OutcomeInconclusive
 	}
 	return judge.Pass
 }
@@ -114,7 +114,7 @@ func classifyUpgrade(v judge.Verdict) CellResult {
 	switch v.Outcome {
 	case judge.Fail:
 		out.Class = UnpredictedChange
-	case judge.Undecided, judge.Invalid:
+	case judge.OutcomeInconclusive, judge.Invalid:
 		out.Class, out.RepetitionsNeeded = Inconclusive, 1
 	}
 	var found []string
@@ -128,7 +128,7 @@ func classifyUpgrade(v judge.Verdict) CellResult {
 		}
 	}
 	for _, g := range v.Guards {
-		if g.Status == judge.Broken {
+		if g.Status == judge.StatusBroken {
 			out.Class = GuardRegression
 			out.Reasons = append(out.Reasons, fmt.Sprintf("guard %s: %s", g.ID, g.Why))
 		}
@@ -155,8 +155,8 @@ func mergeSummaries(reasons, found []string) []string {
 // classifyPair classifies a pair of cells by its differences and its unreliable results.
 func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
 	out := CellResult{CellID: c.CellID, Class: Unchanged, PairIndex: i, Verdicts: c.B.Verdicts}
-	if c.Missing != "" {
-		out.Class, out.RepetitionsNeeded, out.Reasons = Inconclusive, 1, []string{c.Missing}
+	if c.NotComparedReason != "" {
+		out.Class, out.RepetitionsNeeded, out.Reasons = Inconclusive, 1, []string{c.NotComparedReason}
 		return out
 	}
 	for _, d := range c.Differences {
@@ -171,7 +171,7 @@ func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
 	for _, v := range c.Varies {
 		if v.Unreliable {
 			out.escalate(Inconclusive)
-			out.Reasons = append(out.Reasons, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.Of, v.Side, v.What))
+			out.Reasons = append(out.Reasons, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description))
 			out.RepetitionsNeeded = max(out.RepetitionsNeeded, repetitionsNeeded(v, c, alpha))
 		}
 	}
@@ -179,11 +179,11 @@ func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
 }
 
 // order returns the classes from worst to best.
-func order() []Class {
-	return []Class{UnpredictedChange, GuardRegression, Inconclusive, PredictedChange, Unchanged}
+func order() []UpgradeEffect {
+	return []UpgradeEffect{UnpredictedChange, GuardRegression, Inconclusive, PredictedChange, Unchanged}
 }
 
-func (c *CellResult) escalate(other Class) {
+func (c *CellResult) escalate(other UpgradeEffect) {
 	if slices.Index(order(), other) < slices.Index(order(), c.Class) {
 		c.Class = other
 	}
@@ -192,13 +192,13 @@ func (c *CellResult) escalate(other Class) {
 // classifyDifference returns the class that d alone would give its cell. Durations depend on the
 // host, so they are reported but do not affect the class. A guard that changed but is still safe is
 // treated like any other change.
-func classifyDifference(d compare.Difference) Class {
+func classifyDifference(d compare.Difference) UpgradeEffect {
 	switch {
 	case d.IsTiming():
 		return Unchanged
-	case !d.Known:
+	case !d.PredictedByModels:
 		return UnpredictedChange
-	case d.Kind == compare.Guard && d.Worse && d.B.Result != string(judge.Held):
+	case d.Kind == compare.KindGuard && d.Worse && d.B.Result != string(judge.StatusHeld):
 		return GuardRegression
 	}
 	return PredictedChange
@@ -206,13 +206,13 @@ func classifyDifference(d compare.Difference) Class {
 
 // describeFailure describes a blocking difference in one line.
 func describeFailure(d compare.Difference) string {
-	text := fmt.Sprintf("%s %s: %s with the old version, %s with the new one", d.Kind, d.Of, d.A.Observed, d.B.Observed)
+	text := fmt.Sprintf("%s %s: %s with the old version, %s with the new one", d.Kind, d.SubjectID, d.A.Observed, d.B.Observed)
 	switch {
 	case classifyDifference(d) == GuardRegression:
 		return text + ", as their models predict, and unsafe"
-	case d.B.Result == string(judge.Broken) && d.B.Predicted != "":
+	case d.B.Result == string(judge.StatusBroken) && d.B.Predicted != "":
 		return text + ", where its model predicts " + d.B.Predicted
-	case d.A.Result == string(judge.Broken) && d.A.Predicted != "":
+	case d.A.Result == string(judge.StatusBroken) && d.A.Predicted != "":
 		return text + ", which the model of the old one does not explain: it predicts " + d.A.Predicted
 	}
 	return text + ", which no model predicts"
@@ -220,15 +220,16 @@ func describeFailure(d compare.Difference) string {
 
 // repetitionsNeeded estimates how many runs per side would settle a varying result.
 func repetitionsNeeded(v compare.Variation, c compare.CellPair, alpha float64) int {
-	if v.Held != nil {
-		return stats.SampleSizeToDetect(v.Held[0].K, v.Held[0].N, v.Held[1].K, v.Held[1].N, alpha)
+	if v.HeldFractions != nil {
+		return stats.SampleSizeToDetect(v.HeldFractions[0].Count, v.HeldFractions[0].Total, v.HeldFractions[1].Count,
+			v.HeldFractions[1].Total, alpha)
 	}
 	flawed := 0 // these runs must be repeated
 	for _, side := range []compare.Side{c.A, c.B} {
-		flawed = max(flawed, side.Outcomes[judge.Invalid]+side.Outcomes[judge.Undecided])
+		flawed = max(flawed, side.Outcomes[judge.Invalid]+side.Outcomes[judge.OutcomeInconclusive])
 	}
 	if flawed == 0 {
 		return 0
 	}
-	return max(c.A.Runs, c.B.Runs) + flawed
+	return max(c.A.ValidRunCount, c.B.ValidRunCount) + flawed
 }

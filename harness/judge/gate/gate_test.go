@@ -68,7 +68,7 @@ func testCase(t *testing.T, body string) {
 			now.addResult(t, words[0], strings.TrimSpace(strings.TrimPrefix(line, words[0])))
 		}
 	}
-	c, err := compare.Sides("v1", sides["old"].runs, "v2", sides["new"].runs, compare.Options{})
+	c, err := compare.RunSets("v1", sides["old"].runs, "v2", sides["new"].runs, compare.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,7 @@ func (s *side) begin(t *testing.T, words []string) {
 	for range n {
 		s.runs = append(s.runs, compare.JudgedRun{
 			Header: recording.Header{Scenario: "toy", Cell: "toy", Params: json.RawMessage("{}")}, Verdict: judge.Verdict{Outcome: outcome},
-			Set: read(t),
+			SeriesSet: read(t),
 		})
 	}
 	s.last = n
@@ -142,7 +142,7 @@ func (s *side) addResult(t *testing.T, what, rest string) {
 		case "step":
 			name, seconds, _ := strings.Cut(rest, " ")
 			// Make each run slightly longer, so that no two durations are equal.
-			s.runs[i].Set = read(t, step(name, "begin", 1), step(name, "end", 1+number(t, seconds)+float64(i)/100))
+			s.runs[i].SeriesSet = read(t, step(name, "begin", 1), step(name, "end", 1+number(t, seconds)+float64(i)/100))
 		default:
 			t.Fatalf("%s is not understood", what)
 		}
@@ -150,7 +150,7 @@ func (s *side) addResult(t *testing.T, what, rest string) {
 }
 
 func step(name, phase string, at float64) recording.Record {
-	return recording.Record{T: int64(at * 1e9), Step: &recording.StepEvent{Name: name, Phase: phase}}
+	return recording.Record{ReceivedNS: int64(at * 1e9), Step: &recording.StepEvent{Name: name, Phase: phase}}
 }
 
 func read(t *testing.T, facts ...recording.Record) *series.Set {
@@ -182,7 +182,7 @@ func whole(t *testing.T, text string) int {
 
 func TestGateWithoutCellsIsInconclusive(t *testing.T) {
 	t.Parallel()
-	if d := gate.Decide("toy", "v1", "v2", compare.Comparison{}, nil); d.Outcome != judge.Undecided {
+	if d := gate.Decide("toy", "v1", "v2", compare.Comparison{}, nil); d.Outcome != judge.OutcomeInconclusive {
 		t.Errorf("got %s", d.Outcome)
 	}
 }

@@ -94,7 +94,8 @@ func (p *planner) addUnavailable(o manifest.Object, text string, field ...string
 }
 
 func notRendered(o manifest.Object, text string, field []string) manifest.Remark {
-	return manifest.Remark{Place: fmt.Sprintf("%s:%d", o.File, o.Find(field...).Line), Text: fmt.Sprintf("%s is not rendered: %s", o, text)}
+	return manifest.Remark{Location: fmt.Sprintf("%s:%d", o.File, o.FieldPosition(field...).Line),
+		Text: fmt.Sprintf("%s is not rendered: %s", o, text)}
 }
 
 // remoteError is the error for a source in another repository.

@@ -155,7 +155,7 @@ func TestApplicationsAreRendered(t *testing.T) {
 			if c.paths == nil {
 				c.paths = []string{"."}
 			}
-			s, err := Read(t.Context(), c.paths, Options{Dir: dir})
+			s, err := Read(t.Context(), c.paths, Options{BaseDir: dir})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -165,11 +165,11 @@ func TestApplicationsAreRendered(t *testing.T) {
 			if got := texts(s.Objects.Problems); !slices.Equal(got, c.problems) {
 				t.Errorf("problems %q, want %q", got, c.problems)
 			}
-			if got := texts(s.Objects.Unavailable); !slices.Equal(got, c.unseen) {
+			if got := texts(s.Objects.UnavailableSources); !slices.Equal(got, c.unseen) {
 				t.Errorf("unseen %q, want %q", got, c.unseen)
 			}
 			for field, want := range c.origins {
-				if got := describeOrigin(t, dir, s.Origin(s.Objects.Rollouts[0], field)); got != want {
+				if got := describeOrigin(t, dir, s.FieldOrigin(s.Objects.Rollouts[0], field)); got != want {
 					t.Errorf("%s: %s, want %s", field, got, want)
 				}
 			}
@@ -184,15 +184,15 @@ func TestApplicationsNameFilesFromTheTop(t *testing.T) {
 		".git/config": "", "argocd/cart.yaml": app("cart", "path: base\nhelm: {valueFiles: [/argocd/values.yaml]}"),
 		"argocd/values.yaml": "replicas: 3\n",
 	}))
-	s, err := Read(t.Context(), []string{"."}, Options{Dir: filepath.Join(dir, "argocd")})
+	s, err := Read(t.Context(), []string{"."}, Options{BaseDir: filepath.Join(dir, "argocd")})
 	if err != nil {
 		t.Fatal(err)
 	}
 	ro := s.Objects.Rollouts[0]
-	if got := s.Origin(ro, "spec.replicas"); len(s.Objects.Problems) > 0 || got.File != "values.yaml" {
+	if got := s.FieldOrigin(ro, "spec.replicas"); len(s.Objects.Problems) > 0 || got.File != "values.yaml" {
 		t.Errorf("%+v, problems %q", got, s.Objects.Problems)
 	}
-	if got := s.Origin(ro, "spec.strategy.canary.steps").File; got != "../base/values.yaml" {
+	if got := s.FieldOrigin(ro, "spec.strategy.canary.steps").File; got != "../base/values.yaml" {
 		t.Error(got)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "argocd", "../base/values.yaml")); err != nil {

@@ -37,14 +37,14 @@ func (p *planner) addAppValues(d appSource, r *rendering) (field []string, err e
 		r.values = append(r.values,
 			&values{from: &file{name: d.File}, content: d.Helm.ValuesObject, find: d.helmFieldFinder("valuesObject")})
 	case d.Helm.Values != "":
-		at := d.Find(slices.Concat(d.at, []string{"helm", "values"})...)
+		at := d.FieldPosition(slices.Concat(d.at, []string{"helm", "values"})...)
 		v, err := readValues(&file{name: d.File}, []byte(d.Helm.Values), at.Line+1)
 		if err != nil {
 			return []string{"values"}, errors.New(oneLine(err))
 		}
-		if !at.Block {
+		if !at.IsBlockScalar {
 			v.find = func(path ...string) yamlpos.Position {
-				return yamlpos.Position{Line: at.Line, Depth: len(path), Final: true}
+				return yamlpos.Position{Line: at.Line, MatchedDepth: len(path), IsLeaf: true}
 			}
 		}
 		r.values = append(r.values, v)
@@ -63,7 +63,7 @@ func (p *planner) addAppValues(d appSource, r *rendering) (field []string, err e
 		if err := set(map[string]any{}); err != nil {
 			return field, fmt.Errorf("parameter %s: %s", one.Name, oneLine(err))
 		}
-		at := d.Find(slices.Concat(d.at, []string{"helm"}, field)...).Line
+		at := d.FieldPosition(slices.Concat(d.at, []string{"helm"}, field)...).Line
 		r.values = append(r.values, &values{from: &file{name: d.File}, set: set, find: parameterFinder(one.Name, at)})
 	}
 	if len(d.Helm.FileParameters) > 0 {
@@ -77,10 +77,10 @@ var comma = regexp.MustCompile(`(^|[^\\]),`)
 
 // helmFieldFinder returns a function that finds positions below a field of the source's helm block.
 func (d appSource) helmFieldFinder(field string) func(path ...string) yamlpos.Position {
-	above, find := slices.Concat(d.at, []string{"helm", field}), d.Finder()
+	above, find := slices.Concat(d.at, []string{"helm", field}), d.FieldPositionFunc()
 	return func(path ...string) yamlpos.Position {
 		found := find(slices.Concat(above, path)...)
-		found.Depth = max(0, found.Depth-len(above))
+		found.MatchedDepth = max(0, found.MatchedDepth-len(above))
 		return found
 	}
 }
@@ -97,7 +97,7 @@ func parameterFinder(name string, line int) func(path ...string) yamlpos.Positio
 		if !slices.Equal(set[:n], path[:n]) {
 			return yamlpos.Position{}
 		}
-		return yamlpos.Position{Line: line, Depth: len(path), Final: true}
+		return yamlpos.Position{Line: line, MatchedDepth: len(path), IsLeaf: true}
 	}
 }
 

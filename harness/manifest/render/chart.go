@@ -268,8 +268,8 @@ func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 			}
 		}
 		c.problems = append(c.problems, manifest.Remark{
-			Place: fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i))),
-			Text:  fmt.Sprintf("the chart is rendered without its dependency %s %s, %s", want.Name, want.Version, why),
+			Location: fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i))),
+			Text:     fmt.Sprintf("the chart is rendered without its dependency %s %s, %s", want.Name, want.Version, why),
 		})
 	}
 	return nil

@@ -50,13 +50,13 @@ func TestTwoStatesOfARepository(t *testing.T) {
 	}
 	var got [][]string
 	for _, from := range []string{state.Dir, here} {
-		s, err := Read(t.Context(), []string{"."}, Options{Dir: from})
+		s, err := Read(t.Context(), []string{"."}, Options{BaseDir: from})
 		if err != nil {
 			t.Fatal(err)
 		}
 		cart := rollout(t, s.Objects, "cart")
 		replicas, _ := valueAt(cart.Object, []string{"spec", "replicas"})
-		got = append(got, append(names(s.Objects), describeOrigin(t, from, s.Origin(cart, "spec.replicas"))))
+		got = append(got, append(names(s.Objects), describeOrigin(t, from, s.FieldOrigin(cart, "spec.replicas"))))
 		if want := map[string]int64{state.Dir: 3, here: 5}[from]; replicas != want || len(s.Objects.Problems) > 0 {
 			t.Errorf("%v replicas, want %d; problems %q", replicas, want, s.Objects.Problems)
 		}

@@ -101,7 +101,7 @@ func (u *usage) addCall(cpu, timeout time.Duration, err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if limit, ok := errors.AsType[*sandbox.LimitError](err); ok {
-		if limit.Timeout {
+		if limit.CPUTimeExceeded {
 			err = fmt.Errorf(remedy, err)
 		}
 		u.exceeded = err

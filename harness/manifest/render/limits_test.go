@@ -59,9 +59,9 @@ func TestChartLimits(t *testing.T) {
 			for name, text := range c.files {
 				files["bad/"+name] = text
 			}
-			o := Options{Dir: write(t, files), Timeout: time.Hour}
+			o := Options{BaseDir: write(t, files), RenderCPULimit: time.Hour}
 			if c.want == cpu {
-				o.Timeout = 300 * time.Millisecond
+				o.RenderCPULimit = 300 * time.Millisecond
 			}
 			s, err := Read(t.Context(), []string{"."}, o)
 			if err != nil {
@@ -120,7 +120,7 @@ func TestLinkedSubchartsDoNotMultiply(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s, err := Read(t.Context(), []string{"c0", "x.yaml"}, Options{Dir: dir})
+	s, err := Read(t.Context(), []string{"c0", "x.yaml"}, Options{BaseDir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func TestChartOverALimitIsNotRenderedAgain(t *testing.T) {
 	files := mergeFiles(shop(), map[string]string{"base/templates/x.yaml": "{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}",
 		"x/x.yaml": plain("till")})
 	s, err := Read(t.Context(), []string{"base", "x"},
-		Options{Dir: write(t, files), Values: []string{"services/*/values.yaml"}, Timeout: 300 * time.Millisecond})
+		Options{BaseDir: write(t, files), ValuesFiles: []string{"services/*/values.yaml"}, RenderCPULimit: 300 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,11 +186,11 @@ func TestLinksAndPipesInAChart(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	s, err := Read(t.Context(), []string{"base"}, Options{Dir: dir})
+	s, err := Read(t.Context(), []string{"base"}, Options{BaseDir: dir})
 	if err != nil || len(s.Objects.Rollouts) != 1 {
 		t.Errorf("%+v, %v", s, err)
 	}
-	if _, err := Read(t.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"values"}}); err == nil ||
+	if _, err := Read(t.Context(), []string{"base"}, Options{BaseDir: dir, ValuesFiles: []string{"values"}}); err == nil ||
 		!strings.Contains(err.Error(), "values file values: is no regular file") {
 		t.Error(err)
 	}
@@ -202,7 +202,8 @@ func TestAnInterruptEndsTheReading(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	interrupted := errors.New("interrupted")
 	cancel(interrupted)
-	if _, err := Read(ctx, []string{"base"}, Options{Dir: dir, Values: []string{"services/*/values.yaml"}}); !errors.Is(err, interrupted) {
+	if _, err := Read(ctx, []string{"base"}, Options{BaseDir: dir, ValuesFiles: []string{"services/*/values.yaml"}}); !errors.Is(err,
+		interrupted) {
 		t.Error(err)
 	}
 }

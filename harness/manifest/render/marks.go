@@ -25,7 +25,7 @@ type lineMap struct {
 func (m lineMap) of(want []string) Origin {
 	for depth := len(want); depth > 0 && m.find != nil; depth-- {
 		found := m.find(want[:depth]...)
-		if found.Depth == depth && m.lines[found.Line-1].File != "" {
+		if found.MatchedDepth == depth && m.lines[found.Line-1].File != "" {
 			out := m.lines[found.Line-1]
 			out.Field = yamlpos.JoinPath(want[:depth])
 			return out
@@ -54,7 +54,7 @@ func (t *trace) mapLines(c *chart.Chart) (lineMap, bool) {
 	if len(found.Objects) <= t.item {
 		return out, false
 	}
-	out.find = found.Objects[t.item].Finder()
+	out.find = found.Objects[t.item].FieldPositionFunc()
 	return out, found.Objects[t.item].GetKind() == t.object["kind"]
 }
 

@@ -18,19 +18,19 @@ type Origin struct {
 	// Field is the path in that file, such as "canary.steps" in a values file. In a manifest or a
 	// template it is the object's own path.
 	Field string
-	// Shared reports that other releases use the same file.
-	Shared bool
+	// SharedByReleases reports that other releases use the same file.
+	SharedByReleases bool
 }
 
-// Origin returns the line that determines a field such as "spec.strategy.canary.steps[2]". For an
+// FieldOrigin returns the line that determines a field such as "spec.strategy.canary.steps[2]". For an
 // unset field it returns the value that makes the chart omit it, or else the nearest enclosing
 // field.
-func (s *Source) Origin(o manifest.Object, field string) Origin {
+func (s *Source) FieldOrigin(o manifest.Object, field string) Origin {
 	want := yamlpos.SplitPath(field)
 	at, rendered := s.origins[o.Unstructured]
 	if !rendered {
-		found := o.Find(want...)
-		return Origin{File: o.File, Line: found.Line, Field: yamlpos.JoinPath(want[:found.Depth])}
+		found := o.FieldPosition(want...)
+		return Origin{File: o.File, Line: found.Line, Field: yamlpos.JoinPath(want[:found.MatchedDepth])}
 	}
 	return s.trace(at, o.Object).originOf(want)
 }
@@ -58,7 +58,7 @@ func (t *trace) lastWriter(want []string, known int) (Origin, int) {
 		known := known - len(want) + len(path)
 		for i, v := range slices.Backward(t.values) {
 			if found := v.find(path...); decides(found, known) {
-				return v.from.origin(found.Line, path[:found.Depth]), i + 1
+				return v.from.origin(found.Line, path[:found.MatchedDepth]), i + 1
 			}
 		}
 		if found, ok := t.charts.chartDefault(t.prepared, path, known); ok {
@@ -72,11 +72,11 @@ func (t *trace) lastWriter(want []string, known int) (Origin, int) {
 }
 
 func (f *file) origin(line int, path []string) Origin {
-	return Origin{File: f.name, Line: line, Field: yamlpos.JoinPath(path), Shared: f.readers > 1}
+	return Origin{File: f.name, Line: line, Field: yamlpos.JoinPath(path), SharedByReleases: f.readers > 1}
 }
 
 func decides(found yamlpos.Position, known int) bool {
-	return found.Depth > 0 && (found.Depth >= known || found.Final)
+	return found.MatchedDepth > 0 && (found.MatchedDepth >= known || found.IsLeaf)
 }
 
 // globals returns the paths that can set a subchart's value. A parent's globals take precedence, so
@@ -97,7 +97,7 @@ func (c *chartCache) chartDefault(of *chart.Chart, want []string, known int) (Or
 			continue
 		}
 		if found := c.parsedValues(f).find(want...); decides(found, known) {
-			return c.files[f].origin(found.Line, want[:found.Depth]), true
+			return c.files[f].origin(found.Line, want[:found.MatchedDepth]), true
 		}
 	}
 	for _, sub := range of.Dependencies() {

@@ -26,7 +26,7 @@ func describeOrigin(t testing.TB, dir string, o Origin) string {
 		t.Fatalf("%s has no line %d", o.File, o.Line)
 	}
 	out := fmt.Sprintf("%s: %s (%s)", o.File, strings.TrimSpace(split[o.Line-1]), o.Field)
-	if o.Shared {
+	if o.SharedByReleases {
 		out += " shared"
 	}
 	return out
@@ -48,7 +48,7 @@ func rollout(t testing.TB, f *manifest.Set, name string) manifest.Object {
 func TestFieldsOfAChartHaveTheirValues(t *testing.T) {
 	t.Parallel()
 	dir := write(t, shop())
-	s, err := Read(t.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"services/*/values.yaml"}})
+	s, err := Read(t.Context(), []string{"base"}, Options{BaseDir: dir, ValuesFiles: []string{"services/*/values.yaml"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestFieldsOfAChartHaveTheirValues(t *testing.T) {
 		{"s100", "spec.strategy.canary.canaryService",
 			`base/templates/rollout.yaml: canaryService: {{ include "base.name" . }}-canary (spec.strategy.canary.canaryService) shared`},
 	} {
-		if got := describeOrigin(t, dir, s.Origin(rollout(t, s.Objects, c.service), c.field)); got != c.want {
+		if got := describeOrigin(t, dir, s.FieldOrigin(rollout(t, s.Objects, c.service), c.field)); got != c.want {
 			t.Errorf("%s of %s: %s, want %s", c.field, c.service, got, c.want)
 		}
 	}
@@ -85,7 +85,7 @@ func TestFieldsOfAChartHaveTheirValues(t *testing.T) {
 func TestFieldsOfManifestsHaveTheirLines(t *testing.T) {
 	t.Parallel()
 	dir := write(t, map[string]string{"a/x.yaml": "# one\n---\n" + plain("cart") + "---\n" + plain("till")})
-	s, err := Read(t.Context(), []string{"a"}, Options{Dir: dir})
+	s, err := Read(t.Context(), []string{"a"}, Options{BaseDir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestFieldsOfManifestsHaveTheirLines(t *testing.T) {
 		"spec.strategy.canary.steps[1]":             "a/x.yaml: - setWeight: 100 (spec.strategy.canary.steps[1])",
 		"spec.strategy.canary.minPodsPerReplicaSet": "a/x.yaml: canary: (spec.strategy.canary)",
 	} {
-		if got := describeOrigin(t, dir, s.Origin(rollout(t, s.Objects, "till"), field)); got != want {
+		if got := describeOrigin(t, dir, s.FieldOrigin(rollout(t, s.Objects, "till"), field)); got != want {
 			t.Errorf("%s: %s, want %s", field, got, want)
 		}
 	}
@@ -178,12 +178,12 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := write(t, c.files)
-			s, err := Read(t.Context(), []string{"."}, Options{Dir: dir, Values: c.values})
+			s, err := Read(t.Context(), []string{"."}, Options{BaseDir: dir, ValuesFiles: c.values})
 			if err != nil {
 				t.Fatal(err)
 			}
 			for field, want := range c.want {
-				if got := describeOrigin(t, dir, s.Origin(s.Objects.Rollouts[0], field)); got != want {
+				if got := describeOrigin(t, dir, s.FieldOrigin(s.Objects.Rollouts[0], field)); got != want {
 					t.Errorf("%s: %s, want %s", field, got, want)
 				}
 			}
@@ -227,20 +227,21 @@ func TestCopiesOfAChartAreOne(t *testing.T) {
 		files map[string]string
 		want  Origin
 	}{
-		"copies alone": {services, Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+		"copies alone": {services, Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13,
+			Field: "canary.steps", SharedByReleases: true}},
 		"beside their source": {mergeFiles(services, base),
-			Origin{File: "base/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+			Origin{File: "base/values.yaml", Line: 13, Field: "canary.steps", SharedByReleases: true}},
 		"beside a later state": {mergeFiles(services, base, map[string]string{"base/values.yaml": "\n" + base["base/values.yaml"]}),
-			Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", Shared: true}},
+			Origin{File: "cart/charts/base-3.0.13.tgz/values.yaml", Line: 13, Field: "canary.steps", SharedByReleases: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, err := Read(t.Context(), []string{"."}, Options{Dir: write(t, c.files)})
+			s, err := Read(t.Context(), []string{"."}, Options{BaseDir: write(t, c.files)})
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, service := range []string{"cart", "till", "web"} {
-				if got := s.Origin(rollout(t, s.Objects, service), "spec.strategy.canary.steps"); got != c.want {
+				if got := s.FieldOrigin(rollout(t, s.Objects, service), "spec.strategy.canary.steps"); got != c.want {
 					t.Errorf("%s: %+v, want %+v", service, got, c.want)
 				}
 			}
@@ -268,14 +269,14 @@ spec:
 func BenchmarkOrigin(b *testing.B) {
 	dir := write(b, shop())
 	for b.Loop() {
-		s, err := Read(b.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"services/*/values.yaml"}})
+		s, err := Read(b.Context(), []string{"base"}, Options{BaseDir: dir, ValuesFiles: []string{"services/*/values.yaml"}})
 		if err != nil {
 			b.Fatal(err)
 		}
 		inherited := 0
 		for _, ro := range s.Objects.Rollouts {
 			for _, field := range []string{"spec.strategy.canary.steps", "spec.strategy.canary.minPodsPerReplicaSet", "spec.replicas"} {
-				if s.Origin(ro, field).File == "base/values.yaml" {
+				if s.FieldOrigin(ro, field).File == "base/values.yaml" {
 					inherited++
 				}
 			}

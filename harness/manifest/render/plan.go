@@ -55,7 +55,7 @@ const maxRounds = 20
 func (p *planner) next() ([]*rendering, error) {
 	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
 		p.found.Problems = append(p.found.Problems,
-			manifest.Remark{Place: p.planned[0].with, Text: "is not rendered: Applications make others without an end"})
+			manifest.Remark{Location: p.planned[0].with, Text: "is not rendered: Applications make others without an end"})
 		p.planned = nil
 	}
 	for len(p.planned) == 0 && len(p.stages) > 0 {
@@ -73,14 +73,14 @@ func (p *planner) next() ([]*rendering, error) {
 // load loads the charts that were found. Libraries and file:// dependencies are rendered only as
 // part of the charts that use them.
 func (p *planner) load() {
-	for _, dir := range p.found.Charts {
+	for _, dir := range p.found.ChartDirs {
 		l := p.charts.load(dir)
 		for _, beside := range l.used {
 			p.taken[p.charts.repo.RealPath(beside)] = true
 		}
 		if l.err != nil {
 			p.found.Problems = append(p.found.Problems,
-				manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart cannot be loaded: " + oneLine(l.err)})
+				manifest.Remark{Location: path.Join(dir, chartFile), Text: "the chart cannot be loaded: " + oneLine(l.err)})
 		} else if l.chart.Metadata.Type != "library" {
 			p.free = append(p.free, l)
 		}
@@ -101,12 +101,12 @@ func mayCreateApplications(l *loadedChart) bool {
 // command line.
 func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 	p.free = slices.DeleteFunc(p.free, func(l *loadedChart) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
-	all, err := expandPatterns(p.charts.repo, p.Values)
+	all, err := expandPatterns(p.charts.repo, p.ValuesFiles)
 	if err != nil {
 		return err
 	}
 	broken := func(dir string) bool { return p.charts.load(dir).err != nil } // load has reported it
-	if len(p.Values) > 0 && len(p.free) == 0 && len(p.names) == 0 && !slices.ContainsFunc(p.found.Charts, broken) {
+	if len(p.ValuesFiles) > 0 && len(p.free) == 0 && len(p.names) == 0 && !slices.ContainsFunc(p.found.ChartDirs, broken) {
 		return errors.New("values files are given, and there is no chart to render with them: expected a directory with Chart.yaml")
 	}
 	outside := func(file string) bool { return p.owner(file) == "" }
@@ -131,7 +131,7 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 // reportUnusedValues reports values-*.yaml files that no rendering uses, because they are probably
 // deployed.
 func (p *planner) reportUnusedValues() {
-	for _, dir := range p.found.Charts {
+	for _, dir := range p.found.ChartDirs {
 		l := p.charts.load(dir)
 		if l.err != nil || l.chart.Metadata.Type == "library" {
 			continue
@@ -145,7 +145,7 @@ func (p *planner) reportUnusedValues() {
 		}
 		if len(left) > 0 {
 			p.found.Unavailable = append(p.found.Unavailable,
-				manifest.Remark{Place: path.Join(dir, chartFile), Text: "the chart is not rendered with " +
+				manifest.Remark{Location: path.Join(dir, chartFile), Text: "the chart is not rendered with " +
 					strings.Join(left, ", ") + ": name with --values what it is deployed with"})
 		}
 	}
@@ -154,7 +154,7 @@ func (p *planner) reportUnusedValues() {
 // owner returns the innermost chart directory that contains a file, or "".
 func (p *planner) owner(file string) string {
 	out := ""
-	for _, dir := range p.found.Charts {
+	for _, dir := range p.found.ChartDirs {
 		if (dir == "." || strings.HasPrefix(file, dir+"/")) && len(dir) > len(out) {
 			out = dir
 		}
@@ -170,8 +170,8 @@ func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 			continue
 		}
 		v, err := p.values(file)
-		if outside, ok := errors.AsType[*repofs.OutsideError](err); ok { // a wildcard found it
-			if problem := manifest.Unreadable(file, outside); !slices.Contains(p.found.Problems, problem) {
+		if outside, ok := errors.AsType[*repofs.OutsideAllowedDirsError](err); ok { // a wildcard found it
+			if problem := manifest.UnreadableFileRemark(file, outside); !slices.Contains(p.found.Problems, problem) {
 				p.found.Problems = append(p.found.Problems, problem)
 			}
 			return nil
@@ -186,7 +186,7 @@ func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 	if len(s.matched) > 0 && r.with == "" {
 		return nil
 	}
-	r.release = cmp.Or(s.names["release"], s.name(), p.Release, l.chart.Name())
+	r.release = cmp.Or(s.names["release"], s.name(), p.ReleaseName, l.chart.Name())
 	r.namespace = cmp.Or(s.names["namespace"], p.Namespace)
 	p.add(r)
 	return nil
@@ -225,6 +225,6 @@ func (p *planner) values(name string) (*values, error) {
 
 // isAboutValuesFile reports whether a problem only says that a values file is not a manifest.
 func (p *planner) isAboutValuesFile(problem manifest.Remark) bool {
-	file, _, _ := strings.Cut(problem.Place, ":")
+	file, _, _ := strings.Cut(problem.Location, ":")
 	return p.files[p.charts.repo.RealPath(file)] != nil
 }

@@ -27,25 +27,25 @@ import (
 // Options configures reading. ValuesFiles, ReleaseName and Namespace apply to charts that no
 // Application names.
 type Options struct {
-	// Dir is the base of relative paths and of reported locations. Empty means the working
+	// BaseDir is the base of relative paths and of reported locations. Empty means the working
 	// directory.
-	Dir string
-	// Values lists values files in increasing precedence. A pattern creates one release for each
+	BaseDir string
+	// ValuesFiles lists values files in increasing precedence. A pattern creates one release for each
 	// matching file: * matches a name, ** matches directories, and {name} matches a name that other
 	// patterns share. Files with the same matches are rendered together, on top of the plain files
 	// before them. For example, "base.yaml", "services/*/values.yaml" and "services/*/prod.yaml"
 	// create one release for each service. {release} and {namespace} also set the release's name
 	// and namespace. A file inside a chart applies only to that chart.
-	Values []string
-	// Release is the name of releases that no wildcard names. Empty means the chart's name.
-	Release string
+	ValuesFiles []string
+	// ReleaseName is the name of releases that no wildcard names. Empty means the chart's name.
+	ReleaseName string
 	// Namespace is for objects without one. Empty means the namespace of their file, or "default".
 	Namespace string
 	// AllowDirs are directories outside the repository that links and dependencies may lead to.
 	AllowDirs []string
-	// Timeout is the CPU time that rendering one release may take. Zero selects a limit by the
+	// RenderCPULimit is the CPU time that rendering one release may take. Zero selects a limit by the
 	// size of the chart.
-	Timeout time.Duration
+	RenderCPULimit time.Duration
 }
 
 // Source holds rendered objects and can trace their fields to files.
@@ -70,21 +70,21 @@ type objectRef struct {
 // The error is for invalid arguments, and for paths without a workload. The caller must close the
 // source, or cancel ctx, to end its child processes.
 func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
-	repo, err := repofs.New(o.Dir, o.AllowDirs...)
+	repo, err := repofs.New(o.BaseDir, o.AllowDirs...)
 	if err != nil {
 		return nil, err
 	}
 	for _, path := range paths {
-		repo.TrustRepository(path)
+		repo.AllowRepository(path)
 	}
-	for _, pattern := range o.Values {
+	for _, pattern := range o.ValuesFiles {
 		// A directory of the repository that a pattern searches may itself be a link.
 		if p := compile(pattern); len(p.groups) == 0 || !repo.Contains(p.fixedPart()) {
-			repo.Trust(p.fixedPart())
+			repo.AllowPath(p.fixedPart())
 		}
 	}
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
-	s := &Source{charts: newChartCache(repo, helm, o.Timeout), origins: map[*unstructured.Unstructured]objectRef{}}
+	s := &Source{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()
 		return nil, err
@@ -98,9 +98,9 @@ func (s *Source) Close() {
 	s.charts.repo.Close()
 }
 
-// Text returns the content of a file that objects or values came from. It is empty for input that
+// FileContent returns the content of a file that objects or values came from. It is empty for input that
 // cannot be read twice, such as a pipe.
-func (s *Source) Text(file string) string {
+func (s *Source) FileContent(file string) string {
 	text, _ := s.charts.repo.ReadFile(file, manifest.MaxFileSize)
 	return string(text)
 }
@@ -112,7 +112,7 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 	}
 	if o.Namespace == "" {
 		o.Namespace = "default"
-		found.ShareNamespaces()
+		found.InferMissingNamespaces()
 	}
 	p := newPlanner(o, s.charts, found)
 	var failed problems
@@ -132,7 +132,7 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 	}
 	p.reportUnusedValues()
 	found.Problems = slices.Concat(slices.DeleteFunc(found.Problems, p.isAboutValuesFile), s.charts.problems, failed.remarks())
-	f, err := found.Group(o.Namespace)
+	f, err := found.GroupIntoSet(o.Namespace)
 	if err != nil && len(p.names) > 0 {
 		return nil, fmt.Errorf("no chart makes a Rollout with these values, of %d that were rendered; %w", len(p.names), err)
 	}
@@ -157,7 +157,7 @@ func (s *Source) render(ctx context.Context, all []*rendering, failed *problems)
 		for _, one := range made[i] {
 			failed.add(r, one.err)
 			for item, o := range one.objects {
-				o.File, o.Line, o.Rendering = r.file, r.line, r.name
+				o.File, o.Line, o.RenderingID = r.file, r.line, r.name
 				if o.GetNamespace() == "" {
 					o.SetNamespace(r.namespace)
 				}
@@ -179,9 +179,9 @@ func (p *problems) add(r *rendering, err error) {
 	if err == nil {
 		return
 	}
-	remark := manifest.Remark{Place: path.Join(r.chart.dir, chartFile), Text: oneLine(err)}
+	remark := manifest.Remark{Location: path.Join(r.chart.dir, chartFile), Text: oneLine(err)}
 	if failed, ok := errors.AsType[*templateError](err); ok {
-		remark.Place, remark.Text = failed.place, failed.text
+		remark.Location, remark.Text = failed.place, failed.text
 	}
 	if p.with == nil {
 		p.with = map[manifest.Remark][]string{}
@@ -203,7 +203,7 @@ func (p *problems) remarks() []manifest.Remark {
 		if len(with) > 1 {
 			text += fmt.Sprintf(" and %d more", len(with)-1)
 		}
-		out = append(out, manifest.Remark{Place: remark.Place, Text: text + ": " + remark.Text})
+		out = append(out, manifest.Remark{Location: remark.Location, Text: text + ": " + remark.Text})
 	}
 	return out
 }

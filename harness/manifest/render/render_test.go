@@ -65,7 +65,7 @@ func TestWhatIsRendered(t *testing.T) {
 	}{
 		"a chart with its own values": {files: base, want: []string{"default/base base/Chart.yaml:1"}},
 		"a release and a namespace": {
-			files: base, options: Options{Release: "cart", Namespace: "shop"}, want: []string{"shop/cart base/Chart.yaml:1"},
+			files: base, options: Options{ReleaseName: "cart", Namespace: "shop"}, want: []string{"shop/cart base/Chart.yaml:1"},
 		},
 		"manifests beside a chart": {
 			files: mergeFiles(base, map[string]string{"x/till.yaml": plain("till")}),
@@ -73,7 +73,7 @@ func TestWhatIsRendered(t *testing.T) {
 		},
 		"several values files in order": {
 			files:   mergeFiles(base, map[string]string{"a.yaml": "name: a\n", "b.yaml": "name: b\n"}),
-			options: Options{Values: []string{"a.yaml", "b.yaml"}}, want: []string{"default/b base/Chart.yaml:1"},
+			options: Options{ValuesFiles: []string{"a.yaml", "b.yaml"}}, want: []string{"default/b base/Chart.yaml:1"},
 		},
 		"a chart beside the one that needs it": {
 			files: mergeFiles(base, service("web", "file://../base")), want: []string{"default/web web/Chart.yaml:1"},
@@ -114,7 +114,7 @@ func TestWhatIsRendered(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c.options.Dir = write(t, c.files)
+			c.options.BaseDir = write(t, c.files)
 			if c.paths == nil {
 				c.paths = []string{"."}
 			}
@@ -128,7 +128,7 @@ func TestWhatIsRendered(t *testing.T) {
 			if got := texts(s.Objects.Problems); !slices.Equal(got, c.problems) {
 				t.Errorf("problems %q, want %q", got, c.problems)
 			}
-			if got := texts(s.Objects.Unavailable); !slices.Equal(got, c.unseen) {
+			if got := texts(s.Objects.UnavailableSources); !slices.Equal(got, c.unseen) {
 				t.Errorf("unseen %q, want %q", got, c.unseen)
 			}
 		})
@@ -166,7 +166,7 @@ func TestWildcardsMakeRenderings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, err := Read(t.Context(), []string{"base"}, Options{Dir: dir, Values: c.values})
+			s, err := Read(t.Context(), []string{"base"}, Options{BaseDir: dir, ValuesFiles: c.values})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -201,7 +201,7 @@ func TestInvalidArguments(t *testing.T) {
 		"values without a chart":  {[]string{"x.yaml"}, []string{"bad.yaml"}, "there is no chart to render with them"},
 		"values for which chart":  {[]string{"."}, []string{"services/*/values.yaml"}, "there are 2, such as base and web: name the one"},
 	} {
-		_, err := Read(t.Context(), c.paths, Options{Dir: dir, Values: c.values})
+		_, err := Read(t.Context(), c.paths, Options{BaseDir: dir, ValuesFiles: c.values})
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want %s", name, err, c.want)
 		}

@@ -113,7 +113,7 @@ func (r *rendering) output(name, text string) output {
 	if len(found.Problems) > 0 {
 		first := found.Problems[0]
 		out.err = &templateError{r.templateFile(name),
-			fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Place, name+":"), first.Text)}
+			fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Location, name+":"), first.Text)}
 	}
 	return out
 }

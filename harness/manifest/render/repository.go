@@ -21,7 +21,7 @@ type repository struct {
 // repositoryOf returns the repository that contains a file. Without Git, Options.BaseDir is its
 // root.
 func (c *chartCache) repositoryOf(file string) repository {
-	top, ok := c.repo.GitTop(path.Dir(file))
+	top, ok := c.repo.GitRoot(path.Dir(file))
 	if !ok {
 		return repository{root: "."}
 	}

@@ -179,7 +179,7 @@ func shop() map[string]string {
 func TestOneCommandRendersEveryService(t *testing.T) {
 	t.Parallel()
 	dir := write(t, shop())
-	s, err := Read(t.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"services/*/values.yaml"}})
+	s, err := Read(t.Context(), []string{"base"}, Options{BaseDir: dir, ValuesFiles: []string{"services/*/values.yaml"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +198,8 @@ func TestOneCommandRendersEveryService(t *testing.T) {
 func BenchmarkRender(b *testing.B) {
 	dir := write(b, shop())
 	for b.Loop() {
-		if _, err := Read(b.Context(), []string{"base"}, Options{Dir: dir, Values: []string{"services/*/values.yaml"}}); err != nil {
+		if _, err := Read(b.Context(), []string{"base"},
+			Options{BaseDir: dir, ValuesFiles: []string{"services/*/values.yaml"}}); err != nil {
 			b.Fatal(err)
 		}
 	}

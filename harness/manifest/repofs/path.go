@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// Path returns the absolute path of name.
-func (f *FS) Path(name string) string {
+// AbsPath returns the absolute path of name.
+func (f *FS) AbsPath(name string) string {
 	if filepath.IsAbs(name) {
 		return filepath.Clean(name)
 	}
@@ -17,14 +17,14 @@ func (f *FS) Path(name string) string {
 
 // Rel returns name relative to the base directory, with forward slashes.
 func (f *FS) Rel(name string) string {
-	rel, _ := filepath.Rel(f.base, f.Path(name)) // both are absolute
+	rel, _ := filepath.Rel(f.base, f.AbsPath(name)) // both are absolute
 	return filepath.ToSlash(rel)
 }
 
 // RealPath returns the absolute path of name without symbolic links. It is equal for all names of
 // one file.
 func (f *FS) RealPath(name string) string {
-	real, _ := resolve(f.Path(name)) // reading the file reports the error
+	real, _ := resolve(f.AbsPath(name)) // reading the file reports the error
 	return real
 }
 
@@ -80,9 +80,9 @@ func below(dir, path string) (rel string, inside bool) {
 	return rel, err == nil && filepath.IsLocal(rel)
 }
 
-// Cause returns err without the operation and path that package os adds. Callers name the file as
+// UnwrapPathError returns err without the operation and path that package os adds. Callers name the file as
 // the user knows it.
-func Cause(err error) error {
+func UnwrapPathError(err error) error {
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		return failed.Err
 	}

@@ -20,9 +20,9 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 )
 
-// AllowVariable is the environment variable that lists further readable directories, separated
+// AllowedDirsEnvVar is the environment variable that lists further readable directories, separated
 // as in PATH.
-const AllowVariable = "RECKON_ALLOW_DIRS"
+const AllowedDirsEnvVar = "RECKON_ALLOW_DIRS"
 
 // gitDir is a directory in a clone, and a file in a linked worktree or a submodule.
 const gitDir = ".git"
@@ -43,7 +43,7 @@ func New(base string, allowed ...string) (*FS, error) {
 		return nil, err
 	}
 	f := &FS{base: abs, named: map[string]bool{}}
-	for _, dir := range slices.Concat(allowed, filepath.SplitList(os.Getenv(AllowVariable))) {
+	for _, dir := range slices.Concat(allowed, filepath.SplitList(os.Getenv(AllowedDirsEnvVar))) {
 		if dir == "" { // as an unset shell variable leaves it
 			continue
 		}
@@ -52,7 +52,7 @@ func New(base string, allowed ...string) (*FS, error) {
 		}
 		if err != nil {
 			f.Close()
-			return nil, fmt.Errorf("allowed directory %s: %w", dir, Cause(err))
+			return nil, fmt.Errorf("allowed directory %s: %w", dir, UnwrapPathError(err))
 		}
 	}
 	return f, nil
@@ -68,33 +68,33 @@ func (f *FS) Close() {
 	}
 }
 
-// Trust allows reading a file or directory that the user named. If the path does not exist, the
+// AllowPath allows reading a file or directory that the user named. If the path does not exist, the
 // error is reported when it is read.
-func (f *FS) Trust(name string) {
+func (f *FS) AllowPath(name string) {
 	if f.addRoot(f.RealPath(name)) != nil {
-		f.named[f.Path(name)] = true
+		f.named[f.AbsPath(name)] = true
 	}
 }
 
-// TrustRepository makes a path that the user named readable, and the repository that contains it.
+// AllowRepository makes a path that the user named readable, and the repository that contains it.
 //
 // Outside a Git repository the base directory counts as the repository, except for a directory
 // that lies elsewhere. The root and home directories never count.
-func (f *FS) TrustRepository(name string) {
-	defer f.Trust(name) // last, because the repository usually covers it
-	if top, ok := f.GitTop(name); ok {
-		f.Trust(top)
+func (f *FS) AllowRepository(name string) {
+	defer f.AllowPath(name) // last, because the repository usually covers it
+	if top, ok := f.GitRoot(name); ok {
+		f.AllowPath(top)
 		return
 	}
-	info, err := os.Stat(f.Path(name))
+	info, err := os.Stat(f.AbsPath(name))
 	if _, inside := below(f.base, f.RealPath(name)); !inside && err == nil && info.IsDir() {
 		return
 	}
 	home := cmp.Or(os.Getenv("HOME"), "/")
-	if top, ok := f.GitTop("."); ok {
-		f.Trust(top)
+	if top, ok := f.GitRoot("."); ok {
+		f.AllowPath(top)
 	} else if f.base != filepath.Dir(f.base) && f.base != f.RealPath(home) {
-		f.Trust(".")
+		f.AllowPath(".")
 	}
 }
 
@@ -102,14 +102,14 @@ func (f *FS) TrustRepository(name string) {
 // symbolic link points.
 func (f *FS) Contains(name string) bool {
 	return slices.ContainsFunc(f.roots, func(root *os.Root) bool {
-		_, inside := below(root.Name(), f.Path(name))
+		_, inside := below(root.Name(), f.AbsPath(name))
 		return inside
 	})
 }
 
-// GitTop returns the top directory of the Git working tree that contains name.
-func (f *FS) GitTop(name string) (dir string, ok bool) {
-	for dir = f.Path(name); ; dir = filepath.Dir(dir) {
+// GitRoot returns the top directory of the Git working tree that contains name.
+func (f *FS) GitRoot(name string) (dir string, ok bool) {
+	for dir = f.AbsPath(name); ; dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, gitDir)); err == nil {
 			return dir, true
 		}
@@ -140,8 +140,8 @@ func (f *FS) addRoot(real string) error {
 // locate returns the root that contains the target of name, and the target's path in it. Reading
 // through the root keeps a link from escaping even if it changes after it was resolved.
 func (f *FS) locate(name string) (*os.Root, string, error) {
-	real, unresolved := resolve(f.Path(name))
-	refused := &OutsideError{}
+	real, unresolved := resolve(f.AbsPath(name))
+	refused := &OutsideAllowedDirsError{}
 	for _, root := range f.roots {
 		rel, inside := below(root.Name(), real)
 		switch {
@@ -150,7 +150,7 @@ func (f *FS) locate(name string) (*os.Root, string, error) {
 			refused.inGitDir = true
 		default:
 			// A path that was resolved only in part may still hold a link into .git.
-			return root, rel, Cause(unresolved)
+			return root, rel, UnwrapPathError(unresolved)
 		}
 	}
 	info, err := os.Stat(real)
@@ -161,40 +161,40 @@ func (f *FS) locate(name string) (*os.Root, string, error) {
 // isGitDir ignores case, as the file systems of macOS do.
 func isGitDir(name string) bool { return strings.EqualFold(name, gitDir) }
 
-// OutsideError is the error for a name that leads to something the FS must not read. It does not
+// OutsideAllowedDirsError is the error for a name that leads to something the FS must not read. It does not
 // reveal the target.
-type OutsideError struct {
+type OutsideAllowedDirsError struct {
 	// IsFile reports that the target is a regular file, and so no directory of manifests.
 	IsFile   bool
 	inGitDir bool
 }
 
-func (e *OutsideError) Error() string {
+func (e *OutsideAllowedDirsError) Error() string {
 	if e.inGitDir {
 		return "leads into .git, which Reckon never reads"
 	}
-	return "leads out of the repository; if you trust the target, allow its directory with check --allow-dir or " + AllowVariable
+	return "leads out of the repository; if you trust the target, allow its directory with check --allow-dir or " + AllowedDirsEnvVar
 }
 
 // IsOutside reports whether err is an OutsideAllowedDirsError.
 func IsOutside(err error) bool {
-	_, ok := errors.AsType[*OutsideError](err)
+	_, ok := errors.AsType[*OutsideAllowedDirsError](err)
 	return ok
 }
 
 // Stat describes the file that name refers to, following symbolic links. Like all errors of an FS,
 // its error does not repeat the name.
 func (f *FS) Stat(name string) (fs.FileInfo, error) {
-	if path := f.Path(name); f.named[path] {
+	if path := f.AbsPath(name); f.named[path] {
 		info, err := os.Stat(path)
-		return info, Cause(err)
+		return info, UnwrapPathError(err)
 	}
 	root, rel, err := f.locate(name)
 	if err != nil {
 		return nil, err
 	}
 	info, err := root.Stat(rel)
-	return info, Cause(err)
+	return info, UnwrapPathError(err)
 }
 
 // ReadDir lists a directory, sorted by name and without Git's own entry.
@@ -205,13 +205,13 @@ func (f *FS) ReadDir(name string) ([]fs.DirEntry, error) {
 	}
 	dir, err := root.OpenFile(rel, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if err != nil {
-		return nil, Cause(err)
+		return nil, UnwrapPathError(err)
 	}
 	defer dir.Close()
 	entries, err := dir.ReadDir(-1)
 	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return isGitDir(e.Name()) })
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
-	return entries, Cause(err)
+	return entries, UnwrapPathError(err)
 }
 
 // ErrNotRegular is the error for a pipe, a device or a directory in place of a file.
@@ -219,7 +219,7 @@ var ErrNotRegular = errors.New("is no regular file")
 
 // ReadFile returns the content of a regular file of at most limit bytes.
 func (f *FS) ReadFile(name string, limit bounded.Size) ([]byte, error) {
-	path, open := f.Path(name), os.OpenFile
+	path, open := f.AbsPath(name), os.OpenFile
 	if !f.named[path] {
 		root, rel, err := f.locate(name)
 		if err != nil {
@@ -229,12 +229,12 @@ func (f *FS) ReadFile(name string, limit bounded.Size) ([]byte, error) {
 	}
 	file, err := open(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // does not wait for a pipe's writer
 	if err != nil {
-		return nil, Cause(err)
+		return nil, UnwrapPathError(err)
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		return nil, ErrNotRegular
 	}
 	content, err := bounded.ReadAll(file, "the file", limit)
-	return content, Cause(err)
+	return content, UnwrapPathError(err)
 }

@@ -40,7 +40,7 @@ func open(t *testing.T, base, named string, allowed ...string) *repofs.FS {
 		t.Fatal(err)
 	}
 	t.Cleanup(repo.Close)
-	repo.TrustRepository(named)
+	repo.AllowRepository(named)
 	return repo
 }
 
@@ -154,7 +154,7 @@ func TestReadDirHidesGitDirectory(t *testing.T) {
 func TestEnvironment(t *testing.T) {
 	top := tree(t, map[string]string{"chart/file": "", "key": "SECRET", "shared/file": "shared"})
 	t.Setenv("HOME", top)
-	t.Setenv(repofs.AllowVariable, ":"+filepath.Join(top, "shared"))
+	t.Setenv(repofs.AllowedDirsEnvVar, ":"+filepath.Join(top, "shared"))
 	repo := open(t, top, "chart")
 	if got := read(repo, "key"); !strings.Contains(got, outside) {
 		t.Errorf("the home directory counts as a repository: %q", got)

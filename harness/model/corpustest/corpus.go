@@ -52,14 +52,14 @@ func (b *Block[S]) Run(state S, prefix string) []error {
 // Grammar holds the functions that parse one model's corpus files. C is the model's type for a test
 // case, and S is the state that a case runs against.
 type Grammar[C, S any] struct {
-	// Declare parses an unindented line that does not start with "at".
-	Declare func(words []string) error
-	// Begin builds a test case from the words that follow "at" on its first line. The parser adds
+	// ParseDeclaration parses an unindented line that does not start with "at".
+	ParseDeclaration func(words []string) error
+	// BeginCase builds a test case from the words that follow "at" on its first line. The parser adds
 	// the indented lines to block afterwards.
-	Begin func(block *Block[S], words []string) (C, error)
-	// Compile turns an indented line of a test case into a function that applies a move or checks a
+	BeginCase func(block *Block[S], words []string) (C, error)
+	// CompileLine turns an indented line of a test case into a function that applies a move or checks a
 	// result.
-	Compile func(kind string, words []string) (func(S) error, error)
+	CompileLine func(kind string, words []string) (func(S) error, error)
 }
 
 // Parse returns the cases of a corpus file. Every error has the form "file:line: message".
@@ -79,7 +79,7 @@ func (g Grammar[C, S]) Parse(file, text string) ([]C, error) {
 			err = errors.New("indented line outside of a case")
 		case indented:
 			c := check[S]{line: i + 1}
-			c.run, err = g.Compile(open.Kind, words)
+			c.run, err = g.CompileLine(open.Kind, words)
 			open.checks = append(open.checks, c)
 		case words[0] == "at":
 			open = &Block[S]{File: file, Line: i + 1}
@@ -87,10 +87,10 @@ func (g Grammar[C, S]) Parse(file, text string) ([]C, error) {
 				open.Kind = words[1]
 			}
 			var c C
-			c, err = g.Begin(open, words[1:])
+			c, err = g.BeginCase(open, words[1:])
 			cases, blocks = append(cases, c), append(blocks, open)
 		default:
-			open, err = nil, g.Declare(words)
+			open, err = nil, g.ParseDeclaration(words)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", file, i+1, err)
@@ -104,9 +104,9 @@ func (g Grammar[C, S]) Parse(file, text string) ([]C, error) {
 	return cases, nil
 }
 
-// RunDir parses every *.test file in dir and calls run for each case. It fails the test if there
+// RunCasesInDir parses every *.test file in dir and calls run for each case. It fails the test if there
 // are no cases.
-func RunDir[C any](t *testing.T, dir string, parse func(file, text string) ([]C, error), run func(C)) {
+func RunCasesInDir[C any](t *testing.T, dir string, parse func(file, text string) ([]C, error), run func(C)) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*.test"))
 	if err != nil {
@@ -133,8 +133,8 @@ func RunDir[C any](t *testing.T, dir string, parse func(file, text string) ([]C,
 	t.Logf("%d cases in %d files", total, len(files))
 }
 
-// ParseGroups parses the arguments of a "versions" line: "all", or names of version groups.
-func ParseGroups[G any](words []string, all []G, parse func(string) (G, error)) ([]G, error) {
+// ParseVersionGroups parses the arguments of a "versions" line: "all", or names of version groups.
+func ParseVersionGroups[G any](words []string, all []G, parse func(string) (G, error)) ([]G, error) {
 	switch {
 	case len(words) == 0:
 		return nil, errors.New("versions needs a group or all")

@@ -4,14 +4,15 @@ import "testing"
 
 // BenchmarkSteps measures one reconcile in the middle of a rollout.
 func BenchmarkSteps(b *testing.B) {
-	s := Spec{Replicas: 10, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}
+	s := Spec{Replicas: 10, Surge: Percent(25), Unavailable: Percent(25), TemplateVersion: "v2"}
 	v := NewView(s,
-		ReplicaSet{Name: "v1", Created: 1, Replicas: 8, Pods: 8, Available: 8, Desired: 10, Max: 13},
-		ReplicaSet{Name: "v2", Created: 2, Replicas: 5, Pods: 5, Desired: 10, Max: 13})
-	var out []Scale
+		ReplicaSet{Name: "v1", CreationTime: 1, Replicas: 8, StatusReplicas: 8, Available: 8, DesiredReplicasAnnotation: 10,
+			MaxReplicasAnnotation: 13},
+		ReplicaSet{Name: "v2", CreationTime: 2, Replicas: 5, StatusReplicas: 5, DesiredReplicasAnnotation: 10, MaxReplicasAnnotation: 13})
+	var out []ScaleWrite
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		v.Sets[1].Available = i % 6
+		v.ReplicaSets[1].Available = i % 6
 		out = AppendReconcile(out[:0], &v)
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "passes/s")
@@ -26,7 +27,9 @@ func BenchmarkExplore(b *testing.B) {
 		b.Run(bb.name, func(b *testing.B) {
 			states := 0
 			for b.Loop() {
-				states += Explore(Spec{Replicas: bb.replicas, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}, Chaos{}).States
+				states += ExploreAllRollouts(Spec{Replicas: bb.replicas, Surge: Percent(25), Unavailable: Percent(25),
+					TemplateVersion: "v2"},
+					PodFailureLimits{}).StateCount
 			}
 			b.ReportMetric(float64(states)/b.Elapsed().Seconds(), "states/s")
 		})
@@ -35,18 +38,19 @@ func BenchmarkExplore(b *testing.B) {
 
 // BenchmarkChecker measures checking one recorded ReplicaSet version.
 func BenchmarkChecker(b *testing.B) {
-	s := Spec{Replicas: 10, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}
+	s := Spec{Replicas: 10, Surge: Percent(25), Unavailable: Percent(25), TemplateVersion: "v2"}
 	trace, err := Simulate(s, DeployVersion("v2"))
 	if err != nil {
 		b.Fatal(err)
 	}
 	versions := 0
 	for b.Loop() {
-		c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: 10, Pods: 10, Available: 10, Desired: 10, Max: 13})
+		c := NewChecker(s, ReplicaSet{Name: "v1", CreationTime: 1, Replicas: 10, StatusReplicas: 10, Available: 10,
+			DesiredReplicasAnnotation: 10, MaxReplicasAnnotation: 13})
 		for _, r := range trace.Rows {
 			for i, v := range r.Versions {
-				e := Event{ReplicaSet: ReplicaSet{Name: v.Name, Created: int64(i), Replicas: v.Replicas,
-					Pods: v.Pods, Available: v.Available, Desired: 10, Max: 13}}
+				e := ReplicaSetEvent{ReplicaSet: ReplicaSet{Name: v.Name, CreationTime: int64(i), Replicas: v.Replicas,
+					StatusReplicas: v.Pods, Available: v.Available, DesiredReplicasAnnotation: 10, MaxReplicasAnnotation: 13}}
 				_ = c.Observe(e)
 				versions++
 			}

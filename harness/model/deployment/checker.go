@@ -25,7 +25,7 @@ import "slices"
 type Checker struct {
 	base    []ReplicaSet // ReplicaSets before the first logged event, oldest first
 	now     []ReplicaSet // ReplicaSets after the last logged event
-	log     []Event
+	log     []ReplicaSetEvent
 	low     int  // minimum number of logged events that the next reconcile has seen
 	cut     bool // the next reconcile may have seen dropped history
 	dropped bool // some history was dropped
@@ -36,12 +36,12 @@ type Checker struct {
 	running map[string]*pods
 
 	sets []ReplicaSet // reusable buffer
-	out  []Scale      // reusable buffer
+	out  []ScaleWrite // reusable buffer
 }
 
-// Event is one stored version of a ReplicaSet. Its ExistingPods field is ignored; report pod counts
+// ReplicaSetEvent is one stored version of a ReplicaSet. Its ExistingPods field is ignored; report pod counts
 // with Checker.ObservePods.
-type Event struct {
+type ReplicaSetEvent struct {
 	ReplicaSet
 	Deleted bool
 }
@@ -63,15 +63,15 @@ func NewChecker(spec Spec, sets ...ReplicaSet) *Checker {
 	c.base = slices.Clone(sets)
 	slices.SortFunc(c.base, ReplicaSet.CompareAge)
 	for i := range c.base {
-		c.base[i].Running = 0
+		c.base[i].ExistingPods = 0
 	}
 	c.now = slices.Clone(c.base)
 	return c
 }
 
-// SpecChanged records the next version of the Deployment's spec. It returns an error if the API
+// ObserveSpecChange records the next version of the Deployment's spec. It returns an error if the API
 // server would reject the spec.
-func (c *Checker) SpecChanged(spec Spec) error {
+func (c *Checker) ObserveSpecChange(spec Spec) error {
 	if err := spec.Validate(); err != nil {
 		return err
 	}
@@ -87,9 +87,9 @@ func (c *Checker) SpecChanged(spec Spec) error {
 	return nil
 }
 
-// Restarted records that another controller process took over. Its first list may be older than the
+// ObserveControllerRestart records that another controller process took over. Its first list may be older than the
 // previous process's cache.
-func (c *Checker) Restarted() { c.low, c.specLow, c.cut = 0, 0, c.cut || c.dropped }
+func (c *Checker) ObserveControllerRestart() { c.low, c.specLow, c.cut = 0, 0, c.cut || c.dropped }
 
 // ObservePods records how many pods of a ReplicaSet exist, including terminating ones but not
 // failed or succeeded ones. Without it, a Recreate rollout is checked against status.replicas
@@ -107,8 +107,8 @@ func (c *Checker) ObservePods(set string, n int) {
 // Observe records the next stored version of a ReplicaSet. It returns an *IllegalWriteError if the
 // model cannot explain a change of spec.replicas. After an error, checking continues from the
 // stored state.
-func (c *Checker) Observe(e Event) error {
-	e.ReplicaSet.Running = 0
+func (c *Checker) Observe(e ReplicaSetEvent) error {
+	e.ReplicaSet.ExistingPods = 0
 	old := find(c.now, e.Name)
 	changed := !e.Deleted && (old == nil || old.Replicas != e.Replicas)
 	from := 0
@@ -168,15 +168,15 @@ func (c *Checker) eachPrefix(f func(prefix int)) {
 
 // view combines c.sets with one version of the Deployment's spec.
 func (c *Checker) view(spec int) View {
-	v := View{Spec: c.specs[spec], Sets: c.sets, New: NoSet}
-	for i := range v.Sets {
-		r := &v.Sets[i]
-		v.StatusReplicas += r.Pods
-		if r.Name == v.Spec.Template {
-			v.New = i
+	v := View{Spec: c.specs[spec], ReplicaSets: c.sets, NewReplicaSetIndex: NoReplicaSetIndex}
+	for i := range v.ReplicaSets {
+		r := &v.ReplicaSets[i]
+		v.StatusReplicas += r.StatusReplicas
+		if r.Name == v.Spec.TemplateVersion {
+			v.NewReplicaSetIndex = i
 		}
 		if p := c.running[r.Name]; p != nil {
-			r.Running = p.minimum
+			r.ExistingPods = p.minimum
 		}
 	}
 	return v
@@ -189,7 +189,7 @@ func (c *Checker) explains(v *View, prefix, last int) bool {
 	for i, w := range c.out {
 		nth := 0 // earlier writes of this reconcile to the same ReplicaSet
 		for _, earlier := range c.out[:i] {
-			if earlier.Set == w.Set {
+			if earlier.ReplicaSetIndex == w.ReplicaSetIndex {
 				nth++
 			}
 		}
@@ -206,31 +206,31 @@ func (c *Checker) explains(v *View, prefix, last int) bool {
 }
 
 // findStoredWrite returns the log index of the version that the write w produced, if any.
-func (c *Checker) findStoredWrite(v *View, prefix, nth int, w Scale) (at int, ok bool) {
-	name := v.Spec.Template
+func (c *Checker) findStoredWrite(v *View, prefix, nth int, w ScaleWrite) (at int, ok bool) {
+	name := v.Spec.TemplateVersion
 	var before ReplicaSet
-	if w.Set != NoSet {
-		before = v.Sets[w.Set]
+	if w.ReplicaSetIndex != NoReplicaSetIndex {
+		before = v.ReplicaSets[w.ReplicaSetIndex]
 		name = before.Name
 	}
 	// While paused, a reconcile may first update the new ReplicaSet's annotations and continue with
 	// the response. Otherwise such an update ends in a conflict, because the controller sends it
 	// twice from the same version. sync.go:167, deployment_controller.go:635 (v1.37.2)
-	renewed := !v.Spec.Paused || w.Set != v.New
+	renewed := !v.Spec.Paused || w.ReplicaSetIndex != v.NewReplicaSetIndex
 	for at = prefix; at < len(c.log); at++ {
 		e := &c.log[at]
 		if e.Name != name {
 			continue
 		}
-		if e.Deleted || w.Set != NoSet && !sameStatus(e.ReplicaSet, before) {
+		if e.Deleted || w.ReplicaSetIndex != NoReplicaSetIndex && !sameStatus(e.ReplicaSet, before) {
 			return 0, false
 		}
-		if !renewed && e.Replicas == before.Replicas && w.From != w.To {
+		if !renewed && e.Replicas == before.Replicas && w.FromReplicas != w.ToReplicas {
 			renewed = true
 			continue
 		}
 		if nth--; nth < 0 {
-			return at, e.Replicas == w.To
+			return at, e.Replicas == w.ToReplicas
 		}
 	}
 	return 0, false
@@ -238,7 +238,9 @@ func (c *Checker) findStoredWrite(v *View, prefix, nth int, w Scale) (at int, ok
 
 // sameStatus reports whether two versions have the same status. The Deployment controller never
 // changes a ReplicaSet's status.
-func sameStatus(a, b ReplicaSet) bool { return a.Pods == b.Pods && a.Available == b.Available }
+func sameStatus(a, b ReplicaSet) bool {
+	return a.StatusReplicas == b.StatusReplicas && a.Available == b.Available
+}
 
 // trimHistory bounds the log. It drops half at a time to keep the cost low.
 func (c *Checker) trimHistory() {
@@ -255,7 +257,7 @@ func (c *Checker) trimHistory() {
 }
 
 // apply applies an event to sets and keeps them sorted.
-func apply(sets []ReplicaSet, e Event) []ReplicaSet {
+func apply(sets []ReplicaSet, e ReplicaSetEvent) []ReplicaSet {
 	for i := range sets {
 		if sets[i].Name != e.Name {
 			continue

@@ -15,13 +15,13 @@ import (
 type lagging struct {
 	rand   *rand.Rand
 	specs  []Spec
-	events []Event
+	events []ReplicaSetEvent
 	sets   []ReplicaSet // now
 	stored []any        // Spec, Event, restart
 	cached int          // number of events in the controller's cache
 	seenS  int
 
-	pending []Scale // remaining writes of the current reconcile
+	pending []ScaleWrite // remaining writes of the current reconcile
 	view    View
 	read    map[string]int // per ReplicaSet, the event that the next write is based on
 }
@@ -37,7 +37,7 @@ func (w *lagging) setSpec(s Spec) {
 }
 
 func (w *lagging) store(r ReplicaSet) {
-	e := Event{ReplicaSet: r}
+	e := ReplicaSetEvent{ReplicaSet: r}
 	w.events = append(w.events, e)
 	w.stored = append(w.stored, e)
 	w.sets = apply(w.sets, e)
@@ -73,7 +73,7 @@ func (w *lagging) startReconcile() {
 func (w *lagging) writeOne() {
 	s := w.pending[0]
 	w.pending = w.pending[1:]
-	name := w.view.name(s.Set)
+	name := w.view.name(s.ReplicaSetIndex)
 	newest := w.last(name, len(w.events))
 	base, ok := w.read[name]
 	if !ok {
@@ -83,11 +83,11 @@ func (w *lagging) writeOne() {
 		w.pending = nil
 		return
 	}
-	r := ReplicaSet{Name: name, Created: int64(len(w.sets) + 1)}
+	r := ReplicaSet{Name: name, CreationTime: int64(len(w.sets) + 1)}
 	if newest >= 0 {
 		r = w.events[newest].ReplicaSet
 	}
-	r.Replicas, r.Desired, r.Max = s.To, w.view.Spec.Replicas, w.view.Spec.MaxTotal()
+	r.Replicas, r.DesiredReplicasAnnotation, r.MaxReplicasAnnotation = s.ToReplicas, w.view.Spec.Replicas, w.view.Spec.MaxTotalReplicas()
 	w.store(r)
 	w.read[name] = len(w.events) - 1
 }
@@ -100,12 +100,12 @@ func (w *lagging) pod() {
 	r := w.sets[w.between(0, len(w.sets)-1)]
 	before := r
 	switch {
-	case r.Pods > r.Replicas:
-		r.Pods--
-		r.Available = min(r.Available, r.Pods)
-	case r.Pods < r.Replicas:
-		r.Pods++
-	case r.Available < r.Pods:
+	case r.StatusReplicas > r.Replicas:
+		r.StatusReplicas--
+		r.Available = min(r.Available, r.StatusReplicas)
+	case r.StatusReplicas < r.Replicas:
+		r.StatusReplicas++
+	case r.Available < r.StatusReplicas:
 		r.Available++
 	case r.Available > 0 && w.between(0, 9) == 0:
 		r.Available--
@@ -129,7 +129,7 @@ func (w *lagging) step() {
 		w.setSpec(s)
 	case n < 98:
 		s := w.specs[len(w.specs)-1]
-		s.Template = []string{"v1", "v2", "v3"}[w.between(0, 2)]
+		s.TemplateVersion = []string{"v1", "v2", "v3"}[w.between(0, 2)]
 		s.Paused = w.between(0, 4) == 0
 		w.setSpec(s)
 	default:
@@ -140,7 +140,7 @@ func (w *lagging) step() {
 
 func drawHistory(t *rapid.T) []any {
 	s := genSpec(t, 12)
-	s.Recreate = rapid.IntRange(0, 4).Draw(t, "recreate") == 0
+	s.UsesRecreateStrategy = rapid.IntRange(0, 4).Draw(t, "recreate") == 0
 	w := &lagging{rand: rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))}
 	w.setSpec(s)
 	for range rapid.IntRange(10, 400).Draw(t, "steps") {
@@ -156,11 +156,11 @@ func judge(stored []any) error {
 		var err error
 		switch x := item.(type) {
 		case Spec:
-			err = c.SpecChanged(x)
-		case Event:
+			err = c.ObserveSpecChange(x)
+		case ReplicaSetEvent:
 			err = c.Observe(x)
 		case restart:
-			c.Restarted()
+			c.ObserveControllerRestart()
 		}
 		if err != nil {
 			return err
@@ -184,7 +184,7 @@ func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 		var writes []int
 		sizes := map[string]int{}
 		for i, item := range stored {
-			if e, ok := item.(Event); ok {
+			if e, ok := item.(ReplicaSetEvent); ok {
 				if old, ok := sizes[e.Name]; !ok || old != e.Replicas {
 					writes = append(writes, i)
 				}
@@ -196,11 +196,11 @@ func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 		}
 		at := rapid.SampledFrom(writes).Draw(t, "mutated")
 		stored = slices.Clone(stored)
-		e := stored[at].(Event)
+		e := stored[at].(ReplicaSetEvent)
 		e.Replicas += 40
 		stored[at] = e
 		var illegal *IllegalWriteError
-		if err := judge(stored); !errors.As(err, &illegal) || illegal.To != e.Replicas && illegal.From != e.Replicas {
+		if err := judge(stored); !errors.As(err, &illegal) || illegal.ToReplicas != e.Replicas && illegal.FromReplicas != e.Replicas {
 			t.Fatalf("error %v", err)
 		}
 	})
@@ -208,11 +208,11 @@ func TestCheckerRejectsASizeAboveAllBounds(t *testing.T) {
 
 // up sets up a fully available v1 and applies an update to v2.
 func updating(replicas int) (*Checker, func(name string, replicas, pods, available int) error) {
-	s := Spec{Replicas: replicas, Surge: Percent(25), Unavailable: Percent(25), Template: "v1"}
-	c := NewChecker(s, ReplicaSet{Name: "v1", Created: 1, Replicas: replicas, Pods: replicas, Available: replicas,
-		Desired: replicas, Max: s.MaxTotal()})
-	s.Template = "v2"
-	if err := c.SpecChanged(s); err != nil {
+	s := Spec{Replicas: replicas, Surge: Percent(25), Unavailable: Percent(25), TemplateVersion: "v1"}
+	c := NewChecker(s, ReplicaSet{Name: "v1", CreationTime: 1, Replicas: replicas, StatusReplicas: replicas, Available: replicas,
+		DesiredReplicasAnnotation: replicas, MaxReplicasAnnotation: s.MaxTotalReplicas()})
+	s.TemplateVersion = "v2"
+	if err := c.ObserveSpecChange(s); err != nil {
 		panic(err)
 	}
 	return c, func(name string, n, pods, available int) error {
@@ -220,8 +220,8 @@ func updating(replicas int) (*Checker, func(name string, replicas, pods, availab
 		if name == "v2" {
 			created = 2
 		}
-		return c.Observe(Event{ReplicaSet: ReplicaSet{Name: name, Created: created, Replicas: n, Pods: pods,
-			Available: available, Desired: replicas, Max: s.MaxTotal()}})
+		return c.Observe(ReplicaSetEvent{ReplicaSet: ReplicaSet{Name: name, CreationTime: created, Replicas: n, StatusReplicas: pods,
+			Available: available, DesiredReplicasAnnotation: replicas, MaxReplicasAnnotation: s.MaxTotalReplicas()}})
 	}
 }
 
@@ -283,12 +283,13 @@ func TestCheckerAllowsStaleViewExceptOfWrittenReplicaSet(t *testing.T) {
 
 // One reconcile can write a ReplicaSet twice: to remove an unavailable pod, then an available one.
 func TestCheckerAcceptsTwoWritesInOneReconcile(t *testing.T) {
-	c := NewChecker(Spec{Replicas: 10, Unavailable: Int(2), Template: "v2"},
-		ReplicaSet{Name: "v1", Created: 1, Replicas: 10, Pods: 10, Available: 9, Desired: 10, Max: 10},
-		ReplicaSet{Name: "v2", Created: 2, Desired: 10, Max: 10})
+	c := NewChecker(Spec{Replicas: 10, Unavailable: Int(2), TemplateVersion: "v2"},
+		ReplicaSet{Name: "v1", CreationTime: 1, Replicas: 10, StatusReplicas: 10, Available: 9,
+			DesiredReplicasAnnotation: 10, MaxReplicasAnnotation: 10},
+		ReplicaSet{Name: "v2", CreationTime: 2, DesiredReplicasAnnotation: 10, MaxReplicasAnnotation: 10})
 	for _, n := range []int{9, 8} {
-		if err := c.Observe(Event{ReplicaSet: ReplicaSet{Name: "v1", Created: 1, Replicas: n, Pods: 10,
-			Available: 9, Desired: 10, Max: 10}}); err != nil {
+		if err := c.Observe(ReplicaSetEvent{ReplicaSet: ReplicaSet{Name: "v1", CreationTime: 1, Replicas: n, StatusReplicas: 10,
+			Available: 9, DesiredReplicasAnnotation: 10, MaxReplicasAnnotation: 10}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -300,13 +301,14 @@ func TestCheckerForgetsVersionsOfTheDeploymentThatAreProvenOld(t *testing.T) {
 	c, observe := updating(10)
 	next := c.specs[len(c.specs)-1]
 	next.Replicas = 20
-	if err := c.SpecChanged(next); err != nil {
+	if err := c.ObserveSpecChange(next); err != nil {
 		t.Fatal(err)
 	}
 	if err := observe("v2", 3, 0, 0); err != nil { // for 10 replicas
 		t.Fatal(err)
 	}
-	scaled := Event{ReplicaSet: ReplicaSet{Name: "v1", Created: 1, Replicas: 19, Pods: 10, Available: 10, Desired: 20, Max: 25}}
+	scaled := ReplicaSetEvent{ReplicaSet: ReplicaSet{Name: "v1", CreationTime: 1, Replicas: 19, StatusReplicas: 10,
+		Available: 10, DesiredReplicasAnnotation: 20, MaxReplicasAnnotation: 25}}
 	if err := c.Observe(scaled); err != nil { // for 20 replicas: 25 pods split 10 to 3
 		t.Fatal(err)
 	}
@@ -318,21 +320,24 @@ func TestCheckerForgetsVersionsOfTheDeploymentThatAreProvenOld(t *testing.T) {
 
 func TestCheckerHoldsRecreateUntilOldPodsAreGone(t *testing.T) {
 	for _, gone := range []bool{false, true} {
-		c := NewChecker(Spec{Replicas: 3, Recreate: true, Template: "v2"},
-			ReplicaSet{Name: "v1", Created: 1, Replicas: 3, Pods: 3, Available: 3, Desired: 3, Max: 3})
+		c := NewChecker(Spec{Replicas: 3, UsesRecreateStrategy: true, TemplateVersion: "v2"},
+			ReplicaSet{Name: "v1", CreationTime: 1, Replicas: 3, StatusReplicas: 3, Available: 3,
+				DesiredReplicasAnnotation: 3, MaxReplicasAnnotation: 3})
 		c.ObservePods("v1", 3)
-		v1 := Event{ReplicaSet: ReplicaSet{Name: "v1", Created: 1, Pods: 3, Available: 3, Desired: 3, Max: 3}}
+		v1 := ReplicaSetEvent{ReplicaSet: ReplicaSet{Name: "v1", CreationTime: 1, StatusReplicas: 3, Available: 3,
+			DesiredReplicasAnnotation: 3, MaxReplicasAnnotation: 3}}
 		if err := c.Observe(v1); err != nil {
 			t.Fatal(err)
 		}
-		v1.Pods, v1.Available = 0, 0
+		v1.StatusReplicas, v1.Available = 0, 0
 		if err := c.Observe(v1); err != nil {
 			t.Fatal(err)
 		}
 		if gone {
 			c.ObservePods("v1", 0)
 		}
-		err := c.Observe(Event{ReplicaSet: ReplicaSet{Name: "v2", Created: 2, Replicas: 3, Desired: 3, Max: 3}})
+		err := c.Observe(ReplicaSetEvent{ReplicaSet: ReplicaSet{Name: "v2", CreationTime: 2, Replicas: 3,
+			DesiredReplicasAnnotation: 3, MaxReplicasAnnotation: 3}})
 		if (err == nil) != gone {
 			t.Errorf("old pods gone %t: %v", gone, err)
 		}
@@ -353,20 +358,20 @@ func TestCheckerKeepsABoundedHistory(t *testing.T) {
 		t.Error(err)
 	}
 	var illegal *IllegalWriteError
-	if err := observe("v2", 9, 0, 0); !errors.As(err, &illegal) || !illegal.Truncated {
+	if err := observe("v2", 9, 0, 0); !errors.As(err, &illegal) || !illegal.HistoryTruncated {
 		t.Errorf("error %v, want one that says that history was dropped", err)
 	}
 	for i := range 2 * keepSpecs {
 		s := c.specs[len(c.specs)-1]
 		s.Replicas = 5 + i%2
-		if err := c.SpecChanged(s); err != nil {
+		if err := c.ObserveSpecChange(s); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if len(c.specs) > keepSpecs {
 		t.Errorf("%d versions of the spec kept", len(c.specs))
 	}
-	if err := c.SpecChanged(Spec{Replicas: -1}); err == nil {
+	if err := c.ObserveSpecChange(Spec{Replicas: -1}); err == nil {
 		t.Error("a negative size is accepted")
 	}
 }

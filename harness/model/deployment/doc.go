@@ -7,7 +7,7 @@
 //
 //	scales := deployment.Reconcile(view)                                    // one reconcile
 //	trace, err := deployment.Simulate(spec, deployment.DeployVersion("v2")) // one rollout
-//	envelope := deployment.Explore(spec, deployment.Chaos{})                // all rollouts
+//	envelope := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})                // all rollouts
 //	checker := deployment.NewChecker(spec)                                  // a recorded rollout
 //
 // Not modelled: hash collisions, adoption and orphaning, ReplicaSets scaled by other clients, the

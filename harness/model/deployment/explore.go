@@ -2,38 +2,38 @@ package deployment
 
 import "slices"
 
-// Chaos limits the pod failures that ExploreAllRollouts simulates.
-type Chaos struct {
-	// Ready limits how many pods of the new version are available at once. 0 means no limit, and
+// PodFailureLimits limits the pod failures that ExploreAllRollouts simulates.
+type PodFailureLimits struct {
+	// MaxAvailableNewPods limits how many pods of the new version are available at once. 0 means no limit, and
 	// NoneReady means that no pod becomes available.
-	Ready int
-	// Losses is the total number of times that an available pod may become unavailable during the
+	MaxAvailableNewPods int
+	// MaxAvailabilityLosses is the total number of times that an available pod may become unavailable during the
 	// rollout.
-	Losses int
+	MaxAvailabilityLosses int
 }
 
 // NoneReady is the value of PodFailureLimits.MaxAvailableNewPods for a version whose pods never
 // become available.
 const NoneReady = -1
 
-// Envelope holds the pod count bounds that apply to every possible rollout of a Deployment.
-type Envelope struct {
-	// Enumerated is false if there were too many states to visit. The bounds then follow from
+// RolloutBounds holds the pod count bounds that apply to every possible rollout of a Deployment.
+type RolloutBounds struct {
+	// AllStatesExplored is false if there were too many states to visit. The bounds then follow from
 	// maxUnavailable and maxSurge alone.
-	Enumerated bool
-	States     int
+	AllStatesExplored bool
+	StateCount        int
 	// MinAvailable is the lowest number of available pods, summed over all versions.
 	MinAvailable int
-	// MaxTotal is the highest sum of spec.replicas, and MaxPods is the highest number of
+	// MaxTotalReplicas is the highest sum of spec.replicas, and MaxPods is the highest number of
 	// non-terminating pods. MaxPods can be higher, because a scaled-down ReplicaSet may not have
 	// deleted its pods yet.
-	MaxTotal, MaxPods int
-	// Ends lists the distinct states in which nothing can change any more.
-	Ends []FinalState
-	// Unique is true if spec.replicas changes in the same order in all rollouts.
+	MaxTotalReplicas, MaxPods int
+	// FinalStates lists the distinct states in which nothing can change any more.
+	FinalStates []FinalState
+	// HasUniqueScalingOrder is true if spec.replicas changes in the same order in all rollouts.
 	// SizeSequenceByVersion then holds the successive sizes of each version.
-	Unique bool
-	Orders map[string][]int
+	HasUniqueScalingOrder bool
+	SizeSequenceByVersion map[string][]int
 }
 
 // FinalState holds the desired and available pods of each version, oldest first, at the end of a
@@ -48,7 +48,7 @@ const (
 	maxLosses = 255
 )
 
-// Explore enumerates all rollouts to spec.Template. It starts from the given ReplicaSets, or from a
+// ExploreAllRollouts enumerates all rollouts to spec.Template. It starts from the given ReplicaSets, or from a
 // fully available InitialVersion. It interleaves reconciles with single pods that become available,
 // are deleted or fail. Pods are created immediately, because a missing pod counts the same as an
 // unavailable one.
@@ -56,16 +56,16 @@ const (
 // Every reconcile sees the current state. With one old ReplicaSet the bounds also hold for a
 // lagging controller. With several, a reconcile that misses its own last write can briefly exceed
 // both bounds.
-func Explore(spec Spec, chaos Chaos, sets ...ReplicaSet) Envelope {
+func ExploreAllRollouts(spec Spec, chaos PodFailureLimits, sets ...ReplicaSet) RolloutBounds {
 	if len(sets) == 0 {
 		sets = []ReplicaSet{{
-			Name: InitialVersion, Replicas: spec.Replicas, Pods: spec.Replicas, Available: spec.Replicas,
-			Desired: spec.Replicas, Max: spec.MaxTotal(),
+			Name: InitialVersion, Replicas: spec.Replicas, StatusReplicas: spec.Replicas, Available: spec.Replicas,
+			DesiredReplicasAnnotation: spec.Replicas, MaxReplicasAnnotation: spec.MaxTotalReplicas(),
 		}}
 	}
 	x := newExplorer(spec, chaos, sets)
 	if x == nil || !x.run() {
-		return Envelope{MinAvailable: spec.MinAvailable(), MaxTotal: spec.MaxTotal(), MaxPods: spec.MaxTotal()}
+		return RolloutBounds{MinAvailable: spec.MinAvailable(), MaxTotalReplicas: spec.MaxTotalReplicas(), MaxPods: spec.MaxTotalReplicas()}
 	}
 	return x.envelope()
 }
@@ -80,12 +80,12 @@ type explorer struct {
 	view    View // scratch: a decoded state
 	sets    []ReplicaSet
 	latest  int // index of the new ReplicaSet in sets
-	chaos   Chaos
+	chaos   PodFailureLimits
 	limit   int // maximum available pods of the new version
 	visited stateSet
 	queue   []state
-	out     []Scale
-	result  Envelope
+	out     []ScaleWrite
+	result  RolloutBounds
 	// next maps each combination of ReplicaSet sizes to the writes that the controller makes next.
 	next map[state]step
 	many bool // true if some combination of sizes has several successors
@@ -95,37 +95,38 @@ type explorer struct {
 // step holds the writes of one reconcile and the resulting sizes.
 type step struct {
 	to     state
-	scales []Scale
+	scales []ScaleWrite
 }
 
 // newExplorer returns nil if the initial ReplicaSets are too many or too large to pack into a
 // state.
-func newExplorer(spec Spec, chaos Chaos, sets []ReplicaSet) *explorer {
+func newExplorer(spec Spec, chaos PodFailureLimits, sets []ReplicaSet) *explorer {
 	v := NewView(spec, sets...)
 	first := state(0)
-	if v.New == NoSet {
-		youngest := v.Sets[len(v.Sets)-1].Created
-		v.Sets = append(v.Sets, ReplicaSet{Name: spec.Template, Created: youngest + 1})
-		v.New, first = len(v.Sets)-1, missing
+	if v.NewReplicaSetIndex == NoReplicaSetIndex {
+		youngest := v.ReplicaSets[len(v.ReplicaSets)-1].CreationTime
+		v.ReplicaSets = append(v.ReplicaSets, ReplicaSet{Name: spec.TemplateVersion, CreationTime: youngest + 1})
+		v.NewReplicaSetIndex, first = len(v.ReplicaSets)-1, missing
 	}
-	biggest := spec.MaxTotal()
-	for i := range v.Sets {
-		r := &v.Sets[i]
-		biggest = max(biggest, r.Replicas, r.Pods, r.Available)
-		r.Desired, r.Max = spec.Replicas, spec.MaxTotal()
+	biggest := spec.MaxTotalReplicas()
+	for i := range v.ReplicaSets {
+		r := &v.ReplicaSets[i]
+		biggest = max(biggest, r.Replicas, r.StatusReplicas, r.Available)
+		r.DesiredReplicasAnnotation, r.MaxReplicasAnnotation = spec.Replicas, spec.MaxTotalReplicas()
 	}
-	if len(v.Sets) > maxSets || biggest > maxCount || chaos.Losses < 0 || chaos.Losses > maxLosses {
+	if len(v.ReplicaSets) > maxSets || biggest > maxCount || chaos.MaxAvailabilityLosses < 0 || chaos.MaxAvailabilityLosses > maxLosses {
 		return nil
 	}
-	x := &explorer{view: v, sets: v.Sets, latest: v.New, chaos: chaos, limit: maxCount, next: map[state]step{}, visited: newStateSet()}
+	x := &explorer{view: v, sets: v.ReplicaSets, latest: v.NewReplicaSetIndex, chaos: chaos, limit: maxCount,
+		next: map[state]step{}, visited: newStateSet()}
 	switch {
-	case chaos.Ready == NoneReady:
+	case chaos.MaxAvailableNewPods == NoneReady:
 		x.limit = 0
-	case chaos.Ready > 0:
-		x.limit = chaos.Ready
+	case chaos.MaxAvailableNewPods > 0:
+		x.limit = chaos.MaxAvailableNewPods
 	}
 	x.from = x.encode(0) | first
-	x.result = Envelope{Enumerated: true, MinAvailable: maxCount * maxSets}
+	x.result = RolloutBounds{AllStatesExplored: true, MinAvailable: maxCount * maxSets}
 	return x
 }
 
@@ -133,29 +134,29 @@ func (x *explorer) encode(losses int) state {
 	s := state(losses)
 	for i := range x.sets {
 		r := &x.sets[i]
-		s = s<<18 | state(r.Replicas)<<12 | state(r.Pods)<<6 | state(r.Available)
+		s = s<<18 | state(r.Replicas)<<12 | state(r.StatusReplicas)<<6 | state(r.Available)
 	}
 	return s
 }
 
 // absent returns the missing flag until the new ReplicaSet exists, and 0 afterwards.
 func (x *explorer) absent() state {
-	if x.view.New == NoSet {
+	if x.view.NewReplicaSetIndex == NoReplicaSetIndex {
 		return missing
 	}
 	return 0
 }
 
 func (x *explorer) decode(s state) (losses int) {
-	x.view.Sets, x.view.New = x.sets, x.latest
+	x.view.ReplicaSets, x.view.NewReplicaSetIndex = x.sets, x.latest
 	if s&missing != 0 { // a missing ReplicaSet is always the last
-		x.view.Sets, x.view.New = x.sets[:x.latest], NoSet
+		x.view.ReplicaSets, x.view.NewReplicaSetIndex = x.sets[:x.latest], NoReplicaSetIndex
 	}
 	s &^= missing
 	for i := len(x.sets) - 1; i >= 0; i-- {
 		r := &x.sets[i]
-		r.Replicas, r.Pods, r.Available = int(s>>12&maxCount), int(s>>6&maxCount), int(s&maxCount)
-		r.Running = r.Pods
+		r.Replicas, r.StatusReplicas, r.Available = int(s>>12&maxCount), int(s>>6&maxCount), int(s&maxCount)
+		r.ExistingPods = r.StatusReplicas
 		s >>= 18
 	}
 	return int(s)
@@ -195,7 +196,7 @@ func (x *explorer) expand(s state) {
 	losses := x.decode(s)
 	x.measure()
 	moved := x.reconcile(s, losses)
-	for i := range x.view.Sets {
+	for i := range x.view.ReplicaSets {
 		if x.podMoves(i, s, losses) {
 			moved = true
 		}
@@ -214,12 +215,12 @@ func (x *explorer) reconcile(s state, losses int) bool {
 	}
 	changed := false
 	for _, w := range x.out {
-		if w.Set == NoSet {
-			w.Set, changed = x.latest, true
+		if w.ReplicaSetIndex == NoReplicaSetIndex {
+			w.ReplicaSetIndex, changed = x.latest, true
 		}
-		r := &x.sets[w.Set]
-		changed = changed || r.Replicas != w.To
-		r.Replicas, r.Pods = w.To, max(r.Pods, w.To)
+		r := &x.sets[w.ReplicaSetIndex]
+		changed = changed || r.Replicas != w.ToReplicas
+		r.Replicas, r.StatusReplicas = w.ToReplicas, max(r.StatusReplicas, w.ToReplicas)
 	}
 	to := x.encode(losses)
 	x.follow(s, to)
@@ -236,7 +237,9 @@ func (x *explorer) follow(from, to state) {
 		x.next[a] = step{b, slices.Clone(x.out)}
 		return
 	}
-	if known.to != b || !slices.EqualFunc(known.scales, x.out, func(p, q Scale) bool { return p.Set == q.Set && p.To == q.To }) {
+	if known.to != b || !slices.EqualFunc(known.scales, x.out, func(p, q ScaleWrite) bool {
+		return p.ReplicaSetIndex == q.ReplicaSetIndex && p.ToReplicas == q.ToReplicas
+	}) {
 		x.many = true
 	}
 }
@@ -244,59 +247,59 @@ func (x *explorer) follow(from, to state) {
 // podMoves visits the states in which one surplus pod is deleted, one pod becomes available, or one
 // pod fails.
 func (x *explorer) podMoves(i int, s state, losses int) (moved bool) {
-	r := &x.view.Sets[i]
+	r := &x.view.ReplicaSets[i]
 	was := *r
 	try := func(pods, available, losses int) {
-		r.Pods, r.Available = pods, available
+		r.StatusReplicas, r.Available = pods, available
 		x.visit(x.encode(losses) | x.absent())
 		*r = was
 		moved = true
 	}
-	limit := was.Pods
-	if i == x.view.New {
+	limit := was.StatusReplicas
+	if i == x.view.NewReplicaSetIndex {
 		limit = min(limit, x.limit)
 	}
-	if was.Pods > was.Replicas {
-		try(was.Pods-1, min(was.Available, was.Pods-1), losses)
+	if was.StatusReplicas > was.Replicas {
+		try(was.StatusReplicas-1, min(was.Available, was.StatusReplicas-1), losses)
 	}
 	if was.Available < limit {
-		try(was.Pods, was.Available+1, losses)
+		try(was.StatusReplicas, was.Available+1, losses)
 	}
-	if was.Available > 0 && losses < x.chaos.Losses {
-		try(was.Pods, was.Available-1, losses+1)
+	if was.Available > 0 && losses < x.chaos.MaxAvailabilityLosses {
+		try(was.StatusReplicas, was.Available-1, losses+1)
 	}
 	return moved
 }
 
 func (x *explorer) measure() {
 	available, total, pods := 0, 0, 0
-	for i := range x.view.Sets {
-		r := &x.view.Sets[i]
-		available, total, pods = available+r.Available, total+r.Replicas, pods+r.Pods
+	for i := range x.view.ReplicaSets {
+		r := &x.view.ReplicaSets[i]
+		available, total, pods = available+r.Available, total+r.Replicas, pods+r.StatusReplicas
 	}
 	x.result.MinAvailable = min(x.result.MinAvailable, available)
-	x.result.MaxTotal = max(x.result.MaxTotal, total)
+	x.result.MaxTotalReplicas = max(x.result.MaxTotalReplicas, total)
 	x.result.MaxPods = max(x.result.MaxPods, pods)
 }
 
 func (x *explorer) end() {
 	var e FinalState
-	for _, r := range x.view.Sets {
+	for _, r := range x.view.ReplicaSets {
 		e.Replicas, e.Available = append(e.Replicas, r.Replicas), append(e.Available, r.Available)
 	}
 	same := func(o FinalState) bool {
 		return slices.Equal(o.Replicas, e.Replicas) && slices.Equal(o.Available, e.Available)
 	}
-	if !slices.ContainsFunc(x.result.Ends, same) {
-		x.result.Ends = append(x.result.Ends, e)
+	if !slices.ContainsFunc(x.result.FinalStates, same) {
+		x.result.FinalStates = append(x.result.FinalStates, e)
 	}
 }
 
-func (x *explorer) envelope() Envelope {
+func (x *explorer) envelope() RolloutBounds {
 	e := x.result
-	e.States = x.visited.count
-	if e.Unique = !x.many; e.Unique {
-		e.Orders = x.orders()
+	e.StateCount = x.visited.count
+	if e.HasUniqueScalingOrder = !x.many; e.HasUniqueScalingOrder {
+		e.SizeSequenceByVersion = x.orders()
 	}
 	return e
 }
@@ -316,11 +319,11 @@ func (x *explorer) orders() map[string][]int {
 		}
 		for _, w := range s.scales {
 			name := x.sets[x.latest].Name
-			if w.Set != NoSet {
-				name = x.sets[w.Set].Name
+			if w.ReplicaSetIndex != NoReplicaSetIndex {
+				name = x.sets[w.ReplicaSetIndex].Name
 			}
-			if order := orders[name]; order[len(order)-1] != w.To {
-				orders[name] = append(order, w.To)
+			if order := orders[name]; order[len(order)-1] != w.ToReplicas {
+				orders[name] = append(order, w.ToReplicas)
 			}
 		}
 		at = s.to

@@ -96,10 +96,10 @@ func (v IntOrPercent) down(total int) int {
 	return int(v.value) * total / 100
 }
 
-// Fenceposts converts maxSurge and maxUnavailable to pod counts. It rounds maxSurge up and
+// ResolveSurgeAndUnavailable converts maxSurge and maxUnavailable to pod counts. It rounds maxSurge up and
 // maxUnavailable down. If both results are 0, maxUnavailable becomes 1 for any replica count.
 // util/deployment_util.go:883 (v1.37.2), :887 (v1.34.2)
-func Fenceposts(replicas int, surge, unavailable IntOrPercent) (s, u int) {
+func ResolveSurgeAndUnavailable(replicas int, surge, unavailable IntOrPercent) (s, u int) {
 	s, u = surge.up(replicas), unavailable.down(replicas)
 	if s == 0 && u == 0 {
 		u = 1
@@ -107,10 +107,10 @@ func Fenceposts(replicas int, surge, unavailable IntOrPercent) (s, u int) {
 	return s, u
 }
 
-// Validate rejects the same values as the API server: both set to 0, or maxUnavailable above 100 %.
+// ValidateSurgeAndUnavailable rejects the same values as the API server: both set to 0, or maxUnavailable above 100 %.
 // maxSurge may exceed 100 %, and absolute values may exceed replicas.
 // pkg/apis/apps/validation/validation.go:589 (v1.37.2)
-func Validate(surge, unavailable IntOrPercent) error {
+func ValidateSurgeAndUnavailable(surge, unavailable IntOrPercent) error {
 	if surge.value == 0 && unavailable.value == 0 {
 		return fmt.Errorf("maxUnavailable may not be 0 when maxSurge is 0")
 	}

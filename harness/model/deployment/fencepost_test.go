@@ -33,7 +33,7 @@ func TestFencepostsMatchIntOrString(t *testing.T) {
 					if wantS == 0 && wantU == 0 {
 						wantU = 1
 					}
-					if s, u := Fenceposts(replicas, surge, unavailable); s != wantS || u != wantU {
+					if s, u := ResolveSurgeAndUnavailable(replicas, surge, unavailable); s != wantS || u != wantU {
 						t.Errorf("%d replicas, surge %s, unavailable %s: %d and %d, want %d and %d", replicas,
 							surge, unavailable, s, u, wantS, wantU)
 						return
@@ -104,7 +104,7 @@ func TestValidateRefusesWhatTheAPIRefuses(t *testing.T) {
 		{Percent(0), Int(0), false},
 		{Int(1), Percent(101), false},
 	} {
-		if err := Validate(tt.surge, tt.unavailable); (err == nil) != tt.ok {
+		if err := ValidateSurgeAndUnavailable(tt.surge, tt.unavailable); (err == nil) != tt.ok {
 			t.Errorf("surge %s, unavailable %s: %v", tt.surge, tt.unavailable, err)
 		}
 	}
@@ -121,7 +121,7 @@ func TestMaxUnavailableIsCapped(t *testing.T) {
 		{10, Int(5), false, 5, 5}, {10, Int(10), false, 10, 0}, {5, Int(10), false, 5, 0},
 		{0, Int(10), false, 0, 0}, {10, Percent(50), false, 5, 5}, {5, Percent(100), false, 5, 0}, {10, Int(5), true, 0, 0},
 	} {
-		s := Spec{Replicas: tt.replicas, Surge: Int(1), Unavailable: tt.unavailable, Recreate: tt.recreate}
+		s := Spec{Replicas: tt.replicas, Surge: Int(1), Unavailable: tt.unavailable, UsesRecreateStrategy: tt.recreate}
 		if got := s.MaxUnavailable(); got != tt.want || s.MinAvailable() != tt.least {
 			t.Errorf("%+v: %d, least %d", tt, got, s.MinAvailable())
 		}
@@ -130,7 +130,7 @@ func TestMaxUnavailableIsCapped(t *testing.T) {
 
 func ExampleFenceposts() {
 	for _, replicas := range []int{1, 2, 3, 4, 10} {
-		surge, unavailable := Fenceposts(replicas, Percent(25), Percent(25))
+		surge, unavailable := ResolveSurgeAndUnavailable(replicas, Percent(25), Percent(25))
 		fmt.Println(replicas, surge, unavailable)
 	}
 	// Output:

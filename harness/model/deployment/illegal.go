@@ -8,28 +8,28 @@ import (
 // IllegalWriteError reports a ReplicaSet size change that the modelled controller would not make in
 // any state that it could have observed. Its message describes the latest such state.
 type IllegalWriteError struct {
-	Set       string
-	From, To  int
-	Created   bool
-	View      View    // stored state just before the write
-	Allowed   []Scale // writes that the model makes in that state
-	Tried     int     // number of combinations of ReplicaSet history and Deployment spec tried
-	Truncated bool    // older history was dropped
+	ReplicaSetName           string
+	FromReplicas, ToReplicas int
+	Created                  bool
+	ViewBeforeWrite          View         // stored state just before the write
+	AllowedWrites            []ScaleWrite // writes that the model makes in that state
+	ViewsTried               int          // number of combinations of ReplicaSet history and Deployment spec tried
+	HistoryTruncated         bool         // older history was dropped
 }
 
 // Error returns a one-line description.
 func (e *IllegalWriteError) Error() string {
 	var b strings.Builder
 	if e.Created {
-		fmt.Fprintf(&b, "%s created with %d", e.Set, e.To)
+		fmt.Fprintf(&b, "%s created with %d", e.ReplicaSetName, e.ToReplicas)
 	} else {
-		fmt.Fprintf(&b, "%s %d → %d", e.Set, e.From, e.To)
+		fmt.Fprintf(&b, "%s %d → %d", e.ReplicaSetName, e.FromReplicas, e.ToReplicas)
 	}
-	fmt.Fprintf(&b, ": with %s the model allows %s", e.View, e.View.Describe(e.Allowed))
-	if e.Tried > 1 {
-		fmt.Fprintf(&b, ", and it is none of the writes in %d earlier states", e.Tried-1)
+	fmt.Fprintf(&b, ": with %s the model allows %s", e.ViewBeforeWrite, e.ViewBeforeWrite.DescribeWrites(e.AllowedWrites))
+	if e.ViewsTried > 1 {
+		fmt.Fprintf(&b, ", and it is none of the writes in %d earlier states", e.ViewsTried-1)
 	}
-	if e.Truncated {
+	if e.HistoryTruncated {
 		b.WriteString(" (older history was dropped)")
 	}
 	return b.String()
@@ -39,7 +39,7 @@ func (e *IllegalWriteError) Error() string {
 func (v View) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d wanted", v.Spec.Replicas)
-	if v.Spec.Recreate {
+	if v.Spec.UsesRecreateStrategy {
 		b.WriteString(", Recreate")
 	} else {
 		fmt.Fprintf(&b, ", %d surge, %d unavailable", v.Spec.MaxSurge(), v.Spec.MaxUnavailable())
@@ -47,28 +47,28 @@ func (v View) String() string {
 	if v.Spec.Paused {
 		b.WriteString(", paused")
 	}
-	for i, r := range v.Sets {
-		if i != v.New {
+	for i, r := range v.ReplicaSets {
+		if i != v.NewReplicaSetIndex {
 			fmt.Fprintf(&b, ", old %s %d (%d available)", r.Name, r.Replicas, r.Available)
 		}
 	}
-	if v.New != NoSet {
-		r := v.Sets[v.New]
+	if v.NewReplicaSetIndex != NoReplicaSetIndex {
+		r := v.ReplicaSets[v.NewReplicaSetIndex]
 		fmt.Fprintf(&b, ", new %s %d (%d available)", r.Name, r.Replicas, r.Available)
 	} else {
-		fmt.Fprintf(&b, ", no %s yet", v.Spec.Template)
+		fmt.Fprintf(&b, ", no %s yet", v.Spec.TemplateVersion)
 	}
 	return b.String()
 }
 
-// Describe formats writes as "v2 → 5, v1 → 3", or returns "nothing".
-func (v View) Describe(scales []Scale) string {
+// DescribeWrites formats writes as "v2 → 5, v1 → 3", or returns "nothing".
+func (v View) DescribeWrites(scales []ScaleWrite) string {
 	var parts []string
 	for _, s := range scales {
-		if s.From == s.To && s.Set != NoSet {
+		if s.FromReplicas == s.ToReplicas && s.ReplicaSetIndex != NoReplicaSetIndex {
 			continue
 		}
-		parts = append(parts, fmt.Sprintf("%s → %d", v.name(s.Set), s.To))
+		parts = append(parts, fmt.Sprintf("%s → %d", v.name(s.ReplicaSetIndex), s.ToReplicas))
 	}
 	if len(parts) == 0 {
 		return "nothing"
@@ -77,18 +77,18 @@ func (v View) Describe(scales []Scale) string {
 }
 
 func (v View) name(set int) string {
-	if set == NoSet {
-		return v.Spec.Template
+	if set == NoReplicaSetIndex {
+		return v.Spec.TemplateVersion
 	}
-	return v.Sets[set].Name
+	return v.ReplicaSets[set].Name
 }
 
 // illegal builds the error for the last event, which no reconcile explains.
 func (c *Checker) illegal(from int, created bool) *IllegalWriteError {
 	e := c.log[len(c.log)-1]
-	err := &IllegalWriteError{Set: e.Name, From: from, To: e.Replicas, Created: created, Truncated: c.cut}
-	err.Tried = (len(c.log) - min(c.low, len(c.log))) * (len(c.specs) - c.specLow)
-	err.View = NewView(c.specs[len(c.specs)-1], c.now...)
-	err.Allowed = Reconcile(err.View)
+	err := &IllegalWriteError{ReplicaSetName: e.Name, FromReplicas: from, ToReplicas: e.Replicas, Created: created, HistoryTruncated: c.cut}
+	err.ViewsTried = (len(c.log) - min(c.low, len(c.log))) * (len(c.specs) - c.specLow)
+	err.ViewBeforeWrite = NewView(c.specs[len(c.specs)-1], c.now...)
+	err.AllowedWrites = Reconcile(err.ViewBeforeWrite)
 	return err
 }

@@ -10,9 +10,10 @@ import (
 func simulateLagging(seed uint64, rollover string) (spec Spec, least, maximum int) {
 	w := &lagging{rand: rand.New(rand.NewPCG(seed, 3))}
 	n := w.between(1, 10)
-	spec = Spec{Replicas: n, Surge: Percent(25), Unavailable: Percent(25), Template: "v2"}
+	spec = Spec{Replicas: n, Surge: Percent(25), Unavailable: Percent(25), TemplateVersion: "v2"}
 	w.setSpec(spec)
-	w.store(ReplicaSet{Name: "v1", Created: 1, Replicas: n, Pods: n, Available: n, Desired: n, Max: spec.MaxTotal()})
+	w.store(ReplicaSet{Name: "v1", CreationTime: 1, Replicas: n, StatusReplicas: n, Available: n,
+		DesiredReplicasAnnotation: n, MaxReplicasAnnotation: spec.MaxTotalReplicas()})
 	w.cached = 1
 	least = n
 	for i := range 400 {
@@ -25,7 +26,7 @@ func simulateLagging(seed uint64, rollover string) (spec Spec, least, maximum in
 			w.startReconcile()
 		}
 		if i == 100 && rollover != "" {
-			spec.Template = rollover
+			spec.TemplateVersion = rollover
 			w.setSpec(spec)
 		}
 		available, total := 0, 0
@@ -41,12 +42,12 @@ func simulateLagging(seed uint64, rollover string) (spec Spec, least, maximum in
 func (w *lagging) grow() {
 	r := w.sets[w.between(0, len(w.sets)-1)]
 	switch {
-	case r.Pods > r.Replicas:
-		r.Pods--
-		r.Available = min(r.Available, r.Pods)
-	case r.Pods < r.Replicas:
-		r.Pods++
-	case r.Available < r.Pods:
+	case r.StatusReplicas > r.Replicas:
+		r.StatusReplicas--
+		r.Available = min(r.Available, r.StatusReplicas)
+	case r.StatusReplicas < r.Replicas:
+		r.StatusReplicas++
+	case r.Available < r.StatusReplicas:
 		r.Available++
 	default:
 		return
@@ -58,8 +59,8 @@ func (w *lagging) grow() {
 // newest version of its own ReplicaSet, and a stale view of the other only makes it conservative.
 func TestOneUpdateKeepsTheFencepostsWhateverTheLag(t *testing.T) {
 	for seed := range uint64(3000) {
-		if s, least, maximum := simulateLagging(seed, ""); least < s.MinAvailable() || maximum > s.MaxTotal() {
-			t.Fatalf("seed %d: %d and %d, fenceposts %d and %d", seed, least, maximum, s.MinAvailable(), s.MaxTotal())
+		if s, least, maximum := simulateLagging(seed, ""); least < s.MinAvailable() || maximum > s.MaxTotalReplicas() {
+			t.Fatalf("seed %d: %d and %d, fenceposts %d and %d", seed, least, maximum, s.MinAvailable(), s.MaxTotalReplicas())
 		}
 	}
 }
@@ -70,7 +71,7 @@ func TestARolloverCanExceedTheFencepostsWithLag(t *testing.T) {
 	above, below := 0, 0
 	for seed := range uint64(6000) {
 		s, least, maximum := simulateLagging(seed, []string{"v1", "v3"}[seed%2])
-		if maximum > s.MaxTotal() {
+		if maximum > s.MaxTotalReplicas() {
 			above++
 		}
 		if least < s.MinAvailable() {
@@ -87,9 +88,9 @@ func TestARolloverCanExceedTheFencepostsWithLag(t *testing.T) {
 func TestEveryRolloverStaysBetweenTheFencepostsWithoutLag(t *testing.T) {
 	for replicas := range 7 {
 		for _, f := range [][2]IntOrPercent{{Percent(25), Percent(25)}, {Int(1), Int(1)}, {Int(2), Int(0)}, {Int(0), Int(2)}} {
-			s := Spec{Replicas: replicas, Surge: f[0], Unavailable: f[1], Template: "v3"}
+			s := Spec{Replicas: replicas, Surge: f[0], Unavailable: f[1], TemplateVersion: "v3"}
 			for first := range replicas + 1 {
-				for second := range s.MaxTotal() - first + 1 {
+				for second := range s.MaxTotalReplicas() - first + 1 {
 					exploreRollover(t, s, first, second)
 				}
 			}
@@ -103,10 +104,11 @@ func exploreRollover(t *testing.T, s Spec, first, second int) {
 		if first+available < s.MinAvailable() {
 			continue
 		}
-		e := Explore(s, Chaos{},
-			ReplicaSet{Name: "v1", Created: 1, Replicas: first, Pods: first, Available: first},
-			ReplicaSet{Name: "v2", Created: 2, Replicas: second, Pods: second, Available: available})
-		if !e.Enumerated || e.MinAvailable < s.MinAvailable() || e.MaxTotal > s.MaxTotal() || len(e.Ends) != 1 {
+		e := ExploreAllRollouts(s, PodFailureLimits{},
+			ReplicaSet{Name: "v1", CreationTime: 1, Replicas: first, StatusReplicas: first, Available: first},
+			ReplicaSet{Name: "v2", CreationTime: 2, Replicas: second, StatusReplicas: second, Available: available})
+		if !e.AllStatesExplored || e.MinAvailable < s.MinAvailable() || e.MaxTotalReplicas > s.MaxTotalReplicas() ||
+			len(e.FinalStates) != 1 {
 			t.Fatalf("%d of v1, %d of %d of v2: %+v", first, available, second, e)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// NoLimit allows all pods of a version to become available.
-const NoLimit = -1
+// NoAvailabilityLimit allows all pods of a version to become available.
+const NoAvailabilityLimit = -1
 
 // Machine simulates one Deployment, its controller and the ReplicaSet controller, without cache
 // lag. After each reconcile, pods are created or deleted at once and then become available one by
@@ -30,8 +30,8 @@ func NewMachine(spec Spec) *Machine {
 // Spec returns the Deployment's spec.
 func (m *Machine) Spec() Spec { return m.spec }
 
-// View returns the Deployment spec and ReplicaSets that the controller currently sees.
-func (m *Machine) View() View { return NewView(m.spec, m.sets...) }
+// ControllerView returns the Deployment spec and ReplicaSets that the controller currently sees.
+func (m *Machine) ControllerView() View { return NewView(m.spec, m.sets...) }
 
 // ReplicaSet returns the ReplicaSet of a version and whether it exists.
 func (m *Machine) ReplicaSet(version string) (ReplicaSet, bool) {
@@ -51,13 +51,13 @@ func (m *Machine) Trace() Trace {
 
 // ResetTrace starts a new trace at the present state.
 func (m *Machine) ResetTrace() {
-	m.trace = Trace{Spec: m.spec, Start: m.row("start", nil)}
+	m.trace = Trace{Spec: m.spec, InitialRow: m.row("start", nil)}
 }
 
 // LimitAvailable caps a version's available pods at n from now on. NoAvailabilityLimit removes the
 // cap.
 func (m *Machine) LimitAvailable(version string, n int) {
-	if m.limits[version] = n; n == NoLimit {
+	if m.limits[version] = n; n == NoAvailabilityLimit {
 		delete(m.limits, version)
 		return
 	}
@@ -69,7 +69,7 @@ func (m *Machine) LimitAvailable(version string, n int) {
 
 // Deploy sets the Deployment's pod template to the given version.
 func (m *Machine) Deploy(version string) {
-	m.change("deploy "+version, func(s *Spec) { s.Template = version })
+	m.change("deploy "+version, func(s *Spec) { s.TemplateVersion = version })
 }
 
 // Scale changes spec.replicas.
@@ -81,8 +81,8 @@ func (m *Machine) Scale(replicas int) {
 func (m *Machine) Pause()  { m.change("pause", func(s *Spec) { s.Paused = true }) }
 func (m *Machine) Resume() { m.change("resume", func(s *Spec) { s.Paused = false }) }
 
-// SetFenceposts edits maxSurge and maxUnavailable.
-func (m *Machine) SetFenceposts(surge, unavailable IntOrPercent) {
+// SetSurgeAndUnavailable edits maxSurge and maxUnavailable.
+func (m *Machine) SetSurgeAndUnavailable(surge, unavailable IntOrPercent) {
 	m.change(fmt.Sprintf("surge %s unavailable %s", surge, unavailable),
 		func(s *Spec) { s.Surge, s.Unavailable = surge, unavailable })
 }
@@ -92,13 +92,13 @@ func (m *Machine) change(event string, edit func(*Spec)) {
 	m.record(event, nil)
 }
 
-// KeepTerminating keeps deleted pods in the terminating state until FinishTermination.
-func (m *Machine) KeepTerminating() { m.slow = true }
+// HoldPodsInTerminating keeps deleted pods in the terminating state until FinishTermination.
+func (m *Machine) HoldPodsInTerminating() { m.slow = true }
 
 // FinishTermination removes all terminating pods.
 func (m *Machine) FinishTermination() {
 	for i := range m.sets {
-		m.sets[i].Running = m.sets[i].Pods
+		m.sets[i].ExistingPods = m.sets[i].StatusReplicas
 	}
 	m.record("terminated", nil)
 }
@@ -106,8 +106,8 @@ func (m *Machine) FinishTermination() {
 // Reconcile runs the Deployment controller once, then the ReplicaSet controller. It reports whether
 // anything was written.
 func (m *Machine) Reconcile() bool {
-	v := m.View()
-	m.sets = v.Sets
+	v := m.ControllerView()
+	m.sets = v.ReplicaSets
 	scales := Reconcile(v)
 	if len(scales) == 0 {
 		return false
@@ -120,15 +120,15 @@ func (m *Machine) Reconcile() bool {
 	return true
 }
 
-func (m *Machine) write(v View, s Scale) {
-	name := v.name(s.Set)
+func (m *Machine) write(v View, s ScaleWrite) {
+	name := v.name(s.ReplicaSetIndex)
 	r := find(m.sets, name)
 	if r == nil {
 		m.clock++
-		m.sets = apply(m.sets, Event{ReplicaSet: ReplicaSet{Name: name, Created: m.clock}})
+		m.sets = apply(m.sets, ReplicaSetEvent{ReplicaSet: ReplicaSet{Name: name, CreationTime: m.clock}})
 		r = find(m.sets, name)
 	}
-	r.Replicas, r.Desired, r.Max = s.To, m.spec.Replicas, m.spec.MaxTotal()
+	r.Replicas, r.DesiredReplicasAnnotation, r.MaxReplicasAnnotation = s.ToReplicas, m.spec.Replicas, m.spec.MaxTotalReplicas()
 }
 
 // syncPods models the ReplicaSet controller. It creates missing pods and deletes surplus pods,
@@ -137,19 +137,19 @@ func (m *Machine) write(v View, s Scale) {
 func (m *Machine) syncPods() {
 	for i := range m.sets {
 		r := &m.sets[i]
-		r.Running += max(0, r.Replicas-r.Pods)
-		r.Pods = r.Replicas
-		r.Available = min(r.Available, r.Pods)
+		r.ExistingPods += max(0, r.Replicas-r.StatusReplicas)
+		r.StatusReplicas = r.Replicas
+		r.Available = min(r.Available, r.StatusReplicas)
 		if !m.slow {
-			r.Running = r.Pods
+			r.ExistingPods = r.StatusReplicas
 		}
 	}
 }
 
-// Ready makes one more pod available and reports whether it could. It prefers the desired version,
+// MakeOnePodAvailable makes one more pod available and reports whether it could. It prefers the desired version,
 // then the oldest.
-func (m *Machine) Ready() bool {
-	if r := find(m.sets, m.spec.Template); r != nil && m.readyOne(r) {
+func (m *Machine) MakeOnePodAvailable() bool {
+	if r := find(m.sets, m.spec.TemplateVersion); r != nil && m.readyOne(r) {
 		return true
 	}
 	for i := range m.sets {
@@ -162,7 +162,7 @@ func (m *Machine) Ready() bool {
 
 func (m *Machine) readyOne(r *ReplicaSet) bool {
 	limit, limited := m.limits[r.Name]
-	if r.Available >= r.Pods || limited && r.Available >= limit {
+	if r.Available >= r.StatusReplicas || limited && r.Available >= limit {
 		return false
 	}
 	r.Available++
@@ -170,21 +170,22 @@ func (m *Machine) readyOne(r *ReplicaSet) bool {
 	return true
 }
 
-// Settle runs the controllers until nothing changes, for at most max steps, and returns the number
+// RunUntilStable runs the controllers until nothing changes, for at most max steps, and returns the number
 // of steps. A result of max means that the Deployment may still be changing.
-func (m *Machine) Settle(max int) int {
+func (m *Machine) RunUntilStable(max int) int {
 	for n := range max {
-		if !m.Reconcile() && !m.Ready() {
+		if !m.Reconcile() && !m.MakeOnePodAvailable() {
 			return n
 		}
 	}
 	return max
 }
 
-func describe(v View, scales []Scale) []Write {
+func describe(v View, scales []ScaleWrite) []Write {
 	var out []Write
 	for _, s := range scales {
-		out = append(out, Write{Version: v.name(s.Set), From: s.From, To: s.To, Why: s.Why})
+		out = append(out, Write{Version: v.name(s.ReplicaSetIndex), FromReplicas: s.FromReplicas,
+			ToReplicas: s.ToReplicas, DecidingRule: s.DecidingRule})
 	}
 	return out
 }
@@ -196,9 +197,9 @@ func (m *Machine) record(event string, writes []Write) {
 func (m *Machine) row(event string, writes []Write) Row {
 	row := Row{Event: event, Writes: writes}
 	for _, r := range m.sets {
-		row.Versions = append(row.Versions, VersionRow{Name: r.Name, Replicas: r.Replicas, Pods: r.Pods, Available: r.Available})
-		row.Total += r.Replicas
-		row.Available += r.Available
+		row.Versions = append(row.Versions, VersionRow{Name: r.Name, Replicas: r.Replicas, Pods: r.StatusReplicas, Available: r.Available})
+		row.TotalReplicas += r.Replicas
+		row.AvailablePods += r.Available
 	}
 	return row
 }

@@ -58,7 +58,7 @@ func agreesWith(t *testing.T, oracle string) {
 	for i, v := range views {
 		scales := Reconcile(v)
 		for _, s := range scales {
-			rules[s.Why]++
+			rules[s.DecidingRule]++
 		}
 		if got := oracleOutput(v, scales); got != lines[i] {
 			t.Errorf("view %+v:\nmodel      %s\ncontroller %s", v, got, lines[i])
@@ -67,8 +67,9 @@ func agreesWith(t *testing.T, oracle string) {
 			}
 		}
 	}
-	for _, rule := range []Rule{RuleCreate, RuleNew, RuleUnhealthy, RuleOld, RuleProportional, RuleOnly,
-		RuleSaturated, RuleRecreateDown, RuleRecreateUp} {
+	for _, rule := range []Rule{RuleCreateReplicaSet, RuleScaleNewReplicaSet, RuleCleanupUnhealthyPods,
+		RuleScaleDownOldReplicaSets, RuleProportionalScaling, RuleScaleOnlyActiveSet,
+		RuleNewReplicaSetSaturated, RuleRecreateScaleDownOld, RuleRecreateScaleUpNew} {
 		if rules[rule] < 50 {
 			t.Errorf("%s was compared in %d writes only", rule, rules[rule])
 		}
@@ -126,15 +127,15 @@ func buildOracle(t *testing.T, release string) string {
 func oracleInput(v View) any {
 	return map[string]any{
 		"Replicas": v.Spec.Replicas, "Surge": v.Spec.Surge.String(), "Unavailable": v.Spec.Unavailable.String(),
-		"Recreate": v.Spec.Recreate, "Paused": v.Spec.Paused, "Template": v.Spec.Template, "Status": v.StatusReplicas,
-		"Sets": v.Sets,
+		"Recreate": v.Spec.UsesRecreateStrategy, "Paused": v.Spec.Paused, "Template": v.Spec.TemplateVersion, "Status": v.StatusReplicas,
+		"Sets": v.ReplicaSets,
 	}
 }
 
-func oracleOutput(v View, scales []Scale) string {
+func oracleOutput(v View, scales []ScaleWrite) string {
 	var out []string
 	for _, s := range scales {
-		out = append(out, fmt.Sprintf("%s=%d:%d:%d", v.name(s.Set), s.To, v.Spec.Replicas, v.Spec.MaxTotal()))
+		out = append(out, fmt.Sprintf("%s=%d:%d:%d", v.name(s.ReplicaSetIndex), s.ToReplicas, v.Spec.Replicas, v.Spec.MaxTotalReplicas()))
 	}
 	return strings.Join(out, " ")
 }
@@ -147,7 +148,7 @@ func randomViews() []View {
 	for len(out) < oracleViews {
 		s := Spec{
 			Replicas: r.IntN(13), Surge: Percent(r.IntN(151)), Unavailable: Percent(r.IntN(101)),
-			Recreate: r.IntN(5) == 0, Paused: r.IntN(8) == 0,
+			UsesRecreateStrategy: r.IntN(5) == 0, Paused: r.IntN(8) == 0,
 		}
 		if r.IntN(2) == 0 {
 			s.Surge = Int(r.IntN(5))
@@ -159,34 +160,35 @@ func randomViews() []View {
 		for i := range r.IntN(5) {
 			sets = append(sets, randomSet(r, s, i))
 		}
-		s.Template = string(rune('a' + r.IntN(5)))
+		s.TemplateVersion = string(rune('a' + r.IntN(5)))
 		out = append(out, NewView(s, sets...))
 	}
 	return out
 }
 
 func randomSet(r *rand.Rand, s Spec, i int) ReplicaSet {
-	rs := ReplicaSet{Name: string(rune('a' + i)), Created: int64(r.IntN(4)), Desired: s.Replicas, Max: s.MaxTotal()}
+	rs := ReplicaSet{Name: string(rune('a' + i)), CreationTime: int64(r.IntN(4)), DesiredReplicasAnnotation: s.Replicas,
+		MaxReplicasAnnotation: s.MaxTotalReplicas()}
 	if r.IntN(4) > 0 {
 		rs.Replicas = r.IntN(s.Replicas + 2)
 	}
 	if r.IntN(6) == 0 {
 		rs.Replicas = s.Replicas
 	}
-	rs.Pods, rs.Available = rs.Replicas, rs.Replicas
+	rs.StatusReplicas, rs.Available = rs.Replicas, rs.Replicas
 	switch r.IntN(3) {
 	case 0:
 		rs.Available = r.IntN(rs.Replicas + 1)
 	case 1:
-		rs.Pods = rs.Replicas + r.IntN(3)
-		rs.Available = r.IntN(rs.Pods + 1)
+		rs.StatusReplicas = rs.Replicas + r.IntN(3)
+		rs.Available = r.IntN(rs.StatusReplicas + 1)
 	}
-	if s.Recreate && rs.Replicas == 0 && r.IntN(4) == 0 {
-		rs.Running = r.IntN(3)
+	if s.UsesRecreateStrategy && rs.Replicas == 0 && r.IntN(4) == 0 {
+		rs.ExistingPods = r.IntN(3)
 	}
 	if r.IntN(6) == 0 {
-		rs.Desired = r.IntN(14) - 1
-		rs.Max = r.IntN(20) - 1
+		rs.DesiredReplicasAnnotation = r.IntN(14) - 1
+		rs.MaxReplicasAnnotation = r.IntN(20) - 1
 	}
 	return rs
 }

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Bounds holds the shortest and longest delay between a cause and its effect. NotAfter excludes
+// DelayBounds holds the shortest and longest delay between a cause and its effect. NotAfter excludes
 // processing latency.
-type Bounds struct{ NotBefore, By time.Duration }
+type DelayBounds struct{ NotBefore, NotAfter time.Duration }
 
 // timestampResolution is the precision to which the API truncates timestamps.
 const timestampResolution = time.Second
 
-// DeadlineBounds returns how long after the last progress the Progressing condition becomes False
+// ProgressDeadlineBounds returns how long after the last progress the Progressing condition becomes False
 // with the reason ProgressDeadlineExceeded.
 //
 // That happens once lastUpdateTime + deadline has passed. lastUpdateTime is truncated, so it can
@@ -22,28 +22,28 @@ const timestampResolution = time.Second
 // No deadline applies if it is unset or the largest int32, while the Deployment is paused, or after
 // the rollout completes. Resuming and creating the new ReplicaSet count as progress.
 // util/deployment_util.go:906, sync.go:82 (v1.37.2)
-func DeadlineBounds(deadlineSeconds int) (bounds Bounds, ok bool) {
+func ProgressDeadlineBounds(deadlineSeconds int) (bounds DelayBounds, ok bool) {
 	if deadlineSeconds < 0 || deadlineSeconds >= math.MaxInt32 {
-		return Bounds{}, false
+		return DelayBounds{}, false
 	}
 	d := time.Duration(deadlineSeconds) * time.Second
-	return Bounds{NotBefore: max(0, d-timestampResolution), By: d + time.Second}, true
+	return DelayBounds{NotBefore: max(0, d-timestampResolution), NotAfter: d + time.Second}, true
 }
 
-// AvailableBounds returns how long after becoming ready a pod counts as available.
+// AvailabilityDelayBounds returns how long after becoming ready a pod counts as available.
 //
 // The Ready condition's timestamp is truncated, so a sync triggered by another event can count the
 // pod up to a second early. The ReplicaSet controller requeues itself minReadySeconds after it saw
 // the pod ready, or a second later in older releases. pkg/api/v1/pod/util.go:283,
 // pkg/controller/replicaset/replica_set.go:560 (v1.37.2)
-func (r Rules) AvailableBounds(minReadySeconds int) Bounds {
+func (r Rules) AvailabilityDelayBounds(minReadySeconds int) DelayBounds {
 	if minReadySeconds <= 0 {
-		return Bounds{}
+		return DelayBounds{}
 	}
 	d := time.Duration(minReadySeconds) * time.Second
-	b := Bounds{NotBefore: d - timestampResolution, By: d}
-	if !r.RequeuesAtMinReady {
-		b.By += time.Second
+	b := DelayBounds{NotBefore: d - timestampResolution, NotAfter: d}
+	if !r.RequeuesAtMinReadySeconds {
+		b.NotAfter += time.Second
 	}
 	return b
 }

@@ -15,7 +15,7 @@ func genSpec(t *rapid.T, maximum int) Spec {
 	s := Spec{
 		Replicas: rapid.IntRange(0, maximum).Draw(t, "replicas"),
 		Surge:    genFence(150).Draw(t, "surge"), Unavailable: genFence(100).Draw(t, "unavailable"),
-		Template: "v2",
+		TemplateVersion: "v2",
 	}
 	if s.Validate() != nil {
 		s.Surge = Int(1)
@@ -25,16 +25,17 @@ func genSpec(t *rapid.T, maximum int) Spec {
 
 func genView(t *rapid.T) View {
 	s := genSpec(t, 20)
-	s.Recreate, s.Paused = rapid.Bool().Draw(t, "recreate"), rapid.Bool().Draw(t, "paused")
+	s.UsesRecreateStrategy, s.Paused = rapid.Bool().Draw(t, "recreate"), rapid.Bool().Draw(t, "paused")
 	var sets []ReplicaSet
 	for i := range rapid.IntRange(0, 5).Draw(t, "sets") {
 		n := func(what string) int { return rapid.IntRange(0, 25).Draw(t, what) }
 		sets = append(sets, ReplicaSet{
-			Name: string(rune('a' + i)), Created: int64(rapid.IntRange(0, 3).Draw(t, "created")),
-			Replicas: n("replicas"), Pods: n("pods"), Available: n("available"), Desired: n("desired") - 1, Max: n("max") - 1,
+			Name: string(rune('a' + i)), CreationTime: int64(rapid.IntRange(0, 3).Draw(t, "created")),
+			Replicas: n("replicas"), StatusReplicas: n("pods"), Available: n("available"),
+			DesiredReplicasAnnotation: n("desired") - 1, MaxReplicasAnnotation: n("max") - 1,
 		})
 	}
-	s.Template = string(rune('a' + rapid.IntRange(0, 6).Draw(t, "template")))
+	s.TemplateVersion = string(rune('a' + rapid.IntRange(0, 6).Draw(t, "template")))
 	return NewView(s, sets...)
 }
 
@@ -43,20 +44,21 @@ func TestAnyViewGivesSaneWrites(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := genView(t)
 		total := 0
-		sizes := map[int]int{NoSet: 0}
-		for i, r := range v.Sets {
+		sizes := map[int]int{NoReplicaSetIndex: 0}
+		for i, r := range v.ReplicaSets {
 			sizes[i] = r.Replicas
 			total += r.Replicas
 		}
 		for _, w := range Reconcile(v) {
-			if w.To < 0 || w.From != sizes[w.Set] || w.Why == "" {
+			if w.ToReplicas < 0 || w.FromReplicas != sizes[w.ReplicaSetIndex] || w.DecidingRule == "" {
 				t.Fatalf("write %+v in %s", w, v)
 			}
-			if w.To > w.From && (w.Why == RuleNew || w.Why == RuleCreate) && total-w.From+w.To > v.Spec.MaxTotal() {
+			if w.ToReplicas > w.FromReplicas && (w.DecidingRule == RuleScaleNewReplicaSet || w.DecidingRule == RuleCreateReplicaSet) &&
+				total-w.FromReplicas+w.ToReplicas > v.Spec.MaxTotalReplicas() {
 				t.Fatalf("above the fencepost: %+v in %s", w, v)
 			}
-			total += w.To - w.From
-			sizes[w.Set] = w.To
+			total += w.ToReplicas - w.FromReplicas
+			sizes[w.ReplicaSetIndex] = w.ToReplicas
 		}
 	})
 }
@@ -66,11 +68,11 @@ func TestRolloutStaysBetweenTheFencepostsAndCompletes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 40)
 		trace, err := Simulate(s, DeployVersion("v2"))
-		if err != nil || !trace.Complete() {
+		if err != nil || !trace.IsRolloutComplete() {
 			t.Fatalf("%v\n%s", err, trace)
 		}
-		if trace.MaxTotal() > s.MaxTotal() || trace.MinAvailable() < s.MinAvailable() {
-			t.Fatalf("outside %d to %d:\n%s", s.MinAvailable(), s.MaxTotal(), trace)
+		if trace.MaxTotalReplicas() > s.MaxTotalReplicas() || trace.MinAvailable() < s.MinAvailable() {
+			t.Fatalf("outside %d to %d:\n%s", s.MinAvailable(), s.MaxTotalReplicas(), trace)
 		}
 	})
 }
@@ -79,7 +81,7 @@ func TestRolloutStaysBetweenTheFencepostsAndCompletes(t *testing.T) {
 func TestAnyMovesSettle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 20)
-		s.Recreate = rapid.Bool().Draw(t, "recreate")
+		s.UsesRecreateStrategy = rapid.Bool().Draw(t, "recreate")
 		m := NewMachine(s)
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
 			version := rapid.SampledFrom([]string{"v1", "v2", "v3"}).Draw(t, "version")
@@ -95,15 +97,15 @@ func TestAnyMovesSettle(t *testing.T) {
 			case "limit":
 				m.LimitAvailable(version, rapid.IntRange(0, 5).Draw(t, "limit"))
 			case "passes":
-				m.Settle(rapid.IntRange(1, 30).Draw(t, "steps"))
+				m.RunUntilStable(rapid.IntRange(1, 30).Draw(t, "steps"))
 			}
 		}
 		m.Resume()
 		m.Deploy("v1")
 		for _, v := range []string{"v1", "v2", "v3"} {
-			m.LimitAvailable(v, NoLimit)
+			m.LimitAvailable(v, NoAvailabilityLimit)
 		}
-		if limit := settleLimit(m.Spec()); m.Settle(limit) == limit || !m.Trace().Complete() {
+		if limit := settleLimit(m.Spec()); m.RunUntilStable(limit) == limit || !m.Trace().IsRolloutComplete() {
 			t.Fatalf("not complete:\n%s", m.Trace())
 		}
 	})
@@ -113,13 +115,13 @@ func TestAnyMovesSettle(t *testing.T) {
 func TestEveryRolloutStaysBetweenTheFenceposts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 10)
-		e := Explore(s, Chaos{})
-		if !e.Enumerated || e.MinAvailable < s.MinAvailable() || e.MaxTotal > s.MaxTotal() {
-			t.Fatalf("%+v outside %d to %d", e, s.MinAvailable(), s.MaxTotal())
+		e := ExploreAllRollouts(s, PodFailureLimits{})
+		if !e.AllStatesExplored || e.MinAvailable < s.MinAvailable() || e.MaxTotalReplicas > s.MaxTotalReplicas() {
+			t.Fatalf("%+v outside %d to %d", e, s.MinAvailable(), s.MaxTotalReplicas())
 		}
-		if len(e.Ends) != 1 || !slices.Equal(e.Ends[0].Replicas, []int{0, s.Replicas}) ||
-			!slices.Equal(e.Ends[0].Available, []int{0, s.Replicas}) {
-			t.Fatalf("ends %+v", e.Ends)
+		if len(e.FinalStates) != 1 || !slices.Equal(e.FinalStates[0].Replicas, []int{0, s.Replicas}) ||
+			!slices.Equal(e.FinalStates[0].Available, []int{0, s.Replicas}) {
+			t.Fatalf("ends %+v", e.FinalStates)
 		}
 	})
 }
@@ -129,31 +131,31 @@ func TestSimulateMatchesExplore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := genSpec(t, 12)
 		ready := rapid.IntRange(-1, 12).Draw(t, "ready")
-		chaos := Chaos{Ready: ready}
+		chaos := PodFailureLimits{MaxAvailableNewPods: ready}
 		if ready == 0 {
-			chaos.Ready = NoneReady
+			chaos.MaxAvailableNewPods = NoneReady
 		} else if ready < 0 {
-			chaos.Ready = 0
+			chaos.MaxAvailableNewPods = 0
 		}
-		e := Explore(s, chaos)
-		trace, err := Simulate(s, DeployLimited("v2", ready))
+		e := ExploreAllRollouts(s, chaos)
+		trace, err := Simulate(s, DeployWithReadyLimit("v2", ready))
 		if err != nil {
 			t.Fatal(err)
 		}
-		for version, sizes := range e.Orders {
-			if got := trace.Sizes(version); !slices.Equal(got, sizes) {
+		for version, sizes := range e.SizeSequenceByVersion {
+			if got := trace.SizeSequence(version); !slices.Equal(got, sizes) {
 				t.Fatalf("%s played %v, unique order %v", version, got, sizes)
 			}
 		}
-		final := trace.Final()
+		final := trace.FinalRow()
 		end := FinalState{
 			Replicas:  []int{final.Version("v1").Replicas, final.Version("v2").Replicas},
 			Available: []int{final.Version("v1").Available, final.Version("v2").Available},
 		}
-		if !slices.ContainsFunc(e.Ends, func(o FinalState) bool {
+		if !slices.ContainsFunc(e.FinalStates, func(o FinalState) bool {
 			return slices.Equal(o.Replicas, end.Replicas) && slices.Equal(o.Available, end.Available)
 		}) {
-			t.Fatalf("ends at %+v, explored %+v", end, e.Ends)
+			t.Fatalf("ends at %+v, explored %+v", end, e.FinalStates)
 		}
 	})
 }
@@ -161,12 +163,12 @@ func TestSimulateMatchesExplore(t *testing.T) {
 func TestEveryRuleHasABasis(t *testing.T) {
 	for rule := range ruleSources {
 		for _, g := range Groups() {
-			if b := g.Basis(rule); b.Line == 0 || b.Source == "" || b.Tag == "" || b.Note == "" {
+			if b := g.Basis(rule); b.Line == 0 || b.FilePath == "" || b.ReleaseTag == "" || b.Note == "" {
 				t.Errorf("%s has no basis in %s: %+v", rule, g, b)
 			}
 		}
 	}
-	if got := Group137.Basis(RuleNew).String(); got != "pkg/controller/deployment/rolling.go:68 (v1.37.2)" {
+	if got := Group137.Basis(RuleScaleNewReplicaSet).String(); got != "pkg/controller/deployment/rolling.go:68 (v1.37.2)" {
 		t.Error(got)
 	}
 	if got := Group134.Basis("no such rule").String(); got != "" {

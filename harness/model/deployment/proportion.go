@@ -3,9 +3,9 @@ package deployment
 // scalingEvent reports whether spec.replicas changed since an active ReplicaSet was last scaled.
 // sync.go:538 (v1.37.2), :540 (v1.34.2)
 func (v *View) scalingEvent() bool {
-	for i := range v.Sets {
-		r := &v.Sets[i]
-		if r.Replicas > 0 && r.Desired != NoAnnotation && r.Desired != v.Spec.Replicas {
+	for i := range v.ReplicaSets {
+		r := &v.ReplicaSets[i]
+		if r.Replicas > 0 && r.DesiredReplicasAnnotation != NoAnnotation && r.DesiredReplicasAnnotation != v.Spec.Replicas {
 			return true
 		}
 	}
@@ -15,9 +15,9 @@ func (v *View) scalingEvent() bool {
 // scale reconciles a Deployment that is paused or whose spec.replicas changed. It creates no
 // ReplicaSet. sync.go:307 (v1.37.2)
 func (p *reconciler) scale() {
-	active, only := 0, NoSet
-	for i := range p.Sets {
-		if p.Sets[i].Replicas > 0 {
+	active, only := 0, NoReplicaSetIndex
+	for i := range p.ReplicaSets {
+		if p.ReplicaSets[i].Replicas > 0 {
 			active, only = active+1, i
 		}
 	}
@@ -26,12 +26,12 @@ func (p *reconciler) scale() {
 		p.scaleOnly(only)
 	case p.saturated():
 		// Upstream's FindActiveOrLatest leaves the old ReplicaSets sorted newest first.
-		for i := len(p.Sets) - 1; i >= 0; i-- {
-			if i != p.New && p.Sets[i].Replicas > 0 {
-				p.write(i, 0, RuleSaturated)
+		for i := len(p.ReplicaSets) - 1; i >= 0; i-- {
+			if i != p.NewReplicaSetIndex && p.ReplicaSets[i].Replicas > 0 {
+				p.write(i, 0, RuleNewReplicaSetSaturated)
 			}
 		}
-	case !p.Spec.Recreate:
+	case !p.Spec.UsesRecreateStrategy:
 		p.proportional()
 	}
 }
@@ -39,24 +39,24 @@ func (p *reconciler) scale() {
 // scaleOnly scales the only active ReplicaSet to spec.replicas. If none is active, it scales the
 // new ReplicaSet, or else the youngest. util/deployment_util.go:356 (v1.37.2), :357 (v1.34.2)
 func (p *reconciler) scaleOnly(only int) {
-	if only == NoSet {
-		if only = p.New; only == NoSet {
-			only = len(p.Sets) - 1
+	if only == NoReplicaSetIndex {
+		if only = p.NewReplicaSetIndex; only == NoReplicaSetIndex {
+			only = len(p.ReplicaSets) - 1
 		}
 	}
 	if only >= 0 {
-		p.write(only, p.Spec.Replicas, RuleOnly)
+		p.write(only, p.Spec.Replicas, RuleScaleOnlyActiveSet)
 	}
 }
 
 // saturated reports whether the new ReplicaSet is fully scaled and available.
 // util/deployment_util.go:848 (v1.37.2), :851 (v1.34.2)
 func (v *View) saturated() bool {
-	if v.New == NoSet {
+	if v.NewReplicaSetIndex == NoReplicaSetIndex {
 		return false
 	}
-	r, n := &v.Sets[v.New], v.Spec.Replicas
-	return r.Replicas == n && r.Desired == n && r.Available == n
+	r, n := &v.ReplicaSets[v.NewReplicaSetIndex], v.Spec.Replicas
+	return r.Replicas == n && r.DesiredReplicasAnnotation == n && r.Available == n
 }
 
 // proportional distributes a size change over the active ReplicaSets, largest first. The largest
@@ -65,7 +65,7 @@ func (v *View) saturated() bool {
 func (p *reconciler) proportional() {
 	allowed, total := 0, p.total()
 	if p.Spec.Replicas > 0 {
-		allowed = p.Spec.MaxTotal()
+		allowed = p.Spec.MaxTotalReplicas()
 	}
 	add := allowed - total
 	from := len(p.out)
@@ -73,12 +73,12 @@ func (p *reconciler) proportional() {
 	shares := p.out[from:]
 	added := 0
 	for i := range shares {
-		n := p.proportion(shares[i].Set, add, added)
-		shares[i].To += n
+		n := p.proportion(shares[i].ReplicaSetIndex, add, added)
+		shares[i].ToReplicas += n
 		added += n
 	}
 	if add != 0 {
-		shares[0].To = max(0, shares[0].To+add-added)
+		shares[0].ToReplicas = max(0, shares[0].ToReplicas+add-added)
 	}
 	p.dropUnchanged(from)
 }
@@ -87,15 +87,15 @@ func (p *reconciler) proportional() {
 // up and to the older one when scaling down.
 func (p *reconciler) appendActive(add int) {
 	from := len(p.out)
-	for i := len(p.Sets) - 1; i >= 0; i-- {
-		if n := p.Sets[i].Replicas; n > 0 && (add != 0 || i != p.New) {
-			p.out = append(p.out, Scale{i, n, n, RuleProportional})
+	for i := len(p.ReplicaSets) - 1; i >= 0; i-- {
+		if n := p.ReplicaSets[i].Replicas; n > 0 && (add != 0 || i != p.NewReplicaSetIndex) {
+			p.out = append(p.out, ScaleWrite{i, n, n, RuleProportionalScaling})
 		}
 	}
 	if add == 0 { // unsorted: old ones youngest first, then the new one
-		if p.New != NoSet && p.Sets[p.New].Replicas > 0 {
-			n := p.Sets[p.New].Replicas
-			p.out = append(p.out, Scale{p.New, n, n, RuleProportional})
+		if p.NewReplicaSetIndex != NoReplicaSetIndex && p.ReplicaSets[p.NewReplicaSetIndex].Replicas > 0 {
+			n := p.ReplicaSets[p.NewReplicaSetIndex].Replicas
+			p.out = append(p.out, ScaleWrite{p.NewReplicaSetIndex, n, n, RuleProportionalScaling})
 		}
 		return
 	}
@@ -109,14 +109,14 @@ func (p *reconciler) appendActive(add int) {
 
 // before reports whether a is scaled before b. ReplicaSets are ordered by size, then by age.
 // pkg/controller/controller_utils.go:1245, :1258 (v1.37.2)
-func before(a, b Scale, add int) bool {
-	if a.From != b.From {
-		return a.From > b.From
+func before(a, b ScaleWrite, add int) bool {
+	if a.FromReplicas != b.FromReplicas {
+		return a.FromReplicas > b.FromReplicas
 	}
 	if add > 0 {
-		return a.Set > b.Set
+		return a.ReplicaSetIndex > b.ReplicaSetIndex
 	}
-	return a.Set < b.Set
+	return a.ReplicaSetIndex < b.ReplicaSetIndex
 }
 
 // dropUnchanged removes writes that change neither the size nor the annotations. sync.go:407
@@ -124,8 +124,9 @@ func before(a, b Scale, add int) bool {
 func (p *reconciler) dropUnchanged(from int) {
 	kept := p.out[:from]
 	for _, s := range p.out[from:] {
-		r := &p.Sets[s.Set]
-		if s.From != s.To || r.Desired != p.Spec.Replicas || r.Max != p.Spec.MaxTotal() {
+		r := &p.ReplicaSets[s.ReplicaSetIndex]
+		if s.FromReplicas != s.ToReplicas || r.DesiredReplicasAnnotation != p.Spec.Replicas ||
+			r.MaxReplicasAnnotation != p.Spec.MaxTotalReplicas() {
 			kept = append(kept, s)
 		}
 	}
@@ -138,7 +139,7 @@ func (v *View) proportion(set, add, added int) int {
 	if add == 0 || add == added {
 		return 0
 	}
-	fraction := v.fraction(&v.Sets[set])
+	fraction := v.fraction(&v.ReplicaSets[set])
 	if add > 0 {
 		return min(fraction, add-added)
 	}
@@ -151,11 +152,11 @@ func (v *View) fraction(r *ReplicaSet) int {
 	if v.Spec.Replicas == 0 {
 		return -r.Replicas
 	}
-	before := r.Max
+	before := r.MaxReplicasAnnotation
 	if before <= 0 {
 		if before = v.StatusReplicas; before == 0 {
 			return 0
 		}
 	}
-	return (2*r.Replicas*v.Spec.MaxTotal()+before)/(2*before) - r.Replicas
+	return (2*r.Replicas*v.Spec.MaxTotalReplicas()+before)/(2*before) - r.Replicas
 }

@@ -4,15 +4,15 @@ package deployment
 // :590 (v1.34.2)
 //
 // A reconcile sees one snapshot of all ReplicaSets, plus its own writes. A write conflict ends it.
-func Reconcile(v View) []Scale { return AppendReconcile(nil, &v) }
+func Reconcile(v View) []ScaleWrite { return AppendReconcile(nil, &v) }
 
 // AppendReconcile is like Reconcile, but appends the writes to out.
-func AppendReconcile(out []Scale, v *View) []Scale {
+func AppendReconcile(out []ScaleWrite, v *View) []ScaleWrite {
 	p := reconciler{View: v, out: out, first: len(out)}
 	switch {
 	case v.Spec.Paused, v.scalingEvent():
 		p.scale()
-	case v.Spec.Recreate:
+	case v.Spec.UsesRecreateStrategy:
 		p.recreate()
 	default:
 		p.rolling()
@@ -23,7 +23,7 @@ func AppendReconcile(out []Scale, v *View) []Scale {
 // reconciler holds the state of one syncDeployment call.
 type reconciler struct {
 	*View
-	out   []Scale
+	out   []ScaleWrite
 	first int // index in out of the first write of this reconcile
 
 	created bool // this reconcile created the new ReplicaSet
@@ -33,11 +33,11 @@ type reconciler struct {
 // replicas returns a ReplicaSet's size, including this reconcile's writes.
 func (p *reconciler) replicas(set int) int {
 	for i := len(p.out) - 1; i >= p.first; i-- {
-		if p.out[i].Set == set {
-			return p.out[i].To
+		if p.out[i].ReplicaSetIndex == set {
+			return p.out[i].ToReplicas
 		}
 	}
-	return p.Sets[set].Replicas
+	return p.ReplicaSets[set].Replicas
 }
 
 // write scales a ReplicaSet if that changes its size.
@@ -47,22 +47,22 @@ func (p *reconciler) write(set, to int, why Rule) bool {
 	if from == to {
 		return false
 	}
-	p.out = append(p.out, Scale{set, from, to, why})
+	p.out = append(p.out, ScaleWrite{set, from, to, why})
 	return true
 }
 
 // create makes the missing new ReplicaSet. Its size may be 0. sync.go:220 (v1.37.2)
 func (p *reconciler) create() {
 	p.created, p.size = true, p.newSize(0)
-	p.out = append(p.out, Scale{NoSet, 0, p.size, RuleCreate})
+	p.out = append(p.out, ScaleWrite{NoReplicaSetIndex, 0, p.size, RuleCreateReplicaSet})
 }
 
 // newSetCounts returns the new ReplicaSet's size and available pods.
 func (p *reconciler) newSetCounts() (size, available int) {
-	if p.New == NoSet {
+	if p.NewReplicaSetIndex == NoReplicaSetIndex {
 		return p.size, 0 // a create response has no status
 	}
-	return p.replicas(p.New), p.Sets[p.New].Available
+	return p.replicas(p.NewReplicaSetIndex), p.ReplicaSets[p.NewReplicaSetIndex].Available
 }
 
 // total is the sum of spec.replicas.
@@ -71,7 +71,7 @@ func (p *reconciler) total() int {
 	if p.created {
 		sum = p.size
 	}
-	for i := range p.Sets {
+	for i := range p.ReplicaSets {
 		sum += p.replicas(i)
 	}
 	return sum
@@ -80,10 +80,10 @@ func (p *reconciler) total() int {
 // newSize returns the size that maxSurge allows for the new ReplicaSet. It counts desired pods, so
 // pods awaiting deletion do not limit it. util/deployment_util.go:817 (v1.37.2), :820 (v1.34.2)
 func (p *reconciler) newSize(now int) int {
-	if p.Spec.Recreate {
+	if p.Spec.UsesRecreateStrategy {
 		return p.Spec.Replicas
 	}
-	room := p.Spec.MaxTotal() - p.total()
+	room := p.Spec.MaxTotalReplicas() - p.total()
 	if room <= 0 {
 		return now
 	}
@@ -93,7 +93,7 @@ func (p *reconciler) newSize(now int) int {
 // rolling reconciles a rolling update. After creating the new ReplicaSet, it continues with the old
 // ones. rolling.go:31 (v1.37.2)
 func (p *reconciler) rolling() {
-	if p.New == NoSet {
+	if p.NewReplicaSetIndex == NoReplicaSetIndex {
 		p.create()
 	}
 	if p.scaleNew() {
@@ -105,13 +105,13 @@ func (p *reconciler) rolling() {
 // scaleNew models reconcileNewReplicaSet. rolling.go:68 (v1.37.2)
 func (p *reconciler) scaleNew() bool {
 	size, _ := p.newSetCounts()
-	if p.New == NoSet || size == p.Spec.Replicas {
+	if p.NewReplicaSetIndex == NoReplicaSetIndex || size == p.Spec.Replicas {
 		return false // a just-created ReplicaSet already has the size from newSize
 	}
 	if size > p.Spec.Replicas {
-		return p.write(p.New, p.Spec.Replicas, RuleNew)
+		return p.write(p.NewReplicaSetIndex, p.Spec.Replicas, RuleScaleNewReplicaSet)
 	}
-	return p.write(p.New, p.newSize(size), RuleNew)
+	return p.write(p.NewReplicaSetIndex, p.newSize(size), RuleScaleNewReplicaSet)
 }
 
 // scaleOld models reconcileOldReplicaSets. Unavailable new pods reduce how far the old ReplicaSets
@@ -134,19 +134,19 @@ func (p *reconciler) scaleOld() {
 // count and drops the resulting error. Earlier writes remain. rolling.go:155 (v1.37.2)
 func (p *reconciler) cleanUnhealthy(maximum int) bool {
 	done := 0
-	for i := range p.Sets {
+	for i := range p.ReplicaSets {
 		if done >= maximum {
 			break
 		}
-		size := p.Sets[i].Replicas
-		if i == p.New || size == 0 || size == p.Sets[i].Available {
+		size := p.ReplicaSets[i].Replicas
+		if i == p.NewReplicaSetIndex || size == 0 || size == p.ReplicaSets[i].Available {
 			continue
 		}
-		n := min(maximum-done, size-p.Sets[i].Available)
+		n := min(maximum-done, size-p.ReplicaSets[i].Available)
 		if n < 0 {
 			return false
 		}
-		p.write(i, size-n, RuleUnhealthy)
+		p.write(i, size-n, RuleCleanupUnhealthyPods)
 		done += n
 	}
 	return true
@@ -158,21 +158,21 @@ func (p *reconciler) cleanUnhealthy(maximum int) bool {
 func (p *reconciler) scaleDown() {
 	_, spare := p.newSetCounts()
 	spare -= p.Spec.MinAvailable()
-	for i := range p.Sets {
-		if i != p.New && p.Sets[i].Replicas > 0 {
-			spare += p.Sets[i].Available
+	for i := range p.ReplicaSets {
+		if i != p.NewReplicaSetIndex && p.ReplicaSets[i].Replicas > 0 {
+			spare += p.ReplicaSets[i].Available
 		}
 	}
-	for i := range p.Sets {
+	for i := range p.ReplicaSets {
 		if spare <= 0 {
 			return
 		}
 		size := p.replicas(i)
-		if i == p.New || size == 0 {
+		if i == p.NewReplicaSetIndex || size == 0 {
 			continue
 		}
 		n := min(size, spare)
-		p.write(i, size-n, RuleOld)
+		p.write(i, size-n, RuleScaleDownOldReplicaSets)
 		spare -= n
 	}
 }

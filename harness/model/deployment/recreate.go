@@ -4,26 +4,26 @@ package deployment
 // one once no old pod is left. recreate.go:29 (v1.37.2)
 func (p *reconciler) recreate() {
 	scaled := false
-	for i := range p.Sets {
-		if i != p.New && p.write(i, 0, RuleRecreateDown) {
+	for i := range p.ReplicaSets {
+		if i != p.NewReplicaSetIndex && p.write(i, 0, RuleRecreateScaleDownOld) {
 			scaled = true
 		}
 	}
 	if scaled || p.oldPodsRunning() {
 		return
 	}
-	if p.New == NoSet {
+	if p.NewReplicaSetIndex == NoReplicaSetIndex {
 		p.create()
 		return
 	}
-	p.write(p.New, p.Spec.Replicas, RuleRecreateUp)
+	p.write(p.NewReplicaSetIndex, p.Spec.Replicas, RuleRecreateScaleUpNew)
 }
 
 // oldPodsRunning reports whether old pods exist. Terminating pods count, although status.replicas
 // omits them. Failed and succeeded pods do not. recreate.go:99 (v1.37.2)
 func (v *View) oldPodsRunning() bool {
-	for i := range v.Sets {
-		if i != v.New && (v.Sets[i].Pods > 0 || v.Sets[i].Running > 0) {
+	for i := range v.ReplicaSets {
+		if i != v.NewReplicaSetIndex && (v.ReplicaSets[i].StatusReplicas > 0 || v.ReplicaSets[i].ExistingPods > 0) {
 			return true
 		}
 	}

@@ -7,44 +7,46 @@ import (
 	"slices"
 )
 
-// KeepAll is the revision history limit that keeps every revision, as the largest int32 does in
+// KeepAllRevisions is the revision history limit that keeps every revision, as the largest int32 does in
 // Kubernetes.
-const KeepAll = -1
+const KeepAllRevisions = -1
 
 // A Revision is one entry of a Deployment's rollout history. It corresponds to one ReplicaSet.
 type Revision struct {
 	Number   int
 	Template string
-	// Active is false once spec.replicas, status.replicas and observedGeneration show that the
+	// HasPods is false once spec.replicas, status.replicas and observedGeneration show that the
 	// ReplicaSet has no pods. Only then can it be deleted.
-	Active bool
-	// Current is true for the ReplicaSet with the desired template.
-	Current bool
-	// Past lists earlier revision numbers, oldest first, as in the revision-history annotation.
-	Past []int
+	HasPods bool
+	// IsCurrent is true for the ReplicaSet with the desired template.
+	IsCurrent bool
+	// PreviousNumbers lists earlier revision numbers, oldest first, as in the revision-history annotation.
+	PreviousNumbers []int
 
 	created int
 }
 
 // History simulates the revision history of a Deployment. Create one with NewHistory.
 type History struct {
-	Name   string // used in error messages
-	Limit  int    // revisionHistoryLimit, or KeepAllRevisions
-	Paused bool
+	DeploymentName       string // used in error messages
+	RevisionHistoryLimit int    // revisionHistoryLimit, or KeepAllRevisions
+	Paused               bool
 
 	sets    []Revision
 	created int
 }
 
 // NewHistory returns the history of a Deployment without ReplicaSets.
-func NewHistory(name string, limit int) *History { return &History{Name: name, Limit: limit} }
+func NewHistory(name string, limit int) *History {
+	return &History{DeploymentName: name, RevisionHistoryLimit: limit}
+}
 
 // The errors of kubectl rollout undo. kubectl prints ErrRollbackSkipped but does not fail.
 var (
 	ErrNoHistory        = errors.New("no rollout history found")
 	ErrRevisionNotFound = errors.New("unable to find specified revision")
 	ErrPaused           = errors.New("you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again")
-	ErrSkipped          = errors.New("skipped rollback")
+	ErrRollbackSkipped  = errors.New("skipped rollback")
 )
 
 // Revisions returns the retained revisions, sorted by number.
@@ -64,23 +66,23 @@ func byRevision(a, b Revision) int {
 // ApplyTemplate.
 func (h *History) Current() Revision {
 	for _, r := range h.sets {
-		if r.Current {
+		if r.IsCurrent {
 			return r
 		}
 	}
 	return Revision{}
 }
 
-// Update applies a template and assigns its revision number. If a ReplicaSet already has the
+// ApplyTemplate applies a template and assigns its revision number. If a ReplicaSet already has the
 // template, it is renumbered to the highest revision + 1. Applying the current template changes
 // nothing. util/deployment_util.go:232 (v1.37.2), sync.go:146 (v1.37.2)
 //
 // A paused Deployment renumbers an existing ReplicaSet but creates none.
-func (h *History) Update(template string) {
+func (h *History) ApplyTemplate(template string) {
 	at := slices.IndexFunc(h.sets, func(r Revision) bool { return r.Template == template })
 	if at < 0 && h.Paused {
 		for i := range h.sets {
-			h.sets[i].Current = false
+			h.sets[i].IsCurrent = false
 		}
 		return
 	}
@@ -91,7 +93,7 @@ func (h *History) Update(template string) {
 	}
 	highest := 0
 	for i := range h.sets {
-		h.sets[i].Current = i == at
+		h.sets[i].IsCurrent = i == at
 		if i != at {
 			highest = max(highest, h.sets[i].Number)
 		}
@@ -99,35 +101,35 @@ func (h *History) Update(template string) {
 	r := &h.sets[at]
 	if r.Number <= highest {
 		if r.Number > 0 {
-			r.Past = append(r.Past, r.Number)
+			r.PreviousNumbers = append(r.PreviousNumbers, r.Number)
 		}
 		r.Number = highest + 1
 	}
-	r.Active = r.Active || !h.Paused
+	r.HasPods = r.HasPods || !h.Paused
 }
 
-// Finish completes the rollout: old ReplicaSets are scaled down, and then those beyond the
+// CompleteRollout completes the rollout: old ReplicaSets are scaled down, and then those beyond the
 // limit are removed. rolling.go:58 (v1.37.2)
-func (h *History) Finish() (removed []Revision) {
+func (h *History) CompleteRollout() (removed []Revision) {
 	for i := range h.sets {
-		h.sets[i].Active = h.sets[i].Current
+		h.sets[i].HasPods = h.sets[i].IsCurrent
 	}
-	return h.Cleanup()
+	return h.PruneOldRevisions()
 }
 
-// Cleanup deletes and returns old ReplicaSets beyond revisionHistoryLimit, lowest revision first.
+// PruneOldRevisions deletes and returns old ReplicaSets beyond revisionHistoryLimit, lowest revision first.
 // The current one never counts. A ReplicaSet that still has pods is skipped, and no higher revision
 // is deleted instead.
 //
 // The controller cleans up in every reconcile of a complete or paused Deployment, even mid-rollout.
 // sync.go:441, :69 (v1.37.2), :443 (v1.34.2)
-func (h *History) Cleanup() (removed []Revision) {
-	if h.Limit == KeepAll {
+func (h *History) PruneOldRevisions() (removed []Revision) {
+	if h.RevisionHistoryLimit == KeepAllRevisions {
 		return nil
 	}
-	old := slices.DeleteFunc(h.Revisions(), func(r Revision) bool { return r.Current })
-	for _, r := range old[:max(0, len(old)-h.Limit)] {
-		if r.Active {
+	old := slices.DeleteFunc(h.Revisions(), func(r Revision) bool { return r.IsCurrent })
+	for _, r := range old[:max(0, len(old)-h.RevisionHistoryLimit)] {
+		if r.HasPods {
 			continue
 		}
 		removed = append(removed, r)
@@ -150,10 +152,10 @@ func (h *History) UndoTo(n int) error {
 	if h.Paused {
 		return ErrPaused
 	}
-	if r.Current {
-		return fmt.Errorf("%w (current template already matches revision %d)", ErrSkipped, n)
+	if r.IsCurrent {
+		return fmt.Errorf("%w (current template already matches revision %d)", ErrRollbackSkipped, n)
 	}
-	h.Update(r.Template)
+	h.ApplyTemplate(r.Template)
 	return nil
 }
 
@@ -163,7 +165,7 @@ func (h *History) target(n int) (Revision, error) {
 	revisions := h.Revisions()
 	if n == 0 {
 		if len(revisions) < 2 {
-			return Revision{}, fmt.Errorf("%w for deployment %q", ErrNoHistory, h.Name)
+			return Revision{}, fmt.Errorf("%w for deployment %q", ErrNoHistory, h.DeploymentName)
 		}
 		return revisions[len(revisions)-2], nil
 	}

@@ -17,15 +17,15 @@ func TestAnyHistoryKeepsItsInvariants(t *testing.T) {
 			finished := false
 			switch rapid.SampledFrom([]string{"update", "undo", "finish", "cleanup"}).Draw(t, "step") {
 			case "update":
-				h.Update(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}).Draw(t, "template"))
+				h.ApplyTemplate(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}).Draw(t, "template"))
 			case "undo":
 				n := rapid.IntRange(-1, 12).Draw(t, "revision")
 				_ = h.UndoTo(n) // the invariants must also hold after a refused undo
 			case "finish":
-				h.Finish()
+				h.CompleteRollout()
 				finished = true
 			case "cleanup":
-				h.Cleanup()
+				h.PruneOldRevisions()
 			}
 			checkHistory(t, h, finished)
 		}
@@ -36,23 +36,23 @@ func checkHistory(t *rapid.T, h *History, finished bool) {
 	list := h.Revisions()
 	templates := map[string]bool{}
 	for i, r := range list {
-		if i > 0 && list[i-1].Number >= r.Number || templates[r.Template] || r.Current != (i == len(list)-1) {
+		if i > 0 && list[i-1].Number >= r.Number || templates[r.Template] || r.IsCurrent != (i == len(list)-1) {
 			t.Fatalf("history %+v", list)
 		}
 		templates[r.Template] = true
 	}
-	if finished && h.Limit != KeepAll && len(list) > h.Limit+1 {
-		t.Fatalf("%d revisions with limit %d", len(list), h.Limit)
+	if finished && h.RevisionHistoryLimit != KeepAllRevisions && len(list) > h.RevisionHistoryLimit+1 {
+		t.Fatalf("%d revisions with limit %d", len(list), h.RevisionHistoryLimit)
 	}
 }
 
 func TestPastNumbersAreKept(t *testing.T) {
-	h := NewHistory("web", KeepAll)
+	h := NewHistory("web", KeepAllRevisions)
 	for _, v := range []string{"a", "b", "a", "b"} {
-		h.Update(v)
-		h.Finish()
+		h.ApplyTemplate(v)
+		h.CompleteRollout()
 	}
-	if r := h.Current(); r.Number != 4 || !slices.Equal(r.Past, []int{2}) {
+	if r := h.Current(); r.Number != 4 || !slices.Equal(r.PreviousNumbers, []int{2}) {
 		t.Errorf("%+v", r)
 	}
 	h.Paused = true
@@ -63,12 +63,12 @@ func TestPastNumbersAreKept(t *testing.T) {
 
 // Upstream: TestDeploymentController_cleanupDeploymentOrder.
 func TestCleanupGoesByRevisionNotByAge(t *testing.T) {
-	h := &History{Limit: 2, sets: []Revision{
+	h := &History{RevisionHistoryLimit: 2, sets: []Revision{
 		{Number: 3, Template: "1", created: 1}, {Number: 1, Template: "2", created: 2},
 		{Number: 4, Template: "3", created: 3}, {Number: 2, Template: "4", created: 4},
 	}}
 	var removed []string
-	for _, r := range h.Cleanup() {
+	for _, r := range h.PruneOldRevisions() {
 		removed = append(removed, r.Template)
 	}
 	if !slices.Equal(removed, []string{"2", "4"}) {

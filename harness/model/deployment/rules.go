@@ -30,20 +30,20 @@ type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group
 
-	// RequeuesAtMinReady is true if the ReplicaSet controller rechecks a pod exactly
+	// RequeuesAtMinReadySeconds is true if the ReplicaSet controller rechecks a pod exactly
 	// minReadySeconds after it became ready. Older releases wait a second longer.
 	// pkg/controller/replicaset/replica_set.go:507 (v1.34.2), :482 (v1.33.4)
-	RequeuesAtMinReady bool
+	RequeuesAtMinReadySeconds bool
 
 	// SyncsOnEveryPodDeletion syncs a Recreate Deployment whenever one of its pods is deleted.
 	// Older releases sync only after the last pod, which they detect with a live list.
 	// deployment_controller.go:336 (v1.37.2), :356 (v1.34.2)
 	SyncsOnEveryPodDeletion bool
 
-	// ReportsTerminating sets status.terminatingReplicas on ReplicaSets and Deployments, so each
+	// ReportsTerminatingReplicas sets status.terminatingReplicas on ReplicaSets and Deployments, so each
 	// pod that finishes terminating causes another ReplicaSet version. No decision uses the field.
 	// sync.go:513 (v1.37.2); pkg/features/kube_features.go:1554 (v1.37.2), on by default since 1.35
-	ReportsTerminating bool
+	ReportsTerminatingReplicas bool
 }
 
 // RulesForGroup returns the controller rules of a release group, or the newest rules if the group
@@ -53,18 +53,18 @@ func RulesForGroup(group Group) Rules {
 	case Group129:
 		return Rules{Group: Group129}
 	case Group134:
-		return Rules{Group: Group134, RequeuesAtMinReady: true}
+		return Rules{Group: Group134, RequeuesAtMinReadySeconds: true}
 	case Group135:
-		return Rules{Group: Group135, RequeuesAtMinReady: true, ReportsTerminating: true}
+		return Rules{Group: Group135, RequeuesAtMinReadySeconds: true, ReportsTerminatingReplicas: true}
 	}
-	return Rules{Group: Group137, RequeuesAtMinReady: true, ReportsTerminating: true, SyncsOnEveryPodDeletion: true}
+	return Rules{Group: Group137, RequeuesAtMinReadySeconds: true, ReportsTerminatingReplicas: true, SyncsOnEveryPodDeletion: true}
 }
 
 // RulesFor returns the rules of a release such as "v1.37.2". For a release whose source was not
 // reviewed, it returns the nearest group and known is false. A non-release, such as a directory
 // build, gets the newest group.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := k8sversion.FindGroup(version, groupStarts...)
+	group, known := k8sversion.FindReleaseGroup(version, groupStarts...)
 	return RulesForGroup(Groups()[group]), known
 }
 

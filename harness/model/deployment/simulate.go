@@ -6,11 +6,13 @@ import "fmt"
 type DeploymentMove func(*Machine)
 
 // DeployVersion returns a move that deploys a version whose pods all become available, one by one.
-func DeployVersion(version string) DeploymentMove { return DeployLimited(version, NoLimit) }
+func DeployVersion(version string) DeploymentMove {
+	return DeployWithReadyLimit(version, NoAvailabilityLimit)
+}
 
-// DeployLimited returns a move that deploys a version of which at most ready pods become available.
+// DeployWithReadyLimit returns a move that deploys a version of which at most ready pods become available.
 // The rollout stalls if that is fewer than spec.replicas.
-func DeployLimited(version string, ready int) DeploymentMove {
+func DeployWithReadyLimit(version string, ready int) DeploymentMove {
 	return func(m *Machine) {
 		m.LimitAvailable(version, ready)
 		m.Deploy(version)
@@ -20,9 +22,9 @@ func DeployLimited(version string, ready int) DeploymentMove {
 // ScaleTo changes spec.replicas.
 func ScaleTo(replicas int) DeploymentMove { return func(m *Machine) { m.Scale(replicas) } }
 
-// Recover returns a move that lets all pods of a version become available again.
-func Recover(version string) DeploymentMove {
-	return func(m *Machine) { m.LimitAvailable(version, NoLimit) }
+// LiftReadyLimit returns a move that lets all pods of a version become available again.
+func LiftReadyLimit(version string) DeploymentMove {
+	return func(m *Machine) { m.LimitAvailable(version, NoAvailabilityLimit) }
 }
 
 // InitialVersion is the fully available version that Simulate starts with.
@@ -30,7 +32,7 @@ const InitialVersion = "v1"
 
 // settleLimit is far above what any rollout needs: each pod is written and becomes
 // available once or twice.
-func settleLimit(spec Spec) int { return 1000 + 100*spec.MaxTotal() }
+func settleLimit(spec Spec) int { return 1000 + 100*spec.MaxTotalReplicas() }
 
 // Simulate starts from InitialVersion, applies each move, runs both controllers until nothing
 // changes, and returns the trace. If a rollout stalls, the last row has its exact pod counts.
@@ -41,10 +43,10 @@ func Simulate(spec Spec, moves ...DeploymentMove) (Trace, error) {
 	m := NewMachine(spec)
 	m.Deploy(InitialVersion)
 	moves = append([]DeploymentMove{(*Machine).ResetTrace}, moves...)
-	m.Settle(settleLimit(spec))
+	m.RunUntilStable(settleLimit(spec))
 	for _, move := range moves {
 		move(m)
-		if limit := settleLimit(m.spec); m.Settle(limit) == limit {
+		if limit := settleLimit(m.spec); m.RunUntilStable(limit) == limit {
 			return m.Trace(), fmt.Errorf("not settled after %d steps", limit)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 // Write is one change to a ReplicaSet's spec.replicas. It identifies the ReplicaSet by version
 // name.
 type Write struct {
-	Version  string
-	From, To int
-	Why      Rule
+	Version                  string
+	FromReplicas, ToReplicas int
+	DecidingRule             Rule
 }
 
 // A VersionRow holds the pod counts of one ReplicaSet at one point in a trace.
@@ -24,11 +24,11 @@ type VersionRow struct {
 type Row struct {
 	// Event describes the move or pod change that produced this row. It is empty for a reconcile,
 	// which sets Writes instead.
-	Event     string
-	Writes    []Write
-	Versions  []VersionRow // oldest first
-	Available int          // summed over all versions
-	Total     int          // spec.replicas, summed over all versions
+	Event         string
+	Writes        []Write
+	Versions      []VersionRow // oldest first
+	AvailablePods int          // summed over all versions
+	TotalReplicas int          // spec.replicas, summed over all versions
 }
 
 // Version returns the row of a version; it is zero before its ReplicaSet exists.
@@ -44,16 +44,16 @@ func (r Row) Version(name string) VersionRow {
 // Trace holds the initial state of a simulated Deployment and its state after each event. Spec is
 // the final spec.
 type Trace struct {
-	Spec  Spec
-	Start Row
-	Rows  []Row
+	Spec       Spec
+	InitialRow Row
+	Rows       []Row
 }
 
-func (t Trace) all() []Row { return append([]Row{t.Start}, t.Rows...) }
+func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 
-// Sizes returns the successive values of a version's spec.replicas, without consecutive repeats.
-func (t Trace) Sizes(version string) []int {
-	out := []int{t.Start.Version(version).Replicas}
+// SizeSequence returns the successive values of a version's spec.replicas, without consecutive repeats.
+func (t Trace) SizeSequence(version string) []int {
+	out := []int{t.InitialRow.Version(version).Replicas}
 	add := func(n int) {
 		if out[len(out)-1] != n {
 			out = append(out, n)
@@ -62,7 +62,7 @@ func (t Trace) Sizes(version string) []int {
 	for _, r := range t.Rows {
 		for _, w := range r.Writes {
 			if w.Version == version {
-				add(w.To)
+				add(w.ToReplicas)
 			}
 		}
 		add(r.Version(version).Replicas)
@@ -75,7 +75,7 @@ func (t Trace) Writes() []Write {
 	var out []Write
 	for _, r := range t.Rows {
 		for _, w := range r.Writes {
-			if w.From != w.To || w.Why == RuleCreate {
+			if w.FromReplicas != w.ToReplicas || w.DecidingRule == RuleCreateReplicaSet {
 				out = append(out, w)
 			}
 		}
@@ -85,33 +85,33 @@ func (t Trace) Writes() []Write {
 
 // MinAvailable returns the lowest number of available pods in any row, including InitialRow.
 func (t Trace) MinAvailable() int {
-	return slices.MinFunc(t.all(), func(a, b Row) int { return a.Available - b.Available }).Available
+	return slices.MinFunc(t.all(), func(a, b Row) int { return a.AvailablePods - b.AvailablePods }).AvailablePods
 }
 
-// MaxTotal returns the highest sum of spec.replicas in any row, including InitialRow.
-func (t Trace) MaxTotal() int {
-	return slices.MaxFunc(t.all(), func(a, b Row) int { return a.Total - b.Total }).Total
+// MaxTotalReplicas returns the highest sum of spec.replicas in any row, including InitialRow.
+func (t Trace) MaxTotalReplicas() int {
+	return slices.MaxFunc(t.all(), func(a, b Row) int { return a.TotalReplicas - b.TotalReplicas }).TotalReplicas
 }
 
-// Final returns the last row, or the initial row if nothing happened.
-func (t Trace) Final() Row {
+// FinalRow returns the last row, or the initial row if nothing happened.
+func (t Trace) FinalRow() Row {
 	if len(t.Rows) == 0 {
-		return t.Start
+		return t.InitialRow
 	}
 	return t.Rows[len(t.Rows)-1]
 }
 
-// Complete reports whether the desired version is fully available and no other version has pods.
+// IsRolloutComplete reports whether the desired version is fully available and no other version has pods.
 // util/deployment_util.go:741 (v1.37.2), :744 (v1.34.2)
-func (t Trace) Complete() bool {
-	last := t.Final()
-	v := last.Version(t.Spec.Template)
+func (t Trace) IsRolloutComplete() bool {
+	last := t.FinalRow()
+	v := last.Version(t.Spec.TemplateVersion)
 	pods := 0
 	for _, other := range last.Versions {
 		pods += other.Pods
 	}
 	n := t.Spec.Replicas
-	return v.Pods == n && pods == n && last.Available == n && last.Total == n
+	return v.Pods == n && pods == n && last.AvailablePods == n && last.TotalReplicas == n
 }
 
 // String formats the row as one line, with available/desired pods for each version.
@@ -121,7 +121,7 @@ func (r Row) String() string {
 	if event == "" {
 		var writes []string
 		for _, w := range r.Writes {
-			writes = append(writes, fmt.Sprintf("%s %d → %d", w.Version, w.From, w.To))
+			writes = append(writes, fmt.Sprintf("%s %d → %d", w.Version, w.FromReplicas, w.ToReplicas))
 		}
 		event = strings.Join(writes, ", ")
 	}
@@ -129,7 +129,7 @@ func (r Row) String() string {
 	for _, v := range r.Versions {
 		fmt.Fprintf(&b, " %s=%d/%d", v.Name, v.Available, v.Replicas)
 	}
-	fmt.Fprintf(&b, " available=%d total=%d", r.Available, r.Total)
+	fmt.Fprintf(&b, " available=%d total=%d", r.AvailablePods, r.TotalReplicas)
 	return b.String()
 }
 

@@ -13,22 +13,22 @@ type Rule string
 
 // The API server and controller rules that the model implements.
 const (
-	RuleNoBudget  Rule = "noBudget"
-	RuleMany      Rule = "moreThanOneBudget"
-	RuleAlways    Rule = "alwaysAllow"
-	RuleIfHealthy Rule = "ifHealthyBudget"
-	RuleSpent     Rule = "spent"
-	RuleCause     Rule = "cause"
-	RuleCharge    Rule = "charge"
-	RuleDelete    Rule = "delete"
-	RuleExpected  Rule = "expected"
-	RuleHealthy   Rule = "healthy"
-	RuleDisrupted Rule = "disrupted"
-	RuleAllowed   Rule = "allowed"
-	RuleObserved  Rule = "observed"
-	// RuleActive is the ReplicaSet controller's rule that terminating pods do not count as
+	RuleNoBudget              Rule = "noBudget"
+	RuleMultipleBudgets       Rule = "moreThanOneBudget"
+	RuleAlwaysAllowPolicy     Rule = "alwaysAllow"
+	RuleIfHealthyBudgetPolicy Rule = "ifHealthyBudget"
+	RuleBudgetExhausted       Rule = "spent"
+	RuleRefusalCause          Rule = "cause"
+	RuleDecrementBudget       Rule = "charge"
+	RuleDeleteEvictedPod      Rule = "delete"
+	RuleExpectedPodCount      Rule = "expected"
+	RuleCountHealthyPods      Rule = "healthy"
+	RuleTrackDisruptedPods    Rule = "disrupted"
+	RuleDisruptionsAllowed    Rule = "allowed"
+	RuleObservedGeneration    Rule = "observed"
+	// RuleTerminatingNotCounted is the ReplicaSet controller's rule that terminating pods do not count as
 	// replicas.
-	RuleActive Rule = "active"
+	RuleTerminatingNotCounted Rule = "active"
 )
 
 const (
@@ -39,20 +39,20 @@ const (
 
 // ruleSources holds each rule's line number for every group.
 var ruleSources = map[Rule]sourceref.Locations{
-	RuleNoBudget:  sourceref.NewLocations(evictionGo, "", 231, 231, 231, 232),
-	RuleMany:      sourceref.NewLocations(evictionGo, "", 223, 223, 223, 224),
-	RuleAlways:    sourceref.NewLocations(evictionGo, "", 241, 241, 241, 242),
-	RuleIfHealthy: sourceref.NewLocations(evictionGo, "", 247, 247, 247, 248),
-	RuleSpent:     sourceref.NewLocations(evictionGo, "", 435, 435, 435, 446),
-	RuleCause:     sourceref.NewLocations(evictionGo, "", 437, 437, 444, 455),
-	RuleCharge:    sourceref.NewLocations(evictionGo, "", 441, 441, 460, 471),
-	RuleDelete:    sourceref.NewLocations(evictionGo, "", 301, 301, 301, 302),
-	RuleExpected:  sourceref.NewLocations(disruptionGo, "", 806, 808, 813, 815),
-	RuleHealthy:   sourceref.NewLocations(disruptionGo, "", 912, 914, 919, 921),
-	RuleDisrupted: sourceref.NewLocations(disruptionGo, "", 932, 934, 939, 941),
-	RuleAllowed:   sourceref.NewLocations(disruptionGo, "", 996, 998, 1003, 1005),
-	RuleObserved:  sourceref.NewLocations(disruptionGo, "", 989, 991, 996, 998),
-	RuleActive:    sourceref.NewLocations(replicaSetGo, "", 715, 738, 804, 804),
+	RuleNoBudget:              sourceref.NewLocations(evictionGo, "", 231, 231, 231, 232),
+	RuleMultipleBudgets:       sourceref.NewLocations(evictionGo, "", 223, 223, 223, 224),
+	RuleAlwaysAllowPolicy:     sourceref.NewLocations(evictionGo, "", 241, 241, 241, 242),
+	RuleIfHealthyBudgetPolicy: sourceref.NewLocations(evictionGo, "", 247, 247, 247, 248),
+	RuleBudgetExhausted:       sourceref.NewLocations(evictionGo, "", 435, 435, 435, 446),
+	RuleRefusalCause:          sourceref.NewLocations(evictionGo, "", 437, 437, 444, 455),
+	RuleDecrementBudget:       sourceref.NewLocations(evictionGo, "", 441, 441, 460, 471),
+	RuleDeleteEvictedPod:      sourceref.NewLocations(evictionGo, "", 301, 301, 301, 302),
+	RuleExpectedPodCount:      sourceref.NewLocations(disruptionGo, "", 806, 808, 813, 815),
+	RuleCountHealthyPods:      sourceref.NewLocations(disruptionGo, "", 912, 914, 919, 921),
+	RuleTrackDisruptedPods:    sourceref.NewLocations(disruptionGo, "", 932, 934, 939, 941),
+	RuleDisruptionsAllowed:    sourceref.NewLocations(disruptionGo, "", 996, 998, 1003, 1005),
+	RuleObservedGeneration:    sourceref.NewLocations(disruptionGo, "", 989, 991, 996, 998),
+	RuleTerminatingNotCounted: sourceref.NewLocations(replicaSetGo, "", 715, 738, 804, 804),
 }
 
 // AllRules lists the rules.
@@ -64,5 +64,5 @@ func (r Rules) Basis(rule Rule) string {
 	if !ok {
 		return ""
 	}
-	return p.At(r.group, tags[r.group]).String()
+	return p.ForRelease(r.group, tags[r.group]).String()
 }

@@ -51,15 +51,15 @@ type Pod struct {
 	Controller string
 }
 
-// Scales maps the name of each pod controller to its spec.replicas.
-type Scales map[string]int
+// ReplicasByController maps the name of each pod controller to its spec.replicas.
+type ReplicasByController map[string]int
 
 // expected returns the PDB's expectedPods and desiredHealthy.
 //
 // An integer minAvailable counts the existing pods in any state. The other forms sum spec.replicas
 // of the pods' controllers. So a pod without a controller counts as healthy but not as expected,
 // and a Deployment's surge pods raise disruptionsAllowed. Percentages round up. disruption.go:815
-func (b Budget) expected(pods []Pod, scales Scales) (expected, desired int, err error) {
+func (b Budget) expected(pods []Pod, scales ReplicasByController) (expected, desired int, err error) {
 	if b.MaxUnavailable == nil && b.MinAvailable == nil {
 		return 0, 0, nil
 	}
@@ -104,7 +104,7 @@ type Status struct {
 const DeletionTimeout = 2 * time.Minute
 
 // Sync computes the PDB's new status from its pods. disruption.go:732
-func (b Budget) Sync(before Status, pods []Pod, scales Scales, now time.Duration) Status {
+func (b Budget) Sync(before Status, pods []Pod, scales ReplicasByController, now time.Duration) Status {
 	expected, desired, err := b.expected(pods, scales)
 	if err != nil { // upstream's failSafe keeps all other status fields. disruption.go:980
 		before.DisruptionsAllowed, before.SyncFailed = 0, err.Error()

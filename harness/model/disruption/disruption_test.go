@@ -46,7 +46,7 @@ func TestLostAllowanceComesBackAfterTwoMinutes(t *testing.T) {
 	budget, pods := minAvailable(1), []disruption.Pod{running("p1"), running("p2")}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
 	_, status = newest.Evict(disruption.Request{
-		Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}, OtherUID: true,
+		Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}, HasMismatchedUID: true,
 	})
 	for _, c := range []struct {
 		at   time.Duration
@@ -79,7 +79,7 @@ func TestVersions(t *testing.T) {
 		"v1.37.2": {true, true, true}, "v1.33.0": {false, false, false}, "../fork": {true, true, false},
 	} {
 		rules, known := disruption.RulesFor(version)
-		if rules.ReportsReason != want.reason || rules.CauseOnForbidden != want.cause || known != want.known {
+		if rules.ExplainsRefusalReason != want.reason || rules.AddsCauseToForbidden != want.cause || known != want.known {
 			t.Errorf("%s: %+v known=%t", version, rules, known)
 		}
 	}
@@ -104,21 +104,21 @@ func genBudget(t *rapid.T) disruption.Budget {
 func TestEvictionsKeepDesiredHealthy(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := disruption.EvictionScript{
-			Replicas:  rapid.IntRange(0, 12).Draw(t, "replicas"),
-			Budgets:   []disruption.Budget{genBudget(t)},
-			Evictions: rapid.IntRange(0, 20).Draw(t, "evictions"),
-			Replacement: rapid.SampledFrom([]disruption.Replacement{disruption.Never, disruption.AfterEach,
-				disruption.AfterRefusal}).Draw(t,
+			Replicas:         rapid.IntRange(0, 12).Draw(t, "replicas"),
+			Budgets:          []disruption.Budget{genBudget(t)},
+			EvictionRequests: rapid.IntRange(0, 20).Draw(t, "evictions"),
+			Replacement: rapid.SampledFrom([]disruption.Replacement{disruption.ReplacementNeverReady, disruption.ReadyAfterEachEviction,
+				disruption.ReadyAfterRefusal}).Draw(t,
 				"replacement"),
 		}
-		d.Unready = rapid.IntRange(0, d.Replicas).Draw(t, "unready")
-		d.Surge = rapid.IntRange(0, 3).Draw(t, "surge")
+		d.InitiallyUnreadyPods = rapid.IntRange(0, d.Replicas).Draw(t, "unready")
+		d.SurgePods = rapid.IntRange(0, 3).Draw(t, "surge")
 		trace := disruption.Simulate(newest, d)
-		if minimum := min(trace.Start.DesiredHealthy, trace.ReadyAtStart); trace.MinReady() < minimum {
+		if minimum := min(trace.InitialStatus.DesiredHealthy, trace.ReadyAtStart); trace.MinReady() < minimum {
 			t.Fatalf("%d ready, want %d\n%s", trace.MinReady(), minimum, trace)
 		}
 		for _, r := range trace.Rows {
-			if r.Response.Deleted != (r.Response.Code == 201) {
+			if r.Response.PodDeleted != (r.Response.Code == 201) {
 				t.Fatalf("%+v", r.Response)
 			}
 		}
@@ -135,7 +135,7 @@ func TestDisruptionsAllowedIsHealthyMinusDesired(t *testing.T) {
 			pods = append(pods, pod)
 		}
 		scale := rapid.IntRange(0, 12).Draw(t, "scale")
-		s := genBudget(t).Sync(disruption.Status{}, pods, disruption.Scales{"web": scale}, 0)
+		s := genBudget(t).Sync(disruption.Status{}, pods, disruption.ReplicasByController{"web": scale}, 0)
 		switch beyond := s.CurrentHealthy - s.DesiredHealthy; {
 		case s.DesiredHealthy < 0, s.CurrentHealthy > len(pods):
 			t.Fatalf("%+v", s)

@@ -8,11 +8,11 @@ import (
 
 // HTTP status codes of an eviction response.
 const (
-	Created             = 201
-	Forbidden           = 403
-	Conflict            = 409
-	TooManyRequests     = 429
-	InternalServerError = 500
+	StatusCreated             = 201
+	StatusForbidden           = 403
+	StatusConflict            = 409
+	StatusTooManyRequests     = 429
+	StatusInternalServerError = 500
 )
 
 // maxDisrupted is the maximum length of a PDB's status.disruptedPods (MaxDisruptedPodSize).
@@ -31,10 +31,10 @@ type Request struct {
 	PDBs   []MatchingPDB
 	Now    time.Duration
 	DryRun bool
-	// OtherUID adds a UID precondition that does not match the pod. If no PDB applies to the pod,
+	// HasMismatchedUID adds a UID precondition that does not match the pod. If no PDB applies to the pod,
 	// the response then takes ten seconds, because the API server retries conflicts.
 	// eviction.go:60, :167
-	OtherUID bool
+	HasMismatchedUID bool
 }
 
 // Response holds the API server's response to an eviction and its side effects.
@@ -43,13 +43,13 @@ type Response struct {
 	// instead of an error. The handler would send 201, but FinishRequest converts it to an error.
 	// apiserver v0.37.2, pkg/endpoints/handlers/finisher/finisher.go:61
 	Code int
-	// Deleted is true if the pod is now being deleted.
-	Deleted bool
-	// Charged is true if the PDB's disruptionsAllowed was decremented.
-	Charged bool
-	// RetryAfter is the Retry-After header, in seconds. A rejection by an exhausted PDB has none.
-	RetryAfter int
-	Message    string
+	// PodDeleted is true if the pod is now being deleted.
+	PodDeleted bool
+	// BudgetDecremented is true if the PDB's disruptionsAllowed was decremented.
+	BudgetDecremented bool
+	// RetryAfterSeconds is the Retry-After header, in seconds. A rejection by an exhausted PDB has none.
+	RetryAfterSeconds int
+	Message           string
 	// Cause is details.causes[0].message, if there is one.
 	Cause string
 }
@@ -61,26 +61,26 @@ func (r Rules) Evict(q Request) (Response, Status) {
 		status = q.PDBs[0].Status
 	}
 	if !q.Pod.subjectToPDB() {
-		return q.remove(Response{}, Conflict), status
+		return q.remove(Response{}, StatusConflict), status
 	}
 	switch len(q.PDBs) {
 	case 0:
-		return q.remove(Response{}, Conflict), status
+		return q.remove(Response{}, StatusConflict), status
 	case 1:
 	default:
-		return Response{Code: InternalServerError,
+		return Response{Code: StatusInternalServerError,
 			Message: "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."}, status
 	}
 	budget := q.PDBs[0].Budget
 	if !q.Pod.Ready && budget.allowsUnhealthyEviction(status) {
 		// A pod that changed meanwhile could be ready, so the client must retry. A UID mismatch
 		// produces the same conflict. eviction.go:304
-		return q.remove(stillProcessed(budget), TooManyRequests), status
+		return q.remove(stillProcessed(budget), StatusTooManyRequests), status
 	}
 	if refused, ok := r.refuse(budget, status); ok {
 		return refused, status
 	}
-	response := q.remove(Response{Charged: !q.DryRun}, Conflict)
+	response := q.remove(Response{BudgetDecremented: !q.DryRun}, StatusConflict)
 	if !q.DryRun {
 		status.DisruptionsAllowed--
 		status.Disrupted = maps.Clone(status.Disrupted)
@@ -107,14 +107,14 @@ func (b Budget) allowsUnhealthyEviction(s Status) bool {
 // remove deletes the pod. Preconditions are checked after disruptionsAllowed is decremented, so a
 // failure uses up one disruption until DeletionTimeout. eviction.go:302
 func (q Request) remove(a Response, onConflict int) Response {
-	if q.OtherUID {
+	if q.HasMismatchedUID {
 		a.Code = onConflict
 		if a.Message == "" {
 			a.Message = "the UID in the precondition does not match"
 		}
 		return a
 	}
-	return Response{Code: Created, Charged: a.Charged, Deleted: !q.DryRun}
+	return Response{Code: StatusCreated, BudgetDecremented: a.BudgetDecremented, PodDeleted: !q.DryRun}
 }
 
 const violates = "Cannot evict pod as it would violate the pod's disruption budget."
@@ -123,7 +123,7 @@ const violates = "Cannot evict pod as it would violate the pod's disruption budg
 // (createTooManyRequestsError). eviction.go:414
 func stillProcessed(b Budget) Response {
 	return Response{
-		Code: TooManyRequests, RetryAfter: 10, Message: violates,
+		Code: StatusTooManyRequests, RetryAfterSeconds: 10, Message: violates,
 		Cause: fmt.Sprintf("The disruption budget %s is still being processed by the server.", b.Name),
 	}
 }
@@ -139,14 +139,14 @@ func (r Rules) refuse(b Budget, s Status) (Response, bool) {
 		return r.forbid(b, "DisruptedPods map too big - too many evictions not confirmed by PDB controller",
 			"too many pending evictions not confirmed by PDB controller"), true
 	case s.DisruptionsAllowed == 0:
-		return Response{Code: TooManyRequests, Message: violates, Cause: r.cause(b, s)}, true
+		return Response{Code: StatusTooManyRequests, Message: violates, Cause: r.cause(b, s)}, true
 	}
 	return Response{}, false
 }
 
 func (r Rules) forbid(b Budget, message, cause string) Response {
-	a := Response{Code: Forbidden, Message: fmt.Sprintf("poddisruptionbudget.policy %q is forbidden: %s", b.Name, message)}
-	if r.CauseOnForbidden {
+	a := Response{Code: StatusForbidden, Message: fmt.Sprintf("poddisruptionbudget.policy %q is forbidden: %s", b.Name, message)}
+	if r.AddsCauseToForbidden {
 		a.Cause = fmt.Sprintf("The disruption budget %s does not allow evicting pods currently: %s", b.Name, cause)
 	}
 	return a
@@ -155,10 +155,10 @@ func (r Rules) forbid(b Budget, message, cause string) Response {
 // cause returns the message that explains why no disruption is allowed. eviction.go:450
 func (r Rules) cause(b Budget, s Status) string {
 	switch {
-	case r.ReportsReason && s.SyncFailed != "":
+	case r.ExplainsRefusalReason && s.SyncFailed != "":
 		return fmt.Sprintf("The disruption budget %s does not allow evicting pods currently because it failed sync: %s",
 			b.Name, s.SyncFailed)
-	case !r.ReportsReason || s.CurrentHealthy <= s.DesiredHealthy:
+	case !r.ExplainsRefusalReason || s.CurrentHealthy <= s.DesiredHealthy:
 		return fmt.Sprintf("The disruption budget %s needs %d healthy pods and has %d currently", b.Name,
 			s.DesiredHealthy, s.CurrentHealthy)
 	}

@@ -7,13 +7,13 @@ import "reckon.dev/reckon/harness/model/k8sversion"
 type Rules struct {
 	// group is the index into groups, which selects the source line numbers.
 	group int
-	// ReportsReason is true if the API server explains why it rejects an eviction although enough
+	// ExplainsRefusalReason is true if the API server explains why it rejects an eviction although enough
 	// pods are healthy. Older releases report "needs 2 healthy pods and has 3 currently".
 	// eviction.go:450; :437 (v1.34.2)
-	ReportsReason bool
-	// CauseOnForbidden is true if the API server includes a cause in its two kinds of 403 response
+	ExplainsRefusalReason bool
+	// AddsCauseToForbidden is true if the API server includes a cause in its two kinds of 403 response
 	// to an eviction. eviction.go:432; :430 (v1.36.0)
-	CauseOnForbidden bool
+	AddsCauseToForbidden bool
 }
 
 // groups names the release ranges, oldest first. groupStarts holds the first release of every group
@@ -27,9 +27,9 @@ var (
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest rules and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := k8sversion.FindGroup(version, groupStarts...)
-	return Rules{group: group, ReportsReason: group >= 2, CauseOnForbidden: group >= 3}, known
+	group, known := k8sversion.FindReleaseGroup(version, groupStarts...)
+	return Rules{group: group, ExplainsRefusalReason: group >= 2, AddsCauseToForbidden: group >= 3}, known
 }
 
-// Group returns the range of releases that the rules describe.
-func (r Rules) Group() string { return groups[r.group] }
+// ReleaseRange returns the range of releases that the rules describe.
+func (r Rules) ReleaseRange() string { return groups[r.group] }

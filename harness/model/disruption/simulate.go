@@ -11,32 +11,32 @@ import (
 type Replacement string
 
 const (
-	// Never means that the replacement runs but never becomes ready.
-	Never Replacement = "never"
-	// AfterEach makes the replacement ready before the next eviction.
-	AfterEach Replacement = "after-each"
-	// AfterRefusal makes the replacement ready once an eviction has been rejected.
-	AfterRefusal Replacement = "after-refusal"
+	// ReplacementNeverReady means that the replacement runs but never becomes ready.
+	ReplacementNeverReady Replacement = "never"
+	// ReadyAfterEachEviction makes the replacement ready before the next eviction.
+	ReadyAfterEachEviction Replacement = "after-each"
+	// ReadyAfterRefusal makes the replacement ready once an eviction has been rejected.
+	ReadyAfterRefusal Replacement = "after-refusal"
 )
 
 // EvictionScript describes sequential evictions of a Deployment's original pods. Rejected evictions
 // are retried, and the controller syncs before each one.
 type EvictionScript struct {
 	Replicas int
-	// Unready is how many pods, starting with the first, are initially running but not ready.
-	Unready int
-	// Surge is the number of ready pods above Replicas, as during a rolling update.
-	Surge   int
-	Budgets []Budget
-	// Evictions is the number of eviction requests to send. 0 means to continue until all original
+	// InitiallyUnreadyPods is how many pods, starting with the first, are initially running but not ready.
+	InitiallyUnreadyPods int
+	// SurgePods is the number of ready pods above Replicas, as during a rolling update.
+	SurgePods int
+	Budgets   []Budget
+	// EvictionRequests is the number of eviction requests to send. 0 means to continue until all original
 	// pods are gone or the drain is permanently blocked.
-	Evictions int
-	// Rounds is the number of unsuccessful rounds after which a kubectl-style drain gives up; 0
+	EvictionRequests int
+	// MaxFailedDrainRounds is the number of unsuccessful rounds after which a kubectl-style drain gives up; 0
 	// disables that mode. Each round evicts every remaining pod, except those that returned an
 	// error. New pods become ready between rounds. The real kubectl evicts concurrently and stops
 	// only at --timeout. k8s.io/kubectl/pkg/drain/drain.go:284 (v0.37.2)
-	Rounds      int
-	Replacement Replacement
+	MaxFailedDrainRounds int
+	Replacement          Replacement
 }
 
 // A Row holds the result of one eviction request.
@@ -45,23 +45,23 @@ type Row struct {
 	Response Response
 	// Status is the first PDB's status after the controller's next sync.
 	Status Status
-	// Ready is the number of ready, non-terminating pods right after the response.
-	Ready int
-	// Round is the drain round, starting at 1, if EvictionScript.MaxFailedDrainRounds is set.
-	Round int
+	// ReadyPods is the number of ready, non-terminating pods right after the response.
+	ReadyPods int
+	// DrainRound is the drain round, starting at 1, if EvictionScript.MaxFailedDrainRounds is set.
+	DrainRound int
 }
 
 // Snapshot holds the PDB status and the pod counts at one instant.
 type Snapshot struct {
 	Status Status
-	// Ready counts the ready pods, and NonTerminatingPods counts all pods. Both exclude terminating
+	// ReadyPods counts the ready pods, and NonTerminatingPods counts all pods. Both exclude terminating
 	// pods.
-	Ready, Live int
+	ReadyPods, NonTerminatingPods int
 }
 
 // Trace holds the results of an EvictionScript.
 type Trace struct {
-	Start Status
+	InitialStatus Status
 	// ReadyAtStart is the initial number of ready pods.
 	ReadyAtStart int
 	Rows         []Row
@@ -89,23 +89,23 @@ type simulator struct {
 // Simulate runs the evictions of a script and returns their results.
 func Simulate(rules Rules, d EvictionScript) Trace {
 	p := &simulator{rules: rules, drill: d}
-	for i := range d.Replicas + d.Surge {
+	for i := range d.Replicas + d.SurgePods {
 		name := fmt.Sprintf("pod-%d", i)
-		p.pods = append(p.pods, Pod{Name: name, Phase: Running, Ready: i >= d.Unready, Controller: controller})
+		p.pods = append(p.pods, Pod{Name: name, Phase: Running, Ready: i >= d.InitiallyUnreadyPods, Controller: controller})
 		p.targets = append(p.targets, name)
 	}
 	for _, b := range d.Budgets {
 		p.pdbs = append(p.pdbs, MatchingPDB{Budget: b})
 	}
 	p.sync()
-	p.trace.Start, p.trace.ReadyAtStart = p.status(), p.ready()
+	p.trace.InitialStatus, p.trace.ReadyAtStart = p.status(), p.ready()
 	p.snapshot()
-	if d.Rounds > 0 {
+	if d.MaxFailedDrainRounds > 0 {
 		p.rounds()
 		return p.trace
 	}
-	for (d.Evictions == 0 || len(p.trace.Rows) < d.Evictions) && len(p.targets) > 0 {
-		if p.evict(); d.Evictions == 0 && p.trace.BlockedForever {
+	for (d.EvictionRequests == 0 || len(p.trace.Rows) < d.EvictionRequests) && len(p.targets) > 0 {
+		if p.evict(); d.EvictionRequests == 0 && p.trace.BlockedForever {
 			break
 		}
 	}
@@ -114,7 +114,7 @@ func Simulate(rules Rules, d EvictionScript) Trace {
 
 func (p *simulator) sync() {
 	for i, g := range p.pdbs {
-		p.pdbs[i].Status = g.Budget.Sync(g.Status, p.pods, Scales{controller: p.drill.Replicas}, 0)
+		p.pdbs[i].Status = g.Budget.Sync(g.Status, p.pods, ReplicasByController{controller: p.drill.Replicas}, 0)
 	}
 }
 
@@ -136,29 +136,29 @@ func (p *simulator) ready() int {
 }
 
 func (p *simulator) snapshot() {
-	now := Snapshot{Status: p.status(), Ready: p.ready(), Live: len(p.pods)}
+	now := Snapshot{Status: p.status(), ReadyPods: p.ready(), NonTerminatingPods: len(p.pods)}
 	now.Status.Disrupted = maps.Clone(now.Status.Disrupted)
 	p.trace.Snapshots = append(p.trace.Snapshots, now)
 }
 
 // rounds drains the pods as kubectl does.
 func (p *simulator) rounds() {
-	for round, idle := 1, 0; len(p.targets) > 0 && idle < p.drill.Rounds; round++ {
+	for round, idle := 1, 0; len(p.targets) > 0 && idle < p.drill.MaxFailedDrainRounds; round++ {
 		idle++
 		for _, name := range slices.Clone(p.targets) {
 			row := p.requestEviction(name)
-			row.Round = round
-			if row.Response.Deleted {
+			row.DrainRound = round
+			if row.Response.PodDeleted {
 				idle = 0
 			}
-			if row.Response.Code == InternalServerError {
+			if row.Response.Code == StatusInternalServerError {
 				p.drop(name)
 			}
 			p.sync()
 			row.Status = p.status()
 			p.trace.Rows = append(p.trace.Rows, row)
 		}
-		if p.drill.Replacement != Never {
+		if p.drill.Replacement != ReplacementNeverReady {
 			p.getReady()
 		}
 	}
@@ -168,10 +168,10 @@ func (p *simulator) rounds() {
 func (p *simulator) evict() {
 	row := p.requestEviction(p.targets[0])
 	response := row.Response
-	if p.drill.Replacement == AfterEach {
+	if p.drill.Replacement == ReadyAfterEachEviction {
 		p.getReady()
 	}
-	p.trace.BlockedForever = !response.Deleted && !(p.drill.Replacement == AfterRefusal && p.getReady())
+	p.trace.BlockedForever = !response.PodDeleted && !(p.drill.Replacement == ReadyAfterRefusal && p.getReady())
 	p.sync()
 	row.Status = p.status()
 	p.trace.Rows = append(p.trace.Rows, row)
@@ -184,7 +184,7 @@ func (p *simulator) requestEviction(name string) Row {
 	if len(p.pdbs) == 1 {
 		p.pdbs[0].Status = status
 	}
-	if response.Deleted {
+	if response.PodDeleted {
 		p.pods = slices.Delete(p.pods, target, target+1)
 		p.drop(name)
 		p.snapshot()
@@ -192,7 +192,7 @@ func (p *simulator) requestEviction(name string) Row {
 		p.sync()
 		p.snapshot()
 	}
-	return Row{Pod: name, Response: response, Ready: p.ready()}
+	return Row{Pod: name, Response: response, ReadyPods: p.ready()}
 }
 
 // drop removes a pod from the eviction targets.
@@ -222,8 +222,8 @@ func (p *simulator) getReady() bool {
 	return changed
 }
 
-// Codes returns the HTTP status codes in order.
-func (t Trace) Codes() []int {
+// HTTPStatusCodes returns the HTTP status codes in order.
+func (t Trace) HTTPStatusCodes() []int {
 	var out []int
 	for _, r := range t.Rows {
 		out = append(out, r.Response.Code)
@@ -231,17 +231,17 @@ func (t Trace) Codes() []int {
 	return out
 }
 
-// Allowed returns the PDB's disruptionsAllowed at the start and after each eviction.
-func (t Trace) Allowed() []int {
-	out := []int{t.Start.DisruptionsAllowed}
+// DisruptionsAllowedSequence returns the PDB's disruptionsAllowed at the start and after each eviction.
+func (t Trace) DisruptionsAllowedSequence() []int {
+	out := []int{t.InitialStatus.DisruptionsAllowed}
 	for _, r := range t.Rows {
 		out = append(out, r.Status.DisruptionsAllowed)
 	}
 	return out
 }
 
-// Sequence maps each snapshot to a value and drops consecutive repeats.
-func (t Trace) Sequence(number func(Snapshot) int) []int {
+// ValueSequence maps each snapshot to a value and drops consecutive repeats.
+func (t Trace) ValueSequence(number func(Snapshot) int) []int {
 	var out []int
 	for _, look := range t.Snapshots {
 		out = append(out, number(look))
@@ -253,7 +253,7 @@ func (t Trace) Sequence(number func(Snapshot) int) []int {
 func (t Trace) MinReady() int {
 	minimum := t.ReadyAtStart
 	for _, r := range t.Rows {
-		minimum = min(minimum, r.Ready)
+		minimum = min(minimum, r.ReadyPods)
 	}
 	return minimum
 }
@@ -262,7 +262,7 @@ func (t Trace) MinReady() int {
 func (t Trace) String() string {
 	var b strings.Builder
 	for _, r := range t.Rows {
-		fmt.Fprintf(&b, "evict %s: %d, ready=%d healthy=%d/%d allowed=%d %s\n", r.Pod, r.Response.Code, r.Ready,
+		fmt.Fprintf(&b, "evict %s: %d, ready=%d healthy=%d/%d allowed=%d %s\n", r.Pod, r.Response.Code, r.ReadyPods,
 			r.Status.CurrentHealthy, r.Status.DesiredHealthy, r.Status.DisruptionsAllowed, r.Response.Cause)
 	}
 	if t.BlockedForever {

@@ -13,21 +13,21 @@ type Rule string
 
 // The HPA controller rules that the model implements.
 const (
-	RuleBase       Rule = "base"       // a sync starts from spec.replicas, not status.replicas
-	RuleActive     Rule = "active"     // a size could be computed from the metric
-	RuleIgnored    Rule = "ignored"    // pods that are being deleted do not count
-	RuleReady      Rule = "ready"      // for memory, unready pods count too
-	RuleTolerance  Rule = "tolerance"  // a ratio near 1 changes nothing
-	RuleMultiple   Rule = "multiple"   // outside the tolerance, the usage ratio is multiplied by the existing pods
-	RuleMissing    Rule = "missing"    // pods without metrics are assumed to be at the target
-	RuleDirection  Rule = "direction"  // assumed metrics must not reverse the direction
-	RuleStabilized Rule = "stabilized" // the highest recommendation of the last five minutes wins
-	RuleBounds     Rule = "bounds"     // maxReplicas, and not more than twice the size
-	RuleStatus     Rule = "status"     // the status is written when it differs
-	RulePeriod     Rule = "period"     // each sync schedules the next, one period later
-	RuleStatusSize Rule = "statusSize" // an external AverageValue metric starts from status.replicas
-	RuleExternal   Rule = "external"   // outside the tolerance, the size is total / target
-	RuleHighest    Rule = "highest"    // with several metrics, the highest recommendation wins
+	RuleStartFromSpecReplicas   Rule = "base"       // a sync starts from spec.replicas, not status.replicas
+	RuleScalingActive           Rule = "active"     // a size could be computed from the metric
+	RuleIgnoreDeletedPods       Rule = "ignored"    // pods that are being deleted do not count
+	RuleUnreadyPodsCount        Rule = "ready"      // for memory, unready pods count too
+	RuleTolerance               Rule = "tolerance"  // a ratio near 1 changes nothing
+	RuleRatioTimesPodCount      Rule = "multiple"   // outside the tolerance, the usage ratio is multiplied by the existing pods
+	RuleMissingMetrics          Rule = "missing"    // pods without metrics are assumed to be at the target
+	RuleKeepScaleDirection      Rule = "direction"  // assumed metrics must not reverse the direction
+	RuleStabilizationWindow     Rule = "stabilized" // the highest recommendation of the last five minutes wins
+	RuleReplicaLimits           Rule = "bounds"     // maxReplicas, and not more than twice the size
+	RuleWriteStatusOnChange     Rule = "status"     // the status is written when it differs
+	RuleSyncPeriod              Rule = "period"     // each sync schedules the next, one period later
+	RuleStartFromStatusReplicas Rule = "statusSize" // an external AverageValue metric starts from status.replicas
+	RuleExternalMetricReplicas  Rule = "external"   // outside the tolerance, the size is total / target
+	RuleHighestMetricWins       Rule = "highest"    // with several metrics, the highest recommendation wins
 )
 
 const (
@@ -44,21 +44,21 @@ var (
 
 // ruleSources holds each rule's line number for every tag.
 var ruleSources = map[Rule]sourceref.Locations{
-	RuleBase:       sourceref.NewLocations(horizontalGo, "", 307, 310, 311, 321, 321, 386),
-	RuleActive:     sourceref.NewLocations(horizontalGo, "", 344, 347, 348, 358, 358, 423),
-	RuleIgnored:    sourceref.NewLocations(calculatorGo, "", 383, 395, 414, 427, 427, 427),
-	RuleReady:      sourceref.NewLocations(calculatorGo, "", 419, 431, 450, 463, 463, 463),
-	RuleTolerance:  sourceref.NewLocations(calculatorGo, "", 204, 216, 219, 219, 219, 219),
-	RuleMultiple:   sourceref.NewLocations(calculatorGo, "", 208, 220, 223, 223, 223, 223),
-	RuleMissing:    sourceref.NewLocations(calculatorGo, "", 213, 225, 228, 228, 228, 228),
-	RuleDirection:  sourceref.NewLocations(calculatorGo, "", 242, 254, 257, 257, 257, 257),
-	RuleStabilized: sourceref.NewLocations(horizontalGo, "", 931, 929, 972, 989, 1044, 1095),
-	RuleBounds:     sourceref.NewLocations(horizontalGo, "", 1236, 1234, 1277, 1294, 1349, 1400),
-	RuleStatus:     sourceref.NewLocations(horizontalGo, "", 1380, 1378, 1421, 1438, 1493, 1548),
-	RulePeriod:     sourceref.NewLocations(horizontalGo, "", 287, 290, 291, 301, 301, 366),
-	RuleStatusSize: sourceref.NewLocations(calculatorGo, "", 368, 380, 388, 401, 401, 401),
-	RuleExternal:   sourceref.NewLocations(calculatorGo, "", 372, 384, 392, 405, 405, 405),
-	RuleHighest:    sourceref.NewLocations(horizontalGo, "", 326, 329, 330, 340, 340, 405),
+	RuleStartFromSpecReplicas:   sourceref.NewLocations(horizontalGo, "", 307, 310, 311, 321, 321, 386),
+	RuleScalingActive:           sourceref.NewLocations(horizontalGo, "", 344, 347, 348, 358, 358, 423),
+	RuleIgnoreDeletedPods:       sourceref.NewLocations(calculatorGo, "", 383, 395, 414, 427, 427, 427),
+	RuleUnreadyPodsCount:        sourceref.NewLocations(calculatorGo, "", 419, 431, 450, 463, 463, 463),
+	RuleTolerance:               sourceref.NewLocations(calculatorGo, "", 204, 216, 219, 219, 219, 219),
+	RuleRatioTimesPodCount:      sourceref.NewLocations(calculatorGo, "", 208, 220, 223, 223, 223, 223),
+	RuleMissingMetrics:          sourceref.NewLocations(calculatorGo, "", 213, 225, 228, 228, 228, 228),
+	RuleKeepScaleDirection:      sourceref.NewLocations(calculatorGo, "", 242, 254, 257, 257, 257, 257),
+	RuleStabilizationWindow:     sourceref.NewLocations(horizontalGo, "", 931, 929, 972, 989, 1044, 1095),
+	RuleReplicaLimits:           sourceref.NewLocations(horizontalGo, "", 1236, 1234, 1277, 1294, 1349, 1400),
+	RuleWriteStatusOnChange:     sourceref.NewLocations(horizontalGo, "", 1380, 1378, 1421, 1438, 1493, 1548),
+	RuleSyncPeriod:              sourceref.NewLocations(horizontalGo, "", 287, 290, 291, 301, 301, 366),
+	RuleStartFromStatusReplicas: sourceref.NewLocations(calculatorGo, "", 368, 380, 388, 401, 401, 401),
+	RuleExternalMetricReplicas:  sourceref.NewLocations(calculatorGo, "", 372, 384, 392, 405, 405, 405),
+	RuleHighestMetricWins:       sourceref.NewLocations(horizontalGo, "", 326, 329, 330, 340, 340, 405),
 }
 
 // AllRules lists the rules.
@@ -70,12 +70,12 @@ type Rules struct{ at int }
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest rules and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
-	at, known := k8sversion.FindGroup(version, groupStarts...)
+	at, known := k8sversion.FindReleaseGroup(version, groupStarts...)
 	return Rules{at}, known
 }
 
-// Tag returns the release that the rules' line numbers refer to.
-func (r Rules) Tag() string { return tags[r.at] }
+// ReleaseTag returns the release that the rules' line numbers refer to.
+func (r Rules) ReleaseTag() string { return tags[r.at] }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r Rules) Basis(rule Rule) string {
@@ -83,5 +83,5 @@ func (r Rules) Basis(rule Rule) string {
 	if !ok {
 		return ""
 	}
-	return p.At(r.at, r.Tag()).String()
+	return p.ForRelease(r.at, r.ReleaseTag()).String()
 }

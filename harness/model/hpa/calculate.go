@@ -9,13 +9,13 @@ import (
 // (pkg/controller/podautoscaler/config/v1alpha1/defaults.go:53, v1.37.2).
 const tolerance = 0.1
 
-// Pods counts the pods that the target's selector matches. All have the same usage. Terminating and
+// PodCounts counts the pods that the target's selector matches. All have the same usage. Terminating and
 // failed pods are excluded (replica_calculator.go:427, v1.37.2).
-type Pods struct {
-	// Measured counts running pods with metrics, ready or not. Readiness matters only for CPU.
-	Measured int
-	// Missing counts running pods that have no metrics yet.
-	Missing int
+type PodCounts struct {
+	// WithMetrics counts running pods with metrics, ready or not. Readiness matters only for CPU.
+	WithMetrics int
+	// WithoutMetrics counts running pods that have no metrics yet.
+	WithoutMetrics int
 	// Pending counts pods that are not running yet.
 	Pending int
 }
@@ -24,33 +24,33 @@ type Pods struct {
 var ErrNoMetrics = errors.New("no pod has a reading")
 
 // Usage holds the metric value of each pod that has metrics, and the HPA's target value per pod.
-type Usage struct{ Each, Target int64 }
+type Usage struct{ PerPod, Target int64 }
 
-// Calculate returns the recommended replica count (calcPlainMetricReplicas,
+// RecommendReplicas returns the recommended replica count (calcPlainMetricReplicas,
 // replica_calculator.go:193, v1.37.2).
-func (r Rules) Calculate(current int, usage Usage, pods Pods) (int, error) {
-	if pods.Measured == 0 {
+func (r Rules) RecommendReplicas(current int, usage Usage, pods PodCounts) (int, error) {
+	if pods.WithMetrics == 0 {
 		return 0, ErrNoMetrics
 	}
-	ratio := usage.ratio(pods.Measured, pods.Measured, 0)
+	ratio := usage.ratio(pods.WithMetrics, pods.WithMetrics, 0)
 	upWithPending := pods.Pending > 0 && ratio > 1
-	if !upWithPending && pods.Missing == 0 {
+	if !upWithPending && pods.WithoutMetrics == 0 {
 		if r.withinTolerance(ratio) {
 			return current, nil
 		}
-		return ceil(ratio, pods.Measured), nil // includes surge pods, and does not check the direction
+		return ceil(ratio, pods.WithMetrics), nil // includes surge pods, and does not check the direction
 	}
-	counted, atTarget := pods.Measured, 0
+	counted, atTarget := pods.WithMetrics, 0
 	if ratio != 1 { // nothing is assumed about missing pods when all others are at the target
-		counted += pods.Missing
+		counted += pods.WithoutMetrics
 	}
 	if ratio < 1 {
-		atTarget = pods.Missing
+		atTarget = pods.WithoutMetrics
 	}
 	if upWithPending {
 		counted += pods.Pending
 	}
-	return r.adjustForMissingMetrics(current, ratio, usage.ratio(pods.Measured, counted, atTarget), counted), nil
+	return r.adjustForMissingMetrics(current, ratio, usage.ratio(pods.WithMetrics, counted, atTarget), counted), nil
 }
 
 // adjustForMissingMetrics returns the recommendation after values were assumed for pods without
@@ -70,7 +70,7 @@ func (r Rules) adjustForMissingMetrics(current int, before, now float64, counted
 // measured nor assumed at the target count as idle (GetMetricUsageRatio, metrics/utilization.go:57,
 // v1.37.2).
 func (u Usage) ratio(measured, counted, atTarget int) float64 {
-	total := u.Each*int64(measured) + u.Target*int64(atTarget)
+	total := u.PerPod*int64(measured) + u.Target*int64(atTarget)
 	return float64(total/int64(counted)) / float64(u.Target)
 }
 
@@ -92,10 +92,10 @@ func ceil(ratio float64, pods int) int { return int(math.Ceil(ratio * float64(po
 // Total is the load on all pods, and Target the desired load per pod.
 type ExternalMetric struct{ Total, Target int64 }
 
-// CalculateExternal returns the recommended replica count for an external metric
+// RecommendForExternalMetric returns the recommended replica count for an external metric
 // (GetExternalPerPodMetricReplicas, replica_calculator.go:382, v1.37.2). Within the tolerance it
 // returns the target's status.replicas, not spec.replicas.
-func (r Rules) CalculateExternal(load ExternalMetric, replicas int) int {
+func (r Rules) RecommendForExternalMetric(load ExternalMetric, replicas int) int {
 	if r.withinTolerance(float64(load.Total) / (float64(load.Target) * float64(replicas))) {
 		return replicas
 	}

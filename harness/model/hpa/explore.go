@@ -5,15 +5,15 @@ import "slices"
 // NextSizes returns every new size that one sync can choose, for any mix of measured, unmeasured
 // and pending pods up to maxPods.
 func (a Autoscaler) NextSizes(maxPods int) []int {
-	if a.Current >= a.Bounds.Max { // the size never decreases
+	if a.CurrentReplicas >= a.Bounds.Max { // the size never decreases
 		return nil
 	}
 	var out []int
 	for running := 1; running <= maxPods; running++ {
 		for _, pending := range []int{0, maxPods - running} {
 			for _, next := range a.syncs(running, pending) {
-				if next.Current != a.Current && !slices.Contains(out, next.Current) {
-					out = append(out, next.Current)
+				if next.CurrentReplicas != a.CurrentReplicas && !slices.Contains(out, next.CurrentReplicas) {
+					out = append(out, next.CurrentReplicas)
 				}
 			}
 		}
@@ -26,22 +26,22 @@ func (a Autoscaler) NextSizes(maxPods int) []int {
 // Below the target, a missing metric keeps the size, so only the fully measured case matters.
 func (a Autoscaler) syncs(running, pending int) []Autoscaler {
 	parts := running
-	if a.Usage.Each <= a.Usage.Target {
+	if a.Usage.PerPod <= a.Usage.Target {
 		parts = min(1, running)
 	}
 	var out []Autoscaler
 	for missing := range parts {
-		out = append(out, a.Sync(Pods{Measured: running - missing, Missing: missing, Pending: pending}))
+		out = append(out, a.Sync(PodCounts{WithMetrics: running - missing, WithoutMetrics: missing, Pending: pending}))
 	}
 	return out
 }
 
-// Reaches reports whether one HPA sync can scale to size, given these running and pending pods. It
+// CanScaleTo reports whether one HPA sync can scale to size, given these running and pending pods. It
 // also returns the resulting state. If there are several, it returns the one with the highest
 // recommendation in its stabilization window.
-func (a Autoscaler) Reaches(size, running, pending int) (reached Autoscaler, ok bool) {
+func (a Autoscaler) CanScaleTo(size, running, pending int) (reached Autoscaler, ok bool) {
 	for _, next := range a.syncs(running, pending) {
-		if next.Current == size && (!ok || next.highest > reached.highest) {
+		if next.CurrentReplicas == size && (!ok || next.highest > reached.highest) {
 			reached, ok = next, true
 		}
 	}
@@ -51,28 +51,28 @@ func (a Autoscaler) Reaches(size, running, pending int) (reached Autoscaler, ok 
 // MaxPodsFunc returns how many pods a target with the given replicas can have during an update.
 type MaxPodsFunc func(replicas int) int
 
-// Envelope describes the sizes that the HPA can choose during an update.
-type Envelope struct {
+// ReachableSizes describes the sizes that the HPA can choose during an update.
+type ReachableSizes struct {
 	// Sizes lists the reachable replica counts in ascending order. Only the first is certain to
 	// occur.
 	Sizes []int
-	// Unique is true if each size has at most one successor, so that the order is known.
-	Unique bool
+	// HasUniqueOrder is true if each size has at most one successor, so that the order is known.
+	HasUniqueOrder bool
 }
 
 // IsConstant reports whether the size cannot change.
-func (e Envelope) IsConstant() bool { return len(e.Sizes) == 1 }
+func (e ReachableSizes) IsConstant() bool { return len(e.Sizes) == 1 }
 
 // MaxSize returns the largest reachable size.
-func (e Envelope) MaxSize() int { return e.Sizes[len(e.Sizes)-1] }
+func (e ReachableSizes) MaxSize() int { return e.Sizes[len(e.Sizes)-1] }
 
-// Explore returns all sizes that syncs during an update can reach. Sizes only grow, because the
+// ExploreReachableSizes returns all sizes that syncs during an update can reach. Sizes only grow, because the
 // stabilization window is longer than any drill.
-func (a Autoscaler) Explore(maxPods MaxPodsFunc) Envelope {
-	out := Envelope{Sizes: []int{a.Current}, Unique: true}
+func (a Autoscaler) ExploreReachableSizes(maxPods MaxPodsFunc) ReachableSizes {
+	out := ReachableSizes{Sizes: []int{a.CurrentReplicas}, HasUniqueOrder: true}
 	for i := 0; i < len(out.Sizes); i++ {
 		nexts := a.WithSize(out.Sizes[i]).NextSizes(maxPods(out.Sizes[i]))
-		out.Unique = out.Unique && len(nexts) <= 1
+		out.HasUniqueOrder = out.HasUniqueOrder && len(nexts) <= 1
 		for _, n := range nexts {
 			if !slices.Contains(out.Sizes, n) {
 				out.Sizes = append(out.Sizes, n)
@@ -85,7 +85,7 @@ func (a Autoscaler) Explore(maxPods MaxPodsFunc) Envelope {
 
 // WithSize returns the autoscaler's state after it has scaled to size.
 func (a Autoscaler) WithSize(size int) Autoscaler {
-	a.Current, a.highest = size, max(a.highest, size)
+	a.CurrentReplicas, a.highest = size, max(a.highest, size)
 	return a
 }
 
@@ -93,7 +93,7 @@ func (a Autoscaler) WithSize(size int) Autoscaler {
 // surge running but not yet ready.
 func (a Autoscaler) SizeAfterSurges(maxPods MaxPodsFunc, syncs int) int {
 	for range syncs {
-		a = a.Sync(Pods{Measured: maxPods(a.Current)})
+		a = a.Sync(PodCounts{WithMetrics: maxPods(a.CurrentReplicas)})
 	}
-	return a.Current
+	return a.CurrentReplicas
 }

@@ -9,49 +9,49 @@ const (
 	StabilizationWindow = 5 * time.Minute
 )
 
-// Bounds are minReplicas and maxReplicas.
-type Bounds struct{ Min, Max int }
+// ReplicaBounds are minReplicas and maxReplicas.
+type ReplicaBounds struct{ Min, Max int }
 
 // Autoscaler is the HPA controller's state for one scale target. Recommendations never expire in
 // the model, so it is valid only for periods shorter than StabilizationWindow.
 type Autoscaler struct {
-	rules   Rules
-	Bounds  Bounds
-	Usage   Usage
-	Current int
+	rules           Rules
+	Bounds          ReplicaBounds
+	Usage           Usage
+	CurrentReplicas int
 	// highest is the highest recommendation so far, including the size at the first sync
 	// (recordInitialRecommendation, horizontal.go:802, v1.37.2).
 	highest int
 }
 
 // NewAutoscaler returns the controller's state at its first sync.
-func (r Rules) NewAutoscaler(bounds Bounds, usage Usage, current int) Autoscaler {
-	return Autoscaler{rules: r, Bounds: bounds, Usage: usage, Current: current, highest: current}
+func (r Rules) NewAutoscaler(bounds ReplicaBounds, usage Usage, current int) Autoscaler {
+	return Autoscaler{rules: r, Bounds: bounds, Usage: usage, CurrentReplicas: current, highest: current}
 }
 
 // Sync returns the state after one sync with these pods. A sync without metrics changes nothing.
-func (a Autoscaler) Sync(pods Pods) Autoscaler {
-	proposed, err := a.rules.Calculate(a.Current, a.Usage, pods)
+func (a Autoscaler) Sync(pods PodCounts) Autoscaler {
+	proposed, err := a.rules.RecommendReplicas(a.CurrentReplicas, a.Usage, pods)
 	return a.adopt(proposed, err)
 }
 
 // SyncExternal returns the state after one sync with an external metric. replicas is
 // status.replicas of the target's scale subresource.
 func (a Autoscaler) SyncExternal(load ExternalMetric, replicas int) Autoscaler {
-	return a.adopt(a.rules.CalculateExternal(load, replicas), nil)
+	return a.adopt(a.rules.RecommendForExternalMetric(load, replicas), nil)
 }
 
 // adopt applies the bounds and the stabilization window to a recommendation.
 func (a Autoscaler) adopt(proposed int, err error) Autoscaler {
-	if a.Current > a.Bounds.Max || a.Current < a.Bounds.Min { // upstream queries no metrics in this case
-		a.Current = max(a.Bounds.Min, min(a.Current, a.Bounds.Max))
+	if a.CurrentReplicas > a.Bounds.Max || a.CurrentReplicas < a.Bounds.Min { // upstream queries no metrics in this case
+		a.CurrentReplicas = max(a.Bounds.Min, min(a.CurrentReplicas, a.Bounds.Max))
 		return a
 	}
 	if err != nil {
 		return a
 	}
 	a.highest = max(a.highest, proposed)
-	a.Current = a.clamp(a.highest)
+	a.CurrentReplicas = a.clamp(a.highest)
 	return a
 }
 
@@ -59,18 +59,18 @@ func (a Autoscaler) adopt(proposed int, err error) Autoscaler {
 // the current count or 4, whichever is larger (convertDesiredReplicasWithRules, horizontal.go:1371,
 // v1.37.2).
 func (a Autoscaler) clamp(size int) int {
-	return max(a.Bounds.Min, min(size, a.Bounds.Max, max(2*a.Current, 4)))
+	return max(a.Bounds.Min, min(size, a.Bounds.Max, max(2*a.CurrentReplicas, 4)))
 }
 
-// Settle syncs until the size is stable, with no update in progress and all pods measured. It
+// SyncUntilStable syncs until the size is stable, with no update in progress and all pods measured. It
 // returns every size, starting with the current one.
-func (a Autoscaler) Settle() (sizes []int, settled Autoscaler) {
-	sizes = []int{a.Current}
+func (a Autoscaler) SyncUntilStable() (sizes []int, settled Autoscaler) {
+	sizes = []int{a.CurrentReplicas}
 	for {
-		next := a.Sync(Pods{Measured: a.Current})
-		if next.Current == a.Current {
+		next := a.Sync(PodCounts{WithMetrics: a.CurrentReplicas})
+		if next.CurrentReplicas == a.CurrentReplicas {
 			return sizes, next
 		}
-		sizes, a = append(sizes, next.Current), next
+		sizes, a = append(sizes, next.CurrentReplicas), next
 	}
 }

@@ -30,20 +30,20 @@ type Effect string
 // The effects that a kube-controller-manager upgrade can have on a workload.
 const (
 	Untouched Effect = "untouched"
-	// Revised means that the workload gets a new ControllerRevision, but no pod changes.
-	Revised Effect = "revised"
-	// Restarted means that the workload gets a new ControllerRevision and pods are replaced.
-	Restarted Effect = "restarted"
+	// NewRevisionOnly means that the workload gets a new ControllerRevision, but no pod changes.
+	NewRevisionOnly Effect = "revised"
+	// PodsRestarted means that the workload gets a new ControllerRevision and pods are replaced.
+	PodsRestarted Effect = "restarted"
 )
 
 // Outcome is an Effect with its explanation.
 type Outcome struct {
 	Effect Effect
-	// Pods is the number of replaced pods.
-	Pods int
-	// Why and Advice are messages for the user. Both are empty for Untouched.
-	Why, Advice string
-	Basis       []string
+	// ReplacedPods is the number of replaced pods.
+	ReplacedPods int
+	// Reason and Advice are messages for the user. Both are empty for Untouched.
+	Reason, Advice string
+	SourceRefs     []string
 }
 
 // withoutNull is the first release that omits a template's null creationTimestamp (apimachinery
@@ -64,9 +64,9 @@ func Predict(w Workload, from, to string) Outcome {
 	switch w.Kind {
 	case "DaemonSet":
 		return Outcome{
-			Effect: Revised, Why: null + "; its pods stay, as their generation of the template is the same",
-			Advice: "nothing: kubectl rollout history has one revision more",
-			Basis:  []string{at("daemon/update.go", 492, "v1.34.3"), at("daemon/util/daemonset_util.go", 170, "v1.34.3")},
+			Effect: NewRevisionOnly, Reason: null + "; its pods stay, as their generation of the template is the same",
+			Advice:     "nothing: kubectl rollout history has one revision more",
+			SourceRefs: []string{at("daemon/update.go", 492, "v1.34.3"), at("daemon/util/daemonset_util.go", 170, "v1.34.3")},
 		}
 	case "StatefulSet":
 		if semver.Compare(to, semantic) < 0 {
@@ -78,21 +78,22 @@ func Predict(w Workload, from, to string) Outcome {
 
 func statefulSet(w Workload) Outcome {
 	out := Outcome{
-		Effect: Restarted, Pods: max(0, w.Replicas-w.Partition), Why: null,
+		Effect: PodsRestarted, ReplacedPods: max(0, w.Replicas-w.Partition), Reason: null,
 		Advice: "upgrade to v1.34.2 or later, which compares what templates mean",
-		Basis:  []string{at("statefulset/stateful_set_control.go", 241, "v1.34.1"), at("history/controller_history.go", 135, "v1.34.1")},
+		SourceRefs: []string{at("statefulset/stateful_set_control.go", 241, "v1.34.1"),
+			at("history/controller_history.go", 135, "v1.34.1")},
 	}
 	if w.OnDelete {
-		out.Pods = 0
+		out.ReplacedPods = 0
 	}
-	if out.Pods == 0 {
-		out.Effect = Revised
-		out.Why += fmt.Sprintf("; no pod is replaced before somebody %s",
+	if out.ReplacedPods == 0 {
+		out.Effect = NewRevisionOnly
+		out.Reason += fmt.Sprintf("; no pod is replaced before somebody %s",
 			map[bool]string{true: "deletes it", false: "lowers the partition"}[w.OnDelete])
 	}
 	return out
 }
 
 func at(file string, line int, tag string) string {
-	return sourceref.Basis{Source: "pkg/controller/" + file, Line: line, Tag: tag}.String()
+	return sourceref.Basis{FilePath: "pkg/controller/" + file, Line: line, ReleaseTag: tag}.String()
 }

@@ -30,20 +30,20 @@ var reviewed = map[string]bool{
 	"v1.38.0-rc.0": true,
 }
 
-// Unconfirmed is the note on every prediction for which IsConfirmedByRuns is false.
-const Unconfirmed = "the rules for Kubernetes 1.38 come from the source of v1.38.0-rc.0 and are not yet confirmed by a run"
+// UnconfirmedRulesNote is the note on every prediction for which IsConfirmedByRuns is false.
+const UnconfirmedRulesNote = "the rules for Kubernetes 1.38 come from the source of v1.38.0-rc.0 and are not yet confirmed by a run"
 
-// IsConfirmed reports whether real runs have confirmed the rules that a version gets.
-func IsConfirmed(version string) bool {
-	group, _ := FindGroup(version, "v1.38.0")
+// IsConfirmedByRuns reports whether real runs have confirmed the rules that a version gets.
+func IsConfirmedByRuns(version string) bool {
+	group, _ := FindReleaseGroup(version, "v1.38.0")
 	return group == 0
 }
 
-// FindGroup returns the group index of a version such as "v1.37.2", and whether its source was
+// FindReleaseGroup returns the group index of a version such as "v1.37.2", and whether its source was
 // reviewed. groupStarts lists the first release of every group but the oldest, in order. A release
 // candidate belongs to its release's group, and a non-version, such as a directory, to the last
 // group.
-func FindGroup(version string, groupStarts ...string) (group int, known bool) {
+func FindReleaseGroup(version string, groupStarts ...string) (group int, known bool) {
 	v := "v" + strings.TrimPrefix(version, "v")
 	if !semver.IsValid(v) {
 		return len(groupStarts), false

@@ -22,7 +22,7 @@ func TestFind(t *testing.T) {
 		"v1.35.0-rc.1": {2, false}, "v1.34.3+vendor": {1, false}, "v1.2.0": {0, false}, "v1.99.0": {2, false},
 		"v1.34": {1, false}, "../fork": {2, false}, "": {2, false},
 	} {
-		if group, known := k8sversion.FindGroup(version, "v1.34.0", "v1.35.0"); group != want.group || known != want.known {
+		if group, known := k8sversion.FindReleaseGroup(version, "v1.34.0", "v1.35.0"); group != want.group || known != want.known {
 			t.Errorf("%q: group %d, known %t", version, group, known)
 		}
 	}

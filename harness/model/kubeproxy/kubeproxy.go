@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// Component is the name of kube-proxy's log in recordings.
-const Component = "kube-proxy"
+// LogComponentName is the name of kube-proxy's log in recordings.
+const LogComponentName = "kube-proxy"
 
 // Endpoint is a pod's entry in an EndpointSlice.
 type Endpoint struct {
@@ -28,19 +28,19 @@ type Endpoint struct {
 // endpoints.
 type SliceChange struct {
 	At        time.Duration
-	Slice     string
+	SliceName string
 	Endpoints []Endpoint
-	// Listed is true if this version of the EndpointSlice came from a list call rather than a watch
+	// FromInitialList is true if this version of the EndpointSlice came from a list call rather than a watch
 	// event, so it already existed before At.
-	Listed bool
+	FromInitialList bool
 }
 
 // Rules is one version of kube-proxy's routing rules for a Service: the pods that receive new
 // connections. It takes effect between EarliestStart and LatestStart and lasts until the next
 // version. Without pods, connections are refused.
 type Rules struct {
-	From, To time.Duration
-	Pods     []string
+	EarliestStart, LatestStart time.Duration
+	Pods                       []string
 }
 
 // ServiceHistory holds a Service's EndpointSlice changes and kube-proxy's log entries, each in
@@ -80,7 +80,7 @@ func (r ServiceHistory) Rules() ([]Rules, error) {
 	next := 0
 	for _, w := range r.successfulSyncs() {
 		for ; next < len(changes) && changes[next].At <= w.begin; next++ {
-			slicesNow[changes[next].Slice] = changes[next].Endpoints
+			slicesNow[changes[next].SliceName] = changes[next].Endpoints
 		}
 		var all []Endpoint
 		for _, endpoints := range slicesNow {
@@ -91,7 +91,7 @@ func (r ServiceHistory) Rules() ([]Rules, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%s did not say when it wrote rules", Component)
+		return nil, fmt.Errorf("%s did not say when it wrote rules", LogComponentName)
 	}
 	return out, nil
 }
@@ -113,7 +113,7 @@ func (r ServiceHistory) successfulSyncs() []ruleSync {
 			begun = false
 		case SyncDone:
 			if begun {
-				out = append(out, ruleSync{s.At - s.Took, writes, s.At})
+				out = append(out, ruleSync{s.At - s.SyncDuration, writes, s.At})
 			}
 			begun = false
 		}
@@ -129,18 +129,18 @@ const maxWatchSkew = time.Second
 func (r ServiceHistory) receivedChanges() ([]SliceChange, error) {
 	out := slices.Clone(r.Changes)
 	for i := 0; i < len(out); i++ {
-		if out[i].Listed { // kube-proxy received it long ago
+		if out[i].FromInitialList { // kube-proxy received it long ago
 			continue
 		}
 		end := i + 1
-		for end < len(out) && !out[end].Listed && out[end].At-out[end-1].At <= maxWatchSkew {
+		for end < len(out) && !out[end].FromInitialList && out[end].At-out[end-1].At <= maxWatchSkew {
 			end++
 		}
 		burst := out[i:end]
 		notified := r.notificationTimes(burst[0].At-maxWatchSkew, burst[len(burst)-1].At+maxWatchSkew)
 		if !pair(burst, notified) {
 			return nil, fmt.Errorf("the recorder was told of %d changes from %s to %s, and %s of %d", len(burst),
-				burst[0].At, burst[len(burst)-1].At, Component, len(notified))
+				burst[0].At, burst[len(burst)-1].At, LogComponentName, len(notified))
 		}
 		i = end - 1
 	}

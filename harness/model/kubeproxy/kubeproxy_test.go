@@ -51,7 +51,7 @@ func logEntries(t *testing.T, all ...string) []LogEntry {
 		case "begins":
 			begun = d
 		case "done":
-			s.Took = d - begun
+			s.SyncDuration = d - begun
 			out = append(out, s)
 		default:
 			out = append(out, s)
@@ -61,15 +61,15 @@ func logEntries(t *testing.T, all ...string) []LogEntry {
 }
 
 func at(t time.Duration, endpoints ...Endpoint) SliceChange {
-	return SliceChange{At: t, Slice: "s", Endpoints: endpoints}
+	return SliceChange{At: t, SliceName: "s", Endpoints: endpoints}
 }
 
 func TestRulesReflectEndpointsAtSyncStart(t *testing.T) {
 	t.Parallel()
 	listed := at(0, ready("a"))
-	listed.Listed = true
+	listed.FromInitialList = true
 	other := at(5000*ms, ready("z"))
-	other.Slice = "other"
+	other.SliceName = "other"
 	for name, c := range map[string]struct {
 		changes []SliceChange
 		said    []LogEntry
@@ -127,7 +127,7 @@ func TestRulesReflectEndpointsAtSyncStart(t *testing.T) {
 			}
 			var got []string
 			for _, r := range rules {
-				got = append(got, fmt.Sprintf("[%dms-%dms %v]", r.From.Milliseconds(), r.To.Milliseconds(), r.Pods))
+				got = append(got, fmt.Sprintf("[%dms-%dms %v]", r.EarliestStart.Milliseconds(), r.LatestStart.Milliseconds(), r.Pods))
 			}
 			if diff := cmp.Diff(c.want, strings.Join(got, " ")); diff != "" {
 				t.Error(diff)
@@ -186,10 +186,10 @@ func TestParseLogLines(t *testing.T) {
 		{``, november, ""},
 	} {
 		got := ""
-		if entry, ok := Parse(c.line, c.base); ok {
+		if entry, ok := ParseLogLine(c.line, c.base); ok {
 			got = c.base.Add(entry.At).Format(time.RFC3339Nano) + " " + string(entry.Kind)
-			if entry.Took > 0 {
-				got += " " + entry.Took.String()
+			if entry.SyncDuration > 0 {
+				got += " " + entry.SyncDuration.String()
 			}
 		}
 		if got != c.want {

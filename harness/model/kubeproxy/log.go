@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Verbosity is the kube-proxy log level that ParseLogLine needs.
-const Verbosity = 4
+// RequiredLogVerbosity is the kube-proxy log level that ParseLogLine needs.
+const RequiredLogVerbosity = 4
 
 // LogEntry is a parsed line of kube-proxy's log.
 type LogEntry struct {
 	At   time.Duration
 	Kind LogKind
-	// Took is the duration of the sync. Only SyncDone entries set it.
-	Took time.Duration
+	// SyncDuration is the duration of the sync. Only SyncDone entries set it.
+	SyncDuration time.Duration
 }
 
 // LogKind is the type of a LogEntry.
@@ -42,10 +42,10 @@ var logMessages = map[string]LogKind{
 	"SyncProxyRules complete":               SyncDone,     // verbosity 2
 }
 
-// Parse parses a kube-proxy log line from a node whose clock is UTC. The entry's time is relative
+// ParseLogLine parses a kube-proxy log line from a node whose clock is UTC. The entry's time is relative
 // to base, which must be within half a year because klog omits the year. ok is false for lines
 // unrelated to IPv4 rules.
-func Parse(line string, base time.Time) (entry LogEntry, ok bool) {
+func ParseLogLine(line string, base time.Time) (entry LogEntry, ok bool) {
 	head, text, found := strings.Cut(line, `] "`)
 	if !found || strings.Contains(text, `ipFamily="IPv6"`) {
 		return LogEntry{}, false
@@ -73,7 +73,7 @@ func Parse(line string, base time.Time) (entry LogEntry, ok bool) {
 	if entry.Kind == SyncDone {
 		_, took, _ := strings.Cut(rest, `elapsed="`)
 		took, _, _ = strings.Cut(took, `"`)
-		entry.Took, err = time.ParseDuration(took)
+		entry.SyncDuration, err = time.ParseDuration(took)
 	}
 	return entry, err == nil
 }

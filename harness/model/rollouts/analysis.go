@@ -6,43 +6,43 @@ type AnalysisPhase string
 
 // The analysis phases. The empty string means that there is no AnalysisRun.
 const (
-	Running AnalysisPhase = "running"
-	Passed  AnalysisPhase = "passed"
-	Failed  AnalysisPhase = "failed"
+	AnalysisRunning AnalysisPhase = "running"
+	AnalysisPassed  AnalysisPhase = "passed"
+	AnalysisFailed  AnalysisPhase = "failed"
 )
 
-// Analysing reports whether the controller is waiting for an AnalysisRun.
-func (m *Machine) Analysing() bool { return m.world.Run == Running }
+// IsWaitingForAnalysis reports whether the controller is waiting for an AnalysisRun.
+func (m *Machine) IsWaitingForAnalysis() bool { return m.world.AnalysisPhase == AnalysisRunning }
 
 // endAnalysis sets the result of the running analysis, if any. An analysis that the controller
 // terminates before it fails counts as successful (analysis/analysis.go, assessRunStatus, v1.8.3).
 func (m *Machine) endAnalysis(as AnalysisPhase) {
-	if m.Analysing() {
-		m.world.Run = as
+	if m.IsWaitingForAnalysis() {
+		m.world.AnalysisPhase = as
 	}
 }
 
 // skipsAnalysis models the early return of reconcileAnalysisRuns. rollout/analysis.go:78 (v1.8.2)
 func (p *reconciler) skipsAnalysis(v View) bool {
-	if v.Aborted || v.Status.PromoteFull || v.Stable == nil || v.New == nil {
+	if v.Aborted || v.Status.PromoteFull || v.StableReplicaSet == nil || v.NewReplicaSet == nil {
 		return true
 	}
 	if p.rules.FastRollback {
 		return p.fastRollback(v)
 	}
-	return v.New.Deadline != nil || p.rules.WindowSkipsAnalysis && p.inWindow()
+	return v.NewReplicaSet.ScaleDownDeadline != nil || p.rules.WindowSkipsAnalysis && p.inWindow()
 }
 
 // analyseStep models reconcileStepBasedAnalysisRun. rollout/analysis.go:374 (v1.8.2)
 func (p *reconciler) analyseStep() {
-	steps, i := p.m.spec.Steps, p.start.Status.Index
+	steps, i := p.m.spec.Steps, p.start.Status.CurrentStepIndex
 	switch w := &p.m.world; {
 	case i >= len(steps) || !steps[i].Analysis || p.skipsAnalysis(p.view()):
-		w.Run = ""
-	case w.Run == "":
-		w.Run = Running
+		w.AnalysisPhase = ""
+	case w.AnalysisPhase == "":
+		w.AnalysisPhase = AnalysisRunning
 	default:
-		p.failed = w.Run == Failed
+		p.failed = w.AnalysisPhase == AnalysisFailed
 	}
 }
 
@@ -50,25 +50,28 @@ func (p *reconciler) analyseStep() {
 func (p *reconciler) analysePreview() {
 	v, w := p.view(), &p.m.world
 	if p.skipsAnalysis(v) {
-		p.m.endAnalysis(Passed)
+		p.m.endAnalysis(AnalysisPassed)
 		return
 	}
 	whole := v.saturated()
 	if n := v.Spec.BlueGreen.PreviewReplicas; n != nil {
-		whole = v.New.Size == *n && v.New.Available == *n
+		whole = v.NewReplicaSet.SpecReplicas == *n && v.NewReplicaSet.Available == *n
 	}
 	switch s := v.Status; {
-	case s.Stable == v.New.Version, s.Active == "", s.Active == v.New.Version, !whole && (w.Run == "" || !p.rules.AnalysisOutlivesPods):
-		p.m.endAnalysis(Passed)
-		if p.start.Run == Running {
-			p.rule = RulePreAnalysis
+	case s.StableVersion == v.NewReplicaSet.Version, s.ActiveSelector == "", s.ActiveSelector == v.NewReplicaSet.Version,
+		!whole && (w.AnalysisPhase == "" || !p.rules.AnalysisSurvivesPodLoss):
+		p.m.endAnalysis(AnalysisPassed)
+		if p.start.AnalysisPhase == AnalysisRunning {
+			p.rule = RulePrePromotionAnalysis
 		}
-	case w.Run == "" || p.retried:
-		w.Run = Running
+	case w.AnalysisPhase == "" || p.retried:
+		w.AnalysisPhase = AnalysisRunning
 	}
-	p.failed = w.Run == Failed
+	p.failed = w.AnalysisPhase == AnalysisFailed
 }
 
 // analysed reports whether the pre-promotion analysis has passed or is not configured
 // (completedPrePromotionAnalysis). rollout/pause.go:130 (v1.8.2)
-func (p *reconciler) analysed() bool { return !p.m.spec.BlueGreen.Analysis || p.start.Run == Passed }
+func (p *reconciler) analysed() bool {
+	return !p.m.spec.BlueGreen.HasPrePromotionAnalysis || p.start.AnalysisPhase == AnalysisPassed
+}

@@ -22,19 +22,19 @@ func (s Spec) surgeAndUnavailable() (surge, unavailable int) {
 	return surge, min(unavailable, s.Replicas)
 }
 
-// BasicCounts returns the canary and stable ReplicaSet sizes for one reconcile without traffic
+// BasicCanaryReplicaCounts returns the canary and stable ReplicaSet sizes for one reconcile without traffic
 // routing. The sizes move towards the closest match for the weight, within maxSurge and
 // maxUnavailable. utils/replicaset/canary.go:94 (v1.8.2)
-func (r Rules) BasicCounts(v View) (canary, stable int) {
+func (r Rules) BasicCanaryReplicaCounts(v View) (canary, stable int) {
 	b := basicCounts{v: v}
 	b.surge, b.unavailable = v.Spec.surgeAndUnavailable()
 	_, weight := r.replicasOrWeight(v)
-	b.desiredCanary, b.desiredStable = ApproximateCounts(v.Spec.Replicas, weight, v.Spec.maxWeight(), b.surge)
+	b.desiredCanary, b.desiredStable = ReplicaCountsNearestWeight(v.Spec.Replicas, weight, v.Spec.maxWeight(), b.surge)
 	if !b.hasStable() {
 		b.desiredCanary, b.desiredStable = v.Spec.Replicas, 0
 	}
 	b.scaleUp()
-	if sizeOf(v.Others...) > 0 {
+	if sizeOf(v.OtherReplicaSets...) > 0 {
 		return b.canary, b.stable // older ReplicaSets scale down first
 	}
 	b.scaleDown()
@@ -49,25 +49,25 @@ type basicCounts struct {
 }
 
 func (b *basicCounts) hasStable() bool {
-	return b.v.Stable != nil && (b.v.New == nil || b.v.New.Version != b.v.Stable.Version)
+	return b.v.StableReplicaSet != nil && (b.v.NewReplicaSet == nil || b.v.NewReplicaSet.Version != b.v.StableReplicaSet.Version)
 }
 
 // scaleUp gives the surge capacity to the stable ReplicaSet first, then to the canary.
 func (b *basicCounts) scaleUp() {
-	spare := b.v.Spec.Replicas + b.surge - sizeOf(b.v.Others...)
-	if b.v.New != nil {
-		b.canary = b.v.New.Size
+	spare := b.v.Spec.Replicas + b.surge - sizeOf(b.v.OtherReplicaSets...)
+	if b.v.NewReplicaSet != nil {
+		b.canary = b.v.NewReplicaSet.SpecReplicas
 		spare -= b.canary
 	}
 	if b.hasStable() {
-		b.stable = b.v.Stable.Size
+		b.stable = b.v.StableReplicaSet.SpecReplicas
 		spare -= b.stable
 		if more := min(spare, b.desiredStable-b.stable); more > 0 {
 			b.stable += more
 			spare -= more
 		}
 	}
-	if more := min(spare, b.desiredCanary-b.canary); b.v.New != nil && more > 0 {
+	if more := min(spare, b.desiredCanary-b.canary); b.v.NewReplicaSet != nil && more > 0 {
 		b.canary += more
 	}
 }
@@ -76,17 +76,17 @@ func (b *basicCounts) scaleUp() {
 // count only if they are available.
 func (b *basicCounts) scaleDown() {
 	minimum := b.v.Spec.Replicas - b.unavailable
-	growing := b.v.New == nil || b.desiredCanary >= b.v.New.Size
-	spare := forScaleDown(b.v.New, !growing) + forScaleDown(b.v.Stable, growing) - minimum
+	growing := b.v.NewReplicaSet == nil || b.desiredCanary >= b.v.NewReplicaSet.SpecReplicas
+	spare := forScaleDown(b.v.NewReplicaSet, !growing) + forScaleDown(b.v.StableReplicaSet, growing) - minimum
 	if spare <= 0 {
 		return
 	}
 	if !growing {
-		b.canary = drained(b.v.New, b.desiredCanary, spare, b.canary)
-		b.canary, b.stable = b.within(b.v.New, b.v.Stable, b.canary, b.stable)
+		b.canary = drained(b.v.NewReplicaSet, b.desiredCanary, spare, b.canary)
+		b.canary, b.stable = b.within(b.v.NewReplicaSet, b.v.StableReplicaSet, b.canary, b.stable)
 	} else if b.hasStable() {
-		b.stable = drained(b.v.Stable, b.desiredStable, spare, b.stable)
-		b.stable, b.canary = b.within(b.v.Stable, b.v.New, b.stable, b.canary)
+		b.stable = drained(b.v.StableReplicaSet, b.desiredStable, spare, b.stable)
+		b.stable, b.canary = b.within(b.v.StableReplicaSet, b.v.NewReplicaSet, b.stable, b.canary)
 	}
 }
 
@@ -95,15 +95,15 @@ func forScaleDown(rs *ReplicaSet, ignoreAvailability bool) int {
 	switch {
 	case rs == nil:
 		return 0
-	case ignoreAvailability || rs.Size < rs.Available:
-		return rs.Size
+	case ignoreAvailability || rs.SpecReplicas < rs.Available:
+		return rs.SpecReplicas
 	}
 	return rs.Available
 }
 
 func drained(rs *ReplicaSet, want, spare, now int) int {
-	if rs != nil && rs.Size > want {
-		return max(want, rs.Size-spare)
+	if rs != nil && rs.SpecReplicas > want {
+		return max(want, rs.SpecReplicas-spare)
 	}
 	return now
 }
@@ -126,10 +126,10 @@ func (b *basicCounts) within(drain, other *ReplicaSet, drainCount, otherCount in
 	return drainCount, otherCount
 }
 
-// ApproximateCounts returns the canary and stable sizes whose ratio is closest to weight. The total
+// ReplicaCountsNearestWeight returns the canary and stable sizes whose ratio is closest to weight. The total
 // is replicas, or one more if surge allows it. A tie goes to the first option, which has the larger
 // canary. utils/replicaset/canary.go:188 (v1.8.2)
-func ApproximateCounts(replicas, weight, maximum, surge int) (canary, stable int) {
+func ReplicaCountsNearestWeight(replicas, weight, maximum, surge int) (canary, stable int) {
 	if replicas == 0 {
 		return 0, 0
 	}
@@ -173,7 +173,7 @@ func tied(weight, maximum, total int) bool {
 func sizeOf(sets ...ReplicaSet) int {
 	n := 0
 	for _, rs := range sets {
-		n += rs.Size
+		n += rs.SpecReplicas
 	}
 	return n
 }

@@ -9,7 +9,7 @@ import (
 // sizes, the pause, the active Service and the status. rollout/bluegreen.go:18 (v1.8.2)
 func (p *reconciler) blueGreen() {
 	s := p.start.Status
-	changed := s.Current != "" && s.Current != p.start.Template
+	changed := s.CurrentVersion != "" && s.CurrentVersion != p.start.TemplateVersion
 	scaling := p.scaled()
 	p.findNew(scaling)
 	p.removeAbort = s.FullyPromoted() && s.Abort // rollout/controller.go:572 (v1.8.2)
@@ -18,15 +18,15 @@ func (p *reconciler) blueGreen() {
 		p.patchScaled()
 		return
 	}
-	p.selects(&p.m.world.PreviewService, "preview", p.start.Template) // even without available pods: service.go:86
+	p.selects(&p.m.world.PreviewService, "preview", p.start.TemplateVersion) // even without available pods: service.go:86
 	if changed {
-		p.m.world.Run = ""
+		p.m.world.AnalysisPhase = ""
 	} else {
 		p.restart()
 		p.scaleBlueGreen()
 		p.pauseBlueGreen()
 		p.switchActive()
-		if p.m.spec.BlueGreen.Analysis {
+		if p.m.spec.BlueGreen.HasPrePromotionAnalysis {
 			p.analysePreview()
 		}
 	}
@@ -35,11 +35,11 @@ func (p *reconciler) blueGreen() {
 
 // selects points a Service at version (switchServiceSelector). rollout/service.go:59 (v1.8.2)
 func (p *reconciler) selects(svc *Service, name, version string) {
-	if svc.Managed && svc.Selector == version {
+	if svc.ManagedByController && svc.Selector == version {
 		return
 	}
-	*svc = Service{Selector: version, Managed: true}
-	p.event(EventSwitch, "%s to %s", name, version)
+	*svc = Service{Selector: version, ManagedByController: true}
+	p.event(EventSwitchService, "%s to %s", name, version)
 }
 
 // scaleBlueGreen models reconcileBlueGreenReplicaSets. Unlike the canary strategy, it continues
@@ -47,17 +47,17 @@ func (p *reconciler) selects(svc *Service, name, version string) {
 func (p *reconciler) scaleBlueGreen() {
 	p.removeDeadlines()
 	v := p.view()
-	if v.Stable != nil {
-		p.resize(v.Stable, v.Spec.Replicas)
+	if v.StableReplicaSet != nil {
+		p.resize(v.StableReplicaSet, v.Spec.Replicas)
 	}
-	if v.Stable == nil || v.New == nil || v.Stable.Version != v.New.Version {
+	if v.StableReplicaSet == nil || v.NewReplicaSet == nil || v.StableReplicaSet.Version != v.NewReplicaSet.Version {
 		p.scaleNew()
 	}
 	others := p.others(v)
 	slices.SortStableFunc(others, func(a, b ReplicaSet) int { return cmp.Compare(b.Revision, a.Revision) })
 	for _, rs := range others {
-		if live := p.live(&rs); !p.selected(rs.Version) && live.Size > 0 {
-			if size := p.delayedSize(live); size != live.Size {
+		if live := p.live(&rs); !p.selected(rs.Version) && live.SpecReplicas > 0 {
+			if size := p.delayedSize(live); size != live.SpecReplicas {
 				p.resize(&rs, size)
 			}
 		}
@@ -69,11 +69,11 @@ func (p *reconciler) scaleBlueGreen() {
 func (v View) previewSize() int {
 	s, preview := v.Status, v.Spec.BlueGreen.PreviewReplicas
 	switch {
-	case preview == nil, s.Active == "", s.Active == v.New.Version, s.PromoteFull:
+	case preview == nil, s.ActiveSelector == "", s.ActiveSelector == v.NewReplicaSet.Version, s.PromoteFull:
 		return v.Spec.Replicas
-	case v.New.Version != s.Current:
+	case v.NewReplicaSet.Version != s.CurrentVersion:
 		return *preview
-	case !s.Paused && s.CheckPoint:
+	case !s.Paused && s.ScaleUpPreviewCheckPoint:
 		return v.Spec.Replicas
 	}
 	return *preview
@@ -83,7 +83,8 @@ func (v View) previewSize() int {
 // rollout/replicaset.go:321 (v1.8.2)
 func (p *reconciler) selected(version string) bool {
 	s, w := p.start.Status, p.m.world
-	return slices.Contains([]string{s.Stable, s.Current, s.Active, s.Preview, w.ActiveService.Selector, w.PreviewService.Selector}, version)
+	return slices.Contains([]string{s.StableVersion, s.CurrentVersion, s.ActiveSelector, s.PreviewSelector,
+		w.ActiveService.Selector, w.PreviewService.Selector}, version)
 }
 
 // delayedSize returns an old ReplicaSet's size during its scale-down delay (scaleDownDelayHelper).
@@ -92,11 +93,11 @@ func (p *reconciler) selected(version string) bool {
 // rollout/bluegreen.go:234
 func (p *reconciler) delayedSize(rs *ReplicaSet) int {
 	switch {
-	case rs.Deadline == nil:
-		at := p.m.world.Now + p.m.spec.scaleDownDelay()
-		rs.Deadline = &at
-		return rs.Size
-	case *rs.Deadline > p.m.world.Now:
+	case rs.ScaleDownDeadline == nil:
+		at := p.m.world.NowSeconds + p.m.spec.scaleDownDelay()
+		rs.ScaleDownDeadline = &at
+		return rs.SpecReplicas
+	case *rs.ScaleDownDeadline > p.m.world.NowSeconds:
 		return p.m.spec.Replicas
 	}
 	return 0
@@ -107,37 +108,38 @@ func (p *reconciler) delayedSize(rs *ReplicaSet) int {
 // the stable one. rollout/bluegreen.go:113 (v1.8.2)
 func (p *reconciler) fastTracked(v View) bool {
 	active := p.m.world.ActiveService.Selector
-	fast := v.New.Deadline != nil
+	fast := v.NewReplicaSet.ScaleDownDeadline != nil
 	if p.rules.FastRollback {
 		fast = p.fastRollback(v)
 	}
-	return fast || v.Status.PromoteFull || active == "" || active == v.New.Version
+	return fast || v.Status.PromoteFull || active == "" || active == v.NewReplicaSet.Version
 }
 
 // fastRollback models isFastRollback. rollout/sync.go:955 (v1.10.1)
 func (p *reconciler) fastRollback(v View) bool {
-	if v.New == nil || v.Stable == nil {
+	if v.NewReplicaSet == nil || v.StableReplicaSet == nil {
 		return false
 	}
-	if v.Status.Stable == v.New.Version {
+	if v.Status.StableVersion == v.NewReplicaSet.Version {
 		return true
 	}
-	within := v.New.Deadline != nil && *v.New.Deadline > p.start.Now
-	return v.New.BornAt < v.Stable.BornAt && (within || p.inWindow())
+	within := v.NewReplicaSet.ScaleDownDeadline != nil && *v.NewReplicaSet.ScaleDownDeadline > p.start.NowSeconds
+	return v.NewReplicaSet.CreatedAtSeconds < v.StableReplicaSet.CreatedAtSeconds && (within || p.inWindow())
 }
 
 // ready reports whether the new ReplicaSet has all its desired pods available (ReadyForPause).
 // utils/replicaset/bluegreen.go:33 (v1.8.2)
 func (v View) ready() bool {
 	size := v.previewSize()
-	return v.New.Size == size && v.New.Available == size
+	return v.NewReplicaSet.SpecReplicas == size && v.NewReplicaSet.Available == size
 }
 
 // saturated reports whether the new ReplicaSet is fully scaled and available (IsSaturated).
 // utils/annotations/annotations.go:257 (v1.8.2)
 func (v View) saturated() bool {
 	replicas := v.Spec.Replicas
-	return v.New.Size == replicas && v.New.Available == replicas && v.New.Desired != nil && *v.New.Desired == replicas
+	return v.NewReplicaSet.SpecReplicas == replicas && v.NewReplicaSet.Available == replicas &&
+		v.NewReplicaSet.DesiredReplicasAnnotation != nil && *v.NewReplicaSet.DesiredReplicasAnnotation == replicas
 }
 
 // pauseBlueGreen models reconcileBlueGreenPause. rollout/bluegreen.go:133 (v1.8.2)
@@ -146,7 +148,7 @@ func (p *reconciler) pauseBlueGreen() {
 	s := v.Status
 	switch {
 	case s.Abort || !v.ready():
-	case p.fastTracked(v), s.CheckPoint, !v.Spec.BlueGreen.pauses():
+	case p.fastTracked(v), s.ScaleUpPreviewCheckPoint, !v.Spec.BlueGreen.pauses():
 		p.endPause = true
 	case !p.analysed():
 	case s.Paused:
@@ -163,28 +165,28 @@ func (p *reconciler) pauseOver(v View) bool {
 	switch {
 	case p.addPause:
 		return false
-	case s.CheckPoint, !b.pauses():
+	case s.ScaleUpPreviewCheckPoint, !b.pauses():
 		return true
-	case b.Approval:
+	case b.RequiresManualPromotion:
 		return s.ControllerPause && !s.Paused
 	}
-	return s.Paused && p.m.world.Now >= s.PausedAt+b.AutoPromotionSeconds
+	return s.Paused && p.m.world.NowSeconds >= s.PausedAt+b.AutoPromotionSeconds
 }
 
 // switchActive models reconcileActiveService. The selector changes only when all spec.replicas pods
 // are available, even after an abort. rollout/service.go:104 (v1.8.2)
 func (p *reconciler) switchActive() {
 	v, svc := p.view(), &p.m.world.ActiveService
-	p.rule = RuleActive
+	p.rule = RuleActiveService
 	if !v.ready() || !v.saturated() {
 		return
 	}
 	to := svc.Selector
 	if p.fastTracked(v) || p.pauseOver(v) && p.analysed() {
-		to = v.New.Version
+		to = v.NewReplicaSet.Version
 	}
 	if v.Status.Abort {
-		to = v.Status.Stable
+		to = v.Status.StableVersion
 	}
 	p.selects(svc, "active", to)
 }
@@ -192,20 +194,20 @@ func (p *reconciler) switchActive() {
 // syncBlueGreen models syncRolloutStatusBlueGreen. rollout/bluegreen.go:259 (v1.8.2)
 func (p *reconciler) syncBlueGreen(changed bool) {
 	s, v := &p.newStatus, p.view()
-	s.Current = p.start.Template
+	s.CurrentVersion = p.start.TemplateVersion
 	if changed { // upstream resets the checkpoint here, but recomputes it below
 		p.clearPause, p.removeAbort = true, true
 		s.PromoteFull = false
-		p.rule = RulePreview
+		p.rule = RulePreviewService
 	}
 	if v.Status.PromoteFull || p.inWindow() {
 		p.clearPause, p.removeAbort = true, true
 	}
-	s.Active, s.Preview = p.m.world.ActiveService.Selector, p.m.world.PreviewService.Selector
+	s.ActiveSelector, s.PreviewSelector = p.m.world.ActiveService.Selector, p.m.world.PreviewService.Selector
 	if reason := p.blueGreenReason(v); reason != "" {
 		p.promote(reason)
 	} else {
-		s.CheckPoint = p.checkPoint(v)
+		s.ScaleUpPreviewCheckPoint = p.checkPoint(v)
 	}
 	p.patch()
 }
@@ -215,9 +217,9 @@ func (p *reconciler) syncBlueGreen(changed bool) {
 func (p *reconciler) blueGreenReason(v View) string {
 	s := p.newStatus
 	switch {
-	case v.Stable == nil, s.Active == "":
+	case v.StableReplicaSet == nil, s.ActiveSelector == "":
 		return "Initial deploy"
-	case s.Active != s.Current:
+	case s.ActiveSelector != s.CurrentVersion:
 		return ""
 	case v.Status.PromoteFull:
 		return "Full promotion requested"
@@ -238,10 +240,10 @@ func (p *reconciler) checkPoint(v View) bool {
 	switch {
 	case preview == nil:
 		return false
-	case v.Status.CheckPoint:
+	case v.Status.ScaleUpPreviewCheckPoint:
 		return true
 	case !p.pauseOver(v), !p.analysed():
 		return false
 	}
-	return v.New.Available == *preview
+	return v.NewReplicaSet.Available == *preview
 }

@@ -28,8 +28,8 @@ func Promote(spec Spec, s Status) Status {
 // SkipStep returns the status after promote --skip-current-step.
 // pkg/kubectl-argo-rollouts/cmd/promote/promote.go:144 (v1.8.2)
 func SkipStep(spec Spec, s Status) Status {
-	if s.Index < len(spec.Steps) {
-		s.Index++
+	if s.CurrentStepIndex < len(spec.Steps) {
+		s.CurrentStepIndex++
 	}
 	return s
 }
@@ -37,21 +37,22 @@ func SkipStep(spec Spec, s Status) Status {
 // SkipAllSteps returns the status after promote --skip-all-steps, which moves the step index to the
 // end without setting promoteFull. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:156 (v1.8.2)
 func SkipAllSteps(spec Spec, s Status) Status {
-	s.Index = len(spec.Steps)
+	s.CurrentStepIndex = len(spec.Steps)
 	return s
 }
 
 // PromoteFull returns the status after promote --full, which does nothing if the Rollout is already
 // promoted. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:159 (v1.8.2)
 func PromoteFull(_ Spec, s Status) Status {
-	if s.Current != s.Stable {
+	if s.CurrentVersion != s.StableVersion {
 		s.PromoteFull = true
 	}
 	return s
 }
 
 var commands = map[MoveKind]Command{
-	ActAbort: Abort, ActRetry: Retry, ActPromote: Promote, ActSkipStep: SkipStep, ActSkipAll: SkipAllSteps, ActPromoteFull: PromoteFull,
+	MoveAbort: Abort, MoveRetry: Retry, MovePromote: Promote, MoveSkipCurrentStep: SkipStep, MoveSkipAllSteps: SkipAllSteps,
+	MovePromoteFull: PromoteFull,
 }
 
 // command patches the status. A watch sees the patch before the controller reacts and possibly
@@ -86,7 +87,7 @@ func UndoTarget(sets []ReplicaSet, revision int) (string, bool) {
 // Undo models the undo command and reports whether the revision exists. Revision 0 is the previous
 // one.
 func (m *Machine) Undo(revision int) bool {
-	version, ok := UndoTarget(m.world.Sets, revision)
+	version, ok := UndoTarget(m.world.ReplicaSets, revision)
 	if ok {
 		m.Deploy(version)
 	}

@@ -15,8 +15,8 @@ const (
 // Progress models the Rollout's Progressing condition: its reason, and when the progress deadline
 // timer started.
 type Progress struct {
-	Reason string `json:"reason,omitempty"`
-	At     int    `json:"at,omitempty"`
+	Reason               string `json:"reason,omitempty"`
+	DeadlineStartSeconds int    `json:"at,omitempty"`
 }
 
 // Counts holds the pod counts of the Rollout status.
@@ -34,7 +34,7 @@ func (p *reconciler) checkPaused() {
 	switch aborted := reason == ReasonAborted; {
 	case aborted && !s.Abort:
 		reason, p.retried = ReasonRetry, true
-	case aborted, p.rules.CompletedIsNotPaused && s.Stable != "" && s.FullyPromoted():
+	case aborted, p.rules.IgnoresPauseWhenCompleted && s.StableVersion != "" && s.FullyPromoted():
 		return
 	case s.Paused && reason != ReasonPaused:
 		reason = ReasonPaused
@@ -43,7 +43,7 @@ func (p *reconciler) checkPaused() {
 	default:
 		return
 	}
-	progress := Progress{Reason: reason, At: p.start.Now}
+	progress := Progress{Reason: reason, DeadlineStartSeconds: p.start.NowSeconds}
 	p.m.world.Status.Progress, p.start.Status.Progress = progress, progress
 }
 
@@ -51,7 +51,7 @@ func (p *reconciler) checkPaused() {
 // rollout/sync.go:588 (v1.8.2)
 func (p *reconciler) conditions(s *Status, was Status) {
 	v := p.view()
-	s.Counts = p.counted()
+	s.PodCounts = p.counted()
 	became := was.Healthy
 	s.Healthy = !was.Paused && p.healthy(s)
 	became = became && !s.Healthy
@@ -59,7 +59,7 @@ func (p *reconciler) conditions(s *Status, was Status) {
 		if s.Progress.Reason == reason {
 			return false
 		}
-		s.Progress = Progress{Reason: reason, At: p.start.Now}
+		s.Progress = Progress{Reason: reason, DeadlineStartSeconds: p.start.NowSeconds}
 		return true
 	}
 	if p.aborted() {
@@ -72,8 +72,8 @@ func (p *reconciler) conditions(s *Status, was Status) {
 	case p.healthy(s):
 		set(ReasonAvailable)
 	case progresses(was, *s) || became:
-		s.Progress = Progress{Reason: ReasonUpdated, At: p.start.Now}
-		if became && s.Stable == s.Current {
+		s.Progress = Progress{Reason: ReasonUpdated, DeadlineStartSeconds: p.start.NowSeconds}
+		if became && s.StableVersion == s.CurrentVersion {
 			s.Progress.Reason = ReasonNotReady
 		}
 	case !p.indefinite(v) && !p.scalingDown(v) && p.timedOut(*s):
@@ -86,13 +86,13 @@ func (p *reconciler) conditions(s *Status, was Status) {
 // deadlineAbort aborts a timed-out update if progressDeadlineAbort is set. Since v1.10 it skips
 // completed updates. rollout/sync.go:687 (v1.8.2), :589 (v1.10.1)
 func (p *reconciler) deadlineAbort(s *Status, v View) {
-	if !p.m.spec.ProgressDeadlineAbort || p.rules.DeadlineSparesCompleted && s.Stable == s.Current {
+	if !p.m.spec.ProgressDeadlineAbort || p.rules.NoDeadlineAbortIfCompleted && s.StableVersion == s.CurrentVersion {
 		return
 	}
 	p.event(EventAborted, "ReplicaSet has timed out progressing")
 	p.addAbort = true
-	if p.rules.DeadlineSparesCompleted { // runs before the conditions, so they show the abort at once
-		s.Progress = Progress{Reason: ReasonAborted, At: p.start.Now}
+	if p.rules.NoDeadlineAbortIfCompleted { // runs before the conditions, so they show the abort at once
+		s.Progress = Progress{Reason: ReasonAborted, DeadlineStartSeconds: p.start.NowSeconds}
 		p.event(EventAborted, "Rollout aborted update")
 	}
 }
@@ -100,11 +100,11 @@ func (p *reconciler) deadlineAbort(s *Status, v View) {
 // counted returns the pod counts at the start of this reconcile.
 func (p *reconciler) counted() Counts {
 	var c Counts
-	for _, rs := range p.start.Sets {
-		c.Replicas += rs.Created
+	for _, rs := range p.start.ReplicaSets {
+		c.Replicas += rs.StatusReplicas
 		c.Available += rs.Available
-		if rs.Version == p.start.Template {
-			c.Updated = rs.Created
+		if rs.Version == p.start.TemplateVersion {
+			c.Updated = rs.StatusReplicas
 		}
 	}
 	return c
@@ -113,16 +113,17 @@ func (p *reconciler) counted() Counts {
 // healthy models RolloutHealthy. utils/conditions/conditions.go:286 (v1.8.2)
 func (p *reconciler) healthy(s *Status) bool {
 	n := p.m.spec.Replicas
-	return s.Counts == Counts{n, n, n} && s.Stable != "" && s.Stable == s.Current && s.Index == len(p.m.spec.Steps)
+	return s.PodCounts == Counts{n, n, n} && s.StableVersion != "" && s.StableVersion == s.CurrentVersion &&
+		s.CurrentStepIndex == len(p.m.spec.Steps)
 }
 
 // progresses reports whether the status change counts as progress (RolloutProgressing).
 // utils/conditions/conditions.go:253 (v1.8.2)
 func progresses(was, s Status) bool {
-	return s.Counts.Updated != was.Counts.Updated ||
-		s.Counts.Replicas-s.Counts.Updated < was.Counts.Replicas-was.Counts.Updated ||
-		s.Counts.Available > was.Counts.Available ||
-		s.Stable != was.Stable || s.Index != was.Index || s.StepsHash != was.StepsHash
+	return s.PodCounts.Updated != was.PodCounts.Updated ||
+		s.PodCounts.Replicas-s.PodCounts.Updated < was.PodCounts.Replicas-was.PodCounts.Updated ||
+		s.PodCounts.Available > was.PodCounts.Available ||
+		s.StableVersion != was.StableVersion || s.CurrentStepIndex != was.CurrentStepIndex || s.StepsHash != was.StepsHash
 }
 
 // indefinite reports whether the current step is exempt from the progress deadline
@@ -134,8 +135,8 @@ func (p *reconciler) indefinite(v View) bool {
 
 // scalingDown models isWaitingForReplicaSetScaleDown. rollout/sync.go:575 (v1.8.2)
 func (p *reconciler) scalingDown(v View) bool {
-	for _, rs := range v.Others {
-		if rs.Deadline != nil {
+	for _, rs := range v.OtherReplicaSets {
+		if rs.ScaleDownDeadline != nil {
 			return true
 		}
 	}
@@ -150,11 +151,11 @@ func (p *reconciler) timedOut(s Status) bool {
 	case ReasonTimedOut:
 		return true
 	}
-	return s.Progress.At+p.m.spec.progressDeadline() < p.start.Now
+	return s.Progress.DeadlineStartSeconds+p.m.spec.progressDeadline() < p.start.NowSeconds
 }
 
-// NextTimeout returns the seconds until the progress deadline expires, or false if none is pending.
-func (m *Machine) NextTimeout() (seconds int, ok bool) {
+// SecondsToProgressDeadline returns the seconds until the progress deadline expires, or false if none is pending.
+func (m *Machine) SecondsToProgressDeadline() (seconds int, ok bool) {
 	p := &reconciler{m: m, rules: m.rules, start: m.World()}
 	s, v := m.Status(), p.view()
 	switch s.Progress.Reason {
@@ -164,6 +165,6 @@ func (m *Machine) NextTimeout() (seconds int, ok bool) {
 	if s.Abort || p.indefinite(v) || p.scalingDown(v) || p.healthy(&s) {
 		return 0, false
 	}
-	left := s.Progress.At + m.spec.progressDeadline() + 1 - m.world.Now
+	left := s.Progress.DeadlineStartSeconds + m.spec.progressDeadline() + 1 - m.world.NowSeconds
 	return left, left > 0 // an expired deadline goes unnoticed if every reconcile fails
 }

@@ -21,8 +21,8 @@ func Differences(a, b Rules) []Difference {
 	return out
 }
 
-// With returns a copy of r that takes the given behaviours from others.
-func (r Rules) With(others Rules, behaviours ...Difference) Rules {
+// WithBehavioursFrom returns a copy of r that takes the given behaviours from others.
+func (r Rules) WithBehavioursFrom(others Rules, behaviours ...Difference) Rules {
 	to, from := reflect.ValueOf(&r).Elem(), reflect.ValueOf(others)
 	for _, d := range behaviours {
 		to.Field(d.field).Set(from.Field(d.field))

@@ -18,7 +18,7 @@ func TestEveryBehaviourHasASource(t *testing.T) {
 	for _, from := range Groups() {
 		for _, to := range Groups() {
 			a, b := RulesForGroup(from), RulesForGroup(to)
-			got := a.With(b, Differences(a, b)...)
+			got := a.WithBehavioursFrom(b, Differences(a, b)...)
 			if got.Group = to; got != b {
 				t.Errorf("%s with what %s has otherwise is %+v", from, to, got)
 			}

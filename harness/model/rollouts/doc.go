@@ -5,7 +5,7 @@
 // and tag, so that a prediction can be traced to the controller's code.
 //
 //	rules, known := rollouts.RulesFor("v1.8.2")
-//	trace := rollouts.RollbackWindow(rules, spec, rollouts.RollbackOptions{})
+//	trace := rollouts.SimulateRollback(rules, spec, rollouts.RollbackOptions{})
 //	trace.WeightSequence() // 0 100 0
 //
 // Not modelled: experiments, step plugins, background and post-promotion analysis, mirror routes,

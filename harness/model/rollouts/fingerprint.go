@@ -15,18 +15,18 @@ func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []b
 	f := fingerprint{bytes: b, names: make([]string, 0, 8)}
 	f.text(string(m.rules.Group))
 	f.text(m.steps)
-	f.number(m.spec.Replicas, m.spec.WindowRevisions)
-	undo, _ := UndoTarget(w.Sets, 0)
+	f.number(m.spec.Replicas, m.spec.RollbackWindowRevisions)
+	undo, _ := UndoTarget(w.ReplicaSets, 0)
 	ranks, gone, delayed := make([]int, 0, 8), 0, false
-	for _, rs := range w.Sets {
-		if rs.Size == 0 && rs.Version != undo && !m.isReferenced(rs.Version) {
-			gone, delayed = gone+1, delayed || rs.Deadline != nil
+	for _, rs := range w.ReplicaSets {
+		if rs.SpecReplicas == 0 && rs.Version != undo && !m.isReferenced(rs.Version) {
+			gone, delayed = gone+1, delayed || rs.ScaleDownDeadline != nil
 			continue
 		}
-		f.number(min(gone, m.spec.WindowRevisions)) // rollbackWindow counts the omitted ReplicaSets
+		f.number(min(gone, m.spec.RollbackWindowRevisions)) // rollbackWindow counts the omitted ReplicaSets
 		f.names, ranks, gone = append(f.names, rs.Version), append(ranks, rs.Revision), 0
 	}
-	for _, rs := range w.Sets {
+	for _, rs := range w.ReplicaSets {
 		if !slices.Contains(f.names, rs.Version) {
 			continue
 		}
@@ -36,21 +36,24 @@ func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []b
 				rank++
 			}
 		}
-		f.number(rank, rs.Size, rs.Created, rs.Available, more(rs.Version))
-		f.until(rs.Deadline, w.Now)
-		f.until(rs.Desired, 0)
+		f.number(rank, rs.SpecReplicas, rs.StatusReplicas, rs.Available, more(rs.Version))
+		f.until(rs.ScaleDownDeadline, w.NowSeconds)
+		f.until(rs.DesiredReplicasAnnotation, 0)
 	}
-	if n := len(w.Sets); n > 0 {
-		f.number(min(w.Now-w.Sets[n-1].BornAt, CreationGapSeconds))
+	if n := len(w.ReplicaSets); n > 0 {
+		f.number(min(w.NowSeconds-w.ReplicaSets[n-1].CreatedAtSeconds, CreationGapSeconds))
 	}
-	f.version(w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
+	f.version(w.TemplateVersion, s.StableVersion, s.CurrentVersion, s.Weights.CanaryVersion, s.Weights.StableVersion,
+		s.ActiveSelector, s.PreviewSelector,
 		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector,
 		w.PreviewService.Selector)
-	f.flags(s.Abort, s.PromoteFull, s.ControllerPause, s.Paused, s.HasWeights, s.CheckPoint, s.Healthy, s.StepsHash == m.steps)
-	f.flags(delayed, w.Header, w.CanaryService.Managed, w.StableService.Managed, w.ActiveService.Managed,
-		w.PreviewService.Managed, w.Run == Running)
-	f.number(s.Index, s.Weights.Canary, s.Weights.Stable, s.Counts.Replicas, s.Counts.Updated, s.Counts.Available,
-		w.Weight, w.Second, m.pausedFor())
+	f.flags(s.Abort, s.PromoteFull, s.ControllerPause, s.Paused, s.HasWeights, s.ScaleUpPreviewCheckPoint,
+		s.Healthy, s.StepsHash == m.steps)
+	f.flags(delayed, w.HasHeaderRoute, w.CanaryService.ManagedByController, w.StableService.ManagedByController,
+		w.ActiveService.ManagedByController,
+		w.PreviewService.ManagedByController, w.AnalysisPhase == AnalysisRunning)
+	f.number(s.CurrentStepIndex, s.Weights.Canary, s.Weights.Stable, s.PodCounts.Replicas, s.PodCounts.Updated, s.PodCounts.Available,
+		w.CanaryWeight, w.SecondCanaryWeight, m.pausedFor())
 	f.text(s.Progress.Reason)
 	f.number(m.stalledFor())
 	return f.bytes
@@ -60,7 +63,8 @@ func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []b
 func (m *Machine) isReferenced(version string) bool {
 	w, s := &m.world, &m.world.Status
 	for _, name := range [...]string{
-		w.Template, s.Stable, s.Current, s.Weights.CanaryVersion, s.Weights.StableVersion, s.Active, s.Preview,
+		w.TemplateVersion, s.StableVersion, s.CurrentVersion, s.Weights.CanaryVersion, s.Weights.StableVersion,
+		s.ActiveSelector, s.PreviewSelector,
 		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector,
 		w.PreviewService.Selector,
 	} {
@@ -86,7 +90,7 @@ func (m *Machine) pausedFor() int {
 	if b := m.spec.BlueGreen; b != nil {
 		longest = b.AutoPromotionSeconds
 	}
-	return min(m.world.Now-m.world.Status.PausedAt, longest)
+	return min(m.world.NowSeconds-m.world.Status.PausedAt, longest)
 }
 
 // stalledFor returns the seconds on the progress deadline timer, or 0 if it is not running. A
@@ -100,7 +104,7 @@ func (m *Machine) stalledFor() int {
 	if s.Healthy {
 		return 0
 	}
-	return min(m.world.Now-s.Progress.At, m.spec.progressDeadline()+1)
+	return min(m.world.NowSeconds-s.Progress.DeadlineStartSeconds, m.spec.progressDeadline()+1)
 }
 
 // fingerprint encodes a Machine's state field by field.

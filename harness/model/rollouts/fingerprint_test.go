@@ -15,28 +15,28 @@ func drawCommon(t *rapid.T) func(*Machine) {
 	pods, seconds := rapid.IntRange(0, 5).Draw(t, "pods"), rapid.IntRange(1, 700).Draw(t, "seconds")
 	moves := map[string]func(*Machine){
 		"update": func(m *Machine) {
-			if sets := m.Sets(); sets[len(sets)-1].BornAt+CreationGapSeconds > m.World().Now {
-				m.Elapse(CreationGapSeconds)
-				m.Settle(settleMax)
+			if sets := m.ReplicaSets(); sets[len(sets)-1].CreatedAtSeconds+CreationGapSeconds > m.World().NowSeconds {
+				m.AdvanceClock(CreationGapSeconds)
+				m.ReconcileUntilStable(settleMax)
 			}
-			m.Deploy(fmt.Sprint("v", len(m.Sets())+1))
+			m.Deploy(fmt.Sprint("v", len(m.ReplicaSets())+1))
 		},
 		"undo":          func(m *Machine) { m.Undo(0) },
-		"ready current": func(m *Machine) { m.Ready(m.Status().Current, pods) },
-		"ready stable":  func(m *Machine) { m.Ready(m.Status().Stable, pods) },
-		"abort":         func(m *Machine) { m.command(ActAbort) },
-		"retry":         func(m *Machine) { m.command(ActRetry) },
-		"promote":       func(m *Machine) { m.command(ActPromote) },
-		"full":          func(m *Machine) { m.command(ActPromoteFull) },
-		"skip":          func(m *Machine) { m.command(ActSkipStep) },
-		"elapse":        func(m *Machine) { m.Elapse(seconds) },
+		"ready current": func(m *Machine) { m.MakePodsAvailable(m.Status().CurrentVersion, pods) },
+		"ready stable":  func(m *Machine) { m.MakePodsAvailable(m.Status().StableVersion, pods) },
+		"abort":         func(m *Machine) { m.command(MoveAbort) },
+		"retry":         func(m *Machine) { m.command(MoveRetry) },
+		"promote":       func(m *Machine) { m.command(MovePromote) },
+		"full":          func(m *Machine) { m.command(MovePromoteFull) },
+		"skip":          func(m *Machine) { m.command(MoveSkipCurrentStep) },
+		"elapse":        func(m *Machine) { m.AdvanceClock(seconds) },
 		"scale":         func(m *Machine) { m.SetReplicas(pods) },
 	}
 	move := moves[rapid.SampledFrom([]string{"update", "undo", "ready current", "ready stable", "abort",
 		"retry", "promote", "full", "skip", "elapse", "scale"}).Draw(t, "move")]
 	return func(m *Machine) {
 		move(m)
-		m.Settle(settleMax)
+		m.ReconcileUntilStable(settleMax)
 	}
 }
 
@@ -44,16 +44,17 @@ func drawRollout(t *rapid.T) *Machine {
 	spec := genSpec(t)
 	spec.Replicas = rapid.IntRange(1, 4).Draw(t, "few replicas")
 	spec.Routing = rapid.SampledFrom([]Routing{RoutingServices, RoutingSubsets, RoutingNone}).Draw(t, "any routing")
-	spec.WindowRevisions = rapid.IntRange(0, 2).Draw(t, "window")
+	spec.RollbackWindowRevisions = rapid.IntRange(0, 2).Draw(t, "window")
 	spec.DynamicStableScale = rapid.Bool().Draw(t, "dynamicStableScale")
 	if rapid.Bool().Draw(t, "blueGreen") {
-		spec.BlueGreen = &BlueGreen{Approval: rapid.Bool().Draw(t, "approval"), AutoPromotionSeconds: rapid.IntRange(0, 20).Draw(t, "auto")}
+		spec.BlueGreen = &BlueGreen{RequiresManualPromotion: rapid.Bool().Draw(t, "approval"),
+			AutoPromotionSeconds: rapid.IntRange(0, 20).Draw(t, "auto")}
 	}
 	m := NewMachine(RulesForGroup(genGroup.Draw(t, "group")), spec)
 	m.Deploy("v1")
-	m.Settle(settleMax)
-	m.Ready("v1", spec.Replicas)
-	m.Settle(settleMax)
+	m.ReconcileUntilStable(settleMax)
+	m.MakePodsAvailable("v1", spec.Replicas)
+	m.ReconcileUntilStable(settleMax)
 	return m
 }
 
@@ -93,7 +94,7 @@ func TestWatchDoesNotChangeBehaviour(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawRollout(t)
 		watched, last := m.Clone(), World{}
-		watched.Watch(func(w *World) { last = World{Sets: append([]ReplicaSet{}, w.Sets...), State: w.State} })
+		watched.OnStateChange(func(w *World) { last = World{ReplicaSets: append([]ReplicaSet{}, w.ReplicaSets...), State: w.State} })
 		for range rapid.IntRange(1, 10).Draw(t, "moves") {
 			move := drawCommon(t)
 			move(m)

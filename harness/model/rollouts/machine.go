@@ -10,8 +10,8 @@ import (
 // Service holds a Service's selector. ManagedByController is true once the controller has adopted
 // and annotated the Service.
 type Service struct {
-	Selector string `json:"selector,omitempty"`
-	Managed  bool   `json:"managed,omitempty"`
+	Selector            string `json:"selector,omitempty"`
+	ManagedByController bool   `json:"managed,omitempty"`
 }
 
 // Subsets holds the version that each DestinationRule subset selects.
@@ -23,26 +23,26 @@ type Subsets struct {
 // World is the simulated cluster state of one Rollout, apart from its spec: ReplicaSets, status,
 // Services and routing. Recordings of existing Rollouts store it as JSON in their headers.
 type World struct {
-	Sets []ReplicaSet `json:"sets"` // oldest first
+	ReplicaSets []ReplicaSet `json:"sets"` // oldest first
 	State
 }
 
 // State is a World without its ReplicaSets. It must stay comparable with ==.
 type State struct {
-	Now            int           `json:"now"` // seconds
-	Template       string        `json:"template"`
-	Status         Status        `json:"status"`
-	Phase          string        `json:"phase,omitempty"`  // status.phase; a failed reconcile does not update it
-	Weight         int           `json:"weight,omitempty"` // canary weight of the VirtualService
-	Second         int           `json:"second,omitempty"` // canary weight of the second VirtualService
-	Header         bool          `json:"header,omitempty"` // whether the managed header route exists
-	CanaryService  Service       `json:"canaryService,omitzero"`
-	StableService  Service       `json:"stableService,omitzero"`
-	Subsets        Subsets       `json:"subsets,omitzero"`
-	ActiveService  Service       `json:"activeService,omitzero"`
-	PreviewService Service       `json:"previewService,omitzero"`
-	Run            AnalysisPhase `json:"-"`
-	Stale          int           `json:"-"` // pods that are older than spec.restartAt
+	NowSeconds          int           `json:"now"` // seconds
+	TemplateVersion     string        `json:"template"`
+	Status              Status        `json:"status"`
+	Phase               string        `json:"phase,omitempty"`  // status.phase; a failed reconcile does not update it
+	CanaryWeight        int           `json:"weight,omitempty"` // canary weight of the VirtualService
+	SecondCanaryWeight  int           `json:"second,omitempty"` // canary weight of the second VirtualService
+	HasHeaderRoute      bool          `json:"header,omitempty"` // whether the managed header route exists
+	CanaryService       Service       `json:"canaryService,omitzero"`
+	StableService       Service       `json:"stableService,omitzero"`
+	Subsets             Subsets       `json:"subsets,omitzero"`
+	ActiveService       Service       `json:"activeService,omitzero"`
+	PreviewService      Service       `json:"previewService,omitzero"`
+	AnalysisPhase       AnalysisPhase `json:"-"`
+	PodsAwaitingRestart int           `json:"-"` // pods that are older than spec.restartAt
 }
 
 // Machine simulates one Rollout and its controller. Reconcile and ReconcileUntilStable run the
@@ -81,14 +81,14 @@ func NewMachine(rules Rules, spec Spec) *Machine {
 	return m
 }
 
-// Resume returns a Machine for an existing Rollout in the given state. It assumes that the
+// NewMachineFromState returns a Machine for an existing Rollout in the given state. It assumes that the
 // controller has already observed the spec's steps.
-func Resume(rules Rules, spec Spec, found World) *Machine {
+func NewMachineFromState(rules Rules, spec Spec, found World) *Machine {
 	m := NewMachine(rules, spec)
 	m.world = found
 	m.world = m.World()
 	m.world.Status.StepsHash = m.steps
-	m.world.Status.Index = min(m.world.Status.Index, len(spec.Steps))
+	m.world.Status.CurrentStepIndex = min(m.world.Status.CurrentStepIndex, len(spec.Steps))
 	m.world.Phase = m.phase()
 	m.ResetTrace()
 	return m
@@ -110,20 +110,20 @@ func (m *Machine) Clone() *Machine {
 	return &c
 }
 
-// Watch registers a callback for every later state that traffic can encounter. That includes the
+// OnStateChange registers a callback for every later state that traffic can encounter. That includes the
 // states between the Service, subset and weight writes of one reconcile. It turns tracing off.
-func (m *Machine) Watch(look func(*World)) {
+func (m *Machine) OnStateChange(look func(*World)) {
 	m.watcher, m.trace = look, nil
 	m.before, m.start, m.others = nil, nil, nil
 }
 
-// DecidedBy returns the controller rules that produced the current state. These are the rule that
+// DecidingRules returns the controller rules that produced the current state. These are the rule that
 // chose or skipped the canary weight, any check that blocked the weight, and rollbackWindow if it
 // skipped the steps.
-func (m *Machine) DecidedBy() []Rule {
+func (m *Machine) DecidingRules() []Rule {
 	out := []Rule{cmp.Or(m.by.rule, ruleOf(m.by.branch)), heldBy[m.by.held]}
-	if InWindow(m.world.Sets, m.world.Template, m.world.Status.Stable, m.spec.WindowRevisions) {
-		out = append(out, RuleWindowSkips)
+	if IsInRollbackWindow(m.world.ReplicaSets, m.world.TemplateVersion, m.world.Status.StableVersion, m.spec.RollbackWindowRevisions) {
+		out = append(out, RuleRollbackWindowSkipsSteps)
 	}
 	return slices.DeleteFunc(out, func(r Rule) bool { return m.rules.Basis(r).Line == 0 })
 }
@@ -136,19 +136,19 @@ type decisionSource struct {
 }
 
 // heldBy maps the values of Row.WeightBlockedBy to their rules.
-var heldBy = map[string]Rule{"G": RuleStableGuard, "I": RuleSubsetGuard}
+var heldBy = map[string]Rule{"G": RuleWaitForStablePods, "I": RuleSubsetGuard}
 
 func (m *Machine) setSpec(spec Spec) { m.spec, m.steps = &spec, "steps "+spec.StepsString() }
 
 // World returns a copy of the present state.
 func (m *Machine) World() World {
 	w := m.world
-	w.Sets = slices.Clone(m.world.Sets)
+	w.ReplicaSets = slices.Clone(m.world.ReplicaSets)
 	return w
 }
 
-// Sets returns the current ReplicaSets, oldest first. The caller must not modify them.
-func (m *Machine) Sets() []ReplicaSet { return m.world.Sets }
+// ReplicaSets returns the current ReplicaSets, oldest first. The caller must not modify them.
+func (m *Machine) ReplicaSets() []ReplicaSet { return m.world.ReplicaSets }
 
 // Rules returns the rules of the controller.
 func (m *Machine) Rules() Rules { return m.rules }
@@ -159,12 +159,12 @@ func (m *Machine) Spec() Spec { return *m.spec }
 // Status returns the Rollout's status.
 func (m *Machine) Status() Status { return m.world.Status }
 
-// Weight returns the canary weight of the VirtualService.
-func (m *Machine) Weight() int { return m.world.Weight }
+// CanaryWeight returns the canary weight of the VirtualService.
+func (m *Machine) CanaryWeight() int { return m.world.CanaryWeight }
 
 // ReplicaSet returns the ReplicaSet of a version and whether it exists.
 func (m *Machine) ReplicaSet(version string) (ReplicaSet, bool) {
-	if rs := find(m.world.Sets, version); rs != nil {
+	if rs := find(m.world.ReplicaSets, version); rs != nil {
 		return *rs, true
 	}
 	return ReplicaSet{}, false
@@ -179,14 +179,14 @@ func (m *Machine) Trace() Trace {
 
 // ResetTrace starts a new trace at the present state.
 func (m *Machine) ResetTrace() {
-	m.trace = &Trace{Rules: m.rules, Spec: *m.spec, Start: m.row()}
-	m.trace.Start.Move = "start"
+	m.trace = &Trace{Rules: m.rules, Spec: *m.spec, InitialRow: m.row()}
+	m.trace.InitialRow.Trigger = "start"
 }
 
 // Deploy applies the pod template of a version. The controller then creates or reuses its
 // ReplicaSet.
 func (m *Machine) Deploy(version string) {
-	m.world.Template = version
+	m.world.TemplateVersion = version
 	m.wake("deploy %s", version)
 }
 
@@ -218,9 +218,9 @@ func (m *Machine) IsSpecPaused() bool { return m.specPaused }
 // and only changes of spec.replicas until the resume.
 func (m *Machine) CheckPause() error {
 	s := m.world.Status
-	_, timedPause := m.NextPause()
-	_, scaleDown := m.NextDeadline()
-	unready := slices.ContainsFunc(m.world.Sets, func(rs ReplicaSet) bool { return rs.Available < rs.Size })
+	_, timedPause := m.SecondsToPauseEnd()
+	_, scaleDown := m.SecondsToNextScaleDown()
+	unready := slices.ContainsFunc(m.world.ReplicaSets, func(rs ReplicaSet) bool { return rs.Available < rs.SpecReplicas })
 	healthy := s.FullyPromoted() && s.Progress.Reason == ReasonAvailable
 	switch {
 	case m.spec.BlueGreen != nil:
@@ -230,15 +230,15 @@ func (m *Machine) CheckPause() error {
 	case m.spec.Replicas == 0 || unready || timedPause || scaleDown || s.Abort || !healthy && !s.Paused:
 		return errors.New("the model covers spec.paused only for a Rollout that is healthy or at an indefinite pause step, " +
 			"with at least one pod, all pods ready and no scale-down pending")
-	case healthy && !m.rules.CompletedIsNotPaused: // the pause also rewrites the Progressing condition
+	case healthy && !m.rules.IgnoresPauseWhenCompleted: // the pause also rewrites the Progressing condition
 		return errors.New("for this release, the model covers spec.paused only at an indefinite pause step")
 	}
 	return nil
 }
 
-// EditWeight simulates another client changing the canary weight of the first VirtualService.
-func (m *Machine) EditWeight(weight int) {
-	m.world.Weight = weight
+// EditWeightExternally simulates another client changing the canary weight of the first VirtualService.
+func (m *Machine) EditWeightExternally(weight int) {
+	m.world.CanaryWeight = weight
 	m.recordExternalWrite(fmt.Sprintf("edit weight to %d", weight))
 	m.wake("edited")
 }
@@ -250,31 +250,31 @@ func (m *Machine) recordExternalWrite(move string) {
 		return
 	}
 	row := m.row()
-	row.Move, row.Pass = move, len(m.trace.Rows)+1
+	row.Trigger, row.ReconcileNumber = move, len(m.trace.Rows)+1
 	m.trace.Rows = append(m.trace.Rows, row)
 }
 
-// SetWindow edits rollbackWindow.revisions.
-func (m *Machine) SetWindow(revisions int) {
+// SetRollbackWindow edits rollbackWindow.revisions.
+func (m *Machine) SetRollbackWindow(revisions int) {
 	spec := *m.spec
-	spec.WindowRevisions = revisions
+	spec.RollbackWindowRevisions = revisions
 	m.spec = &spec
 	m.wake("edit rollbackWindow")
 }
 
-// Ready makes n pods of a version available, or as many as its ReplicaSet has.
-func (m *Machine) Ready(version string, n int) {
-	rs := find(m.world.Sets, version)
+// MakePodsAvailable makes n pods of a version available, or as many as its ReplicaSet has.
+func (m *Machine) MakePodsAvailable(version string, n int) {
+	rs := find(m.world.ReplicaSets, version)
 	if rs == nil {
 		return
 	}
-	rs.Available = max(0, min(n, rs.Created))
+	rs.Available = max(0, min(n, rs.StatusReplicas))
 	m.wake("ready %s %d", version, rs.Available)
 }
 
-// Elapse advances the clock. Pauses and scale-down deadlines expire in the next reconcile.
-func (m *Machine) Elapse(seconds int) {
-	m.world.Now += seconds
+// AdvanceClock advances the clock. Pauses and scale-down deadlines expire in the next reconcile.
+func (m *Machine) AdvanceClock(seconds int) {
+	m.world.NowSeconds += seconds
 	m.wake("elapse %ds", seconds)
 }
 
@@ -293,8 +293,8 @@ func (m *Machine) Reconcile() bool {
 		m.woken = ""
 		return false
 	}
-	m.before = append(m.before[:0], m.world.Sets...)
-	before := World{Sets: m.before, State: m.world.State}
+	m.before = append(m.before[:0], m.world.ReplicaSets...)
+	before := World{ReplicaSets: m.before, State: m.world.State}
 	p := &reconciler{m: m, rules: m.rules, start: before}
 	p.notifyWatcher()
 	if !m.specPaused { // see CheckPause
@@ -303,7 +303,7 @@ func (m *Machine) Reconcile() bool {
 	p.notifyWatcher()
 	m.syncPods()
 	p.notifyWatcher()
-	changed := before.State != m.world.State || !slices.EqualFunc(before.Sets, m.world.Sets, ReplicaSet.same)
+	changed := before.State != m.world.State || !slices.EqualFunc(before.ReplicaSets, m.world.ReplicaSets, ReplicaSet.same)
 	if m.specPaused {
 		m.world.Phase = PhasePaused // utils/rollout/rolloututil.go:102 (v1.8.2)
 	} else if p.err == "" {
@@ -312,11 +312,11 @@ func (m *Machine) Reconcile() bool {
 	if m.watcher == nil {
 		m.record(p, before)
 	}
-	if m.spec.PingPong && before.Status.Stable != m.world.Status.Stable {
+	if m.spec.PingPong && before.Status.StableVersion != m.world.Status.StableVersion {
 		m.world.SwapPingPong()
 		m.recordExternalWrite("roles change")
 		if m.watcher == nil {
-			m.trace.Rows[len(m.trace.Rows)-1].WeightFirst = true // the swap is a single write
+			m.trace.Rows[len(m.trace.Rows)-1].WeightWrittenBeforeSubsets = true // the swap is a single write
 		}
 	}
 	return changed
@@ -324,12 +324,12 @@ func (m *Machine) Reconcile() bool {
 
 // SwapPingPong swaps the roles and weights of the ping and pong Services, as a promotion does.
 func (s *State) SwapPingPong() {
-	s.CanaryService, s.StableService, s.Weight = s.StableService, s.CanaryService, 100-s.Weight
+	s.CanaryService, s.StableService, s.CanaryWeight = s.StableService, s.CanaryService, 100-s.CanaryWeight
 }
 
-// Settle reconciles until nothing changes, at most max times, and returns the number of reconciles.
+// ReconcileUntilStable reconciles until nothing changes, at most max times, and returns the number of reconciles.
 // A result of max means that the Rollout may not have settled.
-func (m *Machine) Settle(max int) int {
+func (m *Machine) ReconcileUntilStable(max int) int {
 	for n := 1; n <= max; n++ {
 		if !m.Reconcile() {
 			return n
@@ -341,30 +341,30 @@ func (m *Machine) Settle(max int) int {
 // syncPods models the ReplicaSet controller. It creates missing pods as unavailable and deletes
 // surplus pods, unavailable ones first.
 func (m *Machine) syncPods() {
-	for i := range m.world.Sets {
-		rs := &m.world.Sets[i]
-		rs.Created = rs.Size
-		rs.Available = min(rs.Available, rs.Size)
+	for i := range m.world.ReplicaSets {
+		rs := &m.world.ReplicaSets[i]
+		rs.StatusReplicas = rs.SpecReplicas
+		rs.Available = min(rs.Available, rs.SpecReplicas)
 		if m.instantReadiness {
-			rs.Available = rs.Size
+			rs.Available = rs.SpecReplicas
 		}
 	}
 }
 
 func (m *Machine) record(p *reconciler, before World) {
 	row := m.row()
-	row.Move, m.woken = m.woken, ""
-	if row.Move == "" {
-		row.Move = OwnWrite
+	row.Trigger, m.woken = m.woken, ""
+	if row.Trigger == "" {
+		row.Trigger = TriggerOwnWrite
 	}
-	row.Pass = len(m.trace.Rows) + 1
-	row.SizeAtWeight = byVersion(before.Sets, ReplicaSet.size, m.trace.Final().Size)
-	row.Branch, row.DesiredWeight = p.decision.Branch, p.decision.DesiredWeight
+	row.ReconcileNumber = len(m.trace.Rows) + 1
+	row.SizesWhenWeightWritten = byVersion(before.ReplicaSets, ReplicaSet.size, m.trace.FinalRow().SizeByVersion)
+	row.WeightDecisionBranch, row.DesiredWeight = p.decision.Branch, p.decision.DesiredWeight
 	row.Basis = p.rules.Basis(cmp.Or(p.rule, ruleOf(p.decision.Branch)))
-	row.BlockedBy, row.Events, row.Err = p.held, p.events, p.err
-	row.WeightFirst = p.weightFirst
+	row.WeightBlockedBy, row.Events, row.Err = p.held, p.events, p.err
+	row.WeightWrittenBeforeSubsets = p.weightFirst
 	if held := heldBy[p.held]; held != "" {
-		row.BlockedBasis = p.rules.Basis(held)
+		row.BlockingCheckSource = p.rules.Basis(held)
 	}
 	m.trace.Rows = append(m.trace.Rows, row)
 }
@@ -372,17 +372,18 @@ func (m *Machine) record(p *reconciler, before World) {
 func (m *Machine) row() Row {
 	w, last := &m.world, Row{}
 	if m.trace != nil {
-		last = m.trace.Final()
+		last = m.trace.FinalRow()
 	}
-	sizes := byVersion(w.Sets, ReplicaSet.size, last.Size)
+	sizes := byVersion(w.ReplicaSets, ReplicaSet.size, last.SizeByVersion)
 	return Row{
-		At: w.Now, Replicas: m.spec.Replicas, Weight: w.Weight, StatusWeight: w.Status.Weights.Canary,
-		SecondWeight: w.Second, Header: w.Header,
-		Size: sizes, SizeAtWeight: sizes, Available: byVersion(w.Sets, ReplicaSet.available, last.Available),
-		Index: w.Status.Index, Stable: w.Status.Stable, Current: w.Status.Current,
-		Abort: w.Status.Abort, Paused: w.Status.Paused, Analysing: m.Analysing(), Restarting: w.Stale > 0,
+		AtSeconds: w.NowSeconds, Replicas: m.spec.Replicas, CanaryWeight: w.CanaryWeight, StatusWeight: w.Status.Weights.Canary,
+		SecondCanaryWeight: w.SecondCanaryWeight, HasHeaderRoute: w.HasHeaderRoute,
+		SizeByVersion: sizes, SizesWhenWeightWritten: sizes,
+		AvailableByVersion: byVersion(w.ReplicaSets, ReplicaSet.available, last.AvailableByVersion),
+		StepIndex:          w.Status.CurrentStepIndex, StableVersion: w.Status.StableVersion, CurrentVersion: w.Status.CurrentVersion,
+		Abort: w.Status.Abort, Paused: w.Status.Paused, Analysing: m.IsWaitingForAnalysis(), Restarting: w.PodsAwaitingRestart > 0,
 		CanaryService: w.CanaryService.Selector, StableService: w.StableService.Selector,
-		Subsets: w.Subsets, Active: w.ActiveService.Selector, Preview: w.PreviewService.Selector, Phase: w.Phase,
+		Subsets: w.Subsets, ActiveSelector: w.ActiveService.Selector, PreviewSelector: w.PreviewService.Selector, Phase: w.Phase,
 	}
 }
 

@@ -11,119 +11,121 @@ type MoveKind string
 
 // The kinds of move.
 const (
-	ActNone        MoveKind = ""       // do nothing and observe the controller
-	ActDeploy      MoveKind = "deploy" // apply the template of Version
-	ActReady       MoveKind = "ready"  // allow Count pods of Version to be ready, including later ones
-	ActPromote     MoveKind = "promote"
-	ActPromoteFull MoveKind = "promote --full"
-	ActSkipStep    MoveKind = "promote --skip-current-step"
-	ActSkipAll     MoveKind = "promote --skip-all-steps"
-	ActAbort       MoveKind = "abort"
-	ActRetry       MoveKind = "retry"
-	ActElapse      MoveKind = "elapse"          // advance the clock by Count seconds
-	ActSteps       MoveKind = "edit steps"      // apply Steps
-	ActReplicas    MoveKind = "scale"           // set spec.replicas to Count
-	ActWeight      MoveKind = "edit weight"     // another client sets the VirtualService's canary weight to Count
-	ActPass        MoveKind = "analysis passes" // the running analysis succeeds
-	ActFail        MoveKind = "analysis fails"  // the running analysis fails
-	ActRestart     MoveKind = "restart pods"    // set spec.restartAt; replacement pods start unready
-	ActUnpin       MoveKind = "unpin stable"    // remove the hash from the stable or active Service's selector
-	ActPause       MoveKind = "pause"           // set spec.paused; see Machine.CheckPause
-	ActResume      MoveKind = "resume"          // clear spec.paused
-	ActEdit        MoveKind = "edit"            // apply Spec
-	ActStop        MoveKind = "stop controller" // shut down gracefully
-	ActKill        MoveKind = "kill controller" // terminate immediately
-	ActController  MoveKind = "controller"      // replace the controller with Version; "" restarts the same one
+	MoveNone                MoveKind = ""       // do nothing and observe the controller
+	MoveDeploy              MoveKind = "deploy" // apply the template of Version
+	MoveAllowReadyPods      MoveKind = "ready"  // allow Count pods of Version to be ready, including later ones
+	MovePromote             MoveKind = "promote"
+	MovePromoteFull         MoveKind = "promote --full"
+	MoveSkipCurrentStep     MoveKind = "promote --skip-current-step"
+	MoveSkipAllSteps        MoveKind = "promote --skip-all-steps"
+	MoveAbort               MoveKind = "abort"
+	MoveRetry               MoveKind = "retry"
+	MoveAdvanceClock        MoveKind = "elapse"          // advance the clock by Count seconds
+	MoveEditSteps           MoveKind = "edit steps"      // apply Steps
+	MoveSetReplicas         MoveKind = "scale"           // set spec.replicas to Count
+	MoveEditWeight          MoveKind = "edit weight"     // another client sets the VirtualService's canary weight to Count
+	MoveAnalysisPasses      MoveKind = "analysis passes" // the running analysis succeeds
+	MoveAnalysisFails       MoveKind = "analysis fails"  // the running analysis fails
+	MoveRestartPods         MoveKind = "restart pods"    // set spec.restartAt; replacement pods start unready
+	MoveUnpinStableSelector MoveKind = "unpin stable"    // remove the hash from the stable or active Service's selector
+	ActPause                MoveKind = "pause"           // set spec.paused; see Machine.CheckPause
+	ActResume               MoveKind = "resume"          // clear spec.paused
+	MoveEditSpec            MoveKind = "edit"            // apply Spec
+	MoveStopController      MoveKind = "stop controller" // shut down gracefully
+	MoveKillController      MoveKind = "kill controller" // terminate immediately
+	MoveReplaceController   MoveKind = "controller"      // replace the controller with Version; "" restarts the same one
 )
 
 // RolloutMove is one user action on a Rollout, or one change to its pods. Fields that its kind does
 // not use are ignored.
 type RolloutMove struct {
-	Act     MoveKind
+	Kind    MoveKind
 	Version string
 	Count   int
 	Steps   []CanaryStep
 	Spec    *Spec
-	// Until is the canary weight at which the next move starts immediately. It models an operator
+	// UntilWeight is the canary weight at which the next move starts immediately. It models an operator
 	// who reacts to a watch event, even if the weight lasts for only one reconcile.
-	Until *int
+	UntilWeight *int
 }
 
 // String returns a short description such as "ready v2 3".
 func (mv RolloutMove) String() string {
-	switch mv.Act {
-	case ActDeploy:
-		return fmt.Sprintf("%s %s", mv.Act, mv.Version)
-	case ActReady:
-		return fmt.Sprintf("%s %s %d", mv.Act, mv.Version, mv.Count)
-	case ActElapse:
-		return fmt.Sprintf("%s %d s", mv.Act, mv.Count)
-	case ActReplicas, ActWeight:
-		return fmt.Sprintf("%s to %d", mv.Act, mv.Count)
-	case ActController:
+	switch mv.Kind {
+	case MoveDeploy:
+		return fmt.Sprintf("%s %s", mv.Kind, mv.Version)
+	case MoveAllowReadyPods:
+		return fmt.Sprintf("%s %s %d", mv.Kind, mv.Version, mv.Count)
+	case MoveAdvanceClock:
+		return fmt.Sprintf("%s %d s", mv.Kind, mv.Count)
+	case MoveSetReplicas, MoveEditWeight:
+		return fmt.Sprintf("%s to %d", mv.Kind, mv.Count)
+	case MoveReplaceController:
 		return strings.TrimSpace("start controller " + mv.Version)
-	case ActSteps:
-		return fmt.Sprintf("%s to %s", mv.Act, Spec{Steps: mv.Steps}.StepsString())
+	case MoveEditSteps:
+		return fmt.Sprintf("%s to %s", mv.Kind, Spec{Steps: mv.Steps}.StepsString())
 	}
-	return string(mv.Act)
+	return string(mv.Kind)
 }
 
 // Deploy returns a move that applies a version's pod template.
-func Deploy(version string) RolloutMove { return RolloutMove{Act: ActDeploy, Version: version} }
+func Deploy(version string) RolloutMove { return RolloutMove{Kind: MoveDeploy, Version: version} }
 
-// Ready returns a move that allows the given number of a version's pods to be ready.
-func Ready(version string, pods int) RolloutMove {
-	return RolloutMove{Act: ActReady, Version: version, Count: pods}
+// AllowReadyPods returns a move that allows the given number of a version's pods to be ready.
+func AllowReadyPods(version string, pods int) RolloutMove {
+	return RolloutMove{Kind: MoveAllowReadyPods, Version: version, Count: pods}
 }
 
-// Elapse returns a move that advances the clock.
-func Elapse(seconds int) RolloutMove { return RolloutMove{Act: ActElapse, Count: seconds} }
+// AdvanceClock returns a move that advances the clock.
+func AdvanceClock(seconds int) RolloutMove {
+	return RolloutMove{Kind: MoveAdvanceClock, Count: seconds}
+}
 
 // Scale returns a move that sets spec.replicas.
-func Scale(replicas int) RolloutMove { return RolloutMove{Act: ActReplicas, Count: replicas} }
+func Scale(replicas int) RolloutMove { return RolloutMove{Kind: MoveSetReplicas, Count: replicas} }
 
-// Do returns a move that takes no arguments.
-func Do(act MoveKind) RolloutMove { return RolloutMove{Act: act} }
+// MoveOfKind returns a move that takes no arguments.
+func MoveOfKind(act MoveKind) RolloutMove { return RolloutMove{Kind: act} }
 
 // Apply performs a move without running the controller.
 func (m *Machine) Apply(mv RolloutMove) {
-	m.woken = cmp.Or(string(mv.Act), m.woken)
-	switch mv.Act {
-	case ActNone:
-	case ActDeploy:
+	m.woken = cmp.Or(string(mv.Kind), m.woken)
+	switch mv.Kind {
+	case MoveNone:
+	case MoveDeploy:
 		m.Deploy(mv.Version)
-	case ActReady:
-		m.Ready(mv.Version, mv.Count)
-	case ActElapse:
-		m.Elapse(mv.Count)
-	case ActSteps:
+	case MoveAllowReadyPods:
+		m.MakePodsAvailable(mv.Version, mv.Count)
+	case MoveAdvanceClock:
+		m.AdvanceClock(mv.Count)
+	case MoveEditSteps:
 		m.SetSteps(mv.Steps)
-	case ActReplicas:
+	case MoveSetReplicas:
 		m.SetReplicas(mv.Count)
-	case ActWeight:
-		m.EditWeight(mv.Count)
-	case ActPass:
-		m.endAnalysis(Passed)
-	case ActFail:
-		m.endAnalysis(Failed)
-	case ActEdit:
+	case MoveEditWeight:
+		m.EditWeightExternally(mv.Count)
+	case MoveAnalysisPasses:
+		m.endAnalysis(AnalysisPassed)
+	case MoveAnalysisFails:
+		m.endAnalysis(AnalysisFailed)
+	case MoveEditSpec:
 		m.setSpec(*mv.Spec)
-	case ActRestart:
-		m.world.Stale = sizeOf(m.world.Sets...)
-	case ActUnpin:
+	case MoveRestartPods:
+		m.world.PodsAwaitingRestart = sizeOf(m.world.ReplicaSets...)
+	case MoveUnpinStableSelector:
 		m.world.StableService.Selector, m.world.ActiveService.Selector = "", ""
-		m.recordExternalWrite(string(mv.Act))
+		m.recordExternalWrite(string(mv.Kind))
 	case ActPause, ActResume:
-		m.specPaused = mv.Act == ActPause
-	case ActStop, ActKill:
+		m.specPaused = mv.Kind == ActPause
+	case MoveStopController, MoveKillController:
 		m.controllerDown = true
-	case ActController:
+	case MoveReplaceController:
 		rules := m.rules
 		if mv.Version != "" { // the version may have the form "directory@release"
 			rules, _ = RulesFor(mv.Version[strings.LastIndex(mv.Version, "@")+1:])
 		}
 		m.ReplaceController(rules)
 	default:
-		m.command(mv.Act)
+		m.command(mv.Kind)
 	}
 }

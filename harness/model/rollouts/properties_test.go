@@ -21,10 +21,10 @@ func genSteps(t *rapid.T) []CanaryStep {
 
 func genSpec(t *rapid.T) Spec {
 	return Spec{
-		Replicas: rapid.IntRange(1, 40).Draw(t, "replicas"),
-		MinPods:  rapid.IntRange(0, 5).Draw(t, "minPods"),
-		Steps:    genSteps(t),
-		Routing:  rapid.SampledFrom([]Routing{RoutingServices, RoutingSubsets}).Draw(t, "routing"),
+		Replicas:             rapid.IntRange(1, 40).Draw(t, "replicas"),
+		MinPodsPerReplicaSet: rapid.IntRange(0, 5).Draw(t, "minPods"),
+		Steps:                genSteps(t),
+		Routing:              rapid.SampledFrom([]Routing{RoutingServices, RoutingSubsets}).Draw(t, "routing"),
 		// 0 is the default of 30 s. The long delays outlast every generated script.
 		ScaleDownDelaySeconds: rapid.SampledFrom([]int{0, 5, 600, 3600}).Draw(t, "scaleDownDelay"),
 	}
@@ -36,9 +36,9 @@ func TestCountsRespectFloorAndBounds(t *testing.T) {
 		spec.DynamicStableScale = rapid.Bool().Draw(t, "dynamicStableScale")
 		weight := rapid.IntRange(0, 100).Draw(t, "weight")
 		spec.Steps = []CanaryStep{SetWeight(weight)}
-		v := View{Spec: spec, Status: Status{Stable: "v1", Current: "v2"}}
-		canary, stable := rules.Counts(v, nil)
-		minimum := spec.MinPods
+		v := View{Spec: spec, Status: Status{StableVersion: "v1", CurrentVersion: "v2"}}
+		canary, stable := rules.DesiredReplicaCounts(v, nil)
+		minimum := spec.MinPodsPerReplicaSet
 		if rules.MinPodsCappedToReplicas {
 			minimum = min(minimum, spec.Replicas)
 		}
@@ -63,7 +63,7 @@ func TestCanaryGrowsWithWeight(t *testing.T) {
 		last := 0
 		for weight := range 101 {
 			spec.Steps = []CanaryStep{SetWeight(weight)}
-			n, _ := rules.Counts(View{Spec: spec, Status: Status{Stable: "v1", Current: "v2"}}, nil)
+			n, _ := rules.DesiredReplicaCounts(View{Spec: spec, Status: Status{StableVersion: "v1", CurrentVersion: "v2"}}, nil)
 			if n < last {
 				t.Fatalf("weight %d has %d pods, %d had %d", weight, n, weight-1, last)
 			}
@@ -76,13 +76,13 @@ func TestCanaryGrowsWithWeight(t *testing.T) {
 func TestAnyMovesStayInBounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := genSpec(t)
-		spec.WindowRevisions = rapid.IntRange(0, 3).Draw(t, "window")
+		spec.RollbackWindowRevisions = rapid.IntRange(0, 3).Draw(t, "window")
 		spec.DynamicStableScale = rapid.Bool().Draw(t, "dynamicStableScale")
 		m := NewMachine(RulesForGroup(genGroup.Draw(t, "group")), spec)
 		m.Deploy("v1")
 		for range rapid.IntRange(1, 30).Draw(t, "moves") {
 			drawMove(t, m)
-			if m.Settle(300) == 300 {
+			if m.ReconcileUntilStable(300) == 300 {
 				t.Fatalf("does not settle:\n%s", m.Trace())
 			}
 		}
@@ -100,23 +100,23 @@ func drawMove(t *rapid.T, m *Machine) {
 	case "deploy":
 		m.Deploy(version)
 	case "ready":
-		m.Ready(version, rapid.IntRange(0, 45).Draw(t, "pods"))
+		m.MakePodsAvailable(version, rapid.IntRange(0, 45).Draw(t, "pods"))
 	case "abort":
-		m.Apply(Do(ActAbort))
+		m.Apply(MoveOfKind(MoveAbort))
 	case "retry":
-		m.Apply(Do(ActRetry))
+		m.Apply(MoveOfKind(MoveRetry))
 	case "promote":
-		m.Apply(Do(ActPromote))
+		m.Apply(MoveOfKind(MovePromote))
 	case "full":
-		m.Apply(Do(ActPromoteFull))
+		m.Apply(MoveOfKind(MovePromoteFull))
 	case "skip":
-		m.Apply(Do(ActSkipStep))
+		m.Apply(MoveOfKind(MoveSkipCurrentStep))
 	case "all":
-		m.Apply(Do(ActSkipAll))
+		m.Apply(MoveOfKind(MoveSkipAllSteps))
 	case "elapse":
-		m.Elapse(rapid.IntRange(0, 40).Draw(t, "seconds"))
+		m.AdvanceClock(rapid.IntRange(0, 40).Draw(t, "seconds"))
 	case "analysis":
-		m.endAnalysis(Passed)
+		m.endAnalysis(AnalysisPassed)
 	case "undo":
 		m.Undo(0)
 	case "scale":
@@ -131,7 +131,7 @@ func TestOldReplicaSetIsWrittenOnlyWhenResized(t *testing.T) {
 		spec := genSpec(t)
 		spec.ScaleDownDelaySeconds = 3600
 		p := NewDeployedSimulator(RulesForGroup(genGroup.Draw(t, "group")), spec)
-		p.StartPhase("update", Deploy(V2), Do(ActPromoteFull))
+		p.StartPhase("update", Deploy(V2), MoveOfKind(MovePromoteFull))
 		p.readyAll(V2)
 		m := p.Machine
 		for range rapid.IntRange(1, 10).Draw(t, "moves") {
@@ -143,10 +143,11 @@ func TestOldReplicaSetIsWrittenOnlyWhenResized(t *testing.T) {
 			for n, changed := 0, true; changed && n < settleMax; n++ {
 				before := m.World()
 				changed = m.Reconcile()
-				for _, was := range before.Sets {
-					inUse := []string{before.Template, before.Status.Stable, before.Status.Current}
+				for _, was := range before.ReplicaSets {
+					inUse := []string{before.TemplateVersion, before.Status.StableVersion, before.Status.CurrentVersion}
 					now, _ := m.ReplicaSet(was.Version)
-					if !slices.Contains(inUse, was.Version) && now.Size == was.Size && !cmp.Equal(now.Desired, was.Desired) {
+					if !slices.Contains(inUse, was.Version) && now.SpecReplicas == was.SpecReplicas &&
+						!cmp.Equal(now.DesiredReplicasAnnotation, was.DesiredReplicasAnnotation) {
 						t.Fatalf("%s kept its size and got a new annotation:\n%s", was.Version, m.Trace())
 					}
 				}
@@ -156,18 +157,18 @@ func TestOldReplicaSetIsWrittenOnlyWhenResized(t *testing.T) {
 }
 
 func checkRow(t *rapid.T, spec Spec, row Row) {
-	if row.Index < 0 || row.Index > len(spec.Steps)+1 {
+	if row.StepIndex < 0 || row.StepIndex > len(spec.Steps)+1 {
 		t.Fatalf("index out of range: %s", row)
 	}
 	// promote --full with dynamicStableScale divides by replicas, and minPods can exceed them.
-	if row.Weight < 0 || row.Weight > 100 && row.Branch != "E" && !spec.DynamicStableScale {
+	if row.CanaryWeight < 0 || row.CanaryWeight > 100 && row.WeightDecisionBranch != "E" && !spec.DynamicStableScale {
 		t.Fatalf("weight out of range: %s", row)
 	}
-	for version, size := range row.Size {
-		if size < 0 || size > max(spec.Replicas, spec.MinPods) {
+	for version, size := range row.SizeByVersion {
+		if size < 0 || size > max(spec.Replicas, spec.MinPodsPerReplicaSet) {
 			t.Fatalf("size of %s out of range: %s", version, row)
 		}
-		if n := row.Available[version]; n < 0 || n > size {
+		if n := row.AvailableByVersion[version]; n < 0 || n > size {
 			t.Fatalf("available of %s out of range: %s", version, row)
 		}
 	}
@@ -177,18 +178,18 @@ func checkRow(t *rapid.T, spec Spec, row Row) {
 func TestWalkedWeightNeverExceedsTheStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := genSpec(t)
-		trace := RollbackWindow(RulesForGroup(genGroup.Draw(t, "group")), spec, RollbackOptions{PromotePauses: true})
+		trace := SimulateRollback(RulesForGroup(genGroup.Draw(t, "group")), spec, RollbackOptions{PromotePauses: true})
 		for _, row := range trace.Rows {
 			allowed := 0
-			for _, step := range spec.Steps[:min(row.Index+1, len(spec.Steps))] {
+			for _, step := range spec.Steps[:min(row.StepIndex+1, len(spec.Steps))] {
 				if step.SetWeight != nil {
 					allowed = max(allowed, *step.SetWeight)
 				}
 			}
-			if row.Index >= len(spec.Steps) {
+			if row.StepIndex >= len(spec.Steps) {
 				allowed = 100
 			}
-			if row.Weight > allowed {
+			if row.CanaryWeight > allowed {
 				t.Fatalf("weight above the walked steps:\n%s", trace)
 			}
 		}
@@ -201,17 +202,17 @@ func TestWindowTakesTheLastSetWeight(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := genSpec(t)
 		spec.Replicas = rapid.IntRange(2, 40).Draw(t, "replicas again")
-		spec.MinPods = min(spec.MinPods, spec.Replicas)
-		spec.Routing, spec.WindowRevisions = RoutingServices, rapid.IntRange(1, 3).Draw(t, "window")
-		trace := RollbackWindow(RulesForGroup(genGroup.Draw(t, "group")), spec, RollbackOptions{})
-		if trace.Invalid != "" {
-			t.Fatal(trace.Invalid)
+		spec.MinPodsPerReplicaSet = min(spec.MinPodsPerReplicaSet, spec.Replicas)
+		spec.Routing, spec.RollbackWindowRevisions = RoutingServices, rapid.IntRange(1, 3).Draw(t, "window")
+		trace := SimulateRollback(RulesForGroup(genGroup.Draw(t, "group")), spec, RollbackOptions{})
+		if trace.SetUpError != "" {
+			t.Fatal(trace.SetUpError)
 		}
-		weight, available, _ := trace.MaxWeightWhile("v1", spec.Replicas)
+		weight, available, _ := trace.MaxWeightWithFewPods("v1", spec.Replicas)
 		if weight != lastWeight(spec) || weight > 0 && available != 1 {
 			t.Fatalf("max weight %d at %d, last setWeight %d:\n%s", weight, available, lastWeight(spec), trace)
 		}
-		if reason, _ := trace.Completed(); reason != "Rollback within window" {
+		if reason, _ := trace.CompletionMessage(); reason != "Rollback within window" {
 			t.Fatalf("completed: %q\n%s", reason, trace)
 		}
 	})
@@ -223,7 +224,7 @@ func TestCloneIsIndependent(t *testing.T) {
 	before := m.World()
 	c := m.Clone()
 	c.Deploy("v2")
-	c.Settle(50)
+	c.ReconcileUntilStable(50)
 	if diff := cmp.Diff(before, m.World()); diff != "" {
 		t.Errorf("the clone changed its origin:\n%s", diff)
 	}
@@ -234,12 +235,12 @@ func TestCloneIsIndependent(t *testing.T) {
 
 // The rules are plain data: changing one on purpose changes the prediction.
 func TestOneChangedRuleChangesThePrediction(t *testing.T) {
-	spec := Spec{Replicas: 20, MinPods: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1), SetWeight(100)},
-		Routing: RoutingSubsets, WindowRevisions: 3}
+	spec := Spec{Replicas: 20, MinPodsPerReplicaSet: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1), SetWeight(100)},
+		Routing: RoutingSubsets, RollbackWindowRevisions: 3}
 	rules, _ := RulesFor("v1.9.2")
-	_, _, size := RollbackWindow(rules, spec, RollbackOptions{}).MaxWeightWhile("v1", 20)
+	_, _, size := SimulateRollback(rules, spec, RollbackOptions{}).MaxWeightWithFewPods("v1", 20)
 	rules.SubsetGuard = SubsetGuardSkip
-	_, _, changed := RollbackWindow(rules, spec, RollbackOptions{}).MaxWeightWhile("v1", 20)
+	_, _, changed := SimulateRollback(rules, spec, RollbackOptions{}).MaxWeightWithFewPods("v1", 20)
 	if size != 2 || changed != 20 {
 		t.Errorf("size at full weight %d and, without the guard, %d; want 2 and 20", size, changed)
 	}
@@ -247,11 +248,11 @@ func TestOneChangedRuleChangesThePrediction(t *testing.T) {
 
 // v1.8.0 has the subset guard but not the stable guard.
 func TestVersion180HasNoStableGuard(t *testing.T) {
-	spec := Spec{Replicas: 20, MinPods: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1)}, WindowRevisions: 3}
+	spec := Spec{Replicas: 20, MinPodsPerReplicaSet: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1)}, RollbackWindowRevisions: 3}
 	short := 18
 	for version, want := range map[string][]int{"v1.8.0": {0, 5, 100, 0}, "v1.8.2": {0, 100, 0}} {
 		rules, _ := RulesFor(version)
-		got := RollbackWindow(rules, spec, RollbackOptions{StableAvailable: &short}).WeightSequence()
+		got := SimulateRollback(rules, spec, RollbackOptions{AvailableStablePods: &short}).WeightSequence()
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: weights %v, want %v", version, got, want)
 		}
@@ -262,15 +263,15 @@ func TestVersion180HasNoStableGuard(t *testing.T) {
 func TestEveryRuleIsRead(t *testing.T) {
 	for rule, place := range ruleSources {
 		for _, l := range releaseLines {
-			if l.group.Basis(rule).Tag != l.tag {
+			if l.group.Basis(rule).ReleaseTag != l.tag {
 				t.Errorf("places/%s.txt: %s is not read: %s, %s", l.tag, rule, place.source, place.note)
 			}
 		}
 	}
-	if got := Group180.Basis(RuleBranchF1).String(); got != "rollout/trafficrouting.go:247 (v1.8.2)" {
+	if got := Group180.Basis(RuleWeightOfPreviousStep).String(); got != "rollout/trafficrouting.go:247 (v1.8.2)" {
 		t.Error(got)
 	}
-	if got := Group17.Basis(RuleStableGuard).Line; got != 0 {
+	if got := Group17.Basis(RuleWaitForStablePods).Line; got != 0 {
 		t.Errorf("1.7 has a stable guard at line %d", got)
 	}
 }

@@ -4,17 +4,17 @@ import "fmt"
 
 // Reasons of the Kubernetes events that the Argo Rollouts controller emits.
 const (
-	EventCompleted    = "RolloutCompleted"
-	EventAborted      = "RolloutAborted"
-	EventSkipSteps    = "SkipSteps"
-	EventStep         = "RolloutStepCompleted"
-	EventPaused       = "RolloutPaused"
-	EventResumed      = "RolloutResumed"
-	EventWeight       = "TrafficWeightUpdated"
-	EventScaling      = "ScalingReplicaSet"
-	EventNew          = "NewReplicaSetCreated"
-	EventSwitch       = "SwitchService"
-	EventSubsetUpdate = "UpdatedDestinationRule"
+	EventCompleted            = "RolloutCompleted"
+	EventAborted              = "RolloutAborted"
+	EventSkipSteps            = "SkipSteps"
+	EventStepCompleted        = "RolloutStepCompleted"
+	EventPaused               = "RolloutPaused"
+	EventResumed              = "RolloutResumed"
+	EventWeightUpdated        = "TrafficWeightUpdated"
+	EventScalingReplicaSet    = "ScalingReplicaSet"
+	EventNewReplicaSetCreated = "NewReplicaSetCreated"
+	EventSwitchService        = "SwitchService"
+	EventSubsetUpdate         = "UpdatedDestinationRule"
 )
 
 // reconciler holds the state of one reconcile, like upstream's rolloutContext. It reads the
@@ -26,7 +26,7 @@ type reconciler struct {
 	start World
 
 	newStatus Status
-	decision  Decision
+	decision  WeightDecision
 	// rule is the deciding rule, if it is not the branch of decision.
 	rule   Rule
 	held   string
@@ -64,7 +64,7 @@ func (p *reconciler) reconcile() {
 		p.blueGreen()
 		return
 	}
-	changed := s.StepsHash != p.m.steps || (s.Current != "" && s.Current != w.Template)
+	changed := s.StepsHash != p.m.steps || (s.CurrentVersion != "" && s.CurrentVersion != w.TemplateVersion)
 	scaling := p.scaled()
 	p.findNew(changed || scaling)
 	p.removeAbort = s.FullyPromoted() && s.Abort // rollout/controller.go:572 (v1.8.2)
@@ -96,23 +96,23 @@ func (p *reconciler) reconcile() {
 // ReplicaSet in those. rollout/sync.go:51 (v1.7.2)
 func (p *reconciler) findNew(endsEarly bool) {
 	w := &p.m.world
-	rs := find(w.Sets, w.Template)
+	rs := find(w.ReplicaSets, w.TemplateVersion)
 	if rs == nil {
-		if endsEarly && !p.rules.CreateBeforePass {
+		if endsEarly && !p.rules.CreatesReplicaSetUpFront {
 			return
 		}
-		w.Sets = append(w.Sets, ReplicaSet{Version: w.Template, BornAt: w.Now})
-		rs = &w.Sets[len(w.Sets)-1]
-		p.event(EventNew, "%s", rs.Version)
+		w.ReplicaSets = append(w.ReplicaSets, ReplicaSet{Version: w.TemplateVersion, CreatedAtSeconds: w.NowSeconds})
+		rs = &w.ReplicaSets[len(w.ReplicaSets)-1]
+		p.event(EventNewReplicaSetCreated, "%s", rs.Version)
 	}
-	for _, other := range w.Sets {
+	for _, other := range w.ReplicaSets {
 		if other.Version != rs.Version && other.Revision >= rs.Revision {
 			rs.Revision = other.Revision + 1
 		}
 	}
 	rs.Revision = max(rs.Revision, 1)
-	p.m.start = append(p.m.start[:0], w.Sets...)
-	p.start.Sets = p.m.start
+	p.m.start = append(p.m.start[:0], w.ReplicaSets...)
+	p.start.ReplicaSets = p.m.start
 }
 
 // view returns the inputs of the formulas, with the status from the start of the reconcile.
@@ -120,15 +120,15 @@ func (p *reconciler) view() View {
 	s := p.start.Status
 	v := View{
 		Spec: *p.m.spec, Status: s, Aborted: p.aborted(),
-		New: find(p.start.Sets, p.start.Template), Stable: find(p.start.Sets, s.Stable),
+		NewReplicaSet: find(p.start.ReplicaSets, p.start.TemplateVersion), StableReplicaSet: find(p.start.ReplicaSets, s.StableVersion),
 	}
 	p.m.others = p.m.others[:0] // identical for all views of one reconcile
-	for _, rs := range p.start.Sets {
-		if rs.Version != p.start.Template && rs.Version != s.Stable {
+	for _, rs := range p.start.ReplicaSets {
+		if rs.Version != p.start.TemplateVersion && rs.Version != s.StableVersion {
 			p.m.others = append(p.m.others, rs)
 		}
 	}
-	v.Others = p.m.others
+	v.OtherReplicaSets = p.m.others
 	return v
 }
 
@@ -138,12 +138,12 @@ func (p *reconciler) aborted() bool { return (p.start.Status.Abort || p.failed) 
 // (isScalingEvent). Such a reconcile only resizes ReplicaSets and skips Services and routing.
 // rollout/sync.go:320 (v1.8.2); v1.7 checks every ReplicaSet with pods (:332)
 func (p *reconciler) scaled() bool {
-	for _, rs := range p.start.Sets {
-		if rs.Version != p.start.Template && rs.Version != p.start.Status.Stable && !p.rules.AnyReplicaSetScales {
+	for _, rs := range p.start.ReplicaSets {
+		if rs.Version != p.start.TemplateVersion && rs.Version != p.start.Status.StableVersion && !p.rules.ScalingEventChecksAllSets {
 			continue
 		}
-		if rs.Size > 0 && rs.Desired != nil && *rs.Desired != p.m.spec.Replicas {
-			p.rule = RuleScaling
+		if rs.SpecReplicas > 0 && rs.DesiredReplicasAnnotation != nil && *rs.DesiredReplicasAnnotation != p.m.spec.Replicas {
+			p.rule = RuleScalingEvent
 			return true
 		}
 	}
@@ -158,7 +158,7 @@ func (p *reconciler) event(reason, format string, args ...any) {
 
 func (p *reconciler) inWindow() bool {
 	s := p.start
-	return InWindow(s.Sets, s.Template, s.Status.Stable, p.m.spec.WindowRevisions)
+	return IsInRollbackWindow(s.ReplicaSets, s.TemplateVersion, s.Status.StableVersion, p.m.spec.RollbackWindowRevisions)
 }
 
 // reconcileServices updates the Service selectors. rollout/service.go:253 (v1.8.2)
@@ -166,15 +166,15 @@ func (p *reconciler) reconcileServices() {
 	v, w := p.view(), &p.m.world
 	if v.Spec.PingPong { // rollout/service.go:245 (v1.8.2)
 		if !v.Status.FullyPromoted() {
-			p.ensureService(&w.CanaryService, "canary", v.New, false)
+			p.ensureService(&w.CanaryService, "canary", v.NewReplicaSet, false)
 		}
 		return
 	}
-	p.ensureService(&w.StableService, "stable", v.Stable, true)
+	p.ensureService(&w.StableService, "stable", v.StableReplicaSet, true)
 	if v.rollingBackToStable() {
 		return // the stable pods could not take the load yet
 	}
-	p.ensureService(&w.CanaryService, "canary", v.New, true)
+	p.ensureService(&w.CanaryService, "canary", v.NewReplicaSet, true)
 }
 
 // ensureService switches a selector once the ReplicaSet has an available pod. When it first adopts
@@ -183,11 +183,11 @@ func (p *reconciler) ensureService(svc *Service, name string, rs *ReplicaSet, ch
 	if p.m.spec.Routing != RoutingServices || rs == nil || svc.Selector == rs.Version {
 		return
 	}
-	if check && (rs.Available == 0 || !svc.Managed && !rs.fullyAvailable()) {
+	if check && (rs.Available == 0 || !svc.ManagedByController && !rs.fullyAvailable()) {
 		return
 	}
-	*svc = Service{Selector: rs.Version, Managed: true}
-	p.event(EventSwitch, "%s to %s", name, rs.Version)
+	*svc = Service{Selector: rs.Version, ManagedByController: true}
+	p.event(EventSwitchService, "%s to %s", name, rs.Version)
 }
 
 // reconcileTraffic updates the routing and returns false if an error ends the reconcile.
@@ -198,12 +198,12 @@ func (p *reconciler) reconcileTraffic() bool {
 		return true
 	}
 	p.decision = p.rules.decide(v)
-	if p.decision.Panics {
+	if p.decision.DividesByZero {
 		return p.fail("recovered from panic")
 	}
 	want := p.decision.DesiredWeight
 	if p.decision.Branch == "C" && !v.Spec.PingPong && (!v.Spec.DynamicStableScale || want == 0) {
-		p.ensureService(&w.CanaryService, "canary", v.Stable, false)
+		p.ensureService(&w.CanaryService, "canary", v.StableReplicaSet, false)
 	}
 	p.removeHeader()
 	if !p.rules.stableReady(v, want) {
@@ -211,7 +211,7 @@ func (p *reconciler) reconcileTraffic() bool {
 		return true
 	}
 	p.setHeader(v)
-	if p.rules.EarlyZeroWeight && (v.New == nil || v.New.Available == 0) && v.Status.Weights.Canary > 0 {
+	if p.rules.WritesWeightBeforeSubsets && (v.NewReplicaSet == nil || v.NewReplicaSet.Available == 0) && v.Status.Weights.Canary > 0 {
 		p.weightFirst = true
 		p.setWeight(want)
 		p.notifyWatcher()
@@ -224,7 +224,7 @@ func (p *reconciler) reconcileTraffic() bool {
 	p.setWeight(want)
 	weights := Weights{Canary: want, Stable: v.Spec.maxWeight() - want, CanaryVersion: canary, StableVersion: stable}
 	if !v.Status.HasWeights || v.Status.Weights != weights {
-		p.event(EventWeight, "from %d to %d", v.Status.Weights.Canary, want)
+		p.event(EventWeightUpdated, "from %d to %d", v.Status.Weights.Canary, want)
 		p.newStatus.HasWeights, p.newStatus.Weights = true, weights
 	}
 	return true
@@ -235,12 +235,12 @@ func (p *reconciler) reconcileTraffic() bool {
 // managed route is added, it patches neither. rollout/trafficrouting/istio/istio.go:905 (v1.8.2)
 func (p *reconciler) setWeight(want int) {
 	w := &p.m.world
-	if p.m.spec.RoutesOmitted && (!p.rules.OnlyRouteNeedsNoName || w.Header) {
+	if p.m.spec.RoutesOmitted && (!p.rules.PatchesSoleUnlistedRoute || w.HasHeaderRoute) {
 		return
 	}
-	w.Weight = want
-	if p.m.spec.SecondService {
-		w.Second = want
+	w.CanaryWeight = want
+	if p.m.spec.HasSecondVirtualService {
+		w.SecondCanaryWeight = want
 	}
 }
 
@@ -250,10 +250,10 @@ func (p *reconciler) setWeight(want int) {
 func (p *reconciler) removeHeader() {
 	switch p.decision.Branch {
 	case "B", "C", "E":
-		p.m.world.Header = false
+		p.m.world.HasHeaderRoute = false
 	case "D":
-		if p.rules.EmptyCanaryLosesHeader {
-			p.m.world.Header = false
+		if p.rules.EmptyCanaryRemovesRoutes {
+			p.m.world.HasHeaderRoute = false
 		}
 	}
 }
@@ -262,20 +262,20 @@ func (p *reconciler) removeHeader() {
 // setHeaderRoute step is current. rollout/trafficrouting.go:272 (v1.8.2)
 func (p *reconciler) setHeader(v View) {
 	step := v.step()
-	if step == nil || step.Header == "" || v.New == nil || v.New.Revision <= 1 {
+	if step == nil || step.Header == "" || v.NewReplicaSet == nil || v.NewReplicaSet.Revision <= 1 {
 		return
 	}
-	p.m.world.Header = step.Header == HeaderSet
+	p.m.world.HasHeaderRoute = step.Header == HeaderSet
 }
 
 // hashes returns the two versions that share the traffic. During a rollback to stable, the canary
 // is the previously desired version. rollout/trafficrouting.go:187 (v1.8.2)
 func (p *reconciler) hashes(v View) (canary, stable string) {
-	if v.New != nil {
-		canary = v.New.Version
+	if v.NewReplicaSet != nil {
+		canary = v.NewReplicaSet.Version
 	}
-	if v.Stable != nil {
-		stable = v.Stable.Version
+	if v.StableReplicaSet != nil {
+		stable = v.StableReplicaSet.Version
 	}
 	if p.decision.Branch == "A" {
 		canary = v.Status.Weights.CanaryVersion
@@ -287,11 +287,11 @@ func (p *reconciler) updateSubsets(v View, canary, stable string) bool {
 	if v.Spec.Routing != RoutingSubsets {
 		return true
 	}
-	d := p.rules.DecideSubsets(v, p.start.Sets, canary, stable)
-	if !d.Write {
+	d := p.rules.DecideSubsetUpdate(v, p.start.ReplicaSets, canary, stable)
+	if !d.WritesDestinationRule {
 		p.held = "I"
-		if d.Fails {
-			return p.fail("delaying destination rule switch: ReplicaSet " + d.Blocking + " not fully available")
+		if d.FailsReconcile {
+			return p.fail("delaying destination rule switch: ReplicaSet " + d.BlockingVersion + " not fully available")
 		}
 		return true
 	}

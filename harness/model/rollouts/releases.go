@@ -38,27 +38,27 @@ type releaseLine struct {
 var releaseLines = []releaseLine{{
 	group: Group17, tag: "v1.7.2", read: []string{"v1.7.1", "v1.7.2"},
 	change: func(r *Rules) {
-		r.SubsetGuard, r.WindowSkipsAnalysis, r.AnyReplicaSetScales = SubsetGuardNone, true, true
+		r.SubsetGuard, r.WindowSkipsAnalysis, r.ScalingEventChecksAllSets = SubsetGuardNone, true, true
 		r.ScalesPreviousCanary = true
 	},
 	patches: func(r *Rules, release string) { r.WindowSkipsAnalysis = release != "v1.7.0" && release != "v1.7.1" },
 }, {
 	group: Group180, first: "v1.8.0", tag: "v1.8.2", read: []string{"v1.8.0", "v1.8.2"},
 	change: func(r *Rules) {
-		r.SubsetGuard, r.AnyReplicaSetScales, r.ScalesPreviousCanary = SubsetGuardErrorAny, false, false
-		r.StableGuard, r.CreateBeforePass, r.EmptyCanaryLosesHeader, r.CompletedIsNotPaused = true, true, true, true
+		r.SubsetGuard, r.ScalingEventChecksAllSets, r.ScalesPreviousCanary = SubsetGuardErrorAny, false, false
+		r.WaitsForStablePods, r.CreatesReplicaSetUpFront, r.EmptyCanaryRemovesRoutes, r.IgnoresPauseWhenCompleted = true, true, true, true
 	},
-	patches: func(r *Rules, release string) { r.StableGuard = release != "v1.8.0" },
+	patches: func(r *Rules, release string) { r.WaitsForStablePods = release != "v1.8.0" },
 }, {
 	group: Group183, first: "v1.8.3", tag: "v1.8.3", read: []string{"v1.8.3", "v1.8.4", "v1.8.5"},
-	change:  func(r *Rules) { r.SubsetGuard, r.OnlyRouteNeedsNoName = SubsetGuardSkip, true },
-	patches: func(r *Rules, release string) { r.AnalysisOutlivesPods = release != "v1.8.3" },
+	change:  func(r *Rules) { r.SubsetGuard, r.PatchesSoleUnlistedRoute = SubsetGuardSkip, true },
+	patches: func(r *Rules, release string) { r.AnalysisSurvivesPodLoss = release != "v1.8.3" },
 }, {
 	group: Group19, first: "v1.9.0", tag: "v1.9.2", read: []string{"v1.9.0", "v1.9.1", "v1.9.2", "v1.9.3"},
 	change: func(r *Rules) {
-		r.SubsetGuard, r.StableGuardOfMaxWeight, r.EarlyZeroWeight, r.SubsetReferenceKeepsPods = SubsetGuardErrorStableCanary,
+		r.SubsetGuard, r.StableCheckUsesMaxWeight, r.WritesWeightBeforeSubsets, r.SubsetReferenceKeepsPods = SubsetGuardErrorStableCanary,
 			true, true, true
-		r.AbortLadder, r.ProgressThreshold, r.PromoteAtLeast, r.AnalysisOutlivesPods = true, true, true, true
+		r.AbortStepsWeightDown, r.SupportsProgressThreshold, r.PromotesWithSurplusPods, r.AnalysisSurvivesPodLoss = true, true, true, true
 	},
 }, {
 	// In this group an abort can stall with dynamicStableScale and abortScaleDownDelaySeconds. A
@@ -66,7 +66,7 @@ var releaseLines = []releaseLine{{
 	// pods alone (utils/replicaset/canary.go, GetDesiredCanaryWeight, August 2026).
 	group: Group110, first: "v1.10.0", tag: "v1.10.1", read: []string{"v1.10.0", "v1.10.1", "v1.10.2"},
 	change: func(r *Rules) {
-		r.MinPodsCappedToReplicas, r.AbortDelayAtLeast, r.AbortDelaySyncsReplicas, r.FastRollback, r.DeadlineSparesCompleted = true,
+		r.MinPodsCappedToReplicas, r.AbortDelayAllowsSurplusPods, r.AbortDelaySyncsReplicas, r.FastRollback, r.NoDeadlineAbortIfCompleted = true,
 			true, true, true, true
 	},
 }}

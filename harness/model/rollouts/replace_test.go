@@ -23,10 +23,10 @@ func TestNewControllerContinuesFromStoredState(t *testing.T) {
 		_, m := pausedCanary(from, SetWeight(30), PauseForever(), SetWeight(100))
 		before := m.World()
 		m.ReplaceController(RulesForGroup(to))
-		m.Settle(settleMax)
+		m.ReconcileUntilStable(settleMax)
 		after := m.World()
-		if !reflect.DeepEqual(after.Sets, before.Sets) || after.Weight != before.Weight ||
-			after.Status.Index != before.Status.Index || !after.Status.Paused {
+		if !reflect.DeepEqual(after.ReplicaSets, before.ReplicaSets) || after.CanaryWeight != before.CanaryWeight ||
+			after.Status.CurrentStepIndex != before.Status.CurrentStepIndex || !after.Status.Paused {
 			rt.Fatalf("%s to %s: from %+v to %+v", from, to, before, after)
 		}
 		if m.Rules().Group != to {
@@ -38,8 +38,8 @@ func TestNewControllerContinuesFromStoredState(t *testing.T) {
 func TestChangedStepsHashRestartsUpdate(t *testing.T) {
 	t.Parallel()
 	p, m := pausedCanary(Group19, SetWeight(20), SetWeight(50), AnalysisStep(), SetWeight(100))
-	if !m.Analysing() || m.Weight() != 50 {
-		t.Fatalf("at weight %d, analysing: %t", m.Weight(), m.Analysing())
+	if !m.IsWaitingForAnalysis() || m.CanaryWeight() != 50 {
+		t.Fatalf("at weight %d, analysing: %t", m.CanaryWeight(), m.IsWaitingForAnalysis())
 	}
 	m.ReplaceController(RulesForGroup(Group183))
 	m.InvalidateStepsHash()
@@ -49,11 +49,11 @@ func TestChangedStepsHashRestartsUpdate(t *testing.T) {
 		t.Errorf("weights %v\n%s", got, trace)
 	}
 	p.ReadyOneByOne(V2, 0)
-	if !m.Analysing() {
+	if !m.IsWaitingForAnalysis() {
 		t.Errorf("it does not get back to its analysis: %+v", m.Status())
 	}
-	p.Apply(Do(ActPass))
-	if m.Analysing() || m.Status().Index != 3 {
+	p.Apply(MoveOfKind(MoveAnalysisPasses))
+	if m.IsWaitingForAnalysis() || m.Status().CurrentStepIndex != 3 {
 		t.Errorf("the analysis does not end: %+v", m.Status())
 	}
 }
@@ -64,24 +64,25 @@ func TestNothingIsWrittenWhileNoControllerRuns(t *testing.T) {
 		move  RolloutMove
 		index int
 	}{
-		"a promotion is kept for later":  {Do(ActPromote), 2},
-		"an abort is kept for later":     {Do(ActAbort), 0},
-		"time goes by":                   {Elapse(60), 1},
-		"pods of v2 go, and are missing": {Ready(V2, 1), 1},
+		"a promotion is kept for later":  {MoveOfKind(MovePromote), 2},
+		"an abort is kept for later":     {MoveOfKind(MoveAbort), 0},
+		"time goes by":                   {AdvanceClock(60), 1},
+		"pods of v2 go, and are missing": {AllowReadyPods(V2, 1), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p, m := pausedCanary(Group183, SetWeight(30), PauseForever(), SetWeight(100))
 			before := m.World()
-			p.StartPhase("away", Do(ActStop), c.move)
+			p.StartPhase("away", MoveOfKind(MoveStopController), c.move)
 			trace := m.Trace()
 			after := m.World()
-			if trace.Final().Phase != trace.Start.Phase || after.Weight != before.Weight || after.Status.Index != before.Status.Index {
+			if trace.FinalRow().Phase != trace.InitialRow.Phase || after.CanaryWeight != before.CanaryWeight ||
+				after.Status.CurrentStepIndex != before.Status.CurrentStepIndex {
 				t.Errorf("from %+v to %+v\n%s", before, after, trace)
 			}
 			m.ReplaceController(RulesForGroup(Group19))
-			if m.Settle(settleMax); m.Status().Index != c.index {
-				t.Errorf("it goes on at step %d, want %d", m.Status().Index, c.index)
+			if m.ReconcileUntilStable(settleMax); m.Status().CurrentStepIndex != c.index {
+				t.Errorf("it goes on at step %d, want %d", m.Status().CurrentStepIndex, c.index)
 			}
 		})
 	}

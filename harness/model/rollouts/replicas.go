@@ -11,10 +11,10 @@ func ReplicasForWeight(replicas, weight, maxWeight int) int {
 // ApplyMinPods raises a non-zero count to minPodsPerReplicaSet. utils/replicaset/canary.go:327
 // (v1.8.2), :357 (v1.10.1)
 func (r Rules) ApplyMinPods(spec Spec, count int) int {
-	if count == 0 || spec.MinPods == 0 {
+	if count == 0 || spec.MinPodsPerReplicaSet == 0 {
 		return count
 	}
-	minimum := spec.MinPods
+	minimum := spec.MinPodsPerReplicaSet
 	if r.MinPodsCappedToReplicas {
 		minimum = min(minimum, spec.Replicas)
 	}
@@ -31,7 +31,7 @@ func (v View) CurrentSetWeight() int {
 	if v.step() == nil {
 		return v.Spec.maxWeight()
 	}
-	return v.setWeightBefore(v.Status.Index + 1)
+	return v.setWeightBefore(v.Status.CurrentStepIndex + 1)
 }
 
 // setWeightBefore returns the value of the last setWeight step before index end, or 0 if there is
@@ -49,11 +49,11 @@ func (v View) setWeightBefore(end int) int {
 // on abort with dynamicStableScale, where it is the next lower setWeight step.
 // utils/replicaset/canary.go:512 (v1.9.2)
 func (r Rules) DesiredCanaryWeight(v View) int {
-	ladder := r.AbortLadder && v.Status.Abort && v.Spec.DynamicStableScale
-	if !ladder || v.New == nil || v.Stable == nil {
+	ladder := r.AbortStepsWeightDown && v.Status.Abort && v.Spec.DynamicStableScale
+	if !ladder || v.NewReplicaSet == nil || v.StableReplicaSet == nil {
 		return v.CurrentSetWeight()
 	}
-	canary := max(v.Spec.Replicas-v.Stable.Available, v.New.Available)
+	canary := max(v.Spec.Replicas-v.StableReplicaSet.Available, v.NewReplicaSet.Available)
 	for i := len(v.Spec.Steps) - 1; i >= 0; i-- {
 		w := v.Spec.Steps[i].SetWeight
 		if w != nil && ReplicasForWeight(v.Spec.Replicas, *w, v.Spec.maxWeight()) < canary {
@@ -73,7 +73,7 @@ func (v View) canaryScale() *CanaryScale {
 	if v.step() == nil {
 		return nil
 	}
-	for i := v.Status.Index; i >= 0; i-- {
+	for i := v.Status.CurrentStepIndex; i >= 0; i-- {
 		scale := v.Spec.Steps[i].SetCanaryScale
 		if scale == nil {
 			continue
@@ -89,7 +89,7 @@ func (v View) canaryScale() *CanaryScale {
 // replicasOrWeight returns either a fixed canary replica count or the weight that sizes the canary
 // (GetCanaryReplicasOrWeight). utils/replicaset/canary.go:467 (v1.8.2)
 func (r Rules) replicasOrWeight(v View) (*int, int) {
-	if v.Status.PromoteFull || v.Status.Stable == "" || v.Status.FullyPromoted() {
+	if v.Status.PromoteFull || v.Status.StableVersion == "" || v.Status.FullyPromoted() {
 		return nil, v.Spec.maxWeight()
 	}
 	if scale := v.canaryScale(); scale != nil {
@@ -103,9 +103,9 @@ func (r Rules) replicasOrWeight(v View) (*int, int) {
 	return nil, r.DesiredCanaryWeight(v)
 }
 
-// Counts returns the desired sizes of the canary and stable ReplicaSets. weights is the last
+// DesiredReplicaCounts returns the desired sizes of the canary and stable ReplicaSets. weights is the last
 // written traffic split, or nil to ignore it. utils/replicaset/canary.go:341 (v1.8.2)
-func (r Rules) Counts(v View, weights *Weights) (canary, stable int) {
+func (r Rules) DesiredReplicaCounts(v View, weights *Weights) (canary, stable int) {
 	replicas, maximum := v.Spec.Replicas, v.Spec.maxWeight()
 	fixed, weight := r.replicasOrWeight(v)
 	if fixed != nil {
@@ -129,17 +129,17 @@ func (r Rules) Counts(v View, weights *Weights) (canary, stable int) {
 // counts calls DesiredReplicaCounts, or BasicCanaryReplicaCounts if there is no traffic routing.
 func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
 	if v.Spec.basic() {
-		return r.BasicCounts(v)
+		return r.BasicCanaryReplicaCounts(v)
 	}
-	return r.Counts(v, weights)
+	return r.DesiredReplicaCounts(v, weights)
 }
 
 // thresholdMet models ReplicaProgressThresholdMet. Without a threshold, both the size and the
 // available pods must equal want. utils/replicaset/canary.go:36 (v1.9.2), :23 (v1.8.2)
 func (r Rules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
-	t := spec.Threshold
-	if !r.ProgressThreshold || t == nil || rs == nil || t.Value < 0 {
-		return rs != nil && rs.Size == want && rs.Available == want
+	t := spec.ReplicaProgressThreshold
+	if !r.SupportsProgressThreshold || t == nil || rs == nil || t.Value < 0 {
+		return rs != nil && rs.SpecReplicas == want && rs.Available == want
 	}
 	if t.Type == ThresholdPods {
 		return rs.Available >= t.Value
@@ -151,20 +151,20 @@ func (r Rules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
 	return percent >= float64(t.Value)-1e-10
 }
 
-// AtDesired reports whether the canary has the pods that its step requires. The stable pods must
+// IsAtDesiredReplicas reports whether the canary has the pods that its step requires. The stable pods must
 // exist, but need not be available. utils/replicaset/canary.go:31 (v1.8.2)
-func (r Rules) AtDesired(v View, weights *Weights) bool {
+func (r Rules) IsAtDesiredReplicas(v View, weights *Weights) bool {
 	canary, stable := r.counts(v, weights)
-	if !r.thresholdMet(v.Spec, v.New, canary) {
+	if !r.thresholdMet(v.Spec, v.NewReplicaSet, canary) {
 		return false
 	}
 	if v.Spec.DynamicStableScale {
 		return true
 	}
-	for _, rs := range v.Others {
+	for _, rs := range v.OtherReplicaSets {
 		if v.Spec.basic() && rs.Available > 0 {
 			return false // without routing their pods get traffic
 		}
 	}
-	return v.Stable != nil && v.Stable.Size == stable && v.Stable.Created == stable
+	return v.StableReplicaSet != nil && v.StableReplicaSet.SpecReplicas == stable && v.StableReplicaSet.StatusReplicas == stable
 }

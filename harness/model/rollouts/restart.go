@@ -6,14 +6,14 @@ package rollouts
 // rollout/restart.go:88 (v1.8.2)
 func (p *reconciler) restart() bool {
 	w := &p.m.world
-	if w.Stale == 0 {
+	if w.PodsAwaitingRestart == 0 {
 		return false
 	}
-	rs := find(w.Sets, w.Template)
+	rs := find(w.ReplicaSets, w.TemplateVersion)
 	_, unavailable := p.m.spec.surgeAndUnavailable()
-	n := min(w.Stale, rs.Available-max(p.m.spec.Replicas, rs.Size)+max(unavailable, 1))
+	n := min(w.PodsAwaitingRestart, rs.Available-max(p.m.spec.Replicas, rs.SpecReplicas)+max(unavailable, 1))
 	if n > 0 {
-		w.Stale, rs.Available, p.rule = w.Stale-n, rs.Available-n, RuleRestart
+		w.PodsAwaitingRestart, rs.Available, p.rule = w.PodsAwaitingRestart-n, rs.Available-n, RuleRestart
 	}
 	return n > 0
 }

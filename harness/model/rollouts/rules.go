@@ -28,73 +28,73 @@ type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group
 
-	// StableGuard is true if the controller skips all routing changes while the stable ReplicaSet
+	// WaitsForStablePods is true if the controller skips all routing changes while the stable ReplicaSet
 	// has too few available pods for its share of the traffic (shown as "G" in traces).
 	// rollout/trafficrouting.go:266 (v1.8.2); absent in v1.7.2 and in v1.8.0.
-	StableGuard bool `rule:"stableGuard"`
+	WaitsForStablePods bool `rule:"stableGuard"`
 
-	// StableGuardOfMaxWeight is true if the check for enough stable pods divides the weight by
+	// StableCheckUsesMaxWeight is true if the check for enough stable pods divides the weight by
 	// maxTrafficWeight instead of 100. rollout/trafficrouting.go:149 (v1.9.2), :145 (v1.8.2)
-	StableGuardOfMaxWeight bool `rule:"stableGuard"`
+	StableCheckUsesMaxWeight bool `rule:"stableGuard"`
 
 	// SubsetGuard is how the controller updates a DestinationRule while pods are unavailable (shown
 	// as "I" in traces).
 	SubsetGuard SubsetGuard `rule:"subsetGuard"`
 
-	// EarlyZeroWeight is true if the controller writes the weight before the DestinationRule
+	// WritesWeightBeforeSubsets is true if the controller writes the weight before the DestinationRule
 	// subsets when the canary has no pods but still gets traffic. rollout/trafficrouting.go:298
 	// (v1.9.2)
-	EarlyZeroWeight bool `rule:"earlyZeroWeight"`
+	WritesWeightBeforeSubsets bool `rule:"earlyZeroWeight"`
 
 	// MinPodsCappedToReplicas caps minPodsPerReplicaSet to spec.replicas.
 	// utils/replicaset/canary.go:367 (v1.10.1)
 	MinPodsCappedToReplicas bool `rule:"minPods"`
 
-	// AbortLadder is true if an abort with dynamicStableScale lowers the weight through the
+	// AbortStepsWeightDown is true if an abort with dynamicStableScale lowers the weight through the
 	// setWeight steps in reverse. Otherwise the weight follows the available stable pods one by
 	// one. utils/replicaset/canary.go:512, rollout/trafficrouting.go:360 (v1.9.2)
-	AbortLadder bool `rule:"abortLadder"`
+	AbortStepsWeightDown bool `rule:"abortLadder"`
 
-	// ProgressThreshold honours spec.strategy.canary.replicaProgressThreshold.
+	// SupportsProgressThreshold honours spec.strategy.canary.replicaProgressThreshold.
 	// utils/replicaset/canary.go:36 (v1.9.2)
-	ProgressThreshold bool `rule:"replicaProgressThreshold"`
+	SupportsProgressThreshold bool `rule:"replicaProgressThreshold"`
 
-	// PromoteAtLeast is true if promotion requires at least spec.replicas available pods. Older
+	// PromotesWithSurplusPods is true if promotion requires at least spec.replicas available pods. Older
 	// releases require exactly that number. rollout/sync.go:951 (v1.9.2), :945 (v1.8.2)
-	PromoteAtLeast bool `rule:"promoteAvailable"`
+	PromotesWithSurplusPods bool `rule:"promoteAvailable"`
 
-	// AbortDelayAtLeast is true if the abort scale-down delay starts once at least spec.replicas
+	// AbortDelayAllowsSurplusPods is true if the abort scale-down delay starts once at least spec.replicas
 	// stable pods are available. Older releases require exactly that number.
 	// rollout/replicaset.go:201 (v1.10.1), :155 (v1.8.2)
-	AbortDelayAtLeast bool `rule:"abortScaleDownDelay"`
+	AbortDelayAllowsSurplusPods bool `rule:"abortScaleDownDelay"`
 
 	// SubsetReferenceKeepsPods keeps an old ReplicaSet that a DestinationRule subset still
 	// names. rollout/replicaset.go:397 (v1.9.2)
 	SubsetReferenceKeepsPods bool `rule:"referenced"`
 
-	// CreateBeforePass creates a missing ReplicaSet before an update's first reconcile. Older
+	// CreatesReplicaSetUpFront creates a missing ReplicaSet before an update's first reconcile. Older
 	// releases create it in the second. rollout/controller.go:562 (v1.8.2), rollout/sync.go:52
 	// (v1.7.2)
-	CreateBeforePass bool `rule:"createReplicaSet"`
+	CreatesReplicaSetUpFront bool `rule:"createReplicaSet"`
 
 	// AbortDelaySyncsReplicas updates the desired-replicas annotation of an aborted ReplicaSet
 	// during its delay. Without it, a change of spec.replicas makes every reconcile a scaling event
 	// until that ReplicaSet is scaled down. rollout/replicaset.go:139 (v1.10.1)
 	AbortDelaySyncsReplicas bool `rule:"syncReplicasAnnotation"`
 
-	// EmptyCanaryLosesHeader removes managed routes whenever the canary has no available pod. They
+	// EmptyCanaryRemovesRoutes removes managed routes whenever the canary has no available pod. They
 	// are not restored, because their step has completed. rollout/trafficrouting.go:225 (v1.8.2)
-	EmptyCanaryLosesHeader bool `rule:"removeManagedRoutes"`
+	EmptyCanaryRemovesRoutes bool `rule:"removeManagedRoutes"`
 
-	// OnlyRouteNeedsNoName is true if the controller sets the weight on a VirtualService's only
+	// PatchesSoleUnlistedRoute is true if the controller sets the weight on a VirtualService's only
 	// route even if the Rollout does not list that route's name.
 	// rollout/trafficrouting/istio/istio.go:915 (v1.8.3)
-	OnlyRouteNeedsNoName bool `rule:"routeToPatch"`
+	PatchesSoleUnlistedRoute bool `rule:"routeToPatch"`
 
-	// AnyReplicaSetScales detects a scaling event from the annotation of any ReplicaSet with pods.
+	// ScalingEventChecksAllSets detects a scaling event from the annotation of any ReplicaSet with pods.
 	// Later releases check only the new and stable ones. rollout/sync.go:332 (v1.7.2), :330
 	// (v1.8.2)
-	AnyReplicaSetScales bool `rule:"scalingEvent"`
+	ScalingEventChecksAllSets bool `rule:"scalingEvent"`
 
 	// ScalesPreviousCanary applies a scaling event to the canary named in the status while
 	// the ReplicaSet of a newer template does not exist yet. rollout/canary.go:444 (v1.7.2)
@@ -107,18 +107,18 @@ type Rules struct {
 	// rollout/bluegreen.go:114 (v1.10.1)
 	FastRollback bool `rule:"fastRollback"`
 
-	// CompletedIsNotPaused keeps a pause from changing the conditions of a completed update.
+	// IgnoresPauseWhenCompleted keeps a pause from changing the conditions of a completed update.
 	// rollout/sync.go:498 (v1.8.2)
-	CompletedIsNotPaused bool `rule:"checkPausedConditions"`
+	IgnoresPauseWhenCompleted bool `rule:"checkPausedConditions"`
 
-	// DeadlineSparesCompleted evaluates progressDeadlineAbort first, and skips it for a completed
+	// NoDeadlineAbortIfCompleted evaluates progressDeadlineAbort first, and skips it for a completed
 	// update. rollout/sync.go:589 (v1.10.1)
-	DeadlineSparesCompleted bool `rule:"progressDeadlineAbort"`
+	NoDeadlineAbortIfCompleted bool `rule:"progressDeadlineAbort"`
 
-	// AnalysisOutlivesPods keeps a pre-promotion analysis running when the preview loses a pod.
+	// AnalysisSurvivesPodLoss keeps a pre-promotion analysis running when the preview loses a pod.
 	// Releases before v1.8.4 terminate it, which counts as success. rollout/analysis.go:283
 	// (v1.9.2)
-	AnalysisOutlivesPods bool `rule:"prePromotionAnalysis"`
+	AnalysisSurvivesPodLoss bool `rule:"prePromotionAnalysis"`
 
 	// WindowSkipsAnalysis is true if a rollback within rollbackWindow cancels all analysis.
 	// rollout/analysis.go:78 (v1.7.2); absent in v1.7.1.

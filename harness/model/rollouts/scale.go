@@ -16,30 +16,30 @@ func (p *reconciler) scale() bool {
 }
 
 // live returns the mutable ReplicaSet that the snapshot rs was copied from.
-func (p *reconciler) live(rs *ReplicaSet) *ReplicaSet { return find(p.m.world.Sets, rs.Version) }
+func (p *reconciler) live(rs *ReplicaSet) *ReplicaSet { return find(p.m.world.ReplicaSets, rs.Version) }
 
 // removeDeadlines cancels the scale-down of ReplicaSets that are in use again.
 // rollout/replicaset.go:100 (v1.8.2)
 func (p *reconciler) removeDeadlines() {
 	v := p.view()
-	if v.New != nil && !p.delaysAbort(v) {
-		p.live(v.New).Deadline = nil
+	if v.NewReplicaSet != nil && !p.delaysAbort(v) {
+		p.live(v.NewReplicaSet).ScaleDownDeadline = nil
 	}
-	if v.Stable != nil && (v.New == nil || v.Stable.Version != v.New.Version) {
-		p.live(v.Stable).Deadline = nil
+	if v.StableReplicaSet != nil && (v.NewReplicaSet == nil || v.StableReplicaSet.Version != v.NewReplicaSet.Version) {
+		p.live(v.StableReplicaSet).ScaleDownDeadline = nil
 	}
 }
 
 func (p *reconciler) resize(rs *ReplicaSet, size int) bool {
 	live := p.live(rs)
 	p.annotateDesiredReplicas(live)
-	if live.Size == size {
+	if live.SpecReplicas == size {
 		return false
 	}
-	p.event(EventScaling, "%s from %d to %d", rs.Version, live.Size, size)
-	live.Size = size
+	p.event(EventScalingReplicaSet, "%s from %d to %d", rs.Version, live.SpecReplicas, size)
+	live.SpecReplicas = size
 	if size == 0 && !p.delaysAbort(p.view()) {
-		live.Deadline = nil
+		live.ScaleDownDeadline = nil
 	}
 	return true
 }
@@ -48,27 +48,27 @@ func (p *reconciler) resize(rs *ReplicaSet, size int) bool {
 // rollout/sync.go:371 (v1.8.2)
 func (p *reconciler) annotateDesiredReplicas(live *ReplicaSet) {
 	replicas := p.m.spec.Replicas
-	live.Desired = &replicas
+	live.DesiredReplicasAnnotation = &replicas
 }
 
 // scaleStable sizes the stable ReplicaSet from the previous reconcile's weights, so that traffic
 // moves away before pods are removed. rollout/canary.go:98 (v1.8.2)
 func (p *reconciler) scaleStable() bool {
 	v := p.view()
-	if v.Stable == nil || (v.New != nil && v.New.Version == v.Stable.Version) {
+	if v.StableReplicaSet == nil || (v.NewReplicaSet != nil && v.NewReplicaSet.Version == v.StableReplicaSet.Version) {
 		return false
 	}
 	_, stable := p.rules.counts(v, v.Status.weights())
-	return p.resize(v.Stable, stable)
+	return p.resize(v.StableReplicaSet, stable)
 }
 
 // scaleNew models reconcileNewReplicaSet. rollout/replicaset.go:119 (v1.8.2)
 func (p *reconciler) scaleNew() bool {
 	v := p.view()
-	if v.New == nil && p.rules.ScalesPreviousCanary && v.Spec.BlueGreen == nil && !v.Status.FullyPromoted() {
-		v.New = find(p.start.Sets, v.Status.Current)
+	if v.NewReplicaSet == nil && p.rules.ScalesPreviousCanary && v.Spec.BlueGreen == nil && !v.Status.FullyPromoted() {
+		v.NewReplicaSet = find(p.start.ReplicaSets, v.Status.CurrentVersion)
 	}
-	if v.New == nil {
+	if v.NewReplicaSet == nil {
 		return false
 	}
 	size := p.newSize(v)
@@ -81,7 +81,7 @@ func (p *reconciler) scaleNew() bool {
 			size = 0
 		}
 	}
-	return p.resize(v.New, size)
+	return p.resize(v.NewReplicaSet, size)
 }
 
 func (p *reconciler) newSize(v View) int {
@@ -94,7 +94,7 @@ func (p *reconciler) newSize(v View) int {
 
 // delaysAbort models shouldDelayScaleDownOnAbort. rollout/replicaset.go:187 (v1.8.2)
 func (p *reconciler) delaysAbort(v View) bool {
-	if !p.aborted() || v.Stable == nil || v.Spec.basic() {
+	if !p.aborted() || v.StableReplicaSet == nil || v.Spec.basic() {
 		return false
 	}
 	_, never, set := v.Spec.abortDelay()
@@ -105,21 +105,21 @@ func (p *reconciler) delaysAbort(v View) bool {
 // stable ReplicaSet is fully available. The controller does not wait for a deadline beyond the
 // resync period. rollout/replicaset.go:133 (v1.8.2)
 func (p *reconciler) abortDelay(v View) (keep, down bool) {
-	rs, now := p.live(v.New), p.m.world.Now
-	if p.rules.AbortDelaySyncsReplicas && (rs.Deadline == nil || *rs.Deadline > now) {
+	rs, now := p.live(v.NewReplicaSet), p.m.world.NowSeconds
+	if p.rules.AbortDelaySyncsReplicas && (rs.ScaleDownDeadline == nil || *rs.ScaleDownDeadline > now) {
 		p.annotateDesiredReplicas(rs)
 	}
-	if rs.Deadline != nil {
-		return *rs.Deadline > now && *rs.Deadline-now < defaultResync, *rs.Deadline <= now
+	if rs.ScaleDownDeadline != nil {
+		return *rs.ScaleDownDeadline > now && *rs.ScaleDownDeadline-now < defaultResync, *rs.ScaleDownDeadline <= now
 	}
-	full := v.Stable.Available == v.Spec.Replicas
-	if p.rules.AbortDelayAtLeast {
-		full = v.Stable.Available >= v.Spec.Replicas
+	full := v.StableReplicaSet.Available == v.Spec.Replicas
+	if p.rules.AbortDelayAllowsSurplusPods {
+		full = v.StableReplicaSet.Available >= v.Spec.Replicas
 	}
 	if full {
 		seconds, _, _ := v.Spec.abortDelay()
 		at := now + seconds
-		rs.Deadline = &at
+		rs.ScaleDownDeadline = &at
 	}
 	return true, false
 }
@@ -131,7 +131,7 @@ func (p *reconciler) scaleOthers() bool {
 	others := p.others(v)
 	scaled := p.removeUnhealthy(others)
 	total := 0
-	for _, rs := range p.start.Sets {
+	for _, rs := range p.start.ReplicaSets {
 		total += rs.Available
 	}
 	_, unavailable := v.Spec.surgeAndUnavailable()
@@ -144,10 +144,10 @@ func (p *reconciler) scaleOthers() bool {
 			break
 		}
 		live := p.live(&rs)
-		if !v.Spec.basic() && p.referenced(rs.Version) || live.Size == 0 {
+		if !v.Spec.basic() && p.referenced(rs.Version) || live.SpecReplicas == 0 {
 			continue
 		}
-		was, size := live.Size, max(0, live.Size-spare)
+		was, size := live.SpecReplicas, max(0, live.SpecReplicas-spare)
 		if !v.Spec.basic() {
 			size = p.otherSize(v, live)
 		}
@@ -165,10 +165,10 @@ func (p *reconciler) scaleOthers() bool {
 
 func (p *reconciler) others(v View) []ReplicaSet {
 	var out []ReplicaSet
-	for _, rs := range p.start.Sets {
-		isNew := v.New != nil && rs.Version == v.New.Version
-		isStable := v.Stable != nil && rs.Version == v.Stable.Version
-		if !isNew && !isStable && rs.Size > 0 {
+	for _, rs := range p.start.ReplicaSets {
+		isNew := v.NewReplicaSet != nil && rs.Version == v.NewReplicaSet.Version
+		isStable := v.StableReplicaSet != nil && rs.Version == v.StableReplicaSet.Version
+		if !isNew && !isStable && rs.SpecReplicas > 0 {
 			out = append(out, rs)
 		}
 	}
@@ -181,7 +181,7 @@ func (p *reconciler) others(v View) []ReplicaSet {
 func (p *reconciler) removeUnhealthy(others []ReplicaSet) bool {
 	scaled := false
 	for _, rs := range others {
-		if rs.Available < rs.Size && p.resize(&rs, rs.Available) {
+		if rs.Available < rs.SpecReplicas && p.resize(&rs, rs.Available) {
 			scaled = true
 		}
 	}
@@ -192,16 +192,16 @@ func (p *reconciler) removeUnhealthy(others []ReplicaSet) bool {
 // promoted. A former stable version keeps its size during its scale-down delay.
 // rollout/replicaset.go:282 (v1.8.2)
 func (p *reconciler) otherSize(v View, rs *ReplicaSet) int {
-	if !v.Status.FullyPromoted() && rs.Deadline == nil || v.Spec.DynamicStableScale {
+	if !v.Status.FullyPromoted() && rs.ScaleDownDeadline == nil || v.Spec.DynamicStableScale {
 		return 0
 	}
-	if rs.Deadline == nil {
-		at := p.m.world.Now + v.Spec.scaleDownDelay()
-		rs.Deadline = &at
-		return rs.Size
+	if rs.ScaleDownDeadline == nil {
+		at := p.m.world.NowSeconds + v.Spec.scaleDownDelay()
+		rs.ScaleDownDeadline = &at
+		return rs.SpecReplicas
 	}
-	if *rs.Deadline > p.m.world.Now {
-		return rs.Size
+	if *rs.ScaleDownDeadline > p.m.world.NowSeconds {
+		return rs.SpecReplicas
 	}
 	return 0
 }
@@ -210,7 +210,7 @@ func (p *reconciler) otherSize(v View, rs *ReplicaSet) int {
 // rollout/replicaset.go:321 (v1.8.2), :397 (v1.9.2)
 func (p *reconciler) referenced(version string) bool {
 	s, w := p.start.Status, p.m.world
-	names := []string{s.Stable, s.Current}
+	names := []string{s.StableVersion, s.CurrentVersion}
 	if s.HasWeights {
 		names = append(names, s.Weights.CanaryVersion, s.Weights.StableVersion)
 	}

@@ -5,15 +5,15 @@ import "slices"
 // MoveResult is the steady state that the controller reaches after a move.
 type MoveResult struct {
 	Move RolloutMove
-	// Title is the title of the phase that the move belongs to.
-	Title string
-	// Row is the state after the controller's last reconcile. Its ReconcileNumber is -1 if the
+	// PhaseTitle is the title of the phase that the move belongs to.
+	PhaseTitle string
+	// FinalRow is the state after the controller's last reconcile. Its ReconcileNumber is -1 if the
 	// controller did not settle, and its Err is set if every further reconcile fails.
-	Row Row
-	// Rows is the number of trace rows recorded up to the end of this move.
-	Rows int
-	// HotLoop is true if the controller keeps writing without effect. See Trace.IsHotLooping.
-	HotLoop bool
+	FinalRow Row
+	// TraceLength is the number of trace rows recorded up to the end of this move.
+	TraceLength int
+	// ReconcilesForever is true if the controller keeps writing without effect. See Trace.IsHotLooping.
+	ReconcilesForever bool
 	// ServiceFlaps is true if the canary Service switched back to stable while the aborted version
 	// still had pods. The real controller flips the selector back and forth while such pods exist;
 	// the rows do not show that.
@@ -24,8 +24,8 @@ type MoveResult struct {
 
 // Simulation is the model's result for a drill and its set-up.
 type Simulation struct {
-	// SetUp holds one result for each set-up move, and MoveResults one for each move of the drill.
-	SetUp, Stops []MoveResult
+	// SetUpResults holds one result for each set-up move, and MoveResults one for each move of the drill.
+	SetUpResults, MoveResults []MoveResult
 	// Trace covers the drill, without the set-up.
 	Trace
 }
@@ -33,18 +33,18 @@ type Simulation struct {
 // ScriptPhase holds consecutive moves with the same title and the controller's reaction to them. It
 // corresponds to one script step of a run.
 type ScriptPhase struct {
-	Title string
-	Stops []MoveResult
+	Title       string
+	MoveResults []MoveResult
 	Trace
 }
 
 // FirstMove returns the move that starts the phase.
-func (l ScriptPhase) FirstMove() RolloutMove { return l.Stops[0].Move }
+func (l ScriptPhase) FirstMove() RolloutMove { return l.MoveResults[0].Move }
 
 // GroupByTitle splits move results into runs of consecutive results that have the same phase title.
 func GroupByTitle(stops []MoveResult) (out [][]MoveResult) {
 	for from, to := 0, 1; from < len(stops); to++ {
-		if to == len(stops) || stops[to].Title != stops[from].Title {
+		if to == len(stops) || stops[to].PhaseTitle != stops[from].PhaseTitle {
 			out, from = append(out, stops[from:to]), to
 		}
 	}
@@ -55,11 +55,11 @@ func GroupByTitle(stops []MoveResult) (out [][]MoveResult) {
 func (p *Simulation) Phases() []ScriptPhase {
 	var out []ScriptPhase
 	trace, from := p.Trace, 0
-	for _, stops := range GroupByTitle(p.Stops) {
+	for _, stops := range GroupByTitle(p.MoveResults) {
 		last := &stops[len(stops)-1]
-		trace.Rows = p.Rows[from:last.Rows]
-		out = append(out, ScriptPhase{last.Title, stops, trace})
-		trace.Start, from = last.Row, last.Rows
+		trace.Rows = p.Rows[from:last.TraceLength]
+		out = append(out, ScriptPhase{last.PhaseTitle, stops, trace})
+		trace.InitialRow, from = last.FinalRow, last.TraceLength
 	}
 	return out
 }

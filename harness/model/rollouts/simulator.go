@@ -31,8 +31,8 @@ type Simulator struct {
 	// ReadyLimits is how many pods of each version may be ready, including pods created later. If
 	// it is nil, pods become ready only through explicit moves.
 	ReadyLimits map[string]int
-	// Title is the title of the current phase.
-	Title string
+	// PhaseTitle is the title of the current phase.
+	PhaseTitle string
 
 	setUp, stops []MoveResult
 }
@@ -40,7 +40,7 @@ type Simulator struct {
 // NewSimulator returns a Simulator for m that keeps the current number of ready pods.
 func NewSimulator(m *Machine) *Simulator {
 	p := &Simulator{Machine: m, ReadyLimits: map[string]int{}}
-	for _, rs := range m.Sets() {
+	for _, rs := range m.ReplicaSets() {
 		p.ReadyLimits[rs.Version] = rs.Available
 	}
 	return p
@@ -52,7 +52,7 @@ func NewDeployedSimulator(rules Rules, spec Spec) *Simulator {
 	p := &Simulator{Machine: NewMachine(rules, spec)}
 	p.StartPhase(TitleDeploy, Deploy(V1))
 	p.readyAll(V1)
-	p.Apply(Elapse(CreationGapSeconds))
+	p.Apply(AdvanceClock(CreationGapSeconds))
 	p.EndSetUp()
 	return p
 }
@@ -71,12 +71,12 @@ func (p *Simulator) EndSetUp() {
 
 // Result returns everything simulated so far.
 func (p *Simulator) Result() Simulation {
-	return Simulation{SetUp: p.setUp, Stops: p.stops, Trace: *p.Machine.trace}
+	return Simulation{SetUpResults: p.setUp, MoveResults: p.stops, Trace: *p.Machine.trace}
 }
 
 // StartPhase starts a new phase and applies the given moves.
 func (p *Simulator) StartPhase(title string, moves ...RolloutMove) {
-	p.Title = title
+	p.PhaseTitle = title
 	for _, mv := range moves {
 		p.Apply(mv)
 	}
@@ -85,7 +85,7 @@ func (p *Simulator) StartPhase(title string, moves ...RolloutMove) {
 // EnsurePhaseRecorded adds an empty move if the current phase has none, so that the phase appears
 // in the result.
 func (p *Simulator) EnsurePhaseRecorded() {
-	if n := len(p.stops); n == 0 || p.stops[n-1].Title != p.Title {
+	if n := len(p.stops); n == 0 || p.stops[n-1].PhaseTitle != p.PhaseTitle {
 		p.Apply(RolloutMove{})
 	}
 }
@@ -93,20 +93,21 @@ func (p *Simulator) EnsurePhaseRecorded() {
 // Apply calls ApplyUnrecorded and records the resulting state. The machine must keep a trace.
 func (p *Simulator) Apply(mv RolloutMove) bool {
 	trace := p.Machine.trace
-	last, before := trace.Final().Available, len(trace.Rows)
+	last, before := trace.FinalRow().AvailableByVersion, len(trace.Rows)
 	rest := p.ApplyUnrecorded(mv)
 	// The next reconcile may still see pods that this one removed.
 	flips, had := false, last
 	for i := before; i < len(trace.Rows); i++ {
 		r := &trace.Rows[i]
-		flips = flips || r.Abort && r.CanaryService != "" && r.CanaryService != r.Current && had[r.Current]+last[r.Current] > 0
-		had, last = last, r.Available
+		flips = flips || r.Abort && r.CanaryService != "" && r.CanaryService != r.CurrentVersion &&
+			had[r.CurrentVersion]+last[r.CurrentVersion] > 0
+		had, last = last, r.AvailableByVersion
 	}
-	out := MoveResult{ServiceFlaps: flips, ControllerDown: p.Machine.controllerDown, Move: mv, Title: p.Title,
-		Row: p.Machine.row(), Rows: len(trace.Rows), HotLoop: trace.IsHotLooping()}
-	out.Row.Err = trace.Final().Err
+	out := MoveResult{ServiceFlaps: flips, ControllerDown: p.Machine.controllerDown, Move: mv, PhaseTitle: p.PhaseTitle,
+		FinalRow: p.Machine.row(), TraceLength: len(trace.Rows), ReconcilesForever: trace.IsHotLooping()}
+	out.FinalRow.Err = trace.FinalRow().Err
 	if !rest {
-		out.Row.Pass = -1
+		out.FinalRow.ReconcileNumber = -1
 	}
 	p.stops = append(p.stops, out)
 	return rest
@@ -116,19 +117,19 @@ func (p *Simulator) Apply(mv RolloutMove) bool {
 // nothing changes. It reports whether the controller settled.
 func (p *Simulator) ApplyUnrecorded(mv RolloutMove) bool {
 	m := p.Machine
-	if mv.Act == ActReady && p.ReadyLimits != nil {
+	if mv.Kind == MoveAllowReadyPods && p.ReadyLimits != nil {
 		p.ReadyLimits[mv.Version] = mv.Count
 		if mv.Count == 0 {
 			delete(p.ReadyLimits, mv.Version)
 		}
 	}
 	m.Apply(mv)
-	if mv.Act == ActRestart {
+	if mv.Kind == MoveRestartPods {
 		clear(p.ReadyLimits)
 	}
 	for rounds, passes := 0, 0; rounds < movesMax && passes < settleMax; passes++ {
 		changed := m.Reconcile()
-		if mv.Until != nil && m.Weight() >= *mv.Until || !changed && !p.ready() {
+		if mv.UntilWeight != nil && m.CanaryWeight() >= *mv.UntilWeight || !changed && !p.ready() {
 			return true
 		}
 		if !changed {
@@ -140,9 +141,9 @@ func (p *Simulator) ApplyUnrecorded(mv RolloutMove) bool {
 
 // ready makes pods ready up to ReadyLimits and reports whether any changed.
 func (p *Simulator) ready() (grown bool) {
-	for _, rs := range p.Machine.Sets() {
-		if n := min(p.ReadyLimits[rs.Version], rs.Created); n > rs.Available {
-			p.Machine.Ready(rs.Version, n)
+	for _, rs := range p.Machine.ReplicaSets() {
+		if n := min(p.ReadyLimits[rs.Version], rs.StatusReplicas); n > rs.Available {
+			p.Machine.MakePodsAvailable(rs.Version, n)
 			grown = true
 		}
 	}
@@ -153,7 +154,7 @@ func (p *Simulator) ready() (grown bool) {
 func (p *Simulator) readyAll(version string) {
 	for p.Machine.HasUnavailablePods(version) {
 		rs, _ := p.Machine.ReplicaSet(version)
-		p.Apply(Ready(version, rs.Size))
+		p.Apply(AllowReadyPods(version, rs.SpecReplicas))
 	}
 }
 
@@ -170,31 +171,31 @@ func (p *Simulator) ReadyOneByOne(version string, maximum int) {
 }
 
 func (p *Simulator) nextMove(version string, maximum int) (RolloutMove, bool) {
-	if rs, _ := p.Machine.ReplicaSet(version); rs.Available < rs.Size && (maximum == 0 || rs.Available < maximum) {
-		return Ready(version, rs.Available+1), true
+	if rs, _ := p.Machine.ReplicaSet(version); rs.Available < rs.SpecReplicas && (maximum == 0 || rs.Available < maximum) {
+		return AllowReadyPods(version, rs.Available+1), true
 	}
-	seconds, ends := p.Machine.NextPause()
-	return RolloutMove{Act: ActElapse, Version: version, Count: seconds}, ends
+	seconds, ends := p.Machine.SecondsToPauseEnd()
+	return RolloutMove{Kind: MoveAdvanceClock, Version: version, Count: seconds}, ends
 }
 
 // AdvanceSteps drives an update to its end, or until the canary reaches the weight until. It makes
 // pods ready one by one, completes analyses, and promotes indefinite pauses if promote is set. It
 // also readies the stable pods that dynamicStableScale adds back.
 func (p *Simulator) AdvanceSteps(version string, promote bool, until *int) {
-	for m, n := p.Machine, 0; n < movesMax && (until == nil || m.Weight() < *until); n++ {
+	for m, n := p.Machine, 0; n < movesMax && (until == nil || m.CanaryWeight() < *until); n++ {
 		mv, ok := p.nextMove(version, 0)
 		switch s := m.Status(); {
 		case ok:
-		case m.Analysing():
-			mv = Do(ActPass)
+		case m.IsWaitingForAnalysis():
+			mv = MoveOfKind(MoveAnalysisPasses)
 		case s.Paused && promote:
-			mv = Do(ActPromote)
-		case m.spec.DynamicStableScale && m.HasUnavailablePods(s.Stable) && (s.Abort || s.Index >= len(m.spec.Steps)):
-			mv, _ = p.nextMove(s.Stable, 0)
+			mv = MoveOfKind(MovePromote)
+		case m.spec.DynamicStableScale && m.HasUnavailablePods(s.StableVersion) && (s.Abort || s.CurrentStepIndex >= len(m.spec.Steps)):
+			mv, _ = p.nextMove(s.StableVersion, 0)
 		default:
 			return
 		}
-		mv.Until = until
+		mv.UntilWeight = until
 		p.Apply(mv)
 	}
 }
@@ -202,9 +203,9 @@ func (p *Simulator) AdvanceSteps(version string, promote bool, until *int) {
 // ElapseScaleDownDelay advances the clock to the next scale-down deadline and reports whether there
 // was one.
 func (p *Simulator) ElapseScaleDownDelay() bool {
-	seconds, ok := p.Machine.NextDeadline()
+	seconds, ok := p.Machine.SecondsToNextScaleDown()
 	if ok {
-		p.Apply(Elapse(seconds))
+		p.Apply(AdvanceClock(seconds))
 	}
 	return ok
 }

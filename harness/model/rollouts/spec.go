@@ -122,25 +122,25 @@ type Threshold struct {
 // A Spec holds the fields of a Rollout's spec that determine traffic weights and ReplicaSet sizes.
 type Spec struct {
 	Replicas int
-	// MinPods is minPodsPerReplicaSet; 0 means unset.
-	MinPods int
-	Steps   []CanaryStep
-	Routing Routing
-	// WindowRevisions is rollbackWindow.revisions; 0 means no rollbackWindow.
-	WindowRevisions int
+	// MinPodsPerReplicaSet is minPodsPerReplicaSet; 0 means unset.
+	MinPodsPerReplicaSet int
+	Steps                []CanaryStep
+	Routing              Routing
+	// RollbackWindowRevisions is rollbackWindow.revisions; 0 means no rollbackWindow.
+	RollbackWindowRevisions int
 	// ScaleDownDelaySeconds defaults to 30 if it is 0.
 	ScaleDownDelaySeconds int
 	// AbortScaleDownDelaySeconds defaults to 30 if it is nil. 0 means never scale down.
 	AbortScaleDownDelaySeconds *int
 	DynamicStableScale         bool
 	// MaxTrafficWeight defaults to 100 if it is 0. Istio supports only 100.
-	MaxTrafficWeight int
-	Threshold        *Threshold
+	MaxTrafficWeight         int
+	ReplicaProgressThreshold *Threshold
 	// RoutesOmitted is true if the Rollout lists no routes and its VirtualService has one named
 	// route.
 	RoutesOmitted bool
-	// SecondService is true if the Rollout has a second, identical VirtualService.
-	SecondService bool
+	// HasSecondVirtualService is true if the Rollout has a second, identical VirtualService.
+	HasSecondVirtualService bool
 	// PingPong is true if the two Services swap their canary and stable roles at each promotion.
 	PingPong bool
 	// BlueGreen selects the blue-green strategy; nil means canary. If it is set, the canary fields
@@ -158,17 +158,17 @@ type Spec struct {
 type BlueGreen struct {
 	// PreviewReplicas is previewReplicaCount, nil for unset.
 	PreviewReplicas *int
-	// Analysis is true if the strategy has a prePromotionAnalysis.
-	Analysis bool
-	// Approval is true if the strategy sets autoPromotionEnabled to false.
-	Approval bool
+	// HasPrePromotionAnalysis is true if the strategy has a prePromotionAnalysis.
+	HasPrePromotionAnalysis bool
+	// RequiresManualPromotion is true if the strategy sets autoPromotionEnabled to false.
+	RequiresManualPromotion bool
 	// AutoPromotionSeconds is how long an update waits before it is promoted by itself, 0
 	// for unset.
 	AutoPromotionSeconds int
 }
 
 // pauses models needsBlueGreenControllerPause. rollout/bluegreen.go:189 (v1.8.2)
-func (b BlueGreen) pauses() bool { return b.Approval || b.AutoPromotionSeconds > 0 }
+func (b BlueGreen) pauses() bool { return b.RequiresManualPromotion || b.AutoPromotionSeconds > 0 }
 
 // Upstream defaults, in seconds. utils/defaults/defaults.go:28, :30 and :32,
 // controller/controller.go:65 (v1.8.2)

@@ -10,32 +10,32 @@ type Weights struct {
 
 // Status is the part of a Rollout's status that the controller's decisions read.
 type Status struct {
-	Stable          string  `json:"stable,omitempty"`
-	Current         string  `json:"current,omitempty"`
-	StepsHash       string  `json:"-"`
-	Index           int     `json:"index"`
-	Abort           bool    `json:"abort,omitempty"`
-	PromoteFull     bool    `json:"promoteFull,omitempty"`
-	ControllerPause bool    `json:"controllerPause,omitempty"`
-	Paused          bool    `json:"paused,omitempty"`
-	PausedAt        int     `json:"pausedAt,omitempty"`
-	HasWeights      bool    `json:"hasWeights,omitempty"`
-	Weights         Weights `json:"weights,omitzero"`
-	// Active and PreviewSelector are the selectors recorded in status.blueGreen.
-	Active  string `json:"active,omitempty"`
-	Preview string `json:"preview,omitempty"`
-	// CheckPoint is status.blueGreen.scaleUpPreviewCheckPoint. It is true once the preview is
+	StableVersion    string  `json:"stable,omitempty"`
+	CurrentVersion   string  `json:"current,omitempty"`
+	StepsHash        string  `json:"-"`
+	CurrentStepIndex int     `json:"index"`
+	Abort            bool    `json:"abort,omitempty"`
+	PromoteFull      bool    `json:"promoteFull,omitempty"`
+	ControllerPause  bool    `json:"controllerPause,omitempty"`
+	Paused           bool    `json:"paused,omitempty"`
+	PausedAt         int     `json:"pausedAt,omitempty"`
+	HasWeights       bool    `json:"hasWeights,omitempty"`
+	Weights          Weights `json:"weights,omitzero"`
+	// ActiveSelector and PreviewSelector are the selectors recorded in status.blueGreen.
+	ActiveSelector  string `json:"active,omitempty"`
+	PreviewSelector string `json:"preview,omitempty"`
+	// ScaleUpPreviewCheckPoint is status.blueGreen.scaleUpPreviewCheckPoint. It is true once the preview is
 	// approved and may scale to its full size.
-	CheckPoint bool     `json:"checkPoint,omitempty"`
-	Progress   Progress `json:"progress,omitzero"`
+	ScaleUpPreviewCheckPoint bool     `json:"checkPoint,omitempty"`
+	Progress                 Progress `json:"progress,omitzero"`
 	// Healthy is the value of the Healthy condition.
-	Healthy bool   `json:"healthy,omitempty"`
-	Counts  Counts `json:"counts,omitzero"`
+	Healthy   bool   `json:"healthy,omitempty"`
+	PodCounts Counts `json:"counts,omitzero"`
 }
 
 // FullyPromoted reports whether the desired ReplicaSet is the stable one.
 // utils/rollout/rolloututil.go:19 (v1.8.2)
-func (s Status) FullyPromoted() bool { return s.Stable == s.Current }
+func (s Status) FullyPromoted() bool { return s.StableVersion == s.CurrentVersion }
 
 func (s Status) weights() *Weights {
 	if !s.HasWeights {
@@ -47,31 +47,31 @@ func (s Status) weights() *Weights {
 
 // A ReplicaSet holds the pod counts and annotations of one revision of a Rollout.
 type ReplicaSet struct {
-	Version   string `json:"version"`
-	BornAt    int    `json:"bornAt"` // creationTimestamp, whole seconds
-	Revision  int    `json:"revision"`
-	Size      int    `json:"size"`
-	Created   int    `json:"created"`
-	Available int    `json:"available"`
-	// Deadline is the scale-down-deadline annotation, nil if there is none.
-	Deadline *int `json:"deadline,omitempty"`
-	// Desired is the desired-replicas annotation, or nil. It records the Rollout's spec.replicas
+	Version          string `json:"version"`
+	CreatedAtSeconds int    `json:"bornAt"` // creationTimestamp, whole seconds
+	Revision         int    `json:"revision"`
+	SpecReplicas     int    `json:"size"`
+	StatusReplicas   int    `json:"created"`
+	Available        int    `json:"available"`
+	// ScaleDownDeadline is the scale-down-deadline annotation, nil if there is none.
+	ScaleDownDeadline *int `json:"deadline,omitempty"`
+	// DesiredReplicasAnnotation is the desired-replicas annotation, or nil. It records the Rollout's spec.replicas
 	// when this ReplicaSet was last scaled.
-	Desired *int `json:"desired,omitempty"`
-	// Experiment is true if an Experiment owns the ReplicaSet. rollbackWindow does not count such
+	DesiredReplicasAnnotation *int `json:"desired,omitempty"`
+	// BelongsToExperiment is true if an Experiment owns the ReplicaSet. rollbackWindow does not count such
 	// ReplicaSets.
-	Experiment bool `json:"experiment,omitempty"`
+	BelongsToExperiment bool `json:"experiment,omitempty"`
 }
 
-func (rs ReplicaSet) size() int      { return rs.Size }
+func (rs ReplicaSet) size() int      { return rs.SpecReplicas }
 func (rs ReplicaSet) available() int { return rs.Available }
 
 // same reports whether two ReplicaSets are equal, comparing pointer fields by value.
 func (rs ReplicaSet) same(other ReplicaSet) bool {
-	if !equal(rs.Deadline, other.Deadline) || !equal(rs.Desired, other.Desired) {
+	if !equal(rs.ScaleDownDeadline, other.ScaleDownDeadline) || !equal(rs.DesiredReplicasAnnotation, other.DesiredReplicasAnnotation) {
 		return false
 	}
-	rs.Deadline, rs.Desired = other.Deadline, other.Desired
+	rs.ScaleDownDeadline, rs.DesiredReplicasAnnotation = other.ScaleDownDeadline, other.DesiredReplicasAnnotation
 	return rs == other
 }
 
@@ -79,7 +79,7 @@ func equal(a, b *int) bool { return a == b || a != nil && b != nil && *a == *b }
 
 // fullyAvailable models IsReplicaSetAvailable. utils/replicaset/replicaset.go:640 (v1.8.2)
 func (rs ReplicaSet) fullyAvailable() bool {
-	return rs.Size != 0 && rs.Available != 0 && rs.Size <= rs.Available
+	return rs.SpecReplicas != 0 && rs.Available != 0 && rs.SpecReplicas <= rs.Available
 }
 
 // The values of a Rollout's status.phase.
@@ -93,12 +93,12 @@ const (
 // phase models CalculateRolloutPhase. utils/rollout/rolloututil.go:91 (v1.8.2)
 func (m *Machine) phase() string {
 	s, available, created := m.world.Status, 0, 0
-	for _, rs := range m.world.Sets {
-		available, created = available+rs.Available, created+rs.Created
+	for _, rs := range m.world.ReplicaSets {
+		available, created = available+rs.Available, created+rs.StatusReplicas
 	}
 	updated := 0
-	if rs := find(m.world.Sets, m.world.Template); rs != nil {
-		updated = rs.Created
+	if rs := find(m.world.ReplicaSets, m.world.TemplateVersion); rs != nil {
+		updated = rs.StatusReplicas
 	}
 	switch {
 	case s.Progress.Reason == ReasonAborted, s.Progress.Reason == ReasonTimedOut:
@@ -107,7 +107,7 @@ func (m *Machine) phase() string {
 		return PhasePaused
 	case m.spec.basic() && created > updated:
 		return PhaseProgressing
-	case updated < m.spec.Replicas, available < updated, s.Stable == "", !s.FullyPromoted():
+	case updated < m.spec.Replicas, available < updated, s.StableVersion == "", !s.FullyPromoted():
 		return PhaseProgressing
 	}
 	return PhaseHealthy
@@ -117,11 +117,11 @@ func (m *Machine) phase() string {
 type View struct {
 	Spec   Spec
 	Status Status
-	// New and StableReplicaSet are nil if the ReplicaSet does not exist. They may be the same
+	// NewReplicaSet and StableReplicaSet are nil if the ReplicaSet does not exist. They may be the same
 	// ReplicaSet.
-	New, Stable *ReplicaSet
-	// Others holds the ReplicaSets that are neither new nor stable.
-	Others []ReplicaSet
+	NewReplicaSet, StableReplicaSet *ReplicaSet
+	// OtherReplicaSets holds the ReplicaSets that are neither new nor stable.
+	OtherReplicaSets []ReplicaSet
 	// Aborted is status.abort, unless this reconcile has already cleared it.
 	// rollout/controller.go:572 (v1.8.2)
 	Aborted bool
@@ -130,8 +130,8 @@ type View struct {
 // step returns the current canary step, or nil if there are no steps left (GetCurrentCanaryStep).
 // utils/replicaset/canary.go:452 (v1.8.2)
 func (v View) step() *CanaryStep {
-	if v.Status.Index < 0 || v.Status.Index >= len(v.Spec.Steps) {
+	if v.Status.CurrentStepIndex < 0 || v.Status.CurrentStepIndex >= len(v.Spec.Steps) {
 		return nil
 	}
-	return &v.Spec.Steps[v.Status.Index]
+	return &v.Spec.Steps[v.Status.CurrentStepIndex]
 }

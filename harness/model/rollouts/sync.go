@@ -6,20 +6,20 @@ import "fmt"
 // else. rollout/canary.go:372 (v1.8.2)
 func (p *reconciler) resetStatus() {
 	s, v := &p.newStatus, p.view()
-	s.Current, s.StepsHash = p.start.Template, p.m.steps
-	s.PromoteFull, s.Index = false, 0
+	s.CurrentVersion, s.StepsHash = p.start.TemplateVersion, p.m.steps
+	s.PromoteFull, s.CurrentStepIndex = false, 0
 	p.clearPause, p.removeAbort = true, true
-	p.m.world.Run = ""
-	p.rule = RuleReset
-	if v.New != nil && len(v.Spec.Steps) > 0 {
+	p.m.world.AnalysisPhase = ""
+	p.rule = RuleResetStatus
+	if v.NewReplicaSet != nil && len(v.Spec.Steps) > 0 {
 		switch {
-		case v.Status.Stable == v.New.Version:
+		case v.Status.StableVersion == v.NewReplicaSet.Version:
 			p.event(EventSkipSteps, "Rollback to stable ReplicaSets")
-			s.Index = len(v.Spec.Steps)
-		case p.inWindow() && v.New.Size > 0:
+			s.CurrentStepIndex = len(v.Spec.Steps)
+		case p.inWindow() && v.NewReplicaSet.SpecReplicas > 0:
 			p.event(EventSkipSteps, "Rollback to active ReplicaSets within RollbackWindow")
-			s.Index = len(v.Spec.Steps)
-			p.rule = RuleWindowActive
+			s.CurrentStepIndex = len(v.Spec.Steps)
+			p.rule = RuleRollbackToActive
 		}
 	}
 	p.patch()
@@ -29,12 +29,12 @@ func (p *reconciler) resetStatus() {
 // and aborts and moves the step index to the end. rollout/canary.go:390 (v1.8.2)
 func (p *reconciler) syncStatus() {
 	s, v := &p.newStatus, p.view()
-	s.Current = p.start.Template
+	s.CurrentVersion = p.start.TemplateVersion
 	n := len(v.Spec.Steps)
 	if v.Status.PromoteFull || p.inWindow() {
 		p.clearPause, p.removeAbort = true, true
 		if n > 0 {
-			s.Index = n
+			s.CurrentStepIndex = n
 		}
 	}
 	if reason := p.promoteReason(v); reason != "" {
@@ -43,9 +43,9 @@ func (p *reconciler) syncStatus() {
 		return
 	}
 	if p.aborted() {
-		s.Index = 0
-		if s.Stable == s.Current {
-			s.Index = n
+		s.CurrentStepIndex = 0
+		if s.StableVersion == s.CurrentVersion {
+			s.CurrentStepIndex = n
 		}
 		p.patch()
 		return
@@ -53,10 +53,10 @@ func (p *reconciler) syncStatus() {
 	if step := v.step(); step != nil && p.stepDone(v, step) {
 		// Within rollbackWindow the index can exceed the number of steps by one, because the step
 		// was read before the index moved.
-		s.Index++
+		s.CurrentStepIndex++
 		p.endPause = true
-		p.m.world.Run = ""
-		p.event(EventStep, "%d/%d (%s)", s.Index, n, step)
+		p.m.world.AnalysisPhase = ""
+		p.event(EventStepCompleted, "%d/%d (%s)", s.CurrentStepIndex, n, step)
 	}
 	p.patch()
 }
@@ -65,10 +65,10 @@ func (p *reconciler) syncStatus() {
 // reads the stored step index, not the one that this reconcile advanced. rollout/sync.go:937
 // (v1.8.2)
 func (p *reconciler) promoteReason(v View) string {
-	if v.Stable == nil {
+	if v.StableReplicaSet == nil {
 		return "Initial deploy"
 	}
-	if p.aborted() || v.New == nil || !p.rules.enoughToPromote(v) {
+	if p.aborted() || v.NewReplicaSet == nil || !p.rules.enoughToPromote(v) {
 		return ""
 	}
 	switch {
@@ -76,29 +76,29 @@ func (p *reconciler) promoteReason(v View) string {
 		return "Full promotion requested"
 	case p.inWindow():
 		return "Rollback within window"
-	case p.rules.FastRollback && v.Status.Stable == v.New.Version:
+	case p.rules.FastRollback && v.Status.StableVersion == v.NewReplicaSet.Version:
 		return "Fast rollback"
-	case len(v.Spec.Steps) == 0 || v.Status.Index == len(v.Spec.Steps):
+	case len(v.Spec.Steps) == 0 || v.Status.CurrentStepIndex == len(v.Spec.Steps):
 		return fmt.Sprintf("Completed all %d canary steps", len(v.Spec.Steps))
 	}
 	return ""
 }
 
 func (r Rules) enoughToPromote(v View) bool {
-	if !r.PromoteAtLeast {
-		return v.New.Available == v.Spec.Replicas
+	if !r.PromotesWithSurplusPods {
+		return v.NewReplicaSet.Available == v.Spec.Replicas
 	}
-	return v.New.Available >= v.Spec.Replicas || r.thresholdMet(v.Spec, v.New, v.Spec.Replicas)
+	return v.NewReplicaSet.Available >= v.Spec.Replicas || r.thresholdMet(v.Spec, v.NewReplicaSet, v.Spec.Replicas)
 }
 
 // promote marks the desired ReplicaSet as stable. rollout/sync.go:1003 (v1.8.2)
 func (p *reconciler) promote(reason string) {
 	s := &p.newStatus
 	p.clearPause, p.removeAbort = true, true
-	s.PromoteFull, s.CheckPoint = false, false
-	s.Index = len(p.m.spec.Steps)
-	if s.Stable != s.Current {
-		s.Stable = s.Current
+	s.PromoteFull, s.ScaleUpPreviewCheckPoint = false, false
+	s.CurrentStepIndex = len(p.m.spec.Steps)
+	if s.StableVersion != s.CurrentVersion {
+		s.StableVersion = s.CurrentVersion
 		p.event(EventCompleted, "%s", reason)
 	}
 }
@@ -109,9 +109,9 @@ func (p *reconciler) stepDone(v View, step *CanaryStep) bool {
 	case step.Pause != nil:
 		return p.pauseDone(v, step.Pause)
 	case step.SetCanaryScale != nil, step.SetWeight != nil:
-		return p.rules.AtDesired(v, p.newStatus.weights())
+		return p.rules.IsAtDesiredReplicas(v, p.newStatus.weights())
 	case step.Analysis:
-		return p.start.Run == Passed
+		return p.start.AnalysisPhase == AnalysisPassed
 	}
 	return step.Header != ""
 }
@@ -122,7 +122,7 @@ func (p *reconciler) pauseDone(v View, pause *Pause) bool {
 	if v.Status.ControllerPause && !v.Status.Paused {
 		return true
 	}
-	return v.Status.Paused && !pause.Indefinite && p.m.world.Now >= v.Status.PausedAt+pause.Seconds
+	return v.Status.Paused && !pause.Indefinite && p.m.world.NowSeconds >= v.Status.PausedAt+pause.Seconds
 }
 
 // pause starts the pause of the current pause step (reconcileCanaryPause). rollout/canary.go:125
@@ -148,7 +148,7 @@ func (p *reconciler) patch() {
 	case was.Paused:
 		s.Paused, s.ControllerPause, s.PausedAt = true, was.ControllerPause, was.PausedAt
 	case p.addPause && !p.endPause:
-		s.Paused, s.ControllerPause, s.PausedAt = true, true, p.m.world.Now
+		s.Paused, s.ControllerPause, s.PausedAt = true, true, p.m.world.NowSeconds
 	}
 	if s.Paused && !was.Paused {
 		p.event(EventPaused, "%s", p.pauseReason())

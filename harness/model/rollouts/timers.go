@@ -3,45 +3,45 @@ package rollouts
 // timedPause returns the current pause step if it has a duration, and nil otherwise.
 func (m *Machine) timedPause() *Pause {
 	s := m.Status()
-	if !s.Paused || s.Index >= len(m.spec.Steps) {
+	if !s.Paused || s.CurrentStepIndex >= len(m.spec.Steps) {
 		return nil
 	}
-	pause := m.spec.Steps[s.Index].Pause
+	pause := m.spec.Steps[s.CurrentStepIndex].Pause
 	if pause == nil || pause.Indefinite {
 		return nil
 	}
 	return pause
 }
 
-// NextPause returns the seconds until the current pause ends, or false if it will not end by
+// SecondsToPauseEnd returns the seconds until the current pause ends, or false if it will not end by
 // itself. In steady state, an expired pause persists only because every reconcile fails.
-func (m *Machine) NextPause() (seconds int, ok bool) {
+func (m *Machine) SecondsToPauseEnd() (seconds int, ok bool) {
 	s, b := m.Status(), m.spec.BlueGreen
 	pause := m.timedPause()
-	if b != nil && s.Paused && !b.Approval {
+	if b != nil && s.Paused && !b.RequiresManualPromotion {
 		pause = &Pause{Seconds: b.AutoPromotionSeconds}
 	}
 	if pause == nil {
 		return 0, false
 	}
-	left := s.PausedAt + pause.Seconds - m.world.Now
+	left := s.PausedAt + pause.Seconds - m.world.NowSeconds
 	return left, left > 0
 }
 
 // HasUnavailablePods reports whether a version has fewer available pods than desired.
 func (m *Machine) HasUnavailablePods(version string) bool {
 	rs, ok := m.ReplicaSet(version)
-	return ok && rs.Available < rs.Size
+	return ok && rs.Available < rs.SpecReplicas
 }
 
-// NextDeadline returns the seconds until the next scale-down deadline of a ReplicaSet with pods, or
+// SecondsToNextScaleDown returns the seconds until the next scale-down deadline of a ReplicaSet with pods, or
 // false if there is none.
-func (m *Machine) NextDeadline() (seconds int, ok bool) {
-	for _, rs := range m.world.Sets {
-		if rs.Deadline == nil || rs.Size == 0 || *rs.Deadline <= m.world.Now {
+func (m *Machine) SecondsToNextScaleDown() (seconds int, ok bool) {
+	for _, rs := range m.world.ReplicaSets {
+		if rs.ScaleDownDeadline == nil || rs.SpecReplicas == 0 || *rs.ScaleDownDeadline <= m.world.NowSeconds {
 			continue
 		}
-		if left := *rs.Deadline - m.world.Now; !ok || left < seconds {
+		if left := *rs.ScaleDownDeadline - m.world.NowSeconds; !ok || left < seconds {
 			seconds, ok = left, true
 		}
 	}

@@ -8,33 +8,33 @@ import (
 
 // Row is the state of the simulated Rollout after one reconcile.
 type Row struct {
-	// Move is what triggered the reconcile: an external move, or TriggerOwnWrite.
-	Move string
-	Pass int
-	At   int // seconds
-	// Weight is the canary weight of the VirtualService.
-	Weight int
+	// Trigger is what triggered the reconcile: an external move, or TriggerOwnWrite.
+	Trigger         string
+	ReconcileNumber int
+	AtSeconds       int // seconds
+	// CanaryWeight is the canary weight of the VirtualService.
+	CanaryWeight int
 	// StatusWeight is the canary weight in status.canary.weights.
 	StatusWeight int
-	// SecondWeight is the canary weight of the second VirtualService. HasHeaderRoute is true if the
+	// SecondCanaryWeight is the canary weight of the second VirtualService. HasHeaderRoute is true if the
 	// managed route of a setHeaderRoute step exists.
-	SecondWeight int
-	Header       bool
-	// Size is each ReplicaSet's spec.replicas, by version.
-	Size map[string]int
+	SecondCanaryWeight int
+	HasHeaderRoute     bool
+	// SizeByVersion is each ReplicaSet's spec.replicas, by version.
+	SizeByVersion map[string]int
 	// Replicas is spec.replicas of the Rollout.
 	Replicas int
-	// WeightFirst is true if the weight was written before the subsets.
-	WeightFirst bool
-	// SizeAtWeight holds each version's spec.replicas at the moment the weight was written. It can
+	// WeightWrittenBeforeSubsets is true if the weight was written before the subsets.
+	WeightWrittenBeforeSubsets bool
+	// SizesWhenWeightWritten holds each version's spec.replicas at the moment the weight was written. It can
 	// differ from SizeByVersion, because a reconcile updates routing before it scales.
-	SizeAtWeight map[string]int
-	Available    map[string]int
-	Index        int
-	Stable       string
-	Current      string
-	Abort        bool
-	Paused       bool
+	SizesWhenWeightWritten map[string]int
+	AvailableByVersion     map[string]int
+	StepIndex              int
+	StableVersion          string
+	CurrentVersion         string
+	Abort                  bool
+	Paused                 bool
 	// Analysing is true while an analysis runs. Restarting is true while pods are older than
 	// spec.restartAt.
 	Analysing, Restarting bool
@@ -45,39 +45,39 @@ type Row struct {
 	CanaryService string
 	StableService string
 	Subsets       Subsets
-	// Active and PreviewSelector are the versions that the Services of a blue-green Rollout select.
-	Active, Preview string
-	// Branch identifies the case of WeightDecision that chose DesiredWeight. It is empty if the
+	// ActiveSelector and PreviewSelector are the versions that the Services of a blue-green Rollout select.
+	ActiveSelector, PreviewSelector string
+	// WeightDecisionBranch identifies the case of WeightDecision that chose DesiredWeight. It is empty if the
 	// reconcile only reset the status.
-	Branch        string
-	DesiredWeight int
-	Basis         Basis
-	// BlockedBy names the check that kept DesiredWeight from being written: "G" for
+	WeightDecisionBranch string
+	DesiredWeight        int
+	Basis                Basis
+	// WeightBlockedBy names the check that kept DesiredWeight from being written: "G" for
 	// Rules.WaitsForStablePods, "I" for Rules.SubsetGuard. With SubsetGuardSkip, "I" blocks only
 	// the DestinationRule.
-	BlockedBy    string
-	BlockedBasis Basis
-	Events       []string
+	WeightBlockedBy     string
+	BlockingCheckSource Basis
+	Events              []string
 	// Err is the error that ended the reconcile before scaling and the status patch.
 	Err string
 }
 
 // Trace holds the initial state of a simulated Rollout and its state after each reconcile.
 type Trace struct {
-	Rules Rules
-	Spec  Spec
-	Start Row
-	Rows  []Row
-	// Invalid explains why the simulation could not be set up. If it is set, the trace has no rows.
-	Invalid string
+	Rules      Rules
+	Spec       Spec
+	InitialRow Row
+	Rows       []Row
+	// SetUpError explains why the simulation could not be set up. If it is set, the trace has no rows.
+	SetUpError string
 }
 
-func (t Trace) all() []Row { return append([]Row{t.Start}, t.Rows...) }
+func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 
-// Sequence maps the start state and each row to a value and drops consecutive repeats, as a watch
+// ValueSequence maps the start state and each row to a value and drops consecutive repeats, as a watch
 // would.
-func (t Trace) Sequence(of func(Row) int) []int {
-	out := []int{of(t.Start)}
+func (t Trace) ValueSequence(of func(Row) int) []int {
+	out := []int{of(t.InitialRow)}
 	for i := range t.Rows {
 		if n := of(t.Rows[i]); n != out[len(out)-1] {
 			out = append(out, n)
@@ -87,35 +87,37 @@ func (t Trace) Sequence(of func(Row) int) []int {
 }
 
 // WeightSequence returns the successive canary weights.
-func (t Trace) WeightSequence() []int { return t.Sequence(func(r Row) int { return r.Weight }) }
+func (t Trace) WeightSequence() []int {
+	return t.ValueSequence(func(r Row) int { return r.CanaryWeight })
+}
 
 // SizeSequence returns the successive values of a version's spec.replicas.
 func (t Trace) SizeSequence(version string) []int {
-	return t.Sequence(func(r Row) int { return r.Size[version] })
+	return t.ValueSequence(func(r Row) int { return r.SizeByVersion[version] })
 }
 
-// MaxWeightWhile returns the highest canary weight that version had while fewer than availableBelow
+// MaxWeightWithFewPods returns the highest canary weight that version had while fewer than availableBelow
 // of its pods were available. It also returns the available pods and the size when that weight was
 // first written. All are 0 if that never happened.
-func (t Trace) MaxWeightWhile(version string, availableBelow int) (weight, availableAtFirst, sizeAtFirst int) {
-	before := t.Start.Weight
+func (t Trace) MaxWeightWithFewPods(version string, availableBelow int) (weight, availableAtFirst, sizeAtFirst int) {
+	before := t.InitialRow.CanaryWeight
 	for _, r := range t.Rows {
-		written := r.Weight != before
-		before = r.Weight
-		if r.Current != version || r.Available[version] >= availableBelow || r.Weight <= weight {
+		written := r.CanaryWeight != before
+		before = r.CanaryWeight
+		if r.CurrentVersion != version || r.AvailableByVersion[version] >= availableBelow || r.CanaryWeight <= weight {
 			continue
 		}
-		weight = r.Weight
-		availableAtFirst, sizeAtFirst = r.Available[version], r.Size[version]
+		weight = r.CanaryWeight
+		availableAtFirst, sizeAtFirst = r.AvailableByVersion[version], r.SizeByVersion[version]
 		if written {
-			sizeAtFirst = r.SizeAtWeight[version]
+			sizeAtFirst = r.SizesWhenWeightWritten[version]
 		}
 	}
 	return weight, availableAtFirst, sizeAtFirst
 }
 
-// Completed returns the message of the last RolloutCompleted event, if any.
-func (t Trace) Completed() (reason string, ok bool) {
+// CompletionMessage returns the message of the last RolloutCompleted event, if any.
+func (t Trace) CompletionMessage() (reason string, ok bool) {
 	for _, r := range t.Rows {
 		for _, e := range r.Events {
 			if s, found := strings.CutPrefix(e, EventCompleted+": "); found {
@@ -126,16 +128,16 @@ func (t Trace) Completed() (reason string, ok bool) {
 	return reason, ok
 }
 
-// Final returns the last row, or InitialRow if there are no rows.
-func (t Trace) Final() Row {
+// FinalRow returns the last row, or InitialRow if there are no rows.
+func (t Trace) FinalRow() Row {
 	if len(t.Rows) == 0 {
-		return t.Start
+		return t.InitialRow
 	}
 	return t.Rows[len(t.Rows)-1]
 }
 
-// Count returns the number of events with the given reason.
-func (t Trace) Count(reason string) int {
+// CountEvents returns the number of events with the given reason.
+func (t Trace) CountEvents(reason string) int {
 	n := 0
 	for _, r := range t.Rows {
 		for _, e := range r.Events {
@@ -151,7 +153,7 @@ func (t Trace) Count(reason string) int {
 // changing the state, which triggers the next. For example, with an aborted canary that still has
 // pods, each reconcile points the canary Service at the canary and back (rollout/service.go:281,
 // rollout/trafficrouting.go:206, v1.8.2).
-func (t Trace) IsHotLooping() bool { return t.Final().HasEvent(EventSwitch) }
+func (t Trace) IsHotLooping() bool { return t.FinalRow().HasEvent(EventSwitchService) }
 
 // Errors returns the distinct reconcile errors.
 func (t Trace) Errors() []string {
@@ -164,11 +166,11 @@ func (t Trace) Errors() []string {
 	return out
 }
 
-// Pods returns the desired pods of all versions.
-func (r Row) Pods() int { return sum(r.Size) }
+// TotalDesiredPods returns the desired pods of all versions.
+func (r Row) TotalDesiredPods() int { return sum(r.SizeByVersion) }
 
-// Serving returns the available pods of all versions.
-func (r Row) Serving() int { return sum(r.Available) }
+// TotalAvailablePods returns the available pods of all versions.
+func (r Row) TotalAvailablePods() int { return sum(r.AvailableByVersion) }
 
 func sum(byVersion map[string]int) (total int) {
 	for _, n := range byVersion {
@@ -188,14 +190,15 @@ func (r Row) HasEvent(reason string) bool {
 func (r Row) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%3d %-16s weight=%-3d want=%-3d branch=%-2s%-1s index=%d stable=%s current=%s",
-		r.Pass, r.Move, r.Weight, r.DesiredWeight, r.Branch, r.BlockedBy, r.Index, r.Stable, r.Current)
-	versions := make([]string, 0, len(r.Size))
-	for v := range r.Size {
+		r.ReconcileNumber, r.Trigger, r.CanaryWeight, r.DesiredWeight, r.WeightDecisionBranch, r.WeightBlockedBy,
+		r.StepIndex, r.StableVersion, r.CurrentVersion)
+	versions := make([]string, 0, len(r.SizeByVersion))
+	for v := range r.SizeByVersion {
 		versions = append(versions, v)
 	}
 	slices.Sort(versions)
 	for _, v := range versions {
-		fmt.Fprintf(&b, " %s=%d/%d", v, r.Available[v], r.Size[v])
+		fmt.Fprintf(&b, " %s=%d/%d", v, r.AvailableByVersion[v], r.SizeByVersion[v])
 	}
 	if r.Abort {
 		b.WriteString(" aborted")
@@ -211,8 +214,8 @@ func (r Row) String() string {
 
 // String formats the trace with one line per reconcile.
 func (t Trace) String() string {
-	if t.Invalid != "" {
-		return "invalid: " + t.Invalid + "\n"
+	if t.SetUpError != "" {
+		return "invalid: " + t.SetUpError + "\n"
 	}
 	var b strings.Builder
 	for _, r := range t.all() {
@@ -222,5 +225,5 @@ func (t Trace) String() string {
 	return b.String()
 }
 
-// OwnWrite is the Row.Trigger of a reconcile triggered by the controller's own write.
-const OwnWrite = "own write"
+// TriggerOwnWrite is the Row.Trigger of a reconcile triggered by the controller's own write.
+const TriggerOwnWrite = "own write"

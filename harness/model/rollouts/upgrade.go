@@ -7,26 +7,26 @@ import "slices"
 type UpgradeTraits struct {
 	// AntiAffinity is the strategy's antiAffinity setting: none, "preferred" or "required".
 	AntiAffinity AntiAffinity `json:"antiAffinity,omitempty"`
-	// OwnPodAntiAffinity is true if the pod template has its own podAntiAffinity.
-	OwnPodAntiAffinity bool `json:"ownPodAntiAffinity,omitempty"`
-	// BareAnalysis is true if an analysis step in the manifest omits analysisRunMetadata or sets
+	// TemplateHasPodAntiAffinity is true if the pod template has its own podAntiAffinity.
+	TemplateHasPodAntiAffinity bool `json:"ownPodAntiAffinity,omitempty"`
+	// AnalysisStepOmitsDefaults is true if an analysis step in the manifest omits analysisRunMetadata or sets
 	// clusterScope: false.
-	BareAnalysis bool `json:"bareAnalysis,omitempty"`
-	// Reapplied is true if the manifest was applied again after the controller last wrote the spec.
-	Reapplied bool `json:"reapplied,omitempty"`
-	// Updated is true if an update, not the first deployment, created the current ReplicaSet.
-	Updated bool `json:"updated,omitempty"`
-	// Pauses is true if updates wait for a manual promotion.
-	Pauses bool `json:"pauses,omitempty"`
-	// Paused is true if the Rollout is paused in the middle of an update.
-	Paused bool `json:"paused,omitempty"`
-	// Edited is true if another client changed the current ReplicaSet's template.
-	Edited bool `json:"edited,omitempty"`
-	// Twin is true if an older ReplicaSet has the same template.
-	Twin bool `json:"twin,omitempty"`
-	// FullName is true if the Rollout refers to a VirtualService as
+	AnalysisStepOmitsDefaults bool `json:"bareAnalysis,omitempty"`
+	// ManifestReapplied is true if the manifest was applied again after the controller last wrote the spec.
+	ManifestReapplied bool `json:"reapplied,omitempty"`
+	// CreatedByUpdate is true if an update, not the first deployment, created the current ReplicaSet.
+	CreatedByUpdate bool `json:"updated,omitempty"`
+	// WaitsForManualPromotion is true if updates wait for a manual promotion.
+	WaitsForManualPromotion bool `json:"pauses,omitempty"`
+	// PausedMidUpdate is true if the Rollout is paused in the middle of an update.
+	PausedMidUpdate bool `json:"paused,omitempty"`
+	// ReplicaSetTemplateEdited is true if another client changed the current ReplicaSet's template.
+	ReplicaSetTemplateEdited bool `json:"edited,omitempty"`
+	// HasDuplicateReplicaSet is true if an older ReplicaSet has the same template.
+	HasDuplicateReplicaSet bool `json:"twin,omitempty"`
+	// UsesVirtualServiceFQDN is true if the Rollout refers to a VirtualService as
 	// name.namespace.svc.cluster.local.
-	FullName bool `json:"fullName,omitempty"`
+	UsesVirtualServiceFQDN bool `json:"fullName,omitempty"`
 }
 
 // AntiAffinity is the kind of anti-affinity rule that the controller injects into pod templates.
@@ -43,28 +43,28 @@ const (
 type Effect string
 
 const (
-	// Untouched means that at most the status is written.
-	Untouched Effect = "untouched"
-	// Rewritten means that the ReplicaSet's template changes, but no pod is created or deleted.
-	Rewritten Effect = "rewritten"
-	// Restarted means that the update returns to its first step, with the same ReplicaSets.
-	Restarted Effect = "restarted"
-	// Redeployed means that a new revision gets a new ReplicaSet with the same template.
-	Redeployed Effect = "redeployed"
-	// Reverted means that a new revision reuses an older ReplicaSet.
-	Reverted Effect = "reverted"
-	// Degraded means that the new release rejects the spec, so the Rollout is neither updated nor
+	// EffectUntouched means that at most the status is written.
+	EffectUntouched Effect = "untouched"
+	// EffectTemplateRewritten means that the ReplicaSet's template changes, but no pod is created or deleted.
+	EffectTemplateRewritten Effect = "rewritten"
+	// EffectStepsRestarted means that the update returns to its first step, with the same ReplicaSets.
+	EffectStepsRestarted Effect = "restarted"
+	// EffectRedeployed means that a new revision gets a new ReplicaSet with the same template.
+	EffectRedeployed Effect = "redeployed"
+	// EffectOldReplicaSetReused means that a new revision reuses an older ReplicaSet.
+	EffectOldReplicaSetReused Effect = "reverted"
+	// EffectSpecInvalid means that the new release rejects the spec, so the Rollout is neither updated nor
 	// scaled. EffectSpecValidAgain means that a rejected spec is accepted again.
-	Degraded  Effect = "degraded"
-	Recovered Effect = "recovered"
+	EffectSpecInvalid    Effect = "degraded"
+	EffectSpecValidAgain Effect = "recovered"
 )
 
 // UpgradeOutcome is an Effect with its explanation.
 type UpgradeOutcome struct {
 	Effect Effect
-	// Why explains the effect in one sentence. It is empty for EffectUntouched.
-	Why   string
-	Basis []Basis
+	// Reason explains the effect in one sentence. It is empty for EffectUntouched.
+	Reason string
+	Basis  []Basis
 }
 
 // serialization describes how a release serializes the objects that it hashes.
@@ -105,86 +105,90 @@ type UpgradeHistory struct {
 // (rollout/sync.go:119, v1.8.3).
 func NewUpgradeHistory(m UpgradeTraits, at Group) UpgradeHistory {
 	written := at.serialization()
-	return UpgradeHistory{UpgradeTraits: m, at: at, label: &written, bare: m.BareAnalysis && (m.Reapplied || !written.filled),
-		excludes: m.Paused}
+	return UpgradeHistory{UpgradeTraits: m, at: at, label: &written,
+		bare:     m.AnalysisStepOmitsDefaults && (m.ManifestReapplied || !written.filled),
+		excludes: m.PausedMidUpdate}
 }
 
 // ChangeVersion switches the controller to another release and returns the effect on the Rollout.
 func (l UpgradeHistory) ChangeVersion(to Group) (UpgradeHistory, UpgradeOutcome) {
 	from, next := l.at.serialization(), to.serialization()
-	was, c := l.Invalid(), UpgradeOutcome{Effect: Untouched}
+	was, c := l.IsSpecRejected(), UpgradeOutcome{Effect: EffectUntouched}
 	switch l.at = to; {
-	case l.Invalid() && was:
+	case l.IsSpecRejected() && was:
 		return l, c
-	case l.Invalid():
-		return l, UpgradeOutcome{Degraded,
+	case l.IsSpecRejected():
+		return l, UpgradeOutcome{EffectSpecInvalid,
 			"the last part of a VirtualService's name is its namespace from v1.10 on, so it is looked for in the namespace svc",
 			to.basisOf(RuleRouteName)}
 	case was:
-		c = UpgradeOutcome{Recovered, "the second part of a VirtualService's name is its namespace, so it is found",
+		c = UpgradeOutcome{EffectSpecValidAgain, "the second part of a VirtualService's name is its namespace, so it is found",
 			to.basisOf(RuleRouteName)}
 	}
 	switch {
 	case l.label != nil && *l.label == next:
 	case l.older != nil && *l.older == next:
-		c = UpgradeOutcome{Reverted, "the release finds an older ReplicaSet by the hash that it computes itself",
+		c = UpgradeOutcome{EffectOldReplicaSetReused, "the release finds an older ReplicaSet by the hash that it computes itself",
 			to.basisOf(RuleFindByHash)}
-		l.Twin = l.label == nil
-		l.label, l.older, l.Paused = l.older, l.label, l.Pauses && !l.olderStable
-	case l.Twin:
-		c = UpgradeOutcome{Reverted,
+		l.HasDuplicateReplicaSet = l.label == nil
+		l.label, l.older, l.PausedMidUpdate = l.older, l.label, l.WaitsForManualPromotion && !l.olderStable
+	case l.HasDuplicateReplicaSet:
+		c = UpgradeOutcome{EffectOldReplicaSetReused,
 			"the hash of every template changes, and of two ReplicaSets with the same template the older is found first",
-			to.basisOf(RuleHash, RuleFindOldest, RuleFindEqual)}
-		l.label, l.older, l.olderStable, l.Paused, l.Twin = nil, l.label, !l.Paused && l.Pauses, l.Pauses, false
-	case l.Edited:
-		c = UpgradeOutcome{Redeployed,
+			to.basisOf(RulePodTemplateHash, RuleFindOldestReplicaSet, RuleFindByEqualTemplate)}
+		l.label, l.older, l.olderStable, l.PausedMidUpdate, l.HasDuplicateReplicaSet = nil, l.label,
+			!l.PausedMidUpdate && l.WaitsForManualPromotion, l.WaitsForManualPromotion, false
+	case l.ReplicaSetTemplateEdited:
+		c = UpgradeOutcome{EffectRedeployed,
 			"the hash of every template changes, and the ReplicaSet's template was edited, so that no ReplicaSet has the Rollout's",
-			to.basisOf(RuleHash, RuleFindEqual)}
+			to.basisOf(RulePodTemplateHash, RuleFindByEqualTemplate)}
 	case l.templateDiffers():
-		c = UpgradeOutcome{Redeployed,
+		c = UpgradeOutcome{EffectRedeployed,
 			"the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have",
-			to.basisOf(RuleHash, RuleRemoveAffinity, RuleFindEqual)}
+			to.basisOf(RulePodTemplateHash, RuleRemoveAffinity, RuleFindByEqualTemplate)}
 	// includes a preferred rule for which templateDiffers is false
-	case l.AntiAffinity != AntiAffinityNone && l.Updated && !l.excludes:
-		c = UpgradeOutcome{Rewritten,
+	case l.AntiAffinity != AntiAffinityNone && l.CreatedByUpdate && !l.excludes:
+		c = UpgradeOutcome{EffectTemplateRewritten,
 			"the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods",
-			to.basisOf(RuleHash, RuleAffinityUpdate, RuleAffinityWrite)}
+			to.basisOf(RulePodTemplateHash, RuleAffinityUpdate, RuleAffinityWrite)}
 		l.excludes = true
 	}
 	switch {
-	case c.Effect == Redeployed:
-		l.label, l.older, l.olderStable, l.Paused, l.Edited, l.Updated = &next, l.label, !l.Paused && l.Pauses, l.Pauses, false, true
+	case c.Effect == EffectRedeployed:
+		l.label, l.older, l.olderStable, l.PausedMidUpdate, l.ReplicaSetTemplateEdited, l.CreatedByUpdate = &next,
+			l.label, !l.PausedMidUpdate && l.WaitsForManualPromotion, l.WaitsForManualPromotion, false, true
 		l.bare = l.bare && !next.filled
-	case c.Effect == Reverted:
+	case c.Effect == EffectOldReplicaSetReused:
 		l.bare = l.bare && !next.filled
-	case c.Effect == Untouched && l.Paused && l.bare && from.filled != next.filled:
-		c = UpgradeOutcome{Restarted, "the hash of the steps changes: an analysis step is stored without what v1.8 always writes",
-			to.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
+	case c.Effect == EffectUntouched && l.PausedMidUpdate && l.bare && from.filled != next.filled:
+		c = UpgradeOutcome{EffectStepsRestarted,
+			"the hash of the steps changes: an analysis step is stored without what v1.8 always writes",
+			to.basisOf(RuleStepHash, RuleAnalysisType, RuleResetStatus)}
 	}
 	return l, c
 }
 
-// Invalid reports whether the running release rejects the Rollout's spec.
-func (l UpgradeHistory) Invalid() bool {
-	return l.FullName && slices.Index(Groups(), l.at) >= slices.Index(Groups(), Group110)
+// IsSpecRejected reports whether the running release rejects the Rollout's spec.
+func (l UpgradeHistory) IsSpecRejected() bool {
+	return l.UsesVirtualServiceFQDN && slices.Index(Groups(), l.at) >= slices.Index(Groups(), Group110)
 }
 
 // templateDiffers reports whether the ReplicaSet's template, without the injected anti-affinity,
 // differs from the Rollout's.
 func (l UpgradeHistory) templateDiffers() bool {
-	return l.AntiAffinity == AntiAffinityPreferred && l.Updated && !l.OwnPodAntiAffinity
+	return l.AntiAffinity == AntiAffinityPreferred && l.CreatedByUpdate && !l.TemplateHasPodAntiAffinity
 }
 
-// Reapply applies the manifest again, which removes the stored fields that it omits.
-func (l UpgradeHistory) Reapply() (UpgradeHistory, UpgradeOutcome) {
+// ReapplyManifest applies the manifest again, which removes the stored fields that it omits.
+func (l UpgradeHistory) ReapplyManifest() (UpgradeHistory, UpgradeOutcome) {
 	was := l.bare
-	l.bare = l.BareAnalysis
-	if l.Paused && l.bare && !was && !l.Invalid() && !l.at.serialization().filled {
-		return l, UpgradeOutcome{Restarted,
+	l.bare = l.AnalysisStepOmitsDefaults
+	if l.PausedMidUpdate && l.bare && !was && !l.IsSpecRejected() && !l.at.serialization().filled {
+		return l, UpgradeOutcome{EffectStepsRestarted,
 			"the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away",
-			l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleReset)}
+			l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleResetStatus)}
 	}
-	return l, UpgradeOutcome{Effect: Untouched}
+	return l, UpgradeOutcome{Effect: EffectUntouched}
 }
 
 func (g Group) basisOf(rules ...Rule) []Basis {
@@ -195,8 +199,8 @@ func (g Group) basisOf(rules ...Rule) []Basis {
 	return out
 }
 
-// UnchangedBasis returns the source locations that explain why an upgrade leaves a Rollout
+// NoEffectSourceRefs returns the source locations that explain why an upgrade leaves a Rollout
 // untouched. The controller finds the ReplicaSet by hash or, if the hash changed, by template.
-func (g Group) UnchangedBasis() []Basis {
-	return g.basisOf(RuleFindByHash, RuleFindEqual, RuleStepHash)
+func (g Group) NoEffectSourceRefs() []Basis {
+	return g.basisOf(RuleFindByHash, RuleFindByEqualTemplate, RuleStepHash)
 }

@@ -27,37 +27,48 @@ func TestUpgradeEffects(t *testing.T) {
 		groups []Group
 		want   []Effect
 	}{
-		"no ordinary Rollout": {UpgradeTraits{Updated: true}, back, []Effect{Untouched, Untouched}},
-		"no paused one":       {UpgradeTraits{Updated: true, Pauses: true, Paused: true}, back, []Effect{Untouched, Untouched}},
-		"preferred anti-affinity, there and back": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred},
-			back, []Effect{Redeployed, Reverted}},
-		"preferred anti-affinity, of a downgrade": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred},
-			[]Group{Group110, Group183}, []Effect{Redeployed}},
-		"no preferred anti-affinity without a change of the hash": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityPreferred},
-			newer, []Effect{Untouched}},
+		"no ordinary Rollout": {UpgradeTraits{CreatedByUpdate: true}, back, []Effect{EffectUntouched, EffectUntouched}},
+		"no paused one": {UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true, PausedMidUpdate: true},
+			back, []Effect{EffectUntouched, EffectUntouched}},
+		"preferred anti-affinity, there and back": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityPreferred},
+			back, []Effect{EffectRedeployed, EffectOldReplicaSetReused}},
+		"preferred anti-affinity, of a downgrade": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityPreferred},
+			[]Group{Group110, Group183}, []Effect{EffectRedeployed}},
+		"no preferred anti-affinity without a change of the hash": {UpgradeTraits{CreatedByUpdate: true,
+			AntiAffinity: AntiAffinityPreferred},
+			newer, []Effect{EffectUntouched}},
 		"no preferred anti-affinity before the first update": {UpgradeTraits{AntiAffinity: AntiAffinityPreferred},
-			there, []Effect{Untouched}},
-		"preferred anti-affinity beside one of the template": {UpgradeTraits{Updated: true,
-			AntiAffinity: AntiAffinityPreferred, OwnPodAntiAffinity: true}, there, []Effect{Rewritten}},
-		"required anti-affinity once": {UpgradeTraits{Updated: true, AntiAffinity: AntiAffinityRequired},
-			[]Group{Group183, Group19, Group183, Group19}, []Effect{Rewritten, Untouched, Untouched}},
-		"no required anti-affinity in the middle of an update": {UpgradeTraits{Updated: true, Pauses: true,
-			Paused: true, AntiAffinity: AntiAffinityRequired}, there, []Effect{Untouched}},
-		"an edited template":                           {UpgradeTraits{Updated: true, Edited: true}, back, []Effect{Redeployed, Reverted}},
-		"no edited template that is found by its hash": {UpgradeTraits{Updated: true, Edited: true}, newer, []Effect{Untouched}},
-		"a twin": {UpgradeTraits{Updated: true, Twin: true}, back, []Effect{Reverted, Reverted}},
-		"no inline analysis that v1.8 has stored whole": {UpgradeTraits{Updated: true,
-			Pauses: true, Paused: true, BareAnalysis: true}, back, []Effect{Untouched, Untouched}},
-		"inline analysis whose manifest was applied again": {UpgradeTraits{Updated: true,
-			Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, back, []Effect{Restarted, Restarted}},
-		"inline analysis of a downgrade": {UpgradeTraits{Updated: true,
-			Pauses: true, Paused: true, BareAnalysis: true}, []Group{Group19, Group183}, []Effect{Restarted}},
-		"no inline analysis outside of an update": {UpgradeTraits{Updated: true,
-			Pauses: true, BareAnalysis: true, Reapplied: true}, there, []Effect{Untouched}},
-		"no inline analysis within versions that write it alike": {UpgradeTraits{Updated: true,
-			Pauses: true, Paused: true, BareAnalysis: true, Reapplied: true}, []Group{Group17, Group183}, []Effect{Untouched}},
-		"anti-affinity first, of one that is paused in front of analysis": {UpgradeTraits{Updated: true, Pauses: true,
-			Paused: true, BareAnalysis: true, Reapplied: true, AntiAffinity: AntiAffinityPreferred}, there, []Effect{Redeployed}},
+			there, []Effect{EffectUntouched}},
+		"preferred anti-affinity beside one of the template": {UpgradeTraits{CreatedByUpdate: true,
+			AntiAffinity: AntiAffinityPreferred, TemplateHasPodAntiAffinity: true}, there, []Effect{EffectTemplateRewritten}},
+		"required anti-affinity once": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityRequired},
+			[]Group{Group183, Group19, Group183, Group19}, []Effect{EffectTemplateRewritten, EffectUntouched, EffectUntouched}},
+		"no required anti-affinity in the middle of an update": {UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
+			PausedMidUpdate: true, AntiAffinity: AntiAffinityRequired}, there, []Effect{EffectUntouched}},
+		"an edited template": {UpgradeTraits{CreatedByUpdate: true, ReplicaSetTemplateEdited: true},
+			back, []Effect{EffectRedeployed, EffectOldReplicaSetReused}},
+		"no edited template that is found by its hash": {UpgradeTraits{CreatedByUpdate: true, ReplicaSetTemplateEdited: true},
+			newer, []Effect{EffectUntouched}},
+		"a twin": {UpgradeTraits{CreatedByUpdate: true, HasDuplicateReplicaSet: true}, back,
+			[]Effect{EffectOldReplicaSetReused, EffectOldReplicaSetReused}},
+		"no inline analysis that v1.8 has stored whole": {UpgradeTraits{CreatedByUpdate: true,
+			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true}, back,
+			[]Effect{EffectUntouched, EffectUntouched}},
+		"inline analysis whose manifest was applied again": {UpgradeTraits{CreatedByUpdate: true,
+			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true},
+			back, []Effect{EffectStepsRestarted, EffectStepsRestarted}},
+		"inline analysis of a downgrade": {UpgradeTraits{CreatedByUpdate: true,
+			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true},
+			[]Group{Group19, Group183}, []Effect{EffectStepsRestarted}},
+		"no inline analysis outside of an update": {UpgradeTraits{CreatedByUpdate: true,
+			WaitsForManualPromotion: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true}, there, []Effect{EffectUntouched}},
+		"no inline analysis within versions that write it alike": {UpgradeTraits{CreatedByUpdate: true,
+			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true},
+			[]Group{Group17, Group183}, []Effect{EffectUntouched}},
+		"anti-affinity first, of one that is paused in front of analysis": {UpgradeTraits{CreatedByUpdate: true,
+			WaitsForManualPromotion: true,
+			PausedMidUpdate:         true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true, AntiAffinity: AntiAffinityPreferred},
+			there, []Effect{EffectRedeployed}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -70,17 +81,17 @@ func TestUpgradeEffects(t *testing.T) {
 
 func TestReapplyAfterV18DefaultsRestartsUpdate(t *testing.T) {
 	t.Parallel()
-	m := UpgradeTraits{Updated: true, Pauses: true, Paused: true, BareAnalysis: true}
+	m := UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true}
 	life := NewUpgradeHistory(m, Group183)
-	if _, c := life.Reapply(); c.Effect != Untouched {
+	if _, c := life.ReapplyManifest(); c.Effect != EffectUntouched {
 		t.Errorf("under 1.8: %s", c.Effect)
 	}
 	life, _ = life.ChangeVersion(Group19)
-	life, c := life.Reapply()
-	if c.Effect != Restarted || c.Why == "" || len(c.Basis) == 0 {
+	life, c := life.ReapplyManifest()
+	if c.Effect != EffectStepsRestarted || c.Reason == "" || len(c.Basis) == 0 {
 		t.Errorf("under 1.9: %+v", c)
 	}
-	if _, c := life.Reapply(); c.Effect != Untouched {
+	if _, c := life.ReapplyManifest(); c.Effect != EffectUntouched {
 		t.Errorf("twice under 1.9: %s", c.Effect)
 	}
 }
@@ -91,11 +102,12 @@ func allUpgradeTraits(t *rapid.T) UpgradeTraits {
 	m := UpgradeTraits{
 		AntiAffinity: rapid.SampledFrom([]AntiAffinity{AntiAffinityNone, AntiAffinityPreferred, AntiAffinityRequired}).Draw(t,
 			"anti-affinity"),
-		OwnPodAntiAffinity: b("own"), BareAnalysis: b("bare"), Reapplied: b("reapplied"), Pauses: b("pauses"),
-		Edited: b("edited"), Twin: b("twin"),
+		TemplateHasPodAntiAffinity: b("own"), AnalysisStepOmitsDefaults: b("bare"), ManifestReapplied: b("reapplied"),
+		WaitsForManualPromotion:  b("pauses"),
+		ReplicaSetTemplateEdited: b("edited"), HasDuplicateReplicaSet: b("twin"),
 	}
-	m.Paused = m.Pauses && b("paused")
-	m.Updated = m.Paused || m.Twin || b("updated")
+	m.PausedMidUpdate = m.WaitsForManualPromotion && b("paused")
+	m.CreatedByUpdate = m.PausedMidUpdate || m.HasDuplicateReplicaSet || b("updated")
 	return m
 }
 
@@ -106,10 +118,10 @@ func TestNothingIsTouchedWithoutAReasonAndWithinOneGroup(t *testing.T) {
 		at := rapid.SampledFrom(Groups()).Draw(rt, "from")
 		to := rapid.SampledFrom(Groups()).Draw(rt, "to")
 		_, c := NewUpgradeHistory(m, at).ChangeVersion(to)
-		if at.serialization() == to.serialization() && c.Effect != Untouched {
+		if at.serialization() == to.serialization() && c.Effect != EffectUntouched {
 			rt.Fatalf("%+v from %s to %s: %s", m, at, to, c.Effect)
 		}
-		if (c.Effect == Untouched) != (c.Why == "") || (c.Effect == Untouched) != (len(c.Basis) == 0) {
+		if (c.Effect == EffectUntouched) != (c.Reason == "") || (c.Effect == EffectUntouched) != (len(c.Basis) == 0) {
 			rt.Fatalf("%+v", c)
 		}
 		for _, b := range c.Basis {
@@ -124,12 +136,13 @@ func TestRepeatedUpgradeReusesReplicaSets(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		m := allUpgradeTraits(rt)
-		m.BareAnalysis = false
+		m.AnalysisStepOmitsDefaults = false
 		effects := applyUpgrades(m, Group183, Group19, Group183, Group19)
-		if touched := effects[0] == Redeployed || effects[0] == Reverted; touched != (effects[1] == Reverted) {
+		if touched := effects[0] == EffectRedeployed ||
+			effects[0] == EffectOldReplicaSetReused; touched != (effects[1] == EffectOldReplicaSetReused) {
 			rt.Fatalf("%+v: %v", m, effects)
 		}
-		if effects[2] == Redeployed || effects[2] == Rewritten {
+		if effects[2] == EffectRedeployed || effects[2] == EffectTemplateRewritten {
 			rt.Fatalf("%+v: the second upgrade finds nothing that the first left: %v", m, effects)
 		}
 	})

@@ -1,6 +1,6 @@
 package rollouts
 
-// Decision is the desired canary weight of one reconcile and the code branch that chose it.
+// WeightDecision is the desired canary weight of one reconcile and the code branch that chose it.
 //
 //	A   rolling back to stable with dynamicStableScale
 //	B   fully promoted
@@ -11,81 +11,81 @@ package rollouts
 //	F2  canary at its desired size: weight of the current step
 //	F3  canary at its desired size after the last step: full weight
 //	N   no steps: weight 0 until promotion
-type Decision struct {
+type WeightDecision struct {
 	Branch        string
 	DesiredWeight int
-	// Panics is true if the real controller would panic here, for example by dividing by zero
+	// DividesByZero is true if the real controller would panic here, for example by dividing by zero
 	// replicas.
-	Panics bool
+	DividesByZero bool
 }
 
 func ruleOf(branch string) Rule { return Rule("branch" + branch) }
 
 // decide chooses the canary weight as reconcileTrafficRouting does. rollout/trafficrouting.go:156
 // (v1.8.2)
-func (r Rules) decide(v View) Decision {
+func (r Rules) decide(v View) WeightDecision {
 	switch {
 	case v.rollingBackToStable():
 		return r.onAbort(v, "A")
 	case v.Status.FullyPromoted():
-		return Decision{Branch: "B"}
+		return WeightDecision{Branch: "B"}
 	case v.Aborted:
 		return r.onAbort(v, "C")
-	case v.New == nil || v.New.Available == 0:
-		return Decision{Branch: "D"}
+	case v.NewReplicaSet == nil || v.NewReplicaSet.Available == 0:
+		return WeightDecision{Branch: "D"}
 	case v.Status.PromoteFull:
 		return promoteFullWeight(v)
 	case len(v.Spec.Steps) == 0:
-		return Decision{Branch: "N"}
-	case !r.AtDesired(v, nil):
-		if v.Status.Index > len(v.Spec.Steps) {
-			return Decision{Branch: "F1", Panics: true} // the step index is past the end of the steps
+		return WeightDecision{Branch: "N"}
+	case !r.IsAtDesiredReplicas(v, nil):
+		if v.Status.CurrentStepIndex > len(v.Spec.Steps) {
+			return WeightDecision{Branch: "F1", DividesByZero: true} // the step index is past the end of the steps
 		}
-		return Decision{Branch: "F1", DesiredWeight: v.setWeightBefore(v.Status.Index)}
-	case v.Status.Index != len(v.Spec.Steps):
-		return Decision{Branch: "F2", DesiredWeight: v.CurrentSetWeight()}
+		return WeightDecision{Branch: "F1", DesiredWeight: v.setWeightBefore(v.Status.CurrentStepIndex)}
+	case v.Status.CurrentStepIndex != len(v.Spec.Steps):
+		return WeightDecision{Branch: "F2", DesiredWeight: v.CurrentSetWeight()}
 	}
-	return Decision{Branch: "F3", DesiredWeight: v.Spec.maxWeight()}
+	return WeightDecision{Branch: "F3", DesiredWeight: v.Spec.maxWeight()}
 }
 
 // promoteFullWeight returns the canary weight during promote --full. It keeps the last written
 // weight, unless dynamicStableScale makes the weight follow the available pods.
 // rollout/trafficrouting.go:233 (v1.8.2)
-func promoteFullWeight(v View) Decision {
-	d := Decision{Branch: "E"}
+func promoteFullWeight(v View) WeightDecision {
+	d := WeightDecision{Branch: "E"}
 	if !v.Spec.DynamicStableScale {
 		d.DesiredWeight = v.Status.Weights.Canary
 		return d
 	}
 	if v.Spec.Replicas == 0 {
-		d.Panics = true
+		d.DividesByZero = true
 		return d
 	}
-	d.DesiredWeight = v.Spec.maxWeight() * v.New.Available / v.Spec.Replicas
+	d.DesiredWeight = v.Spec.maxWeight() * v.NewReplicaSet.Available / v.Spec.Replicas
 	return d
 }
 
 // rollingBackToStable models isDynamicallyRollingBackToStable. rollout/canary.go:259 (v1.8.2)
 func (v View) rollingBackToStable() bool {
 	return v.Status.FullyPromoted() && v.Spec.DynamicStableScale && v.Status.HasWeights &&
-		v.New != nil && v.Status.Weights.CanaryVersion != v.New.Version &&
-		v.New.Available < v.Spec.Replicas
+		v.NewReplicaSet != nil && v.Status.Weights.CanaryVersion != v.NewReplicaSet.Version &&
+		v.NewReplicaSet.Available < v.Spec.Replicas
 }
 
 // onAbort models calculateDesiredWeightOnAbortOrStableRollback.
-func (r Rules) onAbort(v View, branch string) Decision {
-	d := Decision{Branch: branch}
+func (r Rules) onAbort(v View, branch string) WeightDecision {
+	d := WeightDecision{Branch: branch}
 	if !v.Spec.DynamicStableScale {
 		return d // the stable ReplicaSet is trusted to be full size
 	}
-	if v.Spec.Replicas == 0 || v.Stable == nil {
-		d.Panics = !r.AbortLadder
+	if v.Spec.Replicas == 0 || v.StableReplicaSet == nil {
+		d.DividesByZero = !r.AbortStepsWeightDown
 		return d
 	}
 	maximum := v.Spec.maxWeight()
-	served := maximum * v.Stable.Available / v.Spec.Replicas
+	served := maximum * v.StableReplicaSet.Available / v.Spec.Replicas
 	unserved := max(0, maximum-served)
-	if !r.AbortLadder {
+	if !r.AbortStepsWeightDown {
 		d.DesiredWeight = unserved
 		if v.Status.HasWeights {
 			d.DesiredWeight = min(d.DesiredWeight, v.Status.Weights.Canary)
@@ -99,7 +99,7 @@ func (r Rules) onAbort(v View, branch string) Decision {
 // ladderWeight keeps the weight until enough stable pods are available for the next lower setWeight
 // step. rollout/trafficrouting.go:360 (v1.9.2)
 func (r Rules) ladderWeight(v View, unserved, served int) int {
-	if v.New == nil {
+	if v.NewReplicaSet == nil {
 		return 0
 	}
 	nextWeight := r.DesiredCanaryWeight(v)
@@ -119,11 +119,11 @@ func (r Rules) ladderWeight(v View, unserved, served int) int {
 // RequiredStablePods returns how many stable pods must be available before the controller applies a
 // canary weight, rounded down. rollout/trafficrouting.go:138 (v1.8.2)
 func (r Rules) RequiredStablePods(spec Spec, want int) int {
-	if !r.StableGuard {
+	if !r.WaitsForStablePods {
 		return 0
 	}
 	divisor := 100
-	if r.StableGuardOfMaxWeight {
+	if r.StableCheckUsesMaxWeight {
 		divisor = spec.maxWeight()
 	}
 	return (spec.maxWeight() - want) * spec.Replicas / divisor
@@ -132,38 +132,38 @@ func (r Rules) RequiredStablePods(spec Spec, want int) int {
 // stableReady reports whether enough stable pods are available for the canary weight want. If not,
 // the controller skips routing without an error.
 func (r Rules) stableReady(v View, want int) bool {
-	if !r.StableGuard {
+	if !r.WaitsForStablePods {
 		return true
 	}
-	if v.Stable == nil {
+	if v.StableReplicaSet == nil {
 		return false
 	}
 	needs := r.RequiredStablePods(v.Spec, want)
-	if v.Stable.Available >= needs {
+	if v.StableReplicaSet.Available >= needs {
 		return true
 	}
-	return r.ProgressThreshold && r.thresholdMet(v.Spec, v.Stable, needs)
+	return r.SupportsProgressThreshold && r.thresholdMet(v.Spec, v.StableReplicaSet, needs)
 }
 
 // SubsetDecision describes whether a reconcile may update the DestinationRule subsets.
 type SubsetDecision struct {
-	Write bool
-	// Blocking is the ReplicaSet whose unavailable pods block the update.
-	Blocking string
-	// Fails is true if the reconcile ends before scaling and before the status patch.
-	Fails bool
+	WritesDestinationRule bool
+	// BlockingVersion is the ReplicaSet whose unavailable pods block the update.
+	BlockingVersion string
+	// FailsReconcile is true if the reconcile ends before scaling and before the status patch.
+	FailsReconcile bool
 }
 
-// DecideSubsets models the availability check in the Istio router's UpdateHash.
+// DecideSubsetUpdate models the availability check in the Istio router's UpdateHash.
 // rollout/trafficrouting/istio/istio.go:323 (v1.8.2)
-func (r Rules) DecideSubsets(v View, sets []ReplicaSet, canary, stable string) SubsetDecision {
+func (r Rules) DecideSubsetUpdate(v View, sets []ReplicaSet, canary, stable string) SubsetDecision {
 	if v.Spec.Routing != RoutingSubsets || r.SubsetGuard == SubsetGuardNone {
-		return SubsetDecision{Write: true}
+		return SubsetDecision{WritesDestinationRule: true}
 	}
 	exempt := r.SubsetGuard == SubsetGuardErrorStableCanary &&
 		(v.Status.Abort || v.rollingBackTo(find(sets, stable)))
 	for _, rs := range sets {
-		if rs.Size == 0 || rs.fullyAvailable() {
+		if rs.SpecReplicas == 0 || rs.fullyAvailable() {
 			continue
 		}
 		if r.SubsetGuard != SubsetGuardErrorAny && rs.Version != canary && rs.Version != stable {
@@ -172,9 +172,9 @@ func (r Rules) DecideSubsets(v View, sets []ReplicaSet, canary, stable string) S
 		if exempt && rs.Version == canary {
 			continue
 		}
-		return SubsetDecision{Blocking: rs.Version, Fails: r.SubsetGuard != SubsetGuardSkip}
+		return SubsetDecision{BlockingVersion: rs.Version, FailsReconcile: r.SubsetGuard != SubsetGuardSkip}
 	}
-	return SubsetDecision{Write: true}
+	return SubsetDecision{WritesDestinationRule: true}
 }
 
 // rollingBackTo evaluates rollingBackToStable for rs, as AbortOrDynamicRollbackToStable does.
@@ -183,6 +183,6 @@ func (v View) rollingBackTo(rs *ReplicaSet) bool {
 	if rs == nil {
 		return false
 	}
-	v.New = rs
+	v.NewReplicaSet = rs
 	return v.rollingBackToStable()
 }

@@ -1,16 +1,16 @@
 package rollouts
 
-// InWindow reports whether going from stable to target is a rollback within rollbackWindow. It
+// IsInRollbackWindow reports whether going from stable to target is a rollback within rollbackWindow. It
 // counts the ReplicaSets created strictly between the two, promoted or not. ReplicaSets created in
 // the same second have no order. rollout/sync.go:903 (v1.8.2)
-func InWindow(sets []ReplicaSet, target, stable string, revisions int) bool {
+func IsInRollbackWindow(sets []ReplicaSet, target, stable string, revisions int) bool {
 	to, from := find(sets, target), find(sets, stable)
-	if to == nil || from == nil || to.BornAt >= from.BornAt || revisions <= 0 {
+	if to == nil || from == nil || to.CreatedAtSeconds >= from.CreatedAtSeconds || revisions <= 0 {
 		return false
 	}
 	between := 0
 	for _, rs := range sets {
-		if !rs.Experiment && to.BornAt < rs.BornAt && rs.BornAt < from.BornAt {
+		if !rs.BelongsToExperiment && to.CreatedAtSeconds < rs.CreatedAtSeconds && rs.CreatedAtSeconds < from.CreatedAtSeconds {
 			between++
 		}
 	}

@@ -5,10 +5,10 @@ import "fmt"
 
 // Basis is the upstream file, line and tag that a rule is based on.
 type Basis struct {
-	Source string // path in the component's repository
-	Line   int    // 0 if the release does not have the rule
-	Tag    string
-	Note   string
+	FilePath   string // path in the component's repository
+	Line       int    // 0 if the release does not have the rule
+	ReleaseTag string
+	Note       string
 }
 
 // Locations holds a rule's file and its line number in each of several releases.
@@ -21,16 +21,16 @@ type Locations struct {
 // the release does not have the rule.
 func NewLocations(file, note string, lines ...int) Locations { return Locations{file, note, lines} }
 
-// At returns the Basis for the release with the given index and tag.
-func (p Locations) At(release int, tag string) Basis {
-	return Basis{Source: p.file, Line: p.lines[release], Tag: tag, Note: p.note}
+// ForRelease returns the Basis for the release with the given index and tag.
+func (p Locations) ForRelease(release int, tag string) Basis {
+	return Basis{FilePath: p.file, Line: p.lines[release], ReleaseTag: tag, Note: p.note}
 }
 
 // String returns a reference such as "pkg/controller/deployment/rolling.go:68 (v1.37.2)", or "" if
 // the version does not have the rule.
 func (b Basis) String() string {
-	if b.Source == "" || b.Line == 0 {
+	if b.FilePath == "" || b.Line == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s:%d (%s)", b.Source, b.Line, b.Tag)
+	return fmt.Sprintf("%s:%d (%s)", b.FilePath, b.Line, b.ReleaseTag)
 }

@@ -14,22 +14,22 @@ type Rule string
 
 // The StatefulSet controller rules that the model implements.
 const (
-	RuleMissing        Rule = "missing"
-	RuleOrdered        Rule = "ordered"
-	RulePartition      Rule = "partition"
-	RuleRevisionFor    Rule = "revisionFor"
-	RuleSameRevision   Rule = "sameRevision"
-	RuleUpdate         Rule = "update"
-	RuleUpdateParallel Rule = "updateParallel"
-	RuleBroken         Rule = "broken"
-	RuleBudget         Rule = "budget"
-	RuleMaxUnavailable Rule = "maxUnavailable"
-	RuleFeature        Rule = "feature"
-	RuleField          Rule = "field"
-	RuleComplete       Rule = "complete"
-	RuleObserved       Rule = "observed"
-	RuleBudgetRange    Rule = "budgetRange"
-	RuleScaleDownFirst Rule = "scaleDownFirst"
+	RuleCreateMissingPod          Rule = "missing"
+	RuleOrderedReadyWaits         Rule = "ordered"
+	RulePartition                 Rule = "partition"
+	RuleRevisionForNewPod         Rule = "revisionFor"
+	RuleReuseEqualRevision        Rule = "sameRevision"
+	RuleUpdateHighestOrdinalFirst Rule = "update"
+	RuleUpdateParallel            Rule = "updateParallel"
+	RuleReplaceUnavailableFirst   Rule = "broken"
+	RuleWaitWhileUnavailable      Rule = "budget"
+	RuleMaxUnavailable            Rule = "maxUnavailable"
+	RuleMaxUnavailableFeatureGate Rule = "feature"
+	RuleDropMaxUnavailableField   Rule = "field"
+	RuleCompleteRollingUpdate     Rule = "complete"
+	RuleObservedGeneration        Rule = "observed"
+	RuleMaxUnavailableScope       Rule = "budgetRange"
+	RuleScaleDownFirst            Rule = "scaleDownFirst"
 )
 
 // tags holds, for each group, the release that its line numbers refer to.
@@ -46,27 +46,31 @@ const (
 // MaxUnavailableStatefulSet enabled, RuleUpdateHighestOrdinalFirst and RuleWaitWhileUnavailable
 // point into the feature's own update function.
 var ruleSources = map[Rule]sourceref.Locations{
-	RuleMissing: sourceref.NewLocations(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
-	RuleOrdered: sourceref.NewLocations(controlGo, "an ordered set stops at the first pod that is not available",
+	RuleCreateMissingPod: sourceref.NewLocations(controlGo, "a missing pod is made", 388, 388, 440, 441, 435, 439, 439),
+	RuleOrderedReadyWaits: sourceref.NewLocations(controlGo, "an ordered set stops at the first pod that is not available",
 		436, 436, 488, 487, 481, 485, 485),
 	RulePartition: sourceref.NewLocations(controlGo, "the update ends at the partition", 677, 677, 729, 767, 711, 828, 879),
-	RuleRevisionFor: sourceref.NewLocations(utilsGo,
+	RuleRevisionForNewPod: sourceref.NewLocations(utilsGo,
 		"below the partition a pod is made at the current revision, else at that of the template", 536, 536, 536, 532, 533, 538, 538),
-	RuleSameRevision: sourceref.NewLocations(controlGo, "a template that was there before is that revision again",
+	RuleReuseEqualRevision: sourceref.NewLocations(controlGo, "a template that was there before is that revision again",
 		241, 241, 290, 291, 291, 295, 295),
-	RuleUpdate:         sourceref.NewLocations(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 919, 977),
-	RuleUpdateParallel: sourceref.NewLocations(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 899, 957),
-	RuleBroken: sourceref.NewLocations(controlGo, "unavailable pods of an old revision go first, whatever the budget",
+	RuleUpdateHighestOrdinalFirst: sourceref.NewLocations(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 919, 977),
+	RuleUpdateParallel:            sourceref.NewLocations(controlGo, "from the highest ordinal down", 680, 680, 732, 809, 714, 899, 957),
+	RuleReplaceUnavailableFirst: sourceref.NewLocations(controlGo, "unavailable pods of an old revision go first, whatever the budget",
 		0, 0, 0, 0, 0, 882, 940),
-	RuleBudget:         sourceref.NewLocations(controlGo, "not while too many pods are unavailable", 696, 696, 748, 792, 728, 863, 921),
+	RuleWaitWhileUnavailable: sourceref.NewLocations(controlGo, "not while too many pods are unavailable",
+		696, 696, 748, 792, 728, 863, 921),
 	RuleMaxUnavailable: sourceref.NewLocations(utilsGo, "a percentage goes down, but never below 1", 691, 691, 691, 687, 688, 700, 702),
-	RuleFeature:        sourceref.NewLocations(featuresGo, "whether MaxUnavailableStatefulSet is on", 1507, 1468, 1474, 1515, 1672, 1839, 1874),
-	RuleField: sourceref.NewLocations(strategyGo, "without the gate the API server drops maxUnavailable",
+	RuleMaxUnavailableFeatureGate: sourceref.NewLocations(featuresGo, "whether MaxUnavailableStatefulSet is on",
+		1507, 1468, 1474, 1515, 1672, 1839, 1874),
+	RuleDropMaxUnavailableField: sourceref.NewLocations(strategyGo, "without the gate the API server drops maxUnavailable",
 		126, 126, 126, 121, 121, 121, 124),
-	RuleComplete: sourceref.NewLocations(utilsGo, "the current revision moves on when all pods are updated and ready",
+	RuleCompleteRollingUpdate: sourceref.NewLocations(utilsGo, "the current revision moves on when all pods are updated and ready",
 		642, 642, 642, 638, 639, 645, 645),
-	RuleObserved:    sourceref.NewLocations(controlGo, "the status says which generation it speaks of", 539, 539, 591, 586, 574, 585, 630),
-	RuleBudgetRange: sourceref.NewLocations(controlGo, "maxUnavailable applies to the pods from the partition up", 0, 0, 0, 0, 0, 0, 887),
+	RuleObservedGeneration: sourceref.NewLocations(controlGo, "the status says which generation it speaks of",
+		539, 539, 591, 586, 574, 585, 630),
+	RuleMaxUnavailableScope: sourceref.NewLocations(controlGo, "maxUnavailable applies to the pods from the partition up",
+		0, 0, 0, 0, 0, 0, 887),
 	RuleScaleDownFirst: sourceref.NewLocations(controlGo, "a Parallel set deletes surplus pods before it creates missing ones",
 		0, 0, 0, 0, 0, 0, 747),
 }
@@ -82,7 +86,7 @@ func (g Group) Basis(rule Rule) Basis {
 	if i < 0 {
 		i = len(tags) - 1
 	}
-	return p.At(i, tags[i])
+	return p.ForRelease(i, tags[i])
 }
 
 // Basis returns the source location of rule in the release that r describes.

@@ -45,8 +45,8 @@ func NewChecker(rules Rules) *Checker {
 	}
 }
 
-// Check verifies a whole history and returns the first violation.
-func Check(rules Rules, history []Event) error {
+// CheckHistory verifies a whole history and returns the first violation.
+func CheckHistory(rules Rules, history []Event) error {
 	c := NewChecker(rules)
 	for _, e := range history {
 		if err := c.Observe(e); err != nil {
@@ -60,7 +60,7 @@ func Check(rules Rules, history []Event) error {
 // newest view.
 func (c *Checker) Observe(e Event) error {
 	c.eventCount++
-	if e.Kind == SetChanged {
+	if e.Kind == StatefulSetChanged {
 		if e.Set == nil {
 			return fmt.Errorf("event %d: set: what it is now is missing", c.eventCount)
 		}
@@ -75,7 +75,7 @@ func (c *Checker) Observe(e Event) error {
 	if err := c.now.apply(e); err != nil {
 		return fmt.Errorf("event %d: %s: %w: the history has a gap", c.eventCount, e, err)
 	}
-	if e.Kind == Added {
+	if e.Kind == PodAdded {
 		c.added[e.Ordinal] = append(c.added[e.Ordinal], e)
 	}
 	c.moments = append(c.moments, c.now.clone())

@@ -5,24 +5,24 @@ import (
 	"maps"
 )
 
-// Kind is the type of an Event.
-type Kind string
+// EventKind is the type of an Event.
+type EventKind string
 
 // The kinds of events.
 const (
-	SetChanged  Kind = "set"
-	Added       Kind = "add"
-	Ready       Kind = "ready"
-	Unready     Kind = "unready"
-	Failed      Kind = "failed"
-	Terminating Kind = "terminating"
-	Gone        Kind = "gone"
+	StatefulSetChanged EventKind = "set"
+	PodAdded           EventKind = "add"
+	PodReady           EventKind = "ready"
+	PodUnready         EventKind = "unready"
+	PodFailed          EventKind = "failed"
+	PodTerminating     EventKind = "terminating"
+	PodGone            EventKind = "gone"
 )
 
 // An Event is one change to the StatefulSet or to one of its pods. Events are ordered by
 // resourceVersion. The model assumes that minReadySeconds is 0, so a ready pod is available.
 type Event struct {
-	Kind    Kind
+	Kind    EventKind
 	Ordinal int `json:",omitempty"`
 	// Revision is the pod's revision. Only PodAdded events set it.
 	Revision string `json:",omitempty"`
@@ -36,12 +36,12 @@ type Event struct {
 func (e Event) String() string {
 	text := fmt.Sprintf("%s %d", e.Kind, e.Ordinal)
 	switch {
-	case e.Kind == SetChanged && e.Set == nil:
+	case e.Kind == StatefulSetChanged && e.Set == nil:
 		return "set"
-	case e.Kind == SetChanged:
+	case e.Kind == StatefulSetChanged:
 		return fmt.Sprintf("set replicas=%d partition=%d template=%s current=%s",
 			e.Set.Spec.Replicas, e.Set.Spec.Partition, e.Set.Template, e.Set.Current)
-	case e.Kind == Added:
+	case e.Kind == PodAdded:
 		text += " at " + e.Revision
 	}
 	if e.By != "" {
@@ -65,23 +65,23 @@ func (s snapshot) clone() snapshot {
 // pod's state, which means that the history has a gap.
 func (s snapshot) apply(e Event) error {
 	pod, ok := s.pods[e.Ordinal]
-	if ok == (e.Kind == Added) {
+	if ok == (e.Kind == PodAdded) {
 		if ok {
 			return fmt.Errorf("there is such a pod already")
 		}
 		return fmt.Errorf("there is no such pod")
 	}
 	switch e.Kind {
-	case Added:
+	case PodAdded:
 		pod = Pod{Revision: e.Revision}
 		s.made[e.Ordinal]++
-	case Ready, Unready:
-		pod.Ready, pod.Available = e.Kind == Ready, e.Kind == Ready
-	case Failed:
+	case PodReady, PodUnready:
+		pod.Ready, pod.Available = e.Kind == PodReady, e.Kind == PodReady
+	case PodFailed:
 		pod.Ready, pod.Available, pod.Failed = false, false, true
-	case Terminating:
+	case PodTerminating:
 		pod.Terminating = true
-	case Gone:
+	case PodGone:
 		delete(s.pods, e.Ordinal)
 		return nil
 	default:
@@ -98,9 +98,9 @@ func (s snapshot) call(e Event) (Verb, bool) {
 	switch {
 	case e.By != "":
 		return "", false
-	case e.Kind == Added:
+	case e.Kind == PodAdded:
 		return Create, true
-	case e.Kind == Terminating && !terminating, e.Kind == Gone && !terminating:
+	case e.Kind == PodTerminating && !terminating, e.Kind == PodGone && !terminating:
 		return Delete, true
 	}
 	return "", false

@@ -34,7 +34,7 @@ func newLagging(t *rapid.T, rules Rules, spec Spec) *lagging {
 func (l *lagging) setTo(set Set) {
 	l.set = set
 	l.sets = append(l.sets, set)
-	l.history = append(l.history, Event{Kind: SetChanged, Set: &set})
+	l.history = append(l.history, Event{Kind: StatefulSetChanged, Set: &set})
 }
 
 // apply applies an event and reports whether the API server accepted it.
@@ -66,7 +66,7 @@ func (l *lagging) reconcile() {
 	}
 	set := l.set
 	if l.sets[l.lastView.set] == set { // else the status update conflicts
-		set.Current, set.CurrentReplicas = pass.Current, pass.CurrentReplicas
+		set.Current, set.CurrentReplicas = pass.CurrentRevision, pass.CurrentReplicas
 		if set != l.set {
 			l.setTo(set)
 		}
@@ -80,9 +80,9 @@ func (l *lagging) calls(batch []Action) bool {
 			l.environment()
 		}
 		if a.Verb == Create {
-			ok = l.apply(Event{Kind: Added, Ordinal: a.Ordinal, Revision: a.Revision}) && ok
+			ok = l.apply(Event{Kind: PodAdded, Ordinal: a.Ordinal, Revision: a.Revision}) && ok
 		} else if pod := l.now.pods[a.Ordinal]; !pod.Terminating {
-			kind := rapid.SampledFrom([]Kind{Terminating, Gone}).Draw(l.t, "how deleted")
+			kind := rapid.SampledFrom([]EventKind{PodTerminating, PodGone}).Draw(l.t, "how deleted")
 			l.apply(Event{Kind: kind, Ordinal: a.Ordinal}) // NotFound is fine
 		}
 	}
@@ -94,15 +94,15 @@ func (l *lagging) environment() {
 	switch rapid.SampledFrom([]string{"ready", "ready", "ready", "gone", "gone", "unready", "failed", "hand",
 		"template", "partition", "replicas"}).Draw(l.t, "move") {
 	case "ready":
-		l.pod(Ready, "", func(p Pod) bool { return !p.Ready && !p.Failed })
+		l.pod(PodReady, "", func(p Pod) bool { return !p.Ready && !p.Failed })
 	case "unready":
-		l.pod(Unready, "", func(p Pod) bool { return p.Ready })
+		l.pod(PodUnready, "", func(p Pod) bool { return p.Ready })
 	case "failed":
-		l.pod(Failed, "", func(p Pod) bool { return !p.Failed })
+		l.pod(PodFailed, "", func(p Pod) bool { return !p.Failed })
 	case "gone":
-		l.pod(Gone, "", func(p Pod) bool { return p.Terminating })
+		l.pod(PodGone, "", func(p Pod) bool { return p.Terminating })
 	case "hand":
-		l.pod(Terminating, "hand", func(p Pod) bool { return !p.Terminating })
+		l.pod(PodTerminating, "hand", func(p Pod) bool { return !p.Terminating })
 	case "template":
 		set := l.set
 		set.Template = rapid.SampledFrom([]string{"v1", "v2", "v3"}).Draw(l.t, "template")
@@ -118,7 +118,7 @@ func (l *lagging) environment() {
 	}
 }
 
-func (l *lagging) pod(kind Kind, by string, match func(Pod) bool) {
+func (l *lagging) pod(kind EventKind, by string, match func(Pod) bool) {
 	var fit []int
 	for _, o := range slices.Sorted(maps.Keys(l.now.pods)) {
 		if match(l.now.pods[o]) {
@@ -158,7 +158,7 @@ func TestCheckerAcceptsEveryLaggingController(t *testing.T) {
 				l.environment()
 			}
 		}
-		if err := Check(rules, l.history); err != nil {
+		if err := CheckHistory(rules, l.history); err != nil {
 			t.Fatalf("%v\n%s", err, text(l.history))
 		}
 	})

@@ -12,7 +12,7 @@ import (
 // shuffled runs an update in which pods go and become ready in any order, without lag.
 func shuffled(t *rapid.T, rules Rules, spec Spec) *World {
 	w := NewWorld(rules, spec, OldRevision)
-	w.Settle(never)
+	w.RunUntilStable(never)
 	w.Deploy(NewRevision)
 	w.ResetTrace()
 	for w.Reconcile() || len(waiting(w)) > 0 {
@@ -32,9 +32,9 @@ func waiting(w *World) []Event {
 	for o := range 20 {
 		switch pod, ok := w.now.pods[o]; {
 		case ok && pod.Terminating:
-			out = append(out, Event{Kind: Gone, Ordinal: o})
+			out = append(out, Event{Kind: PodGone, Ordinal: o})
 		case ok && !pod.Ready:
-			out = append(out, Event{Kind: Ready, Ordinal: o})
+			out = append(out, Event{Kind: PodReady, Ordinal: o})
 		}
 	}
 	return out
@@ -43,10 +43,10 @@ func waiting(w *World) []Event {
 func TestEnvelopeHoldsInEveryOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rules, spec := genRules(t), genSpec(t)
-		w, want := shuffled(t, rules, spec), rules.Envelope(spec)
+		w, want := shuffled(t, rules, spec), rules.UpdateBoundsFor(spec)
 		trace := w.Trace()
-		if got := trace.Deletions(); !slices.Equal(got, want.Deletions) {
-			t.Fatalf("deletions %v, want %v\n%s", got, want.Deletions, trace)
+		if got := trace.DeletedOrdinals(); !slices.Equal(got, want.DeletedOrdinals) {
+			t.Fatalf("deletions %v, want %v\n%s", got, want.DeletedOrdinals, trace)
 		}
 		if got := trace.MinReady(); got != want.MinReady {
 			t.Fatalf("least ready %d, want %d\n%s", got, want.MinReady, trace)
@@ -55,10 +55,10 @@ func TestEnvelopeHoldsInEveryOrder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want.CreationsOrdered && !slices.Equal(trace.Creations(), canonical.Creations()) {
-			t.Fatalf("creations %v, canonical %v", trace.Creations(), canonical.Creations())
+		if want.CreationsOrdered && !slices.Equal(trace.CreatedOrdinals(), canonical.CreatedOrdinals()) {
+			t.Fatalf("creations %v, canonical %v", trace.CreatedOrdinals(), canonical.CreatedOrdinals())
 		}
-		if got, want := trace.Final().PodsString(), canonical.Final().PodsString(); got != want {
+		if got, want := trace.FinalRow().PodsString(), canonical.FinalRow().PodsString(); got != want {
 			t.Fatalf("ends at %s, canonical at %s", got, want)
 		}
 	})
@@ -68,15 +68,15 @@ func TestUndisturbedPhasesKeepTheirPromises(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rules := genRules(t)
 		w := shuffled(t, rules, genSpec(t))
-		phases, err := Phases(w.History())
+		phases, err := SplitIntoPhases(w.History())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := Check(rules, w.History()); err != nil {
+		if err := CheckHistory(rules, w.History()); err != nil {
 			t.Fatal(err)
 		}
 		last := phases[len(phases)-1]
-		if last.Disturbed {
+		if last.HasOutsideChanges {
 			t.Fatalf("disturbed\n%s", text(w.History()))
 		}
 		for _, p := range phases {
@@ -105,10 +105,10 @@ func TestReconcileSparesPodsBelowPartition(t *testing.T) {
 		}
 		once := map[Action]bool{}
 		for _, a := range rules.Reconcile(v).Actions {
-			if a.Verb == Delete && a.Why != WhyScaleDown && a.Ordinal < spec.Start+spec.Partition {
+			if a.Verb == Delete && a.Reason != ReasonScaleDown && a.Ordinal < spec.Start+spec.Partition {
 				t.Fatalf("%s", a)
 			}
-			a.Why, a.Batch = "", 0
+			a.Reason, a.Batch = "", 0
 			if once[a] || v.Pods[a.Ordinal].Terminating {
 				t.Fatalf("%s twice", a)
 			}
@@ -120,19 +120,19 @@ func TestReconcileSparesPodsBelowPartition(t *testing.T) {
 // The checker rejects a history in which one action was altered.
 func TestCheckerRejectsChangedHistories(t *testing.T) {
 	w := NewWorld(RulesForGroup(Group134), Spec{Replicas: 4, Partition: 1}, OldRevision)
-	w.Settle(never)
+	w.RunUntilStable(never)
 	w.Deploy(NewRevision)
-	w.Settle(never)
+	w.RunUntilStable(never)
 	honest := w.History()
-	if err := Check(RulesForGroup(Group134), honest); err != nil {
+	if err := CheckHistory(RulesForGroup(Group134), honest); err != nil {
 		t.Fatal(err)
 	}
 	for name, lie := range map[string]func(e *Event) bool{
-		"another ordinal is deleted": func(e *Event) bool { e.Ordinal--; return e.Kind == Terminating },
-		"one below the partition":    func(e *Event) bool { e.Ordinal = 0; return e.Kind == Terminating },
-		"made at the old revision":   func(e *Event) bool { e.Revision = OldRevision; return e.Kind == Added && e.Ordinal == 3 },
-		"made at a foreign revision": func(e *Event) bool { e.Revision = "v9"; return e.Kind == Added },
-		"made out of range":          func(e *Event) bool { e.Ordinal = 9; return e.Kind == Added },
+		"another ordinal is deleted": func(e *Event) bool { e.Ordinal--; return e.Kind == PodTerminating },
+		"one below the partition":    func(e *Event) bool { e.Ordinal = 0; return e.Kind == PodTerminating },
+		"made at the old revision":   func(e *Event) bool { e.Revision = OldRevision; return e.Kind == PodAdded && e.Ordinal == 3 },
+		"made at a foreign revision": func(e *Event) bool { e.Revision = "v9"; return e.Kind == PodAdded },
+		"made out of range":          func(e *Event) bool { e.Ordinal = 9; return e.Kind == PodAdded },
 	} {
 		t.Run(name, func(t *testing.T) {
 			found := 0
@@ -142,7 +142,7 @@ func TestCheckerRejectsChangedHistories(t *testing.T) {
 					continue
 				}
 				found++
-				if err := Check(RulesForGroup(Group134), changed[:i+1]); err == nil {
+				if err := CheckHistory(RulesForGroup(Group134), changed[:i+1]); err == nil {
 					t.Errorf("event %d as %q is accepted", i+1, changed[i])
 				}
 			}
@@ -156,24 +156,24 @@ func TestCheckerRejectsChangedHistories(t *testing.T) {
 // The checker rejects a history from a controller version that behaves differently.
 func TestCheckerDistinguishesVersions(t *testing.T) {
 	w := NewWorld(RulesForGroup(Group137), Spec{Replicas: 5, MaxUnavailable: intorpercent.IntOrPercent{Value: 2}}, OldRevision)
-	w.Settle(never)
+	w.RunUntilStable(never)
 	w.Deploy(NewRevision)
-	w.Settle(never)
-	if err := Check(RulesForGroup(Group134), w.History()); err == nil {
+	w.RunUntilStable(never)
+	if err := CheckHistory(RulesForGroup(Group134), w.History()); err == nil {
 		t.Error("two pods at once are accepted of 1.34")
 	}
-	phases, err := Phases(w.History())
+	phases, err := SplitIntoPhases(w.History())
 	if err != nil {
 		t.Fatal(err)
 	}
 	last := phases[len(phases)-1]
-	if broken := last.Violations(RulesForGroup(Group134)); len(broken) != 1 || last.MaxDown != 2 || last.MinReady != 3 {
-		t.Errorf("broken %v, %d down, %d ready", broken, last.MaxDown, last.MinReady)
+	if broken := last.Violations(RulesForGroup(Group134)); len(broken) != 1 || last.MaxPodsDown != 2 || last.MinReady != 3 {
+		t.Errorf("broken %v, %d down, %d ready", broken, last.MaxPodsDown, last.MinReady)
 	}
 }
 
 func TestSimulateRejectsInvalidMove(t *testing.T) {
-	_, err := Simulate(RulesForGroup(Group137), UpdateScript{Spec: Spec{Replicas: 1}, Then: []SetMove{DeletePod(7)}})
+	_, err := Simulate(RulesForGroup(Group137), UpdateScript{Spec: Spec{Replicas: 1}, FollowUpMoves: []UserMove{DeletePod(7)}})
 	if err == nil {
 		t.Error("a pod that is not there was deleted")
 	}

@@ -19,20 +19,20 @@ const (
 type Reason string
 
 const (
-	// WhyMissing creates a pod for an ordinal that has none. stateful_set_control.go:439
-	WhyMissing Reason = "missing"
-	// WhyFailed deletes a pod that has failed or succeeded, so that it can be recreated.
+	// ReasonPodMissing creates a pod for an ordinal that has none. stateful_set_control.go:439
+	ReasonPodMissing Reason = "missing"
+	// ReasonPodFailed deletes a pod that has failed or succeeded, so that it can be recreated.
 	// stateful_set_control.go:429
-	WhyFailed Reason = "failed"
-	// WhyScaleDown deletes a pod whose ordinal is outside the desired range.
+	ReasonPodFailed Reason = "failed"
+	// ReasonScaleDown deletes a pod whose ordinal is outside the desired range.
 	// stateful_set_control.go:537
-	WhyScaleDown Reason = "scale down"
-	// WhyUpdate deletes the old-revision pod with the highest ordinal. stateful_set_control.go:752,
+	ReasonScaleDown Reason = "scale down"
+	// ReasonOutdatedRevision deletes the old-revision pod with the highest ordinal. stateful_set_control.go:752,
 	// :899, :919
-	WhyUpdate Reason = "update"
-	// WhyBroken removes an unavailable pod of an old revision before the healthy ones.
+	ReasonOutdatedRevision Reason = "update"
+	// ReasonOutdatedAndUnavailable removes an unavailable pod of an old revision before the healthy ones.
 	// stateful_set_control.go:882
-	WhyBroken Reason = "update of an unavailable pod"
+	ReasonOutdatedAndUnavailable Reason = "update of an unavailable pod"
 )
 
 // Action is one API call of the controller. A delete carries only the pod name, without a UID or
@@ -42,7 +42,7 @@ type Action struct {
 	Ordinal int
 	// Revision is the revision of the created pod, or of the deleted pod as the controller saw it.
 	Revision string
-	Why      Reason
+	Reason   Reason
 	// Batch orders the calls of a reconcile. Calls in one batch are concurrent, and a batch starts
 	// after the previous one succeeds. stateful_set_control.go:334
 	Batch int
@@ -61,9 +61,9 @@ type ReconcileResult struct {
 	Actions []Action
 	// WaitingFor describes what blocks further progress, if anything.
 	WaitingFor string
-	// Current and CurrentReplicas are the values of status.currentRevision and
+	// CurrentRevision and CurrentReplicas are the values of status.currentRevision and
 	// status.currentReplicas that the reconcile writes.
-	Current         string
+	CurrentRevision string
 	CurrentReplicas int
 }
 
@@ -137,10 +137,10 @@ func (p *reconciler) fill() bool {
 	for i, s := range p.replicas {
 		if s.pod.Failed {
 			if !s.pod.Terminating {
-				p.do(Delete, s, WhyFailed, batches[i])
+				p.do(Delete, s, ReasonPodFailed, batches[i])
 			}
 		} else if !s.exists {
-			p.do(Create, s, WhyMissing, batches[i])
+			p.do(Create, s, ReasonPodMissing, batches[i])
 		}
 		if ordered && (!s.exists || s.pod.Failed || s.pod.unavailable()) {
 			return p.wait("ordinal %d to be available", s.ordinal)
@@ -158,7 +158,7 @@ func (p *reconciler) scaleDown() bool {
 		batches := p.batches(len(p.condemned))
 		for i, s := range p.condemned {
 			if !s.pod.Terminating {
-				p.do(Delete, s, WhyScaleDown, batches[i])
+				p.do(Delete, s, ReasonScaleDown, batches[i])
 			}
 		}
 		p.batch = 1 + slices.Max(append(batches, p.batch-1))
@@ -179,7 +179,7 @@ func (p *reconciler) scaleDown() bool {
 	case s.pod.unavailable() && s.ordinal != first:
 		return p.wait("ordinal %d to be available before it is removed", s.ordinal)
 	}
-	p.do(Delete, s, WhyScaleDown, p.batch)
+	p.do(Delete, s, ReasonScaleDown, p.batch)
 	return false
 }
 
@@ -206,12 +206,12 @@ func (p *reconciler) batches(n int) []int {
 // stateful_set_control.go:374, stateful_set_utils.go:645
 func (p *reconciler) status() {
 	updated, ready := 0, 0
-	p.out.Current = p.set.current()
+	p.out.CurrentRevision = p.set.current()
 	for _, pod := range p.pods {
 		if pod.Ready {
 			ready++
 		}
-		if !pod.Terminating && pod.Revision == p.out.Current {
+		if !pod.Terminating && pod.Revision == p.out.CurrentRevision {
 			p.out.CurrentReplicas++
 		}
 		if !pod.Terminating && pod.Revision == p.set.Template {
@@ -220,7 +220,7 @@ func (p *reconciler) status() {
 	}
 	p.out.CurrentReplicas -= p.updated
 	n := p.set.Spec.Replicas
-	if (p.rules.CompletesAlways || !p.set.Spec.OnDelete) && updated == n && ready == n && len(p.pods) == n {
-		p.out.Current, p.out.CurrentReplicas = p.set.Template, updated
+	if (p.rules.CompletesWithAnyStrategy || !p.set.Spec.OnDelete) && updated == n && ready == n && len(p.pods) == n {
+		p.out.CurrentRevision, p.out.CurrentReplicas = p.set.Template, updated
 	}
 }

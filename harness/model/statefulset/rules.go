@@ -40,37 +40,37 @@ type Rules struct {
 	// (v1.33.4)
 	WaitsForAvailability bool
 
-	// OmitsNullTimestamp leaves "creationTimestamp": null out of ControllerRevisions. apimachinery
+	// OmitsNullCreationTimestamp leaves "creationTimestamp": null out of ControllerRevisions. apimachinery
 	// pkg/apis/meta/v1/types.go:188 (v0.34.0)
-	OmitsNullTimestamp bool
+	OmitsNullCreationTimestamp bool
 
-	// ComparesSemantically reuses the last revision if its template is equivalent but serialized
+	// ComparesTemplatesSemantically reuses the last revision if its template is equivalent but serialized
 	// differently. See RestartsPodsAfterUpgrade. stateful_set_control.go:234 (v1.37.2), :233
 	// (v1.34.2)
-	ComparesSemantically bool
+	ComparesTemplatesSemantically bool
 
-	// MaxUnavailable is true if the feature gate MaxUnavailableStatefulSet is enabled. Otherwise
+	// MaxUnavailableGateEnabled is true if the feature gate MaxUnavailableStatefulSet is enabled. Otherwise
 	// the API server drops the maxUnavailable field, and pods are updated one at a time.
 	// pkg/features/kube_features.go:1474 (v1.34.2, off), :1515 (v1.35.0, on), :1515 (v1.35.4, off),
 	// :1672 (v1.36.0, off), :1839 (v1.37.2, on); pkg/registry/apps/statefulset/strategy.go:121
-	MaxUnavailable bool
+	MaxUnavailableGateEnabled bool
 
-	// UnavailableFirst lets a Parallel set replace old pods that are already unavailable,
+	// ReplacesUnavailableFirst lets a Parallel set replace old pods that are already unavailable,
 	// regardless of maxUnavailable. In older releases with the feature gate on, such pods used up
 	// maxUnavailable and blocked the update forever. stateful_set_control.go:863, :882; absent in
 	// v1.36.0
-	UnavailableFirst bool
+	ReplacesUnavailableFirst bool
 
-	// CompletesAlways is true if status.currentRevision advances once all pods are updated, with
+	// CompletesWithAnyStrategy is true if status.currentRevision advances once all pods are updated, with
 	// any update strategy. Older releases advance it only with RollingUpdate.
 	// stateful_set_utils.go:645, :642 (v1.34.2)
-	CompletesAlways bool
+	CompletesWithAnyStrategy bool
 
-	// BudgetAbovePartition is true if maxUnavailable applies only to the pods at or above the
+	// MaxUnavailableFromPartition is true if maxUnavailable applies only to the pods at or above the
 	// partition. A percentage then refers to replicas minus partition, and unavailable pods below
 	// the partition do not count. stateful_set_control.go:887, :907 (v1.38.0-rc.0); not yet
 	// confirmed by a run.
-	BudgetAbovePartition bool
+	MaxUnavailableFromPartition bool
 
 	// ScalesDownFirst makes a Parallel set delete surplus pods before it creates missing ones.
 	// stateful_set_control.go:747 (v1.38.0-rc.0); not yet confirmed by a run.
@@ -84,38 +84,38 @@ func RulesForGroup(group Group) Rules {
 	if group == Group129 {
 		return rules
 	}
-	rules.WaitsForAvailability, rules.OmitsNullTimestamp = true, true
+	rules.WaitsForAvailability, rules.OmitsNullCreationTimestamp = true, true
 	if group == Group1340 {
 		return rules
 	}
-	rules.ComparesSemantically = true
+	rules.ComparesTemplatesSemantically = true
 	switch group {
 	case Group134, Group1354:
 		return rules
 	case Group1350:
-		rules.MaxUnavailable = true
+		rules.MaxUnavailableGateEnabled = true
 		return rules
 	}
-	rules.MaxUnavailable, rules.UnavailableFirst, rules.CompletesAlways = true, true, true
+	rules.MaxUnavailableGateEnabled, rules.ReplacesUnavailableFirst, rules.CompletesWithAnyStrategy = true, true, true
 	if group == Group137 {
 		return rules
 	}
-	rules.Group, rules.BudgetAbovePartition, rules.ScalesDownFirst = Group138, true, true
+	rules.Group, rules.MaxUnavailableFromPartition, rules.ScalesDownFirst = Group138, true, true
 	return rules
 }
 
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest group and known is false.
 func RulesFor(version string) (rules Rules, known bool) {
-	group, known := k8sversion.FindGroup(version, groupStarts...)
+	group, known := k8sversion.FindReleaseGroup(version, groupStarts...)
 	return RulesForGroup(Groups()[group]), known
 }
 
-// Restarts reports whether upgrading to a controller with these rules restarts the pods of an
+// RestartsPodsAfterUpgrade reports whether upgrading to a controller with these rules restarts the pods of an
 // unchanged StatefulSet (kubernetes#134773). written holds the rules of the controller that stored
 // its revision.
-func (r Rules) Restarts(written Rules) bool {
-	return !r.ComparesSemantically && r.OmitsNullTimestamp != written.OmitsNullTimestamp
+func (r Rules) RestartsPodsAfterUpgrade(written Rules) bool {
+	return !r.ComparesTemplatesSemantically && r.OmitsNullCreationTimestamp != written.OmitsNullCreationTimestamp
 }
 
 // ParseGroup returns the group of that name.

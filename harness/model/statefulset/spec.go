@@ -50,7 +50,7 @@ func (s Spec) partition() int {
 // MaxUnavailableOf returns how many pods an update may make unavailable. A percentage rounds down,
 // to at least 1. Without the feature gate the result is 1. stateful_set_utils.go:700
 func (r Rules) MaxUnavailableOf(s Spec) int {
-	if !r.MaxUnavailable || s.Bare {
+	if !r.MaxUnavailableGateEnabled || s.Bare {
 		return 1
 	}
 	return max(1, s.MaxUnavailable.Resolve(s.Replicas-r.budgetStart(s), false))
@@ -58,7 +58,7 @@ func (r Rules) MaxUnavailableOf(s Spec) int {
 
 // budgetStart returns the index of the first pod that maxUnavailable applies to.
 func (r Rules) budgetStart(s Spec) int {
-	if r.BudgetAbovePartition {
+	if r.MaxUnavailableFromPartition {
 		return min(s.partition(), s.Replicas)
 	}
 	return 0

@@ -10,35 +10,35 @@ import (
 // A Row holds one event and the state of all pods after it.
 type Row struct {
 	Event Event
-	// Why is the controller's reason, if the controller caused the event.
-	Why  Reason
-	Pods map[int]Pod
+	// Reason is the controller's reason, if the controller caused the event.
+	Reason Reason
+	Pods   map[int]Pod
 }
 
 // A Trace holds the initial pods of a simulated StatefulSet and the events that followed.
 type Trace struct {
-	Rules Rules
-	Start Row
-	Rows  []Row
+	Rules      Rules
+	InitialRow Row
+	Rows       []Row
 	// WaitingFor describes what blocks the controller at the end, if anything.
 	WaitingFor string
-	// Current is status.currentRevision at the end.
-	Current string
+	// FinalCurrentRevision is status.currentRevision at the end.
+	FinalCurrentRevision string
 }
 
-func (t Trace) all() []Row { return append([]Row{t.Start}, t.Rows...) }
+func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 
-// Final returns the last row, or the initial row if nothing happened.
-func (t Trace) Final() Row { return t.all()[len(t.Rows)] }
+// FinalRow returns the last row, or the initial row if nothing happened.
+func (t Trace) FinalRow() Row { return t.all()[len(t.Rows)] }
 
-// Deletions returns the ordinals of the pods that the controller deleted, in order.
-func (t Trace) Deletions() []int {
-	return t.ordinals(func(r Row) bool { return r.Why != "" && r.Event.Kind == Terminating })
+// DeletedOrdinals returns the ordinals of the pods that the controller deleted, in order.
+func (t Trace) DeletedOrdinals() []int {
+	return t.ordinals(func(r Row) bool { return r.Reason != "" && r.Event.Kind == PodTerminating })
 }
 
-// Creations returns the ordinals of the created pods, in order.
-func (t Trace) Creations() []int {
-	return t.ordinals(func(r Row) bool { return r.Event.Kind == Added })
+// CreatedOrdinals returns the ordinals of the created pods, in order.
+func (t Trace) CreatedOrdinals() []int {
+	return t.ordinals(func(r Row) bool { return r.Event.Kind == PodAdded })
 }
 
 func (t Trace) ordinals(match func(Row) bool) []int {
@@ -54,11 +54,11 @@ func (t Trace) ordinals(match func(Row) bool) []int {
 // RevisionSequence returns the revision of each successive pod at the given ordinal.
 func (t Trace) RevisionSequence(ordinal int) []string {
 	var out []string
-	if pod, ok := t.Start.Pods[ordinal]; ok {
+	if pod, ok := t.InitialRow.Pods[ordinal]; ok {
 		out = append(out, pod.Revision)
 	}
 	for _, r := range t.Rows {
-		if r.Event.Kind == Added && r.Event.Ordinal == ordinal {
+		if r.Event.Kind == PodAdded && r.Event.Ordinal == ordinal {
 			out = append(out, r.Event.Revision)
 		}
 	}
@@ -67,7 +67,7 @@ func (t Trace) RevisionSequence(ordinal int) []string {
 
 // MinReady returns the lowest number of ready, non-terminating pods.
 func (t Trace) MinReady() int {
-	minimum := t.Start.ReadyPods()
+	minimum := t.InitialRow.ReadyPods()
 	for _, r := range t.Rows {
 		minimum = min(minimum, r.ReadyPods())
 	}
@@ -102,8 +102,8 @@ func (r Row) PodsString() string {
 // String formats the row as one line.
 func (r Row) String() string {
 	line := fmt.Sprintf("%-16s %s", r.Event, r.PodsString())
-	if r.Why != "" {
-		line += "  (" + string(r.Why) + ")"
+	if r.Reason != "" {
+		line += "  (" + string(r.Reason) + ")"
 	}
 	return line
 }

@@ -3,7 +3,7 @@ package statefulset
 // update deletes old-revision pods from the highest ordinal down to the partition. Later reconciles
 // recreate them. stateful_set_control.go:732
 func (p *reconciler) update() {
-	if !p.rules.MaxUnavailable {
+	if !p.rules.MaxUnavailableGateEnabled {
 		p.updateOne()
 		return
 	}
@@ -17,17 +17,17 @@ func (p *reconciler) update() {
 		}
 	}
 	budget := p.rules.MaxUnavailableOf(p.set.Spec) - unavailable
-	twoPhases := p.rules.UnavailableFirst && !p.set.Spec.ordered()
+	twoPhases := p.rules.ReplacesUnavailableFirst && !p.set.Spec.ordered()
 	if budget <= 0 && (!twoPhases || broken == 0) {
 		p.wait("%d of %d allowed unavailable pods", unavailable, p.rules.MaxUnavailableOf(p.set.Spec))
 		return
 	}
 	if twoPhases {
-		p.updateDown(WhyBroken, len(p.replicas), func(s slot) bool { return p.old(s) && !s.pod.Available })
-		p.updateDown(WhyUpdate, budget, func(s slot) bool { return p.old(s) && s.pod.Available })
+		p.updateDown(ReasonOutdatedAndUnavailable, len(p.replicas), func(s slot) bool { return p.old(s) && !s.pod.Available })
+		p.updateDown(ReasonOutdatedRevision, budget, func(s slot) bool { return p.old(s) && s.pod.Available })
 		return
 	}
-	p.updateDown(WhyUpdate, budget, p.old)
+	p.updateDown(ReasonOutdatedRevision, budget, p.old)
 }
 
 // updateOne deletes the highest old-revision pod, even an unavailable one, unless a higher pod is
@@ -36,7 +36,7 @@ func (p *reconciler) updateOne() {
 	for i := len(p.replicas) - 1; i >= p.set.Spec.partition(); i-- {
 		s := p.replicas[i]
 		if p.old(s) {
-			p.delete(s, WhyUpdate)
+			p.delete(s, ReasonOutdatedRevision)
 			return
 		}
 		if p.rules.blocksProgress(s.pod) {

@@ -29,15 +29,15 @@ func NewWorld(rules Rules, spec Spec, template string) *World {
 // History returns all events so far, in the form that Checker accepts.
 func (w *World) History() []Event { return slices.Clone(w.history) }
 
-// Set returns the current StatefulSet.
-func (w *World) Set() Set { return w.set }
+// StatefulSet returns the current StatefulSet.
+func (w *World) StatefulSet() Set { return w.set }
 
 // Pods returns a copy of the current pods.
 func (w *World) Pods() map[int]Pod { return maps.Clone(w.now.pods) }
 
 // ResetTrace starts a new trace at the current state.
 func (w *World) ResetTrace() {
-	w.trace = Trace{Rules: w.rules, Start: w.row(w.history[len(w.history)-1], "")}
+	w.trace = Trace{Rules: w.rules, InitialRow: w.row(w.history[len(w.history)-1], "")}
 }
 
 // Trace returns the events since the last ResetTrace.
@@ -45,22 +45,22 @@ func (w *World) Trace() Trace {
 	t := w.trace
 	t.Rows = slices.Clone(t.Rows)
 	t.WaitingFor = w.rules.Reconcile(w.view()).WaitingFor
-	t.Current = w.set.current()
+	t.FinalCurrentRevision = w.set.current()
 	return t
 }
 
 func (w *World) view() View { return View{Set: w.set, Pods: w.now.pods} }
 
-func (w *World) row(e Event, why Reason) Row { return Row{Event: e, Why: why, Pods: w.Pods()} }
+func (w *World) row(e Event, why Reason) Row { return Row{Event: e, Reason: why, Pods: w.Pods()} }
 
 func (w *World) applyEvent(e Event, why Reason) error {
 	if err := w.now.apply(e); err != nil {
 		return fmt.Errorf("%s: %w", e, err)
 	}
 	w.order = slices.DeleteFunc(w.order, func(o int) bool {
-		return o == e.Ordinal && (e.Kind == Added || e.Kind == Gone)
+		return o == e.Ordinal && (e.Kind == PodAdded || e.Kind == PodGone)
 	})
-	if e.Kind == Added {
+	if e.Kind == PodAdded {
 		w.order = append(w.order, e.Ordinal)
 	}
 	w.history = append(w.history, e)
@@ -70,7 +70,7 @@ func (w *World) applyEvent(e Event, why Reason) error {
 
 // setTo replaces the StatefulSet. It adds no trace row if only status.currentReplicas changed.
 func (w *World) setTo(set Set) {
-	e := Event{Kind: SetChanged, Set: &set}
+	e := Event{Kind: StatefulSetChanged, Set: &set}
 	if !sameGoal(w.set, set) || w.set.Current != set.Current {
 		w.trace.Rows = append(w.trace.Rows, w.row(e, ""))
 	}
@@ -78,8 +78,8 @@ func (w *World) setTo(set Set) {
 	w.history = append(w.history, e)
 }
 
-// Change edits the spec.
-func (w *World) Change(edit func(*Spec)) {
+// EditSpec edits the spec.
+func (w *World) EditSpec(edit func(*Spec)) {
 	set := w.set
 	edit(&set.Spec)
 	w.setTo(set)
@@ -93,20 +93,20 @@ func (w *World) Deploy(revision string) {
 	w.setTo(set)
 }
 
-// Upgrade replaces the controller with one that has the given rules. That can create a new revision
+// UpgradeController replaces the controller with one that has the given rules. That can create a new revision
 // for the same template.
-func (w *World) Upgrade(rules Rules) {
+func (w *World) UpgradeController(rules Rules) {
 	w.rules = rules
-	if rules.Restarts(w.written) {
+	if rules.RestartsPodsAfterUpgrade(w.written) {
 		w.Deploy(w.set.Template + "'")
 	}
 }
 
 // ApplyPodEvent changes a pod's state to PodReady, PodUnready, PodFailed, PodTerminating (a manual
 // delete) or PodGone.
-func (w *World) ApplyPodEvent(kind Kind, ordinal int) error {
+func (w *World) ApplyPodEvent(kind EventKind, ordinal int) error {
 	e := Event{Kind: kind, Ordinal: ordinal}
-	if kind == Terminating {
+	if kind == PodTerminating {
 		e.By = "hand"
 	}
 	return w.applyEvent(e, "")
@@ -116,16 +116,16 @@ func (w *World) ApplyPodEvent(kind Kind, ordinal int) error {
 func (w *World) Reconcile() bool {
 	pass := w.rules.Reconcile(w.view())
 	for _, a := range pass.Actions {
-		e := Event{Kind: Added, Ordinal: a.Ordinal, Revision: a.Revision}
+		e := Event{Kind: PodAdded, Ordinal: a.Ordinal, Revision: a.Revision}
 		if a.Verb == Delete {
-			e = Event{Kind: Terminating, Ordinal: a.Ordinal}
+			e = Event{Kind: PodTerminating, Ordinal: a.Ordinal}
 		}
-		if err := w.applyEvent(e, a.Why); err != nil {
+		if err := w.applyEvent(e, a.Reason); err != nil {
 			panic("a pass over everything cannot fail: " + err.Error())
 		}
 	}
 	set := w.set
-	set.Current, set.CurrentReplicas = pass.Current, pass.CurrentReplicas
+	set.Current, set.CurrentReplicas = pass.CurrentRevision, pass.CurrentReplicas
 	if set != w.set {
 		w.setTo(set)
 		return true
@@ -133,9 +133,9 @@ func (w *World) Reconcile() bool {
 	return len(pass.Actions) > 0
 }
 
-// Settle runs until nothing changes: the controller reconciles, terminating pods disappear, and
+// RunUntilStable runs until nothing changes: the controller reconciles, terminating pods disappear, and
 // pods become ready in creation order. Pods for which stuck returns true never become ready.
-func (w *World) Settle(stuck func(ordinal int, revision string) bool) {
+func (w *World) RunUntilStable(stuck func(ordinal int, revision string) bool) {
 	for w.Reconcile() || w.step(stuck) {
 	}
 }
@@ -144,13 +144,13 @@ func (w *World) Settle(stuck func(ordinal int, revision string) bool) {
 func (w *World) step(stuck func(int, string) bool) bool {
 	for _, ordinal := range w.order {
 		if w.now.pods[ordinal].Terminating {
-			return w.ApplyPodEvent(Gone, ordinal) == nil
+			return w.ApplyPodEvent(PodGone, ordinal) == nil
 		}
 	}
 	for _, ordinal := range w.order {
 		pod := w.now.pods[ordinal]
 		if !pod.Ready && !pod.Failed && !stuck(ordinal, pod.Revision) {
-			return w.ApplyPodEvent(Ready, ordinal) == nil
+			return w.ApplyPodEvent(PodReady, ordinal) == nil
 		}
 	}
 	return false

@@ -10,9 +10,9 @@ import (
 // under test, which log to the recorder and so are created after it.
 func (r *Recorder) AddSampler(s Sampler) { r.cfg.Samplers = append(r.cfg.Samplers, s) }
 
-// Observe records an externally measured record, such as a load client's, with the current time as
+// RecordExternal records an externally measured record, such as a load client's, with the current time as
 // its receipt time.
-func (r *Recorder) Observe(f recording.Record) { r.emit(f) }
+func (r *Recorder) RecordExternal(f recording.Record) { r.emit(f) }
 
 // RunSampler runs a sampler until ctx ends or the recorder stops. Use it for targets that come and
 // go during a script, such as an istiod replica. Errors before the first success are not recorded.

@@ -42,7 +42,7 @@ func BenchmarkRecorder(b *testing.B) {
 		heap = append(heap, grown())
 		size = append(size, float64(file.n.Load())/events)
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	wall.Report(b, "facts/s")
 	cpu.Report(b, "facts/cpu-s")
 	heap.Report(b, "heap_MB")
@@ -53,7 +53,7 @@ func BenchmarkRecorder(b *testing.B) {
 func recordCanned(b *testing.B, transport *cannedTransport, file io.Writer) time.Duration {
 	b.Helper()
 	base := time.Now()
-	w, err := recording.NewWriter(file, recording.Header{Base: base})
+	w, err := recording.NewWriter(file, recording.Header{StartTime: base})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func recordCanned(b *testing.B, transport *cannedTransport, file io.Writer) time
 		Writer:    w,
 		REST:      &rest.Config{Host: "http://canned", Transport: transport},
 		Resources: []Resource{{GVR: replicaSets}, {GVR: pods}, {GVR: virtualServices}},
-		Base:      base,
+		StartTime: base,
 	})
 	if err != nil {
 		b.Fatal(err)
@@ -75,7 +75,7 @@ func recordCanned(b *testing.B, transport *cannedTransport, file io.Writer) time
 		b.Fatal(err)
 	}
 	took := time.Since(begin)
-	if got := w.Facts(); got < transport.events {
+	if got := w.RecordCount(); got < transport.events {
 		b.Fatalf("%d facts for %d events", got, transport.events)
 	}
 	return took
@@ -104,7 +104,7 @@ func BenchmarkDecode(b *testing.B) {
 			ratio = append(ratio, raw[i]/maps[i])
 		}
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	raw.Report(b, "MB/s")
 	maps.Report(b, "unstructured_MB/s")
 	ratio.Report(b, "times_unstructured")
@@ -136,7 +136,7 @@ func recordingOf(b *testing.B, n int) []byte {
 		b.Fatal(err)
 	}
 	for i := range n {
-		o := recording.Object{Change: recording.Modified, Namespace: "drill", RV: uint64(i + 1)}
+		o := recording.Object{Change: recording.Modified, Namespace: "drill", ResourceVersion: uint64(i + 1)}
 		var body string
 		trim := TrimObject
 		switch i % 3 {
@@ -150,7 +150,7 @@ func recordingOf(b *testing.B, n int) []byte {
 		if o.Body, err = trim(nil, []byte(body)); err != nil {
 			b.Fatal(err)
 		}
-		if err := w.Append(recording.Record{T: int64(i) * 1e6, Object: &o}); err != nil {
+		if err := w.Append(recording.Record{ReceivedNS: int64(i) * 1e6, Object: &o}); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -176,14 +176,15 @@ func BenchmarkReader(b *testing.B) {
 // BenchmarkSeriesRead reads three series, so that every object is decoded.
 func BenchmarkSeriesRead(b *testing.B) {
 	defs := []series.Definition{
-		{Name: "available", Object: &series.FromObject{Resource: "replicasets.apps", Value: func(v *series.View) (series.Value, bool) {
-			return series.Number(float64(v.Status.AvailableReplicas)), true
-		}}},
+		{Name: "available", Object: &series.FromObject{Resource: "replicasets.apps",
+			Value: func(v *series.ObjectView) (series.Value, bool) {
+				return series.Number(float64(v.Status.AvailableReplicas)), true
+			}}},
 		{Name: "weight", Object: &series.FromObject{Resource: "virtualservices.networking.istio.io",
-			Value: func(v *series.View) (series.Value, bool) {
+			Value: func(v *series.ObjectView) (series.Value, bool) {
 				return series.Number(float64(v.Spec.HTTP[0].Route[1].Weight)), true
 			}}},
-		{Name: "phase", Object: &series.FromObject{Resource: "pods", Value: func(v *series.View) (series.Value, bool) {
+		{Name: "phase", Object: &series.FromObject{Resource: "pods", Value: func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Status.Phase), true
 		}}},
 	}
@@ -216,7 +217,7 @@ func benchmarkRead(b *testing.B, read func(*recording.Reader) error) {
 			r.Close()
 		}
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	wall.Report(b, "MB/s")
 	cpu.Report(b, "MB/cpu-s")
 	heap.Report(b, "heap_MB")

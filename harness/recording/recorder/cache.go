@@ -14,18 +14,18 @@ import (
 
 // ObjectState is one recorded version of an object. Callers must not modify its body.
 type ObjectState struct {
-	// At is when the recorder received this version, as an offset from the start of the recording.
-	At time.Duration
+	// ReceivedAt is when the recorder received this version, as an offset from the start of the recording.
+	ReceivedAt time.Duration
 	recording.Object
 }
 
 func (s *ObjectState) key() string { return s.Namespace + "/" + s.Name }
 
-// Wait returns the first matching state of an object of the resource (plural.group) in the
+// WaitForObject returns the first matching state of an object of the resource (plural.group) in the
 // namespace ("" for all). It checks the current objects and then every received state, however
 // short-lived. Deleted objects are passed with their last body. match runs serially in the watch
 // loop and must be fast. The error is ErrNotRecorded, ErrStopped or that of ctx.
-func (r *Recorder) Wait(ctx context.Context, resource, namespace string, match func(ObjectState) bool) (ObjectState, error) {
+func (r *Recorder) WaitForObject(ctx context.Context, resource, namespace string, match func(ObjectState) bool) (ObjectState, error) {
 	watches := r.find(resource)
 	if len(watches) == 0 {
 		return ObjectState{}, fmt.Errorf("%s: %w", resource, ErrNotRecorded)
@@ -62,8 +62,8 @@ func (r *Recorder) WaitGone(ctx context.Context, resource, namespace, name strin
 	return nil
 }
 
-// Latest returns the last recorded body of an object that exists.
-func (r *Recorder) Latest(resource, namespace, name string) (json.RawMessage, bool) {
+// LatestObject returns the last recorded body of an object that exists.
+func (r *Recorder) LatestObject(resource, namespace, name string) (json.RawMessage, bool) {
 	for _, w := range r.find(resource) {
 		if s, ok := w.cache.get(namespace + "/" + name); ok {
 			return s.Body, true
@@ -192,7 +192,7 @@ func (w *watch) sync(ctx context.Context) error {
 		}
 		for len(stale) > 0 {
 			last := stale[len(stale)-1]
-			if o := w.cache.objects[last]; o != nil && o.RV <= version {
+			if o := w.cache.objects[last]; o != nil && o.ResourceVersion <= version {
 				return false
 			}
 			stale = stale[:len(stale)-1]
@@ -226,7 +226,7 @@ func newObjectCache() *objectCache {
 // resourceVersion.
 func (l *objectCache) apply(s ObjectState) {
 	l.mu.Lock()
-	l.reached, l.lastActivity = max(l.reached, s.RV), max(l.lastActivity, s.At)
+	l.reached, l.lastActivity = max(l.reached, s.ResourceVersion), max(l.lastActivity, s.ReceivedAt)
 	switch s.Change {
 	case "":
 	case recording.Deleted:
@@ -315,7 +315,7 @@ func (l *objectCache) stale(version uint64, listed map[string]bool) []string {
 	defer l.mu.Unlock()
 	var out []string
 	for key, o := range l.objects {
-		if o.RV <= version && !listed[key] {
+		if o.ResourceVersion <= version && !listed[key] {
 			out = append(out, key)
 		}
 	}

@@ -19,7 +19,7 @@ func (g *rig) waiting(match func(ObjectState) bool) <-chan error {
 	g.t.Helper()
 	done := make(chan error, 1)
 	go func() {
-		_, err := g.Wait(g.ctx, "configmaps", "drill", match)
+		_, err := g.WaitForObject(g.ctx, "configmaps", "drill", match)
 		done <- err
 	}()
 	eventually(g.ctx, g.t, func() bool {
@@ -37,8 +37,8 @@ func TestAWaiterSeesTheCurrentState(t *testing.T) {
 	if err := g.Start(g.ctx); err != nil {
 		t.Fatal(err)
 	}
-	s, err := g.Wait(g.ctx, "configmaps", "", holds("here"))
-	if err != nil || s.Name != "a" || s.Change != recording.Listed {
+	s, err := g.WaitForObject(g.ctx, "configmaps", "", holds("here"))
+	if err != nil || s.Name != "a" || s.Change != recording.ChangeListed {
 		t.Errorf("%+v, %v", s, err)
 	}
 }
@@ -83,10 +83,10 @@ func TestAWaitEndsWithItsContextOrTheRecorder(t *testing.T) {
 	ctx, cancel := context.WithTimeout(g.ctx, 20*time.Millisecond)
 	defer cancel()
 	never := func(ObjectState) bool { return false }
-	if _, err := g.Wait(ctx, "configmaps", "", never); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := g.WaitForObject(ctx, "configmaps", "", never); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("after the context's end: %v", err)
 	}
-	if _, err := g.Wait(g.ctx, "pods", "", never); !errors.Is(err, ErrNotRecorded) {
+	if _, err := g.WaitForObject(g.ctx, "pods", "", never); !errors.Is(err, ErrNotRecorded) {
 		t.Errorf("of an unrecorded resource: %v", err)
 	}
 	done := g.waiting(never)
@@ -106,7 +106,7 @@ func TestTheLatestStateIsKept(t *testing.T) {
 	if err := g.Sync(g.ctx); err != nil {
 		t.Fatal(err)
 	}
-	body, ok := g.Latest("configmaps", "drill", "a")
+	body, ok := g.LatestObject("configmaps", "drill", "a")
 	if !ok || !bytes.Contains(body, []byte(`"v":"2"`)) {
 		t.Errorf("latest: %s, %v", body, ok)
 	}

@@ -141,17 +141,17 @@ func (c *pendingCall) setResponse(resp *http.Response, body []byte, err error) {
 		c.Error = err.Error()
 		return
 	}
-	c.Code = resp.StatusCode
+	c.HTTPStatusCode = resp.StatusCode
 	failed := isFailure(body)
 	if failed {
-		c.Failure = callBody(body)
+		c.FailureStatus = callBody(body)
 	}
 	if failed || resp.StatusCode >= http.StatusBadRequest {
 		c.Error = statusError(resp.StatusCode, body).Error()
 		return
 	}
 	if id, err := identify(body); err == nil {
-		c.RV = id.version
+		c.ResourceVersion = id.version
 		if strings.HasSuffix(c.Name, "/") || c.Name == "" { // generateName
 			c.Name += string(id.name)
 		}

@@ -48,17 +48,17 @@ func TestOnlyWritesAreRecorded(t *testing.T) {
 		t.Error("the client was not told of the error")
 	}
 	got := g.finish()
-	calls := got.of(func(f recording.Record) bool { return f.Call != nil })
+	calls := got.of(func(f recording.Record) bool { return f.APICall != nil })
 	if len(calls) != 3 {
 		t.Fatalf("calls: %+v", calls)
 	}
-	created, bad, failed := calls[0].Call, calls[1].Call, calls[2].Call
+	created, bad, failed := calls[0].APICall, calls[1].APICall, calls[2].APICall
 	if created.Verb != "create" || created.Resource != "configmaps" || created.Name != "drill/a" || created.Error != "" ||
 		created.DurationNS <= 0 || string(created.Body) != `{"metadata":{"name":"a"}}` ||
-		int(created.RV) != got.versions(recording.Added)[0] {
+		int(created.ResourceVersion) != got.versions(recording.Added)[0] {
 		t.Errorf("create: %+v with body %s", created, created.Body)
 	}
-	if bad.Verb != "update" || bad.Error != "as the test asked" || bad.RV != 0 {
+	if bad.Verb != "update" || bad.Error != "as the test asked" || bad.ResourceVersion != 0 {
 		t.Errorf("update: %+v", bad)
 	}
 	if failed.Verb != "patch" || failed.Error != "connection refused" || string(failed.Body) != `"65537 bytes"` {
@@ -111,7 +111,7 @@ func TestGeneratedNameComesFromResponse(t *testing.T) {
 	}
 	c := newPendingCall(req, "", []byte(`{"metadata":{"generateName":"p-"}}`))
 	c.setResponse(&http.Response{StatusCode: 201}, fmt.Appendf(nil, `{"metadata":%s}`, metadata("p-x1", 7)), nil)
-	if c.Name != "n/p-x1" || c.RV != 7 {
+	if c.Name != "n/p-x1" || c.ResourceVersion != 7 {
 		t.Errorf("%+v", c)
 	}
 }
@@ -124,14 +124,15 @@ func TestFailureStatusIsRecorded(t *testing.T) {
 		body string
 		want recording.APICall
 	}{
-		{201, `{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success","code":201}`, recording.APICall{Code: 201}},
-		{201, refusal, recording.APICall{Code: 201, Error: "no", Failure: []byte(refusal)}},
-		{429, refusal, recording.APICall{Code: 429, Error: "no", Failure: []byte(refusal)}},
-		{502, "<html>", recording.APICall{Code: 502, Error: "Bad Gateway"}},
+		{201, `{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success","code":201}`, recording.APICall{HTTPStatusCode: 201}},
+		{201, refusal, recording.APICall{HTTPStatusCode: 201, Error: "no", FailureStatus: []byte(refusal)}},
+		{429, refusal, recording.APICall{HTTPStatusCode: 429, Error: "no", FailureStatus: []byte(refusal)}},
+		{502, "<html>", recording.APICall{HTTPStatusCode: 502, Error: "Bad Gateway"}},
 	} {
 		var got pendingCall
 		got.setResponse(&http.Response{StatusCode: c.code}, []byte(c.body), nil)
-		if got.Code != c.want.Code || got.Error != c.want.Error || string(got.Failure) != string(c.want.Failure) {
+		if got.HTTPStatusCode != c.want.HTTPStatusCode || got.Error != c.want.Error ||
+			string(got.FailureStatus) != string(c.want.FailureStatus) {
 			t.Errorf("%d with %s: %+v", c.code, c.body, got)
 		}
 	}

@@ -33,7 +33,7 @@ const writers = 16
 func realServer(tb testing.TB) *rest.Config {
 	tb.Helper()
 	dir := tier.BinariesDir(tb)
-	c, err := embedded.Up(tb.Context(), embedded.Config{Root: tb.TempDir(), Binaries: embedded.BinariesIn(dir)})
+	c, err := embedded.Up(tb.Context(), embedded.Config{ClustersDir: tb.TempDir(), Binaries: embedded.BinariesIn(dir)})
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func BenchmarkRealServer(b *testing.B) {
 		rate = append(rate, float64(got.writes)/period.Seconds())
 		heap = append(heap, got.heapMB)
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	rate.Report(b, "writes/s")
 	heap.Report(b, "heap_MB") // includes the writing clients
 }
@@ -107,12 +107,12 @@ func recordWrites(tb testing.TB, write, record *rest.Config, period time.Duratio
 	}
 	defer file.Close()
 	base := time.Now()
-	w, err := recording.NewWriter(file, recording.Header{Base: base})
+	w, err := recording.NewWriter(file, recording.Header{StartTime: base})
 	if err != nil {
 		tb.Fatal(err)
 	}
 	grown := measure.WatchHeap()
-	r, err := New(Config{Writer: w, REST: record, Base: base, Resources: []Resource{{GVR: configMaps, Namespace: namespace}}})
+	r, err := New(Config{Writer: w, REST: record, StartTime: base, Resources: []Resource{{GVR: configMaps, Namespace: namespace}}})
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func recordWrites(tb testing.TB, write, record *rest.Config, period time.Duratio
 		tb.Fatal(err)
 	}
 	versions, err := writeConfigMaps(ctx, write, namespace, period)
-	if err = errors.Join(err, r.Sync(ctx), r.Stop(ctx), w.Close(int64(r.Now()))); err != nil {
+	if err = errors.Join(err, r.Sync(ctx), r.Stop(ctx), w.Close(int64(r.Elapsed()))); err != nil {
 		tb.Fatal(err)
 	}
 	out := recordedWrites{writes: len(versions), heapMB: grown()}
@@ -142,7 +142,7 @@ func missingVersions(got records, written map[uint64]bool) int {
 	recorded := map[uint64]bool{}
 	for _, f := range got {
 		if f.Object != nil {
-			recorded[f.Object.RV] = true
+			recorded[f.Object.ResourceVersion] = true
 		}
 	}
 	missing := 0

@@ -25,7 +25,8 @@ func WithHeartbeat(part string, s Sampler) Sampler {
 
 // Heartbeat returns the sample for the nth heartbeat of a component.
 func Heartbeat(part string, n int) recording.Sample {
-	return recording.Sample{Series: recording.HeartbeatSeries, Labels: map[string]string{recording.PartLabel: part}, Value: float64(n)}
+	return recording.Sample{Series: recording.HeartbeatSeries, Labels: map[string]string{recording.HeartbeatComponentLabel: part},
+		Value: float64(n)}
 }
 
 // Heartbeats returns the times of the recorded heartbeats, by component.
@@ -42,6 +43,6 @@ func (r *Recorder) noteHeartbeat(f *recording.Record) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	part := f.Sample.Labels[recording.PartLabel]
-	r.heartbeats[part] = append(r.heartbeats[part], f.At())
+	part := f.Sample.Labels[recording.HeartbeatComponentLabel]
+	r.heartbeats[part] = append(r.heartbeats[part], f.ReceivedAt())
 }

@@ -24,16 +24,16 @@ const maxMetrics = 64 << 20
 // MetricsEndpoint describes a Prometheus text endpoint and selects the metrics to sample.
 type MetricsEndpoint struct {
 	URL string
-	// HTTP is the client to use. nil means http.DefaultClient.
-	HTTP *http.Client
-	// Prefixes selects metrics by name prefix. Empty selects all.
-	Prefixes []string
+	// HTTPClient is the client to use. nil means http.DefaultClient.
+	HTTPClient *http.Client
+	// NamePrefixes selects metrics by name prefix. Empty selects all.
+	NamePrefixes []string
 	// RequiredLabels selects only metrics that have these labels.
 	RequiredLabels map[string]string
-	// Buckets names the histograms whose buckets are sampled too.
-	Buckets []string
-	// Labels are added to every sample, for example to identify the replica.
-	Labels map[string]string
+	// BucketedHistograms names the histograms whose buckets are sampled too.
+	BucketedHistograms []string
+	// ExtraLabels are added to every sample, for example to identify the replica.
+	ExtraLabels map[string]string
 }
 
 // MetricsSampler returns a sampler that scrapes an endpoint. Counters, gauges and untyped values
@@ -44,8 +44,8 @@ type MetricsEndpoint struct {
 // means "unchanged", unless the sampler logged an error.
 func MetricsSampler(name string, interval time.Duration, page MetricsEndpoint) Sampler {
 	m := &scraper{MetricsEndpoint: page, last: map[string]float64{}}
-	if m.HTTP == nil {
-		m.HTTP = http.DefaultClient
+	if m.HTTPClient == nil {
+		m.HTTPClient = http.DefaultClient
 	}
 	return Sampler{Name: name, Interval: interval, Sample: m.sample}
 }
@@ -80,7 +80,7 @@ func (m *scraper) scrape(ctx context.Context) (map[string]*dto.MetricFamily, err
 		return nil, err
 	}
 	req.Header.Set("Accept", string(expfmt.NewFormat(expfmt.TypeTextPlain)))
-	resp, err := m.HTTP.Do(req)
+	resp, err := m.HTTPClient.Do(req)
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +97,8 @@ func (m *scraper) scrape(ctx context.Context) (map[string]*dto.MetricFamily, err
 }
 
 func (m *scraper) selected(name string) bool {
-	return len(m.Prefixes) == 0 ||
-		slices.ContainsFunc(m.Prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
+	return len(m.NamePrefixes) == 0 ||
+		slices.ContainsFunc(m.NamePrefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
 // hasRequiredLabels reports whether a metric has all of RequiredLabels.
@@ -139,7 +139,7 @@ func (m *scraper) appendChanged(out []recording.Sample, name string, metric *dto
 	case metric.Histogram != nil:
 		add(name+"_sum", metric.Histogram.GetSampleSum())
 		add(name+"_count", float64(metric.Histogram.GetSampleCount()))
-		if slices.Contains(m.Buckets, name) {
+		if slices.Contains(m.BucketedHistograms, name) {
 			for _, b := range metric.Histogram.GetBucket() {
 				add(name+"_bucket", float64(b.GetCumulativeCount()), strconv.FormatFloat(b.GetUpperBound(), 'g', -1, 64))
 			}
@@ -154,8 +154,8 @@ func (m *scraper) appendChanged(out []recording.Sample, name string, metric *dto
 // labelsOf returns the metric's labels merged with the endpoint's, and a key that identifies them.
 func (m *scraper) labelsOf(metric *dto.Metric) (labels map[string]string, id string) {
 	var b strings.Builder
-	labels = make(map[string]string, len(metric.GetLabel())+len(m.Labels))
-	maps.Copy(labels, m.Labels)
+	labels = make(map[string]string, len(metric.GetLabel())+len(m.ExtraLabels))
+	maps.Copy(labels, m.ExtraLabels)
 	for _, l := range metric.GetLabel() { // the endpoint's label order is stable
 		labels[l.GetName()] = l.GetValue()
 		fmt.Fprintf(&b, "\xff%s\xff%s", l.GetName(), l.GetValue())

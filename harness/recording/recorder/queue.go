@@ -66,7 +66,7 @@ func (q *queue) put(tickets ...*ticket) {
 	}
 	now := q.now()
 	for _, t := range tickets {
-		t.record.T = int64(now)
+		t.record.ReceivedNS = int64(now)
 		select {
 		case q.tickets <- t:
 		default:
@@ -77,13 +77,13 @@ func (q *queue) put(tickets ...*ticket) {
 
 func (q *queue) stall(t *ticket) {
 	q.tickets <- t
-	late := q.now() - time.Duration(t.record.T)
+	late := q.now() - time.Duration(t.record.ReceivedNS)
 	if late < stallLimit {
 		return
 	}
 	q.tickets <- &ticket{record: recording.Record{
-		T:    t.record.T,
-		Late: &recording.LateTick{Sampler: "recorder", ByNS: int64(late)},
+		ReceivedNS: t.record.ReceivedNS,
+		LateTick:   &recording.LateTick{Sampler: "recorder", DelayNS: int64(late)},
 	}}
 }
 

@@ -46,9 +46,9 @@ type Config struct {
 	Samplers  []Sampler
 	// Clock timestamps records and drives samplers. nil means the real clock.
 	Clock clock.WithTicker
-	// Base is the start time of the recording. It must equal the start time in the recording's
+	// StartTime is the start time of the recording. It must equal the start time in the recording's
 	// header and include a monotonic clock reading.
-	Base time.Time
+	StartTime time.Time
 	// StartTimeout bounds Start; 0 means 30 s.
 	StartTimeout time.Duration
 	// OnFault is called once, from a goroutine of the recorder, when the
@@ -96,7 +96,7 @@ func New(cfg Config) (*Recorder, error) {
 	switch {
 	case cfg.Writer == nil:
 		return nil, errors.New("recorder: no writer")
-	case cfg.Base.IsZero():
+	case cfg.StartTime.IsZero():
 		return nil, errors.New("recorder: no base time")
 	case cfg.REST == nil && len(cfg.Resources) > 0:
 		return nil, errors.New("recorder: no API server to watch")
@@ -191,18 +191,18 @@ func (r *Recorder) Err() error {
 	return r.err
 }
 
-// Now returns the current time as an offset from Config.StartTime.
-func (r *Recorder) Now() time.Duration { return r.now() }
+// Elapsed returns the current time as an offset from Config.StartTime.
+func (r *Recorder) Elapsed() time.Duration { return r.now() }
 
-func (r *Recorder) now() time.Duration { return r.clock.Now().Sub(r.cfg.Base) }
+func (r *Recorder) now() time.Duration { return r.clock.Now().Sub(r.cfg.StartTime) }
 
-// StepBegin records the start of a scenario step.
-func (r *Recorder) StepBegin(name string) {
+// RecordStepStart records the start of a scenario step.
+func (r *Recorder) RecordStepStart(name string) {
 	r.emit(recording.Record{Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 }
 
-// StepEnd records the end of a scenario step and its error, if any.
-func (r *Recorder) StepEnd(name string, err error) {
+// RecordStepEnd records the end of a scenario step and its error, if any.
+func (r *Recorder) RecordStepEnd(name string, err error) {
 	step := &recording.StepEvent{Name: name, Phase: "end"}
 	if err != nil {
 		step.Error = err.Error()
@@ -213,25 +213,27 @@ func (r *Recorder) StepEnd(name string, err error) {
 // RecordCall records a write request by Reckon. Call it when the response arrives.
 func (r *Recorder) RecordCall(c recording.APICall) {
 	c.Body = validBody(c.Body)
-	r.emit(recording.Record{Call: &c})
+	r.emit(recording.Record{APICall: &c})
 }
 
 // RecordFault records a failure that invalidates the run.
 func (r *Recorder) RecordFault(what, detail string) {
-	r.emit(recording.Record{Fault: &recording.Fault{What: what, Detail: detail}})
+	r.emit(recording.Record{Fault: &recording.Fault{FailedPart: what, Detail: detail}})
 }
 
-// LogLine returns a function that records lines of the component's log, truncated to 64 KiB.
-func (r *Recorder) LogLine(component string) func(line string) { return r.LogLineOf(component, 0) }
+// LogLineRecorder returns a function that records lines of the component's log, truncated to 64 KiB.
+func (r *Recorder) LogLineRecorder(component string) func(line string) {
+	return r.ProcessLogLineRecorder(component, 0)
+}
 
-// LogLineOf returns a function that records the log lines of one of a component's processes.
+// ProcessLogLineRecorder returns a function that records the log lines of one of a component's processes.
 // Processes are numbered as in recording.Log.
-func (r *Recorder) LogLineOf(component string, process int) func(line string) {
+func (r *Recorder) ProcessLogLineRecorder(component string, process int) func(line string) {
 	return func(line string) {
 		if len(line) > maxLogLine {
 			line = line[:maxLogLine]
 		}
-		r.emit(recording.Record{Log: &recording.Log{Component: component, Process: process, Line: line}})
+		r.emit(recording.Record{Log: &recording.Log{Component: component, ProcessNumber: process, Line: line}})
 	}
 }
 

@@ -14,14 +14,14 @@ import (
 
 func TestScriptRecordsAreInOrder(t *testing.T) {
 	g := startedRig(t)
-	g.StepBegin("upgrade")
-	g.LogLine("istiod")("ready")
+	g.RecordStepStart("upgrade")
+	g.LogLineRecorder("istiod")("ready")
 	g.RecordCall(recording.APICall{Verb: "patch", Body: []byte("not JSON")})
-	g.StepEnd("upgrade", errors.New("no"))
+	g.RecordStepEnd("upgrade", errors.New("no"))
 	g.RecordFault("istiod", "exit status 1")
 	got := g.close()
 	if len(got) != 5 || got[0].Step.Phase != "begin" || got[1].Log.Line != "ready" ||
-		string(got[2].Call.Body) != `"8 bytes"` || got[3].Step.Error != "no" || got[4].Fault.What != "istiod" {
+		string(got[2].APICall.Body) != `"8 bytes"` || got[3].Step.Error != "no" || got[4].Fault.FailedPart != "istiod" {
 		t.Errorf("facts %+v", got)
 	}
 }
@@ -31,7 +31,7 @@ func TestRecordsAfterStopAreDropped(t *testing.T) {
 	if err := g.Stop(g.ctx); err != nil {
 		t.Fatal(err)
 	}
-	g.StepBegin("too late")
+	g.RecordStepStart("too late")
 	if got := g.close(); len(got) > 0 {
 		t.Errorf("facts %+v", got)
 	}
@@ -39,7 +39,7 @@ func TestRecordsAfterStopAreDropped(t *testing.T) {
 
 func TestLongLogLinesAreTruncated(t *testing.T) {
 	g := startedRig(t)
-	g.LogLine("istiod")(strings.Repeat("x", maxLogLine+1))
+	g.LogLineRecorder("istiod")(strings.Repeat("x", maxLogLine+1))
 	if got := g.close(); len(got[0].Log.Line) != maxLogLine {
 		t.Errorf("%d bytes", len(got[0].Log.Line))
 	}
@@ -49,7 +49,7 @@ func TestAFullDiskIsReportedOnce(t *testing.T) {
 	var calls atomic.Int32
 	told := make(chan error, 10)
 	g := newRig(t, func(c *Config) {
-		w, err := recording.NewWriter(&buffer{limit: 2000}, recording.Header{Base: c.Base})
+		w, err := recording.NewWriter(&buffer{limit: 2000}, recording.Header{StartTime: c.StartTime})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func TestAFullDiskIsReportedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 20000 { // far more than the disk and the queue hold
-		g.StepBegin(strings.Repeat(string(rune('a'+i%26)), 50+i%50))
+		g.RecordStepStart(strings.Repeat(string(rune('a'+i%26)), 50+i%50))
 	}
 	if err := <-told; err.Error() != "the recording could not be written: no space left on device" {
 		t.Errorf("fault: %v", err)
@@ -81,8 +81,8 @@ func TestAFullDiskIsReportedOnce(t *testing.T) {
 
 func TestRecordingIsFlushedPeriodically(t *testing.T) {
 	g := startedRig(t)
-	g.StepBegin("a")
-	eventually(g.ctx, t, func() bool { return g.w.Facts() == 1 })
+	g.RecordStepStart("a")
+	eventually(g.ctx, t, func() bool { return g.w.RecordCount() == 1 })
 	before := len(g.file.bytes())
 	eventually(g.ctx, t, func() bool { return len(g.file.bytes()) > before })
 }
@@ -113,7 +113,7 @@ func (d *slowDisk) Write(p []byte) (int, error) {
 func TestAStalledDiskIsRecordedAsLateness(t *testing.T) {
 	disk := &slowDisk{release: make(chan struct{})}
 	g := newRig(t, func(c *Config) {
-		w, err := recording.NewWriter(disk, recording.Header{Base: c.Base})
+		w, err := recording.NewWriter(disk, recording.Header{StartTime: c.StartTime})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -123,11 +123,11 @@ func TestAStalledDiskIsRecordedAsLateness(t *testing.T) {
 	go g.w.Flush() // blocks, and with it every write
 	time.AfterFunc(10*stallLimit, func() { close(disk.release) })
 	for range 2*queueLength + 2 {
-		g.StepBegin("a")
+		g.RecordStepStart("a")
 	}
 	g.file = &disk.buffer
-	late := g.close().of(func(f recording.Record) bool { return f.Late != nil })
-	if len(late) == 0 || late[0].Late.Sampler != "recorder" {
+	late := g.close().of(func(f recording.Record) bool { return f.LateTick != nil })
+	if len(late) == 0 || late[0].LateTick.Sampler != "recorder" {
 		t.Errorf("late: %+v", late)
 	}
 }

@@ -28,13 +28,13 @@ type rig struct {
 func newRig(t *testing.T, change ...func(*Config)) *rig {
 	t.Helper()
 	g := &rig{t: t, ctx: await.Context(t), api: newFakeAPI(t), file: &buffer{}}
-	cfg := Config{REST: g.api.config(), Resources: []Resource{{GVR: configMaps, Namespace: "drill"}}, Base: time.Now()}
+	cfg := Config{REST: g.api.config(), Resources: []Resource{{GVR: configMaps, Namespace: "drill"}}, StartTime: time.Now()}
 	for _, c := range change {
 		c(&cfg)
 	}
 	var err error
 	if cfg.Writer == nil {
-		if cfg.Writer, err = recording.NewWriter(g.file, recording.Header{Base: cfg.Base}); err != nil {
+		if cfg.Writer, err = recording.NewWriter(g.file, recording.Header{StartTime: cfg.StartTime}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -69,7 +69,7 @@ func (g *rig) close() records {
 	if err := g.Stop(g.ctx); err != nil {
 		g.t.Fatal(err)
 	}
-	if err := g.w.Close(int64(g.Now())); err != nil {
+	if err := g.w.Close(int64(g.Elapsed())); err != nil {
 		g.t.Fatal(err)
 	}
 	return readRecords(g.t, g.file.bytes())
@@ -93,19 +93,19 @@ func readRecords(t testing.TB, file []byte) records {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n := len(out); n > 0 && out[n-1].T > f.T {
-			t.Fatalf("fact %d at %d follows one at %d", n, f.T, out[n-1].T)
+		if n := len(out); n > 0 && out[n-1].ReceivedNS > f.ReceivedNS {
+			t.Fatalf("fact %d at %d follows one at %d", n, f.ReceivedNS, out[n-1].ReceivedNS)
 		}
 		out = append(out, f)
 	}
 }
 
 // versions returns the resourceVersions of the records with the given change types, in order.
-func (f records) versions(changes ...recording.Change) (out []int) {
+func (f records) versions(changes ...recording.WatchEventType) (out []int) {
 	for _, fact := range f {
 		for _, c := range changes {
 			if fact.Object != nil && fact.Object.Change == c {
-				out = append(out, int(fact.Object.RV))
+				out = append(out, int(fact.Object.ResourceVersion))
 			}
 		}
 	}

@@ -25,7 +25,7 @@ func sampled(t *testing.T, s Sampler, d time.Duration) records {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := New(Config{Writer: w, Base: time.Now(), Samplers: []Sampler{s}})
+	r, err := New(Config{Writer: w, StartTime: time.Now(), Samplers: []Sampler{s}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func TestSamplesComeOnSchedule(t *testing.T) {
 		}}, 3500*time.Millisecond)
 		var at []time.Duration
 		for _, f := range got {
-			at = append(at, f.At())
+			at = append(at, f.ReceivedAt())
 		}
 		want := []time.Duration{300 * time.Millisecond, 1600 * time.Millisecond, 2600 * time.Millisecond, 3600 * time.Millisecond}
 		if !slices.Equal(at, want) {
@@ -70,8 +70,8 @@ func TestALateTickIsRecordedAndMissedOnesAreLeftOut(t *testing.T) {
 			}
 			return []recording.Sample{{Series: "n", Value: float64(n)}}, nil
 		}}, 6100*time.Millisecond)
-		late := got.of(func(f recording.Record) bool { return f.Late != nil })
-		if len(late) != 1 || late[0].Late.Sampler != "slow" || time.Duration(late[0].Late.ByNS) != 2500*time.Millisecond {
+		late := got.of(func(f recording.Record) bool { return f.LateTick != nil })
+		if len(late) != 1 || late[0].LateTick.Sampler != "slow" || time.Duration(late[0].LateTick.DelayNS) != 2500*time.Millisecond {
 			t.Fatalf("late: %+v", late)
 		}
 		// 0 and 1 s, then 2 s late at 4.5 s, then 5 and 6 s.
@@ -102,7 +102,7 @@ func TestASamplerThatNeverSucceedsKeepsTheScriptFromStarting(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := New(Config{Writer: w, Base: time.Now(), Samplers: []Sampler{{
+		r, err := New(Config{Writer: w, StartTime: time.Now(), Samplers: []Sampler{{
 			Name: "dead", Interval: time.Second,
 			Sample: func(context.Context) ([]recording.Sample, error) { return nil, errors.New("refused") },
 		}}})
@@ -140,7 +140,7 @@ func TestMetricsAreSampledInFullOnceAndThenByChange(t *testing.T) {
 		fmt.Fprintf(w, metricsPage, n.Add(1))
 	}))
 	defer srv.Close()
-	s := MetricsSampler("app", time.Second, MetricsEndpoint{URL: srv.URL, HTTP: srv.Client(), Prefixes: []string{"app_"}})
+	s := MetricsSampler("app", time.Second, MetricsEndpoint{URL: srv.URL, HTTPClient: srv.Client(), NamePrefixes: []string{"app_"}})
 	first, err := s.Sample(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -162,8 +162,9 @@ func TestMetricsBucketsAndExtraLabels(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, metricsPage, 1) }))
 	defer srv.Close()
 	got, err := MetricsSampler("app", time.Second, MetricsEndpoint{
-		URL: srv.URL, HTTP: srv.Client(), Prefixes: []string{"app_seconds", "app_total"}, Buckets: []string{"app_seconds"},
-		Labels: map[string]string{"replica": "a"},
+		URL: srv.URL, HTTPClient: srv.Client(), NamePrefixes: []string{"app_seconds", "app_total"},
+		BucketedHistograms: []string{"app_seconds"},
+		ExtraLabels:        map[string]string{"replica": "a"},
 	}).Sample(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -182,7 +183,7 @@ func TestOnlyMetricsWithTheLabelsAreSampled(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, metricsPage, 1) }))
 	defer srv.Close()
 	got, err := MetricsSampler("app", time.Second,
-		MetricsEndpoint{URL: srv.URL, HTTP: srv.Client(), RequiredLabels: map[string]string{"kind": "b"}}).Sample(t.Context())
+		MetricsEndpoint{URL: srv.URL, HTTPClient: srv.Client(), RequiredLabels: map[string]string{"kind": "b"}}).Sample(t.Context())
 	if want := []string{"app_total map[kind:b] 7"}; err != nil || !slices.Equal(describeSamples(got), want) {
 		t.Errorf("got %q, %v, want %q", describeSamples(got), err, want)
 	}
@@ -195,7 +196,7 @@ func TestRunSamplerStopsWithItsContext(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := New(Config{Writer: w, Base: time.Now()})
+		r, err := New(Config{Writer: w, StartTime: time.Now()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -221,7 +222,7 @@ func TestRunSamplerStopsWithItsContext(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := readRecords(t, file.bytes())
-		if len(got) == 0 || got[0].At() < time.Minute || got[len(got)-1].At() > 65*time.Second {
+		if len(got) == 0 || got[0].ReceivedAt() < time.Minute || got[len(got)-1].ReceivedAt() > 65*time.Second {
 			t.Errorf("facts %+v", got)
 		}
 		for _, f := range got {

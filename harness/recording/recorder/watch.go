@@ -165,7 +165,7 @@ func (w *watch) receive(s *stream) error {
 		return err
 	}
 	t := w.r.queue.take()
-	state, err := w.decode(line, time.Duration(t.record.T))
+	state, err := w.decode(line, time.Duration(t.record.ReceivedNS))
 	if err != nil || state.Change == "" {
 		t.drop()
 	} else {
@@ -178,7 +178,7 @@ func (w *watch) receive(s *stream) error {
 	return err
 }
 
-var changes = map[string]recording.Change{
+var changes = map[string]recording.WatchEventType{
 	"ADDED": recording.Added, "MODIFIED": recording.Modified, "DELETED": recording.Deleted,
 }
 
@@ -199,12 +199,12 @@ func (w *watch) decode(line []byte, at time.Duration) (ObjectState, error) {
 }
 
 // state returns an ObjectState with a trimmed copy of object.
-func (w *watch) state(change recording.Change, object []byte, at time.Duration) (ObjectState, error) {
+func (w *watch) state(change recording.WatchEventType, object []byte, at time.Duration) (ObjectState, error) {
 	id, err := identify(object)
 	if err != nil {
 		return ObjectState{}, err
 	}
-	state := ObjectState{At: at, Object: recording.Object{Change: change, Resource: w.name, RV: id.version}}
+	state := ObjectState{ReceivedAt: at, Object: recording.Object{Change: change, Resource: w.name, ResourceVersion: id.version}}
 	if change == "" {
 		return state, nil
 	}
@@ -222,7 +222,7 @@ func (w *watch) list(ctx context.Context) error {
 	w.gap.markLossy()
 	var states []ObjectState
 	version, err := w.srv.list(ctx, w.res, acceptWhole, func(object []byte) error {
-		state, err := w.state(recording.Listed, object, 0)
+		state, err := w.state(recording.ChangeListed, object, 0)
 		states = append(states, state)
 		return err
 	})
@@ -236,18 +236,18 @@ func (w *watch) list(ctx context.Context) error {
 	}
 	for key := range gone {
 		if state, ok := w.cache.get(key); ok {
-			state.Change, state.RV = recording.Deleted, version
+			state.Change, state.ResourceVersion = recording.Deleted, version
 			w.put(state)
 		}
 	}
-	w.cache.apply(ObjectState{At: w.r.now(), Object: recording.Object{RV: version}})
+	w.cache.apply(ObjectState{ReceivedAt: w.r.now(), Object: recording.Object{ResourceVersion: version}})
 	return nil
 }
 
 // put records a state that did not come from the stream.
 func (w *watch) put(state ObjectState) {
 	t := w.r.queue.take()
-	state.At = time.Duration(t.record.T)
+	state.ReceivedAt = time.Duration(t.record.ReceivedNS)
 	t.keep(&state.Object)
 	w.cache.apply(state)
 }

@@ -24,8 +24,8 @@ func TestListThenWatch(t *testing.T) {
 	added, modified := g.api.set("new", "1"), g.api.set("new", "2")
 	deleted := g.api.remove("old")
 	got := g.finish()
-	for change, want := range map[recording.Change]int{
-		recording.Listed: old, recording.Added: added, recording.Modified: modified, recording.Deleted: deleted,
+	for change, want := range map[recording.WatchEventType]int{
+		recording.ChangeListed: old, recording.Added: added, recording.Modified: modified, recording.Deleted: deleted,
 	} {
 		if v := got.versions(change); !slices.Equal(v, []int{want}) {
 			t.Errorf("%s: versions %v, want %d", change, v, want)
@@ -108,15 +108,15 @@ func TestALosslessGapCoversTheBacklog(t *testing.T) {
 	g.api.up()
 	got := g.finish()
 	gap := got.onlyGap(t)
-	late := got.of(func(f recording.Record) bool { return f.Object != nil && int(f.Object.RV) == missed })
-	if len(late) != 1 || late[0].T < gap.FromNS || late[0].T > gap.ToNS {
+	late := got.of(func(f recording.Record) bool { return f.Object != nil && int(f.Object.ResourceVersion) == missed })
+	if len(late) != 1 || late[0].ReceivedNS < gap.FromNS || late[0].ReceivedNS > gap.ToNS {
 		t.Errorf("the missed change came at %+v, outside the gap %+v", late, gap)
 	}
 }
 
 func TestGapStartsWhenServerEndsWatch(t *testing.T) {
 	g := startedRig(t)
-	before := int64(g.Now())
+	before := int64(g.Elapsed())
 	g.api.end(endOfData)
 	g.api.awaitWatches(g.ctx, 2)
 	if gap := g.finish().onlyGap(t); gap.FromNS < before || !gap.Lossless {
@@ -127,11 +127,11 @@ func TestGapStartsWhenServerEndsWatch(t *testing.T) {
 func TestLossyGapStartsAtLastActivity(t *testing.T) {
 	g := startedRig(t)
 	g.api.set("a", "1")
-	before := int64(g.Now())
+	before := int64(g.Elapsed())
 	if err := g.Sync(g.ctx); err != nil {
 		t.Fatal(err)
 	}
-	after := int64(g.Now())
+	after := int64(g.Elapsed())
 	g.api.down()
 	g.api.compact()
 	g.api.up()
@@ -158,11 +158,11 @@ func TestExpiredVersionRelistsWithLossyGap(t *testing.T) {
 	if gap := got.onlyGap(t); gap.Lossless || !strings.Contains(gap.Reason, "listed anew") {
 		t.Errorf("gap %+v", gap)
 	}
-	if v := got.versions(recording.Listed); !slices.Contains(v, last) {
+	if v := got.versions(recording.ChangeListed); !slices.Contains(v, last) {
 		t.Errorf("listed %v, without %d", v, last)
 	}
 	deleted := got.of(func(f recording.Record) bool { return f.Object != nil && f.Object.Change == recording.Deleted })
-	if len(deleted) != 1 || deleted[0].Object.Name != "goes" || int(deleted[0].Object.RV) <= last {
+	if len(deleted) != 1 || deleted[0].Object.Name != "goes" || int(deleted[0].Object.ResourceVersion) <= last {
 		t.Errorf("deletions noticed: %+v", deleted)
 	}
 }
@@ -179,7 +179,7 @@ func TestErrorEvent410Relists(t *testing.T) {
 	if gap := got.onlyGap(t); gap.Lossless || !strings.Contains(gap.Reason, "listed anew") {
 		t.Errorf("gap %+v", gap)
 	}
-	if v := got.versions(recording.Listed); len(v) != 1 {
+	if v := got.versions(recording.ChangeListed); len(v) != 1 {
 		t.Errorf("listed %v", v)
 	}
 }
@@ -261,7 +261,7 @@ func TestAResourceIsRecordedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = New(Config{Writer: w, Base: time.Now(), REST: newFakeAPI(t).config(), Resources: []Resource{r, r}})
+	_, err = New(Config{Writer: w, StartTime: time.Now(), REST: newFakeAPI(t).config(), Resources: []Resource{r, r}})
 	if err == nil {
 		t.Error("no error")
 	}
@@ -274,11 +274,11 @@ func TestTheEndOfTheContextEndsTheWatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	cancel()
-	_, err := g.Wait(g.ctx, "configmaps", "drill", func(ObjectState) bool { return true })
+	_, err := g.WaitForObject(g.ctx, "configmaps", "drill", func(ObjectState) bool { return true })
 	if !errors.Is(err, ErrStopped) {
 		t.Errorf("Wait: %v", err)
 	}
-	g.StepBegin("tear-down") // still recorded
+	g.RecordStepStart("tear-down") // still recorded
 	if got := g.close(); len(got) != 1 || got[0].Step == nil {
 		t.Errorf("facts %+v, want the step alone and no gap", got)
 	}
@@ -320,7 +320,7 @@ func TestSyncWaitsForDeletions(t *testing.T) {
 	if err := g.Sync(g.ctx, "configmaps"); err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := g.Latest("configmaps", "drill", "a"); ok {
+	if _, ok := g.LatestObject("configmaps", "drill", "a"); ok {
 		t.Error("the deleted object is still there after Sync")
 	}
 	if err := g.Sync(g.ctx, "pods"); !errors.Is(err, ErrNotRecorded) {

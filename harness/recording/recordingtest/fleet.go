@@ -9,7 +9,7 @@ import (
 // ConnectionEvents builds proxy and replica records for tests and fills in connection ages. Each
 // record's receipt time equals its event time.
 type ConnectionEvents struct {
-	Facts []recording.Record
+	Records []recording.Record
 
 	since   map[string]time.Duration
 	replica map[string]string
@@ -20,8 +20,8 @@ func NewConnectionEvents() *ConnectionEvents {
 	return &ConnectionEvents{since: map[string]time.Duration{}, replica: map[string]string{}}
 }
 
-// Begin starts proxies.
-func (f *ConnectionEvents) Begin(at time.Duration, proxies ...string) *ConnectionEvents {
+// StartProxies starts proxies.
+func (f *ConnectionEvents) StartProxies(at time.Duration, proxies ...string) *ConnectionEvents {
 	for _, proxy := range proxies {
 		f.add(at, recording.Connection{Event: recording.ProxyStarted, Proxy: proxy})
 	}
@@ -45,7 +45,7 @@ func (f *ConnectionEvents) GoAway(at time.Duration, proxies ...string) *Connecti
 // Close closes the proxies' connections with a gRPC code. An empty code means that the proxy closed
 // it.
 func (f *ConnectionEvents) Close(at time.Duration, code string, proxies ...string) *ConnectionEvents {
-	f.addForConnected(at, recording.Connection{Event: recording.Closed, Code: code}, proxies)
+	f.addForConnected(at, recording.Connection{Event: recording.Closed, GRPCCode: code}, proxies)
 	f.forget(proxies)
 	return f
 }
@@ -53,22 +53,23 @@ func (f *ConnectionEvents) Close(at time.Duration, code string, proxies ...strin
 // Reject adds a rejected connection attempt for each proxy.
 func (f *ConnectionEvents) Reject(at time.Duration, code string, proxies ...string) *ConnectionEvents {
 	for _, proxy := range proxies {
-		f.add(at, recording.Connection{Event: recording.Rejected, Proxy: proxy, Code: code})
+		f.add(at, recording.Connection{Event: recording.Rejected, Proxy: proxy, GRPCCode: code})
 	}
 	return f
 }
 
-// Leave stops proxies.
-func (f *ConnectionEvents) Leave(at time.Duration, proxies ...string) *ConnectionEvents {
+// StopProxies stops proxies.
+func (f *ConnectionEvents) StopProxies(at time.Duration, proxies ...string) *ConnectionEvents {
 	f.addForConnected(at, recording.Connection{Event: recording.ProxyStopped}, proxies)
 	f.forget(proxies)
 	return f
 }
 
-// Replica adds a lifecycle event for each named istiod replica.
-func (f *ConnectionEvents) Replica(at time.Duration, event recording.ReplicaEvent, names ...string) *ConnectionEvents {
+// AddReplicaEvent adds a lifecycle event for each named istiod replica.
+func (f *ConnectionEvents) AddReplicaEvent(at time.Duration, event recording.ReplicaEvent, names ...string) *ConnectionEvents {
 	for _, name := range names {
-		f.Facts = append(f.Facts, recording.Record{T: int64(at), Replica: &recording.Replica{Name: name, Event: event, AtNS: int64(at)}})
+		f.Records = append(f.Records,
+			recording.Record{ReceivedNS: int64(at), Replica: &recording.Replica{Name: name, Event: event, AtNS: int64(at)}})
 	}
 	return f
 }
@@ -93,5 +94,5 @@ func (f *ConnectionEvents) forget(proxies []string) {
 
 func (f *ConnectionEvents) add(at time.Duration, e recording.Connection) {
 	e.AtNS = int64(at)
-	f.Facts = append(f.Facts, recording.Record{T: int64(at), Connection: &e})
+	f.Records = append(f.Records, recording.Record{ReceivedNS: int64(at), Connection: &e})
 }

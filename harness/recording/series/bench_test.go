@@ -23,15 +23,15 @@ func BenchmarkSums(b *testing.B) {
 	file := podRecording(b, 1000)
 	var defs []series.Definition
 	for _, version := range []string{"v1", "v2"} {
-		for state, counts := range map[string]func(*series.View) bool{
-			"live": func(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" },
-			"ready": func(v *series.View) bool {
+		for state, counts := range map[string]func(*series.ObjectView) bool{
+			"live": func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp == "" },
+			"ready": func(v *series.ObjectView) bool {
 				return v.Metadata.DeletionTimestamp == "" && v.HasCondition("Ready", "True")
 			},
-			"leaving": func(v *series.View) bool { return v.Metadata.DeletionTimestamp != "" },
+			"leaving": func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp != "" },
 		} {
 			defs = append(defs, series.Definition{Name: state + " " + version,
-				Sum: &series.SumOfObjects{Resource: pods, Namespace: "drill", Value: func(v *series.View) (float64, bool) {
+				Sum: &series.SumOfObjects{Resource: pods, Namespace: "drill", Value: func(v *series.ObjectView) (float64, bool) {
 					return 1, v.Metadata.Labels["version"] == version && counts(v)
 				}}})
 		}
@@ -58,7 +58,7 @@ func BenchmarkSums(b *testing.B) {
 			}
 		}
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	wall.Report(b, "MB/s")
 	cpu.Report(b, "MB/cpu-s")
 	heap.Report(b, "heap_MB")
@@ -76,11 +76,11 @@ func podRecording(b *testing.B, n int) []byte {
 		b.Fatal(err)
 	}
 	rv := uint64(0)
-	write := func(change recording.Change, i int, version, phase, ready, deletion string) {
+	write := func(change recording.WatchEventType, i int, version, phase, ready, deletion string) {
 		rv++
 		name := fmt.Sprintf("demo-6f7c9d5b7c-%s-%d", version, i)
-		f := recording.Record{T: int64(rv) * int64(time.Millisecond), Object: &recording.Object{
-			Change: change, Resource: pods, Namespace: "drill", Name: name, RV: rv,
+		f := recording.Record{ReceivedNS: int64(rv) * int64(time.Millisecond), Object: &recording.Object{
+			Change: change, Resource: pods, Namespace: "drill", Name: name, ResourceVersion: rv,
 			Body: podBody(name, version, phase, ready, deletion, rv),
 		}}
 		if err := w.Append(f); err != nil {

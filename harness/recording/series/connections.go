@@ -21,12 +21,12 @@ type ConnectionHistory struct {
 	Attempts []Attempt
 	// Replicas lists the replicas in order of first appearance.
 	Replicas []Replica
-	// Service holds the EndpointSlice changes and kube-proxy log of istiod's Service. It is nil if
+	// ServiceHistory holds the EndpointSlice changes and kube-proxy log of istiod's Service. It is nil if
 	// the replicas are not pods behind a Service.
-	Service *kubeproxy.ServiceHistory
-	// PerReplica holds one series of open connections per replica, sorted by name. It includes
+	ServiceHistory *kubeproxy.ServiceHistory
+	// OpenConnectionsByReplica holds one series of open connections per replica, sorted by name. It includes
 	// Ready replicas that never had a connection.
-	PerReplica []*Series
+	OpenConnectionsByReplica []*Series
 }
 
 // Connection is a proxy's connection, from its stream's first response to its end.
@@ -35,14 +35,14 @@ type Connection struct {
 	// Replica is empty if the replica did not identify itself.
 	Replica  string
 	From, To time.Duration
-	// Admission is the time from the replica accepting the connection until From, or 0 if not
+	// AdmissionDelay is the time from the replica accepting the connection until From, or 0 if not
 	// recorded.
-	Admission time.Duration
+	AdmissionDelay time.Duration
 	// GoAwayAt is when the server sent GOAWAY, or 0 if it did not.
 	GoAwayAt  time.Duration
 	EndReason EndReason
-	// Code is the gRPC status code. It is empty if the proxy closed the connection.
-	Code string
+	// GRPCCode is the gRPC status code. It is empty if the proxy closed the connection.
+	GRPCCode string
 }
 
 // Age returns the connection's age when it closed or the recording ended.
@@ -61,41 +61,41 @@ const (
 	// ClosedByProxy means that the proxy closed the connection without a GOAWAY, to simulate one
 	// that was opened before the run.
 	ClosedByProxy EndReason = "by proxy"
-	// Lost means that the connection broke.
-	Lost EndReason = "lost"
+	// ConnectionLost means that the connection broke.
+	ConnectionLost EndReason = "lost"
 )
 
 // Attempt is one connection attempt, until the replica admitted or rejected the stream.
 type Attempt struct {
 	Replica  string
 	From, To time.Duration
-	// Accepted is when the replica accepted the connection.
-	Accepted time.Duration
-	Admitted bool
+	// AcceptedAt is when the replica accepted the connection.
+	AcceptedAt time.Duration
+	Admitted   bool
 }
 
 // Disconnection is a period in which a proxy had no connection.
 type Disconnection struct {
 	Proxy    string
 	From, To time.Duration
-	// Over is true if the period ended with a connection, and false if the proxy or the
+	// Reconnected is true if the period ended with a connection, and false if the proxy or the
 	// recording stopped first.
-	Over bool
-	// Rejects is the number of failed attempts.
-	Rejects int
+	Reconnected bool
+	// FailedAttempts is the number of failed attempts.
+	FailedAttempts int
 }
 
 // Replica is the history of one istiod replica.
 type Replica struct {
 	Name string
-	// Ready lists the intervals in which the replica was Ready.
-	Ready []Interval
-	// Gone is when the replica terminated. RemovalMethod is the method used to remove it.
-	Gone time.Duration
-	How  string
-	gone bool
-	// Stopped is when the kubelet reported the pod as terminated, or 0 if it did not.
-	Stopped time.Duration
+	// ReadyIntervals lists the intervals in which the replica was Ready.
+	ReadyIntervals []Interval
+	// TerminatedAt is when the replica terminated. RemovalMethod is the method used to remove it.
+	TerminatedAt  time.Duration
+	RemovalMethod string
+	gone          bool
+	// KubeletStoppedAt is when the kubelet reported the pod as terminated, or 0 if it did not.
+	KubeletStoppedAt time.Duration
 }
 
 // Ended reports whether the replica was gone at the end of the recording.
@@ -108,9 +108,9 @@ type AgeColumn struct {
 	Counts []int
 }
 
-// Ages returns the columns of a heat map of connection ages: one histogram with bucket size width
+// AgeHistograms returns the columns of a heat map of connection ages: one histogram with bucket size width
 // for each step of the interval. All columns have the same number of buckets.
-func (f *ConnectionHistory) Ages(in Interval, every, width time.Duration) []AgeColumn {
+func (f *ConnectionHistory) AgeHistograms(in Interval, every, width time.Duration) []AgeColumn {
 	if every <= 0 || width <= 0 || in.To < in.From {
 		return nil
 	}
@@ -193,7 +193,7 @@ func (a *historyBuilder) take(e *meshEvent) {
 // and adds a gap since the proxy's previous event.
 func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording.Connection, ref string) {
 	if why := p.invalidReason(a, c); why != "" {
-		a.gaps = append(a.gaps, Gap{Resource: recording.ConnectionsResource, From: p.last, To: t,
+		a.gaps = append(a.gaps, Gap{Resource: recording.ConnectionsGapResource, From: p.last, To: t,
 			Reason: fmt.Sprintf("%s is said to be %s, and %s", c.Proxy, c.Event, why)})
 	}
 	if !p.started && c.Event != recording.ProxyStopped {
@@ -201,19 +201,20 @@ func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording
 		p.absent = a.absence(p.name, t)
 		a.change(change{t: t, ref: ref, proxies: 1})
 	}
-	admission := time.Duration(c.TookNS - c.AcceptedNS)
+	admission := time.Duration(c.AttemptDurationNS - c.AcceptedNS)
 	if c.AcceptedNS > 0 && c.Replica != "" {
 		a.fleet.Attempts = append(a.fleet.Attempts, Attempt{
-			Replica: c.Replica, From: t - time.Duration(c.TookNS), Accepted: t - admission, To: t, Admitted: c.Event == recording.Connected,
+			Replica: c.Replica, From: t - time.Duration(c.AttemptDurationNS), AcceptedAt: t - admission, To: t,
+			Admitted: c.Event == recording.Connected,
 		})
 	}
 	switch c.Event {
 	case recording.Connected:
-		a.end(p, t, Lost, "", ref)
-		a.fleet.Disconnections[p.absent].To, a.fleet.Disconnections[p.absent].Over = t, true
+		a.end(p, t, ConnectionLost, "", ref)
+		a.fleet.Disconnections[p.absent].To, a.fleet.Disconnections[p.absent].Reconnected = t, true
 		p.absent, p.current = -1, len(a.fleet.Connections)
 		a.fleet.Connections = append(a.fleet.Connections,
-			Connection{Proxy: p.name, Replica: c.Replica, From: t, Admission: admission, EndReason: StillOpen})
+			Connection{Proxy: p.name, Replica: c.Replica, From: t, AdmissionDelay: admission, EndReason: StillOpen})
 		a.change(change{t: t, ref: ref, kind: c.Event, open: 1, replica: c.Replica})
 	case recording.GoAway:
 		if p.current >= 0 {
@@ -222,10 +223,10 @@ func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording
 		a.change(change{t: t, ref: ref, kind: c.Event})
 	case recording.Closed:
 		a.change(change{t: t, ref: ref, kind: c.Event})
-		a.end(p, t, a.ending(p, c), c.Code, ref)
+		a.end(p, t, a.ending(p, c), c.GRPCCode, ref)
 	case recording.Rejected:
-		a.end(p, t, Lost, "", ref)
-		a.fleet.Disconnections[p.absent].Rejects++
+		a.end(p, t, ConnectionLost, "", ref)
+		a.fleet.Disconnections[p.absent].FailedAttempts++
 		a.change(change{t: t, ref: ref, kind: c.Event})
 	case recording.ProxyStopped:
 		a.end(p, t, ProxyStopped, "", ref)
@@ -271,10 +272,10 @@ func (a *historyBuilder) ending(p *proxyState, c *recording.Connection) EndReaso
 	switch {
 	case p.current >= 0 && a.fleet.Connections[p.current].GoAwayAt > 0:
 		return AfterGoAway
-	case c.Code == "":
+	case c.GRPCCode == "":
 		return ClosedByProxy
 	}
-	return Lost
+	return ConnectionLost
 }
 
 // end ends a proxy's connection, if it has one.
@@ -283,7 +284,7 @@ func (a *historyBuilder) end(p *proxyState, t time.Duration, because EndReason, 
 		return
 	}
 	c := &a.fleet.Connections[p.current]
-	c.To, c.EndReason, c.Code = t, because, code
+	c.To, c.EndReason, c.GRPCCode = t, because, code
 	p.current, p.absent = -1, a.absence(p.name, t)
 	a.change(change{t: t, ref: ref, open: -1, replica: c.Replica})
 }
@@ -303,31 +304,31 @@ func (a *historyBuilder) replica(t time.Duration, e *recording.Replica) {
 		a.fleet.Replicas = append(a.fleet.Replicas, Replica{Name: e.Name})
 	}
 	r := &a.fleet.Replicas[i]
-	if e.How != "" {
-		r.How = e.How
+	if e.RemovalMethod != "" {
+		r.RemovalMethod = e.RemovalMethod
 	}
 	c := change{t: t, ref: fmt.Sprintf("%s %s", e.Name, e.Event)}
 	switch e.Event {
 	case recording.ReplicaReady:
 		if !a.ready[e.Name] {
 			a.ready[e.Name] = true
-			r.Ready = append(r.Ready, Interval{From: t, To: -1})
+			r.ReadyIntervals = append(r.ReadyIntervals, Interval{From: t, To: -1})
 			r.gone = false
 		}
 		c.ready = e.Name
 	case recording.ReplicaUnready, recording.ReplicaGone:
 		if a.ready[e.Name] {
 			delete(a.ready, e.Name)
-			r.Ready[len(r.Ready)-1].To = t
+			r.ReadyIntervals[len(r.ReadyIntervals)-1].To = t
 		}
-		c.unready, c.hangs = e.Name, e.How == "SIGSTOP"
+		c.unready, c.hangs = e.Name, e.RemovalMethod == "SIGSTOP"
 		if e.Event == recording.ReplicaGone {
-			r.Gone, r.gone = t, true
+			r.TerminatedAt, r.gone = t, true
 		}
 	case recording.ReplicaStarted:
 		r.gone = false
 	case recording.ReplicaStopped:
-		r.Stopped = t
+		r.KubeletStoppedAt = t
 	}
 	a.change(c)
 }
@@ -345,8 +346,8 @@ func (a *historyBuilder) close(end time.Duration) {
 	a.fleet.Disconnections = slices.DeleteFunc(a.fleet.Disconnections, func(x Disconnection) bool { return x.To <= x.From })
 	for i := range a.fleet.Replicas {
 		r := &a.fleet.Replicas[i]
-		if n := len(r.Ready); n > 0 && a.ready[r.Name] {
-			r.Ready[n-1].To = end
+		if n := len(r.ReadyIntervals); n > 0 && a.ready[r.Name] {
+			r.ReadyIntervals[n-1].To = end
 		}
 	}
 }

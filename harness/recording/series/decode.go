@@ -24,17 +24,17 @@ const (
 	maxInternedLength = 100
 )
 
-func (d *decoder) decode(text []byte, into *View) error {
+func (d *decoder) decode(text []byte, into *ObjectView) error {
 	d.text, d.at = text, 0
 	if err := d.value(reflect.ValueOf(into).Elem()); err == nil {
 		return nil
 	}
-	*into = View{}
+	*into = ObjectView{}
 	return json.Unmarshal(text, into)
 }
 
 // viewFields maps each struct type in a ObjectView to its field indexes by lowercase JSON name.
-var viewFields = fieldsOf(reflect.TypeFor[View](), map[reflect.Type]map[string]int{})
+var viewFields = fieldsOf(reflect.TypeFor[ObjectView](), map[reflect.Type]map[string]int{})
 
 func fieldsOf(t reflect.Type, known map[reflect.Type]map[string]int) map[reflect.Type]map[string]int {
 	switch t.Kind() {

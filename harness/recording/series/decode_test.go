@@ -11,7 +11,7 @@ import (
 // same checks that the decoder and encoding/json give the same result for text.
 func same(t rapid.TB, d *decoder, text []byte) {
 	t.Helper()
-	var got, want View
+	var got, want ObjectView
 	gotErr, wantErr := d.decode(text, &got), json.Unmarshal(text, &want)
 	if (gotErr == nil) != (wantErr == nil) || gotErr != nil && gotErr.Error() != wantErr.Error() {
 		t.Fatalf("%s: error %v, encoding/json says %v", text, gotErr, wantErr)
@@ -23,7 +23,7 @@ func same(t rapid.TB, d *decoder, text []byte) {
 
 func TestEveryFieldOfAViewIsDecoded(t *testing.T) {
 	t.Parallel()
-	views := rapid.MakeCustom[View](rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
+	views := rapid.MakeCustom[ObjectView](rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
 		reflect.TypeFor[json.RawMessage](): rapid.SampledFrom([]json.RawMessage{nil, json.RawMessage(`{"matchLabels":{"a":"b"}}`),
 			json.RawMessage(`["}"]`)}).AsAny(),
 	}})

@@ -32,6 +32,6 @@ func (s Heartbeats) MinUptime(in Interval) time.Duration {
 func (s *Set) HeartbeatSources() []string { return slices.Sorted(maps.Keys(s.Heartbeats)) }
 
 func (b *builder) addHeartbeat(t time.Duration, s *recording.Sample) {
-	part := s.Labels[recording.PartLabel]
+	part := s.Labels[recording.HeartbeatComponentLabel]
 	b.set.Heartbeats[part] = append(b.set.Heartbeats[part], t)
 }

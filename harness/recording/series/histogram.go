@@ -23,16 +23,16 @@ func (h *Histogram) Add(us, n int64) {
 	h.n += n
 }
 
-// N returns the number of latencies in the histogram.
-func (h *Histogram) N() int64 { return h.n }
+// TotalCount returns the number of latencies in the histogram.
+func (h *Histogram) TotalCount() int64 { return h.n }
 
 // Buckets returns the non-empty buckets in ascending order.
 func (h *Histogram) Buckets() []recording.Bucket {
 	var out []recording.Bucket
 	for i, n := range h.counts {
 		if n != 0 {
-			low, _ := recording.BucketAt(i)
-			out = append(out, recording.Bucket{US: low, N: n})
+			low, _ := recording.BucketBounds(i)
+			out = append(out, recording.Bucket{LowMicroseconds: low, Count: n})
 		}
 	}
 	return out
@@ -40,7 +40,7 @@ func (h *Histogram) Buckets() []recording.Bucket {
 
 // Quantile is the bucket that contains a quantile. The true value is in [LowMicroseconds,
 // LowMicroseconds+WidthMicroseconds) microseconds.
-type Quantile struct{ US, Width int64 }
+type Quantile struct{ LowMicroseconds, WidthMicroseconds int64 }
 
 // Quantile returns the bucket of the q-quantile, for q from 0 to 1 (the maximum). It returns false
 // if the histogram is empty.
@@ -52,7 +52,7 @@ func (h *Histogram) Quantile(q float64) (Quantile, bool) {
 	var sum int64
 	for i, n := range h.counts {
 		if sum += n; sum >= rank {
-			low, width := recording.BucketAt(i)
+			low, width := recording.BucketBounds(i)
 			return Quantile{low, width}, true
 		}
 	}

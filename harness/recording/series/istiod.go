@@ -4,27 +4,27 @@ import "time"
 
 // Names of the series that MeshDefinitions defines.
 const (
-	// ProxiesName counts all proxies, ConnectedProxiesSeries the connected ones, and
+	// ProxyCountSeries counts all proxies, ConnectedProxiesSeries the connected ones, and
 	// WithoutControlPlaneName those with no working connection.
-	ProxiesName             = "proxies"
-	ConnectedName           = "proxies.connected"
+	ProxyCountSeries        = "proxies"
+	ConnectedProxiesSeries  = "proxies.connected"
 	WithoutControlPlaneName = "proxies.without"
 	// ReadyReplicasName counts istiod's Ready replicas.
 	ReadyReplicasName = "istiod.ready"
 	// OnUnreadyReplicasName counts open connections to replicas that are not Ready.
 	OnUnreadyReplicasName = "connections.unplaced"
-	// CoVName is the coefficient of variation of connections per Ready replica, in percent.
+	// ConnectionCoVSeries is the coefficient of variation of connections per Ready replica, in percent.
 	// MaxOverMeanName is their maximum divided by their mean.
-	CoVName         = "connections.cov"
-	MaxOverMeanName = "connections.max-mean"
+	ConnectionCoVSeries = "connections.cov"
+	MaxOverMeanName     = "connections.max-mean"
 	// ConnectRateName, RejectRateName and GoAwayRateName count events in a sliding one-second
 	// window. ConnectsPerSecondSeries counts them per whole second.
-	ConnectRateName = "connects.rate"
-	ConnectsName    = "connects"
-	RejectRateName  = "rejects.rate"
-	GoAwayRateName  = "goaways.rate"
-	// RejectsName is the cumulative count of rejected attempts.
-	RejectsName = "rejects"
+	ConnectRateName         = "connects.rate"
+	ConnectsPerSecondSeries = "connects"
+	RejectRateName          = "rejects.rate"
+	GoAwayRateName          = "goaways.rate"
+	// TotalRejectsSeries is the cumulative count of rejected attempts.
+	TotalRejectsSeries = "rejects"
 )
 
 // ConnectionsToName returns the name of the series of open connections to a replica. It exists for
@@ -37,28 +37,30 @@ func MeshDefinitions() []Definition {
 		return func(s *MeshState) (float64, bool) { return float64(of(s)), true }
 	}
 	def := func(name, unit, doc string, from FromMesh) Definition {
-		return Definition{Name: name, Unit: unit, Doc: doc, Mesh: &from}
+		return Definition{Name: name, Unit: unit, Description: doc, Mesh: &from}
 	}
 	now := func(name, unit, doc string, of func(*MeshState) int) Definition {
 		return def(name, unit, doc, FromMesh{Value: count(of)})
 	}
 	rate := func(name, doc string, of func(*MeshState) int) Definition {
-		return def(name, "1/s", doc+" within the last second", FromMesh{Value: count(of), Over: time.Second})
+		return def(name, "1/s", doc+" within the last second", FromMesh{Value: count(of), SlidingWindow: time.Second})
 	}
-	connects := func(s *MeshState) int { return s.Last.Connects }
-	rejects := func(s *MeshState) int { return s.Last.Rejects }
+	connects := func(s *MeshState) int { return s.EventsInWindow.Connects }
+	rejects := func(s *MeshState) int { return s.EventsInWindow.Rejects }
 	return []Definition{
-		now(ProxiesName, "proxies", "proxies that there are", func(s *MeshState) int { return s.Proxies }),
-		now(ConnectedName, "proxies", "proxies with a connection to istiod", func(s *MeshState) int { return s.Open }),
+		now(ProxyCountSeries, "proxies", "proxies that there are", func(s *MeshState) int { return s.Proxies }),
+		now(ConnectedProxiesSeries, "proxies", "proxies with a connection to istiod", func(s *MeshState) int { return s.ConnectedProxies }),
 		now(WithoutControlPlaneName, "proxies", "proxies without a control plane", (*MeshState).WithoutControlPlane),
-		now(ReadyReplicasName, "replicas", "replicas of istiod that are Ready", (*MeshState).Ready),
+		now(ReadyReplicasName, "replicas", "replicas of istiod that are Ready", (*MeshState).ReadyReplicaCount),
 		now(OnUnreadyReplicasName, "connections", "connections to no Ready replica", (*MeshState).OnUnreadyReplicas),
-		def(CoVName, "%", "coefficient of variation of the connections of the Ready replicas", FromMesh{Value: (*MeshState).CoV}),
+		def(ConnectionCoVSeries, "%", "coefficient of variation of the connections of the Ready replicas",
+			FromMesh{Value: (*MeshState).CoefficientOfVariation}),
 		def(MaxOverMeanName, "", "most connections of a Ready replica by their mean", FromMesh{Value: (*MeshState).MaxOverMean}),
 		rate(ConnectRateName, "connections made", connects),
-		def(ConnectsName, "1/s", "connections made in each second", FromMesh{Value: count(connects), Every: time.Second}),
+		def(ConnectsPerSecondSeries, "1/s", "connections made in each second",
+			FromMesh{Value: count(connects), FixedInterval: time.Second}),
 		rate(RejectRateName, "attempts to connect in vain", rejects),
-		now(RejectsName, "attempts", "attempts to connect in vain so far", rejects),
-		rate(GoAwayRateName, "requests to leave", func(s *MeshState) int { return s.Last.GoAways }),
+		now(TotalRejectsSeries, "attempts", "attempts to connect in vain so far", rejects),
+		rate(GoAwayRateName, "requests to leave", func(s *MeshState) int { return s.EventsInWindow.GoAways }),
 	}
 }

@@ -13,12 +13,12 @@ import (
 // each event time at which the value changes.
 type FromMesh struct {
 	Value MeshValue
-	// Over is the length of the sliding window that MeshState.EventsInWindow covers. 0 covers all
+	// SlidingWindow is the length of the sliding window that MeshState.EventsInWindow covers. 0 covers all
 	// events so far.
-	Over time.Duration
-	// Every replaces the sliding window with fixed intervals of this length from t = 0. The series
+	SlidingWindow time.Duration
+	// FixedInterval replaces the sliding window with fixed intervals of this length from t = 0. The series
 	// is evaluated at the end of each, and Last covers that interval.
-	Every time.Duration
+	FixedInterval time.Duration
 }
 
 // MeshValue computes a value from the mesh state. ok is false if the value is undefined, such as
@@ -28,9 +28,9 @@ type MeshValue func(*MeshState) (value float64, ok bool)
 // MeshState is the state of the proxies and istiod replicas at one instant.
 type MeshState struct {
 	// Proxies is the number of proxies, and ConnectedProxies the number that are connected.
-	Proxies, Open int
-	// Last counts the events in the series' window.
-	Last ConnectionCounts
+	Proxies, ConnectedProxies int
+	// EventsInWindow counts the events in the series' window.
+	EventsInWindow ConnectionCounts
 
 	connections map[string]int // by replica, without zeros
 	ready, hung map[string]bool
@@ -52,13 +52,13 @@ func (e *ConnectionCounts) add(kind recording.ConnectionEvent, times int) {
 	}
 }
 
-// Ready returns the number of Ready replicas.
-func (s *MeshState) Ready() int { return len(s.ready) }
+// ReadyReplicaCount returns the number of Ready replicas.
+func (s *MeshState) ReadyReplicaCount() int { return len(s.ready) }
 
 // WithoutControlPlane returns the number of proxies that are disconnected or connected to a hung
 // replica.
 func (s *MeshState) WithoutControlPlane() int {
-	n := s.Proxies - s.Open
+	n := s.Proxies - s.ConnectedProxies
 	for name := range s.hung {
 		n += s.connections[name]
 	}
@@ -69,7 +69,7 @@ func (s *MeshState) WithoutControlPlane() int {
 // silently died, or are unknown.
 func (s *MeshState) OnUnreadyReplicas() int {
 	sum, _, _ := s.loads()
-	return s.Open - sum
+	return s.ConnectedProxies - sum
 }
 
 // loads returns the sum, sum of squares and maximum of the Ready replicas' connection counts.
@@ -81,9 +81,9 @@ func (s *MeshState) loads() (sum, squares, most int) {
 	return sum, squares, most
 }
 
-// CoV returns the coefficient of variation (population standard deviation over mean) of the Ready
+// CoefficientOfVariation returns the coefficient of variation (population standard deviation over mean) of the Ready
 // replicas' connection counts, in percent. Replicas with no connections are included.
-func (s *MeshState) CoV() (percent float64, ok bool) {
+func (s *MeshState) CoefficientOfVariation() (percent float64, ok bool) {
 	sum, squares, _ := s.loads()
 	if sum == 0 {
 		return 0, false
@@ -119,11 +119,11 @@ type change struct {
 
 func (s *MeshState) apply(c *change) {
 	s.Proxies += c.proxies
-	s.Open += c.open
+	s.ConnectedProxies += c.open
 	if s.connections[c.replica] += c.open; s.connections[c.replica] == 0 {
 		delete(s.connections, c.replica)
 	}
-	s.Last.add(c.kind, 1)
+	s.EventsInWindow.add(c.kind, 1)
 	if c.ready != "" {
 		s.ready[c.ready] = true
 		delete(s.hung, c.ready)
@@ -146,16 +146,16 @@ func (b *builder) finishMesh() {
 	}
 	b.meshEvents = nil
 	a.close(b.set.End)
-	b.set.Mesh = &a.fleet
+	b.set.ConnectionHistory = &a.fleet
 	if len(b.service.Changes) > 0 {
-		b.set.Mesh.Service = &b.service
+		b.set.ConnectionHistory.ServiceHistory = &b.service
 	}
 	b.set.Gaps = append(b.set.Gaps, a.gaps...)
 	b.perReplica(a.changes)
 	ways := map[windowKey][]int{}
 	for i, d := range b.defs {
 		if d.Mesh != nil {
-			way := windowKey{d.Mesh.Over, d.Mesh.Every}
+			way := windowKey{d.Mesh.SlidingWindow, d.Mesh.FixedInterval}
 			ways[way] = append(ways[way], i)
 		}
 	}
@@ -208,11 +208,11 @@ func (w *walker) instants(over time.Duration, changes []change) {
 			ref = changes[next].ref
 		}
 		for ; over > 0 && oldest < next && changes[oldest].t+over <= at; oldest++ {
-			w.state.Last.add(changes[oldest].kind, -1)
+			w.state.EventsInWindow.add(changes[oldest].kind, -1)
 			ref = cmp.Or(ref, changes[oldest].ref)
 		}
 		if at <= w.set.End {
-			w.points(Point{T: at, Ref: ref})
+			w.points(Point{Time: at, SourceRef: ref})
 		}
 	}
 }
@@ -222,13 +222,13 @@ func (w *walker) instants(over time.Duration, changes []change) {
 func (w *walker) intervals(every time.Duration, changes []change) {
 	next := 0
 	for edge := (changes[0].t/every + 1) * every; edge <= w.set.End; edge += every {
-		w.state.Last = ConnectionCounts{}
+		w.state.EventsInWindow = ConnectionCounts{}
 		ref := "proxies' connections"
 		for ; next < len(changes) && changes[next].t < edge; next++ {
 			w.state.apply(&changes[next])
 			ref = changes[next].ref
 		}
-		w.points(Point{T: edge, Ref: ref})
+		w.points(Point{Time: edge, SourceRef: ref})
 	}
 }
 
@@ -241,7 +241,7 @@ func (w *walker) points(at Point) {
 			}
 			continue
 		}
-		w.addGap(i, w.holes[i], at.T)
+		w.addGap(i, w.holes[i], at.Time)
 		w.holes[i] = nil
 		p := at
 		p.Value = Number(value)
@@ -256,7 +256,7 @@ func (w *walker) addGap(i int, hole *Point, until time.Duration) {
 	}
 	name := w.series[w.readers[i]].Name
 	w.set.Gaps = append(w.set.Gaps, Gap{
-		Resource: undefinedPrefix + name, From: hole.T, To: until, Reason: "it has none since " + hole.Ref,
+		Resource: undefinedPrefix + name, From: hole.Time, To: until, Reason: "it has none since " + hole.SourceRef,
 	})
 }
 
@@ -272,20 +272,20 @@ func (b *builder) perReplica(changes []change) {
 		}
 		s := byName[name]
 		if s == nil {
-			s = &Series{Name: ConnectionsToName(name), Unit: "connections", Doc: "connections to " + name,
-				Resources: []string{recording.ConnectionsResource}}
+			s = &Series{Name: ConnectionsToName(name), Unit: "connections", Description: "connections to " + name,
+				Resources: []string{recording.ConnectionsGapResource}}
 			byName[name] = s
 			b.set.byName[s.Name] = s
-			b.set.Mesh.PerReplica = append(b.set.Mesh.PerReplica, s)
+			b.set.ConnectionHistory.OpenConnectionsByReplica = append(b.set.ConnectionHistory.OpenConnectionsByReplica, s)
 		}
 		counts[name] += c.open
 		value := Number(float64(counts[name]))
 		switch n := len(s.Points); {
-		case n > 0 && s.Points[n-1].T == c.t:
-			s.Points[n-1].Value, s.Points[n-1].Ref = value, c.ref
+		case n > 0 && s.Points[n-1].Time == c.t:
+			s.Points[n-1].Value, s.Points[n-1].SourceRef = value, c.ref
 		case n == 0 || s.Points[n-1].Value != value:
-			s.Points = append(s.Points, Point{T: c.t, Value: value, Ref: c.ref})
+			s.Points = append(s.Points, Point{Time: c.t, Value: value, SourceRef: c.ref})
 		}
 	}
-	slices.SortFunc(b.set.Mesh.PerReplica, func(x, y *Series) int { return cmp.Compare(x.Name, y.Name) })
+	slices.SortFunc(b.set.ConnectionHistory.OpenConnectionsByReplica, func(x, y *Series) int { return cmp.Compare(x.Name, y.Name) })
 }

@@ -19,52 +19,55 @@ func TestMeshSeries(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	two := func() *recordingtest.ConnectionEvents {
-		return recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0", "i1").Begin(0, "a", "b", "c", "d")
+		return recordingtest.NewConnectionEvents().AddReplicaEvent(0, recording.ReplicaReady, "i0", "i1").StartProxies(0,
+			"a", "b", "c", "d")
 	}
 	for _, tt := range []struct {
 		name, series, want string
 		fleet              *recordingtest.ConnectionEvents
 	}{
-		{"proxies are there from their begin until they leave", series.ProxiesName, "4@0s 3@5s",
-			two().Leave(5*s, "a")},
+		{"proxies are there from their begin until they leave", series.ProxyCountSeries, "4@0s 3@5s",
+			two().StopProxies(5*s, "a")},
 		{"those without a connection have no control plane", series.WithoutControlPlaneName, "4@0s 2@1s 3@2s 2@3s",
-			two().Connect(s, "i0", "a", "b").Close(2*s, "Unavailable", "a").Leave(3*s, "a")},
-		{"a connection that its proxy takes along is open no more", series.ConnectedName, "0@0s 2@1s 1@2s",
-			two().Connect(s, "i0", "a", "b").Leave(2*s, "a")},
+			two().Connect(s, "i0", "a", "b").Close(2*s, "Unavailable", "a").StopProxies(3*s, "a")},
+		{"a connection that its proxy takes along is open no more", series.ConnectedProxiesSeries, "0@0s 2@1s 1@2s",
+			two().Connect(s, "i0", "a", "b").StopProxies(2*s, "a")},
 		{"each replica has its connections", series.ConnectionsToName("i0"), "0@0s 2@1s 1@3s",
 			two().Connect(s, "i0", "a", "b").Connect(2*s, "i1", "c").Close(3*s, "", "b")},
 		{"a replica without any has a series", series.ConnectionsToName("i1"), "0@0s",
 			two().Connect(s, "i0", "a", "b")},
 		{"replicas count while they are Ready", series.ReadyReplicasName, "1@0s 2@1s 1@2s 0@3s 1@4s",
-			recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Replica(s,
-				recording.ReplicaStarted, "i1").Replica(s,
+			recordingtest.NewConnectionEvents().AddReplicaEvent(0, recording.ReplicaReady, "i0").AddReplicaEvent(s,
+				recording.ReplicaStarted, "i1").AddReplicaEvent(s,
 				recording.ReplicaReady, "i1", "i1").
-				Replica(2*s, recording.ReplicaUnready, "i0").Replica(3*s, recording.ReplicaGone, "i0", "i1").Replica(4*s,
+				AddReplicaEvent(2*s, recording.ReplicaUnready, "i0").AddReplicaEvent(3*s, recording.ReplicaGone,
+				"i0", "i1").AddReplicaEvent(4*s,
 				recording.ReplicaReady, "i0")},
 		{"what is open to none of them is unplaced", series.OnUnreadyReplicasName, "0@0s 1@2s 3@3s",
-			two().Connect(s, "i0", "a", "b").Connect(2*s, "", "c").Replica(3*s, recording.ReplicaUnready, "i0")},
-		{"one of two has all", series.CoVName, "100@1s", two().Connect(s, "i0", "a", "b")},
-		{"three and one", series.CoVName, "100@1s 0@2s 33.3333@3s 50@4s",
-			two().Begin(0, "e").Connect(s, "i0", "a").Connect(2*s, "i1", "b").Connect(3*s, "i0", "c").Connect(4*s, "i0", "d")},
-		{"a replica that is not Ready does not count", series.CoVName, "100@1s 0@2s",
-			two().Connect(s, "i0", "a").Replica(2*s, recording.ReplicaUnready, "i1")},
+			two().Connect(s, "i0", "a", "b").Connect(2*s, "", "c").AddReplicaEvent(3*s, recording.ReplicaUnready, "i0")},
+		{"one of two has all", series.ConnectionCoVSeries, "100@1s", two().Connect(s, "i0", "a", "b")},
+		{"three and one", series.ConnectionCoVSeries, "100@1s 0@2s 33.3333@3s 50@4s",
+			two().StartProxies(0, "e").Connect(s, "i0", "a").Connect(2*s, "i1", "b").Connect(3*s, "i0", "c").Connect(4*s, "i0", "d")},
+		{"a replica that is not Ready does not count", series.ConnectionCoVSeries, "100@1s 0@2s",
+			two().Connect(s, "i0", "a").AddReplicaEvent(2*s, recording.ReplicaUnready, "i1")},
 		{"the most by the mean", series.MaxOverMeanName, "2@1s 1.5@2s", two().Connect(s, "i0", "a", "b", "c").Connect(2*s, "i1", "d")},
-		{"what happens at one instant is one point", series.CoVName, "0@1s 100@2s",
+		{"what happens at one instant is one point", series.ConnectionCoVSeries, "0@1s 100@2s",
 			two().Connect(s, "i0", "a").Connect(s, "i1", "b").Close(2*s, "", "a").Connect(2*s, "i1", "a")},
 		{"a window slides", series.ConnectRateName, "0@0s 2@1s 3@1.5s 1@2s 0@2.5s",
 			two().Connect(s, "i0", "a", "b").Connect(s+s/2, "i0", "c")},
-		{"seconds are counted at their ends", series.ConnectsName, "0@1s 3@2s 0@3s 1@4s 0@5s",
+		{"seconds are counted at their ends", series.ConnectsPerSecondSeries, "0@1s 3@2s 0@3s 1@4s 0@5s",
 			two().Connect(s, "i0", "a", "b").Connect(2*s-1, "i0", "c").Connect(3*s, "i0", "d")},
-		{"refusals", series.RejectsName, "0@0s 2@1s 3@2s", two().Reject(s, "ResourceExhausted", "a", "b").Reject(2*s, "Unavailable", "a")},
+		{"refusals", series.TotalRejectsSeries, "0@0s 2@1s 3@2s",
+			two().Reject(s, "ResourceExhausted", "a", "b").Reject(2*s, "Unavailable", "a")},
 		{"requests to leave", series.GoAwayRateName, "0@0s 1@2s 0@3s", two().Connect(s, "i0", "a").GoAway(2*s, "a")},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			set := read(t, 5000, series.MeshDefinitions(), tt.fleet.Facts...)
+			set := read(t, 5000, series.MeshDefinitions(), tt.fleet.Records...)
 			if got := points(t, set, tt.series); got != tt.want {
 				t.Errorf("%s is %s, want %s", tt.series, got, tt.want)
 			}
-			if got := gapsOf(set, recording.ConnectionsResource); got != "" {
+			if got := gapsOf(set, recording.ConnectionsGapResource); got != "" {
 				t.Errorf("gaps %s", got)
 			}
 		})
@@ -81,13 +84,13 @@ func gapsOf(set *series.Set, resources ...string) string {
 
 func TestMeshEventsAreSortedByEventTime(t *testing.T) {
 	t.Parallel()
-	f := recordingtest.NewConnectionEvents().Begin(0, "a").Connect(time.Second, "i0", "a").Replica(500*time.Millisecond,
+	f := recordingtest.NewConnectionEvents().StartProxies(0, "a").Connect(time.Second, "i0", "a").AddReplicaEvent(500*time.Millisecond,
 		recording.ReplicaReady, "i0")
-	for i := range f.Facts {
-		f.Facts[i].T = int64(3 * time.Second)
+	for i := range f.Records {
+		f.Records[i].ReceivedNS = int64(3 * time.Second)
 	}
-	set := read(t, 4000, series.MeshDefinitions(), f.Facts...)
-	if got := points(t, set, series.ReadyReplicasName) + ", " + points(t, set, series.CoVName); got != "0@0s 1@500ms, 0@1s" {
+	set := read(t, 4000, series.MeshDefinitions(), f.Records...)
+	if got := points(t, set, series.ReadyReplicasName) + ", " + points(t, set, series.ConnectionCoVSeries); got != "0@0s 1@500ms, 0@1s" {
 		t.Error(got)
 	}
 }
@@ -95,17 +98,18 @@ func TestMeshEventsAreSortedByEventTime(t *testing.T) {
 func TestUndefinedValueIsAGapOfThatSeriesOnly(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0").Begin(0, "a", "b").Connect(s, "i0", "a").
-		Replica(2*s, recording.ReplicaGone, "i0").Replica(3*s, recording.ReplicaReady, "i0").Close(4*s, "Unavailable", "a")
-	set := read(t, 5000, series.MeshDefinitions(), f.Facts...)
-	cov, err := set.Get(series.CoVName)
+	f := recordingtest.NewConnectionEvents().AddReplicaEvent(0, recording.ReplicaReady, "i0").StartProxies(0, "a", "b").Connect(s,
+		"i0", "a").
+		AddReplicaEvent(2*s, recording.ReplicaGone, "i0").AddReplicaEvent(3*s, recording.ReplicaReady, "i0").Close(4*s, "Unavailable", "a")
+	set := read(t, 5000, series.MeshDefinitions(), f.Records...)
+	cov, err := set.Get(series.ConnectionCoVSeries)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got, want := gapsOf(set, cov.Resources...), "2s-3s it has none since i0 gone; 4s-5s it has none since a closed, i0"; got != want {
 		t.Errorf("gaps of %s: %s, want %s", cov.Name, got, want)
 	}
-	if g := set.Gaps[0]; g.Source() != "value of "+series.CoVName || !g.Undefined() {
+	if g := set.Gaps[0]; g.Source() != "value of "+series.ConnectionCoVSeries || !g.Undefined() {
 		t.Errorf("source %q", g.Source())
 	}
 	without, err := set.Get(series.WithoutControlPlaneName)
@@ -120,7 +124,9 @@ func TestUndefinedValueIsAGapOfThatSeriesOnly(t *testing.T) {
 func TestInconsistentEventsLeaveAGap(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	begun := func() *recordingtest.ConnectionEvents { return recordingtest.NewConnectionEvents().Begin(s, "a") }
+	begun := func() *recordingtest.ConnectionEvents {
+		return recordingtest.NewConnectionEvents().StartProxies(s, "a")
+	}
 	for _, tt := range []struct {
 		name  string
 		fleet *recordingtest.ConnectionEvents
@@ -128,24 +134,24 @@ func TestInconsistentEventsLeaveAGap(t *testing.T) {
 	}{
 		{"a connection of a proxy that has not begun", recordingtest.NewConnectionEvents().Connect(s, "i0", "a"),
 			"0s-1s a is said to be connected, and it has not begun"},
-		{"a proxy that begins twice", begun().Begin(2*s, "a"), "1s-2s a is said to be begun, and it was there before"},
+		{"a proxy that begins twice", begun().StartProxies(2*s, "a"), "1s-2s a is said to be begun, and it was there before"},
 		{"an end without a connection", begun().Close(2*s, "", "a"), "1s-2s a is said to be closed, and it has no connection"},
 		{"a second connection", begun().Connect(2*s, "i0", "a").Connect(3*s, "i1", "a"),
 			"2s-3s a is said to be connected, and it has a connection"},
 		{"a refusal of one that is connected", begun().Connect(2*s, "i0", "a").Reject(3*s, "Unavailable", "a"),
 			"2s-3s a is said to be rejected, and it has a connection"},
-		{"the end of another connection", &recordingtest.ConnectionEvents{Facts: append(begun().Connect(2*s, "i0", "a").Facts,
+		{"the end of another connection", &recordingtest.ConnectionEvents{Records: append(begun().Connect(2*s, "i0", "a").Records,
 			recording.Record{Connection: &recording.Connection{Event: recording.Closed, Proxy: "a", Replica: "i1", AtNS: int64(3 * s)}})},
 			"2s-3s a is said to be closed, and its connection is to i0"},
-		{"an event that there is none", &recordingtest.ConnectionEvents{Facts: append(begun().Facts,
+		{"an event that there is none", &recordingtest.ConnectionEvents{Records: append(begun().Records,
 			recording.Record{Connection: &recording.Connection{Event: "lost", Proxy: "a", AtNS: int64(2 * s)}})},
 			"1s-2s a is said to be lost, and there is no such event"},
-		{"one that left twice", begun().Leave(2*s, "a").Leave(3*s, "a"), "2s-3s a is said to be left, and it has not begun"},
+		{"one that left twice", begun().StopProxies(2*s, "a").StopProxies(3*s, "a"), "2s-3s a is said to be left, and it has not begun"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			set := read(t, 5000, series.MeshDefinitions(), tt.fleet.Facts...)
-			if got := gapsOf(set, recording.ConnectionsResource); got != tt.want {
+			set := read(t, 5000, series.MeshDefinitions(), tt.fleet.Records...)
+			if got := gapsOf(set, recording.ConnectionsGapResource); got != tt.want {
 				t.Errorf("gaps %s, want %s", got, tt.want)
 			}
 		})
@@ -155,33 +161,34 @@ func TestInconsistentEventsLeaveAGap(t *testing.T) {
 func TestConnectionsAndDisconnections(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewConnectionEvents().Begin(0, "a", "b", "c", "d", "e").Connect(s, "i0", "a", "b", "c").Connect(s, "", "d").
+	f := recordingtest.NewConnectionEvents().StartProxies(0, "a", "b", "c", "d", "e").Connect(s, "i0", "a", "b", "c").Connect(s, "", "d").
 		GoAway(3*s, "a").Close(4*s, "Unavailable", "a", "b").Close(5*s, "", "c").Connect(6*s, "i1", "a").
-		Reject(6*s, "Unavailable", "b", "e").Reject(7*s, "Unavailable", "b").Connect(8*s, "i1", "b").Leave(9*s, "d", "e")
-	set := read(t, 10_000, series.MeshDefinitions(), f.Facts...)
+		Reject(6*s, "Unavailable", "b", "e").Reject(7*s, "Unavailable", "b").Connect(8*s, "i1", "b").StopProxies(9*s, "d", "e")
+	set := read(t, 10_000, series.MeshDefinitions(), f.Records...)
 	connection := func(proxy, replica string, from, to, asked time.Duration, because series.EndReason, code string) series.Connection {
 		return series.Connection{Proxy: proxy, Replica: replica, From: from * s, To: to * s, GoAwayAt: asked * s,
-			EndReason: because, Code: code}
+			EndReason: because, GRPCCode: code}
 	}
 	want := []series.Connection{
-		connection("a", "i0", 1, 4, 3, series.AfterGoAway, "Unavailable"), connection("b", "i0", 1, 4, 0, series.Lost, "Unavailable"),
+		connection("a", "i0", 1, 4, 3, series.AfterGoAway, "Unavailable"),
+		connection("b", "i0", 1, 4, 0, series.ConnectionLost, "Unavailable"),
 		connection("c", "i0", 1, 5, 0, series.ClosedByProxy, ""), connection("d", "", 1, 9, 0, series.ProxyStopped, ""),
 		connection("a", "i1", 6, 10, 0, series.StillOpen, ""), connection("b", "i1", 8, 10, 0, series.StillOpen, ""),
 	}
-	if diff := cmp.Diff(want, set.Mesh.Connections); diff != "" {
+	if diff := cmp.Diff(want, set.ConnectionHistory.Connections); diff != "" {
 		t.Error(diff)
 	}
 	var rejects, over int
-	for _, a := range set.Mesh.Disconnections {
-		rejects += a.Rejects
-		if a.Over {
+	for _, a := range set.ConnectionHistory.Disconnections {
+		rejects += a.FailedAttempts
+		if a.Reconnected {
 			over++
 		}
 	}
 	if rejects != 3 || over != 6 {
-		t.Errorf("%d refusals and %d absences over, want 3 and 6: %+v", rejects, over, set.Mesh.Disconnections)
+		t.Errorf("%d refusals and %d absences over, want 3 and 6: %+v", rejects, over, set.ConnectionHistory.Disconnections)
 	}
-	ages := set.Mesh.Ages(series.Interval{From: 2 * s, To: 8 * s}, 3*s, 2*s)
+	ages := set.ConnectionHistory.AgeHistograms(series.Interval{From: 2 * s, To: 8 * s}, 3*s, 2*s)
 	if diff := cmp.Diff([]series.AgeColumn{{2 * s, []int{4, 0, 0, 0}}, {5 * s, []int{0, 0, 1, 0}}, {8 * s, []int{1, 1, 0, 1}}},
 		ages); diff != "" {
 		t.Error(diff)
@@ -191,18 +198,18 @@ func TestConnectionsAndDisconnections(t *testing.T) {
 func TestAttemptsThatWereAccepted(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewConnectionEvents().Begin(0, "a").Reject(2*s, "ResourceExhausted", "a").Reject(3*s,
+	f := recordingtest.NewConnectionEvents().StartProxies(0, "a").Reject(2*s, "ResourceExhausted", "a").Reject(3*s,
 		"Unavailable", "a").Connect(5*s, "i0", "a")
-	refused, connected := f.Facts[1].Connection, f.Facts[3].Connection
-	refused.Replica, refused.TookNS, refused.AcceptedNS = "i1", int64(2*s), int64(s)
-	connected.TookNS, connected.AcceptedNS = int64(s), int64(s/4)
-	set := read(t, 10_000, series.MeshDefinitions(), f.Facts...)
-	want := []series.Attempt{{Replica: "i1", To: 2 * s, Accepted: s},
-		{Replica: "i0", From: 4 * s, To: 5 * s, Accepted: 4*s + s/4, Admitted: true}}
-	if diff := cmp.Diff(want, set.Mesh.Attempts); diff != "" {
+	refused, connected := f.Records[1].Connection, f.Records[3].Connection
+	refused.Replica, refused.AttemptDurationNS, refused.AcceptedNS = "i1", int64(2*s), int64(s)
+	connected.AttemptDurationNS, connected.AcceptedNS = int64(s), int64(s/4)
+	set := read(t, 10_000, series.MeshDefinitions(), f.Records...)
+	want := []series.Attempt{{Replica: "i1", To: 2 * s, AcceptedAt: s},
+		{Replica: "i0", From: 4 * s, To: 5 * s, AcceptedAt: 4*s + s/4, Admitted: true}}
+	if diff := cmp.Diff(want, set.ConnectionHistory.Attempts); diff != "" {
 		t.Error(diff)
 	}
-	if got := set.Mesh.Connections[0].Admission; got != 3*s/4 {
+	if got := set.ConnectionHistory.Connections[0].AdmissionDelay; got != 3*s/4 {
 		t.Errorf("admitted after %s, want 750ms", got)
 	}
 }
@@ -210,15 +217,16 @@ func TestAttemptsThatWereAccepted(t *testing.T) {
 func TestReplicaReadyIntervals(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaStarted, "i0", "i1").Replica(s,
+	f := recordingtest.NewConnectionEvents().AddReplicaEvent(0, recording.ReplicaStarted, "i0", "i1").AddReplicaEvent(s,
 		recording.ReplicaReady, "i0", "i1").
-		Replica(2*s, recording.ReplicaGone, "i0").Replica(3*s, recording.ReplicaReady, "i0").Replica(4*s, recording.ReplicaUnready, "i1")
-	f.Facts = append(f.Facts, recording.Record{Replica: &recording.Replica{Name: "i1", Event: recording.ReplicaGone,
-		AtNS: int64(5 * s), How: "eviction"}})
-	set := read(t, 6000, nil, f.Facts...)
+		AddReplicaEvent(2*s, recording.ReplicaGone, "i0").AddReplicaEvent(3*s, recording.ReplicaReady, "i0").AddReplicaEvent(4*s,
+		recording.ReplicaUnready, "i1")
+	f.Records = append(f.Records, recording.Record{Replica: &recording.Replica{Name: "i1", Event: recording.ReplicaGone,
+		AtNS: int64(5 * s), RemovalMethod: "eviction"}})
+	set := read(t, 6000, nil, f.Records...)
 	var got []string
-	for _, r := range set.Mesh.Replicas {
-		got = append(got, fmt.Sprintf("%s %v %t %s %s", r.Name, r.Ready, r.Ended(), r.Gone, r.How))
+	for _, r := range set.ConnectionHistory.Replicas {
+		got = append(got, fmt.Sprintf("%s %v %t %s %s", r.Name, r.ReadyIntervals, r.Ended(), r.TerminatedAt, r.RemovalMethod))
 	}
 	want := []string{"i0 [{1s 2s} {3s 6s}] false 2s ", "i1 [{1s 4s}] true 5s eviction"}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -229,40 +237,41 @@ func TestReplicaReadyIntervals(t *testing.T) {
 func TestLateTicksAreFoundByTheirTime(t *testing.T) {
 	t.Parallel()
 	set := read(t, 10_000, nil,
-		recording.Record{T: at(5000), Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: at(400), AtNS: at(3000)}},
-		recording.Record{T: at(3000), Late: &recording.LateTick{Sampler: "metrics", ByNS: at(100)}},
+		recording.Record{ReceivedNS: at(5000),
+			LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler, DelayNS: at(400), AtNS: at(3000)}},
+		recording.Record{ReceivedNS: at(3000), LateTick: &recording.LateTick{Sampler: "metrics", DelayNS: at(100)}},
 	)
 	for _, tt := range []struct {
 		sampler    string
 		from, to   int
 		wantByMSes string
 	}{
-		{recording.FleetSampler, 2000, 2599, "[]"}, {recording.FleetSampler, 2000, 2600, "[400ms]"},
-		{recording.FleetSampler, 3001, 9000, "[]"},
+		{recording.SimulatedProxiesSampler, 2000, 2599, "[]"}, {recording.SimulatedProxiesSampler, 2000, 2600, "[400ms]"},
+		{recording.SimulatedProxiesSampler, 3001, 9000, "[]"},
 		{"metrics", 0, 10_000, "[100ms]"}, {"metrics", 0, 2899, "[]"}, {"none", 0, 10_000, "[]"},
 	} {
 		var got []time.Duration
-		for _, l := range set.LateIn(tt.sampler, series.Interval{From: ms(tt.from), To: ms(tt.to)}) {
-			got = append(got, l.By())
+		for _, l := range set.SamplerDelaysIn(tt.sampler, series.Interval{From: ms(tt.from), To: ms(tt.to)}) {
+			got = append(got, l.Duration())
 		}
 		if fmt.Sprint(got) != tt.wantByMSes {
 			t.Errorf("%s from %d to %d ms: late by %v, want %s", tt.sampler, tt.from, tt.to, got, tt.wantByMSes)
 		}
 	}
-	if set.Late[recording.FleetSampler] != 1 {
-		t.Errorf("%v", set.Late)
+	if set.LateTicksBySampler[recording.SimulatedProxiesSampler] != 1 {
+		t.Errorf("%v", set.LateTicksBySampler)
 	}
 }
 
 func TestSampleEvery(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	f := recordingtest.NewConnectionEvents().Replica(0, recording.ReplicaReady, "i0", "i1").Begin(0, "a", "b").
+	f := recordingtest.NewConnectionEvents().AddReplicaEvent(0, recording.ReplicaReady, "i0", "i1").StartProxies(0, "a", "b").
 		Connect(1500*time.Millisecond, "i0", "a").Connect(3*s, "i1", "b")
-	set := read(t, 5000, series.MeshDefinitions(), f.Facts...)
+	set := read(t, 5000, series.MeshDefinitions(), f.Records...)
 	for _, tt := range []struct{ name, series, want string }{
-		{"from the first point on", series.CoVName, "100@2s 0@3s 0@4s"},
-		{"a value that was there before", series.ConnectedName, "0@0s 0@1s 1@2s 2@3s 2@4s"},
+		{"from the first point on", series.ConnectionCoVSeries, "100@2s 0@3s 0@4s"},
+		{"a value that was there before", series.ConnectedProxiesSeries, "0@0s 0@1s 1@2s 2@3s 2@4s"},
 	} {
 		got, err := set.Get(tt.series)
 		if err != nil {
@@ -270,7 +279,7 @@ func TestSampleEvery(t *testing.T) {
 		}
 		var out []string
 		for _, p := range got.SampleEvery(series.Interval{To: 4500 * time.Millisecond}, s) {
-			out = append(out, fmt.Sprintf("%s@%s", p.Value, p.T))
+			out = append(out, fmt.Sprintf("%s@%s", p.Value, p.Time))
 		}
 		if strings.Join(out, " ") != tt.want {
 			t.Errorf("%s: %v, want %s", tt.name, out, tt.want)
@@ -281,9 +290,10 @@ func TestSampleEvery(t *testing.T) {
 func TestInvalidMeshWindowsAreRejected(t *testing.T) {
 	t.Parallel()
 	value := func(*series.MeshState) (float64, bool) { return 0, true }
-	for _, from := range []series.FromMesh{{Value: value, Over: -1}, {Value: value, Every: -1}, {Value: value, Over: 1, Every: 1}} {
+	for _, from := range []series.FromMesh{{Value: value, SlidingWindow: -1}, {Value: value, FixedInterval: -1},
+		{Value: value, SlidingWindow: 1, FixedInterval: 1}} {
 		if _, err := tryRead(t, 0, []series.Definition{{Name: "x", Mesh: &from}}); err == nil {
-			t.Errorf("over %v, every %v is taken", from.Over, from.Every)
+			t.Errorf("over %v, every %v is taken", from.SlidingWindow, from.FixedInterval)
 		}
 	}
 }
@@ -300,14 +310,14 @@ func history(t *rapid.T) (f *recordingtest.ConnectionEvents, end time.Duration) 
 		what := rapid.IntRange(0, 3).Draw(t, "what")
 		switch {
 		case what == 0 && replica != "":
-			f.Replica(end, rapid.SampledFrom([]recording.ReplicaEvent{recording.ReplicaReady, recording.ReplicaUnready,
+			f.AddReplicaEvent(end, rapid.SampledFrom([]recording.ReplicaEvent{recording.ReplicaReady, recording.ReplicaUnready,
 				recording.ReplicaGone}).Draw(t, "replica is"), replica)
 		case state[proxy] == "":
-			f.Begin(end, proxy)
+			f.StartProxies(end, proxy)
 			state[proxy] = "there"
 		case state[proxy] == "left":
 		case what == 1 && rapid.Bool().Draw(t, "leaves"):
-			f.Leave(end, proxy)
+			f.StopProxies(end, proxy)
 			state[proxy] = "left"
 		case state[proxy] == "there" && what == 2:
 			f.Reject(end, "Unavailable", proxy)
@@ -328,15 +338,15 @@ func TestMeshSeriesCountEveryConnectionOnce(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		f, end := history(rt)
-		set, err := series.Read(recordingtest.NewReader(t, end, f.Facts...), series.MeshDefinitions())
+		set, err := series.Read(recordingtest.NewReader(t, end, f.Records...), series.MeshDefinitions())
 		if err != nil {
 			rt.Fatal(err)
 		}
-		if len(set.GapsOf([]string{recording.ConnectionsResource}, series.Interval{To: end})) > 0 {
+		if len(set.GapsOf([]string{recording.ConnectionsGapResource}, series.Interval{To: end})) > 0 {
 			rt.Fatalf("gaps %v", set.Gaps)
 		}
 		at := time.Duration(rapid.Int64Range(0, int64(end)-1).Draw(rt, "at")) // before the end, where open intervals are closed
-		if set.Mesh == nil {
+		if set.ConnectionHistory == nil {
 			return
 		}
 		value := func(name string) float64 {
@@ -347,18 +357,18 @@ func TestMeshSeriesCountEveryConnectionOnce(t *testing.T) {
 			p, _ := s.At(at)
 			return p.Value.Num
 		}
-		open, absent, ready := lives(set.Mesh, at)
+		open, absent, ready := lives(set.ConnectionHistory, at)
 		total := 0
 		for _, n := range open {
 			total += n
 		}
-		same(rt, "connected", value(series.ConnectedName), float64(total))
+		same(rt, "connected", value(series.ConnectedProxiesSeries), float64(total))
 		same(rt, "without", value(series.WithoutControlPlaneName), float64(absent))
-		same(rt, "proxies", value(series.ProxiesName), float64(total+absent))
+		same(rt, "proxies", value(series.ProxyCountSeries), float64(total+absent))
 		same(rt, "ready", value(series.ReadyReplicasName), float64(len(ready)))
 		placed := 0
 		var loads []float64
-		for _, s := range set.Mesh.PerReplica {
+		for _, s := range set.ConnectionHistory.OpenConnectionsByReplica {
 			name := strings.TrimPrefix(s.Name, series.ConnectionsToName(""))
 			p, _ := s.At(at)
 			same(rt, s.Name, p.Value.Num, float64(open[name]))
@@ -369,11 +379,12 @@ func TestMeshSeriesCountEveryConnectionOnce(t *testing.T) {
 		}
 		same(rt, "unplaced", value(series.OnUnreadyReplicasName), float64(total-placed))
 		if placed > 0 {
-			same(rt, "CoV", value(series.CoVName), cov(loads))
+			same(rt, "CoV", value(series.ConnectionCoVSeries), cov(loads))
 		}
-		same(rt, "connects in the last second", value(series.ConnectRateName), float64(connects(f.Facts, at-time.Second, at)))
+		same(rt, "connects in the last second", value(series.ConnectRateName), float64(connects(f.Records, at-time.Second, at)))
 		second := at / time.Second * time.Second
-		same(rt, "connects in the second before", value(series.ConnectsName), float64(connects(f.Facts, second-time.Second-1, second-1)))
+		same(rt, "connects in the second before", value(series.ConnectsPerSecondSeries),
+			float64(connects(f.Records, second-time.Second-1, second-1)))
 	})
 }
 
@@ -398,7 +409,7 @@ func lives(f *series.ConnectionHistory, at time.Duration) (open map[string]int, 
 		}
 	}
 	for _, r := range f.Replicas {
-		for _, in := range r.Ready {
+		for _, in := range r.ReadyIntervals {
 			if in.From <= at && at < in.To {
 				ready[r.Name] = true
 			}

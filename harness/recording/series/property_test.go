@@ -48,7 +48,7 @@ func receive(t *rapid.T, history map[string][]recording.Record) (facts []recordi
 		resource := rapid.SampledFrom(open).Draw(t, "next")
 		endMS += rapid.IntRange(0, 5).Draw(t, "pause")
 		f := history[resource][next[resource]]
-		f.T = at(endMS)
+		f.ReceivedNS = at(endMS)
 		facts = append(facts, f)
 		next[resource]++
 	}
@@ -79,25 +79,25 @@ func TestJoinCoversTheWindowExactly(t *testing.T) {
 			if err != nil {
 				rt.Fatal(err)
 			}
-			known = max(known, slices.MinFunc(s.Points, func(a, b series.Point) int { return int(a.T - b.T) }).T)
+			known = max(known, slices.MinFunc(s.Points, func(a, b series.Point) int { return int(a.Time - b.Time) }).Time)
 		}
 		var sum time.Duration
 		for i, st := range states {
-			if st.Until < st.T || st.T < in.From || st.Until > in.To {
+			if st.Until < st.Since || st.Since < in.From || st.Until > in.To {
 				rt.Fatalf("state %d of %s lies outside %v", i, joined(states), in)
 			}
-			if i > 0 && st.T != states[i-1].Until {
+			if i > 0 && st.Since != states[i-1].Until {
 				rt.Fatalf("a hole before state %d of %s", i, joined(states))
 			}
-			sum += st.Until - st.T
+			sum += st.Until - st.Since
 		}
 		if states[len(states)-1].Until != in.To {
 			rt.Fatalf("%s do not reach to the end of %v", joined(states), in)
 		}
-		if sum > in.To-in.From || sum != in.To-states[0].T || states[0].T < known {
+		if sum > in.To-in.From || sum != in.To-states[0].Since || states[0].Since < known {
 			rt.Fatalf("%s last %s in %v, known since %s", joined(states), sum, in, known)
 		}
-		if known == in.From && states[0].T == in.From && sum != in.To-in.From {
+		if known == in.From && states[0].Since == in.From && sum != in.To-in.From {
 			rt.Fatalf("%s last %s of the window's %s", joined(states), sum, in.To-in.From)
 		}
 	})
@@ -120,7 +120,7 @@ func TestVersionOrderIsIndependentOfReceiptOrder(t *testing.T) {
 			for _, st := range states {
 				text := ""
 				for _, p := range st.Points {
-					text += p.Value.String() + " " + p.Ref + "; "
+					text += p.Value.String() + " " + p.SourceRef + "; "
 				}
 				got = append(got, text)
 			}
@@ -151,7 +151,7 @@ func TestSeriesNeverRepeatAValue(t *testing.T) {
 				rt.Fatal(err)
 			}
 			for i := 1; i < len(s.Points); i++ {
-				if s.Points[i].Value == s.Points[i-1].Value || s.Points[i].RV < s.Points[i-1].RV {
+				if s.Points[i].Value == s.Points[i-1].Value || s.Points[i].ResourceVersion < s.Points[i-1].ResourceVersion {
 					rt.Fatalf("%s: point %d of %s", name, i, list(s.Points))
 				}
 			}

@@ -19,16 +19,16 @@ import (
 // Definition specifies how to compute one series from a recording. Exactly one of Object,
 // PerObject, Sum, Log, Call, Sample, Traffic, Mesh and Derive must be set.
 type Definition struct {
-	Name string
-	Unit string
-	Doc  string
+	Name        string
+	Unit        string
+	Description string
 
-	Object *FromObject
-	Each   *EachObject
-	Sum    *SumOfObjects
-	Log    *FromLog
-	Call   *FromCall
-	Sample *FromSample
+	Object    *FromObject
+	PerObject *EachObject
+	Sum       *SumOfObjects
+	Log       *FromLog
+	Call      *FromCall
+	Sample    *FromSample
 	// Traffic computes the series from a load client's request results.
 	Traffic *FromTraffic
 	// Mesh computes the series from the proxies' connections to istiod.
@@ -39,10 +39,10 @@ type Definition struct {
 // FromObject defines a state series over the objects of one resource. Value returns false to ignore
 // an object. ValueWhenDeleted is the value after the object is deleted; nil keeps the last value.
 type FromObject struct {
-	Resource  string
-	Namespace string
-	Value     func(*View) (Value, bool)
-	Deleted   *Value
+	Resource         string
+	Namespace        string
+	Value            func(*ObjectView) (Value, bool)
+	ValueWhenDeleted *Value
 }
 
 // EachObject defines one series per object of a resource, named "<definition>/<namespace>/<name>".
@@ -50,12 +50,12 @@ type FromObject struct {
 // returns false to ignore an object.
 type EachObject struct {
 	Resource string
-	Value    func(*View) (Value, bool)
-	// Deleted is the value after the object is deleted. nil keeps the last value.
-	Deleted *Value
-	// Writes makes these event series with a point for every received version, even if the value is
+	Value    func(*ObjectView) (Value, bool)
+	// ValueWhenDeleted is the value after the object is deleted. nil keeps the last value.
+	ValueWhenDeleted *Value
+	// PointPerWrite makes these event series with a point for every received version, even if the value is
 	// unchanged. Use it to count writes.
-	Writes bool
+	PointPerWrite bool
 }
 
 // SumOfObjects defines a state series that sums a value over all objects of a resource, such as the
@@ -64,9 +64,9 @@ type EachObject struct {
 type SumOfObjects struct {
 	Resource  string
 	Namespace string
-	Value     func(*View) (float64, bool)
-	// Default, if set, is the sum when the recording has no object of the resource.
-	Default *float64
+	Value     func(*ObjectView) (float64, bool)
+	// SumWhenNoObjects, if set, is the sum when the recording has no object of the resource.
+	SumWhenNoObjects *float64
 }
 
 // FromLog defines an event series over a component's log. Each line that matches is an event, whose
@@ -91,9 +91,9 @@ type FromCall struct {
 // recording.XDSStreamGapResource, links the series to that resource's gaps, so that claims do not
 // rely on missing data. Without it the series has no gaps.
 type FromSample struct {
-	Series   string
-	Labels   map[string]string
-	Resource string
+	MetricName  string
+	Labels      map[string]string
+	GapResource string
 }
 
 // Derived defines a state series as a function of previously defined series, joined by Set.Join.
@@ -110,7 +110,7 @@ func Read(r *recording.Reader, defs []Definition) (*Set, error) {
 		return nil, err
 	}
 	b := newBuilder(defs)
-	b.base = r.Header.Base
+	b.base = r.Header.StartTime
 	for {
 		f, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -136,7 +136,7 @@ func checkDefinitions(defs []Definition) error {
 	known := map[string]bool{}
 	for _, d := range defs {
 		sources := 0
-		for _, set := range []bool{d.Object != nil, d.Each != nil, d.Sum != nil, d.Log != nil, d.Call != nil,
+		for _, set := range []bool{d.Object != nil, d.PerObject != nil, d.Sum != nil, d.Log != nil, d.Call != nil,
 			d.Sample != nil, d.Traffic != nil, d.Mesh != nil, d.Derive != nil} {
 			if set {
 				sources++
@@ -148,8 +148,9 @@ func checkDefinitions(defs []Definition) error {
 		if known[d.Name] {
 			return fmt.Errorf("%w: %q is defined twice", ErrDefinition, d.Name)
 		}
-		if d.Mesh != nil && (d.Mesh.Over < 0 || d.Mesh.Every < 0 || d.Mesh.Over > 0 && d.Mesh.Every > 0) {
-			return fmt.Errorf("%w: %q counts over %v and every %v, expected one of them", ErrDefinition, d.Name, d.Mesh.Over, d.Mesh.Every)
+		if d.Mesh != nil && (d.Mesh.SlidingWindow < 0 || d.Mesh.FixedInterval < 0 || d.Mesh.SlidingWindow > 0 && d.Mesh.FixedInterval > 0) {
+			return fmt.Errorf("%w: %q counts over %v and every %v, expected one of them", ErrDefinition, d.Name,
+				d.Mesh.SlidingWindow, d.Mesh.FixedInterval)
 		}
 		if d.Derive != nil {
 			for _, name := range d.Derive.Inputs {
@@ -188,7 +189,7 @@ type builder struct {
 
 func newBuilder(defs []Definition) *builder {
 	b := &builder{
-		set:         &Set{byName: map[string]*Series{}, Late: map[string]int{}, Heartbeats: map[string]Heartbeats{}},
+		set:         &Set{byName: map[string]*Series{}, LateTicksBySampler: map[string]int{}, Heartbeats: map[string]Heartbeats{}},
 		defs:        defs,
 		byResource:  map[string][]int{},
 		byComponent: map[string][]int{},
@@ -198,38 +199,38 @@ func newBuilder(defs []Definition) *builder {
 		each:        map[int]map[string]*Series{},
 	}
 	for i, d := range defs {
-		s := &Series{Name: d.Name, Unit: d.Unit, Doc: d.Doc}
+		s := &Series{Name: d.Name, Unit: d.Unit, Description: d.Description}
 		ref := ""
 		switch {
 		case d.Object != nil:
 			s.Resources, s.stored = []string{d.Object.Resource}, true
 			b.byResource[d.Object.Resource] = append(b.byResource[d.Object.Resource], i)
-		case d.Each != nil:
-			s.Resources, s.stored = []string{d.Each.Resource}, true
-			b.byResource[d.Each.Resource] = append(b.byResource[d.Each.Resource], i)
+		case d.PerObject != nil:
+			s.Resources, s.stored = []string{d.PerObject.Resource}, true
+			b.byResource[d.PerObject.Resource] = append(b.byResource[d.PerObject.Resource], i)
 			b.each[i] = map[string]*Series{}
 		case d.Sum != nil:
-			s.Resources, s.stored, s.Composed = []string{d.Sum.Resource}, true, true
+			s.Resources, s.stored, s.CombinesObjects = []string{d.Sum.Resource}, true, true
 			b.byResource[d.Sum.Resource] = append(b.byResource[d.Sum.Resource], i)
 			b.sums[i] = newSum(d.Sum)
 		case d.Log != nil:
-			s.Kind, ref = Event, "log of "+d.Log.Component
+			s.Kind, ref = KindEvent, "log of "+d.Log.Component
 			b.byComponent[d.Log.Component] = append(b.byComponent[d.Log.Component], i)
 		case d.Call != nil:
 			if !d.Call.IsState {
-				s.Kind = Event
+				s.Kind = KindEvent
 			}
 			b.byCall[d.Call.Resource] = append(b.byCall[d.Call.Resource], i)
 		case d.Sample != nil:
-			ref = "sample of " + d.Sample.Series
-			if d.Sample.Resource != "" {
-				s.Resources = []string{d.Sample.Resource}
+			ref = "sample of " + d.Sample.MetricName
+			if d.Sample.GapResource != "" {
+				s.Resources = []string{d.Sample.GapResource}
 			}
-			b.bySample[d.Sample.Series] = append(b.bySample[d.Sample.Series], i)
+			b.bySample[d.Sample.MetricName] = append(b.bySample[d.Sample.MetricName], i)
 		case d.Traffic != nil:
 			s.Resources = []string{TrafficResource(d.Traffic.Client)}
 		case d.Mesh != nil:
-			s.Resources = []string{recording.ConnectionsResource, undefinedPrefix + d.Name}
+			s.Resources = []string{recording.ConnectionsGapResource, undefinedPrefix + d.Name}
 			b.readsMesh = true
 		}
 		b.series, b.refs = append(b.series, s), append(b.refs, ref)
@@ -242,29 +243,29 @@ func newBuilder(defs []Definition) *builder {
 func (b *builder) add(f *recording.Record) error {
 	switch {
 	case f.Object != nil:
-		return errors.Join(b.object(f.At(), f.Object), b.xdsSlice(f.At(), f.Object))
+		return errors.Join(b.object(f.ReceivedAt(), f.Object), b.xdsSlice(f.ReceivedAt(), f.Object))
 	case f.Log != nil:
-		b.log(f.At(), f.Log)
+		b.log(f.ReceivedAt(), f.Log)
 		b.kubeProxy(f.Log)
-	case f.Call != nil:
-		b.call(f.At(), f.Call)
+	case f.APICall != nil:
+		b.call(f.ReceivedAt(), f.APICall)
 	case f.Sample != nil:
-		b.sample(f.At(), f.Sample)
+		b.sample(f.ReceivedAt(), f.Sample)
 	case f.Traffic != nil:
-		b.traffic(f.At(), f.Traffic)
+		b.traffic(f.ReceivedAt(), f.Traffic)
 	case f.Connection != nil:
 		b.meshEvents = append(b.meshEvents, meshEvent{t: time.Duration(f.Connection.AtNS), connection: f.Connection})
 	case f.Replica != nil:
 		b.meshEvents = append(b.meshEvents, meshEvent{t: time.Duration(f.Replica.AtNS), replica: f.Replica})
 	case f.Step != nil:
-		b.step(f.At(), f.Step)
+		b.step(f.ReceivedAt(), f.Step)
 	case f.Gap != nil:
 		b.set.Gaps = append(b.set.Gaps,
 			Gap{f.Gap.Resource, time.Duration(f.Gap.FromNS), time.Duration(f.Gap.ToNS), f.Gap.Lossless, f.Gap.Reason})
-	case f.Late != nil:
-		b.late(f.At(), f.Late)
+	case f.LateTick != nil:
+		b.late(f.ReceivedAt(), f.LateTick)
 	case f.Fault != nil:
-		b.set.Faults = append(b.set.Faults, Fault{f.At(), f.Fault.What, f.Fault.Detail})
+		b.set.Faults = append(b.set.Faults, Fault{f.ReceivedAt(), f.Fault.FailedPart, f.Fault.Detail})
 	}
 	return nil
 }
@@ -274,16 +275,16 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 	if len(readers) == 0 {
 		return nil
 	}
-	var view View
+	var view ObjectView
 	if err := b.decoder.decode(o.Body, &view); err != nil {
-		return fmt.Errorf("%s %s@%d: %w", o.Resource, o.Name, o.RV, err)
+		return fmt.Errorf("%s %s@%d: %w", o.Resource, o.Name, o.ResourceVersion, err)
 	}
 	for _, i := range readers {
 		if sum := b.sums[i]; sum != nil {
 			sum.add(t, o, &view)
 			continue
 		}
-		if b.defs[i].Each != nil {
+		if b.defs[i].PerObject != nil {
 			b.addToObjectSeries(i, t, o, &view)
 			continue
 		}
@@ -296,13 +297,13 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 			continue
 		}
 		if o.Change == recording.Deleted {
-			if from.Deleted == nil {
+			if from.ValueWhenDeleted == nil {
 				continue
 			}
-			value = *from.Deleted
+			value = *from.ValueWhenDeleted
 		}
-		if p := (Point{T: t, RV: o.RV, Value: value}); b.changes(i, p) {
-			p.Ref = fmt.Sprintf("%s/%s@%d", o.Resource, o.Name, o.RV)
+		if p := (Point{Time: t, ResourceVersion: o.ResourceVersion, Value: value}); b.changes(i, p) {
+			p.SourceRef = fmt.Sprintf("%s/%s@%d", o.Resource, o.Name, o.ResourceVersion)
 			b.append(i, p)
 		}
 	}
@@ -310,32 +311,35 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 }
 
 // addToObjectSeries adds an object's state to its own series of definition i.
-func (b *builder) addToObjectSeries(i int, t time.Duration, o *recording.Object, view *View) {
+func (b *builder) addToObjectSeries(i int, t time.Duration, o *recording.Object, view *ObjectView) {
 	d := &b.defs[i]
-	value, ok := d.Each.Value(view)
+	value, ok := d.PerObject.Value(view)
 	if !ok {
 		return
 	}
 	if o.Change == recording.Deleted {
-		if d.Each.Deleted == nil {
+		if d.PerObject.ValueWhenDeleted == nil {
 			return
 		}
-		value = *d.Each.Deleted
+		value = *d.PerObject.ValueWhenDeleted
 	}
 	key := o.Namespace + "/" + o.Name
 	s := b.each[i][key]
 	if s == nil {
-		s = &Series{Name: d.Name + "/" + key, Unit: d.Unit, Doc: d.Doc, Resources: []string{d.Each.Resource}, stored: true}
-		if d.Each.Writes {
-			s.Kind = Event
+		s = &Series{Name: d.Name + "/" + key, Unit: d.Unit, Description: d.Description, Resources: []string{d.PerObject.Resource},
+			stored: true}
+		if d.PerObject.PointPerWrite {
+			s.Kind = KindEvent
 		}
 		b.each[i][key] = s
 	}
 	again := func(last Point) bool { // relisted or unchanged
-		return last.RV == o.RV || s.Kind == State && last.Value == value && last.RV < o.RV
+		return last.ResourceVersion == o.ResourceVersion ||
+			s.Kind == KindState && last.Value == value && last.ResourceVersion < o.ResourceVersion
 	}
 	if n := len(s.Points); n == 0 || !again(s.Points[n-1]) {
-		s.Points = append(s.Points, Point{T: t, RV: o.RV, Value: value, Ref: fmt.Sprintf("%s/%s@%d", o.Resource, o.Name, o.RV)})
+		s.Points = append(s.Points, Point{Time: t, ResourceVersion: o.ResourceVersion, Value: value,
+			SourceRef: fmt.Sprintf("%s/%s@%d", o.Resource, o.Name, o.ResourceVersion)})
 	}
 }
 
@@ -350,18 +354,18 @@ func (b *builder) append(i int, p Point) {
 func (b *builder) changes(i int, p Point) bool {
 	s := b.series[i]
 	n := len(s.Points)
-	return n == 0 || s.Kind != State || s.Points[n-1].Value != p.Value || s.Points[n-1].RV > p.RV
+	return n == 0 || s.Kind != KindState || s.Points[n-1].Value != p.Value || s.Points[n-1].ResourceVersion > p.ResourceVersion
 }
 
 // sortByVersion sorts points by resourceVersion and merges consecutive equal values.
 func sortByVersion(points []Point) []Point {
-	sort.SliceStable(points, func(i, j int) bool { return points[i].RV < points[j].RV })
+	sort.SliceStable(points, func(i, j int) bool { return points[i].ResourceVersion < points[j].ResourceVersion })
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Value == b.Value })
 }
 
 func (b *builder) log(t time.Duration, l *recording.Log) {
 	for _, i := range b.byComponent[l.Component] {
-		if of := b.defs[i].Log.Process; of != 0 && of != l.Process {
+		if of := b.defs[i].Log.Process; of != 0 && of != l.ProcessNumber {
 			continue
 		}
 		groups := b.defs[i].Log.Match.FindStringSubmatch(l.Line)
@@ -373,14 +377,14 @@ func (b *builder) log(t time.Duration, l *recording.Log) {
 			text = groups[1]
 		}
 		// Clone the text so that it does not keep the whole line in memory.
-		b.append(i, Point{T: t, Value: Text(strings.Clone(text)), Ref: b.refs[i]})
+		b.append(i, Point{Time: t, Value: Text(strings.Clone(text)), SourceRef: b.refs[i]})
 	}
 }
 
 func (b *builder) call(t time.Duration, c *recording.APICall) {
 	for _, i := range b.byCall[c.Resource] {
 		if value, ok := b.defs[i].Call.Value(c); ok {
-			b.append(i, Point{T: t, Value: value, Ref: fmt.Sprintf("%s of %s/%s", c.Verb, c.Resource, c.Name)})
+			b.append(i, Point{Time: t, Value: value, SourceRef: fmt.Sprintf("%s of %s/%s", c.Verb, c.Resource, c.Name)})
 		}
 	}
 }
@@ -396,7 +400,7 @@ func (b *builder) sample(t time.Duration, s *recording.Sample) {
 		if !subset(b.defs[i].Sample.Labels, s.Labels) {
 			continue
 		}
-		p := Point{T: t, Value: Number(s.Value), Ref: b.refs[i]}
+		p := Point{Time: t, Value: Number(s.Value), SourceRef: b.refs[i]}
 		if s.AtNS != 0 { // these may arrive out of order, so merge them only after sorting
 			b.series[i].Points = append(b.series[i].Points, p)
 			continue
@@ -418,8 +422,8 @@ func (b *builder) late(t time.Duration, l *recording.LateTick) {
 	if l.AtNS != 0 {
 		t = time.Duration(l.AtNS)
 	}
-	b.set.Late[l.Sampler]++
-	b.set.lateness = append(b.set.lateness, Lateness{l.Sampler, Interval{t - time.Duration(l.ByNS), t}})
+	b.set.LateTicksBySampler[l.Sampler]++
+	b.set.lateness = append(b.set.lateness, SamplerDelay{l.Sampler, Interval{t - time.Duration(l.DelayNS), t}})
 }
 
 func (b *builder) step(t time.Duration, s *recording.StepEvent) {
@@ -454,7 +458,7 @@ func (b *builder) finish() (*Set, error) {
 	for i := range b.defs {
 		for _, key := range slices.Sorted(maps.Keys(b.each[i])) {
 			s := b.each[i][key]
-			if s.Kind == State {
+			if s.Kind == KindState {
 				s.Points = sortByVersion(s.Points)
 			}
 			b.set.Add(s)
@@ -476,10 +480,10 @@ func (b *builder) derive(s *Series, d *Derived) error {
 	if err != nil {
 		return err
 	}
-	s.stored, s.Composed = true, len(d.Inputs) > 1
+	s.stored, s.CombinesObjects = true, len(d.Inputs) > 1
 	for _, name := range d.Inputs {
 		in := b.set.byName[name]
-		s.stored, s.Composed = s.stored && in.stored, s.Composed || in.Composed
+		s.stored, s.CombinesObjects = s.stored && in.stored, s.CombinesObjects || in.CombinesObjects
 		for _, r := range in.Resources {
 			if !slices.Contains(s.Resources, r) {
 				s.Resources = append(s.Resources, r)
@@ -498,7 +502,7 @@ func (b *builder) derive(s *Series, d *Derived) error {
 		if n := len(s.Points); n > 0 && s.Points[n-1].Value == value {
 			continue
 		}
-		s.Points = append(s.Points, Point{T: st.T, RV: st.RV, Value: value, Ref: refs(st.Points)})
+		s.Points = append(s.Points, Point{Time: st.Since, ResourceVersion: st.ResourceVersion, Value: value, SourceRef: refs(st.Points)})
 	}
 	return nil
 }
@@ -509,7 +513,7 @@ func refs(points []Point) string {
 		if i > 0 {
 			out += ", "
 		}
-		out += p.Ref
+		out += p.SourceRef
 	}
 	return out
 }

@@ -7,29 +7,29 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// ShareName returns the name of the series for the percentage of scheduled requests that a version
+// ShareSeriesName returns the name of the series for the percentage of scheduled requests that a version
 // served, in a sliding one-second window. The suffixes .low and .high name its 95 % binomial
 // confidence interval.
-func ShareName(client, version string) string { return client + ".share." + version }
+func ShareSeriesName(client, version string) string { return client + ".share." + version }
 
-// SucceededName returns the name of the series that counts all requests served by a version.
-func SucceededName(client, version string) string { return client + ".answered." + version }
+// SucceededSeriesName returns the name of the series that counts all requests served by a version.
+func SucceededSeriesName(client, version string) string { return client + ".answered." + version }
 
-// DueName returns the name of the series that counts all scheduled requests.
-func DueName(client string) string { return client + ".due" }
+// ScheduledSeriesName returns the name of the series that counts all scheduled requests.
+func ScheduledSeriesName(client string) string { return client + ".due" }
 
-// FailedName returns the name of the series that counts all failed requests, excluding
+// FailedSeriesName returns the name of the series that counts all failed requests, excluding
 // recording.CauseClientRace.
-func FailedName(client string) string { return client + ".failed" }
+func FailedSeriesName(client string) string { return client + ".failed" }
 
 // FailedShareName returns the name of the series for the percentage of scheduled requests that
 // failed in a sliding one-second window, excluding recording.CauseClientRace. It is an exact count
 // with a resolution of one request.
 func FailedShareName(client string) string { return client + ".failed-share" }
 
-// OnTimeName returns the variant of FailedShareName or P99LatencySeriesName that covers only
+// OnTimeSeriesName returns the variant of FailedShareName or P99LatencySeriesName that covers only
 // intervals sent on schedule. Guard limits apply to this variant.
-func OnTimeName(name string) string { return name + ".punctual" }
+func OnTimeSeriesName(name string) string { return name + ".punctual" }
 
 // FailureRateName returns the name of the series for failures per second with one cause, in a
 // sliding one-second window.
@@ -37,29 +37,31 @@ func FailureRateName(client string, cause recording.Cause) string {
 	return client + ".failures." + string(cause)
 }
 
-// MedianName and P99LatencySeriesName return the names of the latency quantile series, in
+// MedianLatencySeriesName and P99LatencySeriesName return the names of the latency quantile series, in
 // milliseconds over a sliding one-second window. The true values are up to 1/128 higher.
-func MedianName(client string) string { return client + ".p50" }
-func P99Name(client string) string    { return client + ".p99" }
+func MedianLatencySeriesName(client string) string { return client + ".p50" }
+func P99LatencySeriesName(client string) string    { return client + ".p99" }
 
 // RequestDefinitions returns the standard series about a load client's requests.
 func RequestDefinitions(client string, versions ...string) []Definition {
 	const second, errorBar = time.Second, 0.95
 	def := func(name, unit, doc string, over time.Duration, value TrafficValue) Definition {
-		return Definition{Name: name, Unit: unit, Doc: doc, Traffic: &FromTraffic{Client: client, Over: over, Value: value}}
+		return Definition{Name: name, Unit: unit, Description: doc,
+			Traffic: &FromTraffic{Client: client, SlidingWindow: over, Value: value}}
 	}
 	out := []Definition{
-		def(DueName(client), "requests", "requests due so far", Cumulative, CountDue()),
-		def(FailedName(client), "requests", "requests that failed so far, but for client races", Cumulative, CountFailed()),
+		def(ScheduledSeriesName(client), "requests", "requests due so far", Cumulative, CountScheduled()),
+		def(FailedSeriesName(client), "requests", "requests that failed so far, but for client races", Cumulative, CountFailed()),
 		def(FailedShareName(client), "%", "part of the requests due within 1 s that failed, but for client races", second, PercentFailed()),
-		def(MedianName(client), "ms", "median latency of the answers within 1 s", second, LatencyMS(0.5)),
-		def(P99Name(client), "ms", "99th percentile of the latency of the answers within 1 s", second, LatencyMS(0.99)),
+		def(MedianLatencySeriesName(client), "ms", "median latency of the answers within 1 s", second, LatencyMS(0.5)),
+		def(P99LatencySeriesName(client), "ms", "99th percentile of the latency of the answers within 1 s", second, LatencyMS(0.99)),
 	}
 	for _, d := range out[2:] {
-		if d.Name == FailedShareName(client) || d.Name == P99Name(client) {
+		if d.Name == FailedShareName(client) || d.Name == P99LatencySeriesName(client) {
 			of := *d.Traffic
 			of.OnTimeOnly = true
-			out = append(out, Definition{Name: OnTimeName(d.Name), Unit: d.Unit, Doc: d.Doc + ", of those sent when due", Traffic: &of})
+			out = append(out, Definition{Name: OnTimeSeriesName(d.Name), Unit: d.Unit,
+				Description: d.Description + ", of those sent when due", Traffic: &of})
 		}
 	}
 	for _, cause := range recording.Causes() {
@@ -67,9 +69,9 @@ func RequestDefinitions(client string, versions ...string) []Definition {
 			second, PerSecond(CountFailed(cause))))
 	}
 	for _, version := range versions {
-		out = append(out, def(SucceededName(client, version), "requests", "requests that "+version+" answered so far",
+		out = append(out, def(SucceededSeriesName(client, version), "requests", "requests that "+version+" answered so far",
 			Cumulative, CountSucceeded(version)))
-		out = append(out, ShareDefinitions(ShareName(client, version), client, version, second, errorBar)...)
+		out = append(out, ShareDefinitions(ShareSeriesName(client, version), client, version, second, errorBar)...)
 	}
 	return out
 }

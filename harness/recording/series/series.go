@@ -21,9 +21,9 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// ErrUnknown is returned for an undefined series. It indicates a programming error, so each
+// ErrUnknownSeries is returned for an undefined series. It indicates a programming error, so each
 // scenario's tests look up every name that it uses.
-var ErrUnknown = errors.New("unknown series")
+var ErrUnknownSeries = errors.New("unknown series")
 
 // Value is the value of a series at one instant: a number or a string.
 type Value struct {
@@ -45,44 +45,44 @@ func (v Value) String() string {
 
 // Point is one change of a series: a time and the value that applies from then on.
 type Point struct {
-	T     time.Duration
-	RV    uint64 // 0 when the source has no resourceVersion
-	Value Value
-	// Ref identifies the source of the value, such as the object version "virtualservices/d@1234".
-	Ref string
+	Time            time.Duration
+	ResourceVersion uint64 // 0 when the source has no resourceVersion
+	Value           Value
+	// SourceRef identifies the source of the value, such as the object version "virtualservices/d@1234".
+	SourceRef string
 }
 
 // Kind distinguishes state series from event series.
 type Kind int
 
 const (
-	// State series hold each value until the next point.
-	State Kind = iota
-	// Event series consist of instants and have no value between them.
-	Event
+	// KindState series hold each value until the next point.
+	KindState Kind = iota
+	// KindEvent series consist of instants and have no value between them.
+	KindEvent
 )
 
 // Series is one named step function (or list of events).
 type Series struct {
-	Name string
-	Unit string
-	Doc  string
-	Kind Kind
+	Name        string
+	Unit        string
+	Description string
+	Kind        Kind
 	// Resources are the API resources that the points come from; none for logs
 	// and samples.
 	Resources []string
 	Points    []Point
-	// Composed is true if the series combines values from several objects. If a watch interruption
+	// CombinesObjects is true if the series combines values from several objects. If a watch interruption
 	// lost events, such a series may show combinations that never existed.
-	Composed bool
+	CombinesObjects bool
 	// stored is true if every point has a resourceVersion. It is false for series derived partly
 	// from samples.
 	stored bool
 }
 
-// Stored reports whether the series comes only from API objects and so can be ordered by
+// HasResourceVersions reports whether the series comes only from API objects and so can be ordered by
 // resourceVersion.
-func (s *Series) Stored() bool { return s.stored }
+func (s *Series) HasResourceVersions() bool { return s.stored }
 
 // ScriptStep holds the recorded start, end and error of one step of a scenario.
 type ScriptStep struct {
@@ -125,9 +125,9 @@ func (g Gap) Source() string {
 		return "value of " + name
 	}
 	switch g.Resource {
-	case recording.DeliveredResource:
+	case recording.XDSStreamGapResource:
 		return "stream from istiod"
-	case recording.ConnectionsResource:
+	case recording.ConnectionsGapResource:
 		return "record of the proxies' connections"
 	}
 	return "watch of " + g.Resource
@@ -135,8 +135,8 @@ func (g Gap) Source() string {
 
 // Fault is a failure that invalidated the run.
 type Fault struct {
-	At           time.Duration
-	What, Detail string
+	At                 time.Duration
+	FailedPart, Detail string
 }
 
 // Set holds the series, steps, gaps and faults of one recording.
@@ -148,13 +148,13 @@ type Set struct {
 	Faults []Fault
 	// Traffic holds each load client's intervals, in order.
 	Traffic map[string][]Bin
-	// Mesh is the history of proxy connections and istiod replicas, or nil if none were recorded.
-	Mesh *ConnectionHistory
+	// ConnectionHistory is the history of proxy connections and istiod replicas, or nil if none were recorded.
+	ConnectionHistory *ConnectionHistory
 	// Heartbeats holds the recorded heartbeats by component.
 	Heartbeats map[string]Heartbeats
-	// Late counts sampler ticks that came too late, by sampler.
-	Late     map[string]int
-	lateness []Lateness
+	// LateTicksBySampler counts sampler ticks that came too late, by sampler.
+	LateTicksBySampler map[string]int
+	lateness           []SamplerDelay
 	// End is when the recorder stopped.
 	End time.Duration
 	// Facts is the number of records in the recording.
@@ -166,7 +166,7 @@ func (s *Set) Get(name string) (*Series, error) {
 	if got, ok := s.byName[name]; ok {
 		return got, nil
 	}
-	return nil, fmt.Errorf("%w %q", ErrUnknown, name)
+	return nil, fmt.Errorf("%w %q", ErrUnknownSeries, name)
 }
 
 // Add adds a computed series, replacing any with the same name.
@@ -198,8 +198,8 @@ func (s *Set) Names() []string { return s.names }
 // Window is a time range from the start of one scenario step to the end of another. An empty step
 // name means the start or end of the recording.
 type Window struct {
-	From string `json:"from,omitempty"`
-	To   string `json:"to,omitempty"`
+	FirstStep string `json:"from,omitempty"`
+	LastStep  string `json:"to,omitempty"`
 }
 
 // Interval is a time range, as offsets from the start of the recording.
@@ -208,18 +208,18 @@ type Interval struct{ From, To time.Duration }
 // Contains reports whether t lies in the closed interval.
 func (i Interval) Contains(t time.Duration) bool { return i.From <= t && t <= i.To }
 
-// Resolve converts a window to an interval. It returns false if a step was not reached or the
+// ResolveWindow converts a window to an interval. It returns false if a step was not reached or the
 // window ends before it starts.
-func (s *Set) Resolve(w Window) (Interval, bool) {
+func (s *Set) ResolveWindow(w Window) (Interval, bool) {
 	out, ok := Interval{To: s.End}, true
-	if w.From != "" {
-		step := s.Step(w.From)
+	if w.FirstStep != "" {
+		step := s.Step(w.FirstStep)
 		if ok = step != nil; ok {
 			out.From = step.Begin
 		}
 	}
-	if w.To != "" {
-		step := s.Step(w.To)
+	if w.LastStep != "" {
+		step := s.Step(w.LastStep)
 		if step == nil || !step.Ended {
 			return out, false
 		}
@@ -250,19 +250,19 @@ func (s *Set) GapsOf(resources []string, in Interval) []Gap {
 	return out
 }
 
-// Lateness is the interval by which a sampler tick was delayed. Timestamps within it are
+// SamplerDelay is the interval by which a sampler tick was delayed. Timestamps within it are
 // unreliable.
-type Lateness struct {
+type SamplerDelay struct {
 	Sampler string
 	Interval
 }
 
-// By returns the length of the delay.
-func (l Lateness) By() time.Duration { return l.To - l.From }
+// Duration returns the length of the delay.
+func (l SamplerDelay) Duration() time.Duration { return l.To - l.From }
 
-// LateIn returns the sampler's delays that overlap the interval.
-func (s *Set) LateIn(sampler string, in Interval) []Lateness {
-	var out []Lateness
+// SamplerDelaysIn returns the sampler's delays that overlap the interval.
+func (s *Set) SamplerDelaysIn(sampler string, in Interval) []SamplerDelay {
+	var out []SamplerDelay
 	for _, l := range s.lateness {
 		if l.Sampler == sampler && l.From <= in.To && in.From <= l.To {
 			out = append(out, l)
@@ -277,7 +277,7 @@ func (s *Series) At(t time.Duration) (Point, bool) {
 	var last Point
 	found := false
 	for _, p := range s.Points {
-		if p.T <= t && (!found || p.RV >= last.RV) {
+		if p.Time <= t && (!found || p.ResourceVersion >= last.ResourceVersion) {
 			last, found = p, true
 		}
 	}
@@ -289,15 +289,15 @@ func (s *Series) At(t time.Duration) (Point, bool) {
 func (s *Series) Changes(in Interval) []Point {
 	var out []Point
 	start, ok := s.At(in.From)
-	if ok && s.Kind == State {
-		start.T = in.From
+	if ok && s.Kind == KindState {
+		start.Time = in.From
 		out = append(out, start)
 	}
 	for _, p := range s.Points {
-		if s.Kind == State && (p.T <= in.From || ok && p.RV < start.RV) || !in.Contains(p.T) {
+		if s.Kind == KindState && (p.Time <= in.From || ok && p.ResourceVersion < start.ResourceVersion) || !in.Contains(p.Time) {
 			continue
 		}
-		if s.Kind == State && len(out) > 0 && out[len(out)-1].Value == p.Value {
+		if s.Kind == KindState && len(out) > 0 && out[len(out)-1].Value == p.Value {
 			continue
 		}
 		out = append(out, p)
@@ -309,18 +309,18 @@ func (s *Series) Changes(in Interval) []Point {
 // scraping a gauge. T is the sample time. There are no samples before the first point.
 func (s *Series) SampleEvery(in Interval, every time.Duration) []Point {
 	changes := s.Changes(in)
-	if s.Kind != State || every <= 0 || len(changes) == 0 {
+	if s.Kind != KindState || every <= 0 || len(changes) == 0 {
 		return nil
 	}
 	var out []Point
 	next := 0
 	for t := in.From; t <= in.To; t += every {
-		for next < len(changes) && changes[next].T <= t {
+		for next < len(changes) && changes[next].Time <= t {
 			next++
 		}
 		if next > 0 {
 			p := changes[next-1]
-			p.T = t
+			p.Time = t
 			out = append(out, p)
 		}
 	}
@@ -329,8 +329,8 @@ func (s *Series) SampleEvery(in Interval, every time.Duration) []Point {
 
 // JointState holds the values of several series during a period in which none of them changes.
 type JointState struct {
-	T, Until time.Duration
-	RV       uint64
+	Since, Until    time.Duration
+	ResourceVersion uint64
 	// Points holds the current point of each series, in the order passed to Join.
 	Points []Point
 }
@@ -383,7 +383,7 @@ type joiner struct {
 }
 
 func (j *joiner) advance(m trackPoint) {
-	j.clock, j.last = max(j.clock, m.point.T), m.point.RV
+	j.clock, j.last = max(j.clock, m.point.Time), m.point.ResourceVersion
 	if !j.seen[m.track] {
 		j.seen[m.track] = true
 		j.known++
@@ -397,12 +397,12 @@ func (j *joiner) state(stored bool) {
 	if j.known < len(j.now) {
 		return
 	}
-	next := JointState{T: max(j.clock, j.in.From), Points: slices.Clone(j.now)}
+	next := JointState{Since: max(j.clock, j.in.From), Points: slices.Clone(j.now)}
 	if stored {
-		next.RV = j.last
+		next.ResourceVersion = j.last
 	}
 	if n := len(j.out); n > 0 {
-		j.out[n-1].Until = next.T
+		j.out[n-1].Until = next.Since
 		if j.clock <= j.in.From {
 			j.out = j.out[:n-1]
 		}
@@ -422,9 +422,9 @@ func sameJointState(before []trackPoint, next trackPoint, stored bool) bool {
 		return false
 	}
 	if stored {
-		return before[0].point.RV == next.point.RV
+		return before[0].point.ResourceVersion == next.point.ResourceVersion
 	}
-	return before[0].point.T == next.point.T
+	return before[0].point.Time == next.point.Time
 }
 
 // merge returns the points of all series received up to until, sorted by resourceVersion if stored
@@ -434,11 +434,11 @@ func merge(tracks []*Series, stored bool, until time.Duration) []trackPoint {
 	for i, tr := range tracks {
 		var clock time.Duration
 		for _, p := range tr.Points {
-			if p.T > until {
+			if p.Time > until {
 				continue
 			}
-			if clock = max(clock, p.T); !stored {
-				p.T = clock
+			if clock = max(clock, p.Time); !stored {
+				p.Time = clock
 			}
 			moves = append(moves, trackPoint{i, p})
 		}
@@ -446,9 +446,9 @@ func merge(tracks []*Series, stored bool, until time.Duration) []trackPoint {
 	sort.SliceStable(moves, func(a, b int) bool {
 		x, y := moves[a].point, moves[b].point
 		if stored {
-			return x.RV < y.RV
+			return x.ResourceVersion < y.ResourceVersion
 		}
-		return x.T < y.T
+		return x.Time < y.Time
 	})
 	return moves
 }

@@ -25,11 +25,11 @@ const (
 // object returns the record of an object with spec.replicas and status.availableReplicas.
 func object(ms int, resource, name string, rv uint64, size, available int) recording.Record {
 	body := fmt.Sprintf(`{"metadata":{"name":%q},"spec":{"replicas":%d},"status":{"availableReplicas":%d}}`, name, size, available)
-	return recording.Record{T: at(ms), Object: &recording.Object{Change: recording.Modified, Resource: resource,
-		Namespace: "n", Name: name, RV: rv, Body: json.RawMessage(body)}}
+	return recording.Record{ReceivedNS: at(ms), Object: &recording.Object{Change: recording.Modified, Resource: resource,
+		Namespace: "n", Name: name, ResourceVersion: rv, Body: json.RawMessage(body)}}
 }
 
-func changed(f recording.Record, c recording.Change) recording.Record {
+func changed(f recording.Record, c recording.WatchEventType) recording.Record {
 	f.Object.Change = c
 	return f
 }
@@ -39,15 +39,17 @@ func at(ms int) int64 { return int64(ms) * int64(time.Millisecond) }
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
 func size(name, resource string) series.Definition {
-	return series.Definition{Name: name, Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
-		return series.Number(float64(*v.Spec.Replicas)), true
-	}}}
+	return series.Definition{Name: name,
+		Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {
+			return series.Number(float64(*v.Spec.Replicas)), true
+		}}}
 }
 
 func available(name, resource string) series.Definition {
-	return series.Definition{Name: name, Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
-		return series.Number(float64(v.Status.AvailableReplicas)), true
-	}}}
+	return series.Definition{Name: name,
+		Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {
+			return series.Number(float64(v.Status.AvailableReplicas)), true
+		}}}
 }
 
 // read builds a recording that ends at endMS and computes its series.
@@ -78,7 +80,7 @@ func pointsOf(t testing.TB, set *series.Set, name string) string {
 func list(points []series.Point) string {
 	var out []string
 	for _, p := range points {
-		out = append(out, fmt.Sprintf("%s@%d", p.Value, p.T.Milliseconds()))
+		out = append(out, fmt.Sprintf("%s@%d", p.Value, p.Time.Milliseconds()))
 	}
 	return strings.Join(out, " ")
 }
@@ -91,21 +93,21 @@ func joined(states []series.JointState) string {
 		for _, p := range st.Points {
 			values = append(values, p.Value.String())
 		}
-		out = append(out, fmt.Sprintf("%s[%d-%d]", strings.Join(values, "/"), st.T.Milliseconds(), st.Until.Milliseconds()))
+		out = append(out, fmt.Sprintf("%s[%d-%d]", strings.Join(values, "/"), st.Since.Milliseconds(), st.Until.Milliseconds()))
 	}
 	return strings.Join(out, " ")
 }
 
 func step(ms int, name, phase, fault string) recording.Record {
-	return recording.Record{T: at(ms), Step: &recording.StepEvent{Name: name, Phase: phase, Error: fault}}
+	return recording.Record{ReceivedNS: at(ms), Step: &recording.StepEvent{Name: name, Phase: phase, Error: fault}}
 }
 
 func log(ms int, component, line string) recording.Record {
-	return recording.Record{T: at(ms), Log: &recording.Log{Component: component, Line: line}}
+	return recording.Record{ReceivedNS: at(ms), Log: &recording.Log{Component: component, Line: line}}
 }
 
 func sample(ms int, name string, value float64, labels map[string]string) recording.Record {
-	return recording.Record{T: at(ms), Sample: &recording.Sample{Series: name, Labels: labels, Value: value}}
+	return recording.Record{ReceivedNS: at(ms), Sample: &recording.Sample{Series: name, Labels: labels, Value: value}}
 }
 
 func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
@@ -113,7 +115,7 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 	gone := series.Number(0)
 	named := func(d series.Definition, name string) series.Definition {
 		value := d.Object.Value
-		d.Object.Value = func(v *series.View) (series.Value, bool) {
+		d.Object.Value = func(v *series.ObjectView) (series.Value, bool) {
 			if v.Metadata.Name != name {
 				return series.Value{}, false
 			}
@@ -122,7 +124,7 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 		return d
 	}
 	withGone := size("s", replicaSets)
-	withGone.Object.Deleted = &gone
+	withGone.Object.ValueWhenDeleted = &gone
 	inNamespace := size("s", replicaSets)
 	inNamespace.Object.Namespace = "other"
 	logs := func(expression string) series.Definition {
@@ -131,7 +133,7 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 	second := logs(`x`)
 	second.Log.Process = 2
 	of := func(process int, f recording.Record) recording.Record {
-		f.Log.Process = process
+		f.Log.ProcessNumber = process
 		return f
 	}
 	for name, c := range map[string]struct {
@@ -168,13 +170,13 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 		},
 		"objects of a list are put in the store's order": {
 			size("s", replicaSets),
-			[]recording.Record{changed(object(1, replicaSets, "a", 9, 3, 0), recording.Listed),
-				changed(object(2, replicaSets, "b", 5, 2, 0), recording.Listed)},
+			[]recording.Record{changed(object(1, replicaSets, "a", 9, 3, 0), recording.ChangeListed),
+				changed(object(2, replicaSets, "b", 5, 2, 0), recording.ChangeListed)},
 			"2@2 3@1",
 		},
 		"the value of the list is not repeated when it is listed anew": {
 			size("s", replicaSets),
-			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), changed(object(9, replicaSets, "a", 1, 2, 0), recording.Listed)},
+			[]recording.Record{object(1, replicaSets, "a", 1, 2, 0), changed(object(9, replicaSets, "a", 1, 2, 0), recording.ChangeListed)},
 			"2@1",
 		},
 		"other resources are left out": {
@@ -218,13 +220,13 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 			"x@1 x@2",
 		},
 		"samples by name": {
-			series.Definition{Name: "s", Sample: &series.FromSample{Series: "queue"}},
+			series.Definition{Name: "s", Sample: &series.FromSample{MetricName: "queue"}},
 			[]recording.Record{sample(1, "queue", 1.5, nil), sample(2, "other", 2, nil), sample(3, "queue", 1.5, nil),
 				sample(4, "queue", 3, nil)},
 			"1.5@1 3@4",
 		},
 		"samples by labels": {
-			series.Definition{Name: "s", Sample: &series.FromSample{Series: "queue", Labels: map[string]string{"pod": "a"}}},
+			series.Definition{Name: "s", Sample: &series.FromSample{MetricName: "queue", Labels: map[string]string{"pod": "a"}}},
 			[]recording.Record{
 				sample(1, "queue", 1, map[string]string{"pod": "a", "node": "x"}),
 				sample(2, "queue", 2, map[string]string{"pod": "b"}), sample(3, "queue", 3, nil),
@@ -267,7 +269,8 @@ func TestPointsNameTheObjectVersion(t *testing.T) {
 		Derive: &series.Derived{Inputs: []string{"size", "weight"}, Value: func(in []float64) float64 { return 2 * in[0] }}}
 	set := read(t, 10, []series.Definition{size("size", replicaSets), size("weight", virtualServices), double},
 		object(1, replicaSets, "a", 41, 2, 0), object(2, virtualServices, "d", 42, 5, 0))
-	want := series.Point{T: ms(2), RV: 42, Value: series.Number(4), Ref: "replicasets.apps/a@41, virtualservices.networking.istio.io/d@42"}
+	want := series.Point{Time: ms(2), ResourceVersion: 42, Value: series.Number(4),
+		SourceRef: "replicasets.apps/a@41, virtualservices.networking.istio.io/d@42"}
 	s, err := set.Get("double")
 	if err != nil {
 		t.Fatal(err)
@@ -301,7 +304,7 @@ func TestJoin(t *testing.T) {
 	t.Parallel()
 	defs := []series.Definition{
 		size("size", replicaSets), available("available", replicaSets), size("weight", virtualServices),
-		{Name: "queue", Sample: &series.FromSample{Series: "queue"}},
+		{Name: "queue", Sample: &series.FromSample{MetricName: "queue"}},
 		{Name: "load", Derive: &series.Derived{Inputs: []string{"weight", "available"},
 			Value: func(in []float64) float64 { return in[0] / max(in[1], 1) }}},
 		{Name: "mixed", Derive: &series.Derived{Inputs: []string{"weight", "queue"},
@@ -346,7 +349,7 @@ func TestJoin(t *testing.T) {
 			}
 		})
 	}
-	if _, err := read(t, 100, defs).Join(whole, "wieght"); !errors.Is(err, series.ErrUnknown) {
+	if _, err := read(t, 100, defs).Join(whole, "wieght"); !errors.Is(err, series.ErrUnknownSeries) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -394,12 +397,12 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 		step(6, "roll back", "begin", ""), step(7, "escape", "begin", ""),
 		step(9, "roll back", "end", "v1 promoted: not reached within 1m0s"),
 		step(20, "deploy", "begin", ""), step(30, "stray", "end", ""),
-		recording.Record{T: at(40), Gap: &recording.Gap{Resource: replicaSets, FromNS: at(31), ToNS: at(39),
+		recording.Record{ReceivedNS: at(40), Gap: &recording.Gap{Resource: replicaSets, FromNS: at(31), ToNS: at(39),
 			Lossless: true, Reason: "the server closed the watch"}},
-		recording.Record{T: at(41), Late: &recording.LateTick{Sampler: "traffic", ByNS: 5}},
-		recording.Record{T: at(42), Late: &recording.LateTick{Sampler: "traffic", ByNS: 6}},
-		recording.Record{T: at(50), Fault: &recording.Fault{What: "kwok", Detail: "exited"}},
-		recording.Record{T: at(51), Call: &recording.APICall{Verb: "patch", Resource: rollouts, Name: "drill"}})
+		recording.Record{ReceivedNS: at(41), LateTick: &recording.LateTick{Sampler: "traffic", DelayNS: 5}},
+		recording.Record{ReceivedNS: at(42), LateTick: &recording.LateTick{Sampler: "traffic", DelayNS: 6}},
+		recording.Record{ReceivedNS: at(50), Fault: &recording.Fault{FailedPart: "kwok", Detail: "exited"}},
+		recording.Record{ReceivedNS: at(51), APICall: &recording.APICall{Verb: "patch", Resource: rollouts, Name: "drill"}})
 	steps := []series.ScriptStep{
 		{Name: "deploy", Begin: ms(1), End: ms(5), Ended: true},
 		{Name: "roll back", Begin: ms(6), End: ms(9), Ended: true, Error: "v1 promoted: not reached within 1m0s"},
@@ -413,11 +416,11 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 	if !reflect.DeepEqual(set.Gaps, []series.Gap{gap}) {
 		t.Errorf("gaps %+v", set.Gaps)
 	}
-	if !reflect.DeepEqual(set.Faults, []series.Fault{{At: ms(50), What: "kwok", Detail: "exited"}}) {
+	if !reflect.DeepEqual(set.Faults, []series.Fault{{At: ms(50), FailedPart: "kwok", Detail: "exited"}}) {
 		t.Errorf("faults %+v", set.Faults)
 	}
-	if set.Late["traffic"] != 2 || set.Facts != 12 {
-		t.Errorf("late %v, %d facts", set.Late, set.Facts)
+	if set.LateTicksBySampler["traffic"] != 2 || set.Facts != 12 {
+		t.Errorf("late %v, %d facts", set.LateTicksBySampler, set.Facts)
 	}
 	for name, c := range map[string]struct {
 		w    series.Window
@@ -425,14 +428,14 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 		ok   bool
 	}{
 		"the whole recording":         {series.Window{}, series.Interval{To: ms(100)}, true},
-		"one step":                    {series.Window{From: "deploy", To: "deploy"}, series.Interval{From: ms(1), To: ms(5)}, true},
-		"several steps":               {series.Window{From: "deploy", To: "roll back"}, series.Interval{From: ms(1), To: ms(9)}, true},
-		"from a step on":              {series.Window{From: "escape"}, series.Interval{From: ms(7), To: ms(100)}, true},
-		"a step that did not end":     {series.Window{From: "deploy", To: "escape"}, series.Interval{}, false},
-		"a step that was not reached": {series.Window{From: "quiet"}, series.Interval{}, false},
-		"steps in the wrong order":    {series.Window{From: "roll back", To: "deploy"}, series.Interval{}, false},
+		"one step":                    {series.Window{FirstStep: "deploy", LastStep: "deploy"}, series.Interval{From: ms(1), To: ms(5)}, true},
+		"several steps":               {series.Window{FirstStep: "deploy", LastStep: "roll back"}, series.Interval{From: ms(1), To: ms(9)}, true},
+		"from a step on":              {series.Window{FirstStep: "escape"}, series.Interval{From: ms(7), To: ms(100)}, true},
+		"a step that did not end":     {series.Window{FirstStep: "deploy", LastStep: "escape"}, series.Interval{}, false},
+		"a step that was not reached": {series.Window{FirstStep: "quiet"}, series.Interval{}, false},
+		"steps in the wrong order":    {series.Window{FirstStep: "roll back", LastStep: "deploy"}, series.Interval{}, false},
 	} {
-		got, ok := set.Resolve(c.w)
+		got, ok := set.ResolveWindow(c.w)
 		if ok != c.ok || ok && got != c.want {
 			t.Errorf("%s: %v, %v", name, got, ok)
 		}
@@ -512,7 +515,7 @@ func TestNames(t *testing.T) {
 	if got := set.Names(); !reflect.DeepEqual(got, []string{"b", "a"}) {
 		t.Errorf("names %v", got)
 	}
-	if _, err := set.Get("c"); !errors.Is(err, series.ErrUnknown) || err.Error() != `unknown series "c"` {
+	if _, err := set.Get("c"); !errors.Is(err, series.ErrUnknownSeries) || err.Error() != `unknown series "c"` {
 		t.Errorf("error %v", err)
 	}
 }
@@ -532,12 +535,13 @@ func TestValues(t *testing.T) {
 func TestCallSeriesAreEventsOrStates(t *testing.T) {
 	t.Parallel()
 	call := func(ms int, resource string, code int) recording.Record {
-		return recording.Record{T: at(ms), Call: &recording.APICall{Verb: "create", Resource: resource, Name: "n/p", Code: code}}
+		return recording.Record{ReceivedNS: at(ms),
+			APICall: &recording.APICall{Verb: "create", Resource: resource, Name: "n/p", HTTPStatusCode: code}}
 	}
 	for holds, want := range map[bool]string{false: "429@10 429@40 201@50", true: "429@10 201@50"} {
 		def := series.Definition{Name: "s",
 			Call: &series.FromCall{Resource: "pods/eviction", IsState: holds, Value: func(c *recording.APICall) (series.Value, bool) {
-				return series.Number(float64(c.Code)), c.Code != 0
+				return series.Number(float64(c.HTTPStatusCode)), c.HTTPStatusCode != 0
 			}}}
 		set := read(t, 100, []series.Definition{def},
 			call(10, "pods/eviction", 429), call(20, "pods", 201), call(30, "pods/eviction", 0),
@@ -546,7 +550,7 @@ func TestCallSeriesAreEventsOrStates(t *testing.T) {
 			t.Errorf("holds %t: points %s, want %s", holds, got, want)
 		}
 		s, err := set.Get("s")
-		if err != nil || (s.Kind == series.State) != holds || s.Points[0].Ref != "create of pods/eviction/n/p" {
+		if err != nil || (s.Kind == series.KindState) != holds || s.Points[0].SourceRef != "create of pods/eviction/n/p" {
 			t.Errorf("holds %t: %+v, %v", holds, s, err)
 		}
 	}

@@ -45,12 +45,12 @@ func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 	}
 	var s slice
 	if err := json.Unmarshal(o.Body, &s); err != nil {
-		return fmt.Errorf("%s %s@%d: %w", o.Resource, o.Name, o.RV, err)
+		return fmt.Errorf("%s %s@%d: %w", o.Resource, o.Name, o.ResourceVersion, err)
 	}
 	if s.Metadata.Labels["kubernetes.io/service-name"] != xdsService || s.AddressType != "IPv4" {
 		return nil
 	}
-	c := kubeproxy.SliceChange{At: t, Slice: o.Name, Listed: o.Change == recording.Listed}
+	c := kubeproxy.SliceChange{At: t, SliceName: o.Name, FromInitialList: o.Change == recording.ChangeListed}
 	if o.Change != recording.Deleted {
 		for _, e := range s.Endpoints {
 			is := func(condition *bool, unknown bool) bool {
@@ -71,10 +71,10 @@ func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 
 // kubeProxy records a kube-proxy log line at the line's own timestamp.
 func (b *builder) kubeProxy(l *recording.Log) {
-	if l.Component != kubeproxy.Component || !b.readsMesh {
+	if l.Component != kubeproxy.LogComponentName || !b.readsMesh {
 		return
 	}
-	if said, ok := kubeproxy.Parse(l.Line, b.base); ok {
+	if said, ok := kubeproxy.ParseLogLine(l.Line, b.base); ok {
 		b.service.Log = append(b.service.Log, said)
 	}
 }

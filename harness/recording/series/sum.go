@@ -26,7 +26,7 @@ type delta struct {
 
 func newSum(from *SumOfObjects) *sum { return &sum{from: from, values: map[string]float64{}} }
 
-func (s *sum) add(t time.Duration, o *recording.Object, view *View) {
+func (s *sum) add(t time.Duration, o *recording.Object, view *ObjectView) {
 	if s.from.Namespace != "" && s.from.Namespace != o.Namespace {
 		return
 	}
@@ -37,7 +37,7 @@ func (s *sum) add(t time.Duration, o *recording.Object, view *View) {
 	}
 	key := o.Namespace + "/" + o.Name
 	if by := value - s.values[key]; by != 0 {
-		s.deltas = append(s.deltas, delta{t, o.RV, by, o.Name})
+		s.deltas = append(s.deltas, delta{t, o.ResourceVersion, by, o.Name})
 	}
 	if value == 0 {
 		delete(s.values, key)
@@ -48,23 +48,23 @@ func (s *sum) add(t time.Duration, o *recording.Object, view *View) {
 
 // points returns an initial 0 followed by the totals in resourceVersion order.
 func (s *sum) points() []Point {
-	if !s.seen && s.from.Default != nil {
-		return []Point{{Value: Number(*s.from.Default), Ref: "no " + s.from.Resource}}
+	if !s.seen && s.from.SumWhenNoObjects != nil {
+		return []Point{{Value: Number(*s.from.SumWhenNoObjects), SourceRef: "no " + s.from.Resource}}
 	}
 	if !s.seen {
 		return nil
 	}
 	sort.SliceStable(s.deltas, func(i, j int) bool { return s.deltas[i].rv < s.deltas[j].rv })
-	out := []Point{{Ref: "no " + s.from.Resource}}
+	out := []Point{{SourceRef: "no " + s.from.Resource}}
 	total := 0.0
 	for _, d := range s.deltas {
 		total += d.by
 		ref := fmt.Sprintf("%s/%s@%d", s.from.Resource, d.named, d.rv)
-		if last := &out[len(out)-1]; last.RV == d.rv { // a relist deletes several objects at one version
-			last.T, last.Value = max(last.T, d.t), Number(total)
+		if last := &out[len(out)-1]; last.ResourceVersion == d.rv { // a relist deletes several objects at one version
+			last.Time, last.Value = max(last.Time, d.t), Number(total)
 			continue
 		}
-		out = append(out, Point{T: d.t, RV: d.rv, Value: Number(total), Ref: ref})
+		out = append(out, Point{Time: d.t, ResourceVersion: d.rv, Value: Number(total), SourceRef: ref})
 	}
 	return out
 }

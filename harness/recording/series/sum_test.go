@@ -18,7 +18,7 @@ const pods = "pods"
 
 // sumOf defines the sum of spec.replicas over the objects whose phase is not "Done".
 func sumOf(name, resource string) series.Definition {
-	return series.Definition{Name: name, Sum: &series.SumOfObjects{Resource: resource, Value: func(v *series.View) (float64, bool) {
+	return series.Definition{Name: name, Sum: &series.SumOfObjects{Resource: resource, Value: func(v *series.ObjectView) (float64, bool) {
 		return float64(*v.Spec.Replicas), v.Status.Phase != "Done"
 	}}}
 }
@@ -51,7 +51,7 @@ func TestSumsAreInVersionOrder(t *testing.T) {
 		},
 		"an object counts once, however often it is written": {
 			sumOf("s", pods),
-			[]recording.Record{one(1, "a", 1), one(2, "a", 2), changed(one(3, "a", 2), recording.Listed), one(4, "b", 3)},
+			[]recording.Record{one(1, "a", 1), one(2, "a", 2), changed(one(3, "a", 2), recording.ChangeListed), one(4, "b", 3)},
 			"0@0 1@1 2@4",
 		},
 		"an object counts with its value": {
@@ -84,8 +84,9 @@ func TestSumsAreInVersionOrder(t *testing.T) {
 		"a list is by name, its totals in the store's order": {
 			sumOf("s", pods),
 			[]recording.Record{
-				changed(object(1, pods, "a", 9, 1, 0), recording.Listed), changed(object(2, pods, "b", 5, 2, 0), recording.Listed),
-				changed(object(3, pods, "c", 3, 4, 0), recording.Listed),
+				changed(object(1, pods, "a", 9, 1, 0), recording.ChangeListed),
+				changed(object(2, pods, "b", 5, 2, 0), recording.ChangeListed),
+				changed(object(3, pods, "c", 3, 4, 0), recording.ChangeListed),
 				object(4, pods, "d", 10, 8, 0),
 			},
 			"0@0 4@3 6@2 7@1 15@4",
@@ -154,17 +155,17 @@ func TestSumPointsReferenceTheirObject(t *testing.T) {
 	}
 	var refs []string
 	for _, p := range s.Points {
-		refs = append(refs, p.Ref)
+		refs = append(refs, p.SourceRef)
 	}
 	if want := []string{"no pods", "pods/a@1", "pods/b@2", "pods/a@7"}; !slices.Equal(refs, want) {
 		t.Errorf("points by %q, want %q", refs, want)
 	}
-	if !slices.Equal(s.Resources, []string{pods}) || s.Kind != series.State {
+	if !slices.Equal(s.Resources, []string{pods}) || s.Kind != series.KindState {
 		t.Errorf("resources %v, kind %v", s.Resources, s.Kind)
 	}
 	for name, want := range map[string]bool{"s": true, "size": false, "twice": true, "both": true} {
-		if s, err := set.Get(name); err != nil || s.Composed != want {
-			t.Errorf("%s: composed %t, %v", name, s.Composed, err)
+		if s, err := set.Get(name); err != nil || s.CombinesObjects != want {
+			t.Errorf("%s: composed %t, %v", name, s.CombinesObjects, err)
 		}
 	}
 }
@@ -173,7 +174,7 @@ func TestSumPointsReferenceTheirObject(t *testing.T) {
 func TestSumsOfOneVersionChangeTogether(t *testing.T) {
 	t.Parallel()
 	other := sumOf("other", pods)
-	other.Sum.Value = func(v *series.View) (float64, bool) { return 1, v.Status.Phase == "Done" }
+	other.Sum.Value = func(v *series.ObjectView) (float64, bool) { return 1, v.Status.Phase == "Done" }
 	a := object(1, pods, "a", 1, 1, 0)
 	set := read(t, 10, []series.Definition{sumOf("s", pods), other}, a, done(object(5, pods, "a", 2, 1, 0)))
 	states, err := set.Join(series.Interval{To: ms(10)}, "s", "other")
@@ -199,12 +200,12 @@ func TestSumsRecount(t *testing.T) {
 		to := rapid.IntRange(from, len(s.writes)).Draw(rt, "lost to")
 		facts, middle := receive(rt, byResource(s.writes[:from]))
 		for _, f := range relist(s.writes, from, to) {
-			f.T = at(middle)
+			f.ReceivedNS = at(middle)
 			facts = append(facts, f)
 		}
 		later, end := receive(rt, byResource(s.writes[to:]))
 		for _, f := range later {
-			f.T += at(middle)
+			f.ReceivedNS += at(middle)
 			facts = append(facts, f)
 		}
 		end += middle
@@ -227,11 +228,11 @@ func TestSumsRecount(t *testing.T) {
 			rt.Fatal(err)
 		}
 		for _, st := range states {
-			if st.RV == 0 || int(st.RV) > from && int(st.RV) < to {
+			if st.ResourceVersion == 0 || int(st.ResourceVersion) > from && int(st.ResourceVersion) < to {
 				continue // the initial state, or a version lost before the relist
 			}
-			if got, want := [2]float64{st.Points[0].Value.Num, st.Points[1].Value.Num}, s.totals[st.RV-1]; got != want {
-				rt.Fatalf("at version %d the totals are %v, a recount gives %v", st.RV, got, want)
+			if got, want := [2]float64{st.Points[0].Value.Num, st.Points[1].Value.Num}, s.totals[st.ResourceVersion-1]; got != want {
+				rt.Fatalf("at version %d the totals are %v, a recount gives %v", st.ResourceVersion, got, want)
 			}
 		}
 	})
@@ -286,7 +287,7 @@ func relist(writes []recording.Record, from, to int) []recording.Record {
 		}
 		return out
 	}
-	copied := func(f recording.Record, c recording.Change) recording.Record {
+	copied := func(f recording.Record, c recording.WatchEventType) recording.Record {
 		o := *f.Object
 		f.Object, o.Change = &o, c
 		return f
@@ -294,13 +295,13 @@ func relist(writes []recording.Record, from, to int) []recording.Record {
 	now := exist(to)
 	var out, gone []recording.Record
 	for _, k := range slices.Sorted(maps.Keys(now)) {
-		out = append(out, copied(now[k], recording.Listed))
+		out = append(out, copied(now[k], recording.ChangeListed))
 	}
 	known := exist(from)
 	for _, k := range slices.Sorted(maps.Keys(known)) {
 		if _, ok := now[k]; !ok {
 			f := copied(known[k], recording.Deleted)
-			f.Object.RV = uint64(to)
+			f.Object.ResourceVersion = uint64(to)
 			gone = append(gone, f)
 		}
 	}

@@ -11,15 +11,15 @@ import (
 
 // Tally aggregates the request results of several intervals.
 type Tally struct {
-	// Bins is the number of aggregated request intervals, and Duration is their total length.
-	Bins int
-	Span time.Duration
-	Due  int64
-	// Versions and SuccessesByPod count successful responses.
-	Versions map[string]int64
-	Pods     map[Pod]int64
-	Failures map[FailureKind]int64
-	Latency  Histogram
+	// BinCount is the number of aggregated request intervals, and Duration is their total length.
+	BinCount          int
+	Duration          time.Duration
+	ScheduledRequests int64
+	// SuccessesByVersion and SuccessesByPod count successful responses.
+	SuccessesByVersion map[string]int64
+	SuccessesByPod     map[Pod]int64
+	Failures           map[FailureKind]int64
+	Latency            Histogram
 }
 
 // Pod identifies a pod that served requests.
@@ -34,7 +34,7 @@ type FailureKind struct {
 
 // NewTally returns an empty Tally.
 func NewTally() *Tally {
-	return &Tally{Versions: map[string]int64{}, Pods: map[Pod]int64{}, Failures: map[FailureKind]int64{}}
+	return &Tally{SuccessesByVersion: map[string]int64{}, SuccessesByPod: map[Pod]int64{}, Failures: map[FailureKind]int64{}}
 }
 
 // Sum aggregates bins into a Tally.
@@ -54,18 +54,18 @@ func (t *Tally) Remove(b *Bin) { t.count(b, -1) }
 
 func (t *Tally) count(b *Bin, times int64) {
 	span := b.Span()
-	t.Bins += int(times)
-	t.Span += time.Duration(times) * (span.To - span.From)
-	t.Due += times * b.Due
-	for _, a := range b.Answers {
-		put(t.Versions, a.Version, times*a.N)
-		put(t.Pods, Pod{a.Pod, a.Version}, times*a.N)
+	t.BinCount += int(times)
+	t.Duration += time.Duration(times) * (span.To - span.From)
+	t.ScheduledRequests += times * b.ScheduledRequests
+	for _, a := range b.Responses {
+		put(t.SuccessesByVersion, a.Version, times*a.Count)
+		put(t.SuccessesByPod, Pod{a.Pod, a.Version}, times*a.Count)
 	}
 	for _, f := range b.Failures {
-		put(t.Failures, FailureKind{f.Cause, f.Version, f.Target}, times*f.N)
+		put(t.Failures, FailureKind{f.Cause, f.Version, f.Target}, times*f.Count)
 	}
 	for _, l := range b.Latency {
-		t.Latency.Add(l.US, times*l.N)
+		t.Latency.Add(l.LowMicroseconds, times*l.Count)
 	}
 }
 
@@ -80,7 +80,7 @@ func put[K comparable](counts map[K]int64, key K, n int64) {
 // given.
 func (t *Tally) Succeeded(versions ...string) int64 {
 	var sum int64
-	for version, n := range t.Versions {
+	for version, n := range t.SuccessesByVersion {
 		if len(versions) == 0 || slices.Contains(versions, version) {
 			sum += n
 		}
@@ -93,7 +93,7 @@ func (t *Tally) Succeeded(versions ...string) int64 {
 func (t *Tally) Failed(causes ...recording.Cause) int64 {
 	return t.FailedWhere(func(f FailureKind) bool {
 		if len(causes) == 0 {
-			return f.Cause != recording.ClientRace
+			return f.Cause != recording.CauseClientRace
 		}
 		return slices.Contains(causes, f.Cause)
 	})
@@ -113,7 +113,7 @@ func (t *Tally) FailedWhere(counts func(FailureKind) bool) int64 {
 // CauseCount is the number of requests that failed with one cause.
 type CauseCount struct {
 	Cause recording.Cause `json:"cause"`
-	N     int64           `json:"n"`
+	Count int64           `json:"n"`
 }
 
 // CausesByFrequency returns the failure counts by cause, most frequent first.
@@ -126,7 +126,7 @@ func (t *Tally) CausesByFrequency() []CauseCount {
 	for _, cause := range slices.Sorted(maps.Keys(counts)) {
 		out = append(out, CauseCount{cause, counts[cause]})
 	}
-	slices.SortStableFunc(out, func(a, b CauseCount) int { return cmp.Compare(b.N, a.N) })
+	slices.SortStableFunc(out, func(a, b CauseCount) int { return cmp.Compare(b.Count, a.Count) })
 	return out
 }
 

@@ -16,9 +16,9 @@ import (
 // missing intervals yields no point.
 type FromTraffic struct {
 	// Client is the client's name in the recording: "grpc" or "http".
-	Client string
-	Value  TrafficValue
-	Over   time.Duration
+	Client        string
+	Value         TrafficValue
+	SlidingWindow time.Duration
 	// OnTimeOnly excludes intervals that were sent late, because the burst from a delayed client is
 	// not the servers' fault. A window with less than half of its intervals left yields no point.
 	OnTimeOnly bool
@@ -31,9 +31,9 @@ const Cumulative = time.Duration(-1)
 // such as a percentage of zero requests; the series then keeps its last value.
 type TrafficValue func(*Tally) (value float64, ok bool)
 
-// CountDue counts the scheduled requests.
-func CountDue() TrafficValue {
-	return func(t *Tally) (float64, bool) { return float64(t.Due), true }
+// CountScheduled counts the scheduled requests.
+func CountScheduled() TrafficValue {
+	return func(t *Tally) (float64, bool) { return float64(t.ScheduledRequests), true }
 }
 
 // CountSucceeded counts the requests served by the given versions, or by all if none are given.
@@ -51,7 +51,7 @@ func CountFailed(causes ...recording.Cause) TrafficValue {
 func PerSecond(count TrafficValue) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		n, ok := count(t)
-		return n / t.Span.Seconds(), ok && t.Span > 0
+		return n / t.Duration.Seconds(), ok && t.Duration > 0
 	}
 }
 
@@ -59,7 +59,7 @@ func PerSecond(count TrafficValue) TrafficValue {
 // resolution of 100/n percent for n requests.
 func PercentFailed(causes ...recording.Cause) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		return 100 * float64(t.Failed(causes...)) / float64(t.Due), t.Due > 0
+		return 100 * float64(t.Failed(causes...)) / float64(t.ScheduledRequests), t.ScheduledRequests > 0
 	}
 }
 
@@ -67,23 +67,23 @@ func PercentFailed(causes ...recording.Cause) TrafficValue {
 // estimates the version's traffic weight, within ShareLowerBound and ShareUpperBound.
 func PercentSucceeded(version string) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		return 100 * float64(t.Succeeded(version)) / float64(t.Due), t.Due > 0
+		return 100 * float64(t.Succeeded(version)) / float64(t.ScheduledRequests), t.ScheduledRequests > 0
 	}
 }
 
 // ShareLowerBound computes the lower bound of the binomial confidence interval of PercentSucceeded.
 func ShareLowerBound(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		low, _ := stats.ClopperPearson(t.Succeeded(version), t.Due, level)
-		return 100 * low, t.Due > 0
+		low, _ := stats.ClopperPearson(t.Succeeded(version), t.ScheduledRequests, level)
+		return 100 * low, t.ScheduledRequests > 0
 	}
 }
 
 // ShareUpperBound computes the upper bound of the binomial confidence interval of PercentSucceeded.
 func ShareUpperBound(version string, level float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
-		_, high := stats.ClopperPearson(t.Succeeded(version), t.Due, level)
-		return 100 * high, t.Due > 0
+		_, high := stats.ClopperPearson(t.Succeeded(version), t.ScheduledRequests, level)
+		return 100 * high, t.ScheduledRequests > 0
 	}
 }
 
@@ -93,7 +93,7 @@ func ShareUpperBound(version string, level float64) TrafficValue {
 func LatencyMS(q float64) TrafficValue {
 	return func(t *Tally) (float64, bool) {
 		at, ok := t.Latency.Quantile(q)
-		return float64(at.US) / 1000, ok
+		return float64(at.LowMicroseconds) / 1000, ok
 	}
 }
 
@@ -101,7 +101,8 @@ func LatencyMS(q float64) TrafficValue {
 // NAME.high for its binomial confidence interval at level.
 func ShareDefinitions(name, client, version string, over time.Duration, level float64) []Definition {
 	def := func(suffix, doc string, value TrafficValue) Definition {
-		return Definition{Name: name + suffix, Unit: "%", Doc: doc, Traffic: &FromTraffic{Client: client, Value: value, Over: over}}
+		return Definition{Name: name + suffix, Unit: "%", Description: doc,
+			Traffic: &FromTraffic{Client: client, Value: value, SlidingWindow: over}}
 	}
 	what := fmt.Sprintf("share of the requests due that %s answered within %s", version, over)
 	at := fmt.Sprintf("binomial interval at %.6g %%, ", 100*level)
@@ -115,15 +116,15 @@ func ShareDefinitions(name, client, version string, over time.Duration, level fl
 // Bin holds a load client's request results for one interval.
 type Bin struct {
 	recording.Traffic
-	// T is when the recorder received the bin.
-	T time.Duration
+	// ReceivedAt is when the recorder received the bin.
+	ReceivedAt time.Duration
 }
 
 // Span returns the interval that the bin covers.
 func (b *Bin) Span() Interval { return Interval{time.Duration(b.FromNS), time.Duration(b.ToNS)} }
 
-// Late returns the maximum delay between a request's scheduled and actual send time.
-func (b *Bin) Late() time.Duration { return time.Duration(b.LateNS) }
+// MaxSendDelay returns the maximum delay between a request's scheduled and actual send time.
+func (b *Bin) MaxSendDelay() time.Duration { return time.Duration(b.MaxSendDelayNS) }
 
 // MaxSendDelay is the longest delay at which a request still counts as on time. It is half of a 100
 // ms interval; a later request may belong to the next one.
@@ -132,7 +133,7 @@ const MaxSendDelay = 50 * time.Millisecond
 // IsOnTime reports whether bins[i] and its predecessor were both sent on time. The predecessor
 // matters because a burst loads the servers for longer than it lasts.
 func IsOnTime(bins []Bin, i int) bool {
-	return bins[i].Late() <= MaxSendDelay && (i == 0 || bins[i-1].Late() <= MaxSendDelay)
+	return bins[i].MaxSendDelay() <= MaxSendDelay && (i == 0 || bins[i-1].MaxSendDelay() <= MaxSendDelay)
 }
 
 // Ref returns a description of the bin for Point.SourceRef.
@@ -140,22 +141,24 @@ func (b *Bin) Ref() string { return fmt.Sprintf("requests of %s, interval %d", b
 
 // IsConsistent reports whether the bin has a positive length and a result for every scheduled
 // request.
-func (b *Bin) IsConsistent() bool { return b.FromNS < b.ToNS && b.Due >= 0 && b.counted() == b.Due }
+func (b *Bin) IsConsistent() bool {
+	return b.FromNS < b.ToNS && b.ScheduledRequests >= 0 && b.counted() == b.ScheduledRequests
+}
 
 // counted returns the number of responses plus failures, or -1 if any count is negative.
 func (b *Bin) counted() int64 {
 	var sum int64
-	for _, a := range b.Answers {
-		if a.N < 0 {
+	for _, a := range b.Responses {
+		if a.Count < 0 {
 			return -1
 		}
-		sum += a.N
+		sum += a.Count
 	}
 	for _, f := range b.Failures {
-		if f.N < 0 {
+		if f.Count < 0 {
 			return -1
 		}
-		sum += f.N
+		sum += f.Count
 	}
 	return sum
 }
@@ -193,7 +196,7 @@ func (b *builder) traffic(t time.Duration, tr *recording.Traffic) {
 	if b.set.Traffic == nil {
 		b.set.Traffic = map[string][]Bin{}
 	}
-	b.set.Traffic[tr.Client] = append(b.set.Traffic[tr.Client], Bin{Traffic: *tr, T: t})
+	b.set.Traffic[tr.Client] = append(b.set.Traffic[tr.Client], Bin{Traffic: *tr, ReceivedAt: t})
 }
 
 // finishTraffic sorts the bins, adds gaps for missing data, and computes the traffic series.
@@ -206,7 +209,7 @@ func (b *builder) finishTraffic() {
 	tracks := map[track][]int{}
 	for i, d := range b.defs {
 		if d.Traffic != nil {
-			key := track{d.Traffic.Client, d.Traffic.Over, d.Traffic.OnTimeOnly}
+			key := track{d.Traffic.Client, d.Traffic.SlidingWindow, d.Traffic.OnTimeOnly}
 			tracks[key] = append(tracks[key], i)
 		}
 	}
@@ -225,7 +228,7 @@ type track struct {
 func (b *builder) slide(key track, readers []int) {
 	bins := b.set.Traffic[key.client]
 	if len(bins) > 0 && key.over == Cumulative {
-		b.points(readers, NewTally(), Point{T: bins[0].Span().From, Ref: bins[0].Ref()})
+		b.points(readers, NewTally(), Point{Time: bins[0].Span().From, SourceRef: bins[0].Ref()})
 	}
 	tally, oldest := NewTally(), 0
 	for i := range bins {
@@ -242,10 +245,10 @@ func (b *builder) slide(key track, readers []int) {
 		if key.over > 0 && span.To-bins[oldest].Span().From+(span.To-span.From) <= key.over {
 			continue // the window is not full yet
 		}
-		if key.punctual && 2*tally.Span < span.To-bins[oldest].Span().From {
+		if key.punctual && 2*tally.Duration < span.To-bins[oldest].Span().From {
 			continue // less than half of the window was on time
 		}
-		b.points(readers, tally, Point{T: span.To, Ref: bins[i].Ref()})
+		b.points(readers, tally, Point{Time: span.To, SourceRef: bins[i].Ref()})
 	}
 	for _, i := range readers { // a faulty client may report times out of order
 		b.series[i].Points = sortByTime(b.series[i].Points)
@@ -263,7 +266,7 @@ func (b *builder) points(readers []int, tally *Tally, at Point) {
 
 // sortByTime sorts points by time and merges consecutive equal values.
 func sortByTime(points []Point) []Point {
-	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(a.T, b.T) })
+	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(a.Time, b.Time) })
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Value == b.Value })
 }
 
@@ -287,7 +290,7 @@ func trafficGaps(client string, bins []Bin, end time.Duration) []Gap {
 		b := &bins[i]
 		span := b.Span()
 		if !b.IsConsistent() {
-			gap(span.From, span.To, "interval %d has %d requests due, and tells of %d", b.Seq, b.Due, b.counted())
+			gap(span.From, span.To, "interval %d has %d requests due, and tells of %d", b.Seq, b.ScheduledRequests, b.counted())
 		}
 		switch {
 		case i == 0:

@@ -20,15 +20,15 @@ import (
 func bin(seq int, answers map[string]int64, failures map[recording.Cause]int64) recording.Record {
 	tr := &recording.Traffic{Client: "grpc", Seq: int64(seq), FromNS: at(100 * seq), ToNS: at(100 * (seq + 1))}
 	for version, n := range answers {
-		tr.Answers = append(tr.Answers, recording.PodResponses{Version: version, Pod: version + "-0", N: n})
-		tr.Latency = append(tr.Latency, recording.Bucket{US: 1000, N: n})
-		tr.Due += n
+		tr.Responses = append(tr.Responses, recording.PodResponses{Version: version, Pod: version + "-0", Count: n})
+		tr.Latency = append(tr.Latency, recording.Bucket{LowMicroseconds: 1000, Count: n})
+		tr.ScheduledRequests += n
 	}
 	for cause, n := range failures {
-		tr.Failures = append(tr.Failures, recording.Failure{Cause: cause, N: n})
-		tr.Due += n
+		tr.Failures = append(tr.Failures, recording.Failure{Cause: cause, Count: n})
+		tr.ScheduledRequests += n
 	}
-	return recording.Record{T: tr.ToNS, Traffic: tr}
+	return recording.Record{ReceivedNS: tr.ToNS, Traffic: tr}
 }
 
 type (
@@ -37,7 +37,7 @@ type (
 )
 
 func traffic(name string, over time.Duration, value series.TrafficValue) series.Definition {
-	return series.Definition{Name: name, Traffic: &series.FromTraffic{Client: "grpc", Over: over, Value: value}}
+	return series.Definition{Name: name, Traffic: &series.FromTraffic{Client: "grpc", SlidingWindow: over, Value: value}}
 }
 
 func points(t *testing.T, set *series.Set, name string) string {
@@ -48,7 +48,7 @@ func points(t *testing.T, set *series.Set, name string) string {
 	}
 	var out []string
 	for _, p := range s.Points {
-		out = append(out, fmt.Sprintf("%s@%s", p.Value, p.T))
+		out = append(out, fmt.Sprintf("%s@%s", p.Value, p.Time))
 	}
 	return strings.Join(out, " ")
 }
@@ -58,7 +58,7 @@ func TestTrafficSeries(t *testing.T) {
 	facts := []recording.Record{
 		bin(0, answers{"v1": 8, "v2": 2}, nil),
 		bin(1, answers{"v1": 5}, failures{recording.NoEndpoint: 5}),
-		bin(2, answers{"v1": 9}, failures{recording.ClientRace: 1}),
+		bin(2, answers{"v1": 9}, failures{recording.CauseClientRace: 1}),
 		bin(3, answers{"v2": 10}, nil),
 	}
 	for name, c := range map[string]struct {
@@ -66,17 +66,17 @@ func TestTrafficSeries(t *testing.T) {
 		value series.TrafficValue
 		want  string
 	}{
-		"due so far":                {series.Cumulative, series.CountDue(), "0@0s 10@100ms 20@200ms 30@300ms 40@400ms"},
+		"due so far":                {series.Cumulative, series.CountScheduled(), "0@0s 10@100ms 20@200ms 30@300ms 40@400ms"},
 		"answered so far":           {series.Cumulative, series.CountSucceeded(), "0@0s 10@100ms 15@200ms 24@300ms 34@400ms"},
 		"answered by v2 so far":     {series.Cumulative, series.CountSucceeded("v2"), "0@0s 2@100ms 12@400ms"},
 		"failed so far, but races":  {series.Cumulative, series.CountFailed(), "0@0s 5@200ms"},
-		"races so far":              {series.Cumulative, series.CountFailed(recording.ClientRace), "0@0s 1@300ms"},
+		"races so far":              {series.Cumulative, series.CountFailed(recording.CauseClientRace), "0@0s 1@300ms"},
 		"failed in each interval":   {0, series.CountFailed(), "0@100ms 5@200ms 0@300ms"},
 		"failed each second":        {0, series.PerSecond(series.CountFailed()), "0@100ms 50@200ms 0@300ms"},
 		"share of v2 in 200 ms":     {ms(200), series.PercentSucceeded("v2"), "10@200ms 0@300ms 50@400ms"},
 		"failed in 200 ms, percent": {ms(200), series.PercentFailed(), "25@200ms 0@400ms"},
-		"as long as two and a half": {ms(250), series.CountDue(), "20@200ms"},
-		"longer than the recording": {time.Second, series.CountDue(), ""},
+		"as long as two and a half": {ms(250), series.CountScheduled(), "20@200ms"},
+		"longer than the recording": {time.Second, series.CountScheduled(), ""},
 		"latency in milliseconds":   {ms(200), series.LatencyMS(0.99), "1@200ms"},
 	} {
 		set := read(t, 400, []series.Definition{traffic("s", c.over, c.value)}, facts...)
@@ -107,11 +107,12 @@ func TestBinsAreSortedBySequence(t *testing.T) {
 		for i := range rapid.IntRange(1, 20).Draw(rt, "bins") {
 			facts = append(facts, bin(i, answers{"v1": rapid.Int64Range(0, 9).Draw(rt, "n")}, nil))
 		}
-		defs := []series.Definition{traffic("a", series.Cumulative, series.CountSucceeded()), traffic("b", ms(300), series.CountDue())}
+		defs := []series.Definition{traffic("a", series.Cumulative, series.CountSucceeded()),
+			traffic("b", ms(300), series.CountScheduled())}
 		want := read(t, 100*len(facts), defs, facts...)
 		shuffled := rapid.Permutation(facts).Draw(rt, "order")
 		for i := range shuffled {
-			shuffled[i].T = at(100*len(facts) + i) // received late
+			shuffled[i].ReceivedNS = at(100*len(facts) + i) // received late
 		}
 		got := read(t, 100*len(facts), defs, shuffled...)
 		for _, name := range []string{"a", "b"} {
@@ -128,7 +129,7 @@ func TestBinsAreSortedBySequence(t *testing.T) {
 func TestMissingRequestDataIsAGap(t *testing.T) {
 	t.Parallel()
 	unsound := bin(1, answers{"v1": 3}, nil)
-	unsound.Traffic.Due = 5
+	unsound.Traffic.ScheduledRequests = 5
 	negative := bin(1, answers{"v1": 3}, failures{recording.OtherCause: -3})
 	apart := bin(1, answers{"v1": 3}, nil)
 	apart.Traffic.FromNS += at(50)
@@ -178,17 +179,19 @@ func anyBins(rt *rapid.T) []series.Bin {
 		for range rapid.IntRange(0, 4).Draw(rt, "answers") {
 			n := rapid.Int64Range(1, 50).Draw(rt, "n")
 			version := rapid.SampledFrom([]string{"v1", "v2"}).Draw(rt, "version")
-			tr.Answers = append(tr.Answers,
-				recording.PodResponses{Version: version, Pod: version + rapid.SampledFrom([]string{"-0", "-1"}).Draw(rt, "pod"), N: n})
-			tr.Latency = append(tr.Latency, recording.Bucket{US: recording.BucketOf(rapid.Int64Range(0, 1e7).Draw(rt, "us")), N: n})
-			tr.Due += n
+			tr.Responses = append(tr.Responses,
+				recording.PodResponses{Version: version, Pod: version + rapid.SampledFrom([]string{"-0", "-1"}).Draw(rt, "pod"), Count: n})
+			tr.Latency = append(tr.Latency,
+				recording.Bucket{LowMicroseconds: recording.BucketLowerBound(rapid.Int64Range(0, 1e7).Draw(rt, "us")), Count: n})
+			tr.ScheduledRequests += n
 		}
 		for range rapid.IntRange(0, 2).Draw(rt, "failures") {
 			n := rapid.Int64Range(1, 50).Draw(rt, "n")
 			tr.Failures = append(tr.Failures,
-				recording.Failure{Cause: rapid.SampledFrom([]recording.Cause{recording.NoEndpoint, recording.ClientRace}).Draw(rt, "cause"),
-					N: n})
-			tr.Due += n
+				recording.Failure{Cause: rapid.SampledFrom([]recording.Cause{recording.NoEndpoint, recording.CauseClientRace}).Draw(rt,
+					"cause"),
+					Count: n})
+			tr.ScheduledRequests += n
 		}
 		out = append(out, series.Bin{Traffic: tr})
 	}
@@ -196,28 +199,30 @@ func anyBins(rt *rapid.T) []series.Bin {
 }
 
 var tallies = []gocmp.Option{gocmp.AllowUnexported(series.Tally{}), cmpopts.EquateEmpty(),
-	gocmp.Comparer(func(a, b series.Histogram) bool { return slices.Equal(a.Buckets(), b.Buckets()) && a.N() == b.N() })}
+	gocmp.Comparer(func(a, b series.Histogram) bool {
+		return slices.Equal(a.Buckets(), b.Buckets()) && a.TotalCount() == b.TotalCount()
+	})}
 
 func TestRequestsAreConserved(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		bins := anyBins(rt)
 		tally := series.Sum(bins)
-		if got := tally.Succeeded() + tally.Failed() + tally.Failed(recording.ClientRace); got != tally.Due {
-			rt.Fatalf("%d answered or failed, %d were due", got, tally.Due)
+		if got := tally.Succeeded() + tally.Failed() + tally.Failed(recording.CauseClientRace); got != tally.ScheduledRequests {
+			rt.Fatalf("%d answered or failed, %d were due", got, tally.ScheduledRequests)
 		}
 		var due, pods int64
 		for i := range bins {
 			if !bins[i].IsConsistent() {
 				rt.Fatalf("interval %d is not sound", i)
 			}
-			due += bins[i].Due
+			due += bins[i].ScheduledRequests
 		}
-		for _, n := range tally.Pods {
+		for _, n := range tally.SuccessesByPod {
 			pods += n
 		}
-		if due != tally.Due || pods != tally.Succeeded() || tally.Latency.N() != tally.Succeeded() {
-			rt.Fatalf("%d due, %d by pods, %d latencies in %+v", due, pods, tally.Latency.N(), tally)
+		if due != tally.ScheduledRequests || pods != tally.Succeeded() || tally.Latency.TotalCount() != tally.Succeeded() {
+			rt.Fatalf("%d due, %d by pods, %d latencies in %+v", due, pods, tally.Latency.TotalCount(), tally)
 		}
 	})
 }
@@ -228,13 +233,13 @@ func TestMergedIntervalsAreOneInterval(t *testing.T) {
 		bins := anyBins(rt)
 		one := series.Bin{Traffic: recording.Traffic{Client: "grpc", FromNS: bins[0].FromNS, ToNS: bins[len(bins)-1].ToNS}}
 		for _, b := range bins {
-			one.Due += b.Due
-			one.Answers = append(one.Answers, b.Answers...)
+			one.ScheduledRequests += b.ScheduledRequests
+			one.Responses = append(one.Responses, b.Responses...)
 			one.Failures = append(one.Failures, b.Failures...)
 			one.Latency = append(one.Latency, b.Latency...)
 		}
 		want := series.Sum([]series.Bin{one})
-		want.Bins = len(bins)
+		want.BinCount = len(bins)
 		if diff := gocmp.Diff(want, series.Sum(bins), tallies...); diff != "" {
 			rt.Fatalf("many intervals are not what one is:\n%s", diff)
 		}
@@ -262,21 +267,21 @@ func TestQuantilesAreWithinTheirBucket(t *testing.T) {
 		values := rapid.SliceOfN(rapid.Int64Range(0, 1e8), 1, 200).Draw(rt, "values")
 		var h series.Histogram
 		for _, v := range values {
-			h.Add(recording.BucketOf(v), 1)
+			h.Add(recording.BucketLowerBound(v), 1)
 		}
 		slices.Sort(values)
 		rank := rapid.IntRange(1, len(values)).Draw(rt, "rank")
 		// Query the middle of the quantile range that maps to this rank.
 		got, ok := h.Quantile((float64(rank) - 0.5) / float64(len(values)))
 		truth := values[rank-1]
-		if !ok || truth < got.US || truth >= got.US+got.Width {
-			rt.Fatalf("value %d of %d is %d, told is %d and %d wide", rank, len(values), truth, got.US, got.Width)
+		if !ok || truth < got.LowMicroseconds || truth >= got.LowMicroseconds+got.WidthMicroseconds {
+			rt.Fatalf("value %d of %d is %d, told is %d and %d wide", rank, len(values), truth, got.LowMicroseconds, got.WidthMicroseconds)
 		}
-		if got.Width > 1 && got.Width*128 > got.US {
-			rt.Fatalf("%d is known to %d only", got.US, got.Width)
+		if got.WidthMicroseconds > 1 && got.WidthMicroseconds*128 > got.LowMicroseconds {
+			rt.Fatalf("%d is known to %d only", got.LowMicroseconds, got.WidthMicroseconds)
 		}
-		if most, _ := h.Quantile(1); recording.BucketOf(slices.Max(values)) != most.US {
-			rt.Fatalf("the greatest is %d, told is %d", slices.Max(values), most.US)
+		if most, _ := h.Quantile(1); recording.BucketLowerBound(slices.Max(values)) != most.LowMicroseconds {
+			rt.Fatalf("the greatest is %d, told is %d", slices.Max(values), most.LowMicroseconds)
 		}
 	})
 }
@@ -284,10 +289,11 @@ func TestQuantilesAreWithinTheirBucket(t *testing.T) {
 func TestSamplesAreInTheOrderOfTheirMeasurement(t *testing.T) {
 	t.Parallel()
 	sample := func(receivedMS, measuredMS int, value float64) recording.Record {
-		return recording.Record{T: at(receivedMS),
+		return recording.Record{ReceivedNS: at(receivedMS),
 			Sample: &recording.Sample{Series: "delivered_weight", Value: value, AtNS: at(measuredMS)}}
 	}
-	defs := []series.Definition{{Name: "w", Sample: &series.FromSample{Series: "delivered_weight", Resource: recording.DeliveredResource}}}
+	defs := []series.Definition{{Name: "w",
+		Sample: &series.FromSample{MetricName: "delivered_weight", GapResource: recording.XDSStreamGapResource}}}
 	set := read(t, 100, defs, sample(10, 3, 5), sample(11, 2, 5), sample(12, 1, 0), sample(20, 15, 20), sample(21, 14, 5))
 	if got, want := points(t, set, "w"), "0@1ms 5@2ms 20@15ms"; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -302,7 +308,7 @@ func TestSamplesAreInTheOrderOfTheirMeasurement(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		if !slices.IsSortedFunc(s.Points, func(a, b series.Point) int { return cmp.Compare(a.T, b.T) }) {
+		if !slices.IsSortedFunc(s.Points, func(a, b series.Point) int { return cmp.Compare(a.Time, b.Time) }) {
 			rt.Fatalf("%v", s.Points)
 		}
 		// At any time, the value is that of the last sample measured up to it.
@@ -322,11 +328,11 @@ func TestSamplesAreInTheOrderOfTheirMeasurement(t *testing.T) {
 
 func TestSampleSeriesInheritsSourceGaps(t *testing.T) {
 	t.Parallel()
-	gap := recording.Record{T: at(30),
-		Gap: &recording.Gap{Resource: recording.DeliveredResource, FromNS: at(20), ToNS: at(30), Reason: "max_age"}}
+	gap := recording.Record{ReceivedNS: at(30),
+		Gap: &recording.Gap{Resource: recording.XDSStreamGapResource, FromNS: at(20), ToNS: at(30), Reason: "max_age"}}
 	defs := []series.Definition{
-		{Name: "with", Sample: &series.FromSample{Series: "s", Resource: recording.DeliveredResource}},
-		{Name: "without", Sample: &series.FromSample{Series: "s"}},
+		{Name: "with", Sample: &series.FromSample{MetricName: "s", GapResource: recording.XDSStreamGapResource}},
+		{Name: "without", Sample: &series.FromSample{MetricName: "s"}},
 	}
 	set := read(t, 100, defs, gap)
 	for name, want := range map[string]int{"with": 1, "without": 0} {
@@ -338,7 +344,7 @@ func TestSampleSeriesInheritsSourceGaps(t *testing.T) {
 			t.Errorf("%s a resource there are %d gaps, want %d", name, got, want)
 		}
 	}
-	for resource, want := range map[string]string{recording.DeliveredResource: "stream from istiod",
+	for resource, want := range map[string]string{recording.XDSStreamGapResource: "stream from istiod",
 		"pods": "watch of pods", series.TrafficResource("http"): "count of the requests of client http"} {
 		if got := (series.Gap{Resource: resource}).Source(); got != want {
 			t.Errorf("the gap of %s is one of the %s, want %s", resource, got, want)

@@ -2,9 +2,9 @@ package series
 
 import "encoding/json"
 
-// View holds the fields that series read, across all recorded kinds. Decoding each object once into
+// ObjectView holds the fields that series read, across all recorded kinds. Decoding each object once into
 // this one type keeps evaluation fast.
-type View struct {
+type ObjectView struct {
 	Metadata struct {
 		Name              string            `json:"name"`
 		Namespace         string            `json:"namespace"`
@@ -135,7 +135,7 @@ type CurrentMetric struct {
 
 // HasCondition reports whether the condition of the given type has the given status ("True",
 // "False" or "Unknown").
-func (v *View) HasCondition(condition, status string) bool {
+func (v *ObjectView) HasCondition(condition, status string) bool {
 	for _, c := range v.Status.Conditions {
 		if c.Type == condition {
 			return c.Status == status

@@ -26,20 +26,20 @@ type AppConfig struct {
 	// ReadyAfter is how long the application runs before it is ready. To stagger readiness, pods
 	// are assigned to one of ReadyStaggerSlots slots by IP address. A pod in the first slot waits
 	// one extra ReadyStaggerInterval, a pod in the second slot two, and so on.
-	ReadyAfter, ReadyEvery time.Duration
-	ReadySlots             int
+	ReadyAfter, ReadyStaggerInterval time.Duration
+	ReadyStaggerSlots                int
 	// Concurrency is the maximum number of requests served at once; further ones are rejected. Zero
 	// means no limit.
 	Concurrency int
-	// Work is the time spent on each request.
-	Work time.Duration
-	// OnTerm is OnTermDrain (the default), OnTermExit, or OnTermLinger, which lasts for LingerTime.
-	OnTerm     string
-	LingerTime time.Duration
-	// PreStop is how long the kubelet sleeps before it sends SIGTERM.
-	PreStop time.Duration
-	// HashLabel is the label that holds the hash of the pod's template.
-	HashLabel string
+	// WorkPerRequest is the time spent on each request.
+	WorkPerRequest time.Duration
+	// SIGTERMBehavior is OnTermDrain (the default), OnTermExit, or OnTermLinger, which lasts for LingerTime.
+	SIGTERMBehavior string
+	LingerTime      time.Duration
+	// PreStopSleep is how long the kubelet sleeps before it sends SIGTERM.
+	PreStopSleep time.Duration
+	// TemplateHashLabel is the label that holds the hash of the pod's template.
+	TemplateHashLabel string
 }
 
 // Ports of the test application. The HTTP port also serves the probes.
@@ -56,17 +56,17 @@ const drainTime = 5 * time.Second
 // adds the test application and its probe, and removes the readiness gate that scripts control. On
 // other clusters it does nothing.
 func (s *Driver) ConfigureRealPods(t *corev1.PodTemplateSpec, app AppConfig) {
-	if !s.Capabilities.Has(cluster.Kubelet) {
+	if !s.Capabilities.Has(cluster.CapabilityKubelet) {
 		return
 	}
-	delete(t.Annotations, cluster.LingerAnnotation)
+	delete(t.Annotations, cluster.TerminationDelayAnnotation)
 	t.Spec.ReadinessGates = nil
 	t.Spec.EnableServiceLinks = new(false)
 	t.Spec.AutomountServiceAccountToken = new(false)
-	grace := (app.PreStop + app.LingerTime + drainTime).Round(time.Second)
+	grace := (app.PreStopSleep + app.LingerTime + drainTime).Round(time.Second)
 	t.Spec.TerminationGracePeriodSeconds = new(int64(grace / time.Second))
 	c := &t.Spec.Containers[0]
-	c.Image, c.ImagePullPolicy, c.Args, c.Env = s.Image, corev1.PullNever, []string{"serve"}, app.env()
+	c.Image, c.ImagePullPolicy, c.Args, c.Env = s.TestAppImage, corev1.PullNever, []string{"serve"}, app.env()
 	c.Ports = []corev1.ContainerPort{{Name: "grpc", ContainerPort: GRPCPort}, {Name: "http", ContainerPort: HTTPPort}}
 	// Without a CPU request a pod gets only leftover CPU, and requests that normally take
 	// milliseconds take seconds while other pods start.
@@ -76,26 +76,27 @@ func (s *Driver) ConfigureRealPods(t *corev1.PodTemplateSpec, app AppConfig) {
 		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/readyz", Port: intstr.FromInt32(HTTPPort)}},
 		PeriodSeconds: 1, TimeoutSeconds: 5, FailureThreshold: 3,
 	}
-	if app.PreStop > 0 {
-		c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: int64(app.PreStop.Round(time.Second) / time.Second)}}}
+	if app.PreStopSleep > 0 {
+		c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: int64(app.PreStopSleep.Round(time.Second) / time.Second)}}}
 	}
 }
 
 // env returns the environment variables that configure the application.
 func (a AppConfig) env() []corev1.EnvVar {
-	onTerm := a.OnTerm
+	onTerm := a.SIGTERMBehavior
 	if onTerm == "" {
 		onTerm = OnTermDrain
 	}
 	out := []corev1.EnvVar{
 		EnvFromField("POD_NAME", "metadata.name"), EnvFromField("POD_IP", "status.podIP"),
-		EnvFromField("VERSION", "metadata.labels['"+VersionLabel+"']"), EnvFromField("TEMPLATE_HASH", "metadata.labels['"+a.HashLabel+"']"),
+		EnvFromField("VERSION", "metadata.labels['"+VersionLabel+"']"),
+		EnvFromField("TEMPLATE_HASH", "metadata.labels['"+a.TemplateHashLabel+"']"),
 		{Name: "READY_DELAY", Value: a.ReadyAfter.String()}, {Name: "ON_TERM", Value: onTerm},
-		{Name: "CONCURRENCY", Value: strconv.Itoa(a.Concurrency)}, {Name: "WORK", Value: a.Work.String()},
+		{Name: "CONCURRENCY", Value: strconv.Itoa(a.Concurrency)}, {Name: "WORK", Value: a.WorkPerRequest.String()},
 	}
-	if a.ReadySlots > 0 {
-		out = append(out, corev1.EnvVar{Name: "READY_EVERY", Value: a.ReadyEvery.String()},
-			corev1.EnvVar{Name: "READY_SLOTS", Value: strconv.Itoa(a.ReadySlots)})
+	if a.ReadyStaggerSlots > 0 {
+		out = append(out, corev1.EnvVar{Name: "READY_EVERY", Value: a.ReadyStaggerInterval.String()},
+			corev1.EnvVar{Name: "READY_SLOTS", Value: strconv.Itoa(a.ReadyStaggerSlots)})
 	}
 	if a.LingerTime > 0 {
 		out = append(out, corev1.EnvVar{Name: "LINGER", Value: a.LingerTime.String()})
@@ -113,7 +114,7 @@ const RealPodExtraTimeout = 2 * time.Minute
 
 // AdjustTimeout returns limit, extended by RealPodExtraTimeout if the cluster runs real pods.
 func (s *Driver) AdjustTimeout(limit time.Duration) time.Duration {
-	if s.Capabilities.Has(cluster.Kubelet) {
+	if s.Capabilities.Has(cluster.CapabilityKubelet) {
 		return limit + RealPodExtraTimeout
 	}
 	return limit

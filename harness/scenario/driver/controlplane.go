@@ -41,7 +41,7 @@ type IstiodReplicas interface {
 	// returns ErrNotReached after limit.
 	AwaitReady(ctx context.Context, replicas int, limit time.Duration) error
 	// CollectGarbage triggers a garbage collection in a replica and records its live heap size
-	// (recording.LiveHeap) under the label at. It works only for replicas that are local processes.
+	// (recording.LiveHeapMetric) under the label at. It works only for replicas that are local processes.
 	CollectGarbage(ctx context.Context, replica, at string) error
 }
 
@@ -65,7 +65,7 @@ type ProxyConfig struct {
 	StartTogether bool
 	// ConnectionAge and GracePeriod determine the distribution of connection lifetimes for the
 	// steady-state start.
-	ConnectionAge, Grace time.Duration
+	ConnectionAge, GracePeriod time.Duration
 	// CloseOnGoAway makes proxies disconnect when they receive GOAWAY. Otherwise they wait until
 	// the server closes the connection, as pilot-agent does.
 	CloseOnGoAway bool

@@ -24,8 +24,8 @@ import (
 // pod.
 const VersionLabel = "reckon.dev/version"
 
-// HarnessLabel marks Reckon's own helper pods, which are not part of the workload.
-const HarnessLabel = "reckon.dev/harness"
+// HelperPodLabel marks Reckon's own helper pods, which are not part of the workload.
+const HelperPodLabel = "reckon.dev/harness"
 
 // Driver gives a script access to the cluster and the recorder. The engine creates one for each
 // run.
@@ -33,9 +33,9 @@ type Driver struct {
 	// Client is the Kubernetes API client for scenario scripts. Each of its writes is added to the
 	// recording.
 	Client client.Client
-	// Kube is the equivalent of Client for code that needs client-go's typed interface.
-	Kube      clientset.Interface
-	Namespace string
+	// TypedClient is the equivalent of Client for code that needs client-go's typed interface.
+	TypedClient clientset.Interface
+	Namespace   string
 	// Capabilities are the features that the cluster supports.
 	Capabilities cluster.Capabilities
 	Recorder     *recorder.Recorder
@@ -43,24 +43,24 @@ type Driver struct {
 	Readiness *ReadinessController
 	// Traffic is nil if pods cannot receive requests on this cluster.
 	Traffic Traffic
-	// ControlPlane is nil unless the scenario needs cluster.ScriptedMesh.
+	// ControlPlane is nil unless the scenario needs cluster.CapabilityScriptedMesh.
 	ControlPlane ControlPlane
 	// Controller is nil unless the scenario replaces the controller under test.
 	Controller Controller
 	// Kubernetes is nil unless the scenario replaces the Kubernetes control plane.
 	Kubernetes Kubernetes
-	// Image is the test application's container image, on clusters with real pods.
-	Image string
-	Clock clock.Clock
-	// Progress shows the name of the current step to the user.
-	Progress func(step string)
+	// TestAppImage is the test application's container image, on clusters with real pods.
+	TestAppImage string
+	Clock        clock.Clock
+	// ReportProgress shows the name of the current step to the user.
+	ReportProgress func(step string)
 	// Versions maps each component under test to its version.
 	Versions map[string]string
 }
 
 // ErrNotReached is recorded when a step times out waiting for a state. It is an observation about
 // the components, not a failure of the script.
-var ErrNotReached = component.ErrNotReached
+var ErrNotReached = component.ErrStateNotReached
 
 // RunStep runs a named step and records its start and end. It first waits for the recorder to catch
 // up, because watches of different kinds race and a step must not begin with stale state. If do
@@ -70,10 +70,10 @@ func (s *Driver) RunStep(ctx context.Context, name string, do func(ctx context.C
 	if err := s.Recorder.Sync(ctx); err != nil {
 		return fmt.Errorf("before step %s: %w", name, err)
 	}
-	s.Recorder.StepBegin(name)
-	s.Progress(name)
+	s.Recorder.RecordStepStart(name)
+	s.ReportProgress(name)
 	err := do(ctx)
-	s.Recorder.StepEnd(name, err)
+	s.Recorder.RecordStepEnd(name, err)
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -87,17 +87,17 @@ func (s *Driver) RunStep(ctx context.Context, name string, do func(ctx context.C
 
 // WaitFor waits until an object of the resource satisfies match. After limit it returns
 // ErrNotReached, using what to describe the awaited state.
-func (s *Driver) WaitFor(ctx context.Context, what, resource string, limit time.Duration, match func(v *series.View) bool) error {
+func (s *Driver) WaitFor(ctx context.Context, what, resource string, limit time.Duration, match func(v *series.ObjectView) bool) error {
 	return s.WaitForInNamespace(ctx, s.Namespace, what, resource, limit, match)
 }
 
 // WaitForInNamespace is like WaitFor but watches the given namespace.
 func (s *Driver) WaitForInNamespace(ctx context.Context, namespace, what, resource string, limit time.Duration,
-	match func(v *series.View) bool) error {
+	match func(v *series.ObjectView) bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, ErrNotReached)
 	defer cancel()
-	_, err := s.Recorder.Wait(ctx, resource, namespace, func(state recorder.ObjectState) bool {
-		var v series.View
+	_, err := s.Recorder.WaitForObject(ctx, resource, namespace, func(state recorder.ObjectState) bool {
+		var v series.ObjectView
 		return json.Unmarshal(state.Body, &v) == nil && match(&v)
 	})
 	if err != nil && errors.Is(context.Cause(ctx), ErrNotReached) {
@@ -118,10 +118,11 @@ func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit ti
 	for s.Clock.Since(begin) < limit {
 		newest := uint64(0)
 		for _, o := range s.Recorder.Objects(resource, s.Namespace) {
-			newest = max(newest, o.RV)
+			newest = max(newest, o.ResourceVersion)
 		}
 		quiet, cancel := context.WithTimeoutCause(ctx, d, ErrNotReached)
-		_, err := s.Recorder.Wait(quiet, resource, s.Namespace, func(o recorder.ObjectState) bool { return o.RV > newest })
+		_, err := s.Recorder.WaitForObject(quiet, resource, s.Namespace,
+			func(o recorder.ObjectState) bool { return o.ResourceVersion > newest })
 		over := errors.Is(context.Cause(quiet), ErrNotReached)
 		cancel()
 		if over {
@@ -142,12 +143,12 @@ const heartbeatTimeout = 30 * time.Second
 // the components named in away. Time in which a component was stalled does not count, because its
 // inactivity then proves nothing. It returns ErrNotReached if a component stops sending heartbeats.
 func (s *Driver) WaitQuietPeriod(ctx context.Context, d time.Duration, away ...string) error {
-	begin := s.Recorder.Now()
+	begin := s.Recorder.Elapsed()
 	for left := d; left > 0; {
 		if err := s.Sleep(ctx, max(left, minPollInterval)); err != nil {
 			return err
 		}
-		now := s.Recorder.Now()
+		now := s.Recorder.Elapsed()
 		left = d - (now - begin)
 		for part, signs := range s.Recorder.Heartbeats() {
 			if slices.Contains(away, part) {

@@ -17,9 +17,9 @@ import (
 // later, the claims that the gap could affect are inconclusive.
 const watchRestartTimeout = 30 * time.Second
 
-// Install applies the CRDs of a controller release and waits until the watches on the changed CRDs
+// InstallCRDs applies the CRDs of a controller release and waits until the watches on the changed CRDs
 // have been re-established, so that the interruption does not fall into the next step.
-func (s *Driver) Install(ctx context.Context, version string) error {
+func (s *Driver) InstallCRDs(ctx context.Context, version string) error {
 	before, err := s.crdGenerations(ctx)
 	if err != nil {
 		return err

@@ -48,7 +48,7 @@ func TestQuietPeriodExcludesStalledTime(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now(),
+				rec, err := recorder.New(recorder.Config{Writer: w, StartTime: time.Now(),
 					Samplers: []recorder.Sampler{heartbeatSampler("a", forever, forever)}})
 				if err != nil {
 					t.Fatal(err)

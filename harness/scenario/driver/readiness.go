@@ -70,13 +70,13 @@ func (r *ReadinessController) ReadyImmediately(version string) { r.set(version, 
 // KeepReady keeps exactly k pods of the version ready, or all of them if there are fewer.
 func (r *ReadinessController) KeepReady(version string, k int) { r.set(version, policy{limit: k}) }
 
-// Freeze stops marking pods of the version ready. Ready pods stay ready, but their replacements do
+// StopMarkingReady stops marking pods of the version ready. Ready pods stay ready, but their replacements do
 // not become ready.
-func (r *ReadinessController) Freeze(version string) { r.set(version, policy{frozen: true}) }
+func (r *ReadinessController) StopMarkingReady(version string) { r.set(version, policy{frozen: true}) }
 
-// Ramp marks one more pod of the version ready at each interval, starting one interval from now. A
+// ReadyOnePerInterval marks one more pod of the version ready at each interval, starting one interval from now. A
 // tick that finds no unready pod is not made up later.
-func (r *ReadinessController) Ramp(version string, every time.Duration) {
+func (r *ReadinessController) ReadyOnePerInterval(version string, every time.Duration) {
 	r.set(version, policy{every: every, next: r.clock.Now().Add(every)})
 }
 

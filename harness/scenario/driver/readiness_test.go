@@ -168,7 +168,7 @@ func TestRampReadiesOnePodEachTickThoughTheWatchLags(t *testing.T) {
 	go func() {
 		done <- r.Run(ctx, stalePods{[]*corev1.Pod{pod("a", corev1.PodRunning), pod("b", corev1.PodRunning)}})
 	}()
-	r.Ramp("v1", time.Second)
+	r.ReadyOnePerInterval("v1", time.Second)
 	for tick, want := range []string{"a true", "b true"} {
 		await.Until(t, "the next tick", clock.HasWaiters)
 		clock.Step(time.Second)

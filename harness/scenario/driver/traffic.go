@@ -20,8 +20,8 @@ type TrafficConfig struct {
 	// Service and Port identify the target, in the run's namespace.
 	Service string
 	Port    int
-	// Rate is the number of requests per second.
-	Rate int
+	// RequestsPerSecond is the number of requests per second.
+	RequestsPerSecond int
 	// Timeout is the maximum time to wait for a response.
 	Timeout time.Duration
 }

@@ -12,42 +12,42 @@ import (
 
 // A Space defines a state space with states of type S, moves of type M and discoveries of type F.
 type Space[S, M any, F comparable] struct {
-	// AppendKey appends the bytes that identify a state. States with equal keys must behave alike,
+	// AppendStateKey appends the bytes that identify a state. States with equal keys must behave alike,
 	// because only one of them is expanded.
-	AppendKey func(to []byte, state S) []byte
-	// Next returns the transitions out of a state. It is called concurrently. It may omit
+	AppendStateKey func(to []byte, state S) []byte
+	// Transitions returns the transitions out of a state. It is called concurrently. It may omit
 	// discoveries for which known returns true, because an equally short or shorter path has
 	// already found them.
-	Next func(state S, known func(F) bool) []Transition[S, M, F]
-	// MaxFrontier limits memory use: the search ends after a level with more new states than this.
+	Transitions func(state S, known func(F) bool) []Transition[S, M, F]
+	// MaxStatesPerLevel limits memory use: the search ends after a level with more new states than this.
 	// Zero means no limit.
-	MaxFrontier int
+	MaxStatesPerLevel int
 }
 
 // A Transition holds a move, the resulting state, and what was discovered during the move.
 type Transition[S, M any, F comparable] struct {
-	Move  M
-	To    S
-	Found []F
+	Move        M
+	NextState   S
+	Discoveries []F
 }
 
 // A Discovery holds something that the search found and a shortest sequence of moves that leads to
 // it.
 type Discovery[M any, F comparable] struct {
-	What  F
-	Moves []M
+	Finding       F
+	ShortestMoves []M
 }
 
 // Result is the outcome of a search.
 type Result[M any, F comparable] struct {
-	// Found lists each discovery once, ordered by the number of moves.
-	Found []Discovery[M, F]
-	// States is the number of distinct states visited, including the start state.
-	States int
-	// Moves is the number of moves up to which the search is complete. Exhausted is true if a
+	// Discoveries lists each discovery once, ordered by the number of moves.
+	Discoveries []Discovery[M, F]
+	// StatesVisited is the number of distinct states visited, including the start state.
+	StatesVisited int
+	// DepthSearched is the number of moves up to which the search is complete. Exhausted is true if a
 	// deeper search would reach no new state.
-	Moves     int
-	Exhausted bool
+	DepthSearched int
+	Exhausted     bool
 }
 
 // stateHash is a 128-bit hash of a state's key. The chance of a collision among a billion states is
@@ -82,18 +82,18 @@ type node[S any] struct {
 // MaxStatesPerLevel is exceeded; Result.DepthSearched reports the depth reached.
 func (s Space[S, M, F]) Search(ctx context.Context, start S, maxMoves int) Result[M, F] {
 	x := &searcher[S, M, F]{Space: s, visited: map[stateHash]struct{}{}, found: map[F]bool{}}
-	x.add(hashKey(s.AppendKey(nil, start)), parentLink[M]{from: -1})
+	x.add(hashKey(s.AppendStateKey(nil, start)), parentLink[M]{from: -1})
 	level := []node[S]{{start, 0}}
-	for x.result.Moves < maxMoves && len(level) > 0 {
+	for x.result.DepthSearched < maxMoves && len(level) > 0 {
 		known := len(x.parents)
-		next, done := x.expandLevel(ctx, level, x.result.Moves+1 < maxMoves)
+		next, done := x.expandLevel(ctx, level, x.result.DepthSearched+1 < maxMoves)
 		if !done {
 			break
 		}
-		x.result.Moves++
+		x.result.DepthSearched++
 		x.result.Exhausted, level = len(x.parents) == known, next
 	}
-	x.result.States = len(x.parents)
+	x.result.StatesVisited = len(x.parents)
 	return x.result
 }
 
@@ -130,16 +130,16 @@ func (x *searcher[S, M, F]) expandLevel(ctx context.Context, level []node[S], ke
 		for i, all := range steps {
 			for _, step := range all {
 				at := parentLink[M]{part[i].at, step.Move}
-				for _, f := range step.Found {
+				for _, f := range step.Discoveries {
 					x.recordDiscovery(f, at)
 				}
 				if x.add(step.hash, at) && keep {
-					next = append(next, node[S]{step.To, int32(len(x.parents) - 1)})
+					next = append(next, node[S]{step.NextState, int32(len(x.parents) - 1)})
 				}
 			}
 			part[i].state = *new(S)
 		}
-		if x.MaxFrontier > 0 && len(next) > x.MaxFrontier {
+		if x.MaxStatesPerLevel > 0 && len(next) > x.MaxStatesPerLevel {
 			next, keep = nil, false
 		}
 	}
@@ -155,8 +155,8 @@ func (x *searcher[S, M, F]) transitions(ctx context.Context, part []node[S]) [][
 			return
 		}
 		var key []byte
-		for _, step := range x.Next(part[i].state, known) {
-			key = x.AppendKey(key[:0], step.To)
+		for _, step := range x.Transitions(part[i].state, known) {
+			key = x.AppendStateKey(key[:0], step.NextState)
 			out[i] = append(out[i], hashedTransition[S, M, F]{step, hashKey(key)})
 		}
 	})
@@ -168,7 +168,7 @@ func (x *searcher[S, M, F]) recordDiscovery(what F, at parentLink[M]) {
 		return
 	}
 	x.found[what] = true
-	x.result.Found = append(x.result.Found, Discovery[M, F]{what, x.path(at)})
+	x.result.Discoveries = append(x.result.Discoveries, Discovery[M, F]{what, x.path(at)})
 }
 
 // path returns the moves that lead from the start state to at.

@@ -15,15 +15,15 @@ import (
 // the state, and reaching one of the targets is a discovery.
 func numbers(bound int, targets ...int) explore.Space[int, string, int] {
 	step := func(move string, to int) explore.Transition[int, string, int] {
-		out := explore.Transition[int, string, int]{Move: move, To: to % bound}
-		if slices.Contains(targets, out.To) {
-			out.Found = []int{out.To}
+		out := explore.Transition[int, string, int]{Move: move, NextState: to % bound}
+		if slices.Contains(targets, out.NextState) {
+			out.Discoveries = []int{out.NextState}
 		}
 		return out
 	}
 	return explore.Space[int, string, int]{
-		AppendKey: func(to []byte, n int) []byte { return binary.AppendVarint(to, int64(n)) },
-		Next: func(n int, _ func(int) bool) []explore.Transition[int, string, int] {
+		AppendStateKey: func(to []byte, n int) []byte { return binary.AppendVarint(to, int64(n)) },
+		Transitions: func(n int, _ func(int) bool) []explore.Transition[int, string, int] {
 			return []explore.Transition[int, string, int]{step("double", 2*n), step("next", n+1)}
 		},
 	}
@@ -33,24 +33,24 @@ func TestDiscoveriesHaveShortestPaths(t *testing.T) {
 	t.Parallel()
 	got := numbers(1000, 10, 7).Search(t.Context(), 1, 4)
 	want := []explore.Discovery[string, int]{
-		{What: 10, Moves: []string{"double", "double", "next", "double"}},
-		{What: 7, Moves: []string{"double", "next", "double", "next"}},
+		{Finding: 10, ShortestMoves: []string{"double", "double", "next", "double"}},
+		{Finding: 7, ShortestMoves: []string{"double", "next", "double", "next"}},
 	}
-	if !slices.EqualFunc(got.Found, want, func(a, b explore.Discovery[string, int]) bool {
-		return a.What == b.What && slices.Equal(a.Moves, b.Moves)
+	if !slices.EqualFunc(got.Discoveries, want, func(a, b explore.Discovery[string, int]) bool {
+		return a.Finding == b.Finding && slices.Equal(a.ShortestMoves, b.ShortestMoves)
 	}) {
-		t.Errorf("found %v, want %v", got.Found, want)
+		t.Errorf("found %v, want %v", got.Discoveries, want)
 	}
-	if got.Moves != 4 || got.Exhausted {
-		t.Errorf("%d moves, whole %t", got.Moves, got.Exhausted)
+	if got.DepthSearched != 4 || got.Exhausted {
+		t.Errorf("%d moves, whole %t", got.DepthSearched, got.Exhausted)
 	}
 }
 
 func TestSearchStopsWhenExhausted(t *testing.T) {
 	t.Parallel()
 	got := numbers(5000).Search(t.Context(), 1, 5000)
-	if !got.Exhausted || got.States != 5000 {
-		t.Errorf("%d states, whole %t after %d moves", got.States, got.Exhausted, got.Moves)
+	if !got.Exhausted || got.StatesVisited != 5000 {
+		t.Errorf("%d states, whole %t after %d moves", got.StatesVisited, got.Exhausted, got.DepthSearched)
 	}
 }
 
@@ -58,16 +58,16 @@ func TestCancelledSearchKeepsResults(t *testing.T) {
 	t.Parallel()
 	ctx, interrupt := context.WithCancel(t.Context())
 	space := numbers(1<<40, 4)
-	next := space.Next
-	space.Next = func(n int, known func(int) bool) []explore.Transition[int, string, int] {
+	next := space.Transitions
+	space.Transitions = func(n int, known func(int) bool) []explore.Transition[int, string, int] {
 		if n == 1<<10 {
 			interrupt()
 		}
 		return next(n, known)
 	}
 	got := space.Search(ctx, 1, 1000)
-	if len(got.Found) != 1 || got.Moves != 10 || got.Exhausted {
-		t.Errorf("found %v after %d moves, whole %t", got.Found, got.Moves, got.Exhausted)
+	if len(got.Discoveries) != 1 || got.DepthSearched != 10 || got.Exhausted {
+		t.Errorf("found %v after %d moves, whole %t", got.Discoveries, got.DepthSearched, got.Exhausted)
 	}
 }
 
@@ -88,11 +88,11 @@ func TestSearchMatchesSequentialSearch(t *testing.T) {
 			}
 		}
 		got := numbers(bound, targets).Search(t.Context(), 1, bound)
-		if targets != 1 && (len(got.Found) != 1 || len(got.Found[0].Moves) != fewest[targets]) {
-			t.Fatalf("found %v, want %d moves", got.Found, fewest[targets])
+		if targets != 1 && (len(got.Discoveries) != 1 || len(got.Discoveries[0].ShortestMoves) != fewest[targets]) {
+			t.Fatalf("found %v, want %d moves", got.Discoveries, fewest[targets])
 		}
-		if got.States != len(fewest) || !got.Exhausted {
-			t.Fatalf("%d states of %d, whole %t", got.States, len(fewest), got.Exhausted)
+		if got.StatesVisited != len(fewest) || !got.Exhausted {
+			t.Fatalf("%d states of %d, whole %t", got.StatesVisited, len(fewest), got.Exhausted)
 		}
 	})
 }
@@ -100,9 +100,10 @@ func TestSearchMatchesSequentialSearch(t *testing.T) {
 func TestFrontierLimitReportsDepth(t *testing.T) {
 	t.Parallel()
 	space := numbers(1 << 40)
-	space.MaxFrontier = 100
+	space.MaxStatesPerLevel = 100
 	got := space.Search(t.Context(), 1, 30)
-	if want := numbers(1<<40).Search(t.Context(), 1, got.Moves); got.Exhausted || got.Moves == 30 || got.States != want.States {
+	if want := numbers(1<<40).Search(t.Context(), 1, got.DepthSearched); got.Exhausted || got.DepthSearched == 30 ||
+		got.StatesVisited != want.StatesVisited {
 		t.Errorf("%+v, and with room %+v", got, want)
 	}
 }

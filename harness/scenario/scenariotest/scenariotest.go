@@ -26,13 +26,13 @@ func EmptySeries(t testing.TB, defs []series.Definition) *series.Set {
 // the verdict and every claim inconclusive.
 func CheckSeriesDefined(t testing.TB, name string, p judge.Prediction) {
 	t.Helper()
-	set := EmptySeries(t, p.Definitions)
+	set := EmptySeries(t, p.SeriesDefinitions)
 	v, err := judge.Judge(recording.Header{}, p, set, judge.Gate{})
 	if err != nil {
 		t.Errorf("%s: %v", name, err)
 		return
 	}
-	if v.Outcome != judge.Undecided {
+	if v.Outcome != judge.OutcomeInconclusive {
 		t.Errorf("%s: an empty recording is judged %s: %q", name, v.Outcome, v.Reasons)
 	}
 	for _, c := range v.Claims {
@@ -49,12 +49,12 @@ func CheckSeriesDefined(t testing.TB, name string, p judge.Prediction) {
 
 // usedSeries returns the names of the series that the claims, guards, measures and chart read.
 func usedSeries(p judge.Prediction) []string {
-	out := slices.Clone(p.Chart.Marks)
+	out := slices.Clone(p.Chart.EventMarkSeries)
 	for _, panel := range p.Chart.Panels {
 		for _, line := range panel.Lines {
 			out = append(out, line.Series)
 			if line.Band != nil {
-				out = append(out, line.Band.Low, line.Band.High)
+				out = append(out, line.Band.LowerBoundSeries, line.Band.UpperBoundSeries)
 			}
 		}
 	}
@@ -64,7 +64,7 @@ func usedSeries(p judge.Prediction) []string {
 	for _, g := range p.Guards {
 		out = append(out, g.Series)
 	}
-	for _, m := range p.Measures {
+	for _, m := range p.TrafficMeasures {
 		out = append(out, m.Series()...)
 	}
 	return out

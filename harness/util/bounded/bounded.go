@@ -63,8 +63,8 @@ func ReadFile(path string, limit Size) ([]byte, error) {
 	return ReadAll(f, path, limit)
 }
 
-// ReadPath is ReadFile for a path from the command line, which may also be a pipe.
-func ReadPath(path string, limit Size) ([]byte, error) {
+// ReadFileOrPipe is ReadFile for a path from the command line, which may also be a pipe.
+func ReadFileOrPipe(path string, limit Size) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ func TestLimitIsInclusive(t *testing.T) {
 		}
 		for name, read := range map[string]func() ([]byte, error){
 			"ReadFile": func() ([]byte, error) { return bounded.ReadFile(path, limit) },
-			"ReadPath": func() ([]byte, error) { return bounded.ReadPath(path, limit) },
+			"ReadPath": func() ([]byte, error) { return bounded.ReadFileOrPipe(path, limit) },
 			"ReadAll": func() ([]byte, error) {
 				return bounded.ReadAll(iotest.DataErrReader(strings.NewReader(text)), path, limit)
 			},

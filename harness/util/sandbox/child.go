@@ -64,7 +64,7 @@ func Serve[Request, Response any](name string, handle func(Request) (Response, e
 	debug.SetMaxStack(maxStack)
 	// Collect rarely while there is room, and before garbage counts against the limit.
 	debug.SetGCPercent(400)
-	debug.SetMemoryLimit(MaxMemory * 3 / 4)
+	debug.SetMemoryLimit(MaxChildMemoryBytes * 3 / 4)
 	requests, replies := decoding.NewDecoder(os.Stdin), cbor.NewEncoder(os.Stdout)
 	parent := os.Getppid()
 	for {
@@ -106,7 +106,7 @@ func watch(parent int, deadline time.Duration, done <-chan struct{}) {
 		}
 		metrics.Read(memory)
 		switch {
-		case memory[0].Value.Uint64()-memory[1].Value.Uint64()-memory[2].Value.Uint64() > MaxMemory:
+		case memory[0].Value.Uint64()-memory[1].Value.Uint64()-memory[2].Value.Uint64() > MaxChildMemoryBytes:
 			os.Exit(exitMemory)
 		case cpuTime() > deadline:
 			os.Exit(exitTimeout)

@@ -22,17 +22,17 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// MaxMemory is the memory limit of one child, in bytes.
-const MaxMemory = 512 << 20
+// MaxChildMemoryBytes is the memory limit of one child, in bytes.
+const MaxChildMemoryBytes = 512 << 20
 
 // maxChildren bounds the memory of a pool on machines with many processors.
 const maxChildren = 4
 
 // LimitError is the error for a call whose child process was terminated.
 type LimitError struct {
-	// Timeout reports that the call used up its CPU time.
-	Timeout bool
-	reason  string
+	// CPUTimeExceeded reports that the call used up its CPU time.
+	CPUTimeExceeded bool
+	reason          string
 }
 
 func (e *LimitError) Error() string { return e.reason }
@@ -140,9 +140,9 @@ func (c *child) failure(limit time.Duration, cause error) error {
 	code, stderr := c.cmd.ProcessState.ExitCode(), string(c.stderr)
 	switch {
 	case code == exitTimeout:
-		return &LimitError{Timeout: true, reason: fmt.Sprintf("it needs more than the limit of %s of CPU time", limit)}
+		return &LimitError{CPUTimeExceeded: true, reason: fmt.Sprintf("it needs more than the limit of %s of CPU time", limit)}
 	case code == exitMemory || strings.Contains(stderr, "out of memory"):
-		return &LimitError{reason: fmt.Sprintf("it needs more than the limit of %d MiB of memory", MaxMemory>>20)}
+		return &LimitError{reason: fmt.Sprintf("it needs more than the limit of %d MiB of memory", MaxChildMemoryBytes>>20)}
 	case strings.Contains(stderr, "stack exceeds"):
 		return &LimitError{reason: fmt.Sprintf("it recurses beyond the limit of %d MiB of stack", maxStack>>20)}
 	}

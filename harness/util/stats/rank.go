@@ -10,25 +10,25 @@ import (
 	"slices"
 )
 
-// Alpha is the conventional significance level: one false positive in twenty comparisons.
-const Alpha = 0.05
+// DefaultSignificanceLevel is the conventional significance level: one false positive in twenty comparisons.
+const DefaultSignificanceLevel = 0.05
 
 // Shift estimates how much larger the second of two samples is than the first.
 type Shift struct {
-	// N and SecondSampleSize are the sizes of the samples.
-	N int `json:"n"`
-	M int `json:"m"`
-	// Median is the Hodges-Lehmann estimate: the median of all pairwise differences between the
+	// FirstSampleSize and SecondSampleSize are the sizes of the samples.
+	FirstSampleSize  int `json:"n"`
+	SecondSampleSize int `json:"m"`
+	// MedianDifference is the Hodges-Lehmann estimate: the median of all pairwise differences between the
 	// samples (Annals of Mathematical Statistics 34, 1963, p. 598).
-	Median float64 `json:"median"`
-	// Low and ConfidenceHigh are the confidence interval from the exact Mann-Whitney distribution.
+	MedianDifference float64 `json:"median"`
+	// ConfidenceLow and ConfidenceHigh are the confidence interval from the exact Mann-Whitney distribution.
 	// They are valid only if HasInterval is true, which requires enough values.
-	Low     float64 `json:"low"`
-	High    float64 `json:"high"`
-	Bounded bool    `json:"bounded"`
-	// P is the exact two-sided p-value of the Mann-Whitney U test (Annals of Mathematical
+	ConfidenceLow  float64 `json:"low"`
+	ConfidenceHigh float64 `json:"high"`
+	HasInterval    bool    `json:"bounded"`
+	// PValue is the exact two-sided p-value of the Mann-Whitney U test (Annals of Mathematical
 	// Statistics 18, 1947, p. 50).
-	P float64 `json:"p"`
+	PValue float64 `json:"p"`
 }
 
 // EstimateShift compares samples a and b. The interval's confidence is at least 1-alpha. An empty
@@ -36,8 +36,8 @@ type Shift struct {
 //
 // Ties are resolved conservatively, in favor of no difference.
 func EstimateShift(a, b []float64, alpha float64) Shift {
-	s := Shift{N: len(a), M: len(b), P: 1}
-	if s.N == 0 || s.M == 0 {
+	s := Shift{FirstSampleSize: len(a), SecondSampleSize: len(b), PValue: 1}
+	if s.FirstSampleSize == 0 || s.SecondSampleSize == 0 {
 		return s
 	}
 	differences := make([]float64, 0, len(a)*len(b))
@@ -47,16 +47,16 @@ func EstimateShift(a, b []float64, alpha float64) Shift {
 		}
 	}
 	slices.Sort(differences)
-	s.Median = median(differences)
-	below := nullCDF(s.N, s.M)
-	s.P = min(1, 2*below[mannWhitneyU(differences)])
+	s.MedianDifference = median(differences)
+	below := nullCDF(s.FirstSampleSize, s.SecondSampleSize)
+	s.PValue = min(1, 2*below[mannWhitneyU(differences)])
 	// Exclude the c lowest and c highest differences, for the largest c that alpha allows.
 	c := 0
 	for c < len(differences)/2 && 2*below[c] <= alpha {
 		c++
 	}
 	if c > 0 {
-		s.Low, s.High, s.Bounded = differences[c-1], differences[len(differences)-c], true
+		s.ConfidenceLow, s.ConfidenceHigh, s.HasInterval = differences[c-1], differences[len(differences)-c], true
 	}
 	return s
 }

@@ -30,9 +30,10 @@ func TestEstimateShift(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := EstimateShift(c.a, c.b, Alpha)
-			want := Shift{N: len(c.a), M: len(c.b), Median: c.median, Low: c.low, High: c.high, Bounded: c.bounded, P: got.P}
-			if got != want || math.Abs(got.P-c.p) > 1e-12 {
+			got := EstimateShift(c.a, c.b, DefaultSignificanceLevel)
+			want := Shift{FirstSampleSize: len(c.a), SecondSampleSize: len(c.b), MedianDifference: c.median,
+				ConfidenceLow: c.low, ConfidenceHigh: c.high, HasInterval: c.bounded, PValue: got.PValue}
+			if got != want || math.Abs(got.PValue-c.p) > 1e-12 {
 				t.Errorf("got %+v, want %+v with P %g", got, want, c.p)
 			}
 		})
@@ -83,7 +84,7 @@ func TestFisherExactAndSampleSize(t *testing.T) {
 			if got := FisherExact(c.k, c.n, c.l, c.m); math.Abs(got-c.p) > 1e-12 {
 				t.Errorf("P %g, want %g", got, c.p)
 			}
-			if got := SampleSizeToDetect(c.k, c.n, c.l, c.m, Alpha); got != c.enough {
+			if got := SampleSizeToDetect(c.k, c.n, c.l, c.m, DefaultSignificanceLevel); got != c.enough {
 				t.Errorf("enough %d, want %d", got, c.enough)
 			}
 		})
@@ -104,7 +105,7 @@ func TestSignificantUsesBenjaminiHochberg(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := Significant(c.ps, Alpha); !slices.Equal(got, c.want) {
+			if got := Significant(c.ps, DefaultSignificanceLevel); !slices.Equal(got, c.want) {
 				t.Errorf("got %v, want %v", got, c.want)
 			}
 		})
@@ -117,15 +118,16 @@ func TestShiftIsSymmetric(t *testing.T) {
 	sample := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) float64 { return float64(rapid.IntRange(-50, 50).Draw(t, "value")) }), 1, 9)
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := sample.Draw(t, "a"), sample.Draw(t, "b")
-		to, back := EstimateShift(a, b, Alpha), EstimateShift(b, a, Alpha)
-		if to.Median != -back.Median || to.P != back.P || to.Bounded != back.Bounded || to.Low != -back.High || to.High != -back.Low {
+		to, back := EstimateShift(a, b, DefaultSignificanceLevel), EstimateShift(b, a, DefaultSignificanceLevel)
+		if to.MedianDifference != -back.MedianDifference || to.PValue != back.PValue || to.HasInterval != back.HasInterval ||
+			to.ConfidenceLow != -back.ConfidenceHigh || to.ConfidenceHigh != -back.ConfidenceLow {
 			t.Fatalf("%+v and back %+v", to, back)
 		}
-		if to.Bounded && (to.Low > to.Median || to.Median > to.High) {
+		if to.HasInterval && (to.ConfidenceLow > to.MedianDifference || to.MedianDifference > to.ConfidenceHigh) {
 			t.Fatalf("the estimate is outside of its interval: %+v", to)
 		}
-		if to.P < MinPValue(len(a), len(b))-1e-12 || to.P > 1 {
-			t.Fatalf("P %g", to.P)
+		if to.PValue < MinPValue(len(a), len(b))-1e-12 || to.PValue > 1 {
+			t.Fatalf("P %g", to.PValue)
 		}
 	})
 }
@@ -150,11 +152,11 @@ func TestFalsePositiveRateIsAtMostAlpha(t *testing.T) {
 				continue
 			}
 			all++
-			if EstimateShift(a, b, Alpha).P <= Alpha {
+			if EstimateShift(a, b, DefaultSignificanceLevel).PValue <= DefaultSignificanceLevel {
 				wrong++
 			}
 		}
-		if float64(wrong) > Alpha*float64(all) {
+		if float64(wrong) > DefaultSignificanceLevel*float64(all) {
 			t.Fatalf("%d of %d", wrong, all)
 		}
 	})

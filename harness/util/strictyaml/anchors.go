@@ -4,7 +4,7 @@ import "github.com/goccy/go-yaml/ast"
 
 // maxExpandedValues limits the number of values after alias expansion. A few nested aliases can
 // produce millions.
-const maxExpandedValues = MaxSize
+const maxExpandedValues = MaxDocumentBytes
 
 // anchors expands a document's aliases. Errors in an expanded value refer to the line of its
 // anchor.

@@ -50,9 +50,9 @@ type Document struct {
 	flat bool
 }
 
-// MaxSize is the size limit of a document, in bytes. Parsing time grows quadratically with nesting,
+// MaxDocumentBytes is the size limit of a document, in bytes. Parsing time grows quadratically with nesting,
 // and hand-written files are much smaller.
-const MaxSize = 64 << 10
+const MaxDocumentBytes = 64 << 10
 
 // Parse reads exactly one non-empty YAML document.
 func Parse(source string, text []byte) (*Document, error) {
@@ -74,8 +74,8 @@ func ParseValue(source, key, value string) (*Document, error) {
 
 func parse(d *Document, text []byte) (*Document, error) {
 	source := d.Source
-	if len(text) > MaxSize {
-		return nil, &Error{Source: source, Msg: fmt.Sprintf("the document is too long, expected at most %d bytes", MaxSize)}
+	if len(text) > MaxDocumentBytes {
+		return nil, &Error{Source: source, Msg: fmt.Sprintf("the document is too long, expected at most %d bytes", MaxDocumentBytes)}
 	}
 	text, err := decoded(text)
 	if err != nil {
@@ -170,9 +170,9 @@ func (n Node) Index(i int) Node {
 	return Node{}
 }
 
-// At returns a node for reporting errors about the field at a path such as steps[0].setWeight. The
+// FieldAt returns a node for reporting errors about the field at a path such as steps[0].setWeight. The
 // node has that path and the line of the closest ancestor that exists.
-func (n Node) At(path string) Node {
+func (n Node) FieldAt(path string) Node {
 	at := n
 	for part := range strings.SplitSeq(strings.ReplaceAll(path, "[", ".["), ".") {
 		next := at.Find(part)
@@ -400,7 +400,8 @@ func (n Node) checkStruct(t reflect.Type) error {
 		key := keyOf(kv)
 		f, ok := fieldByName(t, key)
 		if !ok {
-			return n.child(key, kv.Key).Errorf("unknown field%s; expected one of %s", suggest.Hint(key, names), strings.Join(names, ", "))
+			return n.child(key, kv.Key).Errorf("unknown field%s; expected one of %s", suggest.DidYouMean(key, names),
+				strings.Join(names, ", "))
 		}
 		kv.Value = keepText(kv.Value, f.Type)
 		if err := n.child(key, kv.Value).check(f.Type); err != nil {

@@ -217,12 +217,12 @@ func TestNodeLocations(t *testing.T) {
 		"a key":                        {root.Find("a", "b"), "f:3: a.b: !"},
 		"an element":                   {root.Find("a", "b").Index(0), "f:3: a.b[0]: !"},
 		"a field of an element":        {root.Find("a", "b").Index(0).Find("d"), "f:4: a.b[0].d: !"},
-		"a path":                       {root.At("a.b[0].d"), "f:4: a.b[0].d: !"},
-		"a path below a node":          {root.Find("a").At("b[1]"), "f:5: a.b[1]: !"},
-		"a path deeper than the file":  {root.At("a.b[1].pause.duration"), "f:5: a.b[1].pause.duration: !"},
-		"a path beside the file":       {root.At("x.y"), "f:1: x.y: !"},
-		"a path of a value on its own": {root.Find("a", "b").WrapInKey("steps").At("steps[0].d"), "f:4: a.b[0].d: !"},
-		"a value on its own":           {root.Find("a", "b").WrapInKey("steps").At("steps"), "f:3: a.b: !"},
+		"a path":                       {root.FieldAt("a.b[0].d"), "f:4: a.b[0].d: !"},
+		"a path below a node":          {root.Find("a").FieldAt("b[1]"), "f:5: a.b[1]: !"},
+		"a path deeper than the file":  {root.FieldAt("a.b[1].pause.duration"), "f:5: a.b[1].pause.duration: !"},
+		"a path beside the file":       {root.FieldAt("x.y"), "f:1: x.y: !"},
+		"a path of a value on its own": {root.Find("a", "b").WrapInKey("steps").FieldAt("steps[0].d"), "f:4: a.b[0].d: !"},
+		"a value on its own":           {root.Find("a", "b").WrapInKey("steps").FieldAt("steps"), "f:3: a.b: !"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

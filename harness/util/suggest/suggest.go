@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Hint returns `, did you mean "x"?` for the name that starts with got, or else for the most
+// DidYouMean returns `, did you mean "x"?` for the name that starts with got, or else for the most
 // similar name. It returns "" if no name is similar enough.
-func Hint(got string, names []string) string {
+func DidYouMean(got string, names []string) string {
 	if got == "" {
 		return ""
 	}

@@ -34,7 +34,7 @@ func TestHint(t *testing.T) {
 			if c.want != "" {
 				want = `, did you mean "` + c.want + `"?`
 			}
-			if got := suggest.Hint(c.got, c.names); got != want {
+			if got := suggest.DidYouMean(c.got, c.names); got != want {
 				t.Errorf("Hint(%.20q) = %q, want %q", c.got, got, want)
 			}
 		})

@@ -7,9 +7,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Duplicates returns the paths, relative to below, of the keys that a mapping has more than once.
+// DuplicateKeyPaths returns the paths, relative to below, of the keys that a mapping has more than once.
 // A key that repeats the same scalar is harmless and not returned.
-func (t *Source) Duplicates(below ...string) [][]string {
+func (t *Source) DuplicateKeyPaths(below ...string) [][]string {
 	var out [][]string
 	for _, node := range t.documents {
 		for i := 0; i < len(below) && node != nil; i++ {

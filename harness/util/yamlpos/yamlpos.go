@@ -85,12 +85,12 @@ func Parse(text []byte, first int) (*Source, error) {
 type Position struct {
 	// Line is the line (from 1) of the deepest existing field of the path. It is 0 for empty text.
 	Line int
-	// Depth is the number of path elements that exist.
-	Depth int
-	// Final is true if that field is not a mapping, so it overrides everything below it.
-	Final bool
-	// Block is true if the value is a block scalar, whose content starts on the next line.
-	Block bool
+	// MatchedDepth is the number of path elements that exist.
+	MatchedDepth int
+	// IsLeaf is true if that field is not a mapping, so it overrides everything below it.
+	IsLeaf bool
+	// IsBlockScalar is true if the value is a block scalar, whose content starts on the next line.
+	IsBlockScalar bool
 }
 
 // Find follows path as far as it exists. If there are several documents, as in Helm values files,
@@ -100,10 +100,10 @@ func (t *Source) Find(path ...string) Position {
 	for _, root := range slices.Backward(t.documents) {
 		found := follow(root, path)
 		found.Line += t.before
-		if found.Depth == len(path) || found.Final {
+		if found.MatchedDepth == len(path) || found.IsLeaf {
 			return found
 		}
-		if best.Line == 0 || found.Depth > best.Depth {
+		if best.Line == 0 || found.MatchedDepth > best.MatchedDepth {
 			best = found
 		}
 	}
@@ -112,15 +112,15 @@ func (t *Source) Find(path ...string) Position {
 
 func follow(node *yaml.Node, path []string) Position {
 	at := Position{Line: node.Line}
-	for node = target(node); at.Depth < len(path); at.Depth++ {
-		line, value := entry(node, path[at.Depth], 0)
+	for node = target(node); at.MatchedDepth < len(path); at.MatchedDepth++ {
+		line, value := entry(node, path[at.MatchedDepth], 0)
 		if value == nil {
 			break
 		}
 		at.Line, node = line, target(value)
 	}
-	at.Final = node.Kind != yaml.MappingNode
-	at.Block = node.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0
+	at.IsLeaf = node.Kind != yaml.MappingNode
+	at.IsBlockScalar = node.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0
 	return at
 }
 

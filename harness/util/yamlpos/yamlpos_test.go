@@ -79,7 +79,7 @@ func TestFieldsHaveTheirLines(t *testing.T) {
 	} {
 		text, _ := yamlpos.Parse([]byte(c.text), 1)
 		if got, want := text.Find(yamlpos.SplitPath(c.path)...),
-			(yamlpos.Position{Line: c.line, Depth: c.depth, Final: c.final}); got != want {
+			(yamlpos.Position{Line: c.line, MatchedDepth: c.depth, IsLeaf: c.final}); got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
 	}
@@ -88,7 +88,7 @@ func TestFieldsHaveTheirLines(t *testing.T) {
 func TestBlockScalar(t *testing.T) {
 	t.Parallel()
 	text, err := yamlpos.Parse([]byte("a: |-\n  b: 1\nc: \"b: 1\"\n"), 1)
-	if err != nil || !text.Find("a").Block || text.Find("c").Block {
+	if err != nil || !text.Find("a").IsBlockScalar || text.Find("c").IsBlockScalar {
 		t.Errorf("%+v, %+v, %v", text.Find("a"), text.Find("c"), err)
 	}
 }
@@ -144,7 +144,7 @@ func TestEveryFieldIsFound(t *testing.T) {
 			t.Fatalf("%v:\n%s", err, text.String())
 		}
 		for _, f := range fields {
-			if got := parsed.Find(f.path...); got.Line != f.line || got.Depth != len(f.path) {
+			if got := parsed.Find(f.path...); got.Line != f.line || got.MatchedDepth != len(f.path) {
 				t.Fatalf("%q: %+v, want line %d of\n%s", f.path, got, f.line, text.String())
 			}
 		}
@@ -165,7 +165,7 @@ func FuzzFind(f *testing.F) {
 		// YAML has additional line break characters (https://yaml.org/spec/1.1/#b-break).
 		breaks := 1 + bytes.Count(text, []byte("\n")) + bytes.Count(text, []byte("\r")) + bytes.Count(text, []byte("\u0085")) +
 			bytes.Count(text, []byte("\u2028")) + bytes.Count(text, []byte("\u2029"))
-		if got.Depth > len(path) || got.Line < 0 ||
+		if got.MatchedDepth > len(path) || got.Line < 0 ||
 			!bytes.HasPrefix(text, []byte("\xff")) && !bytes.HasPrefix(text, []byte("\xfe")) && got.Line > breaks {
 			t.Errorf("%+v in a text of %d lines for %q", got, breaks, path)
 		}

@@ -20,19 +20,19 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Format names the schema of campaign.json.
-const Format = "reckon/campaign/v1"
+// ManifestFormat names the schema of campaign.json.
+const ManifestFormat = "reckon/campaign/v1"
 
-// Latest is an alias for the most recently started campaign.
-const Latest = "latest"
+// LatestAlias is an alias for the most recently started campaign.
+const LatestAlias = "latest"
 
 // Files of a campaign's directory, which is below results/campaigns.
 const (
 	campaignsDir = "campaigns"
 	manifestFile = "campaign.json"
-	// PageFile is the HTML report of all runs.
-	PageFile = "index.html"
-	lockFile = "lock"
+	// HTMLReportFile is the HTML report of all runs.
+	HTMLReportFile = "index.html"
+	lockFile       = "lock"
 )
 
 // Manifest is a campaign's plan, stored in campaign.json. It is written once, before anything is
@@ -49,8 +49,8 @@ type Manifest struct {
 	Overrides plan.Overrides `json:"overrides"`
 	// Gate holds the additional inputs of `reckon gate`. It is nil for a drill.
 	Gate *GateSpec `json:"gate,omitempty"`
-	// Pods is set if the cells run in a Kubernetes Job.
-	Pods *JobSpec `json:"pods,omitempty"`
+	// Job is set if the cells run in a Kubernetes Job.
+	Job *JobSpec `json:"pods,omitempty"`
 	// ShardInfo is set if the campaign is a shard.
 	ShardInfo *ShardInfo `json:"part,omitempty"`
 	PlanHash  string     `json:"planHash"`
@@ -63,24 +63,24 @@ type Manifest struct {
 
 // GateSpec describes the upgrade that a gate evaluates: a component and its old and new versions.
 type GateSpec struct {
-	Component string `json:"component"`
-	From      string `json:"from"`
-	To        string `json:"to"`
-	Fleet     string `json:"fleet,omitempty"`
-	// Baselines locates existing runs of the old version, if the campaign does not run that version
+	Component     string `json:"component"`
+	OldVersion    string `json:"from"`
+	NewVersion    string `json:"to"`
+	ManifestsPath string `json:"fleet,omitempty"`
+	// BaselinesDir locates existing runs of the old version, if the campaign does not run that version
 	// itself.
-	Baselines string `json:"baselines,omitempty"`
-	// Search is the number of move sequences, found by searching the model for faults, that are
+	BaselinesDir string `json:"baselines,omitempty"`
+	// SearchCellCount is the number of move sequences, found by searching the model for faults, that are
 	// added to the campaign as cells.
-	Search int `json:"search,omitempty"`
+	SearchCellCount int `json:"search,omitempty"`
 }
 
 // JobSpec describes the Kubernetes Job that runs a campaign on the user's cluster.
 type JobSpec struct {
-	Context   string `json:"context"`
-	Namespace string `json:"namespace"`
-	Image     string `json:"image"`
-	Shards    int    `json:"shards"`
+	KubeContext string `json:"context"`
+	Namespace   string `json:"namespace"`
+	Image       string `json:"image"`
+	Shards      int    `json:"shards"`
 	// MilliCPU is a pod's CPU for each concurrent run, in millicores.
 	MilliCPU int64 `json:"milliCPU"`
 	// Arch is the architecture of the nodes that can run the image. Empty means any.
@@ -105,7 +105,7 @@ func (m *Manifest) Cells() []plan.Cell {
 func (m *Manifest) AllRuns() []PendingRun {
 	var out []PendingRun
 	for _, c := range m.Cells() {
-		for n := 1; n <= c.Repeat; n++ {
+		for n := 1; n <= c.Repetitions; n++ {
 			out = append(out, PendingRun{Cell: c, Repetition: n})
 		}
 	}
@@ -121,9 +121,9 @@ type Campaign struct {
 	lock *campaignLock
 }
 
-// Begin creates and locks a new campaign below results. Its ID is made of the time and the drill's
+// CreateAndLock creates and locks a new campaign below results. Its ID is made of the time and the drill's
 // name.
-func Begin(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
+func CreateAndLock(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
 	if err := m.choose(cells); err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func Begin(results string, m Manifest, cells []plan.Cell) (*Campaign, error) {
 
 // choose sets the cells to run and their predictions. It can be slow, and writes nothing.
 func (m *Manifest) choose(cells []plan.Cell) error {
-	m.Format, m.PlanHash, m.Predictions, m.SelectedCells = Format, m.Plan.Hash(), map[string]PredictionSummary{}, nil
+	m.Format, m.PlanHash, m.Predictions, m.SelectedCells = ManifestFormat, m.Plan.Hash(), map[string]PredictionSummary{}, nil
 	for _, c := range cells {
 		key, err := SummarizePrediction(c)
 		if err != nil {
@@ -145,7 +145,7 @@ func (m *Manifest) choose(cells []plan.Cell) error {
 
 // create writes the campaign's directory and locks it.
 func (m *Manifest) create(results string) (*Campaign, error) {
-	name := m.StartTime.UTC().Format(engine.TimeFormat) + "-" + m.Plan.Drill
+	name := m.StartTime.UTC().Format(engine.DirTimestampFormat) + "-" + m.Plan.Drill
 	if m.ShardInfo != nil {
 		name += fmt.Sprintf("-%d-of-%d", m.ShardInfo.Shard.Number, m.ShardInfo.Shard.Total)
 	}
@@ -209,8 +209,8 @@ func resume(results, name string, kind func(*Manifest) bool) (*Campaign, error) 
 	return &Campaign{*m, h}, nil
 }
 
-// Release unlocks the campaign, so that another process can resume it.
-func (c *Campaign) Release() { c.lock.release() }
+// Unlock unlocks the campaign, so that another process can resume it.
+func (c *Campaign) Unlock() { c.lock.release() }
 
 // ReadDir reads the manifest in the campaign directory path and returns the enclosing results
 // directory. ok is false if there is no valid manifest.
@@ -245,12 +245,12 @@ func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
 	}
 	var names []string
 	for _, m := range slices.Backward(all) {
-		if name == Latest || name == m.ID || name == m.Plan.Drill || name == m.Drill {
+		if name == LatestAlias || name == m.ID || name == m.Plan.Drill || name == m.Drill {
 			return m, nil
 		}
 		names = append(names, m.ID, m.Plan.Drill)
 	}
-	return nil, fmt.Errorf("no campaign %q in %s%s; `reckon campaigns` lists them", name, results, suggest.Hint(name, names))
+	return nil, fmt.Errorf("no campaign %q in %s%s; `reckon campaigns` lists them", name, results, suggest.DidYouMean(name, names))
 }
 
 // List reads the manifests of all campaigns, oldest first. It skips directories without a manifest.
@@ -287,8 +287,8 @@ func read(file string) (*Manifest, error) {
 	if err := json.Unmarshal(raw, m); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if m.Format != Format || m.Plan == nil {
-		return nil, fmt.Errorf("%s has the format %q, expected %s: another version of reckon wrote it", file, m.Format, Format)
+	if m.Format != ManifestFormat || m.Plan == nil {
+		return nil, fmt.Errorf("%s has the format %q, expected %s: another version of reckon wrote it", file, m.Format, ManifestFormat)
 	}
 	if err := m.validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote", file, err)
@@ -306,19 +306,19 @@ func (m *Manifest) validate() error {
 	runs := 0
 	for i, c := range m.Plan.Cells {
 		names = append(names, [2]string{fmt.Sprintf("plan.cells[%d].drill", i), c.Drill})
-		if c.Repeat < 0 || c.Repeat > maxRuns-runs {
-			return fmt.Errorf("plan.cells[%d].repeat is %d, expected 1 to %d runs in the whole campaign", i, c.Repeat, maxRuns)
+		if c.Repetitions < 0 || c.Repetitions > maxRuns-runs {
+			return fmt.Errorf("plan.cells[%d].repeat is %d, expected 1 to %d runs in the whole campaign", i, c.Repetitions, maxRuns)
 		}
-		runs += c.Repeat
+		runs += c.Repetitions
 	}
 	for _, name := range names {
 		if strings.ContainsAny(name[1], "/\\\x00") || name[1] == ".." {
 			return fmt.Errorf("%s is %q, expected a name and not a path", name[0], name[1])
 		}
 	}
-	if m.ShardInfo != nil && m.ShardInfo.Shard.Total > len(m.ShardInfo.Cells) {
+	if m.ShardInfo != nil && m.ShardInfo.Shard.Total > len(m.ShardInfo.AllCellNames) {
 		return fmt.Errorf("part.shard is %s, expected at most one shard for each of the %d cells", m.ShardInfo.Shard,
-			len(m.ShardInfo.Cells))
+			len(m.ShardInfo.AllCellNames))
 	}
 	return nil
 }

@@ -49,7 +49,8 @@ func begin(t *testing.T, results string) *campaign.Campaign {
 	if i < 0 {
 		t.Fatalf("the drill %s has no cell %s", drill, cell)
 	}
-	c, err := campaign.Begin(results, campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p}, p.Cells[i:i+1])
+	c, err := campaign.CreateAndLock(results, campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p},
+		p.Cells[i:i+1])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,13 +61,13 @@ func begin(t *testing.T, results string) *campaign.Campaign {
 func add(t *testing.T, results string, c *campaign.Campaign, name string, files ...string) engine.RunDir {
 	t.Helper()
 	dir := engine.RunDir(filepath.Join(results, engine.RunsDir, name))
-	raw, err := json.Marshal(engine.RunPlan{Campaign: c.ID, Repetition: 1, Cell: c.Cells()[0]})
-	if err := errors.Join(err, os.MkdirAll(string(dir), 0o755), os.WriteFile(dir.File(engine.PlanFile), raw, 0o644)); err != nil {
+	raw, err := json.Marshal(engine.RunPlan{CampaignID: c.ID, Repetition: 1, Cell: c.Cells()[0]})
+	if err := errors.Join(err, os.MkdirAll(string(dir), 0o755), os.WriteFile(dir.FilePath(engine.PlanFile), raw, 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range files {
 		text, err := os.ReadFile(filepath.Join(baseline, file))
-		if err := errors.Join(err, os.WriteFile(dir.File(file), text, 0o644)); err != nil {
+		if err := errors.Join(err, os.WriteFile(dir.FilePath(file), text, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -76,9 +77,9 @@ func add(t *testing.T, results string, c *campaign.Campaign, name string, files 
 // rewrite changes a file of a run.
 func rewrite(t *testing.T, dir engine.RunDir, file string, change func([]byte) []byte) {
 	t.Helper()
-	text, err := os.ReadFile(dir.File(file))
+	text, err := os.ReadFile(dir.FilePath(file))
 	if err == nil {
-		err = os.WriteFile(dir.File(file), change(text), 0o644)
+		err = os.WriteFile(dir.FilePath(file), change(text), 0o644)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +154,7 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 			results := t.TempDir()
 			held := begin(t, results)
 			c.runs(t, results, held)
-			done, left, err := held.Progress(results)
+			done, left, err := held.PartitionRuns(results)
 			if c.differs != "" {
 				if _, ok := errors.AsType[*campaign.MismatchError](err); !ok || !strings.Contains(err.Error(), c.differs) {
 					t.Errorf("error %v, want %s", err, c.differs)
@@ -168,7 +169,7 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 					t.Fatalf("done %v, left %v", done, left)
 				}
 				for _, file := range []string{engine.HTMLFile, engine.JUnitFile} { // missing from the baseline
-					if _, err := os.Stat(done[0].Dir.File(file)); err != nil {
+					if _, err := os.Stat(done[0].Dir.FilePath(file)); err != nil {
 						t.Error(err)
 					}
 				}
@@ -189,7 +190,7 @@ func TestStoredVerdictsCountCompletedRuns(t *testing.T) {
 	for want, files := range [][]string{{engine.RecordingFile}, {engine.RecordingFile, engine.VerdictFile}} {
 		add(t, results, c, "1", files...)
 		verdicts, err := c.StoredVerdicts(results)
-		if outcomes := campaign.CountOutcomes(verdicts); err != nil || outcomes.Done() != want {
+		if outcomes := campaign.CountOutcomes(verdicts); err != nil || outcomes.FinalCount() != want {
 			t.Errorf("%v, %v, want %d done", outcomes, err, want)
 		}
 	}
@@ -199,7 +200,7 @@ func TestCampaignLockIsExclusive(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
-	_, err := campaign.Resume(results, campaign.Latest)
+	_, err := campaign.Resume(results, campaign.LatestAlias)
 	held, ok := errors.AsType[*campaign.LockedError](err)
 	if !ok || held.Holder.PID != os.Getpid() || held.ID != c.ID {
 		t.Errorf("a campaign under way was resumed: %v", err)
@@ -207,15 +208,15 @@ func TestCampaignLockIsExclusive(t *testing.T) {
 	if by, running := campaign.RunningProcess(results, c.ID); !running || by.PID != os.Getpid() {
 		t.Errorf("run by %v, %v", by, running)
 	}
-	c.Release()
+	c.Unlock()
 	if by, running := campaign.RunningProcess(results, c.ID); running {
 		t.Errorf("run by %v after its end", by)
 	}
-	again, err := campaign.Resume(results, campaign.Latest)
+	again, err := campaign.Resume(results, campaign.LatestAlias)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again.Release()
+	again.Unlock()
 }
 
 // A lock file that names a dead process does not block resuming.
@@ -223,7 +224,7 @@ func TestStaleLockIsIgnored(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
-	c.Release()
+	c.Unlock()
 	self, err := process.Self()
 	if err != nil {
 		t.Skip(err)
@@ -239,30 +240,30 @@ func TestStaleLockIsIgnored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again.Release()
+	again.Unlock()
 }
 
 func TestACampaignIsFound(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
-	if _, err := campaign.Resume(results, campaign.Latest); err == nil || err.Error() != "no campaign has begun in "+results {
+	if _, err := campaign.Resume(results, campaign.LatestAlias); err == nil || err.Error() != "no campaign has begun in "+results {
 		t.Errorf("error %v", err)
 	}
 	first, second := begin(t, results), begin(t, results)
-	first.Release()
-	second.Release()
+	first.Unlock()
+	second.Unlock()
 	if first.ID != "20261130T120000Z-rollback-versions" || second.ID != first.ID+".2" {
 		t.Errorf("ids %s and %s", first.ID, second.ID)
 	}
 	if err := os.Mkdir(filepath.Join(results, "campaigns", "20991231T235959Z-killed-as-it-began"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{campaign.Latest: second.ID, drill: second.ID, first.ID: first.ID, second.ID: second.ID} {
+	for name, want := range map[string]string{campaign.LatestAlias: second.ID, drill: second.ID, first.ID: first.ID, second.ID: second.ID} {
 		c, err := campaign.Resume(results, name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.Release()
+		c.Unlock()
 		if c.ID != want {
 			t.Errorf("%s is %s, want %s", name, c.ID, want)
 		}
@@ -278,7 +279,7 @@ func TestAManifestOfAnotherFormatIsRefused(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
-	c.Release()
+	c.Unlock()
 	file := filepath.Join(results, "campaigns", c.ID, "campaign.json")
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -287,7 +288,7 @@ func TestAManifestOfAnotherFormatIsRefused(t *testing.T) {
 	if err := os.WriteFile(file, bytes.Replace(text, []byte("campaign/v1"), []byte("campaign/v9"), 1), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := campaign.Resume(results, campaign.Latest); err == nil ||
+	if _, err := campaign.Resume(results, campaign.LatestAlias); err == nil ||
 		!strings.Contains(err.Error(), `has the format "reckon/campaign/v9", expected reckon/campaign/v1`) {
 		t.Errorf("error %v", err)
 	}
@@ -300,7 +301,7 @@ func TestRewordedVerdictIsKept(t *testing.T) {
 	rewrite(t, add(t, results, held, "1", engine.VerdictFile, engine.RecordingFile), engine.VerdictFile, func(text []byte) []byte {
 		return bytes.ReplaceAll(text, []byte(" → "), []byte(", then "))
 	})
-	if done, _, err := held.Progress(results); err != nil || len(done) != 1 {
+	if done, _, err := held.PartitionRuns(results); err != nil || len(done) != 1 {
 		t.Errorf("%d runs are done: %v", len(done), err)
 	}
 }

@@ -41,9 +41,9 @@ func (m *Manifest) ResumeOverrides() plan.Overrides {
 	return o
 }
 
-// Check compares the current plan and predictions with those that the campaign started with. It
+// CheckPlanUnchanged compares the current plan and predictions with those that the campaign started with. It
 // reports differences as a *MismatchError.
-func (m *Manifest) Check(today *plan.Plan) error {
+func (m *Manifest) CheckPlanUnchanged(today *plan.Plan) error {
 	out := plansDiffer(m.Plan.Cells, today.Cells)
 	for _, c := range m.Cells() {
 		if len(out) > 0 {
@@ -93,7 +93,7 @@ func cellsDiffer(then, now plan.Cell) []string {
 	of := func(what string) string { return fmt.Sprintf("cell %s: %s", then.Name, what) }
 	out := changes(of(""), text(then.Versions), text(now.Versions))
 	out = append(out, changes(of("parameter "), fieldsOf(then.Params), fieldsOf(now.Params))...)
-	out = append(out, changes(of("guard "), text(then.Guards), text(now.Guards))...)
+	out = append(out, changes(of("guard "), text(then.GuardLimits), text(now.GuardLimits))...)
 	return append(out, changes(of(""), settings(then), settings(now))...)
 }
 
@@ -101,7 +101,7 @@ func cellsDiffer(then, now plan.Cell) []string {
 func settings(c plan.Cell) map[string]string {
 	return map[string]string{
 		"scenario": c.Scenario, "provider": c.Provider, "nodes": fmt.Sprint(c.Nodes), "node image": c.NodeImage,
-		"gate of claims": c.Gate.Claims, "gate of guards": c.Gate.Guards, "repetitions": fmt.Sprint(c.Repeat),
+		"gate of claims": c.Gate.Claims, "gate of guards": c.Gate.Guards, "repetitions": fmt.Sprint(c.Repetitions),
 	}
 }
 
@@ -142,7 +142,7 @@ func compact(raw json.RawMessage) string {
 func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 	of := "cell " + cell + ": "
 	out := changes(of+"the ", map[string]string{"model": then.Model}, map[string]string{"model": now.Model})
-	was, is := maps.Clone(then.Claims), maps.Clone(now.Claims)
+	was, is := maps.Clone(then.PredictedByClaimID), maps.Clone(now.PredictedByClaimID)
 	for id, old := range then.Digests { // digests decide where both sides have one, and texts elsewhere
 		switch current, ok := now.Digests[id]; {
 		case ok && current == old:
@@ -153,7 +153,7 @@ func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 		}
 	}
 	out = append(out, changes(of+"the prediction of claim ", was, is)...)
-	return append(out, changes(of+"the prediction of guard ", then.Guards, now.Guards)...)
+	return append(out, changes(of+"the prediction of guard ", then.PredictedByGuardID, now.PredictedByGuardID)...)
 }
 
 // changes describes every key whose value differs between then and now.

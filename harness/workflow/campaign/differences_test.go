@@ -21,39 +21,42 @@ func TestCheckReportsDifferences(t *testing.T) {
 	}{
 		"nothing":                     {},
 		"how many at a time":          {today: plan.Overrides{Parallel: 4}},
-		"how long it is said to take": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].ExpectedSec *= 2 }},
-		"a parameter":                 {today: plan.Overrides{Set: []string{"replicas=7"}}, want: "cell " + first + ": parameter replicas was 20 and is 7"},
+		"how long it is said to take": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].ExpectedDurationSec *= 2 }},
+		"a parameter": {today: plan.Overrides{ParamAssignments: []string{"replicas=7"}},
+			want: "cell " + first + ": parameter replicas was 20 and is 7"},
 		"a version that the drill pins": {change: func(_ *campaign.Manifest, today *plan.Plan) {
 			today.Cells[0].Versions["kubernetes"] = "v1.34.2"
 		},
 			want: "cell " + first + ": kubernetes was v1.34.3 and is v1.34.2"},
 		"a version that is in the cells' names": {today: plan.Overrides{Versions: []string{"argo-rollouts=v1.9.2"}},
 			want: "its drill has no cell " + first + " any more"},
-		"repetitions": {today: plan.Overrides{Repeat: 3}, want: "cell " + first + ": repetitions was 1 and is 3"},
+		"repetitions": {today: plan.Overrides{Repetitions: 3}, want: "cell " + first + ": repetitions was 1 and is 3"},
 		"a cell that is new": {change: func(m *campaign.Manifest, _ *plan.Plan) { m.Plan.Cells = m.Plan.Cells[1:] },
 			want: "its drill has a cell " + first + " that it had not"},
 		"the gate": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].Gate.Guards = "fail" },
 			want: "cell " + first + ": gate of guards was report and is fail"},
 		"a guard": {change: func(_ *campaign.Manifest, today *plan.Plan) {
-			today.Cells[0].Guards = map[string]float64{"overload": 2}
+			today.Cells[0].GuardLimits = map[string]float64{"overload": 2}
 		}, want: "cell " + first + ": guard overload was not there and is 2"},
 		"the model": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Model = "rollouts 1.8 as of yesterday" }),
 			want: "cell " + cell + ": the model was rollouts 1.8 as of yesterday and is rollouts 1.8.0-1.8.2"},
 		"a prediction": {change: changePrediction(func(k *campaign.PredictionSummary) {
-			k.Claims["weights"], k.Digests["weights"] = "0 → 5", "other"
+			k.PredictedByClaimID["weights"], k.Digests["weights"] = "0 → 5", "other"
 		}),
 			want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
-		"a reworded prediction": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Claims["weights"] = "0, 100, 0" })},
+		"a reworded prediction": {change: changePrediction(func(k *campaign.PredictionSummary) {
+			k.PredictedByClaimID["weights"] = "0, 100, 0"
+		})},
 		"other values behind the same text": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Digests["weights"] = "other" }),
 			want: "cell " + cell + ": the prediction of claim weights was 0 → 100 → 0 and is 0 → 100 → 0 with other values"},
 		"a digest that an earlier release stored": {change: changePrediction(func(k *campaign.PredictionSummary) {
-			k.Claims["weights"], k.Digests["weights"] = "0, 100, 0", "cb15c17d859f745b"
+			k.PredictedByClaimID["weights"], k.Digests["weights"] = "0, 100, 0", "cb15c17d859f745b"
 		})},
 		"no digests and the same texts": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Digests = nil })},
 		"no digests and another text": {change: changePrediction(func(k *campaign.PredictionSummary) {
-			k.Claims["weights"], k.Digests = "0 → 5", nil
+			k.PredictedByClaimID["weights"], k.Digests = "0 → 5", nil
 		}), want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
-		"a claim that is gone": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Claims["peace"] = "always" }),
+		"a claim that is gone": {change: changePrediction(func(k *campaign.PredictionSummary) { k.PredictedByClaimID["peace"] = "always" }),
 			want: "cell " + cell + ": the prediction of claim peace was always and is not there"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -63,7 +66,7 @@ func TestCheckReportsDifferences(t *testing.T) {
 			if c.change != nil {
 				c.change(&held.Manifest, today)
 			}
-			err := held.Check(today)
+			err := held.CheckPlanUnchanged(today)
 			if c.want == "" {
 				if err != nil {
 					t.Error(err)
@@ -92,13 +95,13 @@ func changePrediction(change func(*campaign.PredictionSummary)) func(*campaign.M
 func TestManifestRoundTrip(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
-	begin(t, results).Release()
-	c, err := campaign.Resume(results, campaign.Latest)
+	begin(t, results).Unlock()
+	c, err := campaign.Resume(results, campaign.LatestAlias)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Release()
-	if err := c.Check(planOf(t, plan.Overrides{})); err != nil {
+	defer c.Unlock()
+	if err := c.CheckPlanUnchanged(planOf(t, plan.Overrides{})); err != nil {
 		t.Error(err)
 	}
 	if c.PlanHash != planOf(t, plan.Overrides{}).Hash() {

@@ -16,13 +16,13 @@ type DurationHistory struct {
 
 // Add records the duration of a run, including starting a dedicated cluster.
 func (d *DurationHistory) Add(c plan.Cell, took time.Duration) {
-	if c.ExpectedSec <= 0 {
+	if c.ExpectedDurationSec <= 0 {
 		return
 	}
 	if d.cells == nil {
 		d.cells, d.scenarios = map[string][]float64{}, map[string][]float64{}
 	}
-	ratio := took.Seconds() / c.ExpectedSec
+	ratio := took.Seconds() / c.ExpectedDurationSec
 	cell, scenario := keysOf(c)
 	d.cells[cell] = append(d.cells[cell], ratio)
 	d.scenarios[scenario] = append(d.scenarios[scenario], ratio)
@@ -36,7 +36,7 @@ func keysOf(c plan.Cell) (cell, scenario string) {
 }
 
 // DurationEstimate is an estimated duration: the lower quartile, median and upper quartile.
-type DurationEstimate struct{ Low, Median, High time.Duration }
+type DurationEstimate struct{ LowerQuartile, Median, UpperQuartile time.Duration }
 
 // Estimate predicts the duration of one run of the cell. It uses past runs of the same cell, or
 // else of the same scenario, or else all runs. Without history it returns the planned duration.
@@ -77,12 +77,14 @@ func (d *DurationHistory) EstimateRemaining(runs []UnfinishedRun, parallel int) 
 	var sum, longest DurationEstimate
 	for _, r := range runs {
 		of := d.Estimate(r.Cell)
-		of = DurationEstimate{max(0, of.Low-r.Elapsed), max(0, of.Median-r.Elapsed), max(0, of.High-r.Elapsed)}
-		sum = DurationEstimate{sum.Low + of.Low, sum.Median + of.Median, sum.High + of.High}
-		longest = DurationEstimate{max(longest.Low, of.Low), max(longest.Median, of.Median), max(longest.High, of.High)}
+		of = DurationEstimate{max(0, of.LowerQuartile-r.Elapsed), max(0, of.Median-r.Elapsed), max(0, of.UpperQuartile-r.Elapsed)}
+		sum = DurationEstimate{sum.LowerQuartile + of.LowerQuartile, sum.Median + of.Median, sum.UpperQuartile + of.UpperQuartile}
+		longest = DurationEstimate{max(longest.LowerQuartile, of.LowerQuartile), max(longest.Median, of.Median),
+			max(longest.UpperQuartile, of.UpperQuartile)}
 	}
 	n := time.Duration(max(1, parallel))
-	return DurationEstimate{max(longest.Low, sum.Low/n), max(longest.Median, sum.Median/n), max(longest.High, sum.High/n)}
+	return DurationEstimate{max(longest.LowerQuartile, sum.LowerQuartile/n), max(longest.Median, sum.Median/n),
+		max(longest.UpperQuartile, sum.UpperQuartile/n)}
 }
 
 // historySize is the number of recent runs that LoadDurations reads.
@@ -97,12 +99,12 @@ func LoadDurations(results string) *DurationHistory {
 		return d
 	}
 	for _, dir := range dirs[max(0, len(dirs)-historySize):] {
-		p, err := dir.Plan()
+		p, err := dir.ReadPlan()
 		if err != nil {
 			continue
 		}
 		if v, err := readVerdict(dir); err == nil && IsFinal(v.Outcome) {
-			d.Add(p.Cell, time.Duration(v.LastedSec*float64(time.Second)))
+			d.Add(p.Cell, time.Duration(v.DurationSec*float64(time.Second)))
 		}
 	}
 	return d

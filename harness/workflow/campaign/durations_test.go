@@ -12,7 +12,7 @@ import (
 
 func cellOf(scenario, params string, expected float64) plan.Cell {
 	return plan.Cell{Name: scenario + params, Scenario: scenario, Params: json.RawMessage(params),
-		Provider: "embedded", ExpectedSec: expected}
+		Provider: "embedded", ExpectedDurationSec: expected}
 }
 
 func TestEstimateUsesMostSimilarRuns(t *testing.T) {
@@ -25,7 +25,7 @@ func TestEstimateUsesMostSimilarRuns(t *testing.T) {
 	}
 	sec := func(low, median, high float64) campaign.DurationEstimate {
 		of := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
-		return campaign.DurationEstimate{Low: of(low), Median: of(median), High: of(high)}
+		return campaign.DurationEstimate{LowerQuartile: of(low), Median: of(median), UpperQuartile: of(high)}
 	}
 	for name, c := range map[string]struct {
 		measured func(*campaign.DurationHistory)
@@ -79,7 +79,8 @@ func TestEstimateRemaining(t *testing.T) {
 		"as many at a time as nothing": {[]campaign.UnfinishedRun{run(10, 0)}, 0, 10 * time.Second},
 	} {
 		var d campaign.DurationHistory
-		if got := d.EstimateRemaining(c.runs, c.parallel); got.Median != c.want || got.Low != c.want || got.High != c.want {
+		if got := d.EstimateRemaining(c.runs, c.parallel); got.Median != c.want || got.LowerQuartile != c.want ||
+			got.UpperQuartile != c.want {
 			t.Errorf("%s: %v, want %s", name, got, c.want)
 		}
 	}
@@ -89,14 +90,15 @@ func TestLoadDurationsRequiresVerdict(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
 	c := begin(t, results)
-	planned := campaign.DurationEstimate{Low: c.Cells()[0].ExpectedDuration(), Median: c.Cells()[0].ExpectedDuration(),
-		High: c.Cells()[0].ExpectedDuration()}
+	planned := campaign.DurationEstimate{LowerQuartile: c.Cells()[0].ExpectedDuration(), Median: c.Cells()[0].ExpectedDuration(),
+		UpperQuartile: c.Cells()[0].ExpectedDuration()}
 	add(t, results, c, "1", engine.RecordingFile)
 	if got := campaign.LoadDurations(results).Estimate(c.Cells()[0]); got != planned {
 		t.Errorf("a run without a verdict counts: %v", got)
 	}
 	add(t, results, c, "2", engine.VerdictFile)
-	if got := campaign.LoadDurations(results).Estimate(c.Cells()[0]); got == planned || got.Median <= 0 || got.Low != got.High {
+	if got := campaign.LoadDurations(results).Estimate(c.Cells()[0]); got == planned || got.Median <= 0 ||
+		got.LowerQuartile != got.UpperQuartile {
 		t.Errorf("one run with a verdict gives %v, the plan says %v", got, planned)
 	}
 }

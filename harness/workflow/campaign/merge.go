@@ -24,14 +24,14 @@ import (
 // ShardInfo marks a campaign as one shard of a plan that several machines run.
 type ShardInfo struct {
 	Shard plan.Shard `json:"shard"`
-	// Cells names the cells of all shards together.
-	Cells []string `json:"cells"`
+	// AllCellNames names the cells of all shards together.
+	AllCellNames []string `json:"cells"`
 }
 
 // MergeInput is a campaign to merge, usually a shard, and its results directory.
 type MergeInput struct {
 	*Manifest
-	Results string
+	ResultsDir string
 }
 
 // maxSearchDepth limits how deep FindMergeInputs searches. CI systems put each machine's artifact
@@ -106,9 +106,9 @@ func (e *MergeError) Error() string {
 	return "these are no pieces of one campaign: " + strings.Join(e.Problems, "; ")
 }
 
-// FindMissing lists the missing shards or, if no shard is missing, the missing cells. It returns a
+// FindMissingShardsOrCells lists the missing shards or, if no shard is missing, the missing cells. It returns a
 // *MergeError if the inputs have different plans, were sharded differently or overlap.
-func FindMissing(inputs []MergeInput) ([]string, error) {
+func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 	first := inputs[0]
 	var wrong []string
 	has := map[string]string{} // cell name to the input that has it
@@ -155,7 +155,7 @@ func (p MergeInput) missing(inputs []MergeInput, absent []string) []string {
 
 // name identifies the input in messages.
 func (p MergeInput) name() string {
-	name := p.Dir(p.Results)
+	name := p.Dir(p.ResultsDir)
 	if p.ShardInfo != nil {
 		return fmt.Sprintf("shard %s (%s)", p.ShardInfo.Shard, name)
 	}
@@ -173,7 +173,7 @@ func (p MergeInput) shardCount() int {
 // allCells returns the names of the cells of all shards.
 func (p MergeInput) allCells() []string {
 	if p.ShardInfo != nil {
-		return p.ShardInfo.Cells
+		return p.ShardInfo.AllCellNames
 	}
 	var out []string
 	for _, c := range p.Plan.Cells {
@@ -227,7 +227,7 @@ func (c *Campaign) adopt(ctx context.Context, results string, inputs []MergeInpu
 				broken[i] = fmt.Sprintf("%s cannot be judged: %v", sources[i], err)
 				return ctx.Err()
 			}
-			dir, err := engine.CopyRun(ctx, sources[i], results, engine.RunPlan{Campaign: c.ID, Repetition: l.Repetition, Cell: l.Cell},
+			dir, err := engine.CopyRun(ctx, sources[i], results, engine.RunPlan{CampaignID: c.ID, Repetition: l.Repetition, Cell: l.Cell},
 				c.StartTime)
 			if err != nil {
 				return err
@@ -254,7 +254,7 @@ func (c *Campaign) adopt(ctx context.Context, results string, inputs []MergeInpu
 func findRuns(runs []PendingRun, inputs []MergeInput) ([]engine.RunDir, error) {
 	out := make([]engine.RunDir, len(runs))
 	for _, p := range inputs {
-		dirs, err := runDirs(p.Results, p.ID)
+		dirs, err := runDirs(p.ResultsDir, p.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -268,7 +268,7 @@ func findRuns(runs []PendingRun, inputs []MergeInput) ([]engine.RunDir, error) {
 // judgeAs judges the recording in dir and checks that it belongs to the given run.
 func judgeAs(dir engine.RunDir, l PendingRun) (report.RunData, error) {
 	r, err := engine.Judge(dir, engine.PredictFromHeader)
-	if err = cmp.Or(err, engine.CheckIdentity(r, l.Cell, l.Repetition)); err == nil && len(r.Verdict.Guards) > 0 {
+	if err = cmp.Or(err, engine.CheckRunMatchesCell(r, l.Cell, l.Repetition)); err == nil && len(r.Verdict.Guards) > 0 {
 		r.DecisiveParams() // slow and cached: compute it here, so that writing the reports is quick
 	}
 	return r, err
@@ -276,7 +276,7 @@ func judgeAs(dir engine.RunDir, l PendingRun) (report.RunData, error) {
 
 // discard removes a campaign with its runs.
 func (c *Campaign) discard(results string) error {
-	defer c.Release()
+	defer c.Unlock()
 	dirs, err := runDirs(results, c.ID)
 	for _, of := range dirs {
 		for _, dir := range of {

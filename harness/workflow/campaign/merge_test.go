@@ -31,22 +31,23 @@ func shard(t *testing.T, dir string, number, of int, o plan.Overrides) (results 
 	}
 	part := &campaign.ShardInfo{Shard: plan.Shard{Number: number, Total: of}}
 	for _, c := range p.Cells[:shardedCells] {
-		part.Cells = append(part.Cells, c.Name)
+		part.AllCellNames = append(part.AllCellNames, c.Name)
 	}
-	c, err := campaign.Begin(results, campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p, ShardInfo: part},
+	c, err := campaign.CreateAndLock(results,
+		campaign.Manifest{StartTime: began, ReckonVersion: "test", Drill: drill, Plan: p, ShardInfo: part},
 		parts[number-1])
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Release()
+	defer c.Unlock()
 	for _, cell := range parts[number-1] {
 		from := engine.RunDir(filepath.Join("../../../results/baselines", drill, cell.Slug()+"-1"))
-		to, err := engine.CopyRun(t.Context(), from, results, engine.RunPlan{Campaign: c.ID, Repetition: 1, Cell: cell}, began)
+		to, err := engine.CopyRun(t.Context(), from, results, engine.RunPlan{CampaignID: c.ID, Repetition: 1, Cell: cell}, began)
 		if err != nil {
 			t.Fatal(err)
 		}
-		verdict, err := os.ReadFile(from.File(engine.VerdictFile))
-		if err := errors.Join(err, os.WriteFile(to.File(engine.VerdictFile), verdict, 0o644)); err != nil {
+		verdict, err := os.ReadFile(from.FilePath(engine.VerdictFile))
+		if err := errors.Join(err, os.WriteFile(to.FilePath(engine.VerdictFile), verdict, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -70,13 +71,13 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 			}},
 		"a missing recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "no recording in",
 			change: func(t *testing.T, second string) {
-				if err := os.Remove(firstRun(t, second).File(engine.RecordingFile)); err != nil {
+				if err := os.Remove(firstRun(t, second).FilePath(engine.RecordingFile)); err != nil {
 					t.Fatal(err)
 				}
 			}},
 		"an oversized recording": {shards: []int{1, 2, 3}, done: shardedCells - 1, lost: "limit of 1 GiB",
 			change: func(t *testing.T, second string) {
-				if err := os.Truncate(firstRun(t, second).File(engine.RecordingFile), int64(engine.MaxFileSize)+1); err != nil {
+				if err := os.Truncate(firstRun(t, second).FilePath(engine.RecordingFile), int64(engine.MaxFileSize)+1); err != nil {
 					t.Fatal(err)
 				}
 			}},
@@ -97,7 +98,7 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 			if err != nil || len(inputs) != len(c.shards) {
 				t.Fatalf("%d pieces, %v", len(inputs), err)
 			}
-			missing, err := campaign.FindMissing(inputs)
+			missing, err := campaign.FindMissingShardsOrCells(inputs)
 			if err != nil || strings.Join(missing, " ") != c.lacks {
 				t.Fatalf("%q lack, %v, want %q", missing, err, c.lacks)
 			}
@@ -105,7 +106,7 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer merged.Release()
+			defer merged.Unlock()
 			if c.done < 0 {
 				c.done = have
 			}
@@ -113,7 +114,7 @@ func TestShardsBecomeOneCampaign(t *testing.T) {
 				(c.lost == "") != (lost == nil) {
 				t.Fatalf("%d of %d runs, lost %q", len(done), merged.RunCount(), lost)
 			}
-			again, left, err := merged.Progress(whole)
+			again, left, err := merged.PartitionRuns(whole)
 			if err != nil || len(again) != c.done || len(left) != shardedCells-c.done {
 				t.Errorf("%d are done and %d are left of what was merged, %v", len(again), len(left), err)
 			}
@@ -128,7 +129,7 @@ func TestIncompatibleShardsAreReported(t *testing.T) {
 		want   string
 	}{
 		"another plan": {func(t *testing.T, dir string) string {
-			return shard(t, dir, 2, 2, plan.Overrides{Set: []string{"replicas=7"}})
+			return shard(t, dir, 2, 2, plan.Overrides{ParamAssignments: []string{"replicas=7"}})
 		}, " has the plan "},
 		"another deal": {func(t *testing.T, dir string) string { return shard(t, dir, 2, 4, plan.Overrides{}) }, "not of the same deal"},
 		"the same one": {func(t *testing.T, dir string) string {
@@ -142,7 +143,7 @@ func TestIncompatibleShardsAreReported(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = campaign.FindMissing(inputs)
+			_, err = campaign.FindMissingShardsOrCells(inputs)
 			if _, ok := errors.AsType[*campaign.MergeError](err); !ok || !strings.Contains(err.Error(), c.want) ||
 				!strings.Contains(err.Error(), "shard 1/2 (") {
 				t.Errorf("%v, want one with %q", err, c.want)
@@ -197,13 +198,13 @@ func TestInterruptedMergeLeavesNothing(t *testing.T) {
 func TestMergeDoesNotFollowLinksInLogs(t *testing.T) {
 	t.Parallel()
 	from, outside := firstRun(t, shard(t, t.TempDir(), 1, shardedCells, plan.Overrides{})), t.TempDir()
-	logs := from.File(engine.LogDir)
+	logs := from.FilePath(engine.LogDir)
 	copied := func() string {
 		to, err := engine.CopyRun(t.Context(), from, t.TempDir(), engine.RunPlan{}, began)
 		if err != nil {
 			t.Fatal(err)
 		}
-		names, _ := fs.Glob(os.DirFS(to.File(engine.LogDir)), "*")
+		names, _ := fs.Glob(os.DirFS(to.FilePath(engine.LogDir)), "*")
 		return fmt.Sprint(names)
 	}
 	secret := filepath.Join(outside, "secret")
@@ -229,10 +230,10 @@ func TestEditedCampaignIsRejected(t *testing.T) {
 		`plan.drill is "x/../../../y"`:    func(m *campaign.Manifest) { m.Plan.Drill = "x/../../../y" },
 		`plan.cells[1].drill is "x/../y"`: func(m *campaign.Manifest) { m.Plan.Cells[1].Drill = "x/../y" },
 		`id is "../y"`:                    func(m *campaign.Manifest) { m.ID = "../y" },
-		"plan.cells[0].repeat is":         func(m *campaign.Manifest) { m.Plan.Cells[0].Repeat = 1 << 30 },
+		"plan.cells[0].repeat is":         func(m *campaign.Manifest) { m.Plan.Cells[0].Repetitions = 1 << 30 },
 		"part.shard is 1/1000000000":      func(m *campaign.Manifest) { m.ShardInfo.Shard.Total = 1e9 },
 	} {
-		m, err := campaign.Find(results, campaign.Latest)
+		m, err := campaign.Find(results, campaign.LatestAlias)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -245,7 +246,7 @@ func TestEditedCampaignIsRejected(t *testing.T) {
 		}
 		_, ofResults := campaign.FindMergeInputs([]string{edited})
 		_, ofDir := campaign.FindMergeInputs([]string{dir})
-		_, ofResume := campaign.Resume(edited, campaign.Latest)
+		_, ofResume := campaign.Resume(edited, campaign.LatestAlias)
 		for _, err := range []error{ofResults, ofDir, ofResume} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %q", err, want)

@@ -17,23 +17,23 @@ import (
 // different predictions are not comparable.
 type PredictionSummary struct {
 	Model string `json:"model"`
-	// Claims maps claim IDs to predicted values.
-	Claims map[string]string `json:"claims"`
+	// PredictedByClaimID maps claim IDs to predicted values.
+	PredictedByClaimID map[string]string `json:"claims"`
 	// Digests maps claim IDs to a digest of the predicted data, which does not depend on wording.
 	// It has no entry for a check that provides only a text. Earlier releases did not store it.
 	Digests map[string]string `json:"digests,omitempty"`
-	// Guards maps guard IDs to their limit and predicted worst value.
-	Guards map[string]string `json:"guards,omitempty"`
+	// PredictedByGuardID maps guard IDs to their limit and predicted worst value.
+	PredictedByGuardID map[string]string `json:"guards,omitempty"`
 }
 
 // SummarizePrediction returns the current model's prediction for a cell.
 func SummarizePrediction(c plan.Cell) (PredictionSummary, error) {
-	s, params, err := c.Load()
+	s, params, err := c.LoadScenario()
 	if err != nil {
 		return PredictionSummary{}, err
 	}
 	p, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(c.Versions),
-		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
+		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits})
 	if err != nil {
 		return PredictionSummary{}, fmt.Errorf("predicting cell %s: %w", c.Name, err)
 	}
@@ -41,9 +41,10 @@ func SummarizePrediction(c plan.Cell) (PredictionSummary, error) {
 }
 
 func summarize(p judge.Prediction) PredictionSummary {
-	k := PredictionSummary{Model: p.Model, Claims: map[string]string{}, Digests: map[string]string{}, Guards: map[string]string{}}
+	k := PredictionSummary{Model: p.Model, PredictedByClaimID: map[string]string{}, Digests: map[string]string{},
+		PredictedByGuardID: map[string]string{}}
 	for _, c := range p.Claims {
-		k.Claims[c.ID] = c.Check.Predicted()
+		k.PredictedByClaimID[c.ID] = c.Check.Predicted()
 		if values, ok := judge.Expected(c.Check); ok {
 			k.Digests[c.ID] = digest(values)
 		}
@@ -53,7 +54,7 @@ func summarize(p judge.Prediction) PredictionSummary {
 		if g.Expected != nil {
 			worst = number(*g.Expected)
 		}
-		k.Guards[g.ID] = fmt.Sprintf("limit %s, worst %s", number(g.Limit), worst)
+		k.PredictedByGuardID[g.ID] = fmt.Sprintf("limit %s, worst %s", number(g.Limit), worst)
 	}
 	return k
 }

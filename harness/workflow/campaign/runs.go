@@ -41,10 +41,10 @@ type slot struct {
 	repetition int
 }
 
-// Progress sorts the campaign's runs into completed and pending. A run is completed if it has a
+// PartitionRuns sorts the campaign's runs into completed and pending. A run is completed if it has a
 // final verdict that judging its recording reproduces. If the current models give a different
 // verdict, the error is a *MismatchError.
-func (m *Manifest) Progress(results string) (done []CompletedRun, left []PendingRun, err error) {
+func (m *Manifest) PartitionRuns(results string) (done []CompletedRun, left []PendingRun, err error) {
 	dirs, err := runDirs(results, m.ID)
 	if err != nil {
 		return nil, nil, err
@@ -78,8 +78,8 @@ func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 	}
 	out := map[slot][]engine.RunDir{}
 	for _, dir := range all {
-		p, err := dir.Plan()
-		if err != nil || p.Campaign != id { // a run killed at startup has no plan
+		p, err := dir.ReadPlan()
+		if err != nil || p.CampaignID != id { // a run killed at startup has no plan
 			continue
 		}
 		of := slot{p.Name, p.Repetition}
@@ -187,7 +187,7 @@ func sameNumber(a, b *float64) bool { return a == b || a != nil && b != nil && *
 
 func withoutSeries(r report.RunData) report.RunData {
 	r.Course = report.Sparkline(r)
-	r.Set, r.Prediction = nil, judge.Prediction{}
+	r.SeriesSet, r.Prediction = nil, judge.Prediction{}
 	return r
 }
 
@@ -200,7 +200,7 @@ func (e *verdictChangedError) Error() string {
 
 func readVerdict(dir engine.RunDir) (judge.Verdict, error) {
 	var v judge.Verdict
-	text, err := bounded.ReadFile(dir.File(engine.VerdictFile), engine.MaxJSONSize)
+	text, err := bounded.ReadFile(dir.FilePath(engine.VerdictFile), engine.MaxJSONSize)
 	if err != nil {
 		return v, err
 	}
@@ -210,7 +210,7 @@ func readVerdict(dir engine.RunDir) (judge.Verdict, error) {
 // completeReports writes the reports if a run was killed before it wrote all of them.
 func completeReports(dir engine.RunDir, r report.RunData) error {
 	for _, name := range []string{engine.JUnitFile, engine.HTMLFile} {
-		if _, err := os.Stat(dir.File(name)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(dir.FilePath(name)); errors.Is(err, fs.ErrNotExist) {
 			return engine.WriteReports(dir, r)
 		}
 	}
@@ -220,14 +220,14 @@ func completeReports(dir engine.RunDir, r report.RunData) error {
 // IsFinal reports whether a run with this outcome is completed. An inconclusive outcome is final,
 // because retrying until it changes would bias the results.
 func IsFinal(o judge.Outcome) bool {
-	return o == judge.Pass || o == judge.Fail || o == judge.Undecided
+	return o == judge.Pass || o == judge.Fail || o == judge.OutcomeInconclusive
 }
 
 // OutcomeCounts holds the number of runs for each outcome.
 type OutcomeCounts map[judge.Outcome]int
 
-// Done returns the number of runs with a final outcome.
-func (o OutcomeCounts) Done() int {
+// FinalCount returns the number of runs with a final outcome.
+func (o OutcomeCounts) FinalCount() int {
 	n := 0
 	for outcome, runs := range o {
 		if IsFinal(outcome) {

@@ -65,7 +65,8 @@ func BenchmarkCheck(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				if r := check.Run(source.Objects, check.Options{Version: "v1.8.2", Origin: source.Origin}); len(r.Rollouts) != n {
+				if r := check.Run(source.Objects,
+					check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin}); len(r.Rollouts) != n {
 					b.Fatal(len(r.Rollouts))
 				}
 			}

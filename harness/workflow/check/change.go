@@ -20,10 +20,12 @@ import (
 func UpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
 	var out []findings.UpgradeEffect
 	for _, t := range upgradenoop.PredictImpacts(f, from, to) {
-		i := slices.IndexFunc(out, func(same findings.UpgradeEffect) bool { return same.Effect == string(t.Effect) && same.Why == t.Why })
+		i := slices.IndexFunc(out, func(same findings.UpgradeEffect) bool {
+			return same.Effect == string(t.Effect) && same.Reason == t.Reason
+		})
 		if i < 0 {
 			i = len(out)
-			out = append(out, findings.UpgradeEffect{Effect: string(t.Effect), Why: t.Why, Disruptive: t.IsDisruptive()})
+			out = append(out, findings.UpgradeEffect{Effect: string(t.Effect), Reason: t.Reason, Disruptive: t.IsDisruptive()})
 		}
 		out[i].Rollouts = append(out[i].Rollouts, rolloutOf(t.Rollout))
 	}
@@ -72,8 +74,8 @@ func byNameAndFile(f *manifest.Set) map[string]manifest.Object {
 // outcomes returns each Rollout's findings as comparable text.
 func outcomes(r *findings.Report) map[string]string {
 	out := map[string]string{}
-	for _, f := range slices.Concat(r.Findings, r.Accepted, r.Advisories) {
-		out[f.Rollout+" "+f.Manifest.File] += fmt.Sprintln(f.Rule, f.Violations)
+	for _, f := range slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories) {
+		out[f.WorkloadName+" "+f.Manifest.File] += fmt.Sprintln(f.Rule, f.Violations)
 	}
 	return out
 }
@@ -94,8 +96,8 @@ func differences(was, is *manifest.Set, then, now manifest.Object) []findings.Fi
 }
 
 func bounds(f *manifest.Set, ro manifest.Object) string {
-	if by := f.Scaler(ro); by != nil {
-		return fmt.Sprintf("%d to %d", by.Min, by.Max)
+	if by := f.AutoscalerFor(ro); by != nil {
+		return fmt.Sprintf("%d to %d", by.MinReplicas, by.MaxReplicas)
 	}
 	return ""
 }

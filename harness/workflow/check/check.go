@@ -17,13 +17,13 @@ import (
 
 // Options configures a check.
 type Options struct {
-	// Version is the Argo Rollouts version.
-	Version string
-	// SearchTime is how long to search the model for sequences of moves that cause harm, in
+	// ArgoRolloutsVersion is the Argo Rollouts version.
+	ArgoRolloutsVersion string
+	// FaultSearchDuration is how long to search the model for sequences of moves that cause harm, in
 	// addition to checking the fixed rules.
-	SearchTime time.Duration
-	// Origin returns the source line that sets a field of an object, such as "spec.replicas".
-	Origin func(o manifest.Object, field string) render.Origin
+	FaultSearchDuration time.Duration
+	// LocateField returns the source line that sets a field of an object, such as "spec.replicas".
+	LocateField func(o manifest.Object, field string) render.Origin
 }
 
 // rolloutEntry is one Rollout to check.
@@ -42,7 +42,7 @@ func Run(f *manifest.Set, o Options) *findings.Report {
 	members := make([]rolloutEntry, len(all))
 	parallel.For(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
 	groups := group(members)
-	a := &evaluator{version: o.Version}
+	a := &evaluator{version: o.ArgoRolloutsVersion}
 	parallel.For(len(groups)*len(RolloutRules), func(i int) {
 		k, at := groups[i/len(RolloutRules)], i%len(RolloutRules)
 		k.results[at] = a.evaluateSizes(&RolloutRules[at], k.normalizedSpec, k.sizes)
@@ -62,8 +62,8 @@ func readRollout(f *manifest.Set, ro manifest.Object) rolloutEntry {
 		return out
 	}
 	out.normalizedSpec, out.minReplicas, out.maxReplicas = of, replicas, replicas
-	if by := f.Scaler(ro); by != nil && by.Max > 0 {
-		out.minReplicas, out.maxReplicas = max(by.Min, 1), by.Max
+	if by := f.AutoscalerFor(ro); by != nil && by.MaxReplicas > 0 {
+		out.minReplicas, out.maxReplicas = max(by.MinReplicas, 1), by.MaxReplicas
 	}
 	return out
 }

@@ -54,7 +54,7 @@ func checkedAt(t testing.TB, version string, o render.Options, paths ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return check.Run(source.Objects, check.Options{Version: version, Origin: source.Origin})
+	return check.Run(source.Objects, check.Options{ArgoRolloutsVersion: version, LocateField: source.FieldOrigin})
 }
 
 const window = "rollbackWindow: {revisions: 3}"
@@ -101,8 +101,8 @@ func TestKnownHazardsAreFound(t *testing.T) {
 				r := checked(t, version, manifest("web", c.replicas, c.spec, c.canary))
 				var got []string
 				for _, f := range r.Findings {
-					field := f.Edit.Field[strings.LastIndexByte(f.Edit.Field, '.')+1:]
-					got = append(got, fmt.Sprintf("%s %s: %s: %s", f.Rule, f.Violations[0], field, f.Edit.Instruction))
+					field := f.SuggestedEdit.Field[strings.LastIndexByte(f.SuggestedEdit.Field, '.')+1:]
+					got = append(got, fmt.Sprintf("%s %s: %s: %s", f.Rule, f.Violations[0], field, f.SuggestedEdit.Instruction))
 				}
 				if want == "" && len(got) > 0 || want != "" && !slices.Contains(got, want) {
 					t.Errorf("%s: %q, want %q", version, got, want)
@@ -121,7 +121,7 @@ func TestUnsupportedRolloutIsReportedUnchecked(t *testing.T) {
 		"[{pause: {duration: soon}}, {setWeight: 100}]": "soon",
 	} {
 		r := checked(t, "v1.8.2", manifest("web", 20, window, "steps: "+steps))
-		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked ||
+		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.RuleIDUnchecked ||
 			!strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
 			t.Errorf("%s: %+v, want it unchecked for %q", steps, r.Findings, want)
 		}
@@ -159,11 +159,12 @@ func TestSaneRolloutsAreSafe(t *testing.T) {
 // TestExampleChart checks the chart in manifests/fleet, which docs/check.md shows.
 func TestExampleChart(t *testing.T) {
 	t.Parallel()
-	r := checkedAt(t, "v1.8.2", render.Options{Dir: "../../../manifests/fleet", Values: []string{"services/*/values.yaml"}}, "base")
+	r := checkedAt(t, "v1.8.2", render.Options{BaseDir: "../../../manifests/fleet", ValuesFiles: []string{"services/*/values.yaml"}},
+		"base")
 	for format, write := range map[string]func(*strings.Builder) error{
-		"txt":    func(b *strings.Builder) error { return report.CheckText(b, r, report.TextOptions{}) },
-		"md":     func(b *strings.Builder) error { return report.CheckMarkdown(b, r) },
-		"xml":    func(b *strings.Builder) error { return report.CheckJUnit(b, r) },
+		"txt":    func(b *strings.Builder) error { return report.WriteCheckText(b, r, report.TextOptions{}) },
+		"md":     func(b *strings.Builder) error { return report.WriteCheckMarkdown(b, r) },
+		"xml":    func(b *strings.Builder) error { return report.WriteCheckJUnit(b, r) },
 		"sarif":  func(b *strings.Builder) error { return report.SARIF(b, r) },
 		"github": func(b *strings.Builder) error { return report.GitHubAnnotations(b, r) },
 	} {
@@ -180,10 +181,10 @@ func TestExampleChart(t *testing.T) {
 			t.Fatal(err)
 		}
 		line := strings.Split(string(text), "\n")[f.FixLocation.Line-1]
-		field := f.Edit.Field[strings.LastIndexByte(f.Edit.Field, '.')+1:]
+		field := f.SuggestedEdit.Field[strings.LastIndexByte(f.SuggestedEdit.Field, '.')+1:]
 		if !strings.Contains(line, map[string]string{"steps": "setWeight: 100"}[field]) ||
 			field != "steps" && !strings.Contains(line, field) {
-			t.Errorf("%s of %s is said to be decided by %s: %s", f.Edit.At, f.Rollout, f.FixLocation, line)
+			t.Errorf("%s of %s is said to be decided by %s: %s", f.SuggestedEdit.OffendingPath, f.WorkloadName, f.FixLocation, line)
 		}
 	}
 }

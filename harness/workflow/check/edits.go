@@ -38,12 +38,13 @@ func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 func (of *normalizedSpec) with(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) candidateFix {
 	spec := of.spec.DeepCopy()
 	change(spec)
-	return candidateFix{findings.Edit{Field: field, At: field, Current: fmt.Sprint(now), Instruction: do}, newNormalizedSpec(*spec)}
+	return candidateFix{findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprint(now), Instruction: do},
+		newNormalizedSpec(*spec)}
 }
 
 // and combines e with a second fix that was applied on top of it.
 func (e candidateFix) and(second candidateFix) candidateFix {
-	e.Instruction += fmt.Sprintf(", and of %s %s: %s", second.Field, second.Current, second.Instruction)
+	e.Instruction += fmt.Sprintf(", and of %s %s: %s", second.Field, second.CurrentValue, second.Instruction)
 	return candidateFix{e.Edit, second.normalizedSpec}
 }
 
@@ -90,7 +91,7 @@ func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix
 	var out []candidateFix
 	add := func(do string, change func(*v1alpha1.CanaryStrategy)) {
 		e := of.with(strategy+"steps", formatSteps(steps), do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) })
-		e.At += fmt.Sprintf("[%d]", at[len(at)-1])
+		e.OffendingPath += fmt.Sprintf("[%d]", at[len(at)-1])
 		out = append(out, e)
 	}
 	first := *steps[at[0]].SetWeight

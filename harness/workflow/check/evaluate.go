@@ -96,7 +96,7 @@ func (q *query) init(of *normalizedSpec) (err error) {
 		}
 	}
 	given := []string{"replicas"}
-	for _, set := range q.Set {
+	for _, set := range q.ParamOverrides {
 		set = of.movesReplacer().Replace(set)
 		name, _, _ := strings.Cut(set, "=")
 		if q.Precondition != "" && read.SetsParam(name) || strings.Contains(set, midUpdatePlaceholder) {
@@ -109,7 +109,7 @@ func (q *query) init(of *normalizedSpec) (err error) {
 			}
 		}
 	}
-	err = read.Fill(q.params, func(param string) bool { return slices.Contains(given, param) })
+	err = read.FillUnsetParams(q.params, func(param string) bool { return slices.Contains(given, param) })
 	if errors.As(err, new(rolloutspec.StrategyMismatchError)) {
 		return errNotApplicable
 	}
@@ -160,31 +160,31 @@ func (q query) evaluate(version string, replicas int) evaluation {
 }
 
 // kubernetesVersion is the release whose model is used for Deployments and StatefulSets.
-var kubernetesVersion = toolchain.ByName(scenario.Kubernetes).Default
+var kubernetesVersion = toolchain.ComponentByName(scenario.Kubernetes).Default
 
 // input returns the scenario input for a version of Argo Rollouts.
 func input(version string) scenario.Input {
 	return scenario.Input{
 		Versions:     map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetesVersion},
-		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+		Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 }
 
 // violations returns the guards and final values that a prediction violates.
 func (s *Rule) violations(p judge.Prediction, replicas int) []findings.Violation {
 	var out []findings.Violation
 	for _, g := range p.Guards {
-		if g.Expected != nil && *g.Expected > g.Limit && (slices.Contains(defaultGuards, g.ID) || slices.Contains(s.Guards, g.ID)) {
+		if g.Expected != nil && *g.Expected > g.Limit && (slices.Contains(defaultGuards, g.ID) || slices.Contains(s.ExtraGuards, g.ID)) {
 			out = append(out, findings.Violation{Guard: g.ID, Worst: *g.Expected, Limit: g.Limit})
 		}
 	}
 	for _, end := range s.FinalValues {
-		i := slices.IndexFunc(p.Claims, func(c judge.Claim) bool { return c.ID == end.Claim })
+		i := slices.IndexFunc(p.Claims, func(c judge.Claim) bool { return c.ID == end.ClaimID })
 		if i < 0 {
 			continue
 		}
 		values := strings.Split(p.Claims[i].Check.Predicted(), " → ")
 		if last := values[len(values)-1]; last != sizeReplacer(replicas).Replace(end.Value) {
-			out = append(out, findings.Violation{BadOutcome: end.FailureText, Claim: fmt.Sprintf("%s is %s", end.Claim, last)})
+			out = append(out, findings.Violation{BadOutcome: end.FailureText, OutcomeClaim: fmt.Sprintf("%s is %s", end.ClaimID, last)})
 		}
 	}
 	return out

@@ -91,7 +91,7 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 				continue
 			}
 			in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
-				Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+				Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 			quick, quickErr := scenario.Evaluate(q.scenario, params, in)
 			slowErr := scenario.CheckBounds(params)
 			if slowErr == nil {
@@ -121,7 +121,7 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 			}
 			for _, end := range q.FinalValues {
 				if i := slices.IndexFunc(claims(slow), func(c string) bool {
-					return len(c) > len(end.Claim) && c[:len(end.Claim)+1] == end.Claim+" "
+					return len(c) > len(end.ClaimID) && c[:len(end.ClaimID)+1] == end.ClaimID+" "
 				}); i >= 0 && !slices.Contains(claims(quick), claims(slow)[i]) {
 					t.Fatalf("%s: %s is not in %q", q.ID, claims(slow)[i], claims(quick))
 				}
@@ -141,7 +141,7 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 			t.Fatal(err)
 		}
 		ro := f.Rollouts[0]
-		ro.File, ro.Rendering = file, rendering
+		ro.File, ro.RenderingID = file, rendering
 		m := readRollout(f, ro)
 		a := &evaluator{version: "v1.9.2"}
 		proven := 0
@@ -158,21 +158,21 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 				case "--version":
 					o.Versions = append(o.Versions, args[j+1])
 				case "--set":
-					o.Set = append(o.Set, args[j+1])
+					o.ParamAssignments = append(o.ParamAssignments, args[j+1])
 				case "--rollout":
-					o.Rollout = args[j+1]
+					o.RolloutPath = args[j+1]
 				}
 			}
 			p, err := plan.New(drills.ForScenario(args[1]), o)
 			if err != nil {
 				t.Fatalf("%q: %v", args, err)
 			}
-			scene, params, err := p.Cells[0].Load()
+			scene, params, err := p.Cells[0].LoadScenario()
 			if err != nil {
 				t.Fatal(err)
 			}
 			got, err := scene.Predict(params, scenario.Input{Versions: plan.ModelVersions(p.Cells[0].Versions),
-				Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+				Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 			if harms := s.rule.violations(got, 12); err != nil || !reflect.DeepEqual(harms, s.violations[12]) {
 				t.Errorf("%q predicts %v, error %v; want %v", args, harms, err, s.violations[12])
 			}
@@ -193,7 +193,7 @@ func TestDocsListAllRules(t *testing.T) {
 	var rows strings.Builder
 	for _, s := range RolloutRules {
 		if s.Precondition == "" {
-			fmt.Fprintf(&rows, "| `%s` | %s |\n", s.ID, s.When)
+			fmt.Fprintf(&rows, "| `%s` | %s |\n", s.ID, s.TriggerEvent)
 		}
 	}
 	if !strings.Contains(string(page), "|---|---|\n"+rows.String()+"\n") {

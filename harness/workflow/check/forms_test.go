@@ -58,7 +58,7 @@ func TestFileFormatsGiveSameFindings(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if got := findingTexts(checkedAt(t, "v1.8.2", render.Options{Dir: dir}, ".")); strings.Join(got,
+			if got := findingTexts(checkedAt(t, "v1.8.2", render.Options{BaseDir: dir}, ".")); strings.Join(got,
 				"\n") != strings.Join(want, "\n") {
 				t.Errorf("got %q, want %q", got, want)
 			}
@@ -70,8 +70,8 @@ func TestFileFormatsGiveSameFindings(t *testing.T) {
 func findingTexts(r *findings.Report) []string {
 	var out []string
 	for _, f := range r.Findings {
-		edit, _ := json.Marshal(f.Edit)
-		out = append(out, fmt.Sprintln(f.Rule, f.Rollout, f.Violations, f.Replicas, string(edit)))
+		edit, _ := json.Marshal(f.SuggestedEdit)
+		out = append(out, fmt.Sprintln(f.Rule, f.WorkloadName, f.Violations, f.Replicas, string(edit)))
 	}
 	return out
 }
@@ -87,7 +87,7 @@ func TestUncheckableInputIsAFinding(t *testing.T) {
 		"apiVersion: argoproj.io/v1alpha1\nkind: Rollout\nmetadata: {name: patch}\nspec: {replicas: 300}\n": "render it first",
 	} {
 		r := checked(t, "v1.8.2", good+text)
-		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.Unchecked ||
+		if len(r.Findings) != 1 || r.Findings[0].Rule != findings.RuleIDUnchecked ||
 			!strings.Contains(r.Findings[0].Violations[0].BadOutcome, want) {
 			t.Errorf("%s\n%+v, want %s", text, r.Findings, want)
 		}

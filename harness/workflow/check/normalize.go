@@ -37,7 +37,7 @@ func normalizeRollout(ro manifest.Object) (of *normalizedSpec, replicas int, err
 	}
 	spec := normalize(typed.Spec)
 	if c := typed.Spec.Strategy.Canary; c != nil && c.TrafficRouting != nil {
-		spec.Strategy.Canary.TrafficRouting = normalizeRouting(*c.TrafficRouting, len(manifest.Routers(ro)))
+		spec.Strategy.Canary.TrafficRouting = normalizeRouting(*c.TrafficRouting, len(manifest.TrafficRouters(ro)))
 	}
 	return newNormalizedSpec(spec), replicas, nil
 }
@@ -60,7 +60,7 @@ func parseSpec(spec v1alpha1.RolloutSpec) (*rolloutspec.ParsedRollout, error) {
 	if err != nil {
 		return nil, err
 	}
-	return rolloutspec.Read(&manifest.Set{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
+	return rolloutspec.ParseRollout(&manifest.Set{}, manifest.Object{Unstructured: &unstructured.Unstructured{Object: content}})
 }
 
 // anyName replaces names in a normalized spec.

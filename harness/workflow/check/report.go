@@ -22,14 +22,15 @@ type reportBuilder struct {
 
 // buildReport collects the findings for all workloads.
 func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) *findings.Report {
-	out := &findings.Report{Version: o.Version, Findings: []findings.Finding{}, Guards: map[string]string{}}
+	out := &findings.Report{ArgoRolloutsVersion: o.ArgoRolloutsVersion, Findings: []findings.Finding{},
+		GuardDescriptions: map[string]string{}}
 	used := scenario.VersionSet{}
-	used.Add(scenario.ArgoRollouts, o.Version)
+	used.Add(scenario.ArgoRollouts, o.ArgoRolloutsVersion)
 	used.Add(scenario.Kubernetes, kubernetesVersion)
-	out.AddCaveats(findings.Location{}, used.Notes()...)
+	out.AddCaveats(findings.Location{}, used.CoverageNotes()...)
 	for _, p := range f.Problems {
 		if p.MayHideWorkload() { // the unreadable document may have been a Rollout
-			out.Findings = append(out.Findings, unchecked("", parseLocation(p.Place), p.Text))
+			out.Findings = append(out.Findings, unchecked("", parseLocation(p.Location), p.Text))
 		}
 	}
 	var members []rolloutEntry
@@ -48,10 +49,10 @@ func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) 
 			w.addFinding(out, one)
 		}
 	}
-	if w.workloads(f, out); o.SearchTime > 0 {
+	if w.workloads(f, out); o.FaultSearchDuration > 0 {
 		w.addSearchFindings(groups, out)
 	}
-	for _, r := range f.Unavailable {
+	for _, r := range f.UnavailableSources {
 		out.Notes = append(out.Notes, "not checked: "+r.String())
 	}
 	out.Skipped, out.Warnings = skippedRules(groups), w.warnings(f)
@@ -60,12 +61,12 @@ func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) 
 
 // addFinding adds f to the failing findings or to the advisories.
 func (w *reportBuilder) addFinding(to *findings.Report, f findings.Finding) {
-	if f.Rule == findings.Unchecked || f.Precondition == "" && f.Edit != nil {
+	if f.Rule == findings.RuleIDUnchecked || f.Precondition == "" && f.SuggestedEdit != nil {
 		to.Findings = append(to.Findings, f)
 	} else {
 		to.Advisories = append(to.Advisories, f)
 	}
-	describeGuards(to.Guards, w.Version, f)
+	describeGuards(to.GuardDescriptions, w.ArgoRolloutsVersion, f)
 }
 
 func parseLocation(text string) findings.Location {
@@ -81,7 +82,7 @@ func nameOf(ro manifest.Object) string { return strings.TrimPrefix(ro.String(), 
 
 func unchecked(name string, at findings.Location, why string) findings.Finding {
 	return findings.Finding{
-		Rule: findings.Unchecked, When: "it cannot be checked", Rollout: name, Manifest: at, FixLocation: at,
+		Rule: findings.RuleIDUnchecked, TriggerEvent: "it cannot be checked", WorkloadName: name, Manifest: at, FixLocation: at,
 		Violations: []findings.Violation{{BadOutcome: why}},
 	}
 }
@@ -90,16 +91,16 @@ func unchecked(name string, at findings.Location, why string) findings.Finding {
 func skippedRules(groups []*specGroup) []findings.SkippedRule {
 	var out []findings.SkippedRule
 	for i, s := range RolloutRules {
-		one := findings.SkippedRule{Rule: s.ID, When: s.When}
+		one := findings.SkippedRule{Rule: s.ID, TriggerEvent: s.TriggerEvent}
 		for _, k := range groups {
 			for _, m := range k.members {
 				if why := cmp.Or(k.results[i].unsupported[m.maxReplicas], k.results[i].unsupported[m.minReplicas]); why != nil {
-					one.Rollouts++
-					one.Why = cmp.Or(one.Why, nameOf(m.Object)+": "+why.Error())
+					one.NumRollouts++
+					one.Reason = cmp.Or(one.Reason, nameOf(m.Object)+": "+why.Error())
 				}
 			}
 		}
-		if one.Rollouts > 0 && s.Precondition == "" {
+		if one.NumRollouts > 0 && s.Precondition == "" {
 			out = append(out, one)
 		}
 	}
@@ -131,10 +132,10 @@ func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Find
 		return out, false
 	}
 	out = m.finding(s.rule)
-	out.Violations, out.Replicas, out.MaxSafeReplicas, out.Run = s.violations[at], s.evaluated[at], s.maxSafeReplicas,
+	out.Violations, out.Replicas, out.MaxSafeReplicas, out.ReproduceArgs = s.violations[at], s.evaluated[at], s.maxSafeReplicas,
 		w.reproduceArgs(s.rule, m, at)
 	if e := s.fixes[at]; e != nil {
-		out.Edit = &e.Edit
+		out.SuggestedEdit = &e.Edit
 		w.locateFix(&out, m.Object)
 	}
 	return out, true
@@ -144,15 +145,15 @@ func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Find
 func (m rolloutEntry) finding(s *Rule) findings.Finding {
 	at := rolloutOf(m.Object)
 	return findings.Finding{
-		Rule: s.ID, When: s.When, Precondition: s.Precondition, Rollout: at.Name, Manifest: at.Manifest,
+		Rule: s.ID, TriggerEvent: s.TriggerEvent, Precondition: s.Precondition, WorkloadName: at.Name, Manifest: at.Manifest,
 		FixLocation: at.Manifest, AcceptAnnotation: m.GetAnnotations()[findings.AcceptAnnotation],
 	}
 }
 
 // locateFix sets the source line of a finding's edit.
 func (w *reportBuilder) locateFix(f *findings.Finding, in manifest.Object) {
-	if from := w.Origin(in, f.Edit.At); from.File != "" {
-		f.FixLocation, f.Shared = findings.Location{File: from.File, Line: max(from.Line, 1)}, from.Shared
+	if from := w.LocateField(in, f.SuggestedEdit.OffendingPath); from.File != "" {
+		f.FixLocation, f.FixLineIsShared = findings.Location{File: from.File, Line: max(from.Line, 1)}, from.SharedByReleases
 	}
 }
 

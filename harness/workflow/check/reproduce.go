@@ -24,7 +24,7 @@ func (a *evaluator) reproduceArgs(s *Rule, m rolloutEntry, replicas int) []strin
 		return nil
 	}
 	out := []string{"run", s.Scenario, "--version", scenario.ArgoRollouts + "=" + a.version}
-	if m.Rendering == "" && m.File != stdin {
+	if m.RenderingID == "" && m.File != stdin {
 		out = append(out, "--rollout", m.File+"#"+m.GetName())
 		sets = append([]string{fmt.Sprintf("replicas=%d", replicas)}, sets...)
 	} else if m.beyondParameters() {

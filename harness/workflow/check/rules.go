@@ -12,15 +12,15 @@ import (
 type Rule struct {
 	// ID names the rule in annotations, baselines and reports.
 	ID string
-	// When describes the event to the user.
-	When string
+	// TriggerEvent describes the event to the user.
+	TriggerEvent string
 	// Scenario is evaluated with the parameters in ParamOverrides, written as NAME=VALUE like
 	// --set. Placeholders in braces are expanded for each Rollout; see placeholders.go.
-	Scenario    string
-	Set         []string
-	FinalValues []FinalValue
-	// Guards lists guards to check in addition to defaultGuards.
-	Guards []string
+	Scenario       string
+	ParamOverrides []string
+	FinalValues    []FinalValue
+	// ExtraGuards lists guards to check in addition to defaultGuards.
+	ExtraGuards []string
 	// Precondition describes a hypothetical manifest change that ParamOverrides simulates. Such a
 	// rule applies only to Rollouts without that change, and its findings are advisories.
 	Precondition string
@@ -28,7 +28,7 @@ type Rule struct {
 
 // FinalValue is the value that a claim's predicted sequence must end with.
 type FinalValue struct {
-	Claim, Value string
+	ClaimID, Value string
 	// FailureText describes the consequence of any other value.
 	FailureText string
 }
@@ -36,52 +36,54 @@ type FinalValue struct {
 // RolloutRules lists the rules for Rollouts. To add a rule, add an entry.
 var RolloutRules = []Rule{
 	{
-		ID: "update", When: "it is updated", Scenario: "rollout", Set: []string{"script=[{to the end}]"},
-		FinalValues: []FinalValue{{Claim: "stable", Value: "2", FailureText: "the new version is never promoted"}},
+		ID: "update", TriggerEvent: "it is updated", Scenario: "rollout", ParamOverrides: []string{"script=[{to the end}]"},
+		FinalValues: []FinalValue{{ClaimID: "stable", Value: "2", FailureText: "the new version is never promoted"}},
 	},
 	{
-		ID: "size", When: "an update has all its pods", Scenario: "canary-sizes",
+		ID: "size", TriggerEvent: "an update has all its pods", Scenario: "canary-sizes",
 		FinalValues: []FinalValue{
-			{Claim: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
-			{Claim: "canary-sizes", Value: "{replicas}",
+			{ClaimID: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
+			{ClaimID: "canary-sizes", Value: "{replicas}",
 				FailureText: "there are not as many pods as replicas, and so the Rollout is never Healthy"},
 		},
 	},
 	{
-		ID: "late", When: "the pods of an update are ready late", Scenario: "canary-progress",
-		Set: []string{"ready=0", "progressDeadlineSeconds=10"},
+		ID: "late", TriggerEvent: "the pods of an update are ready late", Scenario: "canary-progress",
+		ParamOverrides: []string{"ready=0", "progressDeadlineSeconds=10"},
 	},
 	{
-		ID: "rollback", When: "it is rolled back to the version before", Scenario: "rollback-window",
+		ID: "rollback", TriggerEvent: "it is rolled back to the version before", Scenario: "rollback-window",
 	},
 	{
-		ID: "abort", When: "an update is aborted on its way", Scenario: "rollout", Set: []string{"script=[{on the way}, abort]"},
-		FinalValues: []FinalValue{{Claim: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
+		ID: "abort", TriggerEvent: "an update is aborted on its way", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{on the way}, abort]"},
+		FinalValues:    []FinalValue{{ClaimID: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
 	},
 	{
-		ID: "superseded", When: "a newer version comes while an update is on its way", Scenario: "rollout",
-		Set: []string{"script=[{on the way}, update]"},
+		ID: "superseded", TriggerEvent: "a newer version comes while an update is on its way", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{on the way}, update]"},
 	},
 	{
-		ID: "undo", When: "an update is rolled back on its way", Scenario: "rollout", Set: []string{"script=[{on the way}, roll back]"},
+		ID: "undo", TriggerEvent: "an update is rolled back on its way", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{on the way}, roll back]"},
 	},
 	{
-		ID: "promote-full", When: "promote --full ends an update on its way", Scenario: "rollout",
-		Set: []string{"script=[{on the way}, promote full]"},
+		ID: "promote-full", TriggerEvent: "promote --full ends an update on its way", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{on the way}, promote full]"},
 	},
 	{
-		ID: "scaled", When: "it is scaled to half as much again while an update is on its way", Scenario: "rollout",
-		Set: []string{"script=[{on the way}, scale {half more}]"},
+		ID: "scaled", TriggerEvent: "it is scaled to half as much again while an update is on its way", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{on the way}, scale {half more}]"},
 	},
 	{
-		ID: "blue-green-rollback", When: "a blue-green Rollout is rolled back to the version before",
-		Scenario: "blue-green", Set: []string{"course=rollback"},
-		FinalValues: []FinalValue{{Claim: "active", Value: "1", FailureText: "the active Service stays with the version that is fled"}},
+		ID: "blue-green-rollback", TriggerEvent: "a blue-green Rollout is rolled back to the version before",
+		Scenario: "blue-green", ParamOverrides: []string{"course=rollback"},
+		FinalValues: []FinalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service stays with the version that is fled"}},
 	},
 	{
-		ID: "rollback-window", When: "it is rolled back to the version before", Scenario: "rollback-window",
-		Set:          []string{"rollbackWindow=1"},
-		Precondition: "spec.rollbackWindow is set",
+		ID: "rollback-window", TriggerEvent: "it is rolled back to the version before", Scenario: "rollback-window",
+		ParamOverrides: []string{"rollbackWindow=1"},
+		Precondition:   "spec.rollbackWindow is set",
 	},
 }
 

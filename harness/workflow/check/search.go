@@ -27,10 +27,10 @@ type searchJob struct {
 	result   rolloutsearch.SearchResult
 }
 
-// addSearchFindings adds what the search finds within SearchTime. All jobs reach the same depth, so
+// addSearchFindings adds what the search finds within FaultSearchDuration. All jobs reach the same depth, so
 // a Rollout's findings do not depend on its position in the manifests.
 func (w *reportBuilder) addSearchFindings(groups []*specGroup, to *findings.Report) {
-	ctx, cancel := context.WithTimeout(context.Background(), w.SearchTime)
+	ctx, cancel := context.WithTimeout(context.Background(), w.FaultSearchDuration)
 	defer cancel()
 	jobs, moves := w.searchJobs(groups), 0
 	for moves < maxSearchMoves && w.searchAll(ctx, jobs, moves+1) {
@@ -38,7 +38,7 @@ func (w *reportBuilder) addSearchFindings(groups []*specGroup, to *findings.Repo
 	}
 	if moves == 0 {
 		to.Findings = append(to.Findings, unchecked("", rolloutOf(jobs[0].members[0].Object).Manifest,
-			fmt.Sprintf("--deep: %s is too short for a single move", w.SearchTime)))
+			fmt.Sprintf("--deep: %s is too short for a single move", w.FaultSearchDuration)))
 		return
 	}
 	to.Notes = append(to.Notes, fmt.Sprintf("searched: all scripts of up to %d moves, at up to %d replicas", moves, maxReproduceReplicas))
@@ -82,8 +82,8 @@ func scriptRule(script rollout.Script) *Rule {
 		moves = append(moves, m.String())
 	}
 	text := strings.Join(moves, ", ")
-	return &Rule{ID: searchRulePrefix + text, When: "this happens to it: " + text, Scenario: rollout.Scenario.Name,
-		Set: []string{"script=[" + text + "]"}}
+	return &Rule{ID: searchRulePrefix + text, TriggerEvent: "this happens to it: " + text, Scenario: rollout.Scenario.Name,
+		ParamOverrides: []string{"script=[" + text + "]"}}
 }
 
 // searchTarget converts a spec to the search's input. It returns nil if the scenario rejects it.
@@ -94,14 +94,15 @@ func (a *evaluator) searchTarget(of *normalizedSpec, replicas int) *rolloutsearc
 		return nil
 	}
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(a.version))
-	return &rolloutsearch.SearchTarget{Rules: rules, Spec: params.(*rollout.Params).Model(), Limits: rolloutsearch.DefaultLimits()}
+	return &rolloutsearch.SearchTarget{Rules: rules, Spec: params.(*rollout.Params).ModelSpec(),
+		ViolationLimits: rolloutsearch.DefaultLimits()}
 }
 
 // searchAll searches every job to the given depth. It keeps the results only if all jobs finish.
 func (a *evaluator) searchAll(ctx context.Context, jobs []*searchJob, moves int) bool {
 	results := make([]rolloutsearch.SearchResult, len(jobs))
 	for i, d := range jobs {
-		if results[i] = a.searchTarget(d.normalizedSpec, d.replicas).Search(ctx, moves); results[i].Moves < moves &&
+		if results[i] = a.searchTarget(d.normalizedSpec, d.replicas).Search(ctx, moves); results[i].DepthSearched < moves &&
 			!results[i].Exhaustive {
 			return false
 		}
@@ -121,15 +122,15 @@ func (w *reportBuilder) addFault(d *searchJob, f rolloutsearch.Fault, to *findin
 			return false
 		}
 		// Search again, because different steps may only move the fault to another moment.
-		then.Limits = map[string]float64{f.Violations[0].ID: then.Limits[f.Violations[0].ID]}
-		return len(then.Search(context.Background(), min(f.MoveCount()+1, d.result.Moves)).Faults) == 0
+		then.ViolationLimits = map[string]float64{f.Violations[0].ID: then.ViolationLimits[f.Violations[0].ID]}
+		return len(then.Search(context.Background(), min(f.MoveCount()+1, d.result.DepthSearched)).Faults) == 0
 	})
 	for _, m := range d.members {
 		one := m.finding(s)
 		one.Rule, one.Violations = searchRulePrefix+f.Violations[0].ID, []findings.Violation{{BadOutcome: f.Violations[0].Description}}
-		one.Replicas, one.Run = d.replicas, w.reproduceArgs(s, m, d.replicas)
+		one.Replicas, one.ReproduceArgs = d.replicas, w.reproduceArgs(s, m, d.replicas)
 		if fixIndex >= 0 {
-			one.Edit = &all[fixIndex].Edit
+			one.SuggestedEdit = &all[fixIndex].Edit
 			w.locateFix(&one, m.Object)
 		}
 		w.addFinding(to, one)

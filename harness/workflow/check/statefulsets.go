@@ -33,5 +33,6 @@ func statefulSetNotes(o podOwner) []string {
 	if len(changes) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s, from Kubernetes 1.38 on: %s (%s)", o.String(), strings.Join(changes, "; "), k8sversion.Unconfirmed)}
+	return []string{fmt.Sprintf("%s, from Kubernetes 1.38 on: %s (%s)", o.String(), strings.Join(changes, "; "),
+		k8sversion.UnconfirmedRulesNote)}
 }

@@ -32,14 +32,15 @@ type remedy struct {
 
 var workloadRules = []workloadRule{
 	{
-		Rule{ID: "restart", When: "it is restarted or updated", Scenario: "single-replica-restart", Guards: []string{workload.OutageGuard}},
+		Rule{ID: "restart", TriggerEvent: "it is restarted or updated", Scenario: "single-replica-restart",
+			ExtraGuards: []string{workload.OutageGuard}},
 		podOwner.restart,
 		[]remedy{{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}}},
 	},
 	{
 		Rule{
-			ID: "drain", When: "a node with its pods is drained", Scenario: "eviction", Set: []string{"evictions=1"},
-			FinalValues: []FinalValue{{Claim: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
+			ID: "drain", TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: []string{"evictions=1"},
+			FinalValues: []FinalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
 		}, podOwner.drain,
 		[]remedy{
 			{"replicas", "make it 2", []string{"replicas=2"}},
@@ -48,7 +49,7 @@ var workloadRules = []workloadRule{
 		},
 	},
 	{
-		Rule{ID: "apply", When: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"}, podOwner.apply,
+		Rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"}, podOwner.apply,
 		[]remedy{{"replicas", "delete it, at a quiet hour: the first apply without it leaves 1 replica", []string{"field=absent"}}},
 	},
 }
@@ -73,7 +74,7 @@ func (o podOwner) drain() ([]string, bool) {
 	if lower := o.number("limit"); lower > 0 && o.FormatValue("budget") == "minAvailable" {
 		sets = append(sets, fmt.Sprint("limit=", max(0, lower-beyond)))
 	}
-	return sets, o.Values["limit"] != nil
+	return sets, o.ValuesByParam["limit"] != nil
 }
 
 // apply applies to a workload that has an HPA and also sets replicas. Only the fraction of pods
@@ -84,7 +85,7 @@ func (o podOwner) apply() (sets []string, is bool) {
 	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
 		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.number(param)*takes/upper)))
 	}
-	return sets, o.Values["maxReplicas"] != nil && o.Values["field"] == nil
+	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil
 }
 
 const stopRuleID = "stop"
@@ -104,10 +105,10 @@ func checkPreStop(pod corev1.PodSpec) (findings.Finding, bool) {
 		}
 		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
 		return findings.Finding{
-			Rule: stopRuleID, When: "a pod is stopped",
+			Rule: stopRuleID, TriggerEvent: "a pod is stopped",
 			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM",
 				grace)}},
-			Edit: &findings.Edit{Field: field, At: field, Current: fmt.Sprintf("a sleep of %d s", seconds),
+			SuggestedEdit: &findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprintf("a sleep of %d s", seconds),
 				Instruction: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus what the program takes to end", seconds)},
 		}, true
 	}

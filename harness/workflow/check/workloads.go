@@ -38,11 +38,11 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	all := make([]podOwner, len(objects))
 	parallel.For(len(all), func(i int) {
 		all[i].Object = objects[i]
-		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.CompanionsOf(objects[i]))
+		all[i].Manifest, all[i].err = workload.ReadWorkload(objects[i], f.PodTemplate(objects[i]), f.AutoscalerAndPDBsOf(objects[i]))
 	})
 	selected := map[manifest.Object][]*podOwner{}
 	for i, o := range all {
-		if o.err == nil && o.Values["limit"] != nil {
+		if o.err == nil && o.ValuesByParam["limit"] != nil {
 			selected[o.SourceOf("limit")] = append(selected[o.SourceOf("limit")], &all[i])
 		}
 	}
@@ -71,7 +71,7 @@ func (w *reportBuilder) workloads(f *manifest.Set, to *findings.Report) {
 		}
 		to.AddCaveats(at.Manifest, statefulSetNotes(o)...)
 		for _, one := range found[i] {
-			one.Kind, one.Rollout, one.Manifest = kind, at.Name, at.Manifest
+			one.Kind, one.WorkloadName, one.Manifest = kind, at.Name, at.Manifest
 			one.FixLocation, one.AcceptAnnotation = cmp.Or(one.FixLocation, at.Manifest),
 				cmp.Or(one.AcceptAnnotation, o.GetAnnotations()[findings.AcceptAnnotation])
 			w.addFinding(to, one)
@@ -92,7 +92,7 @@ func (w *reportBuilder) workload(o podOwner) []findings.Finding {
 			out = append(out, f)
 		}
 	}
-	if f, violated := checkPreStop(o.Pod); violated {
+	if f, violated := checkPreStop(o.PodSpec); violated {
 		w.locateFix(&f, o.Object)
 		out = append(out, f)
 	}
@@ -105,22 +105,25 @@ func (w *reportBuilder) checkRule(h workloadRule, m podOwner) (out findings.Find
 	if err != nil || !is {
 		return out, false
 	}
-	h.Set = slices.Concat(h.Set, sets)
-	now := w.evaluateWorkload(h, s, m, h.Set)
+	h.ParamOverrides = slices.Concat(h.ParamOverrides, sets)
+	now := w.evaluateWorkload(h, s, m, h.ParamOverrides)
 	if now.unsupported != nil {
 		return unchecked("", findings.Location{}, fmt.Sprintf("%s: %v", h.Scenario, now.unsupported)), true
 	}
 	if len(now.violations) == 0 {
 		return out, false
 	}
-	out = findings.Finding{Rule: h.ID, When: h.When, Violations: now.violations, Run: []string{"run", drills.ScenarioPrefix + h.Scenario}}
+	out = findings.Finding{Rule: h.ID, TriggerEvent: h.TriggerEvent, Violations: now.violations,
+		ReproduceArgs: []string{"run", drills.ScenarioPrefix + h.Scenario}}
 	for _, set := range now.sets {
-		out.Run = append(out.Run, "--set", set)
+		out.ReproduceArgs = append(out.ReproduceArgs, "--set", set)
 	}
 	for _, r := range h.remedies {
-		if then := w.evaluateWorkload(h, s, m, slices.Concat(h.Set, r.set)); then.unsupported == nil && len(then.violations) == 0 {
-			at, _, _ := strings.Cut(m.Fields[r.param], " of ")
-			out.Edit = &findings.Edit{Field: m.Fields[r.param], At: at, Current: m.FormatValue(r.param), Instruction: r.do}
+		if then := w.evaluateWorkload(h, s, m, slices.Concat(h.ParamOverrides, r.set)); then.unsupported == nil &&
+			len(then.violations) == 0 {
+			at, _, _ := strings.Cut(m.FieldPathByParam[r.param], " of ")
+			out.SuggestedEdit = &findings.Edit{Field: m.FieldPathByParam[r.param], OffendingPath: at,
+				CurrentValue: m.FormatValue(r.param), Instruction: r.do}
 			out.AcceptAnnotation = m.SourceOf(r.param).GetAnnotations()[findings.AcceptAnnotation]
 			w.locateFix(&out, m.SourceOf(r.param))
 			break
@@ -137,7 +140,7 @@ type workloadEvaluation struct {
 
 // evaluateWorkload evaluates a scenario for a manifest, with the overrides in sets.
 func (a *evaluator) evaluateWorkload(h workloadRule, s scenario.Scenario, m podOwner, sets []string) workloadEvaluation {
-	return once(&a.results, fmt.Sprint(h.ID, m.Values, sets), func() workloadEvaluation {
+	return once(&a.results, fmt.Sprint(h.ID, m.ValuesByParam, sets), func() workloadEvaluation {
 		params := s.Defaults()
 		_, err := m.FillParams(params, func(string) bool { return false })
 		for _, set := range sets {

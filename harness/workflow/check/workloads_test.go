@@ -42,10 +42,10 @@ const autoscaler = "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, 
 func briefly(all []findings.Finding) string {
 	var out []string
 	for _, f := range all {
-		if f.Edit == nil {
-			f.Edit = &findings.Edit{}
+		if f.SuggestedEdit == nil {
+			f.SuggestedEdit = &findings.Edit{}
 		}
-		out = append(out, fmt.Sprintf("%s:%d %s", f.Rule, f.FixLocation.Line, strings.Split(f.Edit.Instruction, ",")[0]))
+		out = append(out, fmt.Sprintf("%s:%d %s", f.Rule, f.FixLocation.Line, strings.Split(f.SuggestedEdit.Instruction, ",")[0]))
 	}
 	return strings.Join(out, "; ")
 }
@@ -111,11 +111,11 @@ func TestEnvironmentsKeepTheirPDBsAndHPAs(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	source, err := render.Read(t.Context(), []string{"."}, render.Options{Dir: dir})
+	source, err := render.Read(t.Context(), []string{"."}, render.Options{BaseDir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := check.Run(source.Objects, check.Options{Version: "v1.8.2", Origin: source.Origin}).Findings
+	got := check.Run(source.Objects, check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin}).Findings
 	if briefly(got) != "apply:5 delete it" || got[0].FixLocation.File != "prod/web.yaml" {
 		t.Errorf("%+v", got)
 	}
@@ -135,7 +135,8 @@ func TestADeepCheck(t *testing.T) {
 	}
 	for budget, want := range map[time.Duration]string{time.Hour: "search-overload:", time.Nanosecond: "unchecked:1"} {
 		if r := check.Run(source.Objects,
-			check.Options{Version: "v1.8.2", SearchTime: budget, Origin: source.Origin}); !strings.Contains(briefly(r.Findings), want) {
+			check.Options{ArgoRolloutsVersion: "v1.8.2", FaultSearchDuration: budget,
+				LocateField: source.FieldOrigin}); !strings.Contains(briefly(r.Findings), want) {
 			t.Errorf("in %s: %q, want %q; aside are %q", budget, briefly(r.Findings), want, briefly(r.Advisories))
 		}
 	}

@@ -18,17 +18,17 @@ import (
 type RolloutsAddon struct {
 	Builder *toolchain.Builder
 	Clock   clock.Clock
-	// Root is the state directory of embedded clusters. Cleanup uses it to find the controller's
+	// ClustersDir is the state directory of embedded clusters. Cleanup uses it to find the controller's
 	// process.
-	Root string
-	// Parts holds the built components. It must include the Argo Rollouts controller.
-	Parts Artifacts
+	ClustersDir string
+	// Artifacts holds the built components. It must include the Argo Rollouts controller.
+	Artifacts Artifacts
 }
 
 // Install applies the CRDs and starts the controller. The controller outlives this process and
 // stops with the cluster.
 func (r RolloutsAddon) Install(ctx context.Context, c cluster.Cluster) error {
-	artifact, ok := r.Parts[scenario.ArgoRollouts]
+	artifact, ok := r.Artifacts[scenario.ArgoRollouts]
 	if !ok {
 		return errors.New("the controller of Argo Rollouts was not built")
 	}
@@ -45,15 +45,15 @@ func (r RolloutsAddon) Install(ctx context.Context, c cluster.Cluster) error {
 }
 
 func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifact toolchain.Artifact) error {
-	host, ok := c.(cluster.Host)
+	host, ok := c.(cluster.ProcessHost)
 	if !ok {
 		return fmt.Errorf("provider %s cannot run controllers as processes", c.Provider())
 	}
-	binary, err := artifact.Path("rollouts-controller")
+	binary, err := artifact.BinaryPath("rollouts-controller")
 	if err != nil {
 		return err
 	}
-	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.Assets); err != nil {
+	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.AssetsDir); err != nil {
 		return err
 	}
 	ports, err := host.ReservePorts(2)
@@ -64,7 +64,7 @@ func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifac
 	if err != nil {
 		return err
 	}
-	sup := process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: c.Name(), Root: r.Root, Owner: owner}})
+	sup := process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: c.Name(), Root: r.ClustersDir, Owner: owner}})
 	_, err = argorollouts.Start(ctx, sup, argorollouts.Config{
 		Binary: binary, Version: artifact.Version, Kubeconfig: c.Kubeconfig(), LogDir: host.LogDir(),
 		HealthPort: ports[0], MetricsPort: ports[1],
@@ -76,19 +76,19 @@ func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifac
 // inPod deploys the controller to watch the default namespace. The upstream manifests grant it
 // permissions in only one namespace.
 func (r RolloutsAddon) inPod(ctx context.Context, c cluster.Cluster, loader cluster.ImageLoader, artifact toolchain.Artifact) error {
-	image, err := r.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: argorollouts.User})
+	image, err := r.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: argorollouts.RunAsUser})
 	if err != nil {
 		return err
 	}
 	if err := loader.LoadImages(ctx, image.Path); err != nil {
 		return err
 	}
-	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.Assets); err != nil {
+	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.AssetsDir); err != nil {
 		return err
 	}
 	deployed, err := argorollouts.Deploy(ctx, argorollouts.DeployConfig{
 		REST: c.RESTConfig(), Namespace: argorollouts.Namespace, WatchNamespace: "default", Image: image.Ref,
-		Assets: artifact.Assets, Version: artifact.Version,
+		ManifestsDir: artifact.AssetsDir, Version: artifact.Version,
 	})
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 
 func init() {
 	register(controller{
-		name: scenario.ArgoRollouts, user: argorollouts.User, addToScheme: v1alpha1.AddToScheme,
+		name: scenario.ArgoRollouts, user: argorollouts.RunAsUser, addToScheme: v1alpha1.AddToScheme,
 		resources: (*run).watchedForRollouts,
 		installForProcess: func(s *processRuntime, ctx context.Context) error {
 			return s.installRollouts(ctx, s.run.cell.Versions[scenario.ArgoRollouts])
@@ -54,7 +54,7 @@ func (r *run) upgradesRollouts() bool { return r.upgrades(scenario.ArgoRollouts)
 func (s *processRuntime) installRollouts(ctx context.Context, version string) error {
 	r := s.run
 	r.progressf("installing the CRDs of Argo Rollouts %s", version)
-	return argorollouts.Install(ctx, r.cluster.RESTConfig(), r.parts[artifactKey(r.cell, scenario.ArgoRollouts, version)].Assets)
+	return argorollouts.Install(ctx, r.cluster.RESTConfig(), r.parts[artifactKey(r.cell, scenario.ArgoRollouts, version)].AssetsDir)
 }
 
 // startRollouts starts the cell's release. If the script upgrades Argo Rollouts, it also gives the
@@ -72,7 +72,7 @@ func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelC
 	if err != nil {
 		return controllerHooks{}, err
 	}
-	go watchPart(ctx, fail, argorollouts.Name, started.Process)
+	go watchPart(ctx, fail, argorollouts.ComponentName, started.Process)
 	rec.AddSampler(metricsOf(started))
 	return controllerHooks{}, nil
 }
@@ -84,7 +84,7 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 	if err != nil {
 		return nil, err
 	}
-	binary, err := r.parts.Path(artifactKey(r.cell, scenario.ArgoRollouts, version), "rollouts-controller")
+	binary, err := r.parts.BinaryPath(artifactKey(r.cell, scenario.ArgoRollouts, version), "rollouts-controller")
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +97,8 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 	defer cancel()
 	return argorollouts.Start(ctx, host.Supervisor(), argorollouts.Config{
 		Binary: binary, Version: scenario.ModelVersion(version), Kubeconfig: r.cluster.Kubeconfig(),
-		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: w.elects, Instance: w.process(),
-		OnLine: rec.LogLineOf(argorollouts.Name, w.process()), Clock: r.engine.Clock,
+		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: w.elects, InstanceNumber: w.process(),
+		OnLogLine: rec.ProcessLogLineRecorder(argorollouts.ComponentName, w.process()), Clock: r.engine.Clock,
 	})
 }
 
@@ -119,7 +119,7 @@ func (w rolloutsInstance) process() int {
 
 // installRollouts applies the CRDs, except those of Istio.
 func (s *podRuntime) installRollouts(ctx context.Context, c cluster.Cluster) error {
-	return argorollouts.Install(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].Assets, argorollouts.WithoutIstio())
+	return argorollouts.Install(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir, argorollouts.WithoutIstio())
 }
 
 // startRollouts deploys a controller that watches only the run's namespace.
@@ -130,16 +130,16 @@ func (s *podRuntime) startRollouts(ctx context.Context, fail context.CancelCause
 	defer cancel()
 	deployed, err := argorollouts.Deploy(startCtx, argorollouts.DeployConfig{
 		REST: r.cluster.RESTConfig(), Namespace: s.controllerNamespace(), WatchNamespace: r.namespace,
-		Image:  s.images[scenario.ArgoRollouts].Ref,
-		Assets: r.parts[scenario.ArgoRollouts].Assets, Version: r.parts.versions(r.cell)[scenario.ArgoRollouts],
+		Image:        s.images[scenario.ArgoRollouts].Ref,
+		ManifestsDir: r.parts[scenario.ArgoRollouts].AssetsDir, Version: r.parts.versions(r.cell)[scenario.ArgoRollouts],
 	})
 	if err != nil {
 		return controllerHooks{}, err
 	}
 	context.AfterFunc(s.watching, deployed.StopWatching)
-	go watchPart(s.watching, fail, argorollouts.Name, deployed)
-	s.follow(fail, rec, argorollouts.Name, deployed.Log, func(string) bool { return true })
-	rec.AddSampler(rolloutsMetrics(recorder.MetricsEndpoint{URL: deployed.Metrics.URL, HTTP: deployed.Metrics.HTTP}))
+	go watchPart(s.watching, fail, argorollouts.ComponentName, deployed)
+	s.follow(fail, rec, argorollouts.ComponentName, deployed.LogContainer, func(string) bool { return true })
+	rec.AddSampler(rolloutsMetrics(recorder.MetricsEndpoint{URL: deployed.Metrics.URL, HTTPClient: deployed.Metrics.HTTPClient}))
 	return controllerHooks{}, nil
 }
 
@@ -151,8 +151,8 @@ func metricsOf(c *argorollouts.Controller) recorder.Sampler {
 // rolloutsMetrics returns a sampler for a controller's metrics page. A response also proves that
 // the controller is alive.
 func rolloutsMetrics(page recorder.MetricsEndpoint) recorder.Sampler {
-	page.Prefixes = rolloutsMetricPrefixes
-	return recorder.WithHeartbeat(argorollouts.Name, recorder.MetricsSampler(argorollouts.Name, sampleInterval, page))
+	page.NamePrefixes = rolloutsMetricPrefixes
+	return recorder.WithHeartbeat(argorollouts.ComponentName, recorder.MetricsSampler(argorollouts.ComponentName, sampleInterval, page))
 }
 
 // rolloutsMetricPrefixes lists the prefixes of the controller metrics to sample.

@@ -41,7 +41,7 @@ type buildTarget struct {
 
 func buildTargets(cell plan.Cell) []buildTarget {
 	out := []buildTarget{{etcd, toolchain.Request{Component: etcd}}, {kwok, toolchain.Request{Component: kwok}}}
-	inPods := cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet)
+	inPods := cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet)
 	if inPods {
 		out = nil
 	}
@@ -59,7 +59,7 @@ func buildTargets(cell plan.Cell) []buildTarget {
 				part = upgradeKey(c.Name, version)
 			}
 			dir, v := plan.SplitVersion(version)
-			out = append(out, buildTarget{part, toolchain.Request{Component: c.Name, Version: v, Dir: dir, SkipEdits: inPods}})
+			out = append(out, buildTarget{part, toolchain.Request{Component: c.Name, Version: v, SourceDir: dir, SkipEdits: inPods}})
 		}
 	}
 	return out
@@ -88,13 +88,13 @@ func (e *Engine) Build(ctx context.Context, cell plan.Cell) (Artifacts, error) {
 	return parts, nil
 }
 
-// Path returns the path of one of a component's binaries.
-func (p Artifacts) Path(component, program string) (string, error) {
+// BinaryPath returns the path of one of a component's binaries.
+func (p Artifacts) BinaryPath(component, program string) (string, error) {
 	a, ok := p[component]
 	if !ok {
 		return "", fmt.Errorf("component %s was not built", component)
 	}
-	return a.Path(program)
+	return a.BinaryPath(program)
 }
 
 // Components describes the cell's components for the recording's header.
@@ -105,7 +105,7 @@ func (p Artifacts) Components(cell plan.Cell) []recording.Component {
 		if !ok {
 			continue
 		}
-		c := recording.Component{Name: a.Component, Version: a.Version, Base: a.Origin.Base, Source: a.Origin.Kind,
+		c := recording.Component{Name: a.Component, Version: a.Version, BaseRelease: a.Origin.BaseRelease, Source: a.Origin.Kind,
 			Digests: map[string]string{}}
 		for _, b := range a.Binaries {
 			if p.isUsed(a.Component, b.Name) {
@@ -113,11 +113,11 @@ func (p Artifacts) Components(cell plan.Cell) []recording.Component {
 			}
 		}
 		for _, edit := range a.Origin.Edits {
-			c.Edits = append(c.Edits, fmt.Sprintf("%s: %s → %s (%s)", edit.File, edit.Old, edit.New, edit.Why))
+			c.Edits = append(c.Edits, fmt.Sprintf("%s: %s → %s (%s)", edit.File, edit.Old, edit.New, edit.Reason))
 		}
 		out = append(out, c)
 	}
-	if cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
+	if cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) {
 		out = append(out, recording.Component{Name: scenario.Kubernetes, Version: cell.Versions[scenario.Kubernetes],
 			Source: fromNodeImage})
 	}

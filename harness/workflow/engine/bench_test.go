@@ -16,7 +16,7 @@ func BenchmarkJudge(b *testing.B) {
 	for b.Loop() {
 		for range rounds {
 			grown := measure.WatchHeap()
-			took.Time(func() {
+			took.AppendDurationOf(func() {
 				run, err := engine.Judge(dir, engine.PredictFromHeader)
 				if err != nil {
 					b.Fatal(err)
@@ -28,7 +28,7 @@ func BenchmarkJudge(b *testing.B) {
 			heap = append(heap, grown())
 		}
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	took.Scaled(1000).Report(b, "judge_ms")
 	heap.Report(b, "heap_MB")
 }

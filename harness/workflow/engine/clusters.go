@@ -44,7 +44,7 @@ func (c *clusterPool) expect(cells []plan.Cell) {
 	defer c.mu.Unlock()
 	c.announced = true
 	for _, cell := range cells {
-		c.pending = append(c.pending, pendingCell{cell, cell.Repeat})
+		c.pending = append(c.pending, pendingCell{cell, cell.Repetitions})
 	}
 }
 

@@ -84,7 +84,7 @@ func (s *fakeProvider) Up(ctx context.Context, _ cluster.Options) (cluster.Clust
 }
 
 func (h *fakeCluster) Name() string                                { return h.name }
-func (h *fakeCluster) Provider() string                            { return cluster.Embedded }
+func (h *fakeCluster) Provider() string                            { return cluster.ProviderEmbedded }
 func (h *fakeCluster) Fidelity() string                            { return "" }
 func (h *fakeCluster) Metadata() cluster.Metadata                  { return nil }
 func (h *fakeCluster) Kubeconfig() string                          { return "" }
@@ -114,8 +114,8 @@ func (h *fakeCluster) Down(context.Context) error {
 func (f *fakeClusters) engine(t *testing.T) *Engine {
 	t.Helper()
 	return &Engine{
-		Results: t.TempDir(), Clock: clock.RealClock{}, Progress: func(Progress) {},
-		Provider: func(c plan.Cell, _ Artifacts) (cluster.Provider, error) {
+		ResultsDir: t.TempDir(), Clock: clock.RealClock{}, OnProgress: func(Progress) {},
+		ProviderFor: func(c plan.Cell, _ Artifacts) (cluster.Provider, error) {
 			return &fakeProvider{owner: f, version: c.Versions[scenario.Kubernetes]}, nil
 		},
 	}
@@ -126,7 +126,7 @@ func cellsOf(t *testing.T, drill string, o plan.Overrides, versions ...string) [
 	t.Helper()
 	var out []plan.Cell
 	for _, v := range versions {
-		o.Kubernetes = v
+		o.KubernetesVersion = v
 		p, err := plan.New(drills.ForScenario(drill), o)
 		if err != nil {
 			t.Fatal(err)
@@ -160,12 +160,12 @@ func TestClusterIsRemovedAfterLastRun(t *testing.T) {
 			t.Parallel()
 			f := newFakeClusters(t)
 			e := f.engine(t)
-			cells := cellsOf(t, "rolling-update", plan.Overrides{Repeat: 2}, c.versions...)
+			cells := cellsOf(t, "rolling-update", plan.Overrides{Repetitions: 2}, c.versions...)
 			if c.announced {
 				e.AnnounceCells(cells)
 			}
 			for _, cell := range cells {
-				for n := range cell.Repeat {
+				for n := range cell.Repetitions {
 					if _, err := e.Run(t.Context(), cell, nil, n+1); err != nil {
 						t.Fatal(err)
 					}
@@ -185,11 +185,11 @@ func TestConcurrentRunsKeepTheirCluster(t *testing.T) {
 	t.Parallel()
 	f := newFakeClusters(t)
 	e := f.engine(t)
-	cells := cellsOf(t, "rolling-update", plan.Overrides{Repeat: 2}, "v1.34.2", "v1.34.2", "v1.37.2", "v1.37.2")
+	cells := cellsOf(t, "rolling-update", plan.Overrides{Repetitions: 2}, "v1.34.2", "v1.34.2", "v1.37.2", "v1.37.2")
 	e.AnnounceCells(cells)
 	var runs sync.WaitGroup
 	for _, cell := range cells {
-		for n := range cell.Repeat {
+		for n := range cell.Repetitions {
 			runs.Go(func() {
 				if _, err := e.Run(t.Context(), cell, nil, n+1); err != nil {
 					t.Error(err)
@@ -212,8 +212,8 @@ func TestTeardownLeftoversAreReported(t *testing.T) {
 		f := newFakeClusters(t)
 		f.upErr = errors.Join(errors.New("not ready"), left)
 		out, err := f.engine(t).Run(t.Context(), cellsOf(t, "rolling-update", plan.Overrides{}, "v1.37.2")[0], nil, 1)
-		if err != nil || out.Cleanup == nil || out.Run.Verdict.Outcome != judge.Invalid {
-			t.Errorf("left %v, error %v, verdict %s", out.Cleanup, err, out.Run.Verdict.Outcome)
+		if err != nil || out.CleanupErr == nil || out.Run.Verdict.Outcome != judge.Invalid {
+			t.Errorf("left %v, error %v, verdict %s", out.CleanupErr, err, out.Run.Verdict.Outcome)
 		}
 	})
 	t.Run("when the start is interrupted", func(t *testing.T) {
@@ -223,8 +223,8 @@ func TestTeardownLeftoversAreReported(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() { <-f.starting; cancel() }()
 		out, err := f.engine(t).Run(ctx, cellsOf(t, "rolling-update", plan.Overrides{}, "v1.37.2")[0], nil, 1)
-		if _, aborted := errors.AsType[*AbortError](err); !aborted || out.Cleanup == nil {
-			t.Errorf("left %v, error %v; want both", out.Cleanup, err)
+		if _, aborted := errors.AsType[*AbortError](err); !aborted || out.CleanupErr == nil {
+			t.Errorf("left %v, error %v; want both", out.CleanupErr, err)
 		}
 	})
 	t.Run("by Close alone, if a removal fails twice", func(t *testing.T) {
@@ -234,8 +234,8 @@ func TestTeardownLeftoversAreReported(t *testing.T) {
 		e := f.engine(t)
 		cells := cellsOf(t, "rolling-update", plan.Overrides{}, "v1.37.2")
 		e.AnnounceCells(cells)
-		if out, err := e.Run(t.Context(), cells[0], nil, 1); err != nil || out.Cleanup != nil {
-			t.Errorf("left %v, error %v", out.Cleanup, err)
+		if out, err := e.Run(t.Context(), cells[0], nil, 1); err != nil || out.CleanupErr != nil {
+			t.Errorf("left %v, error %v", out.CleanupErr, err)
 		}
 		if err := e.Close(t.Context()); cluster.AsCleanupError(err) == nil ||
 			!strings.Contains(err.Error(), "left: cluster v1.37.2, to be removed with `reckon clean`: no answer") {
@@ -253,11 +253,11 @@ func TestClusterIsRetiredAfterFailedCleanup(t *testing.T) {
 	t.Parallel()
 	f := newFakeClusters(t)
 	e := f.engine(t)
-	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.Kind, Repeat: 2}, "v1.37.2")
+	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.ProviderKind, Repetitions: 2}, "v1.37.2")
 	e.AnnounceCells(cells)
 	for n := range 2 {
-		if out, err := e.Run(t.Context(), cells[0], nil, n+1); err != nil || out.Cleanup != nil {
-			t.Errorf("left %v, error %v", out.Cleanup, err)
+		if out, err := e.Run(t.Context(), cells[0], nil, n+1); err != nil || out.CleanupErr != nil {
+			t.Errorf("left %v, error %v", out.CleanupErr, err)
 		}
 	}
 	if want := []string{"up v1.37.2", "down v1.37.2", "up v1.37.2", "down v1.37.2"}; !slices.Equal(f.events, want) || f.logs != 2 {
@@ -274,11 +274,11 @@ func TestAnInterruptedRunRemovesItsClusterWithoutEmptyingIt(t *testing.T) {
 	e := f.engine(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var messages []string
-	e.Progress = func(p Progress) {
+	e.OnProgress = func(p Progress) {
 		messages = append(messages, p.Text)
 		cancel() // at the first progress message
 	}
-	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.Kind, Repeat: 2}, "v1.37.2")
+	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.ProviderKind, Repetitions: 2}, "v1.37.2")
 	e.AnnounceCells(cells)
 	if _, err := e.Run(ctx, cells[0], nil, 1); err == nil {
 		t.Error("it was interrupted, and says nothing")

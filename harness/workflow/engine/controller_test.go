@@ -10,7 +10,7 @@ import (
 func TestRegisteredControllersAreComplete(t *testing.T) {
 	t.Parallel()
 	for _, c := range registry {
-		if toolchain.ByName(c.name).Default == "" {
+		if toolchain.ComponentByName(c.name).Default == "" {
 			t.Errorf("%s has no entry with a default version in toolchain.Catalogue", c.name)
 		}
 		if c.user == "" || c.resources == nil || c.installForProcess == nil || c.startProcess == nil ||

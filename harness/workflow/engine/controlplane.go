@@ -37,7 +37,7 @@ type istiods interface {
 // scriptsIstiod reports whether the scenario itself controls istiod's replicas and the proxies that
 // connect to them.
 func (r *run) scriptsIstiod() bool {
-	return slices.Contains(r.scenario.Needs(r.params), cluster.ScriptedMesh)
+	return slices.Contains(r.scenario.Needs(r.params), cluster.CapabilityScriptedMesh)
 }
 
 // AwaitConnected waits until every proxy is connected to a replica that still exists.
@@ -72,14 +72,15 @@ const memoryInterval = 250 * time.Millisecond
 func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pulse *pushMonitor,
 	ready func([]istio.Endpoint)) istio.Observer {
 	return istio.Observer{
-		Now:     rec.Now,
-		OnEvent: func(e recording.Replica) { rec.Observe(recording.Record{Replica: &e}) },
-		OnReady: ready,
+		Elapsed:               rec.Elapsed,
+		OnEvent:               func(e recording.Replica) { rec.RecordExternal(recording.Record{Replica: &e}) },
+		OnReadyReplicasChange: ready,
 		OnStart: func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int) {
 			labels := map[string]string{"replica": replica}
 			go rec.RunSampler(ctx, pulse.watch(ctx, replica,
-				recorder.MetricsSampler(istio.Name+"/"+replica, sampleInterval, recorder.MetricsEndpoint{
-					URL: metrics.URL, HTTP: metrics.HTTP, Prefixes: istiodMetrics, Buckets: istiodBuckets, Labels: labels,
+				recorder.MetricsSampler(istio.ComponentName+"/"+replica, sampleInterval, recorder.MetricsEndpoint{
+					URL: metrics.URL, HTTPClient: metrics.HTTPClient, NamePrefixes: istiodMetrics,
+					BucketedHistograms: istiodBuckets, ExtraLabels: labels,
 				})))
 			if pid > 0 {
 				go rec.RunSampler(ctx, recorder.MemorySampler("memory/"+replica, memoryInterval, pid, labels))
@@ -89,18 +90,18 @@ func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pul
 			recordCPUCount(rec, runtime.NumCPU())
 			go rec.RunSampler(ctx, limitSampler(replica, read))
 		},
-		OnSample: func(s recording.Sample) { rec.Observe(recording.Record{Sample: &s}) },
-		Fail:     func(err error) { fail(&componentFault{istio.Name, err}) },
+		OnSample: func(s recording.Sample) { rec.RecordExternal(recording.Record{Sample: &s}) },
+		AbortRun: func(err error) { fail(&componentFault{istio.ComponentName, err}) },
 	}
 }
 
 // recordCPUCount records the machine's number of CPUs.
 func recordCPUCount(rec *recorder.Recorder, cpus int) {
-	rec.Observe(recording.Record{Sample: &recording.Sample{Series: recording.MachineCPUs, Value: float64(cpus)}})
+	rec.RecordExternal(recording.Record{Sample: &recording.Sample{Series: recording.MachineCPUs, Value: float64(cpus)}})
 }
 
 // limitInterval equals the kernel's CFS period, so that each period's usage is visible.
-const limitInterval = cpumodel.Period
+const limitInterval = cpumodel.CFSPeriod
 
 // limitSampler samples the cgroup counters of a CPU-limited process under the kubelet's metric
 // names. Usage is read last, so that it covers all counted periods.
@@ -115,8 +116,8 @@ func limitSampler(replica string, read func() (cgroup.Stat, error)) recorder.Sam
 			return recording.Sample{Series: name, Labels: labels, Value: value}
 		}
 		return []recording.Sample{
-			of(recording.CPUPeriods, float64(s.Periods)), of(recording.CPUThrottledPeriods, float64(s.ThrottledPeriods)),
-			of(recording.CPUThrottledSeconds, s.ThrottledTime.Seconds()), of(recording.CPUUsageSeconds, s.Usage.Seconds()),
+			of(recording.CPUPeriods, float64(s.RunnablePeriods)), of(recording.CPUThrottledPeriods, float64(s.ThrottledPeriods)),
+			of(recording.CPUThrottledSeconds, s.ThrottledTime.Seconds()), of(recording.CPUUsageSeconds, s.CPUUsage.Seconds()),
 		}, nil
 	}}
 }

@@ -16,13 +16,13 @@ type Disturbance struct {
 	// Name identifies the disturbance. It is recorded as a step, so that the recording shows when
 	// the disturbance happened.
 	Name string
-	// Step names the scenario step whose start triggers the disturbance. The step and the
+	// TriggerStep names the scenario step whose start triggers the disturbance. The step and the
 	// disturbance run concurrently.
-	Step string
-	// Shared is true if the disturbance is safe on a cluster that other runs share.
-	Shared bool
-	// Do injects the fault. An error fails the run.
-	Do func(ctx context.Context, c cluster.Cluster) error
+	TriggerStep string
+	// SafeOnSharedCluster is true if the disturbance is safe on a cluster that other runs share.
+	SafeOnSharedCluster bool
+	// Inject injects the fault. An error fails the run.
+	Inject func(ctx context.Context, c cluster.Cluster) error
 }
 
 // disturber injects each disturbance of a run once.
@@ -46,7 +46,7 @@ func (d *disturber) at(step string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i, what := range d.run.engine.Disturbances {
-		if what.Step == step && !d.begun[i] {
+		if what.TriggerStep == step && !d.begun[i] {
 			d.begun[i] = true
 			d.tasks.Go(func() { d.do(what) })
 		}
@@ -55,9 +55,9 @@ func (d *disturber) at(step string) {
 
 func (d *disturber) do(what Disturbance) {
 	d.run.progressf("%s", what.Name)
-	d.rec.StepBegin(what.Name)
-	err := what.Do(d.ctx, d.run.cluster)
-	d.rec.StepEnd(what.Name, err)
+	d.rec.RecordStepStart(what.Name)
+	err := what.Inject(d.ctx, d.run.cluster)
+	d.rec.RecordStepEnd(what.Name, err)
 	if err != nil && d.ctx.Err() == nil {
 		d.fail(&componentFault{what.Name, err})
 	}
@@ -73,7 +73,7 @@ func (d *disturber) wait(scriptErr error) error {
 	var errs []error
 	for i, what := range d.run.engine.Disturbances {
 		if !d.begun[i] {
-			errs = append(errs, fmt.Errorf("%s: the script has no step %q", what.Name, what.Step))
+			errs = append(errs, fmt.Errorf("%s: the script has no step %q", what.Name, what.TriggerStep))
 		}
 	}
 	return errors.Join(errs...)

@@ -31,24 +31,24 @@ import (
 
 // Engine runs cells. Its fields supply all dependencies.
 type Engine struct {
-	// Results is the directory that holds runs/.
-	Results string
-	// Campaign is the ID of the runs' campaign, if any.
-	Campaign string
-	Builder  *toolchain.Builder
-	// Provider returns the cluster provider for a cell; see package providers.
-	Provider func(cell plan.Cell, parts Artifacts) (cluster.Provider, error)
-	Clock    clock.WithTicker
+	// ResultsDir is the directory that holds runs/.
+	ResultsDir string
+	// CampaignID is the ID of the runs' campaign, if any.
+	CampaignID string
+	Builder    *toolchain.Builder
+	// ProviderFor returns the cluster provider for a cell; see package providers.
+	ProviderFor func(cell plan.Cell, parts Artifacts) (cluster.Provider, error)
+	Clock       clock.WithTicker
 	// KeepCluster keeps a run's cluster up after recording, until the context ends. Run blocks
 	// meanwhile, because the controllers are child processes.
 	KeepCluster bool
 	// Disturbances are faults to inject into every run's cluster while the scenario runs.
 	Disturbances []Disturbance
-	// Pod identifies the pod that Reckon itself runs in, if any.
-	Pod string
+	// HostPodName identifies the pod that Reckon itself runs in, if any.
+	HostPodName string
 	// ReckonVersion is written to recording headers.
 	ReckonVersion string
-	Progress      func(Progress)
+	OnProgress    func(Progress)
 
 	clusters clusterPool
 }
@@ -68,8 +68,8 @@ type Progress struct {
 	Text       string
 }
 
-// ErrInvalid marks a failure of the test environment, as opposed to the component under test.
-var ErrInvalid = errors.New("invalid run")
+// ErrInvalidRun marks a failure of the test environment, as opposed to the component under test.
+var ErrInvalidRun = errors.New("invalid run")
 
 // AbortError reports that an interrupt or a time limit ended a run.
 type AbortError struct{ Cause error }
@@ -81,19 +81,19 @@ func (e *AbortError) Unwrap() error { return e.Cause }
 type RunResult struct {
 	Dir RunDir
 	Run report.RunData
-	// Cleanup is set if the teardown left something behind.
-	Cleanup error
+	// CleanupErr is set if the teardown left something behind.
+	CleanupErr error
 }
 
 // Run runs one repetition of a cell. If the environment fails, the fault is recorded and the
 // verdict is invalid. Run returns an error if there is no verdict at all, as after a bad plan, a
 // failed build or an abort.
 func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repetition int) (*RunResult, error) {
-	s, params, err := cell.Load()
+	s, params, err := cell.LoadScenario()
 	if err != nil {
 		return nil, err
 	}
-	dir, err := NewRunDir(e.Results, RunPlan{e.Campaign, repetition, cell}, e.Clock.Now())
+	dir, err := NewRunDir(e.ResultsDir, RunPlan{e.CampaignID, repetition, cell}, e.Clock.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -102,21 +102,21 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 	r.runtime = r.newRuntime()
 	err = r.runOnCluster(ctx)
 	e.clusters.runFinished(context.WithoutCancel(ctx), cell, r.progressf)
-	out := &RunResult{Dir: dir, Cleanup: cleanupOf(err)}
+	out := &RunResult{Dir: dir, CleanupErr: cleanupOf(err)}
 	switch {
 	case r.aborted != nil:
 		return out, &AbortError{r.aborted}
-	case err != nil && !errors.Is(err, ErrInvalid) && out.Cleanup == nil:
+	case err != nil && !errors.Is(err, ErrInvalidRun) && out.CleanupErr == nil:
 		return out, err
 	}
 	if out.Run, err = Judge(dir, PredictFromHeader); err != nil {
 		return out, r.markUnreadable(out, err)
 	}
 	if err := WriteReports(dir, out.Run); err != nil {
-		r.progressf("%s, and no report of it: %v", report.Summarize(out.Run.Verdict).Plain(), err)
+		r.progressf("%s, and no report of it: %v", report.Summarize(out.Run.Verdict).PlainText(), err)
 		return out, err
 	}
-	r.progressf("%s: see %s", report.Summarize(out.Run.Verdict).Plain(), dir.File(HTMLFile))
+	r.progressf("%s: see %s", report.Summarize(out.Run.Verdict).PlainText(), dir.FilePath(HTMLFile))
 	return out, dir.LinkLatest()
 }
 
@@ -124,14 +124,14 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 func (e *Engine) ImportRun(cell plan.Cell, repetition int, recorded []byte) (*RunResult, error) {
 	run, err := judgeStream(bytes.NewReader(recorded), PredictFromHeader)
 	if err == nil {
-		err = CheckIdentity(run, cell, repetition)
+		err = CheckRunMatchesCell(run, cell, repetition)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("its recording cannot be judged: %w", err)
 	}
-	dir, err := NewRunDir(e.Results, RunPlan{e.Campaign, repetition, cell}, e.Clock.Now())
+	dir, err := NewRunDir(e.ResultsDir, RunPlan{e.CampaignID, repetition, cell}, e.Clock.Now())
 	if err == nil {
-		err = atomicfile.WriteFile(dir.File(RecordingFile), recorded)
+		err = atomicfile.WriteFile(dir.FilePath(RecordingFile), recorded)
 	}
 	if err != nil {
 		return nil, err
@@ -139,8 +139,8 @@ func (e *Engine) ImportRun(cell plan.Cell, repetition int, recorded []byte) (*Ru
 	return &RunResult{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.LinkLatest())
 }
 
-// CheckIdentity returns an error unless run is the given repetition of the given cell.
-func CheckIdentity(run report.RunData, cell plan.Cell, repetition int) error {
+// CheckRunMatchesCell returns an error unless run is the given repetition of the given cell.
+func CheckRunMatchesCell(run report.RunData, cell plan.Cell, repetition int) error {
 	if h := run.Header; h.Cell != cell.Name || h.Repetition != repetition {
 		return fmt.Errorf("it is run %d of %s, expected run %d of %s", h.Repetition, h.Cell, repetition, cell.Name)
 	}
@@ -164,7 +164,7 @@ func cleanupOf(err error) error {
 	if left := cluster.AsCleanupError(err); left != nil {
 		return left
 	}
-	return nil // a nil *LeftError would be a non-nil error
+	return nil // a nil *CleanupError would be a non-nil error
 }
 
 // run holds the state of one repetition in progress.
@@ -196,13 +196,13 @@ type run struct {
 }
 
 func (r *run) progressf(format string, args ...any) {
-	r.engine.Progress(Progress{Cell: r.cell.Name, Repetition: r.repetition, Text: fmt.Sprintf(format, args...)})
+	r.engine.OnProgress(Progress{Cell: r.cell.Name, Repetition: r.repetition, Text: fmt.Sprintf(format, args...)})
 }
 
 // runOnCluster acquires a cluster, runs and records the scenario on it, and releases the cluster.
 func (r *run) runOnCluster(ctx context.Context) (err error) {
 	r.base = r.engine.Clock.Now()
-	provider, err := r.engine.Provider(r.cell, r.parts)
+	provider, err := r.engine.ProviderFor(r.cell, r.parts)
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 	up := func(ctx context.Context) (cluster.Cluster, error) {
 		r.progressf("starting a cluster with Kubernetes %s", r.cell.Versions[scenario.Kubernetes])
 		c, err := provider.Up(ctx, cluster.Options{Nodes: r.cell.Nodes, Labels: map[string]string{"run": string(r.dir)},
-			Logs: r.dir.File(LogDir)})
+			StartFailureLogDir: r.dir.FilePath(LogDir)})
 		if err != nil {
 			return nil, err
 		}
@@ -248,7 +248,7 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 // shares reports whether the run uses a shared cluster. A disturbance that is not marked Shared
 // prevents that.
 func (r *run) shares() bool {
-	return r.cell.SharesCluster && !slices.ContainsFunc(r.engine.Disturbances, func(d Disturbance) bool { return !d.Shared })
+	return r.cell.SharesCluster && !slices.ContainsFunc(r.engine.Disturbances, func(d Disturbance) bool { return !d.SafeOnSharedCluster })
 }
 
 // ownNamespace is the drill's namespace on a dedicated cluster.
@@ -306,9 +306,9 @@ func (r *run) saveLogs(ctx context.Context) error {
 	if nodes, ok := r.cluster.(cluster.LogCollector); ok && r.fault != nil && !interrupted {
 		ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
 		defer cancel()
-		_ = nodes.CollectLogs(ctx, filepath.Join(r.dir.File(LogDir), "nodes"))
+		_ = nodes.CollectLogs(ctx, filepath.Join(r.dir.FilePath(LogDir), "nodes"))
 	}
-	host, ok := r.cluster.(cluster.Host)
+	host, ok := r.cluster.(cluster.ProcessHost)
 	if !ok {
 		return nil
 	}
@@ -319,7 +319,7 @@ func (r *run) saveLogs(ctx context.Context) error {
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err == nil {
-			_ = os.WriteFile(filepath.Join(r.dir.File(LogDir), filepath.Base(file)), text, 0o644)
+			_ = os.WriteFile(filepath.Join(r.dir.FilePath(LogDir), filepath.Base(file)), text, 0o644)
 		}
 	}
 	return nil
@@ -329,33 +329,33 @@ func (r *run) saveLogs(ctx context.Context) error {
 // environment failure is judged like any other run.
 func (r *run) invalidBeforeRecording(cause error) error {
 	r.fault = cause
-	f, err := os.Create(r.dir.File(RecordingFile))
+	f, err := os.Create(r.dir.FilePath(RecordingFile))
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrInvalid, errors.Join(cause, err))
+		return fmt.Errorf("%w: %w", ErrInvalidRun, errors.Join(cause, err))
 	}
 	defer f.Close()
 	w, err := recording.NewWriter(f, r.header())
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrInvalid, errors.Join(cause, err))
+		return fmt.Errorf("%w: %w", ErrInvalidRun, errors.Join(cause, err))
 	}
 	at := r.engine.Clock.Since(r.base)
-	_ = w.Append(recording.Record{T: int64(at), Fault: &recording.Fault{What: "environment", Detail: cause.Error()}})
-	return fmt.Errorf("%w: %w", ErrInvalid, errors.Join(cause, w.Close(int64(at))))
+	_ = w.Append(recording.Record{ReceivedNS: int64(at), Fault: &recording.Fault{FailedPart: "environment", Detail: cause.Error()}})
+	return fmt.Errorf("%w: %w", ErrInvalidRun, errors.Join(cause, w.Close(int64(at))))
 }
 
 func (r *run) header() recording.Header {
 	h := recording.Header{
 		RunID: filepath.Base(string(r.dir)), Drill: r.cell.Drill, Cell: r.cell.Name, Repetition: r.repetition, Seed: r.seed,
-		Scenario: r.cell.Scenario, Params: r.cell.Params, Guards: r.cell.Guards,
-		Gate:       map[string]string{"claims": r.cell.Gate.Claims, "guards": r.cell.Gate.Guards},
-		Components: r.parts.Components(r.cell), Base: r.base, Reckon: r.engine.ReckonVersion,
+		Scenario: r.cell.Scenario, Params: r.cell.Params, Guards: r.cell.GuardLimits,
+		GateModes:  map[string]string{"claims": r.cell.Gate.Claims, "guards": r.cell.Gate.Guards},
+		Components: r.parts.Components(r.cell), StartTime: r.base, ReckonVersion: r.engine.ReckonVersion,
 		Cluster: recording.Cluster{Provider: r.cell.Provider},
 	}
 	if r.cluster != nil {
 		h.Cluster = recording.Cluster{Provider: r.cluster.Provider(), Fidelity: r.cluster.Fidelity(), Facts: r.cluster.Metadata()}
 	}
-	if r.engine.Pod != "" {
-		facts := map[string]string{recording.RanInKey: r.engine.Pod}
+	if r.engine.HostPodName != "" {
+		facts := map[string]string{recording.RunLocationKey: r.engine.HostPodName}
 		maps.Copy(facts, h.Cluster.Facts)
 		h.Cluster.Facts = facts
 	}

@@ -79,11 +79,11 @@ func losePod(ctx context.Context, c cluster.Cluster) error {
 func TestFrozenComponentDoesNotPassQuietClaim(t *testing.T) {
 	t.Parallel()
 	for part, meddle := range map[string]func(context.Context, cluster.Cluster) error{
-		argorollouts.Name: scaleUp, cluster.APIServer: scaleUp, "etcd": scaleUp, cluster.ControllerManager: losePod,
+		argorollouts.ComponentName: scaleUp, cluster.APIServer: scaleUp, "etcd": scaleUp, cluster.ControllerManager: losePod,
 	} {
 		for _, quiet := range []time.Duration{2 * time.Second, 10 * time.Second} {
 			t.Run(fmt.Sprintf("%s for %s", part, quiet), func(t *testing.T) {
-				if part != argorollouts.Name {
+				if part != argorollouts.ComponentName {
 					tier.Long.SkipUnlessEnabled(t)
 				}
 				if quiet > 2*time.Second {
@@ -91,10 +91,10 @@ func TestFrozenComponentDoesNotPassQuietClaim(t *testing.T) {
 				}
 				t.Parallel()
 				r := newRig(t, "quiet="+quiet.String())
-				r.Disturbances = []engine.Disturbance{{Name: "freeze " + part, Step: runner.StepQuiet,
-					Do: frozen(part, quiet+time.Second, meddle)}}
+				r.Disturbances = []engine.Disturbance{{Name: "freeze " + part, TriggerStep: runner.StepQuietPeriod,
+					Inject: frozen(part, quiet+time.Second, meddle)}}
 				v := r.judged().Run.Verdict
-				if claim := claimOf(t, v, "quiet"); v.Outcome == judge.Pass || claim.Status == judge.Held {
+				if claim := claimOf(t, v, "quiet"); v.Outcome == judge.Pass || claim.Status == judge.StatusHeld {
 					t.Errorf("%s, and the claim is %s: %s", v.Outcome, claim.Status, claim.Observed)
 				}
 			})
@@ -106,11 +106,12 @@ func TestPermanentlyFrozenComponentIsInconclusive(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t)
-	r.Disturbances = []engine.Disturbance{{Name: "freeze", Step: runner.StepQuiet, Do: func(_ context.Context, c cluster.Cluster) error {
-		return sendTo(c, cluster.ControllerManager, syscall.SIGSTOP)
-	}}}
+	r.Disturbances = []engine.Disturbance{{Name: "freeze", TriggerStep: runner.StepQuietPeriod,
+		Inject: func(_ context.Context, c cluster.Cluster) error {
+			return sendTo(c, cluster.ControllerManager, syscall.SIGSTOP)
+		}}}
 	v := r.judged().Run.Verdict
-	if claim := claimOf(t, v, "quiet"); v.Outcome != judge.Undecided ||
+	if claim := claimOf(t, v, "quiet"); v.Outcome != judge.OutcomeInconclusive ||
 		!strings.HasPrefix(claim.Why, cluster.ControllerManager+" gave no sign of life") {
 		t.Errorf("%s: %+v", v.Outcome, claim)
 	}
@@ -122,12 +123,12 @@ func TestSlowControllerPasses(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms")
-	r.Disturbances = []engine.Disturbance{{Name: "hesitate", Step: rollouts.TitleRollback,
-		Do: func(ctx context.Context, c cluster.Cluster) error {
+	r.Disturbances = []engine.Disturbance{{Name: "hesitate", TriggerStep: rollouts.TitleRollback,
+		Inject: func(ctx context.Context, c cluster.Cluster) error {
 			if err := awaitSize(ctx, c, 2); err != nil {
 				return err
 			}
-			return frozen(argorollouts.Name, time.Second, func(context.Context, cluster.Cluster) error { return nil })(ctx, c)
+			return frozen(argorollouts.ComponentName, time.Second, func(context.Context, cluster.Cluster) error { return nil })(ctx, c)
 		}}}
 	wantPass(t, r.judged())
 }

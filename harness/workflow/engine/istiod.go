@@ -21,7 +21,7 @@ import (
 
 func init() {
 	register(controller{
-		name: scenario.Istiod, user: istio.User, isMesh: true,
+		name: scenario.Istiod, user: istio.RunAsUser, isMesh: true,
 		resources:         (*run).watchedForIstiod,
 		installForProcess: (*processRuntime).installIstio,
 		startProcess:      (*processRuntime).startIstiod,
@@ -40,7 +40,7 @@ var istiodResources = []schema.GroupVersionResource{
 }
 
 func (r *run) watchedForIstiod() []recorder.Resource {
-	if !r.scriptsIstiod() || !r.on.Has(cluster.Kubelet) {
+	if !r.scriptsIstiod() || !r.on.Has(cluster.CapabilityKubelet) {
 		return nil
 	}
 	return inNamespace(istio.Namespace, istiodResources)
@@ -53,7 +53,7 @@ func (s *processRuntime) installIstio(ctx context.Context) error {
 		return nil
 	}
 	r.progressf("installing the CRDs of Istio %s", r.cell.Versions[scenario.Istiod])
-	return istio.InstallCRDs(ctx, r.cluster.RESTConfig(), r.parts[scenario.Istiod].Assets)
+	return istio.InstallCRDs(ctx, r.cluster.RESTConfig(), r.parts[scenario.Istiod].AssetsDir)
 }
 
 // startIstiod hands control of istiod to the script, which starts the replicas.
@@ -80,7 +80,7 @@ func (s *processRuntime) controlPlane(ctx context.Context, fail context.CancelCa
 	if err != nil {
 		return nil, err
 	}
-	binary, err := r.parts.Path(trafficProgram, "reckon-traffic")
+	binary, err := r.parts.BinaryPath(trafficProgram, "reckon-traffic")
 	if err != nil {
 		return nil, err
 	}
@@ -88,14 +88,14 @@ func (s *processRuntime) controlPlane(ctx context.Context, fail context.CancelCa
 	all.fleet = fleet
 	pulse := newPushMonitor(r.engine.Clock)
 	return &controlPlane{proxies: all, pushMonitor: pulse, istiods: istio.NewProcessSet(istio.ProcessConfig{
-		Supervisor: host.Supervisor(), Ports: host.ReservePorts, Dir: host.LogDir(), Kubeconfig: r.cluster.Kubeconfig(),
+		Supervisor: host.Supervisor(), ReservePorts: host.ReservePorts, LogDir: host.LogDir(), Kubeconfig: r.cluster.Kubeconfig(),
 		Clock: r.engine.Clock,
-		Binary: func(_ context.Context, version string) (string, error) {
+		BinaryForVersion: func(_ context.Context, version string) (string, error) {
 			part, err := r.istiodPart(version)
 			if err != nil {
 				return "", err
 			}
-			return r.parts.Path(part, "pilot-discovery")
+			return r.parts.BinaryPath(part, "pilot-discovery")
 		},
 		Observer: r.observer(fail, rec, pulse, fleet.setReady),
 	})}, nil
@@ -104,7 +104,7 @@ func (s *processRuntime) controlPlane(ctx context.Context, fail context.CancelCa
 func (s *podRuntime) installIstio(ctx context.Context, c cluster.Cluster) error {
 	s.run.progressf("installing Istio %s", s.run.cell.Versions[scenario.Istiod])
 	_, err := istio.Install(ctx, istio.Config{
-		REST: c.RESTConfig(), Assets: s.run.parts[scenario.Istiod].Assets, Image: s.images[scenario.Istiod].Ref,
+		REST: c.RESTConfig(), ChartsDir: s.run.parts[scenario.Istiod].AssetsDir, Image: s.images[scenario.Istiod].Ref,
 	})
 	return err
 }
@@ -134,7 +134,7 @@ func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Re
 	if err != nil {
 		return nil, err
 	}
-	installed, err := istio.Installed(istio.Config{REST: r.cluster.RESTConfig()})
+	installed, err := istio.ExistingInstallation(istio.Config{REST: r.cluster.RESTConfig()})
 	if err != nil {
 		return nil, err
 	}
@@ -143,14 +143,14 @@ func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Re
 	}
 	all := r.newProxies(s.watching, fail, rec)
 	all.fleet = &fleetPods{proxies: all, client: s.client, image: s.images[trafficProgram].Ref, follow: func(of incluster.Container) {
-		s.follow(fail, rec, kubeproxy.Component, of, func(line string) bool {
-			_, ok := kubeproxy.Parse(line, r.base)
+		s.follow(fail, rec, kubeproxy.LogComponentName, of, func(line string) bool {
+			_, ok := kubeproxy.ParseLogLine(line, r.base)
 			return ok
 		})
 	}}
 	pulse := newPushMonitor(r.engine.Clock)
 	held, err := istio.ControlDeployment(s.watching, installed, istio.DeploymentConfig{
-		Kube: kube, Chart: s.chart, Metrics: installed.Metrics, Clock: r.engine.Clock,
+		Kube: kube, PrepareVersion: s.chart, MetricsEndpoint: installed.Metrics, Clock: r.engine.Clock,
 		Observer: r.observer(fail, rec, pulse, func([]istio.Endpoint) {}),
 	})
 	if err != nil {
@@ -174,9 +174,9 @@ func (s *podRuntime) sampleThrottling(rec *recorder.Recorder) error {
 		recordCPUCount(rec, int(node.Status.Capacity.Cpu().Value())) // all nodes share one host
 		at := s.client.NodeEndpoint(node.Name, "metrics/cadvisor")
 		go rec.RunSampler(s.watching, recorder.MetricsSampler("cgroups/"+node.Name, throttleInterval, recorder.MetricsEndpoint{
-			URL: at.URL, HTTP: at.HTTP, Prefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds},
+			URL: at.URL, HTTPClient: at.HTTPClient, NamePrefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds},
 			RequiredLabels: map[string]string{"namespace": istio.Namespace},
-			Labels:         map[string]string{"node": node.Name},
+			ExtraLabels:    map[string]string{"node": node.Name},
 		}))
 	}
 	return nil
@@ -188,21 +188,21 @@ func (s *podRuntime) chart(_ context.Context, version string, c *istio.Config) e
 	if err != nil {
 		return err
 	}
-	c.Assets, c.Image = s.run.parts[part].Assets, s.images[part].Ref
+	c.ChartsDir, c.Image = s.run.parts[part].AssetsDir, s.images[part].Ref
 	return nil
 }
 
 // watchIstiod records why an istiod pod ends. That does not fail the run: clients keep their
 // routes, and missed updates appear as a gap in the traffic records.
 func (s *podRuntime) watchIstiod(rec *recorder.Recorder) error {
-	pods, err := s.client.Kube.CoreV1().Pods(istio.Namespace).List(s.watching, metav1.ListOptions{LabelSelector: istio.Selector})
+	pods, err := s.client.Kube.CoreV1().Pods(istio.Namespace).List(s.watching, metav1.ListOptions{LabelSelector: istio.PodLabelSelector})
 	if err != nil {
 		return err
 	}
 	if len(pods.Items) == 0 {
 		return errors.New("no istiod is there")
 	}
-	logf := rec.LogLine(istio.Name)
+	logf := rec.LogLineRecorder(istio.ComponentName)
 	for i := range pods.Items {
 		watch := s.client.WatchPod(s.watching, &pods.Items[i])
 		context.AfterFunc(s.watching, watch.Stop)

@@ -24,7 +24,7 @@ type PredictFunc func(h recording.Header) (judge.Prediction, error)
 // recordedScenario returns a recording's scenario and parameters. Parameters that were added after
 // it was recorded get their defaults.
 func recordedScenario(h recording.Header) (scenario.Scenario, any, error) {
-	s, err := scenarios.Recorded(h.Scenario)
+	s, err := scenarios.GetIncludingImported(h.Scenario)
 	if err != nil {
 		return nil, nil, fmt.Errorf("the recording is of an %w", err)
 	}
@@ -43,7 +43,7 @@ func ToComparable(r report.RunData) (compare.JudgedRun, error) {
 		return compare.JudgedRun{}, err
 	}
 	raw, err := json.Marshal(params)
-	return compare.JudgedRun{Header: r.Header, Verdict: r.Verdict, Prediction: r.Prediction, Set: r.Set, Params: raw}, err
+	return compare.JudgedRun{Header: r.Header, Verdict: r.Verdict, Prediction: r.Prediction, SeriesSet: r.SeriesSet, Params: raw}, err
 }
 
 // PredictFromHeader computes the current model's prediction from a recording's header.
@@ -101,7 +101,7 @@ func Judge(dir RunDir, predict PredictFunc) (report.RunData, error) {
 	defer f.Close()
 	run, err := judgeStream(f, predict)
 	if err != nil {
-		return report.RunData{}, fmt.Errorf("%s: %w", dir.File(RecordingFile), err)
+		return report.RunData{}, fmt.Errorf("%s: %w", dir.FilePath(RecordingFile), err)
 	}
 	return run, nil
 }
@@ -116,22 +116,22 @@ func judgeStream(in io.Reader, predict PredictFunc) (report.RunData, error) {
 	if err != nil {
 		return report.RunData{}, err
 	}
-	set, err := series.Read(r, prediction.Definitions)
+	set, err := series.Read(r, prediction.SeriesDefinitions)
 	if err != nil {
 		return report.RunData{}, err
 	}
-	if prediction.Computed != nil {
-		for _, computed := range prediction.Computed(set) {
+	if prediction.ComputeExtraSeries != nil {
+		for _, computed := range prediction.ComputeExtraSeries(set) {
 			set.Add(computed)
 		}
 	}
-	gate := judge.Gate{Claims: r.Header.Gate["claims"], Guards: r.Header.Gate["guards"]}
+	gate := judge.Gate{Claims: r.Header.GateModes["claims"], Guards: r.Header.GateModes["guards"]}
 	verdict, err := judge.Judge(r.Header, prediction, set, gate)
 	if err != nil {
 		return report.RunData{}, err
 	}
 	return report.RunData{
-		Header: r.Header, Verdict: verdict, Changed: changedParams(r.Header), Prediction: prediction, Set: set,
+		Header: r.Header, Verdict: verdict, Changed: changedParams(r.Header), Prediction: prediction, SeriesSet: set,
 		DecisiveParams: sync.OnceValue(func() []judge.DecisiveParam { return decisiveParams(r.Header, prediction) }), // both the HTML and the text report use it
 	}, nil
 }
@@ -151,7 +151,7 @@ func WriteReports(dir RunDir, run report.RunData) error {
 		if err := file.render(&text); err != nil {
 			return fmt.Errorf("rendering %s: %w", file.name, err)
 		}
-		if err := atomicfile.WriteFile(dir.File(file.name), []byte(text.String())); err != nil {
+		if err := atomicfile.WriteFile(dir.FilePath(file.name), []byte(text.String())); err != nil {
 			return fmt.Errorf("the run's report: %w", err)
 		}
 	}

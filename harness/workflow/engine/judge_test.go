@@ -15,13 +15,14 @@ func TestPredictionRejectsUnknownCapabilities(t *testing.T) {
 		cluster recording.Cluster
 		want    string // expected in the error; empty for success
 	}{
-		"embedded, before recordings said": {recording.Cluster{Provider: cluster.Embedded}, ""},
+		"embedded, before recordings said": {recording.Cluster{Provider: cluster.ProviderEmbedded}, ""},
 		"a cluster that was never there":   {recording.Cluster{}, ""},
-		"all that a provider offers": {recording.Cluster{Provider: cluster.Kind,
+		"all that a provider offers": {recording.Cluster{Provider: cluster.ProviderKind,
 			Capabilities: []string{"kubelet", "traffic", "mesh", "start-up-time"}}, ""},
-		"real pods that say nothing":   {recording.Cluster{Provider: cluster.Kind}, "provider kind, but not what it offers"},
+		"real pods that say nothing":   {recording.Cluster{Provider: cluster.ProviderKind}, "provider kind, but not what it offers"},
 		"a provider that is not known": {recording.Cluster{Provider: "cloud"}, "provider cloud, but not what it offers"},
-		"a name that is not known, misread": {recording.Cluster{Provider: cluster.Kind, Capabilities: []string{"kubelet", "trafic"}},
+		"a name that is not known, misread": {recording.Cluster{Provider: cluster.ProviderKind,
+			Capabilities: []string{"kubelet", "trafic"}},
 			`offers "trafic"`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -48,17 +48,17 @@ func newKindRig(t *testing.T) *kindRig {
 	tier.ReckonPathForKind(t)
 	b := &toolchain.Builder{}
 	r := &kindRig{t: t, messages: &progress{},
-		provider: providers.NewKind(providers.Config{Root: filepath.Join(t.TempDir(), "clusters"), Builder: b,
-			NodeImage: "build", Progress: func(string) {}})}
+		provider: providers.NewKind(providers.Config{ClustersDir: filepath.Join(t.TempDir(), "clusters"), Builder: b,
+			NodeImage: "build", OnProgress: func(string) {}})}
 	r.Engine = &engine.Engine{
-		Results: t.TempDir(), Builder: b, Clock: clock.RealClock{}, ReckonVersion: "test", Progress: r.messages.add,
-		Provider: func(plan.Cell, engine.Artifacts) (cluster.Provider, error) { return r.provider, nil },
+		ResultsDir: t.TempDir(), Builder: b, Clock: clock.RealClock{}, ReckonVersion: "test", OnProgress: r.messages.add,
+		ProviderFor: func(plan.Cell, engine.Artifacts) (cluster.Provider, error) { return r.provider, nil },
 	}
 	d, err := drills.Find("rollback-window")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{Set: small, Provider: cluster.Kind})
+	p, err := plan.New(d, plan.Overrides{ParamAssignments: small, Provider: cluster.ProviderKind})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func (r *kindRig) judged() *engine.RunResult {
 	if err != nil {
 		r.t.Fatalf("no verdict: %v", err)
 	}
-	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.Facts, out.Run.Verdict.LastedSec,
+	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.Facts, out.Run.Verdict.DurationSec,
 		strings.Join(out.Run.Verdict.Reasons, "; "))
 	return out
 }
@@ -132,7 +132,7 @@ func passes(t *testing.T, r *kindRig) {
 	due := int64(0)
 	for _, m := range out.Run.Verdict.Measures {
 		for _, p := range m.Periods {
-			due += p.Due
+			due += p.ScheduledRequests
 		}
 	}
 	if due < 500 {
@@ -148,8 +148,8 @@ func sameClaim(a, b judge.ClaimResult) bool {
 // means all namespaces.
 func (r *kindRig) disturb(name, namespace, selector string) {
 	r.Disturbances = []engine.Disturbance{{
-		Name: name, Step: rollouts.TitleRollback, Shared: true,
-		Do: func(ctx context.Context, c cluster.Cluster) error { return deletePods(ctx, c, namespace, selector) },
+		Name: name, TriggerStep: rollouts.TitleRollback, SafeOnSharedCluster: true,
+		Inject: func(ctx context.Context, c cluster.Cluster) error { return deletePods(ctx, c, namespace, selector) },
 	}}
 }
 
@@ -174,18 +174,18 @@ func deletePods(ctx context.Context, c cluster.Cluster, namespace, selector stri
 func istiodGone(t *testing.T, r *kindRig) {
 	r.disturb("istiod is killed", istio.Namespace, "app=istiod")
 	out := r.judged()
-	if out.Run.Verdict.Outcome != judge.Undecided {
+	if out.Run.Verdict.Outcome != judge.OutcomeInconclusive {
 		t.Errorf("outcome %s, want inconclusive", out.Run.Verdict.Outcome)
 	}
 	for _, c := range out.Run.Verdict.Claims {
-		if open := c.Status == judge.Inconclusive; c.ID == "delivered" && !open || c.Status == judge.Broken {
+		if open := c.Status == judge.Inconclusive; c.ID == "delivered" && !open || c.Status == judge.StatusBroken {
 			t.Errorf("claim %s is %s: %s", c.ID, c.Status, c.Why)
 		}
 	}
 }
 
 func clientGone(t *testing.T, r *kindRig) {
-	r.disturb("the client is evicted", "", driver.HarnessLabel)
+	r.disturb("the client is evicted", "", driver.HelperPodLabel)
 	out := r.judged()
 	if v := out.Run.Verdict; v.Outcome != judge.Invalid || !strings.Contains(strings.Join(v.Reasons, " "), "traffic") {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
@@ -204,12 +204,12 @@ func controllerGone(t *testing.T, r *kindRig) {
 func interrupted(t *testing.T, r *kindRig) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	why := errors.New("ctrl-c")
-	r.Progress = func(p engine.Progress) {
+	r.OnProgress = func(p engine.Progress) {
 		if p.Text == rollouts.TitleUpgrade {
 			time.AfterFunc(time.Second, func() { cancel(why) })
 		}
 	}
-	defer func() { r.Progress = r.messages.add }()
+	defer func() { r.OnProgress = r.messages.add }()
 	_, err := r.Run(ctx, r.cell, r.parts, 1)
 	if aborted, ok := errors.AsType[*engine.AbortError](err); !ok || !errors.Is(aborted, why) {
 		t.Errorf("error %v", err)

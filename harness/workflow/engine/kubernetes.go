@@ -31,7 +31,7 @@ func (r *run) newKubernetes() (driver.Kubernetes, error) {
 }
 
 func (k *kubernetesUpgrader) Replace(ctx context.Context, part, version string) error {
-	binary, err := k.run.parts.Path(artifactKey(k.run.cell, scenario.Kubernetes, version), part)
+	binary, err := k.run.parts.BinaryPath(artifactKey(k.run.cell, scenario.Kubernetes, version), part)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ const (
 // podPauseSampler produces no samples. Its ticks arrive late when Reckon's own pod is throttled or
 // paused. The interval is well below the kernel's 100 ms CPU quota period.
 var podPauseSampler = recorder.Sampler{
-	Name: recording.PodSampler, Interval: 20 * time.Millisecond, Sample: func(context.Context) ([]recording.Sample, error) {
+	Name: recording.RunnerPodSampler, Interval: 20 * time.Millisecond, Sample: func(context.Context) ([]recording.Sample, error) {
 		return nil,
 			nil
 	},

@@ -34,7 +34,7 @@ func meshScenario(script func(ctx context.Context, st *driver.Driver) error) sce
 	return scenario.Definition[*struct{}]{
 		Name:             "mesh",
 		Defaults:         func() *struct{} { return &struct{}{} },
-		Needs:            scenario.Always[*struct{}](cluster.Capabilities{cluster.ScriptedMesh}),
+		Needs:            scenario.Always[*struct{}](cluster.Capabilities{cluster.CapabilityScriptedMesh}),
 		Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
 		Predict:          func(*struct{}, scenario.Input) (p judge.Prediction, _ error) { return p, nil },
 		Script:           func(_ *struct{}, ctx context.Context, st *driver.Driver) error { return script(ctx, st) },
@@ -54,23 +54,23 @@ func newMeshRun(t *testing.T, provider string, script func(ctx context.Context, 
 	t.Helper()
 	m := &meshRun{t: t, clusters: filepath.Join(t.TempDir(), "clusters")}
 	cell := plan.Cell{Name: "mesh", Drill: "mesh", Scenario: "mesh", Params: []byte("{}"), Provider: provider,
-		Versions: map[string]string{}, Repeat: 1}
+		Versions: map[string]string{}, Repetitions: 1}
 	for _, c := range toolchain.Catalogue() {
 		if c.Name == scenario.Kubernetes || c.Name == scenario.Istiod {
 			cell.Versions[c.Name] = c.Default
 		}
 	}
-	e := &Engine{Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test",
-		Progress: func(p Progress) { t.Log(p.Text) }}
-	e.Provider = func(_ plan.Cell, parts Artifacts) (cluster.Provider, error) {
-		return providers.New(provider, providers.Config{Root: m.clusters, Artifacts: parts, Builder: e.Builder,
-			NodeImage: "build", Progress: func(step string) { t.Log(step) }})
+	e := &Engine{ResultsDir: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test",
+		OnProgress: func(p Progress) { t.Log(p.Text) }}
+	e.ProviderFor = func(_ plan.Cell, parts Artifacts) (cluster.Provider, error) {
+		return providers.New(provider, providers.Config{ClustersDir: m.clusters, Artifacts: parts, Builder: e.Builder,
+			NodeImage: "build", OnProgress: func(step string) { t.Log(step) }})
 	}
 	parts, err := e.Build(t.Context(), cell)
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, err := NewRunDir(e.Results, RunPlan{Repetition: 1, Cell: cell}, time.Now())
+	dir, err := NewRunDir(e.ResultsDir, RunPlan{Repetition: 1, Cell: cell}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func (m *meshRun) record(ctx context.Context) error {
 	if listErr != nil || len(strays) > 0 {
 		m.t.Errorf("processes left: %v, %v", strays, listErr)
 	}
-	f, openErr := os.Open(m.dir.File(RecordingFile))
+	f, openErr := os.Open(m.dir.FilePath(RecordingFile))
 	if openErr != nil {
 		m.t.Fatal(errors.Join(err, openErr))
 	}
@@ -115,8 +115,8 @@ func (m *meshRun) replicaEvents() map[string][]string {
 	out := map[string][]string{}
 	for _, f := range m.records {
 		if f.Replica != nil {
-			out[f.Replica.Name] = append(out[f.Replica.Name], strings.TrimSpace(string(f.Replica.Event)+" "+f.Replica.How))
-			m.t.Logf("%8.3f s %s %s %s", time.Duration(f.Replica.AtNS).Seconds(), f.Replica.Name, f.Replica.Event, f.Replica.How)
+			out[f.Replica.Name] = append(out[f.Replica.Name], strings.TrimSpace(string(f.Replica.Event)+" "+f.Replica.RemovalMethod))
+			m.t.Logf("%8.3f s %s %s %s", time.Duration(f.Replica.AtNS).Seconds(), f.Replica.Name, f.Replica.Event, f.Replica.RemovalMethod)
 		}
 	}
 	return out
@@ -163,12 +163,12 @@ const (
 func loseOne(how component.Eviction) func(ctx context.Context, st *driver.Driver) error {
 	return func(ctx context.Context, st *driver.Driver) error {
 		mesh := st.ControlPlane
-		if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second,
-			RequestLimit: 100}); err != nil {
+		if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: istiodReplicas, MaxConnectionAge: 30 * time.Second,
+			MaxStreamsPerSecond: 100}); err != nil {
 			return err
 		}
 		if err := mesh.Connect(ctx,
-			driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second, Grace: 11 * time.Second}); err != nil {
+			driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second, GracePeriod: 11 * time.Second}); err != nil {
 			return err
 		}
 		if err := st.Sleep(ctx, 2*time.Second); err != nil { // allow some scrapes
@@ -252,7 +252,7 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 			if by == "SIGSTOP" {
 				tier.Wide.SkipUnlessEnabled(t) // differs only in how connections end
 			}
-			m := newMeshRun(t, cluster.Embedded, loseOne(component.Eviction{Method: by, ReplacedAfter: time.Second}))
+			m := newMeshRun(t, cluster.ProviderEmbedded, loseOne(component.Eviction{Method: by, ReplacementDelay: time.Second}))
 			if err := m.record(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -276,7 +276,7 @@ func TestIstiodAsProcessesLosesAReplica(t *testing.T) {
 func measureTwo(ctx context.Context, st *driver.Driver) error {
 	mesh := st.ControlPlane
 	settle := func() error { return mesh.AwaitQuiet(ctx, 2*time.Second, time.Hour) }
-	if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: 1, RequestLimit: 100, MemoryLimit: 1 << 30}); err != nil {
+	if err := mesh.Deploy(ctx, component.IstiodSpec{Replicas: 1, MaxStreamsPerSecond: 100, MemoryLimitBytes: 1 << 30}); err != nil {
 		return err
 	}
 	if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, StartTogether: true, RampUp: time.Second}); err != nil {
@@ -288,7 +288,7 @@ func measureTwo(ctx context.Context, st *driver.Driver) error {
 	if err := mesh.AwaitReady(ctx, 2, time.Hour); err != nil {
 		return err
 	}
-	if _, err := mesh.Evict(ctx, []string{"istiod-0"}, component.Eviction{Method: "SIGKILL", ReplacedAfter: -1}); err != nil {
+	if _, err := mesh.Evict(ctx, []string{"istiod-0"}, component.Eviction{Method: "SIGKILL", ReplacementDelay: -1}); err != nil {
 		return err
 	}
 	if err := mesh.AwaitConnected(ctx, time.Hour); err != nil {
@@ -300,13 +300,13 @@ func measureTwo(ctx context.Context, st *driver.Driver) error {
 func TestTheMemoryOfIstiodIsMeasured(t *testing.T) {
 	tier.Wide.SkipUnlessEnabled(t)
 	needsIstiod(t)
-	m := newMeshRun(t, cluster.Embedded, measureTwo)
+	m := newMeshRun(t, cluster.ProviderEmbedded, measureTwo)
 	if err := m.record(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	at := map[string]string{}
 	for _, f := range m.records {
-		if s := f.Sample; s != nil && s.Series == recording.LiveHeap && s.Value > 1e6 {
+		if s := f.Sample; s != nil && s.Series == recording.LiveHeapMetric && s.Value > 1e6 {
 			at[s.Labels["replica"]] = s.Labels["at"]
 		}
 	}
@@ -342,7 +342,7 @@ func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 	needsIstiod(t)
 	why := errors.New("ctrl-c")
 	ctx, cancel := context.WithCancelCause(t.Context())
-	m := newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Driver) error {
+	m := newMeshRun(t, cluster.ProviderEmbedded, func(ctx context.Context, st *driver.Driver) error {
 		if err := st.ControlPlane.Deploy(ctx, component.IstiodSpec{Replicas: 2}); err != nil {
 			return err
 		}
@@ -353,7 +353,7 @@ func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	})
-	if err := m.record(ctx); !errors.Is(err, ErrInvalid) || !errors.Is(m.aborted, why) {
+	if err := m.record(ctx); !errors.Is(err, ErrInvalidRun) || !errors.Is(m.aborted, why) {
 		t.Errorf("error %v, aborted %v", err, m.aborted)
 	}
 }
@@ -361,14 +361,14 @@ func TestAnInterruptEndsIstiodAndTheProxies(t *testing.T) {
 func TestProxyCrashMakesRunInvalid(t *testing.T) {
 	needsIstiod(t)
 	var m *meshRun
-	m = newMeshRun(t, cluster.Embedded, func(ctx context.Context, st *driver.Driver) error {
+	m = newMeshRun(t, cluster.ProviderEmbedded, func(ctx context.Context, st *driver.Driver) error {
 		if err := st.ControlPlane.Deploy(ctx, component.IstiodSpec{Replicas: 1}); err != nil {
 			return err
 		}
 		if err := st.ControlPlane.Connect(ctx, driver.ProxyConfig{Proxies: 3, StartTogether: true}); err != nil {
 			return err
 		}
-		for _, p := range m.cluster.(cluster.Host).Supervisor().Running() {
+		for _, p := range m.cluster.(cluster.ProcessHost).Supervisor().Running() {
 			if p.Name() == "proxies" {
 				if err := p.Signal(9); err != nil {
 					return err
@@ -378,7 +378,7 @@ func TestProxyCrashMakesRunInvalid(t *testing.T) {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	})
-	if err := m.record(t.Context()); !errors.Is(err, ErrInvalid) ||
+	if err := m.record(t.Context()); !errors.Is(err, ErrInvalidRun) ||
 		!strings.Contains(err.Error(), "the fleet of proxies ended by itself") || !strings.Contains(err.Error(), "signal: killed") {
 		t.Errorf("error %v", err)
 	}
@@ -387,12 +387,13 @@ func TestProxyCrashMakesRunInvalid(t *testing.T) {
 // losePods evicts one replica, tries to evict all (the PDB refuses one), restarts them and adds
 // proxies.
 func losePods(ctx context.Context, st *driver.Driver) error {
-	mesh, spec := st.ControlPlane, component.IstiodSpec{Replicas: istiodReplicas, ConnectionAge: 30 * time.Second, RequestLimit: 100}
+	mesh, spec := st.ControlPlane, component.IstiodSpec{Replicas: istiodReplicas, MaxConnectionAge: 30 * time.Second,
+		MaxStreamsPerSecond: 100}
 	if err := mesh.Deploy(ctx, spec); err != nil {
 		return err
 	}
 	if err := mesh.Connect(ctx, driver.ProxyConfig{Proxies: manyProxies, ConnectionAge: 30 * time.Second,
-		Grace: 11 * time.Second}); err != nil {
+		GracePeriod: 11 * time.Second}); err != nil {
 		return err
 	}
 	if err := st.Sleep(ctx, 3*time.Second); err != nil { // allow some scrapes
@@ -432,7 +433,7 @@ func losePods(ctx context.Context, st *driver.Driver) error {
 
 func TestIstiodAsPodsIsEvictedAndRolled(t *testing.T) {
 	tier.ReckonPathForKind(t)
-	m := newMeshRun(t, cluster.Kind, losePods)
+	m := newMeshRun(t, cluster.ProviderKind, losePods)
 	if err := m.record(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -123,8 +123,8 @@ func (s *podRuntime) controllerNamespace() string { return s.run.namespace + "-c
 // worth returns true.
 func (s *podRuntime) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, component string,
 	of incluster.Container, worth func(line string) bool) {
-	line := rec.LogLine(component)
-	file, err := os.Create(filepath.Join(s.run.dir.File(LogDir), component+".log"))
+	line := rec.LogLineRecorder(component)
+	file, err := os.Create(filepath.Join(s.run.dir.FilePath(LogDir), component+".log"))
 	if err != nil {
 		file = nil // the recording reports a full disk
 	}
@@ -152,9 +152,9 @@ func (s *podRuntime) end() {
 
 // configureDriver gives the script the workload image, the controllers and a load generator.
 func (s *podRuntime) configureDriver(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder, st *driver.Driver) {
-	st.Image = s.images[trafficProgram].Ref
+	st.TestAppImage = s.images[trafficProgram].Ref
 	s.started.configureDriver(st)
-	st.Traffic = &trafficSender{run: s.run, client: s.client, image: st.Image, rec: rec, ctx: ctx, fail: fail}
+	st.Traffic = &trafficSender{run: s.run, client: s.client, image: st.TestAppImage, rec: rec, ctx: ctx, fail: fail}
 }
 
 // cleanUp deletes the run's namespaces and waits until they are gone, so that terminating pods do

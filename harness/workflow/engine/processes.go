@@ -40,8 +40,8 @@ func (s *processRuntime) start(ctx context.Context, fail context.CancelCauseFunc
 	return nil
 }
 
-func (s *processRuntime) host() (cluster.Host, error) {
-	if host, ok := s.run.cluster.(cluster.Host); ok {
+func (s *processRuntime) host() (cluster.ProcessHost, error) {
+	if host, ok := s.run.cluster.(cluster.ProcessHost); ok {
 		return host, nil
 	}
 	return nil, fmt.Errorf("provider %s cannot run controllers as processes", s.run.cell.Provider)

@@ -10,10 +10,10 @@ import (
 // Prepare lets the provider check or fetch the prerequisites of a container cluster, such as its
 // node image. Call it before building or starting anything.
 func (e *Engine) Prepare(ctx context.Context, cell plan.Cell) error {
-	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
+	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) {
 		return nil // other clusters need only built binaries
 	}
-	provider, err := e.Provider(cell, nil)
+	provider, err := e.ProviderFor(cell, nil)
 	if err != nil {
 		return err
 	}

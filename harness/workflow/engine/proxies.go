@@ -65,7 +65,7 @@ func (r *run) newProxies(ctx context.Context, fail context.CancelCauseFunc, rec 
 // newReader returns a reader that records and tracks the proxies' connection events.
 func (p *proxies) newReader(client string) *trafficReader {
 	w := p.run.newTrafficReader(p.ctx, p.fail, client, func(f recording.Record) {
-		p.rec.Observe(f)
+		p.rec.RecordExternal(f)
 		p.tracker.observe(f)
 	})
 	w.part, w.description = "proxies", "the fleet of proxies"
@@ -89,7 +89,7 @@ func (p *proxies) Connect(ctx context.Context, of driver.ProxyConfig) error {
 		args = append(args, "-over="+of.RampUp.String())
 	}
 	if !of.StartTogether {
-		args = append(args, "-age="+of.ConnectionAge.String(), "-grace="+of.Grace.String())
+		args = append(args, "-age="+of.ConnectionAge.String(), "-grace="+of.GracePeriod.String())
 	}
 	w, err := p.fleet.start(ctx, args, p.newReader(fleetName))
 	if err != nil {
@@ -161,7 +161,7 @@ func (p *proxies) abandon(ctx context.Context) {
 
 // fleetProcess runs the proxies in a local process and sends it the list of Ready replicas.
 type fleetProcess struct {
-	host   cluster.Host
+	host   cluster.ProcessHost
 	binary string
 	fail   context.CancelCauseFunc
 

@@ -50,7 +50,7 @@ type proxyRig struct {
 
 func newProxyRig(t *testing.T) *proxyRig {
 	t.Helper()
-	g := &proxyRig{t: t, a: xdstest.NewIstiod("a", xdstest.Mesh{"x"}), b: xdstest.NewIstiod("b", xdstest.Mesh{"x"})}
+	g := &proxyRig{t: t, a: xdstest.NewIstiod("a", xdstest.ServiceNames{"x"}), b: xdstest.NewIstiod("b", xdstest.ServiceNames{"x"})}
 	for _, i := range []*xdstest.Istiod{g.a, g.b} {
 		on, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -65,7 +65,7 @@ func newProxyRig(t *testing.T) *proxyRig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rec, err := recorder.New(recorder.Config{Writer: w, Base: r.base})
+	rec, err := recorder.New(recorder.Config{Writer: w, StartTime: r.base})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -103,20 +103,20 @@ const (
 // record installs the components, records while the scenario runs, and closes the recording.
 // Environment failures are recorded as faults.
 func (r *run) record(ctx context.Context) error {
-	f, err := os.Create(r.dir.File(RecordingFile))
+	f, err := os.Create(r.dir.FilePath(RecordingFile))
 	if err != nil {
-		return fmt.Errorf("%w: making the recording: %w", ErrInvalid, err)
+		return fmt.Errorf("%w: making the recording: %w", ErrInvalidRun, err)
 	}
 	defer f.Close()
 	w, err := recording.NewWriter(f, r.header())
 	if err != nil {
 		r.fault = fmt.Errorf("the recording could not be written: %w", err)
-		return fmt.Errorf("%w: %w", ErrInvalid, r.fault)
+		return fmt.Errorf("%w: %w", ErrInvalidRun, r.fault)
 	}
 	scriptCtx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	rec, err := recorder.New(recorder.Config{
-		Writer: w, REST: r.cluster.RESTConfig(), Resources: r.resources(), Clock: r.engine.Clock, Base: r.base,
+		Writer: w, REST: r.cluster.RESTConfig(), Resources: r.resources(), Clock: r.engine.Clock, StartTime: r.base,
 		StartTimeout: startTimeout, // a new controller manager can be slow to respond
 		OnFault:      func(err error) { fail(err) },
 	})
@@ -140,12 +140,12 @@ func (r *run) close(ctx context.Context, scriptErr error, rec *recorder.Recorder
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
 	stopErr := rec.Stop(stopCtx)
-	closeErr := w.Close(int64(rec.Now()))
+	closeErr := w.Close(int64(rec.Elapsed()))
 	if err := errors.Join(scriptErr, stopErr, closeErr, f.Sync()); err != nil {
 		if r.fault == nil {
 			r.fault = err
 		}
-		return fmt.Errorf("%w: %w", ErrInvalid, err)
+		return fmt.Errorf("%w: %w", ErrInvalidRun, err)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (r *run) faultOf(err error) (what, detail string) {
 	if p, ok := errors.AsType[*componentFault](err); ok {
 		what, detail = p.part, p.err.Error()
 	}
-	if host, ok := r.cluster.(cluster.Host); ok {
+	if host, ok := r.cluster.(cluster.ProcessHost); ok {
 		detail = strings.ReplaceAll(detail, host.LogDir(), LogDir)
 	}
 	return what, detail
@@ -187,7 +187,7 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 		return err
 	}
 	rec.AddSampler(alive)
-	if r.engine.Pod != "" {
+	if r.engine.HostPodName != "" {
 		rec.AddSampler(podPauseSampler)
 	}
 	if err := rec.Start(ctx); err != nil {
@@ -267,8 +267,9 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	defer func() { cancel(); stop() }()
 	disturber := r.newDisturber(ctx, fail, rec)
 	st := &driver.Driver{
-		Client: c, Kube: kube, Namespace: r.namespace, Capabilities: r.on, Recorder: rec, Readiness: readiness, Clock: r.engine.Clock,
-		Progress: func(step string) { r.progressf("%s", step); disturber.at(step) }, Versions: r.parts.versions(r.cell),
+		Client: c, TypedClient: kube, Namespace: r.namespace, Capabilities: r.on, Recorder: rec, Readiness: readiness,
+		Clock:          r.engine.Clock,
+		ReportProgress: func(step string) { r.progressf("%s", step); disturber.at(step) }, Versions: r.parts.versions(r.cell),
 	}
 	r.runtime.configureDriver(ctx, fail, rec, st)
 	if st.Kubernetes, err = r.newKubernetes(); err != nil {
@@ -284,7 +285,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 // After canceling ctx, call stop to wait for it.
 func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc,
 	c client.Client) (_ *driver.ReadinessController, stop func(), err error) {
-	if !r.on.Has(cluster.ScriptedReadiness) {
+	if !r.on.Has(cluster.CapabilityScriptedReadiness) {
 		return nil, func() {}, nil
 	}
 	pods, err := clientset.NewForConfig(r.cluster.RESTConfig()) // not recorded as script calls

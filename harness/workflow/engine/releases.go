@@ -38,7 +38,7 @@ func (c *rolloutsUpgrader) begin(ctx context.Context, fail context.CancelCauseFu
 	if err := c.start(ctx, version); err != nil {
 		return err
 	}
-	go watchPart(ctx, fail, argorollouts.Name, c.running[0].Process)
+	go watchPart(ctx, fail, argorollouts.ComponentName, c.running[0].Process)
 	return nil
 }
 

@@ -53,9 +53,9 @@ func newRigOf(t *testing.T, drill string, set ...string) *rig {
 	tier.BinariesDir(t)
 	r := &rig{t: t, clusters: filepath.Join(t.TempDir(), "clusters")}
 	r.Engine = &engine.Engine{
-		Results: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test", Progress: r.messages.add,
-		Provider: func(_ plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
-			return providers.New(cluster.Embedded, providers.Config{Root: r.clusters, Artifacts: parts})
+		ResultsDir: t.TempDir(), Builder: &toolchain.Builder{}, Clock: clock.RealClock{}, ReckonVersion: "test", OnProgress: r.messages.add,
+		ProviderFor: func(_ plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
+			return providers.New(cluster.ProviderEmbedded, providers.Config{ClustersDir: r.clusters, Artifacts: parts})
 		},
 	}
 	r.cell = cellOf(t, drill, set...)
@@ -75,7 +75,7 @@ func cellOf(t *testing.T, drill string, set ...string) plan.Cell {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{Set: set})
+	p, err := plan.New(d, plan.Overrides{ParamAssignments: set})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,8 +89,8 @@ func (r *rig) run(ctx context.Context) (*engine.RunResult, error) {
 	if err := r.Close(context.WithoutCancel(ctx)); err != nil {
 		r.t.Error(err)
 	}
-	if out != nil && out.Cleanup != nil {
-		r.t.Errorf("clean-up: %v", out.Cleanup)
+	if out != nil && out.CleanupErr != nil {
+		r.t.Errorf("clean-up: %v", out.CleanupErr)
 	}
 	r.nothingLeft()
 	return out, err
@@ -103,7 +103,7 @@ func (r *rig) judged() *engine.RunResult {
 	if err != nil {
 		r.t.Fatalf("no verdict: %v", err)
 	}
-	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.Facts, out.Run.Verdict.LastedSec,
+	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.Facts, out.Run.Verdict.DurationSec,
 		strings.Join(out.Run.Verdict.Reasons, "; "))
 	return out
 }
@@ -143,7 +143,7 @@ func kill(name string) func(context.Context, cluster.Cluster) error {
 }
 
 func sendTo(c cluster.Cluster, name string, sig syscall.Signal) error {
-	for _, p := range c.(cluster.Host).Supervisor().Running() {
+	for _, p := range c.(cluster.ProcessHost).Supervisor().Running() {
 		if p.Name() == name {
 			return p.Signal(sig)
 		}
@@ -154,7 +154,7 @@ func sendTo(c cluster.Cluster, name string, sig syscall.Signal) error {
 // readRecording reads a whole recording.
 func readRecording(t *testing.T, dir engine.RunDir) (recording.Header, []recording.Record, recording.Trailer) {
 	t.Helper()
-	f, err := os.Open(dir.File(engine.RecordingFile))
+	f, err := os.Open(dir.FilePath(engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func readRecording(t *testing.T, dir engine.RunDir) (recording.Header, []recordi
 func rewritten(t *testing.T, h recording.Header, facts []recording.Record, end int64) engine.RunDir {
 	t.Helper()
 	dir := engine.RunDir(t.TempDir())
-	f, err := os.Create(dir.File(engine.RecordingFile))
+	f, err := os.Create(dir.FilePath(engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,7 @@ func wantPass(t *testing.T, out *engine.RunResult) {
 		t.Errorf("%s with %d claims: %v", v.Outcome, len(v.Claims), v.Reasons)
 	}
 	for _, c := range v.Claims {
-		if c.Status != judge.Held || c.Samples == 0 {
+		if c.Status != judge.StatusHeld || c.Samples == 0 {
 			t.Errorf("claim %s is %s on %d samples: %s", c.ID, c.Status, c.Samples, c.Why)
 		}
 	}
@@ -57,10 +57,10 @@ func wantPass(t *testing.T, out *engine.RunResult) {
 
 func wantGuardBroken(t *testing.T, out *engine.RunResult) {
 	for _, g := range out.Run.Verdict.Guards {
-		if g.ID != runner.Overload {
+		if g.ID != runner.GuardOverload {
 			continue
 		}
-		if g.Status != judge.Broken || g.Worst == nil || g.Expected == nil || *g.Worst != *g.Expected {
+		if g.Status != judge.StatusBroken || g.Worst == nil || g.Expected == nil || *g.Worst != *g.Expected {
 			t.Errorf("guard: %+v", g)
 		}
 		return
@@ -74,16 +74,16 @@ func wantFiles(t *testing.T, r *rig, out *engine.RunResult) {
 		"logs/argo-rollouts.log", "logs/etcd.log", "logs/kube-apiserver.log", "logs/kube-controller-manager.log",
 		"logs/kube-scheduler.log", "logs/kwok.log",
 	} {
-		if _, err := os.Stat(out.Dir.File(name)); err != nil {
+		if _, err := os.Stat(out.Dir.FilePath(name)); err != nil {
 			t.Error(err)
 		}
 	}
-	latest, err := filepath.EvalSymlinks(filepath.Join(r.Results, "runs", "latest"))
+	latest, err := filepath.EvalSymlinks(filepath.Join(r.ResultsDir, "runs", "latest"))
 	if err != nil || filepath.Base(latest) != filepath.Base(string(out.Dir)) {
 		t.Errorf("latest is %q, %v", latest, err)
 	}
 	var cell plan.Cell
-	readJSON(t, out.Dir.File(engine.PlanFile), &cell)
+	readJSON(t, out.Dir.FilePath(engine.PlanFile), &cell)
 	if cell.Name != r.cell.Name || cell.Scenario != r.cell.Scenario {
 		t.Errorf("plan.json is of %q", cell.Name)
 	}
@@ -98,7 +98,7 @@ func wantSameVerdict(t *testing.T, out *engine.RunResult) {
 	if err := report.JSON(&now, again.Verdict); err != nil {
 		t.Fatal(err)
 	}
-	then, err := os.ReadFile(out.Dir.File(engine.VerdictFile))
+	then, err := os.ReadFile(out.Dir.FilePath(engine.VerdictFile))
 	if err != nil || !bytes.Equal(then, now.Bytes()) {
 		t.Errorf("verdict.json differs, %v:\n%s\n%s", err, then, now.Bytes())
 	}
@@ -108,15 +108,15 @@ func wantFacts(t *testing.T, all []recording.Record) {
 	seen := map[string]int{}
 	for _, f := range all {
 		switch {
-		case f.Object != nil && (f.Object.Change == recording.Listed || f.Object.Change == recording.Added):
+		case f.Object != nil && (f.Object.Change == recording.ChangeListed || f.Object.Change == recording.Added):
 			seen["object "+f.Object.Resource]++
 		case f.Sample != nil:
 			name, _, _ := strings.Cut(f.Sample.Series, "_")
 			seen["sample "+name]++
 		case f.Log != nil:
 			seen["log "+f.Log.Component]++
-		case f.Call != nil:
-			seen["call "+f.Call.Verb]++
+		case f.APICall != nil:
+			seen["call "+f.APICall.Verb]++
 		case f.Step != nil:
 			seen[f.Step.Phase+" "+f.Step.Name]++
 		case f.Gap != nil:
@@ -136,13 +136,13 @@ func wantFacts(t *testing.T, all []recording.Record) {
 			t.Errorf("no fact %q among %v", want, seen)
 		}
 	}
-	for _, step := range []string{rollouts.TitleDeploy, rollouts.TitleUpgrade, rollouts.TitleOldGone,
-		rollouts.TitleRollback, rollouts.TitleRamp, rollouts.TitleSettle, runner.StepQuiet} {
+	for _, step := range []string{rollouts.TitleDeploy, rollouts.TitleUpgrade, rollouts.TitleWaitForOldScaleDown,
+		rollouts.TitleRollback, rollouts.TitlePodsBecomeReady, rollouts.TitleSettle, runner.StepQuietPeriod} {
 		if seen["begin "+step] != 1 || seen["end "+step] != 1 {
 			t.Errorf("step %q: begun %d times, ended %d times", step, seen["begin "+step], seen["end "+step])
 		}
 	}
-	if !slices.IsSortedFunc(all, func(a, b recording.Record) int { return int(a.T - b.T) }) {
+	if !slices.IsSortedFunc(all, func(a, b recording.Record) int { return int(a.ReceivedNS - b.ReceivedNS) }) {
 		t.Error("facts are not in the order of their receipt")
 	}
 }
@@ -164,25 +164,26 @@ func wantHeader(t *testing.T, h recording.Header) {
 
 // checkTampered judges copies of a passing recording with records added or removed.
 func checkTampered(t *testing.T, out *engine.RunResult, h recording.Header, all []recording.Record, end int64) {
-	ramp := windowOf(t, out.Run.Set, rollouts.TitleRamp)
+	ramp := windowOf(t, out.Run.SeriesSet, rollouts.TitlePodsBecomeReady)
 	gap := func(resource string, lossless bool) recording.Record {
-		return recording.Record{T: int64(ramp.To), Gap: &recording.Gap{
+		return recording.Record{ReceivedNS: int64(ramp.To), Gap: &recording.Gap{
 			Resource: resource, FromNS: int64(ramp.From), ToNS: int64(ramp.To), Lossless: lossless, Reason: "cut by a test"}}
 	}
-	fault := recording.Record{T: end, Fault: &recording.Fault{What: "argo-rollouts", Detail: "ended by itself"}}
+	fault := recording.Record{ReceivedNS: end, Fault: &recording.Fault{FailedPart: "argo-rollouts", Detail: "ended by itself"}}
 	for name, c := range map[string]struct {
 		facts []recording.Record
 		want  judge.Outcome
 	}{
-		"the same facts pass":                         {all, judge.Pass},
-		"a lossy gap of the VirtualService":           {withRecord(all, gap("virtualservices.networking.istio.io", false)), judge.Undecided},
-		"a lossy gap of the ReplicaSets":              {withRecord(all, gap("replicasets.apps", false)), judge.Undecided},
+		"the same facts pass": {all, judge.Pass},
+		"a lossy gap of the VirtualService": {withRecord(all, gap("virtualservices.networking.istio.io", false)),
+			judge.OutcomeInconclusive},
+		"a lossy gap of the ReplicaSets":              {withRecord(all, gap("replicasets.apps", false)), judge.OutcomeInconclusive},
 		"a lossy gap of a resource that no claim has": {withRecord(all, gap("services", false)), judge.Pass},
 		"a lossless gap inside the ramp":              {withRecord(all, gap("virtualservices.networking.istio.io", true)), judge.Pass},
-		"no object and no log":                        {keep(all, func(f recording.Record) bool { return f.Step != nil }), judge.Undecided},
-		"no log":                                      {keep(all, func(f recording.Record) bool { return f.Log == nil }), judge.Undecided},
-		"no step":                                     {keep(all, func(f recording.Record) bool { return f.Step == nil }), judge.Undecided},
-		"no fact at all":                              {nil, judge.Undecided},
+		"no object and no log":                        {keep(all, func(f recording.Record) bool { return f.Step != nil }), judge.OutcomeInconclusive},
+		"no log":                                      {keep(all, func(f recording.Record) bool { return f.Log == nil }), judge.OutcomeInconclusive},
+		"no step":                                     {keep(all, func(f recording.Record) bool { return f.Step == nil }), judge.OutcomeInconclusive},
+		"no fact at all":                              {nil, judge.OutcomeInconclusive},
 		"a fault":                                     {withRecord(all, fault), judge.Invalid},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -202,7 +203,7 @@ func checkTampered(t *testing.T, out *engine.RunResult, h recording.Header, all 
 
 func windowOf(t *testing.T, set *series.Set, step string) series.Interval {
 	t.Helper()
-	in, ok := set.Resolve(series.Window{From: step, To: step})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: step, LastStep: step})
 	if !ok {
 		t.Fatalf("no step %q", step)
 	}
@@ -212,7 +213,7 @@ func windowOf(t *testing.T, set *series.Set, step string) series.Interval {
 // withRecord inserts a record in timestamp order.
 func withRecord(all []recording.Record, f recording.Record) []recording.Record {
 	i := 0
-	for i < len(all) && all[i].T <= f.T {
+	for i < len(all) && all[i].ReceivedNS <= f.ReceivedNS {
 		i++
 	}
 	return slices.Insert(slices.Clone(all), i, f)
@@ -230,7 +231,7 @@ func keep(all []recording.Record, match func(recording.Record) bool) []recording
 
 // checkCorruptRejected checks that truncated or edited recordings are not judged.
 func checkCorruptRejected(t *testing.T, out *engine.RunResult) {
-	whole, err := os.ReadFile(out.Dir.File(engine.RecordingFile))
+	whole, err := os.ReadFile(out.Dir.FilePath(engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +248,7 @@ func checkCorruptRejected(t *testing.T, out *engine.RunResult) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := engine.RunDir(t.TempDir())
-			if err := os.WriteFile(dir.File(engine.RecordingFile), content, 0o644); err != nil {
+			if err := os.WriteFile(dir.FilePath(engine.RecordingFile), content, 0o644); err != nil {
 				t.Fatal(err)
 			}
 			_, err := engine.Judge(dir, engine.PredictFromHeader)
@@ -309,7 +310,7 @@ func TestComponentCrashMakesRunInvalid(t *testing.T) {
 		reasons             []string
 		tier                tier.Tier
 	}{
-		{"the controller during the ramp", "argo-rollouts", rollouts.TitleRamp,
+		{"the controller during the ramp", "argo-rollouts", rollouts.TitlePodsBecomeReady,
 			[]string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
 		{"etcd during the first deployment", "etcd", rollouts.TitleDeploy, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
 		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.TitleUpgrade,
@@ -319,7 +320,7 @@ func TestComponentCrashMakesRunInvalid(t *testing.T) {
 			t.Parallel()
 			c.tier.SkipUnlessEnabled(t)
 			r := newRig(t, "quiet=10m")
-			r.Disturbances = []engine.Disturbance{{Name: "kill " + c.process, Step: c.step, Do: kill(c.process)}}
+			r.Disturbances = []engine.Disturbance{{Name: "kill " + c.process, TriggerStep: c.step, Inject: kill(c.process)}}
 			out := r.judged()
 			v := out.Run.Verdict
 			if v.Outcome != judge.Invalid {
@@ -330,7 +331,7 @@ func TestComponentCrashMakesRunInvalid(t *testing.T) {
 					t.Errorf("no %q in the reasons:\n%s", want, strings.Join(v.Reasons, "\n"))
 				}
 			}
-			if _, err := os.Stat(out.Dir.File("logs/" + c.process + ".log")); err != nil {
+			if _, err := os.Stat(out.Dir.FilePath("logs/" + c.process + ".log")); err != nil {
 				t.Error(err)
 			}
 		})
@@ -343,8 +344,8 @@ func TestRunWithAPIServerRestart(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=4", "ramp=700ms")
-	restart := engine.Disturbance{Name: "restart the API server", Step: rollouts.TitleRamp,
-		Do: func(ctx context.Context, c cluster.Cluster) error {
+	restart := engine.Disturbance{Name: "restart the API server", TriggerStep: rollouts.TitlePodsBecomeReady,
+		Inject: func(ctx context.Context, c cluster.Cluster) error {
 			return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.APIServer)
 		}}
 	r.Disturbances = []engine.Disturbance{restart}
@@ -360,10 +361,10 @@ func TestRunWithAPIServerRestart(t *testing.T) {
 		t.Logf("%+v", *f.Gap)
 		lossy = lossy || !f.Gap.Lossless
 	}
-	if v.Outcome != judge.Undecided && (v.Outcome != judge.Pass || lossy) {
+	if v.Outcome != judge.OutcomeInconclusive && (v.Outcome != judge.Pass || lossy) {
 		t.Errorf("%s with lossy gaps: %v: %v", v.Outcome, lossy, v.Reasons)
 	}
-	if out.Run.Set.Step(restart.Name) == nil {
+	if out.Run.SeriesSet.Step(restart.Name) == nil {
 		t.Error("the restart is not in the recording")
 	}
 	for _, c := range v.Claims {
@@ -376,8 +377,8 @@ func TestRunWhoseDisturbanceHasNoStep(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=1", "startup=0s", "quiet=1s")
-	r.Disturbances = []engine.Disturbance{{Name: "restart", Step: "no such step",
-		Do: func(context.Context, cluster.Cluster) error { return nil }}}
+	r.Disturbances = []engine.Disturbance{{Name: "restart", TriggerStep: "no such step",
+		Inject: func(context.Context, cluster.Cluster) error { return nil }}}
 	v := r.judged().Run.Verdict
 	if v.Outcome != judge.Invalid || !strings.Contains(strings.Join(v.Reasons, "\n"), "no such step") {
 		t.Errorf("%s: %v", v.Outcome, v.Reasons)
@@ -404,7 +405,7 @@ func TestRunThatIsAborted(t *testing.T) {
 			if _, ok := errors.AsType[*engine.AbortError](err); !ok || !errors.Is(err, stopped) {
 				t.Fatalf("not aborted: %v", err)
 			}
-			if _, err := os.Stat(out.Dir.File(engine.VerdictFile)); err == nil {
+			if _, err := os.Stat(out.Dir.FilePath(engine.VerdictFile)); err == nil {
 				t.Error("an aborted run has a verdict")
 			}
 			run, err := engine.Judge(out.Dir, engine.PredictFromHeader)

@@ -38,23 +38,23 @@ const (
 	MaxFileSize = bounded.GiB
 )
 
-// TimeFormat is the UTC timestamp prefix of directory names, which makes them sort by time.
-const TimeFormat = "20060102T150405Z"
+// DirTimestampFormat is the UTC timestamp prefix of directory names, which makes them sort by time.
+const DirTimestampFormat = "20060102T150405Z"
 
 // RunDir is the directory of one run.
 type RunDir string
 
-// File returns the path of a file in the directory.
-func (d RunDir) File(name string) string { return filepath.Join(string(d), name) }
+// FilePath returns the path of a file in the directory.
+func (d RunDir) FilePath(name string) string { return filepath.Join(string(d), name) }
 
 // openRecording opens the run's recording. If it is missing, it falls back to the baselines that
 // are embedded in the binary.
 func (d RunDir) openRecording() (fs.File, error) {
-	f, err := bounded.Open(d.File(RecordingFile), MaxFileSize)
+	f, err := bounded.Open(d.FilePath(RecordingFile), MaxFileSize)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return f, err
 	}
-	if carried, missing := results.Open(d.File(RecordingFile)); missing == nil {
+	if carried, missing := results.Open(d.FilePath(RecordingFile)); missing == nil {
 		return carried, nil
 	}
 	return nil, err
@@ -65,8 +65,8 @@ const RunsDir = "runs"
 
 // RunPlan is the content of plan.json: a run's cell and repetition number.
 type RunPlan struct {
-	// Campaign is the ID of the run's campaign, if any.
-	Campaign   string `json:"campaign,omitempty"`
+	// CampaignID is the ID of the run's campaign, if any.
+	CampaignID string `json:"campaign,omitempty"`
 	Repetition int    `json:"repetition"`
 	plan.Cell
 }
@@ -78,7 +78,7 @@ func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
 	if err := os.MkdirAll(runs, 0o755); err != nil {
 		return "", fmt.Errorf("making the results directory: %w", err)
 	}
-	base := fmt.Sprintf("%s-%s-%d", now.UTC().Format(TimeFormat), slug(p.Cell), p.Repetition)
+	base := fmt.Sprintf("%s-%s-%d", now.UTC().Format(DirTimestampFormat), slug(p.Cell), p.Repetition)
 	for n := 1; ; n++ {
 		path := filepath.Join(runs, base)
 		if n > 1 {
@@ -111,10 +111,10 @@ func slug(c plan.Cell) string {
 func CopyRun(ctx context.Context, from RunDir, results string, p RunPlan, now time.Time) (RunDir, error) {
 	dir, err := NewRunDir(results, p, now)
 	if err == nil {
-		err = copyFile(ctx, from.File(RecordingFile), dir.File(RecordingFile))
+		err = copyFile(ctx, from.FilePath(RecordingFile), dir.FilePath(RecordingFile))
 	}
 	if err == nil {
-		err = copyLogs(ctx, from.File(LogDir), dir.File(LogDir))
+		err = copyLogs(ctx, from.FilePath(LogDir), dir.FilePath(LogDir))
 	}
 	if err != nil {
 		return "", errors.Join(fmt.Errorf("copying the run %s: %w", from, err), os.RemoveAll(string(dir)))
@@ -168,21 +168,21 @@ func (d RunDir) writePlan(p RunPlan) error {
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.WriteFile(d.File(PlanFile), append(raw, '\n')); err != nil {
+	if err := atomicfile.WriteFile(d.FilePath(PlanFile), append(raw, '\n')); err != nil {
 		return fmt.Errorf("the run's plan: %w", err)
 	}
-	return os.MkdirAll(d.File(LogDir), 0o755)
+	return os.MkdirAll(d.FilePath(LogDir), 0o755)
 }
 
-// Plan reads plan.json.
-func (d RunDir) Plan() (RunPlan, error) {
+// ReadPlan reads plan.json.
+func (d RunDir) ReadPlan() (RunPlan, error) {
 	var p RunPlan
-	raw, err := bounded.ReadFile(d.File(PlanFile), MaxJSONSize)
+	raw, err := bounded.ReadFile(d.FilePath(PlanFile), MaxJSONSize)
 	if err != nil {
 		return p, err
 	}
 	if err := json.Unmarshal(raw, &p); err != nil {
-		return p, fmt.Errorf("%s: %w", d.File(PlanFile), err)
+		return p, fmt.Errorf("%s: %w", d.FilePath(PlanFile), err)
 	}
 	return p, nil
 }
@@ -211,7 +211,7 @@ func ReadHeader(dir RunDir) (recording.Header, error) {
 	defer f.Close()
 	h, err := recording.ReadHeader(f)
 	if err != nil {
-		return h, fmt.Errorf("%s: %w", dir.File(RecordingFile), err)
+		return h, fmt.Errorf("%s: %w", dir.FilePath(RecordingFile), err)
 	}
 	return h, nil
 }

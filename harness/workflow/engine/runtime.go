@@ -26,7 +26,7 @@ type componentRuntime interface {
 }
 
 func (r *run) newRuntime() componentRuntime {
-	if r.on.Has(cluster.Kubelet) {
+	if r.on.Has(cluster.CapabilityKubelet) {
 		return &podRuntime{run: r}
 	}
 	return &processRuntime{run: r}

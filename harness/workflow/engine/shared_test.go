@@ -23,8 +23,8 @@ func TestRunWithControllerManagerRestart(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=10", "readiness=one-by-one", "startup=300ms", "quiet=1s")
-	restart := engine.Disturbance{Name: "restart the controller manager", Step: workload.StepSettle,
-		Do: func(ctx context.Context, c cluster.Cluster) error {
+	restart := engine.Disturbance{Name: "restart the controller manager", TriggerStep: workload.StepSettle,
+		Inject: func(ctx context.Context, c cluster.Cluster) error {
 			time.Sleep(time.Second) // restart halfway through the update
 			return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.ControllerManager)
 		}}
@@ -33,7 +33,7 @@ func TestRunWithControllerManagerRestart(t *testing.T) {
 	if run.Verdict.Outcome != judge.Pass {
 		t.Errorf("%s: %q", run.Verdict.Outcome, run.Verdict.Reasons)
 	}
-	step, settle := run.Set.Step(restart.Name), run.Set.Step(workload.StepSettle)
+	step, settle := run.SeriesSet.Step(restart.Name), run.SeriesSet.Step(workload.StepSettle)
 	if step == nil || settle == nil || settle.End < step.End {
 		t.Errorf("the update was over before the controller manager was back: %+v, %+v", step, settle)
 	}
@@ -46,8 +46,8 @@ func TestRunWithStoppedControllerManager(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=1s")
-	away := engine.Disturbance{Name: "no controller manager", Step: workload.StepUpdate,
-		Do: func(ctx context.Context, c cluster.Cluster) error {
+	away := engine.Disturbance{Name: "no controller manager", TriggerStep: workload.StepUpdate,
+		Inject: func(ctx context.Context, c cluster.Cluster) error {
 			restarter := c.(cluster.ComponentRestarter)
 			if err := restarter.StopComponent(ctx, cluster.ControllerManager); err != nil {
 				return err
@@ -60,7 +60,7 @@ func TestRunWithStoppedControllerManager(t *testing.T) {
 	if run.Verdict.Outcome != judge.Pass {
 		t.Errorf("%s: %q", run.Verdict.Outcome, run.Verdict.Reasons)
 	}
-	step, settle := run.Set.Step(away.Name), run.Set.Step(workload.StepSettle)
+	step, settle := run.SeriesSet.Step(away.Name), run.SeriesSet.Step(workload.StepSettle)
 	if step == nil || settle == nil || settle.Error != "" || settle.End < step.End {
 		t.Errorf("the update was taken for complete without a controller: %+v, %+v", step, settle)
 	}
@@ -73,8 +73,8 @@ func TestRunsShareACluster(t *testing.T) {
 	t.Parallel()
 	r := newRigOf(t, "rolling-update", "replicas=2", "startup=0s", "quiet=2s")
 	var last cluster.Cluster // only one cluster starts at a time
-	provider := r.Provider
-	r.Provider = func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
+	provider := r.ProviderFor
+	r.ProviderFor = func(cell plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
 		p, err := provider(cell, parts)
 		return notifyingProvider{p, func(c cluster.Cluster) { last = c }}, err
 	}
@@ -107,7 +107,7 @@ func TestRunsShareACluster(t *testing.T) {
 		}
 	})
 	r.messages.call(func(line string) {
-		if line == workload.StepQuiet {
+		if line == workload.StepQuietPeriod {
 			once()
 		}
 	})

@@ -50,7 +50,7 @@ func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) er
 		return errBusy
 	}
 	var err error
-	w := s.run.newTrafficReader(s.ctx, s.fail, load.Client, s.rec.Observe)
+	w := s.run.newTrafficReader(s.ctx, s.fail, load.Client, s.rec.RecordExternal)
 	if s.pod, err = startPod(ctx, s.client, s.podOf(load), w); err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (s *trafficSender) Stop(ctx context.Context) error {
 // podOf returns the load generator pod for load.
 func (s *trafficSender) podOf(load driver.TrafficConfig) *corev1.Pod {
 	host := fmt.Sprintf("%s.%s.svc.cluster.local:%d", load.Service, s.run.namespace, load.Port)
-	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.Rate),
+	args := []string{"load", "--client=" + load.Client, "--transport=" + load.Client, fmt.Sprintf("--rate=%d", load.RequestsPerSecond),
 		"--timeout=" + load.Timeout.String()}
 	if load.Client == driver.GRPCClient {
 		args = append(args, "--target="+host, "--istiod="+istio.XDSAddress(istio.Namespace))
@@ -83,7 +83,7 @@ func (s *trafficSender) podOf(load driver.TrafficConfig) *corev1.Pod {
 // clientPod returns a pod that runs the traffic program and is not part of the workload.
 func (r *run) clientPod(name, container, image string, args []string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: name, Labels: map[string]string{driver.HarnessLabel: "traffic"}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: name, Labels: map[string]string{driver.HelperPodLabel: "traffic"}},
 		Spec: corev1.PodSpec{
 			RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 			TerminationGracePeriodSeconds: new(int64(endTime / time.Second)),

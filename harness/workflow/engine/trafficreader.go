@@ -35,7 +35,8 @@ type trafficReader struct {
 // newTrafficReader returns a reader that labels its records with client. Call read to start it.
 func (r *run) newTrafficReader(ctx context.Context, fail context.CancelCauseFunc, client string,
 	emit func(recording.Record)) *trafficReader {
-	tap := traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, Base: r.base, Now: r.engine.Clock.Now, MaxDelay: logDelay},
+	tap := traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, RecordingStart: r.base,
+		Now: r.engine.Clock.Now, MaxDelay: logDelay},
 		emit)
 	return &trafficReader{
 		part: "traffic", description: "the client of the traffic", tap: tap, ctx: ctx, fail: fail,

@@ -58,7 +58,7 @@ func replace(parts engine.Artifacts, component, program, path string) {
 // dropConnectionAge wraps istiod in a script that removes its maximum connection age.
 func dropConnectionAge(t *testing.T, parts engine.Artifacts) {
 	t.Helper()
-	program, err := parts.Path(scenario.Istiod, "pilot-discovery")
+	program, err := parts.BinaryPath(scenario.Istiod, "pilot-discovery")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,12 +124,12 @@ func TestMisconfiguredMeshBreaksRelatedClaims(t *testing.T) {
 				t.Logf("%-14s %-12s %s %s", claim.ID, claim.Status, claim.Observed, claim.Why)
 				status[claim.ID] = claim.Status
 			}
-			if out.Run.Verdict.Outcome == judge.Undecided ||
+			if out.Run.Verdict.Outcome == judge.OutcomeInconclusive ||
 				slices.ContainsFunc(out.Run.Verdict.Claims, func(c judge.ClaimResult) bool { return c.Status == judge.Inconclusive }) {
 				t.Skipf("this machine was too busy to tell: %s", out.Run.Verdict.Reasons[0])
 			}
 			for _, id := range c.broken {
-				if status[id] != judge.Broken {
+				if status[id] != judge.StatusBroken {
 					t.Errorf("claim %s is %s", id, status[id])
 				}
 			}
@@ -139,7 +139,7 @@ func TestMisconfiguredMeshBreaksRelatedClaims(t *testing.T) {
 				}
 			}
 			for _, id := range c.held {
-				if status[id] != judge.Held {
+				if status[id] != judge.StatusHeld {
 					t.Errorf("claim %s is %s", id, status[id])
 				}
 			}

@@ -49,7 +49,7 @@ func prepareNodeImages(ctx context.Context, e *engine.Engine, cells []plan.Cell)
 			continue
 		}
 		seen[of] = true
-		if err := e.Prepare(ctx, c); errors.Is(err, kind.ErrNoImage) || err != nil && ctx.Err() != nil {
+		if err := e.Prepare(ctx, c); errors.Is(err, kind.ErrNoNodeImage) || err != nil && ctx.Err() != nil {
 			return err
 		}
 	}

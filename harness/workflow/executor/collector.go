@@ -35,13 +35,13 @@ func newCollector(x *Executor, left []campaign.PendingRun) *collector {
 	return in
 }
 
-func (in *collector) Say(text string) { in.owner.progress.Printf("%s", report.Sanitize(text)) }
+func (in *collector) ReportStatus(text string) { in.owner.progress.Printf("%s", report.Sanitize(text)) }
 
-func (in *collector) Complain(text string) {
+func (in *collector) ReportProblem(text string) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.owner.progress.Pin("")
-	progress.PrintError(in.owner.Err, text)
+	in.owner.progress.SetStatusLine("")
+	progress.PrintError(in.owner.Stderr, text)
 }
 
 func (in *collector) Frame(f job.Frame) {
@@ -56,7 +56,7 @@ func (in *collector) Frame(f job.Frame) {
 
 func (in *collector) store(r *expectedRun, f job.Frame) {
 	if r.active == nil {
-		r.active = in.owner.progress.Start(r.Cell)
+		r.active = in.owner.progress.StartRun(r.Cell)
 	}
 	switch {
 	case f.IsStart():
@@ -66,7 +66,7 @@ func (in *collector) store(r *expectedRun, f job.Frame) {
 	default:
 		r.Outcome, r.Err = in.owner.engine.ImportRun(r.Cell, r.Repetition, f.Recording)
 	}
-	in.owner.progress.End(r.active, r.Repetition, r.Outcome, r.Err)
+	in.owner.progress.EndRun(r.active, r.Repetition, r.Outcome, r.Err)
 }
 
 // results returns one result for each expected run.

@@ -29,22 +29,22 @@ import (
 
 // Options are the user's choices for one command.
 type Options struct {
-	// Results is the directory for runs and campaigns.
-	Results string
-	// Keep leaves each cluster running after its run. For a campaign in a Kubernetes Job, it keeps
+	// ResultsDir is the directory for runs and campaigns.
+	ResultsDir string
+	// KeepAfterRun leaves each cluster running after its run. For a campaign in a Kubernetes Job, it keeps
 	// the finished Job.
-	Keep bool
+	KeepAfterRun bool
 	// Parallel is the number of concurrent runs; 0 means the planned number.
 	Parallel int
-	// JUnit is the file for Ginkgo's JUnit report. If PrintGinkgoOutput is set, Ginkgo's own output
+	// JUnitPath is the file for Ginkgo's JUnit report. If PrintGinkgoOutput is set, Ginkgo's own output
 	// is printed.
-	JUnit  string
-	Ginkgo bool
+	JUnitPath         string
+	PrintGinkgoOutput bool
 	// LabelFilter, SemVerFilter and Shard select the cells of a new campaign.
 	LabelFilter, SemVerFilter, Shard string
-	// Pods configures a Kubernetes Job in which a new campaign runs. It takes effect only if it
+	// Job configures a Kubernetes Job in which a new campaign runs. It takes effect only if it
 	// names a kubeconfig context.
-	Pods campaign.JobSpec
+	Job campaign.JobSpec
 	// Kubeconfig and TrustFile are repeated in the command that resumes a campaign in a Job.
 	Kubeconfig, TrustFile string
 }
@@ -57,15 +57,15 @@ type Hooks struct {
 	// of the campaign's HTML page, and codes are exit codes that apply to the whole campaign.
 	PrintResults func(results []suite.Result, page string, codes ...int) error
 	// OpenCluster connects to the trusted cluster in which a Job is to run.
-	OpenCluster func(context.Context, trust.Request) (*trust.Access, error)
+	OpenCluster func(context.Context, trust.AccessRequest) (*trust.Access, error)
 	// RequireLinux returns an error if this machine cannot run cells.
 	RequireLinux func() error
 }
 
 // An Executor runs, resumes or merges one campaign.
 type Executor struct {
-	// Err receives warnings and errors.
-	Err io.Writer
+	// Stderr receives warnings and errors.
+	Stderr io.Writer
 
 	flags    Options
 	hooks    Hooks
@@ -79,8 +79,8 @@ type Executor struct {
 
 // New returns an Executor that runs cells with e and reports their progress to tracker.
 func New(e *engine.Engine, tracker *progress.Tracker, stderr io.Writer, o Options, hooks Hooks) *Executor {
-	e.Progress = tracker.Step
-	return &Executor{Err: stderr, flags: o, hooks: hooks, engine: e, progress: tracker, parts: map[string]engine.Artifacts{}}
+	e.OnProgress = tracker.ReportStep
+	return &Executor{Stderr: stderr, flags: o, hooks: hooks, engine: e, progress: tracker, parts: map[string]engine.Artifacts{}}
 }
 
 // RunPlanFunc runs every cell of a plan, as Executor.RunPlan does.
@@ -94,7 +94,7 @@ func (x *Executor) RunPlan(ctx context.Context, p *plan.Plan) ([]suite.Result, [
 	for _, c := range p.Cells {
 		every.SelectedCells = append(every.SelectedCells, c.Name)
 	}
-	x.progress.Begin(every.RunCount(), every.AllRuns(), p.Parallel, campaign.LoadDurations(x.flags.Results))
+	x.progress.BeginCampaign(every.RunCount(), every.AllRuns(), p.Parallel, campaign.LoadDurations(x.flags.ResultsDir))
 	s := x.newSuite(p)
 	s.Prepare = x.prepare
 	return x.runSuite(ctx, s)
@@ -104,10 +104,10 @@ func (x *Executor) RunPlan(ctx context.Context, p *plan.Plan) ([]suite.Result, [
 func (x *Executor) newSuite(p *plan.Plan) *suite.Suite {
 	return &suite.Suite{
 		Plan: p,
-		Run: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
-			under := x.progress.Start(c)
+		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
+			under := x.progress.StartRun(c)
 			out, err := x.engine.Run(ctx, c, x.parts[c.Name], repetition)
-			x.progress.End(under, repetition, out, err)
+			x.progress.EndRun(under, repetition, out, err)
 			return out, err
 		},
 	}
@@ -116,9 +116,9 @@ func (x *Executor) newSuite(p *plan.Plan) *suite.Suite {
 // begin writes the manifest of a new campaign.
 func (x *Executor) begin(m campaign.Manifest, cells []plan.Cell) error {
 	m.StartTime, m.ReckonVersion, m.Drill = x.engine.Clock.Now(), x.engine.ReckonVersion, absDrillPath(m.Drill)
-	c, err := campaign.Begin(x.flags.Results, m, cells)
+	c, err := campaign.CreateAndLock(x.flags.ResultsDir, m, cells)
 	if err != nil {
-		return &exit.Error{Code: exit.Invalid, Err: err}
+		return &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
 	x.setCampaign(c, c.AllRuns(), m.Plan.Parallel)
 	return nil
@@ -126,11 +126,11 @@ func (x *Executor) begin(m campaign.Manifest, cells []plan.Cell) error {
 
 // setCampaign makes c the current campaign and starts tracking the runs in left.
 func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun, parallel int) {
-	x.campaign, x.engine.Campaign = c, c.ID
-	if c.Pods != nil {
-		parallel = c.Pods.Shards * x.runsPerPod()
+	x.campaign, x.engine.CampaignID = c, c.ID
+	if c.Job != nil {
+		parallel = c.Job.Shards * x.runsPerPod()
 	}
-	x.progress.Begin(c.RunCount(), left, parallel, campaign.LoadDurations(x.flags.Results))
+	x.progress.BeginCampaign(c.RunCount(), left, parallel, campaign.LoadDurations(x.flags.ResultsDir))
 	x.progress.Printf("campaign %s: %s", c.ID, x.progress.Summary())
 }
 
@@ -154,12 +154,12 @@ func (x *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
 // close removes the clusters that runs shared. It returns exit.CodeCleanupFailed if that fails.
 func (x *Executor) close(ctx context.Context) []int {
 	err := x.engine.Close(context.WithoutCancel(ctx))
-	x.progress.Pin("")
+	x.progress.SetStatusLine("")
 	if err == nil {
 		return nil
 	}
-	fmt.Fprintf(x.Err, "reckon: %v\n", err)
-	return []int{exit.Cleanup}
+	fmt.Fprintf(x.Stderr, "reckon: %v\n", err)
+	return []int{exit.CodeCleanupFailed}
 }
 
 // runAndReport runs the suite and reports the whole campaign, including earlier runs.
@@ -167,7 +167,7 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 	results, err := ignoringSIGPIPE(func() ([]suite.Result, error) { return s.Execute(ctx, o) })
 	codes := x.close(ctx)
 	if x.campaign != nil {
-		defer x.campaign.Release()
+		defer x.campaign.Unlock()
 	}
 	switch {
 	case errors.Is(err, suite.ErrNoCellSelected):
@@ -178,9 +178,9 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 		}
 		return exit.BuildError(ctx, err)
 	}
-	if ctx.Err() != nil && !x.flags.Keep { // even if all runs had already finished
-		progress.PrintError(x.Err, "interrupted")
-		codes = append(codes, exit.Aborted)
+	if ctx.Err() != nil && !x.flags.KeepAfterRun { // even if all runs had already finished
+		progress.PrintError(x.Stderr, "interrupted")
+		codes = append(codes, exit.CodeAborted)
 	}
 	err = x.report(x.withEarlierRuns(results), codes...)
 	x.printResumeHint(results)
@@ -191,18 +191,18 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 func (x *Executor) report(all []suite.Result, codes ...int) error {
 	page, err := x.writePage(all)
 	if err != nil {
-		progress.PrintError(x.Err, fmt.Sprintf("the campaign's page: %v", err))
+		progress.PrintError(x.Stderr, fmt.Sprintf("the campaign's page: %v", err))
 	}
 	return x.hooks.PrintResults(all, page, codes...)
 }
 
 // writePage writes the HTML page that lists all runs, and returns its path.
 func (x *Executor) writePage(all []suite.Result) (string, error) {
-	dir := x.campaign.Dir(x.flags.Results)
+	dir := x.campaign.Dir(x.flags.ResultsDir)
 	runs, dirs := JudgedRuns(all)
-	of := report.CampaignPage{ID: x.campaign.ID, Drill: x.campaign.Plan.Drill, Missing: x.campaign.RunCount() - len(runs)}
+	of := report.CampaignPage{ID: x.campaign.ID, Drill: x.campaign.Plan.Drill, RunsWithoutVerdict: x.campaign.RunCount() - len(runs)}
 	for i, r := range runs {
-		link, err := filepath.Rel(dir, dirs[i].File(engine.HTMLFile))
+		link, err := filepath.Rel(dir, dirs[i].FilePath(engine.HTMLFile))
 		if err != nil {
 			return "", err
 		}
@@ -212,7 +212,7 @@ func (x *Executor) writePage(all []suite.Result) (string, error) {
 	if err := report.CampaignHTML(&text, of); err != nil {
 		return "", err
 	}
-	path := filepath.Join(dir, campaign.PageFile)
+	path := filepath.Join(dir, campaign.HTMLReportFile)
 	return path, atomicfile.WriteFile(path, text.Bytes())
 }
 
@@ -250,28 +250,28 @@ func (x *Executor) printResumeHint(results []suite.Result) {
 		return
 	}
 	in := ""
-	if x.flags.Results != lookup.DefaultResults {
-		in = fmt.Sprintf(" --results %s", x.flags.Results)
+	if x.flags.ResultsDir != lookup.DefaultResultsDir {
+		in = fmt.Sprintf(" --results %s", x.flags.ResultsDir)
 	}
-	if f := x.flags; x.campaign.Pods != nil && f.Kubeconfig != "" {
+	if f := x.flags; x.campaign.Job != nil && f.Kubeconfig != "" {
 		in += " --kubeconfig " + f.Kubeconfig
 	}
-	if f := x.flags; x.campaign.Pods != nil && f.TrustFile != trust.DefaultFile {
+	if f := x.flags; x.campaign.Job != nil && f.TrustFile != trust.DefaultFile {
 		in += " --trust " + f.TrustFile
 	}
 	verb := "run"
 	if x.campaign.Gate != nil {
 		verb = "gate"
 	}
-	fmt.Fprintf(x.Err, "reckon: %d of %d runs are left: `reckon %s --resume %s%s` goes on\n", left,
+	fmt.Fprintf(x.Stderr, "reckon: %d of %d runs are left: `reckon %s --resume %s%s` goes on\n", left,
 		x.campaign.RunCount(), verb, x.campaign.ID, in)
 }
 
 // suiteOptions returns the Ginkgo options without the cell filters.
 func (x *Executor) suiteOptions() suite.Options {
-	o := suite.Options{JUnit: x.flags.JUnit}
-	if x.flags.Ginkgo {
-		o.Output = x.Err
+	o := suite.Options{JUnitPath: x.flags.JUnitPath}
+	if x.flags.PrintGinkgoOutput {
+		o.Output = x.Stderr
 	}
 	return o
 }
@@ -281,7 +281,7 @@ func (x *Executor) suiteOptions() suite.Options {
 func (x *Executor) Run(ctx context.Context, m campaign.Manifest) error {
 	s, f, options := x.newSuite(m.Plan), x.flags, x.suiteOptions()
 	options.LabelFilter, options.SemVerFilter = f.LabelFilter, f.SemVerFilter
-	if f.Pods.Context != "" {
+	if f.Job.KubeContext != "" {
 		cells, err := s.FilteredCells(ctx, options)
 		if err != nil {
 			return err
@@ -294,7 +294,7 @@ func (x *Executor) Run(ctx context.Context, m campaign.Manifest) error {
 			return exit.UsageError(fmt.Errorf("--shard: %w", err))
 		}
 		m.ShardInfo = &campaign.ShardInfo{}
-		s.Choose = selectShard(shard, m.ShardInfo)
+		s.SelectCells = selectShard(shard, m.ShardInfo)
 	}
 	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
 		if err := x.begin(m, cells); err != nil {
@@ -338,8 +338,8 @@ func PrintRunErrors(stderr io.Writer, results []suite.Result) {
 		if r.Err != nil && !errors.Is(r.Err, exit.ErrRunMissing) {
 			progress.PrintError(stderr, fmt.Sprintf("%s, run %d: %v", r.Cell.Name, r.Repetition, r.Err))
 		}
-		if r.Outcome != nil && r.Outcome.Cleanup != nil {
-			progress.PrintError(stderr, fmt.Sprintf("%s, run %d: %v", r.Cell.Name, r.Repetition, r.Outcome.Cleanup))
+		if r.Outcome != nil && r.Outcome.CleanupErr != nil {
+			progress.PrintError(stderr, fmt.Sprintf("%s, run %d: %v", r.Cell.Name, r.Repetition, r.Outcome.CleanupErr))
 		}
 	}
 	if notStarted > 0 {
@@ -357,7 +357,7 @@ func selectShard(shard plan.Shard, part *campaign.ShardInfo) func([]plan.Cell) (
 		}
 		part.Shard = shard
 		for _, c := range cells {
-			part.Cells = append(part.Cells, c.Name)
+			part.AllCellNames = append(part.AllCellNames, c.Name)
 		}
 		return dealt[shard.Number-1], nil
 	}
@@ -371,25 +371,25 @@ func (x *Executor) runSuite(ctx context.Context, s *suite.Suite) ([]suite.Result
 	if err != nil {
 		return nil, codes, err
 	}
-	PrintRunErrors(x.Err, out)
+	PrintRunErrors(x.Stderr, out)
 	for _, r := range out {
-		for _, code := range exit.ForResult(r) {
-			if code == exit.Aborted || code == exit.Cleanup {
+		for _, code := range exit.CodesForResult(r) {
+			if code == exit.CodeAborted || code == exit.CodeCleanupFailed {
 				codes = append(codes, code)
 			}
 		}
 	}
 	if ctx.Err() != nil {
-		codes = append(codes, exit.Aborted)
+		codes = append(codes, exit.CodeAborted)
 	}
 	return out, codes, nil
 }
 
-// ReportLine returns the line that gives the path of a run's report, or states that none could be
+// FormatReportPath returns the line that gives the path of a run's report, or states that none could be
 // written, for example because the disk is full.
-func ReportLine(dir engine.RunDir) string {
-	if _, err := os.Stat(dir.File(engine.HTMLFile)); err != nil {
+func FormatReportPath(dir engine.RunDir) string {
+	if _, err := os.Stat(dir.FilePath(engine.HTMLFile)); err != nil {
 		return fmt.Sprintf("report: none could be written in %s", dir)
 	}
-	return "report: " + dir.File(engine.HTMLFile)
+	return "report: " + dir.FilePath(engine.HTMLFile)
 }

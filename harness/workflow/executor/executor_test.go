@@ -20,7 +20,7 @@ import (
 func threeCellPlan() *plan.Plan {
 	p := &plan.Plan{Drill: "three", Parallel: 2}
 	for _, name := range []string{"a", "b", "c"} {
-		p.Cells = append(p.Cells, plan.Cell{Name: name, Repeat: 3})
+		p.Cells = append(p.Cells, plan.Cell{Name: name, Repetitions: 3})
 	}
 	return p
 }
@@ -33,12 +33,12 @@ func TestRemainingSuite(t *testing.T) {
 		{Cell: p.Cells[2], Repetition: 1, Again: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
 	var got []string
 	for _, c := range s.Plan.Cells {
-		got = append(got, fmt.Sprint(c.Name, c.Repeat, s.Repetitions(c)))
+		got = append(got, fmt.Sprint(c.Name, c.Repetitions, s.RepetitionNumbers(c)))
 	}
 	if want := []string{"a1 [2]", "c2 [1 3]"}; !slices.Equal(got, want) || s.Plan.Parallel != 2 {
 		t.Errorf("%q with %d at a time, want %q", got, s.Plan.Parallel, want)
 	}
-	if p.Cells[0].Repeat != 3 {
+	if p.Cells[0].Repetitions != 3 {
 		t.Error("the plan was changed")
 	}
 }
@@ -98,7 +98,7 @@ func TestPrintResumeHint(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var stderr strings.Builder
-			x := &Executor{Err: &stderr, flags: Options{Results: c.directory},
+			x := &Executor{Stderr: &stderr, flags: Options{ResultsDir: c.directory},
 				campaign: &campaign.Campaign{Manifest: campaign.Manifest{ID: "x", Plan: threeCellPlan(),
 					SelectedCells: []string{"a", "b", "c"}}}}
 			x.printResumeHint(c.results)

@@ -27,18 +27,18 @@ func (x *Executor) StartGate(m campaign.Manifest) *suite.Suite {
 // ResumeGate returns the suite of the remaining runs of a gate's campaign. replan must return the
 // plan that the campaign's settings produce today.
 func (x *Executor) ResumeGate(ctx context.Context, name string, replan func(*campaign.Campaign) (*plan.Plan, error)) (*suite.Suite, error) {
-	c, err := campaign.ResumeGate(x.flags.Results, absDrillPath(name))
+	c, err := campaign.ResumeGate(x.flags.ResultsDir, absDrillPath(name))
 	if err != nil {
 		return nil, exit.ResumeError(err)
 	}
 	p, err := replan(c)
 	if err != nil {
-		c.Release()
+		c.Unlock()
 		return nil, exit.ResumeError(replanError(ctx, c, err))
 	}
 	left, err := x.loadProgress(ctx, c, p)
 	if err != nil {
-		c.Release()
+		c.Unlock()
 		return nil, exit.ResumeError(err)
 	}
 	return x.remainingSuite(p, left), nil
@@ -49,7 +49,7 @@ func (x *Executor) ResumeGate(ctx context.Context, name string, replan func(*cam
 func (x *Executor) RunGate(ctx context.Context, s *suite.Suite, decide func(all []suite.Result, codes []int) error) error {
 	results, codes, err := x.runSuite(ctx, s)
 	if x.campaign != nil {
-		defer x.campaign.Release()
+		defer x.campaign.Unlock()
 	}
 	if err != nil {
 		x.printResumeHint(nil)
@@ -57,18 +57,18 @@ func (x *Executor) RunGate(ctx context.Context, s *suite.Suite, decide func(all 
 	}
 	all := x.withEarlierRuns(results)
 	if page, err := x.writePage(all); err != nil {
-		progress.PrintError(x.Err, fmt.Sprintf("the campaign's page: %v", err))
+		progress.PrintError(x.Stderr, fmt.Sprintf("the campaign's page: %v", err))
 	} else {
 		x.progress.Printf("all runs: %s", page)
 	}
 	for i, r := range all {
 		// A campaign does not keep the series of earlier runs, so judge those again.
-		if r.Outcome == nil || r.Outcome.Run.Verdict.Outcome == "" || r.Outcome.Run.Set != nil {
+		if r.Outcome == nil || r.Outcome.Run.Verdict.Outcome == "" || r.Outcome.Run.SeriesSet != nil {
 			continue
 		}
 		run, err := engine.Judge(r.Outcome.Dir, engine.PredictFromHeader)
 		if err != nil {
-			return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %w", err)}
+			return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %w", err)}
 		}
 		all[i].Outcome = &engine.RunResult{Dir: r.Outcome.Dir, Run: run}
 	}

@@ -18,7 +18,7 @@ import (
 // openJobCluster connects to a cluster that is trusted for Jobs, sets the default namespace in
 // pods, and checks the RBAC permissions.
 func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (*trust.Access, error) {
-	access, err := x.hooks.OpenCluster(ctx, trust.Request{Context: pods.Context, Namespace: pods.Namespace, Tier: trust.Jobs})
+	access, err := x.hooks.OpenCluster(ctx, trust.AccessRequest{Context: pods.KubeContext, Namespace: pods.Namespace, Tier: trust.TierJobs})
 	if err != nil {
 		return nil, err
 	}
@@ -38,30 +38,30 @@ func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (
 
 // startInJob starts a new campaign whose cells run in a Job.
 func (x *Executor) startInJob(ctx context.Context, m campaign.Manifest, cells []plan.Cell) error {
-	m.Pods = &x.flags.Pods
+	m.Job = &x.flags.Job
 	for _, c := range cells {
 		if err := job.CheckRunnable(c); err != nil {
 			return exit.UsageError(fmt.Errorf("--on: %w", err))
 		}
 	}
-	if _, err := plan.SplitIntoShards(cells, m.Pods.Shards); err != nil {
+	if _, err := plan.SplitIntoShards(cells, m.Job.Shards); err != nil {
 		return exit.UsageError(fmt.Errorf("--shards: %w", err))
 	}
-	access, err := x.openJobCluster(ctx, m.Pods)
+	access, err := x.openJobCluster(ctx, m.Job)
 	if err != nil {
 		return err
 	}
 	if err := x.begin(m, cells); err != nil {
 		return err
 	}
-	defer x.campaign.Release()
+	defer x.campaign.Unlock()
 	return x.runInJob(ctx, access, x.campaign.AllRuns())
 }
 
 // resumeInJob collects the results of the campaign's Job, or creates a Job for the remaining runs.
 func (x *Executor) resumeInJob(ctx context.Context, left []campaign.PendingRun) error {
-	defer x.campaign.Release()
-	access, err := x.openJobCluster(ctx, x.campaign.Pods)
+	defer x.campaign.Unlock()
+	access, err := x.openJobCluster(ctx, x.campaign.Job)
 	if err != nil {
 		return err
 	}
@@ -84,10 +84,10 @@ func (x *Executor) runInJob(ctx context.Context, access *trust.Access, left []ca
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	found, err := j.Start(ctx, job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod(), Shards: shards},
-		x.flags.Keep)
+	found, err := j.Start(ctx, job.WorkOrder{ReckonVersion: x.campaign.ReckonVersion, Parallel: x.runsPerPod(), RunsByShard: shards},
+		x.flags.KeepAfterRun)
 	if err != nil {
-		return &exit.Error{Code: exit.Invalid, Err: err}
+		return &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
 	if found {
 		x.progress.Printf("%s is still there: reading its logs", j)
@@ -95,8 +95,8 @@ func (x *Executor) runInJob(ctx context.Context, access *trust.Access, left []ca
 		x.progress.Printf("%s: %d shards", j, len(shards))
 	}
 	in := newCollector(x, left)
-	followed := j.Follow(ctx, in)
-	x.progress.Pin("")
+	followed := j.FollowLogs(ctx, in)
+	x.progress.SetStatusLine("")
 	codes := x.cleanUpJob(ctx, j, followed)
 	if errors.Is(followed, job.ErrUnusableImage) && len(codes) == 0 {
 		return exit.UsageError(fmt.Errorf("--image %s: %w; `reckon build --for DRILL --image FILE` makes one to push", j.Image, followed))
@@ -111,21 +111,21 @@ func (x *Executor) runInJob(ctx context.Context, access *trust.Access, left []ca
 // the error from following its logs. It returns the exit codes that apply.
 func (x *Executor) cleanUpJob(ctx context.Context, j *job.Job, followed error) (codes []int) {
 	if ctx.Err() != nil {
-		progress.PrintError(x.Err, "interrupted")
-		codes = append(codes, exit.Aborted)
+		progress.PrintError(x.Stderr, "interrupted")
+		codes = append(codes, exit.CodeAborted)
 	}
 	var err error
 	switch {
 	case errors.Is(followed, job.ErrConnectionLost):
 		err = fmt.Errorf("%w; %s goes on, and its logs stay for a day unless `%s` removes it", followed, j, j.DeleteCommand())
-	case x.flags.Keep:
-		progress.PrintError(x.Err, fmt.Sprintf("%s stays: `%s` removes it", j, j.DeleteCommand()))
+	case x.flags.KeepAfterRun:
+		progress.PrintError(x.Stderr, fmt.Sprintf("%s stays: `%s` removes it", j, j.DeleteCommand()))
 	default:
 		err = j.Remove(ctx)
 	}
 	if err != nil {
-		progress.PrintError(x.Err, err.Error())
-		codes = append(codes, exit.Cleanup)
+		progress.PrintError(x.Stderr, err.Error())
+		codes = append(codes, exit.CodeCleanupFailed)
 	}
 	return codes
 }

@@ -14,22 +14,22 @@ import (
 // Merge combines the shards of a campaign into one campaign and prints its results. lacks names the
 // missing shards, as campaign.FindMissingShardsOrCells returns them.
 func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lacks []string) error {
-	c, done, lost, err := campaign.Merge(ctx, x.flags.Results, pieces, x.engine.Clock.Now(), x.engine.ReckonVersion)
+	c, done, lost, err := campaign.Merge(ctx, x.flags.ResultsDir, pieces, x.engine.Clock.Now(), x.engine.ReckonVersion)
 	if err != nil {
-		return &exit.Error{Code: exit.Invalid, Err: err}
+		return &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
-	defer c.Release()
+	defer c.Unlock()
 	x.campaign, x.done = c, done
 	for _, what := range lacks {
-		progress.PrintError(x.Err, what+" is missing")
+		progress.PrintError(x.Stderr, what+" is missing")
 	}
 	for _, what := range lost {
-		progress.PrintError(x.Err, what)
+		progress.PrintError(x.Stderr, what)
 	}
 	missing := x.missingRuns()
 	if len(lacks) == 0 { // otherwise whole shards are missing, which was reported above
 		for _, r := range missing[:min(len(missing), 10)] {
-			progress.PrintError(x.Err, fmt.Sprintf("run %d of %s is missing", r.Repetition, r.Cell.Name))
+			progress.PrintError(x.Stderr, fmt.Sprintf("run %d of %s is missing", r.Repetition, r.Cell.Name))
 		}
 	}
 	err = x.report(x.withEarlierRuns(missing))

@@ -19,24 +19,24 @@ const maxReasonLength = 200
 
 // Resume runs the remaining runs of the named campaign and prints the results of all its runs.
 func (x *Executor) Resume(ctx context.Context, name string) error {
-	c, err := campaign.Resume(x.flags.Results, absDrillPath(name))
+	c, err := campaign.Resume(x.flags.ResultsDir, absDrillPath(name))
 	if err != nil {
 		return exit.ResumeError(err)
 	}
 	p, left, err := x.replan(ctx, c)
 	if err != nil {
-		c.Release()
+		c.Unlock()
 		return exit.ResumeError(err)
 	}
 	if len(left) == 0 {
-		defer c.Release()
+		defer c.Unlock()
 		return x.report(x.withEarlierRuns(nil))
 	}
-	if c.Pods != nil {
+	if c.Job != nil {
 		return x.resumeInJob(ctx, left)
 	}
 	if err := x.hooks.RequireLinux(); err != nil {
-		c.Release()
+		c.Unlock()
 		return err
 	}
 	return x.runAndReport(ctx, x.remainingSuite(p, left), x.suiteOptions())
@@ -48,7 +48,7 @@ func (x *Executor) replan(ctx context.Context, c *campaign.Campaign) (*plan.Plan
 	if x.flags.Parallel > 0 {
 		o.Parallel = x.flags.Parallel
 	}
-	p, err := lookup.Plan(ctx, c.Drill, o)
+	p, err := lookup.PlanDrill(ctx, c.Drill, o)
 	if err != nil {
 		return nil, nil, replanError(ctx, c, err)
 	}
@@ -56,7 +56,7 @@ func (x *Executor) replan(ctx context.Context, c *campaign.Campaign) (*plan.Plan
 	return p, left, err
 }
 
-// replanError wraps the failure to recreate a campaign's plan in a DiffersError, unless the command
+// replanError wraps the failure to recreate a campaign's plan in a MismatchError, unless the command
 // was interrupted.
 func replanError(ctx context.Context, c *campaign.Campaign, err error) error {
 	if ctx.Err() != nil {
@@ -68,12 +68,12 @@ func replanError(ctx context.Context, c *campaign.Campaign, err error) error {
 // loadProgress checks that p matches the campaign's saved plan, loads the completed runs, and
 // returns the remaining ones.
 func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign, p *plan.Plan) ([]campaign.PendingRun, error) {
-	if err := c.Check(p); err != nil {
+	if err := c.CheckPlanUnchanged(p); err != nil {
 		return nil, err
 	}
 	x.progress.Printf("campaign %s: judging again what is done", c.ID)
 	left, err := exit.Interruptible(ctx, func() (left []campaign.PendingRun, err error) {
-		x.done, left, err = c.Progress(x.flags.Results)
+		x.done, left, err = c.PartitionRuns(x.flags.ResultsDir)
 		return left, err
 	})
 	if err != nil {
@@ -103,11 +103,11 @@ func suiteForRuns(left []campaign.PendingRun, parallel int, run suite.RunFunc) *
 		cells[l.Cell.Name], repetitions[l.Cell.Name] = l.Cell, append(repetitions[l.Cell.Name], l.Repetition)
 	}
 	for i, c := range few.Cells {
-		few.Cells[i].Repeat = len(repetitions[c.Name])
+		few.Cells[i].Repetitions = len(repetitions[c.Name])
 	}
 	return &suite.Suite{
-		Plan: few, Repetitions: func(c plan.Cell) []int { return repetitions[c.Name] },
-		Run: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
+		Plan: few, RepetitionNumbers: func(c plan.Cell) []int { return repetitions[c.Name] },
+		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 			return run(ctx, cells[c.Name], repetition) // pass the original cell, which is written to plan.json
 		},
 	}
@@ -118,7 +118,7 @@ func (x *Executor) remainingSuite(p *plan.Plan, left []campaign.PendingRun) *sui
 	for i, l := range left { // use p's cells: only their estimated durations can differ
 		left[i].Cell = p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
 	}
-	s := suiteForRuns(left, p.Parallel, x.newSuite(p).Run)
+	s := suiteForRuns(left, p.Parallel, x.newSuite(p).RunCell)
 	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
 		if err := x.prepare(ctx, cells); err != nil {
 			return err

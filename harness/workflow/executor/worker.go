@@ -22,7 +22,7 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, pa
 	newEngine func(results string) (*engine.Engine, error)) error {
 	results, err := os.MkdirTemp("", "results")
 	if err != nil {
-		return &exit.Error{Code: exit.Invalid, Err: err}
+		return &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
 	defer os.RemoveAll(results)
 	frames := &job.Writer{Log: log}
@@ -35,7 +35,7 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, pa
 			return err
 		}
 	}
-	return frames.Write(job.Frame{Last: true})
+	return frames.Write(job.Frame{IsLast: true})
 }
 
 // An attempt is one try at the runs of a shard.
@@ -53,7 +53,7 @@ func (s *attempt) runAll(ctx context.Context, left []campaign.PendingRun, parall
 	runs := suiteForRuns(left, parallel, s.run)
 	for _, c := range runs.Plan.Cells {
 		for _, r := range engine.BuildRequests(c) {
-			if !s.Builder.Cached(r) {
+			if !s.Builder.IsCached(r) {
 				return nil, exit.UsageError(fmt.Errorf("it lacks %s", strings.TrimSpace(r.Component+" "+r.Version)))
 			}
 		}
@@ -61,7 +61,7 @@ func (s *attempt) runAll(ctx context.Context, left []campaign.PendingRun, parall
 	s.AnnounceCells(runs.Plan.Cells)
 	results, err := runs.RunAll(ctx)
 	if err = errors.Join(err, s.Close(context.WithoutCancel(ctx)), ctx.Err()); err != nil {
-		return nil, &exit.Error{Code: exit.Worst(exit.ForFailure(ctx, err)), Err: err}
+		return nil, &exit.Error{Code: exit.MostSevereCode(exit.CodesForFailure(ctx, err)), Err: err}
 	}
 	for _, r := range results {
 		if errors.Is(r.Err, errRetry) {
@@ -84,7 +84,7 @@ func (s *attempt) run(ctx context.Context, c plan.Cell, repetition int) (*engine
 		return nil, errRetry
 	}
 	if err == nil {
-		frame.Recording, err = os.ReadFile(out.Dir.File(engine.RecordingFile))
+		frame.Recording, err = os.ReadFile(out.Dir.FilePath(engine.RecordingFile))
 	}
 	if err != nil {
 		frame.Error = err.Error()

@@ -17,14 +17,14 @@ import (
 
 // Exit codes. When several apply, the order of precedence is 7, 5, 1, 4, 3.
 const (
-	Pass         = 0 // all runs passed; for compare, nothing differs
-	Fail         = 1 // a claim or a guard failed; for compare, something differs
-	Usage        = 2 // invalid flags or drill file, or a component cannot be built
-	Inconclusive = 3 // too little was observed to decide
-	Invalid      = 4 // the environment or the recorder failed
-	Aborted      = 5 // interrupted, or aborted by a guard
-	Refused      = 6 // the cluster is not trusted, or the plan's hash differs
-	Cleanup      = 7 // a resource that Reckon created could not be removed
+	CodePass          = 0 // all runs passed; for compare, nothing differs
+	CodeFail          = 1 // a claim or a guard failed; for compare, something differs
+	CodeUsage         = 2 // invalid flags or drill file, or a component cannot be built
+	CodeInconclusive  = 3 // too little was observed to decide
+	CodeInvalid       = 4 // the environment or the recorder failed
+	CodeAborted       = 5 // interrupted, or aborted by a guard
+	CodeRefused       = 6 // the cluster is not trusted, or the plan's hash differs
+	CodeCleanupFailed = 7 // a resource that Reckon created could not be removed
 )
 
 // Error ends a command with an exit code. Err is nil if the problem was already printed.
@@ -43,12 +43,12 @@ func (e *Error) Error() string {
 func (e *Error) Unwrap() error { return e.Err }
 
 // ErrInterrupted is the error of a command that a signal interrupted.
-var ErrInterrupted = &Error{Code: Aborted, Err: errors.New("interrupted")}
+var ErrInterrupted = &Error{Code: CodeAborted, Err: errors.New("interrupted")}
 
 // OrInterrupted returns ErrInterrupted if e was caused by cancelling ctx, and e otherwise. This
 // keeps an interrupted read from being reported as an invalid file or recording.
 func (e *Error) OrInterrupted(ctx context.Context) *Error {
-	if ctx.Err() != nil && errors.Is(e, context.Canceled) && (e.Code == Usage || e.Code == Invalid) {
+	if ctx.Err() != nil && errors.Is(e, context.Canceled) && (e.Code == CodeUsage || e.Code == CodeInvalid) {
 		return ErrInterrupted
 	}
 	return e
@@ -59,14 +59,14 @@ func UsageError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &Error{Code: Usage, Err: err}
+	return &Error{Code: CodeUsage, Err: err}
 }
 
 // precedence lists the exit codes from most to least important.
-var precedence = []int{Cleanup, Aborted, Fail, Invalid, Inconclusive}
+var precedence = []int{CodeCleanupFailed, CodeAborted, CodeFail, CodeInvalid, CodeInconclusive}
 
-// Worst returns the most important of the codes, or CodePass if there are none.
-func Worst(codes []int) int {
+// MostSevereCode returns the most important of the codes, or CodePass if there are none.
+func MostSevereCode(codes []int) int {
 	have := map[int]bool{}
 	for _, c := range codes {
 		have[c] = true
@@ -76,53 +76,53 @@ func Worst(codes []int) int {
 			return c
 		}
 	}
-	return Pass
+	return CodePass
 }
 
-// ForOutcome returns the exit code for a run's outcome.
-func ForOutcome(o judge.Outcome) int {
+// CodeForOutcome returns the exit code for a run's outcome.
+func CodeForOutcome(o judge.Outcome) int {
 	switch o {
 	case judge.Pass:
-		return Pass
+		return CodePass
 	case judge.Fail:
-		return Fail
-	case judge.Undecided:
-		return Inconclusive
+		return CodeFail
+	case judge.OutcomeInconclusive:
+		return CodeInconclusive
 	}
-	return Invalid
+	return CodeInvalid
 }
 
-// ForResult returns all exit codes that apply to a run.
-func ForResult(r suite.Result) []int {
+// CodesForResult returns all exit codes that apply to a run.
+func CodesForResult(r suite.Result) []int {
 	var out []int
-	if r.Outcome != nil && r.Outcome.Cleanup != nil {
-		out = append(out, Cleanup)
+	if r.Outcome != nil && r.Outcome.CleanupErr != nil {
+		out = append(out, CodeCleanupFailed)
 	}
 	if cluster.AsCleanupError(r.Err) != nil {
-		out = append(out, Cleanup)
+		out = append(out, CodeCleanupFailed)
 	}
 	_, aborted := errors.AsType[*engine.AbortError](r.Err)
 	switch {
 	case errors.Is(r.Err, ErrRunMissing):
-		out = append(out, Inconclusive)
+		out = append(out, CodeInconclusive)
 	case aborted || errors.Is(r.Err, context.Canceled):
-		out = append(out, Aborted)
+		out = append(out, CodeAborted)
 	case r.Err != nil:
-		out = append(out, Invalid)
+		out = append(out, CodeInvalid)
 	default:
-		out = append(out, ForOutcome(r.Outcome.Run.Verdict.Outcome))
+		out = append(out, CodeForOutcome(r.Outcome.Run.Verdict.Outcome))
 	}
 	return out
 }
 
-// ForFailure returns all exit codes that apply to a failure of the environment.
-func ForFailure(ctx context.Context, err error) []int {
-	out := []int{Invalid}
+// CodesForFailure returns all exit codes that apply to a failure of the environment.
+func CodesForFailure(ctx context.Context, err error) []int {
+	out := []int{CodeInvalid}
 	if ctx.Err() != nil {
-		out = append(out, Aborted)
+		out = append(out, CodeAborted)
 	}
 	if cluster.AsCleanupError(err) != nil {
-		out = append(out, Cleanup)
+		out = append(out, CodeCleanupFailed)
 	}
 	return out
 }
@@ -142,7 +142,7 @@ func Interruptible[T any](ctx context.Context, do func() (T, error)) (T, error) 
 // interruption, otherwise the error's own code or CodeUsage.
 func BuildError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		return &Error{Code: Aborted, Err: fmt.Errorf("interrupted while building: %w", err)}
+		return &Error{Code: CodeAborted, Err: fmt.Errorf("interrupted while building: %w", err)}
 	}
 	if coded, ok := errors.AsType[*Error](err); ok {
 		return coded
@@ -162,7 +162,7 @@ func ResumeError(err error) error {
 	_, held := errors.AsType[*campaign.LockedError](err)
 	_, differs := errors.AsType[*campaign.MismatchError](err)
 	if held || differs {
-		return &Error{Code: Refused, Err: err}
+		return &Error{Code: CodeRefused, Err: err}
 	}
 	return UsageError(err)
 }
@@ -172,7 +172,7 @@ func ResumeError(err error) error {
 // unreachable server.
 func AccessError(err error) error {
 	if _, ok := errors.AsType[*trust.RefusalError](err); ok {
-		return &Error{Code: Refused, Err: err}
+		return &Error{Code: CodeRefused, Err: err}
 	}
 	return UsageError(err)
 }

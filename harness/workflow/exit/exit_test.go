@@ -19,17 +19,17 @@ func TestTheWorstCodeWins(t *testing.T) {
 		codes []int
 		want  int
 	}{
-		"nothing applies":                      {nil, Pass},
-		"all pass":                             {[]int{Pass, Pass}, Pass},
-		"one failed":                           {[]int{Pass, Fail}, Fail},
-		"one is inconclusive":                  {[]int{Inconclusive, Pass}, Inconclusive},
-		"invalid outranks inconclusive":        {[]int{Inconclusive, Invalid}, Invalid},
-		"a failure outranks an invalid run":    {[]int{Invalid, Fail, Inconclusive}, Fail},
-		"aborted outranks a failure":           {[]int{Fail, Aborted}, Aborted},
-		"what is left behind outranks all":     {[]int{Fail, Aborted, Cleanup, Invalid}, Cleanup},
-		"the order in which they came is none": {[]int{Cleanup, Fail}, Cleanup},
+		"nothing applies":                      {nil, CodePass},
+		"all pass":                             {[]int{CodePass, CodePass}, CodePass},
+		"one failed":                           {[]int{CodePass, CodeFail}, CodeFail},
+		"one is inconclusive":                  {[]int{CodeInconclusive, CodePass}, CodeInconclusive},
+		"invalid outranks inconclusive":        {[]int{CodeInconclusive, CodeInvalid}, CodeInvalid},
+		"a failure outranks an invalid run":    {[]int{CodeInvalid, CodeFail, CodeInconclusive}, CodeFail},
+		"aborted outranks a failure":           {[]int{CodeFail, CodeAborted}, CodeAborted},
+		"what is left behind outranks all":     {[]int{CodeFail, CodeAborted, CodeCleanupFailed, CodeInvalid}, CodeCleanupFailed},
+		"the order in which they came is none": {[]int{CodeCleanupFailed, CodeFail}, CodeCleanupFailed},
 	} {
-		if got := Worst(c.codes); got != c.want {
+		if got := MostSevereCode(c.codes); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}
@@ -46,12 +46,12 @@ func TestForFailure(t *testing.T) {
 		err  error
 		want int
 	}{
-		"it failed":                          {t.Context(), failed, Invalid},
-		"it was interrupted":                 {ended, failed, Aborted},
-		"something is left":                  {t.Context(), left, Cleanup},
-		"interrupted, and something is left": {ended, left, Cleanup},
+		"it failed":                          {t.Context(), failed, CodeInvalid},
+		"it was interrupted":                 {ended, failed, CodeAborted},
+		"something is left":                  {t.Context(), left, CodeCleanupFailed},
+		"interrupted, and something is left": {ended, left, CodeCleanupFailed},
 	} {
-		if got := Worst(ForFailure(c.ctx, c.err)); got != c.want {
+		if got := MostSevereCode(CodesForFailure(c.ctx, c.err)); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}
@@ -60,26 +60,26 @@ func TestForFailure(t *testing.T) {
 func TestForResult(t *testing.T) {
 	t.Parallel()
 	outcome := func(o judge.Outcome, cleanup error) *engine.RunResult {
-		return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}, Cleanup: cleanup}
+		return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}, CleanupErr: cleanup}
 	}
 	left := &cluster.CleanupError{Resources: "a process", Err: errors.New("it does not end")}
 	for name, c := range map[string]struct {
 		result suite.Result
 		want   int
 	}{
-		"pass":                     {suite.Result{Outcome: outcome(judge.Pass, nil)}, Pass},
-		"fail":                     {suite.Result{Outcome: outcome(judge.Fail, nil)}, Fail},
-		"inconclusive":             {suite.Result{Outcome: outcome(judge.Undecided, nil)}, Inconclusive},
-		"invalid":                  {suite.Result{Outcome: outcome(judge.Invalid, nil)}, Invalid},
-		"an error":                 {suite.Result{Err: errors.New("no cluster")}, Invalid},
-		"interrupted":              {suite.Result{Err: fmt.Errorf("step: %w", context.Canceled)}, Aborted},
-		"pass, but not cleaned up": {suite.Result{Outcome: outcome(judge.Pass, left)}, Cleanup},
-		"error while cleaning up":  {suite.Result{Err: fmt.Errorf("down: %w", left)}, Cleanup},
+		"pass":                     {suite.Result{Outcome: outcome(judge.Pass, nil)}, CodePass},
+		"fail":                     {suite.Result{Outcome: outcome(judge.Fail, nil)}, CodeFail},
+		"inconclusive":             {suite.Result{Outcome: outcome(judge.OutcomeInconclusive, nil)}, CodeInconclusive},
+		"invalid":                  {suite.Result{Outcome: outcome(judge.Invalid, nil)}, CodeInvalid},
+		"an error":                 {suite.Result{Err: errors.New("no cluster")}, CodeInvalid},
+		"interrupted":              {suite.Result{Err: fmt.Errorf("step: %w", context.Canceled)}, CodeAborted},
+		"pass, but not cleaned up": {suite.Result{Outcome: outcome(judge.Pass, left)}, CodeCleanupFailed},
+		"error while cleaning up":  {suite.Result{Err: fmt.Errorf("down: %w", left)}, CodeCleanupFailed},
 		"aborted, and not cleaned up": {suite.Result{Outcome: outcome("", left), Err: &engine.AbortError{Cause: context.Canceled}},
-			Cleanup},
-		"an outcome nobody knows of": {suite.Result{Outcome: outcome("perhaps", nil)}, Invalid},
+			CodeCleanupFailed},
+		"an outcome nobody knows of": {suite.Result{Outcome: outcome("perhaps", nil)}, CodeInvalid},
 	} {
-		if got := Worst(ForResult(c.result)); got != c.want {
+		if got := MostSevereCode(CodesForResult(c.result)); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}

@@ -107,8 +107,8 @@ func TestGaugeExports(t *testing.T) {
 				return
 			}
 			notes := strings.Join(got.Notes, "\n")
-			if err != nil || len(got.Replicas) != 3 || len(got.SampleTimes) != 10 || got.Step != time.Minute ||
-				got.First != sumAt(0) || got.Last != sumAt(9) {
+			if err != nil || len(got.Replicas) != 3 || len(got.SampleTimes) != 10 || got.SampleInterval != time.Minute ||
+				got.FirstConnectionTotal != sumAt(0) || got.LastConnectionTotal != sumAt(9) {
 				t.Errorf("got %+v, %v", got, err)
 			}
 			if !strings.Contains(notes, c.note) || c.note == "" && notes != "" {
@@ -139,7 +139,7 @@ func TestLogExports(t *testing.T) {
 	t.Parallel()
 	raw, opts := logOf(t, rollback)
 	raw = slices.DeleteFunc(raw, func(line string) bool { return !json.Valid([]byte(line)) })
-	opts.Version = "v1.8.2"
+	opts.ArgoRolloutsVersion = "v1.8.2"
 	type object = map[string]any
 	entries := func(wrap func(entry object, line string) object) (out []object) {
 		for _, line := range raw {

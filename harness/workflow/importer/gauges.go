@@ -45,7 +45,7 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 		return parsedInput{}, fmt.Errorf("%s covers more than a day, expected the hours around what happened", names(files))
 	}
 	g := gauges{GaugeData: imported.GaugeData{ConnectionAge: scenario.Duration(opts.ConnectionAge),
-		RequestLimit: opts.RequestLimit, Notes: append(notes, suspects...)}}
+		RequestLimit: opts.IstiodStreamsPerSecond, Notes: append(notes, suspects...)}}
 	var steps []time.Duration
 	for i, at := range times {
 		g.read(time.Duration(at-times[0])*time.Millisecond, all[at])
@@ -54,8 +54,8 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 		}
 	}
 	slices.Sort(steps)
-	g.Step = steps[(len(steps)-1)/2]
-	limits := fmt.Sprintf("%d pods, read every %s", pods, g.Step)
+	g.SampleInterval = steps[(len(steps)-1)/2]
+	limits := fmt.Sprintf("%d pods, read every %s", pods, g.SampleInterval)
 	if n := len(all) - len(times); n > 0 {
 		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
 	}
@@ -102,26 +102,26 @@ type gauges struct {
 
 func (g *gauges) read(at time.Duration, row map[string]int) {
 	reading := len(g.SampleTimes)
-	cov, hottest, _ := connmodel.Unevenness(slices.Sorted(maps.Values(row)))
-	g.SampleTimes, g.Last, g.MaxOverMean = append(g.SampleTimes, at), total(row), max(g.MaxOverMean, hottest)
-	if g.Peak = max(g.Peak, g.Last); reading == 0 {
-		g.First, g.FirstCoV = g.Last, cov
+	cov, hottest, _ := connmodel.MeasureImbalance(slices.Sorted(maps.Values(row)))
+	g.SampleTimes, g.LastConnectionTotal, g.MaxOverMean = append(g.SampleTimes, at), total(row), max(g.MaxOverMean, hottest)
+	if g.PeakConnectionTotal = max(g.PeakConnectionTotal, g.LastConnectionTotal); reading == 0 {
+		g.FirstConnectionTotal, g.FirstCoV = g.LastConnectionTotal, cov
 	}
 	for i, r := range g.Replicas {
-		if n, there := row[r.Name]; r.To == reading-1 && !there {
+		if n, there := row[r.Name]; r.LastSampleIndex == reading-1 && !there {
 			g.facts = append(g.facts, sample(at, series.ConnectionsToName(r.Name), 0))
-		} else if r.To == reading-1 && !restarted(g.before[r.Name], n, g.Last/len(row)) {
-			g.Replicas[i].To = reading
+		} else if r.LastSampleIndex == reading-1 && !restarted(g.before[r.Name], n, g.LastConnectionTotal/len(row)) {
+			g.Replicas[i].LastSampleIndex = reading
 		}
 	}
 	for _, pod := range slices.Sorted(maps.Keys(row)) {
-		if !slices.ContainsFunc(g.Replicas, func(r imported.ReplicaSpan) bool { return r.Name == pod && r.To == reading }) {
-			g.Replicas = append(g.Replicas, imported.ReplicaSpan{Name: pod, From: reading, To: reading})
+		if !slices.ContainsFunc(g.Replicas, func(r imported.ReplicaSpan) bool { return r.Name == pod && r.LastSampleIndex == reading }) {
+			g.Replicas = append(g.Replicas, imported.ReplicaSpan{Name: pod, FirstSampleIndex: reading, LastSampleIndex: reading})
 		}
 		g.facts = append(g.facts, sample(at, series.ConnectionsToName(pod), float64(row[pod])))
 	}
-	g.facts = append(g.facts, sample(at, series.CoVName, 100*cov), sample(at, series.MaxOverMeanName, hottest),
-		sample(at, series.ConnectedName, float64(g.Last)))
+	g.facts = append(g.facts, sample(at, series.ConnectionCoVSeries, 100*cov), sample(at, series.MaxOverMeanName, hottest),
+		sample(at, series.ConnectedProxiesSeries, float64(g.LastConnectionTotal)))
 	g.before = row
 }
 

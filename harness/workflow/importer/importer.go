@@ -26,53 +26,53 @@ type File struct {
 
 // Options holds information that the user supplies with the files. All fields are optional.
 type Options struct {
-	// Name selects a Rollout as NAME or NAMESPACE/NAME. Revision selects one of its updates.
-	Name     string
-	Revision int
-	Rollout  *rollout.Params
-	// Version is the release of Argo Rollouts.
-	Version       string
-	ConnectionAge time.Duration
-	// RequestLimit is istiod's rate limit, in new streams per second per replica.
-	RequestLimit float64
+	// RolloutName selects a Rollout as NAME or NAMESPACE/NAME. Revision selects one of its updates.
+	RolloutName string
+	Revision    int
+	Rollout     *rollout.Params
+	// ArgoRolloutsVersion is the release of Argo Rollouts.
+	ArgoRolloutsVersion string
+	ConnectionAge       time.Duration
+	// IstiodStreamsPerSecond is istiod's rate limit, in new streams per second per replica.
+	IstiodStreamsPerSecond float64
 }
 
-// Kind is a type of input file.
-type Kind string
+// InputKind is a type of input file.
+type InputKind string
 
 // Supported kinds of input.
 const (
-	Log    Kind = "a log of Argo Rollouts"
-	Watch  Kind = "a watch by kubectl"
-	Gauges Kind = "gauges of istiod"
+	KindControllerLog InputKind = "a log of Argo Rollouts"
+	KindKubectlWatch  InputKind = "a watch by kubectl"
+	KindIstiodGauges  InputKind = "gauges of istiod"
 )
 
 // signatures identifies a file's kind by its content. The first match wins.
 var signatures = []struct {
-	Kind
+	InputKind
 	*regexp.Regexp
 }{
-	{Log, regexp.MustCompile(`"resultType"\s*:\s*"streams"`)},
-	{Gauges, regexp.MustCompile(`^\s*\{\s*"status"\s*:\s*"(success|error)"`)},
-	{Watch, regexp.MustCompile(`^\s*\{\s*"(apiVersion|kind|object"\s*:\s*\{|type"\s*:\s*"[A-Z]+")`)},
-	{Log, regexp.MustCompile(`\bmsg(=|\\?"+\s*:)|"(jsonPayload|textPayload|_source)"\s*:|` + updateMessage)},
-	{Gauges, regexp.MustCompile(`^\s*\{\s*"(status|data|resultType|result)"|"metric"\s*:\s*\{`)},
+	{KindControllerLog, regexp.MustCompile(`"resultType"\s*:\s*"streams"`)},
+	{KindIstiodGauges, regexp.MustCompile(`^\s*\{\s*"status"\s*:\s*"(success|error)"`)},
+	{KindKubectlWatch, regexp.MustCompile(`^\s*\{\s*"(apiVersion|kind|object"\s*:\s*\{|type"\s*:\s*"[A-Z]+")`)},
+	{KindControllerLog, regexp.MustCompile(`\bmsg(=|\\?"+\s*:)|"(jsonPayload|textPayload|_source)"\s*:|` + updateMessage)},
+	{KindIstiodGauges, regexp.MustCompile(`^\s*\{\s*"(status|data|resultType|result)"|"metric"\s*:\s*\{`)},
 }
 
 // kind detects the kind of a file from its start, and returns "" if it is unknown.
-func (f File) kind() Kind {
+func (f File) kind() InputKind {
 	start := f.Text[:min(len(f.Text), 1<<20)]
 	for _, s := range signatures {
 		if s.Match(start) {
-			return s.Kind
+			return s.InputKind
 		}
 	}
 	start = normalizeNewlines(start)
 	if _, ok := findLogHeader(start); ok {
-		return Log
+		return KindControllerLog
 	}
 	if _, ok := findGaugeHeader(start); ok {
-		return Gauges
+		return KindIstiodGauges
 	}
 	return ""
 }
@@ -98,8 +98,8 @@ func (f File) firstLine() string {
 func (f File) empty() bool { return len(bytes.TrimSpace(f.Text)) == 0 }
 
 // KindOf detects the kind of the files, which must all have the same kind.
-func KindOf(files []File) (Kind, error) {
-	var out Kind
+func KindOf(files []File) (InputKind, error) {
+	var out InputKind
 	for _, f := range files {
 		kind := f.kind()
 		switch {
@@ -146,24 +146,26 @@ func Import(files []File, opts Options, reckon string) (recording.Header, []byte
 	for i := range files {
 		files[i].Text = normalizeNewlines(files[i].Text)
 	}
-	a, err := map[Kind]func([]File, Options) (parsedInput, error){Log: readLog, Watch: readWatch, Gauges: readGauges}[kind](files, opts)
+	a, err := map[InputKind]func([]File, Options) (parsedInput, error){KindControllerLog: readLog,
+		KindKubectlWatch: readWatch, KindIstiodGauges: readGauges}[kind](files, opts)
 	if err != nil {
 		return recording.Header{}, nil, err
 	}
 	h := recording.Header{
 		RunID: DrillName + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: DrillName,
 		Cell: fmt.Sprintf("%s[%s]", DrillName, a.about), Repetition: 1,
-		Scenario: a.scenario.Name, Gate: map[string]string{"claims": "fail", "guards": "report"}, Base: a.base.UTC(), Reckon: reckon,
+		Scenario: a.scenario.Name, GateModes: map[string]string{"claims": "fail", "guards": "report"},
+		StartTime: a.base.UTC(), ReckonVersion: reckon,
 		Components: []recording.Component{},
 		Cluster: recording.Cluster{
-			Provider: cluster.Existing.Name, Capabilities: []string{string(cluster.ObserveOnly)},
+			Provider: cluster.ExistingClusterDescription.Name, Capabilities: []string{string(cluster.CapabilityObserveOnly)},
 			Fidelity: fmt.Sprintf("imported from %s: %s", kind, a.limits),
 			Facts:    map[string]string{"files": names(files)},
 		},
 	}
 	if a.version != "" {
 		h.Components = append(h.Components,
-			recording.Component{Name: scenario.ArgoRollouts, Version: a.version, Source: cluster.Existing.Name})
+			recording.Component{Name: scenario.ArgoRollouts, Version: a.version, Source: cluster.ExistingClusterDescription.Name})
 	}
 	if h.Params, err = json.Marshal(a.params); err != nil {
 		return h, nil, err
@@ -187,7 +189,7 @@ type recordList []recording.Record
 // add appends a record. It keeps times strictly increasing, because the input's order is more
 // precise than its timestamps.
 func (all *recordList) add(at time.Duration, f recording.Record) {
-	f.T = max(int64(at), all.end())
+	f.ReceivedNS = max(int64(at), all.end())
 	*all = append(*all, f)
 }
 
@@ -196,7 +198,7 @@ func (all recordList) end() int64 {
 	if len(all) == 0 {
 		return 0
 	}
-	return all[len(all)-1].T + int64(time.Microsecond)
+	return all[len(all)-1].ReceivedNS + int64(time.Microsecond)
 }
 
 func (all recordList) write(w *recording.Writer) error {
@@ -209,7 +211,7 @@ func (all recordList) write(w *recording.Writer) error {
 }
 
 func sample(at time.Duration, name string, value float64) recording.Record {
-	return recording.Record{T: int64(at), Sample: &recording.Sample{Series: name, Value: value}}
+	return recording.Record{ReceivedNS: int64(at), Sample: &recording.Sample{Series: name, Value: value}}
 }
 
 func names(files []File) string {
@@ -231,7 +233,7 @@ func choose(files []File, all []string, name string) (string, error) {
 	switch len(meant) {
 	case 0:
 		return "", fmt.Errorf("%s: nothing happens to a Rollout %s%s; --name takes %s", names(files), name,
-			suggest.Hint(name, all), some(all))
+			suggest.DidYouMean(name, all), some(all))
 	case 1:
 		return meant[0], nil
 	}

@@ -53,7 +53,7 @@ func imported(t *testing.T, opts importer.Options, texts ...string) judge.Verdic
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := (&engine.Engine{Results: t.TempDir(), Clock: clock.RealClock{}}).ImportRun(plan.Cell{Name: h.Cell}, 1, recorded)
+	out, err := (&engine.Engine{ResultsDir: t.TempDir(), Clock: clock.RealClock{}}).ImportRun(plan.Cell{Name: h.Cell}, 1, recorded)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.RunData)
 		if len(dirs) == 0 {
 			t.Fatalf("no recording is %s", pattern)
 		}
-		for _, dir := range enginetest.Sample(dirs) {
+		for _, dir := range enginetest.SampleRecordings(dirs) {
 			t.Run(filepath.Base(dir), func(t *testing.T) {
 				t.Parallel()
 				do(t, dir, must(engine.Judge(engine.RunDir(dir), engine.PredictFromHeader)))
@@ -97,18 +97,19 @@ func eachRun(t *testing.T, do func(t *testing.T, dir string, own report.RunData)
 
 // exported returns a run's gauges at 15 s intervals, as Grafana CSV and as Prometheus JSON.
 func exported(r report.RunData, phase time.Duration) (csv, matrix string) {
-	in, _ := r.Set.Resolve(series.Window{From: connections.StepSteady, To: connections.StepWatch})
+	in, _ := r.SeriesSet.ResolveWindow(series.Window{FirstStep: connections.StepObserveSteadyState,
+		LastStep: connections.StepObserveAfterChange})
 	csv = `"Time"`
-	for _, replica := range r.Set.Mesh.Replicas {
+	for _, replica := range r.SeriesSet.ConnectionHistory.Replicas {
 		csv += fmt.Sprintf(`,"{pod=""%s""}"`, replica.Name)
 	}
 	values := map[string][][2]any{}
 	for at := in.From + phase; at <= in.To; at += 15 * time.Second {
-		millis := r.Header.Base.Add(at).UnixMilli()
+		millis := r.Header.StartTime.Add(at).UnixMilli()
 		csv += fmt.Sprintf("\r\n%d", millis)
-		for _, replica := range r.Set.Mesh.Replicas {
-			if csv += ","; slices.ContainsFunc(replica.Ready, func(in series.Interval) bool { return in.Contains(at) }) {
-				p, _ := must(r.Set.Get(series.ConnectionsToName(replica.Name))).At(at)
+		for _, replica := range r.SeriesSet.ConnectionHistory.Replicas {
+			if csv += ","; slices.ContainsFunc(replica.ReadyIntervals, func(in series.Interval) bool { return in.Contains(at) }) {
+				p, _ := must(r.SeriesSet.Get(series.ConnectionsToName(replica.Name))).At(at)
 				csv, values[replica.Name] = csv+p.Value.String(),
 					append(values[replica.Name], [2]any{float64(millis) / 1000, p.Value.String()})
 			}
@@ -130,7 +131,7 @@ func TestImportedGaugesAgreeWithRecording(t *testing.T) {
 	eachRun(t, func(t *testing.T, _ string, own report.RunData) {
 		var f connections.MeshParams
 		must(0, json.Unmarshal(own.Header.Params, &f))
-		opts := importer.Options{ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit}
+		opts := importer.Options{ConnectionAge: f.ConnectionAge.AsTimeDuration(), IstiodStreamsPerSecond: f.RequestLimit}
 		for phase := time.Duration(0); phase < 15*time.Second; phase += step {
 			csv, matrix := exported(own, phase)
 			v := imported(t, opts, csv)
@@ -162,24 +163,25 @@ func TestGaugeVerdicts(t *testing.T) {
 	t.Parallel()
 	csv, _ := exported(must(engine.Judge(incident, engine.PredictFromHeader)), 0)
 	type are = map[string]judge.Status
-	const hottest = "guard " + connections.HottestReplicaGuard
+	const hottest = "guard " + connections.BusiestReplicaGuard
 	for name, c := range map[string]struct {
 		text string
 		age  time.Duration
 		want are
 	}{
-		"the incident":     {csv, time.Minute, are{"spread": judge.Held, hottest: judge.Broken}},
-		"with another age": {csv, 30 * time.Minute, are{"spread": judge.Broken, hottest: judge.Broken}},
-		"with no age":      {csv, 0, are{hottest: judge.Broken}},
-		"even":             {constantGauges("100,104,95"), 15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+		"the incident":     {csv, time.Minute, are{"spread": judge.StatusHeld, hottest: judge.StatusBroken}},
+		"with another age": {csv, 30 * time.Minute, are{"spread": judge.StatusBroken, hottest: judge.StatusBroken}},
+		"with no age":      {csv, 0, are{hottest: judge.StatusBroken}},
+		"even":             {constantGauges("100,104,95"), 15 * time.Minute, are{"spread": judge.StatusHeld, "even-again": judge.StatusHeld}},
 		"for Excel": {"sep=;\r\n" + strings.ReplaceAll(constantGauges("100,104,95"), ",", ";"),
-			15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+			15 * time.Minute, are{"spread": judge.StatusHeld, "even-again": judge.StatusHeld}},
 		"a scrape that failed": {strings.Replace(constantGauges("100,104,95"), "30:00,100", "30:00,", 1),
-			15 * time.Minute, are{"spread": judge.Held, "even-again": judge.Held}},
+			15 * time.Minute, are{"spread": judge.StatusHeld, "even-again": judge.StatusHeld}},
 		"with a total": {strings.Replace(constantGauges("100,104,204"), ",c", ",Total", 1), 15 * time.Minute,
-			are{"spread": judge.Held, "even-again": judge.Held}},
+			are{"spread": judge.StatusHeld, "even-again": judge.StatusHeld}},
 		"an hour that lacks": {strings.ReplaceAll(constantGauges("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
-		"proxies that stick": {constantGauges("280,10,10"), 15 * time.Minute, are{"even-again": judge.Broken, hottest: judge.Broken}},
+		"proxies that stick": {constantGauges("280,10,10"), 15 * time.Minute,
+			are{"even-again": judge.StatusBroken, hottest: judge.StatusBroken}},
 	} {
 		if v := imported(t, importer.Options{ConnectionAge: c.age}, c.text); !maps.Equal(statuses(v), c.want) {
 			t.Errorf("%s: %v, want %v: %v", name, statuses(v), c.want, v.Reasons)
@@ -191,12 +193,12 @@ func TestGaugeVerdicts(t *testing.T) {
 func logOf(t *testing.T, dir string) ([]string, importer.Options) {
 	rec := enginetest.Load(t, dir)
 	var lines []string
-	for _, f := range rec.Facts {
+	for _, f := range rec.Records {
 		if f.Log != nil && f.Log.Component == "argo-rollouts" {
 			lines = append(lines, f.Log.Line)
 		}
 	}
-	opts := importer.Options{Rollout: &rollout.Params{AbortDelay: -1}}
+	opts := importer.Options{Rollout: &rollout.Params{AbortScaleDownDelay: -1}}
 	must(0, json.Unmarshal(rec.Header.Params, opts.Rollout))
 	return lines, opts
 }
@@ -220,7 +222,7 @@ func TestLogsOfPassingRunsDoNotFail(t *testing.T) {
 		lines, opts := logOf(t, dir)
 		v := imported(t, opts, strings.Join(lines, "\n"))
 		if v.Outcome == judge.Fail ||
-			statuses(v)["guard overload"] == judge.Broken && statuses(own.Verdict)["guard overload"] == judge.Held {
+			statuses(v)["guard overload"] == judge.StatusBroken && statuses(own.Verdict)["guard overload"] == judge.StatusHeld {
 			t.Error(statuses(v), v.Reasons, v.Notes)
 		}
 	}, "rollback-[cer]*/*", "rollouts-catalogue-?/canary-[ap][br][o][rm]*", "rollouts-catalogue-?/canary-s*")
@@ -263,7 +265,7 @@ func TestCommonLogFormats(t *testing.T) {
 	if v := imported(t, opts, strings.Join(holed, "\n")); len(statuses(v)) > 0 {
 		t.Errorf("a log that lacks a weight answers %v", statuses(v))
 	}
-	if v := imported(t, importer.Options{}, whole); v.Outcome != judge.Undecided ||
+	if v := imported(t, importer.Options{}, whole); v.Outcome != judge.OutcomeInconclusive ||
 		!strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
 		t.Errorf("without a manifest: %s, %v", v.Outcome, v.Notes)
 	}
@@ -274,14 +276,15 @@ func watched(rec *enginetest.Recording, events bool, kinds ...string) []string {
 	out := make([]string, len(kinds))
 	for i, kind := range kinds {
 		var text strings.Builder
-		for _, f := range rec.Facts {
+		for _, f := range rec.Records {
 			if f.Object == nil || !strings.HasPrefix(f.Object.Resource, strings.ToLower(kind)+"s") {
 				continue
 			}
 			var o map[string]any
 			must(0, json.Unmarshal(f.Object.Body, &o))
 			if o["kind"] = kind; events {
-				o = map[string]any{"type": strings.ToUpper(strings.Replace(string(f.Object.Change), string(recording.Listed), "added", 1)),
+				o = map[string]any{"type": strings.ToUpper(strings.Replace(string(f.Object.Change),
+					string(recording.ChangeListed), "added", 1)),
 					"object": o}
 			}
 			text.Write(must(json.MarshalIndent(o, "", "    ")))
@@ -294,7 +297,7 @@ func watched(rec *enginetest.Recording, events bool, kinds ...string) []string {
 func TestKubectlWatchAgreesWithRecording(t *testing.T) {
 	t.Parallel()
 	eachRun(t, func(t *testing.T, dir string, own report.RunData) {
-		rec, opts := enginetest.Load(t, dir), importer.Options{Version: own.Header.ModelVersions()["argo-rollouts"]}
+		rec, opts := enginetest.Load(t, dir), importer.Options{ArgoRolloutsVersion: own.Header.ModelVersions()["argo-rollouts"]}
 		v := imported(t, opts, watched(rec, true, "Rollout", "ReplicaSet", "Service", "VirtualService", "DestinationRule")...)
 		if v.Outcome != judge.Pass || statuses(v)["guard overload"] != statuses(own.Verdict)["guard overload"] {
 			t.Errorf("%s, %v: %v", v.Outcome, statuses(v), v.Reasons)
@@ -351,7 +354,7 @@ func FuzzImport(f *testing.F) {
 		f.Add(texts[0])
 	}
 	f.Add("Time,a,b,c\n1,20,30,\n16,,30,4\n31,,2,40")
-	opts := importer.Options{Version: "v1.9.2", ConnectionAge: time.Hour}
+	opts := importer.Options{ArgoRolloutsVersion: "v1.9.2", ConnectionAge: time.Hour}
 	f.Fuzz(func(t *testing.T, text string) {
 		if _, _, err := importer.Import(files(text), opts, ""); err == nil {
 			imported(t, opts, text)

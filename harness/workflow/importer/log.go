@@ -43,7 +43,7 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 	if err != nil {
 		return parsedInput{}, err
 	}
-	t := logParser{RolloutUpdate: imported.RolloutUpdate{Revision: revision, Rollout: opts.Rollout}, counts: map[string]int{}}
+	t := logParser{RolloutUpdate: imported.RolloutUpdate{Revision: revision, ManifestParams: opts.Rollout}, counts: map[string]int{}}
 	for _, l := range lines {
 		t.classify(l)
 	}
@@ -59,15 +59,15 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 		if m := starts.FindStringSubmatch(l.text); m != nil && !l.Time.After(lines[0].Time) {
 			version = m[1]
 		} else if m != nil {
-			t.Interference = "another controller took over on the way"
+			t.InterferingEvent = "another controller took over on the way"
 		}
 	}
-	if version != "" && opts.Version != "" && version != opts.Version {
-		return parsedInput{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", opts.Version, names(files), version)
+	if version != "" && opts.ArgoRolloutsVersion != "" && version != opts.ArgoRolloutsVersion {
+		return parsedInput{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", opts.ArgoRolloutsVersion, names(files), version)
 	}
 	return parsedInput{
 		scenario: imported.LogScenario.Erase(), params: t.RolloutUpdate, about: fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
-		limits: "the order is exact, times are the log's", version: cmp.Or(opts.Version, version),
+		limits: "the order is exact, times are the log's", version: cmp.Or(opts.ArgoRolloutsVersion, version),
 		base: lines[0].Time, write: t.facts.write,
 	}, nil
 }
@@ -85,7 +85,7 @@ func updateIn(files []File, all []line, opts Options) (lines []line, revision in
 			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods",
 			names(files), infer.ErrNoMoves, len(all), updateMessage)
 	}
-	name, err := choose(files, rollouts, opts.Name)
+	name, err := choose(files, rollouts, opts.RolloutName)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -134,36 +134,36 @@ type logParser struct {
 
 // classify uses one line to determine the kind of update.
 func (t *logParser) classify(l line) {
-	if t.Promoted != "" {
+	if t.PromotionReason != "" {
 		return
 	}
-	t.InWindow = t.InWindow || strings.HasPrefix(l.Msg, inWindow)
+	t.InRollbackWindow = t.InRollbackWindow || strings.HasPrefix(l.Msg, inWindow)
 	if n := numbers(scaled, l.Msg); n != nil && n[0] == t.Revision {
 		t.fromNothing, t.Replicas = t.fromNothing || t.Replicas == 0 && n[1] == 0, n[2]
 	}
 	if m := completed.FindStringSubmatch(l.Msg); m != nil {
-		t.Promoted = m[1]
+		t.PromotionReason = m[1]
 	}
 	switch {
 	case l.Reason == "RolloutAborted", strings.Contains(l.Msg, "isAborted: true"):
-		t.Interference = "it was aborted"
-	case strings.Contains(l.Msg, "promoteFull: true"), t.Promoted == "Full promotion requested":
-		t.Interference = "somebody promoted it in full"
+		t.InterferingEvent = "it was aborted"
+	case strings.Contains(l.Msg, "promoteFull: true"), t.PromotionReason == "Full promotion requested":
+		t.InterferingEvent = "somebody promoted it in full"
 	case strings.HasPrefix(l.Msg, "Canary steps change detected") && t.Replicas > 0:
-		t.Interference = "its steps were edited on the way"
+		t.InterferingEvent = "its steps were edited on the way"
 	}
 }
 
 // conclude fills in what classify could not determine.
 func (t *logParser) conclude() {
 	if !t.fromNothing {
-		t.Interference = cmp.Or(t.Interference, "the version had pods before, and the log does not say how many")
+		t.InterferingEvent = cmp.Or(t.InterferingEvent, "the version had pods before, and the log does not say how many")
 	}
-	if t.Promoted == "" { // the last size seen was an intermediate one
+	if t.PromotionReason == "" { // the last size seen was an intermediate one
 		t.Replicas = 0
 	}
-	if t.Replicas == 0 && t.Rollout != nil {
-		t.Replicas = t.Rollout.Replicas
+	if t.Replicas == 0 && t.ManifestParams != nil {
+		t.Replicas = t.ManifestParams.Replicas
 	}
 	for _, name := range []string{"replicas", "updatedReplicas", "availableReplicas"} {
 		t.counts[name] = t.Replicas // start from steady state; patches hold only changes
@@ -177,20 +177,20 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] {
 		t.over = true
 	}
-	if n := numbers(weighed, l.Msg); n != nil && len(t.Weights) > 0 && strings.HasPrefix(l.Msg, "Previous") &&
-		!slices.Contains(t.Weights, n[0]) {
-		t.Interference, t.over, t.HasLoadData = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s",
+	if n := numbers(weighed, l.Msg); n != nil && len(t.CanaryWeights) > 0 && strings.HasPrefix(l.Msg, "Previous") &&
+		!slices.Contains(t.CanaryWeights, n[0]) {
+		t.InterferingEvent, t.over, t.HasLoadData = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s",
 			n[0], l.Time.Format(time.TimeOnly)), true, false
 	}
 	if completed.MatchString(l.Msg) && !t.over {
-		t.over, t.HasLoadData = true, t.Replicas > 0 && len(t.Weights) > 0
+		t.over, t.HasLoadData = true, t.Replicas > 0 && len(t.CanaryWeights) > 0
 	}
 	// A reconcile with a stale status logs a change again, so use only the first "Previous".
-	if n := numbers(weighed, l.Msg); n != nil && (len(t.Weights) == 0 || strings.HasPrefix(l.Msg, "New")) {
-		if len(t.Weights) == 0 && n[0] > 0 {
-			t.Interference, t.over = "another update was on its way", true
+	if n := numbers(weighed, l.Msg); n != nil && (len(t.CanaryWeights) == 0 || strings.HasPrefix(l.Msg, "New")) {
+		if len(t.CanaryWeights) == 0 && n[0] > 0 {
+			t.InterferingEvent, t.over = "another update was on its way", true
 		}
-		t.Weights = slices.Compact(append(t.Weights, n[0]))
+		t.CanaryWeights = slices.Compact(append(t.CanaryWeights, n[0]))
 		t.facts.add(at, sample(at, imported.WeightSeries, float64(n[0])))
 	}
 	var patch struct{ Status map[string]any }
@@ -207,12 +207,12 @@ func (t *logParser) count(at time.Duration, patch map[string]any) {
 			t.counts[name] = int(n)
 		}
 	}
-	if t.Replicas == 0 || len(t.Weights) == 0 {
+	if t.Replicas == 0 || len(t.CanaryWeights) == 0 {
 		return
 	}
 	others := t.counts["replicas"] - t.counts["updatedReplicas"]
 	available := max(0, t.counts["availableReplicas"]-others)
-	overload := float64(t.Weights[len(t.Weights)-1]*t.Replicas) / float64(100*max(available, 1))
+	overload := float64(t.CanaryWeights[len(t.CanaryWeights)-1]*t.Replicas) / float64(100*max(available, 1))
 	t.HasLoadData = t.HasLoadData || overload > runner.OverloadLimit
 	t.facts.add(at, sample(at, imported.AvailableSeries, float64(available)))
 	t.facts.add(at, sample(at, imported.OverloadSeries, overload))

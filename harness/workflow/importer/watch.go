@@ -26,8 +26,10 @@ import (
 
 // resources maps the kinds that describe a Rollout to their resource names.
 var resources = map[string]string{
-	"Rollout": runner.Rollouts, "ReplicaSet": runner.ReplicaSets, "Service": runner.Services, "VirtualService": runner.VirtualServices,
-	"DestinationRule": runner.DestinationRules, "Deployment": "deployments.apps", "AnalysisRun": runner.AnalysisRuns, "Pod": runner.Pods,
+	"Rollout": runner.ResourceRollouts, "ReplicaSet": runner.ResourceReplicaSets, "Service": runner.ResourceServices,
+	"VirtualService":  runner.ResourceVirtualServices,
+	"DestinationRule": runner.ResourceDestinationRules, "Deployment": "deployments.apps",
+	"AnalysisRun": runner.ResourceAnalysisRuns, "Pod": runner.ResourcePods,
 }
 
 // readWatch converts kubectl's watch output into what `reckon watch` would have recorded.
@@ -39,7 +41,7 @@ func readWatch(files []File, opts Options) (parsedInput, error) {
 	if cut == nil {
 		return describeStates(files, states, opts, "")
 	}
-	states = slices.DeleteFunc(states, func(o recording.Object) bool { return o.RV > cut.completeTo })
+	states = slices.DeleteFunc(states, func(o recording.Object) bool { return o.ResourceVersion > cut.completeTo })
 	a, err := describeStates(files, states, opts, cut.String())
 	if err != nil {
 		return parsedInput{}, fmt.Errorf("%s, so later changes in all files are left out: %w", cut, err)
@@ -56,19 +58,19 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 	}
 	var rollouts []string
 	for _, o := range states {
-		if delete(unseen, o.Resource); o.Resource == runner.Rollouts {
+		if delete(unseen, o.Resource); o.Resource == runner.ResourceRollouts {
 			rollouts = append(rollouts, o.Namespace+"/"+o.Name)
 		}
 	}
-	if why := cmp.Or(unseen[runner.Rollouts], unseen[runner.ReplicaSets]); why != "" {
+	if why := cmp.Or(unseen[runner.ResourceRollouts], unseen[runner.ResourceReplicaSets]); why != "" {
 		return parsedInput{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time",
 			names(files), why)
 	}
-	if opts.Version == "" {
+	if opts.ArgoRolloutsVersion == "" {
 		return parsedInput{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2",
 			scenario.ArgoRollouts)
 	}
-	about, err := choose(files, rollouts, opts.Name)
+	about, err := choose(files, rollouts, opts.RolloutName)
 	if err != nil {
 		return parsedInput{}, err
 	}
@@ -78,23 +80,23 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 	}
 	namespace, name, _ := strings.Cut(about, "/")
 	all, base := assignTimes(states, about)
-	raw, err := record(recording.Header{Base: base}, all.write)
+	raw, err := record(recording.Header{StartTime: base}, all.write)
 	if err != nil {
 		return parsedInput{}, err
 	}
 	rec := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw)), nil }
-	story, err := infer.Read(rec, base, namespace, name, opts.Version)
+	story, err := infer.InferFromRecording(rec, base, namespace, name, opts.ArgoRolloutsVersion)
 	if err != nil {
 		return parsedInput{}, fmt.Errorf("%s: %w", about, err)
 	}
-	found := story.Params.Live
-	if found.Unrecorded = unseen; cut != "" {
+	found := story.Params.LiveRollout
+	if found.UnrecordedResources = unseen; cut != "" {
 		found.StopReason, found.Truncated = strings.TrimPrefix(found.StopReason+"; "+cut, "; "), true
 	}
 	return parsedInput{
-		scenario: rollout.Scenario.Erase(), params: story.Params, about: about, version: opts.Version, base: base,
+		scenario: rollout.Scenario.Erase(), params: story.Params, about: about, version: opts.ArgoRolloutsVersion, base: base,
 		limits: "the order is the store's; times are the seconds that objects carry, and a watch that ended between two objects does not show",
-		write:  func(w *recording.Writer) error { return story.Write(rec, namespace, name, w) },
+		write:  func(w *recording.Writer) error { return story.WriteRecording(rec, namespace, name, w) },
 	}, nil
 }
 
@@ -103,11 +105,11 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 func routesEndEarly(states []recording.Object, rollout string) bool {
 	var weights []int32
 	for _, o := range slices.Backward(states) {
-		if o.Resource == runner.VirtualServices {
+		if o.Resource == runner.ResourceVirtualServices {
 			return len(slices.Compact(weights)) > 2
 		}
 		var ro v1alpha1.Rollout
-		if o.Resource != runner.Rollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
+		if o.Resource != runner.ResourceRollouts || o.Namespace+"/"+o.Name != rollout || json.Unmarshal(o.Body, &ro) != nil {
 			continue
 		}
 		if c, w := ro.Spec.Strategy.Canary, ro.Status.Canary.Weights; w != nil && c != nil && c.TrafficRouting != nil &&
@@ -141,8 +143,10 @@ func statesOf(files []File) (out []recording.Object, earliest *truncation, err e
 			earliest = cut
 		}
 	}
-	slices.SortStableFunc(out, func(a, b recording.Object) int { return cmp.Compare(a.RV, b.RV) })
-	return slices.CompactFunc(out, func(a, b recording.Object) bool { return a.RV == b.RV && a.Change == b.Change }), earliest, nil
+	slices.SortStableFunc(out, func(a, b recording.Object) int { return cmp.Compare(a.ResourceVersion, b.ResourceVersion) })
+	return slices.CompactFunc(out, func(a, b recording.Object) bool {
+		return a.ResourceVersion == b.ResourceVersion && a.Change == b.Change
+	}), earliest, nil
 }
 
 var resourceVersion = regexp.MustCompile(`"resourceVersion"\s*:\s*"([1-9]\d{0,18})"`)
@@ -162,7 +166,7 @@ func readStates(f File) (out []recording.Object, cut *truncation, err error) {
 				lost, _ := strconv.ParseUint(string(m[1]), 10, 64) // 19 digits always fit
 				cut.completeTo = lost - 1
 			} else if len(out) > 0 {
-				cut.completeTo = out[len(out)-1].RV
+				cut.completeTo = out[len(out)-1].ResourceVersion
 			}
 			return out, cut, nil
 		case err == nil:
@@ -175,7 +179,7 @@ func readStates(f File) (out []recording.Object, cut *truncation, err error) {
 }
 
 // appendStates appends the objects in a watch event, a list or a single object.
-func appendStates(out []recording.Object, raw json.RawMessage, change recording.Change) ([]recording.Object, error) {
+func appendStates(out []recording.Object, raw json.RawMessage, change recording.WatchEventType) ([]recording.Object, error) {
 	var v struct {
 		Kind, Type string
 		Object     json.RawMessage
@@ -203,11 +207,11 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 		return out, err
 	}
 	o := recording.Object{Change: change, Resource: resources[v.Kind], Namespace: v.Metadata.Namespace, Name: v.Metadata.Name}
-	if o.RV, err = strconv.ParseUint(v.Metadata.ResourceVersion, 10, 64); err != nil {
+	if o.ResourceVersion, err = strconv.ParseUint(v.Metadata.ResourceVersion, 10, 64); err != nil {
 		return nil, fmt.Errorf("%s %s has no resourceVersion", v.Kind, o.Name)
 	}
 	trim := recorder.TrimUserObject // both drop the environment of containers, which may hold secrets
-	if o.Resource == runner.Pods {
+	if o.Resource == runner.ResourcePods {
 		trim = recorder.TrimPod
 	}
 	var compact bytes.Buffer
@@ -233,9 +237,9 @@ func assignTimes(states []recording.Object, rollout string) (all recordList, bas
 			}
 		}
 		times[i] = latest
-		if o.Resource == runner.Rollouts && o.Namespace+"/"+o.Name == rollout {
+		if o.Resource == runner.ResourceRollouts && o.Namespace+"/"+o.Name == rollout {
 			if met++; met == 1 {
-				states[i].Change = recording.Listed
+				states[i].Change = recording.ChangeListed
 			}
 		}
 		if met > 1 && base.IsZero() && latest.After(before) {

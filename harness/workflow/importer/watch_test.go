@@ -29,34 +29,34 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 		want judge.Status
 		note string
 	}{
-		"all pods": {drop: func(int, int, *recording.Object) bool { return false }, want: judge.Broken},
-		"no pods":  {drop: func(int, int, *recording.Object) bool { return true }, want: judge.Held, note: "pods were not recorded"},
-		"a late start": {drop: func(n, all int, _ *recording.Object) bool { return n < all-2 }, want: judge.Held,
+		"all pods": {drop: func(int, int, *recording.Object) bool { return false }, want: judge.StatusBroken},
+		"no pods":  {drop: func(int, int, *recording.Object) bool { return true }, want: judge.StatusHeld, note: "pods were not recorded"},
+		"a late start": {drop: func(n, all int, _ *recording.Object) bool { return n < all-2 }, want: judge.StatusHeld,
 			note: "available pods of ReplicaSet"},
-		"no deletions": {want: judge.Held, note: "the deletion of pods", drop: func(_, _ int, o *recording.Object) bool {
+		"no deletions": {want: judge.StatusHeld, note: "the deletion of pods", drop: func(_, _ int, o *recording.Object) bool {
 			return o.Change == recording.Deleted || strings.Contains(string(o.Body), "deletionTimestamp")
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			rec := enginetest.Load(t, routedToNoPod)
-			isPod := func(f recording.Record) bool { return f.Object != nil && f.Object.Resource == runner.Pods }
-			n, all := -1, len(rec.Facts)-len(slices.DeleteFunc(slices.Clone(rec.Facts), isPod))
-			rec.Facts = slices.DeleteFunc(rec.Facts, func(f recording.Record) bool {
+			isPod := func(f recording.Record) bool { return f.Object != nil && f.Object.Resource == runner.ResourcePods }
+			n, all := -1, len(rec.Records)-len(slices.DeleteFunc(slices.Clone(rec.Records), isPod))
+			rec.Records = slices.DeleteFunc(rec.Records, func(f recording.Record) bool {
 				if isPod(f) {
 					n++
 				}
 				return isPod(f) && c.drop(n, all, f.Object)
 			})
-			v := imported(t, importer.Options{Version: "v1.9.2"},
+			v := imported(t, importer.Options{ArgoRolloutsVersion: "v1.9.2"},
 				watched(rec, true, "Rollout", "ReplicaSet", "Pod", "Service", "VirtualService", "DestinationRule")...)
 			notes := strings.Join(v.Notes, "\n")
-			if statuses(v)["guard "+runner.NoReadyPodTraffic] != c.want || !strings.Contains(notes, c.note) ||
+			if statuses(v)["guard "+runner.GuardNoReadyPodTraffic] != c.want || !strings.Contains(notes, c.note) ||
 				strings.Contains(notes, "based on the status") != (c.note != "") {
 				t.Errorf("got %v with the notes %s", statuses(v), notes)
 			}
 			for _, g := range v.Guards {
-				if g.Status == judge.Broken && g.Expected != nil && *g.Expected <= g.Limit {
+				if g.Status == judge.StatusBroken && g.Expected != nil && *g.Expected <= g.Limit {
 					t.Errorf("guard %s counts as predicted safe, although the prediction ends before pods were lost", g.ID)
 				}
 			}
@@ -66,7 +66,7 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 
 func TestTruncatedWatchIsJudgedUpToTheCut(t *testing.T) {
 	t.Parallel()
-	kinds, opts := []string{"Rollout", "ReplicaSet", "Service", "VirtualService"}, importer.Options{Version: "v1.8.2"}
+	kinds, opts := []string{"Rollout", "ReplicaSet", "Service", "VirtualService"}, importer.Options{ArgoRolloutsVersion: "v1.8.2"}
 	whole := watched(enginetest.Load(t, rollback), true, kinds...)
 	for i, kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestTruncatedWatchIsJudgedUpToTheCut(t *testing.T) {
 					}
 					judged++
 					dir := engine.RunDir(t.TempDir())
-					must(0, os.WriteFile(dir.File(engine.RecordingFile), recorded, 0o644))
+					must(0, os.WriteFile(dir.FilePath(engine.RecordingFile), recorded, 0o644))
 					if v := must(engine.Judge(dir, engine.PredictFromHeader)).Verdict; v.Outcome == judge.Fail ||
 						!strings.Contains(fmt.Sprint(v.Notes), want) {
 						t.Errorf("cut in object %d: %s, %v", n, v.Outcome, v.Reasons)

@@ -38,10 +38,10 @@ var (
 type Listener interface {
 	// Frame receives each frame of each pod once. A restarted shard reports its runs again.
 	Frame(Frame)
-	// Say reports a condition that may be temporary. ReportProblem reports one that may have lost
+	// ReportStatus reports a condition that may be temporary. ReportProblem reports one that may have lost
 	// runs.
-	Say(text string)
-	Complain(text string)
+	ReportStatus(text string)
+	ReportProblem(text string)
 }
 
 // follower reads the logs of a Job's pods.
@@ -57,9 +57,9 @@ type follower struct {
 	listed  time.Time
 }
 
-// Follow reads the pods' logs from the beginning until the Job finishes or is deleted. The error is
+// FollowLogs reads the pods' logs from the beginning until the Job finishes or is deleted. The error is
 // ErrConnectionLost, ErrUnusableImage or the context's cause.
-func (j *Job) Follow(ctx context.Context, to Listener) error {
+func (j *Job) FollowLogs(ctx context.Context, to Listener) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	f := &follower{Job: j, to: to, followed: map[string]bool{}, reported: map[string]bool{}, giveUp: cancel}
@@ -93,7 +93,7 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 	defer cancel()
 	job, err := f.get(reqCtx)
 	if apierrors.IsNotFound(err) {
-		f.once(f.to.Complain, fmt.Sprintf("somebody has removed %s", f.Job))
+		f.once(f.to.ReportProblem, fmt.Sprintf("somebody has removed %s", f.Job))
 		return true, nil
 	}
 	if err != nil || !more || job.ResourceVersion == f.version && time.Since(f.listed) < podListInterval {
@@ -105,8 +105,8 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 		return false, err
 	}
 	if len(pods.Items) == 0 && len(f.followed) == 0 && job.ResourceVersion == f.version {
-		f.once(f.to.Say, fmt.Sprintf("no pod was made yet: `kubectl --context %s -n %s describe job %s` says why",
-			f.Context, f.Namespace, f.Name))
+		f.once(f.to.ReportStatus, fmt.Sprintf("no pod was made yet: `kubectl --context %s -n %s describe job %s` says why",
+			f.KubeContext, f.Namespace, f.Name))
 	}
 	f.version, f.listed = job.ResourceVersion, time.Now()
 	for _, pod := range pods.Items {
@@ -124,7 +124,7 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 func (f *follower) over(job *batchv1.Job) bool {
 	return slices.ContainsFunc(job.Status.Conditions, func(c batchv1.JobCondition) bool {
 		if c.Status == corev1.ConditionTrue && c.Type == batchv1.JobFailed {
-			f.once(f.to.Say, fmt.Sprintf("%s has given up: %s", f.Job, c.Message))
+			f.once(f.to.ReportStatus, fmt.Sprintf("%s has given up: %s", f.Job, c.Message))
 			return true
 		}
 		return c.Status == corev1.ConditionTrue && c.Type == batchv1.JobComplete
@@ -148,11 +148,11 @@ func (f *follower) waiting(pod *corev1.Pod) {
 			f.giveUp(fmt.Errorf("%w: %s: %s", ErrUnusableImage, w.Reason, w.Message))
 			return
 		}
-		f.once(f.to.Say, fmt.Sprintf("%s waits: %s", nameOf(pod), w.Reason))
+		f.once(f.to.ReportStatus, fmt.Sprintf("%s waits: %s", nameOf(pod), w.Reason))
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Reason == corev1.PodReasonUnschedulable {
-			f.once(f.to.Say, "pods wait for room: "+c.Message)
+			f.once(f.to.ReportStatus, "pods wait for room: "+c.Message)
 		}
 	}
 }
@@ -172,7 +172,7 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 		}
 		now, getErr := f.client.Kube.CoreV1().Pods(f.Namespace).Get(ctx, pod.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(getErr) || getErr == nil && now.DeletionTimestamp != nil {
-			f.to.Say(nameOf(pod) + " was taken away")
+			f.to.ReportStatus(nameOf(pod) + " was taken away")
 			return
 		}
 		if getErr == nil && stateOf(now).Terminated != nil {
@@ -193,11 +193,12 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 func (f *follower) ended(pod *corev1.Pod, log *reader) {
 	switch end := stateOf(pod).Terminated; {
 	case end.ExitCode == 0:
-		f.to.Complain(fmt.Sprintf("the log of %s %s", nameOf(pod), log.damage()))
+		f.to.ReportProblem(fmt.Sprintf("the log of %s %s", nameOf(pod), log.damage()))
 	case end.ExitCode == exitUsage && log.lastError != "", end.Reason == "StartError":
 		f.giveUp(fmt.Errorf("%w: %s", ErrUnusableImage, log.lastError+end.Message))
 	default:
-		f.to.Complain(strings.TrimSpace(fmt.Sprintf("%s ended with code %d (%s) %s", nameOf(pod), end.ExitCode, end.Reason, log.lastError)))
+		f.to.ReportProblem(strings.TrimSpace(fmt.Sprintf("%s ended with code %d (%s) %s", nameOf(pod),
+			end.ExitCode, end.Reason, log.lastError)))
 	}
 }
 

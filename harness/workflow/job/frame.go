@@ -11,15 +11,15 @@ import (
 
 // Frame is one line of a worker pod's log. It announces the start or the result of a run.
 type Frame struct {
-	// Number counts a pod's frames from 1, so that a missing frame can be detected.
-	Number     int    `json:"number"`
-	Cell       string `json:"cell,omitempty"`
-	Repetition int    `json:"repetition,omitempty"`
+	// SequenceNumber counts a pod's frames from 1, so that a missing frame can be detected.
+	SequenceNumber int    `json:"number"`
+	Cell           string `json:"cell,omitempty"`
+	Repetition     int    `json:"repetition,omitempty"`
 	// Recording holds the run's recording file. Error explains why there is none.
 	Recording []byte `json:"recording,omitempty"`
 	Error     string `json:"error,omitempty"`
-	// Last marks the pod's final frame.
-	Last bool `json:"last,omitempty"`
+	// IsLast marks the pod's final frame.
+	IsLast bool `json:"last,omitempty"`
 }
 
 // IsStart reports whether the frame announces the start of a run rather than a result.
@@ -41,7 +41,7 @@ func (w *Writer) Write(f Frame) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.written++
-	f.Number = w.written
+	f.SequenceNumber = w.written
 	raw, err := json.Marshal(f)
 	if err == nil {
 		_, err = fmt.Fprintf(w.Log, "%s%x %s\n", framePrefix, sha256.Sum256(raw), raw)
@@ -68,14 +68,14 @@ func (r *reader) read(line string) (f Frame, ok bool) {
 		return f, false
 	}
 	sum, raw, _ := strings.Cut(rest, " ")
-	if sum != fmt.Sprintf("%x", sha256.Sum256([]byte(raw))) || json.Unmarshal([]byte(raw), &f) != nil || r.seen[f.Number] {
+	if sum != fmt.Sprintf("%x", sha256.Sum256([]byte(raw))) || json.Unmarshal([]byte(raw), &f) != nil || r.seen[f.SequenceNumber] {
 		return f, false
 	}
 	if r.seen == nil {
 		r.seen = map[int]bool{}
 	}
-	r.seen[f.Number], r.highest, r.complete = true, max(r.highest, f.Number), r.complete || f.Last
-	return f, !f.Last
+	r.seen[f.SequenceNumber], r.highest, r.complete = true, max(r.highest, f.SequenceNumber), r.complete || f.IsLast
+	return f, !f.IsLast
 }
 
 // damage describes what is missing from a finished pod's log. It returns "" if the log is complete.

@@ -44,22 +44,22 @@ type Job struct {
 // the namespace and delete this one.
 func ForCampaign(m *campaign.Manifest, access *trust.Access) (*Job, error) {
 	sum := sha256.Sum256(fmt.Append(nil, m.ID, m.StartTime.UnixNano()))
-	j := &Job{JobSpec: *m.Pods, Name: fmt.Sprintf("reckon-%x", sum[:5])}
+	j := &Job{JobSpec: *m.Job, Name: fmt.Sprintf("reckon-%x", sum[:5])}
 	var err error
-	j.client, err = incluster.New(access.Config(
-		trust.Write{Verb: "create", Resource: jobs, Name: j.Namespace + "/"},
-		trust.Write{Verb: "delete", Resource: jobs, Name: j.Namespace + "/" + j.Name},
+	j.client, err = incluster.New(access.RESTConfig(
+		trust.AllowedWrite{Verb: "create", Resource: jobs, Name: j.Namespace + "/"},
+		trust.AllowedWrite{Verb: "delete", Resource: jobs, Name: j.Namespace + "/" + j.Name},
 	))
 	return j, err
 }
 
 func (j *Job) String() string {
-	return fmt.Sprintf("the Job %s/%s on %s", j.Namespace, j.Name, j.Context)
+	return fmt.Sprintf("the Job %s/%s on %s", j.Namespace, j.Name, j.KubeContext)
 }
 
 // DeleteCommand returns the kubectl command that deletes the Job.
 func (j *Job) DeleteCommand() string {
-	return fmt.Sprintf("kubectl --context %s -n %s delete job %s", j.Context, j.Namespace, j.Name)
+	return fmt.Sprintf("kubectl --context %s -n %s delete job %s", j.KubeContext, j.Namespace, j.Name)
 }
 
 func (j *Job) api() dynamic.ResourceInterface {

@@ -17,7 +17,7 @@ func logOf(t testing.TB) []string {
 	var text strings.Builder
 	w := &Writer{Log: &text}
 	for _, f := range []Frame{{Cell: "a"}, {Cell: "a", Recording: []byte("one")}, {Cell: "b"},
-		{Cell: "b", Recording: []byte("two")}, {Last: true}} {
+		{Cell: "b", Recording: []byte("two")}, {IsLast: true}} {
 		if err := w.Write(f); err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +66,7 @@ func TestWorkOrderHasEachRunOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{Repeat: 3})
+	p, err := plan.New(d, plan.Overrides{Repetitions: 3})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,12 +79,12 @@ func TestWorkOrderHasEachRunOnce(t *testing.T) {
 		if err != nil || len(shards) != min(pods, len(p.Cells)) {
 			t.Fatalf("%d shards of %d: %v", len(shards), pods, err)
 		}
-		args, err := WorkOrder{Shards: shards}.Args()
+		args, err := WorkOrder{RunsByShard: shards}.EncodeAsArgs()
 		if err != nil {
 			t.Fatal(err)
 		}
 		read, err := ParseWorkOrder(args)
-		got, _ := json.Marshal(slices.Concat(read.Shards...))
+		got, _ := json.Marshal(slices.Concat(read.RunsByShard...))
 		if want, _ := json.Marshal(left); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%d pods get other runs than are left: %v", pods, err)
 		}

@@ -14,9 +14,9 @@ const (
 	// WorkerCommand is the reckon subcommand that executes a work order.
 	WorkerCommand = "work"
 	// Environment variables of a worker. Kubernetes sets the first.
-	IndexVariable = "JOB_COMPLETION_INDEX"
-	PodVariable   = "RECKON_POD"
-	NodeVariable  = "RECKON_NODE"
+	CompletionIndexEnvVar = "JOB_COMPLETION_INDEX"
+	PodNameEnvVar         = "RECKON_POD"
+	NodeNameEnvVar        = "RECKON_NODE"
 	// exitUsage is the exit code for an unusable image. Such a pod is not retried.
 	exitUsage = 2
 )
@@ -38,7 +38,7 @@ func (j *Job) manifest(o WorkOrder, keep bool) (*batchv1.Job, error) {
 		return nil, err
 	}
 	labels := map[string]string{"app.kubernetes.io/name": "reckon"}
-	shards := int32(len(o.Shards))
+	shards := int32(len(o.RunsByShard))
 	out := &batchv1.Job{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
 		ObjectMeta: metav1.ObjectMeta{Name: j.Name, Namespace: j.Namespace, Labels: labels},
@@ -67,7 +67,7 @@ func (j *Job) manifest(o WorkOrder, keep bool) (*batchv1.Job, error) {
 // cluster that can run only one pod at a time.
 func (o WorkOrder) deadline() time.Duration {
 	out := time.Hour
-	for _, shard := range o.Shards {
+	for _, shard := range o.RunsByShard {
 		for _, l := range shard {
 			out += (1 + retries) * l.Cell.ExpectedDuration()
 		}
@@ -76,7 +76,7 @@ func (o WorkOrder) deadline() time.Duration {
 }
 
 func (j *Job) pod(o WorkOrder) (corev1.PodSpec, error) {
-	args, err := o.Args()
+	args, err := o.EncodeAsArgs()
 	field := func(name, path string) corev1.EnvVar {
 		return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}}
 	}
@@ -95,7 +95,7 @@ func (j *Job) pod(o WorkOrder) (corev1.PodSpec, error) {
 			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 		Containers: []corev1.Container{{
 			Name: container, Image: j.Image, Args: append([]string{WorkerCommand}, args...),
-			Env:       []corev1.EnvVar{field(PodVariable, "metadata.name"), field(NodeVariable, "spec.nodeName")},
+			Env:       []corev1.EnvVar{field(PodNameEnvVar, "metadata.name"), field(NodeNameEnvVar, "spec.nodeName")},
 			Resources: corev1.ResourceRequirements{Requests: share, Limits: share},
 			SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false),
 				Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},

@@ -22,8 +22,8 @@ type WorkOrder struct {
 	ReckonVersion string `json:"reckon"`
 	// Parallel is the number of concurrent runs in each pod.
 	Parallel int `json:"parallel"`
-	// Shards holds the runs for each completion index.
-	Shards [][]campaign.PendingRun `json:"shards"`
+	// RunsByShard holds the runs for each completion index.
+	RunsByShard [][]campaign.PendingRun `json:"shards"`
 }
 
 // SplitIntoShards divides runs among at most the given number of pods; see plan.SplitIntoShards.
@@ -37,7 +37,7 @@ func SplitIntoShards(left []campaign.PendingRun, shards int) ([][]campaign.Pendi
 		runs[l.Cell.Name] = append(runs[l.Cell.Name], campaign.PendingRun{Cell: l.Cell, Repetition: l.Repetition})
 	}
 	for i, c := range cells {
-		cells[i].Repeat = len(runs[c.Name])
+		cells[i].Repetitions = len(runs[c.Name])
 	}
 	dealt, err := plan.SplitIntoShards(cells, min(shards, len(cells)))
 	out := make([][]campaign.PendingRun, len(dealt))
@@ -53,7 +53,7 @@ func SplitIntoShards(left []campaign.PendingRun, shards int) ([][]campaign.Pendi
 // container engine or local files.
 func CheckRunnable(c plan.Cell) error {
 	const instead = "`reckon run --shard` runs it on machines that have"
-	if cluster.CapabilitiesOf(c.Provider).Has(cluster.Kubelet) {
+	if cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) {
 		return fmt.Errorf("%s wants the provider %s, and pods have no container engine; %s one", c.Name, c.Provider, instead)
 	}
 	var params struct{ Fleet string }
@@ -80,8 +80,8 @@ const (
 	maxUnpackedSize = 256 << 20
 )
 
-// Args compresses and encodes the work order as command-line arguments.
-func (o WorkOrder) Args() ([]string, error) {
+// EncodeAsArgs compresses and encodes the work order as command-line arguments.
+func (o WorkOrder) EncodeAsArgs() ([]string, error) {
 	raw, err := json.Marshal(o)
 	if err != nil {
 		return nil, err

@@ -19,9 +19,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Baselines judges and returns the recordings in dir that match the cells of p on one version of a
+// LoadBaselines judges and returns the recordings in dir that match the cells of p on one version of a
 // component. They may come from any drill. flag is the option to name in an error.
-func Baselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
+func LoadBaselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
 	return exit.Interruptible(ctx, func() ([]report.RunData, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
 
@@ -34,7 +34,7 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 	runs := make([]compare.JudgedRun, len(headers))
 	for i, h := range headers {
 		if runs[i], err = engine.ToComparable(report.RunData{Header: h}); err != nil {
-			return nil, &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %s: %w", dirs[i], err)}
+			return nil, &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %s: %w", dirs[i], err)}
 		}
 	}
 	var of []engine.RunDir
@@ -88,7 +88,7 @@ func MatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 		return false
 	}
 	for component, version := range c.Versions {
-		if component == scenario.Kubernetes && version == toolchain.ByName(component).Default {
+		if component == scenario.Kubernetes && version == toolchain.ComponentByName(component).Default {
 			continue
 		}
 		if !slices.ContainsFunc(r.Header.Components, func(h recording.Component) bool {

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// Plan finds the drill file, shipped drill or scenario that arg names, and plans it.
-func Plan(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
+// PlanDrill finds the drill file, shipped drill or scenario that arg names, and plans it.
+func PlanDrill(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
 	return exit.Interruptible(ctx, func() (*plan.Plan, error) {
 		d, err := drills.Find(arg)
 		if err != nil {
@@ -26,7 +26,7 @@ func Plan(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error)
 // suggestScenario extends a drill's planning error if the scenario of the same name accepts the
 // overrides. Usually the user meant the scenario.
 func suggestScenario(arg string, o plan.Overrides, err error) error {
-	if err == nil || !slices.Contains(drills.Shipped(), arg) || !slices.Contains(scenarios.Names(), arg) {
+	if err == nil || !slices.Contains(drills.BuiltInNames(), arg) || !slices.Contains(scenarios.Names(), arg) {
 		return err
 	}
 	if _, alone := plan.New(drills.ForScenario(arg), o); alone != nil {

@@ -42,9 +42,9 @@ type selector struct{ key, value string }
 // selectorKeys are the valid selector keys, in addition to component names.
 var selectorKeys = []string{"drill", "scenario", "repetition"}
 
-// Load judges the recordings that arg names: PATH[@KEY=VALUE[,KEY=VALUE...]]. PATH may also be
+// LoadJudgedRuns judges the recordings that arg names: PATH[@KEY=VALUE[,KEY=VALUE...]]. PATH may also be
 // the name of a campaign in resultsDir.
-func Load(ctx context.Context, arg, resultsDir string) ([]report.RunData, error) {
+func LoadJudgedRuns(ctx context.Context, arg, resultsDir string) ([]report.RunData, error) {
 	from, err := parseSource(arg)
 	if err != nil {
 		return nil, exit.UsageError(err)
@@ -70,7 +70,7 @@ func parseSource(arg string) (source, error) {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || value == "" || !slices.Contains(keys, key) {
 			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component",
-				arg, pair, suggest.Hint(key, keys), strings.Join(selectorKeys, ", "))
+				arg, pair, suggest.DidYouMean(key, keys), strings.Join(selectorKeys, ", "))
 		}
 		if _, err := strconv.Atoi(value); key == "repetition" && err != nil && value != "odd" && value != "even" {
 			return out, fmt.Errorf("%s: repetition %q is none, expected a number, odd or even", arg, value)
@@ -101,9 +101,9 @@ func (c selector) matches(h recording.Header) bool {
 // campaign, the path itself, or those in the path, in its runs directory or in its subdirectories.
 func (s source) dirs() ([]engine.RunDir, error) {
 	if _, err := os.Stat(s.path); err != nil && filepath.Clean(s.path) == results.Baselines {
-		return Embedded(), nil
+		return EmbeddedRecordings(), nil
 	}
-	in := cmp.Or(s.results, DefaultResults)
+	in := cmp.Or(s.results, DefaultResultsDir)
 	if m, of, ok := campaign.ReadDir(s.path); ok {
 		return campaignRunDirs(m, of)
 	}
@@ -139,7 +139,7 @@ func runsIn(dir string) []engine.RunDir {
 	var out []engine.RunDir
 	for _, folder := range subdirs(dir) {
 		run := engine.RunDir(folder)
-		if _, err := os.Stat(run.File(engine.RecordingFile)); err == nil {
+		if _, err := os.Stat(run.FilePath(engine.RecordingFile)); err == nil {
 			out = append(out, run)
 		}
 	}
@@ -167,9 +167,9 @@ func campaignRunDirs(m *campaign.Manifest, results string) ([]engine.RunDir, err
 	return out, err
 }
 
-// Embedded returns the recordings that are compiled into the binary. They replace results/baselines
+// EmbeddedRecordings returns the recordings that are compiled into the binary. They replace results/baselines
 // outside a checkout.
-func Embedded() []engine.RunDir {
+func EmbeddedRecordings() []engine.RunDir {
 	var out []engine.RunDir
 	for _, dir := range results.EmbeddedRuns() {
 		out = append(out, engine.RunDir(dir))
@@ -237,7 +237,7 @@ func readParallel(ctx context.Context, n int, read func(i int) error) error {
 		})
 	}
 	if err := g.Wait(); err != nil {
-		return &exit.Error{Code: exit.Invalid, Err: fmt.Errorf("refused: %w", err)}
+		return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %w", err)}
 	}
 	return nil
 }
@@ -287,7 +287,7 @@ func ComparableRuns(runs []report.RunData) ([]compare.JudgedRun, error) {
 	for i, r := range runs {
 		var err error
 		if out[i], err = engine.ToComparable(r); err != nil {
-			return nil, &exit.Error{Code: exit.Invalid, Err: err}
+			return nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
 		}
 	}
 	return out, nil
@@ -303,9 +303,9 @@ func Compare(nameA string, a []report.RunData, nameB string, b []report.RunData)
 	if err != nil {
 		return compare.Comparison{}, err
 	}
-	c, err := compare.Sides(nameA, before, nameB, after, compare.Options{})
+	c, err := compare.RunSets(nameA, before, nameB, after, compare.Options{})
 	return c, exit.UsageError(err)
 }
 
-// DefaultResults is the default directory for runs and campaigns.
-const DefaultResults = "results"
+// DefaultResultsDir is the default directory for runs and campaigns.
+const DefaultResultsDir = "results"

@@ -18,10 +18,10 @@ func TestRecordingsAreNotBlamedForAnInterrupt(t *testing.T) {
 		err  *exit.Error
 		want int
 	}{
-		"while they are read":   {ended, reading, exit.Aborted},
-		"nobody interrupted":    {t.Context(), reading, exit.Invalid},
-		"one is broken as well": {ended, &exit.Error{Code: exit.Invalid, Err: errors.New("cut")}, exit.Invalid},
-		"something is left":     {ended, &exit.Error{Code: exit.Cleanup, Err: context.Canceled}, exit.Cleanup},
+		"while they are read":   {ended, reading, exit.CodeAborted},
+		"nobody interrupted":    {t.Context(), reading, exit.CodeInvalid},
+		"one is broken as well": {ended, &exit.Error{Code: exit.CodeInvalid, Err: errors.New("cut")}, exit.CodeInvalid},
+		"something is left":     {ended, &exit.Error{Code: exit.CodeCleanupFailed, Err: context.Canceled}, exit.CodeCleanupFailed},
 	} {
 		if got := c.err.OrInterrupted(c.ctx).Code; got != c.want {
 			t.Errorf("%s: code %d, want %d", name, got, c.want)

@@ -62,9 +62,9 @@ func recordedCells(b *testing.B, names ...string) (cells []plan.Cell, took map[s
 			must(json.Unmarshal(raw, &v))
 			took[v.Cell] = v.LastedSeconds
 		}
-		d, err := drills.LoadShipped(name)
+		d, err := drills.LoadBuiltIn(name)
 		must(err)
-		p, err := plan.New(d, plan.Overrides{Repeat: 1})
+		p, err := plan.New(d, plan.Overrides{Repetitions: 1})
 		must(err)
 		for _, c := range p.Cells {
 			if took[c.Name] > 0 {

@@ -40,17 +40,17 @@ type Cell struct {
 	// SharesCluster lets runs with the same provider, versions and nodes use one cluster, each in
 	// its own namespace.
 	SharesCluster bool               `json:"sharesCluster,omitempty"`
-	Guards        map[string]float64 `json:"guards,omitempty"`
+	GuardLimits   map[string]float64 `json:"guards,omitempty"`
 	Gate          judge.Gate         `json:"gate"`
-	Repeat        int                `json:"repeat"`
-	// ExpectedSec is the duration of one run, in seconds, if everything goes as predicted.
-	ExpectedSec float64 `json:"expectedSeconds"`
+	Repetitions   int                `json:"repeat"`
+	// ExpectedDurationSec is the duration of one run, in seconds, if everything goes as predicted.
+	ExpectedDurationSec float64 `json:"expectedSeconds"`
 }
 
 // ExpectedDuration returns the estimated duration of one run, including starting a dedicated
 // cluster.
 func (c Cell) ExpectedDuration() time.Duration {
-	return time.Duration(c.ExpectedSec * float64(time.Second))
+	return time.Duration(c.ExpectedDurationSec * float64(time.Second))
 }
 
 var unsafeFileChars = regexp.MustCompile(`[^A-Za-z0-9.]+`)
@@ -58,9 +58,9 @@ var unsafeFileChars = regexp.MustCompile(`[^A-Za-z0-9.]+`)
 // Slug returns the cell's name in a form that is safe in file names.
 func (c Cell) Slug() string { return strings.Trim(unsafeFileChars.ReplaceAllString(c.Name, "-"), "-") }
 
-// Load returns the cell's scenario and decoded parameters. Every use of a cell starts here, so it
+// LoadScenario returns the cell's scenario and decoded parameters. Every use of a cell starts here, so it
 // also rejects an unknown provider.
-func (c Cell) Load() (scenario.Scenario, any, error) {
+func (c Cell) LoadScenario() (scenario.Scenario, any, error) {
 	if _, err := cluster.Describe(c.Provider); err != nil {
 		return nil, nil, err
 	}
@@ -81,17 +81,17 @@ const podOverhead = 30 * time.Second
 // clusterOverhead estimates how long it takes to start and stop a cluster.
 func clusterOverhead(provider string) time.Duration {
 	d, _ := cluster.Describe(provider) // the cell's provider was validated
-	return d.Overhead
+	return d.SetupAndTeardownTime
 }
 
 func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenario.Scenario,
 	axes []axis, pick []int) (Cell, error) {
 	cell := Cell{
-		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.Nodes,
-		Versions: w.baseVersions(d, s), Guards: sc.Guards, Gate: d.Spec.Gate, Repeat: d.Spec.Repeat,
+		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.SimulatedNodes,
+		Versions: w.baseVersions(d, s), GuardLimits: sc.GuardLimits, Gate: d.Spec.Gate, Repetitions: d.Spec.Repetitions,
 	}
 	if w.repeat > 0 {
-		cell.Repeat = w.repeat
+		cell.Repetitions = w.repeat
 	}
 	if provider, _ := cluster.Describe(cell.Provider); provider.UsesField(cluster.FieldWorkers) {
 		cell.Nodes, cell.NodeImage = d.Spec.Cluster.Workers+1, cmp.Or(w.nodeImage, d.Spec.Cluster.NodeImage)
@@ -104,7 +104,7 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 	for _, key := range scenario.ParamNames(params) {
 		from.add(key, node.Find("params"), node.Find("params", key))
 	}
-	skew := location{node: d.Node("spec", "cluster", "controllerManager")}
+	skew := location{node: d.YAMLNodeAt("spec", "cluster", "controllerManager")}
 	var labels []string
 	if sc.Label != "" {
 		labels = append(labels, sc.Label)
@@ -148,10 +148,10 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 			out[c.Name] = c.Default
 		}
 	}
-	if v := cmp.Or(d.Spec.Cluster.Kubernetes, w.defaultKubernetes); v != "" {
+	if v := cmp.Or(d.Spec.Cluster.KubernetesVersion, w.defaultKubernetes); v != "" {
 		out[scenario.Kubernetes] = v
 	}
-	if v := d.Spec.Cluster.ControllerManager; v != "" {
+	if v := d.Spec.Cluster.ControllerManagerVersion; v != "" {
 		out[scenario.ControllerManager] = v
 	}
 	return out
@@ -161,8 +161,8 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 // script disrupts the cluster or controls istiod, or if it starts controllers as processes, which
 // watch all namespaces.
 func canShareCluster(s scenario.Scenario, params any, on cluster.Capabilities) bool {
-	if s.Exclusive(params) || slices.Contains(s.Needs(params), cluster.ScriptedMesh) {
+	if s.Exclusive(params) || slices.Contains(s.Needs(params), cluster.CapabilityScriptedMesh) {
 		return false
 	}
-	return on.Has(cluster.Kubelet) || len(s.Components(on)) == 0
+	return on.Has(cluster.CapabilityKubelet) || len(s.Components(on)) == 0
 }

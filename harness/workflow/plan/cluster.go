@@ -19,7 +19,7 @@ func (c Cell) CanShareClusterWith(other Cell) bool {
 			return false
 		}
 	}
-	return len(c.Versions) == len(other.Versions) || cluster.CapabilitiesOf(c.Provider).Has(cluster.Kubelet)
+	return len(c.Versions) == len(other.Versions) || cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet)
 }
 
 // GroupByCluster reorders cells so that those that can share a cluster are adjacent, and only one

@@ -39,12 +39,12 @@ func TestPathsAreRelativeToDrillFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := plan.New(d, plan.Overrides{Set: c.set})
+		p, err := plan.New(d, plan.Overrides{ParamAssignments: c.set})
 		if err != nil || !strings.Contains(string(p.Cells[0].Params), `"name":"`+c.want+`"`) {
 			t.Errorf("%s: %v, want the Rollout %s", name, err, c.want)
 		}
 	}
-	_, err := plan.New(drills.ForScenario("upgrade-noop"), plan.Overrides{Set: []string{"fleet=-"}})
+	_, err := plan.New(drills.ForScenario("upgrade-noop"), plan.Overrides{ParamAssignments: []string{"fleet=-"}})
 	if err == nil || !strings.Contains(err.Error(), "the fleet has no Rollout") {
 		t.Errorf("of an empty standard input: %v", err)
 	}

@@ -48,10 +48,10 @@ func locateError(err error, s scenario.Scenario, node strictyaml.Node, from para
 		return fmt.Errorf("scenario %s: %w", s.Name, err)
 	}
 	if mapping, ok := from[topField(field.Field)]; ok {
-		return mapping.At(field.Field).Errorf("%s", field.Msg)
+		return mapping.FieldAt(field.Field).Errorf("%s", field.Msg)
 	}
 	if !node.IsZero() {
-		return node.At("params."+field.Field).Errorf("%s", field.Msg)
+		return node.FieldAt("params."+field.Field).Errorf("%s", field.Msg)
 	}
 	return fmt.Errorf("scenario %s: %w", s.Name, err)
 }

@@ -76,7 +76,7 @@ func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenari
 	add := func(key string) {
 		a, list := axis{key: key, values: sc.Matrix[key]}, node.Find("matrix", key)
 		if a.values == nil {
-			a.values, list = d.Spec.Releases[key], d.Node("spec", "releases", key)
+			a.values, list = d.Spec.Releases[key], d.YAMLNodeAt("spec", "releases", key)
 		}
 		for j := range a.values {
 			a.at = append(a.at, location{node: list.Index(j)})

@@ -28,7 +28,7 @@ const (
 // checkPodCapacity rejects a cell that needs more pods than the nodes can run, because some would
 // stay Pending. If there are workers, kubeadm's taint keeps pods off the control plane node.
 func checkPodCapacity(cell *Cell, s scenario.Scenario, params any) error {
-	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.Kubelet) {
+	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) {
 		return nil
 	}
 	nodes := max(1, cell.Nodes-1)
@@ -53,7 +53,7 @@ func CheckSourceBuild(provider, version string) error {
 
 func runsOnlyReleases(provider string) bool {
 	d, err := cluster.Describe(provider)
-	return err == nil && d.ReleasesOnly
+	return err == nil && d.RequiresSingleRelease
 }
 
 // checkCustomControlPlane rejects a separate controller manager version or a Kubernetes source

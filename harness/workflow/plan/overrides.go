@@ -19,23 +19,23 @@ import (
 
 // Overrides holds the command-line flags that override a drill's settings.
 type Overrides struct {
-	// Set overrides parameters in every scenario that has them. Each entry is "name=YAML value".
-	Set []string `json:"set,omitempty"`
+	// ParamAssignments overrides parameters in every scenario that has them. Each entry is "name=YAML value".
+	ParamAssignments []string `json:"set,omitempty"`
 	// SetBy maps a parameter in Set to the flag that error messages name, if that is not --set.
 	SetBy map[string]string `json:"-"`
-	// Rollout is the path of the Rollout manifest to test.
-	Rollout string `json:"rollout,omitempty"`
-	// Deployment and StatefulSetPath are the paths of the manifests to test for those kinds.
-	Deployment  string `json:"deployment,omitempty"`
-	StatefulSet string `json:"statefulset,omitempty"`
+	// RolloutPath is the path of the Rollout manifest to test.
+	RolloutPath string `json:"rollout,omitempty"`
+	// DeploymentPath and StatefulSetPath are the paths of the manifests to test for those kinds.
+	DeploymentPath  string `json:"deployment,omitempty"`
+	StatefulSetPath string `json:"statefulset,omitempty"`
 	// Versions overrides a component's matrix. Each entry is "component=version or directory".
 	Versions []string `json:"versions,omitempty"`
-	// Kubernetes is shorthand for the Versions entry "kubernetes=...".
-	Kubernetes string `json:"kubernetes,omitempty"`
-	Provider   string `json:"provider,omitempty"`
-	NodeImage  string `json:"nodeImage,omitempty"`
-	Repeat     int    `json:"repeat,omitempty"`   // 0 uses the drill's value
-	Parallel   int    `json:"parallel,omitempty"` // 0 uses the drill's value
+	// KubernetesVersion is shorthand for the Versions entry "kubernetes=...".
+	KubernetesVersion string `json:"kubernetes,omitempty"`
+	Provider          string `json:"provider,omitempty"`
+	NodeImage         string `json:"nodeImage,omitempty"`
+	Repetitions       int    `json:"repeat,omitempty"`   // 0 uses the drill's value
+	Parallel          int    `json:"parallel,omitempty"` // 0 uses the drill's value
 	// DefaultKubernetes replaces the built-in default version, which applies where neither the
 	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
 	DefaultKubernetes string `json:"-"`
@@ -57,7 +57,7 @@ type versionOverride struct{ version, flag string }
 
 func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	w := parsedOverrides{set: map[string]*strictyaml.Document{}, versions: map[string]versionOverride{},
-		provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repeat}
+		provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repetitions}
 	w.defaultKubernetes = o.DefaultKubernetes
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
@@ -72,8 +72,8 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	if err := w.checkUnsupportedFields(d, provider); err != nil {
 		return w, err
 	}
-	if o.Repeat < 0 || o.Repeat > 1000 {
-		return w, fmt.Errorf("--repeat: %d is no number of repetitions, expected 1 to 1000", o.Repeat)
+	if o.Repetitions < 0 || o.Repetitions > 1000 {
+		return w, fmt.Errorf("--repeat: %d is no number of repetitions, expected 1 to 1000", o.Repetitions)
 	}
 	var params, components []string
 	for _, sc := range d.Spec.Scenarios {
@@ -84,7 +84,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		params = appendUnique(params, scenario.ParamNames(s.Defaults()))
 		components = appendUnique(components, scenario.VersionedComponents(s, w.capabilities(d)))
 	}
-	for _, kv := range o.Set {
+	for _, kv := range o.ParamAssignments {
 		key, value, ok := strings.Cut(kv, "=")
 		flag := "--set " + kv
 		if name := o.SetBy[key]; name != "" {
@@ -102,8 +102,8 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		}
 		w.set[key] = doc
 	}
-	for _, own := range []struct{ param, kind, file string }{{rolloutspec.ManifestParam, "Rollout", o.Rollout},
-		{"deployment", "Deployment", o.Deployment}, {"statefulset", "StatefulSet", o.StatefulSet}} {
+	for _, own := range []struct{ param, kind, file string }{{rolloutspec.ManifestParam, "Rollout", o.RolloutPath},
+		{"deployment", "Deployment", o.DeploymentPath}, {"statefulset", "StatefulSet", o.StatefulSetPath}} {
 		if own.file == "" {
 			continue
 		}
@@ -121,7 +121,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		component, version, ok := strings.Cut(kv, "=")
 		if err := checkPair("--version "+kv, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY",
 			components); err != nil {
-			if ok && toolchain.ByName(component).Name != "" && slices.Contains(params, "from") {
+			if ok && toolchain.ComponentByName(component).Name != "" && slices.Contains(params, "from") {
 				err = fmt.Errorf("%w; the versions of an upgrade are set with --set from=OLD --set to=NEW", err)
 			}
 			return w, err
@@ -130,20 +130,20 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 			return w, err
 		}
 	}
-	if o.Kubernetes == "" {
+	if o.KubernetesVersion == "" {
 		return w, nil
 	}
-	return w, w.addVersion(scenario.Kubernetes, o.Kubernetes, "--kubernetes "+o.Kubernetes)
+	return w, w.addVersion(scenario.Kubernetes, o.KubernetesVersion, "--kubernetes "+o.KubernetesVersion)
 }
 
 // checkUnsupportedFields rejects cluster fields that the drill's provider does not use. If
 // --provider selects another provider, such fields are ignored.
-func (w parsedOverrides) checkUnsupportedFields(d *drills.Drill, provider cluster.Description) error {
+func (w parsedOverrides) checkUnsupportedFields(d *drills.Drill, provider cluster.ProviderDescription) error {
 	if provider.Name != d.Spec.Cluster.Provider {
 		return nil
 	}
 	for _, field := range provider.UnsupportedFields() {
-		if node := d.Node("spec", "cluster", field); !node.IsZero() {
+		if node := d.YAMLNodeAt("spec", "cluster", field); !node.IsZero() {
 			return node.Errorf("means nothing to the provider %s", provider.Name)
 		}
 	}
@@ -187,7 +187,7 @@ func checkPair(flag string, formed bool, name, noun, form string, names []string
 	case !formed:
 		return fmt.Errorf("%s: expected %s with a %s of %s", flag, form, noun, strings.Join(names, ", "))
 	case !slices.Contains(names, name):
-		return fmt.Errorf("%s: no %s %q%s; there are %s", flag, noun, name, suggest.Hint(name, names), strings.Join(names, ", "))
+		return fmt.Errorf("%s: no %s %q%s; there are %s", flag, noun, name, suggest.DidYouMean(name, names), strings.Join(names, ", "))
 	}
 	return nil
 }

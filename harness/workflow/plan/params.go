@@ -46,13 +46,13 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 	on := cluster.CapabilitiesOf(cell.Provider)
 	cell.SharesCluster = canShareCluster(s, params, on)
 	expected := s.ExpectedDuration(params)
-	if on.Has(cluster.Kubelet) {
+	if on.Has(cluster.CapabilityKubelet) {
 		expected += podOverhead
 	}
 	if !cell.SharesCluster {
 		expected += clusterOverhead(cell.Provider)
 	}
-	cell.ExpectedSec = expected.Seconds()
+	cell.ExpectedDurationSec = expected.Seconds()
 	return nil
 }
 

@@ -84,7 +84,7 @@ func (p *Plan) Hash() string {
 func (p *Plan) ExpectedDuration() time.Duration {
 	var total, longest time.Duration
 	for _, c := range p.Cells {
-		total += c.ExpectedDuration() * time.Duration(c.Repeat)
+		total += c.ExpectedDuration() * time.Duration(c.Repetitions)
 		longest = max(longest, c.ExpectedDuration())
 	}
 	expected := max(longest, total/time.Duration(max(p.Parallel, 1)))

@@ -16,10 +16,10 @@ import (
 
 func TestShippedDrillsGiveTheirGoldenPlans(t *testing.T) {
 	t.Parallel()
-	for _, name := range drills.Shipped() {
+	for _, name := range drills.BuiltInNames() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d, err := drills.LoadShipped(name)
+			d, err := drills.LoadBuiltIn(name)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -30,7 +30,7 @@ func TestShippedDrillsGiveTheirGoldenPlans(t *testing.T) {
 			var text strings.Builder
 			for _, c := range p.Cells {
 				fmt.Fprintf(&text, "%s\n  file name %s\n  versions %v\n  params %s\n  guards %v, gate %v, repeat %d, provider %s, expected %s\n",
-					c.Name, c.Slug(), c.Versions, c.Params, c.Guards, c.Gate, c.Repeat, c.Provider, c.ExpectedDuration())
+					c.Name, c.Slug(), c.Versions, c.Params, c.GuardLimits, c.Gate, c.Repetitions, c.Provider, c.ExpectedDuration())
 			}
 			fmt.Fprintf(&text, "expected %s, hash %s\n", p.ExpectedDuration(), p.Hash())
 			golden.Check(t, name+".golden", []byte(text.String()))
@@ -86,7 +86,7 @@ func TestParameterPrecedence(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := planOf(t, head+c.body, plan.Overrides{Set: c.set})
+			p := planOf(t, head+c.body, plan.Overrides{ParamAssignments: c.set})
 			var got []float64
 			for _, cell := range p.Cells {
 				got = append(got, param(t, cell, "replicas").(float64))
@@ -117,14 +117,16 @@ func TestOverridesReachTheCells(t *testing.T) {
 			"rollback-window[argo-rollouts=v1.10.1,routing=subsets] v1.10.1 x1",
 			"rollback-window-abort[way out,argo-rollouts=v1.10.1] v1.10.1 x1",
 		}},
-		"a directory": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@v1.8.2"}, Set: []string{"routing=services"}}, []string{
-			"rollback-window[argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
-			"rollback-window-abort[way out,argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
-		}},
-		"repetitions": {plan.Overrides{Repeat: 7, Set: []string{"routing=services"}, Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
+		"a directory": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@v1.8.2"}, ParamAssignments: []string{"routing=services"}},
+			[]string{
+				"rollback-window[argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
+				"rollback-window-abort[way out,argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
+			}},
+		"repetitions": {plan.Overrides{Repetitions: 7, ParamAssignments: []string{"routing=services"},
+			Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
 			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x7", "rollback-window-abort[way out,argo-rollouts=v1.8.2] v1.8.2 x7",
 		}},
-		"a parameter that only one scenario has": {plan.Overrides{Set: []string{"atWeight=5", "routing=services"},
+		"a parameter that only one scenario has": {plan.Overrides{ParamAssignments: []string{"atWeight=5", "routing=services"},
 			Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
 			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x1", "rollback-window-abort[way out,argo-rollouts=v1.8.2] v1.8.2 x1",
 		}},
@@ -133,7 +135,7 @@ func TestOverridesReachTheCells(t *testing.T) {
 			t.Parallel()
 			var got []string
 			for _, cell := range planOf(t, two, c.o).Cells {
-				got = append(got, fmt.Sprintf("%s %s x%d", cell.Name, cell.Versions["argo-rollouts"], cell.Repeat))
+				got = append(got, fmt.Sprintf("%s %s x%d", cell.Name, cell.Versions["argo-rollouts"], cell.Repetitions))
 			}
 			if !slices.Equal(got, c.want) {
 				t.Errorf("cells\n got %s\nwant %s", strings.Join(got, "\n     "), strings.Join(c.want, "\n     "))
@@ -154,7 +156,7 @@ func TestKubernetesVersion(t *testing.T) {
 		"the command line's, over it":    {drill, plan.Overrides{Versions: []string{"kubernetes=v1.35.1"}}, "v1.35.1"},
 		"the command line's on its own":  {head, plan.Overrides{Versions: []string{"kubernetes=v1.35.1"}}, "v1.35.1"},
 		"the pinned one without a word":  {head, plan.Overrides{}, planOf(t, head, plan.Overrides{}).Cells[0].Versions["kubernetes"]},
-		"by the short flag":              {drill, plan.Overrides{Kubernetes: "v1.35.1"}, "v1.35.1"},
+		"by the short flag":              {drill, plan.Overrides{KubernetesVersion: "v1.35.1"}, "v1.35.1"},
 		"that of a directory, as it is ": {head, plan.Overrides{Versions: []string{"kubernetes=./k@v1.35.1"}}, "./k@v1.35.1"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -176,23 +178,23 @@ func TestControllerManagerIsListedOnlyIfDifferent(t *testing.T) {
 		o    plan.Overrides
 		want []string
 	}{
-		"nowhere":               {head, plan.Overrides{Kubernetes: "v1.34.2"}, []string{"rollback-window[kubernetes=v1.34.2] v1.34.2 "}},
+		"nowhere":               {head, plan.Overrides{KubernetesVersion: "v1.34.2"}, []string{"rollback-window[kubernetes=v1.34.2] v1.34.2 "}},
 		"the drill's":           {skewed, plan.Overrides{}, []string{"rollback-window v1.37.2 v1.36.3"}},
 		"the drill's, no other": {same, plan.Overrides{}, []string{"rollback-window v1.36.3 "}},
-		"the drill's, with a flag's": {skewed, plan.Overrides{Kubernetes: "v1.37.1"},
+		"the drill's, with a flag's": {skewed, plan.Overrides{KubernetesVersion: "v1.37.1"},
 			[]string{"rollback-window[kubernetes=v1.37.1] v1.37.1 v1.36.3"}},
 		"the flag's, over the drill's": {skewed, plan.Overrides{Versions: []string{"kube-controller-manager=v1.37.2"}},
 			[]string{"rollback-window[kube-controller-manager=v1.37.2] v1.37.2 "}},
 		"a directory, by its release": {skewed, plan.Overrides{Versions: []string{"kube-controller-manager=./k@v1.36.1"}},
 			[]string{"rollback-window[kube-controller-manager=./k@v1.36.1] v1.37.2 ./k@v1.36.1"}},
-		"one directory for all of it": {head, plan.Overrides{Kubernetes: "./k", Versions: []string{"kube-controller-manager=./k"}},
+		"one directory for all of it": {head, plan.Overrides{KubernetesVersion: "./k", Versions: []string{"kube-controller-manager=./k"}},
 			[]string{"rollback-window[kubernetes=./k,kube-controller-manager=./k] ./k "}},
 		"the matrix's, over the drill's": {strings.Replace(matrix, "spec:\n",
 			"spec:\n  cluster: {kubernetes: v1.30.0, controllerManager: v1.29.6}\n", 1), plan.Overrides{}, []string{
 			"rollback-window[kubernetes=v1.37.2,kube-controller-manager=v1.36.3] v1.37.2 v1.36.3",
 			"rollback-window[kubernetes=v1.36.3,kube-controller-manager=v1.36.3] v1.36.3 ",
 		}},
-		"the flag's, over the matrix's": {matrix, plan.Overrides{Kubernetes: "v1.37.0"},
+		"the flag's, over the matrix's": {matrix, plan.Overrides{KubernetesVersion: "v1.37.0"},
 			[]string{"rollback-window[kubernetes=v1.37.0,kube-controller-manager=v1.36.3] v1.37.0 v1.36.3"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -223,7 +225,7 @@ func TestVersionSkewPolicy(t *testing.T) {
 		{"v2.0.0", "v1.99.0"}:           "v2.0",
 		{"./k@v1.37.2", "v1.38.0"}:      "v1.37 and v1.36",
 	} {
-		o := plan.Overrides{Kubernetes: pair[0], Versions: []string{"kube-controller-manager=" + pair[1]}}
+		o := plan.Overrides{KubernetesVersion: pair[0], Versions: []string{"kube-controller-manager=" + pair[1]}}
 		_, err := plan.New(loadParamFiles(t, head), o)
 		if allowed == "" && err != nil || allowed != "" && (err == nil || !strings.HasSuffix(err.Error(), "allows "+allowed)) {
 			t.Errorf("%v: %v, want allowed %q", pair, err, allowed)
@@ -251,8 +253,9 @@ func TestSkewErrorHasLocation(t *testing.T) {
 		"a matrix of both": {head +
 			"    matrix:\n      kubernetes: [v1.37.2]\n      kube-controller-manager:\n      - v1.36.3\n      - v1.35.4\n",
 			plan.Overrides{}, "d.yaml:11: spec.scenarios[0].matrix.kube-controller-manager[1]: " + why},
-		"the flag for kubernetes": {field, plan.Overrides{Kubernetes: "v1.37.2"}, "--kubernetes v1.37.2: " + why},
-		"the flag for the manager": {field, plan.Overrides{Kubernetes: "v1.37.2", Versions: []string{"kube-controller-manager=v1.35.4"}},
+		"the flag for kubernetes": {field, plan.Overrides{KubernetesVersion: "v1.37.2"}, "--kubernetes v1.37.2: " + why},
+		"the flag for the manager": {field,
+			plan.Overrides{KubernetesVersion: "v1.37.2", Versions: []string{"kube-controller-manager=v1.35.4"}},
 			"--version kube-controller-manager=v1.35.4: " + why},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -271,22 +274,22 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		o    plan.Overrides
 		want string
 	}{
-		"unknown parameter": {plan.Overrides{Set: []string{"replica=5"}},
+		"unknown parameter": {plan.Overrides{ParamAssignments: []string{"replica=5"}},
 			`--set replica=5: no parameter "replica", did you mean "replicas"?; there are ` + names},
-		"no equals sign": {plan.Overrides{Set: []string{"replicas"}},
+		"no equals sign": {plan.Overrides{ParamAssignments: []string{"replicas"}},
 			`--set replicas: expected PARAMETER=VALUE with a parameter of ` + names},
-		"wrong type": {plan.Overrides{Set: []string{"replicas=many"}},
+		"wrong type": {plan.Overrides{ParamAssignments: []string{"replicas=many"}},
 			`--set replicas=many: replicas: expected a whole number, got "many"`},
-		"no value": {plan.Overrides{Set: []string{"replicas="}},
+		"no value": {plan.Overrides{ParamAssignments: []string{"replicas="}},
 			`--set replicas=: replicas: the value is missing: give one, or leave the field out`},
-		"no YAML": {plan.Overrides{Set: []string{"steps=[5"}}, `--set steps=[5: bad YAML: sequence end token ']' not found`},
-		"two fields in one": {plan.Overrides{Set: []string{"replicas=5\nramp: 2s"}},
+		"no YAML": {plan.Overrides{ParamAssignments: []string{"steps=[5"}}, `--set steps=[5: bad YAML: sequence end token ']' not found`},
+		"two fields in one": {plan.Overrides{ParamAssignments: []string{"replicas=5\nramp: 2s"}},
 			`--set replicas=5 ramp: 2s: "5\nramp: 2s" is no YAML value`},
-		"out of bounds": {plan.Overrides{Set: []string{"replicas=501"}},
+		"out of bounds": {plan.Overrides{ParamAssignments: []string{"replicas=501"}},
 			`--set replicas=501: replicas: 501 is too large, expected 0 to 500`},
-		"a step out of bounds": {plan.Overrides{Set: []string{"steps=[5, 101]"}},
+		"a step out of bounds": {plan.Overrides{ParamAssignments: []string{"steps=[5, 101]"}},
 			`--set steps=[5, 101]: steps[1].setWeight: 101 is no weight, expected 0 to 100`},
-		"a value that does not fit": {plan.Overrides{Set: []string{"minPodsPerReplicaSet=30"}},
+		"a value that does not fit": {plan.Overrides{ParamAssignments: []string{"minPodsPerReplicaSet=30"}},
 			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: 30 is more than the 20 replicas: Argo Rollouts v1.8.2 never calls such a Rollout healthy (v1.10 and later do)`},
 		"unknown component": {plan.Overrides{Versions: []string{"argo-rollout=v1.8.2"}},
 			`--version argo-rollout=v1.8.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes, kube-controller-manager`},
@@ -296,15 +299,16 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 			`--version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
 		"a directory of no release": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@main"}},
 			`--version argo-rollouts=../fork@main: "main" is no version, expected one such as v1.8.2, or a directory`},
-		"a short flag without its v": {plan.Overrides{Kubernetes: "1.34.2"},
+		"a short flag without its v": {plan.Overrides{KubernetesVersion: "1.34.2"},
 			`--kubernetes 1.34.2: "1.34.2" is no version, did you mean "v1.34.2"?`},
-		"kubernetes by both flags": {plan.Overrides{Kubernetes: "v1.34.2", Versions: []string{"kubernetes=v1.34.2"}},
+		"kubernetes by both flags": {plan.Overrides{KubernetesVersion: "v1.34.2", Versions: []string{"kubernetes=v1.34.2"}},
 			`--kubernetes v1.34.2: kubernetes is given twice; a matrix of versions belongs into a drill file`},
-		"a controller manager too new": {plan.Overrides{Kubernetes: "v1.34.2", Versions: []string{"kube-controller-manager=v1.36.3"}},
+		"a controller manager too new": {plan.Overrides{KubernetesVersion: "v1.34.2",
+			Versions: []string{"kube-controller-manager=v1.36.3"}},
 			`--version kube-controller-manager=v1.36.3: kube-controller-manager v1.36.3 cannot run against the kube-apiserver of kubernetes v1.34.2: the version skew policy of Kubernetes allows v1.34 and v1.33`},
 		"unknown provider": {plan.Overrides{Provider: "embed"},
 			`--provider: unknown provider "embed", did you mean "embedded"?; there are embedded, kind`},
-		"fewer than no repetitions": {plan.Overrides{Repeat: -1}, `--repeat: -1 is no number of repetitions, expected 1 to 1000`},
+		"fewer than no repetitions": {plan.Overrides{Repetitions: -1}, `--repeat: -1 is no number of repetitions, expected 1 to 1000`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -345,7 +349,7 @@ func TestHash(t *testing.T) {
 		"written anew":            planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{}),
 		"in another order":        planOf(t, head+"    params:\n      ramp: 1000ms\n      replicas: 8\n", plan.Overrides{}),
 		"the default spelled out": planOf(t, head+"    params: {replicas: 8, quiet: 10s}\n", plan.Overrides{}),
-		"the value from --set":    planOf(t, head, plan.Overrides{Set: []string{"replicas=8"}}),
+		"the value from --set":    planOf(t, head, plan.Overrides{ParamAssignments: []string{"replicas=8"}}),
 		"the repetitions spelled out": planOf(t, strings.Replace(head, "spec:\n", "spec:\n  repeat: 1\n", 1)+"    params: {replicas: 8}\n",
 			plan.Overrides{}),
 	} {
@@ -362,7 +366,7 @@ func TestHash(t *testing.T) {
 			plan.Overrides{Versions: []string{"kube-controller-manager=v1.33.4"}}),
 		"a guard":     planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n    guards: {overload: 2}\n", plan.Overrides{}),
 		"the gate":    planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n  gate: {guards: fail}\n", plan.Overrides{}),
-		"repetitions": planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Repeat: 2}),
+		"repetitions": planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n", plan.Overrides{Repetitions: 2}),
 		"nodes": planOf(t, strings.Replace(head, "spec:\n", "spec:\n  cluster: {nodes: 5}\n", 1)+"    params: {replicas: 8}\n",
 			plan.Overrides{}),
 		"a second cell": planOf(t, head+"    params: {replicas: 8, ramp: 1s}\n  - name: rollback-window\n", plan.Overrides{}),
@@ -511,7 +515,7 @@ func TestVersionsOfDirectories(t *testing.T) {
 
 func TestExpectedTimeAddsUp(t *testing.T) {
 	t.Parallel()
-	p := planOf(t, head+"    matrix: {replicas: [4, 8]}\n", plan.Overrides{Repeat: 3, Set: []string{"ramp=2s"}})
+	p := planOf(t, head+"    matrix: {replicas: [4, 8]}\n", plan.Overrides{Repetitions: 3, ParamAssignments: []string{"ramp=2s"}})
 	if a, b := p.Cells[0].ExpectedDuration(), p.Cells[1].ExpectedDuration(); b-a != 8*time.Second || p.ExpectedDuration() != 3*(a+b) {
 		t.Errorf("cells %s and %s, plan %s", a, b, p.ExpectedDuration())
 	}
@@ -523,12 +527,12 @@ func TestExpectedDurationWithParallelRuns(t *testing.T) {
 	cells := func(seconds ...float64) []plan.Cell {
 		var out []plan.Cell
 		for _, s := range seconds {
-			out = append(out, plan.Cell{ExpectedSec: s, Repeat: 1})
+			out = append(out, plan.Cell{ExpectedDurationSec: s, Repetitions: 1})
 		}
 		return out
 	}
 	repeated := cells(10, 20)
-	repeated[0].Repeat = 6
+	repeated[0].Repetitions = 6
 	for name, c := range map[string]struct {
 		plan plan.Plan
 		want time.Duration
@@ -617,16 +621,20 @@ func TestProviderLimitsAreCheckedWhenPlanning(t *testing.T) {
 		"an image, and another provider by flag": {drillOn("{provider: kind, nodeImage: build}", restart),
 			plan.Overrides{Provider: "embedded"}, ""},
 		"sources of Kubernetes for real nodes": {drillOn("{provider: kind}", restart),
-			plan.Overrides{Kubernetes: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind runs a release of Kubernetes"},
+			plan.Overrides{KubernetesVersion: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind runs a release of Kubernetes"},
 		"istiod where there is none": {drillOn("{provider: embedded}", "{name: rollback-window, matrix: {istiod: [v1.27.0]}}"),
 			plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod takes no part in scenario rollback-window with the provider embedded; the components there are argo-rollouts, kubernetes, kube-controller-manager"},
 		"more pods than a node takes": {drillOn("{provider: kind}", rollback),
-			plan.Overrides{Set: []string{"replicas=48"}}, "replicas: up to 96 pods at a time, and 1 node(s) of provider kind take 95"},
-		"as many pods as a node takes": {drillOn("{provider: kind}", rollback), plan.Overrides{Set: []string{"replicas=47"}}, ""},
+			plan.Overrides{ParamAssignments: []string{"replicas=48"}},
+			"replicas: up to 96 pods at a time, and 1 node(s) of provider kind take 95"},
+		"as many pods as a node takes": {drillOn("{provider: kind}", rollback), plan.Overrides{ParamAssignments: []string{"replicas=47"}},
+			""},
 		"more pods than a worker takes": {drillOn("{provider: kind, workers: 1}", rollback),
-			plan.Overrides{Set: []string{"replicas=48"}}, "1 node(s) of provider kind take 95"},
-		"two workers take more":    {drillOn("{provider: kind, workers: 2}", rollback), plan.Overrides{Set: []string{"replicas=48"}}, ""},
-		"simulated nodes take any": {drillOn("{provider: embedded}", rollback), plan.Overrides{Set: []string{"replicas=400"}}, ""},
+			plan.Overrides{ParamAssignments: []string{"replicas=48"}}, "1 node(s) of provider kind take 95"},
+		"two workers take more": {drillOn("{provider: kind, workers: 2}", rollback),
+			plan.Overrides{ParamAssignments: []string{"replicas=48"}}, ""},
+		"simulated nodes take any": {drillOn("{provider: embedded}", rollback),
+			plan.Overrides{ParamAssignments: []string{"replicas=400"}}, ""},
 		"an update with its surge": {drillOn("{provider: kind}",
 			"{name: rolling-update, params: {replicas: 80, maxSurge: 20%}}"), plan.Overrides{}, "replicas: up to 96 pods at a time"},
 		"the least surge of as many": {drillOn("{provider: kind}",

@@ -49,9 +49,9 @@ func (c Cell) TestsKubernetesVersion() bool {
 	return strings.Contains(c.Name, scenario.Kubernetes+"=") || c.UpgradeVersions[scenario.Kubernetes] != nil
 }
 
-// Components lists the cell's components and versions, sorted by name. An upgraded component shows
+// DescribeComponents lists the cell's components and versions, sorted by name. An upgraded component shows
 // all its versions: "argo-rollouts v1.8.3 → v1.9.2".
-func (c Cell) Components() []string {
+func (c Cell) DescribeComponents() []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(c.Versions)) {
 		out = append(out, name+" "+c.versionSequence(name))

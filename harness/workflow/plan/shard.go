@@ -86,7 +86,7 @@ func TotalDuration(cells []Cell) time.Duration {
 	var total time.Duration
 	var clusters []Cell
 	for _, c := range cells {
-		total += c.ExpectedDuration() * time.Duration(c.Repeat)
+		total += c.ExpectedDuration() * time.Duration(c.Repetitions)
 		if c.SharesCluster && !slices.ContainsFunc(clusters, func(up Cell) bool { return up.CanShareClusterWith(c) }) {
 			clusters = append(clusters, c)
 			total += clusterOverhead(c.Provider)

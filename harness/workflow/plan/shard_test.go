@@ -30,8 +30,8 @@ func drawCells(t *rapid.T) []plan.Cell {
 	cells := make([]plan.Cell, rapid.IntRange(1, 40).Draw(t, "cells"))
 	for i := range cells {
 		cells[i] = plan.Cell{
-			Name: strconv.Itoa(i), Provider: cluster.Embedded, Repeat: rapid.IntRange(1, 3).Draw(t, "repeat"),
-			ExpectedSec: float64(rapid.IntRange(1, 300).Draw(t, "seconds")), SharesCluster: rapid.Bool().Draw(t, "shares"),
+			Name: strconv.Itoa(i), Provider: cluster.ProviderEmbedded, Repetitions: rapid.IntRange(1, 3).Draw(t, "repeat"),
+			ExpectedDurationSec: float64(rapid.IntRange(1, 300).Draw(t, "seconds")), SharesCluster: rapid.Bool().Draw(t, "shares"),
 			Versions: map[string]string{"kubernetes": rapid.SampledFrom([]string{"v1.33.4", "v1.34.3"}).Draw(t, "kubernetes")},
 		}
 	}
@@ -71,7 +71,7 @@ func TestEachCellIsInOneShard(t *testing.T) {
 
 func TestThereAreNoEmptyShards(t *testing.T) {
 	t.Parallel()
-	cells := []plan.Cell{{Name: "a", Repeat: 1}, {Name: "b", Repeat: 1}}
+	cells := []plan.Cell{{Name: "a", Repetitions: 1}, {Name: "b", Repetitions: 1}}
 	for _, n := range []int{-1, 0, 3} {
 		if _, err := plan.SplitIntoShards(cells, n); err == nil {
 			t.Errorf("2 cells were dealt to %d shards", n)
@@ -84,7 +84,7 @@ func TestCellsThatShareAClusterStayTogether(t *testing.T) {
 	var cells []plan.Cell
 	for i := range 6 {
 		cells = append(cells, plan.Cell{
-			Name: strconv.Itoa(i), Provider: cluster.Embedded, Repeat: 1, ExpectedSec: 10, SharesCluster: true,
+			Name: strconv.Itoa(i), Provider: cluster.ProviderEmbedded, Repetitions: 1, ExpectedDurationSec: 10, SharesCluster: true,
 			Versions: map[string]string{"kubernetes": []string{"v1.33.4", "v1.34.3"}[i%2]},
 		})
 	}

@@ -80,9 +80,9 @@ func (s *Printer) endPending() {
 	}
 }
 
-// Pin keeps text as the last line of a terminal. An empty text removes the line. SetStatusLine does
+// SetStatusLine keeps text as the last line of a terminal. An empty text removes the line. SetStatusLine does
 // nothing for a log.
-func (s *Printer) Pin(text string) {
+func (s *Printer) SetStatusLine(text string) {
 	if s.quiet || !s.terminal {
 		return
 	}
@@ -121,8 +121,8 @@ func Truncate(text string, width int) string {
 	return string(runes[:max(0, width-2)]) + "…"
 }
 
-// RunStep prints a step of a run.
-func (s *Printer) RunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, p.Text) }
+// PrintRunStep prints a step of a run.
+func (s *Printer) PrintRunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, p.Text) }
 
 // Update prints the progress of a build. Cache hits, which take milliseconds,
 // are not worth a line.
@@ -136,17 +136,17 @@ func (s *Printer) Update(e toolchain.BuildEvent) {
 	mark, known := s.last[name]
 	switch {
 	case e.Phase == toolchain.PhaseTrustOnFirstUse:
-		s.print("build %s: trusted at first use: %s", name, e.Item)
+		s.print("build %s: trusted at first use: %s", name, e.CurrentItem)
 		return
 	case e.Phase == toolchain.PhaseRetry:
-		s.print("build %s: %s", name, e.Item)
+		s.print("build %s: %s", name, e.CurrentItem)
 		return
 	case e.Phase == toolchain.PhaseFallback:
-		s.print("build %s: %s; trying the next source", name, e.Item)
+		s.print("build %s: %s; trying the next source", name, e.CurrentItem)
 		return
 	case e.Phase == toolchain.PhaseReady:
 		if known {
-			s.print("build %s: ready, %s", name, e.Item)
+			s.print("build %s: ready, %s", name, e.CurrentItem)
 		}
 		delete(s.last, name)
 		return
@@ -157,8 +157,8 @@ func (s *Printer) Update(e toolchain.BuildEvent) {
 	}
 	s.last[name] = buildMark{e.Phase, now}
 	text := fmt.Sprintf("build %s: %s", name, e.Phase)
-	if e.Total > 0 {
-		text += fmt.Sprintf(" %d of %d packages", e.Done, e.Total)
+	if e.TotalItems > 0 {
+		text += fmt.Sprintf(" %d of %d packages", e.CompletedItems, e.TotalItems)
 	}
 	if s.terminal {
 		fmt.Fprintf(s.out, "\r\x1b[K%6.1fs  %s", s.clock.Since(s.start).Seconds(), text)

@@ -28,11 +28,11 @@ func newTestTracker(terminal bool, all, left, parallel int) (*Tracker, *clocktes
 	for i := range runs {
 		runs[i] = campaign.PendingRun{Cell: tenSeconds, Repetition: i + 1}
 	}
-	p.Begin(all, runs, parallel, &campaign.DurationHistory{})
+	p.BeginCampaign(all, runs, parallel, &campaign.DurationHistory{})
 	return p, clock, out
 }
 
-var tenSeconds = plan.Cell{Name: "scaling", Scenario: "scaling", ExpectedSec: 10}
+var tenSeconds = plan.Cell{Name: "scaling", Scenario: "scaling", ExpectedDurationSec: 10}
 
 func outcomeOf(o judge.Outcome) *engine.RunResult {
 	return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o}}}
@@ -51,12 +51,12 @@ func TestALogHasALineForEachRun(t *testing.T) {
 		{time.Second, outcomeOf(judge.Invalid), nil},
 		{time.Second, nil, errors.New("no plan")},
 		{time.Second, outcomeOf(""), &engine.AbortError{Cause: context.Canceled}},
-		{20 * time.Second, outcomeOf(judge.Undecided), nil},
+		{20 * time.Second, outcomeOf(judge.OutcomeInconclusive), nil},
 	} {
-		u := p.Start(tenSeconds)
-		p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
+		u := p.StartRun(tenSeconds)
+		p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
 		clock.Step(c.took)
-		p.End(u, i+1, c.out, c.err)
+		p.EndRun(u, i+1, c.out, c.err)
 	}
 	want := `   0.0s  scaling: quiet
   20.0s  3 of 8  AS PREDICTED  scaling, run 1, in 20s; about 50s left, done about 12:01
@@ -79,14 +79,14 @@ func TestALogHasALineForEachRun(t *testing.T) {
 func TestTerminalKeepsOneStatusLine(t *testing.T) {
 	t.Parallel()
 	p, clock, out := newTestTracker(true, 6, 6, 1)
-	u := p.Start(tenSeconds)
-	p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
+	u := p.StartRun(tenSeconds)
+	p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
 	clock.Step(20 * time.Second)
-	p.End(u, 1, outcomeOf(judge.Pass), nil)
-	u = p.Start(tenSeconds)
+	p.EndRun(u, 1, outcomeOf(judge.Pass), nil)
+	u = p.StartRun(tenSeconds)
 	clock.Step(20 * time.Second)
-	p.End(u, 2, outcomeOf(judge.Fail), nil)
-	p.Pin("")
+	p.EndRun(u, 2, outcomeOf(judge.Fail), nil)
+	p.SetStatusLine("")
 	screen := screenOf(out.String())
 	want := []string{"  40.0s  2 of 6  NOT AS PREDICTED  scaling, run 2, in 20s; about 1m20s left, done about 12:02", ""}
 	if strings.Join(screen, "\n") != strings.Join(want, "\n") {
@@ -106,8 +106,8 @@ func TestTerminalKeepsOneStatusLine(t *testing.T) {
 func TestSmallCampaignShowsStepsOnTerminal(t *testing.T) {
 	t.Parallel()
 	p, _, out := newTestTracker(true, report.MaxDetailedRuns, report.MaxDetailedRuns, 1)
-	p.Start(tenSeconds)
-	p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
+	p.StartRun(tenSeconds)
+	p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
 	screen := screenOf(out.String())
 	if len(screen) != 2 || screen[0] != "   0.0s  scaling: quiet" || !strings.HasPrefix(screen[1], "0 of 4 runs done, 1 under way") {
 		t.Errorf("screen %q", screen)
@@ -118,7 +118,7 @@ func TestSingleRunPrintsNoProgress(t *testing.T) {
 	t.Parallel()
 	for _, terminal := range []bool{true, false} {
 		p, _, out := newTestTracker(terminal, 1, 1, 1)
-		p.End(p.Start(tenSeconds), 1, outcomeOf(judge.Pass), nil)
+		p.EndRun(p.StartRun(tenSeconds), 1, outcomeOf(judge.Pass), nil)
 		if out.Len() > 0 {
 			t.Errorf("terminal %v: %q", terminal, out.String())
 		}
@@ -130,8 +130,8 @@ func TestQuietPrintsNothing(t *testing.T) {
 	for _, terminal := range []bool{true, false} {
 		p, _, out := newTestTracker(terminal, 9, 9, 1)
 		p.quiet = true
-		p.Step(engine.Progress{Cell: "scaling", Text: "quiet"})
-		p.End(p.Start(tenSeconds), 1, outcomeOf(judge.Fail), nil)
+		p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
+		p.EndRun(p.StartRun(tenSeconds), 1, outcomeOf(judge.Fail), nil)
 		p.Update(toolchain.BuildEvent{Component: "etcd", Phase: toolchain.PhaseReady})
 		if out.Len() > 0 {
 			t.Errorf("terminal %v: %q", terminal, out.String())

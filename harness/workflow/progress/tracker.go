@@ -39,9 +39,9 @@ type ActiveRun struct {
 // NewTracker returns a Tracker that prints to p. With verbose it prints the steps of every run.
 func NewTracker(p *Printer, verbose bool) *Tracker { return &Tracker{Printer: p, verbose: verbose} }
 
-// Begin starts tracking a campaign, given its total number of runs and the runs that remain. It
+// BeginCampaign starts tracking a campaign, given its total number of runs and the runs that remain. It
 // uses the durations of earlier runs to estimate the remaining time.
-func (p *Tracker) Begin(all int, left []campaign.PendingRun, parallel int, earlier *campaign.DurationHistory) {
+func (p *Tracker) BeginCampaign(all int, left []campaign.PendingRun, parallel int, earlier *campaign.DurationHistory) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.all, p.done, p.parallel, p.durations = all, all-len(left), parallel, earlier
@@ -57,8 +57,8 @@ func (p *Tracker) Summary() string {
 	return fmt.Sprintf("%d of %d runs are done%s", p.done, p.all, p.eta(", "))
 }
 
-// Start records that a run of the cell has started.
-func (p *Tracker) Start(c plan.Cell) *ActiveRun {
+// StartRun records that a run of the cell has started.
+func (p *Tracker) StartRun(c plan.Cell) *ActiveRun {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, w := range p.waiting {
@@ -73,8 +73,8 @@ func (p *Tracker) Start(c plan.Cell) *ActiveRun {
 	return u
 }
 
-// End records that a run has ended, with or without a verdict.
-func (p *Tracker) End(u *ActiveRun, repetition int, out *engine.RunResult, err error) {
+// EndRun records that a run has ended, with or without a verdict.
+func (p *Tracker) EndRun(u *ActiveRun, repetition int, out *engine.RunResult, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	took := p.clock.Since(u.since)
@@ -118,12 +118,12 @@ func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResul
 // showsSteps reports whether a terminal shows every step too, as it does for small campaigns.
 func (p *Tracker) showsSteps() bool { return p.all <= report.MaxDetailedRuns || p.verbose }
 
-// Step reports a step of a run.
-func (p *Tracker) Step(e engine.Progress) {
+// ReportStep reports a step of a run.
+func (p *Tracker) ReportStep(e engine.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.terminal || p.showsSteps() {
-		p.RunStep(e)
+		p.PrintRunStep(e)
 		return
 	}
 	p.updateStatusLine(fmt.Sprintf(" · %s: %s", e.Cell, e.Text))
@@ -132,7 +132,7 @@ func (p *Tracker) Step(e engine.Progress) {
 // updateStatusLine redraws the last line of a terminal.
 func (p *Tracker) updateStatusLine(detail string) {
 	if p.all > 1 {
-		p.Pin(fmt.Sprintf("%d of %d runs done, %d under way%s%s", p.done, p.all, len(p.active), p.eta("; "), detail))
+		p.SetStatusLine(fmt.Sprintf("%d of %d runs done, %d under way%s%s", p.done, p.all, len(p.active), p.eta("; "), detail))
 	}
 }
 
@@ -155,7 +155,7 @@ func (p *Tracker) eta(lead string) string {
 
 // formatSpan returns a range such as "3m10s to 4m50s", or "about 4m" if both ends round equally.
 func formatSpan(s campaign.DurationEstimate) string {
-	low, high := FormatDuration(s.Low), FormatDuration(s.High)
+	low, high := FormatDuration(s.LowerQuartile), FormatDuration(s.UpperQuartile)
 	if low == high {
 		return "about " + FormatDuration(s.Median)
 	}

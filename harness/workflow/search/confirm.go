@@ -24,7 +24,7 @@ type Confirmation struct {
 	// BrokenClaims are the predictions that the controller did not meet.
 	BrokenClaims []string `json:"against,omitempty"`
 	Reasons      []string `json:"why,omitempty"`
-	Report       string   `json:"report,omitempty"`
+	ReportPath   string   `json:"report,omitempty"`
 }
 
 func (p Confirmation) String() string {
@@ -36,8 +36,8 @@ func (p Confirmation) String() string {
 	default:
 		text = fmt.Sprintf("%s: %s, %s", p.Version, p.Outcome, strings.Join(p.Reasons, "; "))
 	}
-	if p.Report != "" {
-		text += " (" + p.Report + ")"
+	if p.ReportPath != "" {
+		text += " (" + p.ReportPath + ")"
 	}
 	return text
 }
@@ -58,7 +58,7 @@ func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out 
 		i := slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name }) / len(s.versions)
 		run := s.confirmationFor(r)
 		if run.Outcome != judge.Pass && run.Outcome != judge.Fail {
-			codes = append(codes, exit.ForOutcome(run.Outcome))
+			codes = append(codes, exit.CodeForOutcome(run.Outcome))
 		}
 		out.Faults[i].Confirmations = append(out.Faults[i].Confirmations, run)
 	}
@@ -68,9 +68,9 @@ func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out 
 // Plan returns a plan with one cell for each fault and version, ordered by fault.
 func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
-	around := s.cell.ExpectedSec - of.ExpectedDuration(s.params).Seconds()
+	around := s.cell.ExpectedDurationSec - of.ExpectedDuration(s.params).Seconds()
 	for i, w := range all {
-		script, _ := json.Marshal(w.Script) // marshaling strings cannot fail
+		script, _ := json.Marshal(w.Moves) // marshaling strings cannot fail
 		params, err := scenario.WithParam(s.params, "script", script)
 		if err != nil {
 			return nil, err
@@ -84,7 +84,7 @@ func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 			cell.Name = fmt.Sprintf("%s[%s,%s=%s]", of.Name, cellLabel(i, w), s.component, version)
 			cell.Params, cell.Versions = raw, maps.Clone(cell.Versions)
 			cell.Versions[s.component] = version
-			cell.ExpectedSec = around + of.ExpectedDuration(params).Seconds()
+			cell.ExpectedDurationSec = around + of.ExpectedDuration(params).Seconds()
 			out.Cells = append(out.Cells, cell)
 		}
 	}
@@ -100,9 +100,9 @@ func (s *Search) confirmationFor(r suite.Result) Confirmation {
 		return out
 	}
 	v := r.Outcome.Run.Verdict
-	out.Outcome, out.Reasons, out.Report = v.Outcome, v.Reasons, executor.ReportLine(r.Outcome.Dir)
+	out.Outcome, out.Reasons, out.ReportPath = v.Outcome, v.Reasons, executor.FormatReportPath(r.Outcome.Dir)
 	for _, c := range v.Claims {
-		if c.Status == judge.Broken {
+		if c.Status == judge.StatusBroken {
 			out.BrokenClaims = append(out.BrokenClaims, fmt.Sprintf("%s: predicted %s, observed %s", c.ID, c.Predicted, c.Observed))
 		}
 	}

@@ -24,7 +24,7 @@ func (f *Options) CheckDrillFile() error {
 	if f.DrillFile == "" {
 		return nil
 	}
-	if path, _, _ := strings.Cut(f.manifest(), "#"); path == manifest.Stdin {
+	if path, _, _ := strings.Cut(f.manifest(), "#"); path == manifest.StdinPath {
 		return errors.New("--drill: a drill names its manifest by a file, and standard input is none: save it first")
 	}
 	if _, err := os.Stat(filepath.Dir(f.DrillFile)); err != nil {
@@ -78,7 +78,7 @@ func (s *Search) marshalDrill(all []Fault, dir string) ([]byte, error) {
 		Spec       spec            `json:"spec"`
 	}{drills.APIVersion, drills.Kind, drills.Metadata{Name: "found", Summary: drillSummary}, spec{[]drills.Scenario{}}}
 	for i, w := range all {
-		params, err := s.drillParams(w.Script, dir)
+		params, err := s.drillParams(w.Moves, dir)
 		if err != nil {
 			return nil, err
 		}
@@ -120,7 +120,7 @@ func (s *Search) drillParams(script []string, dir string) (map[string]any, error
 		}
 		out[s.scenario.Name] = file
 	}
-	for _, set := range s.Set {
+	for _, set := range s.ParamAssignments {
 		name, _, _ := strings.Cut(set, "=")
 		out[name] = all[name]
 	}

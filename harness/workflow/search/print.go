@@ -25,17 +25,17 @@ func (s *Search) Print(page *report.Printer, out Result) error {
 
 // heading names the workload, parameters and versions that were searched.
 func (s *Search) heading() string {
-	what := strings.Join(append([]string{cmp.Or(s.name(s), "defaults")}, s.Set...), ", ")
+	what := strings.Join(append([]string{cmp.Or(s.name(s), "defaults")}, s.ParamAssignments...), ", ")
 	return fmt.Sprintf("%s: %s %s", what, s.title, strings.Join(s.versions, " to "))
 }
 
 func (s *Search) printFault(page *report.Printer, n int, w Fault) {
 	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")),
-		pluralize(w.moves, "move"), strings.Join(w.Script, ", ")))
+		pluralize(w.moves, "move"), strings.Join(w.Moves, ", ")))
 	for _, text := range w.Descriptions {
 		page.Text("   ", text)
 	}
-	for _, text := range w.Basis {
+	for _, text := range w.Citations {
 		page.Text("   decided by ", text)
 	}
 	page.Text("   ", w.describeReleases())
@@ -45,7 +45,7 @@ func (s *Search) printFault(page *report.Printer, n int, w Fault) {
 	for _, run := range w.Confirmations {
 		page.Text("   played on ", run.String())
 	}
-	page.Text("   ", s.reproduceCommand(w.Script))
+	page.Text("   ", s.reproduceCommand(w.Moves))
 }
 
 func pluralize(n int, noun string) string {
@@ -57,13 +57,13 @@ func pluralize(n int, noun string) string {
 
 // describeReleases lists the releases that have the fault.
 func (w Fault) describeReleases() string {
-	if w.Unaffected == "" {
-		first, _, _ := strings.Cut(w.Affected[0], "-")
-		return "on every release that the model knows, v" + first + " to v" + w.Affected[len(w.Affected)-1]
+	if w.NearestUnaffectedRange == "" {
+		first, _, _ := strings.Cut(w.AffectedReleases[0], "-")
+		return "on every release that the model knows, v" + first + " to v" + w.AffectedReleases[len(w.AffectedReleases)-1]
 	}
-	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.Affected, ", v"), w.Unaffected)
-	if len(w.Because) > 0 {
-		out += ", because of " + strings.Join(w.Because, "; ")
+	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.AffectedReleases, ", v"), w.NearestUnaffectedRange)
+	if len(w.ExplainingSourceLines) > 0 {
+		out += ", because of " + strings.Join(w.ExplainingSourceLines, "; ")
 	}
 	return out
 }
@@ -74,7 +74,7 @@ func (s *Search) reproduceCommand(script []string) string {
 	if s.manifest() != "" {
 		words = append(words, "--"+s.scenario.Name, ShellQuote(s.manifest()))
 	}
-	for _, set := range s.Set {
+	for _, set := range s.ParamAssignments {
 		words = append(words, "--set", ShellQuote(set))
 	}
 	words = append(words, "--set", ShellQuote("script=["+strings.Join(script, ", ")+"]"))
@@ -92,16 +92,16 @@ func ShellQuote(word string) string {
 // summary describes how deep the search went and which problems it did not find.
 func (f Result) summary() string {
 	var out []string
-	if f.Omitted > 0 {
-		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.Omitted))
+	if f.OmittedFaultCount > 0 {
+		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.OmittedFaultCount))
 	}
-	all := "all scripts of up to " + pluralize(f.Moves, "move")
-	if f.Complete {
+	all := "all scripts of up to " + pluralize(f.ExhaustedMoveCount, "move")
+	if f.AllStatesExplored {
 		all = "all scripts, however long"
 	}
-	if len(f.Unmodeled) > 0 {
+	if len(f.UnmodeledVersions) > 0 {
 		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.",
-			strings.Join(f.Unmodeled, " and ")))
+			strings.Join(f.UnmodeledVersions, " and ")))
 	}
 	if f.HitMemoryLimit {
 		out = append(out, "More moves would take too much memory.")
@@ -109,12 +109,12 @@ func (f Result) summary() string {
 	if f.Interrupted {
 		out = append(out, "Interrupted.")
 	}
-	if len(f.NotFound) > 0 && f.Moves > 0 {
+	if len(f.ProblemsNotFound) > 0 && f.ExhaustedMoveCount > 0 {
 		none := "None"
 		if len(f.Versions) > 1 {
 			none = "None that is new in " + f.Versions[1]
 		}
-		out = append(out, fmt.Sprintf("%s: %s.", none, strings.Join(f.NotFound, ", ")))
+		out = append(out, fmt.Sprintf("%s: %s.", none, strings.Join(f.ProblemsNotFound, ", ")))
 	}
-	return strings.Join(append(out, fmt.Sprintf("Played on the model: %s, which lead to %d states.", all, f.States)), " ")
+	return strings.Join(append(out, fmt.Sprintf("Played on the model: %s, which lead to %d states.", all, f.StatesReached)), " ")
 }

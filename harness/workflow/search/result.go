@@ -14,40 +14,40 @@ import (
 // Result is the outcome of a search.
 type Result struct {
 	Versions []string `json:"versions"`
-	// Unmodeled are the versions that the model does not cover. It uses the nearest release
+	// UnmodeledVersions are the versions that the model does not cover. It uses the nearest release
 	// instead.
-	Unmodeled []string `json:"unread,omitempty"`
+	UnmodeledVersions []string `json:"unread,omitempty"`
 	// Notes list assumptions about the manifest and the versions.
 	Notes []string `json:"notes,omitempty"`
-	// Moves is the length up to which all move sequences were simulated. StatesReached is the
+	// ExhaustedMoveCount is the length up to which all move sequences were simulated. StatesReached is the
 	// number of states that they reached. AllStatesExplored is set if longer sequences reach no
 	// further states.
-	Moves       int  `json:"moves"`
-	States      int  `json:"states"`
-	Complete    bool `json:"complete"`
-	Interrupted bool `json:"interrupted,omitempty"`
+	ExhaustedMoveCount int  `json:"moves"`
+	StatesReached      int  `json:"states"`
+	AllStatesExplored  bool `json:"complete"`
+	Interrupted        bool `json:"interrupted,omitempty"`
 	// HitMemoryLimit is set if the search stopped before MaxMoves to save memory.
 	HitMemoryLimit bool    `json:"crowded,omitempty"`
 	Faults         []Fault `json:"faults"`
-	// Omitted is the number of further faults. None has fewer moves than those in Faults.
-	Omitted int `json:"more"`
-	// NotFound lists the problems that were searched for but that no move sequence caused.
-	NotFound []string `json:"none"`
-	ExitCode int      `json:"exitCode"`
+	// OmittedFaultCount is the number of further faults. None has fewer moves than those in Faults.
+	OmittedFaultCount int `json:"more"`
+	// ProblemsNotFound lists the problems that were searched for but that no move sequence caused.
+	ProblemsNotFound []string `json:"none"`
+	ExitCode         int      `json:"exitCode"`
 }
 
 // A Fault is a sequence of moves that causes one or more problems in the model.
 type Fault struct {
 	Problems     []string `json:"what"`
 	Descriptions []string `json:"says"`
-	Basis        []string `json:"basis"`
-	Script       []string `json:"script"`
-	// Affected lists the release ranges that have the fault. NearestUnaffectedRange is the nearest
+	Citations    []string `json:"basis"`
+	Moves        []string `json:"script"`
+	// AffectedReleases lists the release ranges that have the fault. NearestUnaffectedRange is the nearest
 	// range without it, and ExplainingSourceLines lists the upstream source lines that explain the
 	// difference.
-	Affected   []string `json:"on"`
-	Unaffected string   `json:"not,omitempty"`
-	Because    []string `json:"because,omitempty"`
+	AffectedReleases       []string `json:"on"`
+	NearestUnaffectedRange string   `json:"not,omitempty"`
+	ExplainingSourceLines  []string `json:"because,omitempty"`
 	// Workarounds are settings, as NAME=VALUE, each of which avoids the fault on its own.
 	Workarounds []string `json:"safe,omitempty"`
 	// Confirmations are the results on the real controller, one for each version.
@@ -62,22 +62,22 @@ type Fault struct {
 // Run searches the model and returns up to MaxFaults faults, shortest first.
 func (s *Search) Run(ctx context.Context) Result {
 	out := s.target.find(ctx, s)
-	out.Versions, out.NotFound = s.versions, slices.Sorted(maps.Keys(s.limits))
-	out.HitMemoryLimit = out.Moves < s.MaxMoves && !out.Complete && ctx.Err() == nil
-	out.Unmodeled = slices.DeleteFunc(slices.Clone(s.versions), s.isModeled)
+	out.Versions, out.ProblemsNotFound = s.versions, slices.Sorted(maps.Keys(s.limits))
+	out.HitMemoryLimit = out.ExhaustedMoveCount < s.MaxMoves && !out.AllStatesExplored && ctx.Err() == nil
+	out.UnmodeledVersions = slices.DeleteFunc(slices.Clone(s.versions), s.isModeled)
 	for _, version := range s.versions {
 		if note := scenario.UnconfirmedNote(s.component, scenario.ModelVersion(version)); note != "" {
 			out.Notes = appendUnique(out.Notes, note)
 		}
 	}
 	if len(s.versions) > 1 {
-		out.NotFound = append(out.NotFound, rolloutsearch.ViolationDiverges)
+		out.ProblemsNotFound = append(out.ProblemsNotFound, rolloutsearch.ViolationDiverges)
 	}
-	out.NotFound = slices.DeleteFunc(out.NotFound, func(what string) bool {
+	out.ProblemsNotFound = slices.DeleteFunc(out.ProblemsNotFound, func(what string) bool {
 		return slices.ContainsFunc(out.Faults, func(w Fault) bool { return slices.Contains(w.Problems, what) })
 	})
 	if s.MaxFaults > 0 && len(out.Faults) > s.MaxFaults {
-		out.Faults, out.Omitted = out.Faults[:s.MaxFaults], len(out.Faults)-s.MaxFaults
+		out.Faults, out.OmittedFaultCount = out.Faults[:s.MaxFaults], len(out.Faults)-s.MaxFaults
 	}
 	for i, w := range out.Faults {
 		if w.occursWith != nil {
@@ -94,7 +94,7 @@ func (s *Search) findWorkarounds(w Fault) []string {
 	var out []string
 	lastName := ""
 	versions := map[string]string{s.component: scenario.ModelVersion(s.latest())}
-	for _, v := range scenario.Variants(s.scenario.Defaults(), s.params) {
+	for _, v := range scenario.SingleParamVariants(s.scenario.Defaults(), s.params) {
 		if v.Name != lastName && !slices.Contains([]string{"replicas", "steps", "partition"}, v.Name) &&
 			v.IsValid(s.scenario, versions) && !w.occursWith(v.Params) {
 			lastName = v.Name

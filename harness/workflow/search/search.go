@@ -29,8 +29,8 @@ type Options struct {
 	// MaxMoves limits the length of a move sequence. MaxFaults limits the number of faults
 	// reported; 0 means all.
 	MaxMoves, MaxFaults int
-	// From and NewVersion are two releases to compare. Both are empty in a search of one release.
-	From, To string
+	// OldVersion and NewVersion are two releases to compare. Both are empty in a search of one release.
+	OldVersion, NewVersion string
 	// DrillFile is the path at which WriteDrill saves the faults as a drill. If it is empty,
 	// nothing is saved.
 	DrillFile string
@@ -52,13 +52,13 @@ func (f *Options) limits(q target) (map[string]float64, error) {
 		name, text, given := strings.Cut(guard, "=")
 		limit, known := q.all[name]
 		if !known {
-			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, suggest.Hint(name, q.names()),
+			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, suggest.DidYouMean(name, q.names()),
 				strings.Join(q.names(), ", "))
 		}
 		if given {
 			var err error
 			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) ||
-				slices.Contains([]string{rolloutsearch.ViolationStuck, rolloutsearch.ViolationOpposite, workload.OutageGuard}, name) {
+				slices.Contains([]string{rolloutsearch.ViolationStuck, rolloutsearch.ViolationOppositeEffect, workload.OutageGuard}, name) {
 				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.exampleGuard)
 			}
 		}
@@ -81,7 +81,9 @@ type Search struct {
 
 func (s *Search) latest() string { return s.versions[len(s.versions)-1] }
 
-func (f *Options) manifest() string { return cmp.Or(f.Rollout, f.Deployment, f.StatefulSet) }
+func (f *Options) manifest() string {
+	return cmp.Or(f.RolloutPath, f.DeploymentPath, f.StatefulSetPath)
+}
 
 // New loads the workload and its parameters in the same way as a run of the scenario.
 func New(ctx context.Context, f *Options) (*Search, error) {
@@ -91,18 +93,18 @@ func New(ctx context.Context, f *Options) (*Search, error) {
 		return nil, exit.UsageError(err)
 	}
 	o := f.Overrides
-	o.Set = append(slices.Clone(o.Set), "script=["+rollout.MoveUpdate+"]")
-	versions := []string{f.From, f.To}
-	if f.From != "" {
-		o.Versions = []string{q.component + "=" + f.To}
+	o.ParamAssignments = append(slices.Clone(o.ParamAssignments), "script=["+rollout.MoveUpdate+"]")
+	versions := []string{f.OldVersion, f.NewVersion}
+	if f.OldVersion != "" {
+		o.Versions = []string{q.component + "=" + f.NewVersion}
 	}
-	p, err := lookup.Plan(ctx, drills.ScenarioPrefix+q.scenario.Name, o)
+	p, err := lookup.PlanDrill(ctx, drills.ScenarioPrefix+q.scenario.Name, o)
 	if err != nil {
 		return nil, err
 	}
-	if f.From == "" {
+	if f.OldVersion == "" {
 		versions = []string{p.Cells[0].Versions[q.component]}
 	}
-	_, params, err := p.Cells[0].Load()
+	_, params, err := p.Cells[0].LoadScenario()
 	return &Search{Options: f, target: q, cell: p.Cells[0], params: params, limits: limits, versions: versions}, exit.UsageError(err)
 }

@@ -46,9 +46,9 @@ func modeledBy[R any](rulesFor func(string) (R, bool)) func(string) bool {
 
 func targetFor(o plan.Overrides) target {
 	switch {
-	case o.Deployment != "":
+	case o.DeploymentPath != "":
 		return workloadTarget(scripted.DeploymentScenario.Erase())
-	case o.StatefulSet != "":
+	case o.StatefulSetPath != "":
 		return workloadTarget(scripted.StatefulSetScenario.Erase())
 	}
 	return rolloutTarget()
@@ -56,8 +56,9 @@ func targetFor(o plan.Overrides) target {
 
 func rolloutTarget() target {
 	q := target{scenario: rollout.Scenario.Erase(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
-		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(), exampleGuard: runner.Overload, find: findInRollout}
-	q.all[runner.Missing] = runner.MissingLimit
+		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(), exampleGuard: runner.GuardOverload,
+		find: findInRollout}
+	q.all[runner.GuardMissingPodsAlias] = runner.MissingPodsLimit
 	q.isModeled = modeledBy(rollouts.RulesFor)
 	q.name = func(s *Search) string {
 		if subject := s.params.(*rollout.Params).UserRollout; subject != nil {
@@ -70,29 +71,31 @@ func rolloutTarget() target {
 
 func findInRollout(ctx context.Context, s *Search) Result {
 	on := func(version string, params any) *rolloutsearch.SearchTarget {
-		return &rolloutsearch.SearchTarget{Rules: rulesOf(version), Spec: params.(*rollout.Params).Model(), Limits: s.limits}
+		return &rolloutsearch.SearchTarget{Rules: rulesOf(version), Spec: params.(*rollout.Params).ModelSpec(), ViolationLimits: s.limits}
 	}
 	var result rolloutsearch.SearchResult
 	if r := on(s.versions[0], s.params); len(s.versions) == 1 {
 		result = r.Search(ctx, s.MaxMoves)
 	} else {
-		result = r.Compare(ctx, rulesOf(s.latest()), s.MaxMoves)
+		result = r.CompareWithRelease(ctx, rulesOf(s.latest()), s.MaxMoves)
 	}
-	out := Result{Moves: result.Moves, States: result.States, Complete: result.Exhaustive, Faults: []Fault{}}
+	out := Result{ExhaustedMoveCount: result.DepthSearched, StatesReached: result.StatesVisited,
+		AllStatesExplored: result.Exhaustive, Faults: []Fault{}}
 	for _, f := range result.Faults {
-		w := Fault{Unaffected: string(f.Unaffected), Because: formatBasis(f.Causes...), moves: f.MoveCount()}
+		w := Fault{NearestUnaffectedRange: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
+			moves: f.MoveCount()}
 		// A difference between two releases cannot be evaluated on one of them.
 		if slices.ContainsFunc(f.Violations, func(one rolloutsearch.Violation) bool { return one.ID != rolloutsearch.ViolationDiverges }) {
 			w.occursWith = func(params any) bool { return on(s.latest(), params).Reproduces(&f) }
 		}
 		for _, move := range f.Script {
-			w.Script = append(w.Script, move.String())
+			w.Moves = append(w.Moves, move.String())
 		}
 		for _, one := range f.Violations {
 			w.add(one.ID, one.Description, one.Basis...)
 		}
-		for _, group := range f.Affected {
-			w.Affected = append(w.Affected, string(group))
+		for _, group := range f.AffectedReleases {
+			w.AffectedReleases = append(w.AffectedReleases, string(group))
 		}
 		out.Faults = append(out.Faults, w)
 	}
@@ -105,38 +108,39 @@ func rulesOf(version string) rollouts.Rules {
 }
 
 func (w *Fault) add(what, description string, basis ...rollouts.Basis) {
-	w.Problems, w.Descriptions, w.Basis = appendUnique(w.Problems, what), appendUnique(w.Descriptions, description),
-		appendUnique(w.Basis, formatBasis(basis...)...)
+	w.Problems, w.Descriptions, w.Citations = appendUnique(w.Problems, what), appendUnique(w.Descriptions, description),
+		appendUnique(w.Citations, formatBasis(basis...)...)
 }
 
 func workloadTarget(of scenario.Scenario) target {
 	return target{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", isModeled: modeledBy(statefulset.RulesFor),
-		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(), exampleGuard: workload.Shortfall,
+		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(), exampleGuard: workload.SeriesAvailabilityShortfall,
 		name: (*Search).manifest, find: findInWorkload}
 }
 
 func findInWorkload(ctx context.Context, s *Search) Result {
-	search := scripted.Search{Params: s.params, Limits: s.limits}
+	search := scripted.Search{Params: s.params, FaultLimits: s.limits}
 	for _, v := range s.versions {
 		search.Releases = append(search.Releases, scenario.ModelVersion(v))
 	}
 	result := search.Run(ctx, s.MaxMoves)
-	out := Result{Moves: result.Moves, States: result.States, Complete: result.Exhausted, Faults: []Fault{}}
+	out := Result{ExhaustedMoveCount: result.DepthSearched, StatesReached: result.StatesVisited,
+		AllStatesExplored: result.Exhausted, Faults: []Fault{}}
 	if key, err := scenario.Evaluate(s.scenario, s.params, scenario.Input{Versions: s.cell.Versions}); err == nil {
 		out.Notes = key.Notes
 	}
-	for _, f := range result.Found {
-		what := f.What.What
-		i := slices.IndexFunc(out.Faults, func(w Fault) bool { return slices.Equal(w.Script, f.Moves) })
+	for _, f := range result.Discoveries {
+		what := f.Finding.Type
+		i := slices.IndexFunc(out.Faults, func(w Fault) bool { return slices.Equal(w.Moves, f.ShortestMoves) })
 		if i < 0 {
-			w := Fault{Script: f.Moves, moves: len(f.Moves)}
+			w := Fault{Moves: f.ShortestMoves, moves: len(f.ShortestMoves)}
 			w.occursWith = func(params any) bool {
-				return scripted.Search{Params: params, Releases: search.Releases, Limits: s.limits}.HasFault(what, f.Moves)
+				return scripted.Search{Params: params, Releases: search.Releases, FaultLimits: s.limits}.HasFault(what, f.ShortestMoves)
 			}
-			w.Affected, w.Unaffected = affectedReleases(search, what, f.Moves)
+			w.AffectedReleases, w.NearestUnaffectedRange = affectedReleases(search, what, f.ShortestMoves)
 			i, out.Faults = len(out.Faults), append(out.Faults, w)
 		}
-		out.Faults[i].add(what, search.DescribeFault(what, f.Moves), f.What.By)
+		out.Faults[i].add(what, search.DescribeFault(what, f.ShortestMoves), f.Finding.SourceRef)
 	}
 	return out
 }

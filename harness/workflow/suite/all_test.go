@@ -19,9 +19,9 @@ func TestRunAllCanBeCalledRepeatedly(t *testing.T) {
 	for range 2 {
 		prepared := 0
 		s := &suite.Suite{
-			Plan:    &plan.Plan{Parallel: 2, Cells: []plan.Cell{{Name: "a", Repeat: 2}, {Name: "b", Repeat: 1}}},
+			Plan:    &plan.Plan{Parallel: 2, Cells: []plan.Cell{{Name: "a", Repetitions: 2}, {Name: "b", Repetitions: 1}}},
 			Prepare: func(_ context.Context, cells []plan.Cell) error { prepared = len(cells); return nil },
-			Run: func(_ context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
+			RunCell: func(_ context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 				if c.Name == "b" {
 					return nil, broken
 				}
@@ -46,9 +46,9 @@ func TestRunAllStopsIfPrepareFails(t *testing.T) {
 	t.Parallel()
 	missing := errors.New("missing")
 	s := &suite.Suite{
-		Plan:    &plan.Plan{Parallel: 1, Cells: []plan.Cell{{Name: "a", Repeat: 1}}},
+		Plan:    &plan.Plan{Parallel: 1, Cells: []plan.Cell{{Name: "a", Repetitions: 1}}},
 		Prepare: func(context.Context, []plan.Cell) error { return missing },
-		Run: func(context.Context, plan.Cell, int) (*engine.RunResult, error) {
+		RunCell: func(context.Context, plan.Cell, int) (*engine.RunResult, error) {
 			t.Error("it was run")
 			return nil, nil
 		},

@@ -13,7 +13,7 @@ import (
 func TestSpecFailsOnFailureOrLeftovers(t *testing.T) {
 	t.Parallel()
 	outcome := func(o judge.Outcome, left error) *engine.RunResult {
-		return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o, Reasons: []string{"why"}}}, Cleanup: left}
+		return &engine.RunResult{Run: report.RunData{Verdict: judge.Verdict{Outcome: o, Reasons: []string{"why"}}}, CleanupErr: left}
 	}
 	left := errors.New("a cluster is left")
 	for name, c := range map[string]struct {

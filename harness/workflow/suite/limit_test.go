@@ -103,15 +103,15 @@ func runSuite(root string) error {
 		return err
 	}
 	d.Spec.Scenarios[0].Matrix = map[string][]any{"quiet": {"10m", "1s"}}
-	p, err := plan.New(d, plan.Overrides{Parallel: 2, Set: []string{"replicas=1", "minPodsPerReplicaSet=0", "ramp=200ms"}})
+	p, err := plan.New(d, plan.Overrides{Parallel: 2, ParamAssignments: []string{"replicas=1", "minPodsPerReplicaSet=0", "ramp=200ms"}})
 	if err != nil {
 		return err
 	}
 	e := &engine.Engine{
-		Results: root, Builder: &toolchain.Builder{}, Clock: clock.RealClock{},
-		Progress: func(p engine.Progress) { fmt.Fprintln(os.Stderr, p.Cell, p.Text) },
-		Provider: func(_ plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
-			return providers.New(cluster.Embedded, providers.Config{Root: filepath.Join(root, "clusters"), Artifacts: parts})
+		ResultsDir: root, Builder: &toolchain.Builder{}, Clock: clock.RealClock{},
+		OnProgress: func(p engine.Progress) { fmt.Fprintln(os.Stderr, p.Cell, p.Text) },
+		ProviderFor: func(_ plan.Cell, parts engine.Artifacts) (cluster.Provider, error) {
+			return providers.New(cluster.ProviderEmbedded, providers.Config{ClustersDir: filepath.Join(root, "clusters"), Artifacts: parts})
 		},
 	}
 	s := &suite.Suite{
@@ -122,7 +122,7 @@ func runSuite(root string) error {
 			}
 			return time.Hour
 		},
-		Run: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
+		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
 			parts, err := e.Build(ctx, c)
 			if err != nil {
 				return nil, err

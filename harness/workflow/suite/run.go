@@ -17,8 +17,8 @@ import (
 type Options struct {
 	LabelFilter  string
 	SemVerFilter string
-	// JUnit is the path of Ginkgo's JUnit report. Empty disables it.
-	JUnit string
+	// JUnitPath is the path of Ginkgo's JUnit report. Empty disables it.
+	JUnitPath string
 	// Output receives Ginkgo's console report. Nil discards it.
 	Output io.Writer
 }
@@ -49,7 +49,7 @@ func (s *Suite) FilteredCells(ctx context.Context, o Options) ([]plan.Cell, erro
 		return s.Plan.Cells, nil
 	}
 	config, reporter := o.configuration()
-	runs := s.Register(ctx)
+	runs := s.RegisterSpecs(ctx)
 	err := runs.choose(ginkgo.PreviewSpecs(s.Plan.Drill, config, reporter))
 	return runs.chosen(), err
 }
@@ -63,10 +63,10 @@ func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
 		o.Output = io.Discard
 	}
 	formatter.ColorableStdOut = o.Output // RunSpecs reports here; stdout is reserved for results
-	runs := s.Register(ctx)
-	if o.JUnit != "" {
+	runs := s.RegisterSpecs(ctx)
+	if o.JUnitPath != "" {
 		ginkgo.ReportAfterSuite("junit", func(r ginkgo.Report) {
-			if err := reporters.GenerateJUnitReport(r, o.JUnit); err != nil {
+			if err := reporters.GenerateJUnitReport(r, o.JUnitPath); err != nil {
 				ginkgo.Fail(fmt.Sprintf("writing the JUnit report: %v", err))
 			}
 		})

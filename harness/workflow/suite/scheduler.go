@@ -55,9 +55,9 @@ func (r *Scheduler) choose(preview ginkgo.Report) error {
 		return ErrNoCellSelected
 	}
 	chosen := left
-	if r.suite.Choose != nil {
+	if r.suite.SelectCells != nil {
 		var err error
-		if chosen, err = r.suite.Choose(left); err != nil {
+		if chosen, err = r.suite.SelectCells(left); err != nil {
 			return err
 		}
 	}
@@ -126,7 +126,7 @@ func (r *Scheduler) run(t *task, repetition int) Result {
 	limit := r.suite.runTimeout(t.cell)
 	ctx, cancel := context.WithTimeoutCause(t.ctx, limit, fmt.Errorf("the run took longer than its limit of %s", limit))
 	defer cancel()
-	result.Outcome, result.Err = r.suite.Run(ctx, t.cell, repetition)
+	result.Outcome, result.Err = r.suite.RunCell(ctx, t.cell, repetition)
 	return result
 }
 

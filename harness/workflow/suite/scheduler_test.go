@@ -20,12 +20,12 @@ func TestOnlyPendingRepetitionsRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := &Suite{Repetitions: c.repetitions, Run: func(context.Context, plan.Cell, int) (*engine.RunResult, error) {
+			s := &Suite{RepetitionNumbers: c.repetitions, RunCell: func(context.Context, plan.Cell, int) (*engine.RunResult, error) {
 				return nil,
 					nil
 			}}
 			var got []int
-			for _, r := range newScheduler(t.Context(), s).wait(t.Context(), plan.Cell{Name: "cell", Repeat: 2}) {
+			for _, r := range newScheduler(t.Context(), s).wait(t.Context(), plan.Cell{Name: "cell", Repetitions: 2}) {
 				got = append(got, r.Repetition)
 			}
 			if !slices.Equal(got, c.want) {

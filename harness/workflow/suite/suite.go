@@ -22,15 +22,15 @@ type Suite struct {
 	Plan *plan.Plan
 	// Prepare, if set, is called with the selected cells before the first one runs.
 	Prepare func(ctx context.Context, cells []plan.Cell) error
-	// Choose, if set, selects a subset of the cells that match the filters.
-	Choose func(cells []plan.Cell) ([]plan.Cell, error)
-	// Run runs one repetition of a cell.
-	Run RunFunc
-	// Repetitions, if set, returns the repetition numbers to run for a cell. It must return
+	// SelectCells, if set, selects a subset of the cells that match the filters.
+	SelectCells func(cells []plan.Cell) ([]plan.Cell, error)
+	// RunCell runs one repetition of a cell.
+	RunCell RunFunc
+	// RepetitionNumbers, if set, returns the repetition numbers to run for a cell. It must return
 	// Cell.Repeat numbers. The default is 1 to Repeat.
-	Repetitions func(c plan.Cell) []int
-	// Close, if set, removes shared clusters. Callers of RegisterSpecs call it after RunSpecs.
-	Close func(ctx context.Context) error
+	RepetitionNumbers func(c plan.Cell) []int
+	// RemoveSharedClusters, if set, removes shared clusters. Callers of RegisterSpecs call it after RunSpecs.
+	RemoveSharedClusters func(ctx context.Context) error
 	// Timeout, if set, returns the time limit for one run of a cell. The default is generous.
 	Timeout func(c plan.Cell) time.Duration
 }
@@ -49,10 +49,10 @@ type Result struct {
 // ErrNoCellSelected means that the filters excluded every cell.
 var ErrNoCellSelected = errors.New("no cell was selected")
 
-// Register declares one spec for each cell. It must be called from a function
+// RegisterSpecs declares one spec for each cell. It must be called from a function
 // that runs before RunSpecs, never from an importable package's variables
 // (onsi/ginkgo#1206). The results are complete when RunSpecs has returned.
-func (s *Suite) Register(ctx context.Context) *Scheduler {
+func (s *Suite) RegisterSpecs(ctx context.Context) *Scheduler {
 	runs := newScheduler(ctx, s)
 	ginkgo.Describe(s.Plan.Drill, func() {
 		for _, cell := range s.Plan.Cells {
@@ -88,10 +88,10 @@ func (s *Suite) runTimeout(c plan.Cell) time.Duration {
 
 // repetitions returns the repetition numbers to run for a cell.
 func (s *Suite) repetitions(c plan.Cell) []int {
-	if s.Repetitions != nil {
-		return s.Repetitions(c)
+	if s.RepetitionNumbers != nil {
+		return s.RepetitionNumbers(c)
 	}
-	out := make([]int, c.Repeat)
+	out := make([]int, c.Repetitions)
 	for i := range out {
 		out[i] = i + 1
 	}
@@ -102,7 +102,7 @@ func (s *Suite) repetitions(c plan.Cell) []int {
 func (s *Suite) specTimeout() time.Duration {
 	total := time.Minute
 	for _, c := range s.Plan.Cells {
-		total += time.Duration(c.Repeat) * (s.runTimeout(c) + time.Minute)
+		total += time.Duration(c.Repetitions) * (s.runTimeout(c) + time.Minute)
 	}
 	return total
 }
@@ -127,8 +127,8 @@ func spec(ctx ginkgo.SpecContext, runs *Scheduler, cell plan.Cell) {
 func failuresOf(results []Result) []string {
 	var failures []string
 	for _, r := range results {
-		if r.Outcome != nil && r.Outcome.Cleanup != nil { // regardless of the verdict
-			failures = append(failures, r.Outcome.Cleanup.Error())
+		if r.Outcome != nil && r.Outcome.CleanupErr != nil { // regardless of the verdict
+			failures = append(failures, r.Outcome.CleanupErr.Error())
 		}
 		if r.Err != nil {
 			failures = append(failures, r.Err.Error())

@@ -26,9 +26,9 @@ type BisectOptions struct {
 	plan.Overrides
 	// Component names the component to bisect, followed by its good and its bad version. An empty
 	// name means the component that the drill tests.
-	Component, Good, Bad string
-	// Baselines is a directory of recordings to search instead of running the drill.
-	Baselines string
+	Component, GoodVersion, BadVersion string
+	// BaselinesDir is a directory of recordings to search instead of running the drill.
+	BaselinesDir string
 
 	// Out receives each comparison and the conclusion as text. Err receives warnings.
 	Out, Err io.Writer
@@ -52,20 +52,20 @@ type bisection struct {
 
 // BisectResult is the outcome of a bisection.
 type BisectResult struct {
-	Component string  `json:"component"`
-	Good      string  `json:"good"`
-	Bad       string  `json:"bad"`
-	Trials    []Trial `json:"trials"`
-	// FirstDifferent is the first release that differs from the good one, and LastSameVersion is
+	Component   string  `json:"component"`
+	GoodVersion string  `json:"good"`
+	BadVersion  string  `json:"bad"`
+	Trials      []Trial `json:"trials"`
+	// FirstDifferentVersion is the first release that differs from the good one, and LastSameVersion is
 	// the last that does not. UndecidedVersions lists the releases between them that could not be
 	// decided.
-	FirstDifferent string   `json:"first,omitempty"`
-	LastSame       string   `json:"last,omitempty"`
-	Between        []string `json:"between,omitempty"`
-	// Untried are the releases before LastSameVersion that were not run. A difference may have
+	FirstDifferentVersion string   `json:"first,omitempty"`
+	LastSameVersion       string   `json:"last,omitempty"`
+	UndecidedVersions     []string `json:"between,omitempty"`
+	// UntriedVersions are the releases before LastSameVersion that were not run. A difference may have
 	// appeared and disappeared in them.
-	Untried  []string `json:"untried,omitempty"`
-	ExitCode int      `json:"exitCode"`
+	UntriedVersions []string `json:"untried,omitempty"`
+	ExitCode        int      `json:"exitCode"`
 }
 
 // A Trial is the comparison of one release with the good one.
@@ -91,21 +91,21 @@ func (s *bisection) run(ctx context.Context) (*BisectResult, error) {
 		return nil, err
 	}
 	find := bisect.Search
-	if s.Baselines != "" { // also finds a temporary difference between equal ends
+	if s.BaselinesDir != "" { // also finds a temporary difference between equal ends
 		find = bisect.SearchLinear
-	} else if outcome != bisect.Differs {
+	} else if outcome != bisect.OutcomeDiffers {
 		return s.endInconclusive(outcome)
 	}
 	found, err := find(len(s.versions), func(i int) (bisect.Outcome, error) { return s.tryVersion(ctx, s.versions[i]) })
 	if err != nil {
 		return nil, err
 	}
-	if outcome != bisect.Differs && found.FirstDifferent == len(s.versions)-1 {
+	if outcome != bisect.OutcomeDiffers && found.FirstDifferentIndex == len(s.versions)-1 {
 		return s.endInconclusive(outcome)
 	}
 	s.setFound(found)
 	if len(found.Skipped) > 0 {
-		s.codes = append(s.codes, exit.Inconclusive)
+		s.codes = append(s.codes, exit.CodeInconclusive)
 	}
 	fmt.Fprintln(s.Out, s.result.conclusion())
 	return s.end(nil)
@@ -113,16 +113,16 @@ func (s *bisection) run(ctx context.Context) (*BisectResult, error) {
 
 // end sets the exit code and returns the result, with an error unless the code is exit.CodePass.
 func (s *bisection) end(err error) (*BisectResult, error) {
-	s.result.ExitCode = exit.Worst(s.codes)
-	if s.result.ExitCode == exit.Pass {
+	s.result.ExitCode = exit.MostSevereCode(s.codes)
+	if s.result.ExitCode == exit.CodePass {
 		return &s.result, nil
 	}
 	return &s.result, &exit.Error{Code: s.result.ExitCode, Err: err}
 }
 
 func (s *bisection) setFound(f bisect.Result) {
-	s.result.FirstDifferent, s.result.LastSame = s.versions[f.FirstDifferent], s.versions[f.LastSame]
-	s.result.Between, s.result.Untried = s.names(f.Skipped), s.names(f.Untried)
+	s.result.FirstDifferentVersion, s.result.LastSameVersion = s.versions[f.FirstDifferentIndex], s.versions[f.LastSameIndex]
+	s.result.UndecidedVersions, s.result.UntriedVersions = s.names(f.Skipped), s.names(f.Untried)
 }
 
 func (s *bisection) names(versions []int) []string {
@@ -136,12 +136,12 @@ func (s *bisection) names(versions []int) []string {
 // conclusion describes the result in one sentence.
 func (s BisectResult) conclusion() string {
 	or := ""
-	if len(s.Between) > 0 {
-		or = fmt.Sprintf(", or one of %s, which could not be told", strings.Join(s.Between, ", "))
+	if len(s.UndecidedVersions) > 0 {
+		or = fmt.Sprintf(", or one of %s, which could not be told", strings.Join(s.UndecidedVersions, ", "))
 	}
-	out := fmt.Sprintf("first release that differs: %s%s (%s is the last that does not)", s.FirstDifferent, or, s.LastSame)
-	if len(s.Untried) > 0 {
-		out += fmt.Sprintf("; not tried: %s, in which the difference may have come and gone", strings.Join(s.Untried, ", "))
+	out := fmt.Sprintf("first release that differs: %s%s (%s is the last that does not)", s.FirstDifferentVersion, or, s.LastSameVersion)
+	if len(s.UntriedVersions) > 0 {
+		out += fmt.Sprintf("; not tried: %s, in which the difference may have come and gone", strings.Join(s.UntriedVersions, ", "))
 	}
 	return out
 }
@@ -154,7 +154,7 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 	if err != nil {
 		return nil, err
 	}
-	for _, v := range []struct{ flag, version string }{{"--good", f.Good}, {"--bad", f.Bad}} {
+	for _, v := range []struct{ flag, version string }{{"--good", f.GoodVersion}, {"--bad", f.BadVersion}} {
 		if v.version == "" {
 			return nil, exit.UsageError(fmt.Errorf("%s: the version is missing", v.flag))
 		}
@@ -162,17 +162,17 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 			return nil, exit.UsageError(fmt.Errorf("%s: %q is no release, expected one such as v1.8.2", v.flag, v.version))
 		}
 	}
-	if semver.Compare(f.Good, f.Bad) >= 0 {
-		return nil, exit.UsageError(fmt.Errorf("--good %s is not before --bad %s", f.Good, f.Bad))
+	if semver.Compare(f.GoodVersion, f.BadVersion) >= 0 {
+		return nil, exit.UsageError(fmt.Errorf("--good %s is not before --bad %s", f.GoodVersion, f.BadVersion))
 	}
 	if err := f.inferComponent(d); err != nil {
 		return nil, exit.UsageError(err)
 	}
-	if _, err := planVersion(d, f.Overrides, f.Component, f.Good); err != nil {
+	if _, err := planVersion(d, f.Overrides, f.Component, f.GoodVersion); err != nil {
 		return nil, exit.UsageError(err)
 	}
 	versions, err := releasesInRange(ctx, f)
-	result := BisectResult{Component: f.Component, Good: f.Good, Bad: f.Bad, Trials: []Trial{}}
+	result := BisectResult{Component: f.Component, GoodVersion: f.GoodVersion, BadVersion: f.BadVersion, Trials: []Trial{}}
 	return &bisection{BisectOptions: f, drill: d, versions: versions, result: result}, err
 }
 
@@ -211,20 +211,22 @@ func releasesInRange(ctx context.Context, f *BisectOptions) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, v := range []struct{ flag, version string }{{"--good", f.Good}, {"--bad", f.Bad}} {
+	for _, v := range []struct{ flag, version string }{{"--good", f.GoodVersion}, {"--bad", f.BadVersion}} {
 		if !slices.Contains(all, v.version) {
 			return nil, exit.UsageError(fmt.Errorf("%s: %s %s is not to be had%s; there are %s", v.flag,
-				f.Component, v.version, suggest.Hint(v.version, all), strings.Join(all, ", ")))
+				f.Component, v.version, suggest.DidYouMean(v.version, all), strings.Join(all, ", ")))
 		}
 	}
-	return slices.DeleteFunc(all, func(v string) bool { return semver.Compare(v, f.Good) < 0 || semver.Compare(f.Bad, v) < 0 }), nil
+	return slices.DeleteFunc(all, func(v string) bool {
+		return semver.Compare(v, f.GoodVersion) < 0 || semver.Compare(f.BadVersion, v) < 0
+	}), nil
 }
 
 // availableReleases returns the recorded releases with Baselines, and otherwise those that can be
 // built.
 func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) {
-	if f.Baselines != "" {
-		return lookup.RecordedReleases(ctx, f.Baselines, f.Component)
+	if f.BaselinesDir != "" {
+		return lookup.RecordedReleases(ctx, f.BaselinesDir, f.Component)
 	}
 	b, err := f.NewBuilder()
 	if err != nil {
@@ -242,23 +244,23 @@ func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) 
 
 // compareEnds compares the bad version with the good one.
 func (s *bisection) compareEnds(ctx context.Context) (bisect.Outcome, error) {
-	fmt.Fprintf(s.Out, "%s %s to %s: %d releases\n", s.Component, s.Good, s.Bad, len(s.versions))
-	runs, err := s.runsOn(ctx, s.Good)
+	fmt.Fprintf(s.Out, "%s %s to %s: %d releases\n", s.Component, s.GoodVersion, s.BadVersion, len(s.versions))
+	runs, err := s.runsOn(ctx, s.GoodVersion)
 	if err != nil {
 		return "", err
 	}
 	s.goodRuns = runs
-	return s.tryVersion(ctx, s.Bad)
+	return s.tryVersion(ctx, s.BadVersion)
 }
 
 // endInconclusive ends a bisection in which the good and the bad version were not shown to differ.
 func (s *bisection) endInconclusive(outcome bisect.Outcome) (*BisectResult, error) {
 	what := "do not differ: there is nothing to find"
-	if outcome == bisect.Skip {
+	if outcome == bisect.OutcomeSkipped {
 		what = "could not be told apart: --repeat more"
 	}
-	s.codes = append(s.codes, exit.Inconclusive)
-	return s.end(fmt.Errorf("%s %s and %s %s", s.Component, s.Good, s.Bad, what))
+	s.codes = append(s.codes, exit.CodeInconclusive)
+	return s.end(fmt.Errorf("%s %s and %s %s", s.Component, s.GoodVersion, s.BadVersion, what))
 }
 
 // runsOn runs the drill on a version, or loads its recordings.
@@ -267,8 +269,8 @@ func (s *bisection) runsOn(ctx context.Context, version string) ([]compare.Judge
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	if s.Baselines != "" {
-		recorded, err := lookup.Baselines(ctx, "--baselines", s.Baselines, s.Component, version, p)
+	if s.BaselinesDir != "" {
+		recorded, err := lookup.LoadBaselines(ctx, "--baselines", s.BaselinesDir, s.Component, version, p)
 		if err != nil {
 			return nil, err
 		}
@@ -278,8 +280,8 @@ func (s *bisection) runsOn(ctx context.Context, version string) ([]compare.Judge
 	if err != nil {
 		return nil, exit.BuildError(ctx, err)
 	}
-	if s.codes = append(s.codes, codes...); slices.Contains(s.codes, exit.Aborted) {
-		return nil, &exit.Error{Code: exit.Worst(s.codes), Err: fmt.Errorf("interrupted at %s %s", s.Component, version)}
+	if s.codes = append(s.codes, codes...); slices.Contains(s.codes, exit.CodeAborted) {
+		return nil, &exit.Error{Code: exit.MostSevereCode(s.codes), Err: fmt.Errorf("interrupted at %s %s", s.Component, version)}
 	}
 	ran, _ := executor.JudgedRuns(results)
 	return lookup.ComparableRuns(ran)
@@ -292,10 +294,10 @@ func (s *bisection) tryVersion(ctx context.Context, version string) (bisect.Outc
 		return "", err
 	}
 	if err != nil { // it cannot be built, or the drill does not support it
-		s.recordTrial(version, bisect.Skip, err.Error())
-		return bisect.Skip, nil
+		s.recordTrial(version, bisect.OutcomeSkipped, err.Error())
+		return bisect.OutcomeSkipped, nil
 	}
-	c, err := compare.Sides(s.Component+" "+s.Good, s.goodRuns, s.Component+" "+version, runs, compare.Options{})
+	c, err := compare.RunSets(s.Component+" "+s.GoodVersion, s.goodRuns, s.Component+" "+version, runs, compare.Options{})
 	if err != nil {
 		return "", exit.UsageError(err)
 	}
@@ -314,12 +316,12 @@ func (s *bisection) recordTrial(version string, outcome bisect.Outcome, why stri
 func classify(c compare.Comparison) (bisect.Outcome, string) {
 	for _, cell := range c.Cells {
 		if ds := cell.BehaviourDifferences(); len(ds) > 0 {
-			why := fmt.Sprintf("%s: %s %s was %s, and is %s", cell.Cell, ds[0].Kind, ds[0].Of, ds[0].A.Observed, ds[0].B.Observed)
-			return bisect.Differs, why
+			why := fmt.Sprintf("%s: %s %s was %s, and is %s", cell.Cell, ds[0].Kind, ds[0].SubjectID, ds[0].A.Observed, ds[0].B.Observed)
+			return bisect.OutcomeDiffers, why
 		}
 	}
 	if !c.Complete() || slices.ContainsFunc(c.Cells, compare.CellPair.Unreliable) {
-		return bisect.Skip, report.ComparisonSummary(c)
+		return bisect.OutcomeSkipped, report.ComparisonSummary(c)
 	}
-	return bisect.Same, report.ComparisonSummary(c)
+	return bisect.OutcomeSame, report.ComparisonSummary(c)
 }

@@ -22,30 +22,31 @@ import (
 type Gate struct {
 	plan.Overrides
 	// Component names the component to upgrade, followed by its old and its new version.
-	Component, From, To string
+	Component, OldVersion, NewVersion string
 	// Drill runs on both versions. Empty means the component's default drill.
 	Drill string
-	// Fleet is the path of manifests that stay deployed while the component is upgraded from the
+	// ManifestsPath is the path of manifests that stay deployed while the component is upgraded from the
 	// old to the new version.
-	Fleet string
-	// Baselines is a directory of recordings to use instead of running the old version.
-	Baselines string
-	// Search is the number of move sequences, found by searching the model for faults, to add to
+	ManifestsPath string
+	// BaselinesDir is a directory of recordings to use instead of running the old version.
+	BaselinesDir string
+	// SearchCellCount is the number of move sequences, found by searching the model for faults, to add to
 	// the gate as cells.
-	Search int
+	SearchCellCount int
 }
 
-// Runs are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
-type Runs [3][]report.RunData
+// GateRuns are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
+type GateRuns [3][]report.RunData
 
 // DecideFunc evaluates and prints a gate's runs, and returns the command's error. codes are the
 // exit codes that no verdict implies.
-type DecideFunc func(g *Gate, sides Runs, codes []int) error
+type DecideFunc func(g *Gate, sides GateRuns, codes []int) error
 
 // Run runs the gate's plans as a new campaign and calls decide.
 func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide DecideFunc) error {
 	joined, _ := p.Join(f)
-	of := &campaign.GateSpec{Component: f.Component, From: f.From, To: f.To, Fleet: f.Fleet, Baselines: f.Baselines, Search: f.Search}
+	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
+		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.SearchCellCount}
 	s := x.StartGate(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
 	return f.runSuite(ctx, x, p, s, decide)
 }
@@ -56,8 +57,9 @@ func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide D
 	var p GatePlan
 	s, err := x.ResumeGate(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
 		g = &Gate{
-			Overrides: c.ResumeOverrides(), Drill: c.Drill, Component: c.Gate.Component, From: c.Gate.From, To: c.Gate.To,
-			Fleet: c.Gate.Fleet, Baselines: c.Gate.Baselines, Search: c.Gate.Search,
+			Overrides: c.ResumeOverrides(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
+			NewVersion:    c.Gate.NewVersion,
+			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, SearchCellCount: c.Gate.SearchCellCount,
 		}
 		if p, err = g.Plan(ctx); err != nil {
 			return nil, err
@@ -73,13 +75,13 @@ func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide D
 
 // runSuite loads the baselines, runs s, and groups the runs for decide.
 func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s *suite.Suite, decide DecideFunc) error {
-	var sides Runs
-	if f.Baselines != "" {
+	var sides GateRuns
+	if f.BaselinesDir != "" {
 		var err error
-		if sides[0], err = lookup.Baselines(ctx, "--baselines", f.Baselines, f.Component, f.From, p.old); err != nil {
+		if sides[0], err = lookup.LoadBaselines(ctx, "--baselines", f.BaselinesDir, f.Component, f.OldVersion, p.old); err != nil {
 			return err
 		}
-		warnOfOtherKubernetes(x.Err, sides[0], p.old)
+		warnOfOtherKubernetes(x.Stderr, sides[0], p.old)
 	}
 	return x.RunGate(ctx, s, func(all []suite.Result, codes []int) error {
 		joined, of := p.Join(f)
@@ -108,15 +110,15 @@ func warnOfOtherKubernetes(stderr io.Writer, runs []report.RunData, p *plan.Plan
 
 // LoadRecorded loads the runs of both versions and of the upgrade from dir. All of them must have
 // been recorded.
-func (f *Gate) LoadRecorded(ctx context.Context, dir string, p GatePlan) (sides Runs, err error) {
+func (f *Gate) LoadRecorded(ctx context.Context, dir string, p GatePlan) (sides GateRuns, err error) {
 	for i, side := range []struct {
 		version string
 		of      *plan.Plan
-	}{{f.From, p.old}, {f.To, p.new}, {f.From, p.upgrades}} {
+	}{{f.OldVersion, p.old}, {f.NewVersion, p.new}, {f.OldVersion, p.upgrades}} {
 		if len(side.of.Cells) == 0 {
 			continue
 		}
-		if sides[i], err = lookup.Baselines(ctx, "--recorded", dir, f.Component, side.version, side.of); err != nil {
+		if sides[i], err = lookup.LoadBaselines(ctx, "--recorded", dir, f.Component, side.version, side.of); err != nil {
 			return sides, err
 		}
 	}

@@ -20,11 +20,11 @@ import (
 func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 	t.Parallel()
 	for _, f := range []Gate{
-		{Component: "argo-rollouts", From: "v1.8.3", To: "v1.9.2"},
-		{Component: "argo-rollouts", From: "v1.10.1", To: "v1.9.2"},
-		{Component: "kubernetes", From: "v1.34.2", To: "v1.37.2"},
+		{Component: "argo-rollouts", OldVersion: "v1.8.3", NewVersion: "v1.9.2"},
+		{Component: "argo-rollouts", OldVersion: "v1.10.1", NewVersion: "v1.9.2"},
+		{Component: "kubernetes", OldVersion: "v1.34.2", NewVersion: "v1.37.2"},
 	} {
-		t.Run(f.Component+" "+f.From, func(t *testing.T) {
+		t.Run(f.Component+" "+f.OldVersion, func(t *testing.T) {
 			t.Parallel()
 			p, err := f.Plan(t.Context())
 			if err != nil {
@@ -42,7 +42,8 @@ func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
 	t.Parallel()
 	for given, want := range map[string]string{"": "v1.34.3", "v1.33.4": "v1.33.4"} {
-		f := &Gate{Component: "argo-rollouts", From: "v1.8.3", To: "v1.9.2", Overrides: plan.Overrides{Kubernetes: given}}
+		f := &Gate{Component: "argo-rollouts", OldVersion: "v1.8.3", NewVersion: "v1.9.2",
+			Overrides: plan.Overrides{KubernetesVersion: given}}
 		p, err := f.Plan(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -58,7 +59,7 @@ func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
 
 func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 	t.Parallel()
-	standard := toolchain.ByName("kubernetes").Default
+	standard := toolchain.ComponentByName("kubernetes").Default
 	for name, c := range map[string]struct {
 		cell     string
 		recorded []string

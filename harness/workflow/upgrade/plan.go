@@ -25,7 +25,7 @@ type GatePlan struct {
 // Join merges the plans into one. For each cell it also returns the index in GateRuns of the plan
 // that the cell came from.
 func (p GatePlan) Join(f *Gate) (*plan.Plan, []int) {
-	if f.Baselines != "" { // the old version is not run
+	if f.BaselinesDir != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill}
 	}
 	all, from := plan.Join(p.old, p.new, p.upgrades)
@@ -44,7 +44,7 @@ func moveToFront[T any](all []T, i int) []T {
 func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 	return exit.Interruptible(ctx, func() (GatePlan, error) {
 		p, err := f.makePlan()
-		if err == nil && f.Search != 0 {
+		if err == nil && f.SearchCellCount != 0 {
 			err = f.addSearchCells(ctx, p)
 		}
 		return p, exit.UsageError(err)
@@ -64,10 +64,10 @@ func (f *Gate) makePlan() (GatePlan, error) {
 		return GatePlan{}, err
 	}
 	var out GatePlan
-	if out.old, err = planVersion(d, f.Overrides, f.Component, f.From); err != nil {
+	if out.old, err = planVersion(d, f.Overrides, f.Component, f.OldVersion); err != nil {
 		return out, err
 	}
-	if out.new, err = planVersion(d, f.Overrides, f.Component, f.To); err != nil {
+	if out.new, err = planVersion(d, f.Overrides, f.Component, f.NewVersion); err != nil {
 		return out, err
 	}
 	out.upgrades, err = f.planUpgrade(d)
@@ -107,29 +107,29 @@ var upgradeScenarios = map[string]string{scenario.ArgoRollouts: "upgrade-noop", 
 // planUpgrade plans the upgrade from the old version to the new one, if the component has a
 // scenario for that. These cells use both versions, so they are not compared with other cells.
 func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
-	name, way := upgradeScenarios[f.Component], intermediateReleases(f.From, f.To)
+	name, way := upgradeScenarios[f.Component], intermediateReleases(f.OldVersion, f.NewVersion)
 	// Plan a Kubernetes downgrade, or an upgrade across several minor versions, only with --fleet.
-	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.To, f.From))
-	if name == "" || far && f.Fleet == "" {
-		if f.Fleet != "" {
+	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.NewVersion, f.OldVersion))
+	if name == "" || far && f.ManifestsPath == "" {
+		if f.ManifestsPath != "" {
 			return nil, fmt.Errorf("--fleet: there is no scenario in which %s is replaced under a fleet", f.Component)
 		}
 		return &plan.Plan{}, nil
 	}
 	d := drills.ForScenario(name)
 	o := plan.Overrides{
-		Set:      []string{"from=" + f.From, "to=" + f.To},
-		Versions: f.Versions, Kubernetes: f.Kubernetes, Provider: f.Provider, NodeImage: f.NodeImage,
-		Repeat: f.Repeat, Parallel: f.Parallel,
+		ParamAssignments: []string{"from=" + f.OldVersion, "to=" + f.NewVersion},
+		Versions:         f.Versions, KubernetesVersion: f.KubernetesVersion, Provider: f.Provider, NodeImage: f.NodeImage,
+		Repetitions: f.Repetitions, Parallel: f.Parallel,
 		DefaultKubernetes: f.DefaultKubernetes,
 	}
 	if f.Component == scenario.Kubernetes {
-		o.Set = append(o.Set, "through=["+strings.Join(way, ", ")+"]")
+		o.ParamAssignments = append(o.ParamAssignments, "through=["+strings.Join(way, ", ")+"]")
 	} else {
-		d.Spec.Cluster.Kubernetes = beside.Spec.Cluster.Kubernetes
+		d.Spec.Cluster.KubernetesVersion = beside.Spec.Cluster.KubernetesVersion
 	}
-	if f.Fleet != "" {
-		o.Set, o.SetBy = append(o.Set, "fleet="+f.Fleet), map[string]string{"fleet": "--fleet"}
+	if f.ManifestsPath != "" {
+		o.ParamAssignments, o.SetBy = append(o.ParamAssignments, "fleet="+f.ManifestsPath), map[string]string{"fleet": "--fleet"}
 	}
 	return plan.New(d, o)
 }
@@ -138,7 +138,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 // from and to. A control plane is upgraded one minor version at a time.
 func intermediateReleases(from, to string) []string {
 	newest := map[string]string{}
-	for _, v := range toolchain.ByName(scenario.Kubernetes).Known {
+	for _, v := range toolchain.ComponentByName(scenario.Kubernetes).Known {
 		minor := semver.MajorMinor(v)
 		between := scenario.IsNewerRelease(minor, semver.MajorMinor(scenario.ModelVersion(from))) &&
 			scenario.IsNewerRelease(semver.MajorMinor(scenario.ModelVersion(to)), minor)
@@ -156,11 +156,12 @@ const gateSearchMoves = 4
 // addSearchCells searches for scripts whose result differs between the versions, and adds them as
 // cells to the plans of both.
 func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
-	if f.Component != scenario.ArgoRollouts || f.Search < 0 {
+	if f.Component != scenario.ArgoRollouts || f.SearchCellCount < 0 {
 		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
 	}
-	o := plan.Overrides{Rollout: f.Rollout, Kubernetes: f.Kubernetes, Repeat: f.Repeat}
-	s, err := search.New(ctx, &search.Options{Overrides: o, From: f.From, To: f.To, MaxMoves: gateSearchMoves, MaxFaults: f.Search})
+	o := plan.Overrides{RolloutPath: f.RolloutPath, KubernetesVersion: f.KubernetesVersion, Repetitions: f.Repetitions}
+	s, err := search.New(ctx, &search.Options{Overrides: o, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
+		MaxMoves: gateSearchMoves, MaxFaults: f.SearchCellCount})
 	if err != nil {
 		return err
 	}

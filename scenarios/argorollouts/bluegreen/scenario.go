@@ -18,7 +18,7 @@ type Params struct {
 	Variant              string            `json:"course" enum:"update,abort,retry,superseded,superseded-approved,rollback,rollback-early,forward-again,scaled" doc:"what happens: an update; one that is aborted, or aborted and retried; a third version over the second, before or after its approval; a rollback after the old ReplicaSet is gone, or while it is kept; the way forward again after that; spec.replicas raised in the middle"`
 	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"replicas of the Rollout"`
 	PreviewReplicaCount  int               `json:"previewReplicaCount" min:"0" max:"50" unset:"0" doc:"pods of a preview before it is approved; 0 leaves it unset, so that a preview has all"`
-	Approval             string            `json:"approval" enum:"none,by-hand,seconds" doc:"what an update waits for: nothing; somebody (autoPromotionEnabled: false); or autoPromotionSeconds"`
+	ApprovalMode         string            `json:"approval" enum:"none,by-hand,seconds" doc:"what an update waits for: nothing; somebody (autoPromotionEnabled: false); or autoPromotionSeconds"`
 	AutoPromotionSeconds int               `json:"autoPromotionSeconds" min:"5" max:"600" doc:"how long approval: seconds waits"`
 	PromoteEarly         bool              `json:"promoteEarly" doc:"with approval: seconds, somebody promotes before they are over"`
 	PromoteFull          bool              `json:"promoteFull" doc:"promote --full at the end of a rollback"`
@@ -26,7 +26,7 @@ type Params struct {
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long an old ReplicaSet is kept"`
 	AbortScaleDownDelay  int               `json:"abortScaleDownDelaySeconds" min:"0" max:"600" doc:"how long the preview of an aborted update is kept; 0 keeps it for good"`
 	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
-	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // Values of Params.Variant.
@@ -38,7 +38,7 @@ const (
 	VariantSupersededApproved = "superseded-approved"
 	VariantRollback           = "rollback"
 	VariantRollbackEarly      = "rollback-early"
-	VariantForwardAgain       = "forward-again"
+	VariantRollForwardAgain   = "forward-again"
 	VariantScaled             = "scaled"
 )
 
@@ -56,13 +56,13 @@ var Scenario = runner.Define(scenario.Definition[*Params]{
 
 	Defaults: defaultParams,
 	// Needs requires pods whose readiness the script controls.
-	Needs: scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs: scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 })
 
 func defaultParams() *Params {
 	return &Params{
-		Variant: VariantUpdate, Replicas: 4, PreviewReplicaCount: 1, Approval: ApprovalManual, AutoPromotionSeconds: 8,
-		ScaleDownDelay: 20, AbortScaleDownDelay: 10, Quiet: scenario.Duration(10 * time.Second),
+		Variant: VariantUpdate, Replicas: 4, PreviewReplicaCount: 1, ApprovalMode: ApprovalManual, AutoPromotionSeconds: 8,
+		ScaleDownDelay: 20, AbortScaleDownDelay: 10, QuietPeriod: scenario.Duration(10 * time.Second),
 	}
 }
 
@@ -72,10 +72,10 @@ func (p *Params) Check(runner.Environment) error {
 	case p.PreviewReplicaCount > p.Replicas:
 		return scenario.NewFieldError("previewReplicaCount", "%d is more than the %d replicas", p.PreviewReplicaCount, p.Replicas)
 	case p.Variant == VariantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas ||
-		p.Approval != ApprovalManual):
+		p.ApprovalMode != ApprovalManual):
 		return scenario.NewFieldError("course", "%s needs a preview that is smaller than replicas, and approval: %s",
 			p.Variant, ApprovalManual)
-	case p.PromoteEarly && p.Approval != ApprovalTimed:
+	case p.PromoteEarly && p.ApprovalMode != ApprovalTimed:
 		return scenario.NewFieldError("promoteEarly", "goes with approval: %s only", ApprovalTimed)
 	case p.PromoteFull && p.Variant != VariantRollback:
 		return scenario.NewFieldError("promoteFull", "goes with course: %s only", VariantRollback)
@@ -95,13 +95,14 @@ const minAbortDelay = 6
 
 // spec returns the Rollout spec for the model.
 func (p *Params) spec() rollouts.Spec {
-	b := &rollouts.BlueGreen{Approval: p.Approval == ApprovalManual}
-	if p.Approval == ApprovalTimed {
+	b := &rollouts.BlueGreen{RequiresManualPromotion: p.ApprovalMode == ApprovalManual}
+	if p.ApprovalMode == ApprovalTimed {
 		b.AutoPromotionSeconds = p.AutoPromotionSeconds
 	}
 	if p.PreviewReplicaCount > 0 {
 		b.PreviewReplicas = &p.PreviewReplicaCount
 	}
-	return rollouts.Spec{Replicas: p.Replicas, BlueGreen: b, WindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay,
+	return rollouts.Spec{Replicas: p.Replicas, BlueGreen: b, RollbackWindowRevisions: p.RollbackWindow,
+		ScaleDownDelaySeconds:      p.ScaleDownDelay,
 		AbortScaleDownDelaySeconds: &p.AbortScaleDownDelay}
 }

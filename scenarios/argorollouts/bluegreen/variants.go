@@ -11,55 +11,56 @@ import (
 // Plan simulates the moves of the selected variant.
 func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	var setUp, drill runner.MoveList
-	gone := runner.MoveList{rollouts.Elapse(p.ScaleDownDelay)}
+	gone := runner.MoveList{rollouts.AdvanceClock(p.ScaleDownDelay)}
 	switch p.Variant {
 	case VariantUpdate:
 		drill = slices.Concat(p.updateMoves(runner.V2), gone)
 	case VariantAbort:
-		drill = append(p.previewMoves(runner.V2), rollouts.Do(rollouts.ActAbort))
+		drill = append(p.previewMoves(runner.V2), rollouts.MoveOfKind(rollouts.MoveAbort))
 		if p.AbortScaleDownDelay > 0 {
-			drill = append(drill, rollouts.Elapse(p.AbortScaleDownDelay))
+			drill = append(drill, rollouts.AdvanceClock(p.AbortScaleDownDelay))
 		}
 	case VariantRetry:
-		drill = append(p.previewMoves(runner.V2), rollouts.Do(rollouts.ActAbort), rollouts.Do(rollouts.ActRetry))
+		drill = append(p.previewMoves(runner.V2), rollouts.MoveOfKind(rollouts.MoveAbort), rollouts.MoveOfKind(rollouts.MoveRetry))
 		drill = slices.Concat(drill, p.promotionMoves(runner.V2), gone)
 	case VariantSuperseded, VariantSupersededApproved:
 		drill = p.previewMoves(runner.V2)
 		if p.Variant == VariantSupersededApproved {
-			drill = append(drill, rollouts.Do(rollouts.ActPromote))
+			drill = append(drill, rollouts.MoveOfKind(rollouts.MovePromote))
 		}
 		drill = slices.Concat(drill, p.updateMoves(runner.V3), gone)
 	case VariantRollback:
-		setUp = slices.Concat(p.updateMoves(runner.V2), gone, runner.MoveList{rollouts.Ready(runner.V1, 0)})
+		setUp = slices.Concat(p.updateMoves(runner.V2), gone, runner.MoveList{rollouts.AllowReadyPods(runner.V1, 0)})
 		drill = p.updateMoves(runner.V1)
 		if p.PromoteFull {
-			drill = append(drill, rollouts.Do(rollouts.ActPromoteFull))
+			drill = append(drill, rollouts.MoveOfKind(rollouts.MovePromoteFull))
 		}
 		drill = slices.Concat(drill, gone)
 	case VariantRollbackEarly:
 		setUp = p.updateMoves(runner.V2)
 		if p.MissingPods > 0 {
-			drill = runner.MoveList{rollouts.Ready(runner.V1, p.Replicas-p.MissingPods)}
+			drill = runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-p.MissingPods)}
 		}
-		drill = append(drill, rollouts.Deploy(runner.V1), rollouts.Ready(runner.V1, p.Replicas))
+		drill = append(drill, rollouts.Deploy(runner.V1), rollouts.AllowReadyPods(runner.V1, p.Replicas))
 		drill = slices.Concat(drill, p.approvalMoves(), gone)
-	case VariantForwardAgain:
+	case VariantRollForwardAgain:
 		setUp = slices.Concat(p.updateMoves(runner.V2), runner.MoveList{rollouts.Deploy(runner.V1)})
 		drill = slices.Concat(runner.MoveList{rollouts.Deploy(runner.V2)}, p.approvalMoves(), gone)
 	case VariantScaled:
 		more := p.Replicas + 2
-		drill = append(p.previewMoves(runner.V2), rollouts.Scale(more), rollouts.Ready(runner.V1, more))
+		drill = append(p.previewMoves(runner.V2), rollouts.Scale(more), rollouts.AllowReadyPods(runner.V1, more))
 		drill = slices.Concat(drill, p.approvalMoves(), runner.ReadyOneByOne(runner.V2, p.previewPods(), more), gone)
 	}
-	plan := runner.PlanFromMoves(on, p.spec(), p.Quiet, setUp, drill)
+	plan := runner.PlanFromMoves(on, p.spec(), p.QuietPeriod, setUp, drill)
 	// No guard detects a stuck rollback, because v2 still has all its pods.
-	if back := p.Variant == VariantRollback || p.Variant == VariantRollbackEarly; back && plan.Rows[len(plan.Rows)-1].Active != runner.V1 {
+	if back := p.Variant == VariantRollback ||
+		p.Variant == VariantRollbackEarly; back && plan.Rows[len(plan.Rows)-1].ActiveSelector != runner.V1 {
 		plan.Notes = append(plan.Notes,
 			"the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
 	}
 	// These variants need the old ReplicaSet to outlast the moves. Allow two seconds per move.
 	if minDelay := 2 * len(drill); p.ScaleDownDelay < minDelay &&
-		slices.Contains([]string{VariantSuperseded, VariantSupersededApproved, VariantRollbackEarly, VariantForwardAgain}, p.Variant) {
+		slices.Contains([]string{VariantSuperseded, VariantSupersededApproved, VariantRollbackEarly, VariantRollForwardAgain}, p.Variant) {
 		plan.ValidationErr = scenario.NewFieldError("scaleDownDelaySeconds",
 			"%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Variant, minDelay)
 	}
@@ -82,12 +83,12 @@ func (p *Params) previewMoves(version string) runner.MoveList {
 // approvalMoves returns the moves that end the pause before a promotion.
 func (p *Params) approvalMoves() runner.MoveList {
 	switch {
-	case p.Approval == ApprovalManual:
-		return runner.MoveList{rollouts.Do(rollouts.ActPromote)}
-	case p.Approval == ApprovalTimed && p.PromoteEarly:
-		return runner.MoveList{rollouts.Do(rollouts.ActPromote), rollouts.Elapse(p.AutoPromotionSeconds)}
-	case p.Approval == ApprovalTimed:
-		return runner.MoveList{rollouts.Elapse(p.AutoPromotionSeconds)}
+	case p.ApprovalMode == ApprovalManual:
+		return runner.MoveList{rollouts.MoveOfKind(rollouts.MovePromote)}
+	case p.ApprovalMode == ApprovalTimed && p.PromoteEarly:
+		return runner.MoveList{rollouts.MoveOfKind(rollouts.MovePromote), rollouts.AdvanceClock(p.AutoPromotionSeconds)}
+	case p.ApprovalMode == ApprovalTimed:
+		return runner.MoveList{rollouts.AdvanceClock(p.AutoPromotionSeconds)}
 	}
 	return nil
 }

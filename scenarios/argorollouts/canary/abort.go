@@ -14,18 +14,18 @@ import (
 // AbortParams holds the parameters of canary-abort.
 type AbortParams struct {
 	Params
-	AbortDelay    int    `json:"abortScaleDownDelaySeconds" min:"-1" max:"600" unset:"-1" doc:"how long the aborted canary is kept once v1 is whole; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 is said to keep it for good"`
-	StableMissing int    `json:"stableMissing" min:"0" max:"200" doc:"pods of v1 that are not ready when the abort comes; they become so afterwards"`
-	CanaryMissing int    `json:"canaryMissing" min:"0" max:"200" doc:"pods of v2 that are not ready when the abort comes; those that still exist become so afterwards"`
-	Retry         string `json:"retry" enum:"none,at-once,after" doc:"retry the update: never, right after the abort, or once the abort has settled"`
-	Again         bool   `json:"again" doc:"abort once more when the retried update has come as far as before"`
+	AbortScaleDownDelay  int    `json:"abortScaleDownDelaySeconds" min:"-1" max:"600" unset:"-1" doc:"how long the aborted canary is kept once v1 is whole; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 is said to keep it for good"`
+	UnreadyStablePods    int    `json:"stableMissing" min:"0" max:"200" doc:"pods of v1 that are not ready when the abort comes; they become so afterwards"`
+	UnreadyCanaryPods    int    `json:"canaryMissing" min:"0" max:"200" doc:"pods of v2 that are not ready when the abort comes; those that still exist become so afterwards"`
+	RetryMode            string `json:"retry" enum:"none,at-once,after" doc:"retry the update: never, right after the abort, or once the abort has settled"`
+	AbortAgainAfterRetry bool   `json:"again" doc:"abort once more when the retried update has come as far as before"`
 }
 
 // Values of AbortParams.RetryMode.
 const (
-	RetryNone   = "none"
-	RetryAtOnce = "at-once"
-	RetryAfter  = "after"
+	RetryNone              = "none"
+	RetryAtOnce            = "at-once"
+	RetryAfterAbortSettles = "after"
 )
 
 // AbortScenario defines canary-abort: it aborts an update, optionally while pods are unready,
@@ -39,7 +39,7 @@ var AbortScenario = runner.Define(scenario.Definition[*AbortParams]{
 })
 
 func defaultAbortParams() *AbortParams {
-	return &AbortParams{Params: DefaultParams(), AbortDelay: 5, Retry: RetryNone}
+	return &AbortParams{Params: DefaultParams(), AbortScaleDownDelay: 5, RetryMode: RetryNone}
 }
 
 // minDelayForImmediateRetry is the minimum abort delay in seconds for retry: at-once. The retry
@@ -59,21 +59,21 @@ var (
 // first) and the abort's scale-down delay elapses.
 func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.timelineBeforeAbort(on)
-	c.AddPhase(firstAbort.command, rollouts.Do(rollouts.ActAbort))
-	if p.Retry == RetryAtOnce {
-		c.AddPhase("retry", rollouts.Do(rollouts.ActRetry))
+	c.AddPhase(firstAbort.command, rollouts.MoveOfKind(rollouts.MoveAbort))
+	if p.RetryMode == RetryAtOnce {
+		c.AddPhase("retry", rollouts.MoveOfKind(rollouts.MoveRetry))
 	}
-	c.RampUpIfMissing(firstAbort.stableReady, runner.V1)
-	c.RampUpIfMissing("v2 becomes ready again", runner.V2)
+	c.RampUpIfUnready(firstAbort.stableReady, runner.V1)
+	c.RampUpIfUnready("v2 becomes ready again", runner.V2)
 	c.WaitForScaleDown(firstAbort.delay)
-	if p.Retry == RetryAfter {
-		c.AddPhase("retry", rollouts.Do(rollouts.ActRetry))
-		c.RampUpIfMissing("v1 becomes ready after the retry", runner.V1)
-		c.RampUpIfMissing("v2 becomes ready once more", runner.V2)
+	if p.RetryMode == RetryAfterAbortSettles {
+		c.AddPhase("retry", rollouts.MoveOfKind(rollouts.MoveRetry))
+		c.RampUpIfUnready("v1 becomes ready after the retry", runner.V1)
+		c.RampUpIfUnready("v2 becomes ready once more", runner.V2)
 	}
-	if p.Again {
-		c.AddPhase(secondAbort.command, rollouts.Do(rollouts.ActAbort))
-		c.RampUpIfMissing(secondAbort.stableReady, runner.V1)
+	if p.AbortAgainAfterRetry {
+		c.AddPhase(secondAbort.command, rollouts.MoveOfKind(rollouts.MoveAbort))
+		c.RampUpIfUnready(secondAbort.stableReady, runner.V1)
 		c.WaitForScaleDown(secondAbort.delay)
 	}
 	return p.BuildPlan(c, addAbortClaims)
@@ -82,11 +82,12 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 // timelineBeforeAbort simulates the update up to the abort. It rejects parameters that leave
 // nothing to abort.
 func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
-	c := NewTimeline(on.Rules, p.Model(p.AbortDelay))
+	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
-	c.RejectIf(p.Retry == RetryAtOnce && p.AbortDelay > 0 && p.AbortDelay < minDelayForImmediateRetry,
-		"abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortDelay, minDelayForImmediateRetry)
-	c.RejectIf(p.Again && p.Retry == RetryNone, "again", "wants a retry, expected retry: at-once or after")
+	c.RejectIf(p.RetryMode == RetryAtOnce && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minDelayForImmediateRetry,
+		"abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortScaleDownDelay,
+		minDelayForImmediateRetry)
+	c.RejectIf(p.AbortAgainAfterRetry && p.RetryMode == RetryNone, "again", "wants a retry, expected retry: at-once or after")
 	c.UpdateToV2()
 	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end",
 		p.Steps)
@@ -95,11 +96,11 @@ func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
 	lose := func(field, version string, pods int) {
 		if has := c.ReplicaSetOf(version).Available; pods > 0 {
 			c.RejectIf(pods > has, field, "%d is more than the %d pods that %s has when the abort comes", pods, has, version)
-			c.AddPhase(version+" loses pods", rollouts.Ready(version, max(0, has-pods)))
+			c.AddPhase(version+" loses pods", rollouts.AllowReadyPods(version, max(0, has-pods)))
 		}
 	}
-	lose("stableMissing", runner.V1, p.StableMissing)
-	lose("canaryMissing", runner.V2, p.CanaryMissing)
+	lose("stableMissing", runner.V1, p.UnreadyStablePods)
+	lose("canaryMissing", runner.V2, p.UnreadyCanaryPods)
 	return c
 }
 
@@ -112,24 +113,25 @@ const maxScaleDownLag = 10 * time.Second
 // whole seconds, so the scale-down may come one second early.
 func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 	out.Claims = append(out.Claims, p.AbortStatusClaim("abort-status"),
-		p.AbortEventsClaim("abort-events", rollouts.RuleBranchC, rollouts.RuleSubsetGuard))
+		p.AbortEventsClaim("abort-events", rollouts.RuleWeightWhenAborted, rollouts.RuleSubsetGuard))
 	for _, a := range []abortPhases{firstAbort, secondAbort} {
 		phase, ok := p.PhaseByTitle(a.delay)
-		if !ok || phase.Start.Size[runner.V2] == 0 || phase.Final().Size[runner.V2] > 0 {
+		if !ok || phase.InitialRow.SizeByVersion[runner.V2] == 0 || phase.FinalRow().SizeByVersion[runner.V2] > 0 {
 			continue
 		}
 		wait := time.Duration(phase.FirstMove().Count) * time.Second
-		kept := judge.Within{
-			From: runner.NewCondition(runner.SeriesWeight, judge.Equal, 0),
-			To:   runner.NewCondition(runner.SizeSeries(runner.V2), judge.Equal, 0),
-			Min:  wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{From: a.command, To: a.delay},
+		kept := judge.ElapsedTimeCheck{
+			StartCondition: runner.NewCondition(runner.SeriesCanaryWeight, judge.Equal, 0),
+			EndCondition:   runner.NewCondition(runner.SizeSeries(runner.V2), judge.Equal, 0),
+			Min:            wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{FirstStep: a.command, LastStep: a.delay},
 		}
 		if _, ok := p.PhaseByTitle(a.stableReady); ok {
-			kept.From, kept.Window.From = runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, p.Spec.Replicas),
+			kept.StartCondition, kept.Window.FirstStep = runner.NewCondition(runner.AvailableSeries(runner.V1),
+				judge.GreaterEqual, p.Spec.Replicas),
 				a.stableReady
 		}
 		out.Claims = append(out.Claims,
 			p.NewClaim(ClaimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
-				rollouts.RuleAbortDelay, rollouts.RuleDelaysAbort, rollouts.RuleDeadlines))
+				rollouts.RuleAbortDelay, rollouts.RuleDelayScaleDownOnAbort, rollouts.RuleRemoveScaleDownDeadlines))
 	}
 }

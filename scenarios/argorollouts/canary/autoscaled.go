@@ -15,11 +15,11 @@ import (
 // AutoscaledParams holds the parameters of canary-autoscaled.
 type AutoscaledParams struct {
 	Params
-	MinReplicas int    `json:"minReplicas" min:"1" max:"200" doc:"least replicas of the autoscaler"`
-	MaxReplicas int    `json:"maxReplicas" min:"1" max:"200" doc:"most replicas of the autoscaler"`
-	Load        int    `json:"load" min:"1" max:"20000" doc:"what all pods carry together before and while v2 comes, in percent of what the autoscaler wants one pod to carry"`
-	NewLoad     int    `json:"newLoad" min:"1" max:"20000" doc:"what they carry from some time on"`
-	When        string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before the first pod of v2 is ready, at the first pause, or before those are that v2 gets after the last one"`
+	MinReplicas        int    `json:"minReplicas" min:"1" max:"200" doc:"least replicas of the autoscaler"`
+	MaxReplicas        int    `json:"maxReplicas" min:"1" max:"200" doc:"most replicas of the autoscaler"`
+	InitialLoadPercent int    `json:"load" min:"1" max:"20000" doc:"what all pods carry together before and while v2 comes, in percent of what the autoscaler wants one pod to carry"`
+	NewLoadPercent     int    `json:"newLoad" min:"1" max:"20000" doc:"what they carry from some time on"`
+	LoadChangePoint    string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before the first pod of v2 is ready, at the first pause, or before those are that v2 gets after the last one"`
 }
 
 // Values of AutoscaledParams.LoadChangePoint.
@@ -44,7 +44,8 @@ var AutoscaledScenario = runner.Define(scenario.Definition[*AutoscaledParams]{
 // defaultAutoscaledParams returns loads that put each pod at 95 % of the HPA target, both before
 // the change and after scaling.
 func defaultAutoscaledParams() *AutoscaledParams {
-	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, Load: 950, NewLoad: 1520, When: LoadWhilePaused}
+	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, InitialLoadPercent: 950,
+		NewLoadPercent: 1520, LoadChangePoint: LoadWhilePaused}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(30),
 		rolloutspec.PauseIndefinitely()}
 	return p
@@ -58,10 +59,10 @@ func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string)
 		p.Steps, notes = p.Steps.WithIndefinitePauses()
 	}
 	if !given("load") {
-		p.Load = 95 * p.Replicas
+		p.InitialLoadPercent = 95 * p.Replicas
 	}
 	if !given("newLoad") {
-		p.NewLoad = p.Load * 8 / 5
+		p.NewLoadPercent = p.InitialLoadPercent * 8 / 5
 	}
 	if !given("maxReplicas") {
 		p.MaxReplicas = max(p.MaxReplicas, 2*p.Replicas)
@@ -73,7 +74,7 @@ func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string)
 // the HPA syncs.
 func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules)
-	c.RejectIf(c.Machine.Status().Stable != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps",
+	c.RejectIf(c.Machine.Status().StableVersion != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps",
 		"with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
 	plan := p.BuildPlan(c.Timeline, func(plan *runner.RolloutPlan, out *judge.Prediction) { p.addHPAPrediction(plan, on, out) })
 	if d := estimateHPADuration(plan); d > hpa.StabilizationWindow-time.Minute && plan.ValidationErr == nil {
@@ -97,13 +98,13 @@ func (p *AutoscaledParams) Check(on runner.Environment) error {
 		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d",
 			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
-	if n := p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.Load), p.Replicas).Current; n != p.Replicas {
+	if n := p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas).CurrentReplicas; n != p.Replicas {
 		return scenario.NewFieldError("load",
 			"at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests",
-			p.Load, n, p.Replicas)
+			p.InitialLoadPercent, n, p.Replicas)
 	}
-	if p.Quiet.Std() < 2*autoscaling.SyncPeriod {
-		return scenario.NewFieldError("quiet", "%s has hardly a sync in it, expected at least %s", p.Quiet, 2*autoscaling.SyncPeriod)
+	if p.QuietPeriod.AsTimeDuration() < 2*autoscaling.SyncPeriod {
+		return scenario.NewFieldError("quiet", "%s has hardly a sync in it, expected at least %s", p.QuietPeriod, 2*autoscaling.SyncPeriod)
 	}
 	return p.Params.Check(on)
 }
@@ -120,11 +121,11 @@ func (p *AutoscaledParams) expectedDuration() time.Duration {
 // and a full period for each scaling decision.
 func estimateHPADuration(plan *runner.RolloutPlan) time.Duration {
 	d := plan.EstimateDuration() + hpaSetupTime
-	for _, stop := range plan.Stops {
+	for _, stop := range plan.MoveResults {
 		switch {
 		case isUserCommand(stop):
 			d += autoscaling.SyncPeriod / 2
-		case stop.Move.Act == rollouts.ActReplicas:
+		case stop.Move.Kind == rollouts.MoveSetReplicas:
 			d += autoscaling.SyncPeriod
 		}
 	}

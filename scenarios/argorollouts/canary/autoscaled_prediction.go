@@ -18,8 +18,8 @@ const stubMetricsNote = "the external metrics API is a stub: the script writes t
 
 // Names of the series that canary-autoscaled adds.
 const (
-	AverageLoad    = "average" // load per pod, as computed by the HPA
-	ExcessReplicas = "excess"  // replicas beyond those that the higher load needs
+	SeriesAverageLoad    = "average" // load per pod, as computed by the HPA
+	SeriesExcessReplicas = "excess"  // replicas beyond those that the higher load needs
 )
 
 const excessDescription = "replicas above those that the greater of both loads needs; by default none"
@@ -27,7 +27,7 @@ const excessDescription = "replicas above those that the greater of both loads n
 // autoscaledGuardDescriptions returns the canary guards and the guard on excess replicas.
 func autoscaledGuardDescriptions() map[string]string {
 	out := Guards()
-	out[ExcessReplicas] = excessDescription
+	out[SeriesExcessReplicas] = excessDescription
 	return out
 }
 
@@ -35,29 +35,30 @@ func autoscaledGuardDescriptions() map[string]string {
 func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.Environment, out *judge.Prediction) {
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(on.Versions))
 	k := autoscaling.ClaimBuilder{Rules: rules}
-	out.Model += ", autoscaler " + rules.Tag()
+	out.Model += ", autoscaler " + rules.ReleaseTag()
 	out.Notes = append(out.Notes, stubMetricsNote)
-	out.Definitions = append(out.Definitions, p.definitions()...)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, p.definitions()...)
 	out.Claims = append(out.Claims,
 		plan.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas,
-			rollouts.RuleScaleStatus, rollouts.RuleScaling))
+			rollouts.RuleScaleStatus, rollouts.RuleScalingEvent))
 	out.Claims = slices.Concat(out.Claims, earlyWeightClaims(plan), hpaClaims(plan, k))
 	// The HPA counts the pods of both versions as the current size, so it can overshoot.
-	worst := float64(max(0, slices.Max(plan.Sequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
+	worst := float64(max(0, slices.Max(plan.ValueSequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
 	out.Guards = append(out.Guards, judge.Guard{
-		ID: ExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStatusSize),
-		Series: ExcessReplicas, Limit: on.Guards[ExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
+		ID: SeriesExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStartFromStatusReplicas),
+		Series: SeriesExcessReplicas, Limit: on.Guards[SeriesExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
-		{Series: runner.SeriesReplicas, Label: "spec.replicas"}, {Series: autoscaling.DesiredReplicas, Label: "wanted by the autoscaler"},
+		{Series: runner.SeriesReplicas, Label: "spec.replicas"},
+		{Series: autoscaling.SeriesDesiredReplicas, Label: "wanted by the autoscaler"},
 	}}}, out.Chart.Panels...)
 }
 
 func (p *AutoscaledParams) definitions() []series.Definition {
-	return append(autoscaling.Definitions(autoscaling.HeartbeatValue),
-		autoscaling.DefineSeries(AverageLoad, "load of a pod as the autoscaler computed it",
-			autoscaling.MetricValue(autoscaling.AverageLoadValue)),
-		series.Definition{Name: ExcessReplicas, Unit: "pods", Doc: "replicas above those that the greater load needs",
+	return append(autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
+		autoscaling.DefineSeries(SeriesAverageLoad, "load of a pod as the autoscaler computed it",
+			autoscaling.MetricValueReader(autoscaling.AverageLoadValue)),
+		series.Definition{Name: SeriesExcessReplicas, Unit: "pods", Description: "replicas above those that the greater load needs",
 			Derive: &series.Derived{
 				Inputs: []string{runner.SeriesReplicas}, Value: func(in []float64) float64 {
 					return max(0, in[0]-float64(p.neededReplicas()))
@@ -68,7 +69,7 @@ func (p *AutoscaledParams) definitions() []series.Definition {
 
 // neededReplicas returns how many replicas the higher of the two loads needs.
 func (p *AutoscaledParams) neededReplicas() int {
-	load := (max(p.Load, p.NewLoad) + 99) / 100
+	load := (max(p.InitialLoadPercent, p.NewLoadPercent) + 99) / 100
 	return max(p.Replicas, p.MinReplicas, min(load, p.MaxReplicas))
 }
 
@@ -77,37 +78,39 @@ func (p *AutoscaledParams) neededReplicas() int {
 func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
 	phases := p.Phases()
 	phases = phases[slices.IndexFunc(phases, func(l rollouts.ScriptPhase) bool { return l.Title == stepLoad }):]
-	size := phases[0].Final().Size[runner.V1]
-	check := judge.Extremum{Of: runner.SeriesWeight, While: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, size),
-		Window: series.Window{From: stepLoad}}
+	size := phases[0].FinalRow().SizeByVersion[runner.V1]
+	check := judge.ConditionalMaxCheck{SeriesName: runner.SeriesCanaryWeight,
+		WhileCondition: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, size),
+		Window:         series.Window{FirstStep: stepLoad}}
 	for _, phase := range phases {
-		if phase.FirstMove().Version == runner.V1 || phase.Final().Available[runner.V1] >= size {
+		if phase.FirstMove().Version == runner.V1 || phase.FinalRow().AvailableByVersion[runner.V1] >= size {
 			break
 		}
-		check.Window.To, check.Want = phase.Title, max(check.Want, float64(slices.Max(phase.WeightSequence())))
+		check.Window.LastStep, check.ExpectedMax = phase.Title, max(check.ExpectedMax, float64(slices.Max(phase.WeightSequence())))
 	}
-	if check.Window.To == "" {
+	if check.Window.LastStep == "" {
 		return nil
 	}
 	return []judge.Claim{p.NewClaim("early",
 		fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
-		rollouts.RuleStableGuard, rollouts.RuleSubsetGuard, rollouts.RuleAtDesired, rollouts.RuleSetWeight)}
+		rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard, rollouts.RuleAtDesiredReplicas, rollouts.RuleCurrentSetWeight)}
 }
 
 // hpaClaims returns the claims about the HPA's own behavior.
 func hpaClaims(p *runner.RolloutPlan, k autoscaling.ClaimBuilder) []judge.Claim {
-	desired, syncs := p.SequenceCheck(p.Trace, p.DrillWindow(), runner.SeriesReplicas), autoscaling.MinSyncs(p.Quiet)
-	desired.Of = autoscaling.DesiredReplicas
-	for _, stop := range p.Stops {
+	desired, syncs := p.SequenceCheck(p.Trace, p.DrillWindow(), runner.SeriesReplicas), autoscaling.MinSyncs(p.QuietPeriod)
+	desired.SeriesName = autoscaling.SeriesDesiredReplicas
+	for _, stop := range p.MoveResults {
 		if isUserCommand(stop) {
 			syncs++
 		}
 	}
-	why := k.SourceRefs(hpa.RuleStatusSize, hpa.RuleExternal, hpa.RuleTolerance, hpa.RuleHighest, hpa.RuleStabilized, hpa.RuleBounds)
+	why := k.SourceRefs(hpa.RuleStartFromStatusReplicas, hpa.RuleExternalMetricReplicas, hpa.RuleTolerance,
+		hpa.RuleHighestMetricWins, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
 	return []judge.Claim{
 		{ID: "desired", Sentence: "the autoscaler wants exactly these sizes, in this order", Basis: why, Check: desired},
 		k.ScalingActiveClaim(p.DrillWindow()),
 		k.MinSyncsClaim(syncs, "it looks again and again, before each command and after the end", p.DrillWindow()),
-		k.SteadyStateClaim(runner.SeriesReplicas, p.Quiet, runner.StepWindow(runner.StepQuiet)),
+		k.SteadyStateClaim(runner.SeriesReplicas, p.QuietPeriod, runner.StepWindow(runner.StepQuietPeriod)),
 	}
 }

@@ -26,8 +26,8 @@ type hpaScript struct {
 func (p *AutoscaledParams) runScript(ctx context.Context, st *driver.Driver) error {
 	s := &hpaScript{AutoscaledParams: p, Executor: runner.NewExecutor(p, st),
 		readings: autoscaling.ExternalMetricsStub{Driver: st}}
-	s.SendOverride = s.sendMove
-	return s.readings.RunWith(ctx, s.Load, func(ctx context.Context) error {
+	s.SendMoveOverride = s.sendMove
+	return s.readings.InstallAndRun(ctx, s.InitialLoadPercent, func(ctx context.Context) error {
 		return s.Run(ctx, runner.ScriptStep{Name: "autoscale", Do: s.createHPA})
 	})
 }
@@ -35,10 +35,10 @@ func (p *AutoscaledParams) runScript(ctx context.Context, st *driver.Driver) err
 // sendMove applies a move but leaves scaling to the HPA. It sends each command right after an HPA
 // sync, so that no sync happens while the ReplicaSets change.
 func (s *hpaScript) sendMove(ctx context.Context, stop rollouts.MoveResult) error {
-	switch scales := stop.Move.Act == rollouts.ActReplicas; {
-	case scales && stop.Title == stepLoad:
+	switch scales := stop.Move.Kind == rollouts.MoveSetReplicas; {
+	case scales && stop.PhaseTitle == stepLoad:
 		phase, _ := s.PhaseByTitle(stepLoad)
-		if err := s.readings.SetLoad(ctx, s.NewLoad); err != nil || phase.Start.Replicas != stop.Move.Count {
+		if err := s.readings.SetLoad(ctx, s.NewLoadPercent); err != nil || phase.InitialRow.Replicas != stop.Move.Count {
 			return err
 		}
 		return cmp.Or(s.waitForSync(ctx), s.waitForSync(ctx)) // no scaling is predicted; two syncs give the HPA a chance to scale anyway
@@ -49,30 +49,33 @@ func (s *hpaScript) sendMove(ctx context.Context, stop rollouts.MoveResult) erro
 			return fmt.Errorf("before it: %v", err)
 		}
 	}
-	return s.Send(ctx, stop.Move)
+	return s.SendMove(ctx, stop.Move)
 }
 
 // waitForSync waits for the next HPA sync.
 func (s *hpaScript) waitForSync(ctx context.Context) error {
 	var before series.Value
-	s.ForEachObject(autoscaling.HPAs, func(v *series.View) { before, _ = autoscaling.MetricValue(autoscaling.HeartbeatValue)(v) })
-	return s.Stage.WaitFor(ctx, "a look of the autoscaler", autoscaling.HPAs, hpaSyncTimeout, func(v *series.View) bool {
-		now, ok := autoscaling.MetricValue(autoscaling.HeartbeatValue)(v)
+	s.ForEachObject(autoscaling.ResourceHPAs, func(v *series.ObjectView) {
+		before, _ = autoscaling.MetricValueReader(autoscaling.HeartbeatValue)(v)
+	})
+	return s.Driver.WaitFor(ctx, "a look of the autoscaler", autoscaling.ResourceHPAs, hpaSyncTimeout, func(v *series.ObjectView) bool {
+		now, ok := autoscaling.MetricValueReader(autoscaling.HeartbeatValue)(v)
 		return ok && now != before
 	})
 }
 
 // createHPA creates the HPA and waits until it is stable at the current replica count.
 func (s *hpaScript) createHPA(ctx context.Context) error {
-	hpa, err := autoscaling.NewHPA("rollback/autoscaler.yaml", s.Stage.Namespace, s.MinReplicas, s.MaxReplicas)
+	hpa, err := autoscaling.NewHPA("rollback/autoscaler.yaml", s.Driver.Namespace, s.MinReplicas, s.MaxReplicas)
 	if err != nil {
 		return err
 	}
-	if err := s.Stage.Client.Create(ctx, hpa); err != nil {
+	if err := s.Driver.Client.Create(ctx, hpa); err != nil {
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
 	what := fmt.Sprintf("an autoscaler that wants %d pods", s.Replicas)
-	if err := s.Stage.WaitFor(ctx, what, autoscaling.HPAs, autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(s.Replicas)); err != nil {
+	if err := s.Driver.WaitFor(ctx, what, autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
+		autoscaling.IsStableAt(s.Replicas)); err != nil {
 		return fmt.Errorf("the set-up failed: %v", err)
 	}
 	return nil

@@ -18,7 +18,7 @@ var newestHPARules, _ = hpa.RulesFor("newest")
 
 // initialHPA returns the HPA model before its first sync.
 func (p *AutoscaledParams) initialHPA() hpa.Autoscaler {
-	return newestHPARules.NewAutoscaler(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
+	return newestHPARules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
 }
 
 // hpaTimeline is a Timeline with a simulated HPA. The HPA syncs whenever the Rollout is idle, and
@@ -30,18 +30,19 @@ type hpaTimeline struct {
 }
 
 func (p *AutoscaledParams) simulate(rules rollouts.Rules) *hpaTimeline {
-	c := &hpaTimeline{Timeline: NewTimeline(rules, p.Model(-1)),
-		autoscaler: p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.Load), p.Replicas), load: autoscaling.ExternalLoad(p.Load)}
+	c := &hpaTimeline{Timeline: NewTimeline(rules, p.ModelSpec(-1)),
+		autoscaler: p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas),
+		load:       autoscaling.ExternalLoad(p.InitialLoadPercent)}
 	c.applyAndSync(PhaseUpdate, rollouts.Deploy(runner.V2))
-	if p.When != LoadWhileScaling {
+	if p.LoadChangePoint != LoadWhileScaling {
 		c.grow(PhaseV2Ready, runner.V2)
 	}
-	if p.When == LoadWhileFinishing {
+	if p.LoadChangePoint == LoadWhileFinishing {
 		c.promote(c.hasPausesLeft)
 	}
-	c.changeLoad(autoscaling.ExternalLoad(p.NewLoad))
+	c.changeLoad(autoscaling.ExternalLoad(p.NewLoadPercent))
 	c.grow("v2 becomes ready under the new load", runner.V2)
-	if p.When == LoadWhilePaused {
+	if p.LoadChangePoint == LoadWhilePaused {
 		c.promoteIfPaused()
 		c.grow("v2 becomes ready after the pause", runner.V2)
 	}
@@ -72,7 +73,7 @@ func (c *hpaTimeline) readyStableToThreshold() {
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
 	needs := rules.RequiredStablePods(at.Spec, at.CurrentSetWeight())
 	for n := max(1, needs-1); n <= needs; n++ {
-		if rs, _ := c.Machine.ReplicaSet(runner.V1); rs.Available < n && n < rs.Size {
+		if rs, _ := c.Machine.ReplicaSet(runner.V1); rs.Available < n && n < rs.SpecReplicas {
 			c.growTo(fmt.Sprintf("%d pods of v1 are ready", n), runner.V1, n)
 		}
 	}
@@ -84,10 +85,10 @@ func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 	before := len(c.Result().Rows)
 	c.RampUp(name, version, maxReady)
 	for _, r := range c.Result().Rows[before:] {
-		n := c.autoscaler.SyncExternal(c.load, r.Pods()).Current
-		c.RejectIf(n != c.autoscaler.Current, "steps",
+		n := c.autoscaler.SyncExternal(c.load, r.TotalDesiredPods()).CurrentReplicas
+		c.RejectIf(n != c.autoscaler.CurrentReplicas, "steps",
 			"while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks",
-			name, r.Pods(), n, c.autoscaler.Current)
+			name, r.TotalDesiredPods(), n, c.autoscaler.CurrentReplicas)
 	}
 	c.syncHPA()
 }
@@ -95,31 +96,33 @@ func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 // syncHPA syncs the HPA against the idle Rollout until the replica count stops changing.
 func (c *hpaTimeline) syncHPA() {
 	for {
-		before := c.autoscaler.Current
-		c.autoscaler = c.autoscaler.SyncExternal(c.load, c.Result().Final().Pods())
-		if c.autoscaler.Current == before {
+		before := c.autoscaler.CurrentReplicas
+		c.autoscaler = c.autoscaler.SyncExternal(c.load, c.Result().FinalRow().TotalDesiredPods())
+		if c.autoscaler.CurrentReplicas == before {
 			return
 		}
-		c.scale(fmt.Sprintf("the autoscaler scales to %d", c.autoscaler.Current))
+		c.scale(fmt.Sprintf("the autoscaler scales to %d", c.autoscaler.CurrentReplicas))
 	}
 }
 
 // changeLoad sets a new load and applies the HPA's reaction.
 func (c *hpaTimeline) changeLoad(load hpa.ExternalMetric) {
 	c.load = load
-	c.autoscaler = c.autoscaler.SyncExternal(load, c.Result().Final().Pods())
+	c.autoscaler = c.autoscaler.SyncExternal(load, c.Result().FinalRow().TotalDesiredPods())
 	c.scale(stepLoad)
 	c.syncHPA()
 }
 
 // scale adds a phase that writes the HPA's replica count to the Rollout.
-func (c *hpaTimeline) scale(name string) { c.AddPhase(name, rollouts.Scale(c.autoscaler.Current)) }
+func (c *hpaTimeline) scale(name string) {
+	c.AddPhase(name, rollouts.Scale(c.autoscaler.CurrentReplicas))
+}
 
 // promote promotes the Rollout while it is paused. After each promotion it stops if more returns
 // false, and otherwise makes the v2 pods ready.
 func (c *hpaTimeline) promote(more func() bool) {
 	for c.promoteIfPaused() && more() {
-		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().Index), runner.V2)
+		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().CurrentStepIndex), runner.V2)
 	}
 }
 
@@ -129,18 +132,18 @@ func (c *hpaTimeline) promoteIfPaused() bool {
 	if !s.Paused {
 		return false
 	}
-	c.applyAndSync(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
+	c.applyAndSync(fmt.Sprintf("promote past step %d", s.CurrentStepIndex+1), rollouts.MoveOfKind(rollouts.MovePromote))
 	return true
 }
 
 // hasPausesLeft reports whether any remaining step is a pause.
 func (c *hpaTimeline) hasPausesLeft() bool {
 	steps := c.Machine.Spec().Steps
-	return slices.ContainsFunc(steps[min(c.Machine.Status().Index, len(steps)):],
+	return slices.ContainsFunc(steps[min(c.Machine.Status().CurrentStepIndex, len(steps)):],
 		func(s rollouts.CanaryStep) bool { return s.Pause != nil })
 }
 
 // isUserCommand reports whether the move is a deployment of v2 or a promotion.
 func isUserCommand(stop rollouts.MoveResult) bool {
-	return stop.Title == PhaseUpdate && stop.Move.Act == rollouts.ActDeploy || stop.Move.Act == rollouts.ActPromote
+	return stop.PhaseTitle == PhaseUpdate && stop.Move.Kind == rollouts.MoveDeploy || stop.Move.Kind == rollouts.MovePromote
 }

@@ -27,17 +27,18 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 		out = append(out, selectorClaims(p, phases)...)
 	}
 	if !p.IsBasicCanary() {
-		out = append(out, p.FinalValueClaim("final-weight", "the canary weight at the end", runner.SeriesWeight,
-			rollouts.RuleBranchC, rollouts.RuleBranchB, rollouts.RuleStableGuard))
+		out = append(out, p.FinalValueClaim("final-weight", "the canary weight at the end", runner.SeriesCanaryWeight,
+			rollouts.RuleWeightWhenAborted, rollouts.RuleWeightWhenFullyPromoted, rollouts.RuleWaitForStablePods))
 	}
 	out = append(out, p.PromotionClaim(),
 		p.NewClaim("final-phase", "the phase at the end",
-			judge.Final{Of: runner.SeriesPhase, Want: series.Text(p.Final().Phase), Window: p.DrillWindow()}, rollouts.RulePhase),
-		p.FinalValueClaim("final-promoted", p.Final().Current+" is the stable version at the end (1 = yes)",
-			runner.SeriesPromoted, rollouts.RulePromote))
+			judge.FinalValueCheck{SeriesName: runner.SeriesPhase, ExpectedValue: series.Text(p.FinalRow().Phase), Window: p.DrillWindow()},
+			rollouts.RuleStatusPhase),
+		p.FinalValueClaim("final-promoted", p.FinalRow().CurrentVersion+" is the stable version at the end (1 = yes)",
+			runner.SeriesPromoted, rollouts.RuleShouldFullPromote))
 	if len(p.Spec.Steps) > 0 {
 		out = append(out, p.FinalValueClaim("final-index", "the step index at the end", runner.SeriesStepIndex,
-			rollouts.RulePromote, rollouts.RuleRemoveAbort))
+			rollouts.RuleShouldFullPromote, rollouts.RuleRemoveAbort))
 	}
 	return append(out, steadyStateClaims(p)...)
 }
@@ -46,15 +47,15 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 // those that do not change. Phases that only wait are skipped, because on a slow machine their
 // effect can occur during the previous phase.
 func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge.Claim) {
-	if mv := phase.FirstMove(); mv.Act == rollouts.ActElapse && mv.Version == "" {
+	if mv := phase.FirstMove(); mv.Kind == rollouts.MoveAdvanceClock && mv.Version == "" {
 		return nil
 	}
-	for _, what := range [][3]string{{"weights", "the canary weight", runner.SeriesWeight},
+	for _, what := range [][3]string{{"weights", "the canary weight", runner.SeriesCanaryWeight},
 		{"v2", "the size of v2", runner.SizeSeries(runner.V2)}, {"v1", "the size of v1", runner.SizeSeries(runner.V1)}} {
-		if check := p.SequenceCheck(phase.Trace, runner.StepWindow(phase.Title), what[2]); len(check.Want) > 1 {
+		if check := p.SequenceCheck(phase.Trace, runner.StepWindow(phase.Title), what[2]); len(check.ExpectedValues) > 1 {
 			claim := p.NewClaim(ClaimID(phase.Title)+"-"+what[0],
 				fmt.Sprintf("in the step %q %s takes exactly these values", phase.Title, what[1]), check, p.SizeRules()...)
-			if check.Of == runner.SeriesWeight {
+			if check.SeriesName == runner.SeriesCanaryWeight {
 				claim.Basis = p.WeightSourceRefs(phase.Trace)
 			}
 			out = append(out, claim)
@@ -71,21 +72,22 @@ func ClaimID(title string) string { return strings.ReplaceAll(title, " ", "-") }
 func selectorClaims(p *runner.RolloutPlan, phases []rollouts.ScriptPhase) (out []judge.Claim) {
 	for _, phase := range phases {
 		if phase.IsHotLooping() {
-			out = append(out, p.FlappingClaim(ClaimID(phase.Title)+"-switches", runner.StepWindow(phase.Title)))
+			out = append(out, p.SelectorFlappingClaim(ClaimID(phase.Title)+"-switches", runner.StepWindow(phase.Title)))
 		}
 	}
 	if out != nil {
 		return out
 	}
-	n := p.Count(rollouts.EventSwitch)
-	check := judge.Count{Of: runner.SeriesSelectorSwitches, Min: n, Max: n, LivenessSeries: runner.SeriesLogLines, Window: p.DrillWindow()}
+	n := p.CountEvents(rollouts.EventSwitchService)
+	check := judge.EventCountCheck{SeriesName: runner.SeriesSelectorSwitches, Min: n, Max: n,
+		LivenessSeries: runner.SeriesLogLines, Window: p.DrillWindow()}
 	// After an abort, the Service selector flaps for a reconcile or two until the canary pods are
 	// gone.
 	if slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Abort }) {
-		check.Max = judge.Unbounded
+		check.Max = judge.UnboundedCount
 	}
 	return append(out, p.NewClaim("switches", "how often the controller moves a Service's selector", check,
-		rollouts.RuleServices, rollouts.RuleCanaryService, rollouts.RuleServiceBack))
+		rollouts.RuleServiceSelectors, rollouts.RuleCanaryService, rollouts.RuleCanaryServiceReset))
 }
 
 // maxIdleReconciles is how many reconciles are allowed during the quiet period. It covers those of
@@ -96,15 +98,17 @@ const maxIdleReconciles = 15
 // model predicts a reconcile loop, it claims the loop instead.
 func steadyStateClaims(p *runner.RolloutPlan) []judge.Claim {
 	quiet := p.UnchangedClaim("quiet", "nothing moves after the end", p.ProgressSeries()...)
-	grows := judge.Growth{Of: seriesReconcileCount, Max: maxIdleReconciles, For: p.Quiet, Alive: runner.SeriesControllerCPU,
-		MaxSilence: runner.MaxSilence, Window: runner.StepWindow(runner.StepQuiet)}
+	grows := judge.CounterGrowthCheck{SeriesName: seriesReconcileCount, Max: maxIdleReconciles,
+		MinWindowLength: p.QuietPeriod, LivenessSeries: runner.SeriesControllerCPU,
+		MaxSilence: runner.MaxCPUSampleGap, Window: runner.StepWindow(runner.StepQuietPeriod)}
 	if p.IsHotLooping() {
-		grows.Min, grows.Max, grows.For = runner.MinSelectorFlaps, judge.Unbounded, 0
-		return []judge.Claim{quiet, p.FlappingClaim("restless", grows.Window),
-			p.NewClaim("reconciles", "and passes over the Rollout as often", grows, rollouts.RuleCanaryService, rollouts.RuleServiceBack)}
+		grows.Min, grows.Max, grows.MinWindowLength = runner.MinSelectorFlaps, judge.UnboundedCount, 0
+		return []judge.Claim{quiet, p.SelectorFlappingClaim("restless", grows.Window),
+			p.NewClaim("reconciles", "and passes over the Rollout as often", grows, rollouts.RuleCanaryService,
+				rollouts.RuleCanaryServiceReset)}
 	}
 	return []judge.Claim{quiet, p.UnchangedClaim("unwritten", "no object of the Rollout is written after the end",
-		WriteSeries(p, runner.Rollouts, runner.ReplicaSets)...), {
+		WriteSeriesNames(p, runner.ResourceRollouts, runner.ResourceReplicaSets)...), {
 		ID: "reconciles", Sentence: "the controller passes over the Rollout a few times at most after the end",
 		Basis: []string{"no rule of the model wakes it"}, Check: grows,
 	}}
@@ -116,13 +120,13 @@ const (
 	writeSeriesPrefix    = "written."
 )
 
-// WriteSeries returns the names of the series that track writes to the given resources and to the
+// WriteSeriesNames returns the names of the series that track writes to the given resources and to the
 // traffic routing objects.
-func WriteSeries(p *runner.RolloutPlan, resources ...string) (out []string) {
+func WriteSeriesNames(p *runner.RolloutPlan, resources ...string) (out []string) {
 	if p.RoutesBySubsets() {
-		resources = append(resources, runner.VirtualServices, runner.DestinationRules)
+		resources = append(resources, runner.ResourceVirtualServices, runner.ResourceDestinationRules)
 	} else if !p.IsBasicCanary() {
-		resources = append(resources, runner.VirtualServices, runner.Services)
+		resources = append(resources, runner.ResourceVirtualServices, runner.ResourceServices)
 	}
 	for _, resource := range resources {
 		out = append(out, writeSeriesPrefix+resource)
@@ -131,13 +135,14 @@ func WriteSeries(p *runner.RolloutPlan, resources ...string) (out []string) {
 }
 
 func definitions(p *runner.RolloutPlan) []series.Definition {
-	out := []series.Definition{{Name: seriesReconcileCount, Doc: "passes of the controller over the Rollout", Sample: &series.FromSample{
-		Series: "rollout_reconcile_count", Labels: map[string]string{"name": runner.RolloutName},
-	}}}
-	for _, name := range WriteSeries(p, runner.Rollouts, runner.ReplicaSets) {
+	out := []series.Definition{{Name: seriesReconcileCount, Description: "passes of the controller over the Rollout",
+		Sample: &series.FromSample{
+			MetricName: "rollout_reconcile_count", Labels: map[string]string{"name": runner.RolloutName},
+		}}}
+	for _, name := range WriteSeriesNames(p, runner.ResourceRollouts, runner.ResourceReplicaSets) {
 		resource := strings.TrimPrefix(name, writeSeriesPrefix)
-		out = append(out, series.Definition{Name: name, Doc: "last written version of " + resource,
-			Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
+		out = append(out, series.Definition{Name: name, Description: "last written version of " + resource,
+			Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {
 				n, err := strconv.ParseFloat(v.Metadata.ResourceVersion, 64)
 				return series.Number(n), err == nil
 			}}})

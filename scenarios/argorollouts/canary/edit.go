@@ -12,11 +12,11 @@ import (
 // EditParams holds the parameters of canary-steps-edited.
 type EditParams struct {
 	runner.CanaryParams
-	Edit        string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
-	NewSteps    rolloutspec.Steps `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
-	NewReplicas int               `json:"newReplicas" min:"0" max:"50" doc:"replicas after edit: replicas"`
-	ScaleBack   bool              `json:"scaleBack" doc:"after edit: replicas, go back to replicas when v2 is promoted"`
-	Quiet       scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	EditedField               string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
+	NewSteps                  rolloutspec.Steps `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
+	NewReplicas               int               `json:"newReplicas" min:"0" max:"50" doc:"replicas after edit: replicas"`
+	RestoreReplicasAfterwards bool              `json:"scaleBack" doc:"after edit: replicas, go back to replicas when v2 is promoted"`
+	QuietPeriod               scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // Values of EditParams.EditedField.
@@ -36,9 +36,9 @@ var EditScenario = runner.Define(scenario.Definition[*EditParams]{
 
 func defaultEditParams() *EditParams {
 	return &EditParams{
-		CanaryParams: runner.DefaultCanaryParams(), Edit: EditSteps, NewReplicas: 6,
-		NewSteps: rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(100)},
-		Quiet:    scenario.Duration(10 * time.Second),
+		CanaryParams: runner.DefaultCanaryParams(), EditedField: EditSteps, NewReplicas: 6,
+		NewSteps:    rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(100)},
+		QuietPeriod: scenario.Duration(10 * time.Second),
 	}
 }
 
@@ -48,18 +48,18 @@ func (p *EditParams) Check(on runner.Environment) error {
 		return err
 	}
 	switch {
-	case p.Edit == EditSteps && p.NewSteps.String() == p.Steps.String():
+	case p.EditedField == EditSteps && p.NewSteps.String() == p.Steps.String():
 		return scenario.NewFieldError("newSteps", "are the same as steps")
-	case p.Edit == EditReplicas && p.NewReplicas == p.Replicas:
+	case p.EditedField == EditReplicas && p.NewReplicas == p.Replicas:
 		return scenario.NewFieldError("newReplicas", "are as many as replicas")
-	case p.Edit == EditReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
+	case p.EditedField == EditReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
 		return scenario.NewFieldError("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
-	case p.Edit == EditReplicas && p.DynamicStableScale:
+	case p.EditedField == EditReplicas && p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once",
 			EditReplicas)
-	case p.ScaleBack && p.Edit != EditReplicas:
+	case p.RestoreReplicasAfterwards && p.EditedField != EditReplicas:
 		return scenario.NewFieldError("scaleBack", "goes with edit: %s only", EditReplicas)
-	case p.Edit == EditSteps && len(p.NewSteps) > 0:
+	case p.EditedField == EditSteps && len(p.NewSteps) > 0:
 		return runner.CheckSteps("newSteps", p.NewSteps)
 	}
 	return nil
@@ -68,16 +68,17 @@ func (p *EditParams) Check(on runner.Environment) error {
 // Plan simulates the update up to its first pause, the edit, and the remaining promotions.
 func (p *EditParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	edit, steps, back := p.scaleMoves(p.NewReplicas), p.Steps, runner.MoveList{}
-	if p.Edit == EditSteps {
-		edit, steps = runner.MoveList{{Act: rollouts.ActSteps, Steps: p.NewSteps.Model()}}, p.NewSteps
-	} else if p.ScaleBack {
+	if p.EditedField == EditSteps {
+		edit, steps = runner.MoveList{{Kind: rollouts.MoveEditSteps, Steps: p.NewSteps.ModelSteps()}}, p.NewSteps
+	} else if p.RestoreReplicasAfterwards {
 		back = p.scaleMoves(p.Replicas)
 	}
-	return runner.PlanFromMoves(on, p.Spec(), p.Quiet, nil, p.MovesToFirstPause(runner.V2), edit,
+	return runner.PlanFromMoves(on, p.ModelSpec(), p.QuietPeriod, nil, p.MovesToFirstPause(runner.V2), edit,
 		runner.PromoteEachPause(steps), p.WaitForScaleDown(), back)
 }
 
 // scaleMoves returns moves that set spec.replicas and allow that many ready pods in both versions.
 func (p *EditParams) scaleMoves(replicas int) runner.MoveList {
-	return runner.MoveList{rollouts.Scale(replicas), rollouts.Ready(runner.V1, replicas), rollouts.Ready(runner.V2, replicas)}
+	return runner.MoveList{rollouts.Scale(replicas), rollouts.AllowReadyPods(runner.V1, replicas),
+		rollouts.AllowReadyPods(runner.V2, replicas)}
 }

@@ -14,8 +14,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.Overload},
-	{Name: runner.Missing, Metric: runner.MissingPercent}, {Name: "nowhere", Metric: runner.NoReadyPodTraffic}}
+var defaultGuards = runner.GuardSet{{Name: runner.GuardOverload, Metric: runner.GuardOverload},
+	{Name: runner.GuardMissingPodsAlias, Metric: runner.GuardMissingPodsPercent}, {Name: "nowhere", Metric: runner.GuardNoReadyPodTraffic}}
 
 // Guards describes the guards of scenarios whose parameters embed Params.
 func Guards() map[string]string { return defaultGuards.Descriptions() }
@@ -28,34 +28,37 @@ type Params struct {
 	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout (setWeight, pause, setCanaryScale), or short: [20, pause forever]; the update stops at the first pause without end"`
 	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	// Ramp is the interval at which pods become ready. A controller on a busy machine can still
+	// PodReadyInterval is the interval at which pods become ready. A controller on a busy machine can still
 	// keep up with 200 ms.
-	Ramp  scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"`
-	Quiet scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"`
+	QuietPeriod      scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // DefaultParams returns an update that pauses at 50 % of the traffic.
 func DefaultParams() Params {
 	return Params{
 		Replicas: 10, Routing: string(rollouts.RoutingServices),
-		Steps: rolloutspec.Steps{rolloutspec.SetWeight(50), rolloutspec.PauseIndefinitely()},
-		Ramp:  scenario.Duration(500 * time.Millisecond), Quiet: scenario.Duration(10 * time.Second),
+		Steps:            rolloutspec.Steps{rolloutspec.SetWeight(50), rolloutspec.PauseIndefinitely()},
+		PodReadyInterval: scenario.Duration(500 * time.Millisecond), QuietPeriod: scenario.Duration(10 * time.Second),
 	}
 }
 
 // Remarks returns notes on the steps and on the user's manifest.
-func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.Remarks()...) }
+func (p *Params) Remarks() []string {
+	return append(p.Steps.SkippedStepNotes(), p.Manifest.Remarks()...)
+}
 
 // Check rejects parameters that the controller would reject, before the run starts.
 func (p *Params) Check(runner.Environment) error {
 	return cmp.Or(p.Steps.Check(), p.checkBasic())
 }
 
-// Model returns the Rollout spec for the model. abortDelay sets abortScaleDownDelaySeconds, and -1
+// ModelSpec returns the Rollout spec for the model. abortDelay sets abortScaleDownDelaySeconds, and -1
 // leaves it unset. Old ReplicaSets are scaled down after the minimum delay of one second.
-func (p *Params) Model(abortDelay int) rollouts.Spec {
+func (p *Params) ModelSpec(abortDelay int) rollouts.Spec {
 	return rollouts.Spec{
-		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
+		Replicas: p.Replicas, MinPodsPerReplicaSet: p.MinPodsPerReplicaSet, Steps: p.Steps.ModelSteps(),
+		Routing:               rollouts.Routing(p.Routing),
 		ScaleDownDelaySeconds: 1, AbortScaleDownDelaySeconds: runner.NilIfNegative(abortDelay), DynamicStableScale: p.DynamicStableScale,
 	}
 }

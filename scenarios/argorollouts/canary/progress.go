@@ -14,11 +14,11 @@ import (
 // ProgressParams holds the parameters of canary-progress.
 type ProgressParams struct {
 	Params
-	Deadline      int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"how long an update may go without progress"`
-	DeadlineAbort bool   `json:"progressDeadlineAbort" doc:"abort the update then"`
-	Ready         int    `json:"ready" min:"0" max:"200" doc:"pods of v2 that become ready; the others do so after everything else"`
-	Threshold     string `json:"threshold" enum:"none,pods,percent" doc:"the unit of replicaProgressThreshold, which v1.9 and later know; none leaves it unset"`
-	Enough        int    `json:"enough" min:"0" max:"200" doc:"the value of replicaProgressThreshold: pods, or percent of those wanted"`
+	ProgressDeadlineSeconds int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"how long an update may go without progress"`
+	ProgressDeadlineAbort   bool   `json:"progressDeadlineAbort" doc:"abort the update then"`
+	ReadyCanaryPods         int    `json:"ready" min:"0" max:"200" doc:"pods of v2 that become ready; the others do so after everything else"`
+	ThresholdUnit           string `json:"threshold" enum:"none,pods,percent" doc:"the unit of replicaProgressThreshold, which v1.9 and later know; none leaves it unset"`
+	ThresholdValue          int    `json:"enough" min:"0" max:"200" doc:"the value of replicaProgressThreshold: pods, or percent of those wanted"`
 }
 
 // Values of ProgressParams.ThresholdUnit.
@@ -42,7 +42,7 @@ var ProgressScenario = runner.Define(scenario.Definition[*ProgressParams]{
 })
 
 func defaultProgressParams() *ProgressParams {
-	return &ProgressParams{Params: DefaultParams(), Deadline: 8, Ready: 3, Threshold: ThresholdNone}
+	return &ProgressParams{Params: DefaultParams(), ProgressDeadlineSeconds: 8, ReadyCanaryPods: 3, ThresholdUnit: ThresholdNone}
 }
 
 const phaseDeadline = "progress deadline"
@@ -50,25 +50,26 @@ const phaseDeadline = "progress deadline"
 // Plan simulates the stalled update. It rejects a ready count above the canary's size in its first
 // step.
 func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
-	spec := p.Model(progressAbortDelay)
-	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.Deadline, p.DeadlineAbort
-	if p.Threshold != ThresholdNone {
-		spec.Threshold = &rollouts.Threshold{Type: rollouts.ThresholdType(p.Threshold), Value: p.Enough}
+	spec := p.ModelSpec(progressAbortDelay)
+	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.ProgressDeadlineSeconds, p.ProgressDeadlineAbort
+	if p.ThresholdUnit != ThresholdNone {
+		spec.ReplicaProgressThreshold = &rollouts.Threshold{Type: rollouts.ThresholdType(p.ThresholdUnit), Value: p.ThresholdValue}
 	}
 	c := NewTimeline(on.Rules, spec)
-	c.RejectIf(p.Threshold == ThresholdPercent && p.Enough > 100, "enough", "%d %% is more than all pods", p.Enough)
-	c.RejectIf(p.Ready > p.Replicas, "ready", "%d is more than the %d replicas", p.Ready, p.Replicas)
+	c.RejectIf(p.ThresholdUnit == ThresholdPercent && p.ThresholdValue > 100, "enough", "%d %% is more than all pods", p.ThresholdValue)
+	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready", "%d is more than the %d replicas", p.ReadyCanaryPods, p.Replicas)
 	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
-	c.RejectIf(p.Ready > c.ReplicaSetOf(runner.V2).Size, "ready", "%d is more than the %d pods that v2 has in its first step",
-		p.Ready, c.ReplicaSetOf(runner.V2).Size)
-	if p.Ready > 0 {
-		c.RampUp("some pods of v2 become ready", runner.V2, p.Ready)
+	c.RejectIf(p.ReadyCanaryPods > c.ReplicaSetOf(runner.V2).SpecReplicas, "ready",
+		"%d is more than the %d pods that v2 has in its first step",
+		p.ReadyCanaryPods, c.ReplicaSetOf(runner.V2).SpecReplicas)
+	if p.ReadyCanaryPods > 0 {
+		c.RampUp("some pods of v2 become ready", runner.V2, p.ReadyCanaryPods)
 	}
 	if c.Machine.Status().Paused {
-		c.AddPhase("promote past the pause", rollouts.Do(rollouts.ActPromote))
+		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
 	}
-	if seconds, ok := c.Machine.NextTimeout(); ok {
-		c.AddPhase(phaseDeadline, rollouts.Elapse(seconds))
+	if seconds, ok := c.Machine.SecondsToProgressDeadline(); ok {
+		c.AddPhase(phaseDeadline, rollouts.AdvanceClock(seconds))
 	}
 	if c.Machine.Status().Abort {
 		c.WaitForScaleDown("abort delay")
@@ -76,7 +77,7 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		c.RampUp("the others become ready", runner.V2, 0)
 	}
 	return p.BuildPlan(c, func(p *runner.RolloutPlan, out *judge.Prediction) {
-		out.Claims = append(out.Claims, p.AbortEventsClaim("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleBranchC),
+		out.Claims = append(out.Claims, p.AbortEventsClaim("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleWeightWhenAborted),
 			deadlineClaim(p))
 	})
 }
@@ -87,16 +88,18 @@ const maxDeadlineLag = 10 * time.Second
 
 // deadlineClaim claims when the Rollout becomes Degraded, or that it never does.
 func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
-	rules := []rollouts.Rule{rollouts.RuleTimedOut, rollouts.RuleProgressing, rollouts.RulePhase}
+	rules := []rollouts.Rule{rollouts.RuleProgressDeadlineExceeded, rollouts.RuleProgressing, rollouts.RuleStatusPhase}
 	degraded := judge.Cond{Series: runner.SeriesPhase, Op: judge.Equal, Value: series.Text(rollouts.PhaseDegraded)}
 	phase, ok := p.PhaseByTitle(phaseDeadline)
-	if !ok || phase.Final().Phase != rollouts.PhaseDegraded {
+	if !ok || phase.FinalRow().Phase != rollouts.PhaseDegraded {
 		degraded.Op = judge.NotEqual
-		return p.NewClaim("never-degraded", "the phase is never Degraded", judge.Always{Cond: degraded, Window: p.DrillWindow()}, rules...)
+		return p.NewClaim("never-degraded", "the phase is never Degraded", judge.AlwaysHoldsCheck{Cond: degraded, Window: p.DrillWindow()},
+			rules...)
 	}
 	wait := time.Duration(p.Spec.ProgressDeadlineSeconds) * time.Second
-	return p.NewClaim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.Within{
-		From: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual, phase.Start.Available[runner.V2]), To: degraded,
-		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{From: PhaseUpdate, To: phaseDeadline},
+	return p.NewClaim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.ElapsedTimeCheck{
+		StartCondition: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual,
+			phase.InitialRow.AvailableByVersion[runner.V2]), EndCondition: degraded,
+		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{FirstStep: PhaseUpdate, LastStep: phaseDeadline},
 	}, rules...)
 }

@@ -11,9 +11,9 @@ import (
 // PromoteParams holds the parameters of canary-promote.
 type PromoteParams struct {
 	Params
-	Command    string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"what is sent: promote, or promote with --full, --skip-current-step or --skip-all-steps"`
-	When       string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"when: in the first pause without end, after it while the next step has one of its new pods, before v2 has any ready pod, or in an aborted update"`
-	AbortDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"how long an aborted canary is kept; the command comes inside it"`
+	Command             string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"what is sent: promote, or promote with --full, --skip-current-step or --skip-all-steps"`
+	PromotePoint        string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"when: in the first pause without end, after it while the next step has one of its new pods, before v2 has any ready pod, or in an aborted update"`
+	AbortScaleDownDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"how long an aborted canary is kept; the command comes inside it"`
 }
 
 // Values of PromoteParams.PromotePoint.
@@ -26,8 +26,8 @@ const (
 
 // promoteCommands maps each value of PromoteParams.Command to its model action.
 var promoteCommands = map[string]rollouts.MoveKind{
-	"promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull, "skip-step": rollouts.ActSkipStep,
-	"skip-all": rollouts.ActSkipAll,
+	"promote": rollouts.MovePromote, "promote-full": rollouts.MovePromoteFull, "skip-step": rollouts.MoveSkipCurrentStep,
+	"skip-all": rollouts.MoveSkipAllSteps,
 }
 
 // PromoteScenario defines canary-promote: it sends one of the kubectl plugin's promote commands
@@ -41,7 +41,7 @@ var PromoteScenario = runner.Define(scenario.Definition[*PromoteParams]{
 })
 
 func defaultPromoteParams() *PromoteParams {
-	p := &PromoteParams{Params: DefaultParams(), Command: "promote", When: PromoteWhilePaused, AbortDelay: 5}
+	p := &PromoteParams{Params: DefaultParams(), Command: "promote", PromotePoint: PromoteWhilePaused, AbortScaleDownDelay: 5}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60),
 		rolloutspec.PauseIndefinitely()}
 	return p
@@ -50,27 +50,27 @@ func defaultPromoteParams() *PromoteParams {
 // Plan simulates the promotion. It rejects steps that never reach the state that PromotePoint
 // requires.
 func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
-	c := NewTimeline(on.Rules, p.Model(p.AbortDelay))
+	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
 	c.RejectIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
 	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
-	if p.When != PromoteWithoutPods {
+	if p.PromotePoint != PromoteWithoutPods {
 		c.RampUp(PhaseV2Ready, runner.V2, 0)
 		c.RejectIf(!c.Machine.Status().Paused, "steps", "%s has no pause without end to send the command in or after", p.Steps)
 	}
-	switch p.When {
+	switch p.PromotePoint {
 	case PromoteWhileScaling:
-		c.AddPhase("promote past the pause", rollouts.Do(rollouts.ActPromote))
+		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
 		rs := c.ReplicaSetOf(runner.V2)
-		c.RejectIf(rs.Size < rs.Available+2, "when",
+		c.RejectIf(rs.SpecReplicas < rs.Available+2, "when",
 			"scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d",
-			p.Steps, p.Replicas, rs.Size-rs.Available)
-		c.AddPhase("one more pod of v2 becomes ready", rollouts.Ready(runner.V2, rs.Available+1))
+			p.Steps, p.Replicas, rs.SpecReplicas-rs.Available)
+		c.AddPhase("one more pod of v2 becomes ready", rollouts.AllowReadyPods(runner.V2, rs.Available+1))
 	case PromoteWhileAborted:
-		c.AddPhase("abort", rollouts.Do(rollouts.ActAbort))
+		c.AddPhase("abort", rollouts.MoveOfKind(rollouts.MoveAbort))
 	}
-	c.AddPhase("the command", rollouts.Do(promoteCommands[p.Command]))
-	c.RampUpIfMissing("v1 becomes ready after the command", runner.V1)
+	c.AddPhase("the command", rollouts.MoveOfKind(promoteCommands[p.Command]))
+	c.RampUpIfUnready("v1 becomes ready after the command", runner.V1)
 	if c.Machine.Status().Abort {
 		c.WaitForScaleDown("abort delay")
 	} else {
@@ -83,7 +83,8 @@ func addPromoteClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 	if !p.IsBasicCanary() {
 		out.Claims = append(out.Claims,
 			p.NewClaim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
-				p.ExposureCheck(runner.V2), rollouts.RuleBranchE, rollouts.RuleBranchF1, rollouts.RuleBranchF2,
-				rollouts.RuleStableGuard, rollouts.RuleSubsetGuard))
+				p.MaxWeightWhileUnreadyCheck(runner.V2), rollouts.RuleWeightOnPromoteFull, rollouts.RuleWeightOfPreviousStep,
+				rollouts.RuleWeightOfCurrentStep,
+				rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard))
 	}
 }

@@ -12,29 +12,29 @@ import (
 // RoutingParams holds the parameters of canary-routing.
 type RoutingParams struct {
 	runner.CanaryParams
-	Routes          string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists its route, or omits it: the VirtualService then has one route only, with a name"`
-	VirtualServices int               `json:"virtualServices" min:"1" max:"2" doc:"how many VirtualServices the Rollout names"`
-	Header          string            `json:"header" enum:"none,first,scaled,removed" doc:"a managed route by setHeaderRoute: none; as the first step; after a setCanaryScale of one pod, with a pause behind it; and removed again by a step after that pause"`
-	Variant         string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens at the first pause: promotions; v3 comes; somebody edits the VirtualService's weight; no pod of v2 is available for a moment. Or v2 begins while a pod of v1 is missing"`
-	Weight          int               `json:"weight" min:"0" max:"100" doc:"what course: edited writes"`
-	Quiet           scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	RouteListing        string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists its route, or omits it: the VirtualService then has one route only, with a name"`
+	VirtualServiceCount int               `json:"virtualServices" min:"1" max:"2" doc:"how many VirtualServices the Rollout names"`
+	HeaderRouteMode     string            `json:"header" enum:"none,first,scaled,removed" doc:"a managed route by setHeaderRoute: none; as the first step; after a setCanaryScale of one pod, with a pause behind it; and removed again by a step after that pause"`
+	Variant             string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens at the first pause: promotions; v3 comes; somebody edits the VirtualService's weight; no pod of v2 is available for a moment. Or v2 begins while a pod of v1 is missing"`
+	EditedWeight        int               `json:"weight" min:"0" max:"100" doc:"what course: edited writes"`
+	QuietPeriod         scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // Values of RoutingParams.Variant.
 const (
-	RoutingPromoted       = "promoted"
-	RoutingThirdVersion   = "third"
-	RoutingWeightEdited   = "edited"
-	RoutingCanaryLost     = "canary-lost"
-	RoutingStableDegraded = "degraded"
+	RoutingPromoted          = "promoted"
+	RoutingThirdVersion      = "third"
+	RoutingWeightEdited      = "edited"
+	RoutingCanaryUnavailable = "canary-lost"
+	RoutingStableDegraded    = "degraded"
 )
 
 // Values of RoutingParams.HeaderRouteMode.
 const (
-	HeaderRouteNone    = "none"
-	HeaderRouteFirst   = "first"
-	HeaderRouteScaled  = "scaled"
-	HeaderRouteRemoved = "removed"
+	HeaderRouteNone             = "none"
+	HeaderRouteAsFirstStep      = "first"
+	HeaderRouteAfterCanaryScale = "scaled"
+	HeaderRouteRemoved          = "removed"
 )
 
 // RoutesOmitted is the value of RoutingParams.RouteListing for a Rollout that lists no routes.
@@ -52,8 +52,8 @@ var RoutingScenario = runner.Define(scenario.Definition[*RoutingParams]{
 func defaultRoutingParams() *RoutingParams {
 	c := runner.DefaultCanaryParams()
 	c.Replicas = 4
-	return &RoutingParams{CanaryParams: c, Routes: "listed", VirtualServices: 1, Header: HeaderRouteNone,
-		Variant: RoutingPromoted, Weight: 90, Quiet: scenario.Duration(10 * time.Second)}
+	return &RoutingParams{CanaryParams: c, RouteListing: "listed", VirtualServiceCount: 1, HeaderRouteMode: HeaderRouteNone,
+		Variant: RoutingPromoted, EditedWeight: 90, QuietPeriod: scenario.Duration(10 * time.Second)}
 }
 
 // Check rejects combinations that the built-in manifests do not cover, and edits that change
@@ -67,11 +67,11 @@ func (p *RoutingParams) Check(on runner.Environment) error {
 		return scenario.NewFieldError("routing", "this scenario knows %s only", rollouts.RoutingServices)
 	case p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale", "this scenario is about routes")
-	case p.Routes == RoutesOmitted && p.VirtualServices > 1:
+	case p.RouteListing == RoutesOmitted && p.VirtualServiceCount > 1:
 		return scenario.NewFieldError("virtualServices", "go with routes: listed only")
-	case p.Variant == RoutingWeightEdited && p.Header != HeaderRouteNone:
+	case p.Variant == RoutingWeightEdited && p.HeaderRouteMode != HeaderRouteNone:
 		return scenario.NewFieldError("header", "goes with other courses than %s", RoutingWeightEdited)
-	case p.Variant == RoutingWeightEdited && (p.Routes == RoutesOmitted || p.Weight == *p.Steps[0].SetWeight):
+	case p.Variant == RoutingWeightEdited && (p.RouteListing == RoutesOmitted || p.EditedWeight == *p.Steps[0].SetWeight):
 		return scenario.NewFieldError("weight", "course %s needs a listed route and another weight than the first step's",
 			RoutingWeightEdited)
 	}
@@ -82,49 +82,50 @@ func (p *RoutingParams) Check(on runner.Environment) error {
 // A setCanaryScale stays in effect until the next one. The scale to one pod is therefore followed
 // by a scale to the first weight, and then by matchTrafficWeight.
 func (p *RoutingParams) steps() ([]rollouts.CanaryStep, runner.MoveList) {
-	given, promotions, header := p.Steps.Model(), runner.PromoteEachPause(p.Steps), rollouts.CanaryStep{Header: rollouts.HeaderSet}
+	given, promotions, header := p.Steps.ModelSteps(), runner.PromoteEachPause(p.Steps), rollouts.CanaryStep{Header: rollouts.HeaderSet}
 	before := []rollouts.CanaryStep{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
-	switch p.Header {
+	switch p.HeaderRouteMode {
 	case HeaderRouteNone:
 		return given, promotions
-	case HeaderRouteFirst:
+	case HeaderRouteAsFirstStep:
 		return slices.Insert(given, 0, header), promotions
 	case HeaderRouteRemoved:
 		before = append(before, rollouts.CanaryStep{Header: rollouts.HeaderRemoved})
 	}
 	before = append(before, rollouts.ScaleToWeight(*given[0].SetWeight), given[0], rollouts.ScaleMatchWeight())
-	return append(before, given[1:]...), append(promotions, rollouts.Do(rollouts.ActPromote))
+	return append(before, given[1:]...), append(promotions, rollouts.MoveOfKind(rollouts.MovePromote))
 }
 
 // Plan simulates the moves of the selected variant.
 func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	var drill, promotions runner.MoveList
-	spec := p.Spec()
+	spec := p.ModelSpec()
 	spec.Steps, promotions = p.steps()
-	spec.RoutesOmitted, spec.SecondService = p.Routes == RoutesOmitted, p.VirtualServices > 1
+	spec.RoutesOmitted, spec.HasSecondVirtualService = p.RouteListing == RoutesOmitted, p.VirtualServiceCount > 1
 	switch p.Variant {
 	case RoutingPromoted:
 		drill = p.movesToFirstPause(runner.V2)
 	case RoutingThirdVersion:
 		drill = slices.Concat(p.movesToFirstPause(runner.V2), p.movesToFirstPause(runner.V3))
 	case RoutingWeightEdited:
-		drill = append(p.movesToFirstPause(runner.V2), rollouts.RolloutMove{Act: rollouts.ActWeight, Count: p.Weight})
-	case RoutingCanaryLost:
-		drill = append(p.movesToFirstPause(runner.V2), rollouts.Ready(runner.V2, 0), rollouts.Ready(runner.V2, p.Replicas))
+		drill = append(p.movesToFirstPause(runner.V2), rollouts.RolloutMove{Kind: rollouts.MoveEditWeight, Count: p.EditedWeight})
+	case RoutingCanaryUnavailable:
+		drill = append(p.movesToFirstPause(runner.V2), rollouts.AllowReadyPods(runner.V2, 0),
+			rollouts.AllowReadyPods(runner.V2, p.Replicas))
 	case RoutingStableDegraded:
-		drill = slices.Concat(runner.MoveList{rollouts.Ready(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2),
-			runner.MoveList{rollouts.Ready(runner.V1, p.Replicas)})
+		drill = slices.Concat(runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2),
+			runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas)})
 	}
-	return runner.PlanFromMoves(on, spec, p.Quiet, nil, drill, promotions, p.WaitForScaleDown())
+	return runner.PlanFromMoves(on, spec, p.QuietPeriod, nil, drill, promotions, p.WaitForScaleDown())
 }
 
 // movesToFirstPause returns moves that deploy version and make its first pods ready one by one.
 // Pods created later become ready immediately.
 func (p *RoutingParams) movesToFirstPause(version string) runner.MoveList {
 	first := p.FirstStepPods(p.Steps)
-	if p.Header == HeaderRouteScaled || p.Header == HeaderRouteRemoved {
+	if p.HeaderRouteMode == HeaderRouteAfterCanaryScale || p.HeaderRouteMode == HeaderRouteRemoved {
 		first = 1
 	}
 	out := append(runner.MoveList{rollouts.Deploy(version)}, runner.ReadyOneByOne(version, 0, first)...)
-	return append(out, rollouts.Ready(version, p.Replicas))
+	return append(out, rollouts.AllowReadyPods(version, p.Replicas))
 }

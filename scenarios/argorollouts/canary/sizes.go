@@ -37,16 +37,16 @@ func defaultSizesParams() *SizesParams {
 
 // Plan simulates all steps. It promotes each indefinite pause once that step's pods are ready.
 func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
-	spec := p.Model(-1)
+	spec := p.ModelSpec(-1)
 	spec.MaxSurge, spec.MaxUnavailable = runner.NilIfNegative(p.MaxSurge), runner.NilIfNegative(p.MaxUnavailable)
 	c := NewTimeline(on.Rules, spec)
 	c.RejectIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable",
 		"is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
 	c.UpdateToV2()
 	for range p.Steps {
-		if s := c.Machine.Status(); s.Paused && s.Index < len(p.Steps) {
-			c.AddPhase(fmt.Sprintf("promote past step %d", s.Index+1), rollouts.Do(rollouts.ActPromote))
-			c.RampUp(fmt.Sprintf("v2 becomes ready after step %d", s.Index+1), runner.V2, 0)
+		if s := c.Machine.Status(); s.Paused && s.CurrentStepIndex < len(p.Steps) {
+			c.AddPhase(fmt.Sprintf("promote past step %d", s.CurrentStepIndex+1), rollouts.MoveOfKind(rollouts.MovePromote))
+			c.RampUp(fmt.Sprintf("v2 becomes ready after step %d", s.CurrentStepIndex+1), runner.V2, 0)
 		}
 	}
 	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to rest",

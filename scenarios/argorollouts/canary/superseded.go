@@ -15,7 +15,7 @@ type SupersededParams struct {
 	Variant        string            `json:"course" enum:"third,third-then-second,third-then-first,back-to-first,back-to-older,degraded" doc:"what comes while v2 is paused: v3; v3, and after its promotion v2 or v1 again; or v1 again. Or v2 is promoted, and v1 comes again while v3 is paused. Or nothing, and v2 begins with the pods missing"`
 	MissingPods    int               `json:"missingPods" min:"0" max:"50" doc:"pods of v1 that are not available when that comes; they are back when its own first pods are"`
 	RollbackWindow int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
-	Quiet          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
 // Values of SupersededParams.Variant.
@@ -39,7 +39,7 @@ var SupersededScenario = runner.Define(scenario.Definition[*SupersededParams]{
 
 func defaultSupersededParams() *SupersededParams {
 	return &SupersededParams{CanaryParams: runner.DefaultCanaryParams(), Variant: SupersededByV3,
-		Quiet: scenario.Duration(10 * time.Second)}
+		QuietPeriod: scenario.Duration(10 * time.Second)}
 }
 
 // Check rejects parameters that make no sense for the selected variant.
@@ -64,8 +64,8 @@ func (p *SupersededParams) Check(on runner.Environment) error {
 // Plan simulates the moves of the selected variant.
 func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	var setUp, drill runner.MoveList
-	spec := p.Spec()
-	spec.WindowRevisions = p.RollbackWindow
+	spec := p.ModelSpec()
+	spec.RollbackWindowRevisions = p.RollbackWindow
 	switch p.Variant {
 	case SupersededStableDegraded:
 		drill = slices.Concat(p.missingPodMoves(p.MissingPods), p.MovesToFirstPause(runner.V2), p.missingPodMoves(0),
@@ -74,10 +74,10 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		drill = slices.Concat(p.MovesToFirstPause(runner.V2), p.missingPodMoves(p.MissingPods), p.revertMoves(), p.missingPodMoves(0))
 	case SupersededByOlder:
 		setUp = slices.Concat(p.MovesToFirstPause(runner.V2), runner.PromoteEachPause(p.Steps), p.WaitForScaleDown(),
-			runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)})
+			runner.MoveList{rollouts.AdvanceClock(rollouts.CreationGapSeconds)})
 		drill = slices.Concat(p.MovesToFirstPause(runner.V3), p.redeployMoves(runner.V1))
 	default:
-		drill = slices.Concat(p.MovesToFirstPause(runner.V2), runner.MoveList{rollouts.Elapse(rollouts.CreationGapSeconds)},
+		drill = slices.Concat(p.MovesToFirstPause(runner.V2), runner.MoveList{rollouts.AdvanceClock(rollouts.CreationGapSeconds)},
 			p.missingPodMoves(p.MissingPods),
 			p.MovesToFirstPause(runner.V3), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
 	}
@@ -85,12 +85,12 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if version, again := map[string]string{SupersededByV3ThenV2: runner.V2, SupersededByV3ThenV1: runner.V1}[p.Variant]; again {
 		drill = slices.Concat(drill, p.redeployMoves(version), p.WaitForScaleDown())
 	}
-	return runner.PlanFromMoves(on, spec, p.Quiet, setUp, drill)
+	return runner.PlanFromMoves(on, spec, p.QuietPeriod, setUp, drill)
 }
 
 // redeployMoves returns moves that redeploy and promote a version that has been scaled to zero.
 func (p *SupersededParams) redeployMoves(version string) runner.MoveList {
-	return slices.Concat(runner.MoveList{rollouts.Ready(version, 0), rollouts.Deploy(version)},
+	return slices.Concat(runner.MoveList{rollouts.AllowReadyPods(version, 0), rollouts.Deploy(version)},
 		runner.ReadyOneByOne(version, 0, p.Replicas), runner.PromoteEachPause(p.Steps))
 }
 
@@ -102,7 +102,7 @@ func (p *SupersededParams) revertMoves() runner.MoveList {
 		return out
 	}
 	left := rollouts.ReplicasForWeight(p.Replicas, 100-*p.Steps[0].SetWeight, 100)
-	return slices.Concat(runner.MoveList{rollouts.Ready(runner.V1, left)}, out, runner.ReadyOneByOne(runner.V1, left, p.Replicas))
+	return slices.Concat(runner.MoveList{rollouts.AllowReadyPods(runner.V1, left)}, out, runner.ReadyOneByOne(runner.V1, left, p.Replicas))
 }
 
 // missingPodMoves returns a move that leaves the given number of v1 pods unready; 0 restores all.
@@ -111,5 +111,5 @@ func (p *SupersededParams) missingPodMoves(pods int) runner.MoveList {
 	if p.MissingPods == 0 {
 		return nil
 	}
-	return runner.MoveList{rollouts.Ready(runner.V1, p.Replicas-pods)}
+	return runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-pods)}
 }

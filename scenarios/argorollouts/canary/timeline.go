@@ -47,8 +47,8 @@ func (c *Timeline) RampUp(title, version string, pods int) {
 	c.AddPhase(title)
 }
 
-// RampUpIfMissing calls RampUp for all pods if version has any unready pod.
-func (c *Timeline) RampUpIfMissing(title, version string) {
+// RampUpIfUnready calls RampUp for all pods if version has any unready pod.
+func (c *Timeline) RampUpIfUnready(title, version string) {
 	if c.Machine.HasUnavailablePods(version) {
 		c.RampUp(title, version, 0)
 	}
@@ -77,10 +77,11 @@ func (c *Timeline) RejectIf(condition bool, field, format string, args ...any) {
 // BuildPlan converts a timeline to a plan with the common canary claims. The callback, if not nil,
 // adds the scenario's own claims.
 func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *judge.Prediction)) *runner.RolloutPlan {
-	plan := runner.NewPlan(c.Result(), p.Quiet)
-	plan.Ramp, plan.Guards, plan.ValidationErr, plan.Rules = p.Ramp.Std(), defaultGuards, c.validationErr, c.Machine.Rules()
+	plan := runner.NewPlan(c.Result(), p.QuietPeriod)
+	plan.PodReadyInterval, plan.Guards, plan.ValidationErr, plan.Rules = p.PodReadyInterval.AsTimeDuration(),
+		defaultGuards, c.validationErr, c.Machine.Rules()
 	plan.AddClaims = func(out *judge.Prediction) {
-		out.Claims, out.Definitions = commonClaims(plan), append(out.Definitions, definitions(plan)...)
+		out.Claims, out.SeriesDefinitions = commonClaims(plan), append(out.SeriesDefinitions, definitions(plan)...)
 		if addClaims != nil {
 			addClaims(plan, out)
 		}

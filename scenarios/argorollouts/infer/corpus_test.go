@@ -23,29 +23,30 @@ import (
 // watched the cluster.
 func judgeAsObserved(t testing.TB, dir string) (*infer.InferredScript, report.RunData, error) {
 	t.Helper()
-	source := func() (io.ReadCloser, error) { return os.Open(engine.RunDir(dir).File(engine.RecordingFile)) }
+	source := func() (io.ReadCloser, error) { return os.Open(engine.RunDir(dir).FilePath(engine.RecordingFile)) }
 	h, err := engine.ReadHeader(engine.RunDir(dir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	story, err := infer.Read(source, h.Base, "drill", "drill", h.ModelVersions()["argo-rollouts"])
+	story, err := infer.InferFromRecording(source, h.StartTime, "drill", "drill", h.ModelVersions()["argo-rollouts"])
 	if err != nil {
 		return nil, report.RunData{}, err
 	}
 	to := engine.RunDir(t.TempDir())
-	f, err := os.Create(to.File(engine.RecordingFile))
+	f, err := os.Create(to.FilePath(engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	h.Scenario, h.Guards, h.Gate = "rollout", nil, map[string]string{"claims": "fail", "guards": "report"}
-	h.Cluster = recording.Cluster{Provider: cluster.Existing.Name, Capabilities: []string{string(cluster.ObserveOnly)}}
+	h.Scenario, h.Guards, h.GateModes = "rollout", nil, map[string]string{"claims": "fail", "guards": "report"}
+	h.Cluster = recording.Cluster{Provider: cluster.ExistingClusterDescription.Name,
+		Capabilities: []string{string(cluster.CapabilityObserveOnly)}}
 	if h.Params, err = json.Marshal(story.Params); err != nil {
 		t.Fatal(err)
 	}
 	w, err := recording.NewWriter(f, h)
 	if err == nil {
-		err = story.Write(source, "drill", "drill", w)
+		err = story.WriteRecording(source, "drill", "drill", w)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +96,7 @@ func TestScriptIsInferredFromRecording(t *testing.T) {
 	if err != nil || len(all) == 0 {
 		t.Fatal(err)
 	}
-	for _, dir := range enginetest.Sample(all) {
+	for _, dir := range enginetest.SampleRecordings(all) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			t.Parallel()
 			for name, why := range unsupportedRecordings {

@@ -21,12 +21,12 @@ import (
 // ObservedMove is a move that a user or another client made on the Rollout.
 type ObservedMove struct {
 	Move rollout.ScriptMove
-	// At is when the move was first observed. ResourceVersion is the Rollout's resourceVersion
+	// ObservedAt is when the move was first observed. ResourceVersion is the Rollout's resourceVersion
 	// after it.
-	At time.Duration
-	RV uint64
-	// By is the field manager that made the change, or "" if managedFields do not show it.
-	By string
+	ObservedAt      time.Duration
+	ResourceVersion uint64
+	// FieldManager is the field manager that made the change, or "" if managedFields do not show it.
+	FieldManager string
 
 	before snapshot
 	// hash is the applied pod template's hash. It is "" for other moves, and until the controller
@@ -44,7 +44,7 @@ func (a ObservedMove) String() string {
 	if a.hash != "" {
 		text += ", to template " + a.hash
 	}
-	return text + by(a.By)
+	return text + by(a.FieldManager)
 }
 
 // MoveDetector detects the moves made on one Rollout. It must receive object states in
@@ -83,9 +83,9 @@ func NewMoveDetector(namespace, name string) *MoveDetector {
 // IsRelevant reports whether o is the Rollout, is owned by it, or may be referenced by it.
 func (r *MoveDetector) IsRelevant(o recording.Object) bool {
 	switch {
-	case o.Resource == runner.Rollouts:
+	case o.Resource == runner.ResourceRollouts:
 		return o.Namespace == r.Namespace && o.Name == r.Name
-	case o.Resource == runner.ReplicaSets || o.Resource == analysisRuns:
+	case o.Resource == runner.ResourceReplicaSets || o.Resource == analysisRuns:
 		return o.Namespace == r.Namespace && owner(o.Body, "Rollout") == r.Name
 	}
 	return o.Namespace == r.Namespace && (o.Resource == workloads || slices.Contains(routingResources, o.Resource))
@@ -120,7 +120,7 @@ func (r *MoveDetector) Observe(at time.Duration, o recording.Object) error {
 	if !r.IsRelevant(o) || r.stopReason != "" {
 		return nil
 	}
-	if o.Resource == runner.Rollouts {
+	if o.Resource == runner.ResourceRollouts {
 		return r.observeRollout(at, o)
 	}
 	if why := r.unsupportedChange(o); why != "" && len(r.moves) > 0 {
@@ -128,10 +128,10 @@ func (r *MoveDetector) Observe(at time.Duration, o recording.Object) error {
 		return nil
 	}
 	before := r.now
-	if o.Resource == runner.ReplicaSets {
+	if o.Resource == runner.ResourceReplicaSets {
 		before = r.now.clone()
 	}
-	if err := r.now.put(o); err != nil || o.Resource != runner.ReplicaSets {
+	if err := r.now.put(o); err != nil || o.Resource != runner.ResourceReplicaSets {
 		return err
 	}
 	r.trackPodLoss(at, o.Name, before)
@@ -164,7 +164,7 @@ func (r *MoveDetector) stop(at time.Duration, format string, args ...any) {
 
 // unsupportedChange describes a change in o that no move can express, or returns "".
 func (r *MoveDetector) unsupportedChange(o recording.Object) string {
-	var v series.View
+	var v series.ObjectView
 	if json.Unmarshal(o.Body, &v) != nil {
 		return ""
 	}
@@ -173,7 +173,7 @@ func (r *MoveDetector) unsupportedChange(o recording.Object) string {
 		if slices.Contains([]string{"Failed", "Error", "Inconclusive"}, v.Status.Phase) {
 			return fmt.Sprintf("analysis %s ended as %s", o.Name, v.Status.Phase)
 		}
-	case runner.VirtualServices, runner.DestinationRules, runner.Services:
+	case runner.ResourceVirtualServices, runner.ResourceDestinationRules, runner.ResourceServices:
 		was := r.now.routes[o.Resource+"/"+o.Name]
 		who := lastWriter(o.Body, "spec")
 		if was != nil && !reflect.DeepEqual(was.Spec, v.Spec) && who != "" && r.now.rollout != nil && who != controllerManager(r.now.body) {
@@ -199,8 +199,8 @@ func (r *MoveDetector) observeRollout(at time.Duration, o recording.Object) erro
 	if r.stopReason != "" {
 		return nil
 	}
-	r.now.rollout, r.now.body, r.now.rv = next, o.Body, o.RV
-	there := o.Change == recording.Listed && was == nil
+	r.now.rollout, r.now.body, r.now.rv = next, o.Body, o.ResourceVersion
+	there := o.Change == recording.ChangeListed && was == nil
 	r.begun = r.begun || next.Status.StableRS != "" &&
 		(there || next.Status.StableRS == next.Status.CurrentPodHash && next.Status.Phase == v1alpha1.RolloutPhaseHealthy)
 	r.before = r.now.clone()
@@ -209,10 +209,10 @@ func (r *MoveDetector) observeRollout(at time.Duration, o recording.Object) erro
 
 // detectMoves records the moves that explain the change between two states of the Rollout.
 func (r *MoveDetector) detectMoves(at time.Duration, o recording.Object, was, next *v1alpha1.Rollout) {
-	observed := ObservedMove{At: at, RV: o.RV, before: r.now.clone()}
+	observed := ObservedMove{ObservedAt: at, ResourceVersion: o.ResourceVersion, before: r.now.clone()}
 	add := func(move rollout.ScriptMove, path ...string) {
 		one := observed
-		one.Move, one.By = move, lastWriter(o.Body, path...)
+		one.Move, one.FieldManager = move, lastWriter(o.Body, path...)
 		r.moves = append(r.moves, one)
 	}
 	if next.Generation != was.Generation {
@@ -232,29 +232,29 @@ func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Obje
 	add func(rollout.ScriptMove, ...string)) {
 	a, b := was.Spec.DeepCopy(), next.Spec.DeepCopy()
 	if n := b.Replicas; n != nil && (a.Replicas == nil || *a.Replicas != *n) {
-		add(rollout.ScriptMove{Details: rollout.Details{Scale: new(int(*n))}}, "spec", "replicas")
+		add(rollout.ScriptMove{Details: rollout.Details{ScaleTo: new(int(*n))}}, "spec", "replicas")
 	}
 	if x, y := a.Strategy.Canary, b.Strategy.Canary; x != nil && y != nil && !equality.Semantic.DeepEqual(x.Steps, y.Steps) {
 		if steps, err := stepsOf(y.Steps); err == nil {
 			add(rollout.ScriptMove{Details: rollout.Details{Steps: &steps}}, "spec", "strategy", "canary", "steps")
 		} else {
-			r.stop(observed.At, "its steps were changed to some that the model does not know: %v", err)
+			r.stop(observed.ObservedAt, "its steps were changed to some that the model does not know: %v", err)
 		}
 		x.Steps, y.Steps = nil, nil
 	}
 	template := !equality.Semantic.DeepEqual(a.Template, b.Template)
 	a.Replicas, b.Replicas, a.Template = nil, nil, b.Template
 	if !equality.Semantic.DeepEqual(a, b) {
-		r.stop(observed.At, "its spec was changed in other fields than replicas, steps and template%s",
+		r.stop(observed.ObservedAt, "its spec was changed in other fields than replicas, steps and template%s",
 			by(changedBy(r.now.body, o.Body, "spec")))
 		return
 	}
 	// Without another move at this resourceVersion, the change may be in template fields that the
 	// recording omits.
-	if !template && len(r.moves) > 0 && r.moves[len(r.moves)-1].RV == o.RV {
+	if !template && len(r.moves) > 0 && r.moves[len(r.moves)-1].ResourceVersion == o.ResourceVersion {
 		return
 	}
-	observed.pending, observed.By = true, changedBy(r.now.body, o.Body, "spec", "template")
+	observed.pending, observed.FieldManager = true, changedBy(r.now.body, o.Body, "spec", "template")
 	if i := r.pendingIndex(); i >= 0 { // the controller never saw the previous template
 		observed.before = r.moves[i].before
 		r.moves = slices.Delete(r.moves, i, i+1)
@@ -297,7 +297,7 @@ func (r *MoveDetector) resolvePending(observed ObservedMove, was, next *v1alpha1
 		a := &r.moves[i]
 		a.hash, a.pending = hash, false
 		a.Move = a.deployMove()
-	} else if i >= 0 && r.moves[i].RV != observed.RV && hasReconciledSpec(was, next) {
+	} else if i >= 0 && r.moves[i].ResourceVersion != observed.ResourceVersion && hasReconciledSpec(was, next) {
 		r.moves = slices.Delete(r.moves, i, i+1)
 	}
 }
@@ -334,5 +334,5 @@ func (a *ObservedMove) deployMove() rollout.ScriptMove {
 	case to == previous:
 		return rollout.ScriptMove{Keyword: rollout.MoveRollBack}
 	}
-	return rollout.ScriptMove{Keyword: rollout.MoveRollBack, Revision: to}
+	return rollout.ScriptMove{Keyword: rollout.MoveRollBack, RollbackRevision: to}
 }

@@ -28,7 +28,7 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 		"status":{"stableRS":"a","currentPodHash":"b","currentStepIndex":0,"observedGeneration":"2"}}`
 	const vs = `{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[{"weight":80},{"weight":20}]}]}}`
 	states, owners := map[string]map[string]any{}, map[string]map[string]string{}
-	for resource, text := range map[string]string{runner.Rollouts: ro, runner.VirtualServices: vs} {
+	for resource, text := range map[string]string{runner.ResourceRollouts: ro, runner.ResourceVirtualServices: vs} {
 		v := map[string]any{}
 		if err := json.Unmarshal([]byte(text), &v); err != nil {
 			t.Fatal(err)
@@ -37,7 +37,7 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 			map[string]string{"status.observedGeneration": "rollouts-controller", "status.currentStepIndex": "rollouts-controller"}
 	}
 	r := infer.NewMoveDetector("shop", "checkout")
-	see := func(i int, resource string, how recording.Change) {
+	see := func(i int, resource string, how recording.WatchEventType) {
 		var managed []any
 		for path, who := range owners[resource] {
 			at := map[string]any{}
@@ -53,13 +53,13 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := recording.Object{Resource: resource, Namespace: "shop", Name: "checkout", Change: how, RV: uint64(i), Body: body}
+		o := recording.Object{Resource: resource, Namespace: "shop", Name: "checkout", Change: how, ResourceVersion: uint64(i), Body: body}
 		if err := r.Observe(time.Duration(i)*time.Second, o); err != nil {
 			t.Fatal(err)
 		}
 	}
-	see(1, runner.VirtualServices, recording.Listed)
-	see(2, runner.Rollouts, recording.Listed)
+	see(1, runner.ResourceVirtualServices, recording.ChangeListed)
+	see(2, runner.ResourceRollouts, recording.ChangeListed)
 	for i, c := range changes {
 		for path, value := range c.set {
 			at, parts := states[c.resource], strings.Split(path, ".")
@@ -77,12 +77,12 @@ func detectorAfter(t *testing.T, changes ...change) *infer.MoveDetector {
 func TestManagedFieldsIdentifyWhoAdvancedTheStep(t *testing.T) {
 	t.Parallel()
 	index := func(by string) change {
-		return change{runner.Rollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
+		return change{runner.ResourceRollouts, "checkout", map[string]any{"status.currentStepIndex": 1}, by}
 	}
 	for by, want := range map[string]string{"rollouts-controller": "", "kubectl-argo-rollouts": "promote by kubectl-argo-rollouts"} {
 		var got []string
 		for _, a := range detectorAfter(t, index(by)).Moves() {
-			got = append(got, fmt.Sprintf("%s by %s", a.Move, a.By))
+			got = append(got, fmt.Sprintf("%s by %s", a.Move, a.FieldManager))
 		}
 		if text := strings.Join(got, ", "); text != want {
 			t.Errorf("the index was written by %s, and what is told is %q, expected %q", by, text, want)
@@ -92,9 +92,9 @@ func TestManagedFieldsIdentifyWhoAdvancedTheStep(t *testing.T) {
 
 func TestWeightWrittenByAnotherClientStopsDetection(t *testing.T) {
 	t.Parallel()
-	scale := change{runner.Rollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
+	scale := change{runner.ResourceRollouts, "checkout", map[string]any{"metadata.generation": 3, "spec.replicas": 6}, "hpa"}
 	weight := func(by string) change {
-		return change{runner.VirtualServices, "checkout",
+		return change{runner.ResourceVirtualServices, "checkout",
 			map[string]any{"spec.http": []any{map[string]any{"name": "primary", "route": []any{map[string]any{"weight": 50}}}}}, by}
 	}
 	for by, want := range map[string]bool{"rollouts-controller": false, "kubectl-edit": true} {

@@ -27,7 +27,7 @@ func (l *LiveTracker) Add(at time.Duration, o recording.Object) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	i, there := slices.BinarySearchFunc(l.states, o, func(r receivedObject, o recording.Object) int {
-		return cmp.Or(cmp.Compare(r.RV, o.RV), cmp.Compare(r.Resource, o.Resource), cmp.Compare(r.Name, o.Name))
+		return cmp.Or(cmp.Compare(r.ResourceVersion, o.ResourceVersion), cmp.Compare(r.Resource, o.Resource), cmp.Compare(r.Name, o.Name))
 	})
 	if !there {
 		l.states = slices.Insert(l.states, i, receivedObject{at, o})

@@ -31,13 +31,13 @@ type snapshot struct {
 	rv   uint64
 	// sets holds the ReplicaSets by name. routes holds the routing objects by "resource/name".
 	sets   map[string]*appsv1.ReplicaSet
-	routes map[string]*series.View
+	routes map[string]*series.ObjectView
 	// workloads holds Deployments by name, because a Rollout's workloadRef may name one.
 	workloads map[string]json.RawMessage
 }
 
 func emptySnapshot() snapshot {
-	return snapshot{sets: map[string]*appsv1.ReplicaSet{}, routes: map[string]*series.View{}, workloads: map[string]json.RawMessage{}}
+	return snapshot{sets: map[string]*appsv1.ReplicaSet{}, routes: map[string]*series.ObjectView{}, workloads: map[string]json.RawMessage{}}
 }
 
 func (o snapshot) clone() snapshot {
@@ -48,15 +48,15 @@ func (o snapshot) clone() snapshot {
 const workloads = "deployments.apps"
 
 // routingResources lists the resources that route a Rollout's traffic.
-var routingResources = []string{runner.Services, runner.VirtualServices, runner.DestinationRules}
+var routingResources = []string{runner.ResourceServices, runner.ResourceVirtualServices, runner.ResourceDestinationRules}
 
 // put stores the state of an object other than the Rollout.
 func (o *snapshot) put(x recording.Object) error {
 	gone := x.Change == recording.Deleted
 	switch {
-	case x.Resource == runner.ReplicaSets && gone:
+	case x.Resource == runner.ResourceReplicaSets && gone:
 		delete(o.sets, x.Name)
-	case x.Resource == runner.ReplicaSets:
+	case x.Resource == runner.ResourceReplicaSets:
 		set := &appsv1.ReplicaSet{}
 		if err := json.Unmarshal(x.Body, set); err != nil {
 			return fmt.Errorf("ReplicaSet %s: %w", x.Name, err)
@@ -67,7 +67,7 @@ func (o *snapshot) put(x recording.Object) error {
 	case slices.Contains(routingResources, x.Resource) && gone:
 		delete(o.routes, x.Resource+"/"+x.Name)
 	case slices.Contains(routingResources, x.Resource):
-		v := &series.View{}
+		v := &series.ObjectView{}
 		if err := json.Unmarshal(x.Body, v); err != nil {
 			return fmt.Errorf("%s %s: %w", x.Resource, x.Name, err)
 		}
@@ -77,7 +77,7 @@ func (o *snapshot) put(x recording.Object) error {
 }
 
 // each yields the routing objects of one resource, sorted by name.
-func (o snapshot) each(resource string, yield func(*series.View)) {
+func (o snapshot) each(resource string, yield func(*series.ObjectView)) {
 	for _, key := range slices.Sorted(maps.Keys(o.routes)) {
 		if name := o.routes[key].Metadata.Name; key == resource+"/"+name {
 			yield(o.routes[key])
@@ -130,20 +130,21 @@ func (o snapshot) world(now time.Time, plan *runner.RolloutPlan, version func(ha
 	if len(all) > 0 {
 		s.zero = all[0].CreationTimestamp.Time
 	}
-	w := rollouts.World{State: rollouts.State{Now: s.at(now), Template: version(status.CurrentPodHash), Status: o.status(s, version)}}
+	w := rollouts.World{State: rollouts.State{NowSeconds: s.at(now), TemplateVersion: version(status.CurrentPodHash),
+		Status: o.status(s, version)}}
 	for _, set := range all {
 		rs := rollouts.ReplicaSet{
-			Version: version(hashOf(set)), BornAt: s.at(set.CreationTimestamp.Time), Revision: revisionOf(set),
-			Size: int(sizeOf(set)), Created: int(set.Status.Replicas),
-			Available: int(set.Status.AvailableReplicas), Experiment: set.Annotations[v1alpha1.ExperimentNameAnnotationKey] != "",
+			Version: version(hashOf(set)), CreatedAtSeconds: s.at(set.CreationTimestamp.Time), Revision: revisionOf(set),
+			SpecReplicas: int(sizeOf(set)), StatusReplicas: int(set.Status.Replicas),
+			Available: int(set.Status.AvailableReplicas), BelongsToExperiment: set.Annotations[v1alpha1.ExperimentNameAnnotationKey] != "",
 		}
 		if end, err := time.Parse(time.RFC3339, set.Annotations[v1alpha1.DefaultReplicaSetScaleDownDeadlineAnnotationKey]); err == nil {
-			rs.Deadline = new(s.at(end))
+			rs.ScaleDownDeadline = new(s.at(end))
 		}
 		if n := intAnnotation(set, desiredAnnotation, -1); n >= 0 {
-			rs.Desired = &n
+			rs.DesiredReplicasAnnotation = &n
 		}
-		w.Sets = append(w.Sets, rs)
+		w.ReplicaSets = append(w.ReplicaSets, rs)
 	}
 	plan.ReadRouting(&w, o.each, version)
 	return w
@@ -152,14 +153,15 @@ func (o snapshot) world(now time.Time, plan *runner.RolloutPlan, version func(ha
 func (o snapshot) status(s modelClock, version func(string) string) rollouts.Status {
 	in := o.rollout.Status
 	out := rollouts.Status{
-		Stable: version(in.StableRS), Current: version(in.CurrentPodHash), Abort: in.Abort, PromoteFull: in.PromoteFull,
+		StableVersion: version(in.StableRS), CurrentVersion: version(in.CurrentPodHash), Abort: in.Abort, PromoteFull: in.PromoteFull,
 		ControllerPause: in.ControllerPause,
-		Paused:          len(in.PauseConditions) > 0, Active: version(in.BlueGreen.ActiveSelector), Preview: version(in.BlueGreen.PreviewSelector),
-		CheckPoint: in.BlueGreen.ScaleUpPreviewCheckPoint,
-		Counts:     rollouts.Counts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
+		Paused:          len(in.PauseConditions) > 0, ActiveSelector: version(in.BlueGreen.ActiveSelector),
+		PreviewSelector:          version(in.BlueGreen.PreviewSelector),
+		ScaleUpPreviewCheckPoint: in.BlueGreen.ScaleUpPreviewCheckPoint,
+		PodCounts:                rollouts.Counts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
 	}
 	if in.CurrentStepIndex != nil {
-		out.Index = int(*in.CurrentStepIndex)
+		out.CurrentStepIndex = int(*in.CurrentStepIndex)
 	}
 	if out.Paused {
 		out.PausedAt = s.at(in.PauseConditions[0].StartTime.Time)
@@ -174,7 +176,7 @@ func (o snapshot) status(s modelClock, version func(string) string) rollouts.Sta
 	for _, c := range in.Conditions {
 		switch c.Type {
 		case v1alpha1.RolloutProgressing:
-			out.Progress = rollouts.Progress{Reason: c.Reason, At: s.at(c.LastUpdateTime.Time)}
+			out.Progress = rollouts.Progress{Reason: c.Reason, DeadlineStartSeconds: s.at(c.LastUpdateTime.Time)}
 		case v1alpha1.RolloutHealthy:
 			out.Healthy = string(c.Status) == string(metav1.ConditionTrue)
 		}

@@ -35,7 +35,7 @@ func (c *podCounts) countRunning() (n int) {
 func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owners []string, whyNot string) {
 	sets := map[string]*podCounts{}
 	for _, o := range states {
-		if o.Resource == runner.ReplicaSets && sets[o.Name] == nil && r.IsRelevant(o.Object) {
+		if o.Resource == runner.ResourceReplicaSets && sets[o.Name] == nil && r.IsRelevant(o.Object) {
 			sets[o.Name] = &podCounts{running: map[string]bool{}}
 		}
 	}
@@ -44,10 +44,10 @@ func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owner
 	for _, o := range states {
 		if set := findSet(sets, r.Namespace, o.Object); set != nil {
 			set.update(o.Object)
-			recorded = recorded || o.Resource == runner.Pods
+			recorded = recorded || o.Resource == runner.ResourcePods
 		}
 		for _, name := range owners {
-			if set := sets[name]; whyNot == "" && o.RV >= from && len(set.running) < set.available {
+			if set := sets[name]; whyNot == "" && o.ResourceVersion >= from && len(set.running) < set.available {
 				whyNot = fmt.Sprintf("only %d of the %d available pods of ReplicaSet %s were recorded",
 					len(set.running), set.available, name)
 			}
@@ -71,18 +71,18 @@ func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owner
 func findSet(sets map[string]*podCounts, namespace string, o recording.Object) *podCounts {
 	switch {
 	case o.Namespace != namespace:
-	case o.Resource == runner.ReplicaSets:
+	case o.Resource == runner.ResourceReplicaSets:
 		return sets[o.Name]
-	case o.Resource == runner.Pods:
+	case o.Resource == runner.ResourcePods:
 		return sets[owner(o.Body, "ReplicaSet")]
 	}
 	return nil
 }
 
 func (c *podCounts) update(o recording.Object) {
-	var v series.View
+	var v series.ObjectView
 	exists := o.Change != recording.Deleted && json.Unmarshal(o.Body, &v) == nil
-	if o.Resource == runner.Pods {
+	if o.Resource == runner.ResourcePods {
 		c.running[o.Name] = exists && v.Metadata.DeletionTimestamp == "" && v.Status.Phase != "Failed" && v.Status.Phase != "Succeeded"
 		return
 	}

@@ -46,21 +46,21 @@ type receivedObject struct {
 	recording.Object
 }
 
-// Read infers the script of the named Rollout from a recording.
-func Read(source RecordingSource, base time.Time, namespace, name, version string) (*InferredScript, error) {
+// InferFromRecording infers the script of the named Rollout from a recording.
+func InferFromRecording(source RecordingSource, base time.Time, namespace, name, version string) (*InferredScript, error) {
 	var all []receivedObject
 	end, err := source.each(func(f *recording.Record) error {
 		if f.Object != nil {
-			all = append(all, receivedObject{f.At(), *f.Object})
+			all = append(all, receivedObject{f.ReceivedAt(), *f.Object})
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(all, func(a, b receivedObject) int { return cmp.Compare(a.RV, b.RV) })
+	slices.SortStableFunc(all, func(a, b receivedObject) int { return cmp.Compare(a.ResourceVersion, b.ResourceVersion) })
 	r := NewMoveDetector(namespace, name)
-	others := slices.DeleteFunc(slices.Clone(all), func(o receivedObject) bool { return o.Resource == runner.Pods })
+	others := slices.DeleteFunc(slices.Clone(all), func(o receivedObject) bool { return o.Resource == runner.ResourcePods })
 	for _, o := range others {
 		if err := r.Observe(o.at, o.Object); err != nil {
 			return nil, err
@@ -69,7 +69,7 @@ func Read(source RecordingSource, base time.Time, namespace, name, version strin
 	s, err := r.InferScript(version, base, end)
 	if err == nil {
 		s.alignMoveTimes(others)
-		s.podOwners, s.Params.Live.NoPods = findPodOwners(r, all, s.Moves[0].RV)
+		s.podOwners, s.Params.LiveRollout.NoPodsReason = findPodOwners(r, all, s.Moves[0].ResourceVersion)
 	}
 	return s, err
 }
@@ -79,14 +79,15 @@ func Read(source RecordingSource, base time.Time, namespace, name, version strin
 func (s *InferredScript) alignMoveTimes(all []receivedObject) {
 	for i := range s.Moves {
 		a := &s.Moves[i]
-		from, _ := slices.BinarySearchFunc(all, a.RV, func(o receivedObject, rv uint64) int { return cmp.Compare(o.RV, rv) })
+		from, _ := slices.BinarySearchFunc(all, a.ResourceVersion,
+			func(o receivedObject, rv uint64) int { return cmp.Compare(o.ResourceVersion, rv) })
 		for _, o := range all[from:] {
-			a.At = min(a.At, o.at)
+			a.ObservedAt = min(a.ObservedAt, o.at)
 		}
 		for _, o := range all[:from] {
-			if o.at >= a.At {
+			if o.at >= a.ObservedAt {
 				s.late = append(s.late, recording.Gap{
-					Resource: o.Resource, FromNS: int64(a.At - 1), ToNS: int64(o.at), Lossless: true,
+					Resource: o.Resource, FromNS: int64(a.ObservedAt - 1), ToNS: int64(o.at), Lossless: true,
 					Reason: "what came before a move was received after it",
 				})
 			}
@@ -94,11 +95,11 @@ func (s *InferredScript) alignMoveTimes(all []receivedObject) {
 	}
 }
 
-// Copy writes the records that keep accepts to w and closes it. It merges in others, which must be
+// CopyFiltered writes the records that keep accepts to w and closes it. It merges in others, which must be
 // sorted by time.
-func (t RecordingSource) Copy(w *recording.Writer, others []recording.Record, keep func(*recording.Record) (bool, error)) error {
+func (t RecordingSource) CopyFiltered(w *recording.Writer, others []recording.Record, keep func(*recording.Record) (bool, error)) error {
 	end, err := t.each(func(f *recording.Record) error {
-		for ; len(others) > 0 && others[0].T <= f.T; others = others[1:] {
+		for ; len(others) > 0 && others[0].ReceivedNS <= f.ReceivedNS; others = others[1:] {
 			if err := w.Append(others[0]); err != nil {
 				return err
 			}
@@ -115,20 +116,20 @@ func (t RecordingSource) Copy(w *recording.Writer, others []recording.Record, ke
 	return errors.Join(err, w.Close(int64(end)))
 }
 
-// Write copies the records that concern the Rollout to w, and adds a script step for each move.
-func (s *InferredScript) Write(source RecordingSource, namespace, name string, w *recording.Writer) error {
+// WriteRecording copies the records that concern the Rollout to w, and adds a script step for each move.
+func (s *InferredScript) WriteRecording(source RecordingSource, namespace, name string, w *recording.Writer) error {
 	workload := ""
 	if d := s.Params.UserRollout.Deployment(); d != nil {
 		workload = d.Name
 	}
 	mine := NewMoveDetector(namespace, name)
-	return source.Copy(w, s.steps(), func(f *recording.Record) (bool, error) {
+	return source.CopyFiltered(w, s.steps(), func(f *recording.Record) (bool, error) {
 		switch {
 		case f.Step != nil:
 			return false, nil
 		case f.Object == nil:
 			return true, nil
-		case f.Object.Resource == runner.Pods:
+		case f.Object.Resource == runner.ResourcePods:
 			return f.Object.Namespace == namespace && slices.Contains(s.podOwners, owner(f.Object.Body, "ReplicaSet")), nil
 		case !mine.IsRelevant(*f.Object) || f.Object.Resource == workloads && f.Object.Name != workload:
 			return false, nil
@@ -142,21 +143,21 @@ func (s *InferredScript) Write(source RecordingSource, namespace, name string, w
 func (s *InferredScript) steps() []recording.Record {
 	var out []recording.Record
 	step := func(name string, from, to time.Duration) {
-		out = append(out, recording.Record{T: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}},
-			recording.Record{T: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}})
+		out = append(out, recording.Record{ReceivedNS: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}},
+			recording.Record{ReceivedNS: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}})
 	}
-	for i, title := range s.Params.Script.Titles() {
-		end := s.End
+	for i, title := range s.Params.Script.PhaseTitles() {
+		end := s.CoveredUntil
 		if i+1 < len(s.Moves) {
-			end = s.Moves[i+1].At - 1
+			end = s.Moves[i+1].ObservedAt - 1
 		}
-		step(title, s.Moves[i].At-1, max(end, s.Moves[i].At-1))
+		step(title, s.Moves[i].ObservedAt-1, max(end, s.Moves[i].ObservedAt-1))
 	}
-	step(runner.StepSettle, s.End, s.End)
-	step(runner.StepQuiet, s.End, s.End)
+	step(runner.StepSettle, s.CoveredUntil, s.CoveredUntil)
+	step(runner.StepQuietPeriod, s.CoveredUntil, s.CoveredUntil)
 	for i := range s.late {
-		out = append(out, recording.Record{T: s.late[i].ToNS, Gap: &s.late[i]})
+		out = append(out, recording.Record{ReceivedNS: s.late[i].ToNS, Gap: &s.late[i]})
 	}
-	slices.SortStableFunc(out, func(a, b recording.Record) int { return cmp.Compare(a.T, b.T) })
+	slices.SortStableFunc(out, func(a, b recording.Record) int { return cmp.Compare(a.ReceivedNS, b.ReceivedNS) })
 	return out
 }

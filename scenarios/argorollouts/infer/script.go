@@ -27,10 +27,10 @@ var ErrNoMoves = errors.New("nothing was done to the Rollout")
 type InferredScript struct {
 	Params *rollout.Params
 	Moves  []ObservedMove
-	// End is the end of the recorded period that the inferred moves cover. StopReason explains why
+	// CoveredUntil is the end of the recorded period that the inferred moves cover. StopReason explains why
 	// that period ends early, if it does.
-	End        time.Duration
-	StopReason string
+	CoveredUntil time.Duration
+	StopReason   string
 	// Finished is set if watching longer would add nothing: the Rollout is idle with no update in
 	// progress, or detection has stopped.
 	Finished bool
@@ -44,46 +44,46 @@ type InferredScript struct {
 // InferScript converts the moves detected up to the time offset until into parameters for the
 // rollout scenario. version is the controller release, and base is the wall-clock time at offset 0.
 func (r *MoveDetector) InferScript(version string, base time.Time, until time.Duration) (*InferredScript, error) {
-	out := &InferredScript{End: until, StopReason: r.stopReason}
+	out := &InferredScript{CoveredUntil: until, StopReason: r.stopReason}
 	if r.stopReason != "" {
-		out.End = r.stoppedAt - 1
+		out.CoveredUntil = r.stoppedAt - 1
 	}
-	if i := r.pendingIndex(); i >= 0 && r.moves[i].At <= out.End {
-		out.StopReason, out.End = "the controller had not answered a change of the spec yet", r.moves[i].At-1
+	if i := r.pendingIndex(); i >= 0 && r.moves[i].ObservedAt <= out.CoveredUntil {
+		out.StopReason, out.CoveredUntil = "the controller had not answered a change of the spec yet", r.moves[i].ObservedAt-1
 	}
-	if len(r.moves) == 0 || r.moves[0].At > out.End {
+	if len(r.moves) == 0 || r.moves[0].ObservedAt > out.CoveredUntil {
 		return nil, noMovesError(out.StopReason)
 	}
-	t, err := newScriptBuilder(r.moves[0].before, r.moves[0].At, nameVersions(r.moves[0].before, r.moves), version, base)
+	t, err := newScriptBuilder(r.moves[0].before, r.moves[0].ObservedAt, nameVersions(r.moves[0].before, r.moves), version, base)
 	if err != nil {
 		return nil, err
 	}
 	for i, a := range r.moves {
 		next := time.Duration(math.MaxInt64)
 		if i+1 < len(r.moves) {
-			next = r.moves[i+1].At
+			next = r.moves[i+1].ObservedAt
 		}
-		if a.At > out.End {
+		if a.ObservedAt > out.CoveredUntil {
 			break
 		}
 		out.Moves = append(out.Moves, a)
 		t.addMove(a.Move)
-		if l := t.firstRelevantLoss(r.losses, a.At, min(next, out.End)); l != nil {
-			out.StopReason, out.End = l.what, l.at-1
-			t.addUntil(l.before, out.End)
+		if l := t.firstRelevantLoss(r.losses, a.ObservedAt, min(next, out.CoveredUntil)); l != nil {
+			out.StopReason, out.CoveredUntil = l.what, l.at-1
+			t.addUntil(l.before, out.CoveredUntil)
 			out.Finished = r.now.rollout.Status.Phase == v1alpha1.RolloutPhaseHealthy
 			break
 		}
-		if next > out.End {
-			out.Finished = t.addUntil(r.now, out.End) && r.pendingIndex() < 0 && !isUpdating(r.now.rollout) || r.stopReason != ""
+		if next > out.CoveredUntil {
+			out.Finished = t.addUntil(r.now, out.CoveredUntil) && r.pendingIndex() < 0 && !isUpdating(r.now.rollout) || r.stopReason != ""
 			break
 		}
 		t.addUntil(r.moves[i+1].before, next)
-		t.Live.MovesOverlap = t.Live.MovesOverlap ||
-			r.moves[i+1].RV != a.RV && !t.now.SizesAreSettled(t.rules, t.world(r.moves[i+1].before, next))
+		t.LiveRollout.MovesOverlap = t.LiveRollout.MovesOverlap ||
+			r.moves[i+1].ResourceVersion != a.ResourceVersion && !t.now.SizesAreSettled(t.rules, t.world(r.moves[i+1].before, next))
 	}
 	out.Params = t.Params
-	out.Params.Live.StopReason = out.StopReason
+	out.Params.LiveRollout.StopReason = out.StopReason
 	return out, nil
 }
 
@@ -117,12 +117,12 @@ func newScriptBuilder(first snapshot, at time.Duration, names versionNames, vers
 	}
 	t := &scriptBuilder{Params: p, names: names, base: base}
 	t.rules, _ = rollouts.RulesFor(version)
-	p.Live = &rollout.LiveRollout{Hashes: t.names.hashes()}
-	p.Live.Route = p.EmptyPlan().DefaultRouteName(first.each)
-	if p.Live.Route != "" && p.Steps.HasManagedRoute() {
+	p.LiveRollout = &rollout.LiveRollout{TemplateHashByVersion: t.names.hashes()}
+	p.LiveRollout.SoleRouteName = p.EmptyPlan().DefaultRouteName(first.each)
+	if p.LiveRollout.SoleRouteName != "" && p.Steps.HasManagedRoute() {
 		return nil, errors.New("the Rollout does not name the route of its VirtualService, and its steps make others: the model does not know which one has the weight")
 	}
-	p.Live.World = t.world(first, at)
+	p.LiveRollout.InitialState = t.world(first, at)
 	t.now = *p
 	return t, nil
 }
@@ -134,8 +134,8 @@ func (t *scriptBuilder) world(o snapshot, at time.Duration) rollouts.World {
 func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
 	t.Script = append(t.Script, move)
 	switch {
-	case move.Scale != nil:
-		t.now.Replicas = *move.Scale
+	case move.ScaleTo != nil:
+		t.now.Replicas = *move.ScaleTo
 	case move.Steps != nil:
 		t.now.Steps = *move.Steps
 	}
@@ -146,7 +146,7 @@ func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
 func (t *scriptBuilder) addUntil(o snapshot, at time.Duration) (idle bool) {
 	idle, weight := t.now.IsSettled(t.rules, t.world(o, at))
 	if !idle {
-		t.Script = append(t.Script, rollout.ScriptMove{Details: rollout.Details{Until: &weight}})
+		t.Script = append(t.Script, rollout.ScriptMove{Details: rollout.Details{UntilWeight: &weight}})
 	}
 	return idle
 }
@@ -162,7 +162,7 @@ func (t *scriptBuilder) firstRelevantLoss(losses []podLoss, from, to time.Durati
 		if l.recoveredAt == 0 || l.recoveredAt > to || !t.now.ReactsIdentically(t.rules, t.world(l.before, l.at), t.world(l.after, l.at)) {
 			return &losses[i]
 		}
-		t.Live.Losses = append(t.Live.Losses, l.what)
+		t.LiveRollout.HarmlessPodLosses = append(t.LiveRollout.HarmlessPodLosses, l.what)
 	}
 	return nil
 }

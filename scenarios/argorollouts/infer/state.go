@@ -16,8 +16,8 @@ type RolloutState struct {
 	Params *rollout.Params
 	// Rules holds the model rules of the controller's release.
 	Rules rollouts.Rules
-	// RV is the Rollout's resourceVersion.
-	RV uint64
+	// ResourceVersion is the Rollout's resourceVersion.
+	ResourceVersion uint64
 	// SpecObserved reports whether the controller has observed the current spec.
 	SpecObserved bool
 	// Idle reports whether the controller has nothing left to do without user input.
@@ -25,11 +25,11 @@ type RolloutState struct {
 	// Updating reports whether an update is in progress. If Idle is also set, the update is waiting
 	// for a user.
 	Updating bool
-	// Weight is the traffic percentage that the canary has reached.
-	Weight int
-	// Stable and DesiredHash are the pod template hashes of the stable and the current version.
-	Stable, Desired string
-	Aborted         bool
+	// CanaryWeight is the traffic percentage that the canary has reached.
+	CanaryWeight int
+	// StableHash and DesiredHash are the pod template hashes of the stable and the current version.
+	StableHash, DesiredHash string
+	Aborted                 bool
 }
 
 // StateAt returns the Rollout's state at offset at, for the given controller release. base is the
@@ -43,10 +43,11 @@ func (r *MoveDetector) StateAt(version string, base time.Time, at time.Duration)
 	if err != nil {
 		return nil, err
 	}
-	out := &RolloutState{Params: t.Params, Rules: t.rules, Updating: isUpdating(ro), Stable: ro.Status.StableRS,
-		Desired: ro.Status.CurrentPodHash, Aborted: ro.Status.Abort}
-	out.Idle, out.Weight = t.Params.IsSettled(t.rules, t.Live.World)
-	out.RV, out.SpecObserved = r.now.rv, r.pendingIndex() < 0 && ro.Status.ObservedGeneration == strconv.FormatInt(ro.Generation, 10)
+	out := &RolloutState{Params: t.Params, Rules: t.rules, Updating: isUpdating(ro), StableHash: ro.Status.StableRS,
+		DesiredHash: ro.Status.CurrentPodHash, Aborted: ro.Status.Abort}
+	out.Idle, out.CanaryWeight = t.Params.IsSettled(t.rules, t.LiveRollout.InitialState)
+	out.ResourceVersion, out.SpecObserved = r.now.rv,
+		r.pendingIndex() < 0 && ro.Status.ObservedGeneration == strconv.FormatInt(ro.Generation, 10)
 	out.Idle = out.Idle && out.SpecObserved
 	return out, nil
 }

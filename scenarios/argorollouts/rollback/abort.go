@@ -13,14 +13,14 @@ import (
 // AbortParams holds the parameters of rollback-window-abort.
 type AbortParams struct {
 	Params
-	Escape   string `json:"escape" enum:"abort,promote-full" doc:"what is tried: abort once the weight is reached, or promote --full before the first pod is available"`
-	AtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
+	Intervention  string `json:"escape" enum:"abort,promote-full" doc:"what is tried: abort once the weight is reached, or promote --full before the first pod is available"`
+	AbortAtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
 }
 
 // Values of AbortParams.Intervention.
 const (
-	EscapeAbort       = "abort"
-	EscapePromoteFull = "promote-full"
+	InterventionAbort       = "abort"
+	InterventionPromoteFull = "promote-full"
 )
 
 // AbortScenario defines rollback-window-abort: it sends abort or promote --full during a
@@ -33,21 +33,21 @@ var AbortScenario = define(scenario.Definition[*AbortParams]{
 })
 
 func defaultAbortParams() *AbortParams {
-	return &AbortParams{Params: DefaultParams(), Escape: EscapeAbort, AtWeight: 100}
+	return &AbortParams{Params: DefaultParams(), Intervention: InterventionAbort, AbortAtWeight: 100}
 }
 
 // Check validates the parameters and rejects an abort at a weight that the model never reaches.
 func (p *AbortParams) Check(on runner.Environment) error {
-	if err := p.Params.Check(on); err != nil || p.Escape != EscapeAbort {
+	if err := p.Params.Check(on); err != nil || p.Intervention != InterventionAbort {
 		return err
 	}
 	if p.DynamicStableScale {
 		return scenario.NewFieldError("escape",
 			"abort does not go with dynamicStableScale yet: the controller scales v2 before or after it sees the abort, and the model knows one order only")
 	}
-	if reached := slices.Max(p.Params.Plan(on).WeightSequence()); p.AtWeight > reached {
+	if reached := slices.Max(p.Params.Plan(on).WeightSequence()); p.AbortAtWeight > reached {
 		return scenario.NewFieldError("atWeight", "%d is never reached: with steps %s the model of %s goes to %d at most",
-			p.AtWeight, p.Steps, on.Version, reached)
+			p.AbortAtWeight, p.Steps, on.Version, reached)
 	}
 	return nil
 }
@@ -55,23 +55,23 @@ func (p *AbortParams) Check(on runner.Environment) error {
 // Plan simulates the abort or promote --full during the rollback. For an abort, it also adds claims
 // on whether the abort persists and whether an event or a condition reports it.
 func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
-	if p.Escape == EscapePromoteFull {
-		return p.PlanWith(on, rollouts.RollbackOptions{PromoteFullBeforeFirst: true})
+	if p.Intervention == InterventionPromoteFull {
+		return p.PlanWithIntervention(on, rollouts.RollbackOptions{PromoteFullBeforeFirstPod: true})
 	}
-	plan := p.PlanWith(on, rollouts.RollbackOptions{AbortAtWeight: &p.AtWeight})
-	addClaims, rules := plan.AddClaims, []rollouts.Rule{rollouts.RuleRemoveAbort, rollouts.RuleBranchC}
+	plan := p.PlanWithIntervention(on, rollouts.RollbackOptions{AbortAtWeight: &p.AbortAtWeight})
+	addClaims, rules := plan.AddClaims, []rollouts.Rule{rollouts.RuleRemoveAbort, rollouts.RuleWeightWhenAborted}
 	plan.AddClaims = func(out *judge.Prediction) {
 		addClaims(out)
 		out.Claims = append(out.Claims, plan.AbortStatusClaim("abort-status"), plan.AbortEventsClaim("abort-event", rules...))
-		if plan.Count(rollouts.EventAborted) > 0 {
+		if plan.CountEvents(rollouts.EventAborted) > 0 {
 			return
 		}
 		const condition = "abort-condition"
 		out.Claims = append(out.Claims, plan.NewClaim(condition, "no condition says RolloutAborted (0 = none)",
-			judge.Always{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
-		out.Definitions = append(out.Definitions,
+			judge.AlwaysHoldsCheck{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
+		out.SeriesDefinitions = append(out.SeriesDefinitions,
 			runner.DefineRolloutSeries(condition, "1 while the condition Progressing has the reason RolloutAborted",
-				func(v *series.View) (series.Value, bool) {
+				func(v *series.ObjectView) (series.Value, bool) {
 					return runner.BoolValue(runner.ProgressingReason(v) == rollouts.ReasonAborted), true
 				}))
 	}

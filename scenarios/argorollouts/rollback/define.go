@@ -22,7 +22,7 @@ func (p *Params) shared() *Params { return p }
 // define completes d with what the rollback scenarios share.
 func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d = runner.Define(d)
-	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.StartupTime, cluster.Mesh})
+	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityStartupTime, cluster.CapabilityMesh})
 	d.MaxPods = func(p P) int { return 2 * p.shared().Replicas } // both versions at full size
 	d.Components, d.Guards, d.Script = components, guardDescriptions(), runScript[P]
 	return d
@@ -31,13 +31,13 @@ func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 // components adds istiod on clusters that can carry traffic, because istiod delivers the weights to
 // the client.
 func components(on cluster.Capabilities) []string {
-	if on.Has(cluster.Traffic) {
+	if on.Has(cluster.CapabilityTraffic) {
 		return []string{scenario.ArgoRollouts, scenario.Istiod}
 	}
 	return []string{scenario.ArgoRollouts}
 }
 
-var defaultGuards = runner.GuardSet{{Name: runner.Overload, Metric: runner.CanaryOverload}}
+var defaultGuards = runner.GuardSet{{Name: runner.GuardOverload, Metric: runner.GuardCanaryOverload}}
 
 func guardDescriptions() map[string]string {
 	names := defaultGuards.Descriptions()
@@ -56,7 +56,7 @@ func runScript[P rollbackParams](params P, ctx context.Context, st *driver.Drive
 	}
 	load := driver.TrafficConfig{Client: driver.GRPCClient,
 		Service: requestPredictor{RolloutPlan: s.RolloutPlan}.target(runner.StableService, runner.RolloutName),
-		Port:    driver.GRPCPort, Rate: p.Rate, Timeout: scenario.RequestTimeout}
+		Port:    driver.GRPCPort, RequestsPerSecond: p.RequestsPerSecond, Timeout: scenario.RequestTimeout}
 	err := s.Run(ctx, runner.ScriptStep{Name: "requests begin", Do: func(ctx context.Context) error { return st.Traffic.Start(ctx, load) }},
 		runner.ScriptStep{Name: stepBefore, Do: func(ctx context.Context) error { return st.Sleep(ctx, baselineDuration) }})
 	if err != nil {

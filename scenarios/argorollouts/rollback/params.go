@@ -24,11 +24,11 @@ type Params struct {
 	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset, so a rollback walks the steps"`
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	OldReplicaSet        string            `json:"oldReplicaSet" enum:"gone,running" doc:"roll back after the old ReplicaSet went to 0, or while it still runs inside scaleDownDelaySeconds"`
-	// Ramp is the interval at which pods become ready. A controller on a busy machine can still
+	OldReplicaSetState   string            `json:"oldReplicaSet" enum:"gone,running" doc:"roll back after the old ReplicaSet went to 0, or while it still runs inside scaleDownDelaySeconds"`
+	// PodReadyInterval is the interval at which pods become ready. A controller on a busy machine can still
 	// keep up with 200 ms.
-	Ramp  scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"`
-	Quiet scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
+	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"`
+	QuietPeriod      scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
 	scenario.RequestParams
 }
 
@@ -44,12 +44,13 @@ func DefaultParams() Params {
 	return Params{
 		Replicas: 20, MinPodsPerReplicaSet: 2, Routing: string(rollouts.RoutingServices), RollbackWindow: 3,
 		Steps:          rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseFor(time.Second), rolloutspec.SetWeight(100)},
-		ScaleDownDelay: 1, OldReplicaSet: OldReplicaSetGone,
-		Ramp: scenario.Duration(time.Second), Quiet: scenario.Duration(10 * time.Second),
+		ScaleDownDelay: 1, OldReplicaSetState: OldReplicaSetGone,
+		PodReadyInterval: scenario.Duration(time.Second), QuietPeriod: scenario.Duration(10 * time.Second),
 		// Each pod can serve 60 requests per second. That is three times its normal load with 10
 		// pods, and six times with the incident's 20. A concurrency of 12 keeps a pod from
 		// rejecting requests when its node stalls it briefly.
-		RequestParams: scenario.RequestParams{Rate: 200, Concurrency: 12, Work: scenario.Duration(200 * time.Millisecond)},
+		RequestParams: scenario.RequestParams{RequestsPerSecond: 200, Concurrency: 12,
+			WorkPerRequest: scenario.Duration(200 * time.Millisecond)},
 	}
 }
 
@@ -60,16 +61,18 @@ func (p Params) SendsRequests(on cluster.Capabilities) bool {
 }
 
 // Remarks returns notes on the steps and on the user's manifest.
-func (p *Params) Remarks() []string { return append(p.Steps.Notes(), p.Manifest.Remarks()...) }
+func (p *Params) Remarks() []string {
+	return append(p.Steps.SkippedStepNotes(), p.Manifest.Remarks()...)
+}
 
 // Check rejects parameters that the controller would reject or with which the scenario would never
 // finish.
 func (p *Params) Check(on runner.Environment) error {
-	if p.OldReplicaSet == OldReplicaSetRunning && p.ScaleDownDelay < 30 {
+	if p.OldReplicaSetState == OldReplicaSetRunning && p.ScaleDownDelay < 30 {
 		return scenario.NewFieldError("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30",
 			p.ScaleDownDelay)
 	}
-	if p.OldReplicaSet == OldReplicaSetRunning && p.DynamicStableScale {
+	if p.OldReplicaSetState == OldReplicaSetRunning && p.DynamicStableScale {
 		return scenario.NewFieldError("oldReplicaSet", "running does not go with dynamicStableScale, which keeps no old ReplicaSet")
 	}
 	return cmp.Or(p.Steps.Check(), p.RequestParams.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
@@ -78,8 +81,8 @@ func (p *Params) Check(on runner.Environment) error {
 // spec returns the Rollout spec for the model.
 func (p *Params) spec() rollouts.Spec {
 	return rollouts.Spec{
-		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Routing: rollouts.Routing(p.Routing),
-		WindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
-		Steps: p.Steps.Model(),
+		Replicas: p.Replicas, MinPodsPerReplicaSet: p.MinPodsPerReplicaSet, Routing: rollouts.Routing(p.Routing),
+		RollbackWindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
+		Steps: p.Steps.ModelSteps(),
 	}
 }

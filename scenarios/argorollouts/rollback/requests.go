@@ -17,7 +17,7 @@ const (
 	SeriesStatusWeight          = "status-weight"    // canary weight in the Rollout's status, percent
 	SeriesDeliveredStableWeight = "delivered-stable" // stable weight that istiod delivered, percent
 	SeriesDeliveredWeight       = "delivered"        // canary weight that istiod delivered, percent
-	SeriesV1Share               = "meant"            // share of the requests that should go to v1, percent
+	SeriesExpectedV1Share       = "meant"            // share of the requests that should go to v1, percent
 )
 
 // requestPredictor predicts what happens to the requests that are sent during a rollback.
@@ -29,10 +29,10 @@ type requestPredictor struct {
 // addTo adds the request claims, guards and measurements to out. The request panels come first in
 // the chart because they show the impact on users.
 func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64) {
-	out.Claims, out.Guards, out.Measures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
-	out.Definitions = append(out.Definitions, k.definitions()...)
+	out.Claims, out.Guards, out.TrafficMeasures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
+	out.SeriesDefinitions = append(out.SeriesDefinitions, k.definitions()...)
 	out.Chart.Panels = append(judge.RequestPanels(driver.GRPCClient, k.Versions,
-		judge.Line{Series: runner.SeriesWeight, Label: "VirtualService"}, judge.Line{Series: SeriesDeliveredWeight, Label: "istiod"}),
+		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"}, judge.Line{Series: SeriesDeliveredWeight, Label: "istiod"}),
 		out.Chart.Panels...)
 }
 
@@ -41,16 +41,16 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 func (k requestPredictor) definitions() []series.Definition {
 	defs := []series.Definition{
 		runner.DefineStatusWeight(SeriesStatusWeight),
-		{Name: SeriesDeliveredStableWeight, Unit: "%", Doc: "stable weight as istiod delivered it", Sample: &series.FromSample{
-			Series:   recording.DeliveredWeight,
-			Labels:   map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
-			Resource: recording.DeliveredResource,
+		{Name: SeriesDeliveredStableWeight, Unit: "%", Description: "stable weight as istiod delivered it", Sample: &series.FromSample{
+			MetricName:  recording.DeliveredWeight,
+			Labels:      map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
+			GapResource: recording.XDSStreamGapResource,
 		}},
 		// Derive the canary weight from the stable weight, because istiod omits a destination with
 		// weight 0.
 		runner.DefineDerivedSeries(SeriesDeliveredWeight, "%", "canary weight as istiod delivered it",
 			func(in []float64) float64 { return 100 - in[0] }, SeriesDeliveredStableWeight),
-		runner.DefineDerivedSeries(SeriesV1Share, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
+		runner.DefineDerivedSeries(SeriesExpectedV1Share, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
 			return in[0]*runner.BoolValue(in[1] == 1).Num + (100-in[0])*runner.BoolValue(in[2] == 1).Num
 		}, SeriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
 	}
@@ -98,16 +98,17 @@ func (k requestPredictor) claims() []judge.Claim {
 	out := []judge.Claim{
 		{
 			ID: "share", Sentence: "v1 is sent the share of the requests that the delivered weight says", Basis: picks,
-			Check: judge.TrafficShare{RequestTarget: k.v1Requests(), Weight: SeriesV1Share, TargetSeries: moving,
-				Propagation: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
+			Check: judge.TrafficShare{RequestTarget: k.v1Requests(), WeightSeries: SeriesExpectedV1Share, TargetSeries: moving,
+				PropagationDelay: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
 		},
 		{
 			ID: "weights-agree", Sentence: "the weight in the status, in the VirtualService, as delivered and as answered are the same, or the recording says why not",
 			Basis: append(debounce, picks...),
 			Check: judge.WeightAgreement{
-				RequestTarget: k.v1Requests(), Status: SeriesStatusWeight, Stored: runner.SeriesWeight,
-				Delivered: SeriesDeliveredWeight, Intended: SeriesV1Share, TargetSeries: moving,
-				Limits: judge.LagLimits{Write: writeLimit, Deliver: deliverLimit, Answer: responseLag}, Window: k.DrillWindow(),
+				RequestTarget: k.v1Requests(), RolloutStatusSeries: SeriesStatusWeight, VirtualServiceSeries: runner.SeriesCanaryWeight,
+				DeliveredSeries: SeriesDeliveredWeight, IntendedSeries: SeriesExpectedV1Share, TargetSeries: moving,
+				Limits: judge.LagLimits{StatusToVirtualService: writeLimit, VirtualServiceToClient: deliverLimit,
+					ClientToResponses: responseLag}, Window: k.DrillWindow(),
 			},
 		},
 	}
@@ -116,7 +117,8 @@ func (k requestPredictor) claims() []judge.Claim {
 	}
 	return append(out, judge.Claim{
 		ID: "delivered", Sentence: "istiod delivers every weight that the controller writes", Basis: debounce,
-		Check: judge.Propagated{From: runner.SeriesWeight, To: SeriesDeliveredWeight, Within: deliverLimit, Window: k.DrillWindow()},
+		Check: judge.PropagationCheck{SourceSeries: runner.SeriesCanaryWeight, FollowerSeries: SeriesDeliveredWeight,
+			MaxDelay: deliverLimit, Window: k.DrillWindow()},
 	})
 }
 
@@ -141,21 +143,21 @@ func whileV2Remains() []judge.Cond {
 // measures returns the request statistics to report before, during and after the rollback.
 func (k requestPredictor) measures() []judge.Measure {
 	aim := k.v1Requests()
-	during := series.Window{From: rollouts.TitleRollback, To: rollouts.TitleSettle}
+	during := series.Window{FirstStep: rollouts.TitleRollback, LastStep: rollouts.TitleSettle}
 	return []judge.Measure{{
-		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, TopPods: 3,
+		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, BusiestPodCount: 3,
 		Periods: []judge.Period{
-			{Name: "before", Window: series.Window{From: stepBefore, To: stepBefore}},
+			{Name: "before", Window: series.Window{FirstStep: stepBefore, LastStep: stepBefore}},
 			{Name: "rollback", Window: during},
-			{Name: "while v1 is sent some and short of pods", While: k.whileV1Incomplete(), Window: during},
-			{Name: "v1 promoted, v2 still there", While: whileV2Remains(), Window: during},
-			{Name: "after", Window: series.Window{From: runner.StepQuiet, To: runner.StepQuiet}},
+			{Name: "while v1 is sent some and short of pods", WhileConditions: k.whileV1Incomplete(), Window: during},
+			{Name: "v1 promoted, v2 still there", WhileConditions: whileV2Remains(), Window: during},
+			{Name: "after", Window: series.Window{FirstStep: runner.StepQuietPeriod, LastStep: runner.StepQuietPeriod}},
 		},
-		Delays: []judge.Delay{
-			{Name: "VirtualService to istiod's delivery", From: runner.SeriesWeight, To: SeriesDeliveredWeight,
-				Within: deliverLimit, Window: k.DrillWindow()},
-			{Name: "VirtualService to the first answer that follows it", From: runner.SeriesWeight, Answers: &aim,
-				Within: deliverLimit, Window: k.DrillWindow()},
+		PropagationDelays: []judge.Delay{
+			{Name: "VirtualService to istiod's delivery", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: SeriesDeliveredWeight,
+				MaxWait: deliverLimit, Window: k.DrillWindow()},
+			{Name: "VirtualService to the first answer that follows it", WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
+				MaxWait: deliverLimit, Window: k.DrillWindow()},
 		},
 	}}
 }
@@ -176,8 +178,8 @@ func (k requestPredictor) guards(limits map[string]float64) []judge.Guard {
 	if expected, ok := k.maxRejectedPercent(); ok {
 		errors.Expected = &expected
 	}
-	if k.Work > 0 { // a busy pod rejects requests instead of queueing them, so latency equals the work time
-		work := float64(k.Work.Std().Milliseconds())
+	if k.WorkPerRequest > 0 { // a busy pod rejects requests instead of queueing them, so latency equals the work time
+		work := float64(k.WorkPerRequest.AsTimeDuration().Milliseconds())
 		latency.Expected = &work
 	}
 	return []judge.Guard{errors, latency}
@@ -189,15 +191,15 @@ func (k requestPredictor) guards(limits map[string]float64) []judge.Guard {
 // A pod serves concurrency/work requests per second. Under overload, a one-second window can count
 // up to concurrency fewer, because it starts while requests are in flight.
 func (k requestPredictor) maxRejectedPercent() (float64, bool) {
-	if k.Concurrency == 0 || k.Work <= 0 {
+	if k.Concurrency == 0 || k.WorkPerRequest <= 0 {
 		return 0, false
 	}
-	perPod := float64(k.Concurrency) / k.Work.Std().Seconds()
+	perPod := float64(k.Concurrency) / k.WorkPerRequest.AsTimeDuration().Seconds()
 	worst := 0.0
 	for _, r := range k.Rows {
-		pods, sent := float64(r.Available[runner.V1]), float64(k.Rate)*float64(r.Weight)/100
+		pods, sent := float64(r.AvailableByVersion[runner.V1]), float64(k.RequestsPerSecond)*float64(r.CanaryWeight)/100
 		if sent > pods*perPod {
-			worst = max(worst, 100*(sent-pods*(perPod-float64(k.Concurrency)))/float64(k.Rate))
+			worst = max(worst, 100*(sent-pods*(perPod-float64(k.Concurrency)))/float64(k.RequestsPerSecond))
 		}
 	}
 	return worst, true

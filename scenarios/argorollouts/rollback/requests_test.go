@@ -23,7 +23,7 @@ const (
 // for one destination of the Rollout's route.
 func deliveredWeightRecords(tp *enginetest.Recording, target string) []int {
 	var out []int
-	for i, f := range tp.Facts {
+	for i, f := range tp.Records {
 		if s := f.Sample; s != nil && s.Series == recording.DeliveredWeight && s.Labels["route"] == "primary" &&
 			s.Labels["target"] == target {
 			out = append(out, i)
@@ -36,9 +36,9 @@ func deliveredWeightRecords(tp *enginetest.Recording, target string) []int {
 // holds those that precede istiod's first weight for v1, and after those that start over a second
 // later.
 func rampIntervals(tp *enginetest.Recording) (before, after []int) {
-	at := tp.Facts[deliveredWeightRecords(tp, "drill-canary")[0]].Sample.AtNS
-	for _, i := range tp.RequestsDuring(rollouts.TitleRamp, tp.Requests(driver.GRPCClient)) {
-		switch tr := tp.Facts[i].Traffic; {
+	at := tp.Records[deliveredWeightRecords(tp, "drill-canary")[0]].Sample.AtNS
+	for _, i := range tp.TrafficIndexesDuringStep(rollouts.TitlePodsBecomeReady, tp.TrafficRecordIndexes(driver.GRPCClient)) {
+		switch tr := tp.Records[i].Traffic; {
 		case tr.ToNS < at:
 			before = append(before, i)
 		case tr.FromNS > at+int64(time.Second):
@@ -50,7 +50,7 @@ func rampIntervals(tp *enginetest.Recording) (before, after []int) {
 
 // dropDeliveredWeights removes the weights that istiod delivered while the pods became ready.
 func dropDeliveredWeights(tp *enginetest.Recording) {
-	tp.DropAll(append(deliveredWeightRecords(tp, "drill-canary"), deliveredWeightRecords(tp, "drill-stable")[1:]...))
+	tp.DropRecords(append(deliveredWeightRecords(tp, "drill-canary"), deliveredWeightRecords(tp, "drill-stable")[1:]...))
 }
 
 func TestAlteredRequestsBreakTheirClaims(t *testing.T) {
@@ -69,7 +69,8 @@ func TestAlteredRequestsBreakTheirClaims(t *testing.T) {
 			tp.MoveResponses(before[:1], runner.V2, runner.V1, 1)
 		}, "share"},
 		"one request goes to v2 when v2 is gone": {incident, func(tp *enginetest.Recording) {
-			tp.MoveResponses(tp.RequestsDuring(runner.StepQuiet, tp.Requests(driver.GRPCClient))[10:11], runner.V1, runner.V2, 1)
+			tp.MoveResponses(tp.TrafficIndexesDuringStep(runner.StepQuietPeriod, tp.TrafficRecordIndexes(driver.GRPCClient))[10:11],
+				runner.V1, runner.V2, 1)
 		}, "share"},
 		"v1 gets ten percent instead of five": {fivePercent, func(tp *enginetest.Recording) {
 			_, after := rampIntervals(tp)
@@ -81,9 +82,9 @@ func TestAlteredRequestsBreakTheirClaims(t *testing.T) {
 		}, "weights-agree"},
 		"istiod delivers a weight that nobody has written": {incident, func(tp *enginetest.Recording) {
 			for _, i := range append(deliveredWeightRecords(tp, "drill-canary")[:1], deliveredWeightRecords(tp, "drill-stable")[1]) {
-				sample := *tp.Facts[i].Sample
+				sample := *tp.Records[i].Sample
 				sample.Value = 50
-				tp.Facts[i].Sample = &sample
+				tp.Records[i].Sample = &sample
 			}
 		}, "weights-agree"},
 		"istiod never delivers what is written": {incident, dropDeliveredWeights, "delivered"},
@@ -107,18 +108,18 @@ func TestMissingRequestDataIsInconclusive(t *testing.T) {
 		unclear []string
 	}{
 		"the client dies in the midst": {func(tp *enginetest.Recording) {
-			tp.TruncateClient(driver.GRPCClient, len(tp.Requests(driver.GRPCClient))*2/3)
+			tp.TruncateClient(driver.GRPCClient, len(tp.TrafficRecordIndexes(driver.GRPCClient))*2/3)
 		}, []string{"share", "weights-agree"}},
 		"an interval of the client is missing": {func(tp *enginetest.Recording) {
 			_, after := rampIntervals(tp)
-			tp.Drop(after[len(after)/2])
+			tp.DropRecord(after[len(after)/2])
 		}, []string{"share", "weights-agree"}},
 		"the stream from istiod is down as the weight changes": {func(tp *enginetest.Recording) {
 			i := deliveredWeightRecords(tp, "drill-canary")[0]
-			at := tp.Facts[i].Sample.AtNS
+			at := tp.Records[i].Sample.AtNS
 			dropDeliveredWeights(tp)
-			tp.Facts = slices.Insert(tp.Facts, i, recording.Record{T: tp.Facts[i].T, Gap: &recording.Gap{
-				Resource: recording.DeliveredResource, FromNS: at - int64(time.Second), ToNS: at + int64(20*time.Second),
+			tp.Records = slices.Insert(tp.Records, i, recording.Record{ReceivedNS: tp.Records[i].ReceivedNS, Gap: &recording.Gap{
+				Resource: recording.XDSStreamGapResource, FromNS: at - int64(time.Second), ToNS: at + int64(20*time.Second),
 				Reason: "doctored",
 			}})
 		}, []string{"delivered"}},
@@ -128,7 +129,7 @@ func TestMissingRequestDataIsInconclusive(t *testing.T) {
 			rec := enginetest.Load(t, incident)
 			c.alter(rec)
 			v := rec.Verdict()
-			if v.Outcome != judge.Undecided {
+			if v.Outcome != judge.OutcomeInconclusive {
 				t.Errorf("outcome %s: %q", v.Outcome, v.Reasons)
 			}
 			for _, claim := range v.Claims {
@@ -145,7 +146,7 @@ func TestClientRacesDoNotCountAsErrors(t *testing.T) {
 	rec := enginetest.Load(t, incident)
 	before := rec.Verdict()
 	_, after := rampIntervals(rec)
-	race := recording.Failure{Cause: recording.ClientRace, Target: "drill-canary", Text: "unknown cluster selected for RPC"}
+	race := recording.Failure{Cause: recording.CauseClientRace, Target: "drill-canary", FirstError: "unknown cluster selected for RPC"}
 	if n := rec.FailRequests(after[:5], runner.V1, race, 2); n != 10 {
 		t.Fatalf("%d requests fail, want 10", n)
 	}

@@ -10,17 +10,17 @@ import (
 )
 
 func (c *Simulation) setFields(move ScriptMove) {
-	spec := move.Set.applyTo(c.Machine().Spec())
-	c.rejectIf((spec.DynamicStableScale || move.Set.MinPodsPerReplicaSet != nil) &&
+	spec := move.SetFields.applyTo(c.Machine().Spec())
+	c.rejectIf((spec.DynamicStableScale || move.SetFields.MinPodsPerReplicaSet != nil) &&
 		(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "expected of a canary with traffic routing")
-	c.do(rollouts.RolloutMove{Act: rollouts.ActEdit, Spec: spec})
+	c.do(rollouts.RolloutMove{Kind: rollouts.MoveEditSpec, Spec: spec})
 }
 
 func (c *Simulation) editSteps(steps rolloutspec.Steps) {
-	mv := rollouts.RolloutMove{Act: rollouts.ActSteps, Steps: steps.Model()}
+	mv := rollouts.RolloutMove{Kind: rollouts.MoveEditSteps, Steps: steps.ModelSteps()}
 	c.steps = steps
 	if c.scriptEndsAnalyses {
-		mv.Steps, _ = steps.ModelWithAnalyses()
+		mv.Steps, _ = steps.ModelStepsWithAnalyses()
 	}
 	c.do(mv)
 }
@@ -29,17 +29,17 @@ func (c *Simulation) editSteps(steps rolloutspec.Steps) {
 // replacements become ready.
 func (c *Simulation) restartPods(ScriptMove) {
 	w := c.Machine().World()
-	rs, _ := c.Machine().ReplicaSet(w.Template)
-	other := func(o rollouts.ReplicaSet) bool { return o.Size > 0 && o.Version != rs.Version }
-	if c.rejectIf(c.Machine().IsControllerDown(), "no controller runs that would") || c.rejectIf(rs.Size == 0, "there are none") ||
+	rs, _ := c.Machine().ReplicaSet(w.TemplateVersion)
+	other := func(o rollouts.ReplicaSet) bool { return o.SpecReplicas > 0 && o.Version != rs.Version }
+	if c.rejectIf(c.Machine().IsControllerDown(), "no controller runs that would") || c.rejectIf(rs.SpecReplicas == 0, "there are none") ||
 		c.rejectIf(c.currentPhase.SkipWait, "no move can follow it at once") ||
-		c.rejectIf(!w.Status.FullyPromoted() || rs.Available < rs.Size || slices.ContainsFunc(w.Sets, other),
+		c.rejectIf(!w.Status.FullyPromoted() || rs.Available < rs.SpecReplicas || slices.ContainsFunc(w.ReplicaSets, other),
 			"expected while there is one version, with all pods ready: they go by their names, so that it would be chance which are first") {
 		return
 	}
-	c.do(rollouts.Elapse(rollouts.CreationGapSeconds)) // a pod created in the same second does not count as older than restartAt
-	c.do(rollouts.Do(rollouts.ActRestart))
-	c.do(rollouts.Ready(rs.Version, rs.Size))
+	c.do(rollouts.AdvanceClock(rollouts.CreationGapSeconds)) // a pod created in the same second does not count as older than restartAt
+	c.do(rollouts.MoveOfKind(rollouts.MoveRestartPods))
+	c.do(rollouts.AllowReadyPods(rs.Version, rs.SpecReplicas))
 }
 
 func (c *Simulation) update(ScriptMove) {
@@ -56,7 +56,7 @@ func (c *Simulation) dropLastWeight(ScriptMove) {
 }
 
 func (c *Simulation) rollBack(move ScriptMove) {
-	if version, ok := rollouts.UndoTarget(c.Machine().World().Sets, move.Revision); ok {
+	if version, ok := rollouts.UndoTarget(c.Machine().World().ReplicaSets, move.RollbackRevision); ok {
 		c.deploy(version)
 	} else {
 		c.noteNoOp("there is no version to go back to, so nothing happens")
@@ -72,7 +72,7 @@ func (c *Simulation) expectUpdate(ScriptMove) {
 
 // expectAnalysis adds a note if no analysis is running.
 func (c *Simulation) expectAnalysis(ScriptMove) {
-	if !c.Machine().Analysing() {
+	if !c.Machine().IsWaitingForAnalysis() {
 		c.noteNoOp("no analysis runs then%s", c.finishedUpdateHint())
 	}
 }
@@ -102,8 +102,9 @@ func WithoutLastWeight(steps rolloutspec.Steps) (rolloutspec.Steps, bool) {
 func (c *Simulation) deploy(version string) {
 	if !slices.Contains(c.versions, version) {
 		c.versions = append(c.versions, version)
-		if sets := c.Machine().World().Sets; sets[len(sets)-1].BornAt+rollouts.CreationGapSeconds > c.Machine().World().Now {
-			c.do(rollouts.Elapse(rollouts.CreationGapSeconds))
+		if sets := c.Machine().World().ReplicaSets; sets[len(sets)-1].CreatedAtSeconds+
+			rollouts.CreationGapSeconds > c.Machine().World().NowSeconds {
+			c.do(rollouts.AdvanceClock(rollouts.CreationGapSeconds))
 		}
 	}
 	c.do(rollouts.Deploy(version))
@@ -117,13 +118,13 @@ func (c *Simulation) reapplyManifest(ScriptMove) {
 	}
 	if spec.StepsString() != c.manifestSpec.StepsString() {
 		c.steps = c.initialSteps
-		c.do(rollouts.RolloutMove{Act: rollouts.ActSteps, Steps: c.manifestSpec.Steps})
+		c.do(rollouts.RolloutMove{Kind: rollouts.MoveEditSteps, Steps: c.manifestSpec.Steps})
 	}
 	spec.Replicas, spec.Steps = c.manifestSpec.Replicas, c.manifestSpec.Steps
 	if !reflect.DeepEqual(spec, *c.manifestSpec) {
-		c.do(rollouts.RolloutMove{Act: rollouts.ActEdit, Spec: c.manifestSpec})
+		c.do(rollouts.RolloutMove{Kind: rollouts.MoveEditSpec, Spec: c.manifestSpec})
 	}
-	if c.Machine().World().Template != c.updated {
+	if c.Machine().World().TemplateVersion != c.updated {
 		c.deploy(c.updated)
 	}
 	switch c.modelMoves - made {
@@ -140,38 +141,38 @@ func (c *Simulation) versionInRole(role string) string {
 	status := c.Machine().Status()
 	switch {
 	case role == RoleStable:
-		return status.Stable
-	case status.Current != status.Stable:
-		return status.Current
+		return status.StableVersion
+	case status.CurrentVersion != status.StableVersion:
+		return status.CurrentVersion
 	}
 	return ""
 }
 
-func (c *Simulation) lose(pods Pods) {
-	rs, ok := c.Machine().ReplicaSet(c.versionInRole(pods.Of))
+func (c *Simulation) lose(pods PodSelection) {
+	rs, ok := c.Machine().ReplicaSet(c.versionInRole(pods.Role))
 	if !ok || rs.Available == 0 {
-		c.noteNoOp("there is no ready pod of a %s version then%s", pods.Of, c.finishedUpdateHint())
+		c.noteNoOp("there is no ready pod of a %s version then%s", pods.Role, c.finishedUpdateHint())
 		return
 	}
 	n := min(pods.outOf(rs.Available), rs.Available)
-	if n < pods.Pods {
+	if n < pods.Count {
 		c.note("there are %d then, and all of them are lost", n)
 	}
 	// Remove pods one at a time. No API call removes several atomically, so the controller could
 	// see any intermediate count. Showing it every count keeps the run deterministic.
 	for ; n > 0 && rs.Available > 0; n-- {
 		c.setLost(rs.Version, c.lost[rs.Version]+1)
-		c.do(rollouts.Ready(rs.Version, rs.Available-1))
+		c.do(rollouts.AllowReadyPods(rs.Version, rs.Available-1))
 		rs, _ = c.Machine().ReplicaSet(rs.Version)
 	}
 }
 
-func (c *Simulation) regain(pods Pods) {
-	version := c.versionInRole(pods.Of)
+func (c *Simulation) regain(pods PodSelection) {
+	version := c.versionInRole(pods.Role)
 	switch {
 	case c.lost[version] == 0:
-		c.noteNoOp("no pod of a %s version is lost then", pods.Of)
-	case pods.Pods == 0 && pods.Percent == 0:
+		c.noteNoOp("no pod of a %s version is lost then", pods.Role)
+	case pods.Count == 0 && pods.Percent == 0:
 		c.setLost(version, 0)
 	default:
 		c.setLost(version, c.lost[version]-pods.outOf(c.lost[version]))

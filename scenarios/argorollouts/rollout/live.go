@@ -18,20 +18,20 @@ import (
 // that take part in the script are named v1, v2 and so on, oldest first. Uninvolved versions get
 // other names.
 type LiveRollout struct {
-	// World is the initial state.
-	World rollouts.World `json:"world"`
-	// Hashes maps each version to its pod template hash, including versions deployed later.
-	Hashes map[string]string `json:"hashes"`
-	// Route is the name of the VirtualService's only route if the Rollout lists no routes.
-	Route string `json:"route,omitempty"`
-	// Unrecorded maps each resource that was not recorded to the reason.
-	Unrecorded map[string]string `json:"unseen,omitempty"`
-	// NoPods explains why the recording contains none of the Rollout's pods. It is empty if the
+	// InitialState is the initial state.
+	InitialState rollouts.World `json:"world"`
+	// TemplateHashByVersion maps each version to its pod template hash, including versions deployed later.
+	TemplateHashByVersion map[string]string `json:"hashes"`
+	// SoleRouteName is the name of the VirtualService's only route if the Rollout lists no routes.
+	SoleRouteName string `json:"route,omitempty"`
+	// UnrecordedResources maps each resource that was not recorded to the reason.
+	UnrecordedResources map[string]string `json:"unseen,omitempty"`
+	// NoPodsReason explains why the recording contains none of the Rollout's pods. It is empty if the
 	// pods were recorded.
-	NoPods string `json:"noPods,omitempty"`
-	// Losses describes each time that pods were briefly unavailable without changing the
+	NoPodsReason string `json:"noPods,omitempty"`
+	// HarmlessPodLosses describes each time that pods were briefly unavailable without changing the
 	// controller's behavior.
-	Losses []string `json:"losses,omitempty"`
+	HarmlessPodLosses []string `json:"losses,omitempty"`
 	// MovesOverlap is set if a move happened before the controller had scaled the ReplicaSets for
 	// the previous one.
 	MovesOverlap bool `json:"hasty,omitempty"`
@@ -44,8 +44,8 @@ type LiveRollout struct {
 // versions returns the initially present versions that take part in the script, oldest first.
 func (f *LiveRollout) versions() []string {
 	var out []string
-	for _, rs := range f.World.Sets {
-		if _, matters := f.Hashes[rs.Version]; matters {
+	for _, rs := range f.InitialState.ReplicaSets {
+		if _, matters := f.TemplateHashByVersion[rs.Version]; matters {
 			out = append(out, rs.Version)
 		}
 	}
@@ -54,7 +54,7 @@ func (f *LiveRollout) versions() []string {
 
 // checkUnchanged rejects replicas or routing parameters that contradict the recorded initial state.
 func (f *LiveRollout) checkUnchanged(p *Params) error {
-	ro := p.UserRollout.Object()
+	ro := p.UserRollout.RolloutObject()
 	routed := ro.Spec.Strategy.Canary != nil && ro.Spec.Strategy.Canary.TrafficRouting != nil
 	switch {
 	case ro.Spec.Replicas != nil && int(*ro.Spec.Replicas) != p.Replicas:
@@ -75,7 +75,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	plan := p.planOf(p.simulate(rules, podTiming{}))
 	out, not := plan.Predict(limits), skippedClaims{}
 	for _, pace := range podTimings[1:] {
-		if pace.prompt && slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.Lose != nil }) {
+		if pace.prompt && slices.ContainsFunc(p.Script, func(m ScriptMove) bool { return m.MakeUnready != nil }) {
 			continue
 		}
 		next := p.planOf(p.simulate(rules, pace)).Predict(limits)
@@ -89,20 +89,20 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 		}
 	}
 	not.skip(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {
-		return p.Live.MovesOverlap && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
+		return p.LiveRollout.MovesOverlap && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
 	})
 	for i := range out.Guards { // guards also cover the part of the recording that has no prediction
-		out.Guards[i].Window.To = ""
+		out.Guards[i].Window.LastStep = ""
 	}
-	if len(p.Live.Losses) == 0 { // otherwise pods could be unavailable for an unrelated reason
-		claims, defs := plan.StatusExposureClaims()
-		out.Claims, out.Definitions = append(out.Claims, claims...), append(out.Definitions, defs...)
+	if len(p.LiveRollout.HarmlessPodLosses) == 0 { // otherwise pods could be unavailable for an unrelated reason
+		claims, defs := plan.WeightWhileUnreadyClaims()
+		out.Claims, out.SeriesDefinitions = append(out.Claims, claims...), append(out.SeriesDefinitions, defs...)
 	}
-	if n := len(p.Script); p.Live.Truncated && n > 0 && p.Script[n-1].Until != nil {
+	if n := len(p.Script); p.LiveRollout.Truncated && n > 0 && p.Script[n-1].UntilWeight != nil {
 		// The writes that the model expects next may be missing only because the file ends.
 		not.skip(&out, "a file ends while the controller is still working", func(judge.Claim) bool { return true })
 	}
-	blind := p.Live.unrecordedSeries(out.Definitions)
+	blind := p.LiveRollout.unrecordedSeries(out.SeriesDefinitions)
 	for _, reason := range slices.Sorted(maps.Keys(blind)) {
 		unrecorded := blind[reason]
 		not.skip(&out, reason, func(claim judge.Claim) bool {
@@ -115,14 +115,16 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 			return unrecorded[g.Series]
 		})
 	}
-	if p.Live.NoPods != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool { return g.ID == runner.NoReadyPodTraffic }) {
+	if p.LiveRollout.NoPodsReason != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool {
+		return g.ID == runner.GuardNoReadyPodTraffic
+	}) {
 		out.Notes = append(out.Notes, fmt.Sprintf("guard %s is based on the status of ReplicaSets, because %s. "+
 			"The status lags behind deleted pods, so the guard can miss a short time without any pod",
-			runner.NoReadyPodTraffic, p.Live.NoPods))
+			runner.GuardNoReadyPodTraffic, p.LiveRollout.NoPodsReason))
 	}
-	out.Chart.Marks = nil // marks come from the controller log, which was not recorded
-	if p.Live.StopReason != "" {
-		out.Notes = append(out.Notes, "what came later is not judged: "+p.Live.StopReason)
+	out.Chart.EventMarkSeries = nil // marks come from the controller log, which was not recorded
+	if p.LiveRollout.StopReason != "" {
+		out.Notes = append(out.Notes, "what came later is not judged: "+p.LiveRollout.StopReason)
 		// Guards cover the whole recording, but the model has seen only its first part, so it
 		// cannot predict that they stay safe.
 		for i, g := range out.Guards {
@@ -132,7 +134,8 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 		}
 	}
 	out.Notes = append(p.productionNotes(version, limits), out.Notes...)
-	out.Notes = slices.Concat(not.notes(), out.Notes, p.Live.Losses, p.UserRollout.Notes, []string{p.Live.versionLegend()})
+	out.Notes = slices.Concat(not.notes(), out.Notes, p.LiveRollout.HarmlessPodLosses, p.UserRollout.Notes,
+		[]string{p.LiveRollout.versionLegend()})
 	return out
 }
 
@@ -173,10 +176,10 @@ func (f *LiveRollout) unrecordedSeries(defs []series.Definition) map[string]map[
 			add("the controller's log was not recorded", d.Name)
 		case d.Sample != nil:
 			add("the controller's metrics were not recorded", d.Name)
-		case d.Object != nil && f.Unrecorded[d.Object.Resource] != "":
-			add(f.Unrecorded[d.Object.Resource], d.Name)
-		case d.Sum != nil && d.Sum.Default == nil && f.Unrecorded[d.Sum.Resource] != "":
-			add(f.Unrecorded[d.Sum.Resource], d.Name)
+		case d.Object != nil && f.UnrecordedResources[d.Object.Resource] != "":
+			add(f.UnrecordedResources[d.Object.Resource], d.Name)
+		case d.Sum != nil && d.Sum.SumWhenNoObjects == nil && f.UnrecordedResources[d.Sum.Resource] != "":
+			add(f.UnrecordedResources[d.Sum.Resource], d.Name)
 		case d.Derive != nil:
 			for reason, names := range out {
 				if slices.ContainsFunc(d.Derive.Inputs, func(input string) bool { return names[input] }) {
@@ -191,10 +194,10 @@ func (f *LiveRollout) unrecordedSeries(defs []series.Definition) map[string]map[
 // versionLegend returns a note that maps version names to pod template hashes.
 func (f *LiveRollout) versionLegend() string {
 	var out []string
-	for _, version := range slices.Sorted(maps.Keys(f.Hashes)) {
-		text := version + " is " + f.Hashes[version]
-		if i := slices.IndexFunc(f.World.Sets, func(rs rollouts.ReplicaSet) bool { return rs.Version == version }); i >= 0 {
-			text += fmt.Sprintf(" (revision %d before)", f.World.Sets[i].Revision)
+	for _, version := range slices.Sorted(maps.Keys(f.TemplateHashByVersion)) {
+		text := version + " is " + f.TemplateHashByVersion[version]
+		if i := slices.IndexFunc(f.InitialState.ReplicaSets, func(rs rollouts.ReplicaSet) bool { return rs.Version == version }); i >= 0 {
+			text += fmt.Sprintf(" (revision %d before)", f.InitialState.ReplicaSets[i].Revision)
 		}
 		out = append(out, text)
 	}
@@ -203,40 +206,41 @@ func (f *LiveRollout) versionLegend() string {
 
 // EmptyPlan returns a plan without moves. It describes only the Rollout and its routing objects.
 func (p *Params) EmptyPlan() *runner.RolloutPlan {
-	plan := &runner.RolloutPlan{UserRollout: p.UserRollout, OnlyRoute: p.Live.Route}
-	plan.Spec = p.Model()
+	plan := &runner.RolloutPlan{UserRollout: p.UserRollout, SoleRouteName: p.LiveRollout.SoleRouteName}
+	plan.Spec = p.ModelSpec()
 	return plan
 }
 
 // IsSettled reports whether the controller would leave the given state unchanged until a user acts.
 // It also returns the weight that the canary has reached in that state.
 func (p *Params) IsSettled(rules rollouts.Rules, found rollouts.World) (rest bool, weight int) {
-	simulator := rollouts.NewSimulator(rollouts.Resume(rules, p.Model(), found))
+	simulator := rollouts.NewSimulator(rollouts.NewMachineFromState(rules, p.ModelSpec(), found))
 	c := &Simulation{simulator: simulator}
 	before := simulator.Machine.World()
-	simulator.Machine.Settle(maxModelMoves)
+	simulator.Machine.ReconcileUntilStable(maxModelMoves)
 	after := simulator.Machine.World()
 	return equalIgnoringStatus(before, after) && !c.readyNextPod() && !c.fireNextTimer(maxWaitSeconds),
-		reachedWeight(rollouts.Resume(rules, p.Model(), found))
+		reachedWeight(rollouts.NewMachineFromState(rules, p.ModelSpec(), found))
 }
 
 // SizesAreSettled reports whether the controller would leave the ReplicaSet sizes of the given
 // state unchanged.
 func (p *Params) SizesAreSettled(rules rollouts.Rules, found rollouts.World) bool {
-	m := rollouts.Resume(rules, p.Model(), found)
-	m.Settle(maxModelMoves)
-	return slices.EqualFunc(found.Sets, m.Sets(), func(a, b rollouts.ReplicaSet) bool { return a.Size == b.Size })
+	m := rollouts.NewMachineFromState(rules, p.ModelSpec(), found)
+	m.ReconcileUntilStable(maxModelMoves)
+	return slices.EqualFunc(found.ReplicaSets, m.ReplicaSets(),
+		func(a, b rollouts.ReplicaSet) bool { return a.SpecReplicas == b.SpecReplicas })
 }
 
 // ReactsIdentically reports whether the controller reaches the same state from a and b, which
 // differ in pod availability.
 func (p *Params) ReactsIdentically(rules rollouts.Rules, a, b rollouts.World) bool {
 	after := func(w rollouts.World) rollouts.World {
-		m := rollouts.Resume(rules, p.Model(), w)
-		m.Settle(maxModelMoves)
+		m := rollouts.NewMachineFromState(rules, p.ModelSpec(), w)
+		m.ReconcileUntilStable(maxModelMoves)
 		out := m.World()
-		for i := range out.Sets {
-			out.Sets[i].Available = 0
+		for i := range out.ReplicaSets {
+			out.ReplicaSets[i].Available = 0
 		}
 		return out
 	}
@@ -247,10 +251,10 @@ func (p *Params) ReactsIdentically(rules rollouts.Rules, a, b rollouts.World) bo
 // routinely.
 func equalIgnoringStatus(a, b rollouts.World) bool {
 	for _, w := range []*rollouts.World{&a, &b} {
-		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.Counts, w.CanaryService, w.StableService = "",
+		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.PodCounts, w.CanaryService, w.StableService = "",
 			rollouts.Progress{}, false, rollouts.Counts{}, rollouts.Service{}, rollouts.Service{}
-		for i := range w.Sets {
-			w.Sets[i].Desired = nil
+		for i := range w.ReplicaSets {
+			w.ReplicaSets[i].DesiredReplicasAnnotation = nil
 		}
 	}
 	return reflect.DeepEqual(a, b)

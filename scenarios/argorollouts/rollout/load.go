@@ -33,15 +33,15 @@ type hpaSync struct {
 // PodUsageGuardID is the ID of the guard on the busiest pod's usage during a load move. Its default
 // limit is the HPA's target plus the 10 % tolerance.
 const (
-	UsageGuard       = "usage"
+	PodUsageGuardID  = "usage"
 	usageLimit       = 110
 	usageDescription = "what a pod of the busiest version uses in the step of a load, in percent of the autoscaler's target"
 )
 
-// guardDescriptions returns the common Rollout guards and UsageGuard.
+// guardDescriptions returns the common Rollout guards and PodUsageGuardID.
 func guardDescriptions() map[string]string {
 	out := runner.Guards()
-	out[UsageGuard] = usageDescription
+	out[PodUsageGuardID] = usageDescription
 	return out
 }
 
@@ -49,20 +49,21 @@ func guardDescriptions() map[string]string {
 // HPA's stabilization window remembers the initial size.
 func (c *Simulation) simulateLoad(percent int) {
 	w, meter := c.Machine().World(), runner.GuardMeter{Spec: c.Machine().Spec()}
-	l, total, pods := hpaSync{title: c.simulator.Title, usage: map[string]int{}, load: percent, replicas: meter.Spec.Replicas}, 0, 0
+	l, total, pods := hpaSync{title: c.simulator.PhaseTitle, usage: map[string]int{}, load: percent, replicas: meter.Spec.Replicas}, 0, 0
 	meter.Measure(&w, l.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
-	for i, rs := range w.Sets {
+	for i, rs := range w.ReplicaSets {
 		each := int(meter.TrafficShares()[i] / 100 * float64(percent*l.replicas) / float64(max(rs.Available, 1)))
-		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.Size
+		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.SpecReplicas
 	}
 	if c.rejectIf(meter.Spec.BlueGreen != nil, "expected of a canary: the autoscaler of a blue-green Rollout sees the active pods only") ||
 		c.rejectIf(c.hpaSync != nil, "expected once in a script") || c.rejectIf(total == 0, "no ready pod has anything of it to carry") {
 		return
 	}
 	rules, _ := hpa.RulesFor("newest")
-	usage := hpa.Usage{Each: int64(total), Target: int64(100 * pods)} // the exact mean, without rounding
+	usage := hpa.Usage{PerPod: int64(total), Target: int64(100 * pods)} // the exact mean, without rounding
 	l.mean, l.desired = total/pods,
-		rules.NewAutoscaler(hpa.Bounds{Min: 1, Max: maxReplicas}, usage, l.replicas).Sync(hpa.Pods{Measured: pods}).Current
+		rules.NewAutoscaler(hpa.ReplicaBounds{Min: 1, Max: maxReplicas}, usage,
+			l.replicas).Sync(hpa.PodCounts{WithMetrics: pods}).CurrentReplicas
 	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas: beyond its tolerance mean x pods, at most "+
 		"twice as many as before (or 4) and %d, whatever one of yours allows; the metrics API is a stub",
 		l.busiest, pods, l.mean, l.desired, maxReplicas)
@@ -73,20 +74,23 @@ func (c *Simulation) simulateLoad(percent int) {
 // addTo adds the claims on the HPA's desired replicas and the guard on pod usage to out.
 func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *judge.Prediction) {
 	rules, _ := hpa.RulesFor("newest")
-	basis := autoscaling.ClaimBuilder{Rules: rules}.SourceRefs(hpa.RuleTolerance, hpa.RuleBounds)
+	basis := autoscaling.ClaimBuilder{Rules: rules}.SourceRefs(hpa.RuleTolerance, hpa.RuleReplicaLimits)
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "desired", Sentence: "the replicas that the autoscaler wants by the mean of all pods", Basis: basis,
-		Check: judge.Final{Of: autoscaling.DesiredReplicas, Want: series.Number(float64(l.desired)), Window: runner.StepWindow(l.title)},
+		Check: judge.FinalValueCheck{SeriesName: autoscaling.SeriesDesiredReplicas, ExpectedValue: series.Number(float64(l.desired)),
+			Window: runner.StepWindow(l.title)},
 	}, p.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas,
 		rollouts.RuleScaleStatus))
-	out.Definitions = slices.Concat(out.Definitions, autoscaling.Definitions(autoscaling.HeartbeatValue), []series.Definition{
-		runner.DefineDerivedSeries(UsageGuard, "%", usageDescription, func(in []float64) float64 {
-			return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1)))
-		}, runner.Overload, runner.SeriesReplicas),
-	})
+	out.SeriesDefinitions = slices.Concat(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
+		[]series.Definition{
+			runner.DefineDerivedSeries(PodUsageGuardID, "%", usageDescription, func(in []float64) float64 {
+				return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1)))
+			}, runner.GuardOverload, runner.SeriesReplicas),
+		})
 	out.Guards = append(out.Guards,
-		judge.Guard{ID: UsageGuard, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: UsageGuard,
-			Limit: judge.LimitOf(limits, UsageGuard, usageLimit), Expected: new(float64(l.busiest)), Window: runner.StepWindow(l.title)})
+		judge.Guard{ID: PodUsageGuardID, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: PodUsageGuardID,
+			Limit: judge.LimitOf(limits, PodUsageGuardID, usageLimit), Expected: new(float64(l.busiest)),
+			Window: runner.StepWindow(l.title)})
 }
 
 // executeScript applies the moves. For a load move it lets a real HPA scale the Rollout.
@@ -96,20 +100,20 @@ func (p *Params) executeScript(ctx context.Context, st *driver.Driver) error {
 	if l == nil {
 		return s.Run(ctx)
 	}
-	s.SendOverride = func(ctx context.Context, stop rollouts.MoveResult) error {
-		if stop.Title == l.title && stop.Move.Act == rollouts.ActReplicas {
+	s.SendMoveOverride = func(ctx context.Context, stop rollouts.MoveResult) error {
+		if stop.PhaseTitle == l.title && stop.Move.Kind == rollouts.MoveSetReplicas {
 			return l.run(ctx, s)
 		}
-		return s.Send(ctx, stop.Move)
+		return s.SendMove(ctx, stop.Move)
 	}
 	return s.Run(ctx, runner.ScriptStep{Name: autoscaling.StepStubMetrics, Do: func(ctx context.Context) error {
-		return autoscaling.PodMetrics.Install(ctx, st)
+		return autoscaling.PodMetricsStub.Install(ctx, st)
 	}})
 }
 
 // run publishes each pod's usage, creates an HPA, and deletes it after its first sync.
 func (l hpaSync) run(ctx context.Context, s *runner.Executor) error {
-	st, pods := s.Stage, &corev1.PodList{}
+	st, pods := s.Driver, &corev1.PodList{}
 	if err := st.Client.List(ctx, pods, client.InNamespace(st.Namespace)); err != nil {
 		return err
 	}
@@ -130,16 +134,17 @@ func (l hpaSync) run(ctx context.Context, s *runner.Executor) error {
 		return err
 	}
 	hpa.Spec.Metrics = hpa.Spec.Metrics[:1] // keep the memory metric, whose target is 100Mi
-	s.ForEachObject(runner.Rollouts, func(v *series.View) {
+	s.ForEachObject(runner.ResourceRollouts, func(v *series.ObjectView) {
 		hpa.Spec.ScaleTargetRef = autoscalingv2.CrossVersionObjectReference{APIVersion: "argoproj.io/v1alpha1",
 			Kind: "Rollout", Name: v.Metadata.Name}
 	})
 	if err := st.Client.Create(ctx, hpa); err != nil {
 		return err
 	}
-	looked := st.WaitFor(ctx, "a look of the autoscaler", autoscaling.HPAs, autoscaling.DiscoveryTimeout, func(v *series.View) bool {
-		return autoscaling.IsStableAt(v.Status.DesiredReplicas)(v)
-	})
+	looked := st.WaitFor(ctx, "a look of the autoscaler", autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
+		func(v *series.ObjectView) bool {
+			return autoscaling.IsStableAt(v.Status.DesiredReplicas)(v)
+		})
 	if looked != nil {
 		return fmt.Errorf("%v", looked) // not wrapped, so that the run fails: it could not be judged
 	}

@@ -17,38 +17,38 @@ import (
 // Keyword or one of the fields of Details is set.
 type ScriptMove struct {
 	Keyword string
-	// Revision is the rollback target. 0 means the previous revision.
-	Revision int
+	// RollbackRevision is the rollback target. 0 means the previous revision.
+	RollbackRevision int
 	Details
 }
 
-// Pods selects some canary or stable pods to make unready, or to make ready again. A "regain" move
+// PodSelection selects some canary or stable pods to make unready, or to make ready again. A "regain" move
 // without a number restores all pods that were made unready.
-type Pods struct {
-	Pods int `json:"pods,omitempty"`
+type PodSelection struct {
+	Count int `json:"pods,omitempty"`
 	// Percent is an alternative to Count. It is the percentage of the ready pods to make unready,
 	// or of those unready pods to restore.
 	Percent int    `json:"percent,omitempty"`
-	Of      string `json:"of"`
+	Role    string `json:"of"`
 }
 
 // outOf returns how many of total pods are meant. A percentage is rounded up.
-func (p Pods) outOf(total int) int {
+func (p PodSelection) outOf(total int) int {
 	if p.Percent > 0 {
 		return (total*p.Percent + 99) / 100
 	}
-	return p.Pods
+	return p.Count
 }
 
 // String returns a phrase such as "3 canary", "80% stable" or "canary".
-func (p Pods) String() string {
+func (p PodSelection) String() string {
 	switch {
 	case p.Percent > 0:
-		return fmt.Sprintf("%d%% %s", p.Percent, p.Of)
-	case p.Pods > 0:
-		return fmt.Sprintf("%d %s", p.Pods, p.Of)
+		return fmt.Sprintf("%d%% %s", p.Percent, p.Role)
+	case p.Count > 0:
+		return fmt.Sprintf("%d %s", p.Count, p.Role)
 	}
-	return p.Of
+	return p.Role
 }
 
 // Roles that a workload version can have during an update.
@@ -61,8 +61,8 @@ const (
 // for the move.
 func ExternalActors() []string { return []string{"git", "you"} }
 
-// Roles returns the valid values of PodSelection.Role.
-func Roles() []string { return []string{RoleCanary, RoleStable} }
+// VersionRoles returns the valid values of PodSelection.Role.
+func VersionRoles() []string { return []string{RoleCanary, RoleStable} }
 
 // Shape returns the type that describes a move written as a YAML mapping.
 func (ScriptMove) Shape() any { return Details{} }
@@ -105,17 +105,18 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 
 // check validates the move's arguments.
 func (m ScriptMove) check() error {
-	for _, pods := range []*Pods{m.Lose, m.Regain} {
-		if pods != nil && !slices.Contains(Roles(), pods.Of) {
-			return fmt.Errorf("%q is no version whose pods can be named, expected %s%s", pods.Of,
-				strings.Join(Roles(), " or "), suggest.Hint(pods.Of, Roles()))
+	for _, pods := range []*PodSelection{m.MakeUnready, m.MakeReadyAgain} {
+		if pods != nil && !slices.Contains(VersionRoles(), pods.Role) {
+			return fmt.Errorf("%q is no version whose pods can be named, expected %s%s", pods.Role,
+				strings.Join(VersionRoles(), " or "), suggest.DidYouMean(pods.Role, VersionRoles()))
 		}
-		if pods != nil && pods.Percent != 0 && (pods.Percent < 0 || pods.Percent > 100 || pods.Pods != 0) {
+		if pods != nil && pods.Percent != 0 && (pods.Percent < 0 || pods.Percent > 100 || pods.Count != 0) {
 			return fmt.Errorf("expected either a number of pods or a percentage from 1 to 100")
 		}
 	}
-	if m.By != "" && !slices.Contains(ExternalActors(), m.By) {
-		return fmt.Errorf("by %s: expected %s%s", m.By, strings.Join(ExternalActors(), " or "), suggest.Hint(m.By, ExternalActors()))
+	if m.PerformedBy != "" && !slices.Contains(ExternalActors(), m.PerformedBy) {
+		return fmt.Errorf("by %s: expected %s%s", m.PerformedBy, strings.Join(ExternalActors(), " or "),
+			suggest.DidYouMean(m.PerformedBy, ExternalActors()))
 	}
 	if check := m.definition().check; check != nil {
 		return check(m)
@@ -137,9 +138,9 @@ var fillers = []string{"of", "to", "pod", "pods"}
 // parse parses a move written as a keyword or a phrase.
 func parse(phrase string) (ScriptMove, error) {
 	text, now := strings.CutSuffix(strings.Join(strings.Fields(phrase), " "), atOnce)
-	out := ScriptMove{Details: Details{AtOnce: now}}
+	out := ScriptMove{Details: Details{WithoutWaiting: now}}
 	if rest, who, given := strings.Cut(text, by); given {
-		text, out.By = rest, who
+		text, out.PerformedBy = rest, who
 	}
 	for _, def := range moveTable {
 		if def.isKeyword() && (def.name == text || slices.Contains(def.aliases, text)) {
@@ -152,7 +153,7 @@ func parse(phrase string) (ScriptMove, error) {
 		if err != nil || n < 1 {
 			return ScriptMove{}, fmt.Errorf("roll back to %s: expected a revision, such as %q", revision, MoveRollBack+" to 12")
 		}
-		out.Keyword, out.Revision = MoveRollBack, n
+		out.Keyword, out.RollbackRevision = MoveRollBack, n
 		return out, out.check()
 	}
 	verb, rest, _ := strings.Cut(text, " ")
@@ -165,7 +166,7 @@ func parse(phrase string) (ScriptMove, error) {
 
 // parsePhrase parses a move that consists of a verb and its arguments.
 func (m *ScriptMove) parsePhrase(verb string, args []string) error {
-	names := Keywords()
+	names := MoveKeywords()
 	for _, def := range moveTable {
 		if def.parse == nil {
 			continue
@@ -182,7 +183,7 @@ func (m *ScriptMove) parsePhrase(verb string, args []string) error {
 		}
 	}
 	text := strings.Join(append([]string{verb}, args...), " ")
-	return fmt.Errorf("%q is no move%s; %s", text, suggest.Hint(text, names), syntaxHint())
+	return fmt.Errorf("%q is no move%s; %s", text, suggest.DidYouMean(text, names), syntaxHint())
 }
 
 // parseNumber parses a single number, which may end with a percent sign.
@@ -196,27 +197,27 @@ func parseNumber(into **int, args []string) error {
 }
 
 // parsePods parses "3 canary", "canary 3", "80% canary" or "canary".
-func parsePods(into **Pods, args []string) error {
+func parsePods(into **PodSelection, args []string) error {
 	const hint = `, expected one like "` + loseExample + `"`
-	var out Pods
+	var out PodSelection
 	for _, arg := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), " %", "%")) {
 		digits, percent := strings.CutSuffix(arg, "%")
 		n, err := strconv.Atoi(digits)
 		switch numeric := percent || strings.ContainsAny(arg, "0123456789"); {
-		case !numeric && out.Of == "":
-			out.Of = arg
-		case !numeric || out.Pods != 0 || out.Percent != 0:
+		case !numeric && out.Role == "":
+			out.Role = arg
+		case !numeric || out.Count != 0 || out.Percent != 0:
 			return fmt.Errorf("unexpected %q%s", arg, hint)
 		case err != nil || percent && (n < 1 || n > 100):
 			return fmt.Errorf("%q is not a number of pods or a whole percentage from 1 to 100%s", arg, hint)
 		case percent:
 			out.Percent = n
 		default:
-			out.Pods = n
+			out.Count = n
 		}
 	}
 	*into = &out
-	return errorIf(out.Of == "", "whose pods? Say %s%s", strings.Join(Roles(), " or "), hint)
+	return errorIf(out.Role == "", "whose pods? Say %s%s", strings.Join(VersionRoles(), " or "), hint)
 }
 
 // MarshalJSON encodes the move as a phrase, or as a mapping if it has no phrase form.
@@ -230,15 +231,15 @@ func (m ScriptMove) MarshalJSON() ([]byte, error) {
 // String returns the move as a phrase.
 func (m ScriptMove) String() string {
 	text := m.Keyword
-	if m.Revision > 0 {
-		text = fmt.Sprintf("%s to %d", m.Keyword, m.Revision)
+	if m.RollbackRevision > 0 {
+		text = fmt.Sprintf("%s to %d", m.Keyword, m.RollbackRevision)
 	} else if format := m.definition().format; format != nil {
 		text = format(m.Details)
 	}
-	if m.By != "" {
-		text += by + m.By
+	if m.PerformedBy != "" {
+		text += by + m.PerformedBy
 	}
-	if m.AtOnce {
+	if m.WithoutWaiting {
 		text += atOnce
 	}
 	return text

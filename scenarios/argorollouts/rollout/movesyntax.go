@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Keywords returns the moves that take no argument.
-func Keywords() []string {
+// MoveKeywords returns the moves that take no argument.
+func MoveKeywords() []string {
 	var out []string
 	for _, def := range moveTable {
 		if def.isKeyword() {
@@ -35,7 +35,7 @@ func syntaxHint() string {
 			examples = append(examples, def.example)
 		}
 	}
-	return "expected " + strings.Join(Keywords(), ", ") + "; one like " + strings.Join(examples, ", ") +
+	return "expected " + strings.Join(MoveKeywords(), ", ") + "; one like " + strings.Join(examples, ", ") +
 		`, roll back to 12; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
 }
 

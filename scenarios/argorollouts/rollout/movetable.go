@@ -26,34 +26,34 @@ const (
 	MoveAbort             = "abort"
 	MoveRetry             = "retry"
 	MoveDropLastWeight    = "drop last weight"
-	MoveApplyAgain        = "apply again"
+	MoveReapplyManifest   = "apply again"
 	MoveAnalysisSucceeds  = "analysis passes"
 	MoveAnalysisFails     = "analysis fails"
 	MoveRestartController = "restart controller"
 	untilName             = "until"
 )
 
-// Details holds the moves that take an argument, and the modifiers By and AtOnce.
+// Details holds the moves that take an argument, and the modifiers By and WithoutWaiting.
 type Details struct {
-	Lose   *Pods              `json:"lose,omitempty"`
-	Regain *Pods              `json:"regain,omitempty"`
-	Scale  *int               `json:"scale,omitempty"`
-	Steps  *rolloutspec.Steps `json:"steps,omitempty"`
-	Wait   *scenario.Duration `json:"wait,omitempty"`
-	Set    *Fields            `json:"set,omitempty"`
-	// Load is the load that an HPA sees, as a percentage of its target at the current replica
+	MakeUnready    *PodSelection      `json:"lose,omitempty"`
+	MakeReadyAgain *PodSelection      `json:"regain,omitempty"`
+	ScaleTo        *int               `json:"scale,omitempty"`
+	Steps          *rolloutspec.Steps `json:"steps,omitempty"`
+	Wait           *scenario.Duration `json:"wait,omitempty"`
+	SetFields      *SpecEdits         `json:"set,omitempty"`
+	// HPALoadPercent is the load that an HPA sees, as a percentage of its target at the current replica
 	// count.
-	Load *int `json:"load,omitempty"`
-	// Controller is the release that replaces the running controller.
-	Controller string `json:"controller,omitempty"`
-	// Until modifies the previous move: the next move starts as soon as the canary has this
+	HPALoadPercent *int `json:"load,omitempty"`
+	// ControllerRelease is the release that replaces the running controller.
+	ControllerRelease string `json:"controller,omitempty"`
+	// UntilWeight modifies the previous move: the next move starts as soon as the canary has this
 	// percentage of the traffic.
-	Until *int `json:"until,omitempty"`
-	// By names who performs the move on a user's cluster: one of ExternalActors, or "" for Reckon.
-	By string `json:"by,omitempty"`
-	// AtOnce applies the move right after the controller's first reaction to the previous one,
+	UntilWeight *int `json:"until,omitempty"`
+	// PerformedBy names who performs the move on a user's cluster: one of ExternalActors, or "" for Reckon.
+	PerformedBy string `json:"by,omitempty"`
+	// WithoutWaiting applies the move right after the controller's first reaction to the previous one,
 	// without waiting for pods or timers.
-	AtOnce bool `json:"atOnce,omitempty"`
+	WithoutWaiting bool `json:"atOnce,omitempty"`
 }
 
 // mappingKeys lists the moves in Details, in the order in which error messages name them.
@@ -128,7 +128,7 @@ var moveTable = []*moveDefinition{
 		help: "applies the previous version, as `kubectl argo rollouts undo` does; `roll back to 3` applies that revision",
 	},
 	{
-		name: MovePromote, live: WritesStatus, action: rollouts.ActPromote,
+		name: MovePromote, live: WritesStatus, action: rollouts.MovePromote,
 		help: "`kubectl argo rollouts promote`",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().Status().Paused {
@@ -138,25 +138,25 @@ var moveTable = []*moveDefinition{
 	},
 	{
 		name: MovePromoteFull, aliases: []string{"promote --full"},
-		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActPromoteFull,
+		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MovePromoteFull,
 		help: "skips the remaining steps, pauses and analyses",
 	},
 	{
 		name: MoveSkipStep, aliases: []string{"promote --skip-current-step"},
-		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActSkipStep,
+		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MoveSkipCurrentStep,
 		help: "moves the step index forward by one",
 	},
 	{
 		name: MoveSkipAll, aliases: []string{"promote --skip-all-steps"},
-		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActSkipAll,
+		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MoveSkipAllSteps,
 		help: "moves the step index to the end",
 	},
 	{
-		name: MoveAbort, live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.ActAbort,
+		name: MoveAbort, live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MoveAbort,
 		help: "`kubectl argo rollouts abort`",
 	},
 	{
-		name: MoveRetry, live: WritesStatus, action: rollouts.ActRetry,
+		name: MoveRetry, live: WritesStatus, action: rollouts.MoveRetry,
 		help: "`kubectl argo rollouts retry rollout`",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().Status().Abort {
@@ -187,36 +187,37 @@ var moveTable = []*moveDefinition{
 		name: "lose", example: loseExample, arguments: podsArguments, refusal: podsRefusal,
 		help: "makes that many pods unready, one after the other, as when their node fails. Also `lose 80% stable` " +
 			"(of the ready pods, rounded up) and `{lose: {pods: 3, of: canary}}`",
-		isSet:  func(d Details) bool { return d.Lose != nil },
-		parse:  func(d *Details, args []string) error { return parsePods(&d.Lose, args) },
-		format: func(d Details) string { return "lose " + d.Lose.String() },
+		isSet:  func(d Details) bool { return d.MakeUnready != nil },
+		parse:  func(d *Details, args []string) error { return parsePods(&d.MakeUnready, args) },
+		format: func(d Details) string { return "lose " + d.MakeUnready.String() },
 		check: func(m ScriptMove) error {
-			return errorIf(m.Lose.Pods < 1 && m.Lose.Percent == 0, "lose: how many pods? Expected at least 1, such as %q", loseExample)
+			return errorIf(m.MakeUnready.Count < 1 && m.MakeUnready.Percent == 0,
+				"lose: how many pods? Expected at least 1, such as %q", loseExample)
 		},
-		simulate: func(c *Simulation, m ScriptMove) { c.lose(*m.Lose) },
+		simulate: func(c *Simulation, m ScriptMove) { c.lose(*m.MakeUnready) },
 	},
 	{
 		name: "regain", example: "regain canary", arguments: podsArguments, refusal: podsRefusal,
 		help:   "makes the lost pods ready again. `regain 2 canary` and `regain 50% stable` (rounded up) restore some of them",
-		isSet:  func(d Details) bool { return d.Regain != nil },
-		parse:  func(d *Details, args []string) error { return parsePods(&d.Regain, args) },
-		format: func(d Details) string { return "regain " + d.Regain.String() },
+		isSet:  func(d Details) bool { return d.MakeReadyAgain != nil },
+		parse:  func(d *Details, args []string) error { return parsePods(&d.MakeReadyAgain, args) },
+		format: func(d Details) string { return "regain " + d.MakeReadyAgain.String() },
 		check: func(m ScriptMove) error {
-			return errorIf(m.Regain.Pods < 0, "regain: %d is no number of pods", m.Regain.Pods)
+			return errorIf(m.MakeReadyAgain.Count < 0, "regain: %d is no number of pods", m.MakeReadyAgain.Count)
 		},
-		simulate: func(c *Simulation, m ScriptMove) { c.regain(*m.Regain) },
+		simulate: func(c *Simulation, m ScriptMove) { c.regain(*m.MakeReadyAgain) },
 	},
 	{
 		name: "scale", example: "scale 20", arguments: `( to)? [0-9]+`, live: WritesReplicas, whilePaused: true,
 		help:   "changes `spec.replicas`",
-		isSet:  func(d Details) bool { return d.Scale != nil },
-		parse:  func(d *Details, args []string) error { return parseNumber(&d.Scale, args) },
-		format: func(d Details) string { return fmt.Sprintf("scale %d", *d.Scale) },
+		isSet:  func(d Details) bool { return d.ScaleTo != nil },
+		parse:  func(d *Details, args []string) error { return parseNumber(&d.ScaleTo, args) },
+		format: func(d Details) string { return fmt.Sprintf("scale %d", *d.ScaleTo) },
 		check: func(m ScriptMove) error {
-			return errorIf(*m.Scale < 0 || *m.Scale > maxReplicas,
-				"scale: %d is no number of replicas, expected 0 to %d", *m.Scale, maxReplicas)
+			return errorIf(*m.ScaleTo < 0 || *m.ScaleTo > maxReplicas,
+				"scale: %d is no number of replicas, expected 0 to %d", *m.ScaleTo, maxReplicas)
 		},
-		simulate: func(c *Simulation, m ScriptMove) { c.do(rollouts.Scale(*m.Scale)) },
+		simulate: func(c *Simulation, m ScriptMove) { c.do(rollouts.Scale(*m.ScaleTo)) },
 	},
 	{
 		name: MoveDropLastWeight, live: WritesSteps, simulate: (*Simulation).dropLastWeight,
@@ -232,22 +233,23 @@ var moveTable = []*moveDefinition{
 		},
 		format: func(d Details) string { return "wait " + d.Wait.String() },
 		simulate: func(c *Simulation, m ScriptMove) {
-			c.do(rollouts.Elapse(int((m.Wait.Std() + time.Second - 1) / time.Second)))
+			c.do(rollouts.AdvanceClock(int((m.Wait.AsTimeDuration() + time.Second - 1) / time.Second)))
 		},
 	},
 	{
 		name: untilName, example: "until 25", arguments: ` [0-9]+%?`, live: WritesNothing,
 		help:   "starts the next move as soon as the canary has reached that weight; see below",
-		isSet:  func(d Details) bool { return d.Until != nil },
-		parse:  func(d *Details, args []string) error { return parseNumber(&d.Until, args) },
-		format: func(d Details) string { return fmt.Sprintf("until %d", *d.Until) },
+		isSet:  func(d Details) bool { return d.UntilWeight != nil },
+		parse:  func(d *Details, args []string) error { return parseNumber(&d.UntilWeight, args) },
+		format: func(d Details) string { return fmt.Sprintf("until %d", *d.UntilWeight) },
 		check: func(m ScriptMove) error {
-			return cmp.Or(errorIf(*m.Until < 0 || *m.Until > 100, "until: %d is no weight to wait for, expected 0 to 100", *m.Until),
-				errorIf(m.AtOnce, "until waits, and so cannot be at once"))
+			return cmp.Or(errorIf(*m.UntilWeight < 0 ||
+				*m.UntilWeight > 100, "until: %d is no weight to wait for, expected 0 to 100", *m.UntilWeight),
+				errorIf(m.WithoutWaiting, "until waits, and so cannot be at once"))
 		},
 	},
 	{
-		name: MoveApplyAgain, simulate: (*Simulation).reapplyManifest,
+		name: MoveReapplyManifest, simulate: (*Simulation).reapplyManifest,
 		refusal: "there is no manifest here; write what it changes, and by git if Git applies it",
 		help:    "applies the manifest of the last update, which restores its replicas, steps, fields and version",
 	},
@@ -256,28 +258,29 @@ var moveTable = []*moveDefinition{
 		help: "`kubectl argo rollouts restart`. Only between updates and with all pods ready; the next move waits for its end",
 	},
 	{
-		name: MoveAnalysisSucceeds, simulate: (*Simulation).expectAnalysis, action: rollouts.ActPass,
+		name: MoveAnalysisSucceeds, simulate: (*Simulation).expectAnalysis, action: rollouts.MoveAnalysisPasses,
 		help: "ends the running analysis as successful. In a script with this move or the next, each analysis or experiment " +
 			"step and a `prePromotionAnalysis` wait for one of them",
 	},
 	{
-		name: MoveAnalysisFails, simulate: (*Simulation).expectAnalysis, action: rollouts.ActFail,
+		name: MoveAnalysisFails, simulate: (*Simulation).expectAnalysis, action: rollouts.MoveAnalysisFails,
 		help: "ends the running analysis as failed",
 	},
 	{
 		name: "load", example: "load 150", arguments: ` [0-9]+%?`,
 		help: "sets the traffic to 150 % of what the replicas are sized for; each pod carries its share. A real autoscaler " +
 			"evaluates their mean once and may scale. Once in a script, canaries only",
-		isSet:  func(d Details) bool { return d.Load != nil },
-		parse:  func(d *Details, args []string) error { return parseNumber(&d.Load, args) },
-		format: func(d Details) string { return fmt.Sprintf("load %d", *d.Load) },
+		isSet:  func(d Details) bool { return d.HPALoadPercent != nil },
+		parse:  func(d *Details, args []string) error { return parseNumber(&d.HPALoadPercent, args) },
+		format: func(d Details) string { return fmt.Sprintf("load %d", *d.HPALoadPercent) },
 		check: func(m ScriptMove) error {
-			return errorIf(*m.Load < 1 || *m.Load > 10000, "load: expected 1 to 10000 percent, not %d", *m.Load)
+			return errorIf(*m.HPALoadPercent < 1 ||
+				*m.HPALoadPercent > 10000, "load: expected 1 to 10000 percent, not %d", *m.HPALoadPercent)
 		},
-		simulate: func(c *Simulation, m ScriptMove) { c.simulateLoad(*m.Load) },
+		simulate: func(c *Simulation, m ScriptMove) { c.simulateLoad(*m.HPALoadPercent) },
 	},
 	{
-		name: "unpin stable", action: rollouts.ActUnpin, execute: (*runner.Executor).UnpinStable,
+		name: "unpin stable", action: rollouts.MoveUnpinStableSelector, execute: (*runner.Executor).UnpinStable,
 		help: "removes the hash from the selector of the stable or active Service, as when it is replaced from Git or has " +
 			"just become ping or pong",
 		simulate: func(c *Simulation, _ ScriptMove) {
@@ -287,34 +290,35 @@ var moveTable = []*moveDefinition{
 		},
 	},
 	{
-		name: "stop controller", refusal: controllerRefusal, action: rollouts.ActStop,
+		name: "stop controller", refusal: controllerRefusal, action: rollouts.MoveStopController,
 		help: "shuts the controller down gracefully; no controller reacts to the following moves",
 	},
 	{
-		name: "kill controller", refusal: controllerRefusal, action: rollouts.ActKill,
+		name: "kill controller", refusal: controllerRefusal, action: rollouts.MoveKillController,
 		help: "terminates the controller immediately; no controller reacts to the following moves",
 	},
 	{
-		name: MoveRestartController, aliases: []string{"start controller"}, refusal: controllerRefusal, action: rollouts.ActController,
-		help: "stops the controller if it is running, and starts it again",
+		name: MoveRestartController, aliases: []string{"start controller"}, refusal: controllerRefusal,
+		action: rollouts.MoveReplaceController,
+		help:   "stops the controller if it is running, and starts it again",
 	},
 	{
 		name: "controller", example: "controller v1.9.2", arguments: ` [^ ]+`, refusal: controllerRefusal,
 		help:  "replaces the controller with that release",
-		isSet: func(d Details) bool { return d.Controller != "" },
+		isSet: func(d Details) bool { return d.ControllerRelease != "" },
 		parse: func(d *Details, args []string) error {
 			if len(args) == 1 { // otherwise the phrase is reported as an unknown move
-				d.Controller = args[0]
+				d.ControllerRelease = args[0]
 			}
 			return nil
 		},
-		format: func(d Details) string { return "controller " + d.Controller },
+		format: func(d Details) string { return "controller " + d.ControllerRelease },
 		check: func(m ScriptMove) error {
-			return errorIf(scenario.CheckRelease("", m.Controller) != nil,
-				"controller: %q is no version, expected one such as v1.9.2, or directory@v1.9.2", m.Controller)
+			return errorIf(scenario.CheckRelease("", m.ControllerRelease) != nil,
+				"controller: %q is no version, expected one such as v1.9.2, or directory@v1.9.2", m.ControllerRelease)
 		},
 		simulate: func(c *Simulation, m ScriptMove) {
-			c.do(rollouts.RolloutMove{Act: rollouts.ActController, Version: m.Controller})
+			c.do(rollouts.RolloutMove{Kind: rollouts.MoveReplaceController, Version: m.ControllerRelease})
 		},
 	},
 	{
@@ -328,9 +332,9 @@ var moveTable = []*moveDefinition{
 		name: "set", example: "{set: {...}}", simulate: (*Simulation).setFields,
 		help: "changes `rollbackWindow`, `minPodsPerReplicaSet`, `dynamicStableScale`, `scaleDownDelaySeconds` or " +
 			"`abortScaleDownDelaySeconds`: `{set: {rollbackWindow: 3}}`",
-		isSet:  func(d Details) bool { return d.Set != nil },
-		format: func(d Details) string { return "set " + d.Set.String() },
-		check:  func(m ScriptMove) error { return m.Set.check() },
+		isSet:  func(d Details) bool { return d.SetFields != nil },
+		format: func(d Details) string { return "set " + d.SetFields.String() },
+		check:  func(m ScriptMove) error { return m.SetFields.check() },
 	},
 }
 
@@ -368,8 +372,8 @@ func (c *Simulation) dispatch(move ScriptMove) {
 	if def.simulate != nil {
 		def.simulate(c, move)
 	}
-	if def.action != rollouts.ActNone {
-		c.do(rollouts.Do(def.action))
+	if def.action != rollouts.MoveNone {
+		c.do(rollouts.MoveOfKind(def.action))
 	}
 }
 

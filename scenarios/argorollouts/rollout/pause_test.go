@@ -27,14 +27,14 @@ func TestPausedRolloutScalesOnlyAfterResume(t *testing.T) {
 			predict(t, params, version)
 			p := paramsWith(t, params)
 			rules, _ := rollouts.RulesFor(version)
-			c := rollout.NewSimulation(rules, p.Model())
+			c := rollout.NewSimulation(rules, p.ModelSpec())
 			for _, move := range p.Script {
 				c.ApplyMove(move)
-				c.Advance(nil)
+				c.AdvanceUntilInputNeeded(nil)
 			}
 			rs, _ := c.Machine().ReplicaSet("v1")
-			if phase := c.Machine().World().Phase; rs.Size != want.pods || phase != want.phase {
-				t.Errorf("%s on %s: %d pods, %s, want %+v", script, version, rs.Size, phase, want)
+			if phase := c.Machine().World().Phase; rs.SpecReplicas != want.pods || phase != want.phase {
+				t.Errorf("%s on %s: %d pods, %s, want %+v", script, version, rs.SpecReplicas, phase, want)
 			}
 		}
 	}

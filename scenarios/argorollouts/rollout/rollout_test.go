@@ -63,7 +63,7 @@ func predict(t testing.TB, params, version string) judge.Prediction {
 	if err := rollout.Scenario.Check(p, in); err != nil {
 		t.Fatalf("%s on %s: %v", params, version, err)
 	}
-	out, err := rollout.Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded), Versions: in})
+	out, err := rollout.Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded), Versions: in})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,23 +123,26 @@ func text(p judge.Prediction) string {
 
 func TestMovesAreReadAndWritten(t *testing.T) {
 	t.Parallel()
-	canary3 := &rollout.Pods{Pods: 3, Of: rollout.RoleCanary}
+	canary3 := &rollout.PodSelection{Count: 3, Role: rollout.RoleCanary}
 	for written, c := range map[string]struct {
 		want rollout.ScriptMove
 		as   string // the expected encoding; "" means the same as the input
 	}{
-		`"update"`:                          {rollout.ScriptMove{Keyword: rollout.MoveUpdate}, ""},
-		`"promote --full"`:                  {rollout.ScriptMove{Keyword: rollout.MovePromoteFull}, `"promote full"`},
-		`"rollback"`:                        {rollout.ScriptMove{Keyword: rollout.MoveRollBack}, `"roll back"`},
-		`"abort  at once"`:                  {rollout.ScriptMove{Keyword: rollout.MoveAbort, Details: rollout.Details{AtOnce: true}}, `"abort at once"`},
-		`"lose 3 canary"`:                   {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, ""},
-		`"lose 3 of canary"`:                {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
-		`{"lose":{"pods":3,"of":"canary"}}`: {rollout.ScriptMove{Details: rollout.Details{Lose: canary3}}, `"lose 3 canary"`},
-		`"regain stable"`:                   {rollout.ScriptMove{Details: rollout.Details{Regain: &rollout.Pods{Of: rollout.RoleStable}}}, ""},
-		`"scale to 20 at once"`:             {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
-		`{"scale":20,"atOnce":true}`:        {rollout.ScriptMove{Details: rollout.Details{Scale: new(20), AtOnce: true}}, `"scale 20 at once"`},
-		`"until 25%"`:                       {rollout.ScriptMove{Details: rollout.Details{Until: new(25)}}, `"until 25"`},
-		`{"steps":[{"setWeight":5}]}`:       {paramsWith(t, `{script: [{steps: [5]}]}`).Script[0], ""},
+		`"update"`:         {rollout.ScriptMove{Keyword: rollout.MoveUpdate}, ""},
+		`"promote --full"`: {rollout.ScriptMove{Keyword: rollout.MovePromoteFull}, `"promote full"`},
+		`"rollback"`:       {rollout.ScriptMove{Keyword: rollout.MoveRollBack}, `"roll back"`},
+		`"abort  at once"`: {rollout.ScriptMove{Keyword: rollout.MoveAbort, Details: rollout.Details{WithoutWaiting: true}},
+			`"abort at once"`},
+		`"lose 3 canary"`:                   {rollout.ScriptMove{Details: rollout.Details{MakeUnready: canary3}}, ""},
+		`"lose 3 of canary"`:                {rollout.ScriptMove{Details: rollout.Details{MakeUnready: canary3}}, `"lose 3 canary"`},
+		`{"lose":{"pods":3,"of":"canary"}}`: {rollout.ScriptMove{Details: rollout.Details{MakeUnready: canary3}}, `"lose 3 canary"`},
+		`"regain stable"`:                   {rollout.ScriptMove{Details: rollout.Details{MakeReadyAgain: &rollout.PodSelection{Role: rollout.RoleStable}}}, ""},
+		`"scale to 20 at once"`: {rollout.ScriptMove{Details: rollout.Details{ScaleTo: new(20), WithoutWaiting: true}},
+			`"scale 20 at once"`},
+		`{"scale":20,"atOnce":true}`: {rollout.ScriptMove{Details: rollout.Details{ScaleTo: new(20), WithoutWaiting: true}},
+			`"scale 20 at once"`},
+		`"until 25%"`:                 {rollout.ScriptMove{Details: rollout.Details{UntilWeight: new(25)}}, `"until 25"`},
+		`{"steps":[{"setWeight":5}]}`: {paramsWith(t, `{script: [{steps: [5]}]}`).Script[0], ""},
 		`{"steps":[{"pause":{}},"analysis"]}`: {paramsWith(t,
 			`{script: [{steps: [pause forever, {analysis: {}}]}]}`).Script[0],
 			`{"steps":[{"pause":{}},{"analysis":{}}]}`},
@@ -166,7 +169,7 @@ func TestAPercentageOfPodsIsRoundedUp(t *testing.T) {
 	} {
 		p := paramsWith(t, "{replicas: 10, script: ["+script+"]}")
 		rules, _ := rollouts.RulesFor("v1.8.2")
-		c := rollout.NewSimulation(rules, p.Model())
+		c := rollout.NewSimulation(rules, p.ModelSpec())
 		for _, m := range p.Script {
 			var reread rollout.ScriptMove
 			if raw, _ := json.Marshal(m); json.Unmarshal(raw, &reread) != nil {
@@ -174,7 +177,7 @@ func TestAPercentageOfPodsIsRoundedUp(t *testing.T) {
 			}
 			c.ApplyMove(reread)
 		}
-		if got := c.LostPods("v1"); got != want {
+		if got := c.PodsHeldUnready("v1"); got != want {
 			t.Errorf("%s: %d pods are lost, want %d", script, got, want)
 		}
 	}
@@ -279,7 +282,7 @@ func TestHintsIgnoreChangesThatMakeMovesNoOps(t *testing.T) {
 	}
 	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
 	in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"},
-		Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+		Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 	for _, turn := range scenario.FindDecisiveParams(rollout.Scenario.Erase(), paramsWith(t, params), in, predict(t, params, "v1.8.2")) {
 		if turn.Alternative == "[10, pause forever, 25]" {
 			t.Errorf("%+v", turn)

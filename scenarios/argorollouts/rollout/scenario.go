@@ -35,11 +35,11 @@ type Params struct {
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"86400" doc:"how long the old ReplicaSet is kept after a promotion"`
-	AbortDelay           int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 keeps it for good"`
-	Quiet                scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	AbortScaleDownDelay  int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 keeps it for good"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"replicas in production: a note tells the guards' worst with so many; 0: none does"`
-	// Live is set if the Rollout already existed on a user's cluster.
-	Live *LiveRollout `json:"found,omitempty" derived:"yes"`
+	// LiveRollout is set if the Rollout already existed on a user's cluster.
+	LiveRollout *LiveRollout `json:"found,omitempty" derived:"yes"`
 }
 
 // Script is an ordered list of moves.
@@ -71,7 +71,7 @@ func (p *Params) releasesByComponent() map[string][]string {
 	var out []string
 	for _, move := range p.Script {
 		if move.AffectsController() {
-			out = append(out, move.Controller)
+			out = append(out, move.ControllerRelease)
 		}
 	}
 	if out == nil {
@@ -86,28 +86,28 @@ func (p *Params) releasesByComponent() map[string][]string {
 // traffic routing.
 func (p *Params) needs() cluster.Capabilities {
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
-		return cluster.Capabilities{cluster.ScriptedReadiness}
+		return cluster.Capabilities{cluster.CapabilityScriptedReadiness}
 	}
-	return cluster.Capabilities{cluster.ScriptedReadiness, cluster.Mesh}
+	return cluster.Capabilities{cluster.CapabilityScriptedReadiness, cluster.CapabilityMesh}
 }
 
 func defaultParams() *Params {
 	c := runner.DefaultCanaryParams()
 	return &Params{
-		Script: Script{{Keyword: MoveUpdate}, {Details: Details{Lose: &Pods{Pods: 3, Of: RoleCanary}}},
+		Script: Script{{Keyword: MoveUpdate}, {Details: Details{MakeUnready: &PodSelection{Count: 3, Role: RoleCanary}}},
 			{Keyword: MoveAbort}, {Keyword: MoveRetry}, {Keyword: MovePromote}},
-		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortDelay: 5,
-		Quiet: scenario.Duration(10 * time.Second),
+		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortScaleDownDelay: 5,
+		QuietPeriod: scenario.Duration(10 * time.Second),
 	}
 }
 
 // Remarks returns notes on the steps and on the user's manifest.
 func (p *Params) Remarks() []string {
-	notes := p.Steps.Notes()
+	notes := p.Steps.SkippedStepNotes()
 	if p.Script.endsAnalyses() {
-		_, notes = p.Steps.ModelWithAnalyses()
+		_, notes = p.Steps.ModelStepsWithAnalyses()
 	}
-	return slices.Concat(notes, p.Manifest.Remarks(), p.Replacements())
+	return slices.Concat(notes, p.Manifest.Remarks(), p.ReplacementNotes())
 }
 
 // Check rejects an invalid script and parameters that the controller would reject.
@@ -115,7 +115,7 @@ func (p *Params) Check(on runner.Environment) error {
 	if len(p.Script) == 0 {
 		return scenario.NewFieldError("script", "has no move; %s", syntaxHint())
 	}
-	if len(p.Script) > maxScriptMoves && p.Live == nil {
+	if len(p.Script) > maxScriptMoves && p.LiveRollout == nil {
 		return scenario.NewFieldError("script", "%d moves exceed the limit of %d; split the script", len(p.Script), maxScriptMoves)
 	}
 	for i, move := range p.Script {
@@ -124,25 +124,25 @@ func (p *Params) Check(on runner.Environment) error {
 				return err
 			}
 		}
-		if move.Until != nil && (i == 0 || p.Script[i-1].Until != nil) {
+		if move.UntilWeight != nil && (i == 0 || p.Script[i-1].UntilWeight != nil) {
 			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]",
 				move)
 		}
 	}
-	if err := cmp.Or(p.Steps.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); err != nil || p.Live == nil {
+	if err := cmp.Or(p.Steps.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas)); err != nil || p.LiveRollout == nil {
 		return err
 	}
-	return p.Live.checkUnchanged(p)
+	return p.LiveRollout.checkUnchanged(p)
 }
 
 // Plan simulates the user's list of moves on the controller model.
 func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules, podTiming{})
 	plan := p.planOf(c)
-	if p.Live == nil { // a script inferred from a recording has already happened, so it is never rejected
+	if p.LiveRollout == nil { // a script inferred from a recording has already happened, so it is never rejected
 		plan.ValidationErr = cmp.Or(c.validationErr, plan.CheckSettles(on.Version))
 	}
-	if _, requested := on.Guards[UsageGuard]; requested && c.hpaSync == nil {
+	if _, requested := on.Guards[PodUsageGuardID]; requested && c.hpaSync == nil {
 		plan.Notes = append(plan.Notes, "guard usage is not judged: the script has no load")
 	}
 	if c.hpaSync != nil {
@@ -155,11 +155,11 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 }
 
 func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
-	plan := runner.NewPlan(c.simulator.Result(), p.Quiet)
+	plan := runner.NewPlan(c.simulator.Result(), p.QuietPeriod)
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
 	plan.UserRollout, plan.NoOpMoves, plan.SendFuncs = p.UserRollout, c.noOpMoves, sendFuncs()
-	if p.Live != nil {
-		plan.Hashes, plan.OnlyRoute = p.Live.Hashes, p.Live.Route
+	if p.LiveRollout != nil {
+		plan.TemplateHashByVersion, plan.SoleRouteName = p.LiveRollout.TemplateHashByVersion, p.LiveRollout.SoleRouteName
 	}
 	return plan
 }
@@ -168,7 +168,7 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 // simulation.
 func (p *Params) predictQuickly(in scenario.Input) (judge.Prediction, error) {
 	on := runner.NewEnvironment(in)
-	if p.Live == nil {
+	if p.LiveRollout == nil {
 		return runner.PredictQuickly(p, in)
 	}
 	if err := p.Check(on); err != nil {
@@ -180,7 +180,7 @@ func (p *Params) predictQuickly(in scenario.Input) (judge.Prediction, error) {
 // predict simulates the script on the model of the release under test.
 func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	version := in.Versions[scenario.ArgoRollouts]
-	if p.Live != nil {
+	if p.LiveRollout != nil {
 		return p.predictLive(version, in.Guards), nil
 	}
 	out, err := runner.Predict(p, in)

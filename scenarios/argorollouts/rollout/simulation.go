@@ -44,8 +44,8 @@ type Simulation struct {
 	scriptEndsAnalyses bool
 	// hpaSync is the result of the script's load move, or nil if it has none.
 	hpaSync *hpaSync
-	// ReconcileLoop is set if the controller did not reach a steady state after some move.
-	ReconcileLoop bool
+	// ReconcilesForever is set if the controller did not reach a steady state after some move.
+	ReconcilesForever bool
 }
 
 // podTiming describes how pods become ready on a cluster where the script does not control them,
@@ -78,10 +78,11 @@ func resumeSimulation(simulator *rollouts.Simulator, versions ...string) *Simula
 
 // simulate runs the whole script on the model.
 func (p *Params) simulate(rules rollouts.Rules, pace podTiming) (c *Simulation) {
-	if p.Live == nil {
-		c = NewSimulation(rules, p.Model())
+	if p.LiveRollout == nil {
+		c = NewSimulation(rules, p.ModelSpec())
 	} else {
-		c = resumeSimulation(rollouts.NewSimulator(rollouts.Resume(rules, p.Model(), p.Live.World)), p.Live.versions()...)
+		c = resumeSimulation(rollouts.NewSimulator(rollouts.NewMachineFromState(rules, p.ModelSpec(), p.LiveRollout.InitialState)),
+			p.LiveRollout.versions()...)
 	}
 	c.steps, c.initialSteps, c.timing = p.Steps, p.Steps, pace
 	if pace.prompt {
@@ -103,19 +104,19 @@ func (c *Simulation) runScript(script Script) {
 	c.scriptEndsAnalyses = script.endsAnalyses() &&
 		slices.ContainsFunc(c.manifestSpec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis })
 	for _, l := range script.Phases() {
-		c.simulator.Title, c.currentPhase = l.Title, l
+		c.simulator.PhaseTitle, c.currentPhase = l.Title, l
 		what, left := c.expiringTimer()
 		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more",
 			what, left, minStateSeconds)
 		c.ApplyMove(l.Move)
 		if !l.SkipWait {
-			c.Advance(l.Until)
+			c.AdvanceUntilInputNeeded(l.UntilWeight)
 		}
 	}
 	c.rejectIf(c.Machine().IsControllerDown(), "no controller runs at the end, expected %s after it", MoveRestartController)
 	c.noteBlockedUpdate()
 	if c.isStuck() {
-		c.note("the update is stuck: %s has all of its pods and waits for nobody, and is not promoted", c.Machine().Status().Current)
+		c.note("the update is stuck: %s has all of its pods and waits for nobody, and is not promoted", c.Machine().Status().CurrentVersion)
 	}
 }
 
@@ -123,15 +124,16 @@ func (c *Simulation) runScript(script Script) {
 // handles every reconcile as a scaling event.
 func (c *Simulation) noteBlockedUpdate() {
 	m := c.Machine()
-	template := m.World().Template
-	if m.IsControllerDown() || template == m.Status().Current {
+	template := m.World().TemplateVersion
+	if m.IsControllerDown() || template == m.Status().CurrentVersion {
 		return
 	}
-	for _, rs := range m.Sets() {
-		if rs.Size > 0 && rs.Desired != nil && *rs.Desired != m.Spec().Replicas {
+	for _, rs := range m.ReplicaSets() {
+		if rs.SpecReplicas > 0 && rs.DesiredReplicasAnnotation != nil && *rs.DesiredReplicasAnnotation != m.Spec().Replicas {
 			c.note("the update is stuck: %s does not start while %s has pods, because its ReplicaSet is still annotated "+
 				"with %d desired replicas and the controller treats every reconcile as a scaling event; see %s and %s",
-				template, rs.Version, *rs.Desired, m.Rules().Basis(rollouts.RuleStaleAnnotation), m.Rules().Basis(rollouts.RuleScaling))
+				template, rs.Version, *rs.DesiredReplicasAnnotation, m.Rules().Basis(rollouts.RuleStaleAnnotation),
+				m.Rules().Basis(rollouts.RuleScalingEvent))
 			return
 		}
 	}
@@ -152,15 +154,15 @@ func (c *Simulation) rejectIf(condition bool, format string, args ...any) bool {
 func (c *Simulation) isStuck() bool {
 	m := c.Machine()
 	s := m.Status()
-	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.Analysing() && !m.HasUnavailablePods(s.Current) &&
-		!m.HasUnavailablePods(s.Stable) && c.currentPhase.Until == nil
+	return !s.FullyPromoted() && !s.Paused && !s.Abort && !m.IsWaitingForAnalysis() && !m.HasUnavailablePods(s.CurrentVersion) &&
+		!m.HasUnavailablePods(s.StableVersion) && c.currentPhase.UntilWeight == nil
 }
 
 // ScriptPhase is one script move together with what to wait for before the next move.
 type ScriptPhase struct {
-	Move  ScriptMove
-	Title string
-	Until *int
+	Move        ScriptMove
+	Title       string
+	UntilWeight *int
 	// SkipWait is true if the next move is marked "at once", so it starts without waiting for pods
 	// or timers.
 	SkipWait bool
@@ -173,19 +175,19 @@ func (s Script) Phases() []ScriptPhase {
 	var out []ScriptPhase
 	for i := 0; i < len(s); i++ {
 		l := ScriptPhase{Move: s[i], Title: fmt.Sprintf("%d: %s", i+1, s[i])}
-		if i+1 < len(s) && s[i+1].Until != nil {
-			l.Until = s[i+1].Until
+		if i+1 < len(s) && s[i+1].UntilWeight != nil {
+			l.UntilWeight = s[i+1].UntilWeight
 			l.Title += " " + s[i+1].String()
 			i++
 		}
-		l.lastIndex, l.SkipWait = i, l.Until == nil && i+1 < len(s) && s[i+1].AtOnce
+		l.lastIndex, l.SkipWait = i, l.UntilWeight == nil && i+1 < len(s) && s[i+1].WithoutWaiting
 		out = append(out, l)
 	}
 	return out
 }
 
-// Titles returns the step names of a run, one for each phase.
-func (s Script) Titles() []string {
+// PhaseTitles returns the step names of a run, one for each phase.
+func (s Script) PhaseTitles() []string {
 	var out []string
 	for _, l := range s.Phases() {
 		out = append(out, l.Title)
@@ -199,7 +201,7 @@ func (c *Simulation) ApplyMove(move ScriptMove) {
 	c.FreezeReadiness()
 	before := c.modelMoves
 	if c.dispatch(move); c.modelMoves == before {
-		c.do(rollouts.Elapse(1)) // a no-op move becomes one second in which nothing should change
+		c.do(rollouts.AdvanceClock(1)) // a no-op move becomes one second in which nothing should change
 	}
 }
 
@@ -216,10 +218,10 @@ func (c *Simulation) IsTransient() bool {
 // returns the seconds left. It returns "" if there is none.
 func (c *Simulation) expiringTimer() (what string, left int) {
 	what = "the pause"
-	left, ends := c.Machine().NextPause()
+	left, ends := c.Machine().SecondsToPauseEnd()
 	if !ends {
 		what = "the delay of a scale-down"
-		left, ends = c.Machine().NextDeadline()
+		left, ends = c.Machine().SecondsToNextScaleDown()
 	}
 	if !ends || left >= minStateSeconds {
 		return "", 0
@@ -230,8 +232,8 @@ func (c *Simulation) expiringTimer() (what string, left int) {
 // Machine returns the controller model in its current state.
 func (c *Simulation) Machine() *rollouts.Machine { return c.simulator.Machine }
 
-// LostPods returns how many pods of version are held unready until a "regain" move restores them.
-func (c *Simulation) LostPods(version string) int { return c.lost[version] }
+// PodsHeldUnready returns how many pods of version are held unready until a "regain" move restores them.
+func (c *Simulation) PodsHeldUnready(version string) int { return c.lost[version] }
 
 // do applies one model move.
 func (c *Simulation) do(mv rollouts.RolloutMove) {
@@ -245,10 +247,10 @@ func (c *Simulation) do(mv rollouts.RolloutMove) {
 	} else {
 		rested = c.simulator.Apply(mv)
 	}
-	c.ReconcileLoop = c.ReconcileLoop || !rested
-	for _, rs := range c.Machine().Sets() {
+	c.ReconcilesForever = c.ReconcilesForever || !rested
+	for _, rs := range c.Machine().ReplicaSets() {
 		if c.lost[rs.Version] > 0 { // a scale-down deletes unready pods first
-			c.setLost(rs.Version, c.lost[rs.Version]-max(0, before[rs.Version]-rs.Size))
+			c.setLost(rs.Version, c.lost[rs.Version]-max(0, before[rs.Version]-rs.SpecReplicas))
 		}
 	}
 }
@@ -270,8 +272,8 @@ func (c *Simulation) setLost(version string, pods int) {
 
 func (c *Simulation) sizes() map[string]int {
 	out := map[string]int{}
-	for _, rs := range c.Machine().Sets() {
-		out[rs.Version] = rs.Size
+	for _, rs := range c.Machine().ReplicaSets() {
+		out[rs.Version] = rs.SpecReplicas
 	}
 	return out
 }
@@ -280,7 +282,7 @@ func (c *Simulation) note(format string, args ...any) {
 	if c.isClone {
 		return
 	}
-	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.simulator.Title)+fmt.Sprintf(format, args...))
+	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.simulator.PhaseTitle)+fmt.Sprintf(format, args...))
 }
 
 // noteNoOp counts and explains a move that has nothing to act on.
@@ -296,9 +298,9 @@ func (c *Simulation) FreezeReadiness() { c.freeze(0) }
 // freeze caps the ready pods at their current count, for each ReplicaSet with at least size desired
 // pods.
 func (c *Simulation) freeze(size int) {
-	for _, rs := range c.Machine().Sets() {
-		if rs.Size >= size && c.simulator.ReadyLimits[rs.Version] > rs.Available {
-			c.do(rollouts.Ready(rs.Version, rs.Available))
+	for _, rs := range c.Machine().ReplicaSets() {
+		if rs.SpecReplicas >= size && c.simulator.ReadyLimits[rs.Version] > rs.Available {
+			c.do(rollouts.AllowReadyPods(rs.Version, rs.Available))
 		}
 	}
 }
@@ -306,10 +308,10 @@ func (c *Simulation) freeze(size int) {
 // maxModelMoves limits the model moves that can follow from one script move.
 const maxModelMoves = 5000
 
-// Advance simulates until the controller needs user input: pods become ready one by one, timed
+// AdvanceUntilInputNeeded simulates until the controller needs user input: pods become ready one by one, timed
 // pauses end, and old ReplicaSets are scaled down. If until is not nil, it stops once the canary
 // has completed the step that sets that weight.
-func (c *Simulation) Advance(until *int) { c.advance(until, maxWaitSeconds) }
+func (c *Simulation) AdvanceUntilInputNeeded(until *int) { c.advance(until, maxWaitSeconds) }
 
 // AdvanceAllTimers is like AdvanceUntilInputNeeded but also waits for timers longer than
 // maxWaitSeconds.
@@ -346,16 +348,16 @@ func (c *Simulation) ReachedWeight() int { return reachedWeight(c.Machine()) }
 // before it has a pod.
 func reachedWeight(m *rollouts.Machine) int {
 	status, spec, weight := m.Status(), m.Spec(), 0
-	if status.Stable == status.Current {
+	if status.StableVersion == status.CurrentVersion {
 		return 100
 	}
 	for i, step := range spec.Steps {
-		if step.SetWeight != nil && i < status.Index {
+		if step.SetWeight != nil && i < status.CurrentStepIndex {
 			weight = *step.SetWeight
 		}
 	}
 	if spec.Routing != rollouts.RoutingNone {
-		return min(weight, m.Weight())
+		return min(weight, m.CanaryWeight())
 	}
 	return weight
 }
@@ -363,12 +365,12 @@ func reachedWeight(m *rollouts.Machine) int {
 // readyNextPod makes one more pod ready in the oldest version that has an unready one. It reports
 // whether there was such a pod.
 func (c *Simulation) readyNextPod() bool {
-	for _, rs := range c.Machine().Sets() {
-		if maxReady := rs.Size - c.lost[rs.Version]; rs.Available < maxReady {
+	for _, rs := range c.Machine().ReplicaSets() {
+		if maxReady := rs.SpecReplicas - c.lost[rs.Version]; rs.Available < maxReady {
 			if !c.timing.together {
 				maxReady = rs.Available + 1
 			}
-			c.do(rollouts.Ready(rs.Version, maxReady))
+			c.do(rollouts.AllowReadyPods(rs.Version, maxReady))
 			return true
 		}
 	}
@@ -383,14 +385,14 @@ func (c *Simulation) fireNextTimer(patience int) bool {
 		return false
 	}
 	m := c.Machine()
-	next, found := m.NextPause()
-	for _, timer := range []func() (int, bool){m.NextDeadline, m.NextTimeout} {
+	next, found := m.SecondsToPauseEnd()
+	for _, timer := range []func() (int, bool){m.SecondsToNextScaleDown, m.SecondsToProgressDeadline} {
 		if seconds, ok := timer(); ok && seconds <= patience && (!found || seconds < next) {
 			next, found = seconds, true
 		}
 	}
 	if found {
-		c.do(rollouts.Elapse(next))
+		c.do(rollouts.AdvanceClock(next))
 	}
 	return found
 }

@@ -15,18 +15,19 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Model returns the Rollout spec for the model.
-func (p *Params) Model() rollouts.Spec {
+// ModelSpec returns the Rollout spec for the model.
+func (p *Params) ModelSpec() rollouts.Spec {
 	out := rollouts.Spec{
-		Replicas: p.Replicas, MinPods: p.MinPodsPerReplicaSet, Steps: p.Steps.Model(), Routing: rollouts.Routing(p.Routing),
-		WindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
-		AbortScaleDownDelaySeconds: runner.NilIfNegative(p.AbortDelay),
+		Replicas: p.Replicas, MinPodsPerReplicaSet: p.MinPodsPerReplicaSet, Steps: p.Steps.ModelSteps(),
+		Routing:                 rollouts.Routing(p.Routing),
+		RollbackWindowRevisions: p.RollbackWindow, ScaleDownDelaySeconds: p.ScaleDownDelay, DynamicStableScale: p.DynamicStableScale,
+		AbortScaleDownDelaySeconds: runner.NilIfNegative(p.AbortScaleDownDelay),
 	}
 	if p.Script.endsAnalyses() {
-		out.Steps, _ = p.Steps.ModelWithAnalyses()
+		out.Steps, _ = p.Steps.ModelStepsWithAnalyses()
 	}
 	if p.UserRollout != nil {
-		p.addManifestFields(&out, p.UserRollout.Object().Spec)
+		p.addManifestFields(&out, p.UserRollout.RolloutObject().Spec)
 	}
 	return out
 }
@@ -39,9 +40,9 @@ func (p *Params) addManifestFields(out *rollouts.Spec, spec v1alpha1.RolloutSpec
 	out.ProgressDeadlineAbort = spec.ProgressDeadlineAbort
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Steps, out.Routing = nil, ""
-		out.BlueGreen = &rollouts.BlueGreen{Approval: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled,
+		out.BlueGreen = &rollouts.BlueGreen{RequiresManualPromotion: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled,
 			AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
-		out.BlueGreen.Analysis, out.MaxUnavailable = p.UserRollout.Analysed && p.Script.endsAnalyses(),
+		out.BlueGreen.HasPrePromotionAnalysis, out.MaxUnavailable = p.UserRollout.HasPrePromotionAnalysis && p.Script.endsAnalyses(),
 			scaledValue(b.MaxUnavailable, p.Replicas, false)
 		if n := b.PreviewReplicaCount; n != nil {
 			out.BlueGreen.PreviewReplicas = new(int(*n))
@@ -56,11 +57,11 @@ func (p *Params) addManifestFields(out *rollouts.Spec, spec v1alpha1.RolloutSpec
 		if t.Type == v1alpha1.ProgressTypePercentage {
 			kind = rollouts.ThresholdPercent
 		}
-		out.Threshold = &rollouts.Threshold{Type: kind, Value: int(t.Value)}
+		out.ReplicaProgressThreshold = &rollouts.Threshold{Type: kind, Value: int(t.Value)}
 	}
 	if t := c.TrafficRouting; t != nil && t.Istio != nil {
-		out.SecondService = len(t.Istio.VirtualServices) > 1
-		out.RoutesOmitted = p.Live != nil && p.Live.Route != ""
+		out.HasSecondVirtualService = len(t.Istio.VirtualServices) > 1
+		out.RoutesOmitted = p.LiveRollout != nil && p.LiveRollout.SoleRouteName != ""
 	}
 }
 
@@ -77,18 +78,18 @@ func scaledValue(n *intstr.IntOrString, replicas int, up bool) *int {
 	return &out
 }
 
-// Fields holds the Rollout fields that a set move can change. They are named like the scenario's
+// SpecEdits holds the Rollout fields that a set move can change. They are named like the scenario's
 // parameters.
-type Fields struct {
+type SpecEdits struct {
 	MinPodsPerReplicaSet *int  `json:"minPodsPerReplicaSet,omitempty"`
 	DynamicStableScale   *bool `json:"dynamicStableScale,omitempty"`
 	RollbackWindow       *int  `json:"rollbackWindow,omitempty"`
 	ScaleDownDelay       *int  `json:"scaleDownDelaySeconds,omitempty"`
-	AbortDelay           *int  `json:"abortScaleDownDelaySeconds,omitempty"`
+	AbortScaleDownDelay  *int  `json:"abortScaleDownDelaySeconds,omitempty"`
 }
 
-func (f Fields) check() error {
-	if f == (Fields{}) {
+func (f SpecEdits) check() error {
+	if f == (SpecEdits{}) {
 		return errors.New("set: expected minPodsPerReplicaSet, dynamicStableScale, rollbackWindow, scaleDownDelaySeconds or abortScaleDownDelaySeconds")
 	}
 	as := defaultParams()
@@ -97,18 +98,19 @@ func (f Fields) check() error {
 }
 
 // applyTo returns a copy of s with the fields that are set in f.
-func (f Fields) applyTo(s rollouts.Spec) *rollouts.Spec {
-	s.MinPods, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPods), ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
-	s.WindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.WindowRevisions),
+func (f SpecEdits) applyTo(s rollouts.Spec) *rollouts.Spec {
+	s.MinPodsPerReplicaSet, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPodsPerReplicaSet),
+		ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
+	s.RollbackWindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.RollbackWindowRevisions),
 		ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
-	if f.AbortDelay != nil {
-		s.AbortScaleDownDelaySeconds = runner.NilIfNegative(*f.AbortDelay)
+	if f.AbortScaleDownDelay != nil {
+		s.AbortScaleDownDelaySeconds = runner.NilIfNegative(*f.AbortScaleDownDelay)
 	}
 	return &s
 }
 
 // String returns a phrase such as "rollbackWindow 3".
-func (f Fields) String() string {
+func (f SpecEdits) String() string {
 	text, _ := json.Marshal(f)
 	return strings.NewReplacer(`{`, "", `}`, "", `"`, "", ":", " ", ",", ", ").Replace(string(text))
 }

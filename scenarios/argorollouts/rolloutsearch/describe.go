@@ -14,19 +14,19 @@ import (
 func (r *SearchTarget) describe(what string, before *state, move rollout.ScriptMove) string {
 	s := before.clone()
 	worst := &peakTracker{meter: runner.GuardMeter{Spec: r.Spec}, of: s, what: what}
-	s.machine().Watch(worst.observe)
+	s.machine().OnStateChange(worst.observe)
 	s.applyMove(move)
 	s.settle()
-	current := before.machine().Status().Current
+	current := before.machine().Status().CurrentVersion
 	switch what {
 	case ViolationStuck:
 		return s.describeStuck()
-	case ViolationOpposite:
+	case ViolationOppositeEffect:
 		if move.Keyword == rollout.MoveAbort {
 			return fmt.Sprintf("the abort is lost: %s is promoted", current)
 		}
-		return fmt.Sprintf("it leads to %s, which was aborted", s.machine().Status().Current)
-	case runner.NoReadyPodTraffic:
+		return fmt.Sprintf("it leads to %s, which was aborted", s.machine().Status().CurrentVersion)
+	case runner.GuardNoReadyPodTraffic:
 		if worst.value == 0 { // only pods that the script removed are missing
 			return r.describeStrandedTraffic(s)
 		}
@@ -52,21 +52,21 @@ func (w *peakTracker) observe(at *rollouts.World) {
 }
 
 func (w *peakTracker) describe(at *rollouts.World, value float64) string {
-	if w.what == runner.Missing {
+	if w.what == runner.GuardMissingPodsAlias {
 		return fmt.Sprintf("%.4g ready pods are missing where traffic goes", value)
 	}
 	busiest, load := 0, -1.0
 	for i, share := range w.meter.TrafficShares() {
-		ready := float64(w.of.effectiveReady(&at.Sets[i]))
-		if w.what == runner.NoReadyPodTraffic && ready > 0 {
+		ready := float64(w.of.effectiveReady(&at.ReplicaSets[i]))
+		if w.what == runner.GuardNoReadyPodTraffic && ready > 0 {
 			continue
 		}
 		if each := share / max(ready, 1); each > load {
 			busiest, load = i, each
 		}
 	}
-	rs, share := at.Sets[busiest], w.meter.TrafficShares()[busiest]
-	if w.what == runner.NoReadyPodTraffic {
+	rs, share := at.ReplicaSets[busiest], w.meter.TrafficShares()[busiest]
+	if w.what == runner.GuardNoReadyPodTraffic {
 		return fmt.Sprintf("%.4g %% of the traffic leads to %s, which has no ready pod", share, rs.Version)
 	}
 	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s: %.3g times what a pod should bear", rs.Version,
@@ -86,7 +86,7 @@ func (r *SearchTarget) describeStrandedTraffic(s *state) string {
 	w, meter := s.machine().World(), runner.GuardMeter{Spec: r.Spec}
 	meter.Measure(&w, s.replicas, func(rs *rollouts.ReplicaSet) int { return rs.Available })
 	var dead, alive string
-	for i, rs := range w.Sets {
+	for i, rs := range w.ReplicaSets {
 		switch share := meter.TrafficShares()[i]; {
 		case share > 0 && rs.Available == 0:
 			dead = fmt.Sprintf("%.4g %% of the traffic stays with %s, all of whose pods are lost", share, rs.Version)
@@ -101,17 +101,17 @@ func (r *SearchTarget) describeStrandedTraffic(s *state) string {
 func (s *state) describeStuck() string {
 	m := s.machine()
 	status, w := m.Status(), m.World()
-	what := fmt.Sprintf("%s is never promoted", status.Current)
+	what := fmt.Sprintf("%s is never promoted", status.CurrentVersion)
 	switch {
-	case w.Template != status.Current:
-		what = fmt.Sprintf("the controller does not take up %s", w.Template)
+	case w.TemplateVersion != status.CurrentVersion:
+		what = fmt.Sprintf("the controller does not take up %s", w.TemplateVersion)
 	case status.Abort:
-		what = fmt.Sprintf("after the abort %s does not get back all", status.Stable)
-	case status.Stable == status.Current:
-		what = fmt.Sprintf("%s is promoted, and does not get all", status.Current)
+		what = fmt.Sprintf("after the abort %s does not get back all", status.StableVersion)
+	case status.StableVersion == status.CurrentVersion:
+		what = fmt.Sprintf("%s is promoted, and does not get all", status.CurrentVersion)
 	}
 	if m.Spec().Routing != rollouts.RoutingNone && m.Spec().BlueGreen == nil {
-		what += fmt.Sprintf(", the canary weight stays at %d", w.Weight)
+		what += fmt.Sprintf(", the canary weight stays at %d", w.CanaryWeight)
 	}
 	return what + s.describeRecovery()
 }
@@ -120,8 +120,8 @@ func (s *state) describeStuck() string {
 func (s *state) describeRecovery() string {
 	later := s.clone()
 	var lost []string
-	for _, rs := range s.machine().World().Sets {
-		if n := s.sim.LostPods(rs.Version); n > 0 {
+	for _, rs := range s.machine().World().ReplicaSets {
+		if n := s.sim.PodsHeldUnready(rs.Version); n > 0 {
 			later.sim.RestorePods(rs.Version)
 			lost = append(lost, fmt.Sprintf("%d of %s", n, rs.Version))
 		}

@@ -17,10 +17,10 @@ import (
 type SearchResult struct {
 	// Faults is sorted by script length, shortest first.
 	Faults []Fault
-	// Moves is the number of moves up to which the search is complete. Exhaustive is set if longer
+	// DepthSearched is the number of moves up to which the search is complete. Exhaustive is set if longer
 	// sequences of moves reach no new state.
-	Moves, States int
-	Exhaustive    bool
+	DepthSearched, StatesVisited int
+	Exhaustive                   bool
 }
 
 // Fault is a shortest sequence of moves that makes a Rollout unsafe or stuck, with the violations
@@ -28,12 +28,12 @@ type SearchResult struct {
 type Fault struct {
 	Script     rollout.Script
 	Violations []Violation
-	// Affected lists the release groups that have the fault.
-	Affected []rollouts.Group
-	// Unaffected is the nearest group of releases without the fault. CauseSourceRefs cites the
+	// AffectedReleases lists the release groups that have the fault.
+	AffectedReleases []rollouts.Group
+	// NearestUnaffectedRelease is the nearest group of releases without the fault. CauseSourceRefs cites the
 	// controller code that differs between the releases.
-	Unaffected rollouts.Group
-	Causes     []rollouts.Basis
+	NearestUnaffectedRelease rollouts.Group
+	CauseSourceRefs          []rollouts.Basis
 
 	steps []timedMove
 }
@@ -77,15 +77,15 @@ func (r *SearchTarget) basis(rules []rollouts.Rule) []rollouts.Basis {
 // script into one Fault.
 func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, violationKey], annotate func(ruleViolation,
 	S, rollout.ScriptMove) Violation, finish func(*Fault)) SearchResult {
-	out := SearchResult{Moves: result.Moves, States: result.States, Exhaustive: result.Exhausted}
-	for _, found := range result.Found {
+	out := SearchResult{DepthSearched: result.DepthSearched, StatesVisited: result.StatesVisited, Exhaustive: result.Exhausted}
+	for _, found := range result.Discoveries {
 		var is ruleViolation
 		steps, before := g.prefixUntil(func(f ruleViolation) bool {
-			if f.kind() == found.What {
+			if f.kind() == found.Finding {
 				is = f
 			}
-			return f.kind() == found.What
-		}, g.minimize(found.What, found.Moves))
+			return f.kind() == found.Finding
+		}, g.minimize(found.Finding, found.ShortestMoves))
 		wrong, script := annotate(is, before, steps[len(steps)-1].move), toScript(steps)
 		if i := slices.IndexFunc(out.Faults, func(f Fault) bool { return equalScripts(f.Script, script) }); i >= 0 {
 			out.Faults[i].Violations = append(out.Faults[i].Violations, wrong)
@@ -107,7 +107,7 @@ func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, viola
 func countPreconditions(steps []timedMove) int {
 	n := 0
 	for i, t := range steps {
-		if t.move.Lose != nil {
+		if t.move.MakeUnready != nil {
 			n++
 		}
 		if t.then != whenIdle && i+1 < len(steps) {
@@ -147,9 +147,9 @@ func (r *SearchTarget) findAffectedReleases(f *Fault) {
 	for i, group := range rollouts.Groups() {
 		switch other := rollouts.RulesForGroup(group); {
 		case i == here || has(other):
-			f.Affected = append(f.Affected, group)
-		case f.Unaffected == "" || i < here: // prefer the nearest earlier group
-			f.Unaffected, f.Causes = group, minimalCauses(r.Rules, other, has)
+			f.AffectedReleases = append(f.AffectedReleases, group)
+		case f.NearestUnaffectedRelease == "" || i < here: // prefer the nearest earlier group
+			f.NearestUnaffectedRelease, f.CauseSourceRefs = group, minimalCauses(r.Rules, other, has)
 		}
 	}
 }
@@ -160,7 +160,7 @@ func minimalCauses(rules, others rollouts.Rules, has func(rollouts.Rules) bool) 
 	needed := rollouts.Differences(rules, others)
 	for i := 0; i < len(needed); {
 		fewer := slices.Delete(slices.Clone(needed), i, i+1)
-		if has(rules.With(others, fewer...)) {
+		if has(rules.WithBehavioursFrom(others, fewer...)) {
 			i++
 			continue
 		}

@@ -23,8 +23,8 @@ import (
 var versions = []string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}
 
 func allLimits() map[string]float64 {
-	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
-		ViolationStuck: 0, ViolationOpposite: 0}
+	return map[string]float64{runner.GuardOverload: runner.OverloadLimit, runner.GuardNoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
+		ViolationStuck: 0, ViolationOppositeEffect: 0}
 }
 
 // paramsWith returns the scenario's defaults with the given YAML overrides.
@@ -43,7 +43,7 @@ func paramsWith(t testing.TB, params string) *rollout.Params {
 
 func newTarget(p *rollout.Params, version string, limits map[string]float64) *SearchTarget {
 	rules, _ := rollouts.RulesFor(version)
-	return &SearchTarget{Rules: rules, Spec: p.Model(), Limits: limits}
+	return &SearchTarget{Rules: rules, Spec: p.ModelSpec(), ViolationLimits: limits}
 }
 
 // specs lists the Rollouts to search. The last three come from upstream bug reports.
@@ -63,15 +63,15 @@ func TestUpstreamBugsAreFoundOnAffectedReleasesOnly(t *testing.T) {
 		report, params, what, script string
 		versions                     []string
 	}{
-		{"argo-rollouts#3941", specs[5], runner.Overload, "[update promote roll back]", versions},
+		{"argo-rollouts#3941", specs[5], runner.GuardOverload, "[update promote roll back]", versions},
 		{"argo-rollouts#4841", specs[6], ViolationStuck, "[update abort]", since19},
 		{"argo-rollouts#4898", specs[7], ViolationStuck, "[update abort]", since19},
-		{"none of them", specs[0], runner.Overload, "[update promote roll back]", nil},
+		{"none of them", specs[0], runner.GuardOverload, "[update promote roll back]", nil},
 		{"none of them", specs[0], ViolationStuck, "[update abort]", nil},
 	} {
 		for _, version := range versions {
 			searched := newTarget(paramsWith(t, c.params), version,
-				map[string]float64{runner.Overload: runner.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
+				map[string]float64{runner.GuardOverload: runner.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
 			found := slices.ContainsFunc(searched.Faults, func(f Fault) bool {
 				return f.matches(ruleViolation{id: c.what}) && fmt.Sprint(f.Script) == c.script
 			})
@@ -92,13 +92,13 @@ func formatResult(a SearchResult) string {
 				fmt.Fprintf(&b, "        %s\n", basis)
 			}
 		}
-		fmt.Fprintf(&b, "      on %s", f.Affected)
-		if f.Unaffected != "" {
-			fmt.Fprintf(&b, ", not on %s: %s", f.Unaffected, f.Causes)
+		fmt.Fprintf(&b, "      on %s", f.AffectedReleases)
+		if f.NearestUnaffectedRelease != "" {
+			fmt.Fprintf(&b, ", not on %s: %s", f.NearestUnaffectedRelease, f.CauseSourceRefs)
 		}
 		b.WriteByte('\n')
 	}
-	fmt.Fprintf(&b, "    %d moves, %d states, all %t\n", a.Moves, a.States, a.Exhaustive)
+	fmt.Fprintf(&b, "    %d moves, %d states, all %t\n", a.DepthSearched, a.StatesVisited, a.Exhaustive)
 	return b.String()
 }
 
@@ -116,7 +116,7 @@ func TestFaultsMatchGoldenFile(t *testing.T) {
 		for _, change := range [][]string{{"v1.8.3", "v1.9.2"}, {"v1.9.2", "v1.10.1"}} {
 			rules, _ := rollouts.RulesFor(change[1])
 			fmt.Fprintf(&b, "  %s to %s\n%s", change[0], change[1],
-				formatResult(newTarget(p, change[0], allLimits()).Compare(t.Context(), rules, 3)))
+				formatResult(newTarget(p, change[0], allLimits()).CompareWithRelease(t.Context(), rules, 3)))
 		}
 	}
 	golden.Check(t, "found.golden", []byte(b.String()))
@@ -132,7 +132,7 @@ func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 			for _, f := range newTarget(p, version, allLimits()).Search(t.Context(), 3).Faults {
 				p.Script = f.Script
 				in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
-					Capabilities: cluster.CapabilitiesOf(cluster.Embedded)}
+					Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 				if err := rollout.Scenario.Check(p, in.Versions); err != nil {
 					t.Errorf("%s on %s: %s: %v", params, version, f.Script, err)
 					continue
@@ -187,7 +187,7 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 			commands := slices.DeleteFunc(s.moves(p.Replicas), func(m rollout.ScriptMove) bool { return m.Keyword == "" })
 			move := rapid.SampledFrom(commands).Draw(t, "move")
 			w := &maxTracker{guardMonitor: r.monitor(s), worst: worst}
-			s.machine().Watch(w.observe)
+			s.machine().OnStateChange(w.observe)
 			s.applyMove(move)
 			then := atOnce
 			if s.sim.IsTransient() || rapid.Bool().Draw(t, "at rest") {
@@ -198,12 +198,12 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 			steps = append(steps, timedMove{move, then})
 		}
 		s.settle()
-		if s.sim.ReconcileLoop {
+		if s.sim.ReconcilesForever {
 			return
 		}
 		p.Script = toScript(steps)
 		key, err := rollout.Scenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
-			Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+			Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -25,10 +25,10 @@ func toScript(steps []timedMove) rollout.Script {
 	var out rollout.Script
 	for i, t := range steps {
 		move := t.move
-		move.AtOnce = i > 0 && steps[i-1].then == atOnce
+		move.WithoutWaiting = i > 0 && steps[i-1].then == atOnce
 		out = append(out, move)
 		if t.then > 0 && i+1 < len(steps) {
-			out = append(out, rollout.ScriptMove{Details: rollout.Details{Until: new(int(t.then))}})
+			out = append(out, rollout.ScriptMove{Details: rollout.Details{UntilWeight: new(int(t.then))}})
 		}
 	}
 	return out
@@ -43,8 +43,8 @@ const MovesDescription = "update, roll back, promote, promote full, abort, retry
 func (s *state) moves(replicas int) []rollout.ScriptMove {
 	m := s.machine()
 	status := m.Status()
-	under := status.Stable != status.Current
-	_, older := rollouts.UndoTarget(m.Sets(), 0)
+	under := status.StableVersion != status.CurrentVersion
+	_, older := rollouts.UndoTarget(m.ReplicaSets(), 0)
 	out := []rollout.ScriptMove{{Keyword: rollout.MoveUpdate}}
 	for _, word := range []struct {
 		name   string
@@ -62,12 +62,12 @@ func (s *state) moves(replicas int) []rollout.ScriptMove {
 		if m.Spec().Replicas == more {
 			more = replicas
 		}
-		out = append(out, rollout.ScriptMove{Details: rollout.Details{Scale: &more}})
+		out = append(out, rollout.ScriptMove{Details: rollout.Details{ScaleTo: &more}})
 	}
 	if under {
-		out = append(out, s.podLossMoves(rollout.RoleCanary, status.Current)...)
+		out = append(out, s.podLossMoves(rollout.RoleCanary, status.CurrentVersion)...)
 	}
-	return append(out, s.podLossMoves(rollout.RoleStable, status.Stable)...)
+	return append(out, s.podLossMoves(rollout.RoleStable, status.StableVersion)...)
 }
 
 // podLossMoves returns the moves that make one or all pods of a version unready, and the move that
@@ -75,7 +75,7 @@ func (s *state) moves(replicas int) []rollout.ScriptMove {
 func (s *state) podLossMoves(role, version string) []rollout.ScriptMove {
 	var out []rollout.ScriptMove
 	rs, _ := s.machine().ReplicaSet(version)
-	lost := s.sim.LostPods(version)
+	lost := s.sim.PodsHeldUnready(version)
 	if rs.Available > 0 && lost == 0 {
 		out = append(out, lose(1, role))
 	}
@@ -83,11 +83,11 @@ func (s *state) podLossMoves(role, version string) []rollout.ScriptMove {
 		out = append(out, lose(rs.Available, role))
 	}
 	if lost > 0 {
-		out = append(out, rollout.ScriptMove{Details: rollout.Details{Regain: &rollout.Pods{Of: role}}})
+		out = append(out, rollout.ScriptMove{Details: rollout.Details{MakeReadyAgain: &rollout.PodSelection{Role: role}}})
 	}
 	return out
 }
 
 func lose(pods int, role string) rollout.ScriptMove {
-	return rollout.ScriptMove{Details: rollout.Details{Lose: &rollout.Pods{Pods: pods, Of: role}}}
+	return rollout.ScriptMove{Details: rollout.Details{MakeUnready: &rollout.PodSelection{Count: pods, Role: role}}}
 }

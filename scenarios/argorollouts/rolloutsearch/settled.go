@@ -12,9 +12,9 @@ func (s *state) hadOppositeEffect(from *state, move rollout.ScriptMove) bool {
 	before, now := from.machine().Status(), s.machine().Status()
 	switch move.Keyword {
 	case rollout.MoveAbort:
-		return before.Stable != before.Current && now.Stable == before.Current
+		return before.StableVersion != before.CurrentVersion && now.StableVersion == before.CurrentVersion
 	case rollout.MoveRollBack:
-		return from.aborted[now.Current] && now.Current != before.Current
+		return from.aborted[now.CurrentVersion] && now.CurrentVersion != before.CurrentVersion
 	}
 	return false
 }
@@ -25,9 +25,9 @@ func (s *state) hadOppositeEffect(from *state, move rollout.ScriptMove) bool {
 func (s *state) isStuck() bool {
 	later := s.clone()
 	status := later.machine().Status()
-	target := status.Current
+	target := status.CurrentVersion
 	if status.Abort {
-		target = status.Stable
+		target = status.StableVersion
 	}
 	later.sim.RestorePods(target)
 	later.sim.AdvanceAllTimers()
@@ -39,17 +39,17 @@ func (s *state) isStuck() bool {
 func (s *state) reachedGoal() bool {
 	m := s.machine()
 	status := m.Status()
-	stable, _ := m.ReplicaSet(status.Stable)
-	there := stable.Available >= m.Spec().Replicas-s.sim.LostPods(status.Stable) && getsAllTraffic(m, status.Stable)
+	stable, _ := m.ReplicaSet(status.StableVersion)
+	there := stable.Available >= m.Spec().Replicas-s.sim.PodsHeldUnready(status.StableVersion) && getsAllTraffic(m, status.StableVersion)
 	switch {
-	case m.World().Template != status.Current:
+	case m.World().TemplateVersion != status.CurrentVersion:
 		return false
 	case status.Abort:
 		return there
 	case status.Paused:
 		return true
 	}
-	return there && status.Stable == status.Current
+	return there && status.StableVersion == status.CurrentVersion
 }
 
 // getsAllTraffic reports whether all traffic goes to version.
@@ -59,16 +59,16 @@ func getsAllTraffic(m *rollouts.Machine, version string) bool {
 	case spec.BlueGreen != nil:
 		return w.ActiveService.Selector == version
 	case spec.Routing == rollouts.RoutingNone:
-		for _, rs := range w.Sets {
-			if rs.Version != version && rs.Size > 0 {
+		for _, rs := range w.ReplicaSets {
+			if rs.Version != version && rs.SpecReplicas > 0 {
 				return false
 			}
 		}
 		return true
 	case spec.Routing == rollouts.RoutingSubsets:
-		return w.Weight == 0 && w.Subsets.Stable == version
+		return w.CanaryWeight == 0 && w.Subsets.Stable == version
 	}
-	return w.Weight == 0 && w.StableService.Selector == version
+	return w.CanaryWeight == 0 && w.StableService.Selector == version
 }
 
 // strandedTraffic returns the percentage of traffic that goes to a version without ready pods while
@@ -77,8 +77,8 @@ func getsAllTraffic(m *rollouts.Machine, version string) bool {
 func (r *SearchTarget) strandedTraffic(s *state) float64 {
 	m := s.machine()
 	status := m.Status()
-	stable, _ := m.ReplicaSet(status.Stable)
-	canary, _ := m.ReplicaSet(status.Current)
+	stable, _ := m.ReplicaSet(status.StableVersion)
+	canary, _ := m.ReplicaSet(status.CurrentVersion)
 	if stable.Version == canary.Version || (stable.Available > 0) == (canary.Available > 0) {
 		return 0
 	}

@@ -54,16 +54,16 @@ const maxFrontier = 200_000
 
 // search explores all scripts of up to the given number of moves. It stops early if ctx ends.
 func (g searchSpace[S]) search(ctx context.Context, moves int) explore.Result[timedMove, violationKey] {
-	space := explore.Space[S, timedMove, violationKey]{MaxFrontier: maxFrontier / g.rollouts, AppendKey: g.encode,
-		Next: func(from S, known func(violationKey) bool) []explore.Transition[S, timedMove, violationKey] {
+	space := explore.Space[S, timedMove, violationKey]{MaxStatesPerLevel: maxFrontier / g.rollouts, AppendStateKey: g.encode,
+		Transitions: func(from S, known func(violationKey) bool) []explore.Transition[S, timedMove, violationKey] {
 			var out []explore.Transition[S, timedMove, violationKey]
 			for _, move := range g.moves(from) {
 				applied := g.apply(from, move, func(f ruleViolation) bool { return known(f.kind()) })
 				for i, stop := range applied.stops {
-					next := explore.Transition[S, timedMove, violationKey]{Move: timedMove{move, stop.then}, To: stop.at}
+					next := explore.Transition[S, timedMove, violationKey]{Move: timedMove{move, stop.then}, NextState: stop.at}
 					if i == 0 {
 						for _, f := range applied.violations {
-							next.Found = append(next.Found, f.kind())
+							next.Discoveries = append(next.Discoveries, f.kind())
 						}
 					}
 					out = append(out, next)
@@ -99,8 +99,8 @@ func (g searchSpace[S]) simplifyOnce(what violationKey, steps []timedMove) []tim
 		if t.then != whenIdle && i+1 < len(steps) {
 			simpler = append(simpler, timedMove{t.move, whenIdle})
 		}
-		if lost := t.move.Lose; lost != nil && lost.Pods > 1 {
-			simpler = append(simpler, timedMove{lose(1, lost.Of), t.then})
+		if lost := t.move.MakeUnready; lost != nil && lost.Count > 1 {
+			simpler = append(simpler, timedMove{lose(1, lost.Role), t.then})
 		}
 		for _, t := range simpler {
 			with := slices.Clone(steps)

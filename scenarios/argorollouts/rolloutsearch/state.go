@@ -22,7 +22,7 @@ type state struct {
 // initialState returns a state in which v1 is deployed and ready.
 func initialState(rules rollouts.Rules, spec rollouts.Spec) *state {
 	c := rollout.NewSimulation(rules, spec).Clone()
-	c.Machine().Watch(unwatched)
+	c.Machine().OnStateChange(unwatched)
 	return &state{sim: c, replicas: spec.Replicas}
 }
 
@@ -31,7 +31,7 @@ func unwatched(*rollouts.World) {}
 // clone returns an independent copy without a monitor.
 func (s *state) clone() *state {
 	out := &state{sim: s.sim.Clone(), excused: maps.Clone(s.excused), replicas: s.replicas, aborted: maps.Clone(s.aborted)}
-	out.machine().Watch(unwatched)
+	out.machine().OnStateChange(unwatched)
 	return out
 }
 
@@ -44,7 +44,7 @@ func (s *state) encode(to []byte) []byte {
 		if s.aborted[version] {
 			known = 1
 		}
-		return (s.sim.LostPods(version)<<16|s.excused[version])<<1 | known
+		return (s.sim.PodsHeldUnready(version)<<16|s.excused[version])<<1 | known
 	})
 	return append(to, byte(s.replicas), byte(s.replicas>>8))
 }
@@ -52,7 +52,7 @@ func (s *state) encode(to []byte) []byte {
 // effectiveReady returns the available pods of rs, plus those that a move deliberately made
 // unready.
 func (s *state) effectiveReady(rs *rollouts.ReplicaSet) int {
-	return rs.Available + min(s.excused[rs.Version], rs.Size-rs.Available)
+	return rs.Available + min(s.excused[rs.Version], rs.SpecReplicas-rs.Available)
 }
 
 // applyMove applies a move and records the effects that the script itself is responsible for.
@@ -60,15 +60,15 @@ func (s *state) applyMove(move rollout.ScriptMove) {
 	status := s.machine().Status()
 	switch {
 	case move.Keyword == rollout.MoveAbort:
-		put(&s.aborted, status.Current, true)
-	case move.Scale != nil:
-		s.replicas = min(s.replicas, *move.Scale)
-	case move.Lose != nil:
-		of := status.Stable
-		if move.Lose.Of == rollout.RoleCanary {
-			of = status.Current
+		put(&s.aborted, status.CurrentVersion, true)
+	case move.ScaleTo != nil:
+		s.replicas = min(s.replicas, *move.ScaleTo)
+	case move.MakeUnready != nil:
+		of := status.StableVersion
+		if move.MakeUnready.Role == rollout.RoleCanary {
+			of = status.CurrentVersion
 		}
-		put(&s.excused, of, s.excused[of]+move.Lose.Pods)
+		put(&s.excused, of, s.excused[of]+move.MakeUnready.Count)
 	}
 	s.sim.ApplyMove(move)
 	s.prune()
@@ -84,7 +84,7 @@ func put[V any](all *map[string]V, version string, value V) {
 
 // settle simulates until the controller needs user input.
 func (s *state) settle() {
-	s.sim.Advance(nil)
+	s.sim.AdvanceUntilInputNeeded(nil)
 	s.replicas = s.machine().Spec().Replicas
 	s.prune()
 }
@@ -93,11 +93,11 @@ func (s *state) settle() {
 func (s *state) prune() {
 	for version, n := range s.excused {
 		rs, _ := s.machine().ReplicaSet(version)
-		if n = min(n, rs.Size-rs.Available); n > 0 {
+		if n = min(n, rs.SpecReplicas-rs.Available); n > 0 {
 			s.excused[version] = n
 		} else {
 			delete(s.excused, version)
 		}
 	}
-	delete(s.aborted, s.machine().Status().Stable)
+	delete(s.aborted, s.machine().Status().StableVersion)
 }

@@ -12,24 +12,24 @@ import (
 const (
 	// ViolationStuck means that the Rollout never reaches the state that the user requested.
 	ViolationStuck = "stuck"
-	// ViolationOpposite means that a command has the opposite of its intended effect.
-	ViolationOpposite = "opposite"
+	// ViolationOppositeEffect means that a command has the opposite of its intended effect.
+	ViolationOppositeEffect = "opposite"
 )
 
 // DefaultLimits returns the violations to search for by default, with their limits. It omits the
 // guard on missing pods, because every update is missing the pods that maxUnavailable allows.
 func DefaultLimits() map[string]float64 {
-	return map[string]float64{runner.Overload: runner.OverloadLimit, runner.NoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
-		ViolationStuck: 0, ViolationOpposite: 0}
+	return map[string]float64{runner.GuardOverload: runner.OverloadLimit, runner.GuardNoReadyPodTraffic: runner.NoReadyPodTrafficLimit,
+		ViolationStuck: 0, ViolationOppositeEffect: 0}
 }
 
 // SearchTarget is the Rollout spec and controller release to search.
 type SearchTarget struct {
 	Rules rollouts.Rules
 	Spec  rollouts.Spec
-	// Limits enables violations by ID and sets their limits. The values for ViolationStuck and
+	// ViolationLimits enables violations by ID and sets their limits. The values for ViolationStuck and
 	// ViolationOppositeEffect are ignored.
-	Limits map[string]float64
+	ViolationLimits map[string]float64
 }
 
 // apply applies a move. It returns the states in which the next move can happen, and the violations
@@ -49,13 +49,13 @@ func (r *SearchTarget) apply(from *state, move rollout.ScriptMove, known func(ru
 	}
 	meanwhile(atOnce)
 	for _, weight := range r.weights() {
-		s.sim.Advance(&weight)
+		s.sim.AdvanceUntilInputNeeded(&weight)
 		meanwhile(moveTiming(weight))
 	}
 	s.settle()
 	s.sim.FreezeReadiness()
-	s.machine().Watch(unwatched)
-	if s.sim.ReconcileLoop { // a real run could never wait out a reconcile loop
+	s.machine().OnStateChange(unwatched)
+	if s.sim.ReconcilesForever { // a real run could never wait out a reconcile loop
 		return outcome[*state]{}
 	}
 	out.violations = r.causedViolations(from, s, move, w, known)
@@ -83,14 +83,14 @@ type guardMonitor struct {
 
 func (r *SearchTarget) monitor(s *state) *guardMonitor {
 	w := &guardMonitor{SearchTarget: r, meter: runner.GuardMeter{Spec: r.Spec}, of: s}
-	s.machine().Watch(w.observe)
+	s.machine().OnStateChange(w.observe)
 	return w
 }
 
 func (w *guardMonitor) observe(at *rollouts.World) {
 	for id, value := range w.meter.Measure(at, w.of.replicas, w.of.effectiveReady).All() {
-		if w.isEnabled(id) && value > w.Limits[id] && !containsViolation(w.broken, id) {
-			w.broken = append(w.broken, ruleViolation{id, w.of.machine().DecidedBy()})
+		if w.isEnabled(id) && value > w.ViolationLimits[id] && !containsViolation(w.broken, id) {
+			w.broken = append(w.broken, ruleViolation{id, w.of.machine().DecidingRules()})
 		}
 	}
 }
@@ -108,7 +108,7 @@ func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove
 		return f, !known(f)
 	}
 	all := r.collectViolations(to, w, annotate)
-	if f, news := annotate(ruleViolation{id: ViolationOpposite}); news && r.isEnabled(ViolationOpposite) &&
+	if f, news := annotate(ruleViolation{id: ViolationOppositeEffect}); news && r.isEnabled(ViolationOppositeEffect) &&
 		to.hadOppositeEffect(from, move) {
 		all = append(all, f)
 	}
@@ -126,17 +126,17 @@ func (r *SearchTarget) causedViolations(from, to *state, move rollout.ScriptMove
 func commandRules(from *state, move rollout.ScriptMove, what string) []rollouts.Rule {
 	switch {
 	case move.Keyword == rollout.MovePromote && !from.machine().Status().Paused:
-		return []rollouts.Rule{rollouts.RulePromoteSkips}
-	case move.Keyword == rollout.MoveRollBack && what == ViolationOpposite:
+		return []rollouts.Rule{rollouts.RulePromoteSkipsStep}
+	case move.Keyword == rollout.MoveRollBack && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleUndo}
-	case move.Keyword == rollout.MoveAbort && what == ViolationOpposite:
+	case move.Keyword == rollout.MoveAbort && what == ViolationOppositeEffect:
 		return []rollouts.Rule{rollouts.RuleRemoveAbort}
 	}
 	return nil
 }
 
 func (r *SearchTarget) isEnabled(what string) bool {
-	_, enabled := r.Limits[what]
+	_, enabled := r.ViolationLimits[what]
 	return enabled
 }
 
@@ -149,9 +149,10 @@ func (r *SearchTarget) collectViolations(s *state, w *guardMonitor, annotate fun
 			out = append(out, f)
 		}
 	}
-	here := s.machine().DecidedBy()
-	if f, include := annotate(ruleViolation{runner.NoReadyPodTraffic, here}); include && r.isEnabled(runner.NoReadyPodTraffic) &&
-		!containsViolation(w.broken, runner.NoReadyPodTraffic) && r.strandedTraffic(s) > r.Limits[runner.NoReadyPodTraffic] {
+	here := s.machine().DecidingRules()
+	if f, include := annotate(ruleViolation{runner.GuardNoReadyPodTraffic, here}); include && r.isEnabled(runner.GuardNoReadyPodTraffic) &&
+		!containsViolation(w.broken, runner.GuardNoReadyPodTraffic) &&
+		r.strandedTraffic(s) > r.ViolationLimits[runner.GuardNoReadyPodTraffic] {
 		out = append(out, f)
 	}
 	if f, include := annotate(ruleViolation{ViolationStuck, here}); include && r.isEnabled(ViolationStuck) &&

@@ -16,9 +16,9 @@ const ViolationDiverges = "otherwise"
 // statePair is the same Rollout on two releases.
 type statePair struct{ old, new *state }
 
-// Compare searches for scripts that end in a different state on the other release, or that cause a
+// CompareWithRelease searches for scripts that end in a different state on the other release, or that cause a
 // violation only there.
-func (r *SearchTarget) Compare(ctx context.Context, with rollouts.Rules, moves int) SearchResult {
+func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.Rules, moves int) SearchResult {
 	other := *r
 	other.Rules = with
 	g := r.comparisonSpace(&other)
@@ -30,8 +30,8 @@ func (r *SearchTarget) Compare(ctx context.Context, with rollouts.Rules, moves i
 		}
 		return Violation{ID: f.id, Description: description, Basis: other.basis(f.rules)}
 	}, func(f *Fault) {
-		f.Affected, f.Unaffected = []rollouts.Group{with.Group}, r.Rules.Group
-		f.Causes = minimalCauses(with, r.Rules, func(rules rollouts.Rules) bool {
+		f.AffectedReleases, f.NearestUnaffectedRelease = []rollouts.Group{with.Group}, r.Rules.Group
+		f.CauseSourceRefs = minimalCauses(with, r.Rules, func(rules rollouts.Rules) bool {
 			as := other
 			as.Rules = rules
 			steps, _ := r.comparisonSpace(&as).prefixUntil(f.matches, f.steps)
@@ -49,7 +49,7 @@ func newDuplicateFilter() func(Fault) bool {
 	return func(f Fault) bool {
 		news := false
 		for _, w := range f.Violations {
-			like := w.ID + fmt.Sprint(f.Causes)
+			like := w.ID + fmt.Sprint(f.CauseSourceRefs)
 			news, seen[like] = news || !seen[like], true
 		}
 		return !news
@@ -84,7 +84,7 @@ func (r *SearchTarget) comparisonSpace(other *SearchTarget) searchSpace[statePai
 					out.stops = append(out.stops, branchPoint[statePair]{old.then, statePair{old.at, after.stops[i].at}})
 				}
 			}
-			f := ruleViolation{ViolationDiverges, after.stops[0].at.machine().DecidedBy()}
+			f := ruleViolation{ViolationDiverges, after.stops[0].at.machine().DecidingRules()}
 			if !known(f) && differ(out.stops[0].at) && !differ(from.settled()) {
 				out.violations = append(out.violations, f)
 			}
@@ -116,19 +116,20 @@ func finalStateAfter(o outcome[*state]) finalState { return finalStateOf(o.stops
 func finalStateOf(s *state) finalState {
 	m := s.machine()
 	status, w := m.Status(), m.World()
-	out := finalState{stable: status.Stable, current: status.Current, weight: w.Weight, step: status.Index, state: "at work"}
+	out := finalState{stable: status.StableVersion, current: status.CurrentVersion, weight: w.CanaryWeight,
+		step: status.CurrentStepIndex, state: "at work"}
 	switch {
 	case status.Abort:
 		out.state = "aborted"
 	case status.Paused:
 		out.state = "paused"
-	case status.Stable == status.Current:
+	case status.StableVersion == status.CurrentVersion:
 		out.state = "promoted"
 	}
 	var pods []string
-	for _, rs := range w.Sets {
-		if rs.Size > 0 {
-			pods = append(pods, fmt.Sprintf("%s %d/%d", rs.Version, rs.Available, rs.Size))
+	for _, rs := range w.ReplicaSets {
+		if rs.SpecReplicas > 0 {
+			pods = append(pods, fmt.Sprintf("%s %d/%d", rs.Version, rs.Available, rs.SpecReplicas))
 		}
 	}
 	out.pods = strings.Join(pods, " ")

@@ -39,17 +39,17 @@ type UserRollout struct {
 	Name     string `json:"name"`
 	// Rollout is the object to create on the drill's cluster. ReferencedDeployment is the
 	// Deployment in its workloadRef, if any.
-	Rollout  json.RawMessage `json:"rollout"`
-	Workload json.RawMessage `json:"workload,omitempty"`
-	// Fields maps each parameter that the manifest set to its field path.
-	Fields map[string]string `json:"fields"`
+	Rollout              json.RawMessage `json:"rollout"`
+	ReferencedDeployment json.RawMessage `json:"workload,omitempty"`
+	// FieldPathByParam maps each parameter that the manifest set to its field path.
+	FieldPathByParam map[string]string `json:"fields"`
 	// Notes describes the manifest settings that the scenario parameters do not capture.
 	// ReplacementNotes describes how the created Rollout differs from the manifest.
-	Notes    []string `json:"notes,omitempty"`
-	Replaced []string `json:"replaced,omitempty"`
+	Notes            []string `json:"notes,omitempty"`
+	ReplacementNotes []string `json:"replaced,omitempty"`
 
-	// Analysed reports whether the Rollout has a prePromotionAnalysis.
-	Analysed bool `json:"analysed,omitempty"`
+	// HasPrePromotionAnalysis reports whether the Rollout has a prePromotionAnalysis.
+	HasPrePromotionAnalysis bool `json:"analysed,omitempty"`
 
 	// object caches the decoded Rollout. It is nil if the struct was loaded from JSON.
 	object *v1alpha1.Rollout
@@ -58,9 +58,9 @@ type UserRollout struct {
 // ManifestHolder is implemented by parameters that embed Manifest.
 type ManifestHolder interface{ Source() *Manifest }
 
-// Adapter is implemented by parameters that must adjust the manifest's values to fit their
+// ManifestAdapter is implemented by parameters that must adjust the manifest's values to fit their
 // scenario. Adapt returns notes on the adjustments.
-type Adapter interface {
+type ManifestAdapter interface {
 	Adapt(given func(param string) bool) (notes []string)
 }
 
@@ -75,16 +75,16 @@ func (m *Manifest) Remarks() []string {
 	return append([]string{fmt.Sprintf("values are those of %s of %s", m.UserRollout.Name, m.UserRollout.Location)}, m.UserRollout.Notes...)
 }
 
-// Replacements returns the additional notes for a run that creates the user's Rollout itself.
-func (m *Manifest) Replacements() []string {
+// ReplacementNotes returns the additional notes for a run that creates the user's Rollout itself.
+func (m *Manifest) ReplacementNotes() []string {
 	if m.UserRollout == nil {
 		return nil
 	}
-	return m.UserRollout.Replaced
+	return m.UserRollout.ReplacementNotes
 }
 
-// Object returns a copy of the Rollout to create on the drill's cluster.
-func (s *UserRollout) Object() *v1alpha1.Rollout {
+// RolloutObject returns a copy of the Rollout to create on the drill's cluster.
+func (s *UserRollout) RolloutObject() *v1alpha1.Rollout {
 	if s.object != nil {
 		return s.object.DeepCopy()
 	}
@@ -98,11 +98,11 @@ func (s *UserRollout) Object() *v1alpha1.Rollout {
 // Deployment returns the Deployment in the Rollout's workloadRef, or nil if the Rollout has an
 // inline template.
 func (s *UserRollout) Deployment() *appsv1.Deployment {
-	if s.Workload == nil {
+	if s.ReferencedDeployment == nil {
 		return nil
 	}
 	out := &appsv1.Deployment{}
-	if err := json.Unmarshal(s.Workload, out); err != nil {
+	if err := json.Unmarshal(s.ReferencedDeployment, out); err != nil {
 		panic(err) // Load wrote this JSON
 	}
 	return out
@@ -120,11 +120,11 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	if err != nil {
 		return scenario.NewFieldError(ManifestParam, "%v", err)
 	}
-	notes, err := manifest.Review(f.Problems)
+	notes, err := manifest.TriageProblems(f.Problems)
 	if err != nil {
 		return scenario.NewFieldError(ManifestParam, "%v", err)
 	}
-	if s := f.Scaler(ro); s != nil && s.Max < 1 {
+	if s := f.AutoscalerFor(ro); s != nil && s.MaxReplicas < 1 {
 		return scenario.NewFieldError(ManifestParam, "%s: %s: %s: expected a number of at least 1", s.Location(), s.Object, s.MaxField)
 	}
 	if err := applyRollout(params, f, ro, given); err != nil {
@@ -132,7 +132,7 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	}
 	// A misspelt field may be why an autoscaler does not seem to belong to the Rollout.
 	read := holder.Source().UserRollout
-	read.Notes = slices.Concat(read.Notes, manifest.FieldNotes(ro), manifest.FieldNotes(f.Companions...), notes)
+	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(f.AutoscalersAndPDBs...), notes)
 	return nil
 }
 
@@ -145,7 +145,7 @@ func LoadFromCluster(params any, f *manifest.Set) error {
 func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(param string) (dir string, ok bool)) error {
 	r, err := read(f, ro, params.(ManifestHolder).Source().File != "" && hasParam(scenario.DescribeParams(params), "script"))
 	if err == nil {
-		err = r.Fill(params, func(param string) bool { _, ok := given(param); return ok })
+		err = r.FillUnsetParams(params, func(param string) bool { _, ok := given(param); return ok })
 	}
 	if err != nil {
 		return scenario.NewFieldError(ManifestParam, "%s of %s: %v", qualifiedName(ro), ro.Location(), err)
@@ -169,7 +169,7 @@ func WithManifestLocation(params any, err error) error {
 	if i := strings.IndexAny(top, ".["); i >= 0 {
 		top, rest = top[:i], top[i:]
 	}
-	if location, ok := s.Fields[top]; ok {
+	if location, ok := s.FieldPathByParam[top]; ok {
 		return scenario.NewFieldError(ManifestParam, "%s of %s: %s%s: %s", s.Name, s.Location, location, rest, bad.Msg)
 	}
 	return err
@@ -200,7 +200,7 @@ func selectRollout(f *manifest.Set, path, selector string) (manifest.Object, err
 		return found[0], nil
 	case len(found) == 0:
 		return manifest.Object{}, fmt.Errorf("%s has no Rollout %s%s; there are %s", path, selector,
-			suggest.Hint(selector, names), suggest.List(names, maxNames))
+			suggest.DidYouMean(selector, names), suggest.List(names, maxNames))
 	}
 	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts, %s: say which, such as %s#%s", path, len(found),
 		suggest.List(names, maxNames), path, names[0])
@@ -225,12 +225,14 @@ func (r *manifestReader) note(format string, args ...any) {
 }
 
 func (r *manifestReader) noteReplaced(format string, args ...any) {
-	r.Replaced = append(r.Replaced, fmt.Sprintf(format, args...))
+	r.ReplacementNotes = append(r.ReplacementNotes, fmt.Sprintf(format, args...))
 }
 
-// Read validates ro, extracts its parameter values, and prepares it for a cluster with simulated
+// ParseRollout validates ro, extracts its parameter values, and prepares it for a cluster with simulated
 // pods.
-func Read(f *manifest.Set, ro manifest.Object) (*ParsedRollout, error) { return read(f, ro, false) }
+func ParseRollout(f *manifest.Set, ro manifest.Object) (*ParsedRollout, error) {
+	return read(f, ro, false)
+}
 
 // read implements ParseRollout. createsRollout is true if the drill creates the user's Rollout
 // itself instead of copying its values.
@@ -253,15 +255,15 @@ func read(f *manifest.Set, ro manifest.Object, createsRollout bool) (*ParsedRoll
 // SetsParam reports whether the manifest sets param explicitly.
 func (r *ParsedRollout) SetsParam(param string) bool { return r.values[param].set }
 
-// Fill sets the parameters that the user did not specify to the Rollout's values.
-func (r *ParsedRollout) Fill(params any, given func(param string) bool) error {
+// FillUnsetParams sets the parameters that the user did not specify to the Rollout's values.
+func (r *ParsedRollout) FillUnsetParams(params any, given func(param string) bool) error {
 	of := *r.UserRollout
-	of.Fields, of.Notes = map[string]string{}, slices.Clone(of.Notes)
+	of.FieldPathByParam, of.Notes = map[string]string{}, slices.Clone(of.Notes)
 	one := manifestReader{manifests: r.manifests, from: r.from, typed: r.typed, UserRollout: &of}
 	if err := one.fill(params, r.values, given); err != nil {
 		return err
 	}
-	if a, ok := params.(Adapter); ok {
+	if a, ok := params.(ManifestAdapter); ok {
 		of.Notes = append(of.Notes, a.Adapt(given)...)
 	}
 	params.(ManifestHolder).Source().UserRollout = &of
@@ -280,7 +282,7 @@ func (r *manifestReader) fill(params any, values map[string]paramValue, given fu
 		if !ok || given(p.Name) {
 			continue
 		}
-		r.Fields[p.Name] = v.path
+		r.FieldPathByParam[p.Name] = v.path
 		if v.note != "" {
 			r.note("%s", v.note)
 		}

@@ -15,11 +15,11 @@ import (
 // describePrediction returns the parameters, notes and guards that a scenario derives from a
 // manifest, or the error.
 func describePrediction(name, manifest string) string {
-	p, err := plan.New(drills.ForScenario(name), plan.Overrides{Rollout: manifest})
+	p, err := plan.New(drills.ForScenario(name), plan.Overrides{RolloutPath: manifest})
 	if err != nil {
 		return "  " + err.Error() + "\n"
 	}
-	s, params, err := p.Cells[0].Load()
+	s, params, err := p.Cells[0].LoadScenario()
 	if err != nil {
 		return err.Error()
 	}
@@ -72,7 +72,7 @@ func TestExplicitParametersOverrideManifest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := plan.New(d, plan.Overrides{Set: []string{"rollbackWindow=1"}})
+	p, err := plan.New(d, plan.Overrides{ParamAssignments: []string{"rollbackWindow=1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestExplicitParametersOverrideManifest(t *testing.T) {
 // parameters are stored in the recording.
 func TestPreparedRolloutHasNoSecrets(t *testing.T) {
 	t.Parallel()
-	p, err := plan.New(drills.ForScenario("rollout"), plan.Overrides{Rollout: "testdata/exported.yaml#pay"})
+	p, err := plan.New(drills.ForScenario("rollout"), plan.Overrides{RolloutPath: "testdata/exported.yaml#pay"})
 	if err != nil || strings.Contains(string(p.Cells[0].Params), "hunter2") {
 		t.Errorf("%v %s", err, p.Cells[0].Params)
 	}

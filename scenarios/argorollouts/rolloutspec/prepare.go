@@ -69,7 +69,7 @@ func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 	if ref.Kind != "Deployment" {
 		return fmt.Errorf("spec.workloadRef: a %s cannot be followed here, expected a Deployment", ref.Kind)
 	}
-	o := r.manifests.Resolve(r.from, ref.Kind, ref.Name)
+	o := r.manifests.ResolveReference(r.from, ref.Kind, ref.Name)
 	if o == nil {
 		return fmt.Errorf("spec.workloadRef: Deployment %s is not beside the Rollout: its pods are unknown", ref.Name)
 	}
@@ -84,7 +84,7 @@ func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 	workload.Spec.Replicas = new(int32)
 	r.stripPodSpec("spec.template of Deployment "+ref.Name, &workload.Spec.Template)
 	var err error
-	r.Workload, err = json.Marshal(workload)
+	r.ReferencedDeployment, err = json.Marshal(workload)
 	return err
 }
 
@@ -160,8 +160,8 @@ func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha
 
 func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	const at = "spec.strategy.blueGreen."
-	r.Analysed = b.PrePromotionAnalysis != nil
-	if r.Analysed {
+	r.HasPrePromotionAnalysis = b.PrePromotionAnalysis != nil
+	if r.HasPrePromotionAnalysis {
 		r.noteReplaced(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
 	}
 	r.noteDropped(at+"postPromotionAnalysis", b.PostPromotionAnalysis != nil, "it counts as successful")

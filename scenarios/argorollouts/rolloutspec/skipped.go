@@ -74,8 +74,8 @@ func (s Steps) withPlaceholders() Steps {
 	return out
 }
 
-// Notes returns a note for each skipped step that explains what the drill omits.
-func (s Steps) Notes() []string {
+// SkippedStepNotes returns a note for each skipped step that explains what the drill omits.
+func (s Steps) SkippedStepNotes() []string {
 	var out []string
 	for i, step := range s {
 		for _, p := range skippedStepKinds {
@@ -97,14 +97,15 @@ func SkippedStepKinds() []string {
 	return out
 }
 
-// ModelWithAnalyses returns the model steps for a script that specifies how analyses and
+// ModelStepsWithAnalyses returns the model steps for a script that specifies how analyses and
 // experiments end. It also returns notes on the steps that are still skipped.
-func (s Steps) ModelWithAnalyses() ([]rollouts.CanaryStep, []string) {
-	out, others := s.Model(), slices.Clone(s)
+func (s Steps) ModelStepsWithAnalyses() ([]rollouts.CanaryStep, []string) {
+	out, others := s.ModelSteps(), slices.Clone(s)
 	for i, step := range s {
 		if step.Analysis != nil || step.Experiment != nil {
 			out[i], others[i] = rollouts.AnalysisStep(), Step{}
 		}
 	}
-	return out, append(others.Notes(), "analyses and experiments measure nothing and have no pods: each runs until the script ends it")
+	return out, append(others.SkippedStepNotes(),
+		"analyses and experiments measure nothing and have no pods: each runs until the script ends it")
 }

@@ -40,15 +40,15 @@ type Passed struct {
 
 // Pause is a pause step. Without a Duration it lasts until the Rollout is promoted.
 type Pause struct {
-	Duration *Length `json:"duration,omitempty"`
+	Duration *PauseDuration `json:"duration,omitempty"`
 }
 
-// Length is the duration of a pause. It accepts text with a unit and, like Argo Rollouts, treats
+// PauseDuration is the duration of a pause. It accepts text with a unit and, like Argo Rollouts, treats
 // 300 and "300" as seconds (RolloutPause.DurationSeconds).
-type Length struct{ scenario.Duration }
+type PauseDuration struct{ scenario.Duration }
 
 // UnmarshalJSON reads 300, "300" and "5m".
-func (l *Length) UnmarshalJSON(text []byte) error {
+func (l *PauseDuration) UnmarshalJSON(text []byte) error {
 	if seconds, err := strconv.ParseInt(strings.Trim(string(text), `"`), 10, 32); err == nil && seconds >= 0 {
 		l.Duration = scenario.Duration(time.Duration(seconds) * time.Second)
 		return nil
@@ -68,7 +68,7 @@ func SetWeight(w int) Step { return Step{SetWeight: &w} }
 
 // PauseFor returns a timed pause step.
 func PauseFor(d time.Duration) Step {
-	return Step{Pause: &Pause{Duration: &Length{scenario.Duration(d)}}}
+	return Step{Pause: &Pause{Duration: &PauseDuration{scenario.Duration(d)}}}
 }
 
 // PauseIndefinitely returns a pause step that lasts until the Rollout is promoted.
@@ -130,11 +130,11 @@ func (s *Step) parseShortForm(word string) error {
 	case "forever":
 		*s = Step{Pause: &Pause{}}
 	default:
-		var l Length
+		var l PauseDuration
 		if err := l.UnmarshalJSON([]byte(strconv.Quote(length))); err != nil || l.Duration == 0 {
 			return fmt.Errorf("bad canary step %q: expected a duration above 0, such as \"2s\", not %q", word, length)
 		}
-		*s = PauseFor(l.Std())
+		*s = PauseFor(l.AsTimeDuration())
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (s Steps) Check() error {
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > 100) {
 			return scenario.NewFieldError(field+".setWeight", "%d is no weight, expected 0 to 100", *w)
 		}
-		if p := step.Pause; p != nil && p.Duration != nil && p.Duration.Std()%time.Second != 0 {
+		if p := step.Pause; p != nil && p.Duration != nil && p.Duration.AsTimeDuration()%time.Second != 0 {
 			return scenario.NewFieldError(field+".pause.duration", "%s is no whole number of seconds, which is what Rollouts counts in",
 				p.Duration)
 		}
@@ -229,8 +229,8 @@ func (s Steps) WithIndefinitePauses() (Steps, []string) {
 	return out, notes
 }
 
-// Model converts the steps to model steps.
-func (s Steps) Model() []rollouts.CanaryStep {
+// ModelSteps converts the steps to model steps.
+func (s Steps) ModelSteps() []rollouts.CanaryStep {
 	var out []rollouts.CanaryStep
 	for _, step := range s.withPlaceholders() {
 		out = append(out, step.model())
@@ -243,7 +243,7 @@ func (s Step) model() rollouts.CanaryStep {
 	case s.SetWeight != nil:
 		return rollouts.SetWeight(*s.SetWeight)
 	case s.Pause != nil && s.Pause.Duration != nil:
-		return rollouts.PauseFor(int(s.Pause.Duration.Std() / time.Second))
+		return rollouts.PauseFor(int(s.Pause.Duration.AsTimeDuration() / time.Second))
 	case s.Pause != nil:
 		return rollouts.PauseForever()
 	}

@@ -99,17 +99,17 @@ func TestSkippedStepsKeepIndexAndWeight(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &steps); err != nil {
 			t.Fatal(err)
 		}
-		raw, err := json.Marshal(runner.ToCanarySteps(steps.Model()))
+		raw, err := json.Marshal(runner.ToCanarySteps(steps.ModelSteps()))
 		var effective rolloutspec.Steps
 		if err := errors.Join(err, json.Unmarshal(raw, &effective)); err != nil {
 			t.Fatal(err)
 		}
 		notes := ""
-		for _, n := range steps.Notes() {
+		for _, n := range steps.SkippedStepNotes() {
 			where, _, _ := strings.Cut(n, "counts as successful at once")
 			notes += where
 		}
-		if effective.String() != want.played || notes != want.notes || len(steps.Model()) != len(steps) {
+		if effective.String() != want.played || notes != want.notes || len(steps.ModelSteps()) != len(steps) {
 			t.Errorf("%s is played as %s, want %s; notes %q", text, effective, want.played, notes)
 		}
 	}
@@ -143,7 +143,7 @@ func TestExpectedTimeFollowsTheParameters(t *testing.T) {
 	}{
 		"as it is":                    {func(*rollback.Params) {}, 0},
 		"more pods":                   {func(p *rollback.Params) { p.Replicas += 5 }, 5 * time.Second},
-		"a longer quiet period":       {func(p *rollback.Params) { p.Quiet *= 2 }, 10 * time.Second},
+		"a longer quiet period":       {func(p *rollback.Params) { p.QuietPeriod *= 2 }, 10 * time.Second},
 		"pauses, where they are kept": {func(p *rollback.Params) { p.RollbackWindow = 0 }, time.Second},
 		"a longer delay, of both":     {func(p *rollback.Params) { p.ScaleDownDelay = 30 }, 58 * time.Second},
 	} {

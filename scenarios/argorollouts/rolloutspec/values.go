@@ -48,7 +48,7 @@ func (r *manifestReader) checkSupported(createsRollout bool) error {
 	if routing == nil {
 		return nil
 	}
-	routers := manifest.Routers(r.from)
+	routers := manifest.TrafficRouters(r.from)
 	switch {
 	case r.router() == "":
 		return fmt.Errorf(at+"trafficRouting%s: that is no router which Argo Rollouts knows, so no weight would ever be written",
@@ -194,10 +194,10 @@ func intOrDefault(n *int32, fallback int) int {
 // otherwise. The maximum is the worst case, because a new version's first pods are then the
 // smallest fraction of the total.
 func (r *manifestReader) replicas() paramValue {
-	if by := r.manifests.Scaler(r.from); by != nil {
+	if by := r.manifests.AutoscalerFor(r.from); by != nil {
 		called := by.GetKind() + " " + by.GetName()
-		return paramValue{path: by.MaxField + " of " + called, of: by.Max, set: true,
-			note: fmt.Sprintf("replicas are %d, the most that %s allows; it is not there itself", by.Max, called)}
+		return paramValue{path: by.MaxField + " of " + called, of: by.MaxReplicas, set: true,
+			note: fmt.Sprintf("replicas are %d, the most that %s allows; it is not there itself", by.MaxReplicas, called)}
 	}
 	out := paramValue{path: "spec.replicas", of: intOrDefault(r.typed.Spec.Replicas, 1), set: true}
 	if r.typed.Spec.Replicas == nil {

@@ -23,26 +23,28 @@ type alteration = func(*enginetest.Recording)
 // objectSelector selects the objects of one resource that match a predicate.
 type objectSelector struct {
 	resource string
-	match    func(*recording.Object, *series.View) bool
+	match    func(*recording.Object, *series.ObjectView) bool
 }
 
-func where(resource string, match func(*series.View) bool) objectSelector {
-	return objectSelector{resource, func(_ *recording.Object, v *series.View) bool { return match == nil || match(v) }}
+func where(resource string, match func(*series.ObjectView) bool) objectSelector {
+	return objectSelector{resource, func(_ *recording.Object, v *series.ObjectView) bool { return match == nil || match(v) }}
 }
 
 var (
-	rollout, sets, routes, services = where(runner.Rollouts, nil), where(runner.ReplicaSets,
-		nil), where(runner.VirtualServices, nil), where(runner.Services, nil)
+	rollout, sets, routes, services = where(runner.ResourceRollouts, nil), where(runner.ResourceReplicaSets,
+		nil), where(runner.ResourceVirtualServices, nil), where(runner.ResourceServices, nil)
 
-	scaler   = where(autoscaling.HPAs, nil)
-	degraded = where(runner.Rollouts, func(v *series.View) bool { return v.Status.Phase == "Degraded" })
-	at30     = where(runner.VirtualServices, func(v *series.View) bool { return v.Spec.HTTP[len(v.Spec.HTTP)-1].Route[1].Weight == 30 })
-	lease    = where("leases.coordination.k8s.io", func(v *series.View) bool { return v.Metadata.Name == argorollouts.LeaseName })
+	scaler   = where(autoscaling.ResourceHPAs, nil)
+	degraded = where(runner.ResourceRollouts, func(v *series.ObjectView) bool { return v.Status.Phase == "Degraded" })
+	at30     = where(runner.ResourceVirtualServices, func(v *series.ObjectView) bool {
+		return v.Spec.HTTP[len(v.Spec.HTTP)-1].Route[1].Weight == 30
+	})
+	lease = where("leases.coordination.k8s.io", func(v *series.ObjectView) bool { return v.Metadata.Name == argorollouts.LeaseName })
 )
 
 // sized selects the ReplicaSet of version while it has the given size.
 func sized(version string, size int) objectSelector {
-	return where(runner.ReplicaSets, func(v *series.View) bool {
+	return where(runner.ResourceReplicaSets, func(v *series.ObjectView) bool {
 		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == size
 	})
 }
@@ -51,13 +53,13 @@ func sized(version string, size int) objectSelector {
 // records.
 func (of objectSelector) setFrom(step string, value any, path ...string) alteration {
 	return func(tp *enginetest.Recording) {
-		for i, begin := len(tp.Facts)-1, tp.StepBegin(step); i > begin; i-- {
-			switch o := tp.Facts[i].Object; {
-			case o == nil || o.Resource != of.resource || !tp.Matches(i, of.match):
+		for i, begin := len(tp.Records)-1, tp.IndexOfStepStart(step); i > begin; i-- {
+			switch o := tp.Records[i].Object; {
+			case o == nil || o.Resource != of.resource || !tp.ObjectMatches(i, of.match):
 			case path == nil:
-				tp.Drop(i)
+				tp.DropRecord(i)
 			default:
-				tp.Set(i, value, path...)
+				tp.SetObjectField(i, value, path...)
 			}
 		}
 	}
@@ -67,33 +69,35 @@ func (of objectSelector) setFrom(step string, value any, path ...string) alterat
 // at path if one is given.
 func (of objectSelector) writeAgain(step string, value any, path ...string) alteration {
 	return func(tp *enginetest.Recording) {
-		i := tp.Insert(tp.StepBegin(step), tp.Find(of.resource, 0, of.match), func(*recording.Object) {})
-		tp.Facts[i].T++ // strictly after the start of the step
-		if tp.Set(i, fmt.Sprint(tp.Facts[i].Object.RV), "metadata", "resourceVersion"); path != nil {
-			tp.Set(i, value, path...)
+		i := tp.InsertModifiedCopy(tp.IndexOfStepStart(step), tp.IndexOfObject(of.resource, 0, of.match), func(*recording.Object) {})
+		tp.Records[i].ReceivedNS++ // strictly after the start of the step
+		if tp.SetObjectField(i, fmt.Sprint(tp.Records[i].Object.ResourceVersion), "metadata", "resourceVersion"); path != nil {
+			tp.SetObjectField(i, value, path...)
 		}
 		if slices.Contains(path, "name") {
-			tp.Facts[i].Object.Name = value.(string)
+			tp.Records[i].Object.Name = value.(string)
 		}
 	}
 }
 
 func add(step string, f recording.Record) alteration {
 	return func(tp *enginetest.Recording) {
-		at := tp.StepBegin(step)
-		f.T = tp.Facts[at].T + 1
-		tp.Facts = slices.Insert(tp.Facts, at+1, f)
+		at := tp.IndexOfStepStart(step)
+		f.ReceivedNS = tp.Records[at].ReceivedNS + 1
+		tp.Records = slices.Insert(tp.Records, at+1, f)
 	}
 }
 
 func addLogLine(step string, process int, message string) alteration {
-	return add(step, recording.Record{Log: &recording.Log{Component: argorollouts.Name, Process: process,
+	return add(step, recording.Record{Log: &recording.Log{Component: argorollouts.ComponentName, ProcessNumber: process,
 		Line: `{"msg":"` + message + `"}`}})
 }
 
 func dropLogLines(text string) alteration {
 	return func(tp *enginetest.Recording) {
-		tp.Facts = slices.DeleteFunc(tp.Facts, func(f recording.Record) bool { return f.Log != nil && strings.Contains(f.Log.Line, text) })
+		tp.Records = slices.DeleteFunc(tp.Records, func(f recording.Record) bool {
+			return f.Log != nil && strings.Contains(f.Log.Line, text)
+		})
 	}
 }
 
@@ -101,9 +105,9 @@ func dropLogLines(text string) alteration {
 func setReconcileCount(n float64) alteration {
 	const count = "rollout_reconcile_count"
 	return func(tp *enginetest.Recording) {
-		for _, f := range tp.Facts {
+		for _, f := range tp.Records {
 			if f.Sample != nil && f.Sample.Series == count {
-				f.Sample.Value = n * runner.BoolValue(f.T > tp.Facts[tp.StepBegin(quiet)].T).Num
+				f.Sample.Value = n * runner.BoolValue(f.ReceivedNS > tp.Records[tp.IndexOfStepStart(quiet)].ReceivedNS).Num
 			}
 		}
 		add(quiet, recording.Record{Sample: &recording.Sample{Series: count, Labels: map[string]string{"name": runner.RolloutName},
@@ -114,10 +118,10 @@ func setReconcileCount(n float64) alteration {
 // failAtStep truncates the recording after step and marks the step as failed.
 func failAtStep(step string) alteration {
 	return func(tp *enginetest.Recording) {
-		i := slices.IndexFunc(tp.Facts, func(f recording.Record) bool {
+		i := slices.IndexFunc(tp.Records, func(f recording.Record) bool {
 			return f.Step != nil && f.Step.Name == step && f.Step.Phase == "end"
 		})
-		tp.Facts[i].Step.Error, tp.Facts = "a healthy controller: not reached", tp.Facts[:i+1]
+		tp.Records[i].Step.Error, tp.Records = "a healthy controller: not reached", tp.Records[:i+1]
 	}
 }
 
@@ -125,7 +129,7 @@ func failAtStep(step string) alteration {
 func asRelease(version string) alteration {
 	return func(tp *enginetest.Recording) {
 		for i, component := range tp.Header.Components {
-			if component.Name == argorollouts.Name {
+			if component.Name == argorollouts.ComponentName {
 				tp.Header.Components[i].Version = version
 			}
 		}
@@ -140,7 +144,7 @@ const (
 	moved    = "../../../results/baselines/rollouts-moves/rollout-"
 	flight   = "../../../results/baselines/rollouts-mid-flight/upgrade-mid-flight-"
 
-	update, trafficLoad, start, away, quiet = "update to v2", "the load changes", "start v1.9.2", "no controller", runner.StepQuiet
+	update, trafficLoad, start, away, quiet = "update to v2", "the load changes", "start v1.9.2", "no controller", runner.StepQuietPeriod
 )
 
 // alterations maps real recordings to claims, and each claim to alterations that must break it.
@@ -197,7 +201,7 @@ var alterations = map[string]map[string][]alteration{
 	real + "v1.8.2-scaling-by-subsets": {
 		"exposure":    {sized("v2", 6).setFrom("v2 becomes ready after the command", 5, "status", "availableReplicas")},
 		"weights":     {routes.setFrom("the command", nil)},
-		"unwritten":   {where(runner.DestinationRules, nil).writeAgain(quiet, nil)},
+		"unwritten":   {where(runner.ResourceDestinationRules, nil).writeAgain(quiet, nil)},
 		"final-index": {rollout.setFrom("the command", 4, "status", "currentStepIndex")},
 	},
 	real + "v1.8.3-deadline-abort": {
@@ -300,10 +304,13 @@ func TestGuardsOfRealRecordings(t *testing.T) {
 		dir, guard string
 		want       judge.Status
 	}{
-		"an autoscaler at a pause":                   {scaled + "at-a-pause-argo-rollouts-v1.9.2-1", "excess", judge.Held},
-		"a canary pod that is adopted":               {scaled + "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1", "excess", judge.Broken},
-		"pods that end before their status says so":  {real + "v1.9.2-routed-before-the-status", runner.NoReadyPodTraffic, judge.Broken},
-		"which only the order of the store can tell": {real + "v1.8.3-routed-before-the-status", runner.NoReadyPodTraffic, judge.Broken},
+		"an autoscaler at a pause": {scaled + "at-a-pause-argo-rollouts-v1.9.2-1", "excess", judge.StatusHeld},
+		"a canary pod that is adopted": {scaled + "issue-4847-a-canary-pod-is-adopted-argo-rollouts-v1.10.1-1",
+			"excess", judge.StatusBroken},
+		"pods that end before their status says so": {real + "v1.9.2-routed-before-the-status",
+			runner.GuardNoReadyPodTraffic, judge.StatusBroken},
+		"which only the order of the store can tell": {real + "v1.8.3-routed-before-the-status",
+			runner.GuardNoReadyPodTraffic, judge.StatusBroken},
 	} {
 		guards := enginetest.Load(t, c.dir).Verdict().Guards
 		if !slices.ContainsFunc(guards, func(g judge.GuardResult) bool { return g.ID == c.guard && g.Status == c.want }) {

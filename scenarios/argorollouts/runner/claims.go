@@ -13,7 +13,7 @@ import (
 // Predict builds the full prediction. limits overrides the default guard limits.
 func (p *RolloutPlan) Predict(limits map[string]float64) judge.Prediction {
 	return p.addClaimsAndGuards(judge.Prediction{
-		Model: "rollouts " + string(p.Rules.Group), Notes: p.Notes, Definitions: append(p.definitions(), p.guardSeries(limits)...),
+		Model: "rollouts " + string(p.Rules.Group), Notes: p.Notes, SeriesDefinitions: append(p.definitions(), p.guardSeries(limits)...),
 		Chart: p.chart(limits), Tables: []judge.Table{p.table()},
 	}, limits)
 }
@@ -47,8 +47,8 @@ func (p *RolloutPlan) NewClaim(id, sentence string, check judge.Check, rules ...
 
 // SequenceCheck returns a check that the recorded series named of takes the same values, within
 // window, as in the simulated trace.
-func (p *RolloutPlan) SequenceCheck(trace rollouts.Trace, window series.Window, of string) judge.Sequence {
-	return judge.Sequence{Of: of, Want: judge.Numbers(trace.Sequence(p.modelValue(of))...), Window: window}
+func (p *RolloutPlan) SequenceCheck(trace rollouts.Trace, window series.Window, of string) judge.SequenceCheck {
+	return judge.SequenceCheck{SeriesName: of, ExpectedValues: judge.IntsToValues(trace.ValueSequence(p.modelValue(of))...), Window: window}
 }
 
 // SequenceClaim claims that the named series takes exactly the simulated values, in order.
@@ -59,12 +59,14 @@ func (p *RolloutPlan) SequenceClaim(id, sentence, of string, rules ...rollouts.R
 // FinalValueClaim claims that the named series ends at the simulated final value.
 func (p *RolloutPlan) FinalValueClaim(id, sentence, of string, rules ...rollouts.Rule) judge.Claim {
 	return p.NewClaim(id, sentence,
-		judge.Final{Of: of, Want: series.Number(float64(p.modelValue(of)(p.Final()))), Window: p.DrillWindow()}, rules...)
+		judge.FinalValueCheck{SeriesName: of, ExpectedValue: series.Number(float64(p.modelValue(of)(p.FinalRow()))),
+			Window: p.DrillWindow()},
+		rules...)
 }
 
 // WeightsClaim claims that the canary weight takes exactly the simulated values, in order.
 func (p *RolloutPlan) WeightsClaim() judge.Claim {
-	out := p.SequenceClaim("weights", "the canary weight takes exactly these values, in this order", SeriesWeight)
+	out := p.SequenceClaim("weights", "the canary weight takes exactly these values, in this order", SeriesCanaryWeight)
 	out.Basis = p.WeightSourceRefs(p.Trace)
 	return out
 }
@@ -72,22 +74,22 @@ func (p *RolloutPlan) WeightsClaim() judge.Claim {
 // WeightSourceRefs returns the source locations of the rules that chose the weights in t, in order.
 func (p *RolloutPlan) WeightSourceRefs(t rollouts.Trace) (out []string) {
 	var seen []rollouts.Basis
-	for i, weight := 0, t.Start.Weight; i < len(t.Rows); i++ {
+	for i, weight := 0, t.InitialRow.CanaryWeight; i < len(t.Rows); i++ {
 		r := &t.Rows[i]
-		if r.Basis.Line > 0 && (!isWeightWithheld(r) || r.Weight != weight) && !slices.Contains(seen, r.Basis) {
+		if r.Basis.Line > 0 && (!isWeightWithheld(r) || r.CanaryWeight != weight) && !slices.Contains(seen, r.Basis) {
 			seen, out = append(seen, r.Basis), append(out, r.Basis.String())
 		}
-		weight = r.Weight
+		weight = r.CanaryWeight
 	}
 	if p.Spec.RoutesOmitted || out == nil {
-		out = append(out, p.SourceRefs(rollouts.RuleRoute, rollouts.RuleSetWeightIn)...)
+		out = append(out, p.SourceRefs(rollouts.RuleRouteToPatch, rollouts.RuleWriteRouteWeight)...)
 	}
-	return append(out, p.SourceRefs(rollouts.RuleStableGuard, rollouts.RuleSubsetGuard)...)
+	return append(out, p.SourceRefs(rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard)...)
 }
 
 // isWeightWithheld reports whether the reconcile computed a weight but did not write it. The subset
 // check of some releases does not count, because it blocks only the DestinationRule.
-func isWeightWithheld(r *rollouts.Row) bool { return r.Err != "" || r.BlockedBy == "G" }
+func isWeightWithheld(r *rollouts.Row) bool { return r.Err != "" || r.WeightBlockedBy == "G" }
 
 // SizesClaim claims the sequence of spec.replicas values of a version's ReplicaSet.
 func (p *RolloutPlan) SizesClaim(id, version string) judge.Claim {
@@ -99,44 +101,47 @@ func (p *RolloutPlan) SizesClaim(id, version string) judge.Claim {
 func (p *RolloutPlan) SizeRules() []rollouts.Rule {
 	switch {
 	case p.isBlueGreen():
-		return []rollouts.Rule{rollouts.RulePreviewSize, rollouts.RuleCheckPoint, rollouts.RuleScaling,
-			rollouts.RuleKeptAtFull, rollouts.RuleAbortDelay}
+		return []rollouts.Rule{rollouts.RulePreviewReplicaCount, rollouts.RuleScaleUpPreviewCheckPoint, rollouts.RuleScalingEvent,
+			rollouts.RuleScaleDownDelayAtFullSize, rollouts.RuleAbortDelay}
 	case p.IsBasicCanary():
-		return []rollouts.Rule{rollouts.RuleBasicCounts, rollouts.RuleApproximate, rollouts.RuleSurgeAndUnavailable}
+		return []rollouts.Rule{rollouts.RuleBasicCanaryReplicaCounts, rollouts.RuleReplicaCountsNearestWeight,
+			rollouts.RuleSurgeAndUnavailable}
 	}
-	return []rollouts.Rule{rollouts.RuleCounts, rollouts.RuleFloor, rollouts.RuleCanaryScale, rollouts.RuleScaling,
-		rollouts.RuleScaleDown, rollouts.RuleIntermediate, rollouts.RuleDelaysAbort}
+	return []rollouts.Rule{rollouts.RuleDesiredReplicaCounts, rollouts.RuleMinPodsPerReplicaSet,
+		rollouts.RuleCanaryScale, rollouts.RuleScalingEvent,
+		rollouts.RuleScaleDownDelay, rollouts.RuleIntermediateReplicaSet, rollouts.RuleDelayScaleDownOnAbort}
 }
 
 // StepIndexClaim claims that the Rollout's current step index takes exactly the simulated values,
 // in order.
 func (p *RolloutPlan) StepIndexClaim() judge.Claim {
 	return p.SequenceClaim("steps", "the step index takes exactly these values, in this order", SeriesStepIndex,
-		rollouts.RuleReset, rollouts.RuleAtDesired, rollouts.RuleWindowSkips)
+		rollouts.RuleResetStatus, rollouts.RuleAtDesiredReplicas, rollouts.RuleRollbackWindowSkipsSteps)
 }
 
 // AbortStatusClaim claims the sequence of status.abort values, which shows whether an abort
 // persists.
 func (p *RolloutPlan) AbortStatusClaim(id string) judge.Claim {
 	return p.SequenceClaim(id, "status.abort takes exactly these values (1 = aborted), in this order",
-		SeriesAbort, rollouts.RuleBranchC, rollouts.RuleRemoveAbort)
+		SeriesAbort, rollouts.RuleWeightWhenAborted, rollouts.RuleRemoveAbort)
 }
 
 // AbortEventsClaim claims how many RolloutAborted events the controller logs.
 func (p *RolloutPlan) AbortEventsClaim(id string, rules ...rollouts.Rule) judge.Claim {
-	n := p.Count(rollouts.EventAborted)
+	n := p.CountEvents(rollouts.EventAborted)
 	return p.NewClaim(id, "how often the controller logs RolloutAborted",
-		judge.Count{Of: SeriesAbortEvents, Min: n, Max: n, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, rules...)
+		judge.EventCountCheck{SeriesName: SeriesAbortEvents, Min: n, Max: n, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()},
+		rules...)
 }
 
 // PromotionClaim claims the reason that the controller logs for the promotion, or that it never
 // promotes.
 func (p *RolloutPlan) PromotionClaim() judge.Claim {
-	if _, ok := p.Completed(); ok {
+	if _, ok := p.CompletionMessage(); ok {
 		return p.promotionReasonsClaim("promotion", "the controller logs this reason for the promotion, once")
 	}
 	return p.NewClaim("promotion", "the controller never promotes",
-		judge.Count{Of: SeriesCompleted, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, p.promotionRules()...)
+		judge.EventCountCheck{SeriesName: SeriesCompleted, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, p.promotionRules()...)
 }
 
 func (p *RolloutPlan) promotionReasonsClaim(id, sentence string) judge.Claim {
@@ -148,25 +153,27 @@ func (p *RolloutPlan) promotionReasonsClaim(id, sentence string) judge.Claim {
 			}
 		}
 	}
-	return p.NewClaim(id, sentence, judge.Sequence{Of: SeriesCompleted, Want: reasons, LivenessSeries: SeriesLogLines,
-		Window: p.DrillWindow()}, p.promotionRules()...)
+	return p.NewClaim(id, sentence,
+		judge.SequenceCheck{SeriesName: SeriesCompleted, ExpectedValues: reasons, LivenessSeries: SeriesLogLines,
+			Window: p.DrillWindow()}, p.promotionRules()...)
 }
 
 func (p *RolloutPlan) promotionRules() []rollouts.Rule {
 	if p.isBlueGreen() {
 		return []rollouts.Rule{rollouts.RuleBlueGreenPromoted}
 	}
-	return []rollouts.Rule{rollouts.RulePromote, rollouts.RulePromoteCount, rollouts.RulePromoteWindow}
+	return []rollouts.Rule{rollouts.RuleShouldFullPromote, rollouts.RulePromoteNeedsAvailablePods, rollouts.RulePromoteInRollbackWindow}
 }
 
-// ExposureCheck returns a check of the highest canary weight while version has fewer available pods
+// MaxWeightWhileUnreadyCheck returns a check of the highest canary weight while version has fewer available pods
 // than spec.replicas. It also checks how many pods were available when that weight was set.
-func (p *RolloutPlan) ExposureCheck(version string) judge.Extremum {
-	weight, available, _ := p.MaxWeightWhile(version, p.Spec.Replicas)
-	out := judge.Extremum{Of: SeriesWeight, While: NewCondition(AvailableSeries(version), judge.Less, p.Spec.Replicas),
-		Want: float64(weight), Window: p.DrillWindow()}
+func (p *RolloutPlan) MaxWeightWhileUnreadyCheck(version string) judge.ConditionalMaxCheck {
+	weight, available, _ := p.MaxWeightWithFewPods(version, p.Spec.Replicas)
+	out := judge.ConditionalMaxCheck{SeriesName: SeriesCanaryWeight,
+		WhileCondition: NewCondition(AvailableSeries(version), judge.Less, p.Spec.Replicas),
+		ExpectedMax:    float64(weight), Window: p.DrillWindow()}
 	if weight > 0 {
-		out.First = &judge.FirstAt{Of: AvailableSeries(version), Want: float64(available), Unit: "available"}
+		out.AtFirstMax = &judge.ValueAtFirstMax{SeriesName: AvailableSeries(version), ExpectedValue: float64(available), Unit: "available"}
 	}
 	return out
 }
@@ -176,16 +183,17 @@ func NewCondition(of string, op judge.Op, n int) judge.Cond {
 	return judge.Cond{Series: of, Op: op, Value: series.Number(float64(n))}
 }
 
-// MaxSilence is the longest gap between CPU samples for which the controller still counts as alive.
+// MaxCPUSampleGap is the longest gap between CPU samples for which the controller still counts as alive.
 // CPU time is sampled every second and recorded only when it changes. An idle controller leaves
 // gaps of 2 to 4 s (see results/baselines).
-const MaxSilence = 6 * time.Second
+const MaxCPUSampleGap = 6 * time.Second
 
 // UnchangedClaim claims that the named series do not change during the final quiet period.
 func (p *RolloutPlan) UnchangedClaim(id, sentence string, of ...string) judge.Claim {
 	return judge.Claim{
 		ID: id, Sentence: sentence, Basis: []string{"no rule of the model has anything left to do"},
-		Check: judge.Quiet{Of: of, For: p.Quiet, Alive: SeriesControllerCPU, MaxSilence: MaxSilence, Window: StepWindow(StepQuiet)},
+		Check: judge.NoChangeCheck{SeriesNames: of, MinQuietDuration: p.QuietPeriod, LivenessSeries: SeriesControllerCPU,
+			MaxSilence: MaxCPUSampleGap, Window: StepWindow(StepQuietPeriod)},
 	}
 }
 
@@ -198,11 +206,11 @@ func (p *RolloutPlan) ProgressSeries() []string {
 	}
 	switch {
 	case p.isBlueGreen():
-		return append(out, SeriesActive, SeriesPreview)
+		return append(out, SeriesActiveVersion, SeriesPreviewVersion)
 	case p.IsBasicCanary():
 		return append(out, SeriesStepIndex)
 	}
-	return append(out, SeriesWeight, SeriesStepIndex)
+	return append(out, SeriesCanaryWeight, SeriesStepIndex)
 }
 
 // MinSelectorFlaps is the minimum number of Service selector changes in one step that counts as a
@@ -210,11 +218,12 @@ func (p *RolloutPlan) ProgressSeries() []string {
 // machine overloaded tenfold.
 const MinSelectorFlaps = 5
 
-// FlappingClaim claims that the canary Service's selector flaps. Each reconcile of an aborted
+// SelectorFlappingClaim claims that the canary Service's selector flaps. Each reconcile of an aborted
 // canary that still has pods points the Service at the canary and back, which triggers the next
 // reconcile.
-func (p *RolloutPlan) FlappingClaim(id string, in series.Window) judge.Claim {
-	return p.NewClaim(id, `in the step "`+in.From+`" the canary Service goes to the aborted version and back, again and again`,
-		judge.Count{Of: SeriesSelectorSwitches, Min: MinSelectorFlaps, Max: judge.Unbounded, LivenessSeries: SeriesLogLines, Window: in},
-		rollouts.RuleCanaryService, rollouts.RuleServiceBack)
+func (p *RolloutPlan) SelectorFlappingClaim(id string, in series.Window) judge.Claim {
+	return p.NewClaim(id, `in the step "`+in.FirstStep+`" the canary Service goes to the aborted version and back, again and again`,
+		judge.EventCountCheck{SeriesName: SeriesSelectorSwitches, Min: MinSelectorFlaps, Max: judge.UnboundedCount,
+			LivenessSeries: SeriesLogLines, Window: in},
+		rollouts.RuleCanaryService, rollouts.RuleCanaryServiceReset)
 }

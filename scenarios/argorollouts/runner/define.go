@@ -45,7 +45,7 @@ func Define[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
 		d.Guards = Guards()
 	}
 	if d.Needs == nil {
-		d.Needs = scenario.Always[P](cluster.Capabilities{cluster.ScriptedReadiness, cluster.Mesh})
+		d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness, cluster.CapabilityMesh})
 	}
 	if d.Predict == nil {
 		d.Predict, d.PredictQuickly = Predict[P], PredictQuickly[P]

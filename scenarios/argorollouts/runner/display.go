@@ -13,16 +13,17 @@ import (
 )
 
 func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
-	out := judge.Chart{Window: p.DrillWindow(), Marks: []string{SeriesEvents}}
+	out := judge.Chart{Window: p.DrillWindow(), EventMarkSeries: []string{SeriesEvents}}
 	panel := func(title, unit string, lines ...judge.Line) {
 		out.Panels = append(out.Panels, judge.Panel{Title: title, Unit: unit, Lines: lines})
 	}
 	switch {
 	case p.isBlueGreen():
-		panel("version that is selected", "", p.predictedLine(SeriesActive, "active"), judge.Line{Series: SeriesPreview, Label: "preview"})
+		panel("version that is selected", "", p.predictedLine(SeriesActiveVersion, "active"),
+			judge.Line{Series: SeriesPreviewVersion, Label: "preview"})
 	case !p.IsBasicCanary():
-		panel("canary weight", "%", p.predictedLine(SeriesWeight, "VirtualService"))
-		if p.Ramp == 0 { // otherwise no claim covers these series
+		panel("canary weight", "%", p.predictedLine(SeriesCanaryWeight, "VirtualService"))
+		if p.PodReadyInterval == 0 { // otherwise no claim covers these series
 			panel("version that traffic leads to", "", judge.Line{Series: SeriesCanaryTarget, Label: "canary"},
 				judge.Line{Series: SeriesStableTarget, Label: "stable"})
 		}
@@ -37,7 +38,7 @@ func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
 
 func (p *RolloutPlan) predictedLine(of, label string) judge.Line {
 	out := judge.Line{Series: of, Label: label}
-	for _, n := range p.Sequence(p.modelValue(of)) {
+	for _, n := range p.ValueSequence(p.modelValue(of)) {
 		out.Predicted = append(out.Predicted, float64(n))
 	}
 	return out
@@ -47,19 +48,21 @@ func (p *RolloutPlan) predictedLine(of, label string) judge.Line {
 // changed something. It omits rows in which only one more of a version's missing pods became
 // available.
 func (p *RolloutPlan) table() judge.Table {
-	head, _ := p.routingColumns(&p.Start)
+	head, _ := p.routingColumns(&p.InitialRow)
 	t := judge.Table{
 		Title: fmt.Sprintf("what the model of %s does, pass by pass; pods are available of wanted", p.Rules.Group),
 		Head:  slices.Concat([]string{"after"}, p.Versions, head, []string{"decided by", "events"}),
 	}
 	var before []string
-	last := p.Start
-	for _, r := range append([]rollouts.Row{p.Start}, p.Rows...) {
-		cells, moved := []string{r.Move},
-			!slices.Contains([]string{"", "own", "ready", "elapse", "edited"}, strings.Split(r.Move, " ")[0]) && r.Move != last.Move
+	last := p.InitialRow
+	for _, r := range append([]rollouts.Row{p.InitialRow}, p.Rows...) {
+		cells, moved := []string{r.Trigger},
+			!slices.Contains([]string{"", "own", "ready", "elapse", "edited"}, strings.Split(r.Trigger, " ")[0]) &&
+				r.Trigger != last.Trigger
 		for _, v := range p.Versions {
-			cells = append(cells, fmt.Sprintf("%d of %d", r.Available[v], r.Size[v]))
-			moved = moved || r.Available[v] < last.Available[v] || r.Available[v] > last.Available[v] && r.Available[v] == r.Size[v]
+			cells = append(cells, fmt.Sprintf("%d of %d", r.AvailableByVersion[v], r.SizeByVersion[v]))
+			moved = moved || r.AvailableByVersion[v] < last.AvailableByVersion[v] ||
+				r.AvailableByVersion[v] > last.AvailableByVersion[v] && r.AvailableByVersion[v] == r.SizeByVersion[v]
 		}
 		events := r.Events
 		if r.Phase == rollouts.PhaseDegraded && last.Phase != r.Phase {
@@ -69,10 +72,10 @@ func (p *RolloutPlan) table() judge.Table {
 			events = append(slices.Clip(events), map[bool]string{true: "an analysis begins", false: "the analysis is over"}[r.Analysing])
 		}
 		_, routes := p.routingColumns(&r)
-		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.Size, last.Size) ||
+		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.SizeByVersion, last.SizeByVersion) ||
 			!slices.Equal(routes, before) {
 			t.Rows = append(t.Rows,
-				slices.Concat(cells, routes, []string{decidedBy(&r, r.Weight != last.Weight), strings.Join(events, "; ")}))
+				slices.Concat(cells, routes, []string{decidedBy(&r, r.CanaryWeight != last.CanaryWeight), strings.Join(events, "; ")}))
 		}
 		last, before = r, routes
 	}
@@ -83,12 +86,13 @@ func (p *RolloutPlan) table() judge.Table {
 func (p *RolloutPlan) routingColumns(r *rollouts.Row) (head, cells []string) {
 	switch {
 	case p.isBlueGreen():
-		return []string{"active", "preview"}, []string{r.Active, r.Preview}
+		return []string{"active", "preview"}, []string{r.ActiveSelector, r.PreviewSelector}
 	case p.IsBasicCanary():
-		return []string{"step"}, []string{strconv.Itoa(r.Index)}
+		return []string{"step"}, []string{strconv.Itoa(r.StepIndex)}
 	}
 	to := p.targets(r)
-	return []string{"weight", "to", "rest to", "step"}, []string{strconv.Itoa(r.Weight), to.Canary, to.Stable, strconv.Itoa(r.Index)}
+	return []string{"weight", "to", "rest to", "step"},
+		[]string{strconv.Itoa(r.CanaryWeight), to.Canary, to.Stable, strconv.Itoa(r.StepIndex)}
 }
 
 // decidedBy returns the upstream source locations that explain what a reconcile did or withheld.
@@ -97,12 +101,12 @@ func decidedBy(r *rollouts.Row, moved bool) string {
 	if s := r.Basis.String(); s != "" && (moved || !isWeightWithheld(r)) {
 		by = append(by, s)
 	}
-	switch held := r.BlockedBasis.String(); {
+	switch held := r.BlockingCheckSource.String(); {
 	case r.Err != "":
 		by = append(by, "pass fails: "+cmp.Or(held, r.Err))
 	case isWeightWithheld(r):
 		by = append(by, "routing held: "+held)
-	case r.BlockedBy != "":
+	case r.WeightBlockedBy != "":
 		by = append(by, "subsets held: "+held)
 	}
 	return strings.Join(by, "; ")

@@ -45,9 +45,9 @@ const (
 // Executor applies the moves of a RolloutPlan to a cluster.
 type Executor struct {
 	*RolloutPlan
-	Stage *driver.Driver
-	// SendOverride, if set, is called instead of SendMove.
-	SendOverride func(context.Context, rollouts.MoveResult) error
+	Driver *driver.Driver
+	// SendMoveOverride, if set, is called instead of SendMove.
+	SendMoveOverride func(context.Context, rollouts.MoveResult) error
 
 	// controllerVersion is the release of the running controller.
 	controllerVersion string
@@ -65,7 +65,7 @@ type Executor struct {
 // NewExecutor plans params and returns an executor for the plan.
 func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
 	return &Executor{RolloutPlan: params.Plan(NewEnvironment(scenario.Input{Capabilities: st.Capabilities, Versions: st.Versions})),
-		Stage: st, controllerVersion: st.Versions[scenario.ArgoRollouts]}
+		Driver: st, controllerVersion: st.Versions[scenario.ArgoRollouts]}
 }
 
 // ScriptStep is a named action that appears as a step in the recording.
@@ -79,15 +79,15 @@ func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
 	for _, phase := range s.Phases() {
 		steps = append(steps, ScriptStep{phase.Title, func(ctx context.Context) error { return s.RunPhase(ctx, phase) }})
 	}
-	if s.Ramp == 0 { // otherwise status.phase has already shown that the controller is done
+	if s.PodReadyInterval == 0 { // otherwise status.phase has already shown that the controller is done
 		steps = append(steps, ScriptStep{StepSettle, s.waitUntilIdle})
 	}
 	err := s.RunSetUp(ctx)
-	for _, step := range append(steps, ScriptStep{StepQuiet, func(ctx context.Context) error {
-		return s.Stage.WaitQuietPeriod(ctx, s.Quiet)
+	for _, step := range append(steps, ScriptStep{StepQuietPeriod, func(ctx context.Context) error {
+		return s.Driver.WaitQuietPeriod(ctx, s.QuietPeriod)
 	}}) {
 		if err == nil {
-			err = s.Stage.RunStep(ctx, step.Name, step.Do)
+			err = s.Driver.RunStep(ctx, step.Name, step.Do)
 		}
 	}
 	return err
@@ -96,10 +96,10 @@ func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
 // RunSetUp applies the set-up moves. It fails if any state is not reached, because the run could
 // not be judged.
 func (s *Executor) RunSetUp(ctx context.Context) error {
-	for _, stops := range rollouts.GroupByTitle(s.SetUp) {
-		err := s.Stage.RunStep(ctx, stops[0].Title, func(ctx context.Context) error {
+	for _, stops := range rollouts.GroupByTitle(s.SetUpResults) {
+		err := s.Driver.RunStep(ctx, stops[0].PhaseTitle, func(ctx context.Context) error {
 			for i := range stops {
-				if err := s.runMove(ctx, &stops[i], s.SetUp, setUpLimit); err != nil {
+				if err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit); err != nil {
 					return fmt.Errorf("the set-up failed: %s: %v", stops[i].Move, err)
 				}
 			}
@@ -115,8 +115,8 @@ func (s *Executor) RunSetUp(ctx context.Context) error {
 // RunPhase applies the moves of one phase. If an expected state is not reached, it still applies
 // the remaining moves and returns the first error. The claims then report what happened instead.
 func (s *Executor) RunPhase(ctx context.Context, phase rollouts.ScriptPhase) (first error) {
-	for i, limit := 0, moveLimit; i < len(phase.Stops); i++ {
-		err := s.runMove(ctx, &phase.Stops[i], s.Stops, limit)
+	for i, limit := 0, moveLimit; i < len(phase.MoveResults); i++ {
+		err := s.runMove(ctx, &phase.MoveResults[i], s.MoveResults, limit)
 		if err != nil && !errors.Is(err, driver.ErrNotReached) {
 			return err
 		}
@@ -134,37 +134,37 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 	for &ahead[0] != stop {
 		ahead = ahead[1:]
 	}
-	mv, idle := stop.Move, sameState(s.previousRow, stop.Row)
+	mv, idle := stop.Move, sameState(s.previousRow, stop.FinalRow)
 	if err := s.ApplyMove(ctx, *stop); err != nil {
 		return fmt.Errorf("%s: %w", mv, err)
 	}
 	s.pendingDelay += s.moveDuration(mv)
-	if s.Stage.Readiness == nil {
-		limit = s.Stage.AdjustTimeout(limit) + time.Duration(s.Spec.Replicas)*s.Ramp
+	if s.Driver.Readiness == nil {
+		limit = s.Driver.AdjustTimeout(limit) + time.Duration(s.Spec.Replicas)*s.PodReadyInterval
 	}
 	switch {
-	case mv.Until != nil && stop.Row.Weight >= *mv.Until:
-		return s.WaitForWeight(ctx, limit+s.pendingDelay, func(weight int) bool { return weight >= *mv.Until })
-	case s.Stage.Readiness == nil && stop.Row.Serving() < stop.Row.Pods(): // the script cannot hold real pods unready
-		return s.waitForState(ctx, limit, func(now observedState) differences { return now.diffCurrent(&stop.Row) })
-	case mv.Act == rollouts.ActElapse && idle:
-		return s.Stage.Sleep(ctx, s.moveDuration(mv))
+	case mv.UntilWeight != nil && stop.FinalRow.CanaryWeight >= *mv.UntilWeight:
+		return s.WaitForWeight(ctx, limit+s.pendingDelay, func(weight int) bool { return weight >= *mv.UntilWeight })
+	case s.Driver.Readiness == nil && stop.FinalRow.TotalAvailablePods() < stop.FinalRow.TotalDesiredPods(): // the script cannot hold real pods unready
+		return s.waitForState(ctx, limit, func(now observedState) differences { return now.diffCurrent(&stop.FinalRow) })
+	case mv.Kind == rollouts.MoveAdvanceClock && idle:
+		return s.Driver.Sleep(ctx, s.moveDuration(mv))
 	}
 	if err := s.waitForStop(ctx, ahead, limit); err != nil {
 		return err
 	}
 	still := idlePeriod
-	switch within := len(ahead) > 1 && ahead[1].Title == stop.Title; {
-	case within && ahead[1].Move.Act == rollouts.ActElapse:
+	switch within := len(ahead) > 1 && ahead[1].PhaseTitle == stop.PhaseTitle; {
+	case within && ahead[1].Move.Kind == rollouts.MoveAdvanceClock:
 		return nil
-	case stop.Title == rollouts.TitleRamp && mv.Count == 1 && stop.Row.Err != "":
+	case stop.PhaseTitle == rollouts.TitlePodsBecomeReady && mv.Count == 1 && stop.FinalRow.Err != "":
 		still = firstPodReactionTime
-	case within && ahead[1].Move.Act == rollouts.ActReady:
+	case within && ahead[1].Move.Kind == rollouts.MoveAllowReadyPods:
 		still = idleBetweenPods
-	case s.Ramp > 0 && (idle || stop.HotLoop): // some claims cover exactly this step
+	case s.PodReadyInterval > 0 && (idle || stop.ReconcilesForever): // some claims cover exactly this step
 		still = settlePeriod
 	}
-	return s.Stage.WaitUnchanged(ctx, Rollouts, still, idleLimit)
+	return s.Driver.WaitUnchanged(ctx, ResourceRollouts, still, idleLimit)
 }
 
 // waitForStop waits for the state predicted for the first move in ahead. It also accepts a later
@@ -172,7 +172,7 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 // observed.
 func (s *Executor) waitForStop(ctx context.Context, ahead []rollouts.MoveResult, limit time.Duration) error {
 	n := 1
-	for ; n < len(ahead) && ahead[n].Move.Act == rollouts.ActElapse; n++ {
+	for ; n < len(ahead) && ahead[n].Move.Kind == rollouts.MoveAdvanceClock; n++ {
 		limit += min(s.moveDuration(ahead[n].Move), moveLimit)
 	}
 	limit, s.pendingDelay = limit+s.pendingDelay, 0
@@ -189,25 +189,25 @@ func (s *Executor) waitForStop(ctx context.Context, ahead []rollouts.MoveResult,
 
 // sameState reports whether two rows are equal apart from their time.
 func sameState(a, b rollouts.Row) bool {
-	a.At, b.At = 0, 0
+	a.AtSeconds, b.AtSeconds = 0, 0
 	return reflect.DeepEqual(a, b)
 }
 
 // waitForState polls the recorded state until differs finds no difference. After limit it returns
 // driver.ErrNotReached with the remaining differences.
 func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differs func(observedState) differences) error {
-	if err := s.Stage.Recorder.Sync(ctx, Rollouts); err != nil { // otherwise the move itself may not be recorded yet
+	if err := s.Driver.Recorder.Sync(ctx, ResourceRollouts); err != nil { // otherwise the move itself may not be recorded yet
 		return err
 	}
-	for begin := s.Stage.Clock.Now(); ; {
+	for begin := s.Driver.Clock.Now(); ; {
 		what := differs(s.observe())
 		if what == nil {
 			return nil
 		}
-		if s.Stage.Clock.Since(begin) > limit {
+		if s.Driver.Clock.Since(begin) > limit {
 			return fmt.Errorf("%s: %w within %s", strings.Join(what, ", "), driver.ErrNotReached, limit)
 		}
-		if err := s.Stage.Sleep(ctx, pollInterval); err != nil {
+		if err := s.Driver.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
@@ -216,7 +216,7 @@ func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differ
 // WaitForWeight waits until the VirtualService has a matching canary weight. It does not wait for
 // the rest of the reconcile.
 func (s *Executor) WaitForWeight(ctx context.Context, limit time.Duration, is func(weight int) bool) error {
-	return s.Stage.WaitFor(ctx, "the weight", VirtualServices, limit, func(v *series.View) bool {
+	return s.Driver.WaitFor(ctx, "the weight", ResourceVirtualServices, limit, func(v *series.ObjectView) bool {
 		weight, ok := s.WeightReader(RolloutName)(v)
 		return ok && is(int(weight.Num))
 	})
@@ -224,11 +224,11 @@ func (s *Executor) WaitForWeight(ctx context.Context, limit time.Duration, is fu
 
 // waitUntilIdle waits until the objects that the controller writes are unchanged for settlePeriod.
 func (s *Executor) waitUntilIdle(ctx context.Context) error {
-	for _, resource := range []string{Rollouts, ReplicaSets, Services} {
-		if resource == Services && s.IsHotLooping() {
+	for _, resource := range []string{ResourceRollouts, ResourceReplicaSets, ResourceServices} {
+		if resource == ResourceServices && s.IsHotLooping() {
 			continue
 		}
-		if err := s.Stage.WaitUnchanged(ctx, resource, settlePeriod, idleLimit); err != nil {
+		if err := s.Driver.WaitUnchanged(ctx, resource, settlePeriod, idleLimit); err != nil {
 			return err
 		}
 	}

@@ -14,13 +14,13 @@ const (
 	SeriesCanaryIncomplete = "canary-lacks" // 1 while some but not all canary pods are available
 )
 
-// StatusExposureClaims claims, for each phase, the highest weight of a new version while only some
+// WeightWhileUnreadyClaims claims, for each phase, the highest weight of a new version while only some
 // of its pods are available. It also returns the series that the claims need.
 //
 // Both values come from the Rollout's status. A reconcile computes the weight and the pod count
 // from one view of the cluster, so a pod that becomes ready in between cannot skew the result. A
 // claim is undecided if the controller never observed such a state.
-func (p *RolloutPlan) StatusExposureClaims() ([]judge.Claim, []series.Definition) {
+func (p *RolloutPlan) WeightWhileUnreadyClaims() ([]judge.Claim, []series.Definition) {
 	if p.isBlueGreen() || p.IsBasicCanary() || p.Spec.DynamicStableScale {
 		return nil, nil
 	}
@@ -29,7 +29,7 @@ func (p *RolloutPlan) StatusExposureClaims() ([]judge.Claim, []series.Definition
 	for i, phase := range phases {
 		weight, seen := 0, false
 		for _, r := range phase.Rows {
-			if n := r.Available[r.Current]; r.Stable != r.Current && !r.Abort && 0 < n && n < r.Replicas {
+			if n := r.AvailableByVersion[r.CurrentVersion]; r.StableVersion != r.CurrentVersion && !r.Abort && 0 < n && n < r.Replicas {
 				weight, seen = max(weight, r.StatusWeight), true
 			}
 		}
@@ -38,12 +38,13 @@ func (p *RolloutPlan) StatusExposureClaims() ([]judge.Claim, []series.Definition
 		}
 		in := StepWindow(phase.Title)
 		if i == len(phases)-1 {
-			in.To = StepQuiet
+			in.LastStep = StepQuietPeriod
 		}
 		claims = append(claims, p.NewClaim(numberedID("exposure", len(claims)+1),
 			fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", phase.Title),
-			judge.Extremum{Of: SeriesStatusWeight, While: NewCondition(SeriesCanaryIncomplete, judge.Equal, 1),
-				Want: float64(weight), Window: in}, rollouts.RuleBranchF1, rollouts.RuleBranchF2, rollouts.RuleWindowSkips))
+			judge.ConditionalMaxCheck{SeriesName: SeriesStatusWeight, WhileCondition: NewCondition(SeriesCanaryIncomplete, judge.Equal, 1),
+				ExpectedMax: float64(weight), Window: in}, rollouts.RuleWeightOfPreviousStep,
+			rollouts.RuleWeightOfCurrentStep, rollouts.RuleRollbackWindowSkipsSteps))
 	}
 	if claims == nil {
 		return nil, nil
@@ -52,7 +53,7 @@ func (p *RolloutPlan) StatusExposureClaims() ([]judge.Claim, []series.Definition
 		DefineStatusWeight(SeriesStatusWeight),
 		DefineRolloutSeries(SeriesCanaryIncomplete,
 			"1 while the status counts some of the canary's pods beside those of a full stable version, and not all",
-			func(v *series.View) (series.Value, bool) {
+			func(v *series.ObjectView) (series.Value, bool) {
 				if v.Spec.Replicas == nil {
 					return series.Value{}, false
 				}

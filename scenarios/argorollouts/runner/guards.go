@@ -11,14 +11,14 @@ import (
 
 // IDs of the Rollout guards. Each guard has one unit and reads the series of the same name.
 const (
-	Overload          = "overload"
-	CanaryOverload    = "canary-overload" // overload of v1 during a rollback to it
-	MissingPods       = "missing-pods"
-	MissingPercent    = "missing-percent"
-	NoReadyPodTraffic = "to-nobody"
-	// Missing is a guard ID that means GuardMissingPods in some scenarios and
+	GuardOverload           = "overload"
+	GuardCanaryOverload     = "canary-overload" // overload of v1 during a rollback to it
+	GuardMissingPods        = "missing-pods"
+	GuardMissingPodsPercent = "missing-percent"
+	GuardNoReadyPodTraffic  = "to-nobody"
+	// GuardMissingPodsAlias is a guard ID that means GuardMissingPods in some scenarios and
 	// GuardMissingPodsPercent in others.
-	Missing = "missing"
+	GuardMissingPodsAlias = "missing"
 )
 
 // Default guard limits. A drill can override them.
@@ -28,7 +28,7 @@ const (
 	OverloadLimit = 1.5
 	// By default, no traffic may go to a version without a ready pod, and no pod may be missing.
 	NoReadyPodTrafficLimit = 0
-	MissingLimit           = 0
+	MissingPodsLimit       = 0
 	// missingPercentLimit equals the default maxUnavailable of 25 %.
 	missingPercentLimit = 25
 )
@@ -41,16 +41,17 @@ type guardMetric struct {
 }
 
 var guardMetrics = map[string]guardMetric{
-	Overload: {(*trafficLoad).overload, OverloadLimit, "x",
+	GuardOverload: {(*trafficLoad).overload, OverloadLimit, "x",
 		"load on each available pod of the busiest version, in units of its fair share",
 		"(share of the traffic x replicas) / max(available, 1)"},
-	CanaryOverload: {(*trafficLoad).canaryOverload, OverloadLimit, "x", "load on each available canary pod, in units of its fair share",
+	GuardCanaryOverload: {(*trafficLoad).canaryOverload, OverloadLimit, "x",
+		"load on each available canary pod, in units of its fair share",
 		"(weight/100 x replicas) / max(available, 1)"},
-	MissingPods: {(*trafficLoad).missingPods, MissingLimit, "pods", "pods that the versions with traffic lack",
+	GuardMissingPods: {(*trafficLoad).missingPods, MissingPodsLimit, "pods", "pods that the versions with traffic lack",
 		"replicas - available pods of the versions with traffic"},
-	MissingPercent: {(*trafficLoad).missingPercent, missingPercentLimit, "%", "pods that are wanted and available in no version",
+	GuardMissingPodsPercent: {(*trafficLoad).missingPercent, missingPercentLimit, "%", "pods that are wanted and available in no version",
 		"100 x (replicas - available pods of all versions) / replicas"},
-	NoReadyPodTraffic: {(*trafficLoad).noReadyPodTraffic, NoReadyPodTrafficLimit, "%",
+	GuardNoReadyPodTraffic: {(*trafficLoad).noReadyPodTraffic, NoReadyPodTrafficLimit, "%",
 		"traffic that leads to a version without an available pod", "percent of the traffic for versions with 0 available pods"},
 }
 
@@ -63,12 +64,13 @@ type GuardAlias struct{ Name, Metric string }
 // guard. A drill enables any other guard by setting a limit for it.
 type GuardSet []GuardAlias
 
-var defaultGuards = GuardSet{{Overload, Overload}, {Missing, MissingPods}, {NoReadyPodTraffic, NoReadyPodTraffic}}
+var defaultGuards = GuardSet{{GuardOverload, GuardOverload}, {GuardMissingPodsAlias, GuardMissingPods},
+	{GuardNoReadyPodTraffic, GuardNoReadyPodTraffic}}
 
 // Descriptions returns the description of every guard that a drill can set a limit for, by name.
 func (all GuardSet) Descriptions() map[string]string {
 	out := map[string]string{}
-	for _, g := range append(slices.Clone(defaultGuards), GuardAlias{Metric: MissingPercent}) {
+	for _, g := range append(slices.Clone(defaultGuards), GuardAlias{Metric: GuardMissingPodsPercent}) {
 		out[g.Metric] = guardMetrics[g.Metric].description()
 	}
 	for _, g := range all {
@@ -120,9 +122,9 @@ func (p *RolloutPlan) guardSeries(limits map[string]float64) (out []series.Defin
 	}
 	n := len(inputs)
 	if p.isBlueGreen() {
-		inputs = append(inputs, SeriesActive)
+		inputs = append(inputs, SeriesActiveVersion)
 	} else if !p.IsBasicCanary() {
-		inputs = append(inputs, SeriesStableTarget, SeriesCanaryTarget, SeriesWeight)
+		inputs = append(inputs, SeriesStableTarget, SeriesCanaryTarget, SeriesCanaryWeight)
 	}
 	for _, g := range p.Guards.selected(limits) {
 		of := guardMetrics[g.Metric]
@@ -134,15 +136,15 @@ func (p *RolloutPlan) guardSeries(limits map[string]float64) (out []series.Defin
 			return of.value(&l)
 		}, inputs
 		switch g.Metric {
-		case NoReadyPodTraffic:
+		case GuardNoReadyPodTraffic:
 			from = slices.Clone(inputs)
 			for i, v := range p.Versions {
 				from[1+i] = servingSeries(v)
 			}
-		case CanaryOverload:
+		case GuardCanaryOverload:
 			value, from = func(in []float64) float64 {
 				return of.value(&trafficLoad{replicas: float64(p.Spec.Replicas), weight: in[0], available: in[1:]})
-			}, []string{SeriesWeight, AvailableSeries(V1)}
+			}, []string{SeriesCanaryWeight, AvailableSeries(V1)}
 		}
 		out = append(out, DefineDerivedSeries(g.Name, of.unit, of.doc, value, from...))
 	}
@@ -159,26 +161,27 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 	l, sure := &trafficLoad{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
 	show := func(r *rollouts.Row) {
 		for i, v := range p.Versions {
-			l.replicas, l.share[i], l.available[i] = float64(r.Replicas), 0, float64(r.Available[v])
+			l.replicas, l.share[i], l.available[i] = float64(r.Replicas), 0, float64(r.AvailableByVersion[v])
 		}
 		to := p.targets(r)
-		l.route(&p.Spec, p.versionNumber(r.Active)-1, p.versionNumber(to.Canary)-1, p.versionNumber(to.Stable)-1, r.Weight)
+		l.route(&p.Spec, p.versionNumber(r.ActiveSelector)-1, p.versionNumber(to.Canary)-1, p.versionNumber(to.Stable)-1, r.CanaryWeight)
 		yield(l, sure)
 	}
-	mid := p.Start
+	mid := p.InitialRow
 	show(&mid)
 	for i := range p.Rows {
 		r := &p.Rows[i]
-		mid.Available = p.availableBeforeScaling(&mid, r)
+		mid.AvailableByVersion = p.availableBeforeScaling(&mid, r)
 		show(&mid) // pod availability changes before the controller reacts
-		mid.Active, mid.CanaryService, mid.StableService = r.Active, r.CanaryService, r.StableService
-		if r.WeightFirst {
-			mid.Weight = r.Weight
+		mid.ActiveSelector, mid.CanaryService, mid.StableService = r.ActiveSelector, r.CanaryService, r.StableService
+		if r.WeightWrittenBeforeSubsets {
+			mid.CanaryWeight = r.CanaryWeight
 			show(&mid)
 		}
 		mid.Subsets = r.Subsets
 		show(&mid)
-		sure = i+1 == len(p.Rows) || p.Rows[i+1].Move != rollouts.OwnWrite || maps.Equal(mid.Available, r.Available)
+		sure = i+1 == len(p.Rows) || p.Rows[i+1].Trigger != rollouts.TriggerOwnWrite ||
+			maps.Equal(mid.AvailableByVersion, r.AvailableByVersion)
 		show(r)
 		mid = *r
 	}
@@ -186,9 +189,9 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 
 // availableBeforeScaling returns the available pods of row r before its reconcile scaled any down.
 func (p *RolloutPlan) availableBeforeScaling(last, r *rollouts.Row) map[string]int {
-	out := r.Available
+	out := r.AvailableByVersion
 	for _, v := range p.Versions {
-		if n := last.Available[v]; r.Size[v] < last.Size[v] && out[v] != n {
+		if n := last.AvailableByVersion[v]; r.SizeByVersion[v] < last.SizeByVersion[v] && out[v] != n {
 			out = maps.Clone(out)
 			out[v] = n
 		}

@@ -17,7 +17,8 @@ type MoveList = []rollouts.RolloutMove
 // is still in the set-up phase.
 func DeployInitialVersion(m *rollouts.Machine) *rollouts.Simulator {
 	p := rollouts.NewSimulator(m)
-	p.StartPhase(StepSetUp, rollouts.Deploy(V1), rollouts.Ready(V1, m.Spec().Replicas), rollouts.Elapse(rollouts.CreationGapSeconds))
+	p.StartPhase(StepSetUp, rollouts.Deploy(V1), rollouts.AllowReadyPods(V1, m.Spec().Replicas),
+		rollouts.AdvanceClock(rollouts.CreationGapSeconds))
 	return p
 }
 
@@ -39,7 +40,7 @@ func PlanFromMoves(on Environment, spec rollouts.Spec, quiet scenario.Duration, 
 // with from ready pods and ends with to.
 func ReadyOneByOne(version string, from, to int) (out MoveList) {
 	for n := from + 1; n <= to; n++ {
-		out = append(out, rollouts.Ready(version, n))
+		out = append(out, rollouts.AllowReadyPods(version, n))
 	}
 	return out
 }
@@ -63,10 +64,11 @@ func DefaultCanaryParams() CanaryParams {
 	}
 }
 
-// Spec returns the Rollout spec for the model.
-func (c CanaryParams) Spec() rollouts.Spec {
+// ModelSpec returns the Rollout spec for the model.
+func (c CanaryParams) ModelSpec() rollouts.Spec {
 	return rollouts.Spec{
-		Replicas: c.Replicas, MinPods: c.MinPodsPerReplicaSet, Steps: c.Steps.Model(), Routing: rollouts.Routing(c.Routing),
+		Replicas: c.Replicas, MinPodsPerReplicaSet: c.MinPodsPerReplicaSet, Steps: c.Steps.ModelSteps(),
+		Routing:               rollouts.Routing(c.Routing),
 		ScaleDownDelaySeconds: c.ScaleDownDelay, DynamicStableScale: c.DynamicStableScale,
 	}
 }
@@ -81,7 +83,9 @@ func (c *CanaryParams) Adapt(given func(param string) bool) (notes []string) {
 }
 
 // Remarks returns notes on the steps and on the user's manifest.
-func (c *CanaryParams) Remarks() []string { return append(c.Steps.Notes(), c.Manifest.Remarks()...) }
+func (c *CanaryParams) Remarks() []string {
+	return append(c.Steps.SkippedStepNotes(), c.Manifest.Remarks()...)
+}
 
 // Check rejects parameters that the controller would reject, and steps whose end the script cannot
 // control.
@@ -120,7 +124,7 @@ func (c CanaryParams) FirstStepPods(steps rolloutspec.Steps) int {
 // by one. Pods created later become ready immediately.
 func (c CanaryParams) MovesToFirstPause(version string) MoveList {
 	out := append(MoveList{rollouts.Deploy(version)}, ReadyOneByOne(version, 0, c.FirstStepPods(c.Steps))...)
-	return append(out, rollouts.Ready(version, c.Replicas))
+	return append(out, rollouts.AllowReadyPods(version, c.Replicas))
 }
 
 // PromoteEachPause returns one promote move for each pause in steps.
@@ -128,7 +132,7 @@ func PromoteEachPause(steps rolloutspec.Steps) MoveList {
 	var out MoveList
 	for _, step := range steps {
 		if step.Pause != nil {
-			out = append(out, rollouts.Do(rollouts.ActPromote))
+			out = append(out, rollouts.MoveOfKind(rollouts.MovePromote))
 		}
 	}
 	return out
@@ -136,4 +140,6 @@ func PromoteEachPause(steps rolloutspec.Steps) MoveList {
 
 // WaitForScaleDown returns a move that waits out scaleDownDelaySeconds, after which the old
 // ReplicaSet has no pods.
-func (c CanaryParams) WaitForScaleDown() MoveList { return MoveList{rollouts.Elapse(c.ScaleDownDelay)} }
+func (c CanaryParams) WaitForScaleDown() MoveList {
+	return MoveList{rollouts.AdvanceClock(c.ScaleDownDelay)}
+}

@@ -95,12 +95,13 @@ type GuardMeter struct {
 func (m *GuardMeter) TrafficShares() []float64 { return m.load.share }
 
 // GuardValues holds the values of the three default guards.
-type GuardValues struct{ Overload, Missing, NoReadyPodTraffic float64 }
+type GuardValues struct{ Overload, MissingPods, NoReadyPodTraffic float64 }
 
 // All yields each guard's ID and value.
 func (v GuardValues) All() iter.Seq2[string, float64] {
 	return func(yield func(string, float64) bool) {
-		_ = yield(Overload, v.Overload) && yield(Missing, v.Missing) && yield(NoReadyPodTraffic, v.NoReadyPodTraffic)
+		_ = yield(GuardOverload, v.Overload) && yield(GuardMissingPodsAlias, v.MissingPods) &&
+			yield(GuardNoReadyPodTraffic, v.NoReadyPodTraffic)
 	}
 }
 
@@ -110,20 +111,20 @@ func (m *GuardMeter) Measure(w *rollouts.World, replicas int, available func(*ro
 	l := &m.load
 	l.replicas, l.share, l.available = float64(replicas), l.share[:0], l.available[:0]
 	at := func(version string) int {
-		for i := range w.Sets {
-			if w.Sets[i].Version == version {
+		for i := range w.ReplicaSets {
+			if w.ReplicaSets[i].Version == version {
 				return i
 			}
 		}
 		return -1
 	}
-	for i := range w.Sets {
-		l.share, l.available = append(l.share, 0), append(l.available, float64(available(&w.Sets[i])))
+	for i := range w.ReplicaSets {
+		l.share, l.available = append(l.share, 0), append(l.available, float64(available(&w.ReplicaSets[i])))
 	}
 	canary, stable := w.CanaryService.Selector, w.StableService.Selector
 	if m.Spec.Routing == rollouts.RoutingSubsets {
 		canary, stable = w.Subsets.Canary, w.Subsets.Stable
 	}
-	l.route(&m.Spec, at(w.ActiveService.Selector), at(canary), at(stable), w.Weight)
+	l.route(&m.Spec, at(w.ActiveService.Selector), at(canary), at(stable), w.CanaryWeight)
 	return GuardValues{l.overload(), l.missingPods(), l.noReadyPodTraffic()}
 }

@@ -18,13 +18,13 @@ import (
 
 // Names of the drill's objects, as declared in manifests/.
 const (
-	RolloutName   = "drill" // also the name of its VirtualService and DestinationRule
-	StableService = "drill-stable"
-	CanaryService = "drill-canary"
-	RouteName     = "primary"
-	StableSubset  = "stable"
-	CanarySubset  = "canary"
-	HeaderRoute   = "header" // the route managed by setHeaderRoute
+	RolloutName     = "drill" // also the name of its VirtualService and DestinationRule
+	StableService   = "drill-stable"
+	CanaryService   = "drill-canary"
+	RouteName       = "primary"
+	StableSubset    = "stable"
+	CanarySubset    = "canary"
+	HeaderRouteName = "header" // the route managed by setHeaderRoute
 )
 
 // RevisionAnnotation is the annotation that holds a Rollout's revision
@@ -65,7 +65,7 @@ func (p *RolloutPlan) create(ctx context.Context, st *driver.Driver) error {
 // manifestPaths returns the manifests to apply before creating the Rollout.
 func (p *RolloutPlan) manifestPaths() (out []string) {
 	if slices.ContainsFunc(p.Spec.Steps, func(s rollouts.CanaryStep) bool { return s.Analysis }) ||
-		p.isBlueGreen() && p.Spec.BlueGreen.Analysis {
+		p.isBlueGreen() && p.Spec.BlueGreen.HasPrePromotionAnalysis {
 		out = append(out, "upgrade/analysis.yaml")
 	}
 	switch {
@@ -75,7 +75,7 @@ func (p *RolloutPlan) manifestPaths() (out []string) {
 		return append(out, "bluegreen/services.yaml")
 	case p.Spec.RoutesOmitted:
 		return append(out, "routing/one-route.yaml")
-	case p.Spec.SecondService:
+	case p.Spec.HasSecondVirtualService:
 		out = append(out, "routing/second.yaml")
 	}
 	return append(out, "rollback/"+string(p.Spec.Routing)+".yaml")
@@ -96,16 +96,16 @@ func (p *RolloutPlan) buildDefaultRollout(ro *v1alpha1.Rollout) error {
 // strategy returns the Rollout's strategy before applySpec adds the parameters.
 func (p *RolloutPlan) strategy() v1alpha1.RolloutStrategy {
 	if p.UserRollout != nil {
-		return p.UserRollout.Object().Spec.Strategy
+		return p.UserRollout.RolloutObject().Spec.Strategy
 	}
 	if b := p.Spec.BlueGreen; b != nil {
 		return v1alpha1.RolloutStrategy{BlueGreen: &v1alpha1.BlueGreenStrategy{
 			ActiveService: "drill-active", PreviewService: "drill-preview", PreviewReplicaCount: int32Of(b.PreviewReplicas),
-			AutoPromotionEnabled: new(!b.Approval), AutoPromotionSeconds: int32(b.AutoPromotionSeconds),
+			AutoPromotionEnabled: new(!b.RequiresManualPromotion), AutoPromotionSeconds: int32(b.AutoPromotionSeconds),
 		}}
 	}
 	c := &v1alpha1.CanaryStrategy{MaxSurge: intOrStringOf(p.Spec.MaxSurge), MaxUnavailable: intOrStringOf(p.Spec.MaxUnavailable)}
-	if t := p.Spec.Threshold; t != nil {
+	if t := p.Spec.ReplicaProgressThreshold; t != nil {
 		c.ReplicaProgressThreshold = &v1alpha1.ReplicaProgressThreshold{Type: v1alpha1.ProgressTypePods, Value: int32(t.Value)}
 		if t.Type == rollouts.ThresholdPercent {
 			c.ReplicaProgressThreshold.Type = v1alpha1.ProgressTypePercentage
@@ -124,7 +124,7 @@ func (p *RolloutPlan) addIstioRouting(c *v1alpha1.CanaryStrategy) {
 		first.Routes = nil
 	}
 	istio := &v1alpha1.IstioTrafficRouting{VirtualService: &first}
-	if p.Spec.SecondService {
+	if p.Spec.HasSecondVirtualService {
 		istio = &v1alpha1.IstioTrafficRouting{VirtualServices: []v1alpha1.IstioVirtualService{first,
 			{Name: "drill-second", Routes: first.Routes}}}
 	}
@@ -136,20 +136,20 @@ func (p *RolloutPlan) addIstioRouting(c *v1alpha1.CanaryStrategy) {
 	}
 	c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Istio: istio}
 	if p.usesHeaderRoute() {
-		c.TrafficRouting.ManagedRoutes = []v1alpha1.MangedRoutes{{Name: HeaderRoute}}
+		c.TrafficRouting.ManagedRoutes = []v1alpha1.MangedRoutes{{Name: HeaderRouteName}}
 	}
 }
 
 // applySpec writes the scenario parameters into out, overriding values from the manifest.
 func applySpec(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 	out.Replicas, out.RollbackWindow = int32Of(&spec.Replicas), nil
-	if spec.WindowRevisions > 0 {
-		out.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: int32(spec.WindowRevisions)}
+	if spec.RollbackWindowRevisions > 0 {
+		out.RollbackWindow = &v1alpha1.RollbackWindowSpec{Revisions: int32(spec.RollbackWindowRevisions)}
 	}
 	delay, abort := nilIfZero(spec.ScaleDownDelaySeconds), int32Of(spec.AbortScaleDownDelaySeconds)
 	if b := out.Strategy.BlueGreen; b != nil {
 		b.ScaleDownDelaySeconds, b.AbortScaleDownDelaySeconds = delay, abort
-		if spec.BlueGreen.Analysis {
+		if spec.BlueGreen.HasPrePromotionAnalysis {
 			b.PrePromotionAnalysis = scriptedAnalysis()
 		}
 		return
@@ -158,7 +158,8 @@ func applySpec(out *v1alpha1.RolloutSpec, spec rollouts.Spec) {
 	if c.TrafficRouting == nil || spec.DynamicStableScale { // the controller's validation rejects a delay in these cases
 		delay = nil
 	}
-	c.Steps, c.DynamicStableScale, c.MinPodsPerReplicaSet = ToCanarySteps(spec.Steps), spec.DynamicStableScale, nilIfZero(spec.MinPods)
+	c.Steps, c.DynamicStableScale, c.MinPodsPerReplicaSet = ToCanarySteps(spec.Steps), spec.DynamicStableScale,
+		nilIfZero(spec.MinPodsPerReplicaSet)
 	c.ScaleDownDelaySeconds, c.AbortScaleDownDelaySeconds = delay, abort
 }
 
@@ -179,10 +180,10 @@ func ToCanarySteps(steps []rollouts.CanaryStep) []v1alpha1.CanaryStep {
 		case step.Analysis:
 			out[i].Analysis = scriptedAnalysis()
 		case step.Header == rollouts.HeaderSet:
-			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRoute,
+			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRouteName,
 				Match: []v1alpha1.HeaderRoutingMatch{{HeaderName: "x-canary", HeaderValue: &v1alpha1.StringMatch{Exact: "yes"}}}}
 		default:
-			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRoute}
+			out[i].SetHeaderRoute = &v1alpha1.SetHeaderRoute{Name: HeaderRouteName}
 		}
 	}
 	return out

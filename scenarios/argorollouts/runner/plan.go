@@ -24,11 +24,11 @@ type RolloutPlan struct {
 	rollouts.Simulation
 	// Versions lists the workload versions in the order of their first deployment.
 	Versions []string
-	// Quiet is how long the Rollout must stay unchanged after the last move.
-	Quiet time.Duration
-	// Ramp is the interval between pods becoming ready in a simulation made with rollouts.NewDeployedSimulator.
+	// QuietPeriod is how long the Rollout must stay unchanged after the last move.
+	QuietPeriod time.Duration
+	// PodReadyInterval is the interval between pods becoming ready in a simulation made with rollouts.NewDeployedSimulator.
 	// It is 0 otherwise.
-	Ramp time.Duration
+	PodReadyInterval time.Duration
 	// AddClaims adds claims and the series they need to the prediction. If it is nil, the
 	// prediction uses TraceClaims.
 	AddClaims func(*judge.Prediction)
@@ -46,11 +46,11 @@ type RolloutPlan struct {
 	App driver.AppConfig
 	// UserRollout, if set, replaces the built-in Rollout.
 	UserRollout *rolloutspec.UserRollout
-	// Hashes maps each version to its pod template hash. It is set for a Rollout that already
+	// TemplateHashByVersion maps each version to its pod template hash. It is set for a Rollout that already
 	// existed on a cluster, whose pods have no Reckon version label.
-	Hashes map[string]string
-	// OnlyRoute is the name of the VirtualService's route if the Rollout lists no routes.
-	OnlyRoute string
+	TemplateHashByVersion map[string]string
+	// SoleRouteName is the name of the VirtualService's route if the Rollout lists no routes.
+	SoleRouteName string
 
 	cachedNames *objectNames
 }
@@ -64,16 +64,16 @@ const (
 
 // Names of the script steps that run in addition to the simulated phases.
 const (
-	StepSetUp  = "set-up"
-	StepSettle = "come to rest"
-	StepQuiet  = "quiet"
+	StepSetUp       = "set-up"
+	StepSettle      = "come to rest"
+	StepQuietPeriod = "quiet"
 )
 
 // NewPlan returns the plan of a simulated script.
 func NewPlan(simulation rollouts.Simulation, quiet scenario.Duration) *RolloutPlan {
-	p := &RolloutPlan{Simulation: simulation, Quiet: quiet.Std(), Guards: defaultGuards}
+	p := &RolloutPlan{Simulation: simulation, QuietPeriod: quiet.AsTimeDuration(), Guards: defaultGuards}
 	for stop := range p.allStops {
-		if stop.Move.Act == rollouts.ActDeploy && !slices.Contains(p.Versions, stop.Move.Version) {
+		if stop.Move.Kind == rollouts.MoveDeploy && !slices.Contains(p.Versions, stop.Move.Version) {
 			p.Versions = append(p.Versions, stop.Move.Version)
 		}
 	}
@@ -82,7 +82,7 @@ func NewPlan(simulation rollouts.Simulation, quiet scenario.Duration) *RolloutPl
 
 // allStops yields the simulated state after each move of the set-up and of the drill.
 func (p *RolloutPlan) allStops(yield func(*rollouts.MoveResult) bool) {
-	for _, stops := range [][]rollouts.MoveResult{p.SetUp, p.Stops} {
+	for _, stops := range [][]rollouts.MoveResult{p.SetUpResults, p.MoveResults} {
 		for i := range stops {
 			if !yield(&stops[i]) {
 				return
@@ -93,14 +93,14 @@ func (p *RolloutPlan) allStops(yield func(*rollouts.MoveResult) bool) {
 
 // DrillWindow returns the part of the run that claims cover: everything after the set-up.
 func (p *RolloutPlan) DrillWindow() series.Window {
-	if len(p.Stops) == 0 {
-		return StepWindow(StepQuiet)
+	if len(p.MoveResults) == 0 {
+		return StepWindow(StepQuietPeriod)
 	}
-	return series.Window{From: p.Stops[0].Title, To: StepQuiet}
+	return series.Window{FirstStep: p.MoveResults[0].PhaseTitle, LastStep: StepQuietPeriod}
 }
 
 // StepWindow returns the time window of a single script step.
-func StepWindow(step string) series.Window { return series.Window{From: step, To: step} }
+func StepWindow(step string) series.Window { return series.Window{FirstStep: step, LastStep: step} }
 
 // versionNumber returns the number that represents version in a series: 1 for v1, and 0 for an
 // empty or unknown version.
@@ -134,12 +134,12 @@ func (p *RolloutPlan) usesHeaderRoute() bool {
 // for the controller to reconcile and settle after each move.
 func (p *RolloutPlan) EstimateDuration() time.Duration {
 	const beginAndEnd, pod, move = 6 * time.Second, 400 * time.Millisecond, 900 * time.Millisecond
-	d, title := beginAndEnd+p.Quiet-p.Ramp, "" // the pods of v1 become ready together
+	d, title := beginAndEnd+p.QuietPeriod-p.PodReadyInterval, "" // the pods of v1 become ready together
 	for stop := range p.allStops {
 		d += p.moveDuration(stop.Move)
-		if stop.Title != title {
-			d, title = d+move, stop.Title
-		} else if p.Ramp == 0 {
+		if stop.PhaseTitle != title {
+			d, title = d+move, stop.PhaseTitle
+		} else if p.PodReadyInterval == 0 {
 			d += pod
 		}
 	}
@@ -148,11 +148,11 @@ func (p *RolloutPlan) EstimateDuration() time.Duration {
 
 // moveDuration returns how long mv takes, excluding the controller's reaction.
 func (p *RolloutPlan) moveDuration(mv rollouts.RolloutMove) time.Duration {
-	switch mv.Act {
-	case rollouts.ActElapse:
+	switch mv.Kind {
+	case rollouts.MoveAdvanceClock:
 		return time.Duration(mv.Count) * time.Second
-	case rollouts.ActReady:
-		return p.Ramp
+	case rollouts.MoveAllowReadyPods:
+		return p.PodReadyInterval
 	}
 	return 0
 }
@@ -161,12 +161,13 @@ func (p *RolloutPlan) moveDuration(mv rollouts.RolloutMove) time.Duration {
 // move, or if the set-up does not end fully promoted.
 func (p *RolloutPlan) CheckSettles(version string) error {
 	for stop := range p.allStops {
-		if stop.Row.Pass < 0 {
+		if stop.FinalRow.ReconcileNumber < 0 {
 			return scenario.NewFieldError("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, stop.Move)
 		}
 	}
-	if p.Start.Stable != p.Start.Current {
-		return scenario.NewFieldError("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted", version, p.Start.Current)
+	if p.InitialRow.StableVersion != p.InitialRow.CurrentVersion {
+		return scenario.NewFieldError("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted",
+			version, p.InitialRow.CurrentVersion)
 	}
 	return nil
 }

@@ -36,16 +36,16 @@ type tamperedRecording struct{ *enginetest.Recording }
 // begin returns the index of the first record that is strictly later than the start of the first
 // move. Records at the same time count as initial state.
 func (tp tamperedRecording) begin() int {
-	at := slices.IndexFunc(tp.Facts, func(f recording.Record) bool {
+	at := slices.IndexFunc(tp.Records, func(f recording.Record) bool {
 		return f.Step != nil && f.Step.Phase == "begin" && strings.HasPrefix(f.Step.Name, "1: ")
 	})
-	return at + slices.IndexFunc(tp.Facts[at:], func(f recording.Record) bool { return f.T > tp.Facts[at].T })
+	return at + slices.IndexFunc(tp.Records[at:], func(f recording.Record) bool { return f.ReceivedNS > tp.Records[at].ReceivedNS })
 }
 
 // last returns the index of the last record of a matching object that precedes index before, or -1.
 func (tp tamperedRecording) last(before int, resource string, match func(body obj) bool) int {
 	for i := before - 1; i >= 0; i-- {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == resource && o.Change != recording.Deleted && match(tp.body(i)) {
+		if o := tp.Records[i].Object; o != nil && o.Resource == resource && o.Change != recording.Deleted && match(tp.body(i)) {
 			return i
 		}
 	}
@@ -54,7 +54,7 @@ func (tp tamperedRecording) last(before int, resource string, match func(body ob
 
 func (tp tamperedRecording) body(i int) obj {
 	var out obj
-	if err := json.Unmarshal(tp.Facts[i].Object.Body, &out); err != nil {
+	if err := json.Unmarshal(tp.Records[i].Object.Body, &out); err != nil {
 		panic(err)
 	}
 	return out
@@ -73,9 +73,9 @@ func (tp tamperedRecording) changeBriefly(t testing.TB, at int, resource string,
 	if err != nil {
 		t.Fatal(err)
 	}
-	was := slices.Clone(tp.Facts[i].Object.Body)
-	at = tp.Insert(at, i, func(o *recording.Object) { o.Body = raw })
-	tp.Insert(at, i, func(o *recording.Object) { o.Body = was })
+	was := slices.Clone(tp.Records[i].Object.Body)
+	at = tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.Body = raw })
+	tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.Body = was })
 }
 
 // in returns the nested mapping at path, and creates it if needed.
@@ -169,8 +169,8 @@ func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 	case "size":
 		tp.sized(t, begin, "v"+version, more)
 	case "final":
-		end := tp.StepBegin(runner.StepQuiet)
-		tp.Set(tp.last(end, "replicasets.apps", ofVersion("v"+version)), 77, "status", "availableReplicas")
+		end := tp.IndexOfStepStart(runner.StepQuietPeriod)
+		tp.SetObjectField(tp.last(end, "replicasets.apps", ofVersion("v"+version)), 77, "status", "availableReplicas")
 	case "most-pods":
 		tp.sized(t, begin, runner.V1, more)
 	case "to-nobody":
@@ -191,13 +191,13 @@ func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 	case "weights-second":
 		tp.route(t, "drill-second", changeWeights)
 	case "header":
-		tp.route(t, "drill", func(routes []any) []any { return append(routes, obj{"name": runner.HeaderRoute}) })
+		tp.route(t, "drill", func(routes []any) []any { return append(routes, obj{"name": runner.HeaderRouteName}) })
 	case "header-at-pause":
 		tp.toggleHeaderRoute(t)
 	case "promotions":
 		addLogLine(runner.StepSettle, 0, "Rollout completed update to revision 9 (abc): Nobody asked")(tp.Recording)
 	case "quiet":
-		tp.sized(t, tp.StepBegin(runner.StepQuiet)+1, runner.V1, more)
+		tp.sized(t, tp.IndexOfStepStart(runner.StepQuietPeriod)+1, runner.V1, more)
 	case "calm":
 		for range 30 {
 			addLogLine(quiet, 0, "Reconciliation completed")(tp.Recording)
@@ -220,7 +220,7 @@ func (tp tamperedRecording) stable(begin int) string {
 
 // toggleHeaderRoute adds or removes the managed route just before the first promotion.
 func (tp tamperedRecording) toggleHeaderRoute(t testing.TB) {
-	at := slices.IndexFunc(tp.Facts, func(f recording.Record) bool {
+	at := slices.IndexFunc(tp.Records, func(f recording.Record) bool {
 		return f.Step != nil && f.Step.Phase == "begin" && strings.HasSuffix(f.Step.Name, ": promote")
 	})
 	i := tp.last(at, "virtualservices.networking.istio.io", named("drill"))
@@ -229,16 +229,16 @@ func (tp tamperedRecording) toggleHeaderRoute(t testing.TB) {
 	}
 	body := tp.body(i)
 	routes := in(body, "spec")["http"].([]any)
-	without := slices.DeleteFunc(slices.Clone(routes), func(r any) bool { return r.(obj)["name"] == runner.HeaderRoute })
+	without := slices.DeleteFunc(slices.Clone(routes), func(r any) bool { return r.(obj)["name"] == runner.HeaderRouteName })
 	if len(without) == len(routes) {
-		without = append(without, obj{"name": runner.HeaderRoute})
+		without = append(without, obj{"name": runner.HeaderRouteName})
 	}
-	tp.Set(i, without, "spec", "http")
+	tp.SetObjectField(i, without, "spec", "http")
 }
 
 func (tp tamperedRecording) breakTarget(t testing.TB, claim string) bool {
 	subset, _, _ := strings.Cut(claim, "-")
-	if tp.last(len(tp.Facts), "destinationrules.networking.istio.io", anything) >= 0 {
+	if tp.last(len(tp.Records), "destinationrules.networking.istio.io", anything) >= 0 {
 		tp.breakSubset(t, subset)
 		return true
 	}
@@ -250,7 +250,7 @@ func (tp tamperedRecording) breakTarget(t testing.TB, claim string) bool {
 // a matching alteration. A claim that cannot break proves nothing.
 func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 	t.Parallel()
-	for _, dir := range enginetest.Sample(baselines(t)) {
+	for _, dir := range enginetest.SampleRecordings(baselines(t)) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			t.Parallel()
 			// Most alterations affect separate series and can share a recording. These two need
@@ -259,7 +259,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 			alone := []string{"to-nobody", "header"}
 			tp := tamperedRecording{enginetest.Load(t, dir)}
 			for _, c := range tp.Verdict().Claims {
-				if c.Status != judge.Held {
+				if c.Status != judge.StatusHeld {
 					t.Errorf("claim %s is %s as it is: %s", c.ID, c.Status, c.Why)
 				}
 				switch {
@@ -273,7 +273,7 @@ func TestAlteredRecordingsBreakTheirClaims(t *testing.T) {
 				}
 			}
 			for _, c := range tp.Verdict().Claims {
-				if !slices.Contains(alone, c.ID) && c.Status != judge.Broken {
+				if !slices.Contains(alone, c.ID) && c.Status != judge.StatusBroken {
 					t.Errorf("claim %s is %s: predicted %s, observed %s", c.ID, c.Status, c.Predicted, c.Observed)
 				}
 			}

@@ -32,7 +32,7 @@ func (p *RolloutPlan) names() objectNames {
 func (p *RolloutPlan) resolveNames() objectNames {
 	out, strategy := objectNames{rollout: RolloutName, route: RouteName}, p.strategy()
 	if p.UserRollout != nil {
-		out.rollout, out.route = p.UserRollout.Object().Name, p.OnlyRoute
+		out.rollout, out.route = p.UserRollout.RolloutObject().Name, p.SoleRouteName
 	}
 	if b := strategy.BlueGreen; b != nil {
 		out.active, out.preview = b.ActiveService, b.PreviewService
@@ -66,32 +66,32 @@ func (p *RolloutPlan) resolveNames() objectNames {
 }
 
 // ReadRouting fills the routing fields of w from the Services, VirtualServices and
-// DestinationRules. each yields all objects of a resource, and version maps a pod template hash to
+// ResourceDestinationRules. each yields all objects of a resource, and version maps a pod template hash to
 // a version name. For other routers it uses the weights in the Rollout's status.
-func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.View)),
+func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.ObjectView)),
 	version func(hash string) string) {
 	names, noted := p.names(), w.Status.Weights
-	if w.Weight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
+	if w.CanaryWeight = noted.Canary; p.Spec.Routing == rollouts.RoutingSubsets {
 		w.Subsets = rollouts.Subsets{Canary: noted.CanaryVersion, Stable: noted.StableVersion}
 	}
-	each(Services, func(v *series.View) {
+	each(ResourceServices, func(v *series.ObjectView) {
 		of := map[string]*rollouts.Service{names.canary: &w.CanaryService, names.stable: &w.StableService,
 			names.active: &w.ActiveService, names.preview: &w.PreviewService}
 		if s := of[v.Metadata.Name]; s != nil {
 			_, managed := v.Metadata.Annotations[v1alpha1.ManagedByRolloutsKey]
-			*s = rollouts.Service{Selector: version(selectorHash(v)), Managed: managed}
+			*s = rollouts.Service{Selector: version(selectorHash(v)), ManagedByController: managed}
 		}
 	})
-	each(VirtualServices, func(v *series.View) {
+	each(ResourceVirtualServices, func(v *series.ObjectView) {
 		weight, ok := p.WeightReader(v.Metadata.Name)(v)
 		switch {
 		case ok && v.Metadata.Name == names.virtualService:
-			w.Weight, w.Header = int(weight.Num), hasHeader(v)
+			w.CanaryWeight, w.HasHeaderRoute = int(weight.Num), hasHeader(v)
 		case ok && v.Metadata.Name == names.second:
-			w.Second = int(weight.Num)
+			w.SecondCanaryWeight = int(weight.Num)
 		}
 	})
-	each(DestinationRules, func(v *series.View) {
+	each(ResourceDestinationRules, func(v *series.ObjectView) {
 		if v.Metadata.Name == names.destinationRule {
 			canary, _ := subsetHash(v, names.canarySubset)
 			stable, _ := subsetHash(v, names.stableSubset)
@@ -102,12 +102,12 @@ func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, 
 
 // DefaultRouteName returns the name of the VirtualService's route if the Rollout lists no routes,
 // and "" otherwise. It takes the last route, because the controller inserts managed routes first.
-func (p *RolloutPlan) DefaultRouteName(each func(resource string, yield func(*series.View))) string {
+func (p *RolloutPlan) DefaultRouteName(each func(resource string, yield func(*series.ObjectView))) string {
 	names, out := p.names(), ""
 	if names.virtualService == "" || names.route != "" {
 		return ""
 	}
-	each(VirtualServices, func(v *series.View) {
+	each(ResourceVirtualServices, func(v *series.ObjectView) {
 		if n := len(v.Spec.HTTP); n > 0 && v.Metadata.Name == names.virtualService {
 			out = v.Spec.HTTP[n-1].Name
 		}

@@ -53,7 +53,7 @@ type testInput struct {
 // input returns a scenario's defaults with the given YAML overrides.
 func input(t testing.TB, s scenario.Scenario, version string, params ...string) testInput {
 	t.Helper()
-	in := testInput{s.Defaults(), scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded),
+	in := testInput{s.Defaults(), scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded),
 		Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}}
 	if s.Name == "upgrade-mid-flight" {
 		params = append([]string{upgradePaths[version]}, params...)

@@ -19,44 +19,44 @@ import (
 
 // Resources that the series are read from.
 const (
-	Rollouts         = "rollouts.argoproj.io"
-	ReplicaSets      = "replicasets.apps"
-	Pods             = "pods"
-	AnalysisRuns     = "analysisruns.argoproj.io"
-	Services         = "services"
-	VirtualServices  = "virtualservices.networking.istio.io"
-	DestinationRules = "destinationrules.networking.istio.io"
+	ResourceRollouts         = "rollouts.argoproj.io"
+	ResourceReplicaSets      = "replicasets.apps"
+	ResourcePods             = "pods"
+	ResourceAnalysisRuns     = "analysisruns.argoproj.io"
+	ResourceServices         = "services"
+	ResourceVirtualServices  = "virtualservices.networking.istio.io"
+	ResourceDestinationRules = "destinationrules.networking.istio.io"
 )
 
 // Series names. RolloutPlan.definitions describes each one. Series encode a version as a number: 1
 // is v1, and 0 is no version.
 const (
-	SeriesReplicas         = "wanted"
-	SeriesTotalPods        = "total"
-	SeriesStable           = "stable"
-	SeriesCurrent          = "current"
-	SeriesPromoted         = "promoted"
-	SeriesPaused           = "paused"
-	SeriesAbort            = "abort"
-	SeriesStepIndex        = "index"
-	SeriesPhase            = "phase"
-	SeriesActive           = "active"
-	SeriesPreview          = "preview"
-	SeriesWeight           = "weight"
-	SeriesSecondWeight     = "weight-second"
-	SeriesHeaderRoute      = "header"
-	SeriesCanaryTarget     = "canary"
-	SeriesStableTarget     = "stable-to"
-	SeriesCompleted        = "completed"
-	SeriesAbortEvents      = "aborted"
-	SeriesEvents           = "events"
-	SeriesWrites           = "writes"
-	SeriesReconciles       = "reconciles"
-	SeriesSelectorSwitches = "switches"
-	SeriesLogLines         = "logged"
-	SeriesRunningAnalyses  = "analysing"
-	SeriesRestartedPods    = "restarted"
-	SeriesControllerCPU    = "alive"
+	SeriesReplicas           = "wanted"
+	SeriesTotalPods          = "total"
+	SeriesStableVersion      = "stable"
+	SeriesCurrentVersion     = "current"
+	SeriesPromoted           = "promoted"
+	SeriesPaused             = "paused"
+	SeriesAbort              = "abort"
+	SeriesStepIndex          = "index"
+	SeriesPhase              = "phase"
+	SeriesActiveVersion      = "active"
+	SeriesPreviewVersion     = "preview"
+	SeriesCanaryWeight       = "weight"
+	SeriesSecondCanaryWeight = "weight-second"
+	SeriesHeaderRoute        = "header"
+	SeriesCanaryTarget       = "canary"
+	SeriesStableTarget       = "stable-to"
+	SeriesCompleted          = "completed"
+	SeriesAbortEvents        = "aborted"
+	SeriesEvents             = "events"
+	SeriesWrites             = "writes"
+	SeriesReconciles         = "reconciles"
+	SeriesSelectorSwitches   = "switches"
+	SeriesLogLines           = "logged"
+	SeriesRunningAnalyses    = "analysing"
+	SeriesRestartedPods      = "restarted"
+	SeriesControllerCPU      = "alive"
 )
 
 // SizeSeries and AvailableSeries return the series names for the desired and available pods of a
@@ -76,21 +76,23 @@ func (p *RolloutPlan) modelValue(of string) func(rollouts.Row) int {
 }
 
 var rowValues = map[string]func(p *RolloutPlan, r rollouts.Row, version string) int{
-	"size":             func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.Size[v] },
-	"available":        func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.Available[v] },
-	SeriesReplicas:     func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.Replicas },
-	SeriesWeight:       func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.Weight },
-	SeriesSecondWeight: func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.SecondWeight },
-	SeriesStepIndex:    func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.Index },
-	SeriesPaused:       func(_ *RolloutPlan, r rollouts.Row, _ string) int { return boolToInt(r.Paused) },
-	SeriesAbort:        func(_ *RolloutPlan, r rollouts.Row, _ string) int { return boolToInt(r.Abort) },
-	SeriesHeaderRoute:  func(_ *RolloutPlan, r rollouts.Row, _ string) int { return boolToInt(r.Header) },
-	SeriesPromoted:     func(_ *RolloutPlan, r rollouts.Row, _ string) int { return boolToInt(r.Stable == r.Current) },
-	SeriesStable:       func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(r.Stable) },
-	SeriesActive:       func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(r.Active) },
-	SeriesPreview:      func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(r.Preview) },
-	SeriesCanaryTarget: func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(p.targets(&r).Canary) },
-	SeriesStableTarget: func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(p.targets(&r).Stable) },
+	"size":                   func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.SizeByVersion[v] },
+	"available":              func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.AvailableByVersion[v] },
+	SeriesReplicas:           func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.Replicas },
+	SeriesCanaryWeight:       func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.CanaryWeight },
+	SeriesSecondCanaryWeight: func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.SecondCanaryWeight },
+	SeriesStepIndex:          func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.StepIndex },
+	SeriesPaused:             func(_ *RolloutPlan, r rollouts.Row, _ string) int { return boolToInt(r.Paused) },
+	SeriesAbort:              func(_ *RolloutPlan, r rollouts.Row, _ string) int { return boolToInt(r.Abort) },
+	SeriesHeaderRoute:        func(_ *RolloutPlan, r rollouts.Row, _ string) int { return boolToInt(r.HasHeaderRoute) },
+	SeriesPromoted: func(_ *RolloutPlan, r rollouts.Row, _ string) int {
+		return boolToInt(r.StableVersion == r.CurrentVersion)
+	},
+	SeriesStableVersion:  func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(r.StableVersion) },
+	SeriesActiveVersion:  func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(r.ActiveSelector) },
+	SeriesPreviewVersion: func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(r.PreviewSelector) },
+	SeriesCanaryTarget:   func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(p.targets(&r).Canary) },
+	SeriesStableTarget:   func(p *RolloutPlan, r rollouts.Row, _ string) int { return p.versionNumber(p.targets(&r).Stable) },
 }
 
 // hashLabel is the pod template hash label, which the controller uses to distinguish versions.
@@ -102,25 +104,26 @@ const WriteLogPattern = `"msg":"((?:Patched: |Patched conditions|Switched select
 // definitions returns the series that every plan uses.
 func (p *RolloutPlan) definitions() []series.Definition {
 	defs := []series.Definition{
-		DefineRolloutSeries(SeriesReplicas, "spec.replicas", func(v *series.View) (series.Value, bool) {
+		DefineRolloutSeries(SeriesReplicas, "spec.replicas", func(v *series.ObjectView) (series.Value, bool) {
 			return intValue(v.Spec.Replicas), v.Spec.Replicas != nil
 		}),
-		DefineRolloutSeries(SeriesStepIndex, "status.currentStepIndex", func(v *series.View) (series.Value, bool) {
+		DefineRolloutSeries(SeriesStepIndex, "status.currentStepIndex", func(v *series.ObjectView) (series.Value, bool) {
 			return intValue(v.Status.CurrentStepIndex), true
 		}),
-		DefineRolloutSeries(SeriesPaused, "1 while the status has a pause condition", func(v *series.View) (series.Value, bool) {
+		DefineRolloutSeries(SeriesPaused, "1 while the status has a pause condition", func(v *series.ObjectView) (series.Value, bool) {
 			return BoolValue(len(v.Status.PauseConditions) > 0), true
 		}),
-		DefineRolloutSeries(SeriesAbort, "status.abort", func(v *series.View) (series.Value, bool) {
+		DefineRolloutSeries(SeriesAbort, "status.abort", func(v *series.ObjectView) (series.Value, bool) {
 			return BoolValue(v.Status.Abort),
 				true
 		}),
-		DefineRolloutSeries(SeriesPhase, "status.phase", func(v *series.View) (series.Value, bool) {
+		DefineRolloutSeries(SeriesPhase, "status.phase", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Status.Phase), v.Status.Phase != ""
 		}),
-		DefineRolloutSeries(SeriesPromoted, "1 when the wanted ReplicaSet is the stable one", func(v *series.View) (series.Value, bool) {
-			return BoolValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
-		}),
+		DefineRolloutSeries(SeriesPromoted, "1 when the wanted ReplicaSet is the stable one",
+			func(v *series.ObjectView) (series.Value, bool) {
+				return BoolValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
+			}),
 		DefineLogSeries(SeriesCompleted, "reason of a completed update",
 			`"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
 		DefineLogSeries(SeriesAbortEvents, "RolloutAborted events", `"event_reason":"RolloutAborted"`),
@@ -129,34 +132,34 @@ func (p *RolloutPlan) definitions() []series.Definition {
 		DefineLogSeries(SeriesReconciles, "passes", `"msg":"(Reconciliation completed)"`),
 		DefineLogSeries(SeriesSelectorSwitches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
 		DefineLogSeries(SeriesRestartedPods, "pods that the controller evicts for a restart", `restarting Pod that's older`),
-		{Name: SeriesRunningAnalyses, Doc: "analyses that run",
-			Sum: &series.SumOfObjects{Resource: AnalysisRuns, Value: func(v *series.View) (float64, bool) {
+		{Name: SeriesRunningAnalyses, Description: "analyses that run",
+			Sum: &series.SumOfObjects{Resource: ResourceAnalysisRuns, Value: func(v *series.ObjectView) (float64, bool) {
 				return BoolValue(isAnalysisRunning(v)).Num, true
 			}}},
 		DefineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
-		{Name: SeriesControllerCPU, Unit: "s", Doc: "CPU seconds of the controller",
-			Sample: &series.FromSample{Series: "process_cpu_seconds_total"}},
+		{Name: SeriesControllerCPU, Unit: "s", Description: "CPU seconds of the controller",
+			Sample: &series.FromSample{MetricName: "process_cpu_seconds_total"}},
 	}
-	size := func(v *series.View) series.Value { return intValue(v.Spec.Replicas) }
+	size := func(v *series.ObjectView) series.Value { return intValue(v.Spec.Replicas) }
 	for _, v := range p.Versions {
 		defs = append(defs, p.defineReplicaSetSeries(SizeSeries(v), "spec.replicas of "+v, v, size),
-			p.defineReplicaSetSeries(AvailableSeries(v), "status.availableReplicas of "+v, v, func(v *series.View) series.Value {
+			p.defineReplicaSetSeries(AvailableSeries(v), "status.availableReplicas of "+v, v, func(v *series.ObjectView) series.Value {
 				return intValue(&v.Status.AvailableReplicas)
 			}),
 			p.definePodSeries("pods."+v, v),
 			DefineDerivedSeries(servingSeries(v), "pods", "available pods of "+v+" that have not ended",
 				slices.Min, AvailableSeries(v), "pods."+v),
-			p.defineReplicaSetSeries("hash."+v, "hash, as a number, of "+v, v, func(v *series.View) series.Value {
+			p.defineReplicaSetSeries("hash."+v, "hash, as a number, of "+v, v, func(v *series.ObjectView) series.Value {
 				return hashValue(v.Metadata.Labels[hashLabel])
 			}))
 	}
 	return slices.Concat(append(defs, p.defineReplicaSetSeries(SeriesTotalPods, "wanted pods of all versions", "", size)),
-		p.defineVersionSeries(SeriesStable, "the stable version", Rollouts, func(v *series.View) (string, bool) {
+		p.defineVersionSeries(SeriesStableVersion, "the stable version", ResourceRollouts, func(v *series.ObjectView) (string, bool) {
 			return v.Status.StableRS,
 				true
 		}),
-		p.defineVersionSeries(SeriesCurrent, "the wanted version", Rollouts,
-			func(v *series.View) (string, bool) { return v.Status.CurrentPodHash, true }),
+		p.defineVersionSeries(SeriesCurrentVersion, "the wanted version", ResourceRollouts,
+			func(v *series.ObjectView) (string, bool) { return v.Status.CurrentPodHash, true }),
 		p.routingSeries())
 }
 
@@ -165,30 +168,30 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 	names := p.names()
 	to := func(name, role, service, subset string) []series.Definition {
 		if p.RoutesBySubsets() {
-			return p.defineVersionSeries(name, "the version that the "+role+" subset leads to", DestinationRules,
-				func(v *series.View) (string, bool) { return subsetHash(v, subset) })
+			return p.defineVersionSeries(name, "the version that the "+role+" subset leads to", ResourceDestinationRules,
+				func(v *series.ObjectView) (string, bool) { return subsetHash(v, subset) })
 		}
-		return p.defineVersionSeries(name, "the version that the "+role+" Service leads to", Services,
-			func(v *series.View) (string, bool) { return selectorHash(v), v.Metadata.Name == service })
+		return p.defineVersionSeries(name, "the version that the "+role+" Service leads to", ResourceServices,
+			func(v *series.ObjectView) (string, bool) { return selectorHash(v), v.Metadata.Name == service })
 	}
 	switch {
 	case p.isBlueGreen():
-		return append(to(SeriesActive, "active", names.active, ""), to(SeriesPreview, "preview", names.preview, "")...)
+		return append(to(SeriesActiveVersion, "active", names.active, ""), to(SeriesPreviewVersion, "preview", names.preview, "")...)
 	case p.IsBasicCanary():
 		return nil
 	}
 	defs := []series.Definition{
-		{Name: SeriesWeight, Unit: "%", Doc: "canary weight of the VirtualService",
-			Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightReader(names.virtualService)}},
-		{Name: SeriesSecondWeight, Unit: "%", Doc: "canary weight of the second VirtualService",
-			Object: &series.FromObject{Resource: VirtualServices, Value: p.WeightReader(names.second)}},
-		{Name: SeriesHeaderRoute, Doc: "1 while the VirtualService has the managed route",
-			Object: &series.FromObject{Resource: VirtualServices, Value: func(v *series.View) (series.Value, bool) {
+		{Name: SeriesCanaryWeight, Unit: "%", Description: "canary weight of the VirtualService",
+			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.WeightReader(names.virtualService)}},
+		{Name: SeriesSecondCanaryWeight, Unit: "%", Description: "canary weight of the second VirtualService",
+			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.WeightReader(names.second)}},
+		{Name: SeriesHeaderRoute, Description: "1 while the VirtualService has the managed route",
+			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: func(v *series.ObjectView) (series.Value, bool) {
 				return BoolValue(hasHeader(v)), v.Metadata.Name == names.virtualService
 			}}},
 	}
 	if names.ingress != "" {
-		defs = []series.Definition{DefineStatusWeight(SeriesWeight)}
+		defs = []series.Definition{DefineStatusWeight(SeriesCanaryWeight)}
 	}
 	if p.Spec.PingPong {
 		defs[0].Name = "weight-ping"
@@ -205,8 +208,8 @@ func pingPongSeries() []series.Definition {
 	pick := func(in []float64) float64 { return in[1+int(in[0])] }
 	return []series.Definition{
 		DefineRolloutSeries(turned, "1 while ping is the stable Service",
-			func(v *series.View) (series.Value, bool) { return BoolValue(pingIsStable(v)), true }),
-		DefineDerivedSeries(SeriesWeight, "%", "weight of the canary's Service", func(in []float64) float64 {
+			func(v *series.ObjectView) (series.Value, bool) { return BoolValue(pingIsStable(v)), true }),
+		DefineDerivedSeries(SeriesCanaryWeight, "%", "weight of the canary's Service", func(in []float64) float64 {
 			return pick([]float64{in[0], in[1], 100 - in[1]})
 		}, turned, "weight-ping"),
 		DefineDerivedSeries(SeriesCanaryTarget, "", "the version that the canary's Service leads to", pick, turned, "ping", "pong"),
@@ -216,7 +219,7 @@ func pingPongSeries() []series.Definition {
 
 // DefineStatusWeight defines a series for the canary weight in the Rollout's status.
 func DefineStatusWeight(name string) series.Definition {
-	out := DefineRolloutSeries(name, "canary weight in the Rollout's status", func(v *series.View) (series.Value, bool) {
+	out := DefineRolloutSeries(name, "canary weight in the Rollout's status", func(v *series.ObjectView) (series.Value, bool) {
 		return intValue(&v.Status.Canary.Weights.Canary.Weight), true
 	})
 	out.Unit = "%"
@@ -224,9 +227,9 @@ func DefineStatusWeight(name string) series.Definition {
 }
 
 // WeightReader returns a function that reads the canary weight from the named VirtualService.
-func (p *RolloutPlan) WeightReader(name string) func(*series.View) (series.Value, bool) {
+func (p *RolloutPlan) WeightReader(name string) func(*series.ObjectView) (series.Value, bool) {
 	names := p.names()
-	return func(v *series.View) (series.Value, bool) {
+	return func(v *series.ObjectView) (series.Value, bool) {
 		for _, http := range v.Spec.HTTP {
 			for _, r := range http.Route {
 				canary := p.RoutesBySubsets() && r.Destination.Subset == names.canarySubset ||
@@ -242,14 +245,14 @@ func (p *RolloutPlan) WeightReader(name string) func(*series.View) (series.Value
 
 // defineVersionSeries defines two series: a pod template hash read from an object, and the number
 // of the version with that hash.
-func (p *RolloutPlan) defineVersionSeries(name, doc, resource string, hash func(*series.View) (string, bool)) []series.Definition {
+func (p *RolloutPlan) defineVersionSeries(name, doc, resource string, hash func(*series.ObjectView) (string, bool)) []series.Definition {
 	inputs := []string{"hash-" + name}
 	for _, v := range p.Versions {
 		inputs = append(inputs, "hash."+v)
 	}
 	return []series.Definition{
-		{Name: inputs[0], Doc: "hash, as a number, of " + doc,
-			Object: &series.FromObject{Resource: resource, Value: func(v *series.View) (series.Value, bool) {
+		{Name: inputs[0], Description: "hash, as a number, of " + doc,
+			Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {
 				text, ok := hash(v)
 				return hashValue(text), ok
 			}}},
@@ -261,12 +264,12 @@ func (p *RolloutPlan) defineVersionSeries(name, doc, resource string, hash func(
 
 // defineReplicaSetSeries defines a series read from the ReplicaSet of version, or summed over all
 // ReplicaSets if version is empty. It is 0 while no ReplicaSet exists.
-func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value func(*series.View) series.Value) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Doc: doc,
-		Sum: &series.SumOfObjects{Resource: ReplicaSets, Value: func(v *series.View) (float64, bool) {
+func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value func(*series.ObjectView) series.Value) series.Definition {
+	return series.Definition{Name: name, Unit: "pods", Description: doc,
+		Sum: &series.SumOfObjects{Resource: ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
 			is := v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
-			if p.Hashes != nil {
-				is = v.Metadata.Labels[hashLabel] == p.Hashes[version]
+			if p.TemplateHashByVersion != nil {
+				is = v.Metadata.Labels[hashLabel] == p.TemplateHashByVersion[version]
 			}
 			return value(v).Num, v.Spec.Replicas != nil && (is || version == "")
 		}}}
@@ -276,49 +279,49 @@ func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value fu
 // were not recorded, as in an import of ReplicaSets only, its value exceeds any ReplicaSet status.
 func (p *RolloutPlan) definePodSeries(name, version string) series.Definition {
 	label, is := driver.VersionLabel, version
-	if p.Hashes != nil {
-		label, is = hashLabel, p.Hashes[version]
+	if p.TemplateHashByVersion != nil {
+		label, is = hashLabel, p.TemplateHashByVersion[version]
 	}
-	lasts := func(v *series.View) (float64, bool) {
+	lasts := func(v *series.ObjectView) (float64, bool) {
 		return 1, v.Metadata.Labels[label] == is && v.Metadata.DeletionTimestamp == ""
 	}
-	return series.Definition{Name: name, Unit: "pods", Doc: "pods of " + version,
-		Sum: &series.SumOfObjects{Resource: Pods, Value: lasts, Default: new(float64(math.MaxInt32))}}
+	return series.Definition{Name: name, Unit: "pods", Description: "pods of " + version,
+		Sum: &series.SumOfObjects{Resource: ResourcePods, Value: lasts, SumWhenNoObjects: new(float64(math.MaxInt32))}}
 }
 
 // DefineRolloutSeries defines a series read from the Rollout object.
-func DefineRolloutSeries(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: Rollouts, Value: value}}
+func DefineRolloutSeries(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
+	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{Resource: ResourceRollouts, Value: value}}
 }
 
 // DefineLogSeries defines a series of the controller's log lines that match expression.
 func DefineLogSeries(name, doc, expression string) series.Definition {
-	return series.Definition{Name: name, Doc: doc,
-		Log: &series.FromLog{Component: argorollouts.Name, Match: regexp.MustCompile(expression)}}
+	return series.Definition{Name: name, Description: doc,
+		Log: &series.FromLog{Component: argorollouts.ComponentName, Match: regexp.MustCompile(expression)}}
 }
 
 // DefineDerivedSeries defines a series computed from other series.
 func DefineDerivedSeries(name, unit, doc string, value func([]float64) float64, inputs ...string) series.Definition {
-	return series.Definition{Name: name, Unit: unit, Doc: doc, Derive: &series.Derived{Inputs: inputs, Value: value}}
+	return series.Definition{Name: name, Unit: unit, Description: doc, Derive: &series.Derived{Inputs: inputs, Value: value}}
 }
 
 // isAnalysisRunning reports whether an AnalysisRun is in phase Running.
-func isAnalysisRunning(v *series.View) bool {
+func isAnalysisRunning(v *series.ObjectView) bool {
 	return v.Status.Phase == string(v1alpha1.AnalysisPhaseRunning)
 }
 
 // pingIsStable reports whether a Rollout's ping and pong Services have swapped their initial roles.
-func pingIsStable(v *series.View) bool {
+func pingIsStable(v *series.ObjectView) bool {
 	return v.Status.Canary.StablePingPong == string(v1alpha1.PPPing)
 }
 
 // hasHeader reports whether a VirtualService has the managed header route.
-func hasHeader(v *series.View) bool {
-	return slices.ContainsFunc(v.Spec.HTTP, func(r series.HTTPRoute) bool { return r.Name == HeaderRoute })
+func hasHeader(v *series.ObjectView) bool {
+	return slices.ContainsFunc(v.Spec.HTTP, func(r series.HTTPRoute) bool { return r.Name == HeaderRouteName })
 }
 
 // selectorHash returns the pod template hash in a Service's selector, or "" if there is none.
-func selectorHash(v *series.View) string {
+func selectorHash(v *series.ObjectView) string {
 	var selector map[string]string
 	if json.Unmarshal(v.Spec.Selector, &selector) != nil {
 		return ""
@@ -328,7 +331,7 @@ func selectorHash(v *series.View) string {
 
 // subsetHash returns the pod template hash in a DestinationRule subset, and whether the subset
 // exists.
-func subsetHash(v *series.View, subset string) (string, bool) {
+func subsetHash(v *series.ObjectView, subset string) (string, bool) {
 	for _, s := range v.Spec.Subsets {
 		if s.Name == subset {
 			return s.Labels[hashLabel], true
@@ -339,7 +342,7 @@ func subsetHash(v *series.View, subset string) (string, bool) {
 
 // ProgressingReason returns the reason of a Rollout's Progressing condition, or "" if there is
 // none.
-func ProgressingReason(v *series.View) string {
+func ProgressingReason(v *series.ObjectView) string {
 	for _, c := range v.Status.Conditions {
 		if c.Type == "Progressing" {
 			return c.Reason

@@ -15,18 +15,18 @@ import (
 
 // observedState holds the parts of the cluster state that can be compared with the model.
 type observedState struct {
-	rollout  series.View
-	sets     map[string]series.View // by version
-	versions map[string]string      // by hash
+	rollout  series.ObjectView
+	sets     map[string]series.ObjectView // by version
+	versions map[string]string            // by hash
 	routes   rollouts.World
-	analyses int // number of running AnalysisRuns
+	analyses int // number of running ResourceAnalysisRuns
 }
 
 // observe returns the most recently recorded state.
 func (s *Executor) observe() observedState {
-	out := observedState{sets: map[string]series.View{}, versions: map[string]string{}}
-	s.ForEachObject(Rollouts, func(v *series.View) { out.rollout = *v })
-	s.ForEachObject(ReplicaSets, func(v *series.View) {
+	out := observedState{sets: map[string]series.ObjectView{}, versions: map[string]string{}}
+	s.ForEachObject(ResourceRollouts, func(v *series.ObjectView) { out.rollout = *v })
+	s.ForEachObject(ResourceReplicaSets, func(v *series.ObjectView) {
 		if hash := v.Metadata.Labels[hashLabel]; hash != "" { // without the label it belongs to the Deployment in workloadRef
 			out.versions[hash] = v.Spec.Template.Metadata.Labels[driver.VersionLabel]
 			out.sets[out.versions[hash]] = *v
@@ -37,15 +37,15 @@ func (s *Executor) observe() observedState {
 	if pingIsStable(&out.rollout) {
 		out.routes.SwapPingPong()
 	}
-	s.ForEachObject(AnalysisRuns, func(v *series.View) { out.analyses += boolToInt(isAnalysisRunning(v)) })
+	s.ForEachObject(ResourceAnalysisRuns, func(v *series.ObjectView) { out.analyses += boolToInt(isAnalysisRunning(v)) })
 	return out
 }
 
 // ForEachObject yields the latest recorded state of every object of resource in the run's
 // namespace.
-func (s *Executor) ForEachObject(resource string, yield func(*series.View)) {
-	for _, o := range s.Stage.Recorder.Objects(resource, s.Stage.Namespace) {
-		var v series.View
+func (s *Executor) ForEachObject(resource string, yield func(*series.ObjectView)) {
+	for _, o := range s.Driver.Recorder.Objects(resource, s.Driver.Namespace) {
+		var v series.ObjectView
 		if o.Change != recording.Deleted && json.Unmarshal(o.Body, &v) == nil {
 			yield(&v)
 		}
@@ -63,19 +63,19 @@ func (d *differences) compare(what string, got, want any) {
 
 // diffCurrent compares only the Rollout's current version.
 func (st observedState) diffCurrent(want *rollouts.Row) (d differences) {
-	d.compare("current", st.versions[st.rollout.Status.CurrentPodHash], want.Current)
+	d.compare("current", st.versions[st.rollout.Status.CurrentPodHash], want.CurrentVersion)
 	return d
 }
 
 // diff compares the observed state with the state predicted after a move. While no controller runs,
 // it compares only the ReplicaSets.
 func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d differences) {
-	want, status := &stop.Row, &st.rollout.Status
+	want, status := &stop.FinalRow, &st.rollout.Status
 	for _, version := range p.Versions {
 		rs := st.sets[version]
-		d.compare("size of "+version, ptr.Deref(rs.Spec.Replicas, 0), want.Size[version])
-		d.compare("pods of "+version, rs.Status.Replicas, want.Size[version])
-		d.compare("available of "+version, rs.Status.AvailableReplicas, want.Available[version])
+		d.compare("size of "+version, ptr.Deref(rs.Spec.Replicas, 0), want.SizeByVersion[version])
+		d.compare("pods of "+version, rs.Status.Replicas, want.SizeByVersion[version])
+		d.compare("available of "+version, rs.Status.AvailableReplicas, want.AvailableByVersion[version])
 	}
 	if stop.ControllerDown {
 		return d
@@ -85,19 +85,19 @@ func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d diffe
 		d.compare("generation", strings.Trim(string(status.ObservedGeneration), `"`), fmt.Sprint(st.rollout.Metadata.Generation))
 	}
 	d.compare("replicas", ptr.Deref(st.rollout.Spec.Replicas, 0), want.Replicas)
-	d.compare("stable", st.versions[status.StableRS], want.Stable)
+	d.compare("stable", st.versions[status.StableRS], want.StableVersion)
 	d.compare("paused", len(status.PauseConditions) > 0, want.Paused)
 	d.compare("abort", status.Abort, want.Abort)
 	d.compare("analyses that run", st.analyses, boolToInt(want.Analysing))
 	d.compare("restarting", st.rollout.Spec.RestartAt != status.RestartedAt, want.Restarting)
-	d.compare("step", ptr.Deref(status.CurrentStepIndex, want.Index), want.Index)
-	if p.Ramp > 0 {
+	d.compare("step", ptr.Deref(status.CurrentStepIndex, want.StepIndex), want.StepIndex)
+	if p.PodReadyInterval > 0 {
 		d.compare("phase", status.Phase, want.Phase)
 	}
 	// An unchanged status does not prove that the controller has reconciled: reconciles that fail
 	// on subsets are retried up to 10 s later.
-	if (p.Ramp > 0 || p.RoutesBySubsets()) && want.Err == "" {
-		d.compare("available by the status", status.AvailableReplicas, want.Serving())
+	if (p.PodReadyInterval > 0 || p.RoutesBySubsets()) && want.Err == "" {
+		d.compare("available by the status", status.AvailableReplicas, want.TotalAvailablePods())
 	}
 	if p.RoutesBySubsets() && want.Paused {
 		d.compare("the reason of Progressing", ProgressingReason(&st.rollout), rollouts.ReasonPaused)
@@ -110,15 +110,15 @@ func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d diffe
 
 // compareRouting records how the traffic routing differs from the routing predicted after a move.
 func (d *differences) compareRouting(got *rollouts.World, stop *rollouts.MoveResult) {
-	want := &stop.Row
-	d.compare("active", got.ActiveService.Selector, want.Active)
-	d.compare("preview", got.PreviewService.Selector, want.Preview)
-	d.compare("weight", got.Weight, want.Weight)
-	d.compare("second weight", got.Second, want.SecondWeight)
-	d.compare("header", got.Header, want.Header)
+	want := &stop.FinalRow
+	d.compare("active", got.ActiveService.Selector, want.ActiveSelector)
+	d.compare("preview", got.PreviewService.Selector, want.PreviewSelector)
+	d.compare("weight", got.CanaryWeight, want.CanaryWeight)
+	d.compare("second weight", got.SecondCanaryWeight, want.SecondCanaryWeight)
+	d.compare("header", got.HasHeaderRoute, want.HasHeaderRoute)
 	d.compare("subsets", got.Subsets, want.Subsets)
 	d.compare("stable Service", got.StableService.Selector, want.StableService)
-	if !stop.HotLoop {
+	if !stop.ReconcilesForever {
 		d.compare("canary Service", got.CanaryService.Selector, want.CanaryService)
 	}
 }

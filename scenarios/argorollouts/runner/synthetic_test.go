@@ -39,7 +39,7 @@ type syntheticRecording struct {
 
 func (tp *syntheticRecording) add(f recording.Record) {
 	tp.at += 10 * time.Millisecond
-	f.T = int64(tp.at)
+	f.ReceivedNS = int64(tp.at)
 	tp.records = append(tp.records, f)
 }
 
@@ -51,12 +51,12 @@ func (tp *syntheticRecording) object(resource, name string, body obj) {
 		body["metadata"] = obj{"name": name, "labels": obj{hashLabel: name}, "resourceVersion": fmt.Sprint(rv)}
 		raw, _ := json.Marshal(body)
 		tp.add(recording.Record{Object: &recording.Object{Change: recording.Modified, Resource: resource,
-			Namespace: runner.RolloutName, Name: name, RV: rv, Body: raw}})
+			Namespace: runner.RolloutName, Name: name, ResourceVersion: rv, Body: raw}})
 	}
 }
 
 func (tp *syntheticRecording) event(reason, message string) {
-	tp.add(recording.Record{Log: &recording.Log{Component: argorollouts.Name,
+	tp.add(recording.Record{Log: &recording.Log{Component: argorollouts.ComponentName,
 		Line: fmt.Sprintf(`{"event_reason":%q,"level":"info","msg":%q}`, reason, message)}})
 }
 
@@ -65,7 +65,7 @@ func (tp *syntheticRecording) event(reason, message string) {
 func (tp *syntheticRecording) second(restless bool) {
 	for i := 0; restless && i < runner.MinSelectorFlaps; i++ {
 		tp.reconciles++
-		tp.event(rollouts.EventSwitch, "Switched selector")
+		tp.event(rollouts.EventSwitchService, "Switched selector")
 	}
 	tp.at += time.Second
 	tp.add(recording.Record{Sample: &recording.Sample{Series: "process_cpu_seconds_total", Value: tp.at.Seconds()}})
@@ -74,7 +74,7 @@ func (tp *syntheticRecording) second(restless bool) {
 }
 
 func (tp *syntheticRecording) set(version string, size, available int) {
-	tp.object(runner.ReplicaSets, version,
+	tp.object(runner.ResourceReplicaSets, version,
 		obj{"spec": obj{"replicas": size, "template": obj{"metadata": obj{"labels": obj{driver.VersionLabel: version}}}},
 			"status": obj{"availableReplicas": available}})
 }
@@ -82,35 +82,36 @@ func (tp *syntheticRecording) set(version string, size, available int) {
 func (tp *syntheticRecording) weight(name string, weight int, header bool) {
 	routes := []obj{{"name": runner.RouteName,
 		"route": []obj{{"destination": obj{"host": runner.CanaryService, "subset": runner.CanarySubset}, "weight": weight}}},
-		{"name": runner.HeaderRoute}}
-	tp.object(runner.VirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolValue(header).Num)]}})
+		{"name": runner.HeaderRouteName}}
+	tp.object(runner.ResourceVirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolValue(header).Num)]}})
 }
 
 // row records the changes of one reconcile in order: pod availability, routing objects, the
 // Rollout's status, and ReplicaSet sizes.
 func (tp *syntheticRecording) row(r, before rollouts.Row) {
 	for _, v := range tp.Versions {
-		if r.Size[v] >= before.Size[v] || r.Available[v] > before.Available[v] {
-			tp.set(v, before.Size[v], r.Available[v])
+		if r.SizeByVersion[v] >= before.SizeByVersion[v] || r.AvailableByVersion[v] > before.AvailableByVersion[v] {
+			tp.set(v, before.SizeByVersion[v], r.AvailableByVersion[v])
 		}
 	}
-	for _, s := range [][2]string{{"preview", r.Preview}, {"active", r.Active}, {"stable", r.StableService}, {"canary", r.CanaryService}} {
-		tp.object(runner.Services, "drill-"+s[0], obj{"spec": obj{"selector": obj{hashLabel: s[1]}}})
+	for _, s := range [][2]string{{"preview", r.PreviewSelector}, {"active", r.ActiveSelector},
+		{"stable", r.StableService}, {"canary", r.CanaryService}} {
+		tp.object(runner.ResourceServices, "drill-"+s[0], obj{"spec": obj{"selector": obj{hashLabel: s[1]}}})
 	}
-	if r.WeightFirst {
-		tp.weight(runner.RolloutName, r.Weight, r.Header)
+	if r.WeightWrittenBeforeSubsets {
+		tp.weight(runner.RolloutName, r.CanaryWeight, r.HasHeaderRoute)
 	}
-	tp.object(runner.DestinationRules, runner.RolloutName,
+	tp.object(runner.ResourceDestinationRules, runner.RolloutName,
 		obj{"spec": obj{"subsets": []obj{{"name": "stable", "labels": obj{hashLabel: r.Subsets.Stable}},
 			{"name": "canary", "labels": obj{hashLabel: r.Subsets.Canary}}}}})
-	tp.weight(runner.RolloutName, r.Weight, r.Header)
-	tp.weight("drill-second", r.SecondWeight, r.Header)
-	tp.object(runner.AnalysisRuns, runner.RolloutName, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
-	status := obj{"phase": r.Phase, "currentPodHash": r.Current, "stableRS": r.Stable, "currentStepIndex": r.Index,
+	tp.weight(runner.RolloutName, r.CanaryWeight, r.HasHeaderRoute)
+	tp.weight("drill-second", r.SecondCanaryWeight, r.HasHeaderRoute)
+	tp.object(runner.ResourceAnalysisRuns, runner.RolloutName, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
+	status := obj{"phase": r.Phase, "currentPodHash": r.CurrentVersion, "stableRS": r.StableVersion, "currentStepIndex": r.StepIndex,
 		"abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolValue(r.Paused).Num))}
-	tp.object(runner.Rollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
+	tp.object(runner.ResourceRollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
 	for _, v := range tp.Versions {
-		tp.set(v, r.Size[v], r.Available[v])
+		tp.set(v, r.SizeByVersion[v], r.AvailableByVersion[v])
 	}
 	for _, e := range r.Events {
 		reason, _, _ := strings.Cut(e, ": ")
@@ -119,18 +120,18 @@ func (tp *syntheticRecording) row(r, before rollouts.Row) {
 }
 
 func record(p *runner.RolloutPlan) *syntheticRecording {
-	tp, before := &syntheticRecording{RolloutPlan: p, stored: map[string]string{}}, p.Start
+	tp, before := &syntheticRecording{RolloutPlan: p, stored: map[string]string{}}, p.InitialRow
 	tp.row(before, before)
 	tp.event("", "Patched: ")
 	tp.event("", "Rollout completed update to revision 1 (v1): Initial deploy")
-	for _, phase := range append(p.Phases(), rollouts.ScriptPhase{Title: runner.StepQuiet}) {
+	for _, phase := range append(p.Phases(), rollouts.ScriptPhase{Title: runner.StepQuietPeriod}) {
 		tp.add(recording.Record{Step: &recording.StepEvent{Name: phase.Title, Phase: "begin"}})
 		for _, r := range phase.Rows {
 			tp.row(r, before)
 			before = r
 		}
-		tp.second(slices.ContainsFunc(phase.Stops, func(s rollouts.MoveResult) bool { return s.HotLoop }))
-		for end := tp.at + p.Quiet; phase.Title == runner.StepQuiet && tp.at < end; {
+		tp.second(slices.ContainsFunc(phase.MoveResults, func(s rollouts.MoveResult) bool { return s.ReconcilesForever }))
+		for end := tp.at + p.QuietPeriod; phase.Title == runner.StepQuietPeriod && tp.at < end; {
 			tp.second(p.IsHotLooping())
 		}
 		tp.add(recording.Record{Step: &recording.StepEvent{Name: phase.Title, Phase: "end"}})
@@ -147,7 +148,7 @@ func (tp *syntheticRecording) verdict(t testing.TB, key judge.Prediction) judge.
 	key.Claims = slices.DeleteFunc(slices.Clone(key.Claims), func(c judge.Claim) bool {
 		return slices.Contains(unsimulatedClaims, c.ID) || c.ID == "active" && tp.Spec.BlueGreen == nil
 	})
-	set, err := series.Read(recordingtest.NewReader(t, tp.at, tp.records...), key.Definitions)
+	set, err := series.Read(recordingtest.NewReader(t, tp.at, tp.records...), key.SeriesDefinitions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +181,7 @@ func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
 				if wrong.Claims = slices.DeleteFunc(wrong.Claims,
 					func(c judge.Claim) bool { return !contradicts(c, key) }); len(wrong.Claims) > 0 {
 					for _, c := range tp.verdict(t, wrong).Claims {
-						if c.Status == judge.Held {
+						if c.Status == judge.StatusHeld {
 							t.Errorf("%s on %s: claim %s of the release before holds: %s", cell, version, c.ID, c.Predicted)
 						}
 					}
@@ -193,7 +194,7 @@ func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
 
 // contradicts reports whether key predicts a different exact value for claim c.
 func contradicts(c judge.Claim, key judge.Prediction) bool {
-	if count, is := c.Check.(judge.Count); is && count.Min != count.Max {
+	if count, is := c.Check.(judge.EventCountCheck); is && count.Min != count.Max {
 		return false
 	}
 	return slices.ContainsFunc(key.Claims, func(other judge.Claim) bool {

@@ -18,22 +18,24 @@ func (p *RolloutPlan) TraceClaims() []judge.Claim {
 	for _, v := range p.Versions {
 		out = append(out, p.SizesClaim("size-"+v, v))
 	}
-	pauses := []rollouts.Rule{rollouts.RuleReset, rollouts.RuleWindowSkips}
+	pauses := []rollouts.Rule{rollouts.RuleResetStatus, rollouts.RuleRollbackWindowSkipsSteps}
 	if p.isBlueGreen() {
-		pauses = []rollouts.Rule{rollouts.RuleApproval, rollouts.RulePauseOver, rollouts.RuleFastTrack, rollouts.RuleCheckPoint}
+		pauses = []rollouts.Rule{rollouts.RuleBlueGreenPause, rollouts.RuleBlueGreenPauseCompleted,
+			rollouts.RuleFastTrack, rollouts.RuleScaleUpPreviewCheckPoint}
 	}
-	maxPods := float64(slices.Max(p.Sequence(rollouts.Row.Pods)))
+	maxPods := float64(slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods)))
 	out = append(out,
 		p.NewClaim("most-pods", "the greatest number of pods that all versions together are wanted to have",
-			judge.Bound{Of: SeriesTotalPods, Extreme: judge.Highest, Low: maxPods, High: maxPods, Unit: "pods", Window: p.DrillWindow()},
+			judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.Highest, Low: maxPods, High: maxPods,
+				Unit: "pods", Window: p.DrillWindow()},
 			p.SizeRules()...),
 		p.SequenceClaim("paused", "the Rollout is paused and goes on exactly so (1 = paused)", SeriesPaused, pauses...),
 		p.AbortStatusClaim("abort"),
-		p.SequenceClaim("stable", "these versions are the stable one, in this order (1 = v1)", SeriesStable, p.promotionRules()...),
+		p.SequenceClaim("stable", "these versions are the stable one, in this order (1 = v1)", SeriesStableVersion, p.promotionRules()...),
 		p.promotionReasonsClaim("promotions", "the controller logs exactly these reasons for promotions"))
 	for _, v := range p.Versions {
 		out = append(out, p.FinalValueClaim("final-"+v, "the available pods of "+v+" at the end", AvailableSeries(v),
-			rollouts.RuleScaleDown))
+			rollouts.RuleScaleDownDelay))
 	}
 	return slices.Concat(out, p.analysisAndRestartClaims(), p.steadyStateClaims())
 }
@@ -41,28 +43,32 @@ func (p *RolloutPlan) TraceClaims() []judge.Claim {
 // analysisAndRestartClaims claims, for each phase, whether an analysis is still running at its end
 // and how many pods a restart evicts.
 func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
-	if !slices.ContainsFunc(p.Stops, func(s rollouts.MoveResult) bool { return s.Row.Analysing || s.Move.Act == rollouts.ActRestart }) {
+	if !slices.ContainsFunc(p.MoveResults, func(s rollouts.MoveResult) bool {
+		return s.FinalRow.Analysing || s.Move.Kind == rollouts.MoveRestartPods
+	}) {
 		return nil
 	}
 	rule := rollouts.RuleStepAnalysis
 	if p.isBlueGreen() {
-		rule = rollouts.RulePreAnalysis
+		rule = rollouts.RulePrePromotionAnalysis
 	}
 	for _, phase := range p.Phases() {
 		n, _, _ := strings.Cut(phase.Title, ":")
-		in, last := StepWindow(phase.Title), phase.Stops[len(phase.Stops)-1]
-		if (phase.Start.Analysing || last.Row.Analysing) && !last.ControllerDown {
+		in, last := StepWindow(phase.Title), phase.MoveResults[len(phase.MoveResults)-1]
+		if (phase.InitialRow.Analysing || last.FinalRow.Analysing) && !last.ControllerDown {
 			out = append(out, p.NewClaim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", phase.Title),
-				judge.Final{Of: SeriesRunningAnalyses, Want: BoolValue(last.Row.Analysing), Window: in}, rule))
+				judge.FinalValueCheck{SeriesName: SeriesRunningAnalyses, ExpectedValue: BoolValue(last.FinalRow.Analysing), Window: in},
+				rule))
 		}
-		if slices.ContainsFunc(phase.Stops, func(s rollouts.MoveResult) bool { return s.Move.Act == rollouts.ActRestart }) {
-			minAvailable, all := float64(slices.Min(phase.Sequence(rollouts.Row.Serving))), phase.Start.Pods()
+		if slices.ContainsFunc(phase.MoveResults, func(s rollouts.MoveResult) bool { return s.Move.Kind == rollouts.MoveRestartPods }) {
+			minAvailable, all := float64(slices.Min(phase.ValueSequence(rollouts.Row.TotalAvailablePods))),
+				phase.InitialRow.TotalDesiredPods()
 			out = append(out,
 				p.NewClaim("restarted-"+n, fmt.Sprintf("pods that are evicted in the step %q", phase.Title),
-					judge.Count{Of: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in},
+					judge.EventCountCheck{SeriesName: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in},
 					rollouts.RuleRestart),
 				p.NewClaim("least-"+n, "the fewest that are available meanwhile",
-					judge.Bound{Of: AvailableSeries(phase.Start.Current), Extreme: judge.Lowest, Low: minAvailable,
+					judge.BoundCheck{SeriesName: AvailableSeries(phase.InitialRow.CurrentVersion), Extreme: judge.Lowest, Low: minAvailable,
 						High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
 		}
 	}
@@ -75,15 +81,15 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	case p.isBlueGreen():
 		return []judge.Claim{
 			p.SequenceClaim("active", "the active Service selects exactly these versions, in this order (1 = v1)",
-				SeriesActive, rollouts.RuleActive, rollouts.RuleFastTrack),
+				SeriesActiveVersion, rollouts.RuleActiveService, rollouts.RuleFastTrack),
 			p.SequenceClaim("preview", "the preview Service selects exactly these versions, in this order",
-				SeriesPreview, rollouts.RulePreview),
-			p.noReadyPodClaim(rollouts.RuleActive),
+				SeriesPreviewVersion, rollouts.RulePreviewService),
+			p.noReadyPodClaim(rollouts.RuleActiveService),
 		}
 	case p.IsBasicCanary():
 		return []judge.Claim{p.StepIndexClaim()}
 	}
-	target, rule := "Service", rollouts.RuleServices
+	target, rule := "Service", rollouts.RuleServiceSelectors
 	if p.RoutesBySubsets() {
 		target, rule = "subset", rollouts.RuleSubsetGuard
 	} else if p.Spec.PingPong {
@@ -92,21 +98,21 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	leads := target + " leads to exactly these versions, in this order"
 	out := append([]judge.Claim{p.WeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+leads, rule)...)
 	out = append(out, p.SequenceClaim("stable-to", "the stable "+leads, SeriesStableTarget, rule),
-		p.noReadyPodClaim(rollouts.RuleBranchD, rollouts.RuleEarlyZero, rollouts.RuleSubsetGuard))
-	if p.Spec.SecondService {
+		p.noReadyPodClaim(rollouts.RuleWeightWithoutCanaryPods, rollouts.RuleWeightBeforeSubsets, rollouts.RuleSubsetGuard))
+	if p.Spec.HasSecondVirtualService {
 		out = append(out, p.SequenceClaim("weights-second",
-			"the second VirtualService's canary weight takes exactly these values, in this order", SeriesSecondWeight,
-			rollouts.RuleSetWeightIn))
+			"the second VirtualService's canary weight takes exactly these values, in this order", SeriesSecondCanaryWeight,
+			rollouts.RuleWriteRouteWeight))
 	}
 	if !p.usesHeaderRoute() {
 		return out
 	}
-	rules := []rollouts.Rule{rollouts.RuleHeader, rollouts.RuleHeaderLost, rollouts.RuleStableGuard}
+	rules := []rollouts.Rule{rollouts.RuleSetHeaderRoute, rollouts.RuleRemoveManagedRoutes, rollouts.RuleWaitForStablePods}
 	out = append(out, p.SequenceClaim("header", "the managed route is there and gone exactly so (1 = there)", SeriesHeaderRoute, rules...))
-	if i := slices.IndexFunc(p.Stops, func(s rollouts.MoveResult) bool { return s.Move.Act == rollouts.ActPromote }); i > 0 {
+	if i := slices.IndexFunc(p.MoveResults, func(s rollouts.MoveResult) bool { return s.Move.Kind == rollouts.MovePromote }); i > 0 {
 		out = append(out, p.NewClaim("header-at-pause", "whether the managed route is there before the first promotion (1 = there)",
-			judge.Final{Of: SeriesHeaderRoute, Want: BoolValue(p.Stops[i-1].Row.Header),
-				Window: series.Window{From: p.DrillWindow().From, To: p.Stops[i-1].Title}}, rules...))
+			judge.FinalValueCheck{SeriesName: SeriesHeaderRoute, ExpectedValue: BoolValue(p.MoveResults[i-1].FinalRow.HasHeaderRoute),
+				Window: series.Window{FirstStep: p.DrillWindow().FirstStep, LastStep: p.MoveResults[i-1].PhaseTitle}}, rules...))
 	}
 	return out
 }
@@ -114,7 +120,7 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 // noReadyPodClaim claims the highest percentage of traffic that is routed to a version without an
 // available pod.
 func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
-	check := judge.Bound{Of: NoReadyPodTraffic, Extreme: judge.Highest, Unit: "%", Window: p.DrillWindow()}
+	check := judge.BoundCheck{SeriesName: GuardNoReadyPodTraffic, Extreme: judge.Highest, Unit: "%", Window: p.DrillWindow()}
 	p.forEachLoad(func(l *trafficLoad, sure bool) {
 		check.High = max(check.High, l.noReadyPodTraffic())
 		if sure {
@@ -130,7 +136,7 @@ func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
 func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out []judge.Claim) {
 	phases, after, n := p.Phases(), 0, 0
 	for i, phase := range phases {
-		if !slices.ContainsFunc(phase.Stops, func(s rollouts.MoveResult) bool { return s.HotLoop || s.ServiceFlaps }) {
+		if !slices.ContainsFunc(phase.MoveResults, func(s rollouts.MoveResult) bool { return s.ReconcilesForever || s.ServiceFlaps }) {
 			continue
 		}
 		if after == 0 && i > 0 {
@@ -140,10 +146,10 @@ func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out [
 		after, n = i+1, n+1
 		in := StepWindow(phase.Title)
 		if after == len(phases) {
-			in.To = StepQuiet
+			in.LastStep = StepQuietPeriod
 		}
 		if flapsDuringWait(phase) || after == len(phases) && phase.IsHotLooping() {
-			out = append(out, p.FlappingClaim(numberedID("restless", n), in))
+			out = append(out, p.SelectorFlappingClaim(numberedID("restless", n), in))
 		}
 	}
 	switch {
@@ -151,7 +157,7 @@ func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out [
 		out = append(out, p.SequenceClaim("canary-to", what+" (1 = v1)", SeriesCanaryTarget, rule))
 	case after < len(phases) && !phases[after-1].IsHotLooping():
 		out = append(out, p.NewClaim("canary-to-after", "from the step "+phases[after].Title+" on "+what,
-			p.canaryTargetCheck(phases[after:], StepQuiet), rule))
+			p.canaryTargetCheck(phases[after:], StepQuietPeriod), rule))
 	}
 	return out
 }
@@ -167,8 +173,8 @@ func numberedID(id string, n int) string {
 // flapsDuringWait reports whether the phase waits while the controller is in a reconcile loop,
 // which leaves enough time to count its writes.
 func flapsDuringWait(phase rollouts.ScriptPhase) bool {
-	for i, next := range phase.Stops[1:] {
-		if phase.Stops[i].HotLoop && next.Move.Act == rollouts.ActElapse {
+	for i, next := range phase.MoveResults[1:] {
+		if phase.MoveResults[i].ReconcilesForever && next.Move.Kind == rollouts.MoveAdvanceClock {
 			return true
 		}
 	}
@@ -178,11 +184,11 @@ func flapsDuringWait(phase rollouts.ScriptPhase) bool {
 // canaryTargetCheck returns a check of the canary target's values from the start of the given
 // phases to the end of step to.
 func (p *RolloutPlan) canaryTargetCheck(phases []rollouts.ScriptPhase, to string) judge.Check {
-	trace := rollouts.Trace{Start: phases[0].Start}
+	trace := rollouts.Trace{InitialRow: phases[0].InitialRow}
 	for _, phase := range phases {
 		trace.Rows = append(trace.Rows, phase.Rows...)
 	}
-	return p.SequenceCheck(trace, series.Window{From: phases[0].Title, To: to}, SeriesCanaryTarget)
+	return p.SequenceCheck(trace, series.Window{FirstStep: phases[0].Title, LastStep: to}, SeriesCanaryTarget)
 }
 
 // maxIdleReconcilesPerSecond allows for an idle controller's informer resyncs and leftover timers.
@@ -191,9 +197,9 @@ const maxIdleReconcilesPerSecond = 1
 
 // steadyStateClaims claims that nothing changes after the last move.
 func (p *RolloutPlan) steadyStateClaims() []judge.Claim {
-	unchanged := append(p.ProgressSeries(), SeriesTotalPods, SeriesStable, SeriesCurrent, SeriesPaused, SeriesAbort)
-	if p.Spec.SecondService {
-		unchanged = append(unchanged, SeriesSecondWeight)
+	unchanged := append(p.ProgressSeries(), SeriesTotalPods, SeriesStableVersion, SeriesCurrentVersion, SeriesPaused, SeriesAbort)
+	if p.Spec.HasSecondVirtualService {
+		unchanged = append(unchanged, SeriesSecondCanaryWeight)
 	}
 	if p.usesHeaderRoute() {
 		unchanged = append(unchanged, SeriesHeaderRoute)
@@ -209,7 +215,7 @@ func (p *RolloutPlan) steadyStateClaims() []judge.Claim {
 		"after the end nothing changes: no size, no selector, no weight, no write of the controller", append(unchanged, SeriesWrites)...), {
 		ID: "calm", Sentence: "after the end the controller's passes are few",
 		Basis: []string{"a pass that changes nothing is only followed by another where a timer is left"},
-		Check: judge.Count{Of: SeriesReconciles, Max: maxIdleReconcilesPerSecond * int(p.Quiet/time.Second),
-			LivenessSeries: SeriesControllerCPU, For: p.Quiet, Window: StepWindow(StepQuiet)},
+		Check: judge.EventCountCheck{SeriesName: SeriesReconciles, Max: maxIdleReconcilesPerSecond * int(p.QuietPeriod/time.Second),
+			LivenessSeries: SeriesControllerCPU, MinWindowLength: p.QuietPeriod, Window: StepWindow(StepQuietPeriod)},
 	}}
 }

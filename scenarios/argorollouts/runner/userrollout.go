@@ -16,7 +16,7 @@ import (
 
 // userObjects returns the user's Rollout at v1 and the objects that it references.
 func (p *RolloutPlan) userObjects() (*v1alpha1.Rollout, []k8s.Object) {
-	ro, workload := p.UserRollout.Object(), p.UserRollout.Deployment()
+	ro, workload := p.UserRollout.RolloutObject(), p.UserRollout.Deployment()
 	if workload == nil {
 		ro.Spec.Template.Labels = withV1Label(ro.Spec.Template.Labels)
 		return ro, p.routingObjects(ro.Spec.Selector)

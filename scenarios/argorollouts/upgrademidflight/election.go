@@ -41,15 +41,15 @@ func seriesWrote(process int) string    { return fmt.Sprintf("wrote.%d", process
 var processes = [2]int{1, 2}
 
 func electionDefinitions() []series.Definition {
-	out := []series.Definition{{Name: seriesHolder, Doc: "who has the lease of the leader", Object: &series.FromObject{
-		Resource: leases, Namespace: argorollouts.Namespace, Value: func(v *series.View) (series.Value, bool) {
+	out := []series.Definition{{Name: seriesHolder, Description: "who has the lease of the leader", Object: &series.FromObject{
+		Resource: leases, Namespace: argorollouts.Namespace, Value: func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Spec.HolderIdentity), v.Metadata.Name == argorollouts.LeaseName
 		},
 	}}}
 	for _, n := range processes {
 		of := func(name, doc, expression string) series.Definition {
-			return series.Definition{Name: name, Doc: fmt.Sprintf("%s of controller %d", doc, n), Log: &series.FromLog{
-				Component: argorollouts.Name, Process: n, Match: regexp.MustCompile(expression),
+			return series.Definition{Name: name, Description: fmt.Sprintf("%s of controller %d", doc, n), Log: &series.FromLog{
+				Component: argorollouts.ComponentName, Process: n, Match: regexp.MustCompile(expression),
 			}}
 		}
 		out = append(out,
@@ -64,7 +64,7 @@ func electionDefinitions() []series.Definition {
 // leader writes.
 func (k upgradePredictor) electionClaims() []judge.Claim {
 	in := k.DrillWindow()
-	basis := k.SourceRefs(rollouts.RuleLease, rollouts.RuleRelease)
+	basis := k.SourceRefs(rollouts.RuleLeaderLease, rollouts.RuleLeaseKeptOnShutdown)
 	return []judge.Claim{
 		{ID: "leaders", Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)",
 			Basis: basis, Check: leaderOrderCheck{in}},
@@ -80,9 +80,9 @@ func (k upgradePredictor) electionClaims() []judge.Claim {
 
 // markBroken returns f as a broken finding with the given reason, located at point p.
 func markBroken(f judge.Finding, p series.Point, format string, args ...any) judge.Finding {
-	f.Status, f.Why = judge.Broken, fmt.Sprintf(format, args...)
-	if at := p.T; at > 0 {
-		f.At, f.Objects = &at, []string{p.Ref}
+	f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf(format, args...)
+	if at := p.Time; at > 0 {
+		f.DecidedAt, f.EvidenceRefs = &at, []string{p.SourceRef}
 	}
 	return f
 }
@@ -97,9 +97,9 @@ func (leaderOrderCheck) Series() []string {
 }
 
 func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.in)
+	in, ok := set.ResolveWindow(c.in)
 	if !ok {
-		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.From, c.in.To), nil
+		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.FirstStep, c.in.LastStep), nil
 	}
 	holder, err := set.Get(seriesHolder)
 	if err != nil {
@@ -127,7 +127,8 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 		held = append(held, n)
 	}
-	f := judge.Finding{Status: judge.Held, Observed: strings.Join(held, " → "), Values: judge.Texts(held...), Samples: len(changes)}
+	f := judge.Finding{Status: judge.StatusHeld, Observed: strings.Join(held, " → "), Values: judge.Texts(held...),
+		SampleCount: len(changes)}
 	for _, g := range set.GapsOf(holder.Resources, in) {
 		if !g.Lossless {
 			return judge.Inconclusivef("the %s was cut from %s to %s, which could hide a leader", g.Source(), g.From, g.To), nil
@@ -172,14 +173,15 @@ func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 		if quiet := set.Step(stepQuiet); quiet == nil || !quiet.Ended {
 			return judge.Inconclusivef("the script did not reach the end of %q", stepQuiet), nil
 		}
-		return judge.Finding{Status: judge.Broken, Observed: "never", Samples: 1, Why: "the other version never said that it leads"}, nil
+		return judge.Finding{Status: judge.StatusBroken, Observed: "never", SampleCount: 1,
+			Reason: "the other version never said that it leads"}, nil
 	}
 	p := leads.Points[0]
-	took := p.T - step.Begin
-	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%.1f s", took.Seconds()), Samples: 2}
+	took := p.Time - step.Begin
+	f := judge.Finding{Status: judge.StatusHeld, Observed: fmt.Sprintf("%.1f s", took.Seconds()), SampleCount: 2}
 	f.Values, f.Unit = judge.Rounded(1, took.Seconds()), judge.Seconds
-	at := p.T
-	f.At = &at
+	at := p.Time
+	f.DecidedAt = &at
 	if took < minLeaderGap || took > maxLeaderGap {
 		return markBroken(f, p, "it took %.3f s", took.Seconds()), nil
 	}
@@ -200,10 +202,10 @@ func (leaderWritesCheck) Series() []string {
 
 func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 	var writes []series.Value
-	in, ok := set.Resolve(c.in)
+	in, ok := set.ResolveWindow(c.in)
 	end := set.Step(c.end)
 	if !ok || end == nil || !end.Ended {
-		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.From, c.in.To), nil
+		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.FirstStep, c.in.LastStep), nil
 	}
 	total, texts := 0, []string{}
 	for _, n := range processes {
@@ -220,19 +222,19 @@ func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 			return judge.Inconclusivef("controller %d said %d times that it leads, and %d times that it wrote",
 				n, len(leads.Points), len(points)), nil
 		}
-		lead := series.Interval{From: leads.Points[0].T, To: in.To}
+		lead := series.Interval{From: leads.Points[0].Time, To: in.To}
 		if n == 1 {
 			lead.To = end.End
 		}
 		total += len(points)
 		texts = append(texts, fmt.Sprintf("%d by %d", len(points), n))
-		writes = append(writes, judge.Numbers(len(points), n)...)
+		writes = append(writes, judge.IntsToValues(len(points), n)...)
 		for _, p := range points {
-			if !lead.Contains(p.T) {
-				f := judge.Finding{Observed: strings.Join(texts, ", "), Values: writes, Samples: total}
+			if !lead.Contains(p.Time) {
+				f := judge.Finding{Observed: strings.Join(texts, ", "), Values: writes, SampleCount: total}
 				return markBroken(f, p, "controller %d wrote while it did not lead: %s", n, p.Value.Text), nil
 			}
 		}
 	}
-	return judge.Finding{Status: judge.Held, Observed: strings.Join(texts, ", "), Values: writes, Samples: total}, nil
+	return judge.Finding{Status: judge.StatusHeld, Observed: strings.Join(texts, ", "), Values: writes, SampleCount: total}, nil
 }

@@ -14,30 +14,31 @@ import (
 // Plan simulates the update with the old release's rules up to the upgrade, and with the new
 // release's rules after it.
 func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
-	from, _ := rollouts.RulesFor(scenario.ModelVersion(p.From))
-	to, _ := rollouts.RulesFor(scenario.ModelVersion(p.To))
+	from, _ := rollouts.RulesFor(scenario.ModelVersion(p.FromVersion))
+	to, _ := rollouts.RulesFor(scenario.ModelVersion(p.ToVersion))
 	// Use the upgrade-noop model to find the upgrade's effect on a Rollout with an update in
 	// progress.
-	_, cause := rollouts.NewUpgradeHistory(rollouts.UpgradeTraits{Updated: true, Pauses: true, Paused: true,
-		BareAnalysis: p.When == WhenAnalysing}, from.Group).ChangeVersion(to.Group)
+	_, cause := rollouts.NewUpgradeHistory(rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
+		PausedMidUpdate:           true,
+		AnalysisStepOmitsDefaults: p.UpdateStateAtUpgrade == WhenAnalysing}, from.Group).ChangeVersion(to.Group)
 	c := p.setUp(from)
 	last, next := p.advanceToUpgrade(c)
 	p.checkUpgradePoint(c)
-	if p.Election {
+	if p.LeaderElection {
 		c.AddPhase(p.stepStart())
 	}
 	p.addShutdownPhase(c, last)
 	c.StartPhase(stepNoController)
-	if p.Meanwhile {
+	if p.UnblockDuringDowntime {
 		c.Apply(next)
 	}
 	c.EnsurePhaseRecorded()
 	c.Machine.ReplaceController(to)
-	if cause.Effect == rollouts.Restarted {
+	if cause.Effect == rollouts.EffectStepsRestarted {
 		c.Machine.InvalidateStepsHash()
 	}
 	c.AddPhase(p.stepTakeover())
-	if !p.Meanwhile {
+	if !p.UnblockDuringDowntime {
 		addPendingMove(c, next)
 	}
 	finishUpdate(c)
@@ -51,18 +52,18 @@ const rollbackRevisions = 3
 
 // setUp deploys v1. In the rolling-back case it also promotes v2.
 func (p *Params) setUp(from rollouts.Rules) *canary.Timeline {
-	spec := p.Model(p.AbortDelay)
+	spec := p.ModelSpec(p.AbortScaleDownDelay)
 	if i := slices.IndexFunc(spec.Steps, func(s rollouts.CanaryStep) bool {
 		return s.Pause != nil && s.Pause.Indefinite
-	}); i >= 0 && p.When == WhenAnalysing {
+	}); i >= 0 && p.UpdateStateAtUpgrade == WhenAnalysing {
 		spec.Steps[i] = rollouts.AnalysisStep()
 	}
-	if p.When != WhenRollingBack {
+	if p.UpdateStateAtUpgrade != WhenRollingBack {
 		return canary.NewTimeline(from, spec)
 	}
-	spec.WindowRevisions = rollbackRevisions
+	spec.RollbackWindowRevisions = rollbackRevisions
 	c := canary.NewTimeline(from, spec)
-	c.StartPhase(stepSetUp, rollouts.Deploy(runner.V2), rollouts.Do(rollouts.ActPromoteFull))
+	c.StartPhase(stepSetUp, rollouts.Deploy(runner.V2), rollouts.MoveOfKind(rollouts.MovePromoteFull))
 	c.RampUp(stepSetUp, runner.V2, 0)
 	c.EndSetUp()
 	return c
@@ -72,7 +73,7 @@ func (p *Params) setUp(from rollouts.Rules) *canary.Timeline {
 // the move that the old controller is still handling when it stops, if any. next is the move that
 // the update then waits for.
 func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.RolloutMove) {
-	switch writes := p.At == StopAtWrite; p.When {
+	switch writes := p.StopPoint == StopAtWeightWrite; p.UpdateStateAtUpgrade {
 	case WhenScaling:
 		c.AddPhase(canary.PhaseUpdate, rollouts.Deploy(runner.V2))
 		if writes { // a promotion would skip a step that is complete but not yet recorded as complete
@@ -82,76 +83,79 @@ func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.Rollo
 	case WhenRollingBack:
 		c.AddPhase(rollouts.TitleRollback, rollouts.Deploy(runner.V1))
 		if writes {
-			return rollouts.Ready(runner.V1, 1), rollouts.Ready(runner.V1, p.Replicas)
+			return rollouts.AllowReadyPods(runner.V1, 1), rollouts.AllowReadyPods(runner.V1, p.Replicas)
 		}
 		return last, readyHalf(c, runner.V1)
 	case WhenAborting:
 		c.UpdateToV2()
 		if writes {
-			return rollouts.Do(rollouts.ActAbort), rollouts.Elapse(p.AbortDelay)
+			return rollouts.MoveOfKind(rollouts.MoveAbort), rollouts.AdvanceClock(p.AbortScaleDownDelay)
 		}
-		c.AddPhase("abort", rollouts.Do(rollouts.ActAbort))
+		c.AddPhase("abort", rollouts.MoveOfKind(rollouts.MoveAbort))
 		if c.Machine.HasUnavailablePods(runner.V1) {
 			return last, readyHalf(c, runner.V1)
 		}
-		seconds, _ := c.Machine.NextDeadline()
-		return last, rollouts.Elapse(seconds)
+		seconds, _ := c.Machine.SecondsToNextScaleDown()
+		return last, rollouts.AdvanceClock(seconds)
 	}
 	c.UpdateToV2()
-	if p.When == WhenAnalysing {
-		return last, rollouts.Do(rollouts.ActPass)
+	if p.UpdateStateAtUpgrade == WhenAnalysing {
+		return last, rollouts.MoveOfKind(rollouts.MoveAnalysisPasses)
 	}
-	return last, rollouts.Do(rollouts.ActPromote)
+	return last, rollouts.MoveOfKind(rollouts.MovePromote)
 }
 
 // readyHalf makes half of a version's unready pods ready, and returns the move that makes the rest
 // ready.
 func readyHalf(c *canary.Timeline, version string) rollouts.RolloutMove {
 	rs := c.ReplicaSetOf(version)
-	c.RampUp("some of "+version+" becomes ready", version, rs.Available+(rs.Size-rs.Available)/2)
-	return rollouts.Ready(version, c.ReplicaSetOf(version).Size)
+	c.RampUp("some of "+version+" becomes ready", version, rs.Available+(rs.SpecReplicas-rs.Available)/2)
+	return rollouts.AllowReadyPods(version, c.ReplicaSetOf(version).SpecReplicas)
 }
 
 // checkUpgradePoint rejects parameters with which the update is not in the state that
 // UpdateStateAtUpgrade requires at the upgrade.
 func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
-	rs := c.ReplicaSetOf(s.Current)
-	c.RejectIf(p.When != WhenRollingBack && s.FullyPromoted(), "steps",
+	rs := c.ReplicaSetOf(s.CurrentVersion)
+	c.RejectIf(p.UpdateStateAtUpgrade != WhenRollingBack && s.FullyPromoted(), "steps",
 		"%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
-	c.RejectIf(p.When == WhenAnalysing && !c.Machine.Analysing(), "steps", "with %s and %d replicas the update never gets to its analysis",
+	c.RejectIf(p.UpdateStateAtUpgrade == WhenAnalysing && !c.Machine.IsWaitingForAnalysis(), "steps",
+		"with %s and %d replicas the update never gets to its analysis",
 		p.Steps, p.Replicas)
-	c.RejectIf(p.When == WhenPaused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause", p.Steps, p.Replicas)
-	c.RejectIf((p.When == WhenScaling || p.When == WhenRollingBack && p.At == StopWhenIdle) &&
-		(rs.Available == 0 || rs.Available == rs.Size),
+	c.RejectIf(p.UpdateStateAtUpgrade == WhenPaused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause",
+		p.Steps, p.Replicas)
+	c.RejectIf((p.UpdateStateAtUpgrade == WhenScaling || p.UpdateStateAtUpgrade == WhenRollingBack && p.StopPoint == StopWhenIdle) &&
+		(rs.Available == 0 || rs.Available == rs.SpecReplicas),
 		"steps", "with %s and %d replicas the first weight wants %d pods, of which there is none to wait for; expected one that wants at least 2",
-		p.Steps, p.Replicas, rs.Size)
-	c.RejectIf(p.When == WhenAborting && p.At == StopWhenIdle && !s.Abort, "steps", "%s: the abort does not last", p.Steps)
+		p.Steps, p.Replicas, rs.SpecReplicas)
+	c.RejectIf(p.UpdateStateAtUpgrade == WhenAborting && p.StopPoint == StopWhenIdle && !s.Abort, "steps",
+		"%s: the abort does not last", p.Steps)
 }
 
 // addShutdownPhase adds the phase in which the old controller stops. If last is a move, the
 // controller stops during the final reconcile for that move, so that reconcile's events are
 // dropped.
 func (p *Params) addShutdownPhase(c *canary.Timeline, last rollouts.RolloutMove) {
-	if last.Act != rollouts.ActNone {
+	if last.Kind != rollouts.MoveNone {
 		c.AddPhase(p.stepEnd(), last)
 		rows := c.Result().Rows
 		rows[len(rows)-1].Events = nil
 	}
-	c.StartPhase(p.stepEnd(), rollouts.Do(map[string]rollouts.MoveKind{StopGracefully: rollouts.ActStop,
-		StopByKill: rollouts.ActKill}[p.How]))
+	c.StartPhase(p.stepEnd(), rollouts.MoveOfKind(map[string]rollouts.MoveKind{StopGracefully: rollouts.MoveStopController,
+		StopByKill: rollouts.MoveKillController}[p.StopMethod]))
 }
 
 // addPendingMove applies the move that the update waits for while the new controller is running.
 func addPendingMove(c *canary.Timeline, next rollouts.RolloutMove) {
 	switch {
-	case next.Act == rollouts.ActReady: // the controller sees the pods become ready one by one
+	case next.Kind == rollouts.MoveAllowReadyPods: // the controller sees the pods become ready one by one
 		c.RampUp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
-	case next.Act == rollouts.ActElapse:
+	case next.Kind == rollouts.MoveAdvanceClock:
 		c.AddPhase("abort delay", next)
 	// In any other case, the update has restarted from its first step.
-	case next.Act == rollouts.ActPromote, next.Act == rollouts.ActPass && c.Machine.Analysing():
-		c.AddPhase(string(next.Act), next)
+	case next.Kind == rollouts.MovePromote, next.Kind == rollouts.MoveAnalysisPasses && c.Machine.IsWaitingForAnalysis():
+		c.AddPhase(string(next.Kind), next)
 	}
 }
 
@@ -161,20 +165,20 @@ const maxPhases = 20
 // finishUpdate makes pods ready, promotes pauses and waits out delays until nothing is pending.
 func finishUpdate(c *canary.Timeline) {
 	for n, suffix := 1, ""; n <= maxPhases; n, suffix = n+1, fmt.Sprintf(", %d", n+1) {
-		_, delayed := c.Machine.NextDeadline()
+		_, delayed := c.Machine.SecondsToNextScaleDown()
 		switch s := c.Machine.Status(); {
 		case c.Machine.HasUnavailablePods(runner.V1):
-			c.RampUpIfMissing("v1 becomes whole"+suffix, runner.V1)
+			c.RampUpIfUnready("v1 becomes whole"+suffix, runner.V1)
 		case c.Machine.HasUnavailablePods(runner.V2):
-			c.RampUpIfMissing("v2 becomes whole"+suffix, runner.V2)
-		case s.Abort && delayed && c.Title == "abort delay"+suffix: // the new controller has set its own deadline
-			c.WaitForScaleDown(c.Title + ", again")
+			c.RampUpIfUnready("v2 becomes whole"+suffix, runner.V2)
+		case s.Abort && delayed && c.PhaseTitle == "abort delay"+suffix: // the new controller has set its own deadline
+			c.WaitForScaleDown(c.PhaseTitle + ", again")
 		case s.Abort && delayed:
 			c.WaitForScaleDown("abort delay" + suffix)
-		case c.Machine.Analysing():
-			c.AddPhase("analysis passes"+suffix, rollouts.Do(rollouts.ActPass))
+		case c.Machine.IsWaitingForAnalysis():
+			c.AddPhase("analysis passes"+suffix, rollouts.MoveOfKind(rollouts.MoveAnalysisPasses))
 		case s.Paused:
-			c.AddPhase("promote the pause"+suffix, rollouts.Do(rollouts.ActPromote))
+			c.AddPhase("promote the pause"+suffix, rollouts.MoveOfKind(rollouts.MovePromote))
 		default:
 			return
 		}

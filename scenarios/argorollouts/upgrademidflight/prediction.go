@@ -18,21 +18,21 @@ const (
 	seriesRevision = "revision"    // the Rollout's revision
 	seriesHash     = "hash.wanted" // status.currentPodHash
 	seriesSets     = "replicasets" // number of ReplicaSets
-	seriesAnalyses = "analyses"    // number of AnalysisRuns
+	seriesAnalyses = "analyses"    // number of ResourceAnalysisRuns
 )
 
 func definitions() []series.Definition {
 	number := func(name, resource string) series.Definition {
-		return series.Definition{Name: name, Doc: "how many " + resource, Sum: &series.SumOfObjects{
-			Resource: resource, Value: func(*series.View) (float64, bool) { return 1, true },
+		return series.Definition{Name: name, Description: "how many " + resource, Sum: &series.SumOfObjects{
+			Resource: resource, Value: func(*series.ObjectView) (float64, bool) { return 1, true },
 		}}
 	}
 	return []series.Definition{
-		number(seriesSets, runner.ReplicaSets), number(seriesAnalyses, runner.AnalysisRuns),
-		runner.DefineRolloutSeries(seriesRevision, "the Rollout's revision", func(v *series.View) (series.Value, bool) {
+		number(seriesSets, runner.ResourceReplicaSets), number(seriesAnalyses, runner.ResourceAnalysisRuns),
+		runner.DefineRolloutSeries(seriesRevision, "the Rollout's revision", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Metadata.Annotations[runner.RevisionAnnotation]), true
 		}),
-		runner.DefineRolloutSeries(seriesHash, "status.currentPodHash", func(v *series.View) (series.Value, bool) {
+		runner.DefineRolloutSeries(seriesHash, "status.currentPodHash", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
 		}),
 	}
@@ -53,42 +53,44 @@ func (k upgradePredictor) addTo(out *judge.Prediction) {
 	for i := range out.Tables {
 		out.Tables[i].Title += fmt.Sprintf("; before its start, that of %s", k.from)
 	}
-	out.Claims, out.Definitions = append(k.takeoverClaims(), out.Claims...), append(out.Definitions, definitions()...)
-	if k.p.Election {
-		out.Definitions = append(out.Definitions, electionDefinitions()...)
+	out.Claims, out.SeriesDefinitions = append(k.takeoverClaims(), out.Claims...), append(out.SeriesDefinitions, definitions()...)
+	if k.p.LeaderElection {
+		out.SeriesDefinitions = append(out.SeriesDefinitions, electionDefinitions()...)
 	}
 }
 
 // takeoverClaims claims that the new controller starts, keeps running and continues the update.
 func (k upgradePredictor) takeoverClaims() []judge.Claim {
-	tag := " (" + scenario.ModelVersion(k.p.To) + ")"
+	tag := " (" + scenario.ModelVersion(k.p.ToVersion) + ")"
 	program := []string{"cmd/rollouts-controller/main.go" + tag}
 	takes, _ := k.PhaseByTitle(k.p.stepTakeover())
-	after := series.Window{From: k.p.stepStart(), To: stepQuiet}
+	after := series.Window{FirstStep: k.p.stepStart(), LastStep: stepQuiet}
 	out := []judge.Claim{
 		{ID: "starts", Sentence: k.startDescription(), Basis: program, Check: judge.StepSucceeded{Step: k.p.stepStart()}},
 		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceeded{Step: stepQuiet}},
 		{
 			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written",
 			Basis: []string{"formula: nobody else writes weights, selectors and sizes"},
-			Check: judge.Quiet{Of: k.writtenByControllers(), For: k.p.Downtime.Std(), AbsentComponent: argorollouts.Name,
-				Window: series.Window{From: stepNoController, To: stepNoController}},
+			Check: judge.NoChangeCheck{SeriesNames: k.writtenByControllers(), MinQuietDuration: k.p.Downtime.AsTimeDuration(),
+				AbsentComponent: argorollouts.ComponentName,
+				Window:          series.Window{FirstStep: stepNoController, LastStep: stepNoController}},
 		},
 		k.StepIndexClaim(),
 		k.AbortStatusClaim("abort-status"),
 		{
 			ID: "revisions", Sentence: "with it comes no revision, no ReplicaSet and no other hash", Basis: k.sourceRefs(),
-			Check: judge.Quiet{Of: []string{seriesRevision, seriesSets, seriesHash}, For: k.p.Quiet.Std(), Window: after},
+			Check: judge.NoChangeCheck{SeriesNames: []string{seriesRevision, seriesSets, seriesHash},
+				MinQuietDuration: k.p.QuietPeriod.AsTimeDuration(), Window: after},
 		},
 	}
-	if k.p.At == StopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
+	if k.p.StopPoint == StopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
 		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.resumeDescription(), Basis: k.sourceRefs(),
 			Check: k.SequenceCheck(takes.Trace, runner.StepWindow(takes.Title), runner.SeriesStepIndex)})
 	}
-	if k.p.When == WhenAnalysing {
+	if k.p.UpdateStateAtUpgrade == WhenAnalysing {
 		out = append(out, k.analysisCountClaim())
 	}
-	if k.p.Election {
+	if k.p.LeaderElection {
 		out = append(out, k.electionClaims()...)
 	}
 	return out
@@ -97,39 +99,39 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 // startDescription returns the text of the claim about the new controller's start. With leader
 // election, the new controller does no work at that point.
 func (k upgradePredictor) startDescription() string {
-	if k.p.Election {
+	if k.p.LeaderElection {
 		return "the version that takes over starts, beside the first one"
 	}
 	return "the version that takes over starts, and comes to rest where the model says"
 }
 
-// analysisCountClaim claims the number of AnalysisRuns. A running analysis continues, and an update
+// analysisCountClaim claims the number of ResourceAnalysisRuns. A running analysis continues, and an update
 // that restarts creates a second one.
 func (k upgradePredictor) analysisCountClaim() judge.Claim {
 	want := 1
-	if k.cause.Effect == rollouts.Restarted {
+	if k.cause.Effect == rollouts.EffectStepsRestarted {
 		want++
 	}
 	return judge.Claim{
 		ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
-		Check: judge.Final{Of: seriesAnalyses, Want: series.Number(float64(want)), Window: k.DrillWindow()},
+		Check: judge.FinalValueCheck{SeriesName: seriesAnalyses, ExpectedValue: series.Number(float64(want)), Window: k.DrillWindow()},
 	}
 }
 
 // writtenByControllers returns the names of the series that only a controller changes.
 func (k upgradePredictor) writtenByControllers() []string {
 	out := []string{runner.SizeSeries(runner.V1), runner.SizeSeries(runner.V2), runner.SeriesStepIndex}
-	if phase, _ := k.PhaseByTitle(stepNoController); phase.FirstMove().Act == rollouts.ActPromote { // the promote command itself writes the Rollout
-		return append(out, canary.WriteSeries(k.RolloutPlan)...)
+	if phase, _ := k.PhaseByTitle(stepNoController); phase.FirstMove().Kind == rollouts.MovePromote { // the promote command itself writes the Rollout
+		return append(out, canary.WriteSeriesNames(k.RolloutPlan)...)
 	}
-	return append(out, canary.WriteSeries(k.RolloutPlan, runner.Rollouts)...)
+	return append(out, canary.WriteSeriesNames(k.RolloutPlan, runner.ResourceRollouts)...)
 }
 
 // resumeDescription returns the text of the claim about whether the new controller resumes or
 // restarts the steps.
 func (k upgradePredictor) resumeDescription() string {
-	if k.cause.Effect == rollouts.Restarted {
-		return "the version that takes over begins again with the first step: " + k.cause.Why
+	if k.cause.Effect == rollouts.EffectStepsRestarted {
+		return "the version that takes over begins again with the first step: " + k.cause.Reason
 	}
 	return "the version that takes over goes on with the step that it finds"
 }
@@ -142,7 +144,7 @@ func (k upgradePredictor) sourceRefs() []string {
 		out = append(out, b.String())
 	}
 	for _, g := range []rollouts.Group{k.from, k.Rules.Group} {
-		for _, b := range g.UnchangedBasis() {
+		for _, b := range g.NoEffectSourceRefs() {
 			if !slices.Contains(out, b.String()) {
 				out = append(out, b.String())
 			}

@@ -16,16 +16,16 @@ import (
 
 // Params holds the parameters of upgrade-mid-flight.
 type Params struct {
-	From      string            `json:"from" doc:"version that the update begins under: a release, or directory@release"`
-	To        string            `json:"to" doc:"version that takes its place; the same one is a restart"`
-	When      string            `json:"when" enum:"paused,scaling,analysing,aborting,rolling-back" doc:"what the update is at: in a pause without end, with some pods of its step ready, in an analysis that takes the place of the first pause, aborted, or rolling back inside rollbackWindow with some pods ready"`
-	At        string            `json:"at" enum:"rest,write" doc:"the first version ends when it is at rest there, or as soon as the weight that it writes next is seen, in the middle of its pass"`
-	How       string            `json:"how" enum:"graceful,kill" doc:"how the first version ends: it is asked to (SIGTERM), or killed (SIGKILL)"`
-	Meanwhile bool              `json:"meanwhile" doc:"what the update waits for comes while no controller runs; otherwise once the other version does"`
-	Downtime  scenario.Duration `json:"away" min:"1s" max:"1m" doc:"how long no controller runs, at the least"`
-	Election  bool              `json:"election" doc:"the other version is started beside the first one, as a rolling update of the controller does, and works once it has the lease of the leader"`
+	FromVersion           string            `json:"from" doc:"version that the update begins under: a release, or directory@release"`
+	ToVersion             string            `json:"to" doc:"version that takes its place; the same one is a restart"`
+	UpdateStateAtUpgrade  string            `json:"when" enum:"paused,scaling,analysing,aborting,rolling-back" doc:"what the update is at: in a pause without end, with some pods of its step ready, in an analysis that takes the place of the first pause, aborted, or rolling back inside rollbackWindow with some pods ready"`
+	StopPoint             string            `json:"at" enum:"rest,write" doc:"the first version ends when it is at rest there, or as soon as the weight that it writes next is seen, in the middle of its pass"`
+	StopMethod            string            `json:"how" enum:"graceful,kill" doc:"how the first version ends: it is asked to (SIGTERM), or killed (SIGKILL)"`
+	UnblockDuringDowntime bool              `json:"meanwhile" doc:"what the update waits for comes while no controller runs; otherwise once the other version does"`
+	Downtime              scenario.Duration `json:"away" min:"1s" max:"1m" doc:"how long no controller runs, at the least"`
+	LeaderElection        bool              `json:"election" doc:"the other version is started beside the first one, as a rolling update of the controller does, and works once it has the lease of the leader"`
 	canary.Params
-	AbortDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
+	AbortScaleDownDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
 }
 
 // Values of Params.UpdateStateAtUpgrade.
@@ -39,8 +39,8 @@ const (
 
 // Values of Params.StopPoint.
 const (
-	StopWhenIdle = "rest"
-	StopAtWrite  = "write"
+	StopWhenIdle      = "rest"
+	StopAtWeightWrite = "write"
 )
 
 // Values of Params.StopMethod.
@@ -65,9 +65,10 @@ var Scenario = runner.Define(scenario.Definition[*Params]{
 
 func defaultParams() *Params {
 	p := &Params{
-		From: "v1.8.3", To: "v1.9.2", When: WhenPaused, At: StopWhenIdle, How: StopGracefully, Meanwhile: true,
+		FromVersion: "v1.8.3", ToVersion: "v1.9.2", UpdateStateAtUpgrade: WhenPaused, StopPoint: StopWhenIdle,
+		StopMethod: StopGracefully, UnblockDuringDowntime: true,
 		Downtime: scenario.Duration(3 * time.Second),
-		Params:   canary.DefaultParams(), AbortDelay: 15,
+		Params:   canary.DefaultParams(), AbortScaleDownDelay: 15,
 	}
 	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(30), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60),
 		rolloutspec.SetWeight(100)}
@@ -77,36 +78,37 @@ func defaultParams() *Params {
 // releasesByComponent returns the old and the new controller release. They are the same for a
 // restart.
 func (p *Params) releasesByComponent() map[string][]string {
-	return scenario.RolloutsUpgradePath(p.From, p.To)
+	return scenario.RolloutsUpgradePath(p.FromVersion, p.ToVersion)
 }
 
-func (p *Params) usesLeaderElection() bool { return p.Election }
+func (p *Params) usesLeaderElection() bool { return p.LeaderElection }
 
 // isExclusive reports whether the run needs its own cluster. It does with leader election, because
 // the Lease is outside the run's namespace.
-func (p *Params) isExclusive() bool { return p.Election }
+func (p *Params) isExclusive() bool { return p.LeaderElection }
 
 // Check validates the parameters. It rejects at: write for cases in which no weight is about to be
 // written.
 func (p *Params) Check(on runner.Environment) error {
-	switch err := cmp.Or(scenario.CheckRelease("from", p.From), scenario.CheckRelease("to", p.To), p.Params.Check(on)); {
+	switch err := cmp.Or(scenario.CheckRelease("from", p.FromVersion), scenario.CheckRelease("to", p.ToVersion), p.Params.Check(on)); {
 	case err != nil:
 		return err
 	case p.Replicas < 2:
 		return scenario.NewFieldError("replicas", "expected at least 2: of fewer pods none is missing while another is there")
-	case p.AbortDelay == 0:
+	case p.AbortScaleDownDelay == 0:
 		return scenario.NewFieldError("abortScaleDownDelaySeconds",
 			"0 is never, so that nothing follows the abort; expected -1 or at least 1")
-	case p.When == WhenRollingBack && p.DynamicStableScale:
+	case p.UpdateStateAtUpgrade == WhenRollingBack && p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale",
 			"does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
-	case p.At == StopWhenIdle:
+	case p.StopPoint == StopWhenIdle:
 		return nil
-	case p.When == WhenPaused || p.When == WhenAnalysing:
-		return scenario.NewFieldError("at", "write does not go with when: %s, after which pods are made before a weight is written", p.When)
+	case p.UpdateStateAtUpgrade == WhenPaused || p.UpdateStateAtUpgrade == WhenAnalysing:
+		return scenario.NewFieldError("at", "write does not go with when: %s, after which pods are made before a weight is written",
+			p.UpdateStateAtUpgrade)
 	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
 		return scenario.NewFieldError("at", "write does not go with routing: none, where no weight is written")
-	case p.When == WhenAborting && (p.DynamicStableScale || p.AbortDelay < 0 || p.Meanwhile):
+	case p.UpdateStateAtUpgrade == WhenAborting && (p.DynamicStableScale || p.AbortScaleDownDelay < 0 || p.UnblockDuringDowntime):
 		return scenario.NewFieldError("at",
 			"write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
 	}
@@ -116,8 +118,8 @@ func (p *Params) Check(on runner.Environment) error {
 // expectedDuration returns the estimated duration of the update plus the controller upgrade.
 func (p *Params) expectedDuration() time.Duration {
 	const change = 10 * time.Second
-	d := runner.ExpectedDuration(p) + change + p.Downtime.Std()
-	if p.Election {
+	d := runner.ExpectedDuration(p) + change + p.Downtime.AsTimeDuration()
+	if p.LeaderElection {
 		d += leaseDuration + maxRetryInterval
 	}
 	return d
@@ -127,19 +129,19 @@ func (p *Params) expectedDuration() time.Duration {
 const (
 	stepSetUp        = "promote v2"
 	stepNoController = "no controller"
-	stepQuiet        = runner.StepQuiet
+	stepQuiet        = runner.StepQuietPeriod
 )
 
 func (p *Params) stepEnd() string {
-	return fmt.Sprintf("%s %s", map[string]string{StopGracefully: "stop", StopByKill: "kill"}[p.How], p.From)
+	return fmt.Sprintf("%s %s", map[string]string{StopGracefully: "stop", StopByKill: "kill"}[p.StopMethod], p.FromVersion)
 }
 
 // stepTakeover returns the name of the step in which the new controller takes over.
 func (p *Params) stepTakeover() string {
-	if p.Election {
-		return p.To + " leads"
+	if p.LeaderElection {
+		return p.ToVersion + " leads"
 	}
 	return p.stepStart()
 }
 
-func (p *Params) stepStart() string { return "start " + p.To }
+func (p *Params) stepStart() string { return "start " + p.ToVersion }

@@ -20,8 +20,9 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	s := &upgradeScript{Executor: runner.NewExecutor(p, st), p: p}
 	// Install the newer CRDs first, because a cluster has them during any switch between the two
 	// releases.
-	if scenario.IsNewerRelease(p.To, p.From) {
-		if err := st.RunStep(ctx, "CRDs of "+p.To, func(ctx context.Context) error { return st.Install(ctx, p.To) }); err != nil {
+	if scenario.IsNewerRelease(p.ToVersion, p.FromVersion) {
+		if err := st.RunStep(ctx, "CRDs of "+p.ToVersion,
+			func(ctx context.Context) error { return st.InstallCRDs(ctx, p.ToVersion) }); err != nil {
 			return err
 		}
 	}
@@ -35,7 +36,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		}
 	}
 	return st.RunStep(ctx, stepQuiet, func(ctx context.Context) error {
-		return cmp.Or(st.WaitQuietPeriod(ctx, s.Quiet), st.Controller.CheckRunning())
+		return cmp.Or(st.WaitQuietPeriod(ctx, s.QuietPeriod), st.Controller.CheckRunning())
 	})
 }
 
@@ -54,13 +55,13 @@ func (s *upgradeScript) runPhase(ctx context.Context, phase rollouts.ScriptPhase
 	case s.p.stepEnd():
 		return s.stopController(ctx, phase)
 	case stepNoController:
-		return cmp.Or(s.RunPhase(ctx, phase), s.Stage.WaitQuietPeriod(ctx, s.p.Downtime.Std(), argorollouts.Name))
+		return cmp.Or(s.RunPhase(ctx, phase), s.Driver.WaitQuietPeriod(ctx, s.p.Downtime.AsTimeDuration(), argorollouts.ComponentName))
 	case s.p.stepStart():
-		err = s.Stage.Controller.Start(ctx, s.p.To)
+		err = s.Driver.Controller.Start(ctx, s.p.ToVersion)
 		s.started = err == nil
 	case s.p.stepTakeover():
-		err = s.Stage.WaitForInNamespace(ctx, argorollouts.Namespace, "another leader", leases,
-			2*(leaseDuration+maxRetryInterval), func(v *series.View) bool {
+		err = s.Driver.WaitForInNamespace(ctx, argorollouts.Namespace, "another leader", leases,
+			2*(leaseDuration+maxRetryInterval), func(v *series.ObjectView) bool {
 				return v.Metadata.Name == argorollouts.LeaseName && v.Spec.HolderIdentity != "" && v.Spec.HolderIdentity != s.leader
 			})
 	}
@@ -77,19 +78,19 @@ const writeLimit = 15 * time.Second
 // weight for the phase's first move.
 func (s *upgradeScript) stopController(ctx context.Context, phase rollouts.ScriptPhase) error {
 	s.leader = s.leaseHolder()
-	if err := s.ApplyMove(ctx, phase.Stops[0]); err != nil || s.p.At == StopWhenIdle {
+	if err := s.ApplyMove(ctx, phase.MoveResults[0]); err != nil || s.p.StopPoint == StopWhenIdle {
 		return err
 	}
-	if err := s.WaitForWeight(ctx, writeLimit, func(weight int) bool { return weight == phase.Final().Weight }); err != nil {
+	if err := s.WaitForWeight(ctx, writeLimit, func(weight int) bool { return weight == phase.FinalRow().CanaryWeight }); err != nil {
 		return err
 	}
-	return s.ApplyMove(ctx, phase.Stops[len(phase.Stops)-1])
+	return s.ApplyMove(ctx, phase.MoveResults[len(phase.MoveResults)-1])
 }
 
 // leaseHolder returns the most recently recorded holder of the leader election Lease.
 func (s *upgradeScript) leaseHolder() string {
-	for _, o := range s.Stage.Recorder.Objects(leases, argorollouts.Namespace) {
-		var v series.View
+	for _, o := range s.Driver.Recorder.Objects(leases, argorollouts.Namespace) {
+		var v series.ObjectView
 		if json.Unmarshal(o.Body, &v) == nil && v.Metadata.Name == argorollouts.LeaseName {
 			return v.Spec.HolderIdentity
 		}

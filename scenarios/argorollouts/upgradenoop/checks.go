@@ -20,13 +20,14 @@ type tally struct {
 }
 
 func (t *tally) finding(total int) judge.Finding {
-	f := judge.Finding{Status: judge.Held, Observed: fmt.Sprintf("%d of %d", t.held, total), Values: judge.Numbers(t.held, total),
-		Samples: t.held + len(t.broken), Objects: t.refs}
+	f := judge.Finding{Status: judge.StatusHeld, Observed: fmt.Sprintf("%d of %d", t.held, total),
+		Values:      judge.IntsToValues(t.held, total),
+		SampleCount: t.held + len(t.broken), EvidenceRefs: t.refs}
 	switch {
 	case len(t.broken) > 0:
-		f.Status, f.Why = judge.Broken, bulkapply.ListNames(t.broken)
+		f.Status, f.Reason = judge.StatusBroken, bulkapply.ListNames(t.broken)
 	case len(t.unclear) > 0:
-		f.Status, f.Why = judge.Inconclusive, bulkapply.ListNames(t.unclear)
+		f.Status, f.Reason = judge.Inconclusive, bulkapply.ListNames(t.unclear)
 	case total == 0:
 		return judge.Inconclusivef("there is no Rollout")
 	}
@@ -45,8 +46,8 @@ func describeLossyGap(set *series.Set, in series.Interval) string {
 }
 
 func (i *Inventory) loadedCheck() bulkapply.LoadedCheck {
-	c := bulkapply.LoadedCheck{Problems: i.Problems, Objects: len(i.Members), Detailed: true}
-	for _, m := range i.Members {
+	c := bulkapply.LoadedCheck{Problems: i.Problems, Objects: len(i.Rollouts), Detailed: true}
+	for _, m := range i.Rollouts {
 		if m.Rejected {
 			c.Invalid++
 		}
@@ -62,13 +63,13 @@ func (c idleCheck) Predicted() string {
 }
 
 func (c idleCheck) Expected() []series.Value {
-	return judge.Numbers(c.tested(), len(c.predictions))
+	return judge.IntsToValues(c.tested(), len(c.predictions))
 }
 
 func (idleCheck) Series() []string { return []string{seriesPhase} }
 
 func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: c.upgrades[0].step(stepStop), To: c.upgrades[0].step(stepStop)})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: c.upgrades[0].step(stepStop), LastStep: c.upgrades[0].step(stepStop)})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of the first version"), nil
 	}
@@ -91,7 +92,7 @@ func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 func expectedPhase(m InventoryEntry) string {
-	if m.Paused || m.isSpecPaused() {
+	if m.PausedMidUpdate || m.isSpecPaused() {
 		return "Paused"
 	}
 	return "Healthy"
@@ -111,12 +112,12 @@ func (c crdAcceptanceCheck) Predicted() string {
 }
 
 func (c crdAcceptanceCheck) Expected() []series.Value {
-	return judge.Numbers(min(1, len(c.untested())))
+	return judge.IntsToValues(min(1, len(c.untested())))
 }
 func (crdAcceptanceCheck) Series() []string { return []string{bulkapply.SeriesRejected} }
 
 func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: c.step(stepCRDs), To: c.step(stepAccept)})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepCRDs), LastStep: c.step(stepAccept)})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", c.step(stepAccept)), nil
 	}
@@ -129,10 +130,11 @@ func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 		lines = append(lines, p.Value.Text)
 	}
 	if len(lines) == 0 {
-		return judge.Finding{Status: judge.Held, Observed: "all", Samples: 1}, nil
+		return judge.Finding{Status: judge.StatusHeld, Observed: "all", SampleCount: 1}, nil
 	}
-	return judge.Finding{Status: judge.Broken, Observed: fmt.Sprintf("%d rejected", len(lines)), Values: judge.Numbers(len(lines)),
-		Why: bulkapply.ListNames(lines), Samples: len(lines)}, nil
+	return judge.Finding{Status: judge.StatusBroken, Observed: fmt.Sprintf("%d rejected", len(lines)),
+		Values: judge.IntsToValues(len(lines)),
+		Reason: bulkapply.ListNames(lines), SampleCount: len(lines)}, nil
 }
 
 // effectCheck checks that an upgrade has the predicted effect on each of the given Rollouts.
@@ -182,12 +184,13 @@ func countPredictions(of []rolloutPrediction, upgradeIndex int) map[string]int {
 }
 
 func formatCounts(n map[string]int) string {
-	return bulkapply.FormatCounts(n, rollouts.Untouched, rollouts.Rewritten, rollouts.Restarted, rollouts.Redeployed,
-		rollouts.Reverted, rollouts.Degraded, rollouts.Recovered, unexpectedEffect, untested)
+	return bulkapply.FormatCounts(n, rollouts.EffectUntouched, rollouts.EffectTemplateRewritten,
+		rollouts.EffectStepsRestarted, rollouts.EffectRedeployed,
+		rollouts.EffectOldReplicaSetReused, rollouts.EffectSpecInvalid, rollouts.EffectSpecValidAgain, unexpectedEffect, untested)
 }
 
 func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
+	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
@@ -218,11 +221,11 @@ func (c effectCheck) judge(set *series.Set, r *recordingIndex, m rolloutPredicti
 		return untested, "is not there"
 	case got.matches(want.Effect) && gap == "":
 		t.held++
-		if want.Effect == rollouts.Untouched {
+		if want.Effect == rollouts.EffectUntouched {
 			return string(want.Effect), got.String()
 		}
 		return string(want.Effect), fmt.Sprintf("%s: %s", want.Effect, got)
-	case gap != "" && !(want.Effect == rollouts.Untouched && got.touched()):
+	case gap != "" && !(want.Effect == rollouts.EffectUntouched && got.touched()):
 		t.unclear = append(t.unclear, m.Key()+": "+gap)
 		return untested, got.String()
 	}
@@ -249,7 +252,7 @@ func (c summaryCheck) Expected() []series.Value {
 func (summaryCheck) Series() []string { return effectCheck{}.Series() }
 
 func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
+	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
@@ -261,9 +264,9 @@ func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 		found, observed := every.judge(set, r, m, in, t)
 		n[found]++
 		row := []string{m.Key(), strings.Join(m.Features, ", "), m.predicted(c.upgradeIndex), observed,
-			cmp.Or(m.UntestableReason, m.effects[c.upgradeIndex].Why), m.advice(c.upgradeIndex)}
+			cmp.Or(m.UntestableReason, m.effects[c.upgradeIndex].Reason), m.advice(c.upgradeIndex)}
 		switch found {
-		case string(rollouts.Untouched):
+		case string(rollouts.EffectUntouched):
 		case untested:
 			unclear = append(unclear, row)
 		default:
@@ -285,11 +288,11 @@ type writeCountCheck struct {
 }
 
 func (writeCountCheck) Predicted() string        { return fmt.Sprintf("at most %d", maxIdleWrites) }
-func (writeCountCheck) Expected() []series.Value { return judge.Numbers(maxIdleWrites) }
+func (writeCountCheck) Expected() []series.Value { return judge.IntsToValues(maxIdleWrites) }
 func (writeCountCheck) Series() []string         { return []string{seriesWrites} }
 
 func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.window(c.upgrades[c.upgradeIndex]))
+	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
@@ -310,7 +313,7 @@ func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	f := t.finding(total)
 	if f.Status != judge.Inconclusive {
-		f.Observed, f.Values = fmt.Sprintf("at most %d", maxWrites), judge.Numbers(maxWrites)
+		f.Observed, f.Values = fmt.Sprintf("at most %d", maxWrites), judge.IntsToValues(maxWrites)
 	}
 	return f, nil
 }

@@ -25,7 +25,7 @@ func (s *upgradeScript) deploy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.await(ctx, "every Rollout Healthy", s.members, func(_ InventoryEntry, v *series.View) bool {
+	return s.await(ctx, "every Rollout Healthy", s.members, func(_ InventoryEntry, v *series.ObjectView) bool {
 		return v.Status.Phase == string(v1alpha1.RolloutPhaseHealthy) || v.Spec.Paused
 	}, nil)
 }
@@ -37,7 +37,7 @@ func (s *upgradeScript) update(ctx context.Context) error {
 	before := s.states.all(s.st.Recorder)
 	for i, ro := range s.manifests.Rollouts {
 		m := s.members[i]
-		if !m.Updated || m.UntestableReason != "" || !s.exists(m) { // an untestable Rollout's workloadRef may not exist
+		if !m.CreatedByUpdate || m.UntestableReason != "" || !s.exists(m) { // an untestable Rollout's workloadRef may not exist
 			continue
 		}
 		version, kind, name := ro.GetAPIVersion(), "Rollout", m.Name
@@ -48,19 +48,19 @@ func (s *upgradeScript) update(ctx context.Context) error {
 			return err
 		}
 	}
-	updated := func(m InventoryEntry) bool { return m.Updated }
+	updated := func(m InventoryEntry) bool { return m.CreatedByUpdate }
 	promote := s.newPromoter(ctx)
-	return s.await(ctx, "every Rollout promoted or paused", s.filterMembers(updated), func(m InventoryEntry, v *series.View) bool {
+	return s.await(ctx, "every Rollout promoted or paused", s.filterMembers(updated), func(m InventoryEntry, v *series.ObjectView) bool {
 		was := before[m.Key()]
 		if !updateStarted(&was, v) {
 			return false
 		}
-		if m.Paused {
+		if m.PausedMidUpdate {
 			return v.Status.Phase == string(v1alpha1.RolloutPhasePaused) && s.atIndefinitePause(m, v)
 		}
 		return isHealthy(v)
-	}, func(m InventoryEntry, v *series.View) error {
-		if m.Paused {
+	}, func(m InventoryEntry, v *series.ObjectView) error {
+		if m.PausedMidUpdate {
 			return nil
 		}
 		return promote(m, v)
@@ -70,20 +70,20 @@ func (s *upgradeScript) update(ctx context.Context) error {
 // updateStarted reports whether the controller has started an update. The revision does not show
 // that, because the controller writes it while the status is still Healthy (rollout/sync.go:119 and
 // :741, v1.8.3).
-func updateStarted(before, now *series.View) bool {
+func updateStarted(before, now *series.ObjectView) bool {
 	return now.Status.CurrentPodHash != before.Status.CurrentPodHash
 }
 
 // isHealthy reports whether a Rollout is Healthy and fully promoted.
-func isHealthy(v *series.View) bool {
+func isHealthy(v *series.ObjectView) bool {
 	return v.Status.Phase == string(v1alpha1.RolloutPhaseHealthy) && v.Status.StableRS == v.Status.CurrentPodHash
 }
 
 // newPromoter returns a function that sends promote --full to an updating Rollout, once per pod
 // template hash.
-func (s *upgradeScript) newPromoter(ctx context.Context) func(InventoryEntry, *series.View) error {
+func (s *upgradeScript) newPromoter(ctx context.Context) func(InventoryEntry, *series.ObjectView) error {
 	sent := map[string]bool{}
-	return func(m InventoryEntry, v *series.View) error {
+	return func(m InventoryEntry, v *series.ObjectView) error {
 		of := m.Key() + " " + v.Status.CurrentPodHash
 		if v.Status.CurrentPodHash == v.Status.StableRS || sent[of] {
 			return nil
@@ -98,7 +98,7 @@ func (s *upgradeScript) newPromoter(ctx context.Context) func(InventoryEntry, *s
 }
 
 // atIndefinitePause reports whether a paused Rollout is waiting for a manual promotion.
-func (s *upgradeScript) atIndefinitePause(m InventoryEntry, v *series.View) bool {
+func (s *upgradeScript) atIndefinitePause(m InventoryEntry, v *series.ObjectView) bool {
 	i := v.Status.CurrentStepIndex
 	if m.Strategy == "blueGreen" || i == nil {
 		return m.Strategy == "blueGreen"
@@ -130,20 +130,20 @@ func (s *upgradeScript) exists(m InventoryEntry) bool {
 func (s *upgradeScript) prepare(ctx context.Context) error {
 	for i, ro := range s.manifests.Rollouts {
 		m := s.members[i]
-		if m.Reapplied {
+		if m.ManifestReapplied {
 			if err := s.apply(ctx, ro); err != nil {
 				return err
 			}
 		}
-		if !m.Edited && !m.Twin {
+		if !m.ReplicaSetTemplateEdited && !m.HasDuplicateReplicaSet {
 			continue
 		}
 		present, older := s.replicaSets(m)
-		if present == nil || m.Twin && older == nil {
+		if present == nil || m.HasDuplicateReplicaSet && older == nil {
 			return errors.Join(driver.ErrNotReached, fmt.Errorf("the ReplicaSets of %s", m.Key()))
 		}
 		name, body := present.Name, `{"spec":{"template":{"spec":{"tolerations":[{"key":"example.com/injected","operator":"Exists"}]}}}}`
-		if m.Twin {
+		if m.HasDuplicateReplicaSet {
 			name, body = older.Name, `{"spec":{"template":{"metadata":{"annotations":{"reckon.dev/revision":"2"}}}}}`
 		}
 		if err := s.patch(ctx, "apps/v1", "ReplicaSet", m.Namespace, name, types.StrategicMergePatchType, body); err != nil {
@@ -158,7 +158,7 @@ func (s *upgradeScript) prepare(ctx context.Context) error {
 func (s *upgradeScript) replicaSets(m InventoryEntry) (present, older *recording.Object) {
 	v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
 	for _, o := range s.st.Recorder.Objects(setResource, m.Namespace) {
-		var set series.View
+		var set series.ObjectView
 		if json.Unmarshal(o.Body, &set) != nil || ownerOf(&set, "Rollout") != m.Name {
 			continue
 		}

@@ -9,21 +9,21 @@ import (
 type UpgradeImpact struct {
 	Rollout manifest.Object
 	Effect  rollouts.Effect
-	Why     string
+	Reason  string
 }
 
 // PredictImpacts returns the impact on each valid Rollout in f that the upgrade affects.
 func PredictImpacts(f *manifest.Set, from, to string) []UpgradeImpact {
-	p := &Params{From: from, To: to}
+	p := &Params{FromVersion: from, ToVersion: to}
 	p.Inventory = p.inventory(f)
 	var out []UpgradeImpact
 	for i, c := range newPredictor(p).predictions {
-		if cause := c.effects[0]; f.Rollouts[i].InvalidReason == "" && cause.Effect != rollouts.Untouched {
-			out = append(out, UpgradeImpact{f.Rollouts[i], cause.Effect, cause.Why})
+		if cause := c.effects[0]; f.Rollouts[i].InvalidReason == "" && cause.Effect != rollouts.EffectUntouched {
+			out = append(out, UpgradeImpact{f.Rollouts[i], cause.Effect, cause.Reason})
 		}
 	}
 	return out
 }
 
 // IsDisruptive reports whether the impact replaces pods or moves traffic.
-func (t UpgradeImpact) IsDisruptive() bool { return t.Effect != rollouts.Rewritten }
+func (t UpgradeImpact) IsDisruptive() bool { return t.Effect != rollouts.EffectTemplateRewritten }

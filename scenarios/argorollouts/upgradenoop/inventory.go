@@ -13,13 +13,13 @@ import (
 // Inventory holds the properties of the manifests that the prediction depends on.
 type Inventory struct {
 	// Digest identifies the manifests. A run fails if they changed after planning.
-	Digest  string           `json:"digest"`
-	Members []InventoryEntry `json:"members"`
+	Digest   string           `json:"digest"`
+	Rollouts []InventoryEntry `json:"members"`
 	// Problems, UnknownDocuments and SkippedCount describe the manifest documents that are not part
 	// of the run.
-	Problems []manifest.Remark `json:"problems,omitempty"`
-	Unknown  []manifest.Remark `json:"unknown,omitempty"`
-	LeftOut  int               `json:"leftOut,omitempty"`
+	Problems         []manifest.Remark `json:"problems,omitempty"`
+	UnknownDocuments []manifest.Remark `json:"unknown,omitempty"`
+	SkippedCount     int               `json:"leftOut,omitempty"`
 }
 
 // InventoryEntry describes one Rollout.
@@ -30,8 +30,8 @@ type InventoryEntry struct {
 	Strategy  string `json:"strategy"`
 	// Features lists the Rollout's notable features, for display.
 	Features []string `json:"features,omitempty"`
-	// Routes lists the Rollout's routing objects as "series/namespace/name".
-	Routes []string `json:"routes,omitempty"`
+	// RoutingObjects lists the Rollout's routing objects as "series/namespace/name".
+	RoutingObjects []string `json:"routes,omitempty"`
 	// Autoscaled is set if an HPA scales the Rollout.
 	Autoscaled bool `json:"scaled,omitempty"`
 	// UntestableReason explains why the Rollout cannot settle on the drill's cluster. It is "" if
@@ -48,17 +48,17 @@ func (m InventoryEntry) Key() string { return m.Namespace + "/" + m.Name }
 
 // inventory builds the Inventory of f.
 func (p *Params) inventory(f *manifest.Set) *Inventory {
-	out := &Inventory{Digest: f.Digest, Problems: f.Problems, Unknown: f.Unknown, LeftOut: len(f.LeftOut)}
+	out := &Inventory{Digest: f.Digest, Problems: f.Problems, UnknownDocuments: f.UnknownKindObjects, SkippedCount: len(f.UnneededObjects)}
 	for _, ro := range f.Rollouts {
 		m := newInventoryEntry(ro)
-		by := f.Scaler(ro)
+		by := f.AutoscalerFor(ro)
 		m.Autoscaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // other autoscaler kinds are not loaded
 		m.UntestableReason, m.Rejected = untestableReason(ro), ro.InvalidReason != ""
 		p.setupOf(ro).applyTo(&m)
 		if isSpecPaused(ro) {
-			m.Updated, m.Paused = false, false
+			m.CreatedByUpdate, m.PausedMidUpdate = false, false
 		}
-		out.Members = append(out.Members, m)
+		out.Rollouts = append(out.Rollouts, m)
 	}
 	return out
 }
@@ -75,7 +75,7 @@ var unsupportedRouters = []string{"ambassador", "apisix", "appMesh", "plugins", 
 
 // untestableReason returns why a Rollout cannot settle on the drill's cluster, or "".
 func untestableReason(ro manifest.Object) string {
-	for _, router := range manifest.Routers(ro) {
+	for _, router := range manifest.TrafficRouters(ro) {
 		if ro.UnhealthyReason == "" && slices.Contains(unsupportedRouters, router) {
 			return "its traffic router is " + router + ", which is not here"
 		}
@@ -90,16 +90,17 @@ func newInventoryEntry(ro manifest.Object) InventoryEntry {
 	if blue := manifest.MapAt(ro.Object, "spec", "strategy", "blueGreen"); blue != nil {
 		m.Strategy, strategy = "blueGreen", blue
 		auto, set := blue["autoPromotionEnabled"].(bool)
-		m.Pauses = set && !auto && blue["prePromotionAnalysis"] == nil && blue["autoPromotionSeconds"] == nil
+		m.WaitsForManualPromotion = set && !auto && blue["prePromotionAnalysis"] == nil && blue["autoPromotionSeconds"] == nil
 	} else {
-		m.Pauses = reachesIndefinitePause(strategy)
-		m.BareAnalysis, m.FullName = hasBareAnalysis(strategy), usesFullDNSName(manifest.MapAt(strategy, "trafficRouting", "istio"))
+		m.WaitsForManualPromotion = reachesIndefinitePause(strategy)
+		m.AnalysisStepOmitsDefaults, m.UsesVirtualServiceFQDN = hasBareAnalysis(strategy),
+			usesFullDNSName(manifest.MapAt(strategy, "trafficRouting", "istio"))
 	}
 	m.AntiAffinity = antiAffinity(strategy)
-	m.OwnPodAntiAffinity = manifest.MapAt(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
+	m.TemplateHasPodAntiAffinity = manifest.MapAt(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
 	for _, ref := range manifest.References(ro) {
 		if resource, ok := routingSeries[ref.Kind]; ok {
-			m.Routes = append(m.Routes, resource+"/"+ref.Namespace+"/"+ref.Name)
+			m.RoutingObjects = append(m.RoutingObjects, resource+"/"+ref.Namespace+"/"+ref.Name)
 		}
 	}
 	m.Features = features(ro, m, strategy)
@@ -191,8 +192,8 @@ func features(ro manifest.Object, m InventoryEntry, strategy map[string]any) []s
 		}
 	}
 	add(m.AntiAffinity != "", string(m.AntiAffinity)+" anti-affinity")
-	add(m.OwnPodAntiAffinity, "own podAntiAffinity")
-	for _, router := range manifest.Routers(ro) {
+	add(m.TemplateHasPodAntiAffinity, "own podAntiAffinity")
+	for _, router := range manifest.TrafficRouters(ro) {
 		add(true, router)
 	}
 	add(manifest.MapAt(strategy, "trafficRouting")["managedRoutes"] != nil, "managed routes")

@@ -29,14 +29,14 @@ type syntheticRecording struct {
 
 func (tp *syntheticRecording) put(f recording.Record) {
 	tp.now += time.Millisecond
-	f.T = int64(tp.now)
+	f.ReceivedNS = int64(tp.now)
 	tp.records = append(tp.records, f)
 }
 
-func (tp *syntheticRecording) object(change recording.Change, resource, name, body string) {
+func (tp *syntheticRecording) object(change recording.WatchEventType, resource, name, body string) {
 	tp.rv++
 	tp.put(recording.Record{Object: &recording.Object{Change: change, Resource: resource, Namespace: "n",
-		Name: name, RV: tp.rv, Body: json.RawMessage(body)}})
+		Name: name, ResourceVersion: tp.rv, Body: json.RawMessage(body)}})
 }
 
 func (tp *syntheticRecording) rollout(name, hash string, revision, index int) {
@@ -58,7 +58,7 @@ func (tp *syntheticRecording) set(rollout, hash string) {
 		rollout, hash, rollout))
 }
 
-func (tp *syntheticRecording) pod(change recording.Change, rollout, hash string) {
+func (tp *syntheticRecording) pod(change recording.WatchEventType, rollout, hash string) {
 	tp.object(change, podResource, rollout+"-"+hash+"-x", fmt.Sprintf(
 		`{"metadata":{"name":"p","namespace":"n","ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`,
 		rollout, hash))
@@ -112,7 +112,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 		}
 	})
 	tp.step(stepUpdate, "", e.update)
-	l := (&Params{From: "v1.8.3", To: "v1.9.2"}).upgradeSequence()[0]
+	l := (&Params{FromVersion: "v1.8.3", ToVersion: "v1.9.2"}).upgradeSequence()[0]
 	for _, step := range []string{stepStop, stepCRDs, stepAccept} {
 		tp.step(l.step(step), "")
 	}
@@ -129,21 +129,22 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	})
 	tp.step(stepPromote, "")
 	params := Scenario.Defaults()
-	params.Inventory = &Inventory{Members: []InventoryEntry{
-		{Namespace: "n", Name: "calm", Location: "a.yaml:1", Strategy: e.strategy, UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
-		{Namespace: "n", Name: "other", Location: "a.yaml:5", UpgradeTraits: rollouts.UpgradeTraits{Updated: true}},
+	params.Inventory = &Inventory{Rollouts: []InventoryEntry{
+		{Namespace: "n", Name: "calm", Location: "a.yaml:1", Strategy: e.strategy,
+			UpgradeTraits: rollouts.UpgradeTraits{CreatedByUpdate: true}},
+		{Namespace: "n", Name: "other", Location: "a.yaml:5", UpgradeTraits: rollouts.UpgradeTraits{CreatedByUpdate: true}},
 		{Namespace: "n", Name: "redone", Location: "a.yaml:9",
-			UpgradeTraits: rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
+			UpgradeTraits: rollouts.UpgradeTraits{CreatedByUpdate: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
 	}}
-	p, err := Scenario.Predict(params, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+	p, err := Scenario.Predict(params, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	set, err := series.Read(recordingtest.NewReader(t, tp.now, tp.records...), p.Definitions)
+	set, err := series.Read(recordingtest.NewReader(t, tp.now, tp.records...), p.SeriesDefinitions)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, s := range p.Computed(set) {
+	for _, s := range p.ComputeExtraSeries(set) {
 		set.Add(s)
 	}
 	v, err := judge.Judge(recording.Header{}, p, set, judge.Gate{Claims: "fail", Guards: "report"})
@@ -157,7 +158,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 func notHeld(v judge.Verdict) map[string]judge.Status {
 	out := map[string]judge.Status{}
 	for _, c := range v.Claims {
-		if c.Status != judge.Held {
+		if c.Status != judge.StatusHeld {
 			out[c.ID] = c.Status
 		}
 	}
@@ -171,7 +172,7 @@ func TestPredictedRedeploymentPassesButIsUnsafe(t *testing.T) {
 		t.Fatalf("%s: %q", v.Outcome, v.Reasons)
 	}
 	g := v.Guards[0]
-	if g.ID != GuardDisturbed || g.Status != judge.Broken || *g.Worst != 1 || *g.Expected != 1 {
+	if g.ID != GuardDisruptedByUpgrade || g.Status != judge.StatusBroken || *g.Worst != 1 || *g.Expected != 1 {
 		t.Errorf("guard %+v", g)
 	}
 }
@@ -203,7 +204,7 @@ func TestUnpredictedChangeBreaksClaim(t *testing.T) {
 			v := verdict(t, c.events)
 			got := notHeld(v)
 			for _, id := range c.broken {
-				if got[id] != judge.Broken {
+				if got[id] != judge.StatusBroken {
 					t.Errorf("claim %s is %s, want broken (%v)", id, got[id], got)
 				}
 				delete(got, id)
@@ -234,15 +235,15 @@ func TestScaleUpCheckCountsPodsByStrategy(t *testing.T) {
 		events events
 		want   judge.Status
 	}{
-		"blueGreen, the old one too":      {events{strategy: "blueGreen", update: delayed, scale: grows}, judge.Held},
-		"blueGreen, the active one alone": {events{strategy: "blueGreen", update: delayed}, judge.Broken},
+		"blueGreen, the old one too":      {events{strategy: "blueGreen", update: delayed, scale: grows}, judge.StatusHeld},
+		"blueGreen, the active one alone": {events{strategy: "blueGreen", update: delayed}, judge.StatusBroken},
 		"blueGreen, the old one ends": {events{strategy: "blueGreen", update: delayed,
-			scale: func(tp *syntheticRecording) { grows(tp); tp.scalingDownSet(0) }}, judge.Held},
-		"canary, the stable one alone": {events{strategy: "canary", update: delayed}, judge.Held},
-		"canary, the old one too":      {events{strategy: "canary", update: delayed, scale: grows}, judge.Broken},
-		"two pods for one replica":     {events{scale: another}, judge.Broken},
+			scale: func(tp *syntheticRecording) { grows(tp); tp.scalingDownSet(0) }}, judge.StatusHeld},
+		"canary, the stable one alone": {events{strategy: "canary", update: delayed}, judge.StatusHeld},
+		"canary, the old one too":      {events{strategy: "canary", update: delayed, scale: grows}, judge.StatusBroken},
+		"two pods for one replica":     {events{scale: another}, judge.StatusBroken},
 		"in the middle of an update, any of": {events{strategy: "blueGreen", update: func(tp *syntheticRecording) { tp.updating("calm") },
-			scale: another}, judge.Held},
+			scale: another}, judge.StatusHeld},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -273,7 +274,7 @@ func TestWatchGapMakesClaimInconclusive(t *testing.T) {
 			ToNS: int64(tp.now), Reason: "cut"}})
 	}
 	v := verdict(t, events{watch: gap})
-	if got := notHeld(v); v.Outcome != judge.Undecided || got["n/calm"] != judge.Inconclusive {
+	if got := notHeld(v); v.Outcome != judge.OutcomeInconclusive || got["n/calm"] != judge.Inconclusive {
 		t.Errorf("%s, %v", v.Outcome, got)
 	}
 }

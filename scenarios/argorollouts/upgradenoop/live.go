@@ -17,7 +17,7 @@ import (
 // the user replaces the controller.
 func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*Params, error) {
 	p := defaultParams()
-	p.From, p.To, p.Live = from, to, true
+	p.FromVersion, p.ToVersion, p.OnLiveCluster = from, to, true
 	updated, paused := map[string]bool{}, map[string]bool{}
 	for _, o := range all { // read the status first, because manifest.NewSet drops it
 		key, status := o.GetNamespace()+"/"+o.GetName(), manifest.MapAt(o.Object, "status")
@@ -31,11 +31,12 @@ func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*
 	p.Inventory = &Inventory{Digest: f.Digest}
 	for _, ro := range f.Rollouts {
 		m := newInventoryEntry(ro)
-		m.Location, m.Updated, m.Paused, m.Reapplied = m.Key(), updated[m.Key()], paused[m.Key()], m.BareAnalysis
+		m.Location, m.CreatedByUpdate, m.PausedMidUpdate, m.ManifestReapplied = m.Key(), updated[m.Key()],
+			paused[m.Key()], m.AnalysisStepOmitsDefaults
 		if isSpecPaused(ro) {
-			m.Updated, m.Paused = false, false
+			m.CreatedByUpdate, m.PausedMidUpdate = false, false
 		}
-		p.Inventory.Members = append(p.Inventory.Members, m)
+		p.Inventory.Rollouts = append(p.Inventory.Rollouts, m)
 	}
 	return p, nil
 }
@@ -47,8 +48,8 @@ func (p *Params) StepRecords(replaced, ready, end int64) []recording.Record {
 	l := p.upgradeSequence()[0]
 	var out []recording.Record
 	step := func(name string, from, to int64) {
-		out = append(out, recording.Record{T: from, Step: &recording.StepEvent{Name: l.step(name), Phase: "begin"}},
-			recording.Record{T: to, Step: &recording.StepEvent{Name: l.step(name), Phase: "end"}})
+		out = append(out, recording.Record{ReceivedNS: from, Step: &recording.StepEvent{Name: l.step(name), Phase: "begin"}},
+			recording.Record{ReceivedNS: to, Step: &recording.StepEvent{Name: l.step(name), Phase: "end"}})
 	}
 	step(stepStop, replaced, replaced)
 	step(stepStart, replaced, ready)
@@ -60,7 +61,7 @@ func (p *Params) StepRecords(replaced, ready, end int64) []recording.Record {
 func (k *predictor) restrictToLive(out judge.Prediction) judge.Prediction {
 	l := k.upgrades[0]
 	evaluated := []string{l.step("starts"), l.step("lives"), l.step("fleet under"), l.step("status writes under")}
-	for _, m := range k.Inventory.Members {
+	for _, m := range k.Inventory.Rollouts {
 		evaluated = append(evaluated, m.Key(), "namespace "+m.Namespace)
 	}
 	var not []string
@@ -72,7 +73,7 @@ func (k *predictor) restrictToLive(out judge.Prediction) judge.Prediction {
 		return true
 	})
 	out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
-		if g.ID == GuardDisturbed {
+		if g.ID == GuardDisruptedByUpgrade {
 			return false
 		}
 		not = append(not, "guard "+g.ID)

@@ -25,11 +25,11 @@ func TestRealisticManifestsAreLoaded(t *testing.T) {
 	if n := len(f.Rollouts) + len(f.Dependencies); n < 30 {
 		t.Errorf("only %d objects are loaded", n)
 	}
-	if len(f.Problems)+len(f.Unknown) > 0 {
-		t.Errorf("problems %v, unknown %v", f.Problems, f.Unknown)
+	if len(f.Problems)+len(f.UnknownKindObjects) > 0 {
+		t.Errorf("problems %v, unknown %v", f.Problems, f.UnknownKindObjects)
 	}
 	got := map[string]InventoryEntry{}
-	for _, m := range p.Inventory.Members {
+	for _, m := range p.Inventory.Rollouts {
 		got[m.Key()] = m
 	}
 	for key, want := range map[string]struct {
@@ -37,23 +37,26 @@ func TestRealisticManifestsAreLoaded(t *testing.T) {
 		features string
 		scaled   bool
 	}{
-		"shop/checkout": {rollouts.UpgradeTraits{Updated: true, Pauses: true, OwnPodAntiAffinity: true},
+		"shop/checkout": {rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true, TemplateHasPodAntiAffinity: true},
 			"own podAntiAffinity, nginx", true},
-		"shop/payments": {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityPreferred},
+		"shop/payments": {rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
+			AntiAffinity: rollouts.AntiAffinityPreferred},
 			"preferred anti-affinity", false},
-		"catalog/catalog-api": {rollouts.UpgradeTraits{Updated: true, Pauses: true, AntiAffinity: rollouts.AntiAffinityRequired},
+		"catalog/catalog-api": {rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
+			AntiAffinity: rollouts.AntiAffinityRequired},
 			"required anti-affinity", true},
-		"catalog/catalog-worker": {rollouts.UpgradeTraits{Updated: true}, "workloadRef", false},
-		"web/storefront":         {rollouts.UpgradeTraits{Updated: true, Pauses: true}, "istio, managed routes", false},
-		"web/assets":             {rollouts.UpgradeTraits{Updated: true}, "istio, metadata, dynamicStableScale", false},
-		"search/search":          {rollouts.UpgradeTraits{Updated: true, Pauses: true, BareAnalysis: true}, "inline analysis", false},
-		"search/suggest": {rollouts.UpgradeTraits{Updated: true, AntiAffinity: rollouts.AntiAffinityPreferred},
+		"catalog/catalog-worker": {rollouts.UpgradeTraits{CreatedByUpdate: true}, "workloadRef", false},
+		"web/storefront":         {rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true}, "istio, managed routes", false},
+		"web/assets":             {rollouts.UpgradeTraits{CreatedByUpdate: true}, "istio, metadata, dynamicStableScale", false},
+		"search/search": {rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
+			AnalysisStepOmitsDefaults: true}, "inline analysis", false},
+		"search/suggest": {rollouts.UpgradeTraits{CreatedByUpdate: true, AntiAffinity: rollouts.AntiAffinityPreferred},
 			"preferred anti-affinity", false},
-		"media/media":      {rollouts.UpgradeTraits{Updated: true}, "metadata, analysis", false},
+		"media/media":      {rollouts.UpgradeTraits{CreatedByUpdate: true}, "metadata, analysis", false},
 		"media/thumbnails": {rollouts.UpgradeTraits{}, "spec.paused", false},
-		"media/archive":    {rollouts.UpgradeTraits{Updated: true}, "", false},
-		"finance/ledger":   {rollouts.UpgradeTraits{Updated: true, Pauses: true}, "inline analysis", false},
-		"finance/reports":  {rollouts.UpgradeTraits{Updated: true}, "", false},
+		"media/archive":    {rollouts.UpgradeTraits{CreatedByUpdate: true}, "", false},
+		"finance/ledger":   {rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true}, "inline analysis", false},
+		"finance/reports":  {rollouts.UpgradeTraits{CreatedByUpdate: true}, "", false},
 	} {
 		m, there := got[key]
 		if !there {
@@ -73,10 +76,10 @@ func TestRealisticManifestsAreLoaded(t *testing.T) {
 
 func TestPausedParameterPausesRolloutsThatCanPause(t *testing.T) {
 	t.Parallel()
-	p := plannedParams(t, func(p *Params) { p.ManifestPath, p.Paused = "../../../manifests/examples/shop", true })
+	p := plannedParams(t, func(p *Params) { p.ManifestPath, p.KeepPaused = "../../../manifests/examples/shop", true })
 	var paused []string
-	for _, m := range p.Inventory.Members {
-		if m.Paused {
+	for _, m := range p.Inventory.Rollouts {
+		if m.PausedMidUpdate {
 			paused = append(paused, m.Key())
 		}
 	}
@@ -102,7 +105,7 @@ func predictDocs(t *testing.T, docs ...string) judge.Prediction {
 		t.Fatal(err)
 	}
 	out, err := Scenario.Predict(plannedParams(t, func(p *Params) { p.ManifestPath = file }),
-		scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+		scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ type observation struct {
 	newSets, changedSets     int
 	podsCreated, podsDeleted int
 	scalingDown              scaleDownCounts
-	// runs counts created AnalysisRuns.
+	// runs counts created ResourceAnalysisRuns.
 	runs   int
 	writes int
 	// changes holds the new values of each invariant series, in order. routes holds the changes to
@@ -90,7 +90,7 @@ func (r *recordingIndex) of(name, key string) *series.Series {
 
 // createdIn returns the point at which an object was created, if that is within the interval.
 func createdIn(s *series.Series, in series.Interval) (series.Point, bool) {
-	if len(s.Points) == 0 || s.Points[0].T <= in.From || s.Points[0].T > in.To {
+	if len(s.Points) == 0 || s.Points[0].Time <= in.From || s.Points[0].Time > in.To {
 		return series.Point{}, false
 	}
 	return s.Points[0], true
@@ -98,7 +98,7 @@ func createdIn(s *series.Series, in series.Interval) (series.Point, bool) {
 
 func deletedIn(s *series.Series, in series.Interval) (series.Point, bool) {
 	for _, p := range s.Points {
-		if p.Value.Text == "" && in.From < p.T && p.T <= in.To {
+		if p.Value.Text == "" && in.From < p.Time && p.Time <= in.To {
 			return p, true
 		}
 	}
@@ -128,7 +128,7 @@ func (r *recordingIndex) observe(m InventoryEntry, in series.Interval) observati
 	}
 	for _, p := range out.changes[seriesPhase] {
 		if p.Value.Text == rollouts.PhaseDegraded {
-			out.disturb(p.T)
+			out.disturb(p.Time)
 		}
 	}
 	out.writes = len(r.of(seriesWrites, key).Changes(in))
@@ -141,13 +141,13 @@ func (r *recordingIndex) observe(m InventoryEntry, in series.Interval) observati
 			out.addRefs(p)
 		}
 	}
-	for _, name := range m.Routes {
+	for _, name := range m.RoutingObjects {
 		resource, object, _ := strings.Cut(name, "/")
 		points := changesIn(r.of(resource, object), in)
 		out.routes = append(out.routes, points...)
 		out.addRefs(points...)
 		if len(points) > 0 {
-			out.disturb(points[0].T)
+			out.disturb(points[0].Time)
 		}
 	}
 	return out
@@ -179,7 +179,7 @@ func (r *recordingIndex) observeSet(set string, in series.Interval, out *observa
 		if p, ok := deletedIn(pod, in); ok && !leaves {
 			out.podsDeleted++
 			out.addRefs(p)
-			out.disturb(p.T)
+			out.disturb(p.Time)
 		}
 	}
 }
@@ -204,8 +204,8 @@ const maxRefs = 6
 
 func (s *observation) addRefs(points ...series.Point) {
 	for _, p := range points {
-		if p.Ref != "" && len(s.refs) < maxRefs && !slices.Contains(s.refs, p.Ref) {
-			s.refs = append(s.refs, p.Ref)
+		if p.SourceRef != "" && len(s.refs) < maxRefs && !slices.Contains(s.refs, p.SourceRef) {
+			s.refs = append(s.refs, p.SourceRef)
 		}
 	}
 }
@@ -226,19 +226,19 @@ func (s observation) touched() bool {
 func (s observation) matches(e rollouts.Effect) bool {
 	again := len(s.changes[seriesHash]) > 0 && len(s.changes[seriesRevision]) > 0
 	switch e {
-	case rollouts.Untouched:
+	case rollouts.EffectUntouched:
 		return !s.touched()
-	case rollouts.Rewritten:
+	case rollouts.EffectTemplateRewritten:
 		return s.changedSets == 1 && s.newSets+s.podsCreated+s.podsDeleted+s.runs+len(s.routes)+len(s.changes) == 0
-	case rollouts.Restarted:
+	case rollouts.EffectStepsRestarted:
 		return len(s.changes[seriesIndex]) > 0 && s.newSets == 0 && len(s.changes[seriesHash])+len(s.changes[seriesRevision]) == 0
-	case rollouts.Redeployed:
+	case rollouts.EffectRedeployed:
 		return s.newSets == 1 && again
-	case rollouts.Reverted:
+	case rollouts.EffectOldReplicaSetReused:
 		return s.newSets == 0 && again
-	case rollouts.Degraded, rollouts.Recovered:
+	case rollouts.EffectSpecInvalid, rollouts.EffectSpecValidAgain:
 		phases := s.changes[seriesPhase]
-		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.Degraded) &&
+		return len(phases) > 0 && (phases[len(phases)-1].Value.Text == rollouts.PhaseDegraded) == (e == rollouts.EffectSpecInvalid) &&
 			s.newSets+s.podsCreated+s.podsDeleted == 0
 	}
 	return false

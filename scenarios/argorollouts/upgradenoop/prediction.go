@@ -16,10 +16,10 @@ import (
 
 // IDs and descriptions of the scenario's guards.
 const (
-	GuardDisturbed        = "disturbed"
-	GuardLostFields       = "lost-fields"
-	disturbedDescription  = "Rollouts that lose a pod, or whose traffic moves, by the change of the controller alone"
-	lostFieldsDescription = "fields of stored Rollouts that the other version's CRDs take away"
+	GuardDisruptedByUpgrade = "disturbed"
+	GuardLostFields         = "lost-fields"
+	disturbedDescription    = "Rollouts that lose a pod, or whose traffic moves, by the change of the controller alone"
+	lostFieldsDescription   = "fields of stored Rollouts that the other version's CRDs take away"
 )
 
 // maxIdleWrites is how often an unaffected Rollout may be written while it is watched. It allows
@@ -45,13 +45,13 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	k := newPredictor(p)
 	out := judge.Prediction{
 		Model: "rollouts " + string(k.from) + " and " + string(k.to), Claims: k.claims(), Guards: k.guards(in.Guards),
-		Definitions: definitions(), Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
+		SeriesDefinitions: definitions(), ComputeExtraSeries: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(k.upgrades[0]), Panels: []judge.Panel{{
 			Title: "Rollouts disturbed by the change of the version", Unit: "Rollouts",
 			Lines: []judge.Line{{Series: seriesDisturbed, Label: "disturbed"}},
 		}}},
 	}
-	if p.Live {
+	if p.OnLiveCluster {
 		out = k.restrictToLive(out)
 	}
 	return out, nil
@@ -79,15 +79,15 @@ type rolloutPrediction struct {
 }
 
 func newPredictor(p *Params) *predictor {
-	k := &predictor{Params: p, upgrades: p.upgradeSequence(), from: groupOf(p.From), to: groupOf(p.To)}
-	for _, m := range p.Inventory.Members {
+	k := &predictor{Params: p, upgrades: p.upgradeSequence(), from: groupOf(p.FromVersion), to: groupOf(p.ToVersion)}
+	for _, m := range p.Inventory.Rollouts {
 		c := rolloutPrediction{InventoryEntry: m, final: rollouts.NewUpgradeHistory(m.UpgradeTraits, k.from)}
 		for _, l := range k.upgrades {
 			var cause rollouts.UpgradeOutcome
 			c.final, cause = c.final.ChangeVersion(groupOf(l.to))
 			c.effects = append(c.effects, cause)
 		}
-		c.final, c.onReapply = c.final.Reapply()
+		c.final, c.onReapply = c.final.ReapplyManifest()
 		k.predictions = append(k.predictions, c)
 	}
 	return k
@@ -122,7 +122,7 @@ func (k *predictor) notes() []string {
 	}
 	var promoted []string
 	for _, c := range k.predictions {
-		if k.Paused && c.Updated && !c.Paused && !c.isUntestable() {
+		if k.KeepPaused && c.CreatedByUpdate && !c.PausedMidUpdate && !c.isUntestable() {
 			promoted = append(promoted, c.Key())
 		}
 	}
@@ -130,11 +130,11 @@ func (k *predictor) notes() []string {
 		out = append(out, "promoted in spite of paused=true, as nothing stops their updates without end, or an analysis or a long pause comes before: "+
 			bulkapply.ListNames(promoted))
 	}
-	if n := len(k.Inventory.Unknown); n > 0 {
-		out = append(out, fmt.Sprintf("%d documents are of kinds that are not loaded, the first is %s", n, k.Inventory.Unknown[0]))
+	if n := len(k.Inventory.UnknownDocuments); n > 0 {
+		out = append(out, fmt.Sprintf("%d documents are of kinds that are not loaded, the first is %s", n, k.Inventory.UnknownDocuments[0]))
 	}
-	if k.Inventory.LeftOut > 0 {
-		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.LeftOut))
+	if k.Inventory.SkippedCount > 0 {
+		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.SkippedCount))
 	}
 	return out
 }
@@ -142,7 +142,7 @@ func (k *predictor) notes() []string {
 // window returns the time from the start of an upgrade's new controller to the end of its watch
 // period.
 func (k *predictor) window(l upgrade) series.Window {
-	return series.Window{From: l.step(stepStart), To: l.step(stepWatch)}
+	return series.Window{FirstStep: l.step(stepStart), LastStep: l.step(stepWatch)}
 }
 
 // isUntestable reports whether the drill cannot test this Rollout.
@@ -159,7 +159,7 @@ func (k *predictor) tested() int { return len(k.predictions) - len(k.untested())
 // affected returns the testable Rollouts that an upgrade is predicted to change.
 func (k *predictor) affected(upgradeIndex int) []rolloutPrediction {
 	return slices.DeleteFunc(slices.Clone(k.predictions), func(c rolloutPrediction) bool {
-		return c.isUntestable() || c.effects[upgradeIndex].Effect == rollouts.Untouched
+		return c.isUntestable() || c.effects[upgradeIndex].Effect == rollouts.EffectUntouched
 	})
 }
 
@@ -182,7 +182,7 @@ func (k *predictor) claims() []judge.Claim {
 				k.basis(k.predictions, i)...),
 		)
 		out = append(out, k.memberClaims(i, l)...)
-		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.effects[i].Effect == rollouts.Untouched }) {
+		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.effects[i].Effect == rollouts.EffectUntouched }) {
 			out = append(out, claim(l.step("status writes under"),
 				fmt.Sprintf("a Rollout that is not touched is written %d times at most", maxIdleWrites), writeCountCheck{k, i},
 				"formula: one write for each pass that finds a difference"))
@@ -218,7 +218,7 @@ func (k *predictor) memberClaims(i int, l upgrade) []judge.Claim {
 	for _, name := range names {
 		sentence := "what the change to " + l.to + " does to it"
 		if c := of[name][0]; len(of[name]) == 1 {
-			sentence = cmp.Or(c.UntestableReason, c.effects[i].Why, sentence)
+			sentence = cmp.Or(c.UntestableReason, c.effects[i].Reason, sentence)
 		}
 		out = append(out, claim(name+suffix, sentence, effectCheck{k, of[name], i}, k.basis(of[name], i)...))
 	}
@@ -230,7 +230,7 @@ func (c rolloutPrediction) rank(upgradeIndex int) int {
 	switch {
 	case c.isUntestable():
 		return 1
-	case c.effects[upgradeIndex].Effect == rollouts.Untouched:
+	case c.effects[upgradeIndex].Effect == rollouts.EffectUntouched:
 		return 2
 	}
 	return 0
@@ -248,13 +248,13 @@ func (k *predictor) basis(of []rolloutPrediction, i int) []string {
 	for _, c := range of {
 		causes := c.effects[i].Basis
 		if len(causes) == 0 {
-			causes = groupOf(k.upgrades[i].to).UnchangedBasis()
+			causes = groupOf(k.upgrades[i].to).NoEffectSourceRefs()
 		}
 		for _, b := range causes {
 			add(b)
 		}
 	}
-	for _, b := range groupOf(k.upgrades[i].from).UnchangedBasis() {
+	for _, b := range groupOf(k.upgrades[i].from).NoEffectSourceRefs() {
 		add(b)
 	}
 	return out
@@ -264,13 +264,13 @@ func (k *predictor) basis(of []rolloutPrediction, i int) []string {
 func (k *predictor) probeClaims() []judge.Claim {
 	last := groupOf(k.upgrades[len(k.upgrades)-1].to)
 	var unchanged []string
-	for _, b := range last.UnchangedBasis() {
+	for _, b := range last.NoEffectSourceRefs() {
 		unchanged = append(unchanged, b.String())
 	}
 	return []judge.Claim{
 		claim("apply again", "applying every manifest again makes no revision", reapplyCheck{k}, unchanged...),
 		claim("scale", "one replica more is one pod more, and no revision", scaleUpCheck{k}, unchanged...),
-		claim("promote", "every Rollout can be promoted", promoteCheck{k}, last.Basis(rollouts.RulePromote).String()),
+		claim("promote", "every Rollout can be promoted", promoteCheck{k}, last.Basis(rollouts.RuleShouldFullPromote).String()),
 	}
 }
 
@@ -279,24 +279,24 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 	disturbed, none := 0.0, 0.0
 	for _, c := range k.predictions {
 		if !c.isUntestable() && slices.ContainsFunc(c.effects, func(c rollouts.UpgradeOutcome) bool {
-			return c.Effect != rollouts.Untouched && c.Effect != rollouts.Rewritten
+			return c.Effect != rollouts.EffectUntouched && c.Effect != rollouts.EffectTemplateRewritten
 		}) {
 			disturbed++
 		}
 	}
 	first, last := k.upgrades[0], k.upgrades[len(k.upgrades)-1]
 	// Exclude the CRD change: no controller runs then, and the watches on Rollouts are interrupted.
-	started := series.Window{From: first.step(stepStart), To: last.step(stepWatch)}
-	all := series.Window{From: first.step(stepStop), To: last.step(stepWatch)}
+	started := series.Window{FirstStep: first.step(stepStart), LastStep: last.step(stepWatch)}
+	all := series.Window{FirstStep: first.step(stepStop), LastStep: last.step(stepWatch)}
 	out := []judge.Guard{
-		{ID: GuardDisturbed, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[GuardDisturbed],
+		{ID: GuardDisruptedByUpgrade, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[GuardDisruptedByUpgrade],
 			Expected: &disturbed, Window: started},
 		{ID: GuardLostFields, Sentence: lostFieldsDescription, Series: seriesLostSum, Limit: limits[GuardLostFields], Window: all},
 	}
 	if k.tested() == 0 {
 		out[0].Expected = nil
 	}
-	if k.from == k.to && !k.Back {
+	if k.from == k.to && !k.RevertAfterwards {
 		out[1].Expected = &none
 	}
 	return out
@@ -304,10 +304,10 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 
 // computed returns the series that count disturbed Rollouts and pruned fields.
 func (k *predictor) computed(set *series.Set) []*series.Series {
-	disturbed := &series.Series{Name: seriesDisturbed, Unit: "Rollouts", Doc: disturbedDescription,
+	disturbed := &series.Series{Name: seriesDisturbed, Unit: "Rollouts", Description: disturbedDescription,
 		Resources: []string{rolloutResource, setResource, podResource}}
-	lost := &series.Series{Name: seriesLostSum, Unit: "fields", Doc: lostFieldsDescription}
-	begin, ok := set.Resolve(series.Window{From: k.upgrades[0].step(stepStop), To: k.upgrades[0].step(stepStop)})
+	lost := &series.Series{Name: seriesLostSum, Unit: "fields", Description: lostFieldsDescription}
+	begin, ok := set.ResolveWindow(series.Window{FirstStep: k.upgrades[0].step(stepStop), LastStep: k.upgrades[0].step(stepStop)})
 	if !ok {
 		return []*series.Series{disturbed, lost}
 	}
@@ -316,7 +316,7 @@ func (k *predictor) computed(set *series.Set) []*series.Series {
 	for _, c := range k.predictions {
 		first := time.Duration(0)
 		for _, l := range k.upgrades {
-			in, ok := set.Resolve(k.window(l))
+			in, ok := set.ResolveWindow(k.window(l))
 			if !ok || c.isUntestable() {
 				continue
 			}
@@ -332,7 +332,7 @@ func (k *predictor) computed(set *series.Set) []*series.Series {
 	at = nil
 	if lines, err := set.Get(seriesLost); err == nil {
 		for _, p := range lines.Points {
-			at = append(at, p.T)
+			at = append(at, p.Time)
 		}
 	}
 	fillCounter(lost, begin.From, at)
@@ -341,9 +341,9 @@ func (k *predictor) computed(set *series.Set) []*series.Series {
 
 // fillCounter makes s start at 0 and increase by one at each of the given times.
 func fillCounter(s *series.Series, begin time.Duration, at []time.Duration) {
-	s.Points = []series.Point{{T: begin}}
+	s.Points = []series.Point{{Time: begin}}
 	slices.Sort(at)
 	for i, t := range at {
-		s.Points = append(s.Points, series.Point{T: t, Value: series.Number(float64(i + 1))})
+		s.Points = append(s.Points, series.Point{Time: t, Value: series.Number(float64(i + 1))})
 	}
 }

@@ -11,7 +11,7 @@ import (
 // probe evaluates a condition for every testable Rollout within one step.
 func (k *predictor) probe(set *series.Set, step string, holds func(c rolloutPrediction, r *recordingIndex,
 	in series.Interval) (string, bool)) judge.Finding {
-	in, ok := set.Resolve(series.Window{From: step, To: step})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: step, LastStep: step})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", step)
 	}
@@ -46,7 +46,7 @@ func (k *predictor) degradedSuffix() string {
 // degraded counts the Rollouts that are predicted to end with an invalid spec.
 func (k *predictor) degraded() (n int) {
 	for _, c := range k.predictions {
-		if c.final.Invalid() {
+		if c.final.IsSpecRejected() {
 			n++
 		}
 	}
@@ -56,7 +56,7 @@ func (k *predictor) degraded() (n int) {
 // reapplyCheck checks that reapplying each manifest has the predicted effect.
 type reapplyCheck struct{ *predictor }
 
-func (c reapplyCheck) Expected() []series.Value { return judge.Numbers(c.predictedCounts()) }
+func (c reapplyCheck) Expected() []series.Value { return judge.IntsToValues(c.predictedCounts()) }
 
 func (c reapplyCheck) Predicted() string {
 	untouched, restarted := c.predictedCounts()
@@ -66,7 +66,7 @@ func (c reapplyCheck) Predicted() string {
 func (c reapplyCheck) predictedCounts() (untouched, restarted int) {
 	n, tested := 0, c.tested()
 	for _, m := range c.predictions {
-		if m.onReapply.Why != "" && !m.isUntestable() {
+		if m.onReapply.Reason != "" && !m.isUntestable() {
 			n++
 		}
 	}
@@ -86,14 +86,14 @@ func (c reapplyCheck) Eval(set *series.Set) (judge.Finding, error) {
 type scaleUpCheck struct{ *predictor }
 
 func (c scaleUpCheck) Predicted() string        { return "1 pod more each" + c.degradedSuffix() }
-func (c scaleUpCheck) Expected() []series.Value { return judge.Numbers(c.degraded()) }
+func (c scaleUpCheck) Expected() []series.Value { return judge.IntsToValues(c.degraded()) }
 func (scaleUpCheck) Series() []string           { return effectCheck{}.Series() }
 
 func (c scaleUpCheck) Eval(set *series.Set) (judge.Finding, error) {
 	return c.probe(set, stepScale, func(m rolloutPrediction, r *recordingIndex, in series.Interval) (string, bool) {
 		got := r.observe(m.InventoryEntry, in)
 		unchanged := got.newSets == 0 && len(got.changes[seriesHash])+len(got.changes[seriesRevision]) == 0
-		if m.final.Invalid() {
+		if m.final.IsSpecRejected() {
 			return got.String(), got.podsCreated == 0
 		}
 		if m.Autoscaled || m.isSpecPaused() || r.wasUpdating(m.InventoryEntry, in) {
@@ -118,7 +118,7 @@ func (m InventoryEntry) oldReplicaSetsScaledCorrectly(l scaleDownCounts) bool {
 type promoteCheck struct{ *predictor }
 
 func (c promoteCheck) Predicted() string        { return "all Healthy" + c.degradedSuffix() }
-func (c promoteCheck) Expected() []series.Value { return judge.Numbers(c.degraded()) }
+func (c promoteCheck) Expected() []series.Value { return judge.IntsToValues(c.degraded()) }
 func (promoteCheck) Series() []string           { return []string{seriesPhase, seriesHash, seriesStable} }
 
 func (c promoteCheck) Eval(set *series.Set) (judge.Finding, error) {
@@ -127,7 +127,7 @@ func (c promoteCheck) Eval(set *series.Set) (judge.Finding, error) {
 			p, _ := r.of(name, m.Key()).At(in.To)
 			return p.Value.Text
 		}
-		if m.final.Invalid() {
+		if m.final.IsSpecRejected() {
 			return "ended " + at(seriesPhase), at(seriesPhase) == rollouts.PhaseDegraded
 		}
 		if m.isSpecPaused() {

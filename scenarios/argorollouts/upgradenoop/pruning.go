@@ -26,7 +26,7 @@ func (s *upgradeScript) logPrunedFields(l upgrade, before map[string]map[string]
 	after := s.storedSpecs()
 	for _, m := range s.members {
 		for _, path := range missingPaths("spec", before[m.Key()], after[m.Key()]) {
-			s.st.Recorder.LogLine(logLost)(fmt.Sprintf("%s (%s): %s, with the CRDs of %s", m.Key(), m.Location, path, l.to))
+			s.st.Recorder.LogLineRecorder(logLost)(fmt.Sprintf("%s (%s): %s, with the CRDs of %s", m.Key(), m.Location, path, l.to))
 		}
 	}
 }

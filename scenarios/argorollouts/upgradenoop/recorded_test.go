@@ -14,9 +14,10 @@ func TestAVirtualServicesFullNameDegradesARollout(t *testing.T) {
 	const real = "testdata/real-names"
 	enginetest.AssertPass(t, real)
 	enginetest.AssertTamperingBreaks(t, "it stays Healthy", real, func(tp *enginetest.Recording) {
-		for i, f := range tp.Facts {
-			if f.Object != nil && f.Object.Resource == runner.Rollouts && bytes.Contains(f.Object.Body, []byte(`"phase":"Degraded"`)) {
-				tp.Set(i, "Healthy", "status", "phase")
+		for i, f := range tp.Records {
+			if f.Object != nil && f.Object.Resource == runner.ResourceRollouts &&
+				bytes.Contains(f.Object.Body, []byte(`"phase":"Degraded"`)) {
+				tp.SetObjectField(i, "Healthy", "status", "phase")
 			}
 		}
 	}, "web/long")

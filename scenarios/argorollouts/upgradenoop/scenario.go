@@ -14,17 +14,17 @@ import (
 
 // Params holds the parameters of upgrade-noop.
 type Params struct {
-	From         string            `json:"from" doc:"version that the fleet lives under: a release, or directory@release"`
-	To           string            `json:"to" doc:"version that takes its place"`
-	Back         bool              `json:"back" doc:"put the first version back in its place afterwards"`
-	ManifestPath string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
-	Paused       bool              `json:"paused" doc:"with fleet: Rollouts that come to a pause without end stay there; otherwise all are promoted"`
-	IdlePeriod   scenario.Duration `json:"calm" doc:"how long nothing may have changed before the version is"`
-	Watch        scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched after each change of the version"`
+	FromVersion      string            `json:"from" doc:"version that the fleet lives under: a release, or directory@release"`
+	ToVersion        string            `json:"to" doc:"version that takes its place"`
+	RevertAfterwards bool              `json:"back" doc:"put the first version back in its place afterwards"`
+	ManifestPath     string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
+	KeepPaused       bool              `json:"paused" doc:"with fleet: Rollouts that come to a pause without end stay there; otherwise all are promoted"`
+	IdlePeriod       scenario.Duration `json:"calm" doc:"how long nothing may have changed before the version is"`
+	WatchDuration    scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched after each change of the version"`
 	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
-	// Live is set if the Rollouts already existed on a user's cluster.
-	Live bool `json:"found,omitempty" derived:"yes"`
+	// OnLiveCluster is set if the Rollouts already existed on a user's cluster.
+	OnLiveCluster bool `json:"found,omitempty" derived:"yes"`
 }
 
 // Scenario defines upgrade-noop.
@@ -32,12 +32,12 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "upgrade-noop",
 	Summary: "replace the controller by another version while nothing else changes: which Rollouts does that touch?",
 
-	Guards:      map[string]string{GuardDisturbed: disturbedDescription, GuardLostFields: lostFieldsDescription},
+	Guards:      map[string]string{GuardDisruptedByUpgrade: disturbedDescription, GuardLostFields: lostFieldsDescription},
 	Clusterwide: true,
 	Defaults:    defaultParams,
 	// Needs requires simulated pods, which become ready without their images and can be bound to any
 	// node.
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}),
 	Check:            (*Params).validate,
 	Predict:          (*Params).predict,
@@ -48,13 +48,14 @@ var Scenario = scenario.Definition[*Params]{
 }
 
 func defaultParams() *Params {
-	return &Params{From: "v1.8.3", To: "v1.9.2", IdlePeriod: scenario.Duration(3 * time.Second), Watch: scenario.Duration(20 * time.Second)}
+	return &Params{FromVersion: "v1.8.3", ToVersion: "v1.9.2", IdlePeriod: scenario.Duration(3 * time.Second),
+		WatchDuration: scenario.Duration(20 * time.Second)}
 }
 
 // releasesByComponent returns the old and the new controller release. They are the same for a
 // restart.
 func (p *Params) releasesByComponent() map[string][]string {
-	return scenario.RolloutsUpgradePath(p.From, p.To)
+	return scenario.RolloutsUpgradePath(p.FromVersion, p.ToVersion)
 }
 
 // defaultNamespace holds objects without a namespace, and half of the generated Rollouts.
@@ -70,7 +71,7 @@ func (p *Params) read() (*manifest.Set, error) {
 
 // loadFiles reads the manifests and stores their Inventory in p.
 func (p *Params) loadFiles(dir func(string) string) error {
-	p.ManifestPath = manifest.Locate(dir("fleet"), p.ManifestPath)
+	p.ManifestPath = manifest.ResolveDrillPath(dir("fleet"), p.ManifestPath)
 	f, err := p.read()
 	if err != nil {
 		return scenario.NewFieldError("fleet", "%v", err)
@@ -80,13 +81,13 @@ func (p *Params) loadFiles(dir func(string) string) error {
 }
 
 func (p *Params) validate(map[string]string) error {
-	if err := scenario.CheckRelease("from", p.From); err != nil {
+	if err := scenario.CheckRelease("from", p.FromVersion); err != nil {
 		return err
 	}
-	if err := scenario.CheckRelease("to", p.To); err != nil {
+	if err := scenario.CheckRelease("to", p.ToVersion); err != nil {
 		return err
 	}
-	if p.Paused && p.ManifestPath == "" {
+	if p.KeepPaused && p.ManifestPath == "" {
 		return scenario.NewFieldError("paused", "means nothing to a generated fleet, which has both")
 	}
 	return nil
@@ -98,9 +99,10 @@ func (p *Params) expectedDuration() time.Duration {
 	upgrades := time.Duration(len(p.upgradeSequence()))
 	members := 0
 	if p.Inventory != nil {
-		members = len(p.Inventory.Members)
+		members = len(p.Inventory.Rollouts)
 	}
-	return 30*time.Second + upgrades*(p.Watch.Std()+5*time.Second) + 4*p.IdlePeriod.Std() + time.Duration(members)*300*time.Millisecond
+	return 30*time.Second + upgrades*(p.WatchDuration.AsTimeDuration()+5*time.Second) + 4*p.IdlePeriod.AsTimeDuration() +
+		time.Duration(members)*300*time.Millisecond
 }
 
 // upgrade is one change of the controller's release.
@@ -112,9 +114,9 @@ type upgrade struct {
 
 // upgradeSequence returns the upgrade, followed by its reversal if RevertAfterwards is set.
 func (p *Params) upgradeSequence() []upgrade {
-	out := []upgrade{{from: p.From, to: p.To}}
-	if p.Back {
-		out = append(out, upgrade{from: p.To, to: p.From, isRevert: true})
+	out := []upgrade{{from: p.FromVersion, to: p.ToVersion}}
+	if p.RevertAfterwards {
+		out = append(out, upgrade{from: p.ToVersion, to: p.FromVersion, isRevert: true})
 	}
 	return out
 }

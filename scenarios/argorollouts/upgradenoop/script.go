@@ -68,7 +68,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		return bulkapply.ManifestsChangedError(p.ManifestPath)
 	}
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
-	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Members,
+	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Rollouts,
 		commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
 	return bulkapply.WithPodBinding(ctx, st, s.run)
 }
@@ -112,7 +112,7 @@ func (s *upgradeScript) runUpgrades(ctx context.Context) error {
 			do   func(context.Context) error
 		}{
 			{stepStop, s.st.Controller.Stop},
-			{stepCRDs, func(ctx context.Context) error { return s.st.Install(ctx, l.to) }},
+			{stepCRDs, func(ctx context.Context) error { return s.st.InstallCRDs(ctx, l.to) }},
 			{stepAccept, func(ctx context.Context) error { s.logPrunedFields(l, before); return s.dryRunManifests(ctx) }},
 			{stepStart, func(ctx context.Context) error { return s.st.Controller.Start(ctx, l.to) }},
 			{stepWatch, s.watch},
@@ -127,7 +127,7 @@ func (s *upgradeScript) runUpgrades(ctx context.Context) error {
 
 // watch waits for the watch period, and returns an error if the controller has exited.
 func (s *upgradeScript) watch(ctx context.Context) error {
-	if err := s.st.Sleep(ctx, s.Watch.Std()); err != nil {
+	if err := s.st.Sleep(ctx, s.WatchDuration.AsTimeDuration()); err != nil {
 		return err
 	}
 	return s.st.Controller.CheckRunning()
@@ -213,7 +213,7 @@ func (s *upgradeScript) promote(ctx context.Context) error {
 		return !m.isSpecPaused() && !v.HasCondition("InvalidSpec", "True")
 	}
 	err := s.await(ctx, "every Rollout promoted", s.filterMembers(awake),
-		func(_ InventoryEntry, v *series.View) bool { return isHealthy(v) }, s.newPromoter(ctx))
+		func(_ InventoryEntry, v *series.ObjectView) bool { return isHealthy(v) }, s.newPromoter(ctx))
 	if err != nil {
 		return err
 	}
@@ -229,6 +229,6 @@ func (s *upgradeScript) patch(ctx context.Context, version, kind, namespace, nam
 }
 
 // isSettled reports whether a Rollout's phase is Healthy, Paused or Degraded.
-func isSettled(v *series.View) bool {
+func isSettled(v *series.ObjectView) bool {
 	return slices.Contains([]string{"Healthy", "Paused", "Degraded"}, v.Status.Phase)
 }

@@ -8,9 +8,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-func view(t *testing.T, body string) *series.View {
+func view(t *testing.T, body string) *series.ObjectView {
 	t.Helper()
-	v := &series.View{}
+	v := &series.ObjectView{}
 	if err := json.Unmarshal([]byte(body), v); err != nil {
 		t.Fatal(err)
 	}

@@ -54,57 +54,60 @@ const deadlineAnnotation = "scale-down-deadline"
 // definitions returns the scenario's series.
 func definitions() []series.Definition {
 	gone := series.Text("")
-	rollout := func(name string, value func(*series.View) series.Value) series.Definition {
-		return series.Definition{Name: name, Each: &series.EachObject{Resource: rolloutResource, Deleted: &gone,
-			Value: func(v *series.View) (series.Value, bool) { return value(v), true }}}
+	rollout := func(name string, value func(*series.ObjectView) series.Value) series.Definition {
+		return series.Definition{Name: name, PerObject: &series.EachObject{Resource: rolloutResource, ValueWhenDeleted: &gone,
+			Value: func(v *series.ObjectView) (series.Value, bool) { return value(v), true }}}
 	}
-	owned := func(name, resource, kind string, value func(*series.View, string) series.Value) series.Definition {
+	owned := func(name, resource, kind string, value func(*series.ObjectView, string) series.Value) series.Definition {
 		return series.Definition{Name: name,
-			Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
-				owner := ownerOf(v, kind)
-				return value(v, owner), owner != ""
-			}}}
+			PerObject: &series.EachObject{Resource: resource, ValueWhenDeleted: &gone,
+				Value: func(v *series.ObjectView) (series.Value, bool) {
+					owner := ownerOf(v, kind)
+					return value(v, owner), owner != ""
+				}}}
 	}
-	route := func(name, resource string, value func(*series.View) string) series.Definition {
+	route := func(name, resource string, value func(*series.ObjectView) string) series.Definition {
 		return series.Definition{Name: name,
-			Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
-				return series.Text(value(v)), true
-			}}}
+			PerObject: &series.EachObject{Resource: resource, ValueWhenDeleted: &gone,
+				Value: func(v *series.ObjectView) (series.Value, bool) {
+					return series.Text(value(v)), true
+				}}}
 	}
 	everything := regexp.MustCompile(`^(.*)$`)
 	return []series.Definition{
-		rollout(seriesRevision, func(v *series.View) series.Value {
+		rollout(seriesRevision, func(v *series.ObjectView) series.Value {
 			return series.Text(v.Metadata.Annotations[runner.RevisionAnnotation])
 		}),
-		rollout(seriesHash, func(v *series.View) series.Value { return series.Text(v.Status.CurrentPodHash) }),
-		rollout(seriesStable, func(v *series.View) series.Value { return series.Text(v.Status.StableRS) }),
-		rollout(seriesIndex, func(v *series.View) series.Value { return series.Text(index(v)) }),
-		rollout(seriesGeneration, func(v *series.View) series.Value { return series.Number(float64(v.Metadata.Generation)) }),
-		rollout(seriesPhase, func(v *series.View) series.Value { return series.Text(v.Status.Phase) }),
-		{Name: seriesWrites, Each: &series.EachObject{Resource: rolloutResource, Writes: true,
-			Value: func(*series.View) (series.Value, bool) { return series.Number(1), true }}},
-		owned(seriesSet, setResource, "Rollout", func(_ *series.View, owner string) series.Value { return series.Text(owner) }),
-		owned(seriesSetSpec, setResource, "Rollout", func(v *series.View, _ string) series.Value {
+		rollout(seriesHash, func(v *series.ObjectView) series.Value { return series.Text(v.Status.CurrentPodHash) }),
+		rollout(seriesStable, func(v *series.ObjectView) series.Value { return series.Text(v.Status.StableRS) }),
+		rollout(seriesIndex, func(v *series.ObjectView) series.Value { return series.Text(index(v)) }),
+		rollout(seriesGeneration, func(v *series.ObjectView) series.Value { return series.Number(float64(v.Metadata.Generation)) }),
+		rollout(seriesPhase, func(v *series.ObjectView) series.Value { return series.Text(v.Status.Phase) }),
+		{Name: seriesWrites, PerObject: &series.EachObject{Resource: rolloutResource, PointPerWrite: true,
+			Value: func(*series.ObjectView) (series.Value, bool) { return series.Number(1), true }}},
+		owned(seriesSet, setResource, "Rollout", func(_ *series.ObjectView, owner string) series.Value { return series.Text(owner) }),
+		owned(seriesSetSpec, setResource, "Rollout", func(v *series.ObjectView, _ string) series.Value {
 			return series.Number(float64(v.Metadata.Generation))
 		}),
-		owned(seriesSetSize, setResource, "Rollout", func(v *series.View, _ string) series.Value { return series.Number(size(v)) }),
-		owned(seriesDeadline, setResource, "Rollout", func(v *series.View, _ string) series.Value {
+		owned(seriesSetSize, setResource, "Rollout", func(v *series.ObjectView, _ string) series.Value { return series.Number(size(v)) }),
+		owned(seriesDeadline, setResource, "Rollout", func(v *series.ObjectView, _ string) series.Value {
 			return series.Text(v.Metadata.Annotations[deadlineAnnotation])
 		}),
-		owned(seriesPod, podResource, "ReplicaSet", func(_ *series.View, owner string) series.Value { return series.Text(owner) }),
+		owned(seriesPod, podResource, "ReplicaSet", func(_ *series.ObjectView, owner string) series.Value { return series.Text(owner) }),
 		owned(seriesRuns, "analysisruns.argoproj.io", "Rollout",
-			func(_ *series.View, owner string) series.Value { return series.Text(owner) }),
-		route(seriesSelector, "services", func(v *series.View) string { return string(v.Spec.Selector) }),
+			func(_ *series.ObjectView, owner string) series.Value { return series.Text(owner) }),
+		route(seriesSelector, "services", func(v *series.ObjectView) string { return string(v.Spec.Selector) }),
 		route(seriesRoutes, "virtualservices.networking.istio.io", routes),
 		route(seriesSubsets, "destinationrules.networking.istio.io", subsets),
 		bulkapply.Rejections,
 		{Name: seriesLost, Log: &series.FromLog{Component: logLost, Match: everything}},
-		{Name: seriesDisturbed, Unit: "Rollouts", Doc: disturbedDescription, Sample: &series.FromSample{Series: seriesDisturbed}},
-		{Name: seriesLostSum, Unit: "fields", Doc: lostFieldsDescription, Sample: &series.FromSample{Series: seriesLostSum}},
+		{Name: seriesDisturbed, Unit: "Rollouts", Description: disturbedDescription,
+			Sample: &series.FromSample{MetricName: seriesDisturbed}},
+		{Name: seriesLostSum, Unit: "fields", Description: lostFieldsDescription, Sample: &series.FromSample{MetricName: seriesLostSum}},
 	}
 }
 
-func ownerOf(v *series.View, kind string) string {
+func ownerOf(v *series.ObjectView, kind string) string {
 	for _, o := range v.Metadata.OwnerReferences {
 		if o.Controller && o.Kind == kind {
 			return o.Name
@@ -113,14 +116,14 @@ func ownerOf(v *series.View, kind string) string {
 	return ""
 }
 
-func index(v *series.View) string {
+func index(v *series.ObjectView) string {
 	if v.Status.CurrentStepIndex == nil {
 		return ""
 	}
 	return fmt.Sprint(*v.Status.CurrentStepIndex)
 }
 
-func size(v *series.View) float64 {
+func size(v *series.ObjectView) float64 {
 	if v.Spec.Replicas == nil {
 		return 1
 	}
@@ -128,7 +131,7 @@ func size(v *series.View) float64 {
 }
 
 // routes formats a VirtualService's routes and weights, such as "primary: stable 100, canary 0".
-func routes(v *series.View) string {
+func routes(v *series.ObjectView) string {
 	var out []string
 	for _, r := range v.Spec.HTTP {
 		var to []string
@@ -142,7 +145,7 @@ func routes(v *series.View) string {
 }
 
 // subsets formats a DestinationRule's subsets with the hashes that they select.
-func subsets(v *series.View) string {
+func subsets(v *series.ObjectView) string {
 	var out []string
 	for _, s := range v.Spec.Subsets {
 		out = append(out, s.Name+" "+s.Labels["rollouts-pod-template-hash"])

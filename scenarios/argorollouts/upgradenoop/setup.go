@@ -39,7 +39,7 @@ func (p *Params) setupOf(ro manifest.Object) rolloutSetup {
 	switch {
 	case len(words) > 0:
 		return words
-	case p.Paused:
+	case p.KeepPaused:
 		return rolloutSetup{setupPaused}
 	}
 	return rolloutSetup{setupPromoted}
@@ -47,9 +47,9 @@ func (p *Params) setupOf(ro manifest.Object) rolloutSetup {
 
 // applyTo records the setup in an inventory entry.
 func (f rolloutSetup) applyTo(m *InventoryEntry) {
-	m.Updated = !f.has(setupFirst)
-	m.Paused = m.Updated && m.Pauses && f.has(setupPaused)
-	m.Reapplied, m.Edited, m.Twin = f.has(setupReapplied), f.has(setupEdited), f.has(setupTwin)
+	m.CreatedByUpdate = !f.has(setupFirst)
+	m.PausedMidUpdate = m.CreatedByUpdate && m.WaitsForManualPromotion && f.has(setupPaused)
+	m.ManifestReapplied, m.ReplicaSetTemplateEdited, m.HasDuplicateReplicaSet = f.has(setupReapplied), f.has(setupEdited), f.has(setupTwin)
 	for _, word := range []string{setupReapplied, setupEdited, setupTwin} {
 		if f.has(word) {
 			m.Features = append(m.Features, word)

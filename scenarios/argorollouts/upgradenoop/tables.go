@@ -18,8 +18,8 @@ func (k *predictor) tables() []judge.Table {
 	again := judge.Table{Title: "Begin again when their manifest is applied under the last version",
 		Head: []string{"rollout", "place", "why"}}
 	for _, c := range k.predictions {
-		if !c.isUntestable() && c.onReapply.Effect != rollouts.Untouched {
-			again.Rows = append(again.Rows, []string{c.Key(), c.Location, c.onReapply.Why})
+		if !c.isUntestable() && c.onReapply.Effect != rollouts.EffectUntouched {
+			again.Rows = append(again.Rows, []string{c.Key(), c.Location, c.onReapply.Reason})
 		}
 	}
 	not := judge.Table{Title: fmt.Sprintf("Not tested: %d of %d Rollouts", len(k.untested()), len(k.predictions)),
@@ -41,14 +41,14 @@ func (k *predictor) tables() []judge.Table {
 func (k *predictor) unloadedRows() [][]string {
 	var out [][]string
 	for _, r := range k.Inventory.Problems {
-		out = append(out, []string{r.Place, r.Text})
+		out = append(out, []string{r.Location, r.Text})
 	}
 	first, n := map[string]int{}, map[string]int{}
-	for _, r := range k.Inventory.Unknown {
+	for _, r := range k.Inventory.UnknownDocuments {
 		kind, _, _ := strings.Cut(r.Text, " ")
 		if n[kind]++; n[kind] == 1 {
 			first[kind] = len(out)
-			out = append(out, []string{r.Place, r.Text})
+			out = append(out, []string{r.Location, r.Text})
 		}
 	}
 	for kind, i := range first {
@@ -69,7 +69,7 @@ func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
 	causes := judge.Table{Title: "What to do", Head: []string{"becomes", "why", "to avoid or schedule it"}}
 	seen := map[string]bool{}
 	for _, c := range k.affected(i) {
-		cause := []string{string(c.effects[i].Effect), c.effects[i].Why, c.advice(i)}
+		cause := []string{string(c.effects[i].Effect), c.effects[i].Reason, c.advice(i)}
 		touched.Rows = append(touched.Rows,
 			[]string{c.Key(), c.Location, cause[0], c.Strategy, state(c.InventoryEntry), strings.Join(c.Features, ", ")})
 		if id := strings.Join(cause, "\n"); !seen[id] {
@@ -92,20 +92,20 @@ func (c rolloutPrediction) advice(upgradeIndex int) string {
 		return ""
 	}
 	switch effect := c.effects[upgradeIndex].Effect; {
-	case effect == rollouts.Redeployed && c.Edited:
+	case effect == rollouts.EffectRedeployed && c.ReplicaSetTemplateEdited:
 		return "release it anew before, with the edit in the Rollout's template and not in its ReplicaSet's; or " + schedule
-	case effect == rollouts.Redeployed:
+	case effect == rollouts.EffectRedeployed:
 		return "before, release it with the rule in the template's own podAntiAffinity, in place of the strategy's antiAffinity; or " +
 			schedule
-	case effect == rollouts.Reverted && c.Twin && upgradeIndex == 0:
+	case effect == rollouts.EffectOldReplicaSetReused && c.HasDuplicateReplicaSet && upgradeIndex == 0:
 		return "before, delete the older ReplicaSet with the same template; or " + schedule
-	case effect == rollouts.Reverted:
+	case effect == rollouts.EffectOldReplicaSetReused:
 		return schedule
-	case effect == rollouts.Restarted:
+	case effect == rollouts.EffectStepsRestarted:
 		return "before, promote or abort its update; or let it go through its steps again"
-	case effect == rollouts.Degraded:
+	case effect == rollouts.EffectSpecInvalid:
 		return "before, name the VirtualService as name.namespace: else the Rollout is neither updated nor scaled any more"
-	case effect == rollouts.Rewritten, effect == rollouts.Recovered:
+	case effect == rollouts.EffectTemplateRewritten, effect == rollouts.EffectSpecValidAgain:
 		return "nothing: no pod is made or ended"
 	}
 	return ""
@@ -113,9 +113,9 @@ func (c rolloutPrediction) advice(upgradeIndex int) string {
 
 func state(m InventoryEntry) string {
 	switch {
-	case m.Paused:
+	case m.PausedMidUpdate:
 		return "paused"
-	case m.Updated:
+	case m.CreatedByUpdate:
 		return "updated"
 	}
 	return "first revision"

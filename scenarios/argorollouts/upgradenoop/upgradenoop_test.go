@@ -43,8 +43,8 @@ func pairs(yield func(name string, from, to string, back bool)) {
 func TestPredictionsUseDefinedSeriesAndCiteSources(t *testing.T) {
 	t.Parallel()
 	pairs(func(name, from, to string, back bool) {
-		p := plannedParams(t, func(p *Params) { p.From, p.To, p.Back = from, to, back })
-		prediction, err := Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Embedded)})
+		p := plannedParams(t, func(p *Params) { p.FromVersion, p.ToVersion, p.RevertAfterwards = from, to, back })
+		prediction, err := Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestPredictionsUseDefinedSeriesAndCiteSources(t *testing.T) {
 func affectedRollouts(k *predictor, upgradeIndex int) map[string]rollouts.Effect {
 	out := map[string]rollouts.Effect{}
 	for _, c := range k.predictions {
-		if c.effects[upgradeIndex].Effect != rollouts.Untouched {
+		if c.effects[upgradeIndex].Effect != rollouts.EffectUntouched {
 			out[c.Name] = c.effects[upgradeIndex].Effect
 		}
 	}
@@ -67,18 +67,20 @@ func affectedRollouts(k *predictor, upgradeIndex int) map[string]rollouts.Effect
 func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 	t.Parallel()
 	up := map[string]rollouts.Effect{
-		"required": rollouts.Rewritten, "preferred-beside-own": rollouts.Rewritten, "preferred": rollouts.Redeployed,
-		"preferred-steps": rollouts.Redeployed, "preferred-paused": rollouts.Redeployed,
-		"bluegreen-anti-affinity": rollouts.Redeployed, "edited": rollouts.Redeployed, "edited-paused": rollouts.Redeployed,
-		"twin":               rollouts.Reverted,
-		"analysis-reapplied": rollouts.Restarted,
+		"required": rollouts.EffectTemplateRewritten, "preferred-beside-own": rollouts.EffectTemplateRewritten,
+		"preferred":       rollouts.EffectRedeployed,
+		"preferred-steps": rollouts.EffectRedeployed, "preferred-paused": rollouts.EffectRedeployed,
+		"bluegreen-anti-affinity": rollouts.EffectRedeployed, "edited": rollouts.EffectRedeployed,
+		"edited-paused":      rollouts.EffectRedeployed,
+		"twin":               rollouts.EffectOldReplicaSetReused,
+		"analysis-reapplied": rollouts.EffectStepsRestarted,
 	}
 	down := maps.Clone(up)
-	down["analysis-paused"] = rollouts.Restarted
-	back := map[string]rollouts.Effect{"analysis-reapplied": rollouts.Restarted}
+	down["analysis-paused"] = rollouts.EffectStepsRestarted
+	back := map[string]rollouts.Effect{"analysis-reapplied": rollouts.EffectStepsRestarted}
 	for name, e := range up {
-		if e == rollouts.Redeployed || e == rollouts.Reverted {
-			back[name] = rollouts.Reverted
+		if e == rollouts.EffectRedeployed || e == rollouts.EffectOldReplicaSetReused {
+			back[name] = rollouts.EffectOldReplicaSetReused
 		}
 	}
 	for name, c := range map[string]struct {
@@ -94,7 +96,7 @@ func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			k := newPredictor(plannedParams(t, func(p *Params) { p.From, p.To, p.Back = c.from, c.to, true }))
+			k := newPredictor(plannedParams(t, func(p *Params) { p.FromVersion, p.ToVersion, p.RevertAfterwards = c.from, c.to, true }))
 			if got := affectedRollouts(k, c.leg); !maps.Equal(got, c.want) {
 				t.Errorf("touched %v, want %v", got, c.want)
 			}
@@ -105,11 +107,12 @@ func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 func TestGeneratedManifestsAreValid(t *testing.T) {
 	t.Parallel()
 	p := plannedParams(t, func(*Params) {})
-	if n := len(p.Inventory.Members); n < 25 || len(p.Inventory.Problems) > 0 || len(p.Inventory.Unknown) > 0 {
-		t.Errorf("%d Rollouts, problems %v, unknown %v", n, p.Inventory.Problems, p.Inventory.Unknown)
+	if n := len(p.Inventory.Rollouts); n < 25 || len(p.Inventory.Problems) > 0 || len(p.Inventory.UnknownDocuments) > 0 {
+		t.Errorf("%d Rollouts, problems %v, unknown %v", n, p.Inventory.Problems, p.Inventory.UnknownDocuments)
 	}
-	for _, m := range p.Inventory.Members {
-		if m.UntestableReason != "" || m.Paused && !m.Pauses || m.Pauses && !m.Paused && slices.Contains(m.Features, setupPaused) {
+	for _, m := range p.Inventory.Rollouts {
+		if m.UntestableReason != "" || m.PausedMidUpdate && !m.WaitsForManualPromotion ||
+			m.WaitsForManualPromotion && !m.PausedMidUpdate && slices.Contains(m.Features, setupPaused) {
 			t.Errorf("%+v", m)
 		}
 	}
@@ -121,7 +124,7 @@ func TestReleasesAreEachVersionOnce(t *testing.T) {
 		from, to string
 		want     []string
 	}{{"v1.8.3", "v1.9.2", []string{"v1.8.3", "v1.9.2"}}, {"v1.8.3", "v1.8.3", []string{"v1.8.3"}}} {
-		p := &Params{From: c.from, To: c.to, Back: true}
+		p := &Params{FromVersion: c.from, ToVersion: c.to, RevertAfterwards: true}
 		if got := Scenario.Releases(p)[scenario.ArgoRollouts]; !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %v", c, got)
 		}
@@ -134,11 +137,11 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		change func(*Params)
 		field  string
 	}{
-		"no version":                  {func(p *Params) { p.From = "" }, "from"},
-		"no release":                  {func(p *Params) { p.To = "latest" }, "to"},
-		"a directory without release": {func(p *Params) { p.To = "../fork" }, "to"},
-		"paused without a fleet":      {func(p *Params) { p.Paused = true }, "paused"},
-		"no time to watch":            {func(p *Params) { p.Watch = 0 }, "watch"},
+		"no version":                  {func(p *Params) { p.FromVersion = "" }, "from"},
+		"no release":                  {func(p *Params) { p.ToVersion = "latest" }, "to"},
+		"a directory without release": {func(p *Params) { p.ToVersion = "../fork" }, "to"},
+		"paused without a fleet":      {func(p *Params) { p.KeepPaused = true }, "paused"},
+		"no time to watch":            {func(p *Params) { p.WatchDuration = 0 }, "watch"},
 	} {
 		p := Scenario.Defaults()
 		c.change(p)

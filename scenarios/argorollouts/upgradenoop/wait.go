@@ -17,28 +17,28 @@ type objectCache struct{ known map[string]cachedObject }
 
 type cachedObject struct {
 	rv   uint64
-	view series.View
+	view series.ObjectView
 }
 
 // of returns the latest recorded state of the object with the given "namespace/name" key.
-func (s *objectCache) of(rec *recorder.Recorder, resource, key string) (series.View, bool) {
+func (s *objectCache) of(rec *recorder.Recorder, resource, key string) (series.ObjectView, bool) {
 	namespace, name, _ := strings.Cut(key, "/")
 	for _, o := range rec.Objects(resource, namespace) {
 		if o.Name == name {
 			return s.read(resource, o), true
 		}
 	}
-	return series.View{}, false
+	return series.ObjectView{}, false
 }
 
-func (s *objectCache) read(resource string, o recorder.ObjectState) series.View {
+func (s *objectCache) read(resource string, o recorder.ObjectState) series.ObjectView {
 	id := resource + "/" + o.Namespace + "/" + o.Name
-	if was, ok := s.known[id]; ok && was.rv == o.RV {
+	if was, ok := s.known[id]; ok && was.rv == o.ResourceVersion {
 		return was.view
 	}
-	now := cachedObject{rv: o.RV}
+	now := cachedObject{rv: o.ResourceVersion}
 	if err := json.Unmarshal(o.Body, &now.view); err != nil {
-		return series.View{} // not cached, so the next call tries again
+		return series.ObjectView{} // not cached, so the next call tries again
 	}
 	if s.known == nil {
 		s.known = map[string]cachedObject{}
@@ -48,8 +48,8 @@ func (s *objectCache) read(resource string, o recorder.ObjectState) series.View 
 }
 
 // all returns the latest recorded state of each Rollout by "namespace/name".
-func (s *objectCache) all(rec *recorder.Recorder) map[string]series.View {
-	out := map[string]series.View{}
+func (s *objectCache) all(rec *recorder.Recorder) map[string]series.ObjectView {
+	out := map[string]series.ObjectView{}
 	for _, o := range rec.Objects(rolloutResource, "") {
 		out[o.Namespace+"/"+o.Name] = s.read(rolloutResource, o)
 	}
@@ -59,7 +59,7 @@ func (s *objectCache) all(rec *recorder.Recorder) map[string]series.View {
 // await waits until the predicate is holds for every given Rollout. It calls help, if not nil, for
 // each Rollout that does not satisfy it yet. It skips untestable and rejected Rollouts.
 func (s *upgradeScript) await(ctx context.Context, what string, members []InventoryEntry, is func(InventoryEntry,
-	*series.View) bool, help func(InventoryEntry, *series.View) error) error {
+	*series.ObjectView) bool, help func(InventoryEntry, *series.ObjectView) error) error {
 	begin := s.st.Clock.Now()
 	if err := s.st.Recorder.Sync(ctx, rolloutResource); err != nil {
 		return err
@@ -104,13 +104,13 @@ func (s *upgradeScript) waitUntilIdle(ctx context.Context) error {
 		now := uint64(0)
 		for _, resource := range []string{rolloutResource, setResource, podResource} {
 			for _, o := range s.st.Recorder.Objects(resource, "") {
-				now = max(now, o.RV)
+				now = max(now, o.ResourceVersion)
 			}
 		}
 		if now != newest || !s.isIdle(end) {
 			newest, since = now, s.st.Clock.Now()
 		}
-		if s.st.Clock.Since(since) >= s.IdlePeriod.Std() {
+		if s.st.Clock.Since(since) >= s.IdlePeriod.AsTimeDuration() {
 			return nil
 		}
 		if err := s.st.Sleep(ctx, pollInterval); err != nil {
@@ -139,7 +139,7 @@ func (s *upgradeScript) isIdle(end time.Time) bool {
 
 // scalesDownBefore reports whether a ReplicaSet with pods has a scale-down deadline before the
 // given time. Later deadlines are not waited for, because scaleDownDelaySeconds can be hours.
-func scalesDownBefore(v *series.View, before time.Time) bool {
+func scalesDownBefore(v *series.ObjectView, before time.Time) bool {
 	deadline := v.Metadata.Annotations[deadlineAnnotation]
 	if deadline == "" || v.Spec.Replicas == nil || *v.Spec.Replicas == 0 {
 		return false

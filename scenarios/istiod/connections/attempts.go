@@ -14,7 +14,7 @@ func (f MeshParams) attempts(fleet *series.ConnectionHistory, replicas []readyPe
 	var out []connmodel.Attempt
 	for i, r := range replicas {
 		for _, a := range f.attemptsTo(r.name, fleet.Attempts) {
-			a.Replica, a.At, a.Admitted = i, a.At-window.From, a.Admitted-window.From
+			a.Replica, a.StartedAt, a.AdmittedAt = i, a.StartedAt-window.From, a.AdmittedAt-window.From
 			out = append(out, a)
 		}
 	}
@@ -27,14 +27,14 @@ func (f MeshParams) attempts(fleet *series.ConnectionHistory, replicas []readyPe
 func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.Attempt {
 	var refused, admitted []connmodel.Attempt
 	for _, a := range all {
-		one := connmodel.Attempt{At: a.From, Accepted: a.Accepted - a.From}
+		one := connmodel.Attempt{StartedAt: a.From, AcceptDelay: a.AcceptedAt - a.From}
 		switch {
 		case a.Replica != name:
 		case a.Admitted:
-			one.FirstResponse = a.To - a.Accepted
+			one.FirstResponseDelay = a.To - a.AcceptedAt
 			admitted = append(admitted, one)
 		default:
-			one.Refusal = a.To - a.Accepted
+			one.RefusalDelay = a.To - a.AcceptedAt
 			refused = append(refused, one)
 		}
 	}
@@ -42,12 +42,12 @@ func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.At
 	f.splitAdmissionDelay(admitted, refusals)
 	admissions := connmodel.SortByStart(admitted)
 	for i := range refused {
-		a, like := &refused[i], admissions.Nearest(refused[i].At)
-		a.LimiterDelay = min(like.LimiterDelay, a.Refusal)
-		a.Refusal, a.Admitted, a.FirstResponse = a.Refusal-a.LimiterDelay, like.Admitted, like.FirstResponse
+		a, like := &refused[i], admissions.Nearest(refused[i].StartedAt)
+		a.LimiterDelay = min(like.LimiterDelay, a.RefusalDelay)
+		a.RefusalDelay, a.AdmittedAt, a.FirstResponseDelay = a.RefusalDelay-a.LimiterDelay, like.AdmittedAt, like.FirstResponseDelay
 	}
 	for i, a := range admitted {
-		admitted[i].Refusal = max(0, refusals.Nearest(a.At).Refusal-a.LimiterDelay)
+		admitted[i].RefusalDelay = max(0, refusals.Nearest(a.StartedAt).RefusalDelay-a.LimiterDelay)
 	}
 	return append(refused, admitted...)
 }
@@ -58,21 +58,23 @@ func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.At
 // the nth response. Such a replica also consults its rate limiter late. That delay is taken to be
 // as long as the responses allow, but no longer than a rejection took at that time, because
 // rejections wait only for the machine.
-func (f MeshParams) splitAdmissionDelay(admitted []connmodel.Attempt, refusals connmodel.Timeline) {
-	slices.SortStableFunc(admitted, func(a, b connmodel.Attempt) int { return cmp.Compare(a.At+a.Accepted, b.At+b.Accepted) })
+func (f MeshParams) splitAdmissionDelay(admitted []connmodel.Attempt, refusals connmodel.SortedAttempts) {
+	slices.SortStableFunc(admitted, func(a, b connmodel.Attempt) int {
+		return cmp.Compare(a.StartedAt+a.AcceptDelay, b.StartedAt+b.AcceptDelay)
+	})
 	interval := time.Duration(float64(time.Second) / f.EffectiveRequestLimit())
 	answered, latest := responseTimes(admitted, interval)
 	next := time.Duration(0)
 	for i := range admitted {
 		a := &admitted[i]
-		accepted := a.At + a.Accepted
-		if like := refusals.Nearest(a.At); (like.At - a.At).Abs() < maxAdmissionDelay {
-			a.LimiterDelay = max(0, min(like.Refusal, latest[i]-accepted))
+		accepted := a.StartedAt + a.AcceptDelay
+		if like := refusals.Nearest(a.StartedAt); (like.StartedAt - a.StartedAt).Abs() < maxAdmissionDelay {
+			a.LimiterDelay = max(0, min(like.RefusalDelay, latest[i]-accepted))
 		}
 		asked := accepted + a.LimiterDelay
-		a.Admitted = min(max(asked, next), asked+maxAdmissionDelay, answered[i])
-		a.FirstResponse = answered[i] - a.Admitted
-		next = a.Admitted + interval
+		a.AdmittedAt = min(max(asked, next), asked+maxAdmissionDelay, answered[i])
+		a.FirstResponseDelay = answered[i] - a.AdmittedAt
+		next = a.AdmittedAt + interval
 	}
 }
 
@@ -80,7 +82,7 @@ func (f MeshParams) splitAdmissionDelay(admitted []connmodel.Attempt, refusals c
 // before its response, and at least one interval before the next admission.
 func responseTimes(admitted []connmodel.Attempt, interval time.Duration) (answered, latest []time.Duration) {
 	for _, a := range admitted {
-		answered = append(answered, a.At+a.Accepted+a.FirstResponse)
+		answered = append(answered, a.StartedAt+a.AcceptDelay+a.FirstResponseDelay)
 	}
 	slices.Sort(answered)
 	latest = slices.Clone(answered)

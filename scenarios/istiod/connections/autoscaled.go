@@ -24,17 +24,17 @@ import (
 // AutoscaledParams are the parameters of istiod-autoscaled.
 type AutoscaledParams struct {
 	MeshParams
-	MaxReplicas int               `json:"maxReplicas" min:"2" max:"40" doc:"most replicas of the autoscaler; the least are those at the begin"`
-	Storm       int               `json:"storm" min:"100" max:"1000" doc:"what each replica would use during the storm, in percent of the autoscaler's target; the drill writes it, as pushes of a small fleet use next to nothing"`
-	StormFor    scenario.Duration `json:"stormFor" doc:"how long the storm lasts"`
-	Stabilize   int               `json:"stabilizationWindowSeconds" min:"-1" max:"3600" unset:"-1" doc:"behavior.scaleDown.stabilizationWindowSeconds; -1 leaves behavior unset, which is 300"`
+	MaxReplicas                int               `json:"maxReplicas" min:"2" max:"40" doc:"most replicas of the autoscaler; the least are those at the begin"`
+	StormLoadPercent           int               `json:"storm" min:"100" max:"1000" doc:"what each replica would use during the storm, in percent of the autoscaler's target; the drill writes it, as pushes of a small fleet use next to nothing"`
+	StormDuration              scenario.Duration `json:"stormFor" doc:"how long the storm lasts"`
+	StabilizationWindowSeconds int               `json:"stabilizationWindowSeconds" min:"-1" max:"3600" unset:"-1" doc:"behavior.scaleDown.stabilizationWindowSeconds; -1 leaves behavior unset, which is 300"`
 }
 
 // Steps specific to istiod-autoscaled.
 const (
 	StepStubMetrics = "stub the metrics API"
 	StepAutoscale   = "autoscale"
-	StepStorm       = "push storm"
+	StepPushStorm   = "push storm"
 )
 
 // AutoscaledScenario defines istiod-autoscaled: a push storm makes the HPA add istiod replicas
@@ -55,16 +55,16 @@ var AutoscaledScenario = scenario.Definition[*AutoscaledParams]{
 
 // needs requires local processes, which the script scales to the HPA's desired count.
 func (p *AutoscaledParams) needs() cluster.Capabilities {
-	return append(p.MeshParams.Needs(), cluster.IstiodProcesses)
+	return append(p.MeshParams.Needs(), cluster.CapabilityIstiodProcesses)
 }
 
 // defaultAutoscaledParams returns parameters that scale from three replicas to six, with
 // connections that outlast the storm.
 func defaultAutoscaledParams() *AutoscaledParams {
-	p := &AutoscaledParams{MeshParams: DefaultMeshParams(3, 300), MaxReplicas: 10, Storm: 200,
-		StormFor: scenario.Duration(20 * time.Second), Stabilize: 5}
+	p := &AutoscaledParams{MeshParams: DefaultMeshParams(3, 300), MaxReplicas: 10, StormLoadPercent: 200,
+		StormDuration: scenario.Duration(20 * time.Second), StabilizationWindowSeconds: 5}
 	p.ConnectionAge = scenario.Duration(10 * time.Minute)
-	p.Watch = scenario.Duration(20 * time.Second)
+	p.WatchDuration = scenario.Duration(20 * time.Second)
 	return p
 }
 
@@ -73,10 +73,10 @@ func (p *AutoscaledParams) validate(map[string]string) error {
 		return scenario.NewFieldError("maxReplicas", "%d are no more than the %d there are at the begin", p.MaxReplicas, p.Replicas)
 	}
 	if up := p.scaleUpSizes(); len(up) < 2 {
-		return scenario.NewFieldError("storm", "%d %% make the autoscaler add nothing", p.Storm)
-	} else if lower := time.Duration(len(up)+1) * autoscaling.MaxSyncInterval; p.StormFor.Std() < lower {
+		return scenario.NewFieldError("storm", "%d %% make the autoscaler add nothing", p.StormLoadPercent)
+	} else if lower := time.Duration(len(up)+1) * autoscaling.MaxSyncInterval; p.StormDuration.AsTimeDuration() < lower {
 		return scenario.NewFieldError("stormFor", "%s may be over before the autoscaler has answered, expected %s or more",
-			p.StormFor, lower)
+			p.StormDuration, lower)
 	}
 	return p.MeshParams.Check()
 }
@@ -85,14 +85,14 @@ func (p *AutoscaledParams) validate(map[string]string) error {
 // initial one.
 func (p *AutoscaledParams) scaleUpSizes() []int {
 	rules, _ := hpa.RulesFor("newest")
-	a := rules.NewAutoscaler(hpa.Bounds{Min: p.Replicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
+	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.Replicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
 	out := []int{p.Replicas}
 	for {
-		a = a.SyncExternal(p.load(p.Storm), a.Current)
-		if a.Current == out[len(out)-1] {
+		a = a.SyncExternal(p.load(p.StormLoadPercent), a.CurrentReplicas)
+		if a.CurrentReplicas == out[len(out)-1] {
 			return out
 		}
-		out = append(out, a.Current)
+		out = append(out, a.CurrentReplicas)
 	}
 }
 
@@ -107,21 +107,21 @@ func (p *AutoscaledParams) load(percent int) hpa.ExternalMetric {
 
 // stabilizationWindow returns the HPA's scale-down stabilization window.
 func (p *AutoscaledParams) stabilizationWindow() time.Duration {
-	if p.Stabilize < 0 {
+	if p.StabilizationWindowSeconds < 0 {
 		return hpa.StabilizationWindow
 	}
-	return time.Duration(p.Stabilize) * time.Second
+	return time.Duration(p.StabilizationWindowSeconds) * time.Second
 }
 
 // scaleInTime returns the time from the start of the storm until the HPA has removed the extra
 // replicas.
 func (p *AutoscaledParams) scaleInTime() time.Duration {
-	return p.StormFor.Std() + p.stabilizationWindow() + autoscaling.SyncPeriod
+	return p.StormDuration.AsTimeDuration() + p.stabilizationWindow() + autoscaling.SyncPeriod
 }
 
 func (p *AutoscaledParams) expectedDuration() time.Duration {
 	const setUp = 20 * time.Second
-	return setUp + p.scaleInTime() + p.MeshParams.Expected(p.SettleTime(p.events()))
+	return setUp + p.scaleInTime() + p.MeshParams.EstimateDuration(p.SettleTime(p.events()))
 }
 
 // events returns the model's events, timed from the start of the storm.
@@ -132,7 +132,8 @@ func (p *AutoscaledParams) events() []connmodel.Event {
 	for n := range joined {
 		leaving = append(leaving, p.Replicas+n)
 	}
-	return append(connmodel.Ready(ready...), connmodel.Leave(p.scaleInTime(), DepartureFor(SIGTERM), leaving...)...)
+	return append(connmodel.ReplicaReadyEvents(ready...),
+		connmodel.ReplicaLeaveEvents(p.scaleInTime(), DepartureFor(SIGTERM), leaving...)...)
 }
 
 // deployments is the resource of the HPA's scale target.
@@ -161,8 +162,8 @@ func (p *AutoscaledParams) runScript(ctx context.Context, st *driver.Driver) err
 	if err := st.RunStep(ctx, StepAutoscale, func(ctx context.Context) error { return p.autoscale(ctx, st) }); err != nil {
 		return err
 	}
-	return p.MeshParams.Script(ctx, st, Action{
-		Step: StepStorm, Replicas: p.Replicas, SettleTime: p.SettleTime(p.events()),
+	return p.MeshParams.Script(ctx, st, IstiodChange{
+		StepName: StepPushStorm, ReplicasAfter: p.Replicas, SettleTime: p.SettleTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error { return p.storm(ctx, st, readings) },
 	})
 }
@@ -178,9 +179,9 @@ func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Driver) err
 	if err != nil {
 		return err
 	}
-	if p.Stabilize >= 0 {
+	if p.StabilizationWindowSeconds >= 0 {
 		hpa.Spec.Behavior = &autoscalingv2.HorizontalPodAutoscalerBehavior{
-			ScaleDown: &autoscalingv2.HPAScalingRules{StabilizationWindowSeconds: new(int32(p.Stabilize))},
+			ScaleDown: &autoscalingv2.HPAScalingRules{StabilizationWindowSeconds: new(int32(p.StabilizationWindowSeconds))},
 		}
 	}
 	if err := st.Client.Create(ctx, istiod); err != nil {
@@ -189,14 +190,14 @@ func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Driver) err
 	if err := st.Client.Create(ctx, hpa); err != nil {
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
-	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d replicas", p.Replicas), autoscaling.HPAs,
+	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d replicas", p.Replicas), autoscaling.ResourceHPAs,
 		autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(p.Replicas))
 }
 
 // storm raises the HPA's metric for StormDuration and then resets it. It scales istiod to follow
 // the HPA until the replica count is back to the initial one.
 func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Driver, readings autoscaling.ExternalMetricsStub) error {
-	if err := readings.SetLoad(ctx, p.Storm*p.Replicas); err != nil {
+	if err := readings.SetLoad(ctx, p.StormLoadPercent*p.Replicas); err != nil {
 		return err
 	}
 	begin, size, over := st.Clock.Now(), p.Replicas, false
@@ -211,7 +212,7 @@ func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Driver, reading
 		}
 		past := st.Clock.Since(begin)
 		switch {
-		case !over && past >= p.StormFor.Std():
+		case !over && past >= p.StormDuration.AsTimeDuration():
 			over = true
 			if err := readings.SetLoad(ctx, 100*p.Replicas); err != nil {
 				return err
@@ -230,7 +231,7 @@ func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Driver, reading
 // desiredReplicas returns the replica count that the HPA last wrote.
 func (p *AutoscaledParams) desiredReplicas(st *driver.Driver) int {
 	for _, o := range st.Recorder.Objects(deployments, st.Namespace) {
-		var v series.View
+		var v series.ObjectView
 		if json.Unmarshal(o.Body, &v) == nil && v.Spec.Replicas != nil {
 			return *v.Spec.Replicas
 		}
@@ -254,42 +255,44 @@ func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) 
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	a := autoscaling.ClaimBuilder{Rules: rules}
 	k := NewClaimBuilder(p.MeshParams, in)
-	out := k.Prediction(in.Guards, n)
-	storm := series.Window{From: StepStorm, To: StepWatch}
-	steady := k.SteadyClaims()
-	if p.scaleInTime() < p.Lifetime().Shortest() { // no connection reaches its maximum age
+	out := k.BasePrediction(in.Guards, n)
+	storm := series.Window{FirstStep: StepPushStorm, LastStep: StepObserveAfterChange}
+	steady := k.SteadyStateClaims()
+	if p.scaleInTime() < p.ConnectionLifetime().Shortest() { // no connection reaches its maximum age
 		steady = slices.DeleteFunc(steady, func(c judge.Claim) bool { return c.ID == "lives" })
 	}
 	out.Claims = append(steady,
 		judge.Claim{
 			ID: "sizes", Sentence: "the autoscaler gives istiod exactly these sizes, in this order",
-			Basis: a.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilized),
-			Check: judge.Sequence{Of: seriesDesired, Want: judge.Numbers(append(p.scaleUpSizes(), p.Replicas)...), Window: storm},
+			Basis: a.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
+			Check: judge.SequenceCheck{SeriesName: seriesDesired,
+				ExpectedValues: judge.IntsToValues(append(p.scaleUpSizes(), p.Replicas)...), Window: storm},
 		},
 		a.ScalingActiveClaim(storm),
 		judge.Claim{
 			ID: "unused", Sentence: "replicas that came and went without ever having a connection",
-			Basis: basis(connmodel.RuleSteadyRate, connmodel.RuleScaleOut),
+			Basis: basis(connmodel.RuleSteadyReconnectRate, connmodel.RuleScaleOut),
 			Check: unusedReplicasCheck{fleet: p.MeshParams, nominal: p.unusedProbabilities()},
 		},
-		k.SpreadClaim(StepStorm, n.SpreadText(), connmodel.RuleScaleOut, connmodel.RulePlateau),
-		k.ReconnectsClaim(StepStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.FinalState().ReconnectRate()),
-			connmodel.RuleSteadyRate),
+		k.ImbalanceClaim(StepPushStorm, n.DescribeImbalance(), connmodel.RuleScaleOut, connmodel.RuleImbalancePlateau),
+		k.ReconnectsClaim(StepPushStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.FinalState().ReconnectRate()),
+			connmodel.RuleSteadyReconnectRate),
 		k.AllConnectedClaim(n))
 	out.Notes = append(out.Notes, metricsStubNote)
-	out.Definitions = slices.Concat(out.Definitions, autoscaling.Definitions(autoscaling.HeartbeatValue), []series.Definition{{
-		Name: seriesDesired, Doc: "spec.replicas as the autoscaler writes it",
-		Object: &series.FromObject{Resource: deployments, Value: func(v *series.View) (series.Value, bool) {
-			if v.Spec.Replicas == nil {
-				return series.Value{}, false
-			}
-			return series.Number(float64(*v.Spec.Replicas)), true
-		}},
-	}})
+	out.SeriesDefinitions = slices.Concat(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
+		[]series.Definition{{
+			Name: seriesDesired, Description: "spec.replicas as the autoscaler writes it",
+			Object: &series.FromObject{Resource: deployments, Value: func(v *series.ObjectView) (series.Value, bool) {
+				if v.Spec.Replicas == nil {
+					return series.Value{}, false
+				}
+				return series.Number(float64(*v.Spec.Replicas)), true
+			}},
+		}})
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0, judge.Panel{Title: "Size of istiod", Unit: "replicas", Lines: []judge.Line{
 		{Series: seriesDesired, Label: "wanted by the autoscaler"}, {Series: series.ReadyReplicasName, Label: "Ready"},
 	}})
-	out.Tables = []judge.Table{n.Table("the fleet after the storm")}
+	out.Tables = []judge.Table{n.TimelineTable("the fleet after the storm")}
 	return out, nil
 }
 
@@ -328,31 +331,31 @@ func (p *AutoscaledParams) unusedProbabilities() []float64 {
 // noConnectionProbability returns the probability that one of the replicas gets no connection
 // during the given time.
 func noConnectionProbability(f MeshParams, there time.Duration, replicas int) float64 {
-	rate := float64(f.Connections) / f.Lifetime().Mean().Seconds()
+	rate := float64(f.Connections) / f.ConnectionLifetime().Mean().Seconds()
 	return math.Exp(-rate * there.Seconds() / float64(replicas))
 }
 
 // Eval checks the replicas that became Ready after the storm began and were removed before the end.
 func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: StepStorm, To: StepWatch})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: StepPushStorm, LastStep: StepObserveAfterChange})
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", StepWatch), nil
+		return judge.Inconclusivef("the script did not reach the end of %q", StepObserveAfterChange), nil
 	}
-	if set.Mesh == nil {
+	if set.ConnectionHistory == nil {
 		return judge.Inconclusivef("no connection was recorded"), nil
 	}
 	landed := map[string]int{}
-	for i := range set.Mesh.Connections {
-		landed[set.Mesh.Connections[i].Replica]++
+	for i := range set.ConnectionHistory.Connections {
+		landed[set.ConnectionHistory.Connections[i].Replica]++
 	}
 	var chances []float64
 	empty, total := 0, 0
-	for _, r := range set.Mesh.Replicas {
-		n := len(r.Ready)
-		if n == 0 || r.Ready[0].From <= in.From || r.Ready[n-1].To >= in.To {
+	for _, r := range set.ConnectionHistory.Replicas {
+		n := len(r.ReadyIntervals)
+		if n == 0 || r.ReadyIntervals[0].From <= in.From || r.ReadyIntervals[n-1].To >= in.To {
 			continue
 		}
-		chances = append(chances, u.noConnectionBetween(set.Mesh, r.Ready[0].From, r.Ready[n-1].To))
+		chances = append(chances, u.noConnectionBetween(set.ConnectionHistory, r.ReadyIntervals[0].From, r.ReadyIntervals[n-1].To))
 		if total += landed[r.Name]; landed[r.Name] == 0 {
 			empty++
 		}
@@ -360,10 +363,10 @@ func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(chances) == 0 {
 		return judge.Inconclusivef("no replica came and went"), nil
 	}
-	f := judge.Finding{Status: judge.Held, Samples: len(chances), Values: judge.Numbers(empty, len(chances), int(total)),
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(chances), Values: judge.IntsToValues(empty, len(chances), int(total)),
 		Observed: fmt.Sprintf("%d of %d, which had %d connections together", empty, len(chances), total)}
 	if lower, upper := likelyRange(chances); empty < lower || empty > upper {
-		f.Status, f.Why = judge.Broken,
+		f.Status, f.Reason = judge.StatusBroken,
 			fmt.Sprintf("%d of %d never had a connection, and the model has %d to %d (in all but %.1f %% of its runs)",
 				empty, len(chances), lower, upper, 100*significance)
 	}
@@ -378,7 +381,7 @@ func (u unusedReplicasCheck) noConnectionBetween(fleet *series.ConnectionHistory
 	for t := from; t < to; t += step {
 		ready := 0
 		for _, r := range fleet.Replicas {
-			if slices.ContainsFunc(r.Ready, func(in series.Interval) bool { return in.From <= t && t < in.To }) {
+			if slices.ContainsFunc(r.ReadyIntervals, func(in series.Interval) bool { return in.From <= t && t < in.To }) {
 				ready++
 			}
 		}

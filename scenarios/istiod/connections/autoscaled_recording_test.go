@@ -21,23 +21,24 @@ func TestAutoscaledRecordingPasses(t *testing.T) {
 func TestTamperedAutoscaledRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	enginetest.AssertTamperingBreaks(t, "one replica more", autoscaledRecording, func(tp *enginetest.Recording) {
-		tp.Set(tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 6 }),
+		tp.SetObjectField(tp.IndexOfObject(workload.ResourceDeployments, 0,
+			func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 6 }),
 			7, "spec", "replicas")
 	}, "sizes")
 	enginetest.AssertTamperingBreaks(t, "the metric is lost", autoscaledRecording, func(tp *enginetest.Recording) {
 		lost := []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetExternalMetric"}}
-		for i := tp.StepBegin(connections.StepStorm); i < len(tp.Facts); i++ {
-			if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.HPAs {
-				tp.Set(i, lost, "status", "conditions")
+		for i := tp.IndexOfStepStart(connections.StepPushStorm); i < len(tp.Records); i++ {
+			if o := tp.Records[i].Object; o != nil && o.Resource == autoscaling.ResourceHPAs {
+				tp.SetObjectField(i, lost, "status", "conditions")
 			}
 		}
 	}, "active")
 	enginetest.AssertTamperingBreaks(t, "nobody finds a new replica", autoscaledRecording, func(tp *enginetest.Recording) {
-		for i, f := range tp.Facts {
+		for i, f := range tp.Records {
 			if f.Connection != nil && f.Connection.Replica == "istiod-5" {
 				elsewhere := *f.Connection
 				elsewhere.Replica = "istiod-4"
-				tp.Facts[i].Connection = &elsewhere
+				tp.Records[i].Connection = &elsewhere
 			}
 		}
 	}, "unused")

@@ -43,9 +43,9 @@ func TestTheStormDoublesTheReplicas(t *testing.T) {
 		"as it is":       {func(*AutoscaledParams) {}, []int{3, 6}, false},
 		"up to the most": {func(p *AutoscaledParams) { p.MaxReplicas = 5 }, []int{3, 5}, false},
 		"twice": {func(p *AutoscaledParams) {
-			p.Storm, p.MaxReplicas, p.StormFor = 400, 20, scenario.Duration(time.Minute)
+			p.StormLoadPercent, p.MaxReplicas, p.StormDuration = 400, 20, scenario.Duration(time.Minute)
 		}, []int{3, 6, 12}, false},
-		"within the tolerance": {func(p *AutoscaledParams) { p.Storm = 105 }, []int{3}, true},
+		"within the tolerance": {func(p *AutoscaledParams) { p.StormLoadPercent = 105 }, []int{3}, true},
 	} {
 		p := AutoscaledScenario.Defaults()
 		c.change(p)
@@ -64,7 +64,7 @@ func TestAReplicaThatStaysGetsAConnection(t *testing.T) {
 	t.Parallel()
 	p := AutoscaledScenario.Defaults()
 	short := p.unusedProbabilities()[0]
-	p.Stabilize = -1
+	p.StabilizationWindowSeconds = -1
 	if long := p.unusedProbabilities()[0]; long >= short || short > 0.5 || math.IsNaN(long) {
 		t.Errorf("%g for 5 s of memory and %g for five minutes", short, long)
 	}

@@ -13,7 +13,7 @@ import (
 
 // inconclusive returns the finding for a recording with too little data to simulate.
 func inconclusive(err error) judge.Finding {
-	return judge.Finding{Status: judge.Inconclusive, Observed: "-", Why: err.Error()}
+	return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: err.Error()}
 }
 
 // curveCheck compares a series with the band of the model's runs at each sample time.
@@ -40,9 +40,9 @@ func (c curveCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if err := c.replay.load(set); err != nil {
 		return inconclusive(err), nil
 	}
-	in, ok := set.Resolve(c.window)
+	in, ok := set.ResolveWindow(c.window)
 	if !ok {
-		return inconclusive(fmt.Errorf("the script did not reach the end of %q", c.window.To)), nil
+		return inconclusive(fmt.Errorf("the script did not reach the end of %q", c.window.LastStep)), nil
 	}
 	observed := c.replay.observed(s, in, c.scale)
 	if len(observed) == 0 {
@@ -56,17 +56,18 @@ func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.B
 	if err != nil {
 		return f, false, err
 	}
-	at := c.replay.window.From + out.Worst.At
-	f = judge.Finding{Status: judge.Held, Samples: len(observed), At: &at, Observed: fmt.Sprintf(
-		"%.1f sd off the model throughout, %.1f at most", out.Scatter, out.Distance)}
-	f.Values, f.Unit = judge.Rounded(1, out.Scatter, out.Distance), judge.Seconds // the distance depends on timing
-	if !out.Inside {
-		f.Status, f.Why = judge.Broken,
+	at := c.replay.window.From + out.WorstObservation.At
+	f = judge.Finding{Status: judge.StatusHeld, SampleCount: len(observed), DecidedAt: &at, Observed: fmt.Sprintf(
+		"%.1f sd off the model throughout, %.1f at most", out.RMSDeviation, out.LargestDeviation)}
+	f.Values, f.Unit = judge.Rounded(1, out.RMSDeviation, out.LargestDeviation), judge.Seconds // the distance depends on timing
+	if !out.WithinTolerance {
+		f.Status, f.Reason = judge.StatusBroken,
 			fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
-				len(observed), out.Scatter, out.Distance, c.series, c.format(out.Worst.Value), c.format(out.WorstBand.Mean),
-				bands.Runs, out.Tolerance.Scatter, out.Tolerance.Distance)
+				len(observed), out.RMSDeviation, out.LargestDeviation, c.series, c.format(out.WorstObservation.Value),
+				c.format(out.WorstBand.Mean),
+				bands.Runs, out.Tolerance.MaxRMSDeviation, out.Tolerance.MaxSingleDeviation)
 	}
-	return f, out.WithinChance, nil
+	return f, out.WithinRandomVariation, nil
 }
 
 func (c curveCheck) format(v float64) string { return fmt.Sprintf("%.3g", v/c.scale) }
@@ -108,25 +109,25 @@ func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.F
 	sample := q.sample(bands)
 	value, missing, samples := q.observe(set)
 	from := q.begin(set)
-	lower, upper := sample.UsualRange()
+	lower, upper := sample.CentralRange()
 	model := fmt.Sprintf("between %s and %s", q.format(lower-from), q.format(upper-from))
 	switch {
 	case math.IsInf(lower, 1):
 		model = "not by the end"
 	case math.IsInf(upper, 1):
-		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.format(lower-from), sample.Missing, bands.Runs)
+		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.format(lower-from), sample.RunsWithoutValue, bands.Runs)
 	}
-	f = judge.Finding{Status: judge.Held, Samples: samples, Observed: cmp.Or(missing, q.format(value-from))}
+	f = judge.Finding{Status: judge.StatusHeld, SampleCount: samples, Observed: cmp.Or(missing, q.format(value-from))}
 	if missing == "" {
 		f.Values, f.Unit = judge.Significant(4, value-from), q.unit
 	}
 	switch {
-	case missing != "" && sample.Missing > bands.Runs/rareOneIn: // some model runs have no value either
+	case missing != "" && sample.RunsWithoutValue > bands.Runs/rareOneIn: // some model runs have no value either
 	case missing != "":
-		f.Status, f.Why, chance = judge.Broken, "the model has it "+model, sample.Missing > 0
+		f.Status, f.Reason, chance = judge.StatusBroken, "the model has it "+model, sample.RunsWithoutValue > 0
 	case !q.within(value, lower, upper):
-		f.Status, f.Why = judge.Broken, fmt.Sprintf("%s, and the model with the same replicas has it %s", f.Observed, model)
-		low, high := sample.ExtremeRange()
+		f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf("%s, and the model with the same replicas has it %s", f.Observed, model)
+		low, high := sample.ExtrapolatedRange()
 		chance = q.within(value, low, high)
 	}
 	return f, chance
@@ -184,28 +185,28 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 		return inconclusive(err), nil
 	}
 	lower, upper, n := time.Duration(math.MaxInt64), time.Duration(0), 0
-	for i := range set.Mesh.Connections {
-		c := &set.Mesh.Connections[i]
+	for i := range set.ConnectionHistory.Connections {
+		c := &set.ConnectionHistory.Connections[i]
 		if c.EndReason != series.AfterGoAway || !l.closedByIstiod(c) || !l.replay.window.Contains(c.To) ||
-			l.replay.endedWithReplica(set.Mesh, c) {
+			l.replay.endedWithReplica(set.ConnectionHistory, c) {
 			continue
 		}
 		// The connection's age starts between its acceptance and its first response.
-		lower, upper, n = min(lower, c.Admission+c.Age()), max(upper, c.Age()), n+1
+		lower, upper, n = min(lower, c.AdmissionDelay+c.Age()), max(upper, c.Age()), n+1
 	}
 	switch overdue := l.overdue(set); {
 	case n == 0 && overdue == 0:
 		return inconclusive(fmt.Errorf("no connection was old enough to end")), nil
 	case n == 0:
-		return judge.Finding{Status: judge.Broken, Observed: "none ended", Why: fmt.Sprintf(
+		return judge.Finding{Status: judge.StatusBroken, Observed: "none ended", Reason: fmt.Sprintf(
 			"no connection ended for its age, and %d of them were older than %.1f s: was the age given to istiod?",
 			overdue, l.life.Longest().Seconds())}, nil
 	}
-	f := judge.Finding{Status: judge.Held, Samples: n, Observed: fmt.Sprintf("%.1f to %.1f s", lower.Seconds(), upper.Seconds())}
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: n, Observed: fmt.Sprintf("%.1f to %.1f s", lower.Seconds(), upper.Seconds())}
 	f.Values, f.Unit = judge.Rounded(1, lower.Seconds(), upper.Seconds()), judge.Seconds
 	if low, high := l.life.Shortest()-maxAdmissionDelay-maxObservationDelay, l.life.Longest()+maxObservationDelay; lower < low ||
 		upper > high {
-		f.Status, f.Why = l.replay.mismatchStatus(false,
+		f.Status, f.Reason = l.replay.mismatchStatus(false,
 			fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
 				n, lower.Seconds(), upper.Seconds(), l.life.Shortest().Seconds(), l.life.Longest().Seconds(),
 				maxAdmissionDelay, maxObservationDelay))
@@ -216,9 +217,10 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 // overdue counts the connections that outlived the maximum lifetime on replicas that stayed up.
 func (l lifetimeCheck) overdue(set *series.Set) int {
 	n := 0
-	for i := range set.Mesh.Connections {
-		c := &set.Mesh.Connections[i]
-		if min(c.To, l.replay.window.To)-c.From > l.life.Longest()+maxObservationDelay && !l.replay.endedWithReplica(set.Mesh, c) {
+	for i := range set.ConnectionHistory.Connections {
+		c := &set.ConnectionHistory.Connections[i]
+		if min(c.To, l.replay.window.To)-c.From > l.life.Longest()+maxObservationDelay &&
+			!l.replay.endedWithReplica(set.ConnectionHistory, c) {
 			n++
 		}
 	}
@@ -228,20 +230,20 @@ func (l lifetimeCheck) overdue(set *series.Set) int {
 // closedByIstiod reports whether istiod ended the connection. A proxy that ignores GOAWAY closes
 // only its first connection itself, to stagger ages, and may have received a GOAWAY by then.
 func (l lifetimeCheck) closedByIstiod(c *series.Connection) bool {
-	return l.life.Grace == connmodel.ClosesOnGoAway || c.Code != ""
+	return l.life.Grace == connmodel.GraceIfClosingOnGoAway || c.GRPCCode != ""
 }
 
 // endedWithReplica reports whether a connection ended because its replica went away. A pod's
 // removal may be observed after the connection's end.
 func (r *replay) endedWithReplica(fleet *series.ConnectionHistory, c *series.Connection) bool {
 	late := time.Duration(0)
-	if fleet.Service != nil {
+	if fleet.ServiceHistory != nil {
 		late = maxObservationDelay
 	}
 	for i := range fleet.Replicas {
 		x := &fleet.Replicas[i]
-		if n := len(x.Ready); x.Name == c.Replica && n > 0 {
-			left := x.Ready[n-1].To
+		if n := len(x.ReadyIntervals); x.Name == c.Replica && n > 0 {
+			left := x.ReadyIntervals[n-1].To
 			return left < r.of.End && c.To >= left-late
 		}
 	}
@@ -257,7 +259,7 @@ type allConnectedCheck struct {
 
 func (b allConnectedCheck) Predicted() string { return b.predicted }
 func (b allConnectedCheck) Series() []string {
-	return []string{series.ProxiesName, series.ConnectedName}
+	return []string{series.ProxyCountSeries, series.ConnectedProxiesSeries}
 }
 
 // Eval tolerates the proxies that are reconnecting at that moment.
@@ -265,7 +267,7 @@ func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if err := b.replay.load(set); err != nil {
 		return inconclusive(err), nil
 	}
-	last := len(b.replay.bands.Plan.Readings) - 1
+	last := len(b.replay.bands.Plan.ReadingTimes) - 1
 	at := b.replay.at(last)
 	var n [2]float64
 	for i, name := range b.Series() {
@@ -277,13 +279,14 @@ func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 		n[i] = p.Value.Num
 	}
 	return b.replay.compareWithRecheck(func(bands *connmodel.Bands) (judge.Finding, bool, error) {
-		out, err := bands.Check(connmodel.Connected, []connmodel.Observation{{At: bands.Plan.Readings[last], Value: n[1]}})
-		f := judge.Finding{Status: judge.Held, At: &at, Samples: int(n[0]), Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
+		out, err := bands.Check(connmodel.MetricConnectionCount, []connmodel.Observation{{At: bands.Plan.ReadingTimes[last], Value: n[1]}})
+		f := judge.Finding{Status: judge.StatusHeld, DecidedAt: &at, SampleCount: int(n[0]),
+			Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
 		f.Values = judge.Rounded(0, n[1], n[0])
-		if n[1] < out.WorstBand.Mean && !out.Inside {
-			f.Status, f.Why = judge.Broken,
+		if n[1] < out.WorstBand.Mean && !out.WithinTolerance {
+			f.Status, f.Reason = judge.StatusBroken,
 				fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)
 		}
-		return f, out.WithinChance, err
+		return f, out.WithinRandomVariation, err
 	})
 }

@@ -35,55 +35,57 @@ type ClaimBuilder struct {
 // NewClaimBuilder returns a builder for one prediction.
 func NewClaimBuilder(f MeshParams, in scenario.Input) ClaimBuilder {
 	k := ClaimBuilder{fleet: f, replay: &replay{fleet: f}}
-	if in.Capabilities.Has(cluster.Kubelet) {
-		k.kubeProxyRules = []connmodel.Rule{connmodel.RuleServiceRouting, connmodel.RuleDial}
+	if in.Capabilities.Has(cluster.CapabilityKubelet) {
+		k.kubeProxyRules = []connmodel.Rule{connmodel.RuleServiceRouting, connmodel.RuleDialTimeout}
 	}
 	return k
 }
 
-// Prediction returns a prediction with the shared series, guards and chart. The caller adds the
+// BasePrediction returns a prediction with the shared series, guards and chart. The caller adds the
 // claims.
-func (k ClaimBuilder) Prediction(limits map[string]float64, n NominalRun) judge.Prediction {
+func (k ClaimBuilder) BasePrediction(limits map[string]float64, n NominalRun) judge.Prediction {
 	notes := []string{fmt.Sprintf("What is predicted takes a replica to be Ready %s after its start. Claims are held not against that, "+
 		"but against the model played with the times that were recorded: those are the machine's.", NominalStartTime)}
 	if k.kubeProxyRules != nil {
 		notes = append(notes, "And with the rules that kube-proxy wrote, and when it wrote them: they lead connections, and are behind.")
 	}
 	return judge.Prediction{
-		Model:       ModelName,
-		Notes:       notes,
-		Definitions: append(series.MeshDefinitions(), noControlPlaneDefinition()),
-		Computed:    k.replay.computed,
-		Guards:      k.guards(limits, n.worst),
-		Chart:       k.chart(),
+		Model:              ModelName,
+		Notes:              notes,
+		SeriesDefinitions:  append(series.MeshDefinitions(), noControlPlaneDefinition()),
+		ComputeExtraSeries: k.replay.computed,
+		Guards:             k.guards(limits, n.worst),
+		Chart:              k.chart(),
 	}
 }
 
-// SteadyClaims returns the claims about connection lifetimes and about the steady state before the
+// SteadyStateClaims returns the claims about connection lifetimes and about the steady state before the
 // scenario changes istiod's replicas.
-func (k ClaimBuilder) SteadyClaims() []judge.Claim {
-	f := connmodel.ProxyPool{Connections: k.fleet.Connections, Replicas: k.fleet.Replicas, Lifetime: k.fleet.Lifetime()}
+func (k ClaimBuilder) SteadyStateClaims() []judge.Claim {
+	f := connmodel.ProxyPool{Connections: k.fleet.Connections, Replicas: k.fleet.Replicas, Lifetime: k.fleet.ConnectionLifetime()}
 	out := []judge.Claim{{
 		ID: "lives", Sentence: "a connection that istiod ends lived for its age, a tenth more or less, and the time that its proxy takes",
-		Basis: basis(connmodel.RuleLifetime), Check: lifetimeCheck{k.replay, k.fleet.Lifetime()},
+		Basis: basis(connmodel.RuleConnectionLifetime), Check: lifetimeCheck{k.replay, k.fleet.ConnectionLifetime()},
 	}}
-	if k.fleet.Start == StartTogether {
+	if k.fleet.InitialDistribution == StartTogether {
 		return out
 	}
-	steady := series.Window{From: StepSteady, To: StepSteady}
+	steady := series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveSteadyState}
 	return append(out,
 		k.curveClaim("steady-spread", "before anything is done, the connections are as uneven as chance makes them",
-			connmodel.CoV, series.CoVName, percent, steady,
-			fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev()), connmodel.RuleFloor),
-		k.curveClaim("steady-rate", "and as many begin as end for their age", connmodel.Connects, series.ConnectRateName, 1, steady,
-			fmt.Sprintf("%.2f 1/s", f.ReconnectRate()), connmodel.RuleSteadyRate))
+			connmodel.CoV, series.ConnectionCoVSeries, percent, steady,
+			fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev()), connmodel.RuleBaselineCoV),
+		k.curveClaim("steady-rate", "and as many begin as end for their age", connmodel.MetricConnectRate,
+			series.ConnectRateName, 1, steady,
+			fmt.Sprintf("%.2f 1/s", f.ReconnectRate()), connmodel.RuleSteadyReconnectRate))
 }
 
-// SpreadClaim claims that the imbalance of connections per replica (their coefficient of variation)
+// ImbalanceClaim claims that the imbalance of connections per replica (their coefficient of variation)
 // follows the model. It covers the run from the step named from until the end.
-func (k ClaimBuilder) SpreadClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
-	return k.curveClaim("spread", "how uneven the connections are follows the model's course", connmodel.CoV, series.CoVName, percent,
-		series.Window{From: from, To: StepWatch}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
+func (k ClaimBuilder) ImbalanceClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
+	return k.curveClaim("spread", "how uneven the connections are follows the model's course", connmodel.CoV,
+		series.ConnectionCoVSeries, percent,
+		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
 }
 
 // withRoutingRules returns a claim's own model rules, followed by the kube-proxy rules and more.
@@ -93,9 +95,9 @@ func (k ClaimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.R
 
 // ReconnectsClaim claims that the rate of new connections follows the model.
 func (k ClaimBuilder) ReconnectsClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
-	return k.curveClaim("reconnects", "connections begin at the model's rate, echoes included", connmodel.Connects,
+	return k.curveClaim("reconnects", "connections begin at the model's rate, echoes included", connmodel.MetricConnectRate,
 		series.ConnectRateName, 1,
-		series.Window{From: from, To: StepWatch}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
+		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
 }
 
 func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name string, scale float64,
@@ -104,29 +106,29 @@ func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name s
 		Check: curveCheck{replay: k.replay, metric: m, series: name, scale: scale, window: w, predicted: predicted}}
 }
 
-// EvenAgainClaim claims that the connections take as long to rebalance as the model predicts. Time
+// RebalanceTimeClaim claims that the connections take as long to rebalance as the model predicts. Time
 // is measured from the start of the step named since.
-func (k ClaimBuilder) EvenAgainClaim(since, predicted string, rules ...connmodel.Rule) judge.Claim {
+func (k ClaimBuilder) RebalanceTimeClaim(since, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are",
-		Basis: basis(k.withRoutingRules(rules, connmodel.RuleEven)...),
+		Basis: basis(k.withRoutingRules(rules, connmodel.RuleBalancedThreshold)...),
 		Check: scalarCheck{replay: k.replay, unit: "s", since: since, predicted: predicted,
-			sample: func(b *connmodel.Bands) connmodel.Sample { return b.Even }, observe: k.replay.evenAgainTime}}
+			sample: func(b *connmodel.Bands) connmodel.Sample { return b.SecondsToRebalance }, observe: k.replay.evenAgainTime}}
 }
 
 // evenAgainTime returns the time of the first of five consecutive balanced samples, like
 // connmodel.SimulatedRun.RebalancedAt.
 func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
-	cov, err := set.Get(series.CoVName)
+	cov, err := set.Get(series.ConnectionCoVSeries)
 	if err != nil {
 		return 0, err.Error(), 0
 	}
-	settled, limit := r.bands.Plan.LastEventAt(), r.bands.Plan.FinalPool().EvenThreshold()
+	settled, limit := r.bands.Plan.LastEventAt(), r.bands.Plan.FinalPool().BalancedCoVThreshold()
 	seen := r.observed(cov, r.window, percent)
-	first := connmodel.FirstEven(len(seen), func(i int) bool { return seen[i].At >= settled && seen[i].Value <= limit })
+	first := connmodel.FirstBalancedIndex(len(seen), func(i int) bool { return seen[i].At >= settled && seen[i].Value <= limit })
 	if first < 0 {
 		return 0, "not by the end", len(seen)
 	}
-	return seen[first].At.Seconds(), "", first + connmodel.EvenReadings
+	return seen[first].At.Seconds(), "", first + connmodel.BalancedReadingsRequired
 }
 
 // OutageClaims returns the claims on the median and the longest time without a control plane, for
@@ -134,7 +136,7 @@ func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
 func (k ClaimBuilder) OutageClaims(typical, last string) []judge.Claim {
 	ages := func(pick func([]outage) outage) func(set *series.Set) (float64, string, int) {
 		return func(set *series.Set) (float64, string, int) {
-			all := k.replay.outages(set.Mesh)
+			all := k.replay.outages(set.ConnectionHistory)
 			if len(all) == 0 {
 				return 0, "no proxy lost its replica", 0
 			}
@@ -153,7 +155,7 @@ func (k ClaimBuilder) OutageClaims(typical, last string) []judge.Claim {
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)/2] })}},
 		{ID: "last-outage", Sentence: "and the one that waits longest, so late", Basis: laws,
 			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(),
-				predicted: last, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageHighest },
+				predicted: last, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMax },
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)-1] })}},
 	}
 }
@@ -161,8 +163,8 @@ func (k ClaimBuilder) OutageClaims(typical, last string) []judge.Claim {
 // AllConnectedClaim claims that every proxy is connected at the end.
 func (k ClaimBuilder) AllConnectedClaim(n NominalRun) judge.Claim {
 	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections",
-		Basis: basis(connmodel.RuleSteadyRate),
-		Check: allConnectedCheck{k.replay, n.ConnectedText()}}
+		Basis: basis(connmodel.RuleSteadyReconnectRate),
+		Check: allConnectedCheck{k.replay, n.DescribeConnectedProxies()}}
 }
 
 func basis(rules ...connmodel.Rule) []string {
@@ -178,13 +180,13 @@ func basis(rules ...connmodel.Rule) []string {
 // IDs of the guards.
 const (
 	NoControlPlaneGuard = "without-control-plane"
-	HottestReplicaGuard = "hottest-replica"
+	BusiestReplicaGuard = "hottest-replica"
 )
 
 func GuardDescriptions() map[string]string {
 	return map[string]string{
 		NoControlPlaneGuard: "proxies without a control plane, in percent: they go on with the configuration that they have, and no change reaches them",
-		HottestReplicaGuard: "connections of the fullest replica, by the mean of those that are Ready",
+		BusiestReplicaGuard: "connections of the fullest replica, by the mean of those that are Ready",
 	}
 }
 
@@ -193,18 +195,18 @@ const (
 	// defaultNoControlPlaneLimit, in percent, allows only for the proxies that are reconnecting at
 	// any time.
 	defaultNoControlPlaneLimit = 5
-	// DefaultHottestReplicaLimit is the load, relative to the mean, at which the first replica
+	// DefaultBusiestReplicaLimit is the load, relative to the mean, at which the first replica
 	// failed in the incident that the model explains: 154 connections against a mean of 77.
-	DefaultHottestReplicaLimit = 2
+	DefaultBusiestReplicaLimit = 2
 )
 
 func (k ClaimBuilder) guards(limits map[string]float64, expected guardPeaks) []judge.Guard {
 	guard := func(id, name string, usual, expected float64) judge.Guard {
 		return judge.Guard{ID: id, Sentence: GuardDescriptions()[id], Series: name, Limit: judge.LimitOf(limits, id, usual),
-			Expected: &expected, Window: series.Window{From: StepSteady, To: StepWatch}}
+			Expected: &expected, Window: series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveAfterChange}}
 	}
 	return []judge.Guard{guard(NoControlPlaneGuard, noControlPlaneSeries, defaultNoControlPlaneLimit, expected.without),
-		guard(HottestReplicaGuard, series.MaxOverMeanName, DefaultHottestReplicaLimit, expected.hottest)}
+		guard(BusiestReplicaGuard, series.MaxOverMeanName, DefaultBusiestReplicaLimit, expected.hottest)}
 }
 
 // noControlPlaneSeries is the series that NoControlPlaneGuard limits.
@@ -212,7 +214,7 @@ const noControlPlaneSeries = "proxies.without.share"
 
 // noControlPlaneDefinition defines the percentage of proxies without a control plane.
 func noControlPlaneDefinition() series.Definition {
-	return series.Definition{Name: noControlPlaneSeries, Unit: "%", Doc: "proxies without a control plane", Mesh: &series.FromMesh{
+	return series.Definition{Name: noControlPlaneSeries, Unit: "%", Description: "proxies without a control plane", Mesh: &series.FromMesh{
 		Value: func(s *series.MeshState) (float64, bool) {
 			return 100 * float64(s.WithoutControlPlane()) / float64(s.Proxies), s.Proxies > 0
 		},
@@ -224,14 +226,16 @@ const ageClasses = 10
 
 func (k ClaimBuilder) chart() judge.Chart {
 	return judge.Chart{
-		Window: k.fleet.window(),
-		Ages:   k.fleet.Lifetime().Longest() / ageClasses,
+		Window:                   k.fleet.window(),
+		ConnectionAgeBucketWidth: k.fleet.ConnectionLifetime().Longest() / ageClasses,
 		Panels: []judge.Panel{
 			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ConnectionsToName("")},
 			{Title: "Unevenness (CoV)", Unit: "%, with the band of 5 to 95 % of the model's runs", Lines: []judge.Line{
-				{Series: series.CoVName, Label: "observed", Band: &judge.Band{Low: covLow, High: covHigh}}}},
+				{Series: series.ConnectionCoVSeries, Label: "observed",
+					Band: &judge.Band{LowerBoundSeries: covLow, UpperBoundSeries: covHigh}}}},
 			{Title: "Connections that begin", Unit: "in a second, with the model's band", Lines: []judge.Line{
-				{Series: series.ConnectRateName, Label: "observed", Band: &judge.Band{Low: connectsLow, High: connectsHigh}}}},
+				{Series: series.ConnectRateName, Label: "observed",
+					Band: &judge.Band{LowerBoundSeries: connectsLow, UpperBoundSeries: connectsHigh}}}},
 			{Title: "Proxies without a control plane", Unit: "proxies",
 				Lines: []judge.Line{{Series: series.WithoutControlPlaneName, Label: "proxies"}}},
 			{Title: "Replicas that are Ready", Unit: "replicas",
@@ -247,10 +251,10 @@ func (r *replay) computed(set *series.Set) []*series.Series {
 	if r.load(set) != nil {
 		return ends
 	}
-	cov, connects := r.bands.Curve(connmodel.CoV), r.bands.Curve(connmodel.Connects)
+	cov, connects := r.bands.BandsOverTime(connmodel.CoV), r.bands.BandsOverTime(connmodel.MetricConnectRate)
 	for i := range cov {
 		for j, v := range []float64{cov[i].Low / percent, cov[i].High / percent, connects[i].Low, connects[i].High} {
-			ends[j].Points = append(ends[j].Points, series.Point{T: r.at(i), Value: series.Number(v), Ref: ModelName})
+			ends[j].Points = append(ends[j].Points, series.Point{Time: r.at(i), Value: series.Number(v), SourceRef: ModelName})
 		}
 	}
 	return ends

@@ -20,18 +20,18 @@ import (
 
 // Values of MassEvictionParams.RemovalMethod.
 const (
-	HowKill      = "kill"
-	HowTerminate = "terminate"
-	HowEvict     = "evict"
-	HowStop      = "stop"
+	RemoveByKill      = "kill"
+	RemoveByTerminate = "terminate"
+	RemoveByEviction  = "evict"
+	RemoveBySIGSTOP   = "stop"
 )
 
 // MassEvictionParams are the parameters of istiod-mass-eviction.
 type MassEvictionParams struct {
 	MeshParams
-	Evict         int               `json:"evict" min:"1" max:"40" doc:"how many replicas go at once, the oldest first"`
-	How           string            `json:"how" enum:"kill,terminate,evict,stop" doc:"kill: SIGKILL, or of a pod a deletion without grace; terminate: SIGTERM, or a deletion; evict: the Eviction API, which a PodDisruptionBudget may refuse (of a process: SIGTERM); stop: SIGSTOP, as if the node were gone, of processes only"`
-	ReplacedAfter scenario.Duration `json:"replacedAfter" max:"6h" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
+	ReplicasToEvict int               `json:"evict" min:"1" max:"40" doc:"how many replicas go at once, the oldest first"`
+	RemovalMethod   string            `json:"how" enum:"kill,terminate,evict,stop" doc:"kill: SIGKILL, or of a pod a deletion without grace; terminate: SIGTERM, or a deletion; evict: the Eviction API, which a PodDisruptionBudget may refuse (of a process: SIGTERM); stop: SIGSTOP, as if the node were gone, of processes only"`
+	ReplacedAfter   scenario.Duration `json:"replacedAfter" max:"6h" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
 }
 
 // StepEvict is the step that removes the replicas.
@@ -56,38 +56,39 @@ var MassEvictionScenario = scenario.Definition[*MassEvictionParams]{
 // needs requires local processes for SIGSTOP and delayed replacement, which a Deployment cannot do.
 func (p *MassEvictionParams) needs() cluster.Capabilities {
 	needs := p.MeshParams.Needs()
-	if p.How == HowStop || p.ReplacedAfter > 0 {
-		needs = append(needs, cluster.IstiodProcesses)
+	if p.RemovalMethod == RemoveBySIGSTOP || p.ReplacedAfter > 0 {
+		needs = append(needs, cluster.CapabilityIstiodProcesses)
 	}
 	return needs
 }
 
 func defaultMassEvictionParams() *MassEvictionParams {
-	return &MassEvictionParams{MeshParams: DefaultMeshParams(8, 400), Evict: 6, How: HowKill}
+	return &MassEvictionParams{MeshParams: DefaultMeshParams(8, 400), ReplicasToEvict: 6, RemovalMethod: RemoveByKill}
 }
 
 func (p *MassEvictionParams) validate(map[string]string) error {
-	if p.Evict > p.Replicas {
-		return scenario.NewFieldError("evict", "%d of %d replicas: there are not so many", p.Evict, p.Replicas)
+	if p.ReplicasToEvict > p.Replicas {
+		return scenario.NewFieldError("evict", "%d of %d replicas: there are not so many", p.ReplicasToEvict, p.Replicas)
 	}
 	return p.MeshParams.Check()
 }
 
 func (p *MassEvictionParams) expectedDuration() time.Duration {
-	return p.ReplacedAfter.Std() + p.MeshParams.Expected(p.SettleTime(p.events()))
+	return p.ReplacedAfter.AsTimeDuration() + p.MeshParams.EstimateDuration(p.SettleTime(p.events()))
 }
 
 // events returns the model's events, timed from the eviction.
 func (p *MassEvictionParams) events() []connmodel.Event {
-	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.Std() + NominalStartTime}, p.Evict)
-	return append(connmodel.Leave(0, p.departure(), connmodel.FirstReplicas(p.Evict)...), connmodel.Ready(ready...)...)
+	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.AsTimeDuration() + NominalStartTime}, p.ReplicasToEvict)
+	return append(connmodel.ReplicaLeaveEvents(0, p.departure(), connmodel.FirstReplicaNumbers(p.ReplicasToEvict)...),
+		connmodel.ReplicaReadyEvents(ready...)...)
 }
 
 func (p *MassEvictionParams) departure() connmodel.Departure {
-	switch p.How {
-	case HowKill:
+	switch p.RemovalMethod {
+	case RemoveByKill:
 		return DepartureFor(SIGKILL)
-	case HowStop:
+	case RemoveBySIGSTOP:
 		return DepartureFor(SIGSTOP)
 	}
 	return DepartureFor(SIGTERM)
@@ -95,19 +96,19 @@ func (p *MassEvictionParams) departure() connmodel.Departure {
 
 // runScript removes the oldest replicas and waits for their replacements.
 func (p *MassEvictionParams) runScript(ctx context.Context, st *driver.Driver) error {
-	return p.MeshParams.Script(ctx, st, Action{
-		Step: StepEvict, Replicas: p.Replicas, SettleTime: p.SettleTime(p.events()),
+	return p.MeshParams.Script(ctx, st, IstiodChange{
+		StepName: StepEvict, ReplicasAfter: p.Replicas, SettleTime: p.SettleTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error { return p.evict(ctx, st) },
 	})
 }
 
 func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Driver) error {
 	victims := st.ControlPlane.Replicas()
-	if len(victims) < p.Evict {
-		return fmt.Errorf("%d replicas of istiod are there, %d are to be taken away", len(victims), p.Evict)
+	if len(victims) < p.ReplicasToEvict {
+		return fmt.Errorf("%d replicas of istiod are there, %d are to be taken away", len(victims), p.ReplicasToEvict)
 	}
-	_, err := st.ControlPlane.Evict(ctx, victims[:p.Evict],
-		component.Eviction{Method: p.removalMethod(st.Capabilities), ReplacedAfter: p.ReplacedAfter.Std()})
+	_, err := st.ControlPlane.Evict(ctx, victims[:p.ReplicasToEvict],
+		component.Eviction{Method: p.removalMethod(st.Capabilities), ReplacementDelay: p.ReplacedAfter.AsTimeDuration()})
 	if errors.Is(err, context.Canceled) {
 		return context.Cause(ctx)
 	}
@@ -116,10 +117,12 @@ func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Driver) error
 
 // removalMethod maps the RemovalMethod parameter to the method for pods or for local processes.
 func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
-	if on.Has(cluster.Kubelet) {
-		return map[string]string{HowKill: ForceDelete, HowTerminate: GracefulDelete, HowEvict: EvictionAPI}[p.How]
+	if on.Has(cluster.CapabilityKubelet) {
+		return map[string]string{RemoveByKill: ForceDelete, RemoveByTerminate: GracefulDelete,
+			RemoveByEviction: EvictionAPI}[p.RemovalMethod]
 	}
-	return map[string]string{HowKill: SIGKILL, HowTerminate: SIGTERM, HowEvict: SIGTERM, HowStop: SIGSTOP}[p.How]
+	return map[string]string{RemoveByKill: SIGKILL, RemoveByTerminate: SIGTERM, RemoveByEviction: SIGTERM,
+		RemoveBySIGSTOP: SIGSTOP}[p.RemovalMethod]
 }
 
 // predict simulates the scenario with nominal startup times. Its claims are evaluated with the
@@ -130,30 +133,31 @@ func (p *MassEvictionParams) predict(in scenario.Input) (judge.Prediction, error
 		return judge.Prediction{}, err
 	}
 	k := NewClaimBuilder(p.MeshParams, in)
-	typical, longest := n.OutageTexts()
-	out := k.Prediction(in.Guards, n)
-	out.Claims = k.SteadyClaims()
+	typical, longest := n.DescribeOutages()
+	out := k.BasePrediction(in.Guards, n)
+	out.Claims = k.SteadyStateClaims()
 	out.Claims = append(out.Claims,
-		k.SpreadClaim(StepEvict, n.SpreadText(), connmodel.RulePlateau, connmodel.RuleWave),
-		k.ReconnectsClaim(StepEvict, n.RateText(p.Lifetime().Shortest()), connmodel.RuleEcho, connmodel.RuleDeadTime),
-		k.EvenAgainClaim(StepEvict, n.EvenText(), connmodel.RuleHardEnd),
+		k.ImbalanceClaim(StepEvict, n.DescribeImbalance(), connmodel.RuleImbalancePlateau, connmodel.RuleReconnectWave),
+		k.ReconnectsClaim(StepEvict, n.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
+			connmodel.RuleWaveDamping, connmodel.RuleTimeBeforeRebalancing),
+		k.RebalanceTimeClaim(StepEvict, n.DescribeRebalanceTime(), connmodel.RuleRebalanceDeadline),
 	)
 	out.Claims = append(out.Claims, k.OutageClaims(typical, longest)...)
 	out.Claims = append(out.Claims, k.AllConnectedClaim(n))
-	if p.How == HowEvict && in.Capabilities.Has(cluster.Kubelet) {
+	if p.RemovalMethod == RemoveByEviction && in.Capabilities.Has(cluster.CapabilityKubelet) {
 		p.addPDBClaims(&out)
 	}
-	out.Tables = append([]judge.Table{p.formulaTable(), n.Table("the fleet after the eviction")}, p.incidentTables()...)
+	out.Tables = append([]judge.Table{p.formulaTable(), n.TimelineTable("the fleet after the eviction")}, p.incidentTables()...)
 	return out, nil
 }
 
 // formulaTable returns the model's closed-form results for the report.
 func (p *MassEvictionParams) formulaTable() judge.Table {
 	loss := connmodel.MassLoss{
-		Connections: p.Connections, Replicas: p.Replicas, Lost: p.Evict, Replacements: p.Evict,
-		ReadyAfter: p.ReplacedAfter.Std() + NominalStartTime, Lifetime: p.Lifetime(),
+		Connections: p.Connections, Replicas: p.Replicas, LostReplicas: p.ReplicasToEvict, Replacements: p.ReplicasToEvict,
+		ReadyAfter: p.ReplacedAfter.AsTimeDuration() + NominalStartTime, Lifetime: p.ConnectionLifetime(),
 	}
-	dead, _ := loss.DeadTime()
+	dead, _ := loss.TimeBeforeRebalancing()
 	over, _ := loss.RebalanceTime()
 	admitted := "nobody is left to ask"
 	if d, ok := loss.AdmissionTime(p.EffectiveRequestLimit()); ok {
@@ -162,7 +166,7 @@ func (p *MassEvictionParams) formulaTable() judge.Table {
 	rate, chance := EquilibriumRows(loss.FinalPool(), "")
 	return FormulaTable(
 		rate, chance,
-		[2]string{"orphans", fmt.Sprintf("%.0f of %d", loss.Orphans(), p.Connections)},
+		[2]string{"orphans", fmt.Sprintf("%.0f of %d", loss.DisplacedConnections(), p.Connections)},
 		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.EffectiveRequestLimit()),
 			admitted},
 		[2]string{"CoV when the replacements are Ready, if all orphans have landed before", fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
@@ -170,7 +174,7 @@ func (p *MassEvictionParams) formulaTable() judge.Table {
 			fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.FinalPool().Replicas, loss.PeakCoV()), loss.FinalPool().Replicas)},
 		[2]string{"nothing moves an orphan for", FormatSeconds(dead)},
 		[2]string{"every orphan has moved after", FormatSeconds(over)},
-		[2]string{"the echo, from the one to the other", fmt.Sprintf("%.1f 1/s", loss.WaveRate())},
+		[2]string{"the echo, from the one to the other", fmt.Sprintf("%.1f 1/s", loss.FirstWaveReconnectRate())},
 	)
 }
 
@@ -185,28 +189,28 @@ const (
 // one replica.
 func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 	of := func(name, doc string, holds func(code int) bool) series.Definition {
-		return series.Definition{Name: name, Doc: doc,
+		return series.Definition{Name: name, Description: doc,
 			Call: &series.FromCall{Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) {
-				return series.Number(float64(c.Code)), holds(c.Code)
+				return series.Number(float64(c.HTTPStatusCode)), holds(c.HTTPStatusCode)
 			}}}
 	}
-	out.Definitions = append(out.Definitions,
+	out.SeriesDefinitions = append(out.SeriesDefinitions,
 		of(seriesEvictions, "answers of the Eviction API", func(code int) bool { return code != 0 }),
 		of(seriesGranted, "evictions that were granted", func(code int) bool { return code == http.StatusCreated }),
 		of(seriesDenied, "evictions that a budget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
-	lets := min(p.Evict, max(0, p.Replicas-1))
+	lets := min(p.ReplicasToEvict, max(0, p.Replicas-1))
 	if p.Replicas == 1 { // the chart creates no PDB for a single replica
-		lets = p.Evict
+		lets = p.ReplicasToEvict
 	}
 	count := func(id, sentence, of string, n int) judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence,
 			Basis: []string{"Istio's chart: minAvailable 1, for more than one replica (manifests/charts/istio-control/istio-discovery/templates/poddisruptionbudget.yaml, 1.31)"},
-			Check: judge.Count{Of: of, Min: n, Max: n, LivenessSeries: seriesEvictions,
-				Window: series.Window{From: StepEvict, To: StepEvict}}}
+			Check: judge.EventCountCheck{SeriesName: of, Min: n, Max: n, LivenessSeries: seriesEvictions,
+				Window: series.Window{FirstStep: StepEvict, LastStep: StepEvict}}}
 	}
 	out.Claims = append(out.Claims,
 		count("granted", "the budget lets every replica go but one", seriesGranted, lets),
-		count("refused", "and refuses what is beyond that", seriesDenied, p.Evict-lets))
+		count("refused", "and refuses what is beyond that", seriesDenied, p.ReplicasToEvict-lets))
 }
 
 // incidentTables compares the model with the production incident that the drill istiod-incident
@@ -221,7 +225,7 @@ func (p *MassEvictionParams) incidentTables() []judge.Table {
 		Head:  []string{"read", "seen", "model", "so it is", "because"},
 	}
 	for _, r := range seen.Remarks() {
-		t.Rows = append(t.Rows, []string{r.What, r.Observed, r.Model, string(r.Assessment), r.Why})
+		t.Rows = append(t.Rows, []string{r.Subject, r.Observed, r.ModelResult, string(r.Assessment), r.Reason})
 	}
 	return []judge.Table{t}
 }

@@ -19,7 +19,7 @@ const nominalRuns = 100
 
 // horizon returns how long to simulate after the last event: one connection lifetime plus the
 // longest backoff, which includes the next wave of reconnects.
-func (f MeshParams) horizon() time.Duration { return f.Lifetime().Longest() + longestBackOff }
+func (f MeshParams) horizon() time.Duration { return f.ConnectionLifetime().Longest() + longestBackOff }
 
 const longestBackOff = 30 * time.Second
 
@@ -35,11 +35,12 @@ type NominalRun struct {
 // SimulateNominal runs the connection model. Event times are relative to the moment at which the
 // scenario changes istiod's replicas.
 func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error) {
-	plan := connmodel.SimulationPlan{Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium,
-		RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap}
-	n := NominalRun{actionAt: f.Steady.Std()}
-	if f.Start == StartTogether {
-		plan.Events = connmodel.Arrive(f.Connections, 0, 0)
+	plan := connmodel.SimulationPlan{Replicas: f.Replicas, Lifetime: f.ConnectionLifetime(),
+		InitialDistribution: connmodel.AgesInEquilibrium,
+		RequestLimit:        f.EffectiveRequestLimit(), MaxReconnectDelay: connmodel.EnvoyMaxReconnectDelay}
+	n := NominalRun{actionAt: f.BaselineDuration.AsTimeDuration()}
+	if f.InitialDistribution == StartTogether {
+		plan.Events = connmodel.ConnectionArrivalEvents(f.Connections, 0, 0)
 	} else {
 		plan.Connections = f.Connections
 	}
@@ -47,7 +48,7 @@ func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error
 		e.At += n.actionAt
 		plan.Events = append(plan.Events, e)
 	}
-	plan.Readings = connmodel.Every(sampleInterval, plan.LastEventAt()+f.horizon())
+	plan.ReadingTimes = connmodel.ReadingTimesEvery(sampleInterval, plan.LastEventAt()+f.horizon())
 	var err error
 	if n.bands, err = connmodel.Simulate(context.Background(), plan, nominalRuns, seed); err != nil {
 		return NominalRun{}, err
@@ -62,9 +63,9 @@ func (n NominalRun) FinalState() connmodel.ProxyPool { return n.bands.Plan.Final
 // SettleTime returns how long after the last event 99 % of the simulated runs have balanced
 // connections and no disconnected proxy. ok is false if that is beyond the simulated period.
 func (n NominalRun) SettleTime() (d time.Duration, ok bool) {
-	even, ok := n.bands.Even.Quantile(0.99)
+	even, ok := n.bands.SecondsToRebalance.Quantile(0.99)
 	d = time.Duration(even * float64(time.Second))
-	if last, all := n.bands.LastOrphan.Quantile(0.99); all {
+	if last, all := n.bands.SecondsToLastReconnect.Quantile(0.99); all {
 		d = max(d, time.Duration(last*float64(time.Second)))
 	}
 	return d - n.bands.Plan.LastEventAt(), ok
@@ -78,16 +79,18 @@ func (f MeshParams) SettleTime(events []connmodel.Event) time.Duration {
 			return d
 		}
 	}
-	return 2 * f.Lifetime().Longest()
+	return 2 * f.ConnectionLifetime().Longest()
 }
 
-// EvenText describes how long the connections take to rebalance after the scenario changes istiod's
+// DescribeRebalanceTime describes how long the connections take to rebalance after the scenario changes istiod's
 // replicas.
-func (n NominalRun) EvenText() string { return n.formatRange(n.bands.Even, n.actionAt) }
+func (n NominalRun) DescribeRebalanceTime() string {
+	return n.formatRange(n.bands.SecondsToRebalance, n.actionAt)
+}
 
-// OutageTexts describes the median and the longest time without a control plane.
-func (n NominalRun) OutageTexts() (typical, longest string) {
-	return n.formatRange(n.bands.OutageMedian, 0), n.formatRange(n.bands.OutageHighest, 0)
+// DescribeOutages describes the median and the longest time without a control plane.
+func (n NominalRun) DescribeOutages() (typical, longest string) {
+	return n.formatRange(n.bands.OutageMedian, 0), n.formatRange(n.bands.OutageMax, 0)
 }
 
 func (n NominalRun) formatRange(s connmodel.Sample, from time.Duration) string {
@@ -102,11 +105,11 @@ func (n NominalRun) formatRange(s connmodel.Sample, from time.Duration) string {
 	return fmt.Sprintf("%.1f to %.1f s", low-from.Seconds(), high-from.Seconds())
 }
 
-// SpreadText describes the connection imbalance (coefficient of variation): its peak, the time of
+// DescribeImbalance describes the connection imbalance (coefficient of variation): its peak, the time of
 // the peak, and its final value.
-func (n NominalRun) SpreadText() string {
+func (n NominalRun) DescribeImbalance() string {
 	peak, at := 0.0, n.actionAt
-	for _, b := range n.bands.Curve(connmodel.CoV) {
+	for _, b := range n.bands.BandsOverTime(connmodel.CoV) {
 		if b.At >= n.actionAt && b.Median > peak {
 			peak, at = b.Median, b.At
 		}
@@ -115,11 +118,11 @@ func (n NominalRun) SpreadText() string {
 		100*n.FinalState().BaselineCoV())
 }
 
-// RateText describes the steady reconnect rate and the median peak of the next reconnect wave. wave
+// DescribeReconnectRate describes the steady reconnect rate and the median peak of the next reconnect wave. wave
 // is the earliest start of that wave, measured from the change to istiod's replicas.
-func (n NominalRun) RateText(wave time.Duration) string {
+func (n NominalRun) DescribeReconnectRate(wave time.Duration) string {
 	peak, at := 0.0, n.actionAt
-	for _, b := range n.bands.Curve(connmodel.Connects) {
+	for _, b := range n.bands.BandsOverTime(connmodel.MetricConnectRate) {
 		if b.At >= n.actionAt+wave && b.Median > peak {
 			peak, at = b.Median, b.At
 		}
@@ -130,17 +133,17 @@ func (n NominalRun) RateText(wave time.Duration) string {
 	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.FinalState().ReconnectRate(), peak, (at - n.actionAt).Round(time.Second))
 }
 
-// ConnectedText describes how many proxies are connected at the end.
-func (n NominalRun) ConnectedText() string {
+// DescribeConnectedProxies describes how many proxies are connected at the end.
+func (n NominalRun) DescribeConnectedProxies() string {
 	all := n.FinalState().Connections
-	if unserved, _ := n.bands.Unserved.Quantile(0.5); unserved > 0 {
+	if unserved, _ := n.bands.StillDisconnected.Quantile(0.5); unserved > 0 {
 		return fmt.Sprintf("fewer than %d: the request limit keeps some out", all)
 	}
 	return fmt.Sprintf("%d connected", all)
 }
 
-// Table returns the simulated timeline as a table for reports.
-func (n NominalRun) Table(title string) judge.Table {
+// TimelineTable returns the simulated timeline as a table for reports.
+func (n NominalRun) TimelineTable(title string) judge.Table {
 	t := judge.Table{
 		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start",
 			title, n.bands.Runs, NominalStartTime),
@@ -148,7 +151,7 @@ func (n NominalRun) Table(title string) judge.Table {
 	}
 	curves := map[connmodel.Metric][]connmodel.Band{}
 	for _, m := range connmodel.Metrics() {
-		curves[m] = n.bands.Curve(m)
+		curves[m] = n.bands.BandsOverTime(m)
 	}
 	for i, b := range curves[connmodel.CoV] {
 		since := b.At - n.actionAt
@@ -157,9 +160,10 @@ func (n NominalRun) Table(title string) judge.Table {
 		}
 		t.Rows = append(t.Rows, []string{
 			since.String(), fmt.Sprintf("%.0f (%.0f to %.0f)", 100*b.Median, 100*b.Low, 100*b.High),
-			fmt.Sprintf("%.2f", curves[connmodel.MaxOverMean][i].Median), fmt.Sprintf("%.0f", curves[connmodel.Connected][i].Median),
-			fmt.Sprintf("%.0f (%.0f to %.0f)", curves[connmodel.Connects][i].Median, curves[connmodel.Connects][i].Low,
-				curves[connmodel.Connects][i].High),
+			fmt.Sprintf("%.2f", curves[connmodel.MaxOverMean][i].Median),
+			fmt.Sprintf("%.0f", curves[connmodel.MetricConnectionCount][i].Median),
+			fmt.Sprintf("%.0f (%.0f to %.0f)", curves[connmodel.MetricConnectRate][i].Median, curves[connmodel.MetricConnectRate][i].Low,
+				curves[connmodel.MetricConnectRate][i].High),
 		})
 	}
 	return t
@@ -170,7 +174,7 @@ const tableRows = 24
 
 // rowInterval returns the time between table rows, a multiple of sampleInterval.
 func (n NominalRun) rowInterval() time.Duration {
-	readings := n.bands.Plan.Readings
+	readings := n.bands.Plan.ReadingTimes
 	span := readings[len(readings)-1] - n.actionAt
 	return max(1, span/tableRows/sampleInterval) * sampleInterval
 }

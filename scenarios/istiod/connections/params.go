@@ -22,13 +22,13 @@ type MeshParams struct {
 	Connections int `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
 	// The Helm chart's default is 30m. Below 10s, the grace period dominates a connection's
 	// lifetime.
-	ConnectionAge scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"`
-	CloseOnGoAway bool              `json:"closeOnGoAway" doc:"proxies leave when they are asked to; pilot-agent waits until istiod cuts it off, 11 s later"`
-	Start         string            `json:"start" enum:"equilibrium,together" doc:"together: all connections begin at once, and so end in waves; equilibrium: as if they had been there for long"`
-	RequestLimit  float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
+	ConnectionAge       scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"`
+	CloseOnGoAway       bool              `json:"closeOnGoAway" doc:"proxies leave when they are asked to; pilot-agent waits until istiod cuts it off, 11 s later"`
+	InitialDistribution string            `json:"start" enum:"equilibrium,together" doc:"together: all connections begin at once, and so end in waves; equilibrium: as if they had been there for long"`
+	RequestLimit        float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
 	// The upper bounds keep a run within the 7h of samples that the judge retains.
-	Steady scenario.Duration `json:"steady" max:"6h" doc:"how long the fleet is watched before anything is done to it"`
-	Watch  scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
+	BaselineDuration scenario.Duration `json:"steady" max:"6h" doc:"how long the fleet is watched before anything is done to it"`
+	WatchDuration    scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
 }
 
 // DefaultMeshParams returns parameters for a short run. A connection age of 30 s is about the
@@ -36,18 +36,18 @@ type MeshParams struct {
 func DefaultMeshParams(replicas, connections int) MeshParams {
 	return MeshParams{
 		Replicas: replicas, Connections: connections, ConnectionAge: scenario.Duration(30 * time.Second),
-		Start: StartEquilibrium, Steady: scenario.Duration(10 * time.Second),
+		InitialDistribution: StartEquilibrium, BaselineDuration: scenario.Duration(10 * time.Second),
 	}
 }
 
 // cpus is each istiod's GOMAXPROCS, as the chart sets it for a CPU limit of up to one core.
 const cpus = 1
 
-// Lifetime returns the model of the connections' lifetime.
-func (f MeshParams) Lifetime() connmodel.Lifetime {
-	l := connmodel.Lifetime{Age: f.ConnectionAge.Std(), Grace: connmodel.WaitsForCut}
+// ConnectionLifetime returns the model of the connections' lifetime.
+func (f MeshParams) ConnectionLifetime() connmodel.Lifetime {
+	l := connmodel.Lifetime{MaxConnectionAge: f.ConnectionAge.AsTimeDuration(), Grace: connmodel.GraceUntilServerCloses}
 	if f.CloseOnGoAway {
-		l.Grace = connmodel.ClosesOnGoAway
+		l.Grace = connmodel.GraceIfClosingOnGoAway
 	}
 	return l
 }
@@ -57,20 +57,21 @@ func (f MeshParams) EffectiveRequestLimit() float64 {
 	if f.RequestLimit > 0 {
 		return f.RequestLimit
 	}
-	return connmodel.RequestLimit(cpus)
+	return connmodel.DefaultRequestLimit(cpus)
 }
 
-// Istiod returns the settings of the istiod replicas.
-func (f MeshParams) Istiod() component.IstiodSpec {
-	return component.IstiodSpec{Replicas: f.Replicas, ConnectionAge: f.ConnectionAge.Std(), RequestLimit: f.RequestLimit, CPUs: cpus}
+// IstiodSpec returns the settings of the istiod replicas.
+func (f MeshParams) IstiodSpec() component.IstiodSpec {
+	return component.IstiodSpec{Replicas: f.Replicas, MaxConnectionAge: f.ConnectionAge.AsTimeDuration(),
+		MaxStreamsPerSecond: f.RequestLimit, CPUs: cpus}
 }
 
-// Proxies returns the settings of the simulated proxies.
-func (f MeshParams) Proxies() driver.ProxyConfig {
-	l := f.Lifetime()
+// ProxyConfig returns the settings of the simulated proxies.
+func (f MeshParams) ProxyConfig() driver.ProxyConfig {
+	l := f.ConnectionLifetime()
 	return driver.ProxyConfig{
-		Proxies: f.Connections, StartTogether: f.Start == StartTogether, RampUp: f.rampTime(),
-		ConnectionAge: l.Age, Grace: l.Grace, CloseOnGoAway: f.CloseOnGoAway,
+		Proxies: f.Connections, StartTogether: f.InitialDistribution == StartTogether, RampUp: f.rampTime(),
+		ConnectionAge: l.MaxConnectionAge, GracePeriod: l.Grace, CloseOnGoAway: f.CloseOnGoAway,
 	}
 }
 
@@ -83,7 +84,7 @@ func (f MeshParams) AdmissionTime() time.Duration {
 // half the admission rate. Rejections push proxies to other replicas, so starting all at once
 // produced only half the imbalance of random placement.
 func (f MeshParams) rampTime() time.Duration {
-	if f.Start == StartTogether {
+	if f.InitialDistribution == StartTogether {
 		return 0
 	}
 	return 2 * f.AdmissionTime()
@@ -91,10 +92,10 @@ func (f MeshParams) rampTime() time.Duration {
 
 // Check rejects parameters for which the scenario's results would be meaningless.
 func (f MeshParams) Check() error {
-	if f.Start == StartTogether && f.Steady.Std() >= f.Lifetime().Shortest() {
+	if f.InitialDistribution == StartTogether && f.BaselineDuration.AsTimeDuration() >= f.ConnectionLifetime().Shortest() {
 		return scenario.NewFieldError("steady",
 			"%s is no shorter than the %s after which the first connections end, which all began together",
-			f.Steady, f.Lifetime().Shortest())
+			f.BaselineDuration, f.ConnectionLifetime().Shortest())
 	}
 	if lower := float64(f.Connections) / float64(f.Replicas) / time.Hour.Seconds(); f.EffectiveRequestLimit() < lower {
 		return scenario.NewFieldError("requestLimit",
@@ -109,4 +110,6 @@ func (f MeshParams) Check() error {
 }
 
 // Needs returns the cluster capabilities required to run istiod.
-func (f MeshParams) Needs() cluster.Capabilities { return cluster.Capabilities{cluster.ScriptedMesh} }
+func (f MeshParams) Needs() cluster.Capabilities {
+	return cluster.Capabilities{cluster.CapabilityScriptedMesh}
+}

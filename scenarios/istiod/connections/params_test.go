@@ -13,17 +13,18 @@ import (
 func TestRampProducesRandomImbalance(t *testing.T) {
 	t.Parallel()
 	for _, f := range []MeshParams{DefaultMeshParams(8, 400), DefaultMeshParams(3, 300), DefaultMeshParams(24, 862)} {
-		over := f.Proxies().RampUp
+		over := f.ProxyConfig().RampUp
 		bands, err := connmodel.Simulate(t.Context(), connmodel.SimulationPlan{
-			Replicas: f.Replicas, Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.EffectiveRequestLimit(),
-			Gap:    connmodel.EnvoyGap,
-			Events: connmodel.Arrive(f.Connections, 0, over), Readings: []time.Duration{over + 20*time.Second},
+			Replicas: f.Replicas, Lifetime: f.ConnectionLifetime(), InitialDistribution: connmodel.AgesInEquilibrium,
+			RequestLimit:      f.EffectiveRequestLimit(),
+			MaxReconnectDelay: connmodel.EnvoyMaxReconnectDelay,
+			Events:            connmodel.ConnectionArrivalEvents(f.Connections, 0, over), ReadingTimes: []time.Duration{over + 20*time.Second},
 		}, 500, seed)
 		if err != nil {
 			t.Fatal(err)
 		}
-		band := bands.Curve(connmodel.CoV)[0]
-		if rms, floor := math.Hypot(band.Mean, band.SD), bands.Plan.FinalPool().BaselineCoV(); math.Abs(rms/floor-1) > 0.08 {
+		band := bands.BandsOverTime(connmodel.CoV)[0]
+		if rms, floor := math.Hypot(band.Mean, band.StdDev), bands.Plan.FinalPool().BaselineCoV(); math.Abs(rms/floor-1) > 0.08 {
 			t.Errorf("%d proxies on %d replicas over %s have a CoV of %.3f, want %.3f", f.Connections, f.Replicas, over, rms, floor)
 		}
 	}
@@ -32,20 +33,20 @@ func TestRampProducesRandomImbalance(t *testing.T) {
 func TestPredictionTextsForEdgeCases(t *testing.T) {
 	t.Parallel()
 	replaced := func(n int) []connmodel.Event {
-		return append(connmodel.Leave(0, connmodel.Cut(), connmodel.FirstReplicas(n)...),
-			connmodel.Ready(connmodel.Spaced(n, NominalStartTime, NominalStartTime)...)...)
+		return append(connmodel.ReplicaLeaveEvents(0, connmodel.AbruptDeparture(), connmodel.FirstReplicaNumbers(n)...),
+			connmodel.ReplicaReadyEvents(connmodel.EvenlySpacedTimes(n, NominalStartTime, NominalStartTime)...)...)
 	}
-	typical := func(n NominalRun) string { text, _ := n.OutageTexts(); return text }
+	typical := func(n NominalRun) string { text, _ := n.DescribeOutages(); return text }
 	for name, c := range map[string]struct {
 		replicas int
 		limit    float64
 		text     func(NominalRun) string
 		want     string
 	}{
-		"all come back":                 {4, 0, NominalRun.ConnectedText, "300 connected"},
-		"fewer are admitted than end":   {4, 1, NominalRun.ConnectedText, "fewer than 300: the request limit keeps some out"},
+		"all come back":                 {4, 0, NominalRun.DescribeConnectedProxies, "300 connected"},
+		"fewer are admitted than end":   {4, 1, NominalRun.DescribeConnectedProxies, "fewer than 300: the request limit keeps some out"},
 		"half are never admitted":       {4, 0.1, typical, "never"},
-		"one replica is always as even": {1, 0, NominalRun.SpreadText, "up to 0 % after 0s, then to 0 %"},
+		"one replica is always as even": {1, 0, NominalRun.DescribeImbalance, "up to 0 % after 0s, then to 0 %"},
 	} {
 		f := DefaultMeshParams(c.replicas, 300)
 		f.RequestLimit = c.limit

@@ -23,7 +23,7 @@ const (
 // simulateGuardPeaks returns the median peaks between from and one sample after the last event,
 // after which the values only improve. It fails if the plan is invalid.
 func simulateGuardPeaks(plan connmodel.SimulationPlan, from time.Duration) (guardPeaks, error) {
-	plan.Readings = connmodel.Every(peakSampleInterval, plan.LastEventAt()+sampleInterval)
+	plan.ReadingTimes = connmodel.ReadingTimesEvery(peakSampleInterval, plan.LastEventAt()+sampleInterval)
 	s, err := connmodel.NewSimulator(plan)
 	if err != nil {
 		return guardPeaks{}, err
@@ -33,8 +33,8 @@ func simulateGuardPeaks(plan connmodel.SimulationPlan, from time.Duration) (guar
 	for run := range worstRuns {
 		s.Run(seed+uint64(run), &path)
 		for _, r := range path.Readings {
-			if all := r.Connected + r.Hanging + r.Waiting; r.At >= from && all > 0 {
-				without[run] = max(without[run], 100*float64(r.Waiting+r.Hanging)/float64(all))
+			if all := r.Connected + r.OnDepartedReplicas + r.WaitingToReconnect; r.At >= from && all > 0 {
+				without[run] = max(without[run], 100*float64(r.WaitingToReconnect+r.OnDepartedReplicas)/float64(all))
 				hottest[run] = max(hottest[run], r.MaxOverMean)
 			}
 		}

@@ -29,20 +29,21 @@ const (
 )
 
 // DepartureFor returns how connections end for a removal method. With SIGSTOP they time out. Every
-// other method closes them immediately, including SIGTERM (connmodel.RuleTerm).
+// other method closes them immediately, including SIGTERM (connmodel.RuleSIGTERMClosesStreams).
 func DepartureFor(how string) connmodel.Departure {
 	if how == SIGSTOP {
-		return connmodel.Silence(silenceFrom, silenceTo)
+		return connmodel.SilentDeparture(silenceFrom, silenceTo)
 	}
-	return connmodel.Cut()
+	return connmodel.AbruptDeparture()
 }
 
 // plan builds the model's input from a recording: when replicas came and went, and when proxies
 // started. Time 0 is the start of the window.
 func (f MeshParams) plan(fleet *series.ConnectionHistory, window series.Interval) (connmodel.SimulationPlan, error) {
 	out := connmodel.SimulationPlan{
-		Lifetime: f.Lifetime(), Start: connmodel.Equilibrium, RequestLimit: f.EffectiveRequestLimit(), Gap: connmodel.EnvoyGap,
-		Readings: connmodel.Every(sampleInterval, window.To-window.From),
+		Lifetime: f.ConnectionLifetime(), InitialDistribution: connmodel.AgesInEquilibrium,
+		RequestLimit: f.EffectiveRequestLimit(), MaxReconnectDelay: connmodel.EnvoyMaxReconnectDelay,
+		ReadingTimes: connmodel.ReadingTimesEvery(sampleInterval, window.To-window.From),
 	}
 	replicas := f.readyPeriods(fleet, window)
 	out.Attempts = f.attempts(fleet, replicas, window)
@@ -53,14 +54,14 @@ func (f MeshParams) plan(fleet *series.ConnectionHistory, window series.Interval
 			continue
 		}
 		ready := connmodel.Event{At: r.from - window.From, Kind: connmodel.ReplicaReady}
-		if fleet.Service == nil { // behind a Service, kube-proxy's rules determine this
+		if fleet.ServiceHistory == nil { // behind a Service, kube-proxy's rules determine this
 			ready.DiscoveryDelay = begun.DiscoveryDelay(i, ready.At)
 		}
 		out.Events = append(out.Events, ready)
 	}
 	for i, r := range replicas {
 		if r.to < window.To {
-			out.Events = append(out.Events, connmodel.Leave(r.to-window.From, r.departure(fleet), i)...)
+			out.Events = append(out.Events, connmodel.ReplicaLeaveEvents(r.to-window.From, r.departure(fleet), i)...)
 		}
 	}
 	at := arrivals(fleet)
@@ -68,13 +69,13 @@ func (f MeshParams) plan(fleet *series.ConnectionHistory, window series.Interval
 		if t <= window.From {
 			out.Connections++ // equilibrium start; with StartTogether, proxies start inside the window
 		} else {
-			out.Events = append(out.Events, connmodel.Arrive(1, t-window.From, t-window.From)...)
+			out.Events = append(out.Events, connmodel.ConnectionArrivalEvents(1, t-window.From, t-window.From)...)
 		}
 	}
 	// Even in equilibrium some proxies are reconnecting. They connect in the first second.
 	between := disconnectedAt(fleet, window.From)
 	out.Connections -= between
-	out.Events = append(out.Events, connmodel.Arrive(between, time.Millisecond, out.Gap)...)
+	out.Events = append(out.Events, connmodel.ConnectionArrivalEvents(between, time.Millisecond, out.MaxReconnectDelay)...)
 	if out.Replicas == 0 {
 		return out, fmt.Errorf("no replica of istiod was Ready at %s", window.From)
 	}
@@ -82,7 +83,7 @@ func (f MeshParams) plan(fleet *series.ConnectionHistory, window series.Interval
 		return out, fmt.Errorf("no proxy began")
 	}
 	var err error
-	if out.Rules, err = routingRules(fleet, replicas, window); err != nil {
+	if out.RoutingRules, err = routingRules(fleet, replicas, window); err != nil {
 		return out, err
 	}
 	return out, out.Validate()
@@ -104,15 +105,15 @@ type readyPeriod struct {
 func (f MeshParams) readyPeriods(fleet *series.ConnectionHistory, window series.Interval) []readyPeriod {
 	var out []readyPeriod
 	for _, r := range fleet.Replicas {
-		for i, in := range r.Ready {
+		for i, in := range r.ReadyIntervals {
 			if in.From > window.To || in.To <= window.From {
 				continue
 			}
-			p := readyPeriod{name: r.Name, from: max(in.From, window.From), to: in.To, how: r.How}
-			if i < len(r.Ready)-1 {
+			p := readyPeriod{name: r.Name, from: max(in.From, window.From), to: in.To, how: r.RemovalMethod}
+			if i < len(r.ReadyIntervals)-1 {
 				p.how = ForceDelete // the model cannot keep connections on an unready replica; this is the closest match
 			}
-			if fleet.Service != nil && p.to < window.To {
+			if fleet.ServiceHistory != nil && p.to < window.To {
 				p.findConnectionLoss(fleet)
 			}
 			out = append(out, p)

@@ -18,12 +18,12 @@ func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 	// All attempts start at 2 s and are accepted 5 ms later. The other times are relative to that.
 	const accepted = 2*s + 5*ms
 	ended := func(replica string, after time.Duration, admitted bool) series.Attempt {
-		return series.Attempt{Replica: replica, From: 2 * s, Accepted: accepted, To: accepted + after, Admitted: admitted}
+		return series.Attempt{Replica: replica, From: 2 * s, AcceptedAt: accepted, To: accepted + after, Admitted: admitted}
 	}
 	window := series.Interval{From: s, To: 50 * s}
 	seen := func(replica int, held, refusal, admitted, answer time.Duration) connmodel.Attempt {
-		return connmodel.Attempt{Replica: replica, At: s, Accepted: 5 * ms, LimiterDelay: held, Refusal: refusal,
-			Admitted: accepted - window.From + admitted, FirstResponse: answer}
+		return connmodel.Attempt{Replica: replica, StartedAt: s, AcceptDelay: 5 * ms, LimiterDelay: held, RefusalDelay: refusal,
+			AdmittedAt: accepted - window.From + admitted, FirstResponseDelay: answer}
 	}
 	for name, c := range map[string]struct {
 		attempts []series.Attempt
@@ -57,14 +57,14 @@ func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 func TestReadinessPropagationDelay(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
-	starved := connmodel.Attempt{Replica: 0, At: s, Accepted: 300 * ms}
+	starved := connmodel.Attempt{Replica: 0, StartedAt: s, AcceptDelay: 300 * ms}
 	for name, c := range map[string]struct {
 		attempts []connmodel.Attempt
 		want     time.Duration
 	}{
-		"a starved machine":            {[]connmodel.Attempt{starved, {Replica: 1, At: 2 * s}}, 300 * ms},
-		"one of them tries it sooner":  {[]connmodel.Attempt{starved, {Replica: 1, At: s + 100*ms}}, 100 * ms},
-		"nobody tries it for a second": {[]connmodel.Attempt{{At: s, Accepted: ms}, {Replica: 1, At: 2 * s}}, ms},
+		"a starved machine":            {[]connmodel.Attempt{starved, {Replica: 1, StartedAt: 2 * s}}, 300 * ms},
+		"one of them tries it sooner":  {[]connmodel.Attempt{starved, {Replica: 1, StartedAt: s + 100*ms}}, 100 * ms},
+		"nobody tries it for a second": {[]connmodel.Attempt{{StartedAt: s, AcceptDelay: ms}, {Replica: 1, StartedAt: 2 * s}}, ms},
 		"no attempt was recorded":      {nil, 0},
 	} {
 		if got := connmodel.SortByStart(c.attempts).DiscoveryDelay(1, s); got != c.want {

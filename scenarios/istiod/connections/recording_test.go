@@ -51,7 +51,7 @@ func TestBorderlineResultIsRecheckedWithMoreRuns(t *testing.T) {
 func TestPossiblyRandomMismatchIsInconclusive(t *testing.T) {
 	t.Parallel()
 	v := enginetest.Load(t, networksGone).Verdict()
-	if v.Outcome != judge.Undecided || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "may be chance") {
+	if v.Outcome != judge.OutcomeInconclusive || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "may be chance") {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}
 }
@@ -61,7 +61,7 @@ func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
 	t.Parallel()
 	v := enginetest.Load(t, "../../../results/baselines/istiod-ways/istiod-mass-eviction-hung-1").Verdict()
 	g := v.Guards[0]
-	if g.ID != connections.NoControlPlaneGuard || g.Status != judge.Broken || *g.Worst < 25 || *g.Expected < 25 {
+	if g.ID != connections.NoControlPlaneGuard || g.Status != judge.StatusBroken || *g.Worst < 25 || *g.Expected < 25 {
 		t.Errorf("%+v", g)
 	}
 }
@@ -69,7 +69,7 @@ func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
 // dropProxyEvents removes each proxy's events from the first chosen one until the proxy stops.
 func dropProxyEvents(tp *enginetest.Recording, chosen func(c *recording.Connection) bool) {
 	gone, replica := map[string]bool{}, map[string]string{}
-	tp.Keep(func(_ int, f *recording.Record) bool {
+	tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
 		c := f.Connection
 		if c == nil {
 			return true
@@ -100,13 +100,13 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			dropProxyEvents(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway })
 		}, "lives"},
 		"connections end at half their age": {scaleOut, func(tp *enginetest.Recording) {
-			for _, events := range tp.Connections() {
+			for _, events := range tp.ConnectionIndexesByProxy() {
 				var begun int64
 				for _, i := range events {
-					switch c := tp.Facts[i].Connection; {
+					switch c := tp.Records[i].Connection; {
 					case c.Event == recording.Connected:
 						begun = c.AtNS
-					case c.Event == recording.Closed && c.Code != "":
+					case c.Event == recording.Closed && c.GRPCCode != "":
 						c.AtNS = begun + (c.AtNS-begun)/2
 					case c.Event == recording.GoAway:
 						c.AtNS = begun + (c.AtNS-begun)/2
@@ -115,26 +115,26 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			}
 		}, "lives"},
 		"all orphans choose one replica": {eviction, func(tp *enginetest.Recording) {
-			pinToOneReplica(tp, tp.StepBegin(connections.StepEvict))
+			pinToOneReplica(tp, tp.IndexOfStepStart(connections.StepEvict))
 		}, "spread"},
 		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Recording) { pinToOneReplica(tp, 0) },
 			"steady-spread"},
 		"nobody reconnects after the scale-out": {scaleOut, func(tp *enginetest.Recording) {
-			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
+			begin := tp.Records[tp.IndexOfStepStart(connections.StepObserveAfterChange)].ReceivedNS
 			dropProxyEvents(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway && c.AtNS > begin })
 		}, "reconnects"},
 		"orphans come back three seconds later": {eviction, delayReconnects, "outage"},
 		"nobody knows how long attempts took": {atOnce, func(tp *enginetest.Recording) {
-			for _, f := range tp.Facts {
+			for _, f := range tp.Records {
 				if f.Connection != nil {
-					f.Connection.TookNS, f.Connection.AcceptedNS = 0, 0
+					f.Connection.AttemptDurationNS, f.Connection.AcceptedNS = 0, 0
 				}
 			}
 		}, "reconnects"},
 		"twenty proxies never come back": {eviction, func(tp *enginetest.Recording) {
 			left := 20
 			chosen := map[string]bool{}
-			begin := tp.Facts[tp.StepBegin(connections.StepWatch)].T
+			begin := tp.Records[tp.IndexOfStepStart(connections.StepObserveAfterChange)].ReceivedNS
 			dropProxyEvents(tp, func(c *recording.Connection) bool {
 				if c.Event == recording.Connected && c.AtNS > begin && left > 0 && !chosen[c.Proxy] {
 					left--
@@ -147,7 +147,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			filterKubeProxyLog(tp, func(f *recording.Record, s kubeproxy.LogEntry) bool {
 				if s.Kind != kubeproxy.SliceChanged {
 					const layout = "0102 15:04:05.000000"
-					f.Log.Line = "I" + tp.Header.Base.Add(s.At+10*time.Second).UTC().Format(layout) + f.Log.Line[1+len(layout):]
+					f.Log.Line = "I" + tp.Header.StartTime.Add(s.At+10*time.Second).UTC().Format(layout) + f.Log.Line[1+len(layout):]
 				}
 				return true
 			})
@@ -162,11 +162,11 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 // delayReconnects delays each displaced proxy's reconnect by three seconds.
 func delayReconnects(tp *enginetest.Recording) {
 	lost := map[string]bool{}
-	for i := range tp.Facts {
-		switch c := tp.Facts[i].Connection; {
+	for i := range tp.Records {
+		switch c := tp.Records[i].Connection; {
 		case c == nil:
 		case c.Event == recording.Closed:
-			lost[c.Proxy] = c.Code != "" && c.AgeNS < int64(20*time.Second) || lost[c.Proxy]
+			lost[c.Proxy] = c.GRPCCode != "" && c.AgeNS < int64(20*time.Second) || lost[c.Proxy]
 		case c.Event == recording.Connected && lost[c.Proxy]:
 			c.AtNS += int64(3 * time.Second)
 			delete(lost, c.Proxy)
@@ -176,11 +176,11 @@ func delayReconnects(tp *enginetest.Recording) {
 
 // filterKubeProxyLog keeps only the chosen lines of kube-proxy's log.
 func filterKubeProxyLog(tp *enginetest.Recording, chosen func(f *recording.Record, s kubeproxy.LogEntry) bool) {
-	tp.Keep(func(_ int, f *recording.Record) bool {
-		if f.Log == nil || f.Log.Component != kubeproxy.Component {
+	tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
+		if f.Log == nil || f.Log.Component != kubeproxy.LogComponentName {
 			return true
 		}
-		s, ok := kubeproxy.Parse(f.Log.Line, tp.Header.Base)
+		s, ok := kubeproxy.ParseLogLine(f.Log.Line, tp.Header.StartTime)
 		return !ok || chosen(f, s)
 	})
 }
@@ -188,7 +188,7 @@ func filterKubeProxyLog(tp *enginetest.Recording, chosen func(f *recording.Recor
 // followReadiness removes the EndpointSlices, so that the model routes to Ready replicas without
 // kube-proxy's delay.
 func followReadiness(tp *enginetest.Recording) {
-	tp.Keep(func(_ int, f *recording.Record) bool {
+	tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
 		return f.Object == nil || f.Object.Resource != series.EndpointSlices
 	})
 }
@@ -196,8 +196,8 @@ func followReadiness(tp *enginetest.Recording) {
 // pinToOneReplica sends every connection that starts after record i to the same replica.
 func pinToOneReplica(tp *enginetest.Recording, i int) {
 	to, current := "", map[string]string{}
-	from := tp.Facts[i].T
-	for _, f := range tp.Facts {
+	from := tp.Records[i].ReceivedNS
+	for _, f := range tp.Records {
 		if f.Replica != nil && f.Replica.Event == recording.ReplicaReady {
 			to = f.Replica.Name
 		}
@@ -205,8 +205,8 @@ func pinToOneReplica(tp *enginetest.Recording, i int) {
 			break
 		}
 	}
-	for i := range tp.Facts {
-		c := tp.Facts[i].Connection
+	for i := range tp.Records {
+		c := tp.Records[i].Connection
 		if c == nil {
 			continue
 		}
@@ -223,9 +223,9 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 	t.Parallel()
 	insert := func(f recording.Record) func(tp *enginetest.Recording) {
 		return func(tp *enginetest.Recording) {
-			i := tp.StepBegin(connections.StepWatch)
-			f.T = tp.Facts[i].T
-			tp.Facts = append(tp.Facts[:i+1], append([]recording.Record{f}, tp.Facts[i+1:]...)...)
+			i := tp.IndexOfStepStart(connections.StepObserveAfterChange)
+			f.ReceivedNS = tp.Records[i].ReceivedNS
+			tp.Records = append(tp.Records[:i+1], append([]recording.Record{f}, tp.Records[i+1:]...)...)
 		}
 	}
 	for name, c := range map[string]struct {
@@ -233,26 +233,26 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		want  string
 		of    string
 	}{
-		"the proxies were starved": {insert(recording.Record{Late: &recording.LateTick{Sampler: recording.FleetSampler,
-			ByNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
+		"the proxies were starved": {insert(recording.Record{LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler,
+			DelayNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
 		"orphans come back three seconds later, on a machine that can make them": {delayReconnects,
 			"the machine was too slow to tell, an attempt to connect took", atOnce},
 		"a proxy is connected twice": {func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts[tp.StepBegin(connections.StepWatch):] {
+			for i, f := range tp.Records[tp.IndexOfStepStart(connections.StepObserveAfterChange):] {
 				if f.Connection != nil && f.Connection.Event == recording.Closed {
-					tp.Drop(i + tp.StepBegin(connections.StepWatch))
+					tp.DropRecord(i + tp.IndexOfStepStart(connections.StepObserveAfterChange))
 					return
 				}
 			}
 		}, "it has a connection", scaleOut},
 		"no replica was ever ready": {func(tp *enginetest.Recording) {
-			tp.Keep(func(_ int, f *recording.Record) bool { return f.Replica == nil })
+			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return f.Replica == nil })
 		}, "no replica of istiod was Ready", scaleOut},
 		"kube-proxy said nothing": {func(tp *enginetest.Recording) {
 			filterKubeProxyLog(tp, func(*recording.Record, kubeproxy.LogEntry) bool { return false })
 		}, "and kube-proxy of 0", restartOfPods},
 		"kube-proxy was not told of a change": {func(tp *enginetest.Recording) {
-			begin := tp.Facts[tp.StepBegin(connections.StepRestart)].At()
+			begin := tp.Records[tp.IndexOfStepStart(connections.StepRestart)].ReceivedAt()
 			gone := false
 			filterKubeProxyLog(tp, func(_ *recording.Record, s kubeproxy.LogEntry) bool {
 				if s.Kind == kubeproxy.SliceChanged && !gone && s.At > begin {
@@ -263,7 +263,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 			})
 		}, "the recorder was told of", restartOfPods},
 		"there is no proxy": {func(tp *enginetest.Recording) {
-			tp.Keep(func(_ int, f *recording.Record) bool { return f.Replica == nil && f.Connection == nil })
+			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return f.Replica == nil && f.Connection == nil })
 		}, "tells of no proxy", scaleOut},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -271,7 +271,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 			tape := enginetest.Load(t, c.of)
 			c.alter(tape)
 			v := tape.Verdict()
-			if v.Outcome != judge.Undecided || !strings.Contains(strings.Join(v.Reasons, "\n"), c.want) {
+			if v.Outcome != judge.OutcomeInconclusive || !strings.Contains(strings.Join(v.Reasons, "\n"), c.want) {
 				t.Errorf("%s: %q", v.Outcome, v.Reasons)
 			}
 		})

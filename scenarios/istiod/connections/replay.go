@@ -65,25 +65,25 @@ func (r *replay) load(set *series.Set) error {
 
 func (r *replay) simulateRecording(set *series.Set) error {
 	var ok bool
-	if r.window, ok = set.Resolve(r.fleet.window()); !ok {
-		return fmt.Errorf("the script did not reach the end of %q", r.fleet.window().To)
+	if r.window, ok = set.ResolveWindow(r.fleet.window()); !ok {
+		return fmt.Errorf("the script did not reach the end of %q", r.fleet.window().LastStep)
 	}
-	if set.Mesh == nil {
+	if set.ConnectionHistory == nil {
 		return fmt.Errorf("the recording tells of no proxy")
 	}
-	for _, l := range set.LateIn(recording.FleetSampler, r.window) {
-		if l.By() > maxLateness {
-			return fmt.Errorf("the proxies were starved for %s until %s: their times are not to be trusted", l.By(), l.To)
+	for _, l := range set.SamplerDelaysIn(recording.SimulatedProxiesSampler, r.window) {
+		if l.Duration() > maxLateness {
+			return fmt.Errorf("the proxies were starved for %s until %s: their times are not to be trusted", l.Duration(), l.To)
 		}
 	}
-	sources := []string{recording.ConnectionsResource}
-	if set.Mesh.Service != nil {
+	sources := []string{recording.ConnectionsGapResource}
+	if set.ConnectionHistory.ServiceHistory != nil {
 		sources = append(sources, series.EndpointSlices)
 	}
 	if gaps := set.GapsOf(sources, r.window); len(gaps) > 0 {
 		return fmt.Errorf("the %s was cut from %s to %s: %s", gaps[0].Source(), gaps[0].From, gaps[0].To, gaps[0].Reason)
 	}
-	plan, err := r.fleet.plan(set.Mesh, r.window)
+	plan, err := r.fleet.plan(set.ConnectionHistory, r.window)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func simulate(plan connmodel.SimulationPlan, runs int) (*connmodel.Bands, error)
 	if err != nil {
 		return nil, err
 	}
-	bands.Timing = timingTolerance
+	bands.TimingTolerance = timingTolerance
 	return bands, nil
 }
 
@@ -109,13 +109,13 @@ type comparison func(*connmodel.Bands) (f judge.Finding, chance bool, err error)
 // random.
 func (r *replay) compareWithRecheck(at comparison) (judge.Finding, error) {
 	f, chance, err := at(r.bands)
-	if err == nil && f.Status == judge.Broken && chance {
+	if err == nil && f.Status == judge.StatusBroken && chance {
 		if closer, tooMany := r.preciseBands(); tooMany == nil { // on error, keep the first result
 			f, chance, err = at(closer)
 		}
 	}
-	if err == nil && f.Status == judge.Broken {
-		f.Status, f.Why = r.mismatchStatus(chance, f.Why)
+	if err == nil && f.Status == judge.StatusBroken {
+		f.Status, f.Reason = r.mismatchStatus(chance, f.Reason)
 	}
 	return f, err
 }
@@ -135,12 +135,12 @@ func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) 
 	case chance:
 		return judge.Inconclusive, "so little off that it may be chance, which another run tells: " + why
 	}
-	return judge.Broken, why
+	return judge.StatusBroken, why
 }
 
 // at converts the index of a model sample to recording time.
 func (r *replay) at(reading int) time.Duration {
-	return r.window.From + r.bands.Plan.Readings[reading]
+	return r.window.From + r.bands.Plan.ReadingTimes[reading]
 }
 
 // observed samples a series at the model's sample times within an interval. It skips the first
@@ -148,8 +148,8 @@ func (r *replay) at(reading int) time.Duration {
 func (r *replay) observed(s *series.Series, in series.Interval, scale float64) []connmodel.Observation {
 	var out []connmodel.Observation
 	for _, p := range s.SampleEvery(r.window, sampleInterval) {
-		if p.T > r.window.From && in.Contains(p.T) {
-			out = append(out, connmodel.Observation{At: p.T - r.window.From, Value: p.Value.Num * scale})
+		if p.Time > r.window.From && in.Contains(p.Time) {
+			out = append(out, connmodel.Observation{At: p.Time - r.window.From, Value: p.Value.Num * scale})
 		}
 	}
 	return out
@@ -182,8 +182,8 @@ func byLength(all []outage) []outage {
 func (r *replay) outages(fleet *series.ConnectionHistory) []outage {
 	left := map[string]time.Duration{}
 	for _, x := range fleet.Replicas {
-		if n := len(x.Ready); n > 0 && r.window.Contains(x.Ready[n-1].To) && x.Ready[n-1].To < r.window.To {
-			left[x.Name] = x.Ready[n-1].To
+		if n := len(x.ReadyIntervals); n > 0 && r.window.Contains(x.ReadyIntervals[n-1].To) && x.ReadyIntervals[n-1].To < r.window.To {
+			left[x.Name] = x.ReadyIntervals[n-1].To
 		}
 	}
 	next := map[string]time.Duration{} // start of each proxy's next connection

@@ -18,8 +18,8 @@ import (
 // RestartParams are the parameters of istiod-restart.
 type RestartParams struct {
 	MeshParams
-	To       string                    `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
-	MaxSurge intorpercent.IntOrPercent `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
+	ToVersion string                    `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
+	MaxSurge  intorpercent.IntOrPercent `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
 }
 
 // StepRestart is the step that replaces the replicas.
@@ -51,8 +51,9 @@ func defaultRestartParams() *RestartParams {
 }
 
 func (p *RestartParams) validate(map[string]string) error {
-	if v := scenario.ModelVersion(p.To); p.To != "" && !semver.IsValid(v) {
-		return scenario.NewFieldError("to", "%q is no version, expected one that `reckon build --list` has, or directory@version", p.To)
+	if v := scenario.ModelVersion(p.ToVersion); p.ToVersion != "" && !semver.IsValid(v) {
+		return scenario.NewFieldError("to", "%q is no version, expected one that `reckon build --list` has, or directory@version",
+			p.ToVersion)
 	}
 	if p.MaxSurge.Value < 1 {
 		return scenario.NewFieldError("maxSurge",
@@ -64,15 +65,15 @@ func (p *RestartParams) validate(map[string]string) error {
 // releasesByComponent returns the cell's istiod version and the version that replaces it, or nil
 // for a plain restart.
 func (p *RestartParams) releasesByComponent() map[string][]string {
-	if p.To == "" {
+	if p.ToVersion == "" {
 		return nil
 	}
-	return map[string][]string{scenario.Istiod: {"", p.To}}
+	return map[string][]string{scenario.Istiod: {"", p.ToVersion}}
 }
 
 func (p *RestartParams) expectedDuration() time.Duration {
 	batches := (p.Replicas + p.surge() - 1) / p.surge()
-	return time.Duration(batches)*NominalStartTime + p.MeshParams.Expected(p.settleTime())
+	return time.Duration(batches)*NominalStartTime + p.MeshParams.EstimateDuration(p.settleTime())
 }
 
 // surge returns MaxSurge as a number of replicas.
@@ -82,12 +83,15 @@ func (p *RestartParams) surge() int {
 
 // events returns the model's events. An old replica stops when a new one is Ready.
 func (p *RestartParams) events() []connmodel.Event {
-	return connmodel.Restart{Replicas: p.Replicas, Batch: p.surge(), ReadyAfter: NominalStartTime, How: DepartureFor(SIGTERM)}.Events()
+	return connmodel.Restart{Replicas: p.Replicas, BatchSize: p.surge(), ReadyAfter: NominalStartTime,
+		Departure: DepartureFor(SIGTERM)}.Events()
 }
 
 // settleTime returns how long to observe: until the wave of reconnects one lifetime after the
 // restart has passed.
-func (p *RestartParams) settleTime() time.Duration { return p.Lifetime().Longest() + echoTail }
+func (p *RestartParams) settleTime() time.Duration {
+	return p.ConnectionLifetime().Longest() + echoTail
+}
 
 // echoTail extends the wait for the next reconnect wave by the time that the proxies needed to
 // reconnect during the restart.
@@ -95,11 +99,11 @@ const echoTail = 25 * time.Second
 
 // runScript replaces all replicas and observes for one connection lifetime.
 func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error {
-	return p.MeshParams.Script(ctx, st, Action{
-		Step: StepRestart, Replicas: p.Replicas, SettleTime: p.settleTime(),
+	return p.MeshParams.Script(ctx, st, IstiodChange{
+		StepName: StepRestart, ReplicasAfter: p.Replicas, SettleTime: p.settleTime(),
 		Do: func(ctx context.Context, st *driver.Driver) error {
-			spec := p.Istiod()
-			spec.Version = p.To
+			spec := p.IstiodSpec()
+			spec.Version = p.ToVersion
 			return st.ControlPlane.Restart(ctx, spec, p.surge())
 		},
 	})
@@ -113,29 +117,30 @@ func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 		return judge.Prediction{}, err
 	}
 	k := NewClaimBuilder(p.MeshParams, in)
-	typical, longest := n.OutageTexts()
-	out := k.Prediction(in.Guards, n)
+	typical, longest := n.DescribeOutages()
+	out := k.BasePrediction(in.Guards, n)
 	// New replicas become Ready at different times while old ones still run, so nominal times
 	// cannot predict this peak.
 	for i := range out.Guards {
-		if out.Guards[i].ID == HottestReplicaGuard {
+		if out.Guards[i].ID == BusiestReplicaGuard {
 			out.Guards[i].Expected = nil
 		}
 	}
-	out.Claims = append(k.SteadyClaims(),
-		k.SpreadClaim(StepRestart, n.SpreadText(), connmodel.RuleTerm, connmodel.RuleChoice),
-		k.ReconnectsClaim(StepRestart, n.RateText(p.Lifetime().Shortest()), connmodel.RuleTerm, connmodel.RuleEcho),
-		k.EvenAgainClaim(StepRestart, n.EvenText(), connmodel.RuleHardEnd))
+	out.Claims = append(k.SteadyStateClaims(),
+		k.ImbalanceClaim(StepRestart, n.DescribeImbalance(), connmodel.RuleSIGTERMClosesStreams, connmodel.RuleUniformReplicaChoice),
+		k.ReconnectsClaim(StepRestart, n.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
+			connmodel.RuleSIGTERMClosesStreams, connmodel.RuleWaveDamping),
+		k.RebalanceTimeClaim(StepRestart, n.DescribeRebalanceTime(), connmodel.RuleRebalanceDeadline))
 	out.Claims = append(out.Claims, k.OutageClaims(typical, longest)...)
 	out.Claims = append(out.Claims, k.AllConnectedClaim(n))
-	out.Tables = []judge.Table{p.formulaTable(), n.Table("the fleet after the restart")}
+	out.Tables = []judge.Table{p.formulaTable(), n.TimelineTable("the fleet after the restart")}
 	return out, nil
 }
 
 func (p *RestartParams) formulaTable() judge.Table {
-	f := connmodel.ProxyPool{Connections: p.Connections, Replicas: p.Replicas, Lifetime: p.Lifetime()}
-	from, to := p.Lifetime().Wave(1)
-	half, _ := p.Lifetime().HalfLife()
+	f := connmodel.ProxyPool{Connections: p.Connections, Replicas: p.Replicas, Lifetime: p.ConnectionLifetime()}
+	from, to := p.ConnectionLifetime().ReconnectWaveInterval(1)
+	half, _ := p.ConnectionLifetime().WaveHalfLife()
 	rate, chance := EquilibriumRows(f, "")
 	return FormulaTable(
 		rate, chance,
@@ -143,7 +148,7 @@ func (p *RestartParams) formulaTable() judge.Table {
 		[2]string{"connections that move",
 			fmt.Sprintf("all %d, those of early replicas to such as go later more than once", p.Connections)},
 		[2]string{"the echo, after a connection was made", fmt.Sprintf("%.1f to %.1f s", from.Seconds(), to.Seconds())},
-		[2]string{"of the herd is left, an age later", fmt.Sprintf("%.1f %%", 100*p.Lifetime().Harmonic())},
+		[2]string{"of the herd is left, an age later", fmt.Sprintf("%.1f %%", 100*p.ConnectionLifetime().WaveDampingFactor())},
 		[2]string{"half of it after", half.Round(time.Second).String()},
 	)
 }

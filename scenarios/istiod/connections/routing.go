@@ -13,24 +13,24 @@ import (
 // routingRules returns the history of kube-proxy's rules for istiod's Service, in times since the
 // start of the window. It returns nil if proxies pick Ready replicas directly.
 func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, window series.Interval) ([]connmodel.ServiceRules, error) {
-	if fleet.Service == nil {
+	if fleet.ServiceHistory == nil {
 		return nil, nil
 	}
-	written, err := fleet.Service.Rules()
+	written, err := fleet.ServiceHistory.Rules()
 	if err != nil {
 		return nil, err
 	}
-	first := slices.IndexFunc(written, func(w kubeproxy.Rules) bool { return w.From > window.From }) - 1
+	first := slices.IndexFunc(written, func(w kubeproxy.Rules) bool { return w.EarliestStart > window.From }) - 1
 	switch {
 	case first == -1:
-		return nil, fmt.Errorf("%s did not say what rules were in force at %s", kubeproxy.Component, window.From)
+		return nil, fmt.Errorf("%s did not say what rules were in force at %s", kubeproxy.LogComponentName, window.From)
 	case first < -1:
 		first = len(written) - 1
 	}
-	written[first].From, written[first].To = window.From, window.From
+	written[first].EarliestStart, written[first].LatestStart = window.From, window.From
 	var out []connmodel.ServiceRules
 	for _, w := range written[first:] {
-		if w.From > window.To {
+		if w.EarliestStart > window.To {
 			break
 		}
 		rules, err := toModelRules(w, replicas, window)
@@ -38,8 +38,8 @@ func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, windo
 			return nil, err
 		}
 		if n := len(out); n > 0 { // keep the rules in order, even if one was observed late
-			rules.Since.From = max(rules.Since.From, out[n-1].Since.To)
-			rules.Since.To = max(rules.Since.To, rules.Since.From)
+			rules.EffectiveFrom.From = max(rules.EffectiveFrom.From, out[n-1].EffectiveFrom.To)
+			rules.EffectiveFrom.To = max(rules.EffectiveFrom.To, rules.EffectiveFrom.From)
 		}
 		out = append(out, rules)
 	}
@@ -49,21 +49,22 @@ func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, windo
 // toModelRules converts kube-proxy rules to the model's replica indexes. A pod cannot be in the
 // rules before it is Ready, so if its readiness was observed later, the rules are delayed to match.
 func toModelRules(w kubeproxy.Rules, replicas []readyPeriod, window series.Interval) (connmodel.ServiceRules, error) {
-	out := connmodel.ServiceRules{Since: connmodel.Span{From: w.From - window.From, To: w.To - window.From}}
+	out := connmodel.ServiceRules{EffectiveFrom: connmodel.TimeRange{From: w.EarliestStart - window.From, To: w.LatestStart - window.From}}
 	for _, pod := range w.Pods {
 		number := -1
 		for i, r := range replicas {
-			if r.name == pod && (number < 0 || r.from <= w.To) {
+			if r.name == pod && (number < 0 || r.from <= w.LatestStart) {
 				number = i
 			}
 		}
 		if number < 0 {
-			return out, fmt.Errorf("%s led to %s at %s, which was not Ready then nor later", kubeproxy.Component, pod, w.From)
+			return out, fmt.Errorf("%s led to %s at %s, which was not Ready then nor later", kubeproxy.LogComponentName,
+				pod, w.EarliestStart)
 		}
 		out.Replicas = append(out.Replicas, number)
-		out.Since.From = max(out.Since.From, replicas[number].from-window.From)
+		out.EffectiveFrom.From = max(out.EffectiveFrom.From, replicas[number].from-window.From)
 	}
-	out.Since.To = max(out.Since.To, out.Since.From)
+	out.EffectiveFrom.To = max(out.EffectiveFrom.To, out.EffectiveFrom.From)
 	return out, nil
 }
 
@@ -71,24 +72,24 @@ func toModelRules(w kubeproxy.Rules, replicas []readyPeriod, window series.Inter
 // taken from the recording: a pod's connections end between the first and last observed disconnect,
 // and its network is gone once the kubelet reports it as terminated.
 func (p readyPeriod) departure(fleet *series.ConnectionHistory) connmodel.Departure {
-	if fleet.Service == nil {
+	if fleet.ServiceHistory == nil {
 		how := DepartureFor(p.how)
 		if len(fleet.Attempts) > 0 && p.how != SIGSTOP {
-			how.Observed = p.disconnectDelays(fleet)
+			how.ObservedNoticeDelays = p.disconnectDelays(fleet)
 		}
 		return how
 	}
 	stopped := p.cut.To
 	for i := range fleet.Replicas {
 		if r := &fleet.Replicas[i]; r.Name == p.name {
-			stopped = max(stopped, r.Stopped)
-			if r.Stopped == 0 { // only the pod's deletion was recorded
-				stopped = max(stopped, r.Gone)
+			stopped = max(stopped, r.KubeletStoppedAt)
+			if r.KubeletStoppedAt == 0 { // only the pod's deletion was recorded
+				stopped = max(stopped, r.TerminatedAt)
 			}
 		}
 	}
-	return connmodel.Departure{From: p.cut.From - p.to, To: p.cut.To - p.to,
-		Stops: connmodel.Span{From: p.cut.To - p.to, To: stopped - p.to}}
+	return connmodel.Departure{MinNoticeDelay: p.cut.From - p.to, MaxNoticeDelay: p.cut.To - p.to,
+		StopsRespondingAfter: connmodel.TimeRange{From: p.cut.To - p.to, To: stopped - p.to}}
 }
 
 // disconnectDelays returns how long after a process went away each of its connections was observed
@@ -114,7 +115,7 @@ func (p *readyPeriod) findConnectionLoss(fleet *series.ConnectionHistory) {
 	for i := range fleet.Connections {
 		c := &fleet.Connections[i]
 		aged := c.EndReason == series.AfterGoAway && c.GoAwayAt < seen-maxObservationDelay
-		if c.Replica != p.name || c.To < seen-maxObservationDelay || c.Code == "" || aged {
+		if c.Replica != p.name || c.To < seen-maxObservationDelay || c.GRPCCode == "" || aged {
 			continue
 		}
 		if !found {

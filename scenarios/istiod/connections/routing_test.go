@@ -23,27 +23,27 @@ func service(states map[time.Duration][]string) *kubeproxy.ServiceHistory {
 		if !ok {
 			continue
 		}
-		c := kubeproxy.SliceChange{At: at, Slice: "s"}
+		c := kubeproxy.SliceChange{At: at, SliceName: "s"}
 		for _, pod := range pods {
 			c.Endpoints = append(c.Endpoints, kubeproxy.Endpoint{Pod: pod, Ready: true, Serving: true})
 		}
 		out.Changes = append(out.Changes, c)
 		out.Log = append(out.Log, kubeproxy.LogEntry{At: at, Kind: kubeproxy.SliceChanged},
 			kubeproxy.LogEntry{At: at + 2*s, Kind: kubeproxy.WriteStarted},
-			kubeproxy.LogEntry{At: at + 3*s, Kind: kubeproxy.SyncDone, Took: 2 * s})
+			kubeproxy.LogEntry{At: at + 3*s, Kind: kubeproxy.SyncDone, SyncDuration: 2 * s})
 	}
 	return &out
 }
 
 func replica(name string, from, to time.Duration) series.Replica {
-	return series.Replica{Name: name, Ready: []series.Interval{{From: from, To: to}}}
+	return series.Replica{Name: name, ReadyIntervals: []series.Interval{{From: from, To: to}}}
 }
 
 func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 	t.Parallel()
 	window := series.Interval{From: 10 * s, To: 50 * s}
 	rules := func(from, to time.Duration, replicas ...int) connmodel.ServiceRules {
-		return connmodel.ServiceRules{Since: connmodel.Span{From: from, To: to}, Replicas: replicas}
+		return connmodel.ServiceRules{EffectiveFrom: connmodel.TimeRange{From: from, To: to}, Replicas: replicas}
 	}
 	for name, c := range map[string]struct {
 		replicas []series.Replica
@@ -73,7 +73,7 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 			[]connmodel.ServiceRules{rules(0, 0, 0), rules(15*s, 15*s, 0, 1), rules(15*s, 15*s, 0)}, "",
 		},
 		"one that comes back has another number": {
-			[]series.Replica{{Name: "a", Ready: []series.Interval{{From: 0, To: 20 * s}, {From: 30 * s, To: 50 * s}}},
+			[]series.Replica{{Name: "a", ReadyIntervals: []series.Interval{{From: 0, To: 20 * s}, {From: 30 * s, To: 50 * s}}},
 				replica("b", 0, 50*s)},
 			service(map[time.Duration][]string{0: {"a", "b"}, 20 * s: {"b"}, 30 * s: {"a", "b"}}),
 			[]connmodel.ServiceRules{rules(0, 0, 0, 1), rules(12*s, 13*s, 1), rules(22*s, 23*s, 2, 1)}, "",
@@ -85,13 +85,13 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{0: {"x"}}), nil, "led to x",
 		},
 		"kube-proxy must have said it": {
-			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.ServiceHistory{Changes: []kubeproxy.SliceChange{{Listed: true}}},
+			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.ServiceHistory{Changes: []kubeproxy.SliceChange{{FromInitialList: true}}},
 			nil, "did not say when",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			fleet := &series.ConnectionHistory{Replicas: c.replicas, Service: c.service}
+			fleet := &series.ConnectionHistory{Replicas: c.replicas, ServiceHistory: c.service}
 			got, err := routingRules(fleet, MeshParams{}.readyPeriods(fleet, window), window)
 			if c.err != "" {
 				if err == nil || !strings.Contains(err.Error(), c.err) {
@@ -112,19 +112,19 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 func TestPodDepartureUsesRecordedTimes(t *testing.T) {
 	t.Parallel()
 	ended := func(at time.Duration, because series.EndReason, code string, asked time.Duration) series.Connection {
-		return series.Connection{Replica: "a", To: at, EndReason: because, Code: code, GoAwayAt: asked}
+		return series.Connection{Replica: "a", To: at, EndReason: because, GRPCCode: code, GoAwayAt: asked}
 	}
 	connections := []series.Connection{
-		ended(18*s, series.Lost, "Unavailable", 0),
+		ended(18*s, series.ConnectionLost, "Unavailable", 0),
 		ended(21*s, series.AfterGoAway, "Unavailable", 10*s), // reached its maximum age
 		ended(21*s, series.ClosedByProxy, "", 0),
-		ended(22*s, series.Lost, "Unavailable", 0),
+		ended(22*s, series.ConnectionLost, "Unavailable", 0),
 		ended(23*s, series.AfterGoAway, "Unavailable", 22*s), // GOAWAY from istiod's shutdown
-		{Replica: "b", To: 30 * s, EndReason: series.Lost, Code: "Unavailable"},
+		{Replica: "b", To: 30 * s, EndReason: series.ConnectionLost, GRPCCode: "Unavailable"},
 	}
 	said := func(stopped, gone time.Duration) series.Replica {
 		r := replica("a", 0, 20*s)
-		r.Stopped, r.Gone = stopped, gone
+		r.KubeletStoppedAt, r.TerminatedAt = stopped, gone
 		return r
 	}
 	for name, c := range map[string]struct {
@@ -132,20 +132,22 @@ func TestPodDepartureUsesRecordedTimes(t *testing.T) {
 		want  connmodel.Departure
 	}{
 		"a process takes its connections along": {series.ConnectionHistory{Connections: connections,
-			Replicas: []series.Replica{said(0, 20*s)}}, connmodel.Cut()},
+			Replicas: []series.Replica{said(0, 20*s)}}, connmodel.AbruptDeparture()},
 		"a pod's end when they do, and its network by when it has stopped": {
 			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(25*s, 26*s)},
-				Service: &kubeproxy.ServiceHistory{}},
-			connmodel.Departure{From: 2 * s, To: 3 * s, Stops: connmodel.Span{From: 3 * s, To: 5 * s}},
+				ServiceHistory: &kubeproxy.ServiceHistory{}},
+			connmodel.Departure{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,
+				StopsRespondingAfter: connmodel.TimeRange{From: 3 * s, To: 5 * s}},
 		},
 		"or is gone, if nobody said that": {
 			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 26*s)},
-				Service: &kubeproxy.ServiceHistory{}},
-			connmodel.Departure{From: 2 * s, To: 3 * s, Stops: connmodel.Span{From: 3 * s, To: 6 * s}},
+				ServiceHistory: &kubeproxy.ServiceHistory{}},
+			connmodel.Departure{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,
+				StopsRespondingAfter: connmodel.TimeRange{From: 3 * s, To: 6 * s}},
 		},
 		"one without connections ends when it leaves": {
-			series.ConnectionHistory{Replicas: []series.Replica{said(25*s, 26*s)}, Service: &kubeproxy.ServiceHistory{}},
-			connmodel.Departure{Stops: connmodel.Span{To: 5 * s}},
+			series.ConnectionHistory{Replicas: []series.Replica{said(25*s, 26*s)}, ServiceHistory: &kubeproxy.ServiceHistory{}},
+			connmodel.Departure{StopsRespondingAfter: connmodel.TimeRange{To: 5 * s}},
 		},
 	} {
 		replicas := MeshParams{}.readyPeriods(&c.fleet, series.Interval{To: 50 * s})
@@ -159,19 +161,19 @@ func TestPodDepartureUsesRecordedTimes(t *testing.T) {
 func TestLateObservedRemovalUsesFirstDisconnect(t *testing.T) {
 	t.Parallel()
 	left := replica("a", 0, 20*s)
-	left.Stopped = 21 * s
-	fleet := &series.ConnectionHistory{Replicas: []series.Replica{left}, Service: &kubeproxy.ServiceHistory{},
+	left.KubeletStoppedAt = 21 * s
+	fleet := &series.ConnectionHistory{Replicas: []series.Replica{left}, ServiceHistory: &kubeproxy.ServiceHistory{},
 		Connections: []series.Connection{
-			{Replica: "a", To: 15 * s, EndReason: series.Lost, Code: "Unavailable"}, // long before
-			{Replica: "a", To: 20*s - 200*time.Millisecond, EndReason: series.Lost, Code: "Unavailable"},
-			{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable",
+			{Replica: "a", To: 15 * s, EndReason: series.ConnectionLost, GRPCCode: "Unavailable"}, // long before
+			{Replica: "a", To: 20*s - 200*time.Millisecond, EndReason: series.ConnectionLost, GRPCCode: "Unavailable"},
+			{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, GRPCCode: "Unavailable",
 				GoAwayAt: 20*s - 150*time.Millisecond},
 			// reached its maximum age
-			{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, Code: "Unavailable", GoAwayAt: 9 * s},
+			{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, GRPCCode: "Unavailable", GoAwayAt: 9 * s},
 		}}
 	got := MeshParams{}.readyPeriods(fleet, series.Interval{To: 50 * s})[0]
-	want := connmodel.Departure{To: 100 * time.Millisecond,
-		Stops: connmodel.Span{From: 100 * time.Millisecond, To: 1200 * time.Millisecond}}
+	want := connmodel.Departure{MaxNoticeDelay: 100 * time.Millisecond,
+		StopsRespondingAfter: connmodel.TimeRange{From: 100 * time.Millisecond, To: 1200 * time.Millisecond}}
 	if d := got.departure(fleet); !cmp.Equal(d, want) || got.to != 20*s-200*time.Millisecond {
 		t.Errorf("%+v at %s, want %+v at 19.8s", d, got.to, want)
 	}

@@ -16,9 +16,9 @@ import (
 // ScaleOutParams are the parameters of istiod-scale-out.
 type ScaleOutParams struct {
 	MeshParams
-	To       int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
-	Grow     int               `json:"grow" min:"0" max:"5000" doc:"proxies that come with it"`
-	GrowOver scenario.Duration `json:"growOver" max:"6h" doc:"over how long they come, evenly"`
+	TargetReplicas int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
+	AddedProxies   int               `json:"grow" min:"0" max:"5000" doc:"proxies that come with it"`
+	AddProxiesOver scenario.Duration `json:"growOver" max:"6h" doc:"over how long they come, evenly"`
 }
 
 // StepScale is the step that adds the replicas.
@@ -45,38 +45,39 @@ func (p *ScaleOutParams) needs() cluster.Capabilities {
 }
 
 func defaultScaleOutParams() *ScaleOutParams {
-	return &ScaleOutParams{MeshParams: DefaultMeshParams(3, 300), To: 6}
+	return &ScaleOutParams{MeshParams: DefaultMeshParams(3, 300), TargetReplicas: 6}
 }
 
 func (p *ScaleOutParams) validate(map[string]string) error {
-	if p.To <= p.Replicas {
-		return scenario.NewFieldError("to", "%d replicas are no more than the %d there are at the begin", p.To, p.Replicas)
+	if p.TargetReplicas <= p.Replicas {
+		return scenario.NewFieldError("to", "%d replicas are no more than the %d there are at the begin", p.TargetReplicas, p.Replicas)
 	}
-	if p.Grow == 0 && p.GrowOver > 0 {
-		return scenario.NewFieldError("growOver", "%s for no proxy: set grow too", p.GrowOver)
+	if p.AddedProxies == 0 && p.AddProxiesOver > 0 {
+		return scenario.NewFieldError("growOver", "%s for no proxy: set grow too", p.AddProxiesOver)
 	}
 	return p.MeshParams.Check()
 }
 
 func (p *ScaleOutParams) expectedDuration() time.Duration {
-	return p.GrowOver.Std() + p.MeshParams.Expected(p.SettleTime(p.events()))
+	return p.AddProxiesOver.AsTimeDuration() + p.MeshParams.EstimateDuration(p.SettleTime(p.events()))
 }
 
 // events returns the model's events, timed from the scale-out.
 func (p *ScaleOutParams) events() []connmodel.Event {
-	ready := slices.Repeat([]time.Duration{NominalStartTime}, p.To-p.Replicas)
-	return append(connmodel.Ready(ready...), connmodel.Arrive(p.Grow, 0, p.GrowOver.Std())...)
+	ready := slices.Repeat([]time.Duration{NominalStartTime}, p.TargetReplicas-p.Replicas)
+	return append(connmodel.ReplicaReadyEvents(ready...),
+		connmodel.ConnectionArrivalEvents(p.AddedProxies, 0, p.AddProxiesOver.AsTimeDuration())...)
 }
 
 // runScript scales istiod out and optionally adds proxies at the same time.
 func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error {
-	return p.MeshParams.Script(ctx, st, Action{
-		Step: StepScale, Replicas: p.To, SettleTime: p.SettleTime(p.events()),
+	return p.MeshParams.Script(ctx, st, IstiodChange{
+		StepName: StepScale, ReplicasAfter: p.TargetReplicas, SettleTime: p.SettleTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error {
-			if err := st.ControlPlane.Scale(ctx, p.To); err != nil || p.Grow == 0 {
+			if err := st.ControlPlane.Scale(ctx, p.TargetReplicas); err != nil || p.AddedProxies == 0 {
 				return err
 			}
-			return st.ControlPlane.Grow(ctx, p.Grow, p.GrowOver.Std())
+			return st.ControlPlane.Grow(ctx, p.AddedProxies, p.AddProxiesOver.AsTimeDuration())
 		},
 	})
 }
@@ -89,20 +90,22 @@ func (p *ScaleOutParams) predict(in scenario.Input) (judge.Prediction, error) {
 		return judge.Prediction{}, err
 	}
 	k := NewClaimBuilder(p.MeshParams, in)
-	out := k.Prediction(in.Guards, n)
-	out.Claims = append(k.SteadyClaims(),
-		k.SpreadClaim(StepScale, n.SpreadText(), connmodel.RuleScaleOut, connmodel.RuleHardEnd, connmodel.RuleGrowth),
-		k.ReconnectsClaim(StepScale, fmt.Sprintf("%.2f 1/s throughout", n.FinalState().ReconnectRate()), connmodel.RuleSteadyRate),
-		k.EvenAgainClaim(StepScale, n.EvenText(), connmodel.RuleHardEnd),
+	out := k.BasePrediction(in.Guards, n)
+	out.Claims = append(k.SteadyStateClaims(),
+		k.ImbalanceClaim(StepScale, n.DescribeImbalance(), connmodel.RuleScaleOut, connmodel.RuleRebalanceDeadline,
+			connmodel.RuleProxyGrowth),
+		k.ReconnectsClaim(StepScale, fmt.Sprintf("%.2f 1/s throughout", n.FinalState().ReconnectRate()), connmodel.RuleSteadyReconnectRate),
+		k.RebalanceTimeClaim(StepScale, n.DescribeRebalanceTime(), connmodel.RuleRebalanceDeadline),
 		k.AllConnectedClaim(n))
-	out.Tables = []judge.Table{p.formulaTable(), n.Table("the fleet after the scale-out")}
+	out.Tables = []judge.Table{p.formulaTable(), n.TimelineTable("the fleet after the scale-out")}
 	return out, nil
 }
 
 func (p *ScaleOutParams) formulaTable() judge.Table {
-	s := connmodel.ScaleOut{Connections: p.Connections, From: p.Replicas, To: p.To, Joining: p.Grow, Lifetime: p.Lifetime()}
+	s := connmodel.ScaleOut{Connections: p.Connections, ReplicasBefore: p.Replicas, ReplicasAfter: p.TargetReplicas,
+		JoiningConnections: p.AddedProxies, Lifetime: p.ConnectionLifetime()}
 	f := s.FinalPool()
-	life := p.Lifetime()
+	life := p.ConnectionLifetime()
 	rate, chance := EquilibriumRows(f, " at the end")
 	return FormulaTable(
 		rate, chance,

@@ -17,27 +17,27 @@ const (
 	margin = 15 * time.Second
 )
 
-// Action is the change that a scenario makes to istiod, run as its own script step.
-type Action struct {
-	Step string
+// IstiodChange is the change that a scenario makes to istiod, run as its own script step.
+type IstiodChange struct {
+	StepName string
 	// Do starts the change to istiod. It need not wait for the replicas to become Ready; the next
 	// step does.
 	Do func(ctx context.Context, st *driver.Driver) error
-	// Replicas is the number of replicas after the change.
-	Replicas int
+	// ReplicasAfter is the number of replicas after the change.
+	ReplicasAfter int
 	// SettleTime is how long the simulated connections take to rebalance after the change.
 	SettleTime time.Duration
 }
 
-// StepReady is the step that waits for istiod's replicas to be Ready after the scenario has changed
+// StepWaitForReplicasReady is the step that waits for istiod's replicas to be Ready after the scenario has changed
 // them.
-const StepReady = "replicas get ready"
+const StepWaitForReplicasReady = "replicas get ready"
 
 // Script starts istiod and the proxies, applies the given change to istiod, and observes until the
 // connections should be balanced again.
-func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s Action) error {
+func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s IstiodChange) error {
 	cp := st.ControlPlane
-	watch := f.Watch.Std()
+	watch := f.WatchDuration.AsTimeDuration()
 	if watch == 0 {
 		watch = s.SettleTime + margin
 	}
@@ -45,12 +45,14 @@ func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s Action) err
 		name string
 		do   func(ctx context.Context) error
 	}{
-		{StepDeploy, func(ctx context.Context) error { return cp.Deploy(ctx, f.Istiod()) }},
-		{StepConnect, func(ctx context.Context) error { return cp.Connect(ctx, f.Proxies()) }},
-		{StepSteady, func(ctx context.Context) error { return st.Sleep(ctx, f.Steady.Std()) }},
-		{s.Step, func(ctx context.Context) error { return s.Do(ctx, st) }},
-		{StepReady, func(ctx context.Context) error { return cp.AwaitReady(ctx, s.Replicas, st.AdjustTimeout(readyLimit)) }},
-		{StepWatch, func(ctx context.Context) error { return st.Sleep(ctx, watch) }},
+		{StepDeploy, func(ctx context.Context) error { return cp.Deploy(ctx, f.IstiodSpec()) }},
+		{StepConnectProxies, func(ctx context.Context) error { return cp.Connect(ctx, f.ProxyConfig()) }},
+		{StepObserveSteadyState, func(ctx context.Context) error { return st.Sleep(ctx, f.BaselineDuration.AsTimeDuration()) }},
+		{s.StepName, func(ctx context.Context) error { return s.Do(ctx, st) }},
+		{StepWaitForReplicasReady, func(ctx context.Context) error {
+			return cp.AwaitReady(ctx, s.ReplicasAfter, st.AdjustTimeout(readyLimit))
+		}},
+		{StepObserveAfterChange, func(ctx context.Context) error { return st.Sleep(ctx, watch) }},
 	} {
 		if err := st.RunStep(ctx, step.name, step.do); err != nil {
 			return err
@@ -59,13 +61,13 @@ func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s Action) err
 	return cp.Disconnect(ctx)
 }
 
-// Expected estimates how long a run takes with assumed replica startup times. It is a few seconds
+// EstimateDuration estimates how long a run takes with assumed replica startup times. It is a few seconds
 // short, because it omits half of the proxies' ramp-up. Correcting that would change the plan hash
 // that pipelines pin.
-func (f MeshParams) Expected(settled time.Duration) time.Duration {
-	watch := f.Watch.Std()
+func (f MeshParams) EstimateDuration(settled time.Duration) time.Duration {
+	watch := f.WatchDuration.AsTimeDuration()
 	if watch == 0 {
 		watch = settled + margin
 	}
-	return 2*NominalStartTime + f.AdmissionTime() + f.Steady.Std() + NominalStartTime + watch
+	return 2*NominalStartTime + f.AdmissionTime() + f.BaselineDuration.AsTimeDuration() + NominalStartTime + watch
 }

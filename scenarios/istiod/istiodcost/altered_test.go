@@ -19,11 +19,11 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	times := func(factor float64, series, label, value string) func(tp *enginetest.Recording) {
 		return func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts {
+			for i, f := range tp.Records {
 				if s := f.Sample; s != nil && s.Series == series && s.Labels[label] == value {
 					other := *s
 					other.Value *= factor
-					tp.Facts[i].Sample = &other
+					tp.Records[i].Sample = &other
 				}
 			}
 		}
@@ -32,21 +32,21 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		alter func(tp *enginetest.Recording)
 		claim string
 	}{
-		"the heap keeps what was sent":              {times(3, recording.LiveHeap, "at", "after the slow ramp"), "live-heap"},
-		"the burst leaves a heap of its own":        {times(3, recording.LiveHeap, "at", "after the burst"), "live-heap-again"},
+		"the heap keeps what was sent":              {times(3, recording.LiveHeapMetric, "at", "after the slow ramp"), "live-heap"},
+		"the burst leaves a heap of its own":        {times(3, recording.LiveHeapMetric, "at", "after the burst"), "live-heap-again"},
 		"proxies that come slowly take ten times":   {times(10, recording.PeakMemory, "replica", "istiod-0"), "ramp"},
 		"the push takes ten times":                  {times(10, recording.PeakMemory, "replica", "istiod-0"), "push"},
 		"the burst takes ten times":                 {times(10, recording.PeakMemory, "replica", "istiod-1"), "burst"},
 		"every second proxy is pushed to once more": {times(1.5, "pilot_xds_pushes", "replica", "istiod-0"), "answers"},
 		"istiod knows half of the mesh":             {times(0.5, "pilot_services", "replica", "istiod-0"), "services"},
 		"a proxy stays away": {func(tp *enginetest.Recording) {
-			tp.Keep(func(_ int, f *recording.Record) bool {
+			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
 				c := f.Connection
 				return c == nil || c.Proxy != "proxy-00007" || c.Replica != "istiod-1" || c.Event == recording.ProxyStopped
 			})
 		}, "connected-again"},
 		"a proxy never comes": {func(tp *enginetest.Recording) {
-			tp.Keep(func(_ int, f *recording.Record) bool {
+			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
 				return f.Connection == nil || f.Connection.Proxy != "proxy-00007"
 			})
 		}, "connected"},

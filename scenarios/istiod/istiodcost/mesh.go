@@ -42,7 +42,7 @@ func (p *Params) writeMesh(ctx context.Context, st *driver.Driver) error {
 			return err
 		}
 	}
-	if p.Scope == ScopeNamespace {
+	if p.ServiceVisibility == ScopeNamespace {
 		if err := st.Client.Create(ctx, ownNamespaceOnly()); err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func (p *Params) slice(i int) *discoveryv1.EndpointSlice {
 	}
 	for j := range p.endpointsOf(i) {
 		s.Endpoints = append(s.Endpoints, discoveryv1.Endpoint{
-			Addresses: []string{address(i*p.PerService + j)}, Conditions: discoveryv1.EndpointConditions{Ready: new(true)},
+			Addresses: []string{address(i*p.EndpointsPerService + j)}, Conditions: discoveryv1.EndpointConditions{Ready: new(true)},
 		})
 	}
 	return s

@@ -43,7 +43,7 @@ func baselines(t *testing.T) (fitted, others []baseline) {
 	}
 	for _, all := range [][]baseline{fitted, others} {
 		slices.SortFunc(all, func(a, b baseline) int {
-			return (a.Endpoints-b.Endpoints)*10000 + a.Connections - b.Connections + strings.Compare(a.Run, b.Run)
+			return (a.Endpoints-b.Endpoints)*10000 + a.Connections - b.Connections + strings.Compare(a.RecordingDir, b.RecordingDir)
 		})
 	}
 	return fitted, others
@@ -138,7 +138,7 @@ func row(b *bytes.Buffer, cells ...string) { fmt.Fprintf(b, "| %s |\n", strings.
 
 // against formats the reported formula's estimate for a load and its ratio to the measurement.
 func against(m memmodel.Measurement, measured float64) string {
-	says := memmodel.ReportedHypothesis().At(m.Load)
+	says := memmodel.OperatorReportedFormula().PredictedBytes(m.Load)
 	return fmt.Sprintf("%s (x %.2f)", memmodel.FormatBytes(says), says/measured)
 }
 
@@ -148,9 +148,10 @@ func gridTable(b *bytes.Buffer, all []baseline) {
 		"after the ramp", "after the burst", "240 MB + 400 B x N x E")
 	for _, x := range all {
 		m := x.Measurement
-		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Idle),
-			memmodel.FormatBytes(m.Ramp), memmodel.FormatBytes(m.Push), memmodel.FormatBytes(m.Burst),
-			memmodel.FormatBytes(m.LiveIdle), memmodel.FormatBytes(m.LiveRamp), memmodel.FormatBytes(m.LiveBurst), against(m, m.Burst))
+		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.IdlePeakRSS),
+			memmodel.FormatBytes(m.RampPeakRSS), memmodel.FormatBytes(m.PushPeakRSS), memmodel.FormatBytes(m.BurstPeakRSS),
+			memmodel.FormatBytes(m.IdleLiveHeap), memmodel.FormatBytes(m.RampLiveHeap), memmodel.FormatBytes(m.BurstLiveHeap),
+			against(m, m.BurstPeakRSS))
 	}
 }
 
@@ -160,8 +161,8 @@ func cpuTable(b *bytes.Buffer, all []baseline) {
 	for _, x := range all {
 		m, n := x.Measurement, float64(x.Connections)
 		ms := func(s float64) string { return fmt.Sprintf("%.1f ms", 1000*s/n) }
-		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.Sent), ms(m.CPURamp),
-			ms(m.CPUPush), ms(m.CPUBurst))
+		row(b, fmt.Sprint(m.Endpoints), fmt.Sprint(m.Connections), memmodel.FormatBytes(m.ConfigBytesPerConnection), ms(m.RampCPUSeconds),
+			ms(m.PushCPUSeconds), ms(m.BurstCPUSeconds))
 	}
 }
 
@@ -172,9 +173,9 @@ func lawsTable(b *bytes.Buffer, laws memoryLaws) {
 	for _, q := range memmodel.Quantities() {
 		cells, l := []string{string(q)}, laws[q]
 		for i := range names {
-			cells = append(cells, interval(l.Term(i, confidence)))
+			cells = append(cells, interval(l.CoefficientInterval(i, confidence)))
 		}
-		row(b, append(cells, fmt.Sprint(l.Exponent), fmt.Sprintf("%.1f %%", 100*l.Scatter))...)
+		row(b, append(cells, fmt.Sprint(l.Exponent), fmt.Sprintf("%.1f %%", 100*l.RelativeStdDev))...)
 	}
 }
 
@@ -182,7 +183,7 @@ func verdicts(t *testing.T, b *bytes.Buffer, all []memmodel.Measurement) {
 	b.WriteString("\nThe hypothesis 240 MB + 400 B x connections x endpoints, against each law at 95 %.\n")
 	table(b, "law", "verdict", "what the law does not have")
 	for _, q := range memmodel.Quantities() {
-		v, err := memmodel.ReportedHypothesis().Evaluate(memmodel.ObservationsOf(q, all), confidence)
+		v, err := memmodel.OperatorReportedFormula().Evaluate(memmodel.ObservationsOf(q, all), confidence)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -202,7 +203,9 @@ func othersTable(b *bytes.Buffer, all []baseline, laws memoryLaws) {
 		cell := func(q memmodel.Quantity, v float64) string {
 			return fmt.Sprintf("%s (%s)", memmodel.FormatBytes(v), span(laws[q].Predict(m.Load, 0.999)))
 		}
-		row(b, x.header.Cell, fmt.Sprintf("%d, %d", m.Endpoints, m.Visible), fmt.Sprint(m.Connections), cell(memmodel.Live, m.LiveBurst),
-			cell(memmodel.Ramp, m.Ramp), cell(memmodel.Push, m.Push), cell(memmodel.Burst, m.Burst), fmt.Sprintf("%.1f s", m.CPUBurst))
+		row(b, x.header.Cell, fmt.Sprintf("%d, %d", m.Endpoints, m.EndpointsPerProxy), fmt.Sprint(m.Connections),
+			cell(memmodel.LiveHeap, m.BurstLiveHeap),
+			cell(memmodel.PeakRSSAfterRamp, m.RampPeakRSS), cell(memmodel.PeakRSSAfterPush, m.PushPeakRSS),
+			cell(memmodel.PeakRSSAfterBurst, m.BurstPeakRSS), fmt.Sprintf("%.1f s", m.BurstCPUSeconds))
 	}
 }

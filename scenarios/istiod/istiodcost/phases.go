@@ -30,12 +30,12 @@ type phase struct {
 
 // phases returns the measured phases in order, without their values.
 func phases() []phase {
-	in := func(step string) series.Window { return series.Window{From: step, To: step} }
+	in := func(step string) series.Window { return series.Window{FirstStep: step, LastStep: step} }
 	return []phase{
 		{name: "no connections", replica: first, window: in(StepIdle), heap: heapIdle},
-		{name: "slow ramp", replica: first, window: in(StepRamp), heap: heapRamp},
-		{name: "full push", replica: first, window: in(StepPush)},
-		{name: "burst", replica: second, window: in(StepBurst), heap: heapBurst},
+		{name: "slow ramp", replica: first, window: in(StepConnectOneByOne), heap: heapRamp},
+		{name: "full push", replica: first, window: in(StepFullPush)},
+		{name: "burst", replica: second, window: in(StepReconnectAllAtOnce), heap: heapBurst},
 	}
 }
 
@@ -57,7 +57,7 @@ func measure(set *series.Set) []phase {
 }
 
 func (p *phase) read(set *series.Set) {
-	in, ok := set.Resolve(p.window)
+	in, ok := set.ResolveWindow(p.window)
 	if !ok {
 		return
 	}
@@ -106,9 +106,11 @@ func Measure(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measur
 		}
 	}
 	return memmodel.Measurement{
-		Run: run, Load: load, Idle: all[idle].peak, LiveIdle: all[idle].live, LiveRamp: all[ramp].live, LiveBurst: all[burst].live,
-		Ramp: all[ramp].peak, Push: all[push].peak, Burst: all[burst].peak,
-		CPURamp: all[ramp].cpu, CPUPush: all[push].cpu, CPUBurst: all[burst].cpu, Sent: all[burst].sent / float64(load.Connections),
+		RecordingDir: run, Load: load, IdlePeakRSS: all[idle].peak, IdleLiveHeap: all[idle].live,
+		RampLiveHeap: all[ramp].live, BurstLiveHeap: all[burst].live,
+		RampPeakRSS: all[ramp].peak, PushPeakRSS: all[push].peak, BurstPeakRSS: all[burst].peak,
+		RampCPUSeconds: all[ramp].cpu, PushCPUSeconds: all[push].cpu, BurstCPUSeconds: all[burst].cpu,
+		ConfigBytesPerConnection: all[burst].sent / float64(load.Connections),
 	}, true
 }
 
@@ -141,20 +143,20 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 	}
 	all := measure(set)
-	f := judge.Finding{Status: judge.Held, Detail: a.table(all)}
+	f := judge.Finding{Status: judge.StatusHeld, Detail: a.table(all)}
 	for _, p := range all {
 		if !p.complete {
 			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Detail: f.Detail,
-				Why: fmt.Sprintf("the recording does not have all of the phase %q", p.name)}, nil
+				Reason: fmt.Sprintf("the recording does not have all of the phase %q", p.name)}, nil
 		}
 	}
 	f.Observed = fmt.Sprintf("%.0f, then %.0f; %.0f of the second", all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.Values = judge.Rounded(0, all[ramp].clusters, all[push].clusters, all[burst].clusters)
-	f.Samples, f.At = len(all), &all[burst].end
+	f.SampleCount, f.DecidedAt = len(all), &all[burst].end
 	for i, want := range a.want() {
-		if all[i].clusters != want && f.Status == judge.Held {
-			f.Status = judge.Broken
-			f.Why = fmt.Sprintf("%s has sent %.0f answers with clusters by the end of the phase %q, and %.0f are one for each time that a proxy is due one",
+		if all[i].clusters != want && f.Status == judge.StatusHeld {
+			f.Status = judge.StatusBroken
+			f.Reason = fmt.Sprintf("%s has sent %.0f answers with clusters by the end of the phase %q, and %.0f are one for each time that a proxy is due one",
 				all[i].replica, all[i].clusters, all[i].name, want)
 		}
 	}

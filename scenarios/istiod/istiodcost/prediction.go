@@ -51,15 +51,15 @@ type memoryLaws map[memmodel.Quantity]memmodel.Regression
 // predict builds the prediction. It includes memory claims only if laws holds fitted regressions.
 func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Prediction {
 	out := judge.Prediction{
-		Model: ModelName, Definitions: definitions(), Chart: chart(),
+		Model: ModelName, SeriesDefinitions: definitions(), Chart: chart(),
 		Claims: []judge.Claim{
-			p.connected("connected", "every proxy that comes one by one is connected", StepRampHeap),
+			p.connected("connected", "every proxy that comes one by one is connected", StepMeasureRampHeap),
 			{ID: "services", Sentence: "istiod knows the services of the mesh, and next to none beside", Basis: []string{basisPush},
-				Check: judge.Bound{Of: servicesName, Extreme: judge.Highest, Low: float64(p.services()),
-					High: float64(p.services() + clusterServices), Window: series.Window{From: StepIdle, To: StepPush}}},
+				Check: judge.BoundCheck{SeriesName: servicesName, Extreme: judge.Highest, Low: float64(p.services()),
+					High: float64(p.services() + clusterServices), Window: series.Window{FirstStep: StepIdle, LastStep: StepFullPush}}},
 			{ID: "answers", Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all",
 				Basis: []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
-			p.connected("connected-again", "and every one is connected again after the first istiod was lost", StepBurstHeap),
+			p.connected("connected-again", "and every one is connected again after the first istiod was lost", StepMeasureBurstHeap),
 		},
 	}
 	out.Guards = []judge.Guard{p.guard(limits, laws)}
@@ -79,8 +79,8 @@ const clusterServices = 3
 func (p *Params) connected(id, sentence, step string) judge.Claim {
 	n := float64(p.Connections)
 	return judge.Claim{ID: id, Sentence: sentence, Basis: []string{basisInitialPush},
-		Check: judge.Bound{Of: series.ConnectedName, Extreme: judge.Lowest, Low: n, High: n, Unit: "proxies",
-			Window: series.Window{From: step, To: step}}}
+		Check: judge.BoundCheck{SeriesName: series.ConnectedProxiesSeries, Extreme: judge.Lowest, Low: n, High: n, Unit: "proxies",
+			Window: series.Window{FirstStep: step, LastStep: step}}}
 }
 
 // committedLaws fits the memory regressions to the measurements committed to the repository.
@@ -108,52 +108,53 @@ func fitLaws(all []memmodel.Measurement) (memoryLaws, error) {
 // request limit or a memory limit, peaks have only an upper bound.
 func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 	claim := func(id, sentence string, q memmodel.Quantity, of, step string, basis ...string) judge.Claim {
-		in := laws[q].Predict(p.load(), judge.DefaultLevel)
+		in := laws[q].Predict(p.load(), judge.DefaultConfidenceLevel)
 		low, high := math.Floor(in.Low/mega), math.Ceil(in.High/mega)
-		if q != memmodel.Live && !p.isUnconstrained() {
+		if q != memmodel.LiveHeap && !p.isUnconstrained() {
 			low = math.Inf(-1)
 		}
 		return judge.Claim{ID: id, Sentence: sentence, Basis: append(basis, basisLaw),
-			Check: judge.Bound{Of: of, Extreme: judge.Highest, Low: low, High: high, Unit: "MB",
-				Window: series.Window{From: step, To: step}}}
+			Check: judge.BoundCheck{SeriesName: of, Extreme: judge.Highest, Low: low, High: high, Unit: "MB",
+				Window: series.Window{FirstStep: step, LastStep: step}}}
 	}
-	ramp := claim("ramp", "proxies that come one by one take little memory beside it", memmodel.Ramp, peakName(first), StepRamp)
-	ramp.Check = rampCheck{ramp.Check.(judge.Bound)}
+	ramp := claim("ramp", "proxies that come one by one take little memory beside it", memmodel.PeakRSSAfterRamp,
+		peakName(first), StepConnectOneByOne)
+	ramp.Check = rampCheck{ramp.Check.(judge.BoundCheck)}
 	return []judge.Claim{
-		claim("live-heap", "what the heap holds follows from connections and endpoints", memmodel.Live,
-			liveName(heapRamp), StepRampHeap, basisHeap),
-		claim("live-heap-again", "and is the same whether they came one by one or at once", memmodel.Live,
-			liveName(heapBurst), StepBurstHeap, basisHeap),
+		claim("live-heap", "what the heap holds follows from connections and endpoints", memmodel.LiveHeap,
+			liveName(heapRamp), StepMeasureRampHeap, basisHeap),
+		claim("live-heap-again", "and is the same whether they came one by one or at once", memmodel.LiveHeap,
+			liveName(heapBurst), StepMeasureBurstHeap, basisHeap),
 		ramp,
 		claim("push", "a push to all at once takes more, for as long as what it sends is not garbage that was collected",
-			memmodel.Push, peakName(first), StepPush),
-		claim("burst", "and so does the connecting of all at once", memmodel.Burst, peakName(second), StepBurst),
+			memmodel.PeakRSSAfterPush, peakName(first), StepFullPush),
+		claim("burst", "and so does the connecting of all at once", memmodel.PeakRSSAfterBurst, peakName(second), StepReconnectAllAtOnce),
 	}
 }
 
 // rampCheck is a bound that is not enforced when a slow machine makes the proxies connect in
 // bursts.
-type rampCheck struct{ judge.Bound }
+type rampCheck struct{ judge.BoundCheck }
 
 func (c rampCheck) Eval(set *series.Set) (judge.Finding, error) {
-	f, err := c.Bound.Eval(set)
-	in, _ := set.Resolve(c.Window)
-	return judge.ExcuseSlowHost(f, set, in), err
+	f, err := c.BoundCheck.Eval(set)
+	in, _ := set.ResolveWindow(c.Window)
+	return judge.InconclusiveIfHostSlow(f, set, in), err
 }
 
 func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 	usual := defaultMemoryLimit
-	if p.Limit > 0 {
-		usual = float64(p.Limit) * (1 << 20) / mega
+	if p.MemoryLimitMiB > 0 {
+		usual = float64(p.MemoryLimitMiB) * (1 << 20) / mega
 	}
 	g := judge.Guard{
 		ID: MemoryGuard, Sentence: guardDescriptions[MemoryGuard], Series: memoryName, Limit: judge.LimitOf(limits, MemoryGuard, usual),
-		Window: series.Window{From: StepStart, To: StepBurstHeap},
+		Window: series.Window{FirstStep: StepStartIstiod, LastStep: StepMeasureBurstHeap},
 	}
 	if laws != nil {
 		worst := 0.0
-		for _, q := range []memmodel.Quantity{memmodel.Push, memmodel.Burst} {
-			worst = max(worst, math.Round(laws[q].At(p.load())/mega))
+		for _, q := range []memmodel.Quantity{memmodel.PeakRSSAfterPush, memmodel.PeakRSSAfterBurst} {
+			worst = max(worst, math.Round(laws[q].FittedBytes(p.load())/mega))
 		}
 		g.Expected = &worst
 	}
@@ -161,7 +162,8 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 }
 
 func (p *Params) notes() []string {
-	out := []string{"The laws of memory are of " + memmodel.Source + ". Of another istiod, machine or mesh they are an extrapolation."}
+	out := []string{"The laws of memory are of " + memmodel.MeasurementSetup +
+		". Of another istiod, machine or mesh they are an extrapolation."}
 	if !p.isUnconstrained() {
 		out = append(out, "They are of istiods that admit all proxies at once and have no memory limit: of this one they say the most that it takes.")
 	}
@@ -180,19 +182,19 @@ func (p *Params) tables(laws memoryLaws) []judge.Table {
 	load := p.load()
 	here := judge.Table{
 		Title: fmt.Sprintf("memory for %d connections, %d endpoints of which a proxy sees %d", load.Connections,
-			load.Endpoints, load.Visible),
+			load.Endpoints, load.EndpointsPerProxy),
 		Head: []string{"law", "expected", "one run in 20 is outside", "one in 1000"},
 	}
 	for _, q := range memmodel.Quantities() {
 		row, l := []string{string(q)}, laws[q]
 		for i := range names {
-			row = append(row, interval(l.Term(i, confidence)))
+			row = append(row, interval(l.CoefficientInterval(i, confidence)))
 		}
-		terms.Rows = append(terms.Rows, append(row, fmt.Sprint(l.Exponent), fmt.Sprintf("%.0f %%", 100*l.Scatter)))
-		often, rarely := l.Predict(load, confidence), l.Predict(load, judge.DefaultLevel)
+		terms.Rows = append(terms.Rows, append(row, fmt.Sprint(l.Exponent), fmt.Sprintf("%.0f %%", 100*l.RelativeStdDev)))
+		often, rarely := l.Predict(load, confidence), l.Predict(load, judge.DefaultConfidenceLevel)
 		here.Rows = append(here.Rows, []string{string(q), memmodel.FormatBytes(often.Value), span(often), span(rarely)})
 	}
-	reported := memmodel.FormatBytes(memmodel.ReportedHypothesis().At(load))
+	reported := memmodel.FormatBytes(memmodel.OperatorReportedFormula().PredictedBytes(load))
 	here.Rows = append(here.Rows, []string{"240 MB + 400 B x connections x endpoints", reported, "-", "-"})
 	return []judge.Table{here, terms}
 }
@@ -210,10 +212,11 @@ func chart() judge.Chart {
 		return []judge.Line{{Series: name(first), Label: first}, {Series: name(second), Label: second}}
 	}
 	return judge.Chart{
-		Window: series.Window{From: StepStart, To: StepBurstHeap},
+		Window: series.Window{FirstStep: StepStartIstiod, LastStep: StepMeasureBurstHeap},
 		Panels: []judge.Panel{
 			{Title: "Memory that is resident", Unit: "MB", Lines: lines(residentName)},
-			{Title: "Proxies that are connected", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedName, Label: "connected"}}},
+			{Title: "Proxies that are connected", Unit: "proxies",
+				Lines: []judge.Line{{Series: series.ConnectedProxiesSeries, Label: "connected"}}},
 			{Title: "Answers with clusters", Unit: "answers", Lines: lines(clustersName)},
 		},
 	}

@@ -27,16 +27,16 @@ func (r *fakeRun) sample(of, replica string, value float64, labels ...string) {
 	for i := 0; i < len(labels); i += 2 {
 		s.Labels[labels[i]] = labels[i+1]
 	}
-	r.facts = append(r.facts, recording.Record{T: int64(r.now), Sample: &s})
+	r.facts = append(r.facts, recording.Record{ReceivedNS: int64(r.now), Sample: &s})
 }
 
 // step records a step and calls in at its midpoint.
 func (r *fakeRun) step(name string, in func()) {
-	r.facts = append(r.facts, recording.Record{T: int64(r.now), Step: &recording.StepEvent{Name: name, Phase: "begin"}})
+	r.facts = append(r.facts, recording.Record{ReceivedNS: int64(r.now), Step: &recording.StepEvent{Name: name, Phase: "begin"}})
 	r.now += 5 * time.Second
 	in()
 	r.now += 5 * time.Second
-	r.facts = append(r.facts, recording.Record{T: int64(r.now), Step: &recording.StepEvent{Name: name, Phase: "end"}})
+	r.facts = append(r.facts, recording.Record{ReceivedNS: int64(r.now), Step: &recording.StepEvent{Name: name, Phase: "end"}})
 }
 
 // memory records a replica's resident and peak memory, given in MB.
@@ -46,7 +46,7 @@ func (r *fakeRun) memory(replica string, resident, peak float64) {
 }
 
 func (r *fakeRun) heap(replica, at string, mb float64) {
-	r.sample(recording.LiveHeap, replica, mb*mega, "at", at)
+	r.sample(recording.LiveHeapMetric, replica, mb*mega, "at", at)
 }
 
 // spent records a replica's cumulative CPU time, CDS responses and bytes sent.
@@ -62,7 +62,7 @@ func (r *fakeRun) spent(replica string, cpu, answers float64) {
 func (r *fakeRun) fleet(do func(f *recordingtest.ConnectionEvents)) {
 	f := recordingtest.NewConnectionEvents()
 	do(f)
-	r.facts = append(r.facts, f.Facts...)
+	r.facts = append(r.facts, f.Records...)
 }
 
 func names() []string {
@@ -76,30 +76,30 @@ func names() []string {
 // typical returns a run that matches syntheticLaws.
 func typical() *fakeRun {
 	r := &fakeRun{}
-	r.step(StepMesh, func() {})
-	r.step(StepStart, func() { r.memory(first, 110, 115); r.sample("process_cpu_seconds_total", first, 0.5) })
+	r.step(StepCreateMesh, func() {})
+	r.step(StepStartIstiod, func() { r.memory(first, 110, 115); r.sample("process_cpu_seconds_total", first, 0.5) })
 	r.step(StepIdle, func() { r.memory(first, 116, 120); r.sample("pilot_services", first, 201) })
-	r.step(StepIdleHeap, func() { r.heap(first, heapIdle, 17) })
-	r.step(StepRamp, func() {
+	r.step(StepMeasureIdleHeap, func() { r.heap(first, heapIdle, 17) })
+	r.step(StepConnectOneByOne, func() {
 		r.fleet(func(f *recordingtest.ConnectionEvents) {
-			f.Begin(r.now, names()...).Connect(r.now+time.Millisecond, first, names()...)
+			f.StartProxies(r.now, names()...).Connect(r.now+time.Millisecond, first, names()...)
 		})
 		r.memory(first, 130, 133)
 		r.spent(first, 1.5, proxies)
 	})
-	r.step(StepRampHeap, func() { r.heap(first, heapRamp, 22) })
-	r.step(StepPush, func() { r.memory(first, 160, 165); r.spent(first, 2.0, 2*proxies) })
-	r.step(StepSecond, func() { r.memory(second, 116, 120); r.sample("process_cpu_seconds_total", second, 0.5) })
-	r.step(StepBurst, func() {
+	r.step(StepMeasureRampHeap, func() { r.heap(first, heapRamp, 22) })
+	r.step(StepFullPush, func() { r.memory(first, 160, 165); r.spent(first, 2.0, 2*proxies) })
+	r.step(StepStartSecondIstiod, func() { r.memory(second, 116, 120); r.sample("process_cpu_seconds_total", second, 0.5) })
+	r.step(StepReconnectAllAtOnce, func() {
 		r.fleet(func(f *recordingtest.ConnectionEvents) {
 			f.Connect(r.now-time.Hour, first, names()...) // tells the builder which connections are open
-			f.Facts = nil
+			f.Records = nil
 			f.Close(r.now, "Unavailable", names()...).Connect(r.now+time.Millisecond, second, names()...)
 		})
 		r.memory(second, 150, 165)
 		r.spent(second, 1.5, proxies)
 	})
-	r.step(StepBurstHeap, func() { r.heap(second, heapBurst, 22) })
+	r.step(StepMeasureBurstHeap, func() { r.heap(second, heapBurst, 22) })
 	return r
 }
 
@@ -109,19 +109,20 @@ func syntheticLaws(t *testing.T) memoryLaws {
 	at := func(base, endpoint, connection, pair float64) func(l memmodel.Load) float64 {
 		return func(l memmodel.Load) float64 {
 			n := float64(l.Connections)
-			return mega*base + endpoint*float64(l.Endpoints) + connection*n + pair*n*float64(l.Visible)
+			return mega*base + endpoint*float64(l.Endpoints) + connection*n + pair*n*float64(l.EndpointsPerProxy)
 		}
 	}
 	live, slow, peak := at(15, 1000, 60e3, 20), at(116, 2000, 160e3, 50), at(116, 2000, 400e3, 250)
 	var all []memmodel.Measurement
 	for i, endpoints := range []int{0, 500, 2000, 8000} {
 		for j, connections := range []int{50, 200, 400} {
-			l, none := memmodel.Load{Connections: connections, Endpoints: endpoints, Visible: endpoints},
+			l, none := memmodel.Load{Connections: connections, Endpoints: endpoints, EndpointsPerProxy: endpoints},
 				memmodel.Load{Endpoints: endpoints}
 			off := 1 + 0.02*float64((i+j)%3-1)
 			all = append(all, memmodel.Measurement{
-				Load: l, Idle: slow(none) / off, LiveIdle: live(none) / off, LiveRamp: live(l) * off, LiveBurst: live(l) / off,
-				Ramp: slow(l) * off, Push: peak(l) * off, Burst: peak(l) / off,
+				Load: l, IdlePeakRSS: slow(none) / off, IdleLiveHeap: live(none) / off, RampLiveHeap: live(l) * off,
+				BurstLiveHeap: live(l) / off,
+				RampPeakRSS:   slow(l) * off, PushPeakRSS: peak(l) * off, BurstPeakRSS: peak(l) / off,
 			})
 		}
 	}
@@ -159,7 +160,7 @@ func (r *fakeRun) read(t *testing.T) *series.Set {
 func TestTypicalRunPasses(t *testing.T) {
 	t.Parallel()
 	v := typical().verdict(t, syntheticLaws(t), nil)
-	if v.Outcome != judge.Pass || len(v.Claims) != 9 || len(v.Guards) != 1 || v.Guards[0].Status != judge.Held {
+	if v.Outcome != judge.Pass || len(v.Claims) != 9 || len(v.Guards) != 1 || v.Guards[0].Status != judge.StatusHeld {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}
 	if v := typical().verdict(t, nil, nil); v.Outcome != judge.Pass || len(v.Claims) != 4 {
@@ -192,16 +193,17 @@ func TestDeviationsBreakTheirClaims(t *testing.T) {
 		change func(*Params)
 		claims []string
 	}{
-		"a heap that keeps what was sent":   {typical().replaced(recording.LiveHeap, first, twice), nil, []string{"live-heap"}},
-		"a heap that a burst leaves larger": {typical().replaced(recording.LiveHeap, second, twice), nil, []string{"live-heap-again"}},
-		"twice the memory of the first":     {typical().replaced(recording.PeakMemory, first, twice), nil, []string{"ramp", "push"}},
-		"twice the memory of the second":    {typical().replaced(recording.PeakMemory, second, twice), nil, []string{"burst"}},
+		"a heap that keeps what was sent": {typical().replaced(recording.LiveHeapMetric, first, twice), nil, []string{"live-heap"}},
+		"a heap that a burst leaves larger": {typical().replaced(recording.LiveHeapMetric, second, twice),
+			nil, []string{"live-heap-again"}},
+		"twice the memory of the first":  {typical().replaced(recording.PeakMemory, first, twice), nil, []string{"ramp", "push"}},
+		"twice the memory of the second": {typical().replaced(recording.PeakMemory, second, twice), nil, []string{"burst"}},
 		"half the memory of the second": {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }),
 			nil, []string{"burst"}},
 		"twice of one that is held back": {typical().replaced(recording.PeakMemory, second, twice),
-			func(p *Params) { p.Limit = 512 }, []string{"burst"}},
+			func(p *Params) { p.MemoryLimitMiB = 512 }, []string{"burst"}},
 		"half of one that is held back": {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }),
-			func(p *Params) { p.Limit = 512 }, nil},
+			func(p *Params) { p.MemoryLimitMiB = 512 }, nil},
 		"one proxy is pushed to twice": {typical().replaced("pilot_xds_pushes", first, func(v float64) float64 { return v + 1 }),
 			nil, []string{"answers"}},
 		"one proxy gets nothing of a second": {typical().replaced("pilot_xds_pushes", second, func(v float64) float64 { return v - 1 }),
@@ -220,7 +222,7 @@ func TestDeviationsBreakTheirClaims(t *testing.T) {
 			t.Parallel()
 			var broken []string
 			for _, claim := range c.run.verdict(t, syntheticLaws(t), c.change).Claims {
-				if claim.Status == judge.Broken {
+				if claim.Status == judge.StatusBroken {
 					broken = append(broken, claim.ID)
 				}
 			}
@@ -240,17 +242,17 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 	}
 	for name, r := range map[string]*fakeRun{
 		"no memory":     typical().without(lacks(recording.PeakMemory)),
-		"no heap":       typical().without(lacks(recording.LiveHeap)),
+		"no heap":       typical().without(lacks(recording.LiveHeapMetric)),
 		"no answers":    typical().without(lacks("pilot_xds_pushes")),
 		"no CPU":        typical().without(lacks("process_cpu_seconds_total")),
 		"no services":   typical().without(lacks("pilot_services")),
-		"a cut script":  typical().without(func(f recording.Record) bool { return f.Step != nil && f.Step.Name == StepBurstHeap }),
-		"no last phase": typical().without(func(f recording.Record) bool { return f.Step != nil && f.Step.Name == StepBurst }),
+		"a cut script":  typical().without(func(f recording.Record) bool { return f.Step != nil && f.Step.Name == StepMeasureBurstHeap }),
+		"no last phase": typical().without(func(f recording.Record) bool { return f.Step != nil && f.Step.Name == StepReconnectAllAtOnce }),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			v := r.verdict(t, syntheticLaws(t), nil)
-			if v.Outcome != judge.Undecided {
+			if v.Outcome != judge.OutcomeInconclusive {
 				t.Errorf("%s: %q", v.Outcome, v.Reasons)
 			}
 			if _, ok := Measure("run", memmodel.Load{Connections: proxies}, r.read(t)); ok && name != "no services" &&
@@ -263,11 +265,13 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 
 func TestMeasure(t *testing.T) {
 	t.Parallel()
-	load := memmodel.Load{Connections: proxies, Endpoints: 2000, Visible: 2000}
+	load := memmodel.Load{Connections: proxies, Endpoints: 2000, EndpointsPerProxy: 2000}
 	got, ok := Measure("run", load, typical().read(t))
 	want := memmodel.Measurement{
-		Run: "run", Load: load, Idle: 120 * mega, LiveIdle: 17 * mega, LiveRamp: 22 * mega, LiveBurst: 22 * mega,
-		Ramp: 133 * mega, Push: 165 * mega, Burst: 165 * mega, CPURamp: 1, CPUPush: 0.5, CPUBurst: 1, Sent: 4000,
+		RecordingDir: "run", Load: load, IdlePeakRSS: 120 * mega, IdleLiveHeap: 17 * mega, RampLiveHeap: 22 * mega,
+		BurstLiveHeap: 22 * mega,
+		RampPeakRSS:   133 * mega, PushPeakRSS: 165 * mega, BurstPeakRSS: 165 * mega, RampCPUSeconds: 1,
+		PushCPUSeconds: 0.5, BurstCPUSeconds: 1, ConfigBytesPerConnection: 4000,
 	}
 	if !ok || got != want {
 		t.Errorf("%+v, want %+v", got, want)

@@ -23,14 +23,14 @@ const (
 
 // Params are the scenario's parameters.
 type Params struct {
-	Connections  int     `json:"connections" min:"1" max:"2000" doc:"proxies, with one connection each"`
-	Endpoints    int     `json:"endpoints" min:"0" max:"50000" doc:"endpoints in the mesh"`
-	PerService   int     `json:"perService" min:"1" max:"1000" doc:"endpoints of a service"`
-	Namespaces   int     `json:"namespaces" min:"1" max:"100" doc:"namespaces over which the services are spread evenly; the first is that of the proxies"`
-	Scope        string  `json:"scope" enum:"all,namespace" doc:"services that proxies are told of: all, or those of their own namespace, by a Sidecar resource"`
-	Ramp         int     `json:"ramp" min:"1" max:"1000" doc:"connections that begin in a second, while they come one by one"`
-	RequestLimit float64 `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
-	Limit        int     `json:"limit" min:"0" max:"65536" unset:"0" doc:"memory limit in MiB, of which istiod is told as in a pod (GOMEMLIMIT is nine tenths of it); 0: none"`
+	Connections              int     `json:"connections" min:"1" max:"2000" doc:"proxies, with one connection each"`
+	Endpoints                int     `json:"endpoints" min:"0" max:"50000" doc:"endpoints in the mesh"`
+	EndpointsPerService      int     `json:"perService" min:"1" max:"1000" doc:"endpoints of a service"`
+	Namespaces               int     `json:"namespaces" min:"1" max:"100" doc:"namespaces over which the services are spread evenly; the first is that of the proxies"`
+	ServiceVisibility        string  `json:"scope" enum:"all,namespace" doc:"services that proxies are told of: all, or those of their own namespace, by a Sidecar resource"`
+	RampConnectionsPerSecond int     `json:"ramp" min:"1" max:"1000" doc:"connections that begin in a second, while they come one by one"`
+	RequestLimit             float64 `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
+	MemoryLimitMiB           int     `json:"limit" min:"0" max:"65536" unset:"0" doc:"memory limit in MiB, of which istiod is told as in a pod (GOMEMLIMIT is nine tenths of it); 0: none"`
 }
 
 // unlimitedRequestRate is a request limit high enough to admit all proxies at once.
@@ -44,7 +44,7 @@ var Scenario = scenario.Definition[*Params]{
 	Guards:   guardDescriptions,
 	Defaults: defaultParams,
 	// Needs requires istiod as a local process, because the live heap of a pod cannot be queried.
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedMesh, cluster.IstiodProcesses}),
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedMesh, cluster.CapabilityIstiodProcesses}),
 	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
 	Check:            (*Params).validate,
 	Predict:          (*Params).buildPrediction,
@@ -53,33 +53,36 @@ var Scenario = scenario.Definition[*Params]{
 }
 
 func defaultParams() *Params {
-	return &Params{Connections: 200, Endpoints: 2000, PerService: 10, Namespaces: 10, Scope: ScopeAll, Ramp: 10,
+	return &Params{Connections: 200, Endpoints: 2000, EndpointsPerService: 10, Namespaces: 10,
+		ServiceVisibility: ScopeAll, RampConnectionsPerSecond: 10,
 		RequestLimit: unlimitedRequestRate}
 }
 
 func (p *Params) validate(map[string]string) error {
-	if p.Scope == ScopeNamespace && p.Namespaces == 1 {
+	if p.ServiceVisibility == ScopeNamespace && p.Namespaces == 1 {
 		return scenario.NewFieldError("scope", "with one namespace a proxy's own has all services: set namespaces to 2 or more")
 	}
 	return nil
 }
 
 // services returns the number of Services needed for the endpoints.
-func (p *Params) services() int { return (p.Endpoints + p.PerService - 1) / p.PerService }
+func (p *Params) services() int {
+	return (p.Endpoints + p.EndpointsPerService - 1) / p.EndpointsPerService
+}
 
 // endpointsOf returns the number of endpoints of a Service. The last may have fewer than
 // EndpointsPerService.
 func (p *Params) endpointsOf(service int) int {
-	return min(p.PerService, p.Endpoints-service*p.PerService)
+	return min(p.EndpointsPerService, p.Endpoints-service*p.EndpointsPerService)
 }
 
 // load returns the memory model's input when all proxies are connected.
 func (p *Params) load() memmodel.Load {
-	l := memmodel.Load{Connections: p.Connections, Endpoints: p.Endpoints, Visible: p.Endpoints}
-	if p.Scope == ScopeNamespace {
-		l.Visible = 0
+	l := memmodel.Load{Connections: p.Connections, Endpoints: p.Endpoints, EndpointsPerProxy: p.Endpoints}
+	if p.ServiceVisibility == ScopeNamespace {
+		l.EndpointsPerProxy = 0
 		for i := 0; i < p.services(); i += p.Namespaces {
-			l.Visible += p.endpointsOf(i)
+			l.EndpointsPerProxy += p.endpointsOf(i)
 		}
 	}
 	return l
@@ -88,17 +91,17 @@ func (p *Params) load() memmodel.Load {
 // isUnconstrained reports whether istiod runs as it did in the measurements behind the memory
 // model: admitting all proxies at once, with no memory limit.
 func (p *Params) isUnconstrained() bool {
-	return p.Limit == 0 && p.RequestLimit >= unlimitedRequestRate
+	return p.MemoryLimitMiB == 0 && p.RequestLimit >= unlimitedRequestRate
 }
 
 // istiod returns the replicas' settings. Connections stay open until the script ends them.
 func (p *Params) istiod() component.IstiodSpec {
-	return component.IstiodSpec{Replicas: 1, RequestLimit: p.RequestLimit, MemoryLimit: int64(p.Limit) << 20}
+	return component.IstiodSpec{Replicas: 1, MaxStreamsPerSecond: p.RequestLimit, MemoryLimitBytes: int64(p.MemoryLimitMiB) << 20}
 }
 
 // rampTime returns the duration of the slow ramp.
 func (p *Params) rampTime() time.Duration {
-	return time.Duration(p.Connections) * time.Second / time.Duration(p.Ramp)
+	return time.Duration(p.Connections) * time.Second / time.Duration(p.RampConnectionsPerSecond)
 }
 
 // Typical costs, used only to estimate the script's duration.
@@ -109,7 +112,7 @@ const (
 
 func (p *Params) expectedDuration() time.Duration {
 	l := p.load()
-	sent := time.Duration(l.Connections*l.Visible) * pushTime
+	sent := time.Duration(l.Connections*l.EndpointsPerProxy) * pushTime
 	mesh := connections.MeshParams{Connections: p.Connections, Replicas: 1, RequestLimit: p.RequestLimit}
 	return time.Duration(p.services())*writeTime + 2*connections.NominalStartTime + p.rampTime() + 2*sent +
 		mesh.AdmissionTime() + 4*quietPeriod + 3*sampleDelay

@@ -21,8 +21,8 @@ func TestPredictionUsesOnlyDefinedSeries(t *testing.T) {
 	for name, p := range map[string]*Params{
 		"defaults":      params(func(*Params) {}),
 		"no endpoints":  params(func(p *Params) { p.Endpoints = 0 }),
-		"own namespace": params(func(p *Params) { p.Scope = ScopeNamespace }),
-		"held back":     params(func(p *Params) { p.Limit = 512 }),
+		"own namespace": params(func(p *Params) { p.ServiceVisibility = ScopeNamespace }),
+		"held back":     params(func(p *Params) { p.MemoryLimitMiB = 512 }),
 	} {
 		key, err := Scenario.Predict(p, scenario.Input{})
 		if err != nil {
@@ -40,17 +40,17 @@ func TestLoadCountsVisibleEndpoints(t *testing.T) {
 		services int
 		want     memmodel.Load
 	}{
-		"all of it": {params(func(*Params) {}), 200, memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 2000}},
-		"its own namespace": {params(func(p *Params) { p.Scope = ScopeNamespace }), 200,
-			memmodel.Load{Connections: 200, Endpoints: 2000, Visible: 200}},
+		"all of it": {params(func(*Params) {}), 200, memmodel.Load{Connections: 200, Endpoints: 2000, EndpointsPerProxy: 2000}},
+		"its own namespace": {params(func(p *Params) { p.ServiceVisibility = ScopeNamespace }), 200,
+			memmodel.Load{Connections: 200, Endpoints: 2000, EndpointsPerProxy: 200}},
 		"one service more in it": {params(func(p *Params) {
-			p.Scope, p.Endpoints = ScopeNamespace, 2005
-		}), 201, memmodel.Load{Connections: 200, Endpoints: 2005, Visible: 205}},
-		"nothing": {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 0 }), 0, memmodel.Load{Connections: 200}},
-		"fewer services than namespaces": {params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 50 }),
-			5, memmodel.Load{Connections: 200, Endpoints: 50, Visible: 10}},
-		"one service of all its endpoint": {params(func(p *Params) { p.PerService, p.Endpoints = 1000, 1000 }),
-			1, memmodel.Load{Connections: 200, Endpoints: 1000, Visible: 1000}},
+			p.ServiceVisibility, p.Endpoints = ScopeNamespace, 2005
+		}), 201, memmodel.Load{Connections: 200, Endpoints: 2005, EndpointsPerProxy: 205}},
+		"nothing": {params(func(p *Params) { p.ServiceVisibility, p.Endpoints = ScopeNamespace, 0 }), 0, memmodel.Load{Connections: 200}},
+		"fewer services than namespaces": {params(func(p *Params) { p.ServiceVisibility, p.Endpoints = ScopeNamespace, 50 }),
+			5, memmodel.Load{Connections: 200, Endpoints: 50, EndpointsPerProxy: 10}},
+		"one service of all its endpoint": {params(func(p *Params) { p.EndpointsPerService, p.Endpoints = 1000, 1000 }),
+			1, memmodel.Load{Connections: 200, Endpoints: 1000, EndpointsPerProxy: 1000}},
 	} {
 		if got := c.p.load(); got != c.want || c.p.services() != c.services {
 			t.Errorf("%s: %+v with %d services, want %+v with %d", name, got, c.p.services(), c.want, c.services)
@@ -61,7 +61,7 @@ func TestLoadCountsVisibleEndpoints(t *testing.T) {
 // The objects that the script creates must match the model's input.
 func TestTheMeshHasTheEndpointsOfTheLoad(t *testing.T) {
 	t.Parallel()
-	p := params(func(p *Params) { p.Scope, p.Endpoints = ScopeNamespace, 2005 })
+	p := params(func(p *Params) { p.ServiceVisibility, p.Endpoints = ScopeNamespace, 2005 })
 	seen, visible := map[string]bool{}, 0
 	for i := range p.services() {
 		service, slice := p.service(i), p.slice(i)
@@ -79,7 +79,7 @@ func TestTheMeshHasTheEndpointsOfTheLoad(t *testing.T) {
 			}
 		}
 	}
-	if l := p.load(); len(seen) != l.Endpoints || visible != l.Visible {
+	if l := p.load(); len(seen) != l.Endpoints || visible != l.EndpointsPerProxy {
 		t.Errorf("%d endpoints, %d visible, want %+v", len(seen), visible, l)
 	}
 }
@@ -89,7 +89,7 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	if err := Scenario.Check(params(func(*Params) {}), nil); err != nil {
 		t.Error(err)
 	}
-	err := Scenario.Check(params(func(p *Params) { p.Scope, p.Namespaces = ScopeNamespace, 1 }), nil)
+	err := Scenario.Check(params(func(p *Params) { p.ServiceVisibility, p.Namespaces = ScopeNamespace, 1 }), nil)
 	if err == nil || !strings.Contains(err.Error(), "scope") {
 		t.Errorf("error %v", err)
 	}
@@ -103,8 +103,8 @@ func TestMemoryGuardLimit(t *testing.T) {
 		want   float64
 	}{
 		"what the chart asks for": {params(func(*Params) {}), nil, 2147.483648},
-		"the parameter's":         {params(func(p *Params) { p.Limit = 512 }), nil, 536.870912},
-		"the drill's":             {params(func(p *Params) { p.Limit = 512 }), map[string]float64{MemoryGuard: 300}, 300},
+		"the parameter's":         {params(func(p *Params) { p.MemoryLimitMiB = 512 }), nil, 536.870912},
+		"the drill's":             {params(func(p *Params) { p.MemoryLimitMiB = 512 }), map[string]float64{MemoryGuard: 300}, 300},
 	} {
 		key, err := Scenario.Predict(c.p, scenario.Input{Guards: c.limits})
 		if err != nil {
@@ -124,7 +124,7 @@ func TestIsUnconstrained(t *testing.T) {
 	}{
 		"defaults":            {params(func(*Params) {}), true},
 		"its own requests":    {params(func(p *Params) { p.RequestLimit = 0 }), false},
-		"a limit on memory":   {params(func(p *Params) { p.Limit = 1024 }), false},
+		"a limit on memory":   {params(func(p *Params) { p.MemoryLimitMiB = 1024 }), false},
 		"a limit on requests": {params(func(p *Params) { p.RequestLimit = 100 }), false},
 	} {
 		if got := c.p.isUnconstrained(); got != c.want {

@@ -11,16 +11,16 @@ import (
 
 // Steps of the script.
 const (
-	StepMesh      = "write the mesh"
-	StepStart     = "start istiod"
-	StepIdle      = "no connections"
-	StepIdleHeap  = "live heap without connections"
-	StepRamp      = "connect one by one"
-	StepRampHeap  = "live heap with the connections"
-	StepPush      = "push everything to all"
-	StepSecond    = "start a second istiod"
-	StepBurst     = "lose the first, all connect to the second"
-	StepBurstHeap = "live heap after the burst"
+	StepCreateMesh         = "write the mesh"
+	StepStartIstiod        = "start istiod"
+	StepIdle               = "no connections"
+	StepMeasureIdleHeap    = "live heap without connections"
+	StepConnectOneByOne    = "connect one by one"
+	StepMeasureRampHeap    = "live heap with the connections"
+	StepFullPush           = "push everything to all"
+	StepStartSecondIstiod  = "start a second istiod"
+	StepReconnectAllAtOnce = "lose the first, all connect to the second"
+	StepMeasureBurstHeap   = "live heap after the burst"
 )
 
 // The two istiod replicas. The proxies move to the second when the first is removed.
@@ -62,28 +62,28 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		name string
 		do   func(ctx context.Context) error
 	}{
-		{StepMesh, func(ctx context.Context) error { return p.writeMesh(ctx, st) }},
-		{StepStart, func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
+		{StepCreateMesh, func(ctx context.Context) error { return p.writeMesh(ctx, st) }},
+		{StepStartIstiod, func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
 		{StepIdle, settle},
-		{StepIdleHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapIdle) }},
-		{StepRamp, then(func(ctx context.Context) error {
+		{StepMeasureIdleHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapIdle) }},
+		{StepConnectOneByOne, then(func(ctx context.Context) error {
 			return cp.Connect(ctx, driver.ProxyConfig{Proxies: p.Connections, StartTogether: true, RampUp: p.rampTime()})
 		}, settle)},
-		{StepRampHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapRamp) }},
-		{StepPush, then(func(ctx context.Context) error { return st.Client.Create(ctx, fullPushFilter()) }, settle)},
-		{StepSecond, then(func(ctx context.Context) error {
+		{StepMeasureRampHeap, func(ctx context.Context) error { return forceGC(ctx, st, first, heapRamp) }},
+		{StepFullPush, then(func(ctx context.Context) error { return st.Client.Create(ctx, fullPushFilter()) }, settle)},
+		{StepStartSecondIstiod, then(func(ctx context.Context) error {
 			if err := cp.Scale(ctx, both); err != nil {
 				return err
 			}
 			return cp.AwaitReady(ctx, both, readyLimit)
 		}, settle)},
-		{StepBurst, then(func(ctx context.Context) error {
-			if _, err := cp.Evict(ctx, []string{first}, component.Eviction{Method: "SIGKILL", ReplacedAfter: -1}); err != nil {
+		{StepReconnectAllAtOnce, then(func(ctx context.Context) error {
+			if _, err := cp.Evict(ctx, []string{first}, component.Eviction{Method: "SIGKILL", ReplacementDelay: -1}); err != nil {
 				return err
 			}
 			return cp.AwaitConnected(ctx, limit)
 		}, settle)},
-		{StepBurstHeap, func(ctx context.Context) error { return forceGC(ctx, st, second, heapBurst) }},
+		{StepMeasureBurstHeap, func(ctx context.Context) error { return forceGC(ctx, st, second, heapBurst) }},
 	} {
 		if err := st.RunStep(ctx, step.name, step.do); err != nil {
 			return err

@@ -37,12 +37,12 @@ var sentTypes = map[string]string{
 func definitions() []series.Definition {
 	var out []series.Definition
 	for _, d := range series.MeshDefinitions() {
-		if d.Name == series.ConnectedName || d.Name == series.ProxiesName {
+		if d.Name == series.ConnectedProxiesSeries || d.Name == series.ProxyCountSeries {
 			out = append(out, d)
 		}
 	}
 	of := func(metric string, labels ...string) *series.FromSample {
-		from := &series.FromSample{Series: metric, Labels: map[string]string{}}
+		from := &series.FromSample{MetricName: metric, Labels: map[string]string{}}
 		for i := 0; i < len(labels); i += 2 {
 			from.Labels[labels[i]] = labels[i+1]
 		}
@@ -52,8 +52,8 @@ func definitions() []series.Definition {
 	inMB := func(name, doc string, from *series.FromSample) {
 		raw := name + ".bytes"
 		out = append(out,
-			series.Definition{Name: raw, Unit: "B", Doc: doc, Sample: from},
-			series.Definition{Name: name, Unit: "MB", Doc: doc,
+			series.Definition{Name: raw, Unit: "B", Description: doc, Sample: from},
+			series.Definition{Name: name, Unit: "MB", Description: doc,
 				Derive: &series.Derived{Inputs: []string{raw}, Value: func(in []float64) float64 { return in[0] / mega }}})
 	}
 	inMB(memoryName, "memory that is resident of the istiod that was sampled last", of(recording.ResidentMemory))
@@ -61,20 +61,21 @@ func definitions() []series.Definition {
 		inMB(peakName(replica), "the most memory that was ever resident of "+replica, of(recording.PeakMemory, "replica", replica))
 		inMB(residentName(replica), "memory that is resident of "+replica, of(recording.ResidentMemory, "replica", replica))
 		out = append(out,
-			series.Definition{Name: cpuName(replica), Unit: "s", Doc: "CPU that " + replica + " has used",
+			series.Definition{Name: cpuName(replica), Unit: "s", Description: "CPU that " + replica + " has used",
 				Sample: of("process_cpu_seconds_total", "replica", replica)},
-			series.Definition{Name: clustersName(replica), Unit: "answers", Doc: "answers with clusters that " + replica + " has sent",
-				Sample: of("pilot_xds_pushes", "replica", replica, "type", "cds")})
+			series.Definition{Name: clustersName(replica), Unit: "answers",
+				Description: "answers with clusters that " + replica + " has sent",
+				Sample:      of("pilot_xds_pushes", "replica", replica, "type", "cds")})
 		for _, typ := range sentOrder {
 			out = append(out, series.Definition{Name: sentName(replica, typ), Unit: "B",
-				Doc:    "configuration of " + typ + " that " + replica + " has sent",
-				Sample: of("pilot_xds_config_size_bytes_sum", "replica", replica, "type", sentTypes[typ])})
+				Description: "configuration of " + typ + " that " + replica + " has sent",
+				Sample:      of("pilot_xds_config_size_bytes_sum", "replica", replica, "type", sentTypes[typ])})
 		}
 	}
 	for _, occasion := range []string{heapIdle, heapRamp, heapBurst} {
-		inMB(liveName(occasion), "what the heap holds once garbage is collected, "+occasion, of(recording.LiveHeap, "at", occasion))
+		inMB(liveName(occasion), "what the heap holds once garbage is collected, "+occasion, of(recording.LiveHeapMetric, "at", occasion))
 	}
-	return append(out, series.Definition{Name: servicesName, Unit: "services", Doc: "services that " + first + " knows",
+	return append(out, series.Definition{Name: servicesName, Unit: "services", Description: "services that " + first + " knows",
 		Sample: of("pilot_services", "replica", first)})
 }
 

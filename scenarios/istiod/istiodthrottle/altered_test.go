@@ -22,8 +22,8 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	times := func(series string, factor float64) func(tp *enginetest.Recording) {
 		return func(tp *enginetest.Recording) {
-			for i := range tp.Facts {
-				if s := tp.Facts[i].Sample; s != nil && s.Series == series {
+			for i := range tp.Records {
+				if s := tp.Records[i].Sample; s != nil && s.Series == series {
 					s.Value *= factor
 				}
 			}
@@ -35,9 +35,9 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	}{
 		"GOMAXPROCS is twice the limit": {times("go_sched_gomaxprocs_threads", 2), "gomaxprocs"},
 		"admissions take half as long": {func(tp *enginetest.Recording) {
-			begin := tp.Facts[tp.StepBegin(connections.StepConnect)].T
-			for i := range tp.Facts {
-				if c := tp.Facts[i].Connection; c != nil && c.AtNS > begin && c.AtNS < begin+int64(20*time.Second) {
+			begin := tp.Records[tp.IndexOfStepStart(connections.StepConnectProxies)].ReceivedNS
+			for i := range tp.Records {
+				if c := tp.Records[i].Connection; c != nil && c.AtNS > begin && c.AtNS < begin+int64(20*time.Second) {
 					c.AtNS = begin + (c.AtNS-begin)/2
 				}
 			}

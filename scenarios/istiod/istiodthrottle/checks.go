@@ -32,9 +32,9 @@ func (c windowCheck) Expected() []series.Value { return judge.Floats(c.want) }
 func (c windowCheck) Series() []string         { return c.of }
 
 func (c windowCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(c.window)
+	in, ok := set.ResolveWindow(c.window)
 	if !ok {
-		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.window.From, c.window.To), nil
+		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.window.FirstStep, c.window.LastStep), nil
 	}
 	return c.eval(set, in)
 }
@@ -56,12 +56,13 @@ func (k claimBuilder) checkProcs(set *series.Set, in series.Interval) (judge.Fin
 	if len(seen) == 0 {
 		return judge.Inconclusivef("no sample of istiod's GOMAXPROCS"), nil
 	}
-	f := judge.Finding{Status: judge.Held, Observed: seen[0].Value.String(), Values: []series.Value{seen[0].Value}, Samples: len(seen)}
+	f := judge.Finding{Status: judge.StatusHeld, Observed: seen[0].Value.String(), Values: []series.Value{seen[0].Value},
+		SampleCount: len(seen)}
 	want := series.Number(float64(k.params.procs(machine)))
 	if i := slices.IndexFunc(seen, func(p series.Point) bool { return p.Value != want }); i >= 0 {
-		f.Status, f.Observed, f.At = judge.Broken, seen[i].Value.String(), &seen[i].T
+		f.Status, f.Observed, f.DecidedAt = judge.StatusBroken, seen[i].Value.String(), &seen[i].Time
 		f.Values[0] = seen[i].Value
-		f.Why = fmt.Sprintf("GOMAXPROCS is %s, expected %s on %d CPUs: was the limit given to istiod?", seen[i].Value, want, machine)
+		f.Reason = fmt.Sprintf("GOMAXPROCS is %s, expected %s on %d CPUs: was the limit given to istiod?", seen[i].Value, want, machine)
 	}
 	return f, nil
 }
@@ -103,33 +104,34 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 	switch {
 	case err != nil:
 		return judge.Finding{}, err
-	case set.Mesh == nil || machine == 0:
+	case set.ConnectionHistory == nil || machine == 0:
 		return judge.Inconclusivef("the recording tells of no proxy, or not of the machine"), nil
 	}
-	for _, l := range set.LateIn(recording.FleetSampler, in) {
-		if l.By() > admissionLag {
-			return judge.Inconclusivef("the proxies were starved for %s until %s: their times are not to be trusted", l.By(), l.To), nil
+	for _, l := range set.SamplerDelaysIn(recording.SimulatedProxiesSampler, in) {
+		if l.Duration() > admissionLag {
+			return judge.Inconclusivef("the proxies were starved for %s until %s: their times are not to be trusted", l.Duration(), l.To),
+				nil
 		}
 	}
 	var at []time.Duration
-	for i := range set.Mesh.Connections {
-		if c := &set.Mesh.Connections[i]; in.Contains(c.From) {
+	for i := range set.ConnectionHistory.Connections {
+		if c := &set.ConnectionHistory.Connections[i]; in.Contains(c.From) {
 			at = append(at, c.From)
 		}
 	}
 	maximum := maxInSpan(at, k.span())
 	limit := admissionRateOn(k.params, machine)
 	low, high := k.admissionRange(limit)
-	f := judge.Finding{Status: judge.Held, Samples: len(at), Observed: fmt.Sprintf("%d in %s", maximum, k.span())}
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(at), Observed: fmt.Sprintf("%d in %s", maximum, k.span())}
 	f.Values = judge.Floats(float64(maximum), k.span().Seconds())
 	switch {
 	case len(at) < k.params.Connections:
 		return judge.Inconclusivef("%d connections were made, expected %d", len(at), k.params.Connections), nil
 	case float64(maximum) < low || float64(maximum) > high:
-		f.Status, f.Why = judge.Broken,
+		f.Status, f.Reason = judge.StatusBroken,
 			fmt.Sprintf("%d proxies were admitted within %s, expected %.0f to %.0f: %.0f a second", maximum, k.span(), low, high, limit)
 	}
-	return judge.ExcuseSlowHost(f, set, in), nil
+	return judge.InconclusiveIfHostSlow(f, set, in), nil
 }
 
 // maxInSpan returns the largest number of timestamps that fall within any one span.
@@ -151,7 +153,7 @@ func (k claimBuilder) sampleSkew() time.Duration {
 	if k.pods {
 		return 15 * time.Second
 	}
-	return cpumodel.Period / 2
+	return cpumodel.CFSPeriod / 2
 }
 
 // cpuSamples returns the CPU samples in a window and the model to compare them with, or an
@@ -172,7 +174,7 @@ func (k claimBuilder) cpuSamples(set *series.Set, in series.Interval) ([]cpuSamp
 		f := judge.Inconclusivef("%s", why)
 		return nil, cpumodel.Cgroup{}, &f, nil
 	}
-	return rs, cpumodel.Cgroup{Limit: k.params.CPU, CPUs: cpus}, nil, nil
+	return rs, cpumodel.Cgroup{Limit: k.params.CPULimit, CPUs: cpus}, nil, nil
 }
 
 func (k claimBuilder) checkEnforced(set *series.Set, in series.Interval) (judge.Finding, error) {
@@ -182,10 +184,11 @@ func (k claimBuilder) checkEnforced(set *series.Set, in series.Interval) (judge.
 	}
 	c := totalCount(rs)
 	maximum := cpumodel.MaxPeriods(c.Span + k.sampleSkew())
-	f := judge.Finding{Status: judge.Held, Samples: len(rs), Observed: fmt.Sprintf("%d in %s", c.Periods, rounded(c.Span))}
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(rs), Observed: fmt.Sprintf("%d in %s", c.Periods, rounded(c.Span))}
 	f.Values = judge.Floats(float64(c.Periods), rounded(c.Span).Seconds())
 	if c.Periods < 1 || c.Periods > maximum {
-		f.Status, f.Why = judge.Broken, fmt.Sprintf("%d periods were counted in %s, expected 1 to %d", c.Periods, rounded(c.Span), maximum)
+		f.Status, f.Reason = judge.StatusBroken,
+			fmt.Sprintf("%d periods were counted in %s, expected 1 to %d", c.Periods, rounded(c.Span), maximum)
 	}
 	return f, nil
 }
@@ -208,17 +211,17 @@ func (k claimBuilder) checkCapped(set *series.Set, in series.Interval) (judge.Fi
 	if len(all) == 0 {
 		return judge.Inconclusivef("no two readings that are a second apart"), nil
 	}
-	f := judge.Finding{Status: judge.Held, Samples: len(all)}
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(all)}
 	worst := 0.0
 	for _, s := range all {
 		c := between(s[0], s[1])
-		rate := c.Use.Seconds() / c.Span.Seconds()
+		rate := c.UsedTime.Seconds() / c.Span.Seconds()
 		if rate > worst {
-			worst, f.At = rate, &s[0].t
+			worst, f.DecidedAt = rate, &s[0].t
 		}
-		if maximum := account.MaxUsage(c.Span + k.sampleSkew()); c.Use > maximum {
-			f.Status, f.At = judge.Broken, &s[0].t
-			f.Why = fmt.Sprintf("%s of CPU time were used in %s, and the limit lets %s pass", c.Use.Round(time.Millisecond),
+		if maximum := account.MaxUsage(c.Span + k.sampleSkew()); c.UsedTime > maximum {
+			f.Status, f.DecidedAt = judge.StatusBroken, &s[0].t
+			f.Reason = fmt.Sprintf("%s of CPU time were used in %s, and the limit lets %s pass", c.UsedTime.Round(time.Millisecond),
 				rounded(c.Span), maximum.Round(time.Millisecond))
 			break
 		}
@@ -233,15 +236,16 @@ func (k claimBuilder) checkThrottled(set *series.Set, in series.Interval) (judge
 		return deref(less), err
 	}
 	c := totalCount(rs)
-	low, high := account.MinThrottled(c), account.MaxThrottled(c)
-	f := judge.Finding{Status: judge.Held, Samples: len(rs),
-		Values: judge.Rounded(1, float64(c.Throttled), float64(c.Periods), percent(c.Throttled, c.Periods), float64(low), float64(high)),
-		Observed: fmt.Sprintf("%d of %d (%.1f %%), %d to %d are possible", c.Throttled, c.Periods,
-			percent(c.Throttled, c.Periods), low, high)}
-	if c.Throttled < low || c.Throttled > high {
-		f.Status = judge.Broken
-		f.Why = fmt.Sprintf("%d of %d periods were throttled, and with %s of CPU time used and %s lost there are %d to %d",
-			c.Throttled, c.Periods, c.Use.Round(time.Millisecond), c.Lost.Round(time.Millisecond), low, high)
+	low, high := account.MinThrottledPeriods(c), account.MaxThrottledPeriods(c)
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(rs),
+		Values: judge.Rounded(1, float64(c.ThrottledPeriods), float64(c.Periods), percent(c.ThrottledPeriods, c.Periods),
+			float64(low), float64(high)),
+		Observed: fmt.Sprintf("%d of %d (%.1f %%), %d to %d are possible", c.ThrottledPeriods, c.Periods,
+			percent(c.ThrottledPeriods, c.Periods), low, high)}
+	if c.ThrottledPeriods < low || c.ThrottledPeriods > high {
+		f.Status = judge.StatusBroken
+		f.Reason = fmt.Sprintf("%d of %d periods were throttled, and with %s of CPU time used and %s lost there are %d to %d",
+			c.ThrottledPeriods, c.Periods, c.UsedTime.Round(time.Millisecond), c.ThrottledTime.Round(time.Millisecond), low, high)
 	}
 	f.Detail, err = k.table(set, account)
 	return f, err

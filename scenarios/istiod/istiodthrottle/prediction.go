@@ -26,16 +26,16 @@ const defaultThrottledLimit = 25
 // predict returns the expected effects of the CPU limit on istiod. Throttling depends on actual CPU
 // use, so the claims check that the two are consistent.
 func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
-	k := claimBuilder{params: p, pods: in.Capabilities.Has(cluster.Kubelet)}
-	push := series.Window{From: StepPush, To: StepPush}
+	k := claimBuilder{params: p, pods: in.Capabilities.Has(cluster.CapabilityKubelet)}
+	push := series.Window{FirstStep: StepPush, LastStep: StepPush}
 	return judge.Prediction{
 		Model: ModelName,
 		Notes: []string{
 			"istiod tells nobody its PushThrottle: it follows from GOMAXPROCS by the formula of its request limit, which shows in how fast it admits proxies.",
 		},
-		Definitions: append(definitions(), series.MeshDefinitions()...),
-		Computed:    computed,
-		Claims:      k.claims(),
+		SeriesDefinitions:  append(definitions(), series.MeshDefinitions()...),
+		ComputeExtraSeries: computed,
+		Claims:             k.claims(),
 		Guards: []judge.Guard{{
 			ID: ThrottledGuard, Sentence: guardSentence, Series: throttledShare,
 			Limit: judge.LimitOf(in.Guards, ThrottledGuard, defaultThrottledLimit), Window: push,
@@ -51,51 +51,52 @@ func (k claimBuilder) claims() []judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence, Basis: basis,
 			Check: windowCheck{predicted: predicted, want: want, window: w, of: of, eval: eval}}
 	}
-	step := func(name string) series.Window { return series.Window{From: name, To: name} }
+	step := func(name string) series.Window { return series.Window{FirstStep: name, LastStep: name} }
 	all := []string{cpuUse, cpuPeriods, cpuThrottled, cpuLost, cpus}
-	procsBasis := cpumodel.ChartBasis()
-	if k.params.Procs == ProcsFromRuntime {
-		procsBasis = cpumodel.RuntimeBasis()
+	procsBasis := cpumodel.ChartGOMAXPROCSSourceRefs()
+	if k.params.GOMAXPROCSSource == GOMAXPROCSFromRuntime {
+		procsBasis = cpumodel.GoRuntimeSourceRefs()
 	}
 	return []judge.Claim{
 		claim("gomaxprocs", "istiod runs Go code on as many CPUs at a time as its limit makes of it", procsBasis,
 			k.procsText(), float64(k.params.procs(maxCPUs)), k.checkProcs, step(StepPush), procs, cpus),
-		claim("admissions", "and admits new streams at the rate that follows", cpumodel.ThrottleBasis(),
+		claim("admissions", "and admits new streams at the rate that follows", cpumodel.PushThrottleSourceRefs(),
 			k.admissionsText(), k.params.admissionRate(),
-			k.checkAdmissions, step(connections.StepConnect), series.ConnectedName),
+			k.checkAdmissions, step(connections.StepConnectProxies), series.ConnectedProxiesSeries),
 		claim("in-force", "the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time",
-			cpumodel.PeriodBasis(), "some, and 10 a second at most", 10, k.checkEnforced, step(StepPush), all...),
-		claim("capped", "in no second istiod uses more than the limit lets pass", cpumodel.PeriodBasis(),
-			k.cappedText(), k.params.CPU.Cores(), k.checkCapped, series.Window{From: StepQuiet, To: StepPush}, all...),
+			cpumodel.CFSPeriodSourceRefs(), "some, and 10 a second at most", 10, k.checkEnforced, step(StepPush), all...),
+		claim("capped", "in no second istiod uses more than the limit lets pass", cpumodel.CFSPeriodSourceRefs(),
+			k.cappedText(), k.params.CPULimit.Cores(), k.checkCapped, series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush},
+			all...),
 		claim("throttled", "as many periods are throttled as the CPU time that was used, and the time that was lost, allow for",
-			cpumodel.SliceBasis(), k.throttledText(), k.params.CPU.Quota().Seconds(),
+			cpumodel.CFSSliceSourceRefs(), k.throttledText(), k.params.CPULimit.QuotaPerPeriod().Seconds(),
 			k.checkThrottled, step(StepPush), append(all, k.measured()...)...),
 	}
 }
 
 func (k claimBuilder) procsText() string {
-	if k.params.Procs == ProcsFromRuntime {
+	if k.params.GOMAXPROCSSource == GOMAXPROCSFromRuntime {
 		return fmt.Sprintf("%d, or the machine's CPUs if those are fewer", k.params.procs(maxCPUs))
 	}
 	return fmt.Sprintf("%d", k.params.procs(maxCPUs))
 }
 
 func (k claimBuilder) cappedText() string {
-	return fmt.Sprintf("%.3g cores, and what a period more and CPUs' slices add", k.params.CPU.Cores())
+	return fmt.Sprintf("%.3g cores, and what a period more and CPUs' slices add", k.params.CPULimit.Cores())
 }
 
 func (k claimBuilder) throttledText() string {
-	return fmt.Sprintf("each uses %s, less 5 ms for every other CPU", k.params.CPU.Quota())
+	return fmt.Sprintf("each uses %s, less 5 ms for every other CPU", k.params.CPULimit.QuotaPerPeriod())
 }
 
 func chart() judge.Chart {
 	return judge.Chart{
-		Window: series.Window{From: StepQuiet, To: StepPush},
+		Window: series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush},
 		Panels: []judge.Panel{
 			{Title: "CPU that istiod uses", Unit: "cores, in a second", Lines: []judge.Line{{Series: useRate, Label: "used"}}},
 			{Title: "Periods that are throttled", Unit: "% of those counted in a second",
 				Lines: []judge.Line{{Series: throttledShare, Label: "throttled"}}},
-			{Title: "Proxies connected", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedName, Label: "connected"}}},
+			{Title: "Proxies connected", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedProxiesSeries, Label: "connected"}}},
 		},
 	}
 }

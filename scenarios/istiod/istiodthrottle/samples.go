@@ -50,7 +50,7 @@ func (h histogram) bucket(bound float64) string { return h.name + ".le." + numbe
 func number(v float64) string                   { return strconv.FormatFloat(v, 'g', -1, 64) }
 func seconds(v float64) string                  { return fmt.Sprintf("%.3g s", v) }
 func sampled(name, unit, doc, metric string, labels map[string]string) series.Definition {
-	return series.Definition{Name: name, Unit: unit, Doc: doc, Sample: &series.FromSample{Series: metric, Labels: labels}}
+	return series.Definition{Name: name, Unit: unit, Description: doc, Sample: &series.FromSample{MetricName: metric, Labels: labels}}
 }
 
 func (h histogram) definitions() []series.Definition {
@@ -96,10 +96,11 @@ func readCPUSamples(set *series.Set, in series.Interval) (out []cpuSample, why s
 	}
 	for _, s := range states {
 		value := func(i int) float64 { return s.Points[i].Value.Num }
-		r := cpuSample{s.Points[0].T,
-			cpumodel.CPUStats{Use: span(value(0)), Periods: int64(value(1)), Throttled: int64(value(2)), Lost: span(value(3))}}
+		r := cpuSample{s.Points[0].Time,
+			cpumodel.CPUStats{UsedTime: span(value(0)), Periods: int64(value(1)), ThrottledPeriods: int64(value(2)),
+				ThrottledTime: span(value(3))}}
 		if n := len(out); n > 0 {
-			if c := between(out[n-1], r); c.Use < 0 || c.Periods < 0 || c.Throttled < 0 || c.Lost < 0 {
+			if c := between(out[n-1], r); c.UsedTime < 0 || c.Periods < 0 || c.ThrottledPeriods < 0 || c.ThrottledTime < 0 {
 				return nil, "the kernel's counts went back: they are of several containers", nil
 			}
 			if out[n-1].t == r.t {
@@ -118,8 +119,9 @@ func span(seconds float64) time.Duration { return time.Duration(seconds * float6
 
 // between returns the counter increases from a to b.
 func between(a, b cpuSample) cpumodel.CPUStats {
-	return cpumodel.CPUStats{Span: b.t - a.t, Use: b.Use - a.Use, Lost: b.Lost - a.Lost, Periods: b.Periods - a.Periods,
-		Throttled: b.Throttled - a.Throttled}
+	return cpumodel.CPUStats{Span: b.t - a.t, UsedTime: b.UsedTime - a.UsedTime, ThrottledTime: b.ThrottledTime - a.ThrottledTime,
+		Periods:          b.Periods - a.Periods,
+		ThrottledPeriods: b.ThrottledPeriods - a.ThrottledPeriods}
 }
 
 func totalCount(rs []cpuSample) cpumodel.CPUStats { return between(rs[0], rs[len(rs)-1]) }
@@ -141,10 +143,11 @@ func splitSpans(rs []cpuSample, minimum time.Duration) [][2]cpuSample {
 // computed returns the per-second CPU use and throttled share from the quiet step through the push
 // step.
 func computed(set *series.Set) []*series.Series {
-	use := &series.Series{Name: useRate, Unit: "cores", Doc: "CPU that istiod used in a second"}
-	share := &series.Series{Name: throttledShare, Unit: "%", Doc: "periods of a second that were throttled, of those that were counted"}
+	use := &series.Series{Name: useRate, Unit: "cores", Description: "CPU that istiod used in a second"}
+	share := &series.Series{Name: throttledShare, Unit: "%",
+		Description: "periods of a second that were throttled, of those that were counted"}
 	out := []*series.Series{use, share}
-	in, ok := set.Resolve(series.Window{From: StepQuiet, To: StepPush})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush})
 	if !ok {
 		return out
 	}
@@ -155,10 +158,11 @@ func computed(set *series.Set) []*series.Series {
 	for _, s := range splitSpans(rs, time.Second) {
 		c := between(s[0], s[1])
 		add := func(of *series.Series, v float64) {
-			of.Points = append(of.Points, series.Point{T: s[0].t, Value: series.Number(v), Ref: "sample of " + recording.CPUUsageSeconds})
+			of.Points = append(of.Points,
+				series.Point{Time: s[0].t, Value: series.Number(v), SourceRef: "sample of " + recording.CPUUsageSeconds})
 		}
-		add(use, c.Use.Seconds()/c.Span.Seconds())
-		add(share, percent(c.Throttled, c.Periods))
+		add(use, c.UsedTime.Seconds()/c.Span.Seconds())
+		add(share, percent(c.ThrottledPeriods, c.Periods))
 	}
 	return out
 }

@@ -16,27 +16,27 @@ import (
 
 // Values of Params.GOMAXPROCSSource: GOMAXPROCS is set by the Helm chart or by the Go runtime.
 const (
-	ProcsFromChart   = "chart"
-	ProcsFromRuntime = "runtime"
+	GOMAXPROCSFromChart   = "chart"
+	GOMAXPROCSFromRuntime = "runtime"
 )
 
 // Params are the scenario's parameters.
 type Params struct {
-	CPU         cpumodel.Limit    `json:"cpu" doc:"limits.cpu of istiod, which the kernel enforces in periods of 100 ms"`
-	Procs       string            `json:"procs" enum:"chart,runtime" doc:"who sets GOMAXPROCS: the chart, to the limit rounded up; or Go's runtime, to that and 2 at least, of processes only"`
-	Connections int               `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
-	Services    int               `json:"services" min:"1" max:"2000" doc:"ServiceEntries that each proxy has a listener for: what a push costs"`
-	Quiet       scenario.Duration `json:"quiet" doc:"how long nothing is changed before"`
-	Every       scenario.Duration `json:"every" doc:"between two changes of a ServiceEntry, each of which is pushed to all proxies"`
-	Push        scenario.Duration `json:"push" doc:"for how long it is changed"`
+	CPULimit         cpumodel.Limit    `json:"cpu" doc:"limits.cpu of istiod, which the kernel enforces in periods of 100 ms"`
+	GOMAXPROCSSource string            `json:"procs" enum:"chart,runtime" doc:"who sets GOMAXPROCS: the chart, to the limit rounded up; or Go's runtime, to that and 2 at least, of processes only"`
+	Connections      int               `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
+	Services         int               `json:"services" min:"1" max:"2000" doc:"ServiceEntries that each proxy has a listener for: what a push costs"`
+	QuietPeriod      scenario.Duration `json:"quiet" doc:"how long nothing is changed before"`
+	PushInterval     scenario.Duration `json:"every" doc:"between two changes of a ServiceEntry, each of which is pushed to all proxies"`
+	PushDuration     scenario.Duration `json:"push" doc:"for how long it is changed"`
 }
 
 // Steps of the script.
 const (
-	StepServices = "write the services"
-	StepQuiet    = "quiet"
-	StepPush     = "push"
-	StepRest     = "rest"
+	StepCreateServices  = "write the services"
+	StepQuietPeriod     = "quiet"
+	StepPush            = "push"
+	StepIdleAfterPushes = "rest"
 )
 
 // Scenario defines istiod-throttle.
@@ -60,24 +60,25 @@ var guardDescriptions = map[string]string{ThrottledGuard: guardSentence}
 // needs requires a local process if the Go runtime is to set GOMAXPROCS, because the chart always
 // sets it.
 func (p *Params) needs() cluster.Capabilities {
-	needs := cluster.Capabilities{cluster.ScriptedMesh}
-	if p.Procs == ProcsFromRuntime {
-		needs = append(needs, cluster.IstiodProcesses)
+	needs := cluster.Capabilities{cluster.CapabilityScriptedMesh}
+	if p.GOMAXPROCSSource == GOMAXPROCSFromRuntime {
+		needs = append(needs, cluster.CapabilityIstiodProcesses)
 	}
 	return needs
 }
 
 func defaultParams() *Params {
 	return &Params{
-		CPU: 600, Procs: ProcsFromChart, Connections: 150, Services: 50,
-		Quiet: scenario.Duration(10 * time.Second), Every: scenario.Duration(time.Second), Push: scenario.Duration(30 * time.Second),
+		CPULimit: 600, GOMAXPROCSSource: GOMAXPROCSFromChart, Connections: 150, Services: 50,
+		QuietPeriod: scenario.Duration(10 * time.Second), PushInterval: scenario.Duration(time.Second),
+		PushDuration: scenario.Duration(30 * time.Second),
 	}
 }
 
 // Parameter bounds that struct tags cannot express.
 const (
-	minCPU = 300 * cpumodel.Core / 1000
-	maxCPU = 16 * cpumodel.Core
+	minCPU = 300 * cpumodel.OneCore / 1000
+	maxCPU = 16 * cpumodel.OneCore
 	// minEvery is twice istiod's debounce time (PILOT_DEBOUNCE_AFTER), so that each change causes
 	// its own push.
 	minEvery = 200 * time.Millisecond
@@ -85,45 +86,48 @@ const (
 )
 
 func (p *Params) validate(map[string]string) error {
-	if p.CPU < minCPU || p.CPU > maxCPU {
+	if p.CPULimit < minCPU || p.CPULimit > maxCPU {
 		return scenario.NewFieldError("cpu", "%s is not between %s (with less, CPU time decides how fast istiod admits proxies) and %s",
-			p.CPU, minCPU, maxCPU)
+			p.CPULimit, minCPU, maxCPU)
 	}
 	if minimum := int(minSpan.Seconds() * p.admissionRate() / countedFraction); p.Connections < minimum {
 		return scenario.NewFieldError("connections", "%d are admitted too soon to tell at what rate: expected %d or more",
 			p.Connections, minimum)
 	}
-	if p.Every.Std() < minEvery {
-		return scenario.NewFieldError("every", "%s is less than %s: istiod would push several changes at once", p.Every, minEvery)
+	if p.PushInterval.AsTimeDuration() < minEvery {
+		return scenario.NewFieldError("every", "%s is less than %s: istiod would push several changes at once", p.PushInterval, minEvery)
 	}
-	if p.Push.Std() < max(minPush, p.Every.Std()) {
-		return scenario.NewFieldError("push", "%s is less than %s: too few pushes to measure", p.Push, max(minPush, p.Every.Std()))
+	if p.PushDuration.AsTimeDuration() < max(minPush, p.PushInterval.AsTimeDuration()) {
+		return scenario.NewFieldError("push", "%s is less than %s: too few pushes to measure", p.PushDuration,
+			max(minPush, p.PushInterval.AsTimeDuration()))
 	}
 	return nil
 }
 
 // admissionRate returns the number of new streams per second that istiod admits.
-func (p *Params) admissionRate() float64 { return connmodel.RequestLimit(p.procs(maxCPUs)) }
+func (p *Params) admissionRate() float64 { return connmodel.DefaultRequestLimit(p.procs(maxCPUs)) }
 
 // procs returns GOMAXPROCS on a machine with the given number of CPUs.
 func (p *Params) procs(cpus int) int {
-	if p.Procs == ProcsFromRuntime {
-		return p.CPU.RuntimeProcs(cpus)
+	if p.GOMAXPROCSSource == GOMAXPROCSFromRuntime {
+		return p.CPULimit.RuntimeGOMAXPROCS(cpus)
 	}
-	return p.CPU.ChartProcs()
+	return p.CPULimit.ChartGOMAXPROCS()
 }
 
 // maxCPUs is a CPU count high enough that only the CPU limit determines GOMAXPROCS.
-const maxCPUs = int(maxCPU / cpumodel.Core)
+const maxCPUs = int(maxCPU / cpumodel.OneCore)
 
 func (p *Params) istiod() component.IstiodSpec {
-	return component.IstiodSpec{Replicas: 1, CPULimit: int(p.CPU), DefaultGOMAXPROCS: p.Procs == ProcsFromRuntime}
+	return component.IstiodSpec{Replicas: 1, CPULimitMillicores: int(p.CPULimit),
+		DefaultGOMAXPROCS: p.GOMAXPROCSSource == GOMAXPROCSFromRuntime}
 }
 
 // expectedDuration returns the estimated duration of the script.
 func (p *Params) expectedDuration() time.Duration {
 	ramp := time.Duration(float64(p.Connections) / p.admissionRate() * float64(time.Second))
-	return 2*connections.NominalStartTime + ramp + time.Duration(p.Services)*writeTime + p.Quiet.Std() + p.Push.Std() + finalWait
+	return 2*connections.NominalStartTime + ramp + time.Duration(p.Services)*writeTime + p.QuietPeriod.AsTimeDuration() +
+		p.PushDuration.AsTimeDuration() + finalWait
 }
 
 // writeTime is the approximate time to create a ServiceEntry.

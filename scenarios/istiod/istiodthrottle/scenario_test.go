@@ -37,11 +37,11 @@ func predict(t testing.TB, p *istiodthrottle.Params, provider string) judge.Pred
 func TestPredictionUsesDefinedSeriesAndCitesSources(t *testing.T) {
 	t.Parallel()
 	for _, cpu := range []cpumodel.Limit{300, 600, 1000, 1500, 2000, 16000} {
-		for _, procs := range []string{istiodthrottle.ProcsFromChart, istiodthrottle.ProcsFromRuntime} {
+		for _, procs := range []string{istiodthrottle.GOMAXPROCSFromChart, istiodthrottle.GOMAXPROCSFromRuntime} {
 			for _, provider := range cluster.Providers() {
 				name := fmt.Sprintf("%s, %s, %s", cpu, procs, provider)
-				p := predict(t, params(func(p *istiodthrottle.Params) { p.CPU, p.Procs = cpu, procs }), provider)
-				for _, s := range p.Computed(scenariotest.EmptySeries(t, p.Definitions)) {
+				p := predict(t, params(func(p *istiodthrottle.Params) { p.CPULimit, p.GOMAXPROCSSource = cpu, procs }), provider)
+				for _, s := range p.ComputeExtraSeries(scenariotest.EmptySeries(t, p.SeriesDefinitions)) {
 					if len(s.Points) > 0 {
 						t.Errorf("%s: %s has points without a sample", name, s.Name)
 					}
@@ -60,7 +60,7 @@ func TestPredictionUsesDefinedSeriesAndCitesSources(t *testing.T) {
 // computedNames returns the names of the computed series, which exist even for an empty recording.
 func computedNames(p judge.Prediction) []string {
 	var out []string
-	for _, s := range p.Computed(&series.Set{}) {
+	for _, s := range p.ComputeExtraSeries(&series.Set{}) {
 		out = append(out, s.Name)
 	}
 	return out
@@ -69,13 +69,13 @@ func computedNames(p judge.Prediction) []string {
 func TestParametersThatCannotBeMeasuredAreRefused(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(p *istiodthrottle.Params){
-		"cpu: 200m is not between":              func(p *istiodthrottle.Params) { p.CPU = 200 },
-		"cpu: 17 is not between":                func(p *istiodthrottle.Params) { p.CPU = 17000 },
+		"cpu: 200m is not between":              func(p *istiodthrottle.Params) { p.CPULimit = 200 },
+		"cpu: 17 is not between":                func(p *istiodthrottle.Params) { p.CPULimit = 17000 },
 		"connections: 90 are admitted too soon": func(p *istiodthrottle.Params) { p.Connections = 90 },
-		"every: 100ms is less than 200ms":       func(p *istiodthrottle.Params) { p.Every = scenario.Duration(100 * time.Millisecond) },
-		"push: 3s is less than 5s":              func(p *istiodthrottle.Params) { p.Push = scenario.Duration(3 * time.Second) },
+		"every: 100ms is less than 200ms":       func(p *istiodthrottle.Params) { p.PushInterval = scenario.Duration(100 * time.Millisecond) },
+		"push: 3s is less than 5s":              func(p *istiodthrottle.Params) { p.PushDuration = scenario.Duration(3 * time.Second) },
 		"push: 10s is less than 20s": func(p *istiodthrottle.Params) {
-			p.Push, p.Every = scenario.Duration(10*time.Second), scenario.Duration(20*time.Second)
+			p.PushDuration, p.PushInterval = scenario.Duration(10*time.Second), scenario.Duration(20*time.Second)
 		},
 	} {
 		if err := istiodthrottle.Scenario.Check(params(change), nil); err == nil || !strings.Contains(err.Error(), want) {
@@ -116,7 +116,7 @@ const (
 )
 
 func (tp *fakeRun) add(at time.Duration, f recording.Record) {
-	f.T = int64(at)
+	f.ReceivedNS = int64(at)
 	tp.facts = append(tp.facts, f)
 }
 
@@ -132,16 +132,16 @@ func (tp *fakeRun) step(name string, from, to time.Duration) {
 func (tp *fakeRun) recording() []recording.Record {
 	tp.sample(time.Second, recording.MachineCPUs, tp.cpus, nil)
 	tp.sample(2*time.Second, "go_sched_gomaxprocs_threads", tp.procs, nil)
-	tp.step(connections.StepConnect, connectBegin, quietBegin-time.Millisecond)
-	tp.step(istiodthrottle.StepQuiet, quietBegin, pushBegin-time.Millisecond)
+	tp.step(connections.StepConnectProxies, connectBegin, quietBegin-time.Millisecond)
+	tp.step(istiodthrottle.StepQuietPeriod, quietBegin, pushBegin-time.Millisecond)
 	tp.step(istiodthrottle.StepPush, pushBegin, pushEnd)
-	f := recordingtest.NewConnectionEvents().Replica(time.Second, recording.ReplicaReady, "istiod-0")
+	f := recordingtest.NewConnectionEvents().AddReplicaEvent(time.Second, recording.ReplicaReady, "istiod-0")
 	for i := range proxies {
 		proxy := fmt.Sprintf("p%03d", i)
-		f.Begin(connectBegin, proxy)
+		f.StartProxies(connectBegin, proxy)
 		f.Connect(connectBegin+time.Duration(i)*tp.rate, "istiod-0", proxy)
 	}
-	tp.facts = append(tp.facts, f.Facts...)
+	tp.facts = append(tp.facts, f.Records...)
 	var now counts
 	for at := quietBegin; at <= pushEnd; at += readingsEvery {
 		now.use += 10 * time.Microsecond // readiness probes
@@ -157,7 +157,7 @@ func (tp *fakeRun) recording() []recording.Record {
 		}
 		tp.cpu(at, now)
 	}
-	slices.SortStableFunc(tp.facts, func(a, b recording.Record) int { return int(a.T - b.T) })
+	slices.SortStableFunc(tp.facts, func(a, b recording.Record) int { return int(a.ReceivedNS - b.ReceivedNS) })
 	return tp.facts
 }
 
@@ -171,12 +171,12 @@ func (tp *fakeRun) cpu(at time.Duration, c counts) {
 
 func verdict(t *testing.T, p *istiodthrottle.Params, facts []recording.Record) judge.Verdict {
 	t.Helper()
-	prediction := predict(t, p, cluster.Embedded)
-	set, err := series.Read(recordingtest.NewReader(t, time.Minute, facts...), prediction.Definitions)
+	prediction := predict(t, p, cluster.ProviderEmbedded)
+	set, err := series.Read(recordingtest.NewReader(t, time.Minute, facts...), prediction.SeriesDefinitions)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, computed := range prediction.Computed(set) {
+	for _, computed := range prediction.ComputeExtraSeries(set) {
 		set.Add(computed)
 	}
 	v, err := judge.Judge(recording.Header{}, prediction, set, judge.Gate{Guards: "report"})
@@ -218,7 +218,7 @@ func TestThrottlingIsReported(t *testing.T) {
 			t.Errorf("%s: %s, want %s", name, got[name], want)
 		}
 	}
-	if g := v.Guards[0]; g.Status != judge.Broken || *g.Worst != 37.5 {
+	if g := v.Guards[0]; g.Status != judge.StatusBroken || *g.Worst != 37.5 {
 		t.Errorf("guard: %+v", g)
 	}
 }
@@ -244,9 +244,9 @@ func TestAnIstiodThatIsNotAsPredictedBreaksOneClaim(t *testing.T) {
 			c.change(tp)
 			v := verdict(t, params(func(*istiodthrottle.Params) {}), tp.recording())
 			for _, got := range v.Claims {
-				want := judge.Held
+				want := judge.StatusHeld
 				if got.ID == c.claim {
-					want = judge.Broken
+					want = judge.StatusBroken
 				}
 				if got.Status != want {
 					t.Errorf("claim %s is %s: %s %s", got.ID, got.Status, got.Observed, got.Why)
@@ -261,7 +261,7 @@ func TestGoRuntimeSetsTwoProcs(t *testing.T) {
 	t.Parallel()
 	tp := typicalRun()
 	tp.procs, tp.rate = 2, 40*time.Millisecond
-	v := verdict(t, params(func(p *istiodthrottle.Params) { p.Procs = istiodthrottle.ProcsFromRuntime }), tp.recording())
+	v := verdict(t, params(func(p *istiodthrottle.Params) { p.GOMAXPROCSSource = istiodthrottle.GOMAXPROCSFromRuntime }), tp.recording())
 	if v.Outcome != judge.Pass {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}
@@ -287,8 +287,8 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 			return tp.facts
 		}, "capped"},
 		"when the proxies were admitted": {func(facts []recording.Record) []recording.Record {
-			return append(facts, recording.Record{T: int64(10 * time.Second),
-				Late: &recording.LateTick{Sampler: recording.FleetSampler, ByNS: int64(time.Second)}})
+			return append(facts, recording.Record{ReceivedNS: int64(10 * time.Second),
+				LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler, DelayNS: int64(time.Second)}})
 		}, "admissions"},
 		"whether all were admitted": {func(facts []recording.Record) []recording.Record {
 			return slices.DeleteFunc(facts, func(f recording.Record) bool { return f.Connection != nil && f.Connection.Proxy == "p000" })
@@ -297,9 +297,9 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			facts := c.change(typicalRun().recording())
-			slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.T - b.T) })
+			slices.SortStableFunc(facts, func(a, b recording.Record) int { return int(a.ReceivedNS - b.ReceivedNS) })
 			v := verdict(t, params(func(*istiodthrottle.Params) {}), facts)
-			if got := claim(t, v, c.claim); got.Status != judge.Inconclusive || v.Outcome != judge.Undecided {
+			if got := claim(t, v, c.claim); got.Status != judge.Inconclusive || v.Outcome != judge.OutcomeInconclusive {
 				t.Errorf("claim %s is %s (%s): %q", c.claim, got.Status, got.Why, v.Reasons)
 			}
 		})

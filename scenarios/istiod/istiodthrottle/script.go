@@ -28,13 +28,13 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		do   func(ctx context.Context) error
 	}{
 		{connections.StepDeploy, func(ctx context.Context) error { return cp.Deploy(ctx, p.istiod()) }},
-		{StepServices, func(ctx context.Context) error { return p.write(ctx, st) }},
-		{connections.StepConnect, func(ctx context.Context) error {
+		{StepCreateServices, func(ctx context.Context) error { return p.write(ctx, st) }},
+		{connections.StepConnectProxies, func(ctx context.Context) error {
 			return cp.Connect(ctx, driver.ProxyConfig{Proxies: p.Connections, StartTogether: true})
 		}},
-		{StepQuiet, func(ctx context.Context) error { return st.Sleep(ctx, p.Quiet.Std()) }},
+		{StepQuietPeriod, func(ctx context.Context) error { return st.Sleep(ctx, p.QuietPeriod.AsTimeDuration()) }},
 		{StepPush, func(ctx context.Context) error { return p.push(ctx, st) }},
-		{StepRest, func(ctx context.Context) error { return st.Sleep(ctx, finalWait) }},
+		{StepIdleAfterPushes, func(ctx context.Context) error { return st.Sleep(ctx, finalWait) }},
 	} {
 		if err := st.RunStep(ctx, step.name, step.do); err != nil {
 			return err
@@ -58,7 +58,9 @@ func (p *Params) write(ctx context.Context, st *driver.Driver) error {
 }
 
 // changes returns the number of ServiceEntry changes in the push step.
-func (p *Params) changes() int { return int(p.Push.Std() / p.Every.Std()) }
+func (p *Params) changes() int {
+	return int(p.PushDuration.AsTimeDuration() / p.PushInterval.AsTimeDuration())
+}
 
 // push changes the first ServiceEntry on a fixed schedule, regardless of how long each change
 // takes.
@@ -70,14 +72,14 @@ func (p *Params) push(ctx context.Context, st *driver.Driver) error {
 	begin := st.Clock.Now()
 	until := func(d time.Duration) error { return st.Sleep(ctx, d-st.Clock.Since(begin)) }
 	for i := range p.changes() {
-		if err := until(time.Duration(i) * p.Every.Std()); err != nil {
+		if err := until(time.Duration(i) * p.PushInterval.AsTimeDuration()); err != nil {
 			return err
 		}
 		if err := change(ctx, st.Client, service, i); err != nil {
 			return err
 		}
 	}
-	return until(p.Push.Std())
+	return until(p.PushDuration.AsTimeDuration())
 }
 
 // change toggles a ServiceEntry's port, which changes every proxy's clusters, endpoints and

@@ -41,7 +41,7 @@ type stepData struct {
 // table returns the measurements of the quiet and push steps.
 func (k claimBuilder) table(set *series.Set, account cpumodel.Cgroup) (*judge.Table, error) {
 	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", account.Limit, account.CPUs),
-		Head: []string{"what", StepQuiet, StepPush}}
+		Head: []string{"what", StepQuietPeriod, StepPush}}
 	rows := append(useRows(), append(throttleRows(), k.pushRows()...)...)
 	for _, r := range rows {
 		t.Rows = append(t.Rows, []string{r.name})
@@ -49,7 +49,7 @@ func (k claimBuilder) table(set *series.Set, account cpumodel.Cgroup) (*judge.Ta
 	for _, step := range t.Head[1:] {
 		m := &stepData{set: set, account: account}
 		var ok bool
-		if m.in, ok = set.Resolve(series.Window{From: step, To: step}); !ok {
+		if m.in, ok = set.ResolveWindow(series.Window{FirstStep: step, LastStep: step}); !ok {
 			return nil, nil
 		}
 		why := ""
@@ -85,11 +85,11 @@ func useRows() []row {
 			return fmt.Sprintf("%.0f %%", 100*m.rate(m.all)/m.account.Limit.Cores())
 		})},
 		{"cores used, most in a second", plain(func(m *stepData) string { return m.peakRate(time.Second) })},
-		{"cores used, most in 100 ms", plain(func(m *stepData) string { return m.peakRate(cpumodel.Period - cpumodel.Tick) })},
+		{"cores used, most in 100 ms", plain(func(m *stepData) string { return m.peakRate(cpumodel.CFSPeriod - cpumodel.SchedulerTick) })},
 	}
 }
 
-func (m *stepData) rate(c cpumodel.CPUStats) float64 { return c.Use.Seconds() / c.Span.Seconds() }
+func (m *stepData) rate(c cpumodel.CPUStats) float64 { return c.UsedTime.Seconds() / c.Span.Seconds() }
 
 // peakRate returns the highest CPU use, in cores, over spans of about the given length. It returns
 // "-" if the samples are too far apart.
@@ -111,22 +111,24 @@ func throttleRows() []row {
 		{"periods counted in a second, of 10", plain(func(m *stepData) string {
 			return fmt.Sprintf("%.1f", float64(m.all.Periods)/m.all.Span.Seconds())
 		})},
-		{"of those, throttled", plain(func(m *stepData) string { return fmt.Sprintf("%.1f %%", percent(m.all.Throttled, m.all.Periods)) })},
+		{"of those, throttled", plain(func(m *stepData) string {
+			return fmt.Sprintf("%.1f %%", percent(m.all.ThrottledPeriods, m.all.Periods))
+		})},
 		{"of all periods there were, throttled", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.1f %%", 100*float64(m.all.Throttled)/(m.all.Span.Seconds()/cpumodel.Period.Seconds()))
+			return fmt.Sprintf("%.1f %%", 100*float64(m.all.ThrottledPeriods)/(m.all.Span.Seconds()/cpumodel.CFSPeriod.Seconds()))
 		})},
 		{"throttled, by use and time lost", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.1f to %.1f %%", percent(m.account.MinThrottled(m.all), m.all.Periods),
-				percent(m.account.MaxThrottled(m.all), m.all.Periods))
+			return fmt.Sprintf("%.1f to %.1f %%", percent(m.account.MinThrottledPeriods(m.all), m.all.Periods),
+				percent(m.account.MaxThrottledPeriods(m.all), m.all.Periods))
 		})},
 		{"time lost, in a second", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.0f ms", 1000*m.all.Lost.Seconds()/m.all.Span.Seconds())
+			return fmt.Sprintf("%.0f ms", 1000*m.all.ThrottledTime.Seconds()/m.all.Span.Seconds())
 		})},
 		{"time lost, in a throttled period", plain(func(m *stepData) string {
-			if m.all.Throttled == 0 {
+			if m.all.ThrottledPeriods == 0 {
 				return "-"
 			}
-			return fmt.Sprintf("%.1f ms", 1000*m.all.Lost.Seconds()/float64(m.all.Throttled))
+			return fmt.Sprintf("%.1f ms", 1000*m.all.ThrottledTime.Seconds()/float64(m.all.ThrottledPeriods))
 		})},
 	}
 }
@@ -158,11 +160,11 @@ func (p *Params) limitsTable() judge.Table {
 	t := judge.Table{Title: "what a limit makes of istiod",
 		Head: []string{"limits.cpu", "in 100 ms", "GOMAXPROCS by the chart", "by Go, if the chart did not",
 			"PushThrottle", "streams a second"}}
-	for _, l := range sorted(p.CPU, 600, cpumodel.Core, 2*cpumodel.Core) {
-		n := l.ChartProcs()
+	for _, l := range sorted(p.CPULimit, 600, cpumodel.OneCore, 2*cpumodel.OneCore) {
+		n := l.ChartGOMAXPROCS()
 		t.Rows = append(t.Rows, []string{
-			l.String(), l.Quota().String(), fmt.Sprint(n), fmt.Sprint(l.RuntimeProcs(maxCPUs)),
-			fmt.Sprint(connmodel.PushThrottle(n)), fmt.Sprint(connmodel.RequestLimit(n)),
+			l.String(), l.QuotaPerPeriod().String(), fmt.Sprint(n), fmt.Sprint(l.RuntimeGOMAXPROCS(maxCPUs)),
+			fmt.Sprint(connmodel.DefaultPushThrottle(n)), fmt.Sprint(connmodel.DefaultRequestLimit(n)),
 		})
 	}
 	return t
@@ -178,15 +180,15 @@ func sorted(limits ...cpumodel.Limit) []cpumodel.Limit {
 func (p *Params) burstsTable() judge.Table {
 	n := p.procs(maxCPUs)
 	t := judge.Table{
-		Title: fmt.Sprintf("one push a second at a limit of %s with GOMAXPROCS %d, if nothing else runs", p.CPU, n),
+		Title: fmt.Sprintf("one push a second at a limit of %s with GOMAXPROCS %d, if nothing else runs", p.CPULimit, n),
 		Head:  []string{"costs", "use, mean", "of the limit", "takes", "throttled periods of ten"},
 	}
 	for _, work := range []time.Duration{50, 100, 200, 300, 400} {
 		work *= time.Millisecond
-		b := p.CPU.Burst(work, n)
+		b := p.CPULimit.PredictBurst(work, n)
 		t.Rows = append(t.Rows, []string{
-			work.String(), fmt.Sprintf("%.2f cores", work.Seconds()), fmt.Sprintf("%.0f %%", 100*work.Seconds()/p.CPU.Cores()),
-			b.Took.String(), fmt.Sprint(b.Throttled),
+			work.String(), fmt.Sprintf("%.2f cores", work.Seconds()), fmt.Sprintf("%.0f %%", 100*work.Seconds()/p.CPULimit.Cores()),
+			b.WallTime.String(), fmt.Sprint(b.ThrottledPeriods),
 		})
 	}
 	return t
@@ -202,14 +204,18 @@ func (p *Params) maxThrottlingTable() judge.Table {
 	}
 	const long = time.Hour
 	for _, used := range []float64{0.1, 0.2, 0.29, 0.5, 0.8} {
-		c := cpumodel.CPUStats{Span: long, Use: time.Duration(used * p.CPU.Cores() * float64(long)), Periods: int64(long / cpumodel.Period)}
+		c := cpumodel.CPUStats{Span: long, UsedTime: time.Duration(used * p.CPULimit.Cores() * float64(long)),
+			Periods: int64(long / cpumodel.CFSPeriod)}
 		row := []string{fmt.Sprintf("%.0f %%", 100*used)}
 		for _, m := range machines {
-			row = append(row, fmt.Sprintf("%.0f %%", percent(cpumodel.Cgroup{Limit: p.CPU, CPUs: m}.MaxThrottled(c), c.Periods)))
+			row = append(row, fmt.Sprintf("%.0f %%",
+				percent(cpumodel.Cgroup{Limit: p.CPULimit, CPUs: m}.MaxThrottledPeriods(c), c.Periods)))
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	return t
 }
 
-func admissionRateOn(p *Params, cpus int) float64 { return connmodel.RequestLimit(p.procs(cpus)) }
+func admissionRateOn(p *Params, cpus int) float64 {
+	return connmodel.DefaultRequestLimit(p.procs(cpus))
+}

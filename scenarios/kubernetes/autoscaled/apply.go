@@ -27,11 +27,11 @@ const (
 // manifest.
 type ApplyParams struct {
 	workload.DeploymentSource
-	Replicas    int               `json:"replicas" min:"1" max:"500" doc:"spec.replicas of the manifest"`
-	Field       string            `json:"field" enum:"kept,absent,removed" doc:"whether the manifest has spec.replicas, never had it, or loses it by this apply"`
-	MinReplicas int               `json:"minReplicas" min:"1" max:"500" doc:"least replicas of the autoscaler"`
-	MaxReplicas int               `json:"maxReplicas" min:"1" max:"500" doc:"most replicas of the autoscaler; the load needs them all"`
-	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
+	Replicas          int               `json:"replicas" min:"1" max:"500" doc:"spec.replicas of the manifest"`
+	ReplicasFieldMode string            `json:"field" enum:"kept,absent,removed" doc:"whether the manifest has spec.replicas, never had it, or loses it by this apply"`
+	MinReplicas       int               `json:"minReplicas" min:"1" max:"500" doc:"least replicas of the autoscaler"`
+	MaxReplicas       int               `json:"maxReplicas" min:"1" max:"500" doc:"most replicas of the autoscaler; the load needs them all"`
+	QuietPeriod       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
 }
 
 // ApplyScenario applies a manifest to a Deployment that its HPA has scaled to maxReplicas, and
@@ -42,7 +42,7 @@ var ApplyScenario = scenario.Definition[*ApplyParams]{
 
 	Guards:           applyGuardDescriptions,
 	Defaults:         defaultApplyParams,
-	Needs:            scenario.Always[*ApplyParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*ApplyParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*ApplyParams).validate,
 	Predict:          (*ApplyParams).predict,
 	Script:           (*ApplyParams).runScript,
@@ -52,7 +52,8 @@ var ApplyScenario = scenario.Definition[*ApplyParams]{
 }
 
 func defaultApplyParams() *ApplyParams {
-	return &ApplyParams{Replicas: 3, Field: ReplicasKept, MinReplicas: 3, MaxReplicas: 20, Quiet: scenario.Duration(12 * time.Second)}
+	return &ApplyParams{Replicas: 3, ReplicasFieldMode: ReplicasKept, MinReplicas: 3, MaxReplicas: 20,
+		QuietPeriod: scenario.Duration(12 * time.Second)}
 }
 
 func (p *ApplyParams) validate(map[string]string) error {
@@ -64,7 +65,7 @@ func (p *ApplyParams) validate(map[string]string) error {
 
 func (p *ApplyParams) expectedDuration() time.Duration {
 	rules, _ := hpa.RulesFor("newest")
-	return 15*time.Second + time.Duration(len(p.replicaSequence(rules)))*autoscaling.SyncPeriod + p.Quiet.Std()
+	return 15*time.Second + time.Duration(len(p.replicaSequence(rules)))*autoscaling.SyncPeriod + p.QuietPeriod.AsTimeDuration()
 }
 
 // deployment returns the Deployment as it is before the apply.
@@ -80,12 +81,12 @@ func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w.Deploy()
 	w.Step("autoscale", func(ctx context.Context) error { return p.createHPA(ctx, st) })
 	w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, 0), w.Patch("%s", p.patch()))
-	back := w.Until("all replicas", workload.Deployments, func(v *series.View) bool {
+	back := w.Until("all replicas", workload.ResourceDeployments, func(v *series.ObjectView) bool {
 		return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
 	})
 	w.Step(workload.StepSettle, func(ctx context.Context) error { return cmp.Or(back(ctx), w.Settled(workload.V2)(ctx)) })
-	w.Finish(p.Quiet.Std())
-	return autoscaling.ExternalMetricsStub{Driver: st}.RunWith(ctx, 100*p.MaxReplicas, w.Run)
+	w.Finish(p.QuietPeriod.AsTimeDuration())
+	return autoscaling.ExternalMetricsStub{Driver: st}.InstallAndRun(ctx, 100*p.MaxReplicas, w.Run)
 }
 
 func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {
@@ -97,12 +98,14 @@ func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {
 	if err := st.Client.Create(ctx, hpa); err != nil {
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
-	return st.WaitFor(ctx, "an autoscaler at rest", autoscaling.HPAs, autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(p.MaxReplicas))
+	return st.WaitFor(ctx, "an autoscaler at rest", autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
+		autoscaling.IsStableAt(p.MaxReplicas))
 }
 
 // patch returns what the three-way merge of kubectl apply or Helm would send: the fields that
 // differ from the live object, and null for fields that only the previous manifest had.
 func (p *ApplyParams) patch() string {
-	replicas := map[string]string{ReplicasKept: fmt.Sprintf(`"replicas":%d,`, p.Replicas), ReplicasRemoved: `"replicas":null,`}[p.Field]
+	replicas := map[string]string{ReplicasKept: fmt.Sprintf(`"replicas":%d,`, p.Replicas),
+		ReplicasRemoved: `"replicas":null,`}[p.ReplicasFieldMode]
 	return fmt.Sprintf(`{"spec":{%s"template":{"metadata":{"labels":{%q:%q}}}}}`, replicas, driver.VersionLabel, workload.V2)
 }

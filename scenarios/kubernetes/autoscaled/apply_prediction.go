@@ -26,12 +26,12 @@ var applyGuardDescriptions = map[string]string{
 // replicaSequence returns the predicted values of spec.replicas. If the field is removed, the API
 // server defaults it to 1.
 func (p *ApplyParams) replicaSequence(rules hpa.Rules) []int {
-	a := rules.NewAutoscaler(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.MaxReplicas)
-	a.Current = map[string]int{ReplicasKept: p.Replicas, ReplicasAbsent: p.MaxReplicas, ReplicasRemoved: 1}[p.Field]
-	out := []int{p.MaxReplicas, a.Current}
-	for a.Current != p.MaxReplicas { // the HPA remembers that it recommended maxReplicas
-		a = a.SyncExternal(autoscaling.ExternalLoad(100*p.MaxReplicas), a.Current)
-		out = append(out, a.Current)
+	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.MaxReplicas)
+	a.CurrentReplicas = map[string]int{ReplicasKept: p.Replicas, ReplicasAbsent: p.MaxReplicas, ReplicasRemoved: 1}[p.ReplicasFieldMode]
+	out := []int{p.MaxReplicas, a.CurrentReplicas}
+	for a.CurrentReplicas != p.MaxReplicas { // the HPA remembers that it recommended maxReplicas
+		a = a.SyncExternal(autoscaling.ExternalLoad(100*p.MaxReplicas), a.CurrentReplicas)
+		out = append(out, a.CurrentReplicas)
 	}
 	return slices.Compact(out)
 }
@@ -43,31 +43,34 @@ func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	k, d := autoscaling.ClaimBuilder{Rules: rules}, workload.NewClaimBuilder(p.deployment(), in, workload.V1, workload.V2)
-	sizes, window := p.replicaSequence(rules), series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
+	sizes, window := p.replicaSequence(rules), series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
 	load := func(replicas []float64) float64 { return float64(p.MaxReplicas) / max(1, replicas[0]) }
 
 	out := d.BasePrediction()
-	out.Model += ", autoscaler " + rules.Tag()
+	out.Model += ", autoscaler " + rules.ReleaseTag()
 	out.Notes = append(out.Notes, "the external metrics API is a stub: the script writes a load that needs all replicas")
-	out.Definitions = append(append(out.Definitions, autoscaling.Definitions(autoscaling.HeartbeatValue)...), series.Definition{
-		Name: OverloadGuard, Unit: "x", Doc: "load on each pod, in units of its fair share",
-		Derive: &series.Derived{Inputs: []string{workload.Replicas}, Value: load},
-	})
+	out.SeriesDefinitions = append(append(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue)...),
+		series.Definition{
+			Name: OverloadGuard, Unit: "x", Description: "load on each pod, in units of its fair share",
+			Derive: &series.Derived{Inputs: []string{workload.SeriesSpecReplicas}, Value: load},
+		})
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "replicas", Sentence: "spec.replicas takes exactly these values: the manifest's, and then one for each look of the autoscaler",
-		Basis: k.SourceRefs(hpa.RuleBase, hpa.RuleExternal, hpa.RuleStabilized, hpa.RuleBounds),
-		Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(sizes...), Window: window},
+		Basis: k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleExternalMetricReplicas, hpa.RuleStabilizationWindow,
+			hpa.RuleReplicaLimits),
+		Check: judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas, ExpectedValues: judge.IntsToValues(sizes...), Window: window},
 	})
 	out.Claims = append(out.Claims, d.FinalStateClaims(workload.V2, p.MaxReplicas, 2, window)...)
 	out.Claims = append(out.Claims,
-		k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}),
-		d.SteadyStateClaim(p.Quiet.Std()))
+		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(),
+			series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod}),
+		d.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Guards = []judge.Guard{{
 		ID: OverloadGuard, Sentence: applyGuardDescriptions[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
 		Series: OverloadGuard, Window: window,
 		Limit: judge.LimitOf(in.Guards, OverloadGuard, defaultOverloadLimit), Expected: new(load([]float64{float64(slices.Min(sizes))})),
 	}}
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0,
-		judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.Replicas, Label: "spec.replicas"}}})
+		judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.SeriesSpecReplicas, Label: "spec.replicas"}}})
 	return out, nil
 }

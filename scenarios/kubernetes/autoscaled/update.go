@@ -13,11 +13,11 @@ import (
 // UpdateParams holds the parameters of the autoscaled-update scenario.
 type UpdateParams struct {
 	workload.DeploymentParams
-	MinReplicas int               `json:"minReplicas" min:"1" max:"100" doc:"least replicas of the autoscaler"`
-	MaxReplicas int               `json:"maxReplicas" min:"1" max:"100" doc:"most replicas of the autoscaler"`
-	Usage       int               `json:"usage" min:"1" max:"1000" doc:"what each pod uses, always, in percent of the autoscaler's target"`
-	Startup     scenario.Duration `json:"startup" doc:"how long a new pod runs, and has a metric, before it is ready"`
-	Quiet       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
+	MinReplicas          int               `json:"minReplicas" min:"1" max:"100" doc:"least replicas of the autoscaler"`
+	MaxReplicas          int               `json:"maxReplicas" min:"1" max:"100" doc:"most replicas of the autoscaler"`
+	UsagePercentOfTarget int               `json:"usage" min:"1" max:"1000" doc:"what each pod uses, always, in percent of the autoscaler's target"`
+	PodStartupTime       scenario.Duration `json:"startup" doc:"how long a new pod runs, and has a metric, before it is ready"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
 }
 
 // UpdateScenario updates a Deployment that has an HPA while the usage per pod stays constant, so
@@ -28,7 +28,7 @@ var UpdateScenario = scenario.Definition[*UpdateParams]{
 
 	Guards:           updateGuardDescriptions,
 	Defaults:         defaultUpdateParams,
-	Needs:            scenario.Always[*UpdateParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*UpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*UpdateParams).validate,
 	Predict:          (*UpdateParams).predict,
 	Script:           (*UpdateParams).runScript,
@@ -39,8 +39,8 @@ var UpdateScenario = scenario.Definition[*UpdateParams]{
 
 func defaultUpdateParams() *UpdateParams {
 	return &UpdateParams{
-		DeploymentParams: workload.DefaultDeployment(8), MinReplicas: 1, MaxReplicas: 20, Usage: 100,
-		Startup: scenario.Duration(8 * time.Second), Quiet: scenario.Duration(12 * time.Second),
+		DeploymentParams: workload.DefaultDeployment(8), MinReplicas: 1, MaxReplicas: 20, UsagePercentOfTarget: 100,
+		PodStartupTime: scenario.Duration(8 * time.Second), QuietPeriod: scenario.Duration(12 * time.Second),
 	}
 }
 
@@ -58,9 +58,9 @@ func (p *UpdateParams) validate(map[string]string) error {
 	if lower, _ := p.PodBounds(); lower == 0 {
 		return scenario.NewFieldError("maxUnavailable", "with no pod left there is no metric, expected at least one pod that stays")
 	}
-	if p.Startup.Std() < autoscaling.MaxSyncInterval {
+	if p.PodStartupTime.AsTimeDuration() < autoscaling.MaxSyncInterval {
 		return scenario.NewFieldError("startup", "%s may be over before the autoscaler looks, expected at least %s",
-			p.Startup, autoscaling.MaxSyncInterval)
+			p.PodStartupTime, autoscaling.MaxSyncInterval)
 	}
 	if d := p.expectedDuration(); d > hpa.StabilizationWindow-time.Minute {
 		return scenario.NewFieldError("startup", "the run would take %s: after %s the autoscaler forgets what it proposed",
@@ -74,10 +74,10 @@ var newestRules, _ = hpa.RulesFor("newest")
 
 // expectedDuration estimates the run time from the replica counts that the newest rules predict.
 func (p *UpdateParams) expectedDuration() time.Duration {
-	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + time.Second
+	each := p.PodStartupTime.AsTimeDuration() + time.Duration(p.MinReadySeconds)*time.Second + time.Second
 	sizes := p.sizes(newestRules)
 	return 10*time.Second + time.Duration(len(sizes.before))*autoscaling.SyncPeriod +
-		time.Duration(p.batchCount(sizes.during.MaxSize()))*each + p.Quiet.Std()
+		time.Duration(p.batchCount(sizes.during.MaxSize()))*each + p.QuietPeriod.AsTimeDuration()
 }
 
 // batchCount returns how many successive batches of new pods the update needs.

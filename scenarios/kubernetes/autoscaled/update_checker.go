@@ -21,14 +21,14 @@ func (w *rescaleChecker) next(state []series.Value) error {
 		w.autoscaler, w.podCounts = w.autoscaler.WithSize(size), map[[2]int]bool{}
 	}
 	w.podCounts[found] = true
-	if size == w.autoscaler.Current {
+	if size == w.autoscaler.CurrentReplicas {
 		return nil
 	}
 	for pods := range w.podCounts {
-		if reached, ok := w.autoscaler.Reaches(size, pods[0], pods[1]); ok {
+		if reached, ok := w.autoscaler.CanScaleTo(size, pods[0], pods[1]); ok {
 			w.autoscaler, w.podCounts = reached, map[[2]int]bool{found: true}
 			return nil
 		}
 	}
-	return fmt.Errorf("%d replicas became %d: no number of pods since the last change leads there", w.autoscaler.Current, size)
+	return fmt.Errorf("%d replicas became %d: no number of pods since the last change leads there", w.autoscaler.CurrentReplicas, size)
 }

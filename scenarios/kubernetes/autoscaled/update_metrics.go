@@ -31,7 +31,7 @@ type podMetricsWriter struct {
 
 // run keeps the PodMetrics objects in sync with the pods until ctx ends.
 func (m *podMetricsWriter) run(ctx context.Context) error {
-	list, changed, err := driver.PodInformer{Client: m.st.Kube, Namespace: m.st.Namespace}.Pods(ctx)
+	list, changed, err := driver.PodInformer{Client: m.st.TypedClient, Namespace: m.st.Namespace}.Pods(ctx)
 	if err != nil {
 		return fmt.Errorf("watching the pods to measure: %w", err)
 	}
@@ -67,7 +67,7 @@ func (m *podMetricsWriter) syncObjects(ctx context.Context, pods []*corev1.Pod) 
 		m.setMeasured(pod.Name, true)
 	}
 	for name := range gone {
-		if err := m.st.Client.Delete(ctx, autoscaling.PodMetrics.NewObject(m.st.Namespace, name)); client.IgnoreNotFound(err) != nil {
+		if err := m.st.Client.Delete(ctx, autoscaling.PodMetricsStub.NewObject(m.st.Namespace, name)); client.IgnoreNotFound(err) != nil {
 			return err
 		}
 		m.setMeasured(name, false)

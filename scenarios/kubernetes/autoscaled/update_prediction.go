@@ -17,8 +17,8 @@ import (
 
 // ClaimWindow runs from the update through the quiet period. UpdateWindow covers only the update.
 var (
-	ClaimWindow  = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
-	UpdateWindow = series.Window{From: workload.StepUpdate, To: workload.StepSettle}
+	ClaimWindow  = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
+	UpdateWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}
 )
 
 // stubNote is a caveat that every report of this scenario shows.
@@ -37,21 +37,22 @@ func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	s := p.sizes(rules)
 	k := updateClaimBuilder{UpdateParams: p, predictedSizes: s, ClaimBuilder: autoscaling.ClaimBuilder{Rules: rules},
-		deployment: workload.NewClaimBuilder(p.withReplicas(s.settled.Current), in, workload.V1, workload.V2)}
+		deployment: workload.NewClaimBuilder(p.withReplicas(s.settled.CurrentReplicas), in, workload.V1, workload.V2)}
 	trace, err := deployment.Simulate(k.deployment.Deployment.ModelSpec(), deployment.DeployVersion(workload.V2))
 	if err != nil {
 		return judge.Prediction{}, err
 	}
 	out := k.deployment.BasePrediction()
-	out.Model += ", autoscaler " + rules.Tag()
+	out.Model += ", autoscaler " + rules.ReleaseTag()
 	out.Notes = append(out.Notes, stubNote)
-	out.Definitions = append(out.Definitions, definitions(s.settled.Current)...)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, definitions(s.settled.CurrentReplicas)...)
 	out.Claims = append(out.Claims, k.replicaClaims()...)
 	out.Claims = append(out.Claims, k.livenessClaims()...)
 	out.Claims = append(out.Claims, k.podClaims()...)
 	out.Claims = append(out.Claims,
-		k.SteadyStateClaim(workload.Replicas, p.Quiet.Std(), series.Window{From: workload.StepQuiet, To: workload.StepQuiet}),
-		k.deployment.SteadyStateClaim(p.Quiet.Std()))
+		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(),
+			series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod}),
+		k.deployment.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Guards = k.guards(in.Guards)
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: k.lines()}}, out.Chart.Panels...)
 	out.Tables = append(out.Tables, k.table(), k.deployment.TraceTable(trace))
@@ -60,36 +61,42 @@ func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 
 // replicaClaims claims which replica counts the HPA chooses before and during the update.
 func (k updateClaimBuilder) replicaClaims() []judge.Claim {
-	autoscale := series.Window{From: StepAutoscale, To: StepAutoscale}
+	autoscale := series.Window{FirstStep: StepAutoscale, LastStep: StepAutoscale}
 	out := []judge.Claim{{
 		ID: "settled", Sentence: "the sizes before the update, from the autoscaler's creation to rest",
-		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleMultiple, hpa.RuleStabilized, hpa.RuleBounds),
-		Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(k.before...), Window: autoscale},
+		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
+		Check: judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas, ExpectedValues: judge.IntsToValues(k.before...),
+			Window: autoscale},
 	}}
-	why := k.SourceRefs(hpa.RuleBase, hpa.RuleReady, hpa.RuleTolerance, hpa.RuleMultiple, hpa.RuleDirection,
-		hpa.RuleStabilized, hpa.RuleBounds)
+	why := k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleUnreadyPodsCount, hpa.RuleTolerance,
+		hpa.RuleRatioTimesPodCount, hpa.RuleKeepScaleDirection,
+		hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
 	if k.during.IsConstant() {
-		size := float64(k.settled.Current)
+		size := float64(k.settled.CurrentReplicas)
 		return append(out,
 			judge.Claim{ID: "replicas", Sentence: "the update does not change spec.replicas", Basis: why,
-				Check: judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(k.settled.Current), Window: ClaimWindow}},
+				Check: judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas,
+					ExpectedValues: judge.IntsToValues(k.settled.CurrentReplicas), Window: ClaimWindow}},
 			judge.Claim{ID: "desired", Sentence: "the autoscaler never wants another size", Basis: why,
 				Check: workload.FormattedCheck{
-					Check: judge.Always{Cond: judge.Cond{Series: autoscaling.DesiredReplicas, Op: judge.Equal, Value: series.Number(size)},
+					Check: judge.AlwaysHoldsCheck{Cond: judge.Cond{Series: autoscaling.SeriesDesiredReplicas,
+						Op: judge.Equal, Value: series.Number(size)},
 						Window: ClaimWindow},
-					Format: workload.FormatAlways(fmt.Sprintf("always %d", k.settled.Current), "%s"),
+					Format: workload.FormatAlways(fmt.Sprintf("always %d", k.settled.CurrentReplicas), "%s"),
 				}},
 		)
 	}
 	out = append(out, k.scaleUpClaim(why), judge.Claim{
-		ID: "desired", Sentence: "the greatest size that the autoscaler wants", Basis: why, Check: k.peakCheck(autoscaling.DesiredReplicas),
+		ID: "desired", Sentence: "the greatest size that the autoscaler wants", Basis: why,
+		Check: k.peakCheck(autoscaling.SeriesDesiredReplicas),
 	})
 	return append(out, judge.Claim{
 		ID: "rescales", Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
 		Basis: why,
 		Check: judge.StatePath{
-			Of: []string{workload.Replicas, RunningPods, PendingPods}, Rule: "only sizes of the model",
-			MinTransitions: 1, Window: ClaimWindow,
+			SeriesNames:      []string{workload.SeriesSpecReplicas, SeriesRunningPods, SeriesPendingPods},
+			ModelDescription: "only sizes of the model",
+			MinTransitions:   1, Window: ClaimWindow,
 			NewValidator: func() judge.StateValidator { return (&rescaleChecker{autoscaler: k.settled}).next },
 			Describe:     formatSizes,
 		},
@@ -109,15 +116,16 @@ func formatSizes(states [][]series.Value) (string, []series.Value) {
 // scaleUpClaim claims that the HPA mistakes the surge pods for load and scales up.
 func (k updateClaimBuilder) scaleUpClaim(why []string) judge.Claim {
 	c := judge.Claim{ID: "replicas", Sentence: "the update raises spec.replicas, though no pod uses more",
-		Basis: why, Check: k.peakCheck(workload.Replicas)}
+		Basis: why, Check: k.peakCheck(workload.SeriesSpecReplicas)}
 	if k.isDeterministic() {
-		c.Check = judge.Sequence{Of: workload.Replicas, Want: judge.Numbers(k.during.Sizes...), Window: ClaimWindow}
+		c.Check = judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas, ExpectedValues: judge.IntsToValues(k.during.Sizes...),
+			Window: ClaimWindow}
 	}
 	return c
 }
 
-func (k updateClaimBuilder) peakCheck(of string) judge.Bound {
-	return judge.Bound{Of: of, Extreme: judge.Highest, Low: float64(k.minPeak), High: float64(k.during.MaxSize()),
+func (k updateClaimBuilder) peakCheck(of string) judge.BoundCheck {
+	return judge.BoundCheck{SeriesName: of, Extreme: judge.Highest, Low: float64(k.minPeak), High: float64(k.during.MaxSize()),
 		Unit: "pods", Window: ClaimWindow}
 }
 
@@ -125,8 +133,8 @@ func (k updateClaimBuilder) peakCheck(of string) judge.Bound {
 func (k updateClaimBuilder) livenessClaims() []judge.Claim {
 	return []judge.Claim{
 		k.ScalingActiveClaim(ClaimWindow),
-		{ID: "reading", Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleReady, hpa.RuleIgnored),
-			Check: autoscaling.AlwaysEquals(AverageMemory, fmt.Sprintf("%dMi", usageMi(k.Usage)), ClaimWindow)},
+		{ID: "reading", Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleUnreadyPodsCount, hpa.RuleIgnoreDeletedPods),
+			Check: autoscaling.AlwaysEquals(SeriesAverageMemory, fmt.Sprintf("%dMi", usageMi(k.UsagePercentOfTarget)), ClaimWindow)},
 		k.MinSyncsClaim(k.minSyncs(), "it looks again and again while the update is under way", UpdateWindow),
 	}
 }
@@ -136,7 +144,7 @@ func usageMi(percent int) int { return percent * targetMi / 100 }
 
 // minSyncs returns the minimum number of HPA syncs during the update.
 func (k updateClaimBuilder) minSyncs() int {
-	return autoscaling.MinSyncs(time.Duration(k.batchCount(k.settled.Current)) * k.Startup.Std())
+	return autoscaling.MinSyncs(time.Duration(k.batchCount(k.settled.CurrentReplicas)) * k.PodStartupTime.AsTimeDuration())
 }
 
 // podClaims claims that the Deployment respects maxSurge and maxUnavailable at every replica count.
@@ -149,59 +157,60 @@ func (k updateClaimBuilder) podClaims() []judge.Claim {
 		return append(out, d.FinalStateClaims(workload.V2, k.during.MaxSize(), 2, ClaimWindow)...)
 	}
 	return append(out,
-		d.FinalValueClaim("final-revision", "the Deployment's revision at the end", workload.Revision,
-			series.Text("2"), ClaimWindow, deployment.RuleRevision),
-		d.FinalValueClaim("final-progressing", "the condition Progressing at the end", workload.Progressing,
-			series.Text("True/NewReplicaSetAvailable"), ClaimWindow, deployment.RuleComplete),
-		d.FinalValueClaim("final-v1", "the wanted size of v1 at the end", workload.DesiredReplicasOf(workload.V1),
-			series.Number(0), ClaimWindow, deployment.RuleOld),
+		d.FinalValueClaim("final-revision", "the Deployment's revision at the end", workload.SeriesRevision,
+			series.Text("2"), ClaimWindow, deployment.RuleNextRevisionNumber),
+		d.FinalValueClaim("final-progressing", "the condition Progressing at the end", workload.SeriesProgressingCondition,
+			series.Text("True/NewReplicaSetAvailable"), ClaimWindow, deployment.RuleRolloutComplete),
+		d.FinalValueClaim("final-v1", "the wanted size of v1 at the end", workload.DesiredReplicasSeries(workload.V1),
+			series.Number(0), ClaimWindow, deployment.RuleScaleDownOldReplicaSets),
 	)
 }
 
-// ExcessGuard names the guard on replicas that the HPA adds because of the update.
-const ExcessGuard = "excess"
+// ExcessReplicasGuard names the guard on replicas that the HPA adds because of the update.
+const ExcessReplicasGuard = "excess"
 
 // updateGuardDescriptions describes the guard on excess replicas.
 var updateGuardDescriptions = map[string]string{
-	ExcessGuard: "replicas that the update adds though no pod uses more; by default none",
+	ExcessReplicasGuard: "replicas that the update adds though no pod uses more; by default none",
 }
 
 func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 	g := judge.Guard{
-		ID: ExcessGuard, Sentence: updateGuardDescriptions[ExcessGuard], Series: ExcessReplicas,
-		Limit: limits[ExcessGuard], Window: ClaimWindow,
-		Basis: k.SourceRefs(hpa.RuleMultiple),
+		ID: ExcessReplicasGuard, Sentence: updateGuardDescriptions[ExcessReplicasGuard], Series: SeriesExcessReplicas,
+		Limit: limits[ExcessReplicasGuard], Window: ClaimWindow,
+		Basis: k.SourceRefs(hpa.RuleRatioTimesPodCount),
 	}
 	if k.minPeak == k.during.MaxSize() {
-		g.Expected = new(float64(k.minPeak - k.settled.Current))
+		g.Expected = new(float64(k.minPeak - k.settled.CurrentReplicas))
 	}
 	return []judge.Guard{g}
 }
 
 func (k updateClaimBuilder) lines() []judge.Line {
-	replicas := judge.Line{Series: workload.Replicas, Label: "spec.replicas"}
+	replicas := judge.Line{Series: workload.SeriesSpecReplicas, Label: "spec.replicas"}
 	if k.isDeterministic() {
 		for _, n := range k.during.Sizes {
 			replicas.Predicted = append(replicas.Predicted, float64(n))
 		}
 	}
-	return []judge.Line{replicas, {Series: autoscaling.DesiredReplicas, Label: "wanted by the autoscaler"},
-		{Series: RunningPods, Label: "pods that run"}}
+	return []judge.Line{replicas, {Series: autoscaling.SeriesDesiredReplicas, Label: "wanted by the autoscaler"},
+		{Series: SeriesRunningPods, Label: "pods that run"}}
 }
 
 // table shows the result of one HPA sync for each pod count that can occur during the update.
 func (k updateClaimBuilder) table() judge.Table {
 	lower, upper := k.deployment.Deployment.PodBounds()
 	t := judge.Table{
-		Title: fmt.Sprintf("one sync at %d replicas and %d%% of the target", k.settled.Current, k.Usage),
+		Title: fmt.Sprintf("one sync at %d replicas and %d%% of the target", k.settled.CurrentReplicas, k.UsagePercentOfTarget),
 		Head:  []string{"pods that run", "proposed", "chosen", "proposed, two of them without a reading"},
 	}
 	for n := lower; n <= upper; n++ {
 		row := []string{fmt.Sprint(n)}
-		proposed, _ := k.Rules.Calculate(k.settled.Current, k.settled.Usage, hpa.Pods{Measured: n})
-		chosen := k.settled.Sync(hpa.Pods{Measured: n}).Current
+		proposed, _ := k.Rules.RecommendReplicas(k.settled.CurrentReplicas, k.settled.Usage, hpa.PodCounts{WithMetrics: n})
+		chosen := k.settled.Sync(hpa.PodCounts{WithMetrics: n}).CurrentReplicas
 		row = append(row, fmt.Sprint(proposed), fmt.Sprint(chosen), "-")
-		if missing, err := k.Rules.Calculate(k.settled.Current, k.settled.Usage, hpa.Pods{Measured: n - 2, Missing: 2}); n > 2 &&
+		if missing, err := k.Rules.RecommendReplicas(k.settled.CurrentReplicas, k.settled.Usage,
+			hpa.PodCounts{WithMetrics: n - 2, WithoutMetrics: 2}); n > 2 &&
 			err == nil {
 			row[len(row)-1] = fmt.Sprint(missing)
 		}

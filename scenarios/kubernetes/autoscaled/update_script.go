@@ -21,11 +21,11 @@ const (
 // runScript deploys v1, adds an HPA, waits for it to stabilize, and updates to v2.
 func (p *UpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
-	m := &podMetricsWriter{st: st, usage: usageMi(p.Usage), measured: map[string]bool{}}
+	m := &podMetricsWriter{st: st, usage: usageMi(p.UsagePercentOfTarget), measured: map[string]bool{}}
 	ctx, stop := context.WithCancelCause(ctx)
 	var writer sync.WaitGroup
 	defer func() { stop(nil); writer.Wait() }()
-	w.Step(StepStubMetrics, func(ctx context.Context) error { return autoscaling.PodMetrics.Install(ctx, st) })
+	w.Step(StepStubMetrics, func(ctx context.Context) error { return autoscaling.PodMetricsStub.Install(ctx, st) })
 	w.Add(workload.Do(func() {
 		writer.Go(func() {
 			if err := m.run(ctx); err != nil {
@@ -36,9 +36,9 @@ func (p *UpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w.Deploy()
 	w.Step(StepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st, m) },
 		w.Within(workload.ControllerTimeout, w.Settled(workload.V1)))
-	w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, p.Startup.Std()), w.Apply(workload.V2))
+	w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, p.PodStartupTime.AsTimeDuration()), w.Apply(workload.V2))
 	w.Step(workload.StepSettle, w.Settled(workload.V2))
-	w.Finish(p.Quiet.Std())
+	w.Finish(p.QuietPeriod.AsTimeDuration())
 	return w.Run(ctx)
 }
 
@@ -56,7 +56,7 @@ func (p *UpdateParams) createHPA(ctx context.Context, st *driver.Driver, m *podM
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(st.Versions))
-	rest := p.sizes(rules).settled.Current
-	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d pods", rest), autoscaling.HPAs,
+	rest := p.sizes(rules).settled.CurrentReplicas
+	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d pods", rest), autoscaling.ResourceHPAs,
 		workload.SetupTimeout, autoscaling.IsStableAt(rest))
 }

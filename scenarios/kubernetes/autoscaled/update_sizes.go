@@ -14,19 +14,19 @@ const (
 
 // predictedSizes holds the model's predictions for spec.replicas.
 type predictedSizes struct {
-	before  []int          // values from the HPA's creation until it stabilizes
-	settled hpa.Autoscaler // the stabilized HPA, before the update
-	during  hpa.Envelope   // values that are possible during the update
-	minPeak int            // the value that the update reaches at least
+	before  []int              // values from the HPA's creation until it stabilizes
+	settled hpa.Autoscaler     // the stabilized HPA, before the update
+	during  hpa.ReachableSizes // values that are possible during the update
+	minPeak int                // the value that the update reaches at least
 }
 
 func (p *UpdateParams) sizes(rules hpa.Rules) predictedSizes {
-	usage := hpa.Usage{Each: int64(usageMi(p.Usage)) * milli, Target: targetMi * milli}
-	a := rules.NewAutoscaler(hpa.Bounds{Min: p.MinReplicas, Max: p.MaxReplicas}, usage, p.Replicas)
+	usage := hpa.Usage{PerPod: int64(usageMi(p.UsagePercentOfTarget)) * milli, Target: targetMi * milli}
+	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, usage, p.Replicas)
 	var s predictedSizes
-	s.before, s.settled = a.Settle()
-	s.during = s.settled.Explore(p.maxPods)
-	s.minPeak = s.settled.SizeAfterSurges(p.maxPods, autoscaling.MinSyncs(p.Startup.Std()))
+	s.before, s.settled = a.SyncUntilStable()
+	s.during = s.settled.ExploreReachableSizes(p.maxPods)
+	s.minPeak = s.settled.SizeAfterSurges(p.maxPods, autoscaling.MinSyncs(p.PodStartupTime.AsTimeDuration()))
 	return s
 }
 
@@ -38,5 +38,5 @@ func (p *UpdateParams) maxPods(replicas int) int {
 
 // isDeterministic reports whether the whole sequence of replica counts is certain.
 func (s predictedSizes) isDeterministic() bool {
-	return s.during.IsConstant() || s.during.Unique && s.minPeak == s.during.MaxSize()
+	return s.during.IsConstant() || s.during.HasUniqueOrder && s.minPeak == s.during.MaxSize()
 }

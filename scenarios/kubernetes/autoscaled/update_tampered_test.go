@@ -53,13 +53,13 @@ func TestSyncPeriodMatchesRecordings(t *testing.T) {
 	}
 }
 
-func every(*recording.Object, *series.View) bool { return true }
+func every(*recording.Object, *series.ObjectView) bool { return true }
 
 // firstEventAfter returns the index of the first event about a resource after a step starts.
 func firstEventAfter(tp *enginetest.Recording, step, resource string) int {
-	begin := tp.StepBegin(step)
+	begin := tp.IndexOfStepStart(step)
 	for nth := 0; ; nth++ {
-		if i := tp.Find(resource, nth, every); i > begin {
+		if i := tp.IndexOfObject(resource, nth, every); i > begin {
 			return i
 		}
 	}
@@ -67,32 +67,32 @@ func firstEventAfter(tp *enginetest.Recording, step, resource string) int {
 
 // insertChange inserts a copy of event i after index at, with one field changed.
 func insertChange(tp *enginetest.Recording, at, i int, value any, path ...string) int {
-	at = tp.Insert(at, i, func(o *recording.Object) { o.Change = recording.Modified })
-	tp.Set(at, value, path...)
+	at = tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.Change = recording.Modified })
+	tp.SetObjectField(at, value, path...)
 	return at
 }
 
 // resize inserts a change of the Deployment's replica count during the update.
 func resize(tp *enginetest.Recording, size int) {
-	i := firstEventAfter(tp, workload.StepSettle, workload.Deployments)
+	i := firstEventAfter(tp, workload.StepSettle, workload.ResourceDeployments)
 	insertChange(tp, i, i, size, "spec", "replicas")
 }
 
 // setHPAField changes a field in every HPA event from the update onward.
 func setHPAField(tp *enginetest.Recording, value any, path ...string) {
-	for i := tp.StepBegin(workload.StepUpdate); i < len(tp.Facts); i++ {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.HPAs {
-			tp.Set(i, value, path...)
+	for i := tp.IndexOfStepStart(workload.StepUpdate); i < len(tp.Records); i++ {
+		if o := tp.Records[i].Object; o != nil && o.Resource == autoscaling.ResourceHPAs {
+			tp.SetObjectField(i, value, path...)
 		}
 	}
 }
 
 // dropHPAEvents removes the HPA's events between the starts of two steps.
 func dropHPAEvents(tp *enginetest.Recording, from, to string) {
-	begin, end := tp.StepBegin(from), tp.StepBegin(to)
+	begin, end := tp.IndexOfStepStart(from), tp.IndexOfStepStart(to)
 	for i := end; i > begin; i-- {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == autoscaling.HPAs {
-			tp.Drop(i)
+		if o := tp.Records[i].Object; o != nil && o.Resource == autoscaling.ResourceHPAs {
+			tp.DropRecord(i)
 		}
 	}
 }
@@ -108,19 +108,20 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"one pod more":                      {atTarget, func(tp *enginetest.Recording) { resize(tp, 9) }, []string{"replicas"}},
 		"one pod less":                      {atTarget, func(tp *enginetest.Recording) { resize(tp, 7) }, []string{"replicas"}},
 		"the surged count is wanted": {atTarget, func(tp *enginetest.Recording) {
-			tp.Set(firstEventAfter(tp, workload.StepSettle, autoscaling.HPAs), 10, "status", "desiredReplicas")
+			tp.SetObjectField(firstEventAfter(tp, workload.StepSettle, autoscaling.ResourceHPAs), 10, "status", "desiredReplicas")
 		}, []string{"desired"}},
 		"the autoscaler does not look during the update": {atTarget, func(tp *enginetest.Recording) {
-			dropHPAEvents(tp, workload.StepUpdate, workload.StepQuiet)
+			dropHPAEvents(tp, workload.StepUpdate, workload.StepQuietPeriod)
 		}, []string{"syncs"}},
 		"it looks, and cannot read the metric": {atTarget, func(tp *enginetest.Recording) {
 			setHPAField(tp, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}},
 				"status", "conditions")
 		}, []string{"active"}},
 		"it never could": {atTarget, func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == autoscaling.HPAs {
-					tp.Set(i, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}},
+			for i, f := range tp.Records {
+				if f.Object != nil && f.Object.Resource == autoscaling.ResourceHPAs {
+					tp.SetObjectField(i,
+						[]any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}},
 						"status", "conditions")
 				}
 			}
@@ -131,19 +132,20 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				"status", "currentMetrics")
 		}, []string{"reading", "syncs"}},
 		"the size changes after the end": {atTarget, func(tp *enginetest.Recording) {
-			at := tp.StepBegin(workload.StepQuiet)
-			at = insertChange(tp, at, tp.Find(workload.Deployments, 0, every), 9, "spec", "replicas")
-			tp.Facts[at].T++ // after the start of the step
+			at := tp.IndexOfStepStart(workload.StepQuietPeriod)
+			at = insertChange(tp, at, tp.IndexOfObject(workload.ResourceDeployments, 0, every), 9, "spec", "replicas")
+			tp.Records[at].ReceivedNS++ // after the start of the step
 		}, []string{"quiet-autoscaler"}},
 		"the size before the update is another": {above, func(tp *enginetest.Recording) {
-			i := tp.Find(workload.Deployments, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 11 })
-			tp.Set(i, 13, "spec", "replicas")
+			i := tp.IndexOfObject(workload.ResourceDeployments, 0,
+				func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 11 })
+			tp.SetObjectField(i, 13, "spec", "replicas")
 		}, []string{"settled"}},
 		"more than maxReplicas": {above, func(tp *enginetest.Recording) { resize(tp, 15) }, []string{"replicas"}},
 		"the size is not raised": {below, func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == workload.Deployments {
-					tp.Set(i, 8, "spec", "replicas")
+			for i, f := range tp.Records {
+				if f.Object != nil && f.Object.Resource == workload.ResourceDeployments {
+					tp.SetObjectField(i, 8, "spec", "replicas")
 				}
 			}
 			setHPAField(tp, 8, "status", "desiredReplicas")
@@ -151,8 +153,8 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"it is raised by more than the surge explains": {unbound, func(tp *enginetest.Recording) { resize(tp, 14) }, []string{"rescales"}},
 		"it is raised beyond maxReplicas":              {unbound, func(tp *enginetest.Recording) { resize(tp, 41) }, []string{"rescales", "replicas"}},
 		"it falls again": {unbound, func(tp *enginetest.Recording) {
-			i := firstEventAfter(tp, workload.StepQuiet, workload.Deployments)
-			insertChange(tp, tp.StepBegin(workload.StepQuiet), i, 8, "spec", "replicas")
+			i := firstEventAfter(tp, workload.StepQuietPeriod, workload.ResourceDeployments)
+			insertChange(tp, tp.IndexOfStepStart(workload.StepQuietPeriod), i, 8, "spec", "replicas")
 		}, []string{"rescales"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +172,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 func TestIdleHPAIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, atTarget)
-	dropHPAEvents(tp, workload.StepQuiet, workload.StepLivenessCheck)
+	dropHPAEvents(tp, workload.StepQuietPeriod, workload.StepLivenessCheck)
 	for _, c := range tp.Verdict().Claims {
 		if c.ID == "quiet-autoscaler" && c.Status != judge.Inconclusive {
 			t.Errorf("it is %s: %s", c.Status, c.Why)
@@ -200,8 +202,9 @@ func TestObservedValues(t *testing.T) {
 // With usage below the target, the model predicts a needless scale-up, which must break the guard.
 func TestTheGuardBreaksAsPredicted(t *testing.T) {
 	t.Parallel()
-	for dir, want := range map[string]judge.Status{atTarget: judge.Held, above: judge.Held, below: judge.Broken, unbound: judge.Broken} {
-		if g := enginetest.Load(t, dir).Verdict().Guards[0]; g.Status != want || want == judge.Broken && *g.Worst <= 0 {
+	for dir, want := range map[string]judge.Status{atTarget: judge.StatusHeld, above: judge.StatusHeld,
+		below: judge.StatusBroken, unbound: judge.StatusBroken} {
+		if g := enginetest.Load(t, dir).Verdict().Guards[0]; g.Status != want || want == judge.StatusBroken && *g.Worst <= 0 {
 			t.Errorf("%s: %s %s", dir, g.ID, g.Status)
 		}
 	}

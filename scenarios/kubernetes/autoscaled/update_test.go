@@ -50,7 +50,7 @@ func forEachCase(yield func(name, version string, p *autoscaled.UpdateParams)) {
 				for _, upper := range []int{3, 10, 30} {
 					for _, surge := range []deployment.IntOrPercent{deployment.Int(0), deployment.Percent(25), deployment.Percent(100)} {
 						p := params(func(p *autoscaled.UpdateParams) {
-							p.Replicas, p.Usage, p.MaxReplicas, p.MaxSurge = replicas, usage, upper, surge
+							p.Replicas, p.UsagePercentOfTarget, p.MaxReplicas, p.MaxSurge = replicas, usage, upper, surge
 						})
 						if check(p) == nil {
 							yield(fmt.Sprintf("%s: %d replicas, usage %d, most %d, surge %s", version, replicas, usage, upper, surge),
@@ -92,14 +92,14 @@ func TestPredictions(t *testing.T) {
 	t.Parallel()
 	at := func(usage, upper int, change func(*autoscaled.UpdateParams)) *autoscaled.UpdateParams {
 		return params(func(p *autoscaled.UpdateParams) {
-			p.Usage, p.MaxReplicas = usage, upper
+			p.UsagePercentOfTarget, p.MaxReplicas = usage, upper
 			if change != nil {
 				change(p)
 			}
 		})
 	}
 	startup := func(d time.Duration) func(*autoscaled.UpdateParams) {
-		return func(p *autoscaled.UpdateParams) { p.Startup = scenario.Duration(d) }
+		return func(p *autoscaled.UpdateParams) { p.PodStartupTime = scenario.Duration(d) }
 	}
 	noSurge := func(p *autoscaled.UpdateParams) { p.MaxSurge = deployment.Int(0) }
 	double := func(p *autoscaled.UpdateParams) { p.MaxSurge = deployment.Percent(100) }
@@ -138,12 +138,16 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"replicas: 8 is outside the autoscaler's bounds, expected 9 to 20":                          func(p *autoscaled.UpdateParams) { p.MinReplicas = 9 },
 		"replicas: 8 is outside the autoscaler's bounds, expected 1 to 7":                           func(p *autoscaled.UpdateParams) { p.MaxReplicas = 7 },
 		"maxUnavailable: with no pod left there is no metric, expected at least one pod that stays": func(p *autoscaled.UpdateParams) { p.MaxUnavailable = deployment.Percent(100) },
-		"startup: 1s may be over before the autoscaler looks, expected at least 6s":                 func(p *autoscaled.UpdateParams) { p.Startup = scenario.Duration(time.Second) },
-		"quiet: 5s is too short, expected at least 10s":                                             func(p *autoscaled.UpdateParams) { p.Quiet = scenario.Duration(5 * time.Second) },
-		"startup: the run would take 10m29s: after 5m0s the autoscaler forgets what it proposed": func(p *autoscaled.UpdateParams) {
-			p.Startup = scenario.Duration(5 * time.Minute)
+		"startup: 1s may be over before the autoscaler looks, expected at least 6s": func(p *autoscaled.UpdateParams) {
+			p.PodStartupTime = scenario.Duration(time.Second)
 		},
-		"usage: 0 is too small, expected 1 to 1000": func(p *autoscaled.UpdateParams) { p.Usage = 0 },
+		"quiet: 5s is too short, expected at least 10s": func(p *autoscaled.UpdateParams) {
+			p.QuietPeriod = scenario.Duration(5 * time.Second)
+		},
+		"startup: the run would take 10m29s: after 5m0s the autoscaler forgets what it proposed": func(p *autoscaled.UpdateParams) {
+			p.PodStartupTime = scenario.Duration(5 * time.Minute)
+		},
+		"usage: 0 is too small, expected 1 to 1000": func(p *autoscaled.UpdateParams) { p.UsagePercentOfTarget = 0 },
 	} {
 		if err := check(params(change)); fmt.Sprint(err) != want {
 			t.Errorf("error %v, want %s", err, want)

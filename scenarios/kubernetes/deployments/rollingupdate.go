@@ -27,12 +27,12 @@ const (
 // RollingUpdateParams holds the parameters of the rolling-update scenario.
 type RollingUpdateParams struct {
 	workload.DeploymentParams
-	Readiness    string            `json:"readiness" enum:"start-up,one-by-one" doc:"each new pod becomes ready so long after it runs, or one new pod each"`
-	Startup      scenario.Duration `json:"startup" doc:"the time of readiness"`
-	DuringUpdate string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"what happens while the update is held: nothing, another number of replicas, or a third template"`
-	Held         int               `json:"held" min:"0" max:"2000" doc:"ready pods of the new version at which the update is held for that"`
-	ScaleTo      int               `json:"scaleTo" min:"0" max:"2000" doc:"replicas after the scaling"`
-	Quiet        scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	ReadinessMode      string            `json:"readiness" enum:"start-up,one-by-one" doc:"each new pod becomes ready so long after it runs, or one new pod each"`
+	PodStartupTime     scenario.Duration `json:"startup" doc:"the time of readiness"`
+	ChangeDuringUpdate string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"what happens while the update is held: nothing, another number of replicas, or a third template"`
+	HoldAtReadyPods    int               `json:"held" min:"0" max:"2000" doc:"ready pods of the new version at which the update is held for that"`
+	ScaleTo            int               `json:"scaleTo" min:"0" max:"2000" doc:"replicas after the scaling"`
+	QuietPeriod        scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 	workload.ServingParams
 }
 
@@ -56,10 +56,10 @@ var RollingUpdateScenario = scenario.Definition[*RollingUpdateParams]{
 
 // needs requires scripted readiness if the update is held partway or pods become ready one by one.
 func (p *RollingUpdateParams) needs() cluster.Capabilities {
-	if p.DuringUpdate != DuringUpdateNothing || p.Readiness != ReadinessStartup {
-		return cluster.Capabilities{cluster.ScriptedReadiness}
+	if p.ChangeDuringUpdate != DuringUpdateNothing || p.ReadinessMode != ReadinessStartup {
+		return cluster.Capabilities{cluster.CapabilityScriptedReadiness}
 	}
-	return cluster.Capabilities{cluster.StartupTime}
+	return cluster.Capabilities{cluster.CapabilityStartupTime}
 }
 
 func rollingUpdateGuardDescriptions() map[string]string {
@@ -71,8 +71,8 @@ func rollingUpdateGuardDescriptions() map[string]string {
 func defaultRollingUpdateParams() *RollingUpdateParams {
 	return &RollingUpdateParams{
 		DeploymentParams: workload.DefaultDeployment(4),
-		Readiness:        ReadinessStartup, Startup: scenario.Duration(500 * time.Millisecond),
-		DuringUpdate: DuringUpdateNothing, Held: 1, ScaleTo: 8, Quiet: workload.DefaultQuietPeriod,
+		ReadinessMode:    ReadinessStartup, PodStartupTime: scenario.Duration(500 * time.Millisecond),
+		ChangeDuringUpdate: DuringUpdateNothing, HoldAtReadyPods: 1, ScaleTo: 8, QuietPeriod: workload.DefaultQuietPeriod,
 		ServingParams: workload.DefaultServing(),
 	}
 }
@@ -81,9 +81,9 @@ func (p *RollingUpdateParams) validate(map[string]string) error {
 	if err := cmp.Or(p.DeploymentParams.Check(), p.ServingParams.Check(p.DeploymentParams)); err != nil {
 		return err
 	}
-	if p.DuringUpdate != DuringUpdateNothing && p.Strategy == workload.Recreate {
+	if p.ChangeDuringUpdate != DuringUpdateNothing && p.Strategy == workload.Recreate {
 		return scenario.NewFieldError("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way",
-			p.DuringUpdate)
+			p.ChangeDuringUpdate)
 	}
 	return nil
 }
@@ -100,13 +100,14 @@ func (p *RollingUpdateParams) maxPods() int {
 }
 
 func (p *RollingUpdateParams) expectedDuration() time.Duration {
-	each := p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std()
+	each := p.PodStartupTime.AsTimeDuration() + time.Duration(p.MinReadySeconds)*time.Second + p.TerminationDelay.AsTimeDuration()
 	rounds := p.Replicas
-	if lower, upper := p.PodBounds(); p.Readiness == ReadinessStartup && upper > lower {
+	if lower, upper := p.PodBounds(); p.ReadinessMode == ReadinessStartup && upper > lower {
 		rounds = (p.Replicas + upper - lower - 1) / (upper - lower)
 	}
-	if p.DuringUpdate != DuringUpdateNothing {
+	if p.ChangeDuringUpdate != DuringUpdateNothing {
 		rounds *= 2
 	}
-	return 6*time.Second + workload.EstimatePodTime(2*p.Replicas) + time.Duration(rounds)*(each+200*time.Millisecond) + p.Quiet.Std()
+	return 6*time.Second + workload.EstimatePodTime(2*p.Replicas) + time.Duration(rounds)*(each+200*time.Millisecond) +
+		p.QuietPeriod.AsTimeDuration()
 }

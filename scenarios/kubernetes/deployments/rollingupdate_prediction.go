@@ -13,7 +13,7 @@ import (
 )
 
 // UpdateWindow is the part of a run that the claims cover: from the update to the quiet period.
-var UpdateWindow = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
+var UpdateWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
 
 // tableSizes are the replica counts shown in the table of pod bounds. From 4 replicas on, a default
 // update makes a pod unavailable.
@@ -22,18 +22,18 @@ var tableSizes = []int{1, 2, 3, 4, 10}
 // predict explores all rollouts that the model allows and simulates one of them for the report.
 func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, p.versions()...)
-	if in.Capabilities.Has(cluster.Kubelet) {
+	if in.Capabilities.Has(cluster.CapabilityKubelet) {
 		k.TerminationTime = p.TerminationTime()
 	}
-	k.NoPods = p.Replicas == 0 && p.DuringUpdate != DuringUpdateScale
+	k.NoPods = p.Replicas == 0 && p.ChangeDuringUpdate != DuringUpdateScale
 	trace, err := deployment.Simulate(p.ModelSpec(), p.moves()...)
 	if err != nil {
 		return judge.Prediction{}, fmt.Errorf("the model does not settle: %w", err)
 	}
 	out := k.BasePrediction()
 	lower, upper := p.overallPodBounds()
-	out.Definitions = append(out.Definitions, workload.ShortfallDefinition(lower))
-	if p.DuringUpdate == DuringUpdateRollover {
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.ShortfallDefinition(lower))
+	if p.ChangeDuringUpdate == DuringUpdateRollover {
 		out.Guards = k.Guards(in.Guards, upper, UpdateWindow)
 	} else {
 		out.Guards = k.RequestedGuards(in.Guards, upper, UpdateWindow)
@@ -48,14 +48,15 @@ func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 	}
 	out.Claims = append(out.Claims, p.orderClaims(k)...)
 	out.Claims = append(out.Claims, p.heldSizeClaims(k)...)
-	if p.Linger > 0 {
-		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.maxReplicas(), UpdateWindow), k.EarlyCompletionClaim(UpdateWindow))
+	if p.TerminationDelay > 0 {
+		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.maxReplicas(), UpdateWindow),
+			k.TerminatingAfterDoneClaim(UpdateWindow))
 	}
-	final := trace.Final()
-	out.Claims = append(out.Claims, k.FinalStateClaims(p.finalVersion(), final.Total, len(p.versions()), UpdateWindow)...)
-	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
+	final := trace.FinalRow()
+	out.Claims = append(out.Claims, k.FinalStateClaims(p.finalVersion(), final.TotalReplicas, len(p.versions()), UpdateWindow)...)
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	if serving := p.serving(); serving.SendsRequests(in.Capabilities) {
-		k.AddRequestPredictions(&out, serving, p.Startup.Std(), in.Guards, UpdateWindow)
+		k.AddRequestPredictions(&out, serving, p.PodStartupTime.AsTimeDuration(), in.Guards, UpdateWindow)
 	}
 	if p.Strategy == workload.RollingUpdate {
 		out.Tables = append(out.Tables, k.PodBoundsTable(p.sizes()...))
@@ -65,7 +66,7 @@ func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 }
 
 func (p *RollingUpdateParams) versions() []string {
-	if p.DuringUpdate == DuringUpdateRollover {
+	if p.ChangeDuringUpdate == DuringUpdateRollover {
 		return []string{workload.V1, workload.V2, workload.V3}
 	}
 	return []string{workload.V1, workload.V2}
@@ -73,12 +74,13 @@ func (p *RollingUpdateParams) versions() []string {
 
 // moves returns the script's actions as moves for the model.
 func (p *RollingUpdateParams) moves() []deployment.DeploymentMove {
-	switch p.DuringUpdate {
+	switch p.ChangeDuringUpdate {
 	case DuringUpdateScale:
-		return []deployment.DeploymentMove{deployment.DeployLimited(workload.V2, p.Held), deployment.ScaleTo(p.ScaleTo),
-			deployment.Recover(workload.V2)}
+		return []deployment.DeploymentMove{deployment.DeployWithReadyLimit(workload.V2, p.HoldAtReadyPods), deployment.ScaleTo(p.ScaleTo),
+			deployment.LiftReadyLimit(workload.V2)}
 	case DuringUpdateRollover:
-		return []deployment.DeploymentMove{deployment.DeployLimited(workload.V2, p.Held), deployment.DeployVersion(workload.V3)}
+		return []deployment.DeploymentMove{deployment.DeployWithReadyLimit(workload.V2, p.HoldAtReadyPods),
+			deployment.DeployVersion(workload.V3)}
 	}
 	return []deployment.DeploymentMove{deployment.DeployVersion(workload.V2)}
 }
@@ -87,7 +89,7 @@ func (p *RollingUpdateParams) moves() []deployment.DeploymentMove {
 // Deployment, they cover both sizes, because pods that were never created do not count as lost.
 func (p *RollingUpdateParams) overallPodBounds() (lower, upper int) {
 	lower, upper = p.PodBounds()
-	if p.DuringUpdate == DuringUpdateScale {
+	if p.ChangeDuringUpdate == DuringUpdateScale {
 		after := p.DeploymentParams
 		after.Replicas = p.ScaleTo
 		l, m := after.PodBounds()
@@ -98,7 +100,7 @@ func (p *RollingUpdateParams) overallPodBounds() (lower, upper int) {
 
 // maxReplicas returns the largest replica count of the run.
 func (p *RollingUpdateParams) maxReplicas() int {
-	if p.DuringUpdate == DuringUpdateScale {
+	if p.ChangeDuringUpdate == DuringUpdateScale {
 		return max(p.Replicas, p.ScaleTo)
 	}
 	return p.Replicas
@@ -106,26 +108,26 @@ func (p *RollingUpdateParams) maxReplicas() int {
 
 // orderClaims claims the sequence of ReplicaSet sizes if the model allows only one.
 func (p *RollingUpdateParams) orderClaims(k workload.ClaimBuilder) []judge.Claim {
-	if p.DuringUpdate != DuringUpdateNothing {
+	if p.ChangeDuringUpdate != DuringUpdateNothing {
 		return nil
 	}
 	spec := p.ModelSpec()
-	spec.Template = workload.V2
-	envelope := deployment.Explore(spec, deployment.Chaos{})
-	if !envelope.Enumerated || !envelope.Unique {
+	spec.TemplateVersion = workload.V2
+	envelope := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})
+	if !envelope.AllStatesExplored || !envelope.HasUniqueScalingOrder {
 		return nil
 	}
-	return k.SizeSequenceClaims(envelope.Orders, UpdateWindow)
+	return k.SizeSequenceClaims(envelope.SizeSequenceByVersion, UpdateWindow)
 }
 
 // heldSizeClaims claims the exact ReplicaSet sizes while the update is held, and after proportional
 // scaling.
 func (p *RollingUpdateParams) heldSizeClaims(k workload.ClaimBuilder) []judge.Claim {
-	if p.DuringUpdate == DuringUpdateNothing {
+	if p.ChangeDuringUpdate == DuringUpdateNothing {
 		return nil
 	}
-	out := p.sizeClaimsAfter(k, "held", StepHold, 1)
-	if p.DuringUpdate == DuringUpdateScale {
+	out := p.sizeClaimsAfter(k, "held", StepHoldUpdate, 1)
+	if p.ChangeDuringUpdate == DuringUpdateScale {
 		out = append(out, p.sizeClaimsAfter(k, "scaled", StepScale, 2)...)
 	}
 	return out
@@ -140,11 +142,11 @@ func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step 
 	}
 	var out []judge.Claim
 	for _, v := range []string{workload.V1, workload.V2} {
-		size := trace.Final().Version(v).Replicas
+		size := trace.FinalRow().Version(v).Replicas
 		out = append(out, k.FinalValueClaim(id+"-"+v,
-			fmt.Sprintf("%s wants this many pods when the update is %s at %d ready pods of v2", v, id, p.Held),
-			workload.DesiredReplicasOf(v), series.Number(float64(size)), series.Window{From: step, To: step},
-			deployment.RuleNewSize, deployment.RuleOld, deployment.RuleProportional))
+			fmt.Sprintf("%s wants this many pods when the update is %s at %d ready pods of v2", v, id, p.HoldAtReadyPods),
+			workload.DesiredReplicasSeries(v), series.Number(float64(size)), series.Window{FirstStep: step, LastStep: step},
+			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling))
 	}
 	return out
 }

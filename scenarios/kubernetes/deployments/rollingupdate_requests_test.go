@@ -12,11 +12,11 @@ import (
 )
 
 // reset is the failure of a request that was in flight when its pod exited.
-var reset = recording.Failure{Cause: recording.Reset, Text: "connection reset by peer"}
+var reset = recording.Failure{Cause: recording.CauseReset, FirstError: "connection reset by peer"}
 
 // updateIntervals returns the indexes of the client's traffic intervals during the update.
 func updateIntervals(tp *enginetest.Recording) []int {
-	return tp.RequestsDuring(workload.StepSettle, tp.Requests(driver.HTTPClient))
+	return tp.TrafficIndexesDuringStep(workload.StepSettle, tp.TrafficRecordIndexes(driver.HTTPClient))
 }
 
 func TestRollingUpdateTamperedRequestsBreakClaims(t *testing.T) {
@@ -34,21 +34,23 @@ func TestRollingUpdateTamperedRequestsBreakClaims(t *testing.T) {
 			tp.FailRequests(updateIntervals(tp), "v2", reset, 2)
 		}, "lost"},
 		"requests are lost after the update": {"kind-four", func(tp *enginetest.Recording) {
-			tp.FailRequests(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient))[40:], "v2", reset, 1)
+			tp.FailRequests(tp.TrafficIndexesDuringStep(workload.StepQuietPeriod, tp.TrafficRecordIndexes(driver.HTTPClient))[40:],
+				"v2", reset, 1)
 		}, "lost-only-then"},
 		"v2 answers before it has a ready pod": {"kind-four", func(tp *enginetest.Recording) {
 			tp.MoveResponses(updateIntervals(tp)[:1], "v1", "v2", 1)
 		}, "answers-v2"},
 		"v1 answers after its last pod has ended": {"kind-four", func(tp *enginetest.Recording) {
-			tp.MoveResponses(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient)), "v2", "v1", 1)
+			tp.MoveResponses(tp.TrafficIndexesDuringStep(workload.StepQuietPeriod, tp.TrafficRecordIndexes(driver.HTTPClient)),
+				"v2", "v1", 1)
 		}, "answers-v1"},
 		"new pods are made while one old pod has not ended": {"kind-Recreate", func(tp *enginetest.Recording) {
-			name := tp.Facts[readyPod(tp, "v1", 0)].Object.Name
-			for i := len(tp.Facts) - 1; i >= 0; i-- {
-				o := tp.Facts[i].Object
+			name := tp.Records[readyPod(tp, "v1", 0)].Object.Name
+			for i := len(tp.Records) - 1; i >= 0; i-- {
+				o := tp.Records[i].Object
 				if o != nil && o.Name == name &&
-					tp.Matches(i, func(_ *recording.Object, v *series.View) bool { return v.Status.Phase == "Succeeded" }) {
-					tp.Drop(i)
+					tp.ObjectMatches(i, func(_ *recording.Object, v *series.ObjectView) bool { return v.Status.Phase == "Succeeded" }) {
+					tp.DropRecord(i)
 				}
 			}
 		}, "moves"},
@@ -62,8 +64,8 @@ func TestRollingUpdateIsInconclusiveIfClientDies(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"kind-four", "kind-four-preStop"} {
 		tp := enginetest.Load(t, "testdata/rolling-update/"+name)
-		tp.TruncateClient(driver.HTTPClient, len(tp.Requests(driver.HTTPClient))/2)
-		if v := tp.Verdict(); v.Outcome != judge.Undecided {
+		tp.TruncateClient(driver.HTTPClient, len(tp.TrafficRecordIndexes(driver.HTTPClient))/2)
+		if v := tp.Verdict(); v.Outcome != judge.OutcomeInconclusive {
 			t.Errorf("%s: %s: %q", name, v.Outcome, v.Reasons)
 		}
 	}

@@ -17,9 +17,9 @@ import (
 // ScalingParams holds the parameters of the scaling scenario.
 type ScalingParams struct {
 	workload.DeploymentParams
-	Sizes   []int             `json:"sizes" doc:"the numbers of replicas that the Deployment is scaled to, one after the other"`
-	Startup scenario.Duration `json:"startup" doc:"how long a pod runs before it is ready"`
-	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	ReplicaCounts  []int             `json:"sizes" doc:"the numbers of replicas that the Deployment is scaled to, one after the other"`
+	PodStartupTime scenario.Duration `json:"startup" doc:"how long a pod runs before it is ready"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // ScalingScenario scales an idle Deployment through a list of replica counts, which may include 0.
@@ -28,7 +28,7 @@ var ScalingScenario = scenario.Definition[*ScalingParams]{
 	Summary: "scale a Deployment to 0 and back, or to any sizes: one write each, no new revision, nothing else moves",
 
 	Defaults:         defaultScalingParams,
-	Needs:            scenario.Always[*ScalingParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*ScalingParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*ScalingParams).validate,
 	Predict:          (*ScalingParams).predict,
 	Script:           (*ScalingParams).runScript,
@@ -38,17 +38,17 @@ var ScalingScenario = scenario.Definition[*ScalingParams]{
 
 func defaultScalingParams() *ScalingParams {
 	return &ScalingParams{
-		DeploymentParams: workload.DefaultDeployment(4), Sizes: []int{0, 4},
-		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.DefaultQuietPeriod,
+		DeploymentParams: workload.DefaultDeployment(4), ReplicaCounts: []int{0, 4},
+		PodStartupTime: scenario.Duration(500 * time.Millisecond), QuietPeriod: workload.DefaultQuietPeriod,
 	}
 }
 
 func (p *ScalingParams) validate(map[string]string) error {
-	if len(p.Sizes) == 0 || len(p.Sizes) > 20 {
-		return scenario.NewFieldError("sizes", "%d sizes, expected 1 to 20", len(p.Sizes))
+	if len(p.ReplicaCounts) == 0 || len(p.ReplicaCounts) > 20 {
+		return scenario.NewFieldError("sizes", "%d sizes, expected 1 to 20", len(p.ReplicaCounts))
 	}
 	before := p.Replicas
-	for i, n := range p.Sizes {
+	for i, n := range p.ReplicaCounts {
 		if n < 0 || n > workload.MaxReplicas {
 			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is no number of replicas, expected 0 to %d",
 				n, workload.MaxReplicas)
@@ -63,13 +63,14 @@ func (p *ScalingParams) validate(map[string]string) error {
 
 // isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (p *ScalingParams) isExclusive() bool {
-	return workload.NeedsDedicatedCluster(append([]int{p.Replicas}, p.Sizes...)...)
+	return workload.NeedsDedicatedCluster(append([]int{p.Replicas}, p.ReplicaCounts...)...)
 }
 
 func (p *ScalingParams) expectedDuration() time.Duration {
-	total := 5*time.Second + p.Quiet.Std()
-	for _, n := range append([]int{p.Replicas}, p.Sizes...) {
-		total += time.Second + p.Startup.Std() + time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + workload.EstimatePodTime(n)
+	total := 5*time.Second + p.QuietPeriod.AsTimeDuration()
+	for _, n := range append([]int{p.Replicas}, p.ReplicaCounts...) {
+		total += time.Second + p.PodStartupTime.AsTimeDuration() + time.Duration(p.MinReadySeconds)*time.Second +
+			p.TerminationDelay.AsTimeDuration() + workload.EstimatePodTime(n)
 	}
 	return total
 }
@@ -78,10 +79,10 @@ func (p *ScalingParams) expectedDuration() time.Duration {
 func (p *ScalingParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
 	w.Deploy()
-	for i, n := range p.Sizes {
-		w.Step(ScalingStepName(i, n), w.ReadyAfter(workload.V1, p.Startup.Std()), w.Scale(n), w.Settled(workload.V1))
+	for i, n := range p.ReplicaCounts {
+		w.Step(ScalingStepName(i, n), w.ReadyAfter(workload.V1, p.PodStartupTime.AsTimeDuration()), w.Scale(n), w.Settled(workload.V1))
 	}
-	w.Finish(p.Quiet.Std())
+	w.Finish(p.QuietPeriod.AsTimeDuration())
 	return w.Run(ctx)
 }
 
@@ -91,35 +92,37 @@ func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d",
 // predict expects one write per scaling, because there is only one active ReplicaSet.
 func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1)
-	window := series.Window{From: ScalingStepName(0, p.Sizes[0]), To: workload.StepQuiet}
+	window := series.Window{FirstStep: ScalingStepName(0, p.ReplicaCounts[0]), LastStep: workload.StepQuietPeriod}
 	sizes, moves := []int{p.Replicas}, []deployment.DeploymentMove{}
 	upper := p.Replicas
-	for _, n := range p.Sizes {
+	for _, n := range p.ReplicaCounts {
 		sizes, moves, upper = append(sizes, n), append(moves, deployment.ScaleTo(n)), max(upper, n)
 	}
 	trace, err := deployment.Simulate(p.ModelSpec(), moves...)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	last := p.Sizes[len(p.Sizes)-1]
+	last := p.ReplicaCounts[len(p.ReplicaCounts)-1]
 	out := k.BasePrediction()
 	out.Claims = append(out.Claims,
 		k.MaxPodsClaim(upper, window),
 		judge.Claim{
 			ID: "sizes", Sentence: "the ReplicaSet takes exactly these sizes, one write for each scaling",
-			Basis: k.SourceRefs(deployment.RuleOnly),
-			Check: judge.Sequence{Of: workload.DesiredReplicasOf(workload.V1), Want: judge.Numbers(sizes...), Window: window},
+			Basis: k.SourceRefs(deployment.RuleScaleOnlyActiveSet),
+			Check: judge.SequenceCheck{SeriesName: workload.DesiredReplicasSeries(workload.V1),
+				ExpectedValues: judge.IntsToValues(sizes...), Window: window},
 		},
-		k.ScalingStepsClaim(window, len(p.Sizes)),
+		k.ScalingStepsClaim(window, len(p.ReplicaCounts)),
 		judge.Claim{
-			ID: "no-revision", Sentence: "a scaling makes no new revision", Basis: k.SourceRefs(deployment.RuleRevision),
-			Check: judge.Sequence{Of: workload.Revision, Want: []series.Value{series.Text("1")}, Window: window},
+			ID: "no-revision", Sentence: "a scaling makes no new revision", Basis: k.SourceRefs(deployment.RuleNextRevisionNumber),
+			Check: judge.SequenceCheck{SeriesName: workload.SeriesRevision, ExpectedValues: []series.Value{series.Text("1")},
+				Window: window},
 		},
 	)
 	out.Claims = append(out.Claims, k.PodCountClaims(window)...)
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, last, 1, window)...)
-	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
-	out.Chart.Window.From = window.From
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
+	out.Chart.Window.FirstStep = window.FirstStep
 	out.Tables = append(out.Tables, k.TraceTable(trace))
 	return out, nil
 }

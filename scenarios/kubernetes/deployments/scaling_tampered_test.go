@@ -11,20 +11,20 @@ import (
 
 func TestScalingTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
-	empty := func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 0 }
+	empty := func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 0 }
 	for name, c := range map[string]struct {
 		alter func(tp *enginetest.Recording)
 		claim string
 	}{
 		"a step between": {func(tp *enginetest.Recording) {
-			tp.Set(tp.Find(workload.ReplicaSets, 0, empty), 2, "spec", "replicas")
+			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "sizes"},
 		"a size that nobody asked for": {func(tp *enginetest.Recording) {
-			tp.Set(tp.Find(workload.ReplicaSets, 0, empty), 2, "spec", "replicas")
+			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "moves"},
 		"a new revision": {func(tp *enginetest.Recording) {
-			i := tp.Find(workload.Deployments, 0, empty)
-			tp.Set(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
+			i := tp.IndexOfObject(workload.ResourceDeployments, 0, empty)
+			tp.SetObjectField(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
 		}, "no-revision"},
 	} {
 		enginetest.AssertTamperingBreaks(t, name, "testdata/scaling/to-nothing-and-back", c.alter, c.claim)

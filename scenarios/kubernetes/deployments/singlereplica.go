@@ -11,10 +11,10 @@ import (
 // SingleReplicaRestartParams holds the parameters of the single-replica-restart scenario.
 type SingleReplicaRestartParams struct {
 	workload.DeploymentParams
-	Startup scenario.Duration `json:"startup" doc:"how long the new pod runs before it is ready"`
-	Budget  bool              `json:"budget" doc:"a PodDisruptionBudget with minAvailable 1 stands beside the Deployment"`
-	Flap    bool              `json:"flap" doc:"the new pod loses its readiness once, before it has been ready for minReadySeconds"`
-	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	PodStartupTime scenario.Duration `json:"startup" doc:"how long the new pod runs before it is ready"`
+	WithPDB        bool              `json:"budget" doc:"a PodDisruptionBudget with minAvailable 1 stands beside the Deployment"`
+	FlapReadiness  bool              `json:"flap" doc:"the new pod loses its readiness once, before it has been ready for minReadySeconds"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 	workload.ServingParams
 }
 
@@ -35,10 +35,10 @@ var SingleReplicaRestartScenario = scenario.Definition[*SingleReplicaRestartPara
 
 // needs requires scripted readiness only for flapping, which the test application cannot do.
 func (p *SingleReplicaRestartParams) needs() cluster.Capabilities {
-	if p.Flap {
-		return cluster.Capabilities{cluster.ScriptedReadiness}
+	if p.FlapReadiness {
+		return cluster.Capabilities{cluster.CapabilityScriptedReadiness}
 	}
-	return cluster.Capabilities{cluster.StartupTime}
+	return cluster.Capabilities{cluster.CapabilityStartupTime}
 }
 
 func singleReplicaRestartGuardDescriptions() map[string]string {
@@ -49,7 +49,8 @@ func singleReplicaRestartGuardDescriptions() map[string]string {
 
 func defaultSingleReplicaRestartParams() *SingleReplicaRestartParams {
 	return &SingleReplicaRestartParams{DeploymentParams: workload.DefaultDeployment(1),
-		Startup: scenario.Duration(2 * time.Second), Quiet: workload.DefaultQuietPeriod, ServingParams: workload.DefaultServing()}
+		PodStartupTime: scenario.Duration(2 * time.Second), QuietPeriod: workload.DefaultQuietPeriod,
+		ServingParams: workload.DefaultServing()}
 }
 
 // flapTime is how long a flapping pod stays ready, and then how long it stays unready.
@@ -59,7 +60,7 @@ func (p *SingleReplicaRestartParams) validate(map[string]string) error {
 	if p.Replicas != 1 {
 		return scenario.NewFieldError("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
 	}
-	if p.Flap && p.MinReadySeconds < 3 {
+	if p.FlapReadiness && p.MinReadySeconds < 3 {
 		return scenario.NewFieldError("flap",
 			"a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds",
 			p.MinReadySeconds, flapTime)
@@ -71,8 +72,9 @@ func (p *SingleReplicaRestartParams) validate(map[string]string) error {
 }
 
 func (p *SingleReplicaRestartParams) expectedDuration() time.Duration {
-	total := 5*time.Second + p.Startup.Std() + 2*time.Duration(p.MinReadySeconds)*time.Second + p.Linger.Std() + p.Quiet.Std()
-	if p.Flap {
+	total := 5*time.Second + p.PodStartupTime.AsTimeDuration() + 2*time.Duration(p.MinReadySeconds)*time.Second +
+		p.TerminationDelay.AsTimeDuration() + p.QuietPeriod.AsTimeDuration()
+	if p.FlapReadiness {
 		total += 2 * flapTime
 	}
 	return total

@@ -20,12 +20,12 @@ func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Predictio
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	spec.Template = workload.V2
-	envelope := deployment.Explore(spec, deployment.Chaos{})
+	spec.TemplateVersion = workload.V2
+	envelope := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})
 	lower, upper := p.PodBounds()
 
 	out := k.BasePrediction()
-	out.Definitions = append(out.Definitions, workload.OutageDefinition())
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.OutageDefinition())
 	out.Guards = append(out.Guards, outageGuard(k, in.Guards, lower))
 	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, UpdateWindow))
 	out.Claims = append(out.Claims, p.availabilityClaims(k, lower, in.Capabilities)...)
@@ -34,26 +34,26 @@ func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Predictio
 	if p.RevisionHistoryLimit >= 2 { // otherwise the old ReplicaSet is cleaned up
 		out.Claims = append(out.Claims, k.RevisionClaims(UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}})...)
 	}
-	if envelope.Enumerated && envelope.Unique {
-		out.Claims = append(out.Claims, k.SizeSequenceClaims(envelope.Orders, UpdateWindow)...)
+	if envelope.AllStatesExplored && envelope.HasUniqueScalingOrder {
+		out.Claims = append(out.Claims, k.SizeSequenceClaims(envelope.SizeSequenceByVersion, UpdateWindow)...)
 	}
-	if p.Linger > 0 {
+	if p.TerminationDelay > 0 {
 		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.Replicas, UpdateWindow))
 	}
-	if p.Flap {
+	if p.FlapReadiness {
 		out.Claims = append(out.Claims, p.flappingClaims(k)...)
 	}
-	if p.Budget {
-		out.Definitions = append(out.Definitions, workload.PDBDefinitions()...)
+	if p.WithPDB {
+		out.SeriesDefinitions = append(out.SeriesDefinitions, workload.PDBDefinitions()...)
 		out.Claims = append(out.Claims,
 			k.FinalValueClaim("budget",
 				"the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
-				workload.DisruptionsAllowed, series.Number(0), UpdateWindow, deployment.RuleOld))
+				workload.SeriesDisruptionsAllowed, series.Number(0), UpdateWindow, deployment.RuleScaleDownOldReplicaSets))
 	}
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V2, 1, 2, UpdateWindow)...)
-	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	if p.SendsRequests(in.Capabilities) {
-		k.AddRequestPredictions(&out, p.ServingParams, p.Startup.Std(), in.Guards, UpdateWindow)
+		k.AddRequestPredictions(&out, p.ServingParams, p.PodStartupTime.AsTimeDuration(), in.Guards, UpdateWindow)
 	}
 	if p.Strategy == workload.RollingUpdate {
 		out.Tables = append(out.Tables, k.PodBoundsTable(1))
@@ -70,7 +70,8 @@ func outageGuard(k workload.ClaimBuilder, limits map[string]float64, lower int) 
 		expected = 1
 	}
 	return judge.Guard{
-		ID: workload.OutageGuard, Sentence: workload.OutageDescription, Basis: k.SourceRefs(deployment.RuleFenceposts, deployment.RuleOld),
+		ID: workload.OutageGuard, Sentence: workload.OutageDescription,
+		Basis:  k.SourceRefs(deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
 		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], Expected: &expected, Window: UpdateWindow,
 	}
 }
@@ -87,15 +88,15 @@ func (p *SingleReplicaRestartParams) availabilityClaims(k workload.ClaimBuilder,
 // outageClaim bounds the time without a ready pod. The new pod is created only after the old one is
 // deleted or, with Recreate, after it has exited.
 func (p *SingleReplicaRestartParams) outageClaim(k workload.ClaimBuilder, on cluster.Capabilities) judge.Claim {
-	low := p.Startup.Std()
+	low := p.PodStartupTime.AsTimeDuration()
 	if p.Strategy == workload.Recreate {
-		low += p.Linger.Std()
+		low += p.TerminationDelay.AsTimeDuration()
 	}
-	high := low + workload.MaxReactionTime + lingerTolerance(p.Linger.Std())
-	if on.Has(cluster.Kubelet) {
+	high := low + workload.MaxReactionTime + lingerTolerance(p.TerminationDelay.AsTimeDuration())
+	if on.Has(cluster.CapabilityKubelet) {
 		high += workload.MaxPodStartTime
 		if p.Strategy == workload.Recreate {
-			low, high = low+p.PreStop.Std(), high+p.TerminationTime()
+			low, high = low+p.PreStopSleep.AsTimeDuration(), high+p.TerminationTime()
 		}
 	}
 	return k.OutageDurationClaim(low, high, UpdateWindow)
@@ -112,13 +113,14 @@ func lingerTolerance(linger time.Duration) time.Duration {
 // flappingClaims claims that losing readiness restarts minReadySeconds: the pod is not available
 // until it has been ready for that long without interruption.
 func (p *SingleReplicaRestartParams) flappingClaims(k workload.ClaimBuilder) []judge.Claim {
-	bounds := k.Rules.AvailableBounds(p.MinReadySeconds)
-	flap := series.Window{From: StepFlap, To: StepFlap}
+	bounds := k.Rules.AvailabilityDelayBounds(p.MinReadySeconds)
+	flap := series.Window{FirstStep: StepFlapReadiness, LastStep: StepFlapReadiness}
 	return []judge.Claim{
 		k.AlwaysZeroClaim("flap-available", "a pod whose readiness flaps does not become available",
-			workload.AvailableOf(workload.V2), flap, deployment.RuleAvailable),
+			workload.AvailablePodsSeries(workload.V2), flap, deployment.RuleMinReadySeconds),
 		k.DelayClaim("steady-available", "the pod is available minReadySeconds after it became ready for good",
-			workload.ReadyOf(workload.V2), workload.AvailableOf(workload.V2), bounds.NotBefore, bounds.By+workload.MaxReactionTime,
-			series.Window{From: StepStaysReady, To: workload.StepSettle}, deployment.RuleAvailable),
+			workload.ReadyPodsSeries(workload.V2), workload.AvailablePodsSeries(workload.V2), bounds.NotBefore,
+			bounds.NotAfter+workload.MaxReactionTime,
+			series.Window{FirstStep: StepStaysReady, LastStep: workload.StepSettle}, deployment.RuleMinReadySeconds),
 	}
 }

@@ -36,7 +36,7 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 		"pods that refuse some by themselves": {`{"preStop":"3s","concurrency":1}`, nil},
 	} {
 		p, err := deployments.SingleReplicaRestartScenario.Predict(with(t, c.params),
-			scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.Kind)})
+			scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderKind)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,8 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 func TestFlapRequiresScriptedReadiness(t *testing.T) {
 	t.Parallel()
 	needs := deployments.SingleReplicaRestartScenario.Needs(with(t, `{"minReadySeconds":4,"flap":true}`))
-	if missing := cluster.CapabilitiesOf(cluster.Kind).Missing(needs); len(missing) != 1 || missing[0] != cluster.ScriptedReadiness {
+	if missing := cluster.CapabilitiesOf(cluster.ProviderKind).Missing(needs); len(missing) != 1 ||
+		missing[0] != cluster.CapabilityScriptedReadiness {
 		t.Errorf("kind lacks %v", missing)
 	}
 }

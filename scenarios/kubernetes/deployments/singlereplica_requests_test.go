@@ -12,14 +12,14 @@ import (
 )
 
 // refused is the failure of a request that was routed to a pod that no longer accepts connections.
-var refused = recording.Failure{Cause: recording.Refused, Text: "connection refused"}
+var refused = recording.Failure{Cause: recording.CauseRefused, FirstError: "connection refused"}
 
 // servedBy returns the intervals in which one version served all requests without a failure.
 func servedBy(tp *enginetest.Recording, intervals []int, version string) []int {
 	var out []int
 	for _, i := range intervals {
-		tr := tp.Facts[i].Traffic
-		if len(tr.Failures) == 0 && len(tr.Answers) == 1 && tr.Answers[0].Version == version {
+		tr := tp.Records[i].Traffic
+		if len(tr.Failures) == 0 && len(tr.Responses) == 1 && tr.Responses[0].Version == version {
 			out = append(out, i)
 		}
 	}
@@ -30,7 +30,7 @@ func servedBy(tp *enginetest.Recording, intervals []int, version string) []int {
 func allFailed(tp *enginetest.Recording, intervals []int) []int {
 	var out []int
 	for _, i := range intervals {
-		if tr := tp.Facts[i].Traffic; len(tr.Answers) == 0 && len(tr.Failures) > 0 {
+		if tr := tp.Records[i].Traffic; len(tr.Responses) == 0 && len(tr.Failures) > 0 {
 			out = append(out, i)
 		}
 	}
@@ -40,23 +40,23 @@ func allFailed(tp *enginetest.Recording, intervals []int) []int {
 // turnIntoSuccesses replaces the failures in the intervals with responses from a version.
 func turnIntoSuccesses(tp *enginetest.Recording, intervals []int, version string) {
 	for _, i := range intervals {
-		tr := *tp.Facts[i].Traffic
+		tr := *tp.Records[i].Traffic
 		for _, f := range tr.Failures {
-			tr.Answers = append(tr.Answers, recording.PodResponses{Version: version, Pod: version + "-doctored", N: f.N})
+			tr.Responses = append(tr.Responses, recording.PodResponses{Version: version, Pod: version + "-doctored", Count: f.Count})
 		}
 		tr.Failures = nil
-		tp.Facts[i].Traffic = &tr
+		tp.Records[i].Traffic = &tr
 	}
 }
 
 // dropSucceededEvents removes the events in which a v1 pod has phase Succeeded, so that it appears
 // to run until it is deleted.
 func dropSucceededEvents(tp *enginetest.Recording) {
-	for i := len(tp.Facts) - 1; i >= 0; i-- {
-		o := tp.Facts[i].Object
-		if o != nil && o.Resource == workload.Pods && o.Change == recording.Modified &&
-			tp.Matches(i, of("v1", func(v *series.View) bool { return v.Status.Phase == "Succeeded" })) {
-			tp.Drop(i)
+	for i := len(tp.Records) - 1; i >= 0; i-- {
+		o := tp.Records[i].Object
+		if o != nil && o.Resource == workload.ResourcePods && o.Change == recording.Modified &&
+			tp.ObjectMatches(i, of("v1", func(v *series.ObjectView) bool { return v.Status.Phase == "Succeeded" })) {
+			tp.DropRecord(i)
 		}
 	}
 }
@@ -79,7 +79,8 @@ func TestSingleReplicaTamperedRequestsBreakClaims(t *testing.T) {
 			tp.FailRequests(servedBy(tp, updateIntervals(tp), "v1")[:1], "v1", refused, 1)
 		}, "lost-only-then"},
 		"a request is lost long after the pod is gone": {"kind-drain", func(tp *enginetest.Recording) {
-			tp.FailRequests(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient))[40:41], "v2", refused, 1)
+			tp.FailRequests(tp.TrafficIndexesDuringStep(workload.StepQuietPeriod, tp.TrafficRecordIndexes(driver.HTTPClient))[40:41],
+				"v2", refused, 1)
 		}, "lost-only-then"},
 		"a request is lost while the pod sleeps before SIGTERM": {"kind-preStop-and-no-surge", func(tp *enginetest.Recording) {
 			tp.FailRequests(servedBy(tp, updateIntervals(tp), "v1")[5:6], "v1", refused, 1)
@@ -95,7 +96,8 @@ func TestSingleReplicaTamperedRequestsBreakClaims(t *testing.T) {
 			tp.MoveResponses(servedBy(tp, updateIntervals(tp), "v1")[:1], "v1", "v2", 1)
 		}, "answers-v2"},
 		"v1 answers after its pod has ended": {"kind-drain", func(tp *enginetest.Recording) {
-			tp.MoveResponses(tp.RequestsDuring(workload.StepQuiet, tp.Requests(driver.HTTPClient))[:1], "v2", "v1", 1)
+			tp.MoveResponses(tp.TrafficIndexesDuringStep(workload.StepQuietPeriod, tp.TrafficRecordIndexes(driver.HTTPClient))[:1],
+				"v2", "v1", 1)
 		}, "answers-v1"},
 		"Recreate makes a new pod while the old one runs": {"kind-Recreate-and-lingering", dropSucceededEvents, "moves"},
 		"more pods run than Recreate allows":              {"kind-Recreate-and-lingering", dropSucceededEvents, "existing"},
@@ -109,9 +111,9 @@ func TestSingleReplicaIsInconclusiveIfClientDies(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"kind-preStop", "kind-drain", "kind-preStop-and-no-surge"} {
 		tp := enginetest.Load(t, "testdata/single-replica-restart/"+name)
-		tp.TruncateClient(driver.HTTPClient, len(tp.Requests(driver.HTTPClient))/2)
+		tp.TruncateClient(driver.HTTPClient, len(tp.TrafficRecordIndexes(driver.HTTPClient))/2)
 		v := tp.Verdict()
-		if v.Outcome != judge.Undecided {
+		if v.Outcome != judge.OutcomeInconclusive {
 			t.Errorf("%s: %s: %q", name, v.Outcome, v.Reasons)
 		}
 		for _, c := range v.Claims {

@@ -12,28 +12,28 @@ import (
 
 // Step names of the single-replica-restart scenario.
 const (
-	StepFlap       = "readiness flaps"
-	StepStaysReady = "ready for good"
+	StepFlapReadiness = "readiness flaps"
+	StepStaysReady    = "ready for good"
 )
 
 // runScript deploys one pod, restarts the Deployment and waits for the rollout to finish.
 func (p *SingleReplicaRestartParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
-	w.App = p.App(p.DeploymentParams, p.Startup.Std())
+	w.App = p.AppConfig(p.DeploymentParams, p.PodStartupTime.AsTimeDuration())
 	w.Deploy()
-	if p.Budget {
+	if p.WithPDB {
 		w.Step("add a budget", func(ctx context.Context) error { return createPDB(ctx, st) })
 	}
 	w.StartRequests(p.ServingParams)
-	if p.Flap {
+	if p.FlapReadiness {
 		w.Step(workload.StepUpdate, w.KeepReady(workload.V2, 0), w.Restart(workload.V2))
-		w.Step(StepFlap, p.flap(w)...)
+		w.Step(StepFlapReadiness, p.flap(w)...)
 		w.Step(StepStaysReady, w.ReadyAfter(workload.V2, 0), w.Complete(workload.V2))
 	} else {
-		w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, p.Startup.Std()), w.Restart(workload.V2))
+		w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, p.PodStartupTime.AsTimeDuration()), w.Restart(workload.V2))
 	}
 	w.Step(workload.StepSettle, w.Settled(workload.V2))
-	w.Finish(p.Quiet.Std())
+	w.Finish(p.QuietPeriod.AsTimeDuration())
 	w.StopRequests(p.ServingParams)
 	return w.Run(ctx)
 }
@@ -43,7 +43,7 @@ func createPDB(ctx context.Context, st *driver.Driver) error {
 	if err := st.Client.Create(ctx, workload.NewPDB(st.Namespace, intstr.FromInt32(1))); err != nil {
 		return err
 	}
-	return st.WaitFor(ctx, "the budget counts its pod", workload.PDBs, workload.ControllerTimeout, func(v *series.View) bool {
+	return st.WaitFor(ctx, "the budget counts its pod", workload.ResourcePDBs, workload.ControllerTimeout, func(v *series.ObjectView) bool {
 		return v.Status.ExpectedPods == 1 && v.Status.CurrentHealthy == 1
 	})
 }
@@ -51,11 +51,15 @@ func createPDB(ctx context.Context, st *driver.Driver) error {
 // flap marks the new pod ready, waits until its ReplicaSet reports that, and then marks it unready
 // for a while.
 func (p *SingleReplicaRestartParams) flap(w *workload.DeploymentScript) []workload.Action {
-	isNew := func(v *series.View) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == workload.V2 }
-	created := w.Until("a new pod", workload.ReplicaSets, func(v *series.View) bool { return isNew(v) && v.Status.Replicas == 1 })
-	actions := []workload.Action{w.Within(workload.ControllerTimeout+p.Linger.Std(), created), w.Pause(p.Startup.Std())}
+	isNew := func(v *series.ObjectView) bool {
+		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == workload.V2
+	}
+	created := w.Until("a new pod", workload.ResourceReplicaSets,
+		func(v *series.ObjectView) bool { return isNew(v) && v.Status.Replicas == 1 })
+	actions := []workload.Action{w.Within(workload.ControllerTimeout+p.TerminationDelay.AsTimeDuration(), created),
+		w.Pause(p.PodStartupTime.AsTimeDuration())}
 	for _, n := range []int{1, 0} {
-		noticed := w.Until("the flap noticed", workload.ReplicaSets, func(v *series.View) bool {
+		noticed := w.Until("the flap noticed", workload.ResourceReplicaSets, func(v *series.ObjectView) bool {
 			return isNew(v) && v.Status.ReadyReplicas == n
 		})
 		actions = append(actions, w.KeepReady(workload.V2, n), w.Within(workload.ControllerTimeout, noticed), w.Pause(flapTime))

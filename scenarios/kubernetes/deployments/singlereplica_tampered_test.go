@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-func of(version string, match func(v *series.View) bool) func(*recording.Object, *series.View) bool {
-	return func(_ *recording.Object, v *series.View) bool {
+func of(version string, match func(v *series.ObjectView) bool) func(*recording.Object, *series.ObjectView) bool {
+	return func(_ *recording.Object, v *series.ObjectView) bool {
 		labels := v.Metadata.Labels
 		if len(v.Spec.Template.Metadata.Labels) > 0 {
 			labels = v.Spec.Template.Metadata.Labels
@@ -21,7 +21,7 @@ func of(version string, match func(v *series.View) bool) func(*recording.Object,
 	}
 }
 
-func ready(v *series.View) bool {
+func ready(v *series.ObjectView) bool {
 	return v.HasCondition("Ready", "True") && v.Metadata.DeletionTimestamp == ""
 }
 
@@ -33,58 +33,65 @@ func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 		claim     string
 	}{
 		"the old pod is removed early": {"defaults", func(tp *enginetest.Recording) {
-			i := tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)),
+			i := tp.InsertModifiedCopy(tp.IndexOfStepStart(workload.StepSettle),
+				tp.IndexOfObject(workload.ResourcePods, 0, of("v1", ready)),
 				func(o *recording.Object) { o.Change = recording.Modified })
-			tp.Set(i, "2026-01-01T00:00:00Z", "metadata", "deletionTimestamp")
+			tp.SetObjectField(i, "2026-01-01T00:00:00Z", "metadata", "deletionTimestamp")
 		}, "old-goes-last"},
 		"the old pod is gone before the new one is ready": {"defaults", func(tp *enginetest.Recording) {
-			tp.Insert(tp.StepBegin(workload.StepSettle), tp.Find(workload.Pods, 0, of("v1", ready)),
+			tp.InsertModifiedCopy(tp.IndexOfStepStart(workload.StepSettle), tp.IndexOfObject(workload.ResourcePods, 0, of("v1", ready)),
 				func(o *recording.Object) { o.Change = recording.Deleted })
 		}, "floor-pods"},
 		"two new pods are wanted": {"defaults", func(tp *enginetest.Recording) {
-			tp.Set(tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return *v.Spec.Replicas == 1 })),
+			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+				of("v2", func(v *series.ObjectView) bool { return *v.Spec.Replicas == 1 })),
 				2, "spec", "replicas")
 		}, "ceiling"},
 		"the old ReplicaSet is scaled down first": {"defaults", func(tp *enginetest.Recording) {
-			at := tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return true }))
-			tp.Insert(at, tp.Find(workload.ReplicaSets, 0, of("v1", func(v *series.View) bool { return *v.Spec.Replicas == 0 })),
+			at := tp.IndexOfObject(workload.ResourceReplicaSets, 0, of("v2", func(v *series.ObjectView) bool { return true }))
+			tp.InsertModifiedCopy(at,
+				tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+					of("v1", func(v *series.ObjectView) bool { return *v.Spec.Replicas == 0 })),
 				func(*recording.Object) {})
 		}, "moves"},
 		"the outage is over too soon": {"no-surge", func(tp *enginetest.Recording) {
-			i := tp.Find(workload.Pods, 0, of("v2", func(*series.View) bool { return true }))
-			tp.Insert(i, tp.Find(workload.Pods, 0, of("v2", ready)), func(*recording.Object) {})
+			i := tp.IndexOfObject(workload.ResourcePods, 0, of("v2", func(*series.ObjectView) bool { return true }))
+			tp.InsertModifiedCopy(i, tp.IndexOfObject(workload.ResourcePods, 0, of("v2", ready)), func(*recording.Object) {})
 		}, "outage"},
 		"there is no outage": {"no-surge", func(tp *enginetest.Recording) {
-			for i := len(tp.Facts) - 1; i >= 0; i-- {
-				if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Change == recording.Deleted {
-					tp.Drop(i)
+			for i := len(tp.Records) - 1; i >= 0; i-- {
+				if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Change == recording.Deleted {
+					tp.DropRecord(i)
 				}
 			}
-			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == workload.Pods {
-					tp.Set(i, nil, "metadata", "deletionTimestamp")
+			for i, f := range tp.Records {
+				if f.Object != nil && f.Object.Resource == workload.ResourcePods {
+					tp.SetObjectField(i, nil, "metadata", "deletionTimestamp")
 				}
 			}
 		}, "none-ready"},
 		"Recreate does not wait for the old pod": {"Recreate-and-lingering", func(tp *enginetest.Recording) {
-			at := tp.Find(workload.Pods, 0, of("v1", func(v *series.View) bool { return v.Metadata.DeletionTimestamp != "" }))
-			tp.Insert(at, tp.Find(workload.Pods, 0, of("v2", ready)), func(*recording.Object) {})
+			at := tp.IndexOfObject(workload.ResourcePods, 0,
+				of("v1", func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp != "" }))
+			tp.InsertModifiedCopy(at, tp.IndexOfObject(workload.ResourcePods, 0, of("v2", ready)), func(*recording.Object) {})
 		}, "outage"},
 		"a flapping pod is available": {"flapping", func(tp *enginetest.Recording) {
-			i := tp.Find(workload.ReplicaSets, 0, of("v2", func(v *series.View) bool { return v.Status.ReadyReplicas == 1 }))
-			tp.Set(i, 1, "status", "availableReplicas")
+			i := tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+				of("v2", func(v *series.ObjectView) bool { return v.Status.ReadyReplicas == 1 }))
+			tp.SetObjectField(i, 1, "status", "availableReplicas")
 		}, "flap-available"},
 		"a pod that is ready for good is available at once": {"flapping", func(tp *enginetest.Recording) {
 			i, n := -1, 0
-			for begin := tp.StepBegin(deployments.StepStaysReady); i < begin; n++ {
-				i = tp.Find(workload.ReplicaSets, n, of("v2", func(v *series.View) bool { return v.Status.ReadyReplicas == 1 }))
+			for begin := tp.IndexOfStepStart(deployments.StepStaysReady); i < begin; n++ {
+				i = tp.IndexOfObject(workload.ResourceReplicaSets, n,
+					of("v2", func(v *series.ObjectView) bool { return v.Status.ReadyReplicas == 1 }))
 			}
-			tp.Set(i, 1, "status", "availableReplicas")
+			tp.SetObjectField(i, 1, "status", "availableReplicas")
 		}, "steady-available"},
 		"the budget allows a disruption": {"a-budget-beside-it", func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == workload.PDBs {
-					tp.Set(i, 1, "status", "disruptionsAllowed")
+			for i, f := range tp.Records {
+				if f.Object != nil && f.Object.Resource == workload.ResourcePDBs {
+					tp.SetObjectField(i, 1, "status", "disruptionsAllowed")
 				}
 			}
 		}, "budget"},

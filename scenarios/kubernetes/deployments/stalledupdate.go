@@ -11,9 +11,9 @@ import (
 // StalledUpdateParams holds the parameters of the stalled-update scenario.
 type StalledUpdateParams struct {
 	workload.DeploymentParams
-	Ready      int               `json:"ready" min:"0" max:"2000" doc:"pods of the new version that become ready before the update stalls"`
-	NoRollback scenario.Duration `json:"noRollback" min:"1s" doc:"how long after the deadline nothing may be rolled back"`
-	Quiet      scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	ReadyPodsBeforeStall int               `json:"ready" min:"0" max:"2000" doc:"pods of the new version that become ready before the update stalls"`
+	WatchAfterDeadline   scenario.Duration `json:"noRollback" min:"1s" doc:"how long after the deadline nothing may be rolled back"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // StalledUpdateScenario updates a Deployment to pods that never become ready. The update stops at
@@ -25,7 +25,7 @@ var StalledUpdateScenario = scenario.Definition[*StalledUpdateParams]{
 
 	Guards:           workload.GuardDescriptions(),
 	Defaults:         defaultStalledUpdateParams,
-	Needs:            scenario.Always[*StalledUpdateParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*StalledUpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*StalledUpdateParams).validate,
 	Predict:          (*StalledUpdateParams).predict,
 	Script:           (*StalledUpdateParams).runScript,
@@ -36,15 +36,16 @@ var StalledUpdateScenario = scenario.Definition[*StalledUpdateParams]{
 func defaultStalledUpdateParams() *StalledUpdateParams {
 	d := workload.DefaultDeployment(10)
 	d.ProgressDeadlineSeconds = 10
-	return &StalledUpdateParams{DeploymentParams: d, NoRollback: scenario.Duration(10 * time.Second), Quiet: workload.DefaultQuietPeriod}
+	return &StalledUpdateParams{DeploymentParams: d, WatchAfterDeadline: scenario.Duration(10 * time.Second),
+		QuietPeriod: workload.DefaultQuietPeriod}
 }
 
 func (p *StalledUpdateParams) validate(map[string]string) error {
 	if p.Replicas == 0 {
 		return scenario.NewFieldError("replicas", "an update without pods does not stall, expected at least 1")
 	}
-	if p.Ready >= p.Replicas {
-		return scenario.NewFieldError("ready", "%d pods of %d make the update complete, expected fewer", p.Ready, p.Replicas)
+	if p.ReadyPodsBeforeStall >= p.Replicas {
+		return scenario.NewFieldError("ready", "%d pods of %d make the update complete, expected fewer", p.ReadyPodsBeforeStall, p.Replicas)
 	}
 	return p.DeploymentParams.Check()
 }
@@ -56,5 +57,6 @@ func (p *StalledUpdateParams) isExclusive() bool {
 
 func (p *StalledUpdateParams) expectedDuration() time.Duration {
 	deadline := time.Duration(p.ProgressDeadlineSeconds) * time.Second
-	return 10*time.Second + workload.EstimatePodTime(2*p.Replicas) + deadline + p.NoRollback.Std() + p.Linger.Std() + p.Quiet.Std()
+	return 10*time.Second + workload.EstimatePodTime(2*p.Replicas) + deadline + p.WatchAfterDeadline.AsTimeDuration() +
+		p.TerminationDelay.AsTimeDuration() + p.QuietPeriod.AsTimeDuration()
 }

@@ -14,8 +14,8 @@ import (
 // StalledWindow covers the stalled update, in which maxSurge and maxUnavailable are guaranteed and
 // checked by claims. UndoWindow covers the undo, in which they are checked by guards.
 var (
-	StalledWindow = series.Window{From: workload.StepUpdate, To: StepNoRollback}
-	UndoWindow    = series.Window{From: StepUndo, To: workload.StepQuiet}
+	StalledWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: StepVerifyNoRollback}
+	UndoWindow    = series.Window{FirstStep: StepUndo, LastStep: workload.StepQuietPeriod}
 )
 
 // deadlineExceeded is the value of the Progressing condition after the progress deadline.
@@ -24,7 +24,7 @@ const deadlineExceeded = "False/ProgressDeadlineExceeded"
 // predict simulates the update until it stalls, and then the undo.
 func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
-	stall := deployment.DeployLimited(workload.V2, p.Ready)
+	stall := deployment.DeployWithReadyLimit(workload.V2, p.ReadyPodsBeforeStall)
 	stalled, err := deployment.Simulate(p.ModelSpec(), stall)
 	if err != nil {
 		return judge.Prediction{}, err
@@ -37,16 +37,16 @@ func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 	out := k.BasePrediction()
 	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, StalledWindow))
 	out.Claims = append(out.Claims, k.MinAvailableClaims(lower, StalledWindow)...)
-	out.Definitions = append(out.Definitions, workload.ShortfallDefinition(lower))
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.ShortfallDefinition(lower))
 	out.Guards = k.Guards(in.Guards, upper, UndoWindow)
 	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, 1))
 	out.Claims = append(out.Claims, k.PodCountClaims(UpdateWindow)...)
-	out.Claims = append(out.Claims, p.stallClaims(k, stalled.Final())...)
+	out.Claims = append(out.Claims, p.stallClaims(k, stalled.FinalRow())...)
 	out.Claims = append(out.Claims, p.deadlineClaims(k, stalled)...)
 	out.Claims = append(out.Claims, p.noRollbackClaim(k))
 	out.Claims = append(out.Claims, p.undoClaims(k)...)
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, p.Replicas, 3, UpdateWindow)...)
-	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Tables = append(out.Tables, k.TraceTable(whole))
 	return out, nil
 }
@@ -55,31 +55,33 @@ func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 func (p *StalledUpdateParams) stallClaims(k workload.ClaimBuilder, at deployment.Row) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
-		out = append(out, k.FinalValueClaim("stalled-"+v, "the wanted size of "+v+" where the update stalls", workload.DesiredReplicasOf(v),
+		out = append(out, k.FinalValueClaim("stalled-"+v, "the wanted size of "+v+" where the update stalls",
+			workload.DesiredReplicasSeries(v),
 			series.Number(float64(at.Version(v).Replicas)), StalledWindow,
-			deployment.RuleNewSize, deployment.RuleOld))
+			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets))
 	}
-	return append(out, k.FinalValueClaim("stalled-available", "available pods where the update stalls", workload.Available,
-		series.Number(float64(at.Available)), StalledWindow, deployment.RuleOld))
+	return append(out, k.FinalValueClaim("stalled-available", "available pods where the update stalls", workload.SeriesAvailablePods,
+		series.Number(float64(at.AvailablePods)), StalledWindow, deployment.RuleScaleDownOldReplicaSets))
 }
 
 // deadlineClaims claims that Progressing becomes False progressDeadlineSeconds after the last
 // progress. The last progress is the status update that follows the last ReplicaSet scaling.
 func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled deployment.Trace) []judge.Claim {
-	bounds, ok := deployment.DeadlineBounds(p.ProgressDeadlineSeconds)
+	bounds, ok := deployment.ProgressDeadlineBounds(p.ProgressDeadlineSeconds)
 	if !ok {
 		return nil
 	}
-	window := series.Window{From: workload.StepUpdate, To: StepDeadline}
+	window := series.Window{FirstStep: workload.StepUpdate, LastStep: StepWaitForDeadline}
 	return []judge.Claim{{
 		ID: "deadline", Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before",
 			p.ProgressDeadlineSeconds),
-		Basis: append(k.SourceRefs(deployment.RuleTimedOut, deployment.RuleProgressing, deployment.RuleRequeue),
+		Basis: append(k.SourceRefs(deployment.RuleProgressDeadlineExceeded, deployment.RuleProgressing,
+			deployment.RuleRequeueAfterDeadline),
 			"timestamps of whole seconds, and what the control loops need"),
-		Check: judge.Within{
-			From: lastWrite(stalled),
-			To:   judge.Cond{Series: workload.Progressing, Op: judge.Equal, Value: series.Text(deadlineExceeded)},
-			Min:  bounds.NotBefore, Max: bounds.By + p.availabilityDelay() + workload.MaxReactionTime, Window: window,
+		Check: judge.ElapsedTimeCheck{
+			StartCondition: lastWrite(stalled),
+			EndCondition:   judge.Cond{Series: workload.SeriesProgressingCondition, Op: judge.Equal, Value: series.Text(deadlineExceeded)},
+			Min:            bounds.NotBefore, Max: bounds.NotAfter + p.availabilityDelay() + workload.MaxReactionTime, Window: window,
 		},
 	}}
 }
@@ -87,7 +89,7 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 // availabilityDelay returns how much later the last progress occurs if some new pods become
 // available, which happens minReadySeconds after the last scaling.
 func (p *StalledUpdateParams) availabilityDelay() time.Duration {
-	if p.Ready == 0 {
+	if p.ReadyPodsBeforeStall == 0 {
 		return 0
 	}
 	return time.Duration(p.MinReadySeconds) * time.Second
@@ -97,24 +99,25 @@ func (p *StalledUpdateParams) availabilityDelay() time.Duration {
 func lastWrite(trace deployment.Trace) judge.Cond {
 	writes := trace.Writes()
 	last := writes[len(writes)-1]
-	return judge.Cond{Series: workload.DesiredReplicasOf(last.Version), Op: judge.Equal, Value: series.Number(float64(last.To))}
+	return judge.Cond{Series: workload.DesiredReplicasSeries(last.Version), Op: judge.Equal, Value: series.Number(float64(last.ToReplicas))}
 }
 
 // noRollbackClaim claims that the controller only reports the exceeded deadline and changes
 // nothing.
 func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Claim {
-	of := []string{workload.Template, workload.Revision, workload.Progressing}
+	of := []string{workload.SeriesTemplateVersion, workload.SeriesRevision, workload.SeriesProgressingCondition}
 	for _, v := range k.Versions {
-		of = append(of, workload.DesiredReplicasOf(v), workload.NonTerminatingOf(v))
+		of = append(of, workload.DesiredReplicasSeries(v), workload.NonTerminatingPodsSeries(v))
 	}
 	return judge.Claim{
 		ID: "no-rollback", Sentence: "after the deadline nothing is rolled back, and nothing else moves",
-		Basis: k.SourceRefs(deployment.RuleTimedOut),
-		Check: judge.Quiet{
-			Of: of, For: p.NoRollback.Std(), Window: series.Window{From: StepNoRollback, To: StepNoRollback},
-			Proof: &judge.LivenessProof{ // processing the undo proves that the controller was alive
-				Cond:   judge.Cond{Series: workload.Revision, Op: judge.Equal, Value: series.Text("3")},
-				Window: series.Window{From: StepUndo, To: workload.StepSettle},
+		Basis: k.SourceRefs(deployment.RuleProgressDeadlineExceeded),
+		Check: judge.NoChangeCheck{
+			SeriesNames: of, MinQuietDuration: p.WatchAfterDeadline.AsTimeDuration(),
+			Window: series.Window{FirstStep: StepVerifyNoRollback, LastStep: StepVerifyNoRollback},
+			LivenessProof: &judge.LivenessProof{ // processing the undo proves that the controller was alive
+				Cond:   judge.Cond{Series: workload.SeriesRevision, Op: judge.Equal, Value: series.Text("3")},
+				Window: series.Window{FirstStep: StepUndo, LastStep: workload.StepSettle},
 			},
 		},
 	}
@@ -124,8 +127,10 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 func (p *StalledUpdateParams) undoClaims(k workload.ClaimBuilder) []judge.Claim {
 	revision := func(id, version string, want ...int) judge.Claim {
 		return judge.Claim{
-			ID: id, Sentence: "the ReplicaSet of " + version + " has exactly these revisions", Basis: k.SourceRefs(deployment.RuleRevision),
-			Check: judge.Sequence{Of: workload.RevisionOf(version), Want: judge.Numbers(want...), Window: UpdateWindow},
+			ID: id, Sentence: "the ReplicaSet of " + version + " has exactly these revisions",
+			Basis: k.SourceRefs(deployment.RuleNextRevisionNumber),
+			Check: judge.SequenceCheck{SeriesName: workload.RevisionSeries(version), ExpectedValues: judge.IntsToValues(want...),
+				Window: UpdateWindow},
 		}
 	}
 	return []judge.Claim{

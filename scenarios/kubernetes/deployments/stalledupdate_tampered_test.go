@@ -11,13 +11,13 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-func size(version string, n int) func(*recording.Object, *series.View) bool {
-	return func(_ *recording.Object, v *series.View) bool {
+func size(version string, n int) func(*recording.Object, *series.ObjectView) bool {
+	return func(_ *recording.Object, v *series.ObjectView) bool {
 		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version && *v.Spec.Replicas == n
 	}
 }
 
-func deadlineExceeded(_ *recording.Object, v *series.View) bool {
+func deadlineExceeded(_ *recording.Object, v *series.ObjectView) bool {
 	return v.HasCondition("Progressing", "False")
 }
 
@@ -28,40 +28,43 @@ func TestStalledUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		claim string
 	}{
 		"one more old pod is given up": {func(tp *enginetest.Recording) {
-			i := tp.Insert(tp.Find(workload.ReplicaSets, 0, size("v1", 8)), tp.Find(workload.ReplicaSets, 0, size("v1", 8)),
+			i := tp.InsertModifiedCopy(tp.IndexOfObject(workload.ResourceReplicaSets, 0, size("v1", 8)),
+				tp.IndexOfObject(workload.ResourceReplicaSets, 0, size("v1", 8)),
 				func(*recording.Object) {})
-			tp.Set(i, 7, "spec", "replicas")
+			tp.SetObjectField(i, 7, "spec", "replicas")
 		}, "moves"},
 		"the stall is elsewhere": {func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts {
-				if f.Object != nil && f.Object.Resource == workload.ReplicaSets && tp.Matches(i, size("v2", 5)) {
-					tp.Set(i, 4, "spec", "replicas")
+			for i, f := range tp.Records {
+				if f.Object != nil && f.Object.Resource == workload.ResourceReplicaSets && tp.ObjectMatches(i, size("v2", 5)) {
+					tp.SetObjectField(i, 4, "spec", "replicas")
 				}
 			}
 		}, "stalled-v2"},
 		"the deadline comes early": {func(tp *enginetest.Recording) {
-			tp.Insert(tp.StepBegin(deployments.StepStall), tp.Find(workload.Deployments, 0, deadlineExceeded), func(*recording.Object) {})
+			tp.InsertModifiedCopy(tp.IndexOfStepStart(deployments.StepStall),
+				tp.IndexOfObject(workload.ResourceDeployments, 0, deadlineExceeded), func(*recording.Object) {})
 		}, "deadline"},
 		"it rolls back by itself": {func(tp *enginetest.Recording) {
-			at := tp.StepBegin(deployments.StepNoRollback)
-			i := tp.Insert(at, tp.Find(workload.ReplicaSets, 0, size("v1", 8)), func(*recording.Object) {})
-			tp.Facts[i].T++ // after the start of the step
-			tp.Set(i, 10, "spec", "replicas")
+			at := tp.IndexOfStepStart(deployments.StepVerifyNoRollback)
+			i := tp.InsertModifiedCopy(at, tp.IndexOfObject(workload.ResourceReplicaSets, 0, size("v1", 8)), func(*recording.Object) {})
+			tp.Records[i].ReceivedNS++ // after the start of the step
+			tp.SetObjectField(i, 10, "spec", "replicas")
 		}, "no-rollback"},
 		"a revision number is used twice": {func(tp *enginetest.Recording) {
-			for i := tp.StepBegin(deployments.StepUndo); i < len(tp.Facts); i++ {
-				if f := tp.Facts[i]; f.Object != nil && f.Object.Resource == workload.ReplicaSets &&
-					tp.Matches(i, func(_ *recording.Object, v *series.View) bool {
+			for i := tp.IndexOfStepStart(deployments.StepUndo); i < len(tp.Records); i++ {
+				if f := tp.Records[i]; f.Object != nil && f.Object.Resource == workload.ResourceReplicaSets &&
+					tp.ObjectMatches(i, func(_ *recording.Object, v *series.ObjectView) bool {
 						return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == "v1"
 					}) {
-					tp.Set(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
+					tp.SetObjectField(i, "2", "metadata", "annotations", "deployment.kubernetes.io/revision")
 				}
 			}
 		}, "revisions-v1"},
 		"the undo does not complete": {func(tp *enginetest.Recording) {
-			for i := tp.StepBegin(deployments.StepUndo); i < len(tp.Facts); i++ {
-				if f := tp.Facts[i]; f.Object != nil && f.Object.Resource == workload.ReplicaSets && tp.Matches(i, size("v1", 10)) {
-					tp.Set(i, 9, "spec", "replicas")
+			for i := tp.IndexOfStepStart(deployments.StepUndo); i < len(tp.Records); i++ {
+				if f := tp.Records[i]; f.Object != nil && f.Object.Resource == workload.ResourceReplicaSets &&
+					tp.ObjectMatches(i, size("v1", 10)) {
+					tp.SetObjectField(i, 9, "spec", "replicas")
 				}
 			}
 		}, "final-v1"},

@@ -25,13 +25,13 @@ func (r *scriptRun) evict(ctx context.Context, name string) (code int, err error
 	if code, err = r.requestEviction(ctx, name); code != created {
 		return code, err
 	}
-	return code, r.Recorder.WaitGone(ctx, workload.Pods, r.Namespace, name)
+	return code, r.Recorder.WaitGone(ctx, workload.ResourcePods, r.Namespace, name)
 }
 
 // requestEviction sends one eviction request, with the pod's own grace period. A refusal by an
 // exhausted PDB has no Retry-After header, so client-go does not retry it.
 func (r *scriptRun) requestEviction(ctx context.Context, name string) (code int, err error) {
-	err = r.Kube.PolicyV1().Evictions(r.Namespace).Evict(ctx, &policyv1.Eviction{
+	err = r.TypedClient.PolicyV1().Evictions(r.Namespace).Evict(ctx, &policyv1.Eviction{
 		ObjectMeta: metav1.ObjectMeta{Namespace: r.Namespace, Name: name},
 	})
 	var refusal apierrors.APIStatus
@@ -67,7 +67,7 @@ func (r *scriptRun) cordon(ctx context.Context) error {
 // podsOnNode returns the pods on the node to be drained. They all belong to the Deployment, so
 // `kubectl drain` would skip none.
 func (r *scriptRun) podsOnNode(ctx context.Context) ([]string, error) {
-	list, err := r.Kube.CoreV1().Pods(r.Namespace).List(ctx, metav1.ListOptions{
+	list, err := r.TypedClient.CoreV1().Pods(r.Namespace).List(ctx, metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", nodeName(r.Namespace, drainedSuffix)).String(),
 	})
 	if err != nil {
@@ -96,10 +96,10 @@ func (r *scriptRun) drain(ctx context.Context) error {
 		if idle++; len(left) < before {
 			idle = 0
 		}
-		if len(left) == 0 || idle == r.MaxIdleRounds {
+		if len(left) == 0 || idle == r.MaxFailedDrainRounds {
 			return nil
 		}
-		if err := r.Sleep(ctx, r.Interval.Std()); err != nil {
+		if err := r.Sleep(ctx, r.Interval.AsTimeDuration()); err != nil {
 			return err
 		}
 	}
@@ -120,7 +120,7 @@ func (r *scriptRun) evictRound(ctx context.Context, pods []string) (left []strin
 			return nil, err
 		}
 	}
-	if r.Replacement == ReplacementNeverReady {
+	if r.ReplacementReadiness == ReplacementNeverReady {
 		return left, nil
 	}
 	return left, r.readyNewPods(ctx)

@@ -7,13 +7,13 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// PodsLeftGuard names the guard on pods that remain on the node after a drain.
-const PodsLeftGuard = "left"
+// PodsLeftOnNodeGuard names the guard on pods that remain on the node after a drain.
+const PodsLeftOnNodeGuard = "left"
 
 // guardDescriptions describes the outage guard and the guard on pods left after a drain.
 var guardDescriptions = map[string]string{
 	workload.OutageGuard: workload.OutageDescription,
-	PodsLeftGuard:        "pods that are left on the node at the end of a drain; by default none",
+	PodsLeftOnNodeGuard:  "pods that are left on the node at the end of a drain; by default none",
 }
 
 // guards returns the safety guards. A PDB can work as specified and still be unsafe, by allowing
@@ -26,10 +26,10 @@ func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 		}
 	}
 	out := []judge.Guard{guard(workload.OutageGuard, workload.OutageGuard, k.expectedOutage(), ClaimWindow,
-		append(k.responseSourceRefs(), k.countBasis(disruption.RuleActive)...))}
+		append(k.responseSourceRefs(), k.countBasis(disruption.RuleTerminatingNotCounted)...))}
 	if k.drains() {
-		out = append(out, guard(PodsLeftGuard, PodsOnDrainedNode, new(float64(k.podsLeft())),
-			series.Window{From: workload.StepQuiet, To: workload.StepQuiet}, k.responseSourceRefs()))
+		out = append(out, guard(PodsLeftOnNodeGuard, SeriesPodsOnDrainedNode, new(float64(k.podsLeft())),
+			series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod}, k.responseSourceRefs()))
 	}
 	return out
 }
@@ -40,7 +40,7 @@ func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 // becomes ready.
 func (k claimBuilder) expectedOutage() *float64 {
 	orderly := k.Method != MethodKubectl || k.Replicas == 1
-	gone := k.trace.ReadyAtStart == 0 || k.Replacement == ReplacementNeverReady && k.podsLeft() == 0
+	gone := k.trace.ReadyAtStart == 0 || k.ReplacementReadiness == ReplacementNeverReady && k.podsLeft() == 0
 	switch {
 	case k.trace.MinReady() == 0 && (orderly || gone):
 		return new(1.0)
@@ -55,4 +55,6 @@ func (k claimBuilder) podsLeft() int { return k.Replicas - granted(k.trace) }
 
 // minReady returns the number of ready pods that the PDB preserves, capped at the number that were
 // ready at the start.
-func (k claimBuilder) minReady() int { return min(k.trace.Start.DesiredHealthy, k.trace.ReadyAtStart) }
+func (k claimBuilder) minReady() int {
+	return min(k.trace.InitialStatus.DesiredHealthy, k.trace.ReadyAtStart)
+}

@@ -22,8 +22,8 @@ import (
 // fixed at 5 s (k8s.io/kubectl/pkg/cmd/drain/drain.go:155, v0.37.2). A timeout is recorded as an
 // observation, not as a script failure.
 func (r *scriptRun) kubectlDrain(ctx context.Context) error {
-	if r.Replacement == ReplacementAfterStartup {
-		r.Readiness.ReadyAfter(workload.V1, r.Startup.Std())
+	if r.ReplacementReadiness == ReplacementAfterStartup {
+		r.Readiness.ReadyAfter(workload.V1, r.PodStartupTime.AsTimeDuration())
 	}
 	defer r.Readiness.ReadyAfter(workload.V1, neverReady)
 	pods, err := r.podsOnNode(ctx)
@@ -39,7 +39,7 @@ func (r *scriptRun) kubectlDrain(ctx context.Context) error {
 	if err := all.Wait(); err != nil {
 		return fmt.Errorf("the end of the drain (%v): %w", err, driver.ErrNotReached)
 	}
-	if err := r.waitAllRunning(ctx); err != nil || r.Replacement == ReplacementNeverReady {
+	if err := r.waitAllRunning(ctx); err != nil || r.ReplacementReadiness == ReplacementNeverReady {
 		return err
 	}
 	if err := r.waitReadyPods(ctx, r.Replicas); err != nil {
@@ -57,11 +57,11 @@ func (r *scriptRun) evictWithRetry(ctx, limited context.Context, pod string) err
 		case err != nil:
 			return err
 		case code == created || code == http.StatusNotFound:
-			return r.Recorder.WaitGone(limited, workload.Pods, r.Namespace, pod)
+			return r.Recorder.WaitGone(limited, workload.ResourcePods, r.Namespace, pod)
 		case code != http.StatusTooManyRequests:
 			return fmt.Errorf("evicting %s: answer %d", pod, code)
 		}
-		if err := r.Sleep(limited, r.Interval.Std()); err != nil {
+		if err := r.Sleep(limited, r.Interval.AsTimeDuration()); err != nil {
 			return err
 		}
 	}
@@ -73,9 +73,9 @@ const conflictRetryTime = 10 * time.Second
 
 // timeout returns a drain timeout that leaves enough time to replace every pod.
 func (p *Params) timeout() time.Duration {
-	out := conflictRetryTime + time.Duration(p.MaxIdleRounds+1)*p.Interval.Std()
-	if p.Replacement == ReplacementAfterStartup && granted(p.simulate(newestRules)) > 0 {
-		out += time.Duration(p.Replicas) * (p.Startup.Std() + p.Interval.Std() + workload.MaxReactionTime)
+	out := conflictRetryTime + time.Duration(p.MaxFailedDrainRounds+1)*p.Interval.AsTimeDuration()
+	if p.ReplacementReadiness == ReplacementAfterStartup && granted(p.simulate(newestRules)) > 0 {
+		out += time.Duration(p.Replicas) * (p.PodStartupTime.AsTimeDuration() + p.Interval.AsTimeDuration() + workload.MaxReactionTime)
 	}
 	return out
 }
@@ -85,22 +85,23 @@ func (p *Params) timeout() time.Duration {
 func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 	refused := 0
 	for _, row := range k.trace.Rows {
-		if row.Round == 1 && row.Response.Code == disruption.TooManyRequests {
+		if row.DrainRound == 1 && row.Response.Code == disruption.StatusTooManyRequests {
 			refused++
 		}
 	}
 	out := []judge.Claim{{
 		ID: "grants", Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again",
 		Basis: k.responseSourceRefs(),
-		Check: judge.Count{Of: Granted, Min: granted(k.trace), Max: granted(k.trace), LivenessSeries: StatusCodes, Window: EvictionWindow},
+		Check: judge.EventCountCheck{SeriesName: SeriesGrantedEvictions, Min: granted(k.trace), Max: granted(k.trace),
+			LivenessSeries: SeriesStatusCodes, Window: EvictionWindow},
 	}}
 	if refused > 0 {
 		out = append(out, judge.Claim{
 			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval",
 			Basis: k.responseSourceRefs(),
 			Check: workload.FormattedCheck{
-				Check: refusalCountCheck{judge.Count{Of: Refused, Min: refused, Max: k.maxRefusals(),
-					LivenessSeries: StatusCodes, Window: EvictionWindow}, k.Replicas},
+				Check: refusalCountCheck{judge.EventCountCheck{SeriesName: SeriesRefusedEvictions, Min: refused, Max: k.maxRefusals(),
+					LivenessSeries: SeriesStatusCodes, Window: EvictionWindow}, k.Replicas},
 				Format: func(value string) string { // omit the maximum, which only reflects the timeout
 					if lower, _, ok := strings.Cut(value, " to "); ok {
 						return "at least " + lower
@@ -110,12 +111,13 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 			},
 		}, k.causeClaim())
 	}
-	if k.Budget != NoPDB {
-		upper := slices.Max(k.trace.Sequence(allowed))
+	if k.PDBLimitField != NoPDB {
+		upper := slices.Max(k.trace.ValueSequence(allowed))
 		out = append(out, judge.Claim{
 			ID: "allowed", Sentence: "disruptionsAllowed stays between nothing and what all ready pods give",
-			Basis: append(k.apiBasis(disruption.RuleCharge), k.countBasis(disruption.RuleAllowed)...),
-			Check: judge.StatePath{Of: []string{workload.DisruptionsAllowed}, Rule: formatRange(0, upper), Want: judge.Numbers(0, upper),
+			Basis: append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...),
+			Check: judge.StatePath{SeriesNames: []string{workload.SeriesDisruptionsAllowed},
+				ModelDescription: formatRange(0, upper), Want: judge.IntsToValues(0, upper),
 				Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
 					return func(state []series.Value) error {
 						if n := state[0].Num; n < 0 || n > float64(upper) {
@@ -149,18 +151,18 @@ func formatObservedRange(states [][]series.Value) (string, []series.Value) {
 // before every old pod has had its first response, which allows another eviction. Too few refusals
 // are then inconclusive instead of a failure.
 type refusalCountCheck struct {
-	judge.Count
+	judge.EventCountCheck
 	pods int
 }
 
 func (u refusalCountCheck) Eval(set *series.Set) (judge.Finding, error) {
-	f, err := u.Count.Eval(set)
-	if err != nil || f.Status != judge.Broken {
+	f, err := u.EventCountCheck.Eval(set)
+	if err != nil || f.Status != judge.StatusBroken {
 		return f, err
 	}
 	var points [3][]series.Point
-	in, _ := set.Resolve(u.Window) // Count.Eval has already resolved this window
-	for i, name := range []string{u.Of, StatusCodes, workload.Ready} {
+	in, _ := set.ResolveWindow(u.Window) // Count.Eval has already resolved this window
+	for i, name := range []string{u.SeriesName, SeriesStatusCodes, workload.SeriesReadyPods} {
 		s, err := set.Get(name)
 		if err != nil {
 			return f, err
@@ -172,20 +174,20 @@ func (u refusalCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 		return f, nil
 	}
 	paid := 0
-	for i := 1; i < len(ready) && ready[i].T < answers[u.pods-1].T; i++ {
+	for i := 1; i < len(ready) && ready[i].Time < answers[u.pods-1].Time; i++ {
 		paid += int(max(0, ready[i].Value.Num-ready[i-1].Value.Num))
 	}
 	if len(refusals)+paid < u.Min {
 		return f, nil
 	}
 	return judge.Inconclusivef("%s, and %d new pods were ready before %d answers were there: the machine was too slow to tell",
-		f.Why, paid, u.pods), nil
+		f.Reason, paid, u.pods), nil
 }
 
 // maxRefusals returns the number of refusals if every pod is retried at each interval until the
 // timeout.
 func (k claimBuilder) maxRefusals() int {
-	return k.Replicas * (1 + int(k.timeout()/max(k.Interval.Std(), time.Millisecond)))
+	return k.Replicas * (1 + int(k.timeout()/max(k.Interval.AsTimeDuration(), time.Millisecond)))
 }
 
 // causeClaim claims which reasons refusals may give. A refusal that arrives before the controller
@@ -194,8 +196,9 @@ func (k claimBuilder) causeClaim() judge.Claim {
 	possible := k.possibleCauses()
 	return judge.Claim{
 		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
-		Basis: k.apiBasis(disruption.RuleCause),
-		Check: refusalCauseCheck{judge.StatePath{Of: []string{RefusalCause}, Rule: formatReasons(possible), Want: judge.Texts(possible...),
+		Basis: k.apiBasis(disruption.RuleRefusalCause),
+		Check: refusalCauseCheck{judge.StatePath{SeriesNames: []string{SeriesRefusalCause},
+			ModelDescription: formatReasons(possible), Want: judge.Texts(possible...),
 			Window: EvictionWindow, NewValidator: func() judge.StateValidator {
 				return func(state []series.Value) error {
 					if !slices.Contains(possible, state[0].Text) {
@@ -211,7 +214,9 @@ func (k claimBuilder) causeClaim() judge.Claim {
 // judge.StatePath cannot do because it merges consecutive equal values.
 type refusalCauseCheck struct{ judge.StatePath }
 
-func (c refusalCauseCheck) Series() []string { return []string{RefusalCause, Refused} }
+func (c refusalCauseCheck) Series() []string {
+	return []string{SeriesRefusalCause, SeriesRefusedEvictions}
+}
 
 func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 	var seen []string
@@ -225,14 +230,14 @@ func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if err != nil || len(seen) == 0 {
 		return f, err
 	}
-	refusals, err := set.Get(Refused)
+	refusals, err := set.Get(SeriesRefusedEvictions)
 	if err != nil {
 		return f, err
 	}
-	in, _ := set.Resolve(c.Window) // Path.Eval has already resolved this window
+	in, _ := set.ResolveWindow(c.Window) // Path.Eval has already resolved this window
 	n, reasons := len(refusals.Changes(in)), slices.Compact(slices.Sorted(slices.Values(seen)))
 	f.Observed = workload.FormatWithUnit("refusals")(fmt.Sprint(n)) + ", " + formatReasons(seen)
-	f.Values = judge.Numbers(n, len(reasons))
+	f.Values = judge.IntsToValues(n, len(reasons))
 	return f, nil
 }
 
@@ -256,8 +261,8 @@ func formatReasons(of []string) string {
 func (k claimBuilder) possibleCauses() []string {
 	var out []string
 	b := k.modelPDBs()[0]
-	for healthy := min(k.trace.Start.DesiredHealthy, k.trace.ReadyAtStart); healthy <= k.Replicas; healthy++ {
-		status := k.trace.Start
+	for healthy := min(k.trace.InitialStatus.DesiredHealthy, k.trace.ReadyAtStart); healthy <= k.Replicas; healthy++ {
+		status := k.trace.InitialStatus
 		status.CurrentHealthy, status.DisruptionsAllowed = healthy, 0
 		answer, _ := k.api.Evict(disruption.Request{
 			Pod: disruption.Pod{Phase: disruption.Running, Ready: true}, PDBs: []disruption.MatchingPDB{{Budget: b, Status: status}},

@@ -11,37 +11,38 @@ var newestRules, _ = disruption.RulesFor("v1.37.2")
 
 // simulate runs the disruption model with these parameters.
 func (p *Params) simulate(rules disruption.Rules) disruption.Trace {
-	d := disruption.EvictionScript{Replicas: p.Replicas, Unready: p.Unready, Budgets: p.modelPDBs(), Replacement: disruption.Never}
+	d := disruption.EvictionScript{Replicas: p.Replicas, InitiallyUnreadyPods: p.UnreadyPods, Budgets: p.modelPDBs(),
+		Replacement: disruption.ReplacementNeverReady}
 	if p.drains() {
-		d.Rounds = p.MaxIdleRounds
+		d.MaxFailedDrainRounds = p.MaxFailedDrainRounds
 	} else {
-		d.Evictions = p.Evictions
+		d.EvictionRequests = p.Evictions
 	}
-	if p.Replacement == ReplacementAfterStartup {
-		d.Replacement = disruption.AfterEach
+	if p.ReplacementReadiness == ReplacementAfterStartup {
+		d.Replacement = disruption.ReadyAfterEachEviction
 	}
 	return disruption.Simulate(rules, d)
 }
 
 // modelPDBs returns the PDBs in the form that the model uses.
 func (p *Params) modelPDBs() []disruption.Budget {
-	if p.Budget == NoPDB {
+	if p.PDBLimitField == NoPDB {
 		return nil
 	}
-	limit, err := intorpercent.Parse(p.Limit.String())
+	limit, err := intorpercent.Parse(p.PDBLimit.String())
 	if err != nil { // unreachable: the string comes from a valid value
 		panic(err)
 	}
 	var out []disruption.Budget
-	for i := range p.Budgets {
+	for i := range p.PDBCount {
 		b := disruption.Budget{Name: pdbName(i)}
-		if p.Budget == PDBMinAvailable {
+		if p.PDBLimitField == PDBMinAvailable {
 			b.MinAvailable = &limit
 		} else {
 			b.MaxUnavailable = &limit
 		}
-		if p.Policy != PolicyUnset {
-			b.Policy = disruption.Policy(p.Policy)
+		if p.UnhealthyPodEvictionPolicy != PolicyUnset {
+			b.Policy = disruption.Policy(p.UnhealthyPodEvictionPolicy)
 		}
 		out = append(out, b)
 	}
@@ -54,7 +55,7 @@ func pdbName(i int) string { return []string{workload.ObjectName, workload.Objec
 func granted(t disruption.Trace) int {
 	n := 0
 	for _, r := range t.Rows {
-		if r.Response.Deleted {
+		if r.Response.PodDeleted {
 			n++
 		}
 	}
@@ -65,5 +66,5 @@ func granted(t disruption.Trace) int {
 func allowed(l disruption.Snapshot) int { return l.Status.DisruptionsAllowed }
 func healthy(l disruption.Snapshot) int { return l.Status.CurrentHealthy }
 func desired(l disruption.Snapshot) int { return l.Status.DesiredHealthy }
-func ready(l disruption.Snapshot) int   { return l.Ready }
-func live(l disruption.Snapshot) int    { return l.Live }
+func ready(l disruption.Snapshot) int   { return l.ReadyPods }
+func live(l disruption.Snapshot) int    { return l.NonTerminatingPods }

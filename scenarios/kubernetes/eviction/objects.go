@@ -54,14 +54,14 @@ func (r *scriptRun) pinToNodes(pod *corev1.PodSpec) {
 
 // buildPDB returns the i-th PodDisruptionBudget object.
 func (p *Params) buildPDB(namespace string, i int) *policyv1.PodDisruptionBudget {
-	limit := workload.IntOrString(p.Limit)
+	limit := workload.IntOrString(p.PDBLimit)
 	b := workload.NewPDB(namespace, limit)
 	b.Name = pdbName(i)
-	if p.Budget == PDBMaxUnavailable {
+	if p.PDBLimitField == PDBMaxUnavailable {
 		b.Spec.MinAvailable, b.Spec.MaxUnavailable = nil, new(intstr.Parse(limit.String()))
 	}
-	if p.Policy != PolicyUnset {
-		b.Spec.UnhealthyPodEvictionPolicy = new(policyv1.UnhealthyPodEvictionPolicyType(p.Policy))
+	if p.UnhealthyPodEvictionPolicy != PolicyUnset {
+		b.Spec.UnhealthyPodEvictionPolicy = new(policyv1.UnhealthyPodEvictionPolicyType(p.UnhealthyPodEvictionPolicy))
 	}
 	return b
 }

@@ -14,8 +14,8 @@ import (
 
 // Time windows that the eviction claims cover.
 var (
-	EvictionWindow = series.Window{From: StepEvict, To: StepEvict}
-	ClaimWindow    = series.Window{From: StepEvict, To: workload.StepQuiet}
+	EvictionWindow = series.Window{FirstStep: StepEvict, LastStep: StepEvict}
+	ClaimWindow    = series.Window{FirstStep: StepEvict, LastStep: workload.StepQuietPeriod}
 )
 
 // claimBuilder builds the eviction claims. It has two sets of rules, because the API server, which
@@ -36,8 +36,8 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 
 	w := workload.NewClaimBuilder(p.workload(), in, workload.V1)
 	out := w.BasePrediction()
-	out.Model = fmt.Sprintf("disruption %s, %s", k.api.Group(), out.Model)
-	out.Definitions = append(p.definitions(), workload.OutageDefinition())
+	out.Model = fmt.Sprintf("disruption %s, %s", k.api.ReleaseRange(), out.Model)
+	out.SeriesDefinitions = append(p.definitions(), workload.OutageDefinition())
 	out.Guards = k.guards(in.Guards)
 	if p.Method == MethodKubectl {
 		out.Claims = append(out.Claims, k.parallelEvictionClaims()...)
@@ -49,8 +49,8 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	if p.drains() {
 		out.Claims = append(out.Claims, k.drainClaims()...)
 	}
-	out.Claims = append(out.Claims, w.SteadyStateClaim(p.Quiet.Std()))
-	if p.Budget != NoPDB {
+	out.Claims = append(out.Claims, w.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
+	if p.PDBLimitField != NoPDB {
 		out.Claims = append(out.Claims, k.steadyStateClaim())
 	}
 	out.Chart = k.chart()
@@ -79,20 +79,22 @@ func (k claimBuilder) responseClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "answers", Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(),
 		Basis: k.responseSourceRefs(),
-		Check: judge.Sequence{Of: StatusCodes, Want: judge.Numbers(k.trace.Codes()...), Window: EvictionWindow},
+		Check: judge.SequenceCheck{SeriesName: SeriesStatusCodes, ExpectedValues: judge.IntsToValues(k.trace.HTTPStatusCodes()...),
+			Window: EvictionWindow},
 	}}
 	if why := k.reasons(); len(why) > 0 {
 		out = append(out, judge.Claim{
 			ID: "cause", Sentence: "the refusals give this reason, and no other one", Basis: k.responseSourceRefs(),
-			Check: judge.Sequence{Of: RefusalCause, Want: why, Window: EvictionWindow},
+			Check: judge.SequenceCheck{SeriesName: SeriesRefusalCause, ExpectedValues: why, Window: EvictionWindow},
 		})
 	}
-	if k.Budgets > 1 {
+	if k.PDBCount > 1 {
 		out = append(out, judge.Claim{
 			ID: "http", Sentence: "no response says 201, as the handler of creations writes under a Status: what is no success becomes an error, which clients see",
-			Basis: append(k.apiBasis(disruption.RuleMany),
+			Basis: append(k.apiBasis(disruption.RuleMultipleBudgets),
 				"k8s.io/apiserver/pkg/endpoints/handlers/finisher/finisher.go:61 (v0.37.2, v0.34.2)"),
-			Check: judge.Sequence{Of: HTTPCodes, Want: judge.Numbers(k.trace.Codes()...), Window: EvictionWindow},
+			Check: judge.SequenceCheck{SeriesName: SeriesHTTPCodes, ExpectedValues: judge.IntsToValues(k.trace.HTTPStatusCodes()...),
+				Window: EvictionWindow},
 		})
 	}
 	return out
@@ -102,7 +104,7 @@ func (k claimBuilder) responseClaims() []judge.Claim {
 func (k claimBuilder) reasons() []series.Value {
 	var out []series.Value
 	for _, row := range k.trace.Rows {
-		if row.Response.Code != disruption.Created {
+		if row.Response.Code != disruption.StatusCreated {
 			out = append(out, series.Text(refusalReason(row.Response)))
 		}
 	}
@@ -132,26 +134,26 @@ func (k claimBuilder) foreverSuffix() string {
 func (k claimBuilder) responseSourceRefs() []string {
 	var rules []disruption.Rule
 	switch {
-	case k.Budget == NoPDB:
+	case k.PDBLimitField == NoPDB:
 		rules = append(rules, disruption.RuleNoBudget)
-	case k.Budgets > 1:
-		rules = append(rules, disruption.RuleMany)
-	case k.Unready > 0 && k.Policy == string(disruption.AlwaysAllow):
-		rules = append(rules, disruption.RuleAlways, disruption.RuleCharge)
-	case k.Unready > 0:
-		rules = append(rules, disruption.RuleIfHealthy, disruption.RuleCharge)
+	case k.PDBCount > 1:
+		rules = append(rules, disruption.RuleMultipleBudgets)
+	case k.UnreadyPods > 0 && k.UnhealthyPodEvictionPolicy == string(disruption.AlwaysAllow):
+		rules = append(rules, disruption.RuleAlwaysAllowPolicy, disruption.RuleDecrementBudget)
+	case k.UnreadyPods > 0:
+		rules = append(rules, disruption.RuleIfHealthyBudgetPolicy, disruption.RuleDecrementBudget)
 	default:
-		rules = append(rules, disruption.RuleCharge)
+		rules = append(rules, disruption.RuleDecrementBudget)
 	}
 	if k.refuses() {
-		rules = append(rules, disruption.RuleSpent, disruption.RuleCause)
+		rules = append(rules, disruption.RuleBudgetExhausted, disruption.RuleRefusalCause)
 	}
 	return k.apiBasis(rules...)
 }
 
 func (k claimBuilder) refuses() bool {
 	for _, row := range k.trace.Rows {
-		if row.Response.Code == disruption.TooManyRequests {
+		if row.Response.Code == disruption.StatusTooManyRequests {
 			return true
 		}
 	}
@@ -161,21 +163,22 @@ func (k claimBuilder) refuses() bool {
 // sequenceClaims claims the exact sequences of PDB status values and pod counts. It requires that
 // the script orders the evictions.
 func (k claimBuilder) sequenceClaims() []judge.Claim {
-	deleting := k.apiBasis(disruption.RuleDelete)
+	deleting := k.apiBasis(disruption.RuleDeleteEvictedPod)
 	var out []judge.Claim
-	if k.Budget != NoPDB {
+	if k.PDBLimitField != NoPDB {
 		out = k.pdbStatusClaims()
 	}
 	return append(out,
-		k.sequence("ready", "so many pods are ready", workload.Ready, ready, slices.Concat(deleting, k.responseSourceRefs())),
-		k.sequence("live", "a pod goes for each grant and for nothing else, and a new one takes its place", workload.NonTerminating, live,
-			append(deleting, k.countBasis(disruption.RuleActive)...)),
+		k.sequence("ready", "so many pods are ready", workload.SeriesReadyPods, ready, slices.Concat(deleting, k.responseSourceRefs())),
+		k.sequence("live", "a pod goes for each grant and for nothing else, and a new one takes its place",
+			workload.SeriesNonTerminatingPods, live,
+			append(deleting, k.countBasis(disruption.RuleTerminatingNotCounted)...)),
 	)
 }
 
 func (k claimBuilder) sequence(id, sentence, of string, number func(disruption.Snapshot) int, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.Sequence{
-		Of: of, Want: judge.Numbers(k.trace.Sequence(number)...), Window: ClaimWindow,
+	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.SequenceCheck{
+		SeriesName: of, ExpectedValues: judge.IntsToValues(k.trace.ValueSequence(number)...), Window: ClaimWindow,
 	}}
 }
 
@@ -184,13 +187,14 @@ func (k claimBuilder) sequence(id, sentence, of string, number func(disruption.S
 func (k claimBuilder) pdbStatusClaims() []judge.Claim {
 	out := []judge.Claim{
 		k.sequence("allowed", "disruptionsAllowed: the API server takes one for each grant that the budget pays for, the controller gives it back for a ready pod",
-			workload.DisruptionsAllowed, allowed, append(k.apiBasis(disruption.RuleCharge), k.countBasis(disruption.RuleAllowed)...)),
-		k.sequence("healthy", "currentHealthy follows the ready pods, one by one", workload.CurrentHealthy,
-			healthy, k.countBasis(disruption.RuleHealthy, disruption.RuleDisrupted)),
+			workload.SeriesDisruptionsAllowed, allowed,
+			append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...)),
+		k.sequence("healthy", "currentHealthy follows the ready pods, one by one", workload.SeriesCurrentHealthy,
+			healthy, k.countBasis(disruption.RuleCountHealthyPods, disruption.RuleTrackDisruptedPods)),
 	}
 	if k.isDesiredHealthyConstant() {
 		out = append(out, k.sequence("desired", "desiredHealthy does not move: it comes of spec.replicas, or is the number itself",
-			DesiredHealthy, desired, k.countBasis(disruption.RuleExpected)))
+			SeriesDesiredHealthy, desired, k.countBasis(disruption.RuleExpectedPodCount)))
 	}
 	return out
 }
@@ -203,32 +207,33 @@ func (k claimBuilder) isDesiredHealthyConstant() bool {
 		return true
 	}
 	empty := k.modelPDBs()[0].Sync(disruption.Status{}, nil, nil, 0)
-	return empty.DesiredHealthy == k.trace.Start.DesiredHealthy
+	return empty.DesiredHealthy == k.trace.InitialStatus.DesiredHealthy
 }
 
 // podClaims claims the effect of the evictions on the pods.
 func (k claimBuilder) podClaims() []judge.Claim {
-	deleting := k.apiBasis(disruption.RuleDelete)
+	deleting := k.apiBasis(disruption.RuleDeleteEvictedPod)
 	out := []judge.Claim{
 		{
 			ID: "no-surge", Sentence: "nothing surges, whatever was refused: a new pod is made only when another one is being deleted, though before that is gone",
-			Basis: k.countBasis(disruption.RuleActive),
-			Check: judge.Bound{Of: workload.NonTerminating, Extreme: judge.Highest, Low: float64(k.Replicas),
+			Basis: k.countBasis(disruption.RuleTerminatingNotCounted),
+			Check: judge.BoundCheck{SeriesName: workload.SeriesNonTerminatingPods, Extreme: judge.Highest, Low: float64(k.Replicas),
 				High: float64(k.Replicas), Unit: "pods", Window: ClaimWindow},
 		},
 		{
 			ID: "size", Sentence: "the ReplicaSet's wanted size does not move: an eviction is no business of the Deployment controller",
 			Basis: deleting,
-			Check: judge.Sequence{Of: workload.TotalDesired, Want: judge.Numbers(k.Replicas), Window: ClaimWindow},
+			Check: judge.SequenceCheck{SeriesName: workload.SeriesTotalDesiredPods, ExpectedValues: judge.IntsToValues(k.Replicas),
+				Window: ClaimWindow},
 		},
 	}
-	if k.Budget != NoPDB {
+	if k.PDBLimitField != NoPDB {
 		lower := k.minReady()
 		out = append(out, judge.Claim{
 			ID: "floor", Sentence: fmt.Sprintf("evictions never take the ready pods below %d, which the budget desires or the begin had",
 				lower),
-			Basis: append(k.apiBasis(disruption.RuleSpent), k.countBasis(disruption.RuleAllowed)...),
-			Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: float64(lower), High: math.Inf(1),
+			Basis: append(k.apiBasis(disruption.RuleBudgetExhausted), k.countBasis(disruption.RuleDisruptionsAllowed)...),
+			Check: judge.BoundCheck{SeriesName: workload.SeriesReadyPods, Extreme: judge.Lowest, Low: float64(lower), High: math.Inf(1),
 				Unit: "pods", Window: ClaimWindow},
 		})
 	}
@@ -241,26 +246,28 @@ func (k claimBuilder) podClaims() []judge.Claim {
 // isRacy reports whether parallel evictions race with new pods becoming ready. An outage then
 // depends on timing, and only the guard reports it.
 func (k claimBuilder) isRacy() bool {
-	return k.Method == MethodKubectl && k.Replacement == ReplacementAfterStartup
+	return k.Method == MethodKubectl && k.ReplacementReadiness == ReplacementAfterStartup
 }
 
 // outageClaim claims that the outage lasts for a new pod's whole startup time, because evictions
 // cause no surge.
 func (k claimBuilder) outageClaim() judge.Claim {
-	none := judge.Cond{Series: workload.Ready, Op: judge.Less, Value: series.Number(1)}
-	if k.Replacement == ReplacementNeverReady {
+	none := judge.Cond{Series: workload.SeriesReadyPods, Op: judge.Less, Value: series.Number(1)}
+	if k.ReplacementReadiness == ReplacementNeverReady {
 		return judge.Claim{
 			ID: "outage", Sentence: "no pod is ready, and none becomes so", Basis: k.responseSourceRefs(),
-			Check: workload.FormattedCheck{Check: judge.Final{Of: workload.Ready, Want: series.Number(0), Window: ClaimWindow},
+			Check: workload.FormattedCheck{Check: judge.FinalValueCheck{SeriesName: workload.SeriesReadyPods,
+				ExpectedValue: series.Number(0), Window: ClaimWindow},
 				Format: workload.FormatWithUnit("pods")},
 		}
 	}
 	return judge.Claim{
 		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
 		Basis: append(k.responseSourceRefs(), "the new pod's start-up, and what the control loops need"),
-		Check: judge.Within{
-			From: none, To: judge.Cond{Series: workload.Ready, Op: judge.GreaterEqual, Value: series.Number(1)},
-			Min: k.Startup.Std(), Max: k.Startup.Std() + workload.MaxReactionTime, Window: ClaimWindow,
+		Check: judge.ElapsedTimeCheck{
+			StartCondition: none, EndCondition: judge.Cond{Series: workload.SeriesReadyPods, Op: judge.GreaterEqual,
+				Value: series.Number(1)},
+			Min: k.PodStartupTime.AsTimeDuration(), Max: k.PodStartupTime.AsTimeDuration() + workload.MaxReactionTime, Window: ClaimWindow,
 		},
 	}
 }
@@ -274,13 +281,13 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 	}
 	final := func(id, sentence, of string, n int) judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence, Basis: k.responseSourceRefs(), Check: workload.FormattedCheck{
-			Check: judge.Final{Of: of, Want: series.Number(float64(n)), Window: ClaimWindow}, Format: pods,
+			Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: series.Number(float64(n)), Window: ClaimWindow}, Format: pods,
 		}}
 	}
 	return []judge.Claim{
-		final("left-on-node", sentence, PodsOnDrainedNode, k.podsLeft()),
+		final("left-on-node", sentence, SeriesPodsOnDrainedNode, k.podsLeft()),
 		final("on-other-node", "every pod that was evicted has another one in its place, on the other node",
-			PodsOnSpareNode, granted(k.trace)),
+			SeriesPodsOnSpareNode, granted(k.trace)),
 	}
 }
 
@@ -289,13 +296,14 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 func (k claimBuilder) steadyStateClaim() judge.Claim {
 	return judge.Claim{
 		ID: "quiet-budget", Sentence: "the budget's status does not move after the end, and the disruption controller answers when it is asked afterwards",
-		Basis: k.countBasis(disruption.RuleObserved),
-		Check: judge.Quiet{
-			Of: []string{workload.DisruptionsAllowed, workload.CurrentHealthy, DesiredHealthy}, For: k.Quiet.Std(),
-			Window: series.Window{From: workload.StepQuiet, To: workload.StepQuiet},
-			Proof: &judge.LivenessProof{
-				Cond:   judge.Cond{Series: PDBLivenessConfirmed, Op: judge.Equal, Value: series.Number(1)},
-				Window: series.Window{From: StepPDBLivenessCheck, To: StepPDBLivenessCheck},
+		Basis: k.countBasis(disruption.RuleObservedGeneration),
+		Check: judge.NoChangeCheck{
+			SeriesNames:      []string{workload.SeriesDisruptionsAllowed, workload.SeriesCurrentHealthy, SeriesDesiredHealthy},
+			MinQuietDuration: k.QuietPeriod.AsTimeDuration(),
+			Window:           series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod},
+			LivenessProof: &judge.LivenessProof{
+				Cond:   judge.Cond{Series: SeriesPDBControllerAlive, Op: judge.Equal, Value: series.Number(1)},
+				Window: series.Window{FirstStep: StepPDBLivenessCheck, LastStep: StepPDBLivenessCheck},
 			},
 		},
 	}
@@ -304,25 +312,26 @@ func (k claimBuilder) steadyStateClaim() judge.Claim {
 func (k claimBuilder) chart() judge.Chart {
 	line := func(of, label string, number func(disruption.Snapshot) int) judge.Line {
 		var predicted []float64
-		for _, n := range k.trace.Sequence(number) {
+		for _, n := range k.trace.ValueSequence(number) {
 			predicted = append(predicted, float64(n))
 		}
 		return judge.Line{Series: of, Label: label, Predicted: predicted}
 	}
-	c := judge.Chart{Window: ClaimWindow, Marks: []string{StatusCodes},
+	c := judge.Chart{Window: ClaimWindow, EventMarkSeries: []string{SeriesStatusCodes},
 		Panels: []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{
-			line(workload.Ready, "ready", ready), line(workload.NonTerminating, "live", live),
-			{Series: workload.Existing, Label: "existing"},
+			line(workload.SeriesReadyPods, "ready", ready), line(workload.SeriesNonTerminatingPods, "live", live),
+			{Series: workload.SeriesExistingPods, Label: "existing"},
 		}}}}
-	if k.Budget != NoPDB {
+	if k.PDBLimitField != NoPDB {
 		c.Panels = append(c.Panels, judge.Panel{Title: "the budget's status", Unit: "pods", Lines: []judge.Line{
-			line(workload.DisruptionsAllowed, "disruptionsAllowed", allowed), line(workload.CurrentHealthy, "currentHealthy", healthy),
-			{Series: DesiredHealthy, Label: "desiredHealthy"},
+			line(workload.SeriesDisruptionsAllowed, "disruptionsAllowed", allowed),
+			line(workload.SeriesCurrentHealthy, "currentHealthy", healthy),
+			{Series: SeriesDesiredHealthy, Label: "desiredHealthy"},
 		}})
 	}
 	if k.drains() {
 		c.Panels = append(c.Panels, judge.Panel{Title: "where they live", Unit: "pods", Lines: []judge.Line{
-			{Series: PodsOnDrainedNode, Label: "drained node"}, {Series: PodsOnSpareNode, Label: "other node"},
+			{Series: SeriesPodsOnDrainedNode, Label: "drained node"}, {Series: SeriesPodsOnSpareNode, Label: "other node"},
 		}})
 	}
 	return c
@@ -333,12 +342,12 @@ func (k claimBuilder) table() judge.Table {
 	t := judge.Table{Title: "one run of the model",
 		Head: []string{"round", "pod", "answer", "ready", "currentHealthy", "desiredHealthy", "disruptionsAllowed", "why"}}
 	for i, row := range k.trace.Rows {
-		round := row.Round
+		round := row.DrainRound
 		if round == 0 {
 			round = i + 1
 		}
 		t.Rows = append(t.Rows, []string{
-			fmt.Sprint(round), row.Pod, fmt.Sprint(row.Response.Code), fmt.Sprint(row.Ready), fmt.Sprint(row.Status.CurrentHealthy),
+			fmt.Sprint(round), row.Pod, fmt.Sprint(row.Response.Code), fmt.Sprint(row.ReadyPods), fmt.Sprint(row.Status.CurrentHealthy),
 			fmt.Sprint(row.Status.DesiredHealthy), fmt.Sprint(row.Status.DisruptionsAllowed), refusalReason(row.Response),
 		})
 	}

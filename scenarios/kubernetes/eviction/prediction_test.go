@@ -43,12 +43,12 @@ func forEachCase(t testing.TB, yield func(name string, p *eviction.Params, versi
 						for _, replacement := range []string{eviction.ReplacementAfterStartup, eviction.ReplacementNeverReady} {
 							for i, version := range versions {
 								p := params(func(p *eviction.Params) {
-									p.Replicas, p.Budget, p.Limit, p.Policy, p.Method, p.Replacement = replicas,
+									p.Replicas, p.PDBLimitField, p.PDBLimit, p.UnhealthyPodEvictionPolicy, p.Method, p.ReplacementReadiness = replicas,
 										budget, limit, policy, how, replacement
-									p.Unready, p.Budgets = i%(replicas+1), 1+i%2
+									p.UnreadyPods, p.PDBCount = i%(replicas+1), 1+i%2
 								})
 								if budget == eviction.NoPDB {
-									p.Policy, p.Budgets = eviction.PolicyUnset, 1
+									p.UnhealthyPodEvictionPolicy, p.PDBCount = eviction.PolicyUnset, 1
 								}
 								if err := eviction.Scenario.Check(p, nil); err != nil {
 									t.Fatal(err)
@@ -100,7 +100,7 @@ func TestPredictions(t *testing.T) {
 	t.Parallel()
 	one := func(change func(*eviction.Params)) *eviction.Params {
 		return params(func(p *eviction.Params) {
-			p.Replicas, p.Limit, p.Evictions = 1, deployment.Int(1), 3
+			p.Replicas, p.PDBLimit, p.Evictions = 1, deployment.Int(1), 3
 			change(p)
 		})
 	}
@@ -110,29 +110,30 @@ func TestPredictions(t *testing.T) {
 	}{
 		"one pod that must be available is never evicted": {one(func(*eviction.Params) {}), "answers", "429 → 429 → 429"},
 		"and none is made in its place":                   {one(func(*eviction.Params) {}), "live", "1"},
-		"without a budget there is a gap":                 {one(func(p *eviction.Params) { p.Budget = eviction.NoPDB }), "outage", "1.000 s to 6.000 s"},
+		"without a budget there is a gap": {one(func(p *eviction.Params) { p.PDBLimitField = eviction.NoPDB }),
+			"outage", "1.000 s to 6.000 s"},
 		"it has no end if the new pod is never ready": {one(func(p *eviction.Params) {
-			p.Budget, p.Replacement = eviction.NoPDB, eviction.ReplacementNeverReady
+			p.PDBLimitField, p.ReplacementReadiness = eviction.NoPDB, eviction.ReplacementNeverReady
 		}), "outage", "0 pods"},
 		"a crash loop is in the way of a drain": {one(func(p *eviction.Params) {
-			p.Unready, p.Method = 1, eviction.MethodDrain
+			p.UnreadyPods, p.Method = 1, eviction.MethodDrain
 		}), "answers", "429 → 429 → 429"},
 		"but not with AlwaysAllow": {one(func(p *eviction.Params) {
-			p.Unready, p.Method, p.Policy = 1, eviction.MethodDrain, "AlwaysAllow"
+			p.UnreadyPods, p.Method, p.UnhealthyPodEvictionPolicy = 1, eviction.MethodDrain, "AlwaysAllow"
 		}), "answers", "201"},
-		"a second budget is an error": {params(func(p *eviction.Params) { p.Budgets = 2 }), "answers", "500 → 500 → 500"},
+		"a second budget is an error": {params(func(p *eviction.Params) { p.PDBCount = 2 }), "answers", "500 → 500 → 500"},
 		"and a drain gives up at once": {params(func(p *eviction.Params) {
-			p.Budgets, p.Method = 2, eviction.MethodDrain
+			p.PDBCount, p.Method = 2, eviction.MethodDrain
 		}), "left-on-node", "3 pods"},
 		"a drain waits for the new pods": {params(func(p *eviction.Params) { p.Method = eviction.MethodDrain }),
 			"answers", "201 → 429 → 429 → 201 → 429 → 201"},
 		"the cause names both numbers": {one(func(*eviction.Params) {}), "cause",
 			"The disruption budget drill needs 1 healthy pods and has 1 currently"},
 		"a budget that lets the only pod go is a gap too": {one(func(p *eviction.Params) {
-			p.Budget, p.Evictions = eviction.PDBMaxUnavailable, 1
+			p.PDBLimitField, p.Evictions = eviction.PDBMaxUnavailable, 1
 		}), "outage", "1.000 s to 6.000 s"},
 		"what is desired by a share of no pods is a race": {one(func(p *eviction.Params) {
-			p.Limit, p.Unready, p.Policy = deployment.Percent(100), 1, "AlwaysAllow"
+			p.PDBLimit, p.UnreadyPods, p.UnhealthyPodEvictionPolicy = deployment.Percent(100), 1, "AlwaysAllow"
 		}), "desired", "no claim"},
 	} {
 		if got := predicted(t, c.params, c.id); got != c.want {
@@ -149,7 +150,10 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		return params(func(p *eviction.Params) { p.Method = eviction.MethodDrain; change(p) })
 	}
 	kubectl := func(change func(*eviction.Params)) *eviction.Params {
-		return params(func(p *eviction.Params) { p.Method, p.Budget = eviction.MethodKubectl, eviction.NoPDB; change(p) })
+		return params(func(p *eviction.Params) {
+			p.Method, p.PDBLimitField = eviction.MethodKubectl, eviction.NoPDB
+			change(p)
+		})
 	}
 	for name, c := range map[string]struct {
 		params *eviction.Params
@@ -160,15 +164,16 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		"a drill's limit": {params(func(*eviction.Params) {}), map[string]float64{workload.OutageGuard: 1}, "gap 1 0"},
 		"a drain":         {onDrain(func(*eviction.Params) {}), nil, "gap 0 0, left 0 0"},
 		"one that never ends": {onDrain(func(p *eviction.Params) {
-			p.Replacement = eviction.ReplacementNeverReady
-		}), map[string]float64{eviction.PodsLeftGuard: 2}, "gap 0 0, left 2 2"},
-		"a drain without budget": {onDrain(func(p *eviction.Params) { p.Budget = eviction.NoPDB }), nil, "gap 0 1, left 0 0"},
+			p.ReplacementReadiness = eviction.ReplacementNeverReady
+		}), map[string]float64{eviction.PodsLeftOnNodeGuard: 2}, "gap 0 0, left 2 2"},
+		"a drain without budget": {onDrain(func(p *eviction.Params) { p.PDBLimitField = eviction.NoPDB }), nil, "gap 0 1, left 0 0"},
 		"all at once":            {kubectl(func(*eviction.Params) {}), nil, "gap 0 -, left 0 0"},
 		"all at once, for good": {kubectl(func(p *eviction.Params) {
-			p.Replacement = eviction.ReplacementNeverReady
+			p.ReplacementReadiness = eviction.ReplacementNeverReady
 		}), nil, "gap 0 1, left 0 0"},
 		"all at once, one pod": {kubectl(func(p *eviction.Params) { p.Replicas = 1 }), nil, "gap 0 1, left 0 0"},
-		"all at once, a floor": {kubectl(func(p *eviction.Params) { p.Budget = eviction.PDBMinAvailable }), nil, "gap 0 0, left 0 0"},
+		"all at once, a floor": {kubectl(func(p *eviction.Params) { p.PDBLimitField = eviction.PDBMinAvailable }),
+			nil, "gap 0 0, left 0 0"},
 	} {
 		out, err := eviction.Scenario.Predict(c.params, scenario.Input{Guards: c.limits,
 			Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}})
@@ -192,10 +197,12 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, p := range map[string]*eviction.Params{
-		"unready: 4 of 3 replicas cannot be unready":      params(func(p *eviction.Params) { p.Unready = 4 }),
-		"budgets: with no budget there are not 2 of them": params(func(p *eviction.Params) { p.Budget, p.Budgets = eviction.NoPDB, 2 }),
+		"unready: 4 of 3 replicas cannot be unready": params(func(p *eviction.Params) { p.UnreadyPods = 4 }),
+		"budgets: with no budget there are not 2 of them": params(func(p *eviction.Params) {
+			p.PDBLimitField, p.PDBCount = eviction.NoPDB, 2
+		}),
 		"unhealthyPodEvictionPolicy: it is a field of a budget, and there is none": params(func(p *eviction.Params) {
-			p.Budget, p.Policy = eviction.NoPDB, "AlwaysAllow"
+			p.PDBLimitField, p.UnhealthyPodEvictionPolicy = eviction.NoPDB, "AlwaysAllow"
 		}),
 		"replicas: 0 is too small, expected 1 to 100":                                           params(func(p *eviction.Params) { p.Replicas = 0 }),
 		`how: "drains" is unknown, expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.Method = "drains" }),

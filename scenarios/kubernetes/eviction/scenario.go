@@ -30,19 +30,19 @@ const (
 // Params holds the parameters of the eviction scenario.
 type Params struct {
 	workload.DeploymentSource
-	Replicas      int                     `json:"replicas" min:"1" max:"100" doc:"replicas of the Deployment"`
-	Budget        string                  `json:"budget" enum:"minAvailable,maxUnavailable,none" doc:"which limit the PodDisruptionBudget has; none: there is no budget"`
-	Limit         deployment.IntOrPercent `json:"limit" doc:"the limit, a number of pods or a percentage, which is rounded up for both"`
-	Budgets       int                     `json:"budgets" min:"1" max:"2" doc:"how many such budgets select the pods"`
-	Policy        string                  `json:"unhealthyPodEvictionPolicy" enum:"unset,IfHealthyBudget,AlwaysAllow" doc:"the budget's rule for pods that run and are not ready"`
-	Unready       int                     `json:"unready" min:"0" max:"100" doc:"how many of the pods, the first by name, run and are not ready when evictions begin"`
-	Method        string                  `json:"how" enum:"evictions,drain,kubectl" doc:"evictions of one pod after the other, by name, a refused one again; a drain of the node that holds all pods, in rounds; or that drain as kubectl does it, which asks for all at once"`
-	Evictions     int                     `json:"evictions" min:"1" max:"1000" doc:"how many evictions are asked for, if how is evictions"`
-	Interval      scenario.Duration       `json:"interval" doc:"from the end of an eviction to the next one; in a drain, from a refusal to the next round, which is 5s in kubectl"`
-	MaxIdleRounds int                     `json:"patience" min:"1" max:"100" doc:"after how many rounds without success a drain gives up; kubectl goes on until its --timeout, which is set to match"`
-	Replacement   string                  `json:"replacement" enum:"after,never" doc:"whether new pods become ready"`
-	Startup       scenario.Duration       `json:"startup" doc:"how long a new pod runs before it is ready"`
-	Quiet         scenario.Duration       `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	Replicas                   int                     `json:"replicas" min:"1" max:"100" doc:"replicas of the Deployment"`
+	PDBLimitField              string                  `json:"budget" enum:"minAvailable,maxUnavailable,none" doc:"which limit the PodDisruptionBudget has; none: there is no budget"`
+	PDBLimit                   deployment.IntOrPercent `json:"limit" doc:"the limit, a number of pods or a percentage, which is rounded up for both"`
+	PDBCount                   int                     `json:"budgets" min:"1" max:"2" doc:"how many such budgets select the pods"`
+	UnhealthyPodEvictionPolicy string                  `json:"unhealthyPodEvictionPolicy" enum:"unset,IfHealthyBudget,AlwaysAllow" doc:"the budget's rule for pods that run and are not ready"`
+	UnreadyPods                int                     `json:"unready" min:"0" max:"100" doc:"how many of the pods, the first by name, run and are not ready when evictions begin"`
+	Method                     string                  `json:"how" enum:"evictions,drain,kubectl" doc:"evictions of one pod after the other, by name, a refused one again; a drain of the node that holds all pods, in rounds; or that drain as kubectl does it, which asks for all at once"`
+	Evictions                  int                     `json:"evictions" min:"1" max:"1000" doc:"how many evictions are asked for, if how is evictions"`
+	Interval                   scenario.Duration       `json:"interval" doc:"from the end of an eviction to the next one; in a drain, from a refusal to the next round, which is 5s in kubectl"`
+	MaxFailedDrainRounds       int                     `json:"patience" min:"1" max:"100" doc:"after how many rounds without success a drain gives up; kubectl goes on until its --timeout, which is set to match"`
+	ReplacementReadiness       string                  `json:"replacement" enum:"after,never" doc:"whether new pods become ready"`
+	PodStartupTime             scenario.Duration       `json:"startup" doc:"how long a new pod runs before it is ready"`
+	QuietPeriod                scenario.Duration       `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // Scenario evicts the pods of a Deployment, one by one or by draining their node, and checks which
@@ -53,7 +53,7 @@ var Scenario = scenario.Definition[*Params]{
 
 	Guards:           guardDescriptions,
 	Defaults:         defaultParams,
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*Params).validate,
 	Predict:          (*Params).predict,
 	Script:           (*Params).runScript,
@@ -62,9 +62,10 @@ var Scenario = scenario.Definition[*Params]{
 
 func defaultParams() *Params {
 	return &Params{
-		Replicas: 3, Budget: PDBMinAvailable, Limit: deployment.Int(2), Budgets: 1, Policy: PolicyUnset,
-		Method: MethodEvictions, Evictions: 3, Interval: scenario.Duration(500 * time.Millisecond), MaxIdleRounds: 3,
-		Replacement: ReplacementAfterStartup, Startup: scenario.Duration(time.Second), Quiet: workload.DefaultQuietPeriod,
+		Replicas: 3, PDBLimitField: PDBMinAvailable, PDBLimit: deployment.Int(2), PDBCount: 1, UnhealthyPodEvictionPolicy: PolicyUnset,
+		Method: MethodEvictions, Evictions: 3, Interval: scenario.Duration(500 * time.Millisecond), MaxFailedDrainRounds: 3,
+		ReplacementReadiness: ReplacementAfterStartup, PodStartupTime: scenario.Duration(time.Second),
+		QuietPeriod: workload.DefaultQuietPeriod,
 	}
 }
 
@@ -72,16 +73,16 @@ func (p *Params) validate(map[string]string) error {
 	if err := scenario.CheckBounds(p); err != nil {
 		return err
 	}
-	if p.Limit.IsPercent() && p.Limit.Value() > 100 { // pkg/apis/policy/validation/validation.go:59 (v1.37.2)
-		return scenario.NewFieldError("limit", "%s is more than all, expected 0%% to 100%%, or a number of pods", p.Limit)
+	if p.PDBLimit.IsPercent() && p.PDBLimit.Value() > 100 { // pkg/apis/policy/validation/validation.go:59 (v1.37.2)
+		return scenario.NewFieldError("limit", "%s is more than all, expected 0%% to 100%%, or a number of pods", p.PDBLimit)
 	}
-	if p.Unready > p.Replicas {
-		return scenario.NewFieldError("unready", "%d of %d replicas cannot be unready", p.Unready, p.Replicas)
+	if p.UnreadyPods > p.Replicas {
+		return scenario.NewFieldError("unready", "%d of %d replicas cannot be unready", p.UnreadyPods, p.Replicas)
 	}
-	if p.Budget == NoPDB && p.Budgets > 1 {
-		return scenario.NewFieldError("budgets", "with no budget there are not %d of them", p.Budgets)
+	if p.PDBLimitField == NoPDB && p.PDBCount > 1 {
+		return scenario.NewFieldError("budgets", "with no budget there are not %d of them", p.PDBCount)
 	}
-	if p.Budget == NoPDB && p.Policy != PolicyUnset {
+	if p.PDBLimitField == NoPDB && p.UnhealthyPodEvictionPolicy != PolicyUnset {
 		return scenario.NewFieldError("unhealthyPodEvictionPolicy", "it is a field of a budget, and there is none")
 	}
 	return p.workload().Check()
@@ -89,17 +90,17 @@ func (p *Params) validate(map[string]string) error {
 
 func (p *Params) expectedDuration() time.Duration {
 	trace := p.simulate(newestRules)
-	total := 8*time.Second + p.Quiet.Std() + time.Duration(len(trace.Rows))*500*time.Millisecond
+	total := 8*time.Second + p.QuietPeriod.AsTimeDuration() + time.Duration(len(trace.Rows))*500*time.Millisecond
 	pauses := len(trace.Rows)
 	if p.drains() && pauses > 0 {
-		pauses = trace.Rows[pauses-1].Round
+		pauses = trace.Rows[pauses-1].DrainRound
 	}
-	total += time.Duration(pauses) * p.Interval.Std()
+	total += time.Duration(pauses) * p.Interval.AsTimeDuration()
 	if p.Method == MethodKubectl && trace.BlockedForever {
 		total += p.timeout()
 	}
-	if p.Replacement == ReplacementAfterStartup {
-		total += time.Duration(granted(trace)) * p.Startup.Std()
+	if p.ReplacementReadiness == ReplacementAfterStartup {
+		total += time.Duration(granted(trace)) * p.PodStartupTime.AsTimeDuration()
 	}
 	return total
 }

@@ -19,7 +19,7 @@ import (
 const (
 	StepCreateNode       = "make a node"
 	StepCreatePDB        = "add a budget"
-	StepUnready          = "pods lose their readiness"
+	StepMakePodsUnready  = "pods lose their readiness"
 	StepCordon           = "cordon the node"
 	StepEvict            = "evict"
 	StepPDBLivenessCheck = "ask the disruption controller for a sign of life"
@@ -41,11 +41,11 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		r.Step(StepCreateNode, r.makeNode(drainedSuffix))
 	}
 	r.Step(workload.StepDeploy, r.Create(r.pinToNodes), r.ReadyAfter(workload.V1, neverReady))
-	if p.Budget != NoPDB {
+	if p.PDBLimitField != NoPDB {
 		r.Step(StepCreatePDB, r.createPDBs)
 	}
-	if p.Unready > 0 {
-		r.Step(StepUnready, r.makePodsUnready)
+	if p.UnreadyPods > 0 {
+		r.Step(StepMakePodsUnready, r.makePodsUnready)
 	}
 	if p.drains() {
 		r.Step(StepCordon, r.cordon)
@@ -53,8 +53,8 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	evict := map[string]workload.Action{MethodEvictions: r.evictSequentially, MethodDrain: r.drain, MethodKubectl: r.kubectlDrain}
 	r.Step(StepEvict, evict[p.Method])
 	r.Step(workload.StepSettle, r.settle)
-	r.Finish(p.Quiet.Std())
-	if p.Budget != NoPDB {
+	r.Finish(p.QuietPeriod.AsTimeDuration())
+	if p.PDBLimitField != NoPDB {
 		r.Step(StepPDBLivenessCheck, r.checkControllerLiveness)
 	}
 	return r.Run(ctx)
@@ -65,7 +65,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 const neverReady = 1000 * time.Hour
 
 func (r *scriptRun) createPDBs(ctx context.Context) error {
-	for i := range r.Budgets {
+	for i := range r.PDBCount {
 		if err := r.Client.Create(ctx, r.buildPDB(r.Namespace, i)); err != nil {
 			return err
 		}
@@ -75,11 +75,11 @@ func (r *scriptRun) createPDBs(ctx context.Context) error {
 
 // makePodsUnready marks the first pods, in name order, as unready.
 func (r *scriptRun) makePodsUnready(ctx context.Context) error {
-	for _, pod := range r.pods()[:r.Unready] {
+	for _, pod := range r.pods()[:r.UnreadyPods] {
 		r.unreadyPods[pod.Name] = true
 		r.Readiness.SetUnready(pod.Name, true)
 	}
-	if err := r.waitReadyPods(ctx, r.Replicas-r.Unready); err != nil {
+	if err := r.waitReadyPods(ctx, r.Replicas-r.UnreadyPods); err != nil {
 		return err
 	}
 	return r.waitPDBsCurrent(ctx)
@@ -90,7 +90,7 @@ func (r *scriptRun) evictSequentially(ctx context.Context) error {
 	left := r.names()
 	for n := 0; n < r.Evictions && len(left) > 0; n++ {
 		if n > 0 {
-			if err := r.Sleep(ctx, r.Interval.Std()); err != nil {
+			if err := r.Sleep(ctx, r.Interval.AsTimeDuration()); err != nil {
 				return err
 			}
 		}
@@ -110,17 +110,17 @@ func (r *scriptRun) evictSequentially(ctx context.Context) error {
 
 // settle waits until the Deployment, its pods and the PDBs stop changing.
 func (r *scriptRun) settle(ctx context.Context) error {
-	if err := r.WaitIdle(ctx); err != nil || r.Budget == NoPDB {
+	if err := r.WaitIdle(ctx); err != nil || r.PDBLimitField == NoPDB {
 		return err
 	}
-	return r.WaitUnchanged(ctx, workload.PDBs, workload.IdleTime, workload.ControllerTimeout)
+	return r.WaitUnchanged(ctx, workload.ResourcePDBs, workload.IdleTime, workload.ControllerTimeout)
 }
 
 // checkControllerLiveness changes the PDB's policy after the last eviction, and waits until the
 // disruption controller has observed the change.
 func (r *scriptRun) checkControllerLiveness(ctx context.Context) error {
 	policy := policyv1.AlwaysAllow
-	if r.Policy == string(policy) {
+	if r.UnhealthyPodEvictionPolicy == string(policy) {
 		policy = policyv1.IfHealthyBudget
 	}
 	b := &policyv1.PodDisruptionBudget{}
@@ -129,7 +129,7 @@ func (r *scriptRun) checkControllerLiveness(ctx context.Context) error {
 	if err := r.Client.Patch(ctx, b, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
 		return err
 	}
-	return r.WaitFor(ctx, "an answer", workload.PDBs, workload.ControllerTimeout, func(v *series.View) bool {
+	return r.WaitFor(ctx, "an answer", workload.ResourcePDBs, workload.ControllerTimeout, func(v *series.ObjectView) bool {
 		return v.Metadata.Name == workload.ObjectName && v.Metadata.Labels[workload.LivenessCheckLabel] != "" &&
 			workload.IsGenerationObserved(v)
 	})

@@ -18,15 +18,15 @@ const evictions = "pods/eviction"
 
 // Names of the eviction scenario's series.
 const (
-	StatusCodes          = "answers"                // code in each response's Status object
-	Granted              = "granted"                // responses with code 201
-	Refused              = "refused"                // responses with code 429
-	HTTPCodes            = "http"                   // code of each HTTP response
-	RefusalCause         = "cause"                  // reason for the last refusal
-	DesiredHealthy       = "desired"                // status.desiredHealthy of the PDB
-	PDBLivenessConfirmed = "budget answered"        // 1 once the disruption controller has observed the liveness check
-	PodsOnDrainedNode    = "pods on the node"       // non-terminating pods on the drained node
-	PodsOnSpareNode      = "pods on the other node" // non-terminating pods on the spare node
+	SeriesStatusCodes        = "answers"                // code in each response's Status object
+	SeriesGrantedEvictions   = "granted"                // responses with code 201
+	SeriesRefusedEvictions   = "refused"                // responses with code 429
+	SeriesHTTPCodes          = "http"                   // code of each HTTP response
+	SeriesRefusalCause       = "cause"                  // reason for the last refusal
+	SeriesDesiredHealthy     = "desired"                // status.desiredHealthy of the PDB
+	SeriesPDBControllerAlive = "budget answered"        // 1 once the disruption controller has observed the liveness check
+	SeriesPodsOnDrainedNode  = "pods on the node"       // non-terminating pods on the drained node
+	SeriesPodsOnSpareNode    = "pods on the other node" // non-terminating pods on the spare node
 )
 
 // Name suffixes of the two nodes that a drain uses.
@@ -36,27 +36,27 @@ const (
 )
 
 func (p *Params) definitions() []series.Definition {
-	defs := append(workload.Definitions(workload.V1),
-		call(StatusCodes, "code of each answer", func(c *recording.APICall) (series.Value, bool) {
+	defs := append(workload.DeploymentSeriesDefinitions(workload.V1),
+		call(SeriesStatusCodes, "code of each answer", func(c *recording.APICall) (series.Value, bool) {
 			return series.Number(float64(code(c))), code(c) != 0
 		}),
-		only(Granted, created),
-		only(Refused, disruption.TooManyRequests),
-		call(HTTPCodes, "code of each HTTP response", func(c *recording.APICall) (series.Value, bool) {
-			return series.Number(float64(c.Code)), c.Code != 0
+		only(SeriesGrantedEvictions, created),
+		only(SeriesRefusedEvictions, disruption.StatusTooManyRequests),
+		call(SeriesHTTPCodes, "code of each HTTP response", func(c *recording.APICall) (series.Value, bool) {
+			return series.Number(float64(c.HTTPStatusCode)), c.HTTPStatusCode != 0
 		}),
-		call(RefusalCause, "why the last refusal was one", func(c *recording.APICall) (series.Value, bool) {
+		call(SeriesRefusalCause, "why the last refusal was one", func(c *recording.APICall) (series.Value, bool) {
 			text := reason(c)
 			return series.Text(text), text != ""
 		}),
 	)
 	defs[len(defs)-1].Call.IsState = true
-	if p.Budget != NoPDB {
+	if p.PDBLimitField != NoPDB {
 		defs = append(defs, workload.PDBDefinitions()...)
-		defs = append(defs, ofBudget(DesiredHealthy, "status.desiredHealthy", func(v *series.View) (series.Value, bool) {
+		defs = append(defs, ofBudget(SeriesDesiredHealthy, "status.desiredHealthy", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredHealthy)), v.Status.ObservedGeneration != nil
-		}), ofBudget(PDBLivenessConfirmed, "1 once the disruption controller observed what it was asked for last",
-			func(v *series.View) (series.Value, bool) {
+		}), ofBudget(SeriesPDBControllerAlive, "1 once the disruption controller observed what it was asked for last",
+			func(v *series.ObjectView) (series.Value, bool) {
 				if v.Metadata.Labels[workload.LivenessCheckLabel] != "" && workload.IsGenerationObserved(v) {
 					return series.Number(1), true
 				}
@@ -64,13 +64,13 @@ func (p *Params) definitions() []series.Definition {
 			}))
 	}
 	if p.drains() {
-		defs = append(defs, onNode(PodsOnDrainedNode, drainedSuffix), onNode(PodsOnSpareNode, spareSuffix))
+		defs = append(defs, onNode(SeriesPodsOnDrainedNode, drainedSuffix), onNode(SeriesPodsOnSpareNode, spareSuffix))
 	}
 	return defs
 }
 
 func call(name, doc string, value func(*recording.APICall) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Call: &series.FromCall{Resource: evictions, Value: value}}
+	return series.Definition{Name: name, Description: doc, Call: &series.FromCall{Resource: evictions, Value: value}}
 }
 
 func only(name string, statusCode int) series.Definition {
@@ -85,7 +85,7 @@ func code(c *recording.APICall) int {
 	if failure, ok := failureOf(c); ok && failure.Code != 0 {
 		return int(failure.Code)
 	}
-	return c.Code
+	return c.HTTPStatusCode
 }
 
 // reason returns the first cause of a refusal, or its message if it has no cause.
@@ -102,12 +102,12 @@ func reason(c *recording.APICall) string {
 
 func failureOf(c *recording.APICall) (metav1.Status, bool) {
 	var st metav1.Status
-	return st, len(c.Failure) > 0 && json.Unmarshal(c.Failure, &st) == nil
+	return st, len(c.FailureStatus) > 0 && json.Unmarshal(c.FailureStatus, &st) == nil
 }
 
-func ofBudget(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc,
-		Object: &series.FromObject{Resource: workload.PDBs, Value: func(v *series.View) (series.Value, bool) {
+func ofBudget(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
+	return series.Definition{Name: name, Description: doc,
+		Object: &series.FromObject{Resource: workload.ResourcePDBs, Value: func(v *series.ObjectView) (series.Value, bool) {
 			if v.Metadata.Name != workload.ObjectName {
 				return series.Value{}, false
 			}
@@ -116,8 +116,8 @@ func ofBudget(name, doc string, value func(*series.View) (series.Value, bool)) s
 }
 
 func onNode(name, suffix string) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Doc: "pods that live on the node " + suffix[1:], Sum: &series.SumOfObjects{
-		Resource: workload.Pods, Value: func(v *series.View) (float64, bool) {
+	return series.Definition{Name: name, Unit: "pods", Description: "pods that live on the node " + suffix[1:], Sum: &series.SumOfObjects{
+		Resource: workload.ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
 			return 1, v.Metadata.DeletionTimestamp == "" && strings.HasSuffix(v.Spec.NodeName, suffix)
 		},
 	}}

@@ -21,9 +21,9 @@ import (
 
 // SharedBudgetParams holds the parameters of the shared-budget scenario.
 type SharedBudgetParams struct {
-	Sets         int `json:"sets" min:"1" max:"10" doc:"StatefulSets whose pods the budget selects"`
-	Replicas     int `json:"replicas" min:"1" max:"10" doc:"replicas of each"`
-	MinAvailable int `json:"minAvailable" min:"1" max:"100" doc:"minAvailable of the budget"`
+	StatefulSetCount int `json:"sets" min:"1" max:"10" doc:"StatefulSets whose pods the budget selects"`
+	Replicas         int `json:"replicas" min:"1" max:"10" doc:"replicas of each"`
+	MinAvailable     int `json:"minAvailable" min:"1" max:"100" doc:"minAvailable of the budget"`
 }
 
 // SharedBudgetScenario updates several StatefulSets that share one PodDisruptionBudget at the same
@@ -34,7 +34,7 @@ var SharedBudgetScenario = scenario.Definition[*SharedBudgetParams]{
 
 	Guards:           sharedBudgetGuardDescriptions,
 	Defaults:         defaultSharedBudgetParams,
-	Needs:            scenario.Always[*SharedBudgetParams](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*SharedBudgetParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*SharedBudgetParams).validate,
 	Predict:          (*SharedBudgetParams).predict,
 	Script:           (*SharedBudgetParams).runScript,
@@ -42,7 +42,7 @@ var SharedBudgetScenario = scenario.Definition[*SharedBudgetParams]{
 }
 
 func defaultSharedBudgetParams() *SharedBudgetParams {
-	return &SharedBudgetParams{Sets: 2, Replicas: 1, MinAvailable: 1}
+	return &SharedBudgetParams{StatefulSetCount: 2, Replicas: 1, MinAvailable: 1}
 }
 
 func (p *SharedBudgetParams) validate(map[string]string) error {
@@ -56,7 +56,7 @@ func (p *SharedBudgetParams) expectedDuration() time.Duration {
 	return 6*time.Second + time.Duration(p.Replicas)*time.Second
 }
 
-func (p *SharedBudgetParams) pods() int { return p.Sets * p.Replicas }
+func (p *SharedBudgetParams) pods() int { return p.StatefulSetCount * p.Replicas }
 
 // StepEvictDuringUpdate runs while the first new pod of each StatefulSet is running but not ready.
 const StepEvictDuringUpdate = "evict a pod"
@@ -74,7 +74,7 @@ func (p *SharedBudgetParams) runScript(ctx context.Context, st *driver.Driver) e
 	s := sharedBudgetScript{p, w}
 	w.Step(workload.StepDeploy, w.ReadyAfter(workload.V1, 0), s.create, workload.Setup(s.await(s.Replicas-1, workload.V1, s.pods())))
 	w.Step(workload.StepUpdate, func(ctx context.Context) error { return s.apply(ctx, workload.V2) },
-		s.await(s.Replicas-1, workload.V2, s.pods()-s.Sets))
+		s.await(s.Replicas-1, workload.V2, s.pods()-s.StatefulSetCount))
 	w.Step(StepEvictDuringUpdate, s.evict)
 	w.Step(workload.StepSettle, w.ReadyAfter(workload.V2, 0), s.await(0, workload.V2, s.pods()))
 	return w.Run(ctx)
@@ -84,7 +84,7 @@ func statefulSetName(i int) string { return fmt.Sprintf("%s-%c", workload.Object
 
 // apply creates or patches all StatefulSets at a version.
 func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
-	for i := range s.Sets {
+	for i := range s.StatefulSetCount {
 		set, err := workload.DefaultStatefulSet(s.Replicas).BuildStatefulSet(s.Namespace, version)
 		if err != nil {
 			return err
@@ -107,15 +107,17 @@ func (s sharedBudgetScript) apply(ctx context.Context, version string) error {
 // the given number of healthy pods.
 func (s sharedBudgetScript) await(ordinal int, version string, healthy int) workload.Action {
 	var actions []workload.Action
-	for i := range s.Sets {
+	for i := range s.StatefulSetCount {
 		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
-		actions = append(actions, s.Until(name+" at "+version, workload.Pods, func(v *series.View) bool {
+		actions = append(actions, s.Until(name+" at "+version, workload.ResourcePods, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == name && v.Metadata.Labels[driver.VersionLabel] == version && v.Status.Phase == "Running"
 		}))
 	}
 	return workload.InOrder(append(actions,
-		func(ctx context.Context) error { return s.WaitUnchanged(ctx, workload.Pods, time.Second, s.Timeout) },
-		s.Until(fmt.Sprintf("a budget with %d healthy pods", healthy), workload.PDBs, func(v *series.View) bool {
+		func(ctx context.Context) error {
+			return s.WaitUnchanged(ctx, workload.ResourcePods, time.Second, s.Timeout)
+		},
+		s.Until(fmt.Sprintf("a budget with %d healthy pods", healthy), workload.ResourcePDBs, func(v *series.ObjectView) bool {
 			return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy
 		}))...)
 }
@@ -127,7 +129,7 @@ func (s sharedBudgetScript) create(ctx context.Context) error {
 // evict requests a dry-run eviction, like `kubectl drain --dry-run=server`. The response is that of
 // a real eviction, but any missing pod is then due to the update alone.
 func (s sharedBudgetScript) evict(ctx context.Context) error {
-	err := s.Kube.PolicyV1().Evictions(s.Namespace).Evict(ctx, &policyv1.Eviction{
+	err := s.TypedClient.PolicyV1().Evictions(s.Namespace).Evict(ctx, &policyv1.Eviction{
 		ObjectMeta:    metav1.ObjectMeta{Namespace: s.Namespace, Name: statefulSetName(0) + "-0"},
 		DeleteOptions: &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}},
 	})

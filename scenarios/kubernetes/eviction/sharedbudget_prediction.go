@@ -16,8 +16,8 @@ import (
 
 // Names of the shared-budget series. PodsBelowMinAvailable also names its guard.
 const (
-	DryRunStatusCode      = "answer"
-	PodsBelowMinAvailable = "short"
+	SeriesDryRunStatusCode = "answer"
+	PodsBelowMinAvailable  = "short"
 )
 
 // sharedBudgetGuardDescriptions describes the guard on pods missing below minAvailable.
@@ -45,31 +45,35 @@ func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error
 	rules, _ := disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	sets, _ := statefulset.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	status, answer := p.simulateMidUpdate(rules)
-	lower, updates := float64(status.CurrentHealthy), []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdate))}
-	claimWindow, evictionWindow := series.Window{From: workload.StepUpdate, To: workload.StepSettle},
-		series.Window{From: StepEvictDuringUpdate, To: StepEvictDuringUpdate}
+	lower, updates := float64(status.CurrentHealthy), []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdateHighestOrdinalFirst))}
+	claimWindow, evictionWindow := series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle},
+		series.Window{FirstStep: StepEvictDuringUpdate, LastStep: StepEvictDuringUpdate}
 	out := judge.Prediction{
-		Model: "disruption " + rules.Group(), Definitions: p.definitions(),
+		Model: "disruption " + rules.ReleaseRange(), SeriesDefinitions: p.definitions(),
 		Claims: []judge.Claim{
 			{ID: "floor", Sentence: "the fewest ready pods: each set takes one away, and asks no budget", Basis: updates,
-				Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: lower, High: lower, Unit: "pods", Window: claimWindow}},
+				Check: judge.BoundCheck{SeriesName: workload.SeriesReadyPods, Extreme: judge.Lowest, Low: lower,
+					High: lower, Unit: "pods", Window: claimWindow}},
 			{ID: "allowed", Sentence: "disruptions that the budget allows meanwhile: what updates take away counts",
-				Basis: []string{rules.Basis(disruption.RuleAllowed)},
-				Check: judge.Final{Of: workload.DisruptionsAllowed, Want: series.Number(float64(status.DisruptionsAllowed)),
-					Window: evictionWindow}},
+				Basis: []string{rules.Basis(disruption.RuleDisruptionsAllowed)},
+				Check: judge.FinalValueCheck{SeriesName: workload.SeriesDisruptionsAllowed,
+					ExpectedValue: series.Number(float64(status.DisruptionsAllowed)),
+					Window:        evictionWindow}},
 			{ID: "answer", Sentence: "the answer to an eviction meanwhile",
-				Basis: []string{rules.Basis(disruption.RuleIfHealthy), rules.Basis(disruption.RuleSpent)},
-				Check: judge.Sequence{Of: DryRunStatusCode, Want: judge.Numbers(answer.Code), Window: evictionWindow}},
+				Basis: []string{rules.Basis(disruption.RuleIfHealthyBudgetPolicy), rules.Basis(disruption.RuleBudgetExhausted)},
+				Check: judge.SequenceCheck{SeriesName: SeriesDryRunStatusCode, ExpectedValues: judge.IntsToValues(answer.Code),
+					Window: evictionWindow}},
 			{ID: "final-ready", Sentence: "ready pods of v2 at the end", Basis: updates,
-				Check: judge.Final{Of: workload.ReadyOf(workload.V2), Want: series.Number(float64(p.pods())), Window: claimWindow}},
+				Check: judge.FinalValueCheck{SeriesName: workload.ReadyPodsSeries(workload.V2),
+					ExpectedValue: series.Number(float64(p.pods())), Window: claimWindow}},
 		},
 		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: sharedBudgetGuardDescriptions[PodsBelowMinAvailable],
 			Basis: updates, Series: PodsBelowMinAvailable, Limit: in.Guards[PodsBelowMinAvailable],
 			Expected: new(p.shortfall([]float64{lower})), Window: claimWindow}},
-		Chart: judge.Chart{Window: claimWindow, Marks: []string{DryRunStatusCode}, Panels: []judge.Panel{
+		Chart: judge.Chart{Window: claimWindow, EventMarkSeries: []string{SeriesDryRunStatusCode}, Panels: []judge.Panel{
 			{Title: "pods under the budget", Unit: "pods",
-				Lines: []judge.Line{{Series: workload.Ready, Label: "ready"},
-					{Series: workload.DisruptionsAllowed, Label: "may be evicted"}}},
+				Lines: []judge.Line{{Series: workload.SeriesReadyPods, Label: "ready"},
+					{Series: workload.SeriesDisruptionsAllowed, Label: "may be evicted"}}},
 		}},
 	}
 	return out, nil
@@ -81,11 +85,11 @@ func (p *SharedBudgetParams) shortfall(ready []float64) float64 {
 
 func (p *SharedBudgetParams) definitions() []series.Definition {
 	return append(slices.Concat(workload.StatefulSetDefinitions(0, nil, workload.V2), workload.PDBDefinitions()),
-		series.Definition{Name: PodsBelowMinAvailable, Unit: "pods", Doc: "ready pods that are missing below minAvailable",
-			Derive: &series.Derived{Inputs: []string{workload.Ready}, Value: p.shortfall}},
-		series.Definition{Name: DryRunStatusCode, Doc: "code of the answer to an eviction", Call: &series.FromCall{
+		series.Definition{Name: PodsBelowMinAvailable, Unit: "pods", Description: "ready pods that are missing below minAvailable",
+			Derive: &series.Derived{Inputs: []string{workload.SeriesReadyPods}, Value: p.shortfall}},
+		series.Definition{Name: SeriesDryRunStatusCode, Description: "code of the answer to an eviction", Call: &series.FromCall{
 			Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) {
-				return series.Number(float64(c.Code)), c.Code != 0
+				return series.Number(float64(c.HTTPStatusCode)), c.HTTPStatusCode != 0
 			},
 		}})
 }

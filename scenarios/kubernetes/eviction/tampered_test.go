@@ -44,8 +44,8 @@ func TestRealRecordingsPass(t *testing.T) {
 // nthEviction returns the nth eviction call in a recording.
 func nthEviction(t *testing.T, rec *enginetest.Recording, nth int) *recording.APICall {
 	t.Helper()
-	for i := range rec.Facts {
-		if c := rec.Facts[i].Call; c != nil && c.Resource == "pods/eviction" {
+	for i := range rec.Records {
+		if c := rec.Records[i].APICall; c != nil && c.Resource == "pods/eviction" {
 			if nth--; nth < 0 {
 				return c
 			}
@@ -55,21 +55,21 @@ func nthEviction(t *testing.T, rec *enginetest.Recording, nth int) *recording.AP
 	return nil
 }
 
-func grant(c *recording.APICall) { c.Code, c.Error, c.Failure = 201, "", nil }
+func grant(c *recording.APICall) { c.HTTPStatusCode, c.Error, c.FailureStatus = 201, "", nil }
 
-func every(*recording.Object, *series.View) bool { return true }
+func every(*recording.Object, *series.ObjectView) bool { return true }
 
-func allows(n int) func(*recording.Object, *series.View) bool {
-	return func(_ *recording.Object, v *series.View) bool { return v.Status.DisruptionsAllowed == n }
+func allows(n int) func(*recording.Object, *series.ObjectView) bool {
+	return func(_ *recording.Object, v *series.ObjectView) bool { return v.Status.DisruptionsAllowed == n }
 }
 
-func ready(_ *recording.Object, v *series.View) bool { return v.HasCondition("Ready", "True") }
+func ready(_ *recording.Object, v *series.ObjectView) bool { return v.HasCondition("Ready", "True") }
 
 // deleteReadyPod inserts the deletion of a ready pod at the start of a step.
 func deleteReadyPod(rec *enginetest.Recording, step string) {
-	pod := rec.Find(workload.Pods, 0, ready)
-	rec.Insert(rec.StepBegin(step), pod, func(o *recording.Object) {
-		o.Change, o.RV = recording.Deleted, 1<<40
+	pod := rec.IndexOfObject(workload.ResourcePods, 0, ready)
+	rec.InsertModifiedCopy(rec.IndexOfStepStart(step), pod, func(o *recording.Object) {
+		o.Change, o.ResourceVersion = recording.Deleted, 1<<40
 	})
 }
 
@@ -94,86 +94,93 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			*nthEviction(t, rec, 1) = last
 		}, []string{"answers"}},
 		"another reason": {mustBeAvailable, func(t *testing.T, rec *enginetest.Recording) {
-			nthEviction(t, rec, 0).Failure = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"not now"}`)
+			nthEviction(t, rec, 0).FailureStatus = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"not now"}`)
 		}, []string{"cause"}},
 		"an error came as a success": {twoBudgets, func(t *testing.T, rec *enginetest.Recording) {
-			nthEviction(t, rec, 1).Code = 201
+			nthEviction(t, rec, 1).HTTPStatusCode = 201
 		}, []string{"http"}},
 		"a pod went though the budget was spent": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
 			deleteReadyPod(rec, eviction.StepEvict)
 		}, []string{"live", "ready", "floor"}},
 		"the charge was forgotten": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
-			for i := rec.StepBegin(eviction.StepEvict); i < len(rec.Facts); i++ {
-				if o := rec.Facts[i].Object; o != nil && o.Resource == workload.PDBs {
-					rec.Set(i, 1, "status", "disruptionsAllowed")
+			for i := rec.IndexOfStepStart(eviction.StepEvict); i < len(rec.Records); i++ {
+				if o := rec.Records[i].Object; o != nil && o.Resource == workload.ResourcePDBs {
+					rec.SetObjectField(i, 1, "status", "disruptionsAllowed")
 				}
 			}
 		}, []string{"allowed"}},
 		"an allowance too many": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
-			rec.Set(rec.Find(workload.PDBs, 2, allows(1)), 2, "status", "disruptionsAllowed")
+			rec.SetObjectField(rec.IndexOfObject(workload.ResourcePDBs, 2, allows(1)), 2, "status", "disruptionsAllowed")
 		}, []string{"allowed"}},
 		"a pod counted as healthy for longer": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
-			rec.Set(rec.Find(workload.PDBs, 0, func(_ *recording.Object, v *series.View) bool { return v.Status.CurrentHealthy == 2 }),
+			rec.SetObjectField(rec.IndexOfObject(workload.ResourcePDBs, 0,
+				func(_ *recording.Object, v *series.ObjectView) bool { return v.Status.CurrentHealthy == 2 }),
 				4, "status", "currentHealthy")
 		}, []string{"healthy"}},
 		"another number desired": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
-			rec.Set(rec.Find(workload.PDBs, 1, allows(1)), 1, "status", "desiredHealthy")
+			rec.SetObjectField(rec.IndexOfObject(workload.ResourcePDBs, 1, allows(1)), 1, "status", "desiredHealthy")
 		}, []string{"desired"}},
 		"a pod was made before one went": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
-			rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.Pods, 0, every), func(o *recording.Object) {
-				o.Name, o.Change, o.RV = "drill-other", recording.Added, 1<<40
-			})
+			rec.InsertModifiedCopy(rec.IndexOfStepStart(eviction.StepEvict), rec.IndexOfObject(workload.ResourcePods, 0, every),
+				func(o *recording.Object) {
+					o.Name, o.Change, o.ResourceVersion = "drill-other", recording.Added, 1<<40
+				})
 		}, []string{"no-surge", "live"}},
 		"the ReplicaSet was made larger": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
-			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.ReplicaSets, 0, every),
-				func(o *recording.Object) { o.RV = 1 << 40 })
-			rec.Set(at, 2, "spec", "replicas")
+			at := rec.InsertModifiedCopy(rec.IndexOfStepStart(eviction.StepEvict),
+				rec.IndexOfObject(workload.ResourceReplicaSets, 0, every),
+				func(o *recording.Object) { o.ResourceVersion = 1 << 40 })
+			rec.SetObjectField(at, 2, "spec", "replicas")
 		}, []string{"size"}},
 		"the new pod was ready at once": {noBudget, func(_ *testing.T, rec *enginetest.Recording) {
 			old := ""
-			rec.Find(workload.Pods, 0, func(o *recording.Object, _ *series.View) bool { old = o.Name; return true })
-			at := rec.Find(workload.Pods, 0, func(o *recording.Object, _ *series.View) bool { return o.Name != old })
-			rec.Set(at, []obj{{"type": "Ready", "status": "True"}}, "status", "conditions")
+			rec.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, _ *series.ObjectView) bool { old = o.Name; return true })
+			at := rec.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, _ *series.ObjectView) bool { return o.Name != old })
+			rec.SetObjectField(at, []obj{{"type": "Ready", "status": "True"}}, "status", "conditions")
 		}, []string{"outage"}},
 		"a pod stayed on the node": {drain, func(_ *testing.T, rec *enginetest.Recording) {
-			pod := rec.Find(workload.Pods, 0, ready)
-			rec.Insert(rec.StepBegin(workload.StepQuiet), pod, func(o *recording.Object) { o.Name, o.RV = "drill-stayed", 1<<40 })
+			pod := rec.IndexOfObject(workload.ResourcePods, 0, ready)
+			rec.InsertModifiedCopy(rec.IndexOfStepStart(workload.StepQuietPeriod), pod, func(o *recording.Object) {
+				o.Name, o.ResourceVersion = "drill-stayed", 1<<40
+			})
 		}, []string{"left-on-node"}},
 		"a pod was made nowhere": {drain, func(_ *testing.T, rec *enginetest.Recording) {
-			pod := rec.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
+			pod := rec.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 				return len(v.Spec.NodeName) > 7 && v.Spec.NodeName[len(v.Spec.NodeName)-7:] == "-refuge"
 			})
-			rec.Insert(rec.StepBegin(workload.StepQuiet), pod, func(o *recording.Object) { o.Change, o.RV = recording.Deleted, 1<<40 })
+			rec.InsertModifiedCopy(rec.IndexOfStepStart(workload.StepQuietPeriod), pod, func(o *recording.Object) {
+				o.Change, o.ResourceVersion = recording.Deleted, 1<<40
+			})
 		}, []string{"on-other-node"}},
 		"a grant too many, all at once": {atOnce, func(t *testing.T, rec *enginetest.Recording) {
 			for nth := 0; ; nth++ {
-				if c := nthEviction(t, rec, nth); c.Code != 201 {
+				if c := nthEviction(t, rec, nth); c.HTTPStatusCode != 201 {
 					grant(c)
 					return
 				}
 			}
 		}, []string{"grants"}},
 		"nothing refused, all at once": {atOnce, func(_ *testing.T, rec *enginetest.Recording) {
-			rec.Facts = slices.DeleteFunc(rec.Facts, func(f recording.Record) bool {
-				return f.Call != nil && f.Call.Resource == "pods/eviction" && f.Call.Code == 429
+			rec.Records = slices.DeleteFunc(rec.Records, func(f recording.Record) bool {
+				return f.APICall != nil && f.APICall.Resource == "pods/eviction" && f.APICall.HTTPStatusCode == 429
 			})
 		}, []string{"refusals"}},
 		"a reason of another version": {atOnce, func(t *testing.T, rec *enginetest.Recording) {
-			nthEviction(t, rec, 4).Failure = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"The disruption budget drill needs 3 healthy pods and has 4 currently"}`)
+			nthEviction(t, rec, 4).FailureStatus = []byte(`{"kind":"Status","status":"Failure","code":429,"message":"The disruption budget drill needs 3 healthy pods and has 4 currently"}`)
 		}, []string{"cause"}},
 		"three pods went at once": {atOnce, func(_ *testing.T, rec *enginetest.Recording) {
-			deleteReadyPod(rec, workload.StepQuiet)
+			deleteReadyPod(rec, workload.StepQuietPeriod)
 		}, []string{"floor"}},
 		"more disruptions allowed than pods give": {atOnce, func(_ *testing.T, rec *enginetest.Recording) {
-			at := rec.Insert(rec.StepBegin(eviction.StepEvict), rec.Find(workload.PDBs, 0, allows(2)),
-				func(o *recording.Object) { o.RV = 1 << 40 })
-			rec.Set(at, 3, "status", "disruptionsAllowed")
+			at := rec.InsertModifiedCopy(rec.IndexOfStepStart(eviction.StepEvict), rec.IndexOfObject(workload.ResourcePDBs, 0, allows(2)),
+				func(o *recording.Object) { o.ResourceVersion = 1 << 40 })
+			rec.SetObjectField(at, 3, "status", "disruptionsAllowed")
 		}, []string{"allowed"}},
 		"the budget moved after the end": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
-			at := rec.Insert(rec.StepBegin(workload.StepQuiet), rec.Find(workload.PDBs, 0, every),
-				func(o *recording.Object) { o.RV = 1 << 40 })
-			rec.Set(at, obj{"observedGeneration": 1, "disruptionsAllowed": 1}, "status")
-			rec.Facts[at].T++
+			at := rec.InsertModifiedCopy(rec.IndexOfStepStart(workload.StepQuietPeriod), rec.IndexOfObject(workload.ResourcePDBs, 0, every),
+				func(o *recording.Object) { o.ResourceVersion = 1 << 40 })
+			rec.SetObjectField(at, obj{"observedGeneration": 1, "disruptionsAllowed": 1}, "status")
+			rec.Records[at].ReceivedNS++
 		}, []string{"quiet-budget"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -193,15 +200,15 @@ func TestSlowResponsesReduceRefusals(t *testing.T) {
 	t.Parallel()
 	rec := enginetest.Load(t, "testdata/v1.34.2/kubectl-drain-of-30")
 	refused := func(f recording.Record) bool {
-		return f.Call != nil && f.Call.Resource == "pods/eviction" && f.Call.Code == 429
+		return f.APICall != nil && f.APICall.Resource == "pods/eviction" && f.APICall.HTTPStatusCode == 429
 	}
 	upper := 0
-	for _, f := range rec.Facts {
+	for _, f := range rec.Records {
 		if refused(f) {
 			upper++
 		}
 	}
-	rec.Facts = slices.DeleteFunc(rec.Facts, func(f recording.Record) bool {
+	rec.Records = slices.DeleteFunc(rec.Records, func(f recording.Record) bool {
 		if refused(f) {
 			upper--
 		}
@@ -225,16 +232,16 @@ func TestGuards(t *testing.T) {
 		worst     float64
 		status    judge.Status
 	}{
-		{oneOfThree, nil, workload.OutageGuard, 0, judge.Held},
-		{mustBeAvailable, nil, workload.OutageGuard, 0, judge.Held},
-		{noBudget, nil, workload.OutageGuard, 1, judge.Broken},
-		{noBudget, map[string]float64{workload.OutageGuard: 1}, workload.OutageGuard, 1, judge.Held},
-		{drain, nil, eviction.PodsLeftGuard, 0, judge.Held},
-		{endless, nil, workload.OutageGuard, 0, judge.Held},
-		{endless, nil, eviction.PodsLeftGuard, 2, judge.Broken},
-		{endless, map[string]float64{eviction.PodsLeftGuard: 2}, eviction.PodsLeftGuard, 2, judge.Held},
-		{atOnce, nil, workload.OutageGuard, 0, judge.Held},
-		{atOnce, nil, eviction.PodsLeftGuard, 3, judge.Broken},
+		{oneOfThree, nil, workload.OutageGuard, 0, judge.StatusHeld},
+		{mustBeAvailable, nil, workload.OutageGuard, 0, judge.StatusHeld},
+		{noBudget, nil, workload.OutageGuard, 1, judge.StatusBroken},
+		{noBudget, map[string]float64{workload.OutageGuard: 1}, workload.OutageGuard, 1, judge.StatusHeld},
+		{drain, nil, eviction.PodsLeftOnNodeGuard, 0, judge.StatusHeld},
+		{endless, nil, workload.OutageGuard, 0, judge.StatusHeld},
+		{endless, nil, eviction.PodsLeftOnNodeGuard, 2, judge.StatusBroken},
+		{endless, map[string]float64{eviction.PodsLeftOnNodeGuard: 2}, eviction.PodsLeftOnNodeGuard, 2, judge.StatusHeld},
+		{atOnce, nil, workload.OutageGuard, 0, judge.StatusHeld},
+		{atOnce, nil, eviction.PodsLeftOnNodeGuard, 3, judge.StatusBroken},
 	} {
 		rec := enginetest.Load(t, c.recording)
 		rec.Header.Guards = c.limits
@@ -275,13 +282,13 @@ func TestObservedValues(t *testing.T) {
 func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
 	rec := enginetest.Load(t, mustBeAvailable)
-	begin := rec.StepBegin(eviction.StepPDBLivenessCheck)
-	for i := len(rec.Facts) - 1; i > begin; i-- {
-		if o := rec.Facts[i].Object; o != nil && o.Resource == workload.PDBs {
-			rec.Drop(i)
+	begin := rec.IndexOfStepStart(eviction.StepPDBLivenessCheck)
+	for i := len(rec.Records) - 1; i > begin; i-- {
+		if o := rec.Records[i].Object; o != nil && o.Resource == workload.ResourcePDBs {
+			rec.DropRecord(i)
 		}
 	}
-	if v := rec.Verdict(); v.Outcome != judge.Undecided {
+	if v := rec.Verdict(); v.Outcome != judge.OutcomeInconclusive {
 		t.Errorf("%s, %v", v.Outcome, v.Reasons)
 	}
 }

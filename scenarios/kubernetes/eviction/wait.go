@@ -17,7 +17,7 @@ import (
 
 // pods returns the recorder's current pods, sorted by name.
 func (r *scriptRun) pods() []corev1.Pod {
-	return workload.Current[corev1.Pod](r.Driver, workload.Pods)
+	return workload.Current[corev1.Pod](r.Driver, workload.ResourcePods)
 }
 
 func (r *scriptRun) names() []string {
@@ -47,7 +47,7 @@ func countReady(pods []corev1.Pod) int {
 // waitReplaced waits until the evicted pod's replacement is running and the PDB status is current.
 // It then makes the new pods ready, unless they are configured never to be.
 func (r *scriptRun) waitReplaced(ctx context.Context) error {
-	if err := r.waitAllRunning(ctx); err != nil || r.Replacement == ReplacementNeverReady {
+	if err := r.waitAllRunning(ctx); err != nil || r.ReplacementReadiness == ReplacementNeverReady {
 		return err
 	}
 	return r.readyNewPods(ctx)
@@ -62,7 +62,7 @@ func (r *scriptRun) readyNewPods(ctx context.Context) error {
 	if next > last {
 		return nil
 	}
-	if err := r.Sleep(ctx, r.Startup.Std()); err != nil {
+	if err := r.Sleep(ctx, r.PodStartupTime.AsTimeDuration()); err != nil {
 		return err
 	}
 	defer r.Readiness.ReadyAfter(workload.V1, neverReady)
@@ -81,7 +81,7 @@ func (r *scriptRun) readyNewPods(ctx context.Context) error {
 // waitAllRunning waits until all desired pods are running, none is terminating, and the PDB status
 // is current.
 func (r *scriptRun) waitAllRunning(ctx context.Context) error {
-	err := r.WaitFor(ctx, "all pods run", workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
+	err := r.WaitFor(ctx, "all pods run", workload.ResourcePods, workload.ControllerTimeout, func(*series.ObjectView) bool {
 		pods := r.pods()
 		return len(pods) == r.Replicas && !slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
 			return pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodRunning
@@ -94,21 +94,22 @@ func (r *scriptRun) waitAllRunning(ctx context.Context) error {
 }
 
 func (r *scriptRun) waitReadyPods(ctx context.Context, n int) error {
-	return r.WaitFor(ctx, fmt.Sprintf("%d pods ready", n), workload.Pods, workload.ControllerTimeout, func(*series.View) bool {
-		return countReady(r.pods()) == n
-	})
+	return r.WaitFor(ctx, fmt.Sprintf("%d pods ready", n), workload.ResourcePods, workload.ControllerTimeout,
+		func(*series.ObjectView) bool {
+			return countReady(r.pods()) == n
+		})
 }
 
 // waitPDBsCurrent waits until every PDB's status reflects its spec and the current pods, with no
 // eviction in progress. The pods must not be changing.
 func (r *scriptRun) waitPDBsCurrent(ctx context.Context) error {
-	if r.Budget == NoPDB {
+	if r.PDBLimitField == NoPDB {
 		return nil
 	}
-	return r.WaitFor(ctx, "the budget counts its pods", workload.PDBs, workload.ControllerTimeout, func(*series.View) bool {
+	return r.WaitFor(ctx, "the budget counts its pods", workload.ResourcePDBs, workload.ControllerTimeout, func(*series.ObjectView) bool {
 		ready := countReady(r.pods())
-		budgets := workload.Current[policyv1.PodDisruptionBudget](r.Driver, workload.PDBs)
-		return len(budgets) == r.Budgets && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {
+		budgets := workload.Current[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
+		return len(budgets) == r.PDBCount && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {
 			return b.Status.ObservedGeneration < b.Generation || b.Generation == 0 ||
 				len(b.Status.DisruptedPods) > 0 || int(b.Status.CurrentHealthy) != ready
 		})

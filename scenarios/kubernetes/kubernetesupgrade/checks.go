@@ -46,11 +46,11 @@ func (c effectsCheck) Series() []string {
 }
 
 func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: c.step(stepStart), To: c.step(stepWatch)})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepStart), LastStep: c.step(stepWatch)})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", c.step(stepWatch)), nil
 	}
-	if after, ok := set.Resolve(series.Window{From: c.step(stepWatch), To: c.step(stepWatch)}); ok {
+	if after, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepWatch), LastStep: c.step(stepWatch)}); ok {
 		if why := judge.LivenessProblem(set, after, c.minWatchTime, ""); why != "" {
 			return judge.Inconclusivef("%s", why), nil
 		}
@@ -62,7 +62,7 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	r, n := newReader(set), map[string]int{}
 	detail := &judge.Table{Head: []string{"object", "predicted", "observed", "why", "what to do"}}
-	f := judge.Finding{Status: judge.Held, Samples: len(c.members), Detail: detail}
+	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(c.members), Detail: detail}
 	var broken, missing []string
 	for _, m := range c.members {
 		want, got := c.predictEffect(m), r.observe(m, in)
@@ -71,22 +71,22 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 		case !got.known:
 			found = effectUnknown
 			missing = append(missing, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Location))
-		case got.effect() != want.Effect || got.podsGone != want.Pods:
+		case got.effect() != want.Effect || got.podsGone != want.ReplacedPods:
 			found = effectUnexpected
 			broken = append(broken, fmt.Sprintf("%s (%s) was predicted to be %s: %s", m.Key(), m.Location, formatOutcome(want), got))
-			f.Objects = append(f.Objects, got.refs...)
+			f.EvidenceRefs = append(f.EvidenceRefs, got.refs...)
 		}
 		if n[found]++; found != string(k8supgrade.Untouched) {
-			detail.Rows = append(detail.Rows, []string{m.String(), formatOutcome(want), got.String(), want.Why, want.Advice})
+			detail.Rows = append(detail.Rows, []string{m.String(), formatOutcome(want), got.String(), want.Reason, want.Advice})
 		}
 	}
 	f.Observed, f.Values = formatCounts(n), judge.NamedCounts(n)
 	detail.Title = fmt.Sprintf("%s: %s", c.step("under"), f.Observed)
 	switch {
 	case len(broken) > 0:
-		f.Status, f.Why = judge.Broken, bulkapply.ListNames(broken)
+		f.Status, f.Reason = judge.StatusBroken, bulkapply.ListNames(broken)
 	case len(missing) > 0:
-		f.Status, f.Why = judge.Inconclusive, bulkapply.ListNames(missing)
+		f.Status, f.Reason = judge.Inconclusive, bulkapply.ListNames(missing)
 	}
 	return f, nil
 }

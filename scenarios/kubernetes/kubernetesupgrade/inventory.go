@@ -15,8 +15,8 @@ type Inventory struct {
 	Objects []InventoryObject `json:"members"`
 	// Problems lists the documents that could not be read. SkippedCount counts the objects that are
 	// not part of the run.
-	Problems []manifest.Remark `json:"problems,omitempty"`
-	Skipped  int               `json:"leftOut,omitempty"`
+	Problems     []manifest.Remark `json:"problems,omitempty"`
+	SkippedCount int               `json:"leftOut,omitempty"`
 }
 
 // InventoryObject describes one object that a controller manages.
@@ -40,10 +40,10 @@ var resourceByKind = map[string]string{
 }
 
 func inventory(f *manifest.Workloads) *Inventory {
-	out := &Inventory{Digest: f.Digest, Problems: f.Problems, Skipped: len(f.LeftOut)}
+	out := &Inventory{Digest: f.Digest, Problems: f.Problems, SkippedCount: len(f.SkippedObjects)}
 	var scalers []manifest.Scaler
 	for _, o := range f.Objects {
-		if s, is := manifest.ScalerOf(o); is {
+		if s, is := manifest.AsAutoscaler(o); is {
 			scalers = append(scalers, s)
 		}
 	}
@@ -71,7 +71,7 @@ func inventory(f *manifest.Workloads) *Inventory {
 func clampToAutoscaler(o manifest.Object, replicas int, scalers []manifest.Scaler) int {
 	for _, s := range scalers {
 		if replicas > 0 && s.Scales(o) {
-			return max(s.Min, min(s.Max, replicas))
+			return max(s.MinReplicas, min(s.MaxReplicas, replicas))
 		}
 	}
 	return replicas

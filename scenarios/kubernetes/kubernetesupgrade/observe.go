@@ -33,23 +33,24 @@ func definitions() []series.Definition {
 	gone := series.Text("")
 	owned := func(name, resource string) series.Definition {
 		return series.Definition{Name: name,
-			Each: &series.EachObject{Resource: resource, Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
-				for _, o := range v.Metadata.OwnerReferences {
-					if o.Controller {
-						return series.Text(o.Kind + " " + v.Metadata.Namespace + "/" + o.Name + " " + v.Metadata.UID), true
+			PerObject: &series.EachObject{Resource: resource, ValueWhenDeleted: &gone,
+				Value: func(v *series.ObjectView) (series.Value, bool) {
+					for _, o := range v.Metadata.OwnerReferences {
+						if o.Controller {
+							return series.Text(o.Kind + " " + v.Metadata.Namespace + "/" + o.Name + " " + v.Metadata.UID), true
+						}
 					}
-				}
-				return series.Value{}, false
-			}}}
+					return series.Value{}, false
+				}}}
 	}
 	out := []series.Definition{
 		owned(seriesPod, "pods"), owned(seriesSet, "replicasets.apps"), owned(seriesRevision, "controllerrevisions.apps"),
 		bulkapply.Rejections,
-		{Name: seriesDisturbed, Unit: "pods", Doc: guardSentence, Sample: &series.FromSample{Series: seriesDisturbed}},
+		{Name: seriesDisturbed, Unit: "pods", Description: guardSentence, Sample: &series.FromSample{MetricName: seriesDisturbed}},
 	}
 	for _, kind := range slices.Sorted(maps.Keys(resourceByKind)) {
-		out = append(out, series.Definition{Name: seriesGeneration + " " + kind, Each: &series.EachObject{
-			Resource: resourceByKind[kind], Deleted: &gone, Value: func(v *series.View) (series.Value, bool) {
+		out = append(out, series.Definition{Name: seriesGeneration + " " + kind, PerObject: &series.EachObject{
+			Resource: resourceByKind[kind], ValueWhenDeleted: &gone, Value: func(v *series.ObjectView) (series.Value, bool) {
 				return series.Text(fmt.Sprint("generation ", v.Metadata.Generation)), true
 			},
 		}})
@@ -72,10 +73,10 @@ func (s observation) effect() k8supgrade.Effect {
 	switch {
 	case s.written || s.sets > 0 || s.revisions > 1:
 	case s.revisions == 1 && s.podsGone > 0 && s.podsGone == s.podsMade:
-		return k8supgrade.Restarted
+		return k8supgrade.PodsRestarted
 	case s.podsGone+s.podsMade > 0:
 	case s.revisions == 1:
-		return k8supgrade.Revised
+		return k8supgrade.NewRevisionOnly
 	default:
 		return k8supgrade.Untouched
 	}
@@ -155,7 +156,7 @@ func (r *observationReader) count(family string, m InventoryObject, in series.In
 		before := ""
 		for _, p := range s.Points {
 			now := p.Value.Text
-			if in.From < p.T && p.T <= in.To && now != before {
+			if in.From < p.Time && p.Time <= in.To && now != before {
 				if now != "" {
 					made++
 				}
@@ -173,13 +174,13 @@ func (r *observationReader) count(family string, m InventoryObject, in series.In
 
 func (s *observation) ended(family string, p series.Point) {
 	if family == seriesPod {
-		s.podEndTimes = append(s.podEndTimes, p.T)
+		s.podEndTimes = append(s.podEndTimes, p.Time)
 	}
 }
 
 func (s *observation) note(p series.Point) {
-	if p.Ref != "" && len(s.refs) < maxRefs {
-		s.refs = append(s.refs, p.Ref)
+	if p.SourceRef != "" && len(s.refs) < maxRefs {
+		s.refs = append(s.refs, p.SourceRef)
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 
 // GuardPodsDeletedByUpgrade names the guard on pods that are deleted only because of the upgrade.
 const (
-	GuardDisturbed = "disturbed"
-	guardSentence  = "pods that end by the change of the control plane alone"
+	GuardPodsDeletedByUpgrade = "disturbed"
+	guardSentence             = "pods that end by the change of the control plane alone"
 )
 
 // claimBuilder builds the prediction for a set of manifests and a sequence of upgrades.
@@ -28,16 +28,17 @@ type claimBuilder struct {
 // predict returns the effect of the control plane upgrade on each object.
 func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	p = new(*p) // the caller's parameters must not change
-	if p.Inventory == nil && p.Manifests != "" {
+	if p.Inventory == nil && p.ManifestsPath != "" {
 		return judge.Prediction{}, bulkapply.ErrNoInventory
 	}
 	if p.Inventory == nil {
-		p.Inventory = inventory(generateWorkloads(p.Copies))
+		p.Inventory = inventory(generateWorkloads(p.CopiesPerWorkload))
 	}
 	k := claimBuilder{p, p.upgrades()}
 	return judge.Prediction{
-		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[GuardDisturbed])}, Definitions: definitions(),
-		Computed: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
+		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[GuardPodsDeletedByUpgrade])},
+		SeriesDefinitions:  definitions(),
+		ComputeExtraSeries: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(), Panels: []judge.Panel{{
 			Title: "Pods that ended by the change of the control plane", Unit: "pods",
 			Lines: []judge.Line{{Series: seriesDisturbed, Label: "replaced"}},
@@ -56,7 +57,7 @@ func (c componentUpgrade) predictEffect(m InventoryObject) k8supgrade.Outcome {
 
 // window covers all component upgrades.
 func (k claimBuilder) window() series.Window {
-	return series.Window{From: k.changes[0].step(stepStart), To: k.changes[len(k.changes)-1].step(stepWatch)}
+	return series.Window{FirstStep: k.changes[0].step(stepStart), LastStep: k.changes[len(k.changes)-1].step(stepWatch)}
 }
 
 func (k claimBuilder) claims() []judge.Claim {
@@ -75,7 +76,7 @@ func (k claimBuilder) claims() []judge.Claim {
 			members := slices.DeleteFunc(slices.Clone(k.Inventory.Objects), func(m InventoryObject) bool { return m.Kind != kind })
 			out = append(out, judge.Claim{
 				ID: c.step(kind + "s under"), Sentence: "what becomes of them", Basis: c.basis(members, program),
-				Check: effectsCheck{c, members, k.Watch.Std()},
+				Check: effectsCheck{c, members, k.WatchDuration.AsTimeDuration()},
 			})
 		}
 	}
@@ -85,7 +86,7 @@ func (k claimBuilder) claims() []judge.Claim {
 func (c componentUpgrade) basis(members []InventoryObject, program string) []string {
 	var out []string
 	for _, m := range members {
-		out = append(out, c.predictEffect(m).Basis...)
+		out = append(out, c.predictEffect(m).SourceRefs...)
 	}
 	if slices.Sort(out); len(out) == 0 {
 		return []string{program + ": nothing in it writes to an object that is as it was left"}
@@ -97,18 +98,18 @@ func (k claimBuilder) guard(limit float64) judge.Guard {
 	expected := 0.0
 	for _, c := range k.changes {
 		for _, m := range k.Inventory.Objects {
-			expected += float64(c.predictEffect(m).Pods)
+			expected += float64(c.predictEffect(m).ReplacedPods)
 		}
 	}
-	return judge.Guard{ID: GuardDisturbed, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
+	return judge.Guard{ID: GuardPodsDeletedByUpgrade, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
 		Expected: &expected, Window: k.window()}
 }
 
 // computed derives the series that counts deleted pods. It declares no source resources, because a
 // gap in a watch hides only when a pod was deleted, not that it was.
 func (k claimBuilder) computed(set *series.Set) []*series.Series {
-	out := &series.Series{Name: seriesDisturbed, Unit: "pods", Doc: guardSentence}
-	in, ok := set.Resolve(k.window())
+	out := &series.Series{Name: seriesDisturbed, Unit: "pods", Description: guardSentence}
+	in, ok := set.ResolveWindow(k.window())
 	if !ok {
 		return []*series.Series{out}
 	}
@@ -118,9 +119,9 @@ func (k claimBuilder) computed(set *series.Set) []*series.Series {
 		ended = append(ended, r.observe(m, in).podEndTimes...)
 	}
 	slices.Sort(ended)
-	out.Points = []series.Point{{T: in.From}}
+	out.Points = []series.Point{{Time: in.From}}
 	for i, t := range ended {
-		out.Points = append(out.Points, series.Point{T: t, Value: series.Number(float64(i + 1))})
+		out.Points = append(out.Points, series.Point{Time: t, Value: series.Number(float64(i + 1))})
 	}
 	return []*series.Series{out}
 }
@@ -131,7 +132,7 @@ func (k claimBuilder) tables() []judge.Table {
 	for _, c := range k.changes {
 		for _, m := range k.Inventory.Objects {
 			if o := c.predictEffect(m); o.Effect != k8supgrade.Untouched {
-				touched.Rows = append(touched.Rows, []string{c.to, m.String(), formatOutcome(o), o.Why, o.Advice})
+				touched.Rows = append(touched.Rows, []string{c.to, m.String(), formatOutcome(o), o.Reason, o.Advice})
 			}
 		}
 	}
@@ -142,8 +143,8 @@ func (k claimBuilder) tables() []judge.Table {
 }
 
 func formatOutcome(o k8supgrade.Outcome) string {
-	if o.Pods > 0 {
-		return fmt.Sprintf("%s, %d pods", o.Effect, o.Pods)
+	if o.ReplacedPods > 0 {
+		return fmt.Sprintf("%s, %d pods", o.Effect, o.ReplacedPods)
 	}
 	return string(o.Effect)
 }
@@ -158,13 +159,14 @@ func (k claimBuilder) notes() []string {
 	if n := len(k.Inventory.Problems); n > 0 {
 		out = append(out, fmt.Sprintf("%d documents are not loaded, the first is %s", n, k.Inventory.Problems[0]))
 	}
-	if k.Inventory.Skipped > 0 {
-		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.Skipped))
+	if k.Inventory.SkippedCount > 0 {
+		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.SkippedCount))
 	}
 	return out
 }
 
 // formatCounts returns a summary such as "4 untouched, 3 restarted".
 func formatCounts(n map[string]int) string {
-	return bulkapply.FormatCounts(n, k8supgrade.Untouched, k8supgrade.Revised, k8supgrade.Restarted, effectUnexpected, effectUnknown)
+	return bulkapply.FormatCounts(n, k8supgrade.Untouched, k8supgrade.NewRevisionOnly, k8supgrade.PodsRestarted,
+		effectUnexpected, effectUnknown)
 }

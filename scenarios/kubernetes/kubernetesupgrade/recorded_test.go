@@ -21,35 +21,36 @@ func TestRealRecordingsPass(t *testing.T) {
 func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	const watch = "watch kube-controller-manager v1.34.0"
-	named := func(name string) func(*recording.Object, *series.View) bool {
-		return func(o *recording.Object, _ *series.View) bool { return o.Name == name }
+	named := func(name string) func(*recording.Object, *series.ObjectView) bool {
+		return func(o *recording.Object, _ *series.ObjectView) bool { return o.Name == name }
 	}
 	for name, c := range map[string]struct {
 		alter func(tp *enginetest.Recording)
 		claim string
 	}{
 		"a pod of a StatefulSet stays": {func(tp *enginetest.Recording) {
-			tp.Keep(func(_ int, f *recording.Record) bool {
+			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
 				return f.Object == nil || f.Object.Name != "db-0" ||
-					f.Object.Change == recording.Added && f.T < tp.Facts[tp.StepBegin(watch)].T
+					f.Object.Change == recording.Added && f.ReceivedNS < tp.Records[tp.IndexOfStepStart(watch)].ReceivedNS
 			})
 		}, "StatefulSets under kube-controller-manager v1.34.0"},
 		"the API server does not start": {func(tp *enginetest.Recording) {
-			for i, f := range tp.Facts {
+			for i, f := range tp.Records {
 				if f.Step != nil && f.Step.Name == "start kube-apiserver v1.34.0" && f.Step.Phase == "end" {
-					tp.Facts[i].Step = &recording.StepEvent{Name: f.Step.Name, Phase: "end", Error: "it ended"}
+					tp.Records[i].Step = &recording.StepEvent{Name: f.Step.Name, Phase: "end", Error: "it ended"}
 				}
 			}
 		}, "starts kube-apiserver v1.34.0"},
 		"somebody edits the Deployment": {func(tp *enginetest.Recording) {
-			i := tp.Find("deployments.apps", 0, named("web"))
-			edited := tp.Insert(tp.StepBegin(watch), i, func(o *recording.Object) { o.Change = recording.Modified })
-			tp.Set(edited, 7, "metadata", "generation")
+			i := tp.IndexOfObject("deployments.apps", 0, named("web"))
+			edited := tp.InsertModifiedCopy(tp.IndexOfStepStart(watch), i, func(o *recording.Object) { o.Change = recording.Modified })
+			tp.SetObjectField(edited, 7, "metadata", "generation")
 		}, "Deployments under kube-controller-manager v1.34.0"},
 		"the DaemonSet gets no revision": {func(tp *enginetest.Recording) {
-			begin := tp.Facts[tp.StepBegin(watch)].T
-			tp.Keep(func(_ int, f *recording.Record) bool {
-				return f.Object == nil || f.Object.Resource != "controllerrevisions.apps" || f.T < begin || f.Object.Name[:5] != "agent"
+			begin := tp.Records[tp.IndexOfStepStart(watch)].ReceivedNS
+			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
+				return f.Object == nil || f.Object.Resource != "controllerrevisions.apps" || f.ReceivedNS < begin ||
+					f.Object.Name[:5] != "agent"
 			})
 		}, "DaemonSets under kube-controller-manager v1.34.0"},
 	} {
@@ -61,9 +62,9 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 func TestStalledComponentIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, restarted)
-	begin := tp.Facts[tp.StepBegin("watch kube-controller-manager v1.34.0")].T
-	tp.Keep(func(_ int, f *recording.Record) bool {
-		return f.T < begin || f.Sample == nil || f.Sample.Labels[recording.PartLabel] != "kube-controller-manager"
+	begin := tp.Records[tp.IndexOfStepStart("watch kube-controller-manager v1.34.0")].ReceivedNS
+	tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool {
+		return f.ReceivedNS < begin || f.Sample == nil || f.Sample.Labels[recording.HeartbeatComponentLabel] != "kube-controller-manager"
 	})
 	for _, c := range tp.Verdict().Claims {
 		if c.ID == "Deployments under kube-controller-manager v1.34.0" && c.Status != "inconclusive" {
@@ -75,9 +76,10 @@ func TestStalledComponentIsInconclusive(t *testing.T) {
 func TestRejectedObjectsAreReported(t *testing.T) {
 	t.Parallel()
 	tp := enginetest.Load(t, restarted)
-	i := tp.StepBegin("deploy the fleet") + 1
-	tp.Facts = slices.Insert(tp.Facts, i,
-		recording.Record{T: tp.Facts[i].T, Log: &recording.Log{Component: bulkapply.RejectionLogName, Line: "web is invalid"}})
+	i := tp.IndexOfStepStart("deploy the fleet") + 1
+	tp.Records = slices.Insert(tp.Records, i,
+		recording.Record{ReceivedNS: tp.Records[i].ReceivedNS,
+			Log: &recording.Log{Component: bulkapply.RejectionLogName, Line: "web is invalid"}})
 	if c := tp.Verdict().Claims[0]; c.ID != "loaded" || c.Status != "inconclusive" {
 		t.Errorf("%s is %s: %s", c.ID, c.Status, c.Why)
 	}

@@ -17,13 +17,13 @@ import (
 
 // Params holds the parameters of the kubernetes-upgrade scenario.
 type Params struct {
-	From       string            `json:"from" doc:"release that the fleet lives under"`
-	Through    []string          `json:"through,omitempty" doc:"releases on the way, as a control plane takes one minor version at a time: [v1.34.3]"`
-	To         string            `json:"to" doc:"release that takes its place in the end"`
-	Manifests  string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
-	Copies     int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
-	SettleTime scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
-	Watch      scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
+	FromVersion          string            `json:"from" doc:"release that the fleet lives under"`
+	IntermediateVersions []string          `json:"through,omitempty" doc:"releases on the way, as a control plane takes one minor version at a time: [v1.34.3]"`
+	ToVersion            string            `json:"to" doc:"release that takes its place in the end"`
+	ManifestsPath        string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
+	CopiesPerWorkload    int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
+	SettleTime           scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
+	WatchDuration        scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
 	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 }
@@ -34,11 +34,11 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "kubernetes-upgrade",
 	Summary: "replace the control plane by a later Kubernetes while nothing else changes: which workloads does that restart?",
 
-	Guards:      map[string]string{GuardDisturbed: guardSentence},
+	Guards:      map[string]string{GuardPodsDeletedByUpgrade: guardSentence},
 	Clusterwide: true,
 	Defaults:    defaultParams,
 	// Needs requires simulated pods, which run on any node that they are bound to.
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*Params).validate,
 	Predict:          (*Params).predict,
 	Script:           (*Params).runScript,
@@ -50,13 +50,13 @@ var Scenario = scenario.Definition[*Params]{
 }
 
 func defaultParams() *Params {
-	return &Params{From: "v1.33.4", To: "v1.34.3", Copies: 1, SettleTime: scenario.Duration(3 * time.Second),
-		Watch: scenario.Duration(10 * time.Second)}
+	return &Params{FromVersion: "v1.33.4", ToVersion: "v1.34.3", CopiesPerWorkload: 1, SettleTime: scenario.Duration(3 * time.Second),
+		WatchDuration: scenario.Duration(10 * time.Second)}
 }
 
 // releases returns all Kubernetes versions of the run, in order.
 func (p *Params) releases() []string {
-	return slices.Concat([]string{p.From}, p.Through, []string{p.To})
+	return slices.Concat([]string{p.FromVersion}, p.IntermediateVersions, []string{p.ToVersion})
 }
 
 func (p *Params) releasesByComponent() map[string][]string {
@@ -67,15 +67,15 @@ func (p *Params) releasesByComponent() map[string][]string {
 const defaultNamespace = "drill"
 
 func (p *Params) read() (*manifest.Workloads, error) {
-	if p.Manifests == "" {
-		return generateWorkloads(p.Copies), nil
+	if p.ManifestsPath == "" {
+		return generateWorkloads(p.CopiesPerWorkload), nil
 	}
-	return manifest.ReadWorkloads(p.Manifests, defaultNamespace)
+	return manifest.ReadWorkloads(p.ManifestsPath, defaultNamespace)
 }
 
 // loadFiles reads the manifests and stores their inventory in the parameters.
 func (p *Params) loadFiles(dir func(string) string) error {
-	p.Manifests = manifest.Locate(dir("fleet"), p.Manifests)
+	p.ManifestsPath = manifest.ResolveDrillPath(dir("fleet"), p.ManifestsPath)
 	f, err := p.read()
 	if err != nil {
 		return scenario.NewFieldError("fleet", "%v", err)
@@ -129,5 +129,6 @@ func (p *Params) expectedDuration() time.Duration {
 	if p.Inventory != nil {
 		members = len(p.Inventory.Objects)
 	}
-	return 20*time.Second + changes*(p.Watch.Std()+p.SettleTime.Std()+5*time.Second) + time.Duration(members)*300*time.Millisecond
+	return 20*time.Second + changes*(p.WatchDuration.AsTimeDuration()+p.SettleTime.AsTimeDuration()+5*time.Second) +
+		time.Duration(members)*300*time.Millisecond
 }

@@ -26,7 +26,7 @@ func TestCheckEnforcesVersionSkewPolicy(t *testing.T) {
 		"a directory's base":     {"../k@v1.33.4", nil, "v1.34.3", ""},
 	} {
 		p := Scenario.Defaults()
-		p.From, p.Through, p.To = c.from, c.through, c.to
+		p.FromVersion, p.IntermediateVersions, p.ToVersion = c.from, c.through, c.to
 		err := Scenario.Check(p, nil)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.HasPrefix(err.Error(), c.want)) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
@@ -38,7 +38,7 @@ func TestAffectedObjectsAreListedFirst(t *testing.T) {
 	t.Parallel()
 	for to, want := range map[string]float64{"v1.34.0": 7, "v1.34.3": 0} {
 		p := Scenario.Defaults()
-		p.To = to
+		p.ToVersion = to
 		out, err := Scenario.Predict(p, scenario.Input{})
 		if err != nil || *out.Guards[0].Expected != want || len(out.Tables) != 1 {
 			t.Errorf("%s: %+v, %v, want %g pods", to, out.Guards, err, want)

@@ -55,7 +55,7 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		return err
 	}
 	if f.Digest != p.Inventory.Digest {
-		return bulkapply.ManifestsChangedError(p.Manifests)
+		return bulkapply.ManifestsChangedError(p.ManifestsPath)
 	}
 	return bulkapply.WithPodBinding(ctx, st, func(ctx context.Context) error {
 		return p.runSteps(ctx, st, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
@@ -75,7 +75,7 @@ func (p *Params) runSteps(ctx context.Context, st *driver.Driver, deploy func(co
 			return err
 		}
 		err = st.RunStep(ctx, c.step(stepWatch), func(ctx context.Context) error {
-			if err := st.WaitQuietPeriod(ctx, p.Watch.Std()); err != nil { // until every component has been alive that long
+			if err := st.WaitQuietPeriod(ctx, p.WatchDuration.AsTimeDuration()); err != nil { // until every component has been alive that long
 				return err
 			}
 			return p.waitIdle(ctx, st)
@@ -99,13 +99,13 @@ func (p *Params) waitIdle(ctx context.Context, st *driver.Driver) error {
 		now := uint64(0)
 		for _, resource := range watchedResources() {
 			for _, o := range st.Recorder.Objects(resource, "") {
-				now = max(now, o.RV)
+				now = max(now, o.ResourceVersion)
 			}
 		}
 		if now != newest || hasUnsyncedAutoscaler(st) {
 			newest, since = now, st.Clock.Now()
 		}
-		if st.Clock.Since(since) >= p.SettleTime.Std() {
+		if st.Clock.Since(since) >= p.SettleTime.AsTimeDuration() {
 			return nil
 		}
 		if err := st.Sleep(ctx, pollInterval); err != nil {
@@ -119,7 +119,7 @@ func (p *Params) waitIdle(ctx context.Context, st *driver.Driver) error {
 // sync period after creation and may scale the target into the HPA's bounds.
 func hasUnsyncedAutoscaler(st *driver.Driver) bool {
 	for _, o := range st.Recorder.Objects(resourceByKind["HorizontalPodAutoscaler"], "") {
-		var v series.View
+		var v series.ObjectView
 		if json.Unmarshal(o.Body, &v) == nil && len(v.Status.Conditions) == 0 {
 			return true
 		}

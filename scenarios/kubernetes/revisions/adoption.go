@@ -11,7 +11,7 @@ import (
 )
 
 // adoptionWindow is the part of a pod adoption run that the claims cover.
-var adoptionWindow = series.Window{From: StepCreateForeignPod, To: workload.StepQuiet}
+var adoptionWindow = series.Window{FirstStep: StepCreateForeignPod, LastStep: workload.StepQuietPeriod}
 
 // addAdoptionClaims claims that a ReplicaSet owns exactly the pods that its selector matches.
 func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
@@ -22,11 +22,12 @@ func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
 	out.Claims = append(out.Claims, k.releasedPodClaims(n)...)
 	out.Claims = append(out.Claims,
 		sequenceClaim("owned", "pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
-			OwnedPods, judge.Numbers(n, n+1, n, n-1, n), adoptionWindow, k.sources(adoption, release, manage)),
+			SeriesOwnedPods, judge.IntsToValues(n, n+1, n, n-1, n), adoptionWindow, k.sources(adoption, release, manage)),
 		sequenceClaim("counted", "status.replicas of the ReplicaSet: what it controls when a pass begins",
-			workload.StatusReplicasOf(workload.V1), judge.Numbers(n, n+1, n, n-1, n), adoptionWindow, k.sources(counted)),
+			workload.StatusReplicasSeries(workload.V1), judge.IntsToValues(n, n+1, n, n-1, n), adoptionWindow, k.sources(counted)),
 		sequenceClaim("size", "spec.replicas of the ReplicaSet: the Deployment has no part in this",
-			workload.DesiredReplicasOf(workload.V1), judge.Numbers(n), adoptionWindow, k.SourceRefs(deployment.RuleNewSize)),
+			workload.DesiredReplicasSeries(workload.V1), judge.IntsToValues(n), adoptionWindow,
+			k.SourceRefs(deployment.RuleNewReplicaSetSize)),
 	)
 	out.Claims = append(out.Claims, k.finalPodClaims(n)...)
 	out.Tables = append(out.Tables, ownershipTable(n))
@@ -40,10 +41,10 @@ func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 	return append(out,
 		withFormat(workload.FormatWithUnit("pods"),
 			finalValueClaim("final-ready", "pods that are ready at the end, foreign and released ones included",
-				workload.Ready, all, adoptionWindow, basis)),
+				workload.SeriesReadyPods, all, adoptionWindow, basis)),
 		withFormat(workload.FormatWithUnit("pods"),
 			finalValueClaim("final-existing", "pods that exist at the end, foreign, released and terminating ones included",
-				workload.Existing, all, adoptionWindow, basis)),
+				workload.SeriesExistingPods, all, adoptionWindow, basis)),
 	)
 }
 
@@ -52,39 +53,42 @@ func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
 		{
 			ID: "foreign-free", Sentence: "a pod without the label pod-template-hash gets no owner", Basis: k.sources(ignore),
-			Check: workload.FormattedCheck{Check: judge.Always{Cond: equals(OwnedOf(RoleForeign), 0), Window: adoptionWindow},
+			Check: workload.FormattedCheck{Check: judge.AlwaysHoldsCheck{Cond: equals(OwnedPodsSeries(RoleWithoutTemplateHash), 0),
+				Window: adoptionWindow},
 				Format: workload.FormatAlways("never owned", "%s owned")},
 		},
-		withFormat(formatExists, sequenceClaim("foreign-stays", "and nobody deletes it", NonTerminatingOf(RoleForeign),
-			judge.Numbers(0, 1), adoptionWindow, k.sources(ignore, manage))),
+		withFormat(formatExists, sequenceClaim("foreign-stays", "and nobody deletes it", NonTerminatingPodsSeries(RoleWithoutTemplateHash),
+			judge.IntsToValues(0, 1), adoptionWindow, k.sources(ignore, manage))),
 		{
 			ID: "foreign-uncounted", Sentence: "nor is it counted, ready as it is", Basis: k.sources(ignore, counted),
 			Check: workload.FormattedCheck{
-				Check: judge.Always{Cond: equals(workload.StatusReplicasOf(workload.V1), n),
-					Window: series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}},
+				Check: judge.AlwaysHoldsCheck{Cond: equals(workload.StatusReplicasSeries(workload.V1), n),
+					Window: series.Window{FirstStep: StepCreateForeignPod, LastStep: StepCreateForeignPod}},
 				Format: workload.FormatAlways(fmt.Sprintf("%d counted", n), "%s counted"),
 			},
 		},
 		withFormat(workload.FormatWithUnit("pods"),
-			finalValueClaim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted", workload.Ready,
-				series.Number(float64(n+1)), series.Window{From: StepCreateForeignPod, To: StepCreateForeignPod}, k.sources(ignore))),
+			finalValueClaim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted",
+				workload.SeriesReadyPods,
+				series.Number(float64(n+1)), series.Window{FirstStep: StepCreateForeignPod, LastStep: StepCreateForeignPod},
+				k.sources(ignore))),
 	}
 }
 
 // strayPodClaims claims that a matching pod is adopted and then deleted as surplus.
 func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
-	window := series.Window{From: StepCreateStrayPod, To: StepCreateStrayPod}
+	window := series.Window{FirstStep: StepCreateStrayPod, LastStep: StepCreateStrayPod}
 	return []judge.Claim{
 		withFormat(formatOwned, sequenceClaim("stray-adopted",
 			"a pod without an owner that the selector matches gets the ReplicaSet as its owner",
-			OwnedOf(RoleStray), judge.Numbers(0, 1, 0), window, k.sources(adoption))),
+			OwnedPodsSeries(RoleOwnerless), judge.IntsToValues(0, 1, 0), window, k.sources(adoption))),
 		withFormat(formatExists, sequenceClaim("stray-goes", "and is deleted as the one too many",
-			NonTerminatingOf(RoleStray), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(manage, victims))),
+			NonTerminatingPodsSeries(RoleOwnerless), judge.IntsToValues(0, 1, 0), adoptionWindow, k.sources(manage, victims))),
 		{
 			ID: "own-stay", Sentence: "the ReplicaSet's own pods, which are ready, stay",
-			Basis: append(k.SourceRefs(deployment.RulePodOrder), k.sources(victims)...),
+			Basis: append(k.SourceRefs(deployment.RulePodDeletionOrder), k.sources(victims)...),
 			Check: workload.FormattedCheck{
-				Check:  judge.Always{Cond: equals(CreatedPods, n), Window: window},
+				Check:  judge.AlwaysHoldsCheck{Cond: equals(SeriesCreatedPods, n), Window: window},
 				Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
 			},
 		},
@@ -96,11 +100,11 @@ func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
 		withFormat(formatOwned, sequenceClaim("released", "a pod that loses the label app loses its owner",
-			OwnedOf(RoleReleased), judge.Numbers(0, 1, 0), adoptionWindow, k.sources(release))),
-		withFormat(formatExists, sequenceClaim("released-stays", "and lives on", NonTerminatingOf(RoleReleased),
-			judge.Numbers(0, 1), adoptionWindow, k.sources(release, manage))),
-		sequenceClaim("replaced", "another is created in its place", CreatedPods, judge.Numbers(n, n-1, n),
-			series.Window{From: StepReleasePod, To: StepReleasePod}, k.sources(manage)),
+			OwnedPodsSeries(RoleReleased), judge.IntsToValues(0, 1, 0), adoptionWindow, k.sources(release))),
+		withFormat(formatExists, sequenceClaim("released-stays", "and lives on", NonTerminatingPodsSeries(RoleReleased),
+			judge.IntsToValues(0, 1), adoptionWindow, k.sources(release, manage))),
+		sequenceClaim("replaced", "another is created in its place", SeriesCreatedPods, judge.IntsToValues(n, n-1, n),
+			series.Window{FirstStep: StepReleasePod, LastStep: StepReleasePod}, k.sources(manage)),
 	}
 }
 
@@ -117,12 +121,13 @@ func equals(of string, n int) judge.Cond {
 func (k claimBuilder) ownershipChart() judge.Chart {
 	return judge.Chart{Window: adoptionWindow, Panels: []judge.Panel{
 		{Title: "pods", Unit: "pods", Lines: []judge.Line{
-			{Series: workload.NonTerminatingOf(workload.V1), Label: "by label"}, {Series: OwnedPods, Label: "controlled"},
-			{Series: workload.StatusReplicasOf(workload.V1), Label: "counted"},
+			{Series: workload.NonTerminatingPodsSeries(workload.V1), Label: "by label"}, {Series: SeriesOwnedPods, Label: "controlled"},
+			{Series: workload.StatusReplicasSeries(workload.V1), Label: "counted"},
 		}},
 		{Title: "pods of the script", Unit: "pods", Lines: []judge.Line{
-			{Series: NonTerminatingOf(RoleForeign), Label: RoleForeign}, {Series: NonTerminatingOf(RoleStray), Label: RoleStray},
-			{Series: NonTerminatingOf(RoleReleased), Label: RoleReleased},
+			{Series: NonTerminatingPodsSeries(RoleWithoutTemplateHash), Label: RoleWithoutTemplateHash},
+			{Series: NonTerminatingPodsSeries(RoleOwnerless), Label: RoleOwnerless},
+			{Series: NonTerminatingPodsSeries(RoleReleased), Label: RoleReleased},
 		}},
 	}}
 }

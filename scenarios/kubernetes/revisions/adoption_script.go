@@ -28,41 +28,41 @@ const RoleLabel = "reckon.dev/role"
 
 // Values of RoleLabel. RoleWithoutTemplateHash and RoleOwnerless are also the pods' names.
 const (
-	RoleForeign  = "foreign"  // has the template's labels, but no pod-template-hash
-	RoleStray    = "stray"    // matches the ReplicaSet's selector, but has no owner
-	RoleReleased = "released" // created by the ReplicaSet; the script changed its app label
+	RoleWithoutTemplateHash = "foreign"  // has the template's labels, but no pod-template-hash
+	RoleOwnerless           = "stray"    // matches the ReplicaSet's selector, but has no owner
+	RoleReleased            = "released" // created by the ReplicaSet; the script changed its app label
 )
 
 func (run *scriptRun) addAdoptionSteps() {
-	run.Step(StepCreateForeignPod, func(ctx context.Context) error { return run.create(ctx, RoleForeign, "") },
-		run.Until("the foreign pod ready", workload.Pods, func(v *series.View) bool {
-			return v.Metadata.Name == RoleForeign && v.HasCondition("Ready", "True")
+	run.Step(StepCreateForeignPod, func(ctx context.Context) error { return run.create(ctx, RoleWithoutTemplateHash, "") },
+		run.Until("the foreign pod ready", workload.ResourcePods, func(v *series.ObjectView) bool {
+			return v.Metadata.Name == RoleWithoutTemplateHash && v.HasCondition("Ready", "True")
 		}), run.WaitIdle)
 	run.Step(StepCreateStrayPod, run.createStrayPod,
-		run.gone(workload.Pods, func(v series.View) bool { return v.Metadata.Name == RoleStray }), run.WaitIdle)
+		run.gone(workload.ResourcePods, func(v series.ObjectView) bool { return v.Metadata.Name == RoleOwnerless }), run.WaitIdle)
 	run.Step(StepReleasePod, run.releasePod, run.WaitIdle)
-	run.Finish(run.p.Quiet.Std())
+	run.Finish(run.p.QuietPeriod.AsTimeDuration())
 }
 
 // createStrayPod creates a pod that the selector matches. The pod never becomes ready, so the
 // controller always picks it as the surplus pod.
 func (run *scriptRun) createStrayPod(ctx context.Context) error {
-	sets := run.objects(workload.ReplicaSets, ofVersion(workload.V1))
+	sets := run.objects(workload.ResourceReplicaSets, ofVersion(workload.V1))
 	if len(sets) != 1 {
 		return fmt.Errorf("%d ReplicaSets of v1 after the set-up, expected one", len(sets))
 	}
-	run.Readiness.SetUnready(RoleStray, true)
-	if err := run.create(ctx, RoleStray, sets[0].Metadata.Labels[appsv1.DefaultDeploymentUniqueLabelKey]); err != nil {
+	run.Readiness.SetUnready(RoleOwnerless, true)
+	if err := run.create(ctx, RoleOwnerless, sets[0].Metadata.Labels[appsv1.DefaultDeploymentUniqueLabelKey]); err != nil {
 		return err
 	}
 	// The create call may return before the watch has delivered the pod.
-	return run.Recorder.Sync(ctx, workload.Pods)
+	return run.Recorder.Sync(ctx, workload.ResourcePods)
 }
 
 // releasePod changes the app label of one of the ReplicaSet's pods, as users do to debug a pod, and
 // waits for its replacement.
 func (run *scriptRun) releasePod(ctx context.Context) error {
-	known := run.objects(workload.Pods, everything)
+	known := run.objects(workload.ResourcePods, everything)
 	names := map[string]bool{}
 	mine := ""
 	for i := range known {
@@ -79,7 +79,7 @@ func (run *scriptRun) releasePod(ctx context.Context) error {
 	if err := run.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
 		return fmt.Errorf("taking the label: %w", err)
 	}
-	return run.WaitFor(ctx, "another pod ready", workload.Pods, run.Timeout, func(v *series.View) bool {
+	return run.WaitFor(ctx, "another pod ready", workload.ResourcePods, run.Timeout, func(v *series.ObjectView) bool {
 		return !names[v.Metadata.Name] && v.HasCondition("Ready", "True")
 	})
 }

@@ -16,8 +16,8 @@ import (
 // Time windows for testing a Deployment's deletion: after the deletion, and after the Deployment is
 // created again.
 var (
-	deletionWindow   = series.Window{From: StepDelete, To: workload.StepQuiet}
-	recreationWindow = series.Window{From: workload.StepLivenessCheck, To: workload.StepLivenessCheck}
+	deletionWindow   = series.Window{FirstStep: StepDelete, LastStep: workload.StepQuietPeriod}
+	recreationWindow = series.Window{FirstStep: workload.StepLivenessCheck, LastStep: workload.StepLivenessCheck}
 )
 
 // addDeletionClaims claims the order in which the Deployment's dependents are deleted, and what
@@ -26,14 +26,15 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 	n := k.p.Replicas
 	out.Claims = append(out.Claims, k.lifecycleClaims()...)
 	out.Claims = append(out.Claims, k.deletionOrderClaim(),
-		maxValueClaim("no-new-pod", "no pod is created while the owners go", workload.Existing, n, "pods",
+		maxValueClaim("no-new-pod", "no pod is created while the owners go", workload.SeriesExistingPods, n, "pods",
 			deletionWindow, k.sources(unmanaged, statusOnly)))
 	out.Claims = append(out.Claims, k.leftoverClaims(n)...)
 	out.Claims = append(out.Claims, k.recreationClaims(n)...)
-	out.Claims = append(out.Claims, k.ScalingStepsClaim(series.Window{From: workload.StepUpdate, To: workload.StepQuiet}, 1))
+	out.Claims = append(out.Claims,
+		k.ScalingStepsClaim(series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}, 1))
 	out.Chart.Panels = append(out.Chart.Panels, judge.Panel{Title: "objects", Lines: []judge.Line{
-		{Series: DeploymentExists, Label: "Deployment"}, {Series: ReplicaSetCount, Label: "ReplicaSets"},
-		{Series: OrphanedReplicaSets, Label: "without an owner"},
+		{Series: SeriesDeploymentExists, Label: "Deployment"}, {Series: SeriesReplicaSetCount, Label: "ReplicaSets"},
+		{Series: SeriesOrphanedReplicaSets, Label: "without an owner"},
 	}})
 	out.Tables = append(out.Tables, k.lifecycleTable())
 }
@@ -41,15 +42,15 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 // states returns the states that an object goes through under the propagation policy.
 func (p *Params) states(object string) []string {
 	switch {
-	case object == DeploymentState && p.Propagation == PropagationBackground:
+	case object == SeriesDeploymentState && p.DeletionPropagation == PropagationBackground:
 		return []string{there, gone}
-	case object == DeploymentState && p.Propagation == PropagationForeground:
+	case object == SeriesDeploymentState && p.DeletionPropagation == PropagationForeground:
 		return []string{there, withFinalizers(there, metav1.FinalizerDeleteDependents), gone}
-	case object == DeploymentState:
+	case object == SeriesDeploymentState:
 		return []string{there, withFinalizers(there, metav1.FinalizerOrphanDependents), gone}
-	case p.Propagation == PropagationOrphan:
+	case p.DeletionPropagation == PropagationOrphan:
 		return []string{controlled, ownerless}
-	case p.Propagation == PropagationForeground && object == ReplicaSetStateOf(workload.V2): // the ReplicaSet that has pods
+	case p.DeletionPropagation == PropagationForeground && object == ReplicaSetStateSeries(workload.V2): // the ReplicaSet that has pods
 		return []string{controlled, withFinalizers(controlled, metav1.FinalizerDeleteDependents), gone}
 	}
 	return []string{controlled, gone}
@@ -61,12 +62,12 @@ func (k claimBuilder) lifecycleClaims() []judge.Claim {
 		PropagationBackground: k.sources(finalizers, dependents, collected),
 		PropagationForeground: k.sources(finalizers, waiting, collected, blocking, unfinished),
 		PropagationOrphan:     k.sources(finalizers, orphaning, orphaned, unfinished, statusOnly),
-	}[k.p.Propagation]
+	}[k.p.DeletionPropagation]
 	out := []judge.Claim{sequenceClaim("deployment", "the Deployment goes through exactly these states",
-		DeploymentState, texts(k.p.states(DeploymentState)...), deletionWindow, basis)}
+		SeriesDeploymentState, texts(k.p.states(SeriesDeploymentState)...), deletionWindow, basis)}
 	for _, v := range k.Versions {
 		out = append(out, sequenceClaim("replicaset-"+v, "the ReplicaSet of "+v+" goes through exactly these states",
-			ReplicaSetStateOf(v), texts(k.p.states(ReplicaSetStateOf(v))...), deletionWindow, basis))
+			ReplicaSetStateSeries(v), texts(k.p.states(ReplicaSetStateSeries(v))...), deletionWindow, basis))
 	}
 	return out
 }
@@ -85,13 +86,14 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 		PropagationOrphan: {"no ReplicaSet and no pod goes, and the Deployment only after its ReplicaSets have no owner",
 			"ReplicaSets set free → Deployment", checkOrphaned, k.sources(orphaning, orphaned)},
 	}
-	rule := rules[k.p.Propagation]
-	of := []string{DeploymentExists, ReplicaSetCount, OrphanedReplicaSets, workload.ReplicaSetCountOf(workload.V2),
-		workload.NonTerminatingOf(workload.V2), workload.Existing}
+	rule := rules[k.p.DeletionPropagation]
+	of := []string{SeriesDeploymentExists, SeriesReplicaSetCount, SeriesOrphanedReplicaSets, workload.ReplicaSetCountSeries(workload.V2),
+		workload.NonTerminatingPodsSeries(workload.V2), workload.SeriesExistingPods}
 	return judge.Claim{
 		ID: "order", Sentence: rule.sentence, Basis: rule.basis,
 		Check: judge.StatePath{
-			Of: of, Rule: rule.order, Want: judge.Texts(k.p.Propagation), MinTransitions: 1, Window: deletionWindow,
+			SeriesNames: of, ModelDescription: rule.order, Want: judge.Texts(k.p.DeletionPropagation),
+			MinTransitions: 1, Window: deletionWindow,
 			Describe: formatDeletionOrder,
 			NewValidator: func() judge.StateValidator {
 				var first *ownershipCounts
@@ -145,7 +147,7 @@ func formatDeletionOrder(states [][]series.Value) (string, []series.Value) {
 		add("Deployments", was.deployments-now.deployments)
 		was = now
 	}
-	values := append(judge.Texts(what...), judge.Numbers(many...)...)
+	values := append(judge.Texts(what...), judge.IntsToValues(many...)...)
 	for i, n := range many {
 		what[i] = workload.FormatWithUnit(what[i])(fmt.Sprint(n))
 	}
@@ -187,7 +189,7 @@ func checkOrphaned(f *ownershipCounts) error {
 // leftoverClaims claims which objects remain after the deletion.
 func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 	sets, basis := len(k.Versions), k.sources(orphaning)
-	if k.p.Propagation != PropagationOrphan {
+	if k.p.DeletionPropagation != PropagationOrphan {
 		sets, n, basis = 0, 0, k.sources(collected)
 	}
 	left := func(id, units, sentence, of string, n int, basis []string) judge.Claim {
@@ -195,22 +197,22 @@ func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 			finalValueClaim(id, sentence, of, series.Number(float64(n)), deletionWindow, basis))
 	}
 	return []judge.Claim{
-		left("left-deployments", "Deployments", "Deployments that are left", DeploymentExists, 0, k.sources(finalizers)),
-		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", ReplicaSetCount, sets, basis),
-		left("left-pods", "pods", "pods that are left", workload.Existing, n, basis),
-		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", OwnedPods, n, basis),
+		left("left-deployments", "Deployments", "Deployments that are left", SeriesDeploymentExists, 0, k.sources(finalizers)),
+		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", SeriesReplicaSetCount, sets, basis),
+		left("left-pods", "pods", "pods that are left", workload.SeriesExistingPods, n, basis),
+		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", SeriesOwnedPods, n, basis),
 	}
 }
 
 // recreationClaims claims that a recreated Deployment adopts orphaned ReplicaSets with their pods
 // and revisions, or starts at revision 1 if none are left.
 func (k claimBuilder) recreationClaims(n int) []judge.Claim {
-	if k.p.Propagation != PropagationOrphan {
+	if k.p.DeletionPropagation != PropagationOrphan {
 		return []judge.Claim{
 			finalValueClaim("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
-				workload.RevisionOf(workload.V2), series.Number(1), recreationWindow, k.SourceRefs(deployment.RuleRevision)),
+				workload.RevisionSeries(workload.V2), series.Number(1), recreationWindow, k.SourceRefs(deployment.RuleNextRevisionNumber)),
 			withFormat(workload.FormatWithUnit("pods"),
-				finalValueClaim("new-pods", "pods of the Deployment that was created again", CreatedPods,
+				finalValueClaim("new-pods", "pods of the Deployment that was created again", SeriesCreatedPods,
 					series.Number(float64(n)), recreationWindow, k.sources(manage))),
 		}
 	}
@@ -218,23 +220,23 @@ func (k claimBuilder) recreationClaims(n int) []judge.Claim {
 	for i, v := range k.Versions {
 		out = append(out,
 			finalValueClaim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back",
-				ReplicaSetStateOf(v), series.Text(controlled), recreationWindow, k.sources(adoption)),
-			finalValueClaim("old-revision-"+v, "with the revision that it had", workload.RevisionOf(v),
-				series.Number(float64(i+1)), recreationWindow, k.SourceRefs(deployment.RuleRevision)),
+				ReplicaSetStateSeries(v), series.Text(controlled), recreationWindow, k.sources(adoption)),
+			finalValueClaim("old-revision-"+v, "with the revision that it had", workload.RevisionSeries(v),
+				series.Number(float64(i+1)), recreationWindow, k.SourceRefs(deployment.RuleNextRevisionNumber)),
 		)
 	}
-	return append(out, sequenceClaim("old-pods", "and no pod is created or deleted for that", workload.Existing,
-		judge.Numbers(n), recreationWindow,
-		append(k.sources(manage), k.SourceRefs(deployment.RuleTemplate)...)))
+	return append(out, sequenceClaim("old-pods", "and no pod is created or deleted for that", workload.SeriesExistingPods,
+		judge.IntsToValues(n), recreationWindow,
+		append(k.sources(manage), k.SourceRefs(deployment.RuleFindNewReplicaSet)...)))
 }
 
 func (k claimBuilder) lifecycleTable() judge.Table {
-	t := judge.Table{Title: "states after the deletion, propagation " + k.p.Propagation, Head: []string{"object", "states"}}
-	rows := map[string]string{DeploymentState: "Deployment"}
+	t := judge.Table{Title: "states after the deletion, propagation " + k.p.DeletionPropagation, Head: []string{"object", "states"}}
+	rows := map[string]string{SeriesDeploymentState: "Deployment"}
 	for _, v := range k.Versions {
-		rows[ReplicaSetStateOf(v)] = "ReplicaSet of " + v
+		rows[ReplicaSetStateSeries(v)] = "ReplicaSet of " + v
 	}
-	for _, of := range []string{DeploymentState, ReplicaSetStateOf(workload.V1), ReplicaSetStateOf(workload.V2)} {
+	for _, of := range []string{SeriesDeploymentState, ReplicaSetStateSeries(workload.V1), ReplicaSetStateSeries(workload.V2)} {
 		text := ""
 		for i, s := range k.p.states(of) {
 			if i > 0 {

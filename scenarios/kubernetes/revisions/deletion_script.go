@@ -23,19 +23,19 @@ var policies = map[string]metav1.DeletionPropagation{
 
 func (run *scriptRun) addDeletionSteps() {
 	run.Step(workload.StepUpdate, run.update(workload.V2, nil))
-	cascade := workload.InOrder(run.gone(workload.ReplicaSets, everything), run.gone(workload.Pods, everything))
-	if run.p.Propagation == PropagationOrphan {
+	cascade := workload.InOrder(run.gone(workload.ResourceReplicaSets, everything), run.gone(workload.ResourcePods, everything))
+	if run.p.DeletionPropagation == PropagationOrphan {
 		cascade = workload.InOrder()
 	}
-	run.Step(StepDelete, run.remove, run.gone(workload.Deployments, everything), cascade, run.Unchanged(workload.IdleTime))
-	run.Step(workload.StepQuiet, run.Quiet(run.p.Quiet.Std()))
+	run.Step(StepDelete, run.remove, run.gone(workload.ResourceDeployments, everything), cascade, run.Unchanged(workload.IdleTime))
+	run.Step(workload.StepQuietPeriod, run.Quiet(run.p.QuietPeriod.AsTimeDuration()))
 	run.Step(workload.StepLivenessCheck, run.recreateDeployment)
 }
 
 // remove deletes the Deployment.
 func (run *scriptRun) remove(ctx context.Context) error {
 	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: run.Namespace, Name: workload.ObjectName}}
-	if err := run.Client.Delete(ctx, d, client.PropagationPolicy(policies[run.p.Propagation])); err != nil {
+	if err := run.Client.Delete(ctx, d, client.PropagationPolicy(policies[run.p.DeletionPropagation])); err != nil {
 		return fmt.Errorf("deleting the Deployment: %w", err)
 	}
 	return nil

@@ -27,7 +27,7 @@ type row struct {
 func (p *Params) history() history {
 	h := history{end: deployment.NewHistory(workload.ObjectName, p.RevisionHistoryLimit)}
 	for _, v := range p.versions() {
-		h.end.Update(v)
+		h.end.ApplyTemplate(v)
 		h.rollout("apply " + v)
 	}
 	to := 0
@@ -48,7 +48,7 @@ func (p *Params) history() history {
 // rollout records the revisions at the start and at the end of a rollout.
 func (h *history) rollout(event string) {
 	h.note(event, nil)
-	h.note("complete", h.end.Finish())
+	h.note("complete", h.end.CompleteRollout())
 }
 
 func (h *history) note(event string, removed []deployment.Revision) {
@@ -117,7 +117,7 @@ func (r row) String() string {
 	var parts []string
 	for _, one := range r.revisions {
 		text := fmt.Sprintf("%d %s", one.Number, one.Template)
-		if one.Current {
+		if one.IsCurrent {
 			text += " *"
 		}
 		parts = append(parts, text)

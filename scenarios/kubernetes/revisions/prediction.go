@@ -15,8 +15,8 @@ import (
 
 // FullWindow starts when the Deployment is created. UpdateWindow starts after the first rollout.
 var (
-	FullWindow   = series.Window{From: workload.StepDeploy, To: workload.StepQuiet}
-	UpdateWindow = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
+	FullWindow   = series.Window{FirstStep: workload.StepDeploy, LastStep: workload.StepQuietPeriod}
+	UpdateWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
 )
 
 // claimBuilder builds the claims of the revisions scenario.
@@ -30,7 +30,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	k := claimBuilder{workload.NewClaimBuilder(p.DeploymentParams, in, p.versions()...), p}
 	k.NoPods = p.Replicas == 0
 	out := k.BasePrediction()
-	out.Definitions = append(out.Definitions, definitions(p.versions())...)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, definitions(p.versions())...)
 	switch p.Action {
 	case ActionAdopt:
 		k.addAdoptionClaims(&out)
@@ -39,7 +39,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	default:
 		k.addUndoClaims(&out)
 	}
-	out.Claims = append(out.Claims, k.SteadyStateClaim(p.Quiet.Std()))
+	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	return out, nil
 }
 
@@ -48,12 +48,14 @@ func (k claimBuilder) sources(of ...source) []string { return sources(k.Rules.Gr
 
 // sequenceClaim claims that a series takes exactly these values, in order.
 func sequenceClaim(id, sentence, of string, want []series.Value, window series.Window, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.Sequence{Of: of, Want: want, Window: window}}
+	return judge.Claim{ID: id, Sentence: sentence, Basis: basis,
+		Check: judge.SequenceCheck{SeriesName: of, ExpectedValues: want, Window: window}}
 }
 
 // finalValueClaim claims the value of a series at the end of a window.
 func finalValueClaim(id, sentence, of string, want series.Value, window series.Window, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.Final{Of: of, Want: want, Window: window}}
+	return judge.Claim{ID: id, Sentence: sentence, Basis: basis,
+		Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: want, Window: window}}
 }
 
 // withFormat returns c with its values formatted for display.
@@ -64,8 +66,8 @@ func withFormat(words func(string) string, c judge.Claim) judge.Claim {
 
 // maxValueClaim claims the maximum value of a series.
 func maxValueClaim(id, sentence, of string, want int, unit string, window series.Window, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.Bound{
-		Of: of, Extreme: judge.Highest, Low: float64(want), High: float64(want), Unit: unit, Window: window,
+	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.BoundCheck{
+		SeriesName: of, Extreme: judge.Highest, Low: float64(want), High: float64(want), Unit: unit, Window: window,
 	}}
 }
 
@@ -80,8 +82,8 @@ func texts(of ...string) []series.Value {
 // addUndoClaims claims the revision numbers, the remaining ReplicaSets and kubectl's message.
 func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 	h := k.p.history()
-	out.Claims = append(out.Claims, sequenceClaim("answer", "what kubectl rollout undo says", KubectlOutput, texts(h.kubectlOutput),
-		series.Window{From: StepUndo, To: StepUndo}, []string{refRollback, refSelectRevision, refSkipRollback}))
+	out.Claims = append(out.Claims, sequenceClaim("answer", "what kubectl rollout undo says", SeriesKubectlOutput, texts(h.kubectlOutput),
+		series.Window{FirstStep: StepUndo, LastStep: StepUndo}, []string{refRollback, refSelectRevision, refSkipRollback}))
 	out.Claims = append(out.Claims, k.revisionClaims(h)...)
 	out.Claims = append(out.Claims, k.cleanupClaims(h)...)
 	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, 1))
@@ -95,21 +97,21 @@ func (k claimBuilder) revisionClaims(h history) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
 		out = append(out, sequenceClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
-			workload.RevisionOf(v), judge.Numbers(h.numbers(v)...), FullWindow,
-			k.SourceRefs(deployment.RuleRevision, deployment.RuleCleanup)))
+			workload.RevisionSeries(v), judge.IntsToValues(h.numbers(v)...), FullWindow,
+			k.SourceRefs(deployment.RuleNextRevisionNumber, deployment.RuleRevisionHistoryLimit)))
 	}
 	var newest []string
 	for _, n := range h.deploymentRevisions() {
 		newest = append(newest, strconv.Itoa(n))
 	}
-	out = append(out, sequenceClaim("revisions", "the Deployment has exactly these revisions", workload.Revision,
+	out = append(out, sequenceClaim("revisions", "the Deployment has exactly these revisions", workload.SeriesRevision,
 		texts(newest...), FullWindow,
-		k.SourceRefs(deployment.RuleRevision)))
+		k.SourceRefs(deployment.RuleNextRevisionNumber)))
 	for _, r := range h.end.Revisions() {
-		if len(r.Past) > 0 {
+		if len(r.PreviousNumbers) > 0 {
 			out = append(out, finalValueClaim("past-"+r.Template,
 				"the numbers that the ReplicaSet of "+r.Template+" had before are kept in its annotation revision-history",
-				RevisionHistoryOf(r.Template), series.Text(join(r.Past)), FullWindow, k.sources(past)))
+				RevisionHistorySeries(r.Template), series.Text(join(r.PreviousNumbers)), FullWindow, k.sources(past)))
 		}
 	}
 	return out
@@ -126,7 +128,7 @@ func join(numbers []int) string {
 // cleanupClaims claims which ReplicaSets remain, how many exist at once, and that the current one
 // is never deleted.
 func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
-	cleanup := append(k.SourceRefs(deployment.RuleCleanup), k.sources(byRevision, afterRollout)...)
+	cleanup := append(k.SourceRefs(deployment.RuleRevisionHistoryLimit), k.sources(byRevision, afterRollout)...)
 	left := h.end.Revisions()
 	var out []judge.Claim
 	for _, v := range k.Versions {
@@ -136,11 +138,11 @@ func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 		}
 		out = append(out, withFormat(workload.FormatBool("removed", "kept"), finalValueClaim("kept-"+v,
 			fmt.Sprintf("what becomes of the ReplicaSet of %s, with a limit of %d old ones", v, k.p.RevisionHistoryLimit),
-			workload.ReplicaSetCountOf(v), series.Number(float64(n)), FullWindow, cleanup)))
+			workload.ReplicaSetCountSeries(v), series.Number(float64(n)), FullWindow, cleanup)))
 	}
 	return append(out,
 		maxValueClaim("most-kept", "ReplicaSets at the same time: the old ones of the limit, the one that is left and the new one",
-			ReplicaSetCount, h.maxReplicaSets(), "ReplicaSets", FullWindow, cleanup),
+			SeriesReplicaSetCount, h.maxReplicaSets(), "ReplicaSets", FullWindow, cleanup),
 		k.currentReplicaSetClaim(),
 	)
 }
@@ -148,15 +150,15 @@ func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 // currentReplicaSetClaim claims that a ReplicaSet is not deleted while it matches the Deployment's
 // template.
 func (k claimBuilder) currentReplicaSetClaim() judge.Claim {
-	of := []string{workload.Template}
+	of := []string{workload.SeriesTemplateVersion}
 	for _, v := range k.Versions {
-		of = append(of, workload.ReplicaSetCountOf(v))
+		of = append(of, workload.ReplicaSetCountSeries(v))
 	}
 	return judge.Claim{
 		ID: "current-stays", Sentence: "the ReplicaSet of the Deployment's own template is never removed, whatever the limit",
-		Basis: append(k.sources(oldOnly), k.SourceRefs(deployment.RuleCleanup)...),
+		Basis: append(k.sources(oldOnly), k.SourceRefs(deployment.RuleRevisionHistoryLimit)...),
 		Check: judge.StatePath{
-			Of: of, Rule: "the current one stays", MinTransitions: len(k.Versions), Window: FullWindow,
+			SeriesNames: of, ModelDescription: "the current one stays", MinTransitions: len(k.Versions), Window: FullWindow,
 			NewValidator: func() judge.StateValidator { return (&currentReplicaSetChecker{versions: k.Versions}).next },
 			Describe:     formatTemplates,
 		},

@@ -29,10 +29,10 @@ const (
 // Params holds the parameters of the revisions scenario.
 type Params struct {
 	workload.DeploymentParams
-	Action      string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"undo or undo-to after three templates; pods that match a ReplicaSet or do not; the deletion of the Deployment"`
-	ToRevision  int               `json:"toRevision" min:"1" max:"1000" doc:"undo-to: the revision to go back to, which may be gone"`
-	Propagation string            `json:"propagation" enum:"background,foreground,orphan" doc:"delete: what becomes of what the Deployment owns"`
-	Quiet       scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	Action              string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"undo or undo-to after three templates; pods that match a ReplicaSet or do not; the deletion of the Deployment"`
+	ToRevision          int               `json:"toRevision" min:"1" max:"1000" doc:"undo-to: the revision to go back to, which may be gone"`
+	DeletionPropagation string            `json:"propagation" enum:"background,foreground,orphan" doc:"delete: what becomes of what the Deployment owns"`
+	QuietPeriod         scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 // Scenario tests an undo, the adoption of pods, or the deletion of a Deployment.
@@ -41,7 +41,7 @@ var Scenario = scenario.Definition[*Params]{
 	Summary: "undo, adoption and deletion: which revisions remain, whom does a ReplicaSet own, what goes with its owner?",
 
 	Defaults:         defaultParams,
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*Params).validate,
 	Predict:          (*Params).predict,
 	Script:           (*Params).runScript,
@@ -52,7 +52,7 @@ var Scenario = scenario.Definition[*Params]{
 func defaultParams() *Params {
 	return &Params{
 		DeploymentParams: workload.DefaultDeployment(2),
-		Action:           ActionUndo, ToRevision: 1, Propagation: PropagationBackground, Quiet: workload.DefaultQuietPeriod,
+		Action:           ActionUndo, ToRevision: 1, DeletionPropagation: PropagationBackground, QuietPeriod: workload.DefaultQuietPeriod,
 	}
 }
 
@@ -77,9 +77,9 @@ func (p *Params) isExclusive() bool {
 
 func (p *Params) expectedDuration() time.Duration {
 	rollouts := map[string]int{ActionUndo: 4, ActionUndoTo: 4, ActionAdopt: 2, ActionDelete: 3}[p.Action]
-	each := 2*time.Second + p.Linger.Std() + time.Duration(p.MinReadySeconds*max(1, p.Replicas))*time.Second +
+	each := 2*time.Second + p.TerminationDelay.AsTimeDuration() + time.Duration(p.MinReadySeconds*max(1, p.Replicas))*time.Second +
 		time.Duration(p.Replicas)*200*time.Millisecond
-	return 4*time.Second + time.Duration(rollouts)*each + p.Quiet.Std()
+	return 4*time.Second + time.Duration(rollouts)*each + p.QuietPeriod.AsTimeDuration()
 }
 
 func (p *Params) undoes() bool { return p.Action == ActionUndo || p.Action == ActionUndoTo }

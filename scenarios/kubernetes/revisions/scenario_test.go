@@ -40,7 +40,7 @@ func forEachCase(yield func(name, version string, p *revisions.Params)) {
 						for _, propagation := range []string{revisions.PropagationBackground,
 							revisions.PropagationForeground, revisions.PropagationOrphan} {
 							p := params(func(p *revisions.Params) {
-								p.Action, p.RevisionHistoryLimit, p.Replicas, p.ToRevision, p.Propagation = act,
+								p.Action, p.RevisionHistoryLimit, p.Replicas, p.ToRevision, p.DeletionPropagation = act,
 									limit, replicas, to, propagation
 							})
 							if check(p) == nil {
@@ -162,7 +162,7 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"an unknown act": {func(p *revisions.Params) { p.Action = "undoto" },
 			`act: "undoto" is unknown, expected undo | undo-to | adopt | delete, did you mean "undo-to"?`},
 		"revision 0": {func(p *revisions.Params) { p.ToRevision = 0 }, "toRevision: 0 is too small, expected 1 to 1000"},
-		"an unknown policy": {func(p *revisions.Params) { p.Propagation = "orphans" },
+		"an unknown policy": {func(p *revisions.Params) { p.DeletionPropagation = "orphans" },
 			`propagation: "orphans" is unknown, expected background | foreground | orphan, did you mean "orphan"?`},
 		"a deadline too early": {func(p *revisions.Params) { p.ProgressDeadlineSeconds, p.MinReadySeconds = 5, 5 },
 			"progressDeadlineSeconds: 5 is no deadline, expected more than minReadySeconds, which is 5"},

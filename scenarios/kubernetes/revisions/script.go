@@ -48,7 +48,7 @@ func (run *scriptRun) addUndoSteps() {
 	run.Step(StepUpdateToV3, run.update(workload.V3, h.removed(2)))
 	run.Step(StepUndo, run.runUndo)
 	run.Step(workload.StepSettle, run.settle(h.current().Template, h.removed(3)))
-	run.Finish(run.p.Quiet.Std())
+	run.Finish(run.p.QuietPeriod.AsTimeDuration())
 }
 
 // update applies a template version and waits for its rollout to finish. Rollouts must not overlap:
@@ -61,10 +61,10 @@ func (run *scriptRun) update(version string, removed []string) workload.Action {
 // settle waits until the rollout is complete, the pods of other versions are gone, and the
 // ReplicaSets beyond revisionHistoryLimit are deleted.
 func (run *scriptRun) settle(version string, removed []string) workload.Action {
-	others := func(v series.View) bool { return v.Metadata.Labels[driver.VersionLabel] != version }
-	actions := []workload.Action{run.Complete(version), run.gone(workload.Pods, others)}
+	others := func(v series.ObjectView) bool { return v.Metadata.Labels[driver.VersionLabel] != version }
+	actions := []workload.Action{run.Complete(version), run.gone(workload.ResourcePods, others)}
 	for _, r := range removed {
-		actions = append(actions, run.gone(workload.ReplicaSets, ofVersion(r)))
+		actions = append(actions, run.gone(workload.ResourceReplicaSets, ofVersion(r)))
 	}
 	return workload.InOrder(append(actions, run.WaitIdle)...)
 }
@@ -83,21 +83,21 @@ func (run *scriptRun) runUndo(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	run.Recorder.LogLine(kubectl)(output)
+	run.Recorder.LogLineRecorder(kubectl)(output)
 	return nil
 }
 
-func ofVersion(version string) func(series.View) bool {
-	return func(v series.View) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version }
+func ofVersion(version string) func(series.ObjectView) bool {
+	return func(v series.ObjectView) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version }
 }
 
 // objects returns the current objects of a resource that satisfy match.
-func (run *scriptRun) objects(resource string, match func(series.View) bool) []series.View {
-	return slices.DeleteFunc(workload.Current[series.View](run.Driver, resource), func(v series.View) bool { return !match(v) })
+func (run *scriptRun) objects(resource string, match func(series.ObjectView) bool) []series.ObjectView {
+	return slices.DeleteFunc(workload.Current[series.ObjectView](run.Driver, resource), func(v series.ObjectView) bool { return !match(v) })
 }
 
 // gone waits until the current objects that satisfy match are deleted.
-func (run *scriptRun) gone(resource string, match func(series.View) bool) workload.Action {
+func (run *scriptRun) gone(resource string, match func(series.ObjectView) bool) workload.Action {
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeoutCause(ctx, run.Timeout, driver.ErrNotReached)
 		defer cancel()
@@ -114,4 +114,4 @@ func (run *scriptRun) gone(resource string, match func(series.View) bool) worklo
 	}
 }
 
-func everything(series.View) bool { return true }
+func everything(series.ObjectView) bool { return true }

@@ -48,7 +48,7 @@ func TestRealRecordingsPass(t *testing.T) {
 				t.Errorf("outcome %s: %q", v.Outcome, v.Reasons)
 			}
 			for _, c := range v.Claims {
-				if c.Status != judge.Held {
+				if c.Status != judge.StatusHeld {
 					t.Errorf("claim %s is %s: predicted %s, observed %s", c.ID, c.Status, c.Predicted, c.Observed)
 				}
 			}
@@ -71,7 +71,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			tp.annotate(workload.V2, revisionHistoryAnnotation, "3")
 		}, "past-v2"},
 		"a ReplicaSet goes that is kept": {limit10, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepSettle) }, "kept-v1"},
-		"the current ReplicaSet goes": {limit10, func(tp *editableRecording) { tp.remove(workload.V2, workload.StepQuiet) },
+		"the current ReplicaSet goes": {limit10, func(tp *editableRecording) { tp.remove(workload.V2, workload.StepQuietPeriod) },
 			"current-stays"},
 		"the current one goes, in time": {limit0, func(tp *editableRecording) { tp.remove(workload.V3, revisions.StepUndo) },
 			"current-stays"},
@@ -89,29 +89,32 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"a number changes in the quiet time":  {limit10, func(tp *editableRecording) { tp.changeRevisionInQuietPeriod("5") }, "quiet"},
 
 		"a foreign pod is deleted": {adopt, func(tp *editableRecording) {
-			tp.deletePod(revisions.RoleForeign, workload.StepQuiet)
+			tp.deletePod(revisions.RoleWithoutTemplateHash, workload.StepQuietPeriod)
 		}, "foreign-stays"},
-		"a foreign pod is adopted": {adopt, func(tp *editableRecording) { tp.own(revisions.RoleForeign) }, "foreign-free"},
+		"a foreign pod is adopted": {adopt, func(tp *editableRecording) { tp.own(revisions.RoleWithoutTemplateHash) }, "foreign-free"},
 		"a foreign pod is counted": {adopt, func(tp *editableRecording) {
 			tp.setStatusReplicas(revisions.StepCreateForeignPod, 3)
 		}, "foreign-uncounted"},
 		"a foreign pod is counted later": {adopt, func(tp *editableRecording) {
 			tp.setStatusReplicas(revisions.StepReleasePod, 3)
 		}, "counted"},
-		"a foreign pod is never ready": {adopt, func(tp *editableRecording) { tp.unready(revisions.RoleForeign) }, "foreign-ready"},
-		"a stray pod is not adopted":   {adopt, func(tp *editableRecording) { tp.disown(revisions.RoleStray) }, "stray-adopted"},
-		"a stray pod stays":            {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "stray-goes"},
-		"one pod too many stays":       {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleStray) }, "owned"},
+		"a foreign pod is never ready": {adopt, func(tp *editableRecording) {
+			tp.unready(revisions.RoleWithoutTemplateHash)
+		}, "foreign-ready"},
+		"a stray pod is not adopted": {adopt, func(tp *editableRecording) { tp.disown(revisions.RoleOwnerless) }, "stray-adopted"},
+		"a stray pod stays":          {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleOwnerless) }, "stray-goes"},
+		"one pod too many stays":     {adopt, func(tp *editableRecording) { tp.keepPod(revisions.RoleOwnerless) }, "owned"},
 		"another pod goes for the stray": {adopt, func(tp *editableRecording) {
 			tp.deletePod("", revisions.StepCreateStrayPod)
 		}, "own-stay"},
 		"a released pod keeps its owner": {adopt, func(tp *editableRecording) { tp.own(revisions.RoleReleased) }, "released"},
 		"a released pod is deleted": {adopt, func(tp *editableRecording) {
-			tp.deletePod(revisions.RoleReleased, workload.StepQuiet)
+			tp.deletePod(revisions.RoleReleased, workload.StepQuietPeriod)
 		}, "released-stays"},
-		"a released pod is not replaced":    {adopt, func(tp *editableRecording) { tp.withoutReplacement() }, "replaced"},
-		"an owned pod is not ready":         {adopt, func(tp *editableRecording) { tp.unready("") }, "final-ready"},
-		"an owned pod vanishes at the end":  {adopt, func(tp *editableRecording) { tp.deletePod("", workload.StepQuiet) }, "final-existing"},
+		"a released pod is not replaced": {adopt, func(tp *editableRecording) { tp.withoutReplacement() }, "replaced"},
+		"an owned pod is not ready":      {adopt, func(tp *editableRecording) { tp.unready("") }, "final-ready"},
+		"an owned pod vanishes at the end": {adopt, func(tp *editableRecording) { tp.deletePod("", workload.StepQuietPeriod) },
+			"final-existing"},
 		"the Deployment scales for a stray": {adopt, func(tp *editableRecording) { tp.resize(workload.V1, 3) }, "size"},
 
 		"a pod goes before its ReplicaSet": {background, func(tp *editableRecording) { tp.deletePodBeforeReplicaSet(workload.V2) },
@@ -123,17 +126,19 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"a ReplicaSet outlives its owner":   {background, func(tp *editableRecording) { tp.keep(workload.V1) }, "left-replicasets"},
 		"a pod outlives its owner":          {foreground, func(tp *editableRecording) { tp.deletePodAfterReplicaSet(workload.V2) }, "order"},
 		"the Deployment goes first":         {foreground, func(tp *editableRecording) { tp.deleteDeploymentFirst() }, "order"},
-		"no finalizer holds the Deployment": {foreground, func(tp *editableRecording) { tp.unhold(workload.Deployments) }, "deployment"},
-		"no finalizer holds the ReplicaSet": {foreground, func(tp *editableRecording) { tp.unhold(workload.ReplicaSets) }, "replicaset-v2"},
-		"a dying ReplicaSet makes a pod":    {foreground, func(tp *editableRecording) { tp.addPodDuringDeletion() }, "no-new-pod"},
-		"an orphan goes":                    {orphan, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepQuiet) }, "left-replicasets"},
+		"no finalizer holds the Deployment": {foreground, func(tp *editableRecording) { tp.unhold(workload.ResourceDeployments) },
+			"deployment"},
+		"no finalizer holds the ReplicaSet": {foreground, func(tp *editableRecording) { tp.unhold(workload.ResourceReplicaSets) },
+			"replicaset-v2"},
+		"a dying ReplicaSet makes a pod": {foreground, func(tp *editableRecording) { tp.addPodDuringDeletion() }, "no-new-pod"},
+		"an orphan goes":                 {orphan, func(tp *editableRecording) { tp.remove(workload.V1, workload.StepQuietPeriod) }, "left-replicasets"},
 		"an orphan goes with the Deployment": {orphan, func(tp *editableRecording) {
 			tp.remove(workload.V1, revisions.StepDelete)
 		}, "order"},
 		"an orphan still has its owner":       {orphan, func(tp *editableRecording) { tp.ownSets() }, "order"},
 		"an orphan's owner is gone and named": {orphan, func(tp *editableRecording) { tp.ownSets() }, "replicaset-v1"},
 		"the orphans' pods lose their owner":  {orphan, func(tp *editableRecording) { tp.disownAll() }, "left-owned"},
-		"an orphan's pod goes":                {orphan, func(tp *editableRecording) { tp.deletePod("", workload.StepQuiet) }, "left-pods"},
+		"an orphan's pod goes":                {orphan, func(tp *editableRecording) { tp.deletePod("", workload.StepQuietPeriod) }, "left-pods"},
 		"an orphan is not taken back":         {orphan, func(tp *editableRecording) { tp.keepOrphaned() }, "taken-back-v2"},
 		"an orphan gets another number": {orphan, func(tp *editableRecording) {
 			tp.annotate(workload.V2, revisionAnnotation, "3")
@@ -176,8 +181,10 @@ func TestObservedValues(t *testing.T) {
 func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := load(t, limit10)
-	tp.each(workload.Deployments, func(v *series.View) bool { return v.Metadata.Labels[workload.LivenessCheckLabel] != "" }, func(i int) {
-		tp.Set(i, 0, "status", "observedGeneration")
+	tp.each(workload.ResourceDeployments, func(v *series.ObjectView) bool {
+		return v.Metadata.Labels[workload.LivenessCheckLabel] != ""
+	}, func(i int) {
+		tp.SetObjectField(i, 0, "status", "observedGeneration")
 	})
 	for _, c := range tp.Verdict().Claims {
 		if c.ID == "quiet" && c.Status != judge.Inconclusive {
@@ -192,19 +199,19 @@ type editableRecording struct {
 	t testing.TB
 }
 
-func (tp *editableRecording) view(i int) *series.View {
-	v := &series.View{}
-	if err := json.Unmarshal(tp.Facts[i].Object.Body, v); err != nil {
+func (tp *editableRecording) view(i int) *series.ObjectView {
+	v := &series.ObjectView{}
+	if err := json.Unmarshal(tp.Records[i].Object.Body, v); err != nil {
 		tp.t.Fatal(err)
 	}
 	return v
 }
 
 // indexes returns the indexes of the events about matching objects of a resource.
-func (tp *editableRecording) indexes(resource string, match func(*series.View) bool) []int {
+func (tp *editableRecording) indexes(resource string, match func(*series.ObjectView) bool) []int {
 	var out []int
-	for i := range tp.Facts {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == resource && match(tp.view(i)) {
+	for i := range tp.Records {
+		if o := tp.Records[i].Object; o != nil && o.Resource == resource && match(tp.view(i)) {
 			out = append(out, i)
 		}
 	}
@@ -212,7 +219,7 @@ func (tp *editableRecording) indexes(resource string, match func(*series.View) b
 }
 
 // each calls do for each matching event. At least one must match.
-func (tp *editableRecording) each(resource string, match func(*series.View) bool, do func(i int)) {
+func (tp *editableRecording) each(resource string, match func(*series.ObjectView) bool, do func(i int)) {
 	tp.t.Helper()
 	found := tp.indexes(resource, match)
 	if len(found) == 0 {
@@ -224,36 +231,38 @@ func (tp *editableRecording) each(resource string, match func(*series.View) bool
 }
 
 // dropWhere removes the matching events.
-func (tp *editableRecording) dropWhere(resource string, match func(*recording.Object, *series.View) bool) {
+func (tp *editableRecording) dropWhere(resource string, match func(*recording.Object, *series.ObjectView) bool) {
 	tp.t.Helper()
-	found := tp.indexes(resource, func(*series.View) bool { return true })
-	n := len(tp.Facts)
+	found := tp.indexes(resource, func(*series.ObjectView) bool { return true })
+	n := len(tp.Records)
 	for k := len(found) - 1; k >= 0; k-- {
-		if match(tp.Facts[found[k]].Object, tp.view(found[k])) {
-			tp.Drop(found[k])
+		if match(tp.Records[found[k]].Object, tp.view(found[k])) {
+			tp.DropRecord(found[k])
 		}
 	}
-	if len(tp.Facts) == n {
+	if len(tp.Records) == n {
 		tp.t.Fatalf("nothing to leave out of %s", resource)
 	}
 }
 
-func of(version string) func(*series.View) bool {
-	return func(v *series.View) bool { return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version }
+func of(version string) func(*series.ObjectView) bool {
+	return func(v *series.ObjectView) bool {
+		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+	}
 }
 
 // role matches the pods with a role. The empty role matches unmodified pods that the ReplicaSet
 // created.
-func role(name string) func(*series.View) bool {
-	return func(v *series.View) bool { return v.Metadata.Labels[revisions.RoleLabel] == name }
+func role(name string) func(*series.ObjectView) bool {
+	return func(v *series.ObjectView) bool { return v.Metadata.Labels[revisions.RoleLabel] == name }
 }
 
 // lastBefore returns the index of the last matching event before a step.
-func (tp *editableRecording) lastBefore(resource, step string, match func(*series.View) bool) int {
+func (tp *editableRecording) lastBefore(resource, step string, match func(*series.ObjectView) bool) int {
 	tp.t.Helper()
-	last, end := -1, tp.StepBegin(step)
+	last, end := -1, tp.IndexOfStepStart(step)
 	for _, i := range tp.indexes(resource, match) {
-		if i < end && tp.Facts[i].Object.Change != recording.Deleted {
+		if i < end && tp.Records[i].Object.Change != recording.Deleted {
 			last = i
 		}
 	}
@@ -265,63 +274,65 @@ func (tp *editableRecording) lastBefore(resource, step string, match func(*serie
 
 // deleteAt inserts an object's deletion at the start of a step.
 func (tp *editableRecording) deleteAt(step string, i int) {
-	at := tp.StepBegin(step)
+	at := tp.IndexOfStepStart(step)
 	rv := tp.newest(at)
-	n := tp.Insert(at, i, func(o *recording.Object) { o.Change, o.RV = recording.Deleted, rv })
-	tp.Facts[n].T++ // inside the step
+	n := tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.Change, o.ResourceVersion = recording.Deleted, rv })
+	tp.Records[n].ReceivedNS++ // inside the step
 }
 
 // newest returns the highest resourceVersion received before an event.
 func (tp *editableRecording) newest(before int) uint64 {
 	rv := uint64(0)
 	for i := range before {
-		if o := tp.Facts[i].Object; o != nil {
-			rv = max(rv, o.RV)
+		if o := tp.Records[i].Object; o != nil {
+			rv = max(rv, o.ResourceVersion)
 		}
 	}
 	return rv
 }
 
 func (tp *editableRecording) annotate(version, annotation, value string) {
-	tp.each(workload.ReplicaSets, of(version), func(i int) {
+	tp.each(workload.ResourceReplicaSets, of(version), func(i int) {
 		if tp.view(i).Metadata.Annotations[annotation] != "" {
-			tp.Set(i, value, "metadata", "annotations", annotation)
+			tp.SetObjectField(i, value, "metadata", "annotations", annotation)
 		}
 	})
 }
 
 func (tp *editableRecording) number(version, from, to string) {
-	tp.each(workload.ReplicaSets, of(version), func(i int) {
+	tp.each(workload.ResourceReplicaSets, of(version), func(i int) {
 		if tp.view(i).Metadata.Annotations[revisionAnnotation] == from {
-			tp.Set(i, to, "metadata", "annotations", revisionAnnotation)
+			tp.SetObjectField(i, to, "metadata", "annotations", revisionAnnotation)
 		}
 	})
 }
 
 func (tp *editableRecording) deploymentNumber(from, to string) {
-	tp.each(workload.Deployments, func(v *series.View) bool { return v.Metadata.Annotations[revisionAnnotation] == from }, func(i int) {
-		tp.Set(i, to, "metadata", "annotations", revisionAnnotation)
+	tp.each(workload.ResourceDeployments, func(v *series.ObjectView) bool {
+		return v.Metadata.Annotations[revisionAnnotation] == from
+	}, func(i int) {
+		tp.SetObjectField(i, to, "metadata", "annotations", revisionAnnotation)
 	})
 }
 
 // changeRevisionInQuietPeriod changes the Deployment's revision during the quiet period.
 func (tp *editableRecording) changeRevisionInQuietPeriod(number string) {
-	i := tp.lastBefore(workload.Deployments, workload.StepQuiet, func(*series.View) bool { return true })
-	at := tp.StepBegin(workload.StepQuiet)
+	i := tp.lastBefore(workload.ResourceDeployments, workload.StepQuietPeriod, func(*series.ObjectView) bool { return true })
+	at := tp.IndexOfStepStart(workload.StepQuietPeriod)
 	rv := tp.newest(at)
-	n := tp.Insert(at, i, func(o *recording.Object) { o.RV = rv + 1 })
-	tp.Set(n, number, "metadata", "annotations", revisionAnnotation)
-	tp.Facts[n].T++
+	n := tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.ResourceVersion = rv + 1 })
+	tp.SetObjectField(n, number, "metadata", "annotations", revisionAnnotation)
+	tp.Records[n].ReceivedNS++
 }
 
 // remove deletes a version's ReplicaSet at the start of a step.
 func (tp *editableRecording) remove(version, step string) {
-	tp.deleteAt(step, tp.lastBefore(workload.ReplicaSets, step, of(version)))
+	tp.deleteAt(step, tp.lastBefore(workload.ResourceReplicaSets, step, of(version)))
 }
 
 // keep drops the deletion of a version's ReplicaSet.
 func (tp *editableRecording) keep(version string) {
-	tp.dropWhere(workload.ReplicaSets, func(o *recording.Object, v *series.View) bool {
+	tp.dropWhere(workload.ResourceReplicaSets, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
 }
@@ -333,11 +344,11 @@ func (tp *editableRecording) removeEarly(version, step string) {
 }
 
 func (tp *editableRecording) setKubectlOutput(text string) {
-	for i := range tp.Facts {
-		if l := tp.Facts[i].Log; l != nil && l.Component == "kubectl" {
+	for i := range tp.Records {
+		if l := tp.Records[i].Log; l != nil && l.Component == "kubectl" {
 			line := *l
 			line.Line = text
-			tp.Facts[i].Log = &line
+			tp.Records[i].Log = &line
 			return
 		}
 	}
@@ -345,22 +356,22 @@ func (tp *editableRecording) setKubectlOutput(text string) {
 }
 
 func (tp *editableRecording) resize(version string, to int) {
-	found := tp.indexes(workload.ReplicaSets, of(version))
-	tp.Set(found[len(found)-1], to, "spec", "replicas")
+	found := tp.indexes(workload.ResourceReplicaSets, of(version))
+	tp.SetObjectField(found[len(found)-1], to, "spec", "replicas")
 }
 
 // deletePod deletes a pod with the given role at the start of a step.
 func (tp *editableRecording) deletePod(name, step string) {
-	tp.deleteAt(step, tp.lastBefore(workload.Pods, step, func(v *series.View) bool {
+	tp.deleteAt(step, tp.lastBefore(workload.ResourcePods, step, func(v *series.ObjectView) bool {
 		return role(name)(v) && v.Metadata.DeletionTimestamp == "" && tp.existsAt(v.Metadata.Name, step)
 	}))
 }
 
 // existsAt reports whether the named pod still exists when a step starts.
 func (tp *editableRecording) existsAt(name, step string) bool {
-	end := tp.StepBegin(step)
-	for _, i := range tp.indexes(workload.Pods, func(v *series.View) bool { return v.Metadata.Name == name }) {
-		if i < end && tp.Facts[i].Object.Change == recording.Deleted {
+	end := tp.IndexOfStepStart(step)
+	for _, i := range tp.indexes(workload.ResourcePods, func(v *series.ObjectView) bool { return v.Metadata.Name == name }) {
+		if i < end && tp.Records[i].Object.Change == recording.Deleted {
 			return false
 		}
 	}
@@ -372,51 +383,53 @@ func owner(kind string) []any {
 }
 
 func (tp *editableRecording) own(name string) {
-	tp.each(workload.Pods, role(name), func(i int) { tp.Set(i, owner("ReplicaSet"), "metadata", "ownerReferences") })
+	tp.each(workload.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, owner("ReplicaSet"), "metadata", "ownerReferences") })
 }
 
 func (tp *editableRecording) disown(name string) {
-	tp.each(workload.Pods, role(name), func(i int) { tp.Set(i, []any{}, "metadata", "ownerReferences") })
+	tp.each(workload.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, []any{}, "metadata", "ownerReferences") })
 }
 
 func (tp *editableRecording) disownAll() {
-	tp.each(workload.Pods, func(*series.View) bool { return true }, func(i int) { tp.Set(i, []any{}, "metadata", "ownerReferences") })
+	tp.each(workload.ResourcePods, func(*series.ObjectView) bool { return true }, func(i int) {
+		tp.SetObjectField(i, []any{}, "metadata", "ownerReferences")
+	})
 }
 
 func (tp *editableRecording) unready(name string) {
-	tp.each(workload.Pods, role(name), func(i int) { tp.Set(i, []any{}, "status", "conditions") })
+	tp.each(workload.ResourcePods, role(name), func(i int) { tp.SetObjectField(i, []any{}, "status", "conditions") })
 }
 
 // keepPod drops a pod's deletion.
 func (tp *editableRecording) keepPod(name string) {
-	tp.dropWhere(workload.Pods, func(o *recording.Object, v *series.View) bool {
+	tp.dropWhere(workload.ResourcePods, func(o *recording.Object, v *series.ObjectView) bool {
 		return role(name)(v) && (o.Change == recording.Deleted || v.Metadata.DeletionTimestamp != "")
 	})
 }
 
 // setStatusReplicas sets the ReplicaSet's status.replicas from the start of a step onward.
 func (tp *editableRecording) setStatusReplicas(step string, n int) {
-	i := tp.lastBefore(workload.ReplicaSets, step, of(workload.V1))
-	at := tp.StepBegin(step)
+	i := tp.lastBefore(workload.ResourceReplicaSets, step, of(workload.V1))
+	at := tp.IndexOfStepStart(step)
 	rv := tp.newest(at)
-	tp.Set(tp.Insert(at, i, func(o *recording.Object) { o.RV = rv }), n, "status", "replicas")
+	tp.SetObjectField(tp.InsertModifiedCopy(at, i, func(o *recording.Object) { o.ResourceVersion = rv }), n, "status", "replicas")
 }
 
 // withoutReplacement drops the pod that replaced the released one.
 func (tp *editableRecording) withoutReplacement() {
-	step := tp.StepBegin(revisions.StepReleasePod)
+	step := tp.IndexOfStepStart(revisions.StepReleasePod)
 	known := map[string]bool{}
-	for _, i := range tp.indexes(workload.Pods, func(*series.View) bool { return true }) {
+	for _, i := range tp.indexes(workload.ResourcePods, func(*series.ObjectView) bool { return true }) {
 		if i < step {
-			known[tp.Facts[i].Object.Name] = true
+			known[tp.Records[i].Object.Name] = true
 		}
 	}
-	tp.dropWhere(workload.Pods, func(o *recording.Object, _ *series.View) bool { return !known[o.Name] })
+	tp.dropWhere(workload.ResourcePods, func(o *recording.Object, _ *series.ObjectView) bool { return !known[o.Name] })
 }
 
 // deletion returns the index of the event that deletes a version's ReplicaSet.
 func (tp *editableRecording) deletion(version string) int {
-	return tp.Find(workload.ReplicaSets, 0, func(o *recording.Object, v *series.View) bool {
+	return tp.IndexOfObject(workload.ResourceReplicaSets, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && of(version)(v)
 	})
 }
@@ -424,16 +437,16 @@ func (tp *editableRecording) deletion(version string) int {
 // deletePodBeforeReplicaSet gives a pod's deletion a lower resourceVersion than its ReplicaSet's
 // deletion.
 func (tp *editableRecording) deletePodBeforeReplicaSet(version string) {
-	rv := tp.Facts[tp.deletion(version)].Object.RV
-	i := tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
+	rv := tp.Records[tp.deletion(version)].Object.ResourceVersion
+	i := tp.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == version && v.Metadata.DeletionTimestamp != ""
 	})
-	tp.Facts[i].Object.RV = rv - 1
+	tp.Records[i].Object.ResourceVersion = rv - 1
 }
 
 // dropPodDeletion drops the deletion of one pod.
 func (tp *editableRecording) dropPodDeletion() {
-	tp.Drop(tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
+	tp.DropRecord(tp.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == workload.V2
 	}))
 }
@@ -441,27 +454,28 @@ func (tp *editableRecording) dropPodDeletion() {
 // deletePodAfterReplicaSet gives a pod's deletion a higher resourceVersion than its ReplicaSet's
 // deletion.
 func (tp *editableRecording) deletePodAfterReplicaSet(version string) {
-	rv := tp.Facts[tp.deletion(version)].Object.RV
-	i := tp.Find(workload.Pods, 0, func(o *recording.Object, v *series.View) bool {
+	rv := tp.Records[tp.deletion(version)].Object.ResourceVersion
+	i := tp.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 		return o.Change == recording.Deleted && v.Metadata.Labels[driver.VersionLabel] == version
 	})
-	tp.Facts[i].Object.RV = rv + 1
+	tp.Records[i].Object.ResourceVersion = rv + 1
 }
 
 // deleteDeploymentFirst gives the Deployment's deletion a lower resourceVersion than a ReplicaSet's
 // deletion.
 func (tp *editableRecording) deleteDeploymentFirst() {
-	rv := tp.Facts[tp.deletion(workload.V2)].Object.RV
-	i := tp.Find(workload.Deployments, 0, func(o *recording.Object, _ *series.View) bool { return o.Change == recording.Deleted })
-	tp.Facts[i].Object.RV = rv - 1
-	tp.dropWhere(workload.Deployments, func(o *recording.Object, v *series.View) bool {
-		return o.Change != recording.Deleted && v.Metadata.DeletionTimestamp != "" && o.RV >= rv-1
+	rv := tp.Records[tp.deletion(workload.V2)].Object.ResourceVersion
+	i := tp.IndexOfObject(workload.ResourceDeployments, 0,
+		func(o *recording.Object, _ *series.ObjectView) bool { return o.Change == recording.Deleted })
+	tp.Records[i].Object.ResourceVersion = rv - 1
+	tp.dropWhere(workload.ResourceDeployments, func(o *recording.Object, v *series.ObjectView) bool {
+		return o.Change != recording.Deleted && v.Metadata.DeletionTimestamp != "" && o.ResourceVersion >= rv-1
 	})
 }
 
 func (tp *editableRecording) unhold(resource string) {
-	tp.each(resource, func(v *series.View) bool { return len(v.Metadata.Finalizers) > 0 }, func(i int) {
-		tp.Set(i, []any{}, "metadata", "finalizers")
+	tp.each(resource, func(v *series.ObjectView) bool { return len(v.Metadata.Finalizers) > 0 }, func(i int) {
+		tp.SetObjectField(i, []any{}, "metadata", "finalizers")
 	})
 }
 
@@ -472,36 +486,38 @@ func (tp *editableRecording) addPodDuringDeletion() { tp.addPod(revisions.StepDe
 func (tp *editableRecording) addPodAfterRecreation() { tp.addPod(workload.StepLivenessCheck) }
 
 func (tp *editableRecording) addPod(step string) {
-	i := tp.lastBefore(workload.Pods, step, func(v *series.View) bool {
+	i := tp.lastBefore(workload.ResourcePods, step, func(v *series.ObjectView) bool {
 		return v.Metadata.Labels[driver.VersionLabel] == workload.V2 && v.Metadata.DeletionTimestamp == ""
 	})
-	at := tp.StepBegin(step)
+	at := tp.IndexOfStepStart(step)
 	rv := tp.newest(at)
-	n := tp.Insert(at, i, func(o *recording.Object) { o.Change, o.Name, o.RV = recording.Added, "drill-another", rv })
-	tp.Facts[n].T++
+	n := tp.InsertModifiedCopy(at, i, func(o *recording.Object) {
+		o.Change, o.Name, o.ResourceVersion = recording.Added, "drill-another", rv
+	})
+	tp.Records[n].ReceivedNS++
 }
 
 func (tp *editableRecording) ownSets() {
-	tp.each(workload.ReplicaSets, func(*series.View) bool { return true }, func(i int) {
-		tp.Set(i, owner("Deployment"), "metadata", "ownerReferences")
+	tp.each(workload.ResourceReplicaSets, func(*series.ObjectView) bool { return true }, func(i int) {
+		tp.SetObjectField(i, owner("Deployment"), "metadata", "ownerReferences")
 	})
 }
 
 // keepOrphaned leaves the ReplicaSets without an owner after the Deployment was created again.
 func (tp *editableRecording) keepOrphaned() {
-	step := tp.StepBegin(workload.StepLivenessCheck)
-	tp.each(workload.ReplicaSets, func(*series.View) bool { return true }, func(i int) {
+	step := tp.IndexOfStepStart(workload.StepLivenessCheck)
+	tp.each(workload.ResourceReplicaSets, func(*series.ObjectView) bool { return true }, func(i int) {
 		if i > step {
-			tp.Set(i, []any{}, "metadata", "ownerReferences")
+			tp.SetObjectField(i, []any{}, "metadata", "ownerReferences")
 		}
 	})
 }
 
 func (tp *editableRecording) numberLater(number string) {
-	step := tp.StepBegin(workload.StepLivenessCheck)
-	tp.each(workload.ReplicaSets, of(workload.V2), func(i int) {
+	step := tp.IndexOfStepStart(workload.StepLivenessCheck)
+	tp.each(workload.ResourceReplicaSets, of(workload.V2), func(i int) {
 		if i > step {
-			tp.Set(i, number, "metadata", "annotations", revisionAnnotation)
+			tp.SetObjectField(i, number, "metadata", "annotations", revisionAnnotation)
 		}
 	})
 }

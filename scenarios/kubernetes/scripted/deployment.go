@@ -24,7 +24,7 @@ var DeploymentScenario = define(scenario.Definition[*deploymentParams]{
 })
 
 func defaultdeploymentParams() *deploymentParams {
-	return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(MoveBadUpdate, "scale 15", MoveRollBack)}
+	return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(MoveUpdateToUnreadyVersion, "scale 15", MoveRollBack)}
 }
 
 type deploymentParams struct {
@@ -33,7 +33,7 @@ type deploymentParams struct {
 }
 
 func (p *deploymentParams) size() (int, time.Duration) {
-	return p.Replicas, p.Linger.Std() + time.Duration(p.MinReadySeconds)*time.Second
+	return p.Replicas, p.TerminationDelay.AsTimeDuration() + time.Duration(p.MinReadySeconds)*time.Second
 }
 
 func (p *deploymentParams) model(versions map[string]string) (workloadModel, error) {
@@ -53,7 +53,7 @@ type deploymentModel struct {
 }
 
 func (deploymentModel) verbs() []string {
-	return []string{MoveUpdate, MoveBadUpdate, MoveRollBack, MoveBreak, MoveScale}
+	return []string{MoveUpdate, MoveUpdateToUnreadyVersion, MoveRollBack, MoveMakePodsUnready, MoveScale}
 }
 
 func (d deploymentModel) do(m move, version string) error {
@@ -61,7 +61,7 @@ func (d deploymentModel) do(m move, version string) error {
 	case MoveScale:
 		d.Scale(m.n)
 		return checkSize(m.n, workload.MaxReplicas*3/2) // a search may scale up by half
-	case MoveBreak:
+	case MoveMakePodsUnready:
 		d.LimitAvailable(version, 0)
 	default:
 		d.Deploy(version)
@@ -73,21 +73,21 @@ func (d deploymentModel) settle(good []string) (out lowPoint) {
 	limit := func(version string) {
 		upper := d.pods(version).ready
 		if slices.Contains(good, version) {
-			upper = deployment.NoLimit
+			upper = deployment.NoAvailabilityLimit
 		}
 		d.LimitAvailable(version, upper)
 	}
-	limit(d.Spec().Template)
-	for _, set := range d.View().Sets {
+	limit(d.Spec().TemplateVersion)
+	for _, set := range d.ControllerView().ReplicaSets {
 		limit(set.Name)
 	}
 	d.ResetTrace()
-	d.Settle(math.MaxInt16)
+	d.RunUntilStable(math.MaxInt16)
 	trace := d.Trace()
-	before := trace.Start
+	before := trace.InitialRow
 	for _, row := range trace.Rows {
-		if row.Available < before.Available {
-			out = out.lowest(lowPoint{row.Available, d.rules.Basis(row.Writes[len(row.Writes)-1].Why)})
+		if row.AvailablePods < before.AvailablePods {
+			out = out.lowest(lowPoint{row.AvailablePods, d.rules.Basis(row.Writes[len(row.Writes)-1].DecidingRule)})
 		}
 		before = row
 	}
@@ -96,7 +96,7 @@ func (d deploymentModel) settle(good []string) (out lowPoint) {
 
 func (d deploymentModel) pods(version string) podCount {
 	set, _ := d.ReplicaSet(version)
-	return podCount{set.Available, set.Pods}
+	return podCount{set.Available, set.StatusReplicas}
 }
 
 func (d deploymentModel) minReady() int {
@@ -107,21 +107,23 @@ func (d deploymentModel) minReady() int {
 }
 
 func (d deploymentModel) pending() (bool, sourceref.Basis) {
-	spec, rule := d.Spec(), deployment.RuleComplete
-	if d.pods(spec.Template).ready != spec.Replicas || d.Trace().Final().Total != spec.Replicas {
-		rule = deployment.RuleScaledDown
-		if slices.ContainsFunc(d.View().Sets, func(s deployment.ReplicaSet) bool { return s.Replicas > 0 && s.Desired != spec.Replicas }) {
+	spec, rule := d.Spec(), deployment.RuleRolloutComplete
+	if d.pods(spec.TemplateVersion).ready != spec.Replicas || d.Trace().FinalRow().TotalReplicas != spec.Replicas {
+		rule = deployment.RuleMaxScaledDown
+		if slices.ContainsFunc(d.ControllerView().ReplicaSets, func(s deployment.ReplicaSet) bool {
+			return s.Replicas > 0 && s.DesiredReplicasAnnotation != spec.Replicas
+		}) {
 			rule = deployment.RuleScalingEvent
 		}
 	}
-	return rule != deployment.RuleComplete, d.rules.Basis(rule)
+	return rule != deployment.RuleRolloutComplete, d.rules.Basis(rule)
 }
 
 func (d deploymentModel) stateKey() string {
 	out := fmt.Sprintln(d.Spec().Replicas)
-	for _, s := range d.View().Sets {
+	for _, s := range d.ControllerView().ReplicaSets {
 		if s.Replicas > 0 {
-			out += fmt.Sprintln(s.Name, s.Replicas, s.Available, s.Desired, s.Max)
+			out += fmt.Sprintln(s.Name, s.Replicas, s.Available, s.DesiredReplicasAnnotation, s.MaxReplicasAnnotation)
 		}
 	}
 	return out

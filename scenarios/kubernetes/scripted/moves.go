@@ -13,13 +13,13 @@ import (
 
 // The moves that a script can contain. Those that end in N take a number.
 const (
-	MoveUpdate    = "update"
-	MoveBadUpdate = "bad update" // update to a version whose pods never become ready
-	MoveRollBack  = "roll back"  // return to the previous template
-	MoveBreak     = "break"      // make the current version's pods permanently unready
-	MoveScale     = "scale N"
-	MovePartition = "partition N"
-	MoveDelete    = "delete N" // delete the pod at an ordinal
+	MoveUpdate                 = "update"
+	MoveUpdateToUnreadyVersion = "bad update" // update to a version whose pods never become ready
+	MoveRollBack               = "roll back"  // return to the previous template
+	MoveMakePodsUnready        = "break"      // make the current version's pods permanently unready
+	MoveScale                  = "scale N"
+	MovePartition              = "partition N"
+	MoveDeletePod              = "delete N" // delete the pod at an ordinal
 )
 
 // SearchMovesHelp lists the moves that a search tries, for display to users.
@@ -45,7 +45,8 @@ func parse(text string, verbs []string) (move, error) {
 		return out, fmt.Errorf("%q: expected a number of 0 or more, such as %s 2", text, words[0])
 	}
 	if !slices.Contains(verbs, out.verb) {
-		return out, fmt.Errorf("unknown move %q%s, expected one of %s", text, suggest.Hint(out.verb, verbs), strings.Join(verbs, ", "))
+		return out, fmt.Errorf("unknown move %q%s, expected one of %s", text, suggest.DidYouMean(out.verb, verbs),
+			strings.Join(verbs, ", "))
 	}
 	return out, nil
 }

@@ -12,8 +12,8 @@ import (
 // guardDescriptions describes the outage and shortfall guards.
 func guardDescriptions() map[string]string {
 	return map[string]string{
-		workload.OutageGuard: workload.OutageDescription,
-		workload.Shortfall:   "ready pods that are missing below replicas - unavailable, at the fewest replicas of the script; by default none",
+		workload.OutageGuard:                 workload.OutageDescription,
+		workload.SeriesAvailabilityShortfall: "ready pods that are missing below replicas - unavailable, at the fewest replicas of the script; by default none",
 	}
 }
 
@@ -23,7 +23,7 @@ func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error)
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	all := series.Window{From: c.phases[0].steps(0).From, To: workload.StepQuiet}
+	all := series.Window{FirstStep: c.phases[0].steps(0).FirstStep, LastStep: workload.StepQuietPeriod}
 	out := c.basePrediction(in, c, all)
 	floor, lower := c.start.minReady, c.start.settled.ready()
 	for i, l := range c.phases {
@@ -31,17 +31,17 @@ func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error)
 		floor, lower = min(floor, l.minReady), min(lower, l.lowestReady())
 	}
 	out.Claims = append(out.Claims,
-		workload.QuietClaim(podCountsCheck{want: c.podCounts()}.Series(), p.scriptParams().Quiet.Std()))
-	out.Definitions = append(out.Definitions, workload.OutageDefinition(), series.Definition{
-		Name: workload.Shortfall, Unit: "pods", Doc: "ready pods that are missing below the lower fence",
-		Derive: &series.Derived{Inputs: []string{workload.Ready},
+		workload.StaysUnchangedClaim(podCountsCheck{want: c.podCounts()}.Series(), p.scriptParams().QuietPeriod.AsTimeDuration()))
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.OutageDefinition(), series.Definition{
+		Name: workload.SeriesAvailabilityShortfall, Unit: "pods", Description: "ready pods that are missing below the lower fence",
+		Derive: &series.Derived{Inputs: []string{workload.SeriesReadyPods},
 			Value: func(in []float64) float64 { return max(0, float64(floor)-in[0]) }},
 	})
 	guard := func(id string, worst int) judge.Guard {
 		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
 			Limit: judge.LimitOf(in.Guards, id, 0), Expected: new(float64(max(0, worst))), Window: all}
 	}
-	out.Guards = []judge.Guard{guard(workload.OutageGuard, 1-lower), guard(workload.Shortfall, floor-lower)}
+	out.Guards = []judge.Guard{guard(workload.OutageGuard, 1-lower), guard(workload.SeriesAvailabilityShortfall, floor-lower)}
 	if last := c.phaseFromEnd(0); last.isStuck() {
 		out.Notes = append(out.Notes, "stuck: "+last.describeStuck())
 	}
@@ -59,11 +59,11 @@ func (l phase) lowestReady() int {
 }
 
 func (l phase) claims(i int) []judge.Claim {
-	id, steps := strings.ReplaceAll(l.steps(i).From, " ", "-"), l.steps(i)
+	id, steps := strings.ReplaceAll(l.steps(i).FirstStep, " ", "-"), l.steps(i)
 	basis := []string{l.source.String()}
 	return []judge.Claim{
 		{ID: id + "-answer", Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
-			Basis: basis, Check: podCountsCheck{l.afterMove, series.Window{From: steps.From, To: steps.From}}},
+			Basis: basis, Check: podCountsCheck{l.afterMove, series.Window{FirstStep: steps.FirstStep, LastStep: steps.FirstStep}}},
 		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis,
 			Check: podCountsCheck{l.settled, steps}},
 	}
@@ -72,10 +72,10 @@ func (l phase) claims(i int) []judge.Claim {
 func (c *simulation) chart(all series.Window) judge.Chart {
 	ready, live := judge.Panel{Title: "ready", Unit: "pods"}, judge.Panel{Title: "pods that exist", Unit: "pods"}
 	for _, v := range c.versions {
-		ready.Lines = append(ready.Lines, judge.Line{Series: workload.ReadyOf(v), Label: v})
-		live.Lines = append(live.Lines, judge.Line{Series: workload.NonTerminatingOf(v), Label: v})
+		ready.Lines = append(ready.Lines, judge.Line{Series: workload.ReadyPodsSeries(v), Label: v})
+		live.Lines = append(live.Lines, judge.Line{Series: workload.NonTerminatingPodsSeries(v), Label: v})
 	}
-	ready.Lines = append(ready.Lines, judge.Line{Series: workload.Ready, Label: "total"})
+	ready.Lines = append(ready.Lines, judge.Line{Series: workload.SeriesReadyPods, Label: "total"})
 	return judge.Chart{Window: all, Panels: []judge.Panel{ready, live}}
 }
 
@@ -90,7 +90,7 @@ func (p podCountsCheck) Expected() []series.Value { return p.want.values() }
 
 func (p podCountsCheck) Series() (out []string) {
 	for i := range p.want {
-		out = append(out, workload.ReadyOf(version(i)), workload.NonTerminatingOf(version(i)))
+		out = append(out, workload.ReadyPodsSeries(version(i)), workload.NonTerminatingPodsSeries(version(i)))
 	}
 	return out
 }
@@ -102,12 +102,12 @@ func (p podCountsCheck) Eval(set *series.Set) (out judge.Finding, err error) {
 		if i%2 == 1 {
 			want, into = p.want[i/2].live, &got[i/2].live
 		}
-		one, err := judge.Final{Of: name, Want: series.Number(float64(want)), Window: p.window}.Eval(set)
-		if err != nil || one.Status != judge.Held && one.Status != judge.Broken {
+		one, err := judge.FinalValueCheck{SeriesName: name, ExpectedValue: series.Number(float64(want)), Window: p.window}.Eval(set)
+		if err != nil || one.Status != judge.StatusHeld && one.Status != judge.StatusBroken {
 			return one, err
 		}
 		*into = int(one.Values[0].Num)
-		if out.Status != judge.Broken {
+		if out.Status != judge.StatusBroken {
 			out = one
 		}
 	}
@@ -120,7 +120,7 @@ func (c podCounts) values() []series.Value {
 	out := []series.Value{}
 	for i, n := range c {
 		if n.live > 0 {
-			out = append(out, judge.Numbers(i, n.ready, n.live)...)
+			out = append(out, judge.IntsToValues(i, n.ready, n.live)...)
 		}
 	}
 	return out

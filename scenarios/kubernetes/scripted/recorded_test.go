@@ -20,16 +20,17 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	t.Parallel()
 	podsStand := func(from string) func(*enginetest.Recording) {
 		return func(tp *enginetest.Recording) {
-			begin := tp.StepBegin(from)
-			tp.Keep(func(i int, f *recording.Record) bool {
-				return i < begin || f.Object == nil || f.Object.Resource != workload.Pods
+			begin := tp.IndexOfStepStart(from)
+			tp.KeepRecordsWhere(func(i int, f *recording.Record) bool {
+				return i < begin || f.Object == nil || f.Object.Resource != workload.ResourcePods
 			})
 		}
 	}
 	enginetest.AssertTamperingBreaks(t, "the scaling takes no pod", short, podsStand("5 scale 10"), "5-scale-10-answer")
 	enginetest.AssertTamperingBreaks(t, "the good pod is there", stuck, podsStand("1 bad update"), "2-roll-back-rest")
 	enginetest.AssertTamperingBreaks(t, "another surge", short, func(tp *enginetest.Recording) {
-		tp.Set(tp.Find(workload.ReplicaSets, 0, func(_ *recording.Object, v *series.View) bool { return *v.Spec.Replicas == 5 }),
+		tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0,
+			func(_ *recording.Object, v *series.ObjectView) bool { return *v.Spec.Replicas == 5 }),
 			9, "spec", "replicas")
 	}, "moves")
 }

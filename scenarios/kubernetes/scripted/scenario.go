@@ -12,13 +12,13 @@ import (
 
 // ScriptParams holds the script and its timing.
 type ScriptParams struct {
-	Script  []string          `json:"script" asked:"yes" doc:"moves, each when the controller rests: update, bad update, roll back, break, scale N; of a StatefulSet also partition N, delete N"`
-	Startup scenario.Duration `json:"startup" doc:"how long a pod runs at least before it is ready"`
-	Quiet   scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	Script         []string          `json:"script" asked:"yes" doc:"moves, each when the controller rests: update, bad update, roll back, break, scale N; of a StatefulSet also partition N, delete N"`
+	PodStartupTime scenario.Duration `json:"startup" doc:"how long a pod runs at least before it is ready"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
 }
 
 func defaultScriptParams(script ...string) ScriptParams {
-	return ScriptParams{Script: script, Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.DefaultQuietPeriod}
+	return ScriptParams{Script: script, PodStartupTime: scenario.Duration(500 * time.Millisecond), QuietPeriod: workload.DefaultQuietPeriod}
 }
 
 func (p *ScriptParams) scriptParams() *ScriptParams { return p }
@@ -65,7 +65,7 @@ func simulateScript(s scenarioParams, versions map[string]string, script []strin
 
 // define completes d with what both scenarios share.
 func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
-	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.ScriptedReadiness})
+	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness})
 	d.Check = func(p P, versions map[string]string) error {
 		_, err := simulate(p, versions)
 		return err
@@ -90,6 +90,6 @@ func maxReplicas(s scenarioParams) int {
 func expectedDuration[P scenarioParams](s P) time.Duration {
 	_, pod := s.size()
 	p := s.scriptParams()
-	return 3*time.Second + p.Quiet.Std() +
-		time.Duration(len(p.Script))*(3*time.Second+4*(pod+p.Startup.Std())+workload.EstimatePodTime(maxReplicas(s)))
+	return 3*time.Second + p.QuietPeriod.AsTimeDuration() +
+		time.Duration(len(p.Script))*(3*time.Second+4*(pod+p.PodStartupTime.AsTimeDuration())+workload.EstimatePodTime(maxReplicas(s)))
 }

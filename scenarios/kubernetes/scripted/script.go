@@ -22,7 +22,7 @@ type actor struct {
 
 // steps returns the window formed by the two steps of the i-th phase.
 func (l phase) steps(i int) series.Window {
-	return series.Window{From: fmt.Sprintf("%d %s", i+1, l.move), To: fmt.Sprintf("%d pods become ready", i+1)}
+	return series.Window{FirstStep: fmt.Sprintf("%d %s", i+1, l.move), LastStep: fmt.Sprintf("%d pods become ready", i+1)}
 }
 
 // runScript applies each move and waits for the pod counts that the model predicts.
@@ -32,24 +32,24 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 		return err
 	}
 	_, pod := s.size()
-	startup := s.scriptParams().Startup.Std()
+	startup := s.scriptParams().PodStartupTime.AsTimeDuration()
 	r := scriptRun{s.actor(st, workload.ControllerTimeout+time.Duration(maxReplicas(s))*(pod+startup+time.Second)), c.versions}
 	r.deploy()
 	r.Add(r.waitIdle) // ReplicaSets are ordered by creation time, in whole seconds
 	for i, l := range c.phases {
-		r.Step(l.steps(i).From, workload.Do(func() {
+		r.Step(l.steps(i).FirstStep, workload.Do(func() {
 			for _, v := range l.good {
-				st.Readiness.Freeze(v)
+				st.Readiness.StopMarkingReady(v)
 			}
 		}), r.move(l), func(ctx context.Context) error { return r.await(ctx, l.afterMove) })
-		r.Step(l.steps(i).To, func(ctx context.Context) error {
+		r.Step(l.steps(i).LastStep, func(ctx context.Context) error {
 			for _, v := range l.good {
 				st.Readiness.ReadyAfter(v, startup)
 			}
 			return r.await(ctx, l.settled)
 		})
 	}
-	r.Finish(s.scriptParams().Quiet.Std())
+	r.Finish(s.scriptParams().QuietPeriod.AsTimeDuration())
 	return r.Run(ctx)
 }
 
@@ -60,11 +60,11 @@ type scriptRun struct {
 
 func (r scriptRun) move(l phase) workload.Action {
 	switch l.verb {
-	case MoveBreak:
+	case MoveMakePodsUnready:
 		return r.KeepReady(l.template, 0)
 	case MoveScale:
 		return r.Scale(l.n)
-	case MovePartition, MoveDelete:
+	case MovePartition, MoveDeletePod:
 		return r.ownMove(l.move)
 	}
 	return r.Apply(l.template)
@@ -84,7 +84,7 @@ func (r scriptRun) await(ctx context.Context, want podCounts) error {
 // has reports whether the current pods match want and none is terminating.
 func (r scriptRun) has(want podCounts) bool {
 	now := make(podCounts, len(r.versions))
-	for _, v := range workload.Current[series.View](r.Driver, workload.Pods) {
+	for _, v := range workload.Current[series.ObjectView](r.Driver, workload.ResourcePods) {
 		if v.Metadata.DeletionTimestamp != "" {
 			return false
 		}

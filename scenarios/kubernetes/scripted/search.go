@@ -23,23 +23,23 @@ const (
 
 // DefaultSearchLimits returns the faults that a search looks for by default, with their limits.
 func DefaultSearchLimits() map[string]float64 {
-	return map[string]float64{workload.OutageGuard: 0, workload.Shortfall: 0, FaultStuck: 0}
+	return map[string]float64{workload.OutageGuard: 0, workload.SeriesAvailabilityShortfall: 0, FaultStuck: 0}
 }
 
 // A Search looks for sequences of moves that cause faults. Params must be validated parameters of
 // the deployment or statefulset scenario. If Releases lists two Kubernetes releases, it looks for
 // faults that only the second one has.
 type Search struct {
-	Params   any
-	Releases []string
-	Limits   map[string]float64
+	Params      any
+	Releases    []string
+	FaultLimits map[string]float64
 }
 
 // FaultKind identifies a fault by its type, the move that triggers it, and the responsible source
 // location.
 type FaultKind struct {
-	What, verb string
-	By         sourceref.Basis
+	Type, verb string
+	SourceRef  sourceref.Basis
 }
 
 // Run tries all scripts with up to the given number of moves, or stops when ctx ends.
@@ -51,14 +51,14 @@ func (s Search) Run(ctx context.Context, moves int) explore.Result[string, Fault
 		form   string
 	}
 	space := explore.Space[state, string, FaultKind]{
-		MaxFrontier: 200_000,
-		AppendKey:   func(to []byte, at state) []byte { return append(to, at.form...) },
-		Next: func(from state, _ func(FaultKind) bool) (out []explore.Transition[state, string, FaultKind]) {
+		MaxStatesPerLevel: 200_000,
+		AppendStateKey:    func(to []byte, at state) []byte { return append(to, at.form...) },
+		Transitions: func(from state, _ func(FaultKind) bool) (out []explore.Transition[state, string, FaultKind]) {
 			for _, m := range s.moves(s.simulateReleases(from.script)[0]) {
 				script := append(slices.Clone(from.script), m.String())
 				if on := s.simulateReleases(script); on != nil {
 					out = append(out, explore.Transition[state, string, FaultKind]{Move: m.String(),
-						To: state{script, stateKey(on)}, Found: s.faults(on)})
+						NextState: state{script, stateKey(on)}, Discoveries: s.faults(on)})
 				}
 			}
 			return out
@@ -69,8 +69,8 @@ func (s Search) Run(ctx context.Context, moves int) explore.Result[string, Fault
 
 func (s Search) moves(c *simulation) []move {
 	n, _ := s.Params.(scenarioParams).size()
-	return append([]move{{verb: MoveUpdate}, {verb: MoveBadUpdate}, {verb: MoveRollBack}, {MoveScale, n + (n+1)/2},
-		{MoveScale, n}, {MoveScale, n / 2}, {verb: MoveBreak}}, c.extraMoves()...)
+	return append([]move{{verb: MoveUpdate}, {verb: MoveUpdateToUnreadyVersion}, {verb: MoveRollBack}, {MoveScale, n + (n+1)/2},
+		{MoveScale, n}, {MoveScale, n / 2}, {verb: MoveMakePodsUnready}}, c.extraMoves()...)
 }
 
 // simulateReleases simulates the script on each release. It returns nil if a move is impossible.
@@ -111,8 +111,8 @@ func (s Search) faults(on []*simulation) []FaultKind {
 	}
 	before := s.controllerFaults(old)
 	out = slices.DeleteFunc(out, func(k FaultKind) bool {
-		return k.What == FaultStuck && old.phaseFromEnd(0).isStuck() ||
-			slices.ContainsFunc(before, func(b FaultKind) bool { return b.What == k.What })
+		return k.Type == FaultStuck && old.phaseFromEnd(0).isStuck() ||
+			slices.ContainsFunc(before, func(b FaultKind) bool { return b.Type == k.Type })
 	})
 	if l := c.phaseFromEnd(0); !slices.Equal(old.phaseFromEnd(0).settled, l.settled) &&
 		slices.Equal(old.phaseFromEnd(1).settled, c.phaseFromEnd(1).settled) {
@@ -128,12 +128,12 @@ func (s Search) controllerFaults(c *simulation) (out []FaultKind) {
 	for _, g := range []struct {
 		id    string
 		floor int
-	}{{workload.OutageGuard, 1}, {workload.Shortfall, l.minReady}} {
-		if limit, sought := s.Limits[g.id]; sought && l.lowPoint.source.Line > 0 && float64(g.floor-l.lowPoint.ready) > limit {
-			out = append(out, FaultKind{What: g.id, By: l.lowPoint.source})
+	}{{workload.OutageGuard, 1}, {workload.SeriesAvailabilityShortfall, l.minReady}} {
+		if limit, sought := s.FaultLimits[g.id]; sought && l.lowPoint.source.Line > 0 && float64(g.floor-l.lowPoint.ready) > limit {
+			out = append(out, FaultKind{Type: g.id, SourceRef: l.lowPoint.source})
 		}
 	}
-	if _, sought := s.Limits[FaultStuck]; sought && l.isStuck() && !c.phaseFromEnd(1).isStuck() {
+	if _, sought := s.FaultLimits[FaultStuck]; sought && l.isStuck() && !c.phaseFromEnd(1).isStuck() {
 		out = append(out, FaultKind{FaultStuck, l.verb, l.source})
 	}
 	return out
@@ -151,7 +151,7 @@ func (s Search) HasFault(what string, script []string) bool {
 		s.Releases = s.Releases[len(s.Releases)-1:]
 	}
 	on := s.simulateReleases(script)
-	return on != nil && slices.ContainsFunc(s.faults(on), func(k FaultKind) bool { return k.What == what })
+	return on != nil && slices.ContainsFunc(s.faults(on), func(k FaultKind) bool { return k.Type == what })
 }
 
 // DescribeFault returns a one-sentence description of a fault that the script causes.
@@ -161,7 +161,7 @@ func (s Search) DescribeFault(what string, script []string) string {
 	switch what {
 	case workload.OutageGuard:
 		return "the controller takes the last ready pod"
-	case workload.Shortfall:
+	case workload.SeriesAvailabilityShortfall:
 		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s",
 			l.lowPoint.ready, l.minReady, l.settled)
 	case FaultStuck:

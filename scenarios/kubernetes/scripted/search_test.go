@@ -40,9 +40,10 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.4", FaultDiverged, ""},
 	} {
 		got := ""
-		for _, f := range (Search{paramsOf(t, c.of, c.set), strings.Fields(c.releases), DefaultSearchLimits()}).Run(t.Context(), 5).Found {
-			if f.What.What == c.what && got == "" {
-				got = strings.Join(f.Moves, ", ")
+		for _, f := range (Search{paramsOf(t, c.of, c.set), strings.Fields(c.releases), DefaultSearchLimits()}).Run(t.Context(),
+			5).Discoveries {
+			if f.Finding.Type == c.what && got == "" {
+				got = strings.Join(f.ShortestMoves, ", ")
 			}
 		}
 		if got != c.want {
@@ -86,11 +87,11 @@ func TestDeduplicationLosesNoFault(t *testing.T) {
 		}
 		walk(nil)
 		result, got := s.Run(t.Context(), moves), map[FaultKind]int{}
-		for _, f := range result.Found {
-			got[f.What] = len(f.Moves)
+		for _, f := range result.Discoveries {
+			got[f.Finding] = len(f.ShortestMoves)
 		}
-		if !maps.Equal(got, all) || result.States != len(forms) {
-			t.Errorf("%+v: %v in %d states, want %v in %d", params, got, result.States, all, len(forms))
+		if !maps.Equal(got, all) || result.StatesVisited != len(forms) {
+			t.Errorf("%+v: %v in %d states, want %v in %d", params, got, result.StatesVisited, all, len(forms))
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (c *simulation) phaseFromEnd(n int) phase {
 
 func (c *simulation) applyMove(m move) error {
 	switch m.verb {
-	case MoveUpdate, MoveBadUpdate:
+	case MoveUpdate, MoveUpdateToUnreadyVersion:
 		c.template, c.previous = version(len(c.versions)), c.template
 		if c.versions = append(c.versions, c.template); m.verb == MoveUpdate {
 			c.good = append(c.good, c.template)
@@ -127,7 +127,7 @@ func (c *simulation) applyMove(m move) error {
 			return errors.New("there was no update to roll back")
 		}
 		c.template, c.previous = c.previous, c.template
-	case MoveBreak:
+	case MoveMakePodsUnready:
 		if c.pods(c.template).ready == 0 {
 			return fmt.Errorf("%s has no ready pod to break", c.template)
 		}

@@ -26,7 +26,7 @@ var StatefulSetScenario = define(scenario.Definition[*statefulParams]{
 })
 
 func defaultstatefulParams() *statefulParams {
-	return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(MoveBadUpdate, MoveRollBack, "delete 2")}
+	return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(MoveUpdateToUnreadyVersion, MoveRollBack, "delete 2")}
 }
 
 // maxOrdinals leaves room to scale up the largest StatefulSet that the parameters allow.
@@ -37,10 +37,12 @@ type statefulParams struct {
 	ScriptParams
 }
 
-func (p *statefulParams) size() (int, time.Duration) { return p.Replicas, p.Linger.Std() }
+func (p *statefulParams) size() (int, time.Duration) {
+	return p.Replicas, p.TerminationDelay.AsTimeDuration()
+}
 
 func (p *statefulParams) model(versions map[string]string) (workloadModel, error) {
-	rules, spec := p.Model(versions)
+	rules, spec := p.ModelRulesAndSpec(versions)
 	return statefulModel{statefulset.NewWorld(rules, spec, workload.V1), rules, p}, nil
 }
 
@@ -51,27 +53,27 @@ type statefulModel struct {
 }
 
 func (statefulModel) verbs() []string {
-	return []string{MoveUpdate, MoveBadUpdate, MoveRollBack, MoveBreak, MoveScale, MovePartition, MoveDelete}
+	return []string{MoveUpdate, MoveUpdateToUnreadyVersion, MoveRollBack, MoveMakePodsUnready, MoveScale, MovePartition, MoveDeletePod}
 }
 
 func (s statefulModel) do(m move, version string) error {
 	switch m.verb {
 	case MoveScale:
-		s.Change(func(spec *statefulset.Spec) { spec.Replicas = m.n })
+		s.EditSpec(func(spec *statefulset.Spec) { spec.Replicas = m.n })
 		return checkSize(m.n, maxOrdinals)
 	case MovePartition:
-		s.Change(func(spec *statefulset.Spec) { spec.Partition = m.n })
+		s.EditSpec(func(spec *statefulset.Spec) { spec.Partition = m.n })
 		if m.n > maxOrdinals {
 			return fmt.Errorf("expected a partition of 0 to %d, got %d", maxOrdinals, m.n)
 		}
-	case MoveDelete:
-		if s.ApplyPodEvent(statefulset.Terminating, m.n) != nil {
+	case MoveDeletePod:
+		if s.ApplyPodEvent(statefulset.PodTerminating, m.n) != nil {
 			return fmt.Errorf("there is no pod at ordinal %d then, counted from 0", m.n)
 		}
-	case MoveBreak:
+	case MoveMakePodsUnready:
 		for ordinal, pod := range s.Pods() {
 			if pod.Revision == version && pod.Ready {
-				_ = s.ApplyPodEvent(statefulset.Unready, ordinal) // cannot fail for a ready pod
+				_ = s.ApplyPodEvent(statefulset.PodUnready, ordinal) // cannot fail for a ready pod
 			}
 		}
 	default:
@@ -82,13 +84,13 @@ func (s statefulModel) do(m move, version string) error {
 
 func (s statefulModel) settle(good []string) (out lowPoint) {
 	s.ResetTrace()
-	s.Settle(func(_ int, version string) bool { return !slices.Contains(good, version) })
+	s.RunUntilStable(func(_ int, version string) bool { return !slices.Contains(good, version) })
 	trace := s.Trace()
-	before := trace.Start
+	before := trace.InitialRow
 	for _, row := range trace.Rows {
 		// Ignore scale-down: the controller has no choice of which pods to remove.
-		if row.ReadyPods() < before.ReadyPods() && row.Why == statefulset.WhyUpdate {
-			out = out.lowest(lowPoint{row.ReadyPods(), s.rules.Basis(statefulset.RuleUpdate)})
+		if row.ReadyPods() < before.ReadyPods() && row.Reason == statefulset.ReasonOutdatedRevision {
+			out = out.lowest(lowPoint{row.ReadyPods(), s.rules.Basis(statefulset.RuleUpdateHighestOrdinalFirst)})
 		}
 		before = row
 	}
@@ -107,12 +109,12 @@ func (s statefulModel) pods(version string) (n podCount) {
 }
 
 func (s statefulModel) minReady() int {
-	spec := s.Set().Spec
+	spec := s.StatefulSet().Spec
 	return max(0, spec.Replicas-s.rules.MaxUnavailableOf(spec))
 }
 
 func (s statefulModel) pending() (bool, sourceref.Basis) {
-	set, pods := s.Set(), s.Pods()
+	set, pods := s.StatefulSet(), s.Pods()
 	pending := len(pods) != set.Spec.Replicas
 	for i := set.Spec.Partition; i < set.Spec.Replicas; i++ {
 		pending = pending || pods[i].Revision != set.Template || !pods[i].Ready
@@ -121,23 +123,24 @@ func (s statefulModel) pending() (bool, sourceref.Basis) {
 	case !pending:
 		return false, s.rules.Basis(statefulset.RulePartition)
 	case set.Spec.Policy == statefulset.Parallel:
-		return true, s.rules.Basis(statefulset.RuleBudget)
+		return true, s.rules.Basis(statefulset.RuleWaitWhileUnavailable)
 	}
-	return true, s.rules.Basis(statefulset.RuleOrdered)
+	return true, s.rules.Basis(statefulset.RuleOrderedReadyWaits)
 }
 
 func (s statefulModel) stateKey() string {
-	set := s.Set()
+	set := s.StatefulSet()
 	return fmt.Sprintln(set.Spec.Replicas, set.Spec.Partition, set.Current, statefulset.Row{Pods: s.Pods()}.PodsString())
 }
 
 func (s statefulModel) extraMoves() []move {
-	return []move{{MovePartition, 0}, {MovePartition, s.params.Partition}, {MoveDelete, 0}, {MoveDelete, s.Set().Spec.Replicas - 1}}
+	return []move{{MovePartition, 0}, {MovePartition, s.params.Partition}, {MoveDeletePod, 0},
+		{MoveDeletePod, s.StatefulSet().Spec.Replicas - 1}}
 }
 
 func (s statefulModel) basePrediction(in scenario.Input, c *simulation, _ series.Window) judge.Prediction {
 	out := s.params.BasePrediction(in.Versions)
-	out.Definitions = workload.StatefulSetDefinitions(0, nil, c.versions...)
+	out.SeriesDefinitions = workload.StatefulSetDefinitions(0, nil, c.versions...)
 	return out
 }
 

@@ -13,8 +13,8 @@ import (
 
 // statefulSetSeries lists the series that come first in each state. The pod series follow.
 var statefulSetSeries = []string{
-	workload.Replicas, workload.Partition, workload.Template,
-	workload.SpecObserved, workload.CurrentRevision, workload.UpdateRevision,
+	workload.SeriesSpecReplicas, workload.SeriesPartition, workload.SeriesTemplateVersion,
+	workload.SeriesSpecObserved, workload.SeriesCurrentRevision, workload.SeriesUpdateRevision,
 }
 
 // Offsets of the StatefulSet's series within one recorded state.
@@ -85,10 +85,10 @@ func (w *actionChecker) observeStatefulSet(v []series.Value) error {
 		return nil
 	}
 	w.set = &set
-	return w.checker.Observe(statefulset.Event{Kind: statefulset.SetChanged, Set: &set})
+	return w.checker.Observe(statefulset.Event{Kind: statefulset.StatefulSetChanged, Set: &set})
 }
 
-// podState is a parsed value of the series named by workload.PodStateAt. An empty version means
+// podState is a parsed value of the series named by workload.OrdinalPodStateSeries. An empty version means
 // that there is no pod.
 type podState struct {
 	version                            string
@@ -96,15 +96,15 @@ type podState struct {
 }
 
 func parse(text string) podState {
-	if text == workload.NoPod {
+	if text == workload.ValueNoPod {
 		return podState{}
 	}
 	var s podState
-	s.version, s.byHand = strings.CutSuffix(text, workload.MarkManuallyDeleted)
-	s.version, s.terminating = strings.CutSuffix(s.version, workload.MarkTerminating)
-	s.version, s.failed = strings.CutSuffix(s.version, workload.MarkFailed)
+	s.version, s.byHand = strings.CutSuffix(text, workload.SuffixManuallyDeleted)
+	s.version, s.terminating = strings.CutSuffix(s.version, workload.SuffixTerminating)
+	s.version, s.failed = strings.CutSuffix(s.version, workload.SuffixFailed)
 	unready := false
-	s.version, unready = strings.CutSuffix(s.version, workload.MarkUnready)
+	s.version, unready = strings.CutSuffix(s.version, workload.SuffixUnready)
 	s.ready = !unready && !s.terminating && !s.failed
 	return s
 }
@@ -112,7 +112,7 @@ func parse(text string) podState {
 // events returns the model events that turn state s into next.
 func (s podState) events(next podState, ordinal int) []statefulset.Event {
 	var out []statefulset.Event
-	add := func(kind statefulset.Kind, e statefulset.Event) {
+	add := func(kind statefulset.EventKind, e statefulset.Event) {
 		e.Kind, e.Ordinal = kind, ordinal
 		out = append(out, e)
 	}
@@ -122,24 +122,24 @@ func (s podState) events(next podState, ordinal int) []statefulset.Event {
 	}
 	if s.version != next.version {
 		if s.version != "" {
-			add(statefulset.Gone, by)
+			add(statefulset.PodGone, by)
 		}
 		if next.version != "" {
-			add(statefulset.Added, statefulset.Event{Revision: next.version})
+			add(statefulset.PodAdded, statefulset.Event{Revision: next.version})
 		}
 		s = podState{version: next.version}
 	}
 	if next.failed && !s.failed {
-		add(statefulset.Failed, statefulset.Event{})
+		add(statefulset.PodFailed, statefulset.Event{})
 	}
 	if next.terminating && !s.terminating {
-		add(statefulset.Terminating, by)
+		add(statefulset.PodTerminating, by)
 		return out
 	}
 	if next.ready != s.ready && !next.terminating && !next.failed {
-		kind := statefulset.Unready
+		kind := statefulset.PodUnready
 		if next.ready {
-			kind = statefulset.Ready
+			kind = statefulset.PodReady
 		}
 		add(kind, statefulset.Event{})
 	}
@@ -154,15 +154,15 @@ func summarizeActions(states [][]series.Value) (string, []series.Value) {
 			was := parse(states[n][perSet+i].Text)
 			for _, e := range was.events(parse(v.Text), i) {
 				switch {
-				case e.Kind == statefulset.Added:
+				case e.Kind == statefulset.PodAdded:
 					made++
-				case e.Kind == statefulset.Terminating, e.Kind == statefulset.Gone && !was.terminating:
+				case e.Kind == statefulset.PodTerminating, e.Kind == statefulset.PodGone && !was.terminating:
 					deleted++
 				}
 			}
 		}
 	}
-	return fmt.Sprintf("%d pods deleted, %d made", deleted, made), judge.Numbers(deleted, made)
+	return fmt.Sprintf("%d pods deleted, %d made", deleted, made), judge.IntsToValues(deleted, made)
 }
 
 // deletedOrdinals returns the ordinals whose pods were deleted, in order.

@@ -18,21 +18,22 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	going := k.sim.deletionOrder()
 	of := make([]string, k.Replicas)
 	for i := range of {
-		of[i] = workload.NonTerminatingAt(i)
+		of[i] = workload.OrdinalHasLivePodSeries(i)
 	}
 	sentence := "pods leave in exactly this order: no other is possible"
 	if k.sim.needsManualDelete {
-		sentence += fmt.Sprintf("; the second time that %d leaves is by hand", k.Stuck)
+		sentence += fmt.Sprintf("; the second time that %d leaves is by hand", k.NeverReadyOrdinal)
 	}
 	return judge.Claim{
 		ID: "order", Sentence: sentence,
-		Basis: k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleBudget)...),
+		Basis: k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.StatePath{
-			Of: of, Rule: formatOrdinals(going), Want: judge.Numbers(going...), MinTransitions: 2 * len(going), Window: ClaimWindow,
+			SeriesNames: of, ModelDescription: formatOrdinals(going), Want: judge.IntsToValues(going...),
+			MinTransitions: 2 * len(going), Window: ClaimWindow,
 			NewValidator: func() judge.StateValidator { return (&deletionOrderChecker{want: going}).next },
 			Describe: func(states [][]series.Value) (string, []series.Value) {
 				deleted := deletedOrdinals(states)
-				return formatOrdinals(deleted), judge.Numbers(deleted...)
+				return formatOrdinals(deleted), judge.IntsToValues(deleted...)
 			},
 		},
 	}
@@ -53,14 +54,14 @@ func (k claimBuilder) ordinalClaims() []judge.Claim {
 		var want []series.Value
 		for j, version := range k.sim.trace.RevisionSequence(i) {
 			if j > 0 {
-				want = append(want, series.Text(workload.NoPod))
+				want = append(want, series.Text(workload.ValueNoPod))
 			}
 			want = append(want, series.Text(version))
 		}
 		out = append(out, judge.Claim{
 			ID: fmt.Sprintf("ordinal-%d", i), Sentence: fmt.Sprintf("the pods there are at ordinal %d, one after the other", i),
-			Basis: k.basis(statefulset.RuleRevisionFor, statefulset.RulePartition, statefulset.RuleSameRevision),
-			Check: judge.Sequence{Of: workload.VersionAt(i), Want: want, Window: ClaimWindow},
+			Basis: k.basis(statefulset.RuleRevisionForNewPod, statefulset.RulePartition, statefulset.RuleReuseEqualRevision),
+			Check: judge.SequenceCheck{SeriesName: workload.OrdinalVersionSeries(i), ExpectedValues: want, Window: ClaimWindow},
 		})
 	}
 	return out
@@ -80,10 +81,10 @@ func (p *Params) protectedPartitions() []int {
 
 // lowestPartition returns the lowest partition of the run.
 func (p *Params) lowestPartition() int {
-	if p.Stuck != None || p.ThenPartition == None {
+	if p.NeverReadyOrdinal != NotSet || p.SecondPartition == NotSet {
 		return p.Partition
 	}
-	return min(p.Partition, p.ThenPartition)
+	return min(p.Partition, p.SecondPartition)
 }
 
 // partitionClaims claims that pods below the initial partition are untouched until it is lowered,
@@ -103,7 +104,7 @@ func (k claimBuilder) partitionClaims() []judge.Claim {
 			c.ID, c.Sentence = "below-both", fmt.Sprintf("no pod below ordinal %d is touched at all", n)
 		}
 		c.Check = workload.FormattedCheck{
-			Check: judge.Always{Cond: judge.Cond{Series: workload.NonTerminatingBelow(n), Op: judge.Equal,
+			Check: judge.AlwaysHoldsCheck{Cond: judge.Cond{Series: workload.PodsBelowPartitionSeries(n), Op: judge.Equal,
 				Value: series.Number(float64(n))},
 				Window: window},
 			Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
@@ -122,14 +123,15 @@ const minOverlapStartup = 200 * time.Millisecond
 func (k claimBuilder) minReadyClaim() judge.Claim {
 	lower := float64(k.sim.trace.MinReady())
 	high := lower
-	if k.Startup.Std() < minOverlapStartup {
+	if k.PodStartupTime.AsTimeDuration() < minOverlapStartup {
 		high = math.Inf(1)
 	}
 	return judge.Claim{
 		ID: "least-ready", Sentence: fmt.Sprintf("at worst %g of %d pods are ready", lower, k.Replicas),
-		Basis: k.basis(statefulset.RuleBudget, statefulset.RuleBudgetRange, statefulset.RuleMaxUnavailable,
-			statefulset.RuleFeature, statefulset.RuleField),
-		Check: judge.Bound{Of: workload.Ready, Extreme: judge.Lowest, Low: lower, High: high, Unit: "pods", Window: ClaimWindow},
+		Basis: k.basis(statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailableScope, statefulset.RuleMaxUnavailable,
+			statefulset.RuleMaxUnavailableFeatureGate, statefulset.RuleDropMaxUnavailableField),
+		Check: judge.BoundCheck{SeriesName: workload.SeriesReadyPods, Extreme: judge.Lowest, Low: lower,
+			High: high, Unit: "pods", Window: ClaimWindow},
 	}
 }
 
@@ -137,9 +139,10 @@ func (k claimBuilder) minReadyClaim() judge.Claim {
 // exists even without pods.
 func (k claimBuilder) noSurgeClaim() judge.Claim {
 	return judge.Claim{
-		ID: "no-surge", Sentence: "the status never counts more pods than there are replicas", Basis: k.basis(statefulset.RuleMissing),
-		Check: judge.Bound{
-			Of: workload.StatusReplicas, Extreme: judge.Highest, Low: float64(k.Replicas), High: float64(k.Replicas),
+		ID: "no-surge", Sentence: "the status never counts more pods than there are replicas",
+		Basis: k.basis(statefulset.RuleCreateMissingPod),
+		Check: judge.BoundCheck{
+			SeriesName: workload.SeriesStatusReplicas, Extreme: judge.Highest, Low: float64(k.Replicas), High: float64(k.Replicas),
 			Unit: "pods", Window: ClaimWindow,
 		},
 	}
@@ -150,13 +153,15 @@ func (k claimBuilder) noSurgeClaim() judge.Claim {
 func (k claimBuilder) controllerActionsClaim() judge.Claim {
 	of := append([]string{}, statefulSetSeries...)
 	for i := range k.Replicas {
-		of = append(of, workload.PodStateAt(i))
+		of = append(of, workload.OrdinalPodStateSeries(i))
 	}
 	return judge.Claim{
 		ID: "moves", Sentence: "every pod that is made or deleted is a move of the controller, from a state that it can have seen",
-		Basis: k.basis(append(k.updateRules(), statefulset.RuleMissing, statefulset.RuleRevisionFor, statefulset.RuleBudget)...),
+		Basis: k.basis(append(k.updateRules(), statefulset.RuleCreateMissingPod, statefulset.RuleRevisionForNewPod,
+			statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.StatePath{
-			Of: of, Rule: "only moves of the model", MinTransitions: 3 * len(k.sim.deletionOrder()), Window: ClaimWindow,
+			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: 3 * len(k.sim.deletionOrder()),
+			Window:       ClaimWindow,
 			NewValidator: func() judge.StateValidator { return newActionChecker(k.rules, k.spec, k.Replicas).next },
 			Describe:     summarizeActions,
 		},
@@ -166,14 +171,15 @@ func (k claimBuilder) controllerActionsClaim() judge.Claim {
 // maxUnavailableClaim claims the stored value of maxUnavailable. The API server silently drops the
 // field if its feature gate is off.
 func (k claimBuilder) maxUnavailableClaim() judge.Claim {
-	want := workload.Unset
+	want := workload.ValueUnset
 	if k.storesMaxUnavailable {
 		want = k.MaxUnavailable.String()
 	}
 	return judge.Claim{
 		ID: "max-unavailable", Sentence: "maxUnavailable as the API server stored it",
-		Basis: k.basis(statefulset.RuleField, statefulset.RuleFeature),
-		Check: judge.Final{Of: workload.StoredMaxUnavailable, Want: series.Text(want), Window: ClaimWindow},
+		Basis: k.basis(statefulset.RuleDropMaxUnavailableField, statefulset.RuleMaxUnavailableFeatureGate),
+		Check: judge.FinalValueCheck{SeriesName: workload.SeriesStoredMaxUnavailable, ExpectedValue: series.Text(want),
+			Window: ClaimWindow},
 	}
 }
 
@@ -182,7 +188,8 @@ func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) 
 	final := func(what, sentence, of string, want float64, words func(string) string, rules ...statefulset.Rule) judge.Claim {
 		return judge.Claim{
 			ID: id + "-" + what, Sentence: sentence, Basis: k.basis(rules...),
-			Check: workload.FormattedCheck{Check: judge.Final{Of: of, Want: series.Number(want), Window: window}, Format: words},
+			Check: workload.FormattedCheck{Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: series.Number(want), Window: window},
+				Format: words},
 		}
 	}
 	completed := 0.0
@@ -190,21 +197,23 @@ func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) 
 		completed = 1
 	}
 	return []judge.Claim{
-		final("observed", "the controller has seen the spec", workload.SpecObserved, 1, workload.FormatYesNo, statefulset.RuleObserved),
-		final("updated", "pods at the template's revision, by the status", workload.UpdatedReplicas,
-			float64(s.updated()), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleComplete),
-		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.Completed,
-			completed, workload.FormatYesNo, statefulset.RuleComplete, statefulset.RuleSameRevision),
+		final("observed", "the controller has seen the spec", workload.SeriesSpecObserved, 1, workload.FormatYesNo,
+			statefulset.RuleObservedGeneration),
+		final("updated", "pods at the template's revision, by the status", workload.SeriesUpdatedReplicas,
+			float64(s.updated()), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleCompleteRollingUpdate),
+		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.SeriesUpdateCompleted,
+			completed, workload.FormatYesNo, statefulset.RuleCompleteRollingUpdate, statefulset.RuleReuseEqualRevision),
 	}
 }
 
 // stuckPodClaims claims the state of the unready pod before and after the template is rolled back.
 func (k claimBuilder) stuckPodClaims() []judge.Claim {
-	rolledBack := series.Window{From: StepRollback, To: StepWaitAfterRollback}
+	rolledBack := series.Window{FirstStep: StepRollback, LastStep: StepWaitAfterRollback}
 	at := func(id, sentence string, s snapshot, window series.Window) judge.Claim {
 		return judge.Claim{
-			ID: id, Sentence: sentence, Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget)...),
-			Check: judge.Final{Of: workload.PodStateAt(k.Stuck), Want: series.Text(s.pods[k.Stuck].String()), Window: window},
+			ID: id, Sentence: sentence, Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
+			Check: judge.FinalValueCheck{SeriesName: workload.OrdinalPodStateSeries(k.NeverReadyOrdinal),
+				ExpectedValue: series.Text(s.pods[k.NeverReadyOrdinal].String()), Window: window},
 		}
 	}
 	out := []judge.Claim{
@@ -216,16 +225,17 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 	}
 	var pods []string
 	for i := range k.Replicas {
-		pods = append(pods, workload.PodStateAt(i))
+		pods = append(pods, workload.OrdinalPodStateSeries(i))
 	}
 	return append(out, judge.Claim{
 		ID: "rollback-quiet", Sentence: "rolling the template back replaces nothing: the pod that is not ready must be deleted by hand",
-		Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget)...),
-		Check: judge.Quiet{
-			Of: pods, For: k.Quiet.Std(), Window: rolledBack,
-			Proof: &judge.LivenessProof{ // recreating the pod proves that the controller was alive
-				Cond:   judge.Cond{Series: workload.VersionAt(k.Stuck), Op: judge.Equal, Value: series.Text(workload.V1)},
-				Window: series.Window{From: StepDeleteStuckPod, To: workload.StepSettle},
+		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
+		Check: judge.NoChangeCheck{
+			SeriesNames: pods, MinQuietDuration: k.QuietPeriod.AsTimeDuration(), Window: rolledBack,
+			LivenessProof: &judge.LivenessProof{ // recreating the pod proves that the controller was alive
+				Cond: judge.Cond{Series: workload.OrdinalVersionSeries(k.NeverReadyOrdinal), Op: judge.Equal,
+					Value: series.Text(workload.V1)},
+				Window: series.Window{FirstStep: StepDeleteStuckPod, LastStep: workload.StepSettle},
 			},
 		},
 	})
@@ -233,9 +243,9 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 
 // steadyStateClaim claims that nothing changes after the script, while the controller is alive.
 func (k claimBuilder) steadyStateClaim() judge.Claim {
-	of := []string{workload.Completed, workload.UpdatedReplicas, workload.StatusReplicas}
+	of := []string{workload.SeriesUpdateCompleted, workload.SeriesUpdatedReplicas, workload.SeriesStatusReplicas}
 	for i := range k.Replicas {
-		of = append(of, workload.PodStateAt(i))
+		of = append(of, workload.OrdinalPodStateSeries(i))
 	}
-	return workload.QuietClaim(of, k.Quiet.Std())
+	return workload.StaysUnchangedClaim(of, k.QuietPeriod.AsTimeDuration())
 }

@@ -16,9 +16,10 @@ var guardDescriptions = map[string]string{
 }
 
 func unready() series.Definition {
-	return series.Definition{Name: UnreadyGuard, Unit: "pods", Doc: "pods of the set that are missing or not ready",
+	return series.Definition{Name: UnreadyGuard, Unit: "pods", Description: "pods of the set that are missing or not ready",
 		Derive: &series.Derived{
-			Inputs: []string{workload.Replicas, workload.Ready}, Value: func(in []float64) float64 { return max(0, in[0]-in[1]) },
+			Inputs: []string{workload.SeriesSpecReplicas, workload.SeriesReadyPods},
+			Value:  func(in []float64) float64 { return max(0, in[0]-in[1]) },
 		}}
 }
 
@@ -26,10 +27,10 @@ func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 	g := judge.Guard{
 		ID: UnreadyGuard, Sentence: guardDescriptions[UnreadyGuard], Series: UnreadyGuard,
 		Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: ClaimWindow,
-		Basis: k.basis(append(k.updateRules(), statefulset.RuleBudget, statefulset.RuleMaxUnavailable)...),
+		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailable)...),
 	}
 	// With a short startup time, one pod may be back before the next is deleted.
-	if worst := k.Replicas - k.sim.trace.MinReady(); worst <= 1 || k.Startup.Std() >= minOverlapStartup {
+	if worst := k.Replicas - k.sim.trace.MinReady(); worst <= 1 || k.PodStartupTime.AsTimeDuration() >= minOverlapStartup {
 		g.Expected = new(float64(worst))
 	}
 	return g

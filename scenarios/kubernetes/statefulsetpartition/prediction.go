@@ -11,7 +11,7 @@ import (
 )
 
 // ClaimWindow is the part of a run that the claims cover: from the update to the quiet period.
-var ClaimWindow = series.Window{From: workload.StepUpdate, To: workload.StepQuiet}
+var ClaimWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
 
 // claimBuilder builds the claims from one run of the model.
 type claimBuilder struct {
@@ -25,10 +25,11 @@ type claimBuilder struct {
 // predict simulates the script once. The deletion order, each ordinal's revisions and the minimum
 // number of ready pods are the same in all runs, as a randomized test verifies.
 func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
-	rules, spec := p.Model(in.Versions)
+	rules, spec := p.ModelRulesAndSpec(in.Versions)
 	k := claimBuilder{p, rules, spec, p.simulate(rules, spec, settleInOrder), workload.StoresMaxUnavailable(in.Versions)}
 	out := p.BasePrediction(in.Versions)
-	out.Definitions = append(workload.StatefulSetDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2), unready())
+	out.SeriesDefinitions = append(workload.StatefulSetDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2),
+		unready())
 	out.Chart, out.Tables = chart(), []judge.Table{k.table()}
 	if p.Replicas > 0 { // without pods there is no series of pods
 		out.Claims = append(out.Claims, k.deletionOrderClaim())
@@ -42,7 +43,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 		out.Claims = append(out.Claims, k.maxUnavailableClaim())
 	}
 	out.Claims = append(out.Claims, k.statusClaims("staged", k.firstPhaseWindow(), k.sim.afterUpdate)...)
-	if p.Stuck != None {
+	if p.NeverReadyOrdinal != NotSet {
 		out.Claims = append(out.Claims, k.stuckPodClaims()...)
 	}
 	out.Claims = append(out.Claims, k.statusClaims("final", ClaimWindow, k.sim.final)...)
@@ -63,35 +64,36 @@ func (k claimBuilder) basis(rules ...statefulset.Rule) []string {
 // updateRules returns the model rules that delete pods during an update.
 func (k claimBuilder) updateRules() []statefulset.Rule {
 	if k.isOrdered() {
-		return []statefulset.Rule{statefulset.RuleOrdered, statefulset.RuleUpdate}
+		return []statefulset.Rule{statefulset.RuleOrderedReadyWaits, statefulset.RuleUpdateHighestOrdinalFirst}
 	}
-	return []statefulset.Rule{statefulset.RuleBroken, statefulset.RuleUpdateParallel}
+	return []statefulset.Rule{statefulset.RuleReplaceUnavailableFirst, statefulset.RuleUpdateParallel}
 }
 
 // firstPhaseWindow covers the update until it reaches the partition or gets stuck.
 func (k claimBuilder) firstPhaseWindow() series.Window {
-	w := series.Window{From: workload.StepUpdate, To: StepReachPartition}
-	if k.Stuck != None {
-		w.To = StepStuck
+	w := series.Window{FirstStep: workload.StepUpdate, LastStep: StepReachPartition}
+	if k.NeverReadyOrdinal != NotSet {
+		w.LastStep = StepPodStuckUnready
 	}
 	return w
 }
 
 func chart() judge.Chart {
 	return judge.Chart{
-		Window: series.Window{From: workload.StepUpdate, To: workload.StepQuiet},
+		Window: series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod},
 		Panels: []judge.Panel{
 			{Title: "ready", Unit: "pods", Lines: []judge.Line{
-				{Series: workload.ReadyOf(workload.V1), Label: "v1"}, {Series: workload.ReadyOf(workload.V2), Label: "v2"},
-				{Series: workload.Ready, Label: "total"},
+				{Series: workload.ReadyPodsSeries(workload.V1), Label: "v1"}, {Series: workload.ReadyPodsSeries(workload.V2), Label: "v2"},
+				{Series: workload.SeriesReadyPods, Label: "total"},
 			}},
 			{Title: "live", Unit: "pods", Lines: []judge.Line{
-				{Series: workload.NonTerminatingOf(workload.V1), Label: "v1"},
-				{Series: workload.NonTerminatingOf(workload.V2), Label: "v2"}, {Series: workload.Existing, Label: "existing"},
+				{Series: workload.NonTerminatingPodsSeries(workload.V1), Label: "v1"},
+				{Series: workload.NonTerminatingPodsSeries(workload.V2), Label: "v2"},
+				{Series: workload.SeriesExistingPods, Label: "existing"},
 			}},
 			{Title: "status", Unit: "pods",
-				Lines: []judge.Line{{Series: workload.UpdatedReplicas, Label: "updatedReplicas"},
-					{Series: workload.Partition, Label: "partition"}}},
+				Lines: []judge.Line{{Series: workload.SeriesUpdatedReplicas, Label: "updatedReplicas"},
+					{Series: workload.SeriesPartition, Label: "partition"}}},
 		},
 	}
 }
@@ -103,9 +105,9 @@ func (k claimBuilder) table() judge.Table {
 		Head:  []string{"event", "why", "pods", "ready"},
 	}
 	add := func(event string, row statefulset.Row) {
-		t.Rows = append(t.Rows, []string{event, string(row.Why), row.PodsString(), fmt.Sprint(row.ReadyPods())})
+		t.Rows = append(t.Rows, []string{event, string(row.Reason), row.PodsString(), fmt.Sprint(row.ReadyPods())})
 	}
-	add("start", k.sim.trace.Start)
+	add("start", k.sim.trace.InitialRow)
 	for _, row := range k.sim.trace.Rows {
 		add(row.Event.String(), row)
 	}

@@ -31,7 +31,7 @@ func TestRealRecordingsPass(t *testing.T) {
 			if v := tape.Verdict(); v.Outcome != judge.Pass {
 				t.Errorf("%s: %q", v.Outcome, v.Reasons)
 			}
-			for _, f := range tape.Facts {
+			for _, f := range tape.Records {
 				if f.Step != nil && f.Step.Error != "" {
 					t.Errorf("step %s: %s", f.Step.Name, f.Step.Error)
 				}
@@ -46,8 +46,8 @@ type editableRecording struct{ *enginetest.Recording }
 // podEvents returns the indexes of the events about a pod, from a step onward.
 func (tp editableRecording) podEvents(ordinal int, step string) []int {
 	var out []int
-	for i := tp.StepBegin(step); i < len(tp.Facts); i++ {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
+	for i := tp.IndexOfStepStart(step); i < len(tp.Records); i++ {
+		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Name == workload.PodName(ordinal) {
 			out = append(out, i)
 		}
 	}
@@ -57,7 +57,7 @@ func (tp editableRecording) podEvents(ordinal int, step string) []int {
 // before returns the index of the last event about a pod before another event.
 func (tp editableRecording) before(ordinal, fact int) int {
 	for i := fact; i >= 0; i-- {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
+		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Name == workload.PodName(ordinal) {
 			return i
 		}
 	}
@@ -66,30 +66,30 @@ func (tp editableRecording) before(ordinal, fact int) int {
 
 // gone returns the index of a pod's nth deletion, counted from 0.
 func (tp editableRecording) gone(ordinal, nth int) int {
-	return tp.Find(workload.Pods, nth, func(o *recording.Object, _ *series.View) bool {
+	return tp.IndexOfObject(workload.ResourcePods, nth, func(o *recording.Object, _ *series.ObjectView) bool {
 		return o.Name == workload.PodName(ordinal) && o.Change == recording.Deleted
 	})
 }
 
 // deletePod inserts a pod's deletion right after an event.
 func (tp editableRecording) deletePod(ordinal, after int) {
-	tp.Insert(after, tp.before(ordinal, after), func(o *recording.Object) { o.Change = recording.Deleted })
+	tp.InsertModifiedCopy(after, tp.before(ordinal, after), func(o *recording.Object) { o.Change = recording.Deleted })
 }
 
 // deleteAndRestorePod inserts a pod's deletion right after an event and then restores the pod
 // unchanged.
 func (tp editableRecording) deleteAndRestorePod(ordinal, after int) {
 	was := tp.before(ordinal, after)
-	at := tp.Insert(after, was, func(o *recording.Object) { o.Change = recording.Deleted })
-	tp.Insert(at, was, func(o *recording.Object) { o.Change = recording.Added })
+	at := tp.InsertModifiedCopy(after, was, func(o *recording.Object) { o.Change = recording.Deleted })
+	tp.InsertModifiedCopy(at, was, func(o *recording.Object) { o.Change = recording.Added })
 }
 
 // last returns the index of the last event about the StatefulSet before a step, which is where the
 // relevant windows end.
 func (tp editableRecording) last(step string) int {
-	end := tp.StepBegin(step)
+	end := tp.IndexOfStepStart(step)
 	for i := end; i >= 0; i-- {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.StatefulSets {
+		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourceStatefulSets {
 			return i
 		}
 	}
@@ -98,13 +98,13 @@ func (tp editableRecording) last(step string) int {
 
 // status changes a field of the StatefulSet's status in the last event before a step.
 func (tp editableRecording) status(step, field string, value any) {
-	tp.Set(tp.last(step), value, "status", field)
+	tp.SetObjectField(tp.last(step), value, "status", field)
 }
 
 // view decodes the object of an event.
-func (tp editableRecording) view(i int) series.View {
-	var v series.View
-	if err := json.Unmarshal(tp.Facts[i].Object.Body, &v); err != nil {
+func (tp editableRecording) view(i int) series.ObjectView {
+	var v series.ObjectView
+	if err := json.Unmarshal(tp.Records[i].Object.Body, &v); err != nil {
 		panic(err)
 	}
 	return v
@@ -113,9 +113,9 @@ func (tp editableRecording) view(i int) series.View {
 // swap exchanges the names of two pods.
 func (tp editableRecording) swap(a, b int) {
 	names := map[string]string{workload.PodName(a): workload.PodName(b), workload.PodName(b): workload.PodName(a)}
-	for i, f := range tp.Facts {
-		if o := f.Object; o != nil && o.Resource == workload.Pods && names[o.Name] != "" {
-			tp.Set(i, names[o.Name], "metadata", "name")
+	for i, f := range tp.Records {
+		if o := f.Object; o != nil && o.Resource == workload.ResourcePods && names[o.Name] != "" {
+			tp.SetObjectField(i, names[o.Name], "metadata", "name")
 			o.Name = names[o.Name]
 		}
 	}
@@ -132,9 +132,9 @@ func (tp editableRecording) setKubernetesVersion(version string) {
 
 // setPodVersion changes the version of an ordinal's pods, from an event onward.
 func (tp editableRecording) setPodVersion(ordinal, from int, version string) {
-	for i := from; i < len(tp.Facts); i++ {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.Pods && o.Name == workload.PodName(ordinal) {
-			tp.Set(i, version, "metadata", "labels", driver.VersionLabel)
+	for i := from; i < len(tp.Records); i++ {
+		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourcePods && o.Name == workload.PodName(ordinal) {
+			tp.SetObjectField(i, version, "metadata", "labels", driver.VersionLabel)
 		}
 	}
 }
@@ -159,10 +159,10 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			"order moves below-partition ordinal-0 least-ready"},
 		"a pod below the partition is replaced": {"ordered", func(tp editableRecording) { tp.deleteAndRestorePod(1, tp.gone(3, 0)) },
 			"order moves below-partition ordinal-1"},
-		"a pod below both partitions is deleted": {"raised", func(tp editableRecording) { tp.deletePod(1, tp.StepBegin(lower)-1) },
+		"a pod below both partitions is deleted": {"raised", func(tp editableRecording) { tp.deletePod(1, tp.IndexOfStepStart(lower)-1) },
 			"order moves below-partition ordinal-1"},
 		"a pod where nothing moves is deleted": {"nothing-moves", func(tp editableRecording) {
-			tp.deletePod(4, tp.StepBegin(workload.StepSettle)-1)
+			tp.deletePod(4, tp.IndexOfStepStart(workload.StepSettle)-1)
 		},
 			"order moves below-partition ordinal-4 least-ready"},
 		"the highest two in the other order": {"ordered", func(tp editableRecording) { tp.swap(3, 4) }, "order moves"},
@@ -180,7 +180,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"one is not deleted at all": {"ordered", func(tp editableRecording) {
 			all := tp.podEvents(0, workload.StepSettle)
 			for _, i := range slices.Backward(all) {
-				tp.Drop(i)
+				tp.DropRecord(i)
 			}
 		}, "order ordinal-0"},
 		"only one down where two may be": {"v1.34.2-max-unavailable", func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") },
@@ -194,43 +194,43 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			"order moves least-ready"},
 		"the stuck pod is deleted, and not by hand": {"stuck", func(tp editableRecording) {
 			for _, i := range tp.podEvents(2, byHand) {
-				tp.Set(i, nil, "metadata", "labels", workload.ManualDeletionLabel)
+				tp.SetObjectField(i, nil, "metadata", "labels", workload.ManualDeletionLabel)
 			}
 		}, "moves"},
 		"the rollback replaces a pod": {"stuck", func(tp editableRecording) {
-			tp.deleteAndRestorePod(2, tp.StepBegin(byHand)-1)
+			tp.deleteAndRestorePod(2, tp.IndexOfStepStart(byHand)-1)
 		}, "rollback-quiet order moves ordinal-2"},
 		"the rollback replaces a healthy pod": {"stuck", func(tp editableRecording) {
-			tp.deleteAndRestorePod(4, tp.StepBegin(byHand)-1)
+			tp.deleteAndRestorePod(4, tp.IndexOfStepStart(byHand)-1)
 		}, "rollback-quiet order moves ordinal-4"},
 		"the stuck pod becomes ready": {"stuck", func(tp editableRecording) {
-			i := tp.before(2, tp.StepBegin(rollback))
-			tp.Set(i, []any{map[string]any{"type": "Ready", "status": "True"}}, "status", "conditions")
+			i := tp.before(2, tp.IndexOfStepStart(rollback))
+			tp.SetObjectField(i, []any{map[string]any{"type": "Ready", "status": "True"}}, "status", "conditions")
 		}, "stuck-pod rollback-pod"},
 		"a pod more than replicas": {"ordered", func(tp editableRecording) { tp.status(lower, "replicas", 6) }, "no-surge"},
 		"a status that counts too many, half-way": {"ordered", func(tp editableRecording) { tp.status(lower, "updatedReplicas", 4) },
 			"staged-updated"},
 		"an update that is complete too early": {"ordered", func(tp editableRecording) {
 			i := tp.last(lower)
-			tp.Set(i, tp.view(i).Status.UpdateRevision, "status", "currentRevision")
+			tp.SetObjectField(i, tp.view(i).Status.UpdateRevision, "status", "currentRevision")
 		}, "staged-completed"},
 		"a template that is never observed": {"nothing-moves", func(tp editableRecording) {
-			for i := tp.StepBegin(workload.StepUpdate); i < len(tp.Facts); i++ {
-				if o := tp.Facts[i].Object; o != nil && o.Resource == workload.StatefulSets {
-					tp.Set(i, 1, "status", "observedGeneration")
+			for i := tp.IndexOfStepStart(workload.StepUpdate); i < len(tp.Records); i++ {
+				if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourceStatefulSets {
+					tp.SetObjectField(i, 1, "status", "observedGeneration")
 				}
 			}
 		}, "staged-observed final-observed"},
 		"an update that is never complete": {"ordered", func(tp editableRecording) {
-			tp.status(workload.StepQuiet, "currentRevision", "drill-0")
+			tp.status(workload.StepQuietPeriod, "currentRevision", "drill-0")
 		}, "final-completed"},
 		"a status that counts too few": {"ordered", func(tp editableRecording) {
-			tp.status(workload.StepQuiet, "updatedReplicas", 4)
+			tp.status(workload.StepQuietPeriod, "updatedReplicas", 4)
 		}, "final-updated"},
 		"a pod is replaced after the end": {"ordered", func(tp editableRecording) {
-			tp.deleteAndRestorePod(3, tp.StepBegin(workload.StepLivenessCheck)-1)
+			tp.deleteAndRestorePod(3, tp.IndexOfStepStart(workload.StepLivenessCheck)-1)
 		}, "quiet order moves ordinal-3"},
-		"without pods, a pod": {"no-pods", func(tp editableRecording) { tp.status(workload.StepQuiet, "replicas", 1) }, "no-surge"},
+		"without pods, a pod": {"no-pods", func(tp editableRecording) { tp.status(workload.StepQuietPeriod, "replicas", 1) }, "no-surge"},
 	} {
 		for id := range strings.SplitSeq(c.breaks, " ") {
 			broken[id] = true
@@ -242,7 +242,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			v := tp.Verdict()
 			for id := range strings.SplitSeq(c.breaks, " ") {
 				i := slices.IndexFunc(v.Claims, func(r judge.ClaimResult) bool { return r.ID == id })
-				if i < 0 || v.Claims[i].Status != judge.Broken {
+				if i < 0 || v.Claims[i].Status != judge.StatusBroken {
 					t.Errorf("claim %s did not break: %q", id, v.Reasons)
 				}
 			}
@@ -270,14 +270,14 @@ func TestUnreadyGuard(t *testing.T) {
 		worst     float64
 		status    judge.Status
 	}{
-		{"ordered", nil, 1, judge.Held},
-		{"ordered", map[string]float64{statefulsetpartition.UnreadyGuard: 0}, 1, judge.Broken},
-		{"max-unavailable", nil, 2, judge.Broken},
-		{"max-unavailable", map[string]float64{statefulsetpartition.UnreadyGuard: 2}, 2, judge.Held},
-		{"v1.34.2-max-unavailable", nil, 1, judge.Held},
-		{"stuck-parallel", nil, 1, judge.Held},
-		{"v1.34.2-stuck-parallel", nil, 2, judge.Broken},
-		{"nothing-moves", nil, 0, judge.Held},
+		{"ordered", nil, 1, judge.StatusHeld},
+		{"ordered", map[string]float64{statefulsetpartition.UnreadyGuard: 0}, 1, judge.StatusBroken},
+		{"max-unavailable", nil, 2, judge.StatusBroken},
+		{"max-unavailable", map[string]float64{statefulsetpartition.UnreadyGuard: 2}, 2, judge.StatusHeld},
+		{"v1.34.2-max-unavailable", nil, 1, judge.StatusHeld},
+		{"stuck-parallel", nil, 1, judge.StatusHeld},
+		{"v1.34.2-stuck-parallel", nil, 2, judge.StatusBroken},
+		{"nothing-moves", nil, 0, judge.StatusHeld},
 	} {
 		tp := editableRecording{enginetest.Load(t, "testdata/"+c.recording)}
 		tp.Header.Guards = c.limits
@@ -318,9 +318,9 @@ func TestObservedValues(t *testing.T) {
 func TestDeadControllerIsInconclusive(t *testing.T) {
 	t.Parallel()
 	tp := editableRecording{enginetest.Load(t, "testdata/ordered")}
-	for i := len(tp.Facts) - 1; i > tp.StepBegin(workload.StepLivenessCheck); i-- {
-		if o := tp.Facts[i].Object; o != nil && o.Resource == workload.StatefulSets {
-			tp.Drop(i)
+	for i := len(tp.Records) - 1; i > tp.IndexOfStepStart(workload.StepLivenessCheck); i-- {
+		if o := tp.Records[i].Object; o != nil && o.Resource == workload.ResourceStatefulSets {
+			tp.DropRecord(i)
 		}
 	}
 	for _, r := range tp.Verdict().Claims {

@@ -11,16 +11,16 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// None means that an ordinal or partition parameter is not set.
-const None = -1
+// NotSet means that an ordinal or partition parameter is not set.
+const NotSet = -1
 
 // Params holds the parameters of the statefulset-partition scenario.
 type Params struct {
 	workload.StatefulSetParams
-	ThenPartition int               `json:"thenPartition" min:"-1" max:"1000" doc:"the partition after the first part of the update; -1 leaves it"`
-	Stuck         int               `json:"stuck" min:"-1" max:"49" doc:"ordinal whose pod never becomes ready at v2, upon which the template is rolled back instead of the partition lowered; -1 is none"`
-	Startup       scenario.Duration `json:"startup" doc:"how long a new pod runs before it is ready"`
-	Quiet         scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end, and while the update is stuck after the rollback"`
+	SecondPartition   int               `json:"thenPartition" min:"-1" max:"1000" doc:"the partition after the first part of the update; -1 leaves it"`
+	NeverReadyOrdinal int               `json:"stuck" min:"-1" max:"49" doc:"ordinal whose pod never becomes ready at v2, upon which the template is rolled back instead of the partition lowered; -1 is none"`
+	PodStartupTime    scenario.Duration `json:"startup" doc:"how long a new pod runs before it is ready"`
+	QuietPeriod       scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end, and while the update is stuck after the rollback"`
 }
 
 // Scenario updates a StatefulSet from the highest ordinal down to a partition and then lowers the
@@ -32,7 +32,7 @@ var Scenario = scenario.Definition[*Params]{
 
 	Guards:           guardDescriptions,
 	Defaults:         defaultParams,
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.ScriptedReadiness}),
+	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*Params).validate,
 	Predict:          (*Params).predict,
 	Script:           (*Params).runScript,
@@ -43,42 +43,43 @@ func defaultParams() *Params {
 	set := workload.DefaultStatefulSet(5)
 	set.Partition = 2
 	return &Params{
-		StatefulSetParams: set, ThenPartition: 0, Stuck: None,
-		Startup: scenario.Duration(500 * time.Millisecond), Quiet: workload.DefaultQuietPeriod,
+		StatefulSetParams: set, SecondPartition: 0, NeverReadyOrdinal: NotSet,
+		PodStartupTime: scenario.Duration(500 * time.Millisecond), QuietPeriod: workload.DefaultQuietPeriod,
 	}
 }
 
 func (p *Params) validate(map[string]string) error {
-	if p.Stuck == None {
+	if p.NeverReadyOrdinal == NotSet {
 		return nil
 	}
-	if p.Stuck >= p.Replicas {
-		return scenario.NewFieldError("stuck", "there is no ordinal %d among %d replicas", p.Stuck, p.Replicas)
+	if p.NeverReadyOrdinal >= p.Replicas {
+		return scenario.NewFieldError("stuck", "there is no ordinal %d among %d replicas", p.NeverReadyOrdinal, p.Replicas)
 	}
-	if p.Stuck < p.Partition {
-		return scenario.NewFieldError("stuck", "ordinal %d is below the partition %d and never gets to v2", p.Stuck, p.Partition)
+	if p.NeverReadyOrdinal < p.Partition {
+		return scenario.NewFieldError("stuck", "ordinal %d is below the partition %d and never gets to v2",
+			p.NeverReadyOrdinal, p.Partition)
 	}
 	return nil
 }
 
 // isOrdered reports whether the pod management policy is OrderedReady.
-func (p *Params) isOrdered() bool { return p.Policy != string(statefulset.Parallel) }
+func (p *Params) isOrdered() bool { return p.PodManagementPolicy != string(statefulset.Parallel) }
 
 // idleTime returns how long nothing must change before the StatefulSet counts as idle. It allows
 // twice the time to replace a pod, in case the machine is busy.
 func (p *Params) idleTime() time.Duration {
-	return 2*(p.Startup.Std()+p.Linger.Std()) + time.Second
+	return 2*(p.PodStartupTime.AsTimeDuration()+p.TerminationDelay.AsTimeDuration()) + time.Second
 }
 
 func (p *Params) expectedDuration() time.Duration {
 	moved := max(0, p.Replicas-p.Partition)
-	if p.ThenPartition != None {
-		moved = max(moved, p.Replicas-p.ThenPartition)
+	if p.SecondPartition != NotSet {
+		moved = max(moved, p.Replicas-p.SecondPartition)
 	}
-	total := 5*time.Second + time.Duration(p.Replicas)*300*time.Millisecond + p.Quiet.Std()
-	if p.Stuck != None {
-		total += p.Quiet.Std() + 4*p.idleTime()
+	total := 5*time.Second + time.Duration(p.Replicas)*300*time.Millisecond + p.QuietPeriod.AsTimeDuration()
+	if p.NeverReadyOrdinal != NotSet {
+		total += p.QuietPeriod.AsTimeDuration() + 4*p.idleTime()
 		moved *= 2
 	}
-	return total + time.Duration(moved)*(p.Startup.Std()+p.Linger.Std()+300*time.Millisecond)
+	return total + time.Duration(moved)*(p.PodStartupTime.AsTimeDuration()+p.TerminationDelay.AsTimeDuration()+300*time.Millisecond)
 }

@@ -22,7 +22,7 @@ type snapshot struct {
 	pods map[int]statefulset.Pod
 }
 
-func takeSnapshot(w *statefulset.World) snapshot { return snapshot{w.Set(), w.Pods()} }
+func takeSnapshot(w *statefulset.World) snapshot { return snapshot{w.StatefulSet(), w.Pods()} }
 
 // updated counts the pods at the template's revision.
 func (s snapshot) updated() int { return s.count(s.set.Template) }
@@ -43,29 +43,31 @@ func (s snapshot) completed() bool { return s.set.Current == s.set.Template }
 type settleFunc func(w *statefulset.World, stuck func(ordinal int, revision string) bool)
 
 // settleInOrder makes pods ready in the order of their creation.
-func settleInOrder(w *statefulset.World, stuck func(int, string) bool) { w.Settle(stuck) }
+func settleInOrder(w *statefulset.World, stuck func(int, string) bool) { w.RunUntilStable(stuck) }
 
 // simulate runs the script's steps on the model.
 func (p *Params) simulate(rules statefulset.Rules, spec statefulset.Spec, settle settleFunc) simulation {
 	w := statefulset.NewWorld(rules, spec, workload.V1)
-	stuck := func(ordinal int, revision string) bool { return revision == workload.V2 && ordinal == p.Stuck }
+	stuck := func(ordinal int, revision string) bool {
+		return revision == workload.V2 && ordinal == p.NeverReadyOrdinal
+	}
 	settle(w, stuck)
 	w.ResetTrace()
 	w.Deploy(workload.V2)
 	settle(w, stuck)
 	out := simulation{afterUpdate: takeSnapshot(w)}
 	switch {
-	case p.Stuck != None:
+	case p.NeverReadyOrdinal != NotSet:
 		w.Deploy(workload.V1)
 		settle(w, stuck)
 		out.afterRollback = takeSnapshot(w)
-		out.needsManualDelete = out.afterRollback.pods[p.Stuck].Revision == workload.V2
+		out.needsManualDelete = out.afterRollback.pods[p.NeverReadyOrdinal].Revision == workload.V2
 		if out.needsManualDelete {
-			_ = w.ApplyPodEvent(statefulset.Terminating, p.Stuck) // cannot fail: the pod exists
+			_ = w.ApplyPodEvent(statefulset.PodTerminating, p.NeverReadyOrdinal) // cannot fail: the pod exists
 			settle(w, stuck)
 		}
-	case p.ThenPartition != None:
-		w.Change(func(s *statefulset.Spec) { s.Partition = p.ThenPartition })
+	case p.SecondPartition != NotSet:
+		w.EditSpec(func(s *statefulset.Spec) { s.Partition = p.SecondPartition })
 		settle(w, stuck)
 	}
 	out.final, out.trace = takeSnapshot(w), w.Trace()
@@ -76,7 +78,7 @@ func (p *Params) simulate(rules statefulset.Rules, spec statefulset.Spec, settle
 func (p simulation) deletionOrder() []int {
 	var out []int
 	for _, row := range p.trace.Rows {
-		if row.Event.Kind == statefulset.Terminating {
+		if row.Event.Kind == statefulset.PodTerminating {
 			out = append(out, row.Event.Ordinal)
 		}
 	}

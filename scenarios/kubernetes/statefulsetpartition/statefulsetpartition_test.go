@@ -24,22 +24,24 @@ func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.In
 	n := 0
 	for _, policy := range []statefulset.Policy{statefulset.OrderedReady, statefulset.Parallel} {
 		for name, change := range map[string]func(*Params){
-			"defaults":       func(*Params) {},
-			"left":           func(p *Params) { p.ThenPartition = None },
-			"raised":         func(p *Params) { p.ThenPartition = 4 },
-			"lowered to 1":   func(p *Params) { p.ThenPartition = 1 },
-			"above":          func(p *Params) { p.Partition = 9 },
-			"no pods":        func(p *Params) { p.Replicas = 0 },
-			"one pod":        func(p *Params) { p.Replicas, p.Partition = 1, 0 },
-			"no start-up":    func(p *Params) { p.Startup = 0 },
-			"two down":       func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2} },
-			"half down":      func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 50, Percent: true} },
-			"stuck":          func(p *Params) { p.Stuck = 2 },
-			"stuck and more": func(p *Params) { p.Stuck, p.Partition, p.MaxUnavailable = 3, 1, intorpercent.IntOrPercent{Value: 2} },
+			"defaults":     func(*Params) {},
+			"left":         func(p *Params) { p.SecondPartition = NotSet },
+			"raised":       func(p *Params) { p.SecondPartition = 4 },
+			"lowered to 1": func(p *Params) { p.SecondPartition = 1 },
+			"above":        func(p *Params) { p.Partition = 9 },
+			"no pods":      func(p *Params) { p.Replicas = 0 },
+			"one pod":      func(p *Params) { p.Replicas, p.Partition = 1, 0 },
+			"no start-up":  func(p *Params) { p.PodStartupTime = 0 },
+			"two down":     func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2} },
+			"half down":    func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 50, Percent: true} },
+			"stuck":        func(p *Params) { p.NeverReadyOrdinal = 2 },
+			"stuck and more": func(p *Params) {
+				p.NeverReadyOrdinal, p.Partition, p.MaxUnavailable = 3, 1, intorpercent.IntOrPercent{Value: 2}
+			},
 		} {
 			for _, version := range versions {
 				p := Scenario.Defaults()
-				p.Policy = string(policy)
+				p.PodManagementPolicy = string(policy)
 				change(p)
 				if err := Scenario.Check(p, nil); err != nil {
 					t.Fatal(err)
@@ -104,7 +106,7 @@ func TestVersionsDiffer(t *testing.T) {
 	two := Scenario.Defaults()
 	two.MaxUnavailable = intorpercent.IntOrPercent{Value: 2}
 	stuck := Scenario.Defaults()
-	stuck.Policy, stuck.Partition, stuck.Stuck = string(statefulset.Parallel), 0, 2
+	stuck.PodManagementPolicy, stuck.Partition, stuck.NeverReadyOrdinal = string(statefulset.Parallel), 0, 2
 	for version, want := range map[string][]string{
 		"v1.34.2": {"unset", "lowest exactly 4 pods", "leaving: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
 		// includes a manual deletion
@@ -158,8 +160,8 @@ func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 		{func(*Params) {}, nil, 1, new(1.0)},
 		{func(*Params) {}, map[string]float64{UnreadyGuard: 0}, 0, new(1.0)},
 		{func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2} }, map[string]float64{UnreadyGuard: 2}, 2, new(2.0)},
-		{func(p *Params) { p.MaxUnavailable, p.Startup = intorpercent.IntOrPercent{Value: 2}, 0 }, nil, 1, nil},
-		{func(p *Params) { p.Partition, p.ThenPartition = 9, None }, nil, 1, new(0.0)},
+		{func(p *Params) { p.MaxUnavailable, p.PodStartupTime = intorpercent.IntOrPercent{Value: 2}, 0 }, nil, 1, nil},
+		{func(p *Params) { p.Partition, p.SecondPartition = 9, NotSet }, nil, 1, new(0.0)},
 	} {
 		p := Scenario.Defaults()
 		c.change(p)
@@ -175,13 +177,13 @@ func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*Params){
-		"<nil>": func(p *Params) { p.Stuck = 4 },
-		"stuck: there is no ordinal 5 among 5 replicas":                   func(p *Params) { p.Stuck = 5 },
-		"stuck: ordinal 1 is below the partition 2 and never gets to v2":  func(p *Params) { p.Stuck = 1 },
-		"stuck: -2 is too small, expected -1 to 49":                       func(p *Params) { p.Stuck = -2 },
-		"policy: \"Serial\" is unknown, expected OrderedReady | Parallel": func(p *Params) { p.Policy = "Serial" },
+		"<nil>": func(p *Params) { p.NeverReadyOrdinal = 4 },
+		"stuck: there is no ordinal 5 among 5 replicas":                   func(p *Params) { p.NeverReadyOrdinal = 5 },
+		"stuck: ordinal 1 is below the partition 2 and never gets to v2":  func(p *Params) { p.NeverReadyOrdinal = 1 },
+		"stuck: -2 is too small, expected -1 to 49":                       func(p *Params) { p.NeverReadyOrdinal = -2 },
+		"policy: \"Serial\" is unknown, expected OrderedReady | Parallel": func(p *Params) { p.PodManagementPolicy = "Serial" },
 		"partition: -1 is too small, expected 0 to 1000":                  func(p *Params) { p.Partition = -1 },
-		"thenPartition: -2 is too small, expected -1 to 1000":             func(p *Params) { p.ThenPartition = -2 },
+		"thenPartition: -2 is too small, expected -1 to 1000":             func(p *Params) { p.SecondPartition = -2 },
 		"replicas: 51 is too large, expected 0 to 50":                     func(p *Params) { p.Replicas = 51 },
 	} {
 		p := Scenario.Defaults()
@@ -205,14 +207,15 @@ func TestPredictionIsIndependentOfPodTiming(t *testing.T) {
 		p := Scenario.Defaults()
 		p.Replicas = rapid.IntRange(1, 7).Draw(rt, "replicas")
 		p.Partition = rapid.IntRange(0, 8).Draw(rt, "partition")
-		p.ThenPartition = rapid.IntRange(None, 8).Draw(rt, "then")
-		p.Policy = rapid.SampledFrom([]string{string(statefulset.OrderedReady), string(statefulset.Parallel)}).Draw(rt, "policy")
+		p.SecondPartition = rapid.IntRange(NotSet, 8).Draw(rt, "then")
+		p.PodManagementPolicy = rapid.SampledFrom([]string{string(statefulset.OrderedReady), string(statefulset.Parallel)}).Draw(rt,
+			"policy")
 		p.MaxUnavailable = intorpercent.IntOrPercent{Value: rapid.IntRange(0, 4).Draw(rt, "maxUnavailable")}
 		if p.Partition < p.Replicas && rapid.Bool().Draw(rt, "stuck") {
-			p.Stuck = rapid.IntRange(p.Partition, p.Replicas-1).Draw(rt, "which")
+			p.NeverReadyOrdinal = rapid.IntRange(p.Partition, p.Replicas-1).Draw(rt, "which")
 		}
 		version := rapid.SampledFrom(versions).Draw(rt, "version")
-		rules, spec := p.Model(map[string]string{scenario.Kubernetes: version})
+		rules, spec := p.ModelRulesAndSpec(map[string]string{scenario.Kubernetes: version})
 		want := p.simulate(rules, spec, settleInOrder)
 		got := p.simulate(rules, spec, func(w *statefulset.World, stuck func(int, string) bool) { anyOrder(rt, w, stuck) })
 		if !slices.Equal(got.deletionOrder(), want.deletionOrder()) {
@@ -260,12 +263,12 @@ func anyOrder(t *rapid.T, w *statefulset.World, stuck func(int, string) bool) {
 // waiting returns the events that are still due: pods that must terminate or become ready.
 func waiting(w *statefulset.World, stuck func(int, string) bool) []statefulset.Event {
 	var out []statefulset.Event
-	for i := range w.Set().Spec.Replicas {
+	for i := range w.StatefulSet().Spec.Replicas {
 		switch pod, ok := w.Pods()[i]; {
 		case ok && pod.Terminating:
-			out = append(out, statefulset.Event{Kind: statefulset.Gone, Ordinal: i})
+			out = append(out, statefulset.Event{Kind: statefulset.PodGone, Ordinal: i})
 		case ok && !pod.Ready && !stuck(i, pod.Revision):
-			out = append(out, statefulset.Event{Kind: statefulset.Ready, Ordinal: i})
+			out = append(out, statefulset.Event{Kind: statefulset.PodReady, Ordinal: i})
 		}
 	}
 	return out
@@ -275,18 +278,18 @@ func waiting(w *statefulset.World, stuck func(int, string) bool) []statefulset.E
 func TestPodStateEvents(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ from, to, want string }{
-		{workload.NoPod, "v2?", "[add 3 at v2]"},
-		{workload.NoPod, "v2", "[add 3 at v2 ready 3]"},
+		{workload.ValueNoPod, "v2?", "[add 3 at v2]"},
+		{workload.ValueNoPod, "v2", "[add 3 at v2 ready 3]"},
 		{"v2?", "v2", "[ready 3]"},
 		{"v2", "v2?", "[unready 3]"},
 		{"v1", "v1-", "[terminating 3]"},
-		{"v1-", workload.NoPod, "[gone 3]"},
-		{"v1", workload.NoPod, "[gone 3]"},
+		{"v1-", workload.ValueNoPod, "[gone 3]"},
+		{"v1", workload.ValueNoPod, "[gone 3]"},
 		{"v1", "v2?", "[gone 3 add 3 at v2]"}, // the watch missed the deletion
 		{"v1", "v1!", "[failed 3]"},
 		{"v2?", "v2? by hand", "[]"},
 		{"v2? by hand", "v2- by hand", "[terminating 3 by hand]"},
-		{"v2? by hand", workload.NoPod, "[gone 3 by hand]"},
+		{"v2? by hand", workload.ValueNoPod, "[gone 3 by hand]"},
 	} {
 		if got := fmt.Sprint(parse(c.from).events(parse(c.to), 3)); got != c.want {
 			t.Errorf("%s to %s: %s, want %s", c.from, c.to, got, c.want)

@@ -39,9 +39,9 @@ func NewClaimBuilder(d DeploymentParams, in scenario.Input, versions ...string) 
 // claims.
 func (k ClaimBuilder) BasePrediction() judge.Prediction {
 	out := judge.Prediction{
-		Model:       "deployment " + string(k.Rules.Group),
-		Definitions: Definitions(k.Versions...),
-		Chart:       k.chart(),
+		Model:             "deployment " + string(k.Rules.Group),
+		SeriesDefinitions: DeploymentSeriesDefinitions(k.Versions...),
+		Chart:             k.chart(),
 	}
 	out.Notes = k.Deployment.Origin.PredictionNotes()
 	return out
@@ -63,15 +63,16 @@ func (k ClaimBuilder) bound(id, sentence, of string, extreme judge.Extreme, low,
 	rules ...deployment.Rule) judge.Claim {
 	return judge.Claim{
 		ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...),
-		Check: judge.Bound{Of: of, Extreme: extreme, Low: low, High: high, Unit: "pods", Window: window},
+		Check: judge.BoundCheck{SeriesName: of, Extreme: extreme, Low: low, High: high, Unit: "pods", Window: window},
 	}
 }
 
 // MaxPodsClaim claims that the sum of spec.replicas over all ReplicaSets never exceeds upper.
 func (k ClaimBuilder) MaxPodsClaim(upper int, window series.Window) judge.Claim {
 	return k.bound("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
-		TotalDesired, judge.Highest, float64(k.Deployment.Replicas), float64(upper), window, deployment.RuleFenceposts,
-		deployment.RuleNewSize)
+		SeriesTotalDesiredPods, judge.Highest, float64(k.Deployment.Replicas), float64(upper), window,
+		deployment.RuleSurgeUnavailableRounding,
+		deployment.RuleNewReplicaSetSize)
 }
 
 // MinAvailableClaims claims that the number of available pods never falls below lower, according to
@@ -82,10 +83,12 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 	}
 	return []judge.Claim{
 		k.bound("floor", fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", lower),
-			Available, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld),
+			SeriesAvailablePods, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleSurgeUnavailableRounding,
+			deployment.RuleScaleDownOldReplicaSets),
 		k.bound("floor-pods", fmt.Sprintf("never fewer than %d pods are ready", lower),
-			Ready, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleFenceposts, deployment.RuleOld,
-			deployment.RulePodOrder),
+			SeriesReadyPods, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleSurgeUnavailableRounding,
+			deployment.RuleScaleDownOldReplicaSets,
+			deployment.RulePodDeletionOrder),
 	}
 }
 
@@ -94,28 +97,30 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 // Only Recreate waits for terminating pods, and only until their containers have exited; a real pod
 // exists a little longer.
 func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) judge.Claim {
-	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.Kubelet) {
+	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.CapabilityKubelet) {
 		return k.bound("existing", "no more pods than replicas run at any time, terminating ones included",
-			Unfinished, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas), window, deployment.RuleRecreateWait)
+			SeriesUnfinishedPods, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas),
+			window, deployment.RuleRecreateWaitForOldPods)
 	}
 	if k.Deployment.Strategy == Recreate {
 		return k.bound("existing", "no more pods than replicas exist at any time, terminating ones included",
-			Existing, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas), window, deployment.RuleRecreateWait)
+			SeriesExistingPods, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas),
+			window, deployment.RuleRecreateWaitForOldPods)
 	}
 	return k.bound("existing", fmt.Sprintf("pods that exist, terminating ones included, may pass the upper fence of %d: no fence counts them", upper),
-		Existing, judge.Highest, float64(k.Deployment.Replicas), float64(upper+old), window, deployment.RuleNewSize)
+		SeriesExistingPods, judge.Highest, float64(k.Deployment.Replicas), float64(upper+old), window, deployment.RuleNewReplicaSetSize)
 }
 
-// EarlyCompletionClaim bounds how long old pods keep terminating after the rollout is complete and
+// TerminatingAfterDoneClaim bounds how long old pods keep terminating after the rollout is complete and
 // `kubectl rollout status` has returned.
-func (k ClaimBuilder) EarlyCompletionClaim(window series.Window) judge.Claim {
+func (k ClaimBuilder) TerminatingAfterDoneClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "done-early", Sentence: "from the rollout's completion to the end of its last terminating pod",
-		Basis: append(k.SourceRefs(deployment.RuleComplete), "how long a pod takes to terminate, and what the control loops need"),
-		Check: judge.Within{
-			From: judge.Cond{Series: RolloutDone, Op: judge.Equal, Value: series.Number(1)},
-			To:   judge.Cond{Series: Terminating, Op: judge.Equal, Value: series.Number(0)},
-			Max:  k.Deployment.Linger.Std() + k.TerminationTime + MaxReactionTime, Window: window,
+		Basis: append(k.SourceRefs(deployment.RuleRolloutComplete), "how long a pod takes to terminate, and what the control loops need"),
+		Check: judge.ElapsedTimeCheck{
+			StartCondition: judge.Cond{Series: SeriesRolloutComplete, Op: judge.Equal, Value: series.Number(1)},
+			EndCondition:   judge.Cond{Series: SeriesTerminatingPods, Op: judge.Equal, Value: series.Number(0)},
+			Max:            k.Deployment.TerminationDelay.AsTimeDuration() + k.TerminationTime + MaxReactionTime, Window: window,
 		},
 	}
 }
@@ -131,8 +136,9 @@ func (k ClaimBuilder) SizeSequenceClaims(orders map[string][]int, window series.
 		}
 		out = append(out, judge.Claim{
 			ID: "sizes-" + v, Sentence: "the ReplicaSet of " + v + " takes exactly these sizes: no other order is possible",
-			Basis: k.SourceRefs(deployment.RuleNewSize, deployment.RuleUnhealthy, deployment.RuleOld),
-			Check: judge.Sequence{Of: DesiredReplicasOf(v), Want: judge.Numbers(sizes...), Window: window},
+			Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods,
+				deployment.RuleScaleDownOldReplicaSets),
+			Check: judge.SequenceCheck{SeriesName: DesiredReplicasSeries(v), ExpectedValues: judge.IntsToValues(sizes...), Window: window},
 		})
 	}
 	return out
@@ -141,27 +147,28 @@ func (k ClaimBuilder) SizeSequenceClaims(orders map[string][]int, window series.
 // FinalValueClaim claims the value of a series at the end of a window.
 func (k ClaimBuilder) FinalValueClaim(id, sentence, of string, want series.Value, window series.Window,
 	rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.Final{Of: of, Want: want, Window: window}}
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...),
+		Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: want, Window: window}}
 }
 
 // FinalStateClaims claims that all pods end up at one version and that the Deployment reports a
 // complete rollout.
 func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, window series.Window) []judge.Claim {
 	out := []judge.Claim{
-		k.FinalValueClaim("final-revision", "the Deployment's revision at the end", Revision,
-			series.Text(fmt.Sprint(revision)), window, deployment.RuleRevision),
-		k.FinalValueClaim("final-progressing", "the condition Progressing at the end", Progressing,
-			series.Text("True/NewReplicaSetAvailable"), window, deployment.RuleComplete),
-		k.FinalValueClaim("final-available", "available pods at the end", Available, series.Number(float64(replicas)),
-			window, deployment.RuleNewSize),
+		k.FinalValueClaim("final-revision", "the Deployment's revision at the end", SeriesRevision,
+			series.Text(fmt.Sprint(revision)), window, deployment.RuleNextRevisionNumber),
+		k.FinalValueClaim("final-progressing", "the condition Progressing at the end", SeriesProgressingCondition,
+			series.Text("True/NewReplicaSetAvailable"), window, deployment.RuleRolloutComplete),
+		k.FinalValueClaim("final-available", "available pods at the end", SeriesAvailablePods, series.Number(float64(replicas)),
+			window, deployment.RuleNewReplicaSetSize),
 	}
 	for _, v := range k.Versions {
 		want := 0
 		if v == version {
 			want = replicas
 		}
-		out = append(out, k.FinalValueClaim("final-"+v, "the wanted size of "+v+" at the end", DesiredReplicasOf(v),
-			series.Number(float64(want)), window, deployment.RuleOld))
+		out = append(out, k.FinalValueClaim("final-"+v, "the wanted size of "+v+" at the end", DesiredReplicasSeries(v),
+			series.Number(float64(want)), window, deployment.RuleScaleDownOldReplicaSets))
 	}
 	return append(out, k.finalPodClaims(version, replicas, window)...)
 }
@@ -170,16 +177,16 @@ func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, w
 func (k ClaimBuilder) finalPodClaims(version string, replicas int, window series.Window) []judge.Claim {
 	if k.NoPods {
 		return []judge.Claim{{
-			ID: "no-pods", Sentence: "no pod ever exists", Basis: k.SourceRefs(deployment.RuleNewSize),
-			Check: judge.Sequence{Of: Existing, LivenessSeries: Replicas, Window: window},
+			ID: "no-pods", Sentence: "no pod ever exists", Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize),
+			Check: judge.SequenceCheck{SeriesName: SeriesExistingPods, LivenessSeries: SeriesSpecReplicas, Window: window},
 		}}
 	}
 	n := series.Number(float64(replicas))
 	return []judge.Claim{
-		k.FinalValueClaim("final-ready", "pods of "+version+" that are ready at the end", ReadyOf(version), n,
-			window, deployment.RuleComplete),
-		k.FinalValueClaim("final-existing", "pods that exist at the end, terminating ones included", Existing,
-			n, window, deployment.RuleOld),
+		k.FinalValueClaim("final-ready", "pods of "+version+" that are ready at the end", ReadyPodsSeries(version), n,
+			window, deployment.RuleRolloutComplete),
+		k.FinalValueClaim("final-existing", "pods that exist at the end, terminating ones included", SeriesExistingPods,
+			n, window, deployment.RuleScaleDownOldReplicaSets),
 	}
 }
 
@@ -190,11 +197,12 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 	for _, v := range k.Versions {
 		out = append(out, judge.Claim{
 			ID: "revisions-" + v, Sentence: "the ReplicaSet of " + v + " has exactly these revisions, 0 before it exists",
-			Basis: k.SourceRefs(deployment.RuleRevision),
-			Check: judge.Sequence{Of: RevisionOf(v), Want: judge.Numbers(revisions[v]...), Window: window},
+			Basis: k.SourceRefs(deployment.RuleNextRevisionNumber),
+			Check: judge.SequenceCheck{SeriesName: RevisionSeries(v), ExpectedValues: judge.IntsToValues(revisions[v]...), Window: window},
 		}, judge.Claim{
-			ID: "one-set-" + v, Sentence: "there is never a second ReplicaSet of " + v, Basis: k.SourceRefs(deployment.RuleTemplate),
-			Check: judge.Bound{Of: ReplicaSetCountOf(v), Extreme: judge.Highest, Low: 1, High: 1, Window: window},
+			ID: "one-set-" + v, Sentence: "there is never a second ReplicaSet of " + v,
+			Basis: k.SourceRefs(deployment.RuleFindNewReplicaSet),
+			Check: judge.BoundCheck{SeriesName: ReplicaSetCountSeries(v), Extreme: judge.Highest, Low: 1, High: 1, Window: window},
 		})
 	}
 	return out
@@ -203,45 +211,45 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 // SteadyStateClaim claims that the Deployment stays unchanged for d after the scenario's last
 // change, while the controller is alive.
 func (k ClaimBuilder) SteadyStateClaim(d time.Duration) judge.Claim {
-	of := []string{TotalDesired, Progressing, Revision}
+	of := []string{SeriesTotalDesiredPods, SeriesProgressingCondition, SeriesRevision}
 	for _, v := range k.Versions {
-		of = append(of, DesiredReplicasOf(v))
+		of = append(of, DesiredReplicasSeries(v))
 		if !k.NoPods {
-			of = append(of, NonTerminatingOf(v), ReadyOf(v))
+			of = append(of, NonTerminatingPodsSeries(v), ReadyPodsSeries(v))
 		}
 	}
-	return QuietClaim(of, d)
+	return StaysUnchangedClaim(of, d)
 }
 
-// QuietClaim claims that the given series of a workload stay unchanged for d after the scenario's
+// StaysUnchangedClaim claims that the given series of a workload stay unchanged for d after the scenario's
 // last change, while its controller is alive.
-func QuietClaim(of []string, d time.Duration) judge.Claim {
+func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 	return judge.Claim{
 		ID: "quiet", Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
 		Basis: []string{"no rule of the model has anything left to do"},
-		Check: judge.Quiet{
-			Of: of, For: d, Window: series.Window{From: StepQuiet, To: StepQuiet},
-			Proof: &judge.LivenessProof{
-				Cond:   judge.Cond{Series: LivenessConfirmed, Op: judge.Equal, Value: series.Number(1)},
-				Window: series.Window{From: StepLivenessCheck, To: StepLivenessCheck},
+		Check: judge.NoChangeCheck{
+			SeriesNames: of, MinQuietDuration: d, Window: series.Window{FirstStep: StepQuietPeriod, LastStep: StepQuietPeriod},
+			LivenessProof: &judge.LivenessProof{
+				Cond:   judge.Cond{Series: SeriesControllerAlive, Op: judge.Equal, Value: series.Number(1)},
+				Window: series.Window{FirstStep: StepLivenessCheck, LastStep: StepLivenessCheck},
 			},
 		},
 	}
 }
 
 func (k ClaimBuilder) chart() judge.Chart {
-	c := judge.Chart{Window: series.Window{From: StepUpdate, To: StepQuiet}}
+	c := judge.Chart{Window: series.Window{FirstStep: StepUpdate, LastStep: StepQuietPeriod}}
 	sizes := judge.Panel{Title: "wanted by the ReplicaSets", Unit: "pods"}
 	ready := judge.Panel{Title: "ready", Unit: "pods"}
 	for _, v := range k.Versions {
-		sizes.Lines = append(sizes.Lines, judge.Line{Series: DesiredReplicasOf(v), Label: v})
-		ready.Lines = append(ready.Lines, judge.Line{Series: ReadyOf(v), Label: v})
+		sizes.Lines = append(sizes.Lines, judge.Line{Series: DesiredReplicasSeries(v), Label: v})
+		ready.Lines = append(ready.Lines, judge.Line{Series: ReadyPodsSeries(v), Label: v})
 	}
-	sizes.Lines = append(sizes.Lines, judge.Line{Series: TotalDesired, Label: "total"})
-	ready.Lines = append(ready.Lines, judge.Line{Series: Ready, Label: "total"})
+	sizes.Lines = append(sizes.Lines, judge.Line{Series: SeriesTotalDesiredPods, Label: "total"})
+	ready.Lines = append(ready.Lines, judge.Line{Series: SeriesReadyPods, Label: "total"})
 	c.Panels = append(c.Panels, sizes, ready, judge.Panel{Title: "pods that exist", Unit: "pods", Lines: []judge.Line{
-		{Series: Existing, Label: "existing"}, {Series: Terminating, Label: "terminating"},
-		{Series: Available, Label: "available by status"},
+		{Series: SeriesExistingPods, Label: "existing"}, {Series: SeriesTerminatingPods, Label: "terminating"},
+		{Series: SeriesAvailablePods, Label: "available by status"},
 	}})
 	return c
 }
@@ -257,7 +265,7 @@ func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 	for _, n := range sizes {
 		d := k.Deployment
 		d.Replicas = n
-		surge, unavailable := deployment.Fenceposts(n, d.MaxSurge, d.MaxUnavailable)
+		surge, unavailable := deployment.ResolveSurgeAndUnavailable(n, d.MaxSurge, d.MaxUnavailable)
 		unavailable = min(unavailable, n)
 		lower, upper := d.PodBounds()
 		first := "only after new ones are available"
@@ -277,7 +285,7 @@ func (k ClaimBuilder) TraceTable(trace deployment.Trace) judge.Table {
 		t.Head = append(t.Head, v+" wanted", v+" available")
 	}
 	t.Head = append(t.Head, "available", "wanted")
-	for _, row := range append([]deployment.Row{trace.Start}, trace.Rows...) {
+	for _, row := range append([]deployment.Row{trace.InitialRow}, trace.Rows...) {
 		t.Rows = append(t.Rows, k.traceRow(row))
 	}
 	t.Rows = elide(t.Rows)
@@ -297,10 +305,10 @@ func elide(rows [][]string) [][]string {
 }
 
 func formatWrite(w deployment.Write) string {
-	if w.Why == deployment.RuleCreate {
-		return fmt.Sprintf("%s made with %d", w.Version, w.To)
+	if w.DecidingRule == deployment.RuleCreateReplicaSet {
+		return fmt.Sprintf("%s made with %d", w.Version, w.ToReplicas)
 	}
-	return fmt.Sprintf("%s %d → %d", w.Version, w.From, w.To)
+	return fmt.Sprintf("%s %d → %d", w.Version, w.FromReplicas, w.ToReplicas)
 }
 
 func (k ClaimBuilder) traceRow(row deployment.Row) []string {
@@ -316,7 +324,7 @@ func (k ClaimBuilder) traceRow(row deployment.Row) []string {
 		one := row.Version(v)
 		out = append(out, fmt.Sprint(one.Replicas), fmt.Sprint(one.Available))
 	}
-	return append(out, fmt.Sprint(row.Available), fmt.Sprint(row.Total))
+	return append(out, fmt.Sprint(row.AvailablePods), fmt.Sprint(row.TotalReplicas))
 }
 
 // MaxReactionTime is the time allowed between a cause and its recorded effect. It covers the
@@ -334,37 +342,38 @@ const MaxPodStartTime = 15 * time.Second
 func (k ClaimBuilder) OldPodRemovedLastClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "old-goes-last", Sentence: "the old pod is given up only after the new one is available",
-		Basis: k.SourceRefs(deployment.RuleOld, deployment.RuleFenceposts),
-		Check: judge.Extremum{
-			Of: MissingOldPods, While: judge.Cond{Series: AvailableOf(V2), Op: judge.Less, Value: series.Number(1)},
-			Want: 0, Window: window,
+		Basis: k.SourceRefs(deployment.RuleScaleDownOldReplicaSets, deployment.RuleSurgeUnavailableRounding),
+		Check: judge.ConditionalMaxCheck{
+			SeriesName:     SeriesMissingOldPods,
+			WhileCondition: judge.Cond{Series: AvailablePodsSeries(V2), Op: judge.Less, Value: series.Number(1)},
+			ExpectedMax:    0, Window: window,
 		},
 	}
 }
 
 // NoReadyPodClaim claims that there is a moment without a ready pod.
 func (k ClaimBuilder) NoReadyPodClaim(window series.Window) judge.Claim {
-	return k.bound("none-ready", "there is an instant without a ready pod", Ready, judge.Lowest, 0, 0, window,
-		deployment.RuleFenceposts, deployment.RuleOld)
+	return k.bound("none-ready", "there is an instant without a ready pod", SeriesReadyPods, judge.Lowest, 0, 0, window,
+		deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets)
 }
 
 // OutageDurationClaim claims that the period without a ready pod lasts between low and high.
 func (k ClaimBuilder) OutageDurationClaim(low, high time.Duration, window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
-		Basis: append(k.SourceRefs(deployment.RuleFenceposts, deployment.RuleOld),
+		Basis: append(k.SourceRefs(deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
 			"the new pod's start-up, and what the control loops need"),
-		Check: judge.Within{
-			From: judge.Cond{Series: Ready, Op: judge.Less, Value: series.Number(1)},
-			To:   judge.Cond{Series: Ready, Op: judge.GreaterEqual, Value: series.Number(1)},
-			Min:  low, Max: high, Window: window,
+		Check: judge.ElapsedTimeCheck{
+			StartCondition: judge.Cond{Series: SeriesReadyPods, Op: judge.Less, Value: series.Number(1)},
+			EndCondition:   judge.Cond{Series: SeriesReadyPods, Op: judge.GreaterEqual, Value: series.Number(1)},
+			Min:            low, Max: high, Window: window,
 		},
 	}
 }
 
 // AlwaysZeroClaim claims that a series stays at 0 throughout the window.
 func (k ClaimBuilder) AlwaysZeroClaim(id, sentence, of string, window series.Window, rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.Always{
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.AlwaysHoldsCheck{
 		Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Number(0)}, Window: window,
 	}}
 }
@@ -376,7 +385,7 @@ func (k ClaimBuilder) DelayClaim(id, sentence, from, to string, low, high time.D
 	one := func(of string) judge.Cond {
 		return judge.Cond{Series: of, Op: judge.GreaterEqual, Value: series.Number(1)}
 	}
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.Within{
-		From: one(from), To: one(to), Min: low, Max: high, Window: window,
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.ElapsedTimeCheck{
+		StartCondition: one(from), EndCondition: one(to), Min: low, Max: high, Window: window,
 	}}
 }

@@ -25,7 +25,7 @@ type DeploymentScript struct {
 // NewScript returns an empty script for the Deployment.
 func (p DeploymentParams) NewScript(st *driver.Driver, timeout time.Duration) *DeploymentScript {
 	return &DeploymentScript{Deployment: p, Script: Script{
-		Driver: st, Timeout: st.AdjustTimeout(timeout), resources: []string{Deployments, ReplicaSets, Pods},
+		Driver: st, Timeout: st.AdjustTimeout(timeout), resources: []string{ResourceDeployments, ResourceReplicaSets, ResourcePods},
 		newObject: func() client.Object { return &appsv1.Deployment{} }, historyLimit: p.RevisionHistoryLimit,
 	}}
 }
@@ -52,7 +52,7 @@ func (s *DeploymentScript) Create(edit func(*corev1.PodSpec)) Action {
 // Complete waits until the controller has observed the script's last write and reports that all
 // desired pods are at the version and available.
 func (s *DeploymentScript) Complete(version string) Action {
-	return s.Until(version+" complete", Deployments, func(v *series.View) bool {
+	return s.Until(version+" complete", ResourceDeployments, func(v *series.ObjectView) bool {
 		return s.observedLastWrite(v) && IsRolloutComplete(v, version)
 	})
 }
@@ -60,7 +60,7 @@ func (s *DeploymentScript) Complete(version string) Action {
 // IsRolloutComplete reports whether the rollout of a template version is complete, by the criteria
 // of `kubectl rollout status` (DeploymentStatusViewer.Status,
 // k8s.io/kubectl/pkg/polymorphichelpers/rollout_status.go, v0.37.2).
-func IsRolloutComplete(v *series.View, version string) bool {
+func IsRolloutComplete(v *series.ObjectView, version string) bool {
 	desired := int(number(v.Spec.Replicas))
 	return v.Metadata.Name == ObjectName && IsGenerationObserved(v) && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
 		v.Status.UpdatedReplicas == desired && v.Status.Replicas == desired && v.Status.AvailableReplicas == desired
@@ -94,10 +94,10 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 }
 
 func (s *DeploymentScript) hasConverged() bool {
-	return !slices.ContainsFunc(Current[series.View](s.Driver, ReplicaSets), func(v series.View) bool {
+	return !slices.ContainsFunc(Current[series.ObjectView](s.Driver, ResourceReplicaSets), func(v series.ObjectView) bool {
 		return !IsGenerationObserved(&v) || v.Status.Replicas != int(number(v.Spec.Replicas)) ||
 			v.Status.ReadyReplicas != v.Status.AvailableReplicas
-	}) && !slices.ContainsFunc(Current[series.View](s.Driver, Pods), func(v series.View) bool { return !isLive(&v) })
+	}) && !slices.ContainsFunc(Current[series.ObjectView](s.Driver, ResourcePods), func(v series.ObjectView) bool { return !isLive(&v) })
 }
 
 // Settled waits until the version's rollout is complete, all other pods are gone and the

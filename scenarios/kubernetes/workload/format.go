@@ -24,7 +24,7 @@ func (w FormattedCheck) Expected() []series.Value {
 
 func (w FormattedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	f, err := w.Check.Eval(set)
-	if f.Status == judge.Held || f.Status == judge.Broken { // other statuses have no observed value
+	if f.Status == judge.StatusHeld || f.Status == judge.StatusBroken { // other statuses have no observed value
 		f.Observed = w.formatSequence(f.Observed)
 	}
 	return f, err
@@ -68,7 +68,7 @@ func FormatWithUnit(units string) func(value string) string {
 	}
 }
 
-// FormatAlways returns a formatter for a judge.Always check. It prints words if the condition held,
+// FormatAlways returns a formatter for a judge.AlwaysHoldsCheck check. It prints words if the condition held,
 // and otherwise inserts the value into the format string.
 func FormatAlways(words, otherwise string) func(value string) string {
 	return func(value string) string {

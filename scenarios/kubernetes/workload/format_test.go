@@ -35,7 +35,7 @@ func TestFormattedCheck(t *testing.T) {
 		{workload.FormatAlways("untouched", "%s of 2 left"), "always", "untouched"},
 		{workload.FormatAlways("untouched", "%s of 2 left"), "1", "1 of 2 left"},
 	} {
-		w := workload.FormattedCheck{Check: constantCheck{text: c.text, status: judge.Held}, Format: c.words}
+		w := workload.FormattedCheck{Check: constantCheck{text: c.text, status: judge.StatusHeld}, Format: c.words}
 		if got := w.Predicted(); got != c.want {
 			t.Errorf("predicted %q is said as %q, want %q", c.text, got, c.want)
 		}

@@ -25,8 +25,8 @@ const OutageDescription = "1 while no pod is ready; by default never"
 
 // OutageDefinition defines the series that OutageGuard limits.
 func OutageDefinition() series.Definition {
-	return series.Definition{Name: OutageGuard, Doc: "1 while no pod is ready", Derive: &series.Derived{
-		Inputs: []string{Ready}, Value: func(in []float64) float64 {
+	return series.Definition{Name: OutageGuard, Description: "1 while no pod is ready", Derive: &series.Derived{
+		Inputs: []string{SeriesReadyPods}, Value: func(in []float64) float64 {
 			if in[0] > 0 {
 				return 0
 			}
@@ -45,9 +45,10 @@ func GuardDescriptions() map[string]string {
 
 // ShortfallDefinition defines the series that ShortfallGuard limits.
 func ShortfallDefinition(lower int) series.Definition {
-	return series.Definition{Name: Shortfall, Unit: "pods", Doc: "available pods that are missing below the lower fence",
+	return series.Definition{Name: SeriesAvailabilityShortfall, Unit: "pods",
+		Description: "available pods that are missing below the lower fence",
 		Derive: &series.Derived{
-			Inputs: []string{Available}, Value: func(in []float64) float64 { return max(0, float64(lower)-in[0]) },
+			Inputs: []string{SeriesAvailablePods}, Value: func(in []float64) float64 { return max(0, float64(lower)-in[0]) },
 		}}
 }
 
@@ -65,9 +66,11 @@ func (k ClaimBuilder) RequestedGuards(limits map[string]float64, upper int, wind
 func (k ClaimBuilder) Guards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
 	names := GuardDescriptions()
 	return []judge.Guard{
-		{ID: MaxPodsGuard, Sentence: names[MaxPodsGuard], Basis: k.SourceRefs(deployment.RuleFenceposts), Series: TotalDesired,
-			Limit: judge.LimitOf(limits, MaxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
-		{ID: ShortfallGuard, Sentence: names[ShortfallGuard], Basis: k.SourceRefs(deployment.RuleFenceposts), Series: Shortfall,
-			Limit: judge.LimitOf(limits, ShortfallGuard, 0), Expected: new(0.0), Window: window},
+		{ID: MaxPodsGuard, Sentence: names[MaxPodsGuard], Basis: k.SourceRefs(deployment.RuleSurgeUnavailableRounding),
+			Series: SeriesTotalDesiredPods,
+			Limit:  judge.LimitOf(limits, MaxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
+		{ID: ShortfallGuard, Sentence: names[ShortfallGuard], Basis: k.SourceRefs(deployment.RuleSurgeUnavailableRounding),
+			Series: SeriesAvailabilityShortfall,
+			Limit:  judge.LimitOf(limits, ShortfallGuard, 0), Expected: new(0.0), Window: window},
 	}
 }

@@ -37,9 +37,9 @@ type StatefulSetSource struct {
 type Origin struct {
 	// Description names the object and its file, such as "shop/web of web.yaml:1".
 	Description string `json:"of"`
-	// Fields maps each parameter that the manifest set to the field it came from.
-	Fields map[string]string `json:"fields"`
-	Notes  []string          `json:"notes,omitempty"`
+	// FieldPathByParam maps each parameter that the manifest set to the field it came from.
+	FieldPathByParam map[string]string `json:"fields"`
+	Notes            []string          `json:"notes,omitempty"`
 }
 
 // PredictionNotes returns notes that name the manifest behind a prediction. It returns nil if o is
@@ -84,12 +84,12 @@ func LoadManifest(params any, given func(param string) (dir string, ok bool)) er
 		err = fmt.Errorf("%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) is not modelled: "+
 			"it stops all pods on every update. Use RollingUpdate to run this scenario", r.Description)
 	}
-	if _, specified := given("maxReplicas"); err == nil && !specified && r.Values["maxReplicas"] == nil &&
+	if _, specified := given("maxReplicas"); err == nil && !specified && r.ValuesByParam["maxReplicas"] == nil &&
 		slices.ContainsFunc(scenario.DescribeParams(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
 		err = fmt.Errorf("%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas", r.Description)
 	}
 	if err == nil {
-		r.Fields, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
+		r.FieldPathByParam, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
 	}
 	if err != nil {
 		return scenario.NewFieldError(param, "%v", err)
@@ -107,19 +107,20 @@ func LocateFieldError(params any, err error) error {
 		return err
 	}
 	kind, _, origin := o.own()
-	if *origin == nil || (*origin).Fields[bad.Field] == "" {
+	if *origin == nil || (*origin).FieldPathByParam[bad.Field] == "" {
 		return err
 	}
-	return scenario.NewFieldError(strings.ToLower(kind), "%s: %s: %s", (*origin).Description, (*origin).Fields[bad.Field], bad.Msg)
+	return scenario.NewFieldError(strings.ToLower(kind), "%s: %s: %s", (*origin).Description,
+		(*origin).FieldPathByParam[bad.Field], bad.Msg)
 }
 
 // A Manifest holds the values read from a StatefulSet, Deployment or Rollout and from its
 // PodDisruptionBudgets and autoscaler.
 type Manifest struct {
 	Origin
-	// Values maps parameter names to the values found in the manifest.
-	Values map[string]any
-	Pod    corev1.PodSpec
+	// ValuesByParam maps parameter names to the values found in the manifest.
+	ValuesByParam map[string]any
+	PodSpec       corev1.PodSpec
 
 	object  manifest.Object
 	objects []manifest.Object
@@ -131,8 +132,8 @@ type Manifest struct {
 // PodDisruptionBudgets and autoscaler in others that apply to it.
 func ReadWorkload(o manifest.Object, template map[string]any, others []manifest.Object) (*Manifest, error) {
 	of := fmt.Sprintf("%s of %s", strings.TrimPrefix(o.String(), o.GetKind()+" "), o.Location())
-	m := &Manifest{Origin: Origin{Description: of, Fields: map[string]string{}}, object: o, objects: others,
-		Values: map[string]any{}, from: map[string]manifest.Object{}}
+	m := &Manifest{Origin: Origin{Description: of, FieldPathByParam: map[string]string{}}, object: o, objects: others,
+		ValuesByParam: map[string]any{}, from: map[string]manifest.Object{}}
 	read := m.readDeployment
 	if o.GetKind() == "StatefulSet" {
 		read = m.readStatefulSet
@@ -153,7 +154,7 @@ func (m *Manifest) SourceOf(param string) manifest.Object {
 
 // FormatValue returns a parameter's value as it is written in the manifest.
 func (m *Manifest) FormatValue(param string) string {
-	raw, _ := json.Marshal(m.Values[param]) // cannot fail: the value was decoded from JSON
+	raw, _ := json.Marshal(m.ValuesByParam[param]) // cannot fail: the value was decoded from JSON
 	return strings.Trim(string(raw), `"`)
 }
 
@@ -166,7 +167,7 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	notes, err := manifest.Review(all.Problems)
+	notes, err := manifest.TriageProblems(all.Problems)
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +176,8 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 	case len(names) == 0:
 		return nil, fmt.Errorf("%s has no %s", path, kind)
 	case len(found) == 0:
-		return nil, fmt.Errorf("%s has no %s %s%s; there are %s", path, kind, name, suggest.Hint(name, names), strings.Join(names, ", "))
+		return nil, fmt.Errorf("%s has no %s %s%s; there are %s", path, kind, name, suggest.DidYouMean(name, names),
+			strings.Join(names, ", "))
 	case len(found) > 1:
 		return nil, fmt.Errorf("%s has %d %ss: say which, such as %s#%s", path, len(found), kind, path, names[0])
 	}
@@ -184,8 +186,8 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 		return nil, err
 	}
 	// A misspelled field may be the reason why an autoscaler or a PDB does not match the workload.
-	companions := slices.DeleteFunc(slices.Clone(m.objects), func(o manifest.Object) bool { return !manifest.IsCompanion(o) })
-	m.Notes = slices.Concat(m.Notes, manifest.FieldNotes(m.object), manifest.FieldNotes(companions...), notes)
+	companions := slices.DeleteFunc(slices.Clone(m.objects), func(o manifest.Object) bool { return !manifest.IsAutoscalerOrPDB(o) })
+	m.Notes = slices.Concat(m.Notes, manifest.FormatFieldWarnings(m.object), manifest.FormatFieldWarnings(companions...), notes)
 	return m, nil
 }
 
@@ -194,14 +196,14 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 func (m *Manifest) FillParams(params any, given func(string) bool) (map[string]string, error) {
 	set, fields := map[string]any{}, map[string]string{}
 	for _, p := range scenario.DescribeParams(params) {
-		value, specified := m.Values[p.Name]
+		value, specified := m.ValuesByParam[p.Name]
 		if !specified || given(p.Name) {
 			continue
 		}
 		if p.Type == "bool" { // a boolean "budget" only specifies whether a PDB exists
 			value = value != "none"
 		}
-		set[p.Name], fields[p.Name] = value, m.Fields[p.Name]
+		set[p.Name], fields[p.Name] = value, m.FieldPathByParam[p.Name]
 	}
 	raw, err := json.Marshal(set)
 	if err == nil {
@@ -214,7 +216,7 @@ func (m *Manifest) FillParams(params any, given func(string) bool) (map[string]s
 }
 
 func (m *Manifest) set(param, field string, value any) {
-	m.Values[param], m.Fields[param] = value, field
+	m.ValuesByParam[param], m.FieldPathByParam[param] = value, field
 }
 
 func valueOr[T any](value *T, fallback T) T {
@@ -228,7 +230,7 @@ func valueOr[T any](value *T, fallback T) T {
 // (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
 func (m *Manifest) readDeployment() error {
 	d := appsv1.Deployment{}
-	if err := manifest.Convert(m.object.Object, &d); err != nil {
+	if err := manifest.ConvertUnstructured(m.object.Object, &d); err != nil {
 		return err
 	}
 	if d.Spec.Paused {
@@ -243,10 +245,10 @@ func (m *Manifest) readDeployment() error {
 	m.set("maxSurge", "spec.strategy.rollingUpdate.maxSurge", defaults.MaxSurge)
 	m.set("maxUnavailable", "spec.strategy.rollingUpdate.maxUnavailable", defaults.MaxUnavailable)
 	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxSurge != nil {
-		m.Values["maxSurge"] = *r.MaxSurge
+		m.ValuesByParam["maxSurge"] = *r.MaxSurge
 	}
 	if r := d.Spec.Strategy.RollingUpdate; r != nil && r.MaxUnavailable != nil {
-		m.Values["maxUnavailable"] = *r.MaxUnavailable
+		m.ValuesByParam["maxUnavailable"] = *r.MaxUnavailable
 	}
 	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
 	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds",
@@ -257,7 +259,7 @@ func (m *Manifest) readDeployment() error {
 
 func (m *Manifest) readStatefulSet() error {
 	s := appsv1.StatefulSet{}
-	if err := manifest.Convert(m.object.Object, &s); err != nil {
+	if err := manifest.ConvertUnstructured(m.object.Object, &s); err != nil {
 		return err
 	}
 	m.set("replicas", "spec.replicas", int(valueOr(s.Spec.Replicas, 1)))
@@ -279,15 +281,15 @@ func (m *Manifest) readStatefulSet() error {
 }
 
 func (m *Manifest) readPodTemplate(template map[string]any) error {
-	if n, _ := m.Values["replicas"].(int); n < 0 {
+	if n, _ := m.ValuesByParam["replicas"].(int); n < 0 {
 		return fmt.Errorf("spec.replicas is %d, expected 0 or more", n)
 	}
 	var t corev1.PodTemplateSpec
-	if err := manifest.Convert(template, &t); err != nil {
+	if err := manifest.ConvertUnstructured(template, &t); err != nil {
 		return err
 	}
-	m.Pod = t.Spec
-	m.readPreStop(m.Pod)
+	m.PodSpec = t.Spec
+	m.readPreStop(m.PodSpec)
 	return m.readPDBs(t.Labels)
 }
 
@@ -304,13 +306,13 @@ func (m *Manifest) readPreStop(pod corev1.PodSpec) {
 // readPDBs reads the PodDisruptionBudgets that select pods with the given labels.
 func (m *Manifest) readPDBs(of map[string]string) error {
 	found := 0
-	m.Values["budget"] = "none"
+	m.ValuesByParam["budget"] = "none"
 	for _, o := range m.objects {
 		if o.GetKind() != "PodDisruptionBudget" || o.GetNamespace() != m.object.GetNamespace() {
 			continue
 		}
 		b := policyv1.PodDisruptionBudget{}
-		if err := manifest.Convert(o.Object, &b); err != nil {
+		if err := manifest.ConvertUnstructured(o.Object, &b); err != nil {
 			return fmt.Errorf("%s: %w", o, err)
 		}
 		selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
@@ -341,24 +343,24 @@ func (m *Manifest) readPDBs(of map[string]string) error {
 // readAutoscaler reads the autoscaler that targets the workload, if there is one.
 func (m *Manifest) readAutoscaler() error {
 	for _, o := range m.objects {
-		s, is := manifest.ScalerOf(o)
+		s, is := manifest.AsAutoscaler(o)
 		if !is || !s.Scales(m.object) {
 			continue
 		}
-		lower, by := max(1, s.Min), o.GetKind()+" "+o.GetName()
-		if s.Max < lower {
+		lower, by := max(1, s.MinReplicas), o.GetKind()+" "+o.GetName()
+		if s.MaxReplicas < lower {
 			return fmt.Errorf("%s of %s: expected a number of at least %d", s.MaxField, by, lower)
 		}
 		m.set("minReplicas", s.MinField+" of "+by, lower)
-		m.set("maxReplicas", s.MaxField+" of "+by, s.Max)
-		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.Exported {
+		m.set("maxReplicas", s.MaxField+" of "+by, s.MaxReplicas)
+		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.ExportedFromCluster {
 			m.Notes = append(m.Notes,
 				fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them",
-					m.Values["replicas"], by))
+					m.ValuesByParam["replicas"], by))
 			return nil
 		}
 		m.set("field", "spec.replicas", "absent")
-		m.set("replicas", m.Fields["minReplicas"], lower)
+		m.set("replicas", m.FieldPathByParam["minReplicas"], lower)
 		m.from["replicas"] = o
 		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that %s allows", lower, by))
 		return nil

@@ -68,7 +68,7 @@ func TestManifestFillsUnsetParameters(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if c.want(&want); got.Origin == nil || got.Origin.Fields["replicas"] == "" {
+		if c.want(&want); got.Origin == nil || got.Origin.FieldPathByParam["replicas"] == "" {
 			t.Errorf("%s: origin %+v", name, got.Origin)
 		}
 		got.DeploymentSource = workload.DeploymentSource{}

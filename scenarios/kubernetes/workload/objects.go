@@ -41,7 +41,7 @@ func (p DeploymentParams) BuildDeployment(namespace, version string) (*appsv1.De
 	d.Spec.RevisionHistoryLimit = new(int32(p.RevisionHistoryLimit))
 	d.Spec.Strategy = p.strategy()
 	setVersionLabel(&d.Spec.Template, version)
-	setTerminationDelay(&d.Spec.Template, p.Linger.Std())
+	setTerminationDelay(&d.Spec.Template, p.TerminationDelay.AsTimeDuration())
 	return d, nil
 }
 
@@ -81,7 +81,7 @@ func setTerminationDelay(t *corev1.PodTemplateSpec, d time.Duration) {
 	if d <= 0 {
 		return
 	}
-	t.Annotations = map[string]string{cluster.LingerAnnotation: d.String()}
+	t.Annotations = map[string]string{cluster.TerminationDelayAnnotation: d.String()}
 	t.Spec.TerminationGracePeriodSeconds = new(int64(d/time.Second) + 1)
 }
 

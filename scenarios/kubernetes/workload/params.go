@@ -26,7 +26,7 @@ type DeploymentParams struct {
 	MinReadySeconds         int                     `json:"minReadySeconds" min:"0" max:"600" doc:"how long a pod must be ready to be available"`
 	ProgressDeadlineSeconds int                     `json:"progressDeadlineSeconds" min:"1" max:"3600" doc:"how long an update may make no progress before it is reported as stuck"`
 	RevisionHistoryLimit    int                     `json:"revisionHistoryLimit" min:"0" max:"100" doc:"old ReplicaSets that are kept"`
-	Linger                  scenario.Duration       `json:"linger" doc:"how long a pod takes to terminate"`
+	TerminationDelay        scenario.Duration       `json:"linger" doc:"how long a pod takes to terminate"`
 }
 
 // DefaultDeployment returns parameters with the Kubernetes API defaults.
@@ -48,7 +48,7 @@ func (p DeploymentParams) Check() error {
 	if p.Strategy == Recreate {
 		return nil
 	}
-	if err := deployment.Validate(p.MaxSurge, p.MaxUnavailable); err != nil {
+	if err := deployment.ValidateSurgeAndUnavailable(p.MaxSurge, p.MaxUnavailable); err != nil {
 		return scenario.NewFieldError("maxUnavailable", "%v", err)
 	}
 	return nil
@@ -56,7 +56,8 @@ func (p DeploymentParams) Check() error {
 
 // ModelSpec converts the parameters to the spec that the Deployment model uses.
 func (p DeploymentParams) ModelSpec() deployment.Spec {
-	return deployment.Spec{Replicas: p.Replicas, Surge: p.MaxSurge, Unavailable: p.MaxUnavailable, Recreate: p.Strategy == Recreate}
+	return deployment.Spec{Replicas: p.Replicas, Surge: p.MaxSurge, Unavailable: p.MaxUnavailable,
+		UsesRecreateStrategy: p.Strategy == Recreate}
 }
 
 // PodBounds returns the minimum number of available pods (replicas - maxUnavailable) and the
@@ -65,7 +66,7 @@ func (p DeploymentParams) PodBounds() (lower, upper int) {
 	if p.Strategy == Recreate {
 		return 0, p.Replicas
 	}
-	surge, unavailable := deployment.Fenceposts(p.Replicas, p.MaxSurge, p.MaxUnavailable)
+	surge, unavailable := deployment.ResolveSurgeAndUnavailable(p.Replicas, p.MaxSurge, p.MaxUnavailable)
 	return max(0, p.Replicas-unavailable), p.Replicas + surge
 }
 

@@ -16,13 +16,13 @@ func (k ClaimBuilder) PodCountClaims(window series.Window) []judge.Claim {
 	}
 	var of []string
 	for _, v := range k.Versions {
-		of = append(of, DesiredReplicasOf(v), NonTerminatingOf(v))
+		of = append(of, DesiredReplicasSeries(v), NonTerminatingPodsSeries(v))
 	}
 	return []judge.Claim{{
 		ID: "pods-follow", Sentence: "no pod is made beyond what its ReplicaSet wants, and none goes before it wants fewer",
 		Basis: []string{"pkg/controller/replicaset/replica_set.go, manageReplicas: the difference between the pods and spec.replicas"},
 		Check: judge.StatePath{
-			Of: of, Rule: "only pods that are wanted", Window: window,
+			SeriesNames: of, ModelDescription: "only pods that are wanted", Window: window,
 			NewValidator: func() judge.StateValidator { return (&podCountChecker{versions: k.Versions}).next },
 		},
 	}}

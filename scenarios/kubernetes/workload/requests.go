@@ -15,18 +15,19 @@ import (
 // window must end with the quiet period, and startup is the new pods' startup time.
 func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingParams, startup time.Duration,
 	limits map[string]float64, window series.Window) {
-	out.Definitions = append(out.Definitions, series.RequestDefinitions(driver.HTTPClient, k.Versions...)...)
-	out.Definitions = append(out.Definitions, k.requestSeries()...)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, series.RequestDefinitions(driver.HTTPClient, k.Versions...)...)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, k.requestSeries()...)
 	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
 	out.Guards = append(out.Guards, requestGuards(limits, p.peakErrorPercent(k.Deployment, startup), window)...)
-	out.Measures = append(out.Measures, judge.Measure{
+	out.TrafficMeasures = append(out.TrafficMeasures, judge.Measure{
 		Title: "requests", Client: driver.HTTPClient, Versions: k.Versions,
 		Periods: []judge.Period{
-			{Name: "before", Window: series.Window{From: StepBaselineTraffic, To: StepBaselineTraffic}},
-			{Name: "update", Window: series.Window{From: window.From, To: StepSettle}},
-			{Name: "while no pod is ready", While: []judge.Cond{{Series: Ready, Op: judge.Less, Value: series.Number(1)}},
-				Window: series.Window{From: window.From, To: StepSettle}},
-			{Name: "after", Window: series.Window{From: StepQuiet, To: StepQuiet}},
+			{Name: "before", Window: series.Window{FirstStep: StepBaselineTraffic, LastStep: StepBaselineTraffic}},
+			{Name: "update", Window: series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
+			{Name: "while no pod is ready",
+				WhileConditions: []judge.Cond{{Series: SeriesReadyPods, Op: judge.Less, Value: series.Number(1)}},
+				Window:          series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
+			{Name: "after", Window: series.Window{FirstStep: StepQuietPeriod, LastStep: StepQuietPeriod}},
 		},
 	})
 	out.Chart.Panels = append(judge.RequestPanels(driver.HTTPClient, k.Versions), out.Chart.Panels...)
@@ -80,18 +81,18 @@ const (
 
 // RequestLoss is the predicted effect of an update on requests.
 type RequestLoss struct {
-	// Min and MaxFailed bound the number of failed requests.
-	Min, Max int64
-	// Outage is the minimum time during which no pod serves requests. Zero means that there may be
+	// MinFailed and MaxFailed bound the number of failed requests.
+	MinFailed, MaxFailed int64
+	// MinOutage is the minimum time during which no pod serves requests. Zero means that there may be
 	// no outage.
-	Outage      time.Duration
+	MinOutage   time.Duration
 	Explanation string
-	Basis       []string
+	SourceRefs  []string
 }
 
 // servingTimeAfterDeletion returns the minimum time for which a deleted pod keeps serving.
 func (p ServingParams) servingTimeAfterDeletion(d DeploymentParams) time.Duration {
-	return p.PreStop.Std() + d.Linger.Std()
+	return p.PreStopSleep.AsTimeDuration() + d.TerminationDelay.AsTimeDuration()
 }
 
 // PredictLoss predicts the requests lost in an update of at least one pod, given the new pods'
@@ -105,21 +106,21 @@ func (p ServingParams) PredictLoss(d DeploymentParams, startup time.Duration) Re
 		return p.lossWithOutage(d, startup)
 	case p.servingTimeAfterDeletion(d) >= p.safeShutdownDelay():
 		return RequestLoss{Explanation: fmt.Sprintf("no request is lost: each pod serves on for longer than the %s in which it may still be led to",
-			staleRouteTime), Basis: []string{refSigterm, refTerminatingEndpoint, refProxySync}}
+			staleRouteTime), SourceRefs: []string{refSigterm, refTerminatingEndpoint, refProxySync}}
 	}
-	each := maxStaleRouteTime(d) + p.Work.Std()
+	each := maxStaleRouteTime(d) + p.WorkPerRequest.AsTimeDuration()
 	return RequestLoss{
-		Max: p.requests(each) * int64(d.Replicas) / int64(lower),
+		MaxFailed: p.requests(each) * int64(d.Replicas) / int64(lower),
 		Explanation: fmt.Sprintf("at most the requests of %s are lost, each pod its part of them: those that are still led to a pod that accepts none",
-			each), Basis: []string{refSigterm, refTerminatingEndpoint, refProxySync},
+			each), SourceRefs: []string{refSigterm, refTerminatingEndpoint, refProxySync},
 	}
 }
 
 // safeShutdownDelay returns how long a deleted pod must keep serving to lose no request. A pod that
 // exits without draining needs extra time for requests in flight.
 func (p ServingParams) safeShutdownDelay() time.Duration {
-	if p.Shutdown == driver.OnTermExit {
-		return staleRouteTime + p.Work.Std()
+	if p.SIGTERMBehavior == driver.OnTermExit {
+		return staleRouteTime + p.WorkPerRequest.AsTimeDuration()
 	}
 	return staleRouteTime
 }
@@ -129,7 +130,7 @@ func (p ServingParams) safeShutdownDelay() time.Duration {
 // minReadySeconds, kube-proxy has then just added the new pod, so it waits for minSyncPeriod before
 // it removes the old one. A long enough minReadySeconds avoids that wait.
 func maxStaleRouteTime(d DeploymentParams) time.Duration {
-	soonest := deployment.Rules{}.AvailableBounds(d.MinReadySeconds).NotBefore // the same in every release
+	soonest := deployment.Rules{}.AvailabilityDelayBounds(d.MinReadySeconds).NotBefore // the same in every release
 	if d.Replicas == 1 && soonest >= staleRouteTime {
 		return endpointPropagation
 	}
@@ -140,16 +141,16 @@ func maxStaleRouteTime(d DeploymentParams) time.Duration {
 // serve until SIGTERM, because kube-proxy falls back to terminating endpoints.
 func (p ServingParams) lossWithOutage(d DeploymentParams, startup time.Duration) RequestLoss {
 	outage := max(0, startup-p.servingTimeAfterDeletion(d)-sigtermDelay)
-	upper := max(0, startup+MaxPodStartTime+MaxReactionTime+staleRouteTime+p.Work.Std()-p.servingTimeAfterDeletion(d))
+	upper := max(0, startup+MaxPodStartTime+MaxReactionTime+staleRouteTime+p.WorkPerRequest.AsTimeDuration()-p.servingTimeAfterDeletion(d))
 	lower := p.requests(outage)
 	if outage > 0 {
 		lower += p.abortedRequests()
 	}
 	return RequestLoss{
-		Min: lower, Max: p.requests(upper), Outage: outage,
+		MinFailed: lower, MaxFailed: p.requests(upper), MinOutage: outage,
 		Explanation: fmt.Sprintf("the old pods answer until SIGTERM, %s after their deletion, and the new ones only after their start-up, %s: what is sent between fails",
 			p.servingTimeAfterDeletion(d), startup),
-		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refNoEndpoints, refNoRetry},
+		SourceRefs: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refNoEndpoints, refNoRetry},
 	}
 }
 
@@ -157,12 +158,13 @@ func (p ServingParams) lossWithOutage(d DeploymentParams, startup time.Duration)
 // have exited.
 func (p ServingParams) lossWithRecreate(d DeploymentParams, startup time.Duration) RequestLoss {
 	return RequestLoss{
-		Min:    p.requests(startup) + p.abortedRequests(),
-		Max:    p.requests(startup + MaxPodStartTime + MaxReactionTime + p.TerminationTime() - p.PreStop.Std() + staleRouteTime),
-		Outage: startup,
+		MinFailed: p.requests(startup) + p.abortedRequests(),
+		MaxFailed: p.requests(startup + MaxPodStartTime + MaxReactionTime + p.TerminationTime() - p.PreStopSleep.AsTimeDuration() +
+			staleRouteTime),
+		MinOutage: startup,
 		Explanation: fmt.Sprintf("the new pods are made only when the old ones have ended: what is sent during their start-up, %s, fails, and more",
 			startup),
-		Basis: []string{"pkg/controller/deployment/recreate.go:99 (v1.37.2): nothing is made until all old pods have ended",
+		SourceRefs: []string{"pkg/controller/deployment/recreate.go:99 (v1.37.2): nothing is made until all old pods have ended",
 			refProxyFallback, refNoEndpoints, refNoRetry},
 	}
 }
@@ -170,22 +172,24 @@ func (p ServingParams) lossWithRecreate(d DeploymentParams, startup time.Duratio
 // abortedRequests returns the number of requests in flight when the last pod exits without
 // draining.
 func (p ServingParams) abortedRequests() int64 {
-	if p.Shutdown != driver.OnTermExit {
+	if p.SIGTERMBehavior != driver.OnTermExit {
 		return 0
 	}
-	return max(0, p.requests(p.Work.Std())-1) // one request may start just as another finishes
+	return max(0, p.requests(p.WorkPerRequest.AsTimeDuration())-1) // one request may start just as another finishes
 }
 
-func (p ServingParams) requests(d time.Duration) int64 { return int64(float64(p.Rate) * d.Seconds()) }
+func (p ServingParams) requests(d time.Duration) int64 {
+	return int64(float64(p.RequestsPerSecond) * d.Seconds())
+}
 
 // peakErrorPercent returns the predicted error rate of the worst second, or nil if it cannot be
 // predicted. Pods with a concurrency limit may reject additional requests.
 func (p ServingParams) peakErrorPercent(d DeploymentParams, startup time.Duration) *float64 {
 	cost := p.PredictLoss(d, startup)
 	switch {
-	case cost.Outage >= time.Second:
+	case cost.MinOutage >= time.Second:
 		return new(100.0)
-	case cost.Max == 0 && p.Concurrency == 0:
+	case cost.MaxFailed == 0 && p.Concurrency == 0:
 		return new(0.0)
 	}
 	return nil
@@ -194,13 +198,13 @@ func (p ServingParams) peakErrorPercent(d DeploymentParams, startup time.Duratio
 // LostRequestClaims returns claims about how many requests the update loses, and when.
 func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, window series.Window) []judge.Claim {
 	cost := p.PredictLoss(k.Deployment, startup)
-	out := []judge.Claim{{ID: "lost", Sentence: cost.Explanation, Basis: cost.Basis,
-		Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsFailed, Causes: p.causes(),
-			Min: cost.Min, Max: cost.Max, Window: window}}}
-	if cost.Max > 0 {
+	out := []judge.Claim{{ID: "lost", Sentence: cost.Explanation, Basis: cost.SourceRefs,
+		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
+			Min: cost.MinFailed, Max: cost.MaxFailed, Window: window}}}
+	if cost.MaxFailed > 0 {
 		out = append(out, k.lossWindowClaim(p, window))
 	}
-	if cost.Outage >= time.Second {
+	if cost.MinOutage >= time.Second {
 		out = append(out, noResponseClaim(window))
 	}
 	return append(out, k.responseClaims(startup, window)...)
@@ -212,7 +216,7 @@ func (p ServingParams) causes() []recording.Cause {
 	if p.Concurrency == 0 {
 		return nil
 	}
-	return []recording.Cause{recording.Refused, recording.Reset, recording.TimedOut, recording.OtherCause}
+	return []recording.Cause{recording.CauseRefused, recording.CauseReset, recording.TimedOut, recording.OtherCause}
 }
 
 // responseClaims claims that a version responds only while one of its pods is ready. It skips new
@@ -226,9 +230,10 @@ func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window
 		out = append(out, judge.Claim{
 			ID: "answers-" + v, Sentence: v + " answers only while a pod of it is ready, terminating or not",
 			Basis: []string{refTerminatingEndpoint, refProxyFallback},
-			Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsServed, Versions: []string{v},
+			Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsServed, Versions: []string{v},
 				Window: window, Part: &judge.WindowPart{
-					While: []judge.Cond{{Series: RoutableOf(v), Op: judge.Less, Value: series.Number(1)}}, To: -recorderLag,
+					WhileConditions: []judge.Cond{{Series: RoutablePodsSeries(v), Op: judge.Less, Value: series.Number(1)}},
+					EndOffset:       -recorderLag,
 				}},
 		})
 	}
@@ -243,10 +248,10 @@ func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) jud
 		ID: "lost-only-then", Sentence: fmt.Sprintf("no request fails but from SIGTERM, %s after the first deletion, to %s after pods are ready and none terminates",
 			serves, staleRouteTime),
 		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refProxySync},
-		Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsFailed, Causes: p.causes(),
+		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
 			Window: window, Part: &judge.WindowPart{
-				While: []judge.Cond{{Series: InTransition, Op: judge.Equal, Value: series.Number(1)}},
-				From:  serves - p.Work.Std() - recorderLag, To: staleRouteTime, Outside: true,
+				WhileConditions: []judge.Cond{{Series: SeriesInTransition, Op: judge.Equal, Value: series.Number(1)}},
+				StartOffset:     serves - p.WorkPerRequest.AsTimeDuration() - recorderLag, EndOffset: staleRouteTime, Inverted: true,
 			}},
 	}
 }
@@ -257,23 +262,25 @@ func noResponseClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "unserved", Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
 		Basis: []string{refProxyFallback, refNoEndpoints, refNoRetry},
-		Check: judge.Requests{Client: driver.HTTPClient, Count: judge.RequestsServed, Window: window, Part: &judge.WindowPart{
-			While: []judge.Cond{{Series: Routable, Op: judge.Less, Value: series.Number(1)}}, To: -recorderLag,
-		}},
+		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsServed, Window: window,
+			Part: &judge.WindowPart{
+				WhileConditions: []judge.Cond{{Series: SeriesRoutablePods, Op: judge.Less, Value: series.Number(1)}},
+				EndOffset:       -recorderLag,
+			}},
 	}
 }
 
 // requestSeries defines the pod series that the request claims use.
 func (k ClaimBuilder) requestSeries() []series.Definition {
 	const doc = "pods that are ready, terminating ones included"
-	routable := func(v *series.View) bool { return v.HasCondition("Ready", "True") }
+	routable := func(v *series.ObjectView) bool { return v.HasCondition("Ready", "True") }
 	var out []series.Definition
 	for _, v := range k.Versions {
-		out = append(out, pods(RoutableOf(v), v, doc, routable))
+		out = append(out, pods(RoutablePodsSeries(v), v, doc, routable))
 	}
-	return append(out, pods(Routable, "", doc, routable),
-		series.Definition{Name: InTransition, Doc: "1 while a pod terminates or none is ready", Derive: &series.Derived{
-			Inputs: []string{Terminating, Ready}, Value: func(in []float64) float64 {
+	return append(out, pods(SeriesRoutablePods, "", doc, routable),
+		series.Definition{Name: SeriesInTransition, Description: "1 while a pod terminates or none is ready", Derive: &series.Derived{
+			Inputs: []string{SeriesTerminatingPods, SeriesReadyPods}, Value: func(in []float64) float64 {
 				if in[0] > 0 || in[1] < 1 {
 					return 1
 				}

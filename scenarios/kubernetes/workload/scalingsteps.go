@@ -11,9 +11,9 @@ import (
 // ScalingStepsClaim claims that every change to a ReplicaSet's size is one that the Deployment
 // controller would make, given a state that it could have observed.
 func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.Claim {
-	of := []string{Replicas, Template}
+	of := []string{SeriesSpecReplicas, SeriesTemplateVersion}
 	for _, v := range k.Versions {
-		of = append(of, ReplicaSetCountOf(v), DesiredReplicasOf(v), StatusReplicasOf(v), AvailableOf(v),
+		of = append(of, ReplicaSetCountSeries(v), DesiredReplicasSeries(v), StatusReplicasSeries(v), AvailablePodsSeries(v),
 			desiredAnnotationOf(v), maxAnnotationOf(v))
 	}
 	running := k.Deployment.Strategy == Recreate && !k.NoPods
@@ -24,9 +24,10 @@ func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.C
 	}
 	return judge.Claim{
 		ID: "moves", Sentence: "every change of a ReplicaSet's size is a write of the controller's loop, from a state that it can have seen",
-		Basis: k.SourceRefs(deployment.RuleNewSize, deployment.RuleUnhealthy, deployment.RuleOld, deployment.RuleProportional),
+		Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods,
+			deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling),
 		Check: judge.StatePath{
-			Of: of, Rule: "only moves of the model", MinTransitions: lower, Window: window,
+			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: lower, Window: window,
 			NewValidator: func() judge.StateValidator {
 				return (&scalingChecker{spec: k.Deployment.ModelSpec(), versions: k.Versions, running: running}).next
 			},
@@ -56,14 +57,14 @@ const (
 )
 
 func (w *scalingChecker) next(state []series.Value) error {
-	w.spec.Replicas, w.spec.Template = int(state[0].Num), state[1].Text
+	w.spec.Replicas, w.spec.TemplateVersion = int(state[0].Num), state[1].Text
 	before := w.last
 	w.last = slices.Clone(state)
 	if before == nil {
 		w.begin(state)
 		return nil
 	}
-	if err := w.checker.SpecChanged(w.spec); err != nil {
+	if err := w.checker.ObserveSpecChange(w.spec); err != nil {
 		return err
 	}
 	for i := range w.versions {
@@ -74,7 +75,7 @@ func (w *scalingChecker) next(state []series.Value) error {
 		if slices.Equal(now, values(before, i)) {
 			continue
 		}
-		event := deployment.Event{ReplicaSet: w.replicaSet(state, i), Deleted: now[atSets].Num == 0}
+		event := deployment.ReplicaSetEvent{ReplicaSet: w.replicaSet(state, i), Deleted: now[atSets].Num == 0}
 		if err := w.checker.Observe(event); err != nil {
 			return err
 		}
@@ -110,8 +111,8 @@ func values(state []series.Value, version int) []series.Value {
 func (w *scalingChecker) replicaSet(state []series.Value, version int) deployment.ReplicaSet {
 	v := values(state, version)
 	return deployment.ReplicaSet{
-		Name: w.versions[version], Created: int64(version),
-		Replicas: int(v[atSpecReplicas].Num), Pods: int(v[atPods].Num), Available: int(v[atAvailable].Num),
-		Desired: int(v[atDesired].Num), Max: int(v[atMax].Num),
+		Name: w.versions[version], CreationTime: int64(version),
+		Replicas: int(v[atSpecReplicas].Num), StatusReplicas: int(v[atPods].Num), Available: int(v[atAvailable].Num),
+		DesiredReplicasAnnotation: int(v[atDesired].Num), MaxReplicasAnnotation: int(v[atMax].Num),
 	}
 }

@@ -20,7 +20,7 @@ const (
 	StepBaselineTraffic = "before"
 	StepUpdate          = "update to v2"
 	StepSettle          = "settle"
-	StepQuiet           = "quiet"
+	StepQuietPeriod     = "quiet"
 	StepLivenessCheck   = "ask for a sign of life"
 	StepStopRequests    = "requests end"
 )
@@ -89,10 +89,10 @@ func (s *Script) Run(ctx context.Context) error { return InOrder(s.actions...)(c
 // Finish appends the quiet period and a step that verifies that the controller is still alive. That
 // step makes a spec change that affects no pod and waits until the controller has observed it.
 func (s *Script) Finish(quiet time.Duration) {
-	s.Step(StepQuiet, s.Quiet(quiet))
+	s.Step(StepQuietPeriod, s.Quiet(quiet))
 	s.Step(StepLivenessCheck,
 		s.Patch(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel, s.historyLimit+1),
-		s.Within(ControllerTimeout, s.Until("an answer", s.resources[0], func(v *series.View) bool {
+		s.Within(ControllerTimeout, s.Until("an answer", s.resources[0], func(v *series.ObjectView) bool {
 			value, _ := livenessConfirmed(v)
 			return value.Num == 1
 		})))
@@ -161,7 +161,7 @@ func (s *Script) Within(timeout time.Duration, actions ...Action) Action {
 }
 
 // Until waits until an object of the resource satisfies match. what describes that state.
-func (s *Script) Until(what, resource string, match func(v *series.View) bool) Action {
+func (s *Script) Until(what, resource string, match func(v *series.ObjectView) bool) Action {
 	return func(ctx context.Context) error { return s.WaitFor(ctx, what, resource, s.Timeout, match) }
 }
 
@@ -192,7 +192,7 @@ func (s *Script) waitObserved(ctx context.Context) error {
 	return s.WaitFor(ctx, "our last write observed", s.resources[0], s.Timeout, s.observedLastWrite)
 }
 
-func (s *Script) observedLastWrite(v *series.View) bool {
+func (s *Script) observedLastWrite(v *series.ObjectView) bool {
 	return v.Metadata.Name == ObjectName && int64(v.Metadata.Generation) >= s.lastGeneration && IsGenerationObserved(v)
 }
 

@@ -10,11 +10,11 @@ import (
 
 // Names of the recorded resources that the series are read from.
 const (
-	Deployments  = "deployments.apps"
-	ReplicaSets  = "replicasets.apps"
-	StatefulSets = "statefulsets.apps"
-	Pods         = "pods"
-	PDBs         = "poddisruptionbudgets.policy"
+	ResourceDeployments  = "deployments.apps"
+	ResourceReplicaSets  = "replicasets.apps"
+	ResourceStatefulSets = "statefulsets.apps"
+	ResourcePods         = "pods"
+	ResourcePDBs         = "poddisruptionbudgets.policy"
 )
 
 // Annotations that the Deployment controller maintains
@@ -32,108 +32,115 @@ const LivenessCheckLabel = "reckon.dev/asked"
 // Names of time series. Per-version series are named by functions, such as
 // DesiredReplicasSeries("v1").
 const (
-	Replicas           = "replicas"    // spec.replicas of the Deployment
-	Template           = "template"    // version of its pod template
-	Revision           = "revision"    // its revision annotation
-	Progressing        = "progressing" // condition Progressing as status/reason
-	RolloutDone        = "done"        // 1 while the last version's rollout is complete
-	LivenessConfirmed  = "answered"    // 1 once the controller has observed the liveness check
-	TotalDesired       = "total"       // sum of spec.replicas of all ReplicaSets
-	Available          = "available"   // sum of status.availableReplicas of all ReplicaSets
-	NonTerminating     = "live"        // pods that exist and are not terminating
-	Terminating        = "terminating" // pods that are being deleted
-	Existing           = "existing"    // all pods, including terminating ones
-	Unfinished         = "unfinished"  // pods that have neither succeeded nor failed
-	Ready              = "ready"       // pods that are Ready and not terminating
-	MissingOldPods     = "missing"     // spec.replicas minus the non-terminating pods of v1
-	Shortfall          = "short"       // available pods missing below replicas - maxUnavailable
-	DisruptionsAllowed = "allowed"     // status.disruptionsAllowed of the PDB
-	CurrentHealthy     = "healthy"     // status.currentHealthy of the PDB
-	Routable           = "routable"    // pods that are Ready, including terminating ones
-	InTransition       = "unsettled"   // 1 while a pod is terminating or no pod is ready
+	SeriesSpecReplicas          = "replicas"    // spec.replicas of the Deployment
+	SeriesTemplateVersion       = "template"    // version of its pod template
+	SeriesRevision              = "revision"    // its revision annotation
+	SeriesProgressingCondition  = "progressing" // condition Progressing as status/reason
+	SeriesRolloutComplete       = "done"        // 1 while the last version's rollout is complete
+	SeriesControllerAlive       = "answered"    // 1 once the controller has observed the liveness check
+	SeriesTotalDesiredPods      = "total"       // sum of spec.replicas of all ReplicaSets
+	SeriesAvailablePods         = "available"   // sum of status.availableReplicas of all ReplicaSets
+	SeriesNonTerminatingPods    = "live"        // pods that exist and are not terminating
+	SeriesTerminatingPods       = "terminating" // pods that are being deleted
+	SeriesExistingPods          = "existing"    // all pods, including terminating ones
+	SeriesUnfinishedPods        = "unfinished"  // pods that have neither succeeded nor failed
+	SeriesReadyPods             = "ready"       // pods that are Ready and not terminating
+	SeriesMissingOldPods        = "missing"     // spec.replicas minus the non-terminating pods of v1
+	SeriesAvailabilityShortfall = "short"       // available pods missing below replicas - maxUnavailable
+	SeriesDisruptionsAllowed    = "allowed"     // status.disruptionsAllowed of the PDB
+	SeriesCurrentHealthy        = "healthy"     // status.currentHealthy of the PDB
+	SeriesRoutablePods          = "routable"    // pods that are Ready, including terminating ones
+	SeriesInTransition          = "unsettled"   // 1 while a pod is terminating or no pod is ready
 )
 
-// DesiredReplicasOf and the functions below name the series of one version's ReplicaSet and pods.
-func DesiredReplicasOf(version string) string   { return "wanted." + version }
-func StatusReplicasOf(version string) string    { return "pods." + version }
-func AvailableOf(version string) string         { return "available." + version }
-func desiredAnnotationOf(version string) string { return "desired." + version }
-func maxAnnotationOf(version string) string     { return "max." + version }
-func NonTerminatingOf(version string) string    { return "live." + version }
-func ReadyOf(version string) string             { return "ready." + version }
-func RevisionOf(version string) string          { return "revision." + version }
-func ReplicaSetCountOf(version string) string   { return "sets." + version }
-func RoutableOf(version string) string          { return "routable." + version }
-func unfinishedOf(version string) string        { return "unfinished." + version }
+// DesiredReplicasSeries and the functions below name the series of one version's ReplicaSet and pods.
+func DesiredReplicasSeries(version string) string    { return "wanted." + version }
+func StatusReplicasSeries(version string) string     { return "pods." + version }
+func AvailablePodsSeries(version string) string      { return "available." + version }
+func desiredAnnotationOf(version string) string      { return "desired." + version }
+func maxAnnotationOf(version string) string          { return "max." + version }
+func NonTerminatingPodsSeries(version string) string { return "live." + version }
+func ReadyPodsSeries(version string) string          { return "ready." + version }
+func RevisionSeries(version string) string           { return "revision." + version }
+func ReplicaSetCountSeries(version string) string    { return "sets." + version }
+func RoutablePodsSeries(version string) string       { return "routable." + version }
+func unfinishedOf(version string) string             { return "unfinished." + version }
 
 // PDBDefinitions defines the series of the drill's PodDisruptionBudget.
 func PDBDefinitions() []series.Definition {
-	budget := func(name, doc string, value func(*series.View) int) series.Definition {
-		return series.Definition{Name: name, Unit: "pods", Doc: doc,
-			Object: &series.FromObject{Resource: PDBs, Value: func(v *series.View) (series.Value, bool) {
+	budget := func(name, doc string, value func(*series.ObjectView) int) series.Definition {
+		return series.Definition{Name: name, Unit: "pods", Description: doc,
+			Object: &series.FromObject{Resource: ResourcePDBs, Value: func(v *series.ObjectView) (series.Value, bool) {
 				return series.Number(float64(value(v))), v.Status.ObservedGeneration != nil
 			}}}
 	}
 	return []series.Definition{
-		budget(DisruptionsAllowed, "status.disruptionsAllowed", func(v *series.View) int { return v.Status.DisruptionsAllowed }),
-		budget(CurrentHealthy, "status.currentHealthy", func(v *series.View) int { return v.Status.CurrentHealthy }),
+		budget(SeriesDisruptionsAllowed, "status.disruptionsAllowed",
+			func(v *series.ObjectView) int { return v.Status.DisruptionsAllowed }),
+		budget(SeriesCurrentHealthy, "status.currentHealthy", func(v *series.ObjectView) int { return v.Status.CurrentHealthy }),
 	}
 }
 
-// Definitions defines the series of a Deployment whose pod template goes through these versions.
-func Definitions(versions ...string) []series.Definition {
+// DeploymentSeriesDefinitions defines the series of a Deployment whose pod template goes through these versions.
+func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 	defs := []series.Definition{
-		ofDeployment(Replicas, "spec.replicas of the Deployment", func(v *series.View) (series.Value, bool) {
+		ofDeployment(SeriesSpecReplicas, "spec.replicas of the Deployment", func(v *series.ObjectView) (series.Value, bool) {
 			return integer(v.Spec.Replicas), v.Spec.Replicas != nil
 		}),
-		ofDeployment(Template, "version of the Deployment's template", func(v *series.View) (series.Value, bool) {
+		ofDeployment(SeriesTemplateVersion, "version of the Deployment's template", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Spec.Template.Metadata.Labels[driver.VersionLabel]), true
 		}),
-		ofDeployment(Revision, "revision of the Deployment", func(v *series.View) (series.Value, bool) {
+		ofDeployment(SeriesRevision, "revision of the Deployment", func(v *series.ObjectView) (series.Value, bool) {
 			text := v.Metadata.Annotations[revisionAnnotation]
 			return series.Text(text), text != ""
 		}),
-		ofDeployment(Progressing, "condition Progressing, status and reason", progressing),
-		ofDeployment(RolloutDone, "1 while the rollout of the last version is complete", func(v *series.View) (series.Value, bool) {
-			return boolValue(IsRolloutComplete(v, versions[len(versions)-1])), true
-		}),
-		ofDeployment(LivenessConfirmed, "1 once the controller observed what it was asked for last", livenessConfirmed),
+		ofDeployment(SeriesProgressingCondition, "condition Progressing, status and reason", progressing),
+		ofDeployment(SeriesRolloutComplete, "1 while the rollout of the last version is complete",
+			func(v *series.ObjectView) (series.Value, bool) {
+				return boolValue(IsRolloutComplete(v, versions[len(versions)-1])), true
+			}),
+		ofDeployment(SeriesControllerAlive, "1 once the controller observed what it was asked for last", livenessConfirmed),
 	}
 	var desired, available, live []string
 	for _, v := range versions {
 		defs = append(defs,
-			replicaSets(DesiredReplicasOf(v), v, "spec.replicas", func(w *series.View) float64 { return number(w.Spec.Replicas) }),
-			replicaSets(StatusReplicasOf(v), v, "status.replicas", func(w *series.View) float64 { return float64(w.Status.Replicas) }),
-			replicaSets(AvailableOf(v), v, "status.availableReplicas",
-				func(w *series.View) float64 { return float64(w.Status.AvailableReplicas) }),
+			replicaSets(DesiredReplicasSeries(v), v, "spec.replicas",
+				func(w *series.ObjectView) float64 { return number(w.Spec.Replicas) }),
+			replicaSets(StatusReplicasSeries(v), v, "status.replicas",
+				func(w *series.ObjectView) float64 { return float64(w.Status.Replicas) }),
+			replicaSets(AvailablePodsSeries(v), v, "status.availableReplicas",
+				func(w *series.ObjectView) float64 { return float64(w.Status.AvailableReplicas) }),
 			replicaSets(desiredAnnotationOf(v), v, "annotation desired-replicas", annotation(desiredAnnotation)),
 			replicaSets(maxAnnotationOf(v), v, "annotation max-replicas", annotation(maxAnnotation)),
-			replicaSets(RevisionOf(v), v, "annotation revision", annotation(revisionAnnotation)),
-			replicaSets(ReplicaSetCountOf(v), v, "number", func(*series.View) float64 { return 1 }),
+			replicaSets(RevisionSeries(v), v, "annotation revision", annotation(revisionAnnotation)),
+			replicaSets(ReplicaSetCountSeries(v), v, "number", func(*series.ObjectView) float64 { return 1 }),
 			pods(unfinishedOf(v), v, "pods that have not ended", isUnfinished),
-			pods(NonTerminatingOf(v), v, "pods that do not terminate", isLive),
-			pods(ReadyOf(v), v, "ready pods", isReady),
+			pods(NonTerminatingPodsSeries(v), v, "pods that do not terminate", isLive),
+			pods(ReadyPodsSeries(v), v, "ready pods", isReady),
 		)
-		desired, available, live = append(desired, DesiredReplicasOf(v)), append(available, AvailableOf(v)),
-			append(live, NonTerminatingOf(v))
+		desired, available, live = append(desired, DesiredReplicasSeries(v)), append(available, AvailablePodsSeries(v)),
+			append(live, NonTerminatingPodsSeries(v))
 	}
 	return append(defs,
-		total(TotalDesired, "pods that all ReplicaSets want", desired),
-		total(Available, "available pods by the ReplicaSets' status", available),
-		total(NonTerminating, "pods that exist and do not terminate", live),
-		pods(Terminating, "", "pods that are being deleted", func(v *series.View) bool { return v.Metadata.DeletionTimestamp != "" }),
-		pods(Ready, "", "ready pods", isReady),
-		pods(Existing, "", "pods that exist", func(*series.View) bool { return true }),
-		pods(Unfinished, "", "pods that have not ended", isUnfinished),
-		series.Definition{Name: MissingOldPods, Unit: "pods", Doc: "pods of v1 that its ReplicaSet no longer has", Derive: &series.Derived{
-			Inputs: []string{Replicas, NonTerminatingOf(V1)}, Value: func(in []float64) float64 { return max(0, in[0]-in[1]) },
-		}},
+		total(SeriesTotalDesiredPods, "pods that all ReplicaSets want", desired),
+		total(SeriesAvailablePods, "available pods by the ReplicaSets' status", available),
+		total(SeriesNonTerminatingPods, "pods that exist and do not terminate", live),
+		pods(SeriesTerminatingPods, "", "pods that are being deleted",
+			func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp != "" }),
+		pods(SeriesReadyPods, "", "ready pods", isReady),
+		pods(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
+		pods(SeriesUnfinishedPods, "", "pods that have not ended", isUnfinished),
+		series.Definition{Name: SeriesMissingOldPods, Unit: "pods", Description: "pods of v1 that its ReplicaSet no longer has",
+			Derive: &series.Derived{
+				Inputs: []string{SeriesSpecReplicas, NonTerminatingPodsSeries(V1)},
+				Value:  func(in []float64) float64 { return max(0, in[0]-in[1]) },
+			}},
 	)
 }
 
-func ofDeployment(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc,
-		Object: &series.FromObject{Resource: Deployments, Value: func(v *series.View) (series.Value, bool) {
+func ofDeployment(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
+	return series.Definition{Name: name, Description: doc,
+		Object: &series.FromObject{Resource: ResourceDeployments, Value: func(v *series.ObjectView) (series.Value, bool) {
 			if v.Metadata.Name != ObjectName {
 				return series.Value{}, false
 			}
@@ -150,7 +157,7 @@ func number(n *int) float64 {
 	return float64(*n)
 }
 
-func progressing(v *series.View) (series.Value, bool) {
+func progressing(v *series.ObjectView) (series.Value, bool) {
 	for _, c := range v.Status.Conditions {
 		if c.Type == "Progressing" {
 			return series.Text(c.Status + "/" + c.Reason), true
@@ -161,13 +168,13 @@ func progressing(v *series.View) (series.Value, bool) {
 
 // livenessConfirmed returns 1 once the workload has LivenessCheckLabel and its controller has
 // observed that generation.
-func livenessConfirmed(v *series.View) (series.Value, bool) {
+func livenessConfirmed(v *series.ObjectView) (series.Value, bool) {
 	return boolValue(v.Metadata.Labels[LivenessCheckLabel] != "" && IsGenerationObserved(v)), true
 }
 
 // IsGenerationObserved reports whether status.observedGeneration has caught up with the spec. A
 // stale status must never be read as success (kubernetes#49637).
-func IsGenerationObserved(v *series.View) bool {
+func IsGenerationObserved(v *series.ObjectView) bool {
 	var seen int
 	return json.Unmarshal(v.Status.ObservedGeneration, &seen) == nil && seen >= v.Metadata.Generation
 }
@@ -179,16 +186,16 @@ func boolValue(b bool) series.Value {
 	return series.Number(0)
 }
 
-func replicaSets(name, version, doc string, value func(*series.View) float64) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Doc: doc + " of the ReplicaSets of " + version, Sum: &series.SumOfObjects{
-		Resource: ReplicaSets, Value: func(v *series.View) (float64, bool) {
+func replicaSets(name, version, doc string, value func(*series.ObjectView) float64) series.Definition {
+	return series.Definition{Name: name, Unit: "pods", Description: doc + " of the ReplicaSets of " + version, Sum: &series.SumOfObjects{
+		Resource: ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
 			return value(v), v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
 		},
 	}}
 }
 
-func annotation(name string) func(*series.View) float64 {
-	return func(v *series.View) float64 {
+func annotation(name string) func(*series.ObjectView) float64 {
+	return func(v *series.ObjectView) float64 {
 		n, err := strconv.Atoi(v.Metadata.Annotations[name])
 		if err != nil {
 			return 0
@@ -199,32 +206,33 @@ func annotation(name string) func(*series.View) float64 {
 
 // pods defines a series that counts the matching pods of a version, or of all versions if version
 // is empty. It ignores Reckon's helper pods.
-func pods(name, version, doc string, counts func(*series.View) bool) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Doc: doc, Sum: &series.SumOfObjects{
-		Resource: Pods, Value: func(v *series.View) (float64, bool) {
+func pods(name, version, doc string, counts func(*series.ObjectView) bool) series.Definition {
+	return series.Definition{Name: name, Unit: "pods", Description: doc, Sum: &series.SumOfObjects{
+		Resource: ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
 			labels := v.Metadata.Labels
-			return 1, labels[driver.HarnessLabel] == "" && (version == "" || labels[driver.VersionLabel] == version) && counts(v)
+			return 1, labels[driver.HelperPodLabel] == "" && (version == "" || labels[driver.VersionLabel] == version) && counts(v)
 		},
 	}}
 }
 
-func isLive(v *series.View) bool { return v.Metadata.DeletionTimestamp == "" }
+func isLive(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp == "" }
 
 // isUnfinished reports whether a pod has neither succeeded nor failed. The Recreate strategy waits
 // only for such pods, although a finished pod exists until the kubelet removes it
 // (pkg/controller/deployment/recreate.go:110, v1.37.2). Simulated pods are removed immediately.
-func isUnfinished(v *series.View) bool {
+func isUnfinished(v *series.ObjectView) bool {
 	return v.Status.Phase != "Succeeded" && v.Status.Phase != "Failed"
 }
 
-func isReady(v *series.View) bool { return isLive(v) && v.HasCondition("Ready", "True") }
+func isReady(v *series.ObjectView) bool { return isLive(v) && v.HasCondition("Ready", "True") }
 
 func total(name, doc string, of []string) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Doc: doc, Derive: &series.Derived{Inputs: of, Value: func(in []float64) float64 {
-		sum := 0.0
-		for _, v := range in {
-			sum += v
-		}
-		return sum
-	}}}
+	return series.Definition{Name: name, Unit: "pods", Description: doc,
+		Derive: &series.Derived{Inputs: of, Value: func(in []float64) float64 {
+			sum := 0.0
+			for _, v := range in {
+				sum += v
+			}
+			return sum
+		}}}
 }

@@ -16,16 +16,16 @@ import (
 // ServingParams configures the requests and how real pods handle them during shutdown.
 type ServingParams struct {
 	scenario.RequestParams
-	Shutdown string            `json:"shutdown" enum:"drain,exit" doc:"what the program does on SIGTERM, where pods are real: refuse what is new and end what is under way, or exit at once; with linger it first serves on for so long"`
-	PreStop  scenario.Duration `json:"preStop" doc:"how long the kubelet sleeps before it sends SIGTERM, in whole seconds, where pods are real"`
+	SIGTERMBehavior string            `json:"shutdown" enum:"drain,exit" doc:"what the program does on SIGTERM, where pods are real: refuse what is new and end what is under way, or exit at once; with linger it first serves on for so long"`
+	PreStopSleep    scenario.Duration `json:"preStop" doc:"how long the kubelet sleeps before it sends SIGTERM, in whole seconds, where pods are real"`
 }
 
 // DefaultServing returns parameters for an application that drains on SIGTERM, as most web servers
 // do.
 func DefaultServing() ServingParams {
 	return ServingParams{
-		RequestParams: scenario.RequestParams{Rate: 100, Work: scenario.Duration(20 * time.Millisecond)},
-		Shutdown:      driver.OnTermDrain,
+		RequestParams:   scenario.RequestParams{RequestsPerSecond: 100, WorkPerRequest: scenario.Duration(20 * time.Millisecond)},
+		SIGTERMBehavior: driver.OnTermDrain,
 	}
 }
 
@@ -35,22 +35,24 @@ func (p ServingParams) Check(d DeploymentParams) error {
 		return err
 	}
 	switch {
-	case p.PreStop.Std()%time.Second != 0:
-		return scenario.NewFieldError("preStop", "a preStop sleep has whole seconds, not %s", p.PreStop)
-	case p.Shutdown == driver.OnTermExit && d.Linger > 0:
-		return scenario.NewFieldError("linger", "%s contradicts shutdown: exit: a program that exits at once does not linger", d.Linger)
+	case p.PreStopSleep.AsTimeDuration()%time.Second != 0:
+		return scenario.NewFieldError("preStop", "a preStop sleep has whole seconds, not %s", p.PreStopSleep)
+	case p.SIGTERMBehavior == driver.OnTermExit && d.TerminationDelay > 0:
+		return scenario.NewFieldError("linger", "%s contradicts shutdown: exit: a program that exits at once does not linger",
+			d.TerminationDelay)
 	}
 	return nil
 }
 
-// App returns the test application's configuration for real pods with the given startup time.
-func (p ServingParams) App(d DeploymentParams, startup time.Duration) driver.AppConfig {
+// AppConfig returns the test application's configuration for real pods with the given startup time.
+func (p ServingParams) AppConfig(d DeploymentParams, startup time.Duration) driver.AppConfig {
 	app := driver.AppConfig{
-		ReadyAfter: startup, Concurrency: p.Concurrency, Work: p.Work.Std(), OnTerm: p.Shutdown, PreStop: p.PreStop.Std(),
-		HashLabel: appsv1.DefaultDeploymentUniqueLabelKey,
+		ReadyAfter: startup, Concurrency: p.Concurrency, WorkPerRequest: p.WorkPerRequest.AsTimeDuration(),
+		SIGTERMBehavior: p.SIGTERMBehavior, PreStopSleep: p.PreStopSleep.AsTimeDuration(),
+		TemplateHashLabel: appsv1.DefaultDeploymentUniqueLabelKey,
 	}
-	if d.Linger > 0 {
-		app.OnTerm, app.LingerTime = driver.OnTermLinger, d.Linger.Std()
+	if d.TerminationDelay > 0 {
+		app.SIGTERMBehavior, app.LingerTime = driver.OnTermLinger, d.TerminationDelay.AsTimeDuration()
 	}
 	return app
 }
@@ -58,7 +60,7 @@ func (p ServingParams) App(d DeploymentParams, startup time.Duration) driver.App
 // TerminationTime returns how long a real pod may take to terminate, excluding the linger
 // parameter: the preStop sleep, draining, and the kubelet's overhead.
 func (p ServingParams) TerminationTime() time.Duration {
-	return p.PreStop.Std() + scenario.RequestTimeout + sigtermDelay
+	return p.PreStopSleep.AsTimeDuration() + scenario.RequestTimeout + sigtermDelay
 }
 
 // service returns the Service that receives the requests.
@@ -85,7 +87,7 @@ func (s *DeploymentScript) StartRequests(p ServingParams) {
 			return err
 		}
 		return s.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName,
-			Port: 80, Rate: p.Rate, Timeout: scenario.RequestTimeout})
+			Port: 80, RequestsPerSecond: p.RequestsPerSecond, Timeout: scenario.RequestTimeout})
 	})
 	s.Step(StepBaselineTraffic, s.Pause(baselineDuration))
 }

@@ -23,7 +23,7 @@ type StatefulSetScript struct {
 // NewScript returns an empty script for the StatefulSet.
 func (p StatefulSetParams) NewScript(st *driver.Driver, timeout time.Duration) *StatefulSetScript {
 	return &StatefulSetScript{StatefulSet: p, Script: Script{
-		Driver: st, Timeout: timeout, resources: []string{StatefulSets, Pods},
+		Driver: st, Timeout: timeout, resources: []string{ResourceStatefulSets, ResourcePods},
 		newObject: func() client.Object { return &appsv1.StatefulSet{} }, historyLimit: revisionHistoryLimit,
 	}}
 }
@@ -44,7 +44,7 @@ func (s *StatefulSetScript) Deploy() {
 // Updated waits until the controller has observed the current spec, the given number of pods are at
 // the update revision, all replicas are ready, and nothing changes any more.
 func (s *StatefulSetScript) Updated(version string, pods int) Action {
-	return InOrder(s.Until(fmt.Sprintf("%d pods at %s", pods, version), StatefulSets, func(v *series.View) bool {
+	return InOrder(s.Until(fmt.Sprintf("%d pods at %s", pods, version), ResourceStatefulSets, func(v *series.ObjectView) bool {
 		n := s.StatefulSet.Replicas
 		return v.Metadata.Name == ObjectName && IsGenerationObserved(v) &&
 			v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&

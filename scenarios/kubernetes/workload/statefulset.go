@@ -15,22 +15,22 @@ import (
 // StatefulSetParams holds the scenario parameters that configure a StatefulSet.
 type StatefulSetParams struct {
 	StatefulSetSource
-	Replicas       int                       `json:"replicas" min:"0" max:"50" doc:"replicas of the StatefulSet"`
-	Partition      int                       `json:"partition" min:"0" max:"1000" doc:"updateStrategy.rollingUpdate.partition: ordinals below it stay"`
-	Policy         string                    `json:"policy" enum:"OrderedReady,Parallel" doc:"podManagementPolicy"`
-	MaxUnavailable intorpercent.IntOrPercent `json:"maxUnavailable" unset:"0" doc:"pods that an update may have down at once, a number or a percentage, which is rounded down, to at least 1; 0 leaves it unset"`
-	Linger         scenario.Duration         `json:"linger" doc:"how long a pod takes to terminate"`
+	Replicas            int                       `json:"replicas" min:"0" max:"50" doc:"replicas of the StatefulSet"`
+	Partition           int                       `json:"partition" min:"0" max:"1000" doc:"updateStrategy.rollingUpdate.partition: ordinals below it stay"`
+	PodManagementPolicy string                    `json:"policy" enum:"OrderedReady,Parallel" doc:"podManagementPolicy"`
+	MaxUnavailable      intorpercent.IntOrPercent `json:"maxUnavailable" unset:"0" doc:"pods that an update may have down at once, a number or a percentage, which is rounded down, to at least 1; 0 leaves it unset"`
+	TerminationDelay    scenario.Duration         `json:"linger" doc:"how long a pod takes to terminate"`
 }
 
 // DefaultStatefulSet returns parameters with the Kubernetes API defaults.
 func DefaultStatefulSet(replicas int) StatefulSetParams {
-	return StatefulSetParams{Replicas: replicas, Policy: string(statefulset.OrderedReady)}
+	return StatefulSetParams{Replicas: replicas, PodManagementPolicy: string(statefulset.OrderedReady)}
 }
 
 // ModelSpec converts the parameters to the spec that the StatefulSet model uses.
 func (p StatefulSetParams) ModelSpec() statefulset.Spec {
 	return statefulset.Spec{
-		Replicas: p.Replicas, Policy: statefulset.Policy(p.Policy), Partition: p.Partition, MaxUnavailable: p.MaxUnavailable,
+		Replicas: p.Replicas, Policy: statefulset.Policy(p.PodManagementPolicy), Partition: p.Partition, MaxUnavailable: p.MaxUnavailable,
 	}
 }
 
@@ -52,17 +52,17 @@ func (p StatefulSetParams) BuildStatefulSet(namespace, version string) (*appsv1.
 		rolling.MaxUnavailable = new(intstr.Parse(p.MaxUnavailable.String()))
 	}
 	set.Spec.Replicas = new(int32(p.Replicas))
-	set.Spec.PodManagementPolicy = appsv1.PodManagementPolicyType(p.Policy)
+	set.Spec.PodManagementPolicy = appsv1.PodManagementPolicyType(p.PodManagementPolicy)
 	set.Spec.RevisionHistoryLimit = new(int32(revisionHistoryLimit))
 	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: rolling}
 	setVersionLabel(&set.Spec.Template, version)
-	setTerminationDelay(&set.Spec.Template, p.Linger.Std())
+	setTerminationDelay(&set.Spec.Template, p.TerminationDelay.AsTimeDuration())
 	return set, nil
 }
 
-// Model returns the model rules for the run's kube-controller-manager version, and the spec as the
+// ModelRulesAndSpec returns the model rules for the run's kube-controller-manager version, and the spec as the
 // run's API server would store it.
-func (p StatefulSetParams) Model(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec) {
+func (p StatefulSetParams) ModelRulesAndSpec(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec) {
 	rules, _ = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
 	spec = p.ModelSpec()
 	if !StoresMaxUnavailable(versions) {
@@ -75,12 +75,12 @@ func (p StatefulSetParams) Model(versions map[string]string) (rules statefulset.
 // on the API server's own feature gate.
 func StoresMaxUnavailable(versions map[string]string) bool {
 	server, _ := statefulset.RulesFor(versions[scenario.Kubernetes])
-	return server.MaxUnavailable
+	return server.MaxUnavailableGateEnabled
 }
 
 // BasePrediction returns a prediction with the model name and notes, but no series or claims.
 func (p StatefulSetParams) BasePrediction(versions map[string]string) judge.Prediction {
-	rules, _ := p.Model(versions)
+	rules, _ := p.ModelRulesAndSpec(versions)
 	out := judge.Prediction{Model: "statefulset " + string(rules.Group), Notes: p.Origin.PredictionNotes()}
 	out.Notes = append(out.Notes, p.featureGateNotes(rules, versions)...)
 	return out
@@ -95,7 +95,7 @@ func (p StatefulSetParams) featureGateNotes(rules statefulset.Rules, versions ma
 	case !StoresMaxUnavailable(versions):
 		return []string{fmt.Sprintf("%s drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server",
 			versions[scenario.Kubernetes])}
-	case !rules.MaxUnavailable:
+	case !rules.MaxUnavailableGateEnabled:
 		return []string{fmt.Sprintf("the controller manager %s ignores maxUnavailable, which is stored: its gate MaxUnavailableStatefulSet is off",
 			scenario.ControllerManagerVersion(versions))}
 	}

@@ -35,7 +35,7 @@ func (s *DeploymentScript) Undo(ctx context.Context, revision int) (string, erro
 	}
 	delete(template.Labels, appsv1.DefaultDeploymentUniqueLabelKey) // the controller adds this label to ReplicaSets only
 	if equality.Semantic.DeepEqual(template, d.Spec.Template) {
-		return fmt.Sprintf("%v (current template already matches revision %d)", deployment.ErrSkipped, revision), nil
+		return fmt.Sprintf("%v (current template already matches revision %d)", deployment.ErrRollbackSkipped, revision), nil
 	}
 	body, err := json.Marshal([]map[string]any{{"op": "replace", "path": "/spec/template", "value": template}})
 	if err != nil {

@@ -26,15 +26,15 @@ func (k ClaimBuilder) SourceRefs(rules ...hpa.Rule) []string {
 // it, a constant size could also mean that the HPA is not working.
 func (k ClaimBuilder) ScalingActiveClaim(in series.Window) judge.Claim {
 	return judge.Claim{
-		ID: "active", Sentence: "the autoscaler computes a size from the metric all the time", Basis: k.SourceRefs(hpa.RuleActive),
-		Check: AlwaysEquals(ScalingActive, ValidMetricFound, in),
+		ID: "active", Sentence: "the autoscaler computes a size from the metric all the time", Basis: k.SourceRefs(hpa.RuleScalingActive),
+		Check: AlwaysEquals(SeriesScalingActive, ValidMetricFound, in),
 	}
 }
 
 // AlwaysEquals returns a check that a series has the given text throughout the window.
 func AlwaysEquals(of, text string, in series.Window) judge.Check {
 	return workload.FormattedCheck{
-		Check:  judge.Always{Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Text(text)}, Window: in},
+		Check:  judge.AlwaysHoldsCheck{Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Text(text)}, Window: in},
 		Format: workload.FormatAlways("always "+text, "%s"),
 	}
 }
@@ -42,14 +42,15 @@ func AlwaysEquals(of, text string, in series.Window) judge.Check {
 // MinSyncsClaim claims that the HPA syncs at least the given number of times in the window.
 func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Window) judge.Claim {
 	return judge.Claim{
-		ID: "syncs", Sentence: sentence, Basis: k.SourceRefs(hpa.RulePeriod, hpa.RuleStatus),
+		ID: "syncs", Sentence: sentence, Basis: k.SourceRefs(hpa.RuleSyncPeriod, hpa.RuleWriteStatusOnChange),
 		Check: judge.StatePath{
-			Of: []string{Heartbeat}, Rule: fmt.Sprintf("at least %d syncs", minimum), MinTransitions: minimum, Window: in,
+			SeriesNames: []string{SeriesHeartbeat}, ModelDescription: fmt.Sprintf("at least %d syncs", minimum),
+			MinTransitions: minimum, Window: in,
 			NewValidator: func() judge.StateValidator { return func([]series.Value) error { return nil } },
-			Want:         judge.Numbers(minimum),
+			Want:         judge.IntsToValues(minimum),
 			Unit:         judge.Seconds, // the count grows with the duration of the run
 			Describe: func(states [][]series.Value) (string, []series.Value) {
-				return fmt.Sprintf("%d syncs", len(states)-1), judge.Numbers(len(states) - 1)
+				return fmt.Sprintf("%d syncs", len(states)-1), judge.IntsToValues(len(states) - 1)
 			},
 		},
 	}
@@ -60,8 +61,9 @@ func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Wind
 func (k ClaimBuilder) SteadyStateClaim(replicas string, d time.Duration, in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "quiet-autoscaler", Sentence: "the size does not change after the end, while the autoscaler goes on looking",
-		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilized),
-		Check: judge.Quiet{Of: []string{replicas, DesiredReplicas}, For: d, Alive: Heartbeat,
-			MaxSilence: SyncPeriod + workload.MaxReactionTime, Window: in},
+		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
+		Check: judge.NoChangeCheck{SeriesNames: []string{replicas, SeriesDesiredReplicas}, MinQuietDuration: d,
+			LivenessSeries: SeriesHeartbeat,
+			MaxSilence:     SyncPeriod + workload.MaxReactionTime, Window: in},
 	}
 }

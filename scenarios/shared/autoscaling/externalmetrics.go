@@ -17,8 +17,8 @@ import (
 // externalMetrics is the stub of the external metrics API
 // (k8s.io/metrics/pkg/apis/external_metrics/v1beta1/types.go:40, v0.37.2).
 var externalMetrics = MetricsAPIStub{
-	Manifest: "workload/externalmetrics.yaml",
-	Kind:     schema.GroupVersionKind{Group: "external.metrics.k8s.io", Version: "v1beta1", Kind: "ExternalMetricValue"},
+	CRDManifestPath: "workload/externalmetrics.yaml",
+	Kind:            schema.GroupVersionKind{Group: "external.metrics.k8s.io", Version: "v1beta1", Kind: "ExternalMetricValue"},
 }
 
 // Names of the metric objects. HPAs select them by a label with the same value.
@@ -52,8 +52,8 @@ type ExternalMetricsStub struct{ Driver *driver.Driver }
 // StepStubMetrics is the name of the step that installs the stub API.
 const StepStubMetrics = "stub the metrics API"
 
-// RunWith installs the stub with an initial load and runs script while the heartbeat is running.
-func (r ExternalMetricsStub) RunWith(ctx context.Context, load int, script func(context.Context) error) error {
+// InstallAndRun installs the stub with an initial load and runs script while the heartbeat is running.
+func (r ExternalMetricsStub) InstallAndRun(ctx context.Context, load int, script func(context.Context) error) error {
 	if err := r.Driver.RunStep(ctx, StepStubMetrics, func(ctx context.Context) error { return r.Install(ctx, load) }); err != nil {
 		return err
 	}

@@ -21,22 +21,23 @@ import (
 // MetricsAPIStub imitates a metrics API with a CustomResourceDefinition whose objects are the
 // metric values.
 type MetricsAPIStub struct {
-	// Manifest is the path of the CRD, relative to the manifests directory.
-	Manifest string
+	// CRDManifestPath is the path of the CRD, relative to the manifests directory.
+	CRDManifestPath string
 	// Kind is the kind of the metric objects.
 	Kind schema.GroupVersionKind
 }
 
-// PodMetrics is the stub of the resource metrics API
+// PodMetricsStub is the stub of the resource metrics API
 // (k8s.io/metrics/pkg/apis/metrics/v1beta1/types.go:75, v0.37.2).
-var PodMetrics = MetricsAPIStub{
-	Manifest: "workload/podmetrics.yaml", Kind: schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"},
+var PodMetricsStub = MetricsAPIStub{
+	CRDManifestPath: "workload/podmetrics.yaml",
+	Kind:            schema.GroupVersionKind{Group: "metrics.k8s.io", Version: "v1beta1", Kind: "PodMetrics"},
 }
 
 // NewPodMetrics returns a PodMetricsStub object for pod. The usage map holds a quantity for each
 // resource.
 func NewPodMetrics(pod *corev1.Pod, at time.Time, usage map[string]any) *unstructured.Unstructured {
-	object := PodMetrics.NewObject(pod.Namespace, pod.Name)
+	object := PodMetricsStub.NewObject(pod.Namespace, pod.Name)
 	object.Object["timestamp"], object.Object["window"] = at.UTC().Format(time.RFC3339), "10s"
 	object.Object["containers"] = []any{map[string]any{"name": pod.Spec.Containers[0].Name, "usage": usage}}
 	object.SetLabels(pod.Labels)
@@ -46,7 +47,7 @@ func NewPodMetrics(pod *corev1.Pod, at time.Time, usage map[string]any) *unstruc
 // Install creates the CRD and waits until the API server serves it.
 func (s MetricsAPIStub) Install(ctx context.Context, st *driver.Driver) error {
 	definition := &unstructured.Unstructured{}
-	if err := ReadManifest(s.Manifest, &definition.Object); err != nil {
+	if err := ReadManifest(s.CRDManifestPath, &definition.Object); err != nil {
 		return err
 	}
 	if err := st.Client.Create(ctx, definition); err != nil {

@@ -16,41 +16,41 @@ const MaxSyncInterval = SyncPeriod + time.Second
 // MinSyncs returns the minimum number of HPA syncs within d.
 func MinSyncs(d time.Duration) int { return int((d - 100*time.Millisecond) / MaxSyncInterval) }
 
-// HPAs is the recorded resource name of HorizontalPodAutoscalers.
-const HPAs = "horizontalpodautoscalers.autoscaling"
+// ResourceHPAs is the recorded resource name of HorizontalPodAutoscalers.
+const ResourceHPAs = "horizontalpodautoscalers.autoscaling"
 
 // Names of the HPA's time series.
 const (
-	DesiredReplicas = "desired" // status.desiredReplicas
-	ScalingActive   = "active"  // condition SeriesScalingActive as status/reason
-	Heartbeat       = "pulse"   // the heartbeat counter that the HPA last read
+	SeriesDesiredReplicas = "desired" // status.desiredReplicas
+	SeriesScalingActive   = "active"  // condition SeriesScalingActive as status/reason
+	SeriesHeartbeat       = "pulse"   // the heartbeat counter that the HPA last read
 )
 
 // ValidMetricFound is the value of the SeriesScalingActive series for a working HPA.
 const ValidMetricFound = "True/ValidMetricFound"
 
-// Definitions defines the HPA's series; pulse extracts the heartbeat counter from a metric. The
+// HPASeriesDefinitions defines the HPA's series; pulse extracts the heartbeat counter from a metric. The
 // controller writes the status only when it changes, so without a heartbeat most syncs would be
 // invisible.
-func Definitions(pulse func(series.CurrentMetric) (text string, ok bool)) []series.Definition {
+func HPASeriesDefinitions(pulse func(series.CurrentMetric) (text string, ok bool)) []series.Definition {
 	return []series.Definition{
-		DefineSeries(DesiredReplicas, "status.desiredReplicas of the autoscaler", func(v *series.View) (series.Value, bool) {
+		DefineSeries(SeriesDesiredReplicas, "status.desiredReplicas of the autoscaler", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredReplicas)), len(v.Status.Conditions) > 0
 		}),
-		DefineSeries(ScalingActive, "condition ScalingActive of the autoscaler, status and reason", active),
-		DefineSeries(Heartbeat, "the counter as the autoscaler computed it", MetricValue(pulse)),
+		DefineSeries(SeriesScalingActive, "condition ScalingActive of the autoscaler, status and reason", active),
+		DefineSeries(SeriesHeartbeat, "the counter as the autoscaler computed it", MetricValueReader(pulse)),
 	}
 }
 
 // DefineSeries defines a series that is read from the HPA object.
-func DefineSeries(name, doc string, value func(*series.View) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Doc: doc, Object: &series.FromObject{Resource: HPAs, Value: value}}
+func DefineSeries(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
+	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{Resource: ResourceHPAs, Value: value}}
 }
 
-// MetricValue returns a function that reads a value from an HPA's status.currentMetrics. It uses
+// MetricValueReader returns a function that reads a value from an HPA's status.currentMetrics. It uses
 // the first entry that the function of accepts.
-func MetricValue(of func(series.CurrentMetric) (text string, ok bool)) func(*series.View) (series.Value, bool) {
-	return func(v *series.View) (series.Value, bool) {
+func MetricValueReader(of func(series.CurrentMetric) (text string, ok bool)) func(*series.ObjectView) (series.Value, bool) {
+	return func(v *series.ObjectView) (series.Value, bool) {
 		for _, m := range v.Status.CurrentMetrics {
 			if text, ok := of(m); ok {
 				return series.Text(text), true
@@ -61,14 +61,14 @@ func MetricValue(of func(series.CurrentMetric) (text string, ok bool)) func(*ser
 }
 
 // IsStableAt returns a predicate that matches a working HPA with the given desiredReplicas.
-func IsStableAt(replicas int) func(*series.View) bool {
-	return func(v *series.View) bool {
+func IsStableAt(replicas int) func(*series.ObjectView) bool {
+	return func(v *series.ObjectView) bool {
 		condition, _ := active(v)
 		return v.Status.DesiredReplicas == replicas && condition.Text == ValidMetricFound
 	}
 }
 
-func active(v *series.View) (series.Value, bool) {
+func active(v *series.ObjectView) (series.Value, bool) {
 	for _, c := range v.Status.Conditions {
 		if c.Type == "ScalingActive" {
 			return series.Text(c.Status + "/" + c.Reason), true

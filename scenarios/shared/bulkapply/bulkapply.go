@@ -37,7 +37,8 @@ const RejectionLogName = "reckon/rejected"
 
 // RecordRejection records that the API server rejected an object.
 func RecordRejection(st *driver.Driver, o manifest.Object, err error) {
-	st.Recorder.LogLine(RejectionLogName)(fmt.Sprintf("%s (%s): %s", o, o.Location(), strings.Join(strings.Fields(err.Error()), " ")))
+	st.Recorder.LogLineRecorder(RejectionLogName)(fmt.Sprintf("%s (%s): %s", o, o.Location(),
+		strings.Join(strings.Fields(err.Error()), " ")))
 }
 
 // NewEmptyObject returns an object that has only a type, a namespace and a name.
@@ -120,14 +121,14 @@ func WithPodBinding(ctx context.Context, st *driver.Driver, script func(context.
 }
 
 func bind(ctx context.Context, st *driver.Driver) error {
-	nodes, err := st.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := st.TypedClient.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil || len(nodes.Items) == 0 {
 		return ignoreIfStopped(ctx, fmt.Errorf("listing nodes to bind pods to: %w", err))
 	}
 	for n := 0; ; n++ {
 		var pod recorder.ObjectState
-		pod, err = st.Recorder.Wait(ctx, pods, "", func(o recorder.ObjectState) bool {
-			var v series.View
+		pod, err = st.Recorder.WaitForObject(ctx, pods, "", func(o recorder.ObjectState) bool {
+			var v series.ObjectView
 			return json.Unmarshal(o.Body, &v) == nil && v.Spec.NodeName == "" &&
 				v.HasCondition(string(corev1.PodScheduled), string(corev1.ConditionFalse))
 		})
@@ -135,7 +136,7 @@ func bind(ctx context.Context, st *driver.Driver) error {
 			return ignoreIfStopped(ctx, err)
 		}
 		target := nodes.Items[n%len(nodes.Items)].Name
-		err := st.Kube.CoreV1().Pods(pod.Namespace).Bind(ctx, &corev1.Binding{
+		err := st.TypedClient.CoreV1().Pods(pod.Namespace).Bind(ctx, &corev1.Binding{
 			ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name},
 			Target:     corev1.ObjectReference{Kind: "Node", Name: target},
 		}, metav1.CreateOptions{})

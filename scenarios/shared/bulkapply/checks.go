@@ -52,12 +52,14 @@ func (c LoadedCheck) Predicted() string {
 	return "everything"
 }
 
-func (c LoadedCheck) Expected() []series.Value { return judge.Numbers(len(c.Problems) + c.Invalid) }
+func (c LoadedCheck) Expected() []series.Value {
+	return judge.IntsToValues(len(c.Problems) + c.Invalid)
+}
 
 func (LoadedCheck) Series() []string { return []string{SeriesRejected} }
 
 func (c LoadedCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.Resolve(series.Window{From: StepDeploy, To: StepDeploy})
+	in, ok := set.ResolveWindow(series.Window{FirstStep: StepDeploy, LastStep: StepDeploy})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", StepDeploy), nil
 	}
@@ -73,7 +75,7 @@ func (c LoadedCheck) Eval(set *series.Set) (judge.Finding, error) {
 		texts = append(texts, p.Value.Text)
 	}
 	if len(texts) == 0 {
-		return judge.Finding{Status: judge.Held, Observed: "everything", Samples: c.Objects}, nil
+		return judge.Finding{Status: judge.StatusHeld, Observed: "everything", SampleCount: c.Objects}, nil
 	}
 	f := judge.Inconclusivef("%s", ListNames(texts))
 	if c.Detailed {

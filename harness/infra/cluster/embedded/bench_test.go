@@ -24,7 +24,7 @@ const pairs = 5
 // has no nodes.
 func BenchmarkClusterUp(b *testing.B) {
 	dir := tier.BinariesDir(b)
-	cfg := embedded.Config{Root: b.TempDir(), Binaries: embedded.BinariesIn(dir)}
+	cfg := embedded.Config{ClustersDir: b.TempDir(), Binaries: embedded.BinariesIn(dir)}
 	other := newKwokctl(b, cfg.Binaries)
 	// Warm up outside the measurement: compute the digests, which the build cache normally
 	// provides, and load the binaries from disk.
@@ -46,18 +46,18 @@ func BenchmarkClusterUp(b *testing.B) {
 		for i := range pairs {
 			upAndDown(b, cfg, &up, &down)
 			name := fmt.Sprintf("bench-%d", i)
-			otherUp.Time(func() { err = other.create(b.Context(), name) })
+			otherUp.AppendDurationOf(func() { err = other.create(b.Context(), name) })
 			if err != nil {
 				b.Fatal(err)
 			}
-			otherDown.Time(func() { err = other.delete(b.Context(), name) })
+			otherDown.AppendDurationOf(func() { err = other.delete(b.Context(), name) })
 			if err != nil {
 				b.Fatal(err)
 			}
 			ratio = append(ratio, up[len(up)-1]/otherUp[len(otherUp)-1])
 		}
 	}
-	measure.HideTime(b)
+	measure.HideNsPerOp(b)
 	up.Report(b, "up_s")
 	down.Report(b, "down_s")
 	otherUp.Report(b, "kwokctl_up_s")
@@ -69,11 +69,11 @@ func upAndDown(b *testing.B, cfg embedded.Config, up, down *measure.Samples) {
 	b.Helper()
 	var c *embedded.Cluster
 	var err error
-	up.Time(func() { c, err = embedded.Up(b.Context(), cfg) })
+	up.AppendDurationOf(func() { c, err = embedded.Up(b.Context(), cfg) })
 	if err != nil {
 		b.Fatal(err)
 	}
-	down.Time(func() { err = c.Down(b.Context()) })
+	down.AppendDurationOf(func() { err = c.Down(b.Context()) })
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func newKwokctl(b *testing.B, binaries embedded.Binaries) *kwokctl {
 		b.Fatal(err)
 	}
 	k := &kwokctl{dir: b.TempDir(), binaries: binaries}
-	if k.path, err = artifact.Path("kwokctl"); err != nil {
+	if k.path, err = artifact.BinaryPath("kwokctl"); err != nil {
 		b.Fatal(err)
 	}
 	if err := os.WriteFile(k.file("config.yaml"), []byte(kwokctlConfig), 0o600); err != nil {

@@ -20,7 +20,7 @@ func List(root string) ([]cluster.Summary, error) {
 	for _, s := range states {
 		out = append(out, cluster.Summary{
 			Name: s.Name, Provider: providerName, Phase: s.Phase, Server: s.Server, Kubeconfig: s.Kubeconfig, Created: s.Created,
-			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), Running: s.running(), Processes: len(s.Processes), Labels: s.Labels,
+			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: s.running(), Processes: len(s.Processes), Labels: s.Labels,
 		})
 	}
 	cluster.SortByAge(out)
@@ -87,7 +87,8 @@ func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedRes
 		for _, p := range s.Processes {
 			if p.Identity.Alive() {
 				errs = append(errs, p.Identity.Kill(ctx))
-				removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "process", What: describe(p.Identity, p.Name)})
+				removed = append(removed,
+					cluster.RemovedResource{Cluster: name, Kind: "process", Description: describe(p.Identity, p.Name)})
 			}
 		}
 	}
@@ -97,7 +98,7 @@ func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedRes
 	if err := removeTree(dir); err != nil {
 		return removed, err
 	}
-	return append(removed, cluster.RemovedResource{Cluster: name, Kind: "directory", What: dir}), nil
+	return append(removed, cluster.RemovedResource{Cluster: name, Kind: "directory", Description: dir}), nil
 }
 
 // removeOrphans kills processes of clusters whose directory is gone.
@@ -124,7 +125,8 @@ func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.R
 				return removed, err
 			}
 			removed = append(removed,
-				cluster.RemovedResource{Cluster: stray.Mark.Cluster, Kind: "process", What: describe(stray.Identity, stray.Mark.Name)})
+				cluster.RemovedResource{Cluster: stray.Mark.Cluster, Kind: "process",
+					Description: describe(stray.Identity, stray.Mark.Name)})
 		}
 	}
 }
@@ -150,7 +152,7 @@ func removeScratch(root string) ([]cluster.RemovedResource, error) {
 			errs = append(errs, err)
 			continue
 		}
-		removed = append(removed, cluster.RemovedResource{Kind: "directory", What: dir})
+		removed = append(removed, cluster.RemovedResource{Kind: "directory", Description: dir})
 	}
 	return removed, errors.Join(errs...)
 }

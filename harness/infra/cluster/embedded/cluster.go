@@ -20,7 +20,7 @@ var (
 	_ cluster.Cluster            = (*Cluster)(nil)
 	_ cluster.ComponentRestarter = (*Cluster)(nil)
 	_ cluster.ComponentReplacer  = (*Cluster)(nil)
-	_ cluster.Host               = (*Cluster)(nil)
+	_ cluster.ProcessHost        = (*Cluster)(nil)
 )
 
 // Cluster is a running cluster whose control plane consists of local processes.

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	providerName = cluster.Embedded
+	providerName = cluster.ProviderEmbedded
 	fidelity     = "real etcd, apiserver, controller manager, scheduler and controllers; nodes and pods simulated by kwok, readiness scripted"
 	defaultNodes = 2
 )
@@ -54,8 +54,8 @@ func BinariesIn(dir string) Binaries {
 type Config struct {
 	cluster.Options
 
-	// Root is the directory that holds all clusters of a user. Required.
-	Root string
+	// ClustersDir is the directory that holds all clusters of a user. Required.
+	ClustersDir string
 	// Binaries holds the paths of the control plane programs. Every path is required.
 	Binaries Binaries
 	// Versions maps components to versions for the cluster's metadata. A version that the running
@@ -64,22 +64,22 @@ type Config struct {
 	// Digests maps components to binary digests for the cluster's metadata. Missing digests are
 	// computed, which reads several hundred megabytes.
 	Digests map[string]string
-	// Progress, if set, is called with a description of each step.
-	Progress func(step string)
+	// OnProgress, if set, is called with a description of each step.
+	OnProgress func(step string)
 	// Clock supplies certificate and state timestamps. Nil means the real clock.
 	Clock clock.PassiveClock
 }
 
 // complete applies defaults and validates the configuration.
 func (c Config) complete() (Config, error) {
-	if c.Root == "" {
+	if c.ClustersDir == "" {
 		return c, errors.New("embedded cluster: no root directory given")
 	}
-	root, err := filepath.Abs(c.Root)
+	root, err := filepath.Abs(c.ClustersDir)
 	if err != nil {
 		return c, fmt.Errorf("embedded cluster: %w", err)
 	}
-	c.Root = root
+	c.ClustersDir = root
 	if c.Name == "" {
 		c.Name = randomName()
 	}
@@ -92,8 +92,8 @@ func (c Config) complete() (Config, error) {
 	case c.Nodes < 0 || c.Nodes > MaxNodes:
 		return c, fmt.Errorf("embedded cluster: %d nodes; 1 to %d can be simulated", c.Nodes, MaxNodes)
 	}
-	if c.Progress == nil {
-		c.Progress = func(string) {}
+	if c.OnProgress == nil {
+		c.OnProgress = func(string) {}
 	}
 	if c.Clock == nil {
 		c.Clock = clock.RealClock{}

@@ -53,7 +53,7 @@ func assertNoProcess(t *testing.T, root string) {
 
 func TestComponentThatDiesIsNamedAndNothingIsLeft(t *testing.T) {
 	root := t.TempDir()
-	_, err := Up(context.Background(), Config{Root: root, Binaries: fakeBinaries(t, "echo no space left on device; exit 7")})
+	_, err := Up(context.Background(), Config{ClustersDir: root, Binaries: fakeBinaries(t, "echo no space left on device; exit 7")})
 	if err == nil {
 		t.Fatal("Up with a program that only exits")
 	}
@@ -70,7 +70,8 @@ func TestComponentThatDiesIsNamedAndNothingIsLeft(t *testing.T) {
 func TestCrashLogIsKept(t *testing.T) {
 	root, logs := t.TempDir(), filepath.Join(t.TempDir(), "logs")
 	crash := "echo 'runtime: failed to create new OS thread'; i=0; while [ $i -lt 200 ]; do echo \"goroutine $i\"; i=$((i+1)); done; exit 2"
-	_, err := Up(context.Background(), Config{Options: cluster.Options{Logs: logs}, Root: root, Binaries: fakeBinaries(t, crash)})
+	_, err := Up(context.Background(),
+		Config{Options: cluster.Options{StartFailureLogDir: logs}, ClustersDir: root, Binaries: fakeBinaries(t, crash)})
 	exit, ok := errors.AsType[*process.ExitError](err)
 	if !ok || !strings.Contains(err.Error(), "exit status 2: runtime: failed to create new OS thread; see its log "+logs) ||
 		strings.Contains(err.Error(), "goroutine") {
@@ -92,7 +93,7 @@ func TestCancelledUpLeavesNothing(t *testing.T) {
 			return len(strays) == 2
 		})
 	}()
-	_, err := Up(ctx, Config{Root: root, Binaries: fakeBinaries(t, "exec sleep 600")})
+	_, err := Up(ctx, Config{ClustersDir: root, Binaries: fakeBinaries(t, "exec sleep 600")})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("Up: %v", err)
 	}
@@ -101,7 +102,7 @@ func TestCancelledUpLeavesNothing(t *testing.T) {
 
 func TestDuplicateNameIsRejected(t *testing.T) {
 	root := t.TempDir()
-	cfg, err := Config{Root: root, Binaries: fakeBinaries(t, "exec sleep 600"), Options: cluster.Options{Name: "one"}}.complete()
+	cfg, err := Config{ClustersDir: root, Binaries: fakeBinaries(t, "exec sleep 600"), Options: cluster.Options{Name: "one"}}.complete()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,16 +125,16 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 }
 
 func TestConfigIsChecked(t *testing.T) {
-	good := Config{Root: t.TempDir(), Binaries: fakeBinaries(t, "")}
+	good := Config{ClustersDir: t.TempDir(), Binaries: fakeBinaries(t, "")}
 	for _, breakIt := range []func(*Config){
-		func(c *Config) { c.Root = "" },
+		func(c *Config) { c.ClustersDir = "" },
 		func(c *Config) { c.Name = "../evil" },
 		func(c *Config) { c.Name = "Capital" },
 		func(c *Config) { c.Nodes = -1 },
 		func(c *Config) { c.Nodes = MaxNodes + 1 },
 		func(c *Config) { c.Binaries.Kwok = "" },
 		func(c *Config) { c.Binaries.Etcd = "/nonexistent" },
-		func(c *Config) { c.Binaries.Etcd = c.Root },
+		func(c *Config) { c.Binaries.Etcd = c.ClustersDir },
 	} {
 		cfg := good
 		breakIt(&cfg)
@@ -141,7 +142,7 @@ func TestConfigIsChecked(t *testing.T) {
 			t.Errorf("accepted: %+v", cfg)
 		}
 	}
-	if entries, _ := os.ReadDir(good.Root); len(entries) != 0 {
+	if entries, _ := os.ReadDir(good.ClustersDir); len(entries) != 0 {
 		t.Error("a refused configuration left something")
 	}
 }
@@ -192,7 +193,7 @@ func TestCleanChecksIdentity(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range removed {
-		if r.Kind != "directory" || (r.Cluster != "crashed" && r.What != half) {
+		if r.Kind != "directory" || (r.Cluster != "crashed" && r.Description != half) {
 			t.Errorf("removed %+v", r)
 		}
 	}

@@ -34,7 +34,7 @@ const envBinaries = "RECKON_TEST_BINARIES"
 // testConfig skips the test if the binaries are missing, because building them takes minutes.
 func testConfig(t *testing.T) Config {
 	t.Helper()
-	return Config{Root: t.TempDir(), Binaries: BinariesIn(tier.BinariesDir(t))}
+	return Config{ClustersDir: t.TempDir(), Binaries: BinariesIn(tier.BinariesDir(t))}
 }
 
 // mustUp creates a cluster, logs its startup time and removes it when the test ends.
@@ -57,7 +57,7 @@ func mustDown(t *testing.T, c *Cluster) {
 		t.Error(err)
 	}
 	t.Logf("cluster %s down after %s", c.Name(), time.Since(begin).Round(time.Millisecond))
-	assertEmpty(t, c.cfg.Root)
+	assertEmpty(t, c.cfg.ClustersDir)
 }
 
 func clientOf(t *testing.T, c *Cluster) *kubernetes.Clientset {
@@ -534,31 +534,31 @@ func TestConcurrentClusters(t *testing.T) {
 func TestKilledOwnerLeavesNoProcess(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	cfg := testConfig(t)
-	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.Root)
+	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.ClustersDir)
 	o.line(t) // skip the "begin" line
 	if line := o.line(t); !strings.HasPrefix(line, "up ") {
 		t.Fatal(line)
 	}
 	o.kill()
 	await.Until(t, "all children dead", func() bool {
-		list, err := List(cfg.Root)
-		return err == nil && len(list) == 1 && list[0].Running == 0 && !list[0].OwnerAlive
+		list, err := List(cfg.ClustersDir)
+		return err == nil && len(list) == 1 && list[0].RunningCount == 0 && !list[0].OwnerAlive
 	})
-	assertNoProcess(t, cfg.Root)
+	assertNoProcess(t, cfg.ClustersDir)
 	for _, want := range []int{1, 0} {
-		removed, err := Clean(t.Context(), cfg.Root, false)
+		removed, err := Clean(t.Context(), cfg.ClustersDir, false)
 		if err != nil || len(removed) != want {
 			t.Errorf("removed %v, %v; want %d", removed, err, want)
 		}
 	}
-	assertEmpty(t, cfg.Root)
+	assertEmpty(t, cfg.ClustersDir)
 }
 
 func TestDetached(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	cfg := testConfig(t)
-	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=stays")
-	t.Cleanup(func() { _ = Down(context.Background(), cfg.Root, "stays") })
+	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.ClustersDir, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=stays")
+	t.Cleanup(func() { _ = Down(context.Background(), cfg.ClustersDir, "stays") })
 	o.line(t) // skip the "begin" line
 	if line := o.line(t); line != "up stays" {
 		t.Fatal(line)
@@ -566,15 +566,15 @@ func TestDetached(t *testing.T) {
 	if err := o.cmd.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	removed, err := Clean(t.Context(), cfg.Root, false)
+	removed, err := Clean(t.Context(), cfg.ClustersDir, false)
 	if err != nil || len(removed) != 0 {
 		t.Errorf("Clean removed a running detached cluster: %v, %v", removed, err)
 	}
-	list, err := List(cfg.Root)
-	if err != nil || len(list) != 1 || list[0].Running != 5 || list[0].Phase != cluster.PhaseReady {
+	list, err := List(cfg.ClustersDir)
+	if err != nil || len(list) != 1 || list[0].RunningCount != 5 || list[0].Phase != cluster.PhaseReady {
 		t.Fatalf("%+v, %v", list, err)
 	}
-	s, err := cluster.ReadState[state](clusterDir(cfg.Root, "stays"))
+	s, err := cluster.ReadState[state](clusterDir(cfg.ClustersDir, "stays"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -584,25 +584,25 @@ func TestDetached(t *testing.T) {
 		}
 	}
 	for range 2 {
-		if err := Down(t.Context(), cfg.Root, "stays"); err != nil {
+		if err := Down(t.Context(), cfg.ClustersDir, "stays"); err != nil {
 			t.Error(err)
 		}
 	}
-	assertEmpty(t, cfg.Root)
+	assertEmpty(t, cfg.ClustersDir)
 }
 
 // A detached cluster has no parent death signal. If its creator dies during startup, Clean finds
 // its processes by the marks in their environment.
 func TestCleanAfterDetachedCreatorIsKilled(t *testing.T) {
 	cfg := testConfig(t)
-	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.Root, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=half")
+	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.ClustersDir, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=half")
 	await.Until(t, "a first process", func() bool {
-		s, err := cluster.ReadState[state](clusterDir(cfg.Root, "half"))
+		s, err := cluster.ReadState[state](clusterDir(cfg.ClustersDir, "half"))
 		return err == nil && s.running() > 0
 	})
 	o.kill()
-	if _, err := Clean(t.Context(), cfg.Root, false); err != nil {
+	if _, err := Clean(t.Context(), cfg.ClustersDir, false); err != nil {
 		t.Fatal(err)
 	}
-	assertEmpty(t, cfg.Root)
+	assertEmpty(t, cfg.ClustersDir)
 }

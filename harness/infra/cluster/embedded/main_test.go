@@ -48,9 +48,9 @@ func runUpHelper() {
 	detached := os.Getenv("RECKON_TEST_DETACHED") != ""
 	fmt.Println("begin")
 	c, err := Up(context.Background(), Config{
-		Options:  cluster.Options{Name: os.Getenv("RECKON_TEST_NAME"), Detached: detached},
-		Root:     os.Getenv("RECKON_TEST_ROOT"),
-		Binaries: BinariesIn(os.Getenv(envBinaries)),
+		Options:     cluster.Options{Name: os.Getenv("RECKON_TEST_NAME"), Detached: detached},
+		ClustersDir: os.Getenv("RECKON_TEST_ROOT"),
+		Binaries:    BinariesIn(os.Getenv(envBinaries)),
 	})
 	if err != nil {
 		fmt.Println("error", err)

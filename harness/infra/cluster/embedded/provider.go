@@ -29,14 +29,16 @@ func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluste
 }
 
 // List returns the clusters under the root directory.
-func (p *Provider) List(context.Context) ([]cluster.Summary, error) { return List(p.Config.Root) }
+func (p *Provider) List(context.Context) ([]cluster.Summary, error) {
+	return List(p.Config.ClustersDir)
+}
 
 // Down removes a cluster by name.
 func (p *Provider) Down(ctx context.Context, name string) error {
-	return Down(ctx, p.Config.Root, name)
+	return Down(ctx, p.Config.ClustersDir, name)
 }
 
 // Clean removes what crashed runs left behind, or every cluster if all is true.
 func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResource, error) {
-	return Clean(ctx, p.Config.Root, all)
+	return Clean(ctx, p.Config.ClustersDir, all)
 }

@@ -35,11 +35,11 @@ func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 // saveLogs copies the logs of a cluster that failed to start and points the error at the copy. Copy
 // errors are ignored, because a full disk may have caused the failure.
 func (c *Cluster) saveLogs(cause error) {
-	if c.cfg.Logs == "" || os.CopyFS(c.cfg.Logs, os.DirFS(c.layout.logs())) != nil {
+	if c.cfg.StartFailureLogDir == "" || os.CopyFS(c.cfg.StartFailureLogDir, os.DirFS(c.layout.logs())) != nil {
 		return
 	}
 	if exit, ok := errors.AsType[*process.ExitError](cause); ok {
-		exit.LogPath = filepath.Join(c.cfg.Logs, filepath.Base(exit.LogPath))
+		exit.LogPath = filepath.Join(c.cfg.StartFailureLogDir, filepath.Base(exit.LogPath))
 	}
 }
 
@@ -49,13 +49,13 @@ func create(cfg Config) (_ *Cluster, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(cfg.Root, 0o700); err != nil {
+	if err := os.MkdirAll(cfg.ClustersDir, 0o700); err != nil {
 		return nil, explainDiskError(err)
 	}
-	if err := checkSpace(cfg.Root, freeBytes); err != nil {
+	if err := checkSpace(cfg.ClustersDir, freeBytes); err != nil {
 		return nil, err
 	}
-	c := &Cluster{cfg: cfg, layout: layout{clusterDir(cfg.Root, cfg.Name)}, processes: map[string]*process.Process{},
+	c := &Cluster{cfg: cfg, layout: layout{clusterDir(cfg.ClustersDir, cfg.Name)}, processes: map[string]*process.Process{},
 		done: make(chan struct{})}
 	if err := c.reserve(); err != nil {
 		return nil, err
@@ -67,7 +67,8 @@ func create(cfg Config) (_ *Cluster, err error) {
 			}
 		}
 	}()
-	c.plan = blueprint{name: cfg.Name, layout: c.layout, ports: map[string]int{}, bins: cfg.Binaries.byComponent(), audit: cfg.Audit}
+	c.plan = blueprint{name: cfg.Name, layout: c.layout, ports: map[string]int{}, bins: cfg.Binaries.byComponent(),
+		audit: cfg.EnableAuditLog}
 	for name, r := range c.reservations {
 		c.plan.ports[name] = r.port
 	}
@@ -81,7 +82,7 @@ func create(cfg Config) (_ *Cluster, err error) {
 	if err := c.install(); err != nil {
 		return nil, err
 	}
-	c.sup = process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: cfg.Name, Root: cfg.Root, Owner: owner}})
+	c.sup = process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: cfg.Name, Root: cfg.ClustersDir, Owner: owner}})
 	return c, nil
 }
 
@@ -101,7 +102,7 @@ func (c *Cluster) reserve() error {
 // install fills a temporary directory and renames it to the cluster's name. The rename is atomic,
 // so names stay unique and Clean never sees a partial cluster.
 func (c *Cluster) install() (err error) {
-	dir, err := os.MkdirTemp(c.cfg.Root, scratchPattern(fmt.Sprintf("new-%d", os.Getpid())))
+	dir, err := os.MkdirTemp(c.cfg.ClustersDir, scratchPattern(fmt.Sprintf("new-%d", os.Getpid())))
 	if err != nil {
 		return explainDiskError(err)
 	}
@@ -126,7 +127,7 @@ func (c *Cluster) install() (err error) {
 	// Rename fails if the target is a non-empty directory, such as an existing cluster's.
 	if err := os.Rename(dir, c.layout.dir); err != nil {
 		if errors.Is(err, os.ErrExist) {
-			return fmt.Errorf("there is a cluster %s in %s already", c.cfg.Name, c.cfg.Root)
+			return fmt.Errorf("there is a cluster %s in %s already", c.cfg.Name, c.cfg.ClustersDir)
 		}
 		return explainDiskError(err)
 	}
@@ -160,11 +161,11 @@ func (c *Cluster) boot(ctx context.Context) error {
 	if c.probe, err = newProbes(c); err != nil {
 		return err
 	}
-	c.cfg.Progress("starting etcd and kube-apiserver")
+	c.cfg.OnProgress("starting etcd and kube-apiserver")
 	if err := c.startEtcdAndAPIServer(ctx); err != nil {
 		return c.preferCause(ctx, err)
 	}
-	c.cfg.Progress("starting kube-controller-manager, kube-scheduler and kwok")
+	c.cfg.OnProgress("starting kube-controller-manager, kube-scheduler and kwok")
 	if err := c.startRemaining(ctx); err != nil {
 		return c.preferCause(ctx, err)
 	}

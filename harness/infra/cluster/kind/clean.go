@@ -72,7 +72,7 @@ func removeClusterOnce(ctx context.Context, e engine, root, name string, interru
 		if err := os.RemoveAll(lay.dir); err != nil {
 			return removed, err
 		}
-		removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "directory", What: lay.dir})
+		removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "directory", Description: lay.dir})
 	}
 	gone, err := removeNetwork(ctx, e, root)
 	return append(removed, gone...), err
@@ -91,7 +91,7 @@ func removeMarked(ctx context.Context, e engine, root string, match func(mark st
 		}
 		for _, n := range nodes {
 			name, _ := markedName(root, n.Mark)
-			removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "container", What: n.Name})
+			removed = append(removed, cluster.RemovedResource{Cluster: name, Kind: "container", Description: n.Name})
 		}
 	}
 }
@@ -101,7 +101,7 @@ func removeNetwork(ctx context.Context, e engine, root string) ([]cluster.Remove
 	if err != nil || !dropped {
 		return nil, err
 	}
-	return []cluster.RemovedResource{{Kind: "network", What: networkName(root)}}, nil
+	return []cluster.RemovedResource{{Kind: "network", Description: networkName(root)}}, nil
 }
 
 // List returns the clusters under root, oldest first.
@@ -128,7 +128,7 @@ func List(ctx context.Context, root string) ([]cluster.Summary, error) {
 	for _, s := range states {
 		out = append(out, cluster.Summary{
 			Name: s.Name, Provider: providerName, Phase: s.Phase, Server: s.Server, Kubeconfig: s.Kubeconfig, Created: s.Created,
-			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), Running: running[s.Name], Processes: s.Nodes, Labels: s.Labels,
+			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: running[s.Name], Processes: s.Nodes, Labels: s.Labels,
 		})
 	}
 	cluster.SortByAge(out)
@@ -229,7 +229,7 @@ func removeProbes(ctx context.Context, e engine, root string) ([]cluster.Removed
 		if err := e.remove(ctx, []container{{ID: id}}); err != nil {
 			return removed, err
 		}
-		removed = append(removed, cluster.RemovedResource{Kind: "container", What: id})
+		removed = append(removed, cluster.RemovedResource{Kind: "container", Description: id})
 	}
 	return removed, nil
 }
@@ -246,7 +246,7 @@ func removeImages(ctx context.Context, e engine, _ string) ([]cluster.RemovedRes
 	var removed []cluster.RemovedResource
 	for _, id := range slices.Compact(ids) {
 		if _, err := e.run(ctx, "rmi", id); err == nil {
-			removed = append(removed, cluster.RemovedResource{Kind: "image", What: id})
+			removed = append(removed, cluster.RemovedResource{Kind: "image", Description: id})
 		} else if ctx.Err() != nil {
 			return removed, err
 		}
@@ -277,7 +277,7 @@ func removeScratch(_ context.Context, _ engine, root string) ([]cluster.RemovedR
 		if err := os.RemoveAll(dir); err != nil {
 			return removed, err
 		}
-		removed = append(removed, cluster.RemovedResource{Kind: "directory", What: dir})
+		removed = append(removed, cluster.RemovedResource{Kind: "directory", Description: dir})
 	}
 	return removed, nil
 }

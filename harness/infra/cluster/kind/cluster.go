@@ -130,7 +130,7 @@ func (c *Cluster) Down(ctx context.Context) error {
 		c.stopWatch()
 	}
 	c.fail(nil)
-	_, err := removeCluster(ctx, c.engine, c.cfg.Root, c.cfg.Name, c.interrupted)
+	_, err := removeCluster(ctx, c.engine, c.cfg.ClustersDir, c.cfg.Name, c.interrupted)
 	return cluster.WrapCleanupError(fmt.Sprintf("kind cluster %s (its containers, network and %s)", c.cfg.Name, c.layout.dir), err)
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	providerName = cluster.Kind
+	providerName = cluster.ProviderKind
 	fidelity     = "everything real: kubelets, containers, probes, signals, kube-proxy and CNI, on nodes that are containers of one machine"
 	defaultNodes = 1
 	maxNodes     = cluster.MaxWorkers + 1
@@ -24,12 +24,12 @@ const (
 type Config struct {
 	cluster.Options
 
-	// Root is the directory that holds all kind clusters of a user. Required.
-	Root string
+	// ClustersDir is the directory that holds all kind clusters of a user. Required.
+	ClustersDir string
 	// NodeImage selects the node image.
 	NodeImage NodeImage
-	// Progress, if set, is called with a description of each step.
-	Progress func(step string)
+	// OnProgress, if set, is called with a description of each step.
+	OnProgress func(step string)
 	// Clock supplies the creation timestamp. Nil means the real clock.
 	Clock clock.PassiveClock
 }
@@ -38,28 +38,28 @@ type Config struct {
 type NodeImage struct {
 	// Source is "auto" (or empty), "build", or an image reference that the engine has or can pull.
 	Source string
-	// Kubernetes is the version to use with "auto" and "build". Empty means Reckon's pinned
+	// KubernetesVersion is the version to use with "auto" and "build". Empty means Reckon's pinned
 	// version.
-	Kubernetes string
+	KubernetesVersion string
 	// Build builds the image or returns it from the cache.
-	Build func(ctx context.Context) (Archive, error)
+	Build func(ctx context.Context) (ImageArchive, error)
 	// IsCached reports whether Build would find the image in the cache. Nil means false.
 	IsCached func(ctx context.Context) bool
 }
 
-// Archive is an image file that the container engine can load.
-type Archive struct{ Ref, ID, Path string }
+// ImageArchive is an image file that the container engine can load.
+type ImageArchive struct{ Ref, ID, Path string }
 
 // complete applies defaults and validates the configuration.
 func (c Config) complete() (Config, error) {
-	if c.Root == "" {
+	if c.ClustersDir == "" {
 		return c, errors.New("kind cluster: no root directory given")
 	}
-	root, err := filepath.Abs(c.Root)
+	root, err := filepath.Abs(c.ClustersDir)
 	if err != nil {
 		return c, fmt.Errorf("kind cluster: %w", err)
 	}
-	c.Root = root
+	c.ClustersDir = root
 	if c.Name == "" {
 		c.Name = randomName()
 	}
@@ -75,8 +75,8 @@ func (c Config) complete() (Config, error) {
 	case c.Nodes < 0 || c.Nodes > maxNodes:
 		return c, fmt.Errorf("kind cluster: %d nodes; 1 to %d can be made", c.Nodes, maxNodes)
 	}
-	if c.Progress == nil {
-		c.Progress = func(string) {}
+	if c.OnProgress == nil {
+		c.OnProgress = func(string) {}
 	}
 	if c.Clock == nil {
 		c.Clock = clock.RealClock{}

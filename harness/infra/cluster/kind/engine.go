@@ -17,8 +17,8 @@ import (
 	kindcluster "sigs.k8s.io/kind/pkg/cluster"
 )
 
-// ErrNoEngine means that no container engine is installed and responding.
-var ErrNoEngine = errors.New("no container engine answers")
+// ErrNoContainerEngine means that no container engine is installed and responding.
+var ErrNoContainerEngine = errors.New("no container engine answers")
 
 // engine runs a container engine's CLI. All engines that kind supports share the same syntax.
 type engine struct{ name string }
@@ -52,9 +52,9 @@ func findEngine(ctx context.Context) (engine, error) {
 		return engine{}, fmt.Errorf("looking for a container engine: %w", context.Cause(ctx))
 	}
 	if len(output) == 0 {
-		return engine{}, fmt.Errorf("%w: none of %s is installed", ErrNoEngine, strings.Join(names, ", "))
+		return engine{}, fmt.Errorf("%w: none of %s is installed", ErrNoContainerEngine, strings.Join(names, ", "))
 	}
-	return engine{}, fmt.Errorf("%w: %s", ErrNoEngine, strings.Join(output, "; "))
+	return engine{}, fmt.Errorf("%w: %s", ErrNoContainerEngine, strings.Join(output, "; "))
 }
 
 // ping returns an error if the engine does not respond. Without a daemon, `docker info --format`

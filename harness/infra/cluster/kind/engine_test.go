@@ -81,7 +81,7 @@ func TestEngineWithoutDaemonIsSkipped(t *testing.T) {
 			if e.name != tt.want || tt.says == "" && err != nil {
 				t.Errorf("found %q, error %v; want %q", e.name, err, tt.want)
 			}
-			if tt.says != "" && (!errors.Is(err, ErrNoEngine) || !strings.Contains(err.Error(), tt.says)) {
+			if tt.says != "" && (!errors.Is(err, ErrNoContainerEngine) || !strings.Contains(err.Error(), tt.says)) {
 				t.Errorf("error %v, want %q in it", err, tt.says)
 			}
 		})

@@ -44,13 +44,13 @@ func realConfig(t *testing.T) (Config, engine) {
 	root := filepath.Join(t.TempDir(), "clusters")
 	t.Cleanup(func() { assertNothingLeft(t, e, root) })
 	return Config{
-		Root: root, Progress: func(s string) { t.Log(time.Now().Format("05.000"), s) },
-		NodeImage: NodeImage{Source: "build", Build: func(ctx context.Context) (Archive, error) {
+		ClustersDir: root, OnProgress: func(s string) { t.Log(time.Now().Format("05.000"), s) },
+		NodeImage: NodeImage{Source: "build", Build: func(ctx context.Context) (ImageArchive, error) {
 			a, err := b.Build(ctx, req)
 			if err != nil {
-				return Archive{}, err
+				return ImageArchive{}, err
 			}
-			return Archive{Ref: a.Images[0].Ref, ID: a.Images[0].ID, Path: a.Images[0].Path}, nil
+			return ImageArchive{Ref: a.Images[0].Ref, ID: a.Images[0].ID, Path: a.Images[0].Path}, nil
 		}},
 	}, e
 }
@@ -119,8 +119,8 @@ func TestWorkloadRunsFromLoadedImage(t *testing.T) {
 	if err != nil || !strings.HasPrefix(string(answer), "hello from hello-") {
 		t.Errorf("answer %q, %v", answer, err)
 	}
-	list, err := List(t.Context(), cfg.Root)
-	if err != nil || len(list) != 1 || list[0].Running != 2 || list[0].Phase != cluster.PhaseReady {
+	list, err := List(t.Context(), cfg.ClustersDir)
+	if err != nil || len(list) != 1 || list[0].RunningCount != 2 || list[0].Phase != cluster.PhaseReady {
 		t.Errorf("list %+v, %v", list, err)
 	}
 	began = time.Now()
@@ -238,7 +238,7 @@ func TestAnInterruptInAnyPhaseLeavesNothing(t *testing.T) {
 			why := errors.New("the user pressed ctrl-c")
 			ctx, cancel := context.WithCancelCause(t.Context())
 			var once sync.Once
-			cfg.Progress = func(s string) {
+			cfg.OnProgress = func(s string) {
 				if strings.HasPrefix(s, phase) {
 					once.Do(func() { time.AfterFunc(300*time.Millisecond, func() { cancel(why) }) })
 				}
@@ -286,7 +286,7 @@ func TestClustersSideBySide(t *testing.T) {
 			if _, err := other.client.Discovery().ServerVersion(); err != nil {
 				t.Error(err)
 			}
-			if _, err := e.run(t.Context(), "network", "inspect", networkName(cfg.Root)); err != nil {
+			if _, err := e.run(t.Context(), "network", "inspect", networkName(cfg.ClustersDir)); err != nil {
 				t.Error(err)
 			}
 		}
@@ -297,8 +297,8 @@ func TestFailedStartLeavesOnlyLogs(t *testing.T) {
 	tier.Wide.SkipUnlessEnabled(t)
 	cfg, e := realConfig(t)
 	cfg.Name = randomName()
-	progress := cfg.Progress
-	cfg.Progress = func(s string) {
+	progress := cfg.OnProgress
+	cfg.OnProgress = func(s string) {
 		progress(s)
 		if strings.HasPrefix(s, "Starting control-plane") {
 			// Without a kubelet, the API server never starts.
@@ -314,8 +314,8 @@ func TestFailedStartLeavesOnlyLogs(t *testing.T) {
 		t.Fatal("it came up")
 	}
 	t.Log(err)
-	logs, globErr := filepath.Glob(filepath.Join(logDir(cfg.Root, cfg.Name), "*", "journal.log"))
-	if globErr != nil || len(logs) != 1 || !strings.Contains(err.Error(), logDir(cfg.Root, cfg.Name)) {
+	logs, globErr := filepath.Glob(filepath.Join(logDir(cfg.ClustersDir, cfg.Name), "*", "journal.log"))
+	if globErr != nil || len(logs) != 1 || !strings.Contains(err.Error(), logDir(cfg.ClustersDir, cfg.Name)) {
 		t.Errorf("logs %v, error %v", logs, err)
 	}
 }

@@ -221,7 +221,9 @@ func TestCleanWaitsForNodeBeingCreated(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
-	if len(f.left()) > 0 || !slices.ContainsFunc(removed, func(r cluster.RemovedResource) bool { return r.What == "half-control-plane" }) {
+	if len(f.left()) > 0 || !slices.ContainsFunc(removed, func(r cluster.RemovedResource) bool {
+		return r.Description == "half-control-plane"
+	}) {
 		t.Errorf("left %v, removed %v\ncalls\n%s", f.left(), removed, f.calls())
 	}
 }
@@ -238,10 +240,11 @@ func TestCleanWithoutAnEngineFailsOnlyIfThereIsSomethingToRemove(t *testing.T) {
 		}
 	}
 	writeState(t, root, "crashed", false, false, cluster.PhaseReady)
-	if _, err := Clean(t.Context(), root, false); !errors.Is(err, ErrNoEngine) {
-		t.Errorf("error %v, want %v", err, ErrNoEngine)
+	if _, err := Clean(t.Context(), root, false); !errors.Is(err, ErrNoContainerEngine) {
+		t.Errorf("error %v, want %v", err, ErrNoContainerEngine)
 	}
-	if _, err := Up(t.Context(), Config{Root: root}); !errors.Is(err, ErrNoEngine) || !strings.Contains(err.Error(), "Cannot connect") {
+	if _, err := Up(t.Context(), Config{ClustersDir: root}); !errors.Is(err, ErrNoContainerEngine) ||
+		!strings.Contains(err.Error(), "Cannot connect") {
 		t.Errorf("error %v, want what the engine said", err)
 	}
 }
@@ -250,7 +253,7 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 	f := newFakeEngine(t)
 	root := t.TempDir()
 	f.node("mine-control-plane", "mine", "")
-	cfg, err := Config{Root: root, Options: cluster.Options{Name: "mine"}}.complete()
+	cfg, err := Config{ClustersDir: root, Options: cluster.Options{Name: "mine"}}.complete()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -270,9 +273,9 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 }
 
 func TestResolveNodeImage(t *testing.T) {
-	built := Archive{Ref: "localhost/reckon/kind-node:v1", Path: "/etc/hostname"}
-	ok := func(context.Context) (Archive, error) { return built, nil }
-	never := func(context.Context) (Archive, error) { return Archive{}, errors.New("no debootstrap") }
+	built := ImageArchive{Ref: "localhost/reckon/kind-node:v1", Path: "/etc/hostname"}
+	ok := func(context.Context) (ImageArchive, error) { return built, nil }
+	never := func(context.Context) (ImageArchive, error) { return ImageArchive{}, errors.New("no debootstrap") }
 	yes := func(context.Context) bool { return true }
 	for name, tt := range map[string]struct {
 		image NodeImage
@@ -301,7 +304,7 @@ func TestResolveNodeImage(t *testing.T) {
 			switch {
 			case tt.says == "" && (err != nil || got.ref != tt.want || got.id == ""):
 				t.Errorf("%+v, %v; want %s", got, err, tt.want)
-			case tt.says != "" && (!errors.Is(err, ErrNoImage) || !strings.Contains(err.Error(), tt.says)):
+			case tt.says != "" && (!errors.Is(err, ErrNoNodeImage) || !strings.Contains(err.Error(), tt.says)):
 				t.Errorf("error %v, want %q in it", err, tt.says)
 			}
 		})
@@ -358,7 +361,7 @@ func TestPatchesFollowTheHost(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := clusterConfig(Config{Root: "/r", Options: cluster.Options{Name: "c", Nodes: 3}}, tt.host, "image")
+			c := clusterConfig(Config{ClustersDir: "/r", Options: cluster.Options{Name: "c", Nodes: 3}}, tt.host, "image")
 			text := strings.Join(append(c.KubeadmConfigPatches, c.ContainerdConfigPatches...), "\n")
 			for _, want := range tt.want {
 				if !strings.Contains(text, want) {
@@ -426,9 +429,9 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 	t.Parallel()
 	for name, cfg := range map[string]Config{
 		"no root":  {},
-		"bad name": {Root: "/r", Options: cluster.Options{Name: "Not/A/Name"}},
-		"long":     {Root: "/r", Options: cluster.Options{Name: strings.Repeat("a", 41)}},
-		"nodes":    {Root: "/r", Options: cluster.Options{Nodes: 99}},
+		"bad name": {ClustersDir: "/r", Options: cluster.Options{Name: "Not/A/Name"}},
+		"long":     {ClustersDir: "/r", Options: cluster.Options{Name: strings.Repeat("a", 41)}},
+		"nodes":    {ClustersDir: "/r", Options: cluster.Options{Nodes: 99}},
 	} {
 		if _, err := cfg.complete(); err == nil {
 			t.Errorf("%s: no error", name)
@@ -475,10 +478,10 @@ runtime.main
 func TestProviderCapabilities(t *testing.T) {
 	t.Parallel()
 	offered := cluster.CapabilitiesOf(providerName)
-	if missing := offered.Missing(cluster.Capabilities{cluster.Kubelet, cluster.Traffic}); len(missing) > 0 {
+	if missing := offered.Missing(cluster.Capabilities{cluster.CapabilityKubelet, cluster.CapabilityTraffic}); len(missing) > 0 {
 		t.Errorf("missing %v", missing)
 	}
-	if missing := offered.Missing(cluster.Capabilities{cluster.ScriptedReadiness}); len(missing) != 1 {
+	if missing := offered.Missing(cluster.Capabilities{cluster.CapabilityScriptedReadiness}); len(missing) != 1 {
 		t.Error("readiness is the kubelet's")
 	}
 }
@@ -510,7 +513,7 @@ func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 			writeState(t, root, "mine", true, false, cluster.PhaseReady)
 			f.node("mine-control-plane", "mine", layoutOf(root, "mine").mark())
 			f.write(c.file, c.text)
-			cfg, err := Config{Root: root, Options: cluster.Options{Name: "mine"}}.complete()
+			cfg, err := Config{ClustersDir: root, Options: cluster.Options{Name: "mine"}}.complete()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -548,7 +551,7 @@ func TestFailedCleanupReportsLeftovers(t *testing.T) {
 	f.write(image, "sha256:1")
 	f.write("half-a-node", inspected(t, "half-a-node", "mine", layoutOf(root, "mine").mark()))
 	f.write("rm-fails", strings.Repeat("busy\n", 9))
-	_, err := Up(t.Context(), Config{Root: root, Options: cluster.Options{Name: "mine"}, NodeImage: NodeImage{Source: "my/node:v1"}})
+	_, err := Up(t.Context(), Config{ClustersDir: root, Options: cluster.Options{Name: "mine"}, NodeImage: NodeImage{Source: "my/node:v1"}})
 	if left := cluster.AsCleanupError(err); left == nil || !strings.Contains(left.Error(), "half-a-node is not removed") {
 		t.Errorf("error %v\ncalls\n%s", err, f.calls())
 	}
@@ -564,7 +567,7 @@ func TestHungEngineTimesOut(t *testing.T) {
 	stop := errors.New("stopped by a test")
 	for name, ask := range map[string]func(context.Context) error{
 		"looking for an engine": func(ctx context.Context) error { _, err := findEngine(ctx); return err },
-		"starting a cluster":    func(ctx context.Context) error { _, err := Up(ctx, Config{Root: t.TempDir()}); return err },
+		"starting a cluster":    func(ctx context.Context) error { _, err := Up(ctx, Config{ClustersDir: t.TempDir()}); return err },
 	} {
 		ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, stop)
 		if err := ask(ctx); !errors.Is(err, stop) {
@@ -590,14 +593,14 @@ func TestOnlyWaitHasNoTimeout(t *testing.T) {
 func TestUnavailableImageIsNamed(t *testing.T) {
 	newFakeEngine(t)
 	_, err := NodeImage{Source: "my/node:v2"}.resolve(t.Context(), engine{name: "docker"}, func(string) {})
-	if !errors.Is(err, ErrNoImage) || !strings.Contains(err.Error(), "my/node:v2") {
+	if !errors.Is(err, ErrNoNodeImage) || !strings.Contains(err.Error(), "my/node:v2") {
 		t.Errorf("error %v, want the image in it", err)
 	}
 }
 
 func TestFlagAsImageIsRejected(t *testing.T) {
 	f := newFakeEngine(t)
-	if _, err := Up(t.Context(), Config{Root: t.TempDir(), NodeImage: NodeImage{Source: "--privileged"}}); err == nil {
+	if _, err := Up(t.Context(), Config{ClustersDir: t.TempDir(), NodeImage: NodeImage{Source: "--privileged"}}); err == nil {
 		t.Error("no error")
 	}
 	if strings.Contains(f.calls(), "--privileged") {

@@ -28,7 +28,7 @@ func clusterConfig(cfg Config, h host, image string) *v1alpha4.Cluster {
 	for i := range cfg.Nodes {
 		node := v1alpha4.Node{
 			Role: v1alpha4.WorkerRole, Image: image,
-			ExtraMounts: []v1alpha4.Mount{{HostPath: layoutOf(cfg.Root, cfg.Name).mark(), ContainerPath: markMount, Readonly: true}},
+			ExtraMounts: []v1alpha4.Mount{{HostPath: layoutOf(cfg.ClustersDir, cfg.Name).mark(), ContainerPath: markMount, Readonly: true}},
 		}
 		if i == 0 {
 			node.Role = v1alpha4.ControlPlaneRole
@@ -51,7 +51,7 @@ func kubeletPatches(h host) []string {
 // kubeProxyPatch raises kube-proxy's verbosity so that it logs each Service change and each sync of
 // its rules.
 func kubeProxyPatch() string {
-	return fmt.Sprintf("kind: KubeProxyConfiguration\nlogging:\n  verbosity: %d\n", kubeproxy.Verbosity)
+	return fmt.Sprintf("kind: KubeProxyConfiguration\nlogging:\n  verbosity: %d\n", kubeproxy.RequiredLogVerbosity)
 }
 
 // containerdPatches returns each patch for both containerd configuration versions. kind applies

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// ErrNoImage means that the node image is missing and cannot be built or pulled.
-var ErrNoImage = errors.New("no image for the nodes")
+// ErrNoNodeImage means that the node image is missing and cannot be built or pulled.
+var ErrNoNodeImage = errors.New("no image for the nodes")
 
 // ImageLabel marks node images that reckon built.
 const ImageLabel = "dev.reckon=kind-node"
@@ -31,7 +31,7 @@ func (n NodeImage) resolve(ctx context.Context, e engine, progress func(string))
 }
 
 func (n NodeImage) auto(ctx context.Context, e engine, progress func(string)) (resolvedImage, error) {
-	pinned := pinnedImage(n.Kubernetes)
+	pinned := pinnedImage(n.KubernetesVersion)
 	for _, ref := range slices.Compact([]string{e.reference(pinned), e.reference(tagOf(pinned))}) {
 		if id, err := e.imageID(ctx, ref); err != nil || id != "" {
 			return resolvedImage{ref, id}, err
@@ -87,7 +87,7 @@ func pull(ctx context.Context, e engine, ref string, progress func(string)) (res
 		return resolvedImage{}, context.Cause(ctx)
 	}
 	if err != nil {
-		return resolvedImage{}, fmt.Errorf("%w: %s is not here and cannot be pulled: %w", ErrNoImage, ref, err)
+		return resolvedImage{}, fmt.Errorf("%w: %s is not here and cannot be pulled: %w", ErrNoNodeImage, ref, err)
 	}
 	id, err := e.imageID(ctx, ref)
 	return resolvedImage{ref, id}, err
@@ -103,11 +103,11 @@ func isPermanent(err error) bool {
 // build builds Reckon's node image and loads it into the engine if it is missing.
 func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (resolvedImage, error) {
 	if n.Build == nil {
-		return resolvedImage{}, fmt.Errorf("%w: nothing to build it with", ErrNoImage)
+		return resolvedImage{}, fmt.Errorf("%w: nothing to build it with", ErrNoNodeImage)
 	}
 	archive, err := n.Build(ctx)
 	if err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("%w: %w", ErrNoImage, err)
+		err = fmt.Errorf("%w: %w", ErrNoNodeImage, err)
 	}
 	if err != nil {
 		return resolvedImage{}, err
@@ -122,7 +122,7 @@ func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (
 	}
 	id, err = e.imageID(ctx, archive.Ref)
 	if err == nil && id == "" {
-		err = fmt.Errorf("%w: %s loaded %s, and does not know %s", ErrNoImage, e.name, archive.Path, archive.Ref)
+		err = fmt.Errorf("%w: %s loaded %s, and does not know %s", ErrNoNodeImage, e.name, archive.Path, archive.Ref)
 	}
 	return resolvedImage{archive.Ref, id}, err
 }

@@ -30,7 +30,7 @@ func TestPinnedImage(t *testing.T) {
 // Shipped drills run on the default version, so it needs an image that can be pulled.
 func TestDefaultKubernetesHasPublishedImage(t *testing.T) {
 	t.Parallel()
-	if image := pinnedImage(toolchain.ByName("kubernetes").Default); !strings.Contains(image, "@sha256:") {
+	if image := pinnedImage(toolchain.ComponentByName("kubernetes").Default); !strings.Contains(image, "@sha256:") {
 		t.Errorf("%s is not in the table of published images", image)
 	}
 }
@@ -62,14 +62,14 @@ func TestNodeImageFallbacks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls := withPrograms(t, map[string]string{tt.engine: tt.script})
-			image := NodeImage{Kubernetes: tt.version}
+			image := NodeImage{KubernetesVersion: tt.version}
 			if tt.build {
-				image.Build = func(context.Context) (Archive, error) { return Archive{Ref: tt.want, Path: "/dev/null"}, nil }
+				image.Build = func(context.Context) (ImageArchive, error) { return ImageArchive{Ref: tt.want, Path: "/dev/null"}, nil }
 			}
 			got, err := image.resolve(t.Context(), engine{name: tt.engine}, func(string) {})
 			switch {
 			case tt.says != "":
-				if !errors.Is(err, ErrNoImage) || !strings.Contains(err.Error(), tt.says) || strings.Contains(err.Error(), "\n") {
+				if !errors.Is(err, ErrNoNodeImage) || !strings.Contains(err.Error(), tt.says) || strings.Contains(err.Error(), "\n") {
 					t.Errorf("error %v, want %q in one line", err, tt.says)
 				}
 			case err != nil && !tt.build || got.ref != tt.want: // the fake engine does not load images

@@ -31,7 +31,7 @@ func (p *Provider) RunSetUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = cfg.NodeImage.resolve(ctx, e, cfg.Progress)
+	_, err = cfg.NodeImage.resolve(ctx, e, cfg.OnProgress)
 	return err
 }
 
@@ -48,15 +48,15 @@ func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluste
 
 // List returns the clusters under the root directory.
 func (p *Provider) List(ctx context.Context) ([]cluster.Summary, error) {
-	return List(ctx, p.Config.Root)
+	return List(ctx, p.Config.ClustersDir)
 }
 
 // Down removes a cluster by name.
 func (p *Provider) Down(ctx context.Context, name string) error {
-	return Down(ctx, p.Config.Root, name)
+	return Down(ctx, p.Config.ClustersDir, name)
 }
 
 // Clean removes what crashed runs left behind, or every cluster if all is true.
 func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResource, error) {
-	return Clean(ctx, p.Config.Root, all)
+	return Clean(ctx, p.Config.ClustersDir, all)
 }

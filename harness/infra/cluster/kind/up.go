@@ -35,7 +35,7 @@ func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	image, err := cfg.NodeImage.resolve(ctx, e, cfg.Progress)
+	image, err := cfg.NodeImage.resolve(ctx, e, cfg.OnProgress)
 	if err != nil {
 		return nil, err
 	}
@@ -60,10 +60,10 @@ func Up(ctx context.Context, cfg Config) (*Cluster, error) {
 
 // preflight checks the host. It returns fatal problems as errors and reports others as progress.
 func preflight(ctx context.Context, e engine, cfg Config, image string) (host, error) {
-	if err := os.MkdirAll(cfg.Root, 0o700); err != nil {
+	if err := os.MkdirAll(cfg.ClustersDir, 0o700); err != nil {
 		return host{}, err
 	}
-	h, err := e.probe(ctx, cfg.Root, image)
+	h, err := e.probe(ctx, cfg.ClustersDir, image)
 	if err != nil {
 		return host{}, err
 	}
@@ -72,7 +72,7 @@ func preflight(ctx context.Context, e engine, cfg Config, image string) (host, e
 			return host{}, fmt.Errorf("%w: %s", ErrUnsuitableHost, f.Message)
 		}
 		if !f.OK {
-			cfg.Progress("only " + f.Message)
+			cfg.OnProgress("only " + f.Message)
 		}
 	}
 	return h, nil
@@ -85,13 +85,13 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 		return nil, err
 	}
 	c := &Cluster{
-		cfg: cfg, engine: e, image: image, host: h, layout: layoutOf(cfg.Root, cfg.Name), done: make(chan struct{}),
+		cfg: cfg, engine: e, image: image, host: h, layout: layoutOf(cfg.ClustersDir, cfg.Name), done: make(chan struct{}),
 		state: &state{
 			Name: cfg.Name, Phase: cluster.PhaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
-			Nodes: cfg.Nodes, Image: image.ref, Kubeconfig: layoutOf(cfg.Root, cfg.Name).kubeconfig(), Labels: cfg.Labels,
+			Nodes: cfg.Nodes, Image: image.ref, Kubeconfig: layoutOf(cfg.ClustersDir, cfg.Name).kubeconfig(), Labels: cfg.Labels,
 		},
 	}
-	if err := c.state.createDir(cfg.Root); err != nil {
+	if err := c.state.createDir(cfg.ClustersDir); err != nil {
 		return nil, explainDiskError(err)
 	}
 	all, err := e.nodes(ctx)
@@ -112,7 +112,7 @@ const readyTimeout = 6 * time.Minute
 func (c *Cluster) boot(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready within %s", readyTimeout))
 	defer cancel()
-	log := &logger{progress: c.cfg.Progress}
+	log := &logger{progress: c.cfg.OnProgress}
 	c.kind = c.engine.provider(log)
 	if err := c.makeNodes(ctx); err != nil {
 		return err
@@ -124,11 +124,11 @@ func (c *Cluster) boot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.cfg.Progress("Connecting nodes")
+	c.cfg.OnProgress("Connecting nodes")
 	if err := setUpNetwork(ctx, c.client, all); err != nil {
 		return err
 	}
-	c.cfg.Progress("Waiting for nodes, DNS and the service account")
+	c.cfg.OnProgress("Waiting for nodes, DNS and the service account")
 	if err := awaitReady(ctx, c.client, c.cfg.Nodes); err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (c *Cluster) boot(ctx context.Context) error {
 // makeNodes calls kind to create the nodes. That call cannot be canceled, so when ctx ends,
 // makeNodes keeps removing the nodes until the call returns.
 func (c *Cluster) makeNodes(ctx context.Context) error {
-	release, err := c.engine.useNetwork(ctx, c.cfg.Root)
+	release, err := c.engine.useNetwork(ctx, c.cfg.ClustersDir)
 	if err != nil {
 		return err
 	}
@@ -259,7 +259,7 @@ const logsTimeout = 30 * time.Second
 
 // withLogs collects the logs of a cluster that failed to start and adds their path to err.
 func (c *Cluster) withLogs(ctx context.Context, err error) error {
-	dir := logDir(c.cfg.Root, c.cfg.Name)
+	dir := logDir(c.cfg.ClustersDir, c.cfg.Name)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), logsTimeout)
 	defer cancel()
 	logErr := c.CollectLogs(ctx, dir)

@@ -17,28 +17,28 @@ import (
 
 // Config holds the inputs for all providers. Each provider uses only the fields it needs.
 type Config struct {
-	// Root is the directory that holds all clusters.
-	Root string
+	// ClustersDir is the directory that holds all clusters.
+	ClustersDir string
 	// Artifacts maps component names to their builds.
 	Artifacts map[string]toolchain.Artifact
 	Builder   *toolchain.Builder
-	// Kubernetes is the Kubernetes version. Empty means the pinned version.
-	Kubernetes string
+	// KubernetesVersion is the Kubernetes version. Empty means the pinned version.
+	KubernetesVersion string
 	// NodeImage is "auto" (or empty), "build", or an image reference.
 	NodeImage string
-	// Progress, if set, is called with a description of each step.
-	Progress func(step string)
+	// OnProgress, if set, is called with a description of each step.
+	OnProgress func(step string)
 }
 
 var constructors = map[string]func(Config) (cluster.Provider, error){
-	cluster.Embedded: func(m Config) (cluster.Provider, error) {
+	cluster.ProviderEmbedded: func(m Config) (cluster.Provider, error) {
 		p, err := NewEmbedded(m)
 		if err != nil {
 			return nil, err // not p: a nil *Provider is not a nil interface
 		}
 		return p, nil
 	},
-	cluster.Kind: func(m Config) (cluster.Provider, error) { return NewKind(m), nil },
+	cluster.ProviderKind: func(m Config) (cluster.Provider, error) { return NewKind(m), nil },
 }
 
 // New returns the named provider.
@@ -56,7 +56,7 @@ func New(name string, m Config) (cluster.Provider, error) {
 // All returns every provider, configured only to list and remove the clusters under root.
 func All(root string) []cluster.Provider {
 	return []cluster.Provider{
-		&embedded.Provider{Config: embedded.Config{Root: root}}, &kind.Provider{Config: kind.Config{Root: KindRoot(root)}},
+		&embedded.Provider{Config: embedded.Config{ClustersDir: root}}, &kind.Provider{Config: kind.Config{ClustersDir: KindRoot(root)}},
 	}
 }
 
@@ -66,7 +66,8 @@ func KindRoot(root string) string { return filepath.Join(root, ".kind") }
 
 // NewEmbedded returns an embedded provider that runs the binaries in m.Artifacts.
 func NewEmbedded(m Config) (*embedded.Provider, error) {
-	cfg := embedded.Config{Root: m.Root, Versions: map[string]string{}, Digests: map[string]string{}, Progress: m.Progress}
+	cfg := embedded.Config{ClustersDir: m.ClustersDir, Versions: map[string]string{}, Digests: map[string]string{},
+		OnProgress: m.OnProgress}
 	manager := component.Kubernetes
 	if _, own := m.Artifacts[component.ControllerManager]; own {
 		manager = component.ControllerManager
@@ -85,7 +86,7 @@ func NewEmbedded(m Config) (*embedded.Provider, error) {
 		if !ok {
 			return nil, fmt.Errorf("component %s was not built", p.component)
 		}
-		path, err := artifact.Path(p.program)
+		path, err := artifact.BinaryPath(p.program)
 		if err != nil {
 			return nil, err
 		}
@@ -102,26 +103,26 @@ func NewEmbedded(m Config) (*embedded.Provider, error) {
 
 // NewKind returns a kind provider that can build its node image with m.Builder.
 func NewKind(m Config) *kind.Provider {
-	req := toolchain.Request{Component: "kind-node", Version: m.Kubernetes}
+	req := toolchain.Request{Component: "kind-node", Version: m.KubernetesVersion}
 	return &kind.Provider{Config: kind.Config{
-		Root: KindRoot(m.Root), Progress: m.Progress,
+		ClustersDir: KindRoot(m.ClustersDir), OnProgress: m.OnProgress,
 		NodeImage: kind.NodeImage{
-			Source: m.NodeImage, Kubernetes: m.Kubernetes,
-			IsCached: func(context.Context) bool { return m.Builder.Cached(req) },
-			Build:    func(ctx context.Context) (kind.Archive, error) { return nodeArchive(ctx, m.Builder, req) },
+			Source: m.NodeImage, KubernetesVersion: m.KubernetesVersion,
+			IsCached: func(context.Context) bool { return m.Builder.IsCached(req) },
+			Build:    func(ctx context.Context) (kind.ImageArchive, error) { return nodeArchive(ctx, m.Builder, req) },
 		},
 	}}
 }
 
 // nodeArchive builds the node image, or takes it from the cache.
-func nodeArchive(ctx context.Context, b *toolchain.Builder, req toolchain.Request) (kind.Archive, error) {
+func nodeArchive(ctx context.Context, b *toolchain.Builder, req toolchain.Request) (kind.ImageArchive, error) {
 	artifact, err := b.Build(ctx, req)
 	if err != nil {
-		return kind.Archive{}, err
+		return kind.ImageArchive{}, err
 	}
 	if len(artifact.Images) != 1 {
-		return kind.Archive{}, errors.New("the node image is not in its entry")
+		return kind.ImageArchive{}, errors.New("the node image is not in its entry")
 	}
 	img := artifact.Images[0]
-	return kind.Archive{Ref: img.Ref, ID: img.ID, Path: img.Path}, nil
+	return kind.ImageArchive{Ref: img.Ref, ID: img.ID, Path: img.Path}, nil
 }

@@ -37,7 +37,7 @@ func TestSeparateControllerManagerVersion(t *testing.T) {
 			if c.own {
 				parts[manager] = artifact(manager, "v1.36.3", manager)
 			}
-			p, err := providers.NewEmbedded(providers.Config{Root: t.TempDir(), Artifacts: parts})
+			p, err := providers.NewEmbedded(providers.Config{ClustersDir: t.TempDir(), Artifacts: parts})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -64,7 +64,7 @@ func TestNewReturnsNamedProvider(t *testing.T) {
 		listed = append(listed, p.Name())
 	}
 	for _, name := range cluster.Providers() {
-		p, err := providers.New(name, providers.Config{Root: t.TempDir(), Artifacts: parts, Builder: &toolchain.Builder{}})
+		p, err := providers.New(name, providers.Config{ClustersDir: t.TempDir(), Artifacts: parts, Builder: &toolchain.Builder{}})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue

@@ -15,13 +15,13 @@ import (
 // (pkg/kubectl-argo-rollouts/cmd, v1.8.2 to v1.10.1).
 type Commands struct {
 	Client client.Client
-	// UnpauseOnFull makes a full promotion also clear spec.paused, as the plugin does since v1.9.
-	UnpauseOnFull bool
+	// UnpauseOnFullPromotion makes a full promotion also clear spec.paused, as the plugin does since v1.9.
+	UnpauseOnFullPromotion bool
 }
 
 // NewCommands returns Commands that behave like the kubectl plugin of the given version.
 func NewCommands(c client.Client, version string) Commands {
-	return Commands{Client: c, UnpauseOnFull: semver.Compare(version, "v1.9.0") >= 0}
+	return Commands{Client: c, UnpauseOnFullPromotion: semver.Compare(version, "v1.9.0") >= 0}
 }
 
 // Abort sends `kubectl argo rollouts abort`: abort/abort.go:20 (v1.8.2).
@@ -102,7 +102,7 @@ func (c Commands) PromoteFull(ctx context.Context, ro *v1alpha1.Rollout) error {
 	if ro.Status.CurrentPodHash != ro.Status.StableRS {
 		status = map[string]any{"promoteFull": true}
 	}
-	return c.promote(ctx, ro, status, ro.Spec.Paused && c.UnpauseOnFull)
+	return c.promote(ctx, ro, status, ro.Spec.Paused && c.UnpauseOnFullPromotion)
 }
 
 // promote patches the status before the spec, as the plugin does, so that the controller never sees

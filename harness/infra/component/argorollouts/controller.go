@@ -17,8 +17,8 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// Name identifies the component, its process and its log in recordings.
-const Name = "argo-rollouts"
+// ComponentName identifies the component, its process and its log in recordings.
+const ComponentName = "argo-rollouts"
 
 // Namespace is the controller's own namespace.
 const Namespace = "argo-rollouts"
@@ -31,13 +31,13 @@ type Config struct {
 	LogDir     string
 	// LeaderElect enables leader election, so that only one of several controllers is active.
 	LeaderElect bool
-	// Instance distinguishes the log files of several controllers. Both 0 and 1 mean the first.
-	Instance int
+	// InstanceNumber distinguishes the log files of several controllers. Both 0 and 1 mean the first.
+	InstanceNumber int
 	// HealthPort and MetricsPort are free ports chosen by the caller.
 	HealthPort, MetricsPort int
-	// OnLine receives each log line as it is written.
-	OnLine func(line string)
-	Clock  clock.Clock
+	// OnLogLine receives each log line as it is written.
+	OnLogLine func(line string)
+	Clock     clock.Clock
 	// Detached keeps the controller running after this program exits.
 	Detached bool
 }
@@ -55,7 +55,8 @@ var loopback = []string{"127.0.0.1", "[::1]"}
 // Start starts the controller and waits until /healthz responds on loopback.
 func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller, error) {
 	p, err := sup.Start(ctx, process.Spec{
-		Name: Name, Path: c.Binary, Args: c.args(), LogPath: filepath.Join(c.LogDir, c.logName()), OnLine: c.OnLine, Detached: c.Detached,
+		Name: ComponentName, Path: c.Binary, Args: c.args(), LogPath: filepath.Join(c.LogDir, c.logName()),
+		OnLogLine: c.OnLogLine, Detached: c.Detached,
 		Env: []string{"POD_NAMESPACE=" + Namespace, "KUBECONFIG=" + c.Kubeconfig},
 	})
 	if err != nil {
@@ -70,10 +71,10 @@ func Start(ctx context.Context, sup *process.Supervisor, c Config) (*Controller,
 }
 
 func (c Config) logName() string {
-	if c.Instance <= 1 {
-		return Name + ".log"
+	if c.InstanceNumber <= 1 {
+		return ComponentName + ".log"
 	}
-	return fmt.Sprintf("%s-%d.log", Name, c.Instance)
+	return fmt.Sprintf("%s-%d.log", ComponentName, c.InstanceNumber)
 }
 
 // args returns the controller's command line. Logs are JSON, which distinguishes the controller's

@@ -12,8 +12,8 @@ func TestLogNameAndLeaderElection(t *testing.T) {
 		log, flag string
 	}{
 		"the only one":     {Config{Version: "v1.9.2"}, "argo-rollouts.log", "--leader-elect=false"},
-		"the first of two": {Config{Version: "v1.9.2", LeaderElect: true, Instance: 1}, "argo-rollouts.log", "--leader-elect=true"},
-		"the second":       {Config{Version: "v1.9.2", LeaderElect: true, Instance: 2}, "argo-rollouts-2.log", "--leader-elect=true"},
+		"the first of two": {Config{Version: "v1.9.2", LeaderElect: true, InstanceNumber: 1}, "argo-rollouts.log", "--leader-elect=true"},
+		"the second":       {Config{Version: "v1.9.2", LeaderElect: true, InstanceNumber: 2}, "argo-rollouts-2.log", "--leader-elect=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

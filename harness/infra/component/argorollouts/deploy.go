@@ -30,14 +30,14 @@ type DeployConfig struct {
 	// must not be patched to listen on loopback, because the kubelet probes the pod's address (see
 	// toolchain.Request.SkipEdits).
 	Image string
-	// Assets is the directory with this version's manifests.
-	Assets string
+	// ManifestsDir is the directory with this version's manifests.
+	ManifestsDir string
 	// Version is the controller's version, used in messages.
 	Version string
 	// Args are additional controller arguments.
 	Args []string
-	// UpstreamProbes keeps the readiness probe's upstream delay and period.
-	UpstreamProbes bool
+	// KeepUpstreamProbeTiming keeps the readiness probe's upstream delay and period.
+	KeepUpstreamProbeTiming bool
 }
 
 func (c DeployConfig) watchedNamespace() string {
@@ -50,10 +50,10 @@ func (c DeployConfig) watchedNamespace() string {
 // DeployedController is an Argo Rollouts controller that runs in a pod. It is done when the pod is
 // deleted or its container restarts.
 type DeployedController struct {
-	// Pod is the name of the controller's pod.
-	Pod string
-	// Log identifies the controller's container, for following its log.
-	Log incluster.Container
+	// PodName is the name of the controller's pod.
+	PodName string
+	// LogContainer identifies the controller's container, for following its log.
+	LogContainer incluster.Container
 	// Metrics is the Prometheus endpoint and Health is /healthz.
 	Metrics, Health incluster.Endpoint
 	// Client is the client that deployed the controller.
@@ -122,10 +122,10 @@ func (d *DeployedController) applyAndWait(ctx context.Context) error {
 // setPod stores the pod's name and endpoints and starts watching it.
 func (d *DeployedController) setPod(ctx context.Context, pod *corev1.Pod) {
 	ns := pod.Namespace
-	d.Pod = pod.Name
-	d.Log = incluster.Container{Namespace: ns, Pod: pod.Name, Name: Container}
-	d.Metrics = d.Client.Endpoint(ns, pod.Name, MetricsPort, "metrics")
-	d.Health = d.Client.Endpoint(ns, pod.Name, HealthPort, "healthz")
+	d.PodName = pod.Name
+	d.LogContainer = incluster.Container{Namespace: ns, Pod: pod.Name, Name: ContainerName}
+	d.Metrics = d.Client.PodEndpoint(ns, pod.Name, MetricsPort, "metrics")
+	d.Health = d.Client.PodEndpoint(ns, pod.Name, HealthPort, "healthz")
 	d.watch = d.Client.WatchPod(ctx, pod)
 }
 
@@ -147,12 +147,12 @@ func (d *DeployedController) awaitLeadership(ctx context.Context) error {
 			holder = ptr.Deref(lease.Spec.HolderIdentity, holder)
 		}
 		// The holder identity is <hostname>_<random>, and the hostname is the pod's name.
-		if strings.HasPrefix(holder, d.Pod+"_") {
+		if strings.HasPrefix(holder, d.PodName+"_") {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("pod %s does not lead (%s does): %w", d.Pod, holder, context.Cause(ctx))
+			return fmt.Errorf("pod %s does not lead (%s does): %w", d.PodName, holder, context.Cause(ctx))
 		case <-d.watch.Done():
 			return d.watch.Err()
 		case <-time.After(leadPoll):
@@ -170,7 +170,7 @@ const leadPoll = 100 * time.Millisecond
 func (d *DeployedController) Replace(ctx context.Context, c DeployConfig, opts ...InstallOption) (*DeployedController, error) {
 	c.REST, c.Namespace, c.WatchNamespace = d.config.REST, d.config.Namespace, d.config.WatchNamespace
 	next := &DeployedController{Client: d.Client, config: c}
-	if err := Install(ctx, c.REST, c.Assets, opts...); err != nil {
+	if err := Install(ctx, c.REST, c.ManifestsDir, opts...); err != nil {
 		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s by %s: %w", d.config.Version, c.Version, err)
 	}
 	d.watch.Stop()

@@ -14,12 +14,12 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// User is the UID for the controller's image, the same as upstream's (Dockerfile, v1.8.2). The
+// RunAsUser is the UID for the controller's image, the same as upstream's (Dockerfile, v1.8.2). The
 // Deployment requires a non-root user.
-const User = "999"
+const RunAsUser = "999"
 
-// Container is the name of the controller's container.
-const Container = "argo-rollouts"
+// ContainerName is the name of the controller's container.
+const ContainerName = "argo-rollouts"
 
 // MetricsPort and HealthPort are the container's ports (controller/controller.go,
 // DefaultMetricsPort and DefaultHealthzPort, v1.8.2).
@@ -35,7 +35,7 @@ const deployment = "argo-rollouts"
 // configuration. If the controller watches another namespace, its Role and RoleBinding are copied
 // there.
 func (c DeployConfig) manifests() ([]*unstructured.Unstructured, error) {
-	file := filepath.Join(c.Assets, "manifests", "namespace-install.yaml")
+	file := filepath.Join(c.ManifestsDir, "manifests", "namespace-install.yaml")
 	objects, err := incluster.ReadManifests(file)
 	if err != nil {
 		return nil, fmt.Errorf("no manifests of Argo Rollouts %s, rebuild the component: %w", c.Version, err)
@@ -91,16 +91,16 @@ func patch[T any](o *unstructured.Unstructured, change func(*T) error) error {
 // patchDeployment sets the preloaded image and adds the configured arguments.
 func (c DeployConfig) patchDeployment(d *appsv1.Deployment) error {
 	containers := d.Spec.Template.Spec.Containers
-	i := slices.IndexFunc(containers, func(x corev1.Container) bool { return x.Name == Container })
+	i := slices.IndexFunc(containers, func(x corev1.Container) bool { return x.Name == ContainerName })
 	if i < 0 {
-		return fmt.Errorf("no container %s", Container)
+		return fmt.Errorf("no container %s", ContainerName)
 	}
 	container := &containers[i]
 	container.Image, container.ImagePullPolicy = c.Image, corev1.PullNever
 	container.Args = append(container.Args, c.podArgs()...)
 	// Upstream delays the first probe by ten seconds, which only slows down Deploy. v1.9 and later
 	// have no such probe.
-	if p := container.ReadinessProbe; p != nil && !c.UpstreamProbes {
+	if p := container.ReadinessProbe; p != nil && !c.KeepUpstreamProbeTiming {
 		p.InitialDelaySeconds, p.PeriodSeconds = 0, 1
 	}
 	return nil

@@ -55,7 +55,7 @@ func TestManifestsOfEveryVersionArePatched(t *testing.T) {
 	for version, dir := range modules(t) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			objects, err := DeployConfig{Namespace: "ctl", Image: "localhost/reckon/argo-rollouts:x", Assets: dir,
+			objects, err := DeployConfig{Namespace: "ctl", Image: "localhost/reckon/argo-rollouts:x", ManifestsDir: dir,
 				Version: version, Args: []string{"--rollout-threads", "3"}}.manifests()
 			if err != nil {
 				t.Fatal(err)
@@ -87,7 +87,7 @@ func checkContainer(t *testing.T, containers []corev1.Container) {
 		t.Fatalf("containers %+v", containers)
 	}
 	c := containers[0]
-	if c.Name != Container || c.Image != "localhost/reckon/argo-rollouts:x" || c.ImagePullPolicy != corev1.PullNever {
+	if c.Name != ContainerName || c.Image != "localhost/reckon/argo-rollouts:x" || c.ImagePullPolicy != corev1.PullNever {
 		t.Errorf("container %s, image %s, pulled %s", c.Name, c.Image, c.ImagePullPolicy)
 	}
 	if got := strings.Join(c.Args, " "); got != "--namespaced --logformat json --loglevel info --qps 200 --burst 400 --rollout-threads 3" {
@@ -111,7 +111,8 @@ func checkContainer(t *testing.T, containers []corev1.Container) {
 func TestWatchedNamespaceGetsRBAC(t *testing.T) {
 	t.Parallel()
 	for version, dir := range modules(t) {
-		objects, err := DeployConfig{Namespace: "ctl", WatchNamespace: "run", Image: "x", Assets: dir, UpstreamProbes: true}.manifests()
+		objects, err := DeployConfig{Namespace: "ctl", WatchNamespace: "run", Image: "x", ManifestsDir: dir,
+			KeepUpstreamProbeTiming: true}.manifests()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -165,7 +166,7 @@ func TestIstioCRDsCanBeSkipped(t *testing.T) {
 func TestMissingManifestsAreNamed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	_, err := DeployConfig{Namespace: "ctl", Assets: dir, Version: "v1.8.2"}.manifests()
+	_, err := DeployConfig{Namespace: "ctl", ManifestsDir: dir, Version: "v1.8.2"}.manifests()
 	if err == nil || !strings.Contains(err.Error(), "v1.8.2") || !strings.Contains(err.Error(), "rebuild") {
 		t.Errorf("error %v", err)
 	}
@@ -181,7 +182,7 @@ func TestMissingManifestsAreNamed(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := (DeployConfig{Namespace: "ctl", Assets: dir}).manifests(); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := (DeployConfig{Namespace: "ctl", ManifestsDir: dir}).manifests(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v", text, err)
 		}
 	}

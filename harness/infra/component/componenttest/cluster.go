@@ -18,8 +18,8 @@ import (
 func NewCluster(t *testing.T, workers int) *kind.Cluster {
 	t.Helper()
 	tier.ReckonPathForKind(t)
-	provider := providers.NewKind(providers.Config{Root: filepath.Join(t.TempDir(), "clusters"),
-		Builder: &toolchain.Builder{}, NodeImage: "build", Progress: progress(t)})
+	provider := providers.NewKind(providers.Config{ClustersDir: filepath.Join(t.TempDir(), "clusters"),
+		Builder: &toolchain.Builder{}, NodeImage: "build", OnProgress: progress(t)})
 	provider.Config.Nodes = 1 + workers
 	c, err := kind.Up(t.Context(), provider.Config)
 	if err != nil {

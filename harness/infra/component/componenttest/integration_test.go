@@ -45,21 +45,21 @@ func TestComponentsInACluster(t *testing.T) {
 	c := NewCluster(t, 0)
 	lap := func(what string) { t.Logf("%5.1f s: %s", time.Since(began).Seconds(), what) }
 	lap("cluster up")
-	istiod := LoadImage(t, c, toolchain.Request{Component: "istiod"}, istio.User)
-	before := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: older}, argorollouts.User)
+	istiod := LoadImage(t, c, toolchain.Request{Component: "istiod"}, istio.RunAsUser)
+	before := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: older}, argorollouts.RunAsUser)
 	lap("two images loaded")
 	mesh, err := istio.Install(t.Context(),
-		istio.Config{REST: c.RESTConfig(), Assets: istiod.Artifact.Assets, Image: istiod.Ref, Progress: progress(t)})
+		istio.Config{REST: c.RESTConfig(), ChartsDir: istiod.Artifact.AssetsDir, Image: istiod.Ref, Progress: progress(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	lap("Istio installed")
-	if err := argorollouts.Install(t.Context(), c.RESTConfig(), before.Artifact.Assets, argorollouts.WithoutIstio()); err != nil {
+	if err := argorollouts.Install(t.Context(), c.RESTConfig(), before.Artifact.AssetsDir, argorollouts.WithoutIstio()); err != nil {
 		t.Fatal(err)
 	}
 	config := argorollouts.DeployConfig{
 		REST: c.RESTConfig(), Namespace: "drill-controller", WatchNamespace: "drill", Image: before.Ref,
-		Assets: before.Artifact.Assets, Version: older,
+		ManifestsDir: before.Artifact.AssetsDir, Version: older,
 	}
 	controller, err := argorollouts.Deploy(t.Context(), config)
 	if err != nil {
@@ -82,7 +82,7 @@ func get(t *testing.T, e incluster.Endpoint) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	resp, err := e.HTTP.Do(req)
+	resp, err := e.HTTPClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -295,7 +295,7 @@ func logs(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedContro
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	var got []string
-	if err := controller.Client.FollowLog(ctx, controller.Log, func(line string) { got = append(got, line) }); err != nil {
+	if err := controller.Client.FollowLog(ctx, controller.LogContainer, func(line string) { got = append(got, line) }); err != nil {
 		t.Fatal(err)
 	}
 	if len(got) == 0 || !strings.Contains(got[0], "Argo Rollouts starting") || !strings.HasPrefix(got[0], "{") {
@@ -418,7 +418,8 @@ func checkErrorMessages(t *testing.T, config argorollouts.DeployConfig) {
 }
 
 func upgrade(t *testing.T, mesh *istio.Istio, img Image) {
-	err := mesh.Upgrade(t.Context(), istio.Config{Assets: img.Artifact.Assets, Image: img.Ref, Replicas: 2, ConnectionAge: time.Minute})
+	err := mesh.Upgrade(t.Context(),
+		istio.Config{ChartsDir: img.Artifact.AssetsDir, Image: img.Ref, Replicas: 2, MaxConnectionAge: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -438,9 +439,10 @@ func upgrade(t *testing.T, mesh *istio.Istio, img Image) {
 
 func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedController) {
 	tier.Wide.SkipUnlessEnabled(t) // compiles a second release
-	after := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: newer}, argorollouts.User)
+	after := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: newer}, argorollouts.RunAsUser)
 	began := time.Now()
-	next, err := controller.Replace(t.Context(), argorollouts.DeployConfig{Image: after.Ref, Assets: after.Artifact.Assets, Version: newer},
+	next, err := controller.Replace(t.Context(),
+		argorollouts.DeployConfig{Image: after.Ref, ManifestsDir: after.Artifact.AssetsDir, Version: newer},
 		argorollouts.WithoutIstio())
 	if err != nil {
 		t.Fatal(err)
@@ -454,8 +456,8 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 	default:
 		t.Error("the one that was replaced is not done")
 	}
-	if next.Pod == controller.Pod || !strings.Contains(get(t, next.Metrics), `version="`+newer) {
-		t.Errorf("pod %s after pod %s", next.Pod, controller.Pod)
+	if next.PodName == controller.PodName || !strings.Contains(get(t, next.Metrics), `version="`+newer) {
+		t.Errorf("pod %s after pod %s", next.PodName, controller.PodName)
 	}
 	if get(t, next.Health) != "ok" {
 		t.Error("not healthy")
@@ -469,7 +471,7 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 // crash deletes the controller's pod without notifying the DeployedController.
 func crash(t *testing.T, controller *argorollouts.DeployedController) {
 	t.Helper()
-	if err := controller.Client.Kube.CoreV1().Pods(controller.Log.Namespace).Delete(t.Context(), controller.Pod,
+	if err := controller.Client.Kube.CoreV1().Pods(controller.LogContainer.Namespace).Delete(t.Context(), controller.PodName,
 		metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -478,7 +480,7 @@ func crash(t *testing.T, controller *argorollouts.DeployedController) {
 	case <-await.Context(t).Done():
 		t.Fatal("nobody noticed")
 	}
-	if err := controller.Err(); err == nil || !strings.Contains(err.Error(), controller.Pod) {
+	if err := controller.Err(); err == nil || !strings.Contains(err.Error(), controller.PodName) {
 		t.Errorf("error %v", err)
 	} else {
 		t.Log(err)

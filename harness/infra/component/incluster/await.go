@@ -39,9 +39,9 @@ func (c *Client) AwaitDeployment(ctx context.Context, namespace, name string) ([
 	}
 }
 
-// RolledOut reports whether a Deployment's status shows exactly the desired number of replicas, all
+// IsRolledOut reports whether a Deployment's status shows exactly the desired number of replicas, all
 // updated and available.
-func (c *Client) RolledOut(ctx context.Context, namespace, name string) (bool, error) {
+func (c *Client) IsRolledOut(ctx context.Context, namespace, name string) (bool, error) {
 	d, err := c.Kube.AppsV1().Deployments(namespace).Get(ctx, name, metav1.GetOptions{})
 	return err == nil && rolledOut(d), err
 }

@@ -55,21 +55,21 @@ func New(config *rest.Config) (*Client, error) {
 // pod network need not be reachable.
 type Endpoint struct {
 	URL string
-	// HTTP carries the cluster's credentials.
-	HTTP *http.Client
+	// HTTPClient carries the cluster's credentials.
+	HTTPClient *http.Client
 }
 
-// Endpoint returns the endpoint for a path on a pod's HTTP port.
-func (c *Client) Endpoint(namespace, pod string, port int, path string) Endpoint {
+// PodEndpoint returns the endpoint for a path on a pod's HTTP port.
+func (c *Client) PodEndpoint(namespace, pod string, port int, path string) Endpoint {
 	url := c.Kube.CoreV1().RESTClient().Get().Namespace(namespace).Resource("pods").
 		Name(pod + ":" + strconv.Itoa(port)).SubResource("proxy").Suffix(path).URL()
-	return Endpoint{URL: url.String(), HTTP: c.http}
+	return Endpoint{URL: url.String(), HTTPClient: c.http}
 }
 
 // NodeEndpoint returns the endpoint for a path on a node's kubelet.
 func (c *Client) NodeEndpoint(node, path string) Endpoint {
 	url := c.Kube.CoreV1().RESTClient().Get().Resource("nodes").Name(node).SubResource("proxy").Suffix(path).URL()
-	return Endpoint{URL: url.String(), HTTP: c.http}
+	return Endpoint{URL: url.String(), HTTPClient: c.http}
 }
 
 // Container identifies one container of a pod.

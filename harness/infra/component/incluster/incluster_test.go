@@ -39,7 +39,7 @@ func TestAnEndpointGoesThroughTheAPIServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "https://127.0.0.1:6443/api/v1/namespaces/ns/pods/pod:8090/proxy/metrics"
-	if e := c.Endpoint("ns", "pod", 8090, "metrics"); e.URL != want || e.HTTP == nil {
+	if e := c.PodEndpoint("ns", "pod", 8090, "metrics"); e.URL != want || e.HTTPClient == nil {
 		t.Errorf("%s, want %s", e.URL, want)
 	}
 }

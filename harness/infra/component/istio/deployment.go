@@ -31,12 +31,12 @@ import (
 type DeploymentConfig struct {
 	// Kube is the client for the scenario's requests.
 	Kube clientset.Interface
-	// Chart sets the assets and image of a version in c and ensures that the nodes have the image.
+	// PrepareVersion sets the assets and image of a version in c and ensures that the nodes have the image.
 	// An empty version means the run's version.
-	Chart func(ctx context.Context, version string, c *Config) error
-	// Metrics returns a pod's metrics endpoint.
-	Metrics func(pod string) incluster.Endpoint
-	Clock   clock.Clock
+	PrepareVersion func(ctx context.Context, version string, c *Config) error
+	// MetricsEndpoint returns a pod's metrics endpoint.
+	MetricsEndpoint func(pod string) incluster.Endpoint
+	Clock           clock.Clock
 	Observer
 }
 
@@ -99,11 +99,11 @@ func (d *ManagedDeployment) setDesired(ctx context.Context, spec component.Istio
 		return Config{}, err
 	}
 	c := chartConfig(spec)
-	c.Values = values
-	if err := d.cfg.Chart(ctx, spec.Version, &c); err != nil {
+	c.HelmValues = values
+	if err := d.cfg.PrepareVersion(ctx, spec.Version, &c); err != nil {
 		return Config{}, err
 	}
-	switch sets := chartSetsGOMAXPROCS(c.Assets); {
+	switch sets := chartSetsGOMAXPROCS(c.ChartsDir); {
 	case sets && spec.DefaultGOMAXPROCS:
 		return Config{}, errors.New("the chart always sets GOMAXPROCS of a pod up to Istio 1.31: leaving it to Go's runtime is for processes, and for later charts")
 	case !sets && !spec.DefaultGOMAXPROCS:
@@ -132,17 +132,18 @@ const debugAuthEnv = "ENABLE_DEBUG_ENDPOINT_AUTH"
 
 // chartConfig converts spec to a chart configuration.
 func chartConfig(spec component.IstiodSpec) Config {
-	c := Config{Replicas: spec.Replicas, ConnectionAge: spec.ConnectionAge, Args: spec.Args, Env: map[string]string{debugAuthEnv: "false"}}
+	c := Config{Replicas: spec.Replicas, MaxConnectionAge: spec.MaxConnectionAge, Args: spec.Args,
+		Env: map[string]string{debugAuthEnv: "false"}}
 	limit := resource.NewQuantity(int64(cpus(spec)), resource.DecimalSI)
-	if spec.CPULimit > 0 {
-		limit = resource.NewMilliQuantity(int64(spec.CPULimit), resource.DecimalSI)
+	if spec.CPULimitMillicores > 0 {
+		limit = resource.NewMilliQuantity(int64(spec.CPULimitMillicores), resource.DecimalSI)
 	}
 	c.Resources.Limits = corev1.ResourceList{corev1.ResourceCPU: *limit}
-	if spec.MemoryLimit > 0 {
-		c.Resources.Limits[corev1.ResourceMemory] = *resource.NewQuantity(spec.MemoryLimit, resource.BinarySI)
+	if spec.MemoryLimitBytes > 0 {
+		c.Resources.Limits[corev1.ResourceMemory] = *resource.NewQuantity(spec.MemoryLimitBytes, resource.BinarySI)
 	}
-	if spec.RequestLimit > 0 {
-		c.Env[requestLimit] = number(spec.RequestLimit)
+	if spec.MaxStreamsPerSecond > 0 {
+		c.Env[requestLimit] = number(spec.MaxStreamsPerSecond)
 	}
 	return c
 }
@@ -184,9 +185,9 @@ func rolling(maxSurge int) map[string]any {
 
 // sameTemplate reports whether two specs produce the same pod template.
 func sameTemplate(a, b component.IstiodSpec) bool {
-	return a.Version == b.Version && a.ConnectionAge == b.ConnectionAge && a.RequestLimit == b.RequestLimit &&
-		a.MemoryLimit == b.MemoryLimit &&
-		cpus(a) == cpus(b) && a.CPULimit == b.CPULimit && slices.Equal(a.Args, b.Args)
+	return a.Version == b.Version && a.MaxConnectionAge == b.MaxConnectionAge && a.MaxStreamsPerSecond == b.MaxStreamsPerSecond &&
+		a.MemoryLimitBytes == b.MemoryLimitBytes &&
+		cpus(a) == cpus(b) && a.CPULimitMillicores == b.CPULimitMillicores && slices.Equal(a.Args, b.Args)
 }
 
 // Scale changes the number of replicas.
@@ -301,7 +302,7 @@ func (d *ManagedDeployment) Replicas() []string {
 
 // AwaitReady waits until there are exactly replicas pods, all Ready, and no rollout is in progress.
 func (d *ManagedDeployment) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrStateNotReached)
 	defer cancel()
 	for {
 		there, ready, changed, err := d.count()
@@ -310,7 +311,7 @@ func (d *ManagedDeployment) AwaitReady(ctx context.Context, replicas int, limit 
 		}
 		if there == replicas && ready == replicas {
 			// A recent change may be visible in the Deployment but not yet in its pods.
-			if done, err := d.istio.Client.RolledOut(ctx, d.istio.Namespace(), deployment); err == nil && done {
+			if done, err := d.istio.Client.IsRolledOut(ctx, d.istio.Namespace(), deployment); err == nil && done {
 				return nil
 			}
 		}
@@ -318,11 +319,11 @@ func (d *ManagedDeployment) AwaitReady(ctx context.Context, replicas int, limit 
 		case <-changed:
 		case <-d.cfg.Clock.After(statusInterval):
 		case <-ctx.Done():
-			if err := context.Cause(ctx); !errors.Is(err, component.ErrNotReached) {
+			if err := context.Cause(ctx); !errors.Is(err, component.ErrStateNotReached) {
 				return err
 			}
 			return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s (%d are there, %d Ready)",
-				replicas, component.ErrNotReached, limit, there, ready)
+				replicas, component.ErrStateNotReached, limit, there, ready)
 		}
 	}
 }

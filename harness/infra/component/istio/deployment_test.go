@@ -64,12 +64,12 @@ func newDeploymentFixture(t *testing.T, pods ...string) *deploymentFixture {
 	h.ManagedDeployment, err = ControlDeployment(t.Context(),
 		&Istio{Client: &incluster.Client{Kube: h.kube}, config: Config{Namespace: Namespace}}, DeploymentConfig{
 			Kube: h.kube, Clock: frozenClock{},
-			Metrics: func(string) incluster.Endpoint { return incluster.Endpoint{} },
-			Chart:   func(context.Context, string, *Config) error { return nil },
+			MetricsEndpoint: func(string) incluster.Endpoint { return incluster.Endpoint{} },
+			PrepareVersion:  func(context.Context, string, *Config) error { return nil },
 			Observer: Observer{
-				Now: func() time.Duration { return 0 }, OnReady: func([]Endpoint) {},
+				Elapsed: func() time.Duration { return 0 }, OnReadyReplicasChange: func([]Endpoint) {},
 				OnStart: func(context.Context, string, incluster.Endpoint, int) {},
-				OnEvent: h.event, Fail: func(err error) { h.mu.Lock(); defer h.mu.Unlock(); h.failed = errors.Join(h.failed, err) },
+				OnEvent: h.event, AbortRun: func(err error) { h.mu.Lock(); defer h.mu.Unlock(); h.failed = errors.Join(h.failed, err) },
 			},
 		})
 	if err != nil {
@@ -86,7 +86,7 @@ func newDeploymentFixture(t *testing.T, pods ...string) *deploymentFixture {
 func (h *deploymentFixture) event(e recording.Replica) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.events = append(h.events, strings.TrimSpace(fmt.Sprint(e.Name, " ", e.Event, " ", e.How)))
+	h.events = append(h.events, strings.TrimSpace(fmt.Sprint(e.Name, " ", e.Event, " ", e.RemovalMethod)))
 }
 
 // update creates or updates a pod.
@@ -133,7 +133,7 @@ func TestPodLifecycleEvents(t *testing.T) {
 	if got := h.Replicas(); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("replicas %v", got)
 	}
-	if err := h.AwaitReady(t.Context(), 2, 50*time.Millisecond); !errors.Is(err, component.ErrNotReached) ||
+	if err := h.AwaitReady(t.Context(), 2, 50*time.Millisecond); !errors.Is(err, component.ErrStateNotReached) ||
 		!strings.Contains(err.Error(), "2 are there, 1 Ready") {
 		t.Errorf("error %v", err)
 	}
@@ -244,7 +244,7 @@ func TestPodsAreDeletedWithAndWithoutGrace(t *testing.T) {
 
 func TestDeploymentPatches(t *testing.T) {
 	t.Parallel()
-	spec := component.IstiodSpec{Replicas: 3, ConnectionAge: time.Minute}
+	spec := component.IstiodSpec{Replicas: 3, MaxConnectionAge: time.Minute}
 	for name, c := range map[string]struct {
 		do   func(h *deploymentFixture) error
 		want string
@@ -310,7 +310,7 @@ func TestChartMatchesSpec(t *testing.T) {
 	assets := sources(t)[0]
 	deploymentOf := func(t *testing.T, spec component.IstiodSpec, values map[string]any) appsv1.Deployment {
 		c := chartConfig(spec)
-		c.Image, c.Values = "a/b:c", values
+		c.Image, c.HelmValues = "a/b:c", values
 		var d appsv1.Deployment
 		for _, o := range rendered(t, assets, c) {
 			if o.GetKind() != "Deployment" {
@@ -322,8 +322,8 @@ func TestChartMatchesSpec(t *testing.T) {
 		}
 		return d
 	}
-	d := deploymentOf(t, component.IstiodSpec{Replicas: 4, ConnectionAge: time.Minute, RequestLimit: 2.5,
-		CPUs: 2, MemoryLimit: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
+	d := deploymentOf(t, component.IstiodSpec{Replicas: 4, MaxConnectionAge: time.Minute, MaxStreamsPerSecond: 2.5,
+		CPUs: 2, MemoryLimitBytes: 1 << 30, Args: []string{"--shutdownDuration=1s"}}, rolling(3))
 	if roll := d.Spec.Strategy.RollingUpdate; *d.Spec.Replicas != 4 || roll.MaxSurge.String() != "3" ||
 		roll.MaxUnavailable.String() != "0" {
 		t.Errorf("replicas %d, rolled by %+v", *d.Spec.Replicas, roll)
@@ -339,7 +339,7 @@ func TestChartMatchesSpec(t *testing.T) {
 			t.Errorf("no variable %s among %v", want, c.Env)
 		}
 	}
-	limited := deploymentOf(t, component.IstiodSpec{Replicas: 1, CPULimit: 600}, nil).Spec.Template.Spec.Containers[0]
+	limited := deploymentOf(t, component.IstiodSpec{Replicas: 1, CPULimitMillicores: 600}, nil).Spec.Template.Spec.Containers[0]
 	if got := limited.Resources.Limits.Cpu().String(); got != "600m" {
 		t.Errorf("a limit of 600m is %s", got)
 	}

@@ -55,12 +55,13 @@ func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 // 1.31). A unique POD_NAME makes each replica a separate leader election candidate.
 func (p *ProcessSet) command(name string, at ports) process.Spec {
 	args := []string{
-		"discovery", "--kubeconfig=" + p.cfg.Kubeconfig, "--meshConfig=" + filepath.Join(p.cfg.Dir, meshFile), "--namespace=" + Namespace,
+		"discovery", "--kubeconfig=" + p.cfg.Kubeconfig, "--meshConfig=" + filepath.Join(p.cfg.LogDir, meshFile),
+		"--namespace=" + Namespace,
 		"--httpAddr=" + loopback(at.http), "--grpcAddr=" + loopback(at.xds), "--monitoringAddr=" + loopback(at.metrics),
 		"--secureGRPCAddr=", "--httpsAddr=", "--ctrlz_port=0",
 	}
-	if p.spec.ConnectionAge > 0 {
-		args = append(args, "--keepaliveMaxServerConnectionAge="+p.spec.ConnectionAge.String())
+	if p.spec.MaxConnectionAge > 0 {
+		args = append(args, "--keepaliveMaxServerConnectionAge="+p.spec.MaxConnectionAge.String())
 	}
 	env := []string{
 		"POD_NAME=" + name, "POD_NAMESPACE=" + Namespace, "REVISION=default", "CLUSTER_ID=Kubernetes",
@@ -75,15 +76,15 @@ func (p *ProcessSet) command(name string, at ports) process.Spec {
 	}
 	env = append(append(env, limitEnv(p.spec)...), memoryEnv(p.spec)...)
 	return process.Spec{
-		Name: name, Path: p.binary, Args: append(args, p.spec.Args...), Env: env, Dir: p.cfg.Dir,
-		LogPath: filepath.Join(p.cfg.Dir, name+".log"),
+		Name: name, Path: p.binary, Args: append(args, p.spec.Args...), Env: env, Dir: p.cfg.LogDir,
+		LogPath: filepath.Join(p.cfg.LogDir, name+".log"),
 	}
 }
 
 // cpus returns GOMAXPROCS for spec. Charts up to Istio 1.31 set it to the CPU limit, rounded up.
 func cpus(spec component.IstiodSpec) int {
-	if spec.CPULimit > 0 {
-		return cpumodel.Limit(spec.CPULimit).ChartProcs()
+	if spec.CPULimitMillicores > 0 {
+		return cpumodel.Limit(spec.CPULimitMillicores).ChartGOMAXPROCS()
 	}
 	return max(spec.CPUs, 1)
 }
@@ -92,25 +93,25 @@ func cpus(spec component.IstiodSpec) int {
 const requestLimit = "PILOT_MAX_REQUESTS_PER_SECOND"
 
 func limitEnv(spec component.IstiodSpec) []string {
-	if spec.RequestLimit == 0 {
+	if spec.MaxStreamsPerSecond == 0 {
 		return nil
 	}
-	return []string{requestLimit + "=" + number(spec.RequestLimit)}
+	return []string{requestLimit + "=" + number(spec.MaxStreamsPerSecond)}
 }
 
 // memoryEnv sets GOMEMLIMIT to 90 % of the memory limit, as istiod does in a pod through
 // automemlimit (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
 func memoryEnv(spec component.IstiodSpec) []string {
-	if spec.MemoryLimit == 0 {
+	if spec.MemoryLimitBytes == 0 {
 		return nil
 	}
-	return []string{"GOMEMLIMIT=" + strconv.FormatInt(spec.MemoryLimit/10*9, 10)}
+	return []string{"GOMEMLIMIT=" + strconv.FormatInt(spec.MemoryLimitBytes/10*9, 10)}
 }
 
 func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 func (p *ProcessSet) writeMesh() error {
-	if err := os.WriteFile(filepath.Join(p.cfg.Dir, meshFile), []byte(mesh), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(p.cfg.LogDir, meshFile), []byte(mesh), 0o600); err != nil {
 		return fmt.Errorf("istiod's mesh configuration: %w", err)
 	}
 	return nil
@@ -121,14 +122,14 @@ func checkSpec(spec component.IstiodSpec) error {
 	switch {
 	case spec.Replicas < 1:
 		return fmt.Errorf("%d replicas of istiod, expected 1 or more", spec.Replicas)
-	case spec.ConnectionAge < 0:
-		return fmt.Errorf("connection age %s, expected a positive one, or 0 for istiod's own", spec.ConnectionAge)
-	case spec.RequestLimit < 0:
+	case spec.MaxConnectionAge < 0:
+		return fmt.Errorf("connection age %s, expected a positive one, or 0 for istiod's own", spec.MaxConnectionAge)
+	case spec.MaxStreamsPerSecond < 0:
 		return errors.New("a negative request limit, which istiod takes for its own default")
-	case spec.CPULimit < 0:
-		return fmt.Errorf("a CPU limit of %d thousandths of a core, expected more than 0, or 0 for none", spec.CPULimit)
-	case spec.MemoryLimit < 0:
-		return fmt.Errorf("memory limit %d, expected a positive one in bytes, or 0 for none", spec.MemoryLimit)
+	case spec.CPULimitMillicores < 0:
+		return fmt.Errorf("a CPU limit of %d thousandths of a core, expected more than 0, or 0 for none", spec.CPULimitMillicores)
+	case spec.MemoryLimitBytes < 0:
+		return fmt.Errorf("memory limit %d, expected a positive one in bytes, or 0 for none", spec.MemoryLimitBytes)
 	}
 	return nil
 }

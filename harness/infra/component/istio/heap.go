@@ -38,7 +38,7 @@ func (p *ProcessSet) CollectGarbage(ctx context.Context, name, at string) error 
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cfg.OnSample(recording.Sample{Series: recording.LiveHeap, Labels: map[string]string{"replica": name, "at": at}, Value: live})
+	p.cfg.OnSample(recording.Sample{Series: recording.LiveHeapMetric, Labels: map[string]string{"replica": name, "at": at}, Value: live})
 	return nil
 }
 

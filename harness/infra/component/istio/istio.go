@@ -16,12 +16,12 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// Name identifies the component and its log in recordings.
-const Name = "istiod"
+// ComponentName identifies the component and its log in recordings.
+const ComponentName = "istiod"
 
-// User is the UID for istiod's image, the same as upstream's (pilot/docker/Dockerfile.pilot, 1.31).
+// RunAsUser is the UID for istiod's image, the same as upstream's (pilot/docker/Dockerfile.pilot, 1.31).
 // The chart requires a non-root user.
-const User = "1337"
+const RunAsUser = "1337"
 
 // Namespace is Istio's default namespace.
 const Namespace = "istio-system"
@@ -39,25 +39,25 @@ const deployment = "istiod"
 // values.
 type Config struct {
 	REST *rest.Config
-	// Assets is the directory with this version's charts.
-	Assets string
+	// ChartsDir is the directory with this version's charts.
+	ChartsDir string
 	// Image must be present on every node and contain a "/".
 	Image string
 	// Namespace defaults to istio-system. It is created if missing.
 	Namespace string
 	// Replicas is the number of istiod replicas. 0 means 1.
 	Replicas int
-	// ConnectionAge is the maximum age of a proxy's connection (keepaliveMaxServerConnectionAge). 0
+	// MaxConnectionAge is the maximum age of a proxy's connection (keepaliveMaxServerConnectionAge). 0
 	// means the chart's default of 30 minutes.
-	ConnectionAge time.Duration
+	MaxConnectionAge time.Duration
 	// Resources defaults to a small request and no limit. A CPU limit determines GOMAXPROCS, and
 	// through it istiod's rate limits, unless Env sets GOMAXPROCS.
 	Resources corev1.ResourceRequirements
 	// Args and Env are additional arguments and environment variables for istiod.
 	Args []string
 	Env  map[string]string
-	// Values override all other values of the istiod chart.
-	Values map[string]any
+	// HelmValues override all other values of the istiod chart.
+	HelmValues map[string]any
 	// PullPolicy defaults to Never, for preloaded images.
 	PullPolicy corev1.PullPolicy
 	// Progress, if set, is called with a description of each step.
@@ -112,8 +112,8 @@ func Install(ctx context.Context, c Config) (*Istio, error) {
 // cleanupTimeout limits the clean-up after a failed Install.
 const cleanupTimeout = 30 * time.Second
 
-// Installed returns a handle to an existing installation in c.Namespace, without checking it.
-func Installed(c Config) (*Istio, error) { return newIstio(c) }
+// ExistingInstallation returns a handle to an existing installation in c.Namespace, without checking it.
+func ExistingInstallation(c Config) (*Istio, error) { return newIstio(c) }
 
 func newIstio(c Config) (*Istio, error) {
 	c = c.complete()
@@ -126,7 +126,7 @@ func newIstio(c Config) (*Istio, error) {
 
 // install installs both charts. began reports whether it started to create releases.
 func (i *Istio) install(ctx context.Context) (began bool, err error) {
-	charts, err := loadCharts(i.config.Assets)
+	charts, err := loadCharts(i.config.ChartsDir)
 	if err != nil {
 		return false, err
 	}
@@ -172,7 +172,7 @@ func (i *Istio) StartUpgrade(ctx context.Context, c Config) error {
 func (i *Istio) upgrade(ctx context.Context, c Config) (charts, error) {
 	c.REST, c.Namespace = i.config.REST, i.config.Namespace
 	c = c.complete()
-	charts, err := loadCharts(c.Assets)
+	charts, err := loadCharts(c.ChartsDir)
 	if err != nil {
 		return charts, err
 	}
@@ -207,8 +207,8 @@ func (i *Istio) remove(ctx context.Context) error {
 	return nil
 }
 
-// Selector is the label selector for istiod's pods.
-const Selector = "app=istiod"
+// PodLabelSelector is the label selector for istiod's pods.
+const PodLabelSelector = "app=istiod"
 
 // Namespace returns the installation's namespace.
 func (i *Istio) Namespace() string { return i.config.Namespace }
@@ -220,7 +220,7 @@ func XDSAddress(namespace string) string {
 
 // Pods returns istiod's current pods, sorted by name.
 func (i *Istio) Pods(ctx context.Context) ([]corev1.Pod, error) {
-	list, err := i.Client.Kube.CoreV1().Pods(i.config.Namespace).List(ctx, metav1.ListOptions{LabelSelector: Selector})
+	list, err := i.Client.Kube.CoreV1().Pods(i.config.Namespace).List(ctx, metav1.ListOptions{LabelSelector: PodLabelSelector})
 	if err != nil {
 		return nil, fmt.Errorf("listing istiod's pods: %w", err)
 	}
@@ -229,5 +229,5 @@ func (i *Istio) Pods(ctx context.Context) ([]corev1.Pod, error) {
 
 // Metrics returns a pod's Prometheus endpoint.
 func (i *Istio) Metrics(pod string) incluster.Endpoint {
-	return i.Client.Endpoint(i.config.Namespace, pod, MetricsPort, "metrics")
+	return i.Client.PodEndpoint(i.config.Namespace, pod, MetricsPort, "metrics")
 }

@@ -70,10 +70,10 @@ func rendered(t *testing.T, assets string, c Config) []*unstructured.Unstructure
 // fullConfig returns a Config with every chart option set.
 func fullConfig() Config {
 	return Config{
-		Image: "localhost/reckon/istiod:x", Replicas: 3, ConnectionAge: time.Minute, Args: []string{"--shutdownDuration=1s"},
+		Image: "localhost/reckon/istiod:x", Replicas: 3, MaxConnectionAge: time.Minute, Args: []string{"--shutdownDuration=1s"},
 		Env:       map[string]string{"PILOT_MAX_REQUESTS_PER_SECOND": "1000", "INJECT_ENABLED": "true"},
 		Resources: corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("600m")}},
-		Values: map[string]any{"global": map[string]any{"logging": map[string]any{"level": "default:warn"}},
+		HelmValues: map[string]any{"global": map[string]any{"logging": map[string]any{"level": "default:warn"}},
 			"rollingMaxSurge": 2, "rollingMaxUnavailable": 0},
 	}
 }
@@ -208,7 +208,7 @@ func TestMergeDoesNotModifyInputs(t *testing.T) {
 
 func TestAssetsWithoutChartsAreNamed(t *testing.T) {
 	t.Parallel()
-	_, err := Install(t.Context(), Config{REST: &rest.Config{Host: "http://127.0.0.1:1"}, Assets: t.TempDir(), Image: "a/b:c"})
+	_, err := Install(t.Context(), Config{REST: &rest.Config{Host: "http://127.0.0.1:1"}, ChartsDir: t.TempDir(), Image: "a/b:c"})
 	if err == nil || !strings.Contains(err.Error(), "rebuild the component") || strings.Contains(err.Error(), "\n") {
 		t.Errorf("error %v", err)
 	}
@@ -228,7 +228,7 @@ func TestCancelStopsHelmOperation(t *testing.T) {
 	why := errors.New("the user pressed ctrl-c")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	time.AfterFunc(200*time.Millisecond, func() { cancel(why) })
-	_, err := Install(ctx, Config{REST: &rest.Config{Host: server.URL}, Assets: sources(t)[0], Image: "a/b:c"})
+	_, err := Install(ctx, Config{REST: &rest.Config{Host: server.URL}, ChartsDir: sources(t)[0], Image: "a/b:c"})
 	if !errors.Is(err, why) {
 		t.Error(err)
 	}

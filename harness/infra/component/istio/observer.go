@@ -12,13 +12,13 @@ import (
 // Observer receives lifecycle events of istiod's replicas. Its functions are called one at a time.
 // They must return quickly and must not call back into the replicas' owner.
 type Observer struct {
-	// Now returns the time elapsed since the recording's base time.
-	Now func() time.Duration
+	// Elapsed returns the time elapsed since the recording's base time.
+	Elapsed func() time.Duration
 	// OnEvent is called for each lifecycle event of a replica.
 	OnEvent func(recording.Replica)
-	// OnReady is called with the replicas that accept new connections, oldest first, whenever they
+	// OnReadyReplicasChange is called with the replicas that accept new connections, oldest first, whenever they
 	// change. A replica leaves the list before it is terminated.
-	OnReady func([]Endpoint)
+	OnReadyReplicasChange func([]Endpoint)
 	// OnStart is called when a replica starts. pid is 0 unless it is a local process. ctx ends when
 	// its metrics are no longer available.
 	OnStart func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int)
@@ -27,8 +27,8 @@ type Observer struct {
 	OnCPULimit func(ctx context.Context, replica string, read func() (cgroup.Stat, error))
 	// OnSample is called with each measurement that the scenario requested.
 	OnSample func(recording.Sample)
-	// Fail aborts the run because a replica exited unexpectedly or did not become Ready.
-	Fail func(error)
+	// AbortRun aborts the run because a replica exited unexpectedly or did not become Ready.
+	AbortRun func(error)
 }
 
 // Endpoint is a replica's name and plaintext xDS address.

@@ -32,11 +32,11 @@ func (d *ManagedDeployment) observe(ctx context.Context) error {
 	pods := d.istio.Client.Kube.CoreV1().Pods(d.istio.Namespace())
 	source := cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			o.LabelSelector = Selector
+			o.LabelSelector = PodLabelSelector
 			return pods.List(ctx, o)
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			o.LabelSelector = Selector
+			o.LabelSelector = PodLabelSelector
 			return pods.Watch(ctx, o)
 		},
 	}, d.istio.Client.Kube)
@@ -61,7 +61,7 @@ func (d *ManagedDeployment) observe(ctx context.Context) error {
 
 // onPodUpdate records events for an added or updated pod.
 func (d *ManagedDeployment) onPodUpdate(ctx context.Context, now *corev1.Pod) {
-	at := d.cfg.Now()
+	at := d.cfg.Elapsed()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	i := slices.IndexFunc(d.pods, func(p *pod) bool { return p.uid == now.UID })
@@ -70,7 +70,7 @@ func (d *ManagedDeployment) onPodUpdate(ctx context.Context, now *corev1.Pod) {
 		i = len(d.pods)
 		d.pods = append(d.pods, &pod{uid: now.UID, name: now.Name, unwatch: cancel, restarts: restartsOf(now)})
 		d.event(now.Name, recording.ReplicaStarted, int64(at))
-		d.cfg.OnStart(watching, now.Name, d.cfg.Metrics(now.Name), 0)
+		d.cfg.OnStart(watching, now.Name, d.cfg.MetricsEndpoint(now.Name), 0)
 	}
 	p := d.pods[i]
 	ready := now.DeletionTimestamp == nil && isReady(now)
@@ -102,7 +102,7 @@ func (d *ManagedDeployment) onPodDelete(o any) {
 	if !ok {
 		return
 	}
-	at := d.cfg.Now()
+	at := d.cfg.Elapsed()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	i := slices.IndexFunc(d.pods, func(p *pod) bool { return p.uid == last.UID })
@@ -158,7 +158,7 @@ func describeExit(p *corev1.Pod) string {
 }
 
 func (d *ManagedDeployment) event(name string, what recording.ReplicaEvent, at int64) {
-	d.cfg.OnEvent(recording.Replica{Name: name, Event: what, AtNS: at, How: d.removalMethod[name]})
+	d.cfg.OnEvent(recording.Replica{Name: name, Event: what, AtNS: at, RemovalMethod: d.removalMethod[name]})
 }
 
 // publish reports the ready endpoints and wakes waiters. The caller holds d.mu.
@@ -169,7 +169,7 @@ func (d *ManagedDeployment) publish() {
 			ready = append(ready, Endpoint{Name: p.name})
 		}
 	}
-	d.cfg.OnReady(ready)
+	d.cfg.OnReadyReplicasChange(ready)
 	close(d.changed)
 	d.changed = make(chan struct{})
 }
@@ -178,6 +178,6 @@ func (d *ManagedDeployment) publish() {
 func (d *ManagedDeployment) fail(err error) {
 	if d.err == nil {
 		d.err = err
-		d.cfg.Fail(err)
+		d.cfg.AbortRun(err)
 	}
 }

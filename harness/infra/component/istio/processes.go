@@ -36,8 +36,8 @@ const (
 	failureLines = 10
 )
 
-// EndOfRun is the removal method recorded for replicas that ran until the end.
-const EndOfRun = "end of run"
+// RemovedAtEndOfRun is the removal method recorded for replicas that ran until the end.
+const RemovedAtEndOfRun = "end of run"
 
 // signals maps removal methods to signals. SIGTERM also drops connections: istiod exits within
 // tenths of a second, because it does not wait for its servers to stop gracefully
@@ -47,15 +47,15 @@ var signals = map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "SIGKILL": s
 // ProcessConfig configures a ProcessSet.
 type ProcessConfig struct {
 	Supervisor *process.Supervisor
-	// Ports reserves n free loopback ports.
-	Ports func(n int) ([]int, error)
-	// Dir receives one log file per replica.
-	Dir        string
+	// ReservePorts reserves n free loopback ports.
+	ReservePorts func(n int) ([]int, error)
+	// LogDir receives one log file per replica.
+	LogDir     string
 	Kubeconfig string
-	// Binary returns the path of a version's pilot-discovery. An empty version means the run's
+	// BinaryForVersion returns the path of a version's pilot-discovery. An empty version means the run's
 	// version.
-	Binary func(ctx context.Context, version string) (string, error)
-	Clock  clock.WithTicker
+	BinaryForVersion func(ctx context.Context, version string) (string, error)
+	Clock            clock.WithTicker
 	Observer
 }
 
@@ -99,7 +99,7 @@ func applyCPULimit(limit cpumodel.Limit, spec *process.Spec) (*cgroup.Group, err
 	if limit == 0 {
 		return nil, nil
 	}
-	group, err := cgroup.New(spec.Name, limit.Quota(), cpumodel.Period)
+	group, err := cgroup.New(spec.Name, limit.QuotaPerPeriod(), cpumodel.CFSPeriod)
 	if err != nil {
 		return nil, fmt.Errorf("a CPU limit of %s for %s: %w", limit, spec.Name, err)
 	}
@@ -156,7 +156,7 @@ func (p *ProcessSet) setDesired(ctx context.Context, spec component.IstiodSpec, 
 	if err := checkSpec(spec); err != nil {
 		return err
 	}
-	binary, err := p.cfg.Binary(ctx, spec.Version)
+	binary, err := p.cfg.BinaryForVersion(ctx, spec.Version)
 	if err != nil {
 		return err
 	}
@@ -203,15 +203,15 @@ func (p *ProcessSet) Evict(_ context.Context, names []string, how component.Evic
 	if err != nil {
 		return nil, err
 	}
-	if how.ReplacedAfter < 0 {
+	if how.ReplacementDelay < 0 {
 		p.spec.Replicas -= len(doomed)
 	} else {
 		p.pendingReplacements += len(doomed)
 	}
 	p.terminate(how.Method, doomed...)
 	for range doomed {
-		if how.ReplacedAfter >= 0 {
-			p.tasks.Go(func() { p.replaceAfter(how.ReplacedAfter) })
+		if how.ReplacementDelay >= 0 {
+			p.tasks.Go(func() { p.replaceAfter(how.ReplacementDelay) })
 		}
 	}
 	return nil, nil
@@ -256,10 +256,10 @@ func (p *ProcessSet) replaceAfter(d time.Duration) {
 
 // AwaitReady waits until there are exactly the given number of replicas, all Ready.
 func (p *ProcessSet) AwaitReady(ctx context.Context, replicas int, limit time.Duration) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrNotReached)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, component.ErrStateNotReached)
 	defer cancel()
 	err := p.await(ctx, replicas)
-	if errors.Is(err, component.ErrNotReached) {
+	if errors.Is(err, component.ErrStateNotReached) {
 		return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s", replicas, err, limit)
 	}
 	return err
@@ -288,7 +288,7 @@ func (p *ProcessSet) Close(ctx context.Context) error {
 	p.mu.Lock()
 	p.closed = true
 	left := slices.Clone(p.replicas)
-	p.terminate(EndOfRun, p.serving()...)
+	p.terminate(RemovedAtEndOfRun, p.serving()...)
 	p.mu.Unlock()
 	p.stop()
 	var errs []error

@@ -95,12 +95,12 @@ func newProcessFixture(t *testing.T, change ...func(*ProcessConfig)) *processFix
 	r := &processFixture{t: t, sup: process.NewSupervisor(process.Options{}), failed: make(chan error, 1)}
 	base := time.Now()
 	cfg := ProcessConfig{
-		Supervisor: r.sup, Ports: freePorts, Dir: t.TempDir(), Kubeconfig: "none", Clock: clock.RealClock{},
-		Binary: func(context.Context, string) (string, error) { return os.Args[0], nil },
+		Supervisor: r.sup, ReservePorts: freePorts, LogDir: t.TempDir(), Kubeconfig: "none", Clock: clock.RealClock{},
+		BinaryForVersion: func(context.Context, string) (string, error) { return os.Args[0], nil },
 		Observer: Observer{
-			Now: func() time.Duration { return time.Since(base) }, OnEvent: r.event, OnReady: r.setReady,
+			Elapsed: func() time.Duration { return time.Since(base) }, OnEvent: r.event, OnReadyReplicasChange: r.setReady,
 			OnSample: r.sampled, OnStart: func(context.Context, string, incluster.Endpoint, int) {},
-			OnCPULimit: func(context.Context, string, func() (cgroup.Stat, error)) {}, Fail: func(err error) { r.failed <- err },
+			OnCPULimit: func(context.Context, string, func() (cgroup.Stat, error)) {}, AbortRun: func(err error) { r.failed <- err },
 		},
 	}
 	for _, c := range change {
@@ -176,7 +176,7 @@ func (r *processFixture) eventsOf(name string) (out []string) {
 	defer r.mu.Unlock()
 	for _, e := range r.events {
 		if e.Name == name {
-			out = append(out, strings.TrimSpace(string(e.Event)+" "+e.How))
+			out = append(out, strings.TrimSpace(string(e.Event)+" "+e.RemovalMethod))
 		}
 	}
 	return out
@@ -243,7 +243,7 @@ func TestReplicasAreReadyWhenDeployReturns(t *testing.T) {
 	r.deploy(3)
 	r.awaitReplicas("istiod-0", "istiod-1", "istiod-2")
 	r.awaitEvents("istiod-1", "started", "ready")
-	text, err := os.ReadFile(filepath.Join(r.cfg.Dir, "istiod-1.log"))
+	text, err := os.ReadFile(filepath.Join(r.cfg.LogDir, "istiod-1.log"))
 	if err != nil || string(text) != "this is istiod-1\n" {
 		t.Errorf("its log: %q, %v", text, err)
 	}
@@ -259,7 +259,7 @@ func TestEvictedReplicasAreReplaced(t *testing.T) {
 			t.Parallel()
 			r := newProcessFixture(t)
 			r.deploy(3)
-			r.evict(component.Eviction{Method: by, ReplacedAfter: 50 * time.Millisecond}, "istiod-0", "istiod-2")
+			r.evict(component.Eviction{Method: by, ReplacementDelay: 50 * time.Millisecond}, "istiod-0", "istiod-2")
 			r.awaitReplicas("istiod-1", "istiod-3", "istiod-4")
 			r.awaitEvents("istiod-0", events...)
 			r.awaitEvents("istiod-2", events...)
@@ -271,10 +271,10 @@ func TestEvictedReplicasStayAway(t *testing.T) {
 	t.Parallel()
 	r := newProcessFixture(t)
 	r.deploy(2)
-	r.evict(component.Eviction{Method: "SIGKILL", ReplacedAfter: -1}, "istiod-0")
+	r.evict(component.Eviction{Method: "SIGKILL", ReplacementDelay: -1}, "istiod-0")
 	r.awaitEvents("istiod-0", "started", "ready", "unready SIGKILL", "gone SIGKILL")
 	r.awaitReplicas("istiod-1")
-	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, component.ErrNotReached) ||
+	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, component.ErrStateNotReached) ||
 		!strings.Contains(err.Error(), "2 replicas of istiod") {
 		t.Errorf("error %v", err)
 	}
@@ -299,7 +299,7 @@ func TestScaleDownDropsPendingReplacementFirst(t *testing.T) {
 	t.Parallel()
 	r := newProcessFixture(t)
 	r.deploy(3)
-	r.evict(component.Eviction{Method: "SIGKILL", ReplacedAfter: 100 * time.Millisecond}, "istiod-0")
+	r.evict(component.Eviction{Method: "SIGKILL", ReplacementDelay: 100 * time.Millisecond}, "istiod-0")
 	if err := r.Scale(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
@@ -408,7 +408,7 @@ func (manualTimer) Reset(time.Duration) bool { return false }
 
 func TestDeployTimeoutQuotesLog(t *testing.T) {
 	t.Parallel()
-	r := newProcessFixture(t, func(c *ProcessConfig) { c.Clock = &expiringClock{log: filepath.Join(c.Dir, "istiod-0.log")} })
+	r := newProcessFixture(t, func(c *ProcessConfig) { c.Clock = &expiringClock{log: filepath.Join(c.LogDir, "istiod-0.log")} })
 	err := r.Deploy(t.Context(), component.IstiodSpec{Replicas: 1, Args: []string{"--play=never"}})
 	if err == nil || !strings.Contains(err.Error(), "istiod-0 was not Ready within") || !strings.Contains(err.Error(), "this is istiod-0") {
 		t.Errorf("error %v", err)
@@ -429,14 +429,14 @@ func TestInvalidProcessOperations(t *testing.T) {
 		"a restart without surge": {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
 		"a negative scale":        {func() error { return r.Scale(ctx, -1) }, "-1 replicas"},
 		"a limit that is none": {func() error {
-			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, RequestLimit: -1}, 1)
+			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MaxStreamsPerSecond: -1}, 1)
 		}, "request limit"},
 		"less memory than none": {func() error {
-			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MemoryLimit: -1}, 1)
+			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MemoryLimitBytes: -1}, 1)
 		}, "memory limit -1"},
 		"the heap of none": {func() error { return r.CollectGarbage(ctx, "istiod-7", "now") }, "istiod-0, istiod-1"},
 		"less CPU than none": {func() error {
-			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, CPULimit: -1}, 1)
+			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, CPULimitMillicores: -1}, 1)
 		}, "CPU limit of -1"},
 		"a way for pods":        {func() error { _, err := r.Evict(ctx, nil, component.Eviction{Method: "eviction"}); return err }, "SIGSTOP"},
 		"one that is not there": {func() error { _, err := r.Evict(ctx, []string{"istiod-7"}, now); return err }, "istiod-0, istiod-1"},
@@ -467,7 +467,8 @@ func TestCollectSamplesLiveHeap(t *testing.T) {
 		t.Fatalf("samples %+v, want one", r.samples)
 	}
 	s := r.samples[0]
-	if s.Series != recording.LiveHeap || s.Labels["replica"] != "istiod-0" || s.Labels["at"] != "idle" || s.Value < 1e4 || s.Value > 1e9 {
+	if s.Series != recording.LiveHeapMetric || s.Labels["replica"] != "istiod-0" || s.Labels["at"] != "idle" ||
+		s.Value < 1e4 || s.Value > 1e9 {
 		t.Errorf("%+v", s)
 	}
 }
@@ -505,7 +506,7 @@ func TestCPULimitIsEnforcedAndReported(t *testing.T) {
 			limited <- reported{replica, s, err}
 		}
 	})
-	err := r.Deploy(t.Context(), component.IstiodSpec{Replicas: 1, CPULimit: 600})
+	err := r.Deploy(t.Context(), component.IstiodSpec{Replicas: 1, CPULimitMillicores: 600})
 	if errors.Is(err, cgroup.ErrUnsupported) {
 		<-r.failed
 		if !strings.Contains(err.Error(), "a CPU limit of 600m for istiod-0") || !strings.Contains(err.Error(), "run as root") {
@@ -532,10 +533,10 @@ func TestCPULimitIsEnforcedAndReported(t *testing.T) {
 
 func TestCommandMatchesSpec(t *testing.T) {
 	t.Parallel()
-	p := NewProcessSet(ProcessConfig{Dir: "/logs", Kubeconfig: "/kube"})
+	p := NewProcessSet(ProcessConfig{LogDir: "/logs", Kubeconfig: "/kube"})
 	defer p.Close(context.Background())
 	at := ports{http: 1, xds: 2, metrics: 3}
-	p.spec = component.IstiodSpec{ConnectionAge: time.Minute, RequestLimit: 2.5, CPUs: 2, MemoryLimit: 1000,
+	p.spec = component.IstiodSpec{MaxConnectionAge: time.Minute, MaxStreamsPerSecond: 2.5, CPUs: 2, MemoryLimitBytes: 1000,
 		Args: []string{"--shutdownDuration=1s"}}
 	got := p.command("istiod-4", at)
 	for _, want := range []string{"--httpAddr=127.0.0.1:1", "--grpcAddr=127.0.0.1:2", "--monitoringAddr=127.0.0.1:3",
@@ -549,7 +550,7 @@ func TestCommandMatchesSpec(t *testing.T) {
 			t.Errorf("no variable %s among %q", want, got.Env)
 		}
 	}
-	p.spec = component.IstiodSpec{CPULimit: 1600}
+	p.spec = component.IstiodSpec{CPULimitMillicores: 1600}
 	if got := p.command("istiod-4", at); !slices.Contains(got.Env, "GOMAXPROCS=2") {
 		t.Errorf("a limit of 1600m: %q", got.Env)
 	}

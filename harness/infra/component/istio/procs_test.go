@@ -26,7 +26,7 @@ func TestGOMAXPROCSFollowsSpecWithAnyChart(t *testing.T) {
 		"1.31 sets it":                  {upTo131, component.IstiodSpec{Replicas: 1}, "", ""},
 		"1.32, istiod's own":            {from132, component.IstiodSpec{Replicas: 1}, "1", ""},
 		"1.32, two":                     {from132, component.IstiodSpec{Replicas: 1, CPUs: 2}, "2", ""},
-		"1.32, a limit is rounded up":   {from132, component.IstiodSpec{Replicas: 1, CPULimit: 1500}, "2", ""},
+		"1.32, a limit is rounded up":   {from132, component.IstiodSpec{Replicas: 1, CPULimitMillicores: 1500}, "2", ""},
 		"1.32, left to Go's runtime":    {from132, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}, "", ""},
 		"1.31 cannot leave it to Go's":  {upTo131, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}, "", "always sets GOMAXPROCS"},
 		"a bad spec is refused as ever": {from132, component.IstiodSpec{}, "", "0 replicas"},
@@ -42,7 +42,7 @@ func TestGOMAXPROCSFollowsSpecWithAnyChart(t *testing.T) {
 				t.Fatal(err)
 			}
 			h := newDeploymentFixture(t)
-			h.cfg.Chart = func(_ context.Context, _ string, c *Config) error { c.Assets = assets; return nil }
+			h.cfg.PrepareVersion = func(_ context.Context, _ string, c *Config) error { c.ChartsDir = assets; return nil }
 			c, err := h.setDesired(t.Context(), tt.spec, nil)
 			if tt.says != "" {
 				if err == nil || !strings.Contains(err.Error(), tt.says) {

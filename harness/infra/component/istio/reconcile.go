@@ -82,7 +82,7 @@ func (p *ProcessSet) shrink(latest []*replica) {
 // start starts one replica with the desired spec. The caller holds p.mu.
 func (p *ProcessSet) start() {
 	name := fmt.Sprintf("istiod-%d", p.next)
-	got, err := p.cfg.Ports(3)
+	got, err := p.cfg.ReservePorts(3)
 	if err != nil {
 		p.fail(fmt.Errorf("ports of %s: %w", name, err))
 		return
@@ -97,8 +97,8 @@ func (p *ProcessSet) start() {
 	ctx, cancel := context.WithCancel(p.ctx)
 	r.unwatch = cancel
 	p.replicas = append(p.replicas, r)
-	p.event(r, recording.ReplicaStarted, p.cfg.Now())
-	p.cfg.OnStart(ctx, name, incluster.Endpoint{URL: "http://" + r.metrics + "/metrics", HTTP: p.http}, r.process.PID())
+	p.event(r, recording.ReplicaStarted, p.cfg.Elapsed())
+	p.cfg.OnStart(ctx, name, incluster.Endpoint{URL: "http://" + r.metrics + "/metrics", HTTPClient: p.http}, r.process.PID())
 	if r.group != nil {
 		p.cfg.OnCPULimit(ctx, name, r.group.Stat)
 	}
@@ -108,7 +108,7 @@ func (p *ProcessSet) start() {
 
 // launch starts a replica's process, in a cgroup if it has a CPU limit.
 func (p *ProcessSet) launch(r *replica, spec process.Spec) (err error) {
-	if r.group, err = applyCPULimit(cpumodel.Limit(p.spec.CPULimit), &spec); err != nil {
+	if r.group, err = applyCPULimit(cpumodel.Limit(p.spec.CPULimitMillicores), &spec); err != nil {
 		return err
 	}
 	if r.process, err = p.cfg.Supervisor.Start(p.ctx, spec); err != nil {
@@ -123,7 +123,7 @@ func (p *ProcessSet) terminate(how string, doomed ...*replica) {
 	if len(doomed) == 0 {
 		return
 	}
-	at := p.cfg.Now()
+	at := p.cfg.Elapsed()
 	for _, r := range doomed {
 		r.removalMethod = how
 		if r.ready {
@@ -158,7 +158,7 @@ func (p *ProcessSet) killAfterGrace(r *replica) {
 // reap waits for a replica to exit, records that and reconciles.
 func (p *ProcessSet) reap(r *replica) {
 	<-r.process.Done()
-	at := p.cfg.Now()
+	at := p.cfg.Elapsed()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	r.unwatch()
@@ -185,7 +185,7 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 	overdue, failures := limit.C(), 0
 	for {
 		ready := p.isReady(ctx, url)
-		at := p.cfg.Now()
+		at := p.cfg.Elapsed()
 		if failures++; ready {
 			overdue, failures = nil, 0
 		}
@@ -197,7 +197,7 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 		case <-overdue:
 			p.mu.Lock()
 			p.fail(fmt.Errorf("%s was not Ready within %s; its log ends:\n%s", r.name, readyTimeout,
-				strings.Join(r.process.Tail(failureLines), "\n")))
+				strings.Join(r.process.LogTail(failureLines), "\n")))
 			p.mu.Unlock()
 			return
 		case <-ctx.Done():
@@ -238,7 +238,7 @@ func (p *ProcessSet) setReady(ctx context.Context, r *replica, ready bool, at ti
 }
 
 func (p *ProcessSet) event(r *replica, what recording.ReplicaEvent, at time.Duration) {
-	p.cfg.OnEvent(recording.Replica{Name: r.name, Event: what, AtNS: int64(at), How: r.removalMethod})
+	p.cfg.OnEvent(recording.Replica{Name: r.name, Event: what, AtNS: int64(at), RemovalMethod: r.removalMethod})
 }
 
 // publish reports the ready endpoints and wakes waiters. The caller holds p.mu.
@@ -249,7 +249,7 @@ func (p *ProcessSet) publish() {
 			ready = append(ready, Endpoint{r.name, r.address})
 		}
 	}
-	p.cfg.OnReady(ready)
+	p.cfg.OnReadyReplicasChange(ready)
 	p.wake()
 }
 
@@ -265,6 +265,6 @@ func (p *ProcessSet) fail(err error) {
 		return
 	}
 	p.err = err
-	p.cfg.Fail(err)
+	p.cfg.AbortRun(err)
 	p.wake()
 }

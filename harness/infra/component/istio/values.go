@@ -45,10 +45,10 @@ func (c Config) values() map[string]any {
 			"defaultPodDisruptionBudget":   map[string]any{"enabled": true},
 		},
 	}
-	if c.ConnectionAge > 0 {
-		values["keepaliveMaxServerConnectionAge"] = c.ConnectionAge.String()
+	if c.MaxConnectionAge > 0 {
+		values["keepaliveMaxServerConnectionAge"] = c.MaxConnectionAge.String()
 	}
-	return merge(values, c.Values)
+	return merge(values, c.HelmValues)
 }
 
 // resources converts r to chart values. The default requests are small, because a machine that runs

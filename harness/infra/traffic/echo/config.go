@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// OnTerm selects how the server reacts to SIGTERM.
-type OnTerm string
+// SIGTERMBehavior selects how the server reacts to SIGTERM.
+type SIGTERMBehavior string
 
 const (
-	// Drain stops accepting requests, finishes those in flight, and exits.
-	Drain OnTerm = "drain"
-	// Exit exits immediately and drops requests in flight.
-	Exit OnTerm = "exit"
-	// Linger keeps serving for Config.LingerDuration and then drains.
-	Linger OnTerm = "linger"
+	// DrainOnSIGTERM stops accepting requests, finishes those in flight, and exits.
+	DrainOnSIGTERM SIGTERMBehavior = "drain"
+	// ExitOnSIGTERM exits immediately and drops requests in flight.
+	ExitOnSIGTERM SIGTERMBehavior = "exit"
+	// LingerOnSIGTERM keeps serving for Config.LingerDuration and then drains.
+	LingerOnSIGTERM SIGTERMBehavior = "linger"
 )
 
 // Config controls the server's behavior. FromEnv reads it from these variables:
@@ -41,27 +41,27 @@ const (
 //	               serving for LINGER, then drain)
 //	LINGER         duration; required with ON_TERM=linger and rejected without it
 type Config struct {
-	Pod, Version, Hash string
+	Pod, Version, TemplateHash string
 	// ReadyAfter is READY_DELAY plus the READY_EVERY delay.
-	ReadyAfter  time.Duration
-	FailShare   float64
-	Concurrency int
-	Work        time.Duration
-	OnTerm      OnTerm
-	Linger      time.Duration
+	ReadyAfter            time.Duration
+	FailureFraction       float64
+	MaxConcurrentRequests int
+	RequestDuration       time.Duration
+	OnTerm                SIGTERMBehavior
+	LingerDuration        time.Duration
 }
 
 // FromEnv reads and validates the environment. The error lists all invalid variables on one line.
 func FromEnv(getenv func(string) string) (Config, error) {
 	e := envReader{getenv: getenv}
 	c := Config{
-		Pod: e.required("POD_NAME"), Version: e.required("VERSION"), Hash: getenv("TEMPLATE_HASH"),
-		ReadyAfter:  e.duration("READY_DELAY"),
-		FailShare:   e.share("FAIL_SHARE"),
-		Concurrency: e.number("CONCURRENCY", 0, math.MaxInt32),
-		Work:        e.duration("WORK"),
-		OnTerm:      OnTerm(getenv("ON_TERM")),
-		Linger:      e.duration("LINGER"),
+		Pod: e.required("POD_NAME"), Version: e.required("VERSION"), TemplateHash: getenv("TEMPLATE_HASH"),
+		ReadyAfter:            e.duration("READY_DELAY"),
+		FailureFraction:       e.share("FAIL_SHARE"),
+		MaxConcurrentRequests: e.number("CONCURRENCY", 0, math.MaxInt32),
+		RequestDuration:       e.duration("WORK"),
+		OnTerm:                SIGTERMBehavior(getenv("ON_TERM")),
+		LingerDuration:        e.duration("LINGER"),
 	}
 	if every := e.duration("READY_EVERY"); every > 0 {
 		slots := e.number("READY_SLOTS", 1, 1<<16)
@@ -159,15 +159,15 @@ func (e *envReader) address(name string) netip.Addr {
 func (e *envReader) onTerm(c *Config) {
 	switch c.OnTerm {
 	case "":
-		c.OnTerm = Drain
-	case Drain, Exit, Linger:
+		c.OnTerm = DrainOnSIGTERM
+	case DrainOnSIGTERM, ExitOnSIGTERM, LingerOnSIGTERM:
 	default:
 		e.addError("ON_TERM", "is %q, want drain, exit or linger", string(c.OnTerm))
 	}
-	switch lingers := c.OnTerm == Linger; {
-	case lingers && c.Linger == 0:
+	switch lingers := c.OnTerm == LingerOnSIGTERM; {
+	case lingers && c.LingerDuration == 0:
 		e.addError("LINGER", "is not set, ON_TERM=linger needs it")
-	case !lingers && c.Linger != 0:
+	case !lingers && c.LingerDuration != 0:
 		e.addError("LINGER", "is of no use without ON_TERM=linger")
 	}
 }

@@ -29,12 +29,13 @@ func TestEnvironments(t *testing.T) {
 		name, env string
 		want      Config
 	}{
-		{"the least", "", Config{Pod: "app-1", Version: "v1", OnTerm: Drain}},
+		{"the least", "", Config{Pod: "app-1", Version: "v1", OnTerm: DrainOnSIGTERM}},
 		{"all", "TEMPLATE_HASH=abc READY_DELAY=2s FAIL_SHARE=0.25 CONCURRENCY=4 WORK=20ms ON_TERM=linger LINGER=3s",
-			Config{Pod: "app-1", Version: "v1", Hash: "abc", ReadyAfter: 2 * time.Second, FailShare: 0.25,
-				Concurrency: 4, Work: 20 * time.Millisecond, OnTerm: Linger, Linger: 3 * time.Second}},
+			Config{Pod: "app-1", Version: "v1", TemplateHash: "abc", ReadyAfter: 2 * time.Second, FailureFraction: 0.25,
+				MaxConcurrentRequests: 4, RequestDuration: 20 * time.Millisecond, OnTerm: LingerOnSIGTERM,
+				LingerDuration: 3 * time.Second}},
 		{"ready one after the other", "READY_DELAY=1s READY_EVERY=500ms READY_SLOTS=10 POD_IP=10.1.1.7", // 263 % 10 = 3
-			Config{Pod: "app-1", Version: "v1", OnTerm: Drain, ReadyAfter: 3 * time.Second}},
+			Config{Pod: "app-1", Version: "v1", OnTerm: DrainOnSIGTERM, ReadyAfter: 3 * time.Second}},
 	} {
 		if got, err := FromEnv(environment(tt.env)); err != nil || got != tt.want {
 			t.Errorf("%s: %+v, %v", tt.name, got, err)
@@ -98,7 +99,7 @@ type rig struct {
 
 func start(t *testing.T, cfg Config) *rig {
 	t.Helper()
-	cfg.Pod, cfg.Version, cfg.Hash = "app-1", "v1", "abc"
+	cfg.Pod, cfg.Version, cfg.TemplateHash = "app-1", "v1", "abc"
 	r := &rig{t: t}
 	listen := func() net.Listener {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -135,7 +136,7 @@ func (r *rig) call() (codes.Code, metadata.MD) {
 	var trailer metadata.MD
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	err := r.conn.Invoke(ctx, Method, new(emptypb.Empty), new(emptypb.Empty), grpc.Trailer(&trailer))
+	err := r.conn.Invoke(ctx, RPCMethod, new(emptypb.Empty), new(emptypb.Empty), grpc.Trailer(&trailer))
 	return status.Code(err), trailer
 }
 
@@ -154,7 +155,7 @@ func (r *rig) get(path string) (int, http.Header) {
 
 func TestResponsesIdentifyThePod(t *testing.T) {
 	t.Parallel()
-	r := start(t, Config{OnTerm: Drain})
+	r := start(t, Config{OnTerm: DrainOnSIGTERM})
 	code, trailer := r.call()
 	status, header := r.get("/any/path")
 	if code != codes.OK || status != http.StatusOK {
@@ -172,7 +173,7 @@ func TestResponsesIdentifyThePod(t *testing.T) {
 
 func TestFailuresNameTheirCauseAndVersion(t *testing.T) {
 	t.Parallel()
-	r := start(t, Config{OnTerm: Drain, FailShare: 1})
+	r := start(t, Config{OnTerm: DrainOnSIGTERM, FailureFraction: 1})
 	code, trailer := r.call()
 	status, header := r.get("/")
 	if code != codes.Internal || status != http.StatusInternalServerError || header.Get(CauseKey) != "injected" ||
@@ -186,7 +187,7 @@ func TestFailuresNameTheirCauseAndVersion(t *testing.T) {
 
 func TestConcurrencyLimitCoversBothProtocols(t *testing.T) {
 	t.Parallel()
-	r := start(t, Config{OnTerm: Exit, Concurrency: 1, Work: time.Minute})
+	r := start(t, Config{OnTerm: ExitOnSIGTERM, MaxConcurrentRequests: 1, RequestDuration: time.Minute})
 	busy := make(chan struct{})
 	go func() {
 		defer close(busy)
@@ -207,7 +208,7 @@ func TestConcurrencyLimitCoversBothProtocols(t *testing.T) {
 
 func TestReadinessComesAfterItsDelay(t *testing.T) {
 	t.Parallel()
-	r := start(t, Config{OnTerm: Drain, ReadyAfter: 200 * time.Millisecond})
+	r := start(t, Config{OnTerm: DrainOnSIGTERM, ReadyAfter: 200 * time.Millisecond})
 	began := time.Now()
 	first, _ := r.get("/readyz")
 	healthy, _ := r.get("/healthz")
@@ -230,7 +231,7 @@ func TestReadinessComesAfterItsDelay(t *testing.T) {
 
 func TestLifecycleIsLogged(t *testing.T) {
 	t.Parallel()
-	r := start(t, Config{OnTerm: Drain})
+	r := start(t, Config{OnTerm: DrainOnSIGTERM})
 	for status := 0; status != http.StatusOK; status, _ = r.get("/readyz") {
 	}
 	r.stop()
@@ -258,7 +259,7 @@ func TestAListenerThatFailsEndsTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = closed.Close()
-	if err := New(Config{OnTerm: Drain}, io.Discard).Serve(t.Context(), open, closed); err == nil {
+	if err := New(Config{OnTerm: DrainOnSIGTERM}, io.Discard).Serve(t.Context(), open, closed); err == nil {
 		t.Error("no error")
 	}
 	if conn, err := net.Dial("tcp", open.Addr().String()); err == nil {
@@ -270,7 +271,7 @@ func TestAListenerThatFailsEndsTheServer(t *testing.T) {
 // Not parallel: it counts goroutines.
 func TestServerLeaksNoGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
-	for _, how := range []OnTerm{Drain, Exit} {
+	for _, how := range []SIGTERMBehavior{DrainOnSIGTERM, ExitOnSIGTERM} {
 		t.Run(string(how), func(t *testing.T) {
 			r := start(t, Config{OnTerm: how, ReadyAfter: time.Hour})
 			r.call()

@@ -35,8 +35,8 @@ type Server struct {
 // New returns a Server that logs to out when it starts, becomes ready, gets SIGTERM and exits.
 func New(cfg Config, out io.Writer) *Server {
 	s := &Server{cfg: cfg, out: out}
-	if cfg.Concurrency > 0 {
-		s.slots = make(chan struct{}, cfg.Concurrency)
+	if cfg.MaxConcurrentRequests > 0 {
+		s.slots = make(chan struct{}, cfg.MaxConcurrentRequests)
 	}
 	return s
 }
@@ -64,14 +64,14 @@ func (s *Server) Serve(ctx context.Context, grpcOn, httpOn net.Listener) error {
 		running--
 	case <-ctx.Done():
 		s.log("SIGTERM on-term=%s", s.cfg.OnTerm)
-		if s.cfg.OnTerm == Linger {
-			time.Sleep(s.cfg.Linger)
+		if s.cfg.OnTerm == LingerOnSIGTERM {
+			time.Sleep(s.cfg.LingerDuration)
 		}
 	}
 	becomeReady.Stop()
 	s.ready.Store(false)
 	stop := drain
-	if s.cfg.OnTerm == Exit || err != nil {
+	if s.cfg.OnTerm == ExitOnSIGTERM || err != nil {
 		stop = closeNow
 	}
 	stop(rpc, web)
@@ -103,11 +103,11 @@ func (s *Server) work(ctx context.Context) error {
 		case s.slots <- struct{}{}:
 			defer func() { <-s.slots }()
 		default:
-			return rejection{recording.Overloaded, codes.ResourceExhausted, http.StatusServiceUnavailable}
+			return rejection{recording.CauseOverloaded, codes.ResourceExhausted, http.StatusServiceUnavailable}
 		}
 	}
-	if s.cfg.Work > 0 {
-		timer := time.NewTimer(s.cfg.Work)
+	if s.cfg.RequestDuration > 0 {
+		timer := time.NewTimer(s.cfg.RequestDuration)
 		defer timer.Stop()
 		select {
 		case <-timer.C:
@@ -115,8 +115,8 @@ func (s *Server) work(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	if s.cfg.FailShare > 0 && rand.Float64() < s.cfg.FailShare {
-		return rejection{recording.Injected, codes.Internal, http.StatusInternalServerError}
+	if s.cfg.FailureFraction > 0 && rand.Float64() < s.cfg.FailureFraction {
+		return rejection{recording.CauseInjected, codes.Internal, http.StatusInternalServerError}
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (s *Server) echo(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set(PodKey, s.cfg.Pod)
 	h.Set(VersionKey, s.cfg.Version)
-	h.Set(HashKey, s.cfg.Hash)
+	h.Set(HashKey, s.cfg.TemplateHash)
 	err := s.work(r.Context())
 	if refused, ok := errors.AsType[rejection](err); ok {
 		h.Set(CauseKey, string(refused.cause))
@@ -150,7 +150,7 @@ func (s *Server) echo(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return // the client has gone
 	}
-	fmt.Fprintf(w, "%s %s %s\n", s.cfg.Pod, s.cfg.Version, s.cfg.Hash)
+	fmt.Fprintf(w, "%s %s %s\n", s.cfg.Pod, s.cfg.Version, s.cfg.TemplateHash)
 }
 
 // log writes one line with the time.

@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// Method is the only RPC. Request and response are empty, so no generated code is needed. The
+// RPCMethod is the only RPC. Request and response are empty, so no generated code is needed. The
 // trailer identifies the pod, for failures too.
-const Method = "/reckon.traffic.v1.Echo/Call"
+const RPCMethod = "/reckon.traffic.v1.Echo/Call"
 
 // gRPC trailer keys, which are also the HTTP response header names.
 const (
@@ -49,7 +49,7 @@ func handle(srv any, ctx context.Context, decode func(any) error, _ grpc.UnarySe
 
 // call serves one RPC.
 func (s *Server) call(ctx context.Context) error {
-	who := metadata.Pairs(PodKey, s.cfg.Pod, VersionKey, s.cfg.Version, HashKey, s.cfg.Hash)
+	who := metadata.Pairs(PodKey, s.cfg.Pod, VersionKey, s.cfg.Version, HashKey, s.cfg.TemplateHash)
 	err := s.work(ctx)
 	refused, isRefusal := err.(rejection)
 	if isRefusal {

@@ -101,10 +101,10 @@ func (b *bins) end(x *bin, o outcome, latency time.Duration) {
 func (x *bin) fail(f recording.Failure) {
 	key := failureKey{f.Cause, f.Version, f.Target}
 	if x.failures[key] == nil {
-		f.N = 0
+		f.Count = 0
 		x.failures[key] = &f
 	}
-	x.failures[key].N++
+	x.failures[key].Count++
 }
 
 // advance closes the bins that end by at. All requests scheduled before at must have been counted.
@@ -134,8 +134,8 @@ func (b *bins) flush() {
 		b.open = b.open[1:]
 		answered, failed := line.Counts()
 		b.total.Bins++
-		b.total.Due += line.Due
-		b.total.Answered += answered
+		b.total.ScheduledRequests += line.ScheduledRequests
+		b.total.Succeeded += answered
 		b.total.Failed += failed
 		b.emit(traffic.Line{Bin: &line})
 	}
@@ -150,19 +150,19 @@ func (b *bins) totals() traffic.Summary {
 
 func (b *bins) line(x *bin) traffic.Bin {
 	out := traffic.Bin{
-		Seq: b.total.Bins, FromNS: b.start.Add(x.from).UnixNano(), ToNS: b.start.Add(x.to).UnixNano(), Due: x.due,
-		LateNS:  x.late.Nanoseconds(),
-		Latency: b.buckets(x.latency),
+		Seq: b.total.Bins, FromNS: b.start.Add(x.from).UnixNano(), ToNS: b.start.Add(x.to).UnixNano(), ScheduledRequests: x.due,
+		MaxSendDelayNS: x.late.Nanoseconds(),
+		Latency:        b.buckets(x.latency),
 	}
 	for a, n := range x.responses {
-		a.N = n
-		out.Answers = append(out.Answers, a)
+		a.Count = n
+		out.Responses = append(out.Responses, a)
 	}
 	for _, f := range x.failures {
 		out.Failures = append(out.Failures, *f)
 	}
-	slices.SortFunc(out.Answers, func(a, b recording.PodResponses) int {
-		return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Hash, b.Hash), cmp.Compare(a.Pod, b.Pod))
+	slices.SortFunc(out.Responses, func(a, b recording.PodResponses) int {
+		return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.PodTemplateHash, b.PodTemplateHash), cmp.Compare(a.Pod, b.Pod))
 	})
 	slices.SortFunc(out.Failures, func(a, b recording.Failure) int {
 		return cmp.Or(cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Version, b.Version), cmp.Compare(a.Target, b.Target))
@@ -183,7 +183,7 @@ func (b *bins) buckets(latencies []time.Duration) []recording.Bucket {
 	}
 	for _, bar := range b.hist.Distribution() {
 		if bar.Count > 0 {
-			out = append(out, recording.Bucket{US: bar.From, N: bar.Count})
+			out = append(out, recording.Bucket{LowMicroseconds: bar.From, Count: bar.Count})
 		}
 	}
 	return out

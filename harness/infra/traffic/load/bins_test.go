@@ -35,21 +35,23 @@ func TestBinsAreEmittedInOrderOnceTheirRequestsEnded(t *testing.T) {
 	if len(r.lines) != 0 {
 		t.Fatalf("emitted %+v while a request of bin 0 is in flight", r.lines)
 	}
-	r.end(slow, outcome{failure: recording.Failure{Cause: recording.TimedOut, Text: "late"}}, time.Second)
+	r.end(slow, outcome{failure: recording.Failure{Cause: recording.TimedOut, FirstError: "late"}}, time.Second)
 	if len(r.lines) != 2 {
 		t.Fatalf("emitted %d bins, want those that are over", len(r.lines))
 	}
 	r.stop(250 * ms)
 	want := []traffic.Bin{
-		{Seq: 0, FromNS: 0, ToNS: 100e6, Due: 1, Failures: []recording.Failure{{Cause: recording.TimedOut, Text: "late", N: 1}}},
-		{Seq: 1, FromNS: 100e6, ToNS: 200e6, Due: 1, LateNS: 3e6,
-			Answers: []recording.PodResponses{{Version: "v1", Pod: "a", N: 1}}, Latency: []recording.Bucket{{US: 4000, N: 1}}},
+		{Seq: 0, FromNS: 0, ToNS: 100e6, ScheduledRequests: 1,
+			Failures: []recording.Failure{{Cause: recording.TimedOut, FirstError: "late", Count: 1}}},
+		{Seq: 1, FromNS: 100e6, ToNS: 200e6, ScheduledRequests: 1, MaxSendDelayNS: 3e6,
+			Responses: []recording.PodResponses{{Version: "v1", Pod: "a", Count: 1}},
+			Latency:   []recording.Bucket{{LowMicroseconds: 4000, Count: 1}}},
 		{Seq: 2, FromNS: 200e6, ToNS: 250e6},
 	}
 	if diff := cmp.Diff(want, r.lines); diff != "" {
 		t.Error(diff)
 	}
-	if got := r.totals(); got != (traffic.Summary{Bins: 3, Due: 2, Answered: 1, Failed: 1}) {
+	if got := r.totals(); got != (traffic.Summary{Bins: 3, ScheduledRequests: 2, Succeeded: 1, Failed: 1}) {
 		t.Errorf("totals %+v", got)
 	}
 }
@@ -58,14 +60,14 @@ func TestFailuresAreGroupedWithFirstText(t *testing.T) {
 	t.Parallel()
 	r := newBinRig()
 	for _, f := range []recording.Failure{
-		{Cause: recording.Refused, Text: "first"}, {Cause: recording.Refused, Text: "second"},
-		{Cause: recording.Refused, Target: "canary", Text: "third"},
+		{Cause: recording.CauseRefused, FirstError: "first"}, {Cause: recording.CauseRefused, FirstError: "second"},
+		{Cause: recording.CauseRefused, Target: "canary", FirstError: "third"},
 	} {
 		r.end(r.due(0, 0), outcome{failure: f}, 0)
 	}
 	r.stop(100 * ms)
-	want := []recording.Failure{{Cause: recording.Refused, Text: "first", N: 2},
-		{Cause: recording.Refused, Target: "canary", Text: "third", N: 1}}
+	want := []recording.Failure{{Cause: recording.CauseRefused, FirstError: "first", Count: 2},
+		{Cause: recording.CauseRefused, Target: "canary", FirstError: "third", Count: 1}}
 	if diff := cmp.Diff(want, r.lines[0].Failures); diff != "" {
 		t.Error(diff)
 	}
@@ -79,10 +81,11 @@ func TestLatencyBucketsHaveTwoSignificantDigits(t *testing.T) {
 	}
 	r.stop(100 * ms)
 	got := r.lines[0].Latency
-	if len(got) != 4 || got[0] != (recording.Bucket{US: 1, N: 1}) || got[1] != (recording.Bucket{US: 150, N: 2}) {
+	if len(got) != 4 || got[0] != (recording.Bucket{LowMicroseconds: 1, Count: 1}) ||
+		got[1] != (recording.Bucket{LowMicroseconds: 150, Count: 2}) {
 		t.Fatalf("%+v", got)
 	}
-	if us := got[2].US; us > 12345 || us < 12345*99/100 {
+	if us := got[2].LowMicroseconds; us > 12345 || us < 12345*99/100 {
 		t.Errorf("12345 us are in the bucket from %d", us)
 	}
 }

@@ -21,13 +21,13 @@ const maxText = 400
 // may be empty.
 func rpcFailure(err error, serverCause, version string) recording.Failure {
 	text := status.Convert(err).Message()
-	f := recording.Failure{Cause: recording.Cause(serverCause), Version: version, Target: targetIn(text), Text: truncate(text)}
+	f := recording.Failure{Cause: recording.Cause(serverCause), Version: version, Target: targetIn(text), FirstError: truncate(text)}
 	switch code := status.Code(err); {
 	case f.Cause != "":
 	case code == codes.DeadlineExceeded:
 		f.Cause = recording.TimedOut
 	case code == codes.ResourceExhausted && strings.Contains(text, "overloaded"):
-		f.Cause = recording.Overloaded
+		f.Cause = recording.CauseOverloaded
 	default:
 		f.Cause = causeOf(text)
 	}
@@ -36,7 +36,7 @@ func rpcFailure(err error, serverCause, version string) recording.Failure {
 
 // httpFailure classifies an HTTP request that got no response.
 func httpFailure(err error) recording.Failure {
-	f := recording.Failure{Text: truncate(err.Error())}
+	f := recording.Failure{FirstError: truncate(err.Error())}
 	if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() || errors.Is(err, context.DeadlineExceeded) {
 		f.Cause = recording.TimedOut
 		return f
@@ -60,23 +60,23 @@ func causeOf(text string) recording.Cause {
 	switch {
 	// internal/xds/balancer/clustermanager/picker.go:50
 	case has("unknown cluster selected for RPC"):
-		return recording.ClientRace
+		return recording.CauseClientRace
 	// weightedaggregator/aggregator.go:259, endpointsharding.go:292, priority/balancer_priority.go:31
 	case has("no targets to pick from", "no children to pick from", "all priorities are removed", "produced zero addresses"):
 		return recording.NoEndpoint
 	// internal/xds/xdsclient/requests_counter.go: the circuit breaker of a cluster
 	case has("exceeded on service", "cannot assign requested address", "too many open files"):
-		return recording.ClientLimit
+		return recording.CauseClientLimit
 	// xdsclient/authority.go:505, resolver/serviceconfig.go:168, and failed DNS lookups
 	case has("has been removed", "no matched route was found", "does not have a supported route action", "no such host"):
 		return recording.NoRoute
 	// The address of a deleted pod is unreachable, or dialing it times out.
 	case has("connection refused", "no route to host", "network is unreachable", "i/o timeout"):
-		return recording.Refused
+		return recording.CauseRefused
 	case has("EOF", "connection reset by peer", "broken pipe", "goaway", "transport is closing", "closing transport",
 		"connection is draining", "error reading from server", "error reading server preface", "RST_STREAM",
 		"server closed idle connection", "use of closed network connection"):
-		return recording.Reset
+		return recording.CauseReset
 	}
 	return recording.OtherCause
 }

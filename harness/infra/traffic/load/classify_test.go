@@ -24,40 +24,40 @@ func TestRPCErrorsHaveTheirCauseAndTarget(t *testing.T) {
 		cause  recording.Cause
 		target string
 	}{
-		{codes.Unavailable, `unknown cluster selected for RPC: "cluster:` + canary + `"`, "", recording.ClientRace, "canary"},
+		{codes.Unavailable, `unknown cluster selected for RPC: "cluster:` + canary + `"`, "", recording.CauseClientRace, "canary"},
 		{codes.Unavailable, "weighted-target: no targets to pick from", "", recording.NoEndpoint, ""},
 		{codes.Unavailable, "no children to pick from", "", recording.NoEndpoint, ""},
 		{codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp 127.0.0.22:8080: connect: connection refused"`,
-			"", recording.Refused, ""},
+			"", recording.CauseRefused, ""},
 		{codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp 10.1.0.9:8080: i/o timeout"`,
-			"", recording.Refused, ""},
+			"", recording.CauseRefused, ""},
 		{codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp 10.1.0.9:8080: connect: no route to host"`,
-			"", recording.Refused, ""},
+			"", recording.CauseRefused, ""},
 		{codes.Unavailable, "max requests 1024 exceeded on service outbound|8080|stable|app.demo.svc.cluster.local",
-			"", recording.ClientLimit, "stable"},
+			"", recording.CauseClientLimit, "stable"},
 		{codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp 10.1.0.9:8080: connect: cannot assign requested address"`,
-			"", recording.ClientLimit, ""},
+			"", recording.CauseClientLimit, ""},
 		{codes.DeadlineExceeded, "context deadline exceeded", "", recording.TimedOut, ""},
 		{codes.DeadlineExceeded, "latest balancer error: weighted-target: no targets to pick from", "", recording.TimedOut, ""},
 		{codes.Unavailable, `failed to push new configuration: xds: resource "` + canary + `" of type "ClusterResource" has been removed`,
 			"", recording.NoRoute, "canary"},
 		{codes.Unavailable, "no matched route was found", "", recording.NoRoute, ""},
-		{codes.ResourceExhausted, "overloaded", "overloaded", recording.Overloaded, ""},
-		{codes.ResourceExhausted, "overloaded", "", recording.Overloaded, ""},
-		{codes.Internal, "injected", "injected", recording.Injected, ""},
-		{codes.Unavailable, "error reading from server: EOF", "", recording.Reset, ""},
+		{codes.ResourceExhausted, "overloaded", "overloaded", recording.CauseOverloaded, ""},
+		{codes.ResourceExhausted, "overloaded", "", recording.CauseOverloaded, ""},
+		{codes.Internal, "injected", "injected", recording.CauseInjected, ""},
+		{codes.Unavailable, "error reading from server: EOF", "", recording.CauseReset, ""},
 		{codes.Unavailable, "error reading from server: read tcp 10.1.0.8:1->10.1.0.9:8080: read: connection reset by peer",
-			"", recording.Reset, ""},
+			"", recording.CauseReset, ""},
 		{codes.Unavailable, `closing transport due to: connection error: desc = "error reading from server: EOF", received prior goaway: code: NO_ERROR, debug data: "graceful_stop"`,
-			"", recording.Reset, ""},
-		{codes.Unavailable, "transport is closing", "", recording.Reset, ""},
-		{codes.Unavailable, "the connection is draining", "", recording.Reset, ""},
-		{codes.Internal, "stream terminated by RST_STREAM with error code: CANCEL", "", recording.Reset, ""},
+			"", recording.CauseReset, ""},
+		{codes.Unavailable, "transport is closing", "", recording.CauseReset, ""},
+		{codes.Unavailable, "the connection is draining", "", recording.CauseReset, ""},
+		{codes.Internal, "stream terminated by RST_STREAM with error code: CANCEL", "", recording.CauseReset, ""},
 		{codes.Unimplemented, "unknown service reckon.traffic.v1.Echo", "", recording.OtherCause, ""},
 		{codes.Unavailable, "outbound|80||app.demo.svc.cluster.local: something new", "", recording.OtherCause, "app"},
 	} {
 		got := rpcFailure(status.Error(tt.code, tt.text), tt.told, "")
-		if got.Cause != tt.cause || got.Target != tt.target || got.Text != tt.text || got.N != 0 {
+		if got.Cause != tt.cause || got.Target != tt.target || got.FirstError != tt.text || got.Count != 0 {
 			t.Errorf("%s\ngot  %+v\nwant %s of %q", tt.text, got, tt.cause, tt.target)
 		}
 	}
@@ -66,17 +66,17 @@ func TestRPCErrorsHaveTheirCauseAndTarget(t *testing.T) {
 func TestHTTPErrorsHaveTheirCause(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]recording.Cause{
-		"dial tcp 10.96.0.7:80: connect: connection refused": recording.Refused,
-		"EOF":            recording.Reset,
-		"unexpected EOF": recording.Reset,
-		"read tcp 10.1.0.8:1->10.96.0.7:80: read: connection reset by peer": recording.Reset,
-		"write tcp 10.1.0.8:1->10.96.0.7:80: write: broken pipe":            recording.Reset,
-		"http: server closed idle connection":                               recording.Reset,
-		"dial tcp 10.96.0.7:80: connect: cannot assign requested address":   recording.ClientLimit,
-		"dial tcp 10.96.0.7:80: socket: too many open files":                recording.ClientLimit,
+		"dial tcp 10.96.0.7:80: connect: connection refused": recording.CauseRefused,
+		"EOF":            recording.CauseReset,
+		"unexpected EOF": recording.CauseReset,
+		"read tcp 10.1.0.8:1->10.96.0.7:80: read: connection reset by peer": recording.CauseReset,
+		"write tcp 10.1.0.8:1->10.96.0.7:80: write: broken pipe":            recording.CauseReset,
+		"http: server closed idle connection":                               recording.CauseReset,
+		"dial tcp 10.96.0.7:80: connect: cannot assign requested address":   recording.CauseClientLimit,
+		"dial tcp 10.96.0.7:80: socket: too many open files":                recording.CauseClientLimit,
 		"malformed HTTP response":                                           recording.OtherCause,
 	} {
-		if got := httpFailure(errors.New(text)); got.Cause != want || got.Text != text {
+		if got := httpFailure(errors.New(text)); got.Cause != want || got.FirstError != text {
 			t.Errorf("%s: %+v, want %s", text, got, want)
 		}
 	}
@@ -88,7 +88,7 @@ func TestHTTPErrorsHaveTheirCause(t *testing.T) {
 func TestLongErrorTextsAreTruncated(t *testing.T) {
 	t.Parallel()
 	got := rpcFailure(status.Error(codes.Unavailable, strings.Repeat("ä", maxText)), "", "")
-	if len(got.Text) > maxText+4 || !strings.HasSuffix(got.Text, " ...") || strings.ContainsRune(got.Text, '\uFFFD') {
-		t.Errorf("%d bytes: %s", len(got.Text), got.Text)
+	if len(got.FirstError) > maxText+4 || !strings.HasSuffix(got.FirstError, " ...") || strings.ContainsRune(got.FirstError, '\uFFFD') {
+		t.Errorf("%d bytes: %s", len(got.FirstError), got.FirstError)
 	}
 }

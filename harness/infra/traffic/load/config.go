@@ -17,32 +17,32 @@ import (
 
 // Transports.
 const (
-	GRPC = "grpc" // proxyless gRPC, routed by istiod
-	HTTP = "http" // plain HTTP to a Service address
+	TransportGRPC = "grpc" // proxyless gRPC, routed by istiod
+	TransportHTTP = "http" // plain HTTP to a Service address
 )
 
 // Config specifies the target and the rate of the load. Parse builds it from a command line.
 type Config struct {
-	// Client is the client's name in the recording. It defaults to the transport.
-	Client    string
-	Transport string
+	// ClientName is the client's name in the recording. It defaults to the transport.
+	ClientName string
+	Transport  string
 	// Target is host:port of a Service for gRPC, a URL for HTTP.
 	Target string
-	// Rate is in requests per second.
-	Rate float64
+	// RequestsPerSecond is in requests per second.
+	RequestsPerSecond float64
 	// Duration is how long to send requests. 0 means until the context ends.
 	Duration time.Duration
 	// Timeout is the time limit for a response, measured from sending.
 	Timeout time.Duration
 	// MaxInFlight is the maximum number of concurrent requests.
 	MaxInFlight int
-	// Bin is the length of each reporting interval.
-	Bin time.Duration
+	// ReportInterval is the length of each reporting interval.
+	ReportInterval time.Duration
 	// KeepAlive lets an HTTP connection serve more than one request.
 	KeepAlive bool
 
-	// Istiod is host:port of plaintext xDS.
-	Istiod string
+	// IstiodAddress is host:port of plaintext xDS.
+	IstiodAddress string
 	// Namespace, Pod and IP identify the client to istiod.
 	Namespace, Pod, IP string
 }
@@ -53,16 +53,16 @@ func Parse(args []string, getenv func(string) string, usage io.Writer) (Config, 
 	f := flag.NewFlagSet("load", flag.ContinueOnError)
 	f.SetOutput(usage)
 	var c Config
-	f.StringVar(&c.Client, "client", "", "name in the recording (default: the transport)")
-	f.StringVar(&c.Transport, "transport", GRPC, "grpc: proxyless, routed by istiod; http: through a Service")
+	f.StringVar(&c.ClientName, "client", "", "name in the recording (default: the transport)")
+	f.StringVar(&c.Transport, "transport", TransportGRPC, "grpc: proxyless, routed by istiod; http: through a Service")
 	f.StringVar(&c.Target, "target", "", "grpc: HOST:PORT of a Service, e.g. app.demo.svc.cluster.local:8080; http: URL")
-	f.Float64Var(&c.Rate, "rate", 50, "requests per second")
+	f.Float64Var(&c.RequestsPerSecond, "rate", 50, "requests per second")
 	f.DurationVar(&c.Duration, "duration", 0, "how long requests are sent; 0: until SIGTERM")
 	f.DurationVar(&c.Timeout, "timeout", time.Second, "how long a request waits for its answer")
 	f.IntVar(&c.MaxInFlight, "max-in-flight", 1000, "requests that may wait at once; more fail here, as client-limit")
-	f.DurationVar(&c.Bin, "bin", 100*time.Millisecond, "interval that one line counts")
+	f.DurationVar(&c.ReportInterval, "bin", 100*time.Millisecond, "interval that one line counts")
 	f.BoolVar(&c.KeepAlive, "keep-alive", false, "http: one connection serves many requests (default: one each)")
-	f.StringVar(&c.Istiod, "istiod", getenv("ISTIOD"), "grpc: HOST:PORT of plaintext xDS (env ISTIOD)")
+	f.StringVar(&c.IstiodAddress, "istiod", getenv("ISTIOD"), "grpc: HOST:PORT of plaintext xDS (env ISTIOD)")
 	f.StringVar(&c.Namespace, "namespace", getenv("POD_NAMESPACE"), "grpc: namespace of this client (env POD_NAMESPACE)")
 	f.StringVar(&c.Pod, "pod", getenv("POD_NAME"), "grpc: name of this client's pod (env POD_NAME)")
 	f.StringVar(&c.IP, "ip", getenv("POD_IP"), "grpc: address of this client's pod (env POD_IP)")
@@ -72,8 +72,8 @@ func Parse(args []string, getenv func(string) string, usage io.Writer) (Config, 
 	if f.NArg() > 0 {
 		return Config{}, fmt.Errorf("unexpected argument %q", f.Arg(0))
 	}
-	if c.Client == "" {
-		c.Client = c.Transport
+	if c.ClientName == "" {
+		c.ClientName = c.Transport
 	}
 	return c, c.check()
 }
@@ -86,20 +86,20 @@ func (c Config) check() error {
 			wrong = append(wrong, fmt.Sprintf(format, args...))
 		}
 	}
-	need(c.Rate > 0 && c.Rate <= 100_000, "-rate is %v, want up to 100000 per second", c.Rate)
+	need(c.RequestsPerSecond > 0 && c.RequestsPerSecond <= 100_000, "-rate is %v, want up to 100000 per second", c.RequestsPerSecond)
 	need(c.Duration >= 0, "-duration is %v", c.Duration)
 	need(c.Timeout > 0, "-timeout is %v, want more than 0", c.Timeout)
 	need(c.MaxInFlight > 0 && c.MaxInFlight <= math.MaxInt32, "-max-in-flight is %d, want at least 1", c.MaxInFlight)
-	need(c.Bin >= time.Millisecond, "-bin is %v, want at least 1ms", c.Bin)
+	need(c.ReportInterval >= time.Millisecond, "-bin is %v, want at least 1ms", c.ReportInterval)
 	switch c.Transport {
-	case GRPC:
+	case TransportGRPC:
 		need(hostPort(c.Target), "-target is %q, want HOST:PORT", c.Target)
-		need(hostPort(c.Istiod), "-istiod is %q, want HOST:PORT", c.Istiod)
+		need(hostPort(c.IstiodAddress), "-istiod is %q, want HOST:PORT", c.IstiodAddress)
 		need(c.Namespace != "", "-namespace is not set")
 		need(c.Pod != "", "-pod is not set")
 		_, err := netip.ParseAddr(c.IP)
 		need(err == nil, "-ip is %q, want an address", c.IP)
-	case HTTP:
+	case TransportHTTP:
 		u, err := url.Parse(c.Target)
 		need(err == nil && u.Scheme == "http" && u.Host != "", "-target is %q, want a URL such as http://app.demo.svc:80/", c.Target)
 	default:
@@ -119,7 +119,8 @@ func hostPort(s string) bool {
 // settings returns the configuration as reported in the Hello line.
 func (c Config) settings() traffic.LoadSettings {
 	return traffic.LoadSettings{
-		Transport: c.Transport, Target: c.Target, Rate: c.Rate, TimeoutNS: c.Timeout.Nanoseconds(), BinNS: c.Bin.Nanoseconds(),
+		Transport: c.Transport, Target: c.Target, RequestsPerSecond: c.RequestsPerSecond, TimeoutNS: c.Timeout.Nanoseconds(),
+		BinWidthNS:  c.ReportInterval.Nanoseconds(),
 		MaxInFlight: c.MaxInFlight, KeepAlive: c.KeepAlive,
 	}
 }

@@ -13,14 +13,15 @@ func TestParseFlags(t *testing.T) {
 	getenv := func(name string) string { return env[name] }
 	got, err := Parse([]string{"-target", "app.demo.svc.cluster.local:8080"}, getenv, io.Discard)
 	want := Config{
-		Client: "grpc", Transport: "grpc", Target: "app.demo.svc.cluster.local:8080", Rate: 50, Timeout: time.Second, MaxInFlight: 1000,
-		Bin: 100 * time.Millisecond, Istiod: "istiod:15010", Namespace: "demo", Pod: "load-0", IP: "10.1.0.9",
+		ClientName: "grpc", Transport: "grpc", Target: "app.demo.svc.cluster.local:8080", RequestsPerSecond: 50,
+		Timeout: time.Second, MaxInFlight: 1000,
+		ReportInterval: 100 * time.Millisecond, IstiodAddress: "istiod:15010", Namespace: "demo", Pod: "load-0", IP: "10.1.0.9",
 	}
 	if err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
 	if got, err := Parse([]string{"-transport=http", "-target=http://app.demo.svc/", "-client=web"},
-		func(string) string { return "" }, io.Discard); err != nil || got.Client != "web" {
+		func(string) string { return "" }, io.Discard); err != nil || got.ClientName != "web" {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for args, want := range map[string]string{

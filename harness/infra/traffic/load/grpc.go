@@ -35,7 +35,8 @@ func (c Config) bootstrap() ([]byte, error) {
 	id, metadata := c.node()
 	return json.Marshal(map[string]any{
 		"xds_servers": []any{map[string]any{
-			"server_uri": c.Istiod, "channel_creds": []any{map[string]string{"type": "insecure"}}, "server_features": []string{"xds_v3"},
+			"server_uri": c.IstiodAddress, "channel_creds": []any{map[string]string{"type": "insecure"}},
+			"server_features": []string{"xds_v3"},
 		}},
 		"node": map[string]any{"id": id, "metadata": metadata},
 	})
@@ -82,7 +83,7 @@ func (t *grpcTransport) ready(ctx context.Context) error {
 
 func (t *grpcTransport) send(ctx context.Context) outcome {
 	var trailer metadata.MD
-	err := t.conn.Invoke(ctx, echo.Method, new(emptypb.Empty), new(emptypb.Empty), grpc.Trailer(&trailer))
+	err := t.conn.Invoke(ctx, echo.RPCMethod, new(emptypb.Empty), new(emptypb.Empty), grpc.Trailer(&trailer))
 	get := func(key string) string {
 		if v := trailer.Get(key); len(v) > 0 {
 			return v[0]
@@ -92,7 +93,8 @@ func (t *grpcTransport) send(ctx context.Context) outcome {
 	if err != nil {
 		return outcome{failure: rpcFailure(err, get(echo.CauseKey), get(echo.VersionKey))}
 	}
-	return outcome{response: recording.PodResponses{Version: get(echo.VersionKey), Hash: get(echo.HashKey), Pod: get(echo.PodKey)}}
+	return outcome{response: recording.PodResponses{Version: get(echo.VersionKey), PodTemplateHash: get(echo.HashKey),
+		Pod: get(echo.PodKey)}}
 }
 
 func (t *grpcTransport) close() { _ = t.conn.Close() }

@@ -114,7 +114,7 @@ func (t *httpTransport) send(ctx context.Context) outcome {
 }
 
 func httpOutcome(resp *http.Response) outcome {
-	who := recording.PodResponses{Version: resp.Header.Get(echo.VersionKey), Hash: resp.Header.Get(echo.HashKey),
+	who := recording.PodResponses{Version: resp.Header.Get(echo.VersionKey), PodTemplateHash: resp.Header.Get(echo.HashKey),
 		Pod: resp.Header.Get(echo.PodKey)}
 	if resp.StatusCode == http.StatusOK && who.Pod != "" {
 		return outcome{response: who}
@@ -124,7 +124,7 @@ func httpOutcome(resp *http.Response) outcome {
 		cause = recording.OtherCause
 	}
 	return outcome{failure: recording.Failure{Cause: cause, Version: who.Version,
-		Text: fmt.Sprintf("HTTP status %s of pod %q", resp.Status, who.Pod)}}
+		FirstError: fmt.Sprintf("HTTP status %s of pod %q", resp.Status, who.Pod)}}
 }
 
 func (t *httpTransport) close() { t.transport.CloseIdleConnections() }

@@ -25,7 +25,7 @@ type transport interface {
 }
 
 func (c Config) transport() (transport, error) {
-	if c.Transport == HTTP {
+	if c.Transport == TransportHTTP {
 		return newHTTP(c)
 	}
 	return newGRPC(c)
@@ -63,8 +63,8 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	defer watch.Wait()
 	watching, stopWatching := context.WithCancel(context.WithoutCancel(ctx)) // until the last request has ended
 	defer stopWatching()
-	if cfg.Transport == GRPC {
-		w := newRouteWatcher(cfg, record.Put)
+	if cfg.Transport == TransportGRPC {
+		w := newRouteWatcher(cfg, record.Enqueue)
 		watch.Go(func() { w.run(watching) })
 		if err := w.await(ctx); err != nil {
 			return err
@@ -75,9 +75,9 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	}
 
 	start := time.Now()
-	record.Put(traffic.Line{Hello: &traffic.Hello{Client: cfg.Client, PID: os.Getpid(), StartNS: start.UnixNano(),
+	record.Enqueue(traffic.Line{Hello: &traffic.Hello{Client: cfg.ClientName, PID: os.Getpid(), StartNS: start.UnixNano(),
 		Settings: cfg.settings()}})
-	counts := newBins(cfg.Bin, start, record.Put)
+	counts := newBins(cfg.ReportInterval, start, record.Enqueue)
 	s := &schedule{cfg: cfg, start: start, bins: counts, send: t.send}
 	s.run(ctx)
 
@@ -85,7 +85,7 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	watch.Wait()
 	end := counts.totals()
 	end.AtNS = time.Now().UnixNano()
-	record.Put(traffic.Line{End: &end})
+	record.Enqueue(traffic.Line{Summary: &end})
 	return nil
 }
 
@@ -95,6 +95,6 @@ func (w *routeWatcher) await(ctx context.Context) error {
 	case <-w.first:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("istiod at %s delivered no routes to %s: %w", w.cfg.Istiod, w.cfg.Target, context.Cause(ctx))
+		return fmt.Errorf("istiod at %s delivered no routes to %s: %w", w.cfg.IstiodAddress, w.cfg.Target, context.Cause(ctx))
 	}
 }

@@ -20,12 +20,12 @@ func TestEveryHTTPRequestIsCountedOnce(t *testing.T) {
 	for _, keepAlive := range []bool{false, true} {
 		t.Run(fmt.Sprintf("keep-alive %t", keepAlive), func(t *testing.T) {
 			t.Parallel()
-			_, at := pod(t, echo.Config{Pod: "app-1", Version: "v1", Hash: "abc", FailShare: 0.3})
+			_, at := pod(t, echo.Config{Pod: "app-1", Version: "v1", TemplateHash: "abc", FailureFraction: 0.3})
 			cfg := httpConfig(at, 400)
 			cfg.KeepAlive, cfg.Duration = keepAlive, 1050*time.Millisecond
 			facts := begin(t, cfg).wait()
 			got := sum(facts, 0, always)
-			if got.due != 420 || got.answered()+got.failed() != got.due || got.failures[recording.Injected] != got.failed() {
+			if got.due != 420 || got.answered()+got.failed() != got.due || got.failures[recording.CauseInjected] != got.failed() {
 				t.Errorf("%+v, want 420 requests, of which the server failed some: %v", got, texts(facts))
 			}
 			assertShare(t, got.failed(), got.due, 0.3)
@@ -34,8 +34,8 @@ func TestEveryHTTPRequestIsCountedOnce(t *testing.T) {
 				t.Errorf("last fact %+v, want bin 10 of the last 50 ms", last)
 			}
 			for _, f := range facts {
-				for _, a := range f.Traffic.Answers {
-					if a != (recording.PodResponses{Version: "v1", Hash: "abc", Pod: "app-1", N: a.N}) {
+				for _, a := range f.Traffic.Responses {
+					if a != (recording.PodResponses{Version: "v1", PodTemplateHash: "abc", Pod: "app-1", Count: a.Count}) {
 						t.Errorf("answer %+v", a)
 					}
 				}
@@ -49,7 +49,7 @@ func texts(facts []recording.Record) (out []string) {
 	for _, f := range facts {
 		if f.Traffic != nil {
 			for _, x := range f.Traffic.Failures {
-				out = append(out, fmt.Sprint(x.N, " ", x.Cause, ": ", x.Text))
+				out = append(out, fmt.Sprint(x.Count, " ", x.Cause, ": ", x.FirstError))
 			}
 		}
 	}
@@ -65,7 +65,7 @@ func TestProxylessRequestsFollowTheWeights(t *testing.T) {
 	c := begin(t, i.config(300))
 	await.Until(t, "500 requests", func() bool { return sum(c.recorded(), 0, always).due >= 500 })
 	flip := c.now()
-	i.Set(split(0, 100, endpoints))
+	i.SetState(split(0, 100, endpoints))
 	var moved time.Duration
 	await.Until(t, "a bin of the new version alone", func() bool {
 		moved = firstBinOf(c.recorded(), flip, "v2")
@@ -91,7 +91,7 @@ func TestProxylessRequestsFollowTheWeights(t *testing.T) {
 func firstBinOf(facts []recording.Record, from time.Duration, version string) time.Duration {
 	for _, f := range facts {
 		b := f.Traffic
-		if b != nil && b.FromNS >= from.Nanoseconds() && len(b.Answers) == 1 && b.Answers[0].Version == version {
+		if b != nil && b.FromNS >= from.Nanoseconds() && len(b.Responses) == 1 && b.Responses[0].Version == version {
 			return time.Duration(b.FromNS)
 		}
 	}
@@ -113,7 +113,7 @@ func TestMaxAgeReconnectIsALosslessGap(t *testing.T) {
 	stable, _ := pod(t, echo.Config{Pod: "app-1", Version: "v1"})
 	i := newIstiod(t, 400*time.Millisecond, split(100, 0, map[string][]string{"stable": {stable}}))
 	c := begin(t, i.config(100))
-	await.Until(t, "six streams", func() bool { return i.Streams() >= 6 }) // from both the channel and the watcher
+	await.Until(t, "six streams", func() bool { return i.TotalStreams() >= 6 }) // from both the channel and the watcher
 	time.Sleep(200 * time.Millisecond)
 	facts := c.end()
 	noFailures(t, facts)
@@ -123,7 +123,7 @@ func TestMaxAgeReconnectIsALosslessGap(t *testing.T) {
 			gaps++
 			// A busy machine may reconnect slowly, and the last gap may still be open.
 			soon := g.ToNS-g.FromNS < time.Second.Nanoseconds() && strings.Contains(g.Reason, "back after")
-			if g.Resource != recording.DeliveredResource || g.Lossless != soon || g.ToNS <= g.FromNS ||
+			if g.Resource != recording.XDSStreamGapResource || g.Lossless != soon || g.ToNS <= g.FromNS ||
 				!strings.Contains(g.Reason, "max_age") {
 				t.Errorf("gap %+v", g)
 			}
@@ -147,7 +147,7 @@ func TestWithoutIstiodRequestsGoOnAndTheGapIsLossy(t *testing.T) {
 	down := c.now()
 	i.Stop()
 	time.Sleep(400 * time.Millisecond)
-	i.Set(split(0, 100, endpoints))
+	i.SetState(split(0, 100, endpoints))
 	up := c.now()
 	i.restart()
 	await.Until(t, "the new weights", func() bool { return len(samples(c.recorded())) == 5 })
@@ -169,7 +169,7 @@ func TestWithoutIstiodRequestsGoOnAndTheGapIsLossy(t *testing.T) {
 
 func TestOverloadIsAttributedToTheVersion(t *testing.T) {
 	t.Parallel()
-	cfg := echo.Config{Pod: "app-1", Version: "v1", Concurrency: 1, Work: 50 * time.Millisecond}
+	cfg := echo.Config{Pod: "app-1", Version: "v1", MaxConcurrentRequests: 1, RequestDuration: 50 * time.Millisecond}
 	grpcAt, httpAt := pod(t, cfg)
 	i := newIstiod(t, 0, split(100, 0, map[string][]string{"stable": {grpcAt}}))
 	for _, load := range []Config{i.config(100), httpConfig(httpAt, 100)} {
@@ -177,12 +177,12 @@ func TestOverloadIsAttributedToTheVersion(t *testing.T) {
 		facts := begin(t, load).wait()
 		got := sum(facts, 0, always)
 		// One request at a time at 50 ms each serves about 12 of 60.
-		if got.due != 60 || got.answered() < 3 || got.answered() > 13 || got.failures[recording.Overloaded] != got.due-got.answered() {
-			t.Errorf("%s: %+v", load.Client, got)
+		if got.due != 60 || got.answered() < 3 || got.answered() > 13 || got.failures[recording.CauseOverloaded] != got.due-got.answered() {
+			t.Errorf("%s: %+v", load.ClientName, got)
 		}
 		for _, f := range facts {
 			if f.Traffic != nil && len(f.Traffic.Failures) > 0 && f.Traffic.Failures[0].Version != "v1" {
-				t.Errorf("%s: %+v, want the version that refused", load.Client, f.Traffic.Failures[0])
+				t.Errorf("%s: %+v, want the version that refused", load.ClientName, f.Traffic.Failures[0])
 			}
 		}
 	}
@@ -198,7 +198,7 @@ func TestAServerThatHangsDoesNotStallTheSchedule(t *testing.T) {
 	}{
 		{"room for all", 1000, map[recording.Cause]int64{recording.TimedOut: 160}},
 		// 40 are sent and hang until after the end.
-		{"room for 40", 40, map[recording.Cause]int64{recording.TimedOut: 40, recording.ClientLimit: 120}},
+		{"room for 40", 40, map[recording.Cause]int64{recording.TimedOut: 40, recording.CauseClientLimit: 120}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -242,7 +242,7 @@ func TestANewPodThatDoesNotListenIsRefused(t *testing.T) {
 	cfg := i.config(400)
 	cfg.Duration = time.Second
 	got := sum(begin(t, cfg).wait(), 0, always)
-	assertShare(t, got.failures[recording.Refused], got.due, 0.5)
+	assertShare(t, got.failures[recording.CauseRefused], got.due, 0.5)
 }
 
 func TestServicesInPlaceOfSubsetsAreNamedByTheirHost(t *testing.T) {
@@ -297,7 +297,7 @@ func TestRunFailsWhenOutputIsClosed(t *testing.T) {
 func TestClientLeaksNoGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
 	t.Run("load", func(t *testing.T) {
-		grpcAt, httpAt := pod(t, echo.Config{Pod: "app-1", Version: "v1", OnTerm: echo.Drain})
+		grpcAt, httpAt := pod(t, echo.Config{Pod: "app-1", Version: "v1", OnTerm: echo.DrainOnSIGTERM})
 		i := newIstiod(t, 0, split(100, 0, map[string][]string{"stable": {grpcAt}}))
 		for _, cfg := range []Config{i.config(100), httpConfig(httpAt, 100)} {
 			cfg.Duration, cfg.KeepAlive = 200*time.Millisecond, true

@@ -38,7 +38,7 @@ func listen(t testing.TB) net.Listener {
 func pod(t testing.TB, cfg echo.Config) (grpcAt, httpAt string) {
 	t.Helper()
 	if cfg.OnTerm == "" {
-		cfg.OnTerm = echo.Exit
+		cfg.OnTerm = echo.ExitOnSIGTERM
 	}
 	grpcOn, httpOn := listen(t), listen(t)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -92,15 +92,17 @@ func split(stable, canary uint32, endpoints map[string][]string) xdstest.State {
 
 func (i *istiod) config(rate float64) Config {
 	return Config{
-		Client: GRPC, Transport: GRPC, Target: net.JoinHostPort(testHost, testPort), Rate: rate, Timeout: longTimeout, MaxInFlight: 10_000,
-		Bin: 100 * time.Millisecond, Istiod: i.address, Namespace: "demo", Pod: "load-0", IP: "127.0.0.1",
+		ClientName: TransportGRPC, Transport: TransportGRPC, Target: net.JoinHostPort(testHost, testPort),
+		RequestsPerSecond: rate, Timeout: longTimeout, MaxInFlight: 10_000,
+		ReportInterval: 100 * time.Millisecond, IstiodAddress: i.address, Namespace: "demo", Pod: "load-0", IP: "127.0.0.1",
 	}
 }
 
 func httpConfig(address string, rate float64) Config {
 	return Config{
-		Client: HTTP, Transport: HTTP, Target: "http://" + address + "/", Rate: rate, Timeout: longTimeout, MaxInFlight: 10_000,
-		Bin: 100 * time.Millisecond,
+		ClientName: TransportHTTP, Transport: TransportHTTP, Target: "http://" + address + "/", RequestsPerSecond: rate,
+		Timeout: longTimeout, MaxInFlight: 10_000,
+		ReportInterval: 100 * time.Millisecond,
 	}
 }
 
@@ -120,11 +122,12 @@ type client struct {
 func begin(t testing.TB, cfg Config) *client {
 	t.Helper()
 	c := &client{t: t, base: time.Now()}
-	c.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.Client, Base: c.base, Now: time.Now}, func(f recording.Record) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.facts = append(c.facts, f)
-	})
+	c.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.ClientName, RecordingStart: c.base, Now: time.Now},
+		func(f recording.Record) {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.facts = append(c.facts, f)
+		})
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stop = cancel
 	t.Cleanup(func() {
@@ -204,13 +207,13 @@ func sum(facts []recording.Record, from, to time.Duration) counts {
 		if b == nil || b.FromNS < from.Nanoseconds() || b.ToNS > to.Nanoseconds() {
 			continue
 		}
-		out.due += b.Due
-		out.late = max(out.late, time.Duration(b.LateNS))
-		for _, a := range b.Answers {
-			out.answers[a.Version] += a.N
+		out.due += b.ScheduledRequests
+		out.late = max(out.late, time.Duration(b.MaxSendDelayNS))
+		for _, a := range b.Responses {
+			out.answers[a.Version] += a.Count
 		}
 		for _, x := range b.Failures {
-			out.failures[x.Cause] += x.N
+			out.failures[x.Cause] += x.Count
 		}
 	}
 	return out

@@ -56,13 +56,13 @@ func (s *schedule) run(ctx context.Context) {
 
 // due returns the scheduled time of request k, as an offset from the start.
 func (s *schedule) due(k int64) time.Duration {
-	return time.Duration(float64(k) * float64(time.Second) / s.cfg.Rate)
+	return time.Duration(float64(k) * float64(time.Second) / s.cfg.RequestsPerSecond)
 }
 
 // nextWakeup returns the time of the next request, bin boundary or end of the run. It adds a
 // nanosecond because run handles only times strictly before now.
 func (s *schedule) nextWakeup(k int64, at time.Duration) time.Duration {
-	next := min(s.due(k), at-at%s.cfg.Bin+s.cfg.Bin)
+	next := min(s.due(k), at-at%s.cfg.ReportInterval+s.cfg.ReportInterval)
 	if s.cfg.Duration > 0 {
 		next = min(next, s.cfg.Duration)
 	}
@@ -77,7 +77,7 @@ func (s *schedule) launch(ctx context.Context, due time.Duration) {
 	case s.slots <- struct{}{}:
 	default:
 		s.bins.end(bin, outcome{failure: recording.Failure{
-			Cause: recording.ClientLimit, Text: fmt.Sprintf("%d requests are in flight", s.cfg.MaxInFlight),
+			Cause: recording.CauseClientLimit, FirstError: fmt.Sprintf("%d requests are in flight", s.cfg.MaxInFlight),
 		}}, 0)
 		return
 	}

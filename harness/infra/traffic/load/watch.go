@@ -74,7 +74,7 @@ func (w *routeWatcher) run(ctx context.Context) {
 // stream connects and reads responses until the stream ends. worked reports whether any response
 // arrived.
 func (w *routeWatcher) stream(ctx context.Context) (worked bool, err error) {
-	conn, err := grpc.NewClient("passthrough:///"+w.cfg.Istiod, grpc.WithTransportCredentials(insecure.NewCredentials()),
+	conn, err := grpc.NewClient("passthrough:///"+w.cfg.IstiodAddress, grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}))
 	if err != nil {
 		return false, err
@@ -134,10 +134,11 @@ func (w *routeWatcher) handleResponse(a *discovery.DiscoveryResponse, at time.Ti
 		changed = w.update(got)
 	}
 	if begins {
-		w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: at.UnixNano(), Up: true, SameWeights: err == nil && len(changed) == 0}})
+		w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: at.UnixNano(), Connected: true,
+			SameWeights: err == nil && len(changed) == 0}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
-		w.emit(traffic.Line{Weights: &traffic.Weights{AtNS: at.UnixNano(), Route: name, Percent: changed[name]}})
+		w.emit(traffic.Line{Weights: &traffic.Weights{AtNS: at.UnixNano(), Route: name, PercentByTarget: changed[name]}})
 	}
 }
 

@@ -60,7 +60,7 @@ func (r *record) lateness() []time.Duration {
 	var out []time.Duration
 	for _, f := range r.facts {
 		if f.Traffic != nil {
-			out = append(out, time.Duration(f.Traffic.LateNS))
+			out = append(out, time.Duration(f.Traffic.MaxSendDelayNS))
 		}
 	}
 	slices.Sort(out)
@@ -72,7 +72,7 @@ func (r *record) lateness() []time.Duration {
 // peak memory (target: 350 MB), final memory, and idle CPU use (target: half a core).
 func BenchmarkFleet(b *testing.B) {
 	const proxies = 3000
-	var mesh xdstest.Mesh
+	var mesh xdstest.ServiceNames
 	for i := range 50 {
 		mesh = append(mesh, fmt.Sprintf("service-%02d.demo.svc.cluster.local", i))
 	}
@@ -104,8 +104,8 @@ func BenchmarkFleet(b *testing.B) {
 // fleetLate returns the fleet's longest tick delay.
 func (r *record) fleetLate() (most time.Duration) {
 	for _, f := range r.facts {
-		if f.Late != nil {
-			most = max(most, time.Duration(f.Late.ByNS))
+		if f.LateTick != nil {
+			most = max(most, time.Duration(f.LateTick.DelayNS))
 		}
 	}
 	return most

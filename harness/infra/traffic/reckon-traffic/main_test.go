@@ -196,7 +196,8 @@ const logDelay = 20 * time.Second
 func tap(t testing.TB, client string, from io.Reader) *record {
 	t.Helper()
 	r := &record{}
-	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, Base: time.Now(), Now: time.Now, MaxDelay: logDelay},
+	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: client, RecordingStart: time.Now(),
+		Now: time.Now, MaxDelay: logDelay},
 		func(f recording.Record) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -227,11 +228,11 @@ func (r *record) counts(t testing.TB) (answered int64, failures map[recording.Ca
 		if f.Traffic == nil {
 			continue
 		}
-		for _, a := range f.Traffic.Answers {
-			answered += a.N
+		for _, a := range f.Traffic.Responses {
+			answered += a.Count
 		}
 		for _, x := range f.Traffic.Failures {
-			failures[x.Cause] += x.N
+			failures[x.Cause] += x.Count
 		}
 	}
 	return answered, failures
@@ -283,13 +284,13 @@ func TestServerExitResetsAndRefusesRequests(t *testing.T) {
 	time.Sleep(200 * time.Millisecond)
 	client.term()
 	answered, failures := r.counts(t)
-	if answered == 0 || failures[recording.Reset] == 0 || failures[recording.Refused] == 0 || len(failures) != 2 {
+	if answered == 0 || failures[recording.CauseReset] == 0 || failures[recording.CauseRefused] == 0 || len(failures) != 2 {
 		t.Errorf("%d answers, failures %v; want some reset and some refused", answered, failures)
 	}
 }
 
 // fleet starts n fake istiods and a fleet that connects to them. rest holds extra flags.
-func fleet(t testing.TB, n int, mesh xdstest.Mesh, rest ...string) (*program, *record, []*xdstest.Istiod) {
+func fleet(t testing.TB, n int, mesh xdstest.ServiceNames, rest ...string) (*program, *record, []*xdstest.Istiod) {
 	t.Helper()
 	var all []*xdstest.Istiod
 	var ready []string
@@ -314,12 +315,12 @@ func fleet(t testing.TB, n int, mesh xdstest.Mesh, rest ...string) (*program, *r
 // awaitOpen waits until n proxies are connected.
 func (r *record) awaitOpen(t testing.TB, n int64) {
 	t.Helper()
-	await.Until(t, fmt.Sprint(n, " connected proxies"), func() bool { return r.tap.FleetTotals().Open >= n })
+	await.Until(t, fmt.Sprint(n, " connected proxies"), func() bool { return r.tap.FleetTotals().OpenConnections >= n })
 }
 
 func TestFleetOutputIsCompleteAfterSIGTERM(t *testing.T) {
 	t.Parallel()
-	p, r, all := fleet(t, 2, xdstest.Mesh{"a.demo"}, "-proxies", "40")
+	p, r, all := fleet(t, 2, xdstest.ServiceNames{"a.demo"}, "-proxies", "40")
 	r.awaitOpen(t, 40)
 	if _, err := io.WriteString(p.in, `{"grow":10}`+"\n"); err != nil {
 		t.Fatal(err)
@@ -333,7 +334,8 @@ func TestFleetOutputIsCompleteAfterSIGTERM(t *testing.T) {
 	if err := r.tap.Close(); err != nil {
 		t.Error(err)
 	}
-	if totals := r.tap.FleetTotals(); p.exitCode() != 0 || totals.Proxies != 50 || totals.Connects-totals.Closes != totals.Open {
+	if totals := r.tap.FleetTotals(); p.exitCode() != 0 || totals.ProxiesStarted != 50 ||
+		totals.Connects-totals.Closes != totals.OpenConnections {
 		t.Errorf("exit code %d, %+v", p.exitCode(), totals)
 	}
 }

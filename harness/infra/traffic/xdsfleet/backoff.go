@@ -38,9 +38,9 @@ func randomRemainingLifetime(shortest, most time.Duration, random *rand.Rand) ti
 // 1.1 times the maximum age (grpc-go, internal/transport/http2_server.go, getJitter) and closes the
 // connection after the grace period.
 func (c Config) lifetimeRange() (shortest, most time.Duration) {
-	grace := c.Grace
+	grace := c.ConnectionAgeGrace
 	if c.CloseOnGoAway {
 		grace = 0
 	}
-	return c.Age*9/10 + grace, c.Age*11/10 + grace
+	return c.MaxConnectionAge*9/10 + grace, c.MaxConnectionAge*11/10 + grace
 }

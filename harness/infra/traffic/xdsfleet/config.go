@@ -49,27 +49,27 @@ import (
 
 // Config specifies the number and behavior of the proxies. Parse builds it from a command line.
 type Config struct {
-	// Client is the name in the recording.
-	Client string
-	// Proxies is the initial number of proxies. FirstProxyID is the ID of the first one.
-	Proxies, First int
-	// Istiod is the host:port of plaintext xDS. If empty, each connection picks a Ready replica.
-	Istiod string
-	// Identify makes each stream request the replica's name.
-	Identify bool
+	// ClientName is the name in the recording.
+	ClientName string
+	// InitialProxies is the initial number of proxies. FirstProxyID is the ID of the first one.
+	InitialProxies, FirstProxyID int
+	// IstiodAddress is the host:port of plaintext xDS. If empty, each connection picks a Ready replica.
+	IstiodAddress string
+	// RequestReplicaName makes each stream request the replica's name.
+	RequestReplicaName bool
 	// ProxyVersion is the version that the proxies report. istiod counts connections by it.
 	ProxyVersion string
 	// Namespace is the namespace that the proxies report.
 	Namespace string
-	// Ramp is the time over which the proxies start.
-	Ramp time.Duration
-	// Synchronized stops proxies from closing connections themselves. Without it, each closes its
+	// RampUpDuration is the time over which the proxies start.
+	RampUpDuration time.Duration
+	// NoLifetimeStagger stops proxies from closing connections themselves. Without it, each closes its
 	// first connection after a random remaining lifetime, which staggers ages as in a long-running
 	// mesh.
-	Synchronized bool
-	// Age and ConnectionAgeGrace must match istiod's settings. Lifetimes are drawn from 0.9 to 1.1
+	NoLifetimeStagger bool
+	// MaxConnectionAge and ConnectionAgeGrace must match istiod's settings. Lifetimes are drawn from 0.9 to 1.1
 	// times MaxConnectionAge, plus ConnectionAgeGrace unless CloseOnGoAway is set.
-	Age, Grace time.Duration
+	MaxConnectionAge, ConnectionAgeGrace time.Duration
 	// CloseOnGoAway makes proxies disconnect on GOAWAY. By default they wait for istiod to close
 	// the connection, as pilot-agent does.
 	CloseOnGoAway bool
@@ -86,18 +86,19 @@ func Parse(args []string, usage io.Writer) (Config, error) {
 	f := flag.NewFlagSet("fleet", flag.ContinueOnError)
 	f.SetOutput(usage)
 	var c Config
-	f.StringVar(&c.Client, "client", "fleet", "name in the recording")
-	f.IntVar(&c.Proxies, "proxies", 0, "how many proxies begin")
-	f.IntVar(&c.First, "first", 0, "number of the first proxy: fleets of one recording must not share any")
-	f.StringVar(&c.Istiod, "istiod", "", "HOST:PORT of plaintext xDS (default: of a replica that is ready, as told on standard input)")
-	f.BoolVar(&c.Identify, "identify", false,
+	f.StringVar(&c.ClientName, "client", "fleet", "name in the recording")
+	f.IntVar(&c.InitialProxies, "proxies", 0, "how many proxies begin")
+	f.IntVar(&c.FirstProxyID, "first", 0, "number of the first proxy: fleets of one recording must not share any")
+	f.StringVar(&c.IstiodAddress, "istiod", "",
+		"HOST:PORT of plaintext xDS (default: of a replica that is ready, as told on standard input)")
+	f.BoolVar(&c.RequestReplicaName, "identify", false,
 		"ask each replica for its name, which istiod tells only with ENABLE_DEBUG_ENDPOINT_AUTH=false")
 	f.StringVar(&c.ProxyVersion, "cohort", "fleet", "version that the proxies say they have: the label of pilot_xds")
 	f.StringVar(&c.Namespace, "namespace", "mesh", "namespace that the proxies say they are in")
-	f.DurationVar(&c.Ramp, "over", 0, "how long it takes until all have begun, evenly")
-	f.BoolVar(&c.Synchronized, "together", false, "connections that begin together end together (default: as after a long time)")
-	f.DurationVar(&c.Age, "age", 0, "istiod's keepaliveMaxServerConnectionAge; needed without -together")
-	f.DurationVar(&c.Grace, "grace", 11*time.Second, "how long after its age istiod cuts off a proxy that waits")
+	f.DurationVar(&c.RampUpDuration, "over", 0, "how long it takes until all have begun, evenly")
+	f.BoolVar(&c.NoLifetimeStagger, "together", false, "connections that begin together end together (default: as after a long time)")
+	f.DurationVar(&c.MaxConnectionAge, "age", 0, "istiod's keepaliveMaxServerConnectionAge; needed without -together")
+	f.DurationVar(&c.ConnectionAgeGrace, "grace", 11*time.Second, "how long after its age istiod cuts off a proxy that waits")
 	f.BoolVar(&c.CloseOnGoAway, "close-on-goaway", false, "leave when asked to (default: wait to be cut off, as pilot-agent)")
 	f.Uint64Var(&c.Seed, "seed", 1, "of all randomness")
 	if err := f.Parse(args); err != nil {
@@ -117,18 +118,20 @@ func (c Config) check() error {
 			wrong = append(wrong, fmt.Sprintf(format, args...))
 		}
 	}
-	need(c.Client != "", "-client is empty")
-	need(c.Proxies > 0 && c.Proxies <= maxProxies, "-proxies is %d, want 1 to %d", c.Proxies, maxProxies)
-	need(c.First >= 0 && c.First <= maxProxies-c.Proxies, "-first is %d, want 0 to %d", c.First, maxProxies-c.Proxies)
-	if c.Istiod != "" {
-		host, port, err := net.SplitHostPort(c.Istiod)
-		need(err == nil && host != "" && port != "", "-istiod is %q, want HOST:PORT", c.Istiod)
+	need(c.ClientName != "", "-client is empty")
+	need(c.InitialProxies > 0 && c.InitialProxies <= maxProxies, "-proxies is %d, want 1 to %d", c.InitialProxies, maxProxies)
+	need(c.FirstProxyID >= 0 && c.FirstProxyID <= maxProxies-c.InitialProxies, "-first is %d, want 0 to %d",
+		c.FirstProxyID, maxProxies-c.InitialProxies)
+	if c.IstiodAddress != "" {
+		host, port, err := net.SplitHostPort(c.IstiodAddress)
+		need(err == nil && host != "" && port != "", "-istiod is %q, want HOST:PORT", c.IstiodAddress)
 	}
 	need(c.ProxyVersion != "", "-cohort is empty")
 	need(c.Namespace != "" && !strings.ContainsAny(c.Namespace, "~."), "-namespace is %q, want a namespace", c.Namespace)
-	need(c.Ramp >= 0, "-over is %v", c.Ramp)
-	need(c.Age > 0 || c.Synchronized && c.Age == 0, "-age is %v, want more than 0, or -together", c.Age)
-	need(c.Grace >= 0, "-grace is %v", c.Grace)
+	need(c.RampUpDuration >= 0, "-over is %v", c.RampUpDuration)
+	need(c.MaxConnectionAge > 0 || c.NoLifetimeStagger && c.MaxConnectionAge == 0, "-age is %v, want more than 0, or -together",
+		c.MaxConnectionAge)
+	need(c.ConnectionAgeGrace >= 0, "-grace is %v", c.ConnectionAgeGrace)
 	if len(wrong) == 0 {
 		return nil
 	}
@@ -136,9 +139,11 @@ func (c Config) check() error {
 }
 
 // settings returns the configuration as reported in the Hello line.
-func (c Config) settings() traffic.FleetSettings {
-	return traffic.FleetSettings{
-		Proxies: c.Proxies, ProxyVersion: c.ProxyVersion, Istiod: c.Istiod, RampNS: c.Ramp.Nanoseconds(), Synchronized: c.Synchronized,
-		AgeNS: c.Age.Nanoseconds(), GraceNS: c.Grace.Nanoseconds(), CloseOnGoAway: c.CloseOnGoAway, Seed: c.Seed,
+func (c Config) settings() traffic.SimulatedProxySettings {
+	return traffic.SimulatedProxySettings{
+		InitialProxies: c.InitialProxies, ProxyVersion: c.ProxyVersion, IstiodAddress: c.IstiodAddress,
+		RampUpNS: c.RampUpDuration.Nanoseconds(), NoLifetimeStagger: c.NoLifetimeStagger,
+		MaxConnectionAgeNS: c.MaxConnectionAge.Nanoseconds(), GraceNS: c.ConnectionAgeGrace.Nanoseconds(),
+		CloseOnGoAway: c.CloseOnGoAway, Seed: c.Seed,
 	}
 }

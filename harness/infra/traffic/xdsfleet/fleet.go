@@ -17,7 +17,7 @@ import (
 type fleet struct {
 	cfg     Config
 	journal *journal
-	pick    Picker
+	pick    ReplicaPicker
 	ready   *readySet // nil if all proxies use one address
 	next    int       // ID of the next proxy
 
@@ -32,7 +32,7 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 	if err := cfg.check(); err != nil {
 		return err
 	}
-	if err := checkFileLimit(cfg.Proxies); err != nil {
+	if err := checkFileLimit(cfg.InitialProxies); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -52,8 +52,8 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 			cancel(fatalError{err})
 		}
 	}()
-	f := &fleet{cfg: cfg, next: cfg.First}
-	err := f.run(ctx, commands, record.Put)
+	f := &fleet{cfg: cfg, next: cfg.FirstProxyID}
+	err := f.run(ctx, commands, record.Enqueue)
 	record.Close()
 	if broken, ok := errors.AsType[fatalError](context.Cause(ctx)); ok {
 		return broken.error
@@ -65,8 +65,8 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 type fatalError struct{ error }
 
 func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traffic.Line)) error {
-	f.pick = service(f.cfg.Istiod)
-	if f.cfg.Istiod == "" {
+	f.pick = service(f.cfg.IstiodAddress)
+	if f.cfg.IstiodAddress == "" {
 		f.ready = &readySet{}
 		f.pick = f.ready
 		if err := f.awaitReady(ctx, commands); err != nil {
@@ -74,14 +74,15 @@ func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traff
 		}
 	}
 	start := time.Now()
-	put(traffic.Line{Hello: &traffic.Hello{Client: f.cfg.Client, PID: os.Getpid(), StartNS: start.UnixNano(), Fleet: f.cfg.settings()}})
+	put(traffic.Line{Hello: &traffic.Hello{Client: f.cfg.ClientName, PID: os.Getpid(), StartNS: start.UnixNano(),
+		ProxySettings: f.cfg.settings()}})
 	f.journal = newJournal(start, put)
 	writing, stopWriting := context.WithCancel(context.WithoutCancel(ctx)) // until the last proxy has left
 	var writer sync.WaitGroup
 	writer.Go(func() { f.journal.run(writing) })
 
 	ctx, leave := context.WithCancelCause(ctx)
-	f.startProxies(ctx, f.cfg.Proxies, f.cfg.Ramp, !f.cfg.Synchronized)
+	f.startProxies(ctx, f.cfg.InitialProxies, f.cfg.RampUpDuration, !f.cfg.NoLifetimeStagger)
 	err := f.runCommands(ctx, commands)
 
 	leave(err)
@@ -130,9 +131,9 @@ func (f *fleet) runCommands(ctx context.Context, commands <-chan command) error 
 
 func (f *fleet) do(ctx context.Context, c command) error {
 	if !c.setReady {
-		all := f.next - f.cfg.First + c.grow
+		all := f.next - f.cfg.FirstProxyID + c.grow
 		if f.next+c.grow > maxProxies {
-			return fmt.Errorf("the fleet is to grow to %d proxies from number %d on, want up to %d", all, f.cfg.First, maxProxies)
+			return fmt.Errorf("the fleet is to grow to %d proxies from number %d on, want up to %d", all, f.cfg.FirstProxyID, maxProxies)
 		}
 		if err := checkFileLimit(all); err != nil {
 			return err

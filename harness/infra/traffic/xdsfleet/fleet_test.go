@@ -23,7 +23,7 @@ import (
 func TestEveryProxyIsConnectedAndTheRecordAddsUp(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 3, 0, 0, "a.demo", "b.demo")
-	r := startFleet(t, Config{Proxies: 60, Synchronized: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 60, NoLifetimeStagger: true, Seed: 1}, ready)
 	r.await(60, recording.Connected)
 	r.sendCommand(`{"grow":30,"over":"100ms"}`)
 	connected := r.await(90, recording.Connected)
@@ -38,7 +38,7 @@ func TestEveryProxyIsConnectedAndTheRecordAddsUp(t *testing.T) {
 	}
 	totals := r.end()
 	totals.Intervals = 0
-	if want := (traffic.FleetTotals{Proxies: 90, Connects: 90, Open: 90}); totals != want {
+	if want := (traffic.FleetTotals{ProxiesStarted: 90, Connects: 90, OpenConnections: 90}); totals != want {
 		t.Errorf("%+v, want %+v", totals, want)
 	}
 }
@@ -46,11 +46,11 @@ func TestEveryProxyIsConnectedAndTheRecordAddsUp(t *testing.T) {
 func TestProxyStaysAfterGoAwayUntilClosed(t *testing.T) {
 	t.Parallel()
 	_, ready := replicas(t, 2, 300*time.Millisecond, 100*time.Millisecond, "a.demo")
-	r := startFleet(t, Config{Proxies: 20, Synchronized: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 20, NoLifetimeStagger: true, Seed: 1}, ready)
 	asked := r.await(20, recording.GoAway)[:20]
 	closed := r.await(20, recording.Closed)[:20]
 	r.await(40, recording.Connected)
-	if totals := r.end(); totals.Connects-totals.Closes != totals.Open || totals.GoAways < totals.Closes {
+	if totals := r.end(); totals.Connects-totals.Closes != totals.OpenConnections || totals.GoAways < totals.Closes {
 		t.Errorf("%+v", totals)
 	}
 	since := map[string]int64{}
@@ -61,7 +61,7 @@ func TestProxyStaysAfterGoAwayUntilClosed(t *testing.T) {
 		since[e.Proxy] = e.AgeNS
 	}
 	for _, e := range closed {
-		if e.Code != "Unavailable" || e.AgeNS <= since[e.Proxy] || since[e.Proxy] == 0 {
+		if e.GRPCCode != "Unavailable" || e.AgeNS <= since[e.Proxy] || since[e.Proxy] == 0 {
 			t.Errorf("cut off: %+v", e)
 		}
 	}
@@ -70,9 +70,9 @@ func TestProxyStaysAfterGoAwayUntilClosed(t *testing.T) {
 func TestCloseOnGoAway(t *testing.T) {
 	t.Parallel()
 	_, ready := replicas(t, 2, 300*time.Millisecond, longTimeout, "a.demo")
-	r := startFleet(t, Config{Proxies: 10, Synchronized: true, CloseOnGoAway: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 10, NoLifetimeStagger: true, CloseOnGoAway: true, Seed: 1}, ready)
 	for _, e := range r.await(10, recording.Closed) {
-		if e.Code != "" || e.Text != errGoAway.Error() {
+		if e.GRPCCode != "" || e.ErrorMessage != errGoAway.Error() {
 			t.Errorf("%+v", e)
 		}
 	}
@@ -84,12 +84,12 @@ func TestCloseOnGoAway(t *testing.T) {
 func TestConnectionsToAReplicaThatDiesAreLostAndGoToOthers(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 2, 0, 0, "a.demo")
-	r := startFleet(t, Config{Proxies: 20, Synchronized: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 20, NoLifetimeStagger: true, Seed: 1}, ready)
 	r.await(20, recording.Connected)
 	lost := all[0].OpenStreams()
 	all[0].Stop()
 	for _, e := range r.await(lost, recording.Closed) {
-		if e.Replica != "istiod-0" || e.Code != "Unavailable" {
+		if e.Replica != "istiod-0" || e.GRPCCode != "Unavailable" {
 			t.Errorf("%+v", e)
 		}
 	}
@@ -101,7 +101,7 @@ func TestConnectionsToAReplicaThatDiesAreLostAndGoToOthers(t *testing.T) {
 			t.Errorf("%+v", e)
 		}
 	}
-	if totals := r.end(); totals.GoAways != 0 || totals.Open != 20 || lost == 0 {
+	if totals := r.end(); totals.GoAways != 0 || totals.OpenConnections != 20 || lost == 0 {
 		t.Errorf("%d lost: %+v", lost, totals)
 	}
 }
@@ -109,7 +109,7 @@ func TestConnectionsToAReplicaThatDiesAreLostAndGoToOthers(t *testing.T) {
 func TestDrainingReplicaSendsGoAway(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0, "a.demo")
-	r := startFleet(t, Config{Proxies: 5, Synchronized: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 5, NoLifetimeStagger: true, Seed: 1}, ready)
 	r.await(5, recording.Connected)
 	go all[0].Drain()
 	r.await(5, recording.GoAway)
@@ -118,7 +118,7 @@ func TestDrainingReplicaSendsGoAway(t *testing.T) {
 	}
 	all[0].Stop()
 	for _, e := range r.await(5, recording.Closed) {
-		if e.Code == "" || e.Replica != "istiod-0" {
+		if e.GRPCCode == "" || e.Replica != "istiod-0" {
 			t.Errorf("%+v", e)
 		}
 	}
@@ -135,15 +135,15 @@ func TestRejectionsAreRecordedWithCodes(t *testing.T) {
 		}
 		return nil
 	}
-	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 1, NoLifetimeStagger: true, Seed: 1}, ready)
 	r.await(1, recording.Connected)
 	for _, e := range r.events(recording.Rejected) {
-		if e.Code != "ResourceExhausted" || e.Text != "request rate limit exceeded" || e.Replica != "istiod-0" {
+		if e.GRPCCode != "ResourceExhausted" || e.ErrorMessage != "request rate limit exceeded" || e.Replica != "istiod-0" {
 			t.Errorf("%+v", e)
 		}
 	}
 	for _, e := range slices.Concat(r.events(recording.Rejected), r.events(recording.Connected)) {
-		if e.AcceptedNS <= 0 || e.TookNS < e.AcceptedNS {
+		if e.AcceptedNS <= 0 || e.AttemptDurationNS < e.AcceptedNS {
 			t.Errorf("an attempt that takes no time: %+v", e)
 		}
 	}
@@ -155,12 +155,12 @@ func TestRejectionsAreRecordedWithCodes(t *testing.T) {
 func TestNoReadyReplicaIsARejection(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0)
-	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, `{"ready":[]}`, ready)
+	r := startFleet(t, Config{InitialProxies: 1, NoLifetimeStagger: true, Seed: 1}, `{"ready":[]}`, ready)
 	r.await(1, recording.Connected)
 	r.sendCommand(`{"ready":[]}`)
 	all[0].Stop()
-	if got := r.await(1, recording.Rejected)[0]; got.Code != "Unavailable" || got.Text != "no replica is ready" ||
-		got.Replica != "" || got.TookNS != 0 {
+	if got := r.await(1, recording.Rejected)[0]; got.GRPCCode != "Unavailable" || got.ErrorMessage != "no replica is ready" ||
+		got.Replica != "" || got.AttemptDurationNS != 0 {
 		t.Errorf("%+v", got)
 	}
 	r.end()
@@ -169,14 +169,15 @@ func TestNoReadyReplicaIsARejection(t *testing.T) {
 func TestStaggeredProxiesCloseOnlyFirstConnection(t *testing.T) {
 	t.Parallel()
 	_, ready := replicas(t, 2, 0, 0)
-	r := startFleet(t, Config{Proxies: 20, Age: 500 * time.Millisecond, Grace: 100 * time.Millisecond, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 20, MaxConnectionAge: 500 * time.Millisecond,
+		ConnectionAgeGrace: 100 * time.Millisecond, Seed: 1}, ready)
 	for _, e := range r.await(20, recording.Closed) {
-		if e.Code != "" || e.Text != errLifetimeOver.Error() {
+		if e.GRPCCode != "" || e.ErrorMessage != errLifetimeOver.Error() {
 			t.Errorf("%+v", e)
 		}
 	}
 	r.await(40, recording.Connected)
-	if totals := r.end(); totals.Closes != 20 || totals.Open != 20 {
+	if totals := r.end(); totals.Closes != 20 || totals.OpenConnections != 20 {
 		t.Errorf("%+v: only first connections may end", totals)
 	}
 }
@@ -195,7 +196,7 @@ func TestIdentifyNamesReplicaBehindService(t *testing.T) {
 			t.Parallel()
 			all, ready := replicas(t, 1, 0, 0, "a.demo")
 			_, addr, _ := strings.Cut(strings.Trim(ready, `{"ready:[]}`), "=")
-			r := startFleet(t, Config{Proxies: 3, Synchronized: true, Istiod: addr, Identify: tt.identify})
+			r := startFleet(t, Config{InitialProxies: 3, NoLifetimeStagger: true, IstiodAddress: addr, RequestReplicaName: tt.identify})
 			for _, e := range r.await(3, recording.Connected) {
 				if e.Replica != tt.want {
 					t.Errorf("%+v, want %q", e, tt.want)
@@ -255,7 +256,7 @@ func describeRequests(requests []*discovery.DeltaDiscoveryRequest) []string {
 func TestProxySubscribesInEnvoyOrder(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0, "a.demo", "b.demo")
-	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 1, NoLifetimeStagger: true, Seed: 1}, ready)
 	first := awaitRequest(t, all[0], routeType)
 	want := []string{
 		"cohort-1 Cluster", "ack Cluster", "ClusterLoadAssignment +outbound|80||a.demo +outbound|80||b.demo", "ack ClusterLoadAssignment",
@@ -275,9 +276,9 @@ func TestProxySubscribesInEnvoyOrder(t *testing.T) {
 func TestPushUpdatesSubscriptions(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 1, 0, 0, "a.demo", "b.demo")
-	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, ready)
+	r := startFleet(t, Config{InitialProxies: 1, NoLifetimeStagger: true, Seed: 1}, ready)
 	before := len(awaitRequest(t, all[0], routeType))
-	all[0].Push(xdstest.Mesh{"b.demo", "c.demo"})
+	all[0].Push(xdstest.ServiceNames{"b.demo", "c.demo"})
 	// Pushes and acknowledgements interleave, so compare only subscription changes.
 	var changes []string
 	await.Until(t, "two changes", func() bool {
@@ -300,7 +301,8 @@ func TestReconnectSendsInitialVersions(t *testing.T) {
 	t.Parallel()
 	all, ready := replicas(t, 2, 0, 0, "a.demo")
 	one, two, _ := strings.Cut(strings.Trim(ready, `{"ready:[]}`), `","`)
-	r := startFleet(t, Config{Proxies: 1, Synchronized: true, Seed: 1}, `{"ready":["istiod-`+strings.TrimPrefix(one, "istiod-")+`"]}`)
+	r := startFleet(t, Config{InitialProxies: 1, NoLifetimeStagger: true, Seed: 1},
+		`{"ready":["istiod-`+strings.TrimPrefix(one, "istiod-")+`"]}`)
 	awaitRequest(t, all[0], routeType)
 	r.sendCommand(`{"ready":["` + two + `"]}`)
 	all[0].Stop()
@@ -340,7 +342,8 @@ func TestInvalidCommandStopsFleet(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			cfg := Config{Client: "fleet", Proxies: 1, Istiod: tt.istiod, Synchronized: true, ProxyVersion: "c", Namespace: "n"}
+			cfg := Config{ClientName: "fleet", InitialProxies: 1, IstiodAddress: tt.istiod, NoLifetimeStagger: true,
+				ProxyVersion: "c", Namespace: "n"}
 			err := Run(t.Context(), cfg, strings.NewReader(tt.control+"\n"), io.Discard)
 			if err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("error %v, want %q", err, tt.want)
@@ -353,7 +356,8 @@ func TestAFleetThatCannotWriteEnds(t *testing.T) {
 	t.Parallel()
 	out, in := io.Pipe()
 	_ = out.Close()
-	cfg := Config{Client: "fleet", Proxies: 1, Istiod: "127.0.0.1:1", Synchronized: true, ProxyVersion: "c", Namespace: "n"}
+	cfg := Config{ClientName: "fleet", InitialProxies: 1, IstiodAddress: "127.0.0.1:1", NoLifetimeStagger: true,
+		ProxyVersion: "c", Namespace: "n"}
 	if err := Run(t.Context(), cfg, strings.NewReader(""), in); err == nil || !strings.Contains(err.Error(), "writing line 0") {
 		t.Errorf("error %v", err)
 	}

@@ -49,7 +49,7 @@ func (j *journal) add(e recording.Connection, of connection) int64 {
 	case of.sinceNS != 0:
 		e.AgeNS = e.AtNS - of.sinceNS
 	case of.triedNS != 0 && e.Event != recording.ProxyStopped:
-		e.TookNS = e.AtNS - of.triedNS
+		e.AttemptDurationNS = e.AtNS - of.triedNS
 		if of.acceptedNS != 0 {
 			e.AcceptedNS = of.acceptedNS - of.triedNS
 		}
@@ -109,5 +109,5 @@ func (j *journal) end() {
 	j.write(0, true)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.put(traffic.Line{End: &traffic.Summary{AtNS: j.edgeNS, Fleet: j.totals}})
+	j.put(traffic.Line{Summary: &traffic.Summary{AtNS: j.edgeNS, ProxyTotals: j.totals}})
 }

@@ -229,8 +229,8 @@ func TestBackoffDoublesWithFullJitter(t *testing.T) {
 func TestRemainingLifetimeDistribution(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	for _, c := range []Config{{Age: 60 * time.Second, Grace: 11 * time.Second},
-		{Age: 60 * time.Second, Grace: 11 * time.Second, CloseOnGoAway: true}} {
+	for _, c := range []Config{{MaxConnectionAge: 60 * time.Second, ConnectionAgeGrace: 11 * time.Second},
+		{MaxConnectionAge: 60 * time.Second, ConnectionAgeGrace: 11 * time.Second, CloseOnGoAway: true}} {
 		shortest, most := c.lifetimeRange()
 		a, b := shortest.Seconds(), most.Seconds()
 		if want := 54.0; c.CloseOnGoAway && a != want || !c.CloseOnGoAway && a != want+11 {

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 )
 
-// Picker chooses the replica for a new connection. ok is false if none is available. name is empty
+// ReplicaPicker chooses the replica for a new connection. ok is false if none is available. name is empty
 // if only the responses can identify the replica.
-type Picker interface {
+type ReplicaPicker interface {
 	Pick(random *rand.Rand) (name, addr string, ok bool)
 }
 

@@ -22,7 +22,7 @@ import (
 type proxy struct {
 	cfg     *Config
 	journal *journal
-	pick    Picker
+	pick    ReplicaPicker
 	number  int
 	random  *rand.Rand
 	backoff reconnectBackoff
@@ -116,9 +116,9 @@ func (p *proxy) record(event recording.ConnectionEvent, picked string, err error
 		e.Replica = picked
 	}
 	if err != nil {
-		e.Text = truncate(err.Error())
+		e.ErrorMessage = truncate(err.Error())
 		if s, ok := status.FromError(err); ok {
-			e.Code, e.Text = s.Code().String(), truncate(s.Message())
+			e.GRPCCode, e.ErrorMessage = s.Code().String(), truncate(s.Message())
 		}
 	}
 	p.journal.add(e, p.conn)

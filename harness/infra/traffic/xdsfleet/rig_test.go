@@ -35,12 +35,13 @@ type rig struct {
 
 func startFleet(t testing.TB, cfg Config, control ...string) *rig {
 	t.Helper()
-	if cfg.Client == "" {
-		cfg.Client = "fleet"
+	if cfg.ClientName == "" {
+		cfg.ClientName = "fleet"
 	}
 	cfg.ProxyVersion, cfg.Namespace = "cohort-1", "mesh"
 	r := &rig{t: t, done: make(chan struct{}), change: make(chan struct{})}
-	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.Client, Base: time.Now(), Now: time.Now, MaxDelay: longTimeout},
+	r.tap = traffic.NewOutputReader(traffic.OutputReaderConfig{Client: cfg.ClientName, RecordingStart: time.Now(),
+		Now: time.Now, MaxDelay: longTimeout},
 		r.take)
 	var ctx context.Context
 	ctx, r.stop = context.WithCancel(t.Context())

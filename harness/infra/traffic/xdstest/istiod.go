@@ -26,9 +26,9 @@ import (
 // syncType is the debug type whose response includes the replica's name.
 const syncType = "istio.io/debug/syncz"
 
-// Mesh lists the Services that the fake istiod delivers. Each gets a cluster with endpoints and a
+// ServiceNames lists the Services that the fake istiod delivers. Each gets a cluster with endpoints and a
 // listener with a route. "BlackHoleCluster", which has no endpoints, is always included.
-type Mesh []string
+type ServiceNames []string
 
 // Istiod is a fake istiod replica for sidecars. It serves delta ADS with names, versions and
 // nonces, enforces a maximum connection age, and can reject streams.
@@ -40,7 +40,7 @@ type Istiod struct {
 	RejectStream func() error
 
 	mu       sync.Mutex
-	mesh     Mesh
+	mesh     ServiceNames
 	version  int
 	changed  chan struct{} // closed at the next change
 	streams  int
@@ -50,7 +50,7 @@ type Istiod struct {
 }
 
 // NewIstiod returns a fake istiod that serves mesh after Start.
-func NewIstiod(name string, mesh Mesh) *Istiod {
+func NewIstiod(name string, mesh ServiceNames) *Istiod {
 	return &Istiod{Name: name, mesh: mesh, version: 1, changed: make(chan struct{})}
 }
 
@@ -73,7 +73,7 @@ func (i *Istiod) Stop() { i.grpc.Stop() }
 func (i *Istiod) Drain() { i.grpc.GracefulStop() }
 
 // Push replaces the mesh and pushes it to all streams.
-func (i *Istiod) Push(mesh Mesh) {
+func (i *Istiod) Push(mesh ServiceNames) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.mesh = mesh
@@ -141,7 +141,7 @@ func (i *Istiod) count(by int) {
 	i.streams += by
 }
 
-func (i *Istiod) current() (Mesh, int, <-chan struct{}) {
+func (i *Istiod) current() (ServiceNames, int, <-chan struct{}) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.mesh, i.version, i.changed
@@ -254,7 +254,7 @@ func (s *sidecar) send(typ string, names, removed []string) error {
 }
 
 // names returns the resource names of a wildcard type.
-func (m Mesh) names(typ string) []string {
+func (m ServiceNames) names(typ string) []string {
 	var out []string
 	for _, service := range m {
 		if typ == clusterType {

@@ -72,8 +72,8 @@ func New(host, port string, state State) *Server {
 	return &Server{host: host, port: port, state: state, version: 1, changed: make(chan struct{})}
 }
 
-// Set replaces the state and pushes it to all streams.
-func (s *Server) Set(state State) {
+// SetState replaces the state and pushes it to all streams.
+func (s *Server) SetState(state State) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state = state
@@ -98,8 +98,8 @@ func (s *Server) Start(on net.Listener, maxAge time.Duration) {
 // Stop cuts all streams and closes the listener.
 func (s *Server) Stop() { s.grpc.Stop() }
 
-// Streams returns the total number of streams opened.
-func (s *Server) Streams() int {
+// TotalStreams returns the total number of streams opened.
+func (s *Server) TotalStreams() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.streams

@@ -14,7 +14,7 @@ type state struct {
 	c        Case
 	machine  *deployment.Machine
 	trace    deployment.Trace // since the last move
-	envelope deployment.Envelope
+	envelope deployment.RolloutBounds
 	history  *deployment.History
 	removed  []deployment.Revision
 	err      error // error of the last undo
@@ -24,7 +24,7 @@ func newState(c Case) *state {
 	s := &state{c: c, machine: deployment.NewMachine(c.Spec)}
 	s.history = deployment.NewHistory("web", c.limit)
 	if c.Kind == "explore" {
-		s.envelope = deployment.Explore(c.Spec, c.chaos, c.sets...)
+		s.envelope = deployment.ExploreAllRollouts(c.Spec, c.chaos, c.sets...)
 	}
 	return s
 }
@@ -56,7 +56,7 @@ func compileFenceposts(words []string) (runFunc, error) {
 		return nil, fmt.Errorf("expected: REPLICAS SURGE UNAVAILABLE")
 	}
 	return func(s *state) error {
-		a, b := deployment.Fenceposts(n[0], s.c.Spec.Surge, s.c.Spec.Unavailable)
+		a, b := deployment.ResolveSurgeAndUnavailable(n[0], s.c.Spec.Surge, s.c.Spec.Unavailable)
 		return same("surge, unavailable", []int{a, b}, n[1:])
 	}, nil
 }
@@ -69,7 +69,7 @@ func compileReconcile(words []string) (runFunc, error) {
 	want, err := parseWrites(words[1:])
 	return func(s *state) error {
 		v := deployment.NewView(s.c.Spec, s.c.sets...)
-		return sameText("writes", v.Describe(deployment.Reconcile(v)), want)
+		return sameText("writes", v.DescribeWrites(deployment.Reconcile(v)), want)
 	}, err
 }
 
@@ -105,21 +105,21 @@ func compileTrace(words []string) (runFunc, error) {
 			return nil, fmt.Errorf("expected: sizes VERSION and one N or more")
 		}
 		want, err := maxNumber.ParseAll(rest[1:])
-		return func(s *state) error { return same("sizes of "+rest[0], s.trace.Sizes(rest[0]), want) }, err
+		return func(s *state) error { return same("sizes of "+rest[0], s.trace.SizeSequence(rest[0]), want) }, err
 	case "final":
-		return func(s *state) error { return sameText("final", final(s.trace.Final()), strings.Join(rest, " ")) }, nil
+		return func(s *state) error { return sameText("final", final(s.trace.FinalRow()), strings.Join(rest, " ")) }, nil
 	case "least", "most":
 		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error {
 			got := s.trace.MinAvailable()
 			if words[0] == "most" {
-				got = s.trace.MaxTotal()
+				got = s.trace.MaxTotalReplicas()
 			}
 			return same(words[0], []int{got}, want)
 		}, err
 	case "complete":
 		return func(s *state) error {
-			return sameText("complete", yesNo(s.trace.Complete()), strings.Join(rest, " "))
+			return sameText("complete", yesNo(s.trace.IsRolloutComplete()), strings.Join(rest, " "))
 		}, nil
 	}
 	return nil, fmt.Errorf("unknown line %q (known: writes, sizes, final, least, most, complete, and moves)", words[0])
@@ -128,7 +128,7 @@ func compileTrace(words []string) (runFunc, error) {
 func writes(t deployment.Trace) string {
 	var out []string
 	for _, w := range t.Writes() {
-		out = append(out, fmt.Sprintf("%s → %d", w.Version, w.To))
+		out = append(out, fmt.Sprintf("%s → %d", w.Version, w.ToReplicas))
 	}
 	if len(out) == 0 {
 		return "nothing"
@@ -152,14 +152,14 @@ func compileExplore(words []string) (runFunc, error) {
 		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error {
 			e := s.envelope
-			got := map[string]int{"least": e.MinAvailable, "most": e.MaxTotal, "pods": e.MaxPods}[words[0]]
+			got := map[string]int{"least": e.MinAvailable, "most": e.MaxTotalReplicas, "pods": e.MaxPods}[words[0]]
 			return same(words[0], []int{got}, want)
 		}, err
 	case "unique", "enumerated":
 		return func(s *state) error {
-			got := s.envelope.Unique
+			got := s.envelope.HasUniqueScalingOrder
 			if words[0] == "enumerated" {
-				got = s.envelope.Enumerated
+				got = s.envelope.AllStatesExplored
 			}
 			return sameText(words[0], yesNo(got), strings.Join(rest, " "))
 		}, nil
@@ -168,7 +168,9 @@ func compileExplore(words []string) (runFunc, error) {
 			return nil, fmt.Errorf("expected: sizes VERSION and one N or more")
 		}
 		want, err := maxNumber.ParseAll(rest[1:])
-		return func(s *state) error { return same("sizes of "+rest[0], s.envelope.Orders[rest[0]], want) }, err
+		return func(s *state) error {
+			return same("sizes of "+rest[0], s.envelope.SizeSequenceByVersion[rest[0]], want)
+		}, err
 	case "ends":
 		return func(s *state) error { return sameText("ends", ends(s.envelope), strings.Join(rest, " ")) }, nil
 	}
@@ -176,9 +178,9 @@ func compileExplore(words []string) (runFunc, error) {
 }
 
 // ends formats the final states as available/desired per version, oldest first, joined by "or".
-func ends(e deployment.Envelope) string {
+func ends(e deployment.RolloutBounds) string {
 	var out []string
-	for _, end := range e.Ends {
+	for _, end := range e.FinalStates {
 		var parts []string
 		for i := range end.Replicas {
 			parts = append(parts, fmt.Sprintf("%d/%d", end.Available[i], end.Replicas[i]))

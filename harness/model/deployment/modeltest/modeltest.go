@@ -12,7 +12,7 @@ import (
 // no cases.
 func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
-	corpustest.RunDir(t, dir, Parse, func(c Case) {
+	corpustest.RunCasesInDir(t, dir, Parse, func(c Case) {
 		t.Run(c.Name(), func(t *testing.T) {
 			for _, err := range c.Check() {
 				t.Error(err)

@@ -23,7 +23,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 			return nil, true, err
 		}
 		ready, err := readyOption(rest[1:])
-		return move(func(m *deployment.Machine) { deployment.DeployLimited(rest[0], ready)(m) }), true, err
+		return move(func(m *deployment.Machine) { deployment.DeployWithReadyLimit(rest[0], ready)(m) }), true, err
 	case "ready": // lifts or sets the limit of available pods
 		if err := arguments(words, 2, 2); err != nil {
 			return nil, true, err
@@ -38,7 +38,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 	case "pause", "resume", "slow-termination", "gone":
 		commands := map[string]func(*deployment.Machine){
 			"pause": (*deployment.Machine).Pause, "resume": (*deployment.Machine).Resume,
-			"slow-termination": (*deployment.Machine).KeepTerminating, "gone": (*deployment.Machine).FinishTermination,
+			"slow-termination": (*deployment.Machine).HoldPodsInTerminating, "gone": (*deployment.Machine).FinishTermination,
 		}
 		return move(commands[words[0]]), true, arguments(words, 0, 0)
 	}
@@ -54,7 +54,7 @@ func compileFences(words []string) (runFunc, bool, error) {
 		return nil, true, err
 	}
 	unavailable, err := deployment.ParseIntOrPercent(words[3])
-	return move(func(m *deployment.Machine) { m.SetFenceposts(surge, unavailable) }), true, err
+	return move(func(m *deployment.Machine) { m.SetSurgeAndUnavailable(surge, unavailable) }), true, err
 }
 
 func arguments(words []string, minimum, maximum int) error {
@@ -67,7 +67,7 @@ func arguments(words []string, minimum, maximum int) error {
 // readyOption parses the option "ready=3" or "ready=all". The default is all.
 func readyOption(words []string) (int, error) {
 	if len(words) == 0 || words[0] == "ready=all" {
-		return deployment.NoLimit, nil
+		return deployment.NoAvailabilityLimit, nil
 	}
 	value, ok := strings.CutPrefix(words[0], "ready=")
 	if !ok {
@@ -81,8 +81,8 @@ func (s *state) up(version string) error {
 	if err := move(func(m *deployment.Machine) { m.Deploy(version) })(s); err != nil {
 		return err
 	}
-	if !s.trace.Complete() {
-		return fmt.Errorf("%s does not come up: %s", version, s.trace.Final())
+	if !s.trace.IsRolloutComplete() {
+		return fmt.Errorf("%s does not come up: %s", version, s.trace.FinalRow())
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func move(do func(*deployment.Machine)) runFunc {
 	return func(s *state) error {
 		s.machine.ResetTrace()
 		do(s.machine)
-		if s.machine.Settle(settleLimit) == settleLimit {
+		if s.machine.RunUntilStable(settleLimit) == settleLimit {
 			return fmt.Errorf("not settled after %d steps", settleLimit)
 		}
 		s.trace = s.machine.Trace()
@@ -104,13 +104,17 @@ func compileHistory(words []string) (runFunc, error) {
 	text := strings.Join(words[1:], " ")
 	switch words[0] {
 	case "rollout": // update and completion
-		return func(s *state) error { s.history.Update(text); s.removed = s.history.Finish(); return nil }, arguments(words, 1, 1)
+		return func(s *state) error {
+			s.history.ApplyTemplate(text)
+			s.removed = s.history.CompleteRollout()
+			return nil
+		}, arguments(words, 1, 1)
 	case "update":
-		return func(s *state) error { s.history.Update(text); return nil }, arguments(words, 1, 1)
+		return func(s *state) error { s.history.ApplyTemplate(text); return nil }, arguments(words, 1, 1)
 	case "finish":
-		return func(s *state) error { s.removed = s.history.Finish(); return nil }, arguments(words, 0, 0)
+		return func(s *state) error { s.removed = s.history.CompleteRollout(); return nil }, arguments(words, 0, 0)
 	case "cleanup":
-		return func(s *state) error { s.removed = s.history.Cleanup(); return nil }, arguments(words, 0, 0)
+		return func(s *state) error { s.removed = s.history.PruneOldRevisions(); return nil }, arguments(words, 0, 0)
 	case "pause", "resume":
 		return func(s *state) error { s.history.Paused = words[0] == "pause"; return nil }, arguments(words, 0, 0)
 	case "undo":
@@ -143,7 +147,7 @@ func revisions(list []deployment.Revision) string {
 	var out []string
 	for _, r := range list {
 		text := fmt.Sprintf("%d:%s", r.Number, r.Template)
-		if r.Current {
+		if r.IsCurrent {
 			text += "*"
 		}
 		out = append(out, text)

@@ -15,7 +15,7 @@ type Case struct {
 	Spec deployment.Spec
 
 	sets  []deployment.ReplicaSet
-	chaos deployment.Chaos
+	chaos deployment.PodFailureLimits
 	limit int
 }
 
@@ -30,7 +30,7 @@ func (c Case) Check() []error {
 // Parse reads a corpus file. Every error has the form file:line: message.
 func Parse(file, text string) ([]Case, error) {
 	p := &parser{}
-	grammar := corpustest.Grammar[Case, *state]{Declare: p.declare, Begin: p.begin, Compile: compile}
+	grammar := corpustest.Grammar[Case, *state]{ParseDeclaration: p.declare, BeginCase: p.begin, CompileLine: compile}
 	return grammar.Parse(file, text)
 }
 
@@ -54,12 +54,12 @@ func (p *parser) begin(block *corpustest.Block[*state], words []string) (Case, e
 	if len(words) == 0 {
 		return Case{}, fmt.Errorf("at what? (known: %s)", kinds)
 	}
-	c := Case{Block: block, Spec: p.spec, limit: deployment.KeepAll}
+	c := Case{Block: block, Spec: p.spec, limit: deployment.KeepAllRevisions}
 	if !strings.Contains(" "+kinds+",", " "+c.Kind+",") {
 		return Case{}, fmt.Errorf("unknown case %q (known: %s)", c.Kind, kinds)
 	}
 	if c.Kind == "explore" {
-		c.Spec.Template = "v2"
+		c.Spec.TemplateVersion = "v2"
 	}
 	for _, word := range words[1:] {
 		if err := c.option(word); err != nil {
@@ -76,22 +76,22 @@ func (c *Case) option(word string) (err error) {
 	case word == "paused":
 		c.Spec.Paused = true
 	case key == "new":
-		c.Spec.Template = value
+		c.Spec.TemplateVersion = value
 	case key == "was" && c.Kind == "pass":
 		return c.annotate(value)
 	case key == "losses":
-		c.chaos.Losses, err = maxNumber.Parse(value)
+		c.chaos.MaxAvailabilityLosses, err = maxNumber.Parse(value)
 	case word == "ready=none":
-		c.chaos.Ready = deployment.NoneReady
+		c.chaos.MaxAvailableNewPods = deployment.NoneReady
 	case key == "ready":
-		c.chaos.Ready, err = maxNumber.Parse(value)
+		c.chaos.MaxAvailableNewPods, err = maxNumber.Parse(value)
 	case key == "limit" && c.Kind == "history":
 		c.limit, err = maxNumber.Parse(value)
 	case c.Kind == "pass" || c.Kind == "explore":
 		var r deployment.ReplicaSet
 		r, err = parseSet(word)
-		r.Created = int64(len(c.sets) + 1)
-		r.Desired, r.Max = c.Spec.Replicas, c.Spec.MaxTotal()
+		r.CreationTime = int64(len(c.sets) + 1)
+		r.DesiredReplicasAnnotation, r.MaxReplicasAnnotation = c.Spec.Replicas, c.Spec.MaxTotalReplicas()
 		c.sets = append(c.sets, r)
 	default:
 		err = fmt.Errorf("at %s takes no %q", c.Kind, word)
@@ -115,7 +115,7 @@ func (c *Case) annotate(value string) error {
 		maximum += desired
 	}
 	for i := range c.sets {
-		c.sets[i].Desired, c.sets[i].Max = desired, maximum
+		c.sets[i].DesiredReplicasAnnotation, c.sets[i].MaxReplicasAnnotation = desired, maximum
 	}
 	return nil
 }
@@ -131,11 +131,11 @@ func parseSet(word string) (deployment.ReplicaSet, error) {
 	if err != nil {
 		return deployment.ReplicaSet{}, err
 	}
-	r := deployment.ReplicaSet{Name: name, Available: n[0], Pods: n[len(n)-1], Replicas: n[len(n)-1]}
+	r := deployment.ReplicaSet{Name: name, Available: n[0], StatusReplicas: n[len(n)-1], Replicas: n[len(n)-1]}
 	if len(n) == 3 {
-		r.Pods = n[1]
+		r.StatusReplicas = n[1]
 	}
-	r.Running = r.Pods
+	r.ExistingPods = r.StatusReplicas
 	return r, nil
 }
 
@@ -152,7 +152,7 @@ func parseSpec(words []string) (deployment.Spec, error) {
 		case "unavailable":
 			spec.Unavailable, err = deployment.ParseIntOrPercent(value)
 		case "recreate":
-			spec.Recreate = true
+			spec.UsesRecreateStrategy = true
 		default:
 			err = fmt.Errorf("unknown field (known: replicas, surge, unavailable, recreate)")
 		}

@@ -17,7 +17,7 @@ import (
 // no cases.
 func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
-	corpustest.RunDir(t, dir, Parse, func(c Case) {
+	corpustest.RunCasesInDir(t, dir, Parse, func(c Case) {
 		t.Run(fmt.Sprintf("%s:%d", filepath.Base(c.File), c.Line), func(t *testing.T) {
 			if err := c.Check(); err != nil {
 				t.Error(err)
@@ -40,7 +40,7 @@ func (c Case) Check() error { return errors.Join(c.Run(c.results(c.rules), "")..
 func Parse(file, text string) ([]Case, error) {
 	p := &parser{}
 	p.rules, _ = disruption.RulesFor("latest")
-	grammar := corpustest.Grammar[Case, map[string]string]{Declare: p.declare, Begin: p.begin, Compile: compile}
+	grammar := corpustest.Grammar[Case, map[string]string]{ParseDeclaration: p.declare, BeginCase: p.begin, CompileLine: compile}
 	return grammar.Parse(file, text)
 }
 

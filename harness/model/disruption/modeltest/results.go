@@ -77,28 +77,29 @@ func options(words []string, numbers map[string]*int, others func(key, value str
 }
 
 func evictions(budgets []disruption.Budget, words []string) (resultsFunc, error) {
-	d := disruption.EvictionScript{Replicas: 1, Budgets: budgets, Replacement: disruption.Never}
+	d := disruption.EvictionScript{Replicas: 1, Budgets: budgets, Replacement: disruption.ReplacementNeverReady}
 	err := options(words, map[string]*int{
-		"replicas": &d.Replicas, "unready": &d.Unready, "surge": &d.Surge, "n": &d.Evictions, "rounds": &d.Rounds,
+		"replicas": &d.Replicas, "unready": &d.InitiallyUnreadyPods, "surge": &d.SurgePods, "n": &d.EvictionRequests,
+		"rounds": &d.MaxFailedDrainRounds,
 	}, func(key, value string) bool {
 		d.Replacement = disruption.Replacement(value)
-		return key == "replacement" && (d.Replacement == disruption.Never ||
-			d.Replacement == disruption.AfterEach || d.Replacement == disruption.AfterRefusal)
+		return key == "replacement" && (d.Replacement == disruption.ReplacementNeverReady ||
+			d.Replacement == disruption.ReadyAfterEachEviction || d.Replacement == disruption.ReadyAfterRefusal)
 	})
 	return func(rules disruption.Rules) map[string]string {
 		trace := disruption.Simulate(rules, d)
 		results := map[string]string{
-			"codes": list(trace.Codes()), "allowed": list(trace.Allowed()),
+			"codes": list(trace.HTTPStatusCodes()), "allowed": list(trace.DisruptionsAllowedSequence()),
 			"least-ready": strconv.Itoa(trace.MinReady()), "forever": yes(trace.BlockedForever),
 		}
 		for key, number := range map[string]func(disruption.Snapshot) int{
 			"seen-allowed": func(l disruption.Snapshot) int { return l.Status.DisruptionsAllowed },
 			"seen-healthy": func(l disruption.Snapshot) int { return l.Status.CurrentHealthy },
 			"seen-desired": func(l disruption.Snapshot) int { return l.Status.DesiredHealthy },
-			"seen-ready":   func(l disruption.Snapshot) int { return l.Ready },
-			"seen-live":    func(l disruption.Snapshot) int { return l.Live },
+			"seen-ready":   func(l disruption.Snapshot) int { return l.ReadyPods },
+			"seen-live":    func(l disruption.Snapshot) int { return l.NonTerminatingPods },
 		} {
-			results[key] = list(trace.Sequence(number))
+			results[key] = list(trace.ValueSequence(number))
 		}
 		if n := len(trace.Rows); n > 0 {
 			results["cause"] = trace.Rows[n-1].Response.Cause
@@ -119,7 +120,7 @@ func yes(b bool) string {
 // status reads pods "web:ready" or "-:pending" and scales "web=3".
 func status(budgets []disruption.Budget, words []string) (resultsFunc, error) {
 	var pods []disruption.Pod
-	scales := disruption.Scales{}
+	scales := disruption.ReplicasByController{}
 	for i, w := range words {
 		if name, n, ok := strings.Cut(w, "="); ok {
 			v, err := strconv.Atoi(n)
@@ -210,14 +211,14 @@ func parseEviction(budgets []disruption.Budget, words []string) (resultsFunc, er
 	return func(rules disruption.Rules) map[string]string {
 		s := s
 		s.Disrupted = disruptedPods(disrupted)
-		q := disruption.Request{Pod: pod, OtherUID: otherUID, DryRun: dryRun}
+		q := disruption.Request{Pod: pod, HasMismatchedUID: otherUID, DryRun: dryRun}
 		for _, b := range budgets {
 			q.PDBs = append(q.PDBs, disruption.MatchingPDB{Budget: b, Status: s})
 		}
 		a, after := rules.Evict(q)
 		return map[string]string{
-			"code": strconv.Itoa(a.Code), "retry": strconv.Itoa(a.RetryAfter),
-			"deleted": yes(a.Deleted), "charged": yes(a.Charged), "message": a.Message, "cause": a.Cause,
+			"code": strconv.Itoa(a.Code), "retry": strconv.Itoa(a.RetryAfterSeconds),
+			"deleted": yes(a.PodDeleted), "charged": yes(a.BudgetDecremented), "message": a.Message, "cause": a.Cause,
 			"allowed": strconv.Itoa(after.DisruptionsAllowed), "disrupted": strconv.Itoa(len(after.Disrupted)),
 		}
 	}, err

@@ -11,47 +11,47 @@ import (
 // Attempt is one observed attempt of a proxy to connect to an istiod replica. Its durations depend
 // on the machine. They exclude the wait for istiod's rate limiter, which the model simulates.
 type Attempt struct {
-	Replica int
-	At      time.Duration
-	// Accepted is the time from the start of the attempt until the replica accepted the connection.
+	Replica   int
+	StartedAt time.Duration
+	// AcceptDelay is the time from the start of the attempt until the replica accepted the connection.
 	// The connection's age counts from that moment.
-	Accepted time.Duration
+	AcceptDelay time.Duration
 	// LimiterDelay is the time from acceptance until the replica consults its rate limiter. The
 	// limiter has a burst of 1, so capacity unused in the meantime is lost.
 	LimiterDelay time.Duration
-	// Refusal is how long the proxy takes to learn that the rate limiter rejected the stream.
-	Refusal time.Duration
-	// Admitted is when the rate limiter admitted the stream, and FirstResponseDelay is how long the
+	// RefusalDelay is how long the proxy takes to learn that the rate limiter rejected the stream.
+	RefusalDelay time.Duration
+	// AdmittedAt is when the rate limiter admitted the stream, and FirstResponseDelay is how long the
 	// first response then took. A CPU-starved replica responds to its admitted streams in bursts.
-	Admitted, FirstResponse time.Duration
+	AdmittedAt, FirstResponseDelay time.Duration
 }
 
 // MaxDuration returns the longest machine-dependent duration of the attempt.
 func (a Attempt) MaxDuration() time.Duration {
-	return a.Accepted + a.LimiterDelay + max(a.FirstResponse, a.Refusal)
+	return a.AcceptDelay + a.LimiterDelay + max(a.FirstResponseDelay, a.RefusalDelay)
 }
 
-// Timeline holds attempts sorted by one of their timestamps.
-type Timeline struct {
+// SortedAttempts holds attempts sorted by one of their timestamps.
+type SortedAttempts struct {
 	all  []Attempt
 	time func(*Attempt) time.Duration
 }
 
 // SortByStart returns a copy of the attempts, sorted by start time.
-func SortByStart(all []Attempt) Timeline {
-	return timeline(all, func(a *Attempt) time.Duration { return a.At })
+func SortByStart(all []Attempt) SortedAttempts {
+	return timeline(all, func(a *Attempt) time.Duration { return a.StartedAt })
 }
 
-func byAdmission(all []Attempt) Timeline {
-	return timeline(all, func(a *Attempt) time.Duration { return a.Admitted })
+func byAdmission(all []Attempt) SortedAttempts {
+	return timeline(all, func(a *Attempt) time.Duration { return a.AdmittedAt })
 }
 
-func timeline(all []Attempt, of func(*Attempt) time.Duration) Timeline {
-	return Timeline{slices.SortedStableFunc(slices.Values(all), func(a, b Attempt) int { return cmp.Compare(of(&a), of(&b)) }), of}
+func timeline(all []Attempt, of func(*Attempt) time.Duration) SortedAttempts {
+	return SortedAttempts{slices.SortedStableFunc(slices.Values(all), func(a, b Attempt) int { return cmp.Compare(of(&a), of(&b)) }), of}
 }
 
 // Nearest returns the attempt closest to the given time, or the zero value if there is none.
-func (l Timeline) Nearest(at time.Duration) Attempt {
+func (l SortedAttempts) Nearest(at time.Duration) Attempt {
 	i := sort.Search(len(l.all), func(i int) bool { return l.time(&l.all[i]) >= at })
 	switch {
 	case len(l.all) == 0:
@@ -64,18 +64,18 @@ func (l Timeline) Nearest(at time.Duration) Attempt {
 
 // DiscoveryDelay returns how late the proxies learn that a replica is Ready. It uses the accept
 // latency at that time, unless a proxy tried the replica sooner.
-func (l Timeline) DiscoveryDelay(replica int, ready time.Duration) time.Duration {
-	late := l.Nearest(ready).Accepted
+func (l SortedAttempts) DiscoveryDelay(replica int, ready time.Duration) time.Duration {
+	late := l.Nearest(ready).AcceptDelay
 	for _, a := range l.all {
 		if a.Replica == replica {
-			late = min(late, max(0, a.At-ready))
+			late = min(late, max(0, a.StartedAt-ready))
 		}
 	}
 	return late
 }
 
 // replicaAttempts holds the observed attempts to one replica.
-type replicaAttempts struct{ begun, admitted Timeline }
+type replicaAttempts struct{ begun, admitted SortedAttempts }
 
 // attemptsByReplica groups the plan's attempts by replica.
 func (p SimulationPlan) attemptsByReplica(replicas int) []replicaAttempts {
@@ -93,9 +93,9 @@ func (p SimulationPlan) attemptsByReplica(replicas int) []replicaAttempts {
 func (p SimulationPlan) validateAttempts() error {
 	_, replicas := p.total()
 	for _, a := range p.Attempts {
-		if a.Replica < 0 || a.Replica >= replicas || min(a.Accepted, a.LimiterDelay, a.FirstResponse, a.Refusal) < 0 {
+		if a.Replica < 0 || a.Replica >= replicas || min(a.AcceptDelay, a.LimiterDelay, a.FirstResponseDelay, a.RefusalDelay) < 0 {
 			return fmt.Errorf("an attempt to replica %d of %d is accepted after %v, held for %v, admitted after another %v or refused after %v: must not be before it began",
-				a.Replica, replicas, a.Accepted, a.LimiterDelay, a.FirstResponse, a.Refusal)
+				a.Replica, replicas, a.AcceptDelay, a.LimiterDelay, a.FirstResponseDelay, a.RefusalDelay)
 		}
 	}
 	return nil

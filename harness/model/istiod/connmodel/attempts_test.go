@@ -11,20 +11,23 @@ import (
 // connection's age starts at its acceptance.
 func TestAttemptsTakeTheirTime(t *testing.T) {
 	arrive := SimulationPlan{
-		Replicas: 1, Lifetime: Lifetime{10 * time.Second, ClosesOnGoAway}, Start: Equilibrium, Events: Arrive(100, 0, 0),
-		Attempts: []Attempt{{At: 0, Accepted: time.Second, FirstResponse: 2 * time.Second, Refusal: 2 * time.Second}},
+		Replicas: 1, Lifetime: Lifetime{10 * time.Second, GraceIfClosingOnGoAway}, InitialDistribution: AgesInEquilibrium,
+		Events:   ConnectionArrivalEvents(100, 0, 0),
+		Attempts: []Attempt{{StartedAt: 0, AcceptDelay: time.Second, FirstResponseDelay: 2 * time.Second, RefusalDelay: 2 * time.Second}},
 	}
 	leave := arrive
 	leave.Replicas, leave.Lifetime = 2, Lifetime{}
-	leave.Events = append(Arrive(100, 0, 0), Leave(time.Second, Cut(), 0)...)
+	leave.Events = append(ConnectionArrivalEvents(100, 0, 0), ReplicaLeaveEvents(time.Second, AbruptDeparture(), 0)...)
 	limited := leave
-	limited.Replicas, limited.RequestLimit, limited.Events = 1, 1, Arrive(100, 0, 0)
+	limited.Replicas, limited.RequestLimit, limited.Events = 1, 1, ConnectionArrivalEvents(100, 0, 0)
 	held := arrive
-	held.Attempts = []Attempt{{Accepted: time.Second, LimiterDelay: 2 * time.Second}}
+	held.Attempts = []Attempt{{AcceptDelay: time.Second, LimiterDelay: 2 * time.Second}}
 	burst := limited // the admissions at 0 s and 1 s both get their response at 3 s
-	burst.Attempts = []Attempt{{FirstResponse: 3 * time.Second}, {Admitted: time.Second, FirstResponse: 2 * time.Second}}
-	unheard := SimulationPlan{Start: Equilibrium, Replicas: 1, BackOff: BackOff{time.Millisecond, time.Millisecond}, Events: slices.Concat(
-		Leave(0, Cut(), 0), Arrive(100, 0, 0), []Event{{Kind: ReplicaReady, DiscoveryDelay: time.Second}})}
+	burst.Attempts = []Attempt{{FirstResponseDelay: 3 * time.Second}, {AdmittedAt: time.Second, FirstResponseDelay: 2 * time.Second}}
+	unheard := SimulationPlan{InitialDistribution: AgesInEquilibrium, Replicas: 1,
+		BackOff: BackOff{time.Millisecond, time.Millisecond}, Events: slices.Concat(
+			ReplicaLeaveEvents(0, AbruptDeparture(), 0), ConnectionArrivalEvents(100, 0, 0),
+			[]Event{{Kind: ReplicaReady, DiscoveryDelay: time.Second}})}
 	for name, c := range map[string]struct {
 		plan SimulationPlan
 		at   time.Duration
@@ -44,8 +47,8 @@ func TestAttemptsTakeTheirTime(t *testing.T) {
 		"once it is":                          {unheard, 1002 * time.Millisecond, func(n float64) bool { return n == 100 }},
 		"while the others try again":          {limited, 5999 * time.Millisecond, func(n float64) bool { return n == 2 }},
 	} {
-		c.plan.Readings = []time.Duration{c.at}
-		for _, band := range simulate(t, c.plan, 100).Curve(Connected) {
+		c.plan.ReadingTimes = []time.Duration{c.at}
+		for _, band := range simulate(t, c.plan, 100).BandsOverTime(MetricConnectionCount) {
 			if !c.want(band.Low) || !c.want(band.High) {
 				t.Errorf("%s: %g to %g of 100 are connected at %v", name, band.Low, band.High, c.at)
 			}
@@ -55,10 +58,10 @@ func TestAttemptsTakeTheirTime(t *testing.T) {
 
 func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
 	observed := func(replica int, at, took time.Duration) Attempt {
-		return Attempt{Replica: replica, At: at, Admitted: at, FirstResponse: took}
+		return Attempt{Replica: replica, StartedAt: at, AdmittedAt: at, FirstResponseDelay: took}
 	}
 	s, err := NewSimulator(SimulationPlan{
-		Connections: 1, Replicas: 3, Start: Equilibrium, Readings: Every(1, 1),
+		Connections: 1, Replicas: 3, InitialDistribution: AgesInEquilibrium, ReadingTimes: ReadingTimesEvery(1, 1),
 		Attempts: []Attempt{observed(1, 9*time.Second, 3*time.Second), observed(1, 5*time.Second, 2*time.Second),
 			observed(0, 6*time.Second, time.Second)},
 	})
@@ -69,7 +72,7 @@ func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
 		replica  int32
 		at, want float64
 	}{{1, 0, 2}, {1, 5, 2}, {1, 6.9, 2}, {1, 7.1, 3}, {1, 60, 3}, {0, 60, 1}, {2, 5, 0}} {
-		if got := s.observed[c.replica].begun.Nearest(time.Duration(c.at * 1e9)).FirstResponse.Seconds(); got != c.want {
+		if got := s.observed[c.replica].begun.Nearest(time.Duration(c.at * 1e9)).FirstResponseDelay.Seconds(); got != c.want {
 			t.Errorf("an attempt at replica %d at %g s takes %g s, want %g", c.replica, c.at, got, c.want)
 		}
 	}
@@ -77,18 +80,20 @@ func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
 
 func TestConnectionsEndAtObservedTimes(t *testing.T) {
 	plan := SimulationPlan{
-		Connections: 100, Replicas: 2, Start: Equilibrium, Readings: Every(time.Second, 10*time.Second),
-		Events: Leave(time.Second, Departure{Observed: []time.Duration{2 * time.Second, 4 * time.Second}}, 0),
+		Connections: 100, Replicas: 2, InitialDistribution: AgesInEquilibrium, ReadingTimes: ReadingTimesEvery(time.Second, 10*time.Second),
+		Events: ReplicaLeaveEvents(time.Second, Departure{ObservedNoticeDelays: []time.Duration{2 * time.Second, 4 * time.Second}}, 0),
 	}
 	b := simulate(t, plan, 100)
-	if low, high := b.OutageMedian.Values[0], b.OutageHighest.Values[99]; low < 2 || high != 4 {
+	if low, high := b.OutageMedian.Values[0], b.OutageMax.Values[99]; low < 2 || high != 4 {
 		t.Errorf("orphans were without a replica for %g to %g s, want 2 to 4 s", low, high)
 	}
 }
 
 func TestInvalidAttemptsAreRejected(t *testing.T) {
-	for _, a := range []Attempt{{Replica: -1}, {Replica: 2}, {Accepted: -1}, {LimiterDelay: -1}, {FirstResponse: -1}, {Refusal: -1}} {
-		plan := SimulationPlan{Connections: 1, Replicas: 2, Start: Equilibrium, Readings: Every(1, 1), Attempts: []Attempt{a}}
+	for _, a := range []Attempt{{Replica: -1}, {Replica: 2}, {AcceptDelay: -1}, {LimiterDelay: -1},
+		{FirstResponseDelay: -1}, {RefusalDelay: -1}} {
+		plan := SimulationPlan{Connections: 1, Replicas: 2, InitialDistribution: AgesInEquilibrium,
+			ReadingTimes: ReadingTimesEvery(1, 1), Attempts: []Attempt{a}}
 		if err := plan.Validate(); err == nil || !strings.Contains(err.Error(), "an attempt to replica") {
 			t.Errorf("%+v: %v", a, err)
 		}

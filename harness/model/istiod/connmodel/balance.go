@@ -2,10 +2,10 @@ package connmodel
 
 import "math"
 
-// EvenReadings is how many consecutive readings, one second apart, must be within
+// BalancedReadingsRequired is how many consecutive readings, one second apart, must be within
 // BalancedCoVThreshold before the connections count as balanced. One reading is not enough, because
 // readings within one connection age are correlated.
-const EvenReadings = 5
+const BalancedReadingsRequired = 5
 
 // ProxyPool is a set of proxy connections, each to an istiod replica chosen uniformly at random.
 type ProxyPool struct {
@@ -40,10 +40,10 @@ func (f ProxyPool) BaselineCoVStdDev() float64 {
 	return f.BaselineCoV() / math.Sqrt(2*float64(f.Replicas-1))
 }
 
-// EvenThreshold returns the highest coefficient of variation (CoV) that counts as balanced:
+// BalancedCoVThreshold returns the highest coefficient of variation (CoV) that counts as balanced:
 // BaselineCoV plus two standard deviations. A multiple of the baseline would be too strict for few
 // replicas.
-func (f ProxyPool) EvenThreshold() float64 { return f.BaselineCoV() + 2*f.BaselineCoVStdDev() }
+func (f ProxyPool) BalancedCoVThreshold() float64 { return f.BaselineCoV() + 2*f.BaselineCoVStdDev() }
 
 // MaxOverMean returns the expected ratio of the busiest replica's connections to the mean in a
 // balanced pool. It is 1 if imbalance is impossible.
@@ -53,9 +53,9 @@ func (f ProxyPool) MaxOverMean() float64 { return 1 + largestOf(f.Replicas)*f.Ba
 // counts have the coefficient of variation cov.
 func EffectiveReplicas(k int, cov float64) float64 { return float64(max(k, 0)) / (1 + cov*cov) }
 
-// Unevenness returns the coefficient of variation and the max-to-mean ratio of the connection
+// MeasureImbalance returns the coefficient of variation and the max-to-mean ratio of the connection
 // counts per replica. ok is false if there are no replicas or no connections.
-func Unevenness(counts []int) (cov, maxOverMean float64, ok bool) {
+func MeasureImbalance(counts []int) (cov, maxOverMean float64, ok bool) {
 	var n, squares, largest int64
 	for _, c := range counts {
 		n += int64(c)

@@ -13,10 +13,10 @@ type Metric string
 
 // The metrics that the simulation measures.
 const (
-	CoV         Metric = "CoV"         // coefficient of variation of connections per replica
-	MaxOverMean Metric = "max/mean"    // connections of the busiest replica divided by the mean
-	Connects    Metric = "connects/s"  // new streams per second since the previous reading
-	Connected   Metric = "connections" // connections on Ready replicas
+	CoV                   Metric = "CoV"         // coefficient of variation of connections per replica
+	MaxOverMean           Metric = "max/mean"    // connections of the busiest replica divided by the mean
+	MetricConnectRate     Metric = "connects/s"  // new streams per second since the previous reading
+	MetricConnectionCount Metric = "connections" // connections on Ready replicas
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 )
 
 // Metrics returns all metrics.
-func Metrics() []Metric { return []Metric{CoV, MaxOverMean, Connects, Connected} }
+func Metrics() []Metric { return []Metric{CoV, MaxOverMean, MetricConnectRate, MetricConnectionCount} }
 
 // of returns the metric's value in r. since is the seconds since the previous reading.
 func (m Metric) of(r Reading, since float64) float64 {
@@ -38,31 +38,31 @@ func (m Metric) of(r Reading, since float64) float64 {
 		return r.CoV
 	case MaxOverMean:
 		return r.MaxOverMean
-	case Connected:
+	case MetricConnectionCount:
 		return float64(r.Connected)
 	}
 	if since <= 0 {
 		return 0
 	}
-	return float64(r.Connects) / since
+	return float64(r.StreamsOpened) / since
 }
 
 // Bands holds the distribution of results over many simulated runs of one plan.
 type Bands struct {
 	Plan SimulationPlan
 	Runs int
-	// Timing is how early or late an observer may record an event. It matters when istiod's request
+	// TimingTolerance is how early or late an observer may record an event. It matters when istiod's request
 	// limit fixes the connection rate, because the simulated runs then vary less than this error.
-	Timing time.Duration
+	TimingTolerance time.Duration
 
-	Even          Sample // seconds from time 0; see SimulatedRun.RebalancedAt
-	LastOrphan    Sample // seconds until the last displaced proxy reconnects; missing if there is none or one never does
-	Connects      Sample // streams opened after time 0
-	Refusals      Sample
-	Unserved      Sample // displaced proxies still disconnected at the last reading
-	OutageMedian  Sample // median seconds that displaced proxies are disconnected; missing if half never reconnect
-	OutageP99     Sample // 99th percentile of the seconds that displaced proxies are disconnected
-	OutageHighest Sample // longest disconnection in seconds; missing when SecondsToLastReconnect is
+	SecondsToRebalance     Sample // seconds from time 0; see SimulatedRun.RebalancedAt
+	SecondsToLastReconnect Sample // seconds until the last displaced proxy reconnects; missing if there is none or one never does
+	StreamsOpened          Sample // streams opened after time 0
+	RefusedStreams         Sample
+	StillDisconnected      Sample // displaced proxies still disconnected at the last reading
+	OutageMedian           Sample // median seconds that displaced proxies are disconnected; missing if half never reconnect
+	OutageP99              Sample // 99th percentile of the seconds that displaced proxies are disconnected
+	OutageMax              Sample // longest disconnection in seconds; missing when SecondsToLastReconnect is
 
 	// values holds each metric's values, indexed by reading*Runs + run.
 	values map[Metric][]float32
@@ -75,9 +75,9 @@ func Simulate(ctx context.Context, plan SimulationPlan, runs int, seed uint64) (
 	if runs < minRuns {
 		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, minRuns)
 	}
-	if n := runs * len(plan.Readings) * len(Metrics()); n > maxNumbers {
+	if n := runs * len(plan.ReadingTimes) * len(Metrics()); n > maxNumbers {
 		return nil, fmt.Errorf("%d runs of %d readings are %d numbers, at most %d are kept: take fewer runs or readings",
-			runs, len(plan.Readings), n, maxNumbers)
+			runs, len(plan.ReadingTimes), n, maxNumbers)
 	}
 	s, err := NewSimulator(plan)
 	if err != nil {
@@ -85,7 +85,7 @@ func Simulate(ctx context.Context, plan SimulationPlan, runs int, seed uint64) (
 	}
 	b := &Bands{Plan: plan, Runs: runs, values: map[Metric][]float32{}}
 	for _, m := range Metrics() {
-		b.values[m] = make([]float32, runs*len(plan.Readings))
+		b.values[m] = make([]float32, runs*len(plan.ReadingTimes))
 	}
 	var path SimulatedRun
 	totals := newTotals(runs)
@@ -122,24 +122,24 @@ type totals struct {
 func newTotals(runs int) *totals { return &totals{runs: runs} }
 
 func (t *totals) add(path *SimulatedRun) {
-	if at, ok := path.Even(); ok {
+	if at, ok := path.RebalancedAt(); ok {
 		t.even = append(t.even, at.Seconds())
 	}
-	t.connects = append(t.connects, float64(path.Connects))
-	t.refusals = append(t.refusals, float64(path.Refusals))
-	t.unserved = append(t.unserved, float64(path.Unserved))
-	if len(path.Outages) == 0 {
+	t.connects = append(t.connects, float64(path.StreamsOpened))
+	t.refusals = append(t.refusals, float64(path.RefusedStreams))
+	t.unserved = append(t.unserved, float64(path.StillDisconnected))
+	if len(path.OutageSeconds) == 0 {
 		return
 	}
-	t.outages = sortedCopy(t.outages, path.Outages)
-	orphans := Sample{t.outages, path.Unserved}
+	t.outages = sortedCopy(t.outages, path.OutageSeconds)
+	orphans := Sample{t.outages, path.StillDisconnected}
 	if median, ok := orphans.Quantile(0.5); ok {
 		t.median = append(t.median, median)
 	}
 	if p99, ok := orphans.Quantile(0.99); ok {
 		t.p99 = append(t.p99, p99)
 	}
-	if at, ok := path.LastOrphan(); ok {
+	if at, ok := path.LastReconnectAt(); ok {
 		t.lastOrphan = append(t.lastOrphan, at.Seconds())
 		t.highest = append(t.highest, t.outages[len(t.outages)-1])
 	}
@@ -147,9 +147,9 @@ func (t *totals) add(path *SimulatedRun) {
 
 func (t *totals) into(b *Bands) {
 	sample := func(values []float64) Sample { return newSample(values, t.runs-len(values)) }
-	b.Even, b.LastOrphan = sample(t.even), sample(t.lastOrphan)
-	b.Connects, b.Refusals, b.Unserved = sample(t.connects), sample(t.refusals), sample(t.unserved)
-	b.OutageMedian, b.OutageP99, b.OutageHighest = sample(t.median), sample(t.p99), sample(t.highest)
+	b.SecondsToRebalance, b.SecondsToLastReconnect = sample(t.even), sample(t.lastOrphan)
+	b.StreamsOpened, b.RefusedStreams, b.StillDisconnected = sample(t.connects), sample(t.refusals), sample(t.unserved)
+	b.OutageMedian, b.OutageP99, b.OutageMax = sample(t.median), sample(t.p99), sample(t.highest)
 }
 
 // Band is the distribution of a metric at one reading. 5 % of the runs lie below Low and 5 % above
@@ -157,16 +157,16 @@ func (t *totals) into(b *Bands) {
 type Band struct {
 	At                time.Duration
 	Low, Median, High float64
-	Mean, SD          float64
+	Mean, StdDev      float64
 }
 
-// Curve returns the band at every reading, or nil for an unknown metric.
-func (b *Bands) Curve(m Metric) []Band {
+// BandsOverTime returns the band at every reading, or nil for an unknown metric.
+func (b *Bands) BandsOverTime(m Metric) []Band {
 	if b.values[m] == nil {
 		return nil
 	}
 	var scratch []float32
-	out := make([]Band, len(b.Plan.Readings))
+	out := make([]Band, len(b.Plan.ReadingTimes))
 	for i := range out {
 		out[i], scratch = b.band(m, i, scratch)
 	}
@@ -182,13 +182,13 @@ func (b *Bands) band(m Metric, reading int, scratch []float32) (Band, []float32)
 	scratch = sortedCopy(scratch, values)
 	last := float64(len(scratch) - 1)
 	out := Band{
-		At:     b.Plan.Readings[reading],
+		At:     b.Plan.ReadingTimes[reading],
 		Low:    quantile(scratch, lowest*last),
 		Median: quantile(scratch, 0.5*last),
 		High:   quantile(scratch, highest*last),
 		Mean:   mean(values),
 	}
-	out.SD = deviation(values, out.Mean)
+	out.StdDev = deviation(values, out.Mean)
 	return out, scratch
 }
 
@@ -199,7 +199,7 @@ func (b Band) holds(v float64) bool {
 
 // distance returns how many standard deviations v lies from the mean. grain is the minimum standard
 // deviation.
-func (b Band) distance(v, grain float64) float64 { return math.Abs(v-b.Mean) / max(b.SD, grain) }
+func (b Band) distance(v, grain float64) float64 { return math.Abs(v-b.Mean) / max(b.StdDev, grain) }
 
 // resolution returns the smallest meaningful change of a metric: the effect of one connection or,
 // for a rate, of the observer's timing error.
@@ -211,13 +211,13 @@ func (b *Bands) resolution(m Metric, reading int, rate float64) float64 {
 		return 1 / n
 	case MaxOverMean:
 		return k / n
-	case Connects:
+	case MetricConnectRate:
 		before := time.Duration(0)
 		if reading > 0 {
-			before = b.Plan.Readings[reading-1]
+			before = b.Plan.ReadingTimes[reading-1]
 		}
-		if dt := (b.Plan.Readings[reading] - before).Seconds(); dt > 0 {
-			return max(1, rate*b.Timing.Seconds()) / dt
+		if dt := (b.Plan.ReadingTimes[reading] - before).Seconds(); dt > 0 {
+			return max(1, rate*b.TimingTolerance.Seconds()) / dt
 		}
 	}
 	return 1

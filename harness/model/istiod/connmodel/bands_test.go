@@ -30,7 +30,7 @@ func observe(t testing.TB, plan SimulationPlan, seed uint64, m Metric) []Observa
 // Each of the two tolerance limits accepts 99.9 % of the runs.
 func TestOtherRunsAreInside(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
-	plan.Readings = Every(2*time.Second, 100*time.Second)
+	plan.ReadingTimes = ReadingTimesEvery(2*time.Second, 100*time.Second)
 	b := simulate(t, plan, 500)
 	for _, m := range Metrics() {
 		alarms := 0
@@ -40,10 +40,11 @@ func TestOtherRunsAreInside(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if tol := outcome.Tolerance; tol.Readings != 51 || tol.Scatter < 1 || tol.Scatter > 3 || tol.Distance < 2 {
+			if tol := outcome.Tolerance; tol.ReadingCount != 51 || tol.MaxRMSDeviation < 1 || tol.MaxRMSDeviation > 3 ||
+				tol.MaxSingleDeviation < 2 {
 				t.Fatalf("%s: %+v", m, tol)
 			}
-			if !outcome.Inside {
+			if !outcome.WithinTolerance {
 				alarms++
 			}
 		}
@@ -59,14 +60,14 @@ func TestOtherRunsAreInside(t *testing.T) {
 // 8).
 func TestHowManyOtherRunsAreOutside(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
-	plan.Events, plan.Readings = nil, Every(time.Second, 10*time.Second)
+	plan.Events, plan.ReadingTimes = nil, ReadingTimesEvery(time.Second, 10*time.Second)
 	others, err := Simulate(t.Context(), plan, 20_000, 1_000_000)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ runs, least, most int }{{1000, 1, 200}, {10_000, 8, 60}} {
 		b := simulate(t, plan, c.runs)
-		for _, m := range []Metric{CoV, Connects} {
+		for _, m := range []Metric{CoV, MetricConnectRate} {
 			if outside, beyond := b.outside(m, others); outside < c.least || outside > c.most || beyond > 0 {
 				t.Errorf("%s, limits of %d runs: %d outside by chance, %d beyond it", m, c.runs, outside, beyond)
 			}
@@ -81,12 +82,12 @@ func (b *Bands) outside(m Metric, others *Bands) (outside, beyond int) {
 	for run := range others.Runs {
 		var observed []Observation
 		for _, i := range readings {
-			observed = append(observed, Observation{b.Plan.Readings[i], float64(others.column(m, i)[run])})
+			observed = append(observed, Observation{b.Plan.ReadingTimes[i], float64(others.column(m, i)[run])})
 		}
 		switch out := b.compare(m, observed, readings, bands, tolerance); {
-		case !out.WithinChance:
+		case !out.WithinRandomVariation:
 			beyond++
-		case !out.Inside:
+		case !out.WithinTolerance:
 			outside++
 		}
 	}
@@ -95,17 +96,17 @@ func (b *Bands) outside(m Metric, others *Bands) (outside, beyond int) {
 
 func TestDifferentPoolIsOutsideBands(t *testing.T) {
 	plan := referencePlans()["mass-loss-limit-20"]
-	plan.Readings = Every(time.Second, 100*time.Second)
+	plan.ReadingTimes = ReadingTimesEvery(time.Second, 100*time.Second)
 	b := simulate(t, plan, 300)
 	for name, c := range map[string]struct {
 		change func(*SimulationPlan)
 		metric Metric
 	}{
 		"without an age":           {func(p *SimulationPlan) { p.Lifetime = Lifetime{} }, CoV},
-		"that closes on GOAWAY":    {func(p *SimulationPlan) { p.Lifetime.Grace = ClosesOnGoAway }, CoV},
-		"started together":         {func(p *SimulationPlan) { p.Start = Together }, Connects},
-		"without a request limit":  {func(p *SimulationPlan) { p.RequestLimit = 0 }, Connected},
-		"with half the limit":      {func(p *SimulationPlan) { p.RequestLimit = 10 }, Connected},
+		"that closes on GOAWAY":    {func(p *SimulationPlan) { p.Lifetime.Grace = GraceIfClosingOnGoAway }, CoV},
+		"started together":         {func(p *SimulationPlan) { p.InitialDistribution = AllConnectedAtStart }, MetricConnectRate},
+		"without a request limit":  {func(p *SimulationPlan) { p.RequestLimit = 0 }, MetricConnectionCount},
+		"with half the limit":      {func(p *SimulationPlan) { p.RequestLimit = 10 }, MetricConnectionCount},
 		"that lost a replica less": {func(p *SimulationPlan) { p.Events = p.Events[1:] }, MaxOverMean},
 	} {
 		other := plan
@@ -116,7 +117,7 @@ func TestDifferentPoolIsOutsideBands(t *testing.T) {
 		}
 		// After the loss most connections have the same age anyway, so one run barely reveals the
 		// Start mode.
-		if outcome.Inside || outcome.WithinChance != (name == "started together") ||
+		if outcome.WithinTolerance || outcome.WithinRandomVariation != (name == "started together") ||
 			!strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
 			t.Errorf("a fleet %s: %v", name, outcome)
 		}
@@ -125,7 +126,7 @@ func TestDifferentPoolIsOutsideBands(t *testing.T) {
 
 func TestReadingsThatCannotBeJudged(t *testing.T) {
 	plan := referencePlans()["scale-out-3-to-6"]
-	plan.Readings = Every(time.Second, 10*time.Second)
+	plan.ReadingTimes = ReadingTimesEvery(time.Second, 10*time.Second)
 	b := simulate(t, plan, 100)
 	for _, c := range []struct {
 		metric   Metric
@@ -142,7 +143,7 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 			t.Errorf("%v: %v, want an error with %q", outcome, err, c.want)
 		}
 	}
-	if b.Curve("cov") != nil {
+	if b.BandsOverTime("cov") != nil {
 		t.Error("a curve of an unknown metric")
 	}
 	if _, err := Simulate(t.Context(), plan, 99, 1); err == nil {
@@ -165,14 +166,14 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 // give a finite distance.
 func TestZeroVarianceGivesFiniteDistance(t *testing.T) {
 	plan := referencePlans()["scale-out-3-to-6"]
-	plan.Readings = []time.Duration{0}
+	plan.ReadingTimes = []time.Duration{0}
 	b := simulate(t, plan, 100)
-	if band := b.Curve(Connected)[0]; band.Low != 300 || band.High != 300 || band.SD != 0 {
+	if band := b.BandsOverTime(MetricConnectionCount)[0]; band.Low != 300 || band.High != 300 || band.StdDev != 0 {
 		t.Errorf("%+v", band)
 	}
 	for value, want := range map[float64]float64{300: 0, 299: 1, 290: 10} {
-		outcome, err := b.Check(Connected, []Observation{{0, value}})
-		if err != nil || outcome.Distance != want || outcome.Inside != (want == 0) {
+		outcome, err := b.Check(MetricConnectionCount, []Observation{{0, value}})
+		if err != nil || outcome.LargestDeviation != want || outcome.WithinTolerance != (want == 0) {
 			t.Errorf("%g connections: %v, %v", value, outcome, err)
 		}
 	}
@@ -191,7 +192,7 @@ func TestSamples(t *testing.T) {
 		}
 	}
 	for x, want := range map[float64]float64{0: 0, 1: 0.2, 2.5: 0.4, 4: 0.8} {
-		if got := s.Rank(x); got != want {
+		if got := s.FractionAtMost(x); got != want {
 			t.Errorf("rank of %g is %g, want %g", x, got, want)
 		}
 	}
@@ -204,11 +205,11 @@ func TestSamples(t *testing.T) {
 	if none.IsWithinCentral(0, 0.99) {
 		t.Error("an empty sample holds something")
 	}
-	if _, ok := none.Quantile(0.5); ok || none.Rank(1) != 0 || none.Mean() != 0 || none.SD() != 0 {
+	if _, ok := none.Quantile(0.5); ok || none.FractionAtMost(1) != 0 || none.Mean() != 0 || none.StdDev() != 0 {
 		t.Error("an empty sample has numbers")
 	}
-	if s.Mean() != 2.5 || math.Abs(s.SD()-1.29099) > 1e-4 {
-		t.Errorf("mean %g, sd %g", s.Mean(), s.SD())
+	if s.Mean() != 2.5 || math.Abs(s.StdDev()-1.29099) > 1e-4 {
+		t.Errorf("mean %g, sd %g", s.Mean(), s.StdDev())
 	}
 }
 
@@ -232,7 +233,7 @@ func TestUsual(t *testing.T) {
 		"only five of ten thousand have it": {Sample{upTo(5), 9995}, never, never},
 		"no run":                            {Sample{}, never, never},
 	} {
-		if low, high := c.sample.UsualRange(); low != c.low || high != c.high {
+		if low, high := c.sample.CentralRange(); low != c.low || high != c.high {
 			t.Errorf("%s: %g to %g, want %g to %g", name, low, high, c.low, c.high)
 		}
 	}

@@ -13,7 +13,7 @@ func TestEveryFormulaCanBeCited(t *testing.T) {
 		}
 		observed[l.Rule] = true
 		for _, b := range l.Bases {
-			if b.String() == "" || b.Tag == "" {
+			if b.String() == "" || b.ReleaseTag == "" {
 				t.Errorf("%s: %+v", l.Rule, b)
 			}
 		}
@@ -24,11 +24,11 @@ func TestEveryFormulaCanBeCited(t *testing.T) {
 	if _, ok := FormulaFor("no such rule"); ok {
 		t.Error("a law of no rule")
 	}
-	floor, _ := FormulaFor(RuleFloor)
+	floor, _ := FormulaFor(RuleBaselineCoV)
 	if got := floor.String(); got != "connection model, floor: CoV sqrt((k-1)/N), standard deviation of one reading floor/sqrt(2(k-1))" {
 		t.Errorf("cited as %q", got)
 	}
-	rate, _ := FormulaFor(RuleSteadyRate)
+	rate, _ := FormulaFor(RuleSteadyReconnectRate)
 	if got := rate.String(); !strings.HasSuffix(got,
 		"[google.golang.org/grpc/internal/transport/http2_server.go:234 (v1.82.1), google.golang.org/grpc/internal/transport/http2_server.go:1490 (v1.82.1)]") {
 		t.Errorf("cited as %q", got)

@@ -10,9 +10,11 @@ import (
 // incidentPlan returns a plan of the incident's size: 862 connections, and 20 of 24 replicas leave.
 func incidentPlan(age, until time.Duration) SimulationPlan {
 	return SimulationPlan{
-		Connections: 862, Replicas: 24, Lifetime: Lifetime{age, WaitsForCut}, Start: Equilibrium,
-		Events:       append(Leave(0, Cut(), FirstReplicas(20)...), Ready(Spaced(20, 20*time.Second, 20*time.Second)...)...),
-		RequestLimit: RequestLimit(1), Gap: EnvoyGap, Readings: Every(time.Second, until),
+		Connections: 862, Replicas: 24, Lifetime: Lifetime{age, GraceUntilServerCloses}, InitialDistribution: AgesInEquilibrium,
+		Events: append(ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(20)...),
+			ReplicaReadyEvents(EvenlySpacedTimes(20, 20*time.Second, 20*time.Second)...)...),
+		RequestLimit: DefaultRequestLimit(1), MaxReconnectDelay: EnvoyMaxReconnectDelay,
+		ReadingTimes: ReadingTimesEvery(time.Second, until),
 	}
 }
 
@@ -36,7 +38,7 @@ func BenchmarkRun(b *testing.B) {
 			connects := 0
 			for seed := uint64(2); b.Loop(); seed++ {
 				s.Run(seed, &path)
-				connects += path.Connects
+				connects += path.StreamsOpened
 			}
 			used := (measure.CPUTime() - begin).Seconds()
 			b.ReportMetric(float64(b.N)/used, "runs/cpu-s")
@@ -57,7 +59,7 @@ func BenchmarkBands(b *testing.B) {
 					b.Fatal(err)
 				}
 				for _, m := range Metrics() {
-					bands.Curve(m)
+					bands.BandsOverTime(m)
 				}
 				if _, err := bands.Check(CoV, observe(b, plan, 0, CoV)); err != nil {
 					b.Fatal(err)

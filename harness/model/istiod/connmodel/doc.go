@@ -8,7 +8,7 @@
 // server's maximum connection age or its replica stops. A connection whose replica has left is
 // called an orphan.
 //
-//	life := connmodel.Lifetime{MaxConnectionAge: 15 * time.Minute, Grace: connmodel.WaitsForCut}
+//	life := connmodel.Lifetime{MaxConnectionAge: 15 * time.Minute, Grace: connmodel.GraceUntilServerCloses}
 //	loss := connmodel.MassLoss{Connections: 862, Replicas: 24, LostReplicas: 19, Replacements: 19, Lifetime: life}
 //	loss.PeakCoV()  // 1.95, once the replacements are Ready
 //	loss.TimeBeforeRebalancing() // 13m41s: almost no connection moves until then

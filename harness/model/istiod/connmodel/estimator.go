@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// GaugeIncreases returns the reconnect rate that a dashboard shows if it sums the increases of the
+// ApparentRateFromGauges returns the reconnect rate that a dashboard shows if it sums the increases of the
 // replicas' connection gauges. Both the true rate and the result are per second. A gauge changes by
 // arrivals minus departures (a Skellam distribution), so its increases grow only with the square
 // root of the true rate: twice the reconnects show as 1.4 times. The result is 0 if any argument is
 // 0.
-func GaugeIncreases(rate float64, replicas int, interval time.Duration) float64 {
+func ApparentRateFromGauges(rate float64, replicas int, interval time.Duration) float64 {
 	if rate <= 0 || replicas <= 0 || interval <= 0 {
 		return 0
 	}

@@ -11,22 +11,23 @@ func TestIncidentMatchesModel(t *testing.T) {
 		model   string // expected substring of Remark.Model
 		opinion Assessment
 	}{
-		"highest CoV after the loss":                     {"7.6 replicas", Explained},
-		"connections of the fullest replica":             {"113 if 7.6 replicas carry the load evenly, 172", Explained},
-		"the CoV stood there":                            {"13.7 min", Explained},
-		"even again after the loss":                      {"19.2 min = 16.7 min", Explained},
-		"when the CoV jumped":                            {"6.8 % among the survivors, 146.5 %", Mistaken},
-		"the jitter of a tenth":                          {"waves of 3.8 a second (0.95 in equilibrium) each 15.2 min, half as high after 2.7 h", Mistaken},
-		"all movements against the steady rate":          {"1.8 times if all left at once, 2.5", Open},
-		"CoV when the scale-out began":                   {"25.2 %", Explained},
-		"CoV when the scale-out ended":                   {"10.7 %, ± 1.3 %", Explained},
-		"duration at an age of 15 minutes":               {"16.7 min", Explained},
-		"duration at an age of 30 minutes":               {"33.2 min", Explained},
-		"reconnects a second at 30 and":                  {"1.60 and 3.24, 2.02 times; as a sum of gauge increases 0.67 and 0.98, 1.5", Artefact},
-		"push time, 99th percentile":                     {"0.0099 s", Artefact},
-		"convergence time, 99th percentile":              {"0.099 s", Artefact},
-		"pilot_xds_pushes":                               {"every response", Mistaken},
-		"pilot_xds_write_timeout and pilot_total_xds_re": {"exist", Mistaken},
+		"highest CoV after the loss":         {"7.6 replicas", AssessmentExplained},
+		"connections of the fullest replica": {"113 if 7.6 replicas carry the load evenly, 172", AssessmentExplained},
+		"the CoV stood there":                {"13.7 min", AssessmentExplained},
+		"even again after the loss":          {"19.2 min = 16.7 min", AssessmentExplained},
+		"when the CoV jumped":                {"6.8 % among the survivors, 146.5 %", AssessmentMistaken},
+		"the jitter of a tenth": {"waves of 3.8 a second (0.95 in equilibrium) each 15.2 min, half as high after 2.7 h",
+			AssessmentMistaken},
+		"all movements against the steady rate":          {"1.8 times if all left at once, 2.5", AssessmentUndecided},
+		"CoV when the scale-out began":                   {"25.2 %", AssessmentExplained},
+		"CoV when the scale-out ended":                   {"10.7 %, ± 1.3 %", AssessmentExplained},
+		"duration at an age of 15 minutes":               {"16.7 min", AssessmentExplained},
+		"duration at an age of 30 minutes":               {"33.2 min", AssessmentExplained},
+		"reconnects a second at 30 and":                  {"1.60 and 3.24, 2.02 times; as a sum of gauge increases 0.67 and 0.98, 1.5", AssessmentArtefact},
+		"push time, 99th percentile":                     {"0.0099 s", AssessmentArtefact},
+		"convergence time, 99th percentile":              {"0.099 s", AssessmentArtefact},
+		"pilot_xds_pushes":                               {"every response", AssessmentMistaken},
+		"pilot_xds_write_timeout and pilot_total_xds_re": {"exist", AssessmentMistaken},
 	}
 	remarks := ReferenceIncident().Remarks()
 	if len(remarks) != len(want) {
@@ -35,14 +36,14 @@ func TestIncidentMatchesModel(t *testing.T) {
 	for _, r := range remarks {
 		known := false
 		for what, w := range want {
-			if strings.HasPrefix(r.What, what) {
+			if strings.HasPrefix(r.Subject, what) {
 				known = true
-				if !strings.Contains(r.Model, w.model) || r.Assessment != w.opinion {
-					t.Errorf("%s: %q, %s, want %q, %s", r.What, r.Model, r.Assessment, w.model, w.opinion)
+				if !strings.Contains(r.ModelResult, w.model) || r.Assessment != w.opinion {
+					t.Errorf("%s: %q, %s, want %q, %s", r.Subject, r.ModelResult, r.Assessment, w.model, w.opinion)
 				}
 			}
 		}
-		if _, ok := FormulaFor(r.Rule); !known || !ok || r.Observed == "" || r.Why == "" {
+		if _, ok := FormulaFor(r.Rule); !known || !ok || r.Observed == "" || r.Reason == "" {
 			t.Errorf("%+v", r)
 		}
 	}
@@ -50,10 +51,10 @@ func TestIncidentMatchesModel(t *testing.T) {
 
 func TestIncidentHasValidInputs(t *testing.T) {
 	i := ReferenceIncident()
-	if i.Loss.Validate() != nil || i.Short.Validate() != nil || i.Long.Validate() != nil {
+	if i.Loss.Validate() != nil || i.ShortAgeScaleOut.Validate() != nil || i.LongAgeScaleOut.Validate() != nil {
 		t.Errorf("%+v", i)
 	}
-	near(t, "peak of the carriers that it implies", i.Loss.PeakCoV(), i.Peak, 1e-9)
+	near(t, "peak of the carriers that it implies", i.Loss.PeakCoV(), i.PeakCoV, 1e-9)
 }
 
 // This simulates one plausible timeline: ten replicas leave, nine more follow 30 s later, and a
@@ -61,16 +62,18 @@ func TestIncidentHasValidInputs(t *testing.T) {
 // simulation rebalances before the observed 19.2 minutes, because the incident's last orphans took
 // 2.5 minutes to reconnect.
 func TestIncidentSimulated(t *testing.T) {
-	events := append(Leave(0, Cut(), FirstReplicas(10)...), Leave(30*time.Second, Cut(), FirstReplicas(19)[10:]...)...)
-	events = append(events, Ready(Spaced(19, 8*time.Second, 19*8*time.Second)...)...)
+	events := append(ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(10)...),
+		ReplicaLeaveEvents(30*time.Second, AbruptDeparture(), FirstReplicaNumbers(19)[10:]...)...)
+	events = append(events, ReplicaReadyEvents(EvenlySpacedTimes(19, 8*time.Second, 19*8*time.Second)...)...)
 	b := simulate(t, SimulationPlan{
-		Connections: 862, Replicas: 24, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Events: events,
-		RequestLimit: RequestLimit(1), Gap: EnvoyGap, Readings: Every(5*time.Second, 25*time.Minute),
+		Connections: 862, Replicas: 24, Lifetime: waiting(15 * time.Minute), InitialDistribution: AgesInEquilibrium, Events: events,
+		RequestLimit: DefaultRequestLimit(1), MaxReconnectDelay: EnvoyMaxReconnectDelay,
+		ReadingTimes: ReadingTimesEvery(5*time.Second, 25*time.Minute),
 	}, 200)
 	peak, until := plateau(b)
 	near(t, "peak", peak, 1.465, 0.06)
 	near(t, "plateau, minutes", until, 14, 1)
-	even, ok := b.Even.Quantile(0.5)
+	even, ok := b.SecondsToRebalance.Quantile(0.5)
 	near(t, "even, minutes", even/60, 17, 0.7)
 	if !ok {
 		t.Error("never even")

@@ -8,11 +8,11 @@ import (
 
 // Values of Lifetime.Grace: the time from the server's GOAWAY to the end of the stream.
 const (
-	// WaitsForCut applies to a client that stays until the server closes the connection, as
+	// GraceUntilServerCloses applies to a client that stays until the server closes the connection, as
 	// pilot-agent does. It is istiod's fixed 10 s grace period plus 1 s that grpc-go waits.
-	WaitsForCut = 11 * time.Second
-	// ClosesOnGoAway applies to a client that disconnects on GOAWAY.
-	ClosesOnGoAway = time.Duration(0)
+	GraceUntilServerCloses = 11 * time.Second
+	// GraceIfClosingOnGoAway applies to a client that disconnects on GOAWAY.
+	GraceIfClosingOnGoAway = time.Duration(0)
 )
 
 // jitter is the maximum fraction by which grpc-go shortens or lengthens the connection age.
@@ -21,22 +21,22 @@ const jitter = 0.1
 // A Lifetime describes how long a proxy's connection to istiod lasts: MaxConnectionAge with a
 // uniform random jitter, plus Grace. The jitter is drawn once for each connection.
 type Lifetime struct {
-	Age   time.Duration // keepaliveMaxServerConnectionAge; 0 means unlimited, as in grpc-go
-	Grace time.Duration // GraceUntilServerCloses or GraceIfClosingOnGoAway
+	MaxConnectionAge time.Duration // keepaliveMaxServerConnectionAge; 0 means unlimited, as in grpc-go
+	Grace            time.Duration // GraceUntilServerCloses or GraceIfClosingOnGoAway
 }
 
 // Validate rejects negative durations. It also rejects ages under a second, for which the delays
 // that the model ignores would matter.
 func (l Lifetime) Validate() error {
-	if l.Age < 0 || l.Grace < 0 || l.Age > 0 && l.Age < time.Second {
+	if l.MaxConnectionAge < 0 || l.Grace < 0 || l.MaxConnectionAge > 0 && l.MaxConnectionAge < time.Second {
 		return fmt.Errorf("connection age %v and grace %v: the age must be 0 (for ever) or at least 1s, the grace 0 or more",
-			l.Age, l.Grace)
+			l.MaxConnectionAge, l.Grace)
 	}
 	return nil
 }
 
 // IsUnlimited reports whether the server never closes a connection because of its age.
-func (l Lifetime) IsUnlimited() bool { return l.Age <= 0 }
+func (l Lifetime) IsUnlimited() bool { return l.MaxConnectionAge <= 0 }
 
 // Mean returns the mean lifetime, or 0 if it is unlimited.
 func (l Lifetime) Mean() time.Duration { return l.at(1) }
@@ -51,23 +51,23 @@ func (l Lifetime) at(share float64) time.Duration {
 	if l.IsUnlimited() {
 		return 0
 	}
-	return duration(share*l.Age.Seconds()) + l.Grace
+	return duration(share*l.MaxConnectionAge.Seconds()) + l.Grace
 }
 
-// Alive returns the fraction of connections opened at time 0 that are still open at t.
-func (l Lifetime) Alive(t time.Duration) float64 {
+// FractionStillOpen returns the fraction of connections opened at time 0 that are still open at t.
+func (l Lifetime) FractionStillOpen(t time.Duration) float64 {
 	if l.IsUnlimited() || t <= l.Shortest() {
 		return 1
 	}
 	if t >= l.Longest() {
 		return 0
 	}
-	return (l.Longest() - t).Seconds() / (2 * jitter * l.Age.Seconds())
+	return (l.Longest() - t).Seconds() / (2 * jitter * l.MaxConnectionAge.Seconds())
 }
 
-// Unmoved returns the fraction of a pool in equilibrium that has not reconnected between time 0 and
+// FractionNotReconnected returns the fraction of a pool in equilibrium that has not reconnected between time 0 and
 // t. It falls as 1-t/mean until the shortest lifetime, then along a parabola to 0 at the longest.
-func (l Lifetime) Unmoved(t time.Duration) float64 {
+func (l Lifetime) FractionNotReconnected(t time.Duration) float64 {
 	if l.IsUnlimited() || t <= 0 {
 		return 1
 	}
@@ -79,32 +79,32 @@ func (l Lifetime) Unmoved(t time.Duration) float64 {
 		return 1 - t.Seconds()/mean
 	}
 	left := (l.Longest() - t).Seconds()
-	return left * left / (4 * jitter * l.Age.Seconds() * mean)
+	return left * left / (4 * jitter * l.MaxConnectionAge.Seconds() * mean)
 }
 
-// Harmonic returns the factor by which jitter damps a reconnect wave in each generation (the
+// WaveDampingFactor returns the factor by which jitter damps a reconnect wave in each generation (the
 // jitter's first harmonic). It is 1 for an unlimited lifetime.
-func (l Lifetime) Harmonic() float64 {
+func (l Lifetime) WaveDampingFactor() float64 {
 	if l.IsUnlimited() {
 		return 1
 	}
-	x := 2 * jitter * math.Pi * l.Age.Seconds() / l.Mean().Seconds()
+	x := 2 * jitter * math.Pi * l.MaxConnectionAge.Seconds() / l.Mean().Seconds()
 	return math.Sin(x) / x
 }
 
-// HalfLife returns the time in which a reconnect wave's amplitude halves, or false for an unlimited
+// WaveHalfLife returns the time in which a reconnect wave's amplitude halves, or false for an unlimited
 // lifetime.
-func (l Lifetime) HalfLife() (time.Duration, bool) {
+func (l Lifetime) WaveHalfLife() (time.Duration, bool) {
 	if l.IsUnlimited() {
 		return 0, false
 	}
-	generations := math.Log(0.5) / math.Log(l.Harmonic())
+	generations := math.Log(0.5) / math.Log(l.WaveDampingFactor())
 	return duration(generations * l.Mean().Seconds()), true
 }
 
-// Wave returns the interval in which connections opened at time 0 reconnect for the n-th time,
+// ReconnectWaveInterval returns the interval in which connections opened at time 0 reconnect for the n-th time,
 // counting from 1. Both ends are 0 for an unlimited lifetime.
-func (l Lifetime) Wave(n int) (from, to time.Duration) {
+func (l Lifetime) ReconnectWaveInterval(n int) (from, to time.Duration) {
 	return time.Duration(n) * l.Shortest(), time.Duration(n) * l.Longest()
 }
 
@@ -117,7 +117,7 @@ type seconds struct {
 func (l Lifetime) seconds() seconds {
 	return seconds{
 		shortest: l.Shortest().Seconds(),
-		width:    2 * jitter * l.Age.Seconds(),
+		width:    2 * jitter * l.MaxConnectionAge.Seconds(),
 		longest:  l.Longest().Seconds(),
 		mean:     l.Mean().Seconds(),
 		endless:  l.IsUnlimited(),

@@ -1,12 +1,12 @@
 package connmodel
 
-// PushThrottle returns the default of PILOT_PUSH_THROTTLE: how many proxies one replica pushes to
+// DefaultPushThrottle returns the default of PILOT_PUSH_THROTTLE: how many proxies one replica pushes to
 // concurrently. GOMAXPROCS below 1 counts as 1.
-func PushThrottle(gomaxprocs int) int { return min(15+5*max(gomaxprocs, 1), 100) }
+func DefaultPushThrottle(gomaxprocs int) int { return min(15+5*max(gomaxprocs, 1), 100) }
 
-// RequestLimit returns the default of PILOT_MAX_REQUESTS_PER_SECOND: how many new streams one
+// DefaultRequestLimit returns the default of PILOT_MAX_REQUESTS_PER_SECOND: how many new streams one
 // replica admits per second. istiod's limit can be raised but not disabled.
-func RequestLimit(gomaxprocs int) float64 { return float64(PushThrottle(gomaxprocs)) }
+func DefaultRequestLimit(gomaxprocs int) float64 { return float64(DefaultPushThrottle(gomaxprocs)) }
 
 // AdmissionRate returns how many streams per second the Ready replicas admit in total. A limit of 0
 // means unlimited, and limited is then false.

@@ -13,41 +13,41 @@ const (
 	maxReplicas    = 1 << 14
 )
 
-// Start specifies the age of the connections at time 0.
-type Start string
+// AgeDistribution specifies the age of the connections at time 0.
+type AgeDistribution string
 
 const (
-	// Equilibrium means that the pool has run for a long time, so ages are spread out.
-	Equilibrium Start = "equilibrium"
-	// Together means that all clients connected at time 0.
-	Together Start = "together"
+	// AgesInEquilibrium means that the pool has run for a long time, so ages are spread out.
+	AgesInEquilibrium AgeDistribution = "equilibrium"
+	// AllConnectedAtStart means that all clients connected at time 0.
+	AllConnectedAtStart AgeDistribution = "together"
 )
 
 // A BackOff is an exponential retry delay with full jitter. After its first refusal, a client waits
 // a random time between 0 and Base. The upper bound doubles with every further refusal, up to Cap.
 type BackOff struct{ Base, Cap time.Duration }
 
-// EnvoyGap is the longest that a proxy waits before it reconnects: Envoy's initial back-off.
-const EnvoyGap = 500 * time.Millisecond
+// EnvoyMaxReconnectDelay is the longest that a proxy waits before it reconnects: Envoy's initial back-off.
+const EnvoyMaxReconnectDelay = 500 * time.Millisecond
 
 // EnvoyBackOff returns Envoy's back-off after a rejected attempt, which starts at twice
 // EnvoyMaxReconnectDelay.
-func EnvoyBackOff() BackOff { return BackOff{2 * EnvoyGap, 30 * time.Second} }
+func EnvoyBackOff() BackOff { return BackOff{2 * EnvoyMaxReconnectDelay, 30 * time.Second} }
 
 // SimulationPlan describes a pool's initial state and the events to simulate.
 type SimulationPlan struct {
-	Connections  int // number at time 0, spread over the Ready replicas
-	Replicas     int // number that are Ready at time 0; they are numbered from 0
-	Lifetime     Lifetime
-	Start        Start
-	Events       []Event         // in any order
-	RequestLimit float64         // new streams per second per replica; 0 means unlimited
-	BackOff      BackOff         // defaults to EnvoyBackOff
-	Gap          time.Duration   // maximum delay before a client reconnects, drawn uniformly
-	Readings     []time.Duration // ascending; a reading includes events at the same time
-	// Rules lists the versions of kube-proxy's rules that route new connections. The first applies
+	Connections         int // number at time 0, spread over the Ready replicas
+	Replicas            int // number that are Ready at time 0; they are numbered from 0
+	Lifetime            Lifetime
+	InitialDistribution AgeDistribution
+	Events              []Event         // in any order
+	RequestLimit        float64         // new streams per second per replica; 0 means unlimited
+	BackOff             BackOff         // defaults to EnvoyBackOff
+	MaxReconnectDelay   time.Duration   // maximum delay before a client reconnects, drawn uniformly
+	ReadingTimes        []time.Duration // ascending; a reading includes events at the same time
+	// RoutingRules lists the versions of kube-proxy's rules that route new connections. The first applies
 	// from time 0. If the list is empty, a connection chooses among the Ready replicas.
-	Rules []ServiceRules
+	RoutingRules []ServiceRules
 	// Attempts holds observed connection attempts, in any order. A simulated attempt takes as long
 	// as the observed attempt to the same replica with the nearest start time. Its first response
 	// takes as long as that of the attempt with the nearest admission time. Without observations,
@@ -61,7 +61,7 @@ type Event struct {
 	At          time.Duration
 	Kind        EventKind
 	Replica     int // the replica that leaves
-	How         Departure
+	Departure   Departure
 	Connections int // the number of arriving connections
 	// DiscoveryDelay is how long proxies take to learn that the replica is Ready.
 	DiscoveryDelay time.Duration
@@ -80,44 +80,46 @@ const (
 // Departure describes how proxies notice that their replica is gone. Each one notices after a
 // random delay between MinNoticeDelay and MaxNoticeDelay, and receives no updates until then.
 type Departure struct {
-	From, To time.Duration
-	// Observed holds measured delays. If it is not empty, delays are drawn from it instead.
-	Observed []time.Duration
-	// Stops is the range of delays after which a departed replica that kube-proxy still routes to
+	MinNoticeDelay, MaxNoticeDelay time.Duration
+	// ObservedNoticeDelays holds measured delays. If it is not empty, delays are drawn from it instead.
+	ObservedNoticeDelays []time.Duration
+	// StopsRespondingAfter is the range of delays after which a departed replica that kube-proxy still routes to
 	// stops responding. Until MinNoticeDelay the replica accepts connections, which end with the
 	// existing ones. After that it refuses them until it stops responding.
-	Stops Span
-	// Drains is true if the replica sends GOAWAY immediately. Clients that close on GOAWAY leave at
+	StopsRespondingAfter TimeRange
+	// SendsGoAway is true if the replica sends GOAWAY immediately. Clients that close on GOAWAY leave at
 	// once; the others leave when the server closes the connection or their age expires.
-	Drains bool
+	SendsGoAway bool
 }
 
-// Cut returns a Departure in which connections end immediately, as with SIGKILL and SIGTERM
+// AbruptDeparture returns a Departure in which connections end immediately, as with SIGKILL and SIGTERM
 // (RuleSIGTERMClosesStreams).
-func Cut() Departure { return Departure{} }
+func AbruptDeparture() Departure { return Departure{} }
 
-// Drain returns a graceful Departure: the server sends GOAWAY and closes connections after
+// GracefulDeparture returns a graceful Departure: the server sends GOAWAY and closes connections after
 // shutdownDuration.
-func Drain(shutdownDuration time.Duration) Departure {
-	return Departure{From: shutdownDuration, To: shutdownDuration, Drains: true}
+func GracefulDeparture(shutdownDuration time.Duration) Departure {
+	return Departure{MinNoticeDelay: shutdownDuration, MaxNoticeDelay: shutdownDuration, SendsGoAway: true}
 }
 
-// Silence returns the Departure of a lost node or a frozen process. Clients notice through their
+// SilentDeparture returns the Departure of a lost node or a frozen process. Clients notice through their
 // keepalive between from and to (10 s and 40 s for pilot-agent).
-func Silence(from, to time.Duration) Departure { return Departure{From: from, To: to} }
+func SilentDeparture(from, to time.Duration) Departure {
+	return Departure{MinNoticeDelay: from, MaxNoticeDelay: to}
+}
 
-// Leave returns events in which the given replicas leave. Replicas are numbered from 0 in the order
+// ReplicaLeaveEvents returns events in which the given replicas leave. Replicas are numbered from 0 in the order
 // in which they become Ready, and numbers are never reused.
-func Leave(at time.Duration, how Departure, replicas ...int) []Event {
+func ReplicaLeaveEvents(at time.Duration, how Departure, replicas ...int) []Event {
 	var out []Event
 	for _, r := range replicas {
-		out = append(out, Event{At: at, Kind: ReplicaLeaves, Replica: r, How: how})
+		out = append(out, Event{At: at, Kind: ReplicaLeaves, Replica: r, Departure: how})
 	}
 	return out
 }
 
-// Ready returns events in which one new replica becomes Ready at each given time.
-func Ready(at ...time.Duration) []Event {
+// ReplicaReadyEvents returns events in which one new replica becomes Ready at each given time.
+func ReplicaReadyEvents(at ...time.Duration) []Event {
 	var out []Event
 	for _, t := range at {
 		out = append(out, Event{At: t, Kind: ReplicaReady})
@@ -125,10 +127,10 @@ func Ready(at ...time.Duration) []Event {
 	return out
 }
 
-// Arrive returns events in which new connections arrive, evenly spaced between from and to.
-func Arrive(connections int, from, to time.Duration) []Event {
+// ConnectionArrivalEvents returns events in which new connections arrive, evenly spaced between from and to.
+func ConnectionArrivalEvents(connections int, from, to time.Duration) []Event {
 	var out []Event
-	for i, at := range Spaced(connections, from, to) {
+	for i, at := range EvenlySpacedTimes(connections, from, to) {
 		if i > 0 && out[len(out)-1].At == at {
 			out[len(out)-1].Connections++
 			continue
@@ -138,8 +140,8 @@ func Arrive(connections int, from, to time.Duration) []Event {
 	return out
 }
 
-// Spaced returns n evenly spaced times that start at from and, if n > 1, end at to.
-func Spaced(n int, from, to time.Duration) []time.Duration {
+// EvenlySpacedTimes returns n evenly spaced times that start at from and, if n > 1, end at to.
+func EvenlySpacedTimes(n int, from, to time.Duration) []time.Duration {
 	out := make([]time.Duration, max(n, 0))
 	for i := range out {
 		out[i] = from
@@ -150,8 +152,8 @@ func Spaced(n int, from, to time.Duration) []time.Duration {
 	return out
 }
 
-// Every returns reading times from 0 to end at the given interval.
-func Every(interval, end time.Duration) []time.Duration {
+// ReadingTimesEvery returns reading times from 0 to end at the given interval.
+func ReadingTimesEvery(interval, end time.Duration) []time.Duration {
 	var out []time.Duration
 	if interval <= 0 {
 		return nil
@@ -162,8 +164,8 @@ func Every(interval, end time.Duration) []time.Duration {
 	return out
 }
 
-// FirstReplicas returns the replica numbers 0 to n-1, for use with ReplicaLeaveEvents.
-func FirstReplicas(n int) []int {
+// FirstReplicaNumbers returns the replica numbers 0 to n-1, for use with ReplicaLeaveEvents.
+func FirstReplicaNumbers(n int) []int {
 	out := make([]int, max(n, 0))
 	for i := range out {
 		out[i] = i
@@ -175,23 +177,23 @@ func FirstReplicas(n int) []int {
 // leave and the next batch starts. With a surge of 100 %, one batch holds all replicas.
 type Restart struct {
 	Replicas   int
-	Batch      int
+	BatchSize  int
 	ReadyAfter time.Duration // measured from the start of a batch
-	How        Departure
+	Departure  Departure
 }
 
 // Events returns the events of the restart, or nil if BatchSize is less than 1.
 func (r Restart) Events() []Event {
-	if r.Batch < 1 {
+	if r.BatchSize < 1 {
 		return nil
 	}
 	var out []Event
 	at := time.Duration(0)
-	for from := 0; from < r.Replicas; from += r.Batch {
+	for from := 0; from < r.Replicas; from += r.BatchSize {
 		at += r.ReadyAfter
-		for i := from; i < min(from+r.Batch, r.Replicas); i++ {
-			out = append(out, Ready(at)...)
-			out = append(out, Leave(at, r.How, i)...)
+		for i := from; i < min(from+r.BatchSize, r.Replicas); i++ {
+			out = append(out, ReplicaReadyEvents(at)...)
+			out = append(out, ReplicaLeaveEvents(at, r.Departure, i)...)
 		}
 	}
 	return out
@@ -260,17 +262,17 @@ func (p SimulationPlan) Validate() error {
 		return fmt.Errorf("%d connections on no replica: let them arrive with Arrive", p.Connections)
 	case connections > maxConnections || replicas > maxReplicas:
 		return fmt.Errorf("%d connections and %d replicas: at most %d and %d", connections, replicas, maxConnections, maxReplicas)
-	case p.Start != Equilibrium && p.Start != Together:
-		return fmt.Errorf("start %q is neither %q nor %q", p.Start, Equilibrium, Together)
+	case p.InitialDistribution != AgesInEquilibrium && p.InitialDistribution != AllConnectedAtStart:
+		return fmt.Errorf("start %q is neither %q nor %q", p.InitialDistribution, AgesInEquilibrium, AllConnectedAtStart)
 	case p.RequestLimit < 0 || math.IsNaN(p.RequestLimit) || math.IsInf(p.RequestLimit, 0):
 		return fmt.Errorf("request limit %g: must be a number of streams per second, 0 for none", p.RequestLimit)
-	case p.Gap < 0:
-		return fmt.Errorf("reconnect gap %v: must be 0 or more", p.Gap)
+	case p.MaxReconnectDelay < 0:
+		return fmt.Errorf("reconnect gap %v: must be 0 or more", p.MaxReconnectDelay)
 	case p.BackOff != (BackOff{}) && (p.BackOff.Base <= 0 || p.BackOff.Cap < p.BackOff.Base):
 		return fmt.Errorf("back-off from %v up to %v: must begin above 0 and not fall", p.BackOff.Base, p.BackOff.Cap)
-	case len(p.Readings) == 0:
+	case len(p.ReadingTimes) == 0:
 		return fmt.Errorf("no readings: say when the fleet is looked at")
-	case p.Readings[0] < 0 || !slices.IsSorted(p.Readings):
+	case p.ReadingTimes[0] < 0 || !slices.IsSorted(p.ReadingTimes):
 		return fmt.Errorf("readings must not be before 0 and must be in order of time")
 	}
 	if err := p.validateRules(); err != nil {
@@ -302,11 +304,12 @@ func (p SimulationPlan) validateEvents() error {
 			if gone[e.Replica] {
 				return fmt.Errorf("replica %d leaves at %v: it has left before", e.Replica, e.At)
 			}
-			if e.How.From < 0 || e.How.To < e.How.From {
+			if e.Departure.MinNoticeDelay < 0 || e.Departure.MaxNoticeDelay < e.Departure.MinNoticeDelay {
 				return fmt.Errorf("replica %d leaves and is noticed between %v and %v: must be 0 or more, and in order",
-					e.Replica, e.How.From, e.How.To)
+					e.Replica, e.Departure.MinNoticeDelay, e.Departure.MaxNoticeDelay)
 			}
-			if stops := e.How.Stops; stops != (Span{}) && (stops.From < e.How.From || stops.To < stops.From) {
+			if stops := e.Departure.StopsRespondingAfter; stops != (TimeRange{}) &&
+				(stops.From < e.Departure.MinNoticeDelay || stops.To < stops.From) {
 				return fmt.Errorf("replica %d leaves and stops to answer between %v and %v: must be in order, and not before connections end",
 					e.Replica, stops.From, stops.To)
 			}

@@ -19,27 +19,29 @@ func drawPlan(t *rapid.T) SimulationPlan {
 		Connections: rapid.IntRange(0, 60).Draw(t, "connections"),
 		Replicas:    rapid.IntRange(1, 6).Draw(t, "replicas"),
 		Lifetime: Lifetime{rapid.SampledFrom([]time.Duration{0, 2 * time.Second, 20 * time.Second}).Draw(t, "age"),
-			rapid.SampledFrom([]time.Duration{ClosesOnGoAway, WaitsForCut}).Draw(t, "grace")},
-		Start:        rapid.SampledFrom([]Start{Equilibrium, Together}).Draw(t, "start"),
-		RequestLimit: rapid.SampledFrom([]float64{0, 0.5, 3, 20}).Draw(t, "limit"),
-		Gap:          rapid.SampledFrom([]time.Duration{0, EnvoyGap}).Draw(t, "gap"),
-		Readings:     Every(time.Second, time.Minute),
+			rapid.SampledFrom([]time.Duration{GraceIfClosingOnGoAway, GraceUntilServerCloses}).Draw(t, "grace")},
+		InitialDistribution: rapid.SampledFrom([]AgeDistribution{AgesInEquilibrium, AllConnectedAtStart}).Draw(t, "start"),
+		RequestLimit:        rapid.SampledFrom([]float64{0, 0.5, 3, 20}).Draw(t, "limit"),
+		MaxReconnectDelay:   rapid.SampledFrom([]time.Duration{0, EnvoyMaxReconnectDelay}).Draw(t, "gap"),
+		ReadingTimes:        ReadingTimesEvery(time.Second, time.Minute),
 	}
 	hows := []Departure{
-		Cut(), Drain(10 * time.Second), Silence(30*time.Second, 40*time.Second),
-		{From: time.Second, To: 1200 * time.Millisecond, Stops: Span{1500 * time.Millisecond, 2 * time.Second}},
+		AbruptDeparture(), GracefulDeparture(10 * time.Second), SilentDeparture(30*time.Second, 40*time.Second),
+		{MinNoticeDelay: time.Second, MaxNoticeDelay: 1200 * time.Millisecond,
+			StopsRespondingAfter: TimeRange{1500 * time.Millisecond, 2 * time.Second}},
 	}
 	for r := range p.Replicas {
 		if rapid.Bool().Draw(t, "leaves") {
-			p.Events = append(p.Events, Leave(second("left", 50), rapid.SampledFrom(hows).Draw(t, "how"), r)...)
+			p.Events = append(p.Events, ReplicaLeaveEvents(second("left", 50), rapid.SampledFrom(hows).Draw(t, "how"), r)...)
 		}
 	}
 	for range rapid.IntRange(0, 4).Draw(t, "new") {
-		p.Events = append(p.Events, Ready(second("ready", 50))...)
+		p.Events = append(p.Events, ReplicaReadyEvents(second("ready", 50))...)
 	}
-	p.Events = append(p.Events, Arrive(rapid.IntRange(0, 20).Draw(t, "arriving"), 5*time.Second, second("until", 50)+5*time.Second)...)
+	p.Events = append(p.Events, ConnectionArrivalEvents(rapid.IntRange(0, 20).Draw(t, "arriving"), 5*time.Second,
+		second("until", 50)+5*time.Second)...)
 	if rapid.Bool().Draw(t, "led") {
-		p.Rules = drawRules(t, p)
+		p.RoutingRules = drawRules(t, p)
 	}
 	return p
 }
@@ -52,10 +54,10 @@ func drawRules(t *rapid.T, p SimulationPlan) []ServiceRules {
 			ready = append(ready, e.At)
 		}
 	}
-	out := []ServiceRules{{Replicas: FirstReplicas(p.Replicas)}}
+	out := []ServiceRules{{Replicas: FirstReplicaNumbers(p.Replicas)}}
 	for range rapid.IntRange(0, 5).Draw(t, "rules") {
-		from := out[len(out)-1].Since.To + time.Duration(rapid.IntRange(0, 200).Draw(t, "since"))*time.Second/10
-		r := ServiceRules{Since: Span{from, from + time.Duration(rapid.IntRange(0, 20).Draw(t, "written"))*time.Second/10}}
+		from := out[len(out)-1].EffectiveFrom.To + time.Duration(rapid.IntRange(0, 200).Draw(t, "since"))*time.Second/10
+		r := ServiceRules{EffectiveFrom: TimeRange{from, from + time.Duration(rapid.IntRange(0, 20).Draw(t, "written"))*time.Second/10}}
 		for replica, at := range ready {
 			if at <= from && rapid.Bool().Draw(t, "led to") {
 				r.Replicas = append(r.Replicas, replica)
@@ -94,20 +96,21 @@ func TestEveryConnectionIsSomewhere(t *testing.T) {
 		s.Run(rapid.Uint64().Draw(t, "seed"), &path)
 		connects := 0
 		for _, r := range path.Readings {
-			connects += r.Connects
+			connects += r.StreamsOpened
 			ready, connections := standing(plan, r.At)
-			if r.Connected+r.Hanging+r.Waiting != connections || min(r.Connected, r.Hanging, r.Waiting) < 0 {
+			if r.Connected+r.OnDepartedReplicas+r.WaitingToReconnect != connections ||
+				min(r.Connected, r.OnDepartedReplicas, r.WaitingToReconnect) < 0 {
 				t.Fatalf("%d connections at %v: %+v", connections, r.At, r)
 			}
-			if r.Ready != ready || r.Ready == 0 && r.Connected > 0 {
+			if r.ReadyReplicas != ready || r.ReadyReplicas == 0 && r.Connected > 0 {
 				t.Fatalf("%d replicas at %v: %+v", ready, r.At, r)
 			}
-			if !(r.CoV >= 0 && r.CoV <= math.Sqrt(float64(max(r.Ready-1, 0)))+1e-9) || r.Connected > 0 != (r.MaxOverMean >= 1) {
+			if !(r.CoV >= 0 && r.CoV <= math.Sqrt(float64(max(r.ReadyReplicas-1, 0)))+1e-9) || r.Connected > 0 != (r.MaxOverMean >= 1) {
 				t.Fatalf("impossible: %+v", r)
 			}
 		}
-		if len(path.Readings) != len(plan.Readings) || connects != path.Connects {
-			t.Fatalf("%d readings, %d of %d connects", len(path.Readings), connects, path.Connects)
+		if len(path.Readings) != len(plan.ReadingTimes) || connects != path.StreamsOpened {
+			t.Fatalf("%d readings, %d of %d connects", len(path.Readings), connects, path.StreamsOpened)
 		}
 		checkCounts(t, s, path.Readings[len(path.Readings)-1])
 	})
@@ -129,7 +132,7 @@ func checkCounts(t *rapid.T, s *Simulator, last Reading) {
 			t.Fatalf("%d connections are served by replica %d, which is gone", n, r)
 		}
 	}
-	if cov, maximum, _ := Unevenness(ready); math.Abs(cov-last.CoV) > 1e-9 || math.Abs(maximum-last.MaxOverMean) > 1e-9 {
+	if cov, maximum, _ := MeasureImbalance(ready); math.Abs(cov-last.CoV) > 1e-9 || math.Abs(maximum-last.MaxOverMean) > 1e-9 {
 		t.Fatalf("CoV %g and max/mean %g of %v, read as %+v", cov, maximum, ready, last)
 	}
 }
@@ -150,8 +153,9 @@ func TestSameSeedGivesSameRun(t *testing.T) {
 		one.Run(seed, &a)
 		two.Run(seed+1, &other)
 		two.Run(seed, &b)
-		if !reflect.DeepEqual(a.Readings, b.Readings) || a.Refusals != b.Refusals || !slices.Equal(a.Outages, b.Outages) ||
-			a.Unserved != b.Unserved {
+		if !reflect.DeepEqual(a.Readings, b.Readings) || a.RefusedStreams != b.RefusedStreams ||
+			!slices.Equal(a.OutageSeconds, b.OutageSeconds) ||
+			a.StillDisconnected != b.StillDisconnected {
 			t.Fatalf("two paths of seed %d", seed)
 		}
 	})
@@ -168,13 +172,13 @@ func TestFormulasAreAlwaysDefined(t *testing.T) {
 			float64(n("carriers", 0)), l}
 		once, oneByOne := m.Reconnects()
 		for i, v := range []float64{
-			f.ReconnectRate(), f.BaselineCoV(), f.BaselineCoVStdDev(), f.EvenThreshold(), f.MaxOverMean(),
-			l.Harmonic(), l.Alive(when), l.Unmoved(when),
-			s.CoV(when), s.Unmoved(when), m.CoV(when), m.PeakCoV(),
-			m.SurvivingFraction(), m.Unmoved(when), m.WaveRate(), m.DeadRate(), once, oneByOne,
-			EffectiveReplicas(f.Replicas, m.PeakCoV()), GaugeIncreases(f.ReconnectRate(), f.Replicas, when),
+			f.ReconnectRate(), f.BaselineCoV(), f.BaselineCoVStdDev(), f.BalancedCoVThreshold(), f.MaxOverMean(),
+			l.WaveDampingFactor(), l.FractionStillOpen(when), l.FractionNotReconnected(when),
+			s.CoV(when), s.FractionNotRebalanced(when), m.CoV(when), m.PeakCoV(),
+			m.SurvivingFraction(), m.FractionNotRebalanced(when), m.FirstWaveReconnectRate(), m.BackgroundReconnectRate(), once, oneByOne,
+			EffectiveReplicas(f.Replicas, m.PeakCoV()), ApparentRateFromGauges(f.ReconnectRate(), f.Replicas, when),
 		} {
-			if math.IsNaN(v) || math.IsInf(v, 0) || v < 0 && m.Lost <= m.Replicas {
+			if math.IsNaN(v) || math.IsInf(v, 0) || v < 0 && m.LostReplicas <= m.Replicas {
 				t.Fatalf("number %d is %g: %+v %+v %+v at %v", i, v, f, s, m, when)
 			}
 		}
@@ -185,10 +189,10 @@ func TestFormulasAreAlwaysDefined(t *testing.T) {
 func TestUnmovedFalls(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := Lifetime{time.Duration(rapid.IntRange(1, 1800).Draw(t, "age")) * time.Second,
-			rapid.SampledFrom([]time.Duration{ClosesOnGoAway, WaitsForCut}).Draw(t, "grace")}
+			rapid.SampledFrom([]time.Duration{GraceIfClosingOnGoAway, GraceUntilServerCloses}).Draw(t, "grace")}
 		before := 1.0
 		for i := range 101 {
-			now := l.Unmoved(time.Duration(i) * l.Longest() / 100)
+			now := l.FractionNotReconnected(time.Duration(i) * l.Longest() / 100)
 			if now > before+1e-12 {
 				t.Fatalf("%g after %g at %d %% of the longest life", now, before, i)
 			}

@@ -23,27 +23,33 @@ func at(s float64) time.Duration { return duration(s) }
 // referencePlans are the cases of testdata/reference.py.
 func referencePlans() map[string]SimulationPlan {
 	plan := func(n, k int, age, limit float64, events ...[]Event) SimulationPlan {
-		return SimulationPlan{Connections: n, Replicas: k, Lifetime: Lifetime{at(age), WaitsForCut},
-			Start: Equilibrium, RequestLimit: limit, Gap: EnvoyGap, Events: slices.Concat(events...)}
+		return SimulationPlan{Connections: n, Replicas: k, Lifetime: Lifetime{at(age), GraceUntilServerCloses},
+			InitialDistribution: AgesInEquilibrium, RequestLimit: limit, MaxReconnectDelay: EnvoyMaxReconnectDelay,
+			Events: slices.Concat(events...)}
 	}
-	together := plan(300, 3, 60, 0, Ready(0, 0, 0))
-	together.Start = Together
-	closing := plan(300, 3, 60, 0, Ready(0, 0, 0))
-	closing.Lifetime.Grace = ClosesOnGoAway
-	ready := func(n int, from, to float64) []Event { return Ready(Spaced(n, at(from), at(to))...) }
+	together := plan(300, 3, 60, 0, ReplicaReadyEvents(0, 0, 0))
+	together.InitialDistribution = AllConnectedAtStart
+	closing := plan(300, 3, 60, 0, ReplicaReadyEvents(0, 0, 0))
+	closing.Lifetime.Grace = GraceIfClosingOnGoAway
+	ready := func(n int, from, to float64) []Event {
+		return ReplicaReadyEvents(EvenlySpacedTimes(n, at(from), at(to))...)
+	}
 	return map[string]SimulationPlan{
 		"steady-8x400":                plan(400, 8, 60, 0),
-		"scale-out-3-to-6":            plan(300, 3, 60, 0, Ready(0, 0, 0)),
+		"scale-out-3-to-6":            plan(300, 3, 60, 0, ReplicaReadyEvents(0, 0, 0)),
 		"scale-out-closing-on-goaway": closing,
 		"scale-out-together":          together,
-		"mass-loss-limit-20":          plan(400, 8, 60, 20, Leave(0, Cut(), FirstReplicas(6)...), ready(6, 15, 15)),
-		"mass-loss-limit-3":           plan(400, 8, 60, 3, Leave(0, Cut(), FirstReplicas(6)...), ready(6, 15, 15)),
-		"mass-loss-no-limit":          plan(400, 8, 60, 0, Leave(0, Cut(), FirstReplicas(6)...), ready(6, 17, 17.8)),
-		"drained-for-10s":             plan(400, 8, 60, 20, Leave(0, Drain(at(10)), FirstReplicas(4)...), ready(4, 5, 5)),
-		"silent-for-40s":              plan(400, 8, 60, 20, Leave(0, Silence(at(30), at(40)), FirstReplicas(4)...), ready(4, 15, 15)),
-		"all-gone":                    plan(200, 4, 60, 20, Leave(0, Cut(), FirstReplicas(4)...), ready(1, 10, 10), ready(3, 12, 12)),
-		"incident-15m":                plan(862, 24, 900, 20, Leave(0, Cut(), FirstReplicas(20)...), ready(20, 20, 20)),
-		"incident-60s":                plan(862, 24, 60, 20, Leave(0, Cut(), FirstReplicas(20)...), ready(20, 26.6, 30.1)),
+		"mass-loss-limit-20":          plan(400, 8, 60, 20, ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(6)...), ready(6, 15, 15)),
+		"mass-loss-limit-3":           plan(400, 8, 60, 3, ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(6)...), ready(6, 15, 15)),
+		"mass-loss-no-limit":          plan(400, 8, 60, 0, ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(6)...), ready(6, 17, 17.8)),
+		"drained-for-10s": plan(400, 8, 60, 20, ReplicaLeaveEvents(0, GracefulDeparture(at(10)), FirstReplicaNumbers(4)...),
+			ready(4, 5, 5)),
+		"silent-for-40s": plan(400, 8, 60, 20,
+			ReplicaLeaveEvents(0, SilentDeparture(at(30), at(40)), FirstReplicaNumbers(4)...), ready(4, 15, 15)),
+		"all-gone": plan(200, 4, 60, 20, ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(4)...),
+			ready(1, 10, 10), ready(3, 12, 12)),
+		"incident-15m": plan(862, 24, 900, 20, ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(20)...), ready(20, 20, 20)),
+		"incident-60s": plan(862, 24, 60, 20, ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(20)...), ready(20, 26.6, 30.1)),
 	}
 }
 
@@ -95,7 +101,7 @@ func TestSimulatorAgreesWithAnIndependentOne(t *testing.T) {
 			}
 			for _, row := range rows[name] {
 				if row.at != "refusals" {
-					plan.Readings = append(plan.Readings, at(number(t, row.at)))
+					plan.ReadingTimes = append(plan.ReadingTimes, at(number(t, row.at)))
 				}
 			}
 			bands, err := Simulate(t.Context(), plan, referenceRuns, 1)
@@ -104,16 +110,16 @@ func TestSimulatorAgreesWithAnIndependentOne(t *testing.T) {
 			}
 			for i, row := range rows[name] {
 				if row.at == "refusals" {
-					agree(t, "refusals", row.mean[0], row.sd[0], row.runs, bands.Refusals.Mean(), bands.Refusals.SD())
+					agree(t, "refusals", row.mean[0], row.sd[0], row.runs, bands.RefusedStreams.Mean(), bands.RefusedStreams.StdDev())
 					continue
 				}
-				scale := connectsPerSecond(plan.Readings, i)
-				for j, m := range []Metric{CoV, MaxOverMean, Connected, Connects} {
-					band := bands.Curve(m)[i]
-					if m == Connects {
-						band.Mean, band.SD = band.Mean*scale, band.SD*scale
+				scale := connectsPerSecond(plan.ReadingTimes, i)
+				for j, m := range []Metric{CoV, MaxOverMean, MetricConnectionCount, MetricConnectRate} {
+					band := bands.BandsOverTime(m)[i]
+					if m == MetricConnectRate {
+						band.Mean, band.StdDev = band.Mean*scale, band.StdDev*scale
 					}
-					agree(t, string(m)+" at "+row.at, row.mean[j], row.sd[j], row.runs, band.Mean, band.SD)
+					agree(t, string(m)+" at "+row.at, row.mean[j], row.sd[j], row.runs, band.Mean, band.StdDev)
 				}
 			}
 		})

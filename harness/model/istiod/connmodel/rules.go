@@ -9,12 +9,12 @@ import (
 // connections can reach. It may include replicas that have left and omit Ready ones. An empty list
 // refuses every connection.
 type ServiceRules struct {
-	Since    Span // the time is drawn uniformly from this range
-	Replicas []int
+	EffectiveFrom TimeRange // the time is drawn uniformly from this range
+	Replicas      []int
 }
 
-// Span is a time range in which an event happens.
-type Span struct{ From, To time.Duration }
+// TimeRange is a time range in which an event happens.
+type TimeRange struct{ From, To time.Duration }
 
 // DialTimeout is how long pilot-agent waits for an unresponsive replica (RuleDialTimeout).
 const DialTimeout = 5 * time.Second
@@ -28,22 +28,22 @@ func (p SimulationPlan) validateRules() error {
 			readyAt = append(readyAt, e.At)
 		}
 	}
-	var before Span
-	for i, r := range p.Rules {
-		if i == 0 && r.Since != before {
-			return fmt.Errorf("the first rules are in force since %v: must be since 0", r.Since.From)
+	var before TimeRange
+	for i, r := range p.RoutingRules {
+		if i == 0 && r.EffectiveFrom != before {
+			return fmt.Errorf("the first rules are in force since %v: must be since 0", r.EffectiveFrom.From)
 		}
 		if i == 0 && len(r.Replicas) == 0 && p.Connections > 0 {
 			return fmt.Errorf("%d connections at 0, and the rules name no replica", p.Connections)
 		}
-		if r.Since.To < r.Since.From || r.Since.From < before.To {
+		if r.EffectiveFrom.To < r.EffectiveFrom.From || r.EffectiveFrom.From < before.To {
 			return fmt.Errorf("rules are in force since between %v and %v: must be in order, and not before those before them",
-				r.Since.From, r.Since.To)
+				r.EffectiveFrom.From, r.EffectiveFrom.To)
 		}
-		before = r.Since
+		before = r.EffectiveFrom
 		for _, replica := range r.Replicas {
-			if replica < 0 || replica >= len(readyAt) || r.Since.From < readyAt[replica] {
-				return fmt.Errorf("rules since %v name replica %d, which has not been Ready by then", r.Since.From, replica)
+			if replica < 0 || replica >= len(readyAt) || r.EffectiveFrom.From < readyAt[replica] {
+				return fmt.Errorf("rules since %v name replica %d, which has not been Ready by then", r.EffectiveFrom.From, replica)
 			}
 		}
 	}
@@ -72,8 +72,8 @@ func (s *Simulator) between(from, to float64) float64 {
 // drawRules draws the time at which each version of the rules takes effect.
 func (s *Simulator) drawRules() {
 	s.rulesAt = s.rulesAt[:0]
-	for _, r := range s.plan.Rules {
-		s.rulesAt = append(s.rulesAt, s.between(r.Since.From.Seconds(), r.Since.To.Seconds()))
+	for _, r := range s.plan.RoutingRules {
+		s.rulesAt = append(s.rulesAt, s.between(r.EffectiveFrom.From.Seconds(), r.EffectiveFrom.To.Seconds()))
 	}
 	s.rulesAt = append(s.rulesAt, never)
 }
@@ -89,9 +89,9 @@ func (s *Simulator) enforce(r ServiceRules) {
 // depart records when a leaving replica closes its connections and stops responding. Only a pod
 // behind a Service stops responding, when its network is removed.
 func (s *Simulator) depart(replica int32, how Departure, t float64) {
-	d := departed{left: true, cut: t + how.From.Seconds(), over: t + how.To.Seconds(), silent: never}
-	if len(s.plan.Rules) > 0 {
-		d.silent = max(d.cut, s.between(t+how.Stops.From.Seconds(), t+how.Stops.To.Seconds()))
+	d := departed{left: true, cut: t + how.MinNoticeDelay.Seconds(), over: t + how.MaxNoticeDelay.Seconds(), silent: never}
+	if len(s.plan.RoutingRules) > 0 {
+		d.silent = max(d.cut, s.between(t+how.StopsRespondingAfter.From.Seconds(), t+how.StopsRespondingAfter.To.Seconds()))
 	}
 	s.gone[replica] = d
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func since(from, to float64, replicas ...int) ServiceRules {
-	return ServiceRules{Span{at(from), at(to)}, replicas}
+	return ServiceRules{TimeRange{at(from), at(to)}, replicas}
 }
 
 func play(t *testing.T, plan SimulationPlan) SimulatedRun {
@@ -23,20 +23,22 @@ func play(t *testing.T, plan SimulationPlan) SimulatedRun {
 }
 
 func TestRulesThatFollowReadinessChangeNothing(t *testing.T) {
-	plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: waiting(30 * time.Second), Start: Equilibrium,
-		RequestLimit: 20, Gap: EnvoyGap, Events: Ready(at(5), at(7)), Readings: Every(time.Second, time.Minute)}
+	plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: waiting(30 * time.Second), InitialDistribution: AgesInEquilibrium,
+		RequestLimit: 20, MaxReconnectDelay: EnvoyMaxReconnectDelay, Events: ReplicaReadyEvents(at(5), at(7)),
+		ReadingTimes: ReadingTimesEvery(time.Second, time.Minute)}
 	without := play(t, plan)
-	plan.Rules = []ServiceRules{since(0, 0, 0, 1, 2), since(5, 5, 0, 1, 2, 3), since(7, 7, 0, 1, 2, 3, 4)}
+	plan.RoutingRules = []ServiceRules{since(0, 0, 0, 1, 2), since(5, 5, 0, 1, 2, 3), since(7, 7, 0, 1, 2, 3, 4)}
 	if with := play(t, plan); !reflect.DeepEqual(with, without) {
 		t.Errorf("%+v, want %+v", with, without)
 	}
 }
 
 func TestARulesDrawLiesInItsSpan(t *testing.T) {
-	plan := SimulationPlan{Connections: 300, Replicas: 1, Start: Equilibrium, Events: append(Ready(0), Arrive(1000, at(10), at(20))...),
-		Rules: []ServiceRules{since(0, 0, 0), since(12, 18, 0, 1)}, Readings: Every(time.Second, at(20))}
+	plan := SimulationPlan{Connections: 300, Replicas: 1, InitialDistribution: AgesInEquilibrium,
+		Events:       append(ReplicaReadyEvents(0), ConnectionArrivalEvents(1000, at(10), at(20))...),
+		RoutingRules: []ServiceRules{since(0, 0, 0), since(12, 18, 0, 1)}, ReadingTimes: ReadingTimesEvery(time.Second, at(20))}
 	b := simulate(t, plan, 200)
-	spread := b.Curve(CoV)
+	spread := b.BandsOverTime(CoV)
 	if spread[12].Low != 1 || spread[15].Low == spread[15].High || spread[19].High == 1 {
 		t.Errorf("CoV %+v before, %+v within and %+v after the span", spread[12], spread[15], spread[19])
 	}
@@ -46,8 +48,9 @@ func TestARulesDrawLiesInItsSpan(t *testing.T) {
 func TestRulesThatLag(t *testing.T) {
 	const connections = 400
 	plan := func(how Departure, rules ...ServiceRules) SimulationPlan {
-		return SimulationPlan{Connections: connections, Replicas: 2, Start: Equilibrium, Gap: EnvoyGap,
-			Rules: rules, Events: Leave(at(5), how, 1), Readings: Every(at(0.5), time.Minute)}
+		return SimulationPlan{Connections: connections, Replicas: 2, InitialDistribution: AgesInEquilibrium,
+			MaxReconnectDelay: EnvoyMaxReconnectDelay,
+			RoutingRules:      rules, Events: ReplicaLeaveEvents(at(5), how, 1), ReadingTimes: ReadingTimesEvery(at(0.5), time.Minute)}
 	}
 	lag := []ServiceRules{since(0, 0, 0, 1), since(15, 15, 0)}
 	for _, c := range []struct {
@@ -55,18 +58,19 @@ func TestRulesThatLag(t *testing.T) {
 		plan        SimulationPlan
 		least, most float64 // bounds of the longest outage
 	}{
-		{"nobody chooses it when they do not lag", plan(Cut(), since(0, 0, 0, 1), since(5, 5, 0)), 0, 0.5},
-		{"it refuses, and who backs off tries again", plan(Departure{Stops: Span{at(20), at(20)}}, lag...), 2, 40},
+		{"nobody chooses it when they do not lag", plan(AbruptDeparture(), since(0, 0, 0, 1), since(5, 5, 0)), 0, 0.5},
+		{"it refuses, and who backs off tries again", plan(Departure{StopsRespondingAfter: TimeRange{at(20), at(20)}}, lag...), 2, 40},
 		{"it does not answer, and who asks waits", plan(Departure{}, lag...), 2 * DialTimeout.Seconds(), 45},
-		{"it accepts until it is cut", plan(Departure{From: at(4), To: at(4), Stops: Span{at(20), at(20)}}, lag...), 4, 40},
-		{"rules that lead nowhere refuse", plan(Cut(), since(0, 0, 0, 1), since(5, 5), since(15, 15, 0)), 9, 40},
+		{"it accepts until it is cut",
+			plan(Departure{MinNoticeDelay: at(4), MaxNoticeDelay: at(4), StopsRespondingAfter: TimeRange{at(20), at(20)}}, lag...), 4, 40},
+		{"rules that lead nowhere refuse", plan(AbruptDeparture(), since(0, 0, 0, 1), since(5, 5), since(15, 15, 0)), 9, 40},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := play(t, c.plan)
-			if len(path.Outages) < connections/3 || path.Unserved > 0 {
-				t.Fatalf("%d orphans served again, %d not", len(path.Outages), path.Unserved)
+			if len(path.OutageSeconds) < connections/3 || path.StillDisconnected > 0 {
+				t.Fatalf("%d orphans served again, %d not", len(path.OutageSeconds), path.StillDisconnected)
 			}
-			if longest := slices.Max(path.Outages); longest < c.least || longest > c.most {
+			if longest := slices.Max(path.OutageSeconds); longest < c.least || longest > c.most {
 				t.Errorf("the longest outage took %.2f s, want %g to %g", longest, c.least, c.most)
 			}
 			if last := path.Readings[len(path.Readings)-1]; last.Connected != connections {
@@ -80,21 +84,22 @@ func TestRulesThatLag(t *testing.T) {
 // all.
 func TestConnectionsRoutedToLeavingReplicaEndWithIt(t *testing.T) {
 	plan := SimulationPlan{
-		Connections: 100, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap,
-		Rules: []ServiceRules{since(0, 0, 0), since(10, 10, 1)},
-		Events: slices.Concat(Leave(at(2), Departure{From: at(4), To: at(4), Stops: Span{at(4), at(4)}}, 0),
-			Ready(at(8)), Arrive(40, at(3), at(3))),
-		Readings: Every(time.Second, 2*time.Minute),
+		Connections: 100, Replicas: 1, InitialDistribution: AgesInEquilibrium, RequestLimit: 5, MaxReconnectDelay: EnvoyMaxReconnectDelay,
+		RoutingRules: []ServiceRules{since(0, 0, 0), since(10, 10, 1)},
+		Events: slices.Concat(ReplicaLeaveEvents(at(2),
+			Departure{MinNoticeDelay: at(4), MaxNoticeDelay: at(4), StopsRespondingAfter: TimeRange{at(4), at(4)}}, 0),
+			ReplicaReadyEvents(at(8)), ConnectionArrivalEvents(40, at(3), at(3))),
+		ReadingTimes: ReadingTimesEvery(time.Second, 2*time.Minute),
 	}
 	r := play(t, plan).Readings
-	if r[5].Connects == 0 || r[5].Connected != 0 || r[5].Hanging < 100+r[5].Connects {
+	if r[5].StreamsOpened == 0 || r[5].Connected != 0 || r[5].OnDepartedReplicas < 100+r[5].StreamsOpened {
 		t.Errorf("before the cut %+v, want what it accepted to hang with the others", r[5])
 	}
-	if r[6].Hanging != 0 || r[6].Waiting != 140 {
+	if r[6].OnDepartedReplicas != 0 || r[6].WaitingToReconnect != 140 {
 		t.Errorf("at the cut %+v, want all to wait", r[6])
 	}
 	for _, reading := range r[7:10] {
-		if reading.Connects > 0 {
+		if reading.StreamsOpened > 0 {
 			t.Errorf("%+v: nobody is led to the new replica yet", reading)
 		}
 	}

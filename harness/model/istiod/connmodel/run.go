@@ -4,15 +4,15 @@ import "time"
 
 // SimulatedRun is the result of one simulation.
 type SimulatedRun struct {
-	Readings []Reading
-	Connects int // streams opened after time 0, including those of new proxies
-	Refusals int // streams rejected by the request limit
-	// Outages holds how many seconds each proxy was disconnected after its replica left, in order
+	Readings       []Reading
+	StreamsOpened  int // streams opened after time 0, including those of new proxies
+	RefusedStreams int // streams rejected by the request limit
+	// OutageSeconds holds how many seconds each proxy was disconnected after its replica left, in order
 	// of reconnection.
-	Outages []float64
-	// Unserved is the number of proxies that lost their replica and were still disconnected at the
+	OutageSeconds []float64
+	// StillDisconnected is the number of proxies that lost their replica and were still disconnected at the
 	// last reading.
-	Unserved int
+	StillDisconnected int
 
 	lastOrphan float64
 	even       int // index of the reading, -1 for none
@@ -21,51 +21,51 @@ type SimulatedRun struct {
 // Reading is the state of the simulated connections at one time. Connected, OnDepartedReplicas and
 // WaitingToReconnect add up to all connections.
 type Reading struct {
-	At          time.Duration
-	CoV         float64 // over the Ready replicas; 0 without connections
-	MaxOverMean float64 // 0 without connections
-	Ready       int
-	Connected   int // connections on Ready replicas
-	Hanging     int // connections on replicas that left, not yet noticed
-	Waiting     int // disconnected and not yet admitted again
-	Connects    int // streams opened since the previous reading, or since time 0
+	At                 time.Duration
+	CoV                float64 // over the Ready replicas; 0 without connections
+	MaxOverMean        float64 // 0 without connections
+	ReadyReplicas      int
+	Connected          int // connections on Ready replicas
+	OnDepartedReplicas int // connections on replicas that left, not yet noticed
+	WaitingToReconnect int // disconnected and not yet admitted again
+	StreamsOpened      int // streams opened since the previous reading, or since time 0
 }
 
-// Even returns when the connections are balanced again after the last event. That is the first of
+// RebalancedAt returns when the connections are balanced again after the last event. That is the first of
 // BalancedReadingsRequired consecutive readings within the final pool's BalancedCoVThreshold. ok is
 // false if that never happens. Readings should be about a second apart.
-func (p *SimulatedRun) Even() (at time.Duration, ok bool) {
+func (p *SimulatedRun) RebalancedAt() (at time.Duration, ok bool) {
 	if p.even < 0 {
 		return 0, false
 	}
 	return p.Readings[p.even].At, true
 }
 
-// LastOrphan returns when the last proxy that lost its replica reconnected. ok is false if no proxy
+// LastReconnectAt returns when the last proxy that lost its replica reconnected. ok is false if no proxy
 // lost its replica or some never reconnected.
-func (p *SimulatedRun) LastOrphan() (at time.Duration, ok bool) {
-	return duration(p.lastOrphan), len(p.Outages) > 0 && p.Unserved == 0
+func (p *SimulatedRun) LastReconnectAt() (at time.Duration, ok bool) {
+	return duration(p.lastOrphan), len(p.OutageSeconds) > 0 && p.StillDisconnected == 0
 }
 
 func (p *SimulatedRun) findEven(settled time.Duration, limit float64) {
-	p.even = FirstEven(len(p.Readings), func(i int) bool {
+	p.even = FirstBalancedIndex(len(p.Readings), func(i int) bool {
 		r := &p.Readings[i]
 		return r.At >= settled && r.Connected > 0 && r.CoV <= limit
 	})
 }
 
-// FirstEven returns the index at which the first BalancedReadingsRequired consecutive balanced
+// FirstBalancedIndex returns the index at which the first BalancedReadingsRequired consecutive balanced
 // readings start, or -1. n is the number of readings, and even reports whether reading i is
 // balanced.
-func FirstEven(n int, even func(i int) bool) int {
+func FirstBalancedIndex(n int, even func(i int) bool) int {
 	row := 0
 	for i := range n {
 		if !even(i) {
 			row = 0
 			continue
 		}
-		if row++; row == EvenReadings {
-			return i - EvenReadings + 1
+		if row++; row == BalancedReadingsRequired {
+			return i - BalancedReadingsRequired + 1
 		}
 	}
 	return -1

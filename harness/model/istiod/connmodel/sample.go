@@ -9,8 +9,8 @@ import (
 // Sample holds one value from each of several simulated runs, sorted. RunsWithoutValue counts the
 // runs in which the measured event did not happen by the last reading; they rank above all values.
 type Sample struct {
-	Values  []float64 // sorted
-	Missing int
+	Values           []float64 // sorted
+	RunsWithoutValue int
 }
 
 func newSample(values []float64, missing int) Sample {
@@ -21,46 +21,46 @@ func newSample(values []float64, missing int) Sample {
 // Quantile returns the interpolated p-quantile. It returns false if the sample is empty or the
 // quantile falls among the missing runs.
 func (s Sample) Quantile(p float64) (float64, bool) {
-	runs := len(s.Values) + s.Missing
+	runs := len(s.Values) + s.RunsWithoutValue
 	if runs == 0 || p < 0 || p > 1 || math.Ceil(p*float64(runs-1)) > float64(len(s.Values)-1) {
 		return 0, false
 	}
 	return quantile(s.Values, p*float64(runs-1)), true
 }
 
-// Rank returns the fraction of runs with a value of at most x, or 0 for an empty sample.
-func (s Sample) Rank(x float64) float64 { return s.below(math.Nextafter(x, math.Inf(1))) }
+// FractionAtMost returns the fraction of runs with a value of at most x, or 0 for an empty sample.
+func (s Sample) FractionAtMost(x float64) float64 { return s.below(math.Nextafter(x, math.Inf(1))) }
 
 func (s Sample) below(x float64) float64 {
 	n, _ := slices.BinarySearch(s.Values, x)
-	return float64(n) / float64(max(len(s.Values)+s.Missing, 1))
+	return float64(n) / float64(max(len(s.Values)+s.RunsWithoutValue, 1))
 }
 
 // IsWithinCentral reports whether x lies within the given central fraction of the runs, such as
 // 0.99. It is false for an empty sample.
 func (s Sample) IsWithinCentral(x, share float64) bool {
 	tail := (1 - share) / 2
-	return len(s.Values) > 0 && s.Rank(x) >= tail && 1-s.below(x) >= tail
+	return len(s.Values) > 0 && s.FractionAtMost(x) >= tail && 1-s.below(x) >= tail
 }
 
-// UsualRange returns the range of the central 99.9 % of the runs, or of all runs if there are fewer
+// CentralRange returns the range of the central 99.9 % of the runs, or of all runs if there are fewer
 // than 2,000. An end that falls among the missing runs is +Inf.
-func (s Sample) UsualRange() (low, high float64) {
+func (s Sample) CentralRange() (low, high float64) {
 	at := func(i int) float64 {
 		if i < 0 || i >= len(s.Values) {
 			return math.Inf(1)
 		}
 		return s.Values[i]
 	}
-	runs := len(s.Values) + s.Missing
+	runs := len(s.Values) + s.RunsWithoutValue
 	rare := int(float64(runs) * (1 - coverage) / 2)
 	return at(rare), at(runs - 1 - rare)
 }
 
-// ExtremeRange extrapolates the range that about 100,000 runs would cover from a sample of 1,000.
+// ExtrapolatedRange extrapolates the range that about 100,000 runs would cover from a sample of 1,000.
 // It extends each end by twice the distance between the 10 % and 1 % tail quantiles, which is right
 // for an exponential tail and generous for a normal one. An empty sample gives an empty range.
-func (s Sample) ExtremeRange() (low, high float64) {
+func (s Sample) ExtrapolatedRange() (low, high float64) {
 	if len(s.Values) == 0 {
 		return math.Inf(1), math.Inf(-1)
 	}
@@ -71,8 +71,8 @@ func (s Sample) ExtremeRange() (low, high float64) {
 // Mean returns the mean of the values, or 0 if there are none.
 func (s Sample) Mean() float64 { return mean(s.Values) }
 
-// SD returns the sample standard deviation, or 0 for fewer than two values.
-func (s Sample) SD() float64 { return deviation(s.Values, mean(s.Values)) }
+// StdDev returns the sample standard deviation, or 0 for fewer than two values.
+func (s Sample) StdDev() float64 { return deviation(s.Values, mean(s.Values)) }
 
 // quantile interpolates a sorted slice at a fractional index.
 func quantile[F float32 | float64](sorted []F, position float64) float64 {

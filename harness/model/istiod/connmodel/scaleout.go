@@ -9,38 +9,38 @@ import (
 // ScaleOut describes new replicas that become Ready at time 0 in a pool in equilibrium. Connections
 // that join at the same time choose among all replicas.
 type ScaleOut struct {
-	Connections int // before the scale-out
-	Joining     int
-	From, To    int // Ready replicas before and after
-	Lifetime    Lifetime
+	Connections                   int // before the scale-out
+	JoiningConnections            int
+	ReplicasBefore, ReplicasAfter int // Ready replicas before and after
+	Lifetime                      Lifetime
 }
 
 // Validate rejects values that do not describe a scale-out.
 func (s ScaleOut) Validate() error {
 	switch {
-	case s.From < 1:
-		return fmt.Errorf("a scale-out from %d replicas: at least one must be Ready before", s.From)
-	case s.To < s.From:
-		return fmt.Errorf("a scale-out from %d to %d replicas: the number must not fall", s.From, s.To)
-	case s.Connections < 0 || s.Joining < 0:
-		return fmt.Errorf("%d connections and %d joining: both must be 0 or more", s.Connections, s.Joining)
+	case s.ReplicasBefore < 1:
+		return fmt.Errorf("a scale-out from %d replicas: at least one must be Ready before", s.ReplicasBefore)
+	case s.ReplicasAfter < s.ReplicasBefore:
+		return fmt.Errorf("a scale-out from %d to %d replicas: the number must not fall", s.ReplicasBefore, s.ReplicasAfter)
+	case s.Connections < 0 || s.JoiningConnections < 0:
+		return fmt.Errorf("%d connections and %d joining: both must be 0 or more", s.Connections, s.JoiningConnections)
 	}
 	return s.Lifetime.Validate()
 }
 
 // FinalPool returns the pool after the scale-out.
 func (s ScaleOut) FinalPool() ProxyPool {
-	return ProxyPool{s.Connections + s.Joining, s.To, s.Lifetime}
+	return ProxyPool{s.Connections + s.JoiningConnections, s.ReplicasAfter, s.Lifetime}
 }
 
-// Unmoved returns the fraction of connections that, at time t, still date from before the
+// FractionNotRebalanced returns the fraction of connections that, at time t, still date from before the
 // scale-out.
-func (s ScaleOut) Unmoved(t time.Duration) float64 {
-	all := s.Connections + s.Joining
+func (s ScaleOut) FractionNotRebalanced(t time.Duration) float64 {
+	all := s.Connections + s.JoiningConnections
 	if all <= 0 {
 		return 0
 	}
-	return s.Lifetime.Unmoved(t) * float64(s.Connections) / float64(all)
+	return s.Lifetime.FractionNotReconnected(t) * float64(s.Connections) / float64(all)
 }
 
 // CoV returns the expected coefficient of variation of connections per replica at time t. It is the
@@ -48,7 +48,7 @@ func (s ScaleOut) Unmoved(t time.Duration) float64 {
 // sqrt(FractionNotRebalanced^2 * (ReplicasAfter-ReplicasBefore)/ReplicasBefore * (1-1/connections)
 // + BaselineCoV^2).
 func (s ScaleOut) CoV(t time.Duration) float64 {
-	return excess(s.Unmoved(t), float64(s.From), s.FinalPool())
+	return excess(s.FractionNotRebalanced(t), float64(s.ReplicasBefore), s.FinalPool())
 }
 
 // excess returns the CoV of a pool in which the fraction unmoved is on only carriers replicas and
@@ -81,9 +81,11 @@ func (s ScaleOut) RebalanceTime() (time.Duration, bool) {
 // unlimited.
 func (s ScaleOut) Plan() SimulationPlan {
 	return SimulationPlan{
-		Connections: s.Connections, Replicas: s.From, Lifetime: s.Lifetime, Start: Equilibrium, Gap: EnvoyGap,
-		Events:   append(Ready(make([]time.Duration, max(0, s.To-s.From))...), Arrive(s.Joining, 0, 0)...),
-		Readings: Every(time.Second, horizon(s.Lifetime)),
+		Connections: s.Connections, Replicas: s.ReplicasBefore, Lifetime: s.Lifetime, InitialDistribution: AgesInEquilibrium,
+		MaxReconnectDelay: EnvoyMaxReconnectDelay,
+		Events: append(ReplicaReadyEvents(make([]time.Duration, max(0, s.ReplicasAfter-s.ReplicasBefore))...),
+			ConnectionArrivalEvents(s.JoiningConnections, 0, 0)...),
+		ReadingTimes: ReadingTimesEvery(time.Second, horizon(s.Lifetime)),
 	}
 }
 

@@ -82,9 +82,9 @@ func NewSimulator(plan SimulationPlan) (*Simulator, error) {
 	}
 	connections, replicas := plan.total()
 	s := &Simulator{
-		plan: plan, events: plan.sorted(), life: plan.Lifetime.seconds(), gap: plan.Gap.Seconds(),
+		plan: plan, events: plan.sorted(), life: plan.Lifetime.seconds(), gap: plan.MaxReconnectDelay.Seconds(),
 		base: plan.BackOff.Base.Seconds(), cap: plan.BackOff.Cap.Seconds(),
-		limit: plan.FinalPool().EvenThreshold(), settled: plan.LastEventAt(),
+		limit: plan.FinalPool().BalancedCoVThreshold(), settled: plan.LastEventAt(),
 		state: make([]state, connections), where: make([]int32, connections), stamp: make([]uint32, connections),
 		attempt: make([]uint8, connections), template: make([]Attempt, connections), ends: make([]float64, connections),
 		starts: make([]float64, connections), orphaned: make([]float64, connections),
@@ -100,7 +100,7 @@ func NewSimulator(plan SimulationPlan) (*Simulator, error) {
 		s.eventAt = append(s.eventAt, e.At.Seconds())
 	}
 	s.eventAt = append(s.eventAt, never)
-	for _, t := range plan.Readings {
+	for _, t := range plan.ReadingTimes {
 		s.readAt = append(s.readAt, t.Seconds())
 	}
 	return s, nil
@@ -110,7 +110,7 @@ func NewSimulator(plan SimulationPlan) (*Simulator, error) {
 // result.
 func (s *Simulator) Run(seed uint64, path *SimulatedRun) {
 	s.reset(seed, path)
-	read, event, rules := 0, 0, min(1, len(s.plan.Rules))
+	read, event, rules := 0, 0, min(1, len(s.plan.RoutingRules))
 	for read < len(s.readAt) {
 		next := never
 		if len(s.queue.heap) > 0 {
@@ -121,7 +121,7 @@ func (s *Simulator) Run(seed uint64, path *SimulatedRun) {
 			s.applyEvent(s.events[event], s.eventAt[event])
 			event++
 		case s.rulesAt[rules] <= min(now, next):
-			s.enforce(s.plan.Rules[rules])
+			s.enforce(s.plan.RoutingRules[rules])
 			rules++
 		case next <= now:
 			s.step(path)
@@ -130,17 +130,17 @@ func (s *Simulator) Run(seed uint64, path *SimulatedRun) {
 			read++
 		}
 	}
-	path.Connects, path.Refusals, path.lastOrphan = s.connects, s.refusals, s.lastOrphan
+	path.StreamsOpened, path.RefusedStreams, path.lastOrphan = s.connects, s.refusals, s.lastOrphan
 	for _, since := range s.orphaned[:s.arrived] {
 		if since >= 0 {
-			path.Unserved++
+			path.StillDisconnected++
 		}
 	}
 	path.findEven(s.settled, s.limit)
 }
 
 func (s *Simulator) reset(seed uint64, path *SimulatedRun) {
-	*path = SimulatedRun{Readings: path.Readings[:0], Outages: path.Outages[:0]}
+	*path = SimulatedRun{Readings: path.Readings[:0], OutageSeconds: path.OutageSeconds[:0]}
 	s.rng.Seed(seed, scramble(seed))
 	s.queue.heap = s.queue.heap[:0]
 	clear(s.count)
@@ -153,8 +153,8 @@ func (s *Simulator) reset(seed uint64, path *SimulatedRun) {
 		s.admitReplica()
 	}
 	s.drawRules()
-	if len(s.plan.Rules) > 0 {
-		s.enforce(s.plan.Rules[0])
+	if len(s.plan.RoutingRules) > 0 {
+		s.enforce(s.plan.RoutingRules[0])
 	}
 	for range s.plan.Connections {
 		i := s.newConnection()
@@ -169,7 +169,7 @@ func (s *Simulator) reset(seed uint64, path *SimulatedRun) {
 }
 
 func (s *Simulator) firstEnd() float64 {
-	if s.plan.Start == Together {
+	if s.plan.InitialDistribution == AllConnectedAtStart {
 		return s.life.life(s.uniform())
 	}
 	return s.life.residual(s.uniform())
@@ -189,7 +189,7 @@ func (s *Simulator) uniform() float64 { return float64(s.rng.Uint64()>>11) / (1 
 
 // choices returns the replicas that a new connection can reach.
 func (s *Simulator) choices() []int32 {
-	if len(s.plan.Rules) > 0 {
+	if len(s.plan.RoutingRules) > 0 {
 		return s.routable
 	}
 	return s.ready
@@ -215,7 +215,7 @@ func (s *Simulator) applyEvent(e Event, t float64) {
 			s.queue.push(entry{t, i, s.stamp[i]})
 		}
 	case ReplicaLeaves:
-		s.leave(int32(e.Replica), e.How, t)
+		s.leave(int32(e.Replica), e.Departure, t)
 	}
 }
 
@@ -245,7 +245,7 @@ func (s *Simulator) leave(replica int32, how Departure, t float64) {
 	s.connected -= n
 	s.squares -= n * n
 	s.count[replica] = 0
-	led := len(s.plan.Rules) > 0
+	led := len(s.plan.RoutingRules) > 0
 	s.depart(replica, how, t)
 	for i := range int32(s.arrived) {
 		if s.where[i] != replica || s.state[i] != served && s.state[i] != admitted {
@@ -268,14 +268,14 @@ func (s *Simulator) leave(replica int32, how Departure, t float64) {
 // hang leaves a connection on a replica that left until it notices.
 func (s *Simulator) hang(i int32, how Departure, t float64) {
 	notices, u := t, s.uniform()
-	if n := len(how.Observed); n > 0 {
-		notices += how.Observed[int(u*float64(n))].Seconds()
+	if n := len(how.ObservedNoticeDelays); n > 0 {
+		notices += how.ObservedNoticeDelays[int(u*float64(n))].Seconds()
 	} else {
-		notices += how.From.Seconds() + u*(how.To-how.From).Seconds()
+		notices += how.MinNoticeDelay.Seconds() + u*(how.MaxNoticeDelay-how.MinNoticeDelay).Seconds()
 	}
-	if how.Drains {
+	if how.SendsGoAway {
 		notices = min(notices, s.ends[i])
-		if s.plan.Lifetime.Grace == ClosesOnGoAway {
+		if s.plan.Lifetime.Grace == GraceIfClosingOnGoAway {
 			notices = t
 		}
 	}
@@ -345,7 +345,7 @@ func (s *Simulator) try(i int32, t float64, path *SimulatedRun) float64 {
 		s.where[i] = s.choose()
 	}
 	s.template[i] = s.observed[s.where[i]].begun.Nearest(time.Duration(t * float64(time.Second)))
-	if asked := s.template[i].Accepted + s.template[i].LimiterDelay; asked > 0 {
+	if asked := s.template[i].AcceptDelay + s.template[i].LimiterDelay; asked > 0 {
 		s.state[i] = requesting
 		return t + asked.Seconds()
 	}
@@ -364,7 +364,7 @@ func (s *Simulator) requestAdmission(i int32, t float64, path *SimulatedRun) flo
 	if s.interval > 0 {
 		if start = max(t, s.token[r]); start-t > 1 {
 			s.refusals++
-			if refusal := s.template[i].Refusal; refusal > 0 {
+			if refusal := s.template[i].RefusalDelay; refusal > 0 {
 				s.state[i] = fails
 				return t + refusal.Seconds()
 			}
@@ -372,7 +372,7 @@ func (s *Simulator) requestAdmission(i int32, t float64, path *SimulatedRun) flo
 		}
 		s.token[r] = start + s.interval
 	}
-	start += s.observed[r].admitted.Nearest(time.Duration(start * float64(time.Second))).FirstResponse.Seconds()
+	start += s.observed[r].admitted.Nearest(time.Duration(start * float64(time.Second))).FirstResponseDelay.Seconds()
 	s.starts[i] = start
 	if gone.refuses(start) { // the replica closes the connection during the wait
 		return s.fail(i, gone.cut)
@@ -403,7 +403,7 @@ func (s *Simulator) establish(i int32, t float64, path *SimulatedRun) float64 {
 	s.waiting--
 	s.connects++
 	if since := s.orphaned[i]; since >= 0 {
-		path.Outages = append(path.Outages, t-since)
+		path.OutageSeconds = append(path.OutageSeconds, t-since)
 		s.orphaned[i] = -1
 		s.lastOrphan = t
 	}
@@ -426,8 +426,8 @@ func (s *Simulator) serve(i int32) {
 
 func (s *Simulator) reading(i int) Reading {
 	out := Reading{
-		At: s.plan.Readings[i], Ready: len(s.ready), Connected: int(s.connected),
-		Hanging: s.hanging, Waiting: s.waiting, Connects: s.connects - s.countedTo,
+		At: s.plan.ReadingTimes[i], ReadyReplicas: len(s.ready), Connected: int(s.connected),
+		OnDepartedReplicas: s.hanging, WaitingToReconnect: s.waiting, StreamsOpened: s.connects - s.countedTo,
 	}
 	s.countedTo = s.connects
 	if s.connected == 0 {

@@ -15,13 +15,13 @@ func squares(b *Bands, reading int) (mean, stderr float64) {
 	for _, v := range b.column(CoV, reading) {
 		values.Values = append(values.Values, float64(v)*float64(v))
 	}
-	return values.Mean(), values.SD() / math.Sqrt(float64(len(values.Values)))
+	return values.Mean(), values.StdDev() / math.Sqrt(float64(len(values.Values)))
 }
 
 // within4 checks that a mean square matches its formula within four standard errors of 1,000 runs.
 func within4(t *testing.T, b *Bands, form func(time.Duration) float64) {
 	t.Helper()
-	for i, at := range b.Plan.Readings {
+	for i, at := range b.Plan.ReadingTimes {
 		mean, stderr := squares(b, i)
 		if want := form(at) * form(at); math.Abs(mean-want) > 4*stderr+1e-6 {
 			t.Errorf("squared CoV at %v is %.5g ± %.2g, the form gives %.5g", at, mean, stderr, want)
@@ -39,52 +39,56 @@ func simulate(t *testing.T, plan SimulationPlan, runs int) *Bands {
 }
 
 func TestIdlePoolStaysAtBaseline(t *testing.T) {
-	for _, grace := range []time.Duration{WaitsForCut, ClosesOnGoAway} {
+	for _, grace := range []time.Duration{GraceUntilServerCloses, GraceIfClosingOnGoAway} {
 		plan := SimulationPlan{Connections: 400, Replicas: 8, Lifetime: Lifetime{time.Minute, grace},
-			Start: Equilibrium, Readings: Every(20*time.Second, 5*time.Minute)}
+			InitialDistribution: AgesInEquilibrium, ReadingTimes: ReadingTimesEvery(20*time.Second, 5*time.Minute)}
 		b := simulate(t, plan, 1000)
 		within4(t, b, func(time.Duration) float64 { return plan.FinalPool().BaselineCoV() })
-		rate := b.Connects.Mean() / 300
-		near(t, "reconnects a second", rate, plan.FinalPool().ReconnectRate(), 4*b.Connects.SD()/300/math.Sqrt(1000))
+		rate := b.StreamsOpened.Mean() / 300
+		near(t, "reconnects a second", rate, plan.FinalPool().ReconnectRate(), 4*b.StreamsOpened.StdDev()/300/math.Sqrt(1000))
 	}
 }
 
 func TestScaleOutMatchesFormula(t *testing.T) {
-	for _, grace := range []time.Duration{WaitsForCut, ClosesOnGoAway} {
-		s := ScaleOut{Connections: 300, From: 3, To: 6, Lifetime: Lifetime{time.Minute, grace}}
-		plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: s.Lifetime, Start: Equilibrium,
-			Events: Ready(0, 0, 0), Readings: Every(6*time.Second, 90*time.Second)}
+	for _, grace := range []time.Duration{GraceUntilServerCloses, GraceIfClosingOnGoAway} {
+		s := ScaleOut{Connections: 300, ReplicasBefore: 3, ReplicasAfter: 6, Lifetime: Lifetime{time.Minute, grace}}
+		plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: s.Lifetime, InitialDistribution: AgesInEquilibrium,
+			Events: ReplicaReadyEvents(0, 0, 0), ReadingTimes: ReadingTimesEvery(6*time.Second, 90*time.Second)}
 		within4(t, simulate(t, plan, 1000), s.CoV)
 	}
-	grown := ScaleOut{Connections: 150, Joining: 150, From: 3, To: 6, Lifetime: waiting(time.Minute)}
-	plan := SimulationPlan{Connections: 150, Replicas: 3, Lifetime: grown.Lifetime, Start: Equilibrium,
-		Events: append(Ready(0, 0, 0), Arrive(150, 0, 0)...), Readings: Every(6*time.Second, 60*time.Second)}
+	grown := ScaleOut{Connections: 150, JoiningConnections: 150, ReplicasBefore: 3, ReplicasAfter: 6, Lifetime: waiting(time.Minute)}
+	plan := SimulationPlan{Connections: 150, Replicas: 3, Lifetime: grown.Lifetime, InitialDistribution: AgesInEquilibrium,
+		Events:       append(ReplicaReadyEvents(0, 0, 0), ConnectionArrivalEvents(150, 0, 0)...),
+		ReadingTimes: ReadingTimesEvery(6*time.Second, 60*time.Second)}
 	within4(t, simulate(t, plan, 1000), grown.CoV)
 }
 
 func TestMassLossMatchesFormula(t *testing.T) {
-	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
+	m := MassLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
+		Lifetime: waiting(time.Minute)}
 	plan := SimulationPlan{
-		Connections: 400, Replicas: 8, Lifetime: m.Lifetime, Start: Equilibrium,
-		Events:   append(Leave(0, Cut(), FirstReplicas(6)...), Ready(slices.Repeat([]time.Duration{15 * time.Second}, 6)...)...),
-		Readings: Spaced(12, 20*time.Second, 77*time.Second),
+		Connections: 400, Replicas: 8, Lifetime: m.Lifetime, InitialDistribution: AgesInEquilibrium,
+		Events: append(ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(6)...),
+			ReplicaReadyEvents(slices.Repeat([]time.Duration{15 * time.Second}, 6)...)...),
+		ReadingTimes: EvenlySpacedTimes(12, 20*time.Second, 77*time.Second),
 	}
 	b := simulate(t, plan, 1000)
 	within4(t, b, m.CoV)
-	if hi, ok := b.LastOrphan.Quantile(1); !ok || hi != 0 {
+	if hi, ok := b.SecondsToLastReconnect.Quantile(1); !ok || hi != 0 {
 		t.Errorf("orphans wait until %g s without a limit and a gap", hi)
 	}
 }
 
 func TestReconnectWaveRepeats(t *testing.T) {
-	m := MassLoss{Connections: 400, Replicas: 8, Lost: 6, Replacements: 6, ReadyAfter: 15 * time.Second, Lifetime: waiting(time.Minute)}
+	m := MassLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
+		Lifetime: waiting(time.Minute)}
 	plan := referencePlans()["mass-loss-no-limit"]
-	plan.Gap, plan.Readings = 0, []time.Duration{at(2), at(64), at(65), at(77), at(130), at(154)}
-	rates := simulate(t, plan, 1000).Curve(Connects)
+	plan.MaxReconnectDelay, plan.ReadingTimes = 0, []time.Duration{at(2), at(64), at(65), at(77), at(130), at(154)}
+	rates := simulate(t, plan, 1000).BandsOverTime(MetricConnectRate)
 	// The formulas give the wave plus the survivors' connections. The second wave is the first
 	// convolved with the jitter, so it lies within twice the bounds.
-	near(t, "dead time", rates[1].Mean, m.DeadRate(), 0.1)
-	near(t, "first wave", rates[3].Mean, m.WaveRate()+m.DeadRate(), 0.6)
+	near(t, "dead time", rates[1].Mean, m.BackgroundReconnectRate(), 0.1)
+	near(t, "first wave", rates[3].Mean, m.FirstWaveReconnectRate()+m.BackgroundReconnectRate(), 0.6)
 	if second := rates[5].Mean; second < 2*m.FinalPool().ReconnectRate() || second > rates[3].Mean {
 		t.Errorf("second wave of %g a second after %g, in equilibrium %g", second, rates[3].Mean, m.FinalPool().ReconnectRate())
 	}
@@ -97,32 +101,33 @@ func TestHowOrphansLearn(t *testing.T) {
 		grace       time.Duration
 		least, most float64 // bounds of the outages, in seconds
 	}{
-		{"a cut is noticed at once", Cut(), WaitsForCut, 0, 0.5},
-		{"a drained replica holds those that wait for the cut", Drain(10 * time.Second), WaitsForCut, 0, 10.5},
-		{"and not those that close on GOAWAY", Drain(10 * time.Second), ClosesOnGoAway, 0, 0.5},
-		{"silence is noticed by keepalive", Silence(30*time.Second, 40*time.Second), WaitsForCut, 30, 40.5},
+		{"a cut is noticed at once", AbruptDeparture(), GraceUntilServerCloses, 0, 0.5},
+		{"a drained replica holds those that wait for the cut", GracefulDeparture(10 * time.Second), GraceUntilServerCloses, 0, 10.5},
+		{"and not those that close on GOAWAY", GracefulDeparture(10 * time.Second), GraceIfClosingOnGoAway, 0, 0.5},
+		{"silence is noticed by keepalive", SilentDeparture(30*time.Second, 40*time.Second), GraceUntilServerCloses, 30, 40.5},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, err := NewSimulator(SimulationPlan{
-				Connections: 200, Replicas: 4, Lifetime: Lifetime{time.Minute, c.grace}, Start: Equilibrium, Gap: EnvoyGap,
-				Events: Leave(5*time.Second, c.how, 1), Readings: Every(time.Second, time.Minute),
+				Connections: 200, Replicas: 4, Lifetime: Lifetime{time.Minute, c.grace}, InitialDistribution: AgesInEquilibrium,
+				MaxReconnectDelay: EnvoyMaxReconnectDelay,
+				Events:            ReplicaLeaveEvents(5*time.Second, c.how, 1), ReadingTimes: ReadingTimesEvery(time.Second, time.Minute),
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
 			var path SimulatedRun
 			s.Run(1, &path)
-			if len(path.Outages) < 20 || path.Unserved > 0 {
-				t.Fatalf("%d orphans served again, %d not", len(path.Outages), path.Unserved)
+			if len(path.OutageSeconds) < 20 || path.StillDisconnected > 0 {
+				t.Fatalf("%d orphans served again, %d not", len(path.OutageSeconds), path.StillDisconnected)
 			}
-			if lo, hi := slices.Min(path.Outages), slices.Max(path.Outages); lo < c.least || hi > c.most || hi < c.most-1 {
+			if lo, hi := slices.Min(path.OutageSeconds), slices.Max(path.OutageSeconds); lo < c.least || hi > c.most || hi < c.most-1 {
 				t.Errorf("outages from %.2f to %.2f s, want %g to %g", lo, hi, c.least, c.most)
 			}
-			last, ok := path.LastOrphan()
-			if !ok || math.Abs(last.Seconds()-5-slices.Max(path.Outages)) > 1e-6 {
+			last, ok := path.LastReconnectAt()
+			if !ok || math.Abs(last.Seconds()-5-slices.Max(path.OutageSeconds)) > 1e-6 {
 				t.Errorf("last orphan at %v, %v", last, ok)
 			}
-			if hanging := path.Readings[6].Hanging; (hanging > 0) != (c.most > 1) {
+			if hanging := path.Readings[6].OnDepartedReplicas; (hanging > 0) != (c.most > 1) {
 				t.Errorf("%d connections hang a second later", hanging)
 			}
 		})
@@ -131,39 +136,39 @@ func TestHowOrphansLearn(t *testing.T) {
 
 func TestTimeToRebalance(t *testing.T) {
 	plan := referencePlans()["mass-loss-no-limit"]
-	plan.Readings = Every(time.Second, 2*time.Minute)
+	plan.ReadingTimes = ReadingTimesEvery(time.Second, 2*time.Minute)
 	b := simulate(t, plan, 300)
 	// Earlier simulations gave 76, 77 and 78 s, and a real run 78 s.
 	for p, want := range map[float64]float64{0.1: 76, 0.5: 77, 0.9: 78} {
-		got, ok := b.Even.Quantile(p)
+		got, ok := b.SecondsToRebalance.Quantile(p)
 		near(t, "even again", got, want, 1)
 		if !ok {
 			t.Error("never even")
 		}
 	}
 	plan.Lifetime = Lifetime{}
-	if b = simulate(t, plan, 100); b.Even.Missing != 100 {
-		t.Errorf("%d of 100 fleets that nothing moves are even again", 100-b.Even.Missing)
+	if b = simulate(t, plan, 100); b.SecondsToRebalance.RunsWithoutValue != 100 {
+		t.Errorf("%d of 100 fleets that nothing moves are even again", 100-b.SecondsToRebalance.RunsWithoutValue)
 	}
-	if _, ok := b.Even.Quantile(0.5); ok {
+	if _, ok := b.SecondsToRebalance.Quantile(0.5); ok {
 		t.Error("a quantile of nothing")
 	}
 	var short SimulatedRun
-	plan.Events, plan.Readings = nil, Every(time.Second, 3*time.Second)
+	plan.Events, plan.ReadingTimes = nil, ReadingTimesEvery(time.Second, 3*time.Second)
 	s, err := NewSimulator(plan)
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.Run(1, &short)
-	if _, ok := short.Even(); ok {
+	if _, ok := short.RebalancedAt(); ok {
 		t.Error("four readings are five in a row")
 	}
 }
 
 func TestNoReadyReplicaIsNotBalanced(t *testing.T) {
 	s, err := NewSimulator(SimulationPlan{
-		Connections: 50, Replicas: 2, Lifetime: waiting(time.Minute), Start: Equilibrium, RequestLimit: 20,
-		Events: Leave(10*time.Second, Cut(), 0, 1), Readings: Every(time.Second, time.Minute),
+		Connections: 50, Replicas: 2, Lifetime: waiting(time.Minute), InitialDistribution: AgesInEquilibrium, RequestLimit: 20,
+		Events: ReplicaLeaveEvents(10*time.Second, AbruptDeparture(), 0, 1), ReadingTimes: ReadingTimesEvery(time.Second, time.Minute),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -171,13 +176,13 @@ func TestNoReadyReplicaIsNotBalanced(t *testing.T) {
 	var path SimulatedRun
 	s.Run(1, &path)
 	last := path.Readings[60]
-	if last.Ready != 0 || last.Connected != 0 || last.CoV != 0 || last.Waiting != 50 || path.Unserved == 0 {
-		t.Errorf("%+v, %d unserved", last, path.Unserved)
+	if last.ReadyReplicas != 0 || last.Connected != 0 || last.CoV != 0 || last.WaitingToReconnect != 50 || path.StillDisconnected == 0 {
+		t.Errorf("%+v, %d unserved", last, path.StillDisconnected)
 	}
-	if _, ok := path.Even(); ok {
+	if _, ok := path.RebalancedAt(); ok {
 		t.Error("nobody is even")
 	}
-	if _, ok := path.LastOrphan(); ok {
+	if _, ok := path.LastReconnectAt(); ok {
 		t.Error("nobody came back")
 	}
 }
@@ -185,9 +190,10 @@ func TestNoReadyReplicaIsNotBalanced(t *testing.T) {
 func TestARestartMovesEverythingAtOnce(t *testing.T) {
 	for _, c := range []struct{ batch, events int }{{8, 16}, {2, 16}, {3, 16}} {
 		plan := SimulationPlan{
-			Connections: 400, Replicas: 8, Lifetime: waiting(15 * time.Minute), Start: Equilibrium, Gap: EnvoyGap,
-			Events:   Restart{Replicas: 8, Batch: c.batch, ReadyAfter: 10 * time.Second, How: Cut()}.Events(),
-			Readings: Every(time.Second, 2*time.Minute),
+			Connections: 400, Replicas: 8, Lifetime: waiting(15 * time.Minute), InitialDistribution: AgesInEquilibrium,
+			MaxReconnectDelay: EnvoyMaxReconnectDelay,
+			Events:            Restart{Replicas: 8, BatchSize: c.batch, ReadyAfter: 10 * time.Second, Departure: AbruptDeparture()}.Events(),
+			ReadingTimes:      ReadingTimesEvery(time.Second, 2*time.Minute),
 		}
 		if len(plan.Events) != c.events || plan.FinalPool().Replicas != 8 {
 			t.Fatalf("batches of %d: %d events, %d replicas", c.batch, len(plan.Events), plan.FinalPool().Replicas)
@@ -199,12 +205,12 @@ func TestARestartMovesEverythingAtOnce(t *testing.T) {
 		var path SimulatedRun
 		s.Run(1, &path)
 		for _, r := range path.Readings {
-			if r.Ready != 8 {
-				t.Fatalf("%d Ready at %v", r.Ready, r.At)
+			if r.ReadyReplicas != 8 {
+				t.Fatalf("%d Ready at %v", r.ReadyReplicas, r.At)
 			}
 		}
-		if len(path.Outages) < 400 || path.Unserved > 0 {
-			t.Errorf("batches of %d: %d outages of 400 connections, %d unserved", c.batch, len(path.Outages), path.Unserved)
+		if len(path.OutageSeconds) < 400 || path.StillDisconnected > 0 {
+			t.Errorf("batches of %d: %d outages of 400 connections, %d unserved", c.batch, len(path.OutageSeconds), path.StillDisconnected)
 		}
 	}
 	if (Restart{Replicas: 3}).Events() != nil {
@@ -213,8 +219,8 @@ func TestARestartMovesEverythingAtOnce(t *testing.T) {
 }
 
 func TestPlansThatAreRefused(t *testing.T) {
-	good := SimulationPlan{Connections: 10, Replicas: 2, Lifetime: waiting(time.Minute), Start: Equilibrium,
-		Readings: Every(time.Second, time.Minute)}
+	good := SimulationPlan{Connections: 10, Replicas: 2, Lifetime: waiting(time.Minute), InitialDistribution: AgesInEquilibrium,
+		ReadingTimes: ReadingTimesEvery(time.Second, time.Minute)}
 	if _, err := NewSimulator(good); err != nil {
 		t.Fatal(err)
 	}
@@ -225,31 +231,43 @@ func TestPlansThatAreRefused(t *testing.T) {
 		{func(p *SimulationPlan) { p.Connections = -1 }, "0 or more"},
 		{func(p *SimulationPlan) { p.Replicas = 0 }, "on no replica"},
 		{func(p *SimulationPlan) { p.Connections = 1 << 25 }, "at most"},
-		{func(p *SimulationPlan) { p.Lifetime.Age = time.Millisecond }, "at least 1s"},
-		{func(p *SimulationPlan) { p.Start = "slow" }, "neither"},
+		{func(p *SimulationPlan) { p.Lifetime.MaxConnectionAge = time.Millisecond }, "at least 1s"},
+		{func(p *SimulationPlan) { p.InitialDistribution = "slow" }, "neither"},
 		{func(p *SimulationPlan) { p.RequestLimit = math.NaN() }, "request limit"},
 		{func(p *SimulationPlan) { p.RequestLimit = -1 }, "request limit"},
-		{func(p *SimulationPlan) { p.Gap = -1 }, "gap"},
+		{func(p *SimulationPlan) { p.MaxReconnectDelay = -1 }, "gap"},
 		{func(p *SimulationPlan) { p.BackOff = BackOff{Cap: time.Second} }, "back-off"},
 		{func(p *SimulationPlan) { p.BackOff = BackOff{Base: 2, Cap: 1} }, "back-off"},
-		{func(p *SimulationPlan) { p.Readings = nil }, "no readings"},
-		{func(p *SimulationPlan) { p.Readings = []time.Duration{2, 1} }, "order"},
-		{func(p *SimulationPlan) { p.Events = Leave(1, Cut(), 2) }, "only 0 to 1"},
-		{func(p *SimulationPlan) { p.Events = append(Leave(1, Cut(), 2), Ready(2)...) }, "only 0 to 1"},
-		{func(p *SimulationPlan) { p.Events = Leave(1, Cut(), 1, 1) }, "left before"},
-		{func(p *SimulationPlan) { p.Events = Leave(-1, Cut(), 1) }, "before 0"},
-		{func(p *SimulationPlan) { p.Events = Leave(1, Silence(40, 30), 1) }, "in order"},
-		{func(p *SimulationPlan) { p.Events = Leave(1, Departure{From: 2, To: 2, Stops: Span{1, 3}}, 1) }, "before connections end"},
-		{func(p *SimulationPlan) { p.Events = Leave(1, Departure{Stops: Span{3, 1}}, 1) }, "in order"},
-		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{Since: Span{1, 1}, Replicas: FirstReplicas(2)}} }, "since 0"},
-		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{}} }, "name no replica"},
-		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{2, 1}}} }, "in order"},
+		{func(p *SimulationPlan) { p.ReadingTimes = nil }, "no readings"},
+		{func(p *SimulationPlan) { p.ReadingTimes = []time.Duration{2, 1} }, "order"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, AbruptDeparture(), 2) }, "only 0 to 1"},
 		{func(p *SimulationPlan) {
-			p.Rules = []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{1, 3}}, {Since: Span{2, 2}}}
+			p.Events = append(ReplicaLeaveEvents(1, AbruptDeparture(), 2), ReplicaReadyEvents(2)...)
+		}, "only 0 to 1"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, AbruptDeparture(), 1, 1) }, "left before"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(-1, AbruptDeparture(), 1) }, "before 0"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, SilentDeparture(40, 30), 1) }, "in order"},
+		{func(p *SimulationPlan) {
+			p.Events = ReplicaLeaveEvents(1, Departure{MinNoticeDelay: 2, MaxNoticeDelay: 2, StopsRespondingAfter: TimeRange{1, 3}}, 1)
+		}, "before connections end"},
+		{func(p *SimulationPlan) {
+			p.Events = ReplicaLeaveEvents(1, Departure{StopsRespondingAfter: TimeRange{3, 1}}, 1)
 		}, "in order"},
-		{func(p *SimulationPlan) { p.Rules = []ServiceRules{{Replicas: FirstReplicas(3)}} }, "not been Ready"},
 		{func(p *SimulationPlan) {
-			p.Events, p.Rules = Ready(2), []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{1, 3}, Replicas: FirstReplicas(3)}}
+			p.RoutingRules = []ServiceRules{{EffectiveFrom: TimeRange{1, 1}, Replicas: FirstReplicaNumbers(2)}}
+		}, "since 0"},
+		{func(p *SimulationPlan) { p.RoutingRules = []ServiceRules{{}} }, "name no replica"},
+		{func(p *SimulationPlan) {
+			p.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{2, 1}}}
+		}, "in order"},
+		{func(p *SimulationPlan) {
+			p.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}},
+				{EffectiveFrom: TimeRange{2, 2}}}
+		}, "in order"},
+		{func(p *SimulationPlan) { p.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(3)}} }, "not been Ready"},
+		{func(p *SimulationPlan) {
+			p.Events, p.RoutingRules = ReplicaReadyEvents(2),
+				[]ServiceRules{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}, Replicas: FirstReplicaNumbers(3)}}
 		}, "not been Ready"},
 		{func(p *SimulationPlan) { p.Events = []Event{{Kind: ConnectionsArrive, Connections: -1}} }, "arrive"},
 		{func(p *SimulationPlan) { p.Events = []Event{{Kind: "sleeps"}} }, "unknown event"},
@@ -260,8 +278,9 @@ func TestPlansThatAreRefused(t *testing.T) {
 			t.Errorf("error %v, want one with %q", err, c.want)
 		}
 	}
-	good.Events = append(Ready(1), Leave(2, Cut(), 2)...)
-	good.Rules = []ServiceRules{{Replicas: FirstReplicas(2)}, {Since: Span{2, 3}, Replicas: FirstReplicas(3)}, {Since: Span{3, 3}}}
+	good.Events = append(ReplicaReadyEvents(1), ReplicaLeaveEvents(2, AbruptDeparture(), 2)...)
+	good.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(2)},
+		{EffectiveFrom: TimeRange{2, 3}, Replicas: FirstReplicaNumbers(3)}, {EffectiveFrom: TimeRange{3, 3}}}
 	if err := good.Validate(); err != nil {
 		t.Errorf("a replica that comes and leaves: %v", err)
 	}
@@ -282,16 +301,17 @@ func TestRunDoesNotAllocate(t *testing.T) {
 // A successful connection resets the back-off, even after many rejections.
 func TestBackOffBeginsAnew(t *testing.T) {
 	b := simulate(t, SimulationPlan{
-		Connections: 60, Replicas: 1, Start: Equilibrium, RequestLimit: 5, Gap: EnvoyGap,
-		Events:   slices.Concat(Ready(0, 200*time.Second), Leave(0, Cut(), 0), Leave(200*time.Second, Cut(), 1)),
-		Readings: []time.Duration{at(5), at(10), at(190), at(205), at(210)},
+		Connections: 60, Replicas: 1, InitialDistribution: AgesInEquilibrium, RequestLimit: 5, MaxReconnectDelay: EnvoyMaxReconnectDelay,
+		Events: slices.Concat(ReplicaReadyEvents(0, 200*time.Second), ReplicaLeaveEvents(0, AbruptDeparture(), 0),
+			ReplicaLeaveEvents(200*time.Second, AbruptDeparture(), 1)),
+		ReadingTimes: []time.Duration{at(5), at(10), at(190), at(205), at(210)},
 	}, 1000)
-	curve := b.Curve(Connected)
+	curve := b.BandsOverTime(MetricConnectionCount)
 	if curve[2].Low != 60 {
 		t.Fatalf("not all are back before the second loss: %+v", curve[2])
 	}
 	for i := range 2 {
 		first, second := curve[i], curve[i+3]
-		near(t, "connected after the second loss", second.Mean, first.Mean, 4*math.Hypot(first.SD, second.SD)/math.Sqrt(1000))
+		near(t, "connected after the second loss", second.Mean, first.Mean, 4*math.Hypot(first.StdDev, second.StdDev)/math.Sqrt(1000))
 	}
 }

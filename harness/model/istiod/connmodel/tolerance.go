@@ -11,11 +11,11 @@ import (
 // normal. The limits are quantiles of the simulated runs' own deviations. Binomial limits would not
 // fit, because readings within a run are correlated.
 type Tolerance struct {
-	Readings int
-	// Scatter limits the root mean square distance of a run's readings from the means, in standard
+	ReadingCount int
+	// MaxRMSDeviation limits the root mean square distance of a run's readings from the means, in standard
 	// deviations. 99.9 % of the simulated runs stay within it.
-	Scatter  float64
-	Distance float64 // like MaxRMSDeviation, but for the single farthest reading
+	MaxRMSDeviation    float64
+	MaxSingleDeviation float64 // like MaxRMSDeviation, but for the single farthest reading
 
 	// The extrapolated extremes of both limits; see Sample.ExtrapolatedRange.
 	scatterReach, distanceReach float64
@@ -39,9 +39,9 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	for run := range scatter {
 		scatter[run] = math.Sqrt(scatter[run] / float64(len(readings)))
 	}
-	out := Tolerance{Readings: len(readings)}
-	out.Scatter, out.scatterReach = limits(scatter)
-	out.Distance, out.distanceReach = limits(farthest)
+	out := Tolerance{ReadingCount: len(readings)}
+	out.MaxRMSDeviation, out.scatterReach = limits(scatter)
+	out.MaxSingleDeviation, out.distanceReach = limits(farthest)
 	return bands, out
 }
 
@@ -49,7 +49,7 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 func limits(off []float64) (usual, reach float64) {
 	sample := newSample(slices.Clone(off), 0)
 	usual, _ = sample.Quantile(coverage)
-	_, reach = sample.ExtremeRange()
+	_, reach = sample.ExtrapolatedRange()
 	return usual, reach
 }
 
@@ -59,40 +59,40 @@ type Observation struct {
 	Value float64
 }
 
-// Outcome is the result of comparing an observed run with the bands.
-type Outcome struct {
-	Metric Metric
-	Inside bool
-	// WithinChance is true if the run is inside the tolerance, or outside by no more than random
+// BandCheckResult is the result of comparing an observed run with the bands.
+type BandCheckResult struct {
+	Metric          Metric
+	WithinTolerance bool
+	// WithinRandomVariation is true if the run is inside the tolerance, or outside by no more than random
 	// variation can explain.
-	WithinChance bool
-	Outside      int     // readings outside the band
-	Share        float64 // ReadingsOutsideBand as a fraction of all readings
-	Scatter      float64 // in standard deviations; see Tolerance.MaxRMSDeviation
-	Distance     float64 // largest distance from the mean, in standard deviations
-	Worst        Observation
-	WorstBand    Band
-	Tolerance    Tolerance
+	WithinRandomVariation bool
+	ReadingsOutsideBand   int     // readings outside the band
+	FractionOutsideBand   float64 // ReadingsOutsideBand as a fraction of all readings
+	RMSDeviation          float64 // in standard deviations; see Tolerance.MaxRMSDeviation
+	LargestDeviation      float64 // largest distance from the mean, in standard deviations
+	WorstObservation      Observation
+	WorstBand             Band
+	Tolerance             Tolerance
 }
 
 // Check compares one run's observations with the bands. There must be at least one, and each must
 // be at one of the plan's reading times, so build the plan from the real observation times.
-func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
+func (b *Bands) Check(m Metric, observed []Observation) (BandCheckResult, error) {
 	switch {
 	case b.values[m] == nil:
-		return Outcome{}, fmt.Errorf("unknown metric %q (known: %v)", m, Metrics())
+		return BandCheckResult{}, fmt.Errorf("unknown metric %q (known: %v)", m, Metrics())
 	case len(observed) == 0:
-		return Outcome{}, fmt.Errorf("no reading of %s to judge", m)
+		return BandCheckResult{}, fmt.Errorf("no reading of %s to judge", m)
 	}
 	readings := make([]int, len(observed))
 	for i, o := range observed {
-		at, ok := slices.BinarySearch(b.Plan.Readings, o.At)
+		at, ok := slices.BinarySearch(b.Plan.ReadingTimes, o.At)
 		if !ok {
-			return Outcome{}, fmt.Errorf("%s was read at %v, where the simulation was not: give the plan the times of the readings",
+			return BandCheckResult{}, fmt.Errorf("%s was read at %v, where the simulation was not: give the plan the times of the readings",
 				m, o.At)
 		}
 		if math.IsNaN(o.Value) || math.IsInf(o.Value, 0) {
-			return Outcome{}, fmt.Errorf("%s at %v is %g: leave out what was not read", m, o.At, o.Value)
+			return BandCheckResult{}, fmt.Errorf("%s at %v is %g: leave out what was not read", m, o.At, o.Value)
 		}
 		readings[i] = at
 	}
@@ -102,32 +102,34 @@ func (b *Bands) Check(m Metric, observed []Observation) (Outcome, error) {
 
 // compare computes the BandCheckResult. readings and bands hold each observation's reading index
 // and band.
-func (b *Bands) compare(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) Outcome {
-	out := Outcome{Metric: m, Tolerance: tolerance, Distance: -1}
+func (b *Bands) compare(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) BandCheckResult {
+	out := BandCheckResult{Metric: m, Tolerance: tolerance, LargestDeviation: -1}
 	for i, o := range observed {
 		if !bands[i].holds(o.Value) {
-			out.Outside++
+			out.ReadingsOutsideBand++
 		}
 		d := bands[i].distance(o.Value, b.resolution(m, readings[i], bands[i].Mean))
-		out.Scatter += d * d
-		if d > out.Distance {
-			out.Distance, out.Worst, out.WorstBand = d, o, bands[i]
+		out.RMSDeviation += d * d
+		if d > out.LargestDeviation {
+			out.LargestDeviation, out.WorstObservation, out.WorstBand = d, o, bands[i]
 		}
 	}
-	out.Scatter = math.Sqrt(out.Scatter / float64(len(observed)))
-	out.Share = float64(out.Outside) / float64(len(observed))
-	out.Inside = out.Scatter <= tolerance.Scatter*(1+rounding) && out.Distance <= tolerance.Distance*(1+rounding)
-	out.WithinChance = out.Scatter <= tolerance.scatterReach && out.Distance <= tolerance.distanceReach
+	out.RMSDeviation = math.Sqrt(out.RMSDeviation / float64(len(observed)))
+	out.FractionOutsideBand = float64(out.ReadingsOutsideBand) / float64(len(observed))
+	out.WithinTolerance = out.RMSDeviation <= tolerance.MaxRMSDeviation*(1+rounding) &&
+		out.LargestDeviation <= tolerance.MaxSingleDeviation*(1+rounding)
+	out.WithinRandomVariation = out.RMSDeviation <= tolerance.scatterReach && out.LargestDeviation <= tolerance.distanceReach
 	return out
 }
 
 // String returns a one-line summary.
-func (o Outcome) String() string {
+func (o BandCheckResult) String() string {
 	word := "outside"
-	if o.Inside {
+	if o.WithinTolerance {
 		word = "inside"
 	}
 	return fmt.Sprintf("%s %s: %.0f %% of %d readings off the 5-95 %% band, %.2f sd off throughout (up to %.2f are usual), farthest %.1f sd at %v: %.4g, expected %.4g (up to %.1f sd are usual)",
-		o.Metric, word, 100*o.Share, o.Tolerance.Readings, o.Scatter, o.Tolerance.Scatter, o.Distance, o.Worst.At,
-		o.Worst.Value, o.WorstBand.Mean, o.Tolerance.Distance)
+		o.Metric, word, 100*o.FractionOutsideBand, o.Tolerance.ReadingCount, o.RMSDeviation, o.Tolerance.MaxRMSDeviation,
+		o.LargestDeviation, o.WorstObservation.At,
+		o.WorstObservation.Value, o.WorstBand.Mean, o.Tolerance.MaxSingleDeviation)
 }

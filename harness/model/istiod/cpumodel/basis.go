@@ -21,37 +21,39 @@ func basis(of ...sourceref.Basis) []string {
 	return out
 }
 
-// ChartBasis returns the source locations of the chart's GOMAXPROCS setting. Istio 1.32 removed it
+// ChartGOMAXPROCSSourceRefs returns the source locations of the chart's GOMAXPROCS setting. Istio 1.32 removed it
 // from all charts.
-func ChartBasis() []string {
+func ChartGOMAXPROCSSourceRefs() []string {
 	return basis(
-		sourceref.Basis{Source: "manifests/charts/istio-control/istio-discovery/templates/deployment.yaml",
-			Line: 227, Tag: istioTag, Note: "GOMAXPROCS from limits.cpu, divisor 1"},
-		sourceref.Basis{Source: "pkg/api/v1/resource/helpers.go", Line: 148, Tag: kubernetesTag, Note: "rounded up"})
+		sourceref.Basis{FilePath: "manifests/charts/istio-control/istio-discovery/templates/deployment.yaml",
+			Line: 227, ReleaseTag: istioTag, Note: "GOMAXPROCS from limits.cpu, divisor 1"},
+		sourceref.Basis{FilePath: "pkg/api/v1/resource/helpers.go", Line: 148, ReleaseTag: kubernetesTag, Note: "rounded up"})
 }
 
-// RuntimeBasis returns the source location of Go's default GOMAXPROCS.
-func RuntimeBasis() []string {
-	return basis(sourceref.Basis{Source: "src/runtime/cgroup_linux.go", Line: 112, Tag: goTag,
+// GoRuntimeSourceRefs returns the source location of Go's default GOMAXPROCS.
+func GoRuntimeSourceRefs() []string {
+	return basis(sourceref.Basis{FilePath: "src/runtime/cgroup_linux.go", Line: 112, ReleaseTag: goTag,
 		Note: "adjustCgroupGOMAXPROCS: rounded up, 2 at least"})
 }
 
-// ThrottleBasis returns the source locations of istiod's push and request limits.
-func ThrottleBasis() []string {
+// PushThrottleSourceRefs returns the source locations of istiod's push and request limits.
+func PushThrottleSourceRefs() []string {
 	return basis(
-		sourceref.Basis{Source: "pilot/pkg/features/tuning.go", Line: 55, Tag: istioTag,
+		sourceref.Basis{FilePath: "pilot/pkg/features/tuning.go", Line: 55, ReleaseTag: istioTag,
 			Note: "PushThrottle is min(15 + 5*GOMAXPROCS, 100)"},
-		sourceref.Basis{Source: "pilot/pkg/features/tuning.go", Line: 74, Tag: istioTag, Note: "and so is RequestLimit"},
-		sourceref.Basis{Source: "pilot/pkg/xds/discovery.go", Line: 607, Tag: istioTag, Note: "a stream waits a second for its turn"})
+		sourceref.Basis{FilePath: "pilot/pkg/features/tuning.go", Line: 74, ReleaseTag: istioTag, Note: "and so is RequestLimit"},
+		sourceref.Basis{FilePath: "pilot/pkg/xds/discovery.go", Line: 607, ReleaseTag: istioTag,
+			Note: "a stream waits a second for its turn"})
 }
 
-// PeriodBasis returns the source location where the kernel counts CFS periods.
-func PeriodBasis() []string {
-	return basis(sourceref.Basis{Source: "kernel/sched/fair.c", Line: 6292, Tag: linuxTag,
+// CFSPeriodSourceRefs returns the source location where the kernel counts CFS periods.
+func CFSPeriodSourceRefs() []string {
+	return basis(sourceref.Basis{FilePath: "kernel/sched/fair.c", Line: 6292, ReleaseTag: linuxTag,
 		Note: "do_sched_cfs_period_timer counts periods while somebody asks for time, and as throttled those at whose end somebody waits"})
 }
 
-// SliceBasis returns the sources that explain how much of a quota other CPUs can hold unused.
-func SliceBasis() []string {
-	return append(PeriodBasis(), "Documentation/scheduler/sched-bwc.rst (v6.18): CPUs take the quota in slices of 5 ms, keep them over periods, and give back all but 1 ms when they are idle")
+// CFSSliceSourceRefs returns the sources that explain how much of a quota other CPUs can hold unused.
+func CFSSliceSourceRefs() []string {
+	return append(CFSPeriodSourceRefs(),
+		"Documentation/scheduler/sched-bwc.rst (v6.18): CPUs take the quota in slices of 5 ms, keep them over periods, and give back all but 1 ms when they are idle")
 }

@@ -33,7 +33,7 @@ const (
 )
 
 func newKernel(limit cpumodel.Limit, cpus int) *kernel {
-	return &kernel{limit: limit, cpus: make([]cpu, cpus), pool: limit.Quota()}
+	return &kernel{limit: limit, cpus: make([]cpu, cpus), pool: limit.QuotaPerPeriod()}
 }
 
 // advance simulates one step in which the CPUs in wants have work.
@@ -43,13 +43,13 @@ func (k *kernel) advance(wants []bool) {
 		switch {
 		case c.waits:
 			if wants[i] {
-				k.Lost += step
+				k.ThrottledTime += step
 			}
 		case wants[i]:
 			c.running = true
 			c.has -= step
-			k.Use += step
-			if c.has <= 0 && k.Span%cpumodel.Tick == 0 {
+			k.UsedTime += step
+			if c.has <= 0 && k.Span%cpumodel.SchedulerTick == 0 {
 				k.take(c)
 			}
 		case c.running:
@@ -70,10 +70,10 @@ func (k *kernel) advance(wants []bool) {
 
 func (k *kernel) take(c *cpu) {
 	if !k.active {
-		k.active, k.left = true, cpumodel.Period
+		k.active, k.left = true, cpumodel.CFSPeriod
 	}
 	k.requested = true
-	got := min(k.pool, cpumodel.Slice-c.has)
+	got := min(k.pool, cpumodel.CFSBandwidthSlice-c.has)
 	k.pool -= got
 	c.has += got
 	c.waits = c.has <= 0
@@ -85,8 +85,8 @@ func (k *kernel) end() {
 		waiting = waiting || k.cpus[i].waits
 	}
 	k.Periods++
-	k.pool = min(k.pool+k.limit.Quota(), k.limit.Quota())
-	k.left = cpumodel.Period
+	k.pool = min(k.pool+k.limit.QuotaPerPeriod(), k.limit.QuotaPerPeriod())
+	k.left = cpumodel.CFSPeriod
 	if !waiting && !k.requested {
 		k.active = false
 		return
@@ -95,7 +95,7 @@ func (k *kernel) end() {
 	if !waiting {
 		return
 	}
-	k.Throttled++
+	k.ThrottledPeriods++
 	for i := range k.cpus {
 		if c := &k.cpus[i]; c.waits {
 			got := min(k.pool, step-c.has)
@@ -154,14 +154,15 @@ func TestBoundsHoldForAnyLoad(t *testing.T) {
 			for j := i + 1; j < len(marks); j++ {
 				c := between(marks[i], marks[j])
 				a := cpumodel.Cgroup{Limit: limit, CPUs: cpus}
-				if c.Throttled > a.MaxThrottled(c) || c.Throttled < a.MinThrottled(c) || c.Use > a.MaxUsage(c.Span) ||
+				if c.ThrottledPeriods > a.MaxThrottledPeriods(c) || c.ThrottledPeriods < a.MinThrottledPeriods(c) ||
+					c.UsedTime > a.MaxUsage(c.Span) ||
 					c.Periods > cpumodel.MaxPeriods(c.Span) {
 					t.Fatalf("limit %s on %d CPUs, bursts of %s every %s: %+v, throttled %d to %d, use up to %s",
-						limit, cpus, l.burst, l.pause, c, a.MinThrottled(c), a.MaxThrottled(c), a.MaxUsage(c.Span))
+						limit, cpus, l.burst, l.pause, c, a.MinThrottledPeriods(c), a.MaxThrottledPeriods(c), a.MaxUsage(c.Span))
 				}
-				if c.Throttled > 0 {
+				if c.ThrottledPeriods > 0 {
 					throttled++
-					if 4*c.Throttled >= 3*a.MaxThrottled(c) {
+					if 4*c.ThrottledPeriods >= 3*a.MaxThrottledPeriods(c) {
 						tight++
 					}
 				}
@@ -174,8 +175,8 @@ func TestBoundsHoldForAnyLoad(t *testing.T) {
 }
 
 func between(a, b cpumodel.CPUStats) cpumodel.CPUStats {
-	return cpumodel.CPUStats{Span: b.Span - a.Span, Use: b.Use - a.Use, Lost: b.Lost - a.Lost,
-		Periods: b.Periods - a.Periods, Throttled: b.Throttled - a.Throttled}
+	return cpumodel.CPUStats{Span: b.Span - a.Span, UsedTime: b.UsedTime - a.UsedTime, ThrottledTime: b.ThrottledTime - a.ThrottledTime,
+		Periods: b.Periods - a.Periods, ThrottledPeriods: b.ThrottledPeriods - a.ThrottledPeriods}
 }
 
 // An idle cgroup's periods are not counted, and steady use at the limit is never throttled. Usage
@@ -186,21 +187,21 @@ func TestIdleAndSteadyGroups(t *testing.T) {
 	for idle.Span < 5*time.Second {
 		idle.advance([]bool{idle.Span < 10*ms, false})
 	}
-	if idle.Periods != 2 || idle.Throttled != 0 {
+	if idle.Periods != 2 || idle.ThrottledPeriods != 0 {
 		t.Errorf("idle: %+v, want the period in which it was busy and one more", idle.CPUStats)
 	}
 	steady := newKernel(600, 2)
 	for steady.Span < 5*time.Second {
 		steady.advance([]bool{steady.Span%(10*ms) < 59*ms/10, false})
 	}
-	if steady.Throttled != 0 || steady.Use < 2900*ms {
+	if steady.ThrottledPeriods != 0 || steady.UsedTime < 2900*ms {
 		t.Errorf("steady: %+v", steady.CPUStats)
 	}
 	bursts := newKernel(600, 2)
 	for bursts.Span < 5*time.Second {
-		bursts.advance([]bool{bursts.Use < (bursts.Span/time.Second+1)*200*ms, false})
+		bursts.advance([]bool{bursts.UsedTime < (bursts.Span/time.Second+1)*200*ms, false})
 	}
-	if bursts.Throttled < 14 || bursts.Throttled > 16 {
+	if bursts.ThrottledPeriods < 14 || bursts.ThrottledPeriods > 16 {
 		t.Errorf("200 ms of work each second: %+v, want three throttled periods in each", bursts.CPUStats)
 	}
 }

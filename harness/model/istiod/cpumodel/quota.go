@@ -17,25 +17,25 @@ import (
 )
 
 const (
-	// Period is the CFS period that the kubelet sets, which is also the kernel's default.
-	Period = 100 * time.Millisecond
-	// Slice is how much of the CFS quota one CPU takes at a time (sched_cfs_bandwidth_slice_us).
-	Slice = 5 * time.Millisecond
-	// Tick is how long a CPU can overrun its slice. Distribution kernels check at least 250 times
+	// CFSPeriod is the CFS period that the kubelet sets, which is also the kernel's default.
+	CFSPeriod = 100 * time.Millisecond
+	// CFSBandwidthSlice is how much of the CFS quota one CPU takes at a time (sched_cfs_bandwidth_slice_us).
+	CFSBandwidthSlice = 5 * time.Millisecond
+	// SchedulerTick is how long a CPU can overrun its slice. Distribution kernels check at least 250 times
 	// per second.
-	Tick = 4 * time.Millisecond
+	SchedulerTick = 4 * time.Millisecond
 )
 
 // Limit is limits.cpu in millicores. It accepts the Kubernetes forms "600m", 1 and "1.5".
 type Limit int
 
-// Core is a limit of one core.
-const Core Limit = 1000
+// OneCore is a limit of one core.
+const OneCore Limit = 1000
 
 // String formats the limit as a Kubernetes quantity, such as "600m" or "2".
 func (l Limit) String() string {
-	if l%Core == 0 {
-		return strconv.Itoa(int(l / Core))
+	if l%OneCore == 0 {
+		return strconv.Itoa(int(l / OneCore))
 	}
 	return strconv.Itoa(int(l)) + "m"
 }
@@ -43,10 +43,10 @@ func (l Limit) String() string {
 // ParamType returns the type name shown in parameter lists.
 func (Limit) ParamType() string { return "cores, such as 600m or 2" }
 
-// Pattern is the regular expression for the text form of a Limit.
-const Pattern = `^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)$`
+// LimitPattern is the regular expression for the text form of a Limit.
+const LimitPattern = `^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)$`
 
-var pattern = regexp.MustCompile(Pattern)
+var pattern = regexp.MustCompile(LimitPattern)
 
 // MarshalJSON writes the text form.
 func (l Limit) MarshalJSON() ([]byte, error) { return json.Marshal(l.String()) }
@@ -66,46 +66,48 @@ func (l *Limit) UnmarshalJSON(raw []byte) error {
 		return err
 	}
 	cores, err := strconv.ParseFloat(text, 64)
-	*l = Limit(math.Round(cores * float64(Core)))
+	*l = Limit(math.Round(cores * float64(OneCore)))
 	return err
 }
 
 // Cores returns the limit in cores.
-func (l Limit) Cores() float64 { return float64(l) / float64(Core) }
+func (l Limit) Cores() float64 { return float64(l) / float64(OneCore) }
 
-// Quota returns the CPU time that the limit allows in one CFS period.
-func (l Limit) Quota() time.Duration { return Period * time.Duration(l) / time.Duration(Core) }
+// QuotaPerPeriod returns the CPU time that the limit allows in one CFS period.
+func (l Limit) QuotaPerPeriod() time.Duration {
+	return CFSPeriod * time.Duration(l) / time.Duration(OneCore)
+}
 
-// ChartProcs returns GOMAXPROCS as Istio's Helm chart sets it up to 1.31: the CPU limit rounded up.
+// ChartGOMAXPROCS returns GOMAXPROCS as Istio's Helm chart sets it up to 1.31: the CPU limit rounded up.
 // Later charts leave it to the Go runtime; see RuntimeGOMAXPROCS.
-func (l Limit) ChartProcs() int { return int((l + Core - 1) / Core) }
+func (l Limit) ChartGOMAXPROCS() int { return int((l + OneCore - 1) / OneCore) }
 
-// RuntimeProcs returns the default GOMAXPROCS of Go 1.25 and later: the limit rounded up, at least
+// RuntimeGOMAXPROCS returns the default GOMAXPROCS of Go 1.25 and later: the limit rounded up, at least
 // 2, and at most cpus.
-func (l Limit) RuntimeProcs(cpus int) int { return min(max(l.ChartProcs(), 2), cpus) }
+func (l Limit) RuntimeGOMAXPROCS(cpus int) int { return min(max(l.ChartGOMAXPROCS(), 2), cpus) }
 
 // MaxPeriods returns the most CFS periods that can be counted within span.
-func MaxPeriods(span time.Duration) int64 { return int64(span/Period) + 1 }
+func MaxPeriods(span time.Duration) int64 { return int64(span/CFSPeriod) + 1 }
 
 // Burst describes CPU-bound work that only the limit slows down.
 type Burst struct {
-	// Took is the wall-clock duration of the work.
-	Took      time.Duration
-	Throttled int
+	// WallTime is the wall-clock duration of the work.
+	WallTime         time.Duration
+	ThrottledPeriods int
 }
 
-// Burst predicts how the given CPU time runs on procs processors, starting at the beginning of a
+// PredictBurst predicts how the given CPU time runs on procs processors, starting at the beginning of a
 // period.
-func (l Limit) Burst(work time.Duration, procs int) Burst {
-	per := min(l.Quota(), Period*time.Duration(procs))
+func (l Limit) PredictBurst(work time.Duration, procs int) Burst {
+	per := min(l.QuotaPerPeriod(), CFSPeriod*time.Duration(procs))
 	full := int(work / per)
 	rest := work - time.Duration(full)*per
 	if rest == 0 && full > 0 {
 		full, rest = full-1, per
 	}
-	b := Burst{Took: time.Duration(full)*Period + rest/time.Duration(procs)}
-	if l.Quota() < Period*time.Duration(procs) {
-		b.Throttled = full
+	b := Burst{WallTime: time.Duration(full)*CFSPeriod + rest/time.Duration(procs)}
+	if l.QuotaPerPeriod() < CFSPeriod*time.Duration(procs) {
+		b.ThrottledPeriods = full
 	}
 	return b
 }
@@ -120,50 +122,50 @@ type Cgroup struct {
 // CPUStats holds the increase of a cgroup's CPU counters over Span.
 type CPUStats struct {
 	Span time.Duration
-	// Use is the CPU time used. ThrottledTime is summed over all CPUs.
-	Use, Lost          time.Duration
-	Periods, Throttled int64
+	// UsedTime is the CPU time used. ThrottledTime is summed over all CPUs.
+	UsedTime, ThrottledTime   time.Duration
+	Periods, ThrottledPeriods int64
 }
 
-// MinThrottledUsage returns the minimum CPU time used in a throttled period: the quota minus the
+// MinUsagePerThrottledPeriod returns the minimum CPU time used in a throttled period: the quota minus the
 // slices that other CPUs hold. It is 0 or less if they can hold the whole quota.
-func (a Cgroup) MinThrottledUsage() time.Duration {
-	return a.Limit.Quota() - time.Duration(a.CPUs-1)*Slice
+func (a Cgroup) MinUsagePerThrottledPeriod() time.Duration {
+	return a.Limit.QuotaPerPeriod() - time.Duration(a.CPUs-1)*CFSBandwidthSlice
 }
 
 // carryOver returns the uncertainty at the start of a span: the quota used earlier in its first
 // period, plus the slices that CPUs held or overran.
 func (a Cgroup) carryOver() time.Duration {
-	return a.Limit.Quota() + time.Duration(a.CPUs)*(Slice+Tick)
+	return a.Limit.QuotaPerPeriod() + time.Duration(a.CPUs)*(CFSBandwidthSlice+SchedulerTick)
 }
 
-// MaxThrottled returns how many periods can have been throttled, given that each used up the quota.
-func (a Cgroup) MaxThrottled(c CPUStats) int64 {
-	if a.MinThrottledUsage() <= 0 {
+// MaxThrottledPeriods returns how many periods can have been throttled, given that each used up the quota.
+func (a Cgroup) MaxThrottledPeriods(c CPUStats) int64 {
+	if a.MinUsagePerThrottledPeriod() <= 0 {
 		return c.Periods
 	}
-	return min(c.Periods, int64((c.Use+a.carryOver())/a.MinThrottledUsage()))
+	return min(c.Periods, int64((c.UsedTime+a.carryOver())/a.MinUsagePerThrottledPeriod()))
 }
 
-// MinThrottled returns how many periods must have been throttled to explain the throttled time.
+// MinThrottledPeriods returns how many periods must have been throttled to explain the throttled time.
 // Usage gives no bound, because a program that uses its limit evenly is never throttled. With more
 // than two CPUs the result is 0: one CPU can release quota to another, so time is also lost in
 // periods not counted as throttled.
-func (a Cgroup) MinThrottled(c CPUStats) int64 {
+func (a Cgroup) MinThrottledPeriods(c CPUStats) int64 {
 	if a.CPUs > 2 {
 		return 0
 	}
-	maximum := time.Duration(a.CPUs)*Period - max(a.MinThrottledUsage(), 0)
+	maximum := time.Duration(a.CPUs)*CFSPeriod - max(a.MinUsagePerThrottledPeriod(), 0)
 	if maximum <= 0 {
 		return 0
 	}
-	return int64(max(c.Lost-a.carryOver(), 0) / maximum)
+	return int64(max(c.ThrottledTime-a.carryOver(), 0) / maximum)
 }
 
 // MaxUsage returns the most CPU time that the limit allows within span.
 func (a Cgroup) MaxUsage(span time.Duration) time.Duration {
-	if maximum := time.Duration(a.CPUs) * span; maximum < a.Limit.Quota()*time.Duration(MaxPeriods(span)) {
+	if maximum := time.Duration(a.CPUs) * span; maximum < a.Limit.QuotaPerPeriod()*time.Duration(MaxPeriods(span)) {
 		return maximum
 	}
-	return a.Limit.Quota()*time.Duration(MaxPeriods(span)) + a.carryOver() - a.Limit.Quota()
+	return a.Limit.QuotaPerPeriod()*time.Duration(MaxPeriods(span)) + a.carryOver() - a.Limit.QuotaPerPeriod()
 }

@@ -44,12 +44,13 @@ func TestValuesDerivedFromLimit(t *testing.T) {
 		"two":                             {2000, 2, 2, 2, 200 * ms},
 		"more than the machine has":       {3500, 4, 2, 4, 350 * ms},
 	} {
-		if c.limit.ChartProcs() != c.chart || c.limit.RuntimeProcs(2) != c.runtime2 || c.limit.RuntimeProcs(64) != c.many ||
-			c.limit.Quota() != c.quota {
-			t.Errorf("%s: %d, %d, %d, %s", name, c.limit.ChartProcs(), c.limit.RuntimeProcs(2), c.limit.RuntimeProcs(64), c.limit.Quota())
+		if c.limit.ChartGOMAXPROCS() != c.chart || c.limit.RuntimeGOMAXPROCS(2) != c.runtime2 || c.limit.RuntimeGOMAXPROCS(64) != c.many ||
+			c.limit.QuotaPerPeriod() != c.quota {
+			t.Errorf("%s: %d, %d, %d, %s", name, c.limit.ChartGOMAXPROCS(), c.limit.RuntimeGOMAXPROCS(2),
+				c.limit.RuntimeGOMAXPROCS(64), c.limit.QuotaPerPeriod())
 		}
 	}
-	if got := cpumodel.Limit(600).RuntimeProcs(1); got != 1 {
+	if got := cpumodel.Limit(600).RuntimeGOMAXPROCS(1); got != 1 {
 		t.Errorf("Go has %d processors on one CPU", got)
 	}
 }
@@ -62,15 +63,15 @@ func TestBurstDurationUnderLimit(t *testing.T) {
 		procs int
 		want  cpumodel.Burst
 	}{
-		"within one quota":                     {600, 50 * ms, 1, cpumodel.Burst{Took: 50 * ms}},
-		"exactly one quota, and nobody waits":  {600, 60 * ms, 1, cpumodel.Burst{Took: 60 * ms}},
-		"three quotas and a rest":              {600, 200 * ms, 1, cpumodel.Burst{Took: 320 * ms, Throttled: 3}},
-		"a limit of what its processors use":   {1000, 200 * ms, 1, cpumodel.Burst{Took: 200 * ms}},
-		"two processors use it up faster":      {600, 200 * ms, 2, cpumodel.Burst{Took: 310 * ms, Throttled: 3}},
-		"two processors with two cores":        {2000, 200 * ms, 2, cpumodel.Burst{Took: 100 * ms}},
-		"more limit than processors can spend": {2000, 200 * ms, 1, cpumodel.Burst{Took: 200 * ms}},
+		"within one quota":                     {600, 50 * ms, 1, cpumodel.Burst{WallTime: 50 * ms}},
+		"exactly one quota, and nobody waits":  {600, 60 * ms, 1, cpumodel.Burst{WallTime: 60 * ms}},
+		"three quotas and a rest":              {600, 200 * ms, 1, cpumodel.Burst{WallTime: 320 * ms, ThrottledPeriods: 3}},
+		"a limit of what its processors use":   {1000, 200 * ms, 1, cpumodel.Burst{WallTime: 200 * ms}},
+		"two processors use it up faster":      {600, 200 * ms, 2, cpumodel.Burst{WallTime: 310 * ms, ThrottledPeriods: 3}},
+		"two processors with two cores":        {2000, 200 * ms, 2, cpumodel.Burst{WallTime: 100 * ms}},
+		"more limit than processors can spend": {2000, 200 * ms, 1, cpumodel.Burst{WallTime: 200 * ms}},
 	} {
-		if got := c.limit.Burst(c.work, c.procs); got != c.want {
+		if got := c.limit.PredictBurst(c.work, c.procs); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}
@@ -80,9 +81,9 @@ func TestBurstDurationUnderLimit(t *testing.T) {
 // two CPUs.
 func TestUseAndThrottlingOfTheIncidentFit(t *testing.T) {
 	t.Parallel()
-	minute := cpumodel.CPUStats{Span: time.Minute, Use: 10440 * ms, Periods: 600, Throttled: 185}
+	minute := cpumodel.CPUStats{Span: time.Minute, UsedTime: 10440 * ms, Periods: 600, ThrottledPeriods: 185}
 	for cpus, want := range map[int]int64{1: 175, 2: 191, 4: 234, 13: 600} {
-		if got := (cpumodel.Cgroup{Limit: 600, CPUs: cpus}).MaxThrottled(minute); got != want {
+		if got := (cpumodel.Cgroup{Limit: 600, CPUs: cpus}).MaxThrottledPeriods(minute); got != want {
 			t.Errorf("on %d CPUs %d of 600 periods can have been throttled, want %d", cpus, got, want)
 		}
 	}

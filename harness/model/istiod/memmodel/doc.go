@@ -14,6 +14,6 @@
 // describes.
 //
 //	all, err := memmodel.Measurements()
-//	fit, err := memmodel.FitQuantity(memmodel.Burst, all)
+//	fit, err := memmodel.FitQuantity(memmodel.PeakRSSAfterBurst, all)
 //	fit.Predict(memmodel.Load{Connections: 400, Endpoints: 2000, EndpointsPerProxy: 2000}, 0.95)
 package memmodel

@@ -4,15 +4,17 @@ import "fmt"
 
 // Hypothesis is a user-supplied formula for istiod's memory use: a fixed base, plus a cost for each
 // pair of a proxy connection and a mesh endpoint.
-type Hypothesis struct{ Base, PerPair float64 }
+type Hypothesis struct{ BaseBytes, BytesPerConnEndpointPair float64 }
 
-// ReportedHypothesis returns the formula that an operator of a large mesh fitted to the daily
+// OperatorReportedFormula returns the formula that an operator of a large mesh fitted to the daily
 // working set of istiod's pods: "240 MB + 400 B x connections per pod x endpoints in the cluster".
-func ReportedHypothesis() Hypothesis { return Hypothesis{Base: 240e6, PerPair: 400} }
+func OperatorReportedFormula() Hypothesis {
+	return Hypothesis{BaseBytes: 240e6, BytesPerConnEndpointPair: 400}
+}
 
-// At returns the bytes that the hypothesis predicts for a load.
-func (h Hypothesis) At(l Load) float64 {
-	return h.Base + h.PerPair*float64(l.Connections)*float64(l.Endpoints)
+// PredictedBytes returns the bytes that the hypothesis predicts for a load.
+func (h Hypothesis) PredictedBytes(l Load) float64 {
+	return h.BaseBytes + h.BytesPerConnEndpointPair*float64(l.Connections)*float64(l.Endpoints)
 }
 
 // Verdict is the result of comparing a hypothesis with measurements.
@@ -29,10 +31,10 @@ func (h Hypothesis) Evaluate(all []Observation, level float64) (Verdict, error) 
 	if err != nil {
 		return Verdict{}, err
 	}
-	claimed := [terms]float64{Base: h.Base, PerPair: h.PerPair}
+	claimed := [terms]float64{TermBase: h.BaseBytes, TermPerConnEndpointPair: h.BytesPerConnEndpointPair}
 	v := Verdict{Accepted: true}
 	for i, name := range [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and endpoint"} {
-		if in := l.Term(i, level); !in.Contains(claimed[i]) {
+		if in := l.CoefficientInterval(i, level); !in.Contains(claimed[i]) {
 			v.Accepted = false
 			v.Mismatches = append(v.Mismatches,
 				fmt.Sprintf("%s: %s, measured %s (%s to %s)", name, FormatBytes(claimed[i]), FormatBytes(in.Value),

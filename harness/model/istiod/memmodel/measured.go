@@ -12,57 +12,59 @@ import (
 type Quantity string
 
 const (
-	// Live is the heap size after garbage collection.
-	Live Quantity = "live heap"
-	// Ramp is the peak resident memory after the proxies connected one by one.
-	Ramp Quantity = "slow ramp"
-	// Push is the peak resident memory after a subsequent full push to all proxies.
-	Push Quantity = "full push"
-	// Burst is the peak resident memory after all proxies connected at once.
-	Burst Quantity = "burst"
+	// LiveHeap is the heap size after garbage collection.
+	LiveHeap Quantity = "live heap"
+	// PeakRSSAfterRamp is the peak resident memory after the proxies connected one by one.
+	PeakRSSAfterRamp Quantity = "slow ramp"
+	// PeakRSSAfterPush is the peak resident memory after a subsequent full push to all proxies.
+	PeakRSSAfterPush Quantity = "full push"
+	// PeakRSSAfterBurst is the peak resident memory after all proxies connected at once.
+	PeakRSSAfterBurst Quantity = "burst"
 )
 
 // Quantities returns all quantities.
-func Quantities() []Quantity { return []Quantity{Live, Ramp, Push, Burst} }
+func Quantities() []Quantity {
+	return []Quantity{LiveHeap, PeakRSSAfterRamp, PeakRSSAfterPush, PeakRSSAfterBurst}
+}
 
 // Measurement holds one run's measurements of istiod under a load. Memory is in bytes, as reported
 // by the kernel and the Go runtime.
 type Measurement struct {
-	// Run is the recording's directory below results/baselines.
-	Run string `json:"run"`
+	// RecordingDir is the recording's directory below results/baselines.
+	RecordingDir string `json:"run"`
 	Load
-	// Idle is the peak resident memory of a replica without connections.
-	Idle float64 `json:"idle"`
-	// LiveIdle, RampLiveHeap and BurstLiveHeap are the heap sizes after garbage collection: without
+	// IdlePeakRSS is the peak resident memory of a replica without connections.
+	IdlePeakRSS float64 `json:"idle"`
+	// IdleLiveHeap, RampLiveHeap and BurstLiveHeap are the heap sizes after garbage collection: without
 	// connections, after proxies connected one by one, and after they connected all at once.
-	LiveIdle  float64 `json:"liveIdle"`
-	LiveRamp  float64 `json:"liveRamp"`
-	LiveBurst float64 `json:"liveBurst"`
-	Ramp      float64 `json:"ramp"`
-	Push      float64 `json:"push"`
-	Burst     float64 `json:"burst"`
-	// CPURamp, PushCPUSeconds and BurstCPUSeconds are the CPU time that istiod used in each phase.
-	CPURamp  float64 `json:"cpuRamp"`
-	CPUPush  float64 `json:"cpuPush"`
-	CPUBurst float64 `json:"cpuBurst"`
-	// Sent is how many bytes of configuration each proxy received when all proxies connected at
+	IdleLiveHeap  float64 `json:"liveIdle"`
+	RampLiveHeap  float64 `json:"liveRamp"`
+	BurstLiveHeap float64 `json:"liveBurst"`
+	RampPeakRSS   float64 `json:"ramp"`
+	PushPeakRSS   float64 `json:"push"`
+	BurstPeakRSS  float64 `json:"burst"`
+	// RampCPUSeconds, PushCPUSeconds and BurstCPUSeconds are the CPU time that istiod used in each phase.
+	RampCPUSeconds  float64 `json:"cpuRamp"`
+	PushCPUSeconds  float64 `json:"cpuPush"`
+	BurstCPUSeconds float64 `json:"cpuBurst"`
+	// ConfigBytesPerConnection is how many bytes of configuration each proxy received when all proxies connected at
 	// once.
-	Sent float64 `json:"sent"`
+	ConfigBytesPerConnection float64 `json:"sent"`
 }
 
 // of returns the measurement's observations of a quantity. Only the live heap includes the idle
 // replica. Peaks do not, because even a push to few connections has a fixed cost.
 func (m Measurement) of(q Quantity) []Observation {
 	switch q {
-	case Live:
-		idle := Load{Endpoints: m.Endpoints, Visible: m.Visible}
-		return []Observation{{idle, m.LiveIdle}, {m.Load, m.LiveRamp}, {m.Load, m.LiveBurst}}
-	case Ramp:
-		return []Observation{{m.Load, m.Ramp}}
-	case Push:
-		return []Observation{{m.Load, m.Push}}
-	case Burst:
-		return []Observation{{m.Load, m.Burst}}
+	case LiveHeap:
+		idle := Load{Endpoints: m.Endpoints, EndpointsPerProxy: m.EndpointsPerProxy}
+		return []Observation{{idle, m.IdleLiveHeap}, {m.Load, m.RampLiveHeap}, {m.Load, m.BurstLiveHeap}}
+	case PeakRSSAfterRamp:
+		return []Observation{{m.Load, m.RampPeakRSS}}
+	case PeakRSSAfterPush:
+		return []Observation{{m.Load, m.PushPeakRSS}}
+	case PeakRSSAfterBurst:
+		return []Observation{{m.Load, m.BurstPeakRSS}}
 	}
 	return nil
 }
@@ -105,5 +107,5 @@ func FitQuantity(q Quantity, all []Measurement) (Regression, error) {
 	return l, nil
 }
 
-// Source describes the setup in which the measurements were taken.
-const Source = "istiod 1.31 (of August 2026) on one core of a machine of two, without CA, webhooks and gateways; services of 10 endpoints each"
+// MeasurementSetup describes the setup in which the measurements were taken.
+const MeasurementSetup = "istiod 1.31 (of August 2026) on one core of a machine of two, without CA, webhooks and gateways; services of 10 endpoints each"

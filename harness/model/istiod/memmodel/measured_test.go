@@ -16,10 +16,10 @@ func measurements(peak law) []memmodel.Measurement {
 		if x.Connections == 0 {
 			continue
 		}
-		idle := memmodel.Load{Endpoints: x.Endpoints, Visible: x.Visible}
+		idle := memmodel.Load{Endpoints: x.Endpoints, EndpointsPerProxy: x.EndpointsPerProxy}
 		out = append(out, memmodel.Measurement{
-			Load: x, Idle: peak.at(idle), LiveIdle: live.at(idle), LiveRamp: live.at(x), LiveBurst: live.at(x),
-			Ramp: peak.at(x), Push: peak.at(x), Burst: peak.at(x),
+			Load: x, IdlePeakRSS: peak.at(idle), IdleLiveHeap: live.at(idle), RampLiveHeap: live.at(x), BurstLiveHeap: live.at(x),
+			RampPeakRSS: peak.at(x), PushPeakRSS: peak.at(x), BurstPeakRSS: peak.at(x),
 		})
 	}
 	return out
@@ -29,21 +29,22 @@ func TestEachQuantityHasItsOwnFit(t *testing.T) {
 	t.Parallel()
 	all := measurements(typical)
 	for i := range all {
-		all[i].Ramp = law{116e6, 2000, 88e3, 83}.at(all[i].Load)
+		all[i].RampPeakRSS = law{116e6, 2000, 88e3, 83}.at(all[i].Load)
 	}
-	for q, want := range map[memmodel.Quantity]float64{memmodel.Live: 20, memmodel.Ramp: 83, memmodel.Push: 400, memmodel.Burst: 400} {
+	for q, want := range map[memmodel.Quantity]float64{memmodel.LiveHeap: 20, memmodel.PeakRSSAfterRamp: 83,
+		memmodel.PeakRSSAfterPush: 400, memmodel.PeakRSSAfterBurst: 400} {
 		l, err := memmodel.FitQuantity(q, all)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := l.Coefficients[memmodel.PerPair]; math.Abs(got/want-1) > 1e-6 {
+		if got := l.Coefficients[memmodel.TermPerConnEndpointPair]; math.Abs(got/want-1) > 1e-6 {
 			t.Errorf("%s: %g B a pair, want %g", q, got, want)
 		}
 	}
 	if _, err := memmodel.FitQuantity("latency", all); !errors.Is(err, memmodel.ErrUnknownQuantity) {
 		t.Errorf("error %v", err)
 	}
-	if _, err := memmodel.FitQuantity(memmodel.Burst, nil); !errors.Is(err, memmodel.ErrTooFewMeasurements) {
+	if _, err := memmodel.FitQuantity(memmodel.PeakRSSAfterBurst, nil); !errors.Is(err, memmodel.ErrTooFewMeasurements) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -56,8 +57,8 @@ func TestCommittedMeasurementsAreSound(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range all {
-		if m.Run == "" || m.LiveIdle <= 0 || m.LiveRamp <= 0 || m.LiveBurst <= 0 || m.Idle <= m.LiveIdle ||
-			m.Ramp < m.Idle || m.Push < m.Ramp || m.Burst <= m.LiveBurst {
+		if m.RecordingDir == "" || m.IdleLiveHeap <= 0 || m.RampLiveHeap <= 0 || m.BurstLiveHeap <= 0 || m.IdlePeakRSS <= m.IdleLiveHeap ||
+			m.RampPeakRSS < m.IdlePeakRSS || m.PushPeakRSS < m.RampPeakRSS || m.BurstPeakRSS <= m.BurstLiveHeap {
 			t.Errorf("%+v", m)
 		}
 	}

@@ -14,9 +14,9 @@ type Load struct {
 	Connections int `json:"connections"`
 	// Endpoints is the number of endpoints of all Services in the mesh.
 	Endpoints int `json:"endpoints"`
-	// Visible is how many endpoints each proxy's configuration contains: all, or those that its
+	// EndpointsPerProxy is how many endpoints each proxy's configuration contains: all, or those that its
 	// Sidecar resource selects.
-	Visible int `json:"visible"`
+	EndpointsPerProxy int `json:"visible"`
 }
 
 // terms is the number of terms in the formula.
@@ -25,21 +25,21 @@ const terms = 4
 // row returns the values that the coefficients are multiplied by.
 func (l Load) row(exponent float64) [terms]float64 {
 	n := float64(l.Connections)
-	return [terms]float64{1, float64(l.Endpoints), n, n * math.Pow(float64(l.Visible), exponent)}
+	return [terms]float64{1, float64(l.Endpoints), n, n * math.Pow(float64(l.EndpointsPerProxy), exponent)}
 }
 
-// Proportional is the exponent for memory that grows linearly with the visible endpoints.
-const Proportional = 1
+// LinearExponent is the exponent for memory that grows linearly with the visible endpoints.
+const LinearExponent = 1
 
-// Exponents returns the exponents that Fit tries.
-func Exponents() []float64 { return []float64{Proportional, 0.75, 0.5} }
+// CandidateExponents returns the exponents that Fit tries.
+func CandidateExponents() []float64 { return []float64{LinearExponent, 0.75, 0.5} }
 
 // Indexes of the terms in Regression.Coefficients.
 const (
-	Base = iota
-	PerEndpoint
-	PerConnection
-	PerPair
+	TermBase = iota
+	TermPerEndpoint
+	TermPerConnection
+	TermPerConnEndpointPair
 )
 
 // TermNames returns the display names of the terms, in index order.
@@ -59,8 +59,8 @@ type Regression struct {
 	Exponent float64
 	// Coefficients holds the fitted coefficient of each term of the formula, in bytes.
 	Coefficients [terms]float64
-	// Scatter is the relative standard deviation of the measurements around the fit.
-	Scatter float64
+	// RelativeStdDev is the relative standard deviation of the measurements around the fit.
+	RelativeStdDev float64
 	// DegreesOfFreedom is the number of measurements minus the number of fitted parameters.
 	DegreesOfFreedom int
 	// spread is the inverse of the normal equations' matrix. Multiplied by the square of
@@ -75,12 +75,12 @@ var ErrTooFewMeasurements = errors.New("the measurements do not tell the terms o
 // one degree of freedom.
 func Fit(all []Observation) (Regression, error) {
 	var best Regression
-	for _, exponent := range Exponents() {
+	for _, exponent := range CandidateExponents() {
 		l, err := fit(all, exponent, len(all)-terms-1)
 		if err != nil {
 			return Regression{}, err
 		}
-		if best.DegreesOfFreedom == 0 || l.Scatter < best.Scatter {
+		if best.DegreesOfFreedom == 0 || l.RelativeStdDev < best.RelativeStdDev {
 			best = l
 		}
 	}
@@ -89,7 +89,7 @@ func Fit(all []Observation) (Regression, error) {
 
 // FitProportional fits a regression that is linear in the visible endpoints.
 func FitProportional(all []Observation) (Regression, error) {
-	return fit(all, Proportional, len(all)-terms)
+	return fit(all, LinearExponent, len(all)-terms)
 }
 
 // fit finds the coefficients by least squares of relative errors: each equation is divided by
@@ -124,9 +124,9 @@ func fit(all []Observation, exponent float64, freedom int) (Regression, error) {
 	}
 	squares := 0.0
 	for _, o := range all {
-		squares += math.Pow(l.At(o.Load)/o.Bytes-1, 2)
+		squares += math.Pow(l.FittedBytes(o.Load)/o.Bytes-1, 2)
 	}
-	l.Scatter = math.Sqrt(squares / float64(freedom))
+	l.RelativeStdDev = math.Sqrt(squares / float64(freedom))
 	return l, nil
 }
 
@@ -136,15 +136,15 @@ type Interval struct{ Value, Low, High float64 }
 // Contains reports whether v lies within the bounds, inclusive.
 func (i Interval) Contains(v float64) bool { return i.Low <= v && v <= i.High }
 
-// Term returns one coefficient in bytes, with its confidence interval at a level such as 0.95.
-func (l Regression) Term(term int, level float64) Interval {
-	off := stats.StudentQuantile(level, l.DegreesOfFreedom) * l.Scatter * math.Sqrt(l.spread[term][term])
+// CoefficientInterval returns one coefficient in bytes, with its confidence interval at a level such as 0.95.
+func (l Regression) CoefficientInterval(term int, level float64) Interval {
+	off := stats.StudentQuantile(level, l.DegreesOfFreedom) * l.RelativeStdDev * math.Sqrt(l.spread[term][term])
 	v := l.Coefficients[term]
 	return Interval{v, v - off, v + off}
 }
 
-// At returns the fitted bytes for a load.
-func (l Regression) At(load Load) float64 {
+// FittedBytes returns the fitted bytes for a load.
+func (l Regression) FittedBytes(load Load) float64 {
 	row, sum := load.row(l.Exponent), 0.0
 	for i, c := range l.Coefficients {
 		sum += c * row[i]
@@ -155,14 +155,14 @@ func (l Regression) At(load Load) float64 {
 // Predict returns the prediction interval, in bytes, for one more measurement at a level such as
 // 0.95. It combines the fit's uncertainty with the measurement scatter. Low is never negative.
 func (l Regression) Predict(load Load, level float64) Interval {
-	row, v := load.row(l.Exponent), l.At(load)
+	row, v := load.row(l.Exponent), l.FittedBytes(load)
 	variance := v * v
 	for i := range terms {
 		for j := range terms {
 			variance += row[i] * l.spread[i][j] * row[j]
 		}
 	}
-	off := stats.StudentQuantile(level, l.DegreesOfFreedom) * l.Scatter * math.Sqrt(variance)
+	off := stats.StudentQuantile(level, l.DegreesOfFreedom) * l.RelativeStdDev * math.Sqrt(variance)
 	return Interval{v, max(0, v-off), v + off}
 }
 

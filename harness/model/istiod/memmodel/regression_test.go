@@ -17,7 +17,7 @@ type law [4]float64
 
 func (l law) at(x memmodel.Load) float64 {
 	n := float64(x.Connections)
-	return l[0] + l[1]*float64(x.Endpoints) + l[2]*n + l[3]*n*float64(x.Visible)
+	return l[0] + l[1]*float64(x.Endpoints) + l[2]*n + l[3]*n*float64(x.EndpointsPerProxy)
 }
 
 // typical approximates a real istiod's memory use.
@@ -28,7 +28,7 @@ func grid() []memmodel.Load {
 	var out []memmodel.Load
 	for _, endpoints := range []int{0, 500, 2000, 8000} {
 		for _, connections := range []int{0, 50, 200, 400} {
-			out = append(out, memmodel.Load{Connections: connections, Endpoints: endpoints, Visible: endpoints})
+			out = append(out, memmodel.Load{Connections: connections, Endpoints: endpoints, EndpointsPerProxy: endpoints})
 		}
 	}
 	return out
@@ -62,22 +62,22 @@ func TestFitRecoversCoefficients(t *testing.T) {
 				rt.Errorf("%s: %g, want %g", memmodel.TermNames()[i], got.Coefficients[i], want[i])
 			}
 		}
-		if got.Scatter > 1e-6 || got.Exponent != memmodel.Proportional || got.DegreesOfFreedom != len(grid())-5 {
-			rt.Errorf("scatter %g with %d degrees of freedom", got.Scatter, got.DegreesOfFreedom)
+		if got.RelativeStdDev > 1e-6 || got.Exponent != memmodel.LinearExponent || got.DegreesOfFreedom != len(grid())-5 {
+			rt.Errorf("scatter %g with %d degrees of freedom", got.RelativeStdDev, got.DegreesOfFreedom)
 		}
 	})
 }
 
 func TestFitChoosesExponentWithLowestScatter(t *testing.T) {
 	t.Parallel()
-	for _, want := range memmodel.Exponents() {
+	for _, want := range memmodel.CandidateExponents() {
 		var all []memmodel.Observation
 		for _, load := range grid() {
 			n := float64(load.Connections)
-			all = append(all, memmodel.Observation{Load: load, Bytes: 1e8 + 1e5*n + 1e4*n*math.Pow(float64(load.Visible), want)})
+			all = append(all, memmodel.Observation{Load: load, Bytes: 1e8 + 1e5*n + 1e4*n*math.Pow(float64(load.EndpointsPerProxy), want)})
 		}
-		if got, err := memmodel.Fit(all); err != nil || got.Exponent != want || got.Scatter > 1e-6 {
-			t.Errorf("exponent %g with scatter %g, want %g, error %v", got.Exponent, got.Scatter, want, err)
+		if got, err := memmodel.Fit(all); err != nil || got.Exponent != want || got.RelativeStdDev > 1e-6 {
+			t.Errorf("exponent %g with scatter %g, want %g, error %v", got.Exponent, got.RelativeStdDev, want, err)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func TestIntervalsHaveNominalCoverage(t *testing.T) {
 	t.Parallel()
 	const runs, level, scatter = 2000, 0.9, 0.05
 	random := rand.New(rand.NewPCG(1, 1))
-	next := memmodel.Load{Connections: 300, Endpoints: 4000, Visible: 4000}
+	next := memmodel.Load{Connections: 300, Endpoints: 4000, EndpointsPerProxy: 4000}
 	inside, terms := 0, [4]int{}
 	for range runs {
 		l, err := memmodel.FitProportional(observe(typical, scatter, random))
@@ -99,7 +99,7 @@ func TestIntervalsHaveNominalCoverage(t *testing.T) {
 			inside++
 		}
 		for i := range terms {
-			if l.Term(i, level).Contains(typical[i]) {
+			if l.CoefficientInterval(i, level).Contains(typical[i]) {
 				terms[i]++
 			}
 		}
@@ -146,24 +146,25 @@ func TestPredictionsAreNeverNegative(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if in := l.Predict(memmodel.Load{Connections: 400, Endpoints: 8000, Visible: 8000}, 0.999); in.Low < 0 || in.High <= in.Value {
+	if in := l.Predict(memmodel.Load{Connections: 400, Endpoints: 8000, EndpointsPerProxy: 8000}, 0.999); in.Low < 0 ||
+		in.High <= in.Value {
 		t.Errorf("%+v", in)
 	}
 }
 
 func TestCorrectHypothesisIsAccepted(t *testing.T) {
 	t.Parallel()
-	h := memmodel.ReportedHypothesis()
+	h := memmodel.OperatorReportedFormula()
 	for _, c := range []struct {
 		name    string
 		of      law
 		against int
 	}{
-		{"its own", law{h.Base, 0, 0, h.PerPair}, 0},
-		{"half the base", law{h.Base / 2, 0, 0, h.PerPair}, 1},
-		{"half the slope", law{h.Base, 0, 0, h.PerPair / 2}, 1},
-		{"connections that cost by themselves", law{h.Base, 0, 5e6, h.PerPair}, 1},
-		{"nothing of it", law{h.Base / 2, 1e5, 5e6, h.PerPair / 2}, 4},
+		{"its own", law{h.BaseBytes, 0, 0, h.BytesPerConnEndpointPair}, 0},
+		{"half the base", law{h.BaseBytes / 2, 0, 0, h.BytesPerConnEndpointPair}, 1},
+		{"half the slope", law{h.BaseBytes, 0, 0, h.BytesPerConnEndpointPair / 2}, 1},
+		{"connections that cost by themselves", law{h.BaseBytes, 0, 5e6, h.BytesPerConnEndpointPair}, 1},
+		{"nothing of it", law{h.BaseBytes / 2, 1e5, 5e6, h.BytesPerConnEndpointPair / 2}, 4},
 	} {
 		v, err := h.Evaluate(observe(c.of, 0.01, rand.New(rand.NewPCG(3, 3))), 0.999)
 		if err != nil {
@@ -189,12 +190,12 @@ func TestBytesAreWrittenWithThreeDigits(t *testing.T) {
 
 func ExampleRegression_Predict() {
 	l, _ := memmodel.FitProportional([]memmodel.Observation{
-		{Load: memmodel.Load{}, Bytes: 100e6}, {Load: memmodel.Load{Endpoints: 1000, Visible: 1000}, Bytes: 102e6},
+		{Load: memmodel.Load{}, Bytes: 100e6}, {Load: memmodel.Load{Endpoints: 1000, EndpointsPerProxy: 1000}, Bytes: 102e6},
 		{Load: memmodel.Load{Connections: 100}, Bytes: 110e6},
-		{Load: memmodel.Load{Connections: 100, Endpoints: 1000, Visible: 1000}, Bytes: 152e6},
-		{Load: memmodel.Load{Connections: 100, Endpoints: 1000, Visible: 100}, Bytes: 116e6},
+		{Load: memmodel.Load{Connections: 100, Endpoints: 1000, EndpointsPerProxy: 1000}, Bytes: 152e6},
+		{Load: memmodel.Load{Connections: 100, Endpoints: 1000, EndpointsPerProxy: 100}, Bytes: 116e6},
 	})
-	in := l.Predict(memmodel.Load{Connections: 200, Endpoints: 1000, Visible: 1000}, 0.95)
+	in := l.Predict(memmodel.Load{Connections: 200, Endpoints: 1000, EndpointsPerProxy: 1000}, 0.95)
 	fmt.Println(memmodel.FormatBytes(in.Value))
 	// Output: 202 MB
 }

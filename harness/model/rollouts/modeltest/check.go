@@ -56,9 +56,9 @@ func compileTrace(words []string) (runFunc, error) {
 			return same("size of "+rest[0], s.valid(), s.trace.SizeSequence(rest[0]), want)
 		}, err
 	case "active":
-		return compileSelected("active", rest, func(r rollouts.Row) string { return r.Active })
+		return compileSelected("active", rest, func(r rollouts.Row) string { return r.ActiveSelector })
 	case "preview":
-		return compileSelected("preview", rest, func(r rollouts.Row) string { return r.Preview })
+		return compileSelected("preview", rest, func(r rollouts.Row) string { return r.PreviewSelector })
 	case "max-weight-below-replicas":
 		return compileMax(rest)
 	case "completed":
@@ -67,8 +67,8 @@ func compileTrace(words []string) (runFunc, error) {
 		return func(s *state) error { return hasError(s, text) }, nil
 	case "invalid":
 		return func(s *state) error {
-			if !strings.Contains(s.trace.Invalid, text) || s.trace.Invalid == "" {
-				return fmt.Errorf("invalid is %q, want %q", s.trace.Invalid, text)
+			if !strings.Contains(s.trace.SetUpError, text) || s.trace.SetUpError == "" {
+				return fmt.Errorf("invalid is %q, want %q", s.trace.SetUpError, text)
 			}
 			return nil
 		}, nil
@@ -88,7 +88,7 @@ func compileSelected(name string, want []string, of func(rollouts.Row) string) (
 		return nil, fmt.Errorf("expected: %s and one VERSION or more", name)
 	}
 	return func(s *state) error {
-		got := []string{of(s.trace.Start)}
+		got := []string{of(s.trace.InitialRow)}
 		for _, r := range s.trace.Rows {
 			if v := of(r); v != got[len(got)-1] {
 				got = append(got, v)
@@ -102,8 +102,8 @@ func compileSelected(name string, want []string, of func(rollouts.Row) string) (
 }
 
 func (s *state) valid() error {
-	if s.trace.Invalid != "" {
-		return fmt.Errorf("cannot be played: %s", s.trace.Invalid)
+	if s.trace.SetUpError != "" {
+		return fmt.Errorf("cannot be played: %s", s.trace.SetUpError)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func compileMax(words []string) (runFunc, error) {
 	}
 	want, err := maxNumber.ParseAll([]string{words[0], words[2], words[4]})
 	return func(s *state) error {
-		weight, available, size := s.trace.MaxWeightWhile("v1", s.c.Spec.Replicas)
+		weight, available, size := s.trace.MaxWeightWithFewPods("v1", s.c.Spec.Replicas)
 		return same("max weight, available, size", s.valid(), []int{weight, available, size}, want)
 	}, err
 }
@@ -137,7 +137,7 @@ func completed(s *state, want string) error {
 	if err := s.valid(); err != nil {
 		return err
 	}
-	reason, ok := s.trace.Completed()
+	reason, ok := s.trace.CompletionMessage()
 	if !ok {
 		reason = "none"
 	}
@@ -164,7 +164,7 @@ func compileEvent(words []string) (runFunc, error) {
 	}
 	want, err := maxNumber.Parse(words[1])
 	return func(s *state) error {
-		if got := s.trace.Count(words[0]); got != want {
+		if got := s.trace.CountEvents(words[0]); got != want {
 			return fmt.Errorf("%d events %s, want %d", got, words[0], want)
 		}
 		return nil
@@ -175,12 +175,12 @@ func compileEvent(words []string) (runFunc, error) {
 func because(s *state, want string) error {
 	var best rollouts.Row
 	for _, r := range s.trace.Rows {
-		if r.Weight > best.Weight || best.Pass == 0 {
+		if r.CanaryWeight > best.CanaryWeight || best.ReconcileNumber == 0 {
 			best = r
 		}
 	}
 	if got := best.Basis.String(); !strings.HasPrefix(got, want) || want == "" {
-		return fmt.Errorf("largest weight %d is because of %q, want %q", best.Weight, got, want)
+		return fmt.Errorf("largest weight %d is because of %q, want %q", best.CanaryWeight, got, want)
 	}
 	return nil
 }
@@ -202,7 +202,7 @@ func compileFinal(words []string) (runFunc, error) {
 		}
 		for _, w := range words {
 			key, want, _ := strings.Cut(w, "=")
-			if got := field(s.trace.Final(), key); got != want {
+			if got := field(s.trace.FinalRow(), key); got != want {
 				return fmt.Errorf("final %s is %s, want %s", key, got, want)
 			}
 		}
@@ -214,13 +214,13 @@ func compileFinal(words []string) (runFunc, error) {
 func field(r rollouts.Row, key string) string {
 	switch key {
 	case "weight":
-		return strconv.Itoa(r.Weight)
+		return strconv.Itoa(r.CanaryWeight)
 	case "stable":
-		return r.Stable
+		return r.StableVersion
 	case "current":
-		return r.Current
+		return r.CurrentVersion
 	case "index":
-		return strconv.Itoa(r.Index)
+		return strconv.Itoa(r.StepIndex)
 	case "abort":
 		return strconv.FormatBool(r.Abort)
 	case "paused":
@@ -228,25 +228,25 @@ func field(r rollouts.Row, key string) string {
 	case "phase":
 		return r.Phase
 	case "branch":
-		return r.Branch
+		return r.WeightDecisionBranch
 	case "held":
-		return orNone(r.BlockedBy)
+		return orNone(r.WeightBlockedBy)
 	case "canaryService":
 		return orNone(r.CanaryService)
 	case "stableService":
 		return orNone(r.StableService)
 	case "header":
-		return strconv.FormatBool(r.Header)
+		return strconv.FormatBool(r.HasHeaderRoute)
 	case "active":
-		return orNone(r.Active)
+		return orNone(r.ActiveSelector)
 	case "previewed":
-		return orNone(r.Preview)
+		return orNone(r.PreviewSelector)
 	case "canarySubset":
 		return orNone(r.Subsets.Canary)
 	case "stableSubset":
 		return orNone(r.Subsets.Stable)
 	}
-	if size, ok := r.Size[key]; ok {
+	if size, ok := r.SizeByVersion[key]; ok {
 		return strconv.Itoa(size)
 	}
 	return "unknown"

@@ -14,8 +14,8 @@ func compileCount(words []string) (runFunc, error) {
 	if len(words) == 2 && words[0] == "steady" {
 		want, err := maxNumber.Parse(words[1])
 		return func(s *state) error {
-			v := rollouts.View{Spec: s.c.Spec, Status: rollouts.Status{Stable: "v1", Current: "v1"}}
-			got, _ := s.rules.Counts(v, nil)
+			v := rollouts.View{Spec: s.c.Spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v1"}}
+			got, _ := s.rules.DesiredReplicaCounts(v, nil)
 			return same("steady size", nil, []int{got}, []int{want})
 		}, err
 	}
@@ -44,8 +44,8 @@ func compileCount(words []string) (runFunc, error) {
 func counts(s *state, weight int, wants map[string]int) error {
 	spec := s.c.Spec
 	spec.Steps = []rollouts.CanaryStep{rollouts.SetWeight(weight)}
-	v := rollouts.View{Spec: spec, Status: rollouts.Status{Stable: "v1", Current: "v2"}}
-	canary, stable := s.rules.Counts(v, nil)
+	v := rollouts.View{Spec: spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v2"}}
+	canary, stable := s.rules.DesiredReplicaCounts(v, nil)
 	got := map[string]int{"canary": canary, "stable": stable, "needs": s.rules.RequiredStablePods(spec, weight)}
 	for name, want := range wants {
 		if got[name] != want {
@@ -77,8 +77,9 @@ func compileBasic(words []string) (runFunc, error) {
 	return func(s *state) error {
 		spec := s.c.Spec
 		spec.Steps = []rollouts.CanaryStep{rollouts.SetWeight(weight)}
-		v := rollouts.View{Spec: spec, Status: rollouts.Status{Stable: "v1", Current: "v2"}, New: &canary, Stable: &stable}
-		gotCanary, gotStable := s.rules.BasicCounts(v)
+		v := rollouts.View{Spec: spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v2"},
+			NewReplicaSet: &canary, StableReplicaSet: &stable}
+		gotCanary, gotStable := s.rules.BasicCanaryReplicaCounts(v)
 		return same("canary and stable", nil, []int{gotCanary, gotStable}, want)
 	}, err
 }
@@ -92,7 +93,7 @@ func parsePods(version, word string) (rollouts.ReplicaSet, error) {
 	if err != nil {
 		return rollouts.ReplicaSet{}, err
 	}
-	return rollouts.ReplicaSet{Version: version, Size: n[0], Created: n[0], Available: n[1]}, nil
+	return rollouts.ReplicaSet{Version: version, SpecReplicas: n[0], StatusReplicas: n[0], Available: n[1]}, nil
 }
 
 // compileWindow reads "v1 from v3 fast" or "normal".
@@ -102,7 +103,7 @@ func compileWindow(words []string) (runFunc, error) {
 	}
 	return func(s *state) error {
 		got := "normal"
-		if rollouts.InWindow(s.c.Sets, words[0], words[2], s.c.Spec.WindowRevisions) {
+		if rollouts.IsInRollbackWindow(s.c.ReplicaSets, words[0], words[2], s.c.Spec.RollbackWindowRevisions) {
 			got = "fast"
 		}
 		if got != words[3] {
@@ -135,7 +136,7 @@ func compileVersions(words []string) (runFunc, error) {
 		if rules.Group != group || known != (words[1] == "is") {
 			return fmt.Errorf("%s is in group %s (known %t), want %s %s", words[0], rules.Group, known, words[1], group)
 		}
-		if got := strconv.FormatBool(rules.StableGuard); guard != "" && got != guard {
+		if got := strconv.FormatBool(rules.WaitsForStablePods); guard != "" && got != guard {
 			return fmt.Errorf("%s: stableGuard is %s, want %s", words[0], got, guard)
 		}
 		return nil

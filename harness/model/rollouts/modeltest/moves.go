@@ -23,13 +23,13 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 		return compileReady(words[1:])
 	case "elapse":
 		n, e := maxNumber.Parse(strings.TrimSuffix(arg, "s"))
-		return move(func(s *state) error { s.machine.Elapse(n); return nil }), true, e
+		return move(func(s *state) error { s.machine.AdvanceClock(n); return nil }), true, e
 	case "window":
 		n, e := maxNumber.Parse(arg)
-		return move(func(s *state) error { s.machine.SetWindow(n); return nil }), true, e
+		return move(func(s *state) error { s.machine.SetRollbackWindow(n); return nil }), true, e
 	case "edit-weight":
 		n, e := maxNumber.Parse(arg)
-		return move(func(s *state) error { s.machine.EditWeight(n); return nil }), true, e
+		return move(func(s *state) error { s.machine.EditWeightExternally(n); return nil }), true, e
 	case "scale":
 		n, e := maxNumber.Parse(arg)
 		return move(func(s *state) error { s.machine.SetReplicas(n); return nil }), true, e
@@ -46,7 +46,7 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 		if len(words) > 1 {
 			return nil, true, fmt.Errorf("%s takes no arguments", words[0])
 		}
-		return move(func(s *state) error { s.machine.Apply(rollouts.Do(command)); return nil }), true, nil
+		return move(func(s *state) error { s.machine.Apply(rollouts.MoveOfKind(command)); return nil }), true, nil
 	}
 	if len(words) != 2 {
 		return nil, true, fmt.Errorf("%s VERSION", words[0])
@@ -55,8 +55,8 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 }
 
 var commands = map[string]rollouts.MoveKind{
-	"abort": rollouts.ActAbort, "retry": rollouts.ActRetry, "promote": rollouts.ActPromote, "promote-full": rollouts.ActPromoteFull,
-	"skip-step": rollouts.ActSkipStep, "skip-all": rollouts.ActSkipAll, "analysis-passed": rollouts.ActPass,
+	"abort": rollouts.MoveAbort, "retry": rollouts.MoveRetry, "promote": rollouts.MovePromote, "promote-full": rollouts.MovePromoteFull,
+	"skip-step": rollouts.MoveSkipCurrentStep, "skip-all": rollouts.MoveSkipAllSteps, "analysis-passed": rollouts.MoveAnalysisPasses,
 }
 
 // bringUp deploys a version and drives the update until it is promoted.
@@ -64,10 +64,10 @@ func bringUp(m *rollouts.Machine, version string) error {
 	p := rollouts.Simulator{Machine: m}
 	p.Apply(rollouts.Deploy(version))
 	p.AdvanceSteps(version, true, nil)
-	if m.Status().Stable != version {
+	if m.Status().StableVersion != version {
 		return fmt.Errorf("%s was never promoted", version)
 	}
-	m.Elapse(rollouts.CreationGapSeconds)
+	m.AdvanceClock(rollouts.CreationGapSeconds)
 	return nil
 }
 
@@ -77,7 +77,7 @@ func move(do runFunc) runFunc {
 		if err := do(s); err != nil {
 			return err
 		}
-		if s.machine.Settle(settleLimit) == settleLimit {
+		if s.machine.ReconcileUntilStable(settleLimit) == settleLimit {
 			return fmt.Errorf("not settled after %d passes", settleLimit)
 		}
 		s.trace = s.machine.Trace()
@@ -103,19 +103,19 @@ func compileReady(words []string) (runFunc, bool, error) {
 			return fmt.Errorf("there is no ReplicaSet %s", version)
 		}
 		if words[1] == "each" {
-			for rs.Available < rs.Size {
-				s.machine.Ready(version, rs.Available+1)
-				s.machine.Settle(settleLimit)
+			for rs.Available < rs.SpecReplicas {
+				s.machine.MakePodsAvailable(version, rs.Available+1)
+				s.machine.ReconcileUntilStable(settleLimit)
 				rs, _ = s.machine.ReplicaSet(version)
 			}
 			return nil
 		}
 		if words[1] == "all" {
-			n = rs.Size
-		} else if n > rs.Size {
-			return fmt.Errorf("%s has %d pods, not %d", version, rs.Size, n)
+			n = rs.SpecReplicas
+		} else if n > rs.SpecReplicas {
+			return fmt.Errorf("%s has %d pods, not %d", version, rs.SpecReplicas, n)
 		}
-		s.machine.Ready(version, n)
+		s.machine.MakePodsAvailable(version, n)
 		return nil
 	}), true, nil
 }

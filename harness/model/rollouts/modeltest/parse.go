@@ -14,17 +14,17 @@ import (
 // before it.
 type Case struct {
 	*corpustest.Block[*state]
-	Groups []rollouts.Group
-	Spec   rollouts.Spec
-	Opts   rollouts.RollbackOptions
-	Sets   []rollouts.ReplicaSet
+	VersionGroups   []rollouts.Group
+	Spec            rollouts.Spec
+	RollbackOptions rollouts.RollbackOptions
+	ReplicaSets     []rollouts.ReplicaSet
 }
 
 // Check runs the case under rules and returns its failures, each with file and line.
 func (c Case) Check(rules rollouts.Rules) []error {
 	s := &state{c: c, rules: rules}
 	if c.Kind == "rollback" {
-		s.trace = rollouts.RollbackWindow(rules, c.Spec, c.Opts).Trace
+		s.trace = rollouts.SimulateRollback(rules, c.Spec, c.RollbackOptions).Trace
 	} else {
 		s.machine = rollouts.NewMachine(rules, c.Spec)
 	}
@@ -34,7 +34,7 @@ func (c Case) Check(rules rollouts.Rules) []error {
 // Parse reads a corpus file. Every error has the form file:line: message.
 func Parse(file, text string) ([]Case, error) {
 	p := &parser{groups: rollouts.Groups(), spec: rollouts.Spec{}}
-	grammar := corpustest.Grammar[Case, *state]{Declare: p.declare, Begin: p.begin, Compile: compile}
+	grammar := corpustest.Grammar[Case, *state]{ParseDeclaration: p.declare, BeginCase: p.begin, CompileLine: compile}
 	return grammar.Parse(file, text)
 }
 
@@ -51,7 +51,7 @@ func (p *parser) declare(words []string) error {
 		p.spec, p.hasSpec = spec, true
 		return err
 	case "versions":
-		groups, err := corpustest.ParseGroups(words[1:], rollouts.Groups(), rollouts.ParseGroup)
+		groups, err := corpustest.ParseVersionGroups(words[1:], rollouts.Groups(), rollouts.ParseGroup)
 		p.groups = groups
 		return err
 	}
@@ -62,13 +62,13 @@ func (p *parser) begin(block *corpustest.Block[*state], words []string) (Case, e
 	if len(words) == 0 {
 		return Case{}, fmt.Errorf("at what? (known: %s)", kinds)
 	}
-	c := Case{Block: block, Groups: p.groups, Spec: p.spec}
+	c := Case{Block: block, VersionGroups: p.groups, Spec: p.spec}
 	var err error
 	switch c.Kind {
 	case "rollback":
-		c.Opts, err = parseOptions(words[1:])
+		c.RollbackOptions, err = parseOptions(words[1:])
 	case "window":
-		c.Sets, err = parseSets(words[1:])
+		c.ReplicaSets, err = parseSets(words[1:])
 	case "script", "count", "basic", "versions":
 		if len(words) > 1 {
 			err = fmt.Errorf("at %s takes no arguments", c.Kind)
@@ -109,9 +109,9 @@ func setSpec(spec *rollouts.Spec, key, value string) (err error) {
 	case "replicas":
 		spec.Replicas, err = maxNumber.Parse(value)
 	case "minPods":
-		spec.MinPods, err = maxNumber.Parse(value)
+		spec.MinPodsPerReplicaSet, err = maxNumber.Parse(value)
 	case "window":
-		spec.WindowRevisions, err = maxNumber.Parse(value)
+		spec.RollbackWindowRevisions, err = maxNumber.Parse(value)
 	case "scaleDownDelay":
 		spec.ScaleDownDelaySeconds, err = maxNumber.Parse(value)
 	case "abortScaleDownDelay":
@@ -142,7 +142,7 @@ func setSpec(spec *rollouts.Spec, key, value string) (err error) {
 	case "steps":
 		spec.Steps, err = parseSteps(value)
 	case "threshold":
-		spec.Threshold, err = parseThreshold(value)
+		spec.ReplicaProgressThreshold, err = parseThreshold(value)
 	case "routing":
 		spec.Routing = rollouts.Routing(value)
 		if !slices.Contains([]rollouts.Routing{rollouts.RoutingServices, rollouts.RoutingSubsets, rollouts.RoutingNone}, spec.Routing) {
@@ -170,7 +170,7 @@ func setBlueGreen(spec *rollouts.Spec, value string) error {
 		switch {
 		case word == "auto":
 		case word == "approval":
-			spec.BlueGreen.Approval = true
+			spec.BlueGreen.RequiresManualPromotion = true
 		case key == "seconds" && has:
 			spec.BlueGreen.AutoPromotionSeconds = n
 		case key == "preview" && has:
@@ -250,9 +250,9 @@ func parseOptions(words []string) (rollouts.RollbackOptions, error) {
 		key, value, _ := strings.Cut(word, "=")
 		switch key {
 		case "old-still-up":
-			o.OldStillUp = true
+			o.OldPodsStillRunning = true
 		case "promote-full-first":
-			o.PromoteFullBeforeFirst = true
+			o.PromoteFullBeforeFirstPod = true
 		case "promote-pauses":
 			o.PromotePauses = true
 		case "abort", "stable-available":
@@ -263,7 +263,7 @@ func parseOptions(words []string) (rollouts.RollbackOptions, error) {
 			if key == "abort" {
 				o.AbortAtWeight = &n
 			} else {
-				o.StableAvailable = &n
+				o.AvailableStablePods = &n
 			}
 		default:
 			return o, fmt.Errorf("unknown option %q (known: old-still-up, abort=N, promote-full-first, promote-pauses, stable-available=N)",
@@ -285,7 +285,7 @@ func parseSets(words []string) ([]rollouts.ReplicaSet, error) {
 		if err != nil {
 			return nil, err
 		}
-		sets = append(sets, rollouts.ReplicaSet{Version: parts[0], BornAt: born, Experiment: len(parts) == 3})
+		sets = append(sets, rollouts.ReplicaSet{Version: parts[0], CreatedAtSeconds: born, BelongsToExperiment: len(parts) == 3})
 	}
 	return sets, nil
 }

@@ -74,7 +74,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		for _, c := range cases {
-			if len(c.Groups) == 0 || c.Line == 0 {
+			if len(c.VersionGroups) == 0 || c.Line == 0 {
 				t.Errorf("case without versions or line: %+v", c)
 			}
 		}

@@ -32,15 +32,15 @@ func newState(c Case, rules statefulset.Rules) *state {
 }
 
 func (s *state) settle() {
-	s.world.Settle(func(ordinal int, revision string) bool {
-		return revision == statefulset.NewRevision && slices.Contains(s.c.Stuck, ordinal)
+	s.world.RunUntilStable(func(ordinal int, revision string) bool {
+		return revision == statefulset.NewRevision && slices.Contains(s.c.NeverReadyOrdinals, ordinal)
 	})
 	s.trace = s.world.Trace()
 }
 
 func (s *state) changed() {
 	set := s.set
-	s.history = append(s.history, statefulset.Event{Kind: statefulset.SetChanged, Set: &set})
+	s.history = append(s.history, statefulset.Event{Kind: statefulset.StatefulSetChanged, Set: &set})
 }
 
 type runFunc = func(*state) error
@@ -70,10 +70,10 @@ func compileTrace(word string, rest []string) (runFunc, error) {
 	switch word {
 	case "deletions":
 		want, err := numbers(rest)
-		return func(s *state) error { return same(word, s.trace.Deletions(), want) }, err
+		return func(s *state) error { return same(word, s.trace.DeletedOrdinals(), want) }, err
 	case "creations":
 		want, err := numbers(rest)
-		return func(s *state) error { return same(word, s.trace.Creations(), want) }, err
+		return func(s *state) error { return same(word, s.trace.CreatedOrdinals(), want) }, err
 	case "least-ready":
 		want, err := numbers(rest)
 		return func(s *state) error { return same(word, []int{s.trace.MinReady()}, want) }, err
@@ -83,9 +83,9 @@ func compileTrace(word string, rest []string) (runFunc, error) {
 			return same(word, s.trace.RevisionSequence(ordinal[0]), rest[1:])
 		}, err
 	case "pods":
-		return func(s *state) error { return same(word, pods(s.c.Spec.Start, s.trace.Final().Pods), rest) }, nil
+		return func(s *state) error { return same(word, pods(s.c.Spec.Start, s.trace.FinalRow().Pods), rest) }, nil
 	case "current":
-		return func(s *state) error { return same(word, s.trace.Current, text) }, nil
+		return func(s *state) error { return same(word, s.trace.FinalCurrentRevision, text) }, nil
 	case "waits":
 		return func(s *state) error { return same(word, orNone(s.trace.WaitingFor), text) }, nil
 	}
@@ -129,7 +129,7 @@ func compileMove(word string, rest []string) (run runFunc, known bool, err error
 	if word == "release" && len(rest) == 1 {
 		return move(statefulset.SetControllerVersion(rest[0])), true, nil
 	}
-	making, ok := map[string]func(int) statefulset.SetMove{
+	making, ok := map[string]func(int) statefulset.UserMove{
 		"partition": statefulset.SetPartition, "replicas": statefulset.SetReplicas,
 		"delete": statefulset.DeletePod, "fail": statefulset.FailPod, "unready": statefulset.UnreadyPod,
 	}[word]
@@ -143,10 +143,10 @@ func compileMove(word string, rest []string) (run runFunc, known bool, err error
 	return move(making(n[0])), true, nil
 }
 
-func move(m statefulset.SetMove) runFunc {
+func move(m statefulset.UserMove) runFunc {
 	return func(s *state) error {
 		s.world.ResetTrace()
-		err := m.Do(s.world)
+		err := m.Apply(s.world)
 		s.settle()
 		return err
 	}
@@ -179,15 +179,15 @@ func compileReconcile(word string, rest []string) (runFunc, error) {
 func compileEnvelope(word string, rest []string) (runFunc, error) {
 	if word == "creations" && len(rest) == 1 && (rest[0] == "ordered" || rest[0] == "any") {
 		return func(s *state) error {
-			return same(word, s.rules.Envelope(s.c.Spec).CreationsOrdered, rest[0] == "ordered")
+			return same(word, s.rules.UpdateBoundsFor(s.c.Spec).CreationsOrdered, rest[0] == "ordered")
 		}, nil
 	}
 	want, err := numbers(rest)
 	switch word {
 	case "least-ready":
-		return func(s *state) error { return same(word, []int{s.rules.Envelope(s.c.Spec).MinReady}, want) }, err
+		return func(s *state) error { return same(word, []int{s.rules.UpdateBoundsFor(s.c.Spec).MinReady}, want) }, err
 	case "deletions":
-		return func(s *state) error { return same(word, s.rules.Envelope(s.c.Spec).Deletions, want) }, err
+		return func(s *state) error { return same(word, s.rules.UpdateBoundsFor(s.c.Spec).DeletedOrdinals, want) }, err
 	}
 	return nil, fmt.Errorf("unknown line %q (known: least-ready, deletions, creations ordered, creations any)", word)
 }
@@ -203,7 +203,7 @@ func compileVersions(words []string) (runFunc, error) {
 		if rules.Group != group || known != (words[1] == "is") {
 			return fmt.Errorf("%s is in group %s (known %t), want %s %s", words[0], rules.Group, known, words[1], group)
 		}
-		if got := "maxUnavailable=" + strconv.FormatBool(rules.MaxUnavailable); len(words) > 3 && got != words[3] {
+		if got := "maxUnavailable=" + strconv.FormatBool(rules.MaxUnavailableGateEnabled); len(words) > 3 && got != words[3] {
 			return fmt.Errorf("%s: %s, want %s", words[0], got, words[3])
 		}
 		return nil

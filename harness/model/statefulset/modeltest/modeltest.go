@@ -13,8 +13,8 @@ import (
 // the test if there are no cases.
 func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
-	corpustest.RunDir(t, dir, Parse, func(c Case) {
-		for _, group := range c.Groups {
+	corpustest.RunCasesInDir(t, dir, Parse, func(c Case) {
+		for _, group := range c.VersionGroups {
 			t.Run(c.Name()+"/"+string(group), func(t *testing.T) {
 				for _, err := range c.Check(statefulset.RulesForGroup(group)) {
 					t.Error(err)

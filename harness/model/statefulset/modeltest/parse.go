@@ -14,10 +14,10 @@ import (
 // before it.
 type Case struct {
 	*corpustest.Block[*state]
-	Groups []statefulset.Group
-	Spec   statefulset.Spec
-	Stuck  []int
-	Pods   map[int]statefulset.Pod
+	VersionGroups      []statefulset.Group
+	Spec               statefulset.Spec
+	NeverReadyOrdinals []int
+	Pods               map[int]statefulset.Pod
 }
 
 // Check runs the case under rules and returns its failures, each with file and line.
@@ -29,7 +29,7 @@ func (c Case) Check(rules statefulset.Rules) []error {
 // Parse reads a corpus file. Every error has the form file:line: message.
 func Parse(file, text string) ([]Case, error) {
 	p := &parser{groups: statefulset.Groups()}
-	grammar := corpustest.Grammar[Case, *state]{Declare: p.declare, Begin: p.begin, Compile: compile}
+	grammar := corpustest.Grammar[Case, *state]{ParseDeclaration: p.declare, BeginCase: p.begin, CompileLine: compile}
 	return grammar.Parse(file, text)
 }
 
@@ -46,7 +46,7 @@ func (p *parser) declare(words []string) (err error) {
 		p.hasSpec = true
 		return err
 	case "versions":
-		p.groups, err = corpustest.ParseGroups(words[1:], statefulset.Groups(), statefulset.ParseGroup)
+		p.groups, err = corpustest.ParseVersionGroups(words[1:], statefulset.Groups(), statefulset.ParseGroup)
 		return err
 	}
 	return fmt.Errorf("unknown word %q (known: set, versions, at)", words[0])
@@ -59,7 +59,7 @@ func (p *parser) begin(block *corpustest.Block[*state], words []string) (Case, e
 	if len(words) == 0 || !slices.Contains(strings.Split(kinds, ", "), words[0]) {
 		return Case{}, fmt.Errorf("at what? (known: %s)", kinds)
 	}
-	c := Case{Block: block, Groups: p.groups, Spec: p.spec}
+	c := Case{Block: block, VersionGroups: p.groups, Spec: p.spec}
 	if !p.hasSpec && c.Kind != "versions" {
 		return Case{}, fmt.Errorf("a set line must come first")
 	}
@@ -67,7 +67,7 @@ func (p *parser) begin(block *corpustest.Block[*state], words []string) (Case, e
 	case c.Kind == "pass":
 		c.Pods, err = parsePods(p.spec, rest)
 	case c.Kind == "script" && len(rest) == 1 && strings.HasPrefix(rest[0], "stuck="):
-		c.Stuck, err = numbers(strings.Split(rest[0][len("stuck="):], ","))
+		c.NeverReadyOrdinals, err = numbers(strings.Split(rest[0][len("stuck="):], ","))
 	case len(rest) > 0:
 		err = fmt.Errorf("at %s does not take %q", c.Kind, rest)
 	}

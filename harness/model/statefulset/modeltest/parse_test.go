@@ -65,8 +65,8 @@ func TestWrongExpectationsAreFound(t *testing.T) {
 
 func rulesOf(t *testing.T, c Case) statefulset.Rules {
 	t.Helper()
-	if len(c.Groups) != 1 {
-		t.Fatalf("groups %v", c.Groups)
+	if len(c.VersionGroups) != 1 {
+		t.Fatalf("groups %v", c.VersionGroups)
 	}
-	return statefulset.RulesForGroup(c.Groups[0])
+	return statefulset.RulesForGroup(c.VersionGroups[0])
 }

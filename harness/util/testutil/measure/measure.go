@@ -13,8 +13,8 @@ import (
 // Samples holds repeated measurements of one quantity.
 type Samples []float64
 
-// Time runs f and appends its duration in seconds.
-func (n *Samples) Time(f func()) {
+// AppendDurationOf runs f and appends its duration in seconds.
+func (n *Samples) AppendDurationOf(f func()) {
 	begin := time.Now()
 	f()
 	*n = append(*n, time.Since(begin).Seconds())
@@ -51,8 +51,8 @@ func (n Samples) Report(b *testing.B, name string) {
 	}
 }
 
-// HideTime suppresses the ns/op metric of a benchmark for which it is meaningless.
-func HideTime(b *testing.B) { b.ReportMetric(0, "ns/op") }
+// HideNsPerOp suppresses the ns/op metric of a benchmark for which it is meaningless.
+func HideNsPerOp(b *testing.B) { b.ReportMetric(0, "ns/op") }
 
 // WatchHeap samples the heap size, including garbage. The returned function stops sampling and
 // returns the peak growth in MB. Garbage that exists at the start is not counted.

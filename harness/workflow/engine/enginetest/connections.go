@@ -6,12 +6,12 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Connections returns the indexes of each proxy's connection records, in order. It fails the test
+// ConnectionIndexesByProxy returns the indexes of each proxy's connection records, in order. It fails the test
 // if there are none.
-func (rc *Recording) Connections() map[string][]int {
+func (rc *Recording) ConnectionIndexesByProxy() map[string][]int {
 	rc.t.Helper()
 	out := map[string][]int{}
-	for i, f := range rc.Facts {
+	for i, f := range rc.Records {
 		if f.Connection != nil {
 			out[f.Connection.Proxy] = append(out[f.Connection.Proxy], i)
 		}
@@ -22,10 +22,10 @@ func (rc *Recording) Connections() map[string][]int {
 	return out
 }
 
-// Keep removes the records for which keep returns false.
-func (rc *Recording) Keep(keep func(i int, f *recording.Record) bool) {
+// KeepRecordsWhere removes the records for which keep returns false.
+func (rc *Recording) KeepRecordsWhere(keep func(i int, f *recording.Record) bool) {
 	at := 0
-	rc.Facts = slices.DeleteFunc(rc.Facts, func(f recording.Record) bool {
+	rc.Records = slices.DeleteFunc(rc.Records, func(f recording.Record) bool {
 		at++
 		return !keep(at-1, &f)
 	})

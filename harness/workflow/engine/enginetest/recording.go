@@ -20,8 +20,8 @@ import (
 
 // Recording is an in-memory recording that a test can modify.
 type Recording struct {
-	Header recording.Header
-	Facts  []recording.Record
+	Header  recording.Header
+	Records []recording.Record
 
 	t   testing.TB
 	end int64
@@ -30,7 +30,7 @@ type Recording struct {
 // Load reads the recording of a run directory.
 func Load(t testing.TB, dir string) *Recording {
 	t.Helper()
-	f, err := os.Open(engine.RunDir(dir).File(engine.RecordingFile))
+	f, err := os.Open(engine.RunDir(dir).FilePath(engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func Load(t testing.TB, dir string) *Recording {
 		if fact.Object != nil {
 			fact.Object.Body = slices.Clone(fact.Object.Body)
 		}
-		rec.Facts = append(rec.Facts, fact)
+		rec.Records = append(rec.Records, fact)
 	}
 }
 
@@ -69,11 +69,11 @@ func AssertTamperingBreaks(t *testing.T, name, dir string, alter func(*Recording
 	})
 }
 
-// Sample returns every fourth recording, or all of them in the wide test tier. Consecutive
+// SampleRecordings returns every fourth recording, or all of them in the wide test tier. Consecutive
 // recordings are one cell on five releases, so the sample covers every release. The Makefile sets
 // RECKON_TEST_SAMPLE to the number of commits, so that consecutive commits judge different
 // quarters.
-func Sample(recordings []string) []string {
+func SampleRecordings(recordings []string) []string {
 	if tier.Wide.Enabled() {
 		return recordings
 	}
@@ -95,16 +95,16 @@ func AssertPass(t *testing.T, dirs ...string) {
 	}
 }
 
-// Find returns the index of the nth (from 0) matching record of the resource. It fails the test if
+// IndexOfObject returns the index of the nth (from 0) matching record of the resource. It fails the test if
 // there is none.
-func (rc *Recording) Find(resource string, nth int, match func(o *recording.Object, v *series.View) bool) int {
+func (rc *Recording) IndexOfObject(resource string, nth int, match func(o *recording.Object, v *series.ObjectView) bool) int {
 	rc.t.Helper()
-	for i := range rc.Facts {
-		o := rc.Facts[i].Object
+	for i := range rc.Records {
+		o := rc.Records[i].Object
 		if o == nil || o.Resource != resource {
 			continue
 		}
-		if !rc.Matches(i, match) {
+		if !rc.ObjectMatches(i, match) {
 			continue
 		}
 		if nth--; nth < 0 {
@@ -115,10 +115,10 @@ func (rc *Recording) Find(resource string, nth int, match func(o *recording.Obje
 	return -1
 }
 
-// StepBegin returns the index of the record that starts the named step.
-func (rc *Recording) StepBegin(name string) int {
+// IndexOfStepStart returns the index of the record that starts the named step.
+func (rc *Recording) IndexOfStepStart(name string) int {
 	rc.t.Helper()
-	i := slices.IndexFunc(rc.Facts, func(f recording.Record) bool {
+	i := slices.IndexFunc(rc.Records, func(f recording.Record) bool {
 		return f.Step != nil && f.Step.Name == name && f.Step.Phase == "begin"
 	})
 	if i < 0 {
@@ -127,32 +127,32 @@ func (rc *Recording) StepBegin(name string) int {
 	return i
 }
 
-// Matches reports whether the object in record i satisfies match.
-func (rc *Recording) Matches(i int, match func(o *recording.Object, v *series.View) bool) bool {
+// ObjectMatches reports whether the object in record i satisfies match.
+func (rc *Recording) ObjectMatches(i int, match func(o *recording.Object, v *series.ObjectView) bool) bool {
 	rc.t.Helper()
-	var v series.View
-	if err := json.Unmarshal(rc.Facts[i].Object.Body, &v); err != nil {
+	var v series.ObjectView
+	if err := json.Unmarshal(rc.Records[i].Object.Body, &v); err != nil {
 		rc.t.Fatal(err)
 	}
-	return match(rc.Facts[i].Object, &v)
+	return match(rc.Records[i].Object, &v)
 }
 
 // MaxResourceVersion returns the highest resourceVersion in the records up to and including i.
 func (rc *Recording) MaxResourceVersion(i int) uint64 {
 	newest := uint64(0)
-	for _, f := range rc.Facts[:i+1] {
+	for _, f := range rc.Records[:i+1] {
 		if f.Object != nil {
-			newest = max(newest, f.Object.RV)
+			newest = max(newest, f.Object.ResourceVersion)
 		}
 	}
 	return newest
 }
 
-// Set changes a field of the object in record i.
-func (rc *Recording) Set(i int, value any, path ...string) {
+// SetObjectField changes a field of the object in record i.
+func (rc *Recording) SetObjectField(i int, value any, path ...string) {
 	rc.t.Helper()
 	var body map[string]any
-	if err := json.Unmarshal(rc.Facts[i].Object.Body, &body); err != nil {
+	if err := json.Unmarshal(rc.Records[i].Object.Body, &body); err != nil {
 		rc.t.Fatal(err)
 	}
 	at := body
@@ -169,23 +169,23 @@ func (rc *Recording) Set(i int, value any, path ...string) {
 	if err != nil {
 		rc.t.Fatal(err)
 	}
-	rc.Facts[i].Object.Body = raw
+	rc.Records[i].Object.Body = raw
 }
 
-// Drop removes record i.
-func (rc *Recording) Drop(i int) { rc.Facts = slices.Delete(rc.Facts, i, i+1) }
+// DropRecord removes record i.
+func (rc *Recording) DropRecord(i int) { rc.Records = slices.Delete(rc.Records, i, i+1) }
 
-// Insert adds a modified copy of an existing object record after the given position, with the next
+// InsertModifiedCopy adds a modified copy of an existing object record after the given position, with the next
 // resourceVersion. It returns the new record's index.
-func (rc *Recording) Insert(at, i int, change func(o *recording.Object)) int {
-	fact := rc.Facts[i]
+func (rc *Recording) InsertModifiedCopy(at, i int, change func(o *recording.Object)) int {
+	fact := rc.Records[i]
 	object := *fact.Object
 	object.Body = slices.Clone(object.Body)
 	fact.Object = &object
-	fact.T = rc.Facts[at].T
-	object.RV = rc.MaxResourceVersion(at) + 1 // a duplicate version counts as simultaneous
+	fact.ReceivedNS = rc.Records[at].ReceivedNS
+	object.ResourceVersion = rc.MaxResourceVersion(at) + 1 // a duplicate version counts as simultaneous
 	change(&object)
-	rc.Facts = slices.Insert(rc.Facts, at+1, fact)
+	rc.Records = slices.Insert(rc.Records, at+1, fact)
 	return at + 1
 }
 
@@ -195,7 +195,7 @@ func (rc *Recording) Save(dir engine.RunDir) {
 	if err := os.MkdirAll(string(dir), 0o755); err != nil {
 		rc.t.Fatal(err)
 	}
-	f, err := os.Create(dir.File(engine.RecordingFile))
+	f, err := os.Create(dir.FilePath(engine.RecordingFile))
 	if err != nil {
 		rc.t.Fatal(err)
 	}
@@ -204,7 +204,7 @@ func (rc *Recording) Save(dir engine.RunDir) {
 	if err != nil {
 		rc.t.Fatal(err)
 	}
-	for _, fact := range rc.Facts {
+	for _, fact := range rc.Records {
 		if err := w.Append(fact); err != nil {
 			rc.t.Fatal(err)
 		}
@@ -233,7 +233,7 @@ func (rc *Recording) AssertBreaks(claim string) {
 		if c.ID != claim {
 			continue
 		}
-		if c.Status != judge.Broken {
+		if c.Status != judge.StatusBroken {
 			rc.t.Errorf("claim %s is %s: predicted %s, observed %s", claim, c.Status, c.Predicted, c.Observed)
 		}
 		return

@@ -6,12 +6,12 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Requests returns the indexes of a client's traffic records, in order. It fails the test if there
+// TrafficRecordIndexes returns the indexes of a client's traffic records, in order. It fails the test if there
 // are none.
-func (rc *Recording) Requests(client string) []int {
+func (rc *Recording) TrafficRecordIndexes(client string) []int {
 	rc.t.Helper()
 	var out []int
-	for i, f := range rc.Facts {
+	for i, f := range rc.Records {
 		if f.Traffic != nil && f.Traffic.Client == client {
 			out = append(out, i)
 		}
@@ -22,17 +22,17 @@ func (rc *Recording) Requests(client string) []int {
 	return out
 }
 
-// RequestsDuring returns those of the given traffic records that lie within a step.
-func (rc *Recording) RequestsDuring(step string, requests []int) []int {
+// TrafficIndexesDuringStep returns those of the given traffic records that lie within a step.
+func (rc *Recording) TrafficIndexesDuringStep(step string, requests []int) []int {
 	rc.t.Helper()
-	from, to := rc.Facts[rc.StepBegin(step)].T, rc.end
-	for _, f := range rc.Facts {
+	from, to := rc.Records[rc.IndexOfStepStart(step)].ReceivedNS, rc.end
+	for _, f := range rc.Records {
 		if f.Step != nil && f.Step.Name == step && f.Step.Phase == "end" {
-			to = f.T
+			to = f.ReceivedNS
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(requests), func(i int) bool {
-		tr := rc.Facts[i].Traffic
+		tr := rc.Records[i].Traffic
 		return tr.FromNS < from || to < tr.ToNS
 	})
 }
@@ -46,7 +46,7 @@ func (rc *Recording) MoveResponses(requests []int, from, to string, n int64) int
 		got := removeResponses(tr, from, n)
 		moved += got
 		if got > 0 {
-			tr.Answers = append(tr.Answers, recording.PodResponses{Version: to, Pod: to + "-doctored", N: got})
+			tr.Responses = append(tr.Responses, recording.PodResponses{Version: to, Pod: to + "-doctored", Count: got})
 		}
 	}
 	return moved
@@ -58,11 +58,11 @@ func (rc *Recording) FailRequests(requests []int, version string, f recording.Fa
 	failed := int64(0)
 	for _, i := range requests {
 		tr := rc.cloneTraffic(i)
-		f.N = removeResponses(tr, version, n)
-		failed += f.N
-		if f.N > 0 {
+		f.Count = removeResponses(tr, version, n)
+		failed += f.Count
+		if f.Count > 0 {
 			tr.Failures = append(tr.Failures, f)
-			removeLatencies(tr, f.N)
+			removeLatencies(tr, f.Count)
 		}
 	}
 	return failed
@@ -70,44 +70,44 @@ func (rc *Recording) FailRequests(requests []int, version string, f recording.Fa
 
 // cloneTraffic replaces the traffic in record i with a deep copy and returns the copy.
 func (rc *Recording) cloneTraffic(i int) *recording.Traffic {
-	tr := *rc.Facts[i].Traffic
-	tr.Answers, tr.Failures, tr.Latency = slices.Clone(tr.Answers), slices.Clone(tr.Failures), slices.Clone(tr.Latency)
-	rc.Facts[i].Traffic = &tr
+	tr := *rc.Records[i].Traffic
+	tr.Responses, tr.Failures, tr.Latency = slices.Clone(tr.Responses), slices.Clone(tr.Failures), slices.Clone(tr.Latency)
+	rc.Records[i].Traffic = &tr
 	return &tr
 }
 
 // removeResponses removes up to n responses of a version, but not their latencies.
 func removeResponses(tr *recording.Traffic, version string, n int64) int64 {
 	taken := int64(0)
-	for i := range tr.Answers {
-		if a := &tr.Answers[i]; a.Version == version {
-			part := min(a.N, n-taken)
-			a.N, taken = a.N-part, taken+part
+	for i := range tr.Responses {
+		if a := &tr.Responses[i]; a.Version == version {
+			part := min(a.Count, n-taken)
+			a.Count, taken = a.Count-part, taken+part
 		}
 	}
-	tr.Answers = slices.DeleteFunc(tr.Answers, func(a recording.PodResponses) bool { return a.N == 0 })
+	tr.Responses = slices.DeleteFunc(tr.Responses, func(a recording.PodResponses) bool { return a.Count == 0 })
 	return taken
 }
 
 // removeLatencies removes the n lowest latencies, because failed requests have none.
 func removeLatencies(tr *recording.Traffic, n int64) {
 	for i := range tr.Latency {
-		part := min(tr.Latency[i].N, n)
-		tr.Latency[i].N, n = tr.Latency[i].N-part, n-part
+		part := min(tr.Latency[i].Count, n)
+		tr.Latency[i].Count, n = tr.Latency[i].Count-part, n-part
 	}
-	tr.Latency = slices.DeleteFunc(tr.Latency, func(b recording.Bucket) bool { return b.N == 0 })
+	tr.Latency = slices.DeleteFunc(tr.Latency, func(b recording.Bucket) bool { return b.Count == 0 })
 }
 
-// DropAll removes the records at the given indexes.
-func (rc *Recording) DropAll(facts []int) {
+// DropRecords removes the records at the given indexes.
+func (rc *Recording) DropRecords(facts []int) {
 	for _, i := range slices.Backward(slices.Sorted(slices.Values(facts))) {
-		rc.Drop(i)
+		rc.DropRecord(i)
 	}
 }
 
 // TruncateClient keeps only the client's first records, as if it had crashed after them.
 func (rc *Recording) TruncateClient(client string, after int) {
 	rc.t.Helper()
-	all := rc.Requests(client)
-	rc.DropAll(all[min(after, len(all)):])
+	all := rc.TrafficRecordIndexes(client)
+	rc.DropRecords(all[min(after, len(all)):])
 }

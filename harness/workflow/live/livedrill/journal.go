@@ -20,18 +20,18 @@ import (
 // Journal is the undo log for a Rollout's spec: the original value of each changed field and the
 // values that the drill wrote. It is saved to disk before every write to the cluster.
 type Journal struct {
-	// Cluster is the UID of the kube-system namespace.
-	Cluster   string `json:"cluster"`
-	Context   string `json:"context"`
-	Namespace string `json:"namespace"`
-	Name      string `json:"name"`
-	// UID is the Rollout's UID, which reveals whether it was recreated.
-	UID string `json:"uid"`
-	// Version is the release of Argo Rollouts.
-	Version string `json:"version"`
-	// Hash is the original pod template hash.
-	Hash   string         `json:"hash"`
-	Fields []JournalField `json:"fields"`
+	// ClusterUID is the UID of the kube-system namespace.
+	ClusterUID  string `json:"cluster"`
+	KubeContext string `json:"context"`
+	Namespace   string `json:"namespace"`
+	RolloutName string `json:"name"`
+	// RolloutUID is the Rollout's UID, which reveals whether it was recreated.
+	RolloutUID string `json:"uid"`
+	// ArgoRolloutsVersion is the release of Argo Rollouts.
+	ArgoRolloutsVersion string `json:"version"`
+	// OriginalTemplateHash is the original pod template hash.
+	OriginalTemplateHash string         `json:"hash"`
+	ChangedFields        []JournalField `json:"fields"`
 
 	path string
 	lock *filelock.Lock
@@ -40,18 +40,18 @@ type Journal struct {
 // JournalField is a changed field of the spec. Its values are in the API server's JSON form.
 type JournalField struct {
 	Path []string `json:"path"`
-	// Original is null if the field was not set.
-	Original json.RawMessage `json:"found"`
-	// Written lists every value that the drill wrote.
-	Written []json.RawMessage `json:"wrote"`
+	// OriginalValue is null if the field was not set.
+	OriginalValue json.RawMessage `json:"found"`
+	// WrittenValues lists every value that the drill wrote.
+	WrittenValues []json.RawMessage `json:"wrote"`
 }
 
-// ErrBusy means that another process is running a drill on the Rollout.
-var ErrBusy = errors.New("another drill is at work on it")
+// ErrDrillInProgress means that another process is running a drill on the Rollout.
+var ErrDrillInProgress = errors.New("another drill is at work on it")
 
 // begin creates the journal's directory and locks the journal.
 func (j *Journal) begin(dir string) error {
-	j.path = filepath.Join(dir, j.Cluster, j.Namespace+"."+j.Name+".json")
+	j.path = filepath.Join(dir, j.ClusterUID, j.Namespace+"."+j.RolloutName+".json")
 	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil { // pod templates may contain secrets
 		return err
 	}
@@ -61,7 +61,7 @@ func (j *Journal) begin(dir string) error {
 func (j *Journal) acquireLock() error {
 	lock, err := filelock.TryLock(j.path + ".lock")
 	if err == nil && lock == nil {
-		err = ErrBusy
+		err = ErrDrillInProgress
 	}
 	j.lock = lock
 	return err
@@ -117,31 +117,31 @@ func (j *Journal) recordWrite(path []string, now, next any) error {
 		if err != nil {
 			return err
 		}
-		i = len(j.Fields)
-		j.Fields = append(j.Fields, JournalField{Path: path, Original: found})
+		i = len(j.ChangedFields)
+		j.ChangedFields = append(j.ChangedFields, JournalField{Path: path, OriginalValue: found})
 	}
 	raw, err := json.Marshal(next)
 	if err != nil {
 		return err
 	}
-	j.Fields[i].Written = append(j.Fields[i].Written, raw)
+	j.ChangedFields[i].WrittenValues = append(j.ChangedFields[i].WrittenValues, raw)
 	return j.save()
 }
 
 // field returns the index of the field at path, or -1 if it has not been written.
 func (j *Journal) field(path []string) int {
-	return slices.IndexFunc(j.Fields, func(f JournalField) bool { return slices.Equal(f.Path, path) })
+	return slices.IndexFunc(j.ChangedFields, func(f JournalField) bool { return slices.Equal(f.Path, path) })
 }
 
 // template returns the original pod template if it has the given hash and was changed. Otherwise it
 // returns nil.
 func (j *Journal) template(hash string) any {
 	i := j.field(templateField)
-	if i < 0 || hash != j.Hash {
+	if i < 0 || hash != j.OriginalTemplateHash {
 		return nil
 	}
 	var out any
-	if err := json.Unmarshal(j.Fields[i].Original, &out); err != nil {
+	if err := json.Unmarshal(j.ChangedFields[i].OriginalValue, &out); err != nil {
 		panic(err) // marshaled by recordWrite
 	}
 	return out
@@ -149,7 +149,7 @@ func (j *Journal) template(hash string) any {
 
 // fieldsOwnedBy returns the journal's fields whose current value in o has the given owner.
 func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []JournalField {
-	return slices.DeleteFunc(slices.Clone(j.Fields), func(f JournalField) bool {
+	return slices.DeleteFunc(slices.Clone(j.ChangedFields), func(f JournalField) bool {
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, f.Path...)
 		return f.ownerOf(now) != who
 	})
@@ -159,9 +159,9 @@ func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []Journ
 // client.
 func (f JournalField) ownerOf(now any) owner {
 	switch {
-	case same(f.Original, now):
+	case same(f.OriginalValue, now):
 		return ownerOriginal
-	case slices.ContainsFunc(f.Written, func(raw json.RawMessage) bool { return same(raw, now) }):
+	case slices.ContainsFunc(f.WrittenValues, func(raw json.RawMessage) bool { return same(raw, now) }):
 		return ownerReckon
 	}
 	return ownerOther

@@ -36,18 +36,18 @@ func scopeOf(m rollout.ScriptMove) (moveScope, error) {
 	if err != nil {
 		return moveScope{}, err
 	}
-	if m.By != "" {
+	if m.PerformedBy != "" {
 		effect = rollout.WritesNothing
 	}
 	return scopes[effect], nil
 }
 
 var scopes = map[rollout.LiveEffect]moveScope{
-	rollout.WritesNothing:  {tier: trust.Watch},
-	rollout.WritesStatus:   {tier: trust.Status, resource: runner.Rollouts + "/status"},
-	rollout.WritesTemplate: {trust.Template, runner.Rollouts, templateField},
-	rollout.WritesSteps:    {trust.Template, runner.Rollouts, stepsField},
-	rollout.WritesReplicas: {trust.Template, runner.Rollouts, replicasField},
+	rollout.WritesNothing:  {tier: trust.TierWatch},
+	rollout.WritesStatus:   {tier: trust.TierStatus, resource: runner.ResourceRollouts + "/status"},
+	rollout.WritesTemplate: {trust.TierTemplate, runner.ResourceRollouts, templateField},
+	rollout.WritesSteps:    {trust.TierTemplate, runner.ResourceRollouts, stepsField},
+	rollout.WritesReplicas: {trust.TierTemplate, runner.ResourceRollouts, replicasField},
 }
 
 // changesSpec reports whether Reckon itself changes the Rollout's spec in s.
@@ -61,7 +61,7 @@ func changesSpec(s rollout.Script) bool {
 // skippedWhenIdle reports whether m is left out when no update is in progress, because
 // `kubectl argo rollouts` would send nothing either.
 func skippedWhenIdle(m rollout.ScriptMove) bool {
-	return m.Keyword == rollout.MovePromoteFull && m.By == "" && !m.AtOnce
+	return m.Keyword == rollout.MovePromoteFull && m.PerformedBy == "" && !m.WithoutWaiting
 }
 
 // instruction describes the change that the user must make for a move "by git" or "by you".
@@ -70,28 +70,28 @@ func instruction(m rollout.ScriptMove) string {
 	switch {
 	case m.Keyword == rollout.MoveUpdate:
 		change = "change the pod template, for example by adding an annotation"
-	case m.Keyword == rollout.MoveRollBack && m.Revision == 0:
+	case m.Keyword == rollout.MoveRollBack && m.RollbackRevision == 0:
 		change = "revert the last change of the pod template"
 	case m.Keyword == rollout.MoveDropLastWeight:
 		change = "remove the last setWeight from the steps"
 	default:
-		change = rollout.ScriptMove{Keyword: m.Keyword, Revision: m.Revision,
-			Details: rollout.Details{Scale: m.Scale, Steps: m.Steps, Wait: m.Wait}}.String()
+		change = rollout.ScriptMove{Keyword: m.Keyword, RollbackRevision: m.RollbackRevision,
+			Details: rollout.Details{ScaleTo: m.ScaleTo, Steps: m.Steps, Wait: m.Wait}}.String()
 	}
-	if m.By == "git" {
+	if m.PerformedBy == "git" {
 		change += ", then commit and sync"
 	}
 	return change
 }
 
-// ErrNoSteps means that the Rollout has no setWeight step to remove.
-var ErrNoSteps = errors.New("the Rollout has no step that sets a weight")
+// ErrNoSetWeightStep means that the Rollout has no setWeight step to remove.
+var ErrNoSetWeightStep = errors.New("the Rollout has no step that sets a weight")
 
 // stepsAfter returns the canary steps that result from applying m to now. Dropping a weight leaves
 // all other steps unchanged.
 func stepsAfter(m rollout.ScriptMove, now []any) ([]any, error) {
 	if m.Steps != nil {
-		raw, err := json.Marshal(runner.ToCanarySteps(m.Steps.Model()))
+		raw, err := json.Marshal(runner.ToCanarySteps(m.Steps.ModelSteps()))
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +103,7 @@ func stepsAfter(m rollout.ScriptMove, now []any) ([]any, error) {
 			return slices.Concat(now[:i], now[i+1:]), nil
 		}
 	}
-	return nil, ErrNoSteps
+	return nil, ErrNoSetWeightStep
 }
 
 // drillAnnotation is added to the pod template to trigger an update without changing the

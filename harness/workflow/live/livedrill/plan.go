@@ -42,54 +42,54 @@ type Plan struct {
 	Drill   string `json:"drill"`
 	Context string `json:"context"`
 	Server  string `json:"server"`
-	// Cluster is the UID of the kube-system namespace.
-	Cluster string `json:"cluster"`
-	Rollout string `json:"rollout"`
-	// Version is the release of Argo Rollouts.
-	Version  string `json:"argoRollouts"`
-	Replicas int    `json:"replicas"`
-	// Template is the current pod template hash, and SpecDigest is a digest of the Rollout's spec.
-	Template string `json:"template"`
-	Spec     string `json:"spec"`
-	// Writes lists every write that the drill may make. OtherFieldManagers lists the Rollout's
+	// ClusterUID is the UID of the kube-system namespace.
+	ClusterUID string `json:"cluster"`
+	Rollout    string `json:"rollout"`
+	// ArgoRolloutsVersion is the release of Argo Rollouts.
+	ArgoRolloutsVersion string `json:"argoRollouts"`
+	Replicas            int    `json:"replicas"`
+	// PodTemplateHash is the current pod template hash, and SpecDigest is a digest of the Rollout's spec.
+	PodTemplateHash string `json:"template"`
+	SpecDigest      string `json:"spec"`
+	// AllowedWrites lists every write that the drill may make. OtherFieldManagers lists the Rollout's
 	// other field managers.
-	Writes   []trust.Write   `json:"writes"`
-	Managers []string        `json:"managers"`
-	Moves    []PlanStep      `json:"moves"`
-	Worst    []GuardForecast `json:"worst"`
-	// Stop is the kubectl command that stops the drill.
-	Stop  string     `json:"lever"`
-	Notes []string   `json:"notes,omitempty"`
-	Gate  judge.Gate `json:"gate"`
+	AllowedWrites      []trust.AllowedWrite `json:"writes"`
+	OtherFieldManagers []string             `json:"managers"`
+	Moves              []PlanStep           `json:"moves"`
+	GuardForecasts     []GuardForecast      `json:"worst"`
+	// StopCommand is the kubectl command that stops the drill.
+	StopCommand string     `json:"lever"`
+	Notes       []string   `json:"notes,omitempty"`
+	Gate        judge.Gate `json:"gate"`
 }
 
 // PlanStep is one move of a plan and its predicted result.
 type PlanStep struct {
 	Move string `json:"move"`
-	// Until is the minimum canary weight, in percent, at which the next step starts.
-	Until *int `json:"until,omitempty"`
-	// Seconds is the predicted duration, without pod start-up, analyses and waiting for the user.
-	Seconds int `json:"seconds"`
+	// UntilCanaryWeight is the minimum canary weight, in percent, at which the next step starts.
+	UntilCanaryWeight *int `json:"until,omitempty"`
+	// PredictedSeconds is the predicted duration, without pod start-up, analyses and waiting for the user.
+	PredictedSeconds int `json:"seconds"`
 	// Skipped reports that the step is predicted to have nothing to act on.
 	Skipped bool `json:"skipped,omitempty"`
-	// Writes is the changed field, "status" for a command, or "" if Reckon writes nothing.
-	Writes string `json:"writes,omitempty"`
-	By     string `json:"by"`
-	// IfInterrupted is the state that the Rollout reaches if Reckon exits after this step.
-	IfInterrupted SteadyState `json:"left"`
+	// WrittenField is the changed field, "status" for a command, or "" if Reckon writes nothing.
+	WrittenField string `json:"writes,omitempty"`
+	By           string `json:"by"`
+	// StateIfInterrupted is the state that the Rollout reaches if Reckon exits after this step.
+	StateIfInterrupted SteadyState `json:"left"`
 }
 
 // Title returns the step's name in both the plan and the run. Index counts from 0.
 func (s PlanStep) Title(index int) string {
 	title := fmt.Sprintf("%d: %s", index+1, s.Move)
-	if s.Until != nil {
-		title += fmt.Sprintf(" until the weight is at least %d", *s.Until)
+	if s.UntilCanaryWeight != nil {
+		title += fmt.Sprintf(" until the weight is at least %d", *s.UntilCanaryWeight)
 	}
 	return title
 }
 
 // Duration returns the step's predicted duration.
-func (s PlanStep) Duration() time.Duration { return time.Duration(s.Seconds) * time.Second }
+func (s PlanStep) Duration() time.Duration { return time.Duration(s.PredictedSeconds) * time.Second }
 
 // Duration returns the predicted duration of all steps.
 func (p *Plan) Duration() (total time.Duration) {
@@ -102,12 +102,12 @@ func (p *Plan) Duration() (total time.Duration) {
 // SteadyState describes a Rollout once its controller is idle. Versions are pod template hashes, or
 // "new" and a number for a template that does not exist yet.
 type SteadyState struct {
-	Stable  string `json:"stable"`
-	Desired string `json:"wanted"`
-	Weight  int    `json:"weight"`
-	Aborted bool   `json:"aborted,omitempty"`
-	// Unsafe lists the guards that remain exceeded.
-	Unsafe []string `json:"unsafe,omitempty"`
+	StableHash   string `json:"stable"`
+	DesiredHash  string `json:"wanted"`
+	CanaryWeight int    `json:"weight"`
+	Aborted      bool   `json:"aborted,omitempty"`
+	// ExceededGuards lists the guards that remain exceeded.
+	ExceededGuards []string `json:"unsafe,omitempty"`
 }
 
 // GuardForecast holds a guard's predicted worst value for several replica counts.
@@ -131,7 +131,7 @@ func (p *Plan) Hash() string {
 	timeless := *p
 	timeless.Moves = slices.Clone(p.Moves)
 	for i := range timeless.Moves {
-		timeless.Moves[i].Seconds = 0
+		timeless.Moves[i].PredictedSeconds = 0
 	}
 	return digest(timeless)
 }
@@ -151,7 +151,7 @@ const StopAnnotation = "reckon.dev/stop"
 // RequiredTier returns the trust tier that a script needs. It fails if a move is not supported on a
 // live cluster.
 func RequiredTier(s rollout.Script) (trust.Tier, error) {
-	out := trust.Watch
+	out := trust.TierWatch
 	for i, m := range s {
 		r, err := scopeOf(m)
 		if err != nil {
@@ -174,14 +174,15 @@ func ReadPermissions(site livewatch.Site) []trust.Permission {
 func RequiredPermissions(namespace, name string, s rollout.Script) []trust.Permission {
 	out := ReadPermissions(livewatch.Site{Namespace: namespace})
 	for _, w := range writesOf(namespace, name, s) {
-		out = append(out, trust.Permission{Namespace: namespace, Resource: w.Resource, Verbs: []string{w.Verb}, Names: []string{name}})
+		out = append(out, trust.Permission{Namespace: namespace, Resource: w.Resource, Verbs: []string{w.Verb},
+			ResourceNames: []string{name}})
 	}
 	return out
 }
 
 // writesOf returns the writes that a script may make. A spec change also needs status writes,
 // because restoring it may require a promotion.
-func writesOf(namespace, name string, s rollout.Script) []trust.Write {
+func writesOf(namespace, name string, s rollout.Script) []trust.AllowedWrite {
 	var resources []string
 	for _, m := range s {
 		r, _ := scopeOf(m) // checked by RequiredTier
@@ -208,22 +209,22 @@ func (d *Drill) Plan(ctx context.Context) (*Plan, error) {
 }
 
 // target starts following the Rollout, with a client that can make only the given writes.
-func (d *Drill) target(rec *livewatch.NamespaceRecorder, writes []trust.Write) (*target, error) {
+func (d *Drill) target(rec *livewatch.NamespaceRecorder, writes []trust.AllowedWrite) (*target, error) {
 	if err := d.CheckRolloutExists(rec, d.Name); err != nil {
 		return nil, err
 	}
-	t := &target{Run: d.Run, name: d.Name, recorder: rec, wrote: &writtenVersions{}, live: rec.Follow(d.Namespace, d.Name)}
+	t := &target{Run: d.Run, name: d.Name, recorder: rec, wrote: &writtenVersions{}, live: rec.TrackRollout(d.Namespace, d.Name)}
 	var err error
 	t.client, err = newClient(d.Site, rec, t.wrote, writes)
 	return t, err
 }
 
 func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState, error) {
-	left, err := LoadJournals(d.JournalDir, d.Access.UID)
+	left, err := LoadJournals(d.JournalDir, d.Access.KubeSystemUID)
 	if err != nil {
 		return nil, nil, err
 	}
-	if slices.ContainsFunc(left, func(j *Journal) bool { return j.Namespace == d.Namespace && j.Name == d.Name }) {
+	if slices.ContainsFunc(left, func(j *Journal) bool { return j.Namespace == d.Namespace && j.RolloutName == d.Name }) {
 		return nil, nil, trust.Refuse("%s/%s: a drill is at work there, or did not put back what it changed: then `reckon clean --context %s` does",
 			d.Namespace, d.Name, d.Access.Context)
 	}
@@ -242,17 +243,18 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 	if err != nil {
 		return nil, nil, err
 	}
-	if scaler != "" && slices.ContainsFunc(d.Script, func(m rollout.ScriptMove) bool { return m.Scale != nil && m.By == "" }) {
+	if scaler != "" && slices.ContainsFunc(d.Script, func(m rollout.ScriptMove) bool { return m.ScaleTo != nil && m.PerformedBy == "" }) {
 		return nil, nil, trust.Refuse("HorizontalPodAutoscaler %s has the replicas of %s: it would undo a move that scales", scaler, d.Name)
 	}
 	params := now.Params.WithScript(d.Script)
 	spec, _, _ := unstructured.NestedMap(o.Object, "spec")
 	stop := fmt.Sprintf("kubectl -n %s annotate rollout %s %s=WHY", d.Namespace, d.Name, StopAnnotation)
 	out := &Plan{
-		Drill: d.Drill, Context: d.Access.Context, Server: d.Access.Server, Cluster: d.Access.UID, Rollout: d.Namespace + "/" + d.Name,
-		Version: d.Version, Replicas: params.Replicas, Template: now.Desired, Spec: digest(spec),
-		Writes:   writesOf(d.Namespace, d.Name, d.Script),
-		Managers: managers(o), Stop: stop, Gate: d.Gate,
+		Drill: d.Drill, Context: d.Access.Context, Server: d.Access.Server, ClusterUID: d.Access.KubeSystemUID,
+		Rollout:             d.Namespace + "/" + d.Name,
+		ArgoRolloutsVersion: d.ArgoRolloutsVersion, Replicas: params.Replicas, PodTemplateHash: now.DesiredHash, SpecDigest: digest(spec),
+		AllowedWrites:      writesOf(d.Namespace, d.Name, d.Script),
+		OtherFieldManagers: managers(o), StopCommand: stop, Gate: d.Gate,
 	}
 	out.Moves = d.steps(params)
 	sizes := []ForecastPoint{{Replicas: params.Replicas, Reason: "now"}}
@@ -262,10 +264,10 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 	if d.ProductionReplicas > 0 {
 		sizes = append(sizes, ForecastPoint{Replicas: d.ProductionReplicas, Reason: "the parameter productionReplicas"})
 	}
-	if out.Worst, err = d.worst(params, sizes); err != nil {
+	if out.GuardForecasts, err = d.worst(params, sizes); err != nil {
 		return nil, nil, err
 	}
-	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.Version}}.Notes(), rollbackCaveats(params)...)
+	out.Notes = append(scenario.VersionSet{scenario.ArgoRollouts: {d.ArgoRolloutsVersion}}.CoverageNotes(), rollbackCaveats(params)...)
 	if tool := gitOpsOwner(o); tool != nil && changesSpec(d.Script) {
 		out.Notes = append(out.Notes,
 			fmt.Sprintf("--allow-drift: the Rollout is managed by %s and will differ from Git during the drill. %s. "+
@@ -277,17 +279,18 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 // steps returns the plan's steps with their predicted results.
 func (d *Drill) steps(p *rollout.Params) []PlanStep {
 	var out []PlanStep
-	phases, timings := p.Script.Phases(), p.Timings(d.Version)
-	for i, left := range p.InterruptedStates(d.Version, d.Guards) {
-		s := PlanStep{Move: left.Move.String(), Until: phases[i].Until, By: left.Move.By, IfInterrupted: steadyState(p, left)}
-		s.Skipped = timings[i].Idle && skippedWhenIdle(left.Move)
+	phases, timings := p.Script.Phases(), p.PhaseTimings(d.ArgoRolloutsVersion)
+	for i, left := range p.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits) {
+		s := PlanStep{Move: left.LastMove.String(), UntilCanaryWeight: phases[i].UntilWeight, By: left.LastMove.PerformedBy,
+			StateIfInterrupted: steadyState(p, left)}
+		s.Skipped = timings[i].StartsIdle && skippedWhenIdle(left.LastMove)
 		if !s.Skipped {
-			s.Seconds = timings[i].Seconds + int(settleTime.Round(time.Second).Seconds())
+			s.PredictedSeconds = timings[i].WaitSeconds + int(settleTime.Round(time.Second).Seconds())
 		}
-		if r, _ := scopeOf(left.Move); r.field != nil {
-			s.Writes = strings.Join(r.field, ".")
+		if r, _ := scopeOf(left.LastMove); r.field != nil {
+			s.WrittenField = strings.Join(r.field, ".")
 		} else if r.resource != "" {
-			s.Writes = "status"
+			s.WrittenField = "status"
 		}
 		if s.By == "" {
 			s.By = trust.FieldManager
@@ -299,15 +302,16 @@ func (d *Drill) steps(p *rollout.Params) []PlanStep {
 
 func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
 	name := func(version string) string {
-		if hash := p.Live.Hashes[version]; hash != "" {
+		if hash := p.LiveRollout.TemplateHashByVersion[version]; hash != "" {
 			return hash
 		}
 		return "new " + version
 	}
-	out := SteadyState{Stable: name(left.Stable), Desired: name(left.Desired), Weight: left.Weight, Aborted: left.Aborted}
+	out := SteadyState{StableHash: name(left.StableVersion), DesiredHash: name(left.DesiredVersion),
+		CanaryWeight: left.CanaryWeight, Aborted: left.Aborted}
 	for _, g := range left.Guards {
 		if *g.Expected > g.Limit {
-			out.Unsafe = append(out.Unsafe, fmt.Sprintf("%s %g", g.ID, *g.Expected))
+			out.ExceededGuards = append(out.ExceededGuards, fmt.Sprintf("%s %g", g.ID, *g.Expected))
 		}
 	}
 	return out
@@ -316,7 +320,7 @@ func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
 func (d *Drill) worst(p *rollout.Params, sizes []ForecastPoint) ([]GuardForecast, error) {
 	var out []GuardForecast
 	for _, size := range sizes {
-		guards, err := p.WithReplicas(size.Replicas).PredictGuards(d.Version, d.Guards)
+		guards, err := p.WithReplicas(size.Replicas).PredictGuards(d.ArgoRolloutsVersion, d.GuardLimits)
 		if err != nil {
 			return nil, err
 		}
@@ -337,7 +341,7 @@ const autoscalers = "horizontalpodautoscalers.autoscaling"
 // autoscaler returns the name and maxReplicas of the Rollout's HorizontalPodAutoscaler, if it has
 // one.
 func (d *Drill) autoscaler(ctx context.Context) (name string, maxReplicas int, err error) {
-	kube, err := clientset.NewForConfig(d.Access.Config())
+	kube, err := clientset.NewForConfig(d.Access.RESTConfig())
 	if err != nil {
 		return "", 0, err
 	}

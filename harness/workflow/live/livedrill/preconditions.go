@@ -118,10 +118,10 @@ func rollbackCaveats(p *rollout.Params) []string {
 	if p.Replicas < 2 {
 		addCaveat("there is one replica, and versions with one pod never lack some of theirs")
 	}
-	if p.RollbackWindow == 0 && p.UserRollout.Object().Spec.Strategy.BlueGreen == nil {
+	if p.RollbackWindow == 0 && p.UserRollout.RolloutObject().Spec.Strategy.BlueGreen == nil {
 		addCaveat("there is no rollbackWindow, so it walks the steps as any update")
 	}
-	if newer := newerReplicaSets(p.Live.World); p.RollbackWindow > 0 && newer >= p.RollbackWindow {
+	if newer := newerReplicaSets(p.LiveRollout.InitialState); p.RollbackWindow > 0 && newer >= p.RollbackWindow {
 		addCaveat(fmt.Sprintf("%d ReplicaSets are newer than the current one, which puts it outside the rollbackWindow of %d. "+
 			"Deploy a new version first", newer, p.RollbackWindow))
 	}
@@ -137,9 +137,9 @@ func rollbackCaveats(p *rollout.Params) []string {
 // newerReplicaSets counts the ReplicaSets that were created after the current version's. The
 // controller measures the rollback window by creation time, so those of earlier drills count.
 func newerReplicaSets(w rollouts.World) (n int) {
-	i := slices.IndexFunc(w.Sets, func(rs rollouts.ReplicaSet) bool { return rs.Version == w.Status.Current })
-	for _, rs := range w.Sets {
-		if i >= 0 && rs.BornAt > w.Sets[i].BornAt {
+	i := slices.IndexFunc(w.ReplicaSets, func(rs rollouts.ReplicaSet) bool { return rs.Version == w.Status.CurrentVersion })
+	for _, rs := range w.ReplicaSets {
+		if i >= 0 && rs.CreatedAtSeconds > w.ReplicaSets[i].CreatedAtSeconds {
 			n++
 		}
 	}

@@ -100,21 +100,21 @@ func (s *apiServer) site(t *testing.T) livewatch.Site {
 		CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})}
 	config.AuthInfos["u"] = &api.AuthInfo{Token: "t"}
 	config.Contexts["stage"] = &api.Context{Cluster: "c", AuthInfo: "u"}
-	cfg := trust.Config{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), File: filepath.Join(t.TempDir(), "trust.yaml"),
+	cfg := trust.Config{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), TrustFilePath: filepath.Join(t.TempDir(), "trust.yaml"),
 		Getenv: func(string) string { return "" }}
 	if err := clientcmd.WriteToFile(*config, cfg.Kubeconfig); err != nil {
 		t.Fatal(err)
 	}
-	c, err := cfg.Identify(t.Context(), "stage")
+	c, err := cfg.IdentifyCluster(t.Context(), "stage")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Namespaces, c.Tier, c.Expires = []string{"shop"}, trust.Template, "2027-01-31"
-	if _, err := trust.Add(cfg.File, c); err != nil {
+	c.Namespaces, c.Tier, c.ExpiryDate = []string{"shop"}, trust.TierTemplate, "2027-01-31"
+	if _, err := trust.AddCluster(cfg.TrustFilePath, c); err != nil {
 		t.Fatal(err)
 	}
 	access, err := cfg.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
-		trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Template})
+		trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierTemplate})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,12 +130,12 @@ func TestScriptsMakeOnlyPlannedWrites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rec, err := recorder.New(recorder.Config{Writer: w, Base: time.Now()})
+	rec, err := recorder.New(recorder.Config{Writer: w, StartTime: time.Now()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = rec.Stop(t.Context()) })
-	phrases := append(rollout.Keywords(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you",
+	phrases := append(rollout.MoveKeywords(), "roll back to 1", "scale 5", "wait 1s", "update by git", "scale 3 by you",
 		"lose 1 canary", "regain canary", "controller v1.9.2", `{"steps":[20]}`)
 	total := 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -155,8 +155,8 @@ func TestScriptsMakeOnlyPlannedWrites(t *testing.T) {
 		}
 		planned := writesOf("shop", "checkout", script)
 		target := &target{
-			Run: livewatch.Run{Site: site, Version: "v1.9.2"}, name: "checkout", wrote: &writtenVersions{}, id: "d",
-			journal: &Journal{path: filepath.Join(t.TempDir(), "j"), Hash: "b"},
+			Run: livewatch.Run{Site: site, ArgoRolloutsVersion: "v1.9.2"}, name: "checkout", wrote: &writtenVersions{}, id: "d",
+			journal: &Journal{path: filepath.Join(t.TempDir(), "j"), OriginalTemplateHash: "b"},
 		}
 		if target.client, err = newClient(site, &livewatch.NamespaceRecorder{Recorder: rec}, target.wrote, planned); err != nil {
 			rt.Fatal(err)
@@ -165,7 +165,7 @@ func TestScriptsMakeOnlyPlannedWrites(t *testing.T) {
 		server.writes = nil
 		server.mu.Unlock()
 		for _, m := range script {
-			if err := target.make(t.Context(), m); errors.Is(err, trust.ErrNotPlanned) {
+			if err := target.make(t.Context(), m); errors.Is(err, trust.ErrWriteNotPlanned) {
 				rt.Fatalf("%s: %v", m, err)
 			}
 		}
@@ -173,7 +173,7 @@ func TestScriptsMakeOnlyPlannedWrites(t *testing.T) {
 		defer server.mu.Unlock()
 		total += len(server.writes)
 		for _, wrote := range server.writes {
-			if !slices.ContainsFunc(planned, func(w trust.Write) bool {
+			if !slices.ContainsFunc(planned, func(w trust.AllowedWrite) bool {
 				_, status, _ := strings.Cut(w.Resource, "/")
 				return wrote == strings.TrimSuffix("PATCH /apis/argoproj.io/v1alpha1/namespaces/shop/rollouts/checkout/"+status, "/")
 			}) {

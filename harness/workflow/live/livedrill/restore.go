@@ -28,7 +28,7 @@ const restoreTimeout = 15 * time.Minute
 const restoreProgress = 10 * time.Second
 
 // restore undoes the drill's changes, waits for steady state, and describes the Rollout as it then
-// reads it from the server. It keeps later changes by other clients. The error is a LeftError.
+// reads it from the server. It keeps later changes by other clients. The error is a CleanupError.
 func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, restoreTimeout, fmt.Errorf("it did not come to rest within %s", restoreTimeout))
 	defer cancel()
@@ -43,8 +43,8 @@ func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
 		return describeRestore(t.journal, t.original, final), nil
 	}
 	return "", &cluster.CleanupError{
-		Resources: fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name),
-		Remedy:    cluster.CleanCommand + " --context " + d.Access.Context, Err: cause(ctx, err),
+		Resources:      fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name),
+		CleanupCommand: cluster.CleanCommand + " --context " + d.Access.Context, Err: cause(ctx, err),
 	}
 }
 
@@ -54,7 +54,7 @@ func (d *Drill) restoreFields(ctx context.Context, t *target) (*unstructured.Uns
 	readOnly := len(writesOf(d.Namespace, d.Name, d.Script)) == 0
 	for range maxRestoreSteps {
 		o, err := t.get(ctx)
-		if err != nil || readOnly || string(o.GetUID()) != t.journal.UID {
+		if err != nil || readOnly || string(o.GetUID()) != t.journal.RolloutUID {
 			return o, err
 		}
 		now, _, err := t.currentState()
@@ -85,16 +85,16 @@ func (d *Drill) restoreFields(ctx context.Context, t *target) (*unstructured.Uns
 
 // describeWait states what a Rollout that is not in steady state is waiting for.
 func describeWait(now *infer.RolloutState) string {
-	if now.Stable == now.Desired {
-		return fmt.Sprintf("version %s has all traffic; waiting for the ReplicaSets to finish scaling", now.Stable)
+	if now.StableHash == now.DesiredHash {
+		return fmt.Sprintf("version %s has all traffic; waiting for the ReplicaSets to finish scaling", now.StableHash)
 	}
-	return fmt.Sprintf("version %s has reached %d %% of the traffic; waiting for its pods and pauses", now.Desired, now.Weight)
+	return fmt.Sprintf("version %s has reached %d %% of the traffic; waiting for its pods and pauses", now.DesiredHash, now.CanaryWeight)
 }
 
 // describeRestore states what was restored and what still differs. Original may be nil.
 func describeRestore(j *Journal, original, final *unstructured.Unstructured) string {
-	name := j.Namespace + "/" + j.Name
-	if string(final.GetUID()) != j.UID {
+	name := j.Namespace + "/" + j.RolloutName
+	if string(final.GetUID()) != j.RolloutUID {
 		return name + " was deleted and created again, so nothing was restored."
 	}
 	var differing []string
@@ -152,7 +152,7 @@ func (s restoreStep) make(ctx context.Context, t *target) error {
 	}
 	return t.change(ctx, s.field.Path, func(*unstructured.Unstructured) (any, error) {
 		var found any
-		return found, json.Unmarshal(s.field.Original, &found)
+		return found, json.Unmarshal(s.field.OriginalValue, &found)
 	})
 }
 
@@ -166,7 +166,8 @@ func nextRestoreStep(now *infer.RolloutState, d *Drill, j *Journal, todo []Journ
 		steps = append(steps, restoreStep{move: moveOf(now.Params, j, todo[i]), field: &todo[i]})
 	}
 	// Never promote another client's update.
-	mine := now.Desired == j.Hash || slices.ContainsFunc(todo, func(f JournalField) bool { return slices.Equal(f.Path, templateField) })
+	mine := now.DesiredHash == j.OriginalTemplateHash ||
+		slices.ContainsFunc(todo, func(f JournalField) bool { return slices.Equal(f.Path, templateField) })
 	all := restoreOrders(steps, mine)
 	best := slices.MinFunc(all, func(a, b []restoreStep) int { return d.cost(now.Params, a).compare(d.cost(now.Params, b)) })
 	if len(best) == 0 {
@@ -187,16 +188,16 @@ func moveOf(p *rollout.Params, j *Journal, f JournalField) rollout.ScriptMove {
 	switch {
 	case slices.Equal(f.Path, stepsField):
 		steps := rolloutspec.Steps{}
-		_ = json.Unmarshal(f.Original, &steps) // parsed when the drill started
+		_ = json.Unmarshal(f.OriginalValue, &steps) // parsed when the drill started
 		return rollout.ScriptMove{Details: rollout.Details{Steps: &steps}}
 	case slices.Equal(f.Path, replicasField):
 		replicas := 1
-		_ = json.Unmarshal(f.Original, &replicas) // null keeps the default
-		return rollout.ScriptMove{Details: rollout.Details{Scale: &replicas}}
+		_ = json.Unmarshal(f.OriginalValue, &replicas) // null keeps the default
+		return rollout.ScriptMove{Details: rollout.Details{ScaleTo: &replicas}}
 	}
-	for _, rs := range p.Live.World.Sets {
-		if p.Live.Hashes[rs.Version] == j.Hash {
-			return rollout.ScriptMove{Keyword: rollout.MoveRollBack, Revision: rs.Revision}
+	for _, rs := range p.LiveRollout.InitialState.ReplicaSets {
+		if p.LiveRollout.TemplateHashByVersion[rs.Version] == j.OriginalTemplateHash {
+			return rollout.ScriptMove{Keyword: rollout.MoveRollBack, RollbackRevision: rs.Revision}
 		}
 	}
 	return rollout.ScriptMove{Keyword: rollout.MoveUpdate} // its ReplicaSet is gone
@@ -220,7 +221,7 @@ func restoreOrders(steps []restoreStep, promote bool) [][]restoreStep {
 			if first.field != nil && slices.Equal(first.field.Path, templateField) &&
 				!slices.ContainsFunc(way, func(s restoreStep) bool { return s.field == nil }) {
 				hurried, at := first, full
-				hurried.hurried, at.move.AtOnce = true, true
+				hurried.hurried, at.move.WithoutWaiting = true, true
 				out = append(out, append([]restoreStep{hurried, at}, way...))
 			}
 		}
@@ -242,7 +243,7 @@ func (c cost) compare(other cost) int {
 func (d *Drill) cost(p *rollout.Params, way []restoreStep) cost {
 	out := cost{steps: len(way)}
 	if len(way) == 0 {
-		if left := p.Live.World.Status; left.Current != left.Stable {
+		if left := p.LiveRollout.InitialState.Status; left.CurrentVersion != left.StableVersion {
 			out.waits = 1
 		}
 		return out
@@ -252,23 +253,23 @@ func (d *Drill) cost(p *rollout.Params, way []restoreStep) cost {
 		script = append(script, s.move)
 	}
 	on := p.WithScript(script)
-	guards, err := on.PredictGuards(d.Version, d.Guards)
+	guards, err := on.PredictGuards(d.ArgoRolloutsVersion, d.GuardLimits)
 	if err != nil {
 		return cost{waits: 2} // the model cannot simulate this order
 	}
 	for _, g := range guards {
 		out.harm += max(0, *g.Expected-g.Limit)
 	}
-	lefts := on.InterruptedStates(d.Version, d.Guards)
-	if last := lefts[len(lefts)-1]; last.Stable != last.Desired {
+	lefts := on.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits)
+	if last := lefts[len(lefts)-1]; last.StableVersion != last.DesiredVersion {
 		out.waits = 1
 	}
 	return out
 }
 
-// Clean undoes the changes of unfinished drills. open returns a Drill with access to a journal's
+// UndoUnfinishedDrills undoes the changes of unfinished drills. open returns a Drill with access to a journal's
 // Rollout, or an error if access is denied.
-func Clean(ctx context.Context, journals []*Journal, open func(*Journal) (*Drill, error)) error {
+func UndoUnfinishedDrills(ctx context.Context, journals []*Journal, open func(*Journal) (*Drill, error)) error {
 	var errs []error
 	for _, j := range journals {
 		errs = append(errs, clean(ctx, j, open))
@@ -278,7 +279,7 @@ func Clean(ctx context.Context, journals []*Journal, open func(*Journal) (*Drill
 
 func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error)) error {
 	if err := j.acquireLock(); err != nil {
-		return trust.Refuse("%s/%s: %v", j.Namespace, j.Name, err)
+		return trust.Refuse("%s/%s: %v", j.Namespace, j.RolloutName, err)
 	}
 	defer j.lock.Release()
 	d, err := open(j)
@@ -295,7 +296,7 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 		return errors.Join(err, rec.Close(ctx))
 	}
 	t.journal = j
-	d.Logf("undoing an unfinished drill on %s/%s", j.Namespace, j.Name)
+	d.Logf("undoing an unfinished drill on %s/%s", j.Namespace, j.RolloutName)
 	restored, err := d.restore(ctx, t)
 	if err == nil {
 		d.Logf("%s", restored)

@@ -25,8 +25,8 @@ func rolloutState(t *testing.T, stable string, index, weight int) *infer.Rollout
 	t.Helper()
 	live := &infer.LiveTracker{Namespace: "shop", Name: "checkout"}
 	put := func(rv uint64, resource, name, body string) {
-		live.Add(0, recording.Object{Change: recording.Listed, Resource: resource, Namespace: "shop", Name: name,
-			RV: rv, Body: json.RawMessage(body)})
+		live.Add(0, recording.Object{Change: recording.ChangeListed, Resource: resource, Namespace: "shop", Name: name,
+			ResourceVersion: rv, Body: json.RawMessage(body)})
 	}
 	set := func(hash string, revision, pods int) string {
 		return fmt.Sprintf(`{"metadata":{"name":"%s","namespace":"shop","creationTimestamp":"2026-01-01T00:0%d:00Z","labels":{"rollouts-pod-template-hash":"%[1]s"},
@@ -37,14 +37,14 @@ func rolloutState(t *testing.T, stable string, index, weight int) *infer.Rollout
 		return fmt.Sprintf(`{"metadata":{"name":%q,"namespace":"shop"},"spec":{"selector":{"rollouts-pod-template-hash":%q}}}`, name, hash)
 	}
 	pods := map[bool]int{true: 0, false: 10}
-	put(1, runner.ReplicaSets, "a", set("a", 1, pods[stable == "b"]))
-	put(2, runner.ReplicaSets, "b", set("b", 2, 10))
-	put(3, runner.Services, "canary", service("canary", "b"))
-	put(4, runner.Services, "stable", service("stable", stable))
-	put(5, runner.VirtualServices, "checkout",
+	put(1, runner.ResourceReplicaSets, "a", set("a", 1, pods[stable == "b"]))
+	put(2, runner.ResourceReplicaSets, "b", set("b", 2, 10))
+	put(3, runner.ResourceServices, "canary", service("canary", "b"))
+	put(4, runner.ResourceServices, "stable", service("stable", stable))
+	put(5, runner.ResourceVirtualServices, "checkout",
 		fmt.Sprintf(`{"metadata":{"name":"checkout","namespace":"shop"},"spec":{"http":[{"name":"primary","route":[
 		{"destination":{"host":"stable"},"weight":%d},{"destination":{"host":"canary"},"weight":%d}]}]}}`, 100-weight, weight))
-	put(6, runner.Rollouts, "checkout",
+	put(6, runner.ResourceRollouts, "checkout",
 		fmt.Sprintf(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"checkout","namespace":"shop","generation":3},
 		"spec":{"replicas":10,"rollbackWindow":{"revisions":3},"selector":{"matchLabels":{"app":"x"}},"template":{"metadata":{"labels":{"app":"x"}},"spec":{"containers":[{"name":"app","image":"i"}]}},
 		"strategy":{"canary":{"canaryService":"canary","stableService":"stable","trafficRouting":{"istio":{"virtualService":{"name":"checkout","routes":["primary"]}}},"steps":[{"setWeight":5},{"pause":{}}]}}},
@@ -65,10 +65,11 @@ func rolloutState(t *testing.T, stable string, index, weight int) *infer.Rollout
 // first pod gets all traffic. So the template must be restored before the steps.
 func TestRestoreUsesSafestOrder(t *testing.T) {
 	t.Parallel()
-	steps := JournalField{Path: stepsField, Original: json.RawMessage(`[{"setWeight":5},{"pause":{"duration":"10s"}},{"setWeight":100}]`)}
+	steps := JournalField{Path: stepsField,
+		OriginalValue: json.RawMessage(`[{"setWeight":5},{"pause":{"duration":"10s"}},{"setWeight":100}]`)}
 	template := JournalField{Path: templateField}
-	d := &Drill{Run: livewatch.Run{Version: "v1.8.2"}}
-	j := &Journal{Hash: "a"}
+	d := &Drill{Run: livewatch.Run{ArgoRolloutsVersion: "v1.8.2"}}
+	j := &Journal{OriginalTemplateHash: "a"}
 	for name, c := range map[string]struct {
 		now  *infer.RolloutState
 		todo []JournalField
@@ -123,7 +124,7 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
 	t.Parallel()
 	update, byGit := rollout.ScriptMove{Keyword: rollout.MoveUpdate},
-		rollout.ScriptMove{Keyword: rollout.MoveUpdate, Details: rollout.Details{By: "git"}}
+		rollout.ScriptMove{Keyword: rollout.MoveUpdate, Details: rollout.Details{PerformedBy: "git"}}
 	idle := &infer.RolloutState{Idle: true, Params: &rollout.Params{Replicas: 2}}
 	for label, want := range map[string]string{
 		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",
@@ -144,8 +145,8 @@ func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
 
 func TestFieldOwnership(t *testing.T) {
 	t.Parallel()
-	f := JournalField{Original: json.RawMessage(`{"a":1}`), Written: []json.RawMessage{json.RawMessage(`{"a":2}`)}}
-	absent := JournalField{Original: json.RawMessage(`null`), Written: []json.RawMessage{json.RawMessage(`3`)}}
+	f := JournalField{OriginalValue: json.RawMessage(`{"a":1}`), WrittenValues: []json.RawMessage{json.RawMessage(`{"a":2}`)}}
+	absent := JournalField{OriginalValue: json.RawMessage(`null`), WrittenValues: []json.RawMessage{json.RawMessage(`3`)}}
 	for name, c := range map[string]struct {
 		field JournalField
 		now   any

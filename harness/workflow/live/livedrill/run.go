@@ -21,22 +21,22 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// EndedError explains why a drill ended before its last move.
-type EndedError struct {
+// EndedEarlyError explains why a drill ended before its last move.
+type EndedEarlyError struct {
 	Reason string
 	// Deliberate reports that the user, or a guard that the user set, stopped the drill.
 	Deliberate bool
 }
 
-func (e *EndedError) Error() string { return e.Reason }
+func (e *EndedEarlyError) Error() string { return e.Reason }
 
 func stopped(format string, args ...any) error {
-	return &EndedError{Reason: fmt.Sprintf(format, args...), Deliberate: true}
+	return &EndedEarlyError{Reason: fmt.Sprintf(format, args...), Deliberate: true}
 }
 
-// IsStop reports whether err includes a deliberate stop.
-func IsStop(err error) bool {
-	ended, ok := errors.AsType[*EndedError](err)
+// IsDeliberateStop reports whether err includes a deliberate stop.
+func IsDeliberateStop(err error) bool {
+	ended, ok := errors.AsType[*EndedEarlyError](err)
 	return ok && ended.Deliberate
 }
 
@@ -46,13 +46,13 @@ type Result struct {
 	// Run holds the judged run. It has no outcome if the drill ended before anything happened to
 	// the Rollout.
 	Run report.RunData
-	// Restored describes the state in which the Rollout was left. It is empty if the drill did not
+	// RestoredState describes the state in which the Rollout was left. It is empty if the drill did not
 	// start or the restore failed.
-	Restored string
+	RestoredState string
 }
 
 // Execute runs the drill if its plan has the given hash. It always tries to undo its changes. If
-// that fails, the error is a LeftError.
+// that fails, the error is a CleanupError.
 func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error) {
 	if out.Dir, err = d.CreateDir(); err != nil {
 		return out, err
@@ -80,7 +80,7 @@ func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error
 		endErr = stopped("%v", context.Cause(ctx))
 	}
 	switch {
-	case IsStop(endErr):
+	case IsDeliberateStop(endErr):
 		rec.RecordFault(recording.FaultStop, endErr.Error())
 		d.Logf("stopping: %v", endErr)
 	case endErr != nil:
@@ -88,7 +88,7 @@ func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error
 		d.Logf("ended: %v", endErr)
 	}
 	var leftErr error
-	out.Restored, leftErr = d.restore(context.WithoutCancel(ctx), t)
+	out.RestoredState, leftErr = d.restore(context.WithoutCancel(ctx), t)
 	if err := rec.Close(ctx); err != nil {
 		return out, errors.Join(endErr, leftErr, err)
 	}
@@ -125,8 +125,8 @@ func (d *Drill) prepare(ctx context.Context, rec *livewatch.NamespaceRecorder, i
 	}
 	t.id = id
 	t.journal = &Journal{
-		Cluster: d.Access.UID, Context: d.Access.Context, Namespace: d.Namespace, Name: d.Name,
-		UID: string(t.original.GetUID()), Version: d.Version, Hash: now.Desired,
+		ClusterUID: d.Access.KubeSystemUID, KubeContext: d.Access.Context, Namespace: d.Namespace, RolloutName: d.Name,
+		RolloutUID: string(t.original.GetUID()), ArgoRolloutsVersion: d.ArgoRolloutsVersion, OriginalTemplateHash: now.DesiredHash,
 	}
 	if err := t.journal.begin(d.JournalDir); err != nil {
 		return nil, nil, trust.Refuse("%s/%s: %v", d.Namespace, d.Name, err)
@@ -146,7 +146,7 @@ func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
 			continue
 		}
 		err := t.follow(ctx, func(now *infer.RolloutState, r *infer.MoveDetector, steady time.Duration) (bool, error) {
-			return t.settled(now, steady, phase.Until), w.check(now, r)
+			return t.settled(now, steady, phase.UntilWeight), w.check(now, r)
 		})
 		if err != nil {
 			return err
@@ -157,7 +157,7 @@ func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
 
 // startStep announces a move and makes it, or waits until the user has made it.
 func (d *Drill) startStep(ctx context.Context, w *supervisor, m rollout.ScriptMove, title string, expected time.Duration) error {
-	if m.By != "" {
+	if m.PerformedBy != "" {
 		d.Logf("%s: waiting for you to %s", title, instruction(m))
 		return w.awaitExternalMove(ctx, m)
 	}
@@ -173,7 +173,7 @@ func (d *Drill) startStep(ctx context.Context, w *supervisor, m rollout.ScriptMo
 	}
 	d.Logf("%s (about %s)", title, max(expected, time.Second))
 	if m.Wait != nil {
-		return d.sleep(ctx, m.Wait.Std())
+		return d.sleep(ctx, m.Wait.AsTimeDuration())
 	}
 	if err := w.target.make(ctx, m); err != nil {
 		return fmt.Errorf("%s: %w", title, cause(ctx, err))
@@ -210,7 +210,7 @@ type supervisor struct {
 
 // awaitExternalMove waits until the user or Git makes the move.
 func (w *supervisor) awaitExternalMove(ctx context.Context, m rollout.ScriptMove) error {
-	m.By = ""
+	m.PerformedBy = ""
 	w.awaited, w.arrived = &m, false
 	defer func() { w.awaited = nil }()
 	return w.target.follow(ctx, func(now *infer.RolloutState, r *infer.MoveDetector, _ time.Duration) (bool, error) {
@@ -229,8 +229,8 @@ func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error
 	for ; w.known < len(acts) && acts[w.known].IsResolved(); w.known++ {
 		a := acts[w.known]
 		switch {
-		case w.target.wrote.has(a.RV) || a.By == trust.FieldManager:
-		case a.Move.Scale != nil && a.By == hpaFieldManager:
+		case w.target.wrote.has(a.ResourceVersion) || a.FieldManager == trust.FieldManager:
+		case a.Move.ScaleTo != nil && a.FieldManager == hpaFieldManager:
 			w.drill.Logf("%s", a)
 		case w.awaited != nil && w.matches(a):
 			w.drill.Logf("observed: %s", a)
@@ -242,10 +242,10 @@ func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error
 	if why := r.StopReason(); why != "" {
 		return fmt.Errorf("%w: %s", errInterference, why)
 	}
-	if !w.drill.Gate.Abort {
+	if !w.drill.Gate.AbortOnBrokenGuard {
 		return nil
 	}
-	for _, g := range now.Params.CurrentGuards(now.Rules, w.drill.Guards) {
+	for _, g := range now.Params.InitialGuardValues(now.Rules, w.drill.GuardLimits) {
 		if *g.Expected > g.Limit {
 			return stopped("guard %s is broken: %g, the limit is %g", g.ID, *g.Expected, g.Limit)
 		}
@@ -262,19 +262,19 @@ func (w *supervisor) matches(a infer.ObservedMove) bool {
 	switch want := *w.awaited; {
 	case want.Steps != nil || want.Keyword == rollout.MoveDropLastWeight:
 		return a.Move.Steps != nil
-	case want.Scale != nil:
-		return a.Move.Scale != nil && *a.Move.Scale == *want.Scale
+	case want.ScaleTo != nil:
+		return a.Move.ScaleTo != nil && *a.Move.ScaleTo == *want.ScaleTo
 	case want.Keyword == rollout.MoveUpdate: // Git may apply an older template
 		return a.Move.Keyword == rollout.MoveUpdate || a.Move.Keyword == rollout.MoveRollBack
 	default:
-		return a.Move.Keyword == want.Keyword && (want.Revision == 0 || a.Move.Revision == want.Revision)
+		return a.Move.Keyword == want.Keyword && (want.RollbackRevision == 0 || a.Move.RollbackRevision == want.RollbackRevision)
 	}
 }
 
 // watchStopAnnotation stops the drill as soon as the annotation is set.
 func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCauseFunc, rec *livewatch.NamespaceRecorder) {
 	var why string
-	_, err := rec.Wait(ctx, runner.Rollouts, d.Namespace, func(s recorder.ObjectState) bool {
+	_, err := rec.WaitForObject(ctx, runner.ResourceRollouts, d.Namespace, func(s recorder.ObjectState) bool {
 		var v struct {
 			Metadata struct{ Annotations map[string]string }
 		}
@@ -298,7 +298,7 @@ const (
 
 // monitorConnection ends the drill if the cluster becomes unreachable.
 func (d *Drill) monitorConnection(ctx context.Context, fail context.CancelCauseFunc) {
-	kube, err := clientset.NewForConfig(trust.WithResponseTimeout(d.Access.Config(), heartbeatInterval))
+	kube, err := clientset.NewForConfig(trust.WithResponseTimeout(d.Access.RESTConfig(), heartbeatInterval))
 	if err != nil {
 		fail(err)
 		return
@@ -308,7 +308,7 @@ func (d *Drill) monitorConnection(ctx context.Context, fail context.CancelCauseF
 		if err == nil {
 			last = d.Clock.Now()
 		} else if d.Clock.Since(last) > heartbeatTimeout {
-			fail(&EndedError{Reason: fmt.Sprintf("%s does not answer any more: %v", d.Access.Context, err)})
+			fail(&EndedEarlyError{Reason: fmt.Sprintf("%s does not answer any more: %v", d.Access.Context, err)})
 			return
 		}
 	}

@@ -27,7 +27,7 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 			{"manager":%q,"time":"2026-01-01T00:00:00Z","fieldsV1":{"f:spec":{"f:template":{}}}}]},
 			"spec":{"template":{"metadata":{"annotations":%s}}},"status":{"stableRS":"b","currentPodHash":%q,"phase":"Healthy"}}`,
 			s.generation, trust.FieldManager, s.annotations, s.hash)
-		state := recording.Object{Resource: runner.Rollouts, Namespace: "shop", Name: "checkout", RV: uint64(i + 1),
+		state := recording.Object{Resource: runner.ResourceRollouts, Namespace: "shop", Name: "checkout", ResourceVersion: uint64(i + 1),
 			Body: json.RawMessage(body)}
 		if err := r.Observe(0, state); err != nil {
 			t.Fatal(err)
@@ -53,7 +53,7 @@ func TestRemovingATemplateFieldIsNotTakenForReckonsWrite(t *testing.T) {
 func TestStepTitleShowsUntilAsAMinimum(t *testing.T) {
 	t.Parallel()
 	const want = "7: roll back until the weight is at least 5"
-	if got := (PlanStep{Move: "roll back", Until: new(5)}).Title(6); got != want {
+	if got := (PlanStep{Move: "roll back", UntilCanaryWeight: new(5)}).Title(6); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

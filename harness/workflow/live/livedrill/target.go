@@ -49,11 +49,11 @@ type target struct {
 }
 
 // writesTo returns one patch of the named object for each distinct, non-empty resource.
-func writesTo(namespace, name string, resources ...string) []trust.Write {
-	var out []trust.Write
+func writesTo(namespace, name string, resources ...string) []trust.AllowedWrite {
+	var out []trust.AllowedWrite
 	for _, r := range slices.Compact(slices.Sorted(slices.Values(resources))) {
 		if r != "" {
-			out = append(out, trust.Write{Verb: "patch", Resource: r, Name: namespace + "/" + name})
+			out = append(out, trust.AllowedWrite{Verb: "patch", Resource: r, Name: namespace + "/" + name})
 		}
 	}
 	return out
@@ -106,8 +106,9 @@ func (n versionTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 // newClient returns a client that allows only the given writes and records them.
-func newClient(site livewatch.Site, rec *livewatch.NamespaceRecorder, wrote *writtenVersions, writes []trust.Write) (client.Client, error) {
-	config := site.Access.Config(writes...)
+func newClient(site livewatch.Site, rec *livewatch.NamespaceRecorder, wrote *writtenVersions,
+	writes []trust.AllowedWrite) (client.Client, error) {
+	config := site.Access.RESTConfig(writes...)
 	config.Wrap(rec.RecordCalls)
 	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return versionTransport{base, wrote} })
 	return engine.NewClient(config)
@@ -148,9 +149,9 @@ func (t *target) value(ctx context.Context, m rollout.ScriptMove, o *unstructure
 		t.n++
 		return updated(template, t.id+"-"+strconv.Itoa(t.n)), nil
 	case m.Keyword == rollout.MoveRollBack:
-		return t.revision(ctx, o, m.Revision)
-	case m.Scale != nil:
-		return int64(*m.Scale), nil
+		return t.revision(ctx, o, m.RollbackRevision)
+	case m.ScaleTo != nil:
+		return int64(*m.ScaleTo), nil
 	}
 	steps, _, _ := unstructured.NestedSlice(o.Object, stepsField...)
 	return stepsAfter(m, steps)
@@ -203,7 +204,7 @@ func (t *target) change(ctx context.Context, field []string, value func(*unstruc
 			return err
 		}
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, field...)
-		if i := t.journal.field(field); i >= 0 && t.journal.Fields[i].ownerOf(now) == ownerOther {
+		if i := t.journal.field(field); i >= 0 && t.journal.ChangedFields[i].ownerOf(now) == ownerOther {
 			return &conflictError{fmt.Sprintf("%s was changed by somebody else", pointer(field))}
 		}
 		next, err := value(o)
@@ -243,7 +244,7 @@ func (t *target) command(ctx context.Context, m rollout.ScriptMove) error {
 	if err := t.client.Get(ctx, client.ObjectKey{Namespace: t.Namespace, Name: t.name}, ro); err != nil {
 		return err
 	}
-	return runner.SendCommand(ctx, argorollouts.NewCommands(t.client, t.Version), m.Action(), ro)
+	return runner.SendCommand(ctx, argorollouts.NewCommands(t.client, t.ArgoRolloutsVersion), m.Action(), ro)
 }
 
 // currentState returns the Rollout's state as inferred from the recording so far.
@@ -252,7 +253,7 @@ func (t *target) currentState() (*infer.RolloutState, *infer.MoveDetector, error
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := r.StateAt(t.Version, t.recorder.Base(), t.recorder.Now())
+	s, err := r.StateAt(t.ArgoRolloutsVersion, t.recorder.StartTime(), t.recorder.Elapsed())
 	return s, r, err
 }
 
@@ -267,16 +268,16 @@ func (t *target) follow(ctx context.Context, each func(now *infer.RolloutState, 
 	unchangedFor time.Duration) (done bool, err error)) error {
 	tick := t.Clock.NewTicker(pollInterval)
 	defer tick.Stop()
-	states, since := -1, t.recorder.Now()
+	states, since := -1, t.recorder.Elapsed()
 	for {
 		if n := t.live.Len(); n != states {
-			states, since = n, t.recorder.Now()
+			states, since = n, t.recorder.Elapsed()
 		}
 		now, r, err := t.currentState()
 		if err != nil {
 			return err
 		}
-		if done, err := each(now, r, t.recorder.Now()-since); done || err != nil {
+		if done, err := each(now, r, t.recorder.Elapsed()-since); done || err != nil {
 			return err
 		}
 		select {
@@ -290,5 +291,6 @@ func (t *target) follow(ctx context.Context, each func(now *infer.RolloutState, 
 // settled reports whether the drill's last write was observed and the Rollout is idle or, if until
 // is set, has reached that canary weight.
 func (t *target) settled(now *infer.RolloutState, unchangedFor time.Duration, until *int) bool {
-	return now.RV >= t.wrote.last() && (now.Idle && unchangedFor >= settleTime || until != nil && now.SpecObserved && now.Weight >= *until)
+	return now.ResourceVersion >= t.wrote.last() && (now.Idle && unchangedFor >= settleTime ||
+		until != nil && now.SpecObserved && now.CanaryWeight >= *until)
 }

@@ -26,7 +26,7 @@ var ErrNoVersion = errors.New("cannot determine the version of Argo Rollouts")
 
 // FindController looks for Argo Rollouts among the Deployments of the trusted namespaces.
 func (s Site) FindController(ctx context.Context) (*Controller, error) {
-	kube, err := clientset.NewForConfig(s.Access.Config())
+	kube, err := clientset.NewForConfig(s.Access.RESTConfig())
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (s Site) FindController(ctx context.Context) (*Controller, error) {
 // explainNoDeployment returns the reason to report when the trusted namespaces have no Deployment
 // of Argo Rollouts.
 func (s Site) explainNoDeployment() string {
-	if s.Access.KubeSystemAnnotations[providerAnnotation] == cluster.Embedded {
+	if s.Access.KubeSystemAnnotations[providerAnnotation] == cluster.ProviderEmbedded {
 		return "it has no Deployment, because an embedded cluster from `reckon cluster up` runs controllers as local processes"
 	}
 	return fmt.Sprintf("no Deployment of it was found in the trusted namespaces (%s). If it runs in another namespace, run `reckon trust` for that one",

@@ -42,15 +42,15 @@ func AnnotateLocalCluster(ctx context.Context, c cluster.Cluster, rolloutsVersio
 	return nil
 }
 
-// LocalVersion returns the version of Argo Rollouts that `reckon cluster up` started on the
+// LocalRolloutsVersion returns the version of Argo Rollouts that `reckon cluster up` started on the
 // cluster, or "" on any other cluster.
-func (s Site) LocalVersion() string {
+func (s Site) LocalRolloutsVersion() string {
 	return exactVersion(s.Access.KubeSystemAnnotations[versionAnnotation])
 }
 
 // fidelity returns the line of a report that states what was real and what was simulated.
 func (s Site) fidelity() string {
-	if s.Access.KubeSystemAnnotations[providerAnnotation] == cluster.Embedded {
+	if s.Access.KubeSystemAnnotations[providerAnnotation] == cluster.ProviderEmbedded {
 		return "a cluster from `reckon cluster up`: real controllers; nodes and pods simulated by kwok"
 	}
 	return "your cluster, with its own controllers and pods; Reckon does not control pod readiness"

@@ -22,10 +22,10 @@ const (
 // NamespaceRecorder records a namespace. Start it before the first change.
 type NamespaceRecorder struct {
 	*recorder.Recorder
-	// Skipped maps each resource that is not recorded to the reason.
-	Skipped map[string]string
-	// Kubernetes is the server's version.
-	Kubernetes string
+	// SkipReasonByResource maps each resource that is not recorded to the reason.
+	SkipReasonByResource map[string]string
+	// KubernetesVersion is the server's version.
+	KubernetesVersion string
 
 	path   string
 	base   time.Time // by the server's clock
@@ -46,18 +46,19 @@ func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*Na
 		return nil, err
 	}
 	begun := s.Clock.Now()
-	t := &NamespaceRecorder{Skipped: unseen, Kubernetes: server.version, path: path, base: begun.Add(server.clockOffset).Round(0)}
+	t := &NamespaceRecorder{SkipReasonByResource: unseen, KubernetesVersion: server.version, path: path,
+		base: begun.Add(server.clockOffset).Round(0)}
 	for _, r := range chosen {
 		t.names = append(t.names, r.Name())
 	}
 	if t.file, err = os.Create(path); err != nil {
 		return nil, fmt.Errorf("making the recording: %w", err)
 	}
-	if t.writer, err = recording.NewWriter(t.file, recording.Header{Base: t.base}); err != nil {
+	if t.writer, err = recording.NewWriter(t.file, recording.Header{StartTime: t.base}); err != nil {
 		return nil, errors.Join(err, t.file.Close())
 	}
 	t.Recorder, err = recorder.New(recorder.Config{
-		Writer: t.writer, REST: s.Access.Config(), Resources: chosen, Clock: s.Clock, Base: begun,
+		Writer: t.writer, REST: s.Access.RESTConfig(), Resources: chosen, Clock: s.Clock, StartTime: begun,
 		StartTimeout: startLimit, OnFault: onFault,
 	})
 	if err != nil {
@@ -73,16 +74,16 @@ func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*Na
 	return t, nil
 }
 
-// Follow tracks a Rollout from its current state until the recorder is closed.
-func (t *NamespaceRecorder) Follow(namespace, name string) *infer.LiveTracker {
+// TrackRollout tracks a Rollout from its current state until the recorder is closed.
+func (t *NamespaceRecorder) TrackRollout(namespace, name string) *infer.LiveTracker {
 	live := &infer.LiveTracker{Namespace: namespace, Name: name}
 	for _, resource := range t.names {
 		for _, s := range t.Objects(resource, namespace) {
-			live.Add(s.At, s.Object)
+			live.Add(s.ReceivedAt, s.Object)
 		}
 		go func() {
-			_, _ = t.Wait(context.Background(), resource, namespace, func(s recorder.ObjectState) bool { // runs until the recorder stops
-				live.Add(s.At, s.Object)
+			_, _ = t.WaitForObject(context.Background(), resource, namespace, func(s recorder.ObjectState) bool { // runs until the recorder stops
+				live.Add(s.ReceivedAt, s.Object)
 				return false
 			})
 		}()
@@ -90,15 +91,15 @@ func (t *NamespaceRecorder) Follow(namespace, name string) *infer.LiveTracker {
 	return live
 }
 
-// Base returns the server's wall time at the start of the recording.
-func (t *NamespaceRecorder) Base() time.Time { return t.base }
+// StartTime returns the server's wall time at the start of the recording.
+func (t *NamespaceRecorder) StartTime() time.Time { return t.base }
 
 // Close catches up with the server, if it is reachable, and finishes the recording.
 func (t *NamespaceRecorder) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopLimit)
 	defer cancel()
 	_ = t.Sync(ctx) // a failure is recorded as a gap
-	return errors.Join(t.Stop(ctx), t.writer.Close(int64(t.Now())), t.file.Close())
+	return errors.Join(t.Stop(ctx), t.writer.Close(int64(t.Elapsed())), t.file.Close())
 }
 
 // open opens the recording for reading.

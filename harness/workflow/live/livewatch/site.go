@@ -113,7 +113,7 @@ func (s Site) recordableResources(ctx context.Context) ([]recorder.Resource, map
 	if slices.ContainsFunc(s.resources(), func(n watchedResource) bool { return n.required && isMissing(n) }) {
 		return nil, nil, s.Access.PermissionError(missing)
 	}
-	kube, err := clientset.NewForConfig(s.Access.Config())
+	kube, err := clientset.NewForConfig(s.Access.RESTConfig())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -168,7 +168,7 @@ func (d dateTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 // clock.
 func (s Site) queryServer(ctx context.Context) (serverInfo, error) {
 	var at time.Time
-	config := s.Access.Config()
+	config := s.Access.RESTConfig()
 	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return dateTransport{base, &at} })
 	kube, err := clientset.NewForConfig(config)
 	if err != nil {

@@ -44,18 +44,18 @@ func (r Run) WatchUpgrade(ctx context.Context) (dir engine.RunDir, out report.Ru
 	if err != nil {
 		return dir, out, errors.Join(err, t.Close(ctx))
 	}
-	r.Logf("watching %d Rollouts in %s on %s, under Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.Version)
+	r.Logf("watching %d Rollouts in %s on %s, under Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.ArgoRolloutsVersion)
 	turn, err := r.awaitUpgrade(ctx, t)
 	if err = errors.Join(err, t.Close(ctx)); err != nil {
 		return dir, out, err
 	}
-	params, err := upgradenoop.ParamsForLiveRollouts(before, r.Version, turn.version)
+	params, err := upgradenoop.ParamsForLiveRollouts(before, r.ArgoRolloutsVersion, turn.version)
 	if err != nil {
 		return dir, out, err
 	}
 	err = r.record(dir, t, upgradenoop.Scenario.Name, params, func(w *recording.Writer) error {
 		steps := params.StepRecords(int64(turn.begun), int64(turn.ready), int64(turn.end))
-		return infer.RecordingSource(t.open).Copy(w, steps, func(*recording.Record) (bool, error) { return true, nil })
+		return infer.RecordingSource(t.open).CopyFiltered(w, steps, func(*recording.Record) (bool, error) { return true, nil })
 	})
 	if err != nil {
 		return dir, out, err
@@ -69,7 +69,7 @@ func (r Run) WatchUpgrade(ctx context.Context) (dir engine.RunDir, out report.Ru
 // listRollouts returns the recorded Rollouts of a namespace. It fails if there are none.
 func listRollouts(t *NamespaceRecorder, namespace string) ([]*unstructured.Unstructured, error) {
 	var all []*unstructured.Unstructured
-	for _, s := range t.Objects(runner.Rollouts, namespace) {
+	for _, s := range t.Objects(runner.ResourceRollouts, namespace) {
 		o := &unstructured.Unstructured{}
 		if err := json.Unmarshal(s.Body, &o.Object); err != nil {
 			return nil, err
@@ -92,24 +92,24 @@ type upgradeTimes struct {
 func (r Run) awaitUpgrade(ctx context.Context, t *NamespaceRecorder) (upgradeTimes, error) {
 	out := upgradeTimes{}
 	await := func(ok func(*appsv1.Deployment) bool) (time.Duration, error) {
-		s, err := t.Wait(ctx, deployments.GroupResource().String(), r.Controller.Namespace, func(s recorder.ObjectState) bool {
+		s, err := t.WaitForObject(ctx, deployments.GroupResource().String(), r.Controller.Namespace, func(s recorder.ObjectState) bool {
 			d := &appsv1.Deployment{}
 			return s.Name == r.Controller.Name && json.Unmarshal(s.Body, d) == nil && ok(d)
 		})
 		if err != nil && ctx.Err() != nil {
 			err = infer.ErrNoMoves
 		}
-		return s.At, err
+		return s.ReceivedAt, err
 	}
 	var err error
 	out.begun, err = await(func(d *appsv1.Deployment) bool {
 		out.version = releaseOf(d)
-		return out.version != "" && out.version != r.Version
+		return out.version != "" && out.version != r.ArgoRolloutsVersion
 	})
 	if err != nil {
 		return out, err
 	}
-	r.Logf("Argo Rollouts %s takes the place of %s", out.version, r.Version)
+	r.Logf("Argo Rollouts %s takes the place of %s", out.version, r.ArgoRolloutsVersion)
 	if out.ready, err = await(func(d *appsv1.Deployment) bool { return releaseOf(d) == out.version && ready(d) }); err != nil {
 		return out, err
 	}
@@ -118,6 +118,6 @@ func (r Run) awaitUpgrade(ctx context.Context, t *NamespaceRecorder) (upgradeTim
 	case <-ctx.Done():
 	case <-r.Clock.After(PostUpgradeWindow):
 	}
-	out.end = t.Now()
+	out.end = t.Elapsed()
 	return out, nil
 }

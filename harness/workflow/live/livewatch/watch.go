@@ -28,13 +28,13 @@ type Run struct {
 	Site
 	// Drill and Cell name the run in its recording.
 	Drill, Cell string
-	// Version is the release of Argo Rollouts.
-	Version string
+	// ArgoRolloutsVersion is the release of Argo Rollouts.
+	ArgoRolloutsVersion string
 	// ProductionReplicas is the replica count in production, or 0 if it is not set.
 	ProductionReplicas int
-	Guards             map[string]float64
+	GuardLimits        map[string]float64
 	Gate               judge.Gate
-	Results            string
+	ResultsDir         string
 	// ReckonVersion is written to the recording header.
 	ReckonVersion string
 	// Logf prints a progress message.
@@ -48,24 +48,24 @@ const rawFile = "witnessed.jsonl.zst"
 // CreateDir creates the run's directory.
 func (r Run) CreateDir() (engine.RunDir, error) {
 	cell := plan.Cell{
-		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario.Name, Provider: cluster.Existing.Name,
-		Guards: r.Guards, Gate: r.Gate, Repeat: 1,
-		Params: json.RawMessage("{}"), Versions: map[string]string{scenario.ArgoRollouts: r.Version},
+		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario.Name, Provider: cluster.ExistingClusterDescription.Name,
+		GuardLimits: r.GuardLimits, Gate: r.Gate, Repetitions: 1,
+		Params: json.RawMessage("{}"), Versions: map[string]string{scenario.ArgoRollouts: r.ArgoRolloutsVersion},
 	}
-	return engine.NewRunDir(r.Results, engine.RunPlan{Repetition: 1, Cell: cell}, r.Clock.Now())
+	return engine.NewRunDir(r.ResultsDir, engine.RunPlan{Repetition: 1, Cell: cell}, r.Clock.Now())
 }
 
 // RawRecordingPath returns the path of the temporary recording of the whole namespace.
-func RawRecordingPath(dir engine.RunDir) string { return dir.File(rawFile) }
+func RawRecordingPath(dir engine.RunDir) string { return dir.FilePath(rawFile) }
 
 // Judge infers the moves made on a Rollout, writes them as a regular recording and judges it. The
 // error wraps infer.ErrNoMoves if nothing happened.
 func (r Run) Judge(dir engine.RunDir, t *NamespaceRecorder, name string) (report.RunData, error) {
-	story, err := infer.Read(t.open, t.base, r.Namespace, name, r.Version)
+	story, err := infer.InferFromRecording(t.open, t.base, r.Namespace, name, r.ArgoRolloutsVersion)
 	if err != nil {
 		return report.RunData{}, err
 	}
-	story.Params.Live.Unrecorded, story.Params.ProductionReplicas = t.Skipped, r.ProductionReplicas
+	story.Params.LiveRollout.UnrecordedResources, story.Params.ProductionReplicas = t.SkipReasonByResource, r.ProductionReplicas
 	if err := r.write(dir, t, name, story); err != nil {
 		return report.RunData{}, err
 	}
@@ -78,7 +78,7 @@ func (r Run) Judge(dir engine.RunDir, t *NamespaceRecorder, name string) (report
 
 func (r Run) write(dir engine.RunDir, t *NamespaceRecorder, name string, story *infer.InferredScript) error {
 	return r.record(dir, t, rollout.Scenario.Name, story.Params, func(w *recording.Writer) error {
-		return story.Write(t.open, r.Namespace, name, w)
+		return story.WriteRecording(t.open, r.Namespace, name, w)
 	})
 }
 
@@ -88,23 +88,24 @@ func (r Run) record(dir engine.RunDir, t *NamespaceRecorder, scenarioName string
 	if err != nil {
 		return err
 	}
-	f, err := os.Create(dir.File(engine.RecordingFile))
+	f, err := os.Create(dir.FilePath(engine.RecordingFile))
 	if err != nil {
 		return fmt.Errorf("making the recording: %w", err)
 	}
 	defer f.Close()
 	w, err := recording.NewWriter(f, recording.Header{
 		RunID: filepath.Base(string(dir)), Drill: r.Drill, Cell: r.Cell, Repetition: 1, Scenario: scenarioName, Params: params,
-		Guards: r.Guards, Gate: map[string]string{"claims": r.Gate.Claims, "guards": r.Gate.Guards},
+		Guards: r.GuardLimits, GateModes: map[string]string{"claims": r.Gate.Claims, "guards": r.Gate.Guards},
 		Components: []recording.Component{
-			{Name: scenario.Kubernetes, Version: t.Kubernetes, Source: cluster.Existing.Name},
-			{Name: scenario.ArgoRollouts, Version: r.Version, Source: cluster.Existing.Name},
+			{Name: scenario.Kubernetes, Version: t.KubernetesVersion, Source: cluster.ExistingClusterDescription.Name},
+			{Name: scenario.ArgoRollouts, Version: r.ArgoRolloutsVersion, Source: cluster.ExistingClusterDescription.Name},
 		},
 		Cluster: recording.Cluster{
-			Provider: cluster.Existing.Name, Fidelity: r.fidelity(), Capabilities: []string{string(cluster.ObserveOnly)},
-			Facts: map[string]string{"context": r.Access.Context, "server": r.Access.Server, "kube-system": r.Access.UID},
+			Provider: cluster.ExistingClusterDescription.Name, Fidelity: r.fidelity(),
+			Capabilities: []string{string(cluster.CapabilityObserveOnly)},
+			Facts:        map[string]string{"context": r.Access.Context, "server": r.Access.Server, "kube-system": r.Access.KubeSystemUID},
 		},
-		Base: t.base, Reckon: r.ReckonVersion,
+		StartTime: t.base, ReckonVersion: r.ReckonVersion,
 	})
 	if err != nil {
 		return err
@@ -132,7 +133,7 @@ func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out rep
 	if err != nil {
 		return dir, out, err
 	}
-	live := t.Follow(r.Namespace, name)
+	live := t.TrackRollout(r.Namespace, name)
 	if err := r.CheckRolloutExists(t, name); err != nil {
 		return dir, out, errors.Join(err, t.Close(ctx))
 	}
@@ -150,7 +151,7 @@ func (r Run) await(ctx context.Context, t *NamespaceRecorder, live *infer.LiveTr
 	tick := r.Clock.NewTicker(time.Second)
 	defer tick.Stop()
 	states, reported, over := 0, 0, false
-	for since := t.Now(); !over || t.Now()-since < idlePeriod; {
+	for since := t.Elapsed(); !over || t.Elapsed()-since < idlePeriod; {
 		select {
 		case <-ctx.Done():
 			return t.Err()
@@ -159,7 +160,7 @@ func (r Run) await(ctx context.Context, t *NamespaceRecorder, live *infer.LiveTr
 		if n := live.Len(); n == states {
 			continue
 		} else {
-			states, since = n, t.Now()
+			states, since = n, t.Elapsed()
 		}
 		reader, err := live.Replay()
 		if err != nil {
@@ -169,7 +170,7 @@ func (r Run) await(ctx context.Context, t *NamespaceRecorder, live *infer.LiveTr
 		for ; reported < len(acts) && acts[reported].IsResolved(); reported++ {
 			r.Logf("%s", acts[reported])
 		}
-		story, err := reader.InferScript(r.Version, t.base, t.Now())
+		story, err := reader.InferScript(r.ArgoRolloutsVersion, t.base, t.Elapsed())
 		over = err == nil && story.Finished
 	}
 	return nil
@@ -177,16 +178,16 @@ func (r Run) await(ctx context.Context, t *NamespaceRecorder, live *infer.LiveTr
 
 // CheckRolloutExists returns an error with suggestions if the named Rollout does not exist.
 func (s Site) CheckRolloutExists(t *NamespaceRecorder, name string) error {
-	if _, there := t.Latest(runner.Rollouts, s.Namespace, name); there {
+	if _, there := t.LatestObject(runner.ResourceRollouts, s.Namespace, name); there {
 		return nil
 	}
 	var names []string
-	for _, s := range t.Objects(runner.Rollouts, s.Namespace) {
+	for _, s := range t.Objects(runner.ResourceRollouts, s.Namespace) {
 		names = append(names, s.Name)
 	}
 	there := "there is none"
 	if len(names) > 0 {
 		there = "there are " + strings.Join(names[:min(len(names), 10)], ", ")
 	}
-	return fmt.Errorf("%s has no Rollout %s in %s%s; %s", s.Access.Context, name, s.Namespace, suggest.Hint(name, names), there)
+	return fmt.Errorf("%s has no Rollout %s in %s%s; %s", s.Access.Context, name, s.Namespace, suggest.DidYouMean(name, names), there)
 }

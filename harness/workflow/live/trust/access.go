@@ -19,8 +19,8 @@ import (
 	"reckon.dev/reckon/harness/recording/recorder"
 )
 
-// Request describes the access that a command needs.
-type Request struct {
+// AccessRequest describes the access that a command needs.
+type AccessRequest struct {
 	Context   string
 	Namespace string
 	Tier      Tier
@@ -43,7 +43,7 @@ const responseTimeout = 30 * time.Second
 // Open checks a request against the trust file. It verifies the server address and certificate
 // authority before sending credentials. It then verifies the UID of kube-system, because clusters
 // can share an address. A denied request returns a *RefusalError.
-func (p Config) Open(ctx context.Context, now time.Time, w Request) (*Access, error) {
+func (p Config) Open(ctx context.Context, now time.Time, w AccessRequest) (*Access, error) {
 	f, err := p.find(w.Context)
 	if err != nil {
 		return nil, err
@@ -65,10 +65,10 @@ func (p Config) Open(ctx context.Context, now time.Time, w Request) (*Access, er
 		return nil, err
 	}
 	uid := string(system.UID)
-	entries := slices.DeleteFunc(slices.Clone(candidates), func(c Cluster) bool { return c.UID != uid })
+	entries := slices.DeleteFunc(slices.Clone(candidates), func(c Cluster) bool { return c.KubeSystemUID != uid })
 	if len(entries) == 0 {
 		return nil, Refuse("%s is another cluster behind the same address than %s trusts: the UID of its kube-system is %s, not %s",
-			w.Context, candidates[0].location, uid, candidates[0].UID)
+			w.Context, candidates[0].location, uid, candidates[0].KubeSystemUID)
 	}
 	c, err := selectEntry(entries, w)
 	if err != nil {
@@ -78,8 +78,8 @@ func (p Config) Open(ctx context.Context, now time.Time, w Request) (*Access, er
 }
 
 // selectEntry returns the entry, among those of one cluster, that grants w.
-func selectEntry(entries []Cluster, w Request) (Cluster, error) {
-	remedy := CommandLine(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
+func selectEntry(entries []Cluster, w AccessRequest) (Cluster, error) {
+	remedy := TrustCommand(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
 	refuseTier := func(c Cluster) error {
 		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.location,
 			w.Context, c.Tier, w.Tier, remedy)
@@ -108,16 +108,16 @@ func selectEntry(entries []Cluster, w Request) (Cluster, error) {
 	return c, nil
 }
 
-// CommandLine returns the command that trusts a namespace for a tier.
-func CommandLine(context, namespace string, tier Tier) string {
+// TrustCommand returns the command that trusts a namespace for a tier.
+func TrustCommand(context, namespace string, tier Tier) string {
 	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
 }
 
 func (p Config) file() string {
-	if p.File == "" {
+	if p.TrustFilePath == "" {
 		return DefaultFile
 	}
-	return p.File
+	return p.TrustFilePath
 }
 
 // matchingEntries returns the unexpired entries with the context's server and certificate
@@ -128,13 +128,15 @@ func (f *kubeContext) matchingEntries(trusted []Cluster, file string, now time.T
 		return nil, Refuse("%s does not trust %s (%s): `reckon trust --context %s` writes down what may be touched there",
 			file, f.context, f.server, f.context)
 	}
-	known := slices.DeleteFunc(slices.Clone(here), func(c Cluster) bool { return c.CA != f.ca })
+	known := slices.DeleteFunc(slices.Clone(here), func(c Cluster) bool { return c.CAFingerprint != f.ca })
 	if len(known) == 0 {
-		return nil, Refuse("%s has another certificate authority than %s trusts: %s, not %s", f.context, here[0].location, f.ca, here[0].CA)
+		return nil, Refuse("%s has another certificate authority than %s trusts: %s, not %s", f.context,
+			here[0].location, f.ca, here[0].CAFingerprint)
 	}
 	live := slices.DeleteFunc(slices.Clone(known), func(c Cluster) bool { return c.expired(now) })
 	if len(live) == 0 {
-		return nil, Refuse("%s trusted %s until %s: run `reckon trust` again to renew it", known[0].location, f.context, known[0].Expires)
+		return nil, Refuse("%s trusted %s until %s: run `reckon trust` again to renew it", known[0].location,
+			f.context, known[0].ExpiryDate)
 	}
 	return live, nil
 }
@@ -158,9 +160,9 @@ func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*core
 	return ns, nil
 }
 
-// Identify contacts a context's cluster and returns its identity for a new entry. It does not check
+// IdentifyCluster contacts a context's cluster and returns its identity for a new entry. It does not check
 // the trust file.
-func (p Config) Identify(ctx context.Context, name string) (Cluster, error) {
+func (p Config) IdentifyCluster(ctx context.Context, name string) (Cluster, error) {
 	f, err := p.find(name)
 	if err != nil {
 		return Cluster{}, err
@@ -173,11 +175,11 @@ func (p Config) Identify(ctx context.Context, name string) (Cluster, error) {
 	if err != nil {
 		return Cluster{}, err
 	}
-	return Cluster{Context: name, Server: f.server, CA: f.ca, UID: string(system.UID)}, nil
+	return Cluster{Context: name, Server: f.server, CAFingerprint: f.ca, KubeSystemUID: string(system.UID)}, nil
 }
 
-// Write is an API write that a plan allows.
-type Write struct {
+// AllowedWrite is an API write that a plan allows.
+type AllowedWrite struct {
 	// Verb and Resource use the format of recordings: "patch", "rollouts.argoproj.io/status".
 	Verb     string `json:"verb"`
 	Resource string `json:"resource"`
@@ -185,16 +187,16 @@ type Write struct {
 	Name string `json:"name"`
 }
 
-func (w Write) String() string { return w.Verb + " " + w.Resource + " " + w.Name }
+func (w AllowedWrite) String() string { return w.Verb + " " + w.Resource + " " + w.Name }
 
-// ErrNotPlanned is returned for a write that the plan does not list. The request is never sent.
-var ErrNotPlanned = errors.New("this write is not part of the plan")
+// ErrWriteNotPlanned is returned for a write that the plan does not list. The request is never sent.
+var ErrWriteNotPlanned = errors.New("this write is not part of the plan")
 
 // accessReviews may always be created, because the API server does not store them.
 const accessReviews = "selfsubjectaccessreviews.authorization.k8s.io"
 
-// Config returns a client configuration that allows all reads and only the given writes.
-func (a *Access) Config(writes ...Write) *rest.Config {
+// RESTConfig returns a client configuration that allows all reads and only the given writes.
+func (a *Access) RESTConfig(writes ...AllowedWrite) *rest.Config {
 	config := rest.CopyConfig(a.config)
 	prefix := recorder.ServerPath(config)
 	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return writeFilter{base, prefix, writes} })
@@ -204,15 +206,15 @@ func (a *Access) Config(writes ...Write) *rest.Config {
 type writeFilter struct {
 	base   http.RoundTripper
 	prefix string
-	writes []Write
+	writes []AllowedWrite
 }
 
 // RoundTrip implements http.RoundTripper.
 func (g writeFilter) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Method != http.MethodGet && req.Method != http.MethodHead {
 		verb, resource, name := recorder.DescribeWrite(req, g.prefix)
-		if w := (Write{verb, resource, name}); (verb != "create" || resource != accessReviews) && !slices.Contains(g.writes, w) {
-			return nil, fmt.Errorf("%w: %s", ErrNotPlanned, w)
+		if w := (AllowedWrite{verb, resource, name}); (verb != "create" || resource != accessReviews) && !slices.Contains(g.writes, w) {
+			return nil, fmt.Errorf("%w: %s", ErrWriteNotPlanned, w)
 		}
 	}
 	return g.base.RoundTrip(req)

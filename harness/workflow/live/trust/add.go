@@ -35,13 +35,13 @@ func (c Cluster) text() string {
   namespaces: [%s]
   tier: %s
   expires: %q
-`, c.Context, c.Server, c.CA, c.UID, strings.Join(names, ", "), c.Tier, c.Expires)
+`, c.Context, c.Server, c.CAFingerprint, c.KubeSystemUID, strings.Join(names, ", "), c.Tier, c.ExpiryDate)
 }
 
-// Add sets the tier and expiry of c's namespaces in the trust file, and returns the tier that each
+// AddCluster sets the tier and expiry of c's namespaces in the trust file, and returns the tier that each
 // had before, if any. Other namespaces of the cluster keep their tier and expiry, so raising one
 // namespace never raises another. Comments in the file are kept.
-func Add(path string, c Cluster) (previous map[string]Tier, err error) {
+func AddCluster(path string, c Cluster) (previous map[string]Tier, err error) {
 	before, err := read(path)
 	if err != nil {
 		return nil, err
@@ -55,12 +55,13 @@ func Add(path string, c Cluster) (previous map[string]Tier, err error) {
 	previous = map[string]Tier{}
 	entries, updated := slices.Clone(before), false
 	for i, old := range before {
-		if old.UID != c.UID || !sameServer(old.Server, c.Server) || !old.Tier.sameFamily(c.Tier) {
+		if old.KubeSystemUID != c.KubeSystemUID || !sameServer(old.Server, c.Server) || !old.Tier.sameFamily(c.Tier) {
 			continue
 		}
-		if old.CA != c.CA {
+		if old.CAFingerprint != c.CAFingerprint {
 			return nil, fmt.Errorf("%s has this cluster with the certificate authority %s, but the context %s has %s. "+
-				"If it was rotated, delete that entry and run this command again", old.location, old.CA, c.Context, c.CA)
+				"If it was rotated, delete that entry and run this command again", old.location, old.CAFingerprint,
+				c.Context, c.CAFingerprint)
 		}
 		others := without(old.Namespaces, c.Namespaces)
 		for _, namespace := range without(old.Namespaces, others) {
@@ -68,7 +69,7 @@ func Add(path string, c Cluster) (previous map[string]Tier, err error) {
 		}
 		entries[i].Namespaces = others
 		if len(others) == 0 && !updated {
-			entries[i].Namespaces, entries[i].Tier, entries[i].Expires = c.Namespaces, c.Tier, c.Expires
+			entries[i].Namespaces, entries[i].Tier, entries[i].ExpiryDate = c.Namespaces, c.Tier, c.ExpiryDate
 			updated = true
 		}
 	}
@@ -104,7 +105,7 @@ func rewrite(text []byte, entries []Cluster) ([]byte, error) {
 		if len(c.Namespaces) == 0 {
 			continue
 		}
-		field(node, "tier").Value, field(node, "expires").Value = string(c.Tier), c.Expires
+		field(node, "tier").Value, field(node, "expires").Value = string(c.Tier), c.ExpiryDate
 		namespaces := field(node, "namespaces")
 		namespaces.Content = slices.DeleteFunc(namespaces.Content, func(n *yaml.Node) bool {
 			return !slices.Contains(c.Namespaces, n.Value)

@@ -28,9 +28,9 @@ import (
 type Config struct {
 	// Kubeconfig is the path of the kubeconfig. It defaults to $KUBECONFIG, then ~/.kube/config.
 	Kubeconfig string
-	// File is the path of the trust file. It defaults to DefaultFile.
-	File   string
-	Getenv func(string) string
+	// TrustFilePath is the path of the trust file. It defaults to DefaultFile.
+	TrustFilePath string
+	Getenv        func(string) string
 }
 
 // files returns the kubeconfig files to merge, in kubectl's order.
@@ -77,7 +77,7 @@ func (p Config) find(context string) (*kubeContext, error) {
 	of, ok := loaded.Contexts[context]
 	if !ok {
 		return nil, Refuse("%s has no context %q%s; there are %s", strings.Join(files, " and "), context,
-			suggest.Hint(context, names), firstNames(names))
+			suggest.DidYouMean(context, names), firstNames(names))
 	}
 	cluster, ok := loaded.Clusters[of.Cluster]
 	if !ok {
@@ -137,11 +137,11 @@ func fingerprintOf(cluster *api.Cluster) (string, error) {
 	if len(data) == 0 {
 		return systemRoots, nil
 	}
-	return Fingerprint(data)
+	return CertificateFingerprint(data)
 }
 
-// Fingerprint returns the SHA-256 of all certificates in PEM text. It ignores other content.
-func Fingerprint(text []byte) (string, error) {
+// CertificateFingerprint returns the SHA-256 of all certificates in PEM text. It ignores other content.
+func CertificateFingerprint(text []byte) (string, error) {
 	sum, n := sha256.New(), 0
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "CERTIFICATE" {

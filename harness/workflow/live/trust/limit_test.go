@@ -16,7 +16,7 @@ func TestOversizedFileIsNotRead(t *testing.T) {
 	if err := errors.Join(os.WriteFile(path, nil, 0o644), os.Truncate(path, 8<<30)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := trust.Add(path, trust.Cluster{}); !errors.Is(err, bounded.ErrTooLarge) {
+	if _, err := trust.AddCluster(path, trust.Cluster{}); !errors.Is(err, bounded.ErrTooLarge) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-var watchShop = trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Watch}
+var watchShop = trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierWatch}
 
 func idToken(expires time.Time) string {
 	return "e30." + base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"exp":%d}`, expires.Unix())) + ".signature"

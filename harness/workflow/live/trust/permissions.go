@@ -19,8 +19,8 @@ type Permission struct {
 	// Resource includes the group and any subresource: "rollouts.argoproj.io/status".
 	Resource string
 	Verbs    []string
-	// Names restricts the permission to these objects. Nil means all objects.
-	Names []string
+	// ResourceNames restricts the permission to these objects. Nil means all objects.
+	ResourceNames []string
 }
 
 // parts splits Resource into the API group and the resource name used in a Role.
@@ -35,8 +35,8 @@ func (r Permission) parts() (group, resource string) {
 
 func (r Permission) String() string {
 	name := ""
-	if len(r.Names) > 0 {
-		name = " " + strings.Join(r.Names, ", ")
+	if len(r.ResourceNames) > 0 {
+		name = " " + strings.Join(r.ResourceNames, ", ")
 	}
 	return fmt.Sprintf("%s %s%s in %s", strings.Join(r.Verbs, ", "), r.Resource, name, r.Namespace)
 }
@@ -53,7 +53,7 @@ func (a *Access) PermissionError(permissions []Permission) error {
 // MissingPermissions returns the permissions that the context does not have, using
 // SelfSubjectAccessReviews.
 func (a *Access) MissingPermissions(ctx context.Context, permissions []Permission) ([]Permission, error) {
-	kube, err := clientset.NewForConfig(a.Config())
+	kube, err := clientset.NewForConfig(a.RESTConfig())
 	if err != nil {
 		return nil, err
 	}
@@ -75,11 +75,11 @@ func (a *Access) MissingPermissions(ctx context.Context, permissions []Permissio
 func deniedVerbs(ctx context.Context, kube clientset.Interface, r Permission) (Permission, error) {
 	group, resource := r.parts()
 	resource, sub, _ := strings.Cut(resource, "/")
-	names := r.Names
+	names := r.ResourceNames
 	if names == nil {
 		names = []string{""}
 	}
-	out := Permission{Namespace: r.Namespace, Resource: r.Resource, Names: r.Names}
+	out := Permission{Namespace: r.Namespace, Resource: r.Resource, ResourceNames: r.ResourceNames}
 	for _, verb := range r.Verbs {
 		for _, name := range names {
 			review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{

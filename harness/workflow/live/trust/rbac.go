@@ -37,12 +37,12 @@ func ParseSubject(text string) (rbacv1.Subject, error) {
 	return rbacv1.Subject{}, fmt.Errorf("%q is not a valid subject, expected user:NAME, group:NAME or serviceaccount:NAMESPACE:NAME", text)
 }
 
-// RBAC returns YAML manifests that grant a subject the given permissions and the permission to
+// RBACManifests returns YAML manifests that grant a subject the given permissions and the permission to
 // identify the cluster. If subject is nil, the manifests create and bind the ServiceAccount
 // "reckon" in the namespace of the first permission.
 //
 // Objects are named after the subject, so applying them never changes what another subject may do.
-func RBAC(permissions []Permission, subject *rbacv1.Subject) (string, error) {
+func RBACManifests(permissions []Permission, subject *rbacv1.Subject) (string, error) {
 	var objects []runtime.Object
 	roleName := defaultName
 	if subject == nil {
@@ -71,7 +71,7 @@ func RBAC(permissions []Permission, subject *rbacv1.Subject) (string, error) {
 				RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleName}, Subjects: []rbacv1.Subject{*subject},
 			})
 	}
-	identity := Permission{Resource: "namespaces", Verbs: []string{"get"}, Names: []string{metav1.NamespaceSystem}}
+	identity := Permission{Resource: "namespaces", Verbs: []string{"get"}, ResourceNames: []string{metav1.NamespaceSystem}}
 	objects = append(objects,
 		&rbacv1.ClusterRole{TypeMeta: rbacType("ClusterRole"), ObjectMeta: metav1.ObjectMeta{Name: identityRole},
 			Rules: allow(nil, identity)},
@@ -109,11 +109,11 @@ func objectName(s rbacv1.Subject) string {
 func allow(rules []rbacv1.PolicyRule, r Permission) []rbacv1.PolicyRule {
 	group, resource := r.parts()
 	for i, rule := range rules {
-		if slices.Equal(rule.Verbs, r.Verbs) && rule.APIGroups[0] == group && slices.Equal(rule.ResourceNames, r.Names) {
+		if slices.Equal(rule.Verbs, r.Verbs) && rule.APIGroups[0] == group && slices.Equal(rule.ResourceNames, r.ResourceNames) {
 			rules[i].Resources = append(rules[i].Resources, resource)
 			return rules
 		}
 	}
 	return append(rules, rbacv1.PolicyRule{APIGroups: []string{group}, Resources: []string{resource},
-		Verbs: r.Verbs, ResourceNames: r.Names})
+		Verbs: r.Verbs, ResourceNames: r.ResourceNames})
 }

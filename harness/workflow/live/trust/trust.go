@@ -30,23 +30,25 @@ type Tier string
 
 // Access tiers. Of TierWatch, TierStatus and TierTemplate, each includes the previous one.
 const (
-	// Watch allows only reads.
-	Watch Tier = "watch"
-	// Status allows reads and patches to a Rollout's status: abort, retry and promote.
-	Status Tier = "status"
-	// Template allows reads and patches to a Rollout's status and spec: pod template, steps and
+	// TierWatch allows only reads.
+	TierWatch Tier = "watch"
+	// TierStatus allows reads and patches to a Rollout's status: abort, retry and promote.
+	TierStatus Tier = "status"
+	// TierTemplate allows reads and patches to a Rollout's status and spec: pod template, steps and
 	// replicas.
-	Template Tier = "template"
-	// Jobs allows creating Jobs that run campaigns. It grants no access to Rollouts.
-	Jobs Tier = "jobs"
+	TierTemplate Tier = "template"
+	// TierJobs allows creating Jobs that run campaigns. It grants no access to Rollouts.
+	TierJobs Tier = "jobs"
 )
 
 // Tiers returns the names of all tiers in order.
-func Tiers() []string { return []string{string(Watch), string(Status), string(Template), string(Jobs)} }
+func Tiers() []string {
+	return []string{string(TierWatch), string(TierStatus), string(TierTemplate), string(TierJobs)}
+}
 
 // sameFamily reports whether both tiers apply to Rollouts or both to Jobs. A cluster has separate
 // entries for the two.
-func (t Tier) sameFamily(other Tier) bool { return (t == Jobs) == (other == Jobs) }
+func (t Tier) sameFamily(other Tier) bool { return (t == TierJobs) == (other == TierJobs) }
 
 // Allows reports whether t includes everything that the needed tier permits.
 func (t Tier) Allows(needed Tier) bool {
@@ -58,14 +60,14 @@ type Cluster struct {
 	// Context is the kubeconfig context that was used to create the entry.
 	Context string `json:"context"`
 	Server  string `json:"server"`
-	// CA is the fingerprint of the certificate authority, see CertificateFingerprint.
-	CA string `json:"ca"`
-	// UID is the UID of the kube-system namespace. It changes only if the cluster is recreated.
-	UID        string   `json:"uid"`
-	Namespaces []string `json:"namespaces"`
-	Tier       Tier     `json:"tier"`
-	// Expires is the last day on which the entry is valid, in UTC.
-	Expires string `json:"expires"`
+	// CAFingerprint is the fingerprint of the certificate authority, see CertificateFingerprint.
+	CAFingerprint string `json:"ca"`
+	// KubeSystemUID is the UID of the kube-system namespace. It changes only if the cluster is recreated.
+	KubeSystemUID string   `json:"uid"`
+	Namespaces    []string `json:"namespaces"`
+	Tier          Tier     `json:"tier"`
+	// ExpiryDate is the last day on which the entry is valid, in UTC.
+	ExpiryDate string `json:"expires"`
 
 	location string
 }
@@ -87,7 +89,7 @@ func Refuse(format string, args ...any) error { return &RefusalError{fmt.Sprintf
 
 // read returns the entries of the trust file. A missing file has none.
 func read(path string) ([]Cluster, error) {
-	text, err := bounded.ReadPath(path, strictyaml.MaxSize)
+	text, err := bounded.ReadFileOrPipe(path, strictyaml.MaxDocumentBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -122,7 +124,8 @@ func parse(path string, text []byte) ([]Cluster, error) {
 
 // check rejects an incomplete or invalid entry.
 func (c Cluster) check(node strictyaml.Node) error {
-	for _, f := range []struct{ name, value string }{{"server", c.Server}, {"ca", c.CA}, {"uid", c.UID}, {"expires", c.Expires}} {
+	for _, f := range []struct{ name, value string }{{"server", c.Server}, {"ca", c.CAFingerprint},
+		{"uid", c.KubeSystemUID}, {"expires", c.ExpiryDate}} {
 		if f.value == "" {
 			return node.Errorf("%s is missing: reckon trust writes it", f.name)
 		}
@@ -131,18 +134,18 @@ func (c Cluster) check(node strictyaml.Node) error {
 		return node.Errorf("namespaces are missing: there is none that may be touched")
 	}
 	if !slices.Contains(Tiers(), string(c.Tier)) {
-		return node.At("tier").Errorf("%q is unknown, expected %s%s", c.Tier, strings.Join(Tiers(), ", "),
-			suggest.Hint(string(c.Tier), Tiers()))
+		return node.FieldAt("tier").Errorf("%q is unknown, expected %s%s", c.Tier, strings.Join(Tiers(), ", "),
+			suggest.DidYouMean(string(c.Tier), Tiers()))
 	}
 	if _, err := c.end(); err != nil {
-		return node.At("expires").Errorf("%q is no day, expected one such as 2027-01-31", c.Expires)
+		return node.FieldAt("expires").Errorf("%q is no day, expected one such as 2027-01-31", c.ExpiryDate)
 	}
 	return nil
 }
 
 // end returns the time at which the entry expires.
 func (c Cluster) end() (time.Time, error) {
-	day, err := time.Parse(time.DateOnly, c.Expires)
+	day, err := time.Parse(time.DateOnly, c.ExpiryDate)
 	return day.AddDate(0, 0, 1), err
 }
 

@@ -87,16 +87,16 @@ func env(pairs map[string]string) func(string) string {
 // trusted returns a Config whose trust file grants the tier status for the namespace shop.
 func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Config {
 	t.Helper()
-	p := trust.Config{Kubeconfig: kubeconfig(t, s, nil), File: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
-	c, err := p.Identify(t.Context(), "stage")
+	p := trust.Config{Kubeconfig: kubeconfig(t, s, nil), TrustFilePath: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
+	c, err := p.IdentifyCluster(t.Context(), "stage")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Namespaces, c.Tier, c.Expires = []string{"shop"}, trust.Status, "2027-01-31"
+	c.Namespaces, c.Tier, c.ExpiryDate = []string{"shop"}, trust.TierStatus, "2027-01-31"
 	if change != nil {
 		change(&c)
 	}
-	if _, err := trust.Add(p.File, c); err != nil {
+	if _, err := trust.AddCluster(p.TrustFilePath, c); err != nil {
 		t.Fatal(err)
 	}
 	s.mu.Lock()
@@ -107,34 +107,34 @@ func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Config 
 
 func TestUntrustedAccessIsRefused(t *testing.T) {
 	t.Parallel()
-	shop := trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Watch}
-	request := func(change func(*trust.Request)) trust.Request { w := shop; change(&w); return w }
+	shop := trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierWatch}
+	request := func(change func(*trust.AccessRequest)) trust.AccessRequest { w := shop; change(&w); return w }
 	for name, c := range map[string]struct {
 		entry func(*trust.Cluster)
 		place func(*testing.T, *server, *trust.Config)
-		wish  trust.Request
+		wish  trust.AccessRequest
 		now   time.Time
 		want  string
 		// asked is true if the server should receive credentials.
 		asked bool
 	}{
-		"a context that is only current": {wish: request(func(w *trust.Request) { w.Context = "" }),
+		"a context that is only current": {wish: request(func(w *trust.AccessRequest) { w.Context = "" }),
 			want: "--context is missing: name the cluster, such as stage, which is current"},
-		"a context that there is not": {wish: request(func(w *trust.Request) { w.Context = "stge" }),
+		"a context that there is not": {wish: request(func(w *trust.AccessRequest) { w.Context = "stge" }),
 			want: `has no context "stge", did you mean "stage"?`},
 		"a cluster that nobody wrote down": {
 			entry: func(c *trust.Cluster) { c.Server = "https://elsewhere" }, wish: shop, want: "does not trust stage (https://127.0.0.1",
 		},
-		"another certificate authority": {entry: func(c *trust.Cluster) { c.CA = "sha256:00" }, wish: shop,
+		"another certificate authority": {entry: func(c *trust.Cluster) { c.CAFingerprint = "sha256:00" }, wish: shop,
 			want: "has another certificate authority than"},
 		"trust that has ended": {wish: shop, now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC), want: "trusted stage until 2027-01-31"},
 		"another cluster at the same address": {
 			place: func(_ *testing.T, s *server, _ *trust.Config) { s.uid = "other" }, wish: shop, asked: true,
 			want: "is another cluster behind the same address than",
 		},
-		"a namespace that is not listed": {wish: request(func(w *trust.Request) { w.Namespace = "prod" }),
+		"a namespace that is not listed": {wish: request(func(w *trust.AccessRequest) { w.Namespace = "prod" }),
 			want: "the namespace prod is not among those of stage", asked: true},
-		"more than the tier": {wish: request(func(w *trust.Request) { w.Tier = trust.Template }),
+		"more than the tier": {wish: request(func(w *trust.AccessRequest) { w.Tier = trust.TierTemplate }),
 			want:  "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template",
 			asked: true},
 		"no right to see which cluster it is": {
@@ -184,12 +184,13 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 func TestUnplannedWritesAreNotSent(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "stage-uid")
-	access, err := trusted(t, s, nil).Open(t.Context(), now, trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Status})
+	access, err := trusted(t, s, nil).Open(t.Context(), now,
+		trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierStatus})
 	if err != nil {
 		t.Fatal(err)
 	}
-	planned := trust.Write{Verb: "patch", Resource: "rollouts.argoproj.io/status", Name: "shop/checkout"}
-	client, err := rest.HTTPClientFor(access.Config(planned))
+	planned := trust.AllowedWrite{Verb: "patch", Resource: "rollouts.argoproj.io/status", Name: "shop/checkout"}
+	client, err := rest.HTTPClientFor(access.RESTConfig(planned))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,7 +215,7 @@ func TestUnplannedWritesAreNotSent(t *testing.T) {
 		}
 		allowed := method == http.MethodGet || method == http.MethodPatch && path == paths[0] ||
 			method == http.MethodPost && strings.HasSuffix(path, "reviews")
-		if allowed && err != nil || !allowed && !errors.Is(err, trust.ErrNotPlanned) {
+		if allowed && err != nil || !allowed && !errors.Is(err, trust.ErrWriteNotPlanned) {
 			rt.Errorf("%s %s: %v, allowed: %v", method, path, err, allowed)
 		}
 	})
@@ -247,7 +248,7 @@ func TestCredentialPluginsFollowKuberc(t *testing.T) {
 					APIVersion: "client.authentication.k8s.io/v1", InteractiveMode: api.NeverExecInteractiveMode}}
 			})
 			p.Getenv = env(map[string]string{"KUBERC": kuberc})
-			_, err := p.Open(t.Context(), now, trust.Request{Context: "stage", Namespace: "shop", Tier: trust.Watch})
+			_, err := p.Open(t.Context(), now, trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierWatch})
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
@@ -264,8 +265,8 @@ func TestAddHandlesHandEditedFiles(t *testing.T) {
 	t.Parallel()
 	entry := "- context: stage\n  server: https://stage\n  ca: sha256:ab\n  uid: u\n  namespaces: [shop]\n  tier: watch\n  expires: \"2027-01-31\"\n"
 	head := "apiVersion: reckon/v1\nkind: Trust\nclusters:\n"
-	more := trust.Cluster{Context: "it's: #2", Server: "https://two", CA: "sha256:cd", UID: "v",
-		Namespaces: []string{"1", "on"}, Tier: trust.Template, Expires: "2027-02-28"}
+	more := trust.Cluster{Context: "it's: #2", Server: "https://two", CAFingerprint: "sha256:cd", KubeSystemUID: "v",
+		Namespaces: []string{"1", "on"}, Tier: trust.TierTemplate, ExpiryDate: "2027-02-28"}
 	for name, c := range map[string]struct {
 		text string
 		add  trust.Cluster
@@ -273,7 +274,8 @@ func TestAddHandlesHandEditedFiles(t *testing.T) {
 	}{
 		"a comment stays":          {"# ask Kim\n" + head + entry + "# the end\n", more, ""},
 		"no line break at the end": {strings.TrimSpace(head + entry), more, ""},
-		"a new certificate authority": {head + entry, trust.Cluster{Context: "x", Server: "https://STAGE/", UID: "u", CA: "sha256:cd"},
+		"a new certificate authority": {head + entry,
+			trust.Cluster{Context: "x", Server: "https://STAGE/", KubeSystemUID: "u", CAFingerprint: "sha256:cd"},
 			":4 has this cluster with the certificate authority sha256:ab"},
 		"a list in one line":            {"apiVersion: reckon/v1\nkind: Trust\nclusters: []\n", more, "add this to it"},
 		"a field that there is not":     {head + strings.Replace(entry, "tier:", "teir:", 1), more, `did you mean "tier"?`},
@@ -288,7 +290,7 @@ func TestAddHandlesHandEditedFiles(t *testing.T) {
 			if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			_, err := trust.Add(file, c.add)
+			_, err := trust.AddCluster(file, c.add)
 			text, _ := os.ReadFile(file)
 			if c.want != "" {
 				if err == nil || !strings.Contains(err.Error(), c.want) || string(text) != c.text {
@@ -299,7 +301,7 @@ func TestAddHandlesHandEditedFiles(t *testing.T) {
 			if err != nil || !strings.HasPrefix(string(text), strings.TrimSpace(c.text)) {
 				t.Errorf("%v\n%s", err, text)
 			}
-			_, err = trust.Add(file, c.add)
+			_, err = trust.AddCluster(file, c.add)
 			if again, _ := os.ReadFile(file); err != nil || strings.Count(string(again), "https://two") != 1 {
 				t.Errorf("added twice: %v\n%s", err, again)
 			}
@@ -321,24 +323,24 @@ func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
 		after      string // empty if the edit must be refused
 		previous   trust.Tier
 	}{
-		"raise": {entry(`"shop"`, "watch # for now", old), []string{"shop"}, trust.Template,
-			entry(`"shop"`, "template # for now", renewed), trust.Watch},
-		"lower": {entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Watch, entry(`"shop"`, trust.Watch, renewed),
-			trust.Template},
+		"raise": {entry(`"shop"`, "watch # for now", old), []string{"shop"}, trust.TierTemplate,
+			entry(`"shop"`, "template # for now", renewed), trust.TierWatch},
+		"lower": {entry(`"shop"`, trust.TierTemplate, old), []string{"shop"}, trust.TierWatch, entry(`"shop"`, trust.TierWatch, renewed),
+			trust.TierTemplate},
 		"raise one of two": {
-			entry(`"shop", "cart"`, trust.Watch, old), []string{"shop"}, trust.Status,
-			entry(`"cart"`, trust.Watch, old) + entry(`"shop"`, trust.Status, renewed), trust.Watch,
+			entry(`"shop", "cart"`, trust.TierWatch, old), []string{"shop"}, trust.TierStatus,
+			entry(`"cart"`, trust.TierWatch, old) + entry(`"shop"`, trust.TierStatus, renewed), trust.TierWatch,
 		},
 		"merge two": {
-			entry(`"cart"`, trust.Watch, old) + entry(`"shop"`, trust.Status, old), []string{"shop", "cart"}, trust.Watch,
-			entry(`"cart", "shop"`, trust.Watch, renewed), trust.Status,
+			entry(`"cart"`, trust.TierWatch, old) + entry(`"shop"`, trust.TierStatus, old), []string{"shop", "cart"}, trust.TierWatch,
+			entry(`"cart", "shop"`, trust.TierWatch, renewed), trust.TierStatus,
 		},
 		"jobs are separate": {
-			entry(`"shop"`, trust.Template, old), []string{"shop"}, trust.Jobs,
-			entry(`"shop"`, trust.Template, old) + entry(`"shop"`, trust.Jobs, renewed), "",
+			entry(`"shop"`, trust.TierTemplate, old), []string{"shop"}, trust.TierJobs,
+			entry(`"shop"`, trust.TierTemplate, old) + entry(`"shop"`, trust.TierJobs, renewed), "",
 		},
 		"an alias would raise another namespace": {
-			entry(`"shop"`, "&tier watch", old) + entry(`"cart"`, "*tier", old), []string{"shop"}, trust.Template, "", "",
+			entry(`"shop"`, "&tier watch", old) + entry(`"cart"`, "*tier", old), []string{"shop"}, trust.TierTemplate, "", "",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -347,9 +349,9 @@ func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
 			if err := os.WriteFile(file, []byte(head+c.before), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			previous, err := trust.Add(file, trust.Cluster{
-				Context: "stage", Server: "https://stage", CA: "sha256:ab", UID: "u", Namespaces: c.namespaces,
-				Tier: c.tier, Expires: renewed,
+			previous, err := trust.AddCluster(file, trust.Cluster{
+				Context: "stage", Server: "https://stage", CAFingerprint: "sha256:ab", KubeSystemUID: "u", Namespaces: c.namespaces,
+				Tier: c.tier, ExpiryDate: renewed,
 			})
 			text, _ := os.ReadFile(file)
 			if (err != nil) != (c.after == "") || string(text) != head+cmp.Or(c.after, c.before) || previous["shop"] != c.previous {
@@ -362,16 +364,16 @@ func TestTrustingAgainChangesOnlyTheNamedNamespaces(t *testing.T) {
 func TestEachNamespaceHasItsOwnTier(t *testing.T) {
 	t.Parallel()
 	p := trusted(t, newServer(t, "stage-uid"), nil)
-	c, err := p.Identify(t.Context(), "stage")
+	c, err := p.IdentifyCluster(t.Context(), "stage")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Namespaces, c.Tier, c.Expires = []string{"cart"}, trust.Template, "2027-01-31"
-	if _, err := trust.Add(p.File, c); err != nil {
+	c.Namespaces, c.Tier, c.ExpiryDate = []string{"cart"}, trust.TierTemplate, "2027-01-31"
+	if _, err := trust.AddCluster(p.TrustFilePath, c); err != nil {
 		t.Fatal(err)
 	}
 	for namespace, allowed := range map[string]bool{"cart": true, "shop": false} {
-		access, err := p.Open(t.Context(), now, trust.Request{Context: "stage", Namespace: namespace, Tier: trust.Template})
+		access, err := p.Open(t.Context(), now, trust.AccessRequest{Context: "stage", Namespace: namespace, Tier: trust.TierTemplate})
 		if (err == nil) != allowed || allowed && !slices.Equal(access.Namespaces, []string{"shop", "cart"}) {
 			t.Errorf("%s: access %+v, error %v", namespace, access, err)
 		}
@@ -385,14 +387,14 @@ func TestRBACIncludesBindingsAndAvoidsKubeSystem(t *testing.T) {
 		{Namespace: "shop", Resource: "replicasets.apps", Verbs: read},
 		{Namespace: "shop", Resource: "rollouts.argoproj.io", Verbs: read},
 		{Namespace: "shop", Resource: "analysisruns.argoproj.io", Verbs: read},
-		{Namespace: "shop", Resource: "rollouts.argoproj.io/status", Verbs: []string{"patch"}, Names: []string{"checkout"}},
+		{Namespace: "shop", Resource: "rollouts.argoproj.io/status", Verbs: []string{"patch"}, ResourceNames: []string{"checkout"}},
 	}
 	user, err := trust.ParseSubject("user:https://issuer.example/#jane")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for file, subject := range map[string]*rbacv1.Subject{"roles.golden.yaml": nil, "roles-user.golden.yaml": &user} {
-		got, err := trust.RBAC(permissions, subject)
+		got, err := trust.RBACManifests(permissions, subject)
 		if err != nil || strings.Contains(got, "namespace: kube-system") {
 			t.Errorf("%v\n%s", err, got)
 		}

@@ -20,14 +20,14 @@ import (
 type Catalogue struct {
 	// Component is the controller whose versions are compared.
 	Component string `json:"component"`
-	// Kubernetes lists the Kubernetes versions to plan. If empty, each drill uses its own.
-	Kubernetes []string `json:"kubernetes,omitempty"`
+	// KubernetesVersions lists the Kubernetes versions to plan. If empty, each drill uses its own.
+	KubernetesVersions []string `json:"kubernetes,omitempty"`
 	// Drills lists the drills to include.
 	Drills []string `json:"drills"`
 	// KeyClaims lists the IDs of each scenario's most informative claims.
 	KeyClaims map[string][]string `json:"tells"`
-	// Cases lists the behaviors that the drills should cover.
-	Cases []CoverageCase `json:"situations"`
+	// CoverageCases lists the behaviors that the drills should cover.
+	CoverageCases []CoverageCase `json:"situations"`
 	// Disagreements explains each difference between a recording and its prediction.
 	Disagreements []Explanation `json:"disagreements,omitempty"`
 
@@ -37,9 +37,9 @@ type Catalogue struct {
 
 // CoverageCase is a behavior that a controller version may get wrong.
 type CoverageCase struct {
-	What string `json:"what"`
-	// Rows lists the rows that cover the case, as "drill/row".
-	Rows []string `json:"rows,omitempty"`
+	Description string `json:"what"`
+	// CoveringRows lists the rows that cover the case, as "drill/row".
+	CoveringRows []string `json:"rows,omitempty"`
 	// NotCovered describes what the rows do not cover, if anything.
 	NotCovered string `json:"lacks,omitempty"`
 }
@@ -48,11 +48,11 @@ type CoverageCase struct {
 type Explanation struct {
 	Drill string   `json:"drill"`
 	Cells []string `json:"cells"`
-	// IDs lists the claims and guards that differ.
-	IDs []string `json:"of"`
-	Why string   `json:"why"`
-	// Source is the upstream file, line and version that cause the difference.
-	Source string `json:"source"`
+	// ClaimAndGuardIDs lists the claims and guards that differ.
+	ClaimAndGuardIDs []string `json:"of"`
+	Reason           string   `json:"why"`
+	// UpstreamSource is the upstream file, line and version that cause the difference.
+	UpstreamSource string `json:"source"`
 }
 
 // Load reads a catalogue and plans its drills. Errors name the source and the line.
@@ -66,14 +66,14 @@ func Load(source string, text []byte) (*Catalogue, error) {
 		return nil, err
 	}
 	for i, name := range c.Drills {
-		t, err := planTable(name, c.Component, c.Kubernetes)
+		t, err := planTable(name, c.Component, c.KubernetesVersions)
 		if err != nil {
 			return nil, doc.Root().Find("drills").Index(i).Errorf("%v", err)
 		}
 		t.rows = slices.DeleteFunc(t.rows, c.has)
 		c.tables = append(c.tables, t)
 	}
-	for i, s := range c.Cases {
+	for i, s := range c.CoverageCases {
 		if err := c.checkCase(s, doc.Root().Find("situations").Index(i)); err != nil {
 			return nil, err
 		}
@@ -88,12 +88,12 @@ func Load(source string, text []byte) (*Catalogue, error) {
 
 func (c *Catalogue) checkCase(s CoverageCase, at strictyaml.Node) error {
 	switch {
-	case s.What == "":
+	case s.Description == "":
 		return at.Errorf("what is missing")
-	case len(s.Rows) == 0 && s.NotCovered == "":
+	case len(s.CoveringRows) == 0 && s.NotCovered == "":
 		return at.Errorf("rows or lacks is missing: what covers it, or why does nothing?")
 	}
-	for i, name := range s.Rows {
+	for i, name := range s.CoveringRows {
 		if _, err := c.row(name); err != nil {
 			return at.Find("rows").Index(i).Errorf("%v", err)
 		}
@@ -102,12 +102,12 @@ func (c *Catalogue) checkCase(s CoverageCase, at strictyaml.Node) error {
 }
 
 func (c *Catalogue) checkExplanation(e Explanation, at strictyaml.Node) error {
-	if len(e.Cells) == 0 || len(e.IDs) == 0 || e.Why == "" || e.Source == "" {
+	if len(e.Cells) == 0 || len(e.ClaimAndGuardIDs) == 0 || e.Reason == "" || e.UpstreamSource == "" {
 		return at.Errorf("expected cells, of, why and source")
 	}
 	i := slices.IndexFunc(c.tables, func(t table) bool { return t.drill == e.Drill })
 	if i < 0 {
-		return at.Errorf("no drill %q%s", e.Drill, suggest.Hint(e.Drill, c.Drills))
+		return at.Errorf("no drill %q%s", e.Drill, suggest.DidYouMean(e.Drill, c.Drills))
 	}
 	var names []string
 	for _, r := range c.tables[i].rows {
@@ -117,7 +117,7 @@ func (c *Catalogue) checkExplanation(e Explanation, at strictyaml.Node) error {
 	}
 	for j, name := range e.Cells {
 		if !slices.Contains(names, name) {
-			return at.Find("cells").Index(j).Errorf("the drill %s has no cell %q%s", e.Drill, name, suggest.Hint(name, names))
+			return at.Find("cells").Index(j).Errorf("the drill %s has no cell %q%s", e.Drill, name, suggest.DidYouMean(name, names))
 		}
 	}
 	return nil
@@ -132,7 +132,7 @@ func (c *Catalogue) checkKeyClaims(at strictyaml.Node) error {
 	}
 	for name := range c.KeyClaims {
 		if !slices.Contains(names, name) {
-			return at.Find(name).Errorf("no drill of the catalogue has the scenario %s%s", name, suggest.Hint(name, names))
+			return at.Find(name).Errorf("no drill of the catalogue has the scenario %s%s", name, suggest.DidYouMean(name, names))
 		}
 	}
 	return nil
@@ -143,7 +143,7 @@ func (c *Catalogue) row(name string) (row, error) {
 	drill, rest, _ := strings.Cut(name, "/")
 	i := slices.IndexFunc(c.tables, func(t table) bool { return t.drill == drill })
 	if i < 0 {
-		return row{}, fmt.Errorf("%q: no drill %q%s, expected drill/row", name, drill, suggest.Hint(drill, c.Drills))
+		return row{}, fmt.Errorf("%q: no drill %q%s, expected drill/row", name, drill, suggest.DidYouMean(drill, c.Drills))
 	}
 	rows := c.tables[i].rows
 	j := slices.IndexFunc(rows, func(r row) bool { return r.name == rest })
@@ -152,7 +152,7 @@ func (c *Catalogue) row(name string) (row, error) {
 		for _, r := range rows {
 			names = append(names, r.name)
 		}
-		return row{}, fmt.Errorf("the drill %s has no row %q%s", drill, rest, suggest.Hint(rest, names))
+		return row{}, fmt.Errorf("the drill %s has no row %q%s", drill, rest, suggest.DidYouMean(rest, names))
 	}
 	return rows[j], nil
 }
@@ -199,7 +199,7 @@ func planTable(name, component string, kubernetes []string) (table, error) {
 	}
 	var cells []plan.Cell
 	for _, version := range kubernetes {
-		p, err := plan.New(d, plan.Overrides{Kubernetes: version})
+		p, err := plan.New(d, plan.Overrides{KubernetesVersion: version})
 		if err != nil {
 			return table{}, err
 		}

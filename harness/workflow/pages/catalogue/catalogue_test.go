@@ -67,7 +67,7 @@ func TestLoadValidatesCatalogue(t *testing.T) {
 // recorded returns a passing run of the subset cell on v1.8.2, after applying change.
 func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Baseline {
 	t.Helper()
-	d, err := drills.LoadShipped("rollback-versions")
+	d, err := drills.LoadBuiltIn("rollback-versions")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,9 +84,9 @@ func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Baseline 
 	}
 	v.Outcome, v.Components = judge.Pass, []recording.Component{{Name: "argo-rollouts", Version: "v1.8.2"}}
 	for i := range v.Claims {
-		v.Claims[i].Observed, v.Claims[i].Status = v.Claims[i].Predicted, judge.Held
+		v.Claims[i].Observed, v.Claims[i].Status = v.Claims[i].Predicted, judge.StatusHeld
 	}
-	v.Guards[0].Worst, v.Guards[0].Status = v.Guards[0].Expected, judge.Broken
+	v.Guards[0].Worst, v.Guards[0].Status = v.Guards[0].Expected, judge.StatusBroken
 	change(&v)
 	return []trackrecord.Baseline{{Dir: "baselines/it", Verdict: v}}
 }
@@ -95,7 +95,7 @@ func asPredicted(*judge.Verdict) {}
 
 func broken(v *judge.Verdict) {
 	c := &v.Claims[slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.ID == "exposure" })]
-	c.Observed, c.Status, v.Outcome = "100, first at 1 | 2", judge.Broken, judge.Fail
+	c.Observed, c.Status, v.Outcome = "100, first at 1 | 2", judge.StatusBroken, judge.Fail
 }
 
 func worst(value float64, s judge.Status) func(*judge.Verdict) {
@@ -127,7 +127,7 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 		"a recording": {list, recorded(t, asPredicted), []string{
 			"|  | v1.8.2 | " + two + " |\n|  | v1.9.2, v1.10.1 | " + two + "; not run |\n", "Recorded: 1; as predicted: 1; otherwise: 0.",
 		}},
-		"a guard that broke by less": {list, recorded(t, worst(9, judge.Broken)), []string{"**overload 9** |", "otherwise: 0."}},
+		"a guard that broke by less": {list, recorded(t, worst(9, judge.StatusBroken)), []string{"**overload 9** |", "otherwise: 0."}},
 		"a claim that broke": {explained, recorded(t, broken), []string{
 			`| v1.8.2 | weights 0 → 100 → 0; exposure 100, first at 2 available, observed 100, first at 1 \| 2; **overload 10**; exposure [not as predicted](#where-they-differ) |`,
 			"Recorded: 1; as predicted: 0; otherwise: 1.",
@@ -163,9 +163,9 @@ func TestExplanationsMustMatchMismatches(t *testing.T) {
 			cell + `: exposure was predicted as "100, first at 2 available" and observed as "100, first at 1 | 2": disagreements has no explanation of it`},
 		"a claim that nobody can tell": {list, recorded(t, func(v *judge.Verdict) { v.Claims[0].Status = judge.Inconclusive }),
 			cell + ": weights was predicted"},
-		"a guard that broke by more": {list, recorded(t, worst(11, judge.Broken)),
+		"a guard that broke by more": {list, recorded(t, worst(11, judge.StatusBroken)),
 			cell + `: overload was predicted as "worst 10" and observed as "worst 11"`},
-		"a guard that held against expectation": {list, recorded(t, worst(1, judge.Held)), cell + ": overload was predicted"},
+		"a guard that held against expectation": {list, recorded(t, worst(1, judge.StatusHeld)), cell + ": overload was predicted"},
 		"a run that proves nothing": {list, recorded(t, func(v *judge.Verdict) { v.Outcome = judge.Invalid }),
 			cell + ": outcome was predicted"},
 		"an explanation of another claim": {strings.Replace(explained, "[exposure]", "[weights]", 1),

@@ -50,17 +50,17 @@ func (a versionGroup) describe(ids []string) string {
 	s := a[0]
 	for _, id := range ids {
 		if text := s.predicted(id); text != "" && !slices.Contains(s.unsafe(), id) {
-			out = append(out, trackrecord.EscapeCell(id+" "+text)+s.observedSuffix(id))
+			out = append(out, trackrecord.EscapeTableCell(id+" "+text)+s.observedSuffix(id))
 		}
 	}
 	for _, id := range s.unsafe() {
 		out = append(out, fmt.Sprintf("**%s %s**", id, number(a.worst(id))))
 	}
 	if len(s.runs) == 0 {
-		out = append(out, trackrecord.NotRun)
+		out = append(out, trackrecord.NotRunLabel)
 	}
 	if ids := s.differs(); len(ids) > 0 {
-		out = append(out, fmt.Sprintf("%s [not as predicted](#where-they-differ)", trackrecord.EscapeCell(strings.Join(ids, ", "))))
+		out = append(out, fmt.Sprintf("%s [not as predicted](#where-they-differ)", trackrecord.EscapeTableCell(strings.Join(ids, ", "))))
 	}
 	return strings.Join(out, "; ")
 }

@@ -89,7 +89,7 @@ func (p page) checkKeyClaimsExist() error {
 		all := made.ids(nil)
 		for _, id := range ids {
 			if !slices.Contains(all, id) {
-				errs = append(errs, fmt.Errorf("tells: %s makes no claim %q%s", name, id, suggest.Hint(id, all)))
+				errs = append(errs, fmt.Errorf("tells: %s makes no claim %q%s", name, id, suggest.DidYouMean(id, all)))
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func (p page) checkExplanations() error {
 	explained := map[string]bool{}
 	for _, e := range p.Disagreements {
 		for _, cell := range e.Cells {
-			for _, id := range e.IDs {
+			for _, id := range e.ClaimAndGuardIDs {
 				explained[e.Drill+"/"+cell+"/"+id] = true
 			}
 		}
@@ -124,7 +124,7 @@ func (p page) checkExplanations() error {
 	}
 	for _, e := range p.Disagreements {
 		for _, cell := range e.Cells {
-			for _, id := range e.IDs {
+			for _, id := range e.ClaimAndGuardIDs {
 				if explained[e.Drill+"/"+cell+"/"+id] {
 					errs = append(errs,
 						fmt.Errorf("disagreements explains %s of %s of %s, where no recording differs from its prediction",
@@ -192,7 +192,7 @@ func (p page) sections() []section {
 // label returns the bracketed part of a cell's name, or "defaults".
 func label(cell string) string {
 	_, rest, _ := strings.Cut(cell, "[")
-	return cmp.Or(trackrecord.EscapeCell(strings.TrimSuffix(rest, "]")), "defaults")
+	return cmp.Or(trackrecord.EscapeTableCell(strings.TrimSuffix(rest, "]")), "defaults")
 }
 
 // index writes the table of contents.
@@ -243,7 +243,7 @@ func (p page) issueLinks(l rowResults) string {
 	var out strings.Builder
 	for _, issue := range p.issues {
 		if slices.ContainsFunc(l, func(s cellResult) bool { return issue.HasCell(s.cell) }) {
-			out.WriteString(" " + issue.Link())
+			out.WriteString(" " + issue.MarkdownLink())
 		}
 	}
 	return out.String()
@@ -273,23 +273,23 @@ func (p page) differences(b *strings.Builder) {
 	trackrecord.WriteRow(b, "Cells", "Of", "Why", "Source")
 	trackrecord.WriteHeaderRule(b, 4)
 	for _, e := range p.Disagreements {
-		trackrecord.WriteRow(b, trackrecord.EscapeCell(strings.Join(e.Cells, "; ")+" of "+e.Drill),
-			trackrecord.EscapeCell(strings.Join(e.IDs, ", ")),
-			trackrecord.EscapeCell(e.Why), "`"+trackrecord.EscapeCell(e.Source)+"`")
+		trackrecord.WriteRow(b, trackrecord.EscapeTableCell(strings.Join(e.Cells, "; ")+" of "+e.Drill),
+			trackrecord.EscapeTableCell(strings.Join(e.ClaimAndGuardIDs, ", ")),
+			trackrecord.EscapeTableCell(e.Reason), "`"+trackrecord.EscapeTableCell(e.UpstreamSource)+"`")
 	}
 }
 
 // coverage writes which rows cover each case, and what is not covered.
 func (p page) coverage(b *strings.Builder) {
-	if len(p.Cases) == 0 {
+	if len(p.CoverageCases) == 0 {
 		return
 	}
 	b.WriteString("\n## By situation\n\n")
 	trackrecord.WriteRow(b, "Situation", "Cells", "Not covered")
 	trackrecord.WriteHeaderRule(b, 3)
-	for _, s := range p.Cases {
-		trackrecord.WriteRow(b, trackrecord.EscapeCell(s.What), cmp.Or(listByScenario(s.Rows), "none"),
-			trackrecord.EscapeCell(s.NotCovered))
+	for _, s := range p.CoverageCases {
+		trackrecord.WriteRow(b, trackrecord.EscapeTableCell(s.Description), cmp.Or(listByScenario(s.CoveringRows), "none"),
+			trackrecord.EscapeTableCell(s.NotCovered))
 	}
 }
 

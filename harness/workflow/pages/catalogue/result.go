@@ -54,7 +54,7 @@ const outcomeID = "outcome"
 func disagreements(v judge.Verdict) []string {
 	var out []string
 	for _, c := range v.Claims {
-		if c.Status != judge.Held {
+		if c.Status != judge.StatusHeld {
 			out = append(out, c.ID)
 		}
 	}
@@ -73,7 +73,7 @@ func surprising(g judge.GuardResult) bool {
 	if g.Expected == nil || g.Worst == nil {
 		return false
 	}
-	foreseen, broken := *g.Expected > g.Limit, g.Status == judge.Broken
+	foreseen, broken := *g.Expected > g.Limit, g.Status == judge.StatusBroken
 	worse := *g.Worst > *g.Expected && number(*g.Worst) != number(*g.Expected) // ratios carry rounding errors
 	return foreseen != broken || broken && worse
 }
@@ -105,10 +105,10 @@ func (s cellResult) observed(id string) string {
 // observedSuffix returns ", observed ..." for a claim that did not hold, and "" otherwise.
 func (s cellResult) observedSuffix(id string) string {
 	i := claimAt(s.representative.Verdict, id)
-	if i < 0 || s.predicted(id) == s.observed(id) || len(s.runs) == 0 || s.representative.Verdict.Claims[i].Status == judge.Held {
+	if i < 0 || s.predicted(id) == s.observed(id) || len(s.runs) == 0 || s.representative.Verdict.Claims[i].Status == judge.StatusHeld {
 		return ""
 	}
-	return ", observed " + trackrecord.EscapeCell(s.observed(id))
+	return ", observed " + trackrecord.EscapeTableCell(s.observed(id))
 }
 
 // unsafe returns the IDs of the exceeded guards. It uses the prediction if the cell was not run.

@@ -15,12 +15,12 @@ import (
 // ReproduceCommand returns the command line that runs only this cell, with its versions and
 // non-default parameters.
 func ReproduceCommand(c plan.Cell) (string, error) {
-	s, params, err := c.Load()
+	s, params, err := c.LoadScenario()
 	if err != nil {
 		return "", err
 	}
 	words := []string{"reckon", "run", drills.ScenarioPrefix + c.Scenario}
-	if c.Provider != cluster.Default {
+	if c.Provider != cluster.DefaultProvider {
 		words = append(words, "--provider", c.Provider)
 	}
 	chosen := scenario.VersionedComponents(s, cluster.CapabilitiesOf(c.Provider))
@@ -49,7 +49,7 @@ func isFromManifest(params any, name string) bool {
 	if !ok || holder.Source().UserRollout == nil {
 		return false
 	}
-	_, ok = holder.Source().UserRollout.Fields[name]
+	_, ok = holder.Source().UserRollout.FieldPathByParam[name]
 	return ok
 }
 

@@ -50,7 +50,7 @@ func WriteIndex(w io.Writer, recorded []Baseline) error {
 	WriteHeaderRule(&b, 4)
 	plans := planCache{}
 	for _, drill := range drillsOf(recorded) {
-		d, err := drills.LoadShipped(drill)
+		d, err := drills.LoadBuiltIn(drill)
 		if err != nil {
 			return err
 		}
@@ -59,14 +59,15 @@ func WriteIndex(w io.Writer, recorded []Baseline) error {
 			if r.Verdict.Drill != drill {
 				continue
 			}
-			if _, err := plans.cell(IssueCell{Drill: drill, Kubernetes: chosenKubernetes(r.Verdict), Cell: r.Verdict.Cell}); err != nil {
+			if _, err := plans.cell(IssueCell{Drill: drill, KubernetesVersion: chosenKubernetes(r.Verdict),
+				Cell: r.Verdict.Cell}); err != nil {
 				return fmt.Errorf("%s: %w", r.Dir, err)
 			}
 			if all++; r.Verdict.Outcome == judge.Pass {
 				held++
 			}
 		}
-		WriteRow(&b, fmt.Sprintf("[%s](%s)", drill, drill), EscapeCell(d.Metadata.Summary), fmt.Sprint(all), fmt.Sprint(held))
+		WriteRow(&b, fmt.Sprintf("[%s](%s)", drill, drill), EscapeTableCell(d.Metadata.Summary), fmt.Sprint(all), fmt.Sprint(held))
 	}
 	b.WriteString(indexTail)
 	_, err := io.WriteString(w, b.String())

@@ -16,22 +16,22 @@ type Issue struct {
 	// URL links to the report, and Summary describes it in one sentence.
 	URL     string `json:"url"`
 	Summary string `json:"about"`
-	// Bad and UnaffectedVersion are the affected and unaffected versions according to the report.
-	Bad  string `json:"bad"`
-	Good string `json:"good"`
-	// Source cites the controller's source code (file, line and version) if it contradicts the
+	// AffectedVersion and UnaffectedVersion are the affected and unaffected versions according to the report.
+	AffectedVersion   string `json:"bad"`
+	UnaffectedVersion string `json:"good"`
+	// ContradictingSource cites the controller's source code (file, line and version) if it contradicts the
 	// report.
-	Source string `json:"source,omitempty"`
-	// Runs lists the cells that reproduce the issue, if any.
-	Runs []IssueCell `json:"runs,omitempty"`
+	ContradictingSource string `json:"source,omitempty"`
+	// ReproducingCells lists the cells that reproduce the issue, if any.
+	ReproducingCells []IssueCell `json:"runs,omitempty"`
 }
 
 // IssueCell names a cell that reproduces an issue, and its relevant claims and guards.
 type IssueCell struct {
 	Drill string `json:"drill"`
-	// Kubernetes overrides the drill's version, which then appears in the cell's name.
-	Kubernetes string `json:"kubernetes,omitempty"`
-	Cell       string `json:"cell"`
+	// KubernetesVersion overrides the drill's version, which then appears in the cell's name.
+	KubernetesVersion string `json:"kubernetes,omitempty"`
+	Cell              string `json:"cell"`
 	// ResultIDs lists the IDs of the claims and guards to display.
 	ResultIDs []string `json:"shows"`
 
@@ -54,13 +54,14 @@ func Load(source string, text []byte) ([]Issue, error) {
 	plans := planCache{}
 	for i, issue := range list.Issues {
 		at := doc.Root().Find("issues").Index(i)
-		for field, value := range map[string]string{"url": issue.URL, "about": issue.Summary, "bad": issue.Bad, "good": issue.Good} {
+		for field, value := range map[string]string{"url": issue.URL, "about": issue.Summary, "bad": issue.AffectedVersion,
+			"good": issue.UnaffectedVersion} {
 			if value == "" {
 				return nil, at.Errorf("%s is missing", field)
 			}
 		}
-		for j := range issue.Runs {
-			run := &issue.Runs[j]
+		for j := range issue.ReproducingCells {
+			run := &issue.ReproducingCells[j]
 			if run.cell, err = plans.cell(*run); err != nil {
 				return nil, at.Find("runs").Index(j).Errorf("%v", err)
 			}
@@ -78,13 +79,13 @@ type planCache map[[2]string]*plan.Plan
 
 // cell finds r in its drill's current plan.
 func (p planCache) cell(r IssueCell) (plan.Cell, error) {
-	of := [2]string{r.Drill, r.Kubernetes}
+	of := [2]string{r.Drill, r.KubernetesVersion}
 	if p[of] == nil {
 		d, err := drills.Find(r.Drill)
 		if err != nil {
 			return plan.Cell{}, err
 		}
-		if p[of], err = plan.New(d, plan.Overrides{Kubernetes: r.Kubernetes}); err != nil {
+		if p[of], err = plan.New(d, plan.Overrides{KubernetesVersion: r.KubernetesVersion}); err != nil {
 			return plan.Cell{}, err
 		}
 	}

@@ -2,8 +2,8 @@ package trackrecord
 
 import "strings"
 
-// EscapeCell escapes text for a Markdown table cell.
-func EscapeCell(text string) string {
+// EscapeTableCell escapes text for a Markdown table cell.
+func EscapeTableCell(text string) string {
 	return strings.NewReplacer("|", `\|`, "\n", " ").Replace(text)
 }
 

@@ -45,12 +45,12 @@ func sameVersions(c plan.Cell, v judge.Verdict) bool {
 // PredictedVerdict returns a verdict with predictions but no observations, for a cell that was not
 // run.
 func PredictedVerdict(c plan.Cell) (judge.Verdict, error) {
-	s, params, err := c.Load()
+	s, params, err := c.LoadScenario()
 	if err != nil {
 		return judge.Verdict{}, err
 	}
 	p, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(c.Versions),
-		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.Guards})
+		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits})
 	if err != nil {
 		return judge.Verdict{}, err
 	}

@@ -22,8 +22,8 @@ Made of [public-issues.yaml](public-issues.yaml) and of the verdicts in [baselin
 
 `
 
-// NotRun is the text shown for a cell without a committed recording.
-const NotRun = "not run"
+// NotRunLabel is the text shown for a cell without a committed recording.
+const NotRunLabel = "not run"
 
 // Write writes the issues and their cells as Markdown. Cells without a recording are marked
 // NotRunLabel.
@@ -33,7 +33,7 @@ func Write(w io.Writer, issues []Issue, recorded []Baseline) error {
 	WriteRow(&b, "Report", "What happens")
 	WriteHeaderRule(&b, 2)
 	for _, issue := range issues {
-		WriteRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeCell(issue.Summary))
+		WriteRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeTableCell(issue.Summary))
 	}
 	for _, issue := range issues {
 		if err := issue.write(&b, recorded); err != nil {
@@ -45,11 +45,12 @@ func Write(w io.Writer, issues []Issue, recorded []Baseline) error {
 }
 
 func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
-	fmt.Fprintf(b, "\n## %s\n\n[The report](%s): %s.\n\n- Bad: %s.\n- Good: %s.\n", i.short(), i.URL, i.Summary, i.Bad, i.Good)
-	if i.Source != "" {
-		fmt.Fprintf(b, "- The source says: %s.\n", i.Source)
+	fmt.Fprintf(b, "\n## %s\n\n[The report](%s): %s.\n\n- Bad: %s.\n- Good: %s.\n", i.short(), i.URL, i.Summary,
+		i.AffectedVersion, i.UnaffectedVersion)
+	if i.ContradictingSource != "" {
+		fmt.Fprintf(b, "- The source says: %s.\n", i.ContradictingSource)
 	}
-	if len(i.Runs) == 0 {
+	if len(i.ReproducingCells) == 0 {
 		b.WriteString("\nNo drill shows it yet.\n")
 		return nil
 	}
@@ -57,12 +58,12 @@ func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
 	WriteRow(b, "Cell", "Seen")
 	WriteHeaderRule(b, 2)
 	var commands []string
-	for _, run := range i.Runs {
+	for _, run := range i.ReproducingCells {
 		observed, err := run.describe(recorded)
 		if err != nil {
 			return fmt.Errorf("cell %s: %w", run.Cell, err)
 		}
-		WriteRow(b, EscapeCell(run.cell.Name), observed)
+		WriteRow(b, EscapeTableCell(run.cell.Name), observed)
 		command, err := ReproduceCommand(run.cell)
 		if err != nil {
 			return fmt.Errorf("cell %s: %w", run.Cell, err)
@@ -83,7 +84,7 @@ func (r IssueCell) describe(recorded []Baseline) (string, error) {
 			return "", err
 		}
 		parts, err := describeResults(predicted, r.ResultIDs, false)
-		return strings.Join(append([]string{NotRun}, parts...), "; "), err
+		return strings.Join(append([]string{NotRunLabel}, parts...), "; "), err
 	}
 	parts, err := describeResults(runs[0].Verdict, r.ResultIDs, true)
 	return strings.Join(append(parts, link(runs)), "; "), err
@@ -121,14 +122,14 @@ func describeResults(v judge.Verdict, ids []string, ran bool) ([]string, error) 
 		case predicted != "" && !strings.HasPrefix(observed, predicted):
 			observed += " (predicted " + predicted + ")"
 		}
-		out = append(out, EscapeCell(id+" "+observed))
+		out = append(out, EscapeTableCell(id+" "+observed))
 	}
 	return out, nil
 }
 
 // statusSuffix returns the status in bold for a claim that did not hold, and "" otherwise.
 func statusSuffix(s judge.Status) string {
-	if s == judge.Held {
+	if s == judge.StatusHeld {
 		return ""
 	}
 	return " **" + strings.ToUpper(string(s)) + "**"
@@ -146,7 +147,7 @@ func worst(g judge.GuardResult) string {
 	switch {
 	case g.Worst == nil:
 		return "nothing seen"
-	case g.Status != judge.Broken:
+	case g.Status != judge.StatusBroken:
 		return number(*g.Worst)
 	}
 	return fmt.Sprintf("%s, above %s for %s s", number(*g.Worst), number(g.Limit), number(g.AboveSec))
@@ -169,12 +170,12 @@ func (i Issue) anchor() string {
 	return strings.NewReplacer("/", "", "#", "").Replace(strings.ToLower(i.short()))
 }
 
-// Link returns a Markdown link to the issue's section in the track record.
-func (i Issue) Link() string {
+// MarkdownLink returns a Markdown link to the issue's section in the track record.
+func (i Issue) MarkdownLink() string {
 	return fmt.Sprintf("[#%s](track-record.md#%s)", path.Base(i.URL), i.anchor())
 }
 
 // HasCell reports whether c is one of the cells that reproduce the issue.
 func (i Issue) HasCell(c plan.Cell) bool {
-	return slices.ContainsFunc(i.Runs, func(r IssueCell) bool { return r.cell.Drill == c.Drill && r.cell.Name == c.Name })
+	return slices.ContainsFunc(i.ReproducingCells, func(r IssueCell) bool { return r.cell.Drill == c.Drill && r.cell.Name == c.Name })
 }

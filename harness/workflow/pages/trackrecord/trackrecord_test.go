@@ -58,8 +58,9 @@ func recorded(version string, repetition int) trackrecord.Baseline {
 		Drill: "rollback-versions", Cell: "rollback-window[argo-rollouts=v1.8.2,routing=services]",
 		Scenario: "rollback-window", Repetition: repetition,
 		Claims: []judge.ClaimResult{{ID: "exposure", Predicted: "100, first at 1 available",
-			Observed: "100, first at 2 | 3", Status: judge.Broken}},
-		Guards:     []judge.GuardResult{{ID: "overload", Limit: 1.5, Expected: &expected, Worst: &worst, AboveSec: 12.5, Status: judge.Broken}},
+			Observed: "100, first at 2 | 3", Status: judge.StatusBroken}},
+		Guards: []judge.GuardResult{{ID: "overload", Limit: 1.5, Expected: &expected, Worst: &worst,
+			AboveSec: 12.5, Status: judge.StatusBroken}},
 		Components: []recording.Component{{Name: "argo-rollouts", Version: version}},
 	}}
 }
@@ -119,10 +120,10 @@ func TestUnknownClaimIsAnError(t *testing.T) {
 // For every cell of every built-in drill, planning the printed command gives the same cell.
 func TestCommandsRunTheirCells(t *testing.T) {
 	t.Parallel()
-	for _, name := range drills.Shipped() {
+	for _, name := range drills.BuiltInNames() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d, err := drills.LoadShipped(name)
+			d, err := drills.LoadBuiltIn(name)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -152,11 +153,11 @@ func wantCell(t *testing.T, command string, want plan.Cell) {
 	for i := 3; i < len(words); i += 2 {
 		switch value := words[i+1]; words[i] {
 		case "--set":
-			o.Set = append(o.Set, value)
+			o.ParamAssignments = append(o.ParamAssignments, value)
 		case "--version":
 			o.Versions = append(o.Versions, value)
 		case "--kubernetes":
-			o.Kubernetes = value
+			o.KubernetesVersion = value
 		case "--provider":
 			o.Provider = value
 		default:

@@ -17,7 +17,7 @@ import (
 
 func TestProvider(t *testing.T) {
 	binaries := tier.BinariesDir(t)
-	p := New(embedded.Config{Root: t.TempDir()}).SetDefaults().WithName("e2e").WithPath(binaries)
+	p := New(embedded.Config{ClustersDir: t.TempDir()}).SetDefaults().WithName("e2e").WithPath(binaries)
 	kubeconfig, err := p.Create(t.Context())
 	if err != nil {
 		t.Fatal(err)
