@@ -128,7 +128,7 @@ func TestMaxUnavailableIsCapped(t *testing.T) {
 	}
 }
 
-func ExampleFenceposts() {
+func ExampleResolveSurgeAndUnavailable() {
 	for _, replicas := range []int{1, 2, 3, 4, 10} {
 		surge, unavailable := ResolveSurgeAndUnavailable(replicas, Percent(25), Percent(25))
 		fmt.Println(replicas, surge, unavailable)
