@@ -33,6 +33,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
@@ -323,13 +324,13 @@ func (s *shop) startPods(ctx context.Context) {
 			return
 		}
 		for _, pod := range pods.Items {
-			if slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == "shop/started" }) ||
-				pod.Status.Phase != corev1.PodRunning {
+			if isStarted(pod) || pod.Status.Phase != corev1.PodRunning {
 				continue
 			}
 			before := pod.DeepCopy()
 			pod.Status.Conditions = append(pod.Status.Conditions, corev1.PodCondition{Type: "shop/started", Status: corev1.ConditionTrue})
 			_ = s.client.Status().Patch(ctx, &pod, client.StrategicMergeFrom(before)) // the pod may have been deleted
+			s.awaitStartedPodsInStatus(ctx)
 			break
 		}
 		select {
@@ -337,6 +338,32 @@ func (s *shop) startPods(ctx context.Context) {
 		case <-time.After(700 * time.Millisecond):
 		}
 	}
+}
+
+// awaitStartedPodsInStatus waits until the Rollouts' status counts exactly the started pods. Claims
+// about partly available versions need that state, which a busy controller would otherwise skip.
+// It gives up eventually, because some tests stop the controller.
+func (s *shop) awaitStartedPodsInStatus(ctx context.Context) {
+	_ = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, 15*time.Second, true, func(ctx context.Context) (bool, error) {
+		pods, rollouts, here := &corev1.PodList{}, &v1alpha1.RolloutList{}, client.InNamespace(s.namespace)
+		if err := errors.Join(s.client.List(ctx, pods, here), s.client.List(ctx, rollouts, here)); err != nil {
+			return false, err
+		}
+		uncounted := int32(0)
+		for _, pod := range pods.Items {
+			if pod.DeletionTimestamp == nil && isStarted(pod) {
+				uncounted++
+			}
+		}
+		for _, ro := range rollouts.Items {
+			uncounted -= ro.Status.AvailableReplicas
+		}
+		return uncounted == 0, nil
+	})
+}
+
+func isStarted(pod corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == "shop/started" })
 }
 
 // writes returns the ServiceAccount's writes according to the audit log.
