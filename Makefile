@@ -5,6 +5,8 @@ RECKON := bin/reckon
 CLI := reckon.dev/reckon/harness/cli
 # -s -w: no tables for debuggers; stack traces stay.
 STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' --long --always --dirty --abbrev=12 2>/dev/null) -X $(CLI).revisionTime=$(shell git log -1 --format=%ct 2>/dev/null)
+# Go's own default for GOPROXY, for machines that have Reckon but no Go.
+STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
 COMPONENTS := $(CURDIR)/bin/components
 
 .PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean

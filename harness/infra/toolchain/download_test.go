@@ -253,9 +253,10 @@ func TestIstiodComesFromDockerHubOrItsMirror(t *testing.T) {
 }
 
 func TestModuleProxies(t *testing.T) {
-	t.Parallel()
+	defer func(stamped string) { defaultModuleProxy = stamped }(defaultModuleProxy)
+	defaultModuleProxy = "https://default.example,direct"
 	for goproxy, want := range map[string][]string{
-		"":                                     {defaultModuleProxy},
+		"":                                     {"https://default.example"},
 		"https://a.example/,b.example|direct":  {"https://a.example", "https://b.example"},
 		"https://a.example,off,http://example": {"https://a.example"},
 		"off":                                  nil,

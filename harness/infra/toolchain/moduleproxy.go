@@ -13,8 +13,9 @@ import (
 	"golang.org/x/mod/sumdb/dirhash"
 )
 
-// defaultModuleProxy is what the go command uses when GOPROXY is not set.
-const defaultModuleProxy = "https://proxy.go.invalid"
+// defaultModuleProxy is what the go command uses when GOPROXY is not set. The Makefile copies it
+// from the Go distribution that builds Reckon.
+var defaultModuleProxy string
 
 // moduleProxies returns the proxies of a GOPROXY value, in order. As in Go, the list ends at
 // "off" and "direct".
@@ -37,7 +38,7 @@ func moduleProxies(goproxy string) []string {
 // has it. It returns the archive's path and checksum.
 func (s *releaseSource) moduleByProxy(ctx context.Context, f *fetcher, query, work string) (archive, sum string, err error) {
 	goproxy := lookup(s.session.env, "GOPROXY")
-	err = fmt.Errorf("%w, and GOPROXY=%s names no module proxy; unset it, or import a bundle", ErrNoGo, redactLogin(goproxy))
+	err = fmt.Errorf("%w, and GOPROXY=%s names no module proxy; set it to one, or import a bundle", ErrNoGo, redactLogin(goproxy))
 	archive = filepath.Join(work, "module.zip")
 	for _, proxy := range moduleProxies(goproxy) {
 		if sum, err = s.downloadModule(ctx, f, proxy, query, archive); err == nil || ctx.Err() != nil {
