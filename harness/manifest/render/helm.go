@@ -77,7 +77,7 @@ func runHelm(job helmJob) (map[string]string, error) {
 	}
 	// A template decides what its error says, and how much.
 	if err != nil && len(err.Error()) > maxErrorText {
-		err = fmt.Errorf("%.*s...", maxErrorText, err)
+		err = fmt.Errorf("%.*s (truncated)", maxErrorText, err)
 	}
 	return files, err
 }

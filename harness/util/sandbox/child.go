@@ -46,7 +46,7 @@ type (
 // integer from a float and an empty list from null; JSON loses the first and gob the second.
 var decoding, _ = cbor.DecOptions{
 	DefaultMapType:   reflect.TypeFor[map[string]any](),
-	IntDec:           cbor.IntDecConvertSigned,
+	IntDec:           cbor.IntDecConvertSignedOrFail,
 	UTF8:             cbor.UTF8DecodeInvalid,
 	MaxNestedLevels:  math.MaxUint16,
 	MaxArrayElements: math.MaxInt32,

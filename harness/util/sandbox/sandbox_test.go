@@ -41,7 +41,7 @@ func handle(m message) (message, error) {
 			sink = append(sink, make([]byte, 64<<20))
 		}
 	case "recurse":
-		recurse(0)
+		return message{PID: recurse(0)}, nil
 	case "panic":
 		panic("boom")
 	case "fail":

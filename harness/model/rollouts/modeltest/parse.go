@@ -89,8 +89,8 @@ const kinds = "rollback, script, count, basic, window, versions"
 
 // These limits keep a typo from causing a long run.
 const (
-	maxNumber corpustest.NumberLimit = 100000
-	maxSteps                         = 100
+	maxNumber = corpustest.NumberLimit(100000)
+	maxSteps  = 100
 )
 
 func parseSpec(words []string) (rollouts.Spec, error) {
