@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/upgrade"
 )
@@ -55,7 +56,7 @@ func (a *app) bisect(ctx context.Context, drill string, f *bisectFlags) error {
 	}
 	result, err := upgrade.Bisect(ctx, drill, &f.BisectOptions)
 	if result != nil && f.output == "json" {
-		if err := encodeJSON(a.Out, result); err != nil {
+		if err := report.EncodeJSON(a.Out, result); err != nil {
 			return err
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
@@ -105,8 +106,7 @@ func buildRequests(ctx context.Context, args, drills []string) ([]toolchain.Requ
 			return nil, err
 		}
 		for _, c := range p.Cells {
-			out = append(out, slices.DeleteFunc(engine.BuildRequests(c),
-				func(r toolchain.Request) bool { return slices.Contains(out, r) })...)
+			out = append(out, lists.Filter(engine.BuildRequests(c), func(r toolchain.Request) bool { return !slices.Contains(out, r) })...)
 		}
 	}
 	return out, nil
@@ -268,7 +268,7 @@ func encodeEntries(w io.Writer, entries []toolchain.ComponentVersions) error {
 			out[i].Offline = e.RegistryErr.Error()
 		}
 	}
-	return encodeJSON(w, out)
+	return report.EncodeJSON(w, out)
 }
 
 func (a *app) buildList(ctx context.Context, output string) error {
@@ -285,15 +285,12 @@ func (a *app) buildList(ctx context.Context, output string) error {
 	}
 	var rows [][]string
 	for _, e := range entries {
-		cached := cachedVersions(e.Cached)
-		if len(cached) == 0 {
-			cached = []string{"-"}
-		}
+		cached := cmp.Or(strings.Join(cachedVersions(e.Cached), ", "), "-")
 		available := strings.Join(e.Available, " ")
 		if e.RegistryErr != nil {
 			available += " (versions known to build: " + registryProblem(e.RegistryErr) + ")"
 		}
-		rows = append(rows, []string{e.Component, e.DefaultVersion, strings.Join(cached, ", "), available})
+		rows = append(rows, []string{e.Component, e.DefaultVersion, cached, available})
 	}
 	page := a.page()
 	page.PrintTable([]string{"COMPONENT", "DEFAULT", "CACHED", "CAN BE HAD"}, rows...)
@@ -302,17 +299,10 @@ func (a *app) buildList(ctx context.Context, output string) error {
 
 // cachedVersions lists each version once, with the total size of its cache entries.
 func cachedVersions(artifacts []toolchain.Artifact) []string {
-	var versions []string
 	sizes := map[string]int64{}
 	for _, a := range artifacts {
-		if _, known := sizes[a.Version]; !known {
-			versions = append(versions, a.Version)
-		}
 		sizes[a.Version] += a.SizeBytes
 	}
-	out := make([]string, len(versions))
-	for i, v := range versions {
-		out[i] = fmt.Sprintf("%s (%d MB)", v, sizes[v]>>20)
-	}
-	return out
+	versions := lists.Unique(lists.Map(artifacts, func(a toolchain.Artifact) string { return a.Version }))
+	return lists.Map(versions, func(v string) string { return fmt.Sprintf("%s (%d MB)", v, sizes[v]>>20) })
 }

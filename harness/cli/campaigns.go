@@ -22,10 +22,7 @@ func newCampaigns(a *app) *cobra.Command {
 			if err != nil {
 				return exit.UsageError(err)
 			}
-			if output == "json" {
-				return encodeJSON(a.Out, all)
-			}
-			return a.printCampaigns(results, all)
+			return a.printJSONOrText(output, all, func(page *report.Printer) { printCampaigns(page, results, all) })
 		},
 	}
 	addResultsFlag(cmd, &results)
@@ -64,18 +61,16 @@ func listCampaigns(results string) ([]campaignLine, error) {
 	return out, err
 }
 
-func (a *app) printCampaigns(results string, all []campaignLine) error {
-	page := a.page()
+func printCampaigns(page *report.Printer, results string, all []campaignLine) {
 	if len(all) == 0 {
 		page.Text("", "no campaign has begun in "+results)
-		return page.Err()
+		return
 	}
 	var rows [][]string
 	for _, c := range all {
 		rows = append(rows, []string{c.ID, fmt.Sprintf("%d of %d", c.Done, c.Runs), c.totals, c.State})
 	}
 	page.PrintTable([]string{"CAMPAIGN", "DONE", "OUTCOMES", "STATE"}, rows...)
-	return page.Err()
 }
 
 func campaignState(results string, m *campaign.Manifest, outcomes campaign.OutcomeCounts) string {

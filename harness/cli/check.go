@@ -111,10 +111,7 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 			return err
 		}
 	}
-	if code != exit.CodePass {
-		return &exit.Error{Code: code}
-	}
-	return nil
+	return exitWith(code, nil)
 }
 
 // shouldFail reports whether r has an unsafe finding that is not accepted, or a workload that the

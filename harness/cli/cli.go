@@ -19,6 +19,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/progress"
@@ -53,6 +54,15 @@ func Main(ctx context.Context, args []string, streams IO) int {
 		progress.PrintError(streams.Err, a.withCacheHint(code.Err).Error())
 	}
 	return code.Code
+}
+
+// exitWith returns err if it is not nil. Otherwise it returns an error that only sets the exit
+// code, or nil if that code is 0.
+func exitWith(code int, err error) error {
+	if err != nil || code == exit.CodePass {
+		return err
+	}
+	return &exit.Error{Code: code}
 }
 
 // shutdownSignals returns the signals that make a command clean up and exit. SIGHUP is left out if
@@ -134,10 +144,7 @@ func asGroup(cmd *cobra.Command) *cobra.Command {
 		if len(args) == 0 {
 			return nil
 		}
-		var names []string
-		for _, c := range cmd.Commands() {
-			names = append(names, c.Name())
-		}
+		names := lists.Map(cmd.Commands(), (*cobra.Command).Name)
 		return exit.UsageError(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(),
 			suggest.DidYouMean(args[0], names), strings.Join(names, ", ")))
 	}

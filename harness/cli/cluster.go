@@ -15,7 +15,9 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster/kind"
 	"reckon.dev/reckon/harness/infra/cluster/providers"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -162,11 +164,19 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	if of, _ := cluster.Describe(f.provider); of.UsesField(cluster.FieldWorkers) {
 		opts.Nodes = f.workers + 1
 	}
-	rollouts, err := a.buildRollouts(ctx, f, st) // build before starting a cluster: it may take half an hour
+	root, err := a.clustersDir()
+	if err != nil {
+		return exit.UsageError(err)
+	}
+	e, err := a.engine("", false, st)
+	if err != nil {
+		return exit.UsageError(err)
+	}
+	rollouts, err := f.buildRollouts(ctx, e, root) // build before starting a cluster: it may take half an hour
 	if err != nil {
 		return err
 	}
-	provider, err := a.provider(ctx, f, st)
+	provider, err := f.newProvider(ctx, e, root, st)
 	if err != nil {
 		return err
 	}
@@ -188,7 +198,7 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 	}
 	st.Printf("cluster %s is up: %s", c.Name(), c.Fidelity())
 	if f.output == "json" {
-		return encodeJSON(a.Out, map[string]string{"name": c.Name(), "provider": c.Provider(), "kubeconfig": c.Kubeconfig()})
+		return report.EncodeJSON(a.Out, map[string]string{"name": c.Name(), "provider": c.Provider(), "kubeconfig": c.Kubeconfig()})
 	}
 	fmt.Fprintf(a.Out, "export KUBECONFIG=%s\n", c.Kubeconfig())
 	return nil
@@ -196,41 +206,27 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 
 // buildRollouts builds the requested Argo Rollouts controller. It returns nil if none was
 // requested.
-func (a *app) buildRollouts(ctx context.Context, f upFlags, st *progress.Printer) (*engine.RolloutsAddon, error) {
+func (f *upFlags) buildRollouts(ctx context.Context, e *engine.Engine, root string) (*engine.RolloutsAddon, error) {
 	if f.rollouts == "" {
 		return nil, nil
 	}
-	root, err := a.clustersDir()
-	if err != nil {
-		return nil, exit.UsageError(err)
-	}
-	b, err := a.builder(st)
-	if err != nil {
-		return nil, exit.UsageError(err)
-	}
 	dir, version := plan.SplitVersion(f.rollouts)
-	artifact, err := b.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, SourceDir: dir,
+	artifact, err := e.Builder.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, SourceDir: dir,
 		SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.CapabilityKubelet)})
 	if err != nil {
 		return nil, exit.BuildError(ctx, err)
 	}
-	return &engine.RolloutsAddon{Builder: b, Clock: a.Clock, ClustersDir: root,
+	return &engine.RolloutsAddon{Builder: e.Builder, Clock: e.Clock, ClustersDir: root,
 		Artifacts: engine.Artifacts{scenario.ArgoRollouts: artifact}}, nil
 }
 
-// provider returns the provider for `reckon cluster up` and builds the binaries that it needs.
-func (a *app) provider(ctx context.Context, f upFlags, st *progress.Printer) (cluster.Provider, error) {
-	root, err := a.clustersDir()
-	if err != nil {
-		return nil, exit.UsageError(err)
-	}
-	e, err := a.engine("", false, st)
-	if err != nil {
-		return nil, exit.UsageError(err)
-	}
+// newProvider returns the cluster provider that --provider names, after building the binaries that
+// it needs. Its clusters are stored below root.
+func (f *upFlags) newProvider(ctx context.Context, e *engine.Engine, root string, st *progress.Printer) (cluster.Provider, error) {
 	m := providers.Config{ClustersDir: root, Builder: e.Builder, KubernetesVersion: f.version, NodeImage: f.nodeImage,
 		OnProgress: func(step string) { st.Printf("%s", step) }}
 	if !cluster.CapabilitiesOf(f.provider).Has(cluster.CapabilityKubelet) { // a real node's image already contains the binaries
+		var err error
 		if m.Artifacts, err = e.Build(ctx,
 			plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
 			return nil, exit.BuildError(ctx, err)
@@ -301,7 +297,7 @@ func chooseCluster(all []cluster.Summary, args []string) (cluster.Summary, error
 		return cluster.Summary{}, fmt.Errorf("%w: %q%s; see reckon cluster list", cluster.ErrNotFound, args[0],
 			suggest.DidYouMean(args[0], namesOf(all)))
 	}
-	up := slices.DeleteFunc(slices.Clone(all), func(c cluster.Summary) bool { return !c.Detached })
+	up := lists.Filter(all, func(c cluster.Summary) bool { return c.Detached })
 	switch len(up) {
 	case 0:
 		return cluster.Summary{}, errors.New("there is no cluster of `reckon cluster up`")
@@ -312,11 +308,7 @@ func chooseCluster(all []cluster.Summary, args []string) (cluster.Summary, error
 }
 
 func namesOf(clusters []cluster.Summary) []string {
-	out := make([]string, len(clusters))
-	for i, c := range clusters {
-		out[i] = c.Name
-	}
-	return out
+	return lists.Map(clusters, func(c cluster.Summary) string { return c.Name })
 }
 
 func (a *app) allClusters(ctx context.Context) ([]cluster.Summary, error) {
@@ -355,7 +347,7 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 		return exit.UsageError(err)
 	}
 	if output == "json" {
-		return encodeJSON(a.Out, clusters)
+		return report.EncodeJSON(a.Out, clusters)
 	}
 	var rows [][]string
 	for _, c := range clusters {

@@ -61,10 +61,7 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	if !a.quiet {
 		fmt.Fprintln(a.Err, report.ComparisonSummary(c))
 	}
-	if code == exit.CodePass {
-		return nil
-	}
-	return &exit.Error{Code: code}
+	return exitWith(code, nil)
 }
 
 // comparisonExitCode follows diff: 0 if nothing differs and 1 if something does. An incomplete

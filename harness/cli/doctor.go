@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -70,7 +71,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 			return err
 		}
 	}
-	if bad := countFailures(all); bad > 0 {
+	if bad := lists.Count(all, func(d diagnosis) bool { return !d.ok && !d.optional }); bad > 0 {
 		return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("%d lacks: see above", bad)}
 	}
 	return nil
@@ -84,11 +85,6 @@ func withDiagnosisTimeout(ctx context.Context, diagnose func(context.Context) []
 	ctx, cancel := context.WithTimeoutCause(ctx, diagnosisTimeout, fmt.Errorf("no answer within %s", diagnosisTimeout))
 	defer cancel()
 	return diagnose(ctx)
-}
-
-// countFailures counts the failed checks that are not optional.
-func countFailures(all []diagnosis) int {
-	return len(all) - len(slices.DeleteFunc(slices.Clone(all), func(f diagnosis) bool { return !f.ok && !f.optional }))
 }
 
 func (a *app) printDiagnoses(findings []diagnosis) {
@@ -114,7 +110,7 @@ func (a *app) printDiagnosesJSON(findings []diagnosis) error {
 	for _, f := range findings {
 		out = append(out, line{f.ok, f.optional, f.what})
 	}
-	return encodeJSON(a.Out, out)
+	return report.EncodeJSON(a.Out, out)
 }
 
 func diagnosePlatform() diagnosis {
@@ -129,7 +125,7 @@ func (a *app) diagnoseNonLinux(context.Context) []diagnosis {
 func diagnoseGo(ctx context.Context) diagnosis {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	if ctx.Err() != nil {
-		return diagnosis{ok: false, what: fmt.Sprintf("the go command: %v", context.Cause(ctx))}
+		return diagnosis{what: fmt.Sprintf("the go command: %v", context.Cause(ctx))}
 	}
 	if err != nil {
 		return diagnosis{optional: true, what: "no go command in PATH: components can be downloaded or imported, and not compiled"}
@@ -157,13 +153,13 @@ func diagnoseDisk(dir string) diagnosis {
 				what: fmt.Sprintf("%d GB free at %s: downloaded components take 1 GB, compiling them about 10", free>>30, dir)}
 		}
 	}
-	return diagnosis{ok: false, what: "the free disk space cannot be read"}
+	return diagnosis{what: "the free disk space cannot be read"}
 }
 
 func diagnoseMemory() diagnosis {
 	text, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
-		return diagnosis{ok: false, what: "the free memory cannot be read"}
+		return diagnosis{what: "the free memory cannot be read"}
 	}
 	var kb uint64
 	for line := range strings.Lines(string(text)) {
@@ -179,7 +175,7 @@ func diagnoseMemory() diagnosis {
 func diagnoseOpenFiles() diagnosis {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return diagnosis{ok: false, what: "the limit of open files cannot be read"}
+		return diagnosis{what: "the limit of open files cannot be read"}
 	}
 	return diagnosis{ok: limit.Max >= minOpenFiles,
 		what: fmt.Sprintf("%d open files allowed: four clusters at a time want %d (ulimit -n)", limit.Max, minOpenFiles)}
@@ -188,7 +184,7 @@ func diagnoseOpenFiles() diagnosis {
 func (a *app) diagnoseRegistry(ctx context.Context) diagnosis {
 	b, err := a.builder(a.newStatus())
 	if err != nil {
-		return diagnosis{ok: false, what: err.Error()}
+		return diagnosis{what: err.Error()}
 	}
 	if _, err := b.Versions(ctx, toolchain.Catalogue()[0].Name); err != nil {
 		return diagnosis{optional: true, what: registryProblem(err)}

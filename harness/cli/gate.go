@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -165,11 +164,7 @@ func (a *app) decide(f *upgrade.Gate, sides upgrade.GateRuns, codes []int, outpu
 	if err != nil {
 		return err
 	}
-	var swaps []judge.Verdict
-	for _, r := range sides[2] {
-		swaps = append(swaps, r.Verdict)
-	}
-	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, swaps)
+	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[2]))
 	d.Notes = runVersionNotes(slices.Concat(sides[:]...))
 	code := exit.MostSevereCode(append(codes, exit.CodeForOutcome(d.Outcome)))
 	switch output {
@@ -182,8 +177,5 @@ func (a *app) decide(f *upgrade.Gate, sides upgrade.GateRuns, codes []int, outpu
 	default:
 		err = report.GateText(a.Out, d, a.textOptions())
 	}
-	if err != nil || code == exit.CodePass {
-		return err
-	}
-	return &exit.Error{Code: code}
+	return exitWith(code, err)
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
-	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/workflow/engine"
@@ -185,7 +184,7 @@ func (a *app) importEvidence(ctx context.Context, files []importer.File, f impor
 	if f.output == "text" {
 		out.Run.Verdict.Notes = a.printSkippedNotes(out.Run.Verdict.Notes)
 	}
-	return a.printObservedRuns([]report.RunData{out.Run}, []engine.RunDir{out.Dir}, f.output)
+	return a.printObservedRun(out.Run, out.Dir, f.output)
 }
 
 // printSkippedNotes prints the notes about claims that could not be evaluated, and returns the

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -57,13 +58,7 @@ func (a *app) judge(dirs []string, output string) error {
 		codes = append(codes, exit.CodeForOutcome(run.Verdict.Outcome))
 	}
 	code := exit.MostSevereCode(codes)
-	if err := errors.Join(a.print(runs, output, code), a.printSummary(runs, 0, output)); err != nil {
-		return err
-	}
-	if code == exit.CodePass {
-		return nil
-	}
-	return &exit.Error{Code: code}
+	return exitWith(code, errors.Join(a.print(runs, output, code), a.printSummary(runs, 0, output)))
 }
 
 // checkRunDir returns a usage error if dir does not exist, so that a mistyped path is not reported
@@ -84,8 +79,8 @@ func (a *app) warnIfVerdictChanged(dir string, v judge.Verdict) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	now, renderErr := verdictText(v)
-	if err == nil && renderErr == nil && string(old) != now {
+	var now strings.Builder
+	if err == nil && report.JSON(&now, v) == nil && string(old) != now.String() {
 		progress.PrintError(a.Err, fmt.Sprintf("%s: the verdict differs from the one in %s", dir, engine.VerdictFile))
 	}
 }

@@ -10,9 +10,9 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/scenarios"
 )
@@ -49,17 +49,21 @@ func newScenarios(a *app) *cobra.Command {
 // page returns a writer for text and tables on standard output.
 func (a *app) page() *report.Printer { return report.NewPrinter(a.Out, a.textOptions().Width) }
 
-func (a *app) list(all []listEntry, output string) error {
+// printJSONOrText prints v as JSON if output is "json", and otherwise calls printText.
+func (a *app) printJSONOrText(output string, v any, printText func(*report.Printer)) error {
 	if output == "json" {
-		return encodeJSON(a.Out, all)
+		return report.EncodeJSON(a.Out, v)
 	}
-	// Omit the header row, because scripts read the first column.
-	page, rows := a.page(), [][]string{}
-	for _, l := range all {
-		rows = append(rows, []string{l.Name, l.Summary})
-	}
-	page.PrintColumns(rows...)
+	page := a.page()
+	printText(page)
 	return page.Err()
+}
+
+func (a *app) list(all []listEntry, output string) error {
+	return a.printJSONOrText(output, all, func(page *report.Printer) {
+		// Omit the header row, because scripts read the first column.
+		page.PrintColumns(lists.Map(all, func(l listEntry) []string { return []string{l.Name, l.Summary} })...)
+	})
 }
 
 // scenarioDescription lists a scenario's requirements, components, parameters and guards.
@@ -99,14 +103,10 @@ func (a *app) describe(name, output string) error {
 		}
 	}
 	d.Guards = s.Guards
-	if output == "json" {
-		return encodeJSON(a.Out, d)
-	}
-	return a.printDescription(d, needs.String())
+	return a.printJSONOrText(output, d, func(page *report.Printer) { d.print(page, needs.String()) })
 }
 
-func (a *app) printDescription(d scenarioDescription, needs string) error {
-	page := a.page()
+func (d scenarioDescription) print(page *report.Printer, needs string) {
 	page.Text("", d.Name+": "+d.Summary)
 	page.Text("needs: ", needs)
 	for _, provider := range cluster.Providers() {
@@ -128,7 +128,6 @@ func (a *app) printDescription(d scenarioDescription, needs string) error {
 		}
 		page.PrintTable([]string{"GUARD", "MEANING"}, rows...)
 	}
-	return page.Err()
 }
 
 func newDrills(a *app) *cobra.Command {
@@ -151,10 +150,4 @@ func newDrills(a *app) *cobra.Command {
 	}
 	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
-}
-
-func verdictText(v judge.Verdict) (string, error) {
-	var text strings.Builder
-	err := report.JSON(&text, v)
-	return text.String(), err
 }

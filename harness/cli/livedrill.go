@@ -116,7 +116,7 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 		return exit.AccessError(err)
 	}
 	if output == "json" {
-		return encodeJSON(a.Out, struct {
+		return report.EncodeJSON(a.Out, struct {
 			*livedrill.Plan
 			Hash string `json:"hash"`
 		}{p, p.Hash()})
@@ -232,7 +232,9 @@ func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f
 		codes = append(codes, liveDrillExitCode(ctx, playErr))
 	}
 	code := exit.MostSevereCode(codes)
-	err = a.printLiveRun(result, f.output, code)
+	if result.Run.Verdict.Outcome != "" {
+		err = a.printRuns([]report.RunData{result.Run}, []engine.RunDir{result.Dir}, "", 0, f.output, code)
+	}
 	if livedrill.IsDeliberateStop(playErr) {
 		progress.PrintError(a.Err, "stopped: "+playErr.Error())
 	} else if playErr != nil {
@@ -246,25 +248,7 @@ func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f
 		}
 		fmt.Fprintln(to, report.Sanitize(result.RestoredState))
 	}
-	if err != nil || code == exit.CodePass {
-		return err
-	}
-	return &exit.Error{Code: code}
-}
-
-// printLiveRun prints the report of a drill, if it has one.
-func (a *app) printLiveRun(result livedrill.Result, output string, code int) error {
-	if result.Run.Verdict.Outcome == "" {
-		return nil
-	}
-	runs := []report.RunData{result.Run}
-	if err := a.print(runs, output, code); err != nil {
-		return err
-	}
-	if output == "text" {
-		a.printPaths(runs, []engine.RunDir{result.Dir}, "")
-	}
-	return a.printSummary(runs, 0, output)
+	return exitWith(code, err)
 }
 
 // liveDrillExitCode returns the exit code of a drill that ended early with err.

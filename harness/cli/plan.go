@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -67,22 +66,18 @@ is written, and read access is enough. -o role prints the RBAC objects for the r
 }
 
 func (a *app) outputPlan(p *plan.Plan, output string) error {
-	if output != "json" {
-		return a.printPlan(p)
-	}
-	return encodeJSON(a.Out, struct {
+	return a.printJSONOrText(output, struct {
 		*plan.Plan
 		Hash  string   `json:"hash"`
 		Notes []string `json:"notes,omitempty"`
-	}{p, p.Hash(), planVersionNotes(p)})
+	}{p, p.Hash(), planVersionNotes(p)}, func(page *report.Printer) { printPlan(page, p) })
 }
 
-func (a *app) printPlan(p *plan.Plan) error {
+func printPlan(page *report.Printer, p *plan.Plan) {
 	cells := fmt.Sprintf("%d cells", len(p.Cells))
 	if len(p.Cells) == 1 {
 		cells = "1 cell"
 	}
-	page := a.page()
 	page.Text("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells,
 		p.ExpectedDuration().Round(time.Second), p.Parallel, p.Hash()))
 	page.Text("", "")
@@ -100,7 +95,6 @@ func (a *app) printPlan(p *plan.Plan) error {
 	for _, line := range resourceNotes(p) {
 		page.Text("", line)
 	}
-	return page.Err()
 }
 
 func clusterOf(c plan.Cell) string {
@@ -124,11 +118,4 @@ func resourceNotes(p *plan.Plan) []string {
 		}
 	}
 	return append(out, "No other cluster and no other kubeconfig is touched.")
-}
-
-func encodeJSON(w io.Writer, v any) error {
-	e := json.NewEncoder(w)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	return e.Encode(v)
 }

@@ -14,6 +14,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -101,17 +102,14 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		}
 		keys = append(keys, key)
 	}
-	if output == "json" {
-		return encodeJSON(a.Out, keys)
-	}
-	page := a.page()
-	for i, k := range keys {
-		if i > 0 {
-			page.Text("", "")
+	return a.printJSONOrText(output, keys, func(page *report.Printer) {
+		for i, k := range keys {
+			if i > 0 {
+				page.Text("", "")
+			}
+			printPrediction(page, k, p.Cells[i], basis)
 		}
-		printPrediction(page, k, p.Cells[i], basis)
-	}
-	return page.Err()
+	})
 }
 
 func newCellPrediction(cell string, p judge.Prediction) cellPrediction {
@@ -167,7 +165,7 @@ func printTables(page *report.Printer, tables []judge.Table) {
 	for _, t := range tables {
 		page.Text("", "")
 		page.Text("", t.Title)
-		page.PrintTable(strings.Split(strings.ToUpper(strings.Join(t.Head, "\t")), "\t"), t.Rows...)
+		page.PrintTable(lists.Map(t.Head, strings.ToUpper), t.Rows...)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/toolchain"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
@@ -34,15 +35,8 @@ func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cel
 
 // uncachedComponents returns the components that the cells need and that are not in the cache.
 func uncachedComponents(b *toolchain.Builder, cells []plan.Cell) []toolchain.Request {
-	var out []toolchain.Request
-	for _, c := range cells {
-		for _, req := range engine.BuildRequests(c) {
-			if !slices.Contains(out, req) && !b.IsCached(req) {
-				out = append(out, req)
-			}
-		}
-	}
-	return out
+	needed := lists.Unique(slices.Concat(lists.Map(cells, engine.BuildRequests)...))
+	return slices.DeleteFunc(needed, b.IsCached)
 }
 
 // describeBuildWait lists the components and estimates the longest time needed to get them.

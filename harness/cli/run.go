@@ -209,19 +209,19 @@ func (a *app) printResults(results []suite.Result, output, page string, codes ..
 	if missing > 0 && output == "markdown" { // must come first: the headline ignores missing runs
 		fmt.Fprintf(a.Out, "> **NOT DONE**: %d of %d runs have no verdict\n\n", missing, len(results))
 	}
+	return exitWith(code, a.printRuns(runs, dirs, page, missing, output, code))
+}
+
+// printRuns prints the verdicts of runs. Text output also lists the report paths and ends with a
+// summary line, which includes the number of missing verdicts.
+func (a *app) printRuns(runs []report.RunData, dirs []engine.RunDir, page string, missing int, output string, code int) error {
 	if err := a.print(runs, output, code); err != nil {
 		return err
 	}
 	if output == "text" {
 		a.printPaths(runs, dirs, page)
 	}
-	if err := a.printSummary(runs, missing, output); err != nil {
-		return err
-	}
-	if code == exit.CodePass {
-		return nil
-	}
-	return &exit.Error{Code: code}
+	return a.printSummary(runs, missing, output)
 }
 
 // printPaths prints the paths of the reports. For a large campaign it prints only those of runs
@@ -247,25 +247,17 @@ func (a *app) printSummary(runs []report.RunData, missing int, output string) er
 	if output != "text" {
 		return nil
 	}
-	return report.PrintTotals(a.Out, verdictsOf(runs), missing, a.textOptions())
-}
-
-func verdictsOf(runs []report.RunData) []judge.Verdict {
-	out := make([]judge.Verdict, len(runs))
-	for i, r := range runs {
-		out[i] = r.Verdict
-	}
-	return out
+	return report.PrintTotals(a.Out, report.Verdicts(runs), missing, a.textOptions())
 }
 
 func (a *app) print(runs []report.RunData, output string, code int) error {
 	switch output {
 	case "json":
-		return report.JSONRuns(a.Out, verdictsOf(runs), code)
+		return report.JSONRuns(a.Out, report.Verdicts(runs), code)
 	case "markdown":
 		return report.Markdown(a.Out, runs)
 	case "junit":
-		return report.JUnit(a.Out, verdictsOf(runs))
+		return report.JUnit(a.Out, report.Verdicts(runs))
 	}
 	if len(runs) == 0 {
 		return nil

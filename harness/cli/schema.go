@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/report"
 )
 
 func newSchema(a *app) *cobra.Command {
@@ -16,7 +17,7 @@ func newSchema(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return encodeJSON(a.Out, schema)
+			return report.EncodeJSON(a.Out, schema)
 		},
 	}
 }

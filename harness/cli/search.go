@@ -13,7 +13,9 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/search"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
@@ -76,13 +78,7 @@ With --confirm each script that is told is played on the real controller.
 	cmd.Flags().StringVar(&f.DrillFile, "drill", "", "write what is told to this drill file, which reckon run and reckon gate take")
 	addOutputFlag(cmd, &f.output, "text", "json")
 	completeBy(cmd, "version", completeVersion)
-	guards := search.RolloutGuards()
-	for _, name := range search.WorkloadGuards() {
-		if !slices.Contains(guards, name) {
-			guards = append(guards, name)
-		}
-	}
-	complete(cmd, "guard", guards)
+	complete(cmd, "guard", lists.Unique(slices.Concat(search.RolloutGuards(), search.WorkloadGuards())))
 	for _, flag := range []string{"from", "to"} {
 		complete(cmd, flag, toolchain.ComponentByName(scenario.ArgoRollouts).Known)
 	}
@@ -145,18 +141,12 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	}
 	out.ExitCode = exit.MostSevereCode(codes)
 	if f.output == "json" {
-		err = encodeJSON(a.Out, out)
+		err = report.EncodeJSON(a.Out, out)
 	} else {
 		err = s.Print(a.page(), out)
 	}
 	if err != nil {
 		return err
 	}
-	if err := s.WriteDrill(out.Faults); err != nil {
-		return exit.UsageError(err)
-	}
-	if out.ExitCode == exit.CodePass {
-		return nil
-	}
-	return &exit.Error{Code: out.ExitCode}
+	return exitWith(out.ExitCode, exit.UsageError(s.WriteDrill(out.Faults)))
 }

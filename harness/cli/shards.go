@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -36,7 +37,7 @@ func (a *app) printShardPlan(p *plan.Plan, shards int, output string) error {
 	}
 	switch list := strings.Join(names, ", "); output {
 	case "json":
-		return encodeJSON(a.Out, out)
+		return report.EncodeJSON(a.Out, out)
 	case "github": // JSON for fromJSON(); it is also valid YAML
 		_, err = fmt.Fprintf(a.Out, "{\"shard\": [%s]}\n", list)
 	case "gitlab":

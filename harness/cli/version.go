@@ -12,6 +12,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/report"
 )
 
 func newVersion(a *app) *cobra.Command {
@@ -21,10 +22,8 @@ func newVersion(a *app) *cobra.Command {
 		Short: "Print the versions of reckon, Go and every pinned component",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if output == "json" {
-				return encodeJSON(a.Out, currentVersions())
-			}
-			return a.printVersions(currentVersions())
+			v := currentVersions()
+			return a.printJSONOrText(output, v, v.print)
 		},
 	}
 	addOutputFlag(cmd, &output, "text", "json")
@@ -47,7 +46,7 @@ func currentVersions() versionInfo {
 	return out
 }
 
-func (a *app) printVersions(v versionInfo) error {
+func (v versionInfo) print(page *report.Printer) {
 	rows := [][]string{{"reckon", v.Reckon}, {"go", v.Go}}
 	for _, c := range toolchain.Catalogue() {
 		rows = append(rows, []string{c.Name, v.Components[c.Name]})
@@ -55,9 +54,7 @@ func (a *app) printVersions(v versionInfo) error {
 	if v.Commit != "" {
 		rows = append(rows, []string{"commit", v.Commit})
 	}
-	page := a.page()
 	page.PrintColumns(rows...)
-	return page.Err()
 }
 
 // The linker sets these (see the Makefile), because Go does not embed VCS information in a git

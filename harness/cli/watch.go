@@ -178,7 +178,7 @@ func (a *app) printWatchResult(out report.RunData, dir engine.RunDir, err error,
 	if err != nil {
 		return exit.AccessError(err)
 	}
-	return a.printObservedRuns([]report.RunData{out}, []engine.RunDir{dir}, f.output)
+	return a.printObservedRun(out, dir, f.output)
 }
 
 func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
@@ -199,22 +199,9 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 	return a.printWatchResult(out, dir, err, f)
 }
 
-// printObservedRuns prints watched or imported runs and returns an error with their worst exit
+// printObservedRun prints a run that was watched or imported, and returns the error for its exit
 // code.
-func (a *app) printObservedRuns(runs []report.RunData, dirs []engine.RunDir, output string) error {
-	var codes []int
-	for _, r := range runs {
-		codes = append(codes, exit.CodeForOutcome(r.Verdict.Outcome))
-	}
-	code := exit.MostSevereCode(codes)
-	if err := a.print(runs, output, code); err != nil {
-		return err
-	}
-	if output == "text" {
-		a.printPaths(runs, dirs, "")
-	}
-	if err := a.printSummary(runs, 0, output); err != nil || code == exit.CodePass {
-		return err
-	}
-	return &exit.Error{Code: code}
+func (a *app) printObservedRun(run report.RunData, dir engine.RunDir, output string) error {
+	code := exit.CodeForOutcome(run.Verdict.Outcome)
+	return exitWith(code, a.printRuns([]report.RunData{run}, []engine.RunDir{dir}, "", 0, output, code))
 }

@@ -1,5 +1,7 @@
 package report
 
+import "slices"
+
 // A predicted sequence has an order but no times. To draw it behind the observed line, each
 // observed value is matched with a predicted one.
 
@@ -15,28 +17,11 @@ type alignment struct {
 type missing struct{ predicted, after int }
 
 // followed reports whether the observed sequence equals the predicted one.
-func (a alignment) followed() bool {
-	for _, m := range a.match {
-		if m < 0 {
-			return false
-		}
-	}
-	return len(a.missing) == 0
-}
+func (a alignment) followed() bool { return !slices.Contains(a.match, -1) && len(a.missing) == 0 }
 
 // truncated reports whether the observed sequence is a prefix of the predicted one.
 func (a alignment) truncated() bool {
-	for _, m := range a.match {
-		if m < 0 {
-			return false
-		}
-	}
-	for _, m := range a.missing {
-		if m.after < len(a.match) {
-			return false
-		}
-	}
-	return true
+	return !slices.Contains(a.match, -1) && !slices.ContainsFunc(a.missing, func(m missing) bool { return m.after < len(a.match) })
 }
 
 // maxAlign is the maximum size of the longest-common-subsequence table.

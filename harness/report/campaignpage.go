@@ -1,20 +1,18 @@
 package report
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
-	"html/template"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
-
-var campaignPage = lazyTemplate("campaign.html.tmpl")
 
 // CampaignPage is the input for the HTML page that lists all runs of a campaign.
 type CampaignPage struct {
@@ -31,8 +29,6 @@ type LinkedRun struct {
 }
 
 type campaignView struct {
-	CSS          template.CSS
-	JS           template.JS
 	Campaign     CampaignPage
 	Answers      []badge
 	Story        string
@@ -75,10 +71,9 @@ func CampaignHTML(w io.Writer, c CampaignPage) error {
 			Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
 			RanIn: r.Verdict.Cluster.Facts[recording.RunLocationKey],
 		})
-		if f := fidelity(r.Verdict); !slices.Contains(v.Fidelities, f) {
-			v.Fidelities = append(v.Fidelities, f)
-		}
+		v.Fidelities = append(v.Fidelities, fidelity(r.Verdict))
 	}
+	v.Fidelities = lists.Unique(v.Fidelities)
 	first, second := totals("run", summaries)
 	v.Answers, v.Story = badges(combineSummaries(summaries)), first+second+"."
 	if c.RunsWithoutVerdict > 0 {
@@ -93,7 +88,7 @@ func CampaignHTML(w io.Writer, c CampaignPage) error {
 		{"scenario", choices(v.Rows, func(r campaignRow) []string { return []string{r.Verdict.Scenario} })},
 		{"version", choices(v.Rows, func(r campaignRow) []string { return r.Versions })},
 	}
-	return v.write(w)
+	return writePage(w, "campaign.html.tmpl", "campaign", v)
 }
 
 func last(of []badge) badge { return of[len(of)-1] }
@@ -106,36 +101,7 @@ func choices(rows []campaignRow, of func(campaignRow) []string) []string {
 			rowsWith[value]++
 		}
 	}
-	var out []string
-	for value, n := range rowsWith {
-		if n < len(rows) {
-			out = append(out, value)
-		}
-	}
-	slices.Sort(out)
-	return out
-}
-
-func (v campaignView) write(w io.Writer) error {
-	for _, name := range []string{"report.css", "campaign.css"} {
-		css, err := assets.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		v.CSS += template.CSS(css) // embedded in the binary, so trusted
-	}
-	js, err := assets.ReadFile("campaign.js")
-	if err != nil {
-		return err
-	}
-	v.JS = template.JS(js)
-	// Render to a buffer, so that a template error leaves no partial page.
-	var out bytes.Buffer
-	if err := campaignPage().Execute(&out, v); err != nil {
-		return fmt.Errorf("rendering the campaign: %w", err)
-	}
-	_, err = out.WriteTo(w)
-	return err
+	return lists.Filter(slices.Sorted(maps.Keys(rowsWith)), func(value string) bool { return rowsWith[value] < len(rows) })
 }
 
 // A sparkline is 1000 units wide and sparklineHeight high, with at most sparklinePoints values.

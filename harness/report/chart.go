@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // chart is the template data for the timeline: panels and lanes on one time axis. X coordinates are
@@ -74,8 +75,8 @@ func newChart(r RunData) (*chart, error) {
 	b.out.Caption = b.caption()
 	b.out.Ticks = b.x.ticks()
 	b.out.Hover.Seconds = (in.To - in.From).Seconds()
-	for i, p := range r.Prediction.Chart.Panels {
-		if err := b.panel(i, p); err != nil {
+	for _, p := range r.Prediction.Chart.Panels {
+		if err := b.panel(p); err != nil {
 			return nil, fmt.Errorf("chart panel %q: %w", p.Title, err)
 		}
 	}
@@ -141,22 +142,13 @@ func (b *chartBuilder) steps() {
 // findings marks the time at which each claim or guard broke.
 func (b *chartBuilder) findings() {
 	l := lane{Title: "What did not hold"}
-	put := func(class, label string, sec *float64, why string) {
-		if sec == nil {
-			return
+	for _, e := range evidenceOf(b.run.Verdict) {
+		if e.status != judge.StatusBroken || e.atSec == nil {
+			continue
 		}
-		if t, ok := b.inWindow(*sec); ok {
-			l.Rows = append(l.Rows, tickRow(class, label, []mark{{b.x.percent(t), b.clock(max(t, b.x.in.From)) + ": " + why}}))
-		}
-	}
-	for _, c := range b.run.Verdict.Claims {
-		if c.Status == judge.StatusBroken {
-			put("finding", "claim "+c.ID+": "+shorten(c.Why, 100), c.AtSec, c.Why)
-		}
-	}
-	for _, g := range b.run.Verdict.Guards {
-		if g.Status == judge.StatusBroken {
-			put("finding", "guard "+g.ID+": "+shorten(g.Why, 100), g.AtSec, g.Why)
+		if t, ok := b.inWindow(*e.atSec); ok {
+			label := e.kind + " " + e.id + ": " + shorten(e.why, 100)
+			l.Rows = append(l.Rows, tickRow("finding", label, []mark{{b.x.percent(t), b.clock(max(t, b.x.in.From)) + ": " + e.why}}))
 		}
 	}
 	b.lane(l)
@@ -264,10 +256,7 @@ const palette = 6
 
 // sequence abbreviates a predicted sequence for a legend.
 func sequence(vs []float64) string {
-	text := make([]string, len(vs))
-	for i, v := range vs {
-		text[i] = number(v)
-	}
+	text := lists.Map(vs, number)
 	if n := len(text); n > 8 {
 		text = []string{text[0], text[1], text[2], "…", text[n-1]}
 		return strings.Join(text, " → ") + fmt.Sprintf(" (%d values)", n)

@@ -8,14 +8,12 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // WriteCheckText writes the findings of a check for a terminal, grouped by cause, worst first.
 func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
-	if o.Width <= 0 {
-		o.Width = 100
-	}
-	t := &textWriter{w: w, o: o}
+	t := newTextWriter(w, o)
 	if r.Diff == nil {
 		t.causes("UNSAFE", r.Findings)
 	} else {
@@ -106,14 +104,8 @@ func fieldsOf(e findings.EditedRollouts) string {
 
 // labelled writes wrapped text after a coloured label.
 func (t *textWriter) labelled(word, text string) {
-	pad := strings.Repeat(" ", len(word)+2)
-	for i, line := range wrap(sanitize(text), t.o.Width-len(pad)) {
-		if i == 0 {
-			t.print("%s  %s\n", t.colored(map[string]string{"UNSAFE": unsafe, "NEW": unsafe, "GONE": safe}[word], word), line)
-			continue
-		}
-		t.print("%s%s\n", pad, line)
-	}
+	label := t.colored(map[string]string{"UNSAFE": unsafe, "NEW": unsafe, "GONE": safe}[word], word)
+	t.hanging(label+columnGap, len(word+columnGap), text)
 }
 
 // causes prints each cause with its effects, locations, fixes and reproduction command.
@@ -175,11 +167,7 @@ func formatCounts(of []findings.WorkloadCount, upper int) string {
 
 // formatViolations describes a finding's violations and the replica count at which they occur.
 func formatViolations(f findings.Finding) string {
-	var out []string
-	for _, h := range f.Violations {
-		out = append(out, h.String())
-	}
-	text := strings.Join(out, "; ")
+	text := strings.Join(lists.Map(f.Violations, findings.Violation.String), "; ")
 	if f.Replicas > 0 {
 		text += fmt.Sprintf(", at %s (%s)", count(f.Replicas, "replica"), f.WorkloadName)
 	} else if f.Kind != "" {
@@ -203,12 +191,12 @@ func (t *textWriter) command(lead string, words []string) {
 			word += " " + words[i]
 		}
 		if line != "" && len(lead)+len(line)+len(word)+len(" "+more) > t.o.Width {
-			t.print("%s%s%s\n", lead, sanitize(line), more)
+			t.print("%s%s%s\n", lead, Sanitize(line), more)
 			lead, line = strings.Repeat(" ", len(lead)), ""
 		}
 		line = strings.TrimPrefix(line+" "+word, " ")
 	}
-	t.print("%s%s\n", lead, sanitize(line))
+	t.print("%s%s\n", lead, Sanitize(line))
 }
 
 // checkSummary returns the last line of a check's report.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // CheckFormat names the schema of the JSON of a check.
@@ -14,7 +15,7 @@ const CheckFormat = "reckon/check/v1"
 
 // WriteCheckJSON writes the report of a check as JSON, with the command's exit code.
 func WriteCheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
-	return encode(w, struct {
+	return EncodeJSON(w, struct {
 		Format   string `json:"format"`
 		ExitCode int    `json:"exitCode"`
 		*findings.Report
@@ -76,7 +77,7 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 	suite := junitSuite{Name: "reckon check", Time: seconds(0),
 		Properties: []junitProperty{{"version argo-rollouts", r.ArgoRolloutsVersion}}}
 	for _, c := range r.Caveats {
-		suite.Properties = append(suite.Properties, junitProperty{"note", sanitize(c.Text)})
+		suite.Properties = append(suite.Properties, junitProperty{"note", Sanitize(c.Text)})
 	}
 	of := map[findings.WorkloadRef][]findings.Finding{}
 	for _, f := range r.Failing() {
@@ -85,7 +86,8 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 	add := func(name, class string, found []findings.Finding) {
 		c := junitCase{Name: name, Class: class}
 		for _, f := range found {
-			m := &junitMessage{Message: f.TriggerEvent + ": " + formatViolations(f), Type: f.Rule, Text: lines(findingLines(found)...)}
+			m := &junitMessage{Message: f.TriggerEvent + ": " + formatViolations(f), Type: f.Rule,
+				Text: lines(lists.Map(found, findingLine)...)}
 			if f.Rule == findings.RuleIDUnchecked {
 				c.Error = m
 			} else if c.Failure == nil {
@@ -94,12 +96,8 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 		}
 		if c.Error != nil {
 			c.Failure = nil
-			suite.Errors++
-		} else if c.Failure != nil {
-			suite.Failures++
 		}
-		suite.Tests++
-		suite.Cases = append(suite.Cases, c)
+		suite.addCase(c)
 	}
 	for _, ro := range slices.Concat(r.Rollouts, r.Workloads) {
 		add(ro.Name, ro.Manifest.File, of[ro])
@@ -115,20 +113,16 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 		Suites: []junitSuite{suite}}.write(w)
 }
 
-// findingLines returns one line per finding.
-func findingLines(found []findings.Finding) []string {
-	var out []string
-	for _, f := range found {
-		text := fmt.Sprintf("%s: %s, decided at %s", f.TriggerEvent, formatViolations(f), f.FixLocation)
-		if f.SuggestedEdit != nil {
-			text += fmt.Sprintf("; %s: %s", f.SuggestedEdit.Field, f.SuggestedEdit.Instruction)
-		}
-		if run := f.Command(); run != "" {
-			text += "; prove it with: " + run
-		}
-		out = append(out, text)
+// findingLine describes a finding, its fix and the command that reproduces it in one line.
+func findingLine(f findings.Finding) string {
+	text := fmt.Sprintf("%s: %s, decided at %s", f.TriggerEvent, formatViolations(f), f.FixLocation)
+	if f.SuggestedEdit != nil {
+		text += fmt.Sprintf("; %s: %s", f.SuggestedEdit.Field, f.SuggestedEdit.Instruction)
 	}
-	return out
+	if run := f.Command(); run != "" {
+		text += "; prove it with: " + run
+	}
+	return text
 }
 
 // GitHubAnnotations writes findings as GitHub Actions workflow commands, which annotate source
@@ -140,9 +134,9 @@ func GitHubAnnotations(w io.Writer, r *findings.Report) error {
 	annotate := func(level string, at findings.Location, title, message string) {
 		location := ""
 		if at != (findings.Location{}) {
-			location = fmt.Sprintf("file=%s,line=%d,", property.Replace(sanitize(at.File)), at.Line)
+			location = fmt.Sprintf("file=%s,line=%d,", property.Replace(Sanitize(at.File)), at.Line)
 		}
-		fmt.Fprintf(&b, "::%s %stitle=%s::%s\n", level, location, property.Replace(title), value.Replace(sanitize(message)))
+		fmt.Fprintf(&b, "::%s %stitle=%s::%s\n", level, location, property.Replace(title), value.Replace(Sanitize(message)))
 	}
 	for _, a := range findings.GroupByLine(r.Failing()) {
 		annotate("error", a.FixLocation, "reckon "+a.RuleID, alertMessage(a))
@@ -156,7 +150,7 @@ func GitHubAnnotations(w io.Writer, r *findings.Report) error {
 
 // alertMessage returns the message to show at an alert's line.
 func alertMessage(a findings.Alert) string {
-	text := findingLines(a.Findings[:1])[0]
+	text := findingLine(a.Findings[0])
 	if n := len(a.Findings); n > 1 {
 		return fmt.Sprintf("%d Rollouts, such as %s: %s", n, a.Findings[0].WorkloadName, text)
 	}

@@ -8,16 +8,14 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/stats"
 )
 
 // ComparisonText writes a comparison for a terminal. Like diff, it writes nothing if all cells are
 // paired and nothing differs.
 func ComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error {
-	if o.Width <= 0 {
-		o.Width = 100
-	}
-	t := &textWriter{w: w, o: o}
+	t := newTextWriter(w, o)
 	first := true
 	for _, cell := range c.Cells {
 		if !isNoteworthy(cell) && !(o.Verbose && len(cell.Varies) > 0) {
@@ -58,7 +56,7 @@ func cellWord(c compare.CellPair) string {
 }
 
 func (t *textWriter) compared(c compare.Comparison, cell compare.CellPair, heading string) {
-	t.print("%s  %s\n", t.colored(heading, heading), sanitize(cell.Cell))
+	t.print("%s  %s\n", t.colored(heading, heading), Sanitize(cell.Cell))
 	a, b := sideLines(cell)
 	t.paragraph(indent+"A  ", a)
 	t.paragraph(indent+"B  ", b)
@@ -72,7 +70,7 @@ func (t *textWriter) compared(c compare.Comparison, cell compare.CellPair, headi
 	}
 	if len(unsettled) > 0 {
 		t.print("\n")
-		t.paragraph(indent, "Not told from chance by "+runCounts(cell.A.ValidRunCount, cell.B.ValidRunCount)+runsNeededHint(c)+":")
+		t.paragraph(indent, unsettledTitle(c, cell)+":")
 		t.rows(differenceTable(unsettled, t.o.Verbose))
 	}
 	if len(cell.Varies) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(nonNumeric(cell.Unsettled)) > 0) {
@@ -85,25 +83,16 @@ func (t *textWriter) rows(data judge.Table) {
 	if len(data.Rows) == 0 {
 		return
 	}
-	tab := &table{}
-	for _, head := range data.Head {
-		tab.columns = append(tab.columns, column{strings.ToUpper(head), true})
-	}
-	for _, row := range data.Rows {
-		tab.add(slices.Clone(row)...)
-	}
+	tab := newTable(lists.Map(data.Head, func(head string) column { return column{strings.ToUpper(head), true} }), data.Rows)
 	t.print("\n")
 	t.paintedTable(tab, indent)
 }
 
 // unpaired lists the cells that exist on one side only.
 func (t *textWriter) unpaired(c compare.Comparison) {
-	for _, side := range []struct {
-		name  string
-		cells []compare.CellID
-	}{{"A", c.OnlyInBaseline}, {"B", c.OnlyInCandidate}} {
+	for _, side := range unpairedSides(c) {
 		for _, n := range side.cells {
-			t.print("%s\n", t.colored("ONLY IN", "ONLY IN "+side.name)+"  "+sanitize(n.Cell)+" ("+sanitize(n.Provider)+")")
+			t.print("%s\n", t.colored("ONLY IN", "ONLY IN "+side.name)+"  "+Sanitize(n.Cell)+" ("+Sanitize(n.Provider)+")")
 			if len(n.NearestDifferences) > 0 {
 				t.paragraph(indent+"differs in ", strings.Join(n.NearestDifferences, "; "))
 			}
@@ -115,12 +104,7 @@ func (t *textWriter) unpaired(c compare.Comparison) {
 func sideLines(c compare.CellPair) (a, b string) {
 	line := func(own, other compare.Side) string {
 		out := count(own.ValidRunCount, "run")
-		var differ []string
-		for _, v := range own.Versions {
-			if !slices.Contains(other.Versions, v) {
-				differ = append(differ, v)
-			}
-		}
+		differ := lists.Filter(own.Versions, func(v string) bool { return !slices.Contains(other.Versions, v) })
 		if len(differ) > 0 {
 			out += " of " + strings.Join(differ, ", ")
 		}
@@ -132,8 +116,21 @@ func sideLines(c compare.CellPair) (a, b string) {
 	return line(c.A, c.B), line(c.B, c.A)
 }
 
-// runCounts formats the number of runs on both sides: "1 run against 1".
-func runCounts(a, b int) string { return fmt.Sprintf("%s against %d", count(a, "run"), b) }
+// unsettledTitle returns the heading for differences that too few runs support to rule out chance.
+func unsettledTitle(c compare.Comparison, cell compare.CellPair) string {
+	return fmt.Sprintf("Not told from chance by %s against %d%s",
+		count(cell.A.ValidRunCount, "run"), cell.B.ValidRunCount, runsNeededHint(c))
+}
+
+// unpairedSide lists the cells that only one side of a comparison has.
+type unpairedSide struct {
+	name  string
+	cells []compare.CellID
+}
+
+func unpairedSides(c compare.Comparison) []unpairedSide {
+	return []unpairedSide{{"A", c.OnlyInBaseline}, {"B", c.OnlyInCandidate}}
+}
 
 // runsNeededHint states how many runs would confirm the unsettled differences.
 func runsNeededHint(c compare.Comparison) string {
@@ -239,7 +236,7 @@ func ComparisonSummary(c compare.Comparison) string {
 
 // ComparisonJSON writes a comparison as JSON, with the command's exit code.
 func ComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error {
-	return encode(w, struct {
+	return EncodeJSON(w, struct {
 		compare.Comparison
 		ExitCode int `json:"exitCode"`
 	}{c, exitCode})
@@ -249,15 +246,10 @@ func ComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error {
 func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Compared\n\n%s.\n\n- A: %s\n- B: %s\n", md(ComparisonSummary(c)), md(c.A), md(c.B))
-	for _, cell := range c.Cells {
-		if isNoteworthy(cell) {
-			markdownCompared(&b, c, cell, cellWord(cell))
-		}
+	for _, cell := range lists.Filter(c.Cells, isNoteworthy) {
+		markdownCompared(&b, c, cell, cellWord(cell))
 	}
-	for _, side := range []struct {
-		name  string
-		cells []compare.CellID
-	}{{"A", c.OnlyInBaseline}, {"B", c.OnlyInCandidate}} {
+	for _, side := range unpairedSides(c) {
 		if len(side.cells) > 0 {
 			fmt.Fprintf(&b, "\n## Only in %s\n\n", side.name)
 			for _, n := range side.cells {
@@ -280,7 +272,7 @@ func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.Cel
 		markdownTable(b, t)
 	}
 	if t := differenceTable(nonNumeric(cell.Unsettled), true); len(t.Rows) > 0 {
-		fmt.Fprintf(b, "\nNot told from chance by %s%s:\n\n", runCounts(cell.A.ValidRunCount, cell.B.ValidRunCount), runsNeededHint(c))
+		fmt.Fprintf(b, "\n%s:\n\n", unsettledTitle(c, cell))
 		markdownTable(b, t)
 	}
 	for i, v := range variations(cell) {

@@ -1,22 +1,18 @@
 package report
 
 import (
-	"bytes"
 	"fmt"
-	"html/template"
 	"io"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/util/lists"
 )
-
-var comparePage = lazyTemplate("compare.html.tmpl")
 
 // comparedView is the template data for the comparison page.
 type comparedView struct {
-	CSS             template.CSS
 	Title, Headline string
 	Answers         []badge
 	Story, A, B     string
@@ -37,7 +33,7 @@ type comparedCell struct {
 // timelines of one run from each side.
 func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
 	v := comparedView{
-		Title: "Compared", Headline: "A against B", Story: ComparisonSummary(c) + ".", A: c.A, B: c.B, Alone: unpairedLines(c),
+		Title: "Compared", Headline: "A against B", Story: ComparisonSummary(c) + ".", A: c.A, B: c.B,
 		Answers: []badge{{Word: "SAME", Class: "good"}},
 	}
 	switch {
@@ -46,33 +42,19 @@ func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
 	case !c.Complete():
 		v.Answers[0] = badge{Word: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}
 	}
-	for _, cell := range c.Cells {
-		if isNoteworthy(cell) {
-			view, err := compareCell(c, cell, cellWord(cell), a, b)
-			if err != nil {
-				return err
-			}
-			v.Cells = append(v.Cells, view)
+	for _, side := range unpairedSides(c) {
+		for _, n := range side.cells {
+			v.Alone = append(v.Alone, "only in "+side.name+": "+describeUnpaired(n))
 		}
 	}
-	return v.write(w)
-}
-
-func (v comparedView) write(w io.Writer) error {
-	for _, name := range []string{"report.css", "compare.css"} {
-		css, err := assets.ReadFile(name)
+	for _, cell := range lists.Filter(c.Cells, isNoteworthy) {
+		view, err := compareCell(c, cell, cellWord(cell), a, b)
 		if err != nil {
 			return err
 		}
-		v.CSS += template.CSS(css) // embedded in the binary, so trusted
+		v.Cells = append(v.Cells, view)
 	}
-	// Render to a buffer, so that a template error leaves no partial page.
-	var out bytes.Buffer
-	if err := comparePage().Execute(&out, v); err != nil {
-		return fmt.Errorf("rendering the comparison: %w", err)
-	}
-	_, err := out.WriteTo(w)
-	return err
+	return writePage(w, "compare.html.tmpl", "comparison", v)
 }
 
 func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b []RunData) (comparedCell, error) {
@@ -85,7 +67,7 @@ func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b 
 		out.Settled = &t
 	}
 	if t := differenceTable(cell.Unsettled, true); len(t.Rows) > 0 {
-		t.Title = "Not told from chance by " + runCounts(cell.A.ValidRunCount, cell.B.ValidRunCount) + runsNeededHint(c)
+		t.Title = unsettledTitle(c, cell)
 		out.Unsettled = &t
 	}
 	var err error
@@ -104,17 +86,6 @@ func chartOf(side compare.Side, runs []RunData) (*chart, error) {
 		}
 	}
 	return nil, nil
-}
-
-func unpairedLines(c compare.Comparison) []string {
-	var out []string
-	for _, n := range c.OnlyInBaseline {
-		out = append(out, "only in A: "+describeUnpaired(n))
-	}
-	for _, n := range c.OnlyInCandidate {
-		out = append(out, "only in B: "+describeUnpaired(n))
-	}
-	return out
 }
 
 // describeUnpaired describes a cell that exists on one side only.

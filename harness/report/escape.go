@@ -18,9 +18,9 @@ var (
 	mention = regexp.MustCompile(`(^|[^A-Za-z0-9])(@+)`)
 )
 
-// sanitize escapes text from users, files or controllers, so that it cannot control a terminal,
+// Sanitize escapes text from users, files or controllers, so that it cannot control a terminal,
 // break a table or form a command in a CI log.
-func sanitize(s string) string {
+func Sanitize(s string) string {
 	s = escapeControls(s)
 	if strings.Contains(s, "::") {
 		s = lineCommand.ReplaceAllString(s, `$1\$2`)
@@ -32,14 +32,14 @@ func sanitize(s string) string {
 }
 
 func escapeControls(s string) string {
-	plain := func(r rune) bool { return !unicode.IsControl(r) && !unicode.Is(unicode.Bidi_Control, r) }
-	if strings.IndexFunc(s, func(r rune) bool { return !plain(r) }) < 0 {
+	isControl := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+	if !strings.ContainsFunc(s, isControl) {
 		return s
 	}
 	var b strings.Builder
 	for _, r := range s {
 		switch {
-		case plain(r):
+		case !isControl(r):
 			b.WriteRune(r)
 		case r == '\n' || r == '\t':
 			b.WriteByte(' ')

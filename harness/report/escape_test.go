@@ -28,8 +28,8 @@ func TestTextCannotFormCICommands(t *testing.T) {
 func TestEscapingLeavesOrdinaryText(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"fe80::abcd", "[::1]:80", "arn:aws:s3:::bucket", "a.yaml#shop/b", "../fork@v1.9.2", "a@example.com"} {
-		if sanitize(text) != text || strings.Contains(md(text), "&#") {
-			t.Errorf("%q became %q and %q", text, sanitize(text), md(text))
+		if Sanitize(text) != text || strings.Contains(md(text), "&#") {
+			t.Errorf("%q became %q and %q", text, Sanitize(text), md(text))
 		}
 	}
 }

@@ -3,20 +3,17 @@ package report
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // GateText writes a gate decision for a terminal: one line per cell, then the differences.
 func GateText(w io.Writer, d gate.Decision, o TextOptions) error {
-	if o.Width <= 0 {
-		o.Width = 100
-	}
-	t := &textWriter{w: w, o: o}
+	t := newTextWriter(w, o)
 	t.headline(combineSummaries(gateSummaries(d)), gateTitle(d)+": "+gateClassCounts(d))
 	for _, note := range d.Notes {
 		t.paragraph(indent+"note      ", note)
@@ -49,7 +46,7 @@ func GateText(w io.Writer, d gate.Decision, o TextOptions) error {
 func gateSummaries(d gate.Decision) []Summary {
 	out := make([]Summary, len(d.Cells))
 	for i, c := range d.Cells {
-		out[i] = combineSummaries(summarizeAll(c.Verdicts))
+		out[i] = combineSummaries(lists.Map(c.Verdicts, Summarize))
 		switch c.Class {
 		case gate.UnpredictedChange:
 			out[i].Predicted = unpredicted
@@ -68,12 +65,7 @@ func gateTotals(d gate.Decision) string {
 
 // gateEnding states the gate's outcome. A cell that was already unsafe does not fail the gate.
 func gateEnding(d gate.Decision) string {
-	worse := 0
-	for _, c := range d.Cells {
-		if c.Class == gate.GuardRegression {
-			worse++
-		}
-	}
+	worse := countClass(d, gate.GuardRegression)
 	ending := map[judge.Outcome]string{judge.Pass: ": the gate passes", judge.Fail: ": the gate fails",
 		judge.OutcomeInconclusive: ": the gate is inconclusive"}[d.Outcome]
 	switch {
@@ -124,17 +116,15 @@ func gateClassCounts(d gate.Decision) string {
 	var parts []string
 	for _, class := range []gate.UpgradeEffect{gate.UnpredictedChange, gate.GuardRegression, gate.Inconclusive,
 		gate.PredictedChange, gate.Unchanged} {
-		n := 0
-		for _, c := range d.Cells {
-			if c.Class == class {
-				n++
-			}
-		}
-		if n > 0 {
+		if n := countClass(d, class); n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, class))
 		}
 	}
 	return count(len(d.Cells), "cell") + ": " + strings.Join(parts, "; ")
+}
+
+func countClass(d gate.Decision, class gate.UpgradeEffect) int {
+	return lists.Count(d.Cells, func(c gate.CellResult) bool { return c.Class == class })
 }
 
 // cellFinding returns a cell's one-line result: its first reason, or else its differences.
@@ -148,11 +138,9 @@ func cellFinding(d gate.Decision, c gate.CellResult) string {
 	case c.PairIndex >= 0:
 		var of []string
 		for _, diff := range d.Comparison.Cells[c.PairIndex].Differences {
-			if what := string(diff.Kind) + " " + diff.SubjectID; !slices.Contains(of, what) {
-				of = append(of, what)
-			}
+			of = append(of, string(diff.Kind)+" "+diff.SubjectID)
 		}
-		out = strings.Join(of, ", ")
+		out = strings.Join(lists.Unique(of), ", ")
 	}
 	if c.RepetitionsNeeded > 1 {
 		out += fmt.Sprintf("; --repeat %d would tell, should it go on so", c.RepetitionsNeeded)
@@ -162,7 +150,7 @@ func cellFinding(d gate.Decision, c gate.CellResult) string {
 
 // GateJSON writes a gate decision as JSON, with the command's exit code.
 func GateJSON(w io.Writer, d gate.Decision, exitCode int) error {
-	return encode(w, struct {
+	return EncodeJSON(w, struct {
 		gate.Decision
 		ExitCode int `json:"exitCode"`
 	}{d, exitCode})
@@ -222,5 +210,5 @@ func GateHTML(w io.Writer, d gate.Decision, old, new []RunData) error {
 		view.Notes = append(view.Notes, c.Reasons...)
 		v.Cells = append(v.Cells, view)
 	}
-	return v.write(w)
+	return writePage(w, "compare.html.tmpl", "comparison", v)
 }

@@ -25,7 +25,7 @@ func runs(t testing.TB) []RunData {
 	return []RunData{passing(t), failing(t), inconclusive(t), invalid(t)}
 }
 
-func verdicts(t testing.TB) []judge.Verdict { return verdictsOf(runs(t)) }
+func verdicts(t testing.TB) []judge.Verdict { return Verdicts(runs(t)) }
 
 // many returns more than MaxDetailedRuns runs. One needs no attention, and one has changed
 // parameters.
@@ -38,7 +38,7 @@ func many(t testing.TB) []RunData {
 
 // onVerdicts adapts a renderer of verdicts to take runs.
 func onVerdicts(render func(io.Writer, []judge.Verdict) error) func(io.Writer, []RunData) error {
-	return func(w io.Writer, rs []RunData) error { return render(w, verdictsOf(rs)) }
+	return func(w io.Writer, rs []RunData) error { return render(w, Verdicts(rs)) }
 }
 
 func TestFormatsMatchTheirGoldenFiles(t *testing.T) {

@@ -14,26 +14,40 @@ import (
 	"strings"
 	"sync"
 
+	"k8s.io/utils/ptr"
+
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 //go:embed report.html.tmpl report.css report.js compare.html.tmpl compare.css campaign.html.tmpl campaign.css campaign.js
 var assets embed.FS
 
-var page = lazyTemplate("report.html.tmpl")
+// pageTemplates parses the HTML templates on first use, because most commands write no HTML.
+var pageTemplates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{
+		"count": count, "number": number, "optional": optional, "secs": secs, "visible": Sanitize,
+		"soft": withSoftBreaks, "seenIn": formatObjectRefs, "unbroken": isShortNumber,
+		"css": readAsset[template.CSS], "script": readAsset[template.JS],
+	}).ParseFS(assets, "*.tmpl"))
+})
 
-// lazyTemplate parses a page template on first use, because most commands write no HTML.
-func lazyTemplate(name string) func() *template.Template {
-	return sync.OnceValue(func() *template.Template {
-		return template.Must(template.New(name).Funcs(pageFuncs()).ParseFS(assets, "report.html.tmpl", name))
-	})
+// readAsset returns an embedded style sheet or script. It is part of the binary, so templates can
+// include it without escaping.
+func readAsset[T template.CSS | template.JS](name string) (T, error) {
+	text, err := assets.ReadFile(name)
+	return T(text), err
 }
 
-func pageFuncs() template.FuncMap {
-	return template.FuncMap{
-		"count": count, "number": number, "optional": optional, "secs": secs, "visible": sanitize,
-		"soft": withSoftBreaks, "seenIn": formatObjectRefs, "unbroken": isShortNumber,
+// writePage executes an HTML template into a buffer and then copies it to w, so that a template
+// error leaves no partial page. subject names the page in the error.
+func writePage(w io.Writer, name, subject string, data any) error {
+	var b bytes.Buffer
+	if err := pageTemplates().ExecuteTemplate(&b, name, data); err != nil {
+		return fmt.Errorf("rendering the %s: %w", subject, err)
 	}
+	_, err := b.WriteTo(w)
+	return err
 }
 
 // HTML writes a run's report as a self-contained page that works offline and without JavaScript. It
@@ -43,24 +57,11 @@ func HTML(w io.Writer, r RunData) error {
 	if err != nil {
 		return err
 	}
-	v, err := newView(r, c)
-	if err != nil {
-		return err
-	}
-	// Render to a buffer, so that a template error leaves no partial page.
-	var b bytes.Buffer
-	if err := page().Execute(&b, v); err != nil {
-		return fmt.Errorf("rendering the report: %w", err)
-	}
-	_, err = b.WriteTo(w)
-	return err
+	return writePage(w, "report.html.tmpl", "report", newView(r, c))
 }
 
 // pageView is the template data for a run's page.
 type pageView struct {
-	CSS template.CSS
-	JS  template.JS
-
 	Title                  string
 	Answers                []badge
 	Story, Fidelity        string
@@ -118,30 +119,35 @@ type guardView struct {
 // its width; -1 is not drawn.
 type bullet struct{ Worst, Limit, Expected float64 }
 
-type binaryView struct {
-	Component, Version, Source, Binary, Digest string
+// binaryView is one row in the table of the programs that a run used.
+type binaryView struct{ Component, Version, Source, Binary, Digest string }
+
+// binariesOf returns one row for each binary, and a placeholder row for a component without any.
+func binariesOf(v judge.Verdict) []binaryView {
+	var out []binaryView
+	for _, c := range v.Components {
+		digests := pairs(c.Digests)
+		if len(digests) == 0 {
+			digests = []pair{{"-", "-"}}
+		}
+		for _, d := range digests {
+			out = append(out, binaryView{c.Name, c.Version, c.Source, d.Name, d.Value})
+		}
+	}
+	return out
 }
 
 type pair struct{ Name, Value string }
 
-func newView(r RunData, c *chart) (pageView, error) {
+func newView(r RunData, c *chart) pageView {
 	v := r.Verdict
-	css, err := assets.ReadFile("report.css")
-	if err != nil {
-		return pageView{}, err
-	}
-	js, err := assets.ReadFile("report.js")
-	if err != nil {
-		return pageView{}, err
-	}
 	out := pageView{
-		CSS: template.CSS(css), JS: template.JS(js), // embedded in the binary, so trusted
 		Title: Summarize(v).String() + " " + v.Cell, Answers: badges(Summarize(v)),
 		Story: runSentence(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), Edits: edits(v),
 		Recorded: count(int(v.Facts), "fact") + " in " + secs(v.DurationSec),
 		Chart:    c, Tables: r.Prediction.Tables,
 		Facts: pairs(v.Cluster.Facts), Params: params(r.Header.Params), Run: runPairs(r),
-		Changed: strings.Join(r.Changed, " "),
+		Changed: strings.Join(r.Changed, " "), Binaries: binariesOf(v),
 	}
 	if !r.Header.StartTime.IsZero() {
 		out.Started = r.Header.StartTime.UTC().Format("2006-01-02 15:04:05 UTC")
@@ -151,12 +157,7 @@ func newView(r RunData, c *chart) (pageView, error) {
 	}
 	out.results(r)
 	out.traffic(v)
-	for _, comp := range v.Components {
-		for _, d := range digestsOrNone(comp) {
-			out.Binaries = append(out.Binaries, binaryView{comp.Name, comp.Version, comp.Source, d.Binary, d.Digest})
-		}
-	}
-	return out, nil
+	return out
 }
 
 func (p *pageView) traffic(v judge.Verdict) {
@@ -164,9 +165,7 @@ func (p *pageView) traffic(v judge.Verdict) {
 	if t := disagreementTable(v); len(t.Rows) > 0 {
 		p.ThreeWay = &t
 	}
-	for _, d := range v.Disagreements {
-		p.Unexplained = append(p.Unexplained, !d.Explained)
-	}
+	p.Unexplained = lists.Map(v.Disagreements, func(d judge.Disagreement) bool { return !d.Explained })
 	for _, c := range v.Claims {
 		if c.Detail != nil && len(c.Detail.Rows) > 0 {
 			detail := *c.Detail
@@ -207,7 +206,7 @@ var breakable = regexp.MustCompile(`(/|[a-z]\.)([a-zA-Z])`)
 
 // withSoftBreaks escapes s and allows line breaks after slashes and dots.
 func withSoftBreaks(s string) template.HTML {
-	escaped := template.HTMLEscapeString(sanitize(s))
+	escaped := template.HTMLEscapeString(Sanitize(s))
 	return template.HTML(breakable.ReplaceAllString(escaped, "$1<wbr>$2"))
 }
 
@@ -228,7 +227,7 @@ func instant(sec *float64, r RunData) string {
 	if sec == nil {
 		return ""
 	}
-	text := secs(*sec) + " of the recording"
+	text := at(sec)
 	if r.SeriesSet == nil {
 		return text
 	}
@@ -242,12 +241,7 @@ func instant(sec *float64, r RunData) string {
 
 func newBullet(g judge.GuardResult) bullet {
 	b := bullet{-1, -1, -1}
-	upper := g.Limit
-	for _, v := range []*float64{g.Worst, g.Expected} {
-		if v != nil {
-			upper = max(upper, *v)
-		}
-	}
+	upper := max(g.Limit, ptr.Deref(g.Worst, g.Limit), ptr.Deref(g.Expected, g.Limit))
 	if !(upper > 0) {
 		return b
 	}
@@ -263,11 +257,7 @@ func newBullet(g judge.GuardResult) bullet {
 }
 
 func pairs(m map[string]string) []pair {
-	var out []pair
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		out = append(out, pair{k, m[k]})
-	}
-	return out
+	return lists.Map(slices.Sorted(maps.Keys(m)), func(k string) pair { return pair{k, m[k]} })
 }
 
 // params returns one pair per parameter if raw is a JSON object.
@@ -299,14 +289,5 @@ func runPairs(r RunData) []pair {
 	if r.Header.RunID != "" {
 		out = append(out, pair{"seed", fmt.Sprint(r.Header.Seed)}, pair{"recorded by", "reckon " + r.Header.ReckonVersion})
 	}
-	out = append(out, pair{"gate", fmt.Sprintf("claims %s, guards %s", gateWord(v.Gate.Claims), gateWord(v.Gate.Guards))})
-	return out
-}
-
-// gateWord returns a gate setting, or its default "fail".
-func gateWord(s string) string {
-	if s == "" {
-		return "fail"
-	}
-	return s
+	return append(out, pair{"gate", fmt.Sprintf("claims %s, guards %s", cmp.Or(v.Gate.Claims, "fail"), cmp.Or(v.Gate.Guards, "fail"))})
 }

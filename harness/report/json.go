@@ -3,6 +3,7 @@ package report
 import (
 	"encoding/json"
 	"io"
+	"slices"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
@@ -12,7 +13,7 @@ import (
 const RunsFormat = "reckon/runs/v1"
 
 // JSON writes verdict.json: indented, and byte-identical for equal input.
-func JSON(w io.Writer, v judge.Verdict) error { return encode(w, withEmptySlices(v)) }
+func JSON(w io.Writer, v judge.Verdict) error { return EncodeJSON(w, withEmptySlices(v)) }
 
 // JSONRuns writes all runs of a command as JSON, with their overall outcome and the exit code.
 func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
@@ -21,11 +22,14 @@ func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
 		Outcome  judge.Outcome   `json:"outcome"`
 		ExitCode int             `json:"exitCode"`
 		Runs     []judge.Verdict `json:"runs"`
-	}{RunsFormat, overallOutcome(vs, exitCode), exitCode, make([]judge.Verdict, len(vs))}
+	}{RunsFormat, WorstOutcome(vs), exitCode, make([]judge.Verdict, len(vs))}
+	if exitCode == exitAborted {
+		out.Outcome = OutcomeAborted
+	}
 	for i, v := range vs {
 		out.Runs[i] = withEmptySlices(v)
 	}
-	return encode(w, out)
+	return EncodeJSON(w, out)
 }
 
 // OutcomeAborted is the overall outcome if some runs were interrupted.
@@ -34,27 +38,18 @@ const OutcomeAborted judge.Outcome = "aborted"
 // exitAborted is the documented exit code for interrupted runs.
 const exitAborted = 5
 
-func overallOutcome(vs []judge.Verdict, exitCode int) judge.Outcome {
-	if exitCode == exitAborted {
-		return OutcomeAborted
-	}
-	return WorstOutcome(vs)
-}
-
 // WorstOutcome returns the worst outcome of the runs, in the order fail, invalid, inconclusive,
 // pass. It returns inconclusive if there are no runs.
 func WorstOutcome(vs []judge.Verdict) judge.Outcome {
-	rank := map[judge.Outcome]int{judge.Pass: 0, judge.OutcomeInconclusive: 1, judge.Invalid: 2, judge.Fail: 3}
 	if len(vs) == 0 {
 		return judge.OutcomeInconclusive
 	}
-	worst := judge.Pass
-	for _, v := range vs {
-		if rank[v.Outcome] > rank[worst] {
-			worst = v.Outcome
+	for _, outcome := range []judge.Outcome{judge.Fail, judge.Invalid, judge.OutcomeInconclusive} {
+		if slices.ContainsFunc(vs, func(v judge.Verdict) bool { return v.Outcome == outcome }) {
+			return outcome
 		}
 	}
-	return worst
+	return judge.Pass
 }
 
 // withEmptySlices replaces nil slices with empty ones, so that the JSON has no null lists.
@@ -71,7 +66,8 @@ func withEmptySlices(v judge.Verdict) judge.Verdict {
 	return v
 }
 
-func encode(w io.Writer, v any) error {
+// EncodeJSON writes v as indented JSON without HTML escaping, the form that all commands print.
+func EncodeJSON(w io.Writer, v any) error {
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")

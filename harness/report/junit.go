@@ -4,6 +4,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -34,15 +35,11 @@ func JUnit(w io.Writer, vs []judge.Verdict) error {
 }
 
 func (all junitSuites) write(w io.Writer) error {
-	if _, err := io.WriteString(w, xml.Header); err != nil {
+	text, err := xml.MarshalIndent(all, "", "  ")
+	if err != nil {
 		return err
 	}
-	enc := xml.NewEncoder(w)
-	enc.Indent("", "  ")
-	if err := enc.Encode(all); err != nil {
-		return err
-	}
-	_, err := io.WriteString(w, "\n")
+	_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, text)
 	return err
 }
 
@@ -114,6 +111,11 @@ func seconds(s float64) string { return fmt.Sprintf("%.3f", s) }
 // splits the class at its last dot into a package (the cell) and a class (the scenario).
 func (s *junitSuite) put(v judge.Verdict, name string, c junitCase) {
 	c.Name, c.Class = fmt.Sprintf("%s (repetition %d)", name, v.Repetition), s.Name+"."+v.Scenario
+	s.addCase(c)
+}
+
+// addCase appends a test case and updates the suite's counters.
+func (s *junitSuite) addCase(c junitCase) {
 	s.Tests++
 	if c.Failure != nil {
 		s.Failures++
@@ -127,13 +129,9 @@ func (s *junitSuite) put(v judge.Verdict, name string, c junitCase) {
 // properties adds a run's properties to the suite, without duplicates.
 func (s *junitSuite) properties(v judge.Verdict) {
 	put := func(name, value string) {
-		p := junitProperty{name, value}
-		for _, have := range s.Properties {
-			if have == p {
-				return
-			}
+		if p := (junitProperty{name, value}); !slices.Contains(s.Properties, p) {
+			s.Properties = append(s.Properties, p)
 		}
-		s.Properties = append(s.Properties, p)
 	}
 	put("run", v.RunID)
 	put("drill", v.Drill)
@@ -145,8 +143,8 @@ func (s *junitSuite) properties(v judge.Verdict) {
 		if c.BaseRelease != "" {
 			put("base "+c.Name, c.BaseRelease)
 		}
-		for _, d := range digests(c) {
-			put("digest "+c.Name+"/"+d.Binary, d.Digest)
+		for _, d := range pairs(c.Digests) {
+			put("digest "+c.Name+"/"+d.Name, d.Value)
 		}
 	}
 	for _, e := range edits(v) {
@@ -255,7 +253,7 @@ func lines(parts ...string) string {
 	var out []string
 	for _, p := range parts {
 		if p != "" {
-			out = append(out, sanitize(strings.ToValidUTF8(p, "\ufffd")))
+			out = append(out, Sanitize(strings.ToValidUTF8(p, "\ufffd")))
 		}
 	}
 	return strings.Join(out, "\n")

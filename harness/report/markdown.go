@@ -3,19 +3,18 @@ package report
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Markdown writes the runs for a pull request, a job summary or a committed baseline. Its tables
 // diff well line by line.
 func Markdown(w io.Writer, rs []RunData) error {
 	var b strings.Builder
-	if vs := verdictsOf(rs); len(vs) > 1 {
+	if vs := Verdicts(rs); len(vs) > 1 {
 		markdownSummary(&b, vs)
 		markdownObserved(&b, vs)
 	}
@@ -116,12 +115,7 @@ func markdownGuards(b *strings.Builder, r RunData) {
 
 // markdownTraffic writes the weight disagreements, traffic statistics and claim detail tables.
 func markdownTraffic(b *strings.Builder, v judge.Verdict) {
-	if len(v.Disagreements) > 0 {
-		t := disagreementTable(v)
-		fmt.Fprintf(b, "\n%s:\n\n", md(t.Title))
-		markdownTable(b, t)
-	}
-	for _, t := range measureTables(v) {
+	for _, t := range trafficTables(v) {
 		fmt.Fprintf(b, "\n%s:\n\n", md(t.Title))
 		markdownTable(b, t)
 	}
@@ -135,17 +129,10 @@ func markdownTraffic(b *strings.Builder, v judge.Verdict) {
 }
 
 func markdownTable(b *strings.Builder, t judge.Table) {
-	line := func(cells []string) {
-		out := make([]string, len(cells))
-		for i, c := range cells {
-			out[i] = md(c)
-		}
-		markdownRow(b, out...)
-	}
-	line(t.Head)
+	markdownRow(b, lists.Map(t.Head, md)...)
 	markdownRow(b, slices.Repeat([]string{"---"}, len(t.Head))...)
 	for _, row := range t.Rows {
-		line(row)
+		markdownRow(b, lists.Map(row, md)...)
 	}
 }
 
@@ -160,24 +147,18 @@ func strong(s judge.Status, text string) string {
 // markdownEvidence lists the reason, time and objects of each broken or inconclusive result.
 func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 	var out []string
-	put := func(id string, s judge.Status, why string, sec *float64, objects []string) {
-		if s == judge.StatusHeld {
-			return
+	for _, e := range evidenceOf(v) {
+		if e.status == judge.StatusHeld {
+			continue
 		}
-		text := fmt.Sprintf("- **%s**: %s", md(id), md(why))
-		if sec != nil {
-			text += ", at " + at(sec)
+		text := fmt.Sprintf("- **%s**: %s", md(e.id), md(e.why))
+		if e.atSec != nil {
+			text += ", at " + at(e.atSec)
 		}
-		if len(objects) > 0 {
-			text += ", seen in " + md(formatObjectRefs(objects...))
+		if len(e.objects) > 0 {
+			text += ", seen in " + md(formatObjectRefs(e.objects...))
 		}
 		out = append(out, text)
-	}
-	for _, c := range v.Claims {
-		put(c.ID, c.Status, c.Why, c.AtSec, c.Objects)
-	}
-	for _, g := range v.Guards {
-		put(g.ID, g.Status, g.Why, g.AtSec, g.Objects)
 	}
 	if len(out) > 0 {
 		b.WriteString("\nWhat decided:\n\n" + strings.Join(out, "\n") + "\n")
@@ -186,14 +167,9 @@ func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 
 func markdownBasis(b *strings.Builder, v judge.Verdict) {
 	var out []string
-	for _, c := range v.Claims {
-		for _, s := range c.Basis {
-			out = append(out, fmt.Sprintf("- %s: %s", md(c.ID), md(s)))
-		}
-	}
-	for _, g := range v.Guards {
-		for _, s := range g.Basis {
-			out = append(out, fmt.Sprintf("- %s: %s", md(g.ID), md(s)))
+	for _, e := range evidenceOf(v) {
+		for _, s := range e.basis {
+			out = append(out, fmt.Sprintf("- %s: %s", md(e.id), md(s)))
 		}
 	}
 	if len(out) > 0 {
@@ -208,10 +184,8 @@ func markdownBinaries(b *strings.Builder, v judge.Verdict) {
 	b.WriteString("\n<details><summary>Binaries</summary>\n\n")
 	markdownRow(b, "Component", "Version", "Source", "Binary", "Digest")
 	markdownRow(b, "---", "---", "---", "---", "---")
-	for _, c := range v.Components {
-		for _, d := range digestsOrNone(c) {
-			markdownRow(b, md(c.Name), md(c.Version), md(c.Source), md(d.Binary), md(d.Digest))
-		}
+	for _, d := range binariesOf(v) {
+		markdownRow(b, md(d.Component), md(d.Version), md(d.Source), md(d.Binary), md(d.Digest))
 	}
 	b.WriteString("\n</details>\n")
 }
@@ -222,41 +196,9 @@ func markdownRow(b *strings.Builder, cells ...string) {
 
 // md escapes Markdown and HTML markup, including the pipe that would end a table cell.
 func md(s string) string {
-	var b strings.Builder
-	for _, r := range sanitize(s) {
-		switch r {
-		case '|', '\\', '`', '*', '[', ']', '_', '~':
-			b.WriteRune('\\')
-			b.WriteRune(r)
-		case '<':
-			b.WriteString("&lt;")
-		case '>':
-			b.WriteString("&gt;")
-		case '&':
-			b.WriteString("&amp;")
-		default:
-			b.WriteRune(r)
-		}
-	}
-	return escapeMentions(b.String())
+	valid := string([]rune(Sanitize(s))) // replaces each invalid UTF-8 byte with U+FFFD
+	return escapeMentions(markdownEscaper.Replace(valid))
 }
 
-// digest is the digest of one binary of a component.
-type digest struct{ Binary, Digest string }
-
-// digests returns a component's digests, sorted by binary.
-func digests(c recording.Component) []digest {
-	var out []digest
-	for _, name := range slices.Sorted(maps.Keys(c.Digests)) {
-		out = append(out, digest{name, c.Digests[name]})
-	}
-	return out
-}
-
-// digestsOrNone is like digests, but returns a placeholder row if there are none.
-func digestsOrNone(c recording.Component) []digest {
-	if out := digests(c); len(out) > 0 {
-		return out
-	}
-	return []digest{{"-", "-"}}
-}
+var markdownEscaper = strings.NewReplacer("|", `\|`, `\`, `\\`, "`", "\\`", "*", `\*`, "[", `\[`, "]", `\]`, "_", `\_`, "~", `\~`,
+	"<", "&lt;", ">", "&gt;", "&", "&amp;")

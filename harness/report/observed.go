@@ -2,25 +2,17 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // markdownObserved writes one table for each scenario with several runs. It has a row per run and a
 // column per claim, so that versions are easy to compare.
 func markdownObserved(b *strings.Builder, vs []judge.Verdict) {
-	var scenarios []string
-	byScenario := map[string][]judge.Verdict{}
-	for _, v := range vs {
-		if !slices.Contains(scenarios, v.Scenario) {
-			scenarios = append(scenarios, v.Scenario)
-		}
-		byScenario[v.Scenario] = append(byScenario[v.Scenario], v)
-	}
-	for _, name := range scenarios {
-		if runs := byScenario[name]; len(runs) > 1 {
+	for _, name := range lists.Unique(lists.Map(vs, func(v judge.Verdict) string { return v.Scenario })) {
+		if runs := lists.Filter(vs, func(v judge.Verdict) bool { return v.Scenario == name }); len(runs) > 1 {
 			fmt.Fprintf(b, "\n## Observed: %s\n\n", md(name))
 			observedTable(b, runs)
 		}
@@ -28,19 +20,12 @@ func markdownObserved(b *strings.Builder, vs []judge.Verdict) {
 }
 
 func observedTable(b *strings.Builder, vs []judge.Verdict) {
-	head, rule := []string{"Cell"}, []string{"---"}
-	for _, id := range columns(vs) {
-		head, rule = append(head, md(id)), append(rule, "---")
-	}
-	markdownRow(b, head...)
-	markdownRow(b, rule...)
+	ids := columns(vs)
+	t := judge.Table{Head: append([]string{"Cell"}, ids...)}
 	for _, v := range vs {
-		row := []string{md(v.Cell)}
-		for _, id := range columns(vs) {
-			row = append(row, md(observed(v, id)))
-		}
-		markdownRow(b, row...)
+		t.Rows = append(t.Rows, append([]string{v.Cell}, lists.Map(ids, func(id string) string { return observed(v, id) })...))
 	}
+	markdownTable(b, t)
 }
 
 // columns returns the IDs of all claims and then of all guards, in order of appearance.
@@ -48,17 +33,13 @@ func columns(vs []judge.Verdict) []string {
 	var claims, guards []string
 	for _, v := range vs {
 		for _, c := range v.Claims {
-			if !slices.Contains(claims, c.ID) {
-				claims = append(claims, c.ID)
-			}
+			claims = append(claims, c.ID)
 		}
 		for _, g := range v.Guards {
-			if !slices.Contains(guards, g.ID) {
-				guards = append(guards, g.ID)
-			}
+			guards = append(guards, g.ID)
 		}
 	}
-	return append(claims, guards...)
+	return append(lists.Unique(claims), lists.Unique(guards)...)
 }
 
 // observed returns a run's observed value for a claim or guard, with the status of a claim that did

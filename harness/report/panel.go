@@ -10,6 +10,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // panel is one plot of the chart.
@@ -112,18 +113,14 @@ func (t track) format(v series.Value) string {
 }
 
 func (t track) values() []float64 {
-	out := make([]float64, len(t.points))
-	for i, p := range t.points {
-		out[i] = p.Value.Num
-	}
-	return out
+	return lists.Map(t.points, func(p series.Point) float64 { return p.Value.Num })
 }
 
 func (t track) text() bool {
 	return slices.ContainsFunc(t.points, func(p series.Point) bool { return p.Value.Text != "" })
 }
 
-func (b *chartBuilder) panel(_ int, p judge.Panel) error {
+func (b *chartBuilder) panel(p judge.Panel) error {
 	out := panel{Title: p.Title, Unit: p.Unit, Height: panelHeight, HatchTop: px(hatchTop), HatchHeight: px(panelBottom - hatchTop)}
 	var tracks []track
 	for _, l := range b.lines(p) {
@@ -247,13 +244,7 @@ func (b *chartBuilder) scale(tracks []track) valueScale {
 }
 
 func (b *chartBuilder) guardsOf(t track) []judge.Guard {
-	var out []judge.Guard
-	for _, g := range b.run.Prediction.Guards {
-		if g.Series == t.line.Series {
-			out = append(out, g)
-		}
-	}
-	return out
+	return lists.Filter(b.run.Prediction.Guards, func(g judge.Guard) bool { return g.Series == t.line.Series })
 }
 
 func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
@@ -534,15 +525,7 @@ func (b *chartBuilder) strip(t track) laneRow {
 // separateLabels moves overlapping labels apart and keeps their order. It pushes them down first,
 // then back up from the bottom of the panel.
 func separateLabels(labels []endLabel) {
-	slices.SortStableFunc(labels, func(a, b endLabel) int {
-		switch {
-		case a.Y < b.Y:
-			return -1
-		case a.Y > b.Y:
-			return 1
-		}
-		return 0
-	})
+	slices.SortStableFunc(labels, func(a, b endLabel) int { return cmp.Compare(a.Y, b.Y) })
 	for i := 1; i < len(labels); i++ {
 		labels[i].Y = max(labels[i].Y, labels[i-1].Y+labelGap)
 	}

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-)
 
-// Sanitize escapes control characters and CI commands in one line of untrusted text.
-func Sanitize(s string) string { return sanitize(s) }
+	"reckon.dev/reckon/harness/util/lists"
+)
 
 // Printer writes paragraphs and tables wrapped to the terminal's width. Commands use it for output
 // other than verdicts, such as lists, plans and predictions.
@@ -25,7 +24,7 @@ func NewPrinter(w io.Writer, width int) *Printer {
 
 // Text writes lead and then a paragraph with a hanging indent.
 func (p *Printer) Text(lead, text string) {
-	if text = sanitize(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {
+	if text = Sanitize(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {
 		p.t.print("%s%s\n", lead, text)
 		return
 	}
@@ -41,13 +40,7 @@ func (p *Printer) PrintColumns(rows ...[]string) {
 
 // PrintTable writes rows below column headings.
 func (p *Printer) PrintTable(heads []string, rows ...[]string) {
-	tab := &table{}
-	for _, head := range heads {
-		tab.columns = append(tab.columns, column{head: sanitize(head)})
-	}
-	for _, row := range rows {
-		tab.add(slices.Clone(row)...)
-	}
+	tab := newTable(lists.Map(heads, func(head string) column { return column{head: Sanitize(head)} }), rows)
 	// Wrap sentences first, then long words, and names only as a last resort.
 	for _, longest := range []int{math.MaxInt, 24, 0} {
 		if _, fits := tab.widths(tab.columns, p.t.o.Width); fits {

@@ -5,13 +5,13 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // RunData holds everything that a report shows about one run. Text and Markdown need only Verdict
@@ -113,17 +113,6 @@ func fidelity(v judge.Verdict) string {
 	return v.Cluster.Provider + ": " + v.Cluster.Fidelity
 }
 
-// fidelities returns the distinct fidelity lines of the runs.
-func fidelities(rs []RunData) []string {
-	var out []string
-	for _, r := range rs {
-		if f := fidelity(r.Verdict); !slices.Contains(out, f) {
-			out = append(out, f)
-		}
-	}
-	return out
-}
-
 // runName returns the cell's name with the repetition number.
 func runName(v judge.Verdict) string {
 	return fmt.Sprintf("%s, repetition %d", v.Cell, v.Repetition)
@@ -137,17 +126,33 @@ func formatObjectRefs(refs ...string) string {
 		if resource, none := strings.CutPrefix(ref, "no "); none {
 			ref = "no object of " + resource + " yet"
 		}
-		if !slices.Contains(out, ref) {
-			out = append(out, ref)
-		}
+		out = append(out, ref)
 	}
-	return strings.Join(out, ", ")
+	return strings.Join(lists.Unique(out), ", ")
 }
 
-func verdictsOf(rs []RunData) []judge.Verdict {
-	out := make([]judge.Verdict, len(rs))
-	for i, r := range rs {
-		out[i] = r.Verdict
+// Verdicts returns the verdict of each run.
+func Verdicts(runs []RunData) []judge.Verdict {
+	return lists.Map(runs, func(r RunData) judge.Verdict { return r.Verdict })
+}
+
+// evidence holds the fields that the results of claims and of guards have in common.
+type evidence struct {
+	kind, id, sentence, why string
+	status                  judge.Status
+	atSec                   *float64
+	objects, basis          []string
+	samples                 int
+}
+
+// evidenceOf returns the results of a verdict's claims, followed by those of its guards.
+func evidenceOf(v judge.Verdict) []evidence {
+	var out []evidence
+	for _, c := range v.Claims {
+		out = append(out, evidence{"claim", c.ID, c.Sentence, c.Why, c.Status, c.AtSec, c.Objects, c.Basis, c.Samples})
+	}
+	for _, g := range v.Guards {
+		out = append(out, evidence{"guard", g.ID, g.Sentence, g.Why, g.Status, g.AtSec, g.Objects, g.Basis, g.Samples})
 	}
 	return out
 }

@@ -16,30 +16,30 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-func ptr(v float64) *float64 { return &v }
+func pointerTo(v float64) *float64 { return &v }
 
 func TestGuardLabelShowsPrediction(t *testing.T) {
 	for name, c := range map[string]struct {
 		guard judge.GuardResult
 		want  string
 	}{
-		"held":              {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: ptr(1)}, "HELD"},
-		"held as predicted": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: ptr(1), Expected: ptr(1)}, "HELD"},
-		"predicted to break": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: ptr(1), Expected: ptr(20)},
+		"held":              {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1)}, "HELD"},
+		"held as predicted": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), Expected: pointerTo(1)}, "HELD"},
+		"predicted to break": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), Expected: pointerTo(20)},
 			"HELD (predicted to break)"},
-		"no prediction": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(20)}, "BROKEN"},
-		"as predicted": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(20), Expected: ptr(20)},
+		"no prediction": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20)}, "BROKEN"},
+		"as predicted": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20), Expected: pointerTo(20)},
 			"BROKEN (as predicted)"},
-		"equal but for digits": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(6.666666666666667),
-			Expected: ptr(20.0 / 3)},
+		"equal but for digits": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(6.666666666666667),
+			Expected: pointerTo(20.0 / 3)},
 			"BROKEN (as predicted)"},
-		"worse": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(21), Expected: ptr(20)},
+		"worse": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(21), Expected: pointerTo(20)},
 			"BROKEN (worse than predicted)"},
-		"milder": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(2), Expected: ptr(20)},
+		"milder": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), Expected: pointerTo(20)},
 			"BROKEN (milder than predicted)"},
-		"predicted safe": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: ptr(2), Expected: ptr(1)},
+		"predicted safe": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), Expected: pointerTo(1)},
 			"BROKEN (predicted safe)"},
-		"nothing seen": {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, Expected: ptr(20)}, "INCONCLUSIVE"},
+		"nothing seen": {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, Expected: pointerTo(20)}, "INCONCLUSIVE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := guardWord(c.guard); got != c.want {

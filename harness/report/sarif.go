@@ -83,13 +83,13 @@ func SARIF(w io.Writer, r *findings.Report) error {
 			level = "warning"
 		}
 		results = append(results, sarifResult{
-			RuleID: a.RuleID, RuleIndex: rule, Level: level, Message: sarifText{sanitize(alertMessage(a))},
+			RuleID: a.RuleID, RuleIndex: rule, Level: level, Message: sarifText{Sanitize(alertMessage(a))},
 			Locations: []sarifLocation{{sarifPhysical{sarifArtifact{(&url.URL{Path: filepath.ToSlash(a.FixLocation.File)}).String()},
 				sarifRegion{a.FixLocation.Line}}}},
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},
 		})
 	}
-	return encode(w, sarifLog{"https://json.schemastore.org/sarif-2.1.0.json", "2.1.0",
+	return EncodeJSON(w, sarifLog{"https://json.schemastore.org/sarif-2.1.0.json", "2.1.0",
 		[]sarifRun{{sarifTool{driver}, sarifInvocations(r.Caveats), results}}})
 }
 
@@ -100,7 +100,7 @@ func sarifInvocations(caveats []findings.Warning) []sarifInvocation {
 	}
 	out := sarifInvocation{Successful: true}
 	for _, c := range caveats {
-		out.Notifications = append(out.Notifications, sarifNotification{"warning", sarifText{sanitize(c.Text)}})
+		out.Notifications = append(out.Notifications, sarifNotification{"warning", sarifText{Sanitize(c.Text)}})
 	}
 	return []sarifInvocation{out}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Summary holds the two headline results of a run: whether the controller behaved as predicted, and
@@ -90,17 +91,9 @@ func combineSummaries(of []Summary) Summary {
 	return out
 }
 
-func summarizeAll(vs []judge.Verdict) []Summary {
-	out := make([]Summary, len(vs))
-	for i, v := range vs {
-		out[i] = Summarize(v)
-	}
-	return out
-}
-
 // FormatTotals counts runs by result: "3 runs as predicted, 2 of them unsafe".
 func FormatTotals(vs []judge.Verdict) string {
-	first, second := totals("run", summarizeAll(vs))
+	first, second := totals("run", lists.Map(vs, Summarize))
 	return first + second
 }
 
@@ -108,7 +101,7 @@ func FormatTotals(vs []judge.Verdict) string {
 func totals(noun string, of []Summary) (first, second string) {
 	var parts []string
 	for _, word := range predictionLabels() {
-		if n := countSummaries(of, func(a Summary) bool { return a.Predicted == word }); n > 0 {
+		if n := lists.Count(of, func(a Summary) bool { return a.Predicted == word }); n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, word))
 		}
 	}
@@ -123,7 +116,7 @@ func totals(noun string, of []Summary) (first, second string) {
 // both numbers, because the rest may be unsafe.
 func safetyTotals(of []Summary, lead, them string) string {
 	is := func(word string) int {
-		return countSummaries(of, func(a Summary) bool { return a.SafetyLabel == word })
+		return lists.Count(of, func(a Summary) bool { return a.SafetyLabel == word })
 	}
 	switch bad, good := is(unsafe), is(safe); {
 	case len(of) == 0, bad+good == 0:
@@ -137,13 +130,4 @@ func safetyTotals(of []Summary, lead, them string) string {
 	default:
 		return fmt.Sprintf("%s%d of %s safe, %d not told", lead, good, them, len(of)-good)
 	}
-}
-
-func countSummaries(of []Summary, is func(Summary) bool) (n int) {
-	for _, a := range of {
-		if is(a) {
-			n++
-		}
-	}
-	return n
 }

@@ -4,6 +4,8 @@ import (
 	"io"
 	"strings"
 	"unicode/utf8"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // column is a column of a terminal table. Only columns with wrap set can be narrowed.
@@ -27,19 +29,19 @@ const (
 	minColumnWidth = 9
 )
 
-func (t *table) add(cells ...string) {
-	for i := range cells {
-		cells[i] = sanitize(cells[i])
+func newTable(columns []column, rows [][]string) *table {
+	t := &table{columns: columns}
+	for _, row := range rows {
+		t.add(row...)
 	}
-	t.rows = append(t.rows, cells)
+	return t
 }
+
+func (t *table) add(cells ...string) { t.rows = append(t.rows, lists.Map(cells, Sanitize)) }
 
 func (t *table) write(w io.Writer, indent string, width int) error {
 	widths := t.fitting(width - len(indent))
-	heads := make([]string, len(t.columns))
-	for i, c := range t.columns {
-		heads[i] = c.head
-	}
+	heads := lists.Map(t.columns, func(c column) string { return c.head })
 	var b strings.Builder
 	if strings.Join(heads, "") != "" {
 		t.line(&b, indent, widths, heads[:len(widths)], nil)

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // TextOptions configures terminal output. A Width of 0 means 100 columns.
@@ -26,10 +27,8 @@ const MaxDetailedRuns = 4
 
 // Text writes the runs for a terminal. Colour only repeats information that is also in the text.
 func Text(w io.Writer, rs []RunData, o TextOptions) error {
-	if o.Width <= 0 {
-		o.Width = 100
-	}
-	t := &textWriter{w: w, o: o, many: len(rs) > MaxDetailedRuns}
+	t := newTextWriter(w, o)
+	t.many = len(rs) > MaxDetailedRuns
 	if t.many {
 		t.summary(rs)
 	}
@@ -47,7 +46,7 @@ func Text(w io.Writer, rs []RunData, o TextOptions) error {
 	}
 	if t.many {
 		t.print("\n")
-		for _, f := range fidelities(rs) {
+		for _, f := range lists.Unique(lists.Map(Verdicts(rs), fidelity)) {
 			t.paragraph("fidelity  ", f)
 		}
 	}
@@ -69,7 +68,7 @@ func PrintTotals(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) er
 		if missing > 0 {
 			t.print("; ")
 		}
-		t.totals("run", summarizeAll(vs))
+		t.totals("run", lists.Map(vs, Summarize))
 	}
 	t.print("\n")
 	return t.err
@@ -117,6 +116,13 @@ type textWriter struct {
 	err  error
 }
 
+func newTextWriter(w io.Writer, o TextOptions) *textWriter {
+	if o.Width <= 0 {
+		o.Width = 100
+	}
+	return &textWriter{w: w, o: o}
+}
+
 func (t *textWriter) print(format string, args ...any) {
 	if t.err == nil {
 		_, t.err = fmt.Fprintf(t.w, format, args...)
@@ -125,12 +131,15 @@ func (t *textWriter) print(format string, args ...any) {
 
 // paragraph writes wrapped text with a hanging indent.
 func (t *textWriter) paragraph(lead, text string) {
-	pad := strings.Repeat(" ", len([]rune(lead)))
-	for i, line := range wrap(sanitize(text), t.o.Width-len(pad)) {
-		if i > 0 {
-			lead = pad
-		}
+	t.hanging(lead, utf8.RuneCountInString(lead), text)
+}
+
+// hanging writes lead and then wrapped text with a hanging indent. leadWidth is the visible width
+// of lead, which may contain colour codes.
+func (t *textWriter) hanging(lead string, leadWidth int, text string) {
+	for _, line := range wrap(Sanitize(text), t.o.Width-leadWidth) {
 		t.print("%s%s\n", lead, line)
+		lead = strings.Repeat(" ", leadWidth)
 	}
 }
 
@@ -173,17 +182,6 @@ func (t *textWriter) colored(result, text string) string {
 	return "\x1b[1;" + code + "m" + text + "\x1b[0m"
 }
 
-// printSummary writes both labels in their colours and returns their width.
-func (t *textWriter) printSummary(a Summary) int {
-	for i, word := range a.words() {
-		if i > 0 {
-			t.print(", ")
-		}
-		t.print("%s", t.colored(word, strings.ToUpper(word)))
-	}
-	return utf8.RuneCountInString(a.PlainText())
-}
-
 func (t *textWriter) run(r RunData) {
 	v := r.Verdict
 	t.headline(Summarize(v), v.Scenario+" · "+runName(v))
@@ -215,16 +213,10 @@ func (t *textWriter) run(r RunData) {
 	t.print("%srecorded  %s, %s\n", indent, count(int(v.Facts), "fact"), secs(v.DurationSec))
 }
 
-// headline writes the summary labels and a title.
-func (t *textWriter) headline(a Summary, of string) {
-	lead := t.printSummary(a) + len(columnGap)
-	for i, line := range wrap(sanitize(of), t.o.Width-lead) {
-		if i > 0 {
-			t.print("%s%s\n", strings.Repeat(" ", lead), line)
-			continue
-		}
-		t.print("%s%s\n", columnGap, line)
-	}
+// headline writes a run's result labels, each in its colour, followed by a title.
+func (t *textWriter) headline(a Summary, title string) {
+	labels := lists.Map(a.words(), func(word string) string { return t.colored(word, strings.ToUpper(word)) })
+	t.hanging(strings.Join(labels, ", ")+columnGap, len(a.PlainText()+columnGap), title)
 }
 
 func (t *textWriter) claims(v judge.Verdict) {
@@ -252,7 +244,7 @@ func (t *textWriter) guards(r RunData) {
 	meanings := r.meanings()
 	for _, g := range v.Guards {
 		for _, m := range meanings[g.ID] {
-			t.paragraph(indent+sanitize(g.ID)+": ", m)
+			t.paragraph(indent+Sanitize(g.ID)+": ", m)
 		}
 	}
 }
@@ -262,20 +254,13 @@ const maxUnwrappedCell = 14
 
 // traffic writes the weight disagreements and the traffic statistics.
 func (t *textWriter) traffic(v judge.Verdict) {
-	tables := measureTables(v)
-	if len(v.Disagreements) > 0 {
-		tables = slices.Insert(tables, 0, disagreementTable(v))
-	}
-	for _, data := range tables {
-		tab := &table{}
+	for _, data := range trafficTables(v) {
+		tab := newTable(nil, data.Rows)
 		for i, head := range data.Head {
 			long := slices.ContainsFunc(data.Rows, func(row []string) bool { return utf8.RuneCountInString(row[i]) > maxUnwrappedCell })
-			tab.columns = append(tab.columns, column{sanitize(strings.ToUpper(head)), long})
+			tab.columns = append(tab.columns, column{Sanitize(strings.ToUpper(head)), long})
 		}
-		for _, row := range data.Rows {
-			tab.add(slices.Clone(row)...)
-		}
-		t.print("\n%s%s\n", indent, sanitize(data.Title))
+		t.print("\n%s%s\n", indent, Sanitize(data.Title))
 		t.paintedTable(tab, indent)
 	}
 }
@@ -294,34 +279,22 @@ func (t *textWriter) reasons(v judge.Verdict) {
 // evidence explains each claim and guard that did not hold: its statement, its basis and the object
 // versions that decided it.
 func (t *textWriter) evidence(v judge.Verdict) {
-	for _, c := range v.Claims {
-		if c.Status == judge.StatusHeld {
-			continue
-		}
-		t.print("\n")
-		t.paragraph(indent+"claim "+sanitize(c.ID)+": ", c.Sentence)
-		t.evidenceFields(c.Why, c.AtSec, c.Objects, c.Basis, c.Samples)
-	}
-	for _, g := range v.Guards {
-		if g.Status == judge.StatusHeld {
-			continue
-		}
-		t.print("\n")
-		t.paragraph(indent+"guard "+sanitize(g.ID)+": ", g.Sentence)
-		t.evidenceFields(g.Why, g.AtSec, g.Objects, g.Basis, g.Samples)
-	}
-}
-
-func (t *textWriter) evidenceFields(why string, at *float64, objects, basis []string, samples int) {
 	const lead = indent + indent
-	t.paragraph(lead+"why       ", why)
-	if at != nil {
-		t.print("%sat        %s of the recording, %s\n", lead, secs(*at), count(samples, "sample"))
-	}
-	if len(objects) > 0 {
-		t.paragraph(lead+"seen in   ", formatObjectRefs(objects...))
-	}
-	for _, b := range basis {
-		t.paragraph(lead+"basis     ", b)
+	for _, e := range evidenceOf(v) {
+		if e.status == judge.StatusHeld {
+			continue
+		}
+		t.print("\n")
+		t.paragraph(indent+e.kind+" "+Sanitize(e.id)+": ", e.sentence)
+		t.paragraph(lead+"why       ", e.why)
+		if e.atSec != nil {
+			t.print("%sat        %s, %s\n", lead, at(e.atSec), count(e.samples, "sample"))
+		}
+		if len(e.objects) > 0 {
+			t.paragraph(lead+"seen in   ", formatObjectRefs(e.objects...))
+		}
+		for _, b := range e.basis {
+			t.paragraph(lead+"basis     ", b)
+		}
 	}
 }

@@ -8,9 +8,17 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Traffic statistics and weight disagreements are built as text tables, which all formats share.
+// trafficTables returns the table of periods in which traffic weights and responses did not match,
+// if there were any, followed by the tables of traffic statistics.
+func trafficTables(v judge.Verdict) []judge.Table {
+	if len(v.Disagreements) == 0 {
+		return measureTables(v)
+	}
+	return append([]judge.Table{disagreementTable(v)}, measureTables(v)...)
+}
 
 // measureTables returns the tables of traffic statistics.
 func measureTables(v judge.Verdict) []judge.Table {
@@ -58,13 +66,11 @@ func versionsOf(m judge.MeasureResult) []string {
 	var out []string
 	for _, p := range m.Periods {
 		for _, v := range p.Versions {
-			if !slices.Contains(out, v.Version) {
-				out = append(out, v.Version)
-			}
+			out = append(out, v.Version)
 		}
 	}
 	slices.Sort(out)
-	return out
+	return slices.Compact(out)
 }
 
 func withNote(name, note string) string {
@@ -78,15 +84,8 @@ func failures(p judge.PeriodResult) string {
 	if p.Failed == 0 {
 		return "0"
 	}
-	return grouped(p.Failed) + ": " + causes(p.Causes)
-}
-
-func causes(counts []series.CauseCount) string {
-	out := make([]string, len(counts))
-	for i, c := range counts {
-		out[i] = string(c.Cause) + " " + grouped(c.Count)
-	}
-	return strings.Join(out, ", ")
+	causes := lists.Map(p.Causes, func(c series.CauseCount) string { return string(c.Cause) + " " + grouped(c.Count) })
+	return grouped(p.Failed) + ": " + strings.Join(causes, ", ")
 }
 
 func shareOf(p judge.PeriodResult, version string) string {
@@ -114,11 +113,7 @@ func latency(l *judge.LatencyResult) string {
 	if l == nil {
 		return "-"
 	}
-	ms := make([]string, 4)
-	for i, v := range []float64{l.P50, l.P90, l.P99, l.Max} {
-		ms[i] = brief(v)
-	}
-	return strings.Join(ms, " / ")
+	return strings.Join(lists.Map([]float64{l.P50, l.P90, l.P99, l.Max}, brief), " / ")
 }
 
 func podTable(m judge.MeasureResult) judge.Table {
@@ -148,15 +143,13 @@ func delayTable(m judge.MeasureResult) judge.Table {
 	return t
 }
 
-const disagreementTitle = "Three-way check: status, VirtualService, istiod, answers"
-
 // disagreementTable lists the periods in which weights and responses did not match.
 func disagreementTable(v judge.Verdict) judge.Table {
-	t := judge.Table{Title: disagreementTitle, Head: []string{"from", "for", "status", "VirtualService", "istiod", "answered", "cause"}}
-	for _, d := range v.Disagreements {
-		t.Rows = append(t.Rows, disagreementRow(d))
+	return judge.Table{
+		Title: "Three-way check: status, VirtualService, istiod, answers",
+		Head:  []string{"from", "for", "status", "VirtualService", "istiod", "answered", "cause"},
+		Rows:  lists.Map(v.Disagreements, disagreementRow),
 	}
-	return t
 }
 
 func disagreementRow(d judge.Disagreement) []string {

@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/yamlpos"
@@ -112,10 +114,8 @@ func diffValues(path []string, was, is any) []findings.FieldChange {
 		}
 		return []findings.FieldChange{{Path: yamlpos.JoinPath(path), Old: formatValue(was), New: formatValue(is)}}
 	}
-	all := maps.Clone(then)
-	maps.Copy(all, now)
 	var out []findings.FieldChange
-	for _, name := range slices.Sorted(maps.Keys(all)) {
+	for _, name := range sets.List(sets.KeySet(then).Union(sets.KeySet(now))) {
 		out = append(out, diffValues(append(slices.Clone(path), name), then[name], now[name])...)
 	}
 	return out
@@ -135,10 +135,6 @@ func formatValue(v any) string {
 		return steps.String()
 	}
 	const upper = 60
-	return cmp.Or(text(v), string(raw[:min(upper, len(raw))]))
-}
-
-func text(v any) string {
-	s, _ := v.(string)
-	return s
+	text, _ := v.(string)
+	return cmp.Or(text, string(raw[:min(upper, len(raw))]))
 }

@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
@@ -118,15 +119,11 @@ func group(members []rolloutEntry) []*specGroup {
 			of[key], out = k, append(out, k)
 		}
 		k.members = append(k.members, m)
-		for _, n := range []int{m.minReplicas, m.maxReplicas} {
-			if n > 0 {
-				k.sizes = append(k.sizes, n)
-			}
-		}
+		k.sizes = append(k.sizes, m.minReplicas, m.maxReplicas)
 	}
 	for _, k := range out {
 		slices.Sort(k.sizes)
-		k.sizes = slices.Compact(k.sizes)
+		k.sizes = lists.Filter(slices.Compact(k.sizes), func(n int) bool { return n > 0 })
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
@@ -127,10 +128,7 @@ func without(steps []v1alpha1.CanaryStep, numbers []int) []v1alpha1.CanaryStep {
 
 // weightsAt describes the weights at the given indexes: "setWeight 50 and 100".
 func weightsAt(steps []v1alpha1.CanaryStep, numbers []int) string {
-	var out []string
-	for _, i := range numbers {
-		out = append(out, fmt.Sprint(*steps[i].SetWeight))
-	}
+	out := lists.Map(numbers, func(i int) string { return fmt.Sprint(*steps[i].SetWeight) })
 	last := len(out) - 1
 	if last == 0 {
 		return "setWeight " + out[0]

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Placeholders in Rule.ParamOverrides and FinalValue.Value.
@@ -47,11 +49,5 @@ func (of *normalizedSpec) movesReplacer() *strings.Replacer {
 
 // manualPauses counts the pause steps without a duration, which need a promotion.
 func manualPauses(steps []v1alpha1.CanaryStep) int {
-	n := 0
-	for _, step := range steps {
-		if step.Pause != nil && step.Pause.Duration == nil {
-			n++
-		}
-	}
-	return n
+	return lists.Count(steps, func(s v1alpha1.CanaryStep) bool { return s.Pause != nil && s.Pause.Duration == nil })
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
@@ -93,11 +94,7 @@ var defaultGuards = []string{"overload", "nowhere", "to-nobody"}
 
 // allRules returns the rules for all kinds of workloads.
 func allRules() []Rule {
-	out := slices.Clone(RolloutRules)
-	for _, h := range workloadRules {
-		out = append(out, h.Rule)
-	}
-	return out
+	return slices.Concat(RolloutRules, lists.Map(workloadRules, func(r workloadRule) Rule { return r.Rule }))
 }
 
 // RuleIDs returns the rule IDs that a user can accept findings for.

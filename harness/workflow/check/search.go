@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
@@ -77,11 +78,7 @@ func (w *reportBuilder) searchJobs(groups []*specGroup) []*searchJob {
 
 // scriptRule returns a rule that evaluates the given sequence of moves.
 func scriptRule(script rollout.Script) *Rule {
-	var moves []string
-	for _, m := range script {
-		moves = append(moves, m.String())
-	}
-	text := strings.Join(moves, ", ")
+	text := strings.Join(lists.Map(script, rollout.ScriptMove.String), ", ")
 	return &Rule{ID: searchRulePrefix + text, TriggerEvent: "this happens to it: " + text, Scenario: rollout.Scenario.Name,
 		ParamOverrides: []string{"script=[" + text + "]"}}
 }

@@ -6,6 +6,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
@@ -22,12 +23,5 @@ func (w *reportBuilder) warnings(f *manifest.Set) []findings.Warning {
 					Text: fmt.Sprintf("%s: %s", objects[i].GetKind(), field.Text)})
 		}
 	})
-	var out []findings.Warning
-	reported := map[findings.Warning]bool{}
-	for _, warning := range slices.Concat(found...) {
-		if !reported[warning] {
-			reported[warning], out = true, append(out, warning)
-		}
-	}
-	return out
+	return lists.Unique(slices.Concat(found...))
 }

@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // CheckDrillFile returns an error if DrillFile cannot be written, would overwrite a file that no
@@ -82,13 +83,9 @@ func (s *Search) marshalDrill(all []Fault, dir string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		var versions []any
-		for _, version := range s.versions {
-			versions = append(versions, version)
-		}
 		file.Spec.Scenarios = append(file.Spec.Scenarios, drills.Scenario{
 			Name: s.scenario.Name, Label: cellLabel(i, w), Params: params,
-			Matrix: map[string][]any{s.component: versions},
+			Matrix: map[string][]any{s.component: lists.Map(s.versions, func(v string) any { return v })},
 		})
 	}
 	raw, err := json.Marshal(file)

@@ -8,6 +8,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
@@ -66,8 +67,8 @@ func (s *Search) Run(ctx context.Context) Result {
 	out.HitMemoryLimit = out.ExhaustedMoveCount < s.MaxMoves && !out.AllStatesExplored && ctx.Err() == nil
 	out.UnmodeledVersions = slices.DeleteFunc(slices.Clone(s.versions), s.isModeled)
 	for _, version := range s.versions {
-		if note := scenario.UnconfirmedNote(s.component, scenario.ModelVersion(version)); note != "" {
-			out.Notes = appendUnique(out.Notes, note)
+		if note := scenario.UnconfirmedNote(s.component, scenario.ModelVersion(version)); note != "" && !slices.Contains(out.Notes, note) {
+			out.Notes = append(out.Notes, note)
 		}
 	}
 	if len(s.versions) > 1 {
@@ -104,20 +105,6 @@ func (s *Search) findWorkarounds(w Fault) []string {
 	return out
 }
 
-// appendUnique appends the strings that all does not contain yet.
-func appendUnique(all []string, more ...string) []string {
-	for _, text := range more {
-		if !slices.Contains(all, text) {
-			all = append(all, text)
-		}
-	}
-	return all
-}
-
 func formatBasis(basis ...rollouts.Basis) []string {
-	var out []string
-	for _, b := range basis {
-		out = append(out, fmt.Sprintf("%s: %s", b, b.Note))
-	}
-	return out
+	return lists.Map(basis, func(b rollouts.Basis) string { return fmt.Sprintf("%s: %s", b, b.Note) })
 }

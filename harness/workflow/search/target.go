@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/model/statefulset"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
@@ -83,13 +84,10 @@ func findInRollout(ctx context.Context, s *Search) Result {
 		AllStatesExplored: result.Exhaustive, Faults: []Fault{}}
 	for _, f := range result.Faults {
 		w := Fault{NearestUnaffectedRange: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
-			moves: f.MoveCount()}
+			Moves: lists.Map(f.Script, rollout.ScriptMove.String), moves: f.MoveCount()}
 		// A difference between two releases cannot be evaluated on one of them.
 		if slices.ContainsFunc(f.Violations, func(one rolloutsearch.Violation) bool { return one.ID != rolloutsearch.ViolationDiverges }) {
 			w.occursWith = func(params any) bool { return on(s.latest(), params).Reproduces(&f) }
-		}
-		for _, move := range f.Script {
-			w.Moves = append(w.Moves, move.String())
 		}
 		for _, one := range f.Violations {
 			w.add(one.ID, one.Description, one.Basis...)
@@ -108,8 +106,9 @@ func rulesOf(version string) rollouts.Rules {
 }
 
 func (w *Fault) add(what, description string, basis ...rollouts.Basis) {
-	w.Problems, w.Descriptions, w.Citations = appendUnique(w.Problems, what), appendUnique(w.Descriptions, description),
-		appendUnique(w.Citations, formatBasis(basis...)...)
+	w.Problems = lists.Unique(append(w.Problems, what))
+	w.Descriptions = lists.Unique(append(w.Descriptions, description))
+	w.Citations = lists.Unique(append(w.Citations, formatBasis(basis...)...))
 }
 
 func workloadTarget(of scenario.Scenario) target {
@@ -119,10 +118,7 @@ func workloadTarget(of scenario.Scenario) target {
 }
 
 func findInWorkload(ctx context.Context, s *Search) Result {
-	search := scripted.Search{Params: s.params, FaultLimits: s.limits}
-	for _, v := range s.versions {
-		search.Releases = append(search.Releases, scenario.ModelVersion(v))
-	}
+	search := scripted.Search{Params: s.params, FaultLimits: s.limits, Releases: lists.Map(s.versions, scenario.ModelVersion)}
 	result := search.Run(ctx, s.MaxMoves)
 	out := Result{ExhaustedMoveCount: result.DepthSearched, StatesReached: result.StatesVisited,
 		AllStatesExplored: result.Exhausted, Faults: []Fault{}}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/judge/bisect"
 	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -82,10 +84,6 @@ func Bisect(ctx context.Context, drill string, f *BisectOptions) (*BisectResult,
 	if err != nil {
 		return nil, err
 	}
-	return s.run(ctx)
-}
-
-func (s *bisection) run(ctx context.Context) (*BisectResult, error) {
 	outcome, err := s.compareEnds(ctx)
 	if err != nil {
 		return nil, err
@@ -103,7 +101,9 @@ func (s *bisection) run(ctx context.Context) (*BisectResult, error) {
 	if outcome != bisect.OutcomeDiffers && found.FirstDifferentIndex == len(s.versions)-1 {
 		return s.endInconclusive(outcome)
 	}
-	s.setFound(found)
+	version := func(i int) string { return s.versions[i] }
+	s.result.FirstDifferentVersion, s.result.LastSameVersion = version(found.FirstDifferentIndex), version(found.LastSameIndex)
+	s.result.UndecidedVersions, s.result.UntriedVersions = lists.Map(found.Skipped, version), lists.Map(found.Untried, version)
 	if len(found.Skipped) > 0 {
 		s.codes = append(s.codes, exit.CodeInconclusive)
 	}
@@ -118,19 +118,6 @@ func (s *bisection) end(err error) (*BisectResult, error) {
 		return &s.result, nil
 	}
 	return &s.result, &exit.Error{Code: s.result.ExitCode, Err: err}
-}
-
-func (s *bisection) setFound(f bisect.Result) {
-	s.result.FirstDifferentVersion, s.result.LastSameVersion = s.versions[f.FirstDifferentIndex], s.versions[f.LastSameIndex]
-	s.result.UndecidedVersions, s.result.UntriedVersions = s.names(f.Skipped), s.names(f.Untried)
-}
-
-func (s *bisection) names(versions []int) []string {
-	var out []string
-	for _, i := range versions {
-		out = append(out, s.versions[i])
-	}
-	return out
 }
 
 // conclusion describes the result in one sentence.
@@ -184,13 +171,10 @@ func (f *BisectOptions) inferComponent(d *drills.Drill) error {
 	}
 	var names []string
 	for _, c := range p.Cells {
-		for name := range c.Versions {
-			if !slices.Contains(names, name) {
-				names = append(names, name)
-			}
-		}
+		names = slices.AppendSeq(names, maps.Keys(c.Versions))
 	}
 	slices.Sort(names)
+	names = slices.Compact(names)
 	tested := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return name == "kubernetes" || name == "kube-controller-manager"
 	})

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -52,10 +53,7 @@ func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 }
 
 func (f *Gate) makePlan() (GatePlan, error) {
-	name := f.Drill
-	if name == "" {
-		name = defaultDrill(f.Component)
-	}
+	name := cmp.Or(f.Drill, defaultDrills[f.Component])
 	if name == "" {
 		return GatePlan{}, fmt.Errorf("--drill is missing: no drill is the default for %s", f.Component)
 	}
@@ -74,16 +72,8 @@ func (f *Gate) makePlan() (GatePlan, error) {
 	return out, err
 }
 
-// defaultDrill returns the drill that a component's gate runs by default, or "" if there is none.
-func defaultDrill(component string) string {
-	switch component {
-	case scenario.ArgoRollouts:
-		return "rollouts-upgrade"
-	case scenario.Kubernetes:
-		return "deployments"
-	}
-	return ""
-}
+// defaultDrills maps a component to the drill that `reckon gate` runs without --drill.
+var defaultDrills = map[string]string{scenario.ArgoRollouts: "rollouts-upgrade", scenario.Kubernetes: "deployments"}
 
 // planVersion plans a drill on one version of a component. It drops the cells that do not use the
 // component.

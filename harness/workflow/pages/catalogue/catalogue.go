@@ -11,6 +11,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -148,10 +149,7 @@ func (c *Catalogue) row(name string) (row, error) {
 	rows := c.tables[i].rows
 	j := slices.IndexFunc(rows, func(r row) bool { return r.name == rest })
 	if j < 0 {
-		var names []string
-		for _, r := range rows {
-			names = append(names, r.name)
-		}
+		names := lists.Map(rows, func(r row) string { return r.name })
 		return row{}, fmt.Errorf("the drill %s has no row %q%s", drill, rest, suggest.DidYouMean(rest, names))
 	}
 	return rows[j], nil

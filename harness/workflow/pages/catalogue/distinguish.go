@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // rowResults holds a row's results in version order.
@@ -11,15 +13,7 @@ type rowResults []cellResult
 
 // ids returns first, followed by the IDs of all other claims and guards.
 func (l rowResults) ids(first []string) []string {
-	out := slices.Clone(first)
-	for _, s := range l {
-		for _, id := range s.ids() {
-			if !slices.Contains(out, id) {
-				out = append(out, id)
-			}
-		}
-	}
-	return out
+	return lists.Unique(slices.Concat(first, slices.Concat(lists.Map(l, cellResult.ids)...)))
 }
 
 // partition encodes which versions have the same prediction for id. For each version it lists the

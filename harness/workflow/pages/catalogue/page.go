@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 	"reckon.dev/reckon/scenarios"
@@ -138,24 +140,12 @@ func (p page) checkExplanations() error {
 
 // summary writes the totals.
 func (p page) summary(b *strings.Builder) {
-	var rows, apart, cells, run, differ int
-	for _, l := range p.lines {
-		rows++
-		if p.differ(l) {
-			apart++
-		}
-		for _, s := range l {
-			cells++
-			if len(s.runs) > 0 {
-				run++
-			}
-			if len(s.differs()) > 0 {
-				differ++
-			}
-		}
-	}
+	rows := slices.Collect(maps.Values(p.lines))
+	cells := slices.Concat(rows...)
+	run := lists.Count(cells, func(s cellResult) bool { return len(s.runs) > 0 })
+	differ := lists.Count(cells, func(s cellResult) bool { return len(s.differs()) > 0 })
 	fmt.Fprintf(b, "%d cells in %d rows, %d of them with versions that differ. Recorded: %d; as predicted: %d; otherwise: %d.\n\n",
-		cells, rows, apart, run, run-differ, differ)
+		len(cells), len(rows), lists.Count(rows, p.differ), run, run-differ, differ)
 }
 
 func (p page) differ(l rowResults) bool {
@@ -197,15 +187,9 @@ func label(cell string) string {
 
 // index writes the table of contents.
 func (p page) index(b *strings.Builder, sections []section) {
-	trackrecord.WriteRow(b, "Scenario", "What it does", "Cells", "Versions differ in")
-	trackrecord.WriteHeaderRule(b, 4)
+	trackrecord.WriteTableHeader(b, "Scenario", "What it does", "Cells", "Versions differ in")
 	for _, s := range sections {
-		differ := 0
-		for _, l := range s.lines {
-			if p.differ(l) {
-				differ++
-			}
-		}
+		differ := lists.Count(s.lines, p.differ)
 		trackrecord.WriteRow(b, fmt.Sprintf("[%s](#%s)", s.scenario, s.scenario), s.summary(), fmt.Sprint(len(s.rows)), fmt.Sprint(differ))
 	}
 }
@@ -220,19 +204,15 @@ func (s section) summary() string {
 
 // section writes the table of one scenario.
 func (p page) section(b *strings.Builder, s section) {
-	var recorded []string
-	for _, drill := range s.drills {
-		recorded = append(recorded, fmt.Sprintf("[%s](baselines/%s)", drill, drill))
-	}
+	recorded := lists.Map(s.drills, func(drill string) string { return fmt.Sprintf("[%s](baselines/%s)", drill, drill) })
 	fmt.Fprintf(b, "\n## %s\n\n%s Recordings: %s.\n\n", s.scenario, sentence(s.summary()), strings.Join(recorded, ", "))
-	trackrecord.WriteRow(b, "Cell", "Versions", "What they do")
-	trackrecord.WriteHeaderRule(b, 3)
+	trackrecord.WriteTableHeader(b, "Cell", "Versions", "What they do")
 	for i, name := range s.rows {
 		l, keyClaims := s.lines[i], p.KeyClaims[s.scenario]
 		apart := l.distinguishingIDs(keyClaims)
 		name += p.issueLinks(l)
 		for _, a := range l.groups(apart) {
-			trackrecord.WriteRow(b, name, a.versions(p.Component, len(l)), a.describe(union(keyClaims, apart)))
+			trackrecord.WriteRow(b, name, a.versions(p.Component, len(l)), a.describe(lists.Unique(slices.Concat(keyClaims, apart))))
 			name = "" // only on the row's first line
 		}
 	}
@@ -247,11 +227,6 @@ func (p page) issueLinks(l rowResults) string {
 		}
 	}
 	return out.String()
-}
-
-// union returns a followed by the entries of b that are not in a.
-func union(a, b []string) []string {
-	return append(slices.Clone(a), slices.DeleteFunc(slices.Clone(b), func(id string) bool { return slices.Contains(a, id) })...)
 }
 
 // sentence capitalizes a summary and adds a period.
@@ -270,8 +245,7 @@ func (p page) differences(b *strings.Builder) {
 		b.WriteString("Nowhere: every committed recording is as predicted.\n")
 		return
 	}
-	trackrecord.WriteRow(b, "Cells", "Of", "Why", "Source")
-	trackrecord.WriteHeaderRule(b, 4)
+	trackrecord.WriteTableHeader(b, "Cells", "Of", "Why", "Source")
 	for _, e := range p.Disagreements {
 		trackrecord.WriteRow(b, trackrecord.EscapeTableCell(strings.Join(e.Cells, "; ")+" of "+e.Drill),
 			trackrecord.EscapeTableCell(strings.Join(e.ClaimAndGuardIDs, ", ")),
@@ -285,8 +259,7 @@ func (p page) coverage(b *strings.Builder) {
 		return
 	}
 	b.WriteString("\n## By situation\n\n")
-	trackrecord.WriteRow(b, "Situation", "Cells", "Not covered")
-	trackrecord.WriteHeaderRule(b, 3)
+	trackrecord.WriteTableHeader(b, "Situation", "Cells", "Not covered")
 	for _, s := range p.CoverageCases {
 		trackrecord.WriteRow(b, trackrecord.EscapeTableCell(s.Description), cmp.Or(listByScenario(s.CoveringRows), "none"),
 			trackrecord.EscapeTableCell(s.NotCovered))

@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -35,13 +36,9 @@ func resultOf(c plan.Cell, recorded []trackrecord.Baseline) (cellResult, error) 
 func (s cellResult) differs() []string {
 	var out []string
 	for _, r := range s.runs {
-		for _, id := range disagreements(r.Verdict) {
-			if !slices.Contains(out, id) {
-				out = append(out, id)
-			}
-		}
+		out = append(out, disagreements(r.Verdict)...)
 	}
-	return out
+	return lists.Unique(out)
 }
 
 // outcomeID is the ID reported for an inconclusive or invalid run if no claim or guard accounts for

@@ -3,12 +3,14 @@ package trackrecord
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 const indexHead = `# Recordings of real controllers
@@ -46,41 +48,30 @@ const indexTail = `
 func WriteIndex(w io.Writer, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(indexHead)
-	WriteRow(&b, "Folder", "Drill", "Recordings", "As predicted")
-	WriteHeaderRule(&b, 4)
+	WriteTableHeader(&b, "Folder", "Drill", "Recordings", "As predicted")
 	plans := planCache{}
-	for _, drill := range drillsOf(recorded) {
+	byDrill := map[string][]Baseline{}
+	for _, r := range recorded {
+		byDrill[r.Verdict.Drill] = append(byDrill[r.Verdict.Drill], r)
+	}
+	for _, drill := range slices.Sorted(maps.Keys(byDrill)) {
 		d, err := drills.LoadBuiltIn(drill)
 		if err != nil {
 			return err
 		}
-		all, held := 0, 0
-		for _, r := range recorded {
-			if r.Verdict.Drill != drill {
-				continue
-			}
+		for _, r := range byDrill[drill] {
 			if _, err := plans.cell(IssueCell{Drill: drill, KubernetesVersion: chosenKubernetes(r.Verdict),
 				Cell: r.Verdict.Cell}); err != nil {
 				return fmt.Errorf("%s: %w", r.Dir, err)
 			}
-			if all++; r.Verdict.Outcome == judge.Pass {
-				held++
-			}
 		}
-		WriteRow(&b, fmt.Sprintf("[%s](%s)", drill, drill), EscapeTableCell(d.Metadata.Summary), fmt.Sprint(all), fmt.Sprint(held))
+		held := lists.Count(byDrill[drill], func(r Baseline) bool { return r.Verdict.Outcome == judge.Pass })
+		WriteRow(&b, fmt.Sprintf("[%s](%s)", drill, drill), EscapeTableCell(d.Metadata.Summary),
+			fmt.Sprint(len(byDrill[drill])), fmt.Sprint(held))
 	}
 	b.WriteString(indexTail)
 	_, err := io.WriteString(w, b.String())
 	return err
-}
-
-func drillsOf(recorded []Baseline) []string {
-	var out []string
-	for _, r := range recorded {
-		out = append(out, r.Verdict.Drill)
-	}
-	slices.Sort(out)
-	return slices.Compact(out)
 }
 
 // chosenKubernetes returns the Kubernetes version in the cell's name, or "" if the run used the

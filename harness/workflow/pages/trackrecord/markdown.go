@@ -12,7 +12,8 @@ func WriteRow(b *strings.Builder, cells ...string) {
 	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
 }
 
-// WriteHeaderRule writes the separator below a Markdown table's header.
-func WriteHeaderRule(b *strings.Builder, columns int) {
-	b.WriteString("|" + strings.Repeat(" --- |", columns) + "\n")
+// WriteTableHeader writes the column titles of a Markdown table and the separator below them.
+func WriteTableHeader(b *strings.Builder, titles ...string) {
+	WriteRow(b, titles...)
+	b.WriteString("|" + strings.Repeat(" --- |", len(titles)) + "\n")
 }

@@ -30,8 +30,7 @@ const NotRunLabel = "not run"
 func Write(w io.Writer, issues []Issue, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(head)
-	WriteRow(&b, "Report", "What happens")
-	WriteHeaderRule(&b, 2)
+	WriteTableHeader(&b, "Report", "What happens")
 	for _, issue := range issues {
 		WriteRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeTableCell(issue.Summary))
 	}
@@ -55,8 +54,7 @@ func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
 		return nil
 	}
 	b.WriteString("\n")
-	WriteRow(b, "Cell", "Seen")
-	WriteHeaderRule(b, 2)
+	WriteTableHeader(b, "Cell", "Seen")
 	var commands []string
 	for _, run := range i.ReproducingCells {
 		observed, err := run.describe(recorded)

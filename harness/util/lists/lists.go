@@ -1,0 +1,36 @@
+// Package lists has generic slice functions that the standard slices package does not provide.
+// None of them modifies its input, and an empty result is nil.
+package lists
+
+// Map returns the result of convert for each element of s.
+func Map[T, U any](s []T, convert func(T) U) []U {
+	var out []U
+	for _, v := range s {
+		out = append(out, convert(v))
+	}
+	return out
+}
+
+// Filter returns the elements of s for which keep returns true.
+func Filter[T any](s []T, keep func(T) bool) []T {
+	var out []T
+	for _, v := range s {
+		if keep(v) {
+			out = append(out, v)
+		}
+	}
+	return out
+}
+
+// Count returns the number of elements of s for which match returns true.
+func Count[T any](s []T, match func(T) bool) int { return len(Filter(s, match)) }
+
+// Unique returns the first occurrence of each element of s, in the original order.
+func Unique[T comparable](s []T) []T {
+	seen := map[T]bool{}
+	return Filter(s, func(v T) bool {
+		first := !seen[v]
+		seen[v] = true
+		return first
+	})
+}
