@@ -21,7 +21,7 @@ func main() {
 	log.SetOutput(io.Discard)
 	klog.SetLogger(logr.Discard())
 	ctrllog.SetLogger(logr.Discard())
-	os.Exit(cli.Main(context.Background(), os.Args[1:], cli.IO{
+	os.Exit(cli.Main(context.Background(), os.Args[1:], cli.Environment{
 		Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv, Clock: clock.RealClock{},
 	}))
 }

@@ -38,7 +38,7 @@ func TestDrill(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	const results = "../results"
-	s, err := cli.Suite(p, results, cli.IO{Out: t.Output(), Err: t.Output(), Getenv: os.Getenv, Clock: clock.RealClock{}})
+	s, err := cli.NewSuite(p, results, cli.Environment{Out: t.Output(), Err: t.Output(), Getenv: os.Getenv, Clock: clock.RealClock{}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 )
 
-// Baselines is the repository's directory of recordings. It has one subdirectory per drill and,
+// BaselinesDir is the repository's directory of recordings. It has one subdirectory per drill and,
 // below that, one per run.
-const Baselines = "results/baselines"
+const BaselinesDir = "results/baselines"
 
 // embedded holds the recordings of the default gate drills and of Kubernetes' own controllers
 // (6 MB of 44 MB). Embedding all of them would more than double the compressed binary.
@@ -25,24 +25,24 @@ const Baselines = "results/baselines"
 //go:embed baselines/evictions/*/recording.jsonl.zst
 var embedded embed.FS
 
-// Open opens an embedded file by its path in the repository.
-func Open(name string) (fs.File, error) {
-	below, err := filepath.Rel(path.Dir(Baselines), name)
+// OpenEmbedded opens an embedded file by its path in the repository.
+func OpenEmbedded(name string) (fs.File, error) {
+	below, err := filepath.Rel(path.Dir(BaselinesDir), name)
 	if err != nil {
 		return nil, err
 	}
 	return embedded.Open(filepath.ToSlash(below))
 }
 
-// EmbeddedRuns returns the repository paths of the embedded run directories.
-func EmbeddedRuns() []string {
-	recordings, err := fs.Glob(embedded, path.Base(Baselines)+"/*/*/*")
+// EmbeddedRunDirs returns the repository paths of the embedded run directories.
+func EmbeddedRunDirs() []string {
+	recordings, err := fs.Glob(embedded, path.Base(BaselinesDir)+"/*/*/*")
 	if err != nil {
 		panic(err) // the pattern is a constant
 	}
 	out := make([]string, len(recordings))
 	for i, file := range recordings {
-		out[i] = path.Join(path.Dir(Baselines), path.Dir(file))
+		out[i] = path.Join(path.Dir(BaselinesDir), path.Dir(file))
 	}
 	return out
 }

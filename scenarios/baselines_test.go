@@ -129,7 +129,7 @@ func TestBaselines(t *testing.T) {
 					got, expected[name])
 			}
 			var verdict bytes.Buffer
-			if err := report.JSON(&verdict, run.Verdict); err != nil {
+			if err := report.WriteVerdictJSON(&verdict, run.Verdict); err != nil {
 				t.Fatal(err)
 			}
 			if err := os.WriteFile(dir.FilePath(engine.VerdictFile), verdict.Bytes(), 0o644); err != nil {

@@ -20,7 +20,7 @@ import (
 func TestTrackRecord(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
-	if err := trackrecord.Write(&got, issues(t), committed(t)); err != nil {
+	if err := trackrecord.WriteIssuesPage(&got, issues(t), committed(t)); err != nil {
 		t.Fatal(err)
 	}
 	wantCurrent(t, "../results/track-record.md", got.Bytes())
@@ -31,7 +31,7 @@ func TestTrackRecord(t *testing.T) {
 func TestBaselinesPage(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
-	if err := trackrecord.WriteIndex(&got, committed(t)); err != nil {
+	if err := trackrecord.WriteRecordingIndex(&got, committed(t)); err != nil {
 		t.Fatal(err)
 	}
 	wantCurrent(t, baselines+"README.md", got.Bytes())
@@ -44,7 +44,7 @@ func issues(t *testing.T) []trackrecord.Issue {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := trackrecord.Load(list, text)
+	out, err := trackrecord.LoadIssues(list, text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func TestCatalogue(t *testing.T) {
 				t.Fatal(err)
 			}
 			var got bytes.Buffer
-			if err := c.Write(&got, committed(t), issues(t)); err != nil {
+			if err := c.WriteMarkdown(&got, committed(t), issues(t)); err != nil {
 				t.Fatal(err)
 			}
 			wantCurrent(t, page+".md", got.Bytes())

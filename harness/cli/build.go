@@ -147,7 +147,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 		}
 		for _, bin := range artifact.Binaries {
 			fmt.Fprintf(a.Out, "%s %s  %s  sha256:%s\n", artifact.Component, artifact.Version, bin.Path, bin.SHA256)
-			if err := link(bin.Path, f.into); err != nil {
+			if err := ensureSymlink(bin.Path, f.into); err != nil {
 				return exit.UsageError(err)
 			}
 		}
@@ -229,9 +229,9 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 	return nil
 }
 
-// link creates a symbolic link to path in dir, replacing an outdated one. It keeps a correct link,
+// ensureSymlink creates a symbolic link to path in dir, replacing an outdated one. It keeps a correct link,
 // because go test reruns cached tests that depend on a file with a newer timestamp.
-func link(path, dir string) error {
+func ensureSymlink(path, dir string) error {
 	if dir == "" {
 		return nil
 	}
@@ -292,7 +292,7 @@ func (a *app) buildList(ctx context.Context, output string) error {
 		}
 		rows = append(rows, []string{e.Component, e.DefaultVersion, cached, available})
 	}
-	page := a.page()
+	page := a.newPrinter()
 	page.PrintTable([]string{"COMPONENT", "DEFAULT", "CACHED", "CAN BE HAD"}, rows...)
 	return page.Err()
 }

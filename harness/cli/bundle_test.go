@@ -45,7 +45,7 @@ func TestDefaultBundleHasTheKubernetesOfShippedDrills(t *testing.T) {
 
 func TestEmbeddedRunIsARunDirectory(t *testing.T) {
 	t.Parallel()
-	if err := checkRunDir("./" + results.EmbeddedRuns()[0] + "/"); err != nil {
+	if err := checkRunDir("./" + results.EmbeddedRunDirs()[0] + "/"); err != nil {
 		t.Error(err)
 	}
 }

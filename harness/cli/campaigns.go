@@ -53,7 +53,7 @@ func listCampaigns(results string) ([]campaignLine, error) {
 		}
 		outcomes, answers := campaign.CountOutcomes(verdicts), "-"
 		if len(verdicts) > 0 {
-			answers = report.FormatTotals(verdicts)
+			answers = report.FormatRunTotals(verdicts)
 		}
 		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.StartTime, m.RunCount(), outcomes.FinalCount(), outcomes,
 			campaignState(results, m, outcomes), answers})
@@ -63,7 +63,7 @@ func listCampaigns(results string) ([]campaignLine, error) {
 
 func printCampaigns(page *report.Printer, results string, all []campaignLine) {
 	if len(all) == 0 {
-		page.Text("", "no campaign has begun in "+results)
+		page.PrintParagraph("", "no campaign has begun in "+results)
 		return
 	}
 	var rows [][]string

@@ -180,7 +180,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 		defer source.Close()
 		r := check.Run(source.Objects,
 			check.Options{ArgoRolloutsVersion: f.version, FaultSearchDuration: f.deep, LocateField: source.FieldOrigin})
-		r.AcceptAnnotated(check.RuleIDs(), source.FileContent)
+		r.AcceptAnnotated(check.AcceptableRuleIDs(), source.FileContent)
 		r.AcceptKnown(known, "it is in "+f.baseline)
 		switch {
 		case f.from != "":
@@ -189,7 +189,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
 				r.AddCaveats(c.Location, c.Text)
 			}
-			r.Diff.UpgradeEffects = check.UpgradeEffects(source.Objects, f.from, f.to)
+			r.Diff.UpgradeEffects = check.PredictUpgradeEffects(source.Objects, f.from, f.to)
 		case dir != "":
 			o := f.Options
 			o.BaseDir = dir
@@ -200,7 +200,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			defer old.Close()
 			was := check.Run(old.Objects, check.Options{ArgoRolloutsVersion: f.version, LocateField: old.FieldOrigin})
 			r.Compare(was, f.against, "here")
-			r.Diff.EditedRollouts = check.EditedRollouts(old.Objects, source.Objects, was, r)
+			r.Diff.EditedRollouts = check.DiffRollouts(old.Objects, source.Objects, was, r)
 		}
 		return r, nil
 	})
@@ -225,7 +225,7 @@ func readBaseline(file string) ([]findings.Finding, error) {
 		Format string `json:"format"`
 		findings.Report
 	}
-	if err := json.Unmarshal(text, &known); err != nil || known.Format != report.CheckFormat {
+	if err := json.Unmarshal(text, &known); err != nil || known.Format != report.CheckJSONFormat {
 		return nil, errors.Join(fmt.Errorf("--baseline %s: expected what reckon check -o json=%s writes", file, file), err)
 	}
 	return slices.Concat(known.Findings, known.AcceptedFindings), nil

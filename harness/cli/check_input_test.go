@@ -255,7 +255,7 @@ func TestCheckOutputKeepsFileNames(t *testing.T) {
 			t.Errorf("%s names %q, want %q (%v)", f.Command(), out, name, err)
 		}
 		var annotations strings.Builder
-		if err := report.GitHubAnnotations(&annotations, &findings.Report{Findings: []findings.Finding{f}}); err != nil ||
+		if err := report.WriteGitHubAnnotations(&annotations, &findings.Report{Findings: []findings.Finding{f}}); err != nil ||
 			strings.ContainsAny(strings.TrimSpace(annotations.String()), "\x1b\a\n") {
 			t.Errorf("annotation %q (%v)", &annotations, err)
 		}

@@ -73,9 +73,9 @@ func (o checkOutput) render(w io.Writer, r *findings.Report, code int, options r
 	case "junit":
 		return report.WriteCheckJUnit(w, r)
 	case "sarif":
-		return report.SARIF(w, r)
+		return report.WriteCheckSARIF(w, r)
 	case "github":
-		return report.GitHubAnnotations(w, r)
+		return report.WriteGitHubAnnotations(w, r)
 	}
 	return report.WriteCheckText(w, r, options)
 }

@@ -25,8 +25,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// IO holds the output streams, environment and clock of a command.
-type IO struct {
+// Environment holds the output streams, environment and clock of a command.
+type Environment struct {
 	Out, Err io.Writer
 	// Getenv returns the value of an environment variable.
 	Getenv func(string) string
@@ -34,10 +34,10 @@ type IO struct {
 }
 
 // Main runs one command and returns its exit code.
-func Main(ctx context.Context, args []string, streams IO) int {
+func Main(ctx context.Context, args []string, streams Environment) int {
 	ctx, stop := signal.NotifyContext(ctx, shutdownSignals()...)
 	defer stop()
-	a := &app{IO: streams, args: args}
+	a := &app{Environment: streams, args: args}
 	root := newRoot(a)
 	root.SetArgs(append([]string{}, args...)) // nil would mean os.Args
 	root.SetOut(streams.Out)
@@ -77,7 +77,7 @@ func shutdownSignals() []os.Signal {
 
 // app holds the streams and global flags that all commands share.
 type app struct {
-	IO
+	Environment
 	quiet, verbose bool
 	cache          string
 	clusters       string

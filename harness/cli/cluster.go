@@ -354,7 +354,7 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.RunningCount, c.Processes),
 			c.Created.Format("2006-01-02 15:04:05"), owner(c), c.Kubeconfig})
 	}
-	page := a.page()
+	page := a.newPrinter()
 	page.PrintTable([]string{"NAME", "PROVIDER", "PHASE", "RUNNING", "CREATED", "OWNER", "KUBECONFIG"}, rows...)
 	return page.Err()
 }

@@ -79,11 +79,11 @@ func comparisonExitCode(c compare.Comparison) int {
 func (a *app) printComparison(c compare.Comparison, sideA, sideB []report.RunData, output string, code int) error {
 	switch output {
 	case "json":
-		return report.ComparisonJSON(a.Out, c, code)
+		return report.WriteComparisonJSON(a.Out, c, code)
 	case "markdown":
-		return report.ComparisonMarkdown(a.Out, c)
+		return report.WriteComparisonMarkdown(a.Out, c)
 	case "html":
-		return report.ComparisonHTML(a.Out, c, sideA, sideB)
+		return report.WriteComparisonHTML(a.Out, c, sideA, sideB)
 	}
-	return report.ComparisonText(a.Out, c, a.textOptions())
+	return report.WriteComparisonText(a.Out, c, a.textOptions())
 }

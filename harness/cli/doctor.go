@@ -96,7 +96,7 @@ func (a *app) printDiagnoses(findings []diagnosis) {
 		case !f.ok:
 			mark = "LACK"
 		}
-		a.page().Text(mark+"  ", f.what)
+		a.newPrinter().PrintParagraph(mark+"  ", f.what)
 	}
 }
 

@@ -223,7 +223,7 @@ func validateCommand(words []string) error {
 		}
 		return err
 	}
-	top := newRoot(&app{IO: IO{Out: io.Discard, Err: io.Discard, Getenv: os.Getenv, Clock: clock.RealClock{}}})
+	top := newRoot(&app{Environment: Environment{Out: io.Discard, Err: io.Discard, Getenv: os.Getenv, Clock: clock.RealClock{}}})
 	cmd, rest, err := top.Find(words[1:])
 	if err != nil {
 		return err

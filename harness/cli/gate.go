@@ -84,7 +84,7 @@ func newGatePlan(a *app) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		joined, _ := p.Join(&f.Gate)
+		joined, _ := p.Combined(&f.Gate)
 		return a.outputPlan(joined, f.output)
 	}
 	addOutputFlag(cmd, &f.output, "text", "json")
@@ -102,7 +102,7 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 		"manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
 	addBaselinesFlag(cmd, &f.BaselinesDir, "take the old version's runs from this directory of recordings in place of running it")
 	addParallelFlag(cmd, &f.Parallel)
-	cmd.Flags().IntVar(&f.SearchCellCount, "search", 0,
+	cmd.Flags().IntVar(&f.MaxSearchedScripts, "search", 0,
 		"argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
 	completeBy(cmd, "drill", completeDrills)
@@ -131,7 +131,7 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 		return err
 	}
 	if f.recorded != "" {
-		sides, err := f.LoadRecorded(ctx, f.recorded, p)
+		sides, err := f.LoadRecordedRuns(ctx, f.recorded, p)
 		if err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
 	return upgrade.ResumeGate(ctx, w, name, a.decider(f.output))
 }
 
-func (a *app) decider(output string) upgrade.DecideFunc {
+func (a *app) decider(output string) upgrade.GateDecisionFunc {
 	return func(g *upgrade.Gate, sides upgrade.GateRuns, codes []int) error {
 		return a.decide(g, sides, codes, output)
 	}
@@ -169,13 +169,13 @@ func (a *app) decide(f *upgrade.Gate, sides upgrade.GateRuns, codes []int, outpu
 	code := exit.MostSevereCode(append(codes, exit.CodeForOutcome(d.Outcome)))
 	switch output {
 	case "json":
-		err = report.GateJSON(a.Out, d, code)
+		err = report.WriteGateJSON(a.Out, d, code)
 	case "markdown":
-		err = report.GateMarkdown(a.Out, d)
+		err = report.WriteGateMarkdown(a.Out, d)
 	case "html":
-		err = report.GateHTML(a.Out, d, sides[0], sides[1])
+		err = report.WriteGateHTML(a.Out, d, sides[0], sides[1])
 	default:
-		err = report.GateText(a.Out, d, a.textOptions())
+		err = report.WriteGateText(a.Out, d, a.textOptions())
 	}
 	return exitWith(code, err)
 }

@@ -190,14 +190,14 @@ func (a *app) importEvidence(ctx context.Context, files []importer.File, f impor
 // printSkippedNotes prints the notes about claims that could not be evaluated, and returns the
 // other notes.
 func (a *app) printSkippedNotes(notes []string) (others []string) {
-	page := a.page()
+	page := a.newPrinter()
 	for _, note := range notes {
 		if strings.HasPrefix(note, imported.SkippedClaimNotePrefix) {
-			page.Text("", note)
+			page.PrintParagraph("", note)
 		} else {
 			others = append(others, note)
 		}
 	}
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	return others
 }

@@ -39,7 +39,7 @@ func TestInterruptEndsBlockedRead(t *testing.T) {
 			interrupt()
 			var out, stderr bytes.Buffer
 			code := cli.Main(ctx, append(args, "--cache", t.TempDir()),
-				cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
+				cli.Environment{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
 			if code != exit.CodeAborted || out.Len() > 0 || stderr.String() != "reckon: interrupted\n" {
 				t.Errorf("code %d, %s%s", code, out.String(), stderr.String())
 			}

@@ -80,7 +80,7 @@ func (a *app) warnIfVerdictChanged(dir string, v judge.Verdict) {
 		return
 	}
 	var now strings.Builder
-	if err == nil && report.JSON(&now, v) == nil && string(old) != now.String() {
+	if err == nil && report.WriteVerdictJSON(&now, v) == nil && string(old) != now.String() {
 		progress.PrintError(a.Err, fmt.Sprintf("%s: the verdict differs from the one in %s", dir, engine.VerdictFile))
 	}
 }
@@ -102,9 +102,9 @@ func newReport(a *app) *cobra.Command {
 			}
 			switch output {
 			case "html":
-				return report.HTML(a.Out, run)
+				return report.WriteRunHTML(a.Out, run)
 			case "json":
-				return report.JSON(a.Out, run.Verdict)
+				return report.WriteVerdictJSON(a.Out, run.Verdict)
 			}
 			runs := []report.RunData{run}
 			return errors.Join(a.print(runs, output, 0), a.printSummary(runs, 0, output))

@@ -94,7 +94,7 @@ func TestInterruptedDoctorReportsNoResult(t *testing.T) {
 	}()
 	var out, stderr bytes.Buffer
 	code := cli.Main(ctx, []string{"doctor", "--clusters", t.TempDir()},
-		cli.IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
+		cli.Environment{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
 	if code != exit.CodeAborted || !strings.Contains(stderr.String(), "interrupted") || strings.Contains(out.String(), "kind:") {
 		t.Errorf("code %d, %s\n%s", code, stderr.String(), out.String())
 	}

@@ -46,15 +46,15 @@ func newScenarios(a *app) *cobra.Command {
 	return cmd
 }
 
-// page returns a writer for text and tables on standard output.
-func (a *app) page() *report.Printer { return report.NewPrinter(a.Out, a.textOptions().Width) }
+// newPrinter returns a writer for text and tables on standard output.
+func (a *app) newPrinter() *report.Printer { return report.NewPrinter(a.Out, a.textOptions().Width) }
 
 // printJSONOrText prints v as JSON if output is "json", and otherwise calls printText.
 func (a *app) printJSONOrText(output string, v any, printText func(*report.Printer)) error {
 	if output == "json" {
 		return report.EncodeJSON(a.Out, v)
 	}
-	page := a.page()
+	page := a.newPrinter()
 	printText(page)
 	return page.Err()
 }
@@ -107,21 +107,21 @@ func (a *app) describe(name, output string) error {
 }
 
 func (d scenarioDescription) print(page *report.Printer, needs string) {
-	page.Text("", d.Name+": "+d.Summary)
-	page.Text("needs: ", needs)
+	page.PrintParagraph("", d.Name+": "+d.Summary)
+	page.PrintParagraph("needs: ", needs)
 	for _, provider := range cluster.Providers() {
 		if components, ok := d.Components[provider]; ok {
-			page.Text("components on "+provider+": ", strings.Join(components, ", "))
+			page.PrintParagraph("components on "+provider+": ", strings.Join(components, ", "))
 		}
 	}
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	var rows [][]string
 	for _, p := range d.Parameters {
 		rows = append(rows, []string{p.Name, p.Type, p.Default, p.Bounds, p.Doc})
 	}
 	page.PrintTable([]string{"PARAMETER", "TYPE", "DEFAULT", "BOUNDS", "MEANING"}, rows...)
 	if len(d.Guards) > 0 {
-		page.Text("", "")
+		page.PrintParagraph("", "")
 		rows = nil
 		for _, name := range slices.Sorted(maps.Keys(d.Guards)) {
 			rows = append(rows, []string{name, d.Guards[name]})

@@ -132,10 +132,10 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 }
 
 func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
-	page := a.page()
-	page.Text("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill,
+	page := a.newPrinter()
+	page.PrintParagraph("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill,
 		p.Rollout, p.Context, p.Server, p.Replicas, p.ArgoRolloutsVersion, p.PodTemplateHash))
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	var rows [][]string
 	for i, s := range p.Moves {
 		takes := s.Duration().String()
@@ -145,16 +145,16 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 		rows = append(rows, []string{s.Title(i), s.By, s.WrittenField, takes, describeStateAfterCrash(s.StateIfInterrupted)})
 	}
 	page.PrintTable([]string{"MOVE", "MADE BY", "WRITES", "TAKES", "LEFT IF RECKON DIES THEN"}, rows...)
-	page.Text("", "")
-	page.Text("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
+	page.PrintParagraph("", "")
+	page.PrintParagraph("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
 		"Pod start-up, analyses, moves that you make and the restore add to that.", p.Duration()))
 	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.Skipped }) {
-		page.Text("", "skipped: the update will have finished by then. The move is made only if it has not.")
+		page.PrintParagraph("", "skipped: the update will have finished by then. The move is made only if it has not.")
 	}
 	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.UntilCanaryWeight != nil }) {
-		page.Text("", "until: the report shows the weight that was reached, which can be higher.")
+		page.PrintParagraph("", "until: the report shows the weight that was reached, which can be higher.")
 	}
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	head, rows := []string{"GUARD", "LIMIT"}, nil
 	for i, w := range p.GuardForecasts {
 		row := []string{w.Guard, formatNumber(w.Limit)}
@@ -169,24 +169,25 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	page.PrintTable(head, rows...)
 	if len(p.GuardForecasts) > 0 {
 		for _, at := range p.GuardForecasts[0].Points[1:] {
-			page.Text("", fmt.Sprintf("%d replicas: %s", at.Replicas, at.Reason))
+			page.PrintParagraph("", fmt.Sprintf("%d replicas: %s", at.Replicas, at.Reason))
 		}
 	}
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	for _, w := range p.AllowedWrites {
-		page.Text("", "writes: "+w.String())
+		page.PrintParagraph("", "writes: "+w.String())
 	}
-	page.Text("", "others who write to it: "+strings.Join(p.OtherFieldManagers, ", "))
-	page.Text("", "restore: after the last move or a stop, Reckon undoes its own changes to the spec, and may promote the original version")
-	page.Text("", "to stop the drill: "+p.StopCommand)
+	page.PrintParagraph("", "others who write to it: "+strings.Join(p.OtherFieldManagers, ", "))
+	page.PrintParagraph("",
+		"restore: after the last move or a stop, Reckon undoes its own changes to the spec, and may promote the original version")
+	page.PrintParagraph("", "to stop the drill: "+p.StopCommand)
 	for _, n := range p.Notes {
-		page.Text("", "note: "+n)
+		page.PrintParagraph("", "note: "+n)
 	}
 	for _, text := range prerequisites {
-		page.Text("", "before the run, "+text)
+		page.PrintParagraph("", "before the run, "+text)
 	}
-	page.Text("", "")
-	page.Text("", "hash "+p.Hash()+": to run this plan, pass the same flags to `reckon run` and add --plan "+p.Hash())
+	page.PrintParagraph("", "")
+	page.PrintParagraph("", "hash "+p.Hash()+": to run this plan, pass the same flags to `reckon run` and add --plan "+p.Hash())
 	return page.Err()
 }
 

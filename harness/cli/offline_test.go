@@ -24,7 +24,8 @@ import (
 func inProcess(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, err bytes.Buffer
-	code = cli.Main(t.Context(), args, cli.IO{Out: &out, Err: &err, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}})
+	code = cli.Main(t.Context(), args, cli.Environment{Out: &out, Err: &err, Getenv: func(string) string { return "" },
+		Clock: clock.RealClock{}})
 	return code, out.String(), err.String()
 }
 

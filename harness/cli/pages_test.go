@@ -40,7 +40,8 @@ func TestPages(t *testing.T) {
 const generatedNotice = "Made of the code by `make pages`; a test fails where it is stale."
 
 func commandsPage(_ *testing.T, w io.Writer) {
-	top := newRoot(&app{IO: IO{Out: io.Discard, Err: io.Discard, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}}})
+	top := newRoot(&app{Environment: Environment{Out: io.Discard, Err: io.Discard, Getenv: func(string) string { return "" },
+		Clock: clock.RealClock{}}})
 	fmt.Fprintf(w, "# Commands\n\nWhat `reckon COMMAND --help` says. What exit codes mean in full: [exit-codes.md](exit-codes.md).\n%s\n\n",
 		generatedNotice)
 	fmt.Fprint(w, "| command | does |\n|---|---|\n")

@@ -78,9 +78,9 @@ func printPlan(page *report.Printer, p *plan.Plan) {
 	if len(p.Cells) == 1 {
 		cells = "1 cell"
 	}
-	page.Text("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells,
+	page.PrintParagraph("", fmt.Sprintf("drill %s: %s, about %s with %d at a time, hash %s", p.Drill, cells,
 		p.ExpectedDuration().Round(time.Second), p.Parallel, p.Hash()))
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	var rows [][]string
 	for _, c := range p.Cells {
 		rows = append(rows, []string{c.Name, strings.Join(c.DescribeComponents(), ", "), c.Provider, clusterOf(c),
@@ -88,12 +88,12 @@ func printPlan(page *report.Printer, p *plan.Plan) {
 			c.ExpectedDuration().Round(time.Second).String(), fmt.Sprintf("claims %s, guards %s", c.Gate.Claims, c.Gate.Guards)})
 	}
 	page.PrintTable([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "EXPECTED", "GATE"}, rows...)
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	for _, note := range planVersionNotes(p) {
-		page.Text("note: ", note)
+		page.PrintParagraph("note: ", note)
 	}
 	for _, line := range resourceNotes(p) {
-		page.Text("", line)
+		page.PrintParagraph("", line)
 	}
 }
 

@@ -96,8 +96,8 @@ func TestJobsRunOnThisArchitectureByDefault(t *testing.T) {
 func runOnMacOS(t *testing.T, args []string) (stdout string, err error) {
 	t.Helper()
 	var out, stderr strings.Builder
-	streams := IO{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}}
-	root := newRoot(&app{IO: streams, goos: "darwin", args: args})
+	streams := Environment{Out: &out, Err: &stderr, Getenv: func(string) string { return "" }, Clock: clock.RealClock{}}
+	root := newRoot(&app{Environment: streams, goos: "darwin", args: args})
 	root.SetArgs(args)
 	err = root.ExecuteContext(t.Context())
 	return out.String(), err

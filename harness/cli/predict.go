@@ -105,7 +105,7 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 	return a.printJSONOrText(output, keys, func(page *report.Printer) {
 		for i, k := range keys {
 			if i > 0 {
-				page.Text("", "")
+				page.PrintParagraph("", "")
 			}
 			printPrediction(page, k, p.Cells[i], basis)
 		}
@@ -127,14 +127,14 @@ func printPrediction(page *report.Printer, k cellPrediction, c plan.Cell, basis 
 	if len(k.changed) == 0 {
 		k.changed = []string{"defaults"}
 	}
-	page.Text("", fmt.Sprintf("%s, %s, model %s", k.Cell, describeVersions(c), k.Model))
-	page.Text("parameters: ", strings.Join(k.changed, " "))
+	page.PrintParagraph("", fmt.Sprintf("%s, %s, model %s", k.Cell, describeVersions(c), k.Model))
+	page.PrintParagraph("parameters: ", strings.Join(k.changed, " "))
 	if k.tablesFirst {
 		printTables(page, k.Tables)
-		page.Text("", "")
+		page.PrintParagraph("", "")
 	}
 	for _, n := range k.Notes {
-		page.Text("note: ", n)
+		page.PrintParagraph("note: ", n)
 	}
 	var rows [][]string
 	for _, cl := range k.Claims {
@@ -146,15 +146,15 @@ func printPrediction(page *report.Printer, k cellPrediction, c plan.Cell, basis 
 		}
 	}
 	if len(k.Notes) > 0 || !k.tablesFirst {
-		page.Text("", "")
+		page.PrintParagraph("", "")
 	}
 	page.PrintTable([]string{"CLAIM", "PREDICTED", "MEANING"}, rows...)
 	if len(k.Guards) > 0 {
-		page.Text("", "")
+		page.PrintParagraph("", "")
 		page.PrintTable([]string{"GUARD", "LIMIT", "PREDICTED WORST", "MEANING"}, guardRows(k.Guards)...)
 	}
 	for _, t := range k.turns {
-		page.Text(t.Guard+": ", t.String())
+		page.PrintParagraph(t.Guard+": ", t.String())
 	}
 	if !k.tablesFirst {
 		printTables(page, k.Tables)
@@ -163,8 +163,8 @@ func printPrediction(page *report.Printer, k cellPrediction, c plan.Cell, basis 
 
 func printTables(page *report.Printer, tables []judge.Table) {
 	for _, t := range tables {
-		page.Text("", "")
-		page.Text("", t.Title)
+		page.PrintParagraph("", "")
+		page.PrintParagraph("", t.Title)
 		page.PrintTable(lists.Map(t.Head, strings.ToUpper), t.Rows...)
 	}
 }

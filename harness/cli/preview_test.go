@@ -25,7 +25,7 @@ func TestPreviewPredictions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out, printed strings.Builder
-			a := &app{IO: IO{Out: &out, Err: &printed, Clock: clock.RealClock{}}, quiet: c.quiet}
+			a := &app{Environment: Environment{Out: &out, Err: &printed, Clock: clock.RealClock{}}, quiet: c.quiet}
 			p, err := lookup.PlanDrill(t.Context(), c.drill, plan.Overrides{})
 			if err != nil {
 				t.Fatal(err)

@@ -46,7 +46,7 @@ func TestLargeCampaignOmitsPathsOfPassingRuns(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out strings.Builder
-			a := &app{IO: IO{Out: &out}, verbose: c.verbose}
+			a := &app{Environment: Environment{Out: &out}, verbose: c.verbose}
 			a.printPaths(runs[:c.runs], dirs[:c.runs], "all.html")
 			for text, want := range map[string]int{
 				"report: " + root + "/bad/report.html\n": 1, "report: " + root + "/good/report.html\n": c.good,
@@ -67,7 +67,7 @@ func TestRunsWithoutVerdictAreReported(t *testing.T) {
 	for output, want := range map[string]string{"text": "\nNOT DONE  1 of 2 runs without a verdict; 1 run as predicted\n",
 		"markdown": "> **NOT DONE**: 1 of 2 runs have no verdict\n"} {
 		var out strings.Builder
-		a := &app{IO: IO{Out: &out, Err: io.Discard}}
+		a := &app{Environment: Environment{Out: &out, Err: io.Discard}}
 		err := a.printResults(results, output, "")
 		if code, ok := errors.AsType[*exit.Error](err); !ok || code.Code != exit.CodeInvalid {
 			t.Errorf("%s: %v", output, err)

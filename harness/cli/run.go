@@ -186,10 +186,10 @@ func (a *app) run(ctx context.Context, arg string, f *runFlags) error {
 	return err
 }
 
-// Suite returns the suite of a plan for callers that run Ginkgo themselves, such as `go test`. A
+// NewSuite returns the suite of a plan for callers that run Ginkgo themselves, such as `go test`. A
 // cell's components are built when its spec runs.
-func Suite(p *plan.Plan, results string, streams IO) (*suite.Suite, error) {
-	a := &app{IO: streams}
+func NewSuite(p *plan.Plan, results string, streams Environment) (*suite.Suite, error) {
+	a := &app{Environment: streams}
 	e, err := a.engine(results, false, a.newStatus())
 	if err != nil {
 		return nil, err
@@ -247,20 +247,20 @@ func (a *app) printSummary(runs []report.RunData, missing int, output string) er
 	if output != "text" {
 		return nil
 	}
-	return report.PrintTotals(a.Out, report.Verdicts(runs), missing, a.textOptions())
+	return report.WriteRunTotals(a.Out, report.Verdicts(runs), missing, a.textOptions())
 }
 
 func (a *app) print(runs []report.RunData, output string, code int) error {
 	switch output {
 	case "json":
-		return report.JSONRuns(a.Out, report.Verdicts(runs), code)
+		return report.WriteRunsJSON(a.Out, report.Verdicts(runs), code)
 	case "markdown":
-		return report.Markdown(a.Out, runs)
+		return report.WriteRunsMarkdown(a.Out, runs)
 	case "junit":
-		return report.JUnit(a.Out, report.Verdicts(runs))
+		return report.WriteRunsJUnit(a.Out, report.Verdicts(runs))
 	}
 	if len(runs) == 0 {
 		return nil
 	}
-	return report.Text(a.Out, runs, a.textOptions())
+	return report.WriteRunsText(a.Out, runs, a.textOptions())
 }

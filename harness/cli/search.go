@@ -67,8 +67,8 @@ With --confirm each script that is told is played on the real controller.
 		"set a parameter of scenario rollout, deployment or statefulset, PARAMETER=YAML")
 	cmd.Flags().StringArrayVar(&f.Versions, "version", nil, "version of the controller, argo-rollouts=VERSION or kubernetes=VERSION")
 	cmd.Flags().StringArrayVar(&f.Guards, "guard", nil,
-		"look for this only, one of "+strings.Join(search.RolloutGuards(), ", ")+", or of the other kinds "+
-			strings.Join(search.WorkloadGuards(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
+		"look for this only, one of "+strings.Join(search.RolloutGuardNames(), ", ")+", or of the other kinds "+
+			strings.Join(search.WorkloadGuardNames(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
 	cmd.Flags().IntVar(&f.MaxMoves, "moves", 5, "most moves of a script")
 	cmd.Flags().IntVar(&f.MaxFaults, "most", 5, "tell so many of what is found, the fewest moves first; 0: all")
 	cmd.Flags().StringVar(&f.OldVersion, "from", "", "release that --to is compared with")
@@ -78,7 +78,7 @@ With --confirm each script that is told is played on the real controller.
 	cmd.Flags().StringVar(&f.DrillFile, "drill", "", "write what is told to this drill file, which reckon run and reckon gate take")
 	addOutputFlag(cmd, &f.output, "text", "json")
 	completeBy(cmd, "version", completeVersion)
-	complete(cmd, "guard", lists.Unique(slices.Concat(search.RolloutGuards(), search.WorkloadGuards())))
+	complete(cmd, "guard", lists.Unique(slices.Concat(search.RolloutGuardNames(), search.WorkloadGuardNames())))
 	for _, flag := range []string{"from", "to"} {
 		complete(cmd, flag, toolchain.ComponentByName(scenario.ArgoRollouts).Known)
 	}
@@ -133,7 +133,7 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	if ctx.Err() != nil {
 		codes, out.Interrupted = append(codes, exit.CodeAborted), true
 	} else if f.confirm && len(out.Faults) > 0 {
-		more, err := s.Confirm(ctx, a.planRunner(f.results), &out)
+		more, err := s.ConfirmFaults(ctx, a.planRunner(f.results), &out)
 		if err != nil {
 			return exit.BuildError(ctx, err)
 		}
@@ -143,10 +143,10 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	if f.output == "json" {
 		err = report.EncodeJSON(a.Out, out)
 	} else {
-		err = s.Print(a.page(), out)
+		err = s.PrintResult(a.newPrinter(), out)
 	}
 	if err != nil {
 		return err
 	}
-	return exitWith(out.ExitCode, exit.UsageError(s.WriteDrill(out.Faults)))
+	return exitWith(out.ExitCode, exit.UsageError(s.WriteDrillFile(out.Faults)))
 }

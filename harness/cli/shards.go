@@ -49,16 +49,16 @@ func (a *app) printShardPlan(p *plan.Plan, shards int, output string) error {
 }
 
 func (a *app) printShards(p *plan.Plan, shards []shardSummary) error {
-	page := a.page()
+	page := a.newPrinter()
 	longest := 0.0
 	var rows [][]string
 	for _, s := range shards {
 		longest = max(longest, s.ExpectedSec)
 		rows = append(rows, []string{s.Shard.String(), strconv.Itoa(len(s.Cells)), formatSeconds(s.ExpectedSec)})
 	}
-	page.Text("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill,
+	page.PrintParagraph("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill,
 		len(p.Cells), len(shards), formatSeconds(longest), p.ExpectedDuration().Round(time.Second), p.Hash()))
-	page.Text("", "")
+	page.PrintParagraph("", "")
 	page.PrintTable([]string{"SHARD", "CELLS", "EXPECTED"}, rows...)
 	return page.Err()
 }

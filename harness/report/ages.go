@@ -12,9 +12,9 @@ const (
 	minShade = 0.08
 )
 
-// ages draws a heat map of connection ages, with one row per age bucket and the oldest on top.
+// addConnectionAges draws a heat map of connection ages, with one row per age bucket and the oldest on top.
 // Connections that opened together form a dark diagonal.
-func (b *chartBuilder) ages() {
+func (b *chartBuilder) addConnectionAges() {
 	width := b.run.Prediction.Chart.ConnectionAgeBucketWidth
 	if width <= 0 || b.set.ConnectionHistory == nil || b.x.in.To <= b.x.in.From {
 		return
@@ -38,7 +38,7 @@ func (b *chartBuilder) ages() {
 			if n == 0 {
 				continue
 			}
-			title := fmt.Sprintf("%s: %s of %s to %s", b.clock(c.At), count(n, "connection"), time.Duration(class)*width,
+			title := fmt.Sprintf("%s: %s of %s to %s", b.formatTime(c.At), count(n, "connection"), time.Duration(class)*width,
 				time.Duration(class+1)*width)
 			cell := b.x.bar(c.At, min(c.At+every, b.x.in.To), title)
 			cell.Shade = round3(minShade + (1-minShade)*float64(n)/float64(upper))

@@ -11,17 +11,17 @@ type alignment struct {
 	match []int
 	// missing lists predicted values that were not observed, with the number
 	// of observed values before them.
-	missing []missing
+	missing []missingValue
 }
 
-type missing struct{ predicted, after int }
+type missingValue struct{ predicted, after int }
 
 // followed reports whether the observed sequence equals the predicted one.
 func (a alignment) followed() bool { return !slices.Contains(a.match, -1) && len(a.missing) == 0 }
 
 // truncated reports whether the observed sequence is a prefix of the predicted one.
 func (a alignment) truncated() bool {
-	return !slices.Contains(a.match, -1) && !slices.ContainsFunc(a.missing, func(m missing) bool { return m.after < len(a.match) })
+	return !slices.Contains(a.match, -1) && !slices.ContainsFunc(a.missing, func(m missingValue) bool { return m.after < len(a.match) })
 }
 
 // maxAlign is the maximum size of the longest-common-subsequence table.
@@ -36,7 +36,7 @@ func align(observed, predicted []float64) alignment {
 	for i, v := range observed {
 		a.match[i] = -1
 		for k < len(predicted) && v != predicted[k] && next(i, k+1) >= next(i+1, k) && next(i, k+1) > 0 {
-			a.missing = append(a.missing, missing{k, i})
+			a.missing = append(a.missing, missingValue{k, i})
 			k++
 		}
 		if k < len(predicted) && v == predicted[k] {
@@ -45,7 +45,7 @@ func align(observed, predicted []float64) alignment {
 		}
 	}
 	for ; k < len(predicted); k++ {
-		a.missing = append(a.missing, missing{k, len(observed)})
+		a.missing = append(a.missing, missingValue{k, len(observed)})
 	}
 	return a
 }

@@ -25,29 +25,29 @@ type CampaignPage struct {
 // LinkedRun is a run with the URL of its report, relative to the campaign page.
 type LinkedRun struct {
 	RunData
-	Link string
+	ReportURL string
 }
 
 type campaignView struct {
-	Campaign     CampaignPage
-	Answers      []badge
-	Story        string
-	Fidelities   []string
-	Repeated     bool
-	Rows         []campaignRow
-	Filters      []filter
-	CourseHeight int
+	Campaign        CampaignPage
+	Badges          []badge
+	Summary         string
+	Fidelities      []string
+	HasRepetitions  bool
+	Rows            []campaignRow
+	Filters         []filter
+	SparklineHeight int
 }
 
 // campaignRow is one run in the list. Rows can be filtered by result, scenario and version.
 type campaignRow struct {
 	LinkedRun
-	Answers  []badge
-	Answer   string
-	Story    string
-	Versions []string
-	RanIn    string
-	rank     int // index in predictionLabels
+	Badges      []badge
+	ResultText  string
+	Summary     string
+	Versions    []string
+	RunLocation string
+	rank        int // index in predictionLabels
 }
 
 // filter is a control that narrows the rows by one field.
@@ -56,42 +56,43 @@ type filter struct {
 	Choices []string
 }
 
-// CampaignHTML writes a self-contained page that lists all runs, worst first, with links to their
+// WriteCampaignHTML writes a self-contained page that lists all runs, worst first, with links to their
 // reports.
-func CampaignHTML(w io.Writer, c CampaignPage) error {
-	v := campaignView{Campaign: c, CourseHeight: sparklineHeight}
-	var summaries []Summary
+func WriteCampaignHTML(w io.Writer, c CampaignPage) error {
+	v := campaignView{Campaign: c, SparklineHeight: sparklineHeight}
+	var summaries []RunResultLabels
 	for _, r := range c.Runs {
-		of := Summarize(r.Verdict)
+		of := ResultLabelsOf(r.Verdict)
 		summaries = append(summaries, of)
-		r.Course = cmp.Or(r.Course, Sparkline(r.RunData))
-		v.Repeated = v.Repeated || r.Verdict.Repetition > 1
+		r.SparklinePath = cmp.Or(r.SparklinePath, SparklinePath(r.RunData))
+		v.HasRepetitions = v.HasRepetitions || r.Verdict.Repetition > 1
 		v.Rows = append(v.Rows, campaignRow{
-			LinkedRun: r, Answers: badges(of), Answer: of.PlainText(), Story: headline(r.Verdict),
+			LinkedRun: r, Badges: badges(of), ResultText: of.PlainText(), Summary: headline(r.Verdict),
 			Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
-			RanIn: r.Verdict.Cluster.Facts[recording.RunLocationKey],
+			RunLocation: r.Verdict.Cluster.Facts[recording.RunLocationKey],
 		})
 		v.Fidelities = append(v.Fidelities, fidelity(r.Verdict))
 	}
 	v.Fidelities = lists.Unique(v.Fidelities)
 	first, second := totals("run", summaries)
-	v.Answers, v.Story = badges(combineSummaries(summaries)), first+second+"."
+	v.Badges, v.Summary = badges(combineSummaries(summaries)), first+second+"."
 	if c.RunsWithoutVerdict > 0 {
-		v.Answers = []badge{{Word: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}}
-		v.Story = fmt.Sprintf("%s without a verdict; %s", count(c.RunsWithoutVerdict, "run"), v.Story)
+		v.Badges = []badge{{Label: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}}
+		v.Summary = fmt.Sprintf("%s without a verdict; %s", count(c.RunsWithoutVerdict, "run"), v.Summary)
 	}
 	slices.SortStableFunc(v.Rows, func(a, b campaignRow) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(last(b.Answers).Word, last(a.Answers).Word)) // UNSAFE before SAFE
+		unsafeFirst := strings.Compare(lastBadge(b.Badges).Label, lastBadge(a.Badges).Label)
+		return cmp.Or(cmp.Compare(a.rank, b.rank), unsafeFirst)
 	})
 	v.Filters = []filter{
-		{"answer", choices(v.Rows, func(r campaignRow) []string { return []string{r.Answer} })},
+		{"answer", choices(v.Rows, func(r campaignRow) []string { return []string{r.ResultText} })},
 		{"scenario", choices(v.Rows, func(r campaignRow) []string { return []string{r.Verdict.Scenario} })},
 		{"version", choices(v.Rows, func(r campaignRow) []string { return r.Versions })},
 	}
 	return writePage(w, "campaign.html.tmpl", "campaign", v)
 }
 
-func last(of []badge) badge { return of[len(of)-1] }
+func lastBadge(of []badge) badge { return of[len(of)-1] }
 
 // choices returns the sorted values to filter by, without those that every row has.
 func choices(rows []campaignRow, of func(campaignRow) []string) []string {
@@ -110,9 +111,9 @@ const (
 	sparklinePoints = 300
 )
 
-// Sparkline returns an SVG path of the first numeric line of a run's chart. It returns "" if the
+// SparklinePath returns an SVG path of the first numeric line of a run's chart. It returns "" if the
 // run has no series or no such line.
-func Sparkline(r RunData) string {
+func SparklinePath(r RunData) string {
 	if r.SeriesSet == nil {
 		return ""
 	}
@@ -120,7 +121,7 @@ func Sparkline(r RunData) string {
 	b := &chartBuilder{run: r, set: r.SeriesSet, x: timeScale{in}}
 	for _, p := range r.Prediction.Chart.Panels {
 		for _, l := range b.lines(p) {
-			if t, err := b.track(l); err == nil && len(t.points) > 0 && !t.text() {
+			if t, err := b.track(l); err == nil && len(t.points) > 0 && !t.isText() {
 				return b.stepPath(downsample(t.points), sparklineScale(t.values()))
 			}
 		}

@@ -16,7 +16,7 @@ func campaignOf(t *testing.T, missing int, all ...RunData) []byte {
 		c.Runs = append(c.Runs, LinkedRun{r, "../../runs/" + string(rune('a'+i)) + "/report.html"})
 	}
 	var page bytes.Buffer
-	if err := CampaignHTML(&page, c); err != nil {
+	if err := WriteCampaignHTML(&page, c); err != nil {
 		t.Fatal(err)
 	}
 	return page.Bytes()
@@ -59,9 +59,9 @@ func TestSparklineIsKeptWithoutSeries(t *testing.T) {
 	t.Parallel()
 	r := passing(t)
 	want := campaignOf(t, 0, r)
-	r.Course = Sparkline(r)
+	r.SparklinePath = SparklinePath(r)
 	r.SeriesSet = nil
-	if r.Course == "" || !bytes.Equal(campaignOf(t, 0, r), want) {
+	if r.SparklinePath == "" || !bytes.Equal(campaignOf(t, 0, r), want) {
 		t.Error("the page of a run without series is another")
 	}
 }

@@ -18,18 +18,18 @@ import (
 // percentages of the width, and y coordinates are pixels.
 type chart struct {
 	Caption string
-	// Bands reports that some line has a predicted sequence, and Intervals that some line has a
+	// HasPredictions reports that some line has a predicted sequence, and Intervals that some line has a
 	// confidence interval.
-	Bands, Intervals bool
-	// Right is the margin for the labels at the ends of the lines, in pixels.
-	Right  int
-	Ticks  []tick
-	Rules  []mark
-	Faults []mark
-	Panels []panel
-	Lanes  []lane
-	Events []event
-	Hover  hover
+	HasPredictions, HasIntervals bool
+	// RightMargin is the margin for the labels at the ends of the lines, in pixels.
+	RightMargin    int
+	Ticks          []tick
+	StepBoundaries []mark
+	Faults         []mark
+	Panels         []panel
+	Lanes          []lane
+	Events         []event
+	Hover          hover
 }
 
 // event is one mark of an event series.
@@ -80,11 +80,11 @@ func newChart(r RunData) (*chart, error) {
 			return nil, fmt.Errorf("chart panel %q: %w", p.Title, err)
 		}
 	}
-	b.ages()
-	b.steps()
-	b.findings()
-	b.recorder()
-	if err := b.events(); err != nil {
+	b.addConnectionAges()
+	b.addSteps()
+	b.addFindings()
+	b.addRecorderGaps()
+	if err := b.addEvents(); err != nil {
 		return nil, fmt.Errorf("chart marks: %w", err)
 	}
 	return b.out, nil
@@ -94,7 +94,8 @@ func (b *chartBuilder) caption() string {
 	w := b.run.Prediction.Chart.Window
 	text := "Seconds since the begin of the recording."
 	if w.FirstStep != "" && b.set.Step(w.FirstStep) != nil {
-		text = fmt.Sprintf("Seconds since the begin of step %s, which was %s into the recording.", w.FirstStep, secs(msec(b.x.in.From)))
+		text = fmt.Sprintf("Seconds since the begin of step %s, which was %s into the recording.",
+			w.FirstStep, formatSeconds(toSeconds(b.x.in.From)))
 	}
 	if !b.reached {
 		text += " The script did not get to the end of the chart's window, so the chart goes to the end of the recording."
@@ -102,11 +103,11 @@ func (b *chartBuilder) caption() string {
 	return text
 }
 
-// msec converts d to seconds with millisecond precision, as the verdict does.
-func msec(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
+// toSeconds converts d to seconds with millisecond precision, as the verdict does.
+func toSeconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
-// clock formats a time as seconds since the start of the chart.
-func (b *chartBuilder) clock(t time.Duration) string {
+// formatTime formats a time as seconds since the start of the chart.
+func (b *chartBuilder) formatTime(t time.Duration) string {
 	return fmt.Sprintf("%.3f s", b.x.seconds(t))
 }
 
@@ -117,7 +118,7 @@ func (b *chartBuilder) inWindow(sec float64) (time.Duration, bool) {
 	return t, t >= b.x.in.From-time.Millisecond && t <= b.x.in.To
 }
 
-func (b *chartBuilder) steps() {
+func (b *chartBuilder) addSteps() {
 	l := lane{Title: "Script steps"}
 	for _, s := range b.set.Steps {
 		end, class, label := s.End, "step", s.Name
@@ -130,17 +131,17 @@ func (b *chartBuilder) steps() {
 		if end <= b.x.in.From || s.Begin > b.x.in.To {
 			continue
 		}
-		label += " · " + secs(msec(end-s.Begin))
+		label += " · " + formatSeconds(toSeconds(end-s.Begin))
 		l.Rows = append(l.Rows, barRow(class, label, b.x.bar(s.Begin, end, label)))
 		if s.Begin > b.x.in.From {
-			b.out.Rules = append(b.out.Rules, mark{b.x.percent(s.Begin), s.Name})
+			b.out.StepBoundaries = append(b.out.StepBoundaries, mark{b.x.percent(s.Begin), s.Name})
 		}
 	}
 	b.lane(l)
 }
 
-// findings marks the time at which each claim or guard broke.
-func (b *chartBuilder) findings() {
+// addFindings marks the time at which each claim or guard broke.
+func (b *chartBuilder) addFindings() {
 	l := lane{Title: "What did not hold"}
 	for _, e := range evidenceOf(b.run.Verdict) {
 		if e.status != judge.StatusBroken || e.atSec == nil {
@@ -148,24 +149,24 @@ func (b *chartBuilder) findings() {
 		}
 		if t, ok := b.inWindow(*e.atSec); ok {
 			label := e.kind + " " + e.id + ": " + shorten(e.why, 100)
-			l.Rows = append(l.Rows, tickRow("finding", label, []mark{{b.x.percent(t), b.clock(max(t, b.x.in.From)) + ": " + e.why}}))
+			l.Rows = append(l.Rows, tickRow("finding", label, []mark{{b.x.percent(t), b.formatTime(max(t, b.x.in.From)) + ": " + e.why}}))
 		}
 	}
 	b.lane(l)
 }
 
-// recorder draws the recording's gaps and the faults that invalidated the run.
-func (b *chartBuilder) recorder() {
+// addRecorderGaps draws the recording's gaps and the faults that invalidated the run.
+func (b *chartBuilder) addRecorderGaps() {
 	l := lane{Title: "Recorder"}
 	for _, g := range b.set.Gaps {
 		if g.From > b.x.in.To || g.To < b.x.in.From || g.Undefined() { // the panel already shows undefined values
 			continue
 		}
-		label := fmt.Sprintf("%s cut for %s: %s", g.Source(), secs(msec(g.To-g.From)), gapMeaning(g))
+		label := fmt.Sprintf("%s cut for %s: %s", g.Source(), formatSeconds(toSeconds(g.To-g.From)), gapMeaning(g))
 		l.Rows = append(l.Rows, barRow("gap", label, b.x.bar(g.From, g.To, label+" ("+g.Reason+")")))
 	}
 	for _, f := range b.set.Faults {
-		text := fmt.Sprintf("%s failed at %s: %s", f.FailedPart, b.clock(f.At), shorten(f.Detail, 100))
+		text := fmt.Sprintf("%s failed at %s: %s", f.FailedPart, b.formatTime(f.At), shorten(f.Detail, 100))
 		m := mark{b.x.percent(f.At), text}
 		b.out.Faults = append(b.out.Faults, m)
 		l.Rows = append(l.Rows, tickRow("fault", text, []mark{m}))
@@ -183,8 +184,8 @@ func gapMeaning(g series.Gap) string {
 	return "changes may be lost"
 }
 
-// events collects the chart's marks: events and changes of state series.
-func (b *chartBuilder) events() error {
+// addEvents collects the chart's marks: events and changes of state series.
+func (b *chartBuilder) addEvents() error {
 	for _, name := range b.run.Prediction.Chart.EventMarkSeries {
 		s, err := b.set.Get(name)
 		if err != nil {
@@ -231,7 +232,7 @@ func (b *chartBuilder) mark(s *series.Series) {
 		if s.Kind == series.KindState {
 			text = s.Name + " became " + text
 		}
-		b.out.Events = append(b.out.Events, event{b.x.percent(p.Time), p.Time, b.clock(p.Time), s.Name, text})
+		b.out.Events = append(b.out.Events, event{b.x.percent(p.Time), p.Time, b.formatTime(p.Time), s.Name, text})
 	}
 }
 
@@ -254,8 +255,8 @@ func (b *chartBuilder) colorOf(label string) int {
 // palette is the number of line colours in report.css.
 const palette = 6
 
-// sequence abbreviates a predicted sequence for a legend.
-func sequence(vs []float64) string {
+// formatSequence abbreviates a predicted sequence for a legend.
+func formatSequence(vs []float64) string {
 	text := lists.Map(vs, number)
 	if n := len(text); n > 8 {
 		text = []string{text[0], text[1], text[2], "…", text[n-1]}
@@ -267,5 +268,5 @@ func sequence(vs []float64) string {
 // widen reserves room for a label at the end of a line.
 func (c *chart) widen(label string) {
 	const lower, upper, boldPerRune = 40, 230, 7.1
-	c.Right = min(upper, max(c.Right, lower, int(float64(utf8.RuneCountInString(label))*boldPerRune)+14))
+	c.RightMargin = min(upper, max(c.RightMargin, lower, int(float64(utf8.RuneCountInString(label))*boldPerRune)+14))
 }

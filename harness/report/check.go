@@ -15,9 +15,9 @@ import (
 func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 	t := newTextWriter(w, o)
 	if r.Diff == nil {
-		t.causes("UNSAFE", r.Findings)
+		t.printCauses("UNSAFE", r.Findings)
 	} else {
-		t.change(r.Diff)
+		t.printDiff(r.Diff)
 	}
 	for _, c := range findings.GroupByCause(r.Advisories) {
 		worst := c.Findings[0]
@@ -55,9 +55,9 @@ func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 	return t.err
 }
 
-// change prints the findings added and resolved since another revision or version.
-func (t *textWriter) change(c *findings.ReportDiff) {
-	t.causes("NEW", c.Added)
+// printDiff prints the findings added and resolved since another revision or version.
+func (t *textWriter) printDiff(c *findings.ReportDiff) {
+	t.printCauses("NEW", c.Added)
 	for _, gone := range findings.GroupByCause(c.Resolved) {
 		t.labelled("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.NumWorkloads(), gone.Kind()), causeTitle(gone),
 			gone.Findings[0].TriggerEvent, formatViolations(gone.Findings[0])))
@@ -108,8 +108,8 @@ func (t *textWriter) labelled(word, text string) {
 	t.hanging(label+columnGap, len(word+columnGap), text)
 }
 
-// causes prints each cause with its effects, locations, fixes and reproduction command.
-func (t *textWriter) causes(word string, found []findings.Finding) {
+// printCauses prints each cause with its effects, locations, fixes and reproduction command.
+func (t *textWriter) printCauses(word string, found []findings.Finding) {
 	for _, c := range findings.GroupByCause(found) {
 		if c.Findings[0].Rule == findings.RuleIDUnchecked {
 			t.labelled("NOT CHECKED", "")
@@ -155,7 +155,7 @@ func formatCounts(of []findings.WorkloadCount, upper int) string {
 	for _, c := range of[:min(upper, len(of))] {
 		text := c.SharedValue
 		if len(of) > 1 {
-			text += fmt.Sprintf(" (%s)", grouped(int64(c.NumWorkloads)))
+			text += fmt.Sprintf(" (%s)", groupThousands(int64(c.NumWorkloads)))
 		}
 		out = append(out, text)
 	}

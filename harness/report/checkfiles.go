@@ -10,8 +10,8 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// CheckFormat names the schema of the JSON of a check.
-const CheckFormat = "reckon/check/v1"
+// CheckJSONFormat names the schema of the JSON of a check.
+const CheckJSONFormat = "reckon/check/v1"
 
 // WriteCheckJSON writes the report of a check as JSON, with the command's exit code.
 func WriteCheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
@@ -19,7 +19,7 @@ func WriteCheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 		Format   string `json:"format"`
 		ExitCode int    `json:"exitCode"`
 		*findings.Report
-	}{CheckFormat, exitCode, r})
+	}{CheckJSONFormat, exitCode, r})
 }
 
 // WriteCheckMarkdown writes a table of causes for a pull request.
@@ -87,7 +87,7 @@ func WriteCheckJUnit(w io.Writer, r *findings.Report) error {
 		c := junitCase{Name: name, Class: class}
 		for _, f := range found {
 			m := &junitMessage{Message: f.TriggerEvent + ": " + formatViolations(f), Type: f.Rule,
-				Text: lines(lists.Map(found, findingLine)...)}
+				Text: xmlLines(lists.Map(found, findingLine)...)}
 			if f.Rule == findings.RuleIDUnchecked {
 				c.Error = m
 			} else if c.Failure == nil {
@@ -125,9 +125,9 @@ func findingLine(f findings.Finding) string {
 	return text
 }
 
-// GitHubAnnotations writes findings as GitHub Actions workflow commands, which annotate source
+// WriteGitHubAnnotations writes findings as GitHub Actions workflow commands, which annotate source
 // lines (https://docs.github.com/en/actions/reference/workflow-commands-for-github-actions).
-func GitHubAnnotations(w io.Writer, r *findings.Report) error {
+func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	value := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
 	var b strings.Builder

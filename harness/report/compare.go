@@ -12,9 +12,9 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// ComparisonText writes a comparison for a terminal. Like diff, it writes nothing if all cells are
+// WriteComparisonText writes a comparison for a terminal. Like diff, it writes nothing if all cells are
 // paired and nothing differs.
-func ComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error {
+func WriteComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error {
 	t := newTextWriter(w, o)
 	first := true
 	for _, cell := range c.Cells {
@@ -27,7 +27,7 @@ func ComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error {
 		first = false
 		t.compared(c, cell, cellWord(cell))
 	}
-	t.unpaired(c)
+	t.printUnpaired(c)
 	return t.err
 }
 
@@ -88,8 +88,8 @@ func (t *textWriter) rows(data judge.Table) {
 	t.paintedTable(tab, indent)
 }
 
-// unpaired lists the cells that exist on one side only.
-func (t *textWriter) unpaired(c compare.Comparison) {
+// printUnpaired lists the cells that exist on one side only.
+func (t *textWriter) printUnpaired(c compare.Comparison) {
 	for _, side := range unpairedSides(c) {
 		for _, n := range side.cells {
 			t.print("%s\n", t.colored("ONLY IN", "ONLY IN "+side.name)+"  "+Sanitize(n.Cell)+" ("+Sanitize(n.Provider)+")")
@@ -234,16 +234,16 @@ func ComparisonSummary(c compare.Comparison) string {
 	return out
 }
 
-// ComparisonJSON writes a comparison as JSON, with the command's exit code.
-func ComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error {
+// WriteComparisonJSON writes a comparison as JSON, with the command's exit code.
+func WriteComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error {
 	return EncodeJSON(w, struct {
 		compare.Comparison
 		ExitCode int `json:"exitCode"`
 	}{c, exitCode})
 }
 
-// ComparisonMarkdown writes a comparison as Markdown for a pull request.
-func ComparisonMarkdown(w io.Writer, c compare.Comparison) error {
+// WriteComparisonMarkdown writes a comparison as Markdown for a pull request.
+func WriteComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Compared\n\n%s.\n\n- A: %s\n- B: %s\n", md(ComparisonSummary(c)), md(c.A), md(c.B))
 	for _, cell := range lists.Filter(c.Cells, isNoteworthy) {

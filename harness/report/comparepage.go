@@ -11,40 +11,40 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// comparedView is the template data for the comparison page.
-type comparedView struct {
-	Title, Headline string
-	Answers         []badge
-	Story, A, B     string
-	Reasons, Alone  []string
-	Cells           []comparedCell
-	Details         []judge.Table
+// comparisonView is the template data for the comparison page.
+type comparisonView struct {
+	Title, Headline     string
+	Badges              []badge
+	Summary, A, B       string
+	Reasons, OtherCells []string
+	Cells               []comparedCell
+	Details             []judge.Table
 }
 
 // comparedCell is a pair of cells with the timeline of one run from each side.
 type comparedCell struct {
-	Name, Word, LineA, LineB string
-	Notes, Varies            []string
-	Settled, Unsettled       *judge.Table
-	ChartA, ChartB           *chart
+	Name, Label, DescriptionA, DescriptionB string
+	Notes, Variations                       []string
+	Differences, UnconfirmedDifferences     *judge.Table
+	ChartA, ChartB                          *chart
 }
 
-// ComparisonHTML writes a self-contained page with each cell's differences and, below them, the
+// WriteComparisonHTML writes a self-contained page with each cell's differences and, below them, the
 // timelines of one run from each side.
-func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
-	v := comparedView{
-		Title: "Compared", Headline: "A against B", Story: ComparisonSummary(c) + ".", A: c.A, B: c.B,
-		Answers: []badge{{Word: "SAME", Class: "good"}},
+func WriteComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
+	v := comparisonView{
+		Title: "Compared", Headline: "A against B", Summary: ComparisonSummary(c) + ".", A: c.A, B: c.B,
+		Badges: []badge{{Label: "SAME", Class: "good"}},
 	}
 	switch {
 	case c.Differences() > 0:
-		v.Answers[0] = badge{Word: "DIFFERS", Class: "bad"}
+		v.Badges[0] = badge{Label: "DIFFERS", Class: "bad"}
 	case !c.Complete():
-		v.Answers[0] = badge{Word: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}
+		v.Badges[0] = badge{Label: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}
 	}
 	for _, side := range unpairedSides(c) {
 		for _, n := range side.cells {
-			v.Alone = append(v.Alone, "only in "+side.name+": "+describeUnpaired(n))
+			v.OtherCells = append(v.OtherCells, "only in "+side.name+": "+describeUnpaired(n))
 		}
 	}
 	for _, cell := range lists.Filter(c.Cells, isNoteworthy) {
@@ -58,17 +58,17 @@ func ComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
 }
 
 func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b []RunData) (comparedCell, error) {
-	out := comparedCell{Name: cell.Cell, Word: word, Varies: variations(cell)}
-	out.LineA, out.LineB = sideLines(cell)
+	out := comparedCell{Name: cell.Cell, Label: word, Variations: variations(cell)}
+	out.DescriptionA, out.DescriptionB = sideLines(cell)
 	if cell.NotComparedReason != "" {
 		out.Notes = append(out.Notes, cell.NotComparedReason)
 	}
 	if t := differenceTable(cell.Differences, true); len(t.Rows) > 0 {
-		out.Settled = &t
+		out.Differences = &t
 	}
 	if t := differenceTable(cell.Unsettled, true); len(t.Rows) > 0 {
 		t.Title = unsettledTitle(c, cell)
-		out.Unsettled = &t
+		out.UnconfirmedDifferences = &t
 	}
 	var err error
 	if out.ChartA, err = chartOf(cell.A, a); err != nil {

@@ -16,7 +16,7 @@ func TestTextCannotFormCICommands(t *testing.T) {
 		for width := range 30 {
 			var out strings.Builder
 			page := NewPrinter(&out, width)
-			page.Text("  ", name)
+			page.PrintParagraph("  ", name)
 			page.PrintColumns([]string{name, name})
 			if command.MatchString(out.String() + md(name)) {
 				t.Errorf("%q at width %d:\n%s%s", name, width, out.String(), md(name))

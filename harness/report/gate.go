@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// GateText writes a gate decision for a terminal: one line per cell, then the differences.
-func GateText(w io.Writer, d gate.Decision, o TextOptions) error {
+// WriteGateText writes a gate decision for a terminal: one line per cell, then the differences.
+func WriteGateText(w io.Writer, d gate.Decision, o TextOptions) error {
 	t := newTextWriter(w, o)
 	t.headline(combineSummaries(gateSummaries(d)), gateTitle(d)+": "+gateClassCounts(d))
 	for _, note := range d.Notes {
@@ -20,7 +20,7 @@ func GateText(w io.Writer, d gate.Decision, o TextOptions) error {
 	}
 	for _, c := range d.Cells {
 		for _, detail := range c.Details {
-			t.detail(c.Cell, detail)
+			t.printDetail(c.Cell, detail)
 		}
 	}
 	tab := &table{columns: []column{{"CLASS", false}, {"CELL", true}, {"FINDING", true}}}
@@ -43,10 +43,10 @@ func GateText(w io.Writer, d gate.Decision, o TextOptions) error {
 
 // gateSummaries returns each cell's summary for the new version. An unpredicted change counts as
 // "not as predicted" even if all claims held.
-func gateSummaries(d gate.Decision) []Summary {
-	out := make([]Summary, len(d.Cells))
+func gateSummaries(d gate.Decision) []RunResultLabels {
+	out := make([]RunResultLabels, len(d.Cells))
 	for i, c := range d.Cells {
-		out[i] = combineSummaries(lists.Map(c.Verdicts, Summarize))
+		out[i] = combineSummaries(lists.Map(c.Verdicts, ResultLabelsOf))
 		switch c.Class {
 		case gate.UnpredictedChange:
 			out[i].Predicted = unpredicted
@@ -80,9 +80,9 @@ func gateEnding(d gate.Decision) string {
 // detailRows is the maximum number of rows of a detail table shown in a terminal.
 const detailRows = 25
 
-// detail prints the first rows of a claim's table as paragraphs, because the table is too wide for
+// printDetail prints the first rows of a claim's table as paragraphs, because the table is too wide for
 // a terminal.
-func (t *textWriter) detail(cell string, of judge.Table) {
+func (t *textWriter) printDetail(cell string, of judge.Table) {
 	t.print("\n")
 	t.paragraph("", cell+": "+of.Title)
 	for i, row := range of.Rows {
@@ -148,16 +148,16 @@ func cellFinding(d gate.Decision, c gate.CellResult) string {
 	return out
 }
 
-// GateJSON writes a gate decision as JSON, with the command's exit code.
-func GateJSON(w io.Writer, d gate.Decision, exitCode int) error {
+// WriteGateJSON writes a gate decision as JSON, with the command's exit code.
+func WriteGateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 	return EncodeJSON(w, struct {
 		gate.Decision
 		ExitCode int `json:"exitCode"`
 	}{d, exitCode})
 }
 
-// GateMarkdown writes a gate decision as Markdown for a pull request.
-func GateMarkdown(w io.Writer, d gate.Decision) error {
+// WriteGateMarkdown writes a gate decision as Markdown for a pull request.
+func WriteGateMarkdown(w io.Writer, d gate.Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", combineSummaries(gateSummaries(d)), md(gateTitle(d)),
 		md(gateClassCounts(d)), md(gateTotals(d)))
@@ -186,12 +186,12 @@ func GateMarkdown(w io.Writer, d gate.Decision) error {
 	return err
 }
 
-// GateHTML writes a page with the gate decision and each cell's old and new timelines side by side.
-func GateHTML(w io.Writer, d gate.Decision, old, new []RunData) error {
+// WriteGateHTML writes a page with the gate decision and each cell's old and new timelines side by side.
+func WriteGateHTML(w io.Writer, d gate.Decision, old, new []RunData) error {
 	all := combineSummaries(gateSummaries(d))
-	v := comparedView{
-		Title: all.String() + " " + gateTitle(d), Answers: badges(all), Headline: gateTitle(d),
-		Story: gateClassCounts(d) + ". " + gateTotals(d) + ".", A: d.Comparison.A, B: d.Comparison.B, Reasons: d.Notes,
+	v := comparisonView{
+		Title: all.String() + " " + gateTitle(d), Badges: badges(all), Headline: gateTitle(d),
+		Summary: gateClassCounts(d) + ". " + gateTotals(d) + ".", A: d.Comparison.A, B: d.Comparison.B, Reasons: d.Notes,
 	}
 	for _, c := range d.Cells {
 		v.Details = append(v.Details, c.Details...)
@@ -200,7 +200,7 @@ func GateHTML(w io.Writer, d gate.Decision, old, new []RunData) error {
 			pair = d.Comparison.Cells[c.PairIndex]
 		}
 		if c.PairIndex < 0 || !isNoteworthy(pair) && c.Class == gate.Unchanged {
-			v.Alone = append(v.Alone, strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", c.Cell, c.Class, cellFinding(d, c)), ": "))
+			v.OtherCells = append(v.OtherCells, strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", c.Cell, c.Class, cellFinding(d, c)), ": "))
 			continue
 		}
 		view, err := compareCell(d.Comparison, pair, string(c.Class), old, new)

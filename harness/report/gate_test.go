@@ -93,18 +93,18 @@ func TestGatesAndComparisonsMatchTheirGoldenFiles(t *testing.T) {
 		},
 	}})
 	for name, write := range map[string]func(w io.Writer) error{
-		"gate.text":       func(w io.Writer) error { return report.GateText(w, d, report.TextOptions{}) },
-		"gate.text-color": func(w io.Writer) error { return report.GateText(w, d, report.TextOptions{Color: true}) },
-		"gate.markdown":   func(w io.Writer) error { return report.GateMarkdown(w, d) },
-		"compared.text":   func(w io.Writer) error { return report.ComparisonText(w, c, report.TextOptions{}) },
+		"gate.text":       func(w io.Writer) error { return report.WriteGateText(w, d, report.TextOptions{}) },
+		"gate.text-color": func(w io.Writer) error { return report.WriteGateText(w, d, report.TextOptions{Color: true}) },
+		"gate.markdown":   func(w io.Writer) error { return report.WriteGateMarkdown(w, d) },
+		"compared.text":   func(w io.Writer) error { return report.WriteComparisonText(w, c, report.TextOptions{}) },
 		"compared.verbose": func(w io.Writer) error {
-			return report.ComparisonText(w, c, report.TextOptions{Verbose: true, Width: 80})
+			return report.WriteComparisonText(w, c, report.TextOptions{Verbose: true, Width: 80})
 		},
-		"compared.markdown": func(w io.Writer) error { return report.ComparisonMarkdown(w, c) },
-		"compared.json":     func(w io.Writer) error { return report.ComparisonJSON(w, c, 1) },
+		"compared.markdown": func(w io.Writer) error { return report.WriteComparisonMarkdown(w, c) },
+		"compared.json":     func(w io.Writer) error { return report.WriteComparisonJSON(w, c, 1) },
 		"compared.one-line": func(w io.Writer) error { _, err := io.WriteString(w, report.ComparisonSummary(c)+"\n"); return err },
 		"compared.none-left": func(w io.Writer) error {
-			return report.ComparisonText(w, compare.Comparison{Cells: c.Cells[6:]}, report.TextOptions{})
+			return report.WriteComparisonText(w, compare.Comparison{Cells: c.Cells[6:]}, report.TextOptions{})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -122,7 +122,7 @@ func TestGateAsPageAndAsJSON(t *testing.T) {
 	t.Parallel()
 	d := gate.Decide("argo-rollouts", "v1", "v2", compared(), nil)
 	var page, text bytes.Buffer
-	if err := report.GateHTML(&page, d, nil, nil); err != nil {
+	if err := report.WriteGateHTML(&page, d, nil, nil); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"NOT AS PREDICTED", "UNSAFE", "argo-rollouts v1 → v2", "unknown | odd",
@@ -131,7 +131,7 @@ func TestGateAsPageAndAsJSON(t *testing.T) {
 			t.Errorf("no %q on the page", want)
 		}
 	}
-	if err := report.GateJSON(&text, d, 1); err != nil {
+	if err := report.WriteGateJSON(&text, d, 1); err != nil {
 		t.Fatal(err)
 	}
 	var got struct {

@@ -32,7 +32,7 @@ func verdicts(t testing.TB) []judge.Verdict { return Verdicts(runs(t)) }
 func many(t testing.TB) []RunData {
 	safe, changed := passing(t), failing(t)
 	safe.Verdict.Cell, safe.Verdict.Guards = "rollback-window/safe", nil
-	changed.Verdict.Cell, changed.Changed = "rollback-window/changed", []string{"replicas=7", "maxSurge=30%"}
+	changed.Verdict.Cell, changed.ChangedParams = "rollback-window/changed", []string{"replicas=7", "maxSurge=30%"}
 	return append(runs(t), safe, changed)
 }
 
@@ -43,15 +43,15 @@ func onVerdicts(render func(io.Writer, []judge.Verdict) error) func(io.Writer, [
 
 func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
 	text := func(o TextOptions) func(io.Writer, []RunData) error {
-		return func(w io.Writer, rs []RunData) error { return Text(w, rs, o) }
+		return func(w io.Writer, rs []RunData) error { return WriteRunsText(w, rs, o) }
 	}
 	formats := map[string]func(io.Writer, []RunData) error{
 		"text":        text(TextOptions{}),
 		"text-narrow": text(TextOptions{Width: 60}),
 		"text-color":  text(TextOptions{Color: true}),
-		"markdown":    Markdown,
-		"junit":       onVerdicts(JUnit),
-		"json":        onVerdicts(func(w io.Writer, vs []judge.Verdict) error { return JSON(w, vs[0]) }),
+		"markdown":    WriteRunsMarkdown,
+		"junit":       onVerdicts(WriteRunsJUnit),
+		"json":        onVerdicts(func(w io.Writer, vs []judge.Verdict) error { return WriteVerdictJSON(w, vs[0]) }),
 	}
 	one := withTraffic(t)
 	for format, render := range formats {
@@ -66,8 +66,8 @@ func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
 		}
 	}
 	all := map[string]func(io.Writer, []RunData) error{
-		"text": text(TextOptions{}), "markdown": Markdown, "junit": onVerdicts(JUnit),
-		"json": onVerdicts(func(w io.Writer, vs []judge.Verdict) error { return JSONRuns(w, vs, 1) }),
+		"text": text(TextOptions{}), "markdown": WriteRunsMarkdown, "junit": onVerdicts(WriteRunsJUnit),
+		"json": onVerdicts(func(w io.Writer, vs []judge.Verdict) error { return WriteRunsJSON(w, vs, 1) }),
 	}
 	for format, render := range all {
 		t.Run(format+"/several runs", func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestFormatsMatchTheirGoldenFiles(t *testing.T) {
 		})
 	}
 	var b bytes.Buffer
-	if err := Text(&b, many(t), TextOptions{Width: 130}); err != nil {
+	if err := WriteRunsText(&b, many(t), TextOptions{Width: 130}); err != nil {
 		t.Fatal(err)
 	}
 	golden.Check(t, "many.text.golden", b.Bytes())

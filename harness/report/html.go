@@ -26,7 +26,7 @@ var assets embed.FS
 // pageTemplates parses the HTML templates on first use, because most commands write no HTML.
 var pageTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"count": count, "number": number, "optional": optional, "secs": secs, "visible": Sanitize,
+		"count": count, "number": number, "optional": optional, "secs": formatSeconds, "visible": Sanitize,
 		"soft": withSoftBreaks, "seenIn": formatObjectRefs, "unbroken": isShortNumber,
 		"css": readAsset[template.CSS], "script": readAsset[template.JS],
 	}).ParseFS(assets, "*.tmpl"))
@@ -50,9 +50,9 @@ func writePage(w io.Writer, name, subject string, data any) error {
 	return err
 }
 
-// HTML writes a run's report as a self-contained page that works offline and without JavaScript. It
+// WriteRunHTML writes a run's report as a self-contained page that works offline and without JavaScript. It
 // fails if w fails or the chart uses an undefined series, which is a bug.
-func HTML(w io.Writer, r RunData) error {
+func WriteRunHTML(w io.Writer, r RunData) error {
 	c, err := newChart(r)
 	if err != nil {
 		return err
@@ -62,31 +62,31 @@ func HTML(w io.Writer, r RunData) error {
 
 // pageView is the template data for a run's page.
 type pageView struct {
-	Title                  string
-	Answers                []badge
-	Story, Fidelity        string
-	Reasons                []string
-	Verdict                judge.Verdict
-	Versions, Edits        []string
-	Recorded, Started      string
-	ClaimsHeld, GuardsHeld string
-	Claims                 []claimView
-	Guards                 []guardView
-	Chart                  *chart
-	Tables                 []judge.Table
-	Measured, Details      []judge.Table
-	ThreeWay               *judge.Table
-	Unexplained            []bool
-	Binaries               []binaryView
-	Facts, Params, Run     []pair
-	Changed                string
+	Title                          string
+	Badges                         []badge
+	Summary, Fidelity              string
+	Reasons                        []string
+	Verdict                        judge.Verdict
+	Versions, SourceEdits          []string
+	RecordingSize, Started         string
+	ClaimsHeld, GuardsHeld         string
+	Claims                         []claimView
+	Guards                         []guardView
+	Chart                          *chart
+	Tables                         []judge.Table
+	TrafficTables, Details         []judge.Table
+	WeightMismatches               *judge.Table
+	Unexplained                    []bool
+	Binaries                       []binaryView
+	ClusterProperties, Params, Run []pair
+	ChangedParams                  string
 }
 
 // badge is one result label in the headline.
-type badge struct{ Word, Class, Glyph string }
+type badge struct{ Label, Class, Glyph string }
 
 // badges returns one badge per label, each with its own text, symbol and colour.
-func badges(a Summary) []badge {
+func badges(a RunResultLabels) []badge {
 	var out []badge
 	for _, word := range a.words() {
 		b := badge{strings.ToUpper(word), word, "?"}
@@ -103,16 +103,16 @@ func badges(a Summary) []badge {
 
 type claimView struct {
 	judge.ClaimResult
-	DOM, Word, Class, Glyph, At string
-	Quote                       bool
+	ElementID, Label, Class, Glyph, At string
+	ShowPrediction                     bool
 }
 
 type guardView struct {
 	judge.GuardResult
-	DOM, Word, Class, Glyph, At string
-	Counted                     string
-	Meanings                    []string
-	Bullet                      bullet
+	ElementID, Label, Class, Glyph, At string
+	Description                        string
+	Explanations                       []string
+	Bullet                             bullet
 }
 
 // bullet is a bullet graph of a guard's worst value against its limit. Values are percentages of
@@ -142,12 +142,12 @@ type pair struct{ Name, Value string }
 func newView(r RunData, c *chart) pageView {
 	v := r.Verdict
 	out := pageView{
-		Title: Summarize(v).String() + " " + v.Cell, Answers: badges(Summarize(v)),
-		Story: runSentence(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), Edits: edits(v),
-		Recorded: count(int(v.Facts), "fact") + " in " + secs(v.DurationSec),
-		Chart:    c, Tables: r.Prediction.Tables,
-		Facts: pairs(v.Cluster.Facts), Params: params(r.Header.Params), Run: runPairs(r),
-		Changed: strings.Join(r.Changed, " "), Binaries: binariesOf(v),
+		Title: ResultLabelsOf(v).String() + " " + v.Cell, Badges: badges(ResultLabelsOf(v)),
+		Summary: runSentence(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), SourceEdits: sourceEdits(v),
+		RecordingSize: count(int(v.Facts), "fact") + " in " + formatSeconds(v.DurationSec),
+		Chart:         c, Tables: r.Prediction.Tables,
+		ClusterProperties: pairs(v.Cluster.Facts), Params: params(r.Header.Params), Run: runPairs(r),
+		ChangedParams: strings.Join(r.ChangedParams, " "), Binaries: binariesOf(v),
 	}
 	if !r.Header.StartTime.IsZero() {
 		out.Started = r.Header.StartTime.UTC().Format("2006-01-02 15:04:05 UTC")
@@ -161,9 +161,9 @@ func newView(r RunData, c *chart) pageView {
 }
 
 func (p *pageView) traffic(v judge.Verdict) {
-	p.Measured = measureTables(v)
+	p.TrafficTables = measureTables(v)
 	if t := disagreementTable(v); len(t.Rows) > 0 {
-		p.ThreeWay = &t
+		p.WeightMismatches = &t
 	}
 	p.Unexplained = lists.Map(v.Disagreements, func(d judge.Disagreement) bool { return !d.Explained })
 	for _, c := range v.Claims {
@@ -182,16 +182,16 @@ func (p *pageView) results(r RunData) {
 	p.GuardsHeld = fmt.Sprintf("%d of %d held", guards.held, guards.all)
 	for i, c := range v.Claims {
 		p.Claims = append(p.Claims, claimView{
-			ClaimResult: c, DOM: fmt.Sprintf("claim-%d", i+1), Word: claimWord(c, v.Gate),
-			Class: string(c.Status), Glyph: glyph(c.Status), At: instant(c.AtSec, r), Quote: c.Status != judge.StatusHeld,
+			ClaimResult: c, ElementID: fmt.Sprintf("claim-%d", i+1), Label: claimWord(c, v.Gate),
+			Class: string(c.Status), Glyph: glyph(c.Status), At: formatInstant(c.AtSec, r), ShowPrediction: c.Status != judge.StatusHeld,
 		})
 	}
-	meanings := r.meanings()
+	meanings := r.guardExplanations()
 	for i, g := range v.Guards {
 		p.Guards = append(p.Guards, guardView{
-			GuardResult: g, DOM: fmt.Sprintf("guard-%d", i+1), Word: guardWord(g), Class: string(g.Status),
-			Glyph: glyph(g.Status), At: instant(g.AtSec, r), Meanings: meanings[g.ID],
-			Counted: cmp.Or(r.Prediction.Counted(g.Series), g.Sentence), Bullet: newBullet(g),
+			GuardResult: g, ElementID: fmt.Sprintf("guard-%d", i+1), Label: guardWord(g), Class: string(g.Status),
+			Glyph: glyph(g.Status), At: formatInstant(g.AtSec, r), Explanations: meanings[g.ID],
+			Description: cmp.Or(r.Prediction.Counted(g.Series), g.Sentence), Bullet: newBullet(g),
 		})
 	}
 }
@@ -221,19 +221,19 @@ func glyph(s judge.Status) string {
 	return "?"
 }
 
-// instant formats a time relative to both the chart and the recording. The judge's messages use the
+// formatInstant formats a time relative to both the chart and the recording. The judge's messages use the
 // latter.
-func instant(sec *float64, r RunData) string {
+func formatInstant(sec *float64, r RunData) string {
 	if sec == nil {
 		return ""
 	}
-	text := at(sec)
+	text := formatRecordingTime(sec)
 	if r.SeriesSet == nil {
 		return text
 	}
 	in, _ := r.SeriesSet.ResolveWindow(r.Prediction.Chart.Window)
-	begin := msec(in.From)
-	if begin == 0 || *sec < begin || *sec > msec(in.To) {
+	begin := toSeconds(in.From)
+	if begin == 0 || *sec < begin || *sec > toSeconds(in.To) {
 		return text
 	}
 	return fmt.Sprintf("%.3f s on the chart (%s)", *sec-begin, text)

@@ -39,7 +39,7 @@ func TestWritePages(t *testing.T) {
 func renderHTML(t testing.TB, r RunData) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := HTML(&b, r); err != nil {
+	if err := WriteRunHTML(&b, r); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()
@@ -192,7 +192,7 @@ func TestChartOfAnUnknownSeriesIsAnError(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := passing(t)
 			r.Prediction.Chart = chart
-			if err := HTML(&bytes.Buffer{}, r); !errors.Is(err, series.ErrUnknownSeries) {
+			if err := WriteRunHTML(&bytes.Buffer{}, r); !errors.Is(err, series.ErrUnknownSeries) {
 				t.Errorf("got %v", err)
 			}
 		})
@@ -316,8 +316,8 @@ func TestMeasuredLinesHaveTheirInterval(t *testing.T) {
 	}
 	shares := c.Panels[0]
 	for i, want := range []bool{false, false, true} {
-		if got := strings.HasPrefix(shares.Lines[i].Band, "M") && strings.HasSuffix(shares.Lines[i].Band, "Z"); got != want {
-			t.Errorf("line %d has the band %.40q", i, shares.Lines[i].Band)
+		if got := strings.HasPrefix(shares.Lines[i].IntervalPath, "M") && strings.HasSuffix(shares.Lines[i].IntervalPath, "Z"); got != want {
+			t.Errorf("line %d has the band %.40q", i, shares.Lines[i].IntervalPath)
 		}
 	}
 	texts := c.Hover.Lines[shares.Lines[2].ID].V

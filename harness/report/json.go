@@ -9,22 +9,22 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// RunsFormat names the JSON schema for the results of several runs.
-const RunsFormat = "reckon/runs/v1"
+// runsFormat names the JSON schema for the results of several runs.
+const runsFormat = "reckon/runs/v1"
 
-// JSON writes verdict.json: indented, and byte-identical for equal input.
-func JSON(w io.Writer, v judge.Verdict) error { return EncodeJSON(w, withEmptySlices(v)) }
+// WriteVerdictJSON writes verdict.json: indented, and byte-identical for equal input.
+func WriteVerdictJSON(w io.Writer, v judge.Verdict) error { return EncodeJSON(w, withEmptySlices(v)) }
 
-// JSONRuns writes all runs of a command as JSON, with their overall outcome and the exit code.
-func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
+// WriteRunsJSON writes all runs of a command as JSON, with their overall outcome and the exit code.
+func WriteRunsJSON(w io.Writer, vs []judge.Verdict, exitCode int) error {
 	out := struct {
 		Format   string          `json:"format"`
 		Outcome  judge.Outcome   `json:"outcome"`
 		ExitCode int             `json:"exitCode"`
 		Runs     []judge.Verdict `json:"runs"`
-	}{RunsFormat, WorstOutcome(vs), exitCode, make([]judge.Verdict, len(vs))}
+	}{runsFormat, worstOutcome(vs), exitCode, make([]judge.Verdict, len(vs))}
 	if exitCode == exitAborted {
-		out.Outcome = OutcomeAborted
+		out.Outcome = outcomeAborted
 	}
 	for i, v := range vs {
 		out.Runs[i] = withEmptySlices(v)
@@ -32,15 +32,15 @@ func JSONRuns(w io.Writer, vs []judge.Verdict, exitCode int) error {
 	return EncodeJSON(w, out)
 }
 
-// OutcomeAborted is the overall outcome if some runs were interrupted.
-const OutcomeAborted judge.Outcome = "aborted"
+// outcomeAborted is the overall outcome if some runs were interrupted.
+const outcomeAborted judge.Outcome = "aborted"
 
 // exitAborted is the documented exit code for interrupted runs.
 const exitAborted = 5
 
-// WorstOutcome returns the worst outcome of the runs, in the order fail, invalid, inconclusive,
+// worstOutcome returns the worst outcome of the runs, in the order fail, invalid, inconclusive,
 // pass. It returns inconclusive if there are no runs.
-func WorstOutcome(vs []judge.Verdict) judge.Outcome {
+func worstOutcome(vs []judge.Verdict) judge.Outcome {
 	if len(vs) == 0 {
 		return judge.OutcomeInconclusive
 	}

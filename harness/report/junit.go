@@ -10,10 +10,10 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// JUnit writes one testsuite per cell and one testcase per claim and guard. Inconclusive and
+// WriteRunsJUnit writes one testsuite per cell and one testcase per claim and guard. Inconclusive and
 // invalid results are errors, because CI systems treat skipped tests as passed. Each run also has a
 // testcase "run", which is an error if the run proves nothing; an empty suite would pass.
-func JUnit(w io.Writer, vs []judge.Verdict) error {
+func WriteRunsJUnit(w io.Writer, vs []judge.Verdict) error {
 	all := junitSuites{Name: "reckon"}
 	suiteIndex := map[[2]string]int{}
 	for _, v := range vs {
@@ -95,21 +95,21 @@ func (s *junitSuite) add(v judge.Verdict) {
 	s.properties(v)
 	run := runCase(v)
 	run.Time = seconds(v.DurationSec) // some tools compute a suite's time from its cases
-	s.put(v, "run", run)
+	s.addRunCase(v, "run", run)
 	for _, c := range v.Claims {
-		s.put(v, "claim "+c.ID, claimCase(v, c))
+		s.addRunCase(v, "claim "+c.ID, claimCase(v, c))
 	}
 	for _, g := range v.Guards {
-		s.put(v, "guard "+g.ID, guardCase(v, g))
+		s.addRunCase(v, "guard "+g.ID, guardCase(v, g))
 	}
 }
 
 func seconds(s float64) string { return fmt.Sprintf("%.3f", s) }
 
-// put adds a test case. Repetitions of a cell share a suite, so the name includes the repetition.
+// addRunCase adds a test case. Repetitions of a cell share a suite, so the name includes the repetition.
 // The class includes the suite's name, which GitLab and Jenkins do not show otherwise. Jenkins
 // splits the class at its last dot into a package (the cell) and a class (the scenario).
-func (s *junitSuite) put(v judge.Verdict, name string, c junitCase) {
+func (s *junitSuite) addRunCase(v judge.Verdict, name string, c junitCase) {
 	c.Name, c.Class = fmt.Sprintf("%s (repetition %d)", name, v.Repetition), s.Name+"."+v.Scenario
 	s.addCase(c)
 }
@@ -136,7 +136,7 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	put("run", v.RunID)
 	put("drill", v.Drill)
 	put("scenario", v.Scenario)
-	put("answers", Summarize(v).PlainText())
+	put("answers", ResultLabelsOf(v).PlainText())
 	put("model", v.Model)
 	for _, c := range v.Components {
 		put("version "+c.Name, c.Version)
@@ -147,7 +147,7 @@ func (s *junitSuite) properties(v judge.Verdict) {
 			put("digest "+c.Name+"/"+d.Name, d.Value)
 		}
 	}
-	for _, e := range edits(v) {
+	for _, e := range sourceEdits(v) {
 		put("edited", e)
 	}
 	put("provider", v.Cluster.Provider)
@@ -160,9 +160,9 @@ func (s *junitSuite) properties(v judge.Verdict) {
 // runCase returns the "run" test case. It is an error if the run is invalid or has no claims.
 func runCase(v judge.Verdict) junitCase {
 	if v.Outcome == judge.Invalid || v.Outcome == judge.OutcomeInconclusive && len(v.Claims) == 0 {
-		return junitCase{Error: &junitMessage{runSentence(v), string(v.Outcome), lines(v.Reasons...)}}
+		return junitCase{Error: &junitMessage{runSentence(v), string(v.Outcome), xmlLines(v.Reasons...)}}
 	}
-	return junitCase{SystemOut: &junitText{lines(append([]string{Summarize(v).String() + ": " + runSentence(v)}, measureLines(v)...)...)}}
+	return junitCase{SystemOut: &junitText{xmlLines(append([]string{ResultLabelsOf(v).String() + ": " + runSentence(v)}, measureLines(v)...)...)}}
 }
 
 // measureLines returns the traffic statistics as lines of text.
@@ -199,32 +199,33 @@ func disagreementLines(v judge.Verdict, claim string) []string {
 
 func claimCase(v judge.Verdict, c judge.ClaimResult) junitCase {
 	parts := []string{c.Sentence,
-		field("predicted", c.Predicted), field("observed", c.Observed), field("why", c.Why), field("at", at(c.AtSec)),
+		field("predicted", c.Predicted), field("observed", c.Observed), field("why", c.Why), field("at", formatRecordingTime(c.AtSec)),
 		field("basis", strings.Join(c.Basis, "; ")), field("object versions", formatObjectRefs(c.Objects...))}
-	text := lines(append(parts, disagreementLines(v, c.ID)...)...)
+	text := xmlLines(append(parts, disagreementLines(v, c.ID)...)...)
 	summary := fmt.Sprintf("predicted %s, observed %s", c.Predicted, c.Observed)
-	return result(v, c.Status, v.Gate.Claims, claimWord(c, v.Gate), summary, c.Why, text)
+	return statusCase(v, c.Status, v.Gate.Claims, claimWord(c, v.Gate), summary, c.Why, text)
 }
 
 func guardCase(v judge.Verdict, g judge.GuardResult) junitCase {
-	text := lines(g.Sentence,
+	text := xmlLines(g.Sentence,
 		field("limit", number(g.Limit)), field("predicted worst", optional(g.Expected)), field("observed worst", optional(g.Worst)),
-		field("above for", secs(g.AboveSec)), field("why", g.Why), field("at", at(g.AtSec)), field("meaning", guardMeaning(g, v.Gate)),
+		field("above for", formatSeconds(g.AboveSec)), field("why", g.Why), field("at", formatRecordingTime(g.AtSec)),
+		field("meaning", guardMeaning(g, v.Gate)),
 		field("basis", strings.Join(g.Basis, "; ")), field("object versions", formatObjectRefs(g.Objects...)))
 	summary := fmt.Sprintf("limit %s, predicted worst %s, observed worst %s", number(g.Limit), optional(g.Expected), optional(g.Worst))
 	label := guardWord(g)
 	if g.Status == judge.StatusBroken && v.Gate.Guards == "report" {
 		label += " (reported only)"
 	}
-	return result(v, g.Status, v.Gate.Guards, label, summary, g.Why, text)
+	return statusCase(v, g.Status, v.Gate.Guards, label, summary, g.Why, text)
 }
 
-// result converts a claim's or guard's status to a test case. In an invalid run every case is an
+// statusCase converts a claim's or guard's status to a test case. In an invalid run every case is an
 // error, because its results mean nothing.
-func result(v judge.Verdict, s judge.Status, gate, label, summary, why, text string) junitCase {
+func statusCase(v judge.Verdict, s judge.Status, gate, label, summary, why, text string) junitCase {
 	switch {
 	case v.Outcome == judge.Invalid:
-		return junitCase{Error: &junitMessage{"the run is invalid: " + first(v.Reasons), "invalid", label + "\n" + text}}
+		return junitCase{Error: &junitMessage{"the run is invalid: " + firstReason(v.Reasons), "invalid", label + "\n" + text}}
 	case s == judge.Inconclusive:
 		return junitCase{Error: &junitMessage{why, "inconclusive", text}}
 	case s == judge.StatusBroken && gate != "report":
@@ -240,16 +241,16 @@ func field(name, value string) string {
 	return name + ": " + value
 }
 
-func at(sec *float64) string {
+func formatRecordingTime(sec *float64) string {
 	if sec == nil {
 		return ""
 	}
-	return secs(*sec) + " of the recording"
+	return formatSeconds(*sec) + " of the recording"
 }
 
-// lines joins the non-empty parts. CDATA has no escaping, so it also replaces characters that XML
+// xmlLines joins the non-empty parts. CDATA has no escaping, so it also replaces characters that XML
 // forbids.
-func lines(parts ...string) string {
+func xmlLines(parts ...string) string {
 	var out []string
 	for _, p := range parts {
 		if p != "" {

@@ -111,13 +111,13 @@ func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 func runSentence(v judge.Verdict) string {
 	claims := tallyClaims(v)
 	if v.StoppedDeliberately {
-		return "The drill was stopped deliberately, so its results are incomplete: " + first(v.Reasons) + "."
+		return "The drill was stopped deliberately, so its results are incomplete: " + firstReason(v.Reasons) + "."
 	}
 	switch v.Outcome {
 	case judge.Invalid:
-		return "The environment or the recorder failed, so the run proves nothing: " + first(v.Reasons) + "."
+		return "The environment or the recorder failed, so the run proves nothing: " + firstReason(v.Reasons) + "."
 	case judge.OutcomeInconclusive:
-		return fmt.Sprintf("Too little was seen to tell: %s.", first(v.Reasons))
+		return fmt.Sprintf("Too little was seen to tell: %s.", firstReason(v.Reasons))
 	}
 	if claims.broken > 0 {
 		return brokenClaimClause(v, claims) + guardClause(v, false)
@@ -128,7 +128,7 @@ func runSentence(v judge.Verdict) string {
 	return fmt.Sprintf("All %d claims held", claims.all) + guardClause(v, true)
 }
 
-func first(reasons []string) string {
+func firstReason(reasons []string) string {
 	switch len(reasons) {
 	case 0:
 		return "no reason was recorded"
@@ -184,7 +184,7 @@ func guardClause(v judge.Verdict, claimsHeld bool) string {
 		return everyGuardHeld
 	}
 	g := broken[reported]
-	what := fmt.Sprintf("%s reached %s against a limit of %s, for %s", g.ID, number(*g.Worst), number(g.Limit), secs(g.AboveSec))
+	what := fmt.Sprintf("%s reached %s against a limit of %s, for %s", g.ID, number(*g.Worst), number(g.Limit), formatSeconds(g.AboveSec))
 	if brokeUnexpectedly(g) {
 		what += ", although the model predicted it safe"
 	}

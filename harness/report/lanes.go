@@ -19,12 +19,12 @@ type laneRow struct {
 	Bars  []bar
 	Ticks []mark
 	Label string
-	// Over puts the label above the row, because no free span is wide enough.
-	Over bool
+	// LabelAbove puts the label above the row, because no free span is wide enough.
+	LabelAbove bool
 	// Left and Width give the free span that holds the label. Right aligns the label to the end of
 	// that span, next to the item it names.
 	Left, Width float64
-	Right       bool
+	AlignRight  bool
 }
 
 // bar is a span in percent of the width.
@@ -57,11 +57,11 @@ func (r *laneRow) positionLabel(stretches ...freeSpan) {
 	need := 100 * (float64(utf8.RuneCountInString(r.Label))*pixelsPerRune + 14) / pixelsWide
 	for _, s := range stretches {
 		if s.right-s.left >= need {
-			r.Left, r.Width, r.Right = s.left, round3(s.right-s.left), s.alignRight
+			r.Left, r.Width, r.AlignRight = s.left, round3(s.right-s.left), s.alignRight
 			return
 		}
 	}
-	r.Over, r.Width = true, 100
+	r.LabelAbove, r.Width = true, 100
 }
 
 // barRow makes a row of one span: its label goes inside, after or before it.
@@ -131,7 +131,7 @@ func eventRow(events []event) laneRow {
 	case n > 1 && same:
 		label += " (" + count(n, "time") + ")"
 	case n > 1:
-		label += " (and " + grouped(int64(n-1)) + " more)"
+		label += " (and " + groupThousands(int64(n-1)) + " more)"
 	}
 	return tickRow("event", label, ticks)
 }

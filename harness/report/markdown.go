@@ -10,9 +10,9 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Markdown writes the runs for a pull request, a job summary or a committed baseline. Its tables
+// WriteRunsMarkdown writes the runs for a pull request, a job summary or a committed baseline. Its tables
 // diff well line by line.
-func Markdown(w io.Writer, rs []RunData) error {
+func WriteRunsMarkdown(w io.Writer, rs []RunData) error {
 	var b strings.Builder
 	if vs := Verdicts(rs); len(vs) > 1 {
 		markdownSummary(&b, vs)
@@ -32,11 +32,11 @@ func Markdown(w io.Writer, rs []RunData) error {
 }
 
 func markdownSummary(b *strings.Builder, vs []judge.Verdict) {
-	fmt.Fprintf(b, "# %s\n\n", FormatTotals(vs))
+	fmt.Fprintf(b, "# %s\n\n", FormatRunTotals(vs))
 	markdownRow(b, "Outcome", "Safety", "Scenario", "Cell", "Repetition", "Claims held", "Guards held")
 	markdownRow(b, "---", "---", "---", "---", "---:", "---:", "---:")
 	for _, v := range vs {
-		a, c, g := Summarize(v), tallyClaims(v), tallyGuards(v)
+		a, c, g := ResultLabelsOf(v), tallyClaims(v), tallyGuards(v)
 		markdownRow(b, markdownLabel(a.Predicted), markdownLabel(a.SafetyLabel), md(v.Scenario), md(v.Cell), fmt.Sprint(v.Repetition),
 			fmt.Sprintf("%d of %d", c.held, c.all), fmt.Sprintf("%d of %d", g.held, g.all))
 	}
@@ -55,13 +55,13 @@ func markdownLabel(word string) string {
 
 func markdownRun(b *strings.Builder, r RunData) {
 	v := r.Verdict
-	fmt.Fprintf(b, "## %s: %s\n\n%s\n\n", Summarize(v), md(v.Cell), md(runSentence(v)))
+	fmt.Fprintf(b, "## %s: %s\n\n%s\n\n", ResultLabelsOf(v), md(v.Cell), md(runSentence(v)))
 	fmt.Fprintf(b, "- Cell: %s\n- Versions: %s\n- Model: %s\n- Fidelity: %s\n",
 		md(runName(v)), md(strings.Join(versions(v), ", ")), md(v.Model), md(fidelity(v)))
-	if len(r.Changed) > 0 {
-		fmt.Fprintf(b, "- Parameters changed: %s\n", md(strings.Join(r.Changed, " ")))
+	if len(r.ChangedParams) > 0 {
+		fmt.Fprintf(b, "- Parameters changed: %s\n", md(strings.Join(r.ChangedParams, " ")))
 	}
-	for _, e := range edits(v) {
+	for _, e := range sourceEdits(v) {
 		fmt.Fprintf(b, "- Edited before building: %s\n", md(e))
 	}
 	for _, n := range v.Notes {
@@ -89,7 +89,8 @@ func markdownClaims(b *strings.Builder, v judge.Verdict) {
 	markdownRow(b, "Claim", "Predicted", "Observed", "Result")
 	markdownRow(b, "---", "---", "---", "---")
 	for _, c := range v.Claims {
-		markdownRow(b, "**"+md(c.ID)+"**: "+md(c.Sentence), md(c.Predicted), md(c.Observed), strong(c.Status, claimWord(c, v.Gate)))
+		markdownRow(b, "**"+md(c.ID)+"**: "+md(c.Sentence), md(c.Predicted), md(c.Observed),
+			boldUnlessHeld(c.Status, claimWord(c, v.Gate)))
 	}
 }
 
@@ -103,9 +104,9 @@ func markdownGuards(b *strings.Builder, r RunData) {
 	markdownRow(b, "---", "---:", "---:", "---:", "---:", "---")
 	for _, g := range v.Guards {
 		markdownRow(b, "**"+md(g.ID)+"**: "+md(g.Sentence), number(g.Limit), optional(g.Expected), optional(g.Worst),
-			secs(g.AboveSec), strong(g.Status, guardWord(g)))
+			formatSeconds(g.AboveSec), boldUnlessHeld(g.Status, guardWord(g)))
 	}
-	meanings := r.meanings()
+	meanings := r.guardExplanations()
 	for _, g := range v.Guards {
 		for _, m := range meanings[g.ID] {
 			fmt.Fprintf(b, "\n> %s: %s\n", md(g.ID), md(m))
@@ -136,8 +137,8 @@ func markdownTable(b *strings.Builder, t judge.Table) {
 	}
 }
 
-// strong makes text bold unless the status is held.
-func strong(s judge.Status, text string) string {
+// boldUnlessHeld makes text bold unless the status is held.
+func boldUnlessHeld(s judge.Status, text string) string {
 	if s == judge.StatusHeld {
 		return text
 	}
@@ -153,7 +154,7 @@ func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 		}
 		text := fmt.Sprintf("- **%s**: %s", md(e.id), md(e.why))
 		if e.atSec != nil {
-			text += ", at " + at(e.atSec)
+			text += ", at " + formatRecordingTime(e.atSec)
 		}
 		if len(e.objects) > 0 {
 			text += ", seen in " + md(formatObjectRefs(e.objects...))

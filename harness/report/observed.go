@@ -20,16 +20,16 @@ func markdownObserved(b *strings.Builder, vs []judge.Verdict) {
 }
 
 func observedTable(b *strings.Builder, vs []judge.Verdict) {
-	ids := columns(vs)
+	ids := resultIDs(vs)
 	t := judge.Table{Head: append([]string{"Cell"}, ids...)}
 	for _, v := range vs {
-		t.Rows = append(t.Rows, append([]string{v.Cell}, lists.Map(ids, func(id string) string { return observed(v, id) })...))
+		t.Rows = append(t.Rows, append([]string{v.Cell}, lists.Map(ids, func(id string) string { return observedValue(v, id) })...))
 	}
 	markdownTable(b, t)
 }
 
-// columns returns the IDs of all claims and then of all guards, in order of appearance.
-func columns(vs []judge.Verdict) []string {
+// resultIDs returns the IDs of all claims and then of all guards, in order of appearance.
+func resultIDs(vs []judge.Verdict) []string {
 	var claims, guards []string
 	for _, v := range vs {
 		for _, c := range v.Claims {
@@ -42,9 +42,9 @@ func columns(vs []judge.Verdict) []string {
 	return append(lists.Unique(claims), lists.Unique(guards)...)
 }
 
-// observed returns a run's observed value for a claim or guard, with the status of a claim that did
+// observedValue returns a run's observed value for a claim or guard, with the status of a claim that did
 // not hold.
-func observed(v judge.Verdict, id string) string {
+func observedValue(v judge.Verdict, id string) string {
 	for _, c := range v.Claims {
 		switch {
 		case c.ID != id:
@@ -56,7 +56,7 @@ func observed(v judge.Verdict, id string) string {
 	}
 	for _, g := range v.Guards {
 		if g.ID == id {
-			return fmt.Sprintf("worst %s, above %s for %s", optional(g.Worst), number(g.Limit), secs(g.AboveSec))
+			return fmt.Sprintf("worst %s, above %s for %s", optional(g.Worst), number(g.Limit), formatSeconds(g.AboveSec))
 		}
 	}
 	return "-"

@@ -16,8 +16,8 @@ import (
 // panel is one plot of the chart.
 type panel struct {
 	Title, Unit string
-	// None is the text shown instead of an empty plot.
-	None        string
+	// EmptyText is the text shown instead of an empty plot.
+	EmptyText   string
 	Height      int
 	HatchTop    string
 	HatchHeight string
@@ -40,33 +40,33 @@ type plotLine struct {
 	Label       string
 	// Path draws the observed values, Ghost those that were predicted, and Departed those that were
 	// not.
-	Path, Ghost, Departed string
-	// Band draws the confidence interval, and Area fills a judge.SparseArea line down to zero.
-	Band, Area string
+	Path, PredictedPath, UnpredictedPath string
+	// IntervalPath draws the confidence interval, and Area fills a judge.SparseArea line down to zero.
+	IntervalPath, AreaPath string
 	// Predicted is the predicted sequence as text, and Result describes how well it matched.
 	Predicted, Result string
-	Follows           bool
+	MatchesPrediction bool
 	Empty             bool
 }
 
 // limit is a guard's limit line. Above shades the area in which the series exceeds it.
 type limit struct {
-	Label string
-	Y     string
-	Above string
+	Label        string
+	Y            string
+	ExceededPath string
 	// Shown is false when the limit is off the scale.
 	Shown bool
 }
 
 // note is a text at a point of the plot.
 type note struct {
-	x, y  float64
-	X     string
-	Y     string
-	TextY string
-	Text  string
-	Class string
-	Left  bool
+	x, y      float64
+	X         string
+	Y         string
+	TextY     string
+	Text      string
+	Class     string
+	AlignLeft bool
 }
 
 // endLabel names a line where it ends.
@@ -98,8 +98,8 @@ type track struct {
 	low, high []series.Point
 }
 
-// absent reports whether a judge.SparseArea line is always zero.
-func (t track) absent() bool {
+// alwaysZero reports whether a judge.SparseArea line is always zero.
+func (t track) alwaysZero() bool {
 	return t.line.Kind == judge.SparseArea && !slices.ContainsFunc(t.points, func(p series.Point) bool { return p.Value.Num > 0 })
 }
 
@@ -107,7 +107,7 @@ func (t track) absent() bool {
 // hundred requests.
 func (t track) format(v series.Value) string {
 	if v.Text == "" && slices.ContainsFunc(t.series.Resources, series.IsTraffic) {
-		return brief(v.Num)
+		return formatMeasurement(v.Num)
 	}
 	return v.String()
 }
@@ -116,7 +116,7 @@ func (t track) values() []float64 {
 	return lists.Map(t.points, func(p series.Point) float64 { return p.Value.Num })
 }
 
-func (t track) text() bool {
+func (t track) isText() bool {
 	return slices.ContainsFunc(t.points, func(p series.Point) bool { return p.Value.Text != "" })
 }
 
@@ -131,10 +131,10 @@ func (b *chartBuilder) panel(p judge.Panel) error {
 		if out.Unit == "" {
 			out.Unit = t.series.Unit
 		}
-		if t.absent() {
+		if t.alwaysZero() {
 			continue
 		}
-		if t.text() {
+		if t.isText() {
 			out.Strips = append(out.Strips, b.strip(t))
 			continue
 		}
@@ -147,7 +147,7 @@ func (b *chartBuilder) panel(p judge.Panel) error {
 		out.Unit = "" // the title already includes it
 	}
 	if len(tracks) == 0 && len(out.Strips) == 0 {
-		out.None = p.None
+		out.EmptyText = p.None
 	}
 	b.plot(&out, tracks)
 	b.out.Panels = append(b.out.Panels, out)
@@ -210,7 +210,7 @@ func (b *chartBuilder) plot(out *panel, tracks []track) {
 	for _, t := range tracks {
 		out.Lines = append(out.Lines, b.line(out, t, y))
 		b.limits(out, t, y)
-		b.gaps(out, t)
+		b.hatchGaps(out, t)
 	}
 	separateLabels(out.EndLabels)
 	for _, l := range out.EndLabels {
@@ -252,7 +252,7 @@ func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
 		Label: t.line.Label, Empty: len(t.points) == 0}
 	b.out.Hover.Lines = append(b.out.Hover.Lines, b.hoverTrack(t))
 	if len(t.line.Predicted) > 0 {
-		l.Predicted = sequence(t.line.Predicted)
+		l.Predicted = formatSequence(t.line.Predicted)
 	}
 	if l.Empty {
 		l.Result = "nothing was recorded"
@@ -261,20 +261,20 @@ func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
 	last := t.points[len(t.points)-1].Value
 	if t.line.Kind == judge.SparseArea {
 		l.Path = b.sparseArea(t.points, y)
-		l.Area = l.Path
+		l.AreaPath = l.Path
 	} else {
 		l.Path = b.stepPath(t.points, y)
 	}
 	if len(t.low) > 0 && len(t.high) > 0 {
-		b.out.Intervals = true
-		l.Band = b.between(t.low, t.high, y)
+		b.out.HasIntervals = true
+		l.IntervalPath = b.bandPath(t.low, t.high, y)
 	}
 	if t.line.Kind != judge.SparseArea || last.Num > 0 {
 		out.EndLabels = append(out.EndLabels,
 			endLabel{y.y(last.Num), shorten(t.line.Label, longestLabel) + " " + t.format(last), fmt.Sprintf("c%d", l.Color)})
 	}
 	if len(t.line.Predicted) > 0 {
-		b.out.Bands = true
+		b.out.HasPredictions = true
 		b.drawPrediction(out, &l, t, y)
 	}
 	return l
@@ -285,15 +285,15 @@ func (b *chartBuilder) hoverTrack(t track) hoverTrack {
 	for i, p := range t.points {
 		h.T[i] = math.Round(b.x.seconds(p.Time)*1000) / 1000
 		h.V[i] = t.format(p.Value)
-		if low, high, ok := t.ends(p.Time); ok {
+		if low, high, ok := t.intervalAt(p.Time); ok {
 			h.V[i] += " (" + t.format(low) + " to " + t.format(high) + ")"
 		}
 	}
 	return h
 }
 
-// ends returns the bounds of the confidence interval at a time.
-func (t track) ends(at time.Duration) (low, high series.Value, ok bool) {
+// intervalAt returns the bounds of the confidence interval at a time.
+func (t track) intervalAt(at time.Duration) (low, high series.Value, ok bool) {
 	value := func(points []series.Point) (series.Value, bool) {
 		after, _ := slices.BinarySearchFunc(points, at+1, func(p series.Point, t time.Duration) int { return cmp.Compare(p.Time, t) })
 		if after == 0 {
@@ -328,8 +328,8 @@ func (b *chartBuilder) stepPath(points []series.Point, y valueScale) string {
 	return d.String()
 }
 
-// between returns the SVG path of the area between two step lines.
-func (b *chartBuilder) between(low, high []series.Point, y valueScale) string {
+// bandPath returns the SVG path of the area between two step lines.
+func (b *chartBuilder) bandPath(low, high []series.Point, y valueScale) string {
 	var d strings.Builder
 	d.WriteString(b.stepPath(high, y))
 	for i, p := range slices.Backward(low) {
@@ -377,13 +377,13 @@ func (b *chartBuilder) drawPrediction(out *panel, l *plotLine, t track, y valueS
 			ghost.WriteString("M" + from + " " + level + "H" + to)
 		}
 	}
-	l.Ghost, l.Departed = ghost.String(), departed.String()
-	l.Follows, l.Result = b.judgeOrder(out, t, a, y)
+	l.PredictedPath, l.UnpredictedPath = ghost.String(), departed.String()
+	l.MatchesPrediction, l.Result = b.describeMatch(out, t, a, y)
 }
 
-// judgeOrder describes how well the line followed the prediction. Values missing because the run
+// describeMatch describes how well the line followed the prediction. Values missing because the run
 // ended early are not deviations.
-func (b *chartBuilder) judgeOrder(out *panel, t track, a alignment, y valueScale) (follows bool, words string) {
+func (b *chartBuilder) describeMatch(out *panel, t track, a alignment, y valueScale) (follows bool, words string) {
 	lost := slices.ContainsFunc(b.set.GapsOf(t.series.Resources, b.x.in), func(g series.Gap) bool { return !g.Lossless })
 	switch {
 	case a.followed() && lost:
@@ -393,14 +393,14 @@ func (b *chartBuilder) judgeOrder(out *panel, t track, a alignment, y valueScale
 	case !b.reached && a.truncated():
 		return true, "followed until the run ended, " + count(len(a.missing), "value") + " not reached"
 	}
-	return false, b.departures(out, t, a, y)
+	return false, b.markDeviations(out, t, a, y)
 }
 
 // maxNotes is the maximum number of deviations labelled per line.
 const maxNotes = 3
 
-// departures labels the first deviations in the plot and returns a count of all of them.
-func (b *chartBuilder) departures(out *panel, t track, a alignment, y valueScale) string {
+// markDeviations labels the first deviations in the plot and returns a count of all of them.
+func (b *chartBuilder) markDeviations(out *panel, t track, a alignment, y valueScale) string {
 	extra, notes := 0, 0
 	for i, p := range t.points {
 		if a.match[i] >= 0 {
@@ -421,7 +421,7 @@ func (b *chartBuilder) departures(out *panel, t track, a alignment, y valueScale
 		if first.after < len(t.points) {
 			when = t.points[first.after].Time
 		}
-		b.note(out, when, y.y(skipped[0]), sequence(skipped)+" predicted, not seen", "missing")
+		b.note(out, when, y.y(skipped[0]), formatSequence(skipped)+" predicted, not seen", "missing")
 	}
 	return "departs: " + departureWords(extra, len(a.missing))
 }
@@ -454,8 +454,8 @@ func (b *chartBuilder) note(out *panel, t time.Duration, y float64, text, class 
 			textY = panelTop
 		}
 	}
-	out.Notes = append(out.Notes, note{x: x, y: textY, X: trim(x, 5) + "%", Y: px(y), TextY: px(textY),
-		Text: text, Class: class, Left: left})
+	out.Notes = append(out.Notes, note{x: x, y: textY, X: formatSignificant(x, 5) + "%", Y: px(y), TextY: px(textY),
+		Text: text, Class: class, AlignLeft: left})
 }
 
 func (b *chartBuilder) limits(out *panel, t track, y valueScale) {
@@ -463,18 +463,18 @@ func (b *chartBuilder) limits(out *panel, t track, y valueScale) {
 		l := limit{Label: fmt.Sprintf("limit of guard %s: %s", g.ID, number(g.Limit)), Y: px(y.y(g.Limit)),
 			Shown: g.Limit <= y.hi && g.Limit >= y.lo}
 		if l.Shown {
-			l.Above = b.above(t.points, g.Limit, y)
+			l.ExceededPath = b.exceededPath(t.points, g.Limit, y)
 			out.EndLabels = append(out.EndLabels, endLabel{y.y(g.Limit), "limit " + number(g.Limit), "limit"})
 		} else {
 			l.Label += ", off the scale"
 		}
 		out.Limits = append(out.Limits, l)
-		b.worst(out, g, y)
+		b.markWorstValue(out, g, y)
 	}
 }
 
-// above returns the SVG path of the areas in which the line exceeds the limit.
-func (b *chartBuilder) above(points []series.Point, lim float64, y valueScale) string {
+// exceededPath returns the SVG path of the areas in which the line exceeds the limit.
+func (b *chartBuilder) exceededPath(points []series.Point, lim float64, y valueScale) string {
 	var d strings.Builder
 	for i, p := range points {
 		if p.Value.Num > lim {
@@ -485,8 +485,8 @@ func (b *chartBuilder) above(points []series.Point, lim float64, y valueScale) s
 	return d.String()
 }
 
-// worst marks the worst value of a broken guard where it was reached.
-func (b *chartBuilder) worst(out *panel, g judge.Guard, y valueScale) {
+// markWorstValue marks the worst value of a broken guard where it was reached.
+func (b *chartBuilder) markWorstValue(out *panel, g judge.Guard, y valueScale) {
 	for _, r := range b.run.Verdict.Guards {
 		if r.ID != g.ID || r.Status != judge.StatusBroken || r.Worst == nil || r.AtSec == nil {
 			continue
@@ -503,8 +503,8 @@ func (b *chartBuilder) worst(out *panel, g judge.Guard, y valueScale) {
 	}
 }
 
-// gaps hatches the periods in which the line's watch was interrupted.
-func (b *chartBuilder) gaps(out *panel, t track) {
+// hatchGaps hatches the periods in which the line's watch was interrupted.
+func (b *chartBuilder) hatchGaps(out *panel, t track) {
 	for _, g := range b.set.GapsOf(t.series.Resources, b.x.in) {
 		hatch := b.x.bar(g.From, g.To, g.Source()+" cut: "+gapMeaning(g))
 		if !slices.Contains(out.Gaps, hatch) {
@@ -515,7 +515,7 @@ func (b *chartBuilder) gaps(out *panel, t track) {
 
 // strip shows a series of texts, such as a phase, as named spans.
 func (b *chartBuilder) strip(t track) laneRow {
-	r := laneRow{Class: "strip", Label: t.line.Label, Over: true, Width: 100}
+	r := laneRow{Class: "strip", Label: t.line.Label, LabelAbove: true, Width: 100}
 	for i, p := range t.points {
 		r.Bars = append(r.Bars, b.x.bar(p.Time, b.end(t.points, i), p.Value.String()))
 	}

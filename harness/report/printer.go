@@ -22,8 +22,8 @@ func NewPrinter(w io.Writer, width int) *Printer {
 	return &Printer{textWriter{w: w, o: TextOptions{Width: width}}}
 }
 
-// Text writes lead and then a paragraph with a hanging indent.
-func (p *Printer) Text(lead, text string) {
+// PrintParagraph writes lead and then a paragraph with a hanging indent.
+func (p *Printer) PrintParagraph(lead, text string) {
 	if text = Sanitize(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {
 		p.t.print("%s%s\n", lead, text)
 		return

@@ -14,7 +14,7 @@ func TestPagesFitTheirTerminal(t *testing.T) {
 	for _, width := range []int{0, 40, 80, 200} {
 		var out strings.Builder
 		page := report.NewPrinter(&out, width)
-		page.Text("lead: ", sentence)
+		page.PrintParagraph("lead: ", sentence)
 		page.PrintTable([]string{"NAME", "NUMBER", "MEANING"}, []string{name, "5", sentence}, []string{"x", "12", "short"})
 		page.PrintColumns([]string{name, sentence})
 		if err := page.Err(); err != nil {
@@ -38,7 +38,7 @@ func TestPagesShowControlCharacters(t *testing.T) {
 	const evil = "\x1b[31mred\x07\u202e"
 	var out strings.Builder
 	page := report.NewPrinter(&out, 80)
-	page.Text("", evil)
+	page.PrintParagraph("", evil)
 	page.PrintTable([]string{"A", "B"}, []string{evil, "x"})
 	if got := out.String(); strings.ContainsAny(got, "\x1b\x07\u202e") || strings.Count(got, `\x1b[31mred\a\u202e`) != 2 {
 		t.Errorf("%q", got)

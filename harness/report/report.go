@@ -19,18 +19,18 @@ import (
 type RunData struct {
 	Header  recording.Header
 	Verdict judge.Verdict
-	// Changed lists the parameters that differ from their defaults, as NAME=VALUE.
-	Changed    []string
-	Prediction judge.Prediction
-	SeriesSet  *series.Set
-	// Course caches the result of Sparkline, so that the caller can release SeriesSet.
-	Course string
+	// ChangedParams lists the parameters that differ from their defaults, as NAME=VALUE.
+	ChangedParams []string
+	Prediction    judge.Prediction
+	SeriesSet     *series.Set
+	// SparklinePath caches the result of Sparkline, so that the caller can release SeriesSet.
+	SparklinePath string
 	// DecisiveParams optionally queries the model for the parameters that flip a guard's result.
 	DecisiveParams func() []judge.DecisiveParam
 }
 
-// meanings returns, by guard ID, sentences that explain the result and what would flip it.
-func (r RunData) meanings() map[string][]string {
+// guardExplanations returns, by guard ID, sentences that explain the result and what would flip it.
+func (r RunData) guardExplanations() map[string][]string {
 	out := map[string][]string{}
 	for _, g := range r.Verdict.Guards {
 		if m := guardMeaning(g, r.Verdict.Gate); m != "" {
@@ -57,19 +57,19 @@ func optional(v *float64) string {
 	return number(*v)
 }
 
-// secs formats seconds, which the judge has already rounded to milliseconds.
-func secs(s float64) string { return strconv.FormatFloat(s, 'f', -1, 64) + " s" }
+// formatSeconds formats seconds, which the judge has already rounded to milliseconds.
+func formatSeconds(s float64) string { return strconv.FormatFloat(s, 'f', -1, 64) + " s" }
 
 // count prints "1 claim" or "7 claims".
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
-	return grouped(int64(n)) + " " + noun + "s"
+	return groupThousands(int64(n)) + " " + noun + "s"
 }
 
-// grouped prints a whole number with commas between thousands.
-func grouped(n int64) string {
+// groupThousands prints a whole number with commas between thousands.
+func groupThousands(n int64) string {
 	s := strconv.FormatInt(n, 10)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
 		s = s[:i] + "," + s[i:]
@@ -90,9 +90,9 @@ func versions(v judge.Verdict) []string {
 	return out
 }
 
-// edits lists the source changes made before building, so that the reader knows that the verdict is
+// sourceEdits lists the source changes made before building, so that the reader knows that the verdict is
 // not about the released binary.
-func edits(v judge.Verdict) []string {
+func sourceEdits(v judge.Verdict) []string {
 	var out []string
 	for _, c := range v.Components {
 		for _, e := range c.Edits {

@@ -114,11 +114,11 @@ func TestObjectRefsAreDeduplicated(t *testing.T) {
 
 func TestReadableFormatsShowChangedParams(t *testing.T) {
 	r := passing(t)
-	r.Changed = []string{"replicas=7", "maxSurge=30%"}
+	r.ChangedParams = []string{"replicas=7", "maxSurge=30%"}
 	for name, render := range map[string]func(*bytes.Buffer) error{
-		"text":     func(b *bytes.Buffer) error { return Text(b, []RunData{r}, TextOptions{}) },
-		"markdown": func(b *bytes.Buffer) error { return Markdown(b, []RunData{r}) },
-		"html":     func(b *bytes.Buffer) error { return HTML(b, r) },
+		"text":     func(b *bytes.Buffer) error { return WriteRunsText(b, []RunData{r}, TextOptions{}) },
+		"markdown": func(b *bytes.Buffer) error { return WriteRunsMarkdown(b, []RunData{r}) },
+		"html":     func(b *bytes.Buffer) error { return WriteRunHTML(b, r) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			var b bytes.Buffer
@@ -135,7 +135,7 @@ func TestReadableFormatsShowChangedParams(t *testing.T) {
 func TestManyRunsAreSummarized(t *testing.T) {
 	count := func(o TextOptions) (blocks, fidelities int) {
 		var b bytes.Buffer
-		if err := Text(&b, many(t), o); err != nil {
+		if err := WriteRunsText(&b, many(t), o); err != nil {
 			t.Fatal(err)
 		}
 		return strings.Count(b.String(), "\n  recorded  "), strings.Count(b.String(), "fidelity  ")
@@ -178,7 +178,7 @@ func TestOutcomeOfSeveralRuns(t *testing.T) {
 			for _, o := range c.runs {
 				vs = append(vs, judge.Verdict{Outcome: o})
 			}
-			if got := WorstOutcome(vs); got != c.want {
+			if got := worstOutcome(vs); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
@@ -189,7 +189,7 @@ func TestTextStaysInsideItsWidth(t *testing.T) {
 	for _, width := range []int{76, 80, 100, 140} {
 		for name, r := range variants(t) {
 			var b bytes.Buffer
-			if err := Text(&b, []RunData{r}, TextOptions{Width: width}); err != nil {
+			if err := WriteRunsText(&b, []RunData{r}, TextOptions{Width: width}); err != nil {
 				t.Fatal(err)
 			}
 			for line := range strings.Lines(b.String()) {
@@ -203,7 +203,7 @@ func TestTextStaysInsideItsWidth(t *testing.T) {
 
 func TestTextWithoutColorHasNoEscapeCodes(t *testing.T) {
 	var b bytes.Buffer
-	if err := Text(&b, append(runs(t), hostile(t)), TextOptions{Verbose: true}); err != nil {
+	if err := WriteRunsText(&b, append(runs(t), hostile(t)), TextOptions{Verbose: true}); err != nil {
 		t.Fatal(err)
 	}
 	if i := bytes.IndexFunc(b.Bytes(), func(r rune) bool { return r < ' ' && r != '\n' }); i >= 0 {
@@ -233,7 +233,7 @@ func TestWrap(t *testing.T) {
 func TestJSONCanBeReadAgain(t *testing.T) {
 	for name, r := range variants(t) {
 		var b bytes.Buffer
-		if err := JSON(&b, r.Verdict); err != nil {
+		if err := WriteVerdictJSON(&b, r.Verdict); err != nil {
 			t.Fatal(err)
 		}
 		var back judge.Verdict
@@ -251,7 +251,7 @@ func TestJSONCanBeReadAgain(t *testing.T) {
 
 func TestJSONHasNoNullLists(t *testing.T) {
 	var b bytes.Buffer
-	if err := JSON(&b, judge.Verdict{}); err != nil {
+	if err := WriteVerdictJSON(&b, judge.Verdict{}); err != nil {
 		t.Fatal(err)
 	}
 	if strings.Contains(b.String(), "null") {
@@ -301,7 +301,7 @@ func TestJUnitNeverTurnsGreenSilently(t *testing.T) {
 func readJUnit(t *testing.T, vs ...judge.Verdict) (out junitSuites) {
 	t.Helper()
 	var b bytes.Buffer
-	if err := JUnit(&b, vs); err != nil {
+	if err := WriteRunsJUnit(&b, vs); err != nil {
 		t.Fatal(err)
 	}
 	if err := xml.Unmarshal(b.Bytes(), &out); err != nil {
@@ -338,7 +338,7 @@ func TestJUnitGroupsRepetitionsAndSurvivesHostileText(t *testing.T) {
 
 func TestMarkdownTablesKeepTheirColumns(t *testing.T) {
 	var b bytes.Buffer
-	if err := Markdown(&b, append(runs(t), hostile(t))); err != nil {
+	if err := WriteRunsMarkdown(&b, append(runs(t), hostile(t))); err != nil {
 		t.Fatal(err)
 	}
 	columns := 0
@@ -361,12 +361,12 @@ func TestMarkdownTablesKeepTheirColumns(t *testing.T) {
 func TestErrorsOfTheWriterAreReturned(t *testing.T) {
 	full := errors.New("disk full")
 	for name, render := range map[string]func() error{
-		"text":     func() error { return Text(failWriter{full}, runs(t), TextOptions{}) },
-		"json":     func() error { return JSON(failWriter{full}, passing(t).Verdict) },
-		"runs":     func() error { return JSONRuns(failWriter{full}, verdicts(t), 0) },
-		"junit":    func() error { return JUnit(failWriter{full}, verdicts(t)) },
-		"markdown": func() error { return Markdown(failWriter{full}, runs(t)) },
-		"html":     func() error { return HTML(failWriter{full}, passing(t)) },
+		"text":     func() error { return WriteRunsText(failWriter{full}, runs(t), TextOptions{}) },
+		"json":     func() error { return WriteVerdictJSON(failWriter{full}, passing(t).Verdict) },
+		"runs":     func() error { return WriteRunsJSON(failWriter{full}, verdicts(t), 0) },
+		"junit":    func() error { return WriteRunsJUnit(failWriter{full}, verdicts(t)) },
+		"markdown": func() error { return WriteRunsMarkdown(failWriter{full}, runs(t)) },
+		"html":     func() error { return WriteRunHTML(failWriter{full}, passing(t)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := render(); !errors.Is(err, full) {
@@ -384,17 +384,17 @@ func TestAlign(t *testing.T) {
 	for name, c := range map[string]struct {
 		observed, predicted []float64
 		match               []int
-		missing             []missing
+		missing             []missingValue
 	}{
 		"followed":           {[]float64{0, 100, 0}, []float64{0, 100, 0}, []int{0, 1, 2}, nil},
 		"one too many":       {[]float64{0, 100, 50, 0}, []float64{0, 100, 0}, []int{0, 1, -1, 2}, nil},
-		"one too few":        {[]float64{0, 20}, []float64{0, 2, 20}, []int{0, 2}, []missing{{1, 1}}},
-		"cut short":          {[]float64{0, 100}, []float64{0, 100, 0}, []int{0, 1}, []missing{{2, 2}}},
-		"another value":      {[]float64{0, 90, 0}, []float64{0, 100, 0}, []int{0, -1, 2}, []missing{{1, 1}}},
-		"nothing in common":  {[]float64{1, 2}, []float64{3}, []int{-1, -1}, []missing{{0, 2}}},
-		"nothing observed":   {nil, []float64{3}, []int{}, []missing{{0, 0}}},
+		"one too few":        {[]float64{0, 20}, []float64{0, 2, 20}, []int{0, 2}, []missingValue{{1, 1}}},
+		"cut short":          {[]float64{0, 100}, []float64{0, 100, 0}, []int{0, 1}, []missingValue{{2, 2}}},
+		"another value":      {[]float64{0, 90, 0}, []float64{0, 100, 0}, []int{0, -1, 2}, []missingValue{{1, 1}}},
+		"nothing in common":  {[]float64{1, 2}, []float64{3}, []int{-1, -1}, []missingValue{{0, 2}}},
+		"nothing observed":   {nil, []float64{3}, []int{}, []missingValue{{0, 0}}},
 		"late first value":   {[]float64{5, 0, 100}, []float64{0, 100}, []int{-1, 0, 1}, nil},
-		"skips to the known": {[]float64{100, 0}, []float64{0, 100, 0}, []int{1, 2}, []missing{{0, 0}}},
+		"skips to the known": {[]float64{100, 0}, []float64{0, 100, 0}, []int{1, 2}, []missingValue{{0, 0}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := align(c.observed, c.predicted)
@@ -444,11 +444,11 @@ func TestEveryFormatShowsSourceEdits(t *testing.T) {
 	r.Verdict.Components = append(r.Verdict.Components,
 		recording.Component{Name: "istiod", Version: "../fork", BaseRelease: "1.28.0", Edits: []string{"push debounce 1s"}})
 	for name, render := range map[string]func(*bytes.Buffer) error{
-		"text":     func(b *bytes.Buffer) error { return Text(b, []RunData{r}, TextOptions{}) },
-		"json":     func(b *bytes.Buffer) error { return JSON(b, r.Verdict) },
-		"junit":    func(b *bytes.Buffer) error { return JUnit(b, []judge.Verdict{r.Verdict}) },
-		"markdown": func(b *bytes.Buffer) error { return Markdown(b, []RunData{r}) },
-		"html":     func(b *bytes.Buffer) error { return HTML(b, r) },
+		"text":     func(b *bytes.Buffer) error { return WriteRunsText(b, []RunData{r}, TextOptions{}) },
+		"json":     func(b *bytes.Buffer) error { return WriteVerdictJSON(b, r.Verdict) },
+		"junit":    func(b *bytes.Buffer) error { return WriteRunsJUnit(b, []judge.Verdict{r.Verdict}) },
+		"markdown": func(b *bytes.Buffer) error { return WriteRunsMarkdown(b, []RunData{r}) },
+		"html":     func(b *bytes.Buffer) error { return WriteRunHTML(b, r) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			var b bytes.Buffer
@@ -468,8 +468,8 @@ func TestEveryFormatRendersARunThatCannotBeRead(t *testing.T) {
 	v := judge.UnreadableVerdict(recording.Header{}, "the recording was cut: it has no trailer")
 	var b bytes.Buffer
 	for name, err := range map[string]error{
-		"text": Text(&b, []RunData{{Verdict: v}}, TextOptions{}), "json": JSON(&b, v), "junit": JUnit(&b, []judge.Verdict{v}),
-		"markdown": Markdown(&b, []RunData{{Verdict: v}}), "html": HTML(&b, RunData{Verdict: v}),
+		"text": WriteRunsText(&b, []RunData{{Verdict: v}}, TextOptions{}), "json": WriteVerdictJSON(&b, v), "junit": WriteRunsJUnit(&b, []judge.Verdict{v}),
+		"markdown": WriteRunsMarkdown(&b, []RunData{{Verdict: v}}), "html": WriteRunHTML(&b, RunData{Verdict: v}),
 	} {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)

@@ -68,8 +68,8 @@ type (
 	}
 )
 
-// SARIF writes the findings of a check as SARIF, with one result per rule and offending line.
-func SARIF(w io.Writer, r *findings.Report) error {
+// WriteCheckSARIF writes the findings of a check as SARIF, with one result per rule and offending line.
+func WriteCheckSARIF(w io.Writer, r *findings.Report) error {
 	driver := sarifDriver{Name: "reckon", Rules: []sarifRule{}}
 	results := []sarifResult{}
 	for _, a := range findings.GroupByLine(r.Findings) {

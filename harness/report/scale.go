@@ -48,7 +48,7 @@ func (s timeScale) ticks() []tick {
 	}
 	var out []tick
 	for i, v := range niceTicks(0, span, 16) {
-		out = append(out, tick{At: round3(100 * v / span), Label: trim(v, 6), Minor: i%2 == 1})
+		out = append(out, tick{At: round3(100 * v / span), Label: formatSignificant(v, 6), Minor: i%2 == 1})
 	}
 	return out
 }
@@ -83,9 +83,9 @@ func (s valueScale) ticks() []tick {
 const tickGap = 14
 
 func (s valueScale) tick(v float64) tick {
-	label := trim(v, 6)
+	label := formatSignificant(v, 6)
 	if v != math.Round(v) {
-		label = brief(v)
+		label = formatMeasurement(v)
 	}
 	return tick{At: round3(s.y(v)), Label: label}
 }
@@ -111,20 +111,20 @@ func niceTicks(lo, hi float64, n int) []float64 {
 	return out
 }
 
-// trim prints a coordinate with the given significant digits and no more.
-func trim(v float64, digits int) string {
+// formatSignificant prints a coordinate with the given significant digits and no more.
+func formatSignificant(v float64, digits int) string {
 	if math.Abs(v) < 1e-9 {
 		return "0"
 	}
 	return strconv.FormatFloat(v, 'g', digits, 64)
 }
 
-// brief formats a measurement with three significant digits, or as an integer from 100 up.
-func brief(v float64) string {
+// formatMeasurement formats a measurement with three significant digits, or as an integer from 100 up.
+func formatMeasurement(v float64) string {
 	if math.Abs(v) >= 100 {
 		return strconv.FormatFloat(v, 'f', 0, 64)
 	}
-	return trim(v, 3)
+	return formatSignificant(v, 3)
 }
 
 // px formats a coordinate with at most one decimal; more would not be visible.

@@ -9,9 +9,9 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Summary holds the two headline results of a run: whether the controller behaved as predicted, and
+// RunResultLabels holds the two headline results of a run: whether the controller behaved as predicted, and
 // whether that was safe. They are separate because a run can be "as predicted, unsafe".
-type Summary struct{ Predicted, SafetyLabel string }
+type RunResultLabels struct{ Predicted, SafetyLabel string }
 
 // Labels of a Summary, in addition to the outcomes invalid and inconclusive. Safe is "" if it is
 // unknown.
@@ -28,17 +28,17 @@ func predictionLabels() []string {
 	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.OutcomeInconclusive), predicted}
 }
 
-// Summarize derives Predicted from a run's claims and Safe from its guards. An invalid run has
+// ResultLabelsOf derives Predicted from a run's claims and Safe from its guards. An invalid run has
 // no Safe. An inconclusive or stopped run can be unsafe but never safe. A guard that broke
 // although it was predicted safe counts as a wrong prediction.
-func Summarize(v judge.Verdict) Summary {
+func ResultLabelsOf(v judge.Verdict) RunResultLabels {
 	claims, guards := tallyClaims(v), tallyGuards(v)
-	out := Summary{Predicted: predicted}
+	out := RunResultLabels{Predicted: predicted}
 	switch {
 	case v.StoppedDeliberately:
 		out.Predicted = stopped
 	case v.Outcome == judge.Invalid:
-		return Summary{Predicted: string(judge.Invalid)}
+		return RunResultLabels{Predicted: string(judge.Invalid)}
 	case v.Outcome == judge.OutcomeInconclusive:
 		out.Predicted = string(judge.OutcomeInconclusive)
 	case claims.broken > 0, slices.ContainsFunc(v.Guards, brokeUnexpectedly), v.Outcome == judge.Fail && guards.broken == 0:
@@ -61,13 +61,13 @@ func brokeUnexpectedly(g judge.GuardResult) bool {
 }
 
 // String returns the labels in upper case: "AS PREDICTED, UNSAFE".
-func (a Summary) String() string { return strings.ToUpper(a.PlainText()) }
+func (a RunResultLabels) String() string { return strings.ToUpper(a.PlainText()) }
 
 // PlainText returns the labels in lower case.
-func (a Summary) PlainText() string { return strings.Join(a.words(), ", ") }
+func (a RunResultLabels) PlainText() string { return strings.Join(a.words(), ", ") }
 
 // words returns the non-empty labels.
-func (a Summary) words() []string {
+func (a RunResultLabels) words() []string {
 	if a.SafetyLabel == "" {
 		return []string{a.Predicted}
 	}
@@ -75,9 +75,9 @@ func (a Summary) words() []string {
 }
 
 // combineSummaries returns the worst of each label. The result is safe only if all runs are.
-func combineSummaries(of []Summary) Summary {
+func combineSummaries(of []RunResultLabels) RunResultLabels {
 	if len(of) == 0 {
-		return Summary{Predicted: string(judge.OutcomeInconclusive)}
+		return RunResultLabels{Predicted: string(judge.OutcomeInconclusive)}
 	}
 	out := of[0]
 	for _, a := range of[1:] {
@@ -91,17 +91,17 @@ func combineSummaries(of []Summary) Summary {
 	return out
 }
 
-// FormatTotals counts runs by result: "3 runs as predicted, 2 of them unsafe".
-func FormatTotals(vs []judge.Verdict) string {
-	first, second := totals("run", lists.Map(vs, Summarize))
+// FormatRunTotals counts runs by result: "3 runs as predicted, 2 of them unsafe".
+func FormatRunTotals(vs []judge.Verdict) string {
+	first, second := totals("run", lists.Map(vs, ResultLabelsOf))
 	return first + second
 }
 
 // totals returns the prediction counts and the safety counts, to be printed in that order.
-func totals(noun string, of []Summary) (first, second string) {
+func totals(noun string, of []RunResultLabels) (first, second string) {
 	var parts []string
 	for _, word := range predictionLabels() {
-		if n := lists.Count(of, func(a Summary) bool { return a.Predicted == word }); n > 0 {
+		if n := lists.Count(of, func(a RunResultLabels) bool { return a.Predicted == word }); n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, word))
 		}
 	}
@@ -114,9 +114,9 @@ func totals(noun string, of []Summary) (first, second string) {
 
 // safetyTotals formats the safety counts. If some runs are safe and the rest are unknown, it gives
 // both numbers, because the rest may be unsafe.
-func safetyTotals(of []Summary, lead, them string) string {
+func safetyTotals(of []RunResultLabels, lead, them string) string {
 	is := func(word string) int {
-		return lists.Count(of, func(a Summary) bool { return a.SafetyLabel == word })
+		return lists.Count(of, func(a RunResultLabels) bool { return a.SafetyLabel == word })
 	}
 	switch bad, good := is(unsafe), is(safe); {
 	case len(of) == 0, bad+good == 0:

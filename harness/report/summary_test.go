@@ -40,7 +40,7 @@ func TestSummarize(t *testing.T) {
 		"invalid says nothing else":              {judge.Invalid, all{broken}, all{broken}, "INVALID"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := Summarize(verdictOf(c.outcome, c.claims, c.guards)).String(); got != c.want {
+			if got := ResultLabelsOf(verdictOf(c.outcome, c.claims, c.guards)).String(); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}
 		})
@@ -64,7 +64,7 @@ func TestSummarizeStoppedAndMispredictedRuns(t *testing.T) {
 		"AS PREDICTED, UNSAFE": {judge.Verdict{Outcome: judge.Pass, Guards: guard(judge.StatusBroken, 2, 2)},
 			"what the model predicts is unsafe"},
 	} {
-		if got := Summarize(c.verdict).String(); got != want || !strings.Contains(runSentence(c.verdict), c.story) {
+		if got := ResultLabelsOf(c.verdict).String(); got != want || !strings.Contains(runSentence(c.verdict), c.story) {
 			t.Errorf("%s: %s, want %s: %s", got, runSentence(c.verdict), want, c.story)
 		}
 	}
@@ -95,7 +95,7 @@ func TestTotalsCountPredictionAndSafety(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			var b strings.Builder
-			if err := PrintTotals(&b, c.of, c.missing, TextOptions{}); err != nil {
+			if err := WriteRunTotals(&b, c.of, c.missing, TextOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			if got := strings.TrimSpace(b.String()); got != want {
@@ -108,7 +108,7 @@ func TestTotalsCountPredictionAndSafety(t *testing.T) {
 // Prediction and safety must stay distinguishable, with or without colour.
 func TestSummaryLabelsHaveSeparateColors(t *testing.T) {
 	var b strings.Builder
-	if err := PrintTotals(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.StatusHeld}, []judge.Status{judge.StatusBroken})},
+	if err := WriteRunTotals(&b, []judge.Verdict{verdictOf(judge.Pass, []judge.Status{judge.StatusHeld}, []judge.Status{judge.StatusBroken})},
 		0, TextOptions{Color: true}); err != nil {
 		t.Fatal(err)
 	}

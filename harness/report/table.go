@@ -40,7 +40,7 @@ func newTable(columns []column, rows [][]string) *table {
 func (t *table) add(cells ...string) { t.rows = append(t.rows, lists.Map(cells, Sanitize)) }
 
 func (t *table) write(w io.Writer, indent string, width int) error {
-	widths := t.fitting(width - len(indent))
+	widths := t.fittingWidths(width - len(indent))
 	heads := lists.Map(t.columns, func(c column) string { return c.head })
 	var b strings.Builder
 	if strings.Join(heads, "") != "" {
@@ -58,9 +58,9 @@ func (t *table) write(w io.Writer, indent string, width int) error {
 	return err
 }
 
-// fitting returns the widths of the columns that fit. Trailing wrappable columns that do not fit
+// fittingWidths returns the widths of the columns that fit. Trailing wrappable columns that do not fit
 // are printed below their rows.
-func (t *table) fitting(budget int) []int {
+func (t *table) fittingWidths(budget int) []int {
 	for n := len(t.columns); ; n-- {
 		if out, fits := t.widths(t.columns[:n], budget); fits || n <= 2 || !t.columns[n-1].wrap {
 			return out

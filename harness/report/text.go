@@ -25,8 +25,8 @@ type TextOptions struct {
 // gets one line, and only those that need attention are printed in full.
 const MaxDetailedRuns = 4
 
-// Text writes the runs for a terminal. Colour only repeats information that is also in the text.
-func Text(w io.Writer, rs []RunData, o TextOptions) error {
+// WriteRunsText writes the runs for a terminal. Colour only repeats information that is also in the text.
+func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 	t := newTextWriter(w, o)
 	t.many = len(rs) > MaxDetailedRuns
 	if t.many {
@@ -53,9 +53,9 @@ func Text(w io.Writer, rs []RunData, o TextOptions) error {
 	return t.err
 }
 
-// PrintTotals writes the final line, which sums up the runs. missing is the number of runs without
+// WriteRunTotals writes the final line, which sums up the runs. missing is the number of runs without
 // a verdict.
-func PrintTotals(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) error {
+func WriteRunTotals(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) error {
 	t := &textWriter{w: w, o: o}
 	if len(vs)+missing == 0 {
 		return nil
@@ -68,14 +68,14 @@ func PrintTotals(w io.Writer, vs []judge.Verdict, missing int, o TextOptions) er
 		if missing > 0 {
 			t.print("; ")
 		}
-		t.totals("run", lists.Map(vs, Summarize))
+		t.totals("run", lists.Map(vs, ResultLabelsOf))
 	}
 	t.print("\n")
 	return t.err
 }
 
 // totals writes the prediction counts and the safety counts, each in its own colour.
-func (t *textWriter) totals(noun string, of []Summary) {
+func (t *textWriter) totals(noun string, of []RunResultLabels) {
 	first, second := totals(noun, of)
 	all := combineSummaries(of)
 	t.print("%s%s", t.colored(strings.ToUpper(all.Predicted), first), t.colored(strings.ToUpper(all.SafetyLabel), second))
@@ -94,7 +94,7 @@ func (t *textWriter) summary(rs []RunData) {
 		tab.columns = slices.Insert(tab.columns, 3, column{"REPETITION", false})
 	}
 	for _, r := range rs {
-		a := Summarize(r.Verdict)
+		a := ResultLabelsOf(r.Verdict)
 		row := []string{strings.ToUpper(a.Predicted), strings.ToUpper(cmp.Or(a.SafetyLabel, "-")), r.Verdict.Cell, headline(r.Verdict)}
 		if repeated {
 			row = slices.Insert(row, 3, strconv.Itoa(r.Verdict.Repetition))
@@ -184,19 +184,19 @@ func (t *textWriter) colored(result, text string) string {
 
 func (t *textWriter) run(r RunData) {
 	v := r.Verdict
-	t.headline(Summarize(v), v.Scenario+" · "+runName(v))
+	t.headline(ResultLabelsOf(v), v.Scenario+" · "+runName(v))
 	t.paragraph(indent, runSentence(v))
 	if len(v.Components) > 0 {
 		t.paragraph(indent+"versions  ", strings.Join(versions(v), ", "))
 	}
-	for _, e := range edits(v) {
+	for _, e := range sourceEdits(v) {
 		t.paragraph(indent+"edited    ", e)
 	}
 	if v.Model != "" { // an unreadable run has no model
 		t.paragraph(indent+"model     ", v.Model)
 	}
-	if len(r.Changed) > 0 {
-		t.paragraph(indent+"params    ", strings.Join(r.Changed, " "))
+	if len(r.ChangedParams) > 0 {
+		t.paragraph(indent+"params    ", strings.Join(r.ChangedParams, " "))
 	}
 	for _, n := range v.Notes {
 		t.paragraph(indent+"note      ", n)
@@ -210,11 +210,11 @@ func (t *textWriter) run(r RunData) {
 	if !t.many {
 		t.paragraph(indent+"fidelity  ", fidelity(v))
 	}
-	t.print("%srecorded  %s, %s\n", indent, count(int(v.Facts), "fact"), secs(v.DurationSec))
+	t.print("%srecorded  %s, %s\n", indent, count(int(v.Facts), "fact"), formatSeconds(v.DurationSec))
 }
 
 // headline writes a run's result labels, each in its colour, followed by a title.
-func (t *textWriter) headline(a Summary, title string) {
+func (t *textWriter) headline(a RunResultLabels, title string) {
 	labels := lists.Map(a.words(), func(word string) string { return t.colored(word, strings.ToUpper(word)) })
 	t.hanging(strings.Join(labels, ", ")+columnGap, len(a.PlainText()+columnGap), title)
 }
@@ -238,10 +238,10 @@ func (t *textWriter) guards(r RunData) {
 	tab := &table{columns: []column{{"GUARD", true}, {"LIMIT", false}, {"PREDICTED WORST", true},
 		{"OBSERVED WORST", true}, {"ABOVE FOR", true}, {"RESULT", false}}}
 	for _, g := range v.Guards {
-		tab.add(g.ID, number(g.Limit), optional(g.Expected), optional(g.Worst), secs(g.AboveSec), guardWord(g))
+		tab.add(g.ID, number(g.Limit), optional(g.Expected), optional(g.Worst), formatSeconds(g.AboveSec), guardWord(g))
 	}
 	t.table(tab)
-	meanings := r.meanings()
+	meanings := r.guardExplanations()
 	for _, g := range v.Guards {
 		for _, m := range meanings[g.ID] {
 			t.paragraph(indent+Sanitize(g.ID)+": ", m)
@@ -288,7 +288,7 @@ func (t *textWriter) evidence(v judge.Verdict) {
 		t.paragraph(indent+e.kind+" "+Sanitize(e.id)+": ", e.sentence)
 		t.paragraph(lead+"why       ", e.why)
 		if e.atSec != nil {
-			t.print("%sat        %s, %s\n", lead, at(e.atSec), count(e.samples, "sample"))
+			t.print("%sat        %s, %s\n", lead, formatRecordingTime(e.atSec), count(e.samples, "sample"))
 		}
 		if len(e.objects) > 0 {
 			t.paragraph(lead+"seen in   ", formatObjectRefs(e.objects...))

@@ -52,7 +52,8 @@ func periodTable(m judge.MeasureResult) judge.Table {
 	}
 	t.Head = append(t.Head, "p50 / p90 / p99 / max, ms")
 	for _, p := range m.Periods {
-		row := []string{withNote(p.Name, p.Note), secs(p.Seconds), grouped(p.ScheduledRequests), grouped(p.Served), failures(p)}
+		row := []string{withNote(p.Name, p.Note), formatSeconds(p.Seconds),
+			groupThousands(p.ScheduledRequests), groupThousands(p.Served), failures(p)}
 		for _, version := range versions {
 			row = append(row, shareOf(p, version))
 		}
@@ -84,21 +85,21 @@ func failures(p judge.PeriodResult) string {
 	if p.Failed == 0 {
 		return "0"
 	}
-	causes := lists.Map(p.Causes, func(c series.CauseCount) string { return string(c.Cause) + " " + grouped(c.Count) })
-	return grouped(p.Failed) + ": " + strings.Join(causes, ", ")
+	causes := lists.Map(p.Causes, func(c series.CauseCount) string { return string(c.Cause) + " " + groupThousands(c.Count) })
+	return groupThousands(p.Failed) + ": " + strings.Join(causes, ", ")
 }
 
 func shareOf(p judge.PeriodResult, version string) string {
 	for _, v := range p.Versions {
 		if v.Version == version {
-			return estimate(&v.ShareEstimate)
+			return formatShare(&v.ShareEstimate)
 		}
 	}
 	return "-"
 }
 
-// estimate formats a share with its confidence interval: "20.1 % (18.9 to 21.3)".
-func estimate(e *judge.ShareEstimate) string {
+// formatShare formats a share with its confidence interval: "20.1 % (18.9 to 21.3)".
+func formatShare(e *judge.ShareEstimate) string {
 	if e == nil || e.TotalRequests == 0 {
 		return "-"
 	}
@@ -113,14 +114,14 @@ func latency(l *judge.LatencyResult) string {
 	if l == nil {
 		return "-"
 	}
-	return strings.Join(lists.Map([]float64{l.P50, l.P90, l.P99, l.Max}, brief), " / ")
+	return strings.Join(lists.Map([]float64{l.P50, l.P90, l.P99, l.Max}, formatMeasurement), " / ")
 }
 
 func podTable(m judge.MeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "busiest pods"), Head: []string{"period", "pod", "version", "requests", "per second"}}
 	for _, p := range m.Periods {
 		for _, pod := range p.Pods {
-			t.Rows = append(t.Rows, []string{p.Name, pod.Pod, pod.Version, grouped(pod.RequestsServed), decimals(pod.PerSecond)})
+			t.Rows = append(t.Rows, []string{p.Name, pod.Pod, pod.Version, groupThousands(pod.RequestsServed), decimals(pod.PerSecond)})
 		}
 	}
 	return t
@@ -136,7 +137,7 @@ func delayTable(m judge.MeasureResult) judge.Table {
 				row = append(row, "-")
 				continue
 			}
-			row = append(row, secs(s))
+			row = append(row, formatSeconds(s))
 		}
 		t.Rows = append(t.Rows, row)
 	}
@@ -153,19 +154,19 @@ func disagreementTable(v judge.Verdict) judge.Table {
 }
 
 func disagreementRow(d judge.Disagreement) []string {
-	lasted, cause := secs(d.DurationSec), d.Cause
+	lasted, cause := formatSeconds(d.DurationSec), d.Cause
 	if d.Ongoing {
 		lasted += ", to the end"
 	}
 	if !d.Explained {
 		cause = strings.ToUpper(cause)
 	}
-	return []string{secs(d.FromSec), lasted, weight(d.RolloutStatusWeight), weight(d.VirtualServiceWeight),
-		delivered(d), estimate(d.ServedShare), cause}
+	return []string{formatSeconds(d.FromSec), lasted, weight(d.RolloutStatusWeight), weight(d.VirtualServiceWeight),
+		formatDeliveredWeight(d), formatShare(d.ServedShare), cause}
 }
 
-// delivered formats the delivered weight, and adds the intended share if it differs.
-func delivered(d judge.Disagreement) string {
+// formatDeliveredWeight formats the delivered weight, and adds the intended share if it differs.
+func formatDeliveredWeight(d judge.Disagreement) string {
 	text := weight(d.DeliveredWeight)
 	if d.IntendedWeight != nil && (d.DeliveredWeight == nil || *d.IntendedWeight != *d.DeliveredWeight) {
 		text += " (meant: " + weight(d.IntendedWeight) + ")"

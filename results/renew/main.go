@@ -28,7 +28,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: go run ./results/renew RESULTS")
 		os.Exit(2)
 	}
-	if err := renew(os.Stdout, os.Args[1], results.Baselines); err != nil {
+	if err := renew(os.Stdout, os.Args[1], results.BaselinesDir); err != nil {
 		fmt.Fprintln(os.Stderr, "renew:", err)
 		os.Exit(1)
 	}

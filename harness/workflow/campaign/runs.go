@@ -186,7 +186,7 @@ func sameResults(a, b judge.Verdict) bool {
 func sameNumber(a, b *float64) bool { return a == b || a != nil && b != nil && *a == *b }
 
 func withoutSeries(r report.RunData) report.RunData {
-	r.Course = report.Sparkline(r)
+	r.SparklinePath = report.SparklinePath(r)
 	r.SeriesSet, r.Prediction = nil, judge.Prediction{}
 	return r
 }

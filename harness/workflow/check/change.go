@@ -17,9 +17,9 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
 )
 
-// UpgradeEffects returns the Rollouts that a controller upgrade changes by itself, grouped by
+// PredictUpgradeEffects returns the Rollouts that a controller upgrade changes by itself, grouped by
 // effect.
-func UpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
+func PredictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
 	var out []findings.UpgradeEffect
 	for _, t := range upgradenoop.PredictImpacts(f, from, to) {
 		i := slices.IndexFunc(out, func(same findings.UpgradeEffect) bool {
@@ -34,9 +34,9 @@ func UpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
 	return out
 }
 
-// EditedRollouts returns the Rollouts that differ between two revisions of the manifests, grouped
+// DiffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped
 // by identical changes. It uses the reports to decide whether a change affects the findings.
-func EditedRollouts(was, is *manifest.Set, before, after *findings.Report) []findings.EditedRollouts {
+func DiffRollouts(was, is *manifest.Set, before, after *findings.Report) []findings.EditedRollouts {
 	then, now := byNameAndFile(was), byNameAndFile(is)
 	all := maps.Clone(then)
 	maps.Copy(all, now)

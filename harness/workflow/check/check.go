@@ -42,11 +42,11 @@ func Run(f *manifest.Set, o Options) *findings.Report {
 	all := slices.Concat(f.Rollouts, f.DuplicateRollouts)
 	members := make([]rolloutEntry, len(all))
 	parallel.For(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
-	groups := group(members)
+	groups := groupBySpec(members)
 	a := &evaluator{version: o.ArgoRolloutsVersion}
-	parallel.For(len(groups)*len(RolloutRules), func(i int) {
-		k, at := groups[i/len(RolloutRules)], i%len(RolloutRules)
-		k.results[at] = a.evaluateSizes(&RolloutRules[at], k.normalizedSpec, k.sizes)
+	parallel.For(len(groups)*len(rolloutRules), func(i int) {
+		k, at := groups[i/len(rolloutRules)], i%len(rolloutRules)
+		k.results[at] = a.evaluateSizes(&rolloutRules[at], k.normalizedSpec, k.sizes)
 	})
 	return buildReport(f, o, a, groups)
 }
@@ -104,8 +104,8 @@ func (k *specGroup) unsupportedReason(replicas int) string {
 	return why.Error()
 }
 
-// group groups Rollouts by normalized spec.
-func group(members []rolloutEntry) []*specGroup {
+// groupBySpec groups Rollouts by normalized spec.
+func groupBySpec(members []rolloutEntry) []*specGroup {
 	var out []*specGroup
 	of := map[string]*specGroup{}
 	for _, m := range members {
@@ -115,7 +115,7 @@ func group(members []rolloutEntry) []*specGroup {
 		}
 		k := of[key]
 		if k == nil {
-			k = &specGroup{normalizedSpec: m.normalizedSpec, results: make([]ruleResult, len(RolloutRules))}
+			k = &specGroup{normalizedSpec: m.normalizedSpec, results: make([]ruleResult, len(rolloutRules))}
 			of[key], out = k, append(out, k)
 		}
 		k.members = append(k.members, m)

@@ -165,8 +165,8 @@ func TestExampleChart(t *testing.T) {
 		"txt":    func(b *strings.Builder) error { return report.WriteCheckText(b, r, report.TextOptions{}) },
 		"md":     func(b *strings.Builder) error { return report.WriteCheckMarkdown(b, r) },
 		"xml":    func(b *strings.Builder) error { return report.WriteCheckJUnit(b, r) },
-		"sarif":  func(b *strings.Builder) error { return report.SARIF(b, r) },
-		"github": func(b *strings.Builder) error { return report.GitHubAnnotations(b, r) },
+		"sarif":  func(b *strings.Builder) error { return report.WriteCheckSARIF(b, r) },
+		"github": func(b *strings.Builder) error { return report.WriteGitHubAnnotations(b, r) },
 	} {
 		var b strings.Builder
 		if err := write(&b); err != nil {

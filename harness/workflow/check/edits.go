@@ -28,23 +28,23 @@ func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 		out = append(featureFixes(of, *c, lower), weightFixes(of, c.Steps)...)
 	}
 	if w := of.spec.RollbackWindow; w != nil {
-		out = append(out, of.with("spec.rollbackWindow", fmt.Sprintf("%d revisions", w.Revisions),
+		out = append(out, of.applyFix("spec.rollbackWindow", fmt.Sprintf("%d revisions", w.Revisions),
 			"delete it: a rollback then goes the way of any update",
 			func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = nil }))
 	}
 	return out
 }
 
-// with returns the fix that applies change to a copy of the spec. now is the field's current value.
-func (of *normalizedSpec) with(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) candidateFix {
+// applyFix returns the fix that applies change to a copy of the spec. now is the field's current value.
+func (of *normalizedSpec) applyFix(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) candidateFix {
 	spec := of.spec.DeepCopy()
 	change(spec)
 	return candidateFix{findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprint(now), Instruction: do},
 		newNormalizedSpec(*spec)}
 }
 
-// and combines e with a second fix that was applied on top of it.
-func (e candidateFix) and(second candidateFix) candidateFix {
+// combinedWith combines e with a second fix that was applied on top of it.
+func (e candidateFix) combinedWith(second candidateFix) candidateFix {
 	e.Instruction += fmt.Sprintf(", and of %s %s: %s", second.Field, second.CurrentValue, second.Instruction)
 	return candidateFix{e.Edit, second.normalizedSpec}
 }
@@ -55,7 +55,7 @@ const strategy = "spec.strategy.canary."
 func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []candidateFix {
 	var out []candidateFix
 	add := func(field string, now any, do string, change func(*v1alpha1.CanaryStrategy)) {
-		out = append(out, of.with(strategy+field, now, do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) }))
+		out = append(out, of.applyFix(strategy+field, now, do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) }))
 	}
 	if t := c.ReplicaProgressThreshold; t != nil {
 		add("replicaProgressThreshold", fmt.Sprintf("%d %s", t.Value, t.Type), "delete it",
@@ -91,7 +91,7 @@ func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix
 	}
 	var out []candidateFix
 	add := func(do string, change func(*v1alpha1.CanaryStrategy)) {
-		e := of.with(strategy+"steps", formatSteps(steps), do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) })
+		e := of.applyFix(strategy+"steps", formatSteps(steps), do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) })
 		e.OffendingPath += fmt.Sprintf("[%d]", at[len(at)-1])
 		out = append(out, e)
 	}

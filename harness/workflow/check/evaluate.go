@@ -27,8 +27,8 @@ type evaluation struct {
 	replicas int
 }
 
-// worse reports whether a has a violation that is absent from than or milder there.
-func (a evaluation) worse(than evaluation) bool {
+// worseThan reports whether a has a violation that is absent from than or milder there.
+func (a evaluation) worseThan(than evaluation) bool {
 	return slices.ContainsFunc(a.violations, func(h findings.Violation) bool {
 		return !slices.ContainsFunc(than.violations, func(other findings.Violation) bool {
 			return other.Guard == h.Guard && other.BadOutcome == h.BadOutcome && other.Worst >= h.Worst
@@ -48,7 +48,7 @@ func once[T any](m *sync.Map, key string, do func() T) T {
 	return first.(func() T)()
 }
 
-func (a *evaluator) evaluate(s *Rule, of *normalizedSpec, replicas int) evaluation {
+func (a *evaluator) evaluate(s *rule, of *normalizedSpec, replicas int) evaluation {
 	return once(&a.results, fmt.Sprintf("%s %d %s", s.ID, replicas, of.key), func() evaluation {
 		return a.queryFor(s, of).evaluate(a.version, replicas)
 	})
@@ -59,7 +59,7 @@ var errNotApplicable = errors.New("the Rollout has nothing that this is about")
 
 // query is a rule bound to a spec, for any replica count.
 type query struct {
-	*Rule
+	*rule
 	scenario scenario.Scenario
 	params   any
 	// sets are the rule's parameters as NAME=VALUE. Those that depend on the replica count are not
@@ -71,9 +71,9 @@ type query struct {
 }
 
 // queryFor builds a query. The spec supplies the parameters that the rule does not set.
-func (a *evaluator) queryFor(s *Rule, of *normalizedSpec) query {
+func (a *evaluator) queryFor(s *rule, of *normalizedSpec) query {
 	return once(&a.queries, s.ID+" "+of.key, func() query {
-		out := query{Rule: s}
+		out := query{rule: s}
 		out.err = out.init(of)
 		return out
 	})
@@ -170,7 +170,7 @@ func input(version string) scenario.Input {
 }
 
 // violations returns the guards and final values that a prediction violates.
-func (s *Rule) violations(p judge.Prediction, replicas int) []findings.Violation {
+func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation {
 	var out []findings.Violation
 	for _, g := range p.Guards {
 		if g.Expected != nil && *g.Expected > g.Limit && (slices.Contains(defaultGuards, g.ID) || slices.Contains(s.ExtraGuards, g.ID)) {

@@ -38,7 +38,7 @@ var uncoveredScenarios = map[string]string{
 func TestEveryRolloutScenarioHasARule(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
-		hasRule := slices.ContainsFunc(RolloutRules, func(one Rule) bool { return one.Scenario == s.Name })
+		hasRule := slices.ContainsFunc(rolloutRules, func(one rule) bool { return one.Scenario == s.Name })
 		if _, about := s.Defaults().(rolloutspec.ManifestHolder); about && hasRule == (uncoveredScenarios[s.Name] != "") {
 			t.Errorf("%s: asked %t, reason not to: %q", s.Name, hasRule, uncoveredScenarios[s.Name])
 		}
@@ -84,8 +84,8 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		of, replicas := specs(t), rapid.IntRange(1, 12).Draw(t, "replicas")
 		version := rapid.SampledFrom([]string{"v1.7.2", "v1.8.2", "v1.8.3", "v1.9.2", "v1.10.1"}).Draw(t, "version")
-		for i := range RolloutRules {
-			q := (&evaluator{version: version}).queryFor(&RolloutRules[i], of)
+		for i := range rolloutRules {
+			q := (&evaluator{version: version}).queryFor(&rolloutRules[i], of)
 			params, _, err := q.paramsFor(replicas)
 			if err != nil {
 				continue
@@ -145,8 +145,8 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 		m := readRollout(f, ro)
 		a := &evaluator{version: "v1.9.2"}
 		proven := 0
-		for i := range RolloutRules {
-			s := a.evaluateSizes(&RolloutRules[i], m.normalizedSpec, []int{12})
+		for i := range rolloutRules {
+			s := a.evaluateSizes(&rolloutRules[i], m.normalizedSpec, []int{12})
 			if len(s.violations[12]) == 0 {
 				continue
 			}
@@ -183,7 +183,7 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 	}
 }
 
-// docs/check.md must list every rule with the wording of RolloutRules.
+// docs/check.md must list every rule with the wording of rolloutRules.
 func TestDocsListAllRules(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../docs/check.md")
@@ -191,7 +191,7 @@ func TestDocsListAllRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	var rows strings.Builder
-	for _, s := range RolloutRules {
+	for _, s := range rolloutRules {
 		if s.Precondition == "" {
 			fmt.Fprintf(&rows, "| `%s` | %s |\n", s.ID, s.TriggerEvent)
 		}

@@ -49,7 +49,7 @@ func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) 
 			w.addFinding(out, one)
 		}
 	}
-	if w.workloads(f, out); o.FaultSearchDuration > 0 {
+	if w.addWorkloadFindings(f, out); o.FaultSearchDuration > 0 {
 		w.addSearchFindings(groups, out)
 	}
 	for _, r := range f.UnavailableSources {
@@ -90,7 +90,7 @@ func unchecked(name string, at findings.Location, why string) findings.Finding {
 // skippedRules returns the rules whose scenarios reject some Rollouts.
 func skippedRules(groups []*specGroup) []findings.SkippedRule {
 	var out []findings.SkippedRule
-	for i, s := range RolloutRules {
+	for i, s := range rolloutRules {
 		one := findings.SkippedRule{Rule: s.ID, TriggerEvent: s.TriggerEvent}
 		for _, k := range groups {
 			for _, m := range k.members {
@@ -142,7 +142,7 @@ func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Find
 }
 
 // finding returns a finding for the rule with no violations filled in.
-func (m rolloutEntry) finding(s *Rule) findings.Finding {
+func (m rolloutEntry) finding(s *rule) findings.Finding {
 	at := rolloutOf(m.Object)
 	return findings.Finding{
 		Rule: s.ID, TriggerEvent: s.TriggerEvent, Precondition: s.Precondition, WorkloadName: at.Name, Manifest: at.Manifest,
@@ -162,7 +162,7 @@ func describeGuards(known map[string]string, version string, f findings.Finding)
 	if !slices.ContainsFunc(f.Violations, func(h findings.Violation) bool { return h.Guard != "" && known[h.Guard] == "" }) {
 		return
 	}
-	i := slices.IndexFunc(allRules(), func(s Rule) bool { return s.ID == f.Rule })
+	i := slices.IndexFunc(allRules(), func(s rule) bool { return s.ID == f.Rule })
 	scene, err := scenarios.Get(allRules()[i].Scenario)
 	if err != nil {
 		return

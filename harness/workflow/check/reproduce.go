@@ -14,7 +14,7 @@ const maxReproduceReplicas = 20
 
 // reproduceArgs returns the reckon arguments that run a rule on the real controller. It returns nil
 // if the scenario's parameters cannot express the Rollout.
-func (a *evaluator) reproduceArgs(s *Rule, m rolloutEntry, replicas int) []string {
+func (a *evaluator) reproduceArgs(s *rule, m rolloutEntry, replicas int) []string {
 	if replicas > maxReproduceReplicas && len(a.evaluate(s, m.normalizedSpec, maxReproduceReplicas).violations) > 0 {
 		replicas = maxReproduceReplicas
 	}
@@ -33,7 +33,7 @@ func (a *evaluator) reproduceArgs(s *Rule, m rolloutEntry, replicas int) []strin
 		sets = slices.DeleteFunc(scenario.NonDefaultSettings(q.scenario.Defaults(), params), func(set string) bool {
 			name, _, _ := strings.Cut(set, "=")
 			// the controller's default delays would only slow the run down
-			return strings.HasSuffix(name, "DelaySeconds") && !m.sets(name)
+			return strings.HasSuffix(name, "DelaySeconds") && !m.setsParam(name)
 		})
 	}
 	for _, set := range sets {
@@ -51,8 +51,8 @@ func (of *normalizedSpec) beyondParameters() bool {
 	return c != nil && c.ReplicaProgressThreshold != nil
 }
 
-// sets reports whether the Rollout's manifest sets a parameter.
-func (of *normalizedSpec) sets(param string) bool {
+// setsParam reports whether the Rollout's manifest sets a parameter.
+func (of *normalizedSpec) setsParam(param string) bool {
 	read, err := of.read()
 	return err == nil && read.SetsParam(param)
 }

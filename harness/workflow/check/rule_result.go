@@ -9,7 +9,7 @@ import (
 
 // ruleResult holds the results of one rule for one spec, by replica count.
 type ruleResult struct {
-	rule *Rule
+	rule *rule
 	// violations and fixes have entries for the unsafe counts. A fix is nil if none is known.
 	violations map[int][]findings.Violation
 	fixes      map[int]*candidateFix
@@ -23,7 +23,7 @@ type ruleResult struct {
 
 // evaluateSizes evaluates a rule for each replica count in ascending order, and searches for fixes
 // if any is unsafe.
-func (a *evaluator) evaluateSizes(s *Rule, of *normalizedSpec, sizes []int) ruleResult {
+func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) ruleResult {
 	out := ruleResult{rule: s, violations: map[int][]findings.Violation{}, evaluated: map[int]int{}, unsupported: map[int]error{}}
 	var violated []int
 	for _, n := range sizes {
@@ -54,14 +54,14 @@ func (a *evaluator) evaluateSizes(s *Rule, of *normalizedSpec, sizes []int) rule
 }
 
 // safe reports whether the scenario supports the input and predicts no violation.
-func (a *evaluator) safe(s *Rule, of *normalizedSpec, replicas int) bool {
+func (a *evaluator) safe(s *rule, of *normalizedSpec, replicas int) bool {
 	found := a.evaluate(s, of, replicas)
 	return found.unsupported == nil && len(found.violations) == 0
 }
 
 // findFixes finds, for each unsafe replica count, the first edit that satisfies the rule without
 // making another rule worse. If no single edit works, it tries pairs.
-func (a *evaluator) findFixes(s *Rule, of *normalizedSpec, violated []int) map[int]*candidateFix {
+func (a *evaluator) findFixes(s *rule, of *normalizedSpec, violated []int) map[int]*candidateFix {
 	out := map[int]*candidateFix{}
 	try := func(e candidateFix) {
 		var fixed []int
@@ -86,7 +86,7 @@ func (a *evaluator) findFixes(s *Rule, of *normalizedSpec, violated []int) map[i
 	for i := 0; i < len(all) && len(violated) > 0; i++ {
 		for _, e := range candidateFixes(all[i].normalizedSpec, violated[0]) {
 			if e.Field != all[i].Field && len(violated) > 0 {
-				try(all[i].and(e))
+				try(all[i].combinedWith(e))
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func (a *evaluator) findFixes(s *Rule, of *normalizedSpec, violated []int) map[i
 
 // worsens reports whether an edit makes the result of any rule worse.
 func (a *evaluator) worsens(of, then *normalizedSpec, replicas int) bool {
-	return slices.ContainsFunc(RolloutRules, func(s Rule) bool {
-		return s.Precondition == "" && a.evaluate(&s, then, replicas).worse(a.evaluate(&s, of, replicas))
+	return slices.ContainsFunc(rolloutRules, func(s rule) bool {
+		return s.Precondition == "" && a.evaluate(&s, then, replicas).worseThan(a.evaluate(&s, of, replicas))
 	})
 }

@@ -8,9 +8,9 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
-// Rule tests one event that every workload meets sooner or later, such as a rollback. It evaluates
+// rule tests one event that every workload meets sooner or later, such as a rollback. It evaluates
 // a scenario's prediction: a guard above its limit or a wrong final value is a finding.
-type Rule struct {
+type rule struct {
 	// ID names the rule in annotations, baselines and reports.
 	ID string
 	// TriggerEvent describes the event to the user.
@@ -19,7 +19,7 @@ type Rule struct {
 	// --set. Placeholders in braces are expanded for each Rollout; see placeholders.go.
 	Scenario       string
 	ParamOverrides []string
-	FinalValues    []FinalValue
+	FinalValues    []finalValue
 	// ExtraGuards lists guards to check in addition to defaultGuards.
 	ExtraGuards []string
 	// Precondition describes a hypothetical manifest change that ParamOverrides simulates. Such a
@@ -27,22 +27,22 @@ type Rule struct {
 	Precondition string
 }
 
-// FinalValue is the value that a claim's predicted sequence must end with.
-type FinalValue struct {
+// finalValue is the value that a claim's predicted sequence must end with.
+type finalValue struct {
 	ClaimID, Value string
 	// FailureText describes the consequence of any other value.
 	FailureText string
 }
 
-// RolloutRules lists the rules for Rollouts. To add a rule, add an entry.
-var RolloutRules = []Rule{
+// rolloutRules lists the rules for Rollouts. To add a rule, add an entry.
+var rolloutRules = []rule{
 	{
 		ID: "update", TriggerEvent: "it is updated", Scenario: "rollout", ParamOverrides: []string{"script=[{to the end}]"},
-		FinalValues: []FinalValue{{ClaimID: "stable", Value: "2", FailureText: "the new version is never promoted"}},
+		FinalValues: []finalValue{{ClaimID: "stable", Value: "2", FailureText: "the new version is never promoted"}},
 	},
 	{
 		ID: "size", TriggerEvent: "an update has all its pods", Scenario: "canary-sizes",
-		FinalValues: []FinalValue{
+		FinalValues: []finalValue{
 			{ClaimID: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
 			{ClaimID: "canary-sizes", Value: "{replicas}",
 				FailureText: "there are not as many pods as replicas, and so the Rollout is never Healthy"},
@@ -58,7 +58,7 @@ var RolloutRules = []Rule{
 	{
 		ID: "abort", TriggerEvent: "an update is aborted on its way", Scenario: "rollout",
 		ParamOverrides: []string{"script=[{on the way}, abort]"},
-		FinalValues:    []FinalValue{{ClaimID: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
+		FinalValues:    []finalValue{{ClaimID: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
 	},
 	{
 		ID: "superseded", TriggerEvent: "a newer version comes while an update is on its way", Scenario: "rollout",
@@ -79,7 +79,7 @@ var RolloutRules = []Rule{
 	{
 		ID: "blue-green-rollback", TriggerEvent: "a blue-green Rollout is rolled back to the version before",
 		Scenario: "blue-green", ParamOverrides: []string{"course=rollback"},
-		FinalValues: []FinalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service stays with the version that is fled"}},
+		FinalValues: []finalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service stays with the version that is fled"}},
 	},
 	{
 		ID: "rollback-window", TriggerEvent: "it is rolled back to the version before", Scenario: "rollback-window",
@@ -93,12 +93,12 @@ var RolloutRules = []Rule{
 var defaultGuards = []string{"overload", "nowhere", "to-nobody"}
 
 // allRules returns the rules for all kinds of workloads.
-func allRules() []Rule {
-	return slices.Concat(RolloutRules, lists.Map(workloadRules, func(r workloadRule) Rule { return r.Rule }))
+func allRules() []rule {
+	return slices.Concat(rolloutRules, lists.Map(workloadRules, func(r workloadRule) rule { return r.rule }))
 }
 
-// RuleIDs returns the rule IDs that a user can accept findings for.
-func RuleIDs() []string {
+// AcceptableRuleIDs returns the rule IDs that a user can accept findings for.
+func AcceptableRuleIDs() []string {
 	var out []string
 	for _, s := range allRules() {
 		if s.Precondition == "" {

@@ -77,9 +77,9 @@ func (w *reportBuilder) searchJobs(groups []*specGroup) []*searchJob {
 }
 
 // scriptRule returns a rule that evaluates the given sequence of moves.
-func scriptRule(script rollout.Script) *Rule {
+func scriptRule(script rollout.Script) *rule {
 	text := strings.Join(lists.Map(script, rollout.ScriptMove.String), ", ")
-	return &Rule{ID: searchRulePrefix + text, TriggerEvent: "this happens to it: " + text, Scenario: rollout.Scenario.Name,
+	return &rule{ID: searchRulePrefix + text, TriggerEvent: "this happens to it: " + text, Scenario: rollout.Scenario.Name,
 		ParamOverrides: []string{"script=[" + text + "]"}}
 }
 

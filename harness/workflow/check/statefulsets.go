@@ -19,7 +19,7 @@ func statefulSetNotes(o podOwner) []string {
 	}
 	content := o.UnstructuredContent()
 	maxUnavailable, _, _ := unstructured.NestedString(content, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable")
-	partitioned := o.number("partition") > 0
+	partitioned := o.intParam("partition") > 0
 	var changes []string
 	if manifest.StringAt(content, "spec", "updateStrategy", "type") == string(appsv1.RecreateStatefulSetStrategyType) {
 		changes = append(changes, "its Recreate strategy is enabled by default and stops all pods on every update, which is not checked")

@@ -17,7 +17,7 @@ import (
 // workloadRule is a rule about the built-in Kubernetes controllers. Its scenario also verifies
 // whether a remedy works.
 type workloadRule struct {
-	Rule
+	rule
 	// applies reports whether the rule applies to a workload, and returns the settings that scale
 	// the workload to a size that the scenario supports.
 	applies  func(podOwner) (sets []string, is bool)
@@ -32,16 +32,16 @@ type remedy struct {
 
 var workloadRules = []workloadRule{
 	{
-		Rule{ID: "restart", TriggerEvent: "it is restarted or updated", Scenario: "single-replica-restart",
+		rule{ID: "restart", TriggerEvent: "it is restarted or updated", Scenario: "single-replica-restart",
 			ExtraGuards: []string{workload.OutageGuard}},
-		podOwner.restart,
+		podOwner.restartParams,
 		[]remedy{{"maxUnavailable", "make it 0, with a maxSurge of 1", []string{"maxUnavailable=0", "maxSurge=1"}}},
 	},
 	{
-		Rule{
+		rule{
 			ID: "drain", TriggerEvent: "a node with its pods is drained", Scenario: "eviction", ParamOverrides: []string{"evictions=1"},
-			FinalValues: []FinalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
-		}, podOwner.drain,
+			FinalValues: []finalValue{{ClaimID: "answers", Value: "201", FailureText: "no pod is ever evicted"}},
+		}, podOwner.drainParams,
 		[]remedy{
 			{"replicas", "make it 2", []string{"replicas=2"}},
 			{"limit", "put maxUnavailable: 1 in its place", []string{"budget=maxUnavailable", "limit=1"}},
@@ -49,15 +49,16 @@ var workloadRules = []workloadRule{
 		},
 	},
 	{
-		Rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"}, podOwner.apply,
+		rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"},
+		podOwner.applyParams,
 		[]remedy{{"replicas", "delete it, at a quiet hour: the first apply without it leaves 1 replica", []string{"field=absent"}}},
 	},
 }
 
-// restart applies to a Deployment that has one replica or allows all pods to be unavailable. Both
+// restartParams applies to a Deployment that has one replica or allows all pods to be unavailable. Both
 // behave like a single replica.
-func (o podOwner) restart() ([]string, bool) {
-	if o.GetKind() != "Deployment" || o.number("replicas") == 1 {
+func (o podOwner) restartParams() ([]string, bool) {
+	if o.GetKind() != "Deployment" || o.intParam("replicas") == 1 {
 		return nil, o.GetKind() == "Deployment"
 	}
 	d := workload.DefaultDeployment(1)
@@ -66,24 +67,24 @@ func (o podOwner) restart() ([]string, bool) {
 	return []string{"replicas=1", "maxUnavailable=1"}, err == nil && lower <= 0
 }
 
-// drain applies to a workload with a PDB, which counts all pods that it selects. The count is
+// drainParams applies to a workload with a PDB, which counts all pods that it selects. The count is
 // capped at 100, above which percentages round in the same way.
-func (o podOwner) drain() ([]string, bool) {
+func (o podOwner) drainParams() ([]string, bool) {
 	beyond := max(0, o.pdbPods-100)
-	sets := []string{fmt.Sprint("replicas=", o.pdbPods-beyond), fmt.Sprint("budgets=", min(2, o.number("budgets")))}
-	if lower := o.number("limit"); lower > 0 && o.FormatValue("budget") == "minAvailable" {
+	sets := []string{fmt.Sprint("replicas=", o.pdbPods-beyond), fmt.Sprint("budgets=", min(2, o.intParam("budgets")))}
+	if lower := o.intParam("limit"); lower > 0 && o.FormatValue("budget") == "minAvailable" {
 		sets = append(sets, fmt.Sprint("limit=", max(0, lower-beyond)))
 	}
 	return sets, o.ValuesByParam["limit"] != nil
 }
 
-// apply applies to a workload that has an HPA and also sets replicas. Only the fraction of pods
+// applyParams applies to a workload that has an HPA and also sets replicas. Only the fraction of pods
 // that remains matters, so large counts are scaled down.
-func (o podOwner) apply() (sets []string, is bool) {
+func (o podOwner) applyParams() (sets []string, is bool) {
 	const takes = 500
-	upper := max(takes, o.number("maxReplicas"), o.number("replicas"))
+	upper := max(takes, o.intParam("maxReplicas"), o.intParam("replicas"))
 	for _, param := range []string{"replicas", "minReplicas", "maxReplicas"} {
-		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.number(param)*takes/upper)))
+		sets = append(sets, fmt.Sprintf("%s=%d", param, max(1, o.intParam(param)*takes/upper)))
 	}
 	return sets, o.ValuesByParam["maxReplicas"] != nil && o.ValuesByParam["field"] == nil
 }

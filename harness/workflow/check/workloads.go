@@ -25,8 +25,8 @@ type podOwner struct {
 	err     error
 }
 
-// number returns a parameter's value, or 0 if it is not an integer.
-func (o podOwner) number(param string) int {
+// intParam returns a parameter's value, or 0 if it is not an integer.
+func (o podOwner) intParam(param string) int {
 	n, _ := strconv.Atoi(o.FormatValue(param))
 	return n
 }
@@ -49,18 +49,18 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	for _, of := range selected {
 		pods, sum := map[string]int{}, 0 // workloads with the same name belong to different environments
 		for _, o := range of {
-			sum += o.number("replicas") - pods[o.String()]
-			pods[o.String()] = o.number("replicas")
+			sum += o.intParam("replicas") - pods[o.String()]
+			pods[o.String()] = o.intParam("replicas")
 		}
 		for _, o := range of {
-			o.pdbPods = sum - pods[o.String()] + o.number("replicas")
+			o.pdbPods = sum - pods[o.String()] + o.intParam("replicas")
 		}
 	}
 	return all
 }
 
-// workloads adds the findings of workloadRules.
-func (w *reportBuilder) workloads(f *manifest.Set, to *findings.Report) {
+// addWorkloadFindings adds the findings of workloadRules.
+func (w *reportBuilder) addWorkloadFindings(f *manifest.Set, to *findings.Report) {
 	all := readPodOwners(f)
 	found := make([][]findings.Finding, len(all))
 	parallel.For(len(all), func(i int) { found[i] = w.workload(all[i]) })
@@ -83,7 +83,7 @@ func (w *reportBuilder) workload(o podOwner) []findings.Finding {
 	if o.err != nil {
 		return []findings.Finding{unchecked("", findings.Location{}, o.err.Error())}
 	}
-	if o.number("replicas") == 0 {
+	if o.intParam("replicas") == 0 {
 		return nil
 	}
 	var out []findings.Finding

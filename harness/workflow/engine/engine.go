@@ -113,10 +113,10 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 		return out, r.markUnreadable(out, err)
 	}
 	if err := WriteReports(dir, out.Run); err != nil {
-		r.progressf("%s, and no report of it: %v", report.Summarize(out.Run.Verdict).PlainText(), err)
+		r.progressf("%s, and no report of it: %v", report.ResultLabelsOf(out.Run.Verdict).PlainText(), err)
 		return out, err
 	}
-	r.progressf("%s: see %s", report.Summarize(out.Run.Verdict).PlainText(), dir.FilePath(HTMLFile))
+	r.progressf("%s: see %s", report.ResultLabelsOf(out.Run.Verdict).PlainText(), dir.FilePath(HTMLFile))
 	return out, dir.LinkLatest()
 }
 
@@ -154,7 +154,7 @@ func (r *run) markUnreadable(out *RunResult, cause error) error {
 		cause = fmt.Errorf("%w; and so %w", r.fault, cause)
 	}
 	v := judge.UnreadableVerdict(r.header(), cause.Error())
-	out.Run = report.RunData{Header: r.header(), Verdict: v, Changed: changedParams(r.header())}
+	out.Run = report.RunData{Header: r.header(), Verdict: v, ChangedParams: changedParams(r.header())}
 	_ = WriteReports(out.Dir, out.Run) // return the verdict even if the disk is full
 	return nil
 }

@@ -131,7 +131,7 @@ func judgeStream(in io.Reader, predict PredictFunc) (report.RunData, error) {
 		return report.RunData{}, err
 	}
 	return report.RunData{
-		Header: r.Header, Verdict: verdict, Changed: changedParams(r.Header), Prediction: prediction, SeriesSet: set,
+		Header: r.Header, Verdict: verdict, ChangedParams: changedParams(r.Header), Prediction: prediction, SeriesSet: set,
 		DecisiveParams: sync.OnceValue(func() []judge.DecisiveParam { return decisiveParams(r.Header, prediction) }), // both the HTML and the text report use it
 	}, nil
 }
@@ -143,9 +143,9 @@ func WriteReports(dir RunDir, run report.RunData) error {
 		name   string
 		render func(io.Writer) error
 	}{
-		{VerdictFile, func(w io.Writer) error { return report.JSON(w, run.Verdict) }},
-		{JUnitFile, func(w io.Writer) error { return report.JUnit(w, []judge.Verdict{run.Verdict}) }},
-		{HTMLFile, func(w io.Writer) error { return report.HTML(w, run) }},
+		{VerdictFile, func(w io.Writer) error { return report.WriteVerdictJSON(w, run.Verdict) }},
+		{JUnitFile, func(w io.Writer) error { return report.WriteRunsJUnit(w, []judge.Verdict{run.Verdict}) }},
+		{HTMLFile, func(w io.Writer) error { return report.WriteRunHTML(w, run) }},
 	} {
 		var text strings.Builder
 		if err := file.render(&text); err != nil {

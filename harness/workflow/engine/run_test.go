@@ -95,7 +95,7 @@ func wantSameVerdict(t *testing.T, out *engine.RunResult) {
 		t.Fatal(err)
 	}
 	var now bytes.Buffer
-	if err := report.JSON(&now, again.Verdict); err != nil {
+	if err := report.WriteVerdictJSON(&now, again.Verdict); err != nil {
 		t.Fatal(err)
 	}
 	then, err := os.ReadFile(out.Dir.FilePath(engine.VerdictFile))

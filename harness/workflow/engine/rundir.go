@@ -54,7 +54,7 @@ func (d RunDir) openRecording() (fs.File, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return f, err
 	}
-	if carried, missing := results.Open(d.FilePath(RecordingFile)); missing == nil {
+	if carried, missing := results.OpenEmbedded(d.FilePath(RecordingFile)); missing == nil {
 		return carried, nil
 	}
 	return nil, err

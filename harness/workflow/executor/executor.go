@@ -206,10 +206,10 @@ func (x *Executor) writePage(all []suite.Result) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		of.Runs = append(of.Runs, report.LinkedRun{RunData: r, Link: filepath.ToSlash(link)})
+		of.Runs = append(of.Runs, report.LinkedRun{RunData: r, ReportURL: filepath.ToSlash(link)})
 	}
 	var text bytes.Buffer
-	if err := report.CampaignHTML(&text, of); err != nil {
+	if err := report.WriteCampaignHTML(&text, of); err != nil {
 		return "", err
 	}
 	path := filepath.Join(dir, campaign.HTMLReportFile)

@@ -100,7 +100,7 @@ func (c selector) matches(h recording.Header) bool {
 // dirs returns the run directories of the source, ignoring its selectors. They are those of a
 // campaign, the path itself, or those in the path, in its runs directory or in its subdirectories.
 func (s source) dirs() ([]engine.RunDir, error) {
-	if _, err := os.Stat(s.path); err != nil && filepath.Clean(s.path) == results.Baselines {
+	if _, err := os.Stat(s.path); err != nil && filepath.Clean(s.path) == results.BaselinesDir {
 		return EmbeddedRecordings(), nil
 	}
 	in := cmp.Or(s.results, DefaultResultsDir)
@@ -171,7 +171,7 @@ func campaignRunDirs(m *campaign.Manifest, results string) ([]engine.RunDir, err
 // outside a checkout.
 func EmbeddedRecordings() []engine.RunDir {
 	var out []engine.RunDir
-	for _, dir := range results.EmbeddedRuns() {
+	for _, dir := range results.EmbeddedRunDirs() {
 		out = append(out, engine.RunDir(dir))
 	}
 	return out

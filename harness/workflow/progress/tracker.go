@@ -112,7 +112,7 @@ func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResul
 	if campaign.IsFinal(out.Run.Verdict.Outcome) {
 		p.durations.Add(c, took)
 	}
-	return report.Summarize(out.Run.Verdict).String()
+	return report.ResultLabelsOf(out.Run.Verdict).String()
 }
 
 // showsSteps reports whether a terminal shows every step too, as it does for small campaigns.

@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// A Confirmation is the result of running a fault's sequence of moves on a real controller.
-type Confirmation struct {
+// A FaultConfirmation is the result of running a fault's sequence of moves on a real controller.
+type FaultConfirmation struct {
 	Version string `json:"version"`
 	// Outcome is the run's outcome. Pass means that the controller behaved as predicted.
 	Outcome judge.Outcome `json:"outcome"`
@@ -27,7 +27,7 @@ type Confirmation struct {
 	ReportPath   string   `json:"report,omitempty"`
 }
 
-func (p Confirmation) String() string {
+func (p FaultConfirmation) String() string {
 	text := p.Version + ": as the model says"
 	switch p.Outcome {
 	case judge.Pass:
@@ -42,11 +42,11 @@ func (p Confirmation) String() string {
 	return text
 }
 
-// Confirm runs each fault's script on real controllers and adds the results to out. It returns exit
+// ConfirmFaults runs each fault's script on real controllers and adds the results to out. It returns exit
 // codes only for runs that decide nothing: a passing run confirms the fault, and a failing run
 // shows an error in the model.
-func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out *Result) ([]int, error) {
-	p, err := s.Plan(out.Faults)
+func (s *Search) ConfirmFaults(ctx context.Context, runPlan executor.RunPlanFunc, out *Result) ([]int, error) {
+	p, err := s.PlanFaultRuns(out.Faults)
 	if err != nil {
 		return nil, err
 	}
@@ -65,8 +65,8 @@ func (s *Search) Confirm(ctx context.Context, runPlan executor.RunPlanFunc, out 
 	return codes, nil
 }
 
-// Plan returns a plan with one cell for each fault and version, ordered by fault.
-func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
+// PlanFaultRuns returns a plan with one cell for each fault and version, ordered by fault.
+func (s *Search) PlanFaultRuns(all []Fault) (*plan.Plan, error) {
 	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
 	around := s.cell.ExpectedDurationSec - of.ExpectedDuration(s.params).Seconds()
 	for i, w := range all {
@@ -91,8 +91,8 @@ func (s *Search) Plan(all []Fault) (*plan.Plan, error) {
 	return out, nil
 }
 
-func (s *Search) confirmationFor(r suite.Result) Confirmation {
-	out := Confirmation{Version: r.Cell.Versions[s.component], Outcome: judge.Invalid}
+func (s *Search) confirmationFor(r suite.Result) FaultConfirmation {
+	out := FaultConfirmation{Version: r.Cell.Versions[s.component], Outcome: judge.Invalid}
 	if r.Err != nil {
 		out.Reasons = []string{r.Err.Error()}
 	}

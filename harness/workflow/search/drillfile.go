@@ -47,9 +47,9 @@ func (f *Options) CheckDrillFile() error {
 // drillSummary marks the drill files that a search wrote and may overwrite.
 const drillSummary = "what reckon search found"
 
-// WriteDrill saves the faults' move sequences as a drill in DrillFile, if that is set. Without
+// WriteDrillFile saves the faults' move sequences as a drill in DrillFile, if that is set. Without
 // faults it removes the file of an earlier search.
-func (s *Search) WriteDrill(all []Fault) error {
+func (s *Search) WriteDrillFile(all []Fault) error {
 	if s.DrillFile == "" {
 		return nil
 	}

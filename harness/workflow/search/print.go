@@ -8,18 +8,18 @@ import (
 	"reckon.dev/reckon/harness/report"
 )
 
-// Print writes the result as text.
-func (s *Search) Print(page *report.Printer, out Result) error {
-	page.Text("", s.heading())
+// PrintResult writes the result as text.
+func (s *Search) PrintResult(page *report.Printer, out Result) error {
+	page.PrintParagraph("", s.heading())
 	for _, note := range out.Notes {
-		page.Text("note: ", note)
+		page.PrintParagraph("note: ", note)
 	}
 	for i, w := range out.Faults {
-		page.Text("", "")
+		page.PrintParagraph("", "")
 		s.printFault(page, i+1, w)
 	}
-	page.Text("", "")
-	page.Text("", out.summary())
+	page.PrintParagraph("", "")
+	page.PrintParagraph("", out.summary())
 	return page.Err()
 }
 
@@ -30,22 +30,22 @@ func (s *Search) heading() string {
 }
 
 func (s *Search) printFault(page *report.Printer, n int, w Fault) {
-	page.Text(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")),
+	page.PrintParagraph(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")),
 		pluralize(w.moves, "move"), strings.Join(w.Moves, ", ")))
 	for _, text := range w.Descriptions {
-		page.Text("   ", text)
+		page.PrintParagraph("   ", text)
 	}
-	for _, text := range w.Citations {
-		page.Text("   decided by ", text)
+	for _, text := range w.SourceCitations {
+		page.PrintParagraph("   decided by ", text)
 	}
-	page.Text("   ", w.describeReleases())
+	page.PrintParagraph("   ", w.describeReleases())
 	if len(w.Workarounds) > 0 {
-		page.Text("   not with ", strings.Join(w.Workarounds, ", or "))
+		page.PrintParagraph("   not with ", strings.Join(w.Workarounds, ", or "))
 	}
 	for _, run := range w.Confirmations {
-		page.Text("   played on ", run.String())
+		page.PrintParagraph("   played on ", run.String())
 	}
-	page.Text("   ", s.reproduceCommand(w.Moves))
+	page.PrintParagraph("   ", s.reproduceCommand(w.Moves))
 }
 
 func pluralize(n int, noun string) string {
@@ -57,11 +57,11 @@ func pluralize(n int, noun string) string {
 
 // describeReleases lists the releases that have the fault.
 func (w Fault) describeReleases() string {
-	if w.NearestUnaffectedRange == "" {
+	if w.NearestUnaffectedReleases == "" {
 		first, _, _ := strings.Cut(w.AffectedReleases[0], "-")
 		return "on every release that the model knows, v" + first + " to v" + w.AffectedReleases[len(w.AffectedReleases)-1]
 	}
-	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.AffectedReleases, ", v"), w.NearestUnaffectedRange)
+	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.AffectedReleases, ", v"), w.NearestUnaffectedReleases)
 	if len(w.ExplainingSourceLines) > 0 {
 		out += ", because of " + strings.Join(w.ExplainingSourceLines, "; ")
 	}
@@ -95,7 +95,7 @@ func (f Result) summary() string {
 	if f.OmittedFaultCount > 0 {
 		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.OmittedFaultCount))
 	}
-	all := "all scripts of up to " + pluralize(f.ExhaustedMoveCount, "move")
+	all := "all scripts of up to " + pluralize(f.SearchedDepth, "move")
 	if f.AllStatesExplored {
 		all = "all scripts, however long"
 	}
@@ -109,7 +109,7 @@ func (f Result) summary() string {
 	if f.Interrupted {
 		out = append(out, "Interrupted.")
 	}
-	if len(f.ProblemsNotFound) > 0 && f.ExhaustedMoveCount > 0 {
+	if len(f.ProblemsNotFound) > 0 && f.SearchedDepth > 0 {
 		none := "None"
 		if len(f.Versions) > 1 {
 			none = "None that is new in " + f.Versions[1]

@@ -20,13 +20,13 @@ type Result struct {
 	UnmodeledVersions []string `json:"unread,omitempty"`
 	// Notes list assumptions about the manifest and the versions.
 	Notes []string `json:"notes,omitempty"`
-	// ExhaustedMoveCount is the length up to which all move sequences were simulated. StatesReached is the
+	// SearchedDepth is the length up to which all move sequences were simulated. StatesReached is the
 	// number of states that they reached. AllStatesExplored is set if longer sequences reach no
 	// further states.
-	ExhaustedMoveCount int  `json:"moves"`
-	StatesReached      int  `json:"states"`
-	AllStatesExplored  bool `json:"complete"`
-	Interrupted        bool `json:"interrupted,omitempty"`
+	SearchedDepth     int  `json:"moves"`
+	StatesReached     int  `json:"states"`
+	AllStatesExplored bool `json:"complete"`
+	Interrupted       bool `json:"interrupted,omitempty"`
 	// HitMemoryLimit is set if the search stopped before MaxMoves to save memory.
 	HitMemoryLimit bool    `json:"crowded,omitempty"`
 	Faults         []Fault `json:"faults"`
@@ -39,20 +39,20 @@ type Result struct {
 
 // A Fault is a sequence of moves that causes one or more problems in the model.
 type Fault struct {
-	Problems     []string `json:"what"`
-	Descriptions []string `json:"says"`
-	Citations    []string `json:"basis"`
-	Moves        []string `json:"script"`
+	Problems        []string `json:"what"`
+	Descriptions    []string `json:"says"`
+	SourceCitations []string `json:"basis"`
+	Moves           []string `json:"script"`
 	// AffectedReleases lists the release ranges that have the fault. NearestUnaffectedRange is the nearest
 	// range without it, and ExplainingSourceLines lists the upstream source lines that explain the
 	// difference.
-	AffectedReleases       []string `json:"on"`
-	NearestUnaffectedRange string   `json:"not,omitempty"`
-	ExplainingSourceLines  []string `json:"because,omitempty"`
+	AffectedReleases          []string `json:"on"`
+	NearestUnaffectedReleases string   `json:"not,omitempty"`
+	ExplainingSourceLines     []string `json:"because,omitempty"`
 	// Workarounds are settings, as NAME=VALUE, each of which avoids the fault on its own.
 	Workarounds []string `json:"safe,omitempty"`
 	// Confirmations are the results on the real controller, one for each version.
-	Confirmations []Confirmation `json:"played,omitempty"`
+	Confirmations []FaultConfirmation `json:"played,omitempty"`
 
 	// moves counts the script's moves, excluding waits. occursWith reports whether the fault also
 	// occurs with other parameters.
@@ -64,7 +64,7 @@ type Fault struct {
 func (s *Search) Run(ctx context.Context) Result {
 	out := s.target.find(ctx, s)
 	out.Versions, out.ProblemsNotFound = s.versions, slices.Sorted(maps.Keys(s.limits))
-	out.HitMemoryLimit = out.ExhaustedMoveCount < s.MaxMoves && !out.AllStatesExplored && ctx.Err() == nil
+	out.HitMemoryLimit = out.SearchedDepth < s.MaxMoves && !out.AllStatesExplored && ctx.Err() == nil
 	out.UnmodeledVersions = slices.DeleteFunc(slices.Clone(s.versions), s.isModeled)
 	for _, version := range s.versions {
 		if note := scenario.UnconfirmedNote(s.component, scenario.ModelVersion(version)); note != "" && !slices.Contains(out.Notes, note) {

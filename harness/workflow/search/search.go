@@ -36,11 +36,11 @@ type Options struct {
 	DrillFile string
 }
 
-// RolloutGuards returns the names that Options.Guards accepts for a Rollout.
-func RolloutGuards() []string { return rolloutTarget().names() }
+// RolloutGuardNames returns the names that Options.Guards accepts for a Rollout.
+func RolloutGuardNames() []string { return rolloutTarget().names() }
 
-// WorkloadGuards returns the names that Options.Guards accepts for a Deployment or a StatefulSet.
-func WorkloadGuards() []string { return workloadTarget(nil).names() }
+// WorkloadGuardNames returns the names that Options.Guards accepts for a Deployment or a StatefulSet.
+func WorkloadGuardNames() []string { return workloadTarget(nil).names() }
 
 // limits returns the limit of each problem to look for.
 func (f *Options) limits(q target) (map[string]float64, error) {

@@ -80,10 +80,10 @@ func findInRollout(ctx context.Context, s *Search) Result {
 	} else {
 		result = r.CompareWithRelease(ctx, rulesOf(s.latest()), s.MaxMoves)
 	}
-	out := Result{ExhaustedMoveCount: result.DepthSearched, StatesReached: result.StatesVisited,
+	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
 		AllStatesExplored: result.Exhaustive, Faults: []Fault{}}
 	for _, f := range result.Faults {
-		w := Fault{NearestUnaffectedRange: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
+		w := Fault{NearestUnaffectedReleases: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
 			Moves: lists.Map(f.Script, rollout.ScriptMove.String), moves: f.MoveCount()}
 		// A difference between two releases cannot be evaluated on one of them.
 		if slices.ContainsFunc(f.Violations, func(one rolloutsearch.Violation) bool { return one.ID != rolloutsearch.ViolationDiverges }) {
@@ -108,7 +108,7 @@ func rulesOf(version string) rollouts.Rules {
 func (w *Fault) add(what, description string, basis ...rollouts.Basis) {
 	w.Problems = lists.Unique(append(w.Problems, what))
 	w.Descriptions = lists.Unique(append(w.Descriptions, description))
-	w.Citations = lists.Unique(append(w.Citations, formatBasis(basis...)...))
+	w.SourceCitations = lists.Unique(append(w.SourceCitations, formatBasis(basis...)...))
 }
 
 func workloadTarget(of scenario.Scenario) target {
@@ -120,7 +120,7 @@ func workloadTarget(of scenario.Scenario) target {
 func findInWorkload(ctx context.Context, s *Search) Result {
 	search := scripted.Search{Params: s.params, FaultLimits: s.limits, Releases: lists.Map(s.versions, scenario.ModelVersion)}
 	result := search.Run(ctx, s.MaxMoves)
-	out := Result{ExhaustedMoveCount: result.DepthSearched, StatesReached: result.StatesVisited,
+	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
 		AllStatesExplored: result.Exhausted, Faults: []Fault{}}
 	if key, err := scenario.Evaluate(s.scenario, s.params, scenario.Input{Versions: s.cell.Versions}); err == nil {
 		out.Notes = key.Notes
@@ -133,7 +133,7 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 			w.occursWith = func(params any) bool {
 				return scripted.Search{Params: params, Releases: search.Releases, FaultLimits: s.limits}.HasFault(what, f.ShortestMoves)
 			}
-			w.AffectedReleases, w.NearestUnaffectedRange = affectedReleases(search, what, f.ShortestMoves)
+			w.AffectedReleases, w.NearestUnaffectedReleases = affectedReleases(search, what, f.ShortestMoves)
 			i, out.Faults = len(out.Faults), append(out.Faults, w)
 		}
 		out.Faults[i].add(what, search.DescribeFault(what, f.ShortestMoves), f.Finding.SourceRef)

@@ -54,10 +54,10 @@ type bisection struct {
 
 // BisectResult is the outcome of a bisection.
 type BisectResult struct {
-	Component   string  `json:"component"`
-	GoodVersion string  `json:"good"`
-	BadVersion  string  `json:"bad"`
-	Trials      []Trial `json:"trials"`
+	Component   string       `json:"component"`
+	GoodVersion string       `json:"good"`
+	BadVersion  string       `json:"bad"`
+	Steps       []BisectStep `json:"trials"`
 	// FirstDifferentVersion is the first release that differs from the good one, and LastSameVersion is
 	// the last that does not. UndecidedVersions lists the releases between them that could not be
 	// decided.
@@ -70,8 +70,8 @@ type BisectResult struct {
 	ExitCode        int      `json:"exitCode"`
 }
 
-// A Trial is the comparison of one release with the good one.
-type Trial struct {
+// A BisectStep is the comparison of one release with the good one.
+type BisectStep struct {
 	Version string         `json:"version"`
 	Result  bisect.Outcome `json:"answer"`
 	Reason  string         `json:"why"`
@@ -159,7 +159,7 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 		return nil, exit.UsageError(err)
 	}
 	versions, err := releasesInRange(ctx, f)
-	result := BisectResult{Component: f.Component, GoodVersion: f.GoodVersion, BadVersion: f.BadVersion, Trials: []Trial{}}
+	result := BisectResult{Component: f.Component, GoodVersion: f.GoodVersion, BadVersion: f.BadVersion, Steps: []BisectStep{}}
 	return &bisection{BisectOptions: f, drill: d, versions: versions, result: result}, err
 }
 
@@ -292,7 +292,7 @@ func (s *bisection) tryVersion(ctx context.Context, version string) (bisect.Outc
 
 // recordTrial adds a trial to the result and prints it immediately.
 func (s *bisection) recordTrial(version string, outcome bisect.Outcome, why string) {
-	s.result.Trials = append(s.result.Trials, Trial{version, outcome, why})
+	s.result.Steps = append(s.result.Steps, BisectStep{version, outcome, why})
 	fmt.Fprintf(s.Out, "%-10s %s: %s\n", version, outcome, report.Sanitize(why))
 }
 

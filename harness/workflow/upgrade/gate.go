@@ -30,41 +30,41 @@ type Gate struct {
 	ManifestsPath string
 	// BaselinesDir is a directory of recordings to use instead of running the old version.
 	BaselinesDir string
-	// SearchCellCount is the number of move sequences, found by searching the model for faults, to add to
+	// MaxSearchedScripts is the number of move sequences, found by searching the model for faults, to add to
 	// the gate as cells.
-	SearchCellCount int
+	MaxSearchedScripts int
 }
 
 // GateRuns are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
 type GateRuns [3][]report.RunData
 
-// DecideFunc evaluates and prints a gate's runs, and returns the command's error. codes are the
+// GateDecisionFunc evaluates and prints a gate's runs, and returns the command's error. codes are the
 // exit codes that no verdict implies.
-type DecideFunc func(g *Gate, sides GateRuns, codes []int) error
+type GateDecisionFunc func(g *Gate, sides GateRuns, codes []int) error
 
 // Run runs the gate's plans as a new campaign and calls decide.
-func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide DecideFunc) error {
-	joined, _ := p.Join(f)
+func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide GateDecisionFunc) error {
+	joined, _ := p.Combined(f)
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
-		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.SearchCellCount}
+		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts}
 	s := x.StartGate(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
 	return f.runSuite(ctx, x, p, s, decide)
 }
 
 // ResumeGate runs what remains of a gate's campaign and calls decide with all of its runs.
-func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide DecideFunc) error {
+func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide GateDecisionFunc) error {
 	var g *Gate
 	var p GatePlan
 	s, err := x.ResumeGate(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
 		g = &Gate{
 			Overrides: c.ResumeOverrides(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
 			NewVersion:    c.Gate.NewVersion,
-			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, SearchCellCount: c.Gate.SearchCellCount,
+			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, MaxSearchedScripts: c.Gate.SearchCellCount,
 		}
 		if p, err = g.Plan(ctx); err != nil {
 			return nil, err
 		}
-		joined, _ = p.Join(g)
+		joined, _ = p.Combined(g)
 		return joined, nil
 	})
 	if err != nil {
@@ -74,7 +74,7 @@ func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide D
 }
 
 // runSuite loads the baselines, runs s, and groups the runs for decide.
-func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s *suite.Suite, decide DecideFunc) error {
+func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s *suite.Suite, decide GateDecisionFunc) error {
 	var sides GateRuns
 	if f.BaselinesDir != "" {
 		var err error
@@ -84,7 +84,7 @@ func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s
 		warnOfOtherKubernetes(x.Stderr, sides[0], p.old)
 	}
 	return x.RunGate(ctx, s, func(all []suite.Result, codes []int) error {
-		joined, of := p.Join(f)
+		joined, of := p.Combined(f)
 		for _, r := range all {
 			side := of[slices.IndexFunc(joined.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name })]
 			runs, _ := executor.JudgedRuns([]suite.Result{r})
@@ -108,9 +108,9 @@ func warnOfOtherKubernetes(stderr io.Writer, runs []report.RunData, p *plan.Plan
 	}
 }
 
-// LoadRecorded loads the runs of both versions and of the upgrade from dir. All of them must have
+// LoadRecordedRuns loads the runs of both versions and of the upgrade from dir. All of them must have
 // been recorded.
-func (f *Gate) LoadRecorded(ctx context.Context, dir string, p GatePlan) (sides GateRuns, err error) {
+func (f *Gate) LoadRecordedRuns(ctx context.Context, dir string, p GatePlan) (sides GateRuns, err error) {
 	for i, side := range []struct {
 		version string
 		of      *plan.Plan

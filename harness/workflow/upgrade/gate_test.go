@@ -30,9 +30,9 @@ func TestGatesFindTheSameRecordingsWithoutACheckout(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := runsOfCells(t, filepath.Join("../../..", results.Baselines), p.old)
+			want := runsOfCells(t, filepath.Join("../../..", results.BaselinesDir), p.old)
 			// This relative path does not exist here, so the embedded recordings are used.
-			if got := runsOfCells(t, results.Baselines, p.old); len(want) == 0 || !slices.Equal(got, want) {
+			if got := runsOfCells(t, results.BaselinesDir, p.old); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("carried:\n%s\nin a checkout:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
 		})
@@ -48,7 +48,7 @@ func TestAGateOfAControllerRunsOnOneKubernetes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, _ := p.Join(f)
+		all, _ := p.Combined(f)
 		for _, c := range all.Cells {
 			if got := c.Versions["kubernetes"]; got != want {
 				t.Errorf("%s runs on %s, want %s", c.Name, got, want)

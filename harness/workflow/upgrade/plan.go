@@ -23,9 +23,9 @@ type GatePlan struct {
 	old, new, upgrades *plan.Plan
 }
 
-// Join merges the plans into one. For each cell it also returns the index in GateRuns of the plan
+// Combined merges the plans into one. For each cell it also returns the index in GateRuns of the plan
 // that the cell came from.
-func (p GatePlan) Join(f *Gate) (*plan.Plan, []int) {
+func (p GatePlan) Combined(f *Gate) (*plan.Plan, []int) {
 	if f.BaselinesDir != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill}
 	}
@@ -45,7 +45,7 @@ func moveToFront[T any](all []T, i int) []T {
 func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 	return exit.Interruptible(ctx, func() (GatePlan, error) {
 		p, err := f.makePlan()
-		if err == nil && f.SearchCellCount != 0 {
+		if err == nil && f.MaxSearchedScripts != 0 {
 			err = f.addSearchCells(ctx, p)
 		}
 		return p, exit.UsageError(err)
@@ -146,16 +146,16 @@ const gateSearchMoves = 4
 // addSearchCells searches for scripts whose result differs between the versions, and adds them as
 // cells to the plans of both.
 func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
-	if f.Component != scenario.ArgoRollouts || f.SearchCellCount < 0 {
+	if f.Component != scenario.ArgoRollouts || f.MaxSearchedScripts < 0 {
 		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
 	}
 	o := plan.Overrides{RolloutPath: f.RolloutPath, KubernetesVersion: f.KubernetesVersion, Repetitions: f.Repetitions}
 	s, err := search.New(ctx, &search.Options{Overrides: o, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
-		MaxMoves: gateSearchMoves, MaxFaults: f.SearchCellCount})
+		MaxMoves: gateSearchMoves, MaxFaults: f.MaxSearchedScripts})
 	if err != nil {
 		return err
 	}
-	found, err := s.Plan(s.Run(ctx).Faults)
+	found, err := s.PlanFaultRuns(s.Run(ctx).Faults)
 	if err != nil {
 		return err
 	}

@@ -25,12 +25,12 @@ type Catalogue struct {
 	KubernetesVersions []string `json:"kubernetes,omitempty"`
 	// Drills lists the drills to include.
 	Drills []string `json:"drills"`
-	// KeyClaims lists the IDs of each scenario's most informative claims.
-	KeyClaims map[string][]string `json:"tells"`
+	// KeyClaimsByScenario lists the IDs of each scenario's most informative claims.
+	KeyClaimsByScenario map[string][]string `json:"tells"`
 	// CoverageCases lists the behaviors that the drills should cover.
 	CoverageCases []CoverageCase `json:"situations"`
-	// Disagreements explains each difference between a recording and its prediction.
-	Disagreements []Explanation `json:"disagreements,omitempty"`
+	// ExplainedMismatches explains each difference between a recording and its prediction.
+	ExplainedMismatches []MismatchExplanation `json:"disagreements,omitempty"`
 
 	source string
 	tables []table
@@ -45,8 +45,8 @@ type CoverageCase struct {
 	NotCovered string `json:"lacks,omitempty"`
 }
 
-// Explanation gives the reason why some recordings differ from their prediction.
-type Explanation struct {
+// MismatchExplanation gives the reason why some recordings differ from their prediction.
+type MismatchExplanation struct {
 	Drill string   `json:"drill"`
 	Cells []string `json:"cells"`
 	// ClaimAndGuardIDs lists the claims and guards that differ.
@@ -79,7 +79,7 @@ func Load(source string, text []byte) (*Catalogue, error) {
 			return nil, err
 		}
 	}
-	for i, e := range c.Disagreements {
+	for i, e := range c.ExplainedMismatches {
 		if err := c.checkExplanation(e, doc.Root().Find("disagreements").Index(i)); err != nil {
 			return nil, err
 		}
@@ -102,7 +102,7 @@ func (c *Catalogue) checkCase(s CoverageCase, at strictyaml.Node) error {
 	return nil
 }
 
-func (c *Catalogue) checkExplanation(e Explanation, at strictyaml.Node) error {
+func (c *Catalogue) checkExplanation(e MismatchExplanation, at strictyaml.Node) error {
 	if len(e.Cells) == 0 || len(e.ClaimAndGuardIDs) == 0 || e.Reason == "" || e.UpstreamSource == "" {
 		return at.Errorf("expected cells, of, why and source")
 	}
@@ -131,7 +131,7 @@ func (c *Catalogue) checkKeyClaims(at strictyaml.Node) error {
 			names = append(names, r.scenario)
 		}
 	}
-	for name := range c.KeyClaims {
+	for name := range c.KeyClaimsByScenario {
 		if !slices.Contains(names, name) {
 			return at.Find(name).Errorf("no drill of the catalogue has the scenario %s%s", name, suggest.DidYouMean(name, names))
 		}

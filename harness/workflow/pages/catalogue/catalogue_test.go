@@ -213,7 +213,7 @@ situations: []
 // Links use the anchors of the track record's headings.
 func TestRowsLinkToIssues(t *testing.T) {
 	t.Parallel()
-	issues, err := trackrecord.Load("issues.yaml", []byte(`issues:
+	issues, err := trackrecord.LoadIssues("issues.yaml", []byte(`issues:
 - url: https://github.com/argoproj/argo-rollouts/pull/3941
   about: all traffic to one pod
   bad: all
@@ -242,6 +242,6 @@ func page(t *testing.T, list string, recorded []trackrecord.Baseline, issues ...
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	err = c.Write(&out, recorded, issues)
+	err = c.WriteMarkdown(&out, recorded, issues)
 	return out.String(), err
 }

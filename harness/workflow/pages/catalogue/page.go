@@ -40,9 +40,9 @@ type page struct {
 	issues []trackrecord.Issue
 }
 
-// Write writes the catalogue as Markdown, with links to the issues that its cells reproduce. It
+// WriteMarkdown writes the catalogue as Markdown, with links to the issues that its cells reproduce. It
 // fails if a mismatch has no explanation or an explanation has no mismatch.
-func (c *Catalogue) Write(w io.Writer, recorded []trackrecord.Baseline, issues []trackrecord.Issue) error {
+func (c *Catalogue) WriteMarkdown(w io.Writer, recorded []trackrecord.Baseline, issues []trackrecord.Issue) error {
 	p := page{c, map[string]rowResults{}, issues}
 	for _, t := range c.tables {
 		for _, r := range t.rows {
@@ -81,7 +81,7 @@ func key(t table, r row) string { return t.drill + "/" + r.name }
 // checkKeyClaimsExist rejects key claims that no cell of their scenario has.
 func (p page) checkKeyClaimsExist() error {
 	var errs []error
-	for name, ids := range p.KeyClaims {
+	for name, ids := range p.KeyClaimsByScenario {
 		made := rowResults{}
 		for _, l := range p.lines {
 			if l[0].cell.Scenario == name {
@@ -102,7 +102,7 @@ func (p page) checkKeyClaimsExist() error {
 func (p page) checkExplanations() error {
 	var errs []error
 	explained := map[string]bool{}
-	for _, e := range p.Disagreements {
+	for _, e := range p.ExplainedMismatches {
 		for _, cell := range e.Cells {
 			for _, id := range e.ClaimAndGuardIDs {
 				explained[e.Drill+"/"+cell+"/"+id] = true
@@ -124,7 +124,7 @@ func (p page) checkExplanations() error {
 			}
 		}
 	}
-	for _, e := range p.Disagreements {
+	for _, e := range p.ExplainedMismatches {
 		for _, cell := range e.Cells {
 			for _, id := range e.ClaimAndGuardIDs {
 				if explained[e.Drill+"/"+cell+"/"+id] {
@@ -149,7 +149,7 @@ func (p page) summary(b *strings.Builder) {
 }
 
 func (p page) differ(l rowResults) bool {
-	return len(l.distinguishingIDs(p.KeyClaims[l[0].cell.Scenario])) > 0
+	return len(l.distinguishingIDs(p.KeyClaimsByScenario[l[0].cell.Scenario])) > 0
 }
 
 // section holds the rows of one scenario.
@@ -190,7 +190,8 @@ func (p page) index(b *strings.Builder, sections []section) {
 	trackrecord.WriteTableHeader(b, "Scenario", "What it does", "Cells", "Versions differ in")
 	for _, s := range sections {
 		differ := lists.Count(s.lines, p.differ)
-		trackrecord.WriteRow(b, fmt.Sprintf("[%s](#%s)", s.scenario, s.scenario), s.summary(), fmt.Sprint(len(s.rows)), fmt.Sprint(differ))
+		trackrecord.WriteTableRow(b, fmt.Sprintf("[%s](#%s)", s.scenario, s.scenario), s.summary(),
+			fmt.Sprint(len(s.rows)), fmt.Sprint(differ))
 	}
 }
 
@@ -208,11 +209,11 @@ func (p page) section(b *strings.Builder, s section) {
 	fmt.Fprintf(b, "\n## %s\n\n%s Recordings: %s.\n\n", s.scenario, sentence(s.summary()), strings.Join(recorded, ", "))
 	trackrecord.WriteTableHeader(b, "Cell", "Versions", "What they do")
 	for i, name := range s.rows {
-		l, keyClaims := s.lines[i], p.KeyClaims[s.scenario]
+		l, keyClaims := s.lines[i], p.KeyClaimsByScenario[s.scenario]
 		apart := l.distinguishingIDs(keyClaims)
 		name += p.issueLinks(l)
 		for _, a := range l.groups(apart) {
-			trackrecord.WriteRow(b, name, a.versions(p.Component, len(l)), a.describe(lists.Unique(slices.Concat(keyClaims, apart))))
+			trackrecord.WriteTableRow(b, name, a.versions(p.Component, len(l)), a.describe(lists.Unique(slices.Concat(keyClaims, apart))))
 			name = "" // only on the row's first line
 		}
 	}
@@ -241,13 +242,13 @@ func sentence(summary string) string {
 // differences writes the explanations.
 func (p page) differences(b *strings.Builder) {
 	b.WriteString("\n## Where they differ\n\n")
-	if len(p.Disagreements) == 0 {
+	if len(p.ExplainedMismatches) == 0 {
 		b.WriteString("Nowhere: every committed recording is as predicted.\n")
 		return
 	}
 	trackrecord.WriteTableHeader(b, "Cells", "Of", "Why", "Source")
-	for _, e := range p.Disagreements {
-		trackrecord.WriteRow(b, trackrecord.EscapeTableCell(strings.Join(e.Cells, "; ")+" of "+e.Drill),
+	for _, e := range p.ExplainedMismatches {
+		trackrecord.WriteTableRow(b, trackrecord.EscapeTableCell(strings.Join(e.Cells, "; ")+" of "+e.Drill),
 			trackrecord.EscapeTableCell(strings.Join(e.ClaimAndGuardIDs, ", ")),
 			trackrecord.EscapeTableCell(e.Reason), "`"+trackrecord.EscapeTableCell(e.UpstreamSource)+"`")
 	}
@@ -261,7 +262,7 @@ func (p page) coverage(b *strings.Builder) {
 	b.WriteString("\n## By situation\n\n")
 	trackrecord.WriteTableHeader(b, "Situation", "Cells", "Not covered")
 	for _, s := range p.CoverageCases {
-		trackrecord.WriteRow(b, trackrecord.EscapeTableCell(s.Description), cmp.Or(listByScenario(s.CoveringRows), "none"),
+		trackrecord.WriteTableRow(b, trackrecord.EscapeTableCell(s.Description), cmp.Or(listByScenario(s.CoveringRows), "none"),
 			trackrecord.EscapeTableCell(s.NotCovered))
 	}
 }

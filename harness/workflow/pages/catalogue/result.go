@@ -21,7 +21,7 @@ type cellResult struct {
 }
 
 func resultOf(c plan.Cell, recorded []trackrecord.Baseline) (cellResult, error) {
-	s := cellResult{cell: c, runs: trackrecord.BaselinesOf(c, recorded)}
+	s := cellResult{cell: c, runs: trackrecord.BaselinesForCell(c, recorded)}
 	if len(s.runs) == 0 {
 		v, err := trackrecord.PredictedVerdict(c)
 		s.representative.Verdict = v

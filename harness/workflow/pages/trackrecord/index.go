@@ -43,9 +43,9 @@ const indexTail = `
 - A recording whose drill or cell is gone is to be deleted: a test names it.
 `
 
-// WriteIndex writes a Markdown index of the recordings. It fails if a recording's cell is no longer
+// WriteRecordingIndex writes a Markdown index of the recordings. It fails if a recording's cell is no longer
 // in its drill.
-func WriteIndex(w io.Writer, recorded []Baseline) error {
+func WriteRecordingIndex(w io.Writer, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(indexHead)
 	WriteTableHeader(&b, "Folder", "Drill", "Recordings", "As predicted")
@@ -66,7 +66,7 @@ func WriteIndex(w io.Writer, recorded []Baseline) error {
 			}
 		}
 		held := lists.Count(byDrill[drill], func(r Baseline) bool { return r.Verdict.Outcome == judge.Pass })
-		WriteRow(&b, fmt.Sprintf("[%s](%s)", drill, drill), EscapeTableCell(d.Metadata.Summary),
+		WriteTableRow(&b, fmt.Sprintf("[%s](%s)", drill, drill), EscapeTableCell(d.Metadata.Summary),
 			fmt.Sprint(len(byDrill[drill])), fmt.Sprint(held))
 	}
 	b.WriteString(indexTail)

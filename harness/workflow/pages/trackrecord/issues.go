@@ -32,15 +32,15 @@ type IssueCell struct {
 	// KubernetesVersion overrides the drill's version, which then appears in the cell's name.
 	KubernetesVersion string `json:"kubernetes,omitempty"`
 	Cell              string `json:"cell"`
-	// ResultIDs lists the IDs of the claims and guards to display.
-	ResultIDs []string `json:"shows"`
+	// ClaimAndGuardIDs lists the IDs of the claims and guards to display.
+	ClaimAndGuardIDs []string `json:"shows"`
 
 	// cell is set by Load.
 	cell plan.Cell
 }
 
-// Load reads the list of issues. Errors name the source and the line.
-func Load(source string, text []byte) ([]Issue, error) {
+// LoadIssues reads the list of issues. Errors name the source and the line.
+func LoadIssues(source string, text []byte) ([]Issue, error) {
 	doc, err := strictyaml.Parse(source, text)
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func Load(source string, text []byte) ([]Issue, error) {
 			if run.cell, err = plans.cell(*run); err != nil {
 				return nil, at.Find("runs").Index(j).Errorf("%v", err)
 			}
-			if len(run.ResultIDs) == 0 {
+			if len(run.ClaimAndGuardIDs) == 0 {
 				return nil, at.Find("runs").Index(j).Errorf("shows is missing: which claims and guards are about the issue?")
 			}
 		}

@@ -7,13 +7,13 @@ func EscapeTableCell(text string) string {
 	return strings.NewReplacer("|", `\|`, "\n", " ").Replace(text)
 }
 
-// WriteRow writes one row of a Markdown table. It does not escape the cells.
-func WriteRow(b *strings.Builder, cells ...string) {
+// WriteTableRow writes one row of a Markdown table. It does not escape the cells.
+func WriteTableRow(b *strings.Builder, cells ...string) {
 	b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
 }
 
 // WriteTableHeader writes the column titles of a Markdown table and the separator below them.
 func WriteTableHeader(b *strings.Builder, titles ...string) {
-	WriteRow(b, titles...)
+	WriteTableRow(b, titles...)
 	b.WriteString("|" + strings.Repeat(" --- |", len(titles)) + "\n")
 }

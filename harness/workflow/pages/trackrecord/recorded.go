@@ -15,8 +15,8 @@ type Baseline struct {
 	Verdict judge.Verdict
 }
 
-// BaselinesOf returns the recordings of a cell, sorted by repetition.
-func BaselinesOf(c plan.Cell, recorded []Baseline) []Baseline {
+// BaselinesForCell returns the recordings of a cell, sorted by repetition.
+func BaselinesForCell(c plan.Cell, recorded []Baseline) []Baseline {
 	var out []Baseline
 	for _, r := range recorded {
 		if v := r.Verdict; v.Drill == c.Drill && v.Cell == c.Name && v.Scenario == c.Scenario && sameVersions(c, v) {

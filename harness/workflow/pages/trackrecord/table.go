@@ -25,14 +25,14 @@ Made of [public-issues.yaml](public-issues.yaml) and of the verdicts in [baselin
 // NotRunLabel is the text shown for a cell without a committed recording.
 const NotRunLabel = "not run"
 
-// Write writes the issues and their cells as Markdown. Cells without a recording are marked
+// WriteIssuesPage writes the issues and their cells as Markdown. Cells without a recording are marked
 // NotRunLabel.
-func Write(w io.Writer, issues []Issue, recorded []Baseline) error {
+func WriteIssuesPage(w io.Writer, issues []Issue, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(head)
 	WriteTableHeader(&b, "Report", "What happens")
 	for _, issue := range issues {
-		WriteRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeTableCell(issue.Summary))
+		WriteTableRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeTableCell(issue.Summary))
 	}
 	for _, issue := range issues {
 		if err := issue.write(&b, recorded); err != nil {
@@ -61,7 +61,7 @@ func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
 		if err != nil {
 			return fmt.Errorf("cell %s: %w", run.Cell, err)
 		}
-		WriteRow(b, EscapeTableCell(run.cell.Name), observed)
+		WriteTableRow(b, EscapeTableCell(run.cell.Name), observed)
 		command, err := ReproduceCommand(run.cell)
 		if err != nil {
 			return fmt.Errorf("cell %s: %w", run.Cell, err)
@@ -75,16 +75,16 @@ func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
 // describe returns a cell's observed results with a link to the recording, or its prediction if it
 // was not run.
 func (r IssueCell) describe(recorded []Baseline) (string, error) {
-	runs := BaselinesOf(r.cell, recorded)
+	runs := BaselinesForCell(r.cell, recorded)
 	if len(runs) == 0 {
 		predicted, err := PredictedVerdict(r.cell)
 		if err != nil {
 			return "", err
 		}
-		parts, err := describeResults(predicted, r.ResultIDs, false)
+		parts, err := describeResults(predicted, r.ClaimAndGuardIDs, false)
 		return strings.Join(append([]string{NotRunLabel}, parts...), "; "), err
 	}
-	parts, err := describeResults(runs[0].Verdict, r.ResultIDs, true)
+	parts, err := describeResults(runs[0].Verdict, r.ClaimAndGuardIDs, true)
 	return strings.Join(append(parts, link(runs)), "; "), err
 }
 

@@ -43,7 +43,7 @@ func TestLoadValidatesIssues(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			_, err := trackrecord.Load("x.yaml", []byte(c.text))
+			_, err := trackrecord.LoadIssues("x.yaml", []byte(c.text))
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.HasPrefix(err.Error(), c.want)) {
 				t.Errorf("\n got %v\nwant %s", err, c.want)
 			}
@@ -88,12 +88,12 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			issues, err := trackrecord.Load("x.yaml", []byte(c.list))
+			issues, err := trackrecord.LoadIssues("x.yaml", []byte(c.list))
 			if err != nil {
 				t.Fatal(err)
 			}
 			var out bytes.Buffer
-			if err := trackrecord.Write(&out, issues, c.recorded); err != nil {
+			if err := trackrecord.WriteIssuesPage(&out, issues, c.recorded); err != nil {
 				t.Fatal(err)
 			}
 			if !strings.Contains(out.String(), c.want) {
@@ -105,12 +105,12 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 
 func TestUnknownClaimIsAnError(t *testing.T) {
 	t.Parallel()
-	issues, err := trackrecord.Load("x.yaml", []byte(strings.Replace(runs, "exposure,", "exposition,", 1)))
+	issues, err := trackrecord.LoadIssues("x.yaml", []byte(strings.Replace(runs, "exposure,", "exposition,", 1)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, runs := range [][]trackrecord.Baseline{nil, {recorded("v1.8.2", 1)}} {
-		if err := trackrecord.Write(&bytes.Buffer{}, issues, runs); err == nil ||
+		if err := trackrecord.WriteIssuesPage(&bytes.Buffer{}, issues, runs); err == nil ||
 			!strings.Contains(err.Error(), `has no claim or guard "exposition"`) {
 			t.Errorf("%d recordings: %v", len(runs), err)
 		}
