@@ -46,23 +46,26 @@ func reservePorts(n int) ([]*reservation, error) {
 	// Choose at random, so that a client of a deleted cluster does not reach the next cluster on
 	// the same port.
 	rand.Shuffle(len(candidates), func(i, j int) { candidates[i], candidates[j] = candidates[j], candidates[i] })
+	return reserveAmong(candidates, n)
+}
+
+// reserveAmong reserves the first n free ports in candidates. On error it reserves none.
+func reserveAmong(candidates []int, n int) ([]*reservation, error) {
 	var got []*reservation
-	for _, port := range candidates {
-		if len(got) == n {
-			return got, nil
+	for i := 0; len(got) < n; i++ {
+		if i == len(candidates) {
+			releaseAll(got)
+			return nil, fmt.Errorf("no %d free ports in %d-%d", n, firstPort, lastPort)
 		}
-		r, err := reservePort(port)
-		if errors.Is(err, errPortTaken) {
-			continue
-		}
-		if err != nil {
+		switch r, err := reservePort(candidates[i]); {
+		case err == nil:
+			got = append(got, r)
+		case !errors.Is(err, errPortTaken):
 			releaseAll(got)
 			return nil, err
 		}
-		got = append(got, r)
 	}
-	releaseAll(got)
-	return nil, fmt.Errorf("no %d free ports in %d-%d", n, firstPort, lastPort)
+	return got, nil
 }
 
 func releaseAll(rs []*reservation) {

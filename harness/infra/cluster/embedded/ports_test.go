@@ -114,3 +114,21 @@ func TestCandidatesAvoidEphemeralPorts(t *testing.T) {
 		t.Error("all ports are ephemeral, and nobody says so")
 	}
 }
+
+func TestLastCandidateCanCompleteTheReservation(t *testing.T) {
+	rs, err := reservePorts(3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer releaseAll(rs)
+	candidates := []int{rs[0].port, rs[1].port, rs[2].port}
+	releaseAll(rs[1:]) // the first candidate stays taken
+	if _, err := reserveAmong(candidates, 3); err == nil {
+		t.Fatal("reserved 3 ports although only 2 are free")
+	}
+	got, err := reserveAmong(candidates, 2)
+	defer releaseAll(got)
+	if err != nil || len(got) != 2 {
+		t.Errorf("reserved %d of 2 free ports: %v", len(got), err)
+	}
+}
