@@ -1,7 +1,11 @@
 package cluster
 
 import (
+	"cmp"
+	"crypto/rand"
+	"errors"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -18,6 +22,24 @@ func CheckName(name string) error {
 		return fmt.Errorf("name %q is not 1 to 40 small letters, digits and inner dashes", name)
 	}
 	return nil
+}
+
+// RandomName returns a valid cluster name such as "reckon-1a2b3c4d".
+func RandomName() string {
+	var b [4]byte
+	_, _ = rand.Read(b[:]) // crypto/rand never fails since Go 1.24
+	return fmt.Sprintf("reckon-%x", b)
+}
+
+// ResolveRootAndName validates the parent directory and the name of a new cluster. It makes the
+// directory absolute and replaces an empty name with a random one.
+func ResolveRootAndName(root, name string) (absRoot, clusterName string, err error) {
+	if root == "" {
+		return "", "", errors.New("no root directory given")
+	}
+	name = cmp.Or(name, RandomName())
+	root, err = filepath.Abs(root)
+	return root, name, cmp.Or(err, CheckName(name))
 }
 
 // MaxWorkers is the maximum number of worker nodes in a kind cluster. All nodes are containers on

@@ -8,10 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/infra/process"
 )
 
 // StateFile is the file in a cluster's directory that other processes use to list and clean up the
-// cluster. Each provider defines its content.
+// cluster. It holds a State and any provider-specific fields.
 const StateFile = "cluster.json"
 
 // Phases of a cluster.
@@ -20,14 +23,62 @@ const (
 	PhaseReady    = "ready"
 )
 
+// State holds the fields of a cluster's state file that all providers share.
+type State struct {
+	Name       string            `json:"name"`
+	Phase      string            `json:"phase"`
+	Created    time.Time         `json:"created"`
+	Owner      process.Identity  `json:"owner"` // the process that created the cluster
+	Detached   bool              `json:"detached"`
+	Nodes      int               `json:"nodes"`
+	Server     string            `json:"server"`
+	Kubeconfig string            `json:"kubeconfig"`
+	Labels     map[string]string `json:"labels,omitempty"`
+}
+
+// NewState returns the state of a cluster that this process is starting to create.
+func NewState(opts Options, kubeconfig string) (State, error) {
+	owner, err := process.Self()
+	return State{
+		Name: opts.Name, Phase: PhaseCreating, Created: time.Now().UTC(), Owner: owner, Detached: opts.Detached,
+		Nodes: opts.Nodes, Kubeconfig: kubeconfig, Labels: opts.Labels,
+	}, err
+}
+
+// IsAbandoned reports whether the process that created the cluster exited without removing it. A
+// cluster that is detached and ready is meant to outlive that process, so it is not abandoned.
+func (s State) IsAbandoned() bool { return !s.Owner.Alive() && (!s.Detached || s.Phase != PhaseReady) }
+
+// Summary returns the cluster's entry for Provider.List. running and total count its processes or
+// node containers.
+func (s State) Summary(provider string, running, total int) Summary {
+	return Summary{
+		Name: s.Name, Provider: provider, Phase: s.Phase, Server: s.Server, Kubeconfig: s.Kubeconfig, Created: s.Created,
+		Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: running, Processes: total, Labels: s.Labels,
+	}
+}
+
+// WriteState atomically replaces the state file of the cluster in dir.
+func WriteState(dir string, state any) error {
+	data, err := json.MarshalIndent(state, "", "  ")
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(dir, StateFile)
+	if err := os.WriteFile(path+".next", append(data, '\n'), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+".next", path)
+}
+
 // ReadState reads the state file of the cluster in dir.
-func ReadState[State any](dir string) (*State, error) {
+func ReadState[S any](dir string) (*S, error) {
 	path := filepath.Join(dir, StateFile)
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	s := new(State)
+	s := new(S)
 	if err := json.Unmarshal(data, s); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -37,7 +88,7 @@ func ReadState[State any](dir string) (*State, error) {
 // ReadStates reads the state of every cluster under root. It skips directories that have no state
 // file or no valid cluster name. It returns an error for corrupt files along with the states it
 // could read.
-func ReadStates[State any](root string) (map[string]*State, error) {
+func ReadStates[S any](root string) (map[string]*S, error) {
 	entries, err := os.ReadDir(root)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -45,13 +96,13 @@ func ReadStates[State any](root string) (map[string]*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := map[string]*State{}
+	out := map[string]*S{}
 	var errs []error
 	for _, entry := range entries {
 		if !entry.IsDir() || CheckName(entry.Name()) != nil {
 			continue
 		}
-		switch s, err := ReadState[State](filepath.Join(root, entry.Name())); {
+		switch s, err := ReadState[S](filepath.Join(root, entry.Name())); {
 		case err == nil:
 			out[entry.Name()] = s
 		case !errors.Is(err, os.ErrNotExist):

@@ -11,25 +11,23 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/util/filelock"
 )
 
-// List returns the clusters under root, oldest first.
-func List(root string) ([]cluster.Summary, error) {
-	states, err := cluster.ReadStates[state](root)
+// List returns the provider's clusters, oldest first.
+func (p *Provider) List(context.Context) ([]cluster.Summary, error) {
+	states, err := cluster.ReadStates[state](p.Config.ClustersDir)
 	var out []cluster.Summary
 	for _, s := range states {
-		out = append(out, cluster.Summary{
-			Name: s.Name, Provider: providerName, Phase: s.Phase, Server: s.Server, Kubeconfig: s.Kubeconfig, Created: s.Created,
-			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: s.running(), Processes: len(s.Processes), Labels: s.Labels,
-		})
+		out = append(out, s.Summary(providerName, len(s.running()), len(s.Processes)))
 	}
 	cluster.SortByAge(out)
 	return out, err
 }
 
 // Down removes the named cluster, whichever process created it. A missing cluster is not an error.
-func Down(ctx context.Context, root, name string) error {
-	root, err := filepath.Abs(root)
+func (p *Provider) Down(ctx context.Context, name string) error {
+	root, err := filepath.Abs(p.Config.ClustersDir)
 	if err != nil {
 		return err
 	}
@@ -40,22 +38,22 @@ func Down(ctx context.Context, root, name string) error {
 	return err
 }
 
-// Clean removes what crashed runs left under root: orphaned processes, abandoned clusters and
+// Clean removes what crashed runs left behind: orphaned processes, abandoned clusters and
 // partly created or removed directories. If all is true, it removes every cluster.
-func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResource, error) {
-	root, err := filepath.Abs(root)
+func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResource, error) {
+	root, err := filepath.Abs(p.Config.ClustersDir)
 	if err != nil {
 		return nil, err
 	}
-	var unlock func()
-	switch unlock, err = lockRoot(root); {
-	case errors.Is(err, os.ErrNotExist):
+	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
 		// The directory is gone, but its processes may still be running.
 		return killMarked(ctx, func(m process.Mark) bool { return m.Root == root && (all || !m.Owner.Alive()) })
-	case err != nil:
+	}
+	lock, err := filelock.Acquire(ctx, filepath.Join(root, ".lock"), func() {}) // one clean-up at a time
+	if err != nil {
 		return nil, err
 	}
-	defer unlock()
+	defer lock.Release()
 	states, err := cluster.ReadStates[state](root)
 	errs := []error{err}
 	var removed []cluster.RemovedResource
@@ -87,8 +85,7 @@ func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedRes
 		for _, p := range s.Processes {
 			if p.Identity.Alive() {
 				errs = append(errs, p.Identity.Kill(ctx))
-				removed = append(removed,
-					cluster.RemovedResource{Cluster: name, Kind: "process", Description: describe(p.Identity, p.Name)})
+				removed = append(removed, removedProcess(name, p.Name, p.Identity))
 			}
 		}
 	}
@@ -124,14 +121,14 @@ func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.R
 			if err := stray.Identity.Kill(ctx); err != nil {
 				return removed, err
 			}
-			removed = append(removed,
-				cluster.RemovedResource{Cluster: stray.Mark.Cluster, Kind: "process",
-					Description: describe(stray.Identity, stray.Mark.Name)})
+			removed = append(removed, removedProcess(stray.Mark.Cluster, stray.Mark.Name, stray.Identity))
 		}
 	}
 }
 
-func describe(i process.Identity, name string) string { return fmt.Sprintf("%s (pid %d)", name, i.PID) }
+func removedProcess(clusterName, name string, id process.Identity) cluster.RemovedResource {
+	return cluster.RemovedResource{Cluster: clusterName, Kind: "process", Description: fmt.Sprintf("%s (pid %d)", name, id.PID)}
+}
 
 // removeScratch removes temporary directories left by a process that died while creating or
 // removing a cluster. A new cluster's directory name contains its creator's PID. If that PID is in

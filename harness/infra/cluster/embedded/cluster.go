@@ -25,6 +25,8 @@ var (
 
 // Cluster is a running cluster whose control plane consists of local processes.
 type Cluster struct {
+	*cluster.Lifetime
+
 	cfg    Config
 	layout layout
 	plan   blueprint
@@ -37,11 +39,7 @@ type Cluster struct {
 	processes    map[string]*process.Process
 	reservations map[string]*reservation
 	down         bool
-	err          error
 	facts        cluster.Metadata
-
-	failOnce sync.Once
-	done     chan struct{}
 }
 
 // Name returns the cluster's name.
@@ -83,26 +81,6 @@ func (c *Cluster) Metadata() cluster.Metadata {
 	return maps.Clone(c.facts)
 }
 
-// Done returns a channel that is closed when the cluster is down or a component exits unexpectedly.
-func (c *Cluster) Done() <-chan struct{} { return c.done }
-
-// Err returns an error that names the component that exited and quotes the end of its log.
-func (c *Cluster) Err() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.err
-}
-
-// fail stores err and closes done, on the first call only. Down passes nil.
-func (c *Cluster) fail(err error) {
-	c.failOnce.Do(func() {
-		c.mu.Lock()
-		c.err = err
-		c.mu.Unlock()
-		close(c.done)
-	})
-}
-
 // start starts a component and adds it to the state file.
 func (c *Cluster) start(ctx context.Context, component string) error {
 	c.mu.Lock()
@@ -112,7 +90,7 @@ func (c *Cluster) start(ctx context.Context, component string) error {
 	}
 	spec := c.plan.spec(component)
 	spec.Detached = c.cfg.Detached
-	for _, port := range portsOf(component) {
+	for _, port := range componentPorts[component] {
 		spec.Files = append(spec.Files, c.reservations[port].file)
 	}
 	p, err := c.sup.Start(ctx, spec)
@@ -141,7 +119,7 @@ func (s *state) record(p *process.Process) {
 func (c *Cluster) watch(p *process.Process) {
 	<-p.Done()
 	if err := p.Err(); err != nil {
-		c.fail(err)
+		c.MarkStopped(err)
 	}
 }
 
@@ -215,19 +193,14 @@ func (c *Cluster) RestartComponent(ctx context.Context, component string) error 
 // its cause.
 func (c *Cluster) cancelOnFailure(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	stop := make(chan struct{})
 	go func() {
 		select {
-		case <-c.done:
+		case <-c.Done():
 			cancel(c.Err())
-		case <-stop:
+		case <-ctx.Done():
 		}
 	}()
-	var once sync.Once
-	return ctx, func() {
-		once.Do(func() { close(stop) })
-		cancel(nil)
-	}
+	return ctx, func() { cancel(nil) }
 }
 
 // downTimeout limits the wait for killed processes to exit. Down ignores its caller's cancellation,
@@ -242,35 +215,28 @@ func (c *Cluster) Down(ctx context.Context) error {
 	c.mu.Lock()
 	c.down = true
 	c.mu.Unlock()
-	c.fail(nil)
+	c.MarkStopped(nil)
 	err := errors.Join(c.sup.Kill(ctx), c.sup.Close(ctx))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, r := range c.reservations {
-		r.release()
-	}
+	c.releasePorts()
 	if c.probe != nil {
 		c.probe.close()
 	}
-	if err != nil {
-		// A process did not exit. Keep the directory so that Clean can find it.
-		return c.cleanupError(err)
+	if err == nil { // if a process did not exit, keep the directory so that Clean can find it
+		err = removeTree(c.layout.dir)
 	}
-	return c.cleanupError(removeTree(c.layout.dir))
-}
-
-// cleanupError wraps a failed removal in an error that lists what remains.
-func (c *Cluster) cleanupError(err error) error {
 	return cluster.WrapCleanupError(fmt.Sprintf("cluster %s (its processes, and %s)", c.cfg.Name, c.layout.dir), err)
 }
+
+// releasePorts frees this process's hold on all of the cluster's port reservations.
+func (c *Cluster) releasePorts() { releaseAll(slices.Collect(maps.Values(c.reservations))) }
 
 // detach releases this program's resources and leaves the cluster running.
 func (c *Cluster) detach(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, r := range c.reservations {
-		r.release()
-	}
+	c.releasePorts()
 	c.probe.close()
 	return c.sup.Close(ctx)
 }

@@ -32,25 +32,18 @@ const (
 	portScheduler         = "kube-scheduler"
 )
 
-// portsOf returns the names of the ports that a component listens on.
-func portsOf(component string) []string {
-	switch component {
-	case etcdName:
-		return []string{portEtcd, portEtcdPeer}
-	case apiServerName:
-		return []string{portAPIServer}
-	case controllerManagerName:
-		return []string{portControllerManager}
-	case schedulerName:
-		return []string{portScheduler}
-	}
-	return nil
+// componentPorts maps each component to the names of the ports that it listens on.
+var componentPorts = map[string][]string{
+	etcdName:              {portEtcd, portEtcdPeer},
+	apiServerName:         {portAPIServer},
+	controllerManagerName: {portControllerManager},
+	schedulerName:         {portScheduler},
 }
 
 func portNames() []string {
 	var names []string
 	for _, component := range componentNames() {
-		names = append(names, portsOf(component)...)
+		names = append(names, componentPorts[component]...)
 	}
 	return names
 }
@@ -141,15 +134,7 @@ rules:
 `
 
 func (b blueprint) apiServer() []string {
-	args := b.apiServerBaseArgs()
-	if b.audit {
-		args = append(args, "--audit-policy-file="+b.layout.config("audit.yaml"), "--audit-log-path="+b.layout.log("audit"))
-	}
-	return args
-}
-
-func (b blueprint) apiServerBaseArgs() []string {
-	return []string{
+	args := []string{
 		"--bind-address=" + loopback,
 		"--secure-port=" + strconv.Itoa(b.ports[portAPIServer]),
 		// Without an advertise address the server needs a default route. Endpoints cannot be
@@ -175,6 +160,10 @@ func (b blueprint) apiServerBaseArgs() []string {
 		"--service-account-signing-key-file=" + b.layout.key(certSigning),
 		"--profiling=false",
 	}
+	if b.audit {
+		args = append(args, "--audit-policy-file="+b.layout.config("audit.yaml"), "--audit-log-path="+b.layout.log("audit"))
+	}
+	return args
 }
 
 func (b blueprint) controllerManager() []string {

@@ -1,14 +1,10 @@
 package embedded
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-
-	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 )
@@ -66,24 +62,12 @@ type Config struct {
 	Digests map[string]string
 	// OnProgress, if set, is called with a description of each step.
 	OnProgress func(step string)
-	// Clock supplies certificate and state timestamps. Nil means the real clock.
-	Clock clock.PassiveClock
 }
 
 // complete applies defaults and validates the configuration.
 func (c Config) complete() (Config, error) {
-	if c.ClustersDir == "" {
-		return c, errors.New("embedded cluster: no root directory given")
-	}
-	root, err := filepath.Abs(c.ClustersDir)
-	if err != nil {
-		return c, fmt.Errorf("embedded cluster: %w", err)
-	}
-	c.ClustersDir = root
-	if c.Name == "" {
-		c.Name = randomName()
-	}
-	if err := cluster.CheckName(c.Name); err != nil {
+	var err error
+	if c.ClustersDir, c.Name, err = cluster.ResolveRootAndName(c.ClustersDir, c.Name); err != nil {
 		return c, fmt.Errorf("embedded cluster: %w", err)
 	}
 	switch {
@@ -95,16 +79,7 @@ func (c Config) complete() (Config, error) {
 	if c.OnProgress == nil {
 		c.OnProgress = func(string) {}
 	}
-	if c.Clock == nil {
-		c.Clock = clock.RealClock{}
-	}
 	return c, c.Binaries.check()
-}
-
-func randomName() string {
-	var b [4]byte
-	_, _ = rand.Read(b[:]) // never fails (crypto/rand, since Go 1.24)
-	return "reckon-" + hex.EncodeToString(b[:])
 }
 
 // check returns an error that names each missing or non-executable binary.

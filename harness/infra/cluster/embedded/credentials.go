@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"cmp"
 	"crypto/x509"
 	"fmt"
 	"net"
@@ -43,67 +44,45 @@ type credentials struct {
 }
 
 func newCredentials(name string, now time.Time) (*credentials, error) {
-	c := &credentials{pairs: map[string]keyPair{}, clients: map[string]keyPair{}}
-	steps := []func() error{
-		func() (err error) { c.ca, err = newAuthority("reckon-"+name, now); return },
-		func() (err error) { c.etcdCA, err = newAuthority("reckon-"+name+"-etcd", now); return },
-		c.issueServers, c.issueEtcd, c.issueClients,
-		func() (err error) { c.pairs[certSigning], err = signingPair(); return },
+	ca, err := newAuthority("reckon-"+name, now)
+	etcdCA, etcdErr := newAuthority("reckon-"+name+"-etcd", now)
+	if err := cmp.Or(err, etcdErr); err != nil {
+		return nil, fmt.Errorf("certificates: %w", err)
 	}
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return nil, fmt.Errorf("certificates: %w", err)
-		}
+	// check keeps the first error in err, so that the key pairs can be listed in a table.
+	check := func(pair keyPair, pairErr error) keyPair {
+		err = cmp.Or(err, pairErr)
+		return pair
+	}
+	names := []string{"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + serviceDomain}
+	c := &credentials{ca: ca, etcdCA: etcdCA, admin: check(ca.client(adminUser, superUsersGroup))}
+	c.pairs = map[string]keyPair{
+		// The controller manager needs the CA key to sign CertificateSigningRequests.
+		certCA:        {cert: ca.pem, key: ca.keyPEM},
+		certAPIServer: check(ca.server("kube-apiserver", names, []net.IP{net.ParseIP(firstServiceIP)})),
+		certServing:   check(ca.server("reckon-serving", nil, nil)),
+		certSigning:   check(signingPair()),
+		// The etcd CA signs nothing after this function, so its key is never written to disk.
+		certEtcdCA: {cert: etcdCA.pem},
+		// etcd also uses its server certificate as a client, because its gateway dials its client port.
+		certEtcd:       check(etcdCA.server("etcd", nil, nil, x509.ExtKeyUsageClientAuth)),
+		certEtcdPeer:   check(etcdCA.server("etcd-peer", nil, nil, x509.ExtKeyUsageClientAuth)),
+		certEtcdClient: check(etcdCA.client("kube-apiserver")),
+		certEtcdProbe:  check(etcdCA.client("reckon")),
+	}
+	c.clients = map[string]keyPair{
+		controllerManagerName: check(ca.client("system:kube-controller-manager")),
+		schedulerName:         check(ca.client("system:kube-scheduler")),
+		kwokName:              check(ca.client(kwokUser)),
+	}
+	if err != nil {
+		return nil, fmt.Errorf("certificates: %w", err)
 	}
 	return c, nil
 }
 
-func (c *credentials) issueServers() (err error) {
-	names := []string{"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + serviceDomain}
-	if c.pairs[certAPIServer], err = c.ca.server("kube-apiserver", names, []net.IP{net.ParseIP(firstServiceIP)}); err != nil {
-		return err
-	}
-	c.pairs[certServing], err = c.ca.server("reckon-serving", nil, nil)
-	return err
-}
-
-func (c *credentials) issueEtcd() (err error) {
-	// The server certificate is used as a client certificate too: etcd's own
-	// gateway dials its client port.
-	if c.pairs[certEtcd], err = c.etcdCA.server("etcd", nil, nil, x509.ExtKeyUsageClientAuth); err != nil {
-		return err
-	}
-	if c.pairs[certEtcdPeer], err = c.etcdCA.server("etcd-peer", nil, nil, x509.ExtKeyUsageClientAuth); err != nil {
-		return err
-	}
-	if c.pairs[certEtcdClient], err = c.etcdCA.client("kube-apiserver"); err != nil {
-		return err
-	}
-	c.pairs[certEtcdProbe], err = c.etcdCA.client("reckon")
-	return err
-}
-
-func (c *credentials) issueClients() (err error) {
-	if c.admin, err = c.ca.client(adminUser, superUsersGroup); err != nil {
-		return err
-	}
-	users := map[string]string{
-		controllerManagerName: "system:kube-controller-manager",
-		schedulerName:         "system:kube-scheduler",
-		kwokName:              kwokUser,
-	}
-	for component, user := range users {
-		if c.clients[component], err = c.ca.client(user); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // write writes the certificates, keys and kubeconfigs to the cluster's directory.
 func (c *credentials) write(l layout, name, server string) error {
-	c.pairs[certCA] = keyPair{cert: c.ca.pem}
-	c.pairs[certEtcdCA] = keyPair{cert: c.etcdCA.pem}
 	for file, pair := range c.pairs {
 		if err := writeFile(l.cert(file), pair.cert); err != nil {
 			return err
@@ -114,15 +93,6 @@ func (c *credentials) write(l layout, name, server string) error {
 		if err := writeFile(l.key(file), pair.key); err != nil {
 			return err
 		}
-	}
-	// The controller manager needs the CA key to sign CertificateSigningRequests. The etcd CA signs
-	// nothing more, so its key is never written.
-	key, err := encodeKey(c.ca.key)
-	if err != nil {
-		return err
-	}
-	if err := writeFile(l.key(certCA), key); err != nil {
-		return err
 	}
 	for component, pair := range c.clients {
 		if err := c.writeKubeconfig(l.componentConf(component), name, server, component, pair); err != nil {

@@ -118,7 +118,7 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := Down(context.Background(), root, "one"); err != nil {
+	if err := providerAt(root).Down(context.Background(), "one"); err != nil {
 		t.Errorf("Down of what is gone: %v", err)
 	}
 	assertEmpty(t, root)
@@ -178,9 +178,9 @@ func TestCleanChecksIdentity(t *testing.T) {
 	identity.Start--
 	dead := self
 	dead.Start--
-	writeTestState(t, root, &state{Name: "crashed", Owner: dead, Phase: cluster.PhaseReady,
+	writeTestState(t, root, &state{State: cluster.State{Name: "crashed", Owner: dead, Phase: cluster.PhaseReady},
 		Processes: []processState{{Name: etcdName, Identity: identity}}})
-	writeTestState(t, root, &state{Name: "living", Owner: self, Phase: cluster.PhaseCreating})
+	writeTestState(t, root, &state{State: cluster.State{Name: "living", Owner: self, Phase: cluster.PhaseCreating}})
 	mine := filepath.Join(root, "holiday-pictures")
 	half := filepath.Join(root, scratchPrefix+"gone-123")
 	for _, dir := range []string{mine, half} {
@@ -188,7 +188,7 @@ func TestCleanChecksIdentity(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	removed, err := Clean(context.Background(), root, false)
+	removed, err := providerAt(root).Clean(context.Background(), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -235,11 +235,15 @@ func TestAbandoned(t *testing.T) {
 		state state
 		want  bool
 	}{
-		"owner lives":                {state{Owner: self}, false},
-		"owner died":                 {state{Owner: dead, Phase: cluster.PhaseReady, Processes: both(self)}, true},
-		"detached, owner went":       {state{Owner: dead, Phase: cluster.PhaseReady, Detached: true, Processes: both(self)}, false},
-		"detached, owner died early": {state{Owner: dead, Phase: cluster.PhaseCreating, Detached: true, Processes: both(self)}, true},
-		"detached, machine rebooted": {state{Owner: dead, Phase: cluster.PhaseReady, Detached: true, Processes: both(dead)}, true},
+		"owner lives": {state{State: cluster.State{Owner: self}}, false},
+		"owner died": {
+			state{State: cluster.State{Owner: dead, Phase: cluster.PhaseReady}, Processes: both(self)}, true},
+		"detached, owner went": {
+			state{State: cluster.State{Owner: dead, Phase: cluster.PhaseReady, Detached: true}, Processes: both(self)}, false},
+		"detached, owner died early": {
+			state{State: cluster.State{Owner: dead, Phase: cluster.PhaseCreating, Detached: true}, Processes: both(self)}, true},
+		"detached, machine rebooted": {
+			state{State: cluster.State{Owner: dead, Phase: cluster.PhaseReady, Detached: true}, Processes: both(dead)}, true},
 	} {
 		if got := c.state.abandoned(); got != c.want {
 			t.Errorf("%s: abandoned = %v", name, got)
@@ -248,7 +252,7 @@ func TestAbandoned(t *testing.T) {
 }
 
 func TestCleanWithoutRoot(t *testing.T) {
-	removed, err := Clean(context.Background(), filepath.Join(t.TempDir(), "never"), false)
+	removed, err := providerAt(filepath.Join(t.TempDir(), "never")).Clean(context.Background(), false)
 	if err != nil || len(removed) != 0 {
 		t.Errorf("%v, %v", removed, err)
 	}
@@ -269,3 +273,5 @@ func TestCommandLinesNameLoopbackOnly(t *testing.T) {
 		}
 	}
 }
+
+func providerAt(root string) *Provider { return &Provider{Config: Config{ClustersDir: root}} }

@@ -541,12 +541,12 @@ func TestKilledOwnerLeavesNoProcess(t *testing.T) {
 	}
 	o.kill()
 	await.Until(t, "all children dead", func() bool {
-		list, err := List(cfg.ClustersDir)
+		list, err := providerAt(cfg.ClustersDir).List(t.Context())
 		return err == nil && len(list) == 1 && list[0].RunningCount == 0 && !list[0].OwnerAlive
 	})
 	assertNoProcess(t, cfg.ClustersDir)
 	for _, want := range []int{1, 0} {
-		removed, err := Clean(t.Context(), cfg.ClustersDir, false)
+		removed, err := providerAt(cfg.ClustersDir).Clean(t.Context(), false)
 		if err != nil || len(removed) != want {
 			t.Errorf("removed %v, %v; want %d", removed, err, want)
 		}
@@ -558,7 +558,7 @@ func TestDetached(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	cfg := testConfig(t)
 	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.ClustersDir, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=stays")
-	t.Cleanup(func() { _ = Down(context.Background(), cfg.ClustersDir, "stays") })
+	t.Cleanup(func() { _ = providerAt(cfg.ClustersDir).Down(context.Background(), "stays") })
 	o.line(t) // skip the "begin" line
 	if line := o.line(t); line != "up stays" {
 		t.Fatal(line)
@@ -566,11 +566,11 @@ func TestDetached(t *testing.T) {
 	if err := o.cmd.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	removed, err := Clean(t.Context(), cfg.ClustersDir, false)
+	removed, err := providerAt(cfg.ClustersDir).Clean(t.Context(), false)
 	if err != nil || len(removed) != 0 {
 		t.Errorf("Clean removed a running detached cluster: %v, %v", removed, err)
 	}
-	list, err := List(cfg.ClustersDir)
+	list, err := providerAt(cfg.ClustersDir).List(t.Context())
 	if err != nil || len(list) != 1 || list[0].RunningCount != 5 || list[0].Phase != cluster.PhaseReady {
 		t.Fatalf("%+v, %v", list, err)
 	}
@@ -584,7 +584,7 @@ func TestDetached(t *testing.T) {
 		}
 	}
 	for range 2 {
-		if err := Down(t.Context(), cfg.ClustersDir, "stays"); err != nil {
+		if err := providerAt(cfg.ClustersDir).Down(t.Context(), "stays"); err != nil {
 			t.Error(err)
 		}
 	}
@@ -598,10 +598,10 @@ func TestCleanAfterDetachedCreatorIsKilled(t *testing.T) {
 	o := startHelper(t, "up", "RECKON_TEST_ROOT="+cfg.ClustersDir, "RECKON_TEST_DETACHED=1", "RECKON_TEST_NAME=half")
 	await.Until(t, "a first process", func() bool {
 		s, err := cluster.ReadState[state](clusterDir(cfg.ClustersDir, "half"))
-		return err == nil && s.running() > 0
+		return err == nil && len(s.running()) > 0
 	})
 	o.kill()
-	if _, err := Clean(t.Context(), cfg.ClustersDir, false); err != nil {
+	if _, err := providerAt(cfg.ClustersDir).Clean(t.Context(), false); err != nil {
 		t.Fatal(err)
 	}
 	assertEmpty(t, cfg.ClustersDir)

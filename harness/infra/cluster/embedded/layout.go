@@ -51,22 +51,7 @@ func (l layout) makeDirs() error {
 
 // writeFile writes a file with mode 0600.
 func writeFile(path string, data []byte) error {
-	if err := os.WriteFile(path, data, 0o600); err != nil {
-		return explainDiskError(err)
-	}
-	return nil
-}
-
-// replaceFile atomically replaces a file, with mode 0600.
-func replaceFile(path string, data []byte) error {
-	next := path + ".next"
-	if err := writeFile(next, data); err != nil {
-		return err
-	}
-	if err := os.Rename(next, path); err != nil {
-		return explainDiskError(err)
-	}
-	return nil
+	return explainDiskError(os.WriteFile(path, data, 0o600))
 }
 
 // explainDiskError adds a readable explanation to ENOSPC and EDQUOT.

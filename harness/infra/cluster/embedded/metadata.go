@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/rest"
@@ -36,36 +37,46 @@ func (c *Cluster) collectMetadata(ctx context.Context) error {
 		"nodeLeaseSeconds": "40",
 		hpaSyncPeriodFlag:  hpaSyncPeriod,
 	}
-	for component, version := range c.cfg.Versions {
-		facts["version/"+component] = version
-	}
-	version, err := c.probe.client.Discovery().ServerVersion()
+	versions, err := c.versions(ctx)
 	if err != nil {
-		return err
-	}
-	facts["version/"+apiServerName] = version.GitVersion
-	for _, component := range []string{controllerManagerName, schedulerName} {
-		if _, given := facts["version/"+component]; given {
-			continue
-		}
-		if facts["version/"+component], err = programVersion(ctx, c.plan.bins[component]); err != nil {
-			return err
-		}
-	}
-	if facts["version/"+etcdName], err = c.etcdVersion(ctx); err != nil {
 		return err
 	}
 	digests, err := c.digests()
 	if err != nil {
 		return err
 	}
+	for component, version := range versions {
+		facts["version/"+component] = version
+	}
 	for component, digest := range digests {
 		facts["digest/"+component] = digest
 	}
 	c.mu.Lock()
-	c.facts = facts
-	c.mu.Unlock()
+	defer c.mu.Unlock()
+	c.facts, c.state.Versions, c.state.Digests = facts, versions, digests
 	return nil
+}
+
+// versions returns the version of each component. It queries the API server and etcd, and runs the
+// controller manager and the scheduler only if the configuration omits their versions.
+func (c *Cluster) versions(ctx context.Context) (map[string]string, error) {
+	out := map[string]string{}
+	maps.Copy(out, c.cfg.Versions)
+	server, err := c.probe.client.Discovery().ServerVersion()
+	if err != nil {
+		return nil, err
+	}
+	out[apiServerName] = server.GitVersion
+	for _, component := range []string{controllerManagerName, schedulerName} {
+		if _, given := out[component]; given {
+			continue
+		}
+		if out[component], err = programVersion(ctx, c.plan.bins[component]); err != nil {
+			return nil, err
+		}
+	}
+	out[etcdName], err = c.etcdVersion(ctx)
+	return out, err
 }
 
 // programVersion runs a binary with --version. Its version may differ from the API server's.
@@ -107,30 +118,23 @@ func (c *Cluster) etcdVersion(ctx context.Context) (string, error) {
 
 // digests returns the digest of each binary, computing those that the configuration omits.
 func (c *Cluster) digests() (map[string]string, error) {
-	out := maps.Clone(c.cfg.Digests)
-	if out == nil {
-		out = map[string]string{}
-	}
-	sums := make([]string, len(componentNames()))
+	out := map[string]string{}
+	maps.Copy(out, c.cfg.Digests)
+	var mu sync.Mutex
 	var group errgroup.Group
-	for i, component := range componentNames() {
-		if out[component] != "" {
+	for component, path := range c.plan.bins {
+		if c.cfg.Digests[component] != "" {
 			continue
 		}
-		group.Go(func() (err error) {
-			sums[i], err = digest(c.plan.bins[component])
+		group.Go(func() error {
+			sum, err := digest(path)
+			mu.Lock()
+			defer mu.Unlock()
+			out[component] = sum
 			return err
 		})
 	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	for i, component := range componentNames() {
-		if sums[i] != "" {
-			out[component] = sums[i]
-		}
-	}
-	return out, nil
+	return out, group.Wait()
 }
 
 func digest(path string) (string, error) {
@@ -144,15 +148,4 @@ func digest(path string) (string, error) {
 		return "", err
 	}
 	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
-}
-
-// withPrefix returns the entries whose keys start with prefix, with the prefix removed.
-func withPrefix(facts cluster.Metadata, prefix string) map[string]string {
-	out := map[string]string{}
-	for key, value := range facts {
-		if rest, ok := strings.CutPrefix(key, prefix); ok {
-			out[rest] = value
-		}
-	}
-	return out
 }

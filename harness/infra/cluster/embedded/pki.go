@@ -8,19 +8,20 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"fmt"
-	"math/big"
 	"net"
 	"time"
+
+	"k8s.io/client-go/util/keyutil"
 )
 
 // certAuthority issues certificates. It uses P-256, which generates all of a cluster's keys in
 // milliseconds; RSA would take a second.
 type certAuthority struct {
-	cert *x509.Certificate
-	key  *ecdsa.PrivateKey
-	pem  []byte
-	now  time.Time
+	cert   *x509.Certificate
+	key    *ecdsa.PrivateKey
+	pem    []byte // cert in PEM
+	keyPEM []byte
+	now    time.Time
 }
 
 // keyPair is a certificate with its key, both in PEM.
@@ -34,7 +35,7 @@ const (
 )
 
 func newAuthority(name string, now time.Time) (*certAuthority, error) {
-	key, err := newKey()
+	key, keyPEM, err := newKey()
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +46,7 @@ func newAuthority(name string, now time.Time) (*certAuthority, error) {
 		MaxPathLenZero:        true,
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign | x509.KeyUsageDigitalSignature,
 	}
-	a := &certAuthority{key: key, now: now}
+	a := &certAuthority{key: key, keyPEM: keyPEM, now: now}
 	der, err := a.sign(template, template, key.Public())
 	if err != nil {
 		return nil, err
@@ -57,12 +58,8 @@ func newAuthority(name string, now time.Time) (*certAuthority, error) {
 	return a, nil
 }
 
+// sign sets the validity period in template and signs it. crypto/x509 picks a random serial number.
 func (a *certAuthority) sign(template, parent *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
-	if err != nil {
-		return nil, err
-	}
-	template.SerialNumber = serial
 	template.NotBefore = a.now.Add(-certSkew)
 	template.NotAfter = a.now.Add(certLifetime)
 	return x509.CreateCertificate(rand.Reader, template, parent, public, a.key)
@@ -70,16 +67,12 @@ func (a *certAuthority) sign(template, parent *x509.Certificate, public crypto.P
 
 // issue makes a key and a certificate for it.
 func (a *certAuthority) issue(template *x509.Certificate) (keyPair, error) {
-	key, err := newKey()
+	key, keyPEM, err := newKey()
 	if err != nil {
 		return keyPair{}, err
 	}
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	der, err := a.sign(template, a.cert, key.Public())
-	if err != nil {
-		return keyPair{}, err
-	}
-	keyPEM, err := encodeKey(key)
 	if err != nil {
 		return keyPair{}, err
 	}
@@ -108,11 +101,7 @@ func (a *certAuthority) server(name string, dns []string, ips []net.IP, also ...
 
 // signingPair generates the key pair that signs service account tokens.
 func signingPair() (keyPair, error) {
-	key, err := newKey()
-	if err != nil {
-		return keyPair{}, err
-	}
-	private, err := encodeKey(key)
+	key, keyPEM, err := newKey()
 	if err != nil {
 		return keyPair{}, err
 	}
@@ -120,20 +109,20 @@ func signingPair() (keyPair, error) {
 	if err != nil {
 		return keyPair{}, err
 	}
-	return keyPair{cert: pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}), key: private}, nil
+	return keyPair{cert: pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: public}), key: keyPEM}, nil
 }
 
-func newKey() (*ecdsa.PrivateKey, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }
+// newKey generates a private key. It also returns the key as PEM in SEC 1 form, which every
+// Kubernetes release reads.
+func newKey() (*ecdsa.PrivateKey, []byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, nil, err
+	}
+	keyPEM, err := keyutil.MarshalPrivateKeyToPEM(key)
+	return key, keyPEM, err
+}
 
 func encodeCert(der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-}
-
-// encodeKey encodes a key in SEC 1 form, which every Kubernetes release reads.
-func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
-	der, err := x509.MarshalECPrivateKey(key)
-	if err != nil {
-		return nil, fmt.Errorf("encode key: %w", err)
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), nil
 }

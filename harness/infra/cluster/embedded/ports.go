@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 )
 
 // loopback is the only address that the cluster listens on.
@@ -109,15 +108,9 @@ func candidatePorts(low, high int) ([]int, error) {
 
 // ephemeralRange returns the kernel's ephemeral port range, or the Linux default.
 func ephemeralRange() (low, high int) {
-	data, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range")
-	if err == nil {
-		fields := strings.Fields(string(data))
-		if len(fields) == 2 {
-			low, err1 := strconv.Atoi(fields[0])
-			high, err2 := strconv.Atoi(fields[1])
-			if err1 == nil && err2 == nil {
-				return low, high
-			}
+	if data, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range"); err == nil {
+		if _, err := fmt.Sscan(string(data), &low, &high); err == nil {
+			return low, high
 		}
 	}
 	return 32768, 60999

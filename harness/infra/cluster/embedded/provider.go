@@ -23,22 +23,7 @@ func (p *Provider) Up(ctx context.Context, opts cluster.Options) (cluster.Cluste
 	cfg.Options = opts
 	c, err := Up(ctx, cfg)
 	if err != nil {
-		return nil, err // not c: a nil *Cluster is not a nil interface
+		return nil, err // returning a nil *Cluster would give a non-nil interface
 	}
 	return c, nil
-}
-
-// List returns the clusters under the root directory.
-func (p *Provider) List(context.Context) ([]cluster.Summary, error) {
-	return List(p.Config.ClustersDir)
-}
-
-// Down removes a cluster by name.
-func (p *Provider) Down(ctx context.Context, name string) error {
-	return Down(ctx, p.Config.ClustersDir, name)
-}
-
-// Clean removes what crashed runs left behind, or every cluster if all is true.
-func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResource, error) {
-	return Clean(ctx, p.Config.ClustersDir, all)
 }

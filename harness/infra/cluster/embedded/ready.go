@@ -4,18 +4,21 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // pollInterval applies to conditions that cannot be watched. It is short because requests stay on
@@ -47,45 +50,16 @@ func newProbes(c *Cluster) (*probes, error) {
 
 func (p *probes) close() { p.http.CloseIdleConnections() }
 
-// poll calls condition until it returns true or an error, or until ctx ends.
-func (p *probes) poll(ctx context.Context, condition func(context.Context) (bool, error)) error {
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
-	for {
-		yes, err := condition(ctx)
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if err != nil || yes {
-			return err
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}
-
 // get reports whether a health endpoint returns 200. A connection error counts as unhealthy.
 func (p *probes) get(ctx context.Context, url string) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return false
-	}
-	response, err := p.http.Do(request)
-	if err != nil {
-		return false
-	}
-	_ = response.Body.Close()
-	return response.StatusCode == http.StatusOK
+	return poll.IsURLHealthy(ctx, p.http, url)
 }
 
 func (p *probes) await(ctx context.Context, port, path string) error {
 	url := p.plan.url(port) + path
-	err := p.poll(ctx, func(ctx context.Context) (bool, error) { return p.get(ctx, url), nil })
+	err := poll.Until(ctx, pollInterval, func(ctx context.Context) (bool, error) { return p.get(ctx, url), nil })
 	if err != nil {
 		return fmt.Errorf("waiting for %s: %w", url, err)
 	}
@@ -105,53 +79,32 @@ func (p *probes) healthy(ctx context.Context, port string) error {
 // nodesReady waits until n nodes are Ready and have no taints. The controller manager removes the
 // not-ready taint only after it observes the Ready condition.
 func (p *probes) nodesReady(ctx context.Context, n int) error {
-	ready := map[string]bool{}
-	nodes := p.client.CoreV1().Nodes()
-	return p.until(ctx, "nodes", &cache.ListWatch{
-		ListWithContextFunc:  func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return nodes.List(ctx, o) },
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) { return nodes.Watch(ctx, o) },
-	}, &corev1.Node{}, func(e watch.Event) (bool, error) {
+	ready := sets.New[string]()
+	nodes := cache.NewListWatchFromClient(p.client.CoreV1().RESTClient(), "nodes", metav1.NamespaceAll, fields.Everything())
+	return p.until(ctx, "nodes", nodes, &corev1.Node{}, func(e watch.Event) (bool, error) {
 		if node, ok := e.Object.(*corev1.Node); ok {
-			ready[node.Name] = e.Type != watch.Deleted && usable(node)
-		}
-		count := 0
-		for _, yes := range ready {
-			if yes {
-				count++
+			ready.Delete(node.Name)
+			if e.Type != watch.Deleted && usable(node) {
+				ready.Insert(node.Name)
 			}
 		}
-		return count >= n, nil
+		return ready.Len() >= n, nil
 	})
 }
 
+// usable reports whether a node is Ready and has no taints.
 func usable(node *corev1.Node) bool {
-	if len(node.Spec.Taints) > 0 {
-		return false
-	}
-	for _, condition := range node.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition.Status == corev1.ConditionTrue
-		}
-	}
-	return false
+	return len(node.Spec.Taints) == 0 && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
 }
 
 // defaultServiceAccount waits for the default ServiceAccount, which pod admission requires. The
 // controller manager creates it, so this also shows that its controllers are running.
 func (p *probes) defaultServiceAccount(ctx context.Context) error {
-	accounts := p.client.CoreV1().ServiceAccounts(metav1.NamespaceDefault)
-	one := func(o metav1.ListOptions) metav1.ListOptions {
-		o.FieldSelector = fields.OneTermEqualSelector("metadata.name", "default").String()
-		return o
-	}
-	return p.until(ctx, "the default service account", &cache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			return accounts.List(ctx, one(o))
-		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			return accounts.Watch(ctx, one(o))
-		},
-	}, &corev1.ServiceAccount{}, func(e watch.Event) (bool, error) {
+	account := cache.NewListWatchFromClient(p.client.CoreV1().RESTClient(), "serviceaccounts", metav1.NamespaceDefault,
+		fields.OneTermEqualSelector("metadata.name", "default"))
+	return p.until(ctx, "the default service account", account, &corev1.ServiceAccount{}, func(e watch.Event) (bool, error) {
 		return e.Type == watch.Added || e.Type == watch.Modified, nil
 	})
 }

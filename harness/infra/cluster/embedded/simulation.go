@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
+	"reckon.dev/reckon/harness/infra/poll"
 	manifests "reckon.dev/reckon/manifests/kwok"
 )
 
@@ -68,11 +69,17 @@ func node(i int) (*corev1.Node, error) {
 // waitForReady; node_lease_controller.go, sync).
 func (c *Cluster) prepareSimulation(ctx context.Context) error {
 	leases := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: corev1.NamespaceNodeLease}}
-	err := c.probe.poll(ctx, func(ctx context.Context) (bool, error) {
+	err := poll.Until(ctx, pollInterval, func(ctx context.Context) (bool, error) {
 		_, err := c.probe.client.CoreV1().Namespaces().Create(ctx, leases, metav1.CreateOptions{})
 		// Retry on Forbidden. For an administrator it only means that admission was not ready
 		// within 10 s (apiserver v0.37.2, pkg/admission/handler.go, timeToWaitForReady).
-		return !apierrors.IsForbidden(err), ignoreForbidden(ignoreExists(err))
+		if apierrors.IsForbidden(err) {
+			return false, nil
+		}
+		if apierrors.IsAlreadyExists(err) {
+			return true, nil
+		}
+		return true, err
 	})
 	if err != nil {
 		return err
@@ -89,21 +96,7 @@ func (c *Cluster) prepareSimulation(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.probe.poll(ctx, c.kwokAuthorized)
-}
-
-func ignoreExists(err error) error {
-	if apierrors.IsAlreadyExists(err) {
-		return nil
-	}
-	return err
-}
-
-func ignoreForbidden(err error) error {
-	if apierrors.IsForbidden(err) {
-		return nil
-	}
-	return err
+	return poll.Until(ctx, pollInterval, c.kwokAuthorized)
 }
 
 // grantKwok creates the role and the binding of manifests/kwok/rbac.yaml.

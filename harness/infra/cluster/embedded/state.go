@@ -1,8 +1,7 @@
 package embedded
 
 import (
-	"encoding/json"
-	"time"
+	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/process"
@@ -11,20 +10,15 @@ import (
 // state is the content of cluster.json. Other processes use it to list, stop and clean up the
 // cluster.
 type state struct {
-	Name       string            `json:"name"`
-	Phase      string            `json:"phase"`
-	Created    time.Time         `json:"created"`
-	Owner      process.Identity  `json:"owner"`
-	Detached   bool              `json:"detached"`
-	Nodes      int               `json:"nodes"`
-	Server     string            `json:"server"`
-	Kubeconfig string            `json:"kubeconfig"`
-	Ports      map[string]int    `json:"ports"`
-	Versions   map[string]string `json:"versions,omitempty"`
-	Digests    map[string]string `json:"digests,omitempty"`
-	Labels     map[string]string `json:"labels,omitempty"`
-	Processes  []processState    `json:"processes"`
+	cluster.State
+	Ports     map[string]int    `json:"ports"`
+	Versions  map[string]string `json:"versions,omitempty"`
+	Digests   map[string]string `json:"digests,omitempty"`
+	Processes []processState    `json:"processes"`
 }
+
+// write atomically replaces the cluster's state file.
+func (s *state) write(l layout) error { return explainDiskError(cluster.WriteState(l.dir, s)) }
 
 type processState struct {
 	Name     string           `json:"name"`
@@ -33,23 +27,15 @@ type processState struct {
 	Log      string           `json:"log"`
 }
 
-func (s *state) write(l layout) error {
-	data, err := json.MarshalIndent(s, "", "  ")
-	if err != nil {
-		return err
-	}
-	return replaceFile(l.state(), append(data, '\n'))
-}
-
-// running counts the processes that are alive.
-func (s *state) running() int {
-	n := 0
+// running returns the names of the cluster's processes that are alive.
+func (s *state) running() []string {
+	var names []string
 	for _, p := range s.Processes {
 		if p.Identity.Alive() {
-			n++
+			names = append(names, p.Name)
 		}
 	}
-	return n
+	return names
 }
 
 // abandoned reports whether the owner exited without removing the cluster. A ready detached cluster
@@ -58,12 +44,6 @@ func (s *state) abandoned() bool {
 	if s.Owner.Alive() {
 		return false
 	}
-	if !s.Detached || s.Phase != cluster.PhaseReady {
-		return true
-	}
-	alive := map[string]bool{}
-	for _, p := range s.Processes {
-		alive[p.Name] = alive[p.Name] || p.Identity.Alive()
-	}
-	return !alive[etcdName] || !alive[apiServerName]
+	alive := s.running()
+	return s.IsAbandoned() || !slices.Contains(alive, etcdName) || !slices.Contains(alive, apiServerName)
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/infra/process"
 )
 
@@ -45,7 +46,8 @@ func (c *Cluster) saveLogs(cause error) {
 
 // create reserves ports and writes the cluster's files. It starts no process.
 func create(cfg Config) (_ *Cluster, err error) {
-	owner, err := process.Self()
+	lay := layout{clusterDir(cfg.ClustersDir, cfg.Name)}
+	base, err := cluster.NewState(cfg.Options, lay.kubeconfig())
 	if err != nil {
 		return nil, err
 	}
@@ -55,48 +57,33 @@ func create(cfg Config) (_ *Cluster, err error) {
 	if err := checkSpace(cfg.ClustersDir, freeBytes); err != nil {
 		return nil, err
 	}
-	c := &Cluster{cfg: cfg, layout: layout{clusterDir(cfg.ClustersDir, cfg.Name)}, processes: map[string]*process.Process{},
-		done: make(chan struct{})}
-	if err := c.reserve(); err != nil {
+	reserved, err := reservePorts(len(portNames()))
+	if err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			for _, r := range c.reservations {
-				r.release()
-			}
+			releaseAll(reserved)
 		}
 	}()
-	c.plan = blueprint{name: cfg.Name, layout: c.layout, ports: map[string]int{}, bins: cfg.Binaries.byComponent(),
-		audit: cfg.EnableAuditLog}
-	for name, r := range c.reservations {
-		c.plan.ports[name] = r.port
+	c := &Cluster{
+		Lifetime: cluster.NewLifetime(), cfg: cfg, layout: lay,
+		processes: map[string]*process.Process{}, reservations: map[string]*reservation{},
+		plan: blueprint{name: cfg.Name, layout: lay, ports: map[string]int{}, bins: cfg.Binaries.byComponent(), audit: cfg.EnableAuditLog},
 	}
-	c.state = &state{
-		Name: cfg.Name, Phase: cluster.PhaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
-		Nodes: cfg.Nodes, Server: c.plan.url(portAPIServer), Kubeconfig: c.layout.kubeconfig(), Ports: c.plan.ports, Labels: cfg.Labels,
+	for i, name := range portNames() {
+		c.reservations[name], c.plan.ports[name] = reserved[i], reserved[i].port
 	}
-	if c.creds, err = newCredentials(cfg.Name, cfg.Clock.Now()); err != nil {
+	base.Server = c.plan.url(portAPIServer)
+	c.state = &state{State: base, Ports: c.plan.ports}
+	if c.creds, err = newCredentials(cfg.Name, time.Now()); err != nil {
 		return nil, err
 	}
 	if err := c.install(); err != nil {
 		return nil, err
 	}
-	c.sup = process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: cfg.Name, Root: cfg.ClustersDir, Owner: owner}})
+	c.sup = process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: cfg.Name, Root: cfg.ClustersDir, Owner: base.Owner}})
 	return c, nil
-}
-
-func (c *Cluster) reserve() error {
-	names := portNames()
-	rs, err := reservePorts(len(names))
-	if err != nil {
-		return err
-	}
-	c.reservations = map[string]*reservation{}
-	for i, name := range names {
-		c.reservations[name] = rs[i]
-	}
-	return nil
 }
 
 // install fills a temporary directory and renames it to the cluster's name. The rename is atomic,
@@ -163,22 +150,13 @@ func (c *Cluster) boot(ctx context.Context) error {
 	}
 	c.cfg.OnProgress("starting etcd and kube-apiserver")
 	if err := c.startEtcdAndAPIServer(ctx); err != nil {
-		return c.preferCause(ctx, err)
+		return poll.PreferContextCause(ctx, err)
 	}
 	c.cfg.OnProgress("starting kube-controller-manager, kube-scheduler and kwok")
 	if err := c.startRemaining(ctx); err != nil {
-		return c.preferCause(ctx, err)
+		return poll.PreferContextCause(ctx, err)
 	}
 	return c.markReady(ctx)
-}
-
-// preferCause returns the context's cause if it has one, and otherwise err. "kube-apiserver ended
-// by itself" is more useful than "context canceled".
-func (c *Cluster) preferCause(ctx context.Context, err error) error {
-	if cause := context.Cause(ctx); cause != nil {
-		return cause
-	}
-	return err
 }
 
 // startEtcdAndAPIServer starts both together, because etcd is up before the API server needs it. It
@@ -236,7 +214,6 @@ func (c *Cluster) bootSimulation(ctx context.Context) error {
 func (c *Cluster) markReady(ctx context.Context) error {
 	c.mu.Lock()
 	c.state.Phase = cluster.PhaseReady
-	c.state.Versions, c.state.Digests = withPrefix(c.facts, "version/"), withPrefix(c.facts, "digest/")
 	err := c.state.write(c.layout)
 	c.mu.Unlock()
 	if err != nil || !c.cfg.Detached {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/infra/process"
 )
 
@@ -29,9 +30,7 @@ func retryOnce(ctx context.Context, remove func(context.Context) ([]cluster.Remo
 	if first == nil {
 		return removed, nil
 	}
-	select {
-	case <-time.After(settleDelay):
-	case <-ctx.Done():
+	if poll.Sleep(ctx, settleDelay) != nil {
 		return removed, first
 	}
 	more, again := remove(ctx)
@@ -55,14 +54,11 @@ func removeCluster(ctx context.Context, e engine, root, name string, interrupted
 
 func removeClusterOnce(ctx context.Context, e engine, root, name string, interrupted bool) ([]cluster.RemovedResource, error) {
 	lay := layoutOf(root, name)
-	removed, err := removeMarked(ctx, e, root, func(mark string) bool { return mark == lay.mark() })
+	removed, err := removeMarked(ctx, e, root, lay.isMark)
 	if err == nil && interrupted {
-		select {
-		case <-time.After(settleDelay):
-		case <-ctx.Done():
-		}
+		_ = poll.Sleep(ctx, settleDelay) // if ctx has ended, the next removal reports it
 		var late []cluster.RemovedResource
-		late, err = removeMarked(ctx, e, root, func(mark string) bool { return mark == lay.mark() })
+		late, err = removeMarked(ctx, e, root, lay.isMark)
 		removed = append(removed, late...)
 	}
 	if err != nil {
@@ -104,8 +100,9 @@ func removeNetwork(ctx context.Context, e engine, root string) ([]cluster.Remove
 	return []cluster.RemovedResource{{Kind: "network", Description: networkName(root)}}, nil
 }
 
-// List returns the clusters under root, oldest first.
-func List(ctx context.Context, root string) ([]cluster.Summary, error) {
+// List returns the clusters of this provider, oldest first.
+func (p *Provider) List(ctx context.Context) ([]cluster.Summary, error) {
+	root := p.Config.ClustersDir
 	states, err := cluster.ReadStates[state](root)
 	if len(states) == 0 {
 		return nil, err
@@ -126,10 +123,7 @@ func List(ctx context.Context, root string) ([]cluster.Summary, error) {
 	}
 	var out []cluster.Summary
 	for _, s := range states {
-		out = append(out, cluster.Summary{
-			Name: s.Name, Provider: providerName, Phase: s.Phase, Server: s.Server, Kubeconfig: s.Kubeconfig, Created: s.Created,
-			Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: running[s.Name], Processes: s.Nodes, Labels: s.Labels,
-		})
+		out = append(out, s.Summary(providerName, running[s.Name], s.Nodes))
 	}
 	cluster.SortByAge(out)
 	return out, err
@@ -137,7 +131,7 @@ func List(ctx context.Context, root string) ([]cluster.Summary, error) {
 
 // Down removes the named cluster, whichever process created it. A missing cluster is not an error,
 // and clusters that Reckon did not create are left alone.
-func Down(ctx context.Context, root, name string) error {
+func (p *Provider) Down(ctx context.Context, name string) error {
 	if err := cluster.CheckName(name); err != nil {
 		return fmt.Errorf("kind cluster: %w", err)
 	}
@@ -145,14 +139,15 @@ func Down(ctx context.Context, root, name string) error {
 	if err != nil {
 		return err
 	}
-	_, err = removeCluster(ctx, e, root, name, false)
+	_, err = removeCluster(ctx, e, p.Config.ClustersDir, name, false)
 	return err
 }
 
 // Clean removes what crashed runs left behind: abandoned clusters, probe containers, logs and the
 // network. If all is true, it also removes running clusters and node images. It needs no container
 // engine if no cluster was ever created.
-func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResource, error) {
+func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResource, error) {
+	root := p.Config.ClustersDir
 	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
@@ -167,7 +162,7 @@ func Clean(ctx context.Context, root string, all bool) ([]cluster.RemovedResourc
 	}
 	keep := map[string]bool{}
 	for name, s := range states {
-		keep[name] = !all && !s.abandoned()
+		keep[name] = !all && !s.IsAbandoned()
 	}
 	for name, s := range states {
 		if !keep[name] && s.Phase == cluster.PhaseCreating {

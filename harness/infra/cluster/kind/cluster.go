@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"strconv"
-	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +22,8 @@ var _ cluster.Cluster = (*Cluster)(nil)
 
 // Cluster is a running kind cluster.
 type Cluster struct {
+	*cluster.Lifetime
+
 	cfg    Config
 	engine engine
 	image  resolvedImage
@@ -36,11 +37,6 @@ type Cluster struct {
 
 	interrupted bool // kind failed or was canceled while creating nodes
 	stopWatch   context.CancelFunc
-
-	mu   sync.Mutex
-	err  error
-	once sync.Once
-	done chan struct{}
 }
 
 // Name returns the cluster's name.
@@ -61,31 +57,11 @@ func (c *Cluster) Kubeconfig() string { return c.layout.kubeconfig() }
 // Metadata returns the cluster's metadata, which is stored in every recording.
 func (c *Cluster) Metadata() cluster.Metadata { return maps.Clone(c.facts) }
 
-// Done returns a channel that is closed when the cluster is down or a node exits unexpectedly.
-func (c *Cluster) Done() <-chan struct{} { return c.done }
-
-// Err returns an error that names the node that exited, or nil.
-func (c *Cluster) Err() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.err
-}
-
-// fail stores err and closes done, on the first call only. Down passes nil.
-func (c *Cluster) fail(err error) {
-	c.once.Do(func() {
-		c.mu.Lock()
-		c.err = err
-		c.mu.Unlock()
-		close(c.done)
-	})
-}
-
 // watch fails the cluster when any node container exits.
 func (c *Cluster) watch() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stopWatch = cancel
-	all, err := c.ownNodes(ctx)
+	all, err := c.engine.markedNodes(ctx, c.layout.isMark)
 	if err != nil {
 		return err
 	}
@@ -98,23 +74,10 @@ func (c *Cluster) watch() error {
 			if err == nil {
 				err = fmt.Errorf("it exited with status %s", code)
 			}
-			c.fail(fmt.Errorf("node %s ended by itself: %w", n.Name, err))
+			c.MarkStopped(fmt.Errorf("node %s ended by itself: %w", n.Name, err))
 		}()
 	}
 	return nil
-}
-
-// ownNodes returns the containers that carry this cluster's mark.
-func (c *Cluster) ownNodes(ctx context.Context) ([]container, error) {
-	return c.engine.markedNodes(ctx, func(mark string) bool { return mark == c.layout.mark() })
-}
-
-func (c *Cluster) removeNodes(ctx context.Context) error {
-	own, err := c.ownNodes(ctx)
-	if err != nil {
-		return err
-	}
-	return c.engine.remove(ctx, own)
 }
 
 // downTimeout limits the removal. Down ignores its caller's cancellation, so that a canceled
@@ -129,7 +92,7 @@ func (c *Cluster) Down(ctx context.Context) error {
 	if c.stopWatch != nil {
 		c.stopWatch()
 	}
-	c.fail(nil)
+	c.MarkStopped(nil)
 	_, err := removeCluster(ctx, c.engine, c.cfg.ClustersDir, c.cfg.Name, c.interrupted)
 	return cluster.WrapCleanupError(fmt.Sprintf("kind cluster %s (its containers, network and %s)", c.cfg.Name, c.layout.dir), err)
 }

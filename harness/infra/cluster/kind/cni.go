@@ -11,10 +11,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/kind/pkg/cluster/nodes"
+	kindexec "sigs.k8s.io/kind/pkg/exec"
 
 	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // pollInterval is how often a starting cluster is checked.
@@ -40,11 +41,9 @@ func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.N
 		if err != nil {
 			return err
 		}
-		script := networkScript(n.String(), known)
-		cmd := n.CommandContext(ctx, "sh", "-c", script).SetStdin(bytes.NewReader(conf))
-		var output bytes.Buffer
-		if err := cmd.SetStdout(&output).SetStderr(&output).Run(); err != nil {
-			return fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(output.String()))
+		cmd := n.CommandContext(ctx, "sh", "-c", networkScript(n.String(), known)).SetStdin(bytes.NewReader(conf))
+		if _, err := runNetworkCommand(n, cmd); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -53,7 +52,7 @@ func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.N
 // podRanges waits until the controller manager has assigned a pod CIDR to n nodes.
 func podRanges(ctx context.Context, client clientset.Interface, n int) (map[string]corev1.Node, error) {
 	known := map[string]corev1.Node{}
-	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(ctx context.Context) (bool, error) {
+	err := poll.Until(ctx, pollInterval, func(ctx context.Context) (bool, error) {
 		list, err := client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return false, nil // the API server may be busy; retry until ctx ends
@@ -65,9 +64,6 @@ func podRanges(ctx context.Context, client clientset.Interface, n int) (map[stri
 		}
 		return len(known) >= n, nil
 	})
-	if err != nil && ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
 	return known, err
 }
 
@@ -82,15 +78,24 @@ func internalIP(n corev1.Node) string {
 
 // mtuOf returns the MTU of a node's eth0, which carries pod-to-pod traffic.
 func mtuOf(ctx context.Context, n nodes.Node) (int, error) {
-	var output bytes.Buffer
-	if err := n.CommandContext(ctx, "cat", "/sys/class/net/eth0/mtu").SetStdout(&output).SetStderr(&output).Run(); err != nil {
-		return 0, fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(output.String()))
-	}
-	mtu, err := strconv.Atoi(strings.TrimSpace(output.String()))
+	output, err := runNetworkCommand(n, n.CommandContext(ctx, "cat", "/sys/class/net/eth0/mtu"))
 	if err != nil {
-		return 0, fmt.Errorf("network of node %s: its MTU is %q", n, output.String())
+		return 0, err
+	}
+	mtu, err := strconv.Atoi(strings.TrimSpace(output))
+	if err != nil {
+		return 0, fmt.Errorf("network of node %s: its MTU is %q", n, output)
 	}
 	return mtu, nil
+}
+
+// runNetworkCommand runs one command of a node's network setup and returns its stdout and stderr.
+func runNetworkCommand(n nodes.Node, cmd kindexec.Cmd) (string, error) {
+	var output bytes.Buffer
+	if err := cmd.SetStdout(&output).SetStderr(&output).Run(); err != nil {
+		return "", fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(output.String()))
+	}
+	return output.String(), nil
 }
 
 // cniConfig returns the CNI configuration for a node with the given pod CIDR.

@@ -2,13 +2,7 @@ package kind
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/hex"
-	"errors"
 	"fmt"
-	"path/filepath"
-
-	"k8s.io/utils/clock"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 )
@@ -30,8 +24,6 @@ type Config struct {
 	NodeImage NodeImage
 	// OnProgress, if set, is called with a description of each step.
 	OnProgress func(step string)
-	// Clock supplies the creation timestamp. Nil means the real clock.
-	Clock clock.PassiveClock
 }
 
 // NodeImage specifies how to obtain the node image.
@@ -52,18 +44,8 @@ type ImageArchive struct{ Ref, ID, Path string }
 
 // complete applies defaults and validates the configuration.
 func (c Config) complete() (Config, error) {
-	if c.ClustersDir == "" {
-		return c, errors.New("kind cluster: no root directory given")
-	}
-	root, err := filepath.Abs(c.ClustersDir)
-	if err != nil {
-		return c, fmt.Errorf("kind cluster: %w", err)
-	}
-	c.ClustersDir = root
-	if c.Name == "" {
-		c.Name = randomName()
-	}
-	if err := cluster.CheckName(c.Name); err != nil {
+	var err error
+	if c.ClustersDir, c.Name, err = cluster.ResolveRootAndName(c.ClustersDir, c.Name); err != nil {
 		return c, fmt.Errorf("kind cluster: %w", err)
 	}
 	if err := cluster.CheckNodeImage(c.NodeImage.Source); err != nil {
@@ -78,14 +60,5 @@ func (c Config) complete() (Config, error) {
 	if c.OnProgress == nil {
 		c.OnProgress = func(string) {}
 	}
-	if c.Clock == nil {
-		c.Clock = clock.RealClock{}
-	}
 	return c, nil
-}
-
-func randomName() string {
-	var b [4]byte
-	_, _ = rand.Read(b[:]) // never fails (crypto/rand, since Go 1.24)
-	return "reckon-" + hex.EncodeToString(b[:])
 }

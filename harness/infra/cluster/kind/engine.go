@@ -108,11 +108,7 @@ func commandTimeout(command string) time.Duration {
 
 // run runs an engine command and returns its stdout. An error includes the end of its stderr.
 func (e engine) run(ctx context.Context, args ...string) (string, error) {
-	return e.runWithTimeout(ctx, commandTimeout(args[0]), args...)
-}
-
-func (e engine) runWithTimeout(ctx context.Context, limit time.Duration, args ...string) (string, error) {
-	out, _, err := e.output(ctx, limit, args...)
+	out, _, err := e.output(ctx, commandTimeout(args[0]), args...)
 	return out, err
 }
 
@@ -160,7 +156,7 @@ func (e engine) cgroupVersion(ctx context.Context) (int, error) {
 		format = "{{.Host.CgroupsVersion}}"
 	}
 	out, err := e.run(ctx, "info", "--format", format)
-	if _, output := errors.AsType[*exec.ExitError](err); err != nil && !output {
+	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		return 0, err
 	}
 	if strings.HasSuffix(out, "1") {
@@ -181,7 +177,7 @@ func (e engine) version(ctx context.Context) string {
 // imageID returns the ID of an image, or "" if the engine does not have it.
 func (e engine) imageID(ctx context.Context, ref string) (string, error) {
 	out, err := e.run(ctx, "image", "inspect", "--format", "{{.Id}}", ref)
-	if _, output := errors.AsType[*exec.ExitError](err); err != nil && !output {
+	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		return "", err // the engine did not respond
 	}
 	return out, nil
@@ -262,6 +258,11 @@ func isGone(err error) bool {
 	return strings.Contains(text, "no such object") || strings.Contains(text, "no such container")
 }
 
+// mentionsAny reports whether the message of err contains any of the phrases.
+func mentionsAny(err error, phrases ...string) bool {
+	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(err.Error(), phrase) })
+}
+
 // parseContainer parses the output of the inspect command.
 func parseContainer(raw string) ([]container, error) {
 	var all []struct {
@@ -294,19 +295,13 @@ func (e engine) remove(ctx context.Context, nodes []container) error {
 		return nil
 	}
 	args := []string{"rm", "--force", "--volumes"}
+	var names []string
 	for _, n := range nodes {
 		args = append(args, n.ID)
+		names = append(names, cmp.Or(n.Name, n.ID))
 	}
 	if _, err := e.run(ctx, args...); err != nil {
-		return fmt.Errorf("%s is not removed: %w", names(nodes), err)
+		return fmt.Errorf("%s is not removed: %w", strings.Join(names, ", "), err)
 	}
 	return nil
-}
-
-func names(nodes []container) string {
-	var out []string
-	for _, n := range nodes {
-		out = append(out, cmp.Or(n.Name, n.ID))
-	}
-	return strings.Join(out, ", ")
 }

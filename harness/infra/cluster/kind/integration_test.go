@@ -119,7 +119,7 @@ func TestWorkloadRunsFromLoadedImage(t *testing.T) {
 	if err != nil || !strings.HasPrefix(string(answer), "hello from hello-") {
 		t.Errorf("answer %q, %v", answer, err)
 	}
-	list, err := List(t.Context(), cfg.ClustersDir)
+	list, err := providerAt(cfg.ClustersDir).List(t.Context())
 	if err != nil || len(list) != 1 || list[0].RunningCount != 2 || list[0].Phase != cluster.PhaseReady {
 		t.Errorf("list %+v, %v", list, err)
 	}
@@ -296,7 +296,7 @@ func TestClustersSideBySide(t *testing.T) {
 func TestFailedStartLeavesOnlyLogs(t *testing.T) {
 	tier.Wide.SkipUnlessEnabled(t)
 	cfg, e := realConfig(t)
-	cfg.Name = randomName()
+	cfg.Name = cluster.RandomName()
 	progress := cfg.OnProgress
 	cfg.OnProgress = func(s string) {
 		progress(s)

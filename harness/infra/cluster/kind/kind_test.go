@@ -125,7 +125,7 @@ func (f *fakeEngine) left() []string {
 // writeState creates a cluster's directory and state file.
 func writeState(t *testing.T, root, name string, alive, detached bool, phase string) {
 	t.Helper()
-	s := &state{Name: name, Phase: phase, Detached: detached, Nodes: 1, Owner: process.Identity{PID: 1 << 30}}
+	s := &state{State: cluster.State{Name: name, Phase: phase, Detached: detached, Nodes: 1, Owner: process.Identity{PID: 1 << 30}}}
 	if alive {
 		self, err := process.Self()
 		if err != nil {
@@ -146,7 +146,7 @@ func TestOnlyMarkedNodesAreEverRemoved(t *testing.T) {
 	f.node("mine-stranger", "mine", "")                                    // same cluster name, not created by Reckon
 	f.node("mine-elsewhere", "mine", layoutOf(t.TempDir(), "mine").mark()) // another user's
 	f.node("other-control-plane", "other", layoutOf(root, "other").mark())
-	if err := Down(t.Context(), root, "mine"); err != nil {
+	if err := providerAt(root).Down(t.Context(), "mine"); err != nil {
 		t.Fatal(err)
 	}
 	if want := []string{"mine-elsewhere", "mine-stranger", "other-control-plane"}; !slices.Equal(f.left(), want) {
@@ -155,7 +155,7 @@ func TestOnlyMarkedNodesAreEverRemoved(t *testing.T) {
 	if _, err := os.Stat(layoutOf(root, "mine").dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the directory is still there: %v", err)
 	}
-	if err := Down(t.Context(), root, "mine"); err != nil {
+	if err := providerAt(root).Down(t.Context(), "mine"); err != nil {
 		t.Errorf("the second time: %v", err)
 	}
 }
@@ -176,7 +176,7 @@ func TestCleanRemovesAbandonedClusters(t *testing.T) {
 			}
 			f.node("lost-control-plane", "lost", layoutOf(root, "lost").mark()) // its directory is gone
 			f.node("stranger", "kind", "")
-			if _, err := Clean(t.Context(), root, all); err != nil {
+			if _, err := providerAt(root).Clean(t.Context(), all); err != nil {
 				t.Fatal(err)
 			}
 			want := []string{"played-control-plane", "running-control-plane", "stranger"}
@@ -214,7 +214,7 @@ func TestCleanWaitsForNodeBeingCreated(t *testing.T) {
 	}
 	ended := make(chan error)
 	time.AfterFunc(2*enginePollInterval, func() { stdin.Close(); ended <- making.Wait() })
-	removed, err := Clean(t.Context(), root, false)
+	removed, err := providerAt(root).Clean(t.Context(), false)
 	if err != nil {
 		t.Error(err)
 	}
@@ -235,12 +235,12 @@ func TestCleanWithoutAnEngineFailsOnlyIfThereIsSomethingToRemove(t *testing.T) {
 	}
 	root := t.TempDir()
 	for _, dir := range []string{root, filepath.Join(root, "never-made")} {
-		if removed, err := Clean(t.Context(), dir, true); err != nil || len(removed) > 0 {
+		if removed, err := providerAt(dir).Clean(t.Context(), true); err != nil || len(removed) > 0 {
 			t.Errorf("%v, %v", removed, err)
 		}
 	}
 	writeState(t, root, "crashed", false, false, cluster.PhaseReady)
-	if _, err := Clean(t.Context(), root, false); !errors.Is(err, ErrNoContainerEngine) {
+	if _, err := providerAt(root).Clean(t.Context(), false); !errors.Is(err, ErrNoContainerEngine) {
 		t.Errorf("error %v, want %v", err, ErrNoContainerEngine)
 	}
 	if _, err := Up(t.Context(), Config{ClustersDir: root}); !errors.Is(err, ErrNoContainerEngine) ||
@@ -267,7 +267,7 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 		t.Errorf("left behind: %v", states)
 	}
 	writeState(t, root, "ours", true, false, cluster.PhaseReady)
-	if err := (&state{Name: "ours"}).createDir(root); !errors.Is(err, ErrNameTaken) {
+	if err := (&state{State: cluster.State{Name: "ours"}}).createDir(root); !errors.Is(err, ErrNameTaken) {
 		t.Errorf("error %v, want %v", err, ErrNameTaken)
 	}
 }
@@ -518,7 +518,7 @@ func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			err = (&Cluster{cfg: cfg, engine: engine{name: "docker"}, layout: layoutOf(root, "mine"),
-				done: make(chan struct{})}).Down(t.Context())
+				Lifetime: cluster.NewLifetime()}).Down(t.Context())
 			if !c.left {
 				if err != nil || len(f.left()) > 0 {
 					t.Errorf("left %v, error %v", f.left(), err)
@@ -534,7 +534,7 @@ func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 					t.Errorf("no %q in %v", want, err)
 				}
 			}
-			if _, err := os.Stat(layoutOf(root, "mine").state()); err != nil {
+			if _, err := os.Stat(filepath.Join(root, "mine", cluster.StateFile)); err != nil {
 				t.Errorf("clean will not find it: %v", err)
 			}
 		})
@@ -560,7 +560,7 @@ func TestFailedCleanupReportsLeftovers(t *testing.T) {
 func TestHungEngineTimesOut(t *testing.T) {
 	f := newFakeEngine(t)
 	f.write("hangs", "")
-	if _, err := (engine{name: "docker"}).runWithTimeout(t.Context(), 50*time.Millisecond, "info"); !errors.Is(err, errTimeout) ||
+	if _, _, err := (engine{name: "docker"}).output(t.Context(), 50*time.Millisecond, "info"); !errors.Is(err, errTimeout) ||
 		!strings.Contains(err.Error(), "docker info: no answer within 50ms") {
 		t.Errorf("at the limit of a command: %v", err)
 	}
@@ -607,3 +607,5 @@ func TestFlagAsImageIsRejected(t *testing.T) {
 		t.Errorf("calls:\n%s", f.calls())
 	}
 }
+
+func providerAt(root string) *Provider { return &Provider{Config: Config{ClustersDir: root}} }

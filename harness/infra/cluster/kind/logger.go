@@ -3,37 +3,20 @@ package kind
 import (
 	"fmt"
 	"strings"
-	"sync"
 
 	"sigs.k8s.io/kind/pkg/log"
 )
 
-// logger forwards kind's messages as progress and stores its warnings and errors.
-type logger struct {
-	progress func(string)
+// logger implements kind's log.Logger. It reports kind's phases as progress and discards warnings
+// and errors, because kind also returns any failure as an error.
+type logger struct{ progress func(string) }
 
-	mu    sync.Mutex
-	notes []string
-}
+func (*logger) Warn(string)           {}
+func (*logger) Warnf(string, ...any)  {}
+func (*logger) Error(string)          {}
+func (*logger) Errorf(string, ...any) {}
 
-var (
-	_ log.Logger     = (*logger)(nil)
-	_ log.InfoLogger = infoLogger{}
-)
-
-func (l *logger) Warn(message string)          { l.note(message) }
-func (l *logger) Warnf(f string, args ...any)  { l.note(fmt.Sprintf(f, args...)) }
-func (l *logger) Error(message string)         { l.note(message) }
-func (l *logger) Errorf(f string, args ...any) { l.note(fmt.Sprintf(f, args...)) }
-func (l *logger) V(level log.Level) log.InfoLogger {
-	return infoLogger{l, level == 0}
-}
-
-func (l *logger) note(message string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.notes = append(l.notes, strings.TrimSpace(message))
-}
+func (l *logger) V(level log.Level) log.InfoLogger { return infoLogger{l, level == 0} }
 
 // infoLogger forwards the heading that kind prints at the start of each phase.
 type infoLogger struct {

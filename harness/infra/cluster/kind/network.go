@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -153,7 +152,5 @@ func (e engine) dropNetwork(ctx context.Context, root string) (bool, error) {
 // isInUseOrNotFound reports whether removing a network failed because it is in use or missing. It
 // matches the messages of docker, nerdctl and podman (pkg/domain/infra/abi/network.go, NetworkRm).
 func isInUseOrNotFound(err error) bool {
-	text := err.Error()
-	return slices.ContainsFunc([]string{"active endpoints", "in use", "being used", "not found"},
-		func(output string) bool { return strings.Contains(text, output) })
+	return mentionsAny(err, "active endpoints", "in use", "being used", "not found")
 }

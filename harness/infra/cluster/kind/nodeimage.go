@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // ErrNoNodeImage means that the node image is missing and cannot be built or pulled.
@@ -77,10 +79,8 @@ func pull(ctx context.Context, e engine, ref string, progress func(string)) (res
 	progress("pulling " + ref)
 	_, err := e.run(ctx, "pull", "--quiet", ref)
 	for again := 1; again < pullAttempts && err != nil && ctx.Err() == nil && !isPermanent(err); again++ {
-		select {
-		case <-time.After(pullPause):
+		if poll.Sleep(ctx, pullPause) == nil {
 			_, err = e.run(ctx, "pull", "--quiet", ref)
-		case <-ctx.Done():
 		}
 	}
 	if ctx.Err() != nil {
@@ -96,8 +96,7 @@ func pull(ctx context.Context, e engine, ref string, progress func(string)) (res
 // isPermanent reports whether retrying a failed pull is pointless: the image does not exist, the
 // disk is full, or the engine hangs.
 func isPermanent(err error) bool {
-	return errors.Is(err, errTimeout) || slices.ContainsFunc([]string{"manifest unknown", "not found", "no space left on device"},
-		func(output string) bool { return strings.Contains(err.Error(), output) })
+	return errors.Is(err, errTimeout) || mentionsAny(err, "manifest unknown", "not found", "no space left on device")
 }
 
 // build builds Reckon's node image and loads it into the engine if it is missing.

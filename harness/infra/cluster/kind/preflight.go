@@ -113,8 +113,8 @@ const (
 func (h host) checks(nodes int) []HostCheck {
 	need := int64(memoryFirstNode + (nodes-1)*memoryPerNode)
 	out := []HostCheck{
-		atLeast("inotify instances", h.instances, instancesPerNode*nodes, "sysctl -w fs.inotify.max_user_instances=512", false),
-		atLeast("inotify watches", h.watches, watchesPerNode*nodes, "sysctl -w fs.inotify.max_user_watches=524288", false),
+		atLeast("inotify instances", h.instances, instancesPerNode*nodes, "sysctl -w fs.inotify.max_user_instances=512"),
+		atLeast("inotify watches", h.watches, watchesPerNode*nodes, "sysctl -w fs.inotify.max_user_watches=524288"),
 		{OK: h.files == 0 || h.files >= wantFiles,
 			Message: fmt.Sprintf("%s open files allowed in a container, %d wanted (the engine's default-ulimits)",
 				orUnlimited(h.files), wantFiles)},
@@ -145,8 +145,8 @@ func describeCgroup(version int) string {
 	return "cgroup v2"
 }
 
-func atLeast(what string, got, want int, remedy string, fatal bool) HostCheck {
-	f := HostCheck{OK: got >= want, Fatal: fatal && got < want, Message: fmt.Sprintf("%d %s, %d wanted", got, what, want)}
+func atLeast(what string, got, want int, remedy string) HostCheck {
+	f := HostCheck{OK: got >= want, Message: fmt.Sprintf("%d %s, %d wanted", got, what, want)}
 	if !f.OK {
 		f.Message += ": " + remedy
 	}

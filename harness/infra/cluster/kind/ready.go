@@ -7,22 +7,19 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"reckon.dev/reckon/harness/infra/clientset"
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // awaitReady waits until pods can be created, run and resolve DNS names. If ctx ends first, the
 // error states what was not ready.
 func awaitReady(ctx context.Context, client clientset.Interface, n int) error {
 	var missing string
-	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(ctx context.Context) (bool, error) {
+	err := poll.Until(ctx, pollInterval, func(ctx context.Context) (bool, error) {
 		missing = notReadyReason(ctx, client, n)
 		return missing == "", nil
 	})
-	if err != nil && ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
 	if err != nil && missing != "" {
 		return fmt.Errorf("%w: %s", err, missing)
 	}

@@ -17,7 +17,8 @@ import (
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/infra/process"
+	"reckon.dev/reckon/harness/infra/poll"
+	"reckon.dev/reckon/harness/util/interrupt"
 )
 
 // ErrNameTaken means that a cluster with this name exists, whether or not Reckon created it.
@@ -80,16 +81,14 @@ func preflight(ctx context.Context, e engine, cfg Config, image string) (host, e
 
 // create reserves the cluster's name. It starts no node.
 func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h host) (*Cluster, error) {
-	owner, err := process.Self()
+	lay := layoutOf(cfg.ClustersDir, cfg.Name)
+	base, err := cluster.NewState(cfg.Options, lay.kubeconfig())
 	if err != nil {
 		return nil, err
 	}
 	c := &Cluster{
-		cfg: cfg, engine: e, image: image, host: h, layout: layoutOf(cfg.ClustersDir, cfg.Name), done: make(chan struct{}),
-		state: &state{
-			Name: cfg.Name, Phase: cluster.PhaseCreating, Created: cfg.Clock.Now().UTC(), Owner: owner, Detached: cfg.Detached,
-			Nodes: cfg.Nodes, Image: image.ref, Kubeconfig: layoutOf(cfg.ClustersDir, cfg.Name).kubeconfig(), Labels: cfg.Labels,
-		},
+		Lifetime: cluster.NewLifetime(), cfg: cfg, engine: e, image: image, host: h, layout: lay,
+		state: &state{State: base, Image: image.ref},
 	}
 	if err := c.state.createDir(cfg.ClustersDir); err != nil {
 		return nil, explainDiskError(err)
@@ -136,7 +135,7 @@ func (c *Cluster) boot(ctx context.Context) error {
 		return err
 	}
 	c.state.Phase, c.state.Server = cluster.PhaseReady, c.rest.Host
-	if err := c.state.write(c.layout); err != nil {
+	if err := cluster.WriteState(c.layout.dir, c.state); err != nil {
 		return err
 	}
 	if !c.cfg.Detached {
@@ -173,8 +172,10 @@ func (c *Cluster) makeNodes(ctx context.Context) error {
 	giveUp, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
 	for {
-		// Down repeats the removal and reports any error.
-		_ = c.removeNodes(giveUp)
+		// Errors are ignored here, because Down repeats the removal and reports them.
+		if own, err := c.engine.markedNodes(giveUp, c.layout.isMark); err == nil {
+			_ = c.engine.remove(giveUp, own)
+		}
 		select {
 		case <-result:
 			return context.Cause(ctx)
@@ -239,19 +240,8 @@ func (c *Cluster) nodes(ctx context.Context) ([]nodes.Node, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout("ps"),
 		fmt.Errorf("listing the nodes: %w within %s", errTimeout, commandTimeout("ps")))
 	defer cancel()
-	var all []nodes.Node
-	result := make(chan error, 1)
-	go func() {
-		var err error
-		all, err = c.kind.ListInternalNodes(c.cfg.Name)
-		result <- err
-	}()
-	select {
-	case err := <-result:
-		return all, err
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
+	all, err := interrupt.Call(ctx, func() ([]nodes.Node, error) { return c.kind.ListInternalNodes(c.cfg.Name) })
+	return all, poll.PreferContextCause(ctx, err)
 }
 
 // logsTimeout limits log collection before a failed cluster is removed.

@@ -30,27 +30,22 @@ type Config struct {
 	OnProgress func(step string)
 }
 
-var constructors = map[string]func(Config) (cluster.Provider, error){
-	cluster.ProviderEmbedded: func(m Config) (cluster.Provider, error) {
-		p, err := NewEmbedded(m)
-		if err != nil {
-			return nil, err // not p: a nil *Provider is not a nil interface
-		}
-		return p, nil
-	},
-	cluster.ProviderKind: func(m Config) (cluster.Provider, error) { return NewKind(m), nil },
-}
-
 // New returns the named provider.
 func New(name string, m Config) (cluster.Provider, error) {
 	if _, err := cluster.Describe(name); err != nil {
 		return nil, err
 	}
-	make, ok := constructors[name]
-	if !ok {
-		return nil, fmt.Errorf("provider %s makes no clusters", name)
+	switch name {
+	case cluster.ProviderEmbedded:
+		p, err := NewEmbedded(m)
+		if err != nil {
+			return nil, err // returning a nil *embedded.Provider would give a non-nil interface
+		}
+		return p, nil
+	case cluster.ProviderKind:
+		return NewKind(m), nil
 	}
-	return make(m)
+	return nil, fmt.Errorf("provider %s makes no clusters", name)
 }
 
 // All returns every provider, configured only to list and remove the clusters under root.

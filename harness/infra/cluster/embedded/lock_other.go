@@ -1,5 +1,0 @@
-//go:build !unix
-
-package embedded
-
-func lockRoot(string) (func(), error) { return func() {}, nil }
