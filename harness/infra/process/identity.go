@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -29,11 +30,8 @@ func ParseIdentity(s string) (Identity, error) {
 		return Identity{}, fmt.Errorf("process identity %q: want pid:start:boot", s)
 	}
 	pid, err := strconv.Atoi(parts[0])
-	if err != nil {
-		return Identity{}, fmt.Errorf("process identity %q: %w", s, err)
-	}
-	start, err := strconv.ParseUint(parts[1], 10, 64)
-	if err != nil {
+	start, startErr := strconv.ParseUint(parts[1], 10, 64)
+	if err := cmp.Or(err, startErr); err != nil {
 		return Identity{}, fmt.Errorf("process identity %q: %w", s, err)
 	}
 	return Identity{PID: pid, Start: start, Boot: parts[2]}, nil

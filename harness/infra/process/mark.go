@@ -1,8 +1,6 @@
 package process
 
-import (
-	"strings"
-)
+import "strings"
 
 // Environment variables that mark a process as Reckon's child. Clean-up uses them to find a process
 // whose parent, state file and directory are all gone.
@@ -34,34 +32,20 @@ func (m Mark) env() []string {
 // parseMark reads a mark from an environment. It requires all four variables, because a user's
 // shell might export one of them.
 func parseMark(environ []string) (Mark, bool) {
-	var m Mark
-	found := 0
+	env := map[string]string{}
 	for _, kv := range environ {
 		key, value, _ := strings.Cut(kv, "=")
-		switch key {
-		case EnvCluster:
-			m.Cluster = value
-		case EnvRoot:
-			m.Root = value
-		case EnvProcess:
-			m.Name = value
-		case EnvOwner:
-			owner, err := ParseIdentity(value)
-			if err != nil {
-				return Mark{}, false
-			}
-			m.Owner = owner
-		default:
-			continue
-		}
-		found++
+		env[key] = value
 	}
-	return m, found == 4 && m.Cluster != ""
+	root, hasRoot := env[EnvRoot]
+	name, hasName := env[EnvProcess]
+	owner, err := ParseIdentity(env[EnvOwner])
+	return Mark{Cluster: env[EnvCluster], Root: root, Owner: owner, Name: name}, env[EnvCluster] != "" && hasRoot && hasName && err == nil
 }
 
 // MarkedProcess is a running process that was found by its Mark.
 type MarkedProcess struct {
 	Identity Identity
 	Mark     Mark
-	Command  string
+	Command  string // the program as named on the command line
 }

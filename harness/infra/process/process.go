@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -90,7 +91,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	cmd.SysProcAttr = attributes(spec)
 	mark := s.opts.Mark
 	mark.Name = spec.Name
-	cmd.Env = append(append(append([]string{}, s.opts.BaseEnv...), spec.Env...), mark.env()...)
+	cmd.Env = slices.Concat(s.baseEnv, spec.Env, mark.env())
 	start := cmd.Start
 	if spec.WrapStart != nil {
 		start = func() error { return spec.WrapStart(cmd.SysProcAttr, cmd.Start) }
@@ -110,7 +111,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	sink.started()
 	// The PID cannot be reused before wait reaps the child, so this identifies the right process
 	// even if it has exited.
-	if p.identity, err = identify(cmd.Process.Pid); err != nil {
+	if p.identity, err = Of(cmd.Process.Pid); err != nil {
 		p.identity = Identity{PID: cmd.Process.Pid}
 	}
 	go p.wait()
@@ -176,12 +177,10 @@ func (p *Process) Running() bool {
 // Err returns an *ExitError if the child exited unexpectedly. It returns nil while the child runs
 // and after a requested stop.
 func (p *Process) Err() error {
-	select {
-	case <-p.done:
-		return p.err
-	default:
+	if p.Running() {
 		return nil
 	}
+	return p.err
 }
 
 // LogTail returns the last n lines that the child wrote.
@@ -206,24 +205,15 @@ func (p *Process) Stop(ctx context.Context, grace time.Duration) error {
 // to SIGSTOP, after which the child exits only when killed.
 func (p *Process) RequestStop(sig syscall.Signal) error {
 	p.stopRequested.Store(true)
-	return p.signal(sig)
+	return p.Signal(sig)
 }
 
 // Kill sends SIGKILL and returns when the child is gone.
-func (p *Process) Kill(ctx context.Context) error {
-	p.kill()
-	return killAll(ctx, []*Process{p})
-}
+func (p *Process) Kill(ctx context.Context) error { return killAll(ctx, []*Process{p}) }
 
-func (p *Process) kill() {
-	p.RequestStop(syscall.SIGKILL)
-}
-
-// Signal sends sig to the child's process group without marking an exit as expected, e.g. SIGSTOP
-// and SIGCONT to freeze and resume a controller.
-func (p *Process) Signal(sig syscall.Signal) error { return p.signal(sig) }
-
-func (p *Process) signal(sig syscall.Signal) error {
+// Signal sends sig to the child's process group. Unlike RequestStop, it does not mark an exit as
+// expected, so it suits SIGSTOP and SIGCONT, which freeze and resume a controller.
+func (p *Process) Signal(sig syscall.Signal) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.reaped {

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
+	"syscall"
 
 	"k8s.io/utils/clock"
 )
@@ -14,9 +16,6 @@ import (
 type Options struct {
 	// Mark is put into the environment of every child.
 	Mark Mark
-	// BaseEnv is the environment that children start from. Nil means PATH and
-	// the temporary directory of this process and nothing else.
-	BaseEnv []string
 	// Clock measures the grace period of Stop. Nil means the real clock.
 	Clock clock.Clock
 }
@@ -24,6 +23,7 @@ type Options struct {
 // Supervisor starts and tracks child processes.
 type Supervisor struct {
 	opts    Options
+	baseEnv []string
 	spawner *spawner
 
 	mu        sync.Mutex
@@ -34,15 +34,13 @@ type Supervisor struct {
 // NewSupervisor returns a Supervisor. It holds an operating system thread until
 // it is closed.
 func NewSupervisor(opts Options) *Supervisor {
-	if opts.BaseEnv == nil {
-		opts.BaseEnv = baseEnv()
-	}
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Supervisor{opts: opts, spawner: newSpawner()}
+	return &Supervisor{opts: opts, baseEnv: baseEnv(), spawner: newSpawner()}
 }
 
+// baseEnv returns the only variables that children inherit from this process: PATH and TMPDIR.
 func baseEnv() []string {
 	env := []string{"PATH=" + os.Getenv("PATH")}
 	if dir := os.Getenv("TMPDIR"); dir != "" {
@@ -73,35 +71,18 @@ func (s *Supervisor) Start(ctx context.Context, spec Spec) (*Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("process %s: %w", spec.Name, err)
 	}
-	s.pruneExited()
-	s.processes = append(s.processes, p)
+	// Drop exited children, so that the list does not grow when a controller is restarted many times.
+	s.processes = append(slices.DeleteFunc(s.processes, hasExited), p)
 	return p, nil
 }
 
-// pruneExited drops exited children, so that the list does not grow when a drill restarts a
-// controller many times.
-func (s *Supervisor) pruneExited() {
-	kept := s.processes[:0]
-	for _, p := range s.processes {
-		if p.Running() {
-			kept = append(kept, p)
-		}
-	}
-	clear(s.processes[len(kept):])
-	s.processes = kept
-}
+func hasExited(p *Process) bool { return !p.Running() }
 
 // Running returns the children that have not ended.
 func (s *Supervisor) Running() []*Process {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var out []*Process
-	for _, p := range s.processes {
-		if p.Running() {
-			out = append(out, p)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(s.processes), hasExited)
 }
 
 // Kill kills every child, detached ones too, and waits for their end.
@@ -112,25 +93,15 @@ func (s *Supervisor) Kill(ctx context.Context) error {
 // Close kills all children except detached ones and releases the thread. Start fails afterwards.
 func (s *Supervisor) Close(ctx context.Context) error {
 	s.mu.Lock()
-	wasClosed := s.closed
 	s.closed = true
 	s.mu.Unlock()
-	var doomed []*Process
-	for _, p := range s.Running() {
-		if !p.spec.Detached {
-			doomed = append(doomed, p)
-		}
-	}
-	err := killAll(ctx, doomed)
-	if !wasClosed {
-		s.spawner.close()
-	}
-	return err
+	defer s.spawner.close()
+	return killAll(ctx, slices.DeleteFunc(s.Running(), func(p *Process) bool { return p.spec.Detached }))
 }
 
 func killAll(ctx context.Context, processes []*Process) error {
 	for _, p := range processes {
-		p.kill()
+		_ = p.RequestStop(syscall.SIGKILL) // the wait below reports a child that survives
 	}
 	var errs []error
 	for _, p := range processes {

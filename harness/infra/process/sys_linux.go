@@ -43,12 +43,10 @@ func awaitExit(pid int) {
 func signalGroup(pid int, sig syscall.Signal) error { return syscall.Kill(-pid, sig) }
 
 // Self returns the identity of this process.
-func Self() (Identity, error) { return identify(os.Getpid()) }
+func Self() (Identity, error) { return Of(os.Getpid()) }
 
 // Of returns the identity of the process that currently has the given PID.
-func Of(pid int) (Identity, error) { return identify(pid) }
-
-func identify(pid int) (Identity, error) {
+func Of(pid int) (Identity, error) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return Identity{}, err
@@ -89,7 +87,7 @@ func readStat(pid int) (statFields, error) {
 
 // Alive reports whether the identified process is running. A zombie is not.
 func (i Identity) Alive() bool {
-	now, err := identify(i.PID)
+	now, err := Of(i.PID)
 	if err != nil || now != i {
 		return false
 	}
@@ -162,7 +160,7 @@ func Mentioning(text string) ([]Identity, error) {
 		if readErr != nil || !bytes.Contains(command, []byte(text)) {
 			continue
 		}
-		if who, err := identify(pid); err == nil {
+		if who, err := Of(pid); err == nil {
 			out = append(out, who)
 		}
 	}
@@ -185,7 +183,7 @@ func otherPIDs() ([]int, error) {
 // inspect reads a process's mark. It returns false if the process has no mark, has exited or
 // belongs to another user.
 func inspect(pid int) (MarkedProcess, bool) {
-	before, err := identify(pid)
+	before, err := Of(pid)
 	if err != nil {
 		return MarkedProcess{}, false
 	}

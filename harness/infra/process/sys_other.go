@@ -17,8 +17,6 @@ func awaitExit(int) {}
 
 func signalGroup(int, syscall.Signal) error { return ErrUnsupported }
 
-func identify(int) (Identity, error) { return Identity{}, ErrUnsupported }
-
 // Self returns ErrUnsupported on this platform.
 func Self() (Identity, error) { return Identity{}, ErrUnsupported }
 

@@ -119,7 +119,7 @@ func (w rolloutsInstance) process() int {
 
 // installRollouts applies the CRDs, except those of Istio.
 func (s *podRuntime) installRollouts(ctx context.Context, c cluster.Cluster) error {
-	return argorollouts.Install(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir, argorollouts.WithoutIstio())
+	return argorollouts.Install(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir, argorollouts.WithoutIstioCRDs)
 }
 
 // startRollouts deploys a controller that watches only the run's namespace.

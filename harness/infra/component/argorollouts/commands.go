@@ -8,6 +8,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	"golang.org/x/mod/semver"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -67,9 +68,7 @@ func nextStep(ro *v1alpha1.Rollout) (index int32, ok bool) {
 	if ro.Spec.Strategy.Canary == nil || len(ro.Spec.Strategy.Canary.Steps) == 0 {
 		return 0, false
 	}
-	if ro.Status.CurrentStepIndex != nil {
-		index = *ro.Status.CurrentStepIndex
-	}
+	index = ptr.Deref(ro.Status.CurrentStepIndex, 0)
 	if int(index) < len(ro.Spec.Strategy.Canary.Steps) {
 		index++
 	}
@@ -113,13 +112,9 @@ func (c Commands) promote(ctx context.Context, ro *v1alpha1.Rollout, status map[
 			return err
 		}
 	}
-	if unpause {
-		return c.unpause(ctx, ro)
+	if !unpause {
+		return nil
 	}
-	return nil
-}
-
-func (c Commands) unpause(ctx context.Context, ro *v1alpha1.Rollout) error {
 	patch := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"paused":false}}`))
 	if err := c.Client.Patch(ctx, ro.DeepCopy(), patch); err != nil {
 		return fmt.Errorf("unpausing rollout %s: %w", ro.Name, err)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/mod/semver"
 	"k8s.io/utils/clock"
 
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/infra/process"
 )
 
@@ -100,7 +101,7 @@ func awaitHealthy(ctx context.Context, c Config, p *process.Process) (host strin
 	defer client.CloseIdleConnections()
 	for {
 		for _, host := range loopback {
-			if probe(ctx, client, fmt.Sprintf("http://%s:%d/healthz", host, c.HealthPort)) {
+			if poll.IsURLHealthy(ctx, client, fmt.Sprintf("http://%s:%d/healthz", host, c.HealthPort)) {
 				return host, nil
 			}
 		}
@@ -112,17 +113,4 @@ func awaitHealthy(ctx context.Context, c Config, p *process.Process) (host strin
 		case <-c.Clock.After(20 * time.Millisecond):
 		}
 	}
-}
-
-func probe(ctx context.Context, client *http.Client, url string) bool {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return false
-	}
-	resp, err := client.Do(req)
-	if err != nil {
-		return false
-	}
-	defer resp.Body.Close()
-	return resp.StatusCode == http.StatusOK
 }

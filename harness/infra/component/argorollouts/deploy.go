@@ -1,6 +1,7 @@
 package argorollouts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,16 +37,9 @@ type DeployConfig struct {
 	Version string
 	// Args are additional controller arguments.
 	Args []string
-	// KeepUpstreamProbeTiming keeps the readiness probe's upstream delay and period.
-	KeepUpstreamProbeTiming bool
 }
 
-func (c DeployConfig) watchedNamespace() string {
-	if c.WatchNamespace == "" {
-		return c.Namespace
-	}
-	return c.WatchNamespace
-}
+func (c DeployConfig) watchedNamespace() string { return cmp.Or(c.WatchNamespace, c.Namespace) }
 
 // DeployedController is an Argo Rollouts controller that runs in a pod. It is done when the pod is
 // deleted or its container restarts.

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 
@@ -14,12 +13,10 @@ import (
 )
 
 // InstallOption changes what Install does.
-type InstallOption func(*installOptions)
+type InstallOption int
 
-type installOptions struct{ istio bool }
-
-// WithoutIstio skips Istio's CRDs, for clusters where Istio installs them itself.
-func WithoutIstio() InstallOption { return func(o *installOptions) { o.istio = false } }
+// WithoutIstioCRDs makes Install skip Istio's CRDs, for clusters where Istio installs them itself.
+const WithoutIstioCRDs InstallOption = iota
 
 // Install applies the CRDs of this controller version, and the Istio CRDs in its module, and waits
 // until they are established.
@@ -32,21 +29,14 @@ func Install(ctx context.Context, config *rest.Config, assets string, opts ...In
 	if err != nil {
 		return err
 	}
-	with := installOptions{istio: true}
-	for _, opt := range opts {
-		opt(&with)
-	}
-	objects, err := loadCRDs(assets, with.istio)
+	objects, err := loadCRDs(assets, !slices.Contains(opts, WithoutIstioCRDs))
 	if err != nil {
 		return err
 	}
-	group, ctx := errgroup.WithContext(ctx)
 	for _, crd := range objects {
 		stripDescriptions(crd.Object)
-		group.Go(func() error { return client.ApplyCRD(ctx, crd) })
 	}
-	group.Go(func() error { return client.EnsureNamespace(ctx, Namespace) })
-	return group.Wait()
+	return client.InstallCRDs(ctx, Namespace, objects)
 }
 
 // loadCRDs reads the controller's CRDs, and Istio's if istio is true.
@@ -60,13 +50,15 @@ func loadCRDs(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 	}
 	var objects []*unstructured.Unstructured
 	for _, file := range files {
-		found, err := readCRDs(file)
+		found, err := incluster.ReadManifests(file)
 		if err != nil {
 			return nil, err
 		}
 		objects = append(objects, found...)
 	}
-	return objects, nil
+	return slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool {
+		return o.GetKind() != "CustomResourceDefinition" || !isNeededCRD(o)
+	}), nil
 }
 
 // stripDescriptions removes the descriptions from a CRD schema. Only `kubectl explain` reads them,
@@ -94,11 +86,4 @@ func isNeededCRD(crd *unstructured.Unstructured) bool {
 	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")
 	return group == "argoproj.io" || plural == "virtualservices" || plural == "destinationrules"
-}
-
-func readCRDs(file string) ([]*unstructured.Unstructured, error) {
-	objects, err := incluster.ReadManifests(file)
-	return slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool {
-		return o.GetKind() != "CustomResourceDefinition" || !isNeededCRD(o)
-	}), err
 }

@@ -100,7 +100,7 @@ func (c DeployConfig) patchDeployment(d *appsv1.Deployment) error {
 	container.Args = append(container.Args, c.podArgs()...)
 	// Upstream delays the first probe by ten seconds, which only slows down Deploy. v1.9 and later
 	// have no such probe.
-	if p := container.ReadinessProbe; p != nil && !c.KeepUpstreamProbeTiming {
+	if p := container.ReadinessProbe; p != nil {
 		p.InitialDelaySeconds, p.PeriodSeconds = 0, 1
 	}
 	return nil

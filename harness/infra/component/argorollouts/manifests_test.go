@@ -111,8 +111,7 @@ func checkContainer(t *testing.T, containers []corev1.Container) {
 func TestWatchedNamespaceGetsRBAC(t *testing.T) {
 	t.Parallel()
 	for version, dir := range modules(t) {
-		objects, err := DeployConfig{Namespace: "ctl", WatchNamespace: "run", Image: "x", ManifestsDir: dir,
-			KeepUpstreamProbeTiming: true}.manifests()
+		objects, err := DeployConfig{Namespace: "ctl", WatchNamespace: "run", Image: "x", ManifestsDir: dir}.manifests()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -133,9 +132,6 @@ func TestWatchedNamespaceGetsRBAC(t *testing.T) {
 		c := ofKind[appsv1.Deployment](t, objects, "Deployment")[0].Spec.Template.Spec.Containers[0]
 		if got := strings.Join(c.Args[len(c.Args)-2:], " "); got != "--namespace run" {
 			t.Errorf("%s: args %v", version, c.Args)
-		}
-		if p := c.ReadinessProbe; p != nil && p.InitialDelaySeconds != 10 {
-			t.Errorf("%s: upstream's probe was changed: %+v", version, p)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func TestComponentsInACluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	lap("Istio installed")
-	if err := argorollouts.Install(t.Context(), c.RESTConfig(), before.Artifact.AssetsDir, argorollouts.WithoutIstio()); err != nil {
+	if err := argorollouts.Install(t.Context(), c.RESTConfig(), before.Artifact.AssetsDir, argorollouts.WithoutIstioCRDs); err != nil {
 		t.Fatal(err)
 	}
 	config := argorollouts.DeployConfig{
@@ -443,7 +443,7 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 	began := time.Now()
 	next, err := controller.Replace(t.Context(),
 		argorollouts.DeployConfig{Image: after.Ref, ManifestsDir: after.Artifact.AssetsDir, Version: newer},
-		argorollouts.WithoutIstio())
+		argorollouts.WithoutIstioCRDs)
 	if err != nil {
 		t.Fatal(err)
 	}

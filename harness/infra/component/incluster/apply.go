@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -18,6 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/dynamic"
+
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // ReadManifests reads all objects of a file of YAML documents.
@@ -62,7 +65,7 @@ func (c *Client) Apply(ctx context.Context, objects ...*unstructured.Unstructure
 			_, err = r.Apply(ctx, o.GetName(), o, options)
 		}
 		if err != nil {
-			return fmt.Errorf("applying %s: %w", nameOf(o), preferCause(ctx, err))
+			return fmt.Errorf("applying %s: %w", nameOf(o), poll.PreferContextCause(ctx, err))
 		}
 	}
 	return nil
@@ -73,14 +76,13 @@ func (c *Client) Apply(ctx context.Context, objects ...*unstructured.Unstructure
 func (c *Client) Delete(ctx context.Context, objects ...*unstructured.Unstructured) error {
 	background := metav1.DeletePropagationBackground
 	var errs []error
-	for i := len(objects) - 1; i >= 0; i-- {
-		o := objects[i]
+	for _, o := range slices.Backward(objects) {
 		r, err := c.resource(o)
 		if err == nil {
 			err = r.Delete(ctx, o.GetName(), metav1.DeleteOptions{PropagationPolicy: &background})
 		}
 		if err != nil && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
-			errs = append(errs, fmt.Errorf("deleting %s: %w", nameOf(o), preferCause(ctx, err)))
+			errs = append(errs, fmt.Errorf("deleting %s: %w", nameOf(o), poll.PreferContextCause(ctx, err)))
 		}
 	}
 	return errors.Join(errs...)
@@ -105,32 +107,35 @@ func nameOf(o *unstructured.Unstructured) string {
 	return o.GetKind() + " " + o.GetNamespace() + "/" + o.GetName()
 }
 
-// preferCause replaces a non-nil err with the context's cause if ctx has ended.
-func preferCause(ctx context.Context, err error) error {
-	if err != nil && ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	return err
-}
-
 // EnsureNamespace creates a namespace if it does not exist.
 func (c *Client) EnsureNamespace(ctx context.Context, name string) error {
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	_, err := c.Kube.CoreV1().Namespaces().Create(ctx, ns, metav1.CreateOptions{FieldManager: FieldManager})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("creating namespace %s: %w", name, preferCause(ctx, err))
+		return fmt.Errorf("creating namespace %s: %w", name, poll.PreferContextCause(ctx, err))
 	}
 	return nil
 }
 
 var crds = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 
+// InstallCRDs applies CRDs concurrently and waits until they are established. It also creates the
+// namespace in which their controller runs.
+func (c *Client) InstallCRDs(ctx context.Context, namespace string, crds []*unstructured.Unstructured) error {
+	group, ctx := errgroup.WithContext(ctx)
+	for _, crd := range crds {
+		group.Go(func() error { return c.ApplyCRD(ctx, crd) })
+	}
+	group.Go(func() error { return c.EnsureNamespace(ctx, namespace) })
+	return group.Wait()
+}
+
 // ApplyCRD applies a CRD and waits until it is established.
 func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) error {
 	// Bypass the REST mapper, because many CRDs are applied concurrently before anything else.
 	options := metav1.ApplyOptions{FieldManager: FieldManager, Force: true}
 	if _, err := c.Dynamic.Resource(crds).Apply(ctx, crd.GetName(), crd, options); err != nil {
-		return fmt.Errorf("applying CRD %s: %w", crd.GetName(), preferCause(ctx, err))
+		return fmt.Errorf("applying CRD %s: %w", crd.GetName(), poll.PreferContextCause(ctx, err))
 	}
 	return c.AwaitEstablished(ctx, crd.GetName())
 }
@@ -139,7 +144,7 @@ func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) e
 // to 500 KB slows down the API server.
 func (c *Client) AwaitEstablished(ctx context.Context, crd string) error {
 	for !c.watchEstablished(ctx, crd) {
-		if cause := sleep(ctx, pollInterval); cause != nil {
+		if cause := poll.Sleep(ctx, pollInterval); cause != nil {
 			return fmt.Errorf("waiting for CRD %s to be established: %w", crd, cause)
 		}
 	}
@@ -170,16 +175,6 @@ func established(o *unstructured.Unstructured) bool {
 
 // pollInterval is how often conditions that take seconds are checked.
 const pollInterval = 200 * time.Millisecond
-
-// sleep waits for d. If ctx ends first, it returns the cause.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
-	}
-}
 
 // sameObject reports whether pod has the given UID. An empty UID matches any pod.
 func sameObject(pod *corev1.Pod, uid types.UID) bool { return uid == "" || pod.UID == uid }

@@ -12,6 +12,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // ErrCannotBecomeReady means that a pod has a permanent error, so waiting will not help.
@@ -33,7 +36,7 @@ func (c *Client) AwaitDeployment(ctx context.Context, namespace, name string) ([
 		if err == nil && slices.ContainsFunc(v.latest, cannotBecomeReady) {
 			return nil, c.explain(ctx, ErrCannotBecomeReady, namespace, name)
 		}
-		if err := sleep(ctx, pollInterval); err != nil {
+		if err := poll.Sleep(ctx, pollInterval); err != nil {
 			return nil, c.explain(ctx, err, namespace, name)
 		}
 	}
@@ -53,7 +56,7 @@ func (c *Client) NodeOf(ctx context.Context, pod *corev1.Pod) (string, error) {
 		if err == nil && p.Spec.NodeName != "" {
 			return p.Spec.NodeName, nil
 		}
-		if cause := sleep(ctx, pollInterval); cause != nil {
+		if cause := poll.Sleep(ctx, pollInterval); cause != nil {
 			return "", fmt.Errorf("the node of pod %s: %w", pod.Name, errors.Join(cause, err))
 		}
 	}
@@ -104,15 +107,15 @@ func latestPods(d *appsv1.Deployment, sets []appsv1.ReplicaSet, pods []corev1.Po
 }
 
 func rolledOut(d *appsv1.Deployment) bool {
-	s, want := d.Status, int32(1)
-	if d.Spec.Replicas != nil {
-		want = *d.Spec.Replicas
-	}
+	s, want := d.Status, ptr.Deref(d.Spec.Replicas, 1)
 	return s.ObservedGeneration >= d.Generation && s.UpdatedReplicas == want && s.Replicas == want && s.AvailableReplicas == want
 }
 
-func notReady(pod corev1.Pod) bool {
-	return !slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+func notReady(pod corev1.Pod) bool { return !IsPodReady(&pod) }
+
+// IsPodReady reports whether a pod's Ready condition is true.
+func IsPodReady(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
 	})
 }

@@ -5,6 +5,7 @@ package incluster
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
@@ -80,11 +81,9 @@ func (c Container) String() string { return "container " + c.Name + " of pod " +
 // statusOf returns the status of a container or init container, or nil if the kubelet has not
 // reported it.
 func statusOf(pod *corev1.Pod, name string) *corev1.ContainerStatus {
-	for _, list := range [][]corev1.ContainerStatus{pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses} {
-		for i := range list {
-			if list[i].Name == name {
-				return &list[i]
-			}
+	for _, s := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
+		if s.Name == name {
+			return &s
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // ErrLogIncomplete means that FollowLog may have missed lines.
@@ -53,7 +56,7 @@ func (c *Client) FollowLog(ctx context.Context, of Container, onLine func(line s
 		case state == endedCurrent, state == endedPrevious:
 			return f.readRemaining(ctx, state == endedPrevious)
 		}
-		if sleep(ctx, pollInterval) != nil {
+		if poll.Sleep(ctx, pollInterval) != nil {
 			return f.readRemaining(ctx, false)
 		}
 	}
@@ -105,21 +108,15 @@ func (f *follower) start(ctx context.Context) error {
 				return fmt.Errorf("pod %s has no container %s", f.of.Pod, f.of.Name)
 			}
 		}
-		if err := sleep(ctx, pollInterval); err != nil {
+		if err := poll.Sleep(ctx, pollInterval); err != nil {
 			return fmt.Errorf("waiting for %s to start: %w", f.of, err)
 		}
 	}
 }
 
 func hasContainer(pod *corev1.Pod, name string) bool {
-	for _, list := range [][]corev1.Container{pod.Spec.Containers, pod.Spec.InitContainers} {
-		for _, c := range list {
-			if c.Name == name {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers),
+		func(c corev1.Container) bool { return c.Name == name })
 }
 
 func (f *follower) pod(ctx context.Context) (*corev1.Pod, error) {
@@ -136,7 +133,7 @@ func (f *follower) state(ctx context.Context) (runState, error) {
 		if err == nil {
 			return runStateOf(statusOf(pod, f.of.Name), f.id)
 		}
-		if sleep(ctx, pollInterval) != nil {
+		if poll.Sleep(ctx, pollInterval) != nil {
 			return running, nil // the caller checks ctx
 		}
 	}
@@ -168,7 +165,7 @@ func (f *follower) readRemaining(ctx context.Context, previous bool) error {
 		if err == nil || errors.Is(err, ErrLogIncomplete) {
 			return err
 		}
-		if apierrors.IsNotFound(err) || sleep(ctx, pollInterval) != nil {
+		if apierrors.IsNotFound(err) || poll.Sleep(ctx, pollInterval) != nil {
 			return fmt.Errorf("%w: reading the end of the log of %s: %w", ErrLogIncomplete, f.of, err)
 		}
 	}
@@ -239,13 +236,7 @@ func (f *follower) deliver(e entry, again []entry) ([]entry, error) {
 // entriesSince filters entries by their own timestamps, as the kubelet does
 // (cri-client/pkg/logs/logs.go, logWriter.write, v0.36.3).
 func entriesSince(entries []entry, since time.Time) []entry {
-	var out []entry
-	for _, e := range entries {
-		if !e.at.Before(since) {
-			out = append(out, e)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return e.at.Before(since) })
 }
 
 // parseEntry parses "<time> <line>". A line without a timestamp is an error message from the

@@ -2,6 +2,7 @@ package incluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -10,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"reckon.dev/reckon/harness/infra/poll"
 )
 
 // PodWatch monitors a pod that must keep running. It is done when a container exits or restarts,
@@ -63,7 +66,7 @@ func (w *PodWatch) run(ctx context.Context) {
 			w.mu.Unlock()
 			return
 		}
-		_ = sleep(ctx, pollInterval) // the API server may be unavailable
+		_ = poll.Sleep(ctx, pollInterval) // the API server may be unavailable
 	}
 }
 
@@ -121,7 +124,7 @@ func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 			why += "; its log ends: " + tail
 		}
 	}
-	return fmt.Errorf("%s", why)
+	return errors.New(why)
 }
 
 // failureReason returns how pod has failed since the state first, or "" if it has not.

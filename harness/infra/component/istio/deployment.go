@@ -167,7 +167,7 @@ func (d *ManagedDeployment) Restart(ctx context.Context, spec component.IstiodSp
 	if !sameTemplate(*before, spec) {
 		return d.istio.StartUpgrade(ctx, c)
 	}
-	return d.patch(ctx, "", map[string]any{"spec": map[string]any{
+	return d.patch(ctx, map[string]any{"spec": map[string]any{
 		"replicas": spec.Replicas,
 		"strategy": map[string]any{"rollingUpdate": map[string]any{"maxSurge": maxSurge, "maxUnavailable": 0}},
 		"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{
@@ -197,20 +197,17 @@ func (d *ManagedDeployment) Scale(ctx context.Context, replicas int) error {
 		d.spec.Replicas = replicas
 	}
 	d.mu.Unlock()
-	return d.patch(ctx, "scale", map[string]any{"spec": map[string]any{"replicas": replicas}})
+	return d.patch(ctx, map[string]any{"spec": map[string]any{"replicas": replicas}}, "scale")
 }
 
-func (d *ManagedDeployment) patch(ctx context.Context, subresource string, patch map[string]any) error {
+// patch sends a merge patch to istiod's Deployment, or to its subresource if one is given.
+func (d *ManagedDeployment) patch(ctx context.Context, patch map[string]any, subresource ...string) error {
 	body, err := json.Marshal(patch)
 	if err != nil {
 		return err
 	}
-	var sub []string
-	if subresource != "" {
-		sub = append(sub, subresource)
-	}
 	_, err = d.cfg.Kube.AppsV1().Deployments(d.istio.Namespace()).Patch(ctx, deployment, types.MergePatchType,
-		body, metav1.PatchOptions{FieldManager: fieldManager}, sub...)
+		body, metav1.PatchOptions{FieldManager: fieldManager}, subresource...)
 	if err != nil {
 		return fmt.Errorf("patching the deployment of istiod: %w", err)
 	}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/rest"
 
 	"reckon.dev/reckon/harness/infra/component"
@@ -28,12 +27,7 @@ func InstallCRDs(ctx context.Context, config *rest.Config, assets string) error 
 	if err != nil {
 		return fmt.Errorf("no CRDs of Istio, rebuild the component: %w", err)
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	for _, crd := range crds {
-		group.Go(func() error { return client.ApplyCRD(ctx, crd) })
-	}
-	group.Go(func() error { return client.EnsureNamespace(ctx, Namespace) })
-	return group.Wait()
+	return client.InstallCRDs(ctx, Namespace, crds)
 }
 
 // mesh is the mesh configuration for istiod processes. It turns off the ingress controller to avoid
@@ -74,7 +68,14 @@ func (p *ProcessSet) command(name string, at ports) process.Spec {
 	if !p.spec.DefaultGOMAXPROCS {
 		env = append(env, "GOMAXPROCS="+strconv.Itoa(cpus(p.spec)))
 	}
-	env = append(append(env, limitEnv(p.spec)...), memoryEnv(p.spec)...)
+	if p.spec.MaxStreamsPerSecond != 0 {
+		env = append(env, requestLimit+"="+number(p.spec.MaxStreamsPerSecond))
+	}
+	// Set GOMEMLIMIT to 90 % of the memory limit, as istiod does in a pod through automemlimit
+	// (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
+	if p.spec.MemoryLimitBytes != 0 {
+		env = append(env, "GOMEMLIMIT="+strconv.FormatInt(p.spec.MemoryLimitBytes/10*9, 10))
+	}
 	return process.Spec{
 		Name: name, Path: p.binary, Args: append(args, p.spec.Args...), Env: env, Dir: p.cfg.LogDir,
 		LogPath: filepath.Join(p.cfg.LogDir, name+".log"),
@@ -91,22 +92,6 @@ func cpus(spec component.IstiodSpec) int {
 
 // requestLimit is the variable that limits the rate of new xDS streams.
 const requestLimit = "PILOT_MAX_REQUESTS_PER_SECOND"
-
-func limitEnv(spec component.IstiodSpec) []string {
-	if spec.MaxStreamsPerSecond == 0 {
-		return nil
-	}
-	return []string{requestLimit + "=" + number(spec.MaxStreamsPerSecond)}
-}
-
-// memoryEnv sets GOMEMLIMIT to 90 % of the memory limit, as istiod does in a pod through
-// automemlimit (pilot/cmd/pilot-discovery/main.go:21, 1.31; automemlimit v0.7.5, memlimit.go:20).
-func memoryEnv(spec component.IstiodSpec) []string {
-	if spec.MemoryLimitBytes == 0 {
-		return nil
-	}
-	return []string{"GOMEMLIMIT=" + strconv.FormatInt(spec.MemoryLimitBytes/10*9, 10)}
-}
 
 func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 

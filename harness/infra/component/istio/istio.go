@@ -4,6 +4,7 @@
 package istio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,22 +59,13 @@ type Config struct {
 	Env  map[string]string
 	// HelmValues override all other values of the istiod chart.
 	HelmValues map[string]any
-	// PullPolicy defaults to Never, for preloaded images.
-	PullPolicy corev1.PullPolicy
 	// Progress, if set, is called with a description of each step.
 	Progress func(step string)
 }
 
 func (c Config) complete() Config {
-	if c.Namespace == "" {
-		c.Namespace = Namespace
-	}
-	if c.Replicas == 0 {
-		c.Replicas = 1
-	}
-	if c.PullPolicy == "" {
-		c.PullPolicy = corev1.PullNever
-	}
+	c.Namespace = cmp.Or(c.Namespace, Namespace)
+	c.Replicas = cmp.Or(c.Replicas, 1)
 	if c.Progress == nil {
 		c.Progress = func(string) {}
 	}
@@ -92,7 +84,7 @@ type Istio struct {
 // Istio CRDs are replaced. On failure it removes what it installed, except the CRDs and the
 // namespace.
 func Install(ctx context.Context, c Config) (*Istio, error) {
-	i, err := newIstio(c)
+	i, err := ExistingInstallation(c)
 	if err != nil {
 		return nil, err
 	}
@@ -113,9 +105,7 @@ func Install(ctx context.Context, c Config) (*Istio, error) {
 const cleanupTimeout = 30 * time.Second
 
 // ExistingInstallation returns a handle to an existing installation in c.Namespace, without checking it.
-func ExistingInstallation(c Config) (*Istio, error) { return newIstio(c) }
-
-func newIstio(c Config) (*Istio, error) {
+func ExistingInstallation(c Config) (*Istio, error) {
 	c = c.complete()
 	client, err := incluster.New(c.REST)
 	if err != nil {

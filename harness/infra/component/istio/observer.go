@@ -33,3 +33,11 @@ type Observer struct {
 
 // Endpoint is a replica's name and plaintext xDS address.
 type Endpoint struct{ Name, Address string }
+
+// readinessEvent returns the event to record when a replica's readiness changes to ready.
+func readinessEvent(ready bool) recording.ReplicaEvent {
+	if ready {
+		return recording.ReplicaReady
+	}
+	return recording.ReplicaUnready
+}

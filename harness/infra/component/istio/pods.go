@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 
+	"reckon.dev/reckon/harness/infra/component/incluster"
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -44,7 +46,7 @@ func (d *ManagedDeployment) observe(ctx context.Context) error {
 	handler, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
 		AddFunc:    func(o any) { d.onPodUpdate(ctx, o.(*corev1.Pod)) },
 		UpdateFunc: func(_, o any) { d.onPodUpdate(ctx, o.(*corev1.Pod)) },
-		DeleteFunc: func(o any) { d.onPodDelete(o) },
+		DeleteFunc: d.onPodDelete,
 	})
 	if err != nil {
 		return err
@@ -69,26 +71,22 @@ func (d *ManagedDeployment) onPodUpdate(ctx context.Context, now *corev1.Pod) {
 		watching, cancel := context.WithCancel(ctx)
 		i = len(d.pods)
 		d.pods = append(d.pods, &pod{uid: now.UID, name: now.Name, unwatch: cancel, restarts: restartsOf(now)})
-		d.event(now.Name, recording.ReplicaStarted, int64(at))
+		d.event(now.Name, recording.ReplicaStarted, at)
 		d.cfg.OnStart(watching, now.Name, d.cfg.MetricsEndpoint(now.Name), 0)
 	}
 	p := d.pods[i]
-	ready := now.DeletionTimestamp == nil && isReady(now)
+	ready := now.DeletionTimestamp == nil && incluster.IsPodReady(now)
 	p.terminating = p.terminating || now.DeletionTimestamp != nil
 	if !p.terminating && (restartsOf(now) > p.restarts || now.Status.Phase == corev1.PodFailed) {
 		d.fail(fmt.Errorf("replica %s of istiod ended by itself: %s", now.Name, describeExit(now)))
 	}
 	if ready != p.ready {
 		p.ready = ready
-		what := recording.ReplicaUnready
-		if ready {
-			what = recording.ReplicaReady
-		}
-		d.event(now.Name, what, int64(at))
+		d.event(now.Name, readinessEvent(ready), at)
 	}
 	if !p.stopped && p.terminating && hasEnded(now) {
 		p.stopped = true
-		d.event(now.Name, recording.ReplicaStopped, int64(at))
+		d.event(now.Name, recording.ReplicaStopped, at)
 	}
 	d.publish()
 }
@@ -113,9 +111,9 @@ func (d *ManagedDeployment) onPodDelete(o any) {
 	d.pods = slices.Delete(d.pods, i, i+1)
 	p.unwatch()
 	if p.ready {
-		d.event(p.name, recording.ReplicaUnready, int64(at))
+		d.event(p.name, recording.ReplicaUnready, at)
 	}
-	d.event(p.name, recording.ReplicaGone, int64(at))
+	d.event(p.name, recording.ReplicaGone, at)
 	d.publish()
 }
 
@@ -126,12 +124,6 @@ func (d *ManagedDeployment) onPodDelete(o any) {
 func hasEnded(p *corev1.Pod) bool {
 	all := p.Status.ContainerStatuses
 	return len(all) > 0 && !slices.ContainsFunc(all, func(s corev1.ContainerStatus) bool { return s.State.Terminated == nil })
-}
-
-func isReady(p *corev1.Pod) bool {
-	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})
 }
 
 // restartsOf returns the total restart count of a pod's containers.
@@ -157,8 +149,8 @@ func describeExit(p *corev1.Pod) string {
 	return fmt.Sprintf("it is %s: %s", p.Status.Phase, p.Status.Message)
 }
 
-func (d *ManagedDeployment) event(name string, what recording.ReplicaEvent, at int64) {
-	d.cfg.OnEvent(recording.Replica{Name: name, Event: what, AtNS: at, RemovalMethod: d.removalMethod[name]})
+func (d *ManagedDeployment) event(name string, what recording.ReplicaEvent, at time.Duration) {
+	d.cfg.OnEvent(recording.Replica{Name: name, Event: what, AtNS: int64(at), RemovalMethod: d.removalMethod[name]})
 }
 
 // publish reports the ready endpoints and wakes waiters. The caller holds d.mu.

@@ -184,11 +184,7 @@ func (p *ProcessSet) Scale(_ context.Context, replicas int) error {
 func (p *ProcessSet) Replicas() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var out []string
-	for _, r := range p.serving() {
-		out = append(out, r.name)
-	}
-	return out
+	return namesOf(p.serving())
 }
 
 // Evict sends a signal to the named replicas. After SIGSTOP, a replica keeps its connections open
@@ -224,19 +220,18 @@ func (p *ProcessSet) find(names []string) ([]*replica, error) {
 	for _, name := range names {
 		i := slices.IndexFunc(serving, func(r *replica) bool { return r.name == name })
 		if i < 0 || slices.Contains(out, serving[i]) {
-			return nil, fmt.Errorf("no replica %q of istiod is there (once): there are %s", name, namesOf(serving))
+			return nil, fmt.Errorf("no replica %q of istiod is there (once): there are %s", name, strings.Join(namesOf(serving), ", "))
 		}
 		out = append(out, serving[i])
 	}
 	return out, nil
 }
 
-func namesOf(replicas []*replica) string {
-	names := make([]string, len(replicas))
-	for i, r := range replicas {
-		names[i] = r.name
+func namesOf(replicas []*replica) (names []string) {
+	for _, r := range replicas {
+		names = append(names, r.name)
 	}
-	return strings.Join(names, ", ")
+	return names
 }
 
 // replaceAfter starts a replacement replica after d, if one is still needed.

@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"reckon.dev/reckon/harness/infra/component/incluster"
+	"reckon.dev/reckon/harness/infra/poll"
 	"reckon.dev/reckon/harness/infra/process"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 	"reckon.dev/reckon/harness/recording"
@@ -184,7 +183,7 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 	defer limit.Stop()
 	overdue, failures := limit.C(), 0
 	for {
-		ready := p.isReady(ctx, url)
+		ready := poll.IsURLHealthy(ctx, p.http, url)
 		at := p.cfg.Elapsed()
 		if failures++; ready {
 			overdue, failures = nil, 0
@@ -206,20 +205,6 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 	}
 }
 
-func (p *ProcessSet) isReady(ctx context.Context, url string) bool {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return false
-	}
-	resp, err := p.http.Do(req)
-	if err != nil {
-		return false
-	}
-	defer resp.Body.Close()
-	_, _ = io.Copy(io.Discard, resp.Body) // drain so that the connection is reused
-	return resp.StatusCode == http.StatusOK
-}
-
 // setReady records a change in a replica's readiness and reconciles.
 func (p *ProcessSet) setReady(ctx context.Context, r *replica, ready bool, at time.Duration) {
 	p.mu.Lock()
@@ -228,11 +213,7 @@ func (p *ProcessSet) setReady(ctx context.Context, r *replica, ready bool, at ti
 		return
 	}
 	r.ready = ready
-	what := recording.ReplicaUnready
-	if ready {
-		what = recording.ReplicaReady
-	}
-	p.event(r, what, at)
+	p.event(r, readinessEvent(ready), at)
 	p.publish()
 	p.reconcile()
 }

@@ -2,7 +2,6 @@ package istio
 
 import (
 	"maps"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -38,7 +37,7 @@ func (c Config) values() map[string]any {
 		// The chart writes this string to a YAML 1.1 file.
 		"meshConfig": map[string]any{"ingressControllerMode": "OFF"},
 		"global": map[string]any{
-			"imagePullPolicy":              string(c.PullPolicy),
+			"imagePullPolicy":              string(corev1.PullNever), // the image is preloaded into the nodes
 			"configValidation":             false,
 			"operatorManageWebhooks":       true,
 			"omitSidecarInjectorConfigMap": true,
@@ -84,14 +83,13 @@ func anySlice(in []string) []any {
 // merge returns base with over on top of it: maps are merged, all else replaced.
 func merge(base, over map[string]any) map[string]any {
 	out := maps.Clone(base)
-	for _, key := range slices.Sorted(maps.Keys(over)) {
+	for key, value := range over {
 		below, isMap := out[key].(map[string]any)
-		above, alsoMap := over[key].(map[string]any)
+		above, alsoMap := value.(map[string]any)
 		if isMap && alsoMap {
-			out[key] = merge(below, above)
-			continue
+			value = merge(below, above)
 		}
-		out[key] = over[key]
+		out[key] = value
 	}
 	return out
 }
