@@ -40,9 +40,9 @@ type Group struct {
 	dirs        []string // one directory; with cgroup v1, possibly a second for cpuacct
 }
 
-// New creates a group for one process, with quota of CPU time per period. The group has the maximum
-// CPU weight, so that only its limit slows it down on a busy machine. New also removes groups whose
-// creator has exited.
+// New creates a cgroup that allows one process quota of CPU time in each period. The cgroup has the
+// maximum CPU weight, so that only its limit slows the process on a busy machine. New also removes
+// Reckon's cgroups whose creator has exited.
 func New(name string, quota, period time.Duration) (*Group, error) {
 	of, err := findHierarchies("/proc/self")
 	if err != nil {

@@ -15,7 +15,8 @@ type hierarchies struct {
 	// parents lists candidate parent directories, best first. With cgroup v1 there is a second list
 	// if cpuacct is mounted separately.
 	parents [][]string
-	// own holds this process's cgroup for each list in parents.
+	// own holds the directory of this process's cgroup in each hierarchy, in the same order as
+	// parents.
 	own []string
 }
 
@@ -32,7 +33,9 @@ func findHierarchies(proc string) (hierarchies, error) {
 	return parseHierarchies(string(mounts), string(groups), hasCPU)
 }
 
-// parseHierarchies prefers cgroup v1 if it has the cpu controller, because v2 then cannot have it.
+// parseHierarchies finds where CPU-limited cgroups can be created, given the contents of
+// /proc/PID/mountinfo and /proc/PID/cgroup. It uses cgroup v1 if that has the cpu controller,
+// because v2 then cannot have it.
 func parseHierarchies(mountinfo, groups string, hasCPU func(dir string) bool) (hierarchies, error) {
 	mounts := parseMounts(mountinfo)
 	out := hierarchies{version: 1}

@@ -16,19 +16,20 @@ const (
 	CapabilityTraffic Capability = "traffic"
 	// CapabilityMesh means that istiod can run against the cluster.
 	CapabilityMesh Capability = "mesh"
-	// CapabilityScriptedMesh means that the scenario controls istiod's replicas and the proxies that connect
-	// to them. Such a run needs its own cluster, because a cluster has only one istiod.
+	// CapabilityScriptedMesh means that the scenario itself starts and stops istiod's replicas and
+	// the proxies that connect to them. Such a run needs its own cluster, because a cluster has
+	// only one istiod.
 	CapabilityScriptedMesh Capability = "scripted-mesh"
 	// CapabilityIstiodProcesses means that istiod's replicas are local processes. The scenario can send them
 	// any signal and decides when they are replaced.
 	CapabilityIstiodProcesses Capability = "processes"
 	// CapabilityStartupTime means that the time pods take to become Ready can be configured.
 	CapabilityStartupTime Capability = "start-up-time"
-	// CapabilityScriptedReadiness means that the scenario sets pod readiness through the ReadinessGate
-	// condition.
+	// CapabilityScriptedReadiness means that the scenario decides when a pod is Ready, by setting
+	// the pod condition named by ReadinessGate.
 	CapabilityScriptedReadiness Capability = "scripted-readiness"
-	// CapabilityObserveOnly means that Reckon applies the drill's moves and otherwise only watches the
-	// cluster.
+	// CapabilityObserveOnly means that the cluster belongs to the user. Reckon makes only the
+	// changes that the drill lists, and otherwise just watches.
 	CapabilityObserveOnly Capability = "observed"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 )
 
-// validName allows 40 characters, because node and process names add a suffix to the cluster name
-// and a host name is limited to 63 (RFC 1123).
+// validName matches a cluster name. It allows 40 characters, because node and process names add a
+// suffix and a host name is limited to 63 (RFC 1123).
 var validName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
 
 // CheckName returns an error if name is not a valid cluster name.

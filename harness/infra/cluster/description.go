@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Provider names, as written in drills.
+// These are the values of spec.cluster.provider in a drill file.
 const (
 	ProviderEmbedded = "embedded"
 	ProviderKind     = "kind"
@@ -26,13 +26,13 @@ type ProviderDescription struct {
 	SupportedFields []string
 	// SetupAndTeardownTime is the approximate time to create and delete a cluster, including its components.
 	SetupAndTeardownTime time.Duration
-	// PlanText describes what the provider creates. It is printed in a drill's plan.
+	// PlanText tells the user what the provider will create. It is printed before a drill runs.
 	PlanText string
 	// RequiresSingleRelease is true if the whole control plane must come from one Kubernetes release.
 	RequiresSingleRelease bool
 }
 
-// Provider-specific fields of a drill's spec.cluster.
+// These fields of a drill's spec.cluster apply only to some providers.
 const (
 	FieldNodes     = "nodes"
 	FieldWorkers   = "workers"
@@ -128,9 +128,9 @@ func AllCapabilities() Capabilities {
 	return slices.Compact(out)
 }
 
-// ParseRecordedCapabilities parses the capabilities stored in a recording. They determine which
-// claims are evaluated, so an unknown one is an error. Recordings without any date from when
-// embedded was the only provider.
+// ParseRecordedCapabilities parses the capability names stored in a recording. An unknown name is
+// an error, because capabilities decide which checks apply. Older recordings store none; they get
+// the capabilities of the embedded provider.
 func ParseRecordedCapabilities(provider string, offers []string) (Capabilities, error) {
 	if len(offers) == 0 && (provider == ProviderEmbedded || provider == "") {
 		return CapabilitiesOf(ProviderEmbedded), nil

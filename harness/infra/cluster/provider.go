@@ -32,7 +32,7 @@ type Options struct {
 	Nodes int
 	// Detached keeps the cluster running after this program exits.
 	Detached bool
-	// Labels are recorded with the cluster, e.g. the run that it is for.
+	// Labels are stored in the cluster's state file, for example to name the run that uses it.
 	Labels map[string]string
 	// EnableAuditLog makes the API server log every mutating request to audit.log in the log directory.
 	EnableAuditLog bool
@@ -60,6 +60,7 @@ type Provider interface {
 // Preparer is a provider that can fetch or build its prerequisites, such as a node image, before
 // Up.
 type Preparer interface {
+	// RunSetUp downloads or builds what the provider needs to create a cluster.
 	RunSetUp(ctx context.Context) error
 }
 
@@ -79,12 +80,13 @@ type Cluster interface {
 	// Done is closed when the cluster is down or a component exits unexpectedly. In the latter case
 	// Err names the component, and any run on the cluster is invalid.
 	Done() <-chan struct{}
+	// Err returns why the cluster failed, or nil if it is running or was removed.
 	Err() error
 	// Down removes the cluster. It may be called more than once. Any error is a CleanupError.
 	Down(ctx context.Context) error
 }
 
-// Control plane components that a ComponentRestarter can restart.
+// These are the control plane components that a ComponentRestarter can restart.
 const (
 	APIServer         = "kube-apiserver"
 	ControllerManager = "kube-controller-manager"
@@ -105,8 +107,8 @@ type ComponentReplacer interface {
 	ReplaceComponent(ctx context.Context, component, binary string) error
 }
 
-// ProcessHost is a cluster whose controllers under test run as local processes. They are started with its
-// supervisor and killed with the cluster.
+// ProcessHost is a cluster that runs the controllers under test as local processes instead of pods.
+// Processes started with its Supervisor are killed when the cluster is removed.
 type ProcessHost interface {
 	Supervisor() *process.Supervisor
 	LogDir() string
@@ -125,7 +127,8 @@ type LogCollector interface {
 	CollectLogs(ctx context.Context, dir string) error
 }
 
-// Metadata describes a cluster: provider, versions, digests and sizes. Its keys are stable.
+// Metadata describes a cluster as key-value pairs, such as "version/kube-apiserver" and "nodes".
+// Recordings store it, so the keys must not change.
 type Metadata map[string]string
 
 // Summary describes one cluster in the result of Provider.List.

@@ -17,7 +17,7 @@ import (
 // cluster. It holds a State and any provider-specific fields.
 const StateFile = "cluster.json"
 
-// Phases of a cluster.
+// A cluster's state file reports one of these phases.
 const (
 	PhaseCreating = "creating"
 	PhaseReady    = "ready"

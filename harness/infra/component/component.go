@@ -1,6 +1,5 @@
-// Package component holds what scenarios and the packages below it share: the names of components
-// and the settings that a scenario passes to them. The packages below it install and run the
-// controllers under test.
+// Package component defines the component names and istiod settings that scenarios use. Its
+// subpackages install and run the controllers under test.
 package component
 
 import (
@@ -8,19 +7,19 @@ import (
 	"time"
 )
 
-// Names of the components that make up a cluster's control plane.
+// These name the control plane components whose versions a drill can choose.
 const (
 	Kubernetes        = "kubernetes"
 	ControllerManager = "kube-controller-manager"
 )
 
-// ErrStateNotReached is recorded when an awaited state does not occur in time. It is an observation
-// about the components under test, not a failure of the scenario.
+// ErrStateNotReached means that a state that the scenario waited for did not occur in time. The run
+// records this as the behaviour of the controller under test; it does not mean that Reckon failed.
 var ErrStateNotReached = errors.New("not reached")
 
 // IstiodSpec specifies how to run istiod.
 type IstiodSpec struct {
-	// Version is the istiod version. Empty means the cell's version.
+	// Version is the istiod version. Empty means the version that the run is testing.
 	Version  string
 	Replicas int
 	// MaxConnectionAge sets keepaliveMaxServerConnectionAge.
@@ -28,8 +27,9 @@ type IstiodSpec struct {
 	// MaxStreamsPerSecond sets PILOT_MAX_REQUESTS_PER_SECOND, in new streams per second per replica. 0
 	// means istiod's default, 15 + 5 * GOMAXPROCS.
 	MaxStreamsPerSecond float64
-	// CPUs sets GOMAXPROCS. 0 means 1, which charts up to Istio 1.31 set for limits up to one core.
-	// Pods also get a limit of that many cores; processes do not. CPULimitMillicores overrides it.
+	// CPUs sets istiod's GOMAXPROCS, and 0 means 1. If istiod runs in pods, it is also their CPU
+	// limit in cores. CPULimitMillicores overrides it. Charts up to Istio 1.31 set GOMAXPROCS to 1
+	// for limits up to one core.
 	CPUs int
 	// CPULimitMillicores is limits.cpu in millicores, enforced by the kernel. Rounded up to cores, it also
 	// sets GOMAXPROCS. 0 means that CPUs applies.
@@ -38,8 +38,9 @@ type IstiodSpec struct {
 	// and later. Charts up to 1.31 always set it, so with those versions this works only for
 	// processes.
 	DefaultGOMAXPROCS bool
-	// MemoryLimitBytes is in bytes, and 0 means no limit. A pod that exceeds it is killed. A process
-	// only gets GOMEMLIMIT at 90 % of it, as istiod would set in a pod.
+	// MemoryLimitBytes is istiod's memory limit, or 0 for none. A pod that exceeds it is killed. A
+	// local process is not killed; it only gets a GOMEMLIMIT of 90 % of the limit, as istiod sets
+	// in a pod.
 	MemoryLimitBytes int64
 	// Args are additional istiod arguments.
 	Args []string

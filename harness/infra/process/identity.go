@@ -18,7 +18,7 @@ type Identity struct {
 // IsZero reports whether i identifies no process.
 func (i Identity) IsZero() bool { return i.PID == 0 }
 
-// String renders pid:start:boot.
+// String formats the identity as "pid:start:boot".
 func (i Identity) String() string {
 	return fmt.Sprintf("%d:%d:%s", i.PID, i.Start, i.Boot)
 }

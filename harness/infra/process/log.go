@@ -52,7 +52,8 @@ func openLog(spec Spec) (*logSink, error) {
 	return sink, nil
 }
 
-// started is called once the child holds its own copy of the writer.
+// started closes this process's copy of the child's output and begins copying lines from the pipe,
+// if there is one. Call it after the child has started.
 func (s *logSink) started() {
 	_ = s.writer.Close()
 	if s.reader == nil {
@@ -62,7 +63,7 @@ func (s *logSink) started() {
 	go s.copy()
 }
 
-// abandon undoes openLog for a child that could not be started.
+// abandon closes the log files of a child that could not be started.
 func (s *logSink) abandon() {
 	_ = s.writer.Close()
 	if s.reader != nil {

@@ -8,10 +8,11 @@ const (
 	EnvCluster = "RECKON_CLUSTER" // name of the cluster
 	EnvRoot    = "RECKON_ROOT"    // state directory that the cluster belongs to
 	EnvOwner   = "RECKON_OWNER"   // identity of the program that started it
-	EnvProcess = "RECKON_PROCESS" // Spec.Name
+	EnvProcess = "RECKON_PROCESS" // the child's own name, from Spec.Name
 )
 
-// Mark identifies the cluster and the program that a child process belongs to.
+// Mark identifies the cluster and the Reckon process that a child process belongs to. It is stored
+// in the child's environment variables, so that clean-up can find the child after a crash.
 type Mark struct {
 	Cluster string
 	Root    string
@@ -19,7 +20,7 @@ type Mark struct {
 	Name    string
 }
 
-// env renders the mark for a child's environment.
+// env returns the mark as KEY=value entries for a child's environment.
 func (m Mark) env() []string {
 	return []string{
 		EnvCluster + "=" + m.Cluster,
@@ -29,8 +30,8 @@ func (m Mark) env() []string {
 	}
 }
 
-// parseMark reads a mark from an environment. It requires all four variables, because a user's
-// shell might export one of them.
+// parseMark reads the RECKON_* variables that identify a process as Reckon's child. It requires all
+// four, because a user's shell might export one of them.
 func parseMark(environ []string) (Mark, bool) {
 	env := map[string]string{}
 	for _, kv := range environ {
@@ -43,7 +44,7 @@ func parseMark(environ []string) (Mark, bool) {
 	return Mark{Cluster: env[EnvCluster], Root: root, Owner: owner, Name: name}, env[EnvCluster] != "" && hasRoot && hasName && err == nil
 }
 
-// MarkedProcess is a running process that was found by its Mark.
+// MarkedProcess is a running process whose environment variables show that Reckon started it.
 type MarkedProcess struct {
 	Identity Identity
 	Mark     Mark

@@ -146,7 +146,7 @@ func (p *Process) exitError(waitErr error) error {
 	}
 }
 
-// Name returns Spec.Name.
+// Name returns the name that identifies the child in messages and logs.
 func (p *Process) Name() string { return p.spec.Name }
 
 // PID returns the process ID.

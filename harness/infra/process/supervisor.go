@@ -14,9 +14,9 @@ import (
 
 // Options configure a supervisor.
 type Options struct {
-	// Mark is put into the environment of every child.
+	// Mark is added to the environment of every child, so that clean-up can find it after a crash.
 	Mark Mark
-	// Clock measures the grace period of Stop. Nil means the real clock.
+	// Clock times the wait between SIGTERM and SIGKILL in Process.Stop. Nil means the real clock.
 	Clock clock.Clock
 }
 
@@ -49,8 +49,8 @@ func baseEnv() []string {
 	return env
 }
 
-// Start starts a child. The context bounds the start only: the child lives
-// until it ends, is stopped, or the supervisor is closed.
+// Start starts a child process. Canceling ctx afterwards does not stop it: it runs until it exits,
+// is stopped, or the supervisor is closed.
 func (s *Supervisor) Start(ctx context.Context, spec Spec) (*Process, error) {
 	if err := spec.validate(); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (s *Supervisor) Running() []*Process {
 	return slices.DeleteFunc(slices.Clone(s.processes), hasExited)
 }
 
-// Kill kills every child, detached ones too, and waits for their end.
+// Kill kills every child, including detached ones, and waits for them to exit.
 func (s *Supervisor) Kill(ctx context.Context) error {
 	return killAll(ctx, s.Running())
 }

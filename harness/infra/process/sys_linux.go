@@ -137,8 +137,8 @@ func awaitPidfd(ctx context.Context, fd int, i Identity) error {
 	}
 }
 
-// Marked returns the running processes whose mark satisfies match, excluding this process and its
-// ancestors.
+// Marked returns the running processes that Reckon started and whose Mark satisfies match. It
+// excludes this process and its ancestors.
 func Marked(match func(Mark) bool) ([]MarkedProcess, error) {
 	pids, err := otherPIDs()
 	var out []MarkedProcess
@@ -180,8 +180,8 @@ func otherPIDs() ([]int, error) {
 	return out, err
 }
 
-// inspect reads a process's mark. It returns false if the process has no mark, has exited or
-// belongs to another user.
+// inspect reads the RECKON_* environment variables of a process. It returns false if they are
+// missing, or if the process has exited or belongs to another user.
 func inspect(pid int) (MarkedProcess, bool) {
 	before, err := Of(pid)
 	if err != nil {

@@ -71,8 +71,8 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 	return removed, errors.Join(errs...)
 }
 
-// removeCluster kills the processes that carry the cluster's mark or are listed in its state file,
-// then removes its directory.
+// removeCluster kills a cluster's processes and removes its directory. It finds the processes both
+// by their RECKON_* environment variables and in the state file.
 func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedResource, error) {
 	removed, err := killMarked(ctx, func(m process.Mark) bool { return m.Root == root && m.Cluster == name })
 	errs := []error{err}

@@ -115,7 +115,7 @@ func (s *state) record(p *process.Process) {
 	s.Processes = append(s.Processes, entry)
 }
 
-// watch fails the cluster when p exits unexpectedly.
+// watch marks the cluster as failed if the process p exits unexpectedly.
 func (c *Cluster) watch(p *process.Process) {
 	<-p.Done()
 	if err := p.Err(); err != nil {
@@ -126,7 +126,8 @@ func (c *Cluster) watch(p *process.Process) {
 // restartable maps each restartable component to a function that waits until it is ready.
 var restartable = map[string]func(*probes, context.Context) error{
 	apiServerName: (*probes).apiServerReady,
-	// Its caches sync after it reports healthy, and that cannot be observed from outside.
+	// The controller manager syncs its caches only after it reports healthy, but there is no way to
+	// wait for that from outside.
 	controllerManagerName: func(p *probes, ctx context.Context) error { return p.healthy(ctx, portControllerManager) },
 }
 
@@ -229,10 +230,11 @@ func (c *Cluster) Down(ctx context.Context) error {
 	return cluster.WrapCleanupError(fmt.Sprintf("cluster %s (its processes, and %s)", c.cfg.Name, c.layout.dir), err)
 }
 
-// releasePorts frees this process's hold on all of the cluster's port reservations.
+// releasePorts closes this process's copy of each port reservation.
 func (c *Cluster) releasePorts() { releaseAll(slices.Collect(maps.Values(c.reservations))) }
 
-// detach releases this program's resources and leaves the cluster running.
+// detach closes this program's connections and its copies of the port reservations, and leaves the
+// cluster running.
 func (c *Cluster) detach(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

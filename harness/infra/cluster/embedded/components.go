@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// Component names, also used for their logs and binaries.
+// These are the names of the cluster's components. They also name the log files and binaries.
 const (
 	etcdName              = "etcd"
 	apiServerName         = cluster.APIServer
@@ -23,7 +23,8 @@ func componentNames() []string {
 	return []string{etcdName, apiServerName, controllerManagerName, schedulerName, kwokName}
 }
 
-// Port names. kwok has no port because its server is disabled.
+// These are the names of the ports that the components listen on. kwok has none, because its server
+// is disabled.
 const (
 	portEtcd              = "etcd"
 	portEtcdPeer          = "etcd-peer"
@@ -112,9 +113,9 @@ func (b blueprint) etcd() []string {
 		"--peer-trusted-ca-file=" + b.layout.cert(certEtcdCA),
 		"--peer-cert-file=" + b.layout.cert(certEtcdPeer),
 		"--peer-key-file=" + b.layout.key(certEtcdPeer),
-		// The data is temporary, so it need not survive a power failure.
+		// Skip fsync: the cluster is temporary, so its data need not survive a power failure.
 		"--unsafe-no-fsync=true",
-		// A single member elects itself after one tick.
+		// Short timeouts (in milliseconds) let the only etcd member elect itself leader quickly.
 		"--heartbeat-interval=10",
 		"--election-timeout=100",
 		"--log-level=warn",
@@ -150,7 +151,8 @@ func (b blueprint) apiServer() []string {
 		"--etcd-cafile=" + b.layout.cert(certEtcdCA),
 		"--etcd-certfile=" + b.layout.cert(certEtcdClient),
 		"--etcd-keyfile=" + b.layout.key(certEtcdClient),
-		// Same as kubeadm. All default admission plugins stay enabled.
+		// Use the same authorization modes and admission plugins as kubeadm. All default plugins
+		// stay enabled.
 		"--authorization-mode=Node,RBAC",
 		"--enable-admission-plugins=NodeRestriction",
 		"--allow-privileged=true",
@@ -171,7 +173,7 @@ func (b blueprint) controllerManager() []string {
 	return append(b.servingArgs(portControllerManager, conf),
 		"--kubeconfig="+conf,
 		"--leader-elect=false",
-		// Same as kubeadm: each controller uses its own service account.
+		// Give each controller its own service account, as kubeadm does.
 		"--use-service-account-credentials=true",
 		"--service-account-private-key-file="+b.layout.key(certSigning),
 		"--root-ca-file="+b.layout.cert(certCA),

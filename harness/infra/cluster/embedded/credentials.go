@@ -12,18 +12,19 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
-// Names of certificates: files are pki/<name>.crt and .key.
+// The cert* constants name the certificates, which are stored as pki/<name>.crt and pki/<name>.key.
+// The other constants are the users and addresses that the certificates and flags refer to.
 const (
 	certCA          = "ca"
 	certAPIServer   = "apiserver"
-	certServing     = "serving" // controller manager and scheduler
+	certServing     = "serving" // shared by the controller manager and the scheduler
 	certEtcdCA      = "etcd-ca"
 	certEtcd        = "etcd"
 	certEtcdPeer    = "etcd-peer"
 	certEtcdClient  = "apiserver-etcd-client"
 	certEtcdProbe   = "reckon-etcd-client"
 	certSigning     = "service-accounts"
-	kwokUser        = "reckon:kwok" // manifests/kwok/rbac.yaml
+	kwokUser        = "reckon:kwok" // must match manifests/kwok/rbac.yaml
 	serviceCIDR     = "10.96.0.0/16"
 	firstServiceIP  = "10.96.0.1"
 	podCIDR         = "10.244.0.0/16"
@@ -40,7 +41,7 @@ type credentials struct {
 	ca, etcdCA *certAuthority
 	pairs      map[string]keyPair
 	admin      keyPair
-	clients    map[string]keyPair // by component
+	clients    map[string]keyPair // API server client certificates by component name
 }
 
 func newCredentials(name string, now time.Time) (*credentials, error) {

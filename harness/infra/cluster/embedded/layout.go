@@ -35,8 +35,8 @@ func clusterDir(root, name string) string      { return filepath.Join(root, name
 func isScratch(entry string) bool              { return strings.HasPrefix(entry, scratchPrefix) }
 func scratchPattern(purpose string) string     { return scratchPrefix + purpose + "-*" }
 
-// scratchPrefix marks the directories of clusters that are being created or removed. List ignores
-// them, and Clean can recognize them as Reckon's.
+// scratchPrefix starts the name of the temporary directory of a cluster that is being created or
+// removed. List ignores such directories, and Clean removes abandoned ones.
 const scratchPrefix = ".reckon-"
 
 // makeDirs creates the subdirectories with mode 0700, because they contain private keys.

@@ -65,7 +65,7 @@ func (a *certAuthority) sign(template, parent *x509.Certificate, public crypto.P
 	return x509.CreateCertificate(rand.Reader, template, parent, public, a.key)
 }
 
-// issue makes a key and a certificate for it.
+// issue generates a private key and signs a certificate for it from template.
 func (a *certAuthority) issue(template *x509.Certificate) (keyPair, error) {
 	key, keyPEM, err := newKey()
 	if err != nil {

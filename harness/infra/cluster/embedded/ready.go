@@ -21,14 +21,14 @@ import (
 	"reckon.dev/reckon/harness/infra/poll"
 )
 
-// pollInterval applies to conditions that cannot be watched. It is short because requests stay on
-// loopback.
+// pollInterval is how often a starting cluster's health is checked. It is short because requests
+// stay on loopback.
 const pollInterval = 10 * time.Millisecond
 
 // probeTimeout limits one health request.
 const probeTimeout = 5 * time.Second
 
-// probes checks whether the components are ready.
+// probes holds the clients that check whether the control plane components are ready.
 type probes struct {
 	plan   blueprint
 	http   *http.Client

@@ -21,7 +21,8 @@ import (
 	manifests "reckon.dev/reckon/manifests/kwok"
 )
 
-// Simulated nodes have addresses in the benchmarking range (RFC 2544), where no real host responds.
+// Simulated nodes have addresses in 198.18.0.0/16. That is in the benchmarking range (RFC 2544),
+// where no real host responds. MaxNodes is the maximum number of simulated nodes.
 const (
 	nodeNetworkFirst  = 198
 	nodeNetworkSecond = 18

@@ -170,10 +170,11 @@ func (c *Cluster) startEtcdAndAPIServer(ctx context.Context) error {
 	return c.probe.await(ctx, portAPIServer, "/version")
 }
 
-// startRemaining runs the remaining startup steps in parallel. The API server sleeps at least a
-// second before it creates the bootstrap roles and becomes ready (Kubernetes v1.37.2,
-// pkg/registry/rbac/rest/storage_rbac.go, wait.Poll). The administrator and kwok do not need those
-// roles, so they do not wait.
+// startRemaining starts the controller manager, the scheduler and kwok, and collects metadata, all
+// in parallel. kwok does not wait for the API server's readiness, which comes at least a second
+// late because of a sleep before the bootstrap RBAC roles are created (Kubernetes v1.37.2,
+// pkg/registry/rbac/rest/storage_rbac.go, wait.Poll). Neither kwok nor the administrator needs
+// those roles.
 func (c *Cluster) startRemaining(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.bootControllers(ctx, group) })

@@ -15,16 +15,16 @@ import (
 	"reckon.dev/reckon/harness/infra/process"
 )
 
-// markedNodes returns the nodes whose mark matches. Nodes without a mark are not Reckon's.
+// markedNodes returns the node containers whose marker directory satisfies match. Every node that
+// Reckon creates mounts such a directory; other nodes are never returned.
 func (e engine) markedNodes(ctx context.Context, match func(mark string) bool) ([]container, error) {
 	all, err := e.nodes(ctx)
 	return slices.DeleteFunc(all, func(n container) bool { return n.Mark == "" || !match(n.Mark) }), err
 }
 
-// retryOnce retries a failed removal once. A signal to the whole process group (Ctrl-C, GNU
-// timeout) can kill an engine command after its fork but before it moves to its own group. The
-// engine may still be processing that request, so the retry waits first. A second failure is
-// returned.
+// retryOnce calls remove and, if it fails, waits and calls it once more. Ctrl-C or GNU timeout can
+// kill a container engine command before it has moved to its own process group, and the engine may
+// still be processing that command's request.
 func retryOnce(ctx context.Context, remove func(context.Context) ([]cluster.RemovedResource, error)) ([]cluster.RemovedResource, error) {
 	removed, first := remove(ctx)
 	if first == nil {
@@ -44,8 +44,9 @@ func retryOnce(ctx context.Context, remove func(context.Context) ([]cluster.Remo
 // The engine completes requests that it has started.
 const settleDelay = time.Second
 
-// removeCluster removes the nodes with the cluster's mark, its directory, and the
-// network if that was the last cluster of the root.
+// removeCluster removes a cluster's node containers and directory, and the shared network if no
+// other cluster under root uses it. If interrupted is true, it also waits for and removes nodes
+// that the container engine was still creating.
 func removeCluster(ctx context.Context, e engine, root, name string, interrupted bool) ([]cluster.RemovedResource, error) {
 	return retryOnce(ctx, func(ctx context.Context) ([]cluster.RemovedResource, error) {
 		return removeClusterOnce(ctx, e, root, name, interrupted)
@@ -74,7 +75,8 @@ func removeClusterOnce(ctx context.Context, e engine, root, name string, interru
 	return append(removed, gone...), err
 }
 
-// removeMarked removes matching nodes until none remain.
+// removeMarked removes the node containers whose marker directory satisfies match, repeating until
+// none remain.
 func removeMarked(ctx context.Context, e engine, root string, match func(mark string) bool) ([]cluster.RemovedResource, error) {
 	var removed []cluster.RemovedResource
 	for {
@@ -193,8 +195,8 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 	return removed, errors.Join(errs...)
 }
 
-// awaitCommands waits for engine commands that are still creating the cluster's nodes. They outlive
-// a killed parent, so a node can appear after the parent is gone.
+// awaitCommands waits for container engine commands, such as `docker run`, that are still creating
+// the cluster's nodes. They keep running after Reckon is killed, so a node can appear later.
 func awaitCommands(ctx context.Context, lay layout) error {
 	deadline := time.After(commandTimeout("run"))
 	for {
@@ -213,7 +215,7 @@ func awaitCommands(ctx context.Context, lay layout) error {
 	}
 }
 
-// removeProbes removes leftover preflight containers.
+// removeProbes removes leftover containers that were started to check the host's limits.
 func removeProbes(ctx context.Context, e engine, root string) ([]cluster.RemovedResource, error) {
 	out, err := e.run(ctx, "ps", "--all", "--quiet", "--filter", "label="+probeLabel+"="+root)
 	if err != nil || out == "" {

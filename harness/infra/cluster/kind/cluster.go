@@ -57,7 +57,7 @@ func (c *Cluster) Kubeconfig() string { return c.layout.kubeconfig() }
 // Metadata returns the cluster's metadata, which is stored in every recording.
 func (c *Cluster) Metadata() cluster.Metadata { return maps.Clone(c.facts) }
 
-// watch fails the cluster when any node container exits.
+// watch marks the cluster as failed as soon as any node container exits.
 func (c *Cluster) watch() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stopWatch = cancel
@@ -80,8 +80,8 @@ func (c *Cluster) watch() error {
 	return nil
 }
 
-// downTimeout limits the removal. Down ignores its caller's cancellation, so that a canceled
-// context cannot leave a cluster running.
+// downTimeout limits how long removing a cluster may take. Down ignores its caller's cancellation,
+// so that a canceled context cannot leave a cluster running.
 const downTimeout = time.Minute
 
 // Down removes the nodes, their volumes and the directory, and the network if no other cluster uses

@@ -4,8 +4,8 @@
 // It adds three things to kind:
 //   - Cancellation. kind's calls take no context, so an interrupt removes the nodes until the call
 //     returns.
-//   - Ownership. Each node mounts a directory of its cluster, called the mark. Only marked nodes
-//     are ever removed.
+//   - Ownership. Each node mounts a marker directory of its cluster. Nodes without one are never
+//     removed.
 //   - Network clean-up. Reckon's clusters use their own network, which is removed with the last
 //     cluster.
 package kind

@@ -23,7 +23,8 @@ var ErrNoContainerEngine = errors.New("no container engine answers")
 // engine runs a container engine's CLI. All engines that kind supports share the same syntax.
 type engine struct{ name string }
 
-// engines lists the engines in kind's detection order (pkg/cluster/provider.go).
+// engines lists the container engines in the order that kind detects them
+// (pkg/cluster/provider.go).
 var engines = []string{"docker", "nerdctl", "podman"}
 
 // findEngine returns the first engine that responds. If KIND_EXPERIMENTAL_PROVIDER is set, it tries
@@ -183,7 +184,7 @@ func (e engine) imageID(ctx context.Context, ref string) (string, error) {
 	return out, nil
 }
 
-// container is a node of any kind cluster.
+// container is a node container of a kind cluster, which Reckon may or may not have created.
 type container struct {
 	ID      string
 	Name    string
@@ -217,10 +218,10 @@ func (e engine) nodes(ctx context.Context) ([]container, error) {
 	return out, nil
 }
 
-// node inspects a listed container and returns nothing if it is gone. It waits for a container that
-// is listed but cannot be inspected yet, because its owner is unknown until then. Docker lists a
-// container before it fills its volumes and registers it afterwards (moby daemon/create.go,
-// setHostConfig and Register).
+// node inspects a node container and returns nil if it no longer exists. If the container is listed
+// but cannot be inspected yet, node waits, because only inspection shows whether Reckon created it.
+// Docker lists a container before it registers it (moby daemon/create.go, setHostConfig and
+// Register).
 func (e engine) node(ctx context.Context, id string) ([]container, error) {
 	deadline := time.After(commandTimeout("run"))
 	for {
@@ -249,7 +250,8 @@ func (e engine) node(ctx context.Context, id string) ([]container, error) {
 	}
 }
 
-// enginePollInterval is how often engine state without events is checked.
+// enginePollInterval is how often to check whether the container engine has finished creating a
+// node.
 const enginePollInterval = 100 * time.Millisecond
 
 // isGone reports whether err means that the container does not exist.
@@ -263,7 +265,7 @@ func mentionsAny(err error, phrases ...string) bool {
 	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(err.Error(), phrase) })
 }
 
-// parseContainer parses the output of the inspect command.
+// parseContainer parses the JSON output of `docker inspect` or its equivalent.
 func parseContainer(raw string) ([]container, error) {
 	var all []struct {
 		ID     string `json:"Id"`

@@ -34,7 +34,7 @@ func (i infoLogger) Info(message string) {
 	}
 }
 
-// headingText strips emoji and the trailing ellipsis from a heading.
+// headingText strips the emoji and the trailing ellipsis from one of kind's progress messages.
 func headingText(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r > 0x7e {

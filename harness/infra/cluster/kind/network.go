@@ -44,7 +44,8 @@ var networkEnv = func() *networkEnvLock {
 	return g
 }()
 
-// enter waits until no other network name is in use, then sets the variable.
+// enter sets the environment variable to the network's name, after waiting for all callers that use
+// another network. Call leave when the nodes have been created.
 func (g *networkEnvLock) enter(variable, name string) (leave func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -64,8 +65,8 @@ func (g *networkEnvLock) enter(variable, name string) (leave func(), err error) 
 	}), nil
 }
 
-// networkLock returns the path of a file lock that is held shared to create nodes and exclusively
-// to remove the network.
+// networkLock returns the path of the lock file that protects the container network. Creating nodes
+// takes a shared lock, and removing the network takes an exclusive one.
 func networkLock(root string) string { return filepath.Join(root, ".network.lock") }
 
 // useNetwork creates the network if needed and prevents its removal until release is called. Call
@@ -102,7 +103,7 @@ func (e engine) makeNetwork(ctx context.Context, root, name string) error {
 		args = append(args, "--opt", mtuOption+"="+mtu)
 	}
 	_, err := e.run(ctx, append(args, name)...)
-	if err != nil && strings.Contains(err.Error(), "already exists") { // created concurrently
+	if err != nil && strings.Contains(err.Error(), "already exists") { // another process created it first
 		return nil
 	}
 	return err

@@ -8,7 +8,8 @@ import (
 	"reckon.dev/reckon/harness/model/kubeproxy"
 )
 
-// These are kind's default subnets. They are explicit because the CNI setup needs them.
+// These are kind's default pod and Service subnets. They are repeated here because Reckon
+// configures the pod network itself.
 const (
 	podSubnet     = "10.244.0.0/16"
 	serviceSubnet = "10.96.0.0/16"
@@ -54,8 +55,9 @@ func kubeProxyPatch() string {
 	return fmt.Sprintf("kind: KubeProxyConfiguration\nlogging:\n  verbosity: %d\n", kubeproxy.RequiredLogVerbosity)
 }
 
-// containerdPatches returns each patch for both containerd configuration versions. kind applies
-// only the one that matches the image.
+// containerdPatches adapts containerd to a host with cgroup v1 or without CAP_SYS_RESOURCE. It
+// returns one patch per containerd configuration version (2 and 3); kind applies the one that
+// matches the node image.
 func containerdPatches(h host) []string {
 	var out []string
 	for version, plugin := range map[int]string{2: "io.containerd.grpc.v1.cri", 3: "io.containerd.cri.v1.runtime"} {

@@ -17,7 +17,7 @@ var ErrNoNodeImage = errors.New("no image for the nodes")
 // ImageLabel marks node images that reckon built.
 const ImageLabel = "dev.reckon=kind-node"
 
-// resolvedImage is an image that is present in the engine.
+// resolvedImage is the reference and ID of an image that the container engine has locally.
 type resolvedImage struct{ ref, id string }
 
 // resolve ensures that the engine has the node image. It prefers a local image to pulling or

@@ -13,13 +13,13 @@ var ErrUnsuitableHost = errors.New("nodes cannot run here")
 
 // host describes the engine's machine, which may be remote, as seen from a privileged container.
 type host struct {
-	cgroup       int    // version
+	cgroup       int    // cgroup version, 1 or 2
 	capabilities uint64 // bounding set of a privileged container
 	instances    int    // fs.inotify.max_user_instances
 	watches      int    // fs.inotify.max_user_watches
-	files        int    // limit of open files
-	memory       int64  // available, bytes
-	disk         int64  // free for containers, bytes
+	files        int    // open file limit; 0 means unlimited
+	memory       int64  // available memory in bytes
+	disk         int64  // free disk space for containers in bytes
 }
 
 // capSysResource is CAP_SYS_RESOURCE, which is required to raise a limit or lower an OOM score.
@@ -36,10 +36,11 @@ echo memory $(sed -n 's/^MemAvailable:[[:space:]]*\([0-9]*\).*/\1/p' /proc/memin
 echo disk $(df -Pk / | tail -1 | tr -s ' ' | cut -d' ' -f4)
 `
 
-// probeLabel marks preflight containers.
+// probeLabel is the label of the short-lived containers that check the host's limits.
 const probeLabel = "dev.reckon.probe"
 
-// probe runs probeScript in a privileged container and parses the result.
+// probe reads the host's limits (inotify, open files, memory, disk) by running a shell script in a
+// privileged container.
 func (e engine) probe(ctx context.Context, root, image string) (host, error) {
 	out, err := e.run(ctx, "run", "--rm", "--privileged", "--network", "none", "--label", probeLabel+"="+root,
 		"--entrypoint", "/bin/sh", image, "-c", probeScript)
@@ -69,7 +70,7 @@ func parseProbe(out string) host {
 	var h host
 	for line := range strings.Lines(out) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		n, _ := strconv.ParseInt(value, 10, 64) // "unlimited" is 0
+		n, _ := strconv.ParseInt(value, 10, 64) // "unlimited" does not parse and becomes 0
 		switch key {
 		case "caps":
 			h.capabilities, _ = strconv.ParseUint(value, 16, 64)
@@ -97,9 +98,9 @@ type HostCheck struct {
 	Message string
 }
 
-// Resources that nodes need. kubelet, containerd and systemd use inotify; kind's known issues ("too
-// many open files") recommend 512 instances and 524288 watches for several nodes. A control plane
-// node uses 1 GB of memory.
+// These are the host resources that kind nodes need. kubelet, containerd and systemd use inotify;
+// kind's known issues ("too many open files") recommend 512 instances and 524288 watches for
+// several nodes. A control plane node uses 1 GB of memory.
 const (
 	instancesPerNode = 60
 	watchesPerNode   = 20_000

@@ -28,7 +28,8 @@ func layoutOf(root, name string) layout { return layout{filepath.Join(root, name
 
 func logDir(root, name string) string { return filepath.Join(root, ".logs", name) }
 
-// markedName returns the name of the cluster that a mark belongs to, and whether it is under root.
+// markedName extracts the cluster name from a marker directory of the form <root>/<name>/mark. It
+// returns false for any other path.
 func markedName(root, mark string) (string, bool) {
 	rest, ok := strings.CutPrefix(mark, root+string(filepath.Separator))
 	if !ok {

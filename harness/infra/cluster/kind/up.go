@@ -79,7 +79,7 @@ func preflight(ctx context.Context, e engine, cfg Config, image string) (host, e
 	return h, nil
 }
 
-// create reserves the cluster's name. It starts no node.
+// create claims the cluster's name by creating its directory and state file. It starts no node.
 func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h host) (*Cluster, error) {
 	lay := layoutOf(cfg.ClustersDir, cfg.Name)
 	base, err := cluster.NewState(cfg.Options, lay.kubeconfig())
@@ -105,7 +105,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 	return c, nil
 }
 
-// readyTimeout is far longer than a startup on a busy machine.
+// readyTimeout limits a cluster's startup. It is far longer than a busy machine needs.
 const readyTimeout = 6 * time.Minute
 
 func (c *Cluster) boot(ctx context.Context) error {

@@ -1,5 +1,5 @@
-// Package providers constructs cluster providers by name and connects them to built binaries and
-// images.
+// Package providers constructs a cluster provider by name and gives it the binaries or the node
+// image that its clusters need.
 package providers
 
 import (
@@ -109,7 +109,7 @@ func NewKind(m Config) *kind.Provider {
 	}}
 }
 
-// nodeArchive builds the node image, or takes it from the cache.
+// nodeArchive returns the kind node image as a file, building it unless it is cached.
 func nodeArchive(ctx context.Context, b *toolchain.Builder, req toolchain.Request) (kind.ImageArchive, error) {
 	artifact, err := b.Build(ctx, req)
 	if err != nil {

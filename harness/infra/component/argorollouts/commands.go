@@ -25,12 +25,13 @@ func NewCommands(c client.Client, version string) Commands {
 	return Commands{Client: c, UnpauseOnFullPromotion: semver.Compare(version, "v1.9.0") >= 0}
 }
 
-// Abort sends `kubectl argo rollouts abort`: abort/abort.go:20 (v1.8.2).
+// Abort aborts a Rollout's update, like `kubectl argo rollouts abort` (abort/abort.go:20, v1.8.2).
 func (c Commands) Abort(ctx context.Context, ro *v1alpha1.Rollout) error {
 	return c.patchStatus(ctx, ro, map[string]any{"abort": true})
 }
 
-// Retry sends `kubectl argo rollouts retry rollout`: retry/retry.go (v1.8.2).
+// Retry resumes an aborted update, like `kubectl argo rollouts retry rollout` (retry/retry.go,
+// v1.8.2).
 func (c Commands) Retry(ctx context.Context, ro *v1alpha1.Rollout) error {
 	return c.patchStatus(ctx, ro, map[string]any{"abort": false})
 }
@@ -75,8 +76,8 @@ func nextStep(ro *v1alpha1.Rollout) (index int32, ok bool) {
 	return index, true
 }
 
-// SkipStep sends `kubectl argo rollouts promote --skip-current-step`:
-// promote/promote.go:144 (v1.8.2).
+// SkipStep advances a canary by one step, like `kubectl argo rollouts promote --skip-current-step`
+// (promote/promote.go:144, v1.8.2).
 func (c Commands) SkipStep(ctx context.Context, ro *v1alpha1.Rollout) error {
 	next, ok := nextStep(ro)
 	if !ok {
@@ -85,8 +86,8 @@ func (c Commands) SkipStep(ctx context.Context, ro *v1alpha1.Rollout) error {
 	return c.patchStatus(ctx, ro, map[string]any{"currentStepIndex": next})
 }
 
-// SkipAllSteps sends `kubectl argo rollouts promote --skip-all-steps`:
-// promote/promote.go:156 (v1.8.2).
+// SkipAllSteps advances a canary past its last step, like `kubectl argo rollouts promote
+// --skip-all-steps` (promote/promote.go:156, v1.8.2).
 func (c Commands) SkipAllSteps(ctx context.Context, ro *v1alpha1.Rollout) error {
 	if _, ok := nextStep(ro); !ok {
 		return fmt.Errorf("rollout %s has no steps to skip", ro.Name)

@@ -50,7 +50,8 @@ type Controller struct {
 	MetricsURL string
 }
 
-// loopback lists the addresses that the controller may listen on, depending on how it was patched.
+// loopback lists the addresses that the controller may listen on. Reckon patches its source to bind
+// to loopback, and the patch decides between IPv4 and IPv6.
 var loopback = []string{"127.0.0.1", "[::1]"}
 
 // Start starts the controller and waits until /healthz responds on loopback.
@@ -91,7 +92,8 @@ func (c Config) args() []string {
 	}, commonArgs...)
 }
 
-// commonArgs are the same for processes and pods, and for every version.
+// commonArgs are the controller flags that every version gets, whether it runs as a process or a
+// pod.
 var commonArgs = []string{"--logformat", "json", "--loglevel", "info", "--qps", "200", "--burst", "400"}
 
 // awaitHealthy polls /healthz, because the controller exposes nothing to watch. It returns the

@@ -41,8 +41,8 @@ type DeployConfig struct {
 
 func (c DeployConfig) watchedNamespace() string { return cmp.Or(c.WatchNamespace, c.Namespace) }
 
-// DeployedController is an Argo Rollouts controller that runs in a pod. It is done when the pod is
-// deleted or its container restarts.
+// DeployedController is an Argo Rollouts controller that runs in a pod. Its Done channel is closed
+// when the pod is deleted or its container restarts.
 type DeployedController struct {
 	// PodName is the name of the controller's pod.
 	PodName string
@@ -156,11 +156,10 @@ func (d *DeployedController) awaitLeadership(ctx context.Context) error {
 
 const leadPoll = 100 * time.Millisecond
 
-// Replace upgrades the controller in place. It applies the new CRDs and manifests and returns the
-// new controller once it is the leader. d is then done, without an error. On failure nothing is
-// rolled back and both pods may exist; call d.Remove to clean up.
-//
-// The namespaces stay the same. Applying CRDs breaks open watches on their resources.
+// Replace upgrades the controller in place, in the same namespaces. It applies the new CRDs and
+// manifests and returns the new controller once it is the leader. The old controller's Done channel
+// is closed without an error. On failure nothing is rolled back and both pods may exist. Applying
+// CRDs breaks open watches on their resources.
 func (d *DeployedController) Replace(ctx context.Context, c DeployConfig, opts ...InstallOption) (*DeployedController, error) {
 	c.REST, c.Namespace, c.WatchNamespace = d.config.REST, d.config.Namespace, d.config.WatchNamespace
 	next := &DeployedController{Client: d.Client, config: c}

@@ -80,8 +80,8 @@ func stripDescriptions(node any) {
 	}
 }
 
-// isNeededCRD reports whether the controller uses a CRD. Of Istio's, it lists only VirtualServices
-// and ResourceDestinationRules (utils/istio/istio.go, v1.8.2).
+// isNeededCRD reports whether the Argo Rollouts controller uses a CRD. Of Istio's resources, it
+// lists only VirtualServices and DestinationRules (utils/istio/istio.go, v1.8.2).
 func isNeededCRD(crd *unstructured.Unstructured) bool {
 	group, _, _ := unstructured.NestedString(crd.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(crd.Object, "spec", "names", "plural")

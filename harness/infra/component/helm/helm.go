@@ -88,8 +88,8 @@ func (h *Releases) revision(name string, c *chart.Chart, values map[string]any) 
 	}
 }
 
-// deploy renders revision r and replaces before, which may be nil. Like Helm, it stores the
-// revision before applying anything.
+// deploy renders and applies the release revision r. before is the revision that it supersedes, or
+// nil for an installation. Like Helm, deploy stores r before it applies any object.
 func (h *Releases) deploy(ctx context.Context, r, before *release.Release) error {
 	caps, err := h.capabilities(ctx)
 	if err != nil {
@@ -114,7 +114,8 @@ func (h *Releases) deploy(ctx context.Context, r, before *release.Release) error
 	return errors.Join(h.update(ctx, before), h.update(ctx, r))
 }
 
-// replace applies the objects of r and deletes those that only before has.
+// replace applies the objects of the new revision r, then deletes the objects of the previous
+// revision that r no longer contains.
 func (h *Releases) replace(ctx context.Context, r, before *release.Release) error {
 	objects, err := h.objects(r)
 	if err != nil {

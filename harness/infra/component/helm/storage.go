@@ -81,8 +81,8 @@ func secretName(r *release.Release) string {
 	return fmt.Sprintf("sh.helm.release.v1.%s.v%d", r.Name, r.Version)
 }
 
-// secret returns the Secret that stores r. The label named by written holds the current time.
-// User-defined labels are kept.
+// secret returns the Secret that stores the release revision r, keeping user-defined labels.
+// written is the label that receives the current time: "createdAt" or "modifiedAt".
 func secret(r *release.Release, written string) (*corev1.Secret, error) {
 	data, err := encode(r)
 	if err != nil {

@@ -50,13 +50,13 @@ func DecodeManifests(r io.Reader) ([]*unstructured.Unstructured, error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(object.Object) > 0 { // a document of comments only
+		if len(object.Object) > 0 { // skip documents that contain only comments
 			out = append(out, object)
 		}
 	}
 }
 
-// Apply applies objects server-side, in order, as their only owner.
+// Apply applies objects in order with server-side apply, forcing ownership of conflicting fields.
 func (c *Client) Apply(ctx context.Context, objects ...*unstructured.Unstructured) error {
 	options := metav1.ApplyOptions{FieldManager: FieldManager, Force: true}
 	for _, o := range objects {

@@ -129,7 +129,8 @@ func cannotBecomeReady(pod corev1.Pod) bool {
 // explainTimeout limits the requests that collect details for an error.
 const explainTimeout = 5 * time.Second
 
-// explain adds to err why a Deployment is not ready. It works even after ctx has ended.
+// explain wraps err with the reasons why a Deployment is not ready. It works even after ctx has
+// ended.
 func (c *Client) explain(ctx context.Context, err error, namespace, name string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), explainTimeout)
 	defer cancel()

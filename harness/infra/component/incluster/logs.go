@@ -22,8 +22,9 @@ import (
 var ErrLogIncomplete = errors.New("lines of the log may be missing")
 
 const (
-	// overlap is how far back a resumed read starts. The runtime writes stdout and stderr from
-	// separate goroutines, so adjacent timestamps can be slightly out of order.
+	// overlap is how far before the last delivered line a reopened log stream starts. The container
+	// runtime writes stdout and stderr from separate goroutines, so adjacent timestamps can be
+	// slightly out of order.
 	overlap = 5 * time.Second
 	// finalReadTimeout limits reading the remainder of a log.
 	finalReadTimeout = 5 * time.Second
@@ -62,7 +63,7 @@ func (c *Client) FollowLog(ctx context.Context, of Container, onLine func(line s
 	}
 }
 
-// follower follows one run of a container.
+// follower streams the log of one container instance, from its start until it exits or restarts.
 type follower struct {
 	client *Client
 	of     Container
@@ -72,7 +73,7 @@ type follower struct {
 	id  string // the runtime's container ID
 
 	last   time.Time // latest timestamp read
-	recent []entry   // delivered lines, covering at least overlap before last
+	recent []entry   // recently delivered lines, which a reopened stream must repeat
 }
 
 // entry is a line of a log with the time at which the runtime wrote it.
@@ -81,7 +82,7 @@ type entry struct {
 	line string
 }
 
-// runState is the state of the container run whose log is followed.
+// runState tells whether the container instance whose log is followed is still running.
 type runState int
 
 const (
@@ -123,7 +124,8 @@ func (f *follower) pod(ctx context.Context) (*corev1.Pod, error) {
 	return f.client.Kube.CoreV1().Pods(f.of.Namespace).Get(ctx, f.of.Pod, metav1.GetOptions{})
 }
 
-// state returns the state of the followed run, retrying until the API server responds.
+// state returns the state of the followed container instance, retrying until the API server
+// responds.
 func (f *follower) state(ctx context.Context) (runState, error) {
 	for {
 		pod, err := f.pod(ctx)
@@ -139,7 +141,8 @@ func (f *follower) state(ctx context.Context) (runState, error) {
 	}
 }
 
-// runStateOf returns the state of the run with the given container ID.
+// runStateOf derives the state of the container instance with the given ID from the container's
+// status.
 func runStateOf(s *corev1.ContainerStatus, id string) (runState, error) {
 	switch {
 	case s == nil:
@@ -151,7 +154,7 @@ func runStateOf(s *corev1.ContainerStatus, id string) (runState, error) {
 	case s.LastTerminationState.Terminated != nil && s.LastTerminationState.Terminated.ContainerID == id:
 		return endedPrevious, nil
 	case s.State.Waiting != nil && s.ContainerID == id:
-		return starting, nil // between two kubelet status updates
+		return starting, nil // the kubelet has not reported the container's exit yet
 	}
 	return 0, fmt.Errorf("%w: container %s restarted more than once", ErrLogIncomplete, s.Name)
 }
@@ -171,8 +174,9 @@ func (f *follower) readRemaining(ctx context.Context, previous bool) error {
 	}
 }
 
-// read opens one log stream, from the beginning or from overlap before the last line. It returns
-// nil at the end of the stream.
+// read opens one log stream and delivers its lines. The first stream starts at the beginning of the
+// log; later ones start a few seconds before the last delivered line. It returns nil at the end of
+// the stream.
 func (f *follower) read(ctx context.Context, previous, follow bool) error {
 	options := &corev1.PodLogOptions{Container: f.of.Name, Follow: follow, Previous: previous, Timestamps: true}
 	var again []entry
@@ -210,8 +214,8 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 	}
 }
 
-// deliver passes a new entry to onLine. again holds the entries that a resumed read must repeat
-// first; those are verified and skipped.
+// deliver passes a new log entry to onLine. again lists the delivered entries that a reopened
+// stream must repeat first. deliver verifies and skips those, and returns the ones still expected.
 func (f *follower) deliver(e entry, again []entry) ([]entry, error) {
 	if len(again) > 0 {
 		if want := again[0]; !e.at.Equal(want.at) || e.line != want.line {
@@ -224,8 +228,8 @@ func (f *follower) deliver(e entry, again []entry) ([]entry, error) {
 	if e.at.After(f.last) {
 		f.last = e.at
 	}
-	// Trim recent occasionally, once it covers twice the overlap plus a margin for rounding to
-	// seconds.
+	// Drop old entries in batches, once the buffer covers twice the overlap. The extra two seconds
+	// allow for the rounding of sinceTime.
 	if old := f.last.Add(-2*overlap - 2*time.Second); f.recent[0].at.Before(old) {
 		f.recent = entriesSince(f.recent, f.last.Add(-overlap-2*time.Second))
 	}
@@ -233,8 +237,8 @@ func (f *follower) deliver(e entry, again []entry) ([]entry, error) {
 	return nil, nil
 }
 
-// entriesSince filters entries by their own timestamps, as the kubelet does
-// (cri-client/pkg/logs/logs.go, logWriter.write, v0.36.3).
+// entriesSince returns the log entries written at or after since. The kubelet applies sinceTime in
+// the same way (cri-client/pkg/logs/logs.go, logWriter.write, v0.36.3).
 func entriesSince(entries []entry, since time.Time) []entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return e.at.Before(since) })
 }

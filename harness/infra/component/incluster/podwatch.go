@@ -127,7 +127,8 @@ func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 	return errors.New(why)
 }
 
-// failureReason returns how pod has failed since the state first, or "" if it has not.
+// failureReason compares a pod with its earlier state, first. It describes any restart, exit,
+// replacement or deletion since then, or returns "" if there was none.
 func failureReason(first, pod *corev1.Pod) string {
 	name := "pod " + pod.Name
 	if !sameObject(pod, first.UID) {

@@ -29,10 +29,10 @@ import (
 
 // DeploymentConfig configures a ManagedDeployment.
 type DeploymentConfig struct {
-	// Kube is the client for the scenario's requests.
+	// Kube is the client that scales, restarts and evicts istiod's pods.
 	Kube clientset.Interface
-	// PrepareVersion sets the assets and image of a version in c and ensures that the nodes have the image.
-	// An empty version means the run's version.
+	// PrepareVersion fills in c.ChartsDir and c.Image for an istiod version and loads the image
+	// into the nodes. An empty version means the version that the run is testing.
 	PrepareVersion func(ctx context.Context, version string, c *Config) error
 	// MetricsEndpoint returns a pod's metrics endpoint.
 	MetricsEndpoint func(pod string) incluster.Endpoint
@@ -68,7 +68,7 @@ func ControlDeployment(ctx context.Context, i *Istio, cfg DeploymentConfig) (*Ma
 	return d, nil
 }
 
-// Close stops watching the pods. The Observer receives no further events.
+// Close stops watching istiod's pods, so that no further lifecycle events are reported.
 func (d *ManagedDeployment) Close(context.Context) error {
 	d.stop()
 	<-d.watch
@@ -171,7 +171,7 @@ func (d *ManagedDeployment) Restart(ctx context.Context, spec component.IstiodSp
 		"replicas": spec.Replicas,
 		"strategy": map[string]any{"rollingUpdate": map[string]any{"maxSurge": maxSurge, "maxUnavailable": 0}},
 		"template": map[string]any{"metadata": map[string]any{"annotations": map[string]any{
-			// polymorphichelpers/objectrestarter.go, kubectl v0.37.2
+			// kubectl sets the same annotation (polymorphichelpers/objectrestarter.go, v0.37.2).
 			"kubectl.kubernetes.io/restartedAt": d.cfg.Clock.Now().Format(time.RFC3339),
 		}}},
 	}})
@@ -214,7 +214,8 @@ func (d *ManagedDeployment) patch(ctx context.Context, patch map[string]any, sub
 	return nil
 }
 
-// fieldManager owns the fields that scenarios change in the chart's objects.
+// fieldManager is the field manager name for the patches that scenarios send to istiod's
+// Deployment.
 const fieldManager = "reckon-script"
 
 // Evict removes the named pods concurrently and returns those whose eviction a PodDisruptionBudget
@@ -251,7 +252,8 @@ func (d *ManagedDeployment) Evict(ctx context.Context, names []string, how compo
 	return refused, errors.Join(errs...)
 }
 
-// setRemovalMethod records how the pods are about to be removed.
+// setRemovalMethod stores how the named pods are about to be removed ("eviction", "delete" or
+// "force"), so that their lifecycle events can report it.
 func (d *ManagedDeployment) setRemovalMethod(how string, names ...string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

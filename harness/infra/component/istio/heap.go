@@ -18,11 +18,12 @@ import (
 // (pilot/pkg/xds/debug.go:182 and :248, 1.31).
 const heapPage = "/debug/pprof/heap?gc=1&debug=1"
 
-// collections is the number of consecutive garbage collections. A sync.Pool is emptied only by the
-// second.
+// collections is how many garbage collections run before the live heap is read. Two are needed,
+// because a sync.Pool is emptied only by the second.
 const collections = 2
 
-// CollectGarbage forces a garbage collection in a replica and reports its live heap to Observer.OnSample.
+// CollectGarbage forces a garbage collection in the named replica and records its live heap size in
+// bytes. The sample is labelled with at, which names the moment in the scenario.
 func (p *ProcessSet) CollectGarbage(ctx context.Context, name, at string) error {
 	p.mu.Lock()
 	found, err := p.find([]string{name})

@@ -27,7 +27,8 @@ const RunAsUser = "1337"
 // Namespace is Istio's default namespace.
 const Namespace = "istio-system"
 
-// Ports of istiod: xDS without TLS, and metrics (templates/deployment.yaml, 1.31).
+// XDSPort is istiod's plaintext xDS port and MetricsPort its Prometheus port
+// (templates/deployment.yaml, 1.31).
 const (
 	XDSPort     = 15010
 	MetricsPort = 15014
@@ -36,13 +37,14 @@ const (
 // deployment is the name of istiod's Deployment and Service in the chart.
 const deployment = "istiod"
 
-// Config specifies an Istio installation. Its defaults suit small clusters and measurements; see
-// values.
+// Config specifies an Istio installation. Its defaults suit small test clusters: one replica, small
+// resource requests and no autoscaling.
 type Config struct {
 	REST *rest.Config
 	// ChartsDir is the directory with this version's charts.
 	ChartsDir string
-	// Image must be present on every node and contain a "/".
+	// Image is istiod's image and must be present on every node. It must contain a "/", or the
+	// chart treats it as a name in its default registry.
 	Image string
 	// Namespace defaults to istio-system. It is created if missing.
 	Namespace string
@@ -93,7 +95,7 @@ func Install(ctx context.Context, c Config) (*Istio, error) {
 		return i, nil
 	}
 	err = fmt.Errorf("installing Istio: %w", err)
-	if !began { // any existing release belongs to the user
+	if !began { // Reckon created no release, so it must not uninstall any
 		return nil, err
 	}
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
@@ -188,7 +190,7 @@ func (i *Istio) await(ctx context.Context, charts charts) error {
 	return err
 }
 
-// remove removes the releases.
+// remove uninstalls the istiod and base Helm releases.
 func (i *Istio) remove(ctx context.Context) error {
 	releases := i.releases()
 	if err := errors.Join(releases.Uninstall(ctx, releaseIstiod), releases.Uninstall(ctx, releaseBase)); err != nil {

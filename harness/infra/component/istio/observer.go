@@ -9,10 +9,11 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Observer receives lifecycle events of istiod's replicas. Its functions are called one at a time.
-// They must return quickly and must not call back into the replicas' owner.
+// Observer holds the callbacks that receive lifecycle events of istiod's replicas. They are called
+// one at a time with a lock held, so they must return quickly and must not call methods of the
+// ProcessSet or ManagedDeployment.
 type Observer struct {
-	// Elapsed returns the time elapsed since the recording's base time.
+	// Elapsed returns the time since the recording started. It timestamps the events.
 	Elapsed func() time.Duration
 	// OnEvent is called for each lifecycle event of a replica.
 	OnEvent func(recording.Replica)

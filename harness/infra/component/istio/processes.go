@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// probeInterval is the readiness probe period. It is shorter than the kubelet's, because
-	// predictions start from the time a replica became Ready.
+	// probeInterval is how often an istiod process's readiness is probed. It is shorter than the
+	// kubelet's period, because predictions need the exact time at which a replica became Ready.
 	probeInterval = 100 * time.Millisecond
 	// probeTimeout is the chart's probe timeout. failureThreshold is the kubelet's default number
 	// of consecutive failures before a replica is marked unready.
@@ -36,11 +36,12 @@ const (
 	failureLines = 10
 )
 
-// RemovedAtEndOfRun is the removal method recorded for replicas that ran until the end.
+// RemovedAtEndOfRun is recorded as the removal method of an istiod replica that was still running
+// when the run ended.
 const RemovedAtEndOfRun = "end of run"
 
-// signals maps removal methods to signals. SIGTERM also drops connections: istiod exits within
-// tenths of a second, because it does not wait for its servers to stop gracefully
+// signals maps the names in Eviction.Method to signals. Even SIGTERM drops open connections: istiod
+// exits within tenths of a second, because it does not wait for its servers to stop gracefully
 // (WaitUntilCompletion, pilot/pkg/bootstrap/server.go:540, 1.31).
 var signals = map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "SIGKILL": syscall.SIGKILL, "SIGSTOP": syscall.SIGSTOP}
 
@@ -52,8 +53,8 @@ type ProcessConfig struct {
 	// LogDir receives one log file per replica.
 	LogDir     string
 	Kubeconfig string
-	// BinaryForVersion returns the path of a version's pilot-discovery. An empty version means the run's
-	// version.
+	// BinaryForVersion returns the path of istiod's binary (pilot-discovery) for a version. An
+	// empty version means the version that the run is testing.
 	BinaryForVersion func(ctx context.Context, version string) (string, error)
 	Clock            clock.WithTicker
 	Observer
@@ -151,7 +152,8 @@ func (p *ProcessSet) Restart(ctx context.Context, spec component.IstiodSpec, max
 	return p.setDesired(ctx, spec, maxSurge)
 }
 
-// setDesired validates and stores the desired spec as a new generation, then reconciles.
+// setDesired validates and stores the desired spec, then starts replacing the replicas of earlier
+// specs. surge is the number of extra replicas allowed meanwhile.
 func (p *ProcessSet) setDesired(ctx context.Context, spec component.IstiodSpec, surge int) error {
 	if err := checkSpec(spec); err != nil {
 		return err
@@ -260,7 +262,8 @@ func (p *ProcessSet) AwaitReady(ctx context.Context, replicas int, limit time.Du
 	return err
 }
 
-// await is AwaitReady without an overall timeout. Each replica still has readyTimeout.
+// await waits until exactly the given number of replicas exist and all are Ready. It has no timeout
+// of its own, but fails if a replica exceeds readyTimeout.
 func (p *ProcessSet) await(ctx context.Context, replicas int) error {
 	for {
 		p.mu.Lock()

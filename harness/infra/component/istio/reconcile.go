@@ -48,8 +48,8 @@ func (p *ProcessSet) reconcile() {
 	}
 }
 
-// generations splits the serving replicas into old and latest, and counts all that are Ready. The
-// caller holds p.mu.
+// generations splits the replicas that are not being removed into those with an old spec and those
+// with the latest, and counts the Ready ones in both. The caller holds p.mu.
 func (p *ProcessSet) generations() (old, latest []*replica, ready int) {
 	for _, r := range p.serving() {
 		if r.ready {
@@ -64,8 +64,8 @@ func (p *ProcessSet) generations() (old, latest []*replica, ready int) {
 	return old, latest, ready
 }
 
-// shrink removes surplus replicas of the latest generation: pending replacements first, then the
-// newest. The caller holds p.mu.
+// shrink scales the replicas with the latest spec down to the desired count. It first cancels
+// replacements that have not started, then terminates the newest replicas. The caller holds p.mu.
 func (p *ProcessSet) shrink(latest []*replica) {
 	surplus := len(latest) + p.pendingReplacements - p.spec.Replicas
 	if surplus <= 0 {
@@ -154,7 +154,8 @@ func (p *ProcessSet) killAfterGrace(r *replica) {
 	}
 }
 
-// reap waits for a replica to exit, records that and reconciles.
+// reap waits for a replica's process to exit, records the exit and starts a replacement if one is
+// needed.
 func (p *ProcessSet) reap(r *replica) {
 	<-r.process.Done()
 	at := p.cfg.Elapsed()
@@ -175,7 +176,8 @@ func (p *ProcessSet) reap(r *replica) {
 	p.reconcile()
 }
 
-// probe polls a replica's readiness until ctx ends. istiod exposes it only over HTTP.
+// probe polls the readiness endpoint of an istiod process until ctx ends, as a kubelet would. It
+// aborts the run if the process is not Ready within readyTimeout.
 func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 	tick := p.cfg.Clock.NewTicker(probeInterval)
 	defer tick.Stop()
@@ -205,7 +207,7 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 	}
 }
 
-// setReady records a change in a replica's readiness and reconciles.
+// setReady records a change in a replica's readiness, which may let a rolling update continue.
 func (p *ProcessSet) setReady(ctx context.Context, r *replica, ready bool, at time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

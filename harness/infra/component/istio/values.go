@@ -80,7 +80,8 @@ func anySlice(in []string) []any {
 	return out
 }
 
-// merge returns base with over on top of it: maps are merged, all else replaced.
+// merge returns base overridden by over. Nested maps are merged recursively; all other values are
+// replaced.
 func merge(base, over map[string]any) map[string]any {
 	out := maps.Clone(base)
 	for key, value := range over {
