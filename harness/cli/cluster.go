@@ -351,7 +351,7 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 	}
 	var rows [][]string
 	for _, c := range clusters {
-		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.RunningCount, c.Processes),
+		rows = append(rows, []string{c.Name, c.Provider, c.Phase, fmt.Sprintf("%d of %d", c.RunningCount, c.TotalCount),
 			c.Created.Format("2006-01-02 15:04:05"), owner(c), c.Kubeconfig})
 	}
 	page := a.newPrinter()

@@ -174,7 +174,7 @@ func (c *command) expectExit(want int) {
 }
 
 func (p *sandbox) processes() []process.MarkedProcess {
-	strays, err := process.Marked(func(m process.Mark) bool { return m.Root == p.clusters })
+	strays, err := process.FindMarked(func(m process.Mark) bool { return m.ClustersDir == p.clusters })
 	if err != nil {
 		p.t.Error(err)
 	}

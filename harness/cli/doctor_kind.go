@@ -18,7 +18,7 @@ func (a *app) diagnoseKind(ctx context.Context) []diagnosis {
 		return []diagnosis{{what: err.Error()}}
 	}
 	var out []diagnosis
-	for _, f := range kind.CheckHost(ctx, providers.KindRoot(root), 1) {
+	for _, f := range kind.CheckHost(ctx, providers.KindClustersDir(root), 1) {
 		out = append(out, diagnosis{ok: f.OK, optional: true, what: fmt.Sprintf("kind: %s", f.Message)})
 	}
 	return out

@@ -111,10 +111,10 @@ func resourceNotes(p *plan.Plan) []string {
 		provider, _ := cluster.Describe(name) // cannot fail: name comes from Providers
 		on := slices.DeleteFunc(slices.Clone(p.Cells), func(c plan.Cell) bool { return c.Provider != name })
 		if slices.ContainsFunc(on, func(c plan.Cell) bool { return !c.SharesCluster }) {
-			out = append(out, "own: the run makes, and removes again, "+provider.PlanText)
+			out = append(out, "own: the run makes, and removes again, "+provider.CreatedResourcesText)
 		}
 		if slices.ContainsFunc(on, func(c plan.Cell) bool { return c.SharesCluster }) {
-			out = append(out, "shared: all runs with the same versions have, each in a namespace of its own, "+provider.PlanText)
+			out = append(out, "shared: all runs with the same versions have, each in a namespace of its own, "+provider.CreatedResourcesText)
 		}
 	}
 	return append(out, "No other cluster and no other kubeconfig is touched.")

@@ -143,7 +143,7 @@ func TestKilledControllerIsInvalid(t *testing.T) {
 	cmd := p.run(shortRunArgs("--set", "quiet=10m")...)
 	cmd.await(": pods become ready")
 	for _, stray := range p.processes() {
-		if stray.Mark.Name == "argo-rollouts" {
+		if stray.Mark.ProcessName == "argo-rollouts" {
 			if err := stray.Identity.Kill(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -257,9 +257,9 @@ func wantLoopback(t *testing.T, p *sandbox) {
 			if !ok {
 				continue
 			}
-			listeners[stray.Mark.Name]++
+			listeners[stray.Mark.ProcessName]++
 			if !slices.Contains(loopbacks, address) {
-				t.Errorf("%s listens on %s", stray.Mark.Name, address)
+				t.Errorf("%s listens on %s", stray.Mark.ProcessName, address)
 			}
 		}
 	}

@@ -25,8 +25,8 @@ var ErrUnsupported = errors.New("no cgroup can be made here that limits CPU time
 // advice is the remedy printed with ErrUnsupported.
 const advice = "run as root, or under `systemd-run --user --scope -p Delegate=yes`, or on provider kind"
 
-// Stat holds the kernel's CPU counters for a group.
-type Stat struct {
+// CPUStat holds the kernel's CPU counters for a group.
+type CPUStat struct {
 	// RunnablePeriods counts the CFS periods in which the group was runnable. ThrottledPeriods counts those
 	// in which it was throttled.
 	RunnablePeriods, ThrottledPeriods int64
@@ -48,7 +48,7 @@ func New(name string, quota, period time.Duration) (*Group, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w; %s", ErrUnsupported, err, advice)
 	}
-	self, err := process.Self()
+	self, err := process.CurrentIdentity()
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func New(name string, quota, period time.Duration) (*Group, error) {
 const groupPrefix = "reckon-"
 
 func prefix(owner process.Identity) string {
-	return fmt.Sprintf("%s%d-%d-", groupPrefix, owner.PID, owner.Start)
+	return fmt.Sprintf("%s%d-%d-", groupPrefix, owner.PID, owner.StartTicks)
 }
 
 func (g *Group) make(name string, quota, period time.Duration) error {
@@ -132,11 +132,11 @@ func ownerOf(name string) (process.Identity, bool) {
 	}
 	pid, err := strconv.Atoi(parts[0])
 	start, startErr := strconv.ParseUint(parts[1], 10, 64)
-	self, selfErr := process.Self()
+	self, selfErr := process.CurrentIdentity()
 	if err != nil || startErr != nil || selfErr != nil {
 		return process.Identity{}, false
 	}
-	return process.Identity{PID: pid, Start: start, Boot: self.Boot}, true // cgroups do not survive a reboot
+	return process.Identity{PID: pid, StartTicks: start, BootID: self.BootID}, true // cgroups do not survive a reboot
 }
 
 // Start starts a child process in the group. start must fork the child with the given attributes on
@@ -169,10 +169,10 @@ func (g *Group) leave() error {
 }
 
 // Stat reads the group's current counters.
-func (g *Group) Stat() (Stat, error) {
+func (g *Group) Stat() (CPUStat, error) {
 	raw, err := os.ReadFile(filepath.Join(g.dirs[0], "cpu.stat"))
 	if err != nil {
-		return Stat{}, err
+		return CPUStat{}, err
 	}
 	s, err := parseStat(string(raw), g.hierarchies.version)
 	if err != nil || g.hierarchies.version == 2 {
@@ -180,7 +180,7 @@ func (g *Group) Stat() (Stat, error) {
 	}
 	raw, err = os.ReadFile(filepath.Join(g.dirs[len(g.dirs)-1], "cpuacct.usage"))
 	if err != nil {
-		return Stat{}, err
+		return CPUStat{}, err
 	}
 	ns, err := strconv.ParseInt(strings.TrimSpace(string(raw)), 10, 64)
 	s.CPUUsage = time.Duration(ns)
@@ -189,20 +189,20 @@ func (g *Group) Stat() (Stat, error) {
 
 // parseStat parses cpu.stat. cgroup v2 reports times in microseconds and includes the usage; v1
 // reports nanoseconds.
-func parseStat(text string, version int) (Stat, error) {
+func parseStat(text string, version int) (CPUStat, error) {
 	values := map[string]int64{}
 	for line := range strings.Lines(text) {
 		name, number, _ := strings.Cut(strings.TrimSpace(line), " ")
 		n, err := strconv.ParseInt(number, 10, 64)
 		if err != nil {
-			return Stat{}, fmt.Errorf("cpu.stat has the line %q, expected a name and a number", line)
+			return CPUStat{}, fmt.Errorf("cpu.stat has the line %q, expected a name and a number", line)
 		}
 		values[name] = n
 	}
 	if _, ok := values["nr_periods"]; !ok {
-		return Stat{}, errors.New("cpu.stat has no nr_periods: the kernel limits nothing")
+		return CPUStat{}, errors.New("cpu.stat has no nr_periods: the kernel limits nothing")
 	}
-	s := Stat{RunnablePeriods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"],
+	s := CPUStat{RunnablePeriods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"],
 		ThrottledTime: time.Duration(values["throttled_time"])}
 	if version == 2 {
 		s.ThrottledTime, s.CPUUsage = time.Duration(values["throttled_usec"])*time.Microsecond,

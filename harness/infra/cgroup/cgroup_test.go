@@ -23,12 +23,12 @@ func TestParseStat(t *testing.T) {
 	for name, c := range map[string]struct {
 		text    string
 		version int
-		want    Stat
+		want    CPUStat
 	}{
 		"version 1": {"nr_periods 17\nnr_throttled 5\nthrottled_time 123456789\nnr_bursts 0\nburst_time 0\n",
-			1, Stat{RunnablePeriods: 17, ThrottledPeriods: 5, ThrottledTime: 123456789}},
+			1, CPUStat{RunnablePeriods: 17, ThrottledPeriods: 5, ThrottledTime: 123456789}},
 		"version 2": {"usage_usec 2500000\nuser_usec 1\nsystem_usec 2\nnr_periods 17\nnr_throttled 5\nthrottled_usec 1200\n",
-			2, Stat{RunnablePeriods: 17, ThrottledPeriods: 5, ThrottledTime: 1200 * time.Microsecond, CPUUsage: 2500 * time.Millisecond}},
+			2, CPUStat{RunnablePeriods: 17, ThrottledPeriods: 5, ThrottledTime: 1200 * time.Microsecond, CPUUsage: 2500 * time.Millisecond}},
 	} {
 		if got, err := parseStat(c.text, c.version); err != nil || got != c.want {
 			t.Errorf("%s: %+v, %v", name, got, err)
@@ -55,7 +55,7 @@ func TestLimitSettings(t *testing.T) {
 
 func TestGroupNameIdentifiesOwner(t *testing.T) {
 	t.Parallel()
-	self, err := process.Self()
+	self, err := process.CurrentIdentity()
 	if err != nil {
 		t.Skip(err)
 	}
@@ -63,7 +63,7 @@ func TestGroupNameIdentifiesOwner(t *testing.T) {
 		t.Errorf("%+v, want %+v", owner, self)
 	}
 	gone := self
-	gone.Start++
+	gone.StartTicks++
 	if owner, ok := ownerOf(prefix(gone) + "istiod-0"); !ok || owner.Alive() {
 		t.Errorf("%+v is alive", owner)
 	}
@@ -97,7 +97,7 @@ func TestALimitIsEnforced(t *testing.T) {
 	if err != nil || strings.Contains(string(own), groupPrefix) {
 		t.Errorf("this thread is in %s (%v)", own, err)
 	}
-	var s Stat
+	var s CPUStat
 	await.Until(t, "a throttled loop", func() bool {
 		if s, err = g.Stat(); err != nil {
 			t.Error(err)
@@ -113,12 +113,12 @@ func TestALimitIsEnforced(t *testing.T) {
 	if err := g.Remove(); err != nil {
 		t.Error(err)
 	}
-	self, err := process.Self()
+	self, err := process.CurrentIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}
 	gone := self
-	gone.Start++
+	gone.StartTicks++
 	left := filepath.Join(filepath.Dir(abandoned[0]), prefix(gone)+"test")
 	if err := os.Mkdir(left, 0o755); err != nil {
 		t.Fatal(err)

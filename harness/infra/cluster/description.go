@@ -26,8 +26,8 @@ type ProviderDescription struct {
 	SupportedFields []string
 	// SetupAndTeardownTime is the approximate time to create and delete a cluster, including its components.
 	SetupAndTeardownTime time.Duration
-	// PlanText tells the user what the provider will create. It is printed before a drill runs.
-	PlanText string
+	// CreatedResourcesText tells the user what the provider will create. It is printed before a drill runs.
+	CreatedResourcesText string
 	// RequiresSingleRelease is true if the whole control plane must come from one Kubernetes release.
 	RequiresSingleRelease bool
 }
@@ -44,13 +44,13 @@ var descriptions = []ProviderDescription{
 		Name: ProviderEmbedded, Capabilities: Capabilities{CapabilityMesh, CapabilityScriptedMesh,
 			CapabilityIstiodProcesses, CapabilityStartupTime, CapabilityScriptedReadiness},
 		SupportedFields: []string{FieldNodes}, SetupAndTeardownTime: 8 * time.Second,
-		PlanText: "one embedded cluster (processes on loopback ports, one directory in the cache).",
+		CreatedResourcesText: "one embedded cluster (processes on loopback ports, one directory in the cache).",
 	},
 	{
 		Name: ProviderKind, Capabilities: Capabilities{CapabilityKubelet, CapabilityTraffic, CapabilityMesh,
 			CapabilityScriptedMesh, CapabilityStartupTime},
 		SupportedFields: []string{FieldWorkers, FieldNodeImage}, SetupAndTeardownTime: 45 * time.Second, RequiresSingleRelease: true,
-		PlanText: "one kind cluster (containers and a network of the local container engine, one directory in the cache).",
+		CreatedResourcesText: "one kind cluster (containers and a network of the local container engine, one directory in the cache).",
 	},
 }
 
@@ -90,15 +90,15 @@ func (d ProviderDescription) UnsupportedFields() []string {
 // Providers lists the providers that a drill can name.
 func Providers() []string { return providersMatching(func(ProviderDescription) bool { return true }) }
 
-// SimulatedProviders returns the names of providers with simulated pods, joined by "or". Error
+// SimulatedProviderNames returns the names of providers with simulated pods, joined by "or". Error
 // messages suggest them when a drill is too large for real nodes.
-func SimulatedProviders() string {
+func SimulatedProviderNames() string {
 	return strings.Join(providersMatching(func(d ProviderDescription) bool { return !d.Capabilities.Has(CapabilityKubelet) }), " or ")
 }
 
-// CustomBuildProviders returns the names of providers that can run a custom-built control plane,
+// CustomBuildProviderNames returns the names of providers that can run a custom-built control plane,
 // joined by "or".
-func CustomBuildProviders() string {
+func CustomBuildProviderNames() string {
 	return strings.Join(providersMatching(func(d ProviderDescription) bool { return !d.RequiresSingleRelease }), " or ")
 }
 

@@ -60,8 +60,8 @@ type Provider interface {
 // Preparer is a provider that can fetch or build its prerequisites, such as a node image, before
 // Up.
 type Preparer interface {
-	// RunSetUp downloads or builds what the provider needs to create a cluster.
-	RunSetUp(ctx context.Context) error
+	// Prepare downloads or builds what the provider needs to create a cluster.
+	Prepare(ctx context.Context) error
 }
 
 // Cluster is a running cluster.
@@ -142,7 +142,7 @@ type Summary struct {
 	Detached     bool              `json:"detached"`
 	OwnerAlive   bool              `json:"ownerAlive"`
 	RunningCount int               `json:"running"`
-	Processes    int               `json:"processes"`
+	TotalCount   int               `json:"processes"`
 	Labels       map[string]string `json:"labels,omitempty"`
 }
 

@@ -38,7 +38,7 @@ type State struct {
 
 // NewState returns the state of a cluster that this process is starting to create.
 func NewState(opts Options, kubeconfig string) (State, error) {
-	owner, err := process.Self()
+	owner, err := process.CurrentIdentity()
 	return State{
 		Name: opts.Name, Phase: PhaseCreating, Created: time.Now().UTC(), Owner: owner, Detached: opts.Detached,
 		Nodes: opts.Nodes, Kubeconfig: kubeconfig, Labels: opts.Labels,
@@ -54,7 +54,7 @@ func (s State) IsAbandoned() bool { return !s.Owner.Alive() && (!s.Detached || s
 func (s State) Summary(provider string, running, total int) Summary {
 	return Summary{
 		Name: s.Name, Provider: provider, Phase: s.Phase, Server: s.Server, Kubeconfig: s.Kubeconfig, Created: s.Created,
-		Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: running, Processes: total, Labels: s.Labels,
+		Detached: s.Detached, OwnerAlive: s.Owner.Alive(), RunningCount: running, TotalCount: total, Labels: s.Labels,
 	}
 }
 

@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// Identity identifies a process uniquely, even after its PID is reused. Start is in clock ticks
+// Identity identifies a process uniquely, even after its PID is reused. StartTicks counts clock ticks
 // since boot (proc_pid_stat(5), field 22), so the boot ID is included.
 type Identity struct {
-	PID   int    `json:"pid"`
-	Start uint64 `json:"start"`
-	Boot  string `json:"boot"`
+	PID        int    `json:"pid"`
+	StartTicks uint64 `json:"start"`
+	BootID     string `json:"boot"`
 }
 
 // IsZero reports whether i identifies no process.
@@ -20,7 +20,7 @@ func (i Identity) IsZero() bool { return i.PID == 0 }
 
 // String formats the identity as "pid:start:boot".
 func (i Identity) String() string {
-	return fmt.Sprintf("%d:%d:%s", i.PID, i.Start, i.Boot)
+	return fmt.Sprintf("%d:%d:%s", i.PID, i.StartTicks, i.BootID)
 }
 
 // ParseIdentity parses the format that String returns.
@@ -34,5 +34,5 @@ func ParseIdentity(s string) (Identity, error) {
 	if err := cmp.Or(err, startErr); err != nil {
 		return Identity{}, fmt.Errorf("process identity %q: %w", s, err)
 	}
-	return Identity{PID: pid, Start: start, Boot: parts[2]}, nil
+	return Identity{PID: pid, StartTicks: start, BootID: parts[2]}, nil
 }

@@ -87,10 +87,10 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	if spec.Stdout != nil {
 		cmd.Stdout = spec.Stdout
 	}
-	cmd.ExtraFiles = spec.Files
+	cmd.ExtraFiles = spec.ExtraFiles
 	cmd.SysProcAttr = attributes(spec)
 	mark := s.opts.Mark
-	mark.Name = spec.Name
+	mark.ProcessName = spec.Name
 	cmd.Env = slices.Concat(s.baseEnv, spec.Env, mark.env())
 	start := cmd.Start
 	if spec.WrapStart != nil {
@@ -111,7 +111,7 @@ func (s *Supervisor) launch(spec Spec) (*Process, error) {
 	sink.started()
 	// The PID cannot be reused before wait reaps the child, so this identifies the right process
 	// even if it has exited.
-	if p.identity, err = Of(cmd.Process.Pid); err != nil {
+	if p.identity, err = IdentityOf(cmd.Process.Pid); err != nil {
 		p.identity = Identity{PID: cmd.Process.Pid}
 	}
 	go p.wait()
@@ -155,8 +155,8 @@ func (p *Process) PID() int { return p.identity.PID }
 // Identity returns the process's unique identity.
 func (p *Process) Identity() Identity { return p.identity }
 
-// Path returns the path of the binary.
-func (p *Process) Path() string { return p.spec.Path }
+// BinaryPath returns the path of the binary.
+func (p *Process) BinaryPath() string { return p.spec.Path }
 
 // LogPath returns the path of the child's log file.
 func (p *Process) LogPath() string { return p.spec.LogPath }

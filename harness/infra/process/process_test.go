@@ -160,7 +160,7 @@ func TestGroupDiesWithItsLeader(t *testing.T) {
 	line := make(chan string, 1)
 	spec.OnLogLine = func(l string) { line <- l }
 	p := mustStart(t, sup, spec)
-	grandchild, err := Of(atoi(t, <-line))
+	grandchild, err := IdentityOf(atoi(t, <-line))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -192,11 +192,11 @@ func TestDetachedChildSurvivesAndCanBeFound(t *testing.T) {
 	// The environment appears in /proc shortly after Start returns, because the pipe that signals
 	// the exec closes first (Linux fs/exec.c, begin_new_exec).
 	await.Until(t, "child found", func() bool {
-		strays, err := Marked(func(m Mark) bool { return m.Cluster == "pdeathsig" })
+		strays, err := FindMarked(func(m Mark) bool { return m.Cluster == "pdeathsig" })
 		if err != nil {
 			t.Fatal(err)
 		}
-		return slices.ContainsFunc(strays, func(s MarkedProcess) bool { return s.Identity == child && s.Mark.Name == "child" })
+		return slices.ContainsFunc(strays, func(s MarkedProcess) bool { return s.Identity == child && s.Mark.ProcessName == "child" })
 	})
 	if err := child.Kill(context.Background()); err != nil {
 		t.Fatal(err)
@@ -236,11 +236,11 @@ func TestACommandLineFindsItsProcess(t *testing.T) {
 	spec := roleSpec(t, "sleep")
 	spec.Args = []string{"--volume=" + t.TempDir() + ":/there"}
 	p := mustStart(t, sup, spec)
-	found, err := Mentioning(spec.Args[0])
+	found, err := FindByCommandLine(spec.Args[0])
 	if err != nil || !slices.Equal(found, []Identity{p.Identity()}) {
 		t.Errorf("found %v, %v, want %v", found, err, p.Identity())
 	}
-	if found, err := Mentioning(spec.Args[0] + "/else"); err != nil || len(found) > 0 {
+	if found, err := FindByCommandLine(spec.Args[0] + "/else"); err != nil || len(found) > 0 {
 		t.Errorf("found %v, %v", found, err)
 	}
 }
@@ -250,8 +250,8 @@ func TestKillChecksIdentity(t *testing.T) {
 	sup := newTestSupervisor(t, Options{})
 	p := mustStart(t, sup, roleSpec(t, "sleep"))
 	for _, wrong := range []Identity{
-		{PID: p.PID(), Start: p.Identity().Start - 1, Boot: p.Identity().Boot},
-		{PID: p.PID(), Start: p.Identity().Start, Boot: "another-boot"},
+		{PID: p.PID(), StartTicks: p.Identity().StartTicks - 1, BootID: p.Identity().BootID},
+		{PID: p.PID(), StartTicks: p.Identity().StartTicks, BootID: "another-boot"},
 		{},
 	} {
 		if wrong.Alive() {
@@ -304,7 +304,7 @@ func TestStartAfterClose(t *testing.T) {
 
 func TestEnvironmentIsNotInherited(t *testing.T) {
 	t.Setenv("ETCD_NAME", "surprise")
-	sup := newTestSupervisor(t, Options{Mark: Mark{Cluster: "env", Root: "/r", Owner: Identity{PID: 1, Start: 2, Boot: "b"}}})
+	sup := newTestSupervisor(t, Options{Mark: Mark{Cluster: "env", ClustersDir: "/r", Owner: Identity{PID: 1, StartTicks: 2, BootID: "b"}}})
 	p := mustStart(t, sup, roleSpec(t, "sleep"))
 	data, err := os.ReadFile("/proc/" + strings.Split(p.Identity().String(), ":")[0] + "/environ")
 	if err != nil {
@@ -314,13 +314,13 @@ func TestEnvironmentIsNotInherited(t *testing.T) {
 		t.Error("the caller's environment leaked")
 	}
 	mark, ok := parseMark(strings.Split(string(data), "\x00"))
-	if !ok || mark != (Mark{Cluster: "env", Root: "/r", Name: "sleep", Owner: Identity{PID: 1, Start: 2, Boot: "b"}}) {
+	if !ok || mark != (Mark{Cluster: "env", ClustersDir: "/r", ProcessName: "sleep", Owner: Identity{PID: 1, StartTicks: 2, BootID: "b"}}) {
 		t.Errorf("mark = %+v, %v", mark, ok)
 	}
 }
 
 func TestMarkNeedsAllVariables(t *testing.T) {
-	if _, ok := parseMark([]string{EnvCluster + "=x"}); ok {
+	if _, ok := parseMark([]string{EnvClusterName + "=x"}); ok {
 		t.Error("a lone RECKON_CLUSTER in somebody's shell counts as ours")
 	}
 }

@@ -41,9 +41,9 @@ type Spec struct {
 	// Stdin and Stdout are duplicated as the child's standard input and output. By default there is
 	// no input, and output goes to the log.
 	Stdin, Stdout *os.File
-	// Files are inherited as file descriptors 3 and up. They stay open while the child lives, so
+	// ExtraFiles are inherited as file descriptors 3 and up. They stay open while the child lives, so
 	// they can hold port reservations.
-	Files []*os.File
+	ExtraFiles []*os.File
 	// WrapStart, if set, wraps the fork, for example to put the child in a cgroup. It must call
 	// start, which forks the child with the given attributes on the calling thread.
 	WrapStart func(attributes *syscall.SysProcAttr, start func() error) error

@@ -42,11 +42,11 @@ func awaitExit(pid int) {
 // signalGroup signals a child and its process group.
 func signalGroup(pid int, sig syscall.Signal) error { return syscall.Kill(-pid, sig) }
 
-// Self returns the identity of this process.
-func Self() (Identity, error) { return Of(os.Getpid()) }
+// CurrentIdentity returns the identity of this process.
+func CurrentIdentity() (Identity, error) { return IdentityOf(os.Getpid()) }
 
-// Of returns the identity of the process that currently has the given PID.
-func Of(pid int) (Identity, error) {
+// IdentityOf returns the identity of the process that currently has the given PID.
+func IdentityOf(pid int) (Identity, error) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return Identity{}, err
@@ -55,7 +55,7 @@ func Of(pid int) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	return Identity{PID: pid, Start: fields.start, Boot: strings.TrimSpace(string(boot))}, nil
+	return Identity{PID: pid, StartTicks: fields.start, BootID: strings.TrimSpace(string(boot))}, nil
 }
 
 type statFields struct {
@@ -87,7 +87,7 @@ func readStat(pid int) (statFields, error) {
 
 // Alive reports whether the identified process is running. A zombie is not.
 func (i Identity) Alive() bool {
-	now, err := Of(i.PID)
+	now, err := IdentityOf(i.PID)
 	if err != nil || now != i {
 		return false
 	}
@@ -137,9 +137,9 @@ func awaitPidfd(ctx context.Context, fd int, i Identity) error {
 	}
 }
 
-// Marked returns the running processes that Reckon started and whose Mark satisfies match. It
+// FindMarked returns the running processes that Reckon started and whose Mark satisfies match. It
 // excludes this process and its ancestors.
-func Marked(match func(Mark) bool) ([]MarkedProcess, error) {
+func FindMarked(match func(Mark) bool) ([]MarkedProcess, error) {
 	pids, err := otherPIDs()
 	var out []MarkedProcess
 	for _, pid := range pids {
@@ -150,9 +150,9 @@ func Marked(match func(Mark) bool) ([]MarkedProcess, error) {
 	return out, err
 }
 
-// Mentioning returns the running processes whose command line contains text, excluding this process
+// FindByCommandLine returns the running processes whose command line contains text, excluding this process
 // and its ancestors.
-func Mentioning(text string) ([]Identity, error) {
+func FindByCommandLine(text string) ([]Identity, error) {
 	pids, err := otherPIDs()
 	var out []Identity
 	for _, pid := range pids {
@@ -160,7 +160,7 @@ func Mentioning(text string) ([]Identity, error) {
 		if readErr != nil || !bytes.Contains(command, []byte(text)) {
 			continue
 		}
-		if who, err := Of(pid); err == nil {
+		if who, err := IdentityOf(pid); err == nil {
 			out = append(out, who)
 		}
 	}
@@ -183,7 +183,7 @@ func otherPIDs() ([]int, error) {
 // inspect reads the RECKON_* environment variables of a process. It returns false if they are
 // missing, or if the process has exited or belongs to another user.
 func inspect(pid int) (MarkedProcess, bool) {
-	before, err := Of(pid)
+	before, err := IdentityOf(pid)
 	if err != nil {
 		return MarkedProcess{}, false
 	}

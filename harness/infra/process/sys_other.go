@@ -17,11 +17,11 @@ func awaitExit(int) {}
 
 func signalGroup(int, syscall.Signal) error { return ErrUnsupported }
 
-// Self returns ErrUnsupported on this platform.
-func Self() (Identity, error) { return Identity{}, ErrUnsupported }
+// CurrentIdentity returns ErrUnsupported on this platform.
+func CurrentIdentity() (Identity, error) { return Identity{}, ErrUnsupported }
 
-// Of returns ErrUnsupported on this platform.
-func Of(int) (Identity, error) { return Identity{}, ErrUnsupported }
+// IdentityOf returns ErrUnsupported on this platform.
+func IdentityOf(int) (Identity, error) { return Identity{}, ErrUnsupported }
 
 // Alive returns false on this platform.
 func (i Identity) Alive() bool { return false }
@@ -29,8 +29,8 @@ func (i Identity) Alive() bool { return false }
 // Kill returns ErrUnsupported on this platform.
 func (i Identity) Kill(context.Context) error { return ErrUnsupported }
 
-// Mentioning returns ErrUnsupported on this platform.
-func Mentioning(string) ([]Identity, error) { return nil, ErrUnsupported }
+// FindByCommandLine returns ErrUnsupported on this platform.
+func FindByCommandLine(string) ([]Identity, error) { return nil, ErrUnsupported }
 
-// Marked returns ErrUnsupported on this platform.
-func Marked(func(Mark) bool) ([]MarkedProcess, error) { return nil, ErrUnsupported }
+// FindMarked returns ErrUnsupported on this platform.
+func FindMarked(func(Mark) bool) ([]MarkedProcess, error) { return nil, ErrUnsupported }

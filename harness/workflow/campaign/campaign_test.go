@@ -225,11 +225,11 @@ func TestStaleLockIsIgnored(t *testing.T) {
 	results := t.TempDir()
 	c := begin(t, results)
 	c.Unlock()
-	self, err := process.Self()
+	self, err := process.CurrentIdentity()
 	if err != nil {
 		t.Skip(err)
 	}
-	self.Start++ // another process with the same PID
+	self.StartTicks++ // another process with the same PID
 	if err := os.WriteFile(filepath.Join(results, "campaigns", c.ID, "lock"), []byte(self.String()+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ func lockDir(dir string) (*campaignLock, error) {
 	if lock == nil {
 		return nil, &LockedError{ID: filepath.Base(dir), Holder: holder(path)}
 	}
-	self, err := process.Self()
+	self, err := process.CurrentIdentity()
 	if errors.Is(err, process.ErrUnsupported) {
 		self, err = process.Identity{PID: os.Getpid()}, nil
 	}

@@ -53,18 +53,18 @@ func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifac
 	if err != nil {
 		return err
 	}
-	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.AssetsDir); err != nil {
+	if err := argorollouts.InstallCRDs(ctx, c.RESTConfig(), artifact.AssetsDir); err != nil {
 		return err
 	}
 	ports, err := host.ReservePorts(2)
 	if err != nil {
 		return err
 	}
-	owner, err := process.Self()
+	owner, err := process.CurrentIdentity()
 	if err != nil {
 		return err
 	}
-	sup := process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: c.Name(), Root: r.ClustersDir, Owner: owner}})
+	sup := process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: c.Name(), ClustersDir: r.ClustersDir, Owner: owner}})
 	_, err = argorollouts.Start(ctx, sup, argorollouts.Config{
 		Binary: binary, Version: artifact.Version, Kubeconfig: c.Kubeconfig(), LogDir: host.LogDir(),
 		HealthPort: ports[0], MetricsPort: ports[1],
@@ -83,7 +83,7 @@ func (r RolloutsAddon) inPod(ctx context.Context, c cluster.Cluster, loader clus
 	if err := loader.LoadImages(ctx, image.Path); err != nil {
 		return err
 	}
-	if err := argorollouts.Install(ctx, c.RESTConfig(), artifact.AssetsDir); err != nil {
+	if err := argorollouts.InstallCRDs(ctx, c.RESTConfig(), artifact.AssetsDir); err != nil {
 		return err
 	}
 	deployed, err := argorollouts.Deploy(ctx, argorollouts.DeployConfig{

@@ -54,7 +54,7 @@ func (r *run) upgradesRollouts() bool { return r.upgrades(scenario.ArgoRollouts)
 func (s *processRuntime) installRollouts(ctx context.Context, version string) error {
 	r := s.run
 	r.progressf("installing the CRDs of Argo Rollouts %s", version)
-	return argorollouts.Install(ctx, r.cluster.RESTConfig(), r.parts[artifactKey(r.cell, scenario.ArgoRollouts, version)].AssetsDir)
+	return argorollouts.InstallCRDs(ctx, r.cluster.RESTConfig(), r.parts[artifactKey(r.cell, scenario.ArgoRollouts, version)].AssetsDir)
 }
 
 // startRollouts starts the cell's release. If the script upgrades Argo Rollouts, it also gives the
@@ -119,7 +119,7 @@ func (w rolloutsInstance) process() int {
 
 // installRollouts applies the CRDs, except those of Istio.
 func (s *podRuntime) installRollouts(ctx context.Context, c cluster.Cluster) error {
-	return argorollouts.Install(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir, argorollouts.WithoutIstioCRDs)
+	return argorollouts.InstallCRDs(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir, argorollouts.WithoutIstioCRDs)
 }
 
 // startRollouts deploys a controller that watches only the run's namespace.
@@ -139,7 +139,8 @@ func (s *podRuntime) startRollouts(ctx context.Context, fail context.CancelCause
 	context.AfterFunc(s.watching, deployed.StopWatching)
 	go watchPart(s.watching, fail, argorollouts.ComponentName, deployed)
 	s.follow(fail, rec, argorollouts.ComponentName, deployed.LogContainer, func(string) bool { return true })
-	rec.AddSampler(rolloutsMetrics(recorder.MetricsEndpoint{URL: deployed.Metrics.URL, HTTPClient: deployed.Metrics.HTTPClient}))
+	metrics := deployed.MetricsEndpoint
+	rec.AddSampler(rolloutsMetrics(recorder.MetricsEndpoint{URL: metrics.URL, HTTPClient: metrics.HTTPClient}))
 	return controllerHooks{}, nil
 }
 

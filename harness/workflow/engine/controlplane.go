@@ -86,7 +86,7 @@ func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pul
 				go rec.RunSampler(ctx, recorder.MemorySampler("memory/"+replica, memoryInterval, pid, labels))
 			}
 		},
-		OnCPULimit: func(ctx context.Context, replica string, read func() (cgroup.Stat, error)) {
+		OnCPULimit: func(ctx context.Context, replica string, read func() (cgroup.CPUStat, error)) {
 			recordCPUCount(rec, runtime.NumCPU())
 			go rec.RunSampler(ctx, limitSampler(replica, read))
 		},
@@ -105,7 +105,7 @@ const limitInterval = cpumodel.CFSPeriod
 
 // limitSampler samples the cgroup counters of a CPU-limited process under the kubelet's metric
 // names. Usage is read last, so that it covers all counted periods.
-func limitSampler(replica string, read func() (cgroup.Stat, error)) recorder.Sampler {
+func limitSampler(replica string, read func() (cgroup.CPUStat, error)) recorder.Sampler {
 	labels := map[string]string{recording.ContainerLabel: recording.IstiodContainer, "replica": replica}
 	return recorder.Sampler{Name: "cgroup/" + replica, Interval: limitInterval, Sample: func(context.Context) ([]recording.Sample, error) {
 		s, err := read()

@@ -149,8 +149,8 @@ func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Re
 		})
 	}}
 	pulse := newPushMonitor(r.engine.Clock)
-	held, err := istio.ControlDeployment(s.watching, installed, istio.DeploymentConfig{
-		Kube: kube, PrepareVersion: s.chart, MetricsEndpoint: installed.Metrics, Clock: r.engine.Clock,
+	held, err := istio.NewManagedDeployment(s.watching, installed, istio.DeploymentConfig{
+		Kube: kube, PrepareVersion: s.chart, MetricsEndpoint: installed.MetricsEndpoint, Clock: r.engine.Clock,
 		Observer: r.observer(fail, rec, pulse, func([]istio.Endpoint) {}),
 	})
 	if err != nil {

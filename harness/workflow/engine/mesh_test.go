@@ -84,7 +84,7 @@ func newMeshRun(t *testing.T, provider string, script func(ctx context.Context, 
 func (m *meshRun) record(ctx context.Context) error {
 	m.t.Helper()
 	err := m.runOnCluster(ctx)
-	strays, listErr := process.Marked(func(mark process.Mark) bool { return mark.Root == m.clusters })
+	strays, listErr := process.FindMarked(func(mark process.Mark) bool { return mark.ClustersDir == m.clusters })
 	if listErr != nil || len(strays) > 0 {
 		m.t.Errorf("processes left: %v, %v", strays, listErr)
 	}

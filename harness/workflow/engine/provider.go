@@ -18,7 +18,7 @@ func (e *Engine) Prepare(ctx context.Context, cell plan.Cell) error {
 		return err
 	}
 	if p, ok := provider.(cluster.Preparer); ok {
-		return p.RunSetUp(ctx)
+		return p.Prepare(ctx)
 	}
 	return nil
 }

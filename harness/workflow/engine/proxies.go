@@ -293,7 +293,7 @@ func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) 
 	ctx, cancel := context.WithTimeoutCause(ctx, scheduleLimit,
 		fmt.Errorf("the pod of the proxies was not scheduled within %s", scheduleLimit))
 	defer cancel()
-	if f.node, err = f.client.NodeOf(ctx, f.pods[0].pod); err != nil {
+	if f.node, err = f.client.AwaitNodeName(ctx, f.pods[0].pod); err != nil {
 		return nil, err
 	}
 	of, err := f.kubeProxy(ctx)

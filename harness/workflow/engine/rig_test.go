@@ -110,7 +110,7 @@ func (r *rig) judged() *engine.RunResult {
 
 func (r *rig) nothingLeft() {
 	r.t.Helper()
-	strays, err := process.Marked(func(m process.Mark) bool { return m.Root == r.clusters })
+	strays, err := process.FindMarked(func(m process.Mark) bool { return m.ClustersDir == r.clusters })
 	if err != nil || len(strays) > 0 {
 		r.t.Errorf("processes left: %v, %v", strays, err)
 	}

@@ -36,7 +36,7 @@ func checkPodCapacity(cell *Cell, s scenario.Scenario, params any) error {
 	if maxPods := s.MaxPods(params); maxPods > room {
 		return scenario.NewFieldError("replicas",
 			"up to %d pods at a time, and %d node(s) of provider %s take %d: %d each, less %d of the system; fewer replicas, more workers, or provider %s",
-			maxPods, nodes, cell.Provider, room, podsPerNode, systemPods, cluster.SimulatedProviders())
+			maxPods, nodes, cell.Provider, room, podsPerNode, systemPods, cluster.SimulatedProviderNames())
 	}
 	return nil
 }
@@ -48,7 +48,7 @@ func CheckSourceBuild(provider, version string) error {
 		return nil
 	}
 	return fmt.Errorf("provider %s runs a release of Kubernetes, as its node image has it: a directory is for provider %s",
-		provider, cluster.CustomBuildProviders())
+		provider, cluster.CustomBuildProviderNames())
 }
 
 func runsOnlyReleases(provider string) bool {
@@ -61,7 +61,7 @@ func runsOnlyReleases(provider string) bool {
 func checkCustomControlPlane(cell *Cell) error {
 	if _, own := cell.Versions[scenario.ControllerManager]; own && runsOnlyReleases(cell.Provider) {
 		return fmt.Errorf("provider %s runs the %s of its node image: a version of its own is for provider %s",
-			cell.Provider, scenario.ControllerManager, cluster.CustomBuildProviders())
+			cell.Provider, scenario.ControllerManager, cluster.CustomBuildProviderNames())
 	}
 	return CheckSourceBuild(cell.Provider, cell.Versions[scenario.Kubernetes])
 }

@@ -76,7 +76,7 @@ func TestTimeoutEndsOnlyOneCell(t *testing.T) {
 	if c := got[quick]; c.Aborted || c.Outcome != judge.Pass {
 		t.Errorf("the cell beside it: %+v", c)
 	}
-	strays, err := process.Marked(func(m process.Mark) bool { return m.Root == filepath.Join(root, "clusters") })
+	strays, err := process.FindMarked(func(m process.Mark) bool { return m.ClustersDir == filepath.Join(root, "clusters") })
 	if err != nil || len(strays) > 0 {
 		t.Errorf("processes left: %v, %v", strays, err)
 	}

@@ -47,7 +47,7 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 	}
 	if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
 		// The directory is gone, but its processes may still be running.
-		return killMarked(ctx, func(m process.Mark) bool { return m.Root == root && (all || !m.Owner.Alive()) })
+		return killMarked(ctx, func(m process.Mark) bool { return m.ClustersDir == root && (all || !m.Owner.Alive()) })
 	}
 	lock, err := filelock.Acquire(ctx, filepath.Join(root, ".lock"), func() {}) // one clean-up at a time
 	if err != nil {
@@ -74,7 +74,7 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 // removeCluster kills a cluster's processes and removes its directory. It finds the processes both
 // by their RECKON_* environment variables and in the state file.
 func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedResource, error) {
-	removed, err := killMarked(ctx, func(m process.Mark) bool { return m.Root == root && m.Cluster == name })
+	removed, err := killMarked(ctx, func(m process.Mark) bool { return m.ClustersDir == root && m.Cluster == name })
 	errs := []error{err}
 	dir := clusterDir(root, name)
 	s, err := cluster.ReadState[state](dir)
@@ -101,7 +101,7 @@ func removeCluster(ctx context.Context, root, name string) ([]cluster.RemovedRes
 // removeOrphans kills processes of clusters whose directory is gone.
 func removeOrphans(ctx context.Context, root string, all bool) ([]cluster.RemovedResource, error) {
 	return killMarked(ctx, func(m process.Mark) bool {
-		if m.Root != root || (!all && m.Owner.Alive()) {
+		if m.ClustersDir != root || (!all && m.Owner.Alive()) {
 			return false
 		}
 		_, err := os.Stat(layout{clusterDir(root, m.Cluster)}.state())
@@ -113,7 +113,7 @@ func removeOrphans(ctx context.Context, root string, all bool) ([]cluster.Remove
 func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.RemovedResource, error) {
 	var removed []cluster.RemovedResource
 	for {
-		strays, err := process.Marked(match)
+		strays, err := process.FindMarked(match)
 		if err != nil || len(strays) == 0 {
 			return removed, err
 		}
@@ -121,7 +121,7 @@ func killMarked(ctx context.Context, match func(process.Mark) bool) ([]cluster.R
 			if err := stray.Identity.Kill(ctx); err != nil {
 				return removed, err
 			}
-			removed = append(removed, removedProcess(stray.Mark.Cluster, stray.Mark.Name, stray.Identity))
+			removed = append(removed, removedProcess(stray.Mark.Cluster, stray.Mark.ProcessName, stray.Identity))
 		}
 	}
 }
@@ -164,6 +164,6 @@ func creatorAlive(entry string) bool {
 	if err != nil {
 		return false
 	}
-	identity, err := process.Of(pid)
+	identity, err := process.IdentityOf(pid)
 	return err == nil && identity.Alive()
 }

@@ -91,7 +91,7 @@ func (c *Cluster) start(ctx context.Context, component string) error {
 	spec := c.plan.spec(component)
 	spec.Detached = c.cfg.Detached
 	for _, port := range componentPorts[component] {
-		spec.Files = append(spec.Files, c.reservations[port].file)
+		spec.ExtraFiles = append(spec.ExtraFiles, c.reservations[port].file)
 	}
 	p, err := c.sup.Start(ctx, spec)
 	if err != nil {
@@ -105,7 +105,7 @@ func (c *Cluster) start(ctx context.Context, component string) error {
 
 // record adds a process to the state, replacing any earlier one of the same name.
 func (s *state) record(p *process.Process) {
-	entry := processState{Name: p.Name(), Identity: p.Identity(), Path: p.Path(), Log: p.LogPath()}
+	entry := processState{Name: p.Name(), Identity: p.Identity(), Path: p.BinaryPath(), Log: p.LogPath()}
 	for i := range s.Processes {
 		if s.Processes[i].Name == p.Name() {
 			s.Processes[i] = entry

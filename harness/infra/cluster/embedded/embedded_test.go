@@ -42,7 +42,7 @@ func assertEmpty(t *testing.T, root string) {
 
 func assertNoProcess(t *testing.T, root string) {
 	t.Helper()
-	strays, err := process.Marked(func(m process.Mark) bool { return m.Root == root })
+	strays, err := process.FindMarked(func(m process.Mark) bool { return m.ClustersDir == root })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestCancelledUpLeavesNothing(t *testing.T) {
 	go func() {
 		defer cancel()
 		await.Until(t, "two processes", func() bool {
-			strays, _ := process.Marked(func(m process.Mark) bool { return m.Root == root })
+			strays, _ := process.FindMarked(func(m process.Mark) bool { return m.ClustersDir == root })
 			return len(strays) == 2
 		})
 	}()
@@ -167,17 +167,17 @@ func TestCleanChecksIdentity(t *testing.T) {
 	root := t.TempDir()
 	stranger := startHelper(t, "ports")
 	stranger.line(t)
-	self, err := process.Self()
+	self, err := process.CurrentIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}
-	identity, err := process.Of(stranger.cmd.Process.Pid)
+	identity, err := process.IdentityOf(stranger.cmd.Process.Pid)
 	if err != nil {
 		t.Fatal(err)
 	}
-	identity.Start--
+	identity.StartTicks--
 	dead := self
-	dead.Start--
+	dead.StartTicks--
 	writeTestState(t, root, &state{State: cluster.State{Name: "crashed", Owner: dead, Phase: cluster.PhaseReady},
 		Processes: []processState{{Name: etcdName, Identity: identity}}})
 	writeTestState(t, root, &state{State: cluster.State{Name: "living", Owner: self, Phase: cluster.PhaseCreating}})
@@ -200,7 +200,7 @@ func TestCleanChecksIdentity(t *testing.T) {
 	if len(removed) != 2 {
 		t.Errorf("removed %+v, want the crashed cluster and the half one", removed)
 	}
-	if current, err := process.Of(stranger.cmd.Process.Pid); err != nil || !current.Alive() {
+	if current, err := process.IdentityOf(stranger.cmd.Process.Pid); err != nil || !current.Alive() {
 		t.Error("a stranger was killed")
 	}
 	for _, dir := range []string{mine, clusterDir(root, "living")} {
@@ -222,12 +222,12 @@ func writeTestState(t *testing.T, root string, s *state) {
 }
 
 func TestAbandoned(t *testing.T) {
-	self, err := process.Self()
+	self, err := process.CurrentIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}
 	dead := self
-	dead.Start--
+	dead.StartTicks--
 	both := func(i process.Identity) []processState {
 		return []processState{{Name: etcdName, Identity: i}, {Name: apiServerName, Identity: i}}
 	}

@@ -82,7 +82,7 @@ func create(cfg Config) (_ *Cluster, err error) {
 	if err := c.install(); err != nil {
 		return nil, err
 	}
-	c.sup = process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: cfg.Name, Root: cfg.ClustersDir, Owner: base.Owner}})
+	c.sup = process.NewSupervisor(process.Options{Mark: process.Mark{Cluster: cfg.Name, ClustersDir: cfg.ClustersDir, Owner: base.Owner}})
 	return c, nil
 }
 

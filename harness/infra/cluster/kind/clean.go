@@ -200,7 +200,7 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 func awaitCommands(ctx context.Context, lay layout) error {
 	deadline := time.After(commandTimeout("run"))
 	for {
-		running, err := process.Mentioning(lay.mark())
+		running, err := process.FindByCommandLine(lay.mark())
 		if len(running) == 0 || errors.Is(err, process.ErrUnsupported) {
 			return nil
 		}
@@ -234,7 +234,7 @@ func removeProbes(ctx context.Context, e engine, root string) ([]cluster.Removed
 // removeImages removes Reckon's node images from the engine, except those in use. They remain in
 // the build cache.
 func removeImages(ctx context.Context, e engine, _ string) ([]cluster.RemovedResource, error) {
-	out, err := e.run(ctx, "images", "--quiet", "--no-trunc", "--filter", "label="+ImageLabel)
+	out, err := e.run(ctx, "images", "--quiet", "--no-trunc", "--filter", "label="+NodeImageLabel)
 	if err != nil {
 		return nil, err
 	}

@@ -127,7 +127,7 @@ func writeState(t *testing.T, root, name string, alive, detached bool, phase str
 	t.Helper()
 	s := &state{State: cluster.State{Name: name, Phase: phase, Detached: detached, Nodes: 1, Owner: process.Identity{PID: 1 << 30}}}
 	if alive {
-		self, err := process.Self()
+		self, err := process.CurrentIdentity()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,8 +14,8 @@ import (
 // ErrNoNodeImage means that the node image is missing and cannot be built or pulled.
 var ErrNoNodeImage = errors.New("no image for the nodes")
 
-// ImageLabel marks node images that reckon built.
-const ImageLabel = "dev.reckon=kind-node"
+// NodeImageLabel marks node images that reckon built.
+const NodeImageLabel = "dev.reckon=kind-node"
 
 // resolvedImage is the reference and ID of an image that the container engine has locally.
 type resolvedImage struct{ ref, id string }

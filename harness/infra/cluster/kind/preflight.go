@@ -179,7 +179,7 @@ func CheckHost(ctx context.Context, root string, nodes int) []HostCheck {
 
 // anyNodeImage returns any local node image from Reckon or kind, or "" if there is none.
 func (e engine) anyNodeImage(ctx context.Context) (string, error) {
-	for _, filter := range []string{"label=" + ImageLabel, "reference=" + e.reference(repository)} {
+	for _, filter := range []string{"label=" + NodeImageLabel, "reference=" + e.reference(repository)} {
 		out, err := e.run(ctx, "images", "--quiet", "--filter", filter)
 		if first, _, _ := strings.Cut(out, "\n"); err != nil || first != "" {
 			return first, err

@@ -20,9 +20,9 @@ type Provider struct {
 // Name returns "kind".
 func (p *Provider) Name() string { return providerName }
 
-// RunSetUp ensures that the engine has the node image. It returns ErrNoNodeImage if none is
+// Prepare ensures that the engine has the node image. It returns ErrNoNodeImage if none is
 // available.
-func (p *Provider) RunSetUp(ctx context.Context) error {
+func (p *Provider) Prepare(ctx context.Context) error {
 	cfg, err := p.Config.complete()
 	if err != nil {
 		return err

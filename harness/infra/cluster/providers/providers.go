@@ -51,13 +51,14 @@ func New(name string, m Config) (cluster.Provider, error) {
 // All returns every provider, configured only to list and remove the clusters under root.
 func All(root string) []cluster.Provider {
 	return []cluster.Provider{
-		&embedded.Provider{Config: embedded.Config{ClustersDir: root}}, &kind.Provider{Config: kind.Config{ClustersDir: KindRoot(root)}},
+		&embedded.Provider{Config: embedded.Config{ClustersDir: root}},
+		&kind.Provider{Config: kind.Config{ClustersDir: KindClustersDir(root)}},
 	}
 }
 
-// KindRoot returns the directory under root that holds kind clusters. Its name is not a valid
+// KindClustersDir returns the directory under root that holds kind clusters. Its name is not a valid
 // cluster name, so it cannot collide with an embedded cluster.
-func KindRoot(root string) string { return filepath.Join(root, ".kind") }
+func KindClustersDir(root string) string { return filepath.Join(root, ".kind") }
 
 // NewEmbedded returns an embedded provider that runs the binaries in m.Artifacts.
 func NewEmbedded(m Config) (*embedded.Provider, error) {
@@ -100,7 +101,7 @@ func NewEmbedded(m Config) (*embedded.Provider, error) {
 func NewKind(m Config) *kind.Provider {
 	req := toolchain.Request{Component: "kind-node", Version: m.KubernetesVersion}
 	return &kind.Provider{Config: kind.Config{
-		ClustersDir: KindRoot(m.ClustersDir), OnProgress: m.OnProgress,
+		ClustersDir: KindClustersDir(m.ClustersDir), OnProgress: m.OnProgress,
 		NodeImage: kind.NodeImage{
 			Source: m.NodeImage, KubernetesVersion: m.KubernetesVersion,
 			IsCached: func(context.Context) bool { return m.Builder.IsCached(req) },

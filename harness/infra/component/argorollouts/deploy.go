@@ -48,8 +48,8 @@ type DeployedController struct {
 	PodName string
 	// LogContainer identifies the controller's container, for following its log.
 	LogContainer incluster.Container
-	// Metrics is the Prometheus endpoint and Health is /healthz.
-	Metrics, Health incluster.Endpoint
+	// MetricsEndpoint is the Prometheus endpoint and HealthEndpoint is /healthz.
+	MetricsEndpoint, HealthEndpoint incluster.Endpoint
 	// Client is the client that deployed the controller.
 	Client *incluster.Client
 
@@ -59,7 +59,7 @@ type DeployedController struct {
 }
 
 // Deploy runs the controller in a pod and waits until the pod is Ready and is the leader. Call
-// Install first to create the CRDs. On failure Deploy removes everything except the namespaces.
+// InstallCRDs first. On failure Deploy removes everything except the namespaces.
 func Deploy(ctx context.Context, c DeployConfig) (*DeployedController, error) {
 	client, err := incluster.New(c.REST)
 	if err != nil {
@@ -118,8 +118,8 @@ func (d *DeployedController) setPod(ctx context.Context, pod *corev1.Pod) {
 	ns := pod.Namespace
 	d.PodName = pod.Name
 	d.LogContainer = incluster.Container{Namespace: ns, Pod: pod.Name, Name: ContainerName}
-	d.Metrics = d.Client.PodEndpoint(ns, pod.Name, MetricsPort, "metrics")
-	d.Health = d.Client.PodEndpoint(ns, pod.Name, HealthPort, "healthz")
+	d.MetricsEndpoint = d.Client.PodEndpoint(ns, pod.Name, MetricsPort, "metrics")
+	d.HealthEndpoint = d.Client.PodEndpoint(ns, pod.Name, HealthPort, "healthz")
 	d.watch = d.Client.WatchPod(ctx, pod)
 }
 
@@ -163,7 +163,7 @@ const leadPoll = 100 * time.Millisecond
 func (d *DeployedController) Replace(ctx context.Context, c DeployConfig, opts ...InstallOption) (*DeployedController, error) {
 	c.REST, c.Namespace, c.WatchNamespace = d.config.REST, d.config.Namespace, d.config.WatchNamespace
 	next := &DeployedController{Client: d.Client, config: c}
-	if err := Install(ctx, c.REST, c.ManifestsDir, opts...); err != nil {
+	if err := InstallCRDs(ctx, c.REST, c.ManifestsDir, opts...); err != nil {
 		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s by %s: %w", d.config.Version, c.Version, err)
 	}
 	d.watch.Stop()

@@ -12,19 +12,19 @@ import (
 	"reckon.dev/reckon/harness/infra/component/incluster"
 )
 
-// InstallOption changes what Install does.
+// InstallOption changes what InstallCRDs does.
 type InstallOption int
 
-// WithoutIstioCRDs makes Install skip Istio's CRDs, for clusters where Istio installs them itself.
+// WithoutIstioCRDs makes InstallCRDs skip Istio's CRDs, for clusters where Istio installs them itself.
 const WithoutIstioCRDs InstallOption = iota
 
-// Install applies the CRDs of this controller version, and the Istio CRDs in its module, and waits
+// InstallCRDs applies the CRDs of this controller version, and the Istio CRDs in its module, and waits
 // until they are established.
 //
 // The CRDs must match the version, because the API server prunes unknown fields. They are applied
 // server-side, because those of v1.10 exceed the annotation size limit of client-side apply.
 // Istio's must exist before the controller starts, because it rechecks only every ten minutes.
-func Install(ctx context.Context, config *rest.Config, assets string, opts ...InstallOption) error {
+func InstallCRDs(ctx context.Context, config *rest.Config, assets string, opts ...InstallOption) error {
 	client, err := incluster.New(config)
 	if err != nil {
 		return err

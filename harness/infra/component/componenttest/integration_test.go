@@ -49,12 +49,12 @@ func TestComponentsInACluster(t *testing.T) {
 	before := LoadImage(t, c, toolchain.Request{Component: "argo-rollouts", Version: older}, argorollouts.RunAsUser)
 	lap("two images loaded")
 	mesh, err := istio.Install(t.Context(),
-		istio.Config{REST: c.RESTConfig(), ChartsDir: istiod.Artifact.AssetsDir, Image: istiod.Ref, Progress: progress(t)})
+		istio.Config{REST: c.RESTConfig(), ChartsDir: istiod.Artifact.AssetsDir, Image: istiod.Ref, OnProgress: progress(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	lap("Istio installed")
-	if err := argorollouts.Install(t.Context(), c.RESTConfig(), before.Artifact.AssetsDir, argorollouts.WithoutIstioCRDs); err != nil {
+	if err := argorollouts.InstallCRDs(t.Context(), c.RESTConfig(), before.Artifact.AssetsDir, argorollouts.WithoutIstioCRDs); err != nil {
 		t.Fatal(err)
 	}
 	config := argorollouts.DeployConfig{
@@ -99,7 +99,7 @@ func checkIstiodConfig(t *testing.T, mesh *istio.Istio) {
 	if err != nil || len(pods) != 1 {
 		t.Fatalf("pods %v, %v", pods, err)
 	}
-	if text := get(t, mesh.Metrics(pods[0].Name)); !strings.Contains(text, "istio_build{") {
+	if text := get(t, mesh.MetricsEndpoint(pods[0].Name)); !strings.Contains(text, "istio_build{") {
 		t.Errorf("metrics %.200s", text)
 	}
 	// Read the releases as `helm list` does.
@@ -456,10 +456,10 @@ func replace(t *testing.T, c *kind.Cluster, controller *argorollouts.DeployedCon
 	default:
 		t.Error("the one that was replaced is not done")
 	}
-	if next.PodName == controller.PodName || !strings.Contains(get(t, next.Metrics), `version="`+newer) {
+	if next.PodName == controller.PodName || !strings.Contains(get(t, next.MetricsEndpoint), `version="`+newer) {
 		t.Errorf("pod %s after pod %s", next.PodName, controller.PodName)
 	}
-	if get(t, next.Health) != "ok" {
+	if get(t, next.HealthEndpoint) != "ok" {
 		t.Error("not healthy")
 	}
 	update(t, next.Client, "3")

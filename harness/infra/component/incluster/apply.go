@@ -137,12 +137,12 @@ func (c *Client) ApplyCRD(ctx context.Context, crd *unstructured.Unstructured) e
 	if _, err := c.Dynamic.Resource(crds).Apply(ctx, crd.GetName(), crd, options); err != nil {
 		return fmt.Errorf("applying CRD %s: %w", crd.GetName(), poll.PreferContextCause(ctx, err))
 	}
-	return c.AwaitEstablished(ctx, crd.GetName())
+	return c.AwaitCRDEstablished(ctx, crd.GetName())
 }
 
-// AwaitEstablished waits until a CRD is established. It uses a watch, because polling a CRD of up
+// AwaitCRDEstablished waits until a CRD is established. It uses a watch, because polling a CRD of up
 // to 500 KB slows down the API server.
-func (c *Client) AwaitEstablished(ctx context.Context, crd string) error {
+func (c *Client) AwaitCRDEstablished(ctx context.Context, crd string) error {
 	for !c.watchEstablished(ctx, crd) {
 		if cause := poll.Sleep(ctx, pollInterval); cause != nil {
 			return fmt.Errorf("waiting for CRD %s to be established: %w", crd, cause)

@@ -49,8 +49,8 @@ func (c *Client) IsRolledOut(ctx context.Context, namespace, name string) (bool,
 	return err == nil && rolledOut(d), err
 }
 
-// NodeOf waits until a pod is scheduled and returns its node's name.
-func (c *Client) NodeOf(ctx context.Context, pod *corev1.Pod) (string, error) {
+// AwaitNodeName waits until a pod is scheduled and returns its node's name.
+func (c *Client) AwaitNodeName(ctx context.Context, pod *corev1.Pod) (string, error) {
 	for {
 		p, err := c.Kube.CoreV1().Pods(pod.Namespace).Get(ctx, pod.Name, metav1.GetOptions{})
 		if err == nil && p.Spec.NodeName != "" {

@@ -17,14 +17,14 @@ func TestNodeOfWaitsForScheduling(t *testing.T) {
 	c := &Client{Kube: fake.NewClientset(pod)}
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 2*pollInterval, errors.New("too long"))
 	defer cancel()
-	if node, err := c.NodeOf(ctx, pod); err == nil || err.Error() != "the node of pod pod: too long" {
+	if node, err := c.AwaitNodeName(ctx, pod); err == nil || err.Error() != "the node of pod pod: too long" {
 		t.Errorf("%q, %v", node, err)
 	}
 	bound := pod.DeepCopy()
 	bound.Spec.NodeName = "n"
 	timer := time.AfterFunc(pollInterval, func() { _, _ = c.Kube.CoreV1().Pods("ns").Update(t.Context(), bound, metav1.UpdateOptions{}) })
 	defer timer.Stop()
-	if node, err := c.NodeOf(t.Context(), pod); err != nil || node != "n" {
+	if node, err := c.AwaitNodeName(t.Context(), pod); err != nil || node != "n" {
 		t.Errorf("%q, %v", node, err)
 	}
 }

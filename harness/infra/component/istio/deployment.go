@@ -55,9 +55,9 @@ type ManagedDeployment struct {
 	err           error
 }
 
-// ControlDeployment starts watching an installed istiod and returns a handle to control it. The
+// NewManagedDeployment starts watching an installed istiod and returns a handle to control it. The
 // caller must call Close.
-func ControlDeployment(ctx context.Context, i *Istio, cfg DeploymentConfig) (*ManagedDeployment, error) {
+func NewManagedDeployment(ctx context.Context, i *Istio, cfg DeploymentConfig) (*ManagedDeployment, error) {
 	d := &ManagedDeployment{istio: i, cfg: cfg, watch: make(chan struct{}), removalMethod: map[string]string{},
 		changed: make(chan struct{})}
 	ctx, d.stop = context.WithCancel(ctx)

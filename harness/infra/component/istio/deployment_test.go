@@ -61,7 +61,7 @@ func newDeploymentFixture(t *testing.T, pods ...string) *deploymentFixture {
 		t.Fatal(err)
 	}
 	var err error
-	h.ManagedDeployment, err = ControlDeployment(t.Context(),
+	h.ManagedDeployment, err = NewManagedDeployment(t.Context(),
 		&Istio{Client: &incluster.Client{Kube: h.kube}, config: Config{Namespace: Namespace}}, DeploymentConfig{
 			Kube: h.kube, Clock: frozenClock{},
 			MetricsEndpoint: func(string) incluster.Endpoint { return incluster.Endpoint{} },

@@ -61,15 +61,15 @@ type Config struct {
 	Env  map[string]string
 	// HelmValues override all other values of the istiod chart.
 	HelmValues map[string]any
-	// Progress, if set, is called with a description of each step.
-	Progress func(step string)
+	// OnProgress, if set, is called with a description of each step.
+	OnProgress func(step string)
 }
 
 func (c Config) complete() Config {
 	c.Namespace = cmp.Or(c.Namespace, Namespace)
 	c.Replicas = cmp.Or(c.Replicas, 1)
-	if c.Progress == nil {
-		c.Progress = func(string) {}
+	if c.OnProgress == nil {
+		c.OnProgress = func(string) {}
 	}
 	return c
 }
@@ -129,11 +129,11 @@ func (i *Istio) install(ctx context.Context) (began bool, err error) {
 	if err := i.Client.EnsureNamespace(ctx, i.config.Namespace); err != nil {
 		return false, err
 	}
-	i.config.Progress("installing Istio's base")
+	i.config.OnProgress("installing Istio's base")
 	if err := releases.Install(ctx, releaseBase, charts.base, baseValues()); err != nil {
 		return true, err
 	}
-	i.config.Progress("installing istiod")
+	i.config.OnProgress("installing istiod")
 	if err := releases.Install(ctx, releaseIstiod, charts.istiod, i.config.values()); err != nil {
 		return true, err
 	}
@@ -170,19 +170,19 @@ func (i *Istio) upgrade(ctx context.Context, c Config) (charts, error) {
 	}
 	i.config = c
 	releases := i.releases()
-	c.Progress("upgrading Istio's base")
+	c.OnProgress("upgrading Istio's base")
 	if err := releases.Upgrade(ctx, releaseBase, charts.base, baseValues()); err != nil {
 		return charts, err
 	}
-	c.Progress("upgrading istiod")
+	c.OnProgress("upgrading istiod")
 	return charts, releases.Upgrade(ctx, releaseIstiod, charts.istiod, c.values())
 }
 
 // await waits until the CRDs are established and istiod is rolled out.
 func (i *Istio) await(ctx context.Context, charts charts) error {
-	i.config.Progress("waiting for istiod")
+	i.config.OnProgress("waiting for istiod")
 	for _, crd := range charts.crds {
-		if err := i.Client.AwaitEstablished(ctx, crd); err != nil {
+		if err := i.Client.AwaitCRDEstablished(ctx, crd); err != nil {
 			return err
 		}
 	}
@@ -219,7 +219,7 @@ func (i *Istio) Pods(ctx context.Context) ([]corev1.Pod, error) {
 	return list.Items, nil
 }
 
-// Metrics returns a pod's Prometheus endpoint.
-func (i *Istio) Metrics(pod string) incluster.Endpoint {
+// MetricsEndpoint returns a pod's Prometheus endpoint.
+func (i *Istio) MetricsEndpoint(pod string) incluster.Endpoint {
 	return i.Client.PodEndpoint(i.config.Namespace, pod, MetricsPort, "metrics")
 }

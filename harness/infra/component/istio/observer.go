@@ -25,7 +25,7 @@ type Observer struct {
 	OnStart func(ctx context.Context, replica string, metrics incluster.Endpoint, pid int)
 	// OnCPULimit is called when a process with a CPU limit starts. read returns its cgroup
 	// counters. ctx is the same as for OnStart.
-	OnCPULimit func(ctx context.Context, replica string, read func() (cgroup.Stat, error))
+	OnCPULimit func(ctx context.Context, replica string, read func() (cgroup.CPUStat, error))
 	// OnSample is called with each measurement that the scenario requested.
 	OnSample func(recording.Sample)
 	// AbortRun aborts the run because a replica exited unexpectedly or did not become Ready.

@@ -100,7 +100,7 @@ func newProcessFixture(t *testing.T, change ...func(*ProcessConfig)) *processFix
 		Observer: Observer{
 			Elapsed: func() time.Duration { return time.Since(base) }, OnEvent: r.event, OnReadyReplicasChange: r.setReady,
 			OnSample: r.sampled, OnStart: func(context.Context, string, incluster.Endpoint, int) {},
-			OnCPULimit: func(context.Context, string, func() (cgroup.Stat, error)) {}, AbortRun: func(err error) { r.failed <- err },
+			OnCPULimit: func(context.Context, string, func() (cgroup.CPUStat, error)) {}, AbortRun: func(err error) { r.failed <- err },
 		},
 	}
 	for _, c := range change {
@@ -496,12 +496,12 @@ func TestCPULimitIsEnforcedAndReported(t *testing.T) {
 	t.Parallel()
 	type reported struct {
 		replica string
-		stat    cgroup.Stat
+		stat    cgroup.CPUStat
 		err     error
 	}
 	limited := make(chan reported, 2)
 	r := newProcessFixture(t, func(c *ProcessConfig) {
-		c.OnCPULimit = func(_ context.Context, replica string, read func() (cgroup.Stat, error)) {
+		c.OnCPULimit = func(_ context.Context, replica string, read func() (cgroup.CPUStat, error)) {
 			s, err := read()
 			limited <- reported{replica, s, err}
 		}
