@@ -293,12 +293,14 @@ func (m *Manifest) readPodTemplate(template map[string]any) error {
 	return m.readPDBs(t.Labels)
 }
 
-// readPreStop reads the duration of a container's preStop sleep. It affects real pods only.
+// readPreStop reads the longest preStop sleep of the pod's containers, because the kubelet runs
+// their hooks in parallel. The sleep affects real pods only.
 func (m *Manifest) readPreStop(pod corev1.PodSpec) {
+	var seconds int64
 	for _, c := range pod.Containers {
 		if c.Lifecycle != nil && c.Lifecycle.PreStop != nil && c.Lifecycle.PreStop.Sleep != nil {
-			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop",
-				scenario.Duration(time.Duration(c.Lifecycle.PreStop.Sleep.Seconds)*time.Second))
+			seconds = max(seconds, c.Lifecycle.PreStop.Sleep.Seconds)
+			m.set("preStop", "spec.template.spec.containers.lifecycle.preStop", scenario.Duration(time.Duration(seconds)*time.Second))
 		}
 	}
 }

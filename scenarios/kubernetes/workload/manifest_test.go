@@ -1,10 +1,12 @@
 package workload_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"reckon.dev/reckon/harness/model/deployment"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -74,6 +76,35 @@ func TestManifestFillsUnsetParameters(t *testing.T) {
 		got.DeploymentSource = workload.DeploymentSource{}
 		if got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestManifestUsesTheLongestPreStopSleep(t *testing.T) {
+	t.Parallel()
+	const text = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  template:
+    spec:
+      containers:
+      - {name: app, lifecycle: {preStop: {sleep: {seconds: %d}}}}
+      - {name: proxy, lifecycle: {preStop: {sleep: {seconds: %d}}}}
+      - {name: logger}
+`
+	for name, c := range map[string]struct{ app, proxy int }{"longest first": {10, 1}, "longest last": {1, 10}} {
+		var got struct {
+			workload.DeploymentParams
+			workload.ServingParams
+		}
+		got.File = filepath.Join(t.TempDir(), "web.yaml")
+		if err := os.WriteFile(got.File, fmt.Appendf(nil, text, c.app, c.proxy), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		err := workload.LoadManifest(&got, func(string) (string, bool) { return "", false })
+		if err != nil || got.PreStopSleep.AsTimeDuration() != 10*time.Second {
+			t.Errorf("%s: preStop is %s with error %v, want 10s", name, got.PreStopSleep, err)
 		}
 	}
 }
