@@ -42,13 +42,13 @@ func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	bounds, err := b.bounds(set)
 	if err != nil {
-		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: err.Error()}, nil
+		return judge.Inconclusivef("%v", err), nil
 	}
 	f, peak := judge.Finding{Status: judge.StatusHeld, SampleCount: len(bounds)}, 0.0
 	for _, in := range bounds {
 		p, ok := cov.At(in.at)
 		if !ok {
-			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: fmt.Sprintf("nothing was read at %s", in.at)}, nil
+			return judge.Inconclusivef("nothing was read at %s", in.at), nil
 		}
 		peak = max(peak, p.Value.Num)
 		if ratio := p.Value.Num / 100; f.Status == judge.StatusHeld && (ratio < in.low || ratio > in.high) {

@@ -49,12 +49,8 @@ type ReplicaSpan struct {
 var GaugesScenario = define(scenario.Definition[*GaugeData]{
 	Name:    "imported-gauges",
 	Summary: "connections of each istiod, as Prometheus read them",
-
-	Defaults: defaultGaugeData,
-	Predict:  (*GaugeData).predict,
+	Predict: (*GaugeData).predict,
 })
-
-func defaultGaugeData() *GaugeData { return &GaugeData{} }
 
 // predict returns the claims of the istiod connection scenarios that gauges can verify.
 func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {

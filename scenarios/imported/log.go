@@ -3,7 +3,6 @@ package imported
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -11,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 // Names of the series extracted from a controller log.
@@ -44,12 +44,8 @@ type RolloutUpdate struct {
 var LogScenario = define(scenario.Definition[*RolloutUpdate]{
 	Name:    "imported-log",
 	Summary: "an update of a Rollout, as its controller logged it",
-
-	Defaults: defaultRolloutUpdate,
-	Predict:  (*RolloutUpdate).predict,
+	Predict: (*RolloutUpdate).predict,
 })
-
-func defaultRolloutUpdate() *RolloutUpdate { return &RolloutUpdate{} }
 
 // predict predicts the canary weights if the Rollout manifest and the controller version are known.
 func (u *RolloutUpdate) predict(in scenario.Input) (judge.Prediction, error) {
@@ -91,16 +87,12 @@ func (u *RolloutUpdate) String() string {
 		text += ", a rollback inside the window"
 	}
 	if len(u.CanaryWeights) > 0 {
-		text += ": weights " + formatWeights(u.CanaryWeights)
+		text += ": weights " + workload.FormatSequence(u.CanaryWeights)
 	}
 	if u.PromotionReason == "" {
 		return text + "; not promoted"
 	}
 	return text + "; promoted: " + u.PromotionReason
-}
-
-func formatWeights(weights []int) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(weights), "[]"), " ", " → ")
 }
 
 // skipReason returns why the weights cannot be predicted, or "" if they can.
@@ -157,7 +149,7 @@ func (u *RolloutUpdate) simulate(rules rollouts.Rules) []int {
 // subsequenceCheck checks that the observed weights are a subsequence of the predicted ones.
 type subsequenceCheck []int
 
-func (a subsequenceCheck) Predicted() string        { return formatWeights(a) }
+func (a subsequenceCheck) Predicted() string        { return workload.FormatSequence(a) }
 func (a subsequenceCheck) Expected() []series.Value { return judge.IntsToValues(a...) }
 func (a subsequenceCheck) Series() []string         { return []string{WeightSeries} }
 
@@ -168,7 +160,7 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	points := s.Changes(series.Interval{To: set.End})
 	if len(points) == 0 {
-		return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: "no weight was recorded"}, nil
+		return judge.Inconclusivef("no weight was recorded"), nil
 	}
 	f, rest := judge.Finding{Status: judge.StatusHeld, SampleCount: len(points)}, []int(a)
 	var observed []int
@@ -177,9 +169,9 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 		i := slices.Index(rest, int(p.Value.Num))
 		if rest = rest[i+1:]; i < 0 && f.Status == judge.StatusHeld {
 			f.Status, f.DecidedAt, f.Reason = judge.StatusBroken, &p.Time,
-				fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", formatWeights(observed))
+				fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", workload.FormatSequence(observed))
 		}
 	}
-	f.Observed, f.Values = formatWeights(observed), judge.IntsToValues(observed...)
+	f.Observed, f.Values = workload.FormatSequence(observed), judge.IntsToValues(observed...)
 	return f, nil
 }

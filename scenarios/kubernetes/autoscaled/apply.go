@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
-	"reckon.dev/reckon/harness/model/hpa"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -64,8 +63,7 @@ func (p *ApplyParams) validate(map[string]string) error {
 }
 
 func (p *ApplyParams) expectedDuration() time.Duration {
-	rules, _ := hpa.RulesFor("newest")
-	return 15*time.Second + time.Duration(len(p.replicaSequence(rules)))*autoscaling.SyncPeriod + p.QuietPeriod.AsTimeDuration()
+	return 15*time.Second + time.Duration(len(p.replicaSequence(newestRules)))*autoscaling.SyncPeriod + p.QuietPeriod.AsTimeDuration()
 }
 
 // deployment returns the Deployment as it is before the apply.
@@ -79,7 +77,7 @@ func (p *ApplyParams) deployment() workload.DeploymentParams {
 func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := p.deployment().NewScript(st, workload.TimeoutFor(p.expectedDuration()))
 	w.Deploy()
-	w.Step("autoscale", func(ctx context.Context) error { return p.createHPA(ctx, st) })
+	w.Step(StepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st) })
 	w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, 0), w.Patch("%s", p.patch()))
 	back := w.Until("all replicas", workload.ResourceDeployments, func(v *series.ObjectView) bool {
 		return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
@@ -90,12 +88,12 @@ func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
 }
 
 func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {
-	hpa, err := autoscaling.NewHPA("rollback/autoscaler.yaml", st.Namespace, p.MinReplicas, p.MaxReplicas)
+	autoscaler, err := autoscaling.NewHPA("rollback/autoscaler.yaml", st.Namespace, p.MinReplicas, p.MaxReplicas)
 	if err != nil {
 		return err
 	}
-	hpa.Spec.ScaleTargetRef.APIVersion, hpa.Spec.ScaleTargetRef.Kind = "apps/v1", "Deployment"
-	if err := st.Client.Create(ctx, hpa); err != nil {
+	autoscaler.Spec.ScaleTargetRef.APIVersion, autoscaler.Spec.ScaleTargetRef.Kind = "apps/v1", "Deployment"
+	if err := st.Client.Create(ctx, autoscaler); err != nil {
 		return fmt.Errorf("creating the autoscaler: %w", err)
 	}
 	return st.WaitFor(ctx, "an autoscaler at rest", autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,

@@ -43,7 +43,7 @@ func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	k, d := autoscaling.ClaimBuilder{Rules: rules}, workload.NewClaimBuilder(p.deployment(), in, workload.V1, workload.V2)
-	sizes, window := p.replicaSequence(rules), series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
+	sizes, window := p.replicaSequence(rules), workload.UpdateWindow
 	load := func(replicas []float64) float64 { return float64(p.MaxReplicas) / max(1, replicas[0]) }
 
 	out := d.BasePrediction()
@@ -58,12 +58,11 @@ func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
 		ID: "replicas", Sentence: "spec.replicas takes exactly these values: the manifest's, and then one for each look of the autoscaler",
 		Basis: k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleExternalMetricReplicas, hpa.RuleStabilizationWindow,
 			hpa.RuleReplicaLimits),
-		Check: judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas, ExpectedValues: judge.IntsToValues(sizes...), Window: window},
+		Check: workload.ExpectValues(workload.SeriesSpecReplicas, window, sizes...),
 	})
 	out.Claims = append(out.Claims, d.FinalStateClaims(workload.V2, p.MaxReplicas, 2, window)...)
 	out.Claims = append(out.Claims,
-		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(),
-			series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod}),
+		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(), workload.StepWindow(workload.StepQuietPeriod)),
 		d.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Guards = []judge.Guard{{
 		ID: OverloadGuard, Sentence: applyGuardDescriptions[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"},

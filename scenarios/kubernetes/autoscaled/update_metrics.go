@@ -3,7 +3,8 @@ package autoscaled
 import (
 	"context"
 	"fmt"
-	"sync"
+	"maps"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -24,9 +25,10 @@ type podMetricsWriter struct {
 	st        *driver.Driver
 	usage     int // memory per pod, in Mi
 	heartbeat int
-
-	mu       sync.Mutex
-	measured map[string]bool // pods that have a PodMetrics object
+	// measured holds the names of the pods that have a PodMetrics object. Only the goroutine of run
+	// uses it, and other goroutines read its size from measuredCount.
+	measured      map[string]bool
+	measuredCount atomic.Int64
 }
 
 // run keeps the PodMetrics objects in sync with the pods until ctx ends.
@@ -55,23 +57,24 @@ func (m *podMetricsWriter) run(ctx context.Context) error {
 
 // syncObjects creates metrics for new pods and deletes those of pods that are gone.
 func (m *podMetricsWriter) syncObjects(ctx context.Context, pods []*corev1.Pod) error {
-	gone := m.names()
+	gone := maps.Clone(m.measured)
 	for _, pod := range pods {
 		delete(gone, pod.Name)
-		if pod.Status.Phase != corev1.PodRunning || m.has(pod.Name) {
+		if pod.Status.Phase != corev1.PodRunning || m.measured[pod.Name] {
 			continue
 		}
 		if err := m.st.Client.Create(ctx, m.object(pod)); err != nil {
 			return err
 		}
-		m.setMeasured(pod.Name, true)
+		m.measured[pod.Name] = true
 	}
 	for name := range gone {
 		if err := m.st.Client.Delete(ctx, autoscaling.PodMetricsStub.NewObject(m.st.Namespace, name)); client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		m.setMeasured(name, false)
+		delete(m.measured, name)
 	}
+	m.measuredCount.Store(int64(len(m.measured)))
 	return nil
 }
 
@@ -79,7 +82,7 @@ func (m *podMetricsWriter) syncObjects(ctx context.Context, pods []*corev1.Pod) 
 func (m *podMetricsWriter) incrementHeartbeat(ctx context.Context, pods []*corev1.Pod) error {
 	m.heartbeat++
 	for _, pod := range pods {
-		if !m.has(pod.Name) {
+		if !m.measured[pod.Name] {
 			continue
 		}
 		if err := m.st.Client.Patch(ctx, m.object(pod), client.Merge); err != nil {
@@ -97,36 +100,10 @@ func (m *podMetricsWriter) object(pod *corev1.Pod) *unstructured.Unstructured {
 
 // waitFor waits until the given number of pods have metrics.
 func (m *podMetricsWriter) waitFor(ctx context.Context, pods int) error {
-	for len(m.names()) < pods {
+	for m.measuredCount.Load() < int64(pods) {
 		if err := m.st.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func (m *podMetricsWriter) has(name string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.measured[name]
-}
-
-func (m *podMetricsWriter) setMeasured(name string, has bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if has {
-		m.measured[name] = true
-	} else {
-		delete(m.measured, name)
-	}
-}
-
-func (m *podMetricsWriter) names() map[string]bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	out := map[string]bool{}
-	for name := range m.measured {
-		out[name] = true
-	}
-	return out
 }

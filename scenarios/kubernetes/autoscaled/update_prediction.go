@@ -15,12 +15,6 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// ClaimWindow runs from the update through the quiet period. UpdateWindow covers only the update.
-var (
-	ClaimWindow  = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
-	UpdateWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}
-)
-
 // stubNote is a caveat that every report of this scenario shows.
 const stubNote = "the resource metrics API is a stub: the script writes a PodMetrics object for each pod that runs, and a custom resource definition serves them; there is no metrics-server and no kubelet"
 
@@ -50,8 +44,7 @@ func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 	out.Claims = append(out.Claims, k.livenessClaims()...)
 	out.Claims = append(out.Claims, k.podClaims()...)
 	out.Claims = append(out.Claims,
-		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(),
-			series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod}),
+		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(), workload.StepWindow(workload.StepQuietPeriod)),
 		k.deployment.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Guards = k.guards(in.Guards)
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: k.lines()}}, out.Chart.Panels...)
@@ -61,42 +54,33 @@ func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 
 // replicaClaims claims which replica counts the HPA chooses before and during the update.
 func (k updateClaimBuilder) replicaClaims() []judge.Claim {
-	autoscale := series.Window{FirstStep: StepAutoscale, LastStep: StepAutoscale}
 	out := []judge.Claim{{
 		ID: "settled", Sentence: "the sizes before the update, from the autoscaler's creation to rest",
 		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
-		Check: judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas, ExpectedValues: judge.IntsToValues(k.before...),
-			Window: autoscale},
+		Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.StepWindow(StepAutoscale), k.before...),
 	}}
 	why := k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleUnreadyPodsCount, hpa.RuleTolerance,
-		hpa.RuleRatioTimesPodCount, hpa.RuleKeepScaleDirection,
-		hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
+		hpa.RuleRatioTimesPodCount, hpa.RuleKeepScaleDirection, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
 	if k.during.IsConstant() {
-		size := float64(k.settled.CurrentReplicas)
+		size := k.settled.CurrentReplicas
 		return append(out,
 			judge.Claim{ID: "replicas", Sentence: "the update does not change spec.replicas", Basis: why,
-				Check: judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas,
-					ExpectedValues: judge.IntsToValues(k.settled.CurrentReplicas), Window: ClaimWindow}},
+				Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.UpdateWindow, size)},
 			judge.Claim{ID: "desired", Sentence: "the autoscaler never wants another size", Basis: why,
-				Check: workload.FormattedCheck{
-					Check: judge.AlwaysHoldsCheck{Cond: judge.Cond{Series: autoscaling.SeriesDesiredReplicas,
-						Op: judge.Equal, Value: series.Number(size)},
-						Window: ClaimWindow},
-					Format: workload.FormatAlways(fmt.Sprintf("always %d", k.settled.CurrentReplicas), "%s"),
-				}},
+				Check: workload.ExpectAlways(workload.SeriesEquals(autoscaling.SeriesDesiredReplicas, size), workload.UpdateWindow,
+					fmt.Sprintf("always %d", size), "%s")},
 		)
 	}
-	out = append(out, k.scaleUpClaim(why), judge.Claim{
+	return append(out, k.scaleUpClaim(why), judge.Claim{
 		ID: "desired", Sentence: "the greatest size that the autoscaler wants", Basis: why,
 		Check: k.peakCheck(autoscaling.SeriesDesiredReplicas),
-	})
-	return append(out, judge.Claim{
+	}, judge.Claim{
 		ID: "rescales", Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
 		Basis: why,
 		Check: judge.StatePath{
 			SeriesNames:      []string{workload.SeriesSpecReplicas, SeriesRunningPods, SeriesPendingPods},
 			ModelDescription: "only sizes of the model",
-			MinTransitions:   1, Window: ClaimWindow,
+			MinTransitions:   1, Window: workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return (&rescaleChecker{autoscaler: k.settled}).next },
 			Describe:     formatSizes,
 		},
@@ -118,24 +102,23 @@ func (k updateClaimBuilder) scaleUpClaim(why []string) judge.Claim {
 	c := judge.Claim{ID: "replicas", Sentence: "the update raises spec.replicas, though no pod uses more",
 		Basis: why, Check: k.peakCheck(workload.SeriesSpecReplicas)}
 	if k.isDeterministic() {
-		c.Check = judge.SequenceCheck{SeriesName: workload.SeriesSpecReplicas, ExpectedValues: judge.IntsToValues(k.during.Sizes...),
-			Window: ClaimWindow}
+		c.Check = workload.ExpectValues(workload.SeriesSpecReplicas, workload.UpdateWindow, k.during.Sizes...)
 	}
 	return c
 }
 
-func (k updateClaimBuilder) peakCheck(of string) judge.BoundCheck {
-	return judge.BoundCheck{SeriesName: of, Extreme: judge.Highest, Low: float64(k.minPeak), High: float64(k.during.MaxSize()),
-		Unit: "pods", Window: ClaimWindow}
+func (k updateClaimBuilder) peakCheck(of string) judge.Check {
+	return workload.ExpectPeakPods(of, workload.UpdateWindow, k.minPeak, k.during.MaxSize())
 }
 
 // livenessClaims claims that the HPA kept working throughout the update.
 func (k updateClaimBuilder) livenessClaims() []judge.Claim {
 	return []judge.Claim{
-		k.ScalingActiveClaim(ClaimWindow),
+		k.ScalingActiveClaim(workload.UpdateWindow),
 		{ID: "reading", Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleUnreadyPodsCount, hpa.RuleIgnoreDeletedPods),
-			Check: autoscaling.AlwaysEquals(SeriesAverageMemory, fmt.Sprintf("%dMi", usageMi(k.UsagePercentOfTarget)), ClaimWindow)},
-		k.MinSyncsClaim(k.minSyncs(), "it looks again and again while the update is under way", UpdateWindow),
+			Check: autoscaling.AlwaysEquals(SeriesAverageMemory, fmt.Sprintf("%dMi", usageMi(k.UsagePercentOfTarget)), workload.UpdateWindow)},
+		k.MinSyncsClaim(k.minSyncs(), "it looks again and again while the update is under way",
+			series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}),
 	}
 }
 
@@ -151,19 +134,14 @@ func (k updateClaimBuilder) minSyncs() int {
 func (k updateClaimBuilder) podClaims() []judge.Claim {
 	d := k.deployment
 	lower, _ := d.Deployment.PodBounds()
-	out := append([]judge.Claim{d.MaxPodsClaim(k.maxPods(k.during.MaxSize()), ClaimWindow)}, d.MinAvailableClaims(lower, ClaimWindow)...)
-	out = append(out, d.ScalingStepsClaim(ClaimWindow, 1))
+	out := []judge.Claim{d.MaxPodsClaim(k.maxPods(k.during.MaxSize()), workload.UpdateWindow)}
+	out = append(out, d.MinAvailableClaims(lower, workload.UpdateWindow)...)
+	out = append(out, d.ScalingStepsClaim(workload.UpdateWindow, 1))
 	if k.isDeterministic() {
-		return append(out, d.FinalStateClaims(workload.V2, k.during.MaxSize(), 2, ClaimWindow)...)
+		return append(out, d.FinalStateClaims(workload.V2, k.during.MaxSize(), 2, workload.UpdateWindow)...)
 	}
-	return append(out,
-		d.FinalValueClaim("final-revision", "the Deployment's revision at the end", workload.SeriesRevision,
-			series.Text("2"), ClaimWindow, deployment.RuleNextRevisionNumber),
-		d.FinalValueClaim("final-progressing", "the condition Progressing at the end", workload.SeriesProgressingCondition,
-			series.Text("True/NewReplicaSetAvailable"), ClaimWindow, deployment.RuleRolloutComplete),
-		d.FinalValueClaim("final-v1", "the wanted size of v1 at the end", workload.DesiredReplicasSeries(workload.V1),
-			series.Number(0), ClaimWindow, deployment.RuleScaleDownOldReplicaSets),
-	)
+	out = append(out, d.RolloutCompleteClaims(2, workload.UpdateWindow)...)
+	return append(out, d.FinalSizeClaim(workload.V1, 0, workload.UpdateWindow))
 }
 
 // ExcessReplicasGuard names the guard on replicas that the HPA adds because of the update.
@@ -177,7 +155,7 @@ var updateGuardDescriptions = map[string]string{
 func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 	g := judge.Guard{
 		ID: ExcessReplicasGuard, Sentence: updateGuardDescriptions[ExcessReplicasGuard], Series: SeriesExcessReplicas,
-		Limit: limits[ExcessReplicasGuard], Window: ClaimWindow,
+		Limit: limits[ExcessReplicasGuard], Window: workload.UpdateWindow,
 		Basis: k.SourceRefs(hpa.RuleRatioTimesPodCount),
 	}
 	if k.minPeak == k.during.MaxSize() {
@@ -189,9 +167,7 @@ func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 func (k updateClaimBuilder) lines() []judge.Line {
 	replicas := judge.Line{Series: workload.SeriesSpecReplicas, Label: "spec.replicas"}
 	if k.isDeterministic() {
-		for _, n := range k.during.Sizes {
-			replicas.Predicted = append(replicas.Predicted, float64(n))
-		}
+		replicas.Predicted = workload.ToFloats(k.during.Sizes)
 	}
 	return []judge.Line{replicas, {Series: autoscaling.SeriesDesiredReplicas, Label: "wanted by the autoscaler"},
 		{Series: SeriesRunningPods, Label: "pods that run"}}
@@ -205,14 +181,12 @@ func (k updateClaimBuilder) table() judge.Table {
 		Head:  []string{"pods that run", "proposed", "chosen", "proposed, two of them without a reading"},
 	}
 	for n := lower; n <= upper; n++ {
-		row := []string{fmt.Sprint(n)}
 		proposed, _ := k.Rules.RecommendReplicas(k.settled.CurrentReplicas, k.settled.Usage, hpa.PodCounts{WithMetrics: n})
 		chosen := k.settled.Sync(hpa.PodCounts{WithMetrics: n}).CurrentReplicas
-		row = append(row, fmt.Sprint(proposed), fmt.Sprint(chosen), "-")
-		if missing, err := k.Rules.RecommendReplicas(k.settled.CurrentReplicas, k.settled.Usage,
-			hpa.PodCounts{WithMetrics: n - 2, WithoutMetrics: 2}); n > 2 &&
-			err == nil {
-			row[len(row)-1] = fmt.Sprint(missing)
+		row := []string{fmt.Sprint(n), fmt.Sprint(proposed), fmt.Sprint(chosen), "-"}
+		twoMissing := hpa.PodCounts{WithMetrics: n - 2, WithoutMetrics: 2}
+		if proposed, err := k.Rules.RecommendReplicas(k.settled.CurrentReplicas, k.settled.Usage, twoMissing); n > 2 && err == nil {
+			row[3] = fmt.Sprint(proposed)
 		}
 		t.Rows = append(t.Rows, row)
 	}

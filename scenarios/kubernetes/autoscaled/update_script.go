@@ -12,11 +12,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// Step names of the autoscaled-update scenario.
-const (
-	StepStubMetrics = "stub the metrics API"
-	StepAutoscale   = "autoscale"
-)
+// StepAutoscale names the script step that creates the HPA and waits until it is stable.
+const StepAutoscale = "autoscale"
 
 // runScript deploys v1, adds an HPA, waits for it to stabilize, and updates to v2.
 func (p *UpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
@@ -25,7 +22,7 @@ func (p *UpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	var writer sync.WaitGroup
 	defer func() { stop(nil); writer.Wait() }()
-	w.Step(StepStubMetrics, func(ctx context.Context) error { return autoscaling.PodMetricsStub.Install(ctx, st) })
+	w.Step(autoscaling.StepStubMetrics, func(ctx context.Context) error { return autoscaling.PodMetricsStub.Install(ctx, st) })
 	w.Add(workload.Do(func() {
 		writer.Go(func() {
 			if err := m.run(ctx); err != nil {

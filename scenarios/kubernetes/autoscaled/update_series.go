@@ -26,10 +26,8 @@ func definitions(before int) []series.Definition {
 			autoscaling.MetricValueReader(average(memory))),
 		pods(SeriesRunningPods, "pods that run and are not being deleted", "Running"),
 		pods(SeriesPendingPods, "pods that do not run yet", "Pending"),
-		series.Definition{Name: SeriesExcessReplicas, Unit: "pods", Description: "replicas above those before the update",
-			Derive: &series.Derived{
-				Inputs: []string{workload.SeriesSpecReplicas}, Value: func(in []float64) float64 { return max(0, in[0]-float64(before)) },
-			}},
+		workload.DerivePodCount(SeriesExcessReplicas, "replicas above those before the update", []string{workload.SeriesSpecReplicas},
+			func(in []float64) float64 { return in[0] - float64(before) }),
 	)
 }
 
@@ -41,9 +39,7 @@ func average(resource string) func(series.CurrentMetric) (string, bool) {
 }
 
 func pods(name, doc, phase string) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Description: doc, Sum: &series.SumOfObjects{
-		Resource: workload.ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
-			return 1, v.Status.Phase == phase && v.Metadata.DeletionTimestamp == ""
-		},
-	}}
+	return workload.DefinePodCount(name, "", doc, func(v *series.ObjectView) bool {
+		return v.Status.Phase == phase && workload.IsNotTerminating(v)
+	})
 }

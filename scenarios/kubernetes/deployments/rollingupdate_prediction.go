@@ -7,13 +7,9 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/deployment"
-	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
-
-// UpdateWindow is the part of a run that the claims cover: from the update to the quiet period.
-var UpdateWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
 
 // tableSizes are the replica counts shown in the table of pod bounds. From 4 replicas on, a default
 // update makes a pod unavailable.
@@ -34,32 +30,40 @@ func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 	lower, upper := p.overallPodBounds()
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.ShortfallDefinition(lower))
 	if p.ChangeDuringUpdate == DuringUpdateRollover {
-		out.Guards = k.Guards(in.Guards, upper, UpdateWindow)
+		out.Guards = k.Guards(in.Guards, upper, workload.UpdateWindow)
 	} else {
-		out.Guards = k.RequestedGuards(in.Guards, upper, UpdateWindow)
-		out.Claims = append(out.Claims, k.MaxPodsClaim(upper, UpdateWindow))
-		out.Claims = append(out.Claims, k.MinAvailableClaims(lower, UpdateWindow)...)
+		out.Guards = k.RequestedGuards(in.Guards, upper, workload.UpdateWindow)
+		out.Claims = append(out.Claims, k.MaxPodsClaim(upper, workload.UpdateWindow))
+		out.Claims = append(out.Claims, k.MinAvailableClaims(lower, workload.UpdateWindow)...)
 	}
-	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, min(1, p.Replicas)))
-	out.Claims = append(out.Claims, k.PodCountClaims(UpdateWindow)...)
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(workload.UpdateWindow, min(1, p.Replicas)))
+	out.Claims = append(out.Claims, k.PodCountClaims(workload.UpdateWindow)...)
 	if p.RevisionHistoryLimit >= len(p.versions()) { // otherwise the oldest ReplicaSets are cleaned up
 		out.Claims = append(out.Claims,
-			k.RevisionClaims(UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}, workload.V3: {0, 3}})...)
+			k.RevisionClaims(workload.UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}, workload.V3: {0, 3}})...)
 	}
-	out.Claims = append(out.Claims, p.orderClaims(k)...)
-	out.Claims = append(out.Claims, p.heldSizeClaims(k)...)
+	if p.ChangeDuringUpdate == DuringUpdateNothing {
+		out.Claims = append(out.Claims, k.SizeSequenceClaims(workload.UpdateWindow)...)
+	} else {
+		out.Claims = append(out.Claims, p.sizeClaimsAfter(k, "held", StepHoldUpdate, 1)...)
+	}
+	if p.ChangeDuringUpdate == DuringUpdateScale {
+		out.Claims = append(out.Claims, p.sizeClaimsAfter(k, "scaled", StepScale, 2)...)
+	}
 	if p.TerminationDelay > 0 {
-		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.maxReplicas(), UpdateWindow),
-			k.TerminatingAfterDoneClaim(UpdateWindow))
+		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.maxReplicas(), workload.UpdateWindow),
+			k.TerminatingAfterDoneClaim(workload.UpdateWindow))
 	}
 	final := trace.FinalRow()
-	out.Claims = append(out.Claims, k.FinalStateClaims(p.finalVersion(), final.TotalReplicas, len(p.versions()), UpdateWindow)...)
+	out.Claims = append(out.Claims, k.FinalStateClaims(p.finalVersion(), final.TotalReplicas, len(p.versions()), workload.UpdateWindow)...)
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	if serving := p.serving(); serving.SendsRequests(in.Capabilities) {
-		k.AddRequestPredictions(&out, serving, p.PodStartupTime.AsTimeDuration(), in.Guards, UpdateWindow)
+		k.AddRequestPredictions(&out, serving, p.PodStartupTime.AsTimeDuration(), in.Guards, workload.UpdateWindow)
 	}
 	if p.Strategy == workload.RollingUpdate {
-		out.Tables = append(out.Tables, k.PodBoundsTable(p.sizes()...))
+		sizes := append([]int{p.Replicas}, tableSizes...)
+		slices.Sort(sizes)
+		out.Tables = append(out.Tables, k.PodBoundsTable(slices.Compact(sizes)...))
 	}
 	out.Tables = append(out.Tables, k.TraceTable(trace))
 	return out, nil
@@ -106,33 +110,6 @@ func (p *RollingUpdateParams) maxReplicas() int {
 	return p.Replicas
 }
 
-// orderClaims claims the sequence of ReplicaSet sizes if the model allows only one.
-func (p *RollingUpdateParams) orderClaims(k workload.ClaimBuilder) []judge.Claim {
-	if p.ChangeDuringUpdate != DuringUpdateNothing {
-		return nil
-	}
-	spec := p.ModelSpec()
-	spec.TemplateVersion = workload.V2
-	envelope := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})
-	if !envelope.AllStatesExplored || !envelope.HasUniqueScalingOrder {
-		return nil
-	}
-	return k.SizeSequenceClaims(envelope.SizeSequenceByVersion, UpdateWindow)
-}
-
-// heldSizeClaims claims the exact ReplicaSet sizes while the update is held, and after proportional
-// scaling.
-func (p *RollingUpdateParams) heldSizeClaims(k workload.ClaimBuilder) []judge.Claim {
-	if p.ChangeDuringUpdate == DuringUpdateNothing {
-		return nil
-	}
-	out := p.sizeClaimsAfter(k, "held", StepHoldUpdate, 1)
-	if p.ChangeDuringUpdate == DuringUpdateScale {
-		out = append(out, p.sizeClaimsAfter(k, "scaled", StepScale, 2)...)
-	}
-	return out
-}
-
 // sizeClaimsAfter claims the ReplicaSet sizes at the end of a step, after the given number of
 // moves.
 func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step string, moves int) []judge.Claim {
@@ -143,16 +120,10 @@ func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step 
 	var out []judge.Claim
 	for _, v := range []string{workload.V1, workload.V2} {
 		size := trace.FinalRow().Version(v).Replicas
-		out = append(out, k.FinalValueClaim(id+"-"+v,
+		out = append(out, k.NewClaim(id+"-"+v,
 			fmt.Sprintf("%s wants this many pods when the update is %s at %d ready pods of v2", v, id, p.HoldAtReadyPods),
-			workload.DesiredReplicasSeries(v), series.Number(float64(size)), series.Window{FirstStep: step, LastStep: step},
+			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), workload.StepWindow(step), size),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling))
 	}
 	return out
-}
-
-func (p *RollingUpdateParams) sizes() []int {
-	out := append(slices.Clone(tableSizes), p.Replicas)
-	slices.Sort(out)
-	return slices.Compact(out)
 }

@@ -51,12 +51,7 @@ func (p *RollingUpdateParams) serving() workload.ServingParams {
 }
 
 // finalVersion returns the Deployment's version at the end of the run.
-func (p *RollingUpdateParams) finalVersion() string {
-	if p.ChangeDuringUpdate == DuringUpdateRollover {
-		return workload.V3
-	}
-	return workload.V2
-}
+func (p *RollingUpdateParams) finalVersion() string { return p.versions()[len(p.versions())-1] }
 
 // readinessPolicy lets the pods of the final version become ready.
 func (p *RollingUpdateParams) readinessPolicy(w *workload.DeploymentScript) workload.Action {

@@ -3,6 +3,7 @@ package deployments
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -61,14 +62,17 @@ func (p *ScalingParams) validate(map[string]string) error {
 	return p.DeploymentParams.Check()
 }
 
+// sizes returns the initial replica count, followed by those that the script scales to.
+func (p *ScalingParams) sizes() []int { return append([]int{p.Replicas}, p.ReplicaCounts...) }
+
 // isExclusive reports whether the Deployment is large enough to need a dedicated cluster.
 func (p *ScalingParams) isExclusive() bool {
-	return workload.NeedsDedicatedCluster(append([]int{p.Replicas}, p.ReplicaCounts...)...)
+	return workload.NeedsDedicatedCluster(p.sizes()...)
 }
 
 func (p *ScalingParams) expectedDuration() time.Duration {
 	total := 5*time.Second + p.QuietPeriod.AsTimeDuration()
-	for _, n := range append([]int{p.Replicas}, p.ReplicaCounts...) {
+	for _, n := range p.sizes() {
 		total += time.Second + p.PodStartupTime.AsTimeDuration() + time.Duration(p.MinReadySeconds)*time.Second +
 			p.TerminationDelay.AsTimeDuration() + workload.EstimatePodTime(n)
 	}
@@ -93,10 +97,9 @@ func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d",
 func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1)
 	window := series.Window{FirstStep: ScalingStepName(0, p.ReplicaCounts[0]), LastStep: workload.StepQuietPeriod}
-	sizes, moves := []int{p.Replicas}, []deployment.DeploymentMove{}
-	upper := p.Replicas
+	var moves []deployment.DeploymentMove
 	for _, n := range p.ReplicaCounts {
-		sizes, moves, upper = append(sizes, n), append(moves, deployment.ScaleTo(n)), max(upper, n)
+		moves = append(moves, deployment.ScaleTo(n))
 	}
 	trace, err := deployment.Simulate(p.ModelSpec(), moves...)
 	if err != nil {
@@ -105,19 +108,12 @@ func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
 	last := p.ReplicaCounts[len(p.ReplicaCounts)-1]
 	out := k.BasePrediction()
 	out.Claims = append(out.Claims,
-		k.MaxPodsClaim(upper, window),
-		judge.Claim{
-			ID: "sizes", Sentence: "the ReplicaSet takes exactly these sizes, one write for each scaling",
-			Basis: k.SourceRefs(deployment.RuleScaleOnlyActiveSet),
-			Check: judge.SequenceCheck{SeriesName: workload.DesiredReplicasSeries(workload.V1),
-				ExpectedValues: judge.IntsToValues(sizes...), Window: window},
-		},
+		k.MaxPodsClaim(slices.Max(p.sizes()), window),
+		k.NewClaim("sizes", "the ReplicaSet takes exactly these sizes, one write for each scaling",
+			workload.ExpectValues(workload.DesiredReplicasSeries(workload.V1), window, p.sizes()...), deployment.RuleScaleOnlyActiveSet),
 		k.ScalingStepsClaim(window, len(p.ReplicaCounts)),
-		judge.Claim{
-			ID: "no-revision", Sentence: "a scaling makes no new revision", Basis: k.SourceRefs(deployment.RuleNextRevisionNumber),
-			Check: judge.SequenceCheck{SeriesName: workload.SeriesRevision, ExpectedValues: []series.Value{series.Text("1")},
-				Window: window},
-		},
+		k.NewClaim("no-revision", "a scaling makes no new revision",
+			workload.ExpectTexts(workload.SeriesRevision, window, "1"), deployment.RuleNextRevisionNumber),
 	)
 	out.Claims = append(out.Claims, k.PodCountClaims(window)...)
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, last, 1, window)...)

@@ -1,6 +1,7 @@
 package deployments
 
 import (
+	"cmp"
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -65,10 +66,7 @@ func (p *SingleReplicaRestartParams) validate(map[string]string) error {
 			"a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds",
 			p.MinReadySeconds, flapTime)
 	}
-	if err := p.ServingParams.Check(p.DeploymentParams); err != nil {
-		return err
-	}
-	return p.DeploymentParams.Check()
+	return cmp.Or(p.ServingParams.Check(p.DeploymentParams), p.DeploymentParams.Check())
 }
 
 func (p *SingleReplicaRestartParams) expectedDuration() time.Duration {

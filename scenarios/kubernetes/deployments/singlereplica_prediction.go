@@ -15,30 +15,25 @@ import (
 // differences do not affect availability.
 func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
-	spec := p.ModelSpec()
-	trace, err := deployment.Simulate(spec, deployment.DeployVersion(workload.V2))
+	trace, err := deployment.Simulate(p.ModelSpec(), deployment.DeployVersion(workload.V2))
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	spec.TemplateVersion = workload.V2
-	envelope := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})
 	lower, upper := p.PodBounds()
 
 	out := k.BasePrediction()
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.OutageDefinition())
 	out.Guards = append(out.Guards, outageGuard(k, in.Guards, lower))
-	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, UpdateWindow))
+	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, workload.UpdateWindow))
 	out.Claims = append(out.Claims, p.availabilityClaims(k, lower, in.Capabilities)...)
-	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, 1))
-	out.Claims = append(out.Claims, k.PodCountClaims(UpdateWindow)...)
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(workload.UpdateWindow, 1))
+	out.Claims = append(out.Claims, k.PodCountClaims(workload.UpdateWindow)...)
 	if p.RevisionHistoryLimit >= 2 { // otherwise the old ReplicaSet is cleaned up
-		out.Claims = append(out.Claims, k.RevisionClaims(UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}})...)
+		out.Claims = append(out.Claims, k.RevisionClaims(workload.UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}})...)
 	}
-	if envelope.AllStatesExplored && envelope.HasUniqueScalingOrder {
-		out.Claims = append(out.Claims, k.SizeSequenceClaims(envelope.SizeSequenceByVersion, UpdateWindow)...)
-	}
+	out.Claims = append(out.Claims, k.SizeSequenceClaims(workload.UpdateWindow)...)
 	if p.TerminationDelay > 0 {
-		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.Replicas, UpdateWindow))
+		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.Replicas, workload.UpdateWindow))
 	}
 	if p.FlapReadiness {
 		out.Claims = append(out.Claims, p.flappingClaims(k)...)
@@ -46,14 +41,14 @@ func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Predictio
 	if p.WithPDB {
 		out.SeriesDefinitions = append(out.SeriesDefinitions, workload.PDBDefinitions()...)
 		out.Claims = append(out.Claims,
-			k.FinalValueClaim("budget",
+			k.NewClaim("budget",
 				"the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
-				workload.SeriesDisruptionsAllowed, series.Number(0), UpdateWindow, deployment.RuleScaleDownOldReplicaSets))
+				workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, workload.UpdateWindow, 0), deployment.RuleScaleDownOldReplicaSets))
 	}
-	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V2, 1, 2, UpdateWindow)...)
+	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V2, 1, 2, workload.UpdateWindow)...)
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	if p.SendsRequests(in.Capabilities) {
-		k.AddRequestPredictions(&out, p.ServingParams, p.PodStartupTime.AsTimeDuration(), in.Guards, UpdateWindow)
+		k.AddRequestPredictions(&out, p.ServingParams, p.PodStartupTime.AsTimeDuration(), in.Guards, workload.UpdateWindow)
 	}
 	if p.Strategy == workload.RollingUpdate {
 		out.Tables = append(out.Tables, k.PodBoundsTable(1))
@@ -62,17 +57,17 @@ func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Predictio
 	return out, nil
 }
 
+// outageRules are the model rules that decide whether the only pod is deleted before its replacement is ready.
+var outageRules = []deployment.Rule{deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets}
+
 // outageGuard returns the guard that requires a ready pod at all times. It expects a violation if
 // the strategy allows zero available pods.
 func outageGuard(k workload.ClaimBuilder, limits map[string]float64, lower int) judge.Guard {
-	expected := 0.0
-	if lower == 0 {
-		expected = 1
-	}
 	return judge.Guard{
 		ID: workload.OutageGuard, Sentence: workload.OutageDescription,
-		Basis:  k.SourceRefs(deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
-		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], Expected: &expected, Window: UpdateWindow,
+		Basis:  k.SourceRefs(outageRules...),
+		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], Expected: new(workload.BoolValue(lower == 0).Num),
+		Window: workload.UpdateWindow,
 	}
 }
 
@@ -80,9 +75,15 @@ func outageGuard(k workload.ClaimBuilder, limits map[string]float64, lower int) 
 // outage.
 func (p *SingleReplicaRestartParams) availabilityClaims(k workload.ClaimBuilder, lower int, on cluster.Capabilities) []judge.Claim {
 	if lower > 0 {
-		return append(k.MinAvailableClaims(lower, UpdateWindow), k.OldPodRemovedLastClaim(UpdateWindow))
+		return append(k.MinAvailableClaims(lower, workload.UpdateWindow),
+			k.NewClaim("old-goes-last", "the old pod is given up only after the new one is available", judge.ConditionalMaxCheck{
+				SeriesName: workload.SeriesMissingOldPods, ExpectedMax: 0, Window: workload.UpdateWindow,
+				WhileCondition: workload.SeriesBelow(workload.AvailablePodsSeries(workload.V2), 1),
+			}, deployment.RuleScaleDownOldReplicaSets, deployment.RuleSurgeUnavailableRounding))
 	}
-	return []judge.Claim{k.NoReadyPodClaim(UpdateWindow), p.outageClaim(k, on)}
+	noReadyPod := k.NewClaim("none-ready", "there is an instant without a ready pod",
+		workload.ExpectMinPods(workload.SeriesReadyPods, workload.UpdateWindow, 0, true), outageRules...)
+	return []judge.Claim{noReadyPod, p.outageClaim(k, on)}
 }
 
 // outageClaim bounds the time without a ready pod. The new pod is created only after the old one is
@@ -92,35 +93,32 @@ func (p *SingleReplicaRestartParams) outageClaim(k workload.ClaimBuilder, on clu
 	if p.Strategy == workload.Recreate {
 		low += p.TerminationDelay.AsTimeDuration()
 	}
-	high := low + workload.MaxReactionTime + lingerTolerance(p.TerminationDelay.AsTimeDuration())
+	high := low + workload.MaxReactionTime
+	if p.TerminationDelay != 0 {
+		high += time.Second // a simulated pod may disappear this much later than configured
+	}
 	if on.Has(cluster.CapabilityKubelet) {
 		high += workload.MaxPodStartTime
 		if p.Strategy == workload.Recreate {
 			low, high = low+p.PreStopSleep.AsTimeDuration(), high+p.TerminationTime()
 		}
 	}
-	return k.OutageDurationClaim(low, high, UpdateWindow)
-}
-
-// lingerTolerance returns how much later than configured a lingering simulated pod may disappear.
-func lingerTolerance(linger time.Duration) time.Duration {
-	if linger == 0 {
-		return 0
-	}
-	return time.Second
+	return workload.OutageDurationClaim(low, high, workload.UpdateWindow, k.SourceRefs(outageRules...))
 }
 
 // flappingClaims claims that losing readiness restarts minReadySeconds: the pod is not available
 // until it has been ready for that long without interruption.
 func (p *SingleReplicaRestartParams) flappingClaims(k workload.ClaimBuilder) []judge.Claim {
 	bounds := k.Rules.AvailabilityDelayBounds(p.MinReadySeconds)
-	flap := series.Window{FirstStep: StepFlapReadiness, LastStep: StepFlapReadiness}
+	ready, available := workload.ReadyPodsSeries(workload.V2), workload.AvailablePodsSeries(workload.V2)
 	return []judge.Claim{
-		k.AlwaysZeroClaim("flap-available", "a pod whose readiness flaps does not become available",
-			workload.AvailablePodsSeries(workload.V2), flap, deployment.RuleMinReadySeconds),
-		k.DelayClaim("steady-available", "the pod is available minReadySeconds after it became ready for good",
-			workload.ReadyPodsSeries(workload.V2), workload.AvailablePodsSeries(workload.V2), bounds.NotBefore,
-			bounds.NotAfter+workload.MaxReactionTime,
-			series.Window{FirstStep: StepStaysReady, LastStep: workload.StepSettle}, deployment.RuleMinReadySeconds),
+		k.NewClaim("flap-available", "a pod whose readiness flaps does not become available",
+			judge.AlwaysHoldsCheck{Cond: workload.SeriesEquals(available, 0), Window: workload.StepWindow(StepFlapReadiness)},
+			deployment.RuleMinReadySeconds),
+		k.NewClaim("steady-available", "the pod is available minReadySeconds after it became ready for good", judge.ElapsedTimeCheck{
+			StartCondition: workload.SeriesAtLeast(ready, 1), EndCondition: workload.SeriesAtLeast(available, 1),
+			Min: bounds.NotBefore, Max: bounds.NotAfter + workload.MaxReactionTime,
+			Window: series.Window{FirstStep: StepStaysReady, LastStep: workload.StepSettle},
+		}, deployment.RuleMinReadySeconds),
 	}
 }

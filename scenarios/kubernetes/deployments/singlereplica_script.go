@@ -51,9 +51,7 @@ func createPDB(ctx context.Context, st *driver.Driver) error {
 // flap marks the new pod ready, waits until its ReplicaSet reports that, and then marks it unready
 // for a while.
 func (p *SingleReplicaRestartParams) flap(w *workload.DeploymentScript) []workload.Action {
-	isNew := func(v *series.ObjectView) bool {
-		return v.Spec.Template.Metadata.Labels[driver.VersionLabel] == workload.V2
-	}
+	isNew := func(v *series.ObjectView) bool { return workload.TemplateVersion(v) == workload.V2 }
 	created := w.Until("a new pod", workload.ResourceReplicaSets,
 		func(v *series.ObjectView) bool { return isNew(v) && v.Status.Replicas == 1 })
 	actions := []workload.Action{w.Within(workload.ControllerTimeout+p.TerminationDelay.AsTimeDuration(), created),

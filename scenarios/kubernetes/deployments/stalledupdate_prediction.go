@@ -39,13 +39,13 @@ func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 	out.Claims = append(out.Claims, k.MinAvailableClaims(lower, StalledWindow)...)
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.ShortfallDefinition(lower))
 	out.Guards = k.Guards(in.Guards, upper, UndoWindow)
-	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, 1))
-	out.Claims = append(out.Claims, k.PodCountClaims(UpdateWindow)...)
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(workload.UpdateWindow, 1))
+	out.Claims = append(out.Claims, k.PodCountClaims(workload.UpdateWindow)...)
 	out.Claims = append(out.Claims, p.stallClaims(k, stalled.FinalRow())...)
 	out.Claims = append(out.Claims, p.deadlineClaims(k, stalled)...)
 	out.Claims = append(out.Claims, p.noRollbackClaim(k))
 	out.Claims = append(out.Claims, p.undoClaims(k)...)
-	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, p.Replicas, 3, UpdateWindow)...)
+	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, p.Replicas, 3, workload.UpdateWindow)...)
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Tables = append(out.Tables, k.TraceTable(whole))
 	return out, nil
@@ -55,13 +55,12 @@ func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 func (p *StalledUpdateParams) stallClaims(k workload.ClaimBuilder, at deployment.Row) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
-		out = append(out, k.FinalValueClaim("stalled-"+v, "the wanted size of "+v+" where the update stalls",
-			workload.DesiredReplicasSeries(v),
-			series.Number(float64(at.Version(v).Replicas)), StalledWindow,
+		out = append(out, k.NewClaim("stalled-"+v, "the wanted size of "+v+" where the update stalls",
+			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), StalledWindow, at.Version(v).Replicas),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets))
 	}
-	return append(out, k.FinalValueClaim("stalled-available", "available pods where the update stalls", workload.SeriesAvailablePods,
-		series.Number(float64(at.AvailablePods)), StalledWindow, deployment.RuleScaleDownOldReplicaSets))
+	return append(out, k.NewClaim("stalled-available", "available pods where the update stalls",
+		workload.ExpectFinalValue(workload.SeriesAvailablePods, StalledWindow, at.AvailablePods), deployment.RuleScaleDownOldReplicaSets))
 }
 
 // deadlineClaims claims that Progressing becomes False progressDeadlineSeconds after the last
@@ -71,6 +70,11 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 	if !ok {
 		return nil
 	}
+	if p.ReadyPodsBeforeStall > 0 { // new pods becoming available counts as progress, after the last scaling
+		bounds.NotAfter += time.Duration(p.MinReadySeconds) * time.Second
+	}
+	writes := stalled.Writes()
+	last := writes[len(writes)-1]
 	window := series.Window{FirstStep: workload.StepUpdate, LastStep: StepWaitForDeadline}
 	return []judge.Claim{{
 		ID: "deadline", Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before",
@@ -79,27 +83,11 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 			deployment.RuleRequeueAfterDeadline),
 			"timestamps of whole seconds, and what the control loops need"),
 		Check: judge.ElapsedTimeCheck{
-			StartCondition: lastWrite(stalled),
-			EndCondition:   judge.Cond{Series: workload.SeriesProgressingCondition, Op: judge.Equal, Value: series.Text(deadlineExceeded)},
-			Min:            bounds.NotBefore, Max: bounds.NotAfter + p.availabilityDelay() + workload.MaxReactionTime, Window: window,
+			StartCondition: workload.SeriesEquals(workload.DesiredReplicasSeries(last.Version), last.ToReplicas),
+			EndCondition:   workload.SeriesEqualsText(workload.SeriesProgressingCondition, deadlineExceeded),
+			Min:            bounds.NotBefore, Max: bounds.NotAfter + workload.MaxReactionTime, Window: window,
 		},
 	}}
-}
-
-// availabilityDelay returns how much later the last progress occurs if some new pods become
-// available, which happens minReadySeconds after the last scaling.
-func (p *StalledUpdateParams) availabilityDelay() time.Duration {
-	if p.ReadyPodsBeforeStall == 0 {
-		return 0
-	}
-	return time.Duration(p.MinReadySeconds) * time.Second
-}
-
-// lastWrite returns a condition that becomes true with the last write of the trace.
-func lastWrite(trace deployment.Trace) judge.Cond {
-	writes := trace.Writes()
-	last := writes[len(writes)-1]
-	return judge.Cond{Series: workload.DesiredReplicasSeries(last.Version), Op: judge.Equal, Value: series.Number(float64(last.ToReplicas))}
 }
 
 // noRollbackClaim claims that the controller only reports the exceeded deadline and changes
@@ -114,9 +102,9 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 		Basis: k.SourceRefs(deployment.RuleProgressDeadlineExceeded),
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: p.WatchAfterDeadline.AsTimeDuration(),
-			Window: series.Window{FirstStep: StepVerifyNoRollback, LastStep: StepVerifyNoRollback},
+			Window: workload.StepWindow(StepVerifyNoRollback),
 			LivenessProof: &judge.LivenessProof{ // processing the undo proves that the controller was alive
-				Cond:   judge.Cond{Series: workload.SeriesRevision, Op: judge.Equal, Value: series.Text("3")},
+				Cond:   workload.SeriesEqualsText(workload.SeriesRevision, "3"),
 				Window: series.Window{FirstStep: StepUndo, LastStep: workload.StepSettle},
 			},
 		},
@@ -125,25 +113,13 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 
 // undoClaims claims that the undo gives v1's ReplicaSet the next revision number.
 func (p *StalledUpdateParams) undoClaims(k workload.ClaimBuilder) []judge.Claim {
-	revision := func(id, version string, want ...int) judge.Claim {
-		return judge.Claim{
-			ID: id, Sentence: "the ReplicaSet of " + version + " has exactly these revisions",
-			Basis: k.SourceRefs(deployment.RuleNextRevisionNumber),
-			Check: judge.SequenceCheck{SeriesName: workload.RevisionSeries(version), ExpectedValues: judge.IntsToValues(want...),
-				Window: UpdateWindow},
-		}
+	revisions := func(version string, want ...int) judge.Claim {
+		return k.NewClaim("revisions-"+version, "the ReplicaSet of "+version+" has exactly these revisions",
+			workload.ExpectValues(workload.RevisionSeries(version), workload.UpdateWindow, want...), deployment.RuleNextRevisionNumber)
 	}
-	return []judge.Claim{
-		revision("revisions-v1", workload.V1, 1, 3),
-		revision("revisions-v2", workload.V2, p.v2Revisions()...),
-	}
-}
-
-// v2Revisions returns the revisions of v2's ReplicaSet, with 0 while it does not exist. With
-// revisionHistoryLimit 0, it is deleted after the undo.
-func (p *StalledUpdateParams) v2Revisions() []int {
+	v2 := []int{0, 2} // the revision is 0 while the ReplicaSet does not exist
 	if p.RevisionHistoryLimit == 0 {
-		return []int{0, 2, 0}
+		v2 = append(v2, 0)
 	}
-	return []int{0, 2}
+	return []judge.Claim{revisions(workload.V1, 1, 3), revisions(workload.V2, v2...)}
 }

@@ -29,7 +29,7 @@ func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 		append(k.responseSourceRefs(), k.countBasis(disruption.RuleTerminatingNotCounted)...))}
 	if k.drains() {
 		out = append(out, guard(PodsLeftOnNodeGuard, SeriesPodsOnDrainedNode, new(float64(k.podsLeft())),
-			series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod}, k.responseSourceRefs()))
+			workload.StepWindow(workload.StepQuietPeriod), k.responseSourceRefs()))
 	}
 	return out
 }

@@ -261,7 +261,7 @@ func formatReasons(of []string) string {
 func (k claimBuilder) possibleCauses() []string {
 	var out []string
 	b := k.modelPDBs()[0]
-	for healthy := min(k.trace.InitialStatus.DesiredHealthy, k.trace.ReadyAtStart); healthy <= k.Replicas; healthy++ {
+	for healthy := k.minReady(); healthy <= k.Replicas; healthy++ {
 		status := k.trace.InitialStatus
 		status.CurrentHealthy, status.DisruptionsAllowed = healthy, 0
 		answer, _ := k.api.Evict(disruption.Request{

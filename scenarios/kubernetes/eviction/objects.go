@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 
 	"reckon.dev/reckon/manifests/kwok"
@@ -58,7 +57,7 @@ func (p *Params) buildPDB(namespace string, i int) *policyv1.PodDisruptionBudget
 	b := workload.NewPDB(namespace, limit)
 	b.Name = pdbName(i)
 	if p.PDBLimitField == PDBMaxUnavailable {
-		b.Spec.MinAvailable, b.Spec.MaxUnavailable = nil, new(intstr.Parse(limit.String()))
+		b.Spec.MinAvailable, b.Spec.MaxUnavailable = nil, &limit
 	}
 	if p.UnhealthyPodEvictionPolicy != PolicyUnset {
 		b.Spec.UnhealthyPodEvictionPolicy = new(policyv1.UnhealthyPodEvictionPolicyType(p.UnhealthyPodEvictionPolicy))

@@ -1,8 +1,8 @@
 package eviction
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge"
@@ -12,11 +12,11 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Time windows that the eviction claims cover.
-var (
-	EvictionWindow = series.Window{FirstStep: StepEvict, LastStep: StepEvict}
-	ClaimWindow    = series.Window{FirstStep: StepEvict, LastStep: workload.StepQuietPeriod}
-)
+// EvictionWindow is the part of a run in which the script requests evictions.
+var EvictionWindow = workload.StepWindow(StepEvict)
+
+// ClaimWindow is the part of a run from the first eviction to the end of the quiet period.
+var ClaimWindow = series.Window{FirstStep: StepEvict, LastStep: workload.StepQuietPeriod}
 
 // claimBuilder builds the eviction claims. It has two sets of rules, because the API server, which
 // handles evictions, and the controller manager, which updates the PDB status, may differ in
@@ -79,8 +79,7 @@ func (k claimBuilder) responseClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "answers", Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(),
 		Basis: k.responseSourceRefs(),
-		Check: judge.SequenceCheck{SeriesName: SeriesStatusCodes, ExpectedValues: judge.IntsToValues(k.trace.HTTPStatusCodes()...),
-			Window: EvictionWindow},
+		Check: workload.ExpectValues(SeriesStatusCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
 	}}
 	if why := k.reasons(); len(why) > 0 {
 		out = append(out, judge.Claim{
@@ -93,8 +92,7 @@ func (k claimBuilder) responseClaims() []judge.Claim {
 			ID: "http", Sentence: "no response says 201, as the handler of creations writes under a Status: what is no success becomes an error, which clients see",
 			Basis: append(k.apiBasis(disruption.RuleMultipleBudgets),
 				"k8s.io/apiserver/pkg/endpoints/handlers/finisher/finisher.go:61 (v0.37.2, v0.34.2)"),
-			Check: judge.SequenceCheck{SeriesName: SeriesHTTPCodes, ExpectedValues: judge.IntsToValues(k.trace.HTTPStatusCodes()...),
-				Window: EvictionWindow},
+			Check: workload.ExpectValues(SeriesHTTPCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
 		})
 	}
 	return out
@@ -112,12 +110,7 @@ func (k claimBuilder) reasons() []series.Value {
 }
 
 // refusalReason returns the cause of a refusal, or its message if it has no cause.
-func refusalReason(a disruption.Response) string {
-	if a.Cause != "" {
-		return a.Cause
-	}
-	return a.Message
-}
+func refusalReason(a disruption.Response) string { return cmp.Or(a.Cause, a.Message) }
 
 func (k claimBuilder) foreverSuffix() string {
 	switch {
@@ -145,19 +138,10 @@ func (k claimBuilder) responseSourceRefs() []string {
 	default:
 		rules = append(rules, disruption.RuleDecrementBudget)
 	}
-	if k.refuses() {
+	if slices.Contains(k.trace.HTTPStatusCodes(), disruption.StatusTooManyRequests) {
 		rules = append(rules, disruption.RuleBudgetExhausted, disruption.RuleRefusalCause)
 	}
 	return k.apiBasis(rules...)
-}
-
-func (k claimBuilder) refuses() bool {
-	for _, row := range k.trace.Rows {
-		if row.Response.Code == disruption.StatusTooManyRequests {
-			return true
-		}
-	}
-	return false
 }
 
 // sequenceClaims claims the exact sequences of PDB status values and pod counts. It requires that
@@ -177,9 +161,8 @@ func (k claimBuilder) sequenceClaims() []judge.Claim {
 }
 
 func (k claimBuilder) sequence(id, sentence, of string, number func(disruption.Snapshot) int, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.SequenceCheck{
-		SeriesName: of, ExpectedValues: judge.IntsToValues(k.trace.ValueSequence(number)...), Window: ClaimWindow,
-	}}
+	check := workload.ExpectValues(of, ClaimWindow, k.trace.ValueSequence(number)...)
+	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: check}
 }
 
 // pdbStatusClaims claims the values that the API server and the controller write to the PDB's
@@ -212,19 +195,16 @@ func (k claimBuilder) isDesiredHealthyConstant() bool {
 
 // podClaims claims the effect of the evictions on the pods.
 func (k claimBuilder) podClaims() []judge.Claim {
-	deleting := k.apiBasis(disruption.RuleDeleteEvictedPod)
 	out := []judge.Claim{
 		{
 			ID: "no-surge", Sentence: "nothing surges, whatever was refused: a new pod is made only when another one is being deleted, though before that is gone",
 			Basis: k.countBasis(disruption.RuleTerminatingNotCounted),
-			Check: judge.BoundCheck{SeriesName: workload.SeriesNonTerminatingPods, Extreme: judge.Highest, Low: float64(k.Replicas),
-				High: float64(k.Replicas), Unit: "pods", Window: ClaimWindow},
+			Check: workload.ExpectPeakPods(workload.SeriesNonTerminatingPods, ClaimWindow, k.Replicas, k.Replicas),
 		},
 		{
 			ID: "size", Sentence: "the ReplicaSet's wanted size does not move: an eviction is no business of the Deployment controller",
-			Basis: deleting,
-			Check: judge.SequenceCheck{SeriesName: workload.SeriesTotalDesiredPods, ExpectedValues: judge.IntsToValues(k.Replicas),
-				Window: ClaimWindow},
+			Basis: k.apiBasis(disruption.RuleDeleteEvictedPod),
+			Check: workload.ExpectValues(workload.SeriesTotalDesiredPods, ClaimWindow, k.Replicas),
 		},
 	}
 	if k.PDBLimitField != NoPDB {
@@ -233,8 +213,7 @@ func (k claimBuilder) podClaims() []judge.Claim {
 			ID: "floor", Sentence: fmt.Sprintf("evictions never take the ready pods below %d, which the budget desires or the begin had",
 				lower),
 			Basis: append(k.apiBasis(disruption.RuleBudgetExhausted), k.countBasis(disruption.RuleDisruptionsAllowed)...),
-			Check: judge.BoundCheck{SeriesName: workload.SeriesReadyPods, Extreme: judge.Lowest, Low: float64(lower), High: math.Inf(1),
-				Unit: "pods", Window: ClaimWindow},
+			Check: workload.ExpectMinPods(workload.SeriesReadyPods, ClaimWindow, lower, false),
 		})
 	}
 	if k.trace.ReadyAtStart > 0 && k.trace.MinReady() == 0 && !k.isRacy() {
@@ -252,24 +231,12 @@ func (k claimBuilder) isRacy() bool {
 // outageClaim claims that the outage lasts for a new pod's whole startup time, because evictions
 // cause no surge.
 func (k claimBuilder) outageClaim() judge.Claim {
-	none := judge.Cond{Series: workload.SeriesReadyPods, Op: judge.Less, Value: series.Number(1)}
 	if k.ReplacementReadiness == ReplacementNeverReady {
-		return judge.Claim{
-			ID: "outage", Sentence: "no pod is ready, and none becomes so", Basis: k.responseSourceRefs(),
-			Check: workload.FormattedCheck{Check: judge.FinalValueCheck{SeriesName: workload.SeriesReadyPods,
-				ExpectedValue: series.Number(0), Window: ClaimWindow},
-				Format: workload.FormatWithUnit("pods")},
-		}
+		return judge.Claim{ID: "outage", Sentence: "no pod is ready, and none becomes so", Basis: k.responseSourceRefs(),
+			Check: workload.ExpectFinalPods(workload.SeriesReadyPods, ClaimWindow, 0)}
 	}
-	return judge.Claim{
-		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
-		Basis: append(k.responseSourceRefs(), "the new pod's start-up, and what the control loops need"),
-		Check: judge.ElapsedTimeCheck{
-			StartCondition: none, EndCondition: judge.Cond{Series: workload.SeriesReadyPods, Op: judge.GreaterEqual,
-				Value: series.Number(1)},
-			Min: k.PodStartupTime.AsTimeDuration(), Max: k.PodStartupTime.AsTimeDuration() + workload.MaxReactionTime, Window: ClaimWindow,
-		},
-	}
+	startup := k.PodStartupTime.AsTimeDuration()
+	return workload.OutageDurationClaim(startup, startup+workload.MaxReactionTime, ClaimWindow, k.responseSourceRefs())
 }
 
 // drainClaims claims how many pods are on each node after the drain.
@@ -280,9 +247,7 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 		sentence = fmt.Sprintf("the drain never completes: %s left on the node", pods(fmt.Sprint(n)))
 	}
 	final := func(id, sentence, of string, n int) judge.Claim {
-		return judge.Claim{ID: id, Sentence: sentence, Basis: k.responseSourceRefs(), Check: workload.FormattedCheck{
-			Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: series.Number(float64(n)), Window: ClaimWindow}, Format: pods,
-		}}
+		return judge.Claim{ID: id, Sentence: sentence, Basis: k.responseSourceRefs(), Check: workload.ExpectFinalPods(of, ClaimWindow, n)}
 	}
 	return []judge.Claim{
 		final("left-on-node", sentence, SeriesPodsOnDrainedNode, k.podsLeft()),
@@ -300,10 +265,10 @@ func (k claimBuilder) steadyStateClaim() judge.Claim {
 		Check: judge.NoChangeCheck{
 			SeriesNames:      []string{workload.SeriesDisruptionsAllowed, workload.SeriesCurrentHealthy, SeriesDesiredHealthy},
 			MinQuietDuration: k.QuietPeriod.AsTimeDuration(),
-			Window:           series.Window{FirstStep: workload.StepQuietPeriod, LastStep: workload.StepQuietPeriod},
+			Window:           workload.StepWindow(workload.StepQuietPeriod),
 			LivenessProof: &judge.LivenessProof{
-				Cond:   judge.Cond{Series: SeriesPDBControllerAlive, Op: judge.Equal, Value: series.Number(1)},
-				Window: series.Window{FirstStep: StepPDBLivenessCheck, LastStep: StepPDBLivenessCheck},
+				Cond:   workload.SeriesEquals(SeriesPDBControllerAlive, 1),
+				Window: workload.StepWindow(StepPDBLivenessCheck),
 			},
 		},
 	}
@@ -311,11 +276,7 @@ func (k claimBuilder) steadyStateClaim() judge.Claim {
 
 func (k claimBuilder) chart() judge.Chart {
 	line := func(of, label string, number func(disruption.Snapshot) int) judge.Line {
-		var predicted []float64
-		for _, n := range k.trace.ValueSequence(number) {
-			predicted = append(predicted, float64(n))
-		}
-		return judge.Line{Series: of, Label: label, Predicted: predicted}
+		return judge.Line{Series: of, Label: label, Predicted: workload.ToFloats(k.trace.ValueSequence(number))}
 	}
 	c := judge.Chart{Window: ClaimWindow, EventMarkSeries: []string{SeriesStatusCodes},
 		Panels: []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{
@@ -342,10 +303,7 @@ func (k claimBuilder) table() judge.Table {
 	t := judge.Table{Title: "one run of the model",
 		Head: []string{"round", "pod", "answer", "ready", "currentHealthy", "desiredHealthy", "disruptionsAllowed", "why"}}
 	for i, row := range k.trace.Rows {
-		round := row.DrainRound
-		if round == 0 {
-			round = i + 1
-		}
+		round := cmp.Or(row.DrainRound, i+1)
 		t.Rows = append(t.Rows, []string{
 			fmt.Sprint(round), row.Pod, fmt.Sprint(row.Response.Code), fmt.Sprint(row.ReadyPods), fmt.Sprint(row.Status.CurrentHealthy),
 			fmt.Sprint(row.Status.DesiredHealthy), fmt.Sprint(row.Status.DisruptionsAllowed), refusalReason(row.Response),

@@ -87,14 +87,14 @@ func (r *scriptRun) makePodsUnready(ctx context.Context) error {
 
 // evictSequentially evicts one pod at a time and retries a pod whose eviction was refused.
 func (r *scriptRun) evictSequentially(ctx context.Context) error {
-	left := r.names()
+	left := r.pods()
 	for n := 0; n < r.Evictions && len(left) > 0; n++ {
 		if n > 0 {
 			if err := r.Sleep(ctx, r.Interval.AsTimeDuration()); err != nil {
 				return err
 			}
 		}
-		code, err := r.evict(ctx, left[0])
+		code, err := r.evict(ctx, left[0].Name)
 		if err != nil {
 			return err
 		}

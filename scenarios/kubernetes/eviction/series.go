@@ -42,9 +42,7 @@ func (p *Params) definitions() []series.Definition {
 		}),
 		only(SeriesGrantedEvictions, created),
 		only(SeriesRefusedEvictions, disruption.StatusTooManyRequests),
-		call(SeriesHTTPCodes, "code of each HTTP response", func(c *recording.APICall) (series.Value, bool) {
-			return series.Number(float64(c.HTTPStatusCode)), c.HTTPStatusCode != 0
-		}),
+		call(SeriesHTTPCodes, "code of each HTTP response", readHTTPCode),
 		call(SeriesRefusalCause, "why the last refusal was one", func(c *recording.APICall) (series.Value, bool) {
 			text := reason(c)
 			return series.Text(text), text != ""
@@ -53,15 +51,13 @@ func (p *Params) definitions() []series.Definition {
 	defs[len(defs)-1].Call.IsState = true
 	if p.PDBLimitField != NoPDB {
 		defs = append(defs, workload.PDBDefinitions()...)
-		defs = append(defs, ofBudget(SeriesDesiredHealthy, "status.desiredHealthy", func(v *series.ObjectView) (series.Value, bool) {
-			return series.Number(float64(v.Status.DesiredHealthy)), v.Status.ObservedGeneration != nil
-		}), ofBudget(SeriesPDBControllerAlive, "1 once the disruption controller observed what it was asked for last",
-			func(v *series.ObjectView) (series.Value, bool) {
-				if v.Metadata.Labels[workload.LivenessCheckLabel] != "" && workload.IsGenerationObserved(v) {
-					return series.Number(1), true
-				}
-				return series.Number(0), true
-			}))
+		defs = append(defs,
+			workload.DefineWorkloadSeries(workload.ResourcePDBs, SeriesDesiredHealthy, "status.desiredHealthy",
+				func(v *series.ObjectView) (series.Value, bool) {
+					return series.Number(float64(v.Status.DesiredHealthy)), v.Status.ObservedGeneration != nil
+				}),
+			workload.DefineWorkloadSeries(workload.ResourcePDBs, SeriesPDBControllerAlive,
+				"1 once the disruption controller observed what it was asked for last", workload.ReadLivenessCheck))
 	}
 	if p.drains() {
 		defs = append(defs, onNode(SeriesPodsOnDrainedNode, drainedSuffix), onNode(SeriesPodsOnSpareNode, spareSuffix))
@@ -105,20 +101,12 @@ func failureOf(c *recording.APICall) (metav1.Status, bool) {
 	return st, len(c.FailureStatus) > 0 && json.Unmarshal(c.FailureStatus, &st) == nil
 }
 
-func ofBudget(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
-	return series.Definition{Name: name, Description: doc,
-		Object: &series.FromObject{Resource: workload.ResourcePDBs, Value: func(v *series.ObjectView) (series.Value, bool) {
-			if v.Metadata.Name != workload.ObjectName {
-				return series.Value{}, false
-			}
-			return value(v)
-		}}}
+func onNode(name, suffix string) series.Definition {
+	return workload.DefinePodCount(name, "", "pods that live on the node "+suffix[1:], func(v *series.ObjectView) bool {
+		return workload.IsNotTerminating(v) && strings.HasSuffix(v.Spec.NodeName, suffix)
+	})
 }
 
-func onNode(name, suffix string) series.Definition {
-	return series.Definition{Name: name, Unit: "pods", Description: "pods that live on the node " + suffix[1:], Sum: &series.SumOfObjects{
-		Resource: workload.ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
-			return 1, v.Metadata.DeletionTimestamp == "" && strings.HasSuffix(v.Spec.NodeName, suffix)
-		},
-	}}
+func readHTTPCode(c *recording.APICall) (series.Value, bool) {
+	return series.Number(float64(c.HTTPStatusCode)), c.HTTPStatusCode != 0
 }

@@ -8,7 +8,6 @@ import (
 	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/model/intorpercent"
 	"reckon.dev/reckon/harness/model/statefulset"
-	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -45,51 +44,37 @@ func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error
 	rules, _ := disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	sets, _ := statefulset.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	status, answer := p.simulateMidUpdate(rules)
-	lower, updates := float64(status.CurrentHealthy), []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdateHighestOrdinalFirst))}
-	claimWindow, evictionWindow := series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle},
-		series.Window{FirstStep: StepEvictDuringUpdate, LastStep: StepEvictDuringUpdate}
-	out := judge.Prediction{
+	lower, updates := status.CurrentHealthy, []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdateHighestOrdinalFirst))}
+	claimWindow := series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}
+	evictionWindow := workload.StepWindow(StepEvictDuringUpdate)
+	return judge.Prediction{
 		Model: "disruption " + rules.ReleaseRange(), SeriesDefinitions: p.definitions(),
 		Claims: []judge.Claim{
 			{ID: "floor", Sentence: "the fewest ready pods: each set takes one away, and asks no budget", Basis: updates,
-				Check: judge.BoundCheck{SeriesName: workload.SeriesReadyPods, Extreme: judge.Lowest, Low: lower,
-					High: lower, Unit: "pods", Window: claimWindow}},
+				Check: workload.ExpectMinPods(workload.SeriesReadyPods, claimWindow, lower, true)},
 			{ID: "allowed", Sentence: "disruptions that the budget allows meanwhile: what updates take away counts",
 				Basis: []string{rules.Basis(disruption.RuleDisruptionsAllowed)},
-				Check: judge.FinalValueCheck{SeriesName: workload.SeriesDisruptionsAllowed,
-					ExpectedValue: series.Number(float64(status.DisruptionsAllowed)),
-					Window:        evictionWindow}},
+				Check: workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, evictionWindow, status.DisruptionsAllowed)},
 			{ID: "answer", Sentence: "the answer to an eviction meanwhile",
 				Basis: []string{rules.Basis(disruption.RuleIfHealthyBudgetPolicy), rules.Basis(disruption.RuleBudgetExhausted)},
-				Check: judge.SequenceCheck{SeriesName: SeriesDryRunStatusCode, ExpectedValues: judge.IntsToValues(answer.Code),
-					Window: evictionWindow}},
+				Check: workload.ExpectValues(SeriesDryRunStatusCode, evictionWindow, answer.Code)},
 			{ID: "final-ready", Sentence: "ready pods of v2 at the end", Basis: updates,
-				Check: judge.FinalValueCheck{SeriesName: workload.ReadyPodsSeries(workload.V2),
-					ExpectedValue: series.Number(float64(p.pods())), Window: claimWindow}},
+				Check: workload.ExpectFinalValue(workload.ReadyPodsSeries(workload.V2), claimWindow, p.pods())},
 		},
 		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: sharedBudgetGuardDescriptions[PodsBelowMinAvailable],
 			Basis: updates, Series: PodsBelowMinAvailable, Limit: in.Guards[PodsBelowMinAvailable],
-			Expected: new(p.shortfall([]float64{lower})), Window: claimWindow}},
+			Expected: new(float64(max(0, p.MinAvailable-lower))), Window: claimWindow}},
 		Chart: judge.Chart{Window: claimWindow, EventMarkSeries: []string{SeriesDryRunStatusCode}, Panels: []judge.Panel{
 			{Title: "pods under the budget", Unit: "pods",
 				Lines: []judge.Line{{Series: workload.SeriesReadyPods, Label: "ready"},
 					{Series: workload.SeriesDisruptionsAllowed, Label: "may be evicted"}}},
 		}},
-	}
-	return out, nil
-}
-
-func (p *SharedBudgetParams) shortfall(ready []float64) float64 {
-	return max(0, float64(p.MinAvailable)-ready[0])
+	}, nil
 }
 
 func (p *SharedBudgetParams) definitions() []series.Definition {
 	return append(slices.Concat(workload.StatefulSetDefinitions(0, nil, workload.V2), workload.PDBDefinitions()),
-		series.Definition{Name: PodsBelowMinAvailable, Unit: "pods", Description: "ready pods that are missing below minAvailable",
-			Derive: &series.Derived{Inputs: []string{workload.SeriesReadyPods}, Value: p.shortfall}},
-		series.Definition{Name: SeriesDryRunStatusCode, Description: "code of the answer to an eviction", Call: &series.FromCall{
-			Resource: "pods/eviction", Value: func(c *recording.APICall) (series.Value, bool) {
-				return series.Number(float64(c.HTTPStatusCode)), c.HTTPStatusCode != 0
-			},
-		}})
+		workload.DefinePodsBelow(PodsBelowMinAvailable, "ready pods that are missing below minAvailable",
+			workload.SeriesReadyPods, p.MinAvailable),
+		call(SeriesDryRunStatusCode, "code of the answer to an eviction", readHTTPCode))
 }

@@ -20,14 +20,6 @@ func (r *scriptRun) pods() []corev1.Pod {
 	return workload.Current[corev1.Pod](r.Driver, workload.ResourcePods)
 }
 
-func (r *scriptRun) names() []string {
-	var out []string
-	for _, pod := range r.pods() {
-		out = append(out, pod.Name)
-	}
-	return out
-}
-
 func isReady(pod corev1.Pod) bool {
 	return pod.DeletionTimestamp == nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue

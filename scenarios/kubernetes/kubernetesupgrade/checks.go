@@ -38,11 +38,7 @@ func (c effectsCheck) predictedCounts() map[string]int {
 }
 
 func (c effectsCheck) Series() []string {
-	out := []string{seriesPod, seriesSet, seriesRevision}
-	for _, m := range c.members[:1] {
-		out = append(out, seriesGeneration+" "+m.Kind)
-	}
-	return out
+	return []string{seriesPod, seriesSet, seriesRevision, seriesGeneration + " " + c.members[0].Kind}
 }
 
 func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {

@@ -28,7 +28,7 @@ func generateWorkloads(copies int) *manifest.Workloads {
 			return fmt.Sprintf("%s-%d", of, n+1)
 		}
 		web := name("web")
-		add("apps/v1", "Deployment", web, workload(web, object{"replicas": int64(3)}))
+		add("apps/v1", "Deployment", web, withPodTemplate(web, object{"replicas": int64(3)}))
 		add("policy/v1", "PodDisruptionBudget", web, object{"minAvailable": int64(2), "selector": selector(web)})
 		add("autoscaling/v2", "HorizontalPodAutoscaler", web, object{
 			"scaleTargetRef": object{"apiVersion": "apps/v1", "kind": "Deployment", "name": web},
@@ -45,26 +45,26 @@ func generateWorkloads(copies int) *manifest.Workloads {
 			{"db-on-delete", object{"updateStrategy": object{"type": "OnDelete"}}},
 		} {
 			set.spec["replicas"], set.spec["serviceName"] = int64(3), name(set.name)
-			add("apps/v1", "StatefulSet", name(set.name), workload(name(set.name), set.spec))
+			add("apps/v1", "StatefulSet", name(set.name), withPodTemplate(name(set.name), set.spec))
 		}
-		add("apps/v1", "DaemonSet", name("agent"), workload(name("agent"), object{}))
-		add("batch/v1", "Job", name("migration"), object{"template": jobTemplate(object{})})
+		add("apps/v1", "DaemonSet", name("agent"), withPodTemplate(name("agent"), object{}))
+		add("batch/v1", "Job", name("migration"), object{"template": jobTemplate()})
 		add("batch/v1", "CronJob", name("report"),
-			object{"schedule": "0 0 1 1 *", "jobTemplate": object{"spec": object{"template": jobTemplate(object{})}}})
+			object{"schedule": "0 0 1 1 *", "jobTemplate": object{"spec": object{"template": jobTemplate()}}})
 	}
 	return manifest.NewWorkloads(out, defaultNamespace)
 }
 
 func selector(app string) object { return object{"matchLabels": object{"app": app}} }
 
-func workload(app string, spec object) object {
+func withPodTemplate(app string, spec object) object {
 	spec["selector"] = selector(app)
 	spec["template"] = object{"metadata": object{"labels": object{"app": app}}, "spec": containers(object{})}
 	return spec
 }
 
-func jobTemplate(metadata object) object {
-	return object{"metadata": metadata, "spec": containers(object{"restartPolicy": "Never"})}
+func jobTemplate() object {
+	return object{"metadata": object{}, "spec": containers(object{"restartPolicy": "Never"})}
 }
 
 func containers(spec object) object {

@@ -1,7 +1,6 @@
 package kubernetesupgrade
 
 import (
-	"cmp"
 	"slices"
 
 	"reckon.dev/reckon/harness/manifest"
@@ -93,6 +92,6 @@ func (i *Inventory) kinds() []string {
 	for _, m := range i.Objects {
 		out = append(out, m.Kind)
 	}
-	slices.SortFunc(out, cmp.Compare)
+	slices.Sort(out)
 	return slices.Compact(out)
 }

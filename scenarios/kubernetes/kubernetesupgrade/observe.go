@@ -162,26 +162,18 @@ func (r *observationReader) count(family string, m InventoryObject, in series.In
 				}
 				if before != "" {
 					gone++
-					out.ended(family, p)
 				}
-				out.note(p)
+				if before != "" && family == seriesPod {
+					out.podEndTimes = append(out.podEndTimes, p.Time)
+				}
+				if p.SourceRef != "" && len(out.refs) < maxRefs {
+					out.refs = append(out.refs, p.SourceRef)
+				}
 			}
 			before = now
 		}
 	}
 	return made, gone
-}
-
-func (s *observation) ended(family string, p series.Point) {
-	if family == seriesPod {
-		s.podEndTimes = append(s.podEndTimes, p.Time)
-	}
-}
-
-func (s *observation) note(p series.Point) {
-	if p.SourceRef != "" && len(s.refs) < maxRefs {
-		s.refs = append(s.refs, p.SourceRef)
-	}
 }
 
 // maxRefs limits how many objects a finding refers to.

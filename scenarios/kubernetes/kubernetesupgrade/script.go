@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
@@ -57,34 +58,15 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	if f.Digest != p.Inventory.Digest {
 		return bulkapply.ManifestsChangedError(p.ManifestsPath)
 	}
-	return bulkapply.WithPodBinding(ctx, st, func(ctx context.Context) error {
-		return p.runSteps(ctx, st, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
-	})
-}
-
-func (p *Params) runSteps(ctx context.Context, st *driver.Driver, deploy func(context.Context) error) error {
-	if err := st.RunStep(ctx, bulkapply.StepDeploy, deploy); err != nil {
-		return err
-	}
-	if err := st.RunStep(ctx, stepSettle, func(ctx context.Context) error { return p.waitIdle(ctx, st) }); err != nil {
-		return err
-	}
+	w := &workload.Script{Driver: st}
+	waitIdle := func(ctx context.Context) error { return p.waitIdle(ctx, st) }
+	w.Step(bulkapply.StepDeploy, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
+	w.Step(stepSettle, waitIdle)
 	for _, c := range p.upgrades() {
-		err := st.RunStep(ctx, c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.component, c.to) })
-		if err != nil {
-			return err
-		}
-		err = st.RunStep(ctx, c.step(stepWatch), func(ctx context.Context) error {
-			if err := st.WaitQuietPeriod(ctx, p.WatchDuration.AsTimeDuration()); err != nil { // until every component has been alive that long
-				return err
-			}
-			return p.waitIdle(ctx, st)
-		})
-		if err != nil {
-			return err
-		}
+		w.Step(c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.component, c.to) })
+		w.Step(c.step(stepWatch), w.Quiet(p.WatchDuration.AsTimeDuration()), waitIdle)
 	}
-	return nil
+	return bulkapply.WithPodBinding(ctx, st, w.Run)
 }
 
 // waitIdle waits until no workload or pod has changed for SettleTime.

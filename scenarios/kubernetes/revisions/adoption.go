@@ -21,13 +21,13 @@ func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
 	out.Claims = append(out.Claims, k.strayPodClaims(n)...)
 	out.Claims = append(out.Claims, k.releasedPodClaims(n)...)
 	out.Claims = append(out.Claims,
-		sequenceClaim("owned", "pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
-			SeriesOwnedPods, judge.IntsToValues(n, n+1, n, n-1, n), adoptionWindow, k.sources(adoption, release, manage)),
-		sequenceClaim("counted", "status.replicas of the ReplicaSet: what it controls when a pass begins",
-			workload.StatusReplicasSeries(workload.V1), judge.IntsToValues(n, n+1, n, n-1, n), adoptionWindow, k.sources(counted)),
-		sequenceClaim("size", "spec.replicas of the ReplicaSet: the Deployment has no part in this",
-			workload.DesiredReplicasSeries(workload.V1), judge.IntsToValues(n), adoptionWindow,
-			k.SourceRefs(deployment.RuleNewReplicaSetSize)),
+		k.claim("owned",
+			"pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
+			workload.ExpectValues(SeriesOwnedPods, adoptionWindow, n, n+1, n, n-1, n), adoption, release, manage),
+		k.claim("counted", "status.replicas of the ReplicaSet: what it controls when a pass begins",
+			workload.ExpectValues(workload.StatusReplicasSeries(workload.V1), adoptionWindow, n, n+1, n, n-1, n), counted),
+		k.NewClaim("size", "spec.replicas of the ReplicaSet: the Deployment has no part in this",
+			workload.ExpectValues(workload.DesiredReplicasSeries(workload.V1), adoptionWindow, n), deployment.RuleNewReplicaSetSize),
 	)
 	out.Claims = append(out.Claims, k.finalPodClaims(n)...)
 	out.Tables = append(out.Tables, ownershipTable(n))
@@ -37,60 +37,41 @@ func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
 func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 	pods := map[string]bool{"final-ready": true, "final-existing": true}
 	out := slices.DeleteFunc(k.FinalStateClaims(workload.V1, n, 1, adoptionWindow), func(c judge.Claim) bool { return pods[c.ID] })
-	all, basis := series.Number(float64(n+2)), k.sources(ignore, release)
 	return append(out,
-		withFormat(workload.FormatWithUnit("pods"),
-			finalValueClaim("final-ready", "pods that are ready at the end, foreign and released ones included",
-				workload.SeriesReadyPods, all, adoptionWindow, basis)),
-		withFormat(workload.FormatWithUnit("pods"),
-			finalValueClaim("final-existing", "pods that exist at the end, foreign, released and terminating ones included",
-				workload.SeriesExistingPods, all, adoptionWindow, basis)),
+		k.claim("final-ready", "pods that are ready at the end, foreign and released ones included",
+			workload.ExpectFinalPods(workload.SeriesReadyPods, adoptionWindow, n+2), ignore, release),
+		k.claim("final-existing", "pods that exist at the end, foreign, released and terminating ones included",
+			workload.ExpectFinalPods(workload.SeriesExistingPods, adoptionWindow, n+2), ignore, release),
 	)
 }
 
 // foreignPodClaims claims that a pod with only the template's labels is ignored.
 func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
+	window := workload.StepWindow(StepCreateForeignPod)
+	isUnowned := workload.SeriesEquals(OwnedPodsSeries(RoleWithoutTemplateHash), 0)
+	isUncounted := workload.SeriesEquals(workload.StatusReplicasSeries(workload.V1), n)
 	return []judge.Claim{
-		{
-			ID: "foreign-free", Sentence: "a pod without the label pod-template-hash gets no owner", Basis: k.sources(ignore),
-			Check: workload.FormattedCheck{Check: judge.AlwaysHoldsCheck{Cond: equals(OwnedPodsSeries(RoleWithoutTemplateHash), 0),
-				Window: adoptionWindow},
-				Format: workload.FormatAlways("never owned", "%s owned")},
-		},
-		withFormat(formatExists, sequenceClaim("foreign-stays", "and nobody deletes it", NonTerminatingPodsSeries(RoleWithoutTemplateHash),
-			judge.IntsToValues(0, 1), adoptionWindow, k.sources(ignore, manage))),
-		{
-			ID: "foreign-uncounted", Sentence: "nor is it counted, ready as it is", Basis: k.sources(ignore, counted),
-			Check: workload.FormattedCheck{
-				Check: judge.AlwaysHoldsCheck{Cond: equals(workload.StatusReplicasSeries(workload.V1), n),
-					Window: series.Window{FirstStep: StepCreateForeignPod, LastStep: StepCreateForeignPod}},
-				Format: workload.FormatAlways(fmt.Sprintf("%d counted", n), "%s counted"),
-			},
-		},
-		withFormat(workload.FormatWithUnit("pods"),
-			finalValueClaim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted",
-				workload.SeriesReadyPods,
-				series.Number(float64(n+1)), series.Window{FirstStep: StepCreateForeignPod, LastStep: StepCreateForeignPod},
-				k.sources(ignore))),
+		k.claim("foreign-free", "a pod without the label pod-template-hash gets no owner",
+			workload.ExpectAlways(isUnowned, adoptionWindow, "never owned", "%s owned"), ignore),
+		k.claim("foreign-stays", "and nobody deletes it", expectExistence(RoleWithoutTemplateHash, 0, 1), ignore, manage),
+		k.claim("foreign-uncounted", "nor is it counted, ready as it is",
+			workload.ExpectAlways(isUncounted, window, fmt.Sprintf("%d counted", n), "%s counted"), ignore, counted),
+		k.claim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted",
+			workload.ExpectFinalPods(workload.SeriesReadyPods, window, n+1), ignore),
 	}
 }
 
 // strayPodClaims claims that a matching pod is adopted and then deleted as surplus.
 func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
-	window := series.Window{FirstStep: StepCreateStrayPod, LastStep: StepCreateStrayPod}
+	window := workload.StepWindow(StepCreateStrayPod)
 	return []judge.Claim{
-		withFormat(formatOwned, sequenceClaim("stray-adopted",
-			"a pod without an owner that the selector matches gets the ReplicaSet as its owner",
-			OwnedPodsSeries(RoleOwnerless), judge.IntsToValues(0, 1, 0), window, k.sources(adoption))),
-		withFormat(formatExists, sequenceClaim("stray-goes", "and is deleted as the one too many",
-			NonTerminatingPodsSeries(RoleOwnerless), judge.IntsToValues(0, 1, 0), adoptionWindow, k.sources(manage, victims))),
+		k.claim("stray-adopted", "a pod without an owner that the selector matches gets the ReplicaSet as its owner",
+			expectTemporaryOwner(RoleOwnerless, window), adoption),
+		k.claim("stray-goes", "and is deleted as the one too many", expectExistence(RoleOwnerless, 0, 1, 0), manage, victims),
 		{
 			ID: "own-stay", Sentence: "the ReplicaSet's own pods, which are ready, stay",
 			Basis: append(k.SourceRefs(deployment.RulePodDeletionOrder), k.sources(victims)...),
-			Check: workload.FormattedCheck{
-				Check:  judge.AlwaysHoldsCheck{Cond: equals(SeriesCreatedPods, n), Window: window},
-				Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
-			},
+			Check: workload.ExpectAlways(workload.SeriesEquals(SeriesCreatedPods, n), window, "untouched", fmt.Sprintf("%%s of %d left", n)),
 		},
 	}
 }
@@ -99,23 +80,25 @@ func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 // deleted.
 func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
-		withFormat(formatOwned, sequenceClaim("released", "a pod that loses the label app loses its owner",
-			OwnedPodsSeries(RoleReleased), judge.IntsToValues(0, 1, 0), adoptionWindow, k.sources(release))),
-		withFormat(formatExists, sequenceClaim("released-stays", "and lives on", NonTerminatingPodsSeries(RoleReleased),
-			judge.IntsToValues(0, 1), adoptionWindow, k.sources(release, manage))),
-		sequenceClaim("replaced", "another is created in its place", SeriesCreatedPods, judge.IntsToValues(n, n-1, n),
-			series.Window{FirstStep: StepReleasePod, LastStep: StepReleasePod}, k.sources(manage)),
+		k.claim("released", "a pod that loses the label app loses its owner", expectTemporaryOwner(RoleReleased, adoptionWindow), release),
+		k.claim("released-stays", "and lives on", expectExistence(RoleReleased, 0, 1), release, manage),
+		k.claim("replaced", "another is created in its place",
+			workload.ExpectValues(SeriesCreatedPods, workload.StepWindow(StepReleasePod), n, n-1, n), manage),
 	}
 }
 
-// Formatters for series that count a single pod. The count is 0 until the pod has its role label.
-var (
-	formatExists = workload.FormatBool("none", "there")
-	formatOwned  = workload.FormatBool("not owned", "owned")
-)
+// expectExistence returns a check of the successive counts of non-terminating pods that have the
+// role label. The count is 0 until the script labels the pod.
+func expectExistence(role string, counts ...int) judge.Check {
+	return workload.FormattedCheck{Check: workload.ExpectValues(NonTerminatingPodsSeries(role), adoptionWindow, counts...),
+		Format: workload.FormatBool("none", "there")}
+}
 
-func equals(of string, n int) judge.Cond {
-	return judge.Cond{Series: of, Op: judge.Equal, Value: series.Number(float64(n))}
+// expectTemporaryOwner returns a check that the pod with the role label is owned by a ReplicaSet for
+// a while, and then no longer.
+func expectTemporaryOwner(role string, in series.Window) judge.Check {
+	return workload.FormattedCheck{Check: workload.ExpectValues(OwnedPodsSeries(role), in, 0, 1, 0),
+		Format: workload.FormatBool("not owned", "owned")}
 }
 
 func (k claimBuilder) ownershipChart() judge.Chart {

@@ -17,7 +17,7 @@ import (
 // created again.
 var (
 	deletionWindow   = series.Window{FirstStep: StepDelete, LastStep: workload.StepQuietPeriod}
-	recreationWindow = series.Window{FirstStep: workload.StepLivenessCheck, LastStep: workload.StepLivenessCheck}
+	recreationWindow = workload.StepWindow(workload.StepLivenessCheck)
 )
 
 // addDeletionClaims claims the order in which the Deployment's dependents are deleted, and what
@@ -26,12 +26,11 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 	n := k.p.Replicas
 	out.Claims = append(out.Claims, k.lifecycleClaims()...)
 	out.Claims = append(out.Claims, k.deletionOrderClaim(),
-		maxValueClaim("no-new-pod", "no pod is created while the owners go", workload.SeriesExistingPods, n, "pods",
-			deletionWindow, k.sources(unmanaged, statusOnly)))
+		k.claim("no-new-pod", "no pod is created while the owners go",
+			workload.ExpectPeakPods(workload.SeriesExistingPods, deletionWindow, n, n), unmanaged, statusOnly))
 	out.Claims = append(out.Claims, k.leftoverClaims(n)...)
 	out.Claims = append(out.Claims, k.recreationClaims(n)...)
-	out.Claims = append(out.Claims,
-		k.ScalingStepsClaim(series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}, 1))
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(workload.UpdateWindow, 1))
 	out.Chart.Panels = append(out.Chart.Panels, judge.Panel{Title: "objects", Lines: []judge.Line{
 		{Series: SeriesDeploymentExists, Label: "Deployment"}, {Series: SeriesReplicaSetCount, Label: "ReplicaSets"},
 		{Series: SeriesOrphanedReplicaSets, Label: "without an owner"},
@@ -58,16 +57,18 @@ func (p *Params) states(object string) []string {
 
 // lifecycleClaims claims each object's sequence of states, including its finalizers.
 func (k claimBuilder) lifecycleClaims() []judge.Claim {
-	basis := map[string][]string{
-		PropagationBackground: k.sources(finalizers, dependents, collected),
-		PropagationForeground: k.sources(finalizers, waiting, collected, blocking, unfinished),
-		PropagationOrphan:     k.sources(finalizers, orphaning, orphaned, unfinished, statusOnly),
+	basis := map[string][]source{
+		PropagationBackground: {finalizers, dependents, collected},
+		PropagationForeground: {finalizers, waiting, collected, blocking, unfinished},
+		PropagationOrphan:     {finalizers, orphaning, orphaned, unfinished, statusOnly},
 	}[k.p.DeletionPropagation]
-	out := []judge.Claim{sequenceClaim("deployment", "the Deployment goes through exactly these states",
-		SeriesDeploymentState, texts(k.p.states(SeriesDeploymentState)...), deletionWindow, basis)}
+	claim := func(id, object, of string) judge.Claim {
+		return k.claim(id, object+" goes through exactly these states",
+			workload.ExpectTexts(of, deletionWindow, k.p.states(of)...), basis...)
+	}
+	out := []judge.Claim{claim("deployment", "the Deployment", SeriesDeploymentState)}
 	for _, v := range k.Versions {
-		out = append(out, sequenceClaim("replicaset-"+v, "the ReplicaSet of "+v+" goes through exactly these states",
-			ReplicaSetStateSeries(v), texts(k.p.states(ReplicaSetStateSeries(v))...), deletionWindow, basis))
+		out = append(out, claim("replicaset-"+v, "the ReplicaSet of "+v, ReplicaSetStateSeries(v)))
 	}
 	return out
 }
@@ -188,16 +189,16 @@ func checkOrphaned(f *ownershipCounts) error {
 
 // leftoverClaims claims which objects remain after the deletion.
 func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
-	sets, basis := len(k.Versions), k.sources(orphaning)
+	sets, basis := len(k.Versions), orphaning
 	if k.p.DeletionPropagation != PropagationOrphan {
-		sets, n, basis = 0, 0, k.sources(collected)
+		sets, n, basis = 0, 0, collected
 	}
-	left := func(id, units, sentence, of string, n int, basis []string) judge.Claim {
-		return withFormat(workload.FormatWithUnit(units),
-			finalValueClaim(id, sentence, of, series.Number(float64(n)), deletionWindow, basis))
+	left := func(id, units, sentence, of string, n int, basis source) judge.Claim {
+		check := workload.ExpectFinalValue(of, deletionWindow, n)
+		return k.claim(id, sentence, workload.FormattedCheck{Check: check, Format: workload.FormatWithUnit(units)}, basis)
 	}
 	return []judge.Claim{
-		left("left-deployments", "Deployments", "Deployments that are left", SeriesDeploymentExists, 0, k.sources(finalizers)),
+		left("left-deployments", "Deployments", "Deployments that are left", SeriesDeploymentExists, 0, finalizers),
 		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", SeriesReplicaSetCount, sets, basis),
 		left("left-pods", "pods", "pods that are left", workload.SeriesExistingPods, n, basis),
 		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", SeriesOwnedPods, n, basis),
@@ -206,45 +207,32 @@ func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 
 // recreationClaims claims that a recreated Deployment adopts orphaned ReplicaSets with their pods
 // and revisions, or starts at revision 1 if none are left.
-func (k claimBuilder) recreationClaims(n int) []judge.Claim {
+func (k claimBuilder) recreationClaims(n int) (out []judge.Claim) {
 	if k.p.DeletionPropagation != PropagationOrphan {
 		return []judge.Claim{
-			finalValueClaim("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
-				workload.RevisionSeries(workload.V2), series.Number(1), recreationWindow, k.SourceRefs(deployment.RuleNextRevisionNumber)),
-			withFormat(workload.FormatWithUnit("pods"),
-				finalValueClaim("new-pods", "pods of the Deployment that was created again", SeriesCreatedPods,
-					series.Number(float64(n)), recreationWindow, k.sources(manage))),
+			k.NewClaim("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
+				workload.ExpectFinalValue(workload.RevisionSeries(workload.V2), recreationWindow, 1), deployment.RuleNextRevisionNumber),
+			k.claim("new-pods", "pods of the Deployment that was created again",
+				workload.ExpectFinalPods(SeriesCreatedPods, recreationWindow, n), manage),
 		}
 	}
-	var out []judge.Claim
 	for i, v := range k.Versions {
 		out = append(out,
-			finalValueClaim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back",
-				ReplicaSetStateSeries(v), series.Text(controlled), recreationWindow, k.sources(adoption)),
-			finalValueClaim("old-revision-"+v, "with the revision that it had", workload.RevisionSeries(v),
-				series.Number(float64(i+1)), recreationWindow, k.SourceRefs(deployment.RuleNextRevisionNumber)),
-		)
+			k.claim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back",
+				workload.ExpectFinalText(ReplicaSetStateSeries(v), recreationWindow, controlled), adoption),
+			k.NewClaim("old-revision-"+v, "with the revision that it had",
+				workload.ExpectFinalValue(workload.RevisionSeries(v), recreationWindow, i+1), deployment.RuleNextRevisionNumber))
 	}
-	return append(out, sequenceClaim("old-pods", "and no pod is created or deleted for that", workload.SeriesExistingPods,
-		judge.IntsToValues(n), recreationWindow,
-		append(k.sources(manage), k.SourceRefs(deployment.RuleFindNewReplicaSet)...)))
+	return append(out, judge.Claim{ID: "old-pods", Sentence: "and no pod is created or deleted for that",
+		Basis: append(k.sources(manage), k.SourceRefs(deployment.RuleFindNewReplicaSet)...),
+		Check: workload.ExpectValues(workload.SeriesExistingPods, recreationWindow, n)})
 }
 
 func (k claimBuilder) lifecycleTable() judge.Table {
 	t := judge.Table{Title: "states after the deletion, propagation " + k.p.DeletionPropagation, Head: []string{"object", "states"}}
-	rows := map[string]string{SeriesDeploymentState: "Deployment"}
+	t.Rows = [][]string{{"Deployment", strings.Join(k.p.states(SeriesDeploymentState), " → ")}}
 	for _, v := range k.Versions {
-		rows[ReplicaSetStateSeries(v)] = "ReplicaSet of " + v
-	}
-	for _, of := range []string{SeriesDeploymentState, ReplicaSetStateSeries(workload.V1), ReplicaSetStateSeries(workload.V2)} {
-		text := ""
-		for i, s := range k.p.states(of) {
-			if i > 0 {
-				text += " → "
-			}
-			text += s
-		}
-		t.Rows = append(t.Rows, []string{rows[of], text})
+		t.Rows = append(t.Rows, []string{"ReplicaSet of " + v, strings.Join(k.p.states(ReplicaSetStateSeries(v)), " → ")})
 	}
 	return t
 }

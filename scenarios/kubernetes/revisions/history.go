@@ -30,12 +30,7 @@ func (p *Params) history() history {
 		h.end.ApplyTemplate(v)
 		h.rollout("apply " + v)
 	}
-	to := 0
-	if p.Action == ActionUndoTo {
-		to = p.ToRevision
-	}
-	err := h.end.UndoTo(to)
-	if err != nil {
+	if err := h.end.UndoTo(p.undoTarget()); err != nil {
 		h.kubectlOutput = err.Error()
 		h.note("undo refused", nil)
 		return h
@@ -43,6 +38,14 @@ func (p *Params) history() history {
 	h.kubectlOutput = rolledBackMessage
 	h.rollout("undo")
 	return h
+}
+
+// undoTarget returns the value of kubectl's --to-revision flag, where 0 is the previous revision.
+func (p *Params) undoTarget() int {
+	if p.Action == ActionUndoTo {
+		return p.ToRevision
+	}
+	return 0
 }
 
 // rollout records the revisions at the start and at the end of a rollout.
@@ -78,11 +81,9 @@ func (h history) removed(n int) []string {
 func (h history) numbers(version string) []int {
 	out := []int{0}
 	for _, r := range h.rows {
-		if n := r.number(version); n != out[len(out)-1] {
-			out = append(out, n)
-		}
+		out = append(out, r.number(version))
 	}
-	return out
+	return slices.Compact(out)
 }
 
 // deploymentRevisions returns the Deployment's successive revision numbers.

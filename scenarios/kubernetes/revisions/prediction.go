@@ -13,11 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// FullWindow starts when the Deployment is created. UpdateWindow starts after the first rollout.
-var (
-	FullWindow   = series.Window{FirstStep: workload.StepDeploy, LastStep: workload.StepQuietPeriod}
-	UpdateWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
-)
+// FullWindow is the part of a run from the Deployment's creation to the end of the quiet period.
+var FullWindow = series.Window{FirstStep: workload.StepDeploy, LastStep: workload.StepQuietPeriod}
 
 // claimBuilder builds the claims of the revisions scenario.
 type claimBuilder struct {
@@ -43,108 +40,75 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	return out, nil
 }
 
+// claim returns a claim that cites the given locations in the Kubernetes source.
+func (k claimBuilder) claim(id, sentence string, check judge.Check, of ...source) judge.Claim {
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.sources(of...), Check: check}
+}
+
 // sources formats the source locations for the modelled Kubernetes version.
 func (k claimBuilder) sources(of ...source) []string { return sources(k.Rules.Group, of...) }
-
-// sequenceClaim claims that a series takes exactly these values, in order.
-func sequenceClaim(id, sentence, of string, want []series.Value, window series.Window, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis,
-		Check: judge.SequenceCheck{SeriesName: of, ExpectedValues: want, Window: window}}
-}
-
-// finalValueClaim claims the value of a series at the end of a window.
-func finalValueClaim(id, sentence, of string, want series.Value, window series.Window, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis,
-		Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: want, Window: window}}
-}
-
-// withFormat returns c with its values formatted for display.
-func withFormat(words func(string) string, c judge.Claim) judge.Claim {
-	c.Check = workload.FormattedCheck{Check: c.Check, Format: words}
-	return c
-}
-
-// maxValueClaim claims the maximum value of a series.
-func maxValueClaim(id, sentence, of string, want int, unit string, window series.Window, basis []string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: judge.BoundCheck{
-		SeriesName: of, Extreme: judge.Highest, Low: float64(want), High: float64(want), Unit: unit, Window: window,
-	}}
-}
-
-func texts(of ...string) []series.Value {
-	var out []series.Value
-	for _, s := range of {
-		out = append(out, series.Text(s))
-	}
-	return out
-}
 
 // addUndoClaims claims the revision numbers, the remaining ReplicaSets and kubectl's message.
 func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 	h := k.p.history()
-	out.Claims = append(out.Claims, sequenceClaim("answer", "what kubectl rollout undo says", SeriesKubectlOutput, texts(h.kubectlOutput),
-		series.Window{FirstStep: StepUndo, LastStep: StepUndo}, []string{refRollback, refSelectRevision, refSkipRollback}))
+	out.Claims = append(out.Claims, judge.Claim{
+		ID: "answer", Sentence: "what kubectl rollout undo says", Basis: []string{refRollback, refSelectRevision, refSkipRollback},
+		Check: workload.ExpectTexts(SeriesKubectlOutput, workload.StepWindow(StepUndo), h.kubectlOutput),
+	})
 	out.Claims = append(out.Claims, k.revisionClaims(h)...)
 	out.Claims = append(out.Claims, k.cleanupClaims(h)...)
-	out.Claims = append(out.Claims, k.ScalingStepsClaim(UpdateWindow, 1))
+	out.Claims = append(out.Claims, k.ScalingStepsClaim(workload.UpdateWindow, 1))
 	current := h.current()
-	out.Claims = append(out.Claims, k.FinalStateClaims(current.Template, k.p.Replicas, current.Number, UpdateWindow)...)
+	out.Claims = append(out.Claims, k.FinalStateClaims(current.Template, k.p.Replicas, current.Number, workload.UpdateWindow)...)
 	out.Tables = append(out.Tables, table(h))
 }
 
 // revisionClaims claims that a reused template gets the next revision number and loses its old one.
-func (k claimBuilder) revisionClaims(h history) []judge.Claim {
-	var out []judge.Claim
+func (k claimBuilder) revisionClaims(h history) (out []judge.Claim) {
 	for _, v := range k.Versions {
-		out = append(out, sequenceClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
-			workload.RevisionSeries(v), judge.IntsToValues(h.numbers(v)...), FullWindow,
-			k.SourceRefs(deployment.RuleNextRevisionNumber, deployment.RuleRevisionHistoryLimit)))
+		out = append(out, k.NewClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
+			workload.ExpectValues(workload.RevisionSeries(v), FullWindow, h.numbers(v)...),
+			deployment.RuleNextRevisionNumber, deployment.RuleRevisionHistoryLimit))
 	}
-	var newest []string
-	for _, n := range h.deploymentRevisions() {
-		newest = append(newest, strconv.Itoa(n))
-	}
-	out = append(out, sequenceClaim("revisions", "the Deployment has exactly these revisions", workload.SeriesRevision,
-		texts(newest...), FullWindow,
-		k.SourceRefs(deployment.RuleNextRevisionNumber)))
+	out = append(out, k.NewClaim("revisions", "the Deployment has exactly these revisions",
+		workload.ExpectTexts(workload.SeriesRevision, FullWindow, toStrings(h.deploymentRevisions())...), deployment.RuleNextRevisionNumber))
 	for _, r := range h.end.Revisions() {
 		if len(r.PreviousNumbers) > 0 {
-			out = append(out, finalValueClaim("past-"+r.Template,
+			numbers := strings.Join(toStrings(r.PreviousNumbers), ",")
+			out = append(out, k.claim("past-"+r.Template,
 				"the numbers that the ReplicaSet of "+r.Template+" had before are kept in its annotation revision-history",
-				RevisionHistorySeries(r.Template), series.Text(join(r.PreviousNumbers)), FullWindow, k.sources(past)))
+				workload.ExpectFinalText(RevisionHistorySeries(r.Template), FullWindow, numbers), past))
 		}
 	}
 	return out
 }
 
-func join(numbers []int) string {
-	var out []string
+func toStrings(numbers []int) (out []string) {
 	for _, n := range numbers {
 		out = append(out, strconv.Itoa(n))
 	}
-	return strings.Join(out, ",")
+	return out
 }
 
 // cleanupClaims claims which ReplicaSets remain, how many exist at once, and that the current one
 // is never deleted.
 func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 	cleanup := append(k.SourceRefs(deployment.RuleRevisionHistoryLimit), k.sources(byRevision, afterRollout)...)
-	left := h.end.Revisions()
 	var out []judge.Claim
 	for _, v := range k.Versions {
-		n := 0
-		if slices.ContainsFunc(left, func(r deployment.Revision) bool { return r.Template == v }) {
-			n = 1
-		}
-		out = append(out, withFormat(workload.FormatBool("removed", "kept"), finalValueClaim("kept-"+v,
-			fmt.Sprintf("what becomes of the ReplicaSet of %s, with a limit of %d old ones", v, k.p.RevisionHistoryLimit),
-			workload.ReplicaSetCountSeries(v), series.Number(float64(n)), FullWindow, cleanup)))
+		count := min(1, h.rows[len(h.rows)-1].number(v))
+		out = append(out, judge.Claim{
+			ID: "kept-" + v, Basis: cleanup,
+			Sentence: fmt.Sprintf("what becomes of the ReplicaSet of %s, with a limit of %d old ones", v, k.p.RevisionHistoryLimit),
+			Check: workload.FormattedCheck{Check: workload.ExpectFinalValue(workload.ReplicaSetCountSeries(v), FullWindow, count),
+				Format: workload.FormatBool("removed", "kept")},
+		})
 	}
-	return append(out,
-		maxValueClaim("most-kept", "ReplicaSets at the same time: the old ones of the limit, the one that is left and the new one",
-			SeriesReplicaSetCount, h.maxReplicaSets(), "ReplicaSets", FullWindow, cleanup),
-		k.currentReplicaSetClaim(),
-	)
+	peak := workload.ExpectPeakPods(SeriesReplicaSetCount, FullWindow, h.maxReplicaSets(), h.maxReplicaSets())
+	peak.Unit = "ReplicaSets"
+	return append(out, judge.Claim{ID: "most-kept", Basis: cleanup, Check: peak,
+		Sentence: "ReplicaSets at the same time: the old ones of the limit, the one that is left and the new one",
+	}, k.currentReplicaSetClaim())
 }
 
 // currentReplicaSetClaim claims that a ReplicaSet is not deleted while it matches the Deployment's

@@ -72,11 +72,7 @@ func (run *scriptRun) settle(version string, removed []string) workload.Action {
 // runUndo undoes the rollout and records the message that kubectl would print, even if that is an
 // error.
 func (run *scriptRun) runUndo(ctx context.Context) error {
-	to := 0
-	if run.p.Action == ActionUndoTo {
-		to = run.p.ToRevision
-	}
-	output, err := run.Undo(ctx, to)
+	output, err := run.Undo(ctx, run.p.undoTarget())
 	switch {
 	case errors.Is(err, deployment.ErrNoHistory), errors.Is(err, deployment.ErrRevisionNotFound):
 		output = err.Error()

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/recording/series"
-	"reckon.dev/reckon/harness/scenario/driver"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -64,7 +63,7 @@ func definitions(versions []string) []series.Definition {
 	for _, role := range []string{RoleWithoutTemplateHash, RoleOwnerless, RoleReleased} {
 		defs = append(defs,
 			count(NonTerminatingPodsSeries(role), role+" pods that do not terminate", workload.ResourcePods,
-				func(v *series.ObjectView) bool { return alive(v) && hasRole(v, role) }),
+				func(v *series.ObjectView) bool { return workload.IsNotTerminating(v) && hasRole(v, role) }),
 			count(OwnedPodsSeries(role), role+" pods that a ReplicaSet controls", workload.ResourcePods,
 				func(v *series.ObjectView) bool { return isOwned(v) && hasRole(v, role) }),
 		)
@@ -74,10 +73,9 @@ func definitions(versions []string) []series.Definition {
 		sets = append(sets, workload.ReplicaSetCountSeries(version))
 		defs = append(defs, defineReplicaSetState(version), defineRevisionHistory(version))
 	}
-	return append(defs, series.Definition{Name: SeriesReplicaSetCount, Unit: "ReplicaSets", Description: "ReplicaSets of all versions",
-		Derive: &series.Derived{
-			Inputs: sets, Value: sum,
-		}})
+	total := workload.DefinePodSum(SeriesReplicaSetCount, "ReplicaSets of all versions", sets)
+	total.Unit = "ReplicaSets"
+	return append(defs, total)
 }
 
 func defineReplicaSetState(version string) series.Definition {
@@ -87,7 +85,7 @@ func defineReplicaSetState(version string) series.Definition {
 			if isControlledBy(v, "Deployment") {
 				state = controlled
 			}
-			return state, v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+			return state, workload.TemplateVersion(v) == version
 		})
 }
 
@@ -96,7 +94,7 @@ func defineRevisionHistory(version string) series.Definition {
 		Object: &series.FromObject{
 			Resource: workload.ResourceReplicaSets, Value: func(v *series.ObjectView) (series.Value, bool) {
 				past := v.Metadata.Annotations[revisionHistoryAnnotation]
-				return series.Text(past), past != "" && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+				return series.Text(past), past != "" && workload.TemplateVersion(v) == version
 			},
 		}}
 }
@@ -123,10 +121,10 @@ func count(name, doc, resource string, counts func(*series.ObjectView) bool) ser
 		}}}
 }
 
-func alive(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp == "" }
-
 // isOwned reports whether a pod is controlled by a ReplicaSet and is not terminating.
-func isOwned(v *series.ObjectView) bool { return alive(v) && isControlledBy(v, "ReplicaSet") }
+func isOwned(v *series.ObjectView) bool {
+	return workload.IsNotTerminating(v) && isControlledBy(v, "ReplicaSet")
+}
 
 // isCreatedByReplicaSet reports whether a pod is owned and was neither created nor modified by the
 // script.
@@ -142,12 +140,4 @@ func isControlledBy(v *series.ObjectView, kind string) bool {
 		}
 	}
 	return false
-}
-
-func sum(in []float64) float64 {
-	total := 0.0
-	for _, v := range in {
-		total += v
-	}
-	return total
 }

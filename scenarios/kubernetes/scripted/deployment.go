@@ -20,12 +20,10 @@ var DeploymentScenario = define(scenario.Definition[*deploymentParams]{
 	Name:    "deployment",
 	Summary: "any script on any Deployment: updates that fail, roll backs and scaling, in the order that you give",
 
-	Defaults: defaultdeploymentParams,
+	Defaults: func() *deploymentParams {
+		return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(MoveUpdateToUnreadyVersion, "scale 15", MoveRollBack)}
+	},
 })
-
-func defaultdeploymentParams() *deploymentParams {
-	return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(MoveUpdateToUnreadyVersion, "scale 15", MoveRollBack)}
-}
 
 type deploymentParams struct {
 	workload.DeploymentParams

@@ -32,11 +32,9 @@ func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error)
 	}
 	out.Claims = append(out.Claims,
 		workload.StaysUnchangedClaim(podCountsCheck{want: c.podCounts()}.Series(), p.scriptParams().QuietPeriod.AsTimeDuration()))
-	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.OutageDefinition(), series.Definition{
-		Name: workload.SeriesAvailabilityShortfall, Unit: "pods", Description: "ready pods that are missing below the lower fence",
-		Derive: &series.Derived{Inputs: []string{workload.SeriesReadyPods},
-			Value: func(in []float64) float64 { return max(0, float64(floor)-in[0]) }},
-	})
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.OutageDefinition(),
+		workload.DefinePodsBelow(workload.SeriesAvailabilityShortfall, "ready pods that are missing below the lower fence",
+			workload.SeriesReadyPods, floor))
 	guard := func(id string, worst int) judge.Guard {
 		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
 			Limit: judge.LimitOf(in.Guards, id, 0), Expected: new(float64(max(0, worst))), Window: all}
@@ -45,7 +43,11 @@ func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error)
 	if last := c.phaseFromEnd(0); last.isStuck() {
 		out.Notes = append(out.Notes, "stuck: "+last.describeStuck())
 	}
-	out.Chart = c.chart(all)
+	out.Chart = judge.Chart{Window: all, Panels: []judge.Panel{
+		workload.PodsByVersionPanel("ready", c.versions, workload.ReadyPodsSeries,
+			judge.Line{Series: workload.SeriesReadyPods, Label: "total"}),
+		workload.PodsByVersionPanel("pods that exist", c.versions, workload.NonTerminatingPodsSeries),
+	}}
 	return out, nil
 }
 
@@ -63,20 +65,10 @@ func (l phase) claims(i int) []judge.Claim {
 	basis := []string{l.source.String()}
 	return []judge.Claim{
 		{ID: id + "-answer", Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
-			Basis: basis, Check: podCountsCheck{l.afterMove, series.Window{FirstStep: steps.FirstStep, LastStep: steps.FirstStep}}},
+			Basis: basis, Check: podCountsCheck{l.afterMove, workload.StepWindow(steps.FirstStep)}},
 		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis,
 			Check: podCountsCheck{l.settled, steps}},
 	}
-}
-
-func (c *simulation) chart(all series.Window) judge.Chart {
-	ready, live := judge.Panel{Title: "ready", Unit: "pods"}, judge.Panel{Title: "pods that exist", Unit: "pods"}
-	for _, v := range c.versions {
-		ready.Lines = append(ready.Lines, judge.Line{Series: workload.ReadyPodsSeries(v), Label: v})
-		live.Lines = append(live.Lines, judge.Line{Series: workload.NonTerminatingPodsSeries(v), Label: v})
-	}
-	ready.Lines = append(ready.Lines, judge.Line{Series: workload.SeriesReadyPods, Label: "total"})
-	return judge.Chart{Window: all, Panels: []judge.Panel{ready, live}}
 }
 
 // podCountsCheck checks the ready and existing pods of each version at the end of a window.
@@ -102,7 +94,7 @@ func (p podCountsCheck) Eval(set *series.Set) (out judge.Finding, err error) {
 		if i%2 == 1 {
 			want, into = p.want[i/2].live, &got[i/2].live
 		}
-		one, err := judge.FinalValueCheck{SeriesName: name, ExpectedValue: series.Number(float64(want)), Window: p.window}.Eval(set)
+		one, err := workload.ExpectFinalValue(name, p.window, want).Eval(set)
 		if err != nil || one.Status != judge.StatusHeld && one.Status != judge.StatusBroken {
 			return one, err
 		}

@@ -22,12 +22,10 @@ var StatefulSetScenario = define(scenario.Definition[*statefulParams]{
 	Name:    "statefulset",
 	Summary: "any script on any StatefulSet: updates that fail, roll backs, scaling, partitions and deleted pods",
 
-	Defaults: defaultstatefulParams,
+	Defaults: func() *statefulParams {
+		return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(MoveUpdateToUnreadyVersion, MoveRollBack, "delete 2")}
+	},
 })
-
-func defaultstatefulParams() *statefulParams {
-	return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(MoveUpdateToUnreadyVersion, MoveRollBack, "delete 2")}
-}
 
 // maxOrdinals leaves room to scale up the largest StatefulSet that the parameters allow.
 const maxOrdinals = 100

@@ -2,8 +2,7 @@ package statefulsetpartition
 
 import (
 	"fmt"
-	"math"
-	"strings"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
@@ -16,10 +15,7 @@ import (
 // reconcile deletes from the highest ordinal down, and only after the unavailable pods are back.
 func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	going := k.sim.deletionOrder()
-	of := make([]string, k.Replicas)
-	for i := range of {
-		of[i] = workload.OrdinalHasLivePodSeries(i)
-	}
+	of := k.seriesOfOrdinals(workload.OrdinalHasLivePodSeries)
 	sentence := "pods leave in exactly this order: no other is possible"
 	if k.sim.needsManualDelete {
 		sentence += fmt.Sprintf("; the second time that %d leaves is by hand", k.NeverReadyOrdinal)
@@ -29,7 +25,7 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 		Basis: k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.StatePath{
 			SeriesNames: of, ModelDescription: formatOrdinals(going), Want: judge.IntsToValues(going...),
-			MinTransitions: 2 * len(going), Window: ClaimWindow,
+			MinTransitions: 2 * len(going), Window: workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return (&deletionOrderChecker{want: going}).next },
 			Describe: func(states [][]series.Value) (string, []series.Value) {
 				deleted := deletedOrdinals(states)
@@ -39,12 +35,20 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	}
 }
 
+// seriesOfOrdinals returns the name of one time series for each ordinal of the StatefulSet.
+func (p *Params) seriesOfOrdinals(name func(ordinal int) string) (out []string) {
+	for i := range p.Replicas {
+		out = append(out, name(i))
+	}
+	return out
+}
+
 // formatOrdinals formats a sequence of deleted ordinals.
 func formatOrdinals(of []int) string {
 	if len(of) == 0 {
 		return "no pod leaves"
 	}
-	return "leaving: " + strings.Trim(strings.ReplaceAll(fmt.Sprint(of), " ", " → "), "[]")
+	return "leaving: " + workload.FormatSequence(of)
 }
 
 // ordinalClaims claims the sequence of pod versions at each ordinal.
@@ -61,7 +65,7 @@ func (k claimBuilder) ordinalClaims() []judge.Claim {
 		out = append(out, judge.Claim{
 			ID: fmt.Sprintf("ordinal-%d", i), Sentence: fmt.Sprintf("the pods there are at ordinal %d, one after the other", i),
 			Basis: k.basis(statefulset.RuleRevisionForNewPod, statefulset.RulePartition, statefulset.RuleReuseEqualRevision),
-			Check: judge.SequenceCheck{SeriesName: workload.OrdinalVersionSeries(i), ExpectedValues: want, Window: ClaimWindow},
+			Check: judge.SequenceCheck{SeriesName: workload.OrdinalVersionSeries(i), ExpectedValues: want, Window: workload.UpdateWindow},
 		})
 	}
 	return out
@@ -98,17 +102,13 @@ func (k claimBuilder) partitionClaims() []judge.Claim {
 		}
 		window := k.firstPhaseWindow()
 		if i > 0 || k.lowestPartition() >= n {
-			window = ClaimWindow
+			window = workload.UpdateWindow
 		}
 		if i > 0 {
 			c.ID, c.Sentence = "below-both", fmt.Sprintf("no pod below ordinal %d is touched at all", n)
 		}
-		c.Check = workload.FormattedCheck{
-			Check: judge.AlwaysHoldsCheck{Cond: judge.Cond{Series: workload.PodsBelowPartitionSeries(n), Op: judge.Equal,
-				Value: series.Number(float64(n))},
-				Window: window},
-			Format: workload.FormatAlways("untouched", fmt.Sprintf("%%s of %d left", n)),
-		}
+		c.Check = workload.ExpectAlways(workload.SeriesEquals(workload.PodsBelowPartitionSeries(n), n), window,
+			"untouched", fmt.Sprintf("%%s of %d left", n))
 		out = append(out, c)
 	}
 	return out
@@ -121,17 +121,12 @@ const minOverlapStartup = 200 * time.Millisecond
 // minReadyClaim claims the minimum number of ready pods. With a very short startup time it claims
 // only a lower bound, because one pod may be back before the next is deleted.
 func (k claimBuilder) minReadyClaim() judge.Claim {
-	lower := float64(k.sim.trace.MinReady())
-	high := lower
-	if k.PodStartupTime.AsTimeDuration() < minOverlapStartup {
-		high = math.Inf(1)
-	}
+	lower, isExact := k.sim.trace.MinReady(), k.PodStartupTime.AsTimeDuration() >= minOverlapStartup
 	return judge.Claim{
-		ID: "least-ready", Sentence: fmt.Sprintf("at worst %g of %d pods are ready", lower, k.Replicas),
+		ID: "least-ready", Sentence: fmt.Sprintf("at worst %d of %d pods are ready", lower, k.Replicas),
 		Basis: k.basis(statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailableScope, statefulset.RuleMaxUnavailable,
 			statefulset.RuleMaxUnavailableFeatureGate, statefulset.RuleDropMaxUnavailableField),
-		Check: judge.BoundCheck{SeriesName: workload.SeriesReadyPods, Extreme: judge.Lowest, Low: lower,
-			High: high, Unit: "pods", Window: ClaimWindow},
+		Check: workload.ExpectMinPods(workload.SeriesReadyPods, workload.UpdateWindow, lower, isExact),
 	}
 }
 
@@ -141,27 +136,21 @@ func (k claimBuilder) noSurgeClaim() judge.Claim {
 	return judge.Claim{
 		ID: "no-surge", Sentence: "the status never counts more pods than there are replicas",
 		Basis: k.basis(statefulset.RuleCreateMissingPod),
-		Check: judge.BoundCheck{
-			SeriesName: workload.SeriesStatusReplicas, Extreme: judge.Highest, Low: float64(k.Replicas), High: float64(k.Replicas),
-			Unit: "pods", Window: ClaimWindow,
-		},
+		Check: workload.ExpectPeakPods(workload.SeriesStatusReplicas, workload.UpdateWindow, k.Replicas, k.Replicas),
 	}
 }
 
 // controllerActionsClaim claims that every pod creation and deletion is one that the controller
 // would make, given a state that it could have observed.
 func (k claimBuilder) controllerActionsClaim() judge.Claim {
-	of := append([]string{}, statefulSetSeries...)
-	for i := range k.Replicas {
-		of = append(of, workload.OrdinalPodStateSeries(i))
-	}
+	of := slices.Concat(statefulSetSeries, k.seriesOfOrdinals(workload.OrdinalPodStateSeries))
 	return judge.Claim{
 		ID: "moves", Sentence: "every pod that is made or deleted is a move of the controller, from a state that it can have seen",
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleCreateMissingPod, statefulset.RuleRevisionForNewPod,
 			statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.StatePath{
 			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: 3 * len(k.sim.deletionOrder()),
-			Window:       ClaimWindow,
+			Window:       workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return newActionChecker(k.rules, k.spec, k.Replicas).next },
 			Describe:     summarizeActions,
 		},
@@ -178,29 +167,24 @@ func (k claimBuilder) maxUnavailableClaim() judge.Claim {
 	return judge.Claim{
 		ID: "max-unavailable", Sentence: "maxUnavailable as the API server stored it",
 		Basis: k.basis(statefulset.RuleDropMaxUnavailableField, statefulset.RuleMaxUnavailableFeatureGate),
-		Check: judge.FinalValueCheck{SeriesName: workload.SeriesStoredMaxUnavailable, ExpectedValue: series.Text(want),
-			Window: ClaimWindow},
+		Check: workload.ExpectFinalText(workload.SeriesStoredMaxUnavailable, workload.UpdateWindow, want),
 	}
 }
 
 // statusClaims claims the StatefulSet's status at the end of a window.
 func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) []judge.Claim {
-	final := func(what, sentence, of string, want float64, words func(string) string, rules ...statefulset.Rule) judge.Claim {
+	final := func(what, sentence, of string, want int, words func(string) string, rules ...statefulset.Rule) judge.Claim {
 		return judge.Claim{
 			ID: id + "-" + what, Sentence: sentence, Basis: k.basis(rules...),
-			Check: workload.FormattedCheck{Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: series.Number(want), Window: window},
-				Format: words},
+			Check: workload.FormattedCheck{Check: workload.ExpectFinalValue(of, window, want), Format: words},
 		}
 	}
-	completed := 0.0
-	if s.completed() {
-		completed = 1
-	}
+	completed := int(workload.BoolValue(s.completed()).Num)
 	return []judge.Claim{
 		final("observed", "the controller has seen the spec", workload.SeriesSpecObserved, 1, workload.FormatYesNo,
 			statefulset.RuleObservedGeneration),
 		final("updated", "pods at the template's revision, by the status", workload.SeriesUpdatedReplicas,
-			float64(s.updated()), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleCompleteRollingUpdate),
+			s.updated(), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleCompleteRollingUpdate),
 		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.SeriesUpdateCompleted,
 			completed, workload.FormatYesNo, statefulset.RuleCompleteRollingUpdate, statefulset.RuleReuseEqualRevision),
 	}
@@ -212,8 +196,8 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 	at := func(id, sentence string, s snapshot, window series.Window) judge.Claim {
 		return judge.Claim{
 			ID: id, Sentence: sentence, Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
-			Check: judge.FinalValueCheck{SeriesName: workload.OrdinalPodStateSeries(k.NeverReadyOrdinal),
-				ExpectedValue: series.Text(s.pods[k.NeverReadyOrdinal].String()), Window: window},
+			Check: workload.ExpectFinalText(workload.OrdinalPodStateSeries(k.NeverReadyOrdinal), window,
+				s.pods[k.NeverReadyOrdinal].String()),
 		}
 	}
 	out := []judge.Claim{
@@ -223,18 +207,14 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 	if !k.sim.needsManualDelete {
 		return out
 	}
-	var pods []string
-	for i := range k.Replicas {
-		pods = append(pods, workload.OrdinalPodStateSeries(i))
-	}
+	pods := k.seriesOfOrdinals(workload.OrdinalPodStateSeries)
 	return append(out, judge.Claim{
 		ID: "rollback-quiet", Sentence: "rolling the template back replaces nothing: the pod that is not ready must be deleted by hand",
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.NoChangeCheck{
 			SeriesNames: pods, MinQuietDuration: k.QuietPeriod.AsTimeDuration(), Window: rolledBack,
 			LivenessProof: &judge.LivenessProof{ // recreating the pod proves that the controller was alive
-				Cond: judge.Cond{Series: workload.OrdinalVersionSeries(k.NeverReadyOrdinal), Op: judge.Equal,
-					Value: series.Text(workload.V1)},
+				Cond:   workload.SeriesEqualsText(workload.OrdinalVersionSeries(k.NeverReadyOrdinal), workload.V1),
 				Window: series.Window{FirstStep: StepDeleteStuckPod, LastStep: workload.StepSettle},
 			},
 		},
@@ -244,8 +224,6 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 // steadyStateClaim claims that nothing changes after the script, while the controller is alive.
 func (k claimBuilder) steadyStateClaim() judge.Claim {
 	of := []string{workload.SeriesUpdateCompleted, workload.SeriesUpdatedReplicas, workload.SeriesStatusReplicas}
-	for i := range k.Replicas {
-		of = append(of, workload.OrdinalPodStateSeries(i))
-	}
+	of = append(of, k.seriesOfOrdinals(workload.OrdinalPodStateSeries)...)
 	return workload.StaysUnchangedClaim(of, k.QuietPeriod.AsTimeDuration())
 }

@@ -3,7 +3,6 @@ package statefulsetpartition
 import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/statefulset"
-	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -15,18 +14,10 @@ var guardDescriptions = map[string]string{
 	UnreadyGuard: "pods of the set that are not ready at once; by default 1, which is what an update of one pod at a time costs",
 }
 
-func unready() series.Definition {
-	return series.Definition{Name: UnreadyGuard, Unit: "pods", Description: "pods of the set that are missing or not ready",
-		Derive: &series.Derived{
-			Inputs: []string{workload.SeriesSpecReplicas, workload.SeriesReadyPods},
-			Value:  func(in []float64) float64 { return max(0, in[0]-in[1]) },
-		}}
-}
-
 func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 	g := judge.Guard{
 		ID: UnreadyGuard, Sentence: guardDescriptions[UnreadyGuard], Series: UnreadyGuard,
-		Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: ClaimWindow,
+		Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: workload.UpdateWindow,
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailable)...),
 	}
 	// With a short startup time, one pod may be back before the next is deleted.

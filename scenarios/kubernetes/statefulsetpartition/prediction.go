@@ -10,9 +10,6 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// ClaimWindow is the part of a run that the claims cover: from the update to the quiet period.
-var ClaimWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod}
-
 // claimBuilder builds the claims from one run of the model.
 type claimBuilder struct {
 	*Params
@@ -29,7 +26,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	k := claimBuilder{p, rules, spec, p.simulate(rules, spec, settleInOrder), workload.StoresMaxUnavailable(in.Versions)}
 	out := p.BasePrediction(in.Versions)
 	out.SeriesDefinitions = append(workload.StatefulSetDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2),
-		unready())
+		workload.DefineMissingPods(UnreadyGuard, "pods of the set that are missing or not ready", workload.SeriesReadyPods))
 	out.Chart, out.Tables = chart(), []judge.Table{k.table()}
 	if p.Replicas > 0 { // without pods there is no series of pods
 		out.Claims = append(out.Claims, k.deletionOrderClaim())
@@ -46,7 +43,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	if p.NeverReadyOrdinal != NotSet {
 		out.Claims = append(out.Claims, k.stuckPodClaims()...)
 	}
-	out.Claims = append(out.Claims, k.statusClaims("final", ClaimWindow, k.sim.final)...)
+	out.Claims = append(out.Claims, k.statusClaims("final", workload.UpdateWindow, k.sim.final)...)
 	out.Claims = append(out.Claims, k.steadyStateClaim())
 	return out, nil
 }
@@ -79,23 +76,16 @@ func (k claimBuilder) firstPhaseWindow() series.Window {
 }
 
 func chart() judge.Chart {
-	return judge.Chart{
-		Window: series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepQuietPeriod},
-		Panels: []judge.Panel{
-			{Title: "ready", Unit: "pods", Lines: []judge.Line{
-				{Series: workload.ReadyPodsSeries(workload.V1), Label: "v1"}, {Series: workload.ReadyPodsSeries(workload.V2), Label: "v2"},
-				{Series: workload.SeriesReadyPods, Label: "total"},
-			}},
-			{Title: "live", Unit: "pods", Lines: []judge.Line{
-				{Series: workload.NonTerminatingPodsSeries(workload.V1), Label: "v1"},
-				{Series: workload.NonTerminatingPodsSeries(workload.V2), Label: "v2"},
-				{Series: workload.SeriesExistingPods, Label: "existing"},
-			}},
-			{Title: "status", Unit: "pods",
-				Lines: []judge.Line{{Series: workload.SeriesUpdatedReplicas, Label: "updatedReplicas"},
-					{Series: workload.SeriesPartition, Label: "partition"}}},
-		},
-	}
+	versions := []string{workload.V1, workload.V2}
+	return judge.Chart{Window: workload.UpdateWindow, Panels: []judge.Panel{
+		workload.PodsByVersionPanel("ready", versions, workload.ReadyPodsSeries,
+			judge.Line{Series: workload.SeriesReadyPods, Label: "total"}),
+		workload.PodsByVersionPanel("live", versions, workload.NonTerminatingPodsSeries,
+			judge.Line{Series: workload.SeriesExistingPods, Label: "existing"}),
+		{Title: "status", Unit: "pods", Lines: []judge.Line{
+			{Series: workload.SeriesUpdatedReplicas, Label: "updatedReplicas"}, {Series: workload.SeriesPartition, Label: "partition"},
+		}},
+	}}
 }
 
 // table shows the model's run, with one row per event.

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -30,21 +29,19 @@ type ClaimBuilder struct {
 // NewClaimBuilder returns a builder that uses the model for the run's kube-controller-manager
 // version.
 func NewClaimBuilder(d DeploymentParams, in scenario.Input, versions ...string) ClaimBuilder {
-	version := scenario.ControllerManagerVersion(in.Versions)
-	rules, _ := deployment.RulesFor(version)
+	rules, _ := deployment.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	return ClaimBuilder{Deployment: d, Versions: versions, Rules: rules, on: in.Capabilities}
 }
 
 // BasePrediction returns a prediction with the model name, series definitions and chart, but no
 // claims.
 func (k ClaimBuilder) BasePrediction() judge.Prediction {
-	out := judge.Prediction{
+	return judge.Prediction{
 		Model:             "deployment " + string(k.Rules.Group),
 		SeriesDefinitions: DeploymentSeriesDefinitions(k.Versions...),
 		Chart:             k.chart(),
+		Notes:             k.Deployment.Origin.PredictionNotes(),
 	}
-	out.Notes = k.Deployment.Origin.PredictionNotes()
-	return out
 }
 
 // SourceRefs returns the Kubernetes source locations of the rules in the modelled version.
@@ -58,21 +55,16 @@ func (k ClaimBuilder) SourceRefs(rules ...deployment.Rule) []string {
 	return out
 }
 
-// bound claims that the minimum or maximum of a series lies between low and high.
-func (k ClaimBuilder) bound(id, sentence, of string, extreme judge.Extreme, low, high float64, window series.Window,
-	rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{
-		ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...),
-		Check: judge.BoundCheck{SeriesName: of, Extreme: extreme, Low: low, High: high, Unit: "pods", Window: window},
-	}
+// NewClaim returns a claim that cites the Kubernetes source locations of the given model rules.
+func (k ClaimBuilder) NewClaim(id, sentence string, check judge.Check, rules ...deployment.Rule) judge.Claim {
+	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: check}
 }
 
 // MaxPodsClaim claims that the sum of spec.replicas over all ReplicaSets never exceeds upper.
 func (k ClaimBuilder) MaxPodsClaim(upper int, window series.Window) judge.Claim {
-	return k.bound("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
-		SeriesTotalDesiredPods, judge.Highest, float64(k.Deployment.Replicas), float64(upper), window,
-		deployment.RuleSurgeUnavailableRounding,
-		deployment.RuleNewReplicaSetSize)
+	return k.NewClaim("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
+		ExpectPeakPods(SeriesTotalDesiredPods, window, k.Deployment.Replicas, upper),
+		deployment.RuleSurgeUnavailableRounding, deployment.RuleNewReplicaSetSize)
 }
 
 // MinAvailableClaims claims that the number of available pods never falls below lower, according to
@@ -82,13 +74,12 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 		return nil
 	}
 	return []judge.Claim{
-		k.bound("floor", fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", lower),
-			SeriesAvailablePods, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleSurgeUnavailableRounding,
-			deployment.RuleScaleDownOldReplicaSets),
-		k.bound("floor-pods", fmt.Sprintf("never fewer than %d pods are ready", lower),
-			SeriesReadyPods, judge.Lowest, float64(lower), math.Inf(1), window, deployment.RuleSurgeUnavailableRounding,
-			deployment.RuleScaleDownOldReplicaSets,
-			deployment.RulePodDeletionOrder),
+		k.NewClaim("floor", fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", lower),
+			ExpectMinPods(SeriesAvailablePods, window, lower, false),
+			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
+		k.NewClaim("floor-pods", fmt.Sprintf("never fewer than %d pods are ready", lower),
+			ExpectMinPods(SeriesReadyPods, window, lower, false),
+			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets, deployment.RulePodDeletionOrder),
 	}
 }
 
@@ -97,18 +88,18 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 // Only Recreate waits for terminating pods, and only until their containers have exited; a real pod
 // exists a little longer.
 func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) judge.Claim {
+	n := k.Deployment.Replicas
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.CapabilityKubelet) {
-		return k.bound("existing", "no more pods than replicas run at any time, terminating ones included",
-			SeriesUnfinishedPods, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas),
-			window, deployment.RuleRecreateWaitForOldPods)
+		return k.NewClaim("existing", "no more pods than replicas run at any time, terminating ones included",
+			ExpectPeakPods(SeriesUnfinishedPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
 	}
 	if k.Deployment.Strategy == Recreate {
-		return k.bound("existing", "no more pods than replicas exist at any time, terminating ones included",
-			SeriesExistingPods, judge.Highest, float64(k.Deployment.Replicas), float64(k.Deployment.Replicas),
-			window, deployment.RuleRecreateWaitForOldPods)
+		return k.NewClaim("existing", "no more pods than replicas exist at any time, terminating ones included",
+			ExpectPeakPods(SeriesExistingPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
 	}
-	return k.bound("existing", fmt.Sprintf("pods that exist, terminating ones included, may pass the upper fence of %d: no fence counts them", upper),
-		SeriesExistingPods, judge.Highest, float64(k.Deployment.Replicas), float64(upper+old), window, deployment.RuleNewReplicaSetSize)
+	return k.NewClaim("existing",
+		fmt.Sprintf("pods that exist, terminating ones included, may pass the upper fence of %d: no fence counts them", upper),
+		ExpectPeakPods(SeriesExistingPods, window, n, upper+old), deployment.RuleNewReplicaSetSize)
 }
 
 // TerminatingAfterDoneClaim bounds how long old pods keep terminating after the rollout is complete and
@@ -118,76 +109,65 @@ func (k ClaimBuilder) TerminatingAfterDoneClaim(window series.Window) judge.Clai
 		ID: "done-early", Sentence: "from the rollout's completion to the end of its last terminating pod",
 		Basis: append(k.SourceRefs(deployment.RuleRolloutComplete), "how long a pod takes to terminate, and what the control loops need"),
 		Check: judge.ElapsedTimeCheck{
-			StartCondition: judge.Cond{Series: SeriesRolloutComplete, Op: judge.Equal, Value: series.Number(1)},
-			EndCondition:   judge.Cond{Series: SeriesTerminatingPods, Op: judge.Equal, Value: series.Number(0)},
+			StartCondition: SeriesEquals(SeriesRolloutComplete, 1),
+			EndCondition:   SeriesEquals(SeriesTerminatingPods, 0),
 			Max:            k.Deployment.TerminationDelay.AsTimeDuration() + k.TerminationTime + MaxReactionTime, Window: window,
 		},
 	}
 }
 
-// SizeSequenceClaims claims the exact sequence of sizes of each ReplicaSet. Use it only if a single
-// order is possible.
-func (k ClaimBuilder) SizeSequenceClaims(orders map[string][]int, window series.Window) []judge.Claim {
-	var out []judge.Claim
+// SizeSequenceClaims claims the exact sequence of sizes of each ReplicaSet during an update from V1
+// to V2. It returns nil if the controller can scale them in more than one order.
+func (k ClaimBuilder) SizeSequenceClaims(window series.Window) (out []judge.Claim) {
+	spec := k.Deployment.ModelSpec()
+	spec.TemplateVersion = V2
+	all := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})
 	for _, v := range k.Versions {
-		sizes, ok := orders[v]
-		if !ok {
-			continue
+		if sizes, ok := all.SizeSequenceByVersion[v]; ok && all.AllStatesExplored && all.HasUniqueScalingOrder {
+			out = append(out, k.NewClaim("sizes-"+v, "the ReplicaSet of "+v+" takes exactly these sizes: no other order is possible",
+				ExpectValues(DesiredReplicasSeries(v), window, sizes...),
+				deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods, deployment.RuleScaleDownOldReplicaSets))
 		}
-		out = append(out, judge.Claim{
-			ID: "sizes-" + v, Sentence: "the ReplicaSet of " + v + " takes exactly these sizes: no other order is possible",
-			Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods,
-				deployment.RuleScaleDownOldReplicaSets),
-			Check: judge.SequenceCheck{SeriesName: DesiredReplicasSeries(v), ExpectedValues: judge.IntsToValues(sizes...), Window: window},
-		})
 	}
 	return out
 }
 
-// FinalValueClaim claims the value of a series at the end of a window.
-func (k ClaimBuilder) FinalValueClaim(id, sentence, of string, want series.Value, window series.Window,
-	rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...),
-		Check: judge.FinalValueCheck{SeriesName: of, ExpectedValue: want, Window: window}}
+// RolloutCompleteClaims claims that the Deployment ends at the given revision, and that its
+// Progressing condition then reports a complete rollout.
+func (k ClaimBuilder) RolloutCompleteClaims(revision int, window series.Window) []judge.Claim {
+	return []judge.Claim{
+		k.NewClaim("final-revision", "the Deployment's revision at the end",
+			ExpectFinalText(SeriesRevision, window, fmt.Sprint(revision)), deployment.RuleNextRevisionNumber),
+		k.NewClaim("final-progressing", "the condition Progressing at the end",
+			ExpectFinalText(SeriesProgressingCondition, window, "True/NewReplicaSetAvailable"), deployment.RuleRolloutComplete),
+	}
+}
+
+// FinalSizeClaim claims the spec.replicas of one version's ReplicaSet at the end of the window.
+func (k ClaimBuilder) FinalSizeClaim(version string, size int, window series.Window) judge.Claim {
+	return k.NewClaim("final-"+version, "the wanted size of "+version+" at the end",
+		ExpectFinalValue(DesiredReplicasSeries(version), window, size), deployment.RuleScaleDownOldReplicaSets)
 }
 
 // FinalStateClaims claims that all pods end up at one version and that the Deployment reports a
 // complete rollout.
 func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, window series.Window) []judge.Claim {
-	out := []judge.Claim{
-		k.FinalValueClaim("final-revision", "the Deployment's revision at the end", SeriesRevision,
-			series.Text(fmt.Sprint(revision)), window, deployment.RuleNextRevisionNumber),
-		k.FinalValueClaim("final-progressing", "the condition Progressing at the end", SeriesProgressingCondition,
-			series.Text("True/NewReplicaSetAvailable"), window, deployment.RuleRolloutComplete),
-		k.FinalValueClaim("final-available", "available pods at the end", SeriesAvailablePods, series.Number(float64(replicas)),
-			window, deployment.RuleNewReplicaSetSize),
-	}
+	out := append(k.RolloutCompleteClaims(revision, window), k.NewClaim("final-available", "available pods at the end",
+		ExpectFinalValue(SeriesAvailablePods, window, replicas), deployment.RuleNewReplicaSetSize))
+	sizes := map[string]int{version: replicas}
 	for _, v := range k.Versions {
-		want := 0
-		if v == version {
-			want = replicas
-		}
-		out = append(out, k.FinalValueClaim("final-"+v, "the wanted size of "+v+" at the end", DesiredReplicasSeries(v),
-			series.Number(float64(want)), window, deployment.RuleScaleDownOldReplicaSets))
+		out = append(out, k.FinalSizeClaim(v, sizes[v], window))
 	}
-	return append(out, k.finalPodClaims(version, replicas, window)...)
-}
-
-// finalPodClaims claims that the pods themselves match the final status of the ReplicaSets.
-func (k ClaimBuilder) finalPodClaims(version string, replicas int, window series.Window) []judge.Claim {
 	if k.NoPods {
-		return []judge.Claim{{
-			ID: "no-pods", Sentence: "no pod ever exists", Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize),
-			Check: judge.SequenceCheck{SeriesName: SeriesExistingPods, LivenessSeries: SeriesSpecReplicas, Window: window},
-		}}
+		return append(out, k.NewClaim("no-pods", "no pod ever exists",
+			judge.SequenceCheck{SeriesName: SeriesExistingPods, LivenessSeries: SeriesSpecReplicas, Window: window},
+			deployment.RuleNewReplicaSetSize))
 	}
-	n := series.Number(float64(replicas))
-	return []judge.Claim{
-		k.FinalValueClaim("final-ready", "pods of "+version+" that are ready at the end", ReadyPodsSeries(version), n,
-			window, deployment.RuleRolloutComplete),
-		k.FinalValueClaim("final-existing", "pods that exist at the end, terminating ones included", SeriesExistingPods,
-			n, window, deployment.RuleScaleDownOldReplicaSets),
-	}
+	return append(out,
+		k.NewClaim("final-ready", "pods of "+version+" that are ready at the end",
+			ExpectFinalValue(ReadyPodsSeries(version), window, replicas), deployment.RuleRolloutComplete),
+		k.NewClaim("final-existing", "pods that exist at the end, terminating ones included",
+			ExpectFinalValue(SeriesExistingPods, window, replicas), deployment.RuleScaleDownOldReplicaSets))
 }
 
 // RevisionClaims claims that each version has one ReplicaSet, and which revision numbers it takes.
@@ -195,15 +175,12 @@ func (k ClaimBuilder) finalPodClaims(version string, replicas int, window series
 func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string][]int) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.Versions {
-		out = append(out, judge.Claim{
-			ID: "revisions-" + v, Sentence: "the ReplicaSet of " + v + " has exactly these revisions, 0 before it exists",
-			Basis: k.SourceRefs(deployment.RuleNextRevisionNumber),
-			Check: judge.SequenceCheck{SeriesName: RevisionSeries(v), ExpectedValues: judge.IntsToValues(revisions[v]...), Window: window},
-		}, judge.Claim{
-			ID: "one-set-" + v, Sentence: "there is never a second ReplicaSet of " + v,
-			Basis: k.SourceRefs(deployment.RuleFindNewReplicaSet),
-			Check: judge.BoundCheck{SeriesName: ReplicaSetCountSeries(v), Extreme: judge.Highest, Low: 1, High: 1, Window: window},
-		})
+		out = append(out,
+			k.NewClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 before it exists",
+				ExpectValues(RevisionSeries(v), window, revisions[v]...), deployment.RuleNextRevisionNumber),
+			k.NewClaim("one-set-"+v, "there is never a second ReplicaSet of "+v,
+				judge.BoundCheck{SeriesName: ReplicaSetCountSeries(v), Extreme: judge.Highest, Low: 1, High: 1, Window: window},
+				deployment.RuleFindNewReplicaSet))
 	}
 	return out
 }
@@ -228,30 +205,35 @@ func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 		ID: "quiet", Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
 		Basis: []string{"no rule of the model has anything left to do"},
 		Check: judge.NoChangeCheck{
-			SeriesNames: of, MinQuietDuration: d, Window: series.Window{FirstStep: StepQuietPeriod, LastStep: StepQuietPeriod},
+			SeriesNames: of, MinQuietDuration: d, Window: StepWindow(StepQuietPeriod),
 			LivenessProof: &judge.LivenessProof{
-				Cond:   judge.Cond{Series: SeriesControllerAlive, Op: judge.Equal, Value: series.Number(1)},
-				Window: series.Window{FirstStep: StepLivenessCheck, LastStep: StepLivenessCheck},
+				Cond:   SeriesEquals(SeriesControllerAlive, 1),
+				Window: StepWindow(StepLivenessCheck),
 			},
 		},
 	}
 }
 
 func (k ClaimBuilder) chart() judge.Chart {
-	c := judge.Chart{Window: series.Window{FirstStep: StepUpdate, LastStep: StepQuietPeriod}}
-	sizes := judge.Panel{Title: "wanted by the ReplicaSets", Unit: "pods"}
-	ready := judge.Panel{Title: "ready", Unit: "pods"}
-	for _, v := range k.Versions {
-		sizes.Lines = append(sizes.Lines, judge.Line{Series: DesiredReplicasSeries(v), Label: v})
-		ready.Lines = append(ready.Lines, judge.Line{Series: ReadyPodsSeries(v), Label: v})
+	return judge.Chart{Window: UpdateWindow, Panels: []judge.Panel{
+		PodsByVersionPanel("wanted by the ReplicaSets", k.Versions, DesiredReplicasSeries,
+			judge.Line{Series: SeriesTotalDesiredPods, Label: "total"}),
+		PodsByVersionPanel("ready", k.Versions, ReadyPodsSeries, judge.Line{Series: SeriesReadyPods, Label: "total"}),
+		{Title: "pods that exist", Unit: "pods", Lines: []judge.Line{
+			{Series: SeriesExistingPods, Label: "existing"}, {Series: SeriesTerminatingPods, Label: "terminating"},
+			{Series: SeriesAvailablePods, Label: "available by status"},
+		}},
+	}}
+}
+
+// PodsByVersionPanel returns a chart panel with one pod count for each pod template version,
+// followed by the extra lines.
+func PodsByVersionPanel(title string, versions []string, seriesName func(version string) string, extra ...judge.Line) judge.Panel {
+	var lines []judge.Line
+	for _, v := range versions {
+		lines = append(lines, judge.Line{Series: seriesName(v), Label: v})
 	}
-	sizes.Lines = append(sizes.Lines, judge.Line{Series: SeriesTotalDesiredPods, Label: "total"})
-	ready.Lines = append(ready.Lines, judge.Line{Series: SeriesReadyPods, Label: "total"})
-	c.Panels = append(c.Panels, sizes, ready, judge.Panel{Title: "pods that exist", Unit: "pods", Lines: []judge.Line{
-		{Series: SeriesExistingPods, Label: "existing"}, {Series: SeriesTerminatingPods, Label: "terminating"},
-		{Series: SeriesAvailablePods, Label: "available by status"},
-	}})
-	return c
+	return judge.Panel{Title: title, Unit: "pods", Lines: append(lines, extra...)}
 }
 
 // PodBoundsTable shows the effect of maxSurge and maxUnavailable at several replica counts, to help
@@ -338,54 +320,13 @@ const MaxReactionTime = 5 * time.Second
 // (results/baselines/shutdown/*); a busy machine can take many times longer.
 const MaxPodStartTime = 15 * time.Second
 
-// OldPodRemovedLastClaim claims that no v1 pod is deleted before a v2 pod is available.
-func (k ClaimBuilder) OldPodRemovedLastClaim(window series.Window) judge.Claim {
-	return judge.Claim{
-		ID: "old-goes-last", Sentence: "the old pod is given up only after the new one is available",
-		Basis: k.SourceRefs(deployment.RuleScaleDownOldReplicaSets, deployment.RuleSurgeUnavailableRounding),
-		Check: judge.ConditionalMaxCheck{
-			SeriesName:     SeriesMissingOldPods,
-			WhileCondition: judge.Cond{Series: AvailablePodsSeries(V2), Op: judge.Less, Value: series.Number(1)},
-			ExpectedMax:    0, Window: window,
-		},
-	}
-}
-
-// NoReadyPodClaim claims that there is a moment without a ready pod.
-func (k ClaimBuilder) NoReadyPodClaim(window series.Window) judge.Claim {
-	return k.bound("none-ready", "there is an instant without a ready pod", SeriesReadyPods, judge.Lowest, 0, 0, window,
-		deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets)
-}
-
 // OutageDurationClaim claims that the period without a ready pod lasts between low and high.
-func (k ClaimBuilder) OutageDurationClaim(low, high time.Duration, window series.Window) judge.Claim {
+// sourceRefs are the Kubernetes source locations that cause the outage.
+func OutageDurationClaim(low, high time.Duration, window series.Window, sourceRefs []string) judge.Claim {
 	return judge.Claim{
 		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
-		Basis: append(k.SourceRefs(deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
-			"the new pod's start-up, and what the control loops need"),
-		Check: judge.ElapsedTimeCheck{
-			StartCondition: judge.Cond{Series: SeriesReadyPods, Op: judge.Less, Value: series.Number(1)},
-			EndCondition:   judge.Cond{Series: SeriesReadyPods, Op: judge.GreaterEqual, Value: series.Number(1)},
-			Min:            low, Max: high, Window: window,
-		},
+		Basis: append(sourceRefs, "the new pod's start-up, and what the control loops need"),
+		Check: judge.ElapsedTimeCheck{StartCondition: SeriesBelow(SeriesReadyPods, 1), EndCondition: SeriesAtLeast(SeriesReadyPods, 1),
+			Min: low, Max: high, Window: window},
 	}
-}
-
-// AlwaysZeroClaim claims that a series stays at 0 throughout the window.
-func (k ClaimBuilder) AlwaysZeroClaim(id, sentence, of string, window series.Window, rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.AlwaysHoldsCheck{
-		Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Number(0)}, Window: window,
-	}}
-}
-
-// DelayClaim claims that the delay between two events lies between low and high. The events are the
-// moments at which the series named from and to reach 1.
-func (k ClaimBuilder) DelayClaim(id, sentence, from, to string, low, high time.Duration, window series.Window,
-	rules ...deployment.Rule) judge.Claim {
-	one := func(of string) judge.Cond {
-		return judge.Cond{Series: of, Op: judge.GreaterEqual, Value: series.Number(1)}
-	}
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: judge.ElapsedTimeCheck{
-		StartCondition: one(from), EndCondition: one(to), Min: low, Max: high, Window: window,
-	}}
 }

@@ -62,7 +62,7 @@ func (s *DeploymentScript) Complete(version string) Action {
 // k8s.io/kubectl/pkg/polymorphichelpers/rollout_status.go, v0.37.2).
 func IsRolloutComplete(v *series.ObjectView, version string) bool {
 	desired := int(number(v.Spec.Replicas))
-	return v.Metadata.Name == ObjectName && IsGenerationObserved(v) && v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
+	return v.Metadata.Name == ObjectName && IsGenerationObserved(v) && TemplateVersion(v) == version &&
 		v.Status.UpdatedReplicas == desired && v.Status.Replicas == desired && v.Status.AvailableReplicas == desired
 }
 
@@ -97,7 +97,9 @@ func (s *DeploymentScript) hasConverged() bool {
 	return !slices.ContainsFunc(Current[series.ObjectView](s.Driver, ResourceReplicaSets), func(v series.ObjectView) bool {
 		return !IsGenerationObserved(&v) || v.Status.Replicas != int(number(v.Spec.Replicas)) ||
 			v.Status.ReadyReplicas != v.Status.AvailableReplicas
-	}) && !slices.ContainsFunc(Current[series.ObjectView](s.Driver, ResourcePods), func(v series.ObjectView) bool { return !isLive(&v) })
+	}) && !slices.ContainsFunc(Current[series.ObjectView](s.Driver, ResourcePods), func(v series.ObjectView) bool {
+		return v.Metadata.DeletionTimestamp != ""
+	})
 }
 
 // Settled waits until the version's rollout is complete, all other pods are gone and the

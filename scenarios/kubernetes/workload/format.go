@@ -68,13 +68,26 @@ func FormatWithUnit(units string) func(value string) string {
 	}
 }
 
-// FormatAlways returns a formatter for a judge.AlwaysHoldsCheck check. It prints words if the condition held,
-// and otherwise inserts the value into the format string.
-func FormatAlways(words, otherwise string) func(value string) string {
-	return func(value string) string {
+// ExpectAlways returns a check that cond holds throughout the window. Reports print the text held
+// if it does, and otherwise insert the observed value into the format string brokenFormat.
+func ExpectAlways(cond judge.Cond, in series.Window, held, brokenFormat string) judge.Check {
+	return FormattedCheck{judge.AlwaysHoldsCheck{Cond: cond, Window: in}, func(value string) string {
 		if strings.HasPrefix(value, "always") {
-			return words
+			return held
 		}
-		return fmt.Sprintf(otherwise, value)
+		return fmt.Sprintf(brokenFormat, value)
+	}}
+}
+
+// ToFloats converts integers to the floating-point values that charts plot.
+func ToFloats(values []int) (out []float64) {
+	for _, n := range values {
+		out = append(out, float64(n))
 	}
+	return out
+}
+
+// FormatSequence formats numbers as in "4 → 3 → 2".
+func FormatSequence(values []int) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(values), "[]"), " ", arrow)
 }

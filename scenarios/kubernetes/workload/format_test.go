@@ -31,9 +31,9 @@ func TestFormattedCheck(t *testing.T) {
 		{workload.FormatYesNo, "0 → 1 → 2", "no → yes → 2"},
 		{workload.FormatWithUnit("pods"), "1", "1 pod"},
 		{workload.FormatWithUnit("pods"), "0 → 12", "0 pods → 12 pods"},
-		{workload.FormatAlways("untouched", "%s of 2 left"), "always = 2", "untouched"},
-		{workload.FormatAlways("untouched", "%s of 2 left"), "always", "untouched"},
-		{workload.FormatAlways("untouched", "%s of 2 left"), "1", "1 of 2 left"},
+		{formatAlways("untouched", "%s of 2 left"), "always = 2", "untouched"},
+		{formatAlways("untouched", "%s of 2 left"), "always", "untouched"},
+		{formatAlways("untouched", "%s of 2 left"), "1", "1 of 2 left"},
 	} {
 		w := workload.FormattedCheck{Check: constantCheck{text: c.text, status: judge.StatusHeld}, Format: c.words}
 		if got := w.Predicted(); got != c.want {
@@ -47,4 +47,8 @@ func TestFormattedCheck(t *testing.T) {
 	if f, _ := none.Eval(nil); f.Observed != "-" {
 		t.Errorf("nothing observed is said as %q", f.Observed)
 	}
+}
+
+func formatAlways(held, brokenFormat string) func(string) string {
+	return workload.ExpectAlways(judge.Cond{}, series.Window{}, held, brokenFormat).(workload.FormattedCheck).Format
 }

@@ -26,12 +26,7 @@ const OutageDescription = "1 while no pod is ready; by default never"
 // OutageDefinition defines the series that OutageGuard limits.
 func OutageDefinition() series.Definition {
 	return series.Definition{Name: OutageGuard, Description: "1 while no pod is ready", Derive: &series.Derived{
-		Inputs: []string{SeriesReadyPods}, Value: func(in []float64) float64 {
-			if in[0] > 0 {
-				return 0
-			}
-			return 1
-		},
+		Inputs: []string{SeriesReadyPods}, Value: func(in []float64) float64 { return BoolValue(in[0] <= 0).Num },
 	}}
 }
 
@@ -45,11 +40,7 @@ func GuardDescriptions() map[string]string {
 
 // ShortfallDefinition defines the series that ShortfallGuard limits.
 func ShortfallDefinition(lower int) series.Definition {
-	return series.Definition{Name: SeriesAvailabilityShortfall, Unit: "pods",
-		Description: "available pods that are missing below the lower fence",
-		Derive: &series.Derived{
-			Inputs: []string{SeriesAvailablePods}, Value: func(in []float64) float64 { return max(0, float64(lower)-in[0]) },
-		}}
+	return DefinePodsBelow(SeriesAvailabilityShortfall, "available pods that are missing below the lower fence", SeriesAvailablePods, lower)
 }
 
 // RequestedGuards is like Guards but returns only the guards for which the drill sets a limit. Use
@@ -64,13 +55,11 @@ func (k ClaimBuilder) RequestedGuards(limits map[string]float64, upper int, wind
 // Guards returns guards for the maxSurge and maxUnavailable bounds. The prediction must include
 // ShortfallDefinition.
 func (k ClaimBuilder) Guards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
-	names := GuardDescriptions()
+	names, basis := GuardDescriptions(), k.SourceRefs(deployment.RuleSurgeUnavailableRounding)
 	return []judge.Guard{
-		{ID: MaxPodsGuard, Sentence: names[MaxPodsGuard], Basis: k.SourceRefs(deployment.RuleSurgeUnavailableRounding),
-			Series: SeriesTotalDesiredPods,
-			Limit:  judge.LimitOf(limits, MaxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
-		{ID: ShortfallGuard, Sentence: names[ShortfallGuard], Basis: k.SourceRefs(deployment.RuleSurgeUnavailableRounding),
-			Series: SeriesAvailabilityShortfall,
-			Limit:  judge.LimitOf(limits, ShortfallGuard, 0), Expected: new(0.0), Window: window},
+		{ID: MaxPodsGuard, Sentence: names[MaxPodsGuard], Basis: basis, Series: SeriesTotalDesiredPods,
+			Limit: judge.LimitOf(limits, MaxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
+		{ID: ShortfallGuard, Sentence: names[ShortfallGuard], Basis: basis, Series: SeriesAvailabilityShortfall,
+			Limit: limits[ShortfallGuard], Expected: new(0.0), Window: window},
 	}
 }

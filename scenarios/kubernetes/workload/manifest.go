@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
@@ -74,23 +75,23 @@ func LoadManifest(params any, given func(param string) (dir string, ok bool)) er
 	param := strings.ToLower(kind)
 	dir, _ := given(param)
 	r, err := findWorkload(kind, file, dir)
-	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy",
-		"type") == string(appsv1.OnDeleteStatefulSetStrategyType) {
-		err = fmt.Errorf("%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, and this scenario is about RollingUpdate",
+	if err != nil {
+		return scenario.NewFieldError(param, "%v", err)
+	}
+	switch appsv1.StatefulSetUpdateStrategyType(manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type")) {
+	case appsv1.OnDeleteStatefulSetStrategyType:
+		return scenario.NewFieldError(param, "%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, "+
+			"and this scenario is about RollingUpdate", r.Description)
+	case appsv1.RecreateStatefulSetStrategyType:
+		return scenario.NewFieldError(param, "%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) "+
+			"is not modelled: it stops all pods on every update. Use RollingUpdate to run this scenario", r.Description)
+	}
+	if _, specified := given("maxReplicas"); !specified && r.ValuesByParam["maxReplicas"] == nil &&
+		slices.ContainsFunc(scenario.DescribeParams(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
+		return scenario.NewFieldError(param, "%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas",
 			r.Description)
 	}
-	if err == nil && manifest.StringAt(r.object.Object, "spec", "updateStrategy",
-		"type") == string(appsv1.RecreateStatefulSetStrategyType) {
-		err = fmt.Errorf("%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) is not modelled: "+
-			"it stops all pods on every update. Use RollingUpdate to run this scenario", r.Description)
-	}
-	if _, specified := given("maxReplicas"); err == nil && !specified && r.ValuesByParam["maxReplicas"] == nil &&
-		slices.ContainsFunc(scenario.DescribeParams(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
-		err = fmt.Errorf("%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas", r.Description)
-	}
-	if err == nil {
-		r.FieldPathByParam, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
-	}
+	r.FieldPathByParam, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
 	if err != nil {
 		return scenario.NewFieldError(param, "%v", err)
 	}
@@ -219,13 +220,6 @@ func (m *Manifest) set(param, field string, value any) {
 	m.ValuesByParam[param], m.FieldPathByParam[param] = value, field
 }
 
-func valueOr[T any](value *T, fallback T) T {
-	if value == nil {
-		return fallback
-	}
-	return *value
-}
-
 // readDeployment reads the Deployment's values and applies the API defaults
 // (pkg/apis/apps/v1/defaults.go, SetDefaults_Deployment, v1.37.2).
 func (m *Manifest) readDeployment() error {
@@ -236,7 +230,7 @@ func (m *Manifest) readDeployment() error {
 	if d.Spec.Paused {
 		m.Notes = append(m.Notes, "spec.paused holds every update back: this is what happens once it is resumed")
 	}
-	defaults := DefaultDeployment(int(valueOr(d.Spec.Replicas, 1)))
+	defaults := DefaultDeployment(int(ptr.Deref(d.Spec.Replicas, 1)))
 	m.set("replicas", "spec.replicas", defaults.Replicas)
 	m.set("strategy", "spec.strategy.type", defaults.Strategy)
 	if d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType {
@@ -252,8 +246,8 @@ func (m *Manifest) readDeployment() error {
 	}
 	m.set("minReadySeconds", "spec.minReadySeconds", d.Spec.MinReadySeconds)
 	m.set("progressDeadlineSeconds", "spec.progressDeadlineSeconds",
-		valueOr(d.Spec.ProgressDeadlineSeconds, int32(defaults.ProgressDeadlineSeconds)))
-	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", valueOr(d.Spec.RevisionHistoryLimit, int32(defaults.RevisionHistoryLimit)))
+		ptr.Deref(d.Spec.ProgressDeadlineSeconds, int32(defaults.ProgressDeadlineSeconds)))
+	m.set("revisionHistoryLimit", "spec.revisionHistoryLimit", ptr.Deref(d.Spec.RevisionHistoryLimit, int32(defaults.RevisionHistoryLimit)))
 	return nil
 }
 
@@ -262,17 +256,13 @@ func (m *Manifest) readStatefulSet() error {
 	if err := manifest.ConvertUnstructured(m.object.Object, &s); err != nil {
 		return err
 	}
-	m.set("replicas", "spec.replicas", int(valueOr(s.Spec.Replicas, 1)))
+	m.set("replicas", "spec.replicas", int(ptr.Deref(s.Spec.Replicas, 1)))
 	if o := s.Spec.Ordinals; o != nil && o.Start > 0 {
 		m.Notes = append(m.Notes, fmt.Sprintf("ordinals count from 0 here, which is your pod %d", o.Start))
 	}
-	policy := s.Spec.PodManagementPolicy
-	if policy == "" {
-		policy = appsv1.OrderedReadyPodManagement
-	}
-	m.set("policy", "spec.podManagementPolicy", policy)
+	m.set("policy", "spec.podManagementPolicy", cmp.Or(s.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement))
 	if r := s.Spec.UpdateStrategy.RollingUpdate; r != nil {
-		m.set("partition", "spec.updateStrategy.rollingUpdate.partition", valueOr(r.Partition, 0))
+		m.set("partition", "spec.updateStrategy.rollingUpdate.partition", ptr.Deref(r.Partition, 0))
 		if r.MaxUnavailable != nil {
 			m.set("maxUnavailable", "spec.updateStrategy.rollingUpdate.maxUnavailable", *r.MaxUnavailable)
 		}

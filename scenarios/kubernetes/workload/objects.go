@@ -40,8 +40,7 @@ func (p DeploymentParams) BuildDeployment(namespace, version string) (*appsv1.De
 	d.Spec.ProgressDeadlineSeconds = new(int32(p.ProgressDeadlineSeconds))
 	d.Spec.RevisionHistoryLimit = new(int32(p.RevisionHistoryLimit))
 	d.Spec.Strategy = p.strategy()
-	setVersionLabel(&d.Spec.Template, version)
-	setTerminationDelay(&d.Spec.Template, p.TerminationDelay.AsTimeDuration())
+	configureTemplate(&d.Spec.Template, version, p.TerminationDelay.AsTimeDuration())
 	return d, nil
 }
 
@@ -71,18 +70,14 @@ func readManifest(file, namespace string, into client.Object) error {
 	return nil
 }
 
-func setVersionLabel(t *corev1.PodTemplateSpec, version string) {
+// configureTemplate sets the pod template's version label, and makes simulated pods take delay to
+// terminate. Without a nonzero grace period, the API server would delete them immediately.
+func configureTemplate(t *corev1.PodTemplateSpec, version string, delay time.Duration) {
 	t.Labels[driver.VersionLabel] = version
-}
-
-// setTerminationDelay makes simulated pods take d to terminate. It also sets a nonzero grace
-// period, without which the API server would delete them immediately.
-func setTerminationDelay(t *corev1.PodTemplateSpec, d time.Duration) {
-	if d <= 0 {
-		return
+	if delay > 0 {
+		t.Annotations = map[string]string{cluster.TerminationDelayAnnotation: delay.String()}
+		t.Spec.TerminationGracePeriodSeconds = new(int64(delay/time.Second) + 1)
 	}
-	t.Annotations = map[string]string{cluster.TerminationDelayAnnotation: d.String()}
-	t.Spec.TerminationGracePeriodSeconds = new(int64(d/time.Second) + 1)
 }
 
 // NewPDB returns a PodDisruptionBudget that selects the drill's pods.

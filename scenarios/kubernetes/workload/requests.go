@@ -18,16 +18,19 @@ func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingPara
 	out.SeriesDefinitions = append(out.SeriesDefinitions, series.RequestDefinitions(driver.HTTPClient, k.Versions...)...)
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.requestSeries()...)
 	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
-	out.Guards = append(out.Guards, requestGuards(limits, p.peakErrorPercent(k.Deployment, startup), window)...)
+	errorGuard, latencyGuard := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
+	errorGuard.Basis = []string{"an update that keeps its promise loses no request"}
+	errorGuard.Expected = p.peakErrorPercent(k.Deployment, startup)
+	out.Guards = append(out.Guards, errorGuard, latencyGuard)
 	out.TrafficMeasures = append(out.TrafficMeasures, judge.Measure{
 		Title: "requests", Client: driver.HTTPClient, Versions: k.Versions,
 		Periods: []judge.Period{
-			{Name: "before", Window: series.Window{FirstStep: StepBaselineTraffic, LastStep: StepBaselineTraffic}},
+			{Name: "before", Window: StepWindow(StepBaselineTraffic)},
 			{Name: "update", Window: series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
 			{Name: "while no pod is ready",
-				WhileConditions: []judge.Cond{{Series: SeriesReadyPods, Op: judge.Less, Value: series.Number(1)}},
+				WhileConditions: []judge.Cond{SeriesBelow(SeriesReadyPods, 1)},
 				Window:          series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
-			{Name: "after", Window: series.Window{FirstStep: StepQuietPeriod, LastStep: StepQuietPeriod}},
+			{Name: "after", Window: StepWindow(StepQuietPeriod)},
 		},
 	})
 	out.Chart.Panels = append(judge.RequestPanels(driver.HTTPClient, k.Versions), out.Chart.Panels...)
@@ -44,12 +47,6 @@ func RequestGuardDescriptions() map[string]string {
 		judge.ErrorsGuard:  "failed requests, in percent of those of one second, where pods are real",
 		judge.LatencyGuard: "the 99th percentile of one second's answers, in milliseconds from when they were due, where pods are real",
 	}
-}
-
-func requestGuards(limits map[string]float64, failing *float64, window series.Window) []judge.Guard {
-	errors, latency := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
-	errors.Basis, errors.Expected = []string{"an update that keeps its promise loses no request"}, failing
-	return []judge.Guard{errors, latency}
 }
 
 // Delays that bound how many requests an update can lose.
@@ -205,7 +202,10 @@ func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, 
 		out = append(out, k.lossWindowClaim(p, window))
 	}
 	if cost.MinOutage >= time.Second {
-		out = append(out, noResponseClaim(window))
+		out = append(out, judge.Claim{
+			ID: "unserved", Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
+			Basis: []string{refProxyFallback, refNoEndpoints, refNoRetry}, Check: expectNoResponse(SeriesRoutablePods, window),
+		})
 	}
 	return append(out, k.responseClaims(startup, window)...)
 }
@@ -230,11 +230,7 @@ func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window
 		out = append(out, judge.Claim{
 			ID: "answers-" + v, Sentence: v + " answers only while a pod of it is ready, terminating or not",
 			Basis: []string{refTerminatingEndpoint, refProxyFallback},
-			Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsServed, Versions: []string{v},
-				Window: window, Part: &judge.WindowPart{
-					WhileConditions: []judge.Cond{{Series: RoutablePodsSeries(v), Op: judge.Less, Value: series.Number(1)}},
-					EndOffset:       -recorderLag,
-				}},
+			Check: expectNoResponse(RoutablePodsSeries(v), window, v),
 		})
 	}
 	return out
@@ -250,24 +246,17 @@ func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) jud
 		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refProxySync},
 		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
 			Window: window, Part: &judge.WindowPart{
-				WhileConditions: []judge.Cond{{Series: SeriesInTransition, Op: judge.Equal, Value: series.Number(1)}},
+				WhileConditions: []judge.Cond{SeriesEquals(SeriesInTransition, 1)},
 				StartOffset:     serves - p.WorkPerRequest.AsTimeDuration() - recorderLag, EndOffset: staleRouteTime, Inverted: true,
 			}},
 	}
 }
 
-// noResponseClaim claims that no request succeeds while no pod is ready. It allows for the recorder
-// observing the next ready pod late.
-func noResponseClaim(window series.Window) judge.Claim {
-	return judge.Claim{
-		ID: "unserved", Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
-		Basis: []string{refProxyFallback, refNoEndpoints, refNoRetry},
-		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsServed, Window: window,
-			Part: &judge.WindowPart{
-				WhileConditions: []judge.Cond{{Series: SeriesRoutablePods, Op: judge.Less, Value: series.Number(1)}},
-				EndOffset:       -recorderLag,
-			}},
-	}
+// expectNoResponse returns a check that the given versions, or all if there are none, serve no
+// request while the pod count readyPods is 0. It allows for the recorder observing a ready pod late.
+func expectNoResponse(readyPods string, window series.Window, versions ...string) judge.Check {
+	return judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsServed, Versions: versions, Window: window,
+		Part: &judge.WindowPart{WhileConditions: []judge.Cond{SeriesBelow(readyPods, 1)}, EndOffset: -recorderLag}}
 }
 
 // requestSeries defines the pod series that the request claims use.
@@ -276,15 +265,11 @@ func (k ClaimBuilder) requestSeries() []series.Definition {
 	routable := func(v *series.ObjectView) bool { return v.HasCondition("Ready", "True") }
 	var out []series.Definition
 	for _, v := range k.Versions {
-		out = append(out, pods(RoutablePodsSeries(v), v, doc, routable))
+		out = append(out, DefinePodCount(RoutablePodsSeries(v), v, doc, routable))
 	}
-	return append(out, pods(SeriesRoutablePods, "", doc, routable),
+	return append(out, DefinePodCount(SeriesRoutablePods, "", doc, routable),
 		series.Definition{Name: SeriesInTransition, Description: "1 while a pod terminates or none is ready", Derive: &series.Derived{
-			Inputs: []string{SeriesTerminatingPods, SeriesReadyPods}, Value: func(in []float64) float64 {
-				if in[0] > 0 || in[1] < 1 {
-					return 1
-				}
-				return 0
-			},
+			Inputs: []string{SeriesTerminatingPods, SeriesReadyPods},
+			Value:  func(in []float64) float64 { return BoolValue(in[0] > 0 || in[1] < 1).Num },
 		}})
 }

@@ -17,8 +17,8 @@ func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.C
 			desiredAnnotationOf(v), maxAnnotationOf(v))
 	}
 	running := k.Deployment.Strategy == Recreate && !k.NoPods
-	for _, v := range k.Versions {
-		if running {
+	if running {
+		for _, v := range k.Versions {
 			of = append(of, unfinishedOf(v))
 		}
 	}

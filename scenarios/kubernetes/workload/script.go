@@ -93,7 +93,7 @@ func (s *Script) Finish(quiet time.Duration) {
 	s.Step(StepLivenessCheck,
 		s.Patch(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel, s.historyLimit+1),
 		s.Within(ControllerTimeout, s.Until("an answer", s.resources[0], func(v *series.ObjectView) bool {
-			value, _ := livenessConfirmed(v)
+			value, _ := ReadLivenessCheck(v)
 			return value.Num == 1
 		})))
 }

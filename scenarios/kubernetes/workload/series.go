@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"k8s.io/utils/ptr"
+
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
@@ -84,22 +86,18 @@ func PDBDefinitions() []series.Definition {
 // DeploymentSeriesDefinitions defines the series of a Deployment whose pod template goes through these versions.
 func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 	defs := []series.Definition{
-		ofDeployment(SeriesSpecReplicas, "spec.replicas of the Deployment", func(v *series.ObjectView) (series.Value, bool) {
-			return integer(v.Spec.Replicas), v.Spec.Replicas != nil
-		}),
-		ofDeployment(SeriesTemplateVersion, "version of the Deployment's template", func(v *series.ObjectView) (series.Value, bool) {
-			return series.Text(v.Spec.Template.Metadata.Labels[driver.VersionLabel]), true
-		}),
+		ofDeployment(SeriesSpecReplicas, "spec.replicas of the Deployment", readSpecReplicas),
+		ofDeployment(SeriesTemplateVersion, "version of the Deployment's template", readTemplateVersion),
 		ofDeployment(SeriesRevision, "revision of the Deployment", func(v *series.ObjectView) (series.Value, bool) {
 			text := v.Metadata.Annotations[revisionAnnotation]
 			return series.Text(text), text != ""
 		}),
-		ofDeployment(SeriesProgressingCondition, "condition Progressing, status and reason", progressing),
+		ofDeployment(SeriesProgressingCondition, "condition Progressing, status and reason", ConditionReader("Progressing")),
 		ofDeployment(SeriesRolloutComplete, "1 while the rollout of the last version is complete",
 			func(v *series.ObjectView) (series.Value, bool) {
-				return boolValue(IsRolloutComplete(v, versions[len(versions)-1])), true
+				return BoolValue(IsRolloutComplete(v, versions[len(versions)-1])), true
 			}),
-		ofDeployment(SeriesControllerAlive, "1 once the controller observed what it was asked for last", livenessConfirmed),
+		ofDeployment(SeriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
 	}
 	var desired, available, live []string
 	for _, v := range versions {
@@ -114,62 +112,75 @@ func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 			replicaSets(maxAnnotationOf(v), v, "annotation max-replicas", annotation(maxAnnotation)),
 			replicaSets(RevisionSeries(v), v, "annotation revision", annotation(revisionAnnotation)),
 			replicaSets(ReplicaSetCountSeries(v), v, "number", func(*series.ObjectView) float64 { return 1 }),
-			pods(unfinishedOf(v), v, "pods that have not ended", isUnfinished),
-			pods(NonTerminatingPodsSeries(v), v, "pods that do not terminate", isLive),
-			pods(ReadyPodsSeries(v), v, "ready pods", isReady),
+			DefinePodCount(unfinishedOf(v), v, "pods that have not ended", isUnfinished),
+			DefinePodCount(NonTerminatingPodsSeries(v), v, "pods that do not terminate", IsNotTerminating),
+			DefinePodCount(ReadyPodsSeries(v), v, "ready pods", isReady),
 		)
 		desired, available, live = append(desired, DesiredReplicasSeries(v)), append(available, AvailablePodsSeries(v)),
 			append(live, NonTerminatingPodsSeries(v))
 	}
 	return append(defs,
-		total(SeriesTotalDesiredPods, "pods that all ReplicaSets want", desired),
-		total(SeriesAvailablePods, "available pods by the ReplicaSets' status", available),
-		total(SeriesNonTerminatingPods, "pods that exist and do not terminate", live),
-		pods(SeriesTerminatingPods, "", "pods that are being deleted",
+		DefinePodSum(SeriesTotalDesiredPods, "pods that all ReplicaSets want", desired),
+		DefinePodSum(SeriesAvailablePods, "available pods by the ReplicaSets' status", available),
+		DefinePodSum(SeriesNonTerminatingPods, "pods that exist and do not terminate", live),
+		DefinePodCount(SeriesTerminatingPods, "", "pods that are being deleted",
 			func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp != "" }),
-		pods(SeriesReadyPods, "", "ready pods", isReady),
-		pods(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
-		pods(SeriesUnfinishedPods, "", "pods that have not ended", isUnfinished),
-		series.Definition{Name: SeriesMissingOldPods, Unit: "pods", Description: "pods of v1 that its ReplicaSet no longer has",
-			Derive: &series.Derived{
-				Inputs: []string{SeriesSpecReplicas, NonTerminatingPodsSeries(V1)},
-				Value:  func(in []float64) float64 { return max(0, in[0]-in[1]) },
-			}},
+		DefinePodCount(SeriesReadyPods, "", "ready pods", isReady),
+		DefinePodCount(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
+		DefinePodCount(SeriesUnfinishedPods, "", "pods that have not ended", isUnfinished),
+		DefineMissingPods(SeriesMissingOldPods, "pods of v1 that its ReplicaSet no longer has", NonTerminatingPodsSeries(V1)),
 	)
 }
 
-func ofDeployment(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
+func ofDeployment(name, doc string, read ValueReader) series.Definition {
+	return DefineWorkloadSeries(ResourceDeployments, name, doc, read)
+}
+
+// ValueReader returns the value that a time series takes from an object, or false if it has none.
+type ValueReader = func(*series.ObjectView) (series.Value, bool)
+
+// DefineWorkloadSeries defines a time series that is read from the resource's object named ObjectName.
+func DefineWorkloadSeries(resource, name, doc string, read ValueReader) series.Definition {
 	return series.Definition{Name: name, Description: doc,
-		Object: &series.FromObject{Resource: ResourceDeployments, Value: func(v *series.ObjectView) (series.Value, bool) {
+		Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {
 			if v.Metadata.Name != ObjectName {
 				return series.Value{}, false
 			}
-			return value(v)
+			return read(v)
 		}}}
 }
 
-func integer(n *int) series.Value { return series.Number(number(n)) }
-
-func number(n *int) float64 {
-	if n == nil {
-		return 0
-	}
-	return float64(*n)
+func readSpecReplicas(v *series.ObjectView) (series.Value, bool) {
+	return series.Number(number(v.Spec.Replicas)), v.Spec.Replicas != nil
 }
 
-func progressing(v *series.ObjectView) (series.Value, bool) {
-	for _, c := range v.Status.Conditions {
-		if c.Type == "Progressing" {
-			return series.Text(c.Status + "/" + c.Reason), true
+func readTemplateVersion(v *series.ObjectView) (series.Value, bool) {
+	return series.Text(TemplateVersion(v)), true
+}
+
+// TemplateVersion returns the version label in the pod template of a workload or ReplicaSet.
+func TemplateVersion(v *series.ObjectView) string {
+	return v.Spec.Template.Metadata.Labels[driver.VersionLabel]
+}
+
+func number(n *int) float64 { return float64(ptr.Deref(n, 0)) }
+
+// ConditionReader returns a function that reads an object's status condition as "status/reason".
+func ConditionReader(conditionType string) ValueReader {
+	return func(v *series.ObjectView) (series.Value, bool) {
+		for _, c := range v.Status.Conditions {
+			if c.Type == conditionType {
+				return series.Text(c.Status + "/" + c.Reason), true
+			}
 		}
+		return series.Value{}, false
 	}
-	return series.Value{}, false
 }
 
-// livenessConfirmed returns 1 once the workload has LivenessCheckLabel and its controller has
+// ReadLivenessCheck returns 1 once the workload has LivenessCheckLabel and its controller has
 // observed that generation.
-func livenessConfirmed(v *series.ObjectView) (series.Value, bool) {
-	return boolValue(v.Metadata.Labels[LivenessCheckLabel] != "" && IsGenerationObserved(v)), true
+func ReadLivenessCheck(v *series.ObjectView) (series.Value, bool) {
+	return BoolValue(v.Metadata.Labels[LivenessCheckLabel] != "" && IsGenerationObserved(v)), true
 }
 
 // IsGenerationObserved reports whether status.observedGeneration has caught up with the spec. A
@@ -179,7 +190,8 @@ func IsGenerationObserved(v *series.ObjectView) bool {
 	return json.Unmarshal(v.Status.ObservedGeneration, &seen) == nil && seen >= v.Metadata.Generation
 }
 
-func boolValue(b bool) series.Value {
+// BoolValue converts true to the series value 1, and false to 0.
+func BoolValue(b bool) series.Value {
 	if b {
 		return series.Number(1)
 	}
@@ -189,7 +201,7 @@ func boolValue(b bool) series.Value {
 func replicaSets(name, version, doc string, value func(*series.ObjectView) float64) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Description: doc + " of the ReplicaSets of " + version, Sum: &series.SumOfObjects{
 		Resource: ResourceReplicaSets, Value: func(v *series.ObjectView) (float64, bool) {
-			return value(v), v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version
+			return value(v), TemplateVersion(v) == version
 		},
 	}}
 }
@@ -204,9 +216,9 @@ func annotation(name string) func(*series.ObjectView) float64 {
 	}
 }
 
-// pods defines a series that counts the matching pods of a version, or of all versions if version
+// DefinePodCount defines a series that counts the matching pods of a version, or of all versions if version
 // is empty. It ignores Reckon's helper pods.
-func pods(name, version, doc string, counts func(*series.ObjectView) bool) series.Definition {
+func DefinePodCount(name, version, doc string, counts func(*series.ObjectView) bool) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Description: doc, Sum: &series.SumOfObjects{
 		Resource: ResourcePods, Value: func(v *series.ObjectView) (float64, bool) {
 			labels := v.Metadata.Labels
@@ -215,7 +227,8 @@ func pods(name, version, doc string, counts func(*series.ObjectView) bool) serie
 	}}
 }
 
-func isLive(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp == "" }
+// IsNotTerminating reports whether an object has no deletion timestamp.
+func IsNotTerminating(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp == "" }
 
 // isUnfinished reports whether a pod has neither succeeded nor failed. The Recreate strategy waits
 // only for such pods, although a finished pod exists until the kubelet removes it
@@ -224,15 +237,32 @@ func isUnfinished(v *series.ObjectView) bool {
 	return v.Status.Phase != "Succeeded" && v.Status.Phase != "Failed"
 }
 
-func isReady(v *series.ObjectView) bool { return isLive(v) && v.HasCondition("Ready", "True") }
+func isReady(v *series.ObjectView) bool {
+	return IsNotTerminating(v) && v.HasCondition("Ready", "True")
+}
 
-func total(name, doc string, of []string) series.Definition {
+// DefinePodSum defines a time series that adds up the given pod counts.
+func DefinePodSum(name, doc string, inputs []string) series.Definition {
+	return DerivePodCount(name, doc, inputs, func(in []float64) (sum float64) {
+		for _, v := range in {
+			sum += v
+		}
+		return sum
+	})
+}
+
+// DefinePodsBelow defines a time series of how far the pod count named input is below minimum.
+func DefinePodsBelow(name, doc, input string, minimum int) series.Definition {
+	return DerivePodCount(name, doc, []string{input}, func(in []float64) float64 { return float64(minimum) - in[0] })
+}
+
+// DefineMissingPods defines a time series of how far the pod count named input is below spec.replicas.
+func DefineMissingPods(name, doc, input string) series.Definition {
+	return DerivePodCount(name, doc, []string{SeriesSpecReplicas, input}, func(in []float64) float64 { return in[0] - in[1] })
+}
+
+// DerivePodCount defines a pod count that is computed from other time series. It is never negative.
+func DerivePodCount(name, doc string, inputs []string, compute func(inputs []float64) float64) series.Definition {
 	return series.Definition{Name: name, Unit: "pods", Description: doc,
-		Derive: &series.Derived{Inputs: of, Value: func(in []float64) float64 {
-			sum := 0.0
-			for _, v := range in {
-				sum += v
-			}
-			return sum
-		}}}
+		Derive: &series.Derived{Inputs: inputs, Value: func(in []float64) float64 { return max(0, compute(in)) }}}
 }

@@ -47,7 +47,7 @@ func (s *StatefulSetScript) Updated(version string, pods int) Action {
 	return InOrder(s.Until(fmt.Sprintf("%d pods at %s", pods, version), ResourceStatefulSets, func(v *series.ObjectView) bool {
 		n := s.StatefulSet.Replicas
 		return v.Metadata.Name == ObjectName && IsGenerationObserved(v) &&
-			v.Spec.Template.Metadata.Labels[driver.VersionLabel] == version &&
+			TemplateVersion(v) == version &&
 			v.Status.UpdatedReplicas == pods && v.Status.ReadyReplicas == n && v.Status.Replicas == n
 	}), s.Unchanged(IdleTime))
 }

@@ -1,7 +1,9 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 
@@ -58,57 +60,44 @@ func StatefulSetDefinitions(ordinals int, partitions []int, versions ...string) 
 		defs = append(defs,
 			ofPod(OrdinalPodStateSeries(i), i, "version of the pod, and ? unready, - terminating, ! failed", podState),
 			ofPod(OrdinalVersionSeries(i), i, "version of the pod", podVersion),
-			pods(OrdinalHasLivePodSeries(i), "", "1 while the pod exists and does not terminate", func(v *series.ObjectView) bool {
-				return v.Metadata.Name == PodName(i) && isLive(v)
+			DefinePodCount(OrdinalHasLivePodSeries(i), "", "1 while the pod exists and does not terminate", func(v *series.ObjectView) bool {
+				return v.Metadata.Name == PodName(i) && IsNotTerminating(v)
 			}),
 		)
 	}
 	for _, p := range partitions {
-		defs = append(defs, pods(PodsBelowPartitionSeries(p), V1, fmt.Sprintf("live pods of v1 below ordinal %d", p),
+		defs = append(defs, DefinePodCount(PodsBelowPartitionSeries(p), V1, fmt.Sprintf("live pods of v1 below ordinal %d", p),
 			func(v *series.ObjectView) bool {
-				return isLive(v) && ordinalOf(v.Metadata.Name) < p
+				return IsNotTerminating(v) && ordinalOf(v.Metadata.Name) < p
 			}))
 	}
 	for _, v := range versions {
-		defs = append(defs, pods(NonTerminatingPodsSeries(v), v, "pods that do not terminate", isLive),
-			pods(ReadyPodsSeries(v), v, "ready pods", isReady))
+		defs = append(defs, DefinePodCount(NonTerminatingPodsSeries(v), v, "pods that do not terminate", IsNotTerminating),
+			DefinePodCount(ReadyPodsSeries(v), v, "ready pods", isReady))
 	}
 	return append(defs,
-		pods(SeriesReadyPods, "", "ready pods", isReady),
-		pods(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
+		DefinePodCount(SeriesReadyPods, "", "ready pods", isReady),
+		DefinePodCount(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
 	)
 }
 
 func ofStatefulSet() []series.Definition {
-	set := func(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
-		return series.Definition{Name: name, Description: doc,
-			Object: &series.FromObject{Resource: ResourceStatefulSets, Value: func(v *series.ObjectView) (series.Value, bool) {
-				if v.Metadata.Name != ObjectName {
-					return series.Value{}, false
-				}
-				return value(v)
-			}}}
+	set := func(name, doc string, read ValueReader) series.Definition {
+		return DefineWorkloadSeries(ResourceStatefulSets, name, doc, read)
 	}
 	name := func(s string) (series.Value, bool) { return series.Text(s), s != "" }
 	return []series.Definition{
-		set(SeriesSpecReplicas, "spec.replicas", func(v *series.ObjectView) (series.Value, bool) {
-			return integer(v.Spec.Replicas), v.Spec.Replicas != nil
-		}),
-		set(SeriesTemplateVersion, "version of the template", func(v *series.ObjectView) (series.Value, bool) {
-			return series.Text(v.Spec.Template.Metadata.Labels[driver.VersionLabel]), true
-		}),
+		set(SeriesSpecReplicas, "spec.replicas", readSpecReplicas),
+		set(SeriesTemplateVersion, "version of the template", readTemplateVersion),
 		set(SeriesPartition, "the update's partition", func(v *series.ObjectView) (series.Value, bool) {
-			return integer(v.Spec.UpdateStrategy.RollingUpdate.Partition), true
+			return series.Number(number(v.Spec.UpdateStrategy.RollingUpdate.Partition)), true
 		}),
 		set(SeriesStoredMaxUnavailable, "maxUnavailable as it is stored", func(v *series.ObjectView) (series.Value, bool) {
 			stored := strings.Trim(string(v.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable), `"`)
-			if stored == "" {
-				stored = ValueUnset
-			}
-			return series.Text(stored), true
+			return series.Text(cmp.Or(stored, ValueUnset)), true
 		}),
 		set(SeriesSpecObserved, "1 when the status speaks of the spec as it is", func(v *series.ObjectView) (series.Value, bool) {
-			return boolValue(IsGenerationObserved(v)), true
+			return BoolValue(IsGenerationObserved(v)), true
 		}),
 		set(SeriesCurrentRevision, "status.currentRevision",
 			func(v *series.ObjectView) (series.Value, bool) { return name(v.Status.CurrentRevision) }),
@@ -116,7 +105,7 @@ func ofStatefulSet() []series.Definition {
 			func(v *series.ObjectView) (series.Value, bool) { return name(v.Status.UpdateRevision) }),
 		set(SeriesUpdateCompleted, "1 when currentRevision and updateRevision are the same",
 			func(v *series.ObjectView) (series.Value, bool) {
-				return boolValue(v.Status.CurrentRevision == v.Status.UpdateRevision), v.Status.CurrentRevision != ""
+				return BoolValue(v.Status.CurrentRevision == v.Status.UpdateRevision), v.Status.CurrentRevision != ""
 			}),
 		set(SeriesUpdatedReplicas, "status.updatedReplicas", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.UpdatedReplicas)), true
@@ -124,7 +113,7 @@ func ofStatefulSet() []series.Definition {
 		set(SeriesStatusReplicas, "status.replicas", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.Replicas)), true
 		}),
-		set(SeriesControllerAlive, "1 once the controller observed what it was asked for last", livenessConfirmed),
+		set(SeriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
 	}
 }
 
@@ -141,7 +130,7 @@ func podVersion(v *series.ObjectView) string { return v.Metadata.Labels[driver.V
 func podState(v *series.ObjectView) string {
 	state := podVersion(v)
 	switch {
-	case !isLive(v):
+	case !IsNotTerminating(v):
 		state += SuffixTerminating
 	case v.Status.Phase == "Failed" || v.Status.Phase == "Succeeded":
 		state += SuffixFailed
@@ -158,7 +147,7 @@ func podState(v *series.ObjectView) string {
 func ordinalOf(name string) int {
 	n, err := strconv.Atoi(strings.TrimPrefix(name, ObjectName+"-"))
 	if err != nil {
-		return int(^uint(0) >> 1)
+		return math.MaxInt
 	}
 	return n
 }

@@ -55,8 +55,7 @@ func (p StatefulSetParams) BuildStatefulSet(namespace, version string) (*appsv1.
 	set.Spec.PodManagementPolicy = appsv1.PodManagementPolicyType(p.PodManagementPolicy)
 	set.Spec.RevisionHistoryLimit = new(int32(revisionHistoryLimit))
 	set.Spec.UpdateStrategy = appsv1.StatefulSetUpdateStrategy{Type: appsv1.RollingUpdateStatefulSetStrategyType, RollingUpdate: rolling}
-	setVersionLabel(&set.Spec.Template, version)
-	setTerminationDelay(&set.Spec.Template, p.TerminationDelay.AsTimeDuration())
+	configureTemplate(&set.Spec.Template, version, p.TerminationDelay.AsTimeDuration())
 	return set, nil
 }
 

@@ -33,10 +33,7 @@ func (k ClaimBuilder) ScalingActiveClaim(in series.Window) judge.Claim {
 
 // AlwaysEquals returns a check that a series has the given text throughout the window.
 func AlwaysEquals(of, text string, in series.Window) judge.Check {
-	return workload.FormattedCheck{
-		Check:  judge.AlwaysHoldsCheck{Cond: judge.Cond{Series: of, Op: judge.Equal, Value: series.Text(text)}, Window: in},
-		Format: workload.FormatAlways("always "+text, "%s"),
-	}
+	return workload.ExpectAlways(workload.SeriesEqualsText(of, text), in, "always "+text, "%s")
 }
 
 // MinSyncsClaim claims that the HPA syncs at least the given number of times in the window.

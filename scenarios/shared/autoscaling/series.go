@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 // SyncPeriod is the HPA sync period that harness/infra/cluster/embedded configures.
@@ -26,6 +27,8 @@ const (
 	SeriesHeartbeat       = "pulse"   // the heartbeat counter that the HPA last read
 )
 
+var readScalingActive = workload.ConditionReader("ScalingActive")
+
 // ValidMetricFound is the value of the SeriesScalingActive series for a working HPA.
 const ValidMetricFound = "True/ValidMetricFound"
 
@@ -37,7 +40,7 @@ func HPASeriesDefinitions(pulse func(series.CurrentMetric) (text string, ok bool
 		DefineSeries(SeriesDesiredReplicas, "status.desiredReplicas of the autoscaler", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredReplicas)), len(v.Status.Conditions) > 0
 		}),
-		DefineSeries(SeriesScalingActive, "condition ScalingActive of the autoscaler, status and reason", active),
+		DefineSeries(SeriesScalingActive, "condition ScalingActive of the autoscaler, status and reason", readScalingActive),
 		DefineSeries(SeriesHeartbeat, "the counter as the autoscaler computed it", MetricValueReader(pulse)),
 	}
 }
@@ -63,16 +66,7 @@ func MetricValueReader(of func(series.CurrentMetric) (text string, ok bool)) fun
 // IsStableAt returns a predicate that matches a working HPA with the given desiredReplicas.
 func IsStableAt(replicas int) func(*series.ObjectView) bool {
 	return func(v *series.ObjectView) bool {
-		condition, _ := active(v)
+		condition, _ := readScalingActive(v)
 		return v.Status.DesiredReplicas == replicas && condition.Text == ValidMetricFound
 	}
-}
-
-func active(v *series.ObjectView) (series.Value, bool) {
-	for _, c := range v.Status.Conditions {
-		if c.Type == "ScalingActive" {
-			return series.Text(c.Status + "/" + c.Reason), true
-		}
-	}
-	return series.Value{}, false
 }

@@ -81,7 +81,7 @@ func Create(ctx context.Context, st *driver.Driver, objects []manifest.Object) e
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case err != nil && !apierrors.IsAlreadyExists(err):
+		case client.IgnoreAlreadyExists(err) != nil:
 			RecordRejection(st, o, err)
 		}
 	}
@@ -102,7 +102,7 @@ func placeholderFor(ref manifest.Reference) *unstructured.Unstructured {
 }
 
 func ensure(ctx context.Context, st *driver.Driver, o client.Object) error {
-	if err := st.Client.Create(ctx, o); err != nil && !apierrors.IsAlreadyExists(err) {
+	if err := st.Client.Create(ctx, o); client.IgnoreAlreadyExists(err) != nil {
 		return fmt.Errorf("making %s %s: %w", o.GetObjectKind().GroupVersionKind().Kind, o.GetName(), err)
 	}
 	return nil
@@ -126,8 +126,7 @@ func bind(ctx context.Context, st *driver.Driver) error {
 		return ignoreIfStopped(ctx, fmt.Errorf("listing nodes to bind pods to: %w", err))
 	}
 	for n := 0; ; n++ {
-		var pod recorder.ObjectState
-		pod, err = st.Recorder.WaitForObject(ctx, pods, "", func(o recorder.ObjectState) bool {
+		pod, err := st.Recorder.WaitForObject(ctx, pods, "", func(o recorder.ObjectState) bool {
 			var v series.ObjectView
 			return json.Unmarshal(o.Body, &v) == nil && v.Spec.NodeName == "" &&
 				v.HasCondition(string(corev1.PodScheduled), string(corev1.ConditionFalse))
@@ -136,7 +135,7 @@ func bind(ctx context.Context, st *driver.Driver) error {
 			return ignoreIfStopped(ctx, err)
 		}
 		target := nodes.Items[n%len(nodes.Items)].Name
-		err := st.TypedClient.CoreV1().Pods(pod.Namespace).Bind(ctx, &corev1.Binding{
+		err = st.TypedClient.CoreV1().Pods(pod.Namespace).Bind(ctx, &corev1.Binding{
 			ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name},
 			Target:     corev1.ObjectReference{Kind: "Node", Name: target},
 		}, metav1.CreateOptions{})
