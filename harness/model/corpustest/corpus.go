@@ -3,7 +3,7 @@
 //
 // All corpus files share one layout. "#" starts a comment. A line "at KIND ..." starts a case, and
 // the indented lines below it are the case's moves and checks. Any other line is a declaration that
-// applies to the cases after it. Each model's modeltest package supplies the vocabulary.
+// applies to the cases after it. Each model's corpus_*_test.go files supply the vocabulary.
 package corpustest
 
 import (
@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -133,15 +134,34 @@ func RunCasesInDir[C any](t *testing.T, dir string, parse func(file, text string
 	t.Logf("%d cases in %d files", total, len(files))
 }
 
+// ParseGroup returns the version group in all that has the given name.
+func ParseGroup[G ~string](name string, all []G) (G, error) {
+	if !slices.Contains(all, G(name)) {
+		return "", fmt.Errorf("unknown version group %q (known: %v)", name, all)
+	}
+	return G(name), nil
+}
+
 // ParseVersionGroups parses the arguments of a "versions" line: "all", or names of version groups.
-func ParseVersionGroups[G any](words []string, all []G, parse func(string) (G, error)) ([]G, error) {
+func ParseVersionGroups[G ~string](words []string, all []G) ([]G, error) {
 	switch {
 	case len(words) == 0:
 		return nil, errors.New("versions needs a group or all")
 	case len(words) == 1 && words[0] == "all":
 		return all, nil
 	}
-	return parseEach(words, parse)
+	return parseEach(words, func(name string) (G, error) { return ParseGroup(name, all) })
+}
+
+// ParseFields calls set for each word of the form key=value. An error names the key.
+func ParseFields[T any](into *T, words []string, set func(into *T, key, value string) error) error {
+	for _, word := range words {
+		key, value, _ := strings.Cut(word, "=")
+		if err := set(into, key, value); err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
+	}
+	return nil
 }
 
 // NumberLimit is the largest number that a corpus may contain. It keeps a typo from causing a long

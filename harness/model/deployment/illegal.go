@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -70,10 +71,7 @@ func (v View) DescribeWrites(scales []ScaleWrite) string {
 		}
 		parts = append(parts, fmt.Sprintf("%s → %d", v.name(s.ReplicaSetIndex), s.ToReplicas))
 	}
-	if len(parts) == 0 {
-		return "nothing"
-	}
-	return strings.Join(parts, ", ")
+	return cmp.Or(strings.Join(parts, ", "), "nothing")
 }
 
 func (v View) name(set int) string {

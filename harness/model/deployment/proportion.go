@@ -1,5 +1,10 @@
 package deployment
 
+import (
+	"cmp"
+	"slices"
+)
+
 // scalingEvent reports whether spec.replicas changed since an active ReplicaSet was last scaled.
 // sync.go:538 (v1.37.2), :540 (v1.34.2)
 func (v *View) scalingEvent() bool {
@@ -99,24 +104,15 @@ func (p *reconciler) appendActive(add int) {
 		}
 		return
 	}
-	list := p.out[from:] // insertion sort: the list is short, and this does not allocate
-	for i := range list {
-		for j := i; j > 0 && before(list[j], list[j-1], add); j-- {
-			list[j], list[j-1] = list[j-1], list[j]
+	// The controller orders ReplicaSets by size, then by age.
+	// pkg/controller/controller_utils.go:1245, :1258 (v1.37.2)
+	slices.SortFunc(p.out[from:], func(a, b ScaleWrite) int {
+		byAge := cmp.Compare(a.ReplicaSetIndex, b.ReplicaSetIndex)
+		if add > 0 {
+			byAge = -byAge
 		}
-	}
-}
-
-// before reports whether a is scaled before b. ReplicaSets are ordered by size, then by age.
-// pkg/controller/controller_utils.go:1245, :1258 (v1.37.2)
-func before(a, b ScaleWrite, add int) bool {
-	if a.FromReplicas != b.FromReplicas {
-		return a.FromReplicas > b.FromReplicas
-	}
-	if add > 0 {
-		return a.ReplicaSetIndex > b.ReplicaSetIndex
-	}
-	return a.ReplicaSetIndex < b.ReplicaSetIndex
+		return cmp.Or(cmp.Compare(b.FromReplicas, a.FromReplicas), byAge)
+	})
 }
 
 // dropUnchanged removes writes that change neither the size nor the annotations. sync.go:407

@@ -1,10 +1,6 @@
 package deployment
 
-import (
-	"fmt"
-
-	"reckon.dev/reckon/harness/model/k8sversion"
-)
+import "reckon.dev/reckon/harness/model/k8sversion"
 
 // A Group is a range of releases whose Deployment controller behaves the same.
 type Group string
@@ -66,14 +62,4 @@ func RulesForGroup(group Group) Rules {
 func RulesFor(version string) (rules Rules, known bool) {
 	group, known := k8sversion.FindReleaseGroup(version, groupStarts...)
 	return RulesForGroup(Groups()[group]), known
-}
-
-// ParseGroup returns the group of that name.
-func ParseGroup(s string) (Group, error) {
-	for _, g := range Groups() {
-		if string(g) == s {
-			return g, nil
-		}
-	}
-	return "", fmt.Errorf("unknown version group %q (known: %v)", s, Groups())
 }

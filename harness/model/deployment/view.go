@@ -34,7 +34,7 @@ func (s Spec) MaxSurge() int {
 	if s.UsesRecreateStrategy {
 		return 0
 	}
-	return s.Surge.up(s.Replicas)
+	return s.Surge.amount.Resolve(s.Replicas, true)
 }
 
 // MaxUnavailable returns how many pods may be unavailable, at most Replicas.

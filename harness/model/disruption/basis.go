@@ -60,9 +60,5 @@ func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r Rules) Basis(rule Rule) string {
-	p, ok := ruleSources[rule]
-	if !ok {
-		return ""
-	}
-	return p.ForRelease(r.group, tags[r.group]).String()
+	return ruleSources[rule].ForRelease(r.group, tags[r.group]).String()
 }

@@ -79,9 +79,5 @@ func (r Rules) ReleaseTag() string { return tags[r.at] }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
 func (r Rules) Basis(rule Rule) string {
-	p, ok := ruleSources[rule]
-	if !ok {
-		return ""
-	}
-	return p.ForRelease(r.at, r.ReleaseTag()).String()
+	return ruleSources[rule].ForRelease(r.at, r.ReleaseTag()).String()
 }

@@ -1,9 +1,6 @@
 package rollouts
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // blueGreen models rolloutBlueGreen. It reconciles, in order, the preview Service, the ReplicaSet
 // sizes, the pause, the active Service and the status. rollout/bluegreen.go:18 (v1.8.2)
@@ -53,9 +50,7 @@ func (p *reconciler) scaleBlueGreen() {
 	if v.StableReplicaSet == nil || v.NewReplicaSet == nil || v.StableReplicaSet.Version != v.NewReplicaSet.Version {
 		p.scaleNew()
 	}
-	others := p.others(v)
-	slices.SortStableFunc(others, func(a, b ReplicaSet) int { return cmp.Compare(b.Revision, a.Revision) })
-	for _, rs := range others {
+	for _, rs := range p.others(v) {
 		if live := p.live(&rs); !p.selected(rs.Version) && live.SpecReplicas > 0 {
 			if size := p.delayedSize(live); size != live.SpecReplicas {
 				p.resize(&rs, size)

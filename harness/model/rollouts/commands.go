@@ -1,64 +1,28 @@
 package rollouts
 
-// Command returns the Rollout status that results from a kubectl-argo-rollouts command.
-type Command func(spec Spec, status Status) Status
-
-// Abort patches status.abort. pkg/kubectl-argo-rollouts/cmd/abort/abort.go:30 (v1.8.2)
-func Abort(_ Spec, s Status) Status {
-	s.Abort = true
-	return s
-}
-
-// Retry clears status.abort. pkg/kubectl-argo-rollouts/cmd/retry/retry.go:19 (v1.8.2)
-func Retry(_ Spec, s Status) Status {
-	s.Abort = false
-	return s
-}
-
-// Promote ends a pause. Without a pause it skips the current step, even if that step's pods are
-// still starting. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:163 (v1.8.2)
-func Promote(spec Spec, s Status) Status {
-	if s.Paused {
-		s.Paused = false
-		return s
-	}
-	return SkipStep(spec, s)
-}
-
-// SkipStep returns the status after promote --skip-current-step.
-// pkg/kubectl-argo-rollouts/cmd/promote/promote.go:144 (v1.8.2)
-func SkipStep(spec Spec, s Status) Status {
-	if s.CurrentStepIndex < len(spec.Steps) {
-		s.CurrentStepIndex++
-	}
-	return s
-}
-
-// SkipAllSteps returns the status after promote --skip-all-steps, which moves the step index to the
-// end without setting promoteFull. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:156 (v1.8.2)
-func SkipAllSteps(spec Spec, s Status) Status {
-	s.CurrentStepIndex = len(spec.Steps)
-	return s
-}
-
-// PromoteFull returns the status after promote --full, which does nothing if the Rollout is already
-// promoted. pkg/kubectl-argo-rollouts/cmd/promote/promote.go:159 (v1.8.2)
-func PromoteFull(_ Spec, s Status) Status {
-	if s.CurrentVersion != s.StableVersion {
-		s.PromoteFull = true
-	}
-	return s
-}
-
-var commands = map[MoveKind]Command{
-	MoveAbort: Abort, MoveRetry: Retry, MovePromote: Promote, MoveSkipCurrentStep: SkipStep, MoveSkipAllSteps: SkipAllSteps,
-	MovePromoteFull: PromoteFull,
-}
-
-// command patches the status. A watch sees the patch before the controller reacts and possibly
-// reverts it.
+// command patches the status as a kubectl-argo-rollouts command does. A watch sees the patch before
+// the controller reacts and possibly reverts it. Source paths are below pkg/kubectl-argo-rollouts/cmd.
 func (m *Machine) command(act MoveKind) {
-	m.world.Status = commands[act](*m.spec, m.world.Status)
+	switch s := &m.world.Status; {
+	case act == MoveAbort: // abort/abort.go:30 (v1.8.2)
+		s.Abort = true
+	case act == MoveRetry: // retry/retry.go:19 (v1.8.2)
+		s.Abort = false
+	case act == MovePromote && s.Paused: // promote/promote.go:163 (v1.8.2)
+		s.Paused = false
+	case act == MovePromote, act == MoveSkipCurrentStep:
+		// Without a pause, promote skips the current step, even if that step's pods are still
+		// starting. promote/promote.go:144 (v1.8.2)
+		if s.CurrentStepIndex < len(m.spec.Steps) {
+			s.CurrentStepIndex++
+		}
+	case act == MoveSkipAllSteps: // does not set promoteFull. promote/promote.go:156 (v1.8.2)
+		s.CurrentStepIndex = len(m.spec.Steps)
+	case act == MovePromoteFull: // does nothing to a promoted Rollout. promote/promote.go:159 (v1.8.2)
+		s.PromoteFull = s.PromoteFull || !s.FullyPromoted()
+	default:
+		panic("unknown kind of move: " + act)
+	}
 	m.recordExternalWrite(string(act))
 	m.wake("%s", act)
 }

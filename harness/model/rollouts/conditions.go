@@ -1,5 +1,7 @@
 package rollouts
 
+import "slices"
+
 // Reasons of the condition Progressing. utils/conditions/conditions.go (v1.8.2)
 const (
 	ReasonUpdated   = "ReplicaSetUpdated"
@@ -51,7 +53,7 @@ func (p *reconciler) checkPaused() {
 // rollout/sync.go:588 (v1.8.2)
 func (p *reconciler) conditions(s *Status, was Status) {
 	v := p.view()
-	s.PodCounts = p.counted()
+	s.PodCounts = p.start.podCounts()
 	became := was.Healthy
 	s.Healthy = !was.Paused && p.healthy(s)
 	became = became && !s.Healthy
@@ -97,13 +99,13 @@ func (p *reconciler) deadlineAbort(s *Status, v View) {
 	}
 }
 
-// counted returns the pod counts at the start of this reconcile.
-func (p *reconciler) counted() Counts {
+// podCounts sums the pods of the ReplicaSets, as the Rollout's status reports them.
+func (w *World) podCounts() Counts {
 	var c Counts
-	for _, rs := range p.start.ReplicaSets {
+	for _, rs := range w.ReplicaSets {
 		c.Replicas += rs.StatusReplicas
 		c.Available += rs.Available
-		if rs.Version == p.start.TemplateVersion {
+		if rs.Version == w.TemplateVersion {
 			c.Updated = rs.StatusReplicas
 		}
 	}
@@ -135,12 +137,7 @@ func (p *reconciler) indefinite(v View) bool {
 
 // scalingDown models isWaitingForReplicaSetScaleDown. rollout/sync.go:575 (v1.8.2)
 func (p *reconciler) scalingDown(v View) bool {
-	for _, rs := range v.OtherReplicaSets {
-		if rs.ScaleDownDeadline != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.OtherReplicaSets, func(rs ReplicaSet) bool { return rs.ScaleDownDeadline != nil })
 }
 
 // timedOut models RolloutTimedOut. utils/conditions/conditions.go:341 (v1.8.2)

@@ -16,10 +16,11 @@ func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []b
 	f.text(string(m.rules.Group))
 	f.text(m.steps)
 	f.number(m.spec.Replicas, m.spec.RollbackWindowRevisions)
+	referenced := w.referencedVersions()
 	undo, _ := UndoTarget(w.ReplicaSets, 0)
 	ranks, gone, delayed := make([]int, 0, 8), 0, false
 	for _, rs := range w.ReplicaSets {
-		if rs.SpecReplicas == 0 && rs.Version != undo && !m.isReferenced(rs.Version) {
+		if rs.SpecReplicas == 0 && rs.Version != undo && !slices.Contains(referenced[:], rs.Version) {
 			gone, delayed = gone+1, delayed || rs.ScaleDownDeadline != nil
 			continue
 		}
@@ -43,10 +44,7 @@ func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []b
 	if n := len(w.ReplicaSets); n > 0 {
 		f.number(min(w.NowSeconds-w.ReplicaSets[n-1].CreatedAtSeconds, CreationGapSeconds))
 	}
-	f.version(w.TemplateVersion, s.StableVersion, s.CurrentVersion, s.Weights.CanaryVersion, s.Weights.StableVersion,
-		s.ActiveSelector, s.PreviewSelector,
-		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector,
-		w.PreviewService.Selector)
+	f.version(referenced[:]...)
 	f.flags(s.Abort, s.PromoteFull, s.ControllerPause, s.Paused, s.HasWeights, s.ScaleUpPreviewCheckPoint,
 		s.Healthy, s.StepsHash == m.steps)
 	f.flags(delayed, w.HasHeaderRoute, w.CanaryService.ManagedByController, w.StableService.ManagedByController,
@@ -59,20 +57,14 @@ func (m *Machine) AppendFingerprint(b []byte, more func(version string) int) []b
 	return f.bytes
 }
 
-// isReferenced reports whether the template, the status, a Service or a subset refers to version.
-func (m *Machine) isReferenced(version string) bool {
-	w, s := &m.world, &m.world.Status
-	for _, name := range [...]string{
-		w.TemplateVersion, s.StableVersion, s.CurrentVersion, s.Weights.CanaryVersion, s.Weights.StableVersion,
-		s.ActiveSelector, s.PreviewSelector,
-		w.CanaryService.Selector, w.StableService.Selector, w.Subsets.Canary, w.Subsets.Stable, w.ActiveService.Selector,
-		w.PreviewService.Selector,
-	} {
-		if name == version {
-			return true
-		}
+// referencedVersions returns the versions that the template, the status, the Services and the
+// DestinationRule subsets refer to.
+func (s *State) referencedVersions() [13]string {
+	return [...]string{
+		s.TemplateVersion, s.Status.StableVersion, s.Status.CurrentVersion, s.Status.Weights.CanaryVersion,
+		s.Status.Weights.StableVersion, s.Status.ActiveSelector, s.Status.PreviewSelector, s.CanaryService.Selector,
+		s.StableService.Selector, s.Subsets.Canary, s.Subsets.Stable, s.ActiveService.Selector, s.PreviewService.Selector,
 	}
-	return false
 }
 
 // pausedFor returns the seconds spent in the current pause, capped at the longest timed pause. The

@@ -1,7 +1,6 @@
 package rollouts
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -112,12 +111,4 @@ func RulesFor(version string) (rules Rules, known bool) {
 		releaseLines[i].patches(&rules, release)
 	}
 	return rules, slices.Contains(releaseLines[i].read, v)
-}
-
-// ParseGroup returns the group of that name.
-func ParseGroup(s string) (Group, error) {
-	if !slices.Contains(Groups(), Group(s)) {
-		return "", fmt.Errorf("unknown version group %q (known: %v)", s, Groups())
-	}
-	return Group(s), nil
 }

@@ -1,6 +1,7 @@
 package rollouts
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -178,26 +179,11 @@ const (
 	defaultDeadline       = 600
 )
 
-func (s Spec) maxWeight() int {
-	if s.MaxTrafficWeight == 0 {
-		return 100
-	}
-	return s.MaxTrafficWeight
-}
+func (s Spec) maxWeight() int { return cmp.Or(s.MaxTrafficWeight, 100) }
 
-func (s Spec) progressDeadline() int {
-	if s.ProgressDeadlineSeconds == 0 {
-		return defaultDeadline
-	}
-	return s.ProgressDeadlineSeconds
-}
+func (s Spec) progressDeadline() int { return cmp.Or(s.ProgressDeadlineSeconds, defaultDeadline) }
 
-func (s Spec) scaleDownDelay() int {
-	if s.ScaleDownDelaySeconds == 0 {
-		return defaultScaleDownDelay
-	}
-	return s.ScaleDownDelaySeconds
-}
+func (s Spec) scaleDownDelay() int { return cmp.Or(s.ScaleDownDelaySeconds, defaultScaleDownDelay) }
 
 // abortDelay models GetAbortScaleDownDelaySecondsOrDefault. never means that the canary stays up,
 // and set that the user specified the field. utils/defaults/defaults.go:208 (v1.8.2)

@@ -92,22 +92,15 @@ const (
 
 // phase models CalculateRolloutPhase. utils/rollout/rolloututil.go:91 (v1.8.2)
 func (m *Machine) phase() string {
-	s, available, created := m.world.Status, 0, 0
-	for _, rs := range m.world.ReplicaSets {
-		available, created = available+rs.Available, created+rs.StatusReplicas
-	}
-	updated := 0
-	if rs := find(m.world.ReplicaSets, m.world.TemplateVersion); rs != nil {
-		updated = rs.StatusReplicas
-	}
+	s, pods := m.world.Status, m.world.podCounts()
 	switch {
 	case s.Progress.Reason == ReasonAborted, s.Progress.Reason == ReasonTimedOut:
 		return PhaseDegraded
 	case s.Paused:
 		return PhasePaused
-	case m.spec.basic() && created > updated:
+	case m.spec.basic() && pods.Replicas > pods.Updated:
 		return PhaseProgressing
-	case updated < m.spec.Replicas, available < updated, s.StableVersion == "", !s.FullyPromoted():
+	case pods.Updated < m.spec.Replicas, pods.Available < pods.Updated, s.StableVersion == "", !s.FullyPromoted():
 		return PhaseProgressing
 	}
 	return PhaseHealthy

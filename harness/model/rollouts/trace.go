@@ -2,6 +2,7 @@ package rollouts
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -192,12 +193,7 @@ func (r Row) String() string {
 	fmt.Fprintf(&b, "%3d %-16s weight=%-3d want=%-3d branch=%-2s%-1s index=%d stable=%s current=%s",
 		r.ReconcileNumber, r.Trigger, r.CanaryWeight, r.DesiredWeight, r.WeightDecisionBranch, r.WeightBlockedBy,
 		r.StepIndex, r.StableVersion, r.CurrentVersion)
-	versions := make([]string, 0, len(r.SizeByVersion))
-	for v := range r.SizeByVersion {
-		versions = append(versions, v)
-	}
-	slices.Sort(versions)
-	for _, v := range versions {
+	for _, v := range slices.Sorted(maps.Keys(r.SizeByVersion)) {
 		fmt.Fprintf(&b, " %s=%d/%d", v, r.AvailableByVersion[v], r.SizeByVersion[v])
 	}
 	if r.Abort {

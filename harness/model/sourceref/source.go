@@ -21,8 +21,12 @@ type Locations struct {
 // the release does not have the rule.
 func NewLocations(file, note string, lines ...int) Locations { return Locations{file, note, lines} }
 
-// ForRelease returns the Basis for the release with the given index and tag.
+// ForRelease returns the rule's location in the release with the given index and tag. The zero
+// Locations, which a map returns for an unknown rule, gives the zero Basis.
 func (p Locations) ForRelease(release int, tag string) Basis {
+	if p.lines == nil {
+		return Basis{}
+	}
 	return Basis{FilePath: p.file, Line: p.lines[release], ReleaseTag: tag, Note: p.note}
 }
 

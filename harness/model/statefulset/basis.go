@@ -78,15 +78,7 @@ var ruleSources = map[Rule]sourceref.Locations{
 // Basis returns the source location of rule in the group's release, or the zero value for an
 // unknown rule.
 func (g Group) Basis(rule Rule) Basis {
-	p, ok := ruleSources[rule]
-	if !ok {
-		return Basis{}
-	}
-	i := slices.Index(Groups(), g)
-	if i < 0 {
-		i = len(tags) - 1
-	}
-	return p.ForRelease(i, tags[i])
+	return ruleSources[rule].ForRelease(g.index(), tags[g.index()])
 }
 
 // Basis returns the source location of rule in the release that r describes.

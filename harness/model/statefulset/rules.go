@@ -1,7 +1,7 @@
 package statefulset
 
 import (
-	"fmt"
+	"slices"
 
 	"reckon.dev/reckon/harness/model/k8sversion"
 )
@@ -80,28 +80,26 @@ type Rules struct {
 // RulesForGroup returns the controller rules of a release group, or the newest rules if the group
 // is unknown.
 func RulesForGroup(group Group) Rules {
-	rules := Rules{Group: group}
-	if group == Group129 {
-		return rules
+	since := func(first Group) bool { return group.index() >= first.index() }
+	return Rules{
+		Group:                         Groups()[group.index()],
+		WaitsForAvailability:          since(Group1340),
+		OmitsNullCreationTimestamp:    since(Group1340),
+		ComparesTemplatesSemantically: since(Group134),
+		MaxUnavailableGateEnabled:     group == Group1350 || since(Group137),
+		ReplacesUnavailableFirst:      since(Group137),
+		CompletesWithAnyStrategy:      since(Group137),
+		MaxUnavailableFromPartition:   since(Group138),
+		ScalesDownFirst:               since(Group138),
 	}
-	rules.WaitsForAvailability, rules.OmitsNullCreationTimestamp = true, true
-	if group == Group1340 {
-		return rules
+}
+
+// index returns the group's position in Groups. An unknown group counts as the newest.
+func (g Group) index() int {
+	if i := slices.Index(Groups(), g); i >= 0 {
+		return i
 	}
-	rules.ComparesTemplatesSemantically = true
-	switch group {
-	case Group134, Group1354:
-		return rules
-	case Group1350:
-		rules.MaxUnavailableGateEnabled = true
-		return rules
-	}
-	rules.MaxUnavailableGateEnabled, rules.ReplacesUnavailableFirst, rules.CompletesWithAnyStrategy = true, true, true
-	if group == Group137 {
-		return rules
-	}
-	rules.Group, rules.MaxUnavailableFromPartition, rules.ScalesDownFirst = Group138, true, true
-	return rules
+	return len(Groups()) - 1
 }
 
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
@@ -116,14 +114,4 @@ func RulesFor(version string) (rules Rules, known bool) {
 // its revision.
 func (r Rules) RestartsPodsAfterUpgrade(written Rules) bool {
 	return !r.ComparesTemplatesSemantically && r.OmitsNullCreationTimestamp != written.OmitsNullCreationTimestamp
-}
-
-// ParseGroup returns the group of that name.
-func ParseGroup(s string) (Group, error) {
-	for _, g := range Groups() {
-		if string(g) == s {
-			return g, nil
-		}
-	}
-	return "", fmt.Errorf("unknown version group %q (known: %v)", s, Groups())
 }

@@ -1,6 +1,10 @@
 package statefulset
 
-import "reckon.dev/reckon/harness/model/intorpercent"
+import (
+	"cmp"
+
+	"reckon.dev/reckon/harness/model/intorpercent"
+)
 
 // Policy is spec.podManagementPolicy.
 type Policy string
@@ -79,12 +83,7 @@ type Set struct {
 }
 
 // current returns the revision that pods below the partition run. stateful_set_control.go:327
-func (s Set) current() string {
-	if s.Current == "" {
-		return s.Template
-	}
-	return s.Current
-}
+func (s Set) current() string { return cmp.Or(s.Current, s.Template) }
 
 // RevisionFor returns the revision at which the controller creates a missing pod. Below the
 // partition, that is the current revision, whatever the pod ran before. Otherwise it is the

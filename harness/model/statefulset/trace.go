@@ -1,6 +1,7 @@
 package statefulset
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -93,10 +94,7 @@ func (r Row) PodsString() string {
 	for _, ordinal := range slices.Sorted(maps.Keys(r.Pods)) {
 		parts = append(parts, fmt.Sprintf("%d:%s", ordinal, r.Pods[ordinal]))
 	}
-	if len(parts) == 0 {
-		return "none"
-	}
-	return strings.Join(parts, " ")
+	return cmp.Or(strings.Join(parts, " "), "none")
 }
 
 // String formats the row as one line.

@@ -55,7 +55,7 @@ var AutoscaledScenario = scenario.Definition[*AutoscaledParams]{
 
 // needs requires local processes, which the script scales to the HPA's desired count.
 func (p *AutoscaledParams) needs() cluster.Capabilities {
-	return append(p.MeshParams.Needs(), cluster.CapabilityIstiodProcesses)
+	return append(p.MeshParams.needs(), cluster.CapabilityIstiodProcesses)
 }
 
 // defaultAutoscaledParams returns parameters that scale from three replicas to six, with
@@ -248,14 +248,13 @@ const seriesDesired = "replicas wanted"
 // predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
 func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) {
-	n, err := p.SimulateNominal(p.events())
+	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	a := autoscaling.ClaimBuilder{Rules: rules}
-	k := NewClaimBuilder(p.MeshParams, in)
-	out := k.BasePrediction(in.Guards, n)
+	out := k.BasePrediction(in.Guards)
 	storm := series.Window{FirstStep: StepPushStorm, LastStep: StepObserveAfterChange}
 	steady := k.SteadyStateClaims()
 	if p.scaleInTime() < p.ConnectionLifetime().Shortest() { // no connection reaches its maximum age
@@ -274,10 +273,10 @@ func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) 
 			Basis: basis(connmodel.RuleSteadyReconnectRate, connmodel.RuleScaleOut),
 			Check: unusedReplicasCheck{fleet: p.MeshParams, nominal: p.unusedProbabilities()},
 		},
-		k.ImbalanceClaim(StepPushStorm, n.DescribeImbalance(), connmodel.RuleScaleOut, connmodel.RuleImbalancePlateau),
-		k.ReconnectsClaim(StepPushStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", n.FinalState().ReconnectRate()),
+		k.ImbalanceClaim(StepPushStorm, connmodel.RuleScaleOut, connmodel.RuleImbalancePlateau),
+		k.ReconnectsClaim(StepPushStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", k.nominal.FinalState().ReconnectRate()),
 			connmodel.RuleSteadyReconnectRate),
-		k.AllConnectedClaim(n))
+		k.AllConnectedClaim())
 	out.Notes = append(out.Notes, metricsStubNote)
 	out.SeriesDefinitions = slices.Concat(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
 		[]series.Definition{{
@@ -292,7 +291,7 @@ func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) 
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0, judge.Panel{Title: "Size of istiod", Unit: "replicas", Lines: []judge.Line{
 		{Series: seriesDesired, Label: "wanted by the autoscaler"}, {Series: series.ReadyReplicasName, Label: "Ready"},
 	}})
-	out.Tables = []judge.Table{n.TimelineTable("the fleet after the storm")}
+	out.Tables = []judge.Table{k.nominal.TimelineTable("the fleet after the storm")}
 	return out, nil
 }
 

@@ -25,25 +25,28 @@ const percent = 0.01
 
 // ClaimBuilder builds the claims, guards and charts that the connection scenarios share.
 type ClaimBuilder struct {
-	fleet  MeshParams
-	replay *replay
+	fleet   MeshParams
+	replay  *replay
+	nominal NominalRun
 	// kubeProxyRules are the model rules for routing through a Service. It is nil for local
 	// processes.
 	kubeProxyRules []connmodel.Rule
 }
 
-// NewClaimBuilder returns a builder for one prediction.
-func NewClaimBuilder(f MeshParams, in scenario.Input) ClaimBuilder {
-	k := ClaimBuilder{fleet: f, replay: &replay{fleet: f}}
+// NewClaimBuilder simulates the events with assumed startup times, and returns a builder for the
+// claims of one prediction.
+func NewClaimBuilder(f MeshParams, in scenario.Input, events []connmodel.Event) (ClaimBuilder, error) {
+	n, err := f.SimulateNominal(events)
+	k := ClaimBuilder{fleet: f, replay: &replay{fleet: f}, nominal: n}
 	if in.Capabilities.Has(cluster.CapabilityKubelet) {
 		k.kubeProxyRules = []connmodel.Rule{connmodel.RuleServiceRouting, connmodel.RuleDialTimeout}
 	}
-	return k
+	return k, err
 }
 
 // BasePrediction returns a prediction with the shared series, guards and chart. The caller adds the
 // claims.
-func (k ClaimBuilder) BasePrediction(limits map[string]float64, n NominalRun) judge.Prediction {
+func (k ClaimBuilder) BasePrediction(limits map[string]float64) judge.Prediction {
 	notes := []string{fmt.Sprintf("What is predicted takes a replica to be Ready %s after its start. Claims are held not against that, "+
 		"but against the model played with the times that were recorded: those are the machine's.", NominalStartTime)}
 	if k.kubeProxyRules != nil {
@@ -54,7 +57,7 @@ func (k ClaimBuilder) BasePrediction(limits map[string]float64, n NominalRun) ju
 		Notes:              notes,
 		SeriesDefinitions:  append(series.MeshDefinitions(), noControlPlaneDefinition()),
 		ComputeExtraSeries: k.replay.computed,
-		Guards:             k.guards(limits, n.worst),
+		Guards:             k.guards(limits, k.nominal.worst),
 		Chart:              k.chart(),
 	}
 }
@@ -82,10 +85,11 @@ func (k ClaimBuilder) SteadyStateClaims() []judge.Claim {
 
 // ImbalanceClaim claims that the imbalance of connections per replica (their coefficient of variation)
 // follows the model. It covers the run from the step named from until the end.
-func (k ClaimBuilder) ImbalanceClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
+func (k ClaimBuilder) ImbalanceClaim(from string, rules ...connmodel.Rule) judge.Claim {
 	return k.curveClaim("spread", "how uneven the connections are follows the model's course", connmodel.CoV,
 		series.ConnectionCoVSeries, percent,
-		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
+		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, k.nominal.DescribeImbalance(),
+		k.withRoutingRules(rules, connmodel.RuleBand)...)
 }
 
 // withRoutingRules returns a claim's own model rules, followed by the kube-proxy rules and more.
@@ -108,10 +112,10 @@ func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name s
 
 // RebalanceTimeClaim claims that the connections take as long to rebalance as the model predicts. Time
 // is measured from the start of the step named since.
-func (k ClaimBuilder) RebalanceTimeClaim(since, predicted string, rules ...connmodel.Rule) judge.Claim {
+func (k ClaimBuilder) RebalanceTimeClaim(since string) judge.Claim {
 	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are",
-		Basis: basis(k.withRoutingRules(rules, connmodel.RuleBalancedThreshold)...),
-		Check: scalarCheck{replay: k.replay, unit: "s", since: since, predicted: predicted,
+		Basis: basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRebalanceDeadline}, connmodel.RuleBalancedThreshold)...),
+		Check: scalarCheck{replay: k.replay, unit: "s", since: since, predicted: k.nominal.DescribeRebalanceTime(),
 			sample: func(b *connmodel.Bands) connmodel.Sample { return b.SecondsToRebalance }, observe: k.replay.evenAgainTime}}
 }
 
@@ -133,7 +137,8 @@ func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
 
 // OutageClaims returns the claims on the median and the longest time without a control plane, for
 // proxies whose replica went away.
-func (k ClaimBuilder) OutageClaims(typical, last string) []judge.Claim {
+func (k ClaimBuilder) OutageClaims() []judge.Claim {
+	typical, last := k.nominal.DescribeOutages()
 	ages := func(pick func([]outage) outage) func(set *series.Set) (float64, string, int) {
 		return func(set *series.Set) (float64, string, int) {
 			all := k.replay.outages(set.ConnectionHistory)
@@ -161,10 +166,10 @@ func (k ClaimBuilder) OutageClaims(typical, last string) []judge.Claim {
 }
 
 // AllConnectedClaim claims that every proxy is connected at the end.
-func (k ClaimBuilder) AllConnectedClaim(n NominalRun) judge.Claim {
+func (k ClaimBuilder) AllConnectedClaim() judge.Claim {
 	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections",
 		Basis: basis(connmodel.RuleSteadyReconnectRate),
-		Check: allConnectedCheck{k.replay, n.DescribeConnectedProxies()}}
+		Check: allConnectedCheck{k.replay, k.nominal.DescribeConnectedProxies()}}
 }
 
 func basis(rules ...connmodel.Rule) []string {

@@ -55,7 +55,7 @@ var MassEvictionScenario = scenario.Definition[*MassEvictionParams]{
 
 // needs requires local processes for SIGSTOP and delayed replacement, which a Deployment cannot do.
 func (p *MassEvictionParams) needs() cluster.Capabilities {
-	needs := p.MeshParams.Needs()
+	needs := p.MeshParams.needs()
 	if p.RemovalMethod == RemoveBySIGSTOP || p.ReplacedAfter > 0 {
 		needs = append(needs, cluster.CapabilityIstiodProcesses)
 	}
@@ -128,26 +128,23 @@ func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 // predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
 func (p *MassEvictionParams) predict(in scenario.Input) (judge.Prediction, error) {
-	n, err := p.SimulateNominal(p.events())
+	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := NewClaimBuilder(p.MeshParams, in)
-	typical, longest := n.DescribeOutages()
-	out := k.BasePrediction(in.Guards, n)
-	out.Claims = k.SteadyStateClaims()
-	out.Claims = append(out.Claims,
-		k.ImbalanceClaim(StepEvict, n.DescribeImbalance(), connmodel.RuleImbalancePlateau, connmodel.RuleReconnectWave),
-		k.ReconnectsClaim(StepEvict, n.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
+	out := k.BasePrediction(in.Guards)
+	out.Claims = append(k.SteadyStateClaims(),
+		k.ImbalanceClaim(StepEvict, connmodel.RuleImbalancePlateau, connmodel.RuleReconnectWave),
+		k.ReconnectsClaim(StepEvict, k.nominal.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
 			connmodel.RuleWaveDamping, connmodel.RuleTimeBeforeRebalancing),
-		k.RebalanceTimeClaim(StepEvict, n.DescribeRebalanceTime(), connmodel.RuleRebalanceDeadline),
+		k.RebalanceTimeClaim(StepEvict),
 	)
-	out.Claims = append(out.Claims, k.OutageClaims(typical, longest)...)
-	out.Claims = append(out.Claims, k.AllConnectedClaim(n))
+	out.Claims = append(out.Claims, k.OutageClaims()...)
+	out.Claims = append(out.Claims, k.AllConnectedClaim())
 	if p.RemovalMethod == RemoveByEviction && in.Capabilities.Has(cluster.CapabilityKubelet) {
 		p.addPDBClaims(&out)
 	}
-	out.Tables = append([]judge.Table{p.formulaTable(), n.TimelineTable("the fleet after the eviction")}, p.incidentTables()...)
+	out.Tables = append([]judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the eviction")}, p.incidentTables()...)
 	return out, nil
 }
 

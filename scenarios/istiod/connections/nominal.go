@@ -105,32 +105,33 @@ func (n NominalRun) formatRange(s connmodel.Sample, from time.Duration) string {
 	return fmt.Sprintf("%.1f to %.1f s", low-from.Seconds(), high-from.Seconds())
 }
 
+// medianPeak returns the highest median of a metric and when it occurs, ignoring times before from.
+// Both times count from the change to istiod's replicas.
+func (n NominalRun) medianPeak(m connmodel.Metric, from time.Duration) (peak float64, after time.Duration) {
+	for _, b := range n.bands.BandsOverTime(m) {
+		if since := b.At - n.actionAt; since >= from && b.Median > peak {
+			peak, after = b.Median, since.Round(time.Second)
+		}
+	}
+	return peak, after
+}
+
 // DescribeImbalance describes the connection imbalance (coefficient of variation): its peak, the time of
 // the peak, and its final value.
 func (n NominalRun) DescribeImbalance() string {
-	peak, at := 0.0, n.actionAt
-	for _, b := range n.bands.BandsOverTime(connmodel.CoV) {
-		if b.At >= n.actionAt && b.Median > peak {
-			peak, at = b.Median, b.At
-		}
-	}
-	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, (at - n.actionAt).Round(time.Second),
+	peak, after := n.medianPeak(connmodel.CoV, 0)
+	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, after,
 		100*n.FinalState().BaselineCoV())
 }
 
 // DescribeReconnectRate describes the steady reconnect rate and the median peak of the next reconnect wave. wave
 // is the earliest start of that wave, measured from the change to istiod's replicas.
 func (n NominalRun) DescribeReconnectRate(wave time.Duration) string {
-	peak, at := 0.0, n.actionAt
-	for _, b := range n.bands.BandsOverTime(connmodel.MetricConnectRate) {
-		if b.At >= n.actionAt+wave && b.Median > peak {
-			peak, at = b.Median, b.At
-		}
-	}
+	peak, after := n.medianPeak(connmodel.MetricConnectRate, wave)
 	if peak == 0 {
 		return fmt.Sprintf("%.1f 1/s, no echo", n.FinalState().ReconnectRate())
 	}
-	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.FinalState().ReconnectRate(), peak, (at - n.actionAt).Round(time.Second))
+	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.FinalState().ReconnectRate(), peak, after)
 }
 
 // DescribeConnectedProxies describes how many proxies are connected at the end.

@@ -109,7 +109,7 @@ func (f MeshParams) Check() error {
 	return nil
 }
 
-// Needs returns the cluster capabilities required to run istiod.
-func (f MeshParams) Needs() cluster.Capabilities {
+// needs returns the cluster capabilities required to run istiod.
+func (f MeshParams) needs() cluster.Capabilities {
 	return cluster.Capabilities{cluster.CapabilityScriptedMesh}
 }

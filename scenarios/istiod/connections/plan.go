@@ -2,6 +2,7 @@ package connections
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -137,12 +138,7 @@ func arrivals(fleet *series.ConnectionHistory) []time.Duration {
 	for _, c := range fleet.Connections {
 		note(c.Proxy, c.From)
 	}
-	var out []time.Duration
-	for _, t := range seen {
-		out = append(out, t)
-	}
-	slices.Sort(out)
-	return out
+	return slices.Sorted(maps.Values(seen))
 }
 
 // disconnectedAt returns the number of proxies without a connection at time t.

@@ -42,10 +42,6 @@ var RestartScenario = scenario.Definition[*RestartParams]{
 	Releases:         (*RestartParams).releasesByComponent,
 }
 
-func (p *RestartParams) needs() cluster.Capabilities {
-	return p.MeshParams.Needs()
-}
-
 func defaultRestartParams() *RestartParams {
 	return &RestartParams{MeshParams: DefaultMeshParams(4, 300), MaxSurge: intorpercent.IntOrPercent{Value: 100, Percent: true}}
 }
@@ -112,13 +108,11 @@ func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error 
 // predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
 func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
-	n, err := p.SimulateNominal(p.events())
+	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := NewClaimBuilder(p.MeshParams, in)
-	typical, longest := n.DescribeOutages()
-	out := k.BasePrediction(in.Guards, n)
+	out := k.BasePrediction(in.Guards)
 	// New replicas become Ready at different times while old ones still run, so nominal times
 	// cannot predict this peak.
 	for i := range out.Guards {
@@ -127,13 +121,13 @@ func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 		}
 	}
 	out.Claims = append(k.SteadyStateClaims(),
-		k.ImbalanceClaim(StepRestart, n.DescribeImbalance(), connmodel.RuleSIGTERMClosesStreams, connmodel.RuleUniformReplicaChoice),
-		k.ReconnectsClaim(StepRestart, n.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
+		k.ImbalanceClaim(StepRestart, connmodel.RuleSIGTERMClosesStreams, connmodel.RuleUniformReplicaChoice),
+		k.ReconnectsClaim(StepRestart, k.nominal.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
 			connmodel.RuleSIGTERMClosesStreams, connmodel.RuleWaveDamping),
-		k.RebalanceTimeClaim(StepRestart, n.DescribeRebalanceTime(), connmodel.RuleRebalanceDeadline))
-	out.Claims = append(out.Claims, k.OutageClaims(typical, longest)...)
-	out.Claims = append(out.Claims, k.AllConnectedClaim(n))
-	out.Tables = []judge.Table{p.formulaTable(), n.TimelineTable("the fleet after the restart")}
+		k.RebalanceTimeClaim(StepRestart))
+	out.Claims = append(out.Claims, k.OutageClaims()...)
+	out.Claims = append(out.Claims, k.AllConnectedClaim())
+	out.Tables = []judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the restart")}
 	return out, nil
 }
 

@@ -40,10 +40,6 @@ var ScaleOutScenario = scenario.Definition[*ScaleOutParams]{
 	ExpectedDuration: (*ScaleOutParams).expectedDuration,
 }
 
-func (p *ScaleOutParams) needs() cluster.Capabilities {
-	return p.MeshParams.Needs()
-}
-
 func defaultScaleOutParams() *ScaleOutParams {
 	return &ScaleOutParams{MeshParams: DefaultMeshParams(3, 300), TargetReplicas: 6}
 }
@@ -85,19 +81,18 @@ func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error
 // predict simulates the scenario with nominal startup times. Its claims are evaluated with the
 // recorded times.
 func (p *ScaleOutParams) predict(in scenario.Input) (judge.Prediction, error) {
-	n, err := p.SimulateNominal(p.events())
+	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	k := NewClaimBuilder(p.MeshParams, in)
-	out := k.BasePrediction(in.Guards, n)
+	out := k.BasePrediction(in.Guards)
 	out.Claims = append(k.SteadyStateClaims(),
-		k.ImbalanceClaim(StepScale, n.DescribeImbalance(), connmodel.RuleScaleOut, connmodel.RuleRebalanceDeadline,
+		k.ImbalanceClaim(StepScale, connmodel.RuleScaleOut, connmodel.RuleRebalanceDeadline,
 			connmodel.RuleProxyGrowth),
-		k.ReconnectsClaim(StepScale, fmt.Sprintf("%.2f 1/s throughout", n.FinalState().ReconnectRate()), connmodel.RuleSteadyReconnectRate),
-		k.RebalanceTimeClaim(StepScale, n.DescribeRebalanceTime(), connmodel.RuleRebalanceDeadline),
-		k.AllConnectedClaim(n))
-	out.Tables = []judge.Table{p.formulaTable(), n.TimelineTable("the fleet after the scale-out")}
+		k.ReconnectsClaim(StepScale, fmt.Sprintf("%.2f 1/s throughout", k.nominal.FinalState().ReconnectRate()), connmodel.RuleSteadyReconnectRate),
+		k.RebalanceTimeClaim(StepScale),
+		k.AllConnectedClaim())
+	out.Tables = []judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the scale-out")}
 	return out, nil
 }
 

@@ -1,6 +1,7 @@
 package connections
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -37,10 +38,7 @@ const StepWaitForReplicasReady = "replicas get ready"
 // connections should be balanced again.
 func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s IstiodChange) error {
 	cp := st.ControlPlane
-	watch := f.WatchDuration.AsTimeDuration()
-	if watch == 0 {
-		watch = s.SettleTime + margin
-	}
+	watch := f.watchTime(s.SettleTime)
 	for _, step := range []struct {
 		name string
 		do   func(ctx context.Context) error
@@ -65,9 +63,11 @@ func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s IstiodChang
 // short, because it omits half of the proxies' ramp-up. Correcting that would change the plan hash
 // that pipelines pin.
 func (f MeshParams) EstimateDuration(settled time.Duration) time.Duration {
-	watch := f.WatchDuration.AsTimeDuration()
-	if watch == 0 {
-		watch = settled + margin
-	}
-	return 2*NominalStartTime + f.AdmissionTime() + f.BaselineDuration.AsTimeDuration() + NominalStartTime + watch
+	return 2*NominalStartTime + f.AdmissionTime() + f.BaselineDuration.AsTimeDuration() + NominalStartTime + f.watchTime(settled)
+}
+
+// watchTime returns how long the script observes after the change to istiod. Unless the user sets
+// it, that is the time that the simulated connections need to rebalance, plus a margin.
+func (f MeshParams) watchTime(settle time.Duration) time.Duration {
+	return cmp.Or(f.WatchDuration.AsTimeDuration(), settle+margin)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/model/istiod/connmodel"
 	"reckon.dev/reckon/harness/model/istiod/cpumodel"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
@@ -120,7 +121,7 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 		}
 	}
 	maximum := maxInSpan(at, k.span())
-	limit := admissionRateOn(k.params, machine)
+	limit := connmodel.DefaultRequestLimit(k.params.procs(machine))
 	low, high := k.admissionRange(limit)
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(at), Observed: fmt.Sprintf("%d in %s", maximum, k.span())}
 	f.Values = judge.Floats(float64(maximum), k.span().Seconds())
@@ -156,32 +157,31 @@ func (k claimBuilder) sampleSkew() time.Duration {
 	return cpumodel.CFSPeriod / 2
 }
 
-// cpuSamples returns the CPU samples in a window and the model to compare them with, or an
-// inconclusive finding if data is missing.
-func (k claimBuilder) cpuSamples(set *series.Set, in series.Interval) ([]cpuSample, cpumodel.Cgroup, *judge.Finding, error) {
-	cpus, err := machineCPUs(set)
-	if err != nil {
-		return nil, cpumodel.Cgroup{}, nil, err
+// cpuCheck evaluates a claim on the CPU samples of istiod's cgroup.
+type cpuCheck func(set *series.Set, samples []cpuSample, cgroup cpumodel.Cgroup) (judge.Finding, error)
+
+// onCPUSamples returns a function that runs check on the CPU samples in an interval. Its finding is
+// inconclusive if the samples or the machine's CPU count are missing.
+func (k claimBuilder) onCPUSamples(check cpuCheck) func(*series.Set, series.Interval) (judge.Finding, error) {
+	return func(set *series.Set, in series.Interval) (judge.Finding, error) {
+		cpus, err := machineCPUs(set)
+		if err != nil {
+			return judge.Finding{}, err
+		}
+		samples, why, err := readCPUSamples(set, in)
+		switch {
+		case err != nil:
+			return judge.Finding{}, err
+		case cpus == 0:
+			return judge.Inconclusivef("the recording does not tell how many CPUs the machine has"), nil
+		case why != "":
+			return judge.Inconclusivef("%s", why), nil
+		}
+		return check(set, samples, cpumodel.Cgroup{Limit: k.params.CPULimit, CPUs: cpus})
 	}
-	rs, why, err := readCPUSamples(set, in)
-	if err != nil {
-		return nil, cpumodel.Cgroup{}, nil, err
-	}
-	if cpus == 0 {
-		why = "the recording does not tell how many CPUs the machine has"
-	}
-	if why != "" {
-		f := judge.Inconclusivef("%s", why)
-		return nil, cpumodel.Cgroup{}, &f, nil
-	}
-	return rs, cpumodel.Cgroup{Limit: k.params.CPULimit, CPUs: cpus}, nil, nil
 }
 
-func (k claimBuilder) checkEnforced(set *series.Set, in series.Interval) (judge.Finding, error) {
-	rs, _, less, err := k.cpuSamples(set, in)
-	if err != nil || less != nil {
-		return deref(less), err
-	}
+func (k claimBuilder) checkEnforced(_ *series.Set, rs []cpuSample, _ cpumodel.Cgroup) (judge.Finding, error) {
 	c := totalCount(rs)
 	maximum := cpumodel.MaxPeriods(c.Span + k.sampleSkew())
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(rs), Observed: fmt.Sprintf("%d in %s", c.Periods, rounded(c.Span))}
@@ -193,20 +193,9 @@ func (k claimBuilder) checkEnforced(set *series.Set, in series.Interval) (judge.
 	return f, nil
 }
 
-func deref(f *judge.Finding) judge.Finding {
-	if f == nil {
-		return judge.Finding{}
-	}
-	return *f
-}
-
 func rounded(d time.Duration) time.Duration { return d.Round(10 * time.Millisecond) }
 
-func (k claimBuilder) checkCapped(set *series.Set, in series.Interval) (judge.Finding, error) {
-	rs, account, less, err := k.cpuSamples(set, in)
-	if err != nil || less != nil {
-		return deref(less), err
-	}
+func (k claimBuilder) checkCapped(_ *series.Set, rs []cpuSample, account cpumodel.Cgroup) (judge.Finding, error) {
 	all := splitSpans(rs, time.Second)
 	if len(all) == 0 {
 		return judge.Inconclusivef("no two readings that are a second apart"), nil
@@ -230,11 +219,7 @@ func (k claimBuilder) checkCapped(set *series.Set, in series.Interval) (judge.Fi
 	return f, nil
 }
 
-func (k claimBuilder) checkThrottled(set *series.Set, in series.Interval) (judge.Finding, error) {
-	rs, account, less, err := k.cpuSamples(set, in)
-	if err != nil || less != nil {
-		return deref(less), err
-	}
+func (k claimBuilder) checkThrottled(set *series.Set, rs []cpuSample, account cpumodel.Cgroup) (judge.Finding, error) {
 	c := totalCount(rs)
 	low, high := account.MinThrottledPeriods(c), account.MaxThrottledPeriods(c)
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(rs),
@@ -247,6 +232,7 @@ func (k claimBuilder) checkThrottled(set *series.Set, in series.Interval) (judge
 		f.Reason = fmt.Sprintf("%d of %d periods were throttled, and with %s of CPU time used and %s lost there are %d to %d",
 			c.ThrottledPeriods, c.Periods, c.UsedTime.Round(time.Millisecond), c.ThrottledTime.Round(time.Millisecond), low, high)
 	}
+	var err error
 	f.Detail, err = k.table(set, account)
 	return f, err
 }

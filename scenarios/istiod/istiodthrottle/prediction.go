@@ -64,13 +64,15 @@ func (k claimBuilder) claims() []judge.Claim {
 			k.admissionsText(), k.params.admissionRate(),
 			k.checkAdmissions, step(connections.StepConnectProxies), series.ConnectedProxiesSeries),
 		claim("in-force", "the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time",
-			cpumodel.CFSPeriodSourceRefs(), "some, and 10 a second at most", 10, k.checkEnforced, step(StepPush), all...),
+			cpumodel.CFSPeriodSourceRefs(), "some, and 10 a second at most", 10,
+			k.onCPUSamples(k.checkEnforced), step(StepPush), all...),
 		claim("capped", "in no second istiod uses more than the limit lets pass", cpumodel.CFSPeriodSourceRefs(),
-			k.cappedText(), k.params.CPULimit.Cores(), k.checkCapped, series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush},
+			k.cappedText(), k.params.CPULimit.Cores(),
+			k.onCPUSamples(k.checkCapped), series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush},
 			all...),
 		claim("throttled", "as many periods are throttled as the CPU time that was used, and the time that was lost, allow for",
 			cpumodel.CFSSliceSourceRefs(), k.throttledText(), k.params.CPULimit.QuotaPerPeriod().Seconds(),
-			k.checkThrottled, step(StepPush), append(all, k.measured()...)...),
+			k.onCPUSamples(k.checkThrottled), step(StepPush), append(all, k.measured()...)...),
 	}
 }
 

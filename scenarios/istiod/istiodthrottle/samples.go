@@ -2,6 +2,7 @@ package istiodthrottle
 
 import (
 	"fmt"
+	"maps"
 	"strconv"
 	"time"
 
@@ -60,9 +61,7 @@ func (h histogram) definitions() []series.Definition {
 	}
 	for _, b := range h.bounds {
 		labels := map[string]string{"le": number(b)}
-		for k, v := range h.labels {
-			labels[k] = v
-		}
+		maps.Copy(labels, h.labels)
 		out = append(out, sampled(h.bucket(b), "", h.metric+" up to "+seconds(b), h.metric+"_bucket", labels))
 	}
 	return out
@@ -174,24 +173,24 @@ func percent(part, of int64) float64 {
 	return 100 * float64(part) / float64(of)
 }
 
-// quantile returns the bucket range that contains quantile q during the interval, and the number of
-// observations.
-func (h histogram) quantile(set *series.Set, in series.Interval, q float64) (text string, n float64, err error) {
-	if n, err = increase(set, h.count(), in); err != nil || n == 0 {
-		return "-", n, err
+// quantile returns the bucket range that contains quantile q during the interval.
+func (h histogram) quantile(set *series.Set, in series.Interval, q float64) (string, error) {
+	n, err := increase(set, h.count(), in)
+	if err != nil || n == 0 {
+		return "-", err
 	}
 	below := 0.0
 	for _, b := range h.bounds {
 		upTo, err := increase(set, h.bucket(b), in)
 		if err != nil {
-			return "", 0, err
+			return "", err
 		}
 		if upTo >= q*n {
-			return fmt.Sprintf("%s to %s", seconds(below), seconds(b)), n, nil
+			return fmt.Sprintf("%s to %s", seconds(below), seconds(b)), nil
 		}
 		below = b
 	}
-	return "more than " + seconds(below), n, nil
+	return "more than " + seconds(below), nil
 }
 
 // mean returns the formatted mean of the observations in the interval.

@@ -1,6 +1,7 @@
 package istiodthrottle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -23,131 +24,96 @@ func (k claimBuilder) measured() []string {
 	return out
 }
 
-// row is one measurement in the results table.
-type row struct {
-	name  string
-	value func(m *stepData) (string, error)
-}
-
-// stepData holds the samples of one script step.
-type stepData struct {
-	set     *series.Set
-	in      series.Interval
-	rs      []cpuSample
-	all     cpumodel.CPUStats
-	account cpumodel.Cgroup
-}
-
 // table returns the measurements of the quiet and push steps.
-func (k claimBuilder) table(set *series.Set, account cpumodel.Cgroup) (*judge.Table, error) {
-	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", account.Limit, account.CPUs),
+func (k claimBuilder) table(set *series.Set, cgroup cpumodel.Cgroup) (*judge.Table, error) {
+	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", cgroup.Limit, cgroup.CPUs),
 		Head: []string{"what", StepQuietPeriod, StepPush}}
-	rows := append(useRows(), append(throttleRows(), k.pushRows()...)...)
-	for _, r := range rows {
-		t.Rows = append(t.Rows, []string{r.name})
-	}
 	for _, step := range t.Head[1:] {
-		m := &stepData{set: set, account: account}
-		var ok bool
-		if m.in, ok = set.ResolveWindow(series.Window{FirstStep: step, LastStep: step}); !ok {
+		in, ok := set.ResolveWindow(series.Window{FirstStep: step, LastStep: step})
+		if !ok {
 			return nil, nil
 		}
-		why := ""
-		var err error
-		if m.rs, why, err = readCPUSamples(set, m.in); err != nil {
+		samples, unusable, err := readCPUSamples(set, in)
+		if err != nil {
 			return nil, err
 		}
-		if why == "" {
-			m.all = totalCount(m.rs)
+		if unusable != "" {
+			samples = make([]cpuSample, 1) // only the labels of the rows are used
 		}
-		for i, r := range rows {
-			text := "-"
-			if why == "" {
-				if text, err = r.value(m); err != nil {
-					return nil, err
-				}
+		pushes, err := k.pushRows(set, in)
+		if err != nil {
+			return nil, err
+		}
+		for i, r := range append(cpuRows(samples, cgroup), pushes...) {
+			if i == len(t.Rows) {
+				t.Rows = append(t.Rows, []string{r.label})
 			}
-			t.Rows[i] = append(t.Rows[i], text)
+			if unusable != "" {
+				r.value = "-"
+			}
+			t.Rows[i] = append(t.Rows[i], r.value)
 		}
 	}
 	return t, nil
 }
 
-func plain(f func(m *stepData) string) func(m *stepData) (string, error) {
-	return func(m *stepData) (string, error) { return f(m), nil }
-}
+// row is one measurement of one script step in the results table.
+type row struct{ label, value string }
 
-func useRows() []row {
+// cpuRows returns the CPU use and throttling that the samples show.
+func cpuRows(samples []cpuSample, cgroup cpumodel.Cgroup) []row {
+	c := totalCount(samples)
+	span := c.Span.Seconds()
+	cores := c.UsedTime.Seconds() / span
+	lostPerPeriod := "-"
+	if c.ThrottledPeriods != 0 {
+		lostPerPeriod = fmt.Sprintf("%.1f ms", 1000*c.ThrottledTime.Seconds()/float64(c.ThrottledPeriods))
+	}
 	return []row{
-		{"seconds", plain(func(m *stepData) string { return fmt.Sprintf("%.1f", m.all.Span.Seconds()) })},
-		{"cores used, mean", plain(func(m *stepData) string { return fmt.Sprintf("%.3f", m.rate(m.all)) })},
-		{"of the limit, mean", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.0f %%", 100*m.rate(m.all)/m.account.Limit.Cores())
-		})},
-		{"cores used, most in a second", plain(func(m *stepData) string { return m.peakRate(time.Second) })},
-		{"cores used, most in 100 ms", plain(func(m *stepData) string { return m.peakRate(cpumodel.CFSPeriod - cpumodel.SchedulerTick) })},
+		{"seconds", fmt.Sprintf("%.1f", span)},
+		{"cores used, mean", fmt.Sprintf("%.3f", cores)},
+		{"of the limit, mean", fmt.Sprintf("%.0f %%", 100*cores/cgroup.Limit.Cores())},
+		{"cores used, most in a second", peakRate(samples, time.Second)},
+		{"cores used, most in 100 ms", peakRate(samples, cpumodel.CFSPeriod-cpumodel.SchedulerTick)},
+		{"periods counted in a second, of 10", fmt.Sprintf("%.1f", float64(c.Periods)/span)},
+		{"of those, throttled", fmt.Sprintf("%.1f %%", percent(c.ThrottledPeriods, c.Periods))},
+		{"of all periods there were, throttled",
+			fmt.Sprintf("%.1f %%", 100*float64(c.ThrottledPeriods)/(span/cpumodel.CFSPeriod.Seconds()))},
+		{"throttled, by use and time lost", fmt.Sprintf("%.1f to %.1f %%",
+			percent(cgroup.MinThrottledPeriods(c), c.Periods), percent(cgroup.MaxThrottledPeriods(c), c.Periods))},
+		{"time lost, in a second", fmt.Sprintf("%.0f ms", 1000*c.ThrottledTime.Seconds()/span)},
+		{"time lost, in a throttled period", lostPerPeriod},
 	}
 }
 
-func (m *stepData) rate(c cpumodel.CPUStats) float64 { return c.UsedTime.Seconds() / c.Span.Seconds() }
+// pushRows returns the number and the latency of istiod's pushes in an interval.
+func (k claimBuilder) pushRows(set *series.Set, in series.Interval) ([]row, error) {
+	n, err := increase(set, convergence().count(), in)
+	rows := []row{{"pushes to all proxies", fmt.Sprintf("%.1f", n/float64(k.params.Connections))}}
+	addLatency := func(h histogram, label string) error {
+		mean, meanErr := h.mean(set, in)
+		p99, p99Err := h.quantile(set, in, 0.99)
+		rows = append(rows, row{label + ", mean", mean}, row{label + ", 99 %", p99})
+		return cmp.Or(meanErr, p99Err)
+	}
+	err = cmp.Or(err, addLatency(convergence(), "from a push's begin until a proxy has it"),
+		addLatency(listeners(), "making a proxy's listeners and sending them"))
+	return rows, err
+}
 
 // peakRate returns the highest CPU use, in cores, over spans of about the given length. It returns
 // "-" if the samples are too far apart.
-func (m *stepData) peakRate(minimum time.Duration) string {
+func peakRate(samples []cpuSample, minimum time.Duration) string {
 	maximum, n := 0.0, 0
-	for _, s := range splitSpans(m.rs, minimum) {
+	for _, s := range splitSpans(samples, minimum) {
 		if c := between(s[0], s[1]); c.Span < minimum*3/2 {
-			maximum, n = max(maximum, m.rate(c)), n+1
+			maximum, n = max(maximum, c.UsedTime.Seconds()/c.Span.Seconds()), n+1
 		}
 	}
 	if n == 0 {
 		return "-"
 	}
 	return fmt.Sprintf("%.3f", maximum)
-}
-
-func throttleRows() []row {
-	return []row{
-		{"periods counted in a second, of 10", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.1f", float64(m.all.Periods)/m.all.Span.Seconds())
-		})},
-		{"of those, throttled", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.1f %%", percent(m.all.ThrottledPeriods, m.all.Periods))
-		})},
-		{"of all periods there were, throttled", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.1f %%", 100*float64(m.all.ThrottledPeriods)/(m.all.Span.Seconds()/cpumodel.CFSPeriod.Seconds()))
-		})},
-		{"throttled, by use and time lost", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.1f to %.1f %%", percent(m.account.MinThrottledPeriods(m.all), m.all.Periods),
-				percent(m.account.MaxThrottledPeriods(m.all), m.all.Periods))
-		})},
-		{"time lost, in a second", plain(func(m *stepData) string {
-			return fmt.Sprintf("%.0f ms", 1000*m.all.ThrottledTime.Seconds()/m.all.Span.Seconds())
-		})},
-		{"time lost, in a throttled period", plain(func(m *stepData) string {
-			if m.all.ThrottledPeriods == 0 {
-				return "-"
-			}
-			return fmt.Sprintf("%.1f ms", 1000*m.all.ThrottledTime.Seconds()/float64(m.all.ThrottledPeriods))
-		})},
-	}
-}
-
-func (k claimBuilder) pushRows() []row {
-	of := func(h histogram, what string) []row {
-		return []row{
-			{what + ", mean", func(m *stepData) (string, error) { return h.mean(m.set, m.in) }},
-			{what + ", 99 %", func(m *stepData) (string, error) {
-				text, _, err := h.quantile(m.set, m.in, 0.99)
-				return text, err
-			}},
-		}
-	}
-	return append(append([]row{{"pushes to all proxies", func(m *stepData) (string, error) {
-		_, n, err := convergence().quantile(m.set, m.in, 0.99)
-		return fmt.Sprintf("%.1f", n/float64(k.params.Connections)), err
-	}}}, of(convergence(), "from a push's begin until a proxy has it")...),
-		of(listeners(), "making a proxy's listeners and sending them")...)
 }
 
 // tables returns the prediction's explanatory tables.
@@ -214,8 +180,4 @@ func (p *Params) maxThrottlingTable() judge.Table {
 		t.Rows = append(t.Rows, row)
 	}
 	return t
-}
-
-func admissionRateOn(p *Params, cpus int) float64 {
-	return connmodel.DefaultRequestLimit(p.procs(cpus))
 }

@@ -1,11 +1,12 @@
 package modeltest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
@@ -57,7 +58,7 @@ func compileFenceposts(words []string) (runFunc, error) {
 	}
 	return func(s *state) error {
 		a, b := deployment.ResolveSurgeAndUnavailable(n[0], s.c.Spec.Surge, s.c.Spec.Unavailable)
-		return same("surge, unavailable", []int{a, b}, n[1:])
+		return corpustest.Compare("surge, unavailable", []int{a, b}, n[1:])
 	}, nil
 }
 
@@ -69,7 +70,7 @@ func compileReconcile(words []string) (runFunc, error) {
 	want, err := parseWrites(words[1:])
 	return func(s *state) error {
 		v := deployment.NewView(s.c.Spec, s.c.sets...)
-		return sameText("writes", v.DescribeWrites(deployment.Reconcile(v)), want)
+		return corpustest.Compare("writes", v.DescribeWrites(deployment.Reconcile(v)), want)
 	}, err
 }
 
@@ -99,15 +100,19 @@ func compileTrace(words []string) (runFunc, error) {
 	switch words[0] {
 	case "writes":
 		want, err := parseWrites(rest)
-		return func(s *state) error { return sameText("writes", writes(s.trace), want) }, err
+		return func(s *state) error { return corpustest.Compare("writes", writes(s.trace), want) }, err
 	case "sizes":
 		if len(rest) < 2 {
 			return nil, fmt.Errorf("expected: sizes VERSION and one N or more")
 		}
 		want, err := maxNumber.ParseAll(rest[1:])
-		return func(s *state) error { return same("sizes of "+rest[0], s.trace.SizeSequence(rest[0]), want) }, err
+		return func(s *state) error {
+			return corpustest.Compare("sizes of "+rest[0], s.trace.SizeSequence(rest[0]), want)
+		}, err
 	case "final":
-		return func(s *state) error { return sameText("final", final(s.trace.FinalRow()), strings.Join(rest, " ")) }, nil
+		return func(s *state) error {
+			return corpustest.Compare("final", final(s.trace.FinalRow()), strings.Join(rest, " "))
+		}, nil
 	case "least", "most":
 		want, err := maxNumber.ParseAll(rest)
 		return func(s *state) error {
@@ -115,11 +120,11 @@ func compileTrace(words []string) (runFunc, error) {
 			if words[0] == "most" {
 				got = s.trace.MaxTotalReplicas()
 			}
-			return same(words[0], []int{got}, want)
+			return corpustest.Compare(words[0], []int{got}, want)
 		}, err
 	case "complete":
 		return func(s *state) error {
-			return sameText("complete", yesNo(s.trace.IsRolloutComplete()), strings.Join(rest, " "))
+			return corpustest.Compare("complete", corpustest.FormatYesNo(s.trace.IsRolloutComplete()), strings.Join(rest, " "))
 		}, nil
 	}
 	return nil, fmt.Errorf("unknown line %q (known: writes, sizes, final, least, most, complete, and moves)", words[0])
@@ -130,10 +135,7 @@ func writes(t deployment.Trace) string {
 	for _, w := range t.Writes() {
 		out = append(out, fmt.Sprintf("%s → %d", w.Version, w.ToReplicas))
 	}
-	if len(out) == 0 {
-		return "nothing"
-	}
-	return strings.Join(out, ", ")
+	return cmp.Or(strings.Join(out, ", "), "nothing")
 }
 
 func final(r deployment.Row) string {
@@ -153,7 +155,7 @@ func compileExplore(words []string) (runFunc, error) {
 		return func(s *state) error {
 			e := s.envelope
 			got := map[string]int{"least": e.MinAvailable, "most": e.MaxTotalReplicas, "pods": e.MaxPods}[words[0]]
-			return same(words[0], []int{got}, want)
+			return corpustest.Compare(words[0], []int{got}, want)
 		}, err
 	case "unique", "enumerated":
 		return func(s *state) error {
@@ -161,7 +163,7 @@ func compileExplore(words []string) (runFunc, error) {
 			if words[0] == "enumerated" {
 				got = s.envelope.AllStatesExplored
 			}
-			return sameText(words[0], yesNo(got), strings.Join(rest, " "))
+			return corpustest.Compare(words[0], corpustest.FormatYesNo(got), strings.Join(rest, " "))
 		}, nil
 	case "sizes":
 		if len(rest) < 2 {
@@ -169,10 +171,10 @@ func compileExplore(words []string) (runFunc, error) {
 		}
 		want, err := maxNumber.ParseAll(rest[1:])
 		return func(s *state) error {
-			return same("sizes of "+rest[0], s.envelope.SizeSequenceByVersion[rest[0]], want)
+			return corpustest.Compare("sizes of "+rest[0], s.envelope.SizeSequenceByVersion[rest[0]], want)
 		}, err
 	case "ends":
-		return func(s *state) error { return sameText("ends", ends(s.envelope), strings.Join(rest, " ")) }, nil
+		return func(s *state) error { return corpustest.Compare("ends", ends(s.envelope), strings.Join(rest, " ")) }, nil
 	}
 	return nil, fmt.Errorf("unknown line %q (known: least, most, pods, unique, enumerated, sizes, ends)", words[0])
 }
@@ -196,33 +198,9 @@ func compileVersions(words []string) (runFunc, error) {
 	if len(words) != 3 || words[1] != "is" && words[1] != "near" {
 		return nil, fmt.Errorf("VERSION is|near GROUP")
 	}
-	group, err := deployment.ParseGroup(words[2])
+	_, err := corpustest.ParseGroup(words[2], deployment.Groups())
 	return func(*state) error {
 		rules, known := deployment.RulesFor(words[0])
-		if rules.Group != group || known != (words[1] == "is") {
-			return fmt.Errorf("%s is in group %s (known %t), want %s %s", words[0], rules.Group, known, words[1], group)
-		}
-		return nil
+		return corpustest.CheckReleaseGroup(words, rules.Group, known)
 	}, err
-}
-
-func yesNo(b bool) string {
-	if b {
-		return "yes"
-	}
-	return "no"
-}
-
-func same(what string, got, want []int) error {
-	if !slices.Equal(got, want) {
-		return fmt.Errorf("%s is %v, want %v", what, got, want)
-	}
-	return nil
-}
-
-func sameText(what, got, want string) error {
-	if got != want {
-		return fmt.Errorf("%s is %q, want %s", what, got, strconv.Quote(want))
-	}
-	return nil
 }

@@ -13,10 +13,6 @@ import (
 func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
 	corpustest.RunCasesInDir(t, dir, Parse, func(c Case) {
-		t.Run(c.Name(), func(t *testing.T) {
-			for _, err := range c.Check() {
-				t.Error(err)
-			}
-		})
+		corpustest.RunSubtest(t, c.Name(), func() []error { return c.Check() })
 	})
 }

@@ -1,9 +1,11 @@
 package modeltest
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/deployment"
 )
 
@@ -125,9 +127,9 @@ func compileHistory(words []string) (runFunc, error) {
 		}
 		return func(s *state) error { s.err = s.history.UndoTo(n[0]); return nil }, err
 	case "revisions":
-		return func(s *state) error { return sameText("revisions", revisions(s.history.Revisions()), text) }, nil
+		return func(s *state) error { return corpustest.Compare("revisions", revisions(s.history.Revisions()), text) }, nil
 	case "removed":
-		return func(s *state) error { return sameText("removed", revisions(s.removed), text) }, nil
+		return func(s *state) error { return corpustest.Compare("removed", revisions(s.removed), text) }, nil
 	case "error":
 		return func(s *state) error {
 			if s.err == nil || !strings.Contains(s.err.Error(), text) {
@@ -152,8 +154,5 @@ func revisions(list []deployment.Revision) string {
 		}
 		out = append(out, text)
 	}
-	if len(out) == 0 {
-		return "none"
-	}
-	return strings.Join(out, " ")
+	return cmp.Or(strings.Join(out, " "), "none")
 }

@@ -39,13 +39,11 @@ type parser struct {
 }
 
 func (p *parser) declare(words []string) error {
-	switch words[0] {
-	case "deployment":
-		spec, err := parseSpec(words[1:])
-		p.spec = spec
-		return err
+	if words[0] != "deployment" {
+		return fmt.Errorf("unknown word %q (known: deployment, at)", words[0])
 	}
-	return fmt.Errorf("unknown word %q (known: deployment, at)", words[0])
+	p.spec = deployment.Spec{Surge: deployment.Percent(25), Unavailable: deployment.Percent(25)}
+	return corpustest.ParseFields(&p.spec, words[1:], setSpec)
 }
 
 const kinds = "fenceposts, pass, play, explore, history, versions"
@@ -139,28 +137,20 @@ func parseSet(word string) (deployment.ReplicaSet, error) {
 	return r, nil
 }
 
-func parseSpec(words []string) (deployment.Spec, error) {
-	spec := deployment.Spec{Surge: deployment.Percent(25), Unavailable: deployment.Percent(25)}
-	for _, word := range words {
-		key, value, _ := strings.Cut(word, "=")
-		var err error
-		switch key {
-		case "replicas":
-			spec.Replicas, err = maxNumber.Parse(value)
-		case "surge":
-			spec.Surge, err = deployment.ParseIntOrPercent(value)
-		case "unavailable":
-			spec.Unavailable, err = deployment.ParseIntOrPercent(value)
-		case "recreate":
-			spec.UsesRecreateStrategy = true
-		default:
-			err = fmt.Errorf("unknown field (known: replicas, surge, unavailable, recreate)")
-		}
-		if err != nil {
-			return spec, fmt.Errorf("%s: %w", key, err)
-		}
+func setSpec(spec *deployment.Spec, key, value string) (err error) {
+	switch key {
+	case "replicas":
+		spec.Replicas, err = maxNumber.Parse(value)
+	case "surge":
+		spec.Surge, err = deployment.ParseIntOrPercent(value)
+	case "unavailable":
+		spec.Unavailable, err = deployment.ParseIntOrPercent(value)
+	case "recreate":
+		spec.UsesRecreateStrategy = true
+	default:
+		err = fmt.Errorf("unknown field (known: replicas, surge, unavailable, recreate)")
 	}
-	return spec, nil
+	return err
 }
 
 // maxNumber keeps a typo from causing a long run.

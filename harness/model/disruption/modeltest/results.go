@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/disruption"
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
@@ -90,7 +91,7 @@ func evictions(budgets []disruption.Budget, words []string) (resultsFunc, error)
 		trace := disruption.Simulate(rules, d)
 		results := map[string]string{
 			"codes": list(trace.HTTPStatusCodes()), "allowed": list(trace.DisruptionsAllowedSequence()),
-			"least-ready": strconv.Itoa(trace.MinReady()), "forever": yes(trace.BlockedForever),
+			"least-ready": strconv.Itoa(trace.MinReady()), "forever": corpustest.FormatYesNo(trace.BlockedForever),
 		}
 		for key, number := range map[string]func(disruption.Snapshot) int{
 			"seen-allowed": func(l disruption.Snapshot) int { return l.Status.DisruptionsAllowed },
@@ -109,13 +110,6 @@ func evictions(budgets []disruption.Budget, words []string) (resultsFunc, error)
 }
 
 func list(numbers []int) string { return strings.Trim(fmt.Sprint(numbers), "[]") }
-
-func yes(b bool) string {
-	if b {
-		return "yes"
-	}
-	return "no"
-}
 
 // status reads pods "web:ready" or "-:pending" and scales "web=3".
 func status(budgets []disruption.Budget, words []string) (resultsFunc, error) {
@@ -218,7 +212,7 @@ func parseEviction(budgets []disruption.Budget, words []string) (resultsFunc, er
 		a, after := rules.Evict(q)
 		return map[string]string{
 			"code": strconv.Itoa(a.Code), "retry": strconv.Itoa(a.RetryAfterSeconds),
-			"deleted": yes(a.PodDeleted), "charged": yes(a.BudgetDecremented), "message": a.Message, "cause": a.Cause,
+			"deleted": corpustest.FormatYesNo(a.PodDeleted), "charged": corpustest.FormatYesNo(a.BudgetDecremented), "message": a.Message, "cause": a.Cause,
 			"allowed": strconv.Itoa(after.DisruptionsAllowed), "disrupted": strconv.Itoa(len(after.Disrupted)),
 		}
 	}, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -88,16 +89,18 @@ func Simulate(ctx context.Context, plan SimulationPlan, runs int, seed uint64) (
 		b.values[m] = make([]float32, runs*len(plan.ReadingTimes))
 	}
 	var path SimulatedRun
-	totals := newTotals(runs)
 	for run := range runs {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		s.Run(seed+uint64(run), &path)
-		totals.add(&path)
+		b.addTotals(&path)
 		b.keep(run, &path)
 	}
-	totals.into(b)
+	for _, s := range []Sample{b.SecondsToRebalance, b.SecondsToLastReconnect, b.StreamsOpened, b.RefusedStreams,
+		b.StillDisconnected, b.OutageMedian, b.OutageP99, b.OutageMax} {
+		slices.Sort(s.Values)
+	}
 	return b, nil
 }
 
@@ -112,44 +115,19 @@ func (b *Bands) keep(run int, path *SimulatedRun) {
 	}
 }
 
-// totals collects the whole-run statistics of each run.
-type totals struct {
-	even, lastOrphan, connects, refusals, unserved, median, p99, highest []float64
-	runs                                                                 int
-	outages                                                              []float64
-}
-
-func newTotals(runs int) *totals { return &totals{runs: runs} }
-
-func (t *totals) add(path *SimulatedRun) {
-	if at, ok := path.RebalancedAt(); ok {
-		t.even = append(t.even, at.Seconds())
-	}
-	t.connects = append(t.connects, float64(path.StreamsOpened))
-	t.refusals = append(t.refusals, float64(path.RefusedStreams))
-	t.unserved = append(t.unserved, float64(path.StillDisconnected))
-	if len(path.OutageSeconds) == 0 {
-		return
-	}
-	t.outages = sortedCopy(t.outages, path.OutageSeconds)
-	orphans := Sample{t.outages, path.StillDisconnected}
-	if median, ok := orphans.Quantile(0.5); ok {
-		t.median = append(t.median, median)
-	}
-	if p99, ok := orphans.Quantile(0.99); ok {
-		t.p99 = append(t.p99, p99)
-	}
-	if at, ok := path.LastReconnectAt(); ok {
-		t.lastOrphan = append(t.lastOrphan, at.Seconds())
-		t.highest = append(t.highest, t.outages[len(t.outages)-1])
-	}
-}
-
-func (t *totals) into(b *Bands) {
-	sample := func(values []float64) Sample { return newSample(values, t.runs-len(values)) }
-	b.SecondsToRebalance, b.SecondsToLastReconnect = sample(t.even), sample(t.lastOrphan)
-	b.StreamsOpened, b.RefusedStreams, b.StillDisconnected = sample(t.connects), sample(t.refusals), sample(t.unserved)
-	b.OutageMedian, b.OutageP99, b.OutageMax = sample(t.median), sample(t.p99), sample(t.highest)
+// addTotals adds the values that summarize a whole run to their samples. It sorts the run's outages.
+func (b *Bands) addTotals(path *SimulatedRun) {
+	rebalanced, ok := path.RebalancedAt()
+	b.SecondsToRebalance.add(rebalanced.Seconds(), ok)
+	b.StreamsOpened.add(float64(path.StreamsOpened), true)
+	b.RefusedStreams.add(float64(path.RefusedStreams), true)
+	b.StillDisconnected.add(float64(path.StillDisconnected), true)
+	outages := newSample(path.OutageSeconds, path.StillDisconnected)
+	b.OutageMedian.add(outages.Quantile(0.5))
+	b.OutageP99.add(outages.Quantile(0.99))
+	b.OutageMax.add(outages.Quantile(1))
+	reconnected, ok := path.LastReconnectAt()
+	b.SecondsToLastReconnect.add(reconnected.Seconds(), ok)
 }
 
 // Band is the distribution of a metric at one reading. 5 % of the runs lie below Low and 5 % above

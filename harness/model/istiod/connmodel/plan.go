@@ -1,6 +1,7 @@
 package connmodel
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -202,18 +203,8 @@ func (r Restart) Events() []Event {
 // sorted returns the events in stable time order.
 func (p SimulationPlan) sorted() []Event {
 	out := slices.Clone(p.Events)
-	slices.SortStableFunc(out, func(a, b Event) int { return int(sign(a.At - b.At)) })
+	slices.SortStableFunc(out, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	return out
-}
-
-func sign(d time.Duration) int {
-	switch {
-	case d < 0:
-		return -1
-	case d > 0:
-		return 1
-	}
-	return 0
 }
 
 // total returns the number of connections and replicas that ever exist.

@@ -18,6 +18,15 @@ func newSample(values []float64, missing int) Sample {
 	return Sample{values, missing}
 }
 
+// add records one run's value, or that the run has none. The caller must sort Values afterwards.
+func (s *Sample) add(value float64, ok bool) {
+	if ok {
+		s.Values = append(s.Values, value)
+	} else {
+		s.RunsWithoutValue++
+	}
+}
+
 // Quantile returns the interpolated p-quantile. It returns false if the sample is empty or the
 // quantile falls among the missing runs.
 func (s Sample) Quantile(p float64) (float64, bool) {

@@ -1,11 +1,12 @@
 package modeltest
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
@@ -46,14 +47,14 @@ func compileTrace(words []string) (runFunc, error) {
 	switch words[0] {
 	case "weight":
 		want, err := maxNumber.ParseAll(rest)
-		return func(s *state) error { return same("weight", s.valid(), s.trace.WeightSequence(), want) }, err
+		return func(s *state) error { return s.compare("weight", s.trace.WeightSequence(), want) }, err
 	case "size":
 		if len(rest) < 2 {
 			return nil, fmt.Errorf("expected: size VERSION and one N or more")
 		}
 		want, err := maxNumber.ParseAll(rest[1:])
 		return func(s *state) error {
-			return same("size of "+rest[0], s.valid(), s.trace.SizeSequence(rest[0]), want)
+			return s.compare("size of "+rest[0], s.trace.SizeSequence(rest[0]), want)
 		}, err
 	case "active":
 		return compileSelected("active", rest, func(r rollouts.Row) string { return r.ActiveSelector })
@@ -94,10 +95,7 @@ func compileSelected(name string, want []string, of func(rollouts.Row) string) (
 				got = append(got, v)
 			}
 		}
-		if !slices.Equal(got, want) {
-			return fmt.Errorf("%s selects %v, want %v", name, got, want)
-		}
-		return nil
+		return corpustest.Compare(name, got, want)
 	}, nil
 }
 
@@ -108,14 +106,9 @@ func (s *state) valid() error {
 	return nil
 }
 
-func same(what string, err error, got, want []int) error {
-	if err != nil {
-		return err
-	}
-	if !slices.Equal(got, want) {
-		return fmt.Errorf("%s is %v, want %v", what, got, want)
-	}
-	return nil
+// compare is like corpustest.Compare, but fails first if the simulation could not be set up.
+func (s *state) compare(name string, got, want any) error {
+	return cmp.Or(s.valid(), corpustest.Compare(name, got, want))
 }
 
 // compileMax reads "100 at 1 of 20": weight, available pods and size at that moment; or "0".
@@ -129,22 +122,13 @@ func compileMax(words []string) (runFunc, error) {
 	want, err := maxNumber.ParseAll([]string{words[0], words[2], words[4]})
 	return func(s *state) error {
 		weight, available, size := s.trace.MaxWeightWithFewPods("v1", s.c.Spec.Replicas)
-		return same("max weight, available, size", s.valid(), []int{weight, available, size}, want)
+		return s.compare("max weight, available, size", []int{weight, available, size}, want)
 	}, err
 }
 
 func completed(s *state, want string) error {
-	if err := s.valid(); err != nil {
-		return err
-	}
-	reason, ok := s.trace.CompletionMessage()
-	if !ok {
-		reason = "none"
-	}
-	if reason != want {
-		return fmt.Errorf("completed is %q, want %q", reason, want)
-	}
-	return nil
+	reason, _ := s.trace.CompletionMessage()
+	return s.compare("completed", cmp.Or(reason, "none"), want)
 }
 
 func hasError(s *state, want string) error {
@@ -164,10 +148,7 @@ func compileEvent(words []string) (runFunc, error) {
 	}
 	want, err := maxNumber.Parse(words[1])
 	return func(s *state) error {
-		if got := s.trace.CountEvents(words[0]); got != want {
-			return fmt.Errorf("%d events %s, want %d", got, words[0], want)
-		}
-		return nil
+		return corpustest.Compare("the number of events "+words[0], s.trace.CountEvents(words[0]), want)
 	}, err
 }
 
@@ -230,31 +211,24 @@ func field(r rollouts.Row, key string) string {
 	case "branch":
 		return r.WeightDecisionBranch
 	case "held":
-		return orNone(r.WeightBlockedBy)
+		return cmp.Or(r.WeightBlockedBy, "none")
 	case "canaryService":
-		return orNone(r.CanaryService)
+		return cmp.Or(r.CanaryService, "none")
 	case "stableService":
-		return orNone(r.StableService)
+		return cmp.Or(r.StableService, "none")
 	case "header":
 		return strconv.FormatBool(r.HasHeaderRoute)
 	case "active":
-		return orNone(r.ActiveSelector)
+		return cmp.Or(r.ActiveSelector, "none")
 	case "previewed":
-		return orNone(r.PreviewSelector)
+		return cmp.Or(r.PreviewSelector, "none")
 	case "canarySubset":
-		return orNone(r.Subsets.Canary)
+		return cmp.Or(r.Subsets.Canary, "none")
 	case "stableSubset":
-		return orNone(r.Subsets.Stable)
+		return cmp.Or(r.Subsets.Stable, "none")
 	}
 	if size, ok := r.SizeByVersion[key]; ok {
 		return strconv.Itoa(size)
 	}
 	return "unknown"
-}
-
-func orNone(s string) string {
-	if s == "" {
-		return "none"
-	}
-	return s
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
@@ -16,7 +17,7 @@ func compileCount(words []string) (runFunc, error) {
 		return func(s *state) error {
 			v := rollouts.View{Spec: s.c.Spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v1"}}
 			got, _ := s.rules.DesiredReplicaCounts(v, nil)
-			return same("steady size", nil, []int{got}, []int{want})
+			return corpustest.Compare("steady size", []int{got}, []int{want})
 		}, err
 	}
 	if len(words) < 4 || len(words)%2 != 0 || words[0] != "weight" {
@@ -80,7 +81,7 @@ func compileBasic(words []string) (runFunc, error) {
 		v := rollouts.View{Spec: spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v2"},
 			NewReplicaSet: &canary, StableReplicaSet: &stable}
 		gotCanary, gotStable := s.rules.BasicCanaryReplicaCounts(v)
-		return same("canary and stable", nil, []int{gotCanary, gotStable}, want)
+		return corpustest.Compare("canary and stable", []int{gotCanary, gotStable}, want)
 	}, err
 }
 
@@ -106,10 +107,7 @@ func compileWindow(words []string) (runFunc, error) {
 		if rollouts.IsInRollbackWindow(s.c.ReplicaSets, words[0], words[2], s.c.Spec.RollbackWindowRevisions) {
 			got = "fast"
 		}
-		if got != words[3] {
-			return fmt.Errorf("%s from %s is %s, want %s", words[0], words[2], got, words[3])
-		}
-		return nil
+		return corpustest.Compare(words[0]+" from "+words[2], got, words[3])
 	}, nil
 }
 
@@ -119,7 +117,7 @@ func compileVersions(words []string) (runFunc, error) {
 	if len(words) < 3 || words[1] != "is" && words[1] != "near" {
 		return nil, fmt.Errorf("VERSION is|near GROUP [stableGuard=BOOL]")
 	}
-	group, err := rollouts.ParseGroup(words[2])
+	_, err := corpustest.ParseGroup(words[2], rollouts.Groups())
 	if err != nil {
 		return nil, err
 	}
@@ -133,8 +131,8 @@ func compileVersions(words []string) (runFunc, error) {
 	}
 	return func(*state) error {
 		rules, known := rollouts.RulesFor(words[0])
-		if rules.Group != group || known != (words[1] == "is") {
-			return fmt.Errorf("%s is in group %s (known %t), want %s %s", words[0], rules.Group, known, words[1], group)
+		if err := corpustest.CheckReleaseGroup(words, rules.Group, known); err != nil {
+			return err
 		}
 		if got := strconv.FormatBool(rules.WaitsForStablePods); guard != "" && got != guard {
 			return fmt.Errorf("%s: stableGuard is %s, want %s", words[0], got, guard)

@@ -14,6 +14,13 @@ const settleLimit = 200
 // settles, and later checks see only those reconciles.
 func compileMove(words []string) (run runFunc, known bool, err error) {
 	arg := strings.Join(words[1:], " ")
+	if do, ok := numericMoves[words[0]]; ok {
+		if words[0] == "elapse" {
+			arg = strings.TrimSuffix(arg, "s")
+		}
+		n, err := maxNumber.Parse(arg)
+		return move(func(s *state) error { do(s.machine, n); return nil }), true, err
+	}
 	switch words[0] {
 	case "deploy":
 		run = move(func(s *state) error { s.machine.Deploy(arg); return nil })
@@ -21,18 +28,6 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 		run = move(func(s *state) error { return bringUp(s.machine, arg) })
 	case "ready":
 		return compileReady(words[1:])
-	case "elapse":
-		n, e := maxNumber.Parse(strings.TrimSuffix(arg, "s"))
-		return move(func(s *state) error { s.machine.AdvanceClock(n); return nil }), true, e
-	case "window":
-		n, e := maxNumber.Parse(arg)
-		return move(func(s *state) error { s.machine.SetRollbackWindow(n); return nil }), true, e
-	case "edit-weight":
-		n, e := maxNumber.Parse(arg)
-		return move(func(s *state) error { s.machine.EditWeightExternally(n); return nil }), true, e
-	case "scale":
-		n, e := maxNumber.Parse(arg)
-		return move(func(s *state) error { s.machine.SetReplicas(n); return nil }), true, e
 	case "steps":
 		steps, e := parseSteps(arg)
 		return move(func(s *state) error { s.machine.SetSteps(steps); return nil }), true, e
@@ -52,6 +47,11 @@ func compileMove(words []string) (run runFunc, known bool, err error) {
 		return nil, true, fmt.Errorf("%s VERSION", words[0])
 	}
 	return run, true, nil
+}
+
+var numericMoves = map[string]func(*rollouts.Machine, int){
+	"elapse": (*rollouts.Machine).AdvanceClock, "window": (*rollouts.Machine).SetRollbackWindow,
+	"edit-weight": (*rollouts.Machine).EditWeightExternally, "scale": (*rollouts.Machine).SetReplicas,
 }
 
 var commands = map[string]rollouts.MoveKind{

@@ -33,7 +33,7 @@ func (c Case) Check(rules rollouts.Rules) []error {
 
 // Parse reads a corpus file. Every error has the form file:line: message.
 func Parse(file, text string) ([]Case, error) {
-	p := &parser{groups: rollouts.Groups(), spec: rollouts.Spec{}}
+	p := &parser{groups: rollouts.Groups()}
 	grammar := corpustest.Grammar[Case, *state]{ParseDeclaration: p.declare, BeginCase: p.begin, CompileLine: compile}
 	return grammar.Parse(file, text)
 }
@@ -47,11 +47,10 @@ type parser struct {
 func (p *parser) declare(words []string) error {
 	switch words[0] {
 	case "rollout":
-		spec, err := parseSpec(words[1:])
-		p.spec, p.hasSpec = spec, true
-		return err
+		p.spec, p.hasSpec = rollouts.Spec{Replicas: 1, Routing: rollouts.RoutingServices}, true
+		return corpustest.ParseFields(&p.spec, words[1:], setSpec)
 	case "versions":
-		groups, err := corpustest.ParseVersionGroups(words[1:], rollouts.Groups(), rollouts.ParseGroup)
+		groups, err := corpustest.ParseVersionGroups(words[1:], rollouts.Groups())
 		p.groups = groups
 		return err
 	}
@@ -92,17 +91,6 @@ const (
 	maxNumber = corpustest.NumberLimit(100000)
 	maxSteps  = 100
 )
-
-func parseSpec(words []string) (rollouts.Spec, error) {
-	spec := rollouts.Spec{Replicas: 1, Routing: rollouts.RoutingServices}
-	for _, word := range words {
-		key, value, _ := strings.Cut(word, "=")
-		if err := setSpec(&spec, key, value); err != nil {
-			return spec, fmt.Errorf("%s: %w", key, err)
-		}
-	}
-	return spec, nil
-}
 
 func setSpec(spec *rollouts.Spec, key, value string) (err error) {
 	switch key {

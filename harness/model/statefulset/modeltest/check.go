@@ -1,12 +1,14 @@
 package modeltest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/statefulset"
 )
 
@@ -70,40 +72,28 @@ func compileTrace(word string, rest []string) (runFunc, error) {
 	switch word {
 	case "deletions":
 		want, err := numbers(rest)
-		return func(s *state) error { return same(word, s.trace.DeletedOrdinals(), want) }, err
+		return func(s *state) error { return corpustest.Compare(word, s.trace.DeletedOrdinals(), want) }, err
 	case "creations":
 		want, err := numbers(rest)
-		return func(s *state) error { return same(word, s.trace.CreatedOrdinals(), want) }, err
+		return func(s *state) error { return corpustest.Compare(word, s.trace.CreatedOrdinals(), want) }, err
 	case "least-ready":
 		want, err := numbers(rest)
-		return func(s *state) error { return same(word, []int{s.trace.MinReady()}, want) }, err
+		return func(s *state) error { return corpustest.Compare(word, []int{s.trace.MinReady()}, want) }, err
 	case "revisions":
 		ordinal, err := numbers(rest[:min(1, len(rest))])
 		return func(s *state) error {
-			return same(word, s.trace.RevisionSequence(ordinal[0]), rest[1:])
+			return corpustest.Compare(word, s.trace.RevisionSequence(ordinal[0]), rest[1:])
 		}, err
 	case "pods":
-		return func(s *state) error { return same(word, pods(s.c.Spec.Start, s.trace.FinalRow().Pods), rest) }, nil
+		return func(s *state) error {
+			return corpustest.Compare(word, pods(s.c.Spec.Start, s.trace.FinalRow().Pods), rest)
+		}, nil
 	case "current":
-		return func(s *state) error { return same(word, s.trace.FinalCurrentRevision, text) }, nil
+		return func(s *state) error { return corpustest.Compare(word, s.trace.FinalCurrentRevision, text) }, nil
 	case "waits":
-		return func(s *state) error { return same(word, orNone(s.trace.WaitingFor), text) }, nil
+		return func(s *state) error { return corpustest.Compare(word, cmp.Or(s.trace.WaitingFor, "none"), text) }, nil
 	}
 	return nil, fmt.Errorf("unknown line %q (known: deletions, creations, least-ready, revisions, pods, current, waits)", word)
-}
-
-func orNone(s string) string {
-	if s == "" {
-		return "none"
-	}
-	return s
-}
-
-func same[T any](what string, got, want T) error {
-	if g, w := fmt.Sprint(got), fmt.Sprint(want); g != w {
-		return fmt.Errorf("%s is %s, want %s", what, g, w)
-	}
-	return nil
 }
 
 // pods formats the pods in the syntax of the corpus files.
@@ -163,15 +153,15 @@ func compileReconcile(word string, rest []string) (runFunc, error) {
 		set := s.set
 		set.Template, set.Current = statefulset.NewRevision, statefulset.OldRevision
 		pass := s.rules.Reconcile(statefulset.View{Set: set, Pods: s.c.Pods})
-		got := orNone(pass.WaitingFor)
+		got := cmp.Or(pass.WaitingFor, "none")
 		if word == "does" {
 			var actions []string
 			for _, a := range pass.Actions {
 				actions = append(actions, a.String())
 			}
-			got = strings.Replace(orNone(strings.Join(actions, ", ")), "none", "nothing", 1)
+			got = cmp.Or(strings.Join(actions, ", "), "nothing")
 		}
-		return same(word, got, want)
+		return corpustest.Compare(word, got, want)
 	}, nil
 }
 
@@ -179,15 +169,19 @@ func compileReconcile(word string, rest []string) (runFunc, error) {
 func compileEnvelope(word string, rest []string) (runFunc, error) {
 	if word == "creations" && len(rest) == 1 && (rest[0] == "ordered" || rest[0] == "any") {
 		return func(s *state) error {
-			return same(word, s.rules.UpdateBoundsFor(s.c.Spec).CreationsOrdered, rest[0] == "ordered")
+			return corpustest.Compare(word, s.rules.UpdateBoundsFor(s.c.Spec).CreationsOrdered, rest[0] == "ordered")
 		}, nil
 	}
 	want, err := numbers(rest)
 	switch word {
 	case "least-ready":
-		return func(s *state) error { return same(word, []int{s.rules.UpdateBoundsFor(s.c.Spec).MinReady}, want) }, err
+		return func(s *state) error {
+			return corpustest.Compare(word, []int{s.rules.UpdateBoundsFor(s.c.Spec).MinReady}, want)
+		}, err
 	case "deletions":
-		return func(s *state) error { return same(word, s.rules.UpdateBoundsFor(s.c.Spec).DeletedOrdinals, want) }, err
+		return func(s *state) error {
+			return corpustest.Compare(word, s.rules.UpdateBoundsFor(s.c.Spec).DeletedOrdinals, want)
+		}, err
 	}
 	return nil, fmt.Errorf("unknown line %q (known: least-ready, deletions, creations ordered, creations any)", word)
 }
@@ -197,11 +191,11 @@ func compileVersions(words []string) (runFunc, error) {
 	if len(words) < 3 || words[1] != "is" && words[1] != "near" {
 		return nil, fmt.Errorf("VERSION is|near GROUP [maxUnavailable=BOOL]")
 	}
-	group, err := statefulset.ParseGroup(words[2])
+	_, err := corpustest.ParseGroup(words[2], statefulset.Groups())
 	return func(*state) error {
 		rules, known := statefulset.RulesFor(words[0])
-		if rules.Group != group || known != (words[1] == "is") {
-			return fmt.Errorf("%s is in group %s (known %t), want %s %s", words[0], rules.Group, known, words[1], group)
+		if err := corpustest.CheckReleaseGroup(words, rules.Group, known); err != nil {
+			return err
 		}
 		if got := "maxUnavailable=" + strconv.FormatBool(rules.MaxUnavailableGateEnabled); len(words) > 3 && got != words[3] {
 			return fmt.Errorf("%s: %s, want %s", words[0], got, words[3])

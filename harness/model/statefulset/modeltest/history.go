@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/model/corpustest"
 	"reckon.dev/reckon/harness/model/statefulset"
 )
 
@@ -23,7 +24,7 @@ func compileHistory(word string, rest []string) (runFunc, error) {
 		want := strings.Join(rest, " ")
 		return func(s *state) error {
 			err := statefulset.CheckHistory(s.rules, s.history)
-			return same("the error", fmt.Sprint(err), want)
+			return corpustest.Compare("the error", fmt.Sprint(err), want)
 		}, nil
 	case (word == "template" || word == "current") && len(rest) == 1:
 		return func(s *state) error {

@@ -15,11 +15,7 @@ func RunCorpus(t *testing.T, dir string) {
 	t.Helper()
 	corpustest.RunCasesInDir(t, dir, Parse, func(c Case) {
 		for _, group := range c.VersionGroups {
-			t.Run(c.Name()+"/"+string(group), func(t *testing.T) {
-				for _, err := range c.Check(statefulset.RulesForGroup(group)) {
-					t.Error(err)
-				}
-			})
+			corpustest.RunSubtest(t, c.Name()+"/"+string(group), func() []error { return c.Check(statefulset.RulesForGroup(group)) })
 		}
 	})
 }

@@ -42,11 +42,10 @@ type parser struct {
 func (p *parser) declare(words []string) (err error) {
 	switch words[0] {
 	case "set":
-		p.spec, err = parseSpec(words[1:])
-		p.hasSpec = true
-		return err
+		p.spec, p.hasSpec = statefulset.Spec{Replicas: 1, Policy: statefulset.OrderedReady}, true
+		return corpustest.ParseFields(&p.spec, words[1:], setSpec)
 	case "versions":
-		p.groups, err = corpustest.ParseVersionGroups(words[1:], statefulset.Groups(), statefulset.ParseGroup)
+		p.groups, err = corpustest.ParseVersionGroups(words[1:], statefulset.Groups())
 		return err
 	}
 	return fmt.Errorf("unknown word %q (known: set, versions, at)", words[0])
@@ -83,17 +82,6 @@ func numbers(words []string) ([]int, error) {
 		return nil, nil
 	}
 	return maxNumber.ParseAll(words)
-}
-
-func parseSpec(words []string) (spec statefulset.Spec, err error) {
-	spec = statefulset.Spec{Replicas: 1, Policy: statefulset.OrderedReady}
-	for _, word := range words {
-		key, value, _ := strings.Cut(word, "=")
-		if err := setSpec(&spec, key, value); err != nil {
-			return spec, fmt.Errorf("%s: %w", key, err)
-		}
-	}
-	return spec, nil
 }
 
 func setSpec(spec *statefulset.Spec, key, value string) (err error) {
