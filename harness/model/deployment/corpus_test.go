@@ -3,7 +3,12 @@ package deployment_test
 import (
 	"testing"
 
-	"reckon.dev/reckon/harness/model/deployment/modeltest"
+	"reckon.dev/reckon/harness/model/corpustest"
 )
 
-func TestCorpus(t *testing.T) { modeltest.RunCorpus(t, "testdata") }
+// TestCorpus runs the cases in testdata/*.test. testdata/README.md describes their language.
+func TestCorpus(t *testing.T) {
+	corpustest.RunCasesInDir(t, "testdata", Parse, func(c Case) {
+		corpustest.RunSubtest(t, c.Name(), func() []error { return c.Check() })
+	})
+}

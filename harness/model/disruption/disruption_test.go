@@ -9,11 +9,8 @@ import (
 	"pgregory.net/rapid"
 
 	"reckon.dev/reckon/harness/model/disruption"
-	"reckon.dev/reckon/harness/model/disruption/modeltest"
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
-
-func TestCorpus(t *testing.T) { modeltest.RunCorpus(t, "testdata") }
 
 var newest, _ = disruption.RulesFor("v1.37.2")
 

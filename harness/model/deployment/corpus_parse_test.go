@@ -1,4 +1,4 @@
-package modeltest
+package deployment_test
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package modeltest
+package deployment_test
 
 import (
 	"os"
@@ -57,7 +57,7 @@ func TestCheckNamesFileAndLine(t *testing.T) {
 
 // FuzzParse: a corpus file never panics the parser, and its errors have a position.
 func FuzzParse(f *testing.F) {
-	files, _ := filepath.Glob("../testdata/*.test")
+	files, _ := filepath.Glob("testdata/*.test")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {

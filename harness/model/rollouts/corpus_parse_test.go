@@ -1,4 +1,4 @@
-package modeltest
+package rollouts_test
 
 import (
 	"fmt"

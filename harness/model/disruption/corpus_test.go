@@ -1,6 +1,4 @@
-// Package modeltest runs a corpus of text cases against the model in package disruption.
-// The language is described in ../testdata/README.md.
-package modeltest
+package disruption_test
 
 import (
 	"errors"
@@ -13,11 +11,9 @@ import (
 	"reckon.dev/reckon/harness/model/disruption"
 )
 
-// RunCorpus runs each case of the *.test files in dir as a subtest. It fails the test if there are
-// no cases.
-func RunCorpus(t *testing.T, dir string) {
-	t.Helper()
-	corpustest.RunCasesInDir(t, dir, Parse, func(c Case) {
+// TestCorpus runs the cases in testdata/*.test. testdata/README.md describes their language.
+func TestCorpus(t *testing.T) {
+	corpustest.RunCasesInDir(t, "testdata", Parse, func(c Case) {
 		t.Run(fmt.Sprintf("%s:%d", filepath.Base(c.File), c.Line), func(t *testing.T) {
 			if err := c.Check(); err != nil {
 				t.Error(err)

@@ -1,4 +1,4 @@
-package modeltest
+package statefulset_test
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package modeltest
+package rollouts_test
 
 import (
 	"os"
@@ -56,7 +56,7 @@ func TestCheckNamesFileLineAndVersion(t *testing.T) {
 
 // FuzzParse checks that the parser never panics and that every error has a position.
 func FuzzParse(f *testing.F) {
-	files, _ := filepath.Glob("../testdata/*.test")
+	files, _ := filepath.Glob("testdata/*.test")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {

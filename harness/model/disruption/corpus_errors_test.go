@@ -1,4 +1,4 @@
-package modeltest
+package disruption_test
 
 import (
 	"strings"
