@@ -138,9 +138,6 @@ func (h *History) PruneOldRevisions() (removed []Revision) {
 	return removed
 }
 
-// Undo rolls back to the previous revision, as kubectl rollout undo does.
-func (h *History) Undo() error { return h.UndoTo(0) }
-
 // UndoTo applies the template of revision n, as kubectl rollout undo --to-revision=n does. If n is
 // 0, it uses the second highest revision, even if that version never worked.
 // k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:99 (v0.37.2)

@@ -2,7 +2,6 @@ package deployment
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -51,25 +50,6 @@ type Trace struct {
 
 func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 
-// SizeSequence returns the successive values of a version's spec.replicas, without consecutive repeats.
-func (t Trace) SizeSequence(version string) []int {
-	out := []int{t.InitialRow.Version(version).Replicas}
-	add := func(n int) {
-		if out[len(out)-1] != n {
-			out = append(out, n)
-		}
-	}
-	for _, r := range t.Rows {
-		for _, w := range r.Writes {
-			if w.Version == version {
-				add(w.ToReplicas)
-			}
-		}
-		add(r.Version(version).Replicas)
-	}
-	return out
-}
-
 // Writes returns all ReplicaSet creations and size changes, in order.
 func (t Trace) Writes() []Write {
 	var out []Write
@@ -83,35 +63,12 @@ func (t Trace) Writes() []Write {
 	return out
 }
 
-// MinAvailable returns the lowest number of available pods in any row, including InitialRow.
-func (t Trace) MinAvailable() int {
-	return slices.MinFunc(t.all(), func(a, b Row) int { return a.AvailablePods - b.AvailablePods }).AvailablePods
-}
-
-// MaxTotalReplicas returns the highest sum of spec.replicas in any row, including InitialRow.
-func (t Trace) MaxTotalReplicas() int {
-	return slices.MaxFunc(t.all(), func(a, b Row) int { return a.TotalReplicas - b.TotalReplicas }).TotalReplicas
-}
-
 // FinalRow returns the last row, or the initial row if nothing happened.
 func (t Trace) FinalRow() Row {
 	if len(t.Rows) == 0 {
 		return t.InitialRow
 	}
 	return t.Rows[len(t.Rows)-1]
-}
-
-// IsRolloutComplete reports whether the desired version is fully available and no other version has pods.
-// util/deployment_util.go:741 (v1.37.2), :744 (v1.34.2)
-func (t Trace) IsRolloutComplete() bool {
-	last := t.FinalRow()
-	v := last.Version(t.Spec.TemplateVersion)
-	pods := 0
-	for _, other := range last.Versions {
-		pods += other.Pods
-	}
-	n := t.Spec.Replicas
-	return v.Pods == n && pods == n && last.AvailablePods == n && last.TotalReplicas == n
 }
 
 // String formats the row as one line, with available/desired pods for each version.

@@ -47,13 +47,3 @@ func UndoTarget(sets []ReplicaSet, revision int) (string, bool) {
 	}
 	return sets[previous].Version, true
 }
-
-// Undo models the undo command and reports whether the revision exists. Revision 0 is the previous
-// one.
-func (m *Machine) Undo(revision int) bool {
-	version, ok := UndoTarget(m.world.ReplicaSets, revision)
-	if ok {
-		m.Deploy(version)
-	}
-	return ok
-}

@@ -254,14 +254,6 @@ func (m *Machine) recordExternalWrite(move string) {
 	m.trace.Rows = append(m.trace.Rows, row)
 }
 
-// SetRollbackWindow edits rollbackWindow.revisions.
-func (m *Machine) SetRollbackWindow(revisions int) {
-	spec := *m.spec
-	spec.RollbackWindowRevisions = revisions
-	m.spec = &spec
-	m.wake("edit rollbackWindow")
-}
-
 // MakePodsAvailable makes n pods of a version available, or as many as its ReplicaSet has.
 func (m *Machine) MakePodsAvailable(version string, n int) {
 	rs := find(m.world.ReplicaSets, version)

@@ -92,11 +92,6 @@ func (t Trace) WeightSequence() []int {
 	return t.ValueSequence(func(r Row) int { return r.CanaryWeight })
 }
 
-// SizeSequence returns the successive values of a version's spec.replicas.
-func (t Trace) SizeSequence(version string) []int {
-	return t.ValueSequence(func(r Row) int { return r.SizeByVersion[version] })
-}
-
 // MaxWeightWithFewPods returns the highest canary weight that version had while fewer than availableBelow
 // of its pods were available. It also returns the available pods and the size when that weight was
 // first written. All are 0 if that never happened.
@@ -155,17 +150,6 @@ func (t Trace) CountEvents(reason string) int {
 // pods, each reconcile points the canary Service at the canary and back (rollout/service.go:281,
 // rollout/trafficrouting.go:206, v1.8.2).
 func (t Trace) IsHotLooping() bool { return t.FinalRow().HasEvent(EventSwitchService) }
-
-// Errors returns the distinct reconcile errors.
-func (t Trace) Errors() []string {
-	var out []string
-	for _, r := range t.Rows {
-		if r.Err != "" && !slices.Contains(out, r.Err) {
-			out = append(out, r.Err)
-		}
-	}
-	return out
-}
 
 // TotalDesiredPods returns the desired pods of all versions.
 func (r Row) TotalDesiredPods() int { return sum(r.SizeByVersion) }

@@ -45,17 +45,6 @@ func NewChecker(rules Rules) *Checker {
 	}
 }
 
-// CheckHistory verifies a whole history and returns the first violation.
-func CheckHistory(rules Rules, history []Event) error {
-	c := NewChecker(rules)
-	for _, e := range history {
-		if err := c.Observe(e); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // Observe checks the next event. An error describes the violation and what the model allows in the
 // newest view.
 func (c *Checker) Observe(e Event) error {

@@ -6,8 +6,8 @@
 // pkg/controller/statefulset.
 //
 //	rules, known := statefulset.RulesFor("v1.37.2")
-//	trace, err := statefulset.Simulate(rules, statefulset.UpdateScript{Spec: spec, NeverReadyOrdinals: []int{2}})
-//	trace.DeletedOrdinals() // 4 3 2
+//	result := rules.Reconcile(statefulset.View{Set: set, Pods: pods})
+//	result.Actions // delete 4
 //
 // Not modelled: the alpha Recreate strategy, volume claims, adoption of orphans, deletion of the
 // set, a lagging ControllerRevision cache, and that before v1.29.6 a reconcile that deletes a

@@ -29,29 +29,6 @@ type Trace struct {
 
 func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 
-// FinalRow returns the last row, or the initial row if nothing happened.
-func (t Trace) FinalRow() Row { return t.all()[len(t.Rows)] }
-
-// DeletedOrdinals returns the ordinals of the pods that the controller deleted, in order.
-func (t Trace) DeletedOrdinals() []int {
-	return t.ordinals(func(r Row) bool { return r.Reason != "" && r.Event.Kind == PodTerminating })
-}
-
-// CreatedOrdinals returns the ordinals of the created pods, in order.
-func (t Trace) CreatedOrdinals() []int {
-	return t.ordinals(func(r Row) bool { return r.Event.Kind == PodAdded })
-}
-
-func (t Trace) ordinals(match func(Row) bool) []int {
-	var out []int
-	for _, r := range t.Rows {
-		if match(r) {
-			out = append(out, r.Event.Ordinal)
-		}
-	}
-	return out
-}
-
 // RevisionSequence returns the revision of each successive pod at the given ordinal.
 func (t Trace) RevisionSequence(ordinal int) []string {
 	var out []string

@@ -26,9 +26,6 @@ func NewWorld(rules Rules, spec Spec, template string) *World {
 	return w
 }
 
-// History returns all events so far, in the form that Checker accepts.
-func (w *World) History() []Event { return slices.Clone(w.history) }
-
 // StatefulSet returns the current StatefulSet.
 func (w *World) StatefulSet() Set { return w.set }
 
@@ -155,3 +152,5 @@ func (w *World) step(stuck func(int, string) bool) bool {
 	}
 	return false
 }
+
+func sameGoal(a, b Set) bool { return a.Spec == b.Spec && a.Template == b.Template }

@@ -45,10 +45,6 @@ func (f ProxyPool) BaselineCoVStdDev() float64 {
 // replicas.
 func (f ProxyPool) BalancedCoVThreshold() float64 { return f.BaselineCoV() + 2*f.BaselineCoVStdDev() }
 
-// MaxOverMean returns the expected ratio of the busiest replica's connections to the mean in a
-// balanced pool. It is 1 if imbalance is impossible.
-func (f ProxyPool) MaxOverMean() float64 { return 1 + largestOf(f.Replicas)*f.BaselineCoV() }
-
 // EffectiveReplicas returns how many of k replicas effectively carry the load if their connection
 // counts have the coefficient of variation cov.
 func EffectiveReplicas(k int, cov float64) float64 { return float64(max(k, 0)) / (1 + cov*cov) }
@@ -72,25 +68,4 @@ func MeasureImbalance(counts []int) (cov, maxOverMean float64, ok bool) {
 // unevenness computes the variance in integers, so only the final operations round.
 func unevenness(k, n, squares, largest int64) (cov, maxOverMean float64) {
 	return math.Sqrt(float64(k*squares-n*n)) / float64(n), float64(k*largest) / float64(n)
-}
-
-// largestOf returns the expected maximum of k standard normal variables, or 0 for k <= 1. It
-// integrates x*k*phi(x)*Phi(x)^(k-1) from -9 to 9 with Simpson's rule.
-func largestOf(k int) float64 {
-	if k <= 1 {
-		return 0
-	}
-	const steps, end = 1800, 9.0
-	sum := 0.0
-	for i := 0; i <= steps; i++ {
-		x := -end + 2*end*float64(i)/steps
-		weight := 2.0 + 2*float64(i%2)
-		if i == 0 || i == steps {
-			weight = 1
-		}
-		below := 0.5 * math.Erfc(-x/math.Sqrt2)
-		density := math.Exp(-x*x/2) / math.Sqrt(2*math.Pi)
-		sum += weight * x * float64(k) * density * math.Pow(below, float64(k-1))
-	}
-	return sum * 2 * end / steps / 3
 }

@@ -54,17 +54,6 @@ func (l Lifetime) at(share float64) time.Duration {
 	return duration(share*l.MaxConnectionAge.Seconds()) + l.Grace
 }
 
-// FractionStillOpen returns the fraction of connections opened at time 0 that are still open at t.
-func (l Lifetime) FractionStillOpen(t time.Duration) float64 {
-	if l.IsUnlimited() || t <= l.Shortest() {
-		return 1
-	}
-	if t >= l.Longest() {
-		return 0
-	}
-	return (l.Longest() - t).Seconds() / (2 * jitter * l.MaxConnectionAge.Seconds())
-}
-
 // FractionNotReconnected returns the fraction of a pool in equilibrium that has not reconnected between time 0 and
 // t. It falls as 1-t/mean until the shortest lifetime, then along a parabola to 0 at the longest.
 func (l Lifetime) FractionNotReconnected(t time.Duration) float64 {

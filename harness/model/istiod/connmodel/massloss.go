@@ -1,9 +1,6 @@
 package connmodel
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // MassLoss describes several istiod replicas leaving at time 0, with replacements that become Ready
 // later. Their proxies reconnect to the surviving replicas within seconds. Those connections are
@@ -18,22 +15,6 @@ type MassLoss struct {
 	// surviving replicas; set it higher if some replacements were Ready in time.
 	ReplicasTakingReconnects float64
 	Lifetime                 Lifetime
-}
-
-// Validate rejects impossible counts and a loss that leaves no replica.
-func (m MassLoss) Validate() error {
-	switch {
-	case m.Connections < 0 || m.Replacements < 0 || m.ReadyAfter < 0 || m.ReplicasTakingReconnects < 0:
-		return fmt.Errorf("%d connections, %d replacements after %v, %g carriers: all must be 0 or more",
-			m.Connections, m.Replacements, m.ReadyAfter, m.ReplicasTakingReconnects)
-	case m.LostReplicas < 0 || m.LostReplicas > m.Replicas:
-		return fmt.Errorf("%d of %d replicas lost: there are not so many", m.LostReplicas, m.Replicas)
-	case m.Survivors()+m.Replacements == 0:
-		return fmt.Errorf("%d of %d replicas lost and none back: nobody is left to connect to", m.LostReplicas, m.Replicas)
-	case m.ReplicasTakingReconnects > float64(m.Survivors()+m.Replacements):
-		return fmt.Errorf("%g carriers of %d replicas: there are not so many", m.ReplicasTakingReconnects, m.Survivors()+m.Replacements)
-	}
-	return m.Lifetime.Validate()
 }
 
 // Survivors returns the number of replicas that are not lost.
@@ -82,27 +63,6 @@ func (m MassLoss) carriers() float64 {
 // PeakCoV returns the CoV when the empty replacements become Ready, excluding the baseline.
 func (m MassLoss) PeakCoV() float64 { return concentration(m.FinalPool().Replicas, m.carriers()) }
 
-// stayed returns the fraction of the survivors' original connections that have not reconnected
-// since the replacements became Ready.
-func (m MassLoss) stayed(t time.Duration) float64 {
-	return m.Lifetime.FractionNotReconnected(t - m.ReadyAfter)
-}
-
-// FractionNotRebalanced returns the fraction of connections that, at time t, have not reconnected since all
-// replicas became Ready. It assumes that the displaced proxies reconnected at time 0.
-func (m MassLoss) FractionNotRebalanced(t time.Duration) float64 {
-	return (1-m.SurvivingFraction())*m.Lifetime.FractionStillOpen(t) + m.SurvivingFraction()*m.stayed(t)
-}
-
-// CoV returns the expected CoV at t over the Ready replicas. Before ReadyAfter these are only the
-// survivors, which look even. Without Ready replicas it returns a meaningless 0.
-func (m MassLoss) CoV(t time.Duration) float64 {
-	if t < m.ReadyAfter {
-		return ProxyPool{m.Connections, m.Survivors(), m.Lifetime}.BaselineCoV()
-	}
-	return excess(m.FractionNotRebalanced(t), m.carriers(), m.FinalPool())
-}
-
 // TimeBeforeRebalancing returns the minimum time that a displaced proxy stays on the replica it reconnected to.
 // It returns false if connections never expire.
 func (m MassLoss) TimeBeforeRebalancing() (time.Duration, bool) {
@@ -115,12 +75,6 @@ func (m MassLoss) RebalanceTime() (time.Duration, bool) {
 	return m.Lifetime.Longest(), !m.Lifetime.IsUnlimited()
 }
 
-// BackgroundReconnectRate returns the reconnects per second before the displaced proxies' new connections start to
-// expire. They all come from the surviving replicas' original connections.
-func (m MassLoss) BackgroundReconnectRate() float64 {
-	return m.SurvivingFraction() * m.FinalPool().ReconnectRate()
-}
-
 // FirstWaveReconnectRate returns the additional reconnects per second when the displaced proxies' new connections
 // first expire. It is 0 if connections never expire. See Lifetime.ReconnectWaveInterval for the
 // timing and Lifetime.WaveDampingFactor for the damping.
@@ -129,19 +83,6 @@ func (m MassLoss) FirstWaveReconnectRate() float64 {
 		return 0
 	}
 	return m.DisplacedConnections() / (2 * jitter * m.Lifetime.MaxConnectionAge.Seconds())
-}
-
-// Plan returns a simulation of the loss with one reading per second. The lowest-numbered replicas
-// leave, and all replacements become Ready together. Callers should set the actual request limit
-// and the observed Ready times.
-func (m MassLoss) Plan(how Departure) SimulationPlan {
-	return SimulationPlan{
-		Connections: m.Connections, Replicas: m.Replicas, Lifetime: m.Lifetime, InitialDistribution: AgesInEquilibrium,
-		MaxReconnectDelay: EnvoyMaxReconnectDelay,
-		Events: append(ReplicaLeaveEvents(0, how, FirstReplicaNumbers(m.LostReplicas)...),
-			ReplicaReadyEvents(EvenlySpacedTimes(m.Replacements, m.ReadyAfter, m.ReadyAfter)...)...),
-		ReadingTimes: ReadingTimesEvery(time.Second, m.ReadyAfter+horizon(m.Lifetime)),
-	}
 }
 
 // AdmissionTime returns how long the surviving replicas need to admit all displaced proxies,

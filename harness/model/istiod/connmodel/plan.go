@@ -97,12 +97,6 @@ type Departure struct {
 // (RuleSIGTERMClosesStreams).
 func AbruptDeparture() Departure { return Departure{} }
 
-// GracefulDeparture returns a graceful Departure: the server sends GOAWAY and closes connections after
-// shutdownDuration.
-func GracefulDeparture(shutdownDuration time.Duration) Departure {
-	return Departure{MinNoticeDelay: shutdownDuration, MaxNoticeDelay: shutdownDuration, SendsGoAway: true}
-}
-
 // SilentDeparture returns the Departure of a lost node or a frozen process. Clients notice through their
 // keepalive between from and to (10 s and 40 s for pilot-agent).
 func SilentDeparture(from, to time.Duration) Departure {

@@ -37,21 +37,6 @@ func (s Sample) Quantile(p float64) (float64, bool) {
 	return quantile(s.Values, p*float64(runs-1)), true
 }
 
-// FractionAtMost returns the fraction of runs with a value of at most x, or 0 for an empty sample.
-func (s Sample) FractionAtMost(x float64) float64 { return s.below(math.Nextafter(x, math.Inf(1))) }
-
-func (s Sample) below(x float64) float64 {
-	n, _ := slices.BinarySearch(s.Values, x)
-	return float64(n) / float64(max(len(s.Values)+s.RunsWithoutValue, 1))
-}
-
-// IsWithinCentral reports whether x lies within the given central fraction of the runs, such as
-// 0.99. It is false for an empty sample.
-func (s Sample) IsWithinCentral(x, share float64) bool {
-	tail := (1 - share) / 2
-	return len(s.Values) > 0 && s.FractionAtMost(x) >= tail && 1-s.below(x) >= tail
-}
-
 // CentralRange returns the range of the central 99.9 % of the runs, or of all runs if there are fewer
 // than 2,000. An end that falls among the missing runs is +Inf.
 func (s Sample) CentralRange() (low, high float64) {
@@ -76,12 +61,6 @@ func (s Sample) ExtrapolatedRange() (low, high float64) {
 	at := func(p float64) float64 { return quantile(s.Values, p*float64(len(s.Values)-1)) }
 	return at(0) - 2*(at(0.1)-at(0.01)), at(1) + 2*(at(0.99)-at(0.9))
 }
-
-// Mean returns the mean of the values, or 0 if there are none.
-func (s Sample) Mean() float64 { return mean(s.Values) }
-
-// StdDev returns the sample standard deviation, or 0 for fewer than two values.
-func (s Sample) StdDev() float64 { return deviation(s.Values, mean(s.Values)) }
 
 // quantile interpolates a sorted slice at a fractional index.
 func quantile[F float32 | float64](sorted []F, position float64) float64 {

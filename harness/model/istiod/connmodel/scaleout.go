@@ -1,7 +1,6 @@
 package connmodel
 
 import (
-	"fmt"
 	"math"
 	"time"
 )
@@ -13,19 +12,6 @@ type ScaleOut struct {
 	JoiningConnections            int
 	ReplicasBefore, ReplicasAfter int // Ready replicas before and after
 	Lifetime                      Lifetime
-}
-
-// Validate rejects values that do not describe a scale-out.
-func (s ScaleOut) Validate() error {
-	switch {
-	case s.ReplicasBefore < 1:
-		return fmt.Errorf("a scale-out from %d replicas: at least one must be Ready before", s.ReplicasBefore)
-	case s.ReplicasAfter < s.ReplicasBefore:
-		return fmt.Errorf("a scale-out from %d to %d replicas: the number must not fall", s.ReplicasBefore, s.ReplicasAfter)
-	case s.Connections < 0 || s.JoiningConnections < 0:
-		return fmt.Errorf("%d connections and %d joining: both must be 0 or more", s.Connections, s.JoiningConnections)
-	}
-	return s.Lifetime.Validate()
 }
 
 // FinalPool returns the pool after the scale-out.
@@ -74,25 +60,4 @@ func concentration(k int, carriers float64) float64 {
 // unlimited lifetime, with which the pool never rebalances.
 func (s ScaleOut) RebalanceTime() (time.Duration, bool) {
 	return s.Lifetime.Longest(), !s.Lifetime.IsUnlimited()
-}
-
-// Plan returns a simulation of the scale-out with Envoy's reconnect delay and no request limit. It
-// takes a reading every second for 1.2 times the longest lifetime, or for an hour if that is
-// unlimited.
-func (s ScaleOut) Plan() SimulationPlan {
-	return SimulationPlan{
-		Connections: s.Connections, Replicas: s.ReplicasBefore, Lifetime: s.Lifetime, InitialDistribution: AgesInEquilibrium,
-		MaxReconnectDelay: EnvoyMaxReconnectDelay,
-		Events: append(ReplicaReadyEvents(make([]time.Duration, max(0, s.ReplicasAfter-s.ReplicasBefore))...),
-			ConnectionArrivalEvents(s.JoiningConnections, 0, 0)...),
-		ReadingTimes: ReadingTimesEvery(time.Second, horizon(s.Lifetime)),
-	}
-}
-
-// horizon returns a duration that covers the rebalancing, plus a margin.
-func horizon(l Lifetime) time.Duration {
-	if l.IsUnlimited() {
-		return time.Hour
-	}
-	return l.Longest() + l.Longest()/5
 }

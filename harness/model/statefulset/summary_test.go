@@ -43,8 +43,6 @@ func SplitIntoPhases(history []Event) ([]Phase, error) {
 	return out, nil
 }
 
-func sameGoal(a, b Set) bool { return a.Spec == b.Spec && a.Template == b.Template }
-
 func begin(set Set, now snapshot) Phase {
 	ready := readyPods(now.pods)
 	return Phase{Set: set, MinReady: ready, HasOutsideChanges: ready != set.Spec.Replicas || len(now.pods) != ready}
