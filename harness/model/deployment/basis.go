@@ -42,7 +42,8 @@ const (
 	RuleFindNewReplicaSet        Rule = "findNewReplicaSet"
 )
 
-// tags holds, for each group, the release that its line numbers refer to.
+// tags holds, for each release group, the Kubernetes release that the line numbers in ruleSources
+// refer to.
 var tags = []string{"v1.33.4", "v1.34.2", "v1.36.3", "v1.37.2"}
 
 const (
@@ -56,7 +57,8 @@ const (
 	availableGo = "pkg/api/v1/pod/util.go"
 )
 
-// ruleSources holds each rule's line number for every group, oldest first.
+// ruleSources holds each rule's upstream file, and its line number in each release group, oldest
+// first.
 var ruleSources = map[Rule]sourceref.Locations{
 	RuleCreateReplicaSet: sourceref.NewLocations(syncGo, "a missing ReplicaSet is created with as many pods as the surge leaves room for",
 		214, 220, 220, 220),

@@ -91,10 +91,10 @@ func (c *Checker) ObserveSpecChange(spec Spec) error {
 // previous process's cache.
 func (c *Checker) ObserveControllerRestart() { c.low, c.specLow, c.cut = 0, 0, c.cut || c.dropped }
 
-// ObservePods records how many pods of a ReplicaSet exist, including terminating ones but not
-// failed or succeeded ones. Without it, a Recreate rollout is checked against status.replicas
-// alone. Pods arrive through a third watch, so the checker uses the minimum since the ReplicaSet
-// was scaled to 0.
+// ObservePods tells the checker that the named ReplicaSet now has n pods, counting terminating pods
+// but not failed or succeeded ones. Without it, a Recreate rollout is checked against
+// status.replicas alone. Pods arrive through a third watch, so the checker uses the minimum since
+// the ReplicaSet was scaled to 0.
 func (c *Checker) ObservePods(set string, n int) {
 	p := c.running[set]
 	if p == nil {
@@ -128,7 +128,8 @@ func (c *Checker) Observe(e ReplicaSetEvent) error {
 	return err
 }
 
-// judge searches for a reconcile that explains the last event.
+// judge searches for a reconcile that could have written the ReplicaSet size in the last logged
+// event, and returns an error if there is none.
 func (c *Checker) judge(from int, created bool) error {
 	last := len(c.log) - 1
 	lowest, lowestSpec := -1, -1
@@ -154,8 +155,8 @@ func (c *Checker) judge(from int, created bool) error {
 	return nil
 }
 
-// eachPrefix calls f for every prefix that the writer of the last event can have seen, from c.low
-// up to the previous event. During each call, c.sets holds the state at that prefix.
+// eachPrefix calls f for each length of the event log that the controller can have seen when it
+// wrote the last event. During each call, c.sets holds the state at that prefix.
 func (c *Checker) eachPrefix(f func(prefix int)) {
 	c.sets = append(c.sets[:0], c.base...)
 	for prefix := range c.log {
@@ -166,7 +167,8 @@ func (c *Checker) eachPrefix(f func(prefix int)) {
 	}
 }
 
-// view combines c.sets with one version of the Deployment's spec.
+// view returns what the controller would see: the ReplicaSets in c.sets with the given version of
+// the Deployment's spec.
 func (c *Checker) view(spec int) View {
 	v := View{Spec: c.specs[spec], ReplicaSets: c.sets, NewReplicaSetIndex: NoReplicaSetIndex}
 	for i := range v.ReplicaSets {
@@ -182,8 +184,9 @@ func (c *Checker) view(spec int) View {
 	return v
 }
 
-// explains reports whether the reconcile in c.out, run at prefix, produced the event at index last.
-// Its writes up to that one must match, in order, the next stored versions of their ReplicaSets.
+// explains reports whether the writes in c.out, computed from the first prefix log events, produced
+// the event at index last. Its writes up to that one must match, in order, the next stored versions
+// of their ReplicaSets.
 func (c *Checker) explains(v *View, prefix, last int) bool {
 	after := prefix
 	for i, w := range c.out {
@@ -205,7 +208,8 @@ func (c *Checker) explains(v *View, prefix, last int) bool {
 	return false
 }
 
-// findStoredWrite returns the log index of the version that the write w produced, if any.
+// findStoredWrite returns the log index of the ReplicaSet version that the controller's write w
+// produced, if any.
 func (c *Checker) findStoredWrite(v *View, prefix, nth int, w ScaleWrite) (at int, ok bool) {
 	name := v.Spec.TemplateVersion
 	var before ReplicaSet
@@ -242,7 +246,8 @@ func sameStatus(a, b ReplicaSet) bool {
 	return a.StatusReplicas == b.StatusReplicas && a.Available == b.Available
 }
 
-// trimHistory bounds the log. It drops half at a time to keep the cost low.
+// trimHistory drops the oldest ReplicaSet events once the log reaches keepEvents entries. It drops
+// half at a time to keep the cost low.
 func (c *Checker) trimHistory() {
 	if len(c.log) < keepEvents {
 		return
@@ -256,7 +261,7 @@ func (c *Checker) trimHistory() {
 	c.low = max(0, c.low-drop)
 }
 
-// apply applies an event to sets and keeps them sorted.
+// apply adds, updates or deletes the event's ReplicaSet in sets, which stays sorted by age.
 func apply(sets []ReplicaSet, e ReplicaSetEvent) []ReplicaSet {
 	for i := range sets {
 		if sets[i].Name != e.Name {

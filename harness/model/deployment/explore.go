@@ -70,8 +70,8 @@ func ExploreAllRollouts(spec Spec, chaos PodFailureLimits, sets ...ReplicaSet) R
 	return x.envelope()
 }
 
-// state packs the counts of all ReplicaSets, the losses so far, and whether the new
-// ReplicaSet is still to be created.
+// state encodes one moment of a rollout in 64 bits: the pod counts of all ReplicaSets, the number
+// of pod failures so far, and whether the new ReplicaSet is still to be created.
 type state uint64
 
 const missing state = 1 << 62
@@ -139,7 +139,8 @@ func (x *explorer) encode(losses int) state {
 	return s
 }
 
-// absent returns the missing flag until the new ReplicaSet exists, and 0 afterwards.
+// absent returns the state bit that marks the new ReplicaSet as not yet created, or 0 once it
+// exists.
 func (x *explorer) absent() state {
 	if x.view.NewReplicaSetIndex == NoReplicaSetIndex {
 		return missing
@@ -162,7 +163,8 @@ func (x *explorer) decode(s state) (losses int) {
 	return int(s)
 }
 
-// sizes masks out everything but the desired sizes.
+// sizes returns s with only the spec.replicas of each ReplicaSet and the bit for a missing new
+// ReplicaSet.
 func (x *explorer) sizes(s state) state {
 	mask := state(0)
 	for range x.sets {
@@ -191,7 +193,7 @@ func (x *explorer) visit(s state) {
 	}
 }
 
-// expand visits all successors of s.
+// expand queues every state that one reconcile or one pod change can produce from s.
 func (x *explorer) expand(s state) {
 	losses := x.decode(s)
 	x.measure()
@@ -229,7 +231,8 @@ func (x *explorer) reconcile(s state, losses int) bool {
 	return changed
 }
 
-// follow records a transition between sizes, to detect whether the order is unique.
+// follow records how a reconcile changed the ReplicaSet sizes, to detect whether all rollouts scale
+// in the same order.
 func (x *explorer) follow(from, to state) {
 	a, b := x.sizes(from), x.sizes(to)
 	known, ok := x.next[a]
@@ -304,7 +307,8 @@ func (x *explorer) envelope() RolloutBounds {
 	return e
 }
 
-// orders returns each version's successive sizes. The order must be unique.
+// orders returns the successive values of spec.replicas for each version's ReplicaSet. The order
+// must be unique.
 func (x *explorer) orders() map[string][]int {
 	x.decode(x.from)
 	orders := map[string][]int{}

@@ -81,7 +81,7 @@ func (v View) name(set int) string {
 	return v.ReplicaSets[set].Name
 }
 
-// illegal builds the error for the last event, which no reconcile explains.
+// illegal builds the error for a ReplicaSet size change that no reconcile of the model would write.
 func (c *Checker) illegal(from int, created bool) *IllegalWriteError {
 	e := c.log[len(c.log)-1]
 	err := &IllegalWriteError{ReplicaSetName: e.Name, FromReplicas: from, ToReplicas: e.Replicas, Created: created, HistoryTruncated: c.cut}

@@ -88,8 +88,8 @@ func (p *reconciler) proportional() {
 	p.dropUnchanged(from)
 }
 
-// appendActive lists the active ReplicaSets, largest first. Ties go to the newer one when scaling
-// up and to the older one when scaling down.
+// appendActive appends a write for each ReplicaSet with spec.replicas above 0, largest first. Ties
+// go to the newer one when scaling up and to the older one when scaling down.
 func (p *reconciler) appendActive(add int) {
 	from := len(p.out)
 	for i := len(p.ReplicaSets) - 1; i >= 0; i-- {
@@ -129,8 +129,8 @@ func (p *reconciler) dropUnchanged(from int) {
 	p.out = kept
 }
 
-// proportion returns one ReplicaSet's part of the size change, capped at the undistributed
-// remainder. util/deployment_util.go:479 (v1.37.2), :480 (v1.34.2)
+// proportion returns how many pods one ReplicaSet gains or loses in proportional scaling, capped at
+// the pods not yet distributed. util/deployment_util.go:479 (v1.37.2), :480 (v1.34.2)
 func (v *View) proportion(set, add, added int) int {
 	if add == 0 || add == added {
 		return 0

@@ -20,7 +20,7 @@ func AppendReconcile(out []ScaleWrite, v *View) []ScaleWrite {
 	return p.out
 }
 
-// reconciler holds the state of one syncDeployment call.
+// reconciler holds the state of one reconcile of a Deployment (upstream's syncDeployment).
 type reconciler struct {
 	*View
 	out   []ScaleWrite
@@ -51,7 +51,7 @@ func (p *reconciler) write(set, to int, why Rule) bool {
 	return true
 }
 
-// create makes the missing new ReplicaSet. Its size may be 0. sync.go:220 (v1.37.2)
+// create records the creation of the new ReplicaSet. Its size may be 0. sync.go:220 (v1.37.2)
 func (p *reconciler) create() {
 	p.created, p.size = true, p.newSize(0)
 	p.out = append(p.out, ScaleWrite{NoReplicaSetIndex, 0, p.size, RuleCreateReplicaSet})
@@ -65,7 +65,7 @@ func (p *reconciler) newSetCounts() (size, available int) {
 	return p.replicas(p.NewReplicaSetIndex), p.ReplicaSets[p.NewReplicaSetIndex].Available
 }
 
-// total is the sum of spec.replicas.
+// total returns the sum of spec.replicas of all ReplicaSets, including this reconcile's writes.
 func (p *reconciler) total() int {
 	sum := 0
 	if p.created {
@@ -102,7 +102,8 @@ func (p *reconciler) rolling() {
 	p.scaleOld()
 }
 
-// scaleNew models reconcileNewReplicaSet. rolling.go:68 (v1.37.2)
+// scaleNew scales the new ReplicaSet towards spec.replicas and reports whether its size changed
+// (upstream's reconcileNewReplicaSet). rolling.go:68 (v1.37.2)
 func (p *reconciler) scaleNew() bool {
 	size, _ := p.newSetCounts()
 	if p.NewReplicaSetIndex == NoReplicaSetIndex || size == p.Spec.Replicas {
@@ -114,8 +115,9 @@ func (p *reconciler) scaleNew() bool {
 	return p.write(p.NewReplicaSetIndex, p.newSize(size), RuleScaleNewReplicaSet)
 }
 
-// scaleOld models reconcileOldReplicaSets. Unavailable new pods reduce how far the old ReplicaSets
-// may shrink. rolling.go:86 (v1.37.2)
+// scaleOld scales the old ReplicaSets down as far as maxUnavailable allows (upstream's
+// reconcileOldReplicaSets). Unavailable new pods reduce how far the old ReplicaSets may shrink.
+// rolling.go:86 (v1.37.2)
 func (p *reconciler) scaleOld() {
 	size, available := p.newSetCounts()
 	total := p.total()

@@ -156,7 +156,7 @@ func (h *History) UndoTo(n int) error {
 	return nil
 }
 
-// target returns the revision that undo selects.
+// target returns the revision that kubectl rollout undo --to-revision=n selects.
 // k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2)
 func (h *History) target(n int) (Revision, error) {
 	revisions := h.Revisions()

@@ -14,10 +14,11 @@ const (
 	Group137 Group = "1.37"
 )
 
-// Groups returns all groups, oldest first.
+// Groups returns all groups of Kubernetes releases with the same Deployment controller behaviour,
+// oldest first.
 func Groups() []Group { return []Group{Group129, Group134, Group135, Group137} }
 
-// groupStarts holds the first release of every group but the oldest.
+// groupStarts holds the first Kubernetes release of every release group but the oldest.
 var groupStarts = []string{"v1.34.0", "v1.35.0", "v1.37.0"}
 
 // Rules has one field for each Deployment controller behaviour that differs between Kubernetes

@@ -19,7 +19,7 @@ func DeployWithReadyLimit(version string, ready int) DeploymentMove {
 	}
 }
 
-// ScaleTo changes spec.replicas.
+// ScaleTo returns a move that changes the Deployment's spec.replicas.
 func ScaleTo(replicas int) DeploymentMove { return func(m *Machine) { m.Scale(replicas) } }
 
 // LiftReadyLimit returns a move that lets all pods of a version become available again.
@@ -30,8 +30,8 @@ func LiftReadyLimit(version string) DeploymentMove {
 // InitialVersion is the fully available version that Simulate starts with.
 const InitialVersion = "v1"
 
-// settleLimit is far above what any rollout needs: each pod is written and becomes
-// available once or twice.
+// settleLimit returns the maximum number of simulation steps for one move. It is far above what any
+// rollout needs, because each pod is created and becomes available at most twice.
 func settleLimit(spec Spec) int { return 1000 + 100*spec.MaxTotalReplicas() }
 
 // Simulate starts from InitialVersion, applies each move, runs both controllers until nothing

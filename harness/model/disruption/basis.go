@@ -37,7 +37,8 @@ const (
 	replicaSetGo = "pkg/controller/replicaset/replica_set.go"
 )
 
-// ruleSources holds each rule's line number for every group.
+// ruleSources holds each rule's upstream file, and its line number in each range of Kubernetes
+// releases, oldest first.
 var ruleSources = map[Rule]sourceref.Locations{
 	RuleNoBudget:              sourceref.NewLocations(evictionGo, "", 231, 231, 231, 232),
 	RuleMultipleBudgets:       sourceref.NewLocations(evictionGo, "", 223, 223, 223, 224),

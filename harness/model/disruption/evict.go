@@ -104,8 +104,9 @@ func (b Budget) allowsUnhealthyEviction(s Status) bool {
 	return b.Policy == AlwaysAllow || s.CurrentHealthy >= s.DesiredHealthy && s.DesiredHealthy > 0
 }
 
-// remove deletes the pod. Preconditions are checked after disruptionsAllowed is decremented, so a
-// failure uses up one disruption until DeletionTimeout. eviction.go:302
+// remove returns the response of the pod deletion that completes an eviction. Preconditions are
+// checked after disruptionsAllowed is decremented, so a failure uses up one disruption until
+// DeletionTimeout. eviction.go:302
 func (q Request) remove(a Response, onConflict int) Response {
 	if q.HasMismatchedUID {
 		a.Code = onConflict
@@ -128,7 +129,8 @@ func stillProcessed(b Budget) Response {
 	}
 }
 
-// refuse returns the rejection, if any, from the checks in checkAndDecrement. eviction.go:425
+// refuse returns the response with which the API server rejects an eviction because of the PDB's
+// status, if it does (upstream's checkAndDecrement). eviction.go:425
 func (r Rules) refuse(b Budget, s Status) (Response, bool) {
 	switch {
 	case s.Unobserved:

@@ -2,10 +2,11 @@ package disruption
 
 import "reckon.dev/reckon/harness/model/k8sversion"
 
-// Rules has one field for each behaviour that differs between versions. The reviewed releases
-// differ only in their messages.
+// Rules has one field for each behaviour of the Eviction API that differs between Kubernetes
+// releases. The reviewed releases differ only in their messages.
 type Rules struct {
-	// group is the index into groups, which selects the source line numbers.
+	// group is the index of the range of Kubernetes releases, which selects the upstream line
+	// numbers.
 	group int
 	// ExplainsRefusalReason is true if the API server explains why it rejects an eviction although enough
 	// pods are healthy. Older releases report "needs 2 healthy pods and has 3 currently".

@@ -141,7 +141,7 @@ func (p *simulator) snapshot() {
 	p.trace.Snapshots = append(p.trace.Snapshots, now)
 }
 
-// rounds drains the pods as kubectl does.
+// rounds evicts the remaining pods in repeated rounds, as kubectl drain does.
 func (p *simulator) rounds() {
 	for round, idle := 1, 0; len(p.targets) > 0 && idle < p.drill.MaxFailedDrainRounds; round++ {
 		idle++
@@ -208,8 +208,8 @@ func (p *simulator) replace() {
 	}
 }
 
-// getReady lets the new pods become ready, one after the other, and reports whether there
-// were any.
+// getReady makes the replacement pods ready one after the other, and reports whether there were
+// any.
 func (p *simulator) getReady() bool {
 	changed := false
 	for i, pod := range p.pods {
@@ -240,7 +240,8 @@ func (t Trace) DisruptionsAllowedSequence() []int {
 	return out
 }
 
-// ValueSequence maps each snapshot to a value and drops consecutive repeats.
+// ValueSequence returns the successive values of one number of the snapshots, such as the ready
+// pods, without consecutive repeats.
 func (t Trace) ValueSequence(number func(Snapshot) int) []int {
 	var out []int
 	for _, look := range t.Snapshots {

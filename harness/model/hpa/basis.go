@@ -35,14 +35,14 @@ const (
 	horizontalGo = "pkg/controller/podautoscaler/horizontal.go"
 )
 
-// tags holds the releases that the line numbers refer to. groupStarts holds the first release of
-// every group but the oldest.
+// tags holds the Kubernetes releases that the line numbers in ruleSources refer to. groupStarts
+// holds the first release of every group but the oldest.
 var (
 	tags        = []string{"v1.32.3", "v1.33.4", "v1.34.2", "v1.35.4", "v1.36.3", "v1.37.2"}
 	groupStarts = []string{"v1.33.0", "v1.34.0", "v1.35.0", "v1.36.0", "v1.37.0"}
 )
 
-// ruleSources holds each rule's line number for every tag.
+// ruleSources holds each rule's upstream file, and its line number in each release in tags.
 var ruleSources = map[Rule]sourceref.Locations{
 	RuleStartFromSpecReplicas:   sourceref.NewLocations(horizontalGo, "", 307, 310, 311, 321, 321, 386),
 	RuleScalingActive:           sourceref.NewLocations(horizontalGo, "", 344, 347, 348, 358, 358, 423),
@@ -64,7 +64,7 @@ var ruleSources = map[Rule]sourceref.Locations{
 // AllRules lists the rules.
 func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
-// Rules selects the HPA behaviour of one release.
+// Rules selects the behaviour of the HPA controller in one Kubernetes release.
 type Rules struct{ at int }
 
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a

@@ -48,7 +48,8 @@ func (a Autoscaler) CanScaleTo(size, running, pending int) (reached Autoscaler, 
 	return reached, ok
 }
 
-// MaxPodsFunc returns how many pods a target with the given replicas can have during an update.
+// MaxPodsFunc returns the maximum number of pods, surge included, that a workload with the given
+// spec.replicas has during an update.
 type MaxPodsFunc func(replicas int) int
 
 // ReachableSizes describes the sizes that the HPA can choose during an update.
@@ -60,7 +61,7 @@ type ReachableSizes struct {
 	HasUniqueOrder bool
 }
 
-// IsConstant reports whether the size cannot change.
+// IsConstant reports whether the HPA cannot change the replica count during the update.
 func (e ReachableSizes) IsConstant() bool { return len(e.Sizes) == 1 }
 
 // MaxSize returns the largest reachable size.
@@ -89,8 +90,8 @@ func (a Autoscaler) WithSize(size int) Autoscaler {
 	return a
 }
 
-// SizeAfterSurges returns the size after the given number of syncs, if each sync sees the full
-// surge running but not yet ready.
+// SizeAfterSurges returns the replica count after the given number of HPA syncs during a rolling
+// update, if each sync sees all surge pods running but not yet ready.
 func (a Autoscaler) SizeAfterSurges(maxPods MaxPodsFunc, syncs int) int {
 	for range syncs {
 		a = a.Sync(PodCounts{WithMetrics: maxPods(a.CurrentReplicas)})

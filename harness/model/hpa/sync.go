@@ -2,14 +2,11 @@ package hpa
 
 import "time"
 
-// Controller timings that a drill cannot change.
-const (
-	// StabilizationWindow is how long a higher recommendation overrides lower ones
-	// (config/v1alpha1/defaults.go:44, v1.37.2).
-	StabilizationWindow = 5 * time.Minute
-)
+// StabilizationWindow is how long the HPA's higher replica recommendation overrides lower ones
+// (config/v1alpha1/defaults.go:44, v1.37.2).
+const StabilizationWindow = 5 * time.Minute
 
-// ReplicaBounds are minReplicas and maxReplicas.
+// ReplicaBounds holds an HPA's minReplicas and maxReplicas.
 type ReplicaBounds struct{ Min, Max int }
 
 // Autoscaler is the HPA controller's state for one scale target. Recommendations never expire in
@@ -41,7 +38,8 @@ func (a Autoscaler) SyncExternal(load ExternalMetric, replicas int) Autoscaler {
 	return a.adopt(a.rules.RecommendForExternalMetric(load, replicas), nil)
 }
 
-// adopt applies the bounds and the stabilization window to a recommendation.
+// adopt returns the HPA's state after it applies minReplicas, maxReplicas and the stabilization
+// window to a recommended replica count.
 func (a Autoscaler) adopt(proposed int, err error) Autoscaler {
 	if a.CurrentReplicas > a.Bounds.Max || a.CurrentReplicas < a.Bounds.Min { // upstream queries no metrics in this case
 		a.CurrentReplicas = max(a.Bounds.Min, min(a.CurrentReplicas, a.Bounds.Max))

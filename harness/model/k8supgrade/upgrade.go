@@ -24,7 +24,7 @@ type Workload struct {
 	OnDelete  bool `json:"onDelete,omitempty"`
 }
 
-// Effect is what an upgrade does to a workload.
+// Effect is what an upgrade of kube-controller-manager does to an unchanged workload.
 type Effect string
 
 // The effects that a kube-controller-manager upgrade can have on a workload.
@@ -36,7 +36,7 @@ const (
 	PodsRestarted Effect = "restarted"
 )
 
-// Outcome is an Effect with its explanation.
+// Outcome describes what an upgrade of kube-controller-manager does to a workload, and why.
 type Outcome struct {
 	Effect Effect
 	// ReplacedPods is the number of replaced pods.
@@ -46,9 +46,9 @@ type Outcome struct {
 	SourceRefs     []string
 }
 
-// withoutNull is the first release that omits a template's null creationTimestamp (apimachinery
-// v0.34.0, ObjectMeta). semantic is the first that no longer compares StatefulSet revisions byte by
-// byte.
+// withoutNull is the first Kubernetes release that omits "creationTimestamp: null" from a
+// serialized pod template (apimachinery v0.34.0, ObjectMeta). semantic is the first that no longer
+// compares StatefulSet revisions byte by byte.
 const (
 	withoutNull = "v1.34.0"
 	semantic    = "v1.34.2"

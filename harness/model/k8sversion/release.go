@@ -16,7 +16,8 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// reviewed lists the releases whose source was read, directly or by comparison.
+// reviewed lists the Kubernetes releases whose controller source was read, or compared with such a
+// release.
 var reviewed = map[string]bool{
 	"v1.29.4": true, "v1.29.6": true,
 	"v1.30.3": true, "v1.30.4": true, "v1.30.14": true,
@@ -33,7 +34,8 @@ var reviewed = map[string]bool{
 // UnconfirmedRulesNote is the note on every prediction for which IsConfirmedByRuns is false.
 const UnconfirmedRulesNote = "the rules for Kubernetes 1.38 come from the source of v1.38.0-rc.0 and are not yet confirmed by a run"
 
-// IsConfirmedByRuns reports whether real runs have confirmed the rules that a version gets.
+// IsConfirmedByRuns reports whether runs against real controllers have confirmed the models' rules
+// for a Kubernetes version.
 func IsConfirmedByRuns(version string) bool {
 	group, _ := FindReleaseGroup(version, "v1.38.0")
 	return group == 0

@@ -121,7 +121,8 @@ func (r ServiceHistory) successfulSyncs() []ruleSync {
 	return out
 }
 
-// maxWatchSkew bounds the difference between when kube-proxy and the recorder see the same change.
+// maxWatchSkew is the maximum time between kube-proxy's watch and Reckon's watch receiving the same
+// EndpointSlice change.
 const maxWatchSkew = time.Second
 
 // receivedChanges returns the changes with the times at which kube-proxy received them. The log
@@ -159,8 +160,9 @@ func (r ServiceHistory) notificationTimes(from, to time.Duration) []time.Duratio
 	return out
 }
 
-// pair assigns each change one of the notification times, in order. If there are spare times, it
-// picks the nearest that leaves enough for the remaining changes.
+// pair sets the time of each EndpointSlice change to one of the times at which kube-proxy logged a
+// change, in order. If there are spare times, it picks the nearest that leaves enough for the
+// remaining changes.
 func pair(changes []SliceChange, notified []time.Duration) bool {
 	if len(notified) < len(changes) {
 		return false

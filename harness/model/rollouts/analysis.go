@@ -22,7 +22,9 @@ func (m *Machine) endAnalysis(as AnalysisPhase) {
 	}
 }
 
-// skipsAnalysis models the early return of reconcileAnalysisRuns. rollout/analysis.go:78 (v1.8.2)
+// skipsAnalysis reports whether the controller runs no analysis in this reconcile, as after an
+// abort or a full promotion (the early return of upstream's reconcileAnalysisRuns).
+// rollout/analysis.go:78 (v1.8.2)
 func (p *reconciler) skipsAnalysis(v View) bool {
 	if v.Aborted || v.Status.PromoteFull || v.StableReplicaSet == nil || v.NewReplicaSet == nil {
 		return true
@@ -33,7 +35,8 @@ func (p *reconciler) skipsAnalysis(v View) bool {
 	return v.NewReplicaSet.ScaleDownDeadline != nil || p.rules.WindowSkipsAnalysis && p.inWindow()
 }
 
-// analyseStep models reconcileStepBasedAnalysisRun. rollout/analysis.go:374 (v1.8.2)
+// analyseStep starts or stops the AnalysisRun of the current canary step, or notes its failure
+// (upstream's reconcileStepBasedAnalysisRun). rollout/analysis.go:374 (v1.8.2)
 func (p *reconciler) analyseStep() {
 	steps, i := p.m.spec.Steps, p.start.Status.CurrentStepIndex
 	switch w := &p.m.world; {
@@ -46,7 +49,8 @@ func (p *reconciler) analyseStep() {
 	}
 }
 
-// analysePreview models reconcilePrePromotionAnalysisRun. rollout/analysis.go:232 (v1.8.2)
+// analysePreview starts or stops the pre-promotion analysis of a blue-green update, or notes its
+// failure (upstream's reconcilePrePromotionAnalysisRun). rollout/analysis.go:232 (v1.8.2)
 func (p *reconciler) analysePreview() {
 	v, w := p.view(), &p.m.world
 	if p.skipsAnalysis(v) {

@@ -52,7 +52,7 @@ func (b *basicCounts) hasStable() bool {
 	return b.v.StableReplicaSet != nil && (b.v.NewReplicaSet == nil || b.v.NewReplicaSet.Version != b.v.StableReplicaSet.Version)
 }
 
-// scaleUp gives the surge capacity to the stable ReplicaSet first, then to the canary.
+// scaleUp gives the pods that maxSurge allows to the stable ReplicaSet first, then to the canary.
 func (b *basicCounts) scaleUp() {
 	spare := b.v.Spec.Replicas + b.surge - sizeOf(b.v.OtherReplicaSets...)
 	if b.v.NewReplicaSet != nil {
@@ -90,7 +90,9 @@ func (b *basicCounts) scaleDown() {
 	}
 }
 
-// forScaleDown models GetReplicasForScaleDown. utils/replicaset/canary.go:432 (v1.8.2)
+// forScaleDown returns how many of a ReplicaSet's pods count as available when the controller
+// decides how far it may scale down (upstream's GetReplicasForScaleDown).
+// utils/replicaset/canary.go:432 (v1.8.2)
 func forScaleDown(rs *ReplicaSet, ignoreAvailability bool) int {
 	switch {
 	case rs == nil:
@@ -108,7 +110,9 @@ func drained(rs *ReplicaSet, want, spare, now int) int {
 	return now
 }
 
-// within models adjustReplicaWithinLimits. utils/replicaset/canary.go:272 (v1.8.2)
+// within adjusts the sizes of the shrinking and the other ReplicaSet so that together they respect
+// maxSurge and maxUnavailable (upstream's adjustReplicaWithinLimits).
+// utils/replicaset/canary.go:272 (v1.8.2)
 func (b *basicCounts) within(drain, other *ReplicaSet, drainCount, otherCount int) (int, int) {
 	maximum, minimum := b.v.Spec.Replicas+b.surge, b.v.Spec.Replicas-b.unavailable
 	over := max(0, otherCount+drainCount-maximum)
@@ -164,7 +168,8 @@ func ReplicaCountsNearestWeight(replicas, weight, maximum, surge int) (canary, s
 	return best.canary, best.total - best.canary
 }
 
-// tied reports whether rounding up and rounding down miss the weight by the same amount.
+// tied reports whether the canary weight corresponds to exactly half a pod, so that rounding the
+// pod count up or down is equally accurate.
 func tied(weight, maximum, total int) bool {
 	_, rest := math.Modf(float64(total) * (float64(weight) / float64(maximum)))
 	return rest == 0.5

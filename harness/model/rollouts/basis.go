@@ -221,7 +221,8 @@ var ruleSources = map[Rule]ruleSource{
 //go:embed places
 var ruleLineFiles embed.FS
 
-// bases holds the source location of every rule, for each entry of releaseLines.
+// bases returns the upstream source location of every rule, for each group of Argo Rollouts
+// releases.
 var bases = sync.OnceValue(func() (out []map[Rule]Basis) {
 	for _, l := range releaseLines {
 		text, _ := ruleLineFiles.ReadFile("places/" + l.tag + ".txt") // a missing file means no known locations

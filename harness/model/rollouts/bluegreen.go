@@ -2,8 +2,9 @@ package rollouts
 
 import "slices"
 
-// blueGreen models rolloutBlueGreen. It reconciles, in order, the preview Service, the ReplicaSet
-// sizes, the pause, the active Service and the status. rollout/bluegreen.go:18 (v1.8.2)
+// blueGreen runs one reconcile of a blue-green Rollout (upstream's rolloutBlueGreen). It
+// reconciles, in order, the preview Service, the ReplicaSet sizes, the pause, the active Service
+// and the status. rollout/bluegreen.go:18 (v1.8.2)
 func (p *reconciler) blueGreen() {
 	s := p.start.Status
 	changed := s.CurrentVersion != "" && s.CurrentVersion != p.start.TemplateVersion
@@ -39,8 +40,9 @@ func (p *reconciler) selects(svc *Service, name, version string) {
 	p.event(EventSwitchService, "%s to %s", name, version)
 }
 
-// scaleBlueGreen models reconcileBlueGreenReplicaSets. Unlike the canary strategy, it continues
-// after it has scaled one ReplicaSet. rollout/bluegreen.go:82 (v1.8.2)
+// scaleBlueGreen sizes the stable, new and old ReplicaSets of a blue-green Rollout (upstream's
+// reconcileBlueGreenReplicaSets). Unlike the canary strategy, it continues after it has scaled one
+// ReplicaSet. rollout/bluegreen.go:82 (v1.8.2)
 func (p *reconciler) scaleBlueGreen() {
 	p.removeDeadlines()
 	v := p.view()
@@ -110,7 +112,8 @@ func (p *reconciler) fastTracked(v View) bool {
 	return fast || v.Status.PromoteFull || active == "" || active == v.NewReplicaSet.Version
 }
 
-// fastRollback models isFastRollback. rollout/sync.go:955 (v1.10.1)
+// fastRollback reports whether the desired ReplicaSet is the stable one, or an older one within
+// rollbackWindow or its scale-down delay (upstream's isFastRollback). rollout/sync.go:955 (v1.10.1)
 func (p *reconciler) fastRollback(v View) bool {
 	if v.NewReplicaSet == nil || v.StableReplicaSet == nil {
 		return false
@@ -137,7 +140,8 @@ func (v View) saturated() bool {
 		v.NewReplicaSet.DesiredReplicasAnnotation != nil && *v.NewReplicaSet.DesiredReplicasAnnotation == replicas
 }
 
-// pauseBlueGreen models reconcileBlueGreenPause. rollout/bluegreen.go:133 (v1.8.2)
+// pauseBlueGreen decides whether to start or end the pause before a blue-green promotion
+// (upstream's reconcileBlueGreenPause). rollout/bluegreen.go:133 (v1.8.2)
 func (p *reconciler) pauseBlueGreen() {
 	v := p.view()
 	s := v.Status
@@ -153,8 +157,9 @@ func (p *reconciler) pauseBlueGreen() {
 	}
 }
 
-// pauseOver models CompletedBlueGreenPause. With autoPromotionSeconds, a pause that the user ends
-// starts again. rollout/pause.go:145 (v1.8.2)
+// pauseOver reports whether the pause before a blue-green promotion has ended (upstream's
+// CompletedBlueGreenPause). With autoPromotionSeconds, a pause that the user ends starts again.
+// rollout/pause.go:145 (v1.8.2)
 func (p *reconciler) pauseOver(v View) bool {
 	s, b := v.Status, v.Spec.BlueGreen
 	switch {
@@ -168,8 +173,9 @@ func (p *reconciler) pauseOver(v View) bool {
 	return s.Paused && p.m.world.NowSeconds >= s.PausedAt+b.AutoPromotionSeconds
 }
 
-// switchActive models reconcileActiveService. The selector changes only when all spec.replicas pods
-// are available, even after an abort. rollout/service.go:104 (v1.8.2)
+// switchActive points the active Service at the new version once it is promoted, or at the stable
+// one after an abort (upstream's reconcileActiveService). The selector changes only when all
+// spec.replicas pods are available, even after an abort. rollout/service.go:104 (v1.8.2)
 func (p *reconciler) switchActive() {
 	v, svc := p.view(), &p.m.world.ActiveService
 	p.rule = RuleActiveService
@@ -186,7 +192,8 @@ func (p *reconciler) switchActive() {
 	p.selects(svc, "active", to)
 }
 
-// syncBlueGreen models syncRolloutStatusBlueGreen. rollout/bluegreen.go:259 (v1.8.2)
+// syncBlueGreen computes and stores the status of a blue-green Rollout (upstream's
+// syncRolloutStatusBlueGreen). rollout/bluegreen.go:259 (v1.8.2)
 func (p *reconciler) syncBlueGreen(changed bool) {
 	s, v := &p.newStatus, p.view()
 	s.CurrentVersion = p.start.TemplateVersion
@@ -228,8 +235,9 @@ func (p *reconciler) blueGreenReason(v View) string {
 	return "Completed blue-green update"
 }
 
-// checkPoint models calculateScaleUpPreviewCheckPoint. It reads the old status, so a checkpoint
-// from the previous update survives a template change. rollout/bluegreen.go:322 (v1.8.2)
+// checkPoint reports whether the preview ReplicaSet is approved to grow from previewReplicaCount to
+// its full size (upstream's calculateScaleUpPreviewCheckPoint). It reads the old status, so a
+// checkpoint from the previous update survives a template change. rollout/bluegreen.go:322 (v1.8.2)
 func (p *reconciler) checkPoint(v View) bool {
 	preview := v.Spec.BlueGreen.PreviewReplicas
 	switch {

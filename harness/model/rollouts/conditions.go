@@ -28,8 +28,9 @@ type Counts struct {
 	Available int `json:"available"`
 }
 
-// checkPaused models checkPausedConditions, which starts every reconcile. A pause stops the
-// progress deadline timer; a resume or retry restarts it. rollout/sync.go:487 (v1.8.2)
+// checkPaused updates the Progressing condition after a pause, resume or retry, at the start of
+// every reconcile (upstream's checkPausedConditions). A pause stops the progress deadline timer; a
+// resume or retry restarts it. rollout/sync.go:487 (v1.8.2)
 func (p *reconciler) checkPaused() {
 	s := p.start.Status
 	reason := s.Progress.Reason
@@ -112,7 +113,9 @@ func (w *World) podCounts() Counts {
 	return c
 }
 
-// healthy models RolloutHealthy. utils/conditions/conditions.go:286 (v1.8.2)
+// healthy reports whether the update is complete and the Rollout has exactly spec.replicas pods,
+// all updated and available (upstream's RolloutHealthy).
+// utils/conditions/conditions.go:286 (v1.8.2)
 func (p *reconciler) healthy(s *Status) bool {
 	n := p.m.spec.Replicas
 	return s.PodCounts == Counts{n, n, n} && s.StableVersion != "" && s.StableVersion == s.CurrentVersion &&
@@ -135,12 +138,14 @@ func (p *reconciler) indefinite(v View) bool {
 	return step != nil && (step.Pause != nil || step.Analysis) || v.Status.Paused
 }
 
-// scalingDown models isWaitingForReplicaSetScaleDown. rollout/sync.go:575 (v1.8.2)
+// scalingDown reports whether an old ReplicaSet is waiting for its scale-down deadline (upstream's
+// isWaitingForReplicaSetScaleDown). rollout/sync.go:575 (v1.8.2)
 func (p *reconciler) scalingDown(v View) bool {
 	return slices.ContainsFunc(v.OtherReplicaSets, func(rs ReplicaSet) bool { return rs.ScaleDownDeadline != nil })
 }
 
-// timedOut models RolloutTimedOut. utils/conditions/conditions.go:341 (v1.8.2)
+// timedOut reports whether the update has exceeded progressDeadlineSeconds (upstream's
+// RolloutTimedOut). utils/conditions/conditions.go:341 (v1.8.2)
 func (p *reconciler) timedOut(s Status) bool {
 	switch s.Progress.Reason {
 	case "", ReasonAborted, ReasonPaused:

@@ -2,7 +2,7 @@ package rollouts
 
 import "reflect"
 
-// Difference is one behaviour that differs between two Rules values.
+// Difference identifies one controller behaviour that differs between two Argo Rollouts releases.
 type Difference struct {
 	Rule  Rule
 	field int

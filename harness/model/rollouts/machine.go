@@ -27,7 +27,8 @@ type World struct {
 	State
 }
 
-// State is a World without its ReplicaSets. It must stay comparable with ==.
+// State holds the simulated cluster state of one Rollout apart from its ReplicaSets: the status,
+// Services and routing. It must stay comparable with ==.
 type State struct {
 	NowSeconds          int           `json:"now"` // seconds
 	TemplateVersion     string        `json:"template"`
@@ -56,13 +57,14 @@ type Machine struct {
 	woken string
 	// steps is the hash of the Rollout's canary steps.
 	steps string
-	// instantReadiness is set by EnableInstantReadiness.
+	// instantReadiness is true if new pods become available before the next reconcile.
 	instantReadiness bool
 	// controllerDown is true while no controller runs.
 	controllerDown bool
-	// specPaused is spec.paused.
+	// specPaused is the value of the Rollout's spec.paused.
 	specPaused bool
-	// watcher is the OnStateChange callback, or nil while a trace is kept.
+	// watcher is the callback that OnStateChange registered, or nil if the Machine records a trace
+	// instead.
 	watcher func(*World)
 	by      decisionSource
 	// before, start and others are scratch buffers for a reconcile's copies of the ReplicaSets.
@@ -128,14 +130,15 @@ func (m *Machine) DecidingRules() []Rule {
 	return slices.DeleteFunc(out, func(r Rule) bool { return m.rules.Basis(r).Line == 0 })
 }
 
-// decisionSource records which rules a reconcile followed.
+// decisionSource records which controller rules chose or blocked the canary weight in a reconcile.
 type decisionSource struct {
 	branch string
 	rule   Rule
 	held   string
 }
 
-// heldBy maps the values of Row.WeightBlockedBy to their rules.
+// heldBy maps the code of each check that can block a traffic weight change (Row.WeightBlockedBy)
+// to its controller rule.
 var heldBy = map[string]Rule{"G": RuleWaitForStablePods, "I": RuleSubsetGuard}
 
 func (m *Machine) setSpec(spec Spec) { m.spec, m.steps = &spec, "steps "+spec.StepsString() }
@@ -209,7 +212,8 @@ func (m *Machine) SetReplicas(replicas int) {
 // IsSpecPaused reports whether spec.paused is set.
 func (m *Machine) IsSpecPaused() bool { return m.specPaused }
 
-// CheckPause returns an error unless the model covers setting spec.paused in the current state.
+// CheckPause returns an error if the model cannot predict what setting spec.paused does in the
+// Rollout's current state.
 //
 // With spec.paused the controller resizes no ReplicaSet, not even for a scaling event, and neither
 // starts nor completes a step: rollout/canary.go:434, :126, :320 (v1.8.2); :419, :136, :308
@@ -270,7 +274,7 @@ func (m *Machine) AdvanceClock(seconds int) {
 	m.wake("elapse %ds", seconds)
 }
 
-// wake records the move that triggers the next reconcile.
+// wake records the description of the action that triggers the next reconcile, for the trace.
 func (m *Machine) wake(format string, args ...any) {
 	if m.watcher == nil {
 		m.woken = fmt.Sprintf(format, args...)

@@ -9,7 +9,7 @@ import (
 // MoveKind is a kind of user action on a Rollout, or of change to its pods.
 type MoveKind string
 
-// The kinds of move.
+// The actions that a simulation can apply to a Rollout, its pods or its controller.
 const (
 	MoveNone                MoveKind = ""       // do nothing and observe the controller
 	MoveDeploy              MoveKind = "deploy" // apply the template of Version

@@ -45,7 +45,7 @@ type reconciler struct {
 	failed, retried bool
 }
 
-// notifyWatcher passes the current world to the OnStateChange callback, if any.
+// notifyWatcher passes the simulated cluster state to the OnStateChange callback, if there is one.
 func (p *reconciler) notifyWatcher() {
 	if p.m.watcher != nil {
 		if by := (decisionSource{p.decision.Branch, p.rule, p.held}); by != (decisionSource{}) {
@@ -115,7 +115,7 @@ func (p *reconciler) findNew(endsEarly bool) {
 	p.start.ReplicaSets = p.m.start
 }
 
-// view returns the inputs of the formulas, with the status from the start of the reconcile.
+// view returns the spec, status and ReplicaSets as they were at the start of the reconcile.
 func (p *reconciler) view() View {
 	s := p.start.Status
 	v := View{
@@ -230,9 +230,10 @@ func (p *reconciler) reconcileTraffic() bool {
 	return true
 }
 
-// setWeight models the Istio router's SetWeight. If the Rollout lists no routes, it patches the
-// first unnamed route. Since v1.8.3 it also patches a named route if that is the only one; once a
-// managed route is added, it patches neither. rollout/trafficrouting/istio/istio.go:905 (v1.8.2)
+// setWeight writes the canary weight to the VirtualService, as the Istio router's SetWeight does.
+// If the Rollout lists no routes, it patches the first unnamed route. Since v1.8.3 it also patches
+// a named route if that is the only one; once a managed route is added, it patches neither.
+// rollout/trafficrouting/istio/istio.go:905 (v1.8.2)
 func (p *reconciler) setWeight(want int) {
 	w := &p.m.world
 	if p.m.spec.RoutesOmitted && (!p.rules.PatchesSoleUnlistedRoute || w.HasHeaderRoute) {
@@ -244,9 +245,9 @@ func (p *reconciler) setWeight(want int) {
 	}
 }
 
-// removeHeader models RemoveManagedRoutes, which runs before the stable availability check. Since
-// v1.8 it also runs whenever the canary has no available pod. rollout/trafficrouting.go:225
-// (v1.8.2)
+// removeHeader deletes the route that a setHeaderRoute step created (upstream's
+// RemoveManagedRoutes). It runs before the check for enough stable pods. Since v1.8 it also runs
+// whenever the canary has no available pod. rollout/trafficrouting.go:225 (v1.8.2)
 func (p *reconciler) removeHeader() {
 	switch p.decision.Branch {
 	case "B", "C", "E":
@@ -268,8 +269,9 @@ func (p *reconciler) setHeader(v View) {
 	p.m.world.HasHeaderRoute = step.Header == HeaderSet
 }
 
-// hashes returns the two versions that share the traffic. During a rollback to stable, the canary
-// is the previously desired version. rollout/trafficrouting.go:187 (v1.8.2)
+// hashes returns the canary and stable versions between which the traffic is split. During a
+// rollback to stable, the canary is the previously desired version.
+// rollout/trafficrouting.go:187 (v1.8.2)
 func (p *reconciler) hashes(v View) (canary, stable string) {
 	if v.NewReplicaSet != nil {
 		canary = v.NewReplicaSet.Version

@@ -11,7 +11,7 @@ import (
 // releaseLine.patches.
 type Group string
 
-// The release groups.
+// The groups of Argo Rollouts releases with the same behaviour, oldest first.
 const (
 	Group17  Group = "1.7"
 	Group180 Group = "1.8.0-1.8.2"
@@ -20,8 +20,9 @@ const (
 	Group110 Group = "1.10"
 )
 
-// releaseLine describes a Group. After you append one to releaseLines, TestEveryRuleIsRead lists
-// the rules that are missing from places/TAG.txt.
+// releaseLine describes one group of Argo Rollouts releases and how it differs from the previous
+// group. After you append one to releaseLines, TestEveryRuleIsRead lists the rules that are missing
+// from places/TAG.txt.
 type releaseLine struct {
 	group Group
 	// first is the oldest release. tag is the release that the rules' line numbers refer to.
@@ -70,7 +71,7 @@ var releaseLines = []releaseLine{{
 	},
 }}
 
-// Groups returns all groups, oldest first.
+// Groups returns all groups of Argo Rollouts releases with the same behaviour, oldest first.
 func Groups() (out []Group) {
 	for _, l := range releaseLines {
 		out = append(out, l.group)

@@ -126,7 +126,8 @@ func (r Rules) DesiredReplicaCounts(v View, weights *Weights) (canary, stable in
 	return r.ApplyMinPods(v.Spec, canary), r.ApplyMinPods(v.Spec, stable)
 }
 
-// counts calls DesiredReplicaCounts, or BasicCanaryReplicaCounts if there is no traffic routing.
+// counts returns the desired sizes of the canary and stable ReplicaSets, with or without traffic
+// routing.
 func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
 	if v.Spec.basic() {
 		return r.BasicCanaryReplicaCounts(v)
@@ -134,8 +135,9 @@ func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
 	return r.DesiredReplicaCounts(v, weights)
 }
 
-// thresholdMet models ReplicaProgressThresholdMet. Without a threshold, both the size and the
-// available pods must equal want. utils/replicaset/canary.go:36 (v1.9.2), :23 (v1.8.2)
+// thresholdMet reports whether a ReplicaSet has enough of its desired pods available to satisfy
+// replicaProgressThreshold (upstream's ReplicaProgressThresholdMet). Without a threshold, both the
+// size and the available pods must equal want. utils/replicaset/canary.go:36 (v1.9.2), :23 (v1.8.2)
 func (r Rules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
 	t := spec.ReplicaProgressThreshold
 	if !r.SupportsProgressThreshold || t == nil || rs == nil || t.Value < 0 {

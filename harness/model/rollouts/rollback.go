@@ -19,7 +19,7 @@ type RollbackOptions struct {
 	AvailableStablePods *int
 }
 
-// Titles of the phases of a rollback.
+// Titles of the phases that SimulateRollback runs. Recordings store them as step names.
 const (
 	TitleUpgrade             = "upgrade to v2"
 	TitleWaitForOldScaleDown = "wait for v1 to be gone"
@@ -67,7 +67,8 @@ func SimulateRollback(rules Rules, spec Spec, opts RollbackOptions) Simulation {
 	return p.Result()
 }
 
-// elapseAllDelays adds a phase in which all scale-down delays expire.
+// elapseAllDelays adds a phase to the simulation that advances the clock until every ReplicaSet's
+// scale-down delay has expired.
 func (p *Simulator) elapseAllDelays(title string) {
 	for p.StartPhase(title); p.ElapseScaleDownDelay(); {
 	}

@@ -21,9 +21,9 @@ const (
 	SubsetGuardErrorStableCanary SubsetGuard = "errorStableCanary"
 )
 
-// Rules has one field for each behaviour that differs between controller versions. Each field's tag
-// names the Rule that locates it upstream. Pass it by value, and change a field to simulate a
-// variant.
+// Rules has one field for each controller behaviour that differs between Argo Rollouts releases.
+// Each field's tag names the Rule that locates it upstream. Pass it by value, and change a field to
+// simulate a variant.
 type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group

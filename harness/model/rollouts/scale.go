@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// scale models reconcileCanaryReplicaSets. It handles the stable, new and old ReplicaSets in that
-// order, and stops after the first change. rollout/canary.go:433 (v1.8.2)
+// scale sizes the ReplicaSets of a canary Rollout (upstream's reconcileCanaryReplicaSets). It
+// handles the stable, new and old ReplicaSets in that order, and stops after the first change.
+// rollout/canary.go:433 (v1.8.2)
 func (p *reconciler) scale() bool {
 	p.removeDeadlines()
 	if p.scaleStable() || p.scaleNew() {
@@ -62,7 +63,8 @@ func (p *reconciler) scaleStable() bool {
 	return p.resize(v.StableReplicaSet, stable)
 }
 
-// scaleNew models reconcileNewReplicaSet. rollout/replicaset.go:119 (v1.8.2)
+// scaleNew sizes the new ReplicaSet and reports whether its size changed (upstream's
+// reconcileNewReplicaSet). rollout/replicaset.go:119 (v1.8.2)
 func (p *reconciler) scaleNew() bool {
 	v := p.view()
 	if v.NewReplicaSet == nil && p.rules.ScalesPreviousCanary && v.Spec.BlueGreen == nil && !v.Status.FullyPromoted() {
@@ -92,7 +94,8 @@ func (p *reconciler) newSize(v View) int {
 	return size
 }
 
-// delaysAbort models shouldDelayScaleDownOnAbort. rollout/replicaset.go:187 (v1.8.2)
+// delaysAbort reports whether an aborted canary keeps its pods for abortScaleDownDelaySeconds
+// (upstream's shouldDelayScaleDownOnAbort). rollout/replicaset.go:187 (v1.8.2)
 func (p *reconciler) delaysAbort(v View) bool {
 	if !p.aborted() || v.StableReplicaSet == nil || v.Spec.basic() {
 		return false
@@ -176,8 +179,8 @@ func (p *reconciler) others(v View) []ReplicaSet {
 	return out
 }
 
-// removeUnhealthy first drops the pods of old ReplicaSets that are not available.
-// rollout/replicaset.go:250 (v1.8.2)
+// removeUnhealthy scales each old ReplicaSet down to its available pods, and reports whether any
+// changed. rollout/replicaset.go:250 (v1.8.2)
 func (p *reconciler) removeUnhealthy(others []ReplicaSet) bool {
 	scaled := false
 	for _, rs := range others {

@@ -22,7 +22,8 @@ type MoveResult struct {
 	ControllerDown bool
 }
 
-// Simulation is the model's result for a drill and its set-up.
+// Simulation holds what the model predicts for each move of a drill and of the preparation before
+// it.
 type Simulation struct {
 	// SetUpResults holds one result for each set-up move, and MoveResults one for each move of the drill.
 	SetUpResults, MoveResults []MoveResult

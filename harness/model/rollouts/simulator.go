@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// V1, V2 and V3 are versions of the workload.
+// V1, V2 and V3 name successive versions of the Rollout's pod template.
 const (
 	V1 = "v1"
 	V2 = "v2"
@@ -19,7 +19,8 @@ const CreationGapSeconds = 2
 // TitleDeploy is the title of the phase that deploys v1.
 const TitleDeploy = "deploy v1"
 
-// Limits on the reconciles after one move and on the moves in one phase.
+// These limits end a simulation that would run forever. settleMax caps the reconciles after one
+// move, and movesMax the moves in one phase.
 const (
 	settleMax = 100
 	movesMax  = 10000
@@ -63,7 +64,8 @@ func (p *Simulator) Clone() *Simulator {
 		stops: slices.Clip(p.stops)}
 }
 
-// EndSetUp marks all moves so far as set-up and starts the drill's trace.
+// EndSetUp marks all moves so far as preparation, and starts a new trace for the moves of the drill
+// itself.
 func (p *Simulator) EndSetUp() {
 	p.setUp, p.stops = append(p.setUp, p.stops...), nil
 	p.Machine.ResetTrace()
@@ -82,15 +84,16 @@ func (p *Simulator) StartPhase(title string, moves ...RolloutMove) {
 	}
 }
 
-// EnsurePhaseRecorded adds an empty move if the current phase has none, so that the phase appears
-// in the result.
+// EnsurePhaseRecorded makes the current phase appear in the simulation's result even if nothing
+// happened in it, by recording a move that does nothing.
 func (p *Simulator) EnsurePhaseRecorded() {
 	if n := len(p.stops); n == 0 || p.stops[n-1].PhaseTitle != p.PhaseTitle {
 		p.Apply(RolloutMove{})
 	}
 }
 
-// Apply calls ApplyUnrecorded and records the resulting state. The machine must keep a trace.
+// Apply performs a move, runs the controller until nothing changes, and records the resulting
+// state. The machine must keep a trace.
 func (p *Simulator) Apply(mv RolloutMove) bool {
 	trace := p.Machine.trace
 	last, before := trace.FinalRow().AvailableByVersion, len(trace.Rows)

@@ -114,7 +114,8 @@ const (
 	ThresholdPods ThresholdType = "pods"
 )
 
-// A Threshold is replicaProgressThreshold.
+// A Threshold is a Rollout's replicaProgressThreshold: how many canary pods must be available for a
+// step to complete.
 type Threshold struct {
 	Type  ThresholdType
 	Value int
@@ -168,7 +169,8 @@ type BlueGreen struct {
 	AutoPromotionSeconds int
 }
 
-// pauses models needsBlueGreenControllerPause. rollout/bluegreen.go:189 (v1.8.2)
+// pauses reports whether a blue-green update pauses before promotion (upstream's
+// needsBlueGreenControllerPause). rollout/bluegreen.go:189 (v1.8.2)
 func (b BlueGreen) pauses() bool { return b.RequiresManualPromotion || b.AutoPromotionSeconds > 0 }
 
 // Upstream defaults, in seconds. utils/defaults/defaults.go:28, :30 and :32,
@@ -185,8 +187,9 @@ func (s Spec) progressDeadline() int { return cmp.Or(s.ProgressDeadlineSeconds, 
 
 func (s Spec) scaleDownDelay() int { return cmp.Or(s.ScaleDownDelaySeconds, defaultScaleDownDelay) }
 
-// abortDelay models GetAbortScaleDownDelaySecondsOrDefault. never means that the canary stays up,
-// and set that the user specified the field. utils/defaults/defaults.go:208 (v1.8.2)
+// abortDelay returns abortScaleDownDelaySeconds or its default (upstream's
+// GetAbortScaleDownDelaySecondsOrDefault). never means that the canary stays up, and set that the
+// user specified the field. utils/defaults/defaults.go:208 (v1.8.2)
 func (s Spec) abortDelay() (seconds int, never, set bool) {
 	switch d := s.AbortScaleDownDelaySeconds; {
 	case d == nil:

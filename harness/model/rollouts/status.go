@@ -77,7 +77,8 @@ func (rs ReplicaSet) same(other ReplicaSet) bool {
 
 func equal(a, b *int) bool { return a == b || a != nil && b != nil && *a == *b }
 
-// fullyAvailable models IsReplicaSetAvailable. utils/replicaset/replicaset.go:640 (v1.8.2)
+// fullyAvailable reports whether the ReplicaSet has pods and all of them are available (upstream's
+// IsReplicaSetAvailable). utils/replicaset/replicaset.go:640 (v1.8.2)
 func (rs ReplicaSet) fullyAvailable() bool {
 	return rs.SpecReplicas != 0 && rs.Available != 0 && rs.SpecReplicas <= rs.Available
 }
@@ -90,7 +91,8 @@ const (
 	PhaseHealthy     = "Healthy"
 )
 
-// phase models CalculateRolloutPhase. utils/rollout/rolloututil.go:91 (v1.8.2)
+// phase computes the Rollout's status.phase (upstream's CalculateRolloutPhase).
+// utils/rollout/rolloututil.go:91 (v1.8.2)
 func (m *Machine) phase() string {
 	s, pods := m.world.Status, m.world.podCounts()
 	switch {

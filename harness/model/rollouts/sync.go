@@ -25,8 +25,9 @@ func (p *reconciler) resetStatus() {
 	p.patch()
 }
 
-// syncStatus models syncRolloutStatusCanary. Within rollbackWindow, every reconcile clears pauses
-// and aborts and moves the step index to the end. rollout/canary.go:390 (v1.8.2)
+// syncStatus computes and stores the status of a canary Rollout (upstream's
+// syncRolloutStatusCanary). Within rollbackWindow, every reconcile clears pauses and aborts and
+// moves the step index to the end. rollout/canary.go:390 (v1.8.2)
 func (p *reconciler) syncStatus() {
 	s, v := &p.newStatus, p.view()
 	s.CurrentVersion = p.start.TemplateVersion
@@ -103,7 +104,8 @@ func (p *reconciler) promote(reason string) {
 	}
 }
 
-// stepDone models completedCurrentCanaryStep. rollout/canary.go:319 (v1.8.2)
+// stepDone reports whether the current canary step is complete (upstream's
+// completedCurrentCanaryStep). rollout/canary.go:319 (v1.8.2)
 func (p *reconciler) stepDone(v View, step *CanaryStep) bool {
 	switch {
 	case step.Pause != nil:

@@ -75,8 +75,8 @@ type Trace struct {
 
 func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 
-// ValueSequence maps the start state and each row to a value and drops consecutive repeats, as a watch
-// would.
+// ValueSequence returns the successive values of one number of the trace's rows, such as the canary
+// weight, without consecutive repeats.
 func (t Trace) ValueSequence(of func(Row) int) []int {
 	out := []int{of(t.InitialRow)}
 	for i := range t.Rows {

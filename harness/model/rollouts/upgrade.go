@@ -32,7 +32,7 @@ type UpgradeTraits struct {
 // AntiAffinity is the kind of anti-affinity rule that the controller injects into pod templates.
 type AntiAffinity string
 
-// The anti-affinities of a strategy.
+// The values of the antiAffinity setting in a Rollout's strategy.
 const (
 	AntiAffinityNone      AntiAffinity = ""
 	AntiAffinityPreferred AntiAffinity = "preferred"
@@ -59,7 +59,7 @@ const (
 	EffectSpecValidAgain Effect = "recovered"
 )
 
-// UpgradeOutcome is an Effect with its explanation.
+// UpgradeOutcome describes what a change of the controller's version does to a Rollout, and why.
 type UpgradeOutcome struct {
 	Effect Effect
 	// Reason explains the effect in one sentence. It is empty for EffectUntouched.
@@ -146,7 +146,7 @@ func (l UpgradeHistory) ChangeVersion(to Group) (UpgradeHistory, UpgradeOutcome)
 		c = UpgradeOutcome{EffectRedeployed,
 			"the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have",
 			to.basisOf(RulePodTemplateHash, RuleRemoveAffinity, RuleFindByEqualTemplate)}
-	// includes a preferred rule for which templateDiffers is false
+	// This case includes a preferred anti-affinity if the template has its own podAntiAffinity.
 	case l.AntiAffinity != AntiAffinityNone && l.CreatedByUpdate && !l.excludes:
 		c = UpgradeOutcome{EffectTemplateRewritten,
 			"the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods",

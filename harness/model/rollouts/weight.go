@@ -65,14 +65,17 @@ func promoteFullWeight(v View) WeightDecision {
 	return d
 }
 
-// rollingBackToStable models isDynamicallyRollingBackToStable. rollout/canary.go:259 (v1.8.2)
+// rollingBackToStable reports whether a Rollout with dynamicStableScale is returning to its stable
+// version, whose pods are not all available yet (upstream's isDynamicallyRollingBackToStable).
+// rollout/canary.go:259 (v1.8.2)
 func (v View) rollingBackToStable() bool {
 	return v.Status.FullyPromoted() && v.Spec.DynamicStableScale && v.Status.HasWeights &&
 		v.NewReplicaSet != nil && v.Status.Weights.CanaryVersion != v.NewReplicaSet.Version &&
 		v.NewReplicaSet.Available < v.Spec.Replicas
 }
 
-// onAbort models calculateDesiredWeightOnAbortOrStableRollback.
+// onAbort chooses the canary weight after an abort or a rollback to the stable version (upstream's
+// calculateDesiredWeightOnAbortOrStableRollback).
 func (r Rules) onAbort(v View, branch string) WeightDecision {
 	d := WeightDecision{Branch: branch}
 	if !v.Spec.DynamicStableScale {
@@ -96,8 +99,9 @@ func (r Rules) onAbort(v View, branch string) WeightDecision {
 	return d
 }
 
-// ladderWeight keeps the weight until enough stable pods are available for the next lower setWeight
-// step. rollout/trafficrouting.go:360 (v1.9.2)
+// ladderWeight returns the canary weight during an abort with dynamicStableScale. The weight stays
+// until enough stable pods are available for the next lower setWeight step.
+// rollout/trafficrouting.go:360 (v1.9.2)
 func (r Rules) ladderWeight(v View, unserved, served int) int {
 	if v.NewReplicaSet == nil {
 		return 0
@@ -154,7 +158,8 @@ type SubsetDecision struct {
 	FailsReconcile bool
 }
 
-// DecideSubsetUpdate models the availability check in the Istio router's UpdateHash.
+// DecideSubsetUpdate decides whether unavailable pods keep the controller from updating the
+// DestinationRule subsets (the check in the Istio router's UpdateHash).
 // rollout/trafficrouting/istio/istio.go:323 (v1.8.2)
 func (r Rules) DecideSubsetUpdate(v View, sets []ReplicaSet, canary, stable string) SubsetDecision {
 	if v.Spec.Routing != RoutingSubsets || r.SubsetGuard == SubsetGuardNone {
@@ -177,7 +182,8 @@ func (r Rules) DecideSubsetUpdate(v View, sets []ReplicaSet, canary, stable stri
 	return SubsetDecision{WritesDestinationRule: true}
 }
 
-// rollingBackTo evaluates rollingBackToStable for rs, as AbortOrDynamicRollbackToStable does.
+// rollingBackTo reports whether a Rollout with dynamicStableScale is returning to rs, whose pods
+// are not all available yet (upstream's AbortOrDynamicRollbackToStable).
 // utils/rollout/rolloututil.go:50 (v1.9.2)
 func (v View) rollingBackTo(rs *ReplicaSet) bool {
 	if rs == nil {

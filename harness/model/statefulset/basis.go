@@ -32,7 +32,8 @@ const (
 	RuleScaleDownFirst            Rule = "scaleDownFirst"
 )
 
-// tags holds, for each group, the release that its line numbers refer to.
+// tags holds, for each release group, the Kubernetes release that the line numbers in ruleSources
+// refer to.
 var tags = []string{"v1.33.4", "v1.34.1", "v1.34.2", "v1.35.0", "v1.36.0", "v1.37.2", "v1.38.0-rc.0"}
 
 const (

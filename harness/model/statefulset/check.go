@@ -71,9 +71,9 @@ func (c *Checker) Observe(e Event) error {
 	return nil
 }
 
-// explain advances the frontier to the views that can have produced the action. Keeping the oldest
-// pod snapshot per set version is enough, because it allows every continuation that a newer one
-// allows.
+// explain finds the informer cache states from which the controller can have made this pod creation
+// or deletion, and stores them in c.frontier. Keeping the oldest pod snapshot per set version is
+// enough, because it allows every continuation that a newer one allows.
 func (c *Checker) explain(verb Verb, e Event) error {
 	var next []view
 	for set := range c.sets {
@@ -97,8 +97,8 @@ func (c *Checker) explain(verb Verb, e Event) error {
 	return nil
 }
 
-// oldest returns the oldest pod snapshot that a reconcile can still see with the given set version,
-// or -1 if that version is too old.
+// oldest returns the index of the oldest pod snapshot that the controller can still see together
+// with the given version of the StatefulSet, or -1 if that version is too old.
 func (c *Checker) oldest(set int) int {
 	oldest := -1
 	for _, v := range c.frontier {
@@ -118,8 +118,8 @@ func (c *Checker) reconcile(v view) ReconcileResult {
 	return p
 }
 
-// issues reports whether a reconcile of v performs the action, and its earlier batches have
-// completed.
+// issues reports whether the controller, reconciling the cache state v, would make the event's API
+// call, and whether the calls that must precede it have succeeded.
 func (c *Checker) issues(v view, verb Verb, e Event) bool {
 	actions := c.reconcile(v).Actions
 	for _, a := range actions {

@@ -8,7 +8,7 @@ import (
 // EventKind is the type of an Event.
 type EventKind string
 
-// The kinds of events.
+// The kinds of change to a StatefulSet or one of its pods.
 const (
 	StatefulSetChanged EventKind = "set"
 	PodAdded           EventKind = "add"

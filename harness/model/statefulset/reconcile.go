@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Verb is what the controller does to a pod.
+// Verb is the kind of API call that the StatefulSet controller makes on a pod: create or delete.
 type Verb string
 
 // The API calls that the controller makes on pods.
@@ -67,7 +67,8 @@ type ReconcileResult struct {
 	CurrentReplicas int
 }
 
-// slot is one ordinal with its existing pod, or the pod that would be created there.
+// slot is one ordinal of a StatefulSet with its existing pod, or the pod that would be created
+// there.
 type slot struct {
 	ordinal int
 	pod     Pod
@@ -101,7 +102,8 @@ func (r Rules) Reconcile(v View) ReconcileResult {
 	return p.out
 }
 
-// sort splits the pods into replicas and condemned. stateful_set_control.go:604
+// sort splits the pods into those whose ordinal is in the desired range (replicas) and those to
+// delete (condemned). stateful_set_control.go:604
 func (p *reconciler) sort() {
 	spec := p.set.Spec
 	for ordinal := spec.Start; ordinal <= spec.end(); ordinal++ {
@@ -183,7 +185,8 @@ func (p *reconciler) scaleDown() bool {
 	return false
 }
 
-// maxBatch is MaxBatchSize. stateful_set_control.go:45
+// maxBatch is the maximum number of concurrent pod API calls in one batch (upstream's
+// MaxBatchSize). stateful_set_control.go:45
 const maxBatch = 500
 
 // batches assigns n calls to slow-start batches of size 1, 2, 4 and so on. An OrderedReady set uses
@@ -201,9 +204,9 @@ func (p *reconciler) batches(n int) []int {
 	return out
 }
 
-// status counts the observed pods, minus those deleted for the update. It advances the current
-// revision once all pods are updated and ready, even if not yet available.
-// stateful_set_control.go:374, stateful_set_utils.go:645
+// status computes the StatefulSet's status from the observed pods, minus those deleted for the
+// update. It advances the current revision once all pods are updated and ready, even if not yet
+// available. stateful_set_control.go:374, stateful_set_utils.go:645
 func (p *reconciler) status() {
 	updated, ready := 0, 0
 	p.out.CurrentRevision = p.set.current()

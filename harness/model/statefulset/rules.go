@@ -10,7 +10,7 @@ import (
 // default feature gates.
 type Group string
 
-// The groups, oldest first.
+// The groups of Kubernetes releases with the same StatefulSet controller behaviour, oldest first.
 const (
 	Group129  Group = "1.29-1.33"
 	Group1340 Group = "1.34.0-1.34.1"
@@ -21,16 +21,17 @@ const (
 	Group138  Group = "1.38"
 )
 
-// Groups returns all groups, oldest first.
+// Groups returns all groups of Kubernetes releases with the same StatefulSet controller behaviour,
+// oldest first.
 func Groups() []Group {
 	return []Group{Group129, Group1340, Group134, Group1350, Group1354, Group137, Group138}
 }
 
-// groupStarts holds the first release of every group but the oldest.
+// groupStarts holds the first Kubernetes release of every release group but the oldest.
 var groupStarts = []string{"v1.34.0", "v1.34.2", "v1.35.0", "v1.35.4", "v1.37.0", "v1.38.0"}
 
-// Rules has one field for each behaviour that differs between versions. Pass it by value, and
-// change a field to simulate a variant.
+// Rules has one field for each StatefulSet controller behaviour that differs between Kubernetes
+// releases. Pass it by value, and change a field to simulate a variant.
 type Rules struct {
 	// Group names the releases that these rules describe.
 	Group Group

@@ -39,7 +39,7 @@ type Spec struct {
 
 func (s Spec) ordered() bool { return s.Policy != Parallel }
 
-// end is the last ordinal. stateful_set_utils.go:108
+// end returns the highest ordinal that should have a pod. stateful_set_utils.go:108
 func (s Spec) end() int { return s.Start + s.Replicas - 1 }
 
 func (s Spec) inRange(ordinal int) bool { return ordinal >= s.Start && ordinal <= s.end() }

@@ -46,7 +46,7 @@ func (p *reconciler) updateOne() {
 	}
 }
 
-// updateDown deletes at most n pods that match, from the highest.
+// updateDown deletes at most n matching pods for the update, from the highest ordinal down.
 // stateful_set_control.go:882, :899, :919
 func (p *reconciler) updateDown(why Reason, n int, match func(slot) bool) {
 	for i := len(p.replicas) - 1; i >= p.set.Spec.partition() && n > 0; i-- {

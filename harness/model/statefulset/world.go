@@ -75,14 +75,14 @@ func (w *World) setTo(set Set) {
 	w.history = append(w.history, e)
 }
 
-// EditSpec edits the spec.
+// EditSpec applies edit to the spec of the simulated StatefulSet.
 func (w *World) EditSpec(edit func(*Spec)) {
 	set := w.set
 	edit(&set.Spec)
 	w.setTo(set)
 }
 
-// Deploy changes the template.
+// Deploy sets the StatefulSet's pod template to the given revision.
 func (w *World) Deploy(revision string) {
 	set := w.set
 	set.Template = revision

@@ -53,7 +53,8 @@ var AutoscaledScenario = scenario.Definition[*AutoscaledParams]{
 	ExpectedDuration: (*AutoscaledParams).expectedDuration,
 }
 
-// needs requires local processes, which the script scales to the HPA's desired count.
+// needs returns the required cluster capabilities. istiod must run as local processes, because the
+// script starts and stops them to follow the HPA.
 func (p *AutoscaledParams) needs() cluster.Capabilities {
 	return append(p.MeshParams.needs(), cluster.CapabilityIstiodProcesses)
 }
@@ -245,8 +246,9 @@ const metricsStubNote = "the metrics API is a stub: the drill writes what a stor
 // seriesDesired is the series of the HPA's desired replica count.
 const seriesDesired = "replicas wanted"
 
-// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
-// recorded times.
+// predict returns the scenario's claims, guards and tables. The values shown assume
+// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// evaluated with the recorded times.
 func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
@@ -305,7 +307,8 @@ type unusedReplicasCheck struct {
 	nominal []float64
 }
 
-// significance is the probability that a correct model fails the check.
+// significance is the accepted probability that the check of unused replicas fails by chance
+// although the model is correct.
 const significance = 0.001
 
 func (u unusedReplicasCheck) Predicted() string {

@@ -16,7 +16,8 @@ func inconclusive(err error) judge.Finding {
 	return judge.Finding{Status: judge.Inconclusive, Observed: "-", Reason: err.Error()}
 }
 
-// curveCheck compares a series with the band of the model's runs at each sample time.
+// curveCheck compares a recorded time series with the range of values that the simulated runs have
+// at each sample time.
 type curveCheck struct {
 	replay *replay
 	metric connmodel.Metric
@@ -30,8 +31,8 @@ type curveCheck struct {
 func (c curveCheck) Predicted() string { return c.predicted }
 func (c curveCheck) Series() []string  { return []string{c.series} }
 
-// Eval passes unless the series deviates for longer or further than 99.9 % of the model's own runs
-// do.
+// Eval accepts the recorded series unless it deviates from the simulated mean more than 99.9 % of
+// the simulated runs do.
 func (c curveCheck) Eval(set *series.Set) (judge.Finding, error) {
 	s, err := set.Get(c.series)
 	if err != nil {
@@ -76,7 +77,8 @@ func (c curveCheck) format(v float64) string { return fmt.Sprintf("%.3g", v/c.sc
 // once in this many simulated runs.
 const rareOneIn = 500
 
-// scalarCheck compares one number from the run with its distribution over the model's runs.
+// scalarCheck compares one measured number, such as the longest outage, with its distribution over
+// the simulated runs.
 type scalarCheck struct {
 	replay *replay
 	unit   string
@@ -138,7 +140,8 @@ func (q scalarCheck) within(value, low, high float64) bool {
 	return value >= low-q.early && value <= high+q.late
 }
 
-// begin returns the start of the step q.since, in seconds of model time.
+// begin returns when the script step named q.since began, in seconds since the start of the
+// simulation.
 func (q scalarCheck) begin(set *series.Set) float64 {
 	if step := set.Step(q.since); step != nil {
 		return (step.Begin - q.replay.window.From).Seconds()
@@ -250,8 +253,8 @@ func (r *replay) endedWithReplica(fleet *series.ConnectionHistory, c *series.Con
 	return false
 }
 
-// allConnectedCheck checks that every proxy is connected to a Ready replica at the end of the watch
-// step.
+// allConnectedCheck checks that every proxy is connected to a Ready istiod replica when the
+// observation ends.
 type allConnectedCheck struct {
 	replay    *replay
 	predicted string
@@ -262,7 +265,8 @@ func (b allConnectedCheck) Series() []string {
 	return []string{series.ProxyCountSeries, series.ConnectedProxiesSeries}
 }
 
-// Eval tolerates the proxies that are reconnecting at that moment.
+// Eval compares the final number of connected proxies with the simulated runs, so proxies that are
+// reconnecting just then do not break the claim.
 func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if err := b.replay.load(set); err != nil {
 		return inconclusive(err), nil

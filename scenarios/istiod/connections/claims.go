@@ -14,7 +14,7 @@ import (
 // ModelName is the name of the model in reports.
 const ModelName = "connection model"
 
-// Computed series for the lower and upper edges of the model's bands.
+// Names of the series that hold the 5th and 95th percentiles of the simulated runs.
 const (
 	covLow, covHigh           = "model.cov.low", "model.cov.high"
 	connectsLow, connectsHigh = "model.connects.low", "model.connects.high"
@@ -92,7 +92,8 @@ func (k ClaimBuilder) ImbalanceClaim(from string, rules ...connmodel.Rule) judge
 		k.withRoutingRules(rules, connmodel.RuleBand)...)
 }
 
-// withRoutingRules returns a claim's own model rules, followed by the kube-proxy rules and more.
+// withRoutingRules returns the model rules that a claim cites: own, then those for kube-proxy if
+// istiod runs behind a Service, then more.
 func (k ClaimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.Rule) []connmodel.Rule {
 	return slices.Concat(own, k.kubeProxyRules, more)
 }
@@ -119,8 +120,8 @@ func (k ClaimBuilder) RebalanceTimeClaim(since string) judge.Claim {
 			sample: func(b *connmodel.Bands) connmodel.Sample { return b.SecondsToRebalance }, observe: k.replay.evenAgainTime}}
 }
 
-// evenAgainTime returns the time of the first of five consecutive balanced samples, like
-// connmodel.SimulatedRun.RebalancedAt.
+// evenAgainTime returns when the recorded connections were balanced again: the time of the first of
+// five consecutive samples with a low enough imbalance.
 func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
 	cov, err := set.Get(series.ConnectionCoVSeries)
 	if err != nil {
@@ -182,12 +183,13 @@ func basis(rules ...connmodel.Rule) []string {
 	return out
 }
 
-// IDs of the guards.
+// IDs of the guards on the share of disconnected proxies and on the load of the busiest replica.
 const (
 	NoControlPlaneGuard = "without-control-plane"
 	BusiestReplicaGuard = "hottest-replica"
 )
 
+// GuardDescriptions returns the description of each guard of the connection scenarios, by guard ID.
 func GuardDescriptions() map[string]string {
 	return map[string]string{
 		NoControlPlaneGuard: "proxies without a control plane, in percent: they go on with the configuration that they have, and no change reaches them",
@@ -249,7 +251,8 @@ func (k ClaimBuilder) chart() judge.Chart {
 	}
 }
 
-// computed returns the model's bands as series on the recording's timeline.
+// computed returns the 5th and 95th percentiles of the simulated imbalance and connection rate, as
+// series for the report's chart.
 func (r *replay) computed(set *series.Set) []*series.Series {
 	ends := []*series.Series{{Name: covLow, Unit: "%"}, {Name: covHigh, Unit: "%"}, {Name: connectsLow, Unit: "1/s"},
 		{Name: connectsHigh, Unit: "1/s"}}

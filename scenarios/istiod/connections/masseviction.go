@@ -53,7 +53,8 @@ var MassEvictionScenario = scenario.Definition[*MassEvictionParams]{
 	ExpectedDuration: (*MassEvictionParams).expectedDuration,
 }
 
-// needs requires local processes for SIGSTOP and delayed replacement, which a Deployment cannot do.
+// needs returns the required cluster capabilities. SIGSTOP and a delayed replacement need istiod to
+// run as local processes, because a Deployment supports neither.
 func (p *MassEvictionParams) needs() cluster.Capabilities {
 	needs := p.MeshParams.needs()
 	if p.RemovalMethod == RemoveBySIGSTOP || p.ReplacedAfter > 0 {
@@ -125,8 +126,9 @@ func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 		RemoveBySIGSTOP: SIGSTOP}[p.RemovalMethod]
 }
 
-// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
-// recorded times.
+// predict returns the scenario's claims, guards and tables. The values shown assume
+// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// evaluated with the recorded times.
 func (p *MassEvictionParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {

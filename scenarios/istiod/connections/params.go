@@ -20,13 +20,14 @@ const (
 type MeshParams struct {
 	Replicas    int `json:"replicas" min:"1" max:"40" doc:"replicas of istiod at the begin"`
 	Connections int `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
-	// The Helm chart's default is 30m. Below 10s, the grace period dominates a connection's
-	// lifetime.
+	// ConnectionAge is istiod's maximum connection age. The Helm chart's default is 30m. Below 10s,
+	// the grace period dominates a connection's lifetime.
 	ConnectionAge       scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"`
 	CloseOnGoAway       bool              `json:"closeOnGoAway" doc:"proxies leave when they are asked to; pilot-agent waits until istiod cuts it off, 11 s later"`
 	InitialDistribution string            `json:"start" enum:"equilibrium,together" doc:"together: all connections begin at once, and so end in waves; equilibrium: as if they had been there for long"`
 	RequestLimit        float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
-	// The upper bounds keep a run within the 7h of samples that the judge retains.
+	// BaselineDuration and WatchDuration are how long the proxies are observed before and after the
+	// change to istiod. Their upper bounds keep a run within the 7h of samples that the judge retains.
 	BaselineDuration scenario.Duration `json:"steady" max:"6h" doc:"how long the fleet is watched before anything is done to it"`
 	WatchDuration    scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
 }

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 )
 
-// guardPeaks holds the predicted peak of each guard's series.
+// guardPeaks holds the predicted maximum of each value that a safety guard limits.
 type guardPeaks struct {
 	without float64 // percentage of proxies without a control plane
 	hottest float64 // connections of the busiest replica divided by the mean

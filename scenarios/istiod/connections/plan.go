@@ -93,7 +93,7 @@ func (f MeshParams) plan(fleet *series.ConnectionHistory, window series.Interval
 // sampleInterval is the time between two samples of the connections.
 const sampleInterval = time.Second
 
-// readyPeriod is one period in which a replica was Ready.
+// readyPeriod is one period in which an istiod replica was Ready.
 type readyPeriod struct {
 	name     string
 	from, to time.Duration
@@ -124,7 +124,7 @@ func (f MeshParams) readyPeriods(fleet *series.ConnectionHistory, window series.
 	return out
 }
 
-// arrivals returns the sorted start times of the proxies.
+// arrivals returns the time at which each proxy first tried to connect, in ascending order.
 func arrivals(fleet *series.ConnectionHistory) []time.Duration {
 	seen := map[string]time.Duration{}
 	note := func(proxy string, t time.Duration) {

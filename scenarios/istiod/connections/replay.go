@@ -36,8 +36,8 @@ const (
 	slowAttempt = sampleInterval
 )
 
-// replay simulates the model with the events of one recording. All claims of a prediction share
-// one, so the model runs once per recording.
+// replay runs the connection model with the replica and proxy start and stop times of one
+// recording. All claims of a prediction share one, so the model runs once per recording.
 type replay struct {
 	fleet MeshParams
 
@@ -101,8 +101,8 @@ func simulate(plan connmodel.SimulationPlan, runs int) (*connmodel.Bands, error)
 	return bands, nil
 }
 
-// comparison compares the recording with the model's bands. chance is true if a mismatch is small
-// enough to be random.
+// comparison is a function that compares a recording with the simulated runs. chance is true if a
+// mismatch is small enough to be random.
 type comparison func(*connmodel.Bands) (f judge.Finding, chance bool, err error)
 
 // compareWithRecheck runs a comparison, and repeats it with more model runs if a mismatch may be
@@ -138,7 +138,8 @@ func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) 
 	return judge.StatusBroken, why
 }
 
-// at converts the index of a model sample to recording time.
+// at returns the time in the recording that corresponds to the simulation's reading with the given
+// index.
 func (r *replay) at(reading int) time.Duration {
 	return r.window.From + r.bands.Plan.ReadingTimes[reading]
 }

@@ -89,8 +89,8 @@ func (p *RestartParams) settleTime() time.Duration {
 	return p.ConnectionLifetime().Longest() + echoTail
 }
 
-// echoTail extends the wait for the next reconnect wave by the time that the proxies needed to
-// reconnect during the restart.
+// echoTail is extra observation time after one connection lifetime. Proxies that reconnected late
+// during the restart also expire late.
 const echoTail = 25 * time.Second
 
 // runScript replaces all replicas and observes for one connection lifetime.
@@ -105,8 +105,9 @@ func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error 
 	})
 }
 
-// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
-// recorded times.
+// predict returns the scenario's claims, guards and tables. The values shown assume
+// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// evaluated with the recorded times.
 func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {

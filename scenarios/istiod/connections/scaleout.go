@@ -78,8 +78,9 @@ func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error
 	})
 }
 
-// predict simulates the scenario with nominal startup times. Its claims are evaluated with the
-// recorded times.
+// predict returns the scenario's claims, guards and tables. The values shown assume
+// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// evaluated with the recorded times.
 func (p *ScaleOutParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {

@@ -28,7 +28,8 @@ type phase struct {
 	end                  time.Duration
 }
 
-// phases returns the measured phases in order, without their values.
+// phases returns the four measured parts of a run (idle, slow ramp, full push and burst), without
+// measurements.
 func phases() []phase {
 	in := func(step string) series.Window { return series.Window{FirstStep: step, LastStep: step} }
 	return []phase{
@@ -39,7 +40,7 @@ func phases() []phase {
 	}
 }
 
-// Indexes into the result of phases.
+// The positions of the four measured phases in the slice that phases returns.
 const (
 	idle = iota
 	ramp
@@ -118,7 +119,7 @@ func Measure(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measur
 // and one from the second istiod. Its finding includes each phase's resource use.
 type pushCountCheck struct{ proxies int }
 
-// want returns the expected number of CDS responses from the replica at the end of each phase.
+// want returns the expected number of CDS responses that istiod has sent by the end of each phase.
 func (a pushCountCheck) want() [4]float64 {
 	n := float64(a.proxies)
 	return [4]float64{ramp: n, push: 2 * n, burst: n}

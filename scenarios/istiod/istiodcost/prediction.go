@@ -34,8 +34,8 @@ const (
 	basisHeap        = "pilot/pkg/xds/delta.go:247 (1.31): of what was sent to a connection, its names stay"
 )
 
-// buildPrediction returns the expected counts, which follow from the script, and the expected
-// memory use, which comes from the fitted laws.
+// buildPrediction returns the expected connection and push counts, and the memory use that the
+// regressions over earlier measurements predict.
 func (p *Params) buildPrediction(in scenario.Input) (judge.Prediction, error) {
 	laws, err := committedLaws()
 	if err != nil && !errors.Is(err, memmodel.ErrTooFewMeasurements) {
@@ -132,8 +132,8 @@ func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 	}
 }
 
-// rampCheck is a bound that is not enforced when a slow machine makes the proxies connect in
-// bursts.
+// rampCheck checks the peak memory while proxies connect one by one. A failure is inconclusive if
+// the machine was slow, because the proxies then connect in bursts.
 type rampCheck struct{ judge.BoundCheck }
 
 func (c rampCheck) Eval(set *series.Set) (judge.Finding, error) {

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// Steps of the script.
+// Names of the steps that the scenario's script runs, in order. Recordings store them.
 const (
 	StepCreateMesh         = "write the mesh"
 	StepStartIstiod        = "start istiod"

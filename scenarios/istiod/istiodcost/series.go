@@ -10,7 +10,7 @@ import (
 // mega is the number of bytes in a MB.
 const mega = 1e6
 
-// Names of series.
+// Names of the time series of istiod's memory and of the number of Services that it knows.
 const (
 	// memoryName is the RSS of the most recently sampled replica, in MB.
 	memoryName   = "memory"

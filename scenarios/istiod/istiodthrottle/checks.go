@@ -12,14 +12,15 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// claimBuilder builds and evaluates the claims of one cell.
+// claimBuilder builds and evaluates the claims about istiod's CPU throttling for one set of
+// parameters.
 type claimBuilder struct {
 	params *Params
 	// pods is true if the CPU counters come from the kubelet instead of a local cgroup.
 	pods bool
 }
 
-// windowCheck evaluates a function over one window of the recording.
+// windowCheck checks a claim by calling eval on the part of a recording between two script steps.
 type windowCheck struct {
 	predicted string
 	want      float64 // the number behind predicted
@@ -83,7 +84,8 @@ const (
 	minRateFraction = 0.95
 )
 
-// span returns the duration over which admissions are counted.
+// span returns the length of the sliding window in which the connections that istiod admits are
+// counted.
 func (k claimBuilder) span() time.Duration {
 	maximum := time.Duration(countedFraction * float64(k.params.Connections) / k.params.admissionRate() * float64(time.Second))
 	return min(maxSpan, maximum)
@@ -148,8 +150,8 @@ func maxInSpan(at []time.Duration, span time.Duration) int {
 	return maximum
 }
 
-// sampleSkew returns how much more time two counter values may cover than their sample times
-// suggest. The kubelet refreshes them about every 10 s and is scraped every 5 s.
+// sampleSkew returns how much longer the interval between two CPU counter readings can be than
+// their timestamps suggest. The kubelet refreshes them about every 10 s and is scraped every 5 s.
 func (k claimBuilder) sampleSkew() time.Duration {
 	if k.pods {
 		return 15 * time.Second

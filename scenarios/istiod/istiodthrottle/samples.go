@@ -139,8 +139,8 @@ func splitSpans(rs []cpuSample, minimum time.Duration) [][2]cpuSample {
 	return out
 }
 
-// computed returns the per-second CPU use and throttled share from the quiet step through the push
-// step.
+// computed returns two series with one value per second: istiod's CPU use, and the percentage of
+// throttled CFS periods.
 func computed(set *series.Set) []*series.Series {
 	use := &series.Series{Name: useRate, Unit: "cores", Description: "CPU that istiod used in a second"}
 	share := &series.Series{Name: throttledShare, Unit: "%",

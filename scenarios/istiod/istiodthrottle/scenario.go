@@ -31,7 +31,7 @@ type Params struct {
 	PushDuration     scenario.Duration `json:"push" doc:"for how long it is changed"`
 }
 
-// Steps of the script.
+// Names of the steps that the scenario's script runs, in order. Recordings store them.
 const (
 	StepCreateServices  = "write the services"
 	StepQuietPeriod     = "quiet"
@@ -57,8 +57,8 @@ var Scenario = scenario.Definition[*Params]{
 // guardDescriptions holds the description of each guard by ID.
 var guardDescriptions = map[string]string{ThrottledGuard: guardSentence}
 
-// needs requires a local process if the Go runtime is to set GOMAXPROCS, because the chart always
-// sets it.
+// needs returns the required cluster capabilities. The Go runtime can choose GOMAXPROCS only for a
+// local process, because the Helm chart always sets it.
 func (p *Params) needs() cluster.Capabilities {
 	needs := cluster.Capabilities{cluster.CapabilityScriptedMesh}
 	if p.GOMAXPROCSSource == GOMAXPROCSFromRuntime {

@@ -62,8 +62,8 @@ func (l SortedAttempts) Nearest(at time.Duration) Attempt {
 	return l.all[i]
 }
 
-// DiscoveryDelay returns how late the proxies learn that a replica is Ready. It uses the accept
-// latency at that time, unless a proxy tried the replica sooner.
+// DiscoveryDelay estimates how long after a replica became Ready the proxies first could connect to
+// it. It uses the accept latency at that time, unless a proxy tried the replica sooner.
 func (l SortedAttempts) DiscoveryDelay(replica int, ready time.Duration) time.Duration {
 	late := l.Nearest(ready).AcceptDelay
 	for _, a := range l.all {

@@ -65,7 +65,8 @@ func MeasureImbalance(counts []int) (cov, maxOverMean float64, ok bool) {
 	return cov, maxOverMean, true
 }
 
-// unevenness computes the variance in integers, so only the final operations round.
+// unevenness returns the coefficient of variation and the max-to-mean ratio of n connections on k
+// replicas, given the sum of the squared counts and the largest count.
 func unevenness(k, n, squares, largest int64) (cov, maxOverMean float64) {
 	return math.Sqrt(float64(k*squares-n*n)) / float64(n), float64(k*largest) / float64(n)
 }

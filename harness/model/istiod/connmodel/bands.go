@@ -48,7 +48,8 @@ func (m Metric) of(r Reading, since float64) float64 {
 	return float64(r.StreamsOpened) / since
 }
 
-// Bands holds the distribution of results over many simulated runs of one plan.
+// Bands holds the distribution of each metric, such as the connection imbalance, over many
+// simulated runs of one plan.
 type Bands struct {
 	Plan SimulationPlan
 	Runs int
@@ -170,7 +171,8 @@ func (b *Bands) band(m Metric, reading int, scratch []float32) (Band, []float32)
 	return out, scratch
 }
 
-// holds reports whether v lies in the band.
+// holds reports whether v lies between the 5th and 95th percentile of the simulated runs, allowing
+// for rounding.
 func (b Band) holds(v float64) bool {
 	return v >= b.Low-rounding*(1+math.Abs(b.Low)) && v <= b.High+rounding*(1+math.Abs(b.High))
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Assessment classifies an observation from an incident by comparing it with the model.
+// Assessment states whether the model explains or contradicts an observation from an incident.
 type Assessment string
 
 const (
@@ -65,7 +65,8 @@ func ReferenceIncident() Incident {
 	}
 }
 
-// Remarks returns the observations in the order in which they were reported.
+// Remarks compares each observation from the incident with the model, in the order in which they
+// were reported.
 func (i Incident) Remarks() []IncidentFinding {
 	return append(i.lossRemarks(), append(i.scaleOutRemarks(), i.countRemarks()...)...)
 }

@@ -60,7 +60,8 @@ func (m MassLoss) carriers() float64 {
 	return float64(m.Replacements)
 }
 
-// PeakCoV returns the CoV when the empty replacements become Ready, excluding the baseline.
+// PeakCoV returns the coefficient of variation of connections per replica when the empty
+// replacement replicas become Ready, without the part that random choice causes.
 func (m MassLoss) PeakCoV() float64 { return concentration(m.FinalPool().Replicas, m.carriers()) }
 
 // TimeBeforeRebalancing returns the minimum time that a displaced proxy stays on the replica it reconnected to.

@@ -71,7 +71,7 @@ type Event struct {
 // EventKind is the type of an Event.
 type EventKind string
 
-// The kinds of events.
+// The kinds of event in a simulation of istiod replicas and their connections.
 const (
 	ReplicaLeaves     EventKind = "leaves"
 	ReplicaReady      EventKind = "ready"

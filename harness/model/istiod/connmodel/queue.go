@@ -1,6 +1,7 @@
 package connmodel
 
-// entry is a connection's next scheduled event. It is obsolete once the connection's stamp changes.
+// entry is the next scheduled event of one simulated connection. It is obsolete once the
+// connection's stamp changes.
 type entry struct {
 	at    float64
 	conn  int32

@@ -50,8 +50,8 @@ func (p SimulationPlan) validateRules() error {
 	return nil
 }
 
-// departed is a replica that has left but may still be in the rules. Times are seconds since the
-// start of the run.
+// departed describes an istiod replica that has left, but to which kube-proxy may still route
+// connections. Times are seconds since the start of the run.
 type departed struct {
 	left      bool
 	cut, over float64 // its connections end in this interval
@@ -69,7 +69,8 @@ func (s *Simulator) between(from, to float64) float64 {
 	return from + s.uniform()*(to-from)
 }
 
-// drawRules draws the time at which each version of the rules takes effect.
+// drawRules picks a random time, within its range, at which each version of kube-proxy's rules
+// takes effect.
 func (s *Simulator) drawRules() {
 	s.rulesAt = s.rulesAt[:0]
 	for _, r := range s.plan.RoutingRules {
@@ -78,7 +79,7 @@ func (s *Simulator) drawRules() {
 	s.rulesAt = append(s.rulesAt, never)
 }
 
-// enforce routes new connections by r from now on.
+// enforce routes new connections to the replicas in the given kube-proxy rules from now on.
 func (s *Simulator) enforce(r ServiceRules) {
 	s.routable = s.routable[:0]
 	for _, replica := range r.Replicas {
@@ -111,8 +112,8 @@ func (s *Simulator) fail(i int32, t float64) float64 {
 	return t
 }
 
-// keepWaiting handles a connection that awaits admission by a leaving replica. It fails if the
-// replica closes its connections first.
+// keepWaiting handles a connection that is waiting for the rate limiter of a replica when that
+// replica leaves. It fails if the replica closes its connections first.
 func (s *Simulator) keepWaiting(i int32, d departed) {
 	if !d.refuses(s.starts[i]) {
 		return

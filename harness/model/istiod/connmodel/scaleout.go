@@ -37,8 +37,9 @@ func (s ScaleOut) CoV(t time.Duration) float64 {
 	return excess(s.FractionNotRebalanced(t), float64(s.ReplicasBefore), s.FinalPool())
 }
 
-// excess returns the CoV of a pool in which the fraction unmoved is on only carriers replicas and
-// the rest is spread over all. The counts are multinomial. It is 0 without connections.
+// excess returns the coefficient of variation of connections per replica if the fraction unmoved of
+// the connections is on only carriers of the replicas, and the rest is spread over all. The counts
+// are multinomial. It is 0 without connections.
 func excess(unmoved, carriers float64, f ProxyPool) float64 {
 	if f.Connections <= 0 {
 		return 0

@@ -25,7 +25,7 @@ type Simulator struct {
 	rng   rand.PCG
 	queue queue
 
-	// Indexed by connection.
+	// The following slices have one element for each simulated connection.
 	state    []state
 	where    []int32
 	stamp    []uint32
@@ -35,7 +35,7 @@ type Simulator struct {
 	starts   []float64 // when it is served, once accepted
 	orphaned []float64 // when its replica left; negative for none
 
-	// Indexed by replica.
+	// The following slices have one element for each istiod replica.
 	count        []int32
 	token        []float64 // when it may next admit
 	discoveredAt []float64 // when proxies learn that it is Ready
@@ -195,7 +195,7 @@ func (s *Simulator) choices() []int32 {
 	return s.ready
 }
 
-// choose returns a random element of choices, which must not be empty.
+// choose picks one of the reachable replicas at random. There must be at least one.
 func (s *Simulator) choose() int32 {
 	among := s.choices()
 	i, _ := bits.Mul64(s.rng.Uint64(), uint64(len(among)))
@@ -265,7 +265,7 @@ func (s *Simulator) leave(replica int32, how Departure, t float64) {
 	}
 }
 
-// hang leaves a connection on a replica that left until it notices.
+// hang keeps a connection attached to a departed replica until its proxy notices the loss.
 func (s *Simulator) hang(i int32, how Departure, t float64) {
 	notices, u := t, s.uniform()
 	if n := len(how.ObservedNoticeDelays); n > 0 {
@@ -296,7 +296,7 @@ func (s *Simulator) lose(i int32, t float64) float64 {
 	return t + s.uniform()*s.gap
 }
 
-// step processes the first entry of the queue.
+// step processes the earliest scheduled connection event.
 func (s *Simulator) step(path *SimulatedRun) {
 	e := s.queue.heap[0]
 	if s.stamp[e.conn] != e.stamp {

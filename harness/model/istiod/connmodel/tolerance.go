@@ -17,12 +17,13 @@ type Tolerance struct {
 	MaxRMSDeviation    float64
 	MaxSingleDeviation float64 // like MaxRMSDeviation, but for the single farthest reading
 
-	// The extrapolated extremes of both limits; see Sample.ExtrapolatedRange.
+	// scatterReach and distanceReach estimate the largest root mean square deviation and the largest
+	// single deviation that chance can cause. See Sample.ExtrapolatedRange.
 	scatterReach, distanceReach float64
 }
 
-// tolerance returns the bands at the given reading indexes and the tolerance for comparing a run
-// with them.
+// tolerance returns the distribution of a metric at the given readings, and how far a real run may
+// deviate from it.
 func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	bands := make([]Band, len(readings))
 	scatter, farthest := make([]float64, b.Runs), make([]float64, b.Runs)
@@ -45,7 +46,8 @@ func (b *Bands) tolerance(m Metric, readings []int) ([]Band, Tolerance) {
 	return bands, out
 }
 
-// limits returns the 99.9 % quantile of the deviations and their extrapolated extreme.
+// limits returns the 99.9 % quantile of the simulated runs' deviations, and an estimate of the
+// largest deviation that chance can cause.
 func limits(off []float64) (usual, reach float64) {
 	sample := newSample(slices.Clone(off), 0)
 	usual, _ = sample.Quantile(coverage)
@@ -100,8 +102,8 @@ func (b *Bands) Check(m Metric, observed []Observation) (BandCheckResult, error)
 	return b.compare(m, observed, readings, bands, tolerance), nil
 }
 
-// compare computes the BandCheckResult. readings and bands hold each observation's reading index
-// and band.
+// compare measures how far the observations deviate from the simulated runs. readings and bands
+// hold each observation's reading index and band.
 func (b *Bands) compare(m Metric, observed []Observation, readings []int, bands []Band, tolerance Tolerance) BandCheckResult {
 	out := BandCheckResult{Metric: m, Tolerance: tolerance, LargestDeviation: -1}
 	for i, o := range observed {

@@ -96,8 +96,8 @@ type Burst struct {
 	ThrottledPeriods int
 }
 
-// PredictBurst predicts how the given CPU time runs on procs processors, starting at the beginning of a
-// period.
+// PredictBurst predicts how long work that needs the given CPU time takes under the limit, and how
+// many CFS periods are throttled. The work runs on procs processors and starts with a period.
 func (l Limit) PredictBurst(work time.Duration, procs int) Burst {
 	per := min(l.QuotaPerPeriod(), CFSPeriod*time.Duration(procs))
 	full := int(work / per)
@@ -133,13 +133,15 @@ func (a Cgroup) MinUsagePerThrottledPeriod() time.Duration {
 	return a.Limit.QuotaPerPeriod() - time.Duration(a.CPUs-1)*CFSBandwidthSlice
 }
 
-// carryOver returns the uncertainty at the start of a span: the quota used earlier in its first
-// period, plus the slices that CPUs held or overran.
+// carryOver returns how much CPU time the counters of a measured interval can be off by. The
+// interval can start in the middle of a CFS period whose quota is partly used, and each CPU can
+// hold or overrun a slice of quota.
 func (a Cgroup) carryOver() time.Duration {
 	return a.Limit.QuotaPerPeriod() + time.Duration(a.CPUs)*(CFSBandwidthSlice+SchedulerTick)
 }
 
-// MaxThrottledPeriods returns how many periods can have been throttled, given that each used up the quota.
+// MaxThrottledPeriods returns the maximum number of throttled CFS periods that the measured CPU
+// usage allows, since a period is throttled only after its quota is used up.
 func (a Cgroup) MaxThrottledPeriods(c CPUStats) int64 {
 	if a.MinUsagePerThrottledPeriod() <= 0 {
 		return c.Periods

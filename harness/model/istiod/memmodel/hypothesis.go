@@ -17,7 +17,7 @@ func (h Hypothesis) PredictedBytes(l Load) float64 {
 	return h.BaseBytes + h.BytesPerConnEndpointPair*float64(l.Connections)*float64(l.Endpoints)
 }
 
-// Verdict is the result of comparing a hypothesis with measurements.
+// Verdict is the result of comparing a user-supplied memory formula with measurements of istiod.
 type Verdict struct {
 	Accepted bool
 	// Mismatches describes the terms whose confidence interval excludes the hypothesis.

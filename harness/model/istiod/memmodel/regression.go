@@ -19,10 +19,12 @@ type Load struct {
 	EndpointsPerProxy int `json:"visible"`
 }
 
-// terms is the number of terms in the formula.
+// terms is the number of terms in the memory formula: a base, and the costs per endpoint, per
+// connection and per pair of the two.
 const terms = 4
 
-// row returns the values that the coefficients are multiplied by.
+// row returns the value of each term of the memory formula for this load, before multiplication by
+// its coefficient.
 func (l Load) row(exponent float64) [terms]float64 {
 	n := float64(l.Connections)
 	return [terms]float64{1, float64(l.Endpoints), n, n * math.Pow(float64(l.EndpointsPerProxy), exponent)}
@@ -71,8 +73,8 @@ type Regression struct {
 // ErrTooFewMeasurements is returned if the measurements do not determine all coefficients.
 var ErrTooFewMeasurements = errors.New("the measurements do not tell the terms of the law apart")
 
-// Fit returns the regression whose exponent gives the smallest scatter. Choosing the exponent costs
-// one degree of freedom.
+// Fit fits the memory formula once for each candidate exponent, and returns the fit with the
+// smallest relative error. Choosing the exponent costs one degree of freedom.
 func Fit(all []Observation) (Regression, error) {
 	var best Regression
 	for _, exponent := range CandidateExponents() {
