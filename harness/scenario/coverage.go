@@ -64,7 +64,7 @@ func uncomparedNote(component, version string) string {
 	name, nearest, read := component, "the nearest modelled release", true
 	switch component {
 	case ArgoRollouts:
-		var rules rollouts.Rules
+		var rules rollouts.ReleaseRules
 		rules, read = rollouts.RulesFor(version)
 		name, nearest = "Argo Rollouts", "the nearest release line, "+string(rules.Group)
 	case Kubernetes:

@@ -124,7 +124,7 @@ func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 
 // simulate returns the weights of the slowest possible update, in which pods become ready one at a
 // time.
-func (u *RolloutUpdate) simulate(rules rollouts.Rules) []int {
+func (u *RolloutUpdate) simulate(rules rollouts.ReleaseRules) []int {
 	spec := u.ManifestParams.ModelSpec()
 	spec.Replicas, spec.RollbackWindowRevisions = u.Replicas, 1
 	c := rollout.NewSimulation(rules, spec)

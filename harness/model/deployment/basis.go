@@ -99,7 +99,7 @@ var ruleSources = map[Rule]sourceref.Locations{
 
 // Basis returns the source location of rule in the group's release, or the zero value for an
 // unknown rule.
-func (g Group) Basis(rule Rule) Basis {
+func (g ReleaseGroup) Basis(rule Rule) Basis {
 	i := slices.Index(Groups(), g)
 	if i < 0 {
 		i = len(tags) - 1
@@ -108,4 +108,4 @@ func (g Group) Basis(rule Rule) Basis {
 }
 
 // Basis returns the source location of rule in the release that r describes.
-func (r Rules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
+func (r ReleaseRules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }

@@ -16,14 +16,14 @@ type state struct {
 	machine  *deployment.Machine
 	trace    deployment.Trace // since the last move
 	envelope deployment.RolloutBounds
-	history  *deployment.History
+	history  *deployment.RevisionHistory
 	removed  []deployment.Revision
 	err      error // error of the last undo
 }
 
 func newState(c Case) *state {
 	s := &state{c: c, machine: deployment.NewMachine(c.Spec)}
-	s.history = deployment.NewHistory("web", c.limit)
+	s.history = deployment.NewRevisionHistory("web", c.limit)
 	if c.Kind == "explore" {
 		s.envelope = deployment.ExploreAllRollouts(c.Spec, c.chaos, c.sets...)
 	}

@@ -3,7 +3,7 @@ package deployment
 import "slices"
 
 // Undo rolls back to the previous revision, as kubectl rollout undo does.
-func (h *History) Undo() error { return h.UndoTo(0) }
+func (h *RevisionHistory) Undo() error { return h.UndoTo(0) }
 
 // IsRolloutComplete reports whether the desired version is fully available and no other version has pods.
 // util/deployment_util.go:741 (v1.37.2), :744 (v1.34.2)

@@ -181,23 +181,23 @@ func (m *Machine) RunUntilStable(max int) int {
 	return max
 }
 
-func describe(v View, scales []ScaleWrite) []Write {
-	var out []Write
+func describe(v View, scales []ScaleWrite) []TracedScaleWrite {
+	var out []TracedScaleWrite
 	for _, s := range scales {
-		out = append(out, Write{Version: v.name(s.ReplicaSetIndex), FromReplicas: s.FromReplicas,
+		out = append(out, TracedScaleWrite{Version: v.name(s.ReplicaSetIndex), FromReplicas: s.FromReplicas,
 			ToReplicas: s.ToReplicas, DecidingRule: s.DecidingRule})
 	}
 	return out
 }
 
-func (m *Machine) record(event string, writes []Write) {
+func (m *Machine) record(event string, writes []TracedScaleWrite) {
 	m.trace.Rows = append(m.trace.Rows, m.row(event, writes))
 }
 
-func (m *Machine) row(event string, writes []Write) Row {
+func (m *Machine) row(event string, writes []TracedScaleWrite) Row {
 	row := Row{Event: event, Writes: writes}
 	for _, r := range m.sets {
-		row.Versions = append(row.Versions, VersionRow{Name: r.Name, Replicas: r.Replicas, Pods: r.StatusReplicas, Available: r.Available})
+		row.Versions = append(row.Versions, ReplicaSetPodCounts{Name: r.Name, Replicas: r.Replicas, Pods: r.StatusReplicas, Available: r.Available})
 		row.TotalReplicas += r.Replicas
 		row.AvailablePods += r.Available
 	}

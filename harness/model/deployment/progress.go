@@ -36,7 +36,7 @@ func ProgressDeadlineBounds(deadlineSeconds int) (bounds DelayBounds, ok bool) {
 // pod up to a second early. The ReplicaSet controller requeues itself minReadySeconds after it saw
 // the pod ready, or a second later in older releases. pkg/api/v1/pod/util.go:283,
 // pkg/controller/replicaset/replica_set.go:560 (v1.37.2)
-func (r Rules) AvailabilityDelayBounds(minReadySeconds int) DelayBounds {
+func (r ReleaseRules) AvailabilityDelayBounds(minReadySeconds int) DelayBounds {
 	if minReadySeconds <= 0 {
 		return DelayBounds{}
 	}

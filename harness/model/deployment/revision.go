@@ -26,8 +26,8 @@ type Revision struct {
 	created int
 }
 
-// History simulates the revision history of a Deployment. Create one with NewHistory.
-type History struct {
+// RevisionHistory simulates the revision history of a Deployment. Create one with NewRevisionHistory.
+type RevisionHistory struct {
 	DeploymentName       string // used in error messages
 	RevisionHistoryLimit int    // revisionHistoryLimit, or KeepAllRevisions
 	Paused               bool
@@ -36,9 +36,9 @@ type History struct {
 	created int
 }
 
-// NewHistory returns the history of a Deployment without ReplicaSets.
-func NewHistory(name string, limit int) *History {
-	return &History{DeploymentName: name, RevisionHistoryLimit: limit}
+// NewRevisionHistory returns the history of a Deployment without ReplicaSets.
+func NewRevisionHistory(name string, limit int) *RevisionHistory {
+	return &RevisionHistory{DeploymentName: name, RevisionHistoryLimit: limit}
 }
 
 // The errors of kubectl rollout undo. kubectl prints ErrRollbackSkipped but does not fail.
@@ -50,7 +50,7 @@ var (
 )
 
 // Revisions returns the retained revisions, sorted by number.
-func (h *History) Revisions() []Revision {
+func (h *RevisionHistory) Revisions() []Revision {
 	out := slices.Clone(h.sets)
 	slices.SortFunc(out, byRevision)
 	return out
@@ -64,7 +64,7 @@ func byRevision(a, b Revision) int {
 
 // Current returns the revision of the desired template, or the zero value before the first
 // ApplyTemplate.
-func (h *History) Current() Revision {
+func (h *RevisionHistory) Current() Revision {
 	for _, r := range h.sets {
 		if r.IsCurrent {
 			return r
@@ -78,7 +78,7 @@ func (h *History) Current() Revision {
 // nothing. util/deployment_util.go:232 (v1.37.2), sync.go:146 (v1.37.2)
 //
 // A paused Deployment renumbers an existing ReplicaSet but creates none.
-func (h *History) ApplyTemplate(template string) {
+func (h *RevisionHistory) ApplyTemplate(template string) {
 	at := slices.IndexFunc(h.sets, func(r Revision) bool { return r.Template == template })
 	if at < 0 && h.Paused {
 		for i := range h.sets {
@@ -110,7 +110,7 @@ func (h *History) ApplyTemplate(template string) {
 
 // CompleteRollout completes the rollout: old ReplicaSets are scaled down, and then those beyond the
 // limit are removed. rolling.go:58 (v1.37.2)
-func (h *History) CompleteRollout() (removed []Revision) {
+func (h *RevisionHistory) CompleteRollout() (removed []Revision) {
 	for i := range h.sets {
 		h.sets[i].HasPods = h.sets[i].IsCurrent
 	}
@@ -123,7 +123,7 @@ func (h *History) CompleteRollout() (removed []Revision) {
 //
 // The controller cleans up in every reconcile of a complete or paused Deployment, even mid-rollout.
 // sync.go:441, :69 (v1.37.2), :443 (v1.34.2)
-func (h *History) PruneOldRevisions() (removed []Revision) {
+func (h *RevisionHistory) PruneOldRevisions() (removed []Revision) {
 	if h.RevisionHistoryLimit == KeepAllRevisions {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (h *History) PruneOldRevisions() (removed []Revision) {
 // UndoTo applies the template of revision n, as kubectl rollout undo --to-revision=n does. If n is
 // 0, it uses the second highest revision, even if that version never worked.
 // k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:99 (v0.37.2)
-func (h *History) UndoTo(n int) error {
+func (h *RevisionHistory) UndoTo(n int) error {
 	r, err := h.target(n)
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (h *History) UndoTo(n int) error {
 
 // target returns the revision that kubectl rollout undo --to-revision=n selects.
 // k8s.io/kubectl/pkg/polymorphichelpers/rollback.go:212 (v0.37.2)
-func (h *History) target(n int) (Revision, error) {
+func (h *RevisionHistory) target(n int) (Revision, error) {
 	revisions := h.Revisions()
 	if n == 0 {
 		if len(revisions) < 2 {

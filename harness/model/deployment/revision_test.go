@@ -12,7 +12,7 @@ import (
 // template has one revision, and a finished rollout respects revisionHistoryLimit.
 func TestAnyHistoryKeepsItsInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := NewHistory("web", rapid.IntRange(-1, 3).Draw(t, "limit"))
+		h := NewRevisionHistory("web", rapid.IntRange(-1, 3).Draw(t, "limit"))
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			finished := false
 			switch rapid.SampledFrom([]string{"update", "undo", "finish", "cleanup"}).Draw(t, "step") {
@@ -32,7 +32,7 @@ func TestAnyHistoryKeepsItsInvariants(t *testing.T) {
 	})
 }
 
-func checkHistory(t *rapid.T, h *History, finished bool) {
+func checkHistory(t *rapid.T, h *RevisionHistory, finished bool) {
 	list := h.Revisions()
 	templates := map[string]bool{}
 	for i, r := range list {
@@ -47,7 +47,7 @@ func checkHistory(t *rapid.T, h *History, finished bool) {
 }
 
 func TestPastNumbersAreKept(t *testing.T) {
-	h := NewHistory("web", KeepAllRevisions)
+	h := NewRevisionHistory("web", KeepAllRevisions)
 	for _, v := range []string{"a", "b", "a", "b"} {
 		h.ApplyTemplate(v)
 		h.CompleteRollout()
@@ -63,7 +63,7 @@ func TestPastNumbersAreKept(t *testing.T) {
 
 // Upstream: TestDeploymentController_cleanupDeploymentOrder.
 func TestCleanupGoesByRevisionNotByAge(t *testing.T) {
-	h := &History{RevisionHistoryLimit: 2, sets: []Revision{
+	h := &RevisionHistory{RevisionHistoryLimit: 2, sets: []Revision{
 		{Number: 3, Template: "1", created: 1}, {Number: 1, Template: "2", created: 2},
 		{Number: 4, Template: "3", created: 3}, {Number: 2, Template: "4", created: 4},
 	}}

@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// Write is one change to a ReplicaSet's spec.replicas. It identifies the ReplicaSet by version
+// TracedScaleWrite is one change to a ReplicaSet's spec.replicas. It identifies the ReplicaSet by version
 // name.
-type Write struct {
+type TracedScaleWrite struct {
 	Version                  string
 	FromReplicas, ToReplicas int
 	DecidingRule             Rule
 }
 
-// A VersionRow holds the pod counts of one ReplicaSet at one point in a trace.
-type VersionRow struct {
+// A ReplicaSetPodCounts holds the pod counts of one ReplicaSet at one point in a trace.
+type ReplicaSetPodCounts struct {
 	Name                      string
 	Replicas, Pods, Available int
 }
@@ -24,20 +24,20 @@ type Row struct {
 	// Event describes the move or pod change that produced this row. It is empty for a reconcile,
 	// which sets Writes instead.
 	Event         string
-	Writes        []Write
-	Versions      []VersionRow // oldest first
-	AvailablePods int          // summed over all versions
-	TotalReplicas int          // spec.replicas, summed over all versions
+	Writes        []TracedScaleWrite
+	Versions      []ReplicaSetPodCounts // oldest first
+	AvailablePods int                   // summed over all versions
+	TotalReplicas int                   // spec.replicas, summed over all versions
 }
 
 // Version returns the row of a version; it is zero before its ReplicaSet exists.
-func (r Row) Version(name string) VersionRow {
+func (r Row) Version(name string) ReplicaSetPodCounts {
 	for _, v := range r.Versions {
 		if v.Name == name {
 			return v
 		}
 	}
-	return VersionRow{Name: name}
+	return ReplicaSetPodCounts{Name: name}
 }
 
 // Trace holds the initial state of a simulated Deployment and its state after each event. Spec is
@@ -51,8 +51,8 @@ type Trace struct {
 func (t Trace) all() []Row { return append([]Row{t.InitialRow}, t.Rows...) }
 
 // Writes returns all ReplicaSet creations and size changes, in order.
-func (t Trace) Writes() []Write {
-	var out []Write
+func (t Trace) Writes() []TracedScaleWrite {
+	var out []TracedScaleWrite
 	for _, r := range t.Rows {
 		for _, w := range r.Writes {
 			if w.FromReplicas != w.ToReplicas || w.DecidingRule == RuleCreateReplicaSet {

@@ -60,6 +60,6 @@ var ruleSources = map[Rule]sourceref.Locations{
 func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
-func (r Rules) Basis(rule Rule) string {
+func (r ReleaseRules) Basis(rule Rule) string {
 	return ruleSources[rule].ForRelease(r.group, tags[r.group]).String()
 }

@@ -7,15 +7,15 @@ import (
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
-// Policy is spec.unhealthyPodEvictionPolicy, which applies to running pods that are not ready.
-type Policy string
+// UnhealthyPodEvictionPolicy is spec.unhealthyPodEvictionPolicy, which applies to running pods that are not ready.
+type UnhealthyPodEvictionPolicy string
 
 const (
 	// IfHealthyBudget allows evicting unready pods while enough others are healthy. It is the
 	// default.
-	IfHealthyBudget Policy = "IfHealthyBudget"
+	IfHealthyBudget UnhealthyPodEvictionPolicy = "IfHealthyBudget"
 	// AlwaysAllow always allows evicting unready pods.
-	AlwaysAllow Policy = "AlwaysAllow"
+	AlwaysAllow UnhealthyPodEvictionPolicy = "AlwaysAllow"
 )
 
 // A Budget is a PodDisruptionBudget. The API allows at most one of MinAvailable and MaxUnavailable.
@@ -24,7 +24,7 @@ type Budget struct {
 	Name           string
 	MinAvailable   *intorpercent.IntOrPercent `json:",omitempty"`
 	MaxUnavailable *intorpercent.IntOrPercent `json:",omitempty"`
-	Policy         Policy                     `json:",omitempty"`
+	Policy         UnhealthyPodEvictionPolicy `json:",omitempty"`
 }
 
 // Phase is status.phase of a pod.

@@ -11,7 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
-type resultsFunc = func(disruption.Rules) map[string]string
+type resultsFunc = func(disruption.ReleaseRules) map[string]string
 
 func (p *parser) parseCase(kind string, words []string) (resultsFunc, error) {
 	switch kind {
@@ -38,7 +38,7 @@ func parseBudgets(words []string) ([]disruption.Budget, error) {
 		case "|":
 			budgets = append(budgets, disruption.Budget{Name: fmt.Sprintf("b%d", len(budgets)+1)})
 		case "policy":
-			last.Policy = disruption.Policy(value)
+			last.Policy = disruption.UnhealthyPodEvictionPolicy(value)
 			if last.Policy != disruption.AlwaysAllow && last.Policy != disruption.IfHealthyBudget {
 				return nil, fmt.Errorf("unknown policy %q", value)
 			}
@@ -83,11 +83,11 @@ func evictions(budgets []disruption.Budget, words []string) (resultsFunc, error)
 		"replicas": &d.Replicas, "unready": &d.InitiallyUnreadyPods, "surge": &d.SurgePods, "n": &d.EvictionRequests,
 		"rounds": &d.MaxFailedDrainRounds,
 	}, func(key, value string) bool {
-		d.Replacement = disruption.Replacement(value)
+		d.Replacement = disruption.ReplacementReadiness(value)
 		return key == "replacement" && (d.Replacement == disruption.ReplacementNeverReady ||
 			d.Replacement == disruption.ReadyAfterEachEviction || d.Replacement == disruption.ReadyAfterRefusal)
 	})
-	return func(rules disruption.Rules) map[string]string {
+	return func(rules disruption.ReleaseRules) map[string]string {
 		trace := disruption.Simulate(rules, d)
 		results := map[string]string{
 			"codes": list(trace.HTTPStatusCodes()), "allowed": list(trace.DisruptionsAllowedSequence()),
@@ -135,7 +135,7 @@ func status(budgets []disruption.Budget, words []string) (resultsFunc, error) {
 	if len(budgets) != 1 {
 		return nil, fmt.Errorf("one budget is needed")
 	}
-	return func(disruption.Rules) map[string]string {
+	return func(disruption.ReleaseRules) map[string]string {
 		s := budgets[0].Sync(disruption.Status{}, pods, scales, 0)
 		return map[string]string{
 			"healthy": strconv.Itoa(s.CurrentHealthy), "desired": strconv.Itoa(s.DesiredHealthy),
@@ -202,10 +202,10 @@ func parseEviction(budgets []disruption.Budget, words []string) (resultsFunc, er
 		}
 		return true
 	})
-	return func(rules disruption.Rules) map[string]string {
+	return func(rules disruption.ReleaseRules) map[string]string {
 		s := s
 		s.Disrupted = disruptedPods(disrupted)
-		q := disruption.Request{Pod: pod, HasMismatchedUID: otherUID, DryRun: dryRun}
+		q := disruption.EvictionRequest{Pod: pod, HasMismatchedUID: otherUID, DryRun: dryRun}
 		for _, b := range budgets {
 			q.PDBs = append(q.PDBs, disruption.MatchingPDB{Budget: b, Status: s})
 		}

@@ -26,7 +26,7 @@ func TestCorpus(t *testing.T) {
 type Case struct {
 	*corpustest.Block[map[string]string]
 	results resultsFunc
-	rules   disruption.Rules
+	rules   disruption.ReleaseRules
 }
 
 // Check runs the case and returns its failures, each with file and line.
@@ -41,7 +41,7 @@ func Parse(file, text string) ([]Case, error) {
 }
 
 type parser struct {
-	rules   disruption.Rules
+	rules   disruption.ReleaseRules
 	budgets []disruption.Budget
 }
 

@@ -42,7 +42,7 @@ func TestDisruptedPodsAreForgottenWhenDeletedOrExpired(t *testing.T) {
 func TestLostAllowanceComesBackAfterTwoMinutes(t *testing.T) {
 	budget, pods := minAvailable(1), []disruption.Pod{running("p1"), running("p2")}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
-	_, status = newest.Evict(disruption.Request{
+	_, status = newest.Evict(disruption.EvictionRequest{
 		Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}, HasMismatchedUID: true,
 	})
 	for _, c := range []struct {
@@ -61,10 +61,10 @@ func TestLostAllowanceComesBackAfterTwoMinutes(t *testing.T) {
 func TestSecondEvictionAtOnceIsRefused(t *testing.T) {
 	budget, pods := minAvailable(2), []disruption.Pod{running("p1"), running("p2"), running("p3")}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
-	first, status := newest.Evict(disruption.Request{Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}})
-	second, _ := newest.Evict(disruption.Request{Pod: pods[1], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}})
+	first, status := newest.Evict(disruption.EvictionRequest{Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}})
+	second, _ := newest.Evict(disruption.EvictionRequest{Pod: pods[1], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}}})
 	looked := budget.Sync(status, pods, nil, 0)
-	third, _ := newest.Evict(disruption.Request{Pod: pods[1], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: looked}}})
+	third, _ := newest.Evict(disruption.EvictionRequest{Pod: pods[1], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: looked}}})
 	if first.Code != 201 || second.Code != 429 || third.Code != 429 {
 		t.Errorf("%d %d %d, want 201 429 429", first.Code, second.Code, third.Code)
 	}
@@ -88,7 +88,7 @@ func genBudget(t *rapid.T) disruption.Budget {
 		limit = intorpercent.IntOrPercent{Value: rapid.IntRange(0, 100).Draw(t, "percentage"), Percent: true}
 	}
 	b := disruption.Budget{Name: "b1",
-		Policy: rapid.SampledFrom([]disruption.Policy{"", disruption.IfHealthyBudget, disruption.AlwaysAllow}).Draw(t, "policy")}
+		Policy: rapid.SampledFrom([]disruption.UnhealthyPodEvictionPolicy{"", disruption.IfHealthyBudget, disruption.AlwaysAllow}).Draw(t, "policy")}
 	if rapid.Bool().Draw(t, "minAvailable") {
 		b.MinAvailable = &limit
 	} else {
@@ -104,7 +104,7 @@ func TestEvictionsKeepDesiredHealthy(t *testing.T) {
 			Replicas:         rapid.IntRange(0, 12).Draw(t, "replicas"),
 			Budgets:          []disruption.Budget{genBudget(t)},
 			EvictionRequests: rapid.IntRange(0, 20).Draw(t, "evictions"),
-			Replacement: rapid.SampledFrom([]disruption.Replacement{disruption.ReplacementNeverReady, disruption.ReadyAfterEachEviction,
+			Replacement: rapid.SampledFrom([]disruption.ReplacementReadiness{disruption.ReplacementNeverReady, disruption.ReadyAfterEachEviction,
 				disruption.ReadyAfterRefusal}).Draw(t,
 				"replacement"),
 		}

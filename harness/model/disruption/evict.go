@@ -25,8 +25,8 @@ type MatchingPDB struct {
 	Status Status
 }
 
-// A Request is a POST to pods/NAME/eviction.
-type Request struct {
+// A EvictionRequest is a POST to pods/NAME/eviction.
+type EvictionRequest struct {
 	Pod    Pod
 	PDBs   []MatchingPDB
 	Now    time.Duration
@@ -37,8 +37,8 @@ type Request struct {
 	HasMismatchedUID bool
 }
 
-// Response holds the API server's response to an eviction and its side effects.
-type Response struct {
+// EvictionResponse holds the API server's response to an eviction and its side effects.
+type EvictionResponse struct {
 	// Code is the HTTP status code. For a pod with several PDBs, eviction.go:224 returns a Status
 	// instead of an error. The handler would send 201, but FinishRequest converts it to an error.
 	// apiserver v0.37.2, pkg/endpoints/handlers/finisher/finisher.go:61
@@ -55,20 +55,20 @@ type Response struct {
 }
 
 // Evict returns the response to an eviction request and the PDB's resulting status. eviction.go:130
-func (r Rules) Evict(q Request) (Response, Status) {
+func (r ReleaseRules) Evict(q EvictionRequest) (EvictionResponse, Status) {
 	var status Status
 	if len(q.PDBs) == 1 {
 		status = q.PDBs[0].Status
 	}
 	if !q.Pod.subjectToPDB() {
-		return q.remove(Response{}, StatusConflict), status
+		return q.remove(EvictionResponse{}, StatusConflict), status
 	}
 	switch len(q.PDBs) {
 	case 0:
-		return q.remove(Response{}, StatusConflict), status
+		return q.remove(EvictionResponse{}, StatusConflict), status
 	case 1:
 	default:
-		return Response{Code: StatusInternalServerError,
+		return EvictionResponse{Code: StatusInternalServerError,
 			Message: "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."}, status
 	}
 	budget := q.PDBs[0].Budget
@@ -80,7 +80,7 @@ func (r Rules) Evict(q Request) (Response, Status) {
 	if refused, ok := r.refuse(budget, status); ok {
 		return refused, status
 	}
-	response := q.remove(Response{BudgetDecremented: !q.DryRun}, StatusConflict)
+	response := q.remove(EvictionResponse{BudgetDecremented: !q.DryRun}, StatusConflict)
 	if !q.DryRun {
 		status.DisruptionsAllowed--
 		status.Disrupted = maps.Clone(status.Disrupted)
@@ -107,7 +107,7 @@ func (b Budget) allowsUnhealthyEviction(s Status) bool {
 // remove returns the response of the pod deletion that completes an eviction. Preconditions are
 // checked after disruptionsAllowed is decremented, so a failure uses up one disruption until
 // DeletionTimeout. eviction.go:302
-func (q Request) remove(a Response, onConflict int) Response {
+func (q EvictionRequest) remove(a EvictionResponse, onConflict int) EvictionResponse {
 	if q.HasMismatchedUID {
 		a.Code = onConflict
 		if a.Message == "" {
@@ -115,15 +115,15 @@ func (q Request) remove(a Response, onConflict int) Response {
 		}
 		return a
 	}
-	return Response{Code: StatusCreated, BudgetDecremented: a.BudgetDecremented, PodDeleted: !q.DryRun}
+	return EvictionResponse{Code: StatusCreated, BudgetDecremented: a.BudgetDecremented, PodDeleted: !q.DryRun}
 }
 
 const violates = "Cannot evict pod as it would violate the pod's disruption budget."
 
 // stillProcessed returns the 429 response for a PDB that is still being processed
 // (createTooManyRequestsError). eviction.go:414
-func stillProcessed(b Budget) Response {
-	return Response{
+func stillProcessed(b Budget) EvictionResponse {
+	return EvictionResponse{
 		Code: StatusTooManyRequests, RetryAfterSeconds: 10, Message: violates,
 		Cause: fmt.Sprintf("The disruption budget %s is still being processed by the server.", b.Name),
 	}
@@ -131,7 +131,7 @@ func stillProcessed(b Budget) Response {
 
 // refuse returns the response with which the API server rejects an eviction because of the PDB's
 // status, if it does (upstream's checkAndDecrement). eviction.go:425
-func (r Rules) refuse(b Budget, s Status) (Response, bool) {
+func (r ReleaseRules) refuse(b Budget, s Status) (EvictionResponse, bool) {
 	switch {
 	case s.Unobserved:
 		return stillProcessed(b), true
@@ -141,13 +141,13 @@ func (r Rules) refuse(b Budget, s Status) (Response, bool) {
 		return r.forbid(b, "DisruptedPods map too big - too many evictions not confirmed by PDB controller",
 			"too many pending evictions not confirmed by PDB controller"), true
 	case s.DisruptionsAllowed == 0:
-		return Response{Code: StatusTooManyRequests, Message: violates, Cause: r.cause(b, s)}, true
+		return EvictionResponse{Code: StatusTooManyRequests, Message: violates, Cause: r.cause(b, s)}, true
 	}
-	return Response{}, false
+	return EvictionResponse{}, false
 }
 
-func (r Rules) forbid(b Budget, message, cause string) Response {
-	a := Response{Code: StatusForbidden, Message: fmt.Sprintf("poddisruptionbudget.policy %q is forbidden: %s", b.Name, message)}
+func (r ReleaseRules) forbid(b Budget, message, cause string) EvictionResponse {
+	a := EvictionResponse{Code: StatusForbidden, Message: fmt.Sprintf("poddisruptionbudget.policy %q is forbidden: %s", b.Name, message)}
 	if r.AddsCauseToForbidden {
 		a.Cause = fmt.Sprintf("The disruption budget %s does not allow evicting pods currently: %s", b.Name, cause)
 	}
@@ -155,7 +155,7 @@ func (r Rules) forbid(b Budget, message, cause string) Response {
 }
 
 // cause returns the message that explains why no disruption is allowed. eviction.go:450
-func (r Rules) cause(b Budget, s Status) string {
+func (r ReleaseRules) cause(b Budget, s Status) string {
 	switch {
 	case r.ExplainsRefusalReason && s.SyncFailed != "":
 		return fmt.Sprintf("The disruption budget %s does not allow evicting pods currently because it failed sync: %s",

@@ -2,9 +2,9 @@ package disruption
 
 import "reckon.dev/reckon/harness/model/k8sversion"
 
-// Rules has one field for each behaviour of the Eviction API that differs between Kubernetes
+// ReleaseRules has one field for each behaviour of the Eviction API that differs between Kubernetes
 // releases. The reviewed releases differ only in their messages.
-type Rules struct {
+type ReleaseRules struct {
 	// group is the index of the range of Kubernetes releases, which selects the upstream line
 	// numbers.
 	group int
@@ -27,10 +27,10 @@ var (
 
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest rules and known is false.
-func RulesFor(version string) (rules Rules, known bool) {
+func RulesFor(version string) (rules ReleaseRules, known bool) {
 	group, known := k8sversion.FindReleaseGroup(version, groupStarts...)
-	return Rules{group: group, ExplainsRefusalReason: group >= 2, AddsCauseToForbidden: group >= 3}, known
+	return ReleaseRules{group: group, ExplainsRefusalReason: group >= 2, AddsCauseToForbidden: group >= 3}, known
 }
 
 // ReleaseRange returns the range of releases that the rules describe.
-func (r Rules) ReleaseRange() string { return groups[r.group] }
+func (r ReleaseRules) ReleaseRange() string { return groups[r.group] }

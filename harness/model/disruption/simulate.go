@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// Replacement specifies when the replacement of an evicted pod becomes ready.
-type Replacement string
+// ReplacementReadiness specifies when the replacement of an evicted pod becomes ready.
+type ReplacementReadiness string
 
 const (
 	// ReplacementNeverReady means that the replacement runs but never becomes ready.
-	ReplacementNeverReady Replacement = "never"
+	ReplacementNeverReady ReplacementReadiness = "never"
 	// ReadyAfterEachEviction makes the replacement ready before the next eviction.
-	ReadyAfterEachEviction Replacement = "after-each"
+	ReadyAfterEachEviction ReplacementReadiness = "after-each"
 	// ReadyAfterRefusal makes the replacement ready once an eviction has been rejected.
-	ReadyAfterRefusal Replacement = "after-refusal"
+	ReadyAfterRefusal ReplacementReadiness = "after-refusal"
 )
 
 // EvictionScript describes sequential evictions of a Deployment's original pods. Rejected evictions
@@ -36,13 +36,13 @@ type EvictionScript struct {
 	// error. New pods become ready between rounds. The real kubectl evicts concurrently and stops
 	// only at --timeout. k8s.io/kubectl/pkg/drain/drain.go:284 (v0.37.2)
 	MaxFailedDrainRounds int
-	Replacement          Replacement
+	Replacement          ReplacementReadiness
 }
 
-// A Row holds the result of one eviction request.
-type Row struct {
+// A EvictionResult holds the result of one eviction request.
+type EvictionResult struct {
 	Pod      string
-	Response Response
+	Response EvictionResponse
 	// Status is the first PDB's status after the controller's next sync.
 	Status Status
 	// ReadyPods is the number of ready, non-terminating pods right after the response.
@@ -64,7 +64,7 @@ type Trace struct {
 	InitialStatus Status
 	// ReadyAtStart is the initial number of ready pods.
 	ReadyAtStart int
-	Rows         []Row
+	Rows         []EvictionResult
 	// Snapshots holds the initial state and the state after each change: the API server's
 	// decrement, the sync that sees the unready replacement, and the sync that sees it ready.
 	// Replacements become ready one by one.
@@ -77,7 +77,7 @@ const controller = "deployment"
 
 // simulator holds the state of a running EvictionScript.
 type simulator struct {
-	rules    Rules
+	rules    ReleaseRules
 	drill    EvictionScript
 	pods     []Pod
 	pdbs     []MatchingPDB
@@ -87,7 +87,7 @@ type simulator struct {
 }
 
 // Simulate runs the evictions of a script and returns their results.
-func Simulate(rules Rules, d EvictionScript) Trace {
+func Simulate(rules ReleaseRules, d EvictionScript) Trace {
 	p := &simulator{rules: rules, drill: d}
 	for i := range d.Replicas + d.SurgePods {
 		name := fmt.Sprintf("pod-%d", i)
@@ -178,9 +178,9 @@ func (p *simulator) evict() {
 }
 
 // requestEviction evicts a pod and, on success, creates its replacement.
-func (p *simulator) requestEviction(name string) Row {
+func (p *simulator) requestEviction(name string) EvictionResult {
 	target := slices.IndexFunc(p.pods, func(pod Pod) bool { return pod.Name == name })
-	response, status := p.rules.Evict(Request{Pod: p.pods[target], PDBs: p.pdbs})
+	response, status := p.rules.Evict(EvictionRequest{Pod: p.pods[target], PDBs: p.pdbs})
 	if len(p.pdbs) == 1 {
 		p.pdbs[0].Status = status
 	}
@@ -192,7 +192,7 @@ func (p *simulator) requestEviction(name string) Row {
 		p.sync()
 		p.snapshot()
 	}
-	return Row{Pod: name, Response: response, ReadyPods: p.ready()}
+	return EvictionResult{Pod: name, Response: response, ReadyPods: p.ready()}
 }
 
 // drop removes a pod from the eviction targets.

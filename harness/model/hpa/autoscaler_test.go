@@ -12,9 +12,9 @@ import (
 var newest, _ = RulesFor("newest")
 
 // at converts a percentage of a 100 Mi target to a Usage in the controller's milli-units.
-func at(percent int) Usage {
+func at(percent int) PodMetricUsage {
 	const target = 1000 * 100 << 20
-	return Usage{PerPod: target / 100 * int64(percent), Target: target}
+	return PodMetricUsage{PerPod: target / 100 * int64(percent), Target: target}
 }
 
 func TestCalculate(t *testing.T) {
@@ -113,9 +113,9 @@ func TestSyncExternal(t *testing.T) {
 		"a canary pod is adopted, and stays": {40, []look{{1000, 11}, {1000, 13}, {1000, 10}}, []int{11, 11, 11}},
 		"less is not believed yet":           {40, []look{{500, 10}, {500, 10}}, []int{10, 10}},
 	} {
-		a, got := newest.NewAutoscaler(ReplicaBounds{Min: 1, Max: c.most}, Usage{}, 10), []int(nil)
+		a, got := newest.NewAutoscaler(ReplicaBounds{Min: 1, Max: c.most}, PodMetricUsage{}, 10), []int(nil)
 		for _, l := range c.looks {
-			a = a.SyncExternal(load(l.load), l.replicas)
+			a = a.SyncWithExternalMetric(load(l.load), l.replicas)
 			got = append(got, a.CurrentReplicas)
 		}
 		if !slices.Equal(got, c.want) {
@@ -176,7 +176,7 @@ func TestClimb(t *testing.T) {
 	t.Parallel()
 	var got []int
 	for syncs := range 8 {
-		got = append(got, newest.NewAutoscaler(ReplicaBounds{8, 50}, at(85), 8).SizeAfterSurges(quarter, syncs))
+		got = append(got, newest.NewAutoscaler(ReplicaBounds{8, 50}, at(85), 8).ReplicasAfterSurgeSyncs(quarter, syncs))
 	}
 	if want := []int{8, 9, 11, 12, 13, 15, 17, 19}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)

@@ -18,7 +18,7 @@ const (
 	RuleIgnoreDeletedPods       Rule = "ignored"    // pods that are being deleted do not count
 	RuleUnreadyPodsCount        Rule = "ready"      // for memory, unready pods count too
 	RuleTolerance               Rule = "tolerance"  // a ratio near 1 changes nothing
-	RuleRatioTimesPodCount      Rule = "multiple"   // outside the tolerance, the usage ratio is multiplied by the existing pods
+	RuleUsageRatioTimesPodCount Rule = "multiple"   // outside the tolerance, the usage ratio is multiplied by the existing pods
 	RuleMissingMetrics          Rule = "missing"    // pods without metrics are assumed to be at the target
 	RuleKeepScaleDirection      Rule = "direction"  // assumed metrics must not reverse the direction
 	RuleStabilizationWindow     Rule = "stabilized" // the highest recommendation of the last five minutes wins
@@ -49,7 +49,7 @@ var ruleSources = map[Rule]sourceref.Locations{
 	RuleIgnoreDeletedPods:       sourceref.NewLocations(calculatorGo, "", 383, 395, 414, 427, 427, 427),
 	RuleUnreadyPodsCount:        sourceref.NewLocations(calculatorGo, "", 419, 431, 450, 463, 463, 463),
 	RuleTolerance:               sourceref.NewLocations(calculatorGo, "", 204, 216, 219, 219, 219, 219),
-	RuleRatioTimesPodCount:      sourceref.NewLocations(calculatorGo, "", 208, 220, 223, 223, 223, 223),
+	RuleUsageRatioTimesPodCount: sourceref.NewLocations(calculatorGo, "", 208, 220, 223, 223, 223, 223),
 	RuleMissingMetrics:          sourceref.NewLocations(calculatorGo, "", 213, 225, 228, 228, 228, 228),
 	RuleKeepScaleDirection:      sourceref.NewLocations(calculatorGo, "", 242, 254, 257, 257, 257, 257),
 	RuleStabilizationWindow:     sourceref.NewLocations(horizontalGo, "", 931, 929, 972, 989, 1044, 1095),
@@ -64,20 +64,20 @@ var ruleSources = map[Rule]sourceref.Locations{
 // AllRules lists the rules.
 func AllRules() []Rule { return slices.Sorted(maps.Keys(ruleSources)) }
 
-// Rules selects the behaviour of the HPA controller in one Kubernetes release.
-type Rules struct{ at int }
+// ReleaseRules selects the behaviour of the HPA controller in one Kubernetes release.
+type ReleaseRules struct{ at int }
 
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest rules and known is false.
-func RulesFor(version string) (rules Rules, known bool) {
+func RulesFor(version string) (rules ReleaseRules, known bool) {
 	at, known := k8sversion.FindReleaseGroup(version, groupStarts...)
-	return Rules{at}, known
+	return ReleaseRules{at}, known
 }
 
 // ReleaseTag returns the release that the rules' line numbers refer to.
-func (r Rules) ReleaseTag() string { return tags[r.at] }
+func (r ReleaseRules) ReleaseTag() string { return tags[r.at] }
 
 // Basis returns the upstream source location of rule, or "" for an unknown rule.
-func (r Rules) Basis(rule Rule) string {
+func (r ReleaseRules) Basis(rule Rule) string {
 	return ruleSources[rule].ForRelease(r.at, r.ReleaseTag()).String()
 }

@@ -23,12 +23,12 @@ type PodCounts struct {
 // ErrNoMetrics is returned when no pod has metrics. The sync then fails and changes nothing.
 var ErrNoMetrics = errors.New("no pod has a reading")
 
-// Usage holds the metric value of each pod that has metrics, and the HPA's target value per pod.
-type Usage struct{ PerPod, Target int64 }
+// PodMetricUsage holds the metric value of each pod that has metrics, and the HPA's target value per pod.
+type PodMetricUsage struct{ PerPod, Target int64 }
 
 // RecommendReplicas returns the recommended replica count (calcPlainMetricReplicas,
 // replica_calculator.go:193, v1.37.2).
-func (r Rules) RecommendReplicas(current int, usage Usage, pods PodCounts) (int, error) {
+func (r ReleaseRules) RecommendReplicas(current int, usage PodMetricUsage, pods PodCounts) (int, error) {
 	if pods.WithMetrics == 0 {
 		return 0, ErrNoMetrics
 	}
@@ -55,7 +55,7 @@ func (r Rules) RecommendReplicas(current int, usage Usage, pods PodCounts) (int,
 
 // adjustForMissingMetrics returns the recommendation after values were assumed for pods without
 // metrics. It keeps the current size if the direction would reverse.
-func (r Rules) adjustForMissingMetrics(current int, before, now float64, counted int) int {
+func (r ReleaseRules) adjustForMissingMetrics(current int, before, now float64, counted int) int {
 	if r.withinTolerance(now) || before < 1 && now > 1 || before > 1 && now < 1 {
 		return current
 	}
@@ -69,7 +69,7 @@ func (r Rules) adjustForMissingMetrics(current int, before, now float64, counted
 // ratio returns the average usage of the counted pods divided by the target. Pods that are neither
 // measured nor assumed at the target count as idle (GetMetricUsageRatio, metrics/utilization.go:57,
 // v1.37.2).
-func (u Usage) ratio(measured, counted, atTarget int) float64 {
+func (u PodMetricUsage) ratio(measured, counted, atTarget int) float64 {
 	total := u.PerPod*int64(measured) + u.Target*int64(atTarget)
 	return float64(total/int64(counted)) / float64(u.Target)
 }
@@ -78,7 +78,7 @@ func (u Usage) ratio(measured, counted, atTarget int) float64 {
 // to get upstream's run-time rounding; the constant 1.0 + 0.1 is a different number. Releases
 // before 1.33 compare the distance from 1, which for 1.1 rounds to more than 0.1
 // (replica_calculator.go:203, v1.32.3).
-func (r Rules) withinTolerance(ratio float64) bool {
+func (r ReleaseRules) withinTolerance(ratio float64) bool {
 	one, t := 1.0, tolerance
 	if r.at == 0 {
 		return math.Abs(one-ratio) <= t
@@ -95,7 +95,7 @@ type ExternalMetric struct{ Total, Target int64 }
 // RecommendForExternalMetric returns the recommended replica count for an external metric
 // (GetExternalPerPodMetricReplicas, replica_calculator.go:382, v1.37.2). Within the tolerance it
 // returns the target's status.replicas, not spec.replicas.
-func (r Rules) RecommendForExternalMetric(load ExternalMetric, replicas int) int {
+func (r ReleaseRules) RecommendForExternalMetric(load ExternalMetric, replicas int) int {
 	if r.withinTolerance(float64(load.Total) / (float64(load.Target) * float64(replicas))) {
 		return replicas
 	}

@@ -2,9 +2,9 @@ package hpa
 
 import "slices"
 
-// NextSizes returns every new size that one sync can choose, for any mix of measured, unmeasured
+// NextReplicaCounts returns every new size that one sync can choose, for any mix of measured, unmeasured
 // and pending pods up to maxPods.
-func (a Autoscaler) NextSizes(maxPods int) []int {
+func (a Autoscaler) NextReplicaCounts(maxPods int) []int {
 	if a.CurrentReplicas >= a.Bounds.Max { // the size never decreases
 		return nil
 	}
@@ -72,7 +72,7 @@ func (e ReachableSizes) MaxSize() int { return e.Sizes[len(e.Sizes)-1] }
 func (a Autoscaler) ExploreReachableSizes(maxPods MaxPodsFunc) ReachableSizes {
 	out := ReachableSizes{Sizes: []int{a.CurrentReplicas}, HasUniqueOrder: true}
 	for i := 0; i < len(out.Sizes); i++ {
-		nexts := a.WithSize(out.Sizes[i]).NextSizes(maxPods(out.Sizes[i]))
+		nexts := a.AfterScalingTo(out.Sizes[i]).NextReplicaCounts(maxPods(out.Sizes[i]))
 		out.HasUniqueOrder = out.HasUniqueOrder && len(nexts) <= 1
 		for _, n := range nexts {
 			if !slices.Contains(out.Sizes, n) {
@@ -84,15 +84,15 @@ func (a Autoscaler) ExploreReachableSizes(maxPods MaxPodsFunc) ReachableSizes {
 	return out
 }
 
-// WithSize returns the autoscaler's state after it has scaled to size.
-func (a Autoscaler) WithSize(size int) Autoscaler {
+// AfterScalingTo returns the autoscaler's state after it has scaled to size.
+func (a Autoscaler) AfterScalingTo(size int) Autoscaler {
 	a.CurrentReplicas, a.highest = size, max(a.highest, size)
 	return a
 }
 
-// SizeAfterSurges returns the replica count after the given number of HPA syncs during a rolling
+// ReplicasAfterSurgeSyncs returns the replica count after the given number of HPA syncs during a rolling
 // update, if each sync sees all surge pods running but not yet ready.
-func (a Autoscaler) SizeAfterSurges(maxPods MaxPodsFunc, syncs int) int {
+func (a Autoscaler) ReplicasAfterSurgeSyncs(maxPods MaxPodsFunc, syncs int) int {
 	for range syncs {
 		a = a.Sync(PodCounts{WithMetrics: maxPods(a.CurrentReplicas)})
 	}

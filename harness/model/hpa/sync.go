@@ -12,9 +12,9 @@ type ReplicaBounds struct{ Min, Max int }
 // Autoscaler is the HPA controller's state for one scale target. Recommendations never expire in
 // the model, so it is valid only for periods shorter than StabilizationWindow.
 type Autoscaler struct {
-	rules           Rules
+	rules           ReleaseRules
 	Bounds          ReplicaBounds
-	Usage           Usage
+	Usage           PodMetricUsage
 	CurrentReplicas int
 	// highest is the highest recommendation so far, including the size at the first sync
 	// (recordInitialRecommendation, horizontal.go:802, v1.37.2).
@@ -22,7 +22,7 @@ type Autoscaler struct {
 }
 
 // NewAutoscaler returns the controller's state at its first sync.
-func (r Rules) NewAutoscaler(bounds ReplicaBounds, usage Usage, current int) Autoscaler {
+func (r ReleaseRules) NewAutoscaler(bounds ReplicaBounds, usage PodMetricUsage, current int) Autoscaler {
 	return Autoscaler{rules: r, Bounds: bounds, Usage: usage, CurrentReplicas: current, highest: current}
 }
 
@@ -32,9 +32,9 @@ func (a Autoscaler) Sync(pods PodCounts) Autoscaler {
 	return a.adopt(proposed, err)
 }
 
-// SyncExternal returns the state after one sync with an external metric. replicas is
+// SyncWithExternalMetric returns the state after one sync with an external metric. replicas is
 // status.replicas of the target's scale subresource.
-func (a Autoscaler) SyncExternal(load ExternalMetric, replicas int) Autoscaler {
+func (a Autoscaler) SyncWithExternalMetric(load ExternalMetric, replicas int) Autoscaler {
 	return a.adopt(a.rules.RecommendForExternalMetric(load, replicas), nil)
 }
 

@@ -35,10 +35,10 @@ type SliceChange struct {
 	FromInitialList bool
 }
 
-// Rules is one version of kube-proxy's routing rules for a Service: the pods that receive new
+// RoutingRules is one version of kube-proxy's routing rules for a Service: the pods that receive new
 // connections. It takes effect between EarliestStart and LatestStart and lasts until the next
 // version. Without pods, connections are refused.
-type Rules struct {
+type RoutingRules struct {
 	EarliestStart, LatestStart time.Duration
 	Pods                       []string
 }
@@ -69,14 +69,14 @@ func RoutablePods(all []Endpoint) []string {
 	return slices.Compact(ready)
 }
 
-// Rules returns every version of the rules that kube-proxy wrote, in order.
-func (r ServiceHistory) Rules() ([]Rules, error) {
+// RoutingRules returns every version of the rules that kube-proxy wrote, in order.
+func (r ServiceHistory) RoutingRules() ([]RoutingRules, error) {
 	changes, err := r.receivedChanges()
 	if err != nil {
 		return nil, err
 	}
 	slicesNow := map[string][]Endpoint{}
-	var out []Rules
+	var out []RoutingRules
 	next := 0
 	for _, w := range r.successfulSyncs() {
 		for ; next < len(changes) && changes[next].At <= w.begin; next++ {
@@ -87,7 +87,7 @@ func (r ServiceHistory) Rules() ([]Rules, error) {
 			all = append(all, endpoints...)
 		}
 		if pods := RoutablePods(all); len(out) == 0 || !slices.Equal(pods, out[len(out)-1].Pods) {
-			out = append(out, Rules{w.writes, w.done, pods})
+			out = append(out, RoutingRules{w.writes, w.done, pods})
 		}
 	}
 	if len(out) == 0 {

@@ -121,7 +121,7 @@ func TestRulesReflectEndpointsAtSyncStart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			rules, err := ServiceHistory{c.changes, c.said}.Rules()
+			rules, err := ServiceHistory{c.changes, c.said}.RoutingRules()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -151,7 +151,7 @@ func TestIncompleteLogIsAnError(t *testing.T) {
 		"of one long after it was": {ServiceHistory{[]SliceChange{change}, logEntries(t, "told 2001", "begins 2001", "done 2002")},
 			"1 changes"},
 	} {
-		if _, err := c.r.Rules(); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := c.r.RoutingRules(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: error %v, want one with %q", name, err, c.want)
 		}
 	}

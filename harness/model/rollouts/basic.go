@@ -25,7 +25,7 @@ func (s Spec) surgeAndUnavailable() (surge, unavailable int) {
 // BasicCanaryReplicaCounts returns the canary and stable ReplicaSet sizes for one reconcile without traffic
 // routing. The sizes move towards the closest match for the weight, within maxSurge and
 // maxUnavailable. utils/replicaset/canary.go:94 (v1.8.2)
-func (r Rules) BasicCanaryReplicaCounts(v View) (canary, stable int) {
+func (r ReleaseRules) BasicCanaryReplicaCounts(v View) (canary, stable int) {
 	b := basicCounts{v: v}
 	b.surge, b.unavailable = v.Spec.surgeAndUnavailable()
 	_, weight := r.replicasOrWeight(v)

@@ -244,4 +244,4 @@ var bases = sync.OnceValue(func() (out []map[Rule]Basis) {
 func (g Group) Basis(rule Rule) Basis { return bases()[g.index()][rule] }
 
 // Basis returns the source location of rule in the release that r describes.
-func (r Rules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
+func (r ReleaseRules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }

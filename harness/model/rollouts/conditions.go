@@ -14,15 +14,15 @@ const (
 	ReasonTimedOut  = "ProgressDeadlineExceeded"
 )
 
-// Progress models the Rollout's Progressing condition: its reason, and when the progress deadline
+// ProgressingCondition models the Rollout's Progressing condition: its reason, and when the progress deadline
 // timer started.
-type Progress struct {
+type ProgressingCondition struct {
 	Reason               string `json:"reason,omitempty"`
 	DeadlineStartSeconds int    `json:"at,omitempty"`
 }
 
-// Counts holds the pod counts of the Rollout status.
-type Counts struct {
+// StatusPodCounts holds the pod counts of the Rollout status.
+type StatusPodCounts struct {
 	Replicas  int `json:"replicas"`
 	Updated   int `json:"updated"`
 	Available int `json:"available"`
@@ -46,7 +46,7 @@ func (p *reconciler) checkPaused() {
 	default:
 		return
 	}
-	progress := Progress{Reason: reason, DeadlineStartSeconds: p.start.NowSeconds}
+	progress := ProgressingCondition{Reason: reason, DeadlineStartSeconds: p.start.NowSeconds}
 	p.m.world.Status.Progress, p.start.Status.Progress = progress, progress
 }
 
@@ -62,7 +62,7 @@ func (p *reconciler) conditions(s *Status, was Status) {
 		if s.Progress.Reason == reason {
 			return false
 		}
-		s.Progress = Progress{Reason: reason, DeadlineStartSeconds: p.start.NowSeconds}
+		s.Progress = ProgressingCondition{Reason: reason, DeadlineStartSeconds: p.start.NowSeconds}
 		return true
 	}
 	if p.aborted() {
@@ -75,7 +75,7 @@ func (p *reconciler) conditions(s *Status, was Status) {
 	case p.healthy(s):
 		set(ReasonAvailable)
 	case progresses(was, *s) || became:
-		s.Progress = Progress{Reason: ReasonUpdated, DeadlineStartSeconds: p.start.NowSeconds}
+		s.Progress = ProgressingCondition{Reason: ReasonUpdated, DeadlineStartSeconds: p.start.NowSeconds}
 		if became && s.StableVersion == s.CurrentVersion {
 			s.Progress.Reason = ReasonNotReady
 		}
@@ -95,14 +95,14 @@ func (p *reconciler) deadlineAbort(s *Status, v View) {
 	p.event(EventAborted, "ReplicaSet has timed out progressing")
 	p.addAbort = true
 	if p.rules.NoDeadlineAbortIfCompleted { // runs before the conditions, so they show the abort at once
-		s.Progress = Progress{Reason: ReasonAborted, DeadlineStartSeconds: p.start.NowSeconds}
+		s.Progress = ProgressingCondition{Reason: ReasonAborted, DeadlineStartSeconds: p.start.NowSeconds}
 		p.event(EventAborted, "Rollout aborted update")
 	}
 }
 
 // podCounts sums the pods of the ReplicaSets, as the Rollout's status reports them.
-func (w *World) podCounts() Counts {
-	var c Counts
+func (w *World) podCounts() StatusPodCounts {
+	var c StatusPodCounts
 	for _, rs := range w.ReplicaSets {
 		c.Replicas += rs.StatusReplicas
 		c.Available += rs.Available
@@ -118,7 +118,7 @@ func (w *World) podCounts() Counts {
 // utils/conditions/conditions.go:286 (v1.8.2)
 func (p *reconciler) healthy(s *Status) bool {
 	n := p.m.spec.Replicas
-	return s.PodCounts == Counts{n, n, n} && s.StableVersion != "" && s.StableVersion == s.CurrentVersion &&
+	return s.PodCounts == StatusPodCounts{n, n, n} && s.StableVersion != "" && s.StableVersion == s.CurrentVersion &&
 		s.CurrentStepIndex == len(p.m.spec.Steps)
 }
 

@@ -13,7 +13,7 @@ import (
 // state holds the model's state while one test case runs.
 type state struct {
 	c       Case
-	rules   rollouts.Rules
+	rules   rollouts.ReleaseRules
 	trace   rollouts.Trace    // the whole rollback or, in a script case, the reconciles since the last move
 	machine *rollouts.Machine // set only in script cases
 }
@@ -121,7 +121,7 @@ func compileMax(words []string) (runFunc, error) {
 	}
 	want, err := maxNumber.ParseAll([]string{words[0], words[2], words[4]})
 	return func(s *state) error {
-		weight, available, size := s.trace.MaxWeightWithFewPods("v1", s.c.Spec.Replicas)
+		weight, available, size := s.trace.MaxWeightBelowAvailablePods("v1", s.c.Spec.Replicas)
 		return s.compare("max weight, available, size", []int{weight, available, size}, want)
 	}, err
 }

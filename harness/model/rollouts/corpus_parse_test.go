@@ -21,7 +21,7 @@ type Case struct {
 }
 
 // Check runs the case under rules and returns its failures, each with file and line.
-func (c Case) Check(rules rollouts.Rules) []error {
+func (c Case) Check(rules rollouts.ReleaseRules) []error {
 	s := &state{c: c, rules: rules}
 	if c.Kind == "rollback" {
 		s.trace = rollouts.SimulateRollback(rules, c.Spec, c.RollbackOptions).Trace
@@ -170,9 +170,9 @@ func setBlueGreen(spec *rollouts.Spec, value string) error {
 	return nil
 }
 
-func parseThreshold(value string) (*rollouts.Threshold, error) {
+func parseThreshold(value string) (*rollouts.ReplicaProgressThreshold, error) {
 	unit, n, _ := strings.Cut(value, ":")
-	t := rollouts.Threshold{Type: rollouts.ThresholdType(unit)}
+	t := rollouts.ReplicaProgressThreshold{Type: rollouts.ThresholdType(unit)}
 	if t.Type != rollouts.ThresholdPods && t.Type != rollouts.ThresholdPercent {
 		return nil, fmt.Errorf("%q is neither pods:N nor percent:N", value)
 	}

@@ -8,7 +8,7 @@ import (
 // Every field of Rules names its source rule, and applying all differences to one Rules value gives
 // the other.
 func TestEveryBehaviourHasASource(t *testing.T) {
-	fields := reflect.TypeFor[Rules]()
+	fields := reflect.TypeFor[ReleaseRules]()
 	for i := range fields.NumField() {
 		f := fields.Field(i)
 		if _, known := ruleSources[Rule(f.Tag.Get("rule"))]; !known && f.Name != "Group" {
@@ -18,7 +18,7 @@ func TestEveryBehaviourHasASource(t *testing.T) {
 	for _, from := range Groups() {
 		for _, to := range Groups() {
 			a, b := RulesForGroup(from), RulesForGroup(to)
-			got := a.WithBehavioursFrom(b, Differences(a, b)...)
+			got := a.WithBehavioursFrom(b, BehaviourDifferences(a, b)...)
 			if got.Group = to; got != b {
 				t.Errorf("%s with what %s has otherwise is %+v", from, to, got)
 			}

@@ -49,7 +49,7 @@ type State struct {
 // Machine simulates one Rollout and its controller. Reconcile and ReconcileUntilStable run the
 // controller. The other mutating methods simulate changes by users or the cluster.
 type Machine struct {
-	rules Rules
+	rules ReleaseRules
 	// spec is shared between clones, so an edit must replace it.
 	spec  *Spec
 	world World
@@ -72,7 +72,7 @@ type Machine struct {
 }
 
 // NewMachine returns a Machine without ReplicaSets. Call Deploy to create the first version.
-func NewMachine(rules Rules, spec Spec) *Machine {
+func NewMachine(rules ReleaseRules, spec Spec) *Machine {
 	if spec.Routing == "" {
 		spec.Routing = RoutingServices
 	}
@@ -85,7 +85,7 @@ func NewMachine(rules Rules, spec Spec) *Machine {
 
 // NewMachineFromState returns a Machine for an existing Rollout in the given state. It assumes that the
 // controller has already observed the spec's steps.
-func NewMachineFromState(rules Rules, spec Spec, found World) *Machine {
+func NewMachineFromState(rules ReleaseRules, spec Spec, found World) *Machine {
 	m := NewMachine(rules, spec)
 	m.world = found
 	m.world = m.World()
@@ -154,7 +154,7 @@ func (m *Machine) World() World {
 func (m *Machine) ReplicaSets() []ReplicaSet { return m.world.ReplicaSets }
 
 // Rules returns the rules of the controller.
-func (m *Machine) Rules() Rules { return m.rules }
+func (m *Machine) Rules() ReleaseRules { return m.rules }
 
 // Spec returns the Rollout's spec.
 func (m *Machine) Spec() Spec { return *m.spec }
@@ -212,7 +212,7 @@ func (m *Machine) SetReplicas(replicas int) {
 // IsSpecPaused reports whether spec.paused is set.
 func (m *Machine) IsSpecPaused() bool { return m.specPaused }
 
-// CheckPause returns an error if the model cannot predict what setting spec.paused does in the
+// ValidatePauseIsModelled returns an error if the model cannot predict what setting spec.paused does in the
 // Rollout's current state.
 //
 // With spec.paused the controller resizes no ReplicaSet, not even for a scaling event, and neither
@@ -220,7 +220,7 @@ func (m *Machine) IsSpecPaused() bool { return m.specPaused }
 // (v1.10.1). It still reconciles Services, routes, analyses and promotions. The model skips the
 // whole reconcile, so it covers only a canary in a steady state, where those have nothing to do,
 // and only changes of spec.replicas until the resume.
-func (m *Machine) CheckPause() error {
+func (m *Machine) ValidatePauseIsModelled() error {
 	s := m.world.Status
 	_, timedPause := m.SecondsToPauseEnd()
 	_, scaleDown := m.SecondsToNextScaleDown()
@@ -293,7 +293,7 @@ func (m *Machine) Reconcile() bool {
 	before := World{ReplicaSets: m.before, State: m.world.State}
 	p := &reconciler{m: m, rules: m.rules, start: before}
 	p.notifyWatcher()
-	if !m.specPaused { // see CheckPause
+	if !m.specPaused { // see ValidatePauseIsModelled
 		p.reconcile()
 	}
 	p.notifyWatcher()

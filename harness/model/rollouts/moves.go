@@ -28,8 +28,8 @@ const (
 	MoveAnalysisFails       MoveKind = "analysis fails"  // the running analysis fails
 	MoveRestartPods         MoveKind = "restart pods"    // set spec.restartAt; replacement pods start unready
 	MoveUnpinStableSelector MoveKind = "unpin stable"    // remove the hash from the stable or active Service's selector
-	ActPause                MoveKind = "pause"           // set spec.paused; see Machine.CheckPause
-	ActResume               MoveKind = "resume"          // clear spec.paused
+	MovePause               MoveKind = "pause"           // set spec.paused; see Machine.ValidatePauseIsModelled
+	MoveResume              MoveKind = "resume"          // clear spec.paused
 	MoveEditSpec            MoveKind = "edit"            // apply Spec
 	MoveStopController      MoveKind = "stop controller" // shut down gracefully
 	MoveKillController      MoveKind = "kill controller" // terminate immediately
@@ -115,8 +115,8 @@ func (m *Machine) Apply(mv RolloutMove) {
 	case MoveUnpinStableSelector:
 		m.world.StableService.Selector, m.world.ActiveService.Selector = "", ""
 		m.recordExternalWrite(string(mv.Kind))
-	case ActPause, ActResume:
-		m.specPaused = mv.Kind == ActPause
+	case MovePause, MoveResume:
+		m.specPaused = mv.Kind == MovePause
 	case MoveStopController, MoveKillController:
 		m.controllerDown = true
 	case MoveReplaceController:

@@ -208,7 +208,7 @@ func TestWindowTakesTheLastSetWeight(t *testing.T) {
 		if trace.SetUpError != "" {
 			t.Fatal(trace.SetUpError)
 		}
-		weight, available, _ := trace.MaxWeightWithFewPods("v1", spec.Replicas)
+		weight, available, _ := trace.MaxWeightBelowAvailablePods("v1", spec.Replicas)
 		if weight != lastWeight(spec) || weight > 0 && available != 1 {
 			t.Fatalf("max weight %d at %d, last setWeight %d:\n%s", weight, available, lastWeight(spec), trace)
 		}
@@ -238,9 +238,9 @@ func TestOneChangedRuleChangesThePrediction(t *testing.T) {
 	spec := Spec{Replicas: 20, MinPodsPerReplicaSet: 2, Steps: []CanaryStep{SetWeight(5), PauseFor(1), SetWeight(100)},
 		Routing: RoutingSubsets, RollbackWindowRevisions: 3}
 	rules, _ := RulesFor("v1.9.2")
-	_, _, size := SimulateRollback(rules, spec, RollbackOptions{}).MaxWeightWithFewPods("v1", 20)
+	_, _, size := SimulateRollback(rules, spec, RollbackOptions{}).MaxWeightBelowAvailablePods("v1", 20)
 	rules.SubsetGuard = SubsetGuardSkip
-	_, _, changed := SimulateRollback(rules, spec, RollbackOptions{}).MaxWeightWithFewPods("v1", 20)
+	_, _, changed := SimulateRollback(rules, spec, RollbackOptions{}).MaxWeightBelowAvailablePods("v1", 20)
 	if size != 2 || changed != 20 {
 		t.Errorf("size at full weight %d and, without the guard, %d; want 2 and 20", size, changed)
 	}

@@ -22,7 +22,7 @@ const (
 // same reconcile. rollout/canary.go:20 (v1.8.2)
 type reconciler struct {
 	m     *Machine
-	rules Rules
+	rules ReleaseRules
 	start World
 
 	newStatus Status

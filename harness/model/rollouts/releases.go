@@ -30,32 +30,34 @@ type releaseLine struct {
 	// read lists the releases whose source was reviewed, directly or by comparison.
 	read []string
 	// change applies the differences from the previous group.
-	change func(*Rules)
+	change func(*ReleaseRules)
 	// patches applies the differences between individual releases and tag.
-	patches func(r *Rules, release string)
+	patches func(r *ReleaseRules, release string)
 }
 
 var releaseLines = []releaseLine{{
 	group: Group17, tag: "v1.7.2", read: []string{"v1.7.1", "v1.7.2"},
-	change: func(r *Rules) {
+	change: func(r *ReleaseRules) {
 		r.SubsetGuard, r.WindowSkipsAnalysis, r.ScalingEventChecksAllSets = SubsetGuardNone, true, true
 		r.ScalesPreviousCanary = true
 	},
-	patches: func(r *Rules, release string) { r.WindowSkipsAnalysis = release != "v1.7.0" && release != "v1.7.1" },
+	patches: func(r *ReleaseRules, release string) {
+		r.WindowSkipsAnalysis = release != "v1.7.0" && release != "v1.7.1"
+	},
 }, {
 	group: Group180, first: "v1.8.0", tag: "v1.8.2", read: []string{"v1.8.0", "v1.8.2"},
-	change: func(r *Rules) {
+	change: func(r *ReleaseRules) {
 		r.SubsetGuard, r.ScalingEventChecksAllSets, r.ScalesPreviousCanary = SubsetGuardErrorAny, false, false
 		r.WaitsForStablePods, r.CreatesReplicaSetUpFront, r.EmptyCanaryRemovesRoutes, r.IgnoresPauseWhenCompleted = true, true, true, true
 	},
-	patches: func(r *Rules, release string) { r.WaitsForStablePods = release != "v1.8.0" },
+	patches: func(r *ReleaseRules, release string) { r.WaitsForStablePods = release != "v1.8.0" },
 }, {
 	group: Group183, first: "v1.8.3", tag: "v1.8.3", read: []string{"v1.8.3", "v1.8.4", "v1.8.5"},
-	change:  func(r *Rules) { r.SubsetGuard, r.PatchesSoleUnlistedRoute = SubsetGuardSkip, true },
-	patches: func(r *Rules, release string) { r.AnalysisSurvivesPodLoss = release != "v1.8.3" },
+	change:  func(r *ReleaseRules) { r.SubsetGuard, r.PatchesSoleUnlistedRoute = SubsetGuardSkip, true },
+	patches: func(r *ReleaseRules, release string) { r.AnalysisSurvivesPodLoss = release != "v1.8.3" },
 }, {
 	group: Group19, first: "v1.9.0", tag: "v1.9.2", read: []string{"v1.9.0", "v1.9.1", "v1.9.2", "v1.9.3"},
-	change: func(r *Rules) {
+	change: func(r *ReleaseRules) {
 		r.SubsetGuard, r.StableCheckUsesMaxWeight, r.WritesWeightBeforeSubsets, r.SubsetReferenceKeepsPods = SubsetGuardErrorStableCanary,
 			true, true, true
 		r.AbortStepsWeightDown, r.SupportsProgressThreshold, r.PromotesWithSurplusPods, r.AnalysisSurvivesPodLoss = true, true, true, true
@@ -65,7 +67,7 @@ var releaseLines = []releaseLine{{
 	// later release may fix that: upstream's main branch shifts traffic back based on the stable
 	// pods alone (utils/replicaset/canary.go, GetDesiredCanaryWeight, August 2026).
 	group: Group110, first: "v1.10.0", tag: "v1.10.1", read: []string{"v1.10.0", "v1.10.1", "v1.10.2"},
-	change: func(r *Rules) {
+	change: func(r *ReleaseRules) {
 		r.MinPodsCappedToReplicas, r.AbortDelayAllowsSurplusPods, r.AbortDelaySyncsReplicas, r.FastRollback, r.NoDeadlineAbortIfCompleted = true,
 			true, true, true, true
 	},
@@ -89,7 +91,7 @@ func (g Group) index() (i int) {
 
 // RulesForGroup returns the controller rules of a release group, or the newest rules if the group
 // is unknown.
-func RulesForGroup(group Group) (rules Rules) {
+func RulesForGroup(group Group) (rules ReleaseRules) {
 	for _, l := range releaseLines[:group.index()+1] {
 		l.change(&rules)
 		rules.Group = l.group
@@ -100,7 +102,7 @@ func RulesForGroup(group Group) (rules Rules) {
 // RulesFor returns the rules of a release such as "v1.8.2". For a release whose source was not
 // reviewed, it returns the nearest group and known is false. A non-release, such as a directory
 // build, gets the newest group. A release candidate behaves like its release.
-func RulesFor(version string) (rules Rules, known bool) {
+func RulesFor(version string) (rules ReleaseRules, known bool) {
 	v := "v" + strings.TrimPrefix(version, "v")
 	release, _, _ := strings.Cut(semver.Canonical(v), "-")
 	i := len(releaseLines) - 1

@@ -3,7 +3,7 @@ package rollouts
 // ReplaceController starts a controller with the given rules in place of the current one. The new
 // controller knows an update in progress only from the status, the ReplicaSet annotations and the
 // routes.
-func (m *Machine) ReplaceController(rules Rules) {
+func (m *Machine) ReplaceController(rules ReleaseRules) {
 	m.rules, m.controllerDown = rules, false
 	m.wake("start %s", rules.Group)
 }

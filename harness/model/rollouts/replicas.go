@@ -10,7 +10,7 @@ func ReplicasForWeight(replicas, weight, maxWeight int) int {
 
 // ApplyMinPods raises a non-zero count to minPodsPerReplicaSet. utils/replicaset/canary.go:327
 // (v1.8.2), :357 (v1.10.1)
-func (r Rules) ApplyMinPods(spec Spec, count int) int {
+func (r ReleaseRules) ApplyMinPods(spec Spec, count int) int {
 	if count == 0 || spec.MinPodsPerReplicaSet == 0 {
 		return count
 	}
@@ -48,7 +48,7 @@ func (v View) setWeightBefore(end int) int {
 // DesiredCanaryWeight returns the weight that sizes the canary. It equals CurrentSetWeight, except
 // on abort with dynamicStableScale, where it is the next lower setWeight step.
 // utils/replicaset/canary.go:512 (v1.9.2)
-func (r Rules) DesiredCanaryWeight(v View) int {
+func (r ReleaseRules) DesiredCanaryWeight(v View) int {
 	ladder := r.AbortStepsWeightDown && v.Status.Abort && v.Spec.DynamicStableScale
 	if !ladder || v.NewReplicaSet == nil || v.StableReplicaSet == nil {
 		return v.CurrentSetWeight()
@@ -88,7 +88,7 @@ func (v View) canaryScale() *CanaryScale {
 
 // replicasOrWeight returns either a fixed canary replica count or the weight that sizes the canary
 // (GetCanaryReplicasOrWeight). utils/replicaset/canary.go:467 (v1.8.2)
-func (r Rules) replicasOrWeight(v View) (*int, int) {
+func (r ReleaseRules) replicasOrWeight(v View) (*int, int) {
 	if v.Status.PromoteFull || v.Status.StableVersion == "" || v.Status.FullyPromoted() {
 		return nil, v.Spec.maxWeight()
 	}
@@ -105,7 +105,7 @@ func (r Rules) replicasOrWeight(v View) (*int, int) {
 
 // DesiredReplicaCounts returns the desired sizes of the canary and stable ReplicaSets. weights is the last
 // written traffic split, or nil to ignore it. utils/replicaset/canary.go:341 (v1.8.2)
-func (r Rules) DesiredReplicaCounts(v View, weights *Weights) (canary, stable int) {
+func (r ReleaseRules) DesiredReplicaCounts(v View, weights *Weights) (canary, stable int) {
 	replicas, maximum := v.Spec.Replicas, v.Spec.maxWeight()
 	fixed, weight := r.replicasOrWeight(v)
 	if fixed != nil {
@@ -128,7 +128,7 @@ func (r Rules) DesiredReplicaCounts(v View, weights *Weights) (canary, stable in
 
 // counts returns the desired sizes of the canary and stable ReplicaSets, with or without traffic
 // routing.
-func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
+func (r ReleaseRules) counts(v View, weights *Weights) (canary, stable int) {
 	if v.Spec.basic() {
 		return r.BasicCanaryReplicaCounts(v)
 	}
@@ -138,7 +138,7 @@ func (r Rules) counts(v View, weights *Weights) (canary, stable int) {
 // thresholdMet reports whether a ReplicaSet has enough of its desired pods available to satisfy
 // replicaProgressThreshold (upstream's ReplicaProgressThresholdMet). Without a threshold, both the
 // size and the available pods must equal want. utils/replicaset/canary.go:36 (v1.9.2), :23 (v1.8.2)
-func (r Rules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
+func (r ReleaseRules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
 	t := spec.ReplicaProgressThreshold
 	if !r.SupportsProgressThreshold || t == nil || rs == nil || t.Value < 0 {
 		return rs != nil && rs.SpecReplicas == want && rs.Available == want
@@ -155,7 +155,7 @@ func (r Rules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
 
 // IsAtDesiredReplicas reports whether the canary has the pods that its step requires. The stable pods must
 // exist, but need not be available. utils/replicaset/canary.go:31 (v1.8.2)
-func (r Rules) IsAtDesiredReplicas(v View, weights *Weights) bool {
+func (r ReleaseRules) IsAtDesiredReplicas(v View, weights *Weights) bool {
 	canary, stable := r.counts(v, weights)
 	if !r.thresholdMet(v.Spec, v.NewReplicaSet, canary) {
 		return false

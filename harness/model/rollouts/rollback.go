@@ -21,20 +21,20 @@ type RollbackOptions struct {
 
 // Titles of the phases that SimulateRollback runs. Recordings store them as step names.
 const (
-	TitleUpgrade             = "upgrade to v2"
-	TitleWaitForOldScaleDown = "wait for v1 to be gone"
-	TitleWaitForV2Traffic    = "wait for v2 to be served"
-	TitleRollback            = "roll back to v1"
-	TitlePodsBecomeReady     = "pods become ready"
-	TitleSettle              = "settle"
+	PhaseTitleUpgradeToV2            = "upgrade to v2"
+	PhaseTitleWaitForV1ScaleDown     = "wait for v1 to be gone"
+	PhaseTitleWaitForV2Traffic       = "wait for v2 to be served"
+	PhaseTitleRollBackToV1           = "roll back to v1"
+	PhaseTitlePodsBecomeReady        = "pods become ready"
+	PhaseTitleWaitForScaleDownDelays = "settle"
 )
 
 // SimulateRollback simulates a rollback from v2 to v1. It promotes v1, promotes v2, waits for v1 to
 // scale to 0, re-applies v1 and readies its pods one by one. The trace starts when v1 is re-applied
 // and ends when all delays have expired.
-func SimulateRollback(rules Rules, spec Spec, opts RollbackOptions) Simulation {
+func SimulateRollback(rules ReleaseRules, spec Spec, opts RollbackOptions) Simulation {
 	p := NewDeployedSimulator(rules, spec)
-	p.StartPhase(TitleUpgrade, Deploy(V2), MoveOfKind(MovePromoteFull))
+	p.StartPhase(PhaseTitleUpgradeToV2, Deploy(V2), MoveOfKind(MovePromoteFull))
 	p.readyAll(V2)
 	if rs, _ := p.Machine.ReplicaSet(V2); p.Machine.Status().StableVersion != V2 {
 		p.EndSetUp()
@@ -44,26 +44,26 @@ func SimulateRollback(rules Rules, spec Spec, opts RollbackOptions) Simulation {
 		return out
 	}
 	if opts.OldPodsStillRunning {
-		p.StartPhase(TitleWaitForV2Traffic, RolloutMove{})
+		p.StartPhase(PhaseTitleWaitForV2Traffic, RolloutMove{})
 	} else {
-		p.elapseAllDelays(TitleWaitForOldScaleDown)
+		p.elapseAllDelays(PhaseTitleWaitForV1ScaleDown)
 	}
 	if opts.AvailableStablePods != nil {
 		p.Apply(AllowReadyPods(V2, *opts.AvailableStablePods))
 	}
 	p.EndSetUp()
-	p.StartPhase(TitleRollback, Deploy(V1))
+	p.StartPhase(PhaseTitleRollBackToV1, Deploy(V1))
 	if opts.PromoteFullBeforeFirstPod {
 		p.StartPhase(string(MovePromoteFull), MoveOfKind(MovePromoteFull))
 	}
-	p.StartPhase(TitlePodsBecomeReady)
+	p.StartPhase(PhaseTitlePodsBecomeReady)
 	p.AdvanceSteps(V1, opts.PromotePauses, opts.AbortAtWeight)
-	p.EnsurePhaseRecorded()
+	p.RecordPhaseIfEmpty()
 	if opts.AbortAtWeight != nil {
 		p.StartPhase(fmt.Sprintf("abort at weight %d", *opts.AbortAtWeight), MoveOfKind(MoveAbort))
 		p.AdvanceSteps(V1, opts.PromotePauses, nil)
 	}
-	p.elapseAllDelays(TitleSettle)
+	p.elapseAllDelays(PhaseTitleWaitForScaleDownDelays)
 	return p.Result()
 }
 
@@ -72,5 +72,5 @@ func SimulateRollback(rules Rules, spec Spec, opts RollbackOptions) Simulation {
 func (p *Simulator) elapseAllDelays(title string) {
 	for p.StartPhase(title); p.ElapseScaleDownDelay(); {
 	}
-	p.EnsurePhaseRecorded()
+	p.RecordPhaseIfEmpty()
 }

@@ -21,10 +21,10 @@ const (
 	SubsetGuardErrorStableCanary SubsetGuard = "errorStableCanary"
 )
 
-// Rules has one field for each controller behaviour that differs between Argo Rollouts releases.
+// ReleaseRules has one field for each controller behaviour that differs between Argo Rollouts releases.
 // Each field's tag names the Rule that locates it upstream. Pass it by value, and change a field to
 // simulate a variant.
-type Rules struct {
+type ReleaseRules struct {
 	// Group names the releases that these rules describe.
 	Group Group
 

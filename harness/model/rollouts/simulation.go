@@ -42,8 +42,8 @@ type ScriptPhase struct {
 // FirstMove returns the move that starts the phase.
 func (l ScriptPhase) FirstMove() RolloutMove { return l.MoveResults[0].Move }
 
-// GroupByTitle splits move results into runs of consecutive results that have the same phase title.
-func GroupByTitle(stops []MoveResult) (out [][]MoveResult) {
+// SplitResultsByPhase splits move results into runs of consecutive results that have the same phase title.
+func SplitResultsByPhase(stops []MoveResult) (out [][]MoveResult) {
 	for from, to := 0, 1; from < len(stops); to++ {
 		if to == len(stops) || stops[to].PhaseTitle != stops[from].PhaseTitle {
 			out, from = append(out, stops[from:to]), to
@@ -56,7 +56,7 @@ func GroupByTitle(stops []MoveResult) (out [][]MoveResult) {
 func (p *Simulation) Phases() []ScriptPhase {
 	var out []ScriptPhase
 	trace, from := p.Trace, 0
-	for _, stops := range GroupByTitle(p.MoveResults) {
+	for _, stops := range SplitResultsByPhase(p.MoveResults) {
 		last := &stops[len(stops)-1]
 		trace.Rows = p.Rows[from:last.TraceLength]
 		out = append(out, ScriptPhase{last.PhaseTitle, stops, trace})

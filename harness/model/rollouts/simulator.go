@@ -16,8 +16,8 @@ const (
 // timestamps have a resolution of one second.
 const CreationGapSeconds = 2
 
-// TitleDeploy is the title of the phase that deploys v1.
-const TitleDeploy = "deploy v1"
+// PhaseTitleDeployV1 is the title of the phase that deploys v1.
+const PhaseTitleDeployV1 = "deploy v1"
 
 // These limits end a simulation that would run forever. settleMax caps the reconciles after one
 // move, and movesMax the moves in one phase.
@@ -49,9 +49,9 @@ func NewSimulator(m *Machine) *Simulator {
 
 // NewDeployedSimulator returns a Simulator with v1 fully deployed. Further pods become ready only
 // through explicit moves.
-func NewDeployedSimulator(rules Rules, spec Spec) *Simulator {
+func NewDeployedSimulator(rules ReleaseRules, spec Spec) *Simulator {
 	p := &Simulator{Machine: NewMachine(rules, spec)}
-	p.StartPhase(TitleDeploy, Deploy(V1))
+	p.StartPhase(PhaseTitleDeployV1, Deploy(V1))
 	p.readyAll(V1)
 	p.Apply(AdvanceClock(CreationGapSeconds))
 	p.EndSetUp()
@@ -84,9 +84,9 @@ func (p *Simulator) StartPhase(title string, moves ...RolloutMove) {
 	}
 }
 
-// EnsurePhaseRecorded makes the current phase appear in the simulation's result even if nothing
+// RecordPhaseIfEmpty makes the current phase appear in the simulation's result even if nothing
 // happened in it, by recording a move that does nothing.
-func (p *Simulator) EnsurePhaseRecorded() {
+func (p *Simulator) RecordPhaseIfEmpty() {
 	if n := len(p.stops); n == 0 || p.stops[n-1].PhaseTitle != p.PhaseTitle {
 		p.Apply(RolloutMove{})
 	}

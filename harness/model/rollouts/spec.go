@@ -104,7 +104,7 @@ func (s CanaryStep) String() string {
 	return "empty"
 }
 
-// ThresholdType is the unit of a Threshold.
+// ThresholdType is the unit of a ReplicaProgressThreshold.
 type ThresholdType string
 
 const (
@@ -114,9 +114,9 @@ const (
 	ThresholdPods ThresholdType = "pods"
 )
 
-// A Threshold is a Rollout's replicaProgressThreshold: how many canary pods must be available for a
+// A ReplicaProgressThreshold is a Rollout's replicaProgressThreshold: how many canary pods must be available for a
 // step to complete.
-type Threshold struct {
+type ReplicaProgressThreshold struct {
 	Type  ThresholdType
 	Value int
 }
@@ -137,7 +137,7 @@ type Spec struct {
 	DynamicStableScale         bool
 	// MaxTrafficWeight defaults to 100 if it is 0. Istio supports only 100.
 	MaxTrafficWeight         int
-	ReplicaProgressThreshold *Threshold
+	ReplicaProgressThreshold *ReplicaProgressThreshold
 	// RoutesOmitted is true if the Rollout lists no routes and its VirtualService has one named
 	// route.
 	RoutesOmitted bool

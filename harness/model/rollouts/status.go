@@ -26,11 +26,11 @@ type Status struct {
 	PreviewSelector string `json:"preview,omitempty"`
 	// ScaleUpPreviewCheckPoint is status.blueGreen.scaleUpPreviewCheckPoint. It is true once the preview is
 	// approved and may scale to its full size.
-	ScaleUpPreviewCheckPoint bool     `json:"checkPoint,omitempty"`
-	Progress                 Progress `json:"progress,omitzero"`
+	ScaleUpPreviewCheckPoint bool                 `json:"checkPoint,omitempty"`
+	Progress                 ProgressingCondition `json:"progress,omitzero"`
 	// Healthy is the value of the Healthy condition.
-	Healthy   bool   `json:"healthy,omitempty"`
-	PodCounts Counts `json:"counts,omitzero"`
+	Healthy   bool            `json:"healthy,omitempty"`
+	PodCounts StatusPodCounts `json:"counts,omitzero"`
 }
 
 // FullyPromoted reports whether the desired ReplicaSet is the stable one.

@@ -85,7 +85,7 @@ func (p *reconciler) promoteReason(v View) string {
 	return ""
 }
 
-func (r Rules) enoughToPromote(v View) bool {
+func (r ReleaseRules) enoughToPromote(v View) bool {
 	if !r.PromotesWithSurplusPods {
 		return v.NewReplicaSet.Available == v.Spec.Replicas
 	}

@@ -54,7 +54,7 @@ type Row struct {
 	DesiredWeight        int
 	Basis                Basis
 	// WeightBlockedBy names the check that kept DesiredWeight from being written: "G" for
-	// Rules.WaitsForStablePods, "I" for Rules.SubsetGuard. With SubsetGuardSkip, "I" blocks only
+	// ReleaseRules.WaitsForStablePods, "I" for ReleaseRules.SubsetGuard. With SubsetGuardSkip, "I" blocks only
 	// the DestinationRule.
 	WeightBlockedBy     string
 	BlockingCheckSource Basis
@@ -65,7 +65,7 @@ type Row struct {
 
 // Trace holds the initial state of a simulated Rollout and its state after each reconcile.
 type Trace struct {
-	Rules      Rules
+	Rules      ReleaseRules
 	Spec       Spec
 	InitialRow Row
 	Rows       []Row
@@ -92,10 +92,10 @@ func (t Trace) WeightSequence() []int {
 	return t.ValueSequence(func(r Row) int { return r.CanaryWeight })
 }
 
-// MaxWeightWithFewPods returns the highest canary weight that version had while fewer than availableBelow
+// MaxWeightBelowAvailablePods returns the highest canary weight that version had while fewer than availableBelow
 // of its pods were available. It also returns the available pods and the size when that weight was
 // first written. All are 0 if that never happened.
-func (t Trace) MaxWeightWithFewPods(version string, availableBelow int) (weight, availableAtFirst, sizeAtFirst int) {
+func (t Trace) MaxWeightBelowAvailablePods(version string, availableBelow int) (weight, availableAtFirst, sizeAtFirst int) {
 	before := t.InitialRow.CanaryWeight
 	for _, r := range t.Rows {
 		written := r.CanaryWeight != before

@@ -39,29 +39,29 @@ const (
 	AntiAffinityRequired  AntiAffinity = "required"
 )
 
-// An Effect is what a change of the controller's version does to a Rollout.
-type Effect string
+// An UpgradeEffect is what a change of the controller's version does to a Rollout.
+type UpgradeEffect string
 
 const (
 	// EffectUntouched means that at most the status is written.
-	EffectUntouched Effect = "untouched"
+	EffectUntouched UpgradeEffect = "untouched"
 	// EffectTemplateRewritten means that the ReplicaSet's template changes, but no pod is created or deleted.
-	EffectTemplateRewritten Effect = "rewritten"
+	EffectTemplateRewritten UpgradeEffect = "rewritten"
 	// EffectStepsRestarted means that the update returns to its first step, with the same ReplicaSets.
-	EffectStepsRestarted Effect = "restarted"
+	EffectStepsRestarted UpgradeEffect = "restarted"
 	// EffectRedeployed means that a new revision gets a new ReplicaSet with the same template.
-	EffectRedeployed Effect = "redeployed"
+	EffectRedeployed UpgradeEffect = "redeployed"
 	// EffectOldReplicaSetReused means that a new revision reuses an older ReplicaSet.
-	EffectOldReplicaSetReused Effect = "reverted"
+	EffectOldReplicaSetReused UpgradeEffect = "reverted"
 	// EffectSpecInvalid means that the new release rejects the spec, so the Rollout is neither updated nor
 	// scaled. EffectSpecValidAgain means that a rejected spec is accepted again.
-	EffectSpecInvalid    Effect = "degraded"
-	EffectSpecValidAgain Effect = "recovered"
+	EffectSpecInvalid    UpgradeEffect = "degraded"
+	EffectSpecValidAgain UpgradeEffect = "recovered"
 )
 
 // UpgradeOutcome describes what a change of the controller's version does to a Rollout, and why.
 type UpgradeOutcome struct {
-	Effect Effect
+	Effect UpgradeEffect
 	// Reason explains the effect in one sentence. It is empty for EffectUntouched.
 	Reason string
 	Basis  []Basis

@@ -8,9 +8,9 @@ import (
 )
 
 // applyUpgrades starts at the first release and switches to each following one.
-func applyUpgrades(m UpgradeTraits, groups ...Group) []Effect {
+func applyUpgrades(m UpgradeTraits, groups ...Group) []UpgradeEffect {
 	life := NewUpgradeHistory(m, groups[0])
-	var out []Effect
+	var out []UpgradeEffect
 	for _, to := range groups[1:] {
 		var c UpgradeOutcome
 		life, c = life.ChangeVersion(to)
@@ -25,50 +25,50 @@ func TestUpgradeEffects(t *testing.T) {
 	for name, c := range map[string]struct {
 		member UpgradeTraits
 		groups []Group
-		want   []Effect
+		want   []UpgradeEffect
 	}{
-		"no ordinary Rollout": {UpgradeTraits{CreatedByUpdate: true}, back, []Effect{EffectUntouched, EffectUntouched}},
+		"no ordinary Rollout": {UpgradeTraits{CreatedByUpdate: true}, back, []UpgradeEffect{EffectUntouched, EffectUntouched}},
 		"no paused one": {UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true, PausedMidUpdate: true},
-			back, []Effect{EffectUntouched, EffectUntouched}},
+			back, []UpgradeEffect{EffectUntouched, EffectUntouched}},
 		"preferred anti-affinity, there and back": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityPreferred},
-			back, []Effect{EffectRedeployed, EffectOldReplicaSetReused}},
+			back, []UpgradeEffect{EffectRedeployed, EffectOldReplicaSetReused}},
 		"preferred anti-affinity, of a downgrade": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityPreferred},
-			[]Group{Group110, Group183}, []Effect{EffectRedeployed}},
+			[]Group{Group110, Group183}, []UpgradeEffect{EffectRedeployed}},
 		"no preferred anti-affinity without a change of the hash": {UpgradeTraits{CreatedByUpdate: true,
 			AntiAffinity: AntiAffinityPreferred},
-			newer, []Effect{EffectUntouched}},
+			newer, []UpgradeEffect{EffectUntouched}},
 		"no preferred anti-affinity before the first update": {UpgradeTraits{AntiAffinity: AntiAffinityPreferred},
-			there, []Effect{EffectUntouched}},
+			there, []UpgradeEffect{EffectUntouched}},
 		"preferred anti-affinity beside one of the template": {UpgradeTraits{CreatedByUpdate: true,
-			AntiAffinity: AntiAffinityPreferred, TemplateHasPodAntiAffinity: true}, there, []Effect{EffectTemplateRewritten}},
+			AntiAffinity: AntiAffinityPreferred, TemplateHasPodAntiAffinity: true}, there, []UpgradeEffect{EffectTemplateRewritten}},
 		"required anti-affinity once": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityRequired},
-			[]Group{Group183, Group19, Group183, Group19}, []Effect{EffectTemplateRewritten, EffectUntouched, EffectUntouched}},
+			[]Group{Group183, Group19, Group183, Group19}, []UpgradeEffect{EffectTemplateRewritten, EffectUntouched, EffectUntouched}},
 		"no required anti-affinity in the middle of an update": {UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
-			PausedMidUpdate: true, AntiAffinity: AntiAffinityRequired}, there, []Effect{EffectUntouched}},
+			PausedMidUpdate: true, AntiAffinity: AntiAffinityRequired}, there, []UpgradeEffect{EffectUntouched}},
 		"an edited template": {UpgradeTraits{CreatedByUpdate: true, ReplicaSetTemplateEdited: true},
-			back, []Effect{EffectRedeployed, EffectOldReplicaSetReused}},
+			back, []UpgradeEffect{EffectRedeployed, EffectOldReplicaSetReused}},
 		"no edited template that is found by its hash": {UpgradeTraits{CreatedByUpdate: true, ReplicaSetTemplateEdited: true},
-			newer, []Effect{EffectUntouched}},
+			newer, []UpgradeEffect{EffectUntouched}},
 		"a twin": {UpgradeTraits{CreatedByUpdate: true, HasDuplicateReplicaSet: true}, back,
-			[]Effect{EffectOldReplicaSetReused, EffectOldReplicaSetReused}},
+			[]UpgradeEffect{EffectOldReplicaSetReused, EffectOldReplicaSetReused}},
 		"no inline analysis that v1.8 has stored whole": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true}, back,
-			[]Effect{EffectUntouched, EffectUntouched}},
+			[]UpgradeEffect{EffectUntouched, EffectUntouched}},
 		"inline analysis whose manifest was applied again": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true},
-			back, []Effect{EffectStepsRestarted, EffectStepsRestarted}},
+			back, []UpgradeEffect{EffectStepsRestarted, EffectStepsRestarted}},
 		"inline analysis of a downgrade": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true},
-			[]Group{Group19, Group183}, []Effect{EffectStepsRestarted}},
+			[]Group{Group19, Group183}, []UpgradeEffect{EffectStepsRestarted}},
 		"no inline analysis outside of an update": {UpgradeTraits{CreatedByUpdate: true,
-			WaitsForManualPromotion: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true}, there, []Effect{EffectUntouched}},
+			WaitsForManualPromotion: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true}, there, []UpgradeEffect{EffectUntouched}},
 		"no inline analysis within versions that write it alike": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true},
-			[]Group{Group17, Group183}, []Effect{EffectUntouched}},
+			[]Group{Group17, Group183}, []UpgradeEffect{EffectUntouched}},
 		"anti-affinity first, of one that is paused in front of analysis": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true,
 			PausedMidUpdate:         true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true, AntiAffinity: AntiAffinityPreferred},
-			there, []Effect{EffectRedeployed}},
+			there, []UpgradeEffect{EffectRedeployed}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -23,7 +23,7 @@ func ruleOf(branch string) Rule { return Rule("branch" + branch) }
 
 // decide chooses the canary weight as reconcileTrafficRouting does. rollout/trafficrouting.go:156
 // (v1.8.2)
-func (r Rules) decide(v View) WeightDecision {
+func (r ReleaseRules) decide(v View) WeightDecision {
 	switch {
 	case v.rollingBackToStable():
 		return r.onAbort(v, "A")
@@ -76,7 +76,7 @@ func (v View) rollingBackToStable() bool {
 
 // onAbort chooses the canary weight after an abort or a rollback to the stable version (upstream's
 // calculateDesiredWeightOnAbortOrStableRollback).
-func (r Rules) onAbort(v View, branch string) WeightDecision {
+func (r ReleaseRules) onAbort(v View, branch string) WeightDecision {
 	d := WeightDecision{Branch: branch}
 	if !v.Spec.DynamicStableScale {
 		return d // the stable ReplicaSet is trusted to be full size
@@ -102,7 +102,7 @@ func (r Rules) onAbort(v View, branch string) WeightDecision {
 // ladderWeight returns the canary weight during an abort with dynamicStableScale. The weight stays
 // until enough stable pods are available for the next lower setWeight step.
 // rollout/trafficrouting.go:360 (v1.9.2)
-func (r Rules) ladderWeight(v View, unserved, served int) int {
+func (r ReleaseRules) ladderWeight(v View, unserved, served int) int {
 	if v.NewReplicaSet == nil {
 		return 0
 	}
@@ -122,7 +122,7 @@ func (r Rules) ladderWeight(v View, unserved, served int) int {
 
 // RequiredStablePods returns how many stable pods must be available before the controller applies a
 // canary weight, rounded down. rollout/trafficrouting.go:138 (v1.8.2)
-func (r Rules) RequiredStablePods(spec Spec, want int) int {
+func (r ReleaseRules) RequiredStablePods(spec Spec, want int) int {
 	if !r.WaitsForStablePods {
 		return 0
 	}
@@ -135,7 +135,7 @@ func (r Rules) RequiredStablePods(spec Spec, want int) int {
 
 // stableReady reports whether enough stable pods are available for the canary weight want. If not,
 // the controller skips routing without an error.
-func (r Rules) stableReady(v View, want int) bool {
+func (r ReleaseRules) stableReady(v View, want int) bool {
 	if !r.WaitsForStablePods {
 		return true
 	}
@@ -161,7 +161,7 @@ type SubsetDecision struct {
 // DecideSubsetUpdate decides whether unavailable pods keep the controller from updating the
 // DestinationRule subsets (the check in the Istio router's UpdateHash).
 // rollout/trafficrouting/istio/istio.go:323 (v1.8.2)
-func (r Rules) DecideSubsetUpdate(v View, sets []ReplicaSet, canary, stable string) SubsetDecision {
+func (r ReleaseRules) DecideSubsetUpdate(v View, sets []ReplicaSet, canary, stable string) SubsetDecision {
 	if v.Spec.Routing != RoutingSubsets || r.SubsetGuard == SubsetGuardNone {
 		return SubsetDecision{WritesDestinationRule: true}
 	}

@@ -78,13 +78,13 @@ var ruleSources = map[Rule]sourceref.Locations{
 
 // Basis returns the source location of rule in the group's release, or the zero value for an
 // unknown rule.
-func (g Group) Basis(rule Rule) Basis {
+func (g ReleaseGroup) Basis(rule Rule) Basis {
 	return ruleSources[rule].ForRelease(g.index(), tags[g.index()])
 }
 
 // Basis returns the source location of rule in the release that r describes.
-func (r Rules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
+func (r ReleaseRules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }
 
 // Release returns the release that the group's line numbers refer to. The group must be one of
 // Groups.
-func (g Group) Release() string { return tags[slices.Index(Groups(), g)] }
+func (g ReleaseGroup) Release() string { return tags[slices.Index(Groups(), g)] }

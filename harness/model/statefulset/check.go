@@ -22,7 +22,7 @@ import (
 // That makes no difference here: a reconcile that misses them tries to create them again, fails and
 // ends.
 type Checker struct {
-	rules      Rules
+	rules      ReleaseRules
 	sets       []Set
 	moments    []snapshot
 	now        snapshot
@@ -37,7 +37,7 @@ type Checker struct {
 type view struct{ set, moment int }
 
 // NewChecker returns a Checker for a StatefulSet that has no pods yet.
-func NewChecker(rules Rules) *Checker {
+func NewChecker(rules ReleaseRules) *Checker {
 	now := snapshot{map[int]Pod{}, map[int]int{}}
 	return &Checker{
 		rules: rules, now: now, moments: []snapshot{now.clone()}, added: map[int][]Event{},
@@ -74,7 +74,7 @@ func (c *Checker) Observe(e Event) error {
 // explain finds the informer cache states from which the controller can have made this pod creation
 // or deletion, and stores them in c.frontier. Keeping the oldest pod snapshot per set version is
 // enough, because it allows every continuation that a newer one allows.
-func (c *Checker) explain(verb Verb, e Event) error {
+func (c *Checker) explain(verb PodVerb, e Event) error {
 	var next []view
 	for set := range c.sets {
 		oldest := c.oldest(set)
@@ -120,7 +120,7 @@ func (c *Checker) reconcile(v view) ReconcileResult {
 
 // issues reports whether the controller, reconciling the cache state v, would make the event's API
 // call, and whether the calls that must precede it have succeeded.
-func (c *Checker) issues(v view, verb Verb, e Event) bool {
+func (c *Checker) issues(v view, verb PodVerb, e Event) bool {
 	actions := c.reconcile(v).Actions
 	for _, a := range actions {
 		if a.Verb != verb || a.Ordinal != e.Ordinal || verb == Create && a.Revision != e.Revision {
@@ -138,7 +138,7 @@ func (c *Checker) issues(v view, verb Verb, e Event) bool {
 
 // done reports whether an API call, made after the given pod snapshot was taken, can have succeeded
 // by now.
-func (c *Checker) done(a Action, then snapshot) bool {
+func (c *Checker) done(a PodAction, then snapshot) bool {
 	since := c.added[a.Ordinal][then.made[a.Ordinal]:]
 	if a.Verb == Create {
 		return slices.ContainsFunc(since, func(e Event) bool { return e.By == "" && e.Revision == a.Revision })

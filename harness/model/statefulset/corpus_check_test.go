@@ -15,7 +15,7 @@ import (
 // state holds the model's state while one test case runs.
 type state struct {
 	c       Case
-	rules   statefulset.Rules
+	rules   statefulset.ReleaseRules
 	world   *statefulset.World
 	trace   statefulset.Trace   // events caused by the last move
 	set     statefulset.Set     // used only by history cases
@@ -23,7 +23,7 @@ type state struct {
 }
 
 // newState returns the initial state of a test case. In a script case, all pods start ready at v1.
-func newState(c Case, rules statefulset.Rules) *state {
+func newState(c Case, rules statefulset.ReleaseRules) *state {
 	s := &state{c: c, rules: rules, set: statefulset.Set{Spec: c.Spec, Template: statefulset.OldRevision}}
 	if c.Kind == "script" {
 		s.world = statefulset.NewWorld(rules, c.Spec, statefulset.OldRevision)

@@ -63,7 +63,7 @@ func TestWrongExpectationsAreFound(t *testing.T) {
 	}
 }
 
-func rulesOf(t *testing.T, c Case) statefulset.Rules {
+func rulesOf(t *testing.T, c Case) statefulset.ReleaseRules {
 	t.Helper()
 	if len(c.VersionGroups) != 1 {
 		t.Fatalf("groups %v", c.VersionGroups)

@@ -14,14 +14,14 @@ import (
 // before it.
 type Case struct {
 	*corpustest.Block[*state]
-	VersionGroups      []statefulset.Group
+	VersionGroups      []statefulset.ReleaseGroup
 	Spec               statefulset.Spec
 	NeverReadyOrdinals []int
 	Pods               map[int]statefulset.Pod
 }
 
 // Check runs the case under rules and returns its failures, each with file and line.
-func (c Case) Check(rules statefulset.Rules) []error {
+func (c Case) Check(rules statefulset.ReleaseRules) []error {
 	s := newState(c, rules)
 	return c.Run(s, string(rules.Group)+": ")
 }
@@ -34,7 +34,7 @@ func Parse(file, text string) ([]Case, error) {
 }
 
 type parser struct {
-	groups  []statefulset.Group
+	groups  []statefulset.ReleaseGroup
 	spec    statefulset.Spec
 	hasSpec bool
 }
@@ -95,7 +95,7 @@ func setSpec(spec *statefulset.Spec, key, value string) (err error) {
 	case "maxUnavailable":
 		spec.MaxUnavailable, err = intorpercent.Parse(value)
 	case "policy":
-		spec.Policy = statefulset.Policy(value)
+		spec.Policy = statefulset.PodManagementPolicy(value)
 		if spec.Policy != statefulset.OrderedReady && spec.Policy != statefulset.Parallel {
 			err = fmt.Errorf("%q is neither OrderedReady nor Parallel", value)
 		}

@@ -17,7 +17,7 @@ type UpdateBounds struct {
 }
 
 // UpdateBoundsFor returns the bounds of an update of all pods at or above the partition.
-func (r Rules) UpdateBoundsFor(spec Spec) UpdateBounds {
+func (r ReleaseRules) UpdateBoundsFor(spec Spec) UpdateBounds {
 	e := UpdateBounds{MinReady: spec.Replicas, CreationsOrdered: true}
 	if spec.OnDelete {
 		return e

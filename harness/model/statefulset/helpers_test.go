@@ -3,7 +3,7 @@ package statefulset
 import "slices"
 
 // CheckHistory verifies a whole history and returns the first violation.
-func CheckHistory(rules Rules, history []Event) error {
+func CheckHistory(rules ReleaseRules, history []Event) error {
 	c := NewChecker(rules)
 	for _, e := range history {
 		if err := c.Observe(e); err != nil {

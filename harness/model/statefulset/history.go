@@ -93,7 +93,7 @@ func (s snapshot) apply(e Event) error {
 
 // call returns the controller's API call that caused an event, if any. A pod that was never
 // scheduled disappears without a PodTerminating event.
-func (s snapshot) call(e Event) (Verb, bool) {
+func (s snapshot) call(e Event) (PodVerb, bool) {
 	terminating := s.pods[e.Ordinal].Terminating
 	switch {
 	case e.By != "":

@@ -15,7 +15,7 @@ import (
 // of one reconcile.
 type lagging struct {
 	t        *rapid.T
-	rules    Rules
+	rules    ReleaseRules
 	set      Set
 	now      snapshot
 	sets     []Set
@@ -24,7 +24,7 @@ type lagging struct {
 	history  []Event
 }
 
-func newLagging(t *rapid.T, rules Rules, spec Spec) *lagging {
+func newLagging(t *rapid.T, rules ReleaseRules, spec Spec) *lagging {
 	l := &lagging{t: t, rules: rules, now: snapshot{map[int]Pod{}, map[int]int{}}}
 	l.moments = []snapshot{l.now.clone()}
 	l.setTo(Set{Spec: spec, Template: OldRevision})
@@ -55,7 +55,7 @@ func (l *lagging) reconcile() {
 	actions := pass.Actions
 	for len(actions) > 0 {
 		batch := actions[0].Batch
-		n := slices.IndexFunc(actions, func(a Action) bool { return a.Batch != batch })
+		n := slices.IndexFunc(actions, func(a PodAction) bool { return a.Batch != batch })
 		if n < 0 {
 			n = len(actions)
 		}
@@ -73,7 +73,7 @@ func (l *lagging) reconcile() {
 	}
 }
 
-func (l *lagging) calls(batch []Action) bool {
+func (l *lagging) calls(batch []PodAction) bool {
 	ok := true
 	for _, a := range batch {
 		if rapid.IntRange(0, 3).Draw(l.t, "between calls") == 0 {
@@ -134,7 +134,7 @@ func genSpec(t *rapid.T) Spec {
 	return Spec{
 		Replicas:       rapid.IntRange(0, 6).Draw(t, "replicas"),
 		Start:          rapid.IntRange(0, 3).Draw(t, "start"),
-		Policy:         rapid.SampledFrom([]Policy{OrderedReady, Parallel}).Draw(t, "policy"),
+		Policy:         rapid.SampledFrom([]PodManagementPolicy{OrderedReady, Parallel}).Draw(t, "policy"),
 		OnDelete:       rapid.IntRange(0, 7).Draw(t, "on delete") == 0,
 		Bare:           rapid.IntRange(0, 5).Draw(t, "bare") == 0,
 		Partition:      rapid.IntRange(0, 7).Draw(t, "partition"),
@@ -142,7 +142,7 @@ func genSpec(t *rapid.T) Spec {
 	}
 }
 
-func genRules(t *rapid.T) Rules {
+func genRules(t *rapid.T) ReleaseRules {
 	return RulesForGroup(rapid.SampledFrom(Groups()).Draw(t, "group"))
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // shuffled runs an update in which pods go and become ready in any order, without lag.
-func shuffled(t *rapid.T, rules Rules, spec Spec) *World {
+func shuffled(t *rapid.T, rules ReleaseRules, spec Spec) *World {
 	w := NewWorld(rules, spec, OldRevision)
 	w.RunUntilStable(never)
 	w.Deploy(NewRevision)
@@ -103,7 +103,7 @@ func TestReconcileSparesPodsBelowPartition(t *testing.T) {
 				}
 			}
 		}
-		once := map[Action]bool{}
+		once := map[PodAction]bool{}
 		for _, a := range rules.Reconcile(v).Actions {
 			if a.Verb == Delete && a.Reason != ReasonScaleDown && a.Ordinal < spec.Start+spec.Partition {
 				t.Fatalf("%s", a)

@@ -6,50 +6,50 @@ import (
 	"slices"
 )
 
-// Verb is the kind of API call that the StatefulSet controller makes on a pod: create or delete.
-type Verb string
+// PodVerb is the kind of API call that the StatefulSet controller makes on a pod: create or delete.
+type PodVerb string
 
 // The API calls that the controller makes on pods.
 const (
-	Create Verb = "create"
-	Delete Verb = "delete"
+	Create PodVerb = "create"
+	Delete PodVerb = "delete"
 )
 
-// Reason explains why the controller takes an Action.
-type Reason string
+// ActionReason explains why the controller takes a PodAction.
+type ActionReason string
 
 const (
 	// ReasonPodMissing creates a pod for an ordinal that has none. stateful_set_control.go:439
-	ReasonPodMissing Reason = "missing"
+	ReasonPodMissing ActionReason = "missing"
 	// ReasonPodFailed deletes a pod that has failed or succeeded, so that it can be recreated.
 	// stateful_set_control.go:429
-	ReasonPodFailed Reason = "failed"
+	ReasonPodFailed ActionReason = "failed"
 	// ReasonScaleDown deletes a pod whose ordinal is outside the desired range.
 	// stateful_set_control.go:537
-	ReasonScaleDown Reason = "scale down"
+	ReasonScaleDown ActionReason = "scale down"
 	// ReasonOutdatedRevision deletes the old-revision pod with the highest ordinal. stateful_set_control.go:752,
 	// :899, :919
-	ReasonOutdatedRevision Reason = "update"
+	ReasonOutdatedRevision ActionReason = "update"
 	// ReasonOutdatedAndUnavailable removes an unavailable pod of an old revision before the healthy ones.
 	// stateful_set_control.go:882
-	ReasonOutdatedAndUnavailable Reason = "update of an unavailable pod"
+	ReasonOutdatedAndUnavailable ActionReason = "update of an unavailable pod"
 )
 
-// Action is one API call of the controller. A delete carries only the pod name, without a UID or
+// PodAction is one API call of the controller. A delete carries only the pod name, without a UID or
 // resourceVersion precondition. stateful_pod_control.go:119
-type Action struct {
-	Verb    Verb
+type PodAction struct {
+	Verb    PodVerb
 	Ordinal int
 	// Revision is the revision of the created pod, or of the deleted pod as the controller saw it.
 	Revision string
-	Reason   Reason
+	Reason   ActionReason
 	// Batch orders the calls of a reconcile. Calls in one batch are concurrent, and a batch starts
 	// after the previous one succeeds. stateful_set_control.go:334
 	Batch int
 }
 
 // String formats the action, such as "create 4 at v2" or "delete 4".
-func (a Action) String() string {
+func (a PodAction) String() string {
 	if a.Verb == Create {
 		return fmt.Sprintf("create %d at %s", a.Ordinal, a.Revision)
 	}
@@ -58,7 +58,7 @@ func (a Action) String() string {
 
 // ReconcileResult holds the actions and the status of one reconcile.
 type ReconcileResult struct {
-	Actions []Action
+	Actions []PodAction
 	// WaitingFor describes what blocks further progress, if anything.
 	WaitingFor string
 	// CurrentRevision and CurrentReplicas are the values of status.currentRevision and
@@ -76,7 +76,7 @@ type slot struct {
 }
 
 type reconciler struct {
-	rules     Rules
+	rules     ReleaseRules
 	set       Set
 	pods      map[int]Pod
 	replicas  []slot // in range, ascending
@@ -88,7 +88,7 @@ type reconciler struct {
 
 // Reconcile creates missing pods, deletes pods out of range and then updates pods. It models
 // updateStatefulSet. stateful_set_control.go:564
-func (r Rules) Reconcile(v View) ReconcileResult {
+func (r ReleaseRules) Reconcile(v View) ReconcileResult {
 	p := &reconciler{rules: r, set: v.Set, pods: v.Pods}
 	p.sort()
 	first, second := p.fill, p.scaleDown
@@ -109,7 +109,7 @@ func (p *reconciler) sort() {
 	for ordinal := spec.Start; ordinal <= spec.end(); ordinal++ {
 		pod, ok := p.pods[ordinal]
 		if !ok {
-			pod = Pod{Revision: p.set.RevisionFor(ordinal)}
+			pod = Pod{Revision: p.set.RevisionForNewPod(ordinal)}
 		}
 		p.replicas = append(p.replicas, slot{ordinal, pod, ok})
 	}
@@ -120,8 +120,8 @@ func (p *reconciler) sort() {
 	}
 }
 
-func (p *reconciler) do(verb Verb, s slot, why Reason, batch int) {
-	p.out.Actions = append(p.out.Actions, Action{verb, s.ordinal, s.pod.Revision, why, batch})
+func (p *reconciler) do(verb PodVerb, s slot, why ActionReason, batch int) {
+	p.out.Actions = append(p.out.Actions, PodAction{verb, s.ordinal, s.pod.Revision, why, batch})
 	p.batch = batch + 1
 }
 

@@ -6,35 +6,35 @@ import (
 	"reckon.dev/reckon/harness/model/k8sversion"
 )
 
-// A Group is a range of releases whose StatefulSet controller behaves the same with
+// A ReleaseGroup is a range of releases whose StatefulSet controller behaves the same with
 // default feature gates.
-type Group string
+type ReleaseGroup string
 
 // The groups of Kubernetes releases with the same StatefulSet controller behaviour, oldest first.
 const (
-	Group129  Group = "1.29-1.33"
-	Group1340 Group = "1.34.0-1.34.1"
-	Group134  Group = "1.34"
-	Group1350 Group = "1.35.0-1.35.3"
-	Group1354 Group = "1.35.4-1.36"
-	Group137  Group = "1.37"
-	Group138  Group = "1.38"
+	Group129  ReleaseGroup = "1.29-1.33"
+	Group1340 ReleaseGroup = "1.34.0-1.34.1"
+	Group134  ReleaseGroup = "1.34"
+	Group1350 ReleaseGroup = "1.35.0-1.35.3"
+	Group1354 ReleaseGroup = "1.35.4-1.36"
+	Group137  ReleaseGroup = "1.37"
+	Group138  ReleaseGroup = "1.38"
 )
 
 // Groups returns all groups of Kubernetes releases with the same StatefulSet controller behaviour,
 // oldest first.
-func Groups() []Group {
-	return []Group{Group129, Group1340, Group134, Group1350, Group1354, Group137, Group138}
+func Groups() []ReleaseGroup {
+	return []ReleaseGroup{Group129, Group1340, Group134, Group1350, Group1354, Group137, Group138}
 }
 
 // groupStarts holds the first Kubernetes release of every release group but the oldest.
 var groupStarts = []string{"v1.34.0", "v1.34.2", "v1.35.0", "v1.35.4", "v1.37.0", "v1.38.0"}
 
-// Rules has one field for each StatefulSet controller behaviour that differs between Kubernetes
+// ReleaseRules has one field for each StatefulSet controller behaviour that differs between Kubernetes
 // releases. Pass it by value, and change a field to simulate a variant.
-type Rules struct {
+type ReleaseRules struct {
 	// Group names the releases that these rules describe.
-	Group Group
+	Group ReleaseGroup
 
 	// WaitsForAvailability makes updates and scale-downs wait until a pod is available, not just
 	// ready. Updates of OrderedReady sets always did. stateful_set_control.go:748 (v1.34.2), :696
@@ -80,9 +80,9 @@ type Rules struct {
 
 // RulesForGroup returns the controller rules of a release group, or the newest rules if the group
 // is unknown.
-func RulesForGroup(group Group) Rules {
-	since := func(first Group) bool { return group.index() >= first.index() }
-	return Rules{
+func RulesForGroup(group ReleaseGroup) ReleaseRules {
+	since := func(first ReleaseGroup) bool { return group.index() >= first.index() }
+	return ReleaseRules{
 		Group:                         Groups()[group.index()],
 		WaitsForAvailability:          since(Group1340),
 		OmitsNullCreationTimestamp:    since(Group1340),
@@ -96,7 +96,7 @@ func RulesForGroup(group Group) Rules {
 }
 
 // index returns the group's position in Groups. An unknown group counts as the newest.
-func (g Group) index() int {
+func (g ReleaseGroup) index() int {
 	if i := slices.Index(Groups(), g); i >= 0 {
 		return i
 	}
@@ -105,7 +105,7 @@ func (g Group) index() int {
 
 // RulesFor returns the rules of a release such as "v1.37.2". For an unreviewed release or a
 // non-release, it returns the nearest group and known is false.
-func RulesFor(version string) (rules Rules, known bool) {
+func RulesFor(version string) (rules ReleaseRules, known bool) {
 	group, known := k8sversion.FindReleaseGroup(version, groupStarts...)
 	return RulesForGroup(Groups()[group]), known
 }
@@ -113,6 +113,6 @@ func RulesFor(version string) (rules Rules, known bool) {
 // RestartsPodsAfterUpgrade reports whether upgrading to a controller with these rules restarts the pods of an
 // unchanged StatefulSet (kubernetes#134773). written holds the rules of the controller that stored
 // its revision.
-func (r Rules) RestartsPodsAfterUpgrade(written Rules) bool {
+func (r ReleaseRules) RestartsPodsAfterUpgrade(written ReleaseRules) bool {
 	return !r.ComparesTemplatesSemantically && r.OmitsNullCreationTimestamp != written.OmitsNullCreationTimestamp
 }

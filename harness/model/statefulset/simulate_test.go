@@ -70,7 +70,7 @@ func UnreadyPod(ordinal int) UserMove {
 }
 
 // Simulate runs the script. It returns an error if a move cannot be applied.
-func Simulate(rules Rules, d UpdateScript) (Trace, error) {
+func Simulate(rules ReleaseRules, d UpdateScript) (Trace, error) {
 	w := NewWorld(rules, d.Spec, OldRevision)
 	w.RunUntilStable(never)
 	w.ResetTrace()

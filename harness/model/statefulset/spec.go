@@ -6,23 +6,23 @@ import (
 	"reckon.dev/reckon/harness/model/intorpercent"
 )
 
-// Policy is spec.podManagementPolicy.
-type Policy string
+// PodManagementPolicy is spec.podManagementPolicy.
+type PodManagementPolicy string
 
 const (
 	// OrderedReady creates one pod at a time and waits until it is ready. It is the default.
-	OrderedReady Policy = "OrderedReady"
+	OrderedReady PodManagementPolicy = "OrderedReady"
 	// Parallel creates and deletes pods concurrently. Updates also do not wait for lower ordinals
 	// to be available.
-	Parallel Policy = "Parallel"
+	Parallel PodManagementPolicy = "Parallel"
 )
 
 // A Spec holds the fields of a StatefulSet's spec that determine which pods exist.
 type Spec struct {
 	Replicas int
 	// Start is spec.ordinals.start, the first ordinal.
-	Start  int    `json:",omitempty"`
-	Policy Policy `json:",omitempty"`
+	Start  int                 `json:",omitempty"`
+	Policy PodManagementPolicy `json:",omitempty"`
 	// OnDelete is true if updateStrategy.type is OnDelete, so that the controller deletes no pods
 	// for an update.
 	OnDelete bool `json:",omitempty"`
@@ -53,7 +53,7 @@ func (s Spec) partition() int {
 
 // MaxUnavailableOf returns how many pods an update may make unavailable. A percentage rounds down,
 // to at least 1. Without the feature gate the result is 1. stateful_set_utils.go:700
-func (r Rules) MaxUnavailableOf(s Spec) int {
+func (r ReleaseRules) MaxUnavailableOf(s Spec) int {
 	if !r.MaxUnavailableGateEnabled || s.Bare {
 		return 1
 	}
@@ -61,7 +61,7 @@ func (r Rules) MaxUnavailableOf(s Spec) int {
 }
 
 // budgetStart returns the index of the first pod that maxUnavailable applies to.
-func (r Rules) budgetStart(s Spec) int {
+func (r ReleaseRules) budgetStart(s Spec) int {
 	if r.MaxUnavailableFromPartition {
 		return min(s.partition(), s.Replicas)
 	}
@@ -85,10 +85,10 @@ type Set struct {
 // current returns the revision that pods below the partition run. stateful_set_control.go:327
 func (s Set) current() string { return cmp.Or(s.Current, s.Template) }
 
-// RevisionFor returns the revision at which the controller creates a missing pod. Below the
+// RevisionForNewPod returns the revision at which the controller creates a missing pod. Below the
 // partition, that is the current revision, whatever the pod ran before. Otherwise it is the
 // template's revision. An OnDelete StatefulSet has no partition. stateful_set_utils.go:535
-func (s Set) RevisionFor(ordinal int) string {
+func (s Set) RevisionForNewPod(ordinal int) string {
 	index := ordinal - s.Spec.Start
 	switch {
 	case s.Spec.OnDelete:
@@ -117,7 +117,7 @@ type Pod struct {
 func (p Pod) unavailable() bool { return !p.Available || p.Terminating }
 
 // blocksProgress reports whether an update or scale-down waits for the pod.
-func (r Rules) blocksProgress(p Pod) bool {
+func (r ReleaseRules) blocksProgress(p Pod) bool {
 	if r.WaitsForAvailability {
 		return p.unavailable()
 	}

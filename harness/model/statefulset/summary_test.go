@@ -68,7 +68,7 @@ func (p *Phase) observe(e Event, now snapshot, down map[int]bool) {
 // Violations lists the rolling update guarantees that the phase breaks: deletion from the highest
 // ordinal down, no deletion below the partition, and at most maxUnavailable pods down. Order and
 // count are checked only if the phase is undisturbed; use a Checker otherwise.
-func (p Phase) Violations(rules Rules) []string {
+func (p Phase) Violations(rules ReleaseRules) []string {
 	var out []string
 	own := p.DeletedOrdinals
 	if len(own) > 0 {

@@ -12,13 +12,13 @@ import (
 type Row struct {
 	Event Event
 	// Reason is the controller's reason, if the controller caused the event.
-	Reason Reason
+	Reason ActionReason
 	Pods   map[int]Pod
 }
 
 // A Trace holds the initial pods of a simulated StatefulSet and the events that followed.
 type Trace struct {
-	Rules      Rules
+	Rules      ReleaseRules
 	InitialRow Row
 	Rows       []Row
 	// WaitingFor describes what blocks the controller at the end, if anything.

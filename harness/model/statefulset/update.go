@@ -48,7 +48,7 @@ func (p *reconciler) updateOne() {
 
 // updateDown deletes at most n matching pods for the update, from the highest ordinal down.
 // stateful_set_control.go:882, :899, :919
-func (p *reconciler) updateDown(why Reason, n int, match func(slot) bool) {
+func (p *reconciler) updateDown(why ActionReason, n int, match func(slot) bool) {
 	for i := len(p.replicas) - 1; i >= p.set.Spec.partition() && n > 0; i-- {
 		if s := p.replicas[i]; match(s) {
 			p.delete(s, why)
@@ -60,7 +60,7 @@ func (p *reconciler) updateDown(why Reason, n int, match func(slot) bool) {
 // old reports whether the update still has to delete the pod.
 func (p *reconciler) old(s slot) bool { return s.pod.Revision != p.set.Template && !s.pod.Terminating }
 
-func (p *reconciler) delete(s slot, why Reason) {
+func (p *reconciler) delete(s slot, why ActionReason) {
 	p.do(Delete, s, why, p.batch)
 	p.updated++
 }

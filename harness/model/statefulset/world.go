@@ -9,8 +9,8 @@ import (
 // World simulates a StatefulSet, its pods and a controller without cache lag. Pods change state
 // only through ApplyPodEvent or RunUntilStable.
 type World struct {
-	rules   Rules
-	written Rules // rules of the controller that stored the template's revision
+	rules   ReleaseRules
+	written ReleaseRules // rules of the controller that stored the template's revision
 	set     Set
 	now     snapshot
 	order   []int // pod ordinals, oldest pod first
@@ -20,7 +20,7 @@ type World struct {
 
 // NewWorld returns a simulated StatefulSet that has no pods yet. template is the revision of its
 // pod template.
-func NewWorld(rules Rules, spec Spec, template string) *World {
+func NewWorld(rules ReleaseRules, spec Spec, template string) *World {
 	w := &World{rules: rules, written: rules, now: snapshot{map[int]Pod{}, map[int]int{}}}
 	w.setTo(Set{Spec: spec, Template: template})
 	return w
@@ -48,9 +48,9 @@ func (w *World) Trace() Trace {
 
 func (w *World) view() View { return View{Set: w.set, Pods: w.now.pods} }
 
-func (w *World) row(e Event, why Reason) Row { return Row{Event: e, Reason: why, Pods: w.Pods()} }
+func (w *World) row(e Event, why ActionReason) Row { return Row{Event: e, Reason: why, Pods: w.Pods()} }
 
-func (w *World) applyEvent(e Event, why Reason) error {
+func (w *World) applyEvent(e Event, why ActionReason) error {
 	if err := w.now.apply(e); err != nil {
 		return fmt.Errorf("%s: %w", e, err)
 	}
@@ -92,7 +92,7 @@ func (w *World) Deploy(revision string) {
 
 // UpgradeController replaces the controller with one that has the given rules. That can create a new revision
 // for the same template.
-func (w *World) UpgradeController(rules Rules) {
+func (w *World) UpgradeController(rules ReleaseRules) {
 	w.rules = rules
 	if rules.RestartsPodsAfterUpgrade(w.written) {
 		w.Deploy(w.set.Template + "'")

@@ -123,7 +123,7 @@ func TestSlowControllerPasses(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=3", "minPodsPerReplicaSet=2", "ramp=300ms")
-	r.Disturbances = []engine.Disturbance{{Name: "hesitate", TriggerStep: rollouts.TitleRollback,
+	r.Disturbances = []engine.Disturbance{{Name: "hesitate", TriggerStep: rollouts.PhaseTitleRollBackToV1,
 		Inject: func(ctx context.Context, c cluster.Cluster) error {
 			if err := awaitSize(ctx, c, 2); err != nil {
 				return err

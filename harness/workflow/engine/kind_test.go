@@ -148,7 +148,7 @@ func sameClaim(a, b judge.ClaimResult) bool {
 // means all namespaces.
 func (r *kindRig) disturb(name, namespace, selector string) {
 	r.Disturbances = []engine.Disturbance{{
-		Name: name, TriggerStep: rollouts.TitleRollback, SafeOnSharedCluster: true,
+		Name: name, TriggerStep: rollouts.PhaseTitleRollBackToV1, SafeOnSharedCluster: true,
 		Inject: func(ctx context.Context, c cluster.Cluster) error { return deletePods(ctx, c, namespace, selector) },
 	}}
 }
@@ -205,7 +205,7 @@ func interrupted(t *testing.T, r *kindRig) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	why := errors.New("ctrl-c")
 	r.OnProgress = func(p engine.Progress) {
-		if p.Text == rollouts.TitleUpgrade {
+		if p.Text == rollouts.PhaseTitleUpgradeToV2 {
 			time.AfterFunc(time.Second, func() { cancel(why) })
 		}
 	}

@@ -136,8 +136,8 @@ func wantFacts(t *testing.T, all []recording.Record) {
 			t.Errorf("no fact %q among %v", want, seen)
 		}
 	}
-	for _, step := range []string{rollouts.TitleDeploy, rollouts.TitleUpgrade, rollouts.TitleWaitForOldScaleDown,
-		rollouts.TitleRollback, rollouts.TitlePodsBecomeReady, rollouts.TitleSettle, runner.StepQuietPeriod} {
+	for _, step := range []string{rollouts.PhaseTitleDeployV1, rollouts.PhaseTitleUpgradeToV2, rollouts.PhaseTitleWaitForV1ScaleDown,
+		rollouts.PhaseTitleRollBackToV1, rollouts.PhaseTitlePodsBecomeReady, rollouts.PhaseTitleWaitForScaleDownDelays, runner.StepQuietPeriod} {
 		if seen["begin "+step] != 1 || seen["end "+step] != 1 {
 			t.Errorf("step %q: begun %d times, ended %d times", step, seen["begin "+step], seen["end "+step])
 		}
@@ -164,7 +164,7 @@ func wantHeader(t *testing.T, h recording.Header) {
 
 // checkTampered judges copies of a passing recording with records added or removed.
 func checkTampered(t *testing.T, out *engine.RunResult, h recording.Header, all []recording.Record, end int64) {
-	ramp := windowOf(t, out.Run.SeriesSet, rollouts.TitlePodsBecomeReady)
+	ramp := windowOf(t, out.Run.SeriesSet, rollouts.PhaseTitlePodsBecomeReady)
 	gap := func(resource string, lossless bool) recording.Record {
 		return recording.Record{ReceivedNS: int64(ramp.To), Gap: &recording.Gap{
 			Resource: resource, FromNS: int64(ramp.From), ToNS: int64(ramp.To), Lossless: lossless, Reason: "cut by a test"}}
@@ -310,10 +310,10 @@ func TestComponentCrashMakesRunInvalid(t *testing.T) {
 		reasons             []string
 		tier                tier.Tier
 	}{
-		{"the controller during the ramp", "argo-rollouts", rollouts.TitlePodsBecomeReady,
+		{"the controller during the ramp", "argo-rollouts", rollouts.PhaseTitlePodsBecomeReady,
 			[]string{"argo-rollouts", "signal: killed", "its log logs/argo-rollouts.log ends", `"level":"info"`}, tier.Wide},
-		{"etcd during the first deployment", "etcd", rollouts.TitleDeploy, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
-		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.TitleUpgrade,
+		{"etcd during the first deployment", "etcd", rollouts.PhaseTitleDeployV1, []string{"cluster", "etcd", "signal: killed"}, tier.Long},
+		{"kube-controller-manager during the upgrade", "kube-controller-manager", rollouts.PhaseTitleUpgradeToV2,
 			[]string{"cluster", "kube-controller-manager", "signal: killed"}, tier.Wide},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -344,7 +344,7 @@ func TestRunWithAPIServerRestart(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	r := newRig(t, "replicas=4", "ramp=700ms")
-	restart := engine.Disturbance{Name: "restart the API server", TriggerStep: rollouts.TitlePodsBecomeReady,
+	restart := engine.Disturbance{Name: "restart the API server", TriggerStep: rollouts.PhaseTitlePodsBecomeReady,
 		Inject: func(ctx context.Context, c cluster.Cluster) error {
 			return c.(cluster.ComponentRestarter).RestartComponent(ctx, cluster.APIServer)
 		}}
@@ -390,7 +390,7 @@ func TestRunThatIsAborted(t *testing.T) {
 	tier.Long.SkipUnlessEnabled(t)
 	t.Parallel()
 	stopped := errors.New("stopped by a test")
-	for _, at := range []string{"starting a cluster", "starting Argo Rollouts", rollouts.TitleDeploy} {
+	for _, at := range []string{"starting a cluster", "starting Argo Rollouts", rollouts.PhaseTitleDeployV1} {
 		t.Run("at "+at, func(t *testing.T) {
 			t.Parallel()
 			r := newRig(t)

@@ -100,7 +100,7 @@ func findInRollout(ctx context.Context, s *Search) Result {
 	return out
 }
 
-func rulesOf(version string) rollouts.Rules {
+func rulesOf(version string) rollouts.ReleaseRules {
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(version))
 	return rules
 }

@@ -98,7 +98,7 @@ func (p *AutoscaledParams) Check(on runner.Environment) error {
 		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d",
 			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
-	if n := p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas).CurrentReplicas; n != p.Replicas {
+	if n := p.initialHPA().SyncWithExternalMetric(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas).CurrentReplicas; n != p.Replicas {
 		return scenario.NewFieldError("load",
 			"at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests",
 			p.InitialLoadPercent, n, p.Replicas)

@@ -18,7 +18,7 @@ var newestHPARules, _ = hpa.RulesFor("newest")
 
 // initialHPA returns the HPA model before its first sync.
 func (p *AutoscaledParams) initialHPA() hpa.Autoscaler {
-	return newestHPARules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
+	return newestHPARules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.PodMetricUsage{}, p.Replicas)
 }
 
 // hpaTimeline is a Timeline with a simulated HPA. The HPA syncs whenever the Rollout is idle, and
@@ -29,9 +29,9 @@ type hpaTimeline struct {
 	load       hpa.ExternalMetric
 }
 
-func (p *AutoscaledParams) simulate(rules rollouts.Rules) *hpaTimeline {
+func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c := &hpaTimeline{Timeline: NewTimeline(rules, p.ModelSpec(-1)),
-		autoscaler: p.initialHPA().SyncExternal(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas),
+		autoscaler: p.initialHPA().SyncWithExternalMetric(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas),
 		load:       autoscaling.ExternalLoad(p.InitialLoadPercent)}
 	c.applyAndSync(PhaseUpdate, rollouts.Deploy(runner.V2))
 	if p.LoadChangePoint != LoadWhileScaling {
@@ -85,7 +85,7 @@ func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 	before := len(c.Result().Rows)
 	c.RampUp(name, version, maxReady)
 	for _, r := range c.Result().Rows[before:] {
-		n := c.autoscaler.SyncExternal(c.load, r.TotalDesiredPods()).CurrentReplicas
+		n := c.autoscaler.SyncWithExternalMetric(c.load, r.TotalDesiredPods()).CurrentReplicas
 		c.RejectIf(n != c.autoscaler.CurrentReplicas, "steps",
 			"while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks",
 			name, r.TotalDesiredPods(), n, c.autoscaler.CurrentReplicas)
@@ -97,7 +97,7 @@ func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 func (c *hpaTimeline) syncHPA() {
 	for {
 		before := c.autoscaler.CurrentReplicas
-		c.autoscaler = c.autoscaler.SyncExternal(c.load, c.Result().FinalRow().TotalDesiredPods())
+		c.autoscaler = c.autoscaler.SyncWithExternalMetric(c.load, c.Result().FinalRow().TotalDesiredPods())
 		if c.autoscaler.CurrentReplicas == before {
 			return
 		}
@@ -108,7 +108,7 @@ func (c *hpaTimeline) syncHPA() {
 // changeLoad sets a new load and applies the HPA's reaction.
 func (c *hpaTimeline) changeLoad(load hpa.ExternalMetric) {
 	c.load = load
-	c.autoscaler = c.autoscaler.SyncExternal(load, c.Result().FinalRow().TotalDesiredPods())
+	c.autoscaler = c.autoscaler.SyncWithExternalMetric(load, c.Result().FinalRow().TotalDesiredPods())
 	c.scale(stepLoad)
 	c.syncHPA()
 }

@@ -53,7 +53,7 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec := p.ModelSpec(progressAbortDelay)
 	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.ProgressDeadlineSeconds, p.ProgressDeadlineAbort
 	if p.ThresholdUnit != ThresholdNone {
-		spec.ReplicaProgressThreshold = &rollouts.Threshold{Type: rollouts.ThresholdType(p.ThresholdUnit), Value: p.ThresholdValue}
+		spec.ReplicaProgressThreshold = &rollouts.ReplicaProgressThreshold{Type: rollouts.ThresholdType(p.ThresholdUnit), Value: p.ThresholdValue}
 	}
 	c := NewTimeline(on.Rules, spec)
 	c.RejectIf(p.ThresholdUnit == ThresholdPercent && p.ThresholdValue > 100, "enough", "%d %% is more than all pods", p.ThresholdValue)

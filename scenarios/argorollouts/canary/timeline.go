@@ -21,7 +21,7 @@ type Timeline struct {
 }
 
 // NewTimeline returns a timeline in which v1 is deployed and ready.
-func NewTimeline(rules rollouts.Rules, spec rollouts.Spec) *Timeline {
+func NewTimeline(rules rollouts.ReleaseRules, spec rollouts.Spec) *Timeline {
 	return &Timeline{Simulator: rollouts.NewDeployedSimulator(rules, spec)}
 }
 
@@ -29,7 +29,7 @@ func NewTimeline(rules rollouts.Rules, spec rollouts.Spec) *Timeline {
 // the scale-down of the old ReplicaSet.
 func (c *Timeline) AddPhase(title string, moves ...rollouts.RolloutMove) {
 	c.StartPhase(title, moves...)
-	for c.EnsurePhaseRecorded(); c.Machine.Status().FullyPromoted() && c.ElapseScaleDownDelay(); {
+	for c.RecordPhaseIfEmpty(); c.Machine.Status().FullyPromoted() && c.ElapseScaleDownDelay(); {
 	}
 }
 

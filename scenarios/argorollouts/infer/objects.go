@@ -158,7 +158,7 @@ func (o snapshot) status(s modelClock, version func(string) string) rollouts.Sta
 		Paused:          len(in.PauseConditions) > 0, ActiveSelector: version(in.BlueGreen.ActiveSelector),
 		PreviewSelector:          version(in.BlueGreen.PreviewSelector),
 		ScaleUpPreviewCheckPoint: in.BlueGreen.ScaleUpPreviewCheckPoint,
-		PodCounts:                rollouts.Counts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
+		PodCounts:                rollouts.StatusPodCounts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
 	}
 	if in.CurrentStepIndex != nil {
 		out.CurrentStepIndex = int(*in.CurrentStepIndex)
@@ -176,7 +176,7 @@ func (o snapshot) status(s modelClock, version func(string) string) rollouts.Sta
 	for _, c := range in.Conditions {
 		switch c.Type {
 		case v1alpha1.RolloutProgressing:
-			out.Progress = rollouts.Progress{Reason: c.Reason, DeadlineStartSeconds: s.at(c.LastUpdateTime.Time)}
+			out.Progress = rollouts.ProgressingCondition{Reason: c.Reason, DeadlineStartSeconds: s.at(c.LastUpdateTime.Time)}
 		case v1alpha1.RolloutHealthy:
 			out.Healthy = string(c.Status) == string(metav1.ConditionTrue)
 		}

@@ -104,7 +104,7 @@ type scriptBuilder struct {
 	*rollout.Params
 	// now holds the parameters with the Rollout's current steps and replicas.
 	now   rollout.Params
-	rules rollouts.Rules
+	rules rollouts.ReleaseRules
 	names versionNames
 	base  time.Time
 }

@@ -15,7 +15,7 @@ type RolloutState struct {
 	// moves.
 	Params *rollout.Params
 	// Rules holds the model rules of the controller's release.
-	Rules rollouts.Rules
+	Rules rollouts.ReleaseRules
 	// ResourceVersion is the Rollout's resourceVersion.
 	ResourceVersion uint64
 	// SpecObserved reports whether the controller has observed the current spec.

@@ -84,7 +84,7 @@ func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 	if check.AtFirstMax == nil {
 		return out
 	}
-	_, _, size := p.MaxWeightWithFewPods(runner.V1, replicas)
+	_, _, size := p.MaxWeightBelowAvailablePods(runner.V1, replicas)
 	check.AtFirstMax = &judge.ValueAtFirstMax{SeriesName: runner.SizeSeries(runner.V1), ExpectedValue: float64(size), Unit: "wanted"}
 	return append(out, p.NewClaim("exposure-size", "the size of the canary ReplicaSet when that weight was first reached", check, rules...))
 }

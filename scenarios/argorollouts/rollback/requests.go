@@ -143,7 +143,7 @@ func whileV2Remains() []judge.Cond {
 // measures returns the request statistics to report before, during and after the rollback.
 func (k requestPredictor) measures() []judge.Measure {
 	aim := k.v1Requests()
-	during := series.Window{FirstStep: rollouts.TitleRollback, LastStep: rollouts.TitleSettle}
+	during := series.Window{FirstStep: rollouts.PhaseTitleRollBackToV1, LastStep: rollouts.PhaseTitleWaitForScaleDownDelays}
 	return []judge.Measure{{
 		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, BusiestPodCount: 3,
 		Periods: []judge.Period{

@@ -37,7 +37,7 @@ func deliveredWeightRecords(tp *enginetest.Recording, target string) []int {
 // later.
 func rampIntervals(tp *enginetest.Recording) (before, after []int) {
 	at := tp.Records[deliveredWeightRecords(tp, "drill-canary")[0]].Sample.AtNS
-	for _, i := range tp.TrafficIndexesDuringStep(rollouts.TitlePodsBecomeReady, tp.TrafficRecordIndexes(driver.GRPCClient)) {
+	for _, i := range tp.TrafficIndexesDuringStep(rollouts.PhaseTitlePodsBecomeReady, tp.TrafficRecordIndexes(driver.GRPCClient)) {
 		switch tr := tp.Records[i].Traffic; {
 		case tr.ToNS < at:
 			before = append(before, i)

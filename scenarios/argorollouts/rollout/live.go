@@ -213,7 +213,7 @@ func (p *Params) EmptyPlan() *runner.RolloutPlan {
 
 // IsSettled reports whether the controller would leave the given state unchanged until a user acts.
 // It also returns the weight that the canary has reached in that state.
-func (p *Params) IsSettled(rules rollouts.Rules, found rollouts.World) (rest bool, weight int) {
+func (p *Params) IsSettled(rules rollouts.ReleaseRules, found rollouts.World) (rest bool, weight int) {
 	simulator := rollouts.NewSimulator(rollouts.NewMachineFromState(rules, p.ModelSpec(), found))
 	c := &Simulation{simulator: simulator}
 	before := simulator.Machine.World()
@@ -225,7 +225,7 @@ func (p *Params) IsSettled(rules rollouts.Rules, found rollouts.World) (rest boo
 
 // SizesAreSettled reports whether the controller would leave the ReplicaSet sizes of the given
 // state unchanged.
-func (p *Params) SizesAreSettled(rules rollouts.Rules, found rollouts.World) bool {
+func (p *Params) SizesAreSettled(rules rollouts.ReleaseRules, found rollouts.World) bool {
 	m := rollouts.NewMachineFromState(rules, p.ModelSpec(), found)
 	m.ReconcileUntilStable(maxModelMoves)
 	return slices.EqualFunc(found.ReplicaSets, m.ReplicaSets(),
@@ -234,7 +234,7 @@ func (p *Params) SizesAreSettled(rules rollouts.Rules, found rollouts.World) boo
 
 // ReactsIdentically reports whether the controller reaches the same state from a and b, which
 // differ in pod availability.
-func (p *Params) ReactsIdentically(rules rollouts.Rules, a, b rollouts.World) bool {
+func (p *Params) ReactsIdentically(rules rollouts.ReleaseRules, a, b rollouts.World) bool {
 	after := func(w rollouts.World) rollouts.World {
 		m := rollouts.NewMachineFromState(rules, p.ModelSpec(), w)
 		m.ReconcileUntilStable(maxModelMoves)
@@ -252,7 +252,7 @@ func (p *Params) ReactsIdentically(rules rollouts.Rules, a, b rollouts.World) bo
 func equalIgnoringStatus(a, b rollouts.World) bool {
 	for _, w := range []*rollouts.World{&a, &b} {
 		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.PodCounts, w.CanaryService, w.StableService = "",
-			rollouts.Progress{}, false, rollouts.Counts{}, rollouts.Service{}, rollouts.Service{}
+			rollouts.ProgressingCondition{}, false, rollouts.StatusPodCounts{}, rollouts.Service{}, rollouts.Service{}
 		for i := range w.ReplicaSets {
 			w.ReplicaSets[i].DesiredReplicasAnnotation = nil
 		}

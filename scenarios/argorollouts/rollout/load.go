@@ -60,7 +60,7 @@ func (c *Simulation) simulateLoad(percent int) {
 		return
 	}
 	rules, _ := hpa.RulesFor("newest")
-	usage := hpa.Usage{PerPod: int64(total), Target: int64(100 * pods)} // the exact mean, without rounding
+	usage := hpa.PodMetricUsage{PerPod: int64(total), Target: int64(100 * pods)} // the exact mean, without rounding
 	l.mean, l.desired = total/pods,
 		rules.NewAutoscaler(hpa.ReplicaBounds{Min: 1, Max: maxReplicas}, usage,
 			l.replicas).Sync(hpa.PodCounts{WithMetrics: pods}).CurrentReplicas

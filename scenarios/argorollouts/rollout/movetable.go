@@ -165,17 +165,17 @@ var moveTable = []*moveDefinition{
 		},
 	},
 	{
-		name: "pause", action: rollouts.ActPause, execute: patchPaused(true),
+		name: "pause", action: rollouts.MovePause, execute: patchPaused(true),
 		help: "sets `spec.paused`, as `kubectl argo rollouts pause` does. Only for a canary that is healthy or at an indefinite " +
 			"pause step, with all pods ready. Only `scale` and `wait` may follow before `resume`",
 		simulate: func(c *Simulation, _ ScriptMove) {
-			err := c.Machine().CheckPause()
+			err := c.Machine().ValidatePauseIsModelled()
 			c.rejectIf(err != nil, "%v", err)
 			c.note("while spec.paused is set, the controller resizes no ReplicaSet, even if spec.replicas changes")
 		},
 	},
 	{
-		name: "resume", whilePaused: true, action: rollouts.ActResume, execute: patchPaused(false),
+		name: "resume", whilePaused: true, action: rollouts.MoveResume, execute: patchPaused(false),
 		help: "clears `spec.paused`. Unlike `promote`, it does not end a pause step",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().IsSpecPaused() {

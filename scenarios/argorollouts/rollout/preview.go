@@ -27,7 +27,7 @@ func (p *Params) WithReplicas(replicas int) *Params {
 	for i := range found.InitialState.ReplicaSets {
 		if rs := &found.InitialState.ReplicaSets[i]; rs.SpecReplicas == p.Replicas && p.Replicas > 0 {
 			rs.SpecReplicas, rs.StatusReplicas, rs.Available, rs.DesiredReplicasAnnotation = replicas, replicas, replicas, &replicas
-			found.InitialState.Status.PodCounts = rollouts.Counts{Replicas: replicas, Updated: replicas, Available: replicas}
+			found.InitialState.Status.PodCounts = rollouts.StatusPodCounts{Replicas: replicas, Updated: replicas, Available: replicas}
 		}
 	}
 	out.LiveRollout = &found
@@ -47,7 +47,7 @@ func (p *Params) PredictGuards(version string, limits map[string]float64) ([]jud
 }
 
 // InitialGuardValues returns the guards with their values in the initial state.
-func (p *Params) InitialGuardValues(rules rollouts.Rules, limits map[string]float64) []judge.Guard {
+func (p *Params) InitialGuardValues(rules rollouts.ReleaseRules, limits map[string]float64) []judge.Guard {
 	return p.planOf(p.WithScript(nil).simulate(rules, podTiming{})).PredictGuards(limits)
 }
 

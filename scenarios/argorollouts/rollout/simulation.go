@@ -65,7 +65,7 @@ type podTiming struct {
 const maxWaitSeconds = 60
 
 // NewSimulation returns a simulation in which v1 is deployed and ready.
-func NewSimulation(rules rollouts.Rules, spec rollouts.Spec) *Simulation {
+func NewSimulation(rules rollouts.ReleaseRules, spec rollouts.Spec) *Simulation {
 	return resumeSimulation(runner.DeployInitialVersion(rollouts.NewMachine(rules, spec)), runner.V1)
 }
 
@@ -77,7 +77,7 @@ func resumeSimulation(simulator *rollouts.Simulator, versions ...string) *Simula
 }
 
 // simulate runs the whole script on the model.
-func (p *Params) simulate(rules rollouts.Rules, pace podTiming) (c *Simulation) {
+func (p *Params) simulate(rules rollouts.ReleaseRules, pace podTiming) (c *Simulation) {
 	if p.LiveRollout == nil {
 		c = NewSimulation(rules, p.ModelSpec())
 	} else {

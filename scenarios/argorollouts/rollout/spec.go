@@ -57,7 +57,7 @@ func (p *Params) addManifestFields(out *rollouts.Spec, spec v1alpha1.RolloutSpec
 		if t.Type == v1alpha1.ProgressTypePercentage {
 			kind = rollouts.ThresholdPercent
 		}
-		out.ReplicaProgressThreshold = &rollouts.Threshold{Type: kind, Value: int(t.Value)}
+		out.ReplicaProgressThreshold = &rollouts.ReplicaProgressThreshold{Type: kind, Value: int(t.Value)}
 	}
 	if t := c.TrafficRouting; t != nil && t.Istio != nil {
 		out.HasSecondVirtualService = len(t.Istio.VirtualServices) > 1

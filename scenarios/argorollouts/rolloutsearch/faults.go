@@ -138,7 +138,7 @@ func (r *SearchTarget) Reproduces(f *Fault) bool {
 // findAffectedReleases fills in which release groups have the fault, and which source changes
 // explain the difference.
 func (r *SearchTarget) findAffectedReleases(f *Fault) {
-	has := func(rules rollouts.Rules) bool {
+	has := func(rules rollouts.ReleaseRules) bool {
 		other := *r
 		other.Rules = rules
 		return other.Reproduces(f)
@@ -156,8 +156,8 @@ func (r *SearchTarget) findAffectedReleases(f *Fault) {
 
 // minimalCauses returns a minimal set of behaviors that removes the fault when copied from others
 // into rules.
-func minimalCauses(rules, others rollouts.Rules, has func(rollouts.Rules) bool) []rollouts.Basis {
-	needed := rollouts.Differences(rules, others)
+func minimalCauses(rules, others rollouts.ReleaseRules, has func(rollouts.ReleaseRules) bool) []rollouts.Basis {
+	needed := rollouts.BehaviourDifferences(rules, others)
 	for i := 0; i < len(needed); {
 		fewer := slices.Delete(slices.Clone(needed), i, i+1)
 		if has(rules.WithBehavioursFrom(others, fewer...)) {

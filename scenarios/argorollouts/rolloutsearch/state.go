@@ -20,7 +20,7 @@ type state struct {
 }
 
 // initialState returns a state in which v1 is deployed and ready.
-func initialState(rules rollouts.Rules, spec rollouts.Spec) *state {
+func initialState(rules rollouts.ReleaseRules, spec rollouts.Spec) *state {
 	c := rollout.NewSimulation(rules, spec).Clone()
 	c.Machine().OnStateChange(unwatched)
 	return &state{sim: c, replicas: spec.Replicas}

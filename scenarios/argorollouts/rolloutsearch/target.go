@@ -25,7 +25,7 @@ func DefaultLimits() map[string]float64 {
 
 // SearchTarget is the Rollout spec and controller release to search.
 type SearchTarget struct {
-	Rules rollouts.Rules
+	Rules rollouts.ReleaseRules
 	Spec  rollouts.Spec
 	// ViolationLimits enables violations by ID and sets their limits. The values for ViolationStuck and
 	// ViolationOppositeEffect are ignored.

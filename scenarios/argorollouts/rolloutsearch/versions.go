@@ -18,7 +18,7 @@ type statePair struct{ old, new *state }
 
 // CompareWithRelease searches for scripts that end in a different state on the other release, or that cause a
 // violation only there.
-func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.Rules, moves int) SearchResult {
+func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.ReleaseRules, moves int) SearchResult {
 	other := *r
 	other.Rules = with
 	g := r.comparisonSpace(&other)
@@ -31,7 +31,7 @@ func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.Rul
 		return Violation{ID: f.id, Description: description, Basis: other.basis(f.rules)}
 	}, func(f *Fault) {
 		f.AffectedReleases, f.NearestUnaffectedRelease = []rollouts.Group{with.Group}, r.Rules.Group
-		f.CauseSourceRefs = minimalCauses(with, r.Rules, func(rules rollouts.Rules) bool {
+		f.CauseSourceRefs = minimalCauses(with, r.Rules, func(rules rollouts.ReleaseRules) bool {
 			as := other
 			as.Rules = rules
 			steps, _ := r.comparisonSpace(&as).prefixUntil(f.matches, f.steps)

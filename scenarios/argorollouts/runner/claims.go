@@ -168,7 +168,7 @@ func (p *RolloutPlan) promotionRules() []rollouts.Rule {
 // MaxWeightWhileUnreadyCheck returns a check of the highest canary weight while version has fewer available pods
 // than spec.replicas. It also checks how many pods were available when that weight was set.
 func (p *RolloutPlan) MaxWeightWhileUnreadyCheck(version string) judge.ConditionalMaxCheck {
-	weight, available, _ := p.MaxWeightWithFewPods(version, p.Spec.Replicas)
+	weight, available, _ := p.MaxWeightBelowAvailablePods(version, p.Spec.Replicas)
 	out := judge.ConditionalMaxCheck{SeriesName: SeriesCanaryWeight,
 		WhileCondition: NewCondition(AvailableSeries(version), judge.Less, p.Spec.Replicas),
 		ExpectedMax:    float64(weight), Window: p.DrillWindow()}

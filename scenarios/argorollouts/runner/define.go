@@ -26,7 +26,7 @@ type DrillParams interface {
 type Environment struct {
 	scenario.Input
 	Version string
-	Rules   rollouts.Rules
+	Rules   rollouts.ReleaseRules
 }
 
 // NewEnvironment returns the environment for in. It uses the newest rules if in names no release.

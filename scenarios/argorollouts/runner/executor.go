@@ -96,7 +96,7 @@ func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
 // RunSetUp applies the set-up moves. It fails if any state is not reached, because the run could
 // not be judged.
 func (s *Executor) RunSetUp(ctx context.Context) error {
-	for _, stops := range rollouts.GroupByTitle(s.SetUpResults) {
+	for _, stops := range rollouts.SplitResultsByPhase(s.SetUpResults) {
 		err := s.Driver.RunStep(ctx, stops[0].PhaseTitle, func(ctx context.Context) error {
 			for i := range stops {
 				if err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit); err != nil {
@@ -157,7 +157,7 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 	switch within := len(ahead) > 1 && ahead[1].PhaseTitle == stop.PhaseTitle; {
 	case within && ahead[1].Move.Kind == rollouts.MoveAdvanceClock:
 		return nil
-	case stop.PhaseTitle == rollouts.TitlePodsBecomeReady && mv.Count == 1 && stop.FinalRow.Err != "":
+	case stop.PhaseTitle == rollouts.PhaseTitlePodsBecomeReady && mv.Count == 1 && stop.FinalRow.Err != "":
 		still = firstPodReactionTime
 	case within && ahead[1].Move.Kind == rollouts.MoveAllowReadyPods:
 		still = idleBetweenPods

@@ -32,7 +32,7 @@ func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
 	if p.UnblockDuringDowntime {
 		c.Apply(next)
 	}
-	c.EnsurePhaseRecorded()
+	c.RecordPhaseIfEmpty()
 	c.Machine.ReplaceController(to)
 	if cause.Effect == rollouts.EffectStepsRestarted {
 		c.Machine.InvalidateStepsHash()
@@ -51,7 +51,7 @@ func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
 const rollbackRevisions = 3
 
 // setUp deploys v1. In the rolling-back case it also promotes v2.
-func (p *Params) setUp(from rollouts.Rules) *canary.Timeline {
+func (p *Params) setUp(from rollouts.ReleaseRules) *canary.Timeline {
 	spec := p.ModelSpec(p.AbortScaleDownDelay)
 	if i := slices.IndexFunc(spec.Steps, func(s rollouts.CanaryStep) bool {
 		return s.Pause != nil && s.Pause.Indefinite
@@ -81,7 +81,7 @@ func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.Rollo
 		}
 		return last, readyHalf(c, runner.V2)
 	case WhenRollingBack:
-		c.AddPhase(rollouts.TitleRollback, rollouts.Deploy(runner.V1))
+		c.AddPhase(rollouts.PhaseTitleRollBackToV1, rollouts.Deploy(runner.V1))
 		if writes {
 			return rollouts.AllowReadyPods(runner.V1, 1), rollouts.AllowReadyPods(runner.V1, p.Replicas)
 		}

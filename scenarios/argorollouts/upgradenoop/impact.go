@@ -8,7 +8,7 @@ import (
 // UpgradeImpact is the predicted effect of a controller upgrade on one Rollout.
 type UpgradeImpact struct {
 	Rollout manifest.Object
-	Effect  rollouts.Effect
+	Effect  rollouts.UpgradeEffect
 	Reason  string
 }
 

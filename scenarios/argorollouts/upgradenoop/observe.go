@@ -223,7 +223,7 @@ func (s observation) touched() bool {
 
 // matches reports whether the observation shows the changes that define effect e and none that it
 // excludes. It ignores the update that follows, such as pod counts and weights.
-func (s observation) matches(e rollouts.Effect) bool {
+func (s observation) matches(e rollouts.UpgradeEffect) bool {
 	again := len(s.changes[seriesHash]) > 0 && len(s.changes[seriesRevision]) > 0
 	switch e {
 	case rollouts.EffectUntouched:

@@ -54,8 +54,8 @@ func TestPredictionsUseDefinedSeriesAndCiteSources(t *testing.T) {
 }
 
 // affectedRollouts returns the predicted effect of an upgrade on each Rollout that it affects.
-func affectedRollouts(k *predictor, upgradeIndex int) map[string]rollouts.Effect {
-	out := map[string]rollouts.Effect{}
+func affectedRollouts(k *predictor, upgradeIndex int) map[string]rollouts.UpgradeEffect {
+	out := map[string]rollouts.UpgradeEffect{}
 	for _, c := range k.predictions {
 		if c.effects[upgradeIndex].Effect != rollouts.EffectUntouched {
 			out[c.Name] = c.effects[upgradeIndex].Effect
@@ -66,7 +66,7 @@ func affectedRollouts(k *predictor, upgradeIndex int) map[string]rollouts.Effect
 
 func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 	t.Parallel()
-	up := map[string]rollouts.Effect{
+	up := map[string]rollouts.UpgradeEffect{
 		"required": rollouts.EffectTemplateRewritten, "preferred-beside-own": rollouts.EffectTemplateRewritten,
 		"preferred":       rollouts.EffectRedeployed,
 		"preferred-steps": rollouts.EffectRedeployed, "preferred-paused": rollouts.EffectRedeployed,
@@ -77,7 +77,7 @@ func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 	}
 	down := maps.Clone(up)
 	down["analysis-paused"] = rollouts.EffectStepsRestarted
-	back := map[string]rollouts.Effect{"analysis-reapplied": rollouts.EffectStepsRestarted}
+	back := map[string]rollouts.UpgradeEffect{"analysis-reapplied": rollouts.EffectStepsRestarted}
 	for name, e := range up {
 		if e == rollouts.EffectRedeployed || e == rollouts.EffectOldReplicaSetReused {
 			back[name] = rollouts.EffectOldReplicaSetReused
@@ -86,13 +86,13 @@ func TestGeneratedRolloutsCoverEachEffect(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to string
 		leg      int
-		want     map[string]rollouts.Effect
+		want     map[string]rollouts.UpgradeEffect
 	}{
 		"up":             {"v1.8.3", "v1.9.2", 0, up},
 		"and back":       {"v1.8.3", "v1.9.2", 1, back},
 		"down":           {"v1.9.2", "v1.8.3", 0, down},
-		"within a group": {"v1.9.2", "v1.10.1", 0, map[string]rollouts.Effect{}},
-		"not at all":     {"v1.8.3", "v1.8.3", 0, map[string]rollouts.Effect{}},
+		"within a group": {"v1.9.2", "v1.10.1", 0, map[string]rollouts.UpgradeEffect{}},
+		"not at all":     {"v1.8.3", "v1.8.3", 0, map[string]rollouts.UpgradeEffect{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -10,8 +10,8 @@ import (
 )
 
 // attempts converts the recorded connection attempts to the model's replica indexes and times.
-func (f MeshParams) attempts(fleet *series.ConnectionHistory, replicas []readyPeriod, window series.Interval) []connmodel.Attempt {
-	var out []connmodel.Attempt
+func (f MeshParams) attempts(fleet *series.ConnectionHistory, replicas []readyPeriod, window series.Interval) []connmodel.ConnectionAttempt {
+	var out []connmodel.ConnectionAttempt
 	for i, r := range replicas {
 		for _, a := range f.attemptsTo(r.name, fleet.Attempts) {
 			a.Replica, a.StartedAt, a.AdmittedAt = i, a.StartedAt-window.From, a.AdmittedAt-window.From
@@ -24,10 +24,10 @@ func (f MeshParams) attempts(fleet *series.ConnectionHistory, replicas []readyPe
 // attemptsTo returns the attempts to one replica, in recording time. The model may admit an attempt
 // that was rejected, or the reverse, so each attempt borrows the missing timings from the nearest
 // one with the opposite result.
-func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.Attempt {
-	var refused, admitted []connmodel.Attempt
+func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.ConnectionAttempt {
+	var refused, admitted []connmodel.ConnectionAttempt
 	for _, a := range all {
-		one := connmodel.Attempt{StartedAt: a.From, AcceptDelay: a.AcceptedAt - a.From}
+		one := connmodel.ConnectionAttempt{StartedAt: a.From, AcceptDelay: a.AcceptedAt - a.From}
 		switch {
 		case a.Replica != name:
 		case a.Admitted:
@@ -58,8 +58,8 @@ func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.At
 // the nth response. Such a replica also consults its rate limiter late. That delay is taken to be
 // as long as the responses allow, but no longer than a rejection took at that time, because
 // rejections wait only for the machine.
-func (f MeshParams) splitAdmissionDelay(admitted []connmodel.Attempt, refusals connmodel.SortedAttempts) {
-	slices.SortStableFunc(admitted, func(a, b connmodel.Attempt) int {
+func (f MeshParams) splitAdmissionDelay(admitted []connmodel.ConnectionAttempt, refusals connmodel.SortedAttempts) {
+	slices.SortStableFunc(admitted, func(a, b connmodel.ConnectionAttempt) int {
 		return cmp.Compare(a.StartedAt+a.AcceptDelay, b.StartedAt+b.AcceptDelay)
 	})
 	interval := time.Duration(float64(time.Second) / f.EffectiveRequestLimit())
@@ -80,7 +80,7 @@ func (f MeshParams) splitAdmissionDelay(admitted []connmodel.Attempt, refusals c
 
 // responseTimes returns the sorted response times and the latest possible admission time for each:
 // before its response, and at least one interval before the next admission.
-func responseTimes(admitted []connmodel.Attempt, interval time.Duration) (answered, latest []time.Duration) {
+func responseTimes(admitted []connmodel.ConnectionAttempt, interval time.Duration) (answered, latest []time.Duration) {
 	for _, a := range admitted {
 		answered = append(answered, a.StartedAt+a.AcceptDelay+a.FirstResponseDelay)
 	}

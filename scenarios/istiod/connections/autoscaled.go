@@ -62,7 +62,7 @@ func (p *AutoscaledParams) needs() cluster.Capabilities {
 // defaultAutoscaledParams returns parameters that scale from three replicas to six, with
 // connections that outlast the storm.
 func defaultAutoscaledParams() *AutoscaledParams {
-	p := &AutoscaledParams{MeshParams: DefaultMeshParams(3, 300), MaxReplicas: 10, StormLoadPercent: 200,
+	p := &AutoscaledParams{MeshParams: defaultMeshParams(3, 300), MaxReplicas: 10, StormLoadPercent: 200,
 		StormDuration: scenario.Duration(20 * time.Second), StabilizationWindowSeconds: 5}
 	p.ConnectionAge = scenario.Duration(10 * time.Minute)
 	p.WatchDuration = scenario.Duration(20 * time.Second)
@@ -79,17 +79,17 @@ func (p *AutoscaledParams) validate(map[string]string) error {
 		return scenario.NewFieldError("stormFor", "%s may be over before the autoscaler has answered, expected %s or more",
 			p.StormDuration, lower)
 	}
-	return p.MeshParams.Check()
+	return p.MeshParams.validateMesh()
 }
 
 // scaleUpSizes returns the replica counts that the HPA sets during the storm, starting with the
 // initial one.
 func (p *AutoscaledParams) scaleUpSizes() []int {
 	rules, _ := hpa.RulesFor("newest")
-	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.Replicas, Max: p.MaxReplicas}, hpa.Usage{}, p.Replicas)
+	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.Replicas, Max: p.MaxReplicas}, hpa.PodMetricUsage{}, p.Replicas)
 	out := []int{p.Replicas}
 	for {
-		a = a.SyncExternal(p.load(p.StormLoadPercent), a.CurrentReplicas)
+		a = a.SyncWithExternalMetric(p.load(p.StormLoadPercent), a.CurrentReplicas)
 		if a.CurrentReplicas == out[len(out)-1] {
 			return out
 		}
@@ -122,19 +122,19 @@ func (p *AutoscaledParams) scaleInTime() time.Duration {
 
 func (p *AutoscaledParams) expectedDuration() time.Duration {
 	const setUp = 20 * time.Second
-	return setUp + p.scaleInTime() + p.MeshParams.EstimateDuration(p.SettleTime(p.events()))
+	return setUp + p.scaleInTime() + p.MeshParams.estimateDuration(p.rebalanceTime(p.events()))
 }
 
 // events returns the model's events, timed from the start of the storm.
 func (p *AutoscaledParams) events() []connmodel.Event {
 	joined := p.peakReplicas() - p.Replicas
-	ready := slices.Repeat([]time.Duration{autoscaling.SyncPeriod/2 + NominalStartTime}, joined)
+	ready := slices.Repeat([]time.Duration{autoscaling.SyncPeriod/2 + AssumedReplicaStartupTime}, joined)
 	var leaving []int
 	for n := range joined {
 		leaving = append(leaving, p.Replicas+n)
 	}
 	return append(connmodel.ReplicaReadyEvents(ready...),
-		connmodel.ReplicaLeaveEvents(p.scaleInTime(), DepartureFor(SIGTERM), leaving...)...)
+		connmodel.ReplicaLeaveEvents(p.scaleInTime(), departureFor(SIGTERM), leaving...)...)
 }
 
 // deployments is the resource of the HPA's scale target.
@@ -163,8 +163,8 @@ func (p *AutoscaledParams) runScript(ctx context.Context, st *driver.Driver) err
 	if err := st.RunStep(ctx, StepAutoscale, func(ctx context.Context) error { return p.autoscale(ctx, st) }); err != nil {
 		return err
 	}
-	return p.MeshParams.Script(ctx, st, IstiodChange{
-		StepName: StepPushStorm, ReplicasAfter: p.Replicas, SettleTime: p.SettleTime(p.events()),
+	return p.MeshParams.runWithChange(ctx, st, istiodChange{
+		StepName: StepPushStorm, ReplicasAfter: p.Replicas, SettleTime: p.rebalanceTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error { return p.storm(ctx, st, readings) },
 	})
 }
@@ -247,10 +247,10 @@ const metricsStubNote = "the metrics API is a stub: the drill writes what a stor
 const seriesDesired = "replicas wanted"
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
 func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) {
-	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
+	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
@@ -326,7 +326,7 @@ func (unusedReplicasCheck) Series() []string { return nil }
 // unusedProbabilities returns each new replica's probability of getting no connection, with assumed
 // startup times.
 func (p *AutoscaledParams) unusedProbabilities() []float64 {
-	there := p.scaleInTime() - autoscaling.SyncPeriod/2 - NominalStartTime
+	there := p.scaleInTime() - autoscaling.SyncPeriod/2 - AssumedReplicaStartupTime
 	return slices.Repeat([]float64{noConnectionProbability(p.MeshParams, there, p.peakReplicas())}, p.peakReplicas()-p.Replicas)
 }
 

@@ -53,7 +53,7 @@ func (c curveCheck) Eval(set *series.Set) (judge.Finding, error) {
 }
 
 func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.Bands) (f judge.Finding, chance bool, err error) {
-	out, err := bands.Check(c.metric, observed)
+	out, err := bands.CompareObservations(c.metric, observed)
 	if err != nil {
 		return f, false, err
 	}
@@ -160,7 +160,7 @@ func (q scalarCheck) format(v float64) string {
 // allows.
 type lifetimeCheck struct {
 	replay *replay
-	life   connmodel.Lifetime
+	life   connmodel.ConnectionLifetime
 }
 
 const (
@@ -283,7 +283,7 @@ func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 		n[i] = p.Value.Num
 	}
 	return b.replay.compareWithRecheck(func(bands *connmodel.Bands) (judge.Finding, bool, error) {
-		out, err := bands.Check(connmodel.MetricConnectionCount, []connmodel.Observation{{At: bands.Plan.ReadingTimes[last], Value: n[1]}})
+		out, err := bands.CompareObservations(connmodel.MetricConnectionCount, []connmodel.Observation{{At: bands.Plan.ReadingTimes[last], Value: n[1]}})
 		f := judge.Finding{Status: judge.StatusHeld, DecidedAt: &at, SampleCount: int(n[0]),
 			Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
 		f.Values = judge.Rounded(0, n[1], n[0])

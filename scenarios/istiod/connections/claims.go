@@ -23,21 +23,21 @@ const (
 // percent converts a percentage to a ratio.
 const percent = 0.01
 
-// ClaimBuilder builds the claims, guards and charts that the connection scenarios share.
-type ClaimBuilder struct {
+// claimBuilder builds the claims, guards and charts that the connection scenarios share.
+type claimBuilder struct {
 	fleet   MeshParams
 	replay  *replay
-	nominal NominalRun
+	nominal preRunSimulation
 	// kubeProxyRules are the model rules for routing through a Service. It is nil for local
 	// processes.
 	kubeProxyRules []connmodel.Rule
 }
 
-// NewClaimBuilder simulates the events with assumed startup times, and returns a builder for the
+// newClaimBuilder simulates the events with assumed startup times, and returns a builder for the
 // claims of one prediction.
-func NewClaimBuilder(f MeshParams, in scenario.Input, events []connmodel.Event) (ClaimBuilder, error) {
-	n, err := f.SimulateNominal(events)
-	k := ClaimBuilder{fleet: f, replay: &replay{fleet: f}, nominal: n}
+func newClaimBuilder(f MeshParams, in scenario.Input, events []connmodel.Event) (claimBuilder, error) {
+	n, err := f.simulateBeforeRun(events)
+	k := claimBuilder{fleet: f, replay: &replay{fleet: f}, nominal: n}
 	if in.Capabilities.Has(cluster.CapabilityKubelet) {
 		k.kubeProxyRules = []connmodel.Rule{connmodel.RuleServiceRouting, connmodel.RuleDialTimeout}
 	}
@@ -46,9 +46,9 @@ func NewClaimBuilder(f MeshParams, in scenario.Input, events []connmodel.Event) 
 
 // BasePrediction returns a prediction with the shared series, guards and chart. The caller adds the
 // claims.
-func (k ClaimBuilder) BasePrediction(limits map[string]float64) judge.Prediction {
+func (k claimBuilder) BasePrediction(limits map[string]float64) judge.Prediction {
 	notes := []string{fmt.Sprintf("What is predicted takes a replica to be Ready %s after its start. Claims are held not against that, "+
-		"but against the model played with the times that were recorded: those are the machine's.", NominalStartTime)}
+		"but against the model played with the times that were recorded: those are the machine's.", AssumedReplicaStartupTime)}
 	if k.kubeProxyRules != nil {
 		notes = append(notes, "And with the rules that kube-proxy wrote, and when it wrote them: they lead connections, and are behind.")
 	}
@@ -64,7 +64,7 @@ func (k ClaimBuilder) BasePrediction(limits map[string]float64) judge.Prediction
 
 // SteadyStateClaims returns the claims about connection lifetimes and about the steady state before the
 // scenario changes istiod's replicas.
-func (k ClaimBuilder) SteadyStateClaims() []judge.Claim {
+func (k claimBuilder) SteadyStateClaims() []judge.Claim {
 	f := connmodel.ProxyPool{Connections: k.fleet.Connections, Replicas: k.fleet.Replicas, Lifetime: k.fleet.ConnectionLifetime()}
 	out := []judge.Claim{{
 		ID: "lives", Sentence: "a connection that istiod ends lived for its age, a tenth more or less, and the time that its proxy takes",
@@ -85,27 +85,27 @@ func (k ClaimBuilder) SteadyStateClaims() []judge.Claim {
 
 // ImbalanceClaim claims that the imbalance of connections per replica (their coefficient of variation)
 // follows the model. It covers the run from the step named from until the end.
-func (k ClaimBuilder) ImbalanceClaim(from string, rules ...connmodel.Rule) judge.Claim {
+func (k claimBuilder) ImbalanceClaim(from string, rules ...connmodel.Rule) judge.Claim {
 	return k.curveClaim("spread", "how uneven the connections are follows the model's course", connmodel.CoV,
 		series.ConnectionCoVSeries, percent,
 		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, k.nominal.DescribeImbalance(),
-		k.withRoutingRules(rules, connmodel.RuleBand)...)
+		k.withRoutingRules(rules, connmodel.RuleSimulatedRunSpread)...)
 }
 
 // withRoutingRules returns the model rules that a claim cites: own, then those for kube-proxy if
 // istiod runs behind a Service, then more.
-func (k ClaimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.Rule) []connmodel.Rule {
+func (k claimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.Rule) []connmodel.Rule {
 	return slices.Concat(own, k.kubeProxyRules, more)
 }
 
 // ReconnectsClaim claims that the rate of new connections follows the model.
-func (k ClaimBuilder) ReconnectsClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
+func (k claimBuilder) ReconnectsClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return k.curveClaim("reconnects", "connections begin at the model's rate, echoes included", connmodel.MetricConnectRate,
 		series.ConnectRateName, 1,
-		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleBand)...)
+		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleSimulatedRunSpread)...)
 }
 
-func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name string, scale float64,
+func (k claimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name string, scale float64,
 	w series.Window, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: basis(rules...),
 		Check: curveCheck{replay: k.replay, metric: m, series: name, scale: scale, window: w, predicted: predicted}}
@@ -113,7 +113,7 @@ func (k ClaimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name s
 
 // RebalanceTimeClaim claims that the connections take as long to rebalance as the model predicts. Time
 // is measured from the start of the step named since.
-func (k ClaimBuilder) RebalanceTimeClaim(since string) judge.Claim {
+func (k claimBuilder) RebalanceTimeClaim(since string) judge.Claim {
 	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are",
 		Basis: basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRebalanceDeadline}, connmodel.RuleBalancedThreshold)...),
 		Check: scalarCheck{replay: k.replay, unit: "s", since: since, predicted: k.nominal.DescribeRebalanceTime(),
@@ -138,7 +138,7 @@ func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
 
 // OutageClaims returns the claims on the median and the longest time without a control plane, for
 // proxies whose replica went away.
-func (k ClaimBuilder) OutageClaims() []judge.Claim {
+func (k claimBuilder) OutageClaims() []judge.Claim {
 	typical, last := k.nominal.DescribeOutages()
 	ages := func(pick func([]outage) outage) func(set *series.Set) (float64, string, int) {
 		return func(set *series.Set) (float64, string, int) {
@@ -167,7 +167,7 @@ func (k ClaimBuilder) OutageClaims() []judge.Claim {
 }
 
 // AllConnectedClaim claims that every proxy is connected at the end.
-func (k ClaimBuilder) AllConnectedClaim() judge.Claim {
+func (k claimBuilder) AllConnectedClaim() judge.Claim {
 	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections",
 		Basis: basis(connmodel.RuleSteadyReconnectRate),
 		Check: allConnectedCheck{k.replay, k.nominal.DescribeConnectedProxies()}}
@@ -207,7 +207,7 @@ const (
 	DefaultBusiestReplicaLimit = 2
 )
 
-func (k ClaimBuilder) guards(limits map[string]float64, expected guardPeaks) []judge.Guard {
+func (k claimBuilder) guards(limits map[string]float64, expected guardPeaks) []judge.Guard {
 	guard := func(id, name string, usual, expected float64) judge.Guard {
 		return judge.Guard{ID: id, Sentence: GuardDescriptions()[id], Series: name, Limit: judge.LimitOf(limits, id, usual),
 			Expected: &expected, Window: series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveAfterChange}}
@@ -231,7 +231,7 @@ func noControlPlaneDefinition() series.Definition {
 // ageClasses is the number of rows in the heat map of connection ages.
 const ageClasses = 10
 
-func (k ClaimBuilder) chart() judge.Chart {
+func (k claimBuilder) chart() judge.Chart {
 	return judge.Chart{
 		Window:                   k.fleet.window(),
 		ConnectionAgeBucketWidth: k.fleet.ConnectionLifetime().Longest() / ageClasses,

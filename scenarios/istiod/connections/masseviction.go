@@ -64,41 +64,41 @@ func (p *MassEvictionParams) needs() cluster.Capabilities {
 }
 
 func defaultMassEvictionParams() *MassEvictionParams {
-	return &MassEvictionParams{MeshParams: DefaultMeshParams(8, 400), ReplicasToEvict: 6, RemovalMethod: RemoveByKill}
+	return &MassEvictionParams{MeshParams: defaultMeshParams(8, 400), ReplicasToEvict: 6, RemovalMethod: RemoveByKill}
 }
 
 func (p *MassEvictionParams) validate(map[string]string) error {
 	if p.ReplicasToEvict > p.Replicas {
 		return scenario.NewFieldError("evict", "%d of %d replicas: there are not so many", p.ReplicasToEvict, p.Replicas)
 	}
-	return p.MeshParams.Check()
+	return p.MeshParams.validateMesh()
 }
 
 func (p *MassEvictionParams) expectedDuration() time.Duration {
-	return p.ReplacedAfter.AsTimeDuration() + p.MeshParams.EstimateDuration(p.SettleTime(p.events()))
+	return p.ReplacedAfter.AsTimeDuration() + p.MeshParams.estimateDuration(p.rebalanceTime(p.events()))
 }
 
 // events returns the model's events, timed from the eviction.
 func (p *MassEvictionParams) events() []connmodel.Event {
-	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.AsTimeDuration() + NominalStartTime}, p.ReplicasToEvict)
+	ready := slices.Repeat([]time.Duration{p.ReplacedAfter.AsTimeDuration() + AssumedReplicaStartupTime}, p.ReplicasToEvict)
 	return append(connmodel.ReplicaLeaveEvents(0, p.departure(), connmodel.FirstReplicaNumbers(p.ReplicasToEvict)...),
 		connmodel.ReplicaReadyEvents(ready...)...)
 }
 
-func (p *MassEvictionParams) departure() connmodel.Departure {
+func (p *MassEvictionParams) departure() connmodel.ReplicaDeparture {
 	switch p.RemovalMethod {
 	case RemoveByKill:
-		return DepartureFor(SIGKILL)
+		return departureFor(SIGKILL)
 	case RemoveBySIGSTOP:
-		return DepartureFor(SIGSTOP)
+		return departureFor(SIGSTOP)
 	}
-	return DepartureFor(SIGTERM)
+	return departureFor(SIGTERM)
 }
 
 // runScript removes the oldest replicas and waits for their replacements.
 func (p *MassEvictionParams) runScript(ctx context.Context, st *driver.Driver) error {
-	return p.MeshParams.Script(ctx, st, IstiodChange{
-		StepName: StepEvict, ReplicasAfter: p.Replicas, SettleTime: p.SettleTime(p.events()),
+	return p.MeshParams.runWithChange(ctx, st, istiodChange{
+		StepName: StepEvict, ReplicasAfter: p.Replicas, SettleTime: p.rebalanceTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error { return p.evict(ctx, st) },
 	})
 }
@@ -127,10 +127,10 @@ func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 }
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
 func (p *MassEvictionParams) predict(in scenario.Input) (judge.Prediction, error) {
-	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
+	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
@@ -152,18 +152,18 @@ func (p *MassEvictionParams) predict(in scenario.Input) (judge.Prediction, error
 
 // formulaTable returns the model's closed-form results for the report.
 func (p *MassEvictionParams) formulaTable() judge.Table {
-	loss := connmodel.MassLoss{
+	loss := connmodel.MassReplicaLoss{
 		Connections: p.Connections, Replicas: p.Replicas, LostReplicas: p.ReplicasToEvict, Replacements: p.ReplicasToEvict,
-		ReadyAfter: p.ReplacedAfter.AsTimeDuration() + NominalStartTime, Lifetime: p.ConnectionLifetime(),
+		ReadyAfter: p.ReplacedAfter.AsTimeDuration() + AssumedReplicaStartupTime, Lifetime: p.ConnectionLifetime(),
 	}
 	dead, _ := loss.TimeBeforeRebalancing()
 	over, _ := loss.RebalanceTime()
 	admitted := "nobody is left to ask"
 	if d, ok := loss.AdmissionTime(p.EffectiveRequestLimit()); ok {
-		admitted = FormatSeconds(d)
+		admitted = formatSeconds(d)
 	}
-	rate, chance := EquilibriumRows(loss.FinalPool(), "")
-	return FormulaTable(
+	rate, chance := equilibriumRows(loss.FinalPool(), "")
+	return newFormulaTable(
 		rate, chance,
 		[2]string{"orphans", fmt.Sprintf("%.0f of %d", loss.DisplacedConnections(), p.Connections)},
 		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.EffectiveRequestLimit()),
@@ -171,8 +171,8 @@ func (p *MassEvictionParams) formulaTable() judge.Table {
 		[2]string{"CoV when the replacements are Ready, if all orphans have landed before", fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
 		[2]string{"replicas that carry the load then",
 			fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.FinalPool().Replicas, loss.PeakCoV()), loss.FinalPool().Replicas)},
-		[2]string{"nothing moves an orphan for", FormatSeconds(dead)},
-		[2]string{"every orphan has moved after", FormatSeconds(over)},
+		[2]string{"nothing moves an orphan for", formatSeconds(dead)},
+		[2]string{"every orphan has moved after", formatSeconds(over)},
 		[2]string{"the echo, from the one to the other", fmt.Sprintf("%.1f 1/s", loss.FirstWaveReconnectRate())},
 	)
 }
@@ -223,8 +223,8 @@ func (p *MassEvictionParams) incidentTables() []judge.Table {
 		Title: "what was read in the incident, with connections of 15 minutes, and what the model says for the same",
 		Head:  []string{"read", "seen", "model", "so it is", "because"},
 	}
-	for _, r := range seen.Remarks() {
-		t.Rows = append(t.Rows, []string{r.Subject, r.Observed, r.ModelResult, string(r.Assessment), r.Reason})
+	for _, r := range seen.CompareWithModel() {
+		t.Rows = append(t.Rows, []string{r.ObservedQuantity, r.Observed, r.ModelResult, string(r.ModelAgreement), r.Reason})
 	}
 	return []judge.Table{t}
 }

@@ -9,9 +9,9 @@ import (
 	"reckon.dev/reckon/harness/model/istiod/connmodel"
 )
 
-// NominalStartTime is the assumed time from a replica's start until it is Ready. Real replicas took
+// AssumedReplicaStartupTime is the assumed time from a replica's start until it is Ready. Real replicas took
 // 2 to 3 s on an idle machine, 4 to 5 s on a busy one, and up to 10 s when twenty started at once.
-const NominalStartTime = 3 * time.Second
+const AssumedReplicaStartupTime = 3 * time.Second
 
 // nominalRuns is the number of simulated runs before a drill starts. It is small because they serve
 // only for display and to estimate the duration; the judge runs the model again.
@@ -23,22 +23,22 @@ func (f MeshParams) horizon() time.Duration { return f.ConnectionLifetime().Long
 
 const longestBackOff = 30 * time.Second
 
-// NominalRun is the result of simulating a scenario in which every replica takes NominalStartTime
+// preRunSimulation is the result of simulating a scenario in which every replica takes AssumedReplicaStartupTime
 // to become Ready.
-type NominalRun struct {
+type preRunSimulation struct {
 	bands *connmodel.Bands
 	worst guardPeaks
 	// actionAt is the simulated time at which the scenario changes istiod's replicas.
 	actionAt time.Duration
 }
 
-// SimulateNominal runs the connection model. Event times are relative to the moment at which the
+// simulateBeforeRun runs the connection model. Event times are relative to the moment at which the
 // scenario changes istiod's replicas.
-func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error) {
+func (f MeshParams) simulateBeforeRun(events []connmodel.Event) (preRunSimulation, error) {
 	plan := connmodel.SimulationPlan{Replicas: f.Replicas, Lifetime: f.ConnectionLifetime(),
 		InitialDistribution: connmodel.AgesInEquilibrium,
 		RequestLimit:        f.EffectiveRequestLimit(), MaxReconnectDelay: connmodel.EnvoyMaxReconnectDelay}
-	n := NominalRun{actionAt: f.BaselineDuration.AsTimeDuration()}
+	n := preRunSimulation{actionAt: f.BaselineDuration.AsTimeDuration()}
 	if f.InitialDistribution == StartTogether {
 		plan.Events = connmodel.ConnectionArrivalEvents(f.Connections, 0, 0)
 	} else {
@@ -51,18 +51,18 @@ func (f MeshParams) SimulateNominal(events []connmodel.Event) (NominalRun, error
 	plan.ReadingTimes = connmodel.ReadingTimesEvery(sampleInterval, plan.LastEventAt()+f.horizon())
 	var err error
 	if n.bands, err = connmodel.Simulate(context.Background(), plan, nominalRuns, seed); err != nil {
-		return NominalRun{}, err
+		return preRunSimulation{}, err
 	}
 	n.worst, err = simulateGuardPeaks(plan, n.actionAt)
 	return n, err
 }
 
 // FinalState returns the model's replicas and connections at the end.
-func (n NominalRun) FinalState() connmodel.ProxyPool { return n.bands.Plan.FinalPool() }
+func (n preRunSimulation) FinalState() connmodel.ProxyPool { return n.bands.Plan.FinalPool() }
 
 // SettleTime returns how long after the last event 99 % of the simulated runs have balanced
 // connections and no disconnected proxy. ok is false if that is beyond the simulated period.
-func (n NominalRun) SettleTime() (d time.Duration, ok bool) {
+func (n preRunSimulation) SettleTime() (d time.Duration, ok bool) {
 	even, ok := n.bands.SecondsToRebalance.Quantile(0.99)
 	d = time.Duration(even * float64(time.Second))
 	if last, all := n.bands.SecondsToLastReconnect.Quantile(0.99); all {
@@ -71,10 +71,10 @@ func (n NominalRun) SettleTime() (d time.Duration, ok bool) {
 	return d - n.bands.Plan.LastEventAt(), ok
 }
 
-// SettleTime returns how long to observe after the last event. That is until the simulated
+// rebalanceTime returns how long to observe after the last event. That is until the simulated
 // connections rebalance, or two connection lifetimes if they do not within the simulated period.
-func (f MeshParams) SettleTime(events []connmodel.Event) time.Duration {
-	if n, err := f.SimulateNominal(events); err == nil {
+func (f MeshParams) rebalanceTime(events []connmodel.Event) time.Duration {
+	if n, err := f.simulateBeforeRun(events); err == nil {
 		if d, ok := n.SettleTime(); ok {
 			return d
 		}
@@ -84,16 +84,16 @@ func (f MeshParams) SettleTime(events []connmodel.Event) time.Duration {
 
 // DescribeRebalanceTime describes how long the connections take to rebalance after the scenario changes istiod's
 // replicas.
-func (n NominalRun) DescribeRebalanceTime() string {
+func (n preRunSimulation) DescribeRebalanceTime() string {
 	return n.formatRange(n.bands.SecondsToRebalance, n.actionAt)
 }
 
 // DescribeOutages describes the median and the longest time without a control plane.
-func (n NominalRun) DescribeOutages() (typical, longest string) {
+func (n preRunSimulation) DescribeOutages() (typical, longest string) {
 	return n.formatRange(n.bands.OutageMedian, 0), n.formatRange(n.bands.OutageMax, 0)
 }
 
-func (n NominalRun) formatRange(s connmodel.Sample, from time.Duration) string {
+func (n preRunSimulation) formatRange(s connmodel.Sample, from time.Duration) string {
 	low, some := s.Quantile(0.05)
 	high, all := s.Quantile(0.95)
 	switch {
@@ -107,7 +107,7 @@ func (n NominalRun) formatRange(s connmodel.Sample, from time.Duration) string {
 
 // medianPeak returns the highest median of a metric and when it occurs, ignoring times before from.
 // Both times count from the change to istiod's replicas.
-func (n NominalRun) medianPeak(m connmodel.Metric, from time.Duration) (peak float64, after time.Duration) {
+func (n preRunSimulation) medianPeak(m connmodel.Metric, from time.Duration) (peak float64, after time.Duration) {
 	for _, b := range n.bands.BandsOverTime(m) {
 		if since := b.At - n.actionAt; since >= from && b.Median > peak {
 			peak, after = b.Median, since.Round(time.Second)
@@ -118,7 +118,7 @@ func (n NominalRun) medianPeak(m connmodel.Metric, from time.Duration) (peak flo
 
 // DescribeImbalance describes the connection imbalance (coefficient of variation): its peak, the time of
 // the peak, and its final value.
-func (n NominalRun) DescribeImbalance() string {
+func (n preRunSimulation) DescribeImbalance() string {
 	peak, after := n.medianPeak(connmodel.CoV, 0)
 	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, after,
 		100*n.FinalState().BaselineCoV())
@@ -126,7 +126,7 @@ func (n NominalRun) DescribeImbalance() string {
 
 // DescribeReconnectRate describes the steady reconnect rate and the median peak of the next reconnect wave. wave
 // is the earliest start of that wave, measured from the change to istiod's replicas.
-func (n NominalRun) DescribeReconnectRate(wave time.Duration) string {
+func (n preRunSimulation) DescribeReconnectRate(wave time.Duration) string {
 	peak, after := n.medianPeak(connmodel.MetricConnectRate, wave)
 	if peak == 0 {
 		return fmt.Sprintf("%.1f 1/s, no echo", n.FinalState().ReconnectRate())
@@ -135,7 +135,7 @@ func (n NominalRun) DescribeReconnectRate(wave time.Duration) string {
 }
 
 // DescribeConnectedProxies describes how many proxies are connected at the end.
-func (n NominalRun) DescribeConnectedProxies() string {
+func (n preRunSimulation) DescribeConnectedProxies() string {
 	all := n.FinalState().Connections
 	if unserved, _ := n.bands.StillDisconnected.Quantile(0.5); unserved > 0 {
 		return fmt.Sprintf("fewer than %d: the request limit keeps some out", all)
@@ -144,10 +144,10 @@ func (n NominalRun) DescribeConnectedProxies() string {
 }
 
 // TimelineTable returns the simulated timeline as a table for reports.
-func (n NominalRun) TimelineTable(title string) judge.Table {
+func (n preRunSimulation) TimelineTable(title string) judge.Table {
 	t := judge.Table{
 		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start",
-			title, n.bands.Runs, NominalStartTime),
+			title, n.bands.Runs, AssumedReplicaStartupTime),
 		Head: []string{"after", "CoV %, 5 to 95 % of runs", "fullest / mean", "connected", "begin in 1 s"},
 	}
 	curves := map[connmodel.Metric][]connmodel.Band{}
@@ -174,24 +174,24 @@ func (n NominalRun) TimelineTable(title string) judge.Table {
 const tableRows = 24
 
 // rowInterval returns the time between table rows, a multiple of sampleInterval.
-func (n NominalRun) rowInterval() time.Duration {
+func (n preRunSimulation) rowInterval() time.Duration {
 	readings := n.bands.Plan.ReadingTimes
 	span := readings[len(readings)-1] - n.actionAt
 	return max(1, span/tableRows/sampleInterval) * sampleInterval
 }
 
-// EquilibriumRows returns two FormulaTable rows: the steady-state reconnect rate, and the imbalance
+// equilibriumRows returns two rows for newFormulaTable: the steady-state reconnect rate, and the imbalance
 // that random choice alone causes. when is appended to the label of the second row.
-func EquilibriumRows(f connmodel.ProxyPool, when string) (rate, chance [2]string) {
+func equilibriumRows(f connmodel.ProxyPool, when string) (rate, chance [2]string) {
 	return [2]string{"reconnects in equilibrium", fmt.Sprintf("%.2f 1/s", f.ReconnectRate())},
 		[2]string{"CoV that chance alone makes" + when, fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev())}
 }
 
-// FormatSeconds formats a duration for FormulaTable.
-func FormatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
+// formatSeconds formats a duration for newFormulaTable.
+func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
-// FormulaTable returns a table of the model's closed-form results from label and value pairs.
-func FormulaTable(rows ...[2]string) judge.Table {
+// newFormulaTable returns a table of the model's closed-form results from label and value pairs.
+func newFormulaTable(rows ...[2]string) judge.Table {
 	t := judge.Table{Title: "the connection model's closed forms", Head: []string{"what", "predicted"}}
 	for _, r := range rows {
 		t.Rows = append(t.Rows, r[:])

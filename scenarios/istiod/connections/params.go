@@ -32,9 +32,9 @@ type MeshParams struct {
 	WatchDuration    scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
 }
 
-// DefaultMeshParams returns parameters for a short run. A connection age of 30 s is about the
+// defaultMeshParams returns parameters for a short run. A connection age of 30 s is about the
 // shortest at which the 11 s grace period is still the smaller part of a lifetime.
-func DefaultMeshParams(replicas, connections int) MeshParams {
+func defaultMeshParams(replicas, connections int) MeshParams {
 	return MeshParams{
 		Replicas: replicas, Connections: connections, ConnectionAge: scenario.Duration(30 * time.Second),
 		InitialDistribution: StartEquilibrium, BaselineDuration: scenario.Duration(10 * time.Second),
@@ -45,8 +45,8 @@ func DefaultMeshParams(replicas, connections int) MeshParams {
 const cpus = 1
 
 // ConnectionLifetime returns the model of the connections' lifetime.
-func (f MeshParams) ConnectionLifetime() connmodel.Lifetime {
-	l := connmodel.Lifetime{MaxConnectionAge: f.ConnectionAge.AsTimeDuration(), Grace: connmodel.GraceUntilServerCloses}
+func (f MeshParams) ConnectionLifetime() connmodel.ConnectionLifetime {
+	l := connmodel.ConnectionLifetime{MaxConnectionAge: f.ConnectionAge.AsTimeDuration(), Grace: connmodel.GraceUntilServerCloses}
 	if f.CloseOnGoAway {
 		l.Grace = connmodel.GraceIfClosingOnGoAway
 	}
@@ -91,8 +91,8 @@ func (f MeshParams) rampTime() time.Duration {
 	return 2 * f.AdmissionTime()
 }
 
-// Check rejects parameters for which the scenario's results would be meaningless.
-func (f MeshParams) Check() error {
+// validateMesh rejects parameters for which the scenario's results would be meaningless.
+func (f MeshParams) validateMesh() error {
 	if f.InitialDistribution == StartTogether && f.BaselineDuration.AsTimeDuration() >= f.ConnectionLifetime().Shortest() {
 		return scenario.NewFieldError("steady",
 			"%s is no shorter than the %s after which the first connections end, which all began together",

@@ -12,7 +12,7 @@ import (
 // produce the same.
 func TestRampProducesRandomImbalance(t *testing.T) {
 	t.Parallel()
-	for _, f := range []MeshParams{DefaultMeshParams(8, 400), DefaultMeshParams(3, 300), DefaultMeshParams(24, 862)} {
+	for _, f := range []MeshParams{defaultMeshParams(8, 400), defaultMeshParams(3, 300), defaultMeshParams(24, 862)} {
 		over := f.ProxyConfig().RampUp
 		bands, err := connmodel.Simulate(t.Context(), connmodel.SimulationPlan{
 			Replicas: f.Replicas, Lifetime: f.ConnectionLifetime(), InitialDistribution: connmodel.AgesInEquilibrium,
@@ -34,23 +34,23 @@ func TestPredictionTextsForEdgeCases(t *testing.T) {
 	t.Parallel()
 	replaced := func(n int) []connmodel.Event {
 		return append(connmodel.ReplicaLeaveEvents(0, connmodel.AbruptDeparture(), connmodel.FirstReplicaNumbers(n)...),
-			connmodel.ReplicaReadyEvents(connmodel.EvenlySpacedTimes(n, NominalStartTime, NominalStartTime)...)...)
+			connmodel.ReplicaReadyEvents(connmodel.EvenlySpacedTimes(n, AssumedReplicaStartupTime, AssumedReplicaStartupTime)...)...)
 	}
-	typical := func(n NominalRun) string { text, _ := n.DescribeOutages(); return text }
+	typical := func(n preRunSimulation) string { text, _ := n.DescribeOutages(); return text }
 	for name, c := range map[string]struct {
 		replicas int
 		limit    float64
-		text     func(NominalRun) string
+		text     func(preRunSimulation) string
 		want     string
 	}{
-		"all come back":                 {4, 0, NominalRun.DescribeConnectedProxies, "300 connected"},
-		"fewer are admitted than end":   {4, 1, NominalRun.DescribeConnectedProxies, "fewer than 300: the request limit keeps some out"},
+		"all come back":                 {4, 0, preRunSimulation.DescribeConnectedProxies, "300 connected"},
+		"fewer are admitted than end":   {4, 1, preRunSimulation.DescribeConnectedProxies, "fewer than 300: the request limit keeps some out"},
 		"half are never admitted":       {4, 0.1, typical, "never"},
-		"one replica is always as even": {1, 0, NominalRun.DescribeImbalance, "up to 0 % after 0s, then to 0 %"},
+		"one replica is always as even": {1, 0, preRunSimulation.DescribeImbalance, "up to 0 % after 0s, then to 0 %"},
 	} {
-		f := DefaultMeshParams(c.replicas, 300)
+		f := defaultMeshParams(c.replicas, 300)
 		f.RequestLimit = c.limit
-		n, err := f.SimulateNominal(replaced(c.replicas))
+		n, err := f.simulateBeforeRun(replaced(c.replicas))
 		if err != nil {
 			t.Fatal(err)
 		}

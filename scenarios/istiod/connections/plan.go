@@ -29,9 +29,9 @@ const (
 	ForceDelete    = "force"
 )
 
-// DepartureFor returns how connections end for a removal method. With SIGSTOP they time out. Every
+// departureFor returns how connections end for a removal method. With SIGSTOP they time out. Every
 // other method closes them immediately, including SIGTERM (connmodel.RuleSIGTERMClosesStreams).
-func DepartureFor(how string) connmodel.Departure {
+func departureFor(how string) connmodel.ReplicaDeparture {
 	if how == SIGSTOP {
 		return connmodel.SilentDeparture(silenceFrom, silenceTo)
 	}

@@ -21,33 +21,33 @@ func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 		return series.Attempt{Replica: replica, From: 2 * s, AcceptedAt: accepted, To: accepted + after, Admitted: admitted}
 	}
 	window := series.Interval{From: s, To: 50 * s}
-	seen := func(replica int, held, refusal, admitted, answer time.Duration) connmodel.Attempt {
-		return connmodel.Attempt{Replica: replica, StartedAt: s, AcceptDelay: 5 * ms, LimiterDelay: held, RefusalDelay: refusal,
+	seen := func(replica int, held, refusal, admitted, answer time.Duration) connmodel.ConnectionAttempt {
+		return connmodel.ConnectionAttempt{Replica: replica, StartedAt: s, AcceptDelay: 5 * ms, LimiterDelay: held, RefusalDelay: refusal,
 			AdmittedAt: accepted - window.From + admitted, FirstResponseDelay: answer}
 	}
 	for name, c := range map[string]struct {
 		attempts []series.Attempt
-		want     []connmodel.Attempt
+		want     []connmodel.ConnectionAttempt
 	}{
 		"the second of two waits": {
 			[]series.Attempt{ended("a", 5*ms, true), ended("a", 55*ms, true), ended("b", 75*ms, true), ended("gone before", 5*ms, true)},
-			[]connmodel.Attempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms), seen(1, 0, 0, 0, 75*ms)},
+			[]connmodel.ConnectionAttempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms), seen(1, 0, 0, 0, 75*ms)},
 		},
 		"whichever that is": {
 			[]series.Attempt{ended("a", 55*ms, true), ended("a", 5*ms, true)},
-			[]connmodel.Attempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms)},
+			[]connmodel.ConnectionAttempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms)},
 		},
 		"the limit is asked as late as a refusal comes": {
 			[]series.Attempt{ended("a", 400*ms, true), ended("a", 450*ms, true), ended("a", 300*ms, false)},
-			[]connmodel.Attempt{seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 350*ms, 100*ms)},
+			[]connmodel.ConnectionAttempt{seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 350*ms, 100*ms)},
 		},
 		"but before the answer": {
 			[]series.Attempt{ended("a", 100*ms, true), ended("a", 300*ms, false)},
-			[]connmodel.Attempt{seen(0, 100*ms, 200*ms, 100*ms, 0), seen(0, 100*ms, 200*ms, 100*ms, 0)},
+			[]connmodel.ConnectionAttempt{seen(0, 100*ms, 200*ms, 100*ms, 0), seen(0, 100*ms, 200*ms, 100*ms, 0)},
 		},
 	} {
 		fleet := &series.ConnectionHistory{Replicas: []series.Replica{replica("a", 0, 50*s), replica("b", 0, 50*s)}, Attempts: c.attempts}
-		f := DefaultMeshParams(2, 10)
+		f := defaultMeshParams(2, 10)
 		if diff := cmp.Diff(c.want, f.attempts(fleet, f.readyPeriods(fleet, window), window)); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
@@ -57,14 +57,14 @@ func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 func TestReadinessPropagationDelay(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
-	starved := connmodel.Attempt{Replica: 0, StartedAt: s, AcceptDelay: 300 * ms}
+	starved := connmodel.ConnectionAttempt{Replica: 0, StartedAt: s, AcceptDelay: 300 * ms}
 	for name, c := range map[string]struct {
-		attempts []connmodel.Attempt
+		attempts []connmodel.ConnectionAttempt
 		want     time.Duration
 	}{
-		"a starved machine":            {[]connmodel.Attempt{starved, {Replica: 1, StartedAt: 2 * s}}, 300 * ms},
-		"one of them tries it sooner":  {[]connmodel.Attempt{starved, {Replica: 1, StartedAt: s + 100*ms}}, 100 * ms},
-		"nobody tries it for a second": {[]connmodel.Attempt{{StartedAt: s, AcceptDelay: ms}, {Replica: 1, StartedAt: 2 * s}}, ms},
+		"a starved machine":            {[]connmodel.ConnectionAttempt{starved, {Replica: 1, StartedAt: 2 * s}}, 300 * ms},
+		"one of them tries it sooner":  {[]connmodel.ConnectionAttempt{starved, {Replica: 1, StartedAt: s + 100*ms}}, 100 * ms},
+		"nobody tries it for a second": {[]connmodel.ConnectionAttempt{{StartedAt: s, AcceptDelay: ms}, {Replica: 1, StartedAt: 2 * s}}, ms},
 		"no attempt was recorded":      {nil, 0},
 	} {
 		if got := connmodel.SortByStart(c.attempts).DiscoveryDelay(1, s); got != c.want {

@@ -43,7 +43,7 @@ var RestartScenario = scenario.Definition[*RestartParams]{
 }
 
 func defaultRestartParams() *RestartParams {
-	return &RestartParams{MeshParams: DefaultMeshParams(4, 300), MaxSurge: intorpercent.IntOrPercent{Value: 100, Percent: true}}
+	return &RestartParams{MeshParams: defaultMeshParams(4, 300), MaxSurge: intorpercent.IntOrPercent{Value: 100, Percent: true}}
 }
 
 func (p *RestartParams) validate(map[string]string) error {
@@ -55,7 +55,7 @@ func (p *RestartParams) validate(map[string]string) error {
 		return scenario.NewFieldError("maxSurge",
 			"%s lets no replica begin before another has gone, and none goes before: expected at least one replica", p.MaxSurge)
 	}
-	return p.MeshParams.Check()
+	return p.MeshParams.validateMesh()
 }
 
 // releasesByComponent returns the cell's istiod version and the version that replaces it, or nil
@@ -69,7 +69,7 @@ func (p *RestartParams) releasesByComponent() map[string][]string {
 
 func (p *RestartParams) expectedDuration() time.Duration {
 	batches := (p.Replicas + p.surge() - 1) / p.surge()
-	return time.Duration(batches)*NominalStartTime + p.MeshParams.EstimateDuration(p.settleTime())
+	return time.Duration(batches)*AssumedReplicaStartupTime + p.MeshParams.estimateDuration(p.settleTime())
 }
 
 // surge returns MaxSurge as a number of replicas.
@@ -79,8 +79,8 @@ func (p *RestartParams) surge() int {
 
 // events returns the model's events. An old replica stops when a new one is Ready.
 func (p *RestartParams) events() []connmodel.Event {
-	return connmodel.Restart{Replicas: p.Replicas, BatchSize: p.surge(), ReadyAfter: NominalStartTime,
-		Departure: DepartureFor(SIGTERM)}.Events()
+	return connmodel.RollingRestart{Replicas: p.Replicas, BatchSize: p.surge(), ReadyAfter: AssumedReplicaStartupTime,
+		Departure: departureFor(SIGTERM)}.Events()
 }
 
 // settleTime returns how long to observe: until the wave of reconnects one lifetime after the
@@ -95,7 +95,7 @@ const echoTail = 25 * time.Second
 
 // runScript replaces all replicas and observes for one connection lifetime.
 func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error {
-	return p.MeshParams.Script(ctx, st, IstiodChange{
+	return p.MeshParams.runWithChange(ctx, st, istiodChange{
 		StepName: StepRestart, ReplicasAfter: p.Replicas, SettleTime: p.settleTime(),
 		Do: func(ctx context.Context, st *driver.Driver) error {
 			spec := p.IstiodSpec()
@@ -106,10 +106,10 @@ func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error 
 }
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
 func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
-	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
+	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
@@ -136,8 +136,8 @@ func (p *RestartParams) formulaTable() judge.Table {
 	f := connmodel.ProxyPool{Connections: p.Connections, Replicas: p.Replicas, Lifetime: p.ConnectionLifetime()}
 	from, to := p.ConnectionLifetime().ReconnectWaveInterval(1)
 	half, _ := p.ConnectionLifetime().WaveHalfLife()
-	rate, chance := EquilibriumRows(f, "")
-	return FormulaTable(
+	rate, chance := equilibriumRows(f, "")
+	return newFormulaTable(
 		rate, chance,
 		[2]string{"replicas replaced at once", fmt.Sprintf("%d of %d", p.surge(), p.Replicas)},
 		[2]string{"connections that move",

@@ -16,11 +16,11 @@ func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, windo
 	if fleet.ServiceHistory == nil {
 		return nil, nil
 	}
-	written, err := fleet.ServiceHistory.Rules()
+	written, err := fleet.ServiceHistory.RoutingRules()
 	if err != nil {
 		return nil, err
 	}
-	first := slices.IndexFunc(written, func(w kubeproxy.Rules) bool { return w.EarliestStart > window.From }) - 1
+	first := slices.IndexFunc(written, func(w kubeproxy.RoutingRules) bool { return w.EarliestStart > window.From }) - 1
 	switch {
 	case first == -1:
 		return nil, fmt.Errorf("%s did not say what rules were in force at %s", kubeproxy.LogComponentName, window.From)
@@ -48,7 +48,7 @@ func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, windo
 
 // toModelRules converts kube-proxy rules to the model's replica indexes. A pod cannot be in the
 // rules before it is Ready, so if its readiness was observed later, the rules are delayed to match.
-func toModelRules(w kubeproxy.Rules, replicas []readyPeriod, window series.Interval) (connmodel.ServiceRules, error) {
+func toModelRules(w kubeproxy.RoutingRules, replicas []readyPeriod, window series.Interval) (connmodel.ServiceRules, error) {
 	out := connmodel.ServiceRules{EffectiveFrom: connmodel.TimeRange{From: w.EarliestStart - window.From, To: w.LatestStart - window.From}}
 	for _, pod := range w.Pods {
 		number := -1
@@ -71,9 +71,9 @@ func toModelRules(w kubeproxy.Rules, replicas []readyPeriod, window series.Inter
 // departure returns how a replica went away. The kubelet's timing depends on the machine, so it is
 // taken from the recording: a pod's connections end between the first and last observed disconnect,
 // and its network is gone once the kubelet reports it as terminated.
-func (p readyPeriod) departure(fleet *series.ConnectionHistory) connmodel.Departure {
+func (p readyPeriod) departure(fleet *series.ConnectionHistory) connmodel.ReplicaDeparture {
 	if fleet.ServiceHistory == nil {
-		how := DepartureFor(p.how)
+		how := departureFor(p.how)
 		if len(fleet.Attempts) > 0 && p.how != SIGSTOP {
 			how.ObservedNoticeDelays = p.disconnectDelays(fleet)
 		}
@@ -88,7 +88,7 @@ func (p readyPeriod) departure(fleet *series.ConnectionHistory) connmodel.Depart
 			}
 		}
 	}
-	return connmodel.Departure{MinNoticeDelay: p.cut.From - p.to, MaxNoticeDelay: p.cut.To - p.to,
+	return connmodel.ReplicaDeparture{MinNoticeDelay: p.cut.From - p.to, MaxNoticeDelay: p.cut.To - p.to,
 		StopsRespondingAfter: connmodel.TimeRange{From: p.cut.To - p.to, To: stopped - p.to}}
 }
 

@@ -129,25 +129,25 @@ func TestPodDepartureUsesRecordedTimes(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		fleet series.ConnectionHistory
-		want  connmodel.Departure
+		want  connmodel.ReplicaDeparture
 	}{
 		"a process takes its connections along": {series.ConnectionHistory{Connections: connections,
 			Replicas: []series.Replica{said(0, 20*s)}}, connmodel.AbruptDeparture()},
 		"a pod's end when they do, and its network by when it has stopped": {
 			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(25*s, 26*s)},
 				ServiceHistory: &kubeproxy.ServiceHistory{}},
-			connmodel.Departure{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,
+			connmodel.ReplicaDeparture{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,
 				StopsRespondingAfter: connmodel.TimeRange{From: 3 * s, To: 5 * s}},
 		},
 		"or is gone, if nobody said that": {
 			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 26*s)},
 				ServiceHistory: &kubeproxy.ServiceHistory{}},
-			connmodel.Departure{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,
+			connmodel.ReplicaDeparture{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,
 				StopsRespondingAfter: connmodel.TimeRange{From: 3 * s, To: 6 * s}},
 		},
 		"one without connections ends when it leaves": {
 			series.ConnectionHistory{Replicas: []series.Replica{said(25*s, 26*s)}, ServiceHistory: &kubeproxy.ServiceHistory{}},
-			connmodel.Departure{StopsRespondingAfter: connmodel.TimeRange{To: 5 * s}},
+			connmodel.ReplicaDeparture{StopsRespondingAfter: connmodel.TimeRange{To: 5 * s}},
 		},
 	} {
 		replicas := MeshParams{}.readyPeriods(&c.fleet, series.Interval{To: 50 * s})
@@ -172,7 +172,7 @@ func TestLateObservedRemovalUsesFirstDisconnect(t *testing.T) {
 			{Replica: "a", To: 20*s - 100*time.Millisecond, EndReason: series.AfterGoAway, GRPCCode: "Unavailable", GoAwayAt: 9 * s},
 		}}
 	got := MeshParams{}.readyPeriods(fleet, series.Interval{To: 50 * s})[0]
-	want := connmodel.Departure{MaxNoticeDelay: 100 * time.Millisecond,
+	want := connmodel.ReplicaDeparture{MaxNoticeDelay: 100 * time.Millisecond,
 		StopsRespondingAfter: connmodel.TimeRange{From: 100 * time.Millisecond, To: 1200 * time.Millisecond}}
 	if d := got.departure(fleet); !cmp.Equal(d, want) || got.to != 20*s-200*time.Millisecond {
 		t.Errorf("%+v at %s, want %+v at 19.8s", d, got.to, want)

@@ -41,7 +41,7 @@ var ScaleOutScenario = scenario.Definition[*ScaleOutParams]{
 }
 
 func defaultScaleOutParams() *ScaleOutParams {
-	return &ScaleOutParams{MeshParams: DefaultMeshParams(3, 300), TargetReplicas: 6}
+	return &ScaleOutParams{MeshParams: defaultMeshParams(3, 300), TargetReplicas: 6}
 }
 
 func (p *ScaleOutParams) validate(map[string]string) error {
@@ -51,24 +51,24 @@ func (p *ScaleOutParams) validate(map[string]string) error {
 	if p.AddedProxies == 0 && p.AddProxiesOver > 0 {
 		return scenario.NewFieldError("growOver", "%s for no proxy: set grow too", p.AddProxiesOver)
 	}
-	return p.MeshParams.Check()
+	return p.MeshParams.validateMesh()
 }
 
 func (p *ScaleOutParams) expectedDuration() time.Duration {
-	return p.AddProxiesOver.AsTimeDuration() + p.MeshParams.EstimateDuration(p.SettleTime(p.events()))
+	return p.AddProxiesOver.AsTimeDuration() + p.MeshParams.estimateDuration(p.rebalanceTime(p.events()))
 }
 
 // events returns the model's events, timed from the scale-out.
 func (p *ScaleOutParams) events() []connmodel.Event {
-	ready := slices.Repeat([]time.Duration{NominalStartTime}, p.TargetReplicas-p.Replicas)
+	ready := slices.Repeat([]time.Duration{AssumedReplicaStartupTime}, p.TargetReplicas-p.Replicas)
 	return append(connmodel.ReplicaReadyEvents(ready...),
 		connmodel.ConnectionArrivalEvents(p.AddedProxies, 0, p.AddProxiesOver.AsTimeDuration())...)
 }
 
 // runScript scales istiod out and optionally adds proxies at the same time.
 func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error {
-	return p.MeshParams.Script(ctx, st, IstiodChange{
-		StepName: StepScale, ReplicasAfter: p.TargetReplicas, SettleTime: p.SettleTime(p.events()),
+	return p.MeshParams.runWithChange(ctx, st, istiodChange{
+		StepName: StepScale, ReplicasAfter: p.TargetReplicas, SettleTime: p.rebalanceTime(p.events()),
 		Do: func(ctx context.Context, st *driver.Driver) error {
 			if err := st.ControlPlane.Scale(ctx, p.TargetReplicas); err != nil || p.AddedProxies == 0 {
 				return err
@@ -79,10 +79,10 @@ func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error
 }
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// NominalStartTime, but the claims are checked with the recorded startup times. Its claims are
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
 func (p *ScaleOutParams) predict(in scenario.Input) (judge.Prediction, error) {
-	k, err := NewClaimBuilder(p.MeshParams, in, p.events())
+	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
@@ -102,12 +102,12 @@ func (p *ScaleOutParams) formulaTable() judge.Table {
 		JoiningConnections: p.AddedProxies, Lifetime: p.ConnectionLifetime()}
 	f := s.FinalPool()
 	life := p.ConnectionLifetime()
-	rate, chance := EquilibriumRows(f, " at the end")
-	return FormulaTable(
+	rate, chance := equilibriumRows(f, " at the end")
+	return newFormulaTable(
 		rate, chance,
 		[2]string{"CoV when the new replicas are Ready", fmt.Sprintf("%.0f %%", 100*s.CoV(0))},
 		[2]string{"and half a mean life later", fmt.Sprintf("%.0f %%", 100*s.CoV(life.Mean()/2))},
-		[2]string{"nine in ten connections have chosen anew after", FormatSeconds(life.Shortest())},
-		[2]string{"all of them after", FormatSeconds(life.Longest())},
+		[2]string{"nine in ten connections have chosen anew after", formatSeconds(life.Shortest())},
+		[2]string{"all of them after", formatSeconds(life.Longest())},
 	)
 }

@@ -18,8 +18,8 @@ const (
 	margin = 15 * time.Second
 )
 
-// IstiodChange is the change that a scenario makes to istiod, run as its own script step.
-type IstiodChange struct {
+// istiodChange is the change that a scenario makes to istiod, run as its own script step.
+type istiodChange struct {
 	StepName string
 	// Do starts the change to istiod. It need not wait for the replicas to become Ready; the next
 	// step does.
@@ -34,9 +34,9 @@ type IstiodChange struct {
 // them.
 const StepWaitForReplicasReady = "replicas get ready"
 
-// Script starts istiod and the proxies, applies the given change to istiod, and observes until the
+// runWithChange starts istiod and the proxies, applies the given change to istiod, and observes until the
 // connections should be balanced again.
-func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s IstiodChange) error {
+func (f MeshParams) runWithChange(ctx context.Context, st *driver.Driver, s istiodChange) error {
 	cp := st.ControlPlane
 	watch := f.watchTime(s.SettleTime)
 	for _, step := range []struct {
@@ -59,11 +59,11 @@ func (f MeshParams) Script(ctx context.Context, st *driver.Driver, s IstiodChang
 	return cp.Disconnect(ctx)
 }
 
-// EstimateDuration estimates how long a run takes with assumed replica startup times. It is a few seconds
+// estimateDuration estimates how long a run takes with assumed replica startup times. It is a few seconds
 // short, because it omits half of the proxies' ramp-up. Correcting that would change the plan hash
 // that pipelines pin.
-func (f MeshParams) EstimateDuration(settled time.Duration) time.Duration {
-	return 2*NominalStartTime + f.AdmissionTime() + f.BaselineDuration.AsTimeDuration() + NominalStartTime + f.watchTime(settled)
+func (f MeshParams) estimateDuration(settled time.Duration) time.Duration {
+	return 2*AssumedReplicaStartupTime + f.AdmissionTime() + f.BaselineDuration.AsTimeDuration() + AssumedReplicaStartupTime + f.watchTime(settled)
 }
 
 // watchTime returns how long the script observes after the change to istiod. Unless the user sets

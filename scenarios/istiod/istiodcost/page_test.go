@@ -70,7 +70,7 @@ func load(t *testing.T, file string) baseline {
 		t.Fatal(err)
 	}
 	var ok bool
-	if b.Measurement, ok = Measure("istiod-cost/"+filepath.Base(filepath.Dir(file)), b.params.load(), set); !ok {
+	if b.Measurement, ok = MeasureMemoryAndCPU("istiod-cost/"+filepath.Base(filepath.Dir(file)), b.params.load(), set); !ok {
 		t.Fatalf("%s does not have every phase", file)
 	}
 	return b
@@ -170,7 +170,7 @@ func lawsTable(b *bytes.Buffer, laws memoryLaws) {
 	b.WriteString("\nThe laws, with their intervals at 95 %.\n")
 	names := memmodel.TermNames()
 	table(b, append(append([]string{"law"}, names[:]...), "exponent", "scatter")...)
-	for _, q := range memmodel.Quantities() {
+	for _, q := range memmodel.MemoryMetrics() {
 		cells, l := []string{string(q)}, laws[q]
 		for i := range names {
 			cells = append(cells, interval(l.CoefficientInterval(i, confidence)))
@@ -182,7 +182,7 @@ func lawsTable(b *bytes.Buffer, laws memoryLaws) {
 func verdicts(t *testing.T, b *bytes.Buffer, all []memmodel.Measurement) {
 	b.WriteString("\nThe hypothesis 240 MB + 400 B x connections x endpoints, against each law at 95 %.\n")
 	table(b, "law", "verdict", "what the law does not have")
-	for _, q := range memmodel.Quantities() {
+	for _, q := range memmodel.MemoryMetrics() {
 		v, err := memmodel.OperatorReportedFormula().Evaluate(memmodel.ObservationsOf(q, all), confidence)
 		if err != nil {
 			t.Fatal(err)
@@ -200,7 +200,7 @@ func othersTable(b *bytes.Buffer, all []baseline, laws memoryLaws) {
 	table(b, "cell", "endpoints, visible", "connections", "live heap", "slow ramp", "full push", "burst", "CPU of a burst")
 	for _, x := range all {
 		m := x.Measurement
-		cell := func(q memmodel.Quantity, v float64) string {
+		cell := func(q memmodel.MemoryMetric, v float64) string {
 			return fmt.Sprintf("%s (%s)", memmodel.FormatBytes(v), span(laws[q].Predict(m.Load, 0.999)))
 		}
 		row(b, x.header.Cell, fmt.Sprintf("%d, %d", m.Endpoints, m.EndpointsPerProxy), fmt.Sprint(m.Connections),

@@ -97,9 +97,9 @@ func valueAt(set *series.Set, name string, t time.Duration) (float64, bool) {
 	return point.Value.Num, ok
 }
 
-// Measure extracts istiod's memory and CPU use under a load from a recording. ok is false if data
+// MeasureMemoryAndCPU extracts istiod's memory and CPU use under a load from a recording. ok is false if data
 // is missing. set must have been read with this scenario's definitions.
-func Measure(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measurement, ok bool) {
+func MeasureMemoryAndCPU(run string, load memmodel.Load, set *series.Set) (_ memmodel.Measurement, ok bool) {
 	all := measure(set)
 	for _, p := range all {
 		if !p.complete {

@@ -46,7 +46,7 @@ func (p *Params) buildPrediction(in scenario.Input) (judge.Prediction, error) {
 
 // memoryLaws holds the fitted formula for each memory quantity. It is nil if there are too few
 // measurements.
-type memoryLaws map[memmodel.Quantity]memmodel.Regression
+type memoryLaws map[memmodel.MemoryMetric]memmodel.Regression
 
 // predict builds the prediction. It includes memory claims only if laws holds fitted regressions.
 func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Prediction {
@@ -94,8 +94,8 @@ func committedLaws() (memoryLaws, error) {
 
 func fitLaws(all []memmodel.Measurement) (memoryLaws, error) {
 	out := memoryLaws{}
-	for _, q := range memmodel.Quantities() {
-		l, err := memmodel.FitQuantity(q, all)
+	for _, q := range memmodel.MemoryMetrics() {
+		l, err := memmodel.FitMemoryMetric(q, all)
 		if err != nil {
 			return nil, err
 		}
@@ -107,7 +107,7 @@ func fitLaws(all []memmodel.Measurement) (memoryLaws, error) {
 // memoryClaims compares measured memory with the regressions' prediction intervals. If istiod has a
 // request limit or a memory limit, peaks have only an upper bound.
 func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
-	claim := func(id, sentence string, q memmodel.Quantity, of, step string, basis ...string) judge.Claim {
+	claim := func(id, sentence string, q memmodel.MemoryMetric, of, step string, basis ...string) judge.Claim {
 		in := laws[q].Predict(p.load(), judge.DefaultConfidenceLevel)
 		low, high := math.Floor(in.Low/mega), math.Ceil(in.High/mega)
 		if q != memmodel.LiveHeap && !p.isUnconstrained() {
@@ -153,7 +153,7 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 	}
 	if laws != nil {
 		worst := 0.0
-		for _, q := range []memmodel.Quantity{memmodel.PeakRSSAfterPush, memmodel.PeakRSSAfterBurst} {
+		for _, q := range []memmodel.MemoryMetric{memmodel.PeakRSSAfterPush, memmodel.PeakRSSAfterBurst} {
 			worst = max(worst, math.Round(laws[q].FittedBytes(p.load())/mega))
 		}
 		g.Expected = &worst
@@ -185,7 +185,7 @@ func (p *Params) tables(laws memoryLaws) []judge.Table {
 			load.Endpoints, load.EndpointsPerProxy),
 		Head: []string{"law", "expected", "one run in 20 is outside", "one in 1000"},
 	}
-	for _, q := range memmodel.Quantities() {
+	for _, q := range memmodel.MemoryMetrics() {
 		row, l := []string{string(q)}, laws[q]
 		for i := range names {
 			row = append(row, interval(l.CoefficientInterval(i, confidence)))

@@ -255,7 +255,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 			if v.Outcome != judge.OutcomeInconclusive {
 				t.Errorf("%s: %q", v.Outcome, v.Reasons)
 			}
-			if _, ok := Measure("run", memmodel.Load{Connections: proxies}, r.read(t)); ok && name != "no services" &&
+			if _, ok := MeasureMemoryAndCPU("run", memmodel.Load{Connections: proxies}, r.read(t)); ok && name != "no services" &&
 				name != "a cut script" {
 				t.Error("it is a measurement all the same")
 			}
@@ -266,7 +266,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 func TestMeasure(t *testing.T) {
 	t.Parallel()
 	load := memmodel.Load{Connections: proxies, Endpoints: 2000, EndpointsPerProxy: 2000}
-	got, ok := Measure("run", load, typical().read(t))
+	got, ok := MeasureMemoryAndCPU("run", load, typical().read(t))
 	want := memmodel.Measurement{
 		RecordingDir: "run", Load: load, IdlePeakRSS: 120 * mega, IdleLiveHeap: 17 * mega, RampLiveHeap: 22 * mega,
 		BurstLiveHeap: 22 * mega,

@@ -114,6 +114,6 @@ func (p *Params) expectedDuration() time.Duration {
 	l := p.load()
 	sent := time.Duration(l.Connections*l.EndpointsPerProxy) * pushTime
 	mesh := connections.MeshParams{Connections: p.Connections, Replicas: 1, RequestLimit: p.RequestLimit}
-	return time.Duration(p.services())*writeTime + 2*connections.NominalStartTime + p.rampTime() + 2*sent +
+	return time.Duration(p.services())*writeTime + 2*connections.AssumedReplicaStartupTime + p.rampTime() + 2*sent +
 		mesh.AdmissionTime() + 4*quietPeriod + 3*sampleDelay
 }

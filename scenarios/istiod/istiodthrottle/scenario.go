@@ -126,7 +126,7 @@ func (p *Params) istiod() component.IstiodSpec {
 // expectedDuration returns the estimated duration of the script.
 func (p *Params) expectedDuration() time.Duration {
 	ramp := time.Duration(float64(p.Connections) / p.admissionRate() * float64(time.Second))
-	return 2*connections.NominalStartTime + ramp + time.Duration(p.Services)*writeTime + p.QuietPeriod.AsTimeDuration() +
+	return 2*connections.AssumedReplicaStartupTime + ramp + time.Duration(p.Services)*writeTime + p.QuietPeriod.AsTimeDuration() +
 		p.PushDuration.AsTimeDuration() + finalWait
 }
 

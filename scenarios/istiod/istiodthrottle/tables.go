@@ -151,7 +151,7 @@ func (p *Params) burstsTable() judge.Table {
 	}
 	for _, work := range []time.Duration{50, 100, 200, 300, 400} {
 		work *= time.Millisecond
-		b := p.CPULimit.PredictBurst(work, n)
+		b := p.CPULimit.PredictThrottledBurst(work, n)
 		t.Rows = append(t.Rows, []string{
 			work.String(), fmt.Sprintf("%.2f cores", work.Seconds()), fmt.Sprintf("%.0f %%", 100*work.Seconds()/p.CPULimit.Cores()),
 			b.WallTime.String(), fmt.Sprint(b.ThrottledPeriods),

@@ -25,12 +25,12 @@ var applyGuardDescriptions = map[string]string{
 
 // replicaSequence returns the predicted values of spec.replicas. If the field is removed, the API
 // server defaults it to 1.
-func (p *ApplyParams) replicaSequence(rules hpa.Rules) []int {
-	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.Usage{}, p.MaxReplicas)
+func (p *ApplyParams) replicaSequence(rules hpa.ReleaseRules) []int {
+	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.PodMetricUsage{}, p.MaxReplicas)
 	a.CurrentReplicas = map[string]int{ReplicasKept: p.Replicas, ReplicasAbsent: p.MaxReplicas, ReplicasRemoved: 1}[p.ReplicasFieldMode]
 	out := []int{p.MaxReplicas, a.CurrentReplicas}
 	for a.CurrentReplicas != p.MaxReplicas { // the HPA remembers that it recommended maxReplicas
-		a = a.SyncExternal(autoscaling.ExternalLoad(100*p.MaxReplicas), a.CurrentReplicas)
+		a = a.SyncWithExternalMetric(autoscaling.ExternalLoad(100*p.MaxReplicas), a.CurrentReplicas)
 		out = append(out, a.CurrentReplicas)
 	}
 	return slices.Compact(out)

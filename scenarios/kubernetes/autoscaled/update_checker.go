@@ -18,7 +18,7 @@ type rescaleChecker struct {
 func (w *rescaleChecker) next(state []series.Value) error {
 	size, found := int(state[0].Num), [2]int{int(state[1].Num), int(state[2].Num)}
 	if w.podCounts == nil {
-		w.autoscaler, w.podCounts = w.autoscaler.WithSize(size), map[[2]int]bool{}
+		w.autoscaler, w.podCounts = w.autoscaler.AfterScalingTo(size), map[[2]int]bool{}
 	}
 	w.podCounts[found] = true
 	if size == w.autoscaler.CurrentReplicas {

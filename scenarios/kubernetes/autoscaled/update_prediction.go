@@ -56,11 +56,11 @@ func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "settled", Sentence: "the sizes before the update, from the autoscaler's creation to rest",
-		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
+		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleUsageRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
 		Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.StepWindow(StepAutoscale), k.before...),
 	}}
 	why := k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleUnreadyPodsCount, hpa.RuleTolerance,
-		hpa.RuleRatioTimesPodCount, hpa.RuleKeepScaleDirection, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
+		hpa.RuleUsageRatioTimesPodCount, hpa.RuleKeepScaleDirection, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
 	if k.during.IsConstant() {
 		size := k.settled.CurrentReplicas
 		return append(out,
@@ -156,7 +156,7 @@ func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 	g := judge.Guard{
 		ID: ExcessReplicasGuard, Sentence: updateGuardDescriptions[ExcessReplicasGuard], Series: SeriesExcessReplicas,
 		Limit: limits[ExcessReplicasGuard], Window: workload.UpdateWindow,
-		Basis: k.SourceRefs(hpa.RuleRatioTimesPodCount),
+		Basis: k.SourceRefs(hpa.RuleUsageRatioTimesPodCount),
 	}
 	if k.minPeak == k.during.MaxSize() {
 		g.Expected = new(float64(k.minPeak - k.settled.CurrentReplicas))

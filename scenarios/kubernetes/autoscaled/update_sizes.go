@@ -20,13 +20,13 @@ type predictedSizes struct {
 	minPeak int                // the value that the update reaches at least
 }
 
-func (p *UpdateParams) sizes(rules hpa.Rules) predictedSizes {
-	usage := hpa.Usage{PerPod: int64(usageMi(p.UsagePercentOfTarget)) * milli, Target: targetMi * milli}
+func (p *UpdateParams) sizes(rules hpa.ReleaseRules) predictedSizes {
+	usage := hpa.PodMetricUsage{PerPod: int64(usageMi(p.UsagePercentOfTarget)) * milli, Target: targetMi * milli}
 	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, usage, p.Replicas)
 	var s predictedSizes
 	s.before, s.settled = a.SyncUntilStable()
 	s.during = s.settled.ExploreReachableSizes(p.maxPods)
-	s.minPeak = s.settled.SizeAfterSurges(p.maxPods, autoscaling.MinSyncs(p.PodStartupTime.AsTimeDuration()))
+	s.minPeak = s.settled.ReplicasAfterSurgeSyncs(p.maxPods, autoscaling.MinSyncs(p.PodStartupTime.AsTimeDuration()))
 	return s
 }
 

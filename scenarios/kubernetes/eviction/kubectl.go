@@ -264,7 +264,7 @@ func (k claimBuilder) possibleCauses() []string {
 	for healthy := k.minReady(); healthy <= k.Replicas; healthy++ {
 		status := k.trace.InitialStatus
 		status.CurrentHealthy, status.DisruptionsAllowed = healthy, 0
-		answer, _ := k.api.Evict(disruption.Request{
+		answer, _ := k.api.Evict(disruption.EvictionRequest{
 			Pod: disruption.Pod{Phase: disruption.Running, Ready: true}, PDBs: []disruption.MatchingPDB{{Budget: b, Status: status}},
 		})
 		out = append(out, answer.Cause)

@@ -10,7 +10,7 @@ import (
 var newestRules, _ = disruption.RulesFor("v1.37.2")
 
 // simulate runs the disruption model with these parameters.
-func (p *Params) simulate(rules disruption.Rules) disruption.Trace {
+func (p *Params) simulate(rules disruption.ReleaseRules) disruption.Trace {
 	d := disruption.EvictionScript{Replicas: p.Replicas, InitiallyUnreadyPods: p.UnreadyPods, Budgets: p.modelPDBs(),
 		Replacement: disruption.ReplacementNeverReady}
 	if p.drains() {
@@ -42,7 +42,7 @@ func (p *Params) modelPDBs() []disruption.Budget {
 			b.MaxUnavailable = &limit
 		}
 		if p.UnhealthyPodEvictionPolicy != PolicyUnset {
-			b.Policy = disruption.Policy(p.UnhealthyPodEvictionPolicy)
+			b.Policy = disruption.UnhealthyPodEvictionPolicy(p.UnhealthyPodEvictionPolicy)
 		}
 		out = append(out, b)
 	}

@@ -24,7 +24,7 @@ var ClaimWindow = series.Window{FirstStep: StepEvict, LastStep: workload.StepQui
 type claimBuilder struct {
 	*Params
 	trace           disruption.Trace
-	api, controller disruption.Rules
+	api, controller disruption.ReleaseRules
 }
 
 // predict simulates the evictions.
@@ -63,7 +63,7 @@ func (k claimBuilder) countBasis(rules ...disruption.Rule) []string {
 	return basis(k.controller, rules)
 }
 
-func basis(of disruption.Rules, rules []disruption.Rule) []string {
+func basis(of disruption.ReleaseRules, rules []disruption.Rule) []string {
 	var out []string
 	for _, r := range rules {
 		out = append(out, of.Basis(r))
@@ -110,7 +110,7 @@ func (k claimBuilder) reasons() []series.Value {
 }
 
 // refusalReason returns the cause of a refusal, or its message if it has no cause.
-func refusalReason(a disruption.Response) string { return cmp.Or(a.Cause, a.Message) }
+func refusalReason(a disruption.EvictionResponse) string { return cmp.Or(a.Cause, a.Message) }
 
 func (k claimBuilder) foreverSuffix() string {
 	switch {

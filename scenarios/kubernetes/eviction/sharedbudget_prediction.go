@@ -26,14 +26,14 @@ var sharedBudgetGuardDescriptions = map[string]string{
 
 // simulateMidUpdate returns the PDB's status while the last pod of each StatefulSet is unready, and
 // the response to evicting the first pod at that time.
-func (p *SharedBudgetParams) simulateMidUpdate(rules disruption.Rules) (disruption.Status, disruption.Response) {
+func (p *SharedBudgetParams) simulateMidUpdate(rules disruption.ReleaseRules) (disruption.Status, disruption.EvictionResponse) {
 	var pods []disruption.Pod
 	for i := range p.pods() {
 		pods = append(pods, disruption.Pod{Name: fmt.Sprint(i), Phase: disruption.Running, Ready: (i+1)%p.Replicas != 0})
 	}
 	budget := disruption.Budget{Name: workload.ObjectName, MinAvailable: &intorpercent.IntOrPercent{Value: p.MinAvailable}}
 	status := budget.Sync(disruption.Status{}, pods, nil, 0)
-	answer, _ := rules.Evict(disruption.Request{Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}},
+	answer, _ := rules.Evict(disruption.EvictionRequest{Pod: pods[0], PDBs: []disruption.MatchingPDB{{Budget: budget, Status: status}},
 		DryRun: true})
 	return status, answer
 }

@@ -13,7 +13,7 @@ import (
 type history struct {
 	rows          []row
 	kubectlOutput string // the message that kubectl prints
-	end           *deployment.History
+	end           *deployment.RevisionHistory
 }
 
 // row is the list of revisions after one event.
@@ -25,7 +25,7 @@ type row struct {
 
 // history simulates the script. Each rollout finishes before the next action.
 func (p *Params) history() history {
-	h := history{end: deployment.NewHistory(workload.ObjectName, p.RevisionHistoryLimit)}
+	h := history{end: deployment.NewRevisionHistory(workload.ObjectName, p.RevisionHistoryLimit)}
 	for _, v := range p.versions() {
 		h.end.ApplyTemplate(v)
 		h.rollout("apply " + v)

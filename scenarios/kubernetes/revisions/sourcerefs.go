@@ -74,7 +74,7 @@ var sourceLocations = map[source]struct {
 }
 
 // sources formats the source locations for a version group.
-func sources(group deployment.Group, of ...source) []string {
+func sources(group deployment.ReleaseGroup, of ...source) []string {
 	i := slices.Index(deployment.Groups(), group)
 	if i < 0 {
 		i = len(tags) - 1

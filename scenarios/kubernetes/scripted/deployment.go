@@ -46,7 +46,7 @@ func (p *deploymentParams) model(versions map[string]string) (workloadModel, err
 
 type deploymentModel struct {
 	*deployment.Machine
-	rules  deployment.Rules
+	rules  deployment.ReleaseRules
 	params *deploymentParams
 }
 

@@ -46,7 +46,7 @@ func (p *statefulParams) model(versions map[string]string) (workloadModel, error
 
 type statefulModel struct {
 	*statefulset.World
-	rules  statefulset.Rules
+	rules  statefulset.ReleaseRules
 	params *statefulParams
 }
 

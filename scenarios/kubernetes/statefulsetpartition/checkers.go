@@ -39,7 +39,7 @@ type actionChecker struct {
 	names map[string]string
 }
 
-func newActionChecker(rules statefulset.Rules, spec statefulset.Spec, ordinals int) *actionChecker {
+func newActionChecker(rules statefulset.ReleaseRules, spec statefulset.Spec, ordinals int) *actionChecker {
 	return &actionChecker{
 		checker: statefulset.NewChecker(rules), spec: spec,
 		pods: make([]podState, ordinals), names: map[string]string{},

@@ -13,7 +13,7 @@ import (
 // claimBuilder builds the claims from one run of the model.
 type claimBuilder struct {
 	*Params
-	rules                statefulset.Rules
+	rules                statefulset.ReleaseRules
 	spec                 statefulset.Spec
 	sim                  simulation
 	storesMaxUnavailable bool // the API server keeps the field

@@ -46,7 +46,7 @@ type settleFunc func(w *statefulset.World, stuck func(ordinal int, revision stri
 func settleInOrder(w *statefulset.World, stuck func(int, string) bool) { w.RunUntilStable(stuck) }
 
 // simulate runs the script's steps on the model.
-func (p *Params) simulate(rules statefulset.Rules, spec statefulset.Spec, settle settleFunc) simulation {
+func (p *Params) simulate(rules statefulset.ReleaseRules, spec statefulset.Spec, settle settleFunc) simulation {
 	w := statefulset.NewWorld(rules, spec, workload.V1)
 	stuck := func(ordinal int, revision string) bool {
 		return revision == workload.V2 && ordinal == p.NeverReadyOrdinal

@@ -22,7 +22,7 @@ var versions = []string{"v1.34.2", "v1.35.0", "v1.36.0", "v1.37.2", "v1.99.0"}
 func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.Input)) {
 	t.Helper()
 	n := 0
-	for _, policy := range []statefulset.Policy{statefulset.OrderedReady, statefulset.Parallel} {
+	for _, policy := range []statefulset.PodManagementPolicy{statefulset.OrderedReady, statefulset.Parallel} {
 		for name, change := range map[string]func(*Params){
 			"defaults":     func(*Params) {},
 			"left":         func(p *Params) { p.SecondPartition = NotSet },

@@ -17,7 +17,7 @@ type ClaimBuilder struct {
 	Deployment DeploymentParams
 	// Versions lists the pod template versions that the drill applies, in order.
 	Versions []string
-	Rules    deployment.Rules
+	Rules    deployment.ReleaseRules
 	// TerminationTime is how long a real pod may take to terminate, in addition to the linger
 	// parameter.
 	TerminationTime time.Duration
@@ -286,7 +286,7 @@ func elide(rows [][]string) [][]string {
 	return slices.Concat(rows[:head], [][]string{gap}, rows[len(rows)-tail:])
 }
 
-func formatWrite(w deployment.Write) string {
+func formatWrite(w deployment.TracedScaleWrite) string {
 	if w.DecidingRule == deployment.RuleCreateReplicaSet {
 		return fmt.Sprintf("%s made with %d", w.Version, w.ToReplicas)
 	}

@@ -127,7 +127,7 @@ func (p ServingParams) safeShutdownDelay() time.Duration {
 // minReadySeconds, kube-proxy has then just added the new pod, so it waits for minSyncPeriod before
 // it removes the old one. A long enough minReadySeconds avoids that wait.
 func maxStaleRouteTime(d DeploymentParams) time.Duration {
-	soonest := deployment.Rules{}.AvailabilityDelayBounds(d.MinReadySeconds).NotBefore // the same in every release
+	soonest := deployment.ReleaseRules{}.AvailabilityDelayBounds(d.MinReadySeconds).NotBefore // the same in every release
 	if d.Replicas == 1 && soonest >= staleRouteTime {
 		return endpointPropagation
 	}

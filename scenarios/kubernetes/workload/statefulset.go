@@ -30,7 +30,7 @@ func DefaultStatefulSet(replicas int) StatefulSetParams {
 // ModelSpec converts the parameters to the spec that the StatefulSet model uses.
 func (p StatefulSetParams) ModelSpec() statefulset.Spec {
 	return statefulset.Spec{
-		Replicas: p.Replicas, Policy: statefulset.Policy(p.PodManagementPolicy), Partition: p.Partition, MaxUnavailable: p.MaxUnavailable,
+		Replicas: p.Replicas, Policy: statefulset.PodManagementPolicy(p.PodManagementPolicy), Partition: p.Partition, MaxUnavailable: p.MaxUnavailable,
 	}
 }
 
@@ -61,7 +61,7 @@ func (p StatefulSetParams) BuildStatefulSet(namespace, version string) (*appsv1.
 
 // ModelRulesAndSpec returns the model rules for the run's kube-controller-manager version, and the spec as the
 // run's API server would store it.
-func (p StatefulSetParams) ModelRulesAndSpec(versions map[string]string) (rules statefulset.Rules, spec statefulset.Spec) {
+func (p StatefulSetParams) ModelRulesAndSpec(versions map[string]string) (rules statefulset.ReleaseRules, spec statefulset.Spec) {
 	rules, _ = statefulset.RulesFor(scenario.ControllerManagerVersion(versions))
 	spec = p.ModelSpec()
 	if !StoresMaxUnavailable(versions) {
@@ -87,7 +87,7 @@ func (p StatefulSetParams) BasePrediction(versions map[string]string) judge.Pred
 
 // featureGateNotes returns a note if maxUnavailable is dropped or ignored. The API server and the
 // controller manager each have a feature gate for it, whose default depends on the version.
-func (p StatefulSetParams) featureGateNotes(rules statefulset.Rules, versions map[string]string) []string {
+func (p StatefulSetParams) featureGateNotes(rules statefulset.ReleaseRules, versions map[string]string) []string {
 	switch {
 	case p.MaxUnavailable.Value == 0:
 		return nil

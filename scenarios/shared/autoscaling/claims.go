@@ -11,7 +11,7 @@ import (
 )
 
 // ClaimBuilder builds claims about a HorizontalPodAutoscaler (HPA).
-type ClaimBuilder struct{ Rules hpa.Rules }
+type ClaimBuilder struct{ Rules hpa.ReleaseRules }
 
 // SourceRefs returns the Kubernetes source locations of the rules.
 func (k ClaimBuilder) SourceRefs(rules ...hpa.Rule) []string {

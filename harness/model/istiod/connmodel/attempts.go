@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Attempt is one observed attempt of a proxy to connect to an istiod replica. Its durations depend
+// ConnectionAttempt is one observed attempt of a proxy to connect to an istiod replica. Its durations depend
 // on the machine. They exclude the wait for istiod's rate limiter, which the model simulates.
-type Attempt struct {
+type ConnectionAttempt struct {
 	Replica   int
 	StartedAt time.Duration
 	// AcceptDelay is the time from the start of the attempt until the replica accepted the connection.
@@ -27,35 +27,35 @@ type Attempt struct {
 }
 
 // MaxDuration returns the longest machine-dependent duration of the attempt.
-func (a Attempt) MaxDuration() time.Duration {
+func (a ConnectionAttempt) MaxDuration() time.Duration {
 	return a.AcceptDelay + a.LimiterDelay + max(a.FirstResponseDelay, a.RefusalDelay)
 }
 
 // SortedAttempts holds attempts sorted by one of their timestamps.
 type SortedAttempts struct {
-	all  []Attempt
-	time func(*Attempt) time.Duration
+	all  []ConnectionAttempt
+	time func(*ConnectionAttempt) time.Duration
 }
 
 // SortByStart returns a copy of the attempts, sorted by start time.
-func SortByStart(all []Attempt) SortedAttempts {
-	return timeline(all, func(a *Attempt) time.Duration { return a.StartedAt })
+func SortByStart(all []ConnectionAttempt) SortedAttempts {
+	return timeline(all, func(a *ConnectionAttempt) time.Duration { return a.StartedAt })
 }
 
-func byAdmission(all []Attempt) SortedAttempts {
-	return timeline(all, func(a *Attempt) time.Duration { return a.AdmittedAt })
+func byAdmission(all []ConnectionAttempt) SortedAttempts {
+	return timeline(all, func(a *ConnectionAttempt) time.Duration { return a.AdmittedAt })
 }
 
-func timeline(all []Attempt, of func(*Attempt) time.Duration) SortedAttempts {
-	return SortedAttempts{slices.SortedStableFunc(slices.Values(all), func(a, b Attempt) int { return cmp.Compare(of(&a), of(&b)) }), of}
+func timeline(all []ConnectionAttempt, of func(*ConnectionAttempt) time.Duration) SortedAttempts {
+	return SortedAttempts{slices.SortedStableFunc(slices.Values(all), func(a, b ConnectionAttempt) int { return cmp.Compare(of(&a), of(&b)) }), of}
 }
 
 // Nearest returns the attempt closest to the given time, or the zero value if there is none.
-func (l SortedAttempts) Nearest(at time.Duration) Attempt {
+func (l SortedAttempts) Nearest(at time.Duration) ConnectionAttempt {
 	i := sort.Search(len(l.all), func(i int) bool { return l.time(&l.all[i]) >= at })
 	switch {
 	case len(l.all) == 0:
-		return Attempt{}
+		return ConnectionAttempt{}
 	case i == len(l.all) || i > 0 && at-l.time(&l.all[i-1]) < l.time(&l.all[i])-at:
 		i--
 	}
@@ -79,7 +79,7 @@ type replicaAttempts struct{ begun, admitted SortedAttempts }
 
 // attemptsByReplica groups the plan's attempts by replica.
 func (p SimulationPlan) attemptsByReplica(replicas int) []replicaAttempts {
-	to := make([][]Attempt, replicas)
+	to := make([][]ConnectionAttempt, replicas)
 	for _, a := range p.Attempts {
 		to[a.Replica] = append(to[a.Replica], a)
 	}

@@ -11,19 +11,19 @@ import (
 // connection's age starts at its acceptance.
 func TestAttemptsTakeTheirTime(t *testing.T) {
 	arrive := SimulationPlan{
-		Replicas: 1, Lifetime: Lifetime{10 * time.Second, GraceIfClosingOnGoAway}, InitialDistribution: AgesInEquilibrium,
+		Replicas: 1, Lifetime: ConnectionLifetime{10 * time.Second, GraceIfClosingOnGoAway}, InitialDistribution: AgesInEquilibrium,
 		Events:   ConnectionArrivalEvents(100, 0, 0),
-		Attempts: []Attempt{{StartedAt: 0, AcceptDelay: time.Second, FirstResponseDelay: 2 * time.Second, RefusalDelay: 2 * time.Second}},
+		Attempts: []ConnectionAttempt{{StartedAt: 0, AcceptDelay: time.Second, FirstResponseDelay: 2 * time.Second, RefusalDelay: 2 * time.Second}},
 	}
 	leave := arrive
-	leave.Replicas, leave.Lifetime = 2, Lifetime{}
+	leave.Replicas, leave.Lifetime = 2, ConnectionLifetime{}
 	leave.Events = append(ConnectionArrivalEvents(100, 0, 0), ReplicaLeaveEvents(time.Second, AbruptDeparture(), 0)...)
 	limited := leave
 	limited.Replicas, limited.RequestLimit, limited.Events = 1, 1, ConnectionArrivalEvents(100, 0, 0)
 	held := arrive
-	held.Attempts = []Attempt{{AcceptDelay: time.Second, LimiterDelay: 2 * time.Second}}
+	held.Attempts = []ConnectionAttempt{{AcceptDelay: time.Second, LimiterDelay: 2 * time.Second}}
 	burst := limited // the admissions at 0 s and 1 s both get their response at 3 s
-	burst.Attempts = []Attempt{{FirstResponseDelay: 3 * time.Second}, {AdmittedAt: time.Second, FirstResponseDelay: 2 * time.Second}}
+	burst.Attempts = []ConnectionAttempt{{FirstResponseDelay: 3 * time.Second}, {AdmittedAt: time.Second, FirstResponseDelay: 2 * time.Second}}
 	unheard := SimulationPlan{InitialDistribution: AgesInEquilibrium, Replicas: 1,
 		BackOff: BackOff{time.Millisecond, time.Millisecond}, Events: slices.Concat(
 			ReplicaLeaveEvents(0, AbruptDeparture(), 0), ConnectionArrivalEvents(100, 0, 0),
@@ -57,12 +57,12 @@ func TestAttemptsTakeTheirTime(t *testing.T) {
 }
 
 func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
-	observed := func(replica int, at, took time.Duration) Attempt {
-		return Attempt{Replica: replica, StartedAt: at, AdmittedAt: at, FirstResponseDelay: took}
+	observed := func(replica int, at, took time.Duration) ConnectionAttempt {
+		return ConnectionAttempt{Replica: replica, StartedAt: at, AdmittedAt: at, FirstResponseDelay: took}
 	}
 	s, err := NewSimulator(SimulationPlan{
 		Connections: 1, Replicas: 3, InitialDistribution: AgesInEquilibrium, ReadingTimes: ReadingTimesEvery(1, 1),
-		Attempts: []Attempt{observed(1, 9*time.Second, 3*time.Second), observed(1, 5*time.Second, 2*time.Second),
+		Attempts: []ConnectionAttempt{observed(1, 9*time.Second, 3*time.Second), observed(1, 5*time.Second, 2*time.Second),
 			observed(0, 6*time.Second, time.Second)},
 	})
 	if err != nil {
@@ -81,7 +81,7 @@ func TestTheNearestAttemptToAReplicaCounts(t *testing.T) {
 func TestConnectionsEndAtObservedTimes(t *testing.T) {
 	plan := SimulationPlan{
 		Connections: 100, Replicas: 2, InitialDistribution: AgesInEquilibrium, ReadingTimes: ReadingTimesEvery(time.Second, 10*time.Second),
-		Events: ReplicaLeaveEvents(time.Second, Departure{ObservedNoticeDelays: []time.Duration{2 * time.Second, 4 * time.Second}}, 0),
+		Events: ReplicaLeaveEvents(time.Second, ReplicaDeparture{ObservedNoticeDelays: []time.Duration{2 * time.Second, 4 * time.Second}}, 0),
 	}
 	b := simulate(t, plan, 100)
 	if low, high := b.OutageMedian.Values[0], b.OutageMax.Values[99]; low < 2 || high != 4 {
@@ -90,10 +90,10 @@ func TestConnectionsEndAtObservedTimes(t *testing.T) {
 }
 
 func TestInvalidAttemptsAreRejected(t *testing.T) {
-	for _, a := range []Attempt{{Replica: -1}, {Replica: 2}, {AcceptDelay: -1}, {LimiterDelay: -1},
+	for _, a := range []ConnectionAttempt{{Replica: -1}, {Replica: 2}, {AcceptDelay: -1}, {LimiterDelay: -1},
 		{FirstResponseDelay: -1}, {RefusalDelay: -1}} {
 		plan := SimulationPlan{Connections: 1, Replicas: 2, InitialDistribution: AgesInEquilibrium,
-			ReadingTimes: ReadingTimesEvery(1, 1), Attempts: []Attempt{a}}
+			ReadingTimes: ReadingTimesEvery(1, 1), Attempts: []ConnectionAttempt{a}}
 		if err := plan.Validate(); err == nil || !strings.Contains(err.Error(), "an attempt to replica") {
 			t.Errorf("%+v: %v", a, err)
 		}

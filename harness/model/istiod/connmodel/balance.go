@@ -11,7 +11,7 @@ const BalancedReadingsRequired = 5
 type ProxyPool struct {
 	Connections int
 	Replicas    int // Ready replicas
-	Lifetime    Lifetime
+	Lifetime    ConnectionLifetime
 }
 
 // ReconnectRate returns the reconnects per second in equilibrium, or 0 for an unlimited lifetime.

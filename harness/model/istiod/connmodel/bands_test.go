@@ -36,7 +36,7 @@ func TestOtherRunsAreInside(t *testing.T) {
 		alarms := 0
 		const others = 60
 		for seed := range uint64(others) {
-			outcome, err := b.Check(m, observe(t, plan, 1_000_000+seed, m))
+			outcome, err := b.CompareObservations(m, observe(t, plan, 1_000_000+seed, m))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -102,7 +102,7 @@ func TestDifferentPoolIsOutsideBands(t *testing.T) {
 		change func(*SimulationPlan)
 		metric Metric
 	}{
-		"without an age":           {func(p *SimulationPlan) { p.Lifetime = Lifetime{} }, CoV},
+		"without an age":           {func(p *SimulationPlan) { p.Lifetime = ConnectionLifetime{} }, CoV},
 		"that closes on GOAWAY":    {func(p *SimulationPlan) { p.Lifetime.Grace = GraceIfClosingOnGoAway }, CoV},
 		"started together":         {func(p *SimulationPlan) { p.InitialDistribution = AllConnectedAtStart }, MetricConnectRate},
 		"without a request limit":  {func(p *SimulationPlan) { p.RequestLimit = 0 }, MetricConnectionCount},
@@ -111,7 +111,7 @@ func TestDifferentPoolIsOutsideBands(t *testing.T) {
 	} {
 		other := plan
 		c.change(&other)
-		outcome, err := b.Check(c.metric, observe(t, other, 1, c.metric))
+		outcome, err := b.CompareObservations(c.metric, observe(t, other, 1, c.metric))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +139,7 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 		{CoV, []Observation{{time.Hour, 1}}, "times of the readings"},
 		{CoV, []Observation{{0, math.NaN()}}, "leave out"},
 	} {
-		if outcome, err := b.Check(c.metric, c.observed); err == nil || !strings.Contains(err.Error(), c.want) {
+		if outcome, err := b.CompareObservations(c.metric, c.observed); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v: %v, want an error with %q", outcome, err, c.want)
 		}
 	}
@@ -172,7 +172,7 @@ func TestZeroVarianceGivesFiniteDistance(t *testing.T) {
 		t.Errorf("%+v", band)
 	}
 	for value, want := range map[float64]float64{300: 0, 299: 1, 290: 10} {
-		outcome, err := b.Check(MetricConnectionCount, []Observation{{0, value}})
+		outcome, err := b.CompareObservations(MetricConnectionCount, []Observation{{0, value}})
 		if err != nil || outcome.LargestDeviation != want || outcome.WithinTolerance != (want == 0) {
 			t.Errorf("%g connections: %v, %v", value, outcome, err)
 		}

@@ -15,30 +15,30 @@ type Rule string
 
 // The formulas that the connection model implements.
 const (
-	RuleConnectionLifetime    Rule = "lifetime"
-	RuleSteadyReconnectRate   Rule = "steadyRate"
-	RuleBaselineCoV           Rule = "floor"
-	RuleBalancedThreshold     Rule = "even"
-	RuleMaxOverMean           Rule = "maxOverMean"
-	RuleEffectiveReplicas     Rule = "effectiveReplicas"
-	RuleScaleOut              Rule = "scaleOut"
-	RuleRebalanceDeadline     Rule = "hardEnd"
-	RuleProxyGrowth           Rule = "growth"
-	RuleImbalancePlateau      Rule = "plateau"
-	RuleTimeBeforeRebalancing Rule = "deadTime"
-	RuleReconnectWave         Rule = "wave"
-	RuleWaveDamping           Rule = "echo"
-	RuleRequestLimit          Rule = "requestLimit"
-	RuleBackOff               Rule = "backOff"
-	RuleUniformReplicaChoice  Rule = "choice"
-	RuleServiceRouting        Rule = "led"
-	RuleDialTimeout           Rule = "dial"
-	RuleSIGTERMClosesStreams  Rule = "terminate"
-	RuleGaugeIncreaseRate     Rule = "gaugeIncreases"
-	RuleBand                  Rule = "band"
-	RulePushes                Rule = "pushes"
-	RuleFirstRecord           Rule = "firstRecord"
-	RuleHistogramBuckets      Rule = "histogramBuckets"
+	RuleConnectionLifetime           Rule = "lifetime"
+	RuleSteadyReconnectRate          Rule = "steadyRate"
+	RuleBaselineCoV                  Rule = "floor"
+	RuleBalancedThreshold            Rule = "even"
+	RuleMaxOverMean                  Rule = "maxOverMean"
+	RuleEffectiveReplicas            Rule = "effectiveReplicas"
+	RuleScaleOut                     Rule = "scaleOut"
+	RuleRebalanceDeadline            Rule = "hardEnd"
+	RuleProxyGrowth                  Rule = "growth"
+	RuleImbalancePlateau             Rule = "plateau"
+	RuleTimeBeforeRebalancing        Rule = "deadTime"
+	RuleReconnectWave                Rule = "wave"
+	RuleWaveDamping                  Rule = "echo"
+	RuleRequestLimit                 Rule = "requestLimit"
+	RuleBackOff                      Rule = "backOff"
+	RuleUniformReplicaChoice         Rule = "choice"
+	RuleServiceRouting               Rule = "led"
+	RuleDialTimeout                  Rule = "dial"
+	RuleSIGTERMClosesStreams         Rule = "terminate"
+	RuleGaugeIncreaseRate            Rule = "gaugeIncreases"
+	RuleSimulatedRunSpread           Rule = "band"
+	RulePushCounterSemantics         Rule = "pushes"
+	RuleCounterExportedAfterFirstUse Rule = "firstRecord"
+	RuleHistogramBuckets             Rule = "histogramBuckets"
 )
 
 // Formula is one equation of the model with the source code that it derives from. A formula without
@@ -148,15 +148,15 @@ func Formulas() []Formula {
 					Note: "the process waits for what is registered for that, and the stop is not"}}},
 		{RuleGaugeIncreaseRate, "k*u*exp(-2u)*(I0(2u)+I1(2u))/dt, u = rate*dt/k: the positive part of a Skellam number",
 			"grows with the root of the rate", nil},
-		{RuleBand, "5 to 95 % of simulated runs; a run is inside if its distance from the mean, both the root mean square and the greatest, is that of 99.9 % of the runs",
+		{RuleSimulatedRunSpread, "5 to 95 % of simulated runs; a run is inside if its distance from the mean, both the root mean square and the greatest, is that of 99.9 % of the runs",
 			"readings of one run are correlated", nil},
-		{RulePushes, "pilot_xds_pushes counts every response by type; without changes of configuration the rate of type cds is that of reconnects",
+		{RulePushCounterSemantics, "pilot_xds_pushes counts every response by type; without changes of configuration the rate of type cds is that of reconnects",
 			"Istio 1.31.0 to 1.31.3 push CDS, LDS, RDS and NDS to every proxy whenever a ConfigMap with CA certificates changes, and each new namespace gets one: on a dashboard that looks like reconnects",
 			[]Basis{
 				{FilePath: monitor, Line: 182, ReleaseTag: istioTag},
 				{FilePath: "istio.io/istio/pilot/pkg/credentials/kube/secrets.go", Line: 117, ReleaseTag: istioTag,
 					Note: "a change of any ConfigMap with CA certificates"}}},
-		{RuleFirstRecord, "a counter is exported only after its first record",
+		{RuleCounterExportedAfterFirstUse, "a counter is exported only after its first record",
 			"so a name that is missing says nothing about whether it exists", []Basis{
 				{FilePath: "istio.io/istio/pkg/monitoring/counter.go", Line: 35, ReleaseTag: istioTag, Note: "a synchronous counter"},
 				{FilePath: "istio.io/istio/pkg/xds/monitoring.go", Line: 68, ReleaseTag: istioTag, Note: "pilot_total_xds_rejects"},

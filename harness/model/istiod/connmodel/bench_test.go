@@ -10,7 +10,7 @@ import (
 // incidentPlan returns a plan of the incident's size: 862 connections, and 20 of 24 replicas leave.
 func incidentPlan(age, until time.Duration) SimulationPlan {
 	return SimulationPlan{
-		Connections: 862, Replicas: 24, Lifetime: Lifetime{age, GraceUntilServerCloses}, InitialDistribution: AgesInEquilibrium,
+		Connections: 862, Replicas: 24, Lifetime: ConnectionLifetime{age, GraceUntilServerCloses}, InitialDistribution: AgesInEquilibrium,
 		Events: append(ReplicaLeaveEvents(0, AbruptDeparture(), FirstReplicaNumbers(20)...),
 			ReplicaReadyEvents(EvenlySpacedTimes(20, 20*time.Second, 20*time.Second)...)...),
 		RequestLimit: DefaultRequestLimit(1), MaxReconnectDelay: EnvoyMaxReconnectDelay,
@@ -61,7 +61,7 @@ func BenchmarkBands(b *testing.B) {
 				for _, m := range Metrics() {
 					bands.BandsOverTime(m)
 				}
-				if _, err := bands.Check(CoV, observe(b, plan, 0, CoV)); err != nil {
+				if _, err := bands.CompareObservations(CoV, observe(b, plan, 0, CoV)); err != nil {
 					b.Fatal(err)
 				}
 			}

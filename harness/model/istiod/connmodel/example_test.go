@@ -10,9 +10,9 @@ import (
 
 // Six of eight replicas are killed, and their replacements are Ready 15 s later.
 func Example() {
-	loss := connmodel.MassLoss{
+	loss := connmodel.MassReplicaLoss{
 		Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
-		Lifetime: connmodel.Lifetime{MaxConnectionAge: time.Minute, Grace: connmodel.GraceUntilServerCloses},
+		Lifetime: connmodel.ConnectionLifetime{MaxConnectionAge: time.Minute, Grace: connmodel.GraceUntilServerCloses},
 	}
 	dead, _ := loss.TimeBeforeRebalancing()
 	fmt.Printf("peak %.0f %%, floor %.1f %%, nothing moves for %v\n", 100*loss.PeakCoV(), 100*loss.FinalPool().BaselineCoV(), dead)

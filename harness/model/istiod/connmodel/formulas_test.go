@@ -15,7 +15,9 @@ func near(t *testing.T, what string, got, want, tolerance float64) {
 
 func minute(n float64) time.Duration { return duration(60 * n) }
 
-func waiting(age time.Duration) Lifetime { return Lifetime{age, GraceUntilServerCloses} }
+func waiting(age time.Duration) ConnectionLifetime {
+	return ConnectionLifetime{age, GraceUntilServerCloses}
+}
 
 func TestSteadyState(t *testing.T) {
 	for _, c := range []struct {
@@ -40,8 +42,8 @@ func TestSteadyState(t *testing.T) {
 		// The expected maximum was simulated; the tolerance covers the normal approximation's error.
 		near(t, "max/mean", f.MaxOverMean(), c.most, 0.025)
 	}
-	near(t, "even below, 8x400", ProxyPool{400, 8, Lifetime{}}.BalancedCoVThreshold(), 0.203, 0.0005)
-	near(t, "even below, 24x862", ProxyPool{862, 24, Lifetime{}}.BalancedCoVThreshold(), 0.212, 0.0005)
+	near(t, "even below, 8x400", ProxyPool{400, 8, ConnectionLifetime{}}.BalancedCoVThreshold(), 0.203, 0.0005)
+	near(t, "even below, 24x862", ProxyPool{862, 24, ConnectionLifetime{}}.BalancedCoVThreshold(), 0.212, 0.0005)
 	near(t, "largest of 24 normals", largestOf(24), 1.948, 0.001)
 	near(t, "largest of 34 normals", largestOf(34), 2.094, 0.004)
 	near(t, "largest of 2 normals", largestOf(2), 1/math.Sqrt(math.Pi), 1e-9)
@@ -49,7 +51,7 @@ func TestSteadyState(t *testing.T) {
 }
 
 func TestDegeneratePoolsHaveDefinedResults(t *testing.T) {
-	for _, f := range []ProxyPool{{0, 0, Lifetime{}}, {0, 5, Lifetime{}}, {5, 0, Lifetime{}}, {5, 1, Lifetime{}}} {
+	for _, f := range []ProxyPool{{0, 0, ConnectionLifetime{}}, {0, 5, ConnectionLifetime{}}, {5, 0, ConnectionLifetime{}}, {5, 1, ConnectionLifetime{}}} {
 		for _, v := range []float64{f.BaselineCoV(), f.BaselineCoVStdDev(), f.BalancedCoVThreshold(), f.ReconnectRate()} {
 			if v != 0 {
 				t.Errorf("%+v: %g, want 0", f, v)
@@ -93,7 +95,7 @@ func TestLifetimes(t *testing.T) {
 }
 
 func TestAnEndlessLifeMovesNothing(t *testing.T) {
-	l := Lifetime{Grace: GraceUntilServerCloses}
+	l := ConnectionLifetime{Grace: GraceUntilServerCloses}
 	if l.Mean() != 0 || l.Shortest() != 0 || l.Longest() != 0 || l.RemainingAtQuantile(0.5) != 0 {
 		t.Error("an endless life has a length")
 	}
@@ -110,7 +112,7 @@ func TestAnEndlessLifeMovesNothing(t *testing.T) {
 		t.Error("a scale-out that ends")
 	}
 	near(t, "CoV after a day", s.CoV(24*time.Hour), s.CoV(0), 0)
-	m := MassLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, Lifetime: l}
+	m := MassReplicaLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, Lifetime: l}
 	if _, ok := m.TimeBeforeRebalancing(); ok || m.FirstWaveReconnectRate() != 0 || m.BackgroundReconnectRate() != 0 {
 		t.Error("a mass loss with an echo")
 	}
@@ -139,7 +141,7 @@ func TestScaleOut(t *testing.T) {
 }
 
 func TestMassLoss(t *testing.T) {
-	m := MassLoss{Connections: 862, Replicas: 24, LostReplicas: 19, Replacements: 19, Lifetime: waiting(minute(15))}
+	m := MassReplicaLoss{Connections: 862, Replicas: 24, LostReplicas: 19, Replacements: 19, Lifetime: waiting(minute(15))}
 	near(t, "peak, 5 of 24 left", m.PeakCoV(), 1.95, 0.005)
 	m.LostReplicas, m.Replacements = 20, 20
 	near(t, "peak, 4 of 24 left", m.PeakCoV(), 2.236, 0.001)
@@ -147,7 +149,7 @@ func TestMassLoss(t *testing.T) {
 	over, _ := m.RebalanceTime()
 	near(t, "dead time, minutes", dead.Minutes(), 13.7, 0.05)
 	near(t, "over, minutes", over.Minutes(), 16.7, 0.05)
-	m = MassLoss{Connections: 864, Replicas: 24, LostReplicas: 19, Replacements: 19, Lifetime: waiting(minute(15))}
+	m = MassReplicaLoss{Connections: 864, Replicas: 24, LostReplicas: 19, Replacements: 19, Lifetime: waiting(minute(15))}
 	near(t, "wave", m.FirstWaveReconnectRate(), 3.8, 0.06)
 	near(t, "dead rate", m.BackgroundReconnectRate(), 0.95*5/24, 0.01)
 	admission, ok := m.AdmissionTime(20)
@@ -155,7 +157,7 @@ func TestMassLoss(t *testing.T) {
 	if !ok {
 		t.Error("no admission")
 	}
-	d3 := MassLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
+	d3 := MassReplicaLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
 		Lifetime: waiting(time.Minute)}
 	// Simulated, 60 runs, standard deviation 2 to 6.
 	for _, c := range []struct{ t, percent float64 }{{5, 5}, {16, 173}, {45, 154}, {60, 145}} {
@@ -166,7 +168,7 @@ func TestMassLoss(t *testing.T) {
 }
 
 func TestLossOfAllReplicas(t *testing.T) {
-	all := MassLoss{Connections: 400, Replicas: 8, LostReplicas: 8, Replacements: 8, ReadyAfter: time.Second,
+	all := MassReplicaLoss{Connections: 400, Replicas: 8, LostReplicas: 8, Replacements: 8, ReadyAfter: time.Second,
 		Lifetime: waiting(time.Minute)}
 	if err := all.Validate(); err != nil {
 		t.Errorf("all replaced: %v", err)
@@ -186,20 +188,20 @@ func TestLossOfAllReplicas(t *testing.T) {
 	}
 	near(t, "peak of nobody", all.PeakCoV(), 0, 0)
 	near(t, "CoV of nobody", all.CoV(time.Minute), 0, 0)
-	near(t, "kept by nobody", MassLoss{}.SurvivingFraction(), 0, 0)
+	near(t, "kept by nobody", MassReplicaLoss{}.SurvivingFraction(), 0, 0)
 }
 
 func TestShapesThatAreRefused(t *testing.T) {
 	for name, err := range map[string]error{
-		"negative age":         Lifetime{MaxConnectionAge: -1}.Validate(),
-		"age under a second":   Lifetime{MaxConnectionAge: time.Millisecond}.Validate(),
-		"negative grace":       Lifetime{Grace: -1}.Validate(),
+		"negative age":         ConnectionLifetime{MaxConnectionAge: -1}.Validate(),
+		"age under a second":   ConnectionLifetime{MaxConnectionAge: time.Millisecond}.Validate(),
+		"negative grace":       ConnectionLifetime{Grace: -1}.Validate(),
 		"scale-out from none":  ScaleOut{Connections: 1, ReplicasAfter: 3}.Validate(),
 		"scale-in":             ScaleOut{Connections: 1, ReplicasBefore: 3, ReplicasAfter: 2}.Validate(),
 		"negative connections": ScaleOut{Connections: -1, ReplicasBefore: 1, ReplicasAfter: 2}.Validate(),
-		"more lost than there": MassLoss{Replicas: 3, LostReplicas: 4, Replacements: 4}.Validate(),
-		"too many carriers":    MassLoss{Replicas: 3, LostReplicas: 2, Replacements: 2, ReplicasTakingReconnects: 3.5}.Validate(),
-		"negative readiness":   MassLoss{Replicas: 3, LostReplicas: 2, Replacements: 2, ReadyAfter: -1}.Validate(),
+		"more lost than there": MassReplicaLoss{Replicas: 3, LostReplicas: 4, Replacements: 4}.Validate(),
+		"too many carriers":    MassReplicaLoss{Replicas: 3, LostReplicas: 2, Replacements: 2, ReplicasTakingReconnects: 3.5}.Validate(),
+		"negative readiness":   MassReplicaLoss{Replicas: 3, LostReplicas: 2, Replacements: 2, ReadyAfter: -1}.Validate(),
 	} {
 		if err == nil {
 			t.Errorf("%s is accepted", name)
@@ -238,7 +240,7 @@ func TestGaugeIncreases(t *testing.T) {
 // RemainingAtQuantile returns, at quantile u, the remaining lifetime of a connection observed at a random
 // time. Long-lived connections are more likely to be observed. It is the inverse of 1-Unmoved, and
 // 0 for an unlimited lifetime.
-func (l Lifetime) RemainingAtQuantile(u float64) time.Duration {
+func (l ConnectionLifetime) RemainingAtQuantile(u float64) time.Duration {
 	if l.IsUnlimited() {
 		return 0
 	}

@@ -33,7 +33,7 @@ func largestOf(k int) float64 {
 }
 
 // Validate rejects impossible counts and a loss that leaves no replica.
-func (m MassLoss) Validate() error {
+func (m MassReplicaLoss) Validate() error {
 	switch {
 	case m.Connections < 0 || m.Replacements < 0 || m.ReadyAfter < 0 || m.ReplicasTakingReconnects < 0:
 		return fmt.Errorf("%d connections, %d replacements after %v, %g carriers: all must be 0 or more",
@@ -50,19 +50,19 @@ func (m MassLoss) Validate() error {
 
 // stayed returns the fraction of the survivors' original connections that have not reconnected
 // since the replacements became Ready.
-func (m MassLoss) stayed(t time.Duration) float64 {
+func (m MassReplicaLoss) stayed(t time.Duration) float64 {
 	return m.Lifetime.FractionNotReconnected(t - m.ReadyAfter)
 }
 
 // FractionNotRebalanced returns the fraction of connections that, at time t, have not reconnected since all
 // replicas became Ready. It assumes that the displaced proxies reconnected at time 0.
-func (m MassLoss) FractionNotRebalanced(t time.Duration) float64 {
+func (m MassReplicaLoss) FractionNotRebalanced(t time.Duration) float64 {
 	return (1-m.SurvivingFraction())*m.Lifetime.FractionStillOpen(t) + m.SurvivingFraction()*m.stayed(t)
 }
 
 // CoV returns the expected CoV at t over the Ready replicas. Before ReadyAfter these are only the
 // survivors, which look even. Without Ready replicas it returns a meaningless 0.
-func (m MassLoss) CoV(t time.Duration) float64 {
+func (m MassReplicaLoss) CoV(t time.Duration) float64 {
 	if t < m.ReadyAfter {
 		return ProxyPool{m.Connections, m.Survivors(), m.Lifetime}.BaselineCoV()
 	}
@@ -71,14 +71,14 @@ func (m MassLoss) CoV(t time.Duration) float64 {
 
 // BackgroundReconnectRate returns the reconnects per second before the displaced proxies' new connections start to
 // expire. They all come from the surviving replicas' original connections.
-func (m MassLoss) BackgroundReconnectRate() float64 {
+func (m MassReplicaLoss) BackgroundReconnectRate() float64 {
 	return m.SurvivingFraction() * m.FinalPool().ReconnectRate()
 }
 
 // Plan returns a simulation of the loss with one reading per second. The lowest-numbered replicas
 // leave, and all replacements become Ready together. Callers should set the actual request limit
 // and the observed Ready times.
-func (m MassLoss) Plan(how Departure) SimulationPlan {
+func (m MassReplicaLoss) Plan(how ReplicaDeparture) SimulationPlan {
 	return SimulationPlan{
 		Connections: m.Connections, Replicas: m.Replicas, Lifetime: m.Lifetime, InitialDistribution: AgesInEquilibrium,
 		MaxReconnectDelay: EnvoyMaxReconnectDelay,
@@ -90,8 +90,8 @@ func (m MassLoss) Plan(how Departure) SimulationPlan {
 
 // GracefulDeparture returns a graceful Departure: the server sends GOAWAY and closes connections after
 // shutdownDuration.
-func GracefulDeparture(shutdownDuration time.Duration) Departure {
-	return Departure{MinNoticeDelay: shutdownDuration, MaxNoticeDelay: shutdownDuration, SendsGoAway: true}
+func GracefulDeparture(shutdownDuration time.Duration) ReplicaDeparture {
+	return ReplicaDeparture{MinNoticeDelay: shutdownDuration, MaxNoticeDelay: shutdownDuration, SendsGoAway: true}
 }
 
 // FractionAtMost returns the fraction of runs with a value of at most x, or 0 for an empty sample.
@@ -142,7 +142,7 @@ func (s ScaleOut) Plan() SimulationPlan {
 }
 
 // horizon returns a duration that covers the rebalancing, plus a margin.
-func horizon(l Lifetime) time.Duration {
+func horizon(l ConnectionLifetime) time.Duration {
 	if l.IsUnlimited() {
 		return time.Hour
 	}
@@ -150,7 +150,7 @@ func horizon(l Lifetime) time.Duration {
 }
 
 // FractionStillOpen returns the fraction of connections opened at time 0 that are still open at t.
-func (l Lifetime) FractionStillOpen(t time.Duration) float64 {
+func (l ConnectionLifetime) FractionStillOpen(t time.Duration) float64 {
 	if l.IsUnlimited() || t <= l.Shortest() {
 		return 1
 	}

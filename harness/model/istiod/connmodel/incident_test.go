@@ -9,37 +9,37 @@ import (
 func TestIncidentMatchesModel(t *testing.T) {
 	want := map[string]struct {
 		model   string // expected substring of Remark.Model
-		opinion Assessment
+		opinion ModelAgreement
 	}{
-		"highest CoV after the loss":         {"7.6 replicas", AssessmentExplained},
-		"connections of the fullest replica": {"113 if 7.6 replicas carry the load evenly, 172", AssessmentExplained},
-		"the CoV stood there":                {"13.7 min", AssessmentExplained},
-		"even again after the loss":          {"19.2 min = 16.7 min", AssessmentExplained},
-		"when the CoV jumped":                {"6.8 % among the survivors, 146.5 %", AssessmentMistaken},
+		"highest CoV after the loss":         {"7.6 replicas", ExplainedByModel},
+		"connections of the fullest replica": {"113 if 7.6 replicas carry the load evenly, 172", ExplainedByModel},
+		"the CoV stood there":                {"13.7 min", ExplainedByModel},
+		"even again after the loss":          {"19.2 min = 16.7 min", ExplainedByModel},
+		"when the CoV jumped":                {"6.8 % among the survivors, 146.5 %", ContradictedByModel},
 		"the jitter of a tenth": {"waves of 3.8 a second (0.95 in equilibrium) each 15.2 min, half as high after 2.7 h",
-			AssessmentMistaken},
-		"all movements against the steady rate":          {"1.8 times if all left at once, 2.5", AssessmentUndecided},
-		"CoV when the scale-out began":                   {"25.2 %", AssessmentExplained},
-		"CoV when the scale-out ended":                   {"10.7 %, ± 1.3 %", AssessmentExplained},
-		"duration at an age of 15 minutes":               {"16.7 min", AssessmentExplained},
-		"duration at an age of 30 minutes":               {"33.2 min", AssessmentExplained},
-		"reconnects a second at 30 and":                  {"1.60 and 3.24, 2.02 times; as a sum of gauge increases 0.67 and 0.98, 1.5", AssessmentArtefact},
-		"push time, 99th percentile":                     {"0.0099 s", AssessmentArtefact},
-		"convergence time, 99th percentile":              {"0.099 s", AssessmentArtefact},
-		"pilot_xds_pushes":                               {"every response", AssessmentMistaken},
-		"pilot_xds_write_timeout and pilot_total_xds_re": {"exist", AssessmentMistaken},
+			ContradictedByModel},
+		"all movements against the steady rate":          {"1.8 times if all left at once, 2.5", UndecidedByModel},
+		"CoV when the scale-out began":                   {"25.2 %", ExplainedByModel},
+		"CoV when the scale-out ended":                   {"10.7 %, ± 1.3 %", ExplainedByModel},
+		"duration at an age of 15 minutes":               {"16.7 min", ExplainedByModel},
+		"duration at an age of 30 minutes":               {"33.2 min", ExplainedByModel},
+		"reconnects a second at 30 and":                  {"1.60 and 3.24, 2.02 times; as a sum of gauge increases 0.67 and 0.98, 1.5", MeasurementArtefact},
+		"push time, 99th percentile":                     {"0.0099 s", MeasurementArtefact},
+		"convergence time, 99th percentile":              {"0.099 s", MeasurementArtefact},
+		"pilot_xds_pushes":                               {"every response", ContradictedByModel},
+		"pilot_xds_write_timeout and pilot_total_xds_re": {"exist", ContradictedByModel},
 	}
-	remarks := ReferenceIncident().Remarks()
+	remarks := ReferenceIncident().CompareWithModel()
 	if len(remarks) != len(want) {
 		t.Errorf("%d remarks, want %d", len(remarks), len(want))
 	}
 	for _, r := range remarks {
 		known := false
 		for what, w := range want {
-			if strings.HasPrefix(r.Subject, what) {
+			if strings.HasPrefix(r.ObservedQuantity, what) {
 				known = true
-				if !strings.Contains(r.ModelResult, w.model) || r.Assessment != w.opinion {
-					t.Errorf("%s: %q, %s, want %q, %s", r.Subject, r.ModelResult, r.Assessment, w.model, w.opinion)
+				if !strings.Contains(r.ModelResult, w.model) || r.ModelAgreement != w.opinion {
+					t.Errorf("%s: %q, %s, want %q, %s", r.ObservedQuantity, r.ModelResult, r.ModelAgreement, w.model, w.opinion)
 				}
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Values of Lifetime.Grace: the time from the server's GOAWAY to the end of the stream.
+// Values of ConnectionLifetime.Grace: the time from the server's GOAWAY to the end of the stream.
 const (
 	// GraceUntilServerCloses applies to a client that stays until the server closes the connection, as
 	// pilot-agent does. It is istiod's fixed 10 s grace period plus 1 s that grpc-go waits.
@@ -18,16 +18,16 @@ const (
 // jitter is the maximum fraction by which grpc-go shortens or lengthens the connection age.
 const jitter = 0.1
 
-// A Lifetime describes how long a proxy's connection to istiod lasts: MaxConnectionAge with a
+// A ConnectionLifetime describes how long a proxy's connection to istiod lasts: MaxConnectionAge with a
 // uniform random jitter, plus Grace. The jitter is drawn once for each connection.
-type Lifetime struct {
+type ConnectionLifetime struct {
 	MaxConnectionAge time.Duration // keepaliveMaxServerConnectionAge; 0 means unlimited, as in grpc-go
 	Grace            time.Duration // GraceUntilServerCloses or GraceIfClosingOnGoAway
 }
 
 // Validate rejects negative durations. It also rejects ages under a second, for which the delays
 // that the model ignores would matter.
-func (l Lifetime) Validate() error {
+func (l ConnectionLifetime) Validate() error {
 	if l.MaxConnectionAge < 0 || l.Grace < 0 || l.MaxConnectionAge > 0 && l.MaxConnectionAge < time.Second {
 		return fmt.Errorf("connection age %v and grace %v: the age must be 0 (for ever) or at least 1s, the grace 0 or more",
 			l.MaxConnectionAge, l.Grace)
@@ -36,18 +36,18 @@ func (l Lifetime) Validate() error {
 }
 
 // IsUnlimited reports whether the server never closes a connection because of its age.
-func (l Lifetime) IsUnlimited() bool { return l.MaxConnectionAge <= 0 }
+func (l ConnectionLifetime) IsUnlimited() bool { return l.MaxConnectionAge <= 0 }
 
 // Mean returns the mean lifetime, or 0 if it is unlimited.
-func (l Lifetime) Mean() time.Duration { return l.at(1) }
+func (l ConnectionLifetime) Mean() time.Duration { return l.at(1) }
 
 // Shortest returns the minimum lifetime, or 0 if it is unlimited.
-func (l Lifetime) Shortest() time.Duration { return l.at(1 - jitter) }
+func (l ConnectionLifetime) Shortest() time.Duration { return l.at(1 - jitter) }
 
 // Longest returns the maximum lifetime, or 0 if it is unlimited.
-func (l Lifetime) Longest() time.Duration { return l.at(1 + jitter) }
+func (l ConnectionLifetime) Longest() time.Duration { return l.at(1 + jitter) }
 
-func (l Lifetime) at(share float64) time.Duration {
+func (l ConnectionLifetime) at(share float64) time.Duration {
 	if l.IsUnlimited() {
 		return 0
 	}
@@ -56,7 +56,7 @@ func (l Lifetime) at(share float64) time.Duration {
 
 // FractionNotReconnected returns the fraction of a pool in equilibrium that has not reconnected between time 0 and
 // t. It falls as 1-t/mean until the shortest lifetime, then along a parabola to 0 at the longest.
-func (l Lifetime) FractionNotReconnected(t time.Duration) float64 {
+func (l ConnectionLifetime) FractionNotReconnected(t time.Duration) float64 {
 	if l.IsUnlimited() || t <= 0 {
 		return 1
 	}
@@ -73,7 +73,7 @@ func (l Lifetime) FractionNotReconnected(t time.Duration) float64 {
 
 // WaveDampingFactor returns the factor by which jitter damps a reconnect wave in each generation (the
 // jitter's first harmonic). It is 1 for an unlimited lifetime.
-func (l Lifetime) WaveDampingFactor() float64 {
+func (l ConnectionLifetime) WaveDampingFactor() float64 {
 	if l.IsUnlimited() {
 		return 1
 	}
@@ -83,7 +83,7 @@ func (l Lifetime) WaveDampingFactor() float64 {
 
 // WaveHalfLife returns the time in which a reconnect wave's amplitude halves, or false for an unlimited
 // lifetime.
-func (l Lifetime) WaveHalfLife() (time.Duration, bool) {
+func (l ConnectionLifetime) WaveHalfLife() (time.Duration, bool) {
 	if l.IsUnlimited() {
 		return 0, false
 	}
@@ -93,17 +93,17 @@ func (l Lifetime) WaveHalfLife() (time.Duration, bool) {
 
 // ReconnectWaveInterval returns the interval in which connections opened at time 0 reconnect for the n-th time,
 // counting from 1. Both ends are 0 for an unlimited lifetime.
-func (l Lifetime) ReconnectWaveInterval(n int) (from, to time.Duration) {
+func (l ConnectionLifetime) ReconnectWaveInterval(n int) (from, to time.Duration) {
 	return time.Duration(n) * l.Shortest(), time.Duration(n) * l.Longest()
 }
 
-// seconds is a Lifetime precomputed in seconds for the simulator's inner loop.
+// seconds is a ConnectionLifetime precomputed in seconds for the simulator's inner loop.
 type seconds struct {
 	shortest, width, longest, mean float64
 	endless                        bool
 }
 
-func (l Lifetime) seconds() seconds {
+func (l ConnectionLifetime) seconds() seconds {
 	return seconds{
 		shortest: l.Shortest().Seconds(),
 		width:    2 * jitter * l.MaxConnectionAge.Seconds(),

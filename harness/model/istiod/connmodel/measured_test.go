@@ -57,7 +57,7 @@ func TestMeasuredRunsMatchBands(t *testing.T) {
 				plan.ReadingTimes = append(plan.ReadingTimes, at(s))
 				observed = append(observed, Observation{at(s), c.cov[i] / 100})
 			}
-			outcome, err := simulate(t, plan, 1000).Check(CoV, observed)
+			outcome, err := simulate(t, plan, 1000).CompareObservations(CoV, observed)
 			if err != nil {
 				t.Fatal(err)
 			}

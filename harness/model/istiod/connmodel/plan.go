@@ -39,7 +39,7 @@ func EnvoyBackOff() BackOff { return BackOff{2 * EnvoyMaxReconnectDelay, 30 * ti
 type SimulationPlan struct {
 	Connections         int // number at time 0, spread over the Ready replicas
 	Replicas            int // number that are Ready at time 0; they are numbered from 0
-	Lifetime            Lifetime
+	Lifetime            ConnectionLifetime
 	InitialDistribution AgeDistribution
 	Events              []Event         // in any order
 	RequestLimit        float64         // new streams per second per replica; 0 means unlimited
@@ -53,7 +53,7 @@ type SimulationPlan struct {
 	// as the observed attempt to the same replica with the nearest start time. Its first response
 	// takes as long as that of the attempt with the nearest admission time. Without observations,
 	// attempts take no time.
-	Attempts []Attempt
+	Attempts []ConnectionAttempt
 }
 
 // An Event changes the replicas or the connections during a simulation. Create events with
@@ -62,7 +62,7 @@ type Event struct {
 	At          time.Duration
 	Kind        EventKind
 	Replica     int // the replica that leaves
-	Departure   Departure
+	Departure   ReplicaDeparture
 	Connections int // the number of arriving connections
 	// DiscoveryDelay is how long proxies take to learn that the replica is Ready.
 	DiscoveryDelay time.Duration
@@ -78,9 +78,9 @@ const (
 	ConnectionsArrive EventKind = "arrive"
 )
 
-// Departure describes how proxies notice that their replica is gone. Each one notices after a
+// ReplicaDeparture describes how proxies notice that their replica is gone. Each one notices after a
 // random delay between MinNoticeDelay and MaxNoticeDelay, and receives no updates until then.
-type Departure struct {
+type ReplicaDeparture struct {
 	MinNoticeDelay, MaxNoticeDelay time.Duration
 	// ObservedNoticeDelays holds measured delays. If it is not empty, delays are drawn from it instead.
 	ObservedNoticeDelays []time.Duration
@@ -93,19 +93,19 @@ type Departure struct {
 	SendsGoAway bool
 }
 
-// AbruptDeparture returns a Departure in which connections end immediately, as with SIGKILL and SIGTERM
+// AbruptDeparture returns a ReplicaDeparture in which connections end immediately, as with SIGKILL and SIGTERM
 // (RuleSIGTERMClosesStreams).
-func AbruptDeparture() Departure { return Departure{} }
+func AbruptDeparture() ReplicaDeparture { return ReplicaDeparture{} }
 
-// SilentDeparture returns the Departure of a lost node or a frozen process. Clients notice through their
+// SilentDeparture returns the ReplicaDeparture of a lost node or a frozen process. Clients notice through their
 // keepalive between from and to (10 s and 40 s for pilot-agent).
-func SilentDeparture(from, to time.Duration) Departure {
-	return Departure{MinNoticeDelay: from, MaxNoticeDelay: to}
+func SilentDeparture(from, to time.Duration) ReplicaDeparture {
+	return ReplicaDeparture{MinNoticeDelay: from, MaxNoticeDelay: to}
 }
 
 // ReplicaLeaveEvents returns events in which the given replicas leave. Replicas are numbered from 0 in the order
 // in which they become Ready, and numbers are never reused.
-func ReplicaLeaveEvents(at time.Duration, how Departure, replicas ...int) []Event {
+func ReplicaLeaveEvents(at time.Duration, how ReplicaDeparture, replicas ...int) []Event {
 	var out []Event
 	for _, r := range replicas {
 		out = append(out, Event{At: at, Kind: ReplicaLeaves, Replica: r, Departure: how})
@@ -168,17 +168,17 @@ func FirstReplicaNumbers(n int) []int {
 	return out
 }
 
-// Restart describes a rolling restart. When a batch of new replicas becomes Ready, as many old ones
+// RollingRestart describes a rolling restart. When a batch of new replicas becomes Ready, as many old ones
 // leave and the next batch starts. With a surge of 100 %, one batch holds all replicas.
-type Restart struct {
+type RollingRestart struct {
 	Replicas   int
 	BatchSize  int
 	ReadyAfter time.Duration // measured from the start of a batch
-	Departure  Departure
+	Departure  ReplicaDeparture
 }
 
 // Events returns the events of the restart, or nil if BatchSize is less than 1.
-func (r Restart) Events() []Event {
+func (r RollingRestart) Events() []Event {
 	if r.BatchSize < 1 {
 		return nil
 	}

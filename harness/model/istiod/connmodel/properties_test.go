@@ -18,14 +18,14 @@ func drawPlan(t *rapid.T) SimulationPlan {
 	p := SimulationPlan{
 		Connections: rapid.IntRange(0, 60).Draw(t, "connections"),
 		Replicas:    rapid.IntRange(1, 6).Draw(t, "replicas"),
-		Lifetime: Lifetime{rapid.SampledFrom([]time.Duration{0, 2 * time.Second, 20 * time.Second}).Draw(t, "age"),
+		Lifetime: ConnectionLifetime{rapid.SampledFrom([]time.Duration{0, 2 * time.Second, 20 * time.Second}).Draw(t, "age"),
 			rapid.SampledFrom([]time.Duration{GraceIfClosingOnGoAway, GraceUntilServerCloses}).Draw(t, "grace")},
 		InitialDistribution: rapid.SampledFrom([]AgeDistribution{AgesInEquilibrium, AllConnectedAtStart}).Draw(t, "start"),
 		RequestLimit:        rapid.SampledFrom([]float64{0, 0.5, 3, 20}).Draw(t, "limit"),
 		MaxReconnectDelay:   rapid.SampledFrom([]time.Duration{0, EnvoyMaxReconnectDelay}).Draw(t, "gap"),
 		ReadingTimes:        ReadingTimesEvery(time.Second, time.Minute),
 	}
-	hows := []Departure{
+	hows := []ReplicaDeparture{
 		AbruptDeparture(), GracefulDeparture(10 * time.Second), SilentDeparture(30*time.Second, 40*time.Second),
 		{MinNoticeDelay: time.Second, MaxNoticeDelay: 1200 * time.Millisecond,
 			StopsRespondingAfter: TimeRange{1500 * time.Millisecond, 2 * time.Second}},
@@ -164,11 +164,11 @@ func TestSameSeedGivesSameRun(t *testing.T) {
 func TestFormulasAreAlwaysDefined(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := func(name string, smallest int) int { return rapid.IntRange(smallest, 30).Draw(t, name) }
-		l := Lifetime{time.Duration(n("age", 0)) * time.Minute, time.Duration(n("grace", 0)) * time.Second}
+		l := ConnectionLifetime{time.Duration(n("age", 0)) * time.Minute, time.Duration(n("grace", 0)) * time.Second}
 		when := time.Duration(rapid.IntRange(-10, 5000).Draw(t, "t")) * time.Second
 		f := ProxyPool{n("N", 0), n("k", 0), l}
 		s := ScaleOut{n("from N", 0), n("joining", 0), n("from", 0), n("to", 0), l}
-		m := MassLoss{n("N", 0), n("k0", 0), n("lost", 0), n("back", 0), time.Duration(n("after", 0)) * time.Second,
+		m := MassReplicaLoss{n("N", 0), n("k0", 0), n("lost", 0), n("back", 0), time.Duration(n("after", 0)) * time.Second,
 			float64(n("carriers", 0)), l}
 		once, oneByOne := m.Reconnects()
 		for i, v := range []float64{
@@ -188,7 +188,7 @@ func TestFormulasAreAlwaysDefined(t *testing.T) {
 
 func TestUnmovedFalls(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		l := Lifetime{time.Duration(rapid.IntRange(1, 1800).Draw(t, "age")) * time.Second,
+		l := ConnectionLifetime{time.Duration(rapid.IntRange(1, 1800).Draw(t, "age")) * time.Second,
 			rapid.SampledFrom([]time.Duration{GraceIfClosingOnGoAway, GraceUntilServerCloses}).Draw(t, "grace")}
 		before := 1.0
 		for i := range 101 {

@@ -23,7 +23,7 @@ func at(s float64) time.Duration { return duration(s) }
 // referencePlans are the cases of testdata/reference.py.
 func referencePlans() map[string]SimulationPlan {
 	plan := func(n, k int, age, limit float64, events ...[]Event) SimulationPlan {
-		return SimulationPlan{Connections: n, Replicas: k, Lifetime: Lifetime{at(age), GraceUntilServerCloses},
+		return SimulationPlan{Connections: n, Replicas: k, Lifetime: ConnectionLifetime{at(age), GraceUntilServerCloses},
 			InitialDistribution: AgesInEquilibrium, RequestLimit: limit, MaxReconnectDelay: EnvoyMaxReconnectDelay,
 			Events: slices.Concat(events...)}
 	}

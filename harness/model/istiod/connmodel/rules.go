@@ -89,7 +89,7 @@ func (s *Simulator) enforce(r ServiceRules) {
 
 // depart records when a leaving replica closes its connections and stops responding. Only a pod
 // behind a Service stops responding, when its network is removed.
-func (s *Simulator) depart(replica int32, how Departure, t float64) {
+func (s *Simulator) depart(replica int32, how ReplicaDeparture, t float64) {
 	d := departed{left: true, cut: t + how.MinNoticeDelay.Seconds(), over: t + how.MaxNoticeDelay.Seconds(), silent: never}
 	if len(s.plan.RoutingRules) > 0 {
 		d.silent = max(d.cut, s.between(t+how.StopsRespondingAfter.From.Seconds(), t+how.StopsRespondingAfter.To.Seconds()))

@@ -47,7 +47,7 @@ func TestARulesDrawLiesInItsSpan(t *testing.T) {
 // One of two replicas leaves at 5 s, and the rules keep routing to it until 15 s.
 func TestRulesThatLag(t *testing.T) {
 	const connections = 400
-	plan := func(how Departure, rules ...ServiceRules) SimulationPlan {
+	plan := func(how ReplicaDeparture, rules ...ServiceRules) SimulationPlan {
 		return SimulationPlan{Connections: connections, Replicas: 2, InitialDistribution: AgesInEquilibrium,
 			MaxReconnectDelay: EnvoyMaxReconnectDelay,
 			RoutingRules:      rules, Events: ReplicaLeaveEvents(at(5), how, 1), ReadingTimes: ReadingTimesEvery(at(0.5), time.Minute)}
@@ -59,10 +59,10 @@ func TestRulesThatLag(t *testing.T) {
 		least, most float64 // bounds of the longest outage
 	}{
 		{"nobody chooses it when they do not lag", plan(AbruptDeparture(), since(0, 0, 0, 1), since(5, 5, 0)), 0, 0.5},
-		{"it refuses, and who backs off tries again", plan(Departure{StopsRespondingAfter: TimeRange{at(20), at(20)}}, lag...), 2, 40},
-		{"it does not answer, and who asks waits", plan(Departure{}, lag...), 2 * DialTimeout.Seconds(), 45},
+		{"it refuses, and who backs off tries again", plan(ReplicaDeparture{StopsRespondingAfter: TimeRange{at(20), at(20)}}, lag...), 2, 40},
+		{"it does not answer, and who asks waits", plan(ReplicaDeparture{}, lag...), 2 * DialTimeout.Seconds(), 45},
 		{"it accepts until it is cut",
-			plan(Departure{MinNoticeDelay: at(4), MaxNoticeDelay: at(4), StopsRespondingAfter: TimeRange{at(20), at(20)}}, lag...), 4, 40},
+			plan(ReplicaDeparture{MinNoticeDelay: at(4), MaxNoticeDelay: at(4), StopsRespondingAfter: TimeRange{at(20), at(20)}}, lag...), 4, 40},
 		{"rules that lead nowhere refuse", plan(AbruptDeparture(), since(0, 0, 0, 1), since(5, 5), since(15, 15, 0)), 9, 40},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestConnectionsRoutedToLeavingReplicaEndWithIt(t *testing.T) {
 		Connections: 100, Replicas: 1, InitialDistribution: AgesInEquilibrium, RequestLimit: 5, MaxReconnectDelay: EnvoyMaxReconnectDelay,
 		RoutingRules: []ServiceRules{since(0, 0, 0), since(10, 10, 1)},
 		Events: slices.Concat(ReplicaLeaveEvents(at(2),
-			Departure{MinNoticeDelay: at(4), MaxNoticeDelay: at(4), StopsRespondingAfter: TimeRange{at(4), at(4)}}, 0),
+			ReplicaDeparture{MinNoticeDelay: at(4), MaxNoticeDelay: at(4), StopsRespondingAfter: TimeRange{at(4), at(4)}}, 0),
 			ReplicaReadyEvents(at(8)), ConnectionArrivalEvents(40, at(3), at(3))),
 		ReadingTimes: ReadingTimesEvery(time.Second, 2*time.Minute),
 	}

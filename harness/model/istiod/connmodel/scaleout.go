@@ -11,7 +11,7 @@ type ScaleOut struct {
 	Connections                   int // before the scale-out
 	JoiningConnections            int
 	ReplicasBefore, ReplicasAfter int // Ready replicas before and after
-	Lifetime                      Lifetime
+	Lifetime                      ConnectionLifetime
 }
 
 // FinalPool returns the pool after the scale-out.

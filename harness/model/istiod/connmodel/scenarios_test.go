@@ -56,7 +56,7 @@ func TestMassLossOfTheIncidentsSize(t *testing.T) {
 // A low request limit keeps orphans waiting until replacements are Ready, which reduces the
 // imbalance.
 func TestTheRequestLimitAsAKnob(t *testing.T) {
-	m := MassLoss{Connections: 862, Replicas: 24, LostReplicas: 20, Replacements: 20, ReadyAfter: 20 * time.Second,
+	m := MassReplicaLoss{Connections: 862, Replicas: 24, LostReplicas: 20, Replacements: 20, ReadyAfter: 20 * time.Second,
 		Lifetime: waiting(15 * time.Minute)}
 	for _, c := range []struct{ limit, cov, spread, at30, at60 float64 }{
 		{0, 223, 3, 861, 862}, {20, 223, 3, 861, 862}, {5, 142, 3, 754, 861}, {2, 77.5, 3, 604, 861}, {1, 57.5, 4, 435, 829},
@@ -80,10 +80,10 @@ func TestCompressedDrills(t *testing.T) {
 	}{
 		"3 to 6": {ScaleOut{300, 0, 3, 6, waiting(time.Minute)}.Plan(),
 			[]float64{0, 15, 30, 45, 54, 65, 77}, []float64{101, 79, 59, 38, 26, 15, 12}},
-		"3 to 6, closing on GOAWAY": {ScaleOut{300, 0, 3, 6, Lifetime{time.Minute, GraceIfClosingOnGoAway}}.Plan(),
+		"3 to 6, closing on GOAWAY": {ScaleOut{300, 0, 3, 6, ConnectionLifetime{time.Minute, GraceIfClosingOnGoAway}}.Plan(),
 			[]float64{15, 30, 45, 54}, []float64{75, 51, 28, 16}},
 		"3 to 6, started together": {together, []float64{0, 65, 70, 77}, []float64{101, 101, 62, 12}},
-		"6 of 8 lost": {MassLoss{400, 8, 6, 6, 15 * time.Second, 0, waiting(time.Minute)}.Plan(AbruptDeparture()),
+		"6 of 8 lost": {MassReplicaLoss{400, 8, 6, 6, 15 * time.Second, 0, waiting(time.Minute)}.Plan(AbruptDeparture()),
 			[]float64{5, 16, 45, 60, 85}, []float64{4, 173, 154, 145, 13}},
 	} {
 		c.plan.ReadingTimes = nil
@@ -123,7 +123,7 @@ func TestTheGraceDoesNotScale(t *testing.T) {
 	for grace, want := range map[time.Duration][2]time.Duration{GraceUntilServerCloses: {77 * time.Second, 44 * time.Second},
 		GraceIfClosingOnGoAway: {66 * time.Second, 33 * time.Second}} {
 		for i, age := range []time.Duration{time.Minute, 30 * time.Second} {
-			if end, ok := (ScaleOut{300, 0, 3, 6, Lifetime{age, grace}}).RebalanceTime(); !ok || end != want[i] {
+			if end, ok := (ScaleOut{300, 0, 3, 6, ConnectionLifetime{age, grace}}).RebalanceTime(); !ok || end != want[i] {
 				t.Errorf("age %v, grace %v: over after %v, want %v", age, grace, end, want[i])
 			}
 		}

@@ -30,10 +30,10 @@ type Simulator struct {
 	where    []int32
 	stamp    []uint32
 	attempt  []uint8
-	template []Attempt // the observed attempt that times the latest simulated one
-	ends     []float64 // end of its lifetime, once accepted
-	starts   []float64 // when it is served, once accepted
-	orphaned []float64 // when its replica left; negative for none
+	template []ConnectionAttempt // the observed attempt that times the latest simulated one
+	ends     []float64           // end of its lifetime, once accepted
+	starts   []float64           // when it is served, once accepted
+	orphaned []float64           // when its replica left; negative for none
 
 	// The following slices have one element for each istiod replica.
 	count        []int32
@@ -86,7 +86,7 @@ func NewSimulator(plan SimulationPlan) (*Simulator, error) {
 		base: plan.BackOff.Base.Seconds(), cap: plan.BackOff.Cap.Seconds(),
 		limit: plan.FinalPool().BalancedCoVThreshold(), settled: plan.LastEventAt(),
 		state: make([]state, connections), where: make([]int32, connections), stamp: make([]uint32, connections),
-		attempt: make([]uint8, connections), template: make([]Attempt, connections), ends: make([]float64, connections),
+		attempt: make([]uint8, connections), template: make([]ConnectionAttempt, connections), ends: make([]float64, connections),
 		starts: make([]float64, connections), orphaned: make([]float64, connections),
 		count: make([]int32, replicas), token: make([]float64, replicas), discoveredAt: make([]float64, replicas),
 		gone: make([]departed, replicas), ready: make([]int32, 0, replicas),
@@ -233,7 +233,7 @@ func (s *Simulator) newConnection() int32 {
 }
 
 // leave removes a replica. Its connections hang until their clients notice.
-func (s *Simulator) leave(replica int32, how Departure, t float64) {
+func (s *Simulator) leave(replica int32, how ReplicaDeparture, t float64) {
 	for i, r := range s.ready {
 		if r == replica {
 			s.ready[i] = s.ready[len(s.ready)-1]
@@ -266,7 +266,7 @@ func (s *Simulator) leave(replica int32, how Departure, t float64) {
 }
 
 // hang keeps a connection attached to a departed replica until its proxy notices the loss.
-func (s *Simulator) hang(i int32, how Departure, t float64) {
+func (s *Simulator) hang(i int32, how ReplicaDeparture, t float64) {
 	notices, u := t, s.uniform()
 	if n := len(how.ObservedNoticeDelays); n > 0 {
 		notices += how.ObservedNoticeDelays[int(u*float64(n))].Seconds()

@@ -40,7 +40,7 @@ func simulate(t *testing.T, plan SimulationPlan, runs int) *Bands {
 
 func TestIdlePoolStaysAtBaseline(t *testing.T) {
 	for _, grace := range []time.Duration{GraceUntilServerCloses, GraceIfClosingOnGoAway} {
-		plan := SimulationPlan{Connections: 400, Replicas: 8, Lifetime: Lifetime{time.Minute, grace},
+		plan := SimulationPlan{Connections: 400, Replicas: 8, Lifetime: ConnectionLifetime{time.Minute, grace},
 			InitialDistribution: AgesInEquilibrium, ReadingTimes: ReadingTimesEvery(20*time.Second, 5*time.Minute)}
 		b := simulate(t, plan, 1000)
 		within4(t, b, func(time.Duration) float64 { return plan.FinalPool().BaselineCoV() })
@@ -51,7 +51,7 @@ func TestIdlePoolStaysAtBaseline(t *testing.T) {
 
 func TestScaleOutMatchesFormula(t *testing.T) {
 	for _, grace := range []time.Duration{GraceUntilServerCloses, GraceIfClosingOnGoAway} {
-		s := ScaleOut{Connections: 300, ReplicasBefore: 3, ReplicasAfter: 6, Lifetime: Lifetime{time.Minute, grace}}
+		s := ScaleOut{Connections: 300, ReplicasBefore: 3, ReplicasAfter: 6, Lifetime: ConnectionLifetime{time.Minute, grace}}
 		plan := SimulationPlan{Connections: 300, Replicas: 3, Lifetime: s.Lifetime, InitialDistribution: AgesInEquilibrium,
 			Events: ReplicaReadyEvents(0, 0, 0), ReadingTimes: ReadingTimesEvery(6*time.Second, 90*time.Second)}
 		within4(t, simulate(t, plan, 1000), s.CoV)
@@ -64,7 +64,7 @@ func TestScaleOutMatchesFormula(t *testing.T) {
 }
 
 func TestMassLossMatchesFormula(t *testing.T) {
-	m := MassLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
+	m := MassReplicaLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
 		Lifetime: waiting(time.Minute)}
 	plan := SimulationPlan{
 		Connections: 400, Replicas: 8, Lifetime: m.Lifetime, InitialDistribution: AgesInEquilibrium,
@@ -80,7 +80,7 @@ func TestMassLossMatchesFormula(t *testing.T) {
 }
 
 func TestReconnectWaveRepeats(t *testing.T) {
-	m := MassLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
+	m := MassReplicaLoss{Connections: 400, Replicas: 8, LostReplicas: 6, Replacements: 6, ReadyAfter: 15 * time.Second,
 		Lifetime: waiting(time.Minute)}
 	plan := referencePlans()["mass-loss-no-limit"]
 	plan.MaxReconnectDelay, plan.ReadingTimes = 0, []time.Duration{at(2), at(64), at(65), at(77), at(130), at(154)}
@@ -97,7 +97,7 @@ func TestReconnectWaveRepeats(t *testing.T) {
 func TestHowOrphansLearn(t *testing.T) {
 	for _, c := range []struct {
 		name        string
-		how         Departure
+		how         ReplicaDeparture
 		grace       time.Duration
 		least, most float64 // bounds of the outages, in seconds
 	}{
@@ -108,7 +108,7 @@ func TestHowOrphansLearn(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s, err := NewSimulator(SimulationPlan{
-				Connections: 200, Replicas: 4, Lifetime: Lifetime{time.Minute, c.grace}, InitialDistribution: AgesInEquilibrium,
+				Connections: 200, Replicas: 4, Lifetime: ConnectionLifetime{time.Minute, c.grace}, InitialDistribution: AgesInEquilibrium,
 				MaxReconnectDelay: EnvoyMaxReconnectDelay,
 				Events:            ReplicaLeaveEvents(5*time.Second, c.how, 1), ReadingTimes: ReadingTimesEvery(time.Second, time.Minute),
 			})
@@ -146,7 +146,7 @@ func TestTimeToRebalance(t *testing.T) {
 			t.Error("never even")
 		}
 	}
-	plan.Lifetime = Lifetime{}
+	plan.Lifetime = ConnectionLifetime{}
 	if b = simulate(t, plan, 100); b.SecondsToRebalance.RunsWithoutValue != 100 {
 		t.Errorf("%d of 100 fleets that nothing moves are even again", 100-b.SecondsToRebalance.RunsWithoutValue)
 	}
@@ -192,7 +192,7 @@ func TestARestartMovesEverythingAtOnce(t *testing.T) {
 		plan := SimulationPlan{
 			Connections: 400, Replicas: 8, Lifetime: waiting(15 * time.Minute), InitialDistribution: AgesInEquilibrium,
 			MaxReconnectDelay: EnvoyMaxReconnectDelay,
-			Events:            Restart{Replicas: 8, BatchSize: c.batch, ReadyAfter: 10 * time.Second, Departure: AbruptDeparture()}.Events(),
+			Events:            RollingRestart{Replicas: 8, BatchSize: c.batch, ReadyAfter: 10 * time.Second, Departure: AbruptDeparture()}.Events(),
 			ReadingTimes:      ReadingTimesEvery(time.Second, 2*time.Minute),
 		}
 		if len(plan.Events) != c.events || plan.FinalPool().Replicas != 8 {
@@ -213,7 +213,7 @@ func TestARestartMovesEverythingAtOnce(t *testing.T) {
 			t.Errorf("batches of %d: %d outages of 400 connections, %d unserved", c.batch, len(path.OutageSeconds), path.StillDisconnected)
 		}
 	}
-	if (Restart{Replicas: 3}).Events() != nil {
+	if (RollingRestart{Replicas: 3}).Events() != nil {
 		t.Error("batches of none")
 	}
 }
@@ -248,10 +248,10 @@ func TestPlansThatAreRefused(t *testing.T) {
 		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(-1, AbruptDeparture(), 1) }, "before 0"},
 		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, SilentDeparture(40, 30), 1) }, "in order"},
 		{func(p *SimulationPlan) {
-			p.Events = ReplicaLeaveEvents(1, Departure{MinNoticeDelay: 2, MaxNoticeDelay: 2, StopsRespondingAfter: TimeRange{1, 3}}, 1)
+			p.Events = ReplicaLeaveEvents(1, ReplicaDeparture{MinNoticeDelay: 2, MaxNoticeDelay: 2, StopsRespondingAfter: TimeRange{1, 3}}, 1)
 		}, "before connections end"},
 		{func(p *SimulationPlan) {
-			p.Events = ReplicaLeaveEvents(1, Departure{StopsRespondingAfter: TimeRange{3, 1}}, 1)
+			p.Events = ReplicaLeaveEvents(1, ReplicaDeparture{StopsRespondingAfter: TimeRange{3, 1}}, 1)
 		}, "in order"},
 		{func(p *SimulationPlan) {
 			p.RoutingRules = []ServiceRules{{EffectiveFrom: TimeRange{1, 1}, Replicas: FirstReplicaNumbers(2)}}

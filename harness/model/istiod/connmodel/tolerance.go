@@ -77,9 +77,9 @@ type BandCheckResult struct {
 	Tolerance             Tolerance
 }
 
-// Check compares one run's observations with the bands. There must be at least one, and each must
+// CompareObservations compares one run's observations with the bands. There must be at least one, and each must
 // be at one of the plan's reading times, so build the plan from the real observation times.
-func (b *Bands) Check(m Metric, observed []Observation) (BandCheckResult, error) {
+func (b *Bands) CompareObservations(m Metric, observed []Observation) (BandCheckResult, error) {
 	switch {
 	case b.values[m] == nil:
 		return BandCheckResult{}, fmt.Errorf("unknown metric %q (known: %v)", m, Metrics())

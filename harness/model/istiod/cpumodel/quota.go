@@ -96,9 +96,9 @@ type Burst struct {
 	ThrottledPeriods int
 }
 
-// PredictBurst predicts how long work that needs the given CPU time takes under the limit, and how
+// PredictThrottledBurst predicts how long work that needs the given CPU time takes under the limit, and how
 // many CFS periods are throttled. The work runs on procs processors and starts with a period.
-func (l Limit) PredictBurst(work time.Duration, procs int) Burst {
+func (l Limit) PredictThrottledBurst(work time.Duration, procs int) Burst {
 	per := min(l.QuotaPerPeriod(), CFSPeriod*time.Duration(procs))
 	full := int(work / per)
 	rest := work - time.Duration(full)*per

@@ -71,7 +71,7 @@ func TestBurstDurationUnderLimit(t *testing.T) {
 		"two processors with two cores":        {2000, 200 * ms, 2, cpumodel.Burst{WallTime: 100 * ms}},
 		"more limit than processors can spend": {2000, 200 * ms, 1, cpumodel.Burst{WallTime: 200 * ms}},
 	} {
-		if got := c.limit.PredictBurst(c.work, c.procs); got != c.want {
+		if got := c.limit.PredictThrottledBurst(c.work, c.procs); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}

@@ -2,7 +2,7 @@
 // mesh's endpoints.
 //
 // The live heap depends only on the load. Peak resident memory also depends on how fast the proxies
-// connect and on whether they all receive a full push at once. Each Quantity therefore has its own
+// connect and on whether they all receive a full push at once. Each MemoryMetric therefore has its own
 // coefficients for the same formula:
 //
 //	base + a x endpoints + b x connections + c x connections x (endpoints that a proxy sees)^e
@@ -14,6 +14,6 @@
 // describes.
 //
 //	all, err := memmodel.Measurements()
-//	fit, err := memmodel.FitQuantity(memmodel.PeakRSSAfterBurst, all)
+//	fit, err := memmodel.FitMemoryMetric(memmodel.PeakRSSAfterBurst, all)
 //	fit.Predict(memmodel.Load{Connections: 400, Endpoints: 2000, EndpointsPerProxy: 2000}, 0.95)
 package memmodel

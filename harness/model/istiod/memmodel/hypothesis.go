@@ -2,23 +2,23 @@ package memmodel
 
 import "fmt"
 
-// Hypothesis is a user-supplied formula for istiod's memory use: a fixed base, plus a cost for each
+// MemoryFormula is a user-supplied formula for istiod's memory use: a fixed base, plus a cost for each
 // pair of a proxy connection and a mesh endpoint.
-type Hypothesis struct{ BaseBytes, BytesPerConnEndpointPair float64 }
+type MemoryFormula struct{ BaseBytes, BytesPerConnEndpointPair float64 }
 
 // OperatorReportedFormula returns the formula that an operator of a large mesh fitted to the daily
 // working set of istiod's pods: "240 MB + 400 B x connections per pod x endpoints in the cluster".
-func OperatorReportedFormula() Hypothesis {
-	return Hypothesis{BaseBytes: 240e6, BytesPerConnEndpointPair: 400}
+func OperatorReportedFormula() MemoryFormula {
+	return MemoryFormula{BaseBytes: 240e6, BytesPerConnEndpointPair: 400}
 }
 
 // PredictedBytes returns the bytes that the hypothesis predicts for a load.
-func (h Hypothesis) PredictedBytes(l Load) float64 {
+func (h MemoryFormula) PredictedBytes(l Load) float64 {
 	return h.BaseBytes + h.BytesPerConnEndpointPair*float64(l.Connections)*float64(l.Endpoints)
 }
 
-// Verdict is the result of comparing a user-supplied memory formula with measurements of istiod.
-type Verdict struct {
+// FormulaCheckResult is the result of comparing a user-supplied memory formula with measurements of istiod.
+type FormulaCheckResult struct {
 	Accepted bool
 	// Mismatches describes the terms whose confidence interval excludes the hypothesis.
 	Mismatches []string
@@ -26,13 +26,13 @@ type Verdict struct {
 
 // Evaluate fits a regression with exponent 1 and compares the hypothesis with its confidence
 // intervals at the given level. Terms that the hypothesis omits count as 0.
-func (h Hypothesis) Evaluate(all []Observation, level float64) (Verdict, error) {
+func (h MemoryFormula) Evaluate(all []Observation, level float64) (FormulaCheckResult, error) {
 	l, err := FitProportional(all)
 	if err != nil {
-		return Verdict{}, err
+		return FormulaCheckResult{}, err
 	}
 	claimed := [terms]float64{TermBase: h.BaseBytes, TermPerConnEndpointPair: h.BytesPerConnEndpointPair}
-	v := Verdict{Accepted: true}
+	v := FormulaCheckResult{Accepted: true}
 	for i, name := range [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and endpoint"} {
 		if in := l.CoefficientInterval(i, level); !in.Contains(claimed[i]) {
 			v.Accepted = false

@@ -8,23 +8,23 @@ import (
 	"slices"
 )
 
-// Quantity selects which measure of a replica's memory to predict.
-type Quantity string
+// MemoryMetric selects which measure of a replica's memory to predict.
+type MemoryMetric string
 
 const (
 	// LiveHeap is the heap size after garbage collection.
-	LiveHeap Quantity = "live heap"
+	LiveHeap MemoryMetric = "live heap"
 	// PeakRSSAfterRamp is the peak resident memory after the proxies connected one by one.
-	PeakRSSAfterRamp Quantity = "slow ramp"
+	PeakRSSAfterRamp MemoryMetric = "slow ramp"
 	// PeakRSSAfterPush is the peak resident memory after a subsequent full push to all proxies.
-	PeakRSSAfterPush Quantity = "full push"
+	PeakRSSAfterPush MemoryMetric = "full push"
 	// PeakRSSAfterBurst is the peak resident memory after all proxies connected at once.
-	PeakRSSAfterBurst Quantity = "burst"
+	PeakRSSAfterBurst MemoryMetric = "burst"
 )
 
-// Quantities returns all quantities.
-func Quantities() []Quantity {
-	return []Quantity{LiveHeap, PeakRSSAfterRamp, PeakRSSAfterPush, PeakRSSAfterBurst}
+// MemoryMetrics returns all quantities.
+func MemoryMetrics() []MemoryMetric {
+	return []MemoryMetric{LiveHeap, PeakRSSAfterRamp, PeakRSSAfterPush, PeakRSSAfterBurst}
 }
 
 // Measurement holds one run's measurements of istiod under a load. Memory is in bytes, as reported
@@ -54,7 +54,7 @@ type Measurement struct {
 
 // of returns the measurement's observations of a quantity. Only the live heap includes the idle
 // replica. Peaks do not, because even a push to few connections has a fixed cost.
-func (m Measurement) of(q Quantity) []Observation {
+func (m Measurement) of(q MemoryMetric) []Observation {
 	switch q {
 	case LiveHeap:
 		idle := Load{Endpoints: m.Endpoints, EndpointsPerProxy: m.EndpointsPerProxy}
@@ -82,12 +82,12 @@ func Measurements() ([]Measurement, error) {
 	return out, nil
 }
 
-// ErrUnknownQuantity is returned for a Quantity that this package does not define, which indicates
+// ErrUnknownQuantity is returned for a MemoryMetric that this package does not define, which indicates
 // a programming error.
 var ErrUnknownQuantity = errors.New("unknown quantity of memory")
 
 // ObservationsOf returns all observations of a quantity, or none if it is unknown.
-func ObservationsOf(q Quantity, all []Measurement) []Observation {
+func ObservationsOf(q MemoryMetric, all []Measurement) []Observation {
 	var out []Observation
 	for _, m := range all {
 		out = append(out, m.of(q)...)
@@ -95,9 +95,9 @@ func ObservationsOf(q Quantity, all []Measurement) []Observation {
 	return out
 }
 
-// FitQuantity fits the regression for one quantity.
-func FitQuantity(q Quantity, all []Measurement) (Regression, error) {
-	if !slices.Contains(Quantities(), q) {
+// FitMemoryMetric fits the regression for one quantity.
+func FitMemoryMetric(q MemoryMetric, all []Measurement) (Regression, error) {
+	if !slices.Contains(MemoryMetrics(), q) {
 		return Regression{}, fmt.Errorf("%w %q", ErrUnknownQuantity, q)
 	}
 	l, err := Fit(ObservationsOf(q, all))

@@ -31,9 +31,9 @@ func TestEachQuantityHasItsOwnFit(t *testing.T) {
 	for i := range all {
 		all[i].RampPeakRSS = law{116e6, 2000, 88e3, 83}.at(all[i].Load)
 	}
-	for q, want := range map[memmodel.Quantity]float64{memmodel.LiveHeap: 20, memmodel.PeakRSSAfterRamp: 83,
+	for q, want := range map[memmodel.MemoryMetric]float64{memmodel.LiveHeap: 20, memmodel.PeakRSSAfterRamp: 83,
 		memmodel.PeakRSSAfterPush: 400, memmodel.PeakRSSAfterBurst: 400} {
-		l, err := memmodel.FitQuantity(q, all)
+		l, err := memmodel.FitMemoryMetric(q, all)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -41,10 +41,10 @@ func TestEachQuantityHasItsOwnFit(t *testing.T) {
 			t.Errorf("%s: %g B a pair, want %g", q, got, want)
 		}
 	}
-	if _, err := memmodel.FitQuantity("latency", all); !errors.Is(err, memmodel.ErrUnknownQuantity) {
+	if _, err := memmodel.FitMemoryMetric("latency", all); !errors.Is(err, memmodel.ErrUnknownQuantity) {
 		t.Errorf("error %v", err)
 	}
-	if _, err := memmodel.FitQuantity(memmodel.PeakRSSAfterBurst, nil); !errors.Is(err, memmodel.ErrTooFewMeasurements) {
+	if _, err := memmodel.FitMemoryMetric(memmodel.PeakRSSAfterBurst, nil); !errors.Is(err, memmodel.ErrTooFewMeasurements) {
 		t.Errorf("error %v", err)
 	}
 }
