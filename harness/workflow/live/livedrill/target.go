@@ -195,13 +195,20 @@ func (e *conflictError) Error() string { return e.what }
 // maxWriteAttempts limits the retries of a write that races with another client.
 const maxWriteAttempts = 5
 
-// change journals and writes a field of the spec. The patch tests metadata.generation to detect
-// concurrent changes.
+// change saves a spec field's new value to the undo journal and then patches the Rollout. The patch
+// tests metadata.generation, and is retried if another client changed the spec in the meantime.
 func (t *target) change(ctx context.Context, field []string, value func(*unstructured.Unstructured) (any, error)) error {
+	var rejection error
+	var testedGeneration int64
 	for try := 1; ; try++ {
 		o, err := t.get(ctx)
 		if err != nil {
 			return err
+		}
+		// The API server answers 422 Invalid both to a failed test and to a value that validation
+		// rejects. If the generation is unchanged, the test passed and a retry cannot succeed.
+		if rejection != nil && o.GetGeneration() == testedGeneration {
+			return rejection
 		}
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, field...)
 		if i := t.journal.field(field); i >= 0 && t.journal.ChangedFields[i].ownerOf(now) == ownerOther {
@@ -214,9 +221,11 @@ func (t *target) change(ctx context.Context, field []string, value func(*unstruc
 		if err := t.journal.recordWrite(field, now, next); err != nil {
 			return err
 		}
-		if err = t.patch(ctx, o, field, next); !apierrors.IsInvalid(err) || try == maxWriteAttempts {
+		err = t.patch(ctx, o, field, next)
+		if !apierrors.IsInvalid(err) || try == maxWriteAttempts {
 			return err
 		}
+		rejection, testedGeneration = err, o.GetGeneration()
 	}
 }
 
