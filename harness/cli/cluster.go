@@ -210,7 +210,7 @@ func (f *upFlags) buildRollouts(ctx context.Context, e *engine.Engine, root stri
 	if f.rollouts == "" {
 		return nil, nil
 	}
-	dir, version := plan.SplitVersion(f.rollouts)
+	dir, version := scenario.SplitVersion(f.rollouts)
 	artifact, err := e.Builder.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, SourceDir: dir,
 		SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.CapabilityKubelet)})
 	if err != nil {

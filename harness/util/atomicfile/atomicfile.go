@@ -3,6 +3,7 @@
 package atomicfile
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -24,6 +25,15 @@ func WriteFile(path string, text []byte) error {
 		return errors.Join(fmt.Errorf("writing %s: %w", path, err), os.Remove(temp))
 	}
 	return SyncDir(filepath.Dir(path))
+}
+
+// WriteJSON atomically replaces the file at path with value as indented JSON and a final newline.
+func WriteJSON(path string, value any) error {
+	raw, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	return WriteFile(path, append(raw, '\n'))
 }
 
 // writeBeside writes and syncs a temporary file in the directory of path.

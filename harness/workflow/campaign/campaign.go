@@ -15,6 +15,7 @@ import (
 
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/util/bounded"
+	"reckon.dev/reckon/harness/util/filelock"
 	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -91,14 +92,14 @@ type JobSpec struct {
 func (m *Manifest) Dir(results string) string { return filepath.Join(results, campaignsDir, m.ID) }
 
 // Cells returns the cells of the plan that were selected for this campaign.
-func (m *Manifest) Cells() []plan.Cell {
-	var out []plan.Cell
-	for _, c := range m.Plan.Cells {
-		if slices.Contains(m.SelectedCells, c.Name) {
-			out = append(out, c)
-		}
+func (m *Manifest) Cells() []plan.Cell { return m.Plan.CellsNamed(m.SelectedCells) }
+
+// Subcommand returns the reckon subcommand that starts and resumes the campaign: "run" or "gate".
+func (m *Manifest) Subcommand() string {
+	if m.Gate != nil {
+		return "gate"
 	}
-	return out
+	return "run"
 }
 
 // AllRuns returns every repetition of the chosen cells, whether finished or not.
@@ -118,7 +119,7 @@ func (m *Manifest) RunCount() int { return len(m.AllRuns()) }
 // Campaign is a campaign that this process has locked, so that no other process can run it.
 type Campaign struct {
 	Manifest
-	lock *campaignLock
+	lock *filelock.Lock
 }
 
 // CreateAndLock creates and locks a new campaign below results. Its ID is made of the time and the drill's
@@ -154,19 +155,15 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 		return nil, fmt.Errorf("making the campaign's directory: %w", err)
 	}
 	m.ID = filepath.Base(dir)
-	h, err := lockDir(dir)
+	c, err := m.lockDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	raw, err := json.MarshalIndent(m, "", "  ")
-	if err == nil {
-		err = atomicfile.WriteFile(filepath.Join(dir, manifestFile), append(raw, '\n'))
-	}
-	if err != nil {
-		h.release()
+	if err := atomicfile.WriteJSON(filepath.Join(dir, manifestFile), m); err != nil {
+		c.Unlock()
 		return nil, errors.Join(fmt.Errorf("the campaign's manifest: %w", err), os.RemoveAll(dir))
 	}
-	return &Campaign{*m, h}, nil
+	return c, nil
 }
 
 // makeDir creates a new campaign directory, adding a numeric suffix if the name exists.
@@ -175,15 +172,7 @@ func makeDir(results, name string) (string, error) {
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return "", err
 	}
-	for n := 1; ; n++ {
-		path := filepath.Join(parent, name)
-		if n > 1 {
-			path = fmt.Sprintf("%s.%d", path, n)
-		}
-		if err := os.Mkdir(path, 0o755); !errors.Is(err, fs.ErrExist) {
-			return path, err
-		}
-	}
+	return engine.MkdirUnique(parent, name)
 }
 
 // Resume locks an existing campaign. name is an ID, LatestAlias, or a drill name, which selects
@@ -202,15 +191,8 @@ func resume(results, name string, kind func(*Manifest) bool) (*Campaign, error) 
 	if err != nil {
 		return nil, err
 	}
-	h, err := lockDir(m.Dir(results))
-	if err != nil {
-		return nil, err
-	}
-	return &Campaign{*m, h}, nil
+	return m.lockDir(m.Dir(results))
 }
-
-// Unlock unlocks the campaign, so that another process can resume it.
-func (c *Campaign) Unlock() { c.lock.release() }
 
 // ReadDir reads the manifest in the campaign directory path and returns the enclosing results
 // directory. ok is false if there is no valid manifest.
@@ -233,11 +215,7 @@ func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
 		return nil, err
 	}
 	if i := slices.IndexFunc(all, func(m *Manifest) bool { return m.ID == name }); i >= 0 && !kind(all[i]) {
-		verb := "run"
-		if all[i].Gate != nil {
-			verb = "gate"
-		}
-		return nil, fmt.Errorf("the campaign %s is one of `reckon %s`, which resumes it", name, verb)
+		return nil, fmt.Errorf("the campaign %s is one of `reckon %s`, which resumes it", name, all[i].Subcommand())
 	}
 	all = slices.DeleteFunc(all, func(m *Manifest) bool { return !kind(m) })
 	if len(all) == 0 {

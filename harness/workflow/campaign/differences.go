@@ -1,11 +1,14 @@
 package campaign
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
@@ -158,34 +161,21 @@ func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 
 // changes describes every key whose value differs between then and now.
 func changes(of string, then, now map[string]string) []string {
-	names := map[string]bool{}
-	for name := range then {
-		names[name] = true
-	}
-	for name := range now {
-		names[name] = true
-	}
 	var out []string
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	for _, name := range sets.List(sets.KeySet(then).Union(sets.KeySet(now))) {
 		was, had := then[name]
 		is, has := now[name]
+		wasText, isText := cmp.Or(was, "empty"), cmp.Or(is, "empty")
 		switch {
 		case !had:
-			out = append(out, fmt.Sprintf("%s%s was not there and is %s", of, name, quoted(is)))
+			out = append(out, fmt.Sprintf("%s%s was not there and is %s", of, name, isText))
 		case !has:
-			out = append(out, fmt.Sprintf("%s%s was %s and is not there", of, name, quoted(was)))
+			out = append(out, fmt.Sprintf("%s%s was %s and is not there", of, name, wasText))
 		case was != is:
-			out = append(out, fmt.Sprintf("%s%s was %s and is %s", of, name, quoted(was), quoted(is)))
+			out = append(out, fmt.Sprintf("%s%s was %s and is %s", of, name, wasText, isText))
 		}
 	}
 	return out
-}
-
-func quoted(s string) string {
-	if s == "" {
-		return "empty"
-	}
-	return s
 }
 
 // CellComponents lists the components that a run of the cell would record in its header.

@@ -12,9 +12,6 @@ import (
 	"reckon.dev/reckon/harness/util/filelock"
 )
 
-// campaignLock is a campaign's file lock. The file names the process that holds it.
-type campaignLock struct{ lock *filelock.Lock }
-
 // LockedError reports that another process is running the campaign.
 type LockedError struct {
 	ID string
@@ -31,7 +28,7 @@ func (e *LockedError) Error() string {
 }
 
 // lockDir locks a campaign's directory until it is released or this process exits.
-func lockDir(dir string) (*campaignLock, error) {
+func (m *Manifest) lockDir(dir string) (*Campaign, error) {
 	path := filepath.Join(dir, lockFile)
 	lock, err := filelock.TryLock(path)
 	if err != nil {
@@ -51,12 +48,13 @@ func lockDir(dir string) (*campaignLock, error) {
 		lock.Release()
 		return nil, fmt.Errorf("locking the campaign: %w", err)
 	}
-	return &campaignLock{lock}, nil
+	return &Campaign{*m, lock}, nil
 }
 
-func (h *campaignLock) release() {
-	_ = h.lock.WriteContent("") // clear the holder's identity
-	h.lock.Release()
+// Unlock unlocks the campaign, so that another process can resume it.
+func (c *Campaign) Unlock() {
+	_ = c.lock.WriteContent("") // The lock file must no longer name this process.
+	c.lock.Release()
 }
 
 // holder returns the process named in a lock file, or zero if there is none.

@@ -52,20 +52,18 @@ func FindMergeInputs(paths []string) ([]MergeInput, error) {
 		}
 		out = append(out, some...)
 	}
-	if slices.ContainsFunc(out, MergeInput.isUnsharded) && !slices.ContainsFunc(out, func(p MergeInput) bool { return !p.isUnsharded() }) {
-		return out, nil
+	if shards := slices.DeleteFunc(slices.Clone(out), func(p MergeInput) bool { return p.ShardInfo == nil }); len(shards) > 0 {
+		return shards, nil
 	}
-	return slices.DeleteFunc(out, MergeInput.isUnsharded), nil
+	return out, nil
 }
-
-// isUnsharded reports whether the campaign is not a shard.
-func (p MergeInput) isUnsharded() bool { return p.ShardInfo == nil }
 
 func campaignsBelow(path string) ([]MergeInput, error) {
 	if m, results, ok := ReadDir(path); ok {
 		return []MergeInput{{m, results}}, nil
 	}
-	if file := filepath.Join(path, manifestFile); exists(file) {
+	file := filepath.Join(path, manifestFile)
+	if _, err := os.Lstat(file); err == nil {
 		_, err := read(file)
 		return nil, err
 	}
@@ -89,11 +87,6 @@ func campaignsBelow(path string) ([]MergeInput, error) {
 		return nil
 	})
 	return out, err
-}
-
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
 }
 
 // MergeError reports that campaigns are not shards of the same campaign.
@@ -175,11 +168,7 @@ func (p MergeInput) allCells() []string {
 	if p.ShardInfo != nil {
 		return p.ShardInfo.AllCellNames
 	}
-	var out []string
-	for _, c := range p.Plan.Cells {
-		out = append(out, c.Name)
-	}
-	return out
+	return plan.CellNames(p.Plan.Cells)
 }
 
 // Merge combines compatible shards into one campaign below results. It judges their runs again and
@@ -190,9 +179,7 @@ func Merge(ctx context.Context, results string, inputs []MergeInput, began time.
 	first := inputs[0]
 	m, err := interrupt.Call(ctx, func() (*Manifest, error) {
 		m := &Manifest{StartTime: began, ReckonVersion: reckon, Drill: first.Drill, Overrides: first.Overrides, Plan: first.Plan}
-		return m, m.choose(slices.DeleteFunc(slices.Clone(first.Plan.Cells), func(c plan.Cell) bool {
-			return !slices.Contains(first.allCells(), c.Name)
-		}))
+		return m, m.choose(first.Plan.CellsNamed(first.allCells()))
 	})
 	if err != nil {
 		return nil, nil, nil, err
@@ -259,7 +246,7 @@ func findRuns(runs []PendingRun, inputs []MergeInput) ([]engine.RunDir, error) {
 			return nil, err
 		}
 		for i, l := range runs {
-			out[i] = cmp.Or(out[i], selectRun(dirs[slot{l.Cell.Name, l.Repetition}]))
+			out[i] = cmp.Or(out[i], selectRun(dirs[slot{l.Cell.Name, l.Repetition}]).dir)
 		}
 	}
 	return out, nil

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"strconv"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
@@ -52,9 +51,9 @@ func summarize(p judge.Prediction) PredictionSummary {
 	for _, g := range p.Guards {
 		worst := "no value"
 		if g.Expected != nil {
-			worst = number(*g.Expected)
+			worst = fmt.Sprint(*g.Expected)
 		}
-		k.PredictedByGuardID[g.ID] = fmt.Sprintf("limit %s, worst %s", number(g.Limit), worst)
+		k.PredictedByGuardID[g.ID] = fmt.Sprintf("limit %g, worst %s", g.Limit, worst)
 	}
 	return k
 }
@@ -67,5 +66,3 @@ func digest(values []series.Value) string {
 	}
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }
-
-func number(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }

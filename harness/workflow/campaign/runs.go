@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/ptr"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/bounded"
@@ -33,6 +35,22 @@ type PendingRun struct {
 	// Again explains why an earlier attempt at this run does not count. It is empty if there was no
 	// earlier attempt.
 	Again string
+}
+
+// GroupRunsByCell returns the cells that have pending runs, in order of appearance, and the runs by
+// cell name. Each returned cell has Repetitions set to its number of pending runs.
+func GroupRunsByCell(pending []PendingRun) (cells []plan.Cell, runs map[string][]PendingRun) {
+	runs = map[string][]PendingRun{}
+	for _, r := range pending {
+		if runs[r.Cell.Name] == nil {
+			cells = append(cells, r.Cell)
+		}
+		runs[r.Cell.Name] = append(runs[r.Cell.Name], PendingRun{Cell: r.Cell, Repetition: r.Repetition})
+	}
+	for i, c := range cells {
+		cells[i].Repetitions = len(runs[c.Name])
+	}
+	return cells, runs
 }
 
 // slot is one repetition of one cell.
@@ -91,25 +109,42 @@ func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 // Recordings returns one run directory per repetition: the one with a final verdict, or else the
 // last one with any verdict.
 func (m *Manifest) Recordings(results string) ([]engine.RunDir, error) {
+	runs, err := m.selectRuns(results)
+	var out []engine.RunDir
+	for _, r := range runs {
+		out = append(out, r.dir)
+	}
+	return out, err
+}
+
+// storedRun is a run directory and the verdict that is stored in it.
+type storedRun struct {
+	dir     engine.RunDir
+	verdict judge.Verdict
+}
+
+// selectRuns returns the attempt that counts for each of the campaign's runs. It omits runs that
+// have no verdict.
+func (m *Manifest) selectRuns(results string) ([]storedRun, error) {
 	dirs, err := runDirs(results, m.ID)
 	if err != nil {
 		return nil, err
 	}
-	var out []engine.RunDir
+	var out []storedRun
 	for _, l := range m.AllRuns() {
-		if dir := selectRun(dirs[slot{l.Cell.Name, l.Repetition}]); dir != "" {
-			out = append(out, dir)
+		if r := selectRun(dirs[slot{l.Cell.Name, l.Repetition}]); r.dir != "" {
+			out = append(out, r)
 		}
 	}
 	return out, nil
 }
 
-// selectRun returns the first directory with a final verdict, or else the last one with any
-// verdict, or else "".
-func selectRun(dirs []engine.RunDir) (out engine.RunDir) {
-	for _, dir := range dirs {
+// selectRun picks one of several attempts at the same run: the first with a final verdict, or else
+// the last with any verdict. It returns the zero value if none has a verdict.
+func selectRun(attempts []engine.RunDir) (out storedRun) {
+	for _, dir := range attempts {
 		if v, err := readVerdict(dir); err == nil {
-			if out = dir; IsFinal(v.Outcome) {
+			if out = (storedRun{dir, v}); IsFinal(v.Outcome) {
 				break
 			}
 		}
@@ -179,11 +214,9 @@ func sameResults(a, b judge.Verdict) bool {
 		}) &&
 		slices.EqualFunc(a.Guards, b.Guards, func(x, y judge.GuardResult) bool {
 			return x.ID == y.ID && x.Status == y.Status && x.Limit == y.Limit && x.AboveSec == y.AboveSec &&
-				sameNumber(x.Expected, y.Expected) && sameNumber(x.Worst, y.Worst)
+				ptr.Equal(x.Expected, y.Expected) && ptr.Equal(x.Worst, y.Worst)
 		})
 }
-
-func sameNumber(a, b *float64) bool { return a == b || a != nil && b != nil && *a == *b }
 
 func withoutSeries(r report.RunData) report.RunData {
 	r.SparklinePath = report.SparklinePath(r)
@@ -248,27 +281,12 @@ func CountOutcomes(vs []judge.Verdict) OutcomeCounts {
 
 // StoredVerdicts reads the campaign's verdicts without judging the recordings again.
 func (m *Manifest) StoredVerdicts(results string) ([]judge.Verdict, error) {
-	dirs, err := runDirs(results, m.ID)
-	if err != nil {
-		return nil, err
-	}
+	runs, err := m.selectRuns(results)
 	var out []judge.Verdict
-	for _, l := range m.AllRuns() {
-		if v := selectVerdict(dirs[slot{l.Cell.Name, l.Repetition}]); v.Outcome != "" {
-			out = append(out, v)
+	for _, r := range runs {
+		if r.verdict.Outcome != "" {
+			out = append(out, r.verdict)
 		}
 	}
-	return out, nil
-}
-
-// selectVerdict returns the first final verdict among a repetition's attempts, or else the last
-// verdict.
-func selectVerdict(dirs []engine.RunDir) judge.Verdict {
-	var out judge.Verdict
-	for _, dir := range dirs {
-		if v, err := readVerdict(dir); err == nil && !IsFinal(out.Outcome) {
-			out = v
-		}
-	}
-	return out
+	return out, err
 }

@@ -41,14 +41,11 @@ var rolloutsUpgradeResources = []schema.GroupVersionResource{
 
 func (r *run) watchedForRollouts() []recorder.Resource {
 	out := inNamespace(r.recordedNamespace(), rolloutsResources)
-	if r.upgradesRollouts() {
+	if r.upgrades(scenario.ArgoRollouts) {
 		out = append(out, inNamespace(r.recordedNamespace(), rolloutsUpgradeResources)...)
 	}
 	return out
 }
-
-// upgradesRollouts reports whether the script changes the version of Argo Rollouts.
-func (r *run) upgradesRollouts() bool { return r.upgrades(scenario.ArgoRollouts) }
 
 // installRollouts applies the CRDs of a version.
 func (s *processRuntime) installRollouts(ctx context.Context, version string) error {
@@ -61,14 +58,15 @@ func (s *processRuntime) installRollouts(ctx context.Context, version string) er
 // script control of the processes.
 func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (controllerHooks, error) {
 	first := s.run.cell.Versions[scenario.ArgoRollouts]
-	if s.run.upgradesRollouts() {
+	if s.run.upgrades(scenario.ArgoRollouts) {
 		releases := &rolloutsUpgrader{runtime: s, rec: rec}
-		if err := releases.begin(ctx, fail, first); err != nil {
+		if err := releases.start(ctx, first); err != nil {
 			return controllerHooks{}, err
 		}
+		go watchPart(ctx, fail, argorollouts.ComponentName, releases.running[0].Process)
 		return controllerHooks{configureDriver: func(st *driver.Driver) { st.Controller = releases }, end: releases.unwatch}, nil
 	}
-	started, err := s.startRolloutsRelease(ctx, rec, first, rolloutsInstance{})
+	started, err := s.startRolloutsRelease(ctx, rec, first, 0)
 	if err != nil {
 		return controllerHooks{}, err
 	}
@@ -77,8 +75,10 @@ func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelC
 	return controllerHooks{}, nil
 }
 
+// startRolloutsRelease starts one Argo Rollouts controller as a local process. With leader election,
+// instance numbers the controllers from 1. An instance of 0 turns leader election off.
 func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder.Recorder, version string,
-	w rolloutsInstance) (*argorollouts.Controller, error) {
+	instance int) (*argorollouts.Controller, error) {
 	r := s.run
 	host, err := s.host()
 	if err != nil {
@@ -97,24 +97,9 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 	defer cancel()
 	return argorollouts.Start(ctx, host.Supervisor(), argorollouts.Config{
 		Binary: binary, Version: scenario.ModelVersion(version), Kubeconfig: r.cluster.Kubeconfig(),
-		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: w.elects, InstanceNumber: w.process(),
-		OnLogLine: rec.ProcessLogLineRecorder(argorollouts.ComponentName, w.process()), Clock: r.engine.Clock,
+		LogDir: host.LogDir(), HealthPort: ports[0], MetricsPort: ports[1], LeaderElect: instance > 0, InstanceNumber: instance,
+		OnLogLine: rec.ProcessLogLineRecorder(argorollouts.ComponentName, instance), Clock: r.engine.Clock,
 	})
-}
-
-// rolloutsInstance identifies one of several controllers. Use the zero value if there is only
-// one.
-type rolloutsInstance struct {
-	number int
-	elects bool
-}
-
-// process returns the controller's number in recordings, or 0 without leader election.
-func (w rolloutsInstance) process() int {
-	if !w.elects {
-		return 0
-	}
-	return w.number
 }
 
 // installRollouts applies the CRDs, except those of Istio.

@@ -58,7 +58,7 @@ func buildTargets(cell plan.Cell) []buildTarget {
 			if i > 0 {
 				part = upgradeKey(c.Name, version)
 			}
-			dir, v := plan.SplitVersion(version)
+			dir, v := scenario.SplitVersion(version)
 			out = append(out, buildTarget{part, toolchain.Request{Component: c.Name, Version: v, SourceDir: dir, SkipEdits: inPods}})
 		}
 	}

@@ -17,15 +17,9 @@ import (
 type clusterPool struct {
 	mu     sync.Mutex
 	shared []*sharedCluster
-	// pending lists the announced cells that still have unfinished runs.
-	pending   []pendingCell
+	// pending lists the cells that have unfinished runs. Repetitions counts those runs.
+	pending   []plan.Cell
 	announced bool
-}
-
-// pendingCell is a cell and its number of unfinished runs.
-type pendingCell struct {
-	cell plan.Cell
-	runs int
 }
 
 // sharedCluster is a running or starting cluster that several runs can use.
@@ -43,29 +37,11 @@ func (c *clusterPool) expect(cells []plan.Cell) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.announced = true
-	for _, cell := range cells {
-		c.pending = append(c.pending, pendingCell{cell, cell.Repetitions})
-	}
+	c.pending = append(c.pending, cells...)
 }
 
-// lease is one run's reference to a shared cluster.
-type lease struct {
-	cluster.Cluster
-	of *sharedCluster
-}
-
-// get returns a cluster for the cell, and starts one if none exists or the existing one has failed.
-// If the run that is starting the cluster is aborted, a waiting run starts it instead.
-func (c *clusterPool) get(ctx context.Context, cell plan.Cell, up func(context.Context) (cluster.Cluster, error)) (*lease, error) {
-	s := c.acquire(cell)
-	got, err := c.running(ctx, s, up)
-	if err != nil {
-		c.release(s, false)
-		return nil, err
-	}
-	return &lease{got, s}, nil
-}
-
+// running returns the cluster of s, and starts it if it does not exist or has failed. If the run
+// that is starting the cluster is aborted, a waiting run starts it instead.
 func (c *clusterPool) running(ctx context.Context, s *sharedCluster,
 	up func(context.Context) (cluster.Cluster, error)) (cluster.Cluster, error) {
 	select {
@@ -128,8 +104,8 @@ func (c *clusterPool) release(s *sharedCluster, retire bool) {
 // close retries failed removals.
 func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func(format string, args ...any)) {
 	c.mu.Lock()
-	if i := slices.IndexFunc(c.pending, func(e pendingCell) bool { return e.cell.Name == cell.Name }); i >= 0 {
-		if c.pending[i].runs--; c.pending[i].runs <= 0 {
+	if i := slices.IndexFunc(c.pending, func(e plan.Cell) bool { return e.Name == cell.Name }); i >= 0 {
+		if c.pending[i].Repetitions--; c.pending[i].Repetitions <= 0 {
 			c.pending = slices.Delete(c.pending, i, i+1)
 		}
 	}
@@ -149,7 +125,7 @@ func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func
 
 // needed reports whether a pending run can use the cluster.
 func (c *clusterPool) needed(s *sharedCluster) bool {
-	return !s.retired && slices.ContainsFunc(c.pending, func(e pendingCell) bool { return s.of.CanShareClusterWith(e.cell) })
+	return !s.retired && slices.ContainsFunc(c.pending, s.of.CanShareClusterWith)
 }
 
 // sweep removes the unused clusters for which goes returns true. It calls goes with the lock held.

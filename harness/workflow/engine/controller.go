@@ -77,6 +77,18 @@ type controllerHooks struct {
 // startedControllers holds the hooks of a run's controllers in start order.
 type startedControllers []controllerHooks
 
+// startAll starts the controllers in order and collects their hooks. It stops at the first failure.
+func (s *startedControllers) startAll(controllers []controller, start func(controller) (controllerHooks, error)) error {
+	for _, c := range controllers {
+		hooks, err := start(c)
+		if err != nil {
+			return &componentFault{c.name, err}
+		}
+		*s = append(*s, hooks)
+	}
+	return nil
+}
+
 func (s startedControllers) configureDriver(st *driver.Driver) {
 	for _, hooks := range s {
 		if hooks.configureDriver != nil {

@@ -143,13 +143,11 @@ type connectionTracker struct {
 	waiting         []connectionWaiter
 }
 
-// connectionWaiter waits for minimum numbers of started, admitted and connected proxies.
+// connectionWaiter is a caller that waits for a condition on the proxies' connections.
 type connectionWaiter struct {
-	begun, admitted int
-	// connected is the number of proxies that must be connected to a replica listed in to.
-	connected int
-	to        []string
-	reached   chan struct{}
+	// isMet is called with the connectionTracker's lock held.
+	isMet func() bool
+	met   chan struct{}
 }
 
 func newConnectionTracker() *connectionTracker {
@@ -174,16 +172,16 @@ func (c *connectionTracker) observe(f recording.Record) {
 	default:
 		return
 	}
-	c.waiting = slices.DeleteFunc(c.waiting, c.notifyIfReached)
+	c.waiting = slices.DeleteFunc(c.waiting, connectionWaiter.notifyIfMet)
 }
 
-// notifyIfReached wakes h and returns true if its counts are reached. The caller holds the lock.
-func (c *connectionTracker) notifyIfReached(h connectionWaiter) bool {
-	reached := len(c.begun) >= h.begun && len(c.admitted) >= h.admitted && (h.connected == 0 || c.countConnectedTo(h.to) >= h.connected)
-	if reached {
-		close(h.reached)
+// notifyIfMet wakes the waiter if its condition is met, and reports whether it did.
+func (w connectionWaiter) notifyIfMet() bool {
+	met := w.isMet()
+	if met {
+		close(w.met)
 	}
-	return reached
+	return met
 }
 
 // countConnectedTo counts the proxies connected to any of replicas. The caller holds the lock.
@@ -200,21 +198,21 @@ func (c *connectionTracker) countConnectedTo(replicas []string) int {
 // reached returns a channel that is closed once the given numbers of proxies have started and have
 // been admitted at least once.
 func (c *connectionTracker) reached(begun, admitted int) <-chan struct{} {
-	return c.await(connectionWaiter{begun: begun, admitted: admitted})
+	return c.await(func() bool { return len(c.begun) >= begun && len(c.admitted) >= admitted })
 }
 
 // reconnected returns a channel that is closed once the given number of proxies is connected to the
 // replicas listed in to.
 func (c *connectionTracker) reconnected(proxies int, to []string) <-chan struct{} {
-	return c.await(connectionWaiter{connected: proxies, to: to})
+	return c.await(func() bool { return c.countConnectedTo(to) >= proxies })
 }
 
-func (c *connectionTracker) await(h connectionWaiter) <-chan struct{} {
+func (c *connectionTracker) await(isMet func() bool) <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	h.reached = make(chan struct{})
-	if !c.notifyIfReached(h) {
-		c.waiting = append(c.waiting, h)
+	w := connectionWaiter{isMet, make(chan struct{})}
+	if !w.notifyIfMet() {
+		c.waiting = append(c.waiting, w)
 	}
-	return h.reached
+	return w.met
 }

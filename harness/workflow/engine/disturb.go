@@ -37,10 +37,6 @@ type disturber struct {
 	begun map[int]bool
 }
 
-func (r *run) newDisturber(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) *disturber {
-	return &disturber{run: r, rec: rec, ctx: ctx, fail: fail, begun: map[int]bool{}}
-}
-
 // at starts the disturbances that step triggers.
 func (d *disturber) at(step string) {
 	d.mu.Lock()

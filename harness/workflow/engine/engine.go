@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -185,7 +184,7 @@ type run struct {
 	runtime componentRuntime
 	cluster cluster.Cluster
 	// lease is nil unless the run uses a shared cluster.
-	lease *lease
+	lease *sharedCluster
 	// namespace holds the drill's objects.
 	namespace string
 	base      time.Time
@@ -229,7 +228,8 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 			return nil, err
 		}
 		if err := r.runtime.setUpCluster(ctx, c); err != nil {
-			return nil, r.discardCluster(ctx, c, err)
+			r.cluster = c // saveLogs reads it
+			return nil, errors.Join(err, r.saveLogs(ctx), down(context.Background(), c))
 		}
 		return c, nil
 	}
@@ -237,12 +237,14 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 		return up(ctx)
 	}
 	r.namespace = r.sharedNamespace()
-	lease, err := r.engine.clusters.get(ctx, r.cell, up)
+	shared := r.engine.clusters.acquire(r.cell)
+	c, err := r.engine.clusters.running(ctx, shared, up)
 	if err != nil {
+		r.engine.clusters.release(shared, false)
 		return nil, err
 	}
-	r.lease = lease
-	return lease.Cluster, nil
+	r.lease = shared
+	return c, nil
 }
 
 // shares reports whether the run uses a shared cluster. A disturbance that is not marked Shared
@@ -262,12 +264,6 @@ func (r *run) sharedNamespace() string {
 	return fmt.Sprintf("%s-%x", strings.Trim(name[:min(len(name), 40)], "-"), sum[:4])
 }
 
-// discardCluster saves the logs of a cluster whose setup failed, and removes it.
-func (r *run) discardCluster(ctx context.Context, c cluster.Cluster, err error) error {
-	r.cluster = c
-	return errors.Join(err, r.saveLogs(ctx), down(context.Background(), c))
-}
-
 // releaseCluster removes a dedicated cluster or releases a shared one. It saves the logs of a
 // shared cluster only if the run failed.
 func (r *run) releaseCluster(ctx context.Context) error {
@@ -276,7 +272,7 @@ func (r *run) releaseCluster(ctx context.Context) error {
 		logs = r.saveLogs(ctx)
 	}
 	if r.lease != nil {
-		r.engine.clusters.release(r.lease.of, !r.cleanSharedCluster(ctx))
+		r.engine.clusters.release(r.lease, !r.cleanSharedCluster(ctx))
 		return logs
 	}
 	r.progressf("removing the cluster")
@@ -368,10 +364,4 @@ func (r *run) header() recording.Header {
 		h.Cluster.Capabilities = append(h.Cluster.Capabilities, string(c))
 	}
 	return h
-}
-
-func decode(raw json.RawMessage, into any) error {
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.DisallowUnknownFields()
-	return d.Decode(into)
 }

@@ -1,10 +1,10 @@
 package engine
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -29,7 +29,9 @@ func recordedScenario(h recording.Header) (scenario.Scenario, any, error) {
 		return nil, nil, fmt.Errorf("the recording is of an %w", err)
 	}
 	params := s.Defaults()
-	if err := decode(h.Params, params); err != nil {
+	decoder := json.NewDecoder(bytes.NewReader(h.Params))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(params); err != nil {
 		return nil, nil, fmt.Errorf("parameters in the recording's header: %w", err)
 	}
 	return s, params, nil
@@ -96,7 +98,7 @@ func decisiveParams(h recording.Header, now judge.Prediction) []judge.DecisivePa
 func Judge(dir RunDir, predict PredictFunc) (report.RunData, error) {
 	f, err := dir.openRecording()
 	if err != nil {
-		return report.RunData{}, fmt.Errorf("no recording in %s: %w", dir, err)
+		return report.RunData{}, err
 	}
 	defer f.Close()
 	run, err := judgeStream(f, predict)
@@ -132,7 +134,8 @@ func judgeStream(in io.Reader, predict PredictFunc) (report.RunData, error) {
 	}
 	return report.RunData{
 		Header: r.Header, Verdict: verdict, ChangedParams: changedParams(r.Header), Prediction: prediction, SeriesSet: set,
-		DecisiveParams: sync.OnceValue(func() []judge.DecisiveParam { return decisiveParams(r.Header, prediction) }), // both the HTML and the text report use it
+		// The result is cached, because both the HTML and the text report need it.
+		DecisiveParams: sync.OnceValue(func() []judge.DecisiveParam { return decisiveParams(r.Header, prediction) }),
 	}, nil
 }
 
@@ -147,11 +150,11 @@ func WriteReports(dir RunDir, run report.RunData) error {
 		{JUnitFile, func(w io.Writer) error { return report.WriteRunsJUnit(w, []judge.Verdict{run.Verdict}) }},
 		{HTMLFile, func(w io.Writer) error { return report.WriteRunHTML(w, run) }},
 	} {
-		var text strings.Builder
+		var text bytes.Buffer
 		if err := file.render(&text); err != nil {
 			return fmt.Errorf("rendering %s: %w", file.name, err)
 		}
-		if err := atomicfile.WriteFile(dir.FilePath(file.name), []byte(text.String())); err != nil {
+		if err := atomicfile.WriteFile(dir.FilePath(file.name), text.Bytes()); err != nil {
 			return fmt.Errorf("the run's report: %w", err)
 		}
 	}

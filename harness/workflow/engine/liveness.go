@@ -30,10 +30,8 @@ const (
 // podPauseSampler produces no samples. Its ticks arrive late when Reckon's own pod is throttled or
 // paused. The interval is well below the kernel's 100 ms CPU quota period.
 var podPauseSampler = recorder.Sampler{
-	Name: recording.RunnerPodSampler, Interval: 20 * time.Millisecond, Sample: func(context.Context) ([]recording.Sample, error) {
-		return nil,
-			nil
-	},
+	Name: recording.RunnerPodSampler, Interval: 20 * time.Millisecond,
+	Sample: func(context.Context) ([]recording.Sample, error) { return nil, nil },
 }
 
 // newManagerLivenessSampler returns a sampler that checks that the controller manager observes

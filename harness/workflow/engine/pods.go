@@ -105,14 +105,7 @@ func (s *podRuntime) install(ctx context.Context) (err error) {
 
 func (s *podRuntime) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	s.watching, s.stop = context.WithCancel(ctx)
-	for _, c := range s.run.controllers() {
-		hooks, err := c.startPods(s, ctx, fail, rec)
-		if err != nil {
-			return &componentFault{c.name, err}
-		}
-		s.started = append(s.started, hooks)
-	}
-	return nil
+	return s.started.startAll(s.run.controllers(), func(c controller) (controllerHooks, error) { return c.startPods(s, ctx, fail, rec) })
 }
 
 // controllerNamespace returns the namespace for the run's own controllers. It is separate from the

@@ -30,14 +30,7 @@ func (s *processRuntime) install(ctx context.Context) error {
 }
 
 func (s *processRuntime) start(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
-	for _, c := range s.run.controllers() {
-		hooks, err := c.startProcess(s, ctx, fail, rec)
-		if err != nil {
-			return &componentFault{c.name, err}
-		}
-		s.started = append(s.started, hooks)
-	}
-	return nil
+	return s.started.startAll(s.run.controllers(), func(c controller) (controllerHooks, error) { return c.startProcess(s, ctx, fail, rec) })
 }
 
 func (s *processRuntime) host() (cluster.ProcessHost, error) {

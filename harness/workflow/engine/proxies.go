@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -49,7 +50,7 @@ type proxies struct {
 // proxyRunner runs the program that simulates proxies.
 type proxyRunner interface {
 	// start starts the program with args and makes w read its output.
-	start(ctx context.Context, args []string, w *trafficReader) (*trafficReader, error)
+	start(ctx context.Context, args []string, w *trafficReader) error
 	// grow starts more proxies, numbered from total.
 	grow(ctx context.Context, total, more int, over time.Duration) error
 	// end stops all proxies and waits until their output is recorded.
@@ -91,8 +92,8 @@ func (p *proxies) Connect(ctx context.Context, of driver.ProxyConfig) error {
 	if !of.StartTogether {
 		args = append(args, "-age="+of.ConnectionAge.String(), "-grace="+of.GracePeriod.String())
 	}
-	w, err := p.fleet.start(ctx, args, p.newReader(fleetName))
-	if err != nil {
+	w := p.newReader(fleetName)
+	if err := p.fleet.start(ctx, args, w); err != nil {
 		return err
 	}
 	p.spec, p.total = &of, of.Proxies
@@ -117,12 +118,7 @@ func (p *proxies) Grow(ctx context.Context, more int, over time.Duration) error 
 	ctx, cancel := context.WithTimeoutCause(ctx, over+beginLimit,
 		fmt.Errorf("not every one of %d more proxies began within %s", more, over+beginLimit))
 	defer cancel()
-	select {
-	case <-p.tracker.reached(p.total, 0):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return waitClosed(ctx, p.tracker.reached(p.total, 0))
 }
 
 // awaitConnected waits until every proxy is connected to one of the replicas.
@@ -132,15 +128,10 @@ func (p *proxies) awaitConnected(ctx context.Context, to []string, limit time.Du
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, driver.ErrNotReached)
 	defer cancel()
-	select {
-	case <-p.tracker.reconnected(p.total, to):
-		return nil
-	case <-ctx.Done():
-		if err := context.Cause(ctx); !errors.Is(err, driver.ErrNotReached) {
-			return err
-		}
-		return fmt.Errorf("%d proxies connected to %s: %w within %s", p.total, strings.Join(to, ", "), driver.ErrNotReached, limit)
+	if err := waitClosed(ctx, p.tracker.reconnected(p.total, to)); !errors.Is(err, driver.ErrNotReached) {
+		return err
 	}
+	return fmt.Errorf("%d proxies connected to %s: %w within %s", p.total, strings.Join(to, ", "), driver.ErrNotReached, limit)
 }
 
 // Disconnect stops the proxies and waits until all their output is recorded.
@@ -209,15 +200,15 @@ func (f *fleetProcess) sendCommand(order map[string]any) error {
 	return nil
 }
 
-func (f *fleetProcess) start(ctx context.Context, args []string, w *trafficReader) (*trafficReader, error) {
+func (f *fleetProcess) start(ctx context.Context, args []string, w *trafficReader) error {
 	stdin, orders, err := os.Pipe()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer stdin.Close()
 	lines, stdout, err := os.Pipe()
 	if err != nil {
-		return nil, errors.Join(err, orders.Close())
+		return errors.Join(err, orders.Close())
 	}
 	defer stdout.Close()
 	f.mu.Lock()
@@ -228,12 +219,12 @@ func (f *fleetProcess) start(ctx context.Context, args []string, w *trafficReade
 		HighPriority: true,
 	})
 	if err != nil {
-		return nil, errors.Join(err, orders.Close(), lines.Close())
+		return errors.Join(err, orders.Close(), lines.Close())
 	}
 	w.exitReason = f.ended
 	f.commands, f.reader = orders, w
 	go w.read(lines)
-	return w, f.sendCommand(f.readiness())
+	return f.sendCommand(f.readiness())
 }
 
 // ended waits for the process and returns its exit error.
@@ -284,24 +275,24 @@ type fleetPods struct {
 	node string
 }
 
-func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) (*trafficReader, error) {
+func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) error {
 	f.args = append(args, "-istiod="+istio.XDSAddress(istio.Namespace), "-identify")
-	w, err := f.startPod(ctx, fleetName, f.args, w)
+	err := f.startPod(ctx, fleetName, f.args, w)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, scheduleLimit,
 		fmt.Errorf("the pod of the proxies was not scheduled within %s", scheduleLimit))
 	defer cancel()
 	if f.node, err = f.client.AwaitNodeName(ctx, f.pods[0].pod); err != nil {
-		return nil, err
+		return err
 	}
 	of, err := f.kubeProxy(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	f.follow(of)
-	return w, nil
+	return nil
 }
 
 // scheduleLimit is much longer than scheduling takes on a busy machine.
@@ -322,25 +313,24 @@ func (f *fleetPods) kubeProxy(ctx context.Context) (incluster.Container, error) 
 	return incluster.Container{Namespace: metav1.NamespaceSystem, Pod: pods.Items[0].Name, Name: "kube-proxy"}, nil
 }
 
-func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w *trafficReader) (*trafficReader, error) {
+func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w *trafficReader) error {
 	pod := f.proxies.run.clientPod("proxies-"+name, name, f.image, args)
 	pod.Spec.NodeName = f.node // later pods join the first pod's node
 	p, err := startPod(ctx, f.client, pod, w)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	f.pods = append(f.pods, p)
-	return w, nil
+	return nil
 }
 
 // grow starts another pod with the first pod's arguments plus overrides. The new proxies start with
 // a full connection lifetime.
 func (f *fleetPods) grow(ctx context.Context, total, more int, over time.Duration) error {
 	name := fleetName + "-" + strconv.Itoa(len(f.pods))
-	args := append(f.args[:len(f.args):len(f.args)], "-client="+name, "-first="+strconv.Itoa(total),
+	args := append(slices.Clip(f.args), "-client="+name, "-first="+strconv.Itoa(total),
 		"-proxies="+strconv.Itoa(more), "-over="+over.String(), "-together=true")
-	_, err := f.startPod(ctx, name, args, f.proxies.newReader(name))
-	return err
+	return f.startPod(ctx, name, args, f.proxies.newReader(name))
 }
 
 func (f *fleetPods) end(ctx context.Context) error {

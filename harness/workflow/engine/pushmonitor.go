@@ -81,11 +81,7 @@ func (p *pushMonitor) quiet(since time.Time, long time.Duration) (bool, <-chan s
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.replicas {
-		from := s.from
-		if from.Before(since) {
-			from = since
-		}
-		if s.to.Sub(from) < long {
+		if min(s.to.Sub(s.from), s.to.Sub(since)) < long {
 			return false, p.changed
 		}
 	}
@@ -102,13 +98,10 @@ func (p *pushMonitor) AwaitQuiet(ctx context.Context, long, limit time.Duration)
 		if quiet {
 			return nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			if err := context.Cause(ctx); !errors.Is(err, driver.ErrNotReached) {
-				return err
-			}
+		if err := waitClosed(ctx, changed); errors.Is(err, driver.ErrNotReached) {
 			return fmt.Errorf("%s in which no istiod sends anything: %w within %s", long, driver.ErrNotReached, limit)
+		} else if err != nil {
+			return err
 		}
 	}
 }

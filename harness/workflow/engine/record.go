@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -142,9 +143,7 @@ func (r *run) close(ctx context.Context, scriptErr error, rec *recorder.Recorder
 	stopErr := rec.Stop(stopCtx)
 	closeErr := w.Close(int64(rec.Elapsed()))
 	if err := errors.Join(scriptErr, stopErr, closeErr, f.Sync()); err != nil {
-		if r.fault == nil {
-			r.fault = err
-		}
+		r.fault = cmp.Or(r.fault, err)
 		return fmt.Errorf("%w: %w", ErrInvalidRun, err)
 	}
 	return nil
@@ -246,6 +245,16 @@ func watchPart(ctx context.Context, fail context.CancelCauseFunc, name string, p
 	}
 }
 
+// waitClosed waits until done is closed. If ctx ends first, it returns the context's cause.
+func waitClosed(ctx context.Context, done <-chan struct{}) error {
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
 // script builds the driver and runs the scenario's script.
 func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	config := r.cluster.RESTConfig()
@@ -265,7 +274,7 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 		return err
 	}
 	defer func() { cancel(); stop() }()
-	disturber := r.newDisturber(ctx, fail, rec)
+	disturber := &disturber{run: r, rec: rec, ctx: ctx, fail: fail, begun: map[int]bool{}}
 	st := &driver.Driver{
 		Client: c, TypedClient: kube, Namespace: r.namespace, Capabilities: r.on, Recorder: rec, Readiness: readiness,
 		Clock:          r.engine.Clock,

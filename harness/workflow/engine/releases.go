@@ -33,19 +33,13 @@ type runningController struct {
 
 var _ driver.Controller = (*rolloutsUpgrader)(nil)
 
-// begin starts the first release.
-func (c *rolloutsUpgrader) begin(ctx context.Context, fail context.CancelCauseFunc, version string) error {
-	if err := c.start(ctx, version); err != nil {
-		return err
-	}
-	go watchPart(ctx, fail, argorollouts.ComponentName, c.running[0].Process)
-	return nil
-}
-
 func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	c.started++
-	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, version,
-		rolloutsInstance{number: c.started, elects: c.runtime.run.scenario.UsesLeaderElection(c.runtime.run.params)})
+	instance := 0
+	if r := c.runtime.run; r.scenario.UsesLeaderElection(r.params) {
+		instance = c.started
+	}
+	controller, err := c.runtime.startRolloutsRelease(ctx, c.rec, version, instance)
 	if err != nil {
 		return err
 	}

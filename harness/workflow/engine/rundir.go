@@ -51,13 +51,15 @@ func (d RunDir) FilePath(name string) string { return filepath.Join(string(d), n
 // are embedded in the binary.
 func (d RunDir) openRecording() (fs.File, error) {
 	f, err := bounded.Open(d.FilePath(RecordingFile), MaxFileSize)
-	if !errors.Is(err, fs.ErrNotExist) {
-		return f, err
+	if err == nil {
+		return f, nil
 	}
-	if carried, missing := results.OpenEmbedded(d.FilePath(RecordingFile)); missing == nil {
-		return carried, nil
+	if errors.Is(err, fs.ErrNotExist) {
+		if embedded, err := results.OpenEmbedded(d.FilePath(RecordingFile)); err == nil {
+			return embedded, nil
+		}
 	}
-	return nil, err
+	return nil, fmt.Errorf("no recording in %s: %w", d, err)
 }
 
 // RunsDir is the subdirectory of the results directory that holds run directories.
@@ -78,21 +80,26 @@ func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
 	if err := os.MkdirAll(runs, 0o755); err != nil {
 		return "", fmt.Errorf("making the results directory: %w", err)
 	}
-	base := fmt.Sprintf("%s-%s-%d", now.UTC().Format(DirTimestampFormat), slug(p.Cell), p.Repetition)
-	for n := 1; ; n++ {
-		path := filepath.Join(runs, base)
-		if n > 1 {
-			path = fmt.Sprintf("%s.%d", path, n)
+	path, err := MkdirUnique(runs, fmt.Sprintf("%s-%s-%d", now.UTC().Format(DirTimestampFormat), slug(p.Cell), p.Repetition))
+	if err != nil {
+		return "", fmt.Errorf("making the run directory: %w", err)
+	}
+	dir := RunDir(path)
+	if err := atomicfile.WriteJSON(dir.FilePath(PlanFile), p); err != nil {
+		return dir, fmt.Errorf("the run's plan: %w", err)
+	}
+	return dir, os.MkdirAll(dir.FilePath(LogDir), 0o755)
+}
+
+// MkdirUnique creates the directory name in parent and returns its path. If the name is taken, it
+// appends .2, .3 and so on.
+func MkdirUnique(parent, name string) (string, error) {
+	path := filepath.Join(parent, name)
+	for n := 2; ; n++ {
+		if err := os.Mkdir(path, 0o755); !errors.Is(err, fs.ErrExist) {
+			return path, err
 		}
-		err := os.Mkdir(path, 0o755)
-		if errors.Is(err, fs.ErrExist) {
-			continue
-		}
-		if err != nil {
-			return "", fmt.Errorf("making the run directory: %w", err)
-		}
-		dir := RunDir(path)
-		return dir, dir.writePlan(p)
+		path = filepath.Join(parent, fmt.Sprintf("%s.%d", name, n))
 	}
 }
 
@@ -163,17 +170,6 @@ func copyFile(ctx context.Context, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-func (d RunDir) writePlan(p RunPlan) error {
-	raw, err := json.MarshalIndent(p, "", "  ")
-	if err != nil {
-		return err
-	}
-	if err := atomicfile.WriteFile(d.FilePath(PlanFile), append(raw, '\n')); err != nil {
-		return fmt.Errorf("the run's plan: %w", err)
-	}
-	return os.MkdirAll(d.FilePath(LogDir), 0o755)
-}
-
 // ReadPlan reads plan.json.
 func (d RunDir) ReadPlan() (RunPlan, error) {
 	var p RunPlan
@@ -206,7 +202,7 @@ func (d RunDir) LinkLatest() error {
 func ReadHeader(dir RunDir) (recording.Header, error) {
 	f, err := dir.openRecording()
 	if err != nil {
-		return recording.Header{}, fmt.Errorf("no recording in %s: %w", dir, err)
+		return recording.Header{}, err
 	}
 	defer f.Close()
 	h, err := recording.ReadHeader(f)

@@ -41,13 +41,10 @@ const (
 	endTime = 10 * time.Second
 )
 
-// errBusy is returned by a second Start, because a run has only one client at a time.
-var errBusy = errors.New("requests are being sent already")
-
 // Start creates the client's pod and waits for its first request.
 func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) error {
 	if s.pod != nil {
-		return errBusy
+		return errors.New("requests are being sent already")
 	}
 	var err error
 	w := s.run.newTrafficReader(s.ctx, s.fail, load.Client, s.rec.RecordExternal)

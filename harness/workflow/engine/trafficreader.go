@@ -79,12 +79,10 @@ func (w *trafficReader) await(ctx context.Context, seen <-chan struct{}) error {
 func (w *trafficReader) waitDone(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, 2*endTime, fmt.Errorf("%s did not end", w.description))
 	defer cancel()
-	select {
-	case <-w.done:
-		return w.err
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	if err := waitClosed(ctx, w.done); err != nil {
+		return err
 	}
+	return w.err
 }
 
 // podReader is a trafficReader for the log of a pod in the run's namespace.

@@ -22,22 +22,6 @@ func BuildAndRun(e *engine.Engine) suite.RunFunc {
 	}
 }
 
-// buildAll builds the components of all cells before any run starts, so that an unavailable version
-// is reported before a cluster is created.
-func buildAll(ctx context.Context, e *engine.Engine, cells []plan.Cell, into map[string]engine.Artifacts) error {
-	if err := prepareNodeImages(ctx, e, cells); err != nil {
-		return err
-	}
-	for _, c := range cells {
-		parts, err := e.Build(ctx, c)
-		if err != nil {
-			return err
-		}
-		into[c.Name] = parts
-	}
-	return nil
-}
-
 // prepareNodeImages prepares each distinct node image once. It returns only a missing image or an
 // interruption. Other failures make the runs invalid, and their verdicts report the cause.
 func prepareNodeImages(ctx context.Context, e *engine.Engine, cells []plan.Cell) error {

@@ -4,6 +4,7 @@ package executor
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -90,10 +91,7 @@ type RunPlanFunc func(context.Context, *plan.Plan) ([]suite.Result, []int, error
 // codes that no verdict implies: an interruption or an incomplete cleanup. A build error is
 // returned unchanged.
 func (x *Executor) RunPlan(ctx context.Context, p *plan.Plan) ([]suite.Result, []int, error) {
-	every := campaign.Manifest{Plan: p}
-	for _, c := range p.Cells {
-		every.SelectedCells = append(every.SelectedCells, c.Name)
-	}
+	every := campaign.Manifest{Plan: p, SelectedCells: plan.CellNames(p.Cells)}
 	x.progress.BeginCampaign(every.RunCount(), every.AllRuns(), p.Parallel, campaign.LoadDurations(x.flags.ResultsDir))
 	s := x.newSuite(p)
 	s.Prepare = x.prepare
@@ -124,6 +122,17 @@ func (x *Executor) begin(m campaign.Manifest, cells []plan.Cell) error {
 	return nil
 }
 
+// beginAndPrepare returns a Suite.Prepare function that saves a new campaign with the selected cells
+// and then builds their components.
+func (x *Executor) beginAndPrepare(m campaign.Manifest) func(context.Context, []plan.Cell) error {
+	return func(ctx context.Context, cells []plan.Cell) error {
+		if err := x.begin(m, cells); err != nil {
+			return err
+		}
+		return x.prepare(ctx, cells)
+	}
+}
+
 // setCampaign makes c the current campaign and starts tracking the runs in left.
 func (x *Executor) setCampaign(c *campaign.Campaign, left []campaign.PendingRun, parallel int) {
 	x.campaign, x.engine.CampaignID = c, c.ID
@@ -144,11 +153,22 @@ func absDrillPath(drill string) string {
 	return drill
 }
 
-// prepare builds the components of the cells before the first one runs.
+// prepare builds the components of all cells before any run starts, so that an unavailable version
+// is reported before a cluster is created.
 func (x *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
 	x.engine.AnnounceCells(cells)
 	x.hooks.BeforeBuild(cells)
-	return buildAll(ctx, x.engine, cells, x.parts)
+	if err := prepareNodeImages(ctx, x.engine, cells); err != nil {
+		return err
+	}
+	for _, c := range cells {
+		parts, err := x.engine.Build(ctx, c)
+		if err != nil {
+			return err
+		}
+		x.parts[c.Name] = parts
+	}
+	return nil
 }
 
 // close removes the clusters that runs shared. It returns exit.CodeCleanupFailed if that fails.
@@ -227,10 +247,7 @@ func (x *Executor) withEarlierRuns(results []suite.Result) []suite.Result {
 		position[name] = i
 	}
 	slices.SortStableFunc(all, func(a, b suite.Result) int {
-		if a.Cell.Name != b.Cell.Name {
-			return position[a.Cell.Name] - position[b.Cell.Name]
-		}
-		return a.Repetition - b.Repetition
+		return cmp.Or(position[a.Cell.Name]-position[b.Cell.Name], a.Repetition-b.Repetition)
 	})
 	return all
 }
@@ -259,12 +276,9 @@ func (x *Executor) printResumeHint(results []suite.Result) {
 	if f := x.flags; x.campaign.Job != nil && f.TrustFile != trust.DefaultFile {
 		in += " --trust " + f.TrustFile
 	}
-	verb := "run"
-	if x.campaign.Gate != nil {
-		verb = "gate"
-	}
+
 	fmt.Fprintf(x.Stderr, "reckon: %d of %d runs are left: `reckon %s --resume %s%s` goes on\n", left,
-		x.campaign.RunCount(), verb, x.campaign.ID, in)
+		x.campaign.RunCount(), x.campaign.Subcommand(), x.campaign.ID, in)
 }
 
 // suiteOptions returns the Ginkgo options without the cell filters.
@@ -296,12 +310,7 @@ func (x *Executor) Run(ctx context.Context, m campaign.Manifest) error {
 		m.ShardInfo = &campaign.ShardInfo{}
 		s.SelectCells = selectShard(shard, m.ShardInfo)
 	}
-	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
-		if err := x.begin(m, cells); err != nil {
-			return err
-		}
-		return x.prepare(ctx, cells)
-	}
+	s.Prepare = x.beginAndPrepare(m)
 	return x.runAndReport(ctx, s, options)
 }
 
@@ -355,10 +364,7 @@ func selectShard(shard plan.Shard, part *campaign.ShardInfo) func([]plan.Cell) (
 		if err != nil {
 			return nil, fmt.Errorf("--shard %s: %w", shard, err)
 		}
-		part.Shard = shard
-		for _, c := range cells {
-			part.AllCellNames = append(part.AllCellNames, c.Name)
-		}
+		part.Shard, part.AllCellNames = shard, plan.CellNames(cells)
 		return dealt[shard.Number-1], nil
 	}
 }

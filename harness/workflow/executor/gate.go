@@ -15,12 +15,7 @@ import (
 // StartGate returns the suite of a gate's new campaign. The campaign is saved when the suite starts.
 func (x *Executor) StartGate(m campaign.Manifest) *suite.Suite {
 	s := x.newSuite(m.Plan)
-	s.Prepare = func(ctx context.Context, cells []plan.Cell) error {
-		if err := x.begin(m, cells); err != nil {
-			return err
-		}
-		return x.prepare(ctx, cells)
-	}
+	s.Prepare = x.beginAndPrepare(m)
 	return s
 }
 
@@ -31,12 +26,7 @@ func (x *Executor) ResumeGate(ctx context.Context, name string, replan func(*cam
 	if err != nil {
 		return nil, exit.ResumeError(err)
 	}
-	p, err := replan(c)
-	if err != nil {
-		c.Unlock()
-		return nil, exit.ResumeError(replanError(ctx, c, err))
-	}
-	left, err := x.loadProgress(ctx, c, p)
+	p, left, err := x.loadProgress(ctx, c, replan)
 	if err != nil {
 		c.Unlock()
 		return nil, exit.ResumeError(err)

@@ -23,7 +23,13 @@ func (x *Executor) Resume(ctx context.Context, name string) error {
 	if err != nil {
 		return exit.ResumeError(err)
 	}
-	p, left, err := x.replan(ctx, c)
+	p, left, err := x.loadProgress(ctx, c, func(c *campaign.Campaign) (*plan.Plan, error) {
+		o := c.ResumeOverrides()
+		if x.flags.Parallel > 0 {
+			o.Parallel = x.flags.Parallel
+		}
+		return lookup.PlanDrill(ctx, c.Drill, o)
+	})
 	if err != nil {
 		c.Unlock()
 		return exit.ResumeError(err)
@@ -42,34 +48,19 @@ func (x *Executor) Resume(ctx context.Context, name string) error {
 	return x.runAndReport(ctx, x.remainingSuite(p, left), x.suiteOptions())
 }
 
-// replan recreates a campaign's plan and returns it with the remaining runs.
-func (x *Executor) replan(ctx context.Context, c *campaign.Campaign) (*plan.Plan, []campaign.PendingRun, error) {
-	o := c.ResumeOverrides()
-	if x.flags.Parallel > 0 {
-		o.Parallel = x.flags.Parallel
-	}
-	p, err := lookup.PlanDrill(ctx, c.Drill, o)
+// loadProgress recreates the campaign's plan with replan, checks that it matches the saved plan, and
+// loads the completed runs. It returns the plan and the remaining runs.
+func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
+	replan func(*campaign.Campaign) (*plan.Plan, error)) (*plan.Plan, []campaign.PendingRun, error) {
+	p, err := replan(c)
 	if err != nil {
-		return nil, nil, replanError(ctx, c, err)
+		if ctx.Err() == nil {
+			err = &campaign.MismatchError{ID: c.ID, Differences: []string{err.Error()}}
+		}
+		return nil, nil, err
 	}
-	left, err := x.loadProgress(ctx, c, p)
-	return p, left, err
-}
-
-// replanError wraps the failure to recreate a campaign's plan in a MismatchError, unless the command
-// was interrupted.
-func replanError(ctx context.Context, c *campaign.Campaign, err error) error {
-	if ctx.Err() != nil {
-		return err
-	}
-	return &campaign.MismatchError{ID: c.ID, Differences: []string{err.Error()}}
-}
-
-// loadProgress checks that p matches the campaign's saved plan, loads the completed runs, and
-// returns the remaining ones.
-func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign, p *plan.Plan) ([]campaign.PendingRun, error) {
 	if err := c.CheckPlanUnchanged(p); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	x.progress.Printf("campaign %s: judging again what is done", c.ID)
 	left, err := exit.Interruptible(ctx, func() (left []campaign.PendingRun, err error) {
@@ -77,7 +68,7 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign, p *pl
 		return left, err
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	x.setCampaign(c, left, p.Parallel)
 	if now := x.engine.ReckonVersion; c.ReckonVersion != now {
@@ -89,26 +80,26 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign, p *pl
 			x.progress.Printf("again: %s, run %d: %s", l.Cell.Name, l.Repetition, progress.Truncate(why, maxReasonLength))
 		}
 	}
-	return left, nil
+	return p, left, nil
 }
 
 // suiteForRuns returns a suite that runs exactly the runs in left.
 func suiteForRuns(left []campaign.PendingRun, parallel int, run suite.RunFunc) *suite.Suite {
-	few := &plan.Plan{Parallel: parallel}
-	cells, repetitions := map[string]plan.Cell{}, map[string][]int{}
-	for _, l := range left {
-		if repetitions[l.Cell.Name] == nil {
-			few.Drill, few.Cells = l.Cell.Drill, append(few.Cells, l.Cell)
-		}
-		cells[l.Cell.Name], repetitions[l.Cell.Name] = l.Cell, append(repetitions[l.Cell.Name], l.Repetition)
-	}
-	for i, c := range few.Cells {
-		few.Cells[i].Repetitions = len(repetitions[c.Name])
+	cells, runs := campaign.GroupRunsByCell(left)
+	remaining := &plan.Plan{Parallel: parallel, Cells: cells}
+	if len(cells) > 0 {
+		remaining.Drill = cells[len(cells)-1].Drill
 	}
 	return &suite.Suite{
-		Plan: few, RepetitionNumbers: func(c plan.Cell) []int { return repetitions[c.Name] },
+		Plan: remaining,
+		RepetitionNumbers: func(c plan.Cell) (numbers []int) {
+			for _, r := range runs[c.Name] {
+				numbers = append(numbers, r.Repetition)
+			}
+			return numbers
+		},
 		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
-			return run(ctx, cells[c.Name], repetition) // pass the original cell, which is written to plan.json
+			return run(ctx, runs[c.Name][0].Cell, repetition) // plan.json needs the cell's original Repetitions
 		},
 	}
 }
@@ -135,8 +126,5 @@ func (x *Executor) checkBinaries(cells []plan.Cell) error {
 	for _, c := range cells {
 		next = append(next, campaign.CellComponents{Cell: c, Components: x.parts[c.Name].Components(c)})
 	}
-	if err := x.campaign.CheckBinaries(x.done, next); err != nil {
-		return exit.ResumeError(err)
-	}
-	return nil
+	return exit.ResumeError(x.campaign.CheckBinaries(x.done, next))
 }

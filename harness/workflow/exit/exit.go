@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
@@ -67,12 +68,8 @@ var precedence = []int{CodeCleanupFailed, CodeAborted, CodeFail, CodeInvalid, Co
 
 // MostSevereCode returns the most important of the codes, or CodePass if there are none.
 func MostSevereCode(codes []int) int {
-	have := map[int]bool{}
-	for _, c := range codes {
-		have[c] = true
-	}
 	for _, c := range precedence {
-		if have[c] {
+		if slices.Contains(codes, c) {
 			return c
 		}
 	}
@@ -95,10 +92,7 @@ func CodeForOutcome(o judge.Outcome) int {
 // CodesForResult returns all exit codes that apply to a run.
 func CodesForResult(r suite.Result) []int {
 	var out []int
-	if r.Outcome != nil && r.Outcome.CleanupErr != nil {
-		out = append(out, CodeCleanupFailed)
-	}
-	if cluster.AsCleanupError(r.Err) != nil {
+	if r.Outcome != nil && r.Outcome.CleanupErr != nil || cluster.AsCleanupError(r.Err) != nil {
 		out = append(out, CodeCleanupFailed)
 	}
 	_, aborted := errors.AsType[*engine.AbortError](r.Err)

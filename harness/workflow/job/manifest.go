@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // The contract between the pod spec and the worker process.
@@ -77,9 +79,8 @@ func (o WorkOrder) deadline() time.Duration {
 
 func (j *Job) pod(o WorkOrder) (corev1.PodSpec, error) {
 	args, err := o.EncodeAsArgs()
-	field := func(name, path string) corev1.EnvVar {
-		return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}}
-	}
+
+	env := []corev1.EnvVar{driver.EnvFromField(PodNameEnvVar, "metadata.name"), driver.EnvFromField(NodeNameEnvVar, "spec.nodeName")}
 	share := corev1.ResourceList{
 		corev1.ResourceCPU:    *resource.NewMilliQuantity(j.MilliCPU*int64(o.Parallel), resource.DecimalSI),
 		corev1.ResourceMemory: *resource.NewQuantity(memory*int64(o.Parallel), resource.BinarySI),
@@ -95,7 +96,7 @@ func (j *Job) pod(o WorkOrder) (corev1.PodSpec, error) {
 			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 		Containers: []corev1.Container{{
 			Name: container, Image: j.Image, Args: append([]string{WorkerCommand}, args...),
-			Env:       []corev1.EnvVar{field(PodNameEnvVar, "metadata.name"), field(NodeNameEnvVar, "spec.nodeName")},
+			Env:       env,
 			Resources: corev1.ResourceRequirements{Requests: share, Limits: share},
 			SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: new(false),
 				Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},

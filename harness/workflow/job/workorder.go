@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -28,17 +29,7 @@ type WorkOrder struct {
 
 // SplitIntoShards divides runs among at most the given number of pods; see plan.SplitIntoShards.
 func SplitIntoShards(left []campaign.PendingRun, shards int) ([][]campaign.PendingRun, error) {
-	var cells []plan.Cell
-	runs := map[string][]campaign.PendingRun{}
-	for _, l := range left {
-		if runs[l.Cell.Name] == nil {
-			cells = append(cells, l.Cell)
-		}
-		runs[l.Cell.Name] = append(runs[l.Cell.Name], campaign.PendingRun{Cell: l.Cell, Repetition: l.Repetition})
-	}
-	for i, c := range cells {
-		cells[i].Repetitions = len(runs[c.Name])
-	}
+	cells, runs := campaign.GroupRunsByCell(left)
 	dealt, err := plan.SplitIntoShards(cells, min(shards, len(cells)))
 	out := make([][]campaign.PendingRun, len(dealt))
 	for i, cells := range dealt {
@@ -62,7 +53,7 @@ func CheckRunnable(c plan.Cell) error {
 	}
 	for component, first := range c.Versions {
 		for _, version := range append([]string{first}, c.UpgradeVersions[component]...) {
-			if dir, _ := plan.SplitVersion(version); dir != "" {
+			if dir, _ := scenario.SplitVersion(version); dir != "" {
 				return fmt.Errorf("%s is built from %s, which pods do not have; %s it", c.Name, dir, instead)
 			}
 		}

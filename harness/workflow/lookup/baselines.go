@@ -91,9 +91,7 @@ func MatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 		if component == scenario.Kubernetes && version == toolchain.ComponentByName(component).Default {
 			continue
 		}
-		if !slices.ContainsFunc(r.Header.Components, func(h recording.Component) bool {
-			return h.Name == component && h.Version == version
-		}) {
+		if !(selector{component, version}).matches(r.Header) {
 			return false
 		}
 	}

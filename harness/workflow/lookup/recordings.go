@@ -50,18 +50,19 @@ func LoadJudgedRuns(ctx context.Context, arg, resultsDir string) ([]report.RunDa
 		return nil, exit.UsageError(err)
 	}
 	from.results = resultsDir
-	return from.load(ctx)
+	dirs, _, err := from.find(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return judgeAll(ctx, dirs)
 }
 
 func parseSource(arg string) (source, error) {
-	path, list, ok := arg, "", false
-	if i := strings.LastIndex(arg, "@"); i >= 0 && strings.Contains(arg[i:], "=") {
-		path, list, ok = arg[:i], arg[i+1:], true
+	i := strings.LastIndex(arg, "@")
+	if i < 0 || !strings.Contains(arg[i:], "=") {
+		return source{path: arg}, nil
 	}
-	out := source{path: path}
-	if !ok {
-		return out, nil
-	}
+	out, list := source{path: arg[:i]}, arg[i+1:]
 	keys := slices.Clone(selectorKeys)
 	for _, c := range toolchain.Catalogue() {
 		keys = append(keys, c.Name)
@@ -86,13 +87,13 @@ func (s source) matches(h recording.Header) bool {
 }
 
 func (c selector) matches(h recording.Header) bool {
-	switch c.key {
-	case "drill":
-		return h.Drill == c.value
-	case "scenario":
-		return h.Scenario == c.value
-	case "repetition":
-		return strconv.Itoa(h.Repetition) == c.value || c.value == "odd" && h.Repetition%2 == 1 || c.value == "even" && h.Repetition%2 == 0
+	switch {
+	case c.key == "repetition" && c.value == "odd":
+		return h.Repetition%2 == 1
+	case c.key == "repetition" && c.value == "even":
+		return h.Repetition%2 == 0
+	case slices.Contains(selectorKeys, c.key):
+		return slices.Contains(c.valuesIn(h), c.value)
 	}
 	return slices.ContainsFunc(h.Components, func(comp recording.Component) bool { return comp.Name == c.key && comp.Version == c.value })
 }
@@ -175,15 +176,6 @@ func EmbeddedRecordings() []engine.RunDir {
 		out = append(out, engine.RunDir(dir))
 	}
 	return out
-}
-
-// load judges the recordings that the source selects.
-func (s source) load(ctx context.Context) ([]report.RunData, error) {
-	dirs, _, err := s.find(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return judgeAll(ctx, dirs)
 }
 
 // judgeAll judges the recordings with the current models.

@@ -88,13 +88,10 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 	axes []axis, pick []int) (Cell, error) {
 	cell := Cell{
 		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.SimulatedNodes,
-		Versions: w.baseVersions(d, s), GuardLimits: sc.GuardLimits, Gate: d.Spec.Gate, Repetitions: d.Spec.Repetitions,
-	}
-	if w.repeat > 0 {
-		cell.Repetitions = w.repeat
+		Versions: w.baseVersions(d, s), GuardLimits: sc.GuardLimits, Gate: d.Spec.Gate, Repetitions: cmp.Or(w.Repetitions, d.Spec.Repetitions),
 	}
 	if provider, _ := cluster.Describe(cell.Provider); provider.UsesField(cluster.FieldWorkers) {
-		cell.Nodes, cell.NodeImage = d.Spec.Cluster.Workers+1, cmp.Or(w.nodeImage, d.Spec.Cluster.NodeImage)
+		cell.Nodes, cell.NodeImage = d.Spec.Cluster.Workers+1, cmp.Or(w.NodeImage, d.Spec.Cluster.NodeImage)
 	}
 	params := s.Defaults()
 	if err := node.Find("params").Decode(params); err != nil {
@@ -148,7 +145,7 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 			out[c.Name] = c.Default
 		}
 	}
-	if v := cmp.Or(d.Spec.Cluster.KubernetesVersion, w.defaultKubernetes); v != "" {
+	if v := cmp.Or(d.Spec.Cluster.KubernetesVersion, w.DefaultKubernetes); v != "" {
 		out[scenario.Kubernetes] = v
 	}
 	if v := d.Spec.Cluster.ControllerManagerVersion; v != "" {

@@ -43,22 +43,14 @@ func atNode(node strictyaml.Node, format string, args ...any) error {
 
 // locateError adds the location of the invalid parameter to err.
 func locateError(err error, s scenario.Scenario, node strictyaml.Node, from paramOrigins) error {
-	field, ok := errors.AsType[*scenario.FieldError](err)
-	if !ok {
-		return fmt.Errorf("scenario %s: %w", s.Name, err)
-	}
-	if mapping, ok := from[topField(field.Field)]; ok {
-		return mapping.FieldAt(field.Field).Errorf("%s", field.Msg)
-	}
-	if !node.IsZero() {
-		return node.FieldAt("params."+field.Field).Errorf("%s", field.Msg)
+	if field, ok := errors.AsType[*scenario.FieldError](err); ok {
+		param, _, _ := strings.Cut(strings.ReplaceAll(field.Field, "[", "."), ".")
+		if mapping, ok := from[param]; ok {
+			return mapping.FieldAt(field.Field).Errorf("%s", field.Msg)
+		}
+		if !node.IsZero() {
+			return node.FieldAt("params."+field.Field).Errorf("%s", field.Msg)
+		}
 	}
 	return fmt.Errorf("scenario %s: %w", s.Name, err)
-}
-
-func topField(path string) string {
-	if i := strings.IndexAny(path, ".["); i >= 0 {
-		return path[:i]
-	}
-	return path
 }

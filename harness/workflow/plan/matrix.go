@@ -30,11 +30,14 @@ func cellsOf(d *drills.Drill, i int, w parsedOverrides) ([]Cell, error) {
 		return nil, err
 	}
 	axes := axesOf(d, sc, node, s, w)
-	if cellCount(axes) > maxCells {
-		return nil, node.Find("matrix").Errorf("the matrix has more than %d cells", maxCells)
+	count := 1
+	for _, a := range axes {
+		if count *= len(a.values); count > maxCells {
+			return nil, node.Find("matrix").Errorf("the matrix has more than %d cells", maxCells)
+		}
 	}
 	var out []Cell
-	for pick := range combinations(axes) {
+	for _, pick := range combinations(axes) {
 		cell, err := w.cell(d, sc, node, s, axes, pick)
 		if err != nil {
 			return nil, err
@@ -58,16 +61,6 @@ func checkMatrixComponents(d *drills.Drill, sc drills.Scenario, node strictyaml.
 
 // maxCells limits the matrix of one scenario. A larger matrix is probably a mistake.
 const maxCells = 1000
-
-func cellCount(axes []axis) int {
-	n := 1
-	for _, a := range axes {
-		if n *= len(a.values); n > maxCells {
-			break
-		}
-	}
-	return n
-}
 
 // axesOf returns the matrix axes: components, then parameters, each sorted by name so that plans
 // are stable.
@@ -99,26 +92,20 @@ func axesOf(d *drills.Drill, sc drills.Scenario, node strictyaml.Node, s scenari
 	return out
 }
 
-// combinations yields every combination of one index per axis. The last axis varies fastest.
-func combinations(axes []axis) func(yield func([]int) bool) {
-	return func(yield func([]int) bool) {
-		pick := make([]int, len(axes))
-		for {
-			if !yield(slices.Clone(pick)) {
-				return
-			}
-			i := len(axes) - 1
-			for ; i >= 0; i-- {
-				if pick[i]++; pick[i] < len(axes[i].values) {
-					break
-				}
-				pick[i] = 0
-			}
-			if i < 0 {
-				return
+// combinations returns every way to pick one value from each axis, as indexes into the axes' values.
+// The last axis varies fastest.
+func combinations(axes []axis) [][]int {
+	picks := [][]int{nil}
+	for _, a := range axes {
+		var longer [][]int
+		for _, pick := range picks {
+			for i := range a.values {
+				longer = append(longer, append(slices.Clone(pick), i))
 			}
 		}
+		picks = longer
 	}
+	return picks
 }
 
 // applyAxis puts one value of the matrix into the cell and returns its label.

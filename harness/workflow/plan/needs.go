@@ -10,11 +10,10 @@ import (
 // checkNeeds returns an error if the provider does not offer a capability that the scenario needs
 // with these parameters.
 func checkNeeds(provider string, s scenario.Scenario, params any) error {
-	missing := cluster.CapabilitiesOf(provider).Missing(s.Needs(params))
-	if len(missing) == 0 {
-		return nil
+	if missing := cluster.CapabilitiesOf(provider).Missing(s.Needs(params)); len(missing) > 0 {
+		return fmt.Errorf("scenario %s needs %s, which provider %s does not offer", s.Name, missing, provider)
 	}
-	return fmt.Errorf("scenario %s needs %s, which provider %s does not offer", s.Name, missing, provider)
+	return nil
 }
 
 // Pod capacity of a cluster with real kubelets. podsPerNode is the kubelet's default (Kubernetes
@@ -44,7 +43,7 @@ func checkPodCapacity(cell *Cell, s scenario.Scenario, params any) error {
 // CheckSourceBuild returns an error if version names a Kubernetes source directory and the provider
 // can only run releases.
 func CheckSourceBuild(provider, version string) error {
-	if dir, _ := SplitVersion(version); dir == "" || !runsOnlyReleases(provider) {
+	if dir, _ := scenario.SplitVersion(version); dir == "" || !runsOnlyReleases(provider) {
 		return nil
 	}
 	return fmt.Errorf("provider %s runs a release of Kubernetes, as its node image has it: a directory is for provider %s",

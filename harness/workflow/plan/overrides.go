@@ -43,22 +43,17 @@ type Overrides struct {
 
 // parsedOverrides is the validated form of Overrides.
 type parsedOverrides struct {
+	Overrides
+	// set holds the value of each overridden parameter, and versions that of each component.
 	set      map[string]*strictyaml.Document
 	versions map[string]versionOverride
-	provider string
-	// nodeImage overrides the drill's node image.
-	nodeImage         string
-	repeat            int
-	defaultKubernetes string
 }
 
 // versionOverride is a version and the flag that set it.
 type versionOverride struct{ version, flag string }
 
 func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
-	w := parsedOverrides{set: map[string]*strictyaml.Document{}, versions: map[string]versionOverride{},
-		provider: o.Provider, nodeImage: o.NodeImage, repeat: o.Repetitions}
-	w.defaultKubernetes = o.DefaultKubernetes
+	w := parsedOverrides{o, map[string]*strictyaml.Document{}, map[string]versionOverride{}}
 	provider, err := cluster.Describe(w.providerOf(d))
 	if err != nil {
 		return w, fmt.Errorf("--provider: %w", err)
@@ -152,7 +147,7 @@ func (w parsedOverrides) checkUnsupportedFields(d *drills.Drill, provider cluste
 
 // providerOf returns the provider that the drill's cells run on.
 func (w parsedOverrides) providerOf(d *drills.Drill) string {
-	return cmp.Or(w.provider, d.Spec.Cluster.Provider)
+	return cmp.Or(w.Provider, d.Spec.Cluster.Provider)
 }
 
 // capabilities returns the capabilities of the selected provider.

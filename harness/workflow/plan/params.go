@@ -14,15 +14,16 @@ import (
 
 // finalizeCell validates the parameters, stores them in the cell and estimates the run's duration.
 func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins) error {
-	if err := loadParamFiles(s, params, node, from); err != nil {
-		return err
+	if err := loadParamFiles(s, params, from); err != nil {
+		return locateError(err, s, node, from)
 	}
 	if err := applyUpgradeVersions(cell, s, params); err != nil {
 		return locateError(err, s, node, from)
 	}
-	for _, component := range s.Components(cluster.CapabilitiesOf(cell.Provider)) {
+	on := cluster.CapabilitiesOf(cell.Provider)
+	for _, component := range s.Components(on) {
 		for _, version := range append([]string{cell.Versions[component]}, cell.UpgradeVersions[component]...) {
-			if dir, base := SplitVersion(version); dir != "" && base == "" {
+			if dir, base := scenario.SplitVersion(version); dir != "" && base == "" {
 				return atNode(node,
 					"%s=%s: which release is the directory based on? Say %s@v1.8.2 or the like, so that it is held against that model",
 					component, dir, dir)
@@ -43,7 +44,6 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 		return err
 	}
 	cell.Params = raw
-	on := cluster.CapabilitiesOf(cell.Provider)
 	cell.SharesCluster = canShareCluster(s, params, on)
 	expected := s.ExpectedDuration(params)
 	if on.Has(cluster.CapabilityKubelet) {
@@ -57,18 +57,15 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 }
 
 // loadParamFiles reads the files that the parameters refer to.
-func loadParamFiles(s scenario.Scenario, params any, node strictyaml.Node, from paramOrigins) error {
+func loadParamFiles(s scenario.Scenario, params any, from paramOrigins) error {
 	given := func(param string) (string, bool) {
 		at, ok := from[param]
 		return at.Dir(), ok
 	}
 	if err := cmp.Or(rolloutspec.Load(params, given), workload.LoadManifest(params, given)); err != nil {
-		return locateError(err, s, node, from)
+		return err
 	}
-	if err := s.Load(params, func(param string) string { return from[param].Dir() }); err != nil {
-		return locateError(err, s, node, from)
-	}
-	return nil
+	return s.Load(params, func(param string) string { return from[param].Dir() })
 }
 
 // checkParams checks the parameters' bounds and then runs the scenario's own validation.

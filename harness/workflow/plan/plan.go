@@ -3,6 +3,7 @@
 package plan
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -23,13 +24,11 @@ type Plan struct {
 
 // New computes the plan of a drill.
 func New(d *drills.Drill, o Overrides) (*Plan, error) {
-	p := &Plan{Drill: d.Metadata.Name, Parallel: d.Spec.Parallel}
+	p := &Plan{Drill: d.Metadata.Name, Parallel: cmp.Or(o.Parallel, d.Spec.Parallel)}
 	if o.Parallel < 0 || o.Parallel > drills.MaxParallel {
 		return nil, fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d", o.Parallel, drills.MaxParallel)
 	}
-	if o.Parallel > 0 {
-		p.Parallel = o.Parallel
-	}
+
 	overrides, err := parseOverrides(d, o)
 	if err != nil {
 		return nil, err
@@ -67,6 +66,20 @@ func Join(plans ...*Plan) (joined *Plan, of []int) {
 		}
 	}
 	return joined, of
+}
+
+// CellNames returns the names of the cells, in order.
+func CellNames(cells []Cell) []string {
+	var out []string
+	for _, c := range cells {
+		out = append(out, c.Name)
+	}
+	return out
+}
+
+// CellsNamed returns the plan's cells that have one of the given names, in plan order.
+func (p *Plan) CellsNamed(names []string) []Cell {
+	return slices.DeleteFunc(slices.Clone(p.Cells), func(c Cell) bool { return !slices.Contains(names, c.Name) })
 }
 
 // Hash returns a short hash of the plan. Plans with the same hash have the same cells.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -504,8 +505,8 @@ func TestVersionsOfDirectories(t *testing.T) {
 		".@v1.9.0-rc1":       {".", "v1.9.0-rc1", "v1.9.0-rc1"},
 		"forks/mine@v1.10.1": {"forks/mine", "v1.10.1", "v1.10.1"},
 	} {
-		if dir, version := plan.SplitVersion(v); dir != want.dir || version != want.version {
-			t.Errorf("SplitVersion(%q) = %q, %q", v, dir, version)
+		if dir, version := scenario.SplitVersion(v); dir != want.dir || version != want.version {
+			t.Errorf("scenario.SplitVersion(%q) = %q, %q", v, dir, version)
 		}
 		if got := plan.ModelVersions(map[string]string{"c": v})["c"]; got != want.model {
 			t.Errorf("ModelVersions of %q = %q, want %q", v, got, want.model)

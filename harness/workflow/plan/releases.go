@@ -54,12 +54,8 @@ func (c Cell) TestsKubernetesVersion() bool {
 func (c Cell) DescribeComponents() []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(c.Versions)) {
-		out = append(out, name+" "+c.versionSequence(name))
+		versions := append([]string{c.Versions[name]}, c.UpgradeVersions[name]...)
+		out = append(out, name+" "+strings.Join(versions, " → "))
 	}
 	return out
-}
-
-// versionSequence joins a component's initial version and its upgrade versions with arrows.
-func (c Cell) versionSequence(component string) string {
-	return strings.Join(append([]string{c.Versions[component]}, c.UpgradeVersions[component]...), " → ")
 }

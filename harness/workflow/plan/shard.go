@@ -16,15 +16,13 @@ type Shard struct {
 
 // ParseShard parses a shard in the form NUMBER/TOTAL, such as 2/8.
 func ParseShard(text string) (Shard, error) {
-	number, of, _ := strings.Cut(text, "/")
-	s := Shard{}
-	var err, errOf error
-	s.Number, err = strconv.Atoi(number)
-	s.Total, errOf = strconv.Atoi(of)
-	if err != nil || errOf != nil || s.Number < 1 || s.Number > s.Total {
+	numberText, totalText, _ := strings.Cut(text, "/")
+	number, numberErr := strconv.Atoi(numberText)
+	total, totalErr := strconv.Atoi(totalText)
+	if numberErr != nil || totalErr != nil || number < 1 || number > total {
 		return Shard{}, fmt.Errorf("%q is no shard, expected NUMBER/ALL from 1 on, such as 1/8 to 8/8", text)
 	}
-	return s, nil
+	return Shard{number, total}, nil
 }
 
 func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Number, s.Total) }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,7 +24,7 @@ func normalizeControllerManager(versions map[string]string) error {
 		return nil
 	}
 	for _, component := range []string{scenario.Kubernetes, scenario.ControllerManager} {
-		if dir, base := SplitVersion(versions[component]); dir != "" && base == "" {
+		if dir, base := scenario.SplitVersion(versions[component]); dir != "" && base == "" {
 			return fmt.Errorf("%s=%s: which release is the directory based on? Say %s@v1.37.2 or the like, so that the version skew can be checked",
 				component, dir, dir)
 		}
@@ -34,13 +35,11 @@ func normalizeControllerManager(versions map[string]string) error {
 // checkSkew enforces the Kubernetes version skew policy: the controller manager must have the API
 // server's minor version or the previous one. Patch versions are ignored.
 func checkSkew(server, manager string) error {
-	_, of := SplitVersion(server)
-	_, base := SplitVersion(manager)
+	_, of := scenario.SplitVersion(server)
+	_, base := scenario.SplitVersion(manager)
 	allowed := allowedMinors(of)
-	for _, minor := range allowed {
-		if semver.MajorMinor(base) == minor {
-			return nil
-		}
+	if slices.Contains(allowed, semver.MajorMinor(base)) {
+		return nil
 	}
 	return fmt.Errorf("%s %s cannot run against the kube-apiserver of %s %s: the version skew policy of Kubernetes allows %s",
 		scenario.ControllerManager, manager, scenario.Kubernetes, server, strings.Join(allowed, " and "))

@@ -133,24 +133,27 @@ func (s *Printer) Update(e toolchain.BuildEvent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	name := e.Component + " " + e.Version
-	mark, known := s.last[name]
-	switch {
-	case e.Phase == toolchain.PhaseTrustOnFirstUse:
+	switch e.Phase {
+	case toolchain.PhaseTrustOnFirstUse:
 		s.print("build %s: trusted at first use: %s", name, e.CurrentItem)
-		return
-	case e.Phase == toolchain.PhaseRetry:
+	case toolchain.PhaseRetry:
 		s.print("build %s: %s", name, e.CurrentItem)
-		return
-	case e.Phase == toolchain.PhaseFallback:
+	case toolchain.PhaseFallback:
 		s.print("build %s: %s; trying the next source", name, e.CurrentItem)
-		return
-	case e.Phase == toolchain.PhaseReady:
-		if known {
+	case toolchain.PhaseReady:
+		if _, known := s.last[name]; known {
 			s.print("build %s: ready, %s", name, e.CurrentItem)
 		}
 		delete(s.last, name)
-		return
+	default:
+		s.printBuildPhase(name, e)
 	}
+}
+
+// printBuildPhase prints the phase of a running build. In a log, it repeats the same phase at most
+// once per buildLogInterval.
+func (s *Printer) printBuildPhase(name string, e toolchain.BuildEvent) {
+	mark, known := s.last[name]
 	now := s.clock.Now()
 	if !s.terminal && known && mark.phase == e.Phase && now.Sub(mark.at) < buildLogInterval {
 		return

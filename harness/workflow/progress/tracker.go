@@ -3,6 +3,7 @@ package progress
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -61,11 +62,8 @@ func (p *Tracker) Summary() string {
 func (p *Tracker) StartRun(c plan.Cell) *ActiveRun {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, w := range p.waiting {
-		if w.Name == c.Name {
-			p.waiting = append(p.waiting[:i:i], p.waiting[i+1:]...)
-			break
-		}
+	if i := slices.IndexFunc(p.waiting, func(w plan.Cell) bool { return w.Name == c.Name }); i >= 0 {
+		p.waiting = slices.Delete(p.waiting, i, i+1)
 	}
 	u := &ActiveRun{c, p.clock.Now()}
 	p.active = append(p.active, u)
@@ -78,12 +76,7 @@ func (p *Tracker) EndRun(u *ActiveRun, repetition int, out *engine.RunResult, er
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	took := p.clock.Since(u.since)
-	for i := range p.active {
-		if p.active[i] == u {
-			p.active = append(p.active[:i:i], p.active[i+1:]...)
-			break
-		}
-	}
+	p.active = slices.DeleteFunc(p.active, func(a *ActiveRun) bool { return a == u })
 	word := p.countRun(u.cell, took, out, err)
 	eta := ""
 	if word != interrupted {

@@ -92,13 +92,11 @@ func (r *Scheduler) startWorkers() {
 			queue = append(queue, job{r.tasks[c.Name], n})
 		}
 	}
-	jobs := make(chan job)
-	go func() {
-		defer close(jobs)
-		for _, j := range queue {
-			jobs <- j
-		}
-	}()
+	jobs := make(chan job, len(queue))
+	for _, j := range queue {
+		jobs <- j
+	}
+	close(jobs)
 	for range max(r.suite.Plan.Parallel, 1) {
 		r.done.Go(func() {
 			for j := range jobs {

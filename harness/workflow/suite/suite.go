@@ -12,6 +12,7 @@ import (
 	"github.com/onsi/ginkgo/v2"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -69,7 +70,7 @@ func (s *Suite) decorations(c plan.Cell) []any {
 	labels := ginkgo.Labels{c.Scenario, c.Provider}
 	out := []any{ginkgo.SpecTimeout(s.specTimeout()), ginkgo.GracePeriod(time.Minute)}
 	for component, version := range c.Versions {
-		if dir, _ := plan.SplitVersion(version); dir == "" {
+		if dir, _ := scenario.SplitVersion(version); dir == "" {
 			labels = append(labels, component+"-"+version)
 			out = append(out, ginkgo.ComponentSemVerConstraint(component, "= "+strings.TrimPrefix(version, "v")))
 		}

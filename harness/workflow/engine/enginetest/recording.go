@@ -30,30 +30,33 @@ type Recording struct {
 // Load reads the recording of a run directory.
 func Load(t testing.TB, dir string) *Recording {
 	t.Helper()
+	rec := &Recording{t: t}
 	f, err := os.Open(engine.RunDir(dir).FilePath(engine.RecordingFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	rec.must(err)
 	defer f.Close()
 	r, err := recording.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
+	rec.must(err)
 	defer r.Close()
-	rec := &Recording{Header: r.Header, t: t}
+	rec.Header = r.Header
 	for {
 		fact, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			rec.end = r.Trailer().EndNS
 			return rec
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		rec.must(err)
 		if fact.Object != nil {
 			fact.Object.Body = slices.Clone(fact.Object.Body)
 		}
 		rec.Records = append(rec.Records, fact)
+	}
+}
+
+// must fails the test if err is not nil.
+func (rc *Recording) must(err error) {
+	rc.t.Helper()
+	if err != nil {
+		rc.t.Fatal(err)
 	}
 }
 
@@ -101,10 +104,7 @@ func (rc *Recording) IndexOfObject(resource string, nth int, match func(o *recor
 	rc.t.Helper()
 	for i := range rc.Records {
 		o := rc.Records[i].Object
-		if o == nil || o.Resource != resource {
-			continue
-		}
-		if !rc.ObjectMatches(i, match) {
+		if o == nil || o.Resource != resource || !rc.ObjectMatches(i, match) {
 			continue
 		}
 		if nth--; nth < 0 {
@@ -131,9 +131,7 @@ func (rc *Recording) IndexOfStepStart(name string) int {
 func (rc *Recording) ObjectMatches(i int, match func(o *recording.Object, v *series.ObjectView) bool) bool {
 	rc.t.Helper()
 	var v series.ObjectView
-	if err := json.Unmarshal(rc.Records[i].Object.Body, &v); err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(json.Unmarshal(rc.Records[i].Object.Body, &v))
 	return match(rc.Records[i].Object, &v)
 }
 
@@ -152,9 +150,7 @@ func (rc *Recording) MaxResourceVersion(i int) uint64 {
 func (rc *Recording) SetObjectField(i int, value any, path ...string) {
 	rc.t.Helper()
 	var body map[string]any
-	if err := json.Unmarshal(rc.Records[i].Object.Body, &body); err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(json.Unmarshal(rc.Records[i].Object.Body, &body))
 	at := body
 	for _, key := range path[:len(path)-1] {
 		next, ok := at[key].(map[string]any)
@@ -166,9 +162,7 @@ func (rc *Recording) SetObjectField(i int, value any, path ...string) {
 	}
 	at[path[len(path)-1]] = value
 	raw, err := json.Marshal(body)
-	if err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(err)
 	rc.Records[i].Object.Body = raw
 }
 
@@ -192,26 +186,16 @@ func (rc *Recording) InsertModifiedCopy(at, i int, change func(o *recording.Obje
 // Save writes the modified recording to dir.
 func (rc *Recording) Save(dir engine.RunDir) {
 	rc.t.Helper()
-	if err := os.MkdirAll(string(dir), 0o755); err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(os.MkdirAll(string(dir), 0o755))
 	f, err := os.Create(dir.FilePath(engine.RecordingFile))
-	if err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(err)
 	defer f.Close()
 	w, err := recording.NewWriter(f, rc.Header)
-	if err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(err)
 	for _, fact := range rc.Records {
-		if err := w.Append(fact); err != nil {
-			rc.t.Fatal(err)
-		}
+		rc.must(w.Append(fact))
 	}
-	if err := w.Close(rc.end); err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(w.Close(rc.end))
 }
 
 // Verdict judges the modified recording.
@@ -220,9 +204,7 @@ func (rc *Recording) Verdict() judge.Verdict {
 	dir := engine.RunDir(rc.t.TempDir())
 	rc.Save(dir)
 	run, err := engine.Judge(dir, engine.PredictFromHeader)
-	if err != nil {
-		rc.t.Fatal(err)
-	}
+	rc.must(err)
 	return run.Verdict
 }
 

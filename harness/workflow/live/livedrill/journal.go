@@ -67,14 +67,6 @@ func (j *Journal) acquireLock() error {
 	return err
 }
 
-func (j *Journal) save() error {
-	raw, err := json.MarshalIndent(j, "", "  ")
-	if err != nil {
-		return err
-	}
-	return atomicfile.WriteFile(j.path, append(raw, '\n'))
-}
-
 // end deletes the journal. Call it once all changes are undone.
 func (j *Journal) end() error {
 	err := os.Remove(j.path)
@@ -125,7 +117,7 @@ func (j *Journal) recordWrite(path []string, now, next any) error {
 		return err
 	}
 	j.ChangedFields[i].WrittenValues = append(j.ChangedFields[i].WrittenValues, raw)
-	return j.save()
+	return atomicfile.WriteJSON(j.path, j)
 }
 
 // field returns the index of the field at path, or -1 if it has not been written.

@@ -110,20 +110,17 @@ func stepsAfter(m rollout.ScriptMove, now []any) ([]any, error) {
 // containers.
 const drillAnnotation = "reckon.dev/drill"
 
-// updated returns a copy of template that differs only in drillAnnotation.
+// updated sets drillAnnotation in a pod template and returns the template.
 func updated(template map[string]any, id string) map[string]any {
-	out := clone(template)
-	meta := ensureMap(out, "metadata")
-	ensureMap(meta, "annotations")[drillAnnotation] = id
-	return out
+	ensureMap(ensureMap(template, "metadata"), "annotations")[drillAnnotation] = id
+	return template
 }
 
-// undone returns a ReplicaSet's template without the hash label, as `kubectl argo rollouts undo`
-// does.
+// undone removes the hash label from a ReplicaSet's pod template, as `kubectl argo rollouts undo`
+// does, and returns the template.
 func undone(template map[string]any) map[string]any {
-	out := clone(template)
-	delete(ensureMap(ensureMap(out, "metadata"), "labels"), v1alpha1.DefaultRolloutUniqueLabelKey)
-	return out
+	delete(ensureMap(ensureMap(template, "metadata"), "labels"), v1alpha1.DefaultRolloutUniqueLabelKey)
+	return template
 }
 
 // ensureMap returns the map at field, creating it if needed.
@@ -133,19 +130,6 @@ func ensureMap(of map[string]any, field string) map[string]any {
 	}
 	out := map[string]any{}
 	of[field] = out
-	return out
-}
-
-// clone returns a deep copy of decoded JSON.
-func clone(v map[string]any) map[string]any {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		panic(err) // decoded JSON always marshals
-	}
-	out := map[string]any{}
-	if err := json.Unmarshal(raw, &out); err != nil {
-		panic(err)
-	}
 	return out
 }
 

@@ -3,6 +3,7 @@
 package livedrill
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -195,17 +197,26 @@ func writesOf(namespace, name string, s rollout.Script) []trust.AllowedWrite {
 }
 
 // Plan returns what the drill would do now. It does not write to the cluster.
-func (d *Drill) Plan(ctx context.Context) (*Plan, error) {
+func (d *Drill) Plan(ctx context.Context) (p *Plan, err error) {
+	err = d.withTarget(ctx, nil, func(t *target) (err error) {
+		p, _, err = d.plan(ctx, t)
+		return err
+	})
+	return p, err
+}
+
+// withTarget watches the Rollout while use runs, without keeping a recording. The client that use
+// receives can make only the given writes.
+func (d *Drill) withTarget(ctx context.Context, writes []trust.AllowedWrite, use func(*target) error) error {
 	rec, err := d.Record(ctx, os.DevNull, func(error) {})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	t, err := d.target(rec, nil)
-	if err != nil {
-		return nil, errors.Join(err, rec.Close(ctx))
+	t, err := d.target(rec, writes)
+	if err == nil {
+		err = use(t)
 	}
-	p, _, err := d.plan(ctx, t)
-	return p, errors.Join(err, rec.Close(ctx))
+	return errors.Join(err, rec.Close(ctx))
 }
 
 // target starts following the Rollout, with a client that can make only the given writes.
@@ -281,8 +292,8 @@ func (d *Drill) steps(p *rollout.Params) []PlanStep {
 	var out []PlanStep
 	phases, timings := p.Script.Phases(), p.PhaseTimings(d.ArgoRolloutsVersion)
 	for i, left := range p.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits) {
-		s := PlanStep{Move: left.LastMove.String(), UntilCanaryWeight: phases[i].UntilWeight, By: left.LastMove.PerformedBy,
-			StateIfInterrupted: steadyState(p, left)}
+		s := PlanStep{Move: left.LastMove.String(), UntilCanaryWeight: phases[i].UntilWeight,
+			By: cmp.Or(left.LastMove.PerformedBy, trust.FieldManager), StateIfInterrupted: steadyState(p, left)}
 		s.Skipped = timings[i].StartsIdle && skippedWhenIdle(left.LastMove)
 		if !s.Skipped {
 			s.PredictedSeconds = timings[i].WaitSeconds + int(settleTime.Round(time.Second).Seconds())
@@ -291,9 +302,6 @@ func (d *Drill) steps(p *rollout.Params) []PlanStep {
 			s.WrittenField = strings.Join(r.field, ".")
 		} else if r.resource != "" {
 			s.WrittenField = "status"
-		}
-		if s.By == "" {
-			s.By = trust.FieldManager
 		}
 		out = append(out, s)
 	}
@@ -353,21 +361,13 @@ func (d *Drill) autoscaler(ctx context.Context) (name string, maxReplicas int, e
 	if err != nil {
 		return "", 0, fmt.Errorf("looking for an autoscaler of %s: %w", d.Name, err)
 	}
-	var list struct {
-		Items []struct {
-			Metadata struct{ Name string }
-			Spec     struct {
-				MaxReplicas    int
-				ScaleTargetRef struct{ Kind, Name string }
-			}
-		}
-	}
+	var list autoscalingv2.HorizontalPodAutoscalerList
 	if err := json.Unmarshal(raw, &list); err != nil {
 		return "", 0, err
 	}
 	for _, h := range list.Items {
 		if h.Spec.ScaleTargetRef.Kind == "Rollout" && h.Spec.ScaleTargetRef.Name == d.Name {
-			return h.Metadata.Name, h.Spec.MaxReplicas, nil
+			return h.Name, int(h.Spec.MaxReplicas), nil
 		}
 	}
 	return "", 0, nil

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -160,27 +159,23 @@ func (s restoreStep) make(ctx context.Context, t *target) error {
 // if nothing remains.
 func nextRestoreStep(now *infer.RolloutState, d *Drill, j *Journal, todo []JournalField) *restoreStep {
 	var steps []restoreStep
-	// On a tie, prefer the order that restores the pod template first.
-	todo = slices.SortedStableFunc(slices.Values(todo), func(a, b JournalField) int { return cmp.Compare(rank(a), rank(b)) })
-	for i := range todo {
-		steps = append(steps, restoreStep{move: moveOf(now.Params, j, todo[i]), field: &todo[i]})
+	restoresTemplate := false
+	for i, f := range todo {
+		step := restoreStep{move: moveOf(now.Params, j, f), field: &todo[i]}
+		if slices.Equal(f.Path, templateField) {
+			// Put the pod template first, so that this order wins if several are equally safe.
+			steps, restoresTemplate = slices.Insert(steps, 0, step), true
+		} else {
+			steps = append(steps, step)
+		}
 	}
 	// Never promote another client's update.
-	mine := now.DesiredHash == j.OriginalTemplateHash ||
-		slices.ContainsFunc(todo, func(f JournalField) bool { return slices.Equal(f.Path, templateField) })
-	all := restoreOrders(steps, mine)
+	all := restoreOrders(steps, now.DesiredHash == j.OriginalTemplateHash || restoresTemplate)
 	best := slices.MinFunc(all, func(a, b []restoreStep) int { return d.cost(now.Params, a).compare(d.cost(now.Params, b)) })
 	if len(best) == 0 {
 		return nil
 	}
 	return &best[0]
-}
-
-func rank(f JournalField) int {
-	if slices.Equal(f.Path, templateField) {
-		return 0
-	}
-	return 1
 }
 
 // moveOf returns the model's move that corresponds to restoring field f.
@@ -287,19 +282,13 @@ func clean(ctx context.Context, j *Journal, open func(*Journal) (*Drill, error))
 		return err
 	}
 	d.Script = rollout.Script{{Keyword: rollout.MoveUpdate}} // an update allows every write that a restore needs
-	rec, err := d.Record(ctx, os.DevNull, func(error) {})
-	if err != nil {
+	return d.withTarget(ctx, writesOf(d.Namespace, d.Name, d.Script), func(t *target) error {
+		t.journal = j
+		d.Logf("undoing an unfinished drill on %s/%s", j.Namespace, j.RolloutName)
+		restored, err := d.restore(ctx, t)
+		if err == nil {
+			d.Logf("%s", restored)
+		}
 		return err
-	}
-	t, err := d.target(rec, writesOf(d.Namespace, d.Name, d.Script))
-	if err != nil {
-		return errors.Join(err, rec.Close(ctx))
-	}
-	t.journal = j
-	d.Logf("undoing an unfinished drill on %s/%s", j.Namespace, j.RolloutName)
-	restored, err := d.restore(ctx, t)
-	if err == nil {
-		d.Logf("%s", restored)
-	}
-	return errors.Join(err, rec.Close(ctx))
+	})
 }

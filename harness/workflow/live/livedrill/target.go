@@ -92,11 +92,9 @@ func (n versionTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(resp.Body)
 	err = errors.Join(err, resp.Body.Close())
 	resp.Body = io.NopCloser(bytes.NewReader(body))
-	var o struct {
-		Metadata struct{ ResourceVersion string }
-	}
+	var o metav1.PartialObjectMetadata
 	if err == nil && json.Unmarshal(body, &o) == nil {
-		if rv, err := strconv.ParseUint(o.Metadata.ResourceVersion, 10, 64); err == nil {
+		if rv, err := strconv.ParseUint(o.ResourceVersion, 10, 64); err == nil {
 			n.mu.Lock()
 			n.all = append(n.all, rv)
 			n.mu.Unlock()
@@ -187,11 +185,6 @@ func (t *target) revision(ctx context.Context, o *unstructured.Unstructured, rev
 	return undone(template), nil
 }
 
-// conflictError reports that another client overwrote a field that the drill changed.
-type conflictError struct{ what string }
-
-func (e *conflictError) Error() string { return e.what }
-
 // maxWriteAttempts limits the retries of a write that races with another client.
 const maxWriteAttempts = 5
 
@@ -212,7 +205,7 @@ func (t *target) change(ctx context.Context, field []string, value func(*unstruc
 		}
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, field...)
 		if i := t.journal.field(field); i >= 0 && t.journal.ChangedFields[i].ownerOf(now) == ownerOther {
-			return &conflictError{fmt.Sprintf("%s was changed by somebody else", pointer(field))}
+			return fmt.Errorf("%s was changed by somebody else", pointer(field))
 		}
 		next, err := value(o)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/infra/clientset"
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -140,10 +141,7 @@ func withV(version string) string { return "v" + strings.TrimPrefix(version, "v"
 
 // ready reports whether all of the Deployment's pods are up to date and ready.
 func ready(d *appsv1.Deployment) bool {
-	want := int32(1)
-	if d.Spec.Replicas != nil {
-		want = *d.Spec.Replicas
-	}
+	want := ptr.Deref(d.Spec.Replicas, 1)
 	s := d.Status
 	return s.ObservedGeneration == d.Generation && s.UpdatedReplicas == want && s.Replicas == want && s.ReadyReplicas == want
 }

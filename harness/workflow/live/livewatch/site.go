@@ -72,9 +72,11 @@ func (n watchedResource) permission() trust.Permission {
 }
 
 // Permissions returns the RBAC permissions needed to watch the site's namespace.
-func (s Site) Permissions() []trust.Permission {
+func (s Site) Permissions() []trust.Permission { return permissionsFor(s.resources()) }
+
+func permissionsFor(resources []watchedResource) []trust.Permission {
 	var out []trust.Permission
-	for _, n := range s.resources() {
+	for _, n := range resources {
 		out = append(out, n.permission())
 	}
 	return out
@@ -90,13 +92,7 @@ func (s Site) optional() []watchedResource {
 
 // OptionalPermissions returns permissions that belong in a new Role, but may be missing from an old
 // one.
-func (s Site) OptionalPermissions() []trust.Permission {
-	var out []trust.Permission
-	for _, n := range s.optional() {
-		out = append(out, n.permission())
-	}
-	return out
-}
+func (s Site) OptionalPermissions() []trust.Permission { return permissionsFor(s.optional()) }
 
 // recordableResources returns the resources that can be recorded, and the reason for skipping each
 // of the others.

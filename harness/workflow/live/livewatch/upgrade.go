@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -25,45 +24,28 @@ const PostUpgradeWindow = time.Minute
 
 // WatchUpgrade records all Rollouts of the site while the user upgrades Argo Rollouts, and judges
 // the effect on them. If ctx ends before the new controller is ready, nothing is judged.
-func (r Run) WatchUpgrade(ctx context.Context) (dir engine.RunDir, out report.RunData, err error) {
-	if dir, err = r.CreateDir(); err != nil {
-		return "", out, err
-	}
-	defer func() {
-		if out.Verdict.Outcome == "" {
-			err = errors.Join(err, os.RemoveAll(string(dir)))
-		}
-	}()
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	t, err := r.Record(ctx, RawRecordingPath(dir), fail)
-	if err != nil {
-		return dir, out, err
-	}
+func (r Run) WatchUpgrade(ctx context.Context) (engine.RunDir, report.RunData, error) {
+	return r.withRecorder(ctx, r.watchUpgrade)
+}
+
+func (r Run) watchUpgrade(ctx context.Context, dir engine.RunDir, t *NamespaceRecorder) (report.RunData, error) {
 	before, err := listRollouts(t, r.Namespace)
 	if err != nil {
-		return dir, out, errors.Join(err, t.Close(ctx))
+		return report.RunData{}, errors.Join(err, t.Close(ctx))
 	}
 	r.Logf("watching %d Rollouts in %s on %s, under Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.ArgoRolloutsVersion)
 	turn, err := r.awaitUpgrade(ctx, t)
 	if err = errors.Join(err, t.Close(ctx)); err != nil {
-		return dir, out, err
+		return report.RunData{}, err
 	}
 	params, err := upgradenoop.ParamsForLiveRollouts(before, r.ArgoRolloutsVersion, turn.version)
 	if err != nil {
-		return dir, out, err
+		return report.RunData{}, err
 	}
-	err = r.record(dir, t, upgradenoop.Scenario.Name, params, func(w *recording.Writer) error {
+	return r.recordAndJudge(dir, t, upgradenoop.Scenario.Name, params, func(w *recording.Writer) error {
 		steps := params.StepRecords(int64(turn.begun), int64(turn.ready), int64(turn.end))
 		return infer.RecordingSource(t.open).CopyFiltered(w, steps, func(*recording.Record) (bool, error) { return true, nil })
 	})
-	if err != nil {
-		return dir, out, err
-	}
-	if out, err = engine.Judge(dir, engine.PredictFromHeader); err != nil {
-		return dir, out, err
-	}
-	return dir, out, errors.Join(engine.WriteReports(dir, out), dir.LinkLatest(), os.Remove(t.path))
 }
 
 // listRollouts returns the recorded Rollouts of a namespace. It fails if there are none.

@@ -66,7 +66,16 @@ func (r Run) Judge(dir engine.RunDir, t *NamespaceRecorder, name string) (report
 		return report.RunData{}, err
 	}
 	story.Params.LiveRollout.UnrecordedResources, story.Params.ProductionReplicas = t.SkipReasonByResource, r.ProductionReplicas
-	if err := r.write(dir, t, name, story); err != nil {
+	return r.recordAndJudge(dir, t, rollout.Scenario.Name, story.Params, func(w *recording.Writer) error {
+		return story.WriteRecording(t.open, r.Namespace, name, w)
+	})
+}
+
+// recordAndJudge writes the run's final recording, judges it, writes the reports and deletes the
+// temporary recording of the namespace.
+func (r Run) recordAndJudge(dir engine.RunDir, t *NamespaceRecorder, scenarioName string, params any,
+	writeRecords func(*recording.Writer) error) (report.RunData, error) {
+	if err := r.record(dir, t, scenarioName, params, writeRecords); err != nil {
 		return report.RunData{}, err
 	}
 	run, err := engine.Judge(dir, engine.PredictFromHeader)
@@ -74,12 +83,6 @@ func (r Run) Judge(dir engine.RunDir, t *NamespaceRecorder, name string) (report
 		return report.RunData{}, err
 	}
 	return run, errors.Join(engine.WriteReports(dir, run), dir.LinkLatest(), os.Remove(t.path))
-}
-
-func (r Run) write(dir engine.RunDir, t *NamespaceRecorder, name string, story *infer.InferredScript) error {
-	return r.record(dir, t, rollout.Scenario.Name, story.Params, func(w *recording.Writer) error {
-		return story.WriteRecording(t.open, r.Namespace, name, w)
-	})
 }
 
 // record writes the run's recording as if the named scenario had been run.
@@ -118,31 +121,37 @@ const idlePeriod = 5 * time.Second
 
 // Watch records changes that other clients make to a Rollout until it has finished or ctx ends, and
 // judges them.
-func (r Run) Watch(ctx context.Context, name string) (dir engine.RunDir, out report.RunData, err error) {
+func (r Run) Watch(ctx context.Context, name string) (engine.RunDir, report.RunData, error) {
+	return r.withRecorder(ctx, func(ctx context.Context, dir engine.RunDir, t *NamespaceRecorder) (report.RunData, error) {
+		live := t.TrackRollout(r.Namespace, name)
+		err := r.CheckRolloutExists(t, name)
+		if err == nil {
+			r.Logf("watching %s/%s on %s", r.Namespace, name, r.Access.Context)
+			err = r.await(ctx, t, live)
+		}
+		if err = errors.Join(err, t.Close(ctx)); err != nil {
+			return report.RunData{}, err
+		}
+		return r.Judge(dir, t, name)
+	})
+}
+
+// withRecorder creates the run's directory, starts recording the namespace and calls watch, which
+// must close the recorder. The directory is removed if watch returns no verdict.
+func (r Run) withRecorder(ctx context.Context,
+	watch func(context.Context, engine.RunDir, *NamespaceRecorder) (report.RunData, error)) (dir engine.RunDir, out report.RunData, err error) {
 	if dir, err = r.CreateDir(); err != nil {
 		return "", out, err
 	}
-	defer func() {
-		if err != nil && errors.Is(err, infer.ErrNoMoves) || out.Verdict.Outcome == "" {
-			err = errors.Join(err, os.RemoveAll(string(dir)))
-		}
-	}()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	t, err := r.Record(ctx, RawRecordingPath(dir), fail)
-	if err != nil {
-		return dir, out, err
+	if err == nil {
+		out, err = watch(ctx, dir, t)
 	}
-	live := t.TrackRollout(r.Namespace, name)
-	if err := r.CheckRolloutExists(t, name); err != nil {
-		return dir, out, errors.Join(err, t.Close(ctx))
+	if out.Verdict.Outcome == "" {
+		err = errors.Join(err, os.RemoveAll(string(dir)))
 	}
-	r.Logf("watching %s/%s on %s", r.Namespace, name, r.Access.Context)
-	err = r.await(ctx, t, live)
-	if err = errors.Join(err, t.Close(ctx)); err != nil {
-		return dir, out, err
-	}
-	out, err = r.Judge(dir, t, name)
 	return dir, out, err
 }
 
@@ -157,11 +166,11 @@ func (r Run) await(ctx context.Context, t *NamespaceRecorder, live *infer.LiveTr
 			return t.Err()
 		case <-tick.C():
 		}
-		if n := live.Len(); n == states {
+		n := live.Len()
+		if n == states {
 			continue
-		} else {
-			states, since = n, t.Elapsed()
 		}
+		states, since = n, t.Elapsed()
 		reader, err := live.Replay()
 		if err != nil {
 			return err

@@ -113,12 +113,7 @@ func TrustCommand(context, namespace string, tier Tier) string {
 	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
 }
 
-func (p Config) file() string {
-	if p.TrustFilePath == "" {
-		return DefaultFile
-	}
-	return p.TrustFilePath
-}
+func (p Config) file() string { return cmp.Or(p.TrustFilePath, DefaultFile) }
 
 // matchingEntries returns the unexpired entries with the context's server and certificate
 // authority. It does not contact the server.

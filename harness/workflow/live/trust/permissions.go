@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -63,10 +64,8 @@ func (a *Access) MissingPermissions(ctx context.Context, permissions []Permissio
 		all.Go(func() { missing[i], errs[i] = deniedVerbs(ctx, kube, r) })
 	}
 	all.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, fmt.Errorf("asking %s what its context may do: %w", a.Context, err)
-		}
+	if err := cmp.Or(errs...); err != nil {
+		return nil, fmt.Errorf("asking %s what its context may do: %w", a.Context, err)
 	}
 	return slices.DeleteFunc(missing, func(r Permission) bool { return len(r.Verbs) == 0 }), nil
 }
@@ -82,9 +81,10 @@ func deniedVerbs(ctx context.Context, kube clientset.Interface, r Permission) (P
 	out := Permission{Namespace: r.Namespace, Resource: r.Resource, ResourceNames: r.ResourceNames}
 	for _, verb := range r.Verbs {
 		for _, name := range names {
-			review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
+			review := &authorizationv1.SelfSubjectAccessReview{}
+			review.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{
 				Namespace: r.Namespace, Verb: verb, Group: group, Resource: resource, Subresource: sub, Name: name,
-			}}}
+			}
 			response, err := kube.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
 			if err != nil {
 				return out, err
