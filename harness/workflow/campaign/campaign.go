@@ -27,7 +27,7 @@ const ManifestFormat = "reckon/campaign/v1"
 // LatestAlias is an alias for the most recently started campaign.
 const LatestAlias = "latest"
 
-// Files of a campaign's directory, which is below results/campaigns.
+// These are the names of the files in a campaign's directory, results/campaigns/ID.
 const (
 	campaignsDir = "campaigns"
 	manifestFile = "campaign.json"
@@ -44,15 +44,16 @@ type Manifest struct {
 	// StartTime and ReckonVersion record when the campaign was started and by which version.
 	StartTime     time.Time `json:"began"`
 	ReckonVersion string    `json:"reckon"`
-	// Drill and Overrides are the drill and the command-line settings from which the campaign's
-	// plan can be recomputed.
+	// Drill is the drill's name or file path. Together with Overrides, the command-line settings, it
+	// is enough to compute the plan again.
 	Drill     string         `json:"drill"`
 	Overrides plan.Overrides `json:"overrides"`
 	// Gate holds the additional inputs of `reckon gate`. It is nil for a drill.
 	Gate *GateSpec `json:"gate,omitempty"`
 	// Job is set if the cells run in a Kubernetes Job.
 	Job *JobSpec `json:"pods,omitempty"`
-	// ShardInfo is set if the campaign is a shard.
+	// ShardInfo is set if this campaign runs only one part (shard) of a plan that is split across
+	// machines.
 	ShardInfo *ShardInfo `json:"part,omitempty"`
 	PlanHash  string     `json:"planHash"`
 	// Plan is the full plan, and SelectedCells names the cells that match the filters.
@@ -68,11 +69,11 @@ type GateSpec struct {
 	OldVersion    string `json:"from"`
 	NewVersion    string `json:"to"`
 	ManifestsPath string `json:"fleet,omitempty"`
-	// BaselinesDir locates existing runs of the old version, if the campaign does not run that version
-	// itself.
+	// BaselinesDir is a directory with earlier recordings of the old version. If it is set, the old
+	// version is not run again.
 	BaselinesDir string `json:"baselines,omitempty"`
-	// SearchCellCount is the number of move sequences, found by searching the model for faults, that are
-	// added to the campaign as cells.
+	// SearchCellCount is the number of extra cells to run. Each one is a sequence of moves that a
+	// search of the controller's simulation found to be unsafe.
 	SearchCellCount int `json:"search,omitempty"`
 }
 
@@ -131,7 +132,8 @@ func CreateAndLock(results string, m Manifest, cells []plan.Cell) (*Campaign, er
 	return m.create(results)
 }
 
-// choose sets the cells to run and their predictions. It can be slow, and writes nothing.
+// choose stores the names of the cells to run and computes their predictions. It can be slow, and it
+// writes nothing to disk.
 func (m *Manifest) choose(cells []plan.Cell) error {
 	m.Format, m.PlanHash, m.Predictions, m.SelectedCells = ManifestFormat, m.Plan.Hash(), map[string]PredictionSummary{}, nil
 	for _, c := range cells {
@@ -181,7 +183,8 @@ func Resume(results, name string) (*Campaign, error) {
 	return resume(results, name, func(m *Manifest) bool { return m.Gate == nil })
 }
 
-// ResumeGate is like Resume for campaigns of `reckon gate`.
+// ResumeGate locks an existing campaign that `reckon gate` started, so that it can be continued. name
+// is a campaign ID, LatestAlias or a drill name.
 func ResumeGate(results, name string) (*Campaign, error) {
 	return resume(results, name, func(m *Manifest) bool { return m.Gate != nil })
 }
@@ -204,7 +207,8 @@ func ReadDir(path string) (m *Manifest, results string, ok bool) {
 	return m, filepath.Dir(filepath.Dir(filepath.Clean(path))), true
 }
 
-// Find looks up a campaign like Resume, but does not lock it.
+// Find reads the manifest of a campaign without locking it. name is a campaign ID, LatestAlias, or a
+// drill name, which selects that drill's newest campaign.
 func Find(results, name string) (*Manifest, error) {
 	return find(results, name, func(*Manifest) bool { return true })
 }

@@ -50,7 +50,7 @@ func (m *Manifest) CheckPlanUnchanged(today *plan.Plan) error {
 	out := plansDiffer(m.Plan.Cells, today.Cells)
 	for _, c := range m.Cells() {
 		if len(out) > 0 {
-			break // the first difference is enough
+			break // Predictions are slow to compute, so stop at the first difference.
 		}
 		key, err := SummarizePrediction(c)
 		if err != nil {
@@ -100,7 +100,8 @@ func cellsDiffer(then, now plan.Cell) []string {
 	return append(out, changes(of(""), settings(then), settings(now))...)
 }
 
-// settings returns a cell's remaining fields as text.
+// settings returns the cell's scenario, cluster, gate and repetition settings as text, keyed by the
+// name to show in messages.
 func settings(c plan.Cell) map[string]string {
 	return map[string]string{
 		"scenario": c.Scenario, "provider": c.Provider, "nodes": fmt.Sprint(c.Nodes), "node image": c.NodeImage,
@@ -146,7 +147,7 @@ func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 	of := "cell " + cell + ": "
 	out := changes(of+"the ", map[string]string{"model": then.Model}, map[string]string{"model": now.Model})
 	was, is := maps.Clone(then.PredictedByClaimID), maps.Clone(now.PredictedByClaimID)
-	for id, old := range then.Digests { // digests decide where both sides have one, and texts elsewhere
+	for id, old := range then.Digests { // Compare a claim by digest if both summaries have one, and otherwise by text.
 		switch current, ok := now.Digests[id]; {
 		case ok && current == old:
 			delete(was, id)
@@ -159,7 +160,8 @@ func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 	return append(out, changes(of+"the prediction of guard ", then.PredictedByGuardID, now.PredictedByGuardID)...)
 }
 
-// changes describes every key whose value differs between then and now.
+// changes returns one message, prefixed with of, for each key that was added, removed or changed
+// between the maps then and now.
 func changes(of string, then, now map[string]string) []string {
 	var out []string
 	for _, name := range sets.List(sets.KeySet(then).Union(sets.KeySet(now))) {
@@ -207,7 +209,8 @@ func (m *Manifest) CheckBinaries(done []CompletedRun, next []CellComponents) err
 // and are skipped.
 func binariesDiffer(then, now recording.Component) []string {
 	var out []string
-	if len(then.Digests) > 0 && len(now.Digests) > 0 && then.Version != now.Version { // a directory's version is a content hash
+	// The version of a build from a source directory is a hash of its content.
+	if len(then.Digests) > 0 && len(now.Digests) > 0 && then.Version != now.Version {
 		return []string{fmt.Sprintf("%s was %s and is %s", then.Name, then.Version, now.Version)}
 	}
 	for _, name := range slices.Sorted(maps.Keys(then.Digests)) {

@@ -7,8 +7,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// DurationHistory stores how long runs took relative to their planned duration. The ratios carry
-// over to cells with other parameters.
+// DurationHistory estimates how long a run will take from earlier runs. It stores each run's actual
+// duration divided by its planned duration, so that the data also applies to cells with other
+// parameters.
 type DurationHistory struct {
 	cells, scenarios map[string][]float64
 	all              []float64
@@ -29,7 +30,8 @@ func (d *DurationHistory) Add(c plan.Cell, took time.Duration) {
 	d.all = append(d.all, ratio)
 }
 
-// keysOf returns the map keys for a cell and for its scenario.
+// keysOf returns the keys under which DurationHistory stores a run: one for the exact cell, and one
+// for all cells of the same scenario and provider.
 func keysOf(c plan.Cell) (cell, scenario string) {
 	scenario = c.Provider + " " + c.Scenario
 	return scenario + " " + compact(c.Params), scenario

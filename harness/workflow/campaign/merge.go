@@ -132,7 +132,8 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 	return first.missing(inputs, absent), nil
 }
 
-// missing names the absent shards or, if there are none, the absent cells.
+// missing returns the names of the shards that are not among inputs. If all shards are present, it
+// returns absent, the names of the missing cells.
 func (p MergeInput) missing(inputs []MergeInput, absent []string) []string {
 	var out []string
 	for n := 1; n <= p.shardCount(); n++ {
@@ -194,7 +195,8 @@ func Merge(ctx context.Context, results string, inputs []MergeInput, began time.
 	return c, done, lost, nil
 }
 
-// adopt copies the inputs' runs into the campaign, using one goroutine per CPU.
+// adopt judges the runs of the input shards again and copies them into this campaign, using one
+// goroutine per CPU. lost describes the runs that could not be judged.
 func (c *Campaign) adopt(ctx context.Context, results string, inputs []MergeInput) (done []CompletedRun, lost []string, err error) {
 	all := c.AllRuns()
 	sources, err := interrupt.Call(ctx, func() ([]engine.RunDir, error) { return findRuns(all, inputs) })
@@ -256,7 +258,7 @@ func findRuns(runs []PendingRun, inputs []MergeInput) ([]engine.RunDir, error) {
 func judgeAs(dir engine.RunDir, l PendingRun) (report.RunData, error) {
 	r, err := engine.Judge(dir, engine.PredictFromHeader)
 	if err = cmp.Or(err, engine.CheckRunMatchesCell(r, l.Cell, l.Repetition)); err == nil && len(r.Verdict.Guards) > 0 {
-		r.DecisiveParams() // slow and cached: compute it here, so that writing the reports is quick
+		r.DecisiveParams() // This is slow but cached. Computing it here keeps the later report writing fast.
 	}
 	return r, err
 }

@@ -18,8 +18,9 @@ type PredictionSummary struct {
 	Model string `json:"model"`
 	// PredictedByClaimID maps claim IDs to predicted values.
 	PredictedByClaimID map[string]string `json:"claims"`
-	// Digests maps claim IDs to a digest of the predicted data, which does not depend on wording.
-	// It has no entry for a check that provides only a text. Earlier releases did not store it.
+	// Digests maps each claim ID to a hash of the predicted values, which stays the same if a message
+	// is reworded. Claims that predict only a text have no entry. Campaigns from earlier Reckon
+	// releases have no digests.
 	Digests map[string]string `json:"digests,omitempty"`
 	// PredictedByGuardID maps guard IDs to their limit and predicted worst value.
 	PredictedByGuardID map[string]string `json:"guards,omitempty"`

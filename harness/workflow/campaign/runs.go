@@ -53,7 +53,7 @@ func GroupRunsByCell(pending []PendingRun) (cells []plan.Cell, runs map[string][
 	return cells, runs
 }
 
-// slot is one repetition of one cell.
+// slot identifies one run of a campaign by its cell name and repetition number.
 type slot struct {
 	cell       string
 	repetition int
@@ -97,7 +97,7 @@ func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 	out := map[slot][]engine.RunDir{}
 	for _, dir := range all {
 		p, err := dir.ReadPlan()
-		if err != nil || p.CampaignID != id { // a run killed at startup has no plan
+		if err != nil || p.CampaignID != id { // A run that was killed at startup has no plan.json.
 			continue
 		}
 		of := slot{p.Name, p.Repetition}
@@ -250,8 +250,8 @@ func completeReports(dir engine.RunDir, r report.RunData) error {
 	return nil
 }
 
-// IsFinal reports whether a run with this outcome is completed. An inconclusive outcome is final,
-// because retrying until it changes would bias the results.
+// IsFinal reports whether a run with this outcome is complete and must not be repeated. That includes
+// inconclusive runs, because retrying until the outcome changes would bias the results.
 func IsFinal(o judge.Outcome) bool {
 	return o == judge.Pass || o == judge.Fail || o == judge.OutcomeInconclusive
 }

@@ -73,8 +73,8 @@ func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifac
 	return errors.Join(err, sup.Close(context.WithoutCancel(ctx)))
 }
 
-// inPod deploys the controller to watch the default namespace. The upstream manifests grant it
-// permissions in only one namespace.
+// inPod runs the Argo Rollouts controller as a Deployment that watches the default namespace. The
+// upstream manifests grant it permissions in only one namespace.
 func (r RolloutsAddon) inPod(ctx context.Context, c cluster.Cluster, loader cluster.ImageLoader, artifact toolchain.Artifact) error {
 	image, err := r.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: argorollouts.RunAsUser})
 	if err != nil {

@@ -26,7 +26,7 @@ func init() {
 	})
 }
 
-// rolloutsResources are recorded in runs with Argo Rollouts.
+// rolloutsResources lists the API resources that the recorder watches in runs that use Argo Rollouts.
 var rolloutsResources = []schema.GroupVersionResource{
 	v1alpha1.RolloutGVR,
 	v1alpha1.AnalysisRunGVR,
@@ -34,7 +34,8 @@ var rolloutsResources = []schema.GroupVersionResource{
 	{Group: "networking.istio.io", Version: "v1alpha3", Resource: "destinationrules"},
 }
 
-// rolloutsUpgradeResources are also recorded in runs that upgrade Argo Rollouts.
+// rolloutsUpgradeResources lists the additional API resources that the recorder watches in runs that
+// upgrade Argo Rollouts.
 var rolloutsUpgradeResources = []schema.GroupVersionResource{
 	{Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
 }
@@ -47,15 +48,15 @@ func (r *run) watchedForRollouts() []recorder.Resource {
 	return out
 }
 
-// installRollouts applies the CRDs of a version.
+// installRollouts applies the CRDs of the given Argo Rollouts version to the cluster.
 func (s *processRuntime) installRollouts(ctx context.Context, version string) error {
 	r := s.run
 	r.progressf("installing the CRDs of Argo Rollouts %s", version)
 	return argorollouts.InstallCRDs(ctx, r.cluster.RESTConfig(), r.parts[artifactKey(r.cell, scenario.ArgoRollouts, version)].AssetsDir)
 }
 
-// startRollouts starts the cell's release. If the script upgrades Argo Rollouts, it also gives the
-// script control of the processes.
+// startRollouts starts the Argo Rollouts controller as a local process. If the scenario upgrades Argo
+// Rollouts, the returned hooks let its script stop and start controllers.
 func (s *processRuntime) startRollouts(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (controllerHooks, error) {
 	first := s.run.cell.Versions[scenario.ArgoRollouts]
 	if s.run.upgrades(scenario.ArgoRollouts) {
@@ -102,7 +103,8 @@ func (s *processRuntime) startRolloutsRelease(ctx context.Context, rec *recorder
 	})
 }
 
-// installRollouts applies the CRDs, except those of Istio.
+// installRollouts applies the Argo Rollouts CRDs to a cluster with real pods. It leaves out Istio's
+// CRDs.
 func (s *podRuntime) installRollouts(ctx context.Context, c cluster.Cluster) error {
 	return argorollouts.InstallCRDs(ctx, c.RESTConfig(), s.run.parts[scenario.ArgoRollouts].AssetsDir, argorollouts.WithoutIstioCRDs)
 }

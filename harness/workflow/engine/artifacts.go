@@ -11,11 +11,11 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Artifacts holds a cell's built components by name. Upgrade versions have keys such as
-// "argo-rollouts@v1.9.2".
+// Artifacts maps a component's name to its built binaries and files. A version that a scenario
+// upgrades to has a key such as "argo-rollouts@v1.9.2".
 type Artifacts map[string]toolchain.Artifact
 
-// Components whose versions a cell cannot select.
+// These components always use their default version. A drill cannot select another one.
 const (
 	etcd = "etcd"
 	kwok = "kwok"
@@ -127,15 +127,15 @@ func (p Artifacts) Components(cell plan.Cell) []recording.Component {
 // fromNodeImage is the recorded source of a Kubernetes that comes with the node image.
 const fromNodeImage = "node image"
 
-// isUsed reports whether a component's binary runs. The controller manager of Kubernetes does not
-// if a separate version replaces it.
+// isUsed reports whether a run executes the given binary of a component. The only unused one is the
+// kube-controller-manager of the Kubernetes build, if the cell selects a separate version of it.
 func (p Artifacts) isUsed(component, program string) bool {
 	_, own := p[scenario.ControllerManager]
 	return !own || component != scenario.Kubernetes || program != scenario.ControllerManager
 }
 
-// versions returns each component's release for scripts and models. A source directory maps to the
-// release that it is based on.
+// versions maps each component to the release that predictions should assume. For a build from a
+// source directory, that is the release that the directory is based on.
 func (p Artifacts) versions(cell plan.Cell) map[string]string {
 	h := recording.Header{Components: p.Components(cell)}
 	out := h.ModelVersions()

@@ -24,15 +24,16 @@ type clusterPool struct {
 
 // sharedCluster is a running or starting cluster that several runs can use.
 type sharedCluster struct {
-	of      plan.Cell     // the cell that it was started for
-	users   int           // runs that use it or wait for it
-	retired bool          // not given to further runs
-	turn    chan struct{} // a lock: take the token to start or stop it
+	of      plan.Cell     // the cell whose run started the cluster
+	users   int           // the number of runs that use the cluster or wait for it to start
+	retired bool          // true if no new run may use the cluster
+	turn    chan struct{} // a mutex that can be cancelled; receive from it before starting or stopping the cluster
 	cluster cluster.Cluster
 }
 
-// expect announces upcoming runs, so that a cluster is removed as soon as none of them needs it.
-// Otherwise clusters are removed when another one starts, or on close.
+// expect registers the cells that are going to run, so that each cluster is removed as soon as no
+// remaining run needs it. Without this call, a cluster stays until another one starts or the pool is
+// closed.
 func (c *clusterPool) expect(cells []plan.Cell) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,13 +53,15 @@ func (c *clusterPool) running(ctx context.Context, s *sharedCluster,
 	}
 	if s.cluster != nil && ended(s.cluster) {
 		if err := s.cluster.Down(context.WithoutCancel(ctx)); err != nil {
-			// Use %v, not %w: close reports whether the cluster is left behind.
+			// The error is not wrapped, so it does not count as a cleanup failure yet.
+			// clusterPool.close tries again and reports the cluster if it is still there.
 			return nil, fmt.Errorf("the cluster ended by itself and cannot be removed: %v", err)
 		}
 		s.cluster = nil
 	}
 	if s.cluster == nil {
-		_ = c.sweep(ctx, func(idle *sharedCluster) bool { return !c.needed(idle) }) // close reports leftovers
+		// clusterPool.close retries and reports failed removals.
+		_ = c.sweep(ctx, func(idle *sharedCluster) bool { return !c.needed(idle) })
 		var err error
 		if s.cluster, err = up(ctx); err != nil {
 			s.cluster = nil
@@ -100,8 +103,8 @@ func (c *clusterPool) release(s *sharedCluster, retire bool) {
 	s.retired = s.retired || retire
 }
 
-// runFinished marks one run of the cell as finished and removes clusters that are no longer needed.
-// close retries failed removals.
+// runFinished counts one run of the cell as finished and removes the clusters that no remaining run
+// needs. If a removal fails, it is retried when the pool is closed.
 func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func(format string, args ...any)) {
 	c.mu.Lock()
 	if i := slices.IndexFunc(c.pending, func(e plan.Cell) bool { return e.Name == cell.Name }); i >= 0 {
@@ -161,7 +164,7 @@ func (c *clusterPool) close(ctx context.Context) error {
 	return c.sweep(ctx, func(*sharedCluster) bool { return true })
 }
 
-// down removes a cluster. The error names what was left behind.
+// down deletes a cluster. If that fails, it returns a *cluster.CleanupError that names the cluster.
 func down(ctx context.Context, c cluster.Cluster) error {
 	return cluster.WrapCleanupError("cluster "+c.Name(), c.Down(ctx))
 }

@@ -26,7 +26,8 @@ type controller struct {
 	isMesh bool
 	// addToScheme adds the controller's API types to the script's client. It may be nil.
 	addToScheme func(*runtime.Scheme) error
-	// resources returns what the recorder watches in addition to workloadResources.
+	// resources returns the API resources to record for this controller, in addition to the workload
+	// resources that every run records.
 	resources func(*run) []recorder.Resource
 
 	// installForProcess applies the CRDs before each run on a cluster with simulated pods.
@@ -34,7 +35,8 @@ type controller struct {
 	// startProcess starts the controller as a local process, and records its logs and metrics.
 	startProcess func(*processRuntime, context.Context, context.CancelCauseFunc, *recorder.Recorder) (controllerHooks, error)
 
-	// installForPods installs what all runs share into a new cluster with real pods.
+	// installForPods installs the controller's cluster-wide parts, such as CRDs, once for each new
+	// cluster with real kubelets.
 	installForPods func(*podRuntime, context.Context, cluster.Cluster) error
 	// startPods starts the controller in pods for one run, and records its logs and metrics.
 	startPods func(*podRuntime, context.Context, context.CancelCauseFunc, *recorder.Recorder) (controllerHooks, error)
@@ -68,9 +70,10 @@ func hasMesh(cell plan.Cell) bool {
 
 // controllerHooks connects a started controller to the rest of its run. Either function may be nil.
 type controllerHooks struct {
-	// configureDriver gives the script control of the controller.
+	// configureDriver adds this controller to the Driver, so that the scenario's script can stop,
+	// start or upgrade it.
 	configureDriver func(*driver.Driver)
-	// end is called after the script, before the recording is closed.
+	// end is called after the scenario's script has finished and before the recording is closed.
 	end func()
 }
 

@@ -19,7 +19,8 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// controlPlane gives a script control of the istiod replicas and the simulated proxies.
+// controlPlane implements driver.ControlPlane. It lets a scenario's script start and stop istiod
+// replicas, and connect simulated Envoy proxies to them.
 type controlPlane struct {
 	istiods
 	*proxies
@@ -45,7 +46,7 @@ func (c *controlPlane) AwaitConnected(ctx context.Context, limit time.Duration) 
 	return c.awaitConnected(ctx, c.Replicas(), limit)
 }
 
-// close stops any remaining proxies and the replicas.
+// close stops the simulated proxies that are still running, and then the istiod replicas.
 func (c *controlPlane) close(ctx context.Context) error {
 	c.abandon(ctx)
 	return c.istiods.Close(ctx)
@@ -60,15 +61,16 @@ var istiodMetrics = []string{
 	"go_memstats_sys_bytes", "go_memstats_next_gc_bytes", "go_memstats_alloc_bytes_total", "go_sched_",
 }
 
-// istiodBuckets lists histograms that are recorded as buckets. Most samples fall into the first
-// bucket, so quantiles would be inaccurate.
+// istiodBuckets lists the istiod histograms whose raw buckets are recorded. Quantiles would be
+// inaccurate for them, because most observations fall into the first bucket.
 var istiodBuckets = []string{"pilot_xds_push_time", "pilot_proxy_convergence_time"}
 
-// memoryInterval is short because the memory of a burst may be released within a second.
+// memoryInterval is how often istiod's memory use is sampled. It is short because a spike can be over
+// within a second.
 const memoryInterval = 250 * time.Millisecond
 
-// observer returns an Observer that records replica events, samples each replica and passes the
-// Ready endpoints to ready.
+// observer returns callbacks that record the lifecycle events, metrics and resource use of each istiod
+// replica. They call ready whenever the set of Ready replicas changes.
 func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pulse *pushMonitor,
 	ready func([]istio.Endpoint)) istio.Observer {
 	return istio.Observer{
@@ -100,11 +102,13 @@ func recordCPUCount(rec *recorder.Recorder, cpus int) {
 	rec.RecordExternal(recording.Record{Sample: &recording.Sample{Series: recording.MachineCPUs, Value: float64(cpus)}})
 }
 
-// limitInterval equals the kernel's CFS period, so that each period's usage is visible.
+// limitInterval is how often the cgroup CPU counters of istiod are sampled. It equals the kernel's CFS
+// period, so that the usage in each period is visible.
 const limitInterval = cpumodel.CFSPeriod
 
-// limitSampler samples the cgroup counters of a CPU-limited process under the kubelet's metric
-// names. Usage is read last, so that it covers all counted periods.
+// limitSampler returns a sampler for the cgroup CPU counters of an istiod process with a CPU limit. It
+// uses the kubelet's metric names. CPU usage is reported last, so that it covers all counted CFS
+// periods.
 func limitSampler(replica string, read func() (cgroup.CPUStat, error)) recorder.Sampler {
 	labels := map[string]string{recording.ContainerLabel: recording.IstiodContainer, "replica": replica}
 	return recorder.Sampler{Name: "cgroup/" + replica, Interval: limitInterval, Sample: func(context.Context) ([]recording.Sample, error) {
@@ -134,8 +138,8 @@ func (r *run) istiodPart(version string) (string, error) {
 	return part, nil
 }
 
-// connectionTracker tracks which proxies have started, which were admitted, and which replica each
-// is connected to.
+// connectionTracker tracks the simulated proxies: which have started, which istiod has accepted at
+// least once, and which istiod replica each one is connected to.
 type connectionTracker struct {
 	mu              sync.Mutex
 	begun, admitted map[string]bool
@@ -195,8 +199,8 @@ func (c *connectionTracker) countConnectedTo(replicas []string) int {
 	return n
 }
 
-// reached returns a channel that is closed once the given numbers of proxies have started and have
-// been admitted at least once.
+// reached returns a channel that is closed once at least begun proxies have started and istiod has
+// accepted a connection from at least admitted proxies.
 func (c *connectionTracker) reached(begun, admitted int) <-chan struct{} {
 	return c.await(func() bool { return len(c.begun) >= begun && len(c.admitted) >= admitted })
 }

@@ -25,7 +25,8 @@ type Disturbance struct {
 	Inject func(ctx context.Context, c cluster.Cluster) error
 }
 
-// disturber injects each disturbance of a run once.
+// disturber injects the faults in Engine.Disturbances during one run. Each fault is injected once,
+// when the scenario reaches its trigger step.
 type disturber struct {
 	run  *run
 	rec  *recorder.Recorder
@@ -37,7 +38,7 @@ type disturber struct {
 	begun map[int]bool
 }
 
-// at starts the disturbances that step triggers.
+// at starts injecting, in the background, every fault whose trigger is the named scenario step.
 func (d *disturber) at(step string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

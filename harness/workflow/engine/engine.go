@@ -28,9 +28,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Engine runs cells. Its fields supply all dependencies.
+// Engine runs a cell's scenario on a test cluster, records what happens and judges the recording. Set
+// its exported fields before the first run.
 type Engine struct {
-	// ResultsDir is the directory that holds runs/.
+	// ResultsDir is the root of the results. Each run gets a directory below ResultsDir/runs.
 	ResultsDir string
 	// CampaignID is the ID of the runs' campaign, if any.
 	CampaignID string
@@ -154,11 +155,12 @@ func (r *run) markUnreadable(out *RunResult, cause error) error {
 	}
 	v := judge.UnreadableVerdict(r.header(), cause.Error())
 	out.Run = report.RunData{Header: r.header(), Verdict: v, ChangedParams: changedParams(r.header())}
-	_ = WriteReports(out.Dir, out.Run) // return the verdict even if the disk is full
+	_ = WriteReports(out.Dir, out.Run) // The error is ignored, so that the caller gets the verdict even if the disk is full.
 	return nil
 }
 
-// cleanupOf returns the part of err that describes leftovers, or nil.
+// cleanupOf returns the *cluster.CleanupError in err, which names resources that could not be removed,
+// or nil if there is none.
 func cleanupOf(err error) error {
 	if left := cluster.AsCleanupError(err); left != nil {
 		return left
@@ -175,15 +177,18 @@ type run struct {
 	params     any
 	dir        RunDir
 	repetition int
-	// seed seeds the proxies' random numbers. It differs between repetitions, because the models'
-	// tolerances (one miss in a thousand runs) assume independent runs.
+	// seed initializes the random numbers of the simulated proxies. It differs between repetitions,
+	// because the statistical tolerances of predictions (one false failure in a thousand runs) assume
+	// independent runs.
 	seed int64
 
-	// on holds the cluster's capabilities, and runtime runs the components.
+	// on lists what the cluster supports, such as real kubelets. runtime starts the controllers,
+	// either as local processes or as pods.
 	on      cluster.Capabilities
 	runtime componentRuntime
 	cluster cluster.Cluster
-	// lease is nil unless the run uses a shared cluster.
+	// lease is the cluster pool's entry for the cluster that this run shares with others. It is nil if
+	// the run has its own cluster.
 	lease *sharedCluster
 	// namespace holds the drill's objects.
 	namespace string
@@ -218,7 +223,8 @@ func (r *run) runOnCluster(ctx context.Context) (err error) {
 	return err
 }
 
-// up starts a dedicated cluster or leases a shared one.
+// up starts a cluster for this run alone, or gets one from the pool of shared clusters. It also
+// chooses the run's namespace.
 func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluster, error) {
 	up := func(ctx context.Context) (cluster.Cluster, error) {
 		r.progressf("starting a cluster with Kubernetes %s", r.cell.Versions[scenario.Kubernetes])
@@ -228,7 +234,7 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 			return nil, err
 		}
 		if err := r.runtime.setUpCluster(ctx, c); err != nil {
-			r.cluster = c // saveLogs reads it
+			r.cluster = c // saveLogs needs r.cluster.
 			return nil, errors.Join(err, r.saveLogs(ctx), down(context.Background(), c))
 		}
 		return c, nil
@@ -247,13 +253,13 @@ func (r *run) up(ctx context.Context, provider cluster.Provider) (cluster.Cluste
 	return c, nil
 }
 
-// shares reports whether the run uses a shared cluster. A disturbance that is not marked Shared
-// prevents that.
+// shares reports whether the run uses a cluster together with other runs. It does not if any injected
+// fault is unsafe on a shared cluster.
 func (r *run) shares() bool {
 	return r.cell.SharesCluster && !slices.ContainsFunc(r.engine.Disturbances, func(d Disturbance) bool { return !d.SafeOnSharedCluster })
 }
 
-// ownNamespace is the drill's namespace on a dedicated cluster.
+// ownNamespace is the namespace for the scenario's objects if the run has a cluster to itself.
 const ownNamespace = "drill"
 
 // sharedNamespace returns a unique namespace for a run on a shared cluster. It hashes the run

@@ -30,8 +30,8 @@ func init() {
 	})
 }
 
-// istiodResources are recorded in Istio's namespace if istiod runs as pods and the script controls
-// it.
+// istiodResources lists the API resources that the recorder watches in Istio's namespace, if istiod
+// runs in pods and the scenario's script controls its replicas.
 var istiodResources = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "deployments"},
 	{Version: "v1", Resource: "pods"},
@@ -46,7 +46,8 @@ func (r *run) watchedForIstiod() []recorder.Resource {
 	return inNamespace(istio.Namespace, istiodResources)
 }
 
-// installIstio applies the CRDs if the script controls istiod.
+// installIstio applies Istio's CRDs. It does nothing unless the scenario's script starts istiod
+// replicas.
 func (s *processRuntime) installIstio(ctx context.Context) error {
 	r := s.run
 	if !r.scriptsIstiod() {
@@ -56,7 +57,8 @@ func (s *processRuntime) installIstio(ctx context.Context) error {
 	return istio.InstallCRDs(ctx, r.cluster.RESTConfig(), r.parts[scenario.Istiod].AssetsDir)
 }
 
-// startIstiod hands control of istiod to the script, which starts the replicas.
+// startIstiod returns hooks that let the scenario's script start and stop istiod processes. It starts
+// no replica itself.
 func (s *processRuntime) startIstiod(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (controllerHooks, error) {
 	if !s.run.scriptsIstiod() {
 		return controllerHooks{}, nil
@@ -72,8 +74,8 @@ func (s *processRuntime) startIstiod(ctx context.Context, fail context.CancelCau
 	}}, nil
 }
 
-// controlPlane returns a controlPlane that runs istiod and the proxies as processes. It starts
-// nothing.
+// controlPlane returns the object through which a scenario's script runs istiod replicas and simulated
+// proxies as local processes. It does not start any process yet.
 func (s *processRuntime) controlPlane(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
 	r := s.run
 	host, err := s.host()
@@ -120,11 +122,12 @@ func (s *podRuntime) startIstiod(_ context.Context, fail context.CancelCauseFunc
 		return controllerHooks{}, err
 	}
 	return controllerHooks{configureDriver: func(st *driver.Driver) { st.ControlPlane = mesh }, end: func() {
-		_ = mesh.close(context.Background()) // errors can no longer be reported
+		_ = mesh.close(context.Background()) // The run is over, so an error can no longer be recorded.
 	}}, nil
 }
 
-// controlPlane returns a controlPlane for the installed istiod, with proxies in pods.
+// controlPlane returns the object through which a scenario's script changes the istiod Deployment and
+// runs simulated proxies in pods.
 func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Recorder) (*controlPlane, error) {
 	r := s.run
 	config := r.cluster.RESTConfig()
@@ -159,8 +162,8 @@ func (s *podRuntime) controlPlane(fail context.CancelCauseFunc, rec *recorder.Re
 	return &controlPlane{proxies: all, pushMonitor: pulse, istiods: held}, nil
 }
 
-// throttleInterval is half the interval at which kubelets read cgroups (10 s,
-// pkg/kubelet/cadvisor/cadvisor_linux.go, v1.37.2).
+// throttleInterval is how often CPU throttling is sampled from each kubelet. It is half of the 10 s
+// interval at which kubelets read cgroups (pkg/kubelet/cadvisor/cadvisor_linux.go, v1.37.2).
 const throttleInterval = 5 * time.Second
 
 // sampleThrottling samples the total and throttled CFS periods (cpu.stat) of istiod's containers
@@ -171,7 +174,8 @@ func (s *podRuntime) sampleThrottling(rec *recorder.Recorder) error {
 		return err
 	}
 	for _, node := range nodes.Items {
-		recordCPUCount(rec, int(node.Status.Capacity.Cpu().Value())) // all nodes share one host
+		// The nodes are containers on one host, so each reports the host's CPUs.
+		recordCPUCount(rec, int(node.Status.Capacity.Cpu().Value()))
 		at := s.client.NodeEndpoint(node.Name, "metrics/cadvisor")
 		go rec.RunSampler(s.watching, recorder.MetricsSampler("cgroups/"+node.Name, throttleInterval, recorder.MetricsEndpoint{
 			URL: at.URL, HTTPClient: at.HTTPClient, NamePrefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds},
@@ -182,7 +186,8 @@ func (s *podRuntime) sampleThrottling(rec *recorder.Recorder) error {
 	return nil
 }
 
-// chart sets the charts and image of an istiod version in c. The image is on every node.
+// chart points c to the Helm charts and the image of the given istiod version. The image has already
+// been loaded onto every node.
 func (s *podRuntime) chart(_ context.Context, version string, c *istio.Config) error {
 	part, err := s.run.istiodPart(version)
 	if err != nil {
@@ -192,8 +197,8 @@ func (s *podRuntime) chart(_ context.Context, version string, c *istio.Config) e
 	return nil
 }
 
-// watchIstiod records why an istiod pod ends. That does not fail the run: clients keep their
-// routes, and missed updates appear as a gap in the traffic records.
+// watchIstiod records the reason if an istiod pod terminates. That does not fail the run, because
+// clients keep their current routes. Any route update that they miss shows up in the recorded traffic.
 func (s *podRuntime) watchIstiod(rec *recorder.Recorder) error {
 	pods, err := s.client.Kube.CoreV1().Pods(istio.Namespace).List(s.watching, metav1.ListOptions{LabelSelector: istio.PodLabelSelector})
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// kubernetesUpgrader lets a script replace control plane components with other versions.
+// kubernetesUpgrader lets a scenario's script replace a Kubernetes control plane component, such as
+// kube-apiserver, with another version.
 type kubernetesUpgrader struct {
 	run     *run
 	cluster cluster.ComponentReplacer

@@ -23,12 +23,14 @@ const (
 	// livenessObjectName names the ReplicationController used to probe the controller manager. No
 	// scenario uses that kind, and with zero replicas it creates no pods.
 	livenessObjectName = "reckon-sign-of-life"
-	// livenessInterval is the time between probes. Quiet periods are extended by about this much.
+	// livenessInterval is the time between two probes of kube-controller-manager. A step that waits
+	// for a period without changes takes about this much longer.
 	livenessInterval = 500 * time.Millisecond
 )
 
-// podPauseSampler produces no samples. Its ticks arrive late when Reckon's own pod is throttled or
-// paused. The interval is well below the kernel's 100 ms CPU quota period.
+// podPauseSampler detects when Reckon's own pod is CPU-throttled or paused. It produces no samples:
+// the recorder notices when its ticks are late. The interval is well below the kernel's 100 ms CFS
+// period.
 var podPauseSampler = recorder.Sampler{
 	Name: recording.RunnerPodSampler, Interval: 20 * time.Millisecond,
 	Sample: func(context.Context) ([]recording.Sample, error) { return nil, nil },
@@ -46,7 +48,8 @@ func newManagerLivenessSampler(config *rest.Config, namespace string) (recorder.
 	return recorder.Sampler{Name: cluster.ControllerManager, Interval: livenessInterval, Sample: q.probe}, nil
 }
 
-// livenessProbe repeatedly changes an object that the controller manager must observe.
+// livenessProbe checks that kube-controller-manager is working. It repeatedly changes a
+// ReplicationController and watches its status.observedGeneration advance.
 type livenessProbe struct {
 	of                 typedcore.ReplicationControllerInterface
 	sent, acknowledged int
@@ -55,7 +58,9 @@ type livenessProbe struct {
 
 var errNotObserved = errors.New("the controller manager has not observed a new object yet")
 
-// probe patches the object and returns a sample if an earlier change has been observed.
+// probe changes the spec of the ReplicationController. It returns a heartbeat sample if
+// status.observedGeneration has advanced since the last call, which shows that kube-controller-manager
+// is working.
 func (q *livenessProbe) probe(ctx context.Context) ([]recording.Sample, error) {
 	if q.sent == 0 {
 		if _, err := q.of.Create(ctx, livenessObject(), metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
@@ -69,7 +74,7 @@ func (q *livenessProbe) probe(ctx context.Context) ([]recording.Sample, error) {
 	case err != nil:
 		return nil, err
 	case now.Status.ObservedGeneration == 0:
-		return nil, errNotObserved // keeps the script from starting before the first success
+		return nil, errNotObserved // This error delays the scenario until the first probe has succeeded.
 	case now.Status.ObservedGeneration == q.observed:
 		return nil, nil
 	}

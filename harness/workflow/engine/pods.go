@@ -44,7 +44,8 @@ func userOf(component string) (string, bool) {
 	return "65532", component == trafficProgram
 }
 
-// clusterSetupTimeout is much longer than installing Istio takes on a busy machine.
+// clusterSetupTimeout limits loading images and installing controllers into a new cluster. It is much
+// longer than installing Istio takes on a busy machine.
 const clusterSetupTimeout = 4 * time.Minute
 
 // setUpCluster loads the images and installs the controllers' cluster-wide parts.
@@ -74,8 +75,8 @@ func (s *podRuntime) setUpCluster(ctx context.Context, c cluster.Cluster) error 
 	return nil
 }
 
-// load resolves the images of the cell's components once per run. Both setUpCluster and install
-// need them.
+// load builds the container images of the cell's components, or takes them from the cache, and stores
+// them in s.images. Later calls do nothing.
 func (s *podRuntime) load(ctx context.Context) error {
 	if s.images != nil {
 		return nil
@@ -112,14 +113,14 @@ func (s *podRuntime) start(ctx context.Context, fail context.CancelCauseFunc, re
 // recorded workload namespace.
 func (s *podRuntime) controllerNamespace() string { return s.run.namespace + "-controller" }
 
-// follow copies a container's log to a file until end is called, and records the lines for which
-// worth returns true.
+// follow copies a container's log to a file in the run directory until the run ends. Lines for which
+// worth returns true are also added to the recording.
 func (s *podRuntime) follow(fail context.CancelCauseFunc, rec *recorder.Recorder, component string,
 	of incluster.Container, worth func(line string) bool) {
 	line := rec.LogLineRecorder(component)
 	file, err := os.Create(filepath.Join(s.run.dir.FilePath(LogDir), component+".log"))
 	if err != nil {
-		file = nil // the recording reports a full disk
+		file = nil // Continue without the file. If the disk is full, writing the recording fails too and reports it.
 	}
 	s.logs.Go(func() {
 		defer file.Close()

@@ -19,7 +19,7 @@ var _ componentRuntime = (*processRuntime)(nil)
 
 func (*processRuntime) setUpCluster(context.Context, cluster.Cluster) error { return nil }
 
-// install applies the CRDs.
+// install applies the CRDs of every controller that the scenario uses.
 func (s *processRuntime) install(ctx context.Context) error {
 	for _, c := range s.run.controllers() {
 		if err := c.installForProcess(s, ctx); err != nil {
@@ -40,12 +40,14 @@ func (s *processRuntime) host() (cluster.ProcessHost, error) {
 	return nil, fmt.Errorf("provider %s cannot run controllers as processes", s.run.cell.Provider)
 }
 
-// end calls the controllers' hooks. Processes that they do not stop end with the cluster.
+// end runs each controller's end hook. A controller process that is still running afterward is stopped
+// together with the cluster.
 func (s *processRuntime) end() { s.started.end() }
 
 func (s *processRuntime) configureDriver(_ context.Context, _ context.CancelCauseFunc, _ *recorder.Recorder, st *driver.Driver) {
 	s.started.configureDriver(st)
 }
 
-// cleanUp does nothing, because simulated pods do not slow down the next run.
+// cleanUp leaves the run's objects in the shared cluster. Their pods are simulated, so they do not
+// slow down the next run.
 func (*processRuntime) cleanUp(context.Context) error { return nil }

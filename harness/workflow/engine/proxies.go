@@ -26,15 +26,17 @@ import (
 )
 
 const (
-	// Timeouts, measured from the last proxy's scheduled start: for every proxy to be admitted
-	// once, and for every proxy to start.
+	// admissionLimit is how long to wait until istiod has accepted every simulated proxy once.
+	// beginLimit is how long to wait until every proxy has started. Both count from the time at which
+	// the last proxy is due to start.
 	admissionLimit = 5 * time.Minute
 	beginLimit     = time.Minute
 	// commandTimeout limits how long the proxy process may take to read a command.
 	commandTimeout = 2 * time.Second
 )
 
-// proxies manages a run's simulated proxies, which run in a process or in pods.
+// proxies manages the simulated Envoy proxies that connect to istiod during a run. They run in a local
+// process or in pods.
 type proxies struct {
 	run *run
 	rec *recorder.Recorder
@@ -49,13 +51,14 @@ type proxies struct {
 
 // proxyRunner runs the program that simulates proxies.
 type proxyRunner interface {
-	// start starts the program with args and makes w read its output.
+	// start launches the proxy simulator with args, and passes its output to w.
 	start(ctx context.Context, args []string, w *trafficReader) error
-	// grow starts more proxies, numbered from total.
+	// grow starts more additional proxies, spread over the given duration. total is the number of
+	// proxies that were started before.
 	grow(ctx context.Context, total, more int, over time.Duration) error
 	// end stops all proxies and waits until their output is recorded.
 	end(ctx context.Context) error
-	// kill stops them immediately.
+	// kill stops all proxies immediately, without a graceful shutdown.
 	kill(ctx context.Context)
 }
 
@@ -73,7 +76,7 @@ func (p *proxies) newReader(client string) *trafficReader {
 	return w
 }
 
-// fleetName is the proxies' client name in the recording and the version that they report.
+// fleetName identifies the simulated proxies in the recording. They also report it as their version.
 const fleetName = "fleet"
 
 // Connect starts the proxies and waits until istiod has admitted each of them.
@@ -150,7 +153,8 @@ func (p *proxies) abandon(ctx context.Context) {
 	}
 }
 
-// fleetProcess runs the proxies in a local process and sends it the list of Ready replicas.
+// fleetProcess runs the simulated proxies in one local process. It tells that process which istiod
+// replicas are Ready, as a Service would.
 type fleetProcess struct {
 	host   cluster.ProcessHost
 	binary string
@@ -163,7 +167,7 @@ type fleetProcess struct {
 	reader   *trafficReader
 }
 
-// setReady updates the replicas that new connections may use.
+// setReady tells the simulated proxies which istiod replicas they may open new connections to.
 func (f *fleetProcess) setReady(all []istio.Endpoint) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -176,7 +180,8 @@ func (f *fleetProcess) setReady(all []istio.Endpoint) {
 	}
 }
 
-// readiness returns the command that lists the Ready replicas (see package xdsfleet).
+// readiness returns the JSON command that tells the proxy simulator (package xdsfleet) the names and
+// addresses of the Ready istiod replicas.
 func (f *fleetProcess) readiness() map[string]any {
 	ready := []string{}
 	for _, e := range f.ready {
@@ -194,7 +199,8 @@ func (f *fleetProcess) sendCommand(order map[string]any) error {
 	if err := f.commands.SetWriteDeadline(time.Now().Add(commandTimeout)); err != nil { // deadlines need the real clock
 		return err
 	}
-	if _, err := f.commands.Write(append(line, '\n')); err != nil && f.process.Running() { // the reader reports an exit
+	// If the process has exited, its output reader reports that.
+	if _, err := f.commands.Write(append(line, '\n')); err != nil && f.process.Running() {
 		return fmt.Errorf("the fleet of proxies does not read what it is told: %w", err)
 	}
 	return nil
@@ -215,7 +221,8 @@ func (f *fleetProcess) start(ctx context.Context, args []string, w *trafficReade
 	defer f.mu.Unlock()
 	f.process, err = f.host.Supervisor().Start(ctx, process.Spec{
 		Name: "proxies", Path: f.binary, Args: args, LogPath: filepath.Join(f.host.LogDir(), "proxies.log"), Stdin: stdin, Stdout: stdout,
-		// Real proxies have their own CPUs. Six istiods starting on two cores would starve these.
+		// Real proxies have their own CPUs. Without a higher priority, six istiod replicas that start
+		// on two cores would starve the simulated ones.
 		HighPriority: true,
 	})
 	if err != nil {
@@ -267,7 +274,7 @@ type fleetPods struct {
 	proxies *proxies
 	client  *incluster.Client
 	image   string
-	// follow records kube-proxy's log.
+	// follow starts adding the log of the given kube-proxy container to the recording.
 	follow func(of incluster.Container)
 
 	args []string
@@ -295,11 +302,13 @@ func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) 
 	return nil
 }
 
-// scheduleLimit is much longer than scheduling takes on a busy machine.
+// scheduleLimit is how long to wait for the first proxy pod to be scheduled. It is much longer than
+// that takes on a busy machine.
 const scheduleLimit = time.Minute
 
-// kubeProxy finds the kube-proxy container on the proxies' node by kubeadm's names
-// (cmd/kubeadm/app/phases/addons/proxy/manifests.go:77, v1.37.2).
+// kubeProxy returns the kube-proxy container on the node that runs the simulated proxies. It relies on
+// the label and container name that kubeadm uses (cmd/kubeadm/app/phases/addons/proxy/manifests.go:77,
+// v1.37.2).
 func (f *fleetPods) kubeProxy(ctx context.Context) (incluster.Container, error) {
 	pods, err := f.client.Kube.CoreV1().Pods(metav1.NamespaceSystem).List(ctx,
 		metav1.ListOptions{LabelSelector: "k8s-app=kube-proxy", FieldSelector: "spec.nodeName=" + f.node})
@@ -324,8 +333,8 @@ func (f *fleetPods) startPod(ctx context.Context, name string, args []string, w 
 	return nil
 }
 
-// grow starts another pod with the first pod's arguments plus overrides. The new proxies start with
-// a full connection lifetime.
+// grow adds proxies by starting another pod on the same node. The new proxies start with fresh
+// connections, whose age is zero.
 func (f *fleetPods) grow(ctx context.Context, total, more int, over time.Duration) error {
 	name := fleetName + "-" + strconv.Itoa(len(f.pods))
 	args := append(slices.Clip(f.args), "-client="+name, "-first="+strconv.Itoa(total),

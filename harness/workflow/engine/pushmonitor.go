@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// sentSeries counts every xDS response that istiod sends, requested or pushed
-// (pilot/pkg/xds/monitoring.go, pilot_xds_pushes, istio 1.31).
+// sentSeries is the istiod metric that counts every xDS response, whether requested or pushed
+// (pilot/pkg/xds/monitoring.go, istio 1.31).
 const sentSeries = "pilot_xds_pushes"
 
 // pushMonitor uses sampled metrics to track how long each istiod replica has sent nothing.
@@ -28,7 +28,8 @@ type pushMonitor struct {
 	changed  chan struct{}
 }
 
-// quietPeriod spans the samples in which a replica has sent nothing new.
+// quietPeriod is a time span in which an istiod replica sent no xDS response, according to its sampled
+// metrics.
 type quietPeriod struct{ from, to time.Time }
 
 func newPushMonitor(c clock.PassiveClock) *pushMonitor {
@@ -75,8 +76,9 @@ func (p *pushMonitor) wake() {
 	p.changed = make(chan struct{})
 }
 
-// quiet reports whether there are replicas and none has sent anything for the duration long,
-// counted from since. The channel is closed when the result may have changed.
+// quiet reports whether every istiod replica has sent no xDS response for at least long, not counting
+// time before since. It is false if there are no replicas. The returned channel is closed when the
+// result may have changed.
 func (p *pushMonitor) quiet(since time.Time, long time.Duration) (bool, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -88,7 +90,8 @@ func (p *pushMonitor) quiet(since time.Time, long time.Duration) (bool, <-chan s
 	return len(p.replicas) > 0, p.changed
 }
 
-// AwaitQuiet waits, for at most limit, until no replica has sent anything for the duration long.
+// AwaitQuiet waits until no istiod replica has sent an xDS response for the duration long. After
+// limit, it fails with driver.ErrNotReached.
 func (p *pushMonitor) AwaitQuiet(ctx context.Context, long, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, driver.ErrNotReached)
 	defer cancel()

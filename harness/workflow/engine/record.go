@@ -26,7 +26,7 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// workloadResources are recorded in every run.
+// workloadResources lists the API resources that the recorder watches in every run.
 var workloadResources = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "deployments"},
 	{Group: "apps", Version: "v1", Resource: "replicasets"},
@@ -39,7 +39,8 @@ var workloadResources = []schema.GroupVersionResource{
 	{Group: "autoscaling", Version: "v2", Resource: "horizontalpodautoscalers"},
 }
 
-// kubernetesUpgradeResources are also recorded in runs that upgrade Kubernetes.
+// kubernetesUpgradeResources lists the additional API resources that the recorder watches in runs that
+// upgrade Kubernetes.
 var kubernetesUpgradeResources = []schema.GroupVersionResource{
 	{Group: "apps", Version: "v1", Resource: "daemonsets"},
 	{Group: "batch", Version: "v1", Resource: "jobs"},
@@ -89,15 +90,16 @@ func (r *run) upgrades(component string) bool {
 	return r.scenario.Releases(r.params)[component] != nil
 }
 
-// Timeouts and intervals of the engine.
+// These timeouts limit the phases of a run, and sampleInterval is how often metrics are scraped.
 const (
-	installTimeout = 3 * time.Minute // takes seconds on an idle machine
+	installTimeout = 3 * time.Minute // Installing takes only seconds on an idle machine.
 	startTimeout   = 60 * time.Second
 	stopTimeout    = 15 * time.Second
 	leaveTimeout   = 60 * time.Second
 	collectTimeout = 30 * time.Second
 	sampleInterval = time.Second
-	// exitNoticeDelay is how long a process's exit may be noticed after the errors that it causes.
+	// exitNoticeDelay is how long to wait after an error to see whether a process has crashed. A crash
+	// is often noticed later than the errors that it causes.
 	exitNoticeDelay = 500 * time.Millisecond
 )
 
@@ -203,8 +205,8 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 	return context.Cause(ctx)
 }
 
-// cause returns the context's cancellation cause, such as a crashed controller, in preference to
-// the follow-up error err.
+// cause returns the root cause of a failed run. If ctx is cancelled within exitNoticeDelay, for
+// example because a controller crashed, it returns that reason. Otherwise it returns err.
 func (r *run) cause(ctx context.Context, err error) error {
 	select {
 	case <-ctx.Done():
@@ -228,7 +230,8 @@ func (r *run) prepare(ctx context.Context) error {
 	return c.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace}})
 }
 
-// part is a process or cluster that a run depends on.
+// part is a process, pod or cluster that must keep running during a run. Done is closed when it stops,
+// and Err then returns the reason.
 type part interface {
 	Done() <-chan struct{}
 	Err() error
@@ -290,14 +293,15 @@ func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *rec
 	return disturber.wait(err)
 }
 
-// readiness starts controlling pod readiness. It returns nil if the cluster does not support that.
-// After canceling ctx, call stop to wait for it.
+// readiness starts the controller through which a scenario's script sets the readiness of simulated
+// pods. It returns nil on clusters with real pods. To shut it down, cancel ctx and then call stop.
 func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc,
 	c client.Client) (_ *driver.ReadinessController, stop func(), err error) {
 	if !r.on.Has(cluster.CapabilityScriptedReadiness) {
 		return nil, func() {}, nil
 	}
-	pods, err := clientset.NewForConfig(r.cluster.RESTConfig()) // not recorded as script calls
+	// This separate client keeps the pod watch out of the recorded API calls.
+	pods, err := clientset.NewForConfig(r.cluster.RESTConfig())
 	if err != nil {
 		return nil, nil, err
 	}

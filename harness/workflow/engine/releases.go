@@ -12,8 +12,9 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// rolloutsUpgrader lets a script run several Argo Rollouts releases, in sequence or side by side.
-// If the first controller crashes, the run is invalid. A crash of a later one is a test result.
+// rolloutsUpgrader lets a scenario's script run several Argo Rollouts releases, one after another or
+// side by side. A crash of the first controller makes the run invalid. A crash of a later one is
+// judged as an effect of the upgrade.
 type rolloutsUpgrader struct {
 	runtime *processRuntime
 	rec     *recorder.Recorder
@@ -27,7 +28,7 @@ type rolloutsUpgrader struct {
 // runningController is a controller that has not been stopped. It may have crashed.
 type runningController struct {
 	*argorollouts.Controller
-	// unwatch stops sampling its metrics.
+	// unwatch stops scraping this controller's metrics.
 	unwatch context.CancelFunc
 }
 
@@ -49,7 +50,7 @@ func (c *rolloutsUpgrader) start(ctx context.Context, version string) error {
 	return nil
 }
 
-// unwatch stops sampling all controllers.
+// unwatch stops scraping the metrics of all running controllers.
 func (c *rolloutsUpgrader) unwatch() {
 	for _, r := range c.running {
 		r.unwatch()

@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/results"
 )
 
-// Files of a run directory.
+// These are the names of the files and subdirectories in a run's directory.
 const (
 	RecordingFile = "recording.jsonl.zst"
 	PlanFile      = "plan.json"
@@ -30,7 +30,7 @@ const (
 	latestLink    = "latest"
 )
 
-// Size limits of stored results.
+// These size limits protect against damaged or oversized result files.
 const (
 	// MaxJSONSize is the size limit for reading plan.json, verdict.json and campaign.json.
 	MaxJSONSize = 256 * bounded.MiB
@@ -108,7 +108,7 @@ func slug(c plan.Cell) string {
 	const longest = 120
 	s := c.Slug()
 	if !strings.HasPrefix(s, c.Drill) {
-		s = plan.Cell{Name: c.Drill}.Slug() + "-" + s // a stored drill name must not form a path
+		s = plan.Cell{Name: c.Drill}.Slug() + "-" + s // Slug removes any path separators from the drill's name.
 	}
 	return strings.TrimRight(s[:min(len(s), longest)], "-.")
 }

@@ -32,16 +32,17 @@ type trafficSender struct {
 var _ driver.Traffic = (*trafficSender)(nil)
 
 const (
-	// sendingTimeout limits the wait for the client's first request.
+	// sendingTimeout is how long to wait for the load generator pod to send its first request.
 	sendingTimeout = 90 * time.Second
-	// logDelay is how late a line of the client's log may arrive. It allows the log stream to
-	// reconnect and catch up.
+	// logDelay is how late a line of the load generator's log may arrive. It leaves time for the log
+	// stream to reconnect and catch up.
 	logDelay = 20 * time.Second
-	// endTime is the client's grace period for finishing its requests.
+	// endTime is the termination grace period in which the load generator finishes its open requests.
 	endTime = 10 * time.Second
 )
 
-// Start creates the client's pod and waits for its first request.
+// Start creates the load generator pod and waits for its first request. A run can start only one load
+// generator.
 func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) error {
 	if s.pod != nil {
 		return errors.New("requests are being sent already")
@@ -56,7 +57,7 @@ func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) er
 	return s.pod.await(ctx, s.pod.tap.Started())
 }
 
-// Stop stops the client and waits until all its output is recorded.
+// Stop deletes the load generator pod and waits until all of its output is recorded.
 func (s *trafficSender) Stop(ctx context.Context) error {
 	if s.pod == nil {
 		return errors.New("no requests are being sent")

@@ -18,7 +18,8 @@ import (
 // trafficReader copies the output of a traffic program (load generator or simulated proxies) into
 // the recording. If the program exits unexpectedly, data is missing and the run fails.
 type trafficReader struct {
-	// part names the program in faults, and description names it in error messages.
+	// part is the program's short name in a recorded fault, such as "traffic". description is its name
+	// in error messages.
 	part, description string
 	tap               *traffic.OutputReader
 	// exitReason, if set, returns more detail on why the program exited.

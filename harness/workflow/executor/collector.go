@@ -12,8 +12,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// A collector stores the recordings that a Job's pods send as runs of the campaign. A restarted
-// shard can send a run twice. The first result counts, so that results cannot be cherry-picked.
+// A collector receives recordings from the pods of a Kubernetes Job and stores them as runs of the
+// campaign. A restarted pod can send the same run again. Only the first result is kept, so that a
+// retry cannot replace a failure.
 type collector struct {
 	owner *Executor
 

@@ -50,7 +50,8 @@ type Options struct {
 	Kubeconfig, TrustFile string
 }
 
-// Hooks are the functions that the calling command provides.
+// Hooks holds the callbacks through which an Executor prints results and checks its environment. The
+// CLI provides them.
 type Hooks struct {
 	// BeforeBuild is called before the components of cells are built.
 	BeforeBuild func(cells []plan.Cell)
@@ -74,7 +75,7 @@ type Executor struct {
 	progress *progress.Tracker
 	parts    map[string]engine.Artifacts
 	campaign *campaign.Campaign
-	// done are the runs that earlier commands completed.
+	// done holds the runs that were completed before the campaign was resumed or merged.
 	done []campaign.CompletedRun
 }
 
@@ -87,9 +88,9 @@ func New(e *engine.Engine, tracker *progress.Tracker, stderr io.Writer, o Option
 // RunPlanFunc runs every cell of a plan, as Executor.RunPlan does.
 type RunPlanFunc func(context.Context, *plan.Plan) ([]suite.Result, []int, error)
 
-// RunPlan runs every cell of a plan without saving a campaign. It returns the results and the exit
-// codes that no verdict implies: an interruption or an incomplete cleanup. A build error is
-// returned unchanged.
+// RunPlan runs every cell of a plan without saving a campaign. Besides the results, it returns exit
+// codes for problems outside the verdicts: an interruption or an incomplete cleanup. If a build fails,
+// it returns that error unchanged.
 func (x *Executor) RunPlan(ctx context.Context, p *plan.Plan) ([]suite.Result, []int, error) {
 	every := campaign.Manifest{Plan: p, SelectedCells: plan.CellNames(p.Cells)}
 	x.progress.BeginCampaign(every.RunCount(), every.AllRuns(), p.Parallel, campaign.LoadDurations(x.flags.ResultsDir))
@@ -198,7 +199,7 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 		}
 		return exit.BuildError(ctx, err)
 	}
-	if ctx.Err() != nil && !x.flags.KeepAfterRun { // even if all runs had already finished
+	if ctx.Err() != nil && !x.flags.KeepAfterRun { // An interrupt counts even if all runs had already finished.
 		progress.PrintError(x.Stderr, "interrupted")
 		codes = append(codes, exit.CodeAborted)
 	}
@@ -236,7 +237,8 @@ func (x *Executor) writePage(all []suite.Result) (string, error) {
 	return path, atomicfile.WriteFile(path, text.Bytes())
 }
 
-// withEarlierRuns adds the runs of earlier commands to results and sorts them in plan order.
+// withEarlierRuns returns results together with the runs that were completed before the campaign was
+// resumed or merged, sorted in plan order.
 func (x *Executor) withEarlierRuns(results []suite.Result) []suite.Result {
 	all := slices.Clone(results)
 	for _, r := range x.done {
@@ -356,8 +358,8 @@ func PrintRunErrors(stderr io.Writer, results []suite.Result) {
 	}
 }
 
-// selectShard returns a function that picks a shard's cells from the filtered cells. The function
-// records the shard and the cells of all shards in part.
+// selectShard returns a function that splits cells into shards and returns those of the given shard.
+// That function also stores the shard's number and the names of all cells in part.
 func selectShard(shard plan.Shard, part *campaign.ShardInfo) func([]plan.Cell) ([]plan.Cell, error) {
 	return func(cells []plan.Cell) ([]plan.Cell, error) {
 		dealt, err := plan.SplitIntoShards(cells, shard.Total)
@@ -369,8 +371,8 @@ func selectShard(shard plan.Shard, part *campaign.ShardInfo) func([]plan.Cell) (
 	}
 }
 
-// runSuite runs every cell of s and prints the errors of the runs. It returns the results and the
-// exit codes that no verdict implies.
+// runSuite runs every cell of s and prints each run's errors. Besides the results, it returns exit
+// codes for an interruption or an incomplete cleanup.
 func (x *Executor) runSuite(ctx context.Context, s *suite.Suite) ([]suite.Result, []int, error) {
 	out, err := ignoringSIGPIPE(func() ([]suite.Result, error) { return s.RunAll(ctx) })
 	codes := x.close(ctx)

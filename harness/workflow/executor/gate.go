@@ -12,15 +12,16 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// StartGate returns the suite of a gate's new campaign. The campaign is saved when the suite starts.
+// StartGate returns the suite that runs a new campaign for `reckon gate`. The campaign is written to
+// disk when the suite starts.
 func (x *Executor) StartGate(m campaign.Manifest) *suite.Suite {
 	s := x.newSuite(m.Plan)
 	s.Prepare = x.beginAndPrepare(m)
 	return s
 }
 
-// ResumeGate returns the suite of the remaining runs of a gate's campaign. replan must return the
-// plan that the campaign's settings produce today.
+// ResumeGate locks an unfinished campaign of `reckon gate` and returns a suite with its remaining
+// runs. replan must compute the plan again from the campaign's saved settings.
 func (x *Executor) ResumeGate(ctx context.Context, name string, replan func(*campaign.Campaign) (*plan.Plan, error)) (*suite.Suite, error) {
 	c, err := campaign.ResumeGate(x.flags.ResultsDir, absDrillPath(name))
 	if err != nil {
@@ -34,8 +35,9 @@ func (x *Executor) ResumeGate(ctx context.Context, name string, replan func(*cam
 	return x.remainingSuite(p, left), nil
 }
 
-// RunGate runs a gate's suite. It then calls decide with all results of the campaign, earlier
-// ones included, and with the exit codes that no verdict implies.
+// RunGate runs a suite from StartGate or ResumeGate. It then calls decide with the results of the
+// whole campaign, including runs from before a resume, and with exit codes for an interruption or an
+// incomplete cleanup.
 func (x *Executor) RunGate(ctx context.Context, s *suite.Suite, decide func(all []suite.Result, codes []int) error) error {
 	results, codes, err := x.runSuite(ctx, s)
 	if x.campaign != nil {
@@ -52,7 +54,8 @@ func (x *Executor) RunGate(ctx context.Context, s *suite.Suite, decide func(all 
 		x.progress.Printf("all runs: %s", page)
 	}
 	for i, r := range all {
-		// A campaign does not keep the series of earlier runs, so judge those again.
+		// Runs from before a resume are loaded without their time series. Judge their recordings again
+		// to get them.
 		if r.Outcome == nil || r.Outcome.Run.Verdict.Outcome == "" || r.Outcome.Run.SeriesSet != nil {
 			continue
 		}

@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// openJobCluster connects to a cluster that is trusted for Jobs, sets the default namespace in
-// pods, and checks the RBAC permissions.
+// openJobCluster connects to the cluster that will run the Job, and checks the trust file and the RBAC
+// permissions. If pods.Namespace is empty, it is set to the only trusted namespace.
 func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (*trust.Access, error) {
 	access, err := x.hooks.OpenCluster(ctx, trust.AccessRequest{Context: pods.KubeContext, Namespace: pods.Namespace, Tier: trust.TierJobs})
 	if err != nil {

@@ -106,7 +106,7 @@ func suiteForRuns(left []campaign.PendingRun, parallel int, run suite.RunFunc) *
 
 // remainingSuite returns the suite for the runs of p that are in left.
 func (x *Executor) remainingSuite(p *plan.Plan, left []campaign.PendingRun) *suite.Suite {
-	for i, l := range left { // use p's cells: only their estimated durations can differ
+	for i, l := range left { // Use the cells of the recomputed plan. They differ at most in their estimated durations.
 		left[i].Cell = p.Cells[slices.IndexFunc(p.Cells, func(c plan.Cell) bool { return c.Name == l.Cell.Name })]
 	}
 	s := suiteForRuns(left, p.Parallel, x.newSuite(p).RunCell)

@@ -38,11 +38,12 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, pa
 	return frames.Write(job.Frame{IsLast: true})
 }
 
-// An attempt is one try at the runs of a shard.
+// An attempt runs the pending runs of a worker pod once. Runs that end as invalid are repeated in a
+// second attempt.
 type attempt struct {
 	*engine.Engine
 	frames *job.Writer
-	// last is set for the final attempt, which also sends invalid runs.
+	// last is true for the final attempt, which reports invalid runs instead of retrying them.
 	last bool
 }
 

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// Exit codes. When several apply, the order of precedence is 7, 5, 1, 4, 3.
+// These are the exit codes of reckon. If several apply, the first in the order 7, 5, 1, 4, 3 is used.
 const (
 	CodePass          = 0 // all runs passed; for compare, nothing differs
 	CodeFail          = 1 // a claim or a guard failed; for compare, something differs
@@ -144,7 +144,8 @@ func BuildError(ctx context.Context, err error) error {
 	return UsageError(err)
 }
 
-// ErrRunMissing is the error of a run that no shard of a campaign delivered.
+// ErrRunMissing means that a planned run has no result, because none of the machines or pods that ran
+// the campaign returned one.
 var ErrRunMissing = errors.New("no piece has it")
 
 // ResumeError assigns an exit code to an error from resuming a campaign: CodeRefused if another

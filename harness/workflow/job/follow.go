@@ -36,7 +36,8 @@ var (
 
 // Listener receives the output of a Job's pods. It must be safe for concurrent use.
 type Listener interface {
-	// Frame receives each frame of each pod once. A restarted shard reports its runs again.
+	// Frame is called once for each message in a pod's log, which reports the start or the result of a
+	// run. If a pod is restarted, it reports the same runs again.
 	Frame(Frame)
 	// ReportStatus reports a condition that may be temporary. ReportProblem reports one that may have lost
 	// runs.
@@ -48,7 +49,8 @@ type Listener interface {
 type follower struct {
 	*Job
 	to Listener
-	// followed holds the names of the pods being read, and reported the messages already sent.
+	// followed holds the names of the pods whose logs are being read. reported holds the messages that
+	// were already sent to the Listener.
 	followed, reported map[string]bool
 	readers            sync.WaitGroup
 	giveUp             context.CancelCauseFunc
@@ -141,7 +143,8 @@ func (f *follower) once(emit func(string), text string) {
 // fatalWaitReasons lists the container waiting reasons that are fatal if no pod has started yet.
 var fatalWaitReasons = []string{"InvalidImageName", "ErrImageNeverPull", "ImagePullBackOff", "CreateContainerConfigError"}
 
-// waiting reports why a pod has not started.
+// waiting tells the Listener why a pod has not started. It gives up on the Job if the image is
+// unusable and no pod has started yet.
 func (f *follower) waiting(pod *corev1.Pod) {
 	if w := stateOf(pod).Waiting; w != nil && slices.Contains(fatalWaitReasons, w.Reason) {
 		if len(f.followed) == 0 {
@@ -161,7 +164,8 @@ func (f *follower) waiting(pod *corev1.Pod) {
 func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 	var log reader
 	for ended := false; ctx.Err() == nil; {
-		// Keep reading after a gap. Frame numbers reveal what was lost.
+		// The log stream may skip lines. That is not fatal here, because the frames' sequence numbers
+		// show what was lost.
 		err := f.client.FollowLog(ctx, incluster.Container{Namespace: f.Namespace, Pod: pod.Name, Name: container}, func(line string) {
 			if frame, ok := log.read(line); ok {
 				f.to.Frame(frame)
@@ -189,7 +193,7 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 	}
 }
 
-// ended reports a terminated pod whose log is incomplete.
+// ended tells the Listener about a pod that terminated before its log was complete.
 func (f *follower) ended(pod *corev1.Pod, log *reader) {
 	switch end := stateOf(pod).Terminated; {
 	case end.ExitCode == 0:

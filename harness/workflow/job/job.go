@@ -96,7 +96,8 @@ func (j *Job) get(ctx context.Context) (*batchv1.Job, error) {
 	return out, runtime.DefaultUnstructuredConverter.FromUnstructured(found.Object, out)
 }
 
-// removeLimit allows for several pod termination grace periods.
+// removeLimit is how long Remove waits for the Job and its pods to disappear. It covers several
+// termination grace periods.
 const removeLimit = 3 * time.Minute
 
 // Remove deletes the Job and waits until it and its pods are gone, even if ctx is canceled.

@@ -11,11 +11,12 @@ import (
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
-// The contract between the pod spec and the worker process.
+// These values are shared by the Job's pod spec and the reckon process that runs in the pod.
 const (
 	// WorkerCommand is the reckon subcommand that executes a work order.
 	WorkerCommand = "work"
-	// Environment variables of a worker. Kubernetes sets the first.
+	// These environment variables give a worker its shard index, pod name and node name. The Job
+	// controller sets JOB_COMPLETION_INDEX.
 	CompletionIndexEnvVar = "JOB_COMPLETION_INDEX"
 	PodNameEnvVar         = "RECKON_POD"
 	NodeNameEnvVar        = "RECKON_NODE"
@@ -27,7 +28,8 @@ const (
 	container = "reckon"
 	// retries is how often a shard is restarted after its pod fails. Evictions do not count.
 	retries = 3
-	// memory is the memory per run, in bytes. A control plane uses 1 GB.
+	// memory is the memory that a pod requests for each concurrent run, in bytes. A run's Kubernetes
+	// control plane uses about 1 GB.
 	memory = 1536 << 20
 	// finishedTTL is how long a finished Job and its logs are kept if Reckon does not delete it.
 	finishedTTL = 24 * time.Hour

@@ -61,13 +61,14 @@ func CheckRunnable(c plan.Cell) error {
 	return nil
 }
 
-// Size limits of a work order, in bytes.
+// These constants limit the size of an encoded WorkOrder, in bytes.
 const (
-	// maxArgumentSize is below Linux's MAX_ARG_STRLEN of 128 KiB.
+	// maxArgumentSize limits one command-line argument. It is below Linux's MAX_ARG_STRLEN of 128 KiB.
 	maxArgumentSize = 100_000
-	// maxOrderSize stays well below etcd's object limit of 1.5 MiB.
+	// maxOrderSize limits all arguments together, so that the Job stays well below etcd's object limit
+	// of 1.5 MiB.
 	maxOrderSize = 700_000
-	// maxUnpackedSize is far larger than any plan.
+	// maxUnpackedSize limits the decompressed JSON. It is far larger than any real plan.
 	maxUnpackedSize = 256 << 20
 )
 
@@ -94,7 +95,7 @@ func (o WorkOrder) EncodeAsArgs() ([]string, error) {
 	return out, nil
 }
 
-// ParseWorkOrder decodes the arguments that Args returned.
+// ParseWorkOrder decodes the command-line arguments that WorkOrder.EncodeAsArgs produced.
 func ParseWorkOrder(args []string) (WorkOrder, error) {
 	var o WorkOrder
 	unpacker, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxUnpackedSize))

@@ -19,8 +19,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// LoadBaselines judges and returns the recordings in dir that match the cells of p on one version of a
-// component. They may come from any drill. flag is the option to name in an error.
+// LoadBaselines judges and returns the recordings in dir that were made with the given version of a
+// component and that match a cell of p. They may come from any drill. flag is the command-line flag
+// that error messages name.
 func LoadBaselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
 	return exit.Interruptible(ctx, func() ([]report.RunData, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
@@ -48,9 +49,9 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 	return judgeAll(ctx, of)
 }
 
-// MatchRuns returns the indexes of the runs that stand in for the cells, in ascending order. The
-// runs of one cell all have one Kubernetes version: the cell's own if that was recorded, else the
-// newest one recorded.
+// MatchRuns returns the ascending indexes of the recorded runs that can be reused in place of running
+// the cells. For each cell it picks runs on a single Kubernetes version: the cell's own version if
+// that was recorded, or else the newest recorded one.
 func MatchRuns(runs []compare.JudgedRun, cells []plan.Cell) []int {
 	var out []int
 	for _, c := range cells {
@@ -81,8 +82,9 @@ func KubernetesVersion(h recording.Header) string {
 	return ""
 }
 
-// MatchesCell reports whether r recorded what c would run. If c uses the default Kubernetes
-// version, any version matches, because recordings outlive a change of the default.
+// MatchesCell reports whether the recorded run r has the same scenario, provider, parameters and
+// component versions as the cell c. If c uses the default Kubernetes version, any version matches, so
+// that recordings stay usable when the default changes.
 func MatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
 		return false

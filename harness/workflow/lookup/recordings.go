@@ -98,8 +98,8 @@ func (c selector) matches(h recording.Header) bool {
 	return slices.ContainsFunc(h.Components, func(comp recording.Component) bool { return comp.Name == c.key && comp.Version == c.value })
 }
 
-// dirs returns the run directories of the source, ignoring its selectors. They are those of a
-// campaign, the path itself, or those in the path, in its runs directory or in its subdirectories.
+// dirs returns all run directories at the source's path, without applying its selectors. The path can
+// be a campaign, a single run, or a directory that has runs directly inside it or one level below.
 func (s source) dirs() ([]engine.RunDir, error) {
 	if _, err := os.Stat(s.path); err != nil && filepath.Clean(s.path) == results.BaselinesDir {
 		return EmbeddedRecordings(), nil
@@ -215,8 +215,8 @@ func (s source) find(ctx context.Context) ([]engine.RunDir, []recording.Header, 
 	return dirs, headers, nil
 }
 
-// readParallel calls read for 0 to n-1, on up to GOMAXPROCS goroutines. An error gets the exit code
-// Invalid.
+// readParallel calls read for each index from 0 to n-1, on up to GOMAXPROCS goroutines. It returns the
+// first error, wrapped with exit.CodeInvalid.
 func readParallel(ctx context.Context, n int, read func(i int) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
@@ -234,8 +234,9 @@ func readParallel(ctx context.Context, n int, read func(i int) error) error {
 	return nil
 }
 
-// describeMismatch names the first selector that no recording matches, and the available values. If
-// each selector matches some recording, it lists them all.
+// describeMismatch explains why no recording was selected. It names the first selector that matches
+// none of the headers, and the values that do occur. If only the combination of selectors matches
+// nothing, it lists all of them.
 func (s source) describeMismatch(hs []recording.Header) string {
 	for _, c := range s.selectors {
 		if slices.ContainsFunc(hs, c.matches) {

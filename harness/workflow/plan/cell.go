@@ -19,7 +19,8 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// Cell is one scenario with one set of parameters, versions and cluster.
+// Cell is one test case of a plan: a scenario with fixed parameters, component versions and cluster
+// settings. It can be run several times.
 type Cell struct {
 	// Name is unique within the plan.
 	Name     string          `json:"name"`
@@ -58,8 +59,8 @@ var unsafeFileChars = regexp.MustCompile(`[^A-Za-z0-9.]+`)
 // Slug returns the cell's name in a form that is safe in file names.
 func (c Cell) Slug() string { return strings.Trim(unsafeFileChars.ReplaceAllString(c.Name, "-"), "-") }
 
-// LoadScenario returns the cell's scenario and decoded parameters. Every use of a cell starts here, so it
-// also rejects an unknown provider.
+// LoadScenario returns the cell's scenario and its decoded parameters. It fails if the scenario or the
+// cluster provider is unknown.
 func (c Cell) LoadScenario() (scenario.Scenario, any, error) {
 	if _, err := cluster.Describe(c.Provider); err != nil {
 		return nil, nil, err
@@ -140,7 +141,7 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[string]string {
 	out := map[string]string{}
 	for _, c := range toolchain.Catalogue() {
-		// its version follows Kubernetes
+		// kube-controller-manager has no default of its own. It uses the Kubernetes version.
 		if slices.Contains(scenario.VersionedComponents(s, w.capabilities(d)), c.Name) && c.Name != scenario.ControllerManager {
 			out[c.Name] = c.Default
 		}
@@ -154,9 +155,9 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 	return out
 }
 
-// canShareCluster reports whether a run may share a cluster with other runs. It may not if its
-// script disrupts the cluster or controls istiod, or if it starts controllers as processes, which
-// watch all namespaces.
+// canShareCluster reports whether a run may share a cluster with other runs. A run needs its own
+// cluster if the scenario disrupts the cluster or controls istiod. It also does if its controllers run
+// as local processes, because those watch all namespaces.
 func canShareCluster(s scenario.Scenario, params any, on cluster.Capabilities) bool {
 	if s.Exclusive(params) || slices.Contains(s.Needs(params), cluster.CapabilityScriptedMesh) {
 		return false

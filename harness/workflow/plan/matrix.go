@@ -13,7 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// axis is one dimension of a scenario's matrix.
+// axis is one dimension of a drill's test matrix: a parameter or component, the values to try, and the
+// source location of each value.
 type axis struct {
 	key    string
 	values []any
@@ -108,7 +109,8 @@ func combinations(axes []axis) [][]int {
 	return picks
 }
 
-// applyAxis puts one value of the matrix into the cell and returns its label.
+// applyAxis sets the component version or parameter named key to value. It returns the text
+// "key=value" for the cell's name.
 func applyAxis(cell *Cell, params any, versioned []string, key string, value any, at strictyaml.Node) (string, error) {
 	if slices.Contains(versioned, key) {
 		version, ok := value.(string)

@@ -16,9 +16,10 @@ func checkNeeds(provider string, s scenario.Scenario, params any) error {
 	return nil
 }
 
-// Pod capacity of a cluster with real kubelets. podsPerNode is the kubelet's default (Kubernetes
-// v1.37.2, pkg/kubelet/apis/config/v1beta1/defaults.go, MaxPods). systemPods is reserved for the
-// control plane, DNS, storage, network proxies, istiod, a controller and the load generator.
+// These constants give the pod capacity of a cluster with real kubelets. podsPerNode is the kubelet's
+// default maxPods (Kubernetes v1.37.2, pkg/kubelet/apis/config/v1beta1/defaults.go). systemPods is the
+// number reserved for the control plane, DNS, storage, kube-proxy, istiod, a controller and the load
+// generator.
 const (
 	podsPerNode = 110
 	systemPods  = 15

@@ -21,14 +21,16 @@ import (
 type Overrides struct {
 	// ParamAssignments overrides parameters in every scenario that has them. Each entry is "name=YAML value".
 	ParamAssignments []string `json:"set,omitempty"`
-	// SetBy maps a parameter in Set to the flag that error messages name, if that is not --set.
+	// SetBy maps a parameter in ParamAssignments to the flag that set it, for use in error messages.
+	// Parameters without an entry came from --set.
 	SetBy map[string]string `json:"-"`
 	// RolloutPath is the path of the Rollout manifest to test.
 	RolloutPath string `json:"rollout,omitempty"`
 	// DeploymentPath and StatefulSetPath are the paths of the manifests to test for those kinds.
 	DeploymentPath  string `json:"deployment,omitempty"`
 	StatefulSetPath string `json:"statefulset,omitempty"`
-	// Versions overrides a component's matrix. Each entry is "component=version or directory".
+	// Versions selects one version of a component in place of those that the drill lists. Each entry
+	// is "component=version" or "component=directory".
 	Versions []string `json:"versions,omitempty"`
 	// KubernetesVersion is shorthand for the Versions entry "kubernetes=...".
 	KubernetesVersion string `json:"kubernetes,omitempty"`

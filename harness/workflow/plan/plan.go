@@ -44,9 +44,9 @@ func New(d *drills.Drill, o Overrides) (*Plan, error) {
 	return p, nil
 }
 
-// Join interleaves the cells of several plans, so that cells that will be compared run close
-// together. Duplicate names get a numeric suffix. The second result gives, for each cell, the index
-// of the plan that it came from.
+// Join merges several plans into one by taking one cell from each in turn, so that cells that will be
+// compared run at about the same time. Duplicate cell names get a numeric suffix. of[i] is the index
+// of the plan that cell i came from.
 func Join(plans ...*Plan) (joined *Plan, of []int) {
 	joined = &Plan{}
 	taken := map[string]bool{}

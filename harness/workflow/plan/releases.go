@@ -43,8 +43,8 @@ func errorForValue(params any, value string, err error) error {
 	return err
 }
 
-// TestsKubernetesVersion reports whether the cell's Kubernetes version is under test: a flag or a
-// matrix selected it, which puts it into the cell's name, or the scenario upgrades it.
+// TestsKubernetesVersion reports whether the cell depends on a specific Kubernetes version. That is so
+// if a flag or the drill's matrix selected the version, or if the scenario upgrades Kubernetes.
 func (c Cell) TestsKubernetesVersion() bool {
 	return strings.Contains(c.Name, scenario.Kubernetes+"=") || c.UpgradeVersions[scenario.Kubernetes] != nil
 }

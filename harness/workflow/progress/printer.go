@@ -43,7 +43,8 @@ type Printer struct {
 	mu      sync.Mutex
 	pending bool // the terminal's last line has no newline yet
 	last    map[string]buildMark
-	// bottom, if set, is kept as the last line of a terminal.
+	// bottom is a status line that stays below all other output on a terminal. It is empty if there is
+	// none.
 	bottom string
 }
 
@@ -111,8 +112,8 @@ func (s *Printer) width() int {
 	return 80
 }
 
-// Truncate shortens text to fewer than width characters. A pinned line must not wrap, because only
-// its last row could be erased.
+// Truncate shortens text to fewer than width characters, ending it with an ellipsis. A terminal's
+// status line must not wrap, because only its last row could be erased.
 func Truncate(text string, width int) string {
 	runes := []rune(text)
 	if len(runes) < width {
@@ -124,8 +125,8 @@ func Truncate(text string, width int) string {
 // PrintRunStep prints a step of a run.
 func (s *Printer) PrintRunStep(p engine.Progress) { s.Printf("%s: %s", p.Cell, p.Text) }
 
-// Update prints the progress of a build. Cache hits, which take milliseconds,
-// are not worth a line.
+// Update prints the progress of a component's build. It prints nothing for a component that is already
+// in the cache.
 func (s *Printer) Update(e toolchain.BuildEvent) {
 	if s.quiet {
 		return

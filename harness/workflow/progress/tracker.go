@@ -108,7 +108,8 @@ func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResul
 	return report.ResultLabelsOf(out.Run.Verdict).String()
 }
 
-// showsSteps reports whether a terminal shows every step too, as it does for small campaigns.
+// showsSteps reports whether every step of every run is printed on a terminal. That is the case for
+// small campaigns and in verbose mode.
 func (p *Tracker) showsSteps() bool { return p.all <= report.MaxDetailedRuns || p.verbose }
 
 // ReportStep reports a step of a run.

@@ -14,13 +14,14 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Scheduler executes the repetitions of the selected cells. A pool of workers runs preselected
-// cells, one cluster after another. Other cells run when their spec starts, as under `go test` and
-// the ginkgo command.
+// Scheduler executes the runs of a Suite. If the cells are selected in advance, a pool of workers runs
+// them, grouped by cluster. Otherwise, as under `go test` or the ginkgo command, each cell runs when
+// Ginkgo starts its spec.
 type Scheduler struct {
 	suite *Suite
 	ctx   context.Context
-	// otherShards holds the cells that match the filters but that Choose excluded.
+	// otherShards holds the names of the cells that match the filters but that Suite.SelectCells left
+	// to other machines.
 	otherShards map[string]bool
 
 	mu    sync.Mutex

@@ -28,11 +28,12 @@ type Suite struct {
 	// RunCell runs one repetition of a cell.
 	RunCell RunFunc
 	// RepetitionNumbers, if set, returns the repetition numbers to run for a cell. It must return
-	// Cell.Repeat numbers. The default is 1 to Repeat.
+	// Cell.Repetitions numbers. By default, they count up from 1.
 	RepetitionNumbers func(c plan.Cell) []int
 	// RemoveSharedClusters, if set, removes shared clusters. Callers of RegisterSpecs call it after RunSpecs.
 	RemoveSharedClusters func(ctx context.Context) error
-	// Timeout, if set, returns the time limit for one run of a cell. The default is generous.
+	// Timeout, if set, returns the time limit for one run of a cell. The default is three times the
+	// expected duration plus five minutes.
 	Timeout func(c plan.Cell) time.Duration
 }
 
@@ -99,7 +100,8 @@ func (s *Suite) repetitions(c plan.Cell) []int {
 	return out
 }
 
-// specTimeout covers all runs of the plan, because a spec's runs may be scheduled last.
+// specTimeout returns the Ginkgo timeout of each spec. It is long enough for all runs of the plan,
+// because the runs that a spec waits for may be scheduled last.
 func (s *Suite) specTimeout() time.Duration {
 	total := time.Minute
 	for _, c := range s.Plan.Cells {
@@ -128,7 +130,7 @@ func spec(ctx ginkgo.SpecContext, runs *Scheduler, cell plan.Cell) {
 func failuresOf(results []Result) []string {
 	var failures []string
 	for _, r := range results {
-		if r.Outcome != nil && r.Outcome.CleanupErr != nil { // regardless of the verdict
+		if r.Outcome != nil && r.Outcome.CleanupErr != nil { // A failed cleanup fails the spec even if the run passed.
 			failures = append(failures, r.Outcome.CleanupErr.Error())
 		}
 		if r.Err != nil {

@@ -60,8 +60,8 @@ func (rc *Recording) must(err error) {
 	}
 }
 
-// AssertTamperingBreaks runs a subtest that applies alter to a recording and expects claim to
-// break.
+// AssertTamperingBreaks runs a subtest that loads the recording in dir, modifies it with alter, and
+// fails unless the judge then reports the given claim as broken.
 func AssertTamperingBreaks(t *testing.T, name, dir string, alter func(*Recording), claim string) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
@@ -72,10 +72,10 @@ func AssertTamperingBreaks(t *testing.T, name, dir string, alter func(*Recording
 	})
 }
 
-// SampleRecordings returns every fourth recording, or all of them in the wide test tier. Consecutive
-// recordings are one cell on five releases, so the sample covers every release. The Makefile sets
-// RECKON_TEST_SAMPLE to the number of commits, so that consecutive commits judge different
-// quarters.
+// SampleRecordings returns every fourth recording to keep tests fast, or all recordings in the wide
+// test tier. The sample covers every controller release, because each cell has five consecutive
+// recordings, one per release. RECKON_TEST_SAMPLE selects which quarter is used. The Makefile sets it
+// to the commit count.
 func SampleRecordings(recordings []string) []string {
 	if tier.Wide.Enabled() {
 		return recordings
@@ -177,7 +177,7 @@ func (rc *Recording) InsertModifiedCopy(at, i int, change func(o *recording.Obje
 	object.Body = slices.Clone(object.Body)
 	fact.Object = &object
 	fact.ReceivedNS = rc.Records[at].ReceivedNS
-	object.ResourceVersion = rc.MaxResourceVersion(at) + 1 // a duplicate version counts as simultaneous
+	object.ResourceVersion = rc.MaxResourceVersion(at) + 1 // Records with the same resourceVersion would count as simultaneous.
 	change(&object)
 	rc.Records = slices.Insert(rc.Records, at+1, fact)
 	return at + 1

@@ -125,8 +125,8 @@ func (j *Journal) field(path []string) int {
 	return slices.IndexFunc(j.ChangedFields, func(f JournalField) bool { return slices.Equal(f.Path, path) })
 }
 
-// template returns the original pod template if it has the given hash and was changed. Otherwise it
-// returns nil.
+// template returns the Rollout's original pod template if the drill has changed the template and hash
+// is the original template's hash. Otherwise it returns nil.
 func (j *Journal) template(hash string) any {
 	i := j.field(templateField)
 	if i < 0 || hash != j.OriginalTemplateHash {
@@ -134,12 +134,13 @@ func (j *Journal) template(hash string) any {
 	}
 	var out any
 	if err := json.Unmarshal(j.ChangedFields[i].OriginalValue, &out); err != nil {
-		panic(err) // marshaled by recordWrite
+		panic(err) // recordWrite produced this JSON, so it is valid.
 	}
 	return out
 }
 
-// fieldsOwnedBy returns the journal's fields whose current value in o has the given owner.
+// fieldsOwnedBy returns those of the changed fields whose current value in the Rollout o came from
+// who: the original spec, Reckon or another client.
 func (j *Journal) fieldsOwnedBy(who owner, o *unstructured.Unstructured) []JournalField {
 	return slices.DeleteFunc(slices.Clone(j.ChangedFields), func(f JournalField) bool {
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, f.Path...)

@@ -13,14 +13,15 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Fields of a Rollout's spec that a drill changes.
+// These are the paths of the Rollout fields that a drill can change.
 var (
 	templateField = []string{"spec", "template"}
 	stepsField    = []string{"spec", "strategy", "canary", "steps"}
 	replicasField = []string{"spec", "replicas"}
 )
 
-// moveScope describes what a move writes and the trust tier that it needs.
+// moveScope describes which resource and field a move writes, and the access tier that the trust file
+// must grant for that.
 type moveScope struct {
 	tier trust.Tier
 	// resource is the patched resource, or "" if the move writes nothing.
@@ -53,18 +54,19 @@ var scopes = map[rollout.LiveEffect]moveScope{
 // changesSpec reports whether Reckon itself changes the Rollout's spec in s.
 func changesSpec(s rollout.Script) bool {
 	return slices.ContainsFunc(s, func(m rollout.ScriptMove) bool {
-		r, _ := scopeOf(m) // checked by RequiredTier
+		r, _ := scopeOf(m) // RequiredTier has already rejected unsupported moves.
 		return r.field != nil
 	})
 }
 
-// skippedWhenIdle reports whether m is left out when no update is in progress, because
-// `kubectl argo rollouts` would send nothing either.
+// skippedWhenIdle reports whether the drill skips the move m if the Rollout has no update in progress.
+// That applies to a full promotion, for which `kubectl argo rollouts` would send nothing either.
 func skippedWhenIdle(m rollout.ScriptMove) bool {
 	return m.Keyword == rollout.MovePromoteFull && m.PerformedBy == "" && !m.WithoutWaiting
 }
 
-// instruction describes the change that the user must make for a move "by git" or "by you".
+// instruction returns the text that asks the user to make a move themselves. It is used for moves that
+// the script marks "by git" or "by you".
 func instruction(m rollout.ScriptMove) string {
 	var change string
 	switch {
@@ -87,8 +89,8 @@ func instruction(m rollout.ScriptMove) string {
 // ErrNoSetWeightStep means that the Rollout has no setWeight step to remove.
 var ErrNoSetWeightStep = errors.New("the Rollout has no step that sets a weight")
 
-// stepsAfter returns the canary steps that result from applying m to now. Dropping a weight leaves
-// all other steps unchanged.
+// stepsAfter returns the Rollout's canary steps after the move m, given the current steps now. The
+// move either replaces all steps or removes the last setWeight step.
 func stepsAfter(m rollout.ScriptMove, now []any) ([]any, error) {
 	if m.Steps != nil {
 		raw, err := json.Marshal(runner.ToCanarySteps(m.Steps.ModelSteps()))

@@ -68,11 +68,12 @@ type Plan struct {
 // PlanStep is one move of a plan and its predicted result.
 type PlanStep struct {
 	Move string `json:"move"`
-	// UntilCanaryWeight is the minimum canary weight, in percent, at which the next step starts.
+	// UntilCanaryWeight, if set, starts the next step as soon as the canary's traffic weight reaches
+	// this percentage.
 	UntilCanaryWeight *int `json:"until,omitempty"`
 	// PredictedSeconds is the predicted duration, without pod start-up, analyses and waiting for the user.
 	PredictedSeconds int `json:"seconds"`
-	// Skipped reports that the step is predicted to have nothing to act on.
+	// Skipped is true if the step is expected to be skipped, because no update will be in progress.
 	Skipped bool `json:"skipped,omitempty"`
 	// WrittenField is the changed field, "status" for a command, or "" if Reckon writes nothing.
 	WrittenField string `json:"writes,omitempty"`
@@ -81,7 +82,8 @@ type PlanStep struct {
 	StateIfInterrupted SteadyState `json:"left"`
 }
 
-// Title returns the step's name in both the plan and the run. Index counts from 0.
+// Title returns the numbered heading that is printed for the step, such as "2: abort". index is the
+// step's position, counted from 0.
 func (s PlanStep) Title(index int) string {
 	title := fmt.Sprintf("%d: %s", index+1, s.Move)
 	if s.UntilCanaryWeight != nil {
@@ -101,18 +103,20 @@ func (p *Plan) Duration() (total time.Duration) {
 	return total
 }
 
-// SteadyState describes a Rollout once its controller is idle. Versions are pod template hashes, or
-// "new" and a number for a template that does not exist yet.
+// SteadyState describes a Rollout once its controller is idle. StableHash and DesiredHash are pod
+// template hashes. A template that does not exist yet is shown as "new" and a number.
 type SteadyState struct {
 	StableHash   string `json:"stable"`
 	DesiredHash  string `json:"wanted"`
 	CanaryWeight int    `json:"weight"`
 	Aborted      bool   `json:"aborted,omitempty"`
-	// ExceededGuards lists the guards that remain exceeded.
+	// ExceededGuards lists the guards (safety limits) that are still exceeded in this state, each with
+	// its value.
 	ExceededGuards []string `json:"unsafe,omitempty"`
 }
 
-// GuardForecast holds a guard's predicted worst value for several replica counts.
+// GuardForecast holds the worst value that a guard (a safety limit) is predicted to reach during the
+// drill, for several replica counts.
 type GuardForecast struct {
 	Guard  string          `json:"guard"`
 	Limit  float64         `json:"limit"`
@@ -187,7 +191,7 @@ func RequiredPermissions(namespace, name string, s rollout.Script) []trust.Permi
 func writesOf(namespace, name string, s rollout.Script) []trust.AllowedWrite {
 	var resources []string
 	for _, m := range s {
-		r, _ := scopeOf(m) // checked by RequiredTier
+		r, _ := scopeOf(m) // RequiredTier has already rejected unsupported moves.
 		resources = append(resources, r.resource)
 		if r.field != nil {
 			resources = append(resources, r.resource+"/status")

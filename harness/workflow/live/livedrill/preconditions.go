@@ -30,7 +30,7 @@ func (d *Drill) checkPreconditions(o *unstructured.Unstructured, now *infer.Roll
 		return trust.Refuse("%s has no replicas: there is nothing to drill", name)
 	}
 	for i, m := range d.Script {
-		r, _ := scopeOf(m) // checked by RequiredTier
+		r, _ := scopeOf(m) // RequiredTier has already rejected unsupported moves.
 		_, refers, _ := unstructured.NestedMap(o.Object, "spec", "workloadRef")
 		switch {
 		case r.field == nil:
@@ -54,7 +54,8 @@ type gitOpsTool struct {
 	marker string
 	// managers are the tool's field managers.
 	managers []string
-	// reverts states when the tool undoes a change that is not in Git.
+	// reverts is a sentence for the user that explains when the tool undoes a change that is not in
+	// Git.
 	reverts string
 }
 
@@ -108,7 +109,8 @@ func managers(o *unstructured.Unstructured) []string {
 	return slices.Compact(out)
 }
 
-// rollbackCaveats lists reasons why a rollback of this Rollout says little about production.
+// rollbackCaveats returns warnings for the plan if the script rolls back but the Rollout's settings,
+// such as a single replica, make that rollback unrepresentative of production.
 func rollbackCaveats(p *rollout.Params) []string {
 	if !slices.ContainsFunc(p.Script, func(m rollout.ScriptMove) bool { return m.Keyword == rollout.MoveRollBack }) {
 		return nil
@@ -134,8 +136,8 @@ func rollbackCaveats(p *rollout.Params) []string {
 	return out
 }
 
-// newerReplicaSets counts the ReplicaSets that were created after the current version's. The
-// controller measures the rollback window by creation time, so those of earlier drills count.
+// newerReplicaSets counts the Rollout's ReplicaSets that were created after the current one. Argo
+// Rollouts measures rollbackWindow by creation time, so ReplicaSets left by earlier drills count too.
 func newerReplicaSets(w rollouts.World) (n int) {
 	i := slices.IndexFunc(w.ReplicaSets, func(rs rollouts.ReplicaSet) bool { return rs.Version == w.Status.CurrentVersion })
 	for _, rs := range w.ReplicaSets {
@@ -146,6 +148,6 @@ func newerReplicaSets(w rollouts.World) (n int) {
 	return n
 }
 
-// maxScaleDownWait is how many seconds a drill waits for an old version to scale down; see the
-// scenario's README.
+// maxScaleDownWait is the longest time, in seconds, that a drill waits for the old ReplicaSet to scale
+// down. The README of the rollout scenario has the details.
 const maxScaleDownWait = 60

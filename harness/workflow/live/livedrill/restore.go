@@ -20,14 +20,16 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// restoreTimeout limits a restore. After that, the user must run `reckon clean`.
+// restoreTimeout limits how long Reckon tries to undo a drill's changes. After that, the user must run
+// `reckon clean`.
 const restoreTimeout = 15 * time.Minute
 
 // restoreProgress is the interval of progress lines while a restore waits for the controller.
 const restoreProgress = 10 * time.Second
 
-// restore undoes the drill's changes, waits for steady state, and describes the Rollout as it then
-// reads it from the server. It keeps later changes by other clients. The error is a CleanupError.
+// restore undoes the drill's changes and waits until the Rollout is idle. It keeps changes that other
+// clients made later. It returns a description of the final state for the user, or a
+// *cluster.CleanupError.
 func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, restoreTimeout, fmt.Errorf("it did not come to rest within %s", restoreTimeout))
 	defer cancel()
@@ -135,10 +137,12 @@ func specDifferences(a, b *unstructured.Unstructured) []string {
 	return out
 }
 
-// maxRestoreSteps exceeds what any restore needs: three fields, each followed by a promotion.
+// maxRestoreSteps limits the steps for undoing a drill. At most six are needed: three fields, each
+// followed by a promotion.
 const maxRestoreSteps = 10
 
-// restoreStep restores one field or sends one command.
+// restoreStep is one action in undoing a drill: it resets one spec field or, if field is nil, promotes
+// the Rollout. If hurried is set, the next step follows without waiting for the controller.
 type restoreStep struct {
 	move    rollout.ScriptMove
 	field   *JournalField
@@ -155,8 +159,8 @@ func (s restoreStep) make(ctx context.Context, t *target) error {
 	})
 }
 
-// nextRestoreStep returns the first step of the restore order that the model finds safest, or nil
-// if nothing remains.
+// nextRestoreStep returns the next action for undoing a drill, or nil if nothing remains. It simulates
+// every order of restoring the fields in todo, and returns the first step of the safest order.
 func nextRestoreStep(now *infer.RolloutState, d *Drill, j *Journal, todo []JournalField) *restoreStep {
 	var steps []restoreStep
 	restoresTemplate := false
@@ -183,7 +187,7 @@ func moveOf(p *rollout.Params, j *Journal, f JournalField) rollout.ScriptMove {
 	switch {
 	case slices.Equal(f.Path, stepsField):
 		steps := rolloutspec.Steps{}
-		_ = json.Unmarshal(f.OriginalValue, &steps) // parsed when the drill started
+		_ = json.Unmarshal(f.OriginalValue, &steps) // These steps were already parsed when the drill started.
 		return rollout.ScriptMove{Details: rollout.Details{Steps: &steps}}
 	case slices.Equal(f.Path, replicasField):
 		replicas := 1
@@ -195,7 +199,8 @@ func moveOf(p *rollout.Params, j *Journal, f JournalField) rollout.ScriptMove {
 			return rollout.ScriptMove{Keyword: rollout.MoveRollBack, RollbackRevision: rs.Revision}
 		}
 	}
-	return rollout.ScriptMove{Keyword: rollout.MoveUpdate} // its ReplicaSet is gone
+	// The original ReplicaSet was deleted, so restoring its template is a new update.
+	return rollout.ScriptMove{Keyword: rollout.MoveUpdate}
 }
 
 // restoreOrders returns every order of the steps. If promote is true, it adds variants with a full
@@ -224,8 +229,9 @@ func restoreOrders(steps []restoreStep, promote bool) [][]restoreStep {
 	return out
 }
 
-// cost ranks a restore order by the model's prediction: whether it needs manual promotion (waits),
-// by how much it exceeds guards (harm), and its number of steps.
+// cost is the predicted cost of one order of undoing a drill's changes. Orders are compared by waits
+// (above 0 if the Rollout would not end fully promoted), then by harm (the total amount by which
+// guards exceed their limits), then by the number of steps.
 type cost struct {
 	waits, steps int
 	harm         float64

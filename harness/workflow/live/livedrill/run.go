@@ -40,7 +40,8 @@ func IsDeliberateStop(err error) bool {
 	return ok && ended.Deliberate
 }
 
-// Result is the result of Execute.
+// Result holds the verdict of a drill on the user's cluster, and the state in which the Rollout was
+// left.
 type Result struct {
 	Dir engine.RunDir
 	// Run holds the judged run. It has no outcome if the drill ended before anything happened to
@@ -58,7 +59,7 @@ func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error
 		return out, err
 	}
 	defer func() {
-		if out.Run.Verdict.Outcome == "" { // nothing to judge
+		if out.Run.Verdict.Outcome == "" { // The drill produced no verdict, so its directory is not kept.
 			err = errors.Join(err, os.RemoveAll(string(out.Dir)))
 		}
 	}()
@@ -197,11 +198,12 @@ func (d *Drill) sleep(ctx context.Context, long time.Duration) error {
 	}
 }
 
-// supervisor watches for changes by other clients and for exceeded guards.
+// supervisor checks a running drill for reasons to stop it: another client changed the Rollout, or a
+// guard exceeded its limit.
 type supervisor struct {
 	drill  *Drill
 	target *target
-	// known is the number of actions already processed.
+	// known is the number of observed changes to the Rollout that have already been checked.
 	known int
 	// awaited is the move that the user must make, and arrived is true once it was observed.
 	awaited *rollout.ScriptMove
@@ -264,14 +266,14 @@ func (w *supervisor) matches(a infer.ObservedMove) bool {
 		return a.Move.Steps != nil
 	case want.ScaleTo != nil:
 		return a.Move.ScaleTo != nil && *a.Move.ScaleTo == *want.ScaleTo
-	case want.Keyword == rollout.MoveUpdate: // Git may apply an older template
+	case want.Keyword == rollout.MoveUpdate: // A Git sync may apply an older template, which is detected as a rollback.
 		return a.Move.Keyword == rollout.MoveUpdate || a.Move.Keyword == rollout.MoveRollBack
 	default:
 		return a.Move.Keyword == want.Keyword && (want.RollbackRevision == 0 || a.Move.RollbackRevision == want.RollbackRevision)
 	}
 }
 
-// watchStopAnnotation stops the drill as soon as the annotation is set.
+// watchStopAnnotation cancels the drill as soon as the Rollout gets the annotation reckon.dev/stop.
 func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCauseFunc, rec *livewatch.NamespaceRecorder) {
 	var why string
 	_, err := rec.WaitForObject(ctx, runner.ResourceRollouts, d.Namespace, func(s recorder.ObjectState) bool {
@@ -290,7 +292,8 @@ func (d *Drill) watchStopAnnotation(ctx context.Context, fail context.CancelCaus
 	}
 }
 
-// How often the API server is probed, and how long it may be unreachable.
+// During a drill, the API server is probed every heartbeatInterval. The drill ends if it is
+// unreachable for heartbeatTimeout.
 const (
 	heartbeatInterval = 5 * time.Second
 	heartbeatTimeout  = 30 * time.Second

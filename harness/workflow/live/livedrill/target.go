@@ -43,12 +43,14 @@ type target struct {
 	original *unstructured.Unstructured
 	// wrote holds the resourceVersions that the drill's writes produced.
 	wrote *writtenVersions
-	// id makes this drill's pod templates unique.
+	// id and the counter n form the annotation value that makes each pod template written by this
+	// drill unique.
 	id string
 	n  int
 }
 
-// writesTo returns one patch of the named object for each distinct, non-empty resource.
+// writesTo returns the list of allowed writes for patching the named object through each of the given
+// resources. It ignores duplicate and empty resource names.
 func writesTo(namespace, name string, resources ...string) []trust.AllowedWrite {
 	var out []trust.AllowedWrite
 	for _, r := range slices.Compact(slices.Sorted(slices.Values(resources))) {
@@ -228,7 +230,7 @@ func (t *target) patch(ctx context.Context, o *unstructured.Unstructured, field 
 		Path  string `json:"path"`
 		Value any    `json:"value,omitempty"`
 	}
-	// add replaces an existing value
+	// In JSON Patch, "add" also replaces an existing value.
 	ops := []op{{"test", "/metadata/generation", o.GetGeneration()}, {"add", pointer(field), value}}
 	if value == nil {
 		ops[1] = op{Op: "remove", Path: pointer(field)}
@@ -259,7 +261,8 @@ func (t *target) currentState() (*infer.RolloutState, *infer.MoveDetector, error
 	return s, r, err
 }
 
-// How often the Rollout is polled, and how long it must be unchanged to count as idle.
+// The Rollout's state is checked every pollInterval. It counts as idle once it has been unchanged for
+// settleTime.
 const (
 	pollInterval = 250 * time.Millisecond
 	settleTime   = 1500 * time.Millisecond
@@ -290,8 +293,9 @@ func (t *target) follow(ctx context.Context, each func(now *infer.RolloutState, 
 	}
 }
 
-// settled reports whether the drill's last write was observed and the Rollout is idle or, if until
-// is set, has reached that canary weight.
+// settled reports whether the drill can go on to its next step. The watch must have delivered the
+// drill's last write. The Rollout must also be idle or, if until is set, have reached that canary
+// weight.
 func (t *target) settled(now *infer.RolloutState, unchangedFor time.Duration, until *int) bool {
 	return now.ResourceVersion >= t.wrote.last() && (now.Idle && unchangedFor >= settleTime ||
 		until != nil && now.SpecObserved && now.CanaryWeight >= *until)

@@ -19,7 +19,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-// Controller identifies the Deployment of Argo Rollouts.
+// Controller holds the namespace, name and version of the Argo Rollouts controller's Deployment.
 type Controller struct{ Namespace, Name, Version string }
 
 // ErrNoVersion is returned if the version of Argo Rollouts cannot be determined.
@@ -80,8 +80,9 @@ func (s Site) ControllerPermissions(namespace string) []trust.Permission {
 
 const (
 	versionLabel = "app.kubernetes.io/version"
-	// redHatImage starts the image name in OpenShift GitOps, such as argo-rollouts-rhel9. Its tags
-	// are versions of that product, not of Argo Rollouts.
+	// redHatImage is the prefix of the controller's image name in OpenShift GitOps, as in
+	// argo-rollouts-rhel9. The tags of that image are versions of OpenShift GitOps, not of Argo
+	// Rollouts.
 	redHatImage = scenario.ArgoRollouts + "-rhel"
 )
 

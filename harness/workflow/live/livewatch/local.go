@@ -13,15 +13,16 @@ import (
 	"reckon.dev/reckon/harness/infra/cluster"
 )
 
-// Annotations that describe a cluster made by `reckon cluster up`. They are on the namespace
-// kube-system, which every trusted context can already read.
+// `reckon cluster up` stores the cluster's provider and Argo Rollouts version in these annotations.
+// They are on the kube-system namespace, because Reckon already needs permission to read it.
 const (
 	providerAnnotation = "reckon.dev/provider"
 	versionAnnotation  = "reckon.dev/argo-rollouts-version"
 )
 
-// AnnotateLocalCluster records c's provider and its version of Argo Rollouts, if any, in the
-// cluster. An embedded cluster runs the controller as a process, with no Deployment to inspect.
+// AnnotateLocalCluster stores the cluster's provider and its Argo Rollouts version, if any, as
+// annotations on the kube-system namespace. Later commands need them, because an embedded cluster runs
+// the controller as a local process and has no Deployment to inspect.
 func AnnotateLocalCluster(ctx context.Context, c cluster.Cluster, rolloutsVersion string) error {
 	kube, err := clientset.NewForConfig(c.RESTConfig())
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 )
 
-// Timeouts for starting and stopping the recorder. They allow for a remote cluster.
+// startLimit and stopLimit are the timeouts for starting and stopping the recorder. They are long
+// enough for a remote cluster.
 const (
 	startLimit = time.Minute
 	stopLimit  = 15 * time.Second
@@ -94,11 +95,12 @@ func (t *NamespaceRecorder) TrackRollout(namespace, name string) *infer.LiveTrac
 // StartTime returns the server's wall time at the start of the recording.
 func (t *NamespaceRecorder) StartTime() time.Time { return t.base }
 
-// Close catches up with the server, if it is reachable, and finishes the recording.
+// Close waits until the watches have delivered all changes so far, if the API server is reachable. It
+// then stops recording and closes the file.
 func (t *NamespaceRecorder) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopLimit)
 	defer cancel()
-	_ = t.Sync(ctx) // a failure is recorded as a gap
+	_ = t.Sync(ctx) // If this fails, the recording marks the missing time span.
 	return errors.Join(t.Stop(ctx), t.writer.Close(int64(t.Elapsed())), t.file.Close())
 }
 

@@ -20,7 +20,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/trust"
 )
 
-// Site is a namespace on a trusted cluster.
+// Site is one namespace of the user's own cluster, together with verified access to that cluster.
 type Site struct {
 	Access    *trust.Access
 	Namespace string
@@ -82,16 +82,17 @@ func permissionsFor(resources []watchedResource) []trust.Permission {
 	return out
 }
 
-// optional returns resources that make results more exact, but that no command requires.
+// optional returns the resources that are recorded only if RBAC allows it. They make results more
+// exact, but no command requires them.
 func (s Site) optional() []watchedResource {
-	if s.Controller != nil { // pods are required then
+	if s.Controller != nil { // When the controller is watched, pods are a required resource.
 		return nil
 	}
 	return []watchedResource{{pods, s.Namespace, false}}
 }
 
-// OptionalPermissions returns permissions that belong in a new Role, but may be missing from an old
-// one.
+// OptionalPermissions returns RBAC permissions that make results more exact but are not required.
+// Generated Roles include them, but a Role from an earlier release may not.
 func (s Site) OptionalPermissions() []trust.Permission { return permissionsFor(s.optional()) }
 
 // recordableResources returns the resources that can be recorded, and the reason for skipping each

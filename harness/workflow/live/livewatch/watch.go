@@ -23,7 +23,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Run holds the settings of one recording on a live cluster.
+// Run holds the settings for recording and judging a Rollout on the user's own cluster.
 type Run struct {
 	Site
 	// Drill and Cell name the run in its recording.
@@ -85,7 +85,9 @@ func (r Run) recordAndJudge(dir engine.RunDir, t *NamespaceRecorder, scenarioNam
 	return run, errors.Join(engine.WriteReports(dir, run), dir.LinkLatest(), os.Remove(t.path))
 }
 
-// record writes the run's recording as if the named scenario had been run.
+// record writes the run's final recording in the same format as a scripted run of the named scenario,
+// so that the same judge can evaluate it. of holds the scenario's parameters, and facts writes the
+// records.
 func (r Run) record(dir engine.RunDir, t *NamespaceRecorder, scenarioName string, of any, facts func(*recording.Writer) error) error {
 	params, err := json.Marshal(of)
 	if err != nil {

@@ -28,8 +28,9 @@ type AccessRequest struct {
 
 // Access is verified access to a trusted cluster. Obtain one from Config.Open.
 type Access struct {
-	// Cluster is the entry that grants the access. Its Namespaces also include those of the
-	// cluster's other entries for the same kind of use, since every tier may read.
+	// Cluster is the trust file entry that grants the access. Its Namespaces also include those of the
+	// cluster's other entries, because every tier allows reading. Entries for Jobs and entries for
+	// Rollouts are not mixed.
 	Cluster
 	// KubeSystemAnnotations are the annotations of the namespace kube-system.
 	KubeSystemAnnotations map[string]string
@@ -77,7 +78,8 @@ func (p Config) Open(ctx context.Context, now time.Time, w AccessRequest) (*Acce
 	return &Access{Cluster: c, KubeSystemAnnotations: system.Annotations, config: config}, nil
 }
 
-// selectEntry returns the entry, among those of one cluster, that grants w.
+// selectEntry returns the trust file entry that grants the requested namespace and tier, or a
+// *RefusalError. All entries must belong to the same cluster.
 func selectEntry(entries []Cluster, w AccessRequest) (Cluster, error) {
 	remedy := TrustCommand(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
 	refuseTier := func(c Cluster) error {
@@ -187,7 +189,8 @@ func (w AllowedWrite) String() string { return w.Verb + " " + w.Resource + " " +
 // ErrWriteNotPlanned is returned for a write that the plan does not list. The request is never sent.
 var ErrWriteNotPlanned = errors.New("this write is not part of the plan")
 
-// accessReviews may always be created, because the API server does not store them.
+// accessReviews is the resource name of SelfSubjectAccessReviews. Creating one is always allowed,
+// because the API server does not store it.
 const accessReviews = "selfsubjectaccessreviews.authorization.k8s.io"
 
 // RESTConfig returns a client configuration that allows all reads and only the given writes.

@@ -97,8 +97,8 @@ func (p Config) find(context string) (*kubeContext, error) {
 	if out.plugins, err = p.pluginPolicy(); err != nil {
 		return nil, err
 	}
-	// With the rules, client-go saves refreshed OIDC tokens to the kubeconfig, as kubectl does. An
-	// issuer that rotates refresh tokens would otherwise invalidate the user's login.
+	// Passing the loading rules makes client-go save refreshed OIDC tokens to the kubeconfig, as
+	// kubectl does. Otherwise an issuer that rotates refresh tokens would invalidate the user's login.
 	out.config = clientcmd.NewNonInteractiveClientConfig(*loaded, context, &clientcmd.ConfigOverrides{}, rules)
 	return out, nil
 }
@@ -123,7 +123,8 @@ const FieldManager = "reckon"
 // firstNames joins up to ten names for an error message.
 func firstNames(names []string) string { return cmp.Or(suggest.List(names, 10), "none") }
 
-// systemRoots is the fingerprint of a cluster that uses the system's root certificates.
+// systemRoots is stored in place of a CA fingerprint if the kubeconfig has no certificate authority,
+// so that the system's root certificates apply.
 const systemRoots = "system-roots"
 
 func fingerprintOf(cluster *api.Cluster) (string, error) {
@@ -184,7 +185,7 @@ func (p Config) pluginPolicy() (api.PluginPolicy, error) {
 		}
 		if err := d.Decode(&preference); errors.Is(err, io.EOF) {
 			return api.PluginPolicy{}, nil
-		} else if err != nil { // fail closed
+		} else if err != nil { // Refuse access, because the unreadable file might forbid the plugin.
 			return api.PluginPolicy{}, Refuse("%s says which programs may give credentials, and cannot be read: %v", path, err)
 		}
 		if preference.Policy == "" {
@@ -192,7 +193,8 @@ func (p Config) pluginPolicy() (api.PluginPolicy, error) {
 		}
 		out := api.PluginPolicy{PolicyType: preference.Policy}
 		for _, entry := range preference.Allowlist {
-			out.Allowlist = append(out.Allowlist, api.AllowlistEntry{Command: entry.Command + entry.Name}) // one of them is set
+			// An entry sets either command or name.
+			out.Allowlist = append(out.Allowlist, api.AllowlistEntry{Command: entry.Command + entry.Name})
 		}
 		return out, nil
 	}

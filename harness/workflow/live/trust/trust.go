@@ -19,7 +19,7 @@ import (
 // DefaultFile is the default path of the trust file.
 const DefaultFile = "reckon-trust.yaml"
 
-// APIVersion and Kind of the file.
+// These are the apiVersion and kind that a trust file must declare.
 const (
 	apiVersion = "reckon/v1"
 	kind       = "Trust"
@@ -28,7 +28,7 @@ const (
 // Tier is a level of access to a cluster.
 type Tier string
 
-// Access tiers. Of TierWatch, TierStatus and TierTemplate, each includes the previous one.
+// These are the access tiers. TierStatus includes TierWatch, and TierTemplate includes both.
 const (
 	// TierWatch allows only reads.
 	TierWatch Tier = "watch"
@@ -46,8 +46,8 @@ func Tiers() []string {
 	return []string{string(TierWatch), string(TierStatus), string(TierTemplate), string(TierJobs)}
 }
 
-// sameFamily reports whether both tiers apply to Rollouts or both to Jobs. A cluster has separate
-// entries for the two.
+// sameFamily reports whether both tiers grant access to Rollouts or both to Jobs. The trust file has
+// separate entries for these two uses of a cluster.
 func (t Tier) sameFamily(other Tier) bool { return (t == TierJobs) == (other == TierJobs) }
 
 // Allows reports whether t includes everything that the needed tier permits.
