@@ -241,7 +241,7 @@ var bases = sync.OnceValue(func() (out []map[Rule]Basis) {
 
 // Basis returns the source location of rule in the group's release. It is empty for an unknown
 // rule, and its Line is 0 if the group does not have the rule.
-func (g Group) Basis(rule Rule) Basis { return bases()[g.index()][rule] }
+func (g ReleaseGroup) Basis(rule Rule) Basis { return bases()[g.index()][rule] }
 
 // Basis returns the source location of rule in the release that r describes.
 func (r ReleaseRules) Basis(rule Rule) Basis { return r.Group.Basis(rule) }

@@ -14,7 +14,7 @@ import (
 // before it.
 type Case struct {
 	*corpustest.Block[*state]
-	VersionGroups   []rollouts.Group
+	VersionGroups   []rollouts.ReleaseGroup
 	Spec            rollouts.Spec
 	RollbackOptions rollouts.RollbackOptions
 	ReplicaSets     []rollouts.ReplicaSet
@@ -39,7 +39,7 @@ func Parse(file, text string) ([]Case, error) {
 }
 
 type parser struct {
-	groups  []rollouts.Group
+	groups  []rollouts.ReleaseGroup
 	spec    rollouts.Spec
 	hasSpec bool
 }

@@ -7,24 +7,24 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Group is a range of Argo Rollouts releases that behave the same, apart from the exceptions in
+// ReleaseGroup is a range of Argo Rollouts releases that behave the same, apart from the exceptions in
 // releaseLine.patches.
-type Group string
+type ReleaseGroup string
 
 // The groups of Argo Rollouts releases with the same behaviour, oldest first.
 const (
-	Group17  Group = "1.7"
-	Group180 Group = "1.8.0-1.8.2"
-	Group183 Group = "1.8.3-1.8.5"
-	Group19  Group = "1.9"
-	Group110 Group = "1.10"
+	Group17  ReleaseGroup = "1.7"
+	Group180 ReleaseGroup = "1.8.0-1.8.2"
+	Group183 ReleaseGroup = "1.8.3-1.8.5"
+	Group19  ReleaseGroup = "1.9"
+	Group110 ReleaseGroup = "1.10"
 )
 
 // releaseLine describes one group of Argo Rollouts releases and how it differs from the previous
 // group. After you append one to releaseLines, TestEveryRuleIsRead lists the rules that are missing
 // from places/TAG.txt.
 type releaseLine struct {
-	group Group
+	group ReleaseGroup
 	// first is the oldest release. tag is the release that the rules' line numbers refer to.
 	first, tag string
 	// read lists the releases whose source was reviewed, directly or by comparison.
@@ -74,7 +74,7 @@ var releaseLines = []releaseLine{{
 }}
 
 // Groups returns all groups of Argo Rollouts releases with the same behaviour, oldest first.
-func Groups() (out []Group) {
+func Groups() (out []ReleaseGroup) {
 	for _, l := range releaseLines {
 		out = append(out, l.group)
 	}
@@ -82,7 +82,7 @@ func Groups() (out []Group) {
 }
 
 // index returns the group's position in releaseLines. An unknown group maps to the newest.
-func (g Group) index() (i int) {
+func (g ReleaseGroup) index() (i int) {
 	for i < len(releaseLines)-1 && releaseLines[i].group != g {
 		i++
 	}
@@ -91,7 +91,7 @@ func (g Group) index() (i int) {
 
 // RulesForGroup returns the controller rules of a release group, or the newest rules if the group
 // is unknown.
-func RulesForGroup(group Group) (rules ReleaseRules) {
+func RulesForGroup(group ReleaseGroup) (rules ReleaseRules) {
 	for _, l := range releaseLines[:group.index()+1] {
 		l.change(&rules)
 		rules.Group = l.group

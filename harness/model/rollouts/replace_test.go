@@ -8,7 +8,7 @@ import (
 )
 
 // pausedCanary returns a canary of ten pods at its first pause.
-func pausedCanary(group Group, steps ...CanaryStep) (*Simulator, *Machine) {
+func pausedCanary(group ReleaseGroup, steps ...CanaryStep) (*Simulator, *Machine) {
 	p := NewDeployedSimulator(RulesForGroup(group), Spec{Replicas: 10, Steps: steps, ScaleDownDelaySeconds: 1})
 	p.Apply(Deploy(V2))
 	p.ReadyOneByOne(V2, 0)

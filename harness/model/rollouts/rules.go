@@ -26,7 +26,7 @@ const (
 // simulate a variant.
 type ReleaseRules struct {
 	// Group names the releases that these rules describe.
-	Group Group
+	Group ReleaseGroup
 
 	// WaitsForStablePods is true if the controller skips all routing changes while the stable ReplicaSet
 	// has too few available pods for its share of the traffic (shown as "G" in traces).

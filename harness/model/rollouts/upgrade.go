@@ -77,15 +77,15 @@ type serialization struct {
 	filled bool
 }
 
-func (g Group) serialization() serialization {
-	old := slices.Contains([]Group{Group17, Group180, Group183}, g)
+func (g ReleaseGroup) serialization() serialization {
+	old := slices.Contains([]ReleaseGroup{Group17, Group180, Group183}, g)
 	return serialization{nullTime: old, filled: old}
 }
 
 // UpgradeHistory tracks one Rollout across several controller version changes.
 type UpgradeHistory struct {
 	UpgradeTraits
-	at Group
+	at ReleaseGroup
 	// label is the serialization behind the current ReplicaSet's hash label, or nil if the hash
 	// belongs to another template.
 	label *serialization
@@ -103,7 +103,7 @@ type UpgradeHistory struct {
 // NewUpgradeHistory starts the history of a Rollout created under the given group. The controller
 // writes the whole spec with each new revision, including fields that the manifest omits
 // (rollout/sync.go:119, v1.8.3).
-func NewUpgradeHistory(m UpgradeTraits, at Group) UpgradeHistory {
+func NewUpgradeHistory(m UpgradeTraits, at ReleaseGroup) UpgradeHistory {
 	written := at.serialization()
 	return UpgradeHistory{UpgradeTraits: m, at: at, label: &written,
 		bare:     m.AnalysisStepOmitsDefaults && (m.ManifestReapplied || !written.filled),
@@ -111,7 +111,7 @@ func NewUpgradeHistory(m UpgradeTraits, at Group) UpgradeHistory {
 }
 
 // ChangeVersion switches the controller to another release and returns the effect on the Rollout.
-func (l UpgradeHistory) ChangeVersion(to Group) (UpgradeHistory, UpgradeOutcome) {
+func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeOutcome) {
 	from, next := l.at.serialization(), to.serialization()
 	was, c := l.IsSpecRejected(), UpgradeOutcome{Effect: EffectUntouched}
 	switch l.at = to; {
@@ -191,7 +191,7 @@ func (l UpgradeHistory) ReapplyManifest() (UpgradeHistory, UpgradeOutcome) {
 	return l, UpgradeOutcome{Effect: EffectUntouched}
 }
 
-func (g Group) basisOf(rules ...Rule) []Basis {
+func (g ReleaseGroup) basisOf(rules ...Rule) []Basis {
 	out := make([]Basis, len(rules))
 	for i, rule := range rules {
 		out[i] = g.Basis(rule)
@@ -201,6 +201,6 @@ func (g Group) basisOf(rules ...Rule) []Basis {
 
 // NoEffectSourceRefs returns the source locations that explain why an upgrade leaves a Rollout
 // untouched. The controller finds the ReplicaSet by hash or, if the hash changed, by template.
-func (g Group) NoEffectSourceRefs() []Basis {
+func (g ReleaseGroup) NoEffectSourceRefs() []Basis {
 	return g.basisOf(RuleFindByHash, RuleFindByEqualTemplate, RuleStepHash)
 }

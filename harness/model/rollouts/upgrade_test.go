@@ -8,7 +8,7 @@ import (
 )
 
 // applyUpgrades starts at the first release and switches to each following one.
-func applyUpgrades(m UpgradeTraits, groups ...Group) []UpgradeEffect {
+func applyUpgrades(m UpgradeTraits, groups ...ReleaseGroup) []UpgradeEffect {
 	life := NewUpgradeHistory(m, groups[0])
 	var out []UpgradeEffect
 	for _, to := range groups[1:] {
@@ -21,10 +21,10 @@ func applyUpgrades(m UpgradeTraits, groups ...Group) []UpgradeEffect {
 
 func TestUpgradeEffects(t *testing.T) {
 	t.Parallel()
-	there, newer, back := []Group{Group183, Group19}, []Group{Group19, Group110}, []Group{Group183, Group19, Group183}
+	there, newer, back := []ReleaseGroup{Group183, Group19}, []ReleaseGroup{Group19, Group110}, []ReleaseGroup{Group183, Group19, Group183}
 	for name, c := range map[string]struct {
 		member UpgradeTraits
-		groups []Group
+		groups []ReleaseGroup
 		want   []UpgradeEffect
 	}{
 		"no ordinary Rollout": {UpgradeTraits{CreatedByUpdate: true}, back, []UpgradeEffect{EffectUntouched, EffectUntouched}},
@@ -33,7 +33,7 @@ func TestUpgradeEffects(t *testing.T) {
 		"preferred anti-affinity, there and back": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityPreferred},
 			back, []UpgradeEffect{EffectRedeployed, EffectOldReplicaSetReused}},
 		"preferred anti-affinity, of a downgrade": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityPreferred},
-			[]Group{Group110, Group183}, []UpgradeEffect{EffectRedeployed}},
+			[]ReleaseGroup{Group110, Group183}, []UpgradeEffect{EffectRedeployed}},
 		"no preferred anti-affinity without a change of the hash": {UpgradeTraits{CreatedByUpdate: true,
 			AntiAffinity: AntiAffinityPreferred},
 			newer, []UpgradeEffect{EffectUntouched}},
@@ -42,7 +42,7 @@ func TestUpgradeEffects(t *testing.T) {
 		"preferred anti-affinity beside one of the template": {UpgradeTraits{CreatedByUpdate: true,
 			AntiAffinity: AntiAffinityPreferred, TemplateHasPodAntiAffinity: true}, there, []UpgradeEffect{EffectTemplateRewritten}},
 		"required anti-affinity once": {UpgradeTraits{CreatedByUpdate: true, AntiAffinity: AntiAffinityRequired},
-			[]Group{Group183, Group19, Group183, Group19}, []UpgradeEffect{EffectTemplateRewritten, EffectUntouched, EffectUntouched}},
+			[]ReleaseGroup{Group183, Group19, Group183, Group19}, []UpgradeEffect{EffectTemplateRewritten, EffectUntouched, EffectUntouched}},
 		"no required anti-affinity in the middle of an update": {UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
 			PausedMidUpdate: true, AntiAffinity: AntiAffinityRequired}, there, []UpgradeEffect{EffectUntouched}},
 		"an edited template": {UpgradeTraits{CreatedByUpdate: true, ReplicaSetTemplateEdited: true},
@@ -59,12 +59,12 @@ func TestUpgradeEffects(t *testing.T) {
 			back, []UpgradeEffect{EffectStepsRestarted, EffectStepsRestarted}},
 		"inline analysis of a downgrade": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true},
-			[]Group{Group19, Group183}, []UpgradeEffect{EffectStepsRestarted}},
+			[]ReleaseGroup{Group19, Group183}, []UpgradeEffect{EffectStepsRestarted}},
 		"no inline analysis outside of an update": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true}, there, []UpgradeEffect{EffectUntouched}},
 		"no inline analysis within versions that write it alike": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true, PausedMidUpdate: true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true},
-			[]Group{Group17, Group183}, []UpgradeEffect{EffectUntouched}},
+			[]ReleaseGroup{Group17, Group183}, []UpgradeEffect{EffectUntouched}},
 		"anti-affinity first, of one that is paused in front of analysis": {UpgradeTraits{CreatedByUpdate: true,
 			WaitsForManualPromotion: true,
 			PausedMidUpdate:         true, AnalysisStepOmitsDefaults: true, ManifestReapplied: true, AntiAffinity: AntiAffinityPreferred},

@@ -29,10 +29,10 @@ type Fault struct {
 	Script     rollout.Script
 	Violations []Violation
 	// AffectedReleases lists the release groups that have the fault.
-	AffectedReleases []rollouts.Group
+	AffectedReleases []rollouts.ReleaseGroup
 	// NearestUnaffectedRelease is the nearest group of releases without the fault. CauseSourceRefs cites the
 	// controller code that differs between the releases.
-	NearestUnaffectedRelease rollouts.Group
+	NearestUnaffectedRelease rollouts.ReleaseGroup
 	CauseSourceRefs          []rollouts.Basis
 
 	steps []timedMove

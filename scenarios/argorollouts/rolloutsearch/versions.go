@@ -30,7 +30,7 @@ func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.Rel
 		}
 		return Violation{ID: f.id, Description: description, Basis: other.basis(f.rules)}
 	}, func(f *Fault) {
-		f.AffectedReleases, f.NearestUnaffectedRelease = []rollouts.Group{with.Group}, r.Rules.Group
+		f.AffectedReleases, f.NearestUnaffectedRelease = []rollouts.ReleaseGroup{with.Group}, r.Rules.Group
 		f.CauseSourceRefs = minimalCauses(with, r.Rules, func(rules rollouts.ReleaseRules) bool {
 			as := other
 			as.Rules = rules

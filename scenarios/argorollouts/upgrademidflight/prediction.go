@@ -45,7 +45,7 @@ type upgradePredictor struct {
 	// cause is the upgrade's effect on the update in progress. from is the old controller's release
 	// group.
 	cause rollouts.UpgradeOutcome
-	from  rollouts.Group
+	from  rollouts.ReleaseGroup
 }
 
 func (k upgradePredictor) addTo(out *judge.Prediction) {
@@ -143,7 +143,7 @@ func (k upgradePredictor) sourceRefs() []string {
 	for _, b := range k.cause.Basis {
 		out = append(out, b.String())
 	}
-	for _, g := range []rollouts.Group{k.from, k.Rules.Group} {
+	for _, g := range []rollouts.ReleaseGroup{k.from, k.Rules.Group} {
 		for _, b := range g.NoEffectSourceRefs() {
 			if !slices.Contains(out, b.String()) {
 				out = append(out, b.String())

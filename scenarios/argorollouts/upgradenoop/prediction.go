@@ -63,7 +63,7 @@ func noDirectory(string) string { return "" }
 // predictor builds the prediction for a set of Rollouts.
 type predictor struct {
 	*Params
-	from, to    rollouts.Group
+	from, to    rollouts.ReleaseGroup
 	upgrades    []upgrade
 	predictions []rolloutPrediction
 }
@@ -93,7 +93,7 @@ func newPredictor(p *Params) *predictor {
 	return k
 }
 
-func groupOf(version string) rollouts.Group {
+func groupOf(version string) rollouts.ReleaseGroup {
 	rules, _ := rollouts.RulesFor(scenario.ModelVersion(version))
 	return rules.Group
 }
