@@ -41,7 +41,7 @@ func unheld(v judge.Verdict) (out []string) {
 
 func wantNoDifference(t *testing.T, run report.RunData) {
 	t.Helper()
-	same, err := engine.ToComparable(run)
+	same, err := engine.ToComparableRun(run)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -132,7 +132,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 	for _, req := range requests {
 		artifact, err := build(ctx, req)
 		if err != nil {
-			return exit.BuildError(ctx, err)
+			return exit.WrapBuildError(ctx, err)
 		}
 		if slices.ContainsFunc(built, func(other toolchain.Artifact) bool { return other.Dir == artifact.Dir }) {
 			continue
@@ -217,7 +217,7 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 	}
 	got, err := b.Import(ctx, f)
 	if err != nil {
-		return exit.BuildError(ctx, fmt.Errorf("%s: %w", file, err))
+		return exit.WrapBuildError(ctx, fmt.Errorf("%s: %w", file, err))
 	}
 	for _, c := range got {
 		fmt.Fprintf(a.Out, "%s %s  from %s\n", c.Component, c.Version, report.Sanitize(c.Origin.Kind))

@@ -159,7 +159,7 @@ func (f *checkFlags) validatePaths(paths []string) error {
 
 // report loads the manifests, checks them, and separates the accepted findings.
 func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Report, error) {
-	known, err := exit.Interruptible(ctx, func() ([]findings.Finding, error) { return readBaseline(f.baseline) })
+	known, err := exit.CallInterruptibly(ctx, func() ([]findings.Finding, error) { return readBaseline(f.baseline) })
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
@@ -172,7 +172,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 		defer state.Remove()
 		dir = state.Dir
 	}
-	return exit.Interruptible(ctx, func() (*findings.Report, error) {
+	return exit.CallInterruptibly(ctx, func() (*findings.Report, error) {
 		source, err := render.Read(ctx, paths, f.Options)
 		if err != nil {
 			return nil, exit.UsageError(err)

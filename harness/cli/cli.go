@@ -131,7 +131,7 @@ controller version predicts.
 func interruptible(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		_, err := exit.Interruptible(cmd.Context(), func() (struct{}, error) { return struct{}{}, run(cmd, args) })
+		_, err := exit.CallInterruptibly(cmd.Context(), func() (struct{}, error) { return struct{}{}, run(cmd, args) })
 		return err
 	}
 	return cmd

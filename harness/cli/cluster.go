@@ -185,16 +185,16 @@ func (a *app) clusterUp(ctx context.Context, f upFlags) error {
 		return exit.UsageError(err)
 	}
 	if err != nil {
-		return &exit.Error{Code: exit.MostSevereCode(exit.CodesForFailure(ctx, err)), Err: err}
+		return &exit.Error{Code: exit.MostSevereCode(exit.CodesForEnvironmentFailure(ctx, err)), Err: err}
 	}
-	err = livewatch.AnnotateLocalCluster(ctx, c, scenario.ModelVersion(f.rollouts))
+	err = livewatch.StoreProviderAndRolloutsVersion(ctx, c, scenario.ModelVersion(f.rollouts))
 	if err == nil && rollouts != nil {
 		st.Printf("starting Argo Rollouts %s", f.rollouts)
 		err = rollouts.Install(ctx, c)
 	}
 	if err != nil {
 		err = errors.Join(err, cluster.WrapCleanupError("cluster "+c.Name(), provider.Down(context.WithoutCancel(ctx), c.Name())))
-		return &exit.Error{Code: exit.MostSevereCode(exit.CodesForFailure(ctx, err)), Err: err}
+		return &exit.Error{Code: exit.MostSevereCode(exit.CodesForEnvironmentFailure(ctx, err)), Err: err}
 	}
 	st.Printf("cluster %s is up: %s", c.Name(), c.Fidelity())
 	if f.output == "json" {
@@ -214,7 +214,7 @@ func (f *upFlags) buildRollouts(ctx context.Context, e *engine.Engine, root stri
 	artifact, err := e.Builder.Build(ctx, toolchain.Request{Component: scenario.ArgoRollouts, Version: version, SourceDir: dir,
 		SkipEdits: cluster.CapabilitiesOf(f.provider).Has(cluster.CapabilityKubelet)})
 	if err != nil {
-		return nil, exit.BuildError(ctx, err)
+		return nil, exit.WrapBuildError(ctx, err)
 	}
 	return &engine.RolloutsAddon{Builder: e.Builder, Clock: e.Clock, ClustersDir: root,
 		Artifacts: engine.Artifacts{scenario.ArgoRollouts: artifact}}, nil
@@ -227,9 +227,9 @@ func (f *upFlags) newProvider(ctx context.Context, e *engine.Engine, root string
 		OnProgress: func(step string) { st.Printf("%s", step) }}
 	if !cluster.CapabilitiesOf(f.provider).Has(cluster.CapabilityKubelet) { // a real node's image already contains the binaries
 		var err error
-		if m.Artifacts, err = e.Build(ctx,
+		if m.Artifacts, err = e.BuildComponents(ctx,
 			plan.Cell{Provider: f.provider, Versions: map[string]string{scenario.Kubernetes: f.version}}); err != nil {
-			return nil, exit.BuildError(ctx, err)
+			return nil, exit.WrapBuildError(ctx, err)
 		}
 	}
 	provider, err := providers.New(f.provider, m)

@@ -50,7 +50,7 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 			return err
 		}
 	}
-	c, err := lookup.Compare(names[0], sides[0], names[1], sides[1])
+	c, err := lookup.CompareRunSets(names[0], sides[0], names[1], sides[1])
 	if err != nil {
 		return err
 	}

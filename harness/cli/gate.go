@@ -160,7 +160,7 @@ func (a *app) decider(output string) upgrade.GateDecisionFunc {
 
 // decide compares the gate's runs, prints the decision, and returns an error with its exit code.
 func (a *app) decide(f *upgrade.Gate, sides upgrade.GateRuns, codes []int, output string) error {
-	c, err := lookup.Compare(f.Component+" "+f.OldVersion, sides[0], f.Component+" "+f.NewVersion, sides[1])
+	c, err := lookup.CompareRunSets(f.Component+" "+f.OldVersion, sides[0], f.Component+" "+f.NewVersion, sides[1])
 	if err != nil {
 		return err
 	}

@@ -68,7 +68,7 @@ func kubectl(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	c, err := engine.NewClient(restConfig)
+	c, err := engine.NewScriptClient(restConfig)
 	if err != nil {
 		return err
 	}

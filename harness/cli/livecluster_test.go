@@ -73,7 +73,7 @@ func (th *liveCluster) clientAs(name string) client.Client {
 	th.t.Helper()
 	config := rest.CopyConfig(th.admin)
 	config.UserAgent = name
-	c, err := engine.NewClient(config)
+	c, err := engine.NewScriptClient(config)
 	if err != nil {
 		th.t.Fatal(err)
 	}

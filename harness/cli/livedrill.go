@@ -109,11 +109,11 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 	}
 	p, err := d.Plan(ctx)
 	if err != nil {
-		return exit.AccessError(err)
+		return exit.WrapClusterAccessError(err)
 	}
 	missing, err := d.Access.MissingPermissions(ctx, livedrill.RequiredPermissions(d.Namespace, d.Name, d.Script))
 	if err != nil {
-		return exit.AccessError(err)
+		return exit.WrapClusterAccessError(err)
 	}
 	if output == "json" {
 		return report.EncodeJSON(a.Out, struct {
@@ -123,7 +123,7 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 	}
 	var prerequisites []string
 	if !d.Access.Tier.Allows(tier) {
-		prerequisites = append(prerequisites, "raise the tier: "+trust.TrustCommand(f.context, d.Namespace, tier))
+		prerequisites = append(prerequisites, "raise the tier: "+trust.FormatTrustCommand(f.context, d.Namespace, tier))
 	}
 	for _, r := range missing {
 		prerequisites = append(prerequisites, "grant "+r.String()+" (-o role prints the RBAC objects)")
@@ -137,21 +137,21 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 		p.Rollout, p.Context, p.Server, p.Replicas, p.ArgoRolloutsVersion, p.PodTemplateHash))
 	page.PrintParagraph("", "")
 	var rows [][]string
-	for i, s := range p.Moves {
-		takes := s.Duration().String()
+	for i, s := range p.Steps {
+		takes := s.PredictedDuration().String()
 		if s.Skipped {
 			takes = "skipped"
 		}
-		rows = append(rows, []string{s.Title(i), s.By, s.WrittenField, takes, describeStateAfterCrash(s.StateIfInterrupted)})
+		rows = append(rows, []string{s.Title(i), s.PerformedBy, s.WrittenField, takes, describeStateAfterCrash(s.StateIfInterrupted)})
 	}
 	page.PrintTable([]string{"MOVE", "MADE BY", "WRITES", "TAKES", "LEFT IF RECKON DIES THEN"}, rows...)
 	page.PrintParagraph("", "")
 	page.PrintParagraph("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
-		"Pod start-up, analyses, moves that you make and the restore add to that.", p.Duration()))
-	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.Skipped }) {
+		"Pod start-up, analyses, moves that you make and the restore add to that.", p.PredictedDuration()))
+	if slices.ContainsFunc(p.Steps, func(s livedrill.PlanStep) bool { return s.Skipped }) {
 		page.PrintParagraph("", "skipped: the update will have finished by then. The move is made only if it has not.")
 	}
-	if slices.ContainsFunc(p.Moves, func(s livedrill.PlanStep) bool { return s.UntilCanaryWeight != nil }) {
+	if slices.ContainsFunc(p.Steps, func(s livedrill.PlanStep) bool { return s.UntilCanaryWeight != nil }) {
 		page.PrintParagraph("", "until: the report shows the weight that was reached, which can be higher.")
 	}
 	page.PrintParagraph("", "")
@@ -226,15 +226,15 @@ func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f
 		return &exit.Error{Code: exit.CodeRefused, Err: playErr}
 	}
 	var codes []int
-	if result.Run.Verdict.Outcome != "" {
-		codes = append(codes, exit.CodeForOutcome(result.Run.Verdict.Outcome))
+	if result.JudgedRun.Verdict.Outcome != "" {
+		codes = append(codes, exit.CodeForOutcome(result.JudgedRun.Verdict.Outcome))
 	}
 	if playErr != nil {
 		codes = append(codes, liveDrillExitCode(ctx, playErr))
 	}
 	code := exit.MostSevereCode(codes)
-	if result.Run.Verdict.Outcome != "" {
-		err = a.printRuns([]report.RunData{result.Run}, []engine.RunDir{result.Dir}, "", 0, f.output, code)
+	if result.JudgedRun.Verdict.Outcome != "" {
+		err = a.printRuns([]report.RunData{result.JudgedRun}, []engine.RunDir{result.Dir}, "", 0, f.output, code)
 	}
 	if livedrill.IsDeliberateStop(playErr) {
 		progress.PrintError(a.Err, "stopped: "+playErr.Error())
@@ -283,7 +283,7 @@ func (a *app) cleanLiveCluster(ctx context.Context, f contextFlags) error {
 		return nil
 	}
 	err = livedrill.UndoUnfinishedDrills(ctx, left, func(j *livedrill.Journal) (*livedrill.Drill, error) {
-		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(),
+		access, err := a.trustConfig(f).OpenTrustedCluster(ctx, a.Clock.Now(),
 			trust.AccessRequest{Context: f.context, Namespace: j.Namespace, Tier: trust.TierTemplate})
 		return &livedrill.Drill{
 			Run: livewatch.Run{Site: livewatch.Site{Access: access, Namespace: j.Namespace, Clock: a.Clock},

@@ -202,8 +202,8 @@ func testKilled(t *testing.T, th *liveCluster, after int) {
 func (s *shop) awaitPlannedState(p livedrill.Plan, found string) (writes int) {
 	s.t.Helper()
 	s.until("it is left as announced", func(ro *v1alpha1.Rollout) bool {
-		writes = min(len(s.writes()), len(p.Moves))
-		return inPlannedState(ro, p.Moves[writes-1].StateIfInterrupted, found)
+		writes = min(len(s.writes()), len(p.Steps))
+		return inPlannedState(ro, p.Steps[writes-1].StateIfInterrupted, found)
 	})
 	s.t.Logf("left after write %d", writes)
 	return writes

@@ -194,7 +194,7 @@ func NewSuite(p *plan.Plan, results string, streams Environment) (*suite.Suite, 
 	if err != nil {
 		return nil, err
 	}
-	return &suite.Suite{Plan: p, RunCell: executor.BuildAndRun(e), RemoveSharedClusters: e.Close}, nil
+	return &suite.Suite{Plan: p, RunCell: executor.NewBuildAndRunFunc(e), RemoveSharedClusters: e.Close}, nil
 }
 
 // printResults prints the verdicts and returns an error with the worst exit code of the results and

@@ -135,7 +135,7 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 	} else if f.confirm && len(out.Faults) > 0 {
 		more, err := s.ConfirmFaults(ctx, a.planRunner(f.results), &out)
 		if err != nil {
-			return exit.BuildError(ctx, err)
+			return exit.WrapBuildError(ctx, err)
 		}
 		codes = append(codes, more...)
 	}

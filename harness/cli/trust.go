@@ -30,9 +30,9 @@ func (a *app) trustConfig(f contextFlags) trust.Config {
 
 // openTrusted opens a trusted cluster. A signal ends it at once, even during a login.
 func (a *app) openTrusted(ctx context.Context, f contextFlags, w trust.AccessRequest) (*trust.Access, error) {
-	return exit.Interruptible(ctx, func() (*trust.Access, error) {
-		access, err := a.trustConfig(f).Open(ctx, a.Clock.Now(), w)
-		return access, exit.AccessError(err)
+	return exit.CallInterruptibly(ctx, func() (*trust.Access, error) {
+		access, err := a.trustConfig(f).OpenTrustedCluster(ctx, a.Clock.Now(), w)
+		return access, exit.WrapClusterAccessError(err)
 	})
 }
 
@@ -69,7 +69,7 @@ change. This command reads the namespace kube-system and writes nothing to the c
 		"how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs; jobs makes those of run --on, and nothing else")
 	cmd.Flags().StringVar(&c.ExpiryDate, "expires", "",
 		fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", defaultTrustDays))
-	complete(cmd, "tier", trust.Tiers())
+	complete(cmd, "tier", trust.TierNames())
 	return cmd
 }
 
@@ -85,15 +85,15 @@ func (a *app) trust(ctx context.Context, f contextFlags, c trust.Cluster) error 
 		return exit.UsageError(fmt.Errorf("--expires: %q is no day, expected one such as 2027-01-31", c.ExpiryDate))
 	case end.AddDate(0, 0, 1).Before(now):
 		return exit.UsageError(fmt.Errorf("--expires: %s is over", c.ExpiryDate))
-	case !slices.Contains(trust.Tiers(), string(c.Tier)):
-		return exit.UsageError(checkOneOf("tier", string(c.Tier), trust.Tiers()))
+	case !slices.Contains(trust.TierNames(), string(c.Tier)):
+		return exit.UsageError(checkOneOf("tier", string(c.Tier), trust.TierNames()))
 	case len(c.Namespaces) == 0 || slices.Contains(c.Namespaces, ""):
 		return exit.UsageError(errors.New("--namespace is missing: name what may be touched, such as -n shop"))
 	}
 	config := a.trustConfig(f)
 	seen, err := config.IdentifyCluster(ctx, f.context)
 	if err != nil {
-		return exit.AccessError(err)
+		return exit.WrapClusterAccessError(err)
 	}
 	c.Context, c.Server, c.CAFingerprint, c.KubeSystemUID = seen.Context, seen.Server, seen.CAFingerprint, seen.KubeSystemUID
 	previous, err := trust.AddCluster(f.trust, c)

@@ -176,7 +176,7 @@ func (a *app) printWatchResult(out report.RunData, dir engine.RunDir, err error,
 		return &exit.Error{Code: exit.CodeInconclusive, Err: fmt.Errorf("%s: %w", f.namespace, err)}
 	}
 	if err != nil {
-		return exit.AccessError(err)
+		return exit.WrapClusterAccessError(err)
 	}
 	return a.printObservedRun(out, dir, f.output)
 }

@@ -98,7 +98,7 @@ func resultKey(run engine.RunDir) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	of, err := engine.ToComparable(report.RunData{Header: h}) // older recordings lack newer parameters
+	of, err := engine.ToComparableRun(report.RunData{Header: h}) // older recordings lack newer parameters
 	if err != nil {
 		return nil, err
 	}

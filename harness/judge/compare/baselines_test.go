@@ -31,7 +31,7 @@ func recorded(t testing.TB, pattern string) []compare.JudgedRun {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ready, err := engine.ToComparable(run)
+		ready, err := engine.ToComparableRun(run)
 		if err != nil {
 			t.Fatal(err)
 		}

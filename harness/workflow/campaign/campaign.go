@@ -197,9 +197,9 @@ func resume(results, name string, kind func(*Manifest) bool) (*Campaign, error) 
 	return m.lockDir(m.Dir(results))
 }
 
-// ReadDir reads the manifest in the campaign directory path and returns the enclosing results
+// ReadManifestInDir reads the manifest in the campaign directory path and returns the enclosing results
 // directory. ok is false if there is no valid manifest.
-func ReadDir(path string) (m *Manifest, results string, ok bool) {
+func ReadManifestInDir(path string) (m *Manifest, results string, ok bool) {
 	m, err := read(filepath.Join(path, manifestFile))
 	if err != nil {
 		return nil, "", false

@@ -175,8 +175,8 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 				}
 				return
 			}
-			if len(done) != 0 || len(left) != 1 || left[0].Repetition != 1 || !strings.HasPrefix(left[0].Again, c.again) ||
-				(c.again == "") != (left[0].Again == "") {
+			if len(done) != 0 || len(left) != 1 || left[0].Repetition != 1 || !strings.HasPrefix(left[0].RetryReason, c.again) ||
+				(c.again == "") != (left[0].RetryReason == "") {
 				t.Errorf("done %v, left %v", done, left)
 			}
 		})

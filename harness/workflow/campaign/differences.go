@@ -31,12 +31,12 @@ func (e *MismatchError) Error() string {
 	return fmt.Sprintf("the campaign %s cannot go on, begin another: %s%s", e.ID, e.Differences[0], more)
 }
 
-// ResumeOverrides returns the overrides that reproduce the campaign's plan. The campaign keeps
+// OverridesForResume returns the overrides that reproduce the campaign's plan. The campaign keeps
 // the default Kubernetes version that it began with, even if the default has changed since.
-func (m *Manifest) ResumeOverrides() plan.Overrides {
+func (m *Manifest) OverridesForResume() plan.Overrides {
 	o := m.Overrides
 	for _, c := range m.Plan.Cells {
-		if !c.TestsKubernetesVersion() {
+		if !c.PinsKubernetesVersion() {
 			o.DefaultKubernetes = c.Versions[scenario.Kubernetes]
 			break
 		}
@@ -186,9 +186,9 @@ type CellComponents struct {
 	Components []recording.Component
 }
 
-// CheckBinaries returns a *MismatchError if the next runs would use different binaries than the
+// CheckBinariesUnchanged returns a *MismatchError if the next runs would use different binaries than the
 // finished ones. That happens if a version was rebuilt or its source directory was edited.
-func (m *Manifest) CheckBinaries(done []CompletedRun, next []CellComponents) error {
+func (m *Manifest) CheckBinariesUnchanged(done []CompletedRun, next []CellComponents) error {
 	var out []string
 	for _, r := range done {
 		for _, then := range r.Report.Header.Components {

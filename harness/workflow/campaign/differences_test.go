@@ -137,7 +137,7 @@ func TestOtherBinariesAreNotMixed(t *testing.T) {
 			done := campaign.CompletedRun{Cell: plan.Cell{Versions: c.thenCell},
 				Report: report.RunData{Header: recording.Header{Components: c.then}}}
 			next := campaign.CellComponents{Cell: plan.Cell{Versions: c.nowCell}, Components: c.now}
-			err := (&campaign.Manifest{ID: "x"}).CheckBinaries([]campaign.CompletedRun{done, done}, []campaign.CellComponents{next, next})
+			err := (&campaign.Manifest{ID: "x"}).CheckBinariesUnchanged([]campaign.CompletedRun{done, done}, []campaign.CellComponents{next, next})
 			if c.want == "" && err != nil ||
 				c.want != "" && (err == nil || err.Error() != "the campaign x cannot go on, begin another: "+c.want) {
 				t.Errorf("%v, want %s", err, c.want)

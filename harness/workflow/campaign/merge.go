@@ -59,7 +59,7 @@ func FindMergeInputs(paths []string) ([]MergeInput, error) {
 }
 
 func campaignsBelow(path string) ([]MergeInput, error) {
-	if m, results, ok := ReadDir(path); ok {
+	if m, results, ok := ReadManifestInDir(path); ok {
 		return []MergeInput{{m, results}}, nil
 	}
 	file := filepath.Join(path, manifestFile)

@@ -32,9 +32,9 @@ type CompletedRun struct {
 type PendingRun struct {
 	Cell       plan.Cell
 	Repetition int
-	// Again explains why an earlier attempt at this run does not count. It is empty if there was no
+	// RetryReason explains why an earlier attempt at this run does not count. It is empty if there was no
 	// earlier attempt.
-	Again string
+	RetryReason string `json:"Again"`
 }
 
 // GroupRunsByCell returns the cells that have pending runs, in order of appearance, and the runs by
@@ -78,7 +78,7 @@ func (m *Manifest) PartitionRuns(results string) (done []CompletedRun, left []Pe
 			return nil, nil, err
 		}
 		if run == nil {
-			l.Again = again
+			l.RetryReason = again
 			left = append(left, l)
 			continue
 		}
@@ -106,9 +106,9 @@ func runDirs(results, id string) (map[slot][]engine.RunDir, error) {
 	return out, nil
 }
 
-// Recordings returns one run directory per repetition: the one with a final verdict, or else the
+// RunDirsWithVerdict returns one run directory per repetition: the one with a final verdict, or else the
 // last one with any verdict.
-func (m *Manifest) Recordings(results string) ([]engine.RunDir, error) {
+func (m *Manifest) RunDirsWithVerdict(results string) ([]engine.RunDir, error) {
 	runs, err := m.selectRuns(results)
 	var out []engine.RunDir
 	for _, r := range runs {
@@ -144,7 +144,7 @@ func (m *Manifest) selectRuns(results string) ([]storedRun, error) {
 func selectRun(attempts []engine.RunDir) (out storedRun) {
 	for _, dir := range attempts {
 		if v, err := readVerdict(dir); err == nil {
-			if out = (storedRun{dir, v}); IsFinal(v.Outcome) {
+			if out = (storedRun{dir, v}); IsFinalOutcome(v.Outcome) {
 				break
 			}
 		}
@@ -189,7 +189,7 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 		return nil, fmt.Sprintf("its verdict cannot be read: %v", err), nil
 	case v.Outcome == judge.Invalid:
 		return nil, "it was invalid: " + strings.Join(v.Reasons, "; "), nil
-	case !IsFinal(v.Outcome):
+	case !IsFinalOutcome(v.Outcome):
 		return nil, fmt.Sprintf("its outcome is %q", v.Outcome), nil
 	}
 	r, err := engine.Judge(dir, engine.PredictFromHeader)
@@ -250,9 +250,9 @@ func completeReports(dir engine.RunDir, r report.RunData) error {
 	return nil
 }
 
-// IsFinal reports whether a run with this outcome is complete and must not be repeated. That includes
+// IsFinalOutcome reports whether a run with this outcome is complete and must not be repeated. That includes
 // inconclusive runs, because retrying until the outcome changes would bias the results.
-func IsFinal(o judge.Outcome) bool {
+func IsFinalOutcome(o judge.Outcome) bool {
 	return o == judge.Pass || o == judge.Fail || o == judge.OutcomeInconclusive
 }
 
@@ -263,7 +263,7 @@ type OutcomeCounts map[judge.Outcome]int
 func (o OutcomeCounts) FinalCount() int {
 	n := 0
 	for outcome, runs := range o {
-		if IsFinal(outcome) {
+		if IsFinalOutcome(outcome) {
 			n += runs
 		}
 	}

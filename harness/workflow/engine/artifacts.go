@@ -75,8 +75,8 @@ func artifactKey(cell plan.Cell, component, version string) string {
 	return upgradeKey(component, version)
 }
 
-// Build builds the components that a cell needs, or takes them from the cache.
-func (e *Engine) Build(ctx context.Context, cell plan.Cell) (Artifacts, error) {
+// BuildComponents builds the components that a cell needs, or takes them from the cache.
+func (e *Engine) BuildComponents(ctx context.Context, cell plan.Cell) (Artifacts, error) {
 	parts := Artifacts{}
 	for _, w := range buildTargets(cell) {
 		a, err := e.Builder.Build(ctx, w.Request)
@@ -97,8 +97,8 @@ func (p Artifacts) BinaryPath(component, program string) (string, error) {
 	return a.BinaryPath(program)
 }
 
-// Components describes the cell's components for the recording's header.
-func (p Artifacts) Components(cell plan.Cell) []recording.Component {
+// DescribeForRecording describes the cell's components for the recording's header.
+func (p Artifacts) DescribeForRecording(cell plan.Cell) []recording.Component {
 	var out []recording.Component
 	for _, w := range buildTargets(cell) {
 		a, ok := p[w.part]
@@ -137,7 +137,7 @@ func (p Artifacts) isUsed(component, program string) bool {
 // versions maps each component to the release that predictions should assume. For a build from a
 // source directory, that is the release that the directory is based on.
 func (p Artifacts) versions(cell plan.Cell) map[string]string {
-	h := recording.Header{Components: p.Components(cell)}
+	h := recording.Header{Components: p.DescribeForRecording(cell)}
 	out := h.ModelVersions()
 	if _, ok := out[scenario.Kubernetes]; !ok {
 		out[scenario.Kubernetes] = cell.Versions[scenario.Kubernetes]

@@ -162,7 +162,7 @@ func TestClusterIsRemovedAfterLastRun(t *testing.T) {
 			e := f.engine(t)
 			cells := cellsOf(t, "rolling-update", plan.Overrides{Repetitions: 2}, c.versions...)
 			if c.announced {
-				e.AnnounceCells(cells)
+				e.RegisterUpcomingCells(cells)
 			}
 			for _, cell := range cells {
 				for n := range cell.Repetitions {
@@ -186,7 +186,7 @@ func TestConcurrentRunsKeepTheirCluster(t *testing.T) {
 	f := newFakeClusters(t)
 	e := f.engine(t)
 	cells := cellsOf(t, "rolling-update", plan.Overrides{Repetitions: 2}, "v1.34.2", "v1.34.2", "v1.37.2", "v1.37.2")
-	e.AnnounceCells(cells)
+	e.RegisterUpcomingCells(cells)
 	var runs sync.WaitGroup
 	for _, cell := range cells {
 		for n := range cell.Repetitions {
@@ -233,7 +233,7 @@ func TestTeardownLeftoversAreReported(t *testing.T) {
 		f.downErr, f.downFail = errors.New("no answer"), 2
 		e := f.engine(t)
 		cells := cellsOf(t, "rolling-update", plan.Overrides{}, "v1.37.2")
-		e.AnnounceCells(cells)
+		e.RegisterUpcomingCells(cells)
 		if out, err := e.Run(t.Context(), cells[0], nil, 1); err != nil || out.CleanupErr != nil {
 			t.Errorf("left %v, error %v", out.CleanupErr, err)
 		}
@@ -254,7 +254,7 @@ func TestClusterIsRetiredAfterFailedCleanup(t *testing.T) {
 	f := newFakeClusters(t)
 	e := f.engine(t)
 	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.ProviderKind, Repetitions: 2}, "v1.37.2")
-	e.AnnounceCells(cells)
+	e.RegisterUpcomingCells(cells)
 	for n := range 2 {
 		if out, err := e.Run(t.Context(), cells[0], nil, n+1); err != nil || out.CleanupErr != nil {
 			t.Errorf("left %v, error %v", out.CleanupErr, err)
@@ -279,7 +279,7 @@ func TestAnInterruptedRunRemovesItsClusterWithoutEmptyingIt(t *testing.T) {
 		cancel() // at the first progress message
 	}
 	cells := cellsOf(t, "single-replica-restart", plan.Overrides{Provider: cluster.ProviderKind, Repetitions: 2}, "v1.37.2")
-	e.AnnounceCells(cells)
+	e.RegisterUpcomingCells(cells)
 	if _, err := e.Run(ctx, cells[0], nil, 1); err == nil {
 		t.Error("it was interrupted, and says nothing")
 	}

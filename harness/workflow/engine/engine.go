@@ -53,9 +53,9 @@ type Engine struct {
 	clusters clusterPool
 }
 
-// AnnounceCells declares the cells that will run, so that a shared cluster is removed after the
+// RegisterUpcomingCells declares the cells that will run, so that a shared cluster is removed after the
 // last run that can use it.
-func (e *Engine) AnnounceCells(cells []plan.Cell) { e.clusters.expect(cells) }
+func (e *Engine) RegisterUpcomingCells(cells []plan.Cell) { e.clusters.expect(cells) }
 
 // Close removes the shared clusters. Call it once, after all runs have finished. The error is a
 // *cluster.CleanupError.
@@ -117,7 +117,7 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 		return out, err
 	}
 	r.progressf("%s: see %s", report.ResultLabelsOf(out.Run.Verdict).PlainText(), dir.FilePath(HTMLFile))
-	return out, dir.LinkLatest()
+	return out, dir.UpdateLatestSymlink()
 }
 
 // ImportRun judges a recording from another machine and stores it as a run of the cell.
@@ -136,7 +136,7 @@ func (e *Engine) ImportRun(cell plan.Cell, repetition int, recorded []byte) (*Ru
 	if err != nil {
 		return nil, err
 	}
-	return &RunResult{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.LinkLatest())
+	return &RunResult{Dir: dir, Run: run}, errors.Join(WriteReports(dir, run), dir.UpdateLatestSymlink())
 }
 
 // CheckRunMatchesCell returns an error unless run is the given repetition of the given cell.
@@ -350,7 +350,7 @@ func (r *run) header() recording.Header {
 		RunID: filepath.Base(string(r.dir)), Drill: r.cell.Drill, Cell: r.cell.Name, Repetition: r.repetition, Seed: r.seed,
 		Scenario: r.cell.Scenario, Params: r.cell.Params, Guards: r.cell.GuardLimits,
 		GateModes:  map[string]string{"claims": r.cell.Gate.Claims, "guards": r.cell.Gate.Guards},
-		Components: r.parts.Components(r.cell), StartTime: r.base, ReckonVersion: r.engine.ReckonVersion,
+		Components: r.parts.DescribeForRecording(r.cell), StartTime: r.base, ReckonVersion: r.engine.ReckonVersion,
 		Cluster: recording.Cluster{Provider: r.cell.Provider},
 	}
 	if r.cluster != nil {

@@ -37,9 +37,9 @@ func recordedScenario(h recording.Header) (scenario.Scenario, any, error) {
 	return s, params, nil
 }
 
-// ToComparable converts a judged run for package compare, with its parameters in the current
+// ToComparableRun converts a judged run for package compare, with its parameters in the current
 // format. It fails if the parameters cannot be decoded.
-func ToComparable(r report.RunData) (compare.JudgedRun, error) {
+func ToComparableRun(r report.RunData) (compare.JudgedRun, error) {
 	_, params, err := recordedScenario(r.Header)
 	if err != nil {
 		return compare.JudgedRun{}, err

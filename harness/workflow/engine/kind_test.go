@@ -63,7 +63,7 @@ func newKindRig(t *testing.T) *kindRig {
 		t.Fatal(err)
 	}
 	r.cell = p.Cells[0]
-	if r.parts, err = r.Build(t.Context(), r.cell); err != nil {
+	if r.parts, err = r.BuildComponents(t.Context(), r.cell); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { r.nothingLeft(t) })

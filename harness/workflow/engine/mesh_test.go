@@ -66,7 +66,7 @@ func newMeshRun(t *testing.T, provider string, script func(ctx context.Context, 
 		return providers.New(provider, providers.Config{ClustersDir: m.clusters, Artifacts: parts, Builder: e.Builder,
 			NodeImage: "build", OnProgress: func(step string) { t.Log(step) }})
 	}
-	parts, err := e.Build(t.Context(), cell)
+	parts, err := e.BuildComponents(t.Context(), cell)
 	if err != nil {
 		t.Fatal(err)
 	}

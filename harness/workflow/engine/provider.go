@@ -7,9 +7,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// Prepare lets the provider check or fetch the prerequisites of a container cluster, such as its
+// PrepareClusterProvider lets the provider check or fetch the prerequisites of a container cluster, such as its
 // node image. Call it before building or starting anything.
-func (e *Engine) Prepare(ctx context.Context, cell plan.Cell) error {
+func (e *Engine) PrepareClusterProvider(ctx context.Context, cell plan.Cell) error {
 	if !cluster.CapabilitiesOf(cell.Provider).Has(cluster.CapabilityKubelet) {
 		return nil // other clusters need only built binaries
 	}

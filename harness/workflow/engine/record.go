@@ -223,7 +223,7 @@ func (r *run) prepare(ctx context.Context) error {
 	if err := r.runtime.install(ctx); err != nil {
 		return err
 	}
-	c, err := NewClient(r.cluster.RESTConfig())
+	c, err := NewScriptClient(r.cluster.RESTConfig())
 	if err != nil {
 		return err
 	}
@@ -262,7 +262,7 @@ func waitClosed(ctx context.Context, done <-chan struct{}) error {
 func (r *run) script(ctx context.Context, fail context.CancelCauseFunc, rec *recorder.Recorder) error {
 	config := r.cluster.RESTConfig()
 	config.Wrap(rec.RecordCalls)
-	c, err := NewClient(config)
+	c, err := NewScriptClient(config)
 	if err != nil {
 		return err
 	}
@@ -315,9 +315,9 @@ func (r *run) readiness(ctx context.Context, fail context.CancelCauseFunc,
 	return readiness, func() { <-done }, nil
 }
 
-// NewClient returns an e2e-framework client for the types that scripts use. Rate limiting is off,
+// NewScriptClient returns an e2e-framework client for the types that scripts use. Rate limiting is off,
 // so that a script is not slower than the controller under test.
-func NewClient(config *rest.Config) (client.Client, error) {
+func NewScriptClient(config *rest.Config) (client.Client, error) {
 	config.QPS = -1
 	scheme := runtime.NewScheme()
 	types := runtime.NewSchemeBuilder(clientscheme.AddToScheme)

@@ -59,7 +59,7 @@ func newRigOf(t *testing.T, drill string, set ...string) *rig {
 		},
 	}
 	r.cell = cellOf(t, drill, set...)
-	parts, err := r.Build(t.Context(), r.cell)
+	parts, err := r.BuildComponents(t.Context(), r.cell)
 	if err != nil {
 		t.Fatal(err)
 	}

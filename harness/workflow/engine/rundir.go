@@ -183,9 +183,9 @@ func (d RunDir) ReadPlan() (RunPlan, error) {
 	return p, nil
 }
 
-// LinkLatest points the symlink results/runs/latest to the directory. It replaces the link
+// UpdateLatestSymlink points the symlink results/runs/latest to the directory. It replaces the link
 // atomically, so a concurrent run never finds it missing.
-func (d RunDir) LinkLatest() error {
+func (d RunDir) UpdateLatestSymlink() error {
 	runs := filepath.Dir(string(d))
 	temp := filepath.Join(runs, fmt.Sprintf(".latest-%d-%s", os.Getpid(), filepath.Base(string(d))))
 	if err := os.Symlink(filepath.Base(string(d)), temp); err != nil {

@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// BuildAndRun returns a function that builds a cell's components and then runs the cell.
-func BuildAndRun(e *engine.Engine) suite.RunFunc {
+// NewBuildAndRunFunc returns a function that builds a cell's components and then runs the cell.
+func NewBuildAndRunFunc(e *engine.Engine) suite.RunFunc {
 	return func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
-		parts, err := e.Build(ctx, c)
+		parts, err := e.BuildComponents(ctx, c)
 		if err != nil {
 			return nil, err
 		}
@@ -33,7 +33,7 @@ func prepareNodeImages(ctx context.Context, e *engine.Engine, cells []plan.Cell)
 			continue
 		}
 		seen[of] = true
-		if err := e.Prepare(ctx, c); errors.Is(err, kind.ErrNoNodeImage) || err != nil && ctx.Err() != nil {
+		if err := e.PrepareClusterProvider(ctx, c); errors.Is(err, kind.ErrNoNodeImage) || err != nil && ctx.Err() != nil {
 			return err
 		}
 	}

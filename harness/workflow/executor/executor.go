@@ -157,13 +157,13 @@ func absDrillPath(drill string) string {
 // prepare builds the components of all cells before any run starts, so that an unavailable version
 // is reported before a cluster is created.
 func (x *Executor) prepare(ctx context.Context, cells []plan.Cell) error {
-	x.engine.AnnounceCells(cells)
+	x.engine.RegisterUpcomingCells(cells)
 	x.hooks.BeforeBuild(cells)
 	if err := prepareNodeImages(ctx, x.engine, cells); err != nil {
 		return err
 	}
 	for _, c := range cells {
-		parts, err := x.engine.Build(ctx, c)
+		parts, err := x.engine.BuildComponents(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -185,7 +185,7 @@ func (x *Executor) close(ctx context.Context) []int {
 
 // runAndReport runs the suite and reports the whole campaign, including earlier runs.
 func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Options) error {
-	results, err := ignoringSIGPIPE(func() ([]suite.Result, error) { return s.Execute(ctx, o) })
+	results, err := ignoringSIGPIPE(func() ([]suite.Result, error) { return s.RunWithGinkgo(ctx, o) })
 	codes := x.close(ctx)
 	if x.campaign != nil {
 		defer x.campaign.Unlock()
@@ -197,7 +197,7 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 		if ctx.Err() != nil {
 			x.printResumeHint(nil)
 		}
-		return exit.BuildError(ctx, err)
+		return exit.WrapBuildError(ctx, err)
 	}
 	if ctx.Err() != nil && !x.flags.KeepAfterRun { // An interrupt counts even if all runs had already finished.
 		progress.PrintError(x.Stderr, "interrupted")
@@ -261,7 +261,7 @@ func (x *Executor) printResumeHint(results []suite.Result) {
 	}
 	left := x.campaign.RunCount() - len(x.done)
 	for _, r := range results {
-		if r.Outcome != nil && campaign.IsFinal(r.Outcome.Run.Verdict.Outcome) {
+		if r.Outcome != nil && campaign.IsFinalOutcome(r.Outcome.Run.Verdict.Outcome) {
 			left--
 		}
 	}
@@ -374,7 +374,7 @@ func selectShard(shard plan.Shard, part *campaign.ShardInfo) func([]plan.Cell) (
 // runSuite runs every cell of s and prints each run's errors. Besides the results, it returns exit
 // codes for an interruption or an incomplete cleanup.
 func (x *Executor) runSuite(ctx context.Context, s *suite.Suite) ([]suite.Result, []int, error) {
-	out, err := ignoringSIGPIPE(func() ([]suite.Result, error) { return s.RunAll(ctx) })
+	out, err := ignoringSIGPIPE(func() ([]suite.Result, error) { return s.RunWithoutGinkgo(ctx) })
 	codes := x.close(ctx)
 	if err != nil {
 		return nil, codes, err

@@ -30,7 +30,7 @@ func TestRemainingSuite(t *testing.T) {
 	p := threeCellPlan()
 	x := &Executor{}
 	s := x.remainingSuite(p, []campaign.PendingRun{{Cell: p.Cells[0], Repetition: 2},
-		{Cell: p.Cells[2], Repetition: 1, Again: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
+		{Cell: p.Cells[2], Repetition: 1, RetryReason: "it was interrupted"}, {Cell: p.Cells[2], Repetition: 3}})
 	var got []string
 	for _, c := range s.Plan.Cells {
 		got = append(got, fmt.Sprint(c.Name, c.Repetitions, s.RepetitionNumbers(c)))

@@ -12,40 +12,40 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// StartGate returns the suite that runs a new campaign for `reckon gate`. The campaign is written to
+// NewGateSuite returns the suite that runs a new campaign for `reckon gate`. The campaign is written to
 // disk when the suite starts.
-func (x *Executor) StartGate(m campaign.Manifest) *suite.Suite {
+func (x *Executor) NewGateSuite(m campaign.Manifest) *suite.Suite {
 	s := x.newSuite(m.Plan)
 	s.Prepare = x.beginAndPrepare(m)
 	return s
 }
 
-// ResumeGate locks an unfinished campaign of `reckon gate` and returns a suite with its remaining
+// ResumeGateSuite locks an unfinished campaign of `reckon gate` and returns a suite with its remaining
 // runs. replan must compute the plan again from the campaign's saved settings.
-func (x *Executor) ResumeGate(ctx context.Context, name string, replan func(*campaign.Campaign) (*plan.Plan, error)) (*suite.Suite, error) {
+func (x *Executor) ResumeGateSuite(ctx context.Context, name string, replan func(*campaign.Campaign) (*plan.Plan, error)) (*suite.Suite, error) {
 	c, err := campaign.ResumeGate(x.flags.ResultsDir, absDrillPath(name))
 	if err != nil {
-		return nil, exit.ResumeError(err)
+		return nil, exit.WrapResumeError(err)
 	}
 	p, left, err := x.loadProgress(ctx, c, replan)
 	if err != nil {
 		c.Unlock()
-		return nil, exit.ResumeError(err)
+		return nil, exit.WrapResumeError(err)
 	}
 	return x.remainingSuite(p, left), nil
 }
 
-// RunGate runs a suite from StartGate or ResumeGate. It then calls decide with the results of the
+// RunGateSuite runs a suite from NewGateSuite or ResumeGateSuite. It then calls decide with the results of the
 // whole campaign, including runs from before a resume, and with exit codes for an interruption or an
 // incomplete cleanup.
-func (x *Executor) RunGate(ctx context.Context, s *suite.Suite, decide func(all []suite.Result, codes []int) error) error {
+func (x *Executor) RunGateSuite(ctx context.Context, s *suite.Suite, decide func(all []suite.Result, codes []int) error) error {
 	results, codes, err := x.runSuite(ctx, s)
 	if x.campaign != nil {
 		defer x.campaign.Unlock()
 	}
 	if err != nil {
 		x.printResumeHint(nil)
-		return exit.BuildError(ctx, err)
+		return exit.WrapBuildError(ctx, err)
 	}
 	all := x.withEarlierRuns(results)
 	if page, err := x.writePage(all); err != nil {

@@ -31,7 +31,7 @@ func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (
 		err = access.PermissionError(lacks)
 	}
 	if err != nil {
-		return nil, exit.AccessError(err)
+		return nil, exit.WrapClusterAccessError(err)
 	}
 	return access, nil
 }
@@ -40,7 +40,7 @@ func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (
 func (x *Executor) startInJob(ctx context.Context, m campaign.Manifest, cells []plan.Cell) error {
 	m.Job = &x.flags.Job
 	for _, c := range cells {
-		if err := job.CheckRunnable(c); err != nil {
+		if err := job.CheckRunnableInPod(c); err != nil {
 			return exit.UsageError(fmt.Errorf("--on: %w", err))
 		}
 	}

@@ -21,10 +21,10 @@ const maxReasonLength = 200
 func (x *Executor) Resume(ctx context.Context, name string) error {
 	c, err := campaign.Resume(x.flags.ResultsDir, absDrillPath(name))
 	if err != nil {
-		return exit.ResumeError(err)
+		return exit.WrapResumeError(err)
 	}
 	p, left, err := x.loadProgress(ctx, c, func(c *campaign.Campaign) (*plan.Plan, error) {
-		o := c.ResumeOverrides()
+		o := c.OverridesForResume()
 		if x.flags.Parallel > 0 {
 			o.Parallel = x.flags.Parallel
 		}
@@ -32,7 +32,7 @@ func (x *Executor) Resume(ctx context.Context, name string) error {
 	})
 	if err != nil {
 		c.Unlock()
-		return exit.ResumeError(err)
+		return exit.WrapResumeError(err)
 	}
 	if len(left) == 0 {
 		defer c.Unlock()
@@ -63,7 +63,7 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 		return nil, nil, err
 	}
 	x.progress.Printf("campaign %s: judging again what is done", c.ID)
-	left, err := exit.Interruptible(ctx, func() (left []campaign.PendingRun, err error) {
+	left, err := exit.CallInterruptibly(ctx, func() (left []campaign.PendingRun, err error) {
 		x.done, left, err = c.PartitionRuns(x.flags.ResultsDir)
 		return left, err
 	})
@@ -75,8 +75,8 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 		x.progress.Printf("reckon %s began it, this is %s: plan, answer keys and verdicts are the same", c.ReckonVersion, now)
 	}
 	for _, l := range left {
-		if l.Again != "" {
-			why := strings.Join(strings.Fields(l.Again), " ") // the reason may quote several log lines
+		if l.RetryReason != "" {
+			why := strings.Join(strings.Fields(l.RetryReason), " ") // the reason may quote several log lines
 			x.progress.Printf("again: %s, run %d: %s", l.Cell.Name, l.Repetition, progress.Truncate(why, maxReasonLength))
 		}
 	}
@@ -124,7 +124,7 @@ func (x *Executor) remainingSuite(p *plan.Plan, left []campaign.PendingRun) *sui
 func (x *Executor) checkBinaries(cells []plan.Cell) error {
 	var next []campaign.CellComponents
 	for _, c := range cells {
-		next = append(next, campaign.CellComponents{Cell: c, Components: x.parts[c.Name].Components(c)})
+		next = append(next, campaign.CellComponents{Cell: c, Components: x.parts[c.Name].DescribeForRecording(c)})
 	}
-	return exit.ResumeError(x.campaign.CheckBinaries(x.done, next))
+	return exit.WrapResumeError(x.campaign.CheckBinariesUnchanged(x.done, next))
 }

@@ -25,7 +25,7 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, pa
 		return &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
 	defer os.RemoveAll(results)
-	frames := &job.Writer{Log: log}
+	frames := &job.FrameWriter{Log: log}
 	for _, last := range []bool{false, true} {
 		e, err := newEngine(results)
 		if err != nil {
@@ -42,7 +42,7 @@ func RunShard(ctx context.Context, log io.Writer, left []campaign.PendingRun, pa
 // second attempt.
 type attempt struct {
 	*engine.Engine
-	frames *job.Writer
+	frames *job.FrameWriter
 	// last is true for the final attempt, which reports invalid runs instead of retrying them.
 	last bool
 }
@@ -59,10 +59,10 @@ func (s *attempt) runAll(ctx context.Context, left []campaign.PendingRun, parall
 			}
 		}
 	}
-	s.AnnounceCells(runs.Plan.Cells)
-	results, err := runs.RunAll(ctx)
+	s.RegisterUpcomingCells(runs.Plan.Cells)
+	results, err := runs.RunWithoutGinkgo(ctx)
 	if err = errors.Join(err, s.Close(context.WithoutCancel(ctx)), ctx.Err()); err != nil {
-		return nil, &exit.Error{Code: exit.MostSevereCode(exit.CodesForFailure(ctx, err)), Err: err}
+		return nil, &exit.Error{Code: exit.MostSevereCode(exit.CodesForEnvironmentFailure(ctx, err)), Err: err}
 	}
 	for _, r := range results {
 		if errors.Is(r.Err, errRetry) {
@@ -77,7 +77,7 @@ func (s *attempt) run(ctx context.Context, c plan.Cell, repetition int) (*engine
 	if err := s.frames.Write(frame); err != nil {
 		return nil, err
 	}
-	out, err := BuildAndRun(s.Engine)(ctx, c, repetition)
+	out, err := NewBuildAndRunFunc(s.Engine)(ctx, c, repetition)
 	if out != nil {
 		defer os.RemoveAll(string(out.Dir))
 	}

@@ -109,8 +109,8 @@ func CodesForResult(r suite.Result) []int {
 	return out
 }
 
-// CodesForFailure returns all exit codes that apply to a failure of the environment.
-func CodesForFailure(ctx context.Context, err error) []int {
+// CodesForEnvironmentFailure returns all exit codes that apply to a failure of the environment.
+func CodesForEnvironmentFailure(ctx context.Context, err error) []int {
 	out := []int{CodeInvalid}
 	if ctx.Err() != nil {
 		out = append(out, CodeAborted)
@@ -121,10 +121,10 @@ func CodesForFailure(ctx context.Context, err error) []int {
 	return out
 }
 
-// Interruptible calls do and returns ErrInterrupted as soon as ctx is cancelled, without waiting
+// CallInterruptibly calls do and returns ErrInterrupted as soon as ctx is cancelled, without waiting
 // for do. Use it for work that only reads and computes but may block, such as reading an idle pipe
 // or thousands of manifests.
-func Interruptible[T any](ctx context.Context, do func() (T, error)) (T, error) {
+func CallInterruptibly[T any](ctx context.Context, do func() (T, error)) (T, error) {
 	value, err := interrupt.Call(ctx, do)
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return value, ErrInterrupted
@@ -132,9 +132,9 @@ func Interruptible[T any](ctx context.Context, do func() (T, error)) (T, error) 
 	return value, err
 }
 
-// BuildError assigns an exit code to an error from building components: CodeAborted after an
+// WrapBuildError assigns an exit code to an error from building components: CodeAborted after an
 // interruption, otherwise the error's own code or CodeUsage.
-func BuildError(ctx context.Context, err error) error {
+func WrapBuildError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return &Error{Code: CodeAborted, Err: fmt.Errorf("interrupted while building: %w", err)}
 	}
@@ -148,9 +148,9 @@ func BuildError(ctx context.Context, err error) error {
 // the campaign returned one.
 var ErrRunMissing = errors.New("no piece has it")
 
-// ResumeError assigns an exit code to an error from resuming a campaign: CodeRefused if another
+// WrapResumeError assigns an exit code to an error from resuming a campaign: CodeRefused if another
 // process holds the campaign or its plan has changed, otherwise the error's own code or CodeUsage.
-func ResumeError(err error) error {
+func WrapResumeError(err error) error {
 	if coded, ok := errors.AsType[*Error](err); ok {
 		return coded
 	}
@@ -162,10 +162,10 @@ func ResumeError(err error) error {
 	return UsageError(err)
 }
 
-// AccessError assigns an exit code to an error from connecting to an existing cluster: CodeRefused
+// WrapClusterAccessError assigns an exit code to an error from connecting to an existing cluster: CodeRefused
 // if the cluster is not trusted, otherwise CodeUsage, as for an unreadable kubeconfig or an
 // unreachable server.
-func AccessError(err error) error {
+func WrapClusterAccessError(err error) error {
 	if _, ok := errors.AsType[*trust.RefusalError](err); ok {
 		return &Error{Code: CodeRefused, Err: err}
 	}

@@ -51,7 +51,7 @@ func TestForFailure(t *testing.T) {
 		"something is left":                  {t.Context(), left, CodeCleanupFailed},
 		"interrupted, and something is left": {ended, left, CodeCleanupFailed},
 	} {
-		if got := MostSevereCode(CodesForFailure(c.ctx, c.err)); got != c.want {
+		if got := MostSevereCode(CodesForEnvironmentFailure(c.ctx, c.err)); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}

@@ -34,8 +34,8 @@ var (
 	ErrUnusableImage = errors.New("the image will not do")
 )
 
-// Listener receives the output of a Job's pods. It must be safe for concurrent use.
-type Listener interface {
+// OutputListener receives the output of a Job's pods. It must be safe for concurrent use.
+type OutputListener interface {
 	// Frame is called once for each message in a pod's log, which reports the start or the result of a
 	// run. If a pod is restarted, it reports the same runs again.
 	Frame(Frame)
@@ -48,7 +48,7 @@ type Listener interface {
 // follower reads the logs of a Job's pods.
 type follower struct {
 	*Job
-	to Listener
+	to OutputListener
 	// followed holds the names of the pods whose logs are being read. reported holds the messages that
 	// were already sent to the Listener.
 	followed, reported map[string]bool
@@ -61,7 +61,7 @@ type follower struct {
 
 // FollowLogs reads the pods' logs from the beginning until the Job finishes or is deleted. The error is
 // ErrConnectionLost, ErrUnusableImage or the context's cause.
-func (j *Job) FollowLogs(ctx context.Context, to Listener) error {
+func (j *Job) FollowLogs(ctx context.Context, to OutputListener) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	f := &follower{Job: j, to: to, followed: map[string]bool{}, reported: map[string]bool{}, giveUp: cancel}

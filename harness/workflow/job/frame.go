@@ -28,8 +28,8 @@ func (f Frame) IsStart() bool { return f.Recording == nil && f.Error == "" }
 // framePrefix starts a frame's line. It is followed by the SHA-256 of the JSON, and then the JSON.
 const framePrefix = "reckon/frame/v1 "
 
-// Writer writes frames to a log. It is safe for concurrent use.
-type Writer struct {
+// FrameWriter writes frames to a log. It is safe for concurrent use.
+type FrameWriter struct {
 	Log io.Writer
 
 	mu      sync.Mutex
@@ -37,7 +37,7 @@ type Writer struct {
 }
 
 // Write numbers a frame and writes it.
-func (w *Writer) Write(f Frame) error {
+func (w *FrameWriter) Write(f Frame) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.written++

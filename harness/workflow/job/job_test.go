@@ -15,7 +15,7 @@ import (
 // logOf returns the log lines of a pod with two runs.
 func logOf(t testing.TB) []string {
 	var text strings.Builder
-	w := &Writer{Log: &text}
+	w := &FrameWriter{Log: &text}
 	for _, f := range []Frame{{Cell: "a"}, {Cell: "a", Recording: []byte("one")}, {Cell: "b"},
 		{Cell: "b", Recording: []byte("two")}, {IsLast: true}} {
 		if err := w.Write(f); err != nil {
@@ -113,7 +113,7 @@ func TestCheckRunnable(t *testing.T) {
 		"built from ../fork": {Provider: "embedded", Versions: map[string]string{"argo-rollouts": "v1.8.2"},
 			UpgradeVersions: map[string][]string{"argo-rollouts": {"../fork@v1.9.2"}}},
 	} {
-		if err := CheckRunnable(c); err == nil || !strings.Contains(err.Error(), want) {
+		if err := CheckRunnableInPod(c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

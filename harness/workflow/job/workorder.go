@@ -40,9 +40,9 @@ func SplitIntoShards(left []campaign.PendingRun, shards int) ([][]campaign.Pendi
 	return out, err
 }
 
-// CheckRunnable returns an error if a cell needs something that a worker pod does not have: a
+// CheckRunnableInPod returns an error if a cell needs something that a worker pod does not have: a
 // container engine or local files.
-func CheckRunnable(c plan.Cell) error {
+func CheckRunnableInPod(c plan.Cell) error {
 	const instead = "`reckon run --shard` runs it on machines that have"
 	if cluster.CapabilitiesOf(c.Provider).Has(cluster.CapabilityKubelet) {
 		return fmt.Errorf("%s wants the provider %s, and pods have no container engine; %s one", c.Name, c.Provider, instead)

@@ -23,7 +23,7 @@ import (
 // component and that match a cell of p. They may come from any drill. flag is the command-line flag
 // that error messages name.
 func LoadBaselines(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
-	return exit.Interruptible(ctx, func() ([]report.RunData, error) { return recordedCells(ctx, flag, dir, component, version, p) })
+	return exit.CallInterruptibly(ctx, func() ([]report.RunData, error) { return recordedCells(ctx, flag, dir, component, version, p) })
 }
 
 func recordedCells(ctx context.Context, flag, dir, component, version string, p *plan.Plan) ([]report.RunData, error) {
@@ -34,12 +34,12 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 	}
 	runs := make([]compare.JudgedRun, len(headers))
 	for i, h := range headers {
-		if runs[i], err = engine.ToComparable(report.RunData{Header: h}); err != nil {
+		if runs[i], err = engine.ToComparableRun(report.RunData{Header: h}); err != nil {
 			return nil, &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %s: %w", dirs[i], err)}
 		}
 	}
 	var of []engine.RunDir
-	for _, i := range MatchRuns(runs, p.Cells) {
+	for _, i := range IndexesOfReusableRuns(runs, p.Cells) {
 		of = append(of, dirs[i])
 	}
 	if len(of) == 0 {
@@ -49,15 +49,15 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 	return judgeAll(ctx, of)
 }
 
-// MatchRuns returns the ascending indexes of the recorded runs that can be reused in place of running
+// IndexesOfReusableRuns returns the ascending indexes of the recorded runs that can be reused in place of running
 // the cells. For each cell it picks runs on a single Kubernetes version: the cell's own version if
 // that was recorded, or else the newest recorded one.
-func MatchRuns(runs []compare.JudgedRun, cells []plan.Cell) []int {
+func IndexesOfReusableRuns(runs []compare.JudgedRun, cells []plan.Cell) []int {
 	var out []int
 	for _, c := range cells {
 		byVersion := map[string][]int{}
 		for i, r := range runs {
-			if MatchesCell(r, c) {
+			if RunMatchesCell(r, c) {
 				version := KubernetesVersion(r.Header)
 				byVersion[version] = append(byVersion[version], i)
 			}
@@ -82,10 +82,10 @@ func KubernetesVersion(h recording.Header) string {
 	return ""
 }
 
-// MatchesCell reports whether the recorded run r has the same scenario, provider, parameters and
+// RunMatchesCell reports whether the recorded run r has the same scenario, provider, parameters and
 // component versions as the cell c. If c uses the default Kubernetes version, any version matches, so
 // that recordings stay usable when the default changes.
-func MatchesCell(r compare.JudgedRun, c plan.Cell) bool {
+func RunMatchesCell(r compare.JudgedRun, c plan.Cell) bool {
 	if r.Header.Scenario != c.Scenario || r.Header.Cluster.Provider != c.Provider || !bytes.Equal(r.Params, c.Params) {
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 
 // PlanDrill finds the drill file, shipped drill or scenario that arg names, and plans it.
 func PlanDrill(ctx context.Context, arg string, o plan.Overrides) (*plan.Plan, error) {
-	return exit.Interruptible(ctx, func() (*plan.Plan, error) {
+	return exit.CallInterruptibly(ctx, func() (*plan.Plan, error) {
 		d, err := drills.Find(arg)
 		if err != nil {
 			return nil, exit.UsageError(err)

@@ -105,7 +105,7 @@ func (s source) dirs() ([]engine.RunDir, error) {
 		return EmbeddedRecordings(), nil
 	}
 	in := cmp.Or(s.results, DefaultResultsDir)
-	if m, of, ok := campaign.ReadDir(s.path); ok {
+	if m, of, ok := campaign.ReadManifestInDir(s.path); ok {
 		return campaignRunDirs(m, of)
 	}
 	if info, err := os.Stat(s.path); err != nil || !info.IsDir() {
@@ -132,8 +132,8 @@ func (s source) dirs() ([]engine.RunDir, error) {
 	return out, nil
 }
 
-// RunDirs returns all run directories at path, which names a directory or a campaign.
-func RunDirs(path string) ([]engine.RunDir, error) { return source{path: path}.dirs() }
+// FindRunDirs returns all run directories at path, which names a directory or a campaign.
+func FindRunDirs(path string) ([]engine.RunDir, error) { return source{path: path}.dirs() }
 
 // runsIn returns the subdirectories of dir that contain a recording.
 func runsIn(dir string) []engine.RunDir {
@@ -161,7 +161,7 @@ func subdirs(dir string) []string {
 }
 
 func campaignRunDirs(m *campaign.Manifest, results string) ([]engine.RunDir, error) {
-	out, err := m.Recordings(results)
+	out, err := m.RunDirsWithVerdict(results)
 	if err == nil && len(out) == 0 {
 		err = fmt.Errorf("the campaign %s has no run with a verdict", m.ID)
 	}
@@ -279,15 +279,15 @@ func ComparableRuns(runs []report.RunData) ([]compare.JudgedRun, error) {
 	out := make([]compare.JudgedRun, len(runs))
 	for i, r := range runs {
 		var err error
-		if out[i], err = engine.ToComparable(r); err != nil {
+		if out[i], err = engine.ToComparableRun(r); err != nil {
 			return nil, &exit.Error{Code: exit.CodeInvalid, Err: err}
 		}
 	}
 	return out, nil
 }
 
-// Compare compares two sets of judged runs. The names label the sides in the result.
-func Compare(nameA string, a []report.RunData, nameB string, b []report.RunData) (compare.Comparison, error) {
+// CompareRunSets compares two sets of judged runs. The names label the sides in the result.
+func CompareRunSets(nameA string, a []report.RunData, nameB string, b []report.RunData) (compare.Comparison, error) {
 	before, err := ComparableRuns(a)
 	if err != nil {
 		return compare.Comparison{}, err

@@ -21,9 +21,9 @@ import (
 type Overrides struct {
 	// ParamAssignments overrides parameters in every scenario that has them. Each entry is "name=YAML value".
 	ParamAssignments []string `json:"set,omitempty"`
-	// SetBy maps a parameter in ParamAssignments to the flag that set it, for use in error messages.
+	// FlagNameByParam maps a parameter in ParamAssignments to the flag that set it, for use in error messages.
 	// Parameters without an entry came from --set.
-	SetBy map[string]string `json:"-"`
+	FlagNameByParam map[string]string `json:"-"`
 	// RolloutPath is the path of the Rollout manifest to test.
 	RolloutPath string `json:"rollout,omitempty"`
 	// DeploymentPath and StatefulSetPath are the paths of the manifests to test for those kinds.
@@ -84,7 +84,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 	for _, kv := range o.ParamAssignments {
 		key, value, ok := strings.Cut(kv, "=")
 		flag := "--set " + kv
-		if name := o.SetBy[key]; name != "" {
+		if name := o.FlagNameByParam[key]; name != "" {
 			flag = name + " " + value
 		}
 		if err := checkPair(flag, ok, key, "parameter", "PARAMETER=VALUE", params); err != nil {

@@ -44,10 +44,10 @@ func New(d *drills.Drill, o Overrides) (*Plan, error) {
 	return p, nil
 }
 
-// Join merges several plans into one by taking one cell from each in turn, so that cells that will be
+// InterleavePlans merges several plans into one by taking one cell from each in turn, so that cells that will be
 // compared run at about the same time. Duplicate cell names get a numeric suffix. of[i] is the index
 // of the plan that cell i came from.
-func Join(plans ...*Plan) (joined *Plan, of []int) {
+func InterleavePlans(plans ...*Plan) (joined *Plan, of []int) {
 	joined = &Plan{}
 	taken := map[string]bool{}
 	for i, more := 0, true; more; i++ {

@@ -665,7 +665,7 @@ func TestJoinInterleavesAndRenamesDuplicates(t *testing.T) {
 		}
 		return p
 	}
-	joined, of := plan.Join(cells("a", "b", "b#2"), cells("a", "b"), cells())
+	joined, of := plan.InterleavePlans(cells("a", "b", "b#2"), cells("a", "b"), cells())
 	var names []string
 	for _, c := range joined.Cells {
 		names = append(names, c.Name)

@@ -43,9 +43,9 @@ func errorForValue(params any, value string, err error) error {
 	return err
 }
 
-// TestsKubernetesVersion reports whether the cell depends on a specific Kubernetes version. That is so
+// PinsKubernetesVersion reports whether the cell depends on a specific Kubernetes version. That is so
 // if a flag or the drill's matrix selected the version, or if the scenario upgrades Kubernetes.
-func (c Cell) TestsKubernetesVersion() bool {
+func (c Cell) PinsKubernetesVersion() bool {
 	return strings.Contains(c.Name, scenario.Kubernetes+"=") || c.UpgradeVersions[scenario.Kubernetes] != nil
 }
 

@@ -102,7 +102,7 @@ func (p *Tracker) countRun(c plan.Cell, took time.Duration, out *engine.RunResul
 	if out == nil || out.Run.Verdict.Outcome == "" {
 		return "NO VERDICT"
 	}
-	if campaign.IsFinal(out.Run.Verdict.Outcome) {
+	if campaign.IsFinalOutcome(out.Run.Verdict.Outcome) {
 		p.durations.Add(c, took)
 	}
 	return report.ResultLabelsOf(out.Run.Verdict).String()

@@ -28,7 +28,7 @@ func TestRunAllCanBeCalledRepeatedly(t *testing.T) {
 				return &engine.RunResult{}, nil
 			},
 		}
-		results, err := s.RunAll(t.Context())
+		results, err := s.RunWithoutGinkgo(t.Context())
 		if err != nil || prepared != 2 {
 			t.Fatalf("%v, %d cells prepared", err, prepared)
 		}
@@ -53,7 +53,7 @@ func TestRunAllStopsIfPrepareFails(t *testing.T) {
 			return nil, nil
 		},
 	}
-	if _, err := s.RunAll(t.Context()); !errors.Is(err, missing) {
+	if _, err := s.RunWithoutGinkgo(t.Context()); !errors.Is(err, missing) {
 		t.Errorf("got %v", err)
 	}
 }

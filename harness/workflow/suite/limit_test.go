@@ -123,14 +123,14 @@ func runSuite(root string) error {
 			return time.Hour
 		},
 		RunCell: func(ctx context.Context, c plan.Cell, repetition int) (*engine.RunResult, error) {
-			parts, err := e.Build(ctx, c)
+			parts, err := e.BuildComponents(ctx, c)
 			if err != nil {
 				return nil, err
 			}
 			return e.Run(ctx, c, parts, repetition)
 		},
 	}
-	results, err := s.Execute(context.Background(), suite.Options{})
+	results, err := s.RunWithGinkgo(context.Background(), suite.Options{})
 	if err != nil {
 		return err
 	}

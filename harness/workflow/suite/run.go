@@ -54,10 +54,10 @@ func (s *Suite) FilteredCells(ctx context.Context, o Options) ([]plan.Cell, erro
 	return runs.chosen(), err
 }
 
-// Execute runs the suite outside `go test`. Ginkgo allows only one suite per process. A failed cell
+// RunWithGinkgo runs the suite outside `go test`. Ginkgo allows only one suite per process. A failed cell
 // is reported in the results, not as an error. The error is ErrNoCellSelected or comes from
 // SelectCells or Prepare.
-func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
+func (s *Suite) RunWithGinkgo(ctx context.Context, o Options) ([]Result, error) {
 	config, reporter := o.configuration()
 	if o.Output == nil {
 		o.Output = io.Discard
@@ -84,9 +84,9 @@ func (s *Suite) Execute(ctx context.Context, o Options) ([]Result, error) {
 	return runs.Results(), nil
 }
 
-// RunAll runs every cell without Ginkgo, so it can be called for several plans in one process. It
+// RunWithoutGinkgo runs every cell without Ginkgo, so it can be called for several plans in one process. It
 // fails only if Prepare fails.
-func (s *Suite) RunAll(ctx context.Context) ([]Result, error) {
+func (s *Suite) RunWithoutGinkgo(ctx context.Context) ([]Result, error) {
 	runs := newScheduler(ctx, s)
 	for _, cell := range s.Plan.Cells {
 		runs.add(cell)

@@ -134,7 +134,7 @@ func (s BisectResult) conclusion() string {
 }
 
 func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection, error) {
-	d, err := exit.Interruptible(ctx, func() (*drills.Drill, error) {
+	d, err := exit.CallInterruptibly(ctx, func() (*drills.Drill, error) {
 		d, err := drills.Find(arg)
 		return d, exit.UsageError(err)
 	})
@@ -262,7 +262,7 @@ func (s *bisection) runsOn(ctx context.Context, version string) ([]compare.Judge
 	}
 	results, codes, err := s.RunPlan(ctx, p)
 	if err != nil {
-		return nil, exit.BuildError(ctx, err)
+		return nil, exit.WrapBuildError(ctx, err)
 	}
 	if s.codes = append(s.codes, codes...); slices.Contains(s.codes, exit.CodeAborted) {
 		return nil, &exit.Error{Code: exit.MostSevereCode(s.codes), Err: fmt.Errorf("interrupted at %s %s", s.Component, version)}

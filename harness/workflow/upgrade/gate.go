@@ -47,7 +47,7 @@ func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide
 	joined, _ := p.Combined(f)
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts}
-	s := x.StartGate(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
+	s := x.NewGateSuite(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
 	return f.runSuite(ctx, x, p, s, decide)
 }
 
@@ -55,9 +55,9 @@ func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide
 func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide GateDecisionFunc) error {
 	var g *Gate
 	var p GatePlan
-	s, err := x.ResumeGate(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
+	s, err := x.ResumeGateSuite(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
 		g = &Gate{
-			Overrides: c.ResumeOverrides(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
+			Overrides: c.OverridesForResume(), Drill: c.Drill, Component: c.Gate.Component, OldVersion: c.Gate.OldVersion,
 			NewVersion:    c.Gate.NewVersion,
 			ManifestsPath: c.Gate.ManifestsPath, BaselinesDir: c.Gate.BaselinesDir, MaxSearchedScripts: c.Gate.SearchCellCount,
 		}
@@ -83,7 +83,7 @@ func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s
 		}
 		warnOfOtherKubernetes(x.Stderr, sides[0], p.old)
 	}
-	return x.RunGate(ctx, s, func(all []suite.Result, codes []int) error {
+	return x.RunGateSuite(ctx, s, func(all []suite.Result, codes []int) error {
 		joined, of := p.Combined(f)
 		for _, r := range all {
 			side := of[slices.IndexFunc(joined.Cells, func(c plan.Cell) bool { return c.Name == r.Cell.Name })]

@@ -79,7 +79,7 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 				runs = append(runs,
 					compare.JudgedRun{Header: recording.Header{Components: []recording.Component{{Name: "kubernetes", Version: v}}}})
 			}
-			got := lookup.MatchRuns(runs, p.Cells)
+			got := lookup.IndexesOfReusableRuns(runs, p.Cells)
 			if !slices.Equal(got, c.want) {
 				t.Errorf("runs %v, want %v", got, c.want)
 			}
@@ -99,7 +99,7 @@ func TestBaselinesOfACellHaveOneKubernetesVersion(t *testing.T) {
 // runsOfCells returns the IDs of the runs in dir that match a cell of p.
 func runsOfCells(t *testing.T, dir string, p *plan.Plan) []string {
 	t.Helper()
-	dirs, err := lookup.RunDirs(dir)
+	dirs, err := lookup.FindRunDirs(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,11 +109,11 @@ func runsOfCells(t *testing.T, dir string, p *plan.Plan) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run, err := engine.ToComparable(report.RunData{Header: h})
+		run, err := engine.ToComparableRun(report.RunData{Header: h})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return lookup.MatchesCell(run, c) }) {
+		if slices.ContainsFunc(p.Cells, func(c plan.Cell) bool { return lookup.RunMatchesCell(run, c) }) {
 			out = append(out, h.RunID)
 		}
 	}

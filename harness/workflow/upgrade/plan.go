@@ -29,7 +29,7 @@ func (p GatePlan) Combined(f *Gate) (*plan.Plan, []int) {
 	if f.BaselinesDir != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill}
 	}
-	all, from := plan.Join(p.old, p.new, p.upgrades)
+	all, from := plan.InterleavePlans(p.old, p.new, p.upgrades)
 	// The upgrade takes longest, so start it first. Otherwise it would run alone at the end.
 	if i := slices.Index(from, 2); i > 0 {
 		all.Cells, from = moveToFront(all.Cells, i), moveToFront(from, i)
@@ -43,7 +43,7 @@ func moveToFront[T any](all []T, i int) []T {
 
 // Plan returns the plans of both versions and of the upgrade between them.
 func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
-	return exit.Interruptible(ctx, func() (GatePlan, error) {
+	return exit.CallInterruptibly(ctx, func() (GatePlan, error) {
 		p, err := f.makePlan()
 		if err == nil && f.MaxSearchedScripts != 0 {
 			err = f.addSearchCells(ctx, p)
@@ -119,7 +119,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 		d.Spec.Cluster.KubernetesVersion = beside.Spec.Cluster.KubernetesVersion
 	}
 	if f.ManifestsPath != "" {
-		o.ParamAssignments, o.SetBy = append(o.ParamAssignments, "fleet="+f.ManifestsPath), map[string]string{"fleet": "--fleet"}
+		o.ParamAssignments, o.FlagNameByParam = append(o.ParamAssignments, "fleet="+f.ManifestsPath), map[string]string{"fleet": "--fleet"}
 	}
 	return plan.New(d, o)
 }

@@ -57,7 +57,7 @@ type Plan struct {
 	// other field managers.
 	AllowedWrites      []trust.AllowedWrite `json:"writes"`
 	OtherFieldManagers []string             `json:"managers"`
-	Moves              []PlanStep           `json:"moves"`
+	Steps              []PlanStep           `json:"moves"`
 	GuardForecasts     []GuardForecast      `json:"worst"`
 	// StopCommand is the kubectl command that stops the drill.
 	StopCommand string     `json:"lever"`
@@ -77,7 +77,7 @@ type PlanStep struct {
 	Skipped bool `json:"skipped,omitempty"`
 	// WrittenField is the changed field, "status" for a command, or "" if Reckon writes nothing.
 	WrittenField string `json:"writes,omitempty"`
-	By           string `json:"by"`
+	PerformedBy  string `json:"by"`
 	// StateIfInterrupted is the state that the Rollout reaches if Reckon exits after this step.
 	StateIfInterrupted SteadyState `json:"left"`
 }
@@ -92,13 +92,15 @@ func (s PlanStep) Title(index int) string {
 	return title
 }
 
-// Duration returns the step's predicted duration.
-func (s PlanStep) Duration() time.Duration { return time.Duration(s.PredictedSeconds) * time.Second }
+// PredictedDuration returns the step's predicted duration.
+func (s PlanStep) PredictedDuration() time.Duration {
+	return time.Duration(s.PredictedSeconds) * time.Second
+}
 
-// Duration returns the predicted duration of all steps.
-func (p *Plan) Duration() (total time.Duration) {
-	for _, s := range p.Moves {
-		total += s.Duration()
+// PredictedDuration returns the predicted duration of all steps.
+func (p *Plan) PredictedDuration() (total time.Duration) {
+	for _, s := range p.Steps {
+		total += s.PredictedDuration()
 	}
 	return total
 }
@@ -135,9 +137,9 @@ type ForecastPoint struct {
 // of earlier updates run out.
 func (p *Plan) Hash() string {
 	timeless := *p
-	timeless.Moves = slices.Clone(p.Moves)
-	for i := range timeless.Moves {
-		timeless.Moves[i].PredictedSeconds = 0
+	timeless.Steps = slices.Clone(p.Steps)
+	for i := range timeless.Steps {
+		timeless.Steps[i].PredictedSeconds = 0
 	}
 	return digest(timeless)
 }
@@ -163,7 +165,7 @@ func RequiredTier(s rollout.Script) (trust.Tier, error) {
 		if err != nil {
 			return "", fmt.Errorf("script[%d]: %w", i, err)
 		}
-		if slices.Index(trust.Tiers(), string(r.tier)) > slices.Index(trust.Tiers(), string(out)) {
+		if slices.Index(trust.TierNames(), string(r.tier)) > slices.Index(trust.TierNames(), string(out)) {
 			out = r.tier
 		}
 	}
@@ -173,7 +175,7 @@ func RequiredTier(s rollout.Script) (trust.Tier, error) {
 // ReadPermissions returns the RBAC permissions needed to watch a namespace of a trusted cluster and
 // to plan drills in it.
 func ReadPermissions(site livewatch.Site) []trust.Permission {
-	return append(site.Permissions(), trust.Permission{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
+	return append(site.WatchPermissions(), trust.Permission{Namespace: site.Namespace, Resource: autoscalers, Verbs: []string{"list"}})
 }
 
 // RequiredPermissions returns the RBAC permissions to run a script, including those to read.
@@ -212,7 +214,7 @@ func (d *Drill) Plan(ctx context.Context) (p *Plan, err error) {
 // withTarget watches the Rollout while use runs, without keeping a recording. The client that use
 // receives can make only the given writes.
 func (d *Drill) withTarget(ctx context.Context, writes []trust.AllowedWrite, use func(*target) error) error {
-	rec, err := d.Record(ctx, os.DevNull, func(error) {})
+	rec, err := d.StartRecording(ctx, os.DevNull, func(error) {})
 	if err != nil {
 		return err
 	}
@@ -271,7 +273,7 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 		AllowedWrites:      writesOf(d.Namespace, d.Name, d.Script),
 		OtherFieldManagers: managers(o), StopCommand: stop, Gate: d.Gate,
 	}
-	out.Moves = d.steps(params)
+	out.Steps = d.steps(params)
 	sizes := []ForecastPoint{{Replicas: params.Replicas, Reason: "now"}}
 	if maxReplicas > params.Replicas {
 		sizes = append(sizes, ForecastPoint{Replicas: maxReplicas, Reason: "maxReplicas of HorizontalPodAutoscaler " + scaler})
@@ -297,7 +299,7 @@ func (d *Drill) steps(p *rollout.Params) []PlanStep {
 	phases, timings := p.Script.Phases(), p.PhaseTimings(d.ArgoRolloutsVersion)
 	for i, left := range p.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits) {
 		s := PlanStep{Move: left.LastMove.String(), UntilCanaryWeight: phases[i].UntilWeight,
-			By: cmp.Or(left.LastMove.PerformedBy, trust.FieldManager), StateIfInterrupted: steadyState(p, left)}
+			PerformedBy: cmp.Or(left.LastMove.PerformedBy, trust.FieldManager), StateIfInterrupted: steadyState(p, left)}
 		s.Skipped = timings[i].StartsIdle && skippedWhenIdle(left.LastMove)
 		if !s.Skipped {
 			s.PredictedSeconds = timings[i].WaitSeconds + int(settleTime.Round(time.Second).Seconds())

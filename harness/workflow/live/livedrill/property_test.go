@@ -113,7 +113,7 @@ func (s *apiServer) site(t *testing.T) livewatch.Site {
 	if _, err := trust.AddCluster(cfg.TrustFilePath, c); err != nil {
 		t.Fatal(err)
 	}
-	access, err := cfg.Open(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
+	access, err := cfg.OpenTrustedCluster(t.Context(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
 		trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierTemplate})
 	if err != nil {
 		t.Fatal(err)

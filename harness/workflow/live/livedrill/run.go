@@ -44,9 +44,9 @@ func IsDeliberateStop(err error) bool {
 // left.
 type Result struct {
 	Dir engine.RunDir
-	// Run holds the judged run. It has no outcome if the drill ended before anything happened to
+	// JudgedRun holds the judged run. It has no outcome if the drill ended before anything happened to
 	// the Rollout.
-	Run report.RunData
+	JudgedRun report.RunData
 	// RestoredState describes the state in which the Rollout was left. It is empty if the drill did not
 	// start or the restore failed.
 	RestoredState string
@@ -55,17 +55,17 @@ type Result struct {
 // Execute runs the drill if its plan has the given hash. It always tries to undo its changes. If
 // that fails, the error is a CleanupError.
 func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error) {
-	if out.Dir, err = d.CreateDir(); err != nil {
+	if out.Dir, err = d.CreateRunDir(); err != nil {
 		return out, err
 	}
 	defer func() {
-		if out.Run.Verdict.Outcome == "" { // The drill produced no verdict, so its directory is not kept.
+		if out.JudgedRun.Verdict.Outcome == "" { // The drill produced no verdict, so its directory is not kept.
 			err = errors.Join(err, os.RemoveAll(string(out.Dir)))
 		}
 	}()
 	drillCtx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	rec, err := d.Record(drillCtx, livewatch.RawRecordingPath(out.Dir), fail)
+	rec, err := d.StartRecording(drillCtx, livewatch.RawRecordingPath(out.Dir), fail)
 	if err != nil {
 		return out, err
 	}
@@ -93,7 +93,7 @@ func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error
 	if err := rec.Close(ctx); err != nil {
 		return out, errors.Join(endErr, leftErr, err)
 	}
-	out.Run, err = d.Judge(out.Dir, rec, d.Name)
+	out.JudgedRun, err = d.Judge(out.Dir, rec, d.Name)
 	if errors.Is(err, infer.ErrNoMoves) {
 		err = nil
 	}
@@ -137,10 +137,10 @@ func (d *Drill) prepare(ctx context.Context, rec *livewatch.NamespaceRecorder, i
 
 // moves runs the steps of the plan in order.
 func (d *Drill) moves(ctx context.Context, t *target, p *Plan) error {
-	d.Logf("running plan %s: about %s, plus pod start-up", p.Hash(), p.Duration())
+	d.Logf("running plan %s: about %s, plus pod start-up", p.Hash(), p.PredictedDuration())
 	w := &supervisor{drill: d, target: t}
 	for i, phase := range d.Script.Phases() {
-		if err := d.startStep(ctx, w, phase.Move, p.Moves[i].Title(i), p.Moves[i].Duration()); err != nil {
+		if err := d.startStep(ctx, w, phase.Move, p.Steps[i].Title(i), p.Steps[i].PredictedDuration()); err != nil {
 			return err
 		}
 		if phase.SkipWait {

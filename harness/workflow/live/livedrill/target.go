@@ -111,7 +111,7 @@ func newClient(site livewatch.Site, rec *livewatch.NamespaceRecorder, wrote *wri
 	config := site.Access.RESTConfig(writes...)
 	config.Wrap(rec.RecordCalls)
 	config.Wrap(func(base http.RoundTripper) http.RoundTripper { return versionTransport{base, wrote} })
-	return engine.NewClient(config)
+	return engine.NewScriptClient(config)
 }
 
 // get reads the complete Rollout from the server.

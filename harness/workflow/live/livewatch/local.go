@@ -20,10 +20,10 @@ const (
 	versionAnnotation  = "reckon.dev/argo-rollouts-version"
 )
 
-// AnnotateLocalCluster stores the cluster's provider and its Argo Rollouts version, if any, as
+// StoreProviderAndRolloutsVersion stores the cluster's provider and its Argo Rollouts version, if any, as
 // annotations on the kube-system namespace. Later commands need them, because an embedded cluster runs
 // the controller as a local process and has no Deployment to inspect.
-func AnnotateLocalCluster(ctx context.Context, c cluster.Cluster, rolloutsVersion string) error {
+func StoreProviderAndRolloutsVersion(ctx context.Context, c cluster.Cluster, rolloutsVersion string) error {
 	kube, err := clientset.NewForConfig(c.RESTConfig())
 	if err != nil {
 		return err

@@ -35,9 +35,9 @@ type NamespaceRecorder struct {
 	names  []string
 }
 
-// Record starts recording to the file at path. Recording continues after ctx ends, so the caller
+// StartRecording starts recording to the file at path. Recording continues after ctx ends, so the caller
 // must call Close. onFault is called if writing fails.
-func (s Site) Record(ctx context.Context, path string, onFault func(error)) (*NamespaceRecorder, error) {
+func (s Site) StartRecording(ctx context.Context, path string, onFault func(error)) (*NamespaceRecorder, error) {
 	chosen, unseen, err := s.recordableResources(ctx)
 	if err != nil {
 		return nil, err

@@ -71,8 +71,8 @@ func (n watchedResource) permission() trust.Permission {
 	return trust.Permission{Namespace: n.namespace, Resource: n.GroupResource().String(), Verbs: reading}
 }
 
-// Permissions returns the RBAC permissions needed to watch the site's namespace.
-func (s Site) Permissions() []trust.Permission { return permissionsFor(s.resources()) }
+// WatchPermissions returns the RBAC permissions needed to watch the site's namespace.
+func (s Site) WatchPermissions() []trust.Permission { return permissionsFor(s.resources()) }
 
 func permissionsFor(resources []watchedResource) []trust.Permission {
 	var out []trust.Permission
@@ -98,7 +98,7 @@ func (s Site) OptionalPermissions() []trust.Permission { return permissionsFor(s
 // recordableResources returns the resources that can be recorded, and the reason for skipping each
 // of the others.
 func (s Site) recordableResources(ctx context.Context) ([]recorder.Resource, map[string]string, error) {
-	missing, err := s.Access.MissingPermissions(ctx, append(s.Permissions(), s.OptionalPermissions()...))
+	missing, err := s.Access.MissingPermissions(ctx, append(s.WatchPermissions(), s.OptionalPermissions()...))
 	if err != nil {
 		return nil, nil, err
 	}

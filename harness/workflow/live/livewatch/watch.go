@@ -45,8 +45,8 @@ type Run struct {
 // it.
 const rawFile = "witnessed.jsonl.zst"
 
-// CreateDir creates the run's directory.
-func (r Run) CreateDir() (engine.RunDir, error) {
+// CreateRunDir creates the run's directory.
+func (r Run) CreateRunDir() (engine.RunDir, error) {
 	cell := plan.Cell{
 		Name: r.Cell, Drill: r.Drill, Scenario: rollout.Scenario.Name, Provider: cluster.ExistingClusterDescription.Name,
 		GuardLimits: r.GuardLimits, Gate: r.Gate, Repetitions: 1,
@@ -82,7 +82,7 @@ func (r Run) recordAndJudge(dir engine.RunDir, t *NamespaceRecorder, scenarioNam
 	if err != nil {
 		return report.RunData{}, err
 	}
-	return run, errors.Join(engine.WriteReports(dir, run), dir.LinkLatest(), os.Remove(t.path))
+	return run, errors.Join(engine.WriteReports(dir, run), dir.UpdateLatestSymlink(), os.Remove(t.path))
 }
 
 // record writes the run's final recording in the same format as a scripted run of the named scenario,
@@ -142,12 +142,12 @@ func (r Run) Watch(ctx context.Context, name string) (engine.RunDir, report.RunD
 // must close the recorder. The directory is removed if watch returns no verdict.
 func (r Run) withRecorder(ctx context.Context,
 	watch func(context.Context, engine.RunDir, *NamespaceRecorder) (report.RunData, error)) (dir engine.RunDir, out report.RunData, err error) {
-	if dir, err = r.CreateDir(); err != nil {
+	if dir, err = r.CreateRunDir(); err != nil {
 		return "", out, err
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	t, err := r.Record(ctx, RawRecordingPath(dir), fail)
+	t, err := r.StartRecording(ctx, RawRecordingPath(dir), fail)
 	if err == nil {
 		out, err = watch(ctx, dir, t)
 	}

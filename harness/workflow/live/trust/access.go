@@ -26,7 +26,7 @@ type AccessRequest struct {
 	Tier      Tier
 }
 
-// Access is verified access to a trusted cluster. Obtain one from Config.Open.
+// Access is verified access to a trusted cluster. Obtain one from Config.OpenTrustedCluster.
 type Access struct {
 	// Cluster is the trust file entry that grants the access. Its Namespaces also include those of the
 	// cluster's other entries, because every tier allows reading. Entries for Jobs and entries for
@@ -41,10 +41,10 @@ type Access struct {
 // responseTimeout limits the wait for a server's first response.
 const responseTimeout = 30 * time.Second
 
-// Open checks a request against the trust file. It verifies the server address and certificate
+// OpenTrustedCluster checks a request against the trust file. It verifies the server address and certificate
 // authority before sending credentials. It then verifies the UID of kube-system, because clusters
 // can share an address. A denied request returns a *RefusalError.
-func (p Config) Open(ctx context.Context, now time.Time, w AccessRequest) (*Access, error) {
+func (p Config) OpenTrustedCluster(ctx context.Context, now time.Time, w AccessRequest) (*Access, error) {
 	f, err := p.find(w.Context)
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (p Config) Open(ctx context.Context, now time.Time, w AccessRequest) (*Acce
 // selectEntry returns the trust file entry that grants the requested namespace and tier, or a
 // *RefusalError. All entries must belong to the same cluster.
 func selectEntry(entries []Cluster, w AccessRequest) (Cluster, error) {
-	remedy := TrustCommand(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
+	remedy := FormatTrustCommand(w.Context, cmp.Or(w.Namespace, "NAMESPACE"), w.Tier)
 	refuseTier := func(c Cluster) error {
 		return Refuse("%s trusts %s for the tier %s, but this command needs %s. To allow it: %s", c.location,
 			w.Context, c.Tier, w.Tier, remedy)
@@ -110,8 +110,8 @@ func selectEntry(entries []Cluster, w AccessRequest) (Cluster, error) {
 	return c, nil
 }
 
-// TrustCommand returns the command that trusts a namespace for a tier.
-func TrustCommand(context, namespace string, tier Tier) string {
+// FormatTrustCommand returns the command that trusts a namespace for a tier.
+func FormatTrustCommand(context, namespace string, tier Tier) string {
 	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
 }
 

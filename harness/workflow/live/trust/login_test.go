@@ -46,7 +46,7 @@ func TestRefreshedOIDCTokensAreUsedAndSaved(t *testing.T) {
 	// The tokens belong in the file that defines the user, which need not be the first.
 	p.Kubeconfig, p.Getenv = "", env(map[string]string{"KUBECONFIG": filepath.Join(t.TempDir(), "missing") +
 		string(filepath.ListSeparator) + file})
-	if _, err := p.Open(t.Context(), now, watchShop); err != nil {
+	if _, err := p.OpenTrustedCluster(t.Context(), now, watchShop); err != nil {
 		t.Fatal(err)
 	}
 	if !slices.Equal(s.requests, []string{"GET /api/v1/namespaces/kube-system Bearer " + fresh}) {
@@ -94,7 +94,7 @@ func TestALoginHasNoTimeLimit(t *testing.T) {
 	p.Kubeconfig = kubeconfig(t, s, func(config *api.Config) {
 		config.AuthInfos["u"] = &api.AuthInfo{AuthProvider: &api.AuthProviderConfig{Name: "unhurried"}}
 	})
-	if _, err := p.Open(t.Context(), now, watchShop); err != nil {
+	if _, err := p.OpenTrustedCluster(t.Context(), now, watchShop); err != nil {
 		t.Error(err)
 	}
 }

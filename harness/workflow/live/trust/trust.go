@@ -41,8 +41,8 @@ const (
 	TierJobs Tier = "jobs"
 )
 
-// Tiers returns the names of all tiers in order.
-func Tiers() []string {
+// TierNames returns the names of all tiers in order.
+func TierNames() []string {
 	return []string{string(TierWatch), string(TierStatus), string(TierTemplate), string(TierJobs)}
 }
 
@@ -52,7 +52,7 @@ func (t Tier) sameFamily(other Tier) bool { return (t == TierJobs) == (other == 
 
 // Allows reports whether t includes everything that the needed tier permits.
 func (t Tier) Allows(needed Tier) bool {
-	return t.sameFamily(needed) && slices.Index(Tiers(), string(needed)) <= slices.Index(Tiers(), string(t))
+	return t.sameFamily(needed) && slices.Index(TierNames(), string(needed)) <= slices.Index(TierNames(), string(t))
 }
 
 // Cluster is one entry of the trust file.
@@ -133,9 +133,9 @@ func (c Cluster) check(node strictyaml.Node) error {
 	if len(c.Namespaces) == 0 {
 		return node.Errorf("namespaces are missing: there is none that may be touched")
 	}
-	if !slices.Contains(Tiers(), string(c.Tier)) {
-		return node.FieldAt("tier").Errorf("%q is unknown, expected %s%s", c.Tier, strings.Join(Tiers(), ", "),
-			suggest.DidYouMean(string(c.Tier), Tiers()))
+	if !slices.Contains(TierNames(), string(c.Tier)) {
+		return node.FieldAt("tier").Errorf("%q is unknown, expected %s%s", c.Tier, strings.Join(TierNames(), ", "),
+			suggest.DidYouMean(string(c.Tier), TierNames()))
 	}
 	if _, err := c.end(); err != nil {
 		return node.FieldAt("expires").Errorf("%q is no day, expected one such as 2027-01-31", c.ExpiryDate)

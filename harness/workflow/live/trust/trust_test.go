@@ -168,7 +168,7 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 			if c.now.IsZero() {
 				c.now = now
 			}
-			_, err := p.Open(t.Context(), c.now, c.wish)
+			_, err := p.OpenTrustedCluster(t.Context(), c.now, c.wish)
 			refusal, ok := errors.AsType[*trust.RefusalError](err)
 			if !ok || !strings.Contains(refusal.Reason, c.want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("got %v\nwant a refusal with %q", err, c.want)
@@ -184,7 +184,7 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 func TestUnplannedWritesAreNotSent(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "stage-uid")
-	access, err := trusted(t, s, nil).Open(t.Context(), now,
+	access, err := trusted(t, s, nil).OpenTrustedCluster(t.Context(), now,
 		trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierStatus})
 	if err != nil {
 		t.Fatal(err)
@@ -248,7 +248,7 @@ func TestCredentialPluginsFollowKuberc(t *testing.T) {
 					APIVersion: "client.authentication.k8s.io/v1", InteractiveMode: api.NeverExecInteractiveMode}}
 			})
 			p.Getenv = env(map[string]string{"KUBERC": kuberc})
-			_, err := p.Open(t.Context(), now, trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierWatch})
+			_, err := p.OpenTrustedCluster(t.Context(), now, trust.AccessRequest{Context: "stage", Namespace: "shop", Tier: trust.TierWatch})
 			if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
@@ -373,7 +373,7 @@ func TestEachNamespaceHasItsOwnTier(t *testing.T) {
 		t.Fatal(err)
 	}
 	for namespace, allowed := range map[string]bool{"cart": true, "shop": false} {
-		access, err := p.Open(t.Context(), now, trust.AccessRequest{Context: "stage", Namespace: namespace, Tier: trust.TierTemplate})
+		access, err := p.OpenTrustedCluster(t.Context(), now, trust.AccessRequest{Context: "stage", Namespace: namespace, Tier: trust.TierTemplate})
 		if (err == nil) != allowed || allowed && !slices.Equal(access.Namespaces, []string{"shop", "cart"}) {
 			t.Errorf("%s: access %+v, error %v", namespace, access, err)
 		}

@@ -31,7 +31,7 @@ func BaselinesForCell(c plan.Cell, recorded []Baseline) []Baseline {
 // matches unless the cell tests it, because recordings outlive a change of the default.
 func sameVersions(c plan.Cell, v judge.Verdict) bool {
 	for _, component := range v.Components {
-		if component.Name == scenario.Kubernetes && !c.TestsKubernetesVersion() {
+		if component.Name == scenario.Kubernetes && !c.PinsKubernetesVersion() {
 			continue
 		}
 		if want, ok := c.Versions[component.Name]; ok && want != component.Version &&
