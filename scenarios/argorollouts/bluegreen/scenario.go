@@ -42,9 +42,8 @@ const (
 	VariantScaled             = "scaled"
 )
 
-// Values of Params.ApprovalMode.
+// Values of the approval parameter that make an update wait before its promotion.
 const (
-	ApprovalNone   = "none"
 	ApprovalManual = "by-hand"
 	ApprovalTimed  = "seconds"
 )

@@ -1,6 +1,7 @@
 package bluegreen
 
 import (
+	"cmp"
 	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -53,8 +54,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	}
 	plan := runner.PlanFromMoves(on, p.spec(), p.QuietPeriod, setUp, drill)
 	// No guard detects a stuck rollback, because v2 still has all its pods.
-	if back := p.Variant == VariantRollback ||
-		p.Variant == VariantRollbackEarly; back && plan.Rows[len(plan.Rows)-1].ActiveSelector != runner.V1 {
+	if (p.Variant == VariantRollback || p.Variant == VariantRollbackEarly) && plan.FinalRow().ActiveSelector != runner.V1 {
 		plan.Notes = append(plan.Notes,
 			"the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
 	}
@@ -68,12 +68,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 }
 
 // previewPods returns the number of pods that a version has before it is approved.
-func (p *Params) previewPods() int {
-	if p.PreviewReplicaCount == 0 {
-		return p.Replicas
-	}
-	return p.PreviewReplicaCount
-}
+func (p *Params) previewPods() int { return cmp.Or(p.PreviewReplicaCount, p.Replicas) }
 
 // previewMoves returns moves that deploy version and make its preview pods ready.
 func (p *Params) previewMoves(version string) runner.MoveList {

@@ -126,9 +126,8 @@ func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 			Min:            wait - time.Second, Max: wait + maxScaleDownLag, Window: series.Window{FirstStep: a.command, LastStep: a.delay},
 		}
 		if _, ok := p.PhaseByTitle(a.stableReady); ok {
-			kept.StartCondition, kept.Window.FirstStep = runner.NewCondition(runner.AvailableSeries(runner.V1),
-				judge.GreaterEqual, p.Spec.Replicas),
-				a.stableReady
+			kept.StartCondition = runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, p.Spec.Replicas)
+			kept.Window.FirstStep = a.stableReady
 		}
 		out.Claims = append(out.Claims,
 			p.NewClaim(ClaimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,

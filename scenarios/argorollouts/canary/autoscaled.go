@@ -46,8 +46,7 @@ var AutoscaledScenario = runner.Define(scenario.Definition[*AutoscaledParams]{
 func defaultAutoscaledParams() *AutoscaledParams {
 	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, InitialLoadPercent: 950,
 		NewLoadPercent: 1520, LoadChangePoint: LoadWhilePaused}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(30),
-		rolloutspec.PauseIndefinitely()}
+	p.Steps = rolloutspec.PauseAtWeights(20, 30)
 	return p
 }
 

@@ -58,12 +58,8 @@ func (p *AutoscaledParams) definitions() []series.Definition {
 	return append(autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
 		autoscaling.DefineSeries(SeriesAverageLoad, "load of a pod as the autoscaler computed it",
 			autoscaling.MetricValueReader(autoscaling.AverageLoadValue)),
-		series.Definition{Name: SeriesExcessReplicas, Unit: "pods", Description: "replicas above those that the greater load needs",
-			Derive: &series.Derived{
-				Inputs: []string{runner.SeriesReplicas}, Value: func(in []float64) float64 {
-					return max(0, in[0]-float64(p.neededReplicas()))
-				},
-			}},
+		runner.DefineDerivedSeries(SeriesExcessReplicas, "pods", "replicas above those that the greater load needs",
+			func(in []float64) float64 { return max(0, in[0]-float64(p.neededReplicas())) }, runner.SeriesReplicas),
 	)
 }
 

@@ -33,14 +33,18 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c := &hpaTimeline{Timeline: NewTimeline(rules, p.ModelSpec(-1)),
 		autoscaler: p.initialHPA().SyncWithExternalMetric(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas),
 		load:       autoscaling.ExternalLoad(p.InitialLoadPercent)}
-	c.applyAndSync(PhaseUpdate, rollouts.Deploy(runner.V2))
+	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
+	c.syncHPA()
 	if p.LoadChangePoint != LoadWhileScaling {
 		c.grow(PhaseV2Ready, runner.V2)
 	}
 	if p.LoadChangePoint == LoadWhileFinishing {
 		c.promote(c.hasPausesLeft)
 	}
-	c.changeLoad(autoscaling.ExternalLoad(p.NewLoadPercent))
+	c.load = autoscaling.ExternalLoad(p.NewLoadPercent)
+	c.autoscaler = c.autoscaler.SyncWithExternalMetric(c.load, c.Result().FinalRow().TotalDesiredPods())
+	c.AddPhase(stepLoad, rollouts.Scale(c.autoscaler.CurrentReplicas))
+	c.syncHPA()
 	c.grow("v2 becomes ready under the new load", runner.V2)
 	if p.LoadChangePoint == LoadWhilePaused {
 		c.promoteIfPaused()
@@ -51,12 +55,6 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c.grow("v2 becomes ready after v1", runner.V2)
 	c.promote(func() bool { return true })
 	return c
-}
-
-// applyAndSync adds a phase for mv and then syncs the HPA.
-func (c *hpaTimeline) applyAndSync(name string, mv rollouts.RolloutMove) {
-	c.AddPhase(name, mv)
-	c.syncHPA()
 }
 
 // grow makes all pods of version ready, if any is not.
@@ -73,7 +71,7 @@ func (c *hpaTimeline) readyStableToThreshold() {
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
 	needs := rules.RequiredStablePods(at.Spec, at.CurrentSetWeight())
 	for n := max(1, needs-1); n <= needs; n++ {
-		if rs, _ := c.Machine.ReplicaSet(runner.V1); rs.Available < n && n < rs.SpecReplicas {
+		if rs := c.ReplicaSetOf(runner.V1); rs.Available < n && n < rs.SpecReplicas {
 			c.growTo(fmt.Sprintf("%d pods of v1 are ready", n), runner.V1, n)
 		}
 	}
@@ -101,21 +99,8 @@ func (c *hpaTimeline) syncHPA() {
 		if c.autoscaler.CurrentReplicas == before {
 			return
 		}
-		c.scale(fmt.Sprintf("the autoscaler scales to %d", c.autoscaler.CurrentReplicas))
+		c.AddPhase(fmt.Sprintf("the autoscaler scales to %d", c.autoscaler.CurrentReplicas), rollouts.Scale(c.autoscaler.CurrentReplicas))
 	}
-}
-
-// changeLoad sets a new load and applies the HPA's reaction.
-func (c *hpaTimeline) changeLoad(load hpa.ExternalMetric) {
-	c.load = load
-	c.autoscaler = c.autoscaler.SyncWithExternalMetric(load, c.Result().FinalRow().TotalDesiredPods())
-	c.scale(stepLoad)
-	c.syncHPA()
-}
-
-// scale adds a phase that writes the HPA's replica count to the Rollout.
-func (c *hpaTimeline) scale(name string) {
-	c.AddPhase(name, rollouts.Scale(c.autoscaler.CurrentReplicas))
 }
 
 // promote promotes the Rollout while it is paused. After each promotion it stops if more returns
@@ -132,7 +117,8 @@ func (c *hpaTimeline) promoteIfPaused() bool {
 	if !s.Paused {
 		return false
 	}
-	c.applyAndSync(fmt.Sprintf("promote past step %d", s.CurrentStepIndex+1), rollouts.MoveOfKind(rollouts.MovePromote))
+	c.AddPhase(fmt.Sprintf("promote past step %d", s.CurrentStepIndex+1), rollouts.MoveOfKind(rollouts.MovePromote))
+	c.syncHPA()
 	return true
 }
 

@@ -4,7 +4,6 @@
 package canary
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -38,7 +37,7 @@ type Params struct {
 func DefaultParams() Params {
 	return Params{
 		Replicas: 10, Routing: string(rollouts.RoutingServices),
-		Steps:            rolloutspec.Steps{rolloutspec.SetWeight(50), rolloutspec.PauseIndefinitely()},
+		Steps:            rolloutspec.PauseAtWeights(50),
 		PodReadyInterval: scenario.Duration(500 * time.Millisecond), QuietPeriod: scenario.Duration(10 * time.Second),
 	}
 }
@@ -46,11 +45,6 @@ func DefaultParams() Params {
 // Remarks returns notes on the steps and on the user's manifest.
 func (p *Params) Remarks() []string {
 	return append(p.Steps.SkippedStepNotes(), p.Manifest.Remarks()...)
-}
-
-// Check rejects parameters that the controller would reject, before the run starts.
-func (p *Params) Check(runner.Environment) error {
-	return cmp.Or(p.Steps.Check(), p.checkBasic())
 }
 
 // ModelSpec returns the Rollout spec for the model. abortDelay sets abortScaleDownDelaySeconds, and -1
@@ -63,11 +57,11 @@ func (p *Params) ModelSpec(abortDelay int) rollouts.Spec {
 	}
 }
 
-// checkBasic mirrors the controller's validation of a canary without traffic routing
-// (pkg/apis/rollouts/validation/validation.go:286-333, v1.8.2).
-func (p *Params) checkBasic() error {
-	if rollouts.Routing(p.Routing) != rollouts.RoutingNone {
-		return nil
+// Check rejects parameters that the controller would reject. The rules for a canary without traffic
+// routing mirror pkg/apis/rollouts/validation/validation.go:286-333 (v1.8.2).
+func (p *Params) Check(runner.Environment) error {
+	if err := p.Steps.Check(); err != nil || rollouts.Routing(p.Routing) != rollouts.RoutingNone {
+		return err
 	}
 	if p.DynamicStableScale {
 		return scenario.NewFieldError("dynamicStableScale",

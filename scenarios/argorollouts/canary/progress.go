@@ -24,7 +24,6 @@ type ProgressParams struct {
 // Values of ProgressParams.ThresholdUnit.
 const (
 	ThresholdNone    = "none"
-	ThresholdPods    = "pods"
 	ThresholdPercent = "percent"
 )
 

@@ -42,8 +42,7 @@ var PromoteScenario = runner.Define(scenario.Definition[*PromoteParams]{
 
 func defaultPromoteParams() *PromoteParams {
 	p := &PromoteParams{Params: DefaultParams(), Command: "promote", PromotePoint: PromoteWhilePaused, AbortScaleDownDelay: 5}
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(60),
-		rolloutspec.PauseIndefinitely()}
+	p.Steps = rolloutspec.PauseAtWeights(20, 60)
 	return p
 }
 

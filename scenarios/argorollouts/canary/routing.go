@@ -122,10 +122,8 @@ func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 // movesToFirstPause returns moves that deploy version and make its first pods ready one by one.
 // Pods created later become ready immediately.
 func (p *RoutingParams) movesToFirstPause(version string) runner.MoveList {
-	first := p.FirstStepPods(p.Steps)
 	if p.HeaderRouteMode == HeaderRouteAfterCanaryScale || p.HeaderRouteMode == HeaderRouteRemoved {
-		first = 1
+		return runner.MoveList{rollouts.Deploy(version), rollouts.AllowReadyPods(version, 1), rollouts.AllowReadyPods(version, p.Replicas)}
 	}
-	out := append(runner.MoveList{rollouts.Deploy(version)}, runner.ReadyOneByOne(version, 0, first)...)
-	return append(out, rollouts.AllowReadyPods(version, p.Replicas))
+	return p.MovesToFirstPause(version)
 }

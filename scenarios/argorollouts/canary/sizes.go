@@ -30,8 +30,7 @@ var SizesScenario = runner.Define(scenario.Definition[*SizesParams]{
 func defaultSizesParams() *SizesParams {
 	p := &SizesParams{Params: DefaultParams(), MaxSurge: -1, MaxUnavailable: -1}
 	p.MinPodsPerReplicaSet = 2
-	p.Steps = rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(50),
-		rolloutspec.PauseIndefinitely()}
+	p.Steps = rolloutspec.PauseAtWeights(5, 50)
 	return p
 }
 

@@ -78,8 +78,8 @@ func (c *Timeline) RejectIf(condition bool, field, format string, args ...any) {
 // adds the scenario's own claims.
 func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *judge.Prediction)) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.Result(), p.QuietPeriod)
-	plan.PodReadyInterval, plan.Guards, plan.ValidationErr, plan.Rules = p.PodReadyInterval.AsTimeDuration(),
-		defaultGuards, c.validationErr, c.Machine.Rules()
+	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
+	plan.ValidationErr, plan.Rules = c.validationErr, c.Machine.Rules()
 	plan.AddClaims = func(out *judge.Prediction) {
 		out.Claims, out.SeriesDefinitions = commonClaims(plan), append(out.SeriesDefinitions, definitions(plan)...)
 		if addClaims != nil {

@@ -22,7 +22,7 @@ func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move roll
 		word, a.Abort, path = rollout.MoveAbort, true, []string{"status", "abort"}
 	// The controller removes status.abort instead of writing false, so an explicit false comes from
 	// a retry command.
-	case a.Abort && !b.Abort && strings.Contains(compact(body), `"abort":false`):
+	case a.Abort && !b.Abort && strings.Contains(strings.ReplaceAll(string(body), " ", ""), `"abort":false`):
 		word, a.Abort, path = rollout.MoveRetry, false, []string{"status", "abort"}
 	case !a.PromoteFull && b.PromoteFull:
 		word, a.PromoteFull, path = rollout.MovePromoteFull, true, []string{"status", "promoteFull"}
@@ -30,7 +30,8 @@ func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move roll
 		word, a.PauseConditions = rollout.MovePromote, nil
 	case a.CurrentStepIndex != nil && b.CurrentStepIndex != nil && *b.CurrentStepIndex > *a.CurrentStepIndex:
 		path = []string{"status", "currentStepIndex"}
-		word = skipCommand(was, *b.CurrentStepIndex, writtenByOtherManager(body, path...))
+		who := lastWriter(body, path...)
+		word = skipCommand(was, *b.CurrentStepIndex, who != "" && who != controllerManager(body))
 		a.CurrentStepIndex = b.CurrentStepIndex
 	}
 	if len(b.PauseConditions) == 0 {
@@ -41,33 +42,24 @@ func detectCommand(was, next *v1alpha1.Rollout, body json.RawMessage) (move roll
 
 // skipCommand returns the command that advanced the step index, or "" if the controller did. The
 // controller advances by one completed step that is not a pause.
-func skipCommand(was *v1alpha1.Rollout, to int32, others bool) string {
+func skipCommand(was *v1alpha1.Rollout, to int32, byOtherManager bool) string {
 	index, paused := *was.Status.CurrentStepIndex, len(was.Status.PauseConditions) > 0
 	switch {
 	case to > index+1:
 		return rollout.MoveSkipAll
 	case paused:
 		return rollout.MoveSkipStep
-	case others:
+	case byOtherManager:
 		return rollout.MovePromote
 	}
 	return ""
 }
-
-func compact(body json.RawMessage) string { return strings.ReplaceAll(string(body), " ", "") }
 
 // managedFieldsEntry is an entry of metadata.managedFields.
 type managedFieldsEntry struct {
 	Manager string         `json:"manager"`
 	Time    string         `json:"time"`
 	Fields  map[string]any `json:"fieldsV1"`
-}
-
-// writtenByOtherManager reports whether a manager other than the controller last wrote the field at
-// path.
-func writtenByOtherManager(body json.RawMessage, path ...string) bool {
-	who := lastWriter(body, path...)
-	return who != "" && who != controllerManager(body)
 }
 
 // controllerManager returns the controller's field manager name.

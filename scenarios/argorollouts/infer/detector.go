@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"reckon.dev/reckon/harness/recording"
@@ -77,7 +78,9 @@ type podLoss struct {
 
 // NewMoveDetector returns a detector for the named Rollout.
 func NewMoveDetector(namespace, name string) *MoveDetector {
-	return &MoveDetector{Namespace: namespace, Name: name, now: emptySnapshot()}
+	return &MoveDetector{Namespace: namespace, Name: name, now: snapshot{
+		sets: map[string]*appsv1.ReplicaSet{}, routes: map[string]*series.ObjectView{}, workloads: map[string]json.RawMessage{},
+	}}
 }
 
 // IsRelevant reports whether o is the Rollout, is owned by it, or may be referenced by it.
@@ -85,13 +88,11 @@ func (r *MoveDetector) IsRelevant(o recording.Object) bool {
 	switch {
 	case o.Resource == runner.ResourceRollouts:
 		return o.Namespace == r.Namespace && o.Name == r.Name
-	case o.Resource == runner.ResourceReplicaSets || o.Resource == analysisRuns:
+	case o.Resource == runner.ResourceReplicaSets || o.Resource == runner.ResourceAnalysisRuns:
 		return o.Namespace == r.Namespace && owner(o.Body, "Rollout") == r.Name
 	}
 	return o.Namespace == r.Namespace && (o.Resource == workloads || slices.Contains(routingResources, o.Resource))
 }
-
-const analysisRuns = "analysisruns.argoproj.io"
 
 func owner(body json.RawMessage, kind string) string {
 	var v struct {
@@ -100,12 +101,7 @@ func owner(body json.RawMessage, kind string) string {
 		} `json:"metadata"`
 	}
 	_ = json.Unmarshal(body, &v) // invalid JSON has no owner
-	for _, o := range v.Metadata.OwnerReferences {
-		if o.Kind == kind && o.Controller {
-			return o.Name
-		}
-	}
-	return ""
+	return runner.ControllerOwnerName(v.Metadata.OwnerReferences, kind)
 }
 
 // Moves returns the moves detected so far. The last one may be unresolved if the controller has not
@@ -169,7 +165,7 @@ func (r *MoveDetector) unsupportedChange(o recording.Object) string {
 		return ""
 	}
 	switch o.Resource {
-	case analysisRuns:
+	case runner.ResourceAnalysisRuns:
 		if slices.Contains([]string{"Failed", "Error", "Inconclusive"}, v.Status.Phase) {
 			return fmt.Sprintf("analysis %s ended as %s", o.Name, v.Status.Phase)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording"
@@ -34,10 +35,6 @@ type snapshot struct {
 	routes map[string]*series.ObjectView
 	// workloads holds Deployments by name, because a Rollout's workloadRef may name one.
 	workloads map[string]json.RawMessage
-}
-
-func emptySnapshot() snapshot {
-	return snapshot{sets: map[string]*appsv1.ReplicaSet{}, routes: map[string]*series.ObjectView{}, workloads: map[string]json.RawMessage{}}
 }
 
 func (o snapshot) clone() snapshot {
@@ -96,12 +93,7 @@ func (o snapshot) byAge() []*appsv1.ReplicaSet {
 }
 
 // sizeOf returns spec.replicas, which defaults to 1.
-func sizeOf(set *appsv1.ReplicaSet) int32 {
-	if set.Spec.Replicas == nil {
-		return 1
-	}
-	return *set.Spec.Replicas
-}
+func sizeOf(set *appsv1.ReplicaSet) int32 { return ptr.Deref(set.Spec.Replicas, 1) }
 
 func revisionOf(set *appsv1.ReplicaSet) int { return intAnnotation(set, runner.RevisionAnnotation, 0) }
 
@@ -154,14 +146,11 @@ func (o snapshot) status(s modelClock, version func(string) string) rollouts.Sta
 	in := o.rollout.Status
 	out := rollouts.Status{
 		StableVersion: version(in.StableRS), CurrentVersion: version(in.CurrentPodHash), Abort: in.Abort, PromoteFull: in.PromoteFull,
-		ControllerPause: in.ControllerPause,
-		Paused:          len(in.PauseConditions) > 0, ActiveSelector: version(in.BlueGreen.ActiveSelector),
+		ControllerPause: in.ControllerPause, CurrentStepIndex: int(ptr.Deref(in.CurrentStepIndex, 0)),
+		Paused: len(in.PauseConditions) > 0, ActiveSelector: version(in.BlueGreen.ActiveSelector),
 		PreviewSelector:          version(in.BlueGreen.PreviewSelector),
 		ScaleUpPreviewCheckPoint: in.BlueGreen.ScaleUpPreviewCheckPoint,
 		PodCounts:                rollouts.StatusPodCounts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
-	}
-	if in.CurrentStepIndex != nil {
-		out.CurrentStepIndex = int(*in.CurrentStepIndex)
 	}
 	if out.Paused {
 		out.PausedAt = s.at(in.PauseConditions[0].StartTime.Time)

@@ -131,10 +131,8 @@ func (s *InferredScript) WriteRecording(source RecordingSource, namespace, name 
 			return true, nil
 		case f.Object.Resource == runner.ResourcePods:
 			return f.Object.Namespace == namespace && slices.Contains(s.podOwners, owner(f.Object.Body, "ReplicaSet")), nil
-		case !mine.IsRelevant(*f.Object) || f.Object.Resource == workloads && f.Object.Name != workload:
-			return false, nil
 		}
-		return true, nil
+		return mine.IsRelevant(*f.Object) && (f.Object.Resource != workloads || f.Object.Name == workload), nil
 	})
 }
 
@@ -142,19 +140,15 @@ func (s *InferredScript) WriteRecording(source RecordingSource, namespace, name 
 // states.
 func (s *InferredScript) steps() []recording.Record {
 	var out []recording.Record
-	step := func(name string, from, to time.Duration) {
-		out = append(out, recording.Record{ReceivedNS: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}},
-			recording.Record{ReceivedNS: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}})
-	}
-	for i, title := range s.Params.Script.PhaseTitles() {
-		end := s.CoveredUntil
+	for i, phase := range s.Params.Script.Phases() {
+		start, end := s.Moves[i].ObservedAt-1, s.CoveredUntil
 		if i+1 < len(s.Moves) {
 			end = s.Moves[i+1].ObservedAt - 1
 		}
-		step(title, s.Moves[i].ObservedAt-1, max(end, s.Moves[i].ObservedAt-1))
+		out = append(out, runner.StepRecords(phase.Title, start, max(start, end))...)
 	}
-	step(runner.StepSettle, s.CoveredUntil, s.CoveredUntil)
-	step(runner.StepQuietPeriod, s.CoveredUntil, s.CoveredUntil)
+	out = slices.Concat(out, runner.StepRecords(runner.StepSettle, s.CoveredUntil, s.CoveredUntil),
+		runner.StepRecords(runner.StepQuietPeriod, s.CoveredUntil, s.CoveredUntil))
 	for i := range s.late {
 		out = append(out, recording.Record{ReceivedNS: s.late[i].ToNS, Gap: &s.late[i]})
 	}

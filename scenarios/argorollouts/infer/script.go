@@ -12,6 +12,7 @@ import (
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -52,7 +53,10 @@ func (r *MoveDetector) InferScript(version string, base time.Time, until time.Du
 		out.StopReason, out.CoveredUntil = "the controller had not answered a change of the spec yet", r.moves[i].ObservedAt-1
 	}
 	if len(r.moves) == 0 || r.moves[0].ObservedAt > out.CoveredUntil {
-		return nil, noMovesError(out.StopReason)
+		if out.StopReason == "" {
+			return nil, ErrNoMoves
+		}
+		return nil, fmt.Errorf("%w that can be told: %s", ErrNoMoves, out.StopReason)
 	}
 	t, err := newScriptBuilder(r.moves[0].before, r.moves[0].ObservedAt, nameVersions(r.moves[0].before, r.moves), version, base)
 	if err != nil {
@@ -87,13 +91,6 @@ func (r *MoveDetector) InferScript(version string, base time.Time, until time.Du
 	return out, nil
 }
 
-func noMovesError(stopReason string) error {
-	if stopReason == "" {
-		return ErrNoMoves
-	}
-	return fmt.Errorf("%w that can be told: %s", ErrNoMoves, stopReason)
-}
-
 // isUpdating reports whether an update is in progress and not aborted.
 func isUpdating(ro *v1alpha1.Rollout) bool {
 	return ro.Status.StableRS != ro.Status.CurrentPodHash && !ro.Status.Abort
@@ -117,7 +114,7 @@ func newScriptBuilder(first snapshot, at time.Duration, names versionNames, vers
 	}
 	t := &scriptBuilder{Params: p, names: names, base: base}
 	t.rules, _ = rollouts.RulesFor(version)
-	p.LiveRollout = &rollout.LiveRollout{TemplateHashByVersion: t.names.hashes()}
+	p.LiveRollout = &rollout.LiveRollout{TemplateHashByVersion: names.involved}
 	p.LiveRollout.SoleRouteName = p.EmptyPlan().DefaultRouteName(first.each)
 	if p.LiveRollout.SoleRouteName != "" && p.Steps.HasManagedRoute() {
 		return nil, errors.New("the Rollout does not name the route of its VirtualService, and its steps make others: the model does not know which one has the weight")
@@ -189,49 +186,36 @@ func (o snapshot) params() (*rollout.Params, error) {
 	return p, rolloutspec.LoadFromCluster(p, f)
 }
 
-// versionNames maps pod template hashes to version names.
-type versionNames struct {
-	byHash map[string]string
-	// involved lists the hashes of the versions that take part in the script.
-	involved []string
-}
+// versionNames maps pod template hashes to version names, and the names of the versions that take
+// part in the script back to their hashes.
+type versionNames struct{ byHash, involved map[string]string }
 
 func (n versionNames) of(hash string) string { return n.byHash[hash] }
-
-func (n versionNames) hashes() map[string]string {
-	out := map[string]string{}
-	for _, hash := range n.involved {
-		out[n.byHash[hash]] = hash
-	}
-	return out
-}
 
 // nameVersions names the involved versions v1, v2 and so on, oldest first, and the rest other-1,
 // other-2 and so on. A version is involved if it has pods, or is or becomes the current or stable
 // one. Without moves, all versions are involved.
 func nameVersions(first snapshot, moves []ObservedMove) versionNames {
-	out := versionNames{byHash: map[string]string{}, involved: []string{}}
+	out := versionNames{byHash: map[string]string{}, involved: map[string]string{}}
 	matters := func(hash string) bool {
 		if moves == nil || hash == first.rollout.Status.StableRS || hash == first.rollout.Status.CurrentPodHash {
 			return true
 		}
 		for _, set := range first.sets {
-			if hashOf(set) == hash && set.Spec.Replicas != nil && *set.Spec.Replicas > 0 {
+			if hashOf(set) == hash && ptr.Deref(set.Spec.Replicas, 0) > 0 {
 				return true
 			}
 		}
 		return slices.ContainsFunc(moves, func(a ObservedMove) bool { return a.hash == hash })
 	}
-	others := 0
 	add := func(hash string) {
 		switch {
 		case out.byHash[hash] != "" || hash == "":
 		case matters(hash):
-			out.involved = append(out.involved, hash)
-			out.byHash[hash] = fmt.Sprintf("v%d", len(out.involved))
+			name := fmt.Sprintf("v%d", len(out.involved)+1)
+			out.byHash[hash], out.involved[name] = name, hash
 		default:
-			others++
-			out.byHash[hash] = fmt.Sprintf("other-%d", others)
+			out.byHash[hash] = fmt.Sprintf("other-%d", len(out.byHash)-len(out.involved)+1)
 		}
 	}
 	for _, set := range first.byAge() {

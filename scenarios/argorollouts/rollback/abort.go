@@ -70,10 +70,8 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		out.Claims = append(out.Claims, plan.NewClaim(condition, "no condition says RolloutAborted (0 = none)",
 			judge.AlwaysHoldsCheck{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
 		out.SeriesDefinitions = append(out.SeriesDefinitions,
-			runner.DefineRolloutSeries(condition, "1 while the condition Progressing has the reason RolloutAborted",
-				func(v *series.ObjectView) (series.Value, bool) {
-					return runner.BoolValue(runner.ProgressingReason(v) == rollouts.ReasonAborted), true
-				}))
+			runner.DefineRolloutFlag(condition, "1 while the condition Progressing has the reason RolloutAborted",
+				func(v *series.ObjectView) bool { return runner.ProgressingReason(v) == rollouts.ReasonAborted }))
 	}
 	return plan
 }

@@ -24,7 +24,8 @@ func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d = runner.Define(d)
 	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityStartupTime, cluster.CapabilityMesh})
 	d.MaxPods = func(p P) int { return 2 * p.shared().Replicas } // both versions at full size
-	d.Components, d.Guards, d.Script = components, guardDescriptions(), runScript[P]
+	d.Components, d.Guards, d.Script = components, defaultGuards.Descriptions(), runScript[P]
+	maps.Copy(d.Guards, requestGuardDescriptions)
 	return d
 }
 
@@ -38,12 +39,6 @@ func components(on cluster.Capabilities) []string {
 }
 
 var defaultGuards = runner.GuardSet{{Name: runner.GuardOverload, Metric: runner.GuardCanaryOverload}}
-
-func guardDescriptions() map[string]string {
-	names := defaultGuards.Descriptions()
-	maps.Copy(names, requestGuardNames())
-	return names
-}
 
 // stepBefore is the step that sends requests before the rollback, as a baseline for comparison.
 const stepBefore, baselineDuration = "before", 5 * time.Second

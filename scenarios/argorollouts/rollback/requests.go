@@ -122,36 +122,22 @@ func (k requestPredictor) claims() []judge.Claim {
 	})
 }
 
-// whileV1Incomplete returns conditions that hold while v1 receives requests and some of its pods
-// are unavailable.
-func (k requestPredictor) whileV1Incomplete() []judge.Cond {
-	return []judge.Cond{
-		{Series: runner.AvailableSeries(runner.V1), Op: judge.Less, Value: series.Number(float64(k.Spec.Replicas))},
-		{Series: SeriesDeliveredWeight, Op: judge.Greater, Value: series.Number(0)},
-	}
-}
-
-// whileV2Remains returns conditions that hold from the promotion of v1 until v2 has no available
-// pod.
-func whileV2Remains() []judge.Cond {
-	return []judge.Cond{
-		{Series: runner.SeriesPromoted, Op: judge.Equal, Value: series.Number(1)},
-		{Series: runner.AvailableSeries(runner.V2), Op: judge.Greater, Value: series.Number(0)},
-	}
-}
-
 // measures returns the request statistics to report before, during and after the rollback.
 func (k requestPredictor) measures() []judge.Measure {
 	aim := k.v1Requests()
+	v1Incomplete := []judge.Cond{runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, k.Spec.Replicas),
+		runner.NewCondition(SeriesDeliveredWeight, judge.Greater, 0)}
+	v2Remains := []judge.Cond{runner.NewCondition(runner.SeriesPromoted, judge.Equal, 1),
+		runner.NewCondition(runner.AvailableSeries(runner.V2), judge.Greater, 0)}
 	during := series.Window{FirstStep: rollouts.PhaseTitleRollBackToV1, LastStep: rollouts.PhaseTitleWaitForScaleDownDelays}
 	return []judge.Measure{{
 		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, BusiestPodCount: 3,
 		Periods: []judge.Period{
-			{Name: "before", Window: series.Window{FirstStep: stepBefore, LastStep: stepBefore}},
+			{Name: "before", Window: runner.StepWindow(stepBefore)},
 			{Name: "rollback", Window: during},
-			{Name: "while v1 is sent some and short of pods", WhileConditions: k.whileV1Incomplete(), Window: during},
-			{Name: "v1 promoted, v2 still there", WhileConditions: whileV2Remains(), Window: during},
-			{Name: "after", Window: series.Window{FirstStep: runner.StepQuietPeriod, LastStep: runner.StepQuietPeriod}},
+			{Name: "while v1 is sent some and short of pods", WhileConditions: v1Incomplete, Window: during},
+			{Name: "v1 promoted, v2 still there", WhileConditions: v2Remains, Window: during},
+			{Name: "after", Window: runner.StepWindow(runner.StepQuietPeriod)},
 		},
 		PropagationDelays: []judge.Delay{
 			{Name: "VirtualService to istiod's delivery", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: SeriesDeliveredWeight,
@@ -165,22 +151,19 @@ func (k requestPredictor) measures() []judge.Measure {
 // errorLimit is the default limit of the error guard, in percent.
 const errorLimit = 1
 
-func requestGuardNames() map[string]string {
-	return map[string]string{
-		judge.ErrorsGuard:  "failed requests, in percent of those of one second",
-		judge.LatencyGuard: "the 99th percentile of one second's answers, in milliseconds from when they were due",
-	}
+var requestGuardDescriptions = map[string]string{
+	judge.ErrorsGuard:  "failed requests, in percent of those of one second",
+	judge.LatencyGuard: "the 99th percentile of one second's answers, in milliseconds from when they were due",
 }
 
 func (k requestPredictor) guards(limits map[string]float64) []judge.Guard {
-	errors, latency := judge.RequestGuards(driver.GRPCClient, requestGuardNames(), limits, errorLimit, k.DrillWindow())
+	errors, latency := judge.RequestGuards(driver.GRPCClient, requestGuardDescriptions, limits, errorLimit, k.DrillWindow())
 	errors.Basis = []string{"what the available pods cannot take of what is sent to them, if they cannot take it all: rate x weight/100 - available x concurrency x (1 s/work - 1), in one second"}
 	if expected, ok := k.maxRejectedPercent(); ok {
 		errors.Expected = &expected
 	}
 	if k.WorkPerRequest > 0 { // a busy pod rejects requests instead of queueing them, so latency equals the work time
-		work := float64(k.WorkPerRequest.AsTimeDuration().Milliseconds())
-		latency.Expected = &work
+		latency.Expected = new(float64(k.WorkPerRequest.AsTimeDuration().Milliseconds()))
 	}
 	return []judge.Guard{errors, latency}
 }

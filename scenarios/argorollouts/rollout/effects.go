@@ -48,11 +48,13 @@ func (c *Simulation) update(ScriptMove) {
 }
 
 func (c *Simulation) dropLastWeight(ScriptMove) {
-	if steps, ok := WithoutLastWeight(c.steps); ok {
-		c.editSteps(steps)
-	} else {
-		c.noteNoOp("no step sets a weight, so nothing happens")
+	for i, step := range slices.Backward(c.steps) {
+		if step.SetWeight != nil {
+			c.editSteps(slices.Concat(c.steps[:i], c.steps[i+1:]))
+			return
+		}
 	}
+	c.noteNoOp("no step sets a weight, so nothing happens")
 }
 
 func (c *Simulation) rollBack(move ScriptMove) {
@@ -85,17 +87,6 @@ func (c *Simulation) finishedUpdateHint() string {
 		return ""
 	}
 	return fmt.Sprintf(", as the update is over; `update, until %d` stops on its way", *c.steps[first].SetWeight)
-}
-
-// WithoutLastWeight returns steps without the last setWeight step. It returns false if there is
-// none.
-func WithoutLastWeight(steps rolloutspec.Steps) (rolloutspec.Steps, bool) {
-	for i := len(steps) - 1; i >= 0; i-- {
-		if steps[i].SetWeight != nil {
-			return slices.Concat(steps[:i], steps[i+1:]), true
-		}
-	}
-	return steps, false
 }
 
 // deploy sets the pod template to version.

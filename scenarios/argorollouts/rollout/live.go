@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
@@ -105,14 +107,12 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	blind := p.LiveRollout.unrecordedSeries(out.SeriesDefinitions)
 	for _, reason := range slices.Sorted(maps.Keys(blind)) {
 		unrecorded := blind[reason]
-		not.skip(&out, reason, func(claim judge.Claim) bool {
-			return slices.ContainsFunc(claim.Check.Series(), func(name string) bool { return unrecorded[name] })
-		})
+		not.skip(&out, reason, func(claim judge.Claim) bool { return unrecorded.HasAny(claim.Check.Series()...) })
 		out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
-			if unrecorded[g.Series] {
+			if unrecorded.Has(g.Series) {
 				not[reason] = append(not[reason], "guard "+g.ID)
 			}
-			return unrecorded[g.Series]
+			return unrecorded.Has(g.Series)
 		})
 	}
 	if p.LiveRollout.NoPodsReason != "" && slices.ContainsFunc(out.Guards, func(g judge.Guard) bool {
@@ -162,14 +162,9 @@ func (n skippedClaims) notes() []string {
 
 // unrecordedSeries returns the names of the series that the recording has no data for, grouped by
 // reason.
-func (f *LiveRollout) unrecordedSeries(defs []series.Definition) map[string]map[string]bool {
-	out := map[string]map[string]bool{}
-	add := func(reason, name string) {
-		if out[reason] == nil {
-			out[reason] = map[string]bool{}
-		}
-		out[reason][name] = true
-	}
+func (f *LiveRollout) unrecordedSeries(defs []series.Definition) map[string]sets.Set[string] {
+	out := map[string]sets.Set[string]{}
+	add := func(reason, name string) { out[reason] = sets.New(name).Union(out[reason]) }
 	for _, d := range defs { // inputs precede the series derived from them
 		switch {
 		case d.Log != nil:
@@ -182,7 +177,7 @@ func (f *LiveRollout) unrecordedSeries(defs []series.Definition) map[string]map[
 			add(f.UnrecordedResources[d.Sum.Resource], d.Name)
 		case d.Derive != nil:
 			for reason, names := range out {
-				if slices.ContainsFunc(d.Derive.Inputs, func(input string) bool { return names[input] }) {
+				if names.HasAny(d.Derive.Inputs...) {
 					add(reason, d.Name)
 				}
 			}
@@ -251,8 +246,8 @@ func (p *Params) ReactsIdentically(rules rollouts.ReleaseRules, a, b rollouts.Wo
 // routinely.
 func equalIgnoringStatus(a, b rollouts.World) bool {
 	for _, w := range []*rollouts.World{&a, &b} {
-		w.Phase, w.Status.Progress, w.Status.Healthy, w.Status.PodCounts, w.CanaryService, w.StableService = "",
-			rollouts.ProgressingCondition{}, false, rollouts.StatusPodCounts{}, rollouts.Service{}, rollouts.Service{}
+		w.Phase, w.CanaryService, w.StableService = "", rollouts.Service{}, rollouts.Service{}
+		w.Status.Progress, w.Status.Healthy, w.Status.PodCounts = rollouts.ProgressingCondition{}, false, rollouts.StatusPodCounts{}
 		for i := range w.ReplicaSets {
 			w.ReplicaSets[i].DesiredReplicasAnnotation = nil
 		}

@@ -77,12 +77,10 @@ const (
 func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 	var phrase string
 	if json.Unmarshal(text, &phrase) == nil {
-		out, err := parse(phrase)
-		if err != nil {
+		if err := m.parse(phrase); err != nil {
 			return err
 		}
-		*m = out
-		return nil
+		return m.check()
 	}
 	var out Details
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -135,33 +133,24 @@ func errorIf(condition bool, format string, args ...any) error {
 // fillers are words that a phrase may contain for readability. The parser ignores them.
 var fillers = []string{"of", "to", "pod", "pods"}
 
-// parse parses a move written as a keyword or a phrase.
-func parse(phrase string) (ScriptMove, error) {
+// parse sets m to a move that is written as a keyword or a phrase.
+func (m *ScriptMove) parse(phrase string) error {
 	text, now := strings.CutSuffix(strings.Join(strings.Fields(phrase), " "), atOnce)
-	out := ScriptMove{Details: Details{WithoutWaiting: now}}
-	if rest, who, given := strings.Cut(text, by); given {
-		text, out.PerformedBy = rest, who
-	}
+	text, who, _ := strings.Cut(text, by)
+	*m = ScriptMove{Details: Details{WithoutWaiting: now, PerformedBy: who}}
 	for _, def := range moveTable {
 		if def.isKeyword() && (def.name == text || slices.Contains(def.aliases, text)) {
-			out.Keyword = def.name
-			return out, out.check()
+			m.Keyword = def.name
+			return nil
 		}
 	}
 	if revision, ok := strings.CutPrefix(text, MoveRollBack+" to "); ok {
 		n, err := strconv.Atoi(revision)
-		if err != nil || n < 1 {
-			return ScriptMove{}, fmt.Errorf("roll back to %s: expected a revision, such as %q", revision, MoveRollBack+" to 12")
-		}
-		out.Keyword, out.RollbackRevision = MoveRollBack, n
-		return out, out.check()
+		m.Keyword, m.RollbackRevision = MoveRollBack, n
+		return errorIf(err != nil || n < 1, "roll back to %s: expected a revision, such as %q", revision, MoveRollBack+" to 12")
 	}
 	verb, rest, _ := strings.Cut(text, " ")
-	args := slices.DeleteFunc(strings.Fields(rest), func(word string) bool { return slices.Contains(fillers, word) })
-	if err := out.parsePhrase(verb, args); err != nil {
-		return ScriptMove{}, err
-	}
-	return out, out.check()
+	return m.parsePhrase(verb, slices.DeleteFunc(strings.Fields(rest), func(word string) bool { return slices.Contains(fillers, word) }))
 }
 
 // parsePhrase parses a move that consists of a verb and its arguments.

@@ -46,7 +46,8 @@ func TestEveryMoveIsCompletelyDefined(t *testing.T) {
 		}
 		written := cmp.Or(def.example, def.name)
 		for _, phrase := range slices.Concat([]string{written}, def.aliases) {
-			move, err := parse(phrase)
+			var move ScriptMove
+			err := cmp.Or(move.parse(phrase), move.check())
 			if err != nil || move.definition() != def || move.String() != written || !pattern.MatchString(phrase) {
 				t.Errorf("%q: parsed as %q, error %v, matches the schema: %t", phrase, move, err, pattern.MatchString(phrase))
 			}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -68,18 +70,14 @@ var Scenario = runner.Define(scenario.Definition[*Params]{
 // releasesByComponent returns the controller releases that the script starts, with "" for the
 // initial one. It returns nil if the script never stops or starts the controller.
 func (p *Params) releasesByComponent() map[string][]string {
-	var out []string
-	for _, move := range p.Script {
-		if move.AffectsController() {
-			out = append(out, move.ControllerRelease)
-		}
-	}
-	if out == nil {
+	if !slices.ContainsFunc(p.Script, ScriptMove.AffectsController) {
 		return nil
 	}
-	later := slices.DeleteFunc(out, func(version string) bool { return version == "" })
-	slices.Sort(later)
-	return map[string][]string{scenario.ArgoRollouts: append([]string{""}, slices.Compact(later)...)}
+	releases := sets.New("")
+	for _, move := range p.Script {
+		releases.Insert(move.ControllerRelease)
+	}
+	return map[string][]string{scenario.ArgoRollouts: sets.List(releases)}
 }
 
 // needs requires pods whose readiness the script controls, and a service mesh if the Rollout uses
@@ -167,14 +165,13 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 // predictQuickly validates the parameters and returns the claims and guards, using a single
 // simulation.
 func (p *Params) predictQuickly(in scenario.Input) (judge.Prediction, error) {
-	on := runner.NewEnvironment(in)
 	if p.LiveRollout == nil {
 		return runner.PredictQuickly(p, in)
 	}
-	if err := p.Check(on); err != nil {
+	if err := p.Check(runner.NewEnvironment(in)); err != nil {
 		return judge.Prediction{}, err
 	}
-	return p.predictLive(on.Version, in.Guards), nil
+	return p.predict(in)
 }
 
 // predict simulates the script on the model of the release under test.

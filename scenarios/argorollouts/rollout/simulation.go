@@ -186,15 +186,6 @@ func (s Script) Phases() []ScriptPhase {
 	return out
 }
 
-// PhaseTitles returns the step names of a run, one for each phase.
-func (s Script) PhaseTitles() []string {
-	var out []string
-	for _, l := range s.Phases() {
-		out = append(out, l.Title)
-	}
-	return out
-}
-
 // ApplyMove applies one script move and simulates the controller's immediate reaction. Call
 // AdvanceUntilInputNeeded for what follows over time.
 func (c *Simulation) ApplyMove(move ScriptMove) {
@@ -237,9 +228,12 @@ func (c *Simulation) PodsHeldUnready(version string) int { return c.lost[version
 
 // do applies one model move.
 func (c *Simulation) do(mv rollouts.RolloutMove) {
-	var before map[string]int
+	var before map[string]int // spec.replicas by version, needed only while pods are held unready
 	if len(c.lost) > 0 {
-		before = c.sizes()
+		before = map[string]int{}
+		for _, rs := range c.Machine().ReplicaSets() {
+			before[rs.Version] = rs.SpecReplicas
+		}
 	}
 	rested := true
 	if c.modelMoves++; c.isClone {
@@ -268,14 +262,6 @@ func (c *Simulation) setLost(version string, pods int) {
 		c.lost = map[string]int{}
 	}
 	c.lost[version] = pods
-}
-
-func (c *Simulation) sizes() map[string]int {
-	out := map[string]int{}
-	for _, rs := range c.Machine().ReplicaSets() {
-		out[rs.Version] = rs.SpecReplicas
-	}
-	return out
 }
 
 func (c *Simulation) note(format string, args ...any) {
@@ -381,7 +367,7 @@ func (c *Simulation) readyNextPod() bool {
 // one. It ignores scale-down and progress deadlines that are further away than the given number of
 // seconds.
 func (c *Simulation) fireNextTimer(patience int) bool {
-	if c.Machine().IsControllerDown() { // no controller is running
+	if c.Machine().IsControllerDown() {
 		return false
 	}
 	m := c.Machine()

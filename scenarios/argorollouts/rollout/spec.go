@@ -34,16 +34,14 @@ func (p *Params) ModelSpec() rollouts.Spec {
 
 // addManifestFields copies the fields that only a user's manifest can set into out.
 func (p *Params) addManifestFields(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
-	if n := spec.ProgressDeadlineSeconds; n != nil {
-		out.ProgressDeadlineSeconds = int(*n)
-	}
+	out.ProgressDeadlineSeconds = int(ptr.Deref(spec.ProgressDeadlineSeconds, 0))
 	out.ProgressDeadlineAbort = spec.ProgressDeadlineAbort
 	if b := spec.Strategy.BlueGreen; b != nil {
 		out.Steps, out.Routing = nil, ""
-		out.BlueGreen = &rollouts.BlueGreen{RequiresManualPromotion: b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled,
+		out.BlueGreen = &rollouts.BlueGreen{RequiresManualPromotion: !ptr.Deref(b.AutoPromotionEnabled, true),
 			AutoPromotionSeconds: int(b.AutoPromotionSeconds)}
-		out.BlueGreen.HasPrePromotionAnalysis, out.MaxUnavailable = p.UserRollout.HasPrePromotionAnalysis && p.Script.endsAnalyses(),
-			scaledValue(b.MaxUnavailable, p.Replicas, false)
+		out.BlueGreen.HasPrePromotionAnalysis = p.UserRollout.HasPrePromotionAnalysis && p.Script.endsAnalyses()
+		out.MaxUnavailable = scaledValue(b.MaxUnavailable, p.Replicas, false)
 		if n := b.PreviewReplicaCount; n != nil {
 			out.BlueGreen.PreviewReplicas = new(int(*n))
 		}
@@ -99,10 +97,10 @@ func (f SpecEdits) check() error {
 
 // applyTo returns a copy of s with the fields that are set in f.
 func (f SpecEdits) applyTo(s rollouts.Spec) *rollouts.Spec {
-	s.MinPodsPerReplicaSet, s.DynamicStableScale = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPodsPerReplicaSet),
-		ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
-	s.RollbackWindowRevisions, s.ScaleDownDelaySeconds = ptr.Deref(f.RollbackWindow, s.RollbackWindowRevisions),
-		ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
+	s.MinPodsPerReplicaSet = ptr.Deref(f.MinPodsPerReplicaSet, s.MinPodsPerReplicaSet)
+	s.DynamicStableScale = ptr.Deref(f.DynamicStableScale, s.DynamicStableScale)
+	s.RollbackWindowRevisions = ptr.Deref(f.RollbackWindow, s.RollbackWindowRevisions)
+	s.ScaleDownDelaySeconds = ptr.Deref(f.ScaleDownDelay, s.ScaleDownDelaySeconds)
 	if f.AbortScaleDownDelay != nil {
 		s.AbortScaleDownDelaySeconds = runner.NilIfNegative(*f.AbortScaleDownDelay)
 	}

@@ -81,13 +81,11 @@ func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, viola
 	for _, found := range result.Discoveries {
 		var is ruleViolation
 		steps, before := g.prefixUntil(func(f ruleViolation) bool {
-			if f.kind() == found.Finding {
-				is = f
-			}
+			is = f // the last violation that is tested is the one that matches
 			return f.kind() == found.Finding
 		}, g.minimize(found.Finding, found.ShortestMoves))
 		wrong, script := annotate(is, before, steps[len(steps)-1].move), toScript(steps)
-		if i := slices.IndexFunc(out.Faults, func(f Fault) bool { return equalScripts(f.Script, script) }); i >= 0 {
+		if i := slices.IndexFunc(out.Faults, func(f Fault) bool { return slices.EqualFunc(f.Script, script, sameMove) }); i >= 0 {
 			out.Faults[i].Violations = append(out.Faults[i].Violations, wrong)
 			continue
 		}
@@ -117,9 +115,7 @@ func countPreconditions(steps []timedMove) int {
 	return n
 }
 
-func equalScripts(a, b rollout.Script) bool {
-	return slices.EqualFunc(a, b, func(a, b rollout.ScriptMove) bool { return a.String() == b.String() })
-}
+func sameMove(a, b rollout.ScriptMove) bool { return a.String() == b.String() }
 
 // MoveCount returns the number of moves in the script, excluding "until" entries.
 func (f *Fault) MoveCount() int { return len(f.steps) }

@@ -46,17 +46,16 @@ func (s *state) moves(replicas int) []rollout.ScriptMove {
 	under := status.StableVersion != status.CurrentVersion
 	_, older := rollouts.UndoTarget(m.ReplicaSets(), 0)
 	out := []rollout.ScriptMove{{Keyword: rollout.MoveUpdate}}
-	for _, word := range []struct {
-		name   string
-		useful bool
-	}{
-		{rollout.MoveRollBack, older}, {rollout.MovePromote, under || status.Paused}, {rollout.MoveAbort, under && !status.Abort},
-		{rollout.MoveRetry, status.Abort}, {rollout.MovePromoteFull, under},
-	} {
-		if word.useful {
-			out = append(out, rollout.ScriptMove{Keyword: word.name})
+	addIf := func(useful bool, keyword string) {
+		if useful {
+			out = append(out, rollout.ScriptMove{Keyword: keyword})
 		}
 	}
+	addIf(older, rollout.MoveRollBack)
+	addIf(under || status.Paused, rollout.MovePromote)
+	addIf(under && !status.Abort, rollout.MoveAbort)
+	addIf(status.Abort, rollout.MoveRetry)
+	addIf(under, rollout.MovePromoteFull)
 	if replicas > 0 {
 		more := replicas + (replicas+1)/2
 		if m.Spec().Replicas == more {

@@ -1,6 +1,8 @@
 package rolloutsearch
 
 import (
+	"slices"
+
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
@@ -59,12 +61,7 @@ func getsAllTraffic(m *rollouts.Machine, version string) bool {
 	case spec.BlueGreen != nil:
 		return w.ActiveService.Selector == version
 	case spec.Routing == rollouts.RoutingNone:
-		for _, rs := range w.ReplicaSets {
-			if rs.Version != version && rs.SpecReplicas > 0 {
-				return false
-			}
-		}
-		return true
+		return !slices.ContainsFunc(w.ReplicaSets, func(rs rollouts.ReplicaSet) bool { return rs.Version != version && rs.SpecReplicas > 0 })
 	case spec.Routing == rollouts.RoutingSubsets:
 		return w.CanaryWeight == 0 && w.Subsets.Stable == version
 	}

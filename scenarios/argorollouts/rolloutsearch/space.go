@@ -76,41 +76,30 @@ func (g searchSpace[S]) search(ctx context.Context, moves int) explore.Result[ti
 
 // minimize removes and simplifies moves for as long as the same violation still occurs.
 func (g searchSpace[S]) minimize(what violationKey, steps []timedMove) []timedMove {
-	for {
-		next := g.simplifyOnce(what, steps)
-		if next == nil {
-			return steps
+	for _, candidate := range simplifications(steps) {
+		if out, _ := g.prefixUntil(func(f ruleViolation) bool { return f.kind() == what }, candidate); out != nil {
+			return g.minimize(what, out)
 		}
-		steps = next
 	}
+	return steps
 }
 
-// simplifyOnce returns a script with one move removed or simplified that still causes the
-// violation, or nil if there is none.
-func (g searchSpace[S]) simplifyOnce(what violationKey, steps []timedMove) []timedMove {
-	is := func(f ruleViolation) bool { return f.kind() == what }
+// simplifications returns every script that has one move fewer, followed by those in which one move
+// has a simpler timing or makes fewer pods unready.
+func simplifications(steps []timedMove) (out [][]timedMove) {
+	replace := func(i int, with ...timedMove) { out = append(out, slices.Concat(steps[:i], with, steps[i+1:])) }
 	for i := range steps {
-		if out, _ := g.prefixUntil(is, slices.Delete(slices.Clone(steps), i, i+1)); out != nil {
-			return out
-		}
+		replace(i)
 	}
 	for i, t := range steps {
-		var simpler []timedMove
 		if t.then != whenIdle && i+1 < len(steps) {
-			simpler = append(simpler, timedMove{t.move, whenIdle})
+			replace(i, timedMove{t.move, whenIdle})
 		}
 		if lost := t.move.MakeUnready; lost != nil && lost.Count > 1 {
-			simpler = append(simpler, timedMove{lose(1, lost.Role), t.then})
-		}
-		for _, t := range simpler {
-			with := slices.Clone(steps)
-			with[i] = t
-			if out, _ := g.prefixUntil(is, with); out != nil {
-				return out
-			}
+			replace(i, timedMove{lose(1, lost.Role), t.then})
 		}
 	}
-	return nil
+	return out
 }
 
 // prefixUntil returns the moves up to the first matching violation and the state before the last of

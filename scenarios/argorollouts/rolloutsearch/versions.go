@@ -65,7 +65,7 @@ func (r *SearchTarget) comparisonSpace(other *SearchTarget) searchSpace[statePai
 		moves: func(p statePair) []rollout.ScriptMove {
 			out := p.new.moves(r.Spec.Replicas)
 			for _, move := range p.old.moves(r.Spec.Replicas) {
-				if !slices.ContainsFunc(out, func(m rollout.ScriptMove) bool { return m.String() == move.String() }) {
+				if !slices.ContainsFunc(out, func(m rollout.ScriptMove) bool { return sameMove(m, move) }) {
 					out = append(out, move)
 				}
 			}

@@ -3,6 +3,7 @@ package rolloutspec
 import (
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
@@ -22,10 +23,9 @@ func (r *manifestReader) prepare() error {
 	ro := r.typed.DeepCopy()
 	ro.ObjectMeta = metav1.ObjectMeta{Name: ro.Name, Labels: ro.Labels}
 	ro.Status = v1alpha1.RolloutStatus{}
-	r.noteDropped("spec.minReadySeconds", ro.Spec.MinReadySeconds != 0, "pods are available as soon as they are ready")
-	r.noteDropped("spec.paused", ro.Spec.Paused, "")
-	r.noteDropped("spec.restartAt", ro.Spec.RestartAt != nil, "")
-	ro.Spec.MinReadySeconds, ro.Spec.Paused, ro.Spec.RestartAt = 0, false, nil
+	dropField(r, "spec.minReadySeconds", &ro.Spec.MinReadySeconds, "pods are available as soon as they are ready")
+	dropField(r, "spec.paused", &ro.Spec.Paused, "")
+	dropField(r, "spec.restartAt", &ro.Spec.RestartAt, "")
 	if limit := ro.Spec.RevisionHistoryLimit; limit != nil && *limit < historyLimit {
 		r.noteReplaced("spec.revisionHistoryLimit is %d in place of %d: the model keeps every ReplicaSet", historyLimit, *limit)
 		ro.Spec.RevisionHistoryLimit = new(int32(historyLimit))
@@ -47,15 +47,13 @@ func (r *manifestReader) prepare() error {
 // historyLimit is the default revisionHistoryLimit of Argo Rollouts.
 const historyLimit = 10
 
-// noteDropped notes that the field at path is removed, if the manifest had it.
-func (r *manifestReader) noteDropped(path string, there bool, why string) {
-	if !there {
-		return
+// dropField clears a field of the Rollout. If the manifest had set it, dropField adds a note with
+// the field's path and the optional reason.
+func dropField[T any](r *manifestReader, path string, field *T, why string) {
+	if value := reflect.ValueOf(field).Elem(); !value.IsZero() {
+		r.noteReplaced("%s", strings.TrimSuffix(path+" is left out: "+why, ": "))
+		value.SetZero()
 	}
-	if why != "" {
-		why = ": " + why
-	}
-	r.noteReplaced("%s is left out%s", path, why)
 }
 
 // prepareTemplate simplifies the pod template, which is either inline or in the Deployment named by
@@ -101,12 +99,11 @@ func (r *manifestReader) stripPodSpec(path string, template *corev1.PodTemplateS
 
 func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 	const at = "spec.strategy.canary."
-	r.noteDropped(at+"analysis", c.Analysis != nil, "it counts as successful")
-	r.noteDropped(at+"antiAffinity", c.AntiAffinity != nil, "simulated pods are placed anywhere")
-	r.noteDropped(at+"scaleDownDelayRevisionLimit", c.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
-	r.noteDropped(at+"canaryMetadata", c.CanaryMetadata != nil, "no claim is about it")
-	r.noteDropped(at+"stableMetadata", c.StableMetadata != nil, "no claim is about it")
-	c.Analysis, c.AntiAffinity, c.ScaleDownDelayRevisionLimit, c.CanaryMetadata, c.StableMetadata = nil, nil, nil, nil, nil
+	dropField(r, at+"analysis", &c.Analysis, "it counts as successful")
+	dropField(r, at+"antiAffinity", &c.AntiAffinity, "simulated pods are placed anywhere")
+	dropField(r, at+"scaleDownDelayRevisionLimit", &c.ScaleDownDelayRevisionLimit, "the model does not know it")
+	dropField(r, at+"canaryMetadata", &c.CanaryMetadata, "no claim is about it")
+	dropField(r, at+"stableMetadata", &c.StableMetadata, "no claim is about it")
 	if c.TrafficRouting == nil {
 		return
 	}
@@ -128,8 +125,7 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 
 func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {
 	const at = "spec.strategy.canary.trafficRouting."
-	r.noteDropped(at+"managedRoutes", c.TrafficRouting.ManagedRoutes != nil, "steps for them count as successful")
-	c.TrafficRouting.ManagedRoutes = nil
+	dropField(r, at+"managedRoutes", &c.TrafficRouting.ManagedRoutes, "steps for them count as successful")
 	services := VirtualServices(istio)
 	for i, vs := range services {
 		name, _, elsewhere := strings.Cut(vs.Name, ".")
@@ -151,8 +147,7 @@ func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha
 		istio.VirtualService, istio.VirtualServices = &services[0], nil
 	}
 	if istio.DestinationRule != nil && c.CanaryService != "" && c.StableService != "" {
-		r.noteDropped(at+"istio.destinationRule", true, "the Services tell the versions apart")
-		istio.DestinationRule = nil
+		dropField(r, at+"istio.destinationRule", &istio.DestinationRule, "the Services tell the versions apart")
 	} else if istio.DestinationRule != nil {
 		c.CanaryService, c.StableService = "", ""
 	}
@@ -163,14 +158,13 @@ func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	r.HasPrePromotionAnalysis = b.PrePromotionAnalysis != nil
 	if r.HasPrePromotionAnalysis {
 		r.noteReplaced(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
+		b.PrePromotionAnalysis = nil
 	}
-	r.noteDropped(at+"postPromotionAnalysis", b.PostPromotionAnalysis != nil, "it counts as successful")
-	r.noteDropped(at+"antiAffinity", b.AntiAffinity != nil, "simulated pods are placed anywhere")
-	r.noteDropped(at+"scaleDownDelayRevisionLimit", b.ScaleDownDelayRevisionLimit != nil, "the model does not know it")
-	r.noteDropped(at+"activeMetadata", b.ActiveMetadata != nil, "no claim is about it")
-	r.noteDropped(at+"previewMetadata", b.PreviewMetadata != nil, "no claim is about it")
-	b.PrePromotionAnalysis, b.PostPromotionAnalysis, b.AntiAffinity, b.ScaleDownDelayRevisionLimit = nil, nil, nil, nil
-	b.ActiveMetadata, b.PreviewMetadata = nil, nil
+	dropField(r, at+"postPromotionAnalysis", &b.PostPromotionAnalysis, "it counts as successful")
+	dropField(r, at+"antiAffinity", &b.AntiAffinity, "simulated pods are placed anywhere")
+	dropField(r, at+"scaleDownDelayRevisionLimit", &b.ScaleDownDelayRevisionLimit, "the model does not know it")
+	dropField(r, at+"activeMetadata", &b.ActiveMetadata, "no claim is about it")
+	dropField(r, at+"previewMetadata", &b.PreviewMetadata, "no claim is about it")
 	if b.PreviewService == "" {
 		b.PreviewService = b.ActiveService + "-preview"
 		r.noteReplaced(at+"previewService is %s: the model knows no Rollout without one", b.PreviewService)

@@ -4,36 +4,17 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
-
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
 // skippedStepKinds lists the step kinds that a drill treats as immediately successful, with what
 // that omits.
-var skippedStepKinds = []struct {
-	kind string
-	make func() Passed
-	left string
-}{
-	{"analysis", func() Passed { return Passed{Analysis: &v1alpha1.RolloutAnalysis{}} }, "no AnalysisRun is made"},
-	{"experiment", func() Passed {
-		return Passed{Experiment: &v1alpha1.RolloutExperimentStep{}}
-	}, "its pods and their traffic are left out"},
-	{"setHeaderRoute", func() Passed {
-		return Passed{SetHeaderRoute: &v1alpha1.SetHeaderRoute{}}
-	}, "requests that it sends to the canary by their headers are not counted"},
-	{"setMirrorRoute", func() Passed { return Passed{SetMirrorRoute: &v1alpha1.SetMirrorRoute{}} }, "mirrored requests are not counted"},
-	{"plugin", func() Passed { return Passed{Plugin: &v1alpha1.PluginStep{}} }, "the plugin is not called"},
-}
-
-func skippedStepByName(kind string) (Passed, bool) {
-	for _, p := range skippedStepKinds {
-		if p.kind == kind {
-			return p.make(), true
-		}
-	}
-	return Passed{}, false
+var skippedStepKinds = []struct{ kind, omitted string }{
+	{"analysis", "no AnalysisRun is made"},
+	{"experiment", "its pods and their traffic are left out"},
+	{"setHeaderRoute", "requests that it sends to the canary by their headers are not counted"},
+	{"setMirrorRoute", "mirrored requests are not counted"},
+	{"plugin", "the plugin is not called"},
 }
 
 // kind returns the JSON name of the field that is set, or "" if none is.
@@ -80,7 +61,7 @@ func (s Steps) SkippedStepNotes() []string {
 	for i, step := range s {
 		for _, p := range skippedStepKinds {
 			if step.kind() == p.kind {
-				out = append(out, fmt.Sprintf("steps[%d], %s, counts as successful at once: %s", i, p.kind, p.left))
+				out = append(out, fmt.Sprintf("steps[%d], %s, counts as successful at once: %s", i, p.kind, p.omitted))
 			}
 		}
 	}

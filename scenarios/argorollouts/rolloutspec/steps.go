@@ -74,6 +74,14 @@ func PauseFor(d time.Duration) Step {
 // PauseIndefinitely returns a pause step that lasts until the Rollout is promoted.
 func PauseIndefinitely() Step { return Step{Pause: &Pause{}} }
 
+// PauseAtWeights returns steps that set each weight and then pause until the Rollout is promoted.
+func PauseAtWeights(weights ...int) (out Steps) {
+	for _, w := range weights {
+		out = append(out, SetWeight(w), PauseIndefinitely())
+	}
+	return out
+}
+
 // plain is Step without its custom JSON decoding.
 type plain Step
 
@@ -87,14 +95,10 @@ const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one 
 // "pause" is a one-second pause.
 func (s *Step) UnmarshalJSON(text []byte) error {
 	text = bytes.TrimSpace(text)
-	if len(text) > 0 && text[0] == '"' {
-		var word string
-		if err := json.Unmarshal(text, &word); err != nil {
-			return err
-		}
+	if word := ""; bytes.HasPrefix(text, []byte(`"`)) && json.Unmarshal(text, &word) == nil {
 		return s.parseShortForm(word)
 	}
-	if len(text) == 0 || text[0] != '{' {
+	if !bytes.HasPrefix(text, []byte("{")) {
 		var weight *int
 		if err := json.Unmarshal(text, &weight); err != nil || weight == nil {
 			return fmt.Errorf("bad canary step %s: expected %s", text, stepForms)
@@ -116,9 +120,8 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 }
 
 func (s *Step) parseShortForm(word string) error {
-	if passed, ok := skippedStepByName(word); ok {
-		*s = Step{Passed: passed}
-		return nil
+	if slices.Contains(SkippedStepKinds(), word) {
+		return s.UnmarshalJSON(fmt.Appendf(nil, "{%q: {}}", word))
 	}
 	kind, length, _ := strings.Cut(word, " ")
 	if kind != "pause" || strings.HasSuffix(word, " ") {
@@ -128,7 +131,7 @@ func (s *Step) parseShortForm(word string) error {
 	case "":
 		*s = PauseFor(time.Second)
 	case "forever":
-		*s = Step{Pause: &Pause{}}
+		*s = PauseIndefinitely()
 	default:
 		var l PauseDuration
 		if err := l.UnmarshalJSON([]byte(strconv.Quote(length))); err != nil || l.Duration == 0 {
@@ -222,7 +225,7 @@ func (s Steps) WithIndefinitePauses() (Steps, []string) {
 	var notes []string
 	for i, step := range s {
 		if step.Pause != nil && step.Pause.Duration != nil {
-			out[i] = Step{Pause: &Pause{}}
+			out[i] = PauseIndefinitely()
 			notes = []string{"pauses with an end are promoted in place of being waited for"}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/model/rollouts"
@@ -183,12 +184,7 @@ func (r *manifestReader) blueGreen(out map[string]paramValue, blue v1alpha1.Blue
 	out["approval"] = newParamValue("spec.strategy.blueGreen.autoPromotionEnabled", approval, blue.AutoPromotionEnabled != nil)
 }
 
-func intOrDefault(n *int32, fallback int) int {
-	if n == nil {
-		return fallback
-	}
-	return int(*n)
-}
+func intOrDefault(n *int32, fallback int32) int { return int(ptr.Deref(n, fallback)) }
 
 // replicas returns the maximum of the Rollout's autoscaler if it has one, and spec.replicas
 // otherwise. The maximum is the worst case, because a new version's first pods are then the

@@ -40,6 +40,16 @@ func (p *RolloutPlan) SourceRefs(rules ...rollouts.Rule) (out []string) {
 	return out
 }
 
+// AppendSourceRefs appends the upstream source locations that refs does not contain yet.
+func AppendSourceRefs(refs []string, locations ...rollouts.Basis) []string {
+	for _, b := range locations {
+		if text := b.String(); text != "" && !slices.Contains(refs, text) {
+			refs = append(refs, text)
+		}
+	}
+	return refs
+}
+
 // NewClaim returns a claim that cites the source locations of rules.
 func (p *RolloutPlan) NewClaim(id, sentence string, check judge.Check, rules ...rollouts.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: p.SourceRefs(rules...), Check: check}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -82,34 +83,46 @@ func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
 	if s.PodReadyInterval == 0 { // otherwise status.phase has already shown that the controller is done
 		steps = append(steps, ScriptStep{StepSettle, s.waitUntilIdle})
 	}
-	err := s.RunSetUp(ctx)
-	for _, step := range append(steps, ScriptStep{StepQuietPeriod, func(ctx context.Context) error {
-		return s.Driver.WaitQuietPeriod(ctx, s.QuietPeriod)
-	}}) {
-		if err == nil {
-			err = s.Driver.RunStep(ctx, step.Name, step.Do)
+	if err := s.RunSetUp(ctx); err != nil {
+		return err
+	}
+	quiet := func(ctx context.Context) error { return s.Driver.WaitQuietPeriod(ctx, s.QuietPeriod) }
+	return RunSteps(ctx, s.Driver, append(steps, ScriptStep{StepQuietPeriod, quiet}))
+}
+
+// RunSteps runs and records the steps in order. It stops at the first error.
+func RunSteps(ctx context.Context, st *driver.Driver, steps []ScriptStep) error {
+	for _, step := range steps {
+		if err := st.RunStep(ctx, step.Name, step.Do); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// StepRecords returns the two records that mark the start and the end of a script step.
+func StepRecords(name string, from, to time.Duration) []recording.Record {
+	return []recording.Record{
+		{ReceivedNS: int64(from), Step: &recording.StepEvent{Name: name, Phase: "begin"}},
+		{ReceivedNS: int64(to), Step: &recording.StepEvent{Name: name, Phase: "end"}},
+	}
 }
 
 // RunSetUp applies the set-up moves. It fails if any state is not reached, because the run could
 // not be judged.
 func (s *Executor) RunSetUp(ctx context.Context) error {
+	var steps []ScriptStep
 	for _, stops := range rollouts.SplitResultsByPhase(s.SetUpResults) {
-		err := s.Driver.RunStep(ctx, stops[0].PhaseTitle, func(ctx context.Context) error {
+		steps = append(steps, ScriptStep{stops[0].PhaseTitle, func(ctx context.Context) error {
 			for i := range stops {
 				if err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit); err != nil {
 					return fmt.Errorf("the set-up failed: %s: %v", stops[i].Move, err)
 				}
 			}
 			return nil
-		})
-		if err != nil {
-			return err
-		}
+		}})
 	}
-	return nil
+	return RunSteps(ctx, s.Driver, steps)
 }
 
 // RunPhase applies the moves of one phase. If an expected state is not reached, it still applies

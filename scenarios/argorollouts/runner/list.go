@@ -114,17 +114,13 @@ func CheckSteps(field string, steps rolloutspec.Steps) error {
 	return nil
 }
 
-// FirstStepPods returns the number of canary pods at the first weight of steps.
-func (c CanaryParams) FirstStepPods(steps rolloutspec.Steps) int {
-	n := rollouts.ReplicasForWeight(c.Replicas, *steps[0].SetWeight, 100)
-	return min(max(n, c.MinPodsPerReplicaSet), c.Replicas)
-}
-
 // MovesToFirstPause returns moves that deploy version and make the pods of its first step ready one
 // by one. Pods created later become ready immediately.
 func (c CanaryParams) MovesToFirstPause(version string) MoveList {
-	out := append(MoveList{rollouts.Deploy(version)}, ReadyOneByOne(version, 0, c.FirstStepPods(c.Steps))...)
-	return append(out, rollouts.AllowReadyPods(version, c.Replicas))
+	pods := rollouts.ReplicasForWeight(c.Replicas, *c.Steps[0].SetWeight, 100)
+	pods = min(max(pods, c.MinPodsPerReplicaSet), c.Replicas)
+	return slices.Concat(MoveList{rollouts.Deploy(version)}, ReadyOneByOne(version, 0, pods),
+		MoveList{rollouts.AllowReadyPods(version, c.Replicas)})
 }
 
 // PromoteEachPause returns one promote move for each pause in steps.

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"iter"
+	"slices"
 
 	"reckon.dev/reckon/harness/model/rollouts"
 )
@@ -111,12 +112,7 @@ func (m *GuardMeter) Measure(w *rollouts.World, replicas int, available func(*ro
 	l := &m.load
 	l.replicas, l.share, l.available = float64(replicas), l.share[:0], l.available[:0]
 	at := func(version string) int {
-		for i := range w.ReplicaSets {
-			if w.ReplicaSets[i].Version == version {
-				return i
-			}
-		}
-		return -1
+		return slices.IndexFunc(w.ReplicaSets, func(rs rollouts.ReplicaSet) bool { return rs.Version == version })
 	}
 	for i := range w.ReplicaSets {
 		l.share, l.available = append(l.share, 0), append(l.available, float64(available(&w.ReplicaSets[i])))

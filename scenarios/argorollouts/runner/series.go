@@ -110,13 +110,9 @@ func (p *RolloutPlan) definitions() []series.Definition {
 		DefineRolloutSeries(SeriesStepIndex, "status.currentStepIndex", func(v *series.ObjectView) (series.Value, bool) {
 			return intValue(v.Status.CurrentStepIndex), true
 		}),
-		DefineRolloutSeries(SeriesPaused, "1 while the status has a pause condition", func(v *series.ObjectView) (series.Value, bool) {
-			return BoolValue(len(v.Status.PauseConditions) > 0), true
-		}),
-		DefineRolloutSeries(SeriesAbort, "status.abort", func(v *series.ObjectView) (series.Value, bool) {
-			return BoolValue(v.Status.Abort),
-				true
-		}),
+		DefineRolloutFlag(SeriesPaused, "1 while the status has a pause condition",
+			func(v *series.ObjectView) bool { return len(v.Status.PauseConditions) > 0 }),
+		DefineRolloutFlag(SeriesAbort, "status.abort", func(v *series.ObjectView) bool { return v.Status.Abort }),
 		DefineRolloutSeries(SeriesPhase, "status.phase", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Status.Phase), v.Status.Phase != ""
 		}),
@@ -155,8 +151,7 @@ func (p *RolloutPlan) definitions() []series.Definition {
 	}
 	return slices.Concat(append(defs, p.defineReplicaSetSeries(SeriesTotalPods, "wanted pods of all versions", "", size)),
 		p.defineVersionSeries(SeriesStableVersion, "the stable version", ResourceRollouts, func(v *series.ObjectView) (string, bool) {
-			return v.Status.StableRS,
-				true
+			return v.Status.StableRS, true
 		}),
 		p.defineVersionSeries(SeriesCurrentVersion, "the wanted version", ResourceRollouts,
 			func(v *series.ObjectView) (string, bool) { return v.Status.CurrentPodHash, true }),
@@ -207,8 +202,7 @@ func pingPongSeries() []series.Definition {
 	const turned = "ping-is-stable"
 	pick := func(in []float64) float64 { return in[1+int(in[0])] }
 	return []series.Definition{
-		DefineRolloutSeries(turned, "1 while ping is the stable Service",
-			func(v *series.ObjectView) (series.Value, bool) { return BoolValue(pingIsStable(v)), true }),
+		DefineRolloutFlag(turned, "1 while ping is the stable Service", pingIsStable),
 		DefineDerivedSeries(SeriesCanaryWeight, "%", "weight of the canary's Service", func(in []float64) float64 {
 			return pick([]float64{in[0], in[1], 100 - in[1]})
 		}, turned, "weight-ping"),
@@ -294,6 +288,11 @@ func DefineRolloutSeries(name, doc string, value func(*series.ObjectView) (serie
 	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{Resource: ResourceRollouts, Value: value}}
 }
 
+// DefineRolloutFlag defines a series that is 1 while the predicate holds for the Rollout, and 0 otherwise.
+func DefineRolloutFlag(name, doc string, holds func(*series.ObjectView) bool) series.Definition {
+	return DefineRolloutSeries(name, doc, func(v *series.ObjectView) (series.Value, bool) { return BoolValue(holds(v)), true })
+}
+
 // DefineLogSeries defines a series of the controller's log lines that match expression.
 func DefineLogSeries(name, doc, expression string) series.Definition {
 	return series.Definition{Name: name, Description: doc,
@@ -373,4 +372,14 @@ func boolToInt(b bool) int {
 		return 1
 	}
 	return 0
+}
+
+// ControllerOwnerName returns the name of the object's controlling owner of the given kind, or "".
+func ControllerOwnerName(owners []series.Owner, kind string) string {
+	for _, o := range owners {
+		if o.Controller && o.Kind == kind {
+			return o.Name
+		}
+	}
+	return ""
 }

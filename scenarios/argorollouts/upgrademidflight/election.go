@@ -1,6 +1,7 @@
 package upgrademidflight
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -121,11 +122,7 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	var held []string
 	for _, p := range changes {
-		n, known := number[p.Value.Text]
-		if !known {
-			n = "?"
-		}
-		held = append(held, n)
+		held = append(held, cmp.Or(number[p.Value.Text], "?"))
 	}
 	f := judge.Finding{Status: judge.StatusHeld, Observed: strings.Join(held, " → "), Values: judge.Texts(held...),
 		SampleCount: len(changes)}
@@ -180,8 +177,7 @@ func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 	took := p.Time - step.Begin
 	f := judge.Finding{Status: judge.StatusHeld, Observed: fmt.Sprintf("%.1f s", took.Seconds()), SampleCount: 2}
 	f.Values, f.Unit = judge.Rounded(1, took.Seconds()), judge.Seconds
-	at := p.Time
-	f.DecidedAt = &at
+	f.DecidedAt = &p.Time
 	if took < minLeaderGap || took > maxLeaderGap {
 		return markBroken(f, p, "it took %.3f s", took.Seconds()), nil
 	}

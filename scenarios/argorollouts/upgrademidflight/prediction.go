@@ -65,15 +65,23 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 	program := []string{"cmd/rollouts-controller/main.go" + tag}
 	takes, _ := k.PhaseByTitle(k.p.stepTakeover())
 	after := series.Window{FirstStep: k.p.stepStart(), LastStep: stepQuiet}
+	starts := "the version that takes over starts, and comes to rest where the model says"
+	if k.p.LeaderElection { // the new controller does no work until it holds the Lease
+		starts = "the version that takes over starts, beside the first one"
+	}
+	resumes, analyses := "the version that takes over goes on with the step that it finds", 1.0
+	if k.cause.Effect == rollouts.EffectStepsRestarted { // an update that restarts creates a second AnalysisRun
+		resumes, analyses = "the version that takes over begins again with the first step: "+k.cause.Reason, 2
+	}
 	out := []judge.Claim{
-		{ID: "starts", Sentence: k.startDescription(), Basis: program, Check: judge.StepSucceeded{Step: k.p.stepStart()}},
+		{ID: "starts", Sentence: starts, Basis: program, Check: judge.StepSucceeded{Step: k.p.stepStart()}},
 		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceeded{Step: stepQuiet}},
 		{
 			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written",
 			Basis: []string{"formula: nobody else writes weights, selectors and sizes"},
 			Check: judge.NoChangeCheck{SeriesNames: k.writtenByControllers(), MinQuietDuration: k.p.Downtime.AsTimeDuration(),
 				AbsentComponent: argorollouts.ComponentName,
-				Window:          series.Window{FirstStep: stepNoController, LastStep: stepNoController}},
+				Window:          runner.StepWindow(stepNoController)},
 		},
 		k.StepIndexClaim(),
 		k.AbortStatusClaim("abort-status"),
@@ -84,38 +92,17 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		},
 	}
 	if k.p.StopPoint == StopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
-		out = append(out, judge.Claim{ID: "goes-on", Sentence: k.resumeDescription(), Basis: k.sourceRefs(),
+		out = append(out, judge.Claim{ID: "goes-on", Sentence: resumes, Basis: k.sourceRefs(),
 			Check: k.SequenceCheck(takes.Trace, runner.StepWindow(takes.Title), runner.SeriesStepIndex)})
 	}
 	if k.p.UpdateStateAtUpgrade == WhenAnalysing {
-		out = append(out, k.analysisCountClaim())
+		out = append(out, judge.Claim{ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
+			Check: judge.FinalValueCheck{SeriesName: seriesAnalyses, ExpectedValue: series.Number(analyses), Window: k.DrillWindow()}})
 	}
 	if k.p.LeaderElection {
 		out = append(out, k.electionClaims()...)
 	}
 	return out
-}
-
-// startDescription returns the text of the claim about the new controller's start. With leader
-// election, the new controller does no work at that point.
-func (k upgradePredictor) startDescription() string {
-	if k.p.LeaderElection {
-		return "the version that takes over starts, beside the first one"
-	}
-	return "the version that takes over starts, and comes to rest where the model says"
-}
-
-// analysisCountClaim claims the number of ResourceAnalysisRuns. A running analysis continues, and an update
-// that restarts creates a second one.
-func (k upgradePredictor) analysisCountClaim() judge.Claim {
-	want := 1
-	if k.cause.Effect == rollouts.EffectStepsRestarted {
-		want++
-	}
-	return judge.Claim{
-		ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
-		Check: judge.FinalValueCheck{SeriesName: seriesAnalyses, ExpectedValue: series.Number(float64(want)), Window: k.DrillWindow()},
-	}
 }
 
 // writtenByControllers returns the names of the series that only a controller changes.
@@ -127,28 +114,8 @@ func (k upgradePredictor) writtenByControllers() []string {
 	return append(out, canary.WriteSeriesNames(k.RolloutPlan, runner.ResourceRollouts)...)
 }
 
-// resumeDescription returns the text of the claim about whether the new controller resumes or
-// restarts the steps.
-func (k upgradePredictor) resumeDescription() string {
-	if k.cause.Effect == rollouts.EffectStepsRestarted {
-		return "the version that takes over begins again with the first step: " + k.cause.Reason
-	}
-	return "the version that takes over goes on with the step that it finds"
-}
-
 // sourceRefs returns the source locations in both releases that decide whether the new controller
 // recognizes the existing ReplicaSet and step.
 func (k upgradePredictor) sourceRefs() []string {
-	var out []string
-	for _, b := range k.cause.Basis {
-		out = append(out, b.String())
-	}
-	for _, g := range []rollouts.ReleaseGroup{k.from, k.Rules.Group} {
-		for _, b := range g.NoEffectSourceRefs() {
-			if !slices.Contains(out, b.String()) {
-				out = append(out, b.String())
-			}
-		}
-	}
-	return out
+	return runner.AppendSourceRefs(nil, slices.Concat(k.cause.Basis, k.from.NoEffectSourceRefs(), k.Rules.Group.NoEffectSourceRefs())...)
 }

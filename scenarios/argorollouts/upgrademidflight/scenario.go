@@ -58,7 +58,7 @@ var Scenario = runner.Define(scenario.Definition[*Params]{
 	Defaults:           defaultParams,
 	Script:             (*Params).runScript,
 	ExpectedDuration:   (*Params).expectedDuration,
-	Exclusive:          (*Params).isExclusive,
+	Exclusive:          (*Params).usesLeaderElection, // the Lease is outside the run's namespace
 	Releases:           (*Params).releasesByComponent,
 	UsesLeaderElection: (*Params).usesLeaderElection,
 })
@@ -82,10 +82,6 @@ func (p *Params) releasesByComponent() map[string][]string {
 }
 
 func (p *Params) usesLeaderElection() bool { return p.LeaderElection }
-
-// isExclusive reports whether the run needs its own cluster. It does with leader election, because
-// the Lease is outside the run's namespace.
-func (p *Params) isExclusive() bool { return p.LeaderElection }
 
 // Check validates the parameters. It rejects at: write for cases in which no weight is about to be
 // written.

@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
@@ -69,7 +70,7 @@ func (c idleCheck) Expected() []series.Value {
 func (idleCheck) Series() []string { return []string{seriesPhase} }
 
 func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
-	in, ok := set.ResolveWindow(series.Window{FirstStep: c.upgrades[0].step(stepStop), LastStep: c.upgrades[0].step(stepStop)})
+	in, ok := set.ResolveWindow(runner.StepWindow(c.upgrades[0].step(stepStop)))
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of the first version"), nil
 	}
@@ -236,20 +237,9 @@ func (c effectCheck) judge(set *series.Set, r *recordingIndex, m rolloutPredicti
 
 // summaryCheck checks all Rollouts together. Its finding has a table of those that were affected or
 // could not be tested.
-type summaryCheck struct {
-	*predictor
-	upgradeIndex int
-}
+type summaryCheck struct{ effectCheck }
 
-func (c summaryCheck) Predicted() string {
-	return formatCounts(countPredictions(c.predictions, c.upgradeIndex))
-}
-
-func (c summaryCheck) Expected() []series.Value {
-	return judge.NamedCounts(countPredictions(c.predictions, c.upgradeIndex))
-}
-
-func (summaryCheck) Series() []string { return effectCheck{}.Series() }
+func (c summaryCheck) Predicted() string { return formatCounts(countPredictions(c.of, c.upgradeIndex)) }
 
 func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
@@ -257,11 +247,10 @@ func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
 	r, t, n := newRecordingIndex(set), &tally{}, map[string]int{}
-	every := effectCheck{c.predictor, c.predictions, c.upgradeIndex}
 	detail := &judge.Table{Head: []string{"rollout", "features", "predicted", "observed", "why", "what to do"}}
 	var unclear [][]string // listed after the affected Rollouts
 	for _, m := range c.predictions {
-		found, observed := every.judge(set, r, m, in, t)
+		found, observed := c.judge(set, r, m, in, t)
 		n[found]++
 		row := []string{m.Key(), strings.Join(m.Features, ", "), m.predicted(c.upgradeIndex), observed,
 			cmp.Or(m.UntestableReason, m.effects[c.upgradeIndex].Reason), m.advice(c.upgradeIndex)}

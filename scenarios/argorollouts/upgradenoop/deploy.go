@@ -15,6 +15,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
@@ -103,18 +104,9 @@ func (s *upgradeScript) atIndefinitePause(m InventoryEntry, v *series.ObjectView
 	if m.Strategy == "blueGreen" || i == nil {
 		return m.Strategy == "blueGreen"
 	}
-	ro := s.manifest(m)
+	ro := s.manifests.Rollouts[slices.IndexFunc(s.members, func(e InventoryEntry) bool { return e.Key() == m.Key() })]
 	steps := manifest.MapsIn(manifest.MapAt(ro.Object, "spec", "strategy", "canary"), "steps")
 	return *i < len(steps) && steps[*i]["pause"] != nil && manifest.MapAt(steps[*i], "pause")["duration"] == nil
-}
-
-func (s *upgradeScript) manifest(m InventoryEntry) manifest.Object {
-	for _, ro := range s.manifests.Rollouts {
-		if ro.GetNamespace() == m.Namespace && ro.GetName() == m.Name {
-			return ro
-		}
-	}
-	return manifest.Object{}
 }
 
 func (s *upgradeScript) filterMembers(choose func(InventoryEntry) bool) []InventoryEntry {
@@ -122,7 +114,7 @@ func (s *upgradeScript) filterMembers(choose func(InventoryEntry) bool) []Invent
 }
 
 func (s *upgradeScript) exists(m InventoryEntry) bool {
-	_, there := s.states.of(s.st.Recorder, rolloutResource, m.Key())
+	_, there := s.states.of(s.st.Recorder, m.Key())
 	return there
 }
 
@@ -156,10 +148,10 @@ func (s *upgradeScript) prepare(ctx context.Context) error {
 // replicaSets returns the Rollout's current ReplicaSet and an older one. Either is nil if it does
 // not exist.
 func (s *upgradeScript) replicaSets(m InventoryEntry) (present, older *recording.Object) {
-	v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
+	v, _ := s.states.of(s.st.Recorder, m.Key())
 	for _, o := range s.st.Recorder.Objects(setResource, m.Namespace) {
 		var set series.ObjectView
-		if json.Unmarshal(o.Body, &set) != nil || ownerOf(&set, "Rollout") != m.Name {
+		if json.Unmarshal(o.Body, &set) != nil || runner.ControllerOwnerName(set.Metadata.OwnerReferences, "Rollout") != m.Name {
 			continue
 		}
 		if set.Metadata.Labels[v1alpha1.DefaultRolloutUniqueLabelKey] == v.Status.CurrentPodHash {

@@ -1,7 +1,12 @@
 package upgradenoop
 
 import (
+	_ "embed"
+	"maps"
+
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"reckon.dev/reckon/harness/manifest"
 )
@@ -18,6 +23,9 @@ type (
 // or is a control without that feature.
 func generateManifests() (*manifest.Set, error) {
 	g := &generator{}
+	if err := yaml.Unmarshal(manyFieldsYAML, &g.manyFields); err != nil {
+		return nil, err
+	}
 	g.canaries()
 	g.blueGreens()
 	g.antiAffinities()
@@ -30,6 +38,8 @@ func generateManifests() (*manifest.Set, error) {
 type generator struct {
 	out []*unstructured.Unstructured
 	n   int
+	// manyFields is the pod spec in many-fields.yaml.
+	manyFields object
 }
 
 // replicas is the size of each generated Rollout. It is large enough for different weights to give
@@ -56,9 +66,7 @@ func canary(s items) object {
 // with adds fields to the canary or blueGreen entry of strategy.
 func with(strategy object, fields object) object {
 	for _, s := range strategy {
-		for name, value := range fields {
-			s.(object)[name] = value
-		}
+		maps.Copy(s.(object), fields)
 	}
 	return strategy
 }
@@ -71,7 +79,9 @@ func (g *generator) rollout(name, setup string, strategy object, change ...func(
 	spec := object{
 		"replicas": int64(replicas), "revisionHistoryLimit": int64(5), "progressDeadlineSeconds": int64(600),
 		"selector": object{"matchLabels": object{"app": name}},
-		"template": object{"metadata": object{"labels": object{"app": name}}, "spec": minimalPodSpec()},
+		"template": object{"metadata": object{"labels": object{"app": name}}, "spec": object{
+			"containers": items{object{"name": "app", "image": "registry.example.com/shop/app:1.0.0"}},
+		}},
 		"strategy": strategy,
 	}
 	for _, c := range change {
@@ -100,54 +110,21 @@ func (g *generator) service(namespace, name, app string) {
 	}}, "")
 }
 
-// minimalPodSpec returns a pod spec with a single container.
-func minimalPodSpec() object {
-	return object{"containers": items{object{"name": "app", "image": "registry.example.com/shop/app:1.0.0"}}}
-}
+//go:embed many-fields.yaml
+var manyFieldsYAML []byte
 
 // addManyFields fills the pod template with fields that the API server defaults, converts or sorts.
-func addManyFields(spec object) {
+func (g *generator) addManyFields(spec object) {
 	template := spec["template"].(object)
 	template["metadata"].(object)["annotations"] = object{"prometheus.io/scrape": "true", "prometheus.io/port": "9090"}
-	template["spec"] = object{
-		"serviceAccountName": "shop", "priorityClassName": "shop-critical", "terminationGracePeriodSeconds": int64(45),
-		"securityContext": object{"runAsNonRoot": true, "fsGroup": int64(2000), "seccompProfile": object{"type": "RuntimeDefault"}},
-		"affinity": object{"nodeAffinity": object{"preferredDuringSchedulingIgnoredDuringExecution": items{object{
-			"weight": int64(10), "preference": object{"matchExpressions": items{object{"key": "node.example.com/pool",
-				"operator": "In", "values": items{"general"}}}},
-		}}}},
-		"tolerations": items{object{"key": "dedicated", "operator": "Equal", "value": "shop", "effect": "NoSchedule"}},
-		"topologySpreadConstraints": items{object{"maxSkew": int64(1), "topologyKey": "topology.kubernetes.io/zone",
-			"whenUnsatisfiable": "ScheduleAnyway", "labelSelector": object{"matchLabels": object{"tier": "web"}}}},
-		"initContainers": items{object{"name": "migrate", "image": "registry.example.com/shop/migrate:1.0.0", "args": items{"up"}}},
-		"containers": items{object{
-			"name": "app", "image": "registry.example.com/shop/app:1.0.0",
-			"ports": items{object{"name": "http", "containerPort": int64(8080)},
-				object{"name": "metrics", "containerPort": int64(9090), "protocol": "TCP"}},
-			"env": items{object{"name": "POD_IP", "valueFrom": object{"fieldRef": object{"fieldPath": "status.podIP"}}},
-				object{"name": "MODE", "value": "production"}},
-			"envFrom":        items{object{"configMapRef": object{"name": "shop", "optional": true}}},
-			"resources":      object{"requests": object{"cpu": "0.1", "memory": "128Mi"}, "limits": object{"memory": "0.25Gi"}},
-			"readinessProbe": object{"httpGet": object{"path": "/ready", "port": "http"}},
-			"livenessProbe":  object{"tcpSocket": object{"port": int64(8080)}, "initialDelaySeconds": int64(10)},
-			"lifecycle":      object{"preStop": object{"exec": object{"command": items{"sleep", "5"}}}},
-			"volumeMounts": items{object{"name": "cache", "mountPath": "/cache"},
-				object{"name": "config", "mountPath": "/etc/shop", "readOnly": true}},
-		}},
-		"volumes": items{
-			object{"name": "cache", "emptyDir": object{"sizeLimit": "1Gi"}},
-			object{"name": "config", "configMap": object{"name": "shop", "optional": true}},
-			object{"name": "token",
-				"projected": object{"sources": items{object{"serviceAccountToken": object{"path": "token", "audience": "shop"}}}}},
-		},
-	}
+	template["spec"] = runtime.DeepCopyJSON(g.manyFields)
 }
 
 func (g *generator) canaries() {
 	g.rollout("canary", setupPromoted, canary(nil))
-	g.rollout("canary-many-fields", setupPromoted, canary(steps()), addManyFields)
+	g.rollout("canary-many-fields", setupPromoted, canary(steps()), g.addManyFields)
 	g.rollout("canary-paused", setupPaused, canary(steps()))
-	g.rollout("canary-paused-many-fields", setupPaused, canary(steps()), addManyFields)
+	g.rollout("canary-paused-many-fields", setupPaused, canary(steps()), g.addManyFields)
 	g.rollout("canary-first", setupFirst, canary(steps()))
 	metadata := object{
 		"canaryMetadata": object{"labels": object{"role": "canary"}, "annotations": object{"example.com/role": "canary"}},
@@ -181,15 +158,15 @@ func (g *generator) istio(name, setup string) {
 }
 
 func (g *generator) blueGreens() {
-	g.blueGreen("bluegreen", setupPromoted, object{}, minimalPodSpec())
-	g.blueGreen("bluegreen-preview", setupPaused, object{"autoPromotionEnabled": false, "previewReplicaCount": int64(1)}, minimalPodSpec())
-	g.blueGreen("bluegreen-anti-affinity", setupPromoted, object{"antiAffinity": antiAffinityOf("preferred")}, minimalPodSpec())
+	g.blueGreen("bluegreen", setupPromoted, object{})
+	g.blueGreen("bluegreen-preview", setupPaused, object{"autoPromotionEnabled": false, "previewReplicaCount": int64(1)})
+	g.blueGreen("bluegreen-anti-affinity", setupPromoted, object{"antiAffinity": antiAffinityOf("preferred")})
 }
 
-func (g *generator) blueGreen(name, setup string, fields, template object) {
+func (g *generator) blueGreen(name, setup string, fields object) {
 	strategy := with(object{"blueGreen": object{"activeService": name + "-active", "previewService": name + "-preview",
 		"scaleDownDelaySeconds": int64(1)}}, fields)
-	namespace := g.rollout(name, setup, strategy, func(spec object) { spec["template"].(object)["spec"] = template })
+	namespace := g.rollout(name, setup, strategy)
 	g.service(namespace, name+"-active", name)
 	g.service(namespace, name+"-preview", name)
 }
@@ -224,12 +201,9 @@ func (g *generator) analyses() {
 	inline := func() object {
 		return canary(steps(object{"analysis": object{"templates": items{object{"templateName": "never"}}}}))
 	}
-	for _, m := range []struct{ name, outcome string }{
-		{"analysis", setupPromoted + "," + setupReapplied}, {"analysis-paused", setupPaused},
-		{"analysis-reapplied", setupPaused + "," + setupReapplied},
-	} {
-		g.rollout(m.name, m.outcome, inline())
-	}
+	g.rollout("analysis", setupPromoted+","+setupReapplied, inline())
+	g.rollout("analysis-paused", setupPaused, inline())
+	g.rollout("analysis-reapplied", setupPaused+","+setupReapplied, inline())
 	for _, namespace := range []string{defaultNamespace, otherNamespace} {
 		g.add("argoproj.io/v1alpha1", "AnalysisTemplate", namespace, "never", object{"spec": object{"metrics": items{object{
 			"name": "never", "provider": object{"web": object{"url": "http://127.0.0.1:1/", "jsonPath": "{$.ok}"}},
@@ -242,7 +216,7 @@ func (g *generator) analyses() {
 func (g *generator) references() {
 	for _, m := range []struct{ name, outcome string }{{"reference", setupPromoted}, {"reference-paused", setupPaused}} {
 		var template any
-		namespace := g.rollout(m.name, m.outcome, canary(steps()), addManyFields, func(spec object) {
+		namespace := g.rollout(m.name, m.outcome, canary(steps()), g.addManyFields, func(spec object) {
 			template = spec["template"]
 			delete(spec, "template")
 			spec["workloadRef"] = object{"apiVersion": "apps/v1", "kind": "Deployment", "name": m.name}

@@ -54,7 +54,7 @@ func (p *Params) inventory(f *manifest.Set) *Inventory {
 		by := f.AutoscalerFor(ro)
 		m.Autoscaled = by != nil && by.GetKind() == "HorizontalPodAutoscaler" // other autoscaler kinds are not loaded
 		m.UntestableReason, m.Rejected = untestableReason(ro), ro.InvalidReason != ""
-		p.setupOf(ro).applyTo(&m)
+		p.applySetup(&m, ro)
 		if isSpecPaused(ro) {
 			m.CreatedByUpdate, m.PausedMidUpdate = false, false
 		}
@@ -151,14 +151,18 @@ func reachesIndefinitePause(canary map[string]any) bool {
 	return false
 }
 
-// isShortPause reports whether a pause duration is at most longestPause.
+// isShortPause reports whether a pause duration is at most longestPause. Like the controller, it
+// accepts seconds or a Go duration (pkg/apis/rollouts/v1alpha1/types.go, DurationSeconds, v1.8.3).
 func isShortPause(duration any) bool {
 	switch d := duration.(type) {
 	case int64:
 		return d <= longestPause
 	case string:
-		seconds, err := parseSeconds(d)
-		return err == nil && seconds <= longestPause
+		if seconds, err := strconv.Atoi(d); err == nil {
+			return seconds <= longestPause
+		}
+		length, err := time.ParseDuration(d)
+		return err == nil && length <= longestPause*time.Second
 	}
 	return false
 }
@@ -193,32 +197,19 @@ func features(ro manifest.Object, m InventoryEntry, strategy map[string]any) []s
 	}
 	add(m.AntiAffinity != "", string(m.AntiAffinity)+" anti-affinity")
 	add(m.TemplateHasPodAntiAffinity, "own podAntiAffinity")
-	for _, router := range manifest.TrafficRouters(ro) {
-		add(true, router)
-	}
+	out = append(out, manifest.TrafficRouters(ro)...)
 	add(manifest.MapAt(strategy, "trafficRouting")["managedRoutes"] != nil, "managed routes")
 	add(strategy["canaryMetadata"] != nil || strategy["previewMetadata"] != nil, "metadata")
 	add(strategy["analysis"] != nil || strategy["prePromotionAnalysis"] != nil || strategy["postPromotionAnalysis"] != nil, "analysis")
-	inline, experiment := false, false
-	for _, step := range manifest.MapsIn(strategy, "steps") {
-		inline, experiment = inline || step["analysis"] != nil, experiment || step["experiment"] != nil
+	hasStep := func(kind string) bool {
+		return slices.ContainsFunc(manifest.MapsIn(strategy, "steps"), func(step map[string]any) bool { return step[kind] != nil })
 	}
-	add(inline, "inline analysis")
-	add(experiment, "experiment")
+	add(hasStep("analysis"), "inline analysis")
+	add(hasStep("experiment"), "experiment")
 	add(manifest.MapAt(ro.Object, "spec", "workloadRef") != nil, "workloadRef")
 	add(strategy["dynamicStableScale"] == true, "dynamicStableScale")
 	add(isSpecPaused(ro), "spec.paused")
 	return out
-}
-
-// parseSeconds parses a pause duration as the controller does: a number of seconds, or a Go
-// duration (pkg/apis/rollouts/v1alpha1/types.go, DurationSeconds, v1.8.3).
-func parseSeconds(text string) (float64, error) {
-	if n, err := strconv.Atoi(text); err == nil {
-		return float64(n), nil
-	}
-	d, err := time.ParseDuration(text)
-	return d.Seconds(), err
 }
 
 // isSpecPaused reports whether spec.paused is set.

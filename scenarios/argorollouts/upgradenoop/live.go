@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -31,10 +32,9 @@ func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*
 	p.Inventory = &Inventory{Digest: f.Digest}
 	for _, ro := range f.Rollouts {
 		m := newInventoryEntry(ro)
-		m.Location, m.CreatedByUpdate, m.PausedMidUpdate, m.ManifestReapplied = m.Key(), updated[m.Key()],
-			paused[m.Key()], m.AnalysisStepOmitsDefaults
-		if isSpecPaused(ro) {
-			m.CreatedByUpdate, m.PausedMidUpdate = false, false
+		m.Location, m.ManifestReapplied = m.Key(), m.AnalysisStepOmitsDefaults
+		if !isSpecPaused(ro) {
+			m.CreatedByUpdate, m.PausedMidUpdate = updated[m.Key()], paused[m.Key()]
 		}
 		p.Inventory.Rollouts = append(p.Inventory.Rollouts, m)
 	}
@@ -46,15 +46,10 @@ func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*
 // recording's start.
 func (p *Params) StepRecords(replaced, ready, end int64) []recording.Record {
 	l := p.upgradeSequence()[0]
-	var out []recording.Record
-	step := func(name string, from, to int64) {
-		out = append(out, recording.Record{ReceivedNS: from, Step: &recording.StepEvent{Name: l.step(name), Phase: "begin"}},
-			recording.Record{ReceivedNS: to, Step: &recording.StepEvent{Name: l.step(name), Phase: "end"}})
+	step := func(name string, from, to int64) []recording.Record {
+		return runner.StepRecords(l.step(name), time.Duration(from), time.Duration(to))
 	}
-	step(stepStop, replaced, replaced)
-	step(stepStart, replaced, ready)
-	step(stepWatch, ready, end)
-	return out
+	return slices.Concat(step(stepStop, replaced, replaced), step(stepStart, replaced, ready), step(stepWatch, ready, end))
 }
 
 // restrictToLive keeps only the claims and guards that passive observation can evaluate.

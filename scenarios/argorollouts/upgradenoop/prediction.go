@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
@@ -178,7 +179,7 @@ func (k *predictor) claims() []judge.Claim {
 				"manifests/crds/rollout-crd.yaml"+tag),
 			claim(l.step("starts"), "the version starts", judge.StepSucceeded{Step: l.step(stepStart)}, program),
 			claim(l.step("lives"), "the version runs until it has been watched", judge.StepSucceeded{Step: l.step(stepWatch)}, program),
-			claim(l.step("fleet under"), "no Rollout is touched but those that the model names", summaryCheck{k, i},
+			claim(l.step("fleet under"), "no Rollout is touched but those that the model names", summaryCheck{effectCheck{k, k.predictions, i}},
 				k.basis(k.predictions, i)...),
 		)
 		out = append(out, k.memberClaims(i, l)...)
@@ -238,45 +239,20 @@ func (c rolloutPrediction) rank(upgradeIndex int) int {
 
 // basis returns the upstream source locations behind the predictions for upgrade i, in the new
 // release and in the old one.
-func (k *predictor) basis(of []rolloutPrediction, i int) []string {
-	var out []string
-	add := func(b rollouts.Basis) {
-		if text := b.String(); text != "" && !slices.Contains(out, text) {
-			out = append(out, text)
-		}
-	}
+func (k *predictor) basis(of []rolloutPrediction, i int) (out []string) {
 	for _, c := range of {
 		causes := c.effects[i].Basis
 		if len(causes) == 0 {
 			causes = groupOf(k.upgrades[i].to).NoEffectSourceRefs()
 		}
-		for _, b := range causes {
-			add(b)
-		}
+		out = runner.AppendSourceRefs(out, causes...)
 	}
-	for _, b := range groupOf(k.upgrades[i].from).NoEffectSourceRefs() {
-		add(b)
-	}
-	return out
-}
-
-// probeClaims claims that reapplying, scaling and promoting still work after the last upgrade.
-func (k *predictor) probeClaims() []judge.Claim {
-	last := groupOf(k.upgrades[len(k.upgrades)-1].to)
-	var unchanged []string
-	for _, b := range last.NoEffectSourceRefs() {
-		unchanged = append(unchanged, b.String())
-	}
-	return []judge.Claim{
-		claim("apply again", "applying every manifest again makes no revision", reapplyCheck{k}, unchanged...),
-		claim("scale", "one replica more is one pod more, and no revision", scaleUpCheck{k}, unchanged...),
-		claim("promote", "every Rollout can be promoted", promoteCheck{k}, last.Basis(rollouts.RuleShouldFullPromote).String()),
-	}
+	return runner.AppendSourceRefs(out, groupOf(k.upgrades[i].from).NoEffectSourceRefs()...)
 }
 
 // guards returns the guards on disturbed Rollouts and on pruned fields.
 func (k *predictor) guards(limits map[string]float64) []judge.Guard {
-	disturbed, none := 0.0, 0.0
+	disturbed := 0.0
 	for _, c := range k.predictions {
 		if !c.isUntestable() && slices.ContainsFunc(c.effects, func(c rollouts.UpgradeOutcome) bool {
 			return c.Effect != rollouts.EffectUntouched && c.Effect != rollouts.EffectTemplateRewritten
@@ -297,7 +273,7 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 		out[0].Expected = nil
 	}
 	if k.from == k.to && !k.RevertAfterwards {
-		out[1].Expected = &none
+		out[1].Expected = new(0.0)
 	}
 	return out
 }
@@ -307,25 +283,22 @@ func (k *predictor) computed(set *series.Set) []*series.Series {
 	disturbed := &series.Series{Name: seriesDisturbed, Unit: "Rollouts", Description: disturbedDescription,
 		Resources: []string{rolloutResource, setResource, podResource}}
 	lost := &series.Series{Name: seriesLostSum, Unit: "fields", Description: lostFieldsDescription}
-	begin, ok := set.ResolveWindow(series.Window{FirstStep: k.upgrades[0].step(stepStop), LastStep: k.upgrades[0].step(stepStop)})
+	begin, ok := set.ResolveWindow(runner.StepWindow(k.upgrades[0].step(stepStop)))
 	if !ok {
 		return []*series.Series{disturbed, lost}
 	}
 	r := newRecordingIndex(set)
 	var at []time.Duration
 	for _, c := range k.predictions {
-		first := time.Duration(0)
-		for _, l := range k.upgrades {
+		for _, l := range k.upgrades { // in time order, so the first disturbance is the earliest
 			in, ok := set.ResolveWindow(k.window(l))
 			if !ok || c.isUntestable() {
 				continue
 			}
-			if d := r.observe(c.InventoryEntry, in).disturbed; d > 0 && (first == 0 || d < first) {
-				first = d
+			if d := r.observe(c.InventoryEntry, in).disturbed; d > 0 {
+				at = append(at, d)
+				break
 			}
-		}
-		if first > 0 {
-			at = append(at, first)
 		}
 	}
 	fillCounter(disturbed, begin.From, at)

@@ -6,22 +6,35 @@ import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// probe evaluates a condition for every testable Rollout within one step.
-func (k *predictor) probe(set *series.Set, step string, holds func(c rolloutPrediction, r *recordingIndex,
-	in series.Interval) (string, bool)) judge.Finding {
-	in, ok := set.ResolveWindow(series.Window{FirstStep: step, LastStep: step})
+// probeCheck checks how every testable Rollout responds to one script step after the last upgrade.
+type probeCheck struct {
+	*predictor
+	step, predicted string
+	expected        []series.Value
+	seriesNames     []string
+	// holds describes what happened to one Rollout in the step, and reports whether it was predicted.
+	holds func(m rolloutPrediction, r *recordingIndex, in series.Interval) (observed string, ok bool)
+}
+
+func (k probeCheck) Predicted() string        { return k.predicted }
+func (k probeCheck) Expected() []series.Value { return k.expected }
+func (k probeCheck) Series() []string         { return k.seriesNames }
+
+func (k probeCheck) Eval(set *series.Set) (judge.Finding, error) {
+	in, ok := set.ResolveWindow(runner.StepWindow(k.step))
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", step)
+		return judge.Inconclusivef("the script did not reach the end of %q", k.step), nil
 	}
 	r, t := newRecordingIndex(set), &tally{}
 	if gap := describeLossyGap(set, in); gap != "" {
-		return judge.Inconclusivef("%s", gap)
+		return judge.Inconclusivef("%s", gap), nil
 	}
 	for _, c := range k.predictions {
 		known := r.observe(c.InventoryEntry, in).existed
-		observed, ok := holds(c, r, in)
+		observed, ok := k.holds(c, r, in)
 		switch {
 		case c.isUntestable() || !known:
 			t.unclear = append(t.unclear, c.Key()+" could not be asked")
@@ -31,77 +44,54 @@ func (k *predictor) probe(set *series.Set, step string, holds func(c rolloutPred
 			t.broken = append(t.broken, c.Key()+": "+observed)
 		}
 	}
-	return t.finding(len(k.predictions))
+	return t.finding(len(k.predictions)), nil
 }
 
-// degradedSuffix returns a qualifier for the prediction text if the last release treats any Rollout
-// as invalid.
-func (k *predictor) degradedSuffix() string {
-	if k.degraded() > 0 {
-		return ", but the degraded"
-	}
-	return ""
-}
-
-// degraded counts the Rollouts that are predicted to end with an invalid spec.
-func (k *predictor) degraded() (n int) {
-	for _, c := range k.predictions {
-		if c.final.IsSpecRejected() {
-			n++
-		}
-	}
-	return n
-}
-
-// reapplyCheck checks that reapplying each manifest has the predicted effect.
-type reapplyCheck struct{ *predictor }
-
-func (c reapplyCheck) Expected() []series.Value { return judge.IntsToValues(c.predictedCounts()) }
-
-func (c reapplyCheck) Predicted() string {
-	untouched, restarted := c.predictedCounts()
-	return fmt.Sprintf("%d untouched, %d restarted", untouched, restarted)
-}
-
-func (c reapplyCheck) predictedCounts() (untouched, restarted int) {
-	n, tested := 0, c.tested()
-	for _, m := range c.predictions {
+// probeClaims claims that reapplying, scaling and promoting still work after the last upgrade.
+func (k *predictor) probeClaims() []judge.Claim {
+	restarted, degraded, except := 0, 0, ""
+	for _, m := range k.predictions {
 		if m.onReapply.Reason != "" && !m.isUntestable() {
-			n++
+			restarted++
+		}
+		if m.final.IsSpecRejected() {
+			degraded, except = degraded+1, ", but the degraded"
 		}
 	}
-	return tested - n, n
+	untouched, all := k.tested()-restarted, effectCheck{}.Series()
+	reapply := probeCheck{k, stepReapply, fmt.Sprintf("%d untouched, %d restarted", untouched, restarted),
+		judge.IntsToValues(untouched, restarted), all, rolloutPrediction.wasReapplied}
+	scale := probeCheck{k, stepScale, "1 pod more each" + except, judge.IntsToValues(degraded), all, rolloutPrediction.wasScaledUp}
+	promote := probeCheck{k, stepPromote, "all Healthy" + except, judge.IntsToValues(degraded),
+		[]string{seriesPhase, seriesHash, seriesStable}, rolloutPrediction.wasPromoted}
+	last := groupOf(k.upgrades[len(k.upgrades)-1].to)
+	unchanged := runner.AppendSourceRefs(nil, last.NoEffectSourceRefs()...)
+	return []judge.Claim{
+		claim("apply again", "applying every manifest again makes no revision", reapply, unchanged...),
+		claim("scale", "one replica more is one pod more, and no revision", scale, unchanged...),
+		claim("promote", "every Rollout can be promoted", promote, last.Basis(rollouts.RuleShouldFullPromote).String()),
+	}
 }
-func (reapplyCheck) Series() []string { return effectCheck{}.Series() }
 
-func (c reapplyCheck) Eval(set *series.Set) (judge.Finding, error) {
-	return c.probe(set, stepReapply, func(m rolloutPrediction, r *recordingIndex, in series.Interval) (string, bool) {
-		got := r.observe(m.InventoryEntry, in)
-		delete(got.changes, seriesGeneration) // the write may add or remove fields that only one release knows
-		return fmt.Sprintf("was predicted to be %s: %s", m.onReapply.Effect, got), got.matches(m.onReapply.Effect)
-	}), nil
+// wasReapplied reports whether applying the Rollout's manifest again had the predicted effect.
+func (m rolloutPrediction) wasReapplied(r *recordingIndex, in series.Interval) (observed string, ok bool) {
+	got := r.observe(m.InventoryEntry, in)
+	delete(got.changes, seriesGeneration) // the write may add or remove fields that only one release knows
+	return fmt.Sprintf("was predicted to be %s: %s", m.onReapply.Effect, got), got.matches(m.onReapply.Effect)
 }
 
-// scaleUpCheck checks that adding one replica creates one pod and no new revision.
-type scaleUpCheck struct{ *predictor }
-
-func (c scaleUpCheck) Predicted() string        { return "1 pod more each" + c.degradedSuffix() }
-func (c scaleUpCheck) Expected() []series.Value { return judge.IntsToValues(c.degraded()) }
-func (scaleUpCheck) Series() []string           { return effectCheck{}.Series() }
-
-func (c scaleUpCheck) Eval(set *series.Set) (judge.Finding, error) {
-	return c.probe(set, stepScale, func(m rolloutPrediction, r *recordingIndex, in series.Interval) (string, bool) {
-		got := r.observe(m.InventoryEntry, in)
-		unchanged := got.newSets == 0 && len(got.changes[seriesHash])+len(got.changes[seriesRevision]) == 0
-		if m.final.IsSpecRejected() {
-			return got.String(), got.podsCreated == 0
-		}
-		if m.Autoscaled || m.isSpecPaused() || r.wasUpdating(m.InventoryEntry, in) {
-			return got.String(), unchanged
-		}
-		return got.String(), unchanged && got.podsCreated-got.scalingDown.made == 1 && got.podsDeleted == 0 &&
-			m.oldReplicaSetsScaledCorrectly(got.scalingDown)
-	}), nil
+// wasScaledUp reports whether adding one replica created one pod and no new revision.
+func (m rolloutPrediction) wasScaledUp(r *recordingIndex, in series.Interval) (observed string, ok bool) {
+	got := r.observe(m.InventoryEntry, in)
+	unchanged := got.newSets == 0 && len(got.changes[seriesHash])+len(got.changes[seriesRevision]) == 0
+	if m.final.IsSpecRejected() {
+		return got.String(), got.podsCreated == 0
+	}
+	if m.Autoscaled || m.isSpecPaused() || r.wasUpdating(m.InventoryEntry, in) {
+		return got.String(), unchanged
+	}
+	return got.String(), unchanged && got.podsCreated-got.scalingDown.made == 1 && got.podsDeleted == 0 &&
+		m.oldReplicaSetsScaledCorrectly(got.scalingDown)
 }
 
 // oldReplicaSetsScaledCorrectly reports whether ReplicaSets in their scale-down delay reacted
@@ -114,25 +104,15 @@ func (m InventoryEntry) oldReplicaSetsScaledCorrectly(l scaleDownCounts) bool {
 	return l.made == 0
 }
 
-// promoteCheck checks that every Rollout ends Healthy after promotion.
-type promoteCheck struct{ *predictor }
-
-func (c promoteCheck) Predicted() string        { return "all Healthy" + c.degradedSuffix() }
-func (c promoteCheck) Expected() []series.Value { return judge.IntsToValues(c.degraded()) }
-func (promoteCheck) Series() []string           { return []string{seriesPhase, seriesHash, seriesStable} }
-
-func (c promoteCheck) Eval(set *series.Set) (judge.Finding, error) {
-	return c.probe(set, stepPromote, func(m rolloutPrediction, r *recordingIndex, in series.Interval) (string, bool) {
-		at := func(name string) string {
-			p, _ := r.of(name, m.Key()).At(in.To)
-			return p.Value.Text
-		}
-		if m.final.IsSpecRejected() {
-			return "ended " + at(seriesPhase), at(seriesPhase) == rollouts.PhaseDegraded
-		}
-		if m.isSpecPaused() {
-			return "", true
-		}
-		return "ended " + at(seriesPhase), at(seriesPhase) == "Healthy" && at(seriesHash) == at(seriesStable)
-	}), nil
+// wasPromoted reports whether the Rollout ended Healthy and fully promoted. A Rollout with an invalid
+// spec must end Degraded instead, and one with spec.paused always passes.
+func (m rolloutPrediction) wasPromoted(r *recordingIndex, in series.Interval) (observed string, ok bool) {
+	at := func(name string) string {
+		p, _ := r.of(name, m.Key()).At(in.To)
+		return p.Value.Text
+	}
+	if m.final.IsSpecRejected() {
+		return "ended " + at(seriesPhase), at(seriesPhase) == rollouts.PhaseDegraded
+	}
+	return "ended " + at(seriesPhase), m.isSpecPaused() || at(seriesPhase) == "Healthy" && at(seriesHash) == at(seriesStable)
 }

@@ -3,7 +3,6 @@ package upgradenoop
 import (
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"slices"
 )
 
@@ -32,17 +31,13 @@ func (s *upgradeScript) logPrunedFields(l upgrade, before map[string]map[string]
 }
 
 // missingPaths returns the paths that exist in before but not in after.
-func missingPaths(path string, before, after any) []string {
-	if reflect.DeepEqual(before, after) {
-		return nil
-	}
+func missingPaths(path string, before, after any) (out []string) {
 	switch was := before.(type) {
 	case map[string]any:
 		is, ok := after.(map[string]any)
 		if !ok {
 			return []string{path}
 		}
-		var out []string
 		for name, value := range was {
 			if now, there := is[name]; there {
 				out = append(out, missingPaths(path+"."+name, value, now)...)
@@ -51,17 +46,14 @@ func missingPaths(path string, before, after any) []string {
 			}
 		}
 		slices.Sort(out)
-		return out
 	case []any:
 		is, ok := after.([]any)
 		if !ok || len(is) != len(was) {
 			return []string{path}
 		}
-		var out []string
 		for i := range was {
 			out = append(out, missingPaths(fmt.Sprintf("%s[%d]", path, i), was[i], is[i])...)
 		}
-		return out
 	}
-	return nil
+	return out
 }

@@ -4,6 +4,7 @@
 package upgradenoop
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -81,10 +82,7 @@ func (p *Params) loadFiles(dir func(string) string) error {
 }
 
 func (p *Params) validate(map[string]string) error {
-	if err := scenario.CheckRelease("from", p.FromVersion); err != nil {
-		return err
-	}
-	if err := scenario.CheckRelease("to", p.ToVersion); err != nil {
+	if err := cmp.Or(scenario.CheckRelease("from", p.FromVersion), scenario.CheckRelease("to", p.ToVersion)); err != nil {
 		return err
 	}
 	if p.KeepPaused && p.ManifestPath == "" {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
@@ -16,6 +16,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
@@ -68,61 +69,47 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 		return bulkapply.ManifestsChangedError(p.ManifestPath)
 	}
 	last := p.upgradeSequence()[len(p.upgradeSequence())-1].to
-	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Rollouts,
+	s := &upgradeScript{Params: p, st: st, manifests: f, members: p.Inventory.Rollouts, states: objectCache{},
 		commands: argorollouts.NewCommands(st.Client, scenario.ModelVersion(last))}
 	return bulkapply.WithPodBinding(ctx, st, s.run)
 }
 
 func (s *upgradeScript) run(ctx context.Context) error {
-	for _, act := range []func(context.Context) error{s.setUp, s.runUpgrades, s.probe} {
-		if err := act(ctx); err != nil {
+	err := runner.RunSteps(ctx, s.st, []runner.ScriptStep{
+		{Name: bulkapply.StepDeploy, Do: s.deploy}, {Name: stepUpdate, Do: s.update},
+		{Name: stepPrepare, Do: s.prepare}, {Name: stepIdle, Do: s.waitUntilIdle},
+	})
+	if err != nil {
+		return err
+	}
+	for _, l := range s.upgradeSequence() {
+		if err := s.runUpgrade(ctx, l); err != nil {
 			return err
 		}
 	}
-	return nil
+	if s.st.Controller.CheckRunning() != nil { // a claim reports the exit, and the remaining steps need a controller
+		return nil
+	}
+	return runner.RunSteps(ctx, s.st, []runner.ScriptStep{
+		{Name: stepReapply, Do: s.reapply}, {Name: stepScale, Do: s.scale}, {Name: stepPromote, Do: s.promote},
+	})
 }
 
-// step runs do as a recorded script step.
-func (s *upgradeScript) step(ctx context.Context, name string, do func(context.Context) error) error {
-	return s.st.RunStep(ctx, name, do)
-}
-
+// limit returns the timeout for all Rollouts to settle.
 func (s *upgradeScript) limit() time.Duration {
 	return settleLimit + time.Duration(len(s.members))*settleForEach
 }
 
-func (s *upgradeScript) setUp(ctx context.Context) error {
-	for _, act := range []struct {
-		step string
-		do   func(context.Context) error
-	}{{bulkapply.StepDeploy, s.deploy}, {stepUpdate, s.update}, {stepPrepare, s.prepare}, {stepIdle, s.waitUntilIdle}} {
-		if err := s.step(ctx, act.step, act.do); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// runUpgrades replaces the CRDs and the controller for each upgrade in turn.
-func (s *upgradeScript) runUpgrades(ctx context.Context) error {
-	for _, l := range s.upgradeSequence() {
-		before := s.storedSpecs()
-		for _, act := range []struct {
-			step string
-			do   func(context.Context) error
-		}{
-			{stepStop, s.st.Controller.Stop},
-			{stepCRDs, func(ctx context.Context) error { return s.st.InstallCRDs(ctx, l.to) }},
-			{stepAccept, func(ctx context.Context) error { s.logPrunedFields(l, before); return s.dryRunManifests(ctx) }},
-			{stepStart, func(ctx context.Context) error { return s.st.Controller.Start(ctx, l.to) }},
-			{stepWatch, s.watch},
-		} {
-			if err := s.step(ctx, l.step(act.step), act.do); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+// runUpgrade replaces the CRDs and the controller, and then watches the Rollouts.
+func (s *upgradeScript) runUpgrade(ctx context.Context, l upgrade) error {
+	before := s.storedSpecs()
+	return runner.RunSteps(ctx, s.st, []runner.ScriptStep{
+		{Name: l.step(stepStop), Do: s.st.Controller.Stop},
+		{Name: l.step(stepCRDs), Do: func(ctx context.Context) error { return s.st.InstallCRDs(ctx, l.to) }},
+		{Name: l.step(stepAccept), Do: func(ctx context.Context) error { s.logPrunedFields(l, before); return s.dryRunManifests(ctx) }},
+		{Name: l.step(stepStart), Do: func(ctx context.Context) error { return s.st.Controller.Start(ctx, l.to) }},
+		{Name: l.step(stepWatch), Do: s.watch},
+	})
 }
 
 // watch waits for the watch period, and returns an error if the controller has exited.
@@ -131,23 +118,6 @@ func (s *upgradeScript) watch(ctx context.Context) error {
 		return err
 	}
 	return s.st.Controller.CheckRunning()
-}
-
-// probe reapplies, scales and promotes the Rollouts after the last upgrade. It does nothing if the
-// controller has exited.
-func (s *upgradeScript) probe(ctx context.Context) error {
-	if s.st.Controller.CheckRunning() != nil {
-		return nil
-	}
-	for _, act := range []struct {
-		step string
-		do   func(context.Context) error
-	}{{stepReapply, s.reapply}, {stepScale, s.scale}, {stepPromote, s.promote}} {
-		if err := s.step(ctx, act.step, act.do); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // dryRunManifests applies each previously accepted manifest as a dry run against the current CRDs,
@@ -171,11 +141,8 @@ func (s *upgradeScript) apply(ctx context.Context, o manifest.Object, opts ...cl
 	if err != nil {
 		return err
 	}
-	return s.st.Client.Patch(ctx, bareOf(o), client.RawPatch(types.MergePatchType, body), opts...)
-}
-
-func bareOf(o manifest.Object) *unstructured.Unstructured {
-	return bulkapply.NewEmptyObject(o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
+	target := bulkapply.NewEmptyObject(o.GetAPIVersion(), o.GetKind(), o.GetNamespace(), o.GetName())
+	return s.st.Client.Patch(ctx, target, client.RawPatch(types.MergePatchType, body), opts...)
 }
 
 // reapply applies every Rollout's manifest again and waits until the cluster is idle.
@@ -194,11 +161,11 @@ func (s *upgradeScript) reapply(ctx context.Context) error {
 // scale adds one replica to every Rollout that is neither autoscaled nor paused by spec.paused.
 func (s *upgradeScript) scale(ctx context.Context) error {
 	for _, m := range s.members {
-		v, there := s.states.of(s.st.Recorder, rolloutResource, m.Key())
+		v, there := s.states.of(s.st.Recorder, m.Key())
 		if !there || m.Autoscaled || m.isSpecPaused() {
 			continue
 		}
-		body := fmt.Sprintf(`{"spec":{"replicas":%d}}`, int(size(&v))+1)
+		body := fmt.Sprintf(`{"spec":{"replicas":%d}}`, ptr.Deref(v.Spec.Replicas, 1)+1)
 		if err := s.patch(ctx, "argoproj.io/v1alpha1", "Rollout", m.Namespace, m.Name, types.MergePatchType, body); err != nil {
 			return err
 		}
@@ -209,7 +176,7 @@ func (s *upgradeScript) scale(ctx context.Context) error {
 // promote fully promotes every Rollout that still has an update in progress.
 func (s *upgradeScript) promote(ctx context.Context) error {
 	awake := func(m InventoryEntry) bool {
-		v, _ := s.states.of(s.st.Recorder, rolloutResource, m.Key())
+		v, _ := s.states.of(s.st.Recorder, m.Key())
 		return !m.isSpecPaused() && !v.HasCondition("InvalidSpec", "True")
 	}
 	err := s.await(ctx, "every Rollout promoted", s.filterMembers(awake),

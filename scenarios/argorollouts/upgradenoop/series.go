@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 
+	"k8s.io/utils/ptr"
+
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
@@ -35,10 +37,8 @@ const (
 	seriesLostSum   = "fields lost"
 )
 
-// Component names under which the script logs its findings.
-const (
-	logLost = "reckon/lost"
-)
+// logLost is the log component under which the script records the spec fields that new CRDs prune.
+const logLost = "reckon/lost"
 
 // Resources that the series are read from.
 const (
@@ -53,67 +53,50 @@ const deadlineAnnotation = "scale-down-deadline"
 
 // definitions returns the scenario's series.
 func definitions() []series.Definition {
-	gone := series.Text("")
-	rollout := func(name string, value func(*series.ObjectView) series.Value) series.Definition {
-		return series.Definition{Name: name, PerObject: &series.EachObject{Resource: rolloutResource, ValueWhenDeleted: &gone,
-			Value: func(v *series.ObjectView) (series.Value, bool) { return value(v), true }}}
-	}
-	owned := func(name, resource, kind string, value func(*series.ObjectView, string) series.Value) series.Definition {
+	type view = *series.ObjectView
+	each := func(name, resource string, value func(view) (series.Value, bool)) series.Definition {
 		return series.Definition{Name: name,
-			PerObject: &series.EachObject{Resource: resource, ValueWhenDeleted: &gone,
-				Value: func(v *series.ObjectView) (series.Value, bool) {
-					owner := ownerOf(v, kind)
-					return value(v, owner), owner != ""
-				}}}
+			PerObject: &series.EachObject{Resource: resource, ValueWhenDeleted: new(series.Text("")), Value: value}}
 	}
-	route := func(name, resource string, value func(*series.ObjectView) string) series.Definition {
-		return series.Definition{Name: name,
-			PerObject: &series.EachObject{Resource: resource, ValueWhenDeleted: &gone,
-				Value: func(v *series.ObjectView) (series.Value, bool) {
-					return series.Text(value(v)), true
-				}}}
+	text := func(name, resource string, value func(view) string) series.Definition {
+		return each(name, resource, func(v view) (series.Value, bool) { return series.Text(value(v)), true })
 	}
-	everything := regexp.MustCompile(`^(.*)$`)
+	owner := func(name, resource, kind string) series.Definition {
+		return each(name, resource, func(v view) (series.Value, bool) {
+			owner := runner.ControllerOwnerName(v.Metadata.OwnerReferences, kind)
+			return series.Text(owner), owner != ""
+		})
+	}
+	replicaSet := func(name string, value func(view) series.Value) series.Definition {
+		return each(name, setResource, func(v view) (series.Value, bool) {
+			return value(v), runner.ControllerOwnerName(v.Metadata.OwnerReferences, "Rollout") != ""
+		})
+	}
+	generation := func(v view) series.Value { return series.Number(float64(v.Metadata.Generation)) }
 	return []series.Definition{
-		rollout(seriesRevision, func(v *series.ObjectView) series.Value {
-			return series.Text(v.Metadata.Annotations[runner.RevisionAnnotation])
-		}),
-		rollout(seriesHash, func(v *series.ObjectView) series.Value { return series.Text(v.Status.CurrentPodHash) }),
-		rollout(seriesStable, func(v *series.ObjectView) series.Value { return series.Text(v.Status.StableRS) }),
-		rollout(seriesIndex, func(v *series.ObjectView) series.Value { return series.Text(index(v)) }),
-		rollout(seriesGeneration, func(v *series.ObjectView) series.Value { return series.Number(float64(v.Metadata.Generation)) }),
-		rollout(seriesPhase, func(v *series.ObjectView) series.Value { return series.Text(v.Status.Phase) }),
+		text(seriesRevision, rolloutResource, func(v view) string { return v.Metadata.Annotations[runner.RevisionAnnotation] }),
+		text(seriesHash, rolloutResource, func(v view) string { return v.Status.CurrentPodHash }),
+		text(seriesStable, rolloutResource, func(v view) string { return v.Status.StableRS }),
+		text(seriesIndex, rolloutResource, index),
+		each(seriesGeneration, rolloutResource, func(v view) (series.Value, bool) { return generation(v), true }),
+		text(seriesPhase, rolloutResource, func(v view) string { return v.Status.Phase }),
 		{Name: seriesWrites, PerObject: &series.EachObject{Resource: rolloutResource, PointPerWrite: true,
-			Value: func(*series.ObjectView) (series.Value, bool) { return series.Number(1), true }}},
-		owned(seriesSet, setResource, "Rollout", func(_ *series.ObjectView, owner string) series.Value { return series.Text(owner) }),
-		owned(seriesSetSpec, setResource, "Rollout", func(v *series.ObjectView, _ string) series.Value {
-			return series.Number(float64(v.Metadata.Generation))
-		}),
-		owned(seriesSetSize, setResource, "Rollout", func(v *series.ObjectView, _ string) series.Value { return series.Number(size(v)) }),
-		owned(seriesDeadline, setResource, "Rollout", func(v *series.ObjectView, _ string) series.Value {
-			return series.Text(v.Metadata.Annotations[deadlineAnnotation])
-		}),
-		owned(seriesPod, podResource, "ReplicaSet", func(_ *series.ObjectView, owner string) series.Value { return series.Text(owner) }),
-		owned(seriesRuns, "analysisruns.argoproj.io", "Rollout",
-			func(_ *series.ObjectView, owner string) series.Value { return series.Text(owner) }),
-		route(seriesSelector, "services", func(v *series.ObjectView) string { return string(v.Spec.Selector) }),
-		route(seriesRoutes, "virtualservices.networking.istio.io", routes),
-		route(seriesSubsets, "destinationrules.networking.istio.io", subsets),
+			Value: func(view) (series.Value, bool) { return series.Number(1), true }}},
+		owner(seriesSet, setResource, "Rollout"),
+		replicaSet(seriesSetSpec, generation),
+		replicaSet(seriesSetSize, func(v view) series.Value { return series.Number(float64(ptr.Deref(v.Spec.Replicas, 1))) }),
+		replicaSet(seriesDeadline, func(v view) series.Value { return series.Text(v.Metadata.Annotations[deadlineAnnotation]) }),
+		owner(seriesPod, podResource, "ReplicaSet"),
+		owner(seriesRuns, runner.ResourceAnalysisRuns, "Rollout"),
+		text(seriesSelector, runner.ResourceServices, func(v view) string { return string(v.Spec.Selector) }),
+		text(seriesRoutes, runner.ResourceVirtualServices, routes),
+		text(seriesSubsets, runner.ResourceDestinationRules, subsets),
 		bulkapply.Rejections,
-		{Name: seriesLost, Log: &series.FromLog{Component: logLost, Match: everything}},
+		{Name: seriesLost, Log: &series.FromLog{Component: logLost, Match: regexp.MustCompile(`^(.*)$`)}},
 		{Name: seriesDisturbed, Unit: "Rollouts", Description: disturbedDescription,
 			Sample: &series.FromSample{MetricName: seriesDisturbed}},
 		{Name: seriesLostSum, Unit: "fields", Description: lostFieldsDescription, Sample: &series.FromSample{MetricName: seriesLostSum}},
 	}
-}
-
-func ownerOf(v *series.ObjectView, kind string) string {
-	for _, o := range v.Metadata.OwnerReferences {
-		if o.Controller && o.Kind == kind {
-			return o.Name
-		}
-	}
-	return ""
 }
 
 func index(v *series.ObjectView) string {
@@ -121,13 +104,6 @@ func index(v *series.ObjectView) string {
 		return ""
 	}
 	return fmt.Sprint(*v.Status.CurrentStepIndex)
-}
-
-func size(v *series.ObjectView) float64 {
-	if v.Spec.Replicas == nil {
-		return 1
-	}
-	return float64(*v.Spec.Replicas)
 }
 
 // routes formats a VirtualService's routes and weights, such as "primary: stable 100, canary 0".

@@ -1,8 +1,9 @@
 package upgradenoop
 
 import (
-	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"reckon.dev/reckon/harness/manifest"
 )
@@ -27,31 +28,16 @@ const (
 	setupTwin = "twin"
 )
 
-// rolloutSetup lists the actions that prepare a Rollout before the controller upgrade.
-type rolloutSetup []string
-
-func (f rolloutSetup) has(word string) bool { return slices.Contains(f, word) }
-
-// setupOf returns the preparation listed in the Rollout's annotation. Without one, the Rollout is
-// updated and then left paused or promoted, according to Params.KeepPaused.
-func (p *Params) setupOf(ro manifest.Object) rolloutSetup {
+// applySetup records in m how the Rollout is prepared before the controller upgrade. Without
+// setupAnnotation, it is updated and then left paused or promoted, according to Params.KeepPaused.
+func (p *Params) applySetup(m *InventoryEntry, ro manifest.Object) {
 	words := strings.FieldsFunc(ro.GetAnnotations()[setupAnnotation], func(r rune) bool { return r == ',' || r == ' ' })
-	switch {
-	case len(words) > 0:
-		return words
-	case p.KeepPaused:
-		return rolloutSetup{setupPaused}
-	}
-	return rolloutSetup{setupPromoted}
-}
-
-// applyTo records the setup in an inventory entry.
-func (f rolloutSetup) applyTo(m *InventoryEntry) {
-	m.CreatedByUpdate = !f.has(setupFirst)
-	m.PausedMidUpdate = m.CreatedByUpdate && m.WaitsForManualPromotion && f.has(setupPaused)
-	m.ManifestReapplied, m.ReplicaSetTemplateEdited, m.HasDuplicateReplicaSet = f.has(setupReapplied), f.has(setupEdited), f.has(setupTwin)
+	has := sets.New(words...).Has
+	m.CreatedByUpdate = !has(setupFirst)
+	m.PausedMidUpdate = m.CreatedByUpdate && m.WaitsForManualPromotion && (has(setupPaused) || len(words) == 0 && p.KeepPaused)
+	m.ManifestReapplied, m.ReplicaSetTemplateEdited, m.HasDuplicateReplicaSet = has(setupReapplied), has(setupEdited), has(setupTwin)
 	for _, word := range []string{setupReapplied, setupEdited, setupTwin} {
-		if f.has(word) {
+		if has(word) {
 			m.Features = append(m.Features, word)
 		}
 	}

@@ -2,6 +2,7 @@ package upgradenoop
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -67,13 +68,11 @@ func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
 		touched.Title = fmt.Sprintf("Touched %s: not known, as no Rollout can be tested", l.step("by"))
 	}
 	causes := judge.Table{Title: "What to do", Head: []string{"becomes", "why", "to avoid or schedule it"}}
-	seen := map[string]bool{}
 	for _, c := range k.affected(i) {
 		cause := []string{string(c.effects[i].Effect), c.effects[i].Reason, c.advice(i)}
 		touched.Rows = append(touched.Rows,
 			[]string{c.Key(), c.Location, cause[0], c.Strategy, state(c.InventoryEntry), strings.Join(c.Features, ", ")})
-		if id := strings.Join(cause, "\n"); !seen[id] {
-			seen[id] = true
+		if !slices.ContainsFunc(causes.Rows, func(row []string) bool { return slices.Equal(row, cause) }) {
 			causes.Rows = append(causes.Rows, cause)
 		}
 	}

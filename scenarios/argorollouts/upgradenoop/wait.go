@@ -7,48 +7,47 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"reckon.dev/reckon/harness/recording/recorder"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
 )
 
 // objectCache caches decoded objects, so that each resourceVersion is decoded once.
-type objectCache struct{ known map[string]cachedObject }
+type objectCache map[string]cachedObject
 
 type cachedObject struct {
 	rv   uint64
 	view series.ObjectView
 }
 
-// of returns the latest recorded state of the object with the given "namespace/name" key.
-func (s *objectCache) of(rec *recorder.Recorder, resource, key string) (series.ObjectView, bool) {
+// of returns the latest recorded state of the Rollout with the given "namespace/name" key.
+func (s objectCache) of(rec *recorder.Recorder, key string) (series.ObjectView, bool) {
 	namespace, name, _ := strings.Cut(key, "/")
-	for _, o := range rec.Objects(resource, namespace) {
+	for _, o := range rec.Objects(rolloutResource, namespace) {
 		if o.Name == name {
-			return s.read(resource, o), true
+			return s.read(rolloutResource, o), true
 		}
 	}
 	return series.ObjectView{}, false
 }
 
-func (s *objectCache) read(resource string, o recorder.ObjectState) series.ObjectView {
+func (s objectCache) read(resource string, o recorder.ObjectState) series.ObjectView {
 	id := resource + "/" + o.Namespace + "/" + o.Name
-	if was, ok := s.known[id]; ok && was.rv == o.ResourceVersion {
+	if was, ok := s[id]; ok && was.rv == o.ResourceVersion {
 		return was.view
 	}
 	now := cachedObject{rv: o.ResourceVersion}
 	if err := json.Unmarshal(o.Body, &now.view); err != nil {
 		return series.ObjectView{} // not cached, so the next call tries again
 	}
-	if s.known == nil {
-		s.known = map[string]cachedObject{}
-	}
-	s.known[id] = now
+	s[id] = now
 	return now.view
 }
 
 // all returns the latest recorded state of each Rollout by "namespace/name".
-func (s *objectCache) all(rec *recorder.Recorder) map[string]series.ObjectView {
+func (s objectCache) all(rec *recorder.Recorder) map[string]series.ObjectView {
 	out := map[string]series.ObjectView{}
 	for _, o := range rec.Objects(rolloutResource, "") {
 		out[o.Namespace+"/"+o.Name] = s.read(rolloutResource, o)
@@ -141,7 +140,7 @@ func (s *upgradeScript) isIdle(end time.Time) bool {
 // given time. Later deadlines are not waited for, because scaleDownDelaySeconds can be hours.
 func scalesDownBefore(v *series.ObjectView, before time.Time) bool {
 	deadline := v.Metadata.Annotations[deadlineAnnotation]
-	if deadline == "" || v.Spec.Replicas == nil || *v.Spec.Replicas == 0 {
+	if deadline == "" || ptr.Deref(v.Spec.Replicas, 0) == 0 {
 		return false
 	}
 	at, err := time.Parse(time.RFC3339, deadline)
