@@ -29,7 +29,7 @@ type Params struct {
 	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of Params.Variant.
+// Values of the course parameter, which selects what happens during the blue-green update.
 const (
 	VariantUpdate             = "update"
 	VariantAbort              = "abort"
@@ -48,13 +48,14 @@ const (
 	ApprovalTimed  = "seconds"
 )
 
-// Scenario defines blue-green.
+// Scenario defines blue-green, which checks when the controller switches the active Service during an
+// update.
 var Scenario = runner.Define(scenario.Definition[*Params]{
 	Name:    "blue-green",
 	Summary: "update, abort, supersede or roll back a blue-green Rollout: when does the active Service move, and who approved it?",
 
 	Defaults: defaultParams,
-	// Needs requires pods whose readiness the script controls.
+	// The script must control pod readiness. No service mesh is needed.
 	Needs: scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 })
 

@@ -9,7 +9,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Plan simulates the moves of the selected variant.
+// Plan simulates the blue-green update, with the event that the course parameter selects.
 func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	var setUp, drill runner.MoveList
 	gone := runner.MoveList{rollouts.AdvanceClock(p.ScaleDownDelay)}
@@ -53,12 +53,14 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 		drill = slices.Concat(drill, p.approvalMoves(), runner.ReadyOneByOne(runner.V2, p.previewPods(), more), gone)
 	}
 	plan := runner.PlanFromMoves(on, p.spec(), p.QuietPeriod, setUp, drill)
-	// No guard detects a stuck rollback, because v2 still has all its pods.
+	// Report a stuck rollback in a note. It breaks no safety limit, because the version that should be
+	// replaced still has all its pods.
 	if (p.Variant == VariantRollback || p.Variant == VariantRollbackEarly) && plan.FinalRow().ActiveSelector != runner.V1 {
 		plan.Notes = append(plan.Notes,
 			"the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
 	}
-	// These variants need the old ReplicaSet to outlast the moves. Allow two seconds per move.
+	// In these variants the old ReplicaSet must not be scaled down before the last action. Allow two
+	// seconds for each action.
 	if minDelay := 2 * len(drill); p.ScaleDownDelay < minDelay &&
 		slices.Contains([]string{VariantSuperseded, VariantSupersededApproved, VariantRollbackEarly, VariantRollForwardAgain}, p.Variant) {
 		plan.ValidationErr = scenario.NewFieldError("scaleDownDelaySeconds",

@@ -21,7 +21,7 @@ type AbortParams struct {
 	AbortAgainAfterRetry bool   `json:"again" doc:"abort once more when the retried update has come as far as before"`
 }
 
-// Values of AbortParams.RetryMode.
+// Values of the retry parameter, which selects when the aborted update is retried.
 const (
 	RetryNone              = "none"
 	RetryAtOnce            = "at-once"
@@ -42,12 +42,12 @@ func defaultAbortParams() *AbortParams {
 	return &AbortParams{Params: DefaultParams(), AbortScaleDownDelay: 5, RetryMode: RetryNone}
 }
 
-// minDelayForImmediateRetry is the minimum abort delay in seconds for retry: at-once. The retry
-// follows the abort by a second or two and must arrive within the delay.
+// minDelayForImmediateRetry is the smallest abortScaleDownDelaySeconds that allows a retry right after
+// the abort. The retry is sent a second or two later and must arrive before the canary is scaled down.
 const minDelayForImmediateRetry = 10
 
-// abortPhases holds the phase titles of one abort: the command, v1 becoming fully ready, and the
-// scale-down delay.
+// abortPhases holds the names of the three script steps of one abort: sending the abort command,
+// waiting for the stable pods to be ready, and waiting for the canary to be scaled down.
 type abortPhases struct{ command, stableReady, delay string }
 
 var (
@@ -108,9 +108,9 @@ func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
 // controller's retry backoff.
 const maxScaleDownLag = 10 * time.Second
 
-// addAbortClaims claims whether the abort persists, how many abort events are logged, and how long
-// the canary is kept once it has no traffic and v1 is fully available. The deadline annotation has
-// whole seconds, so the scale-down may come one second early.
+// addAbortClaims adds three predictions: whether status.abort stays set, how many abort events are
+// logged, and how long the canary ReplicaSet is kept once it has no traffic and v1 is fully available.
+// The scale-down deadline is stored in whole seconds, so the scale-down may come one second early.
 func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 	out.Claims = append(out.Claims, p.AbortStatusClaim("abort-status"),
 		p.AbortEventsClaim("abort-events", rollouts.RuleWeightWhenAborted, rollouts.RuleSubsetGuard))

@@ -22,7 +22,7 @@ type AutoscaledParams struct {
 	LoadChangePoint    string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before the first pod of v2 is ready, at the first pause, or before those are that v2 gets after the last one"`
 }
 
-// Values of AutoscaledParams.LoadChangePoint.
+// Values of the "when" parameter, which selects the point of the update at which the load changes.
 const (
 	LoadWhileScaling   = "scaling"
 	LoadWhilePaused    = "paused"

@@ -13,10 +13,10 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// stubMetricsNote is a caveat that every canary-autoscaled report includes.
+// stubMetricsNote tells the reader of a report that the load metric is scripted, not measured.
 const stubMetricsNote = "the external metrics API is a stub: the script writes the load, and a custom resource definition serves it; no pod carries anything"
 
-// Names of the series that canary-autoscaled adds.
+// Names of the time series that the canary-autoscaled scenario derives from a recording.
 const (
 	SeriesAverageLoad    = "average" // load per pod, as computed by the HPA
 	SeriesExcessReplicas = "excess"  // replicas beyond those that the higher load needs
@@ -69,8 +69,8 @@ func (p *AutoscaledParams) neededReplicas() int {
 	return max(p.Replicas, p.MinReplicas, min(load, p.MaxReplicas))
 }
 
-// earlyWeightClaims claims the highest canary weight between the load change and v1 reaching its
-// new size. It returns nil if v1 needs no more pods.
+// earlyWeightClaims predicts the highest canary weight between the load change and the moment when the
+// stable ReplicaSet has all its new pods. It returns nil if the stable ReplicaSet needs no more pods.
 func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
 	phases := p.Phases()
 	phases = phases[slices.IndexFunc(phases, func(l rollouts.ScriptPhase) bool { return l.Title == stepLoad }):]

@@ -21,8 +21,8 @@ func (p *AutoscaledParams) initialHPA() hpa.Autoscaler {
 	return newestHPARules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.PodMetricUsage{}, p.Replicas)
 }
 
-// hpaTimeline is a Timeline with a simulated HPA. The HPA syncs whenever the Rollout is idle, and
-// each scaling decision becomes a phase of its own.
+// hpaTimeline simulates a canary update together with an HPA. The HPA syncs whenever the Rollout is
+// idle, and each scaling decision becomes a separate script step.
 type hpaTimeline struct {
 	*Timeline
 	autoscaler hpa.Autoscaler
@@ -57,15 +57,16 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	return c
 }
 
-// grow makes all pods of version ready, if any is not.
+// grow simulates that all unready pods of the given version become ready.
 func (c *hpaTimeline) grow(name, version string) {
 	if c.Machine.HasUnavailablePods(version) {
 		c.growTo(name, version, 0)
 	}
 }
 
-// readyStableToThreshold makes v1 pods ready in two phases: up to one fewer than the stable traffic
-// share needs (rollout/trafficrouting.go:138, v1.8.2), and then that last pod.
+// readyStableToThreshold makes stable pods ready up to the number that the controller requires before
+// it shifts traffic (rollout/trafficrouting.go:138, v1.8.2). The last of these pods gets its own
+// script step, so that its effect can be checked separately.
 func (c *hpaTimeline) readyStableToThreshold() {
 	rules := c.Machine.Rules()
 	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
@@ -77,8 +78,8 @@ func (c *hpaTimeline) readyStableToThreshold() {
 	}
 }
 
-// growTo makes pods ready up to the given count, or all if it is 0. That takes longer than an HPA
-// sync period, so growTo rejects parameters with which the HPA would scale in between.
+// growTo makes pods of a version ready until maxReady are, or all if maxReady is 0. That takes longer
+// than an HPA sync period, so growTo rejects parameters with which the HPA would scale meanwhile.
 func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 	before := len(c.Result().Rows)
 	c.RampUp(name, version, maxReady)
@@ -103,8 +104,8 @@ func (c *hpaTimeline) syncHPA() {
 	}
 }
 
-// promote promotes the Rollout while it is paused. After each promotion it stops if more returns
-// false, and otherwise makes the v2 pods ready.
+// promote promotes the Rollout past one pause step after another. After each promotion it calls more,
+// and stops if that returns false. Otherwise it makes the new canary pods ready.
 func (c *hpaTimeline) promote(more func() bool) {
 	for c.promoteIfPaused() && more() {
 		c.grow(fmt.Sprintf("v2 becomes ready after step %d", c.Machine.Status().CurrentStepIndex), runner.V2)

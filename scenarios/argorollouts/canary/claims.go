@@ -12,8 +12,9 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// commonClaims returns the claims of every Timeline: weights and ReplicaSet sizes (overall and per
-// phase), Service selector changes, the final state, and that it stays unchanged.
+// commonClaims returns the predictions that all canary scenarios make: canary weights and ReplicaSet
+// sizes (overall and per script step), Service selector changes, the final state, and that the final
+// state does not change.
 func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 	if !p.IsBasicCanary() {
 		out = append(out, p.WeightsClaim())
@@ -43,9 +44,9 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 	return append(out, steadyStateClaims(p)...)
 }
 
-// phaseClaims claims the weights and sizes that change within one phase. The overall claims cover
-// those that do not change. Phases that only wait are skipped, because on a slow machine their
-// effect can occur during the previous phase.
+// phaseClaims predicts the canary weights and ReplicaSet sizes within one script step, for those
+// values that change in it. Steps that only wait are skipped, because on a slow machine their effect
+// can occur during the previous step.
 func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge.Claim) {
 	if mv := phase.FirstMove(); mv.Kind == rollouts.MoveAdvanceClock && mv.Version == "" {
 		return nil
@@ -64,11 +65,11 @@ func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge
 	return out
 }
 
-// ClaimID converts a phase title to a claim ID.
+// ClaimID derives a claim ID from the title of a script step by replacing spaces with hyphens.
 func ClaimID(title string) string { return strings.ReplaceAll(title, " ", "-") }
 
-// selectorClaims claims how often the controller changes a Service selector. For phases with a
-// reconcile loop it claims only a lower bound.
+// selectorClaims predicts how often the controller changes a Service selector. For script steps in
+// which the controller reconciles in an endless loop, it predicts only a lower bound.
 func selectorClaims(p *runner.RolloutPlan, phases []rollouts.ScriptPhase) (out []judge.Claim) {
 	for _, phase := range phases {
 		if phase.IsHotLooping() {
@@ -90,12 +91,13 @@ func selectorClaims(p *runner.RolloutPlan, phases []rollouts.ScriptPhase) (out [
 		rollouts.RuleServiceSelectors, rollouts.RuleCanaryService, rollouts.RuleCanaryServiceReset))
 }
 
-// maxIdleReconciles is how many reconciles are allowed during the quiet period. It covers those of
-// the last move, which are sampled up to a second late, and a few that pod events trigger.
+// maxIdleReconciles is how many reconciles are allowed in the idle period at the end of a run. It
+// covers reconciles for the last action, whose metric is sampled up to a second late, and a few that
+// pod events trigger.
 const maxIdleReconciles = 15
 
-// steadyStateClaims claims that nothing changes and nothing is written after the last move. If the
-// model predicts a reconcile loop, it claims the loop instead.
+// steadyStateClaims predicts that no object changes or is written after the script ends. If the
+// simulated controller reconciles in an endless loop, it predicts that loop instead.
 func steadyStateClaims(p *runner.RolloutPlan) []judge.Claim {
 	quiet := p.UnchangedClaim("quiet", "nothing moves after the end", p.ProgressSeries()...)
 	grows := judge.CounterGrowthCheck{SeriesName: seriesReconcileCount, Max: maxIdleReconciles,
@@ -114,7 +116,7 @@ func steadyStateClaims(p *runner.RolloutPlan) []judge.Claim {
 	}}
 }
 
-// Names of the series that canary scenarios add.
+// Names of the time series that count reconciles and track writes to objects.
 const (
 	seriesReconcileCount = "passes"
 	writeSeriesPrefix    = "written."

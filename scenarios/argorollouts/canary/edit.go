@@ -19,7 +19,7 @@ type EditParams struct {
 	QuietPeriod               scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of EditParams.EditedField.
+// Values of the edit parameter, which selects the Rollout field that is changed during the pause.
 const (
 	EditSteps    = "steps"
 	EditReplicas = "replicas"

@@ -16,10 +16,10 @@ import (
 var defaultGuards = runner.GuardSet{{Name: runner.GuardOverload, Metric: runner.GuardOverload},
 	{Name: runner.GuardMissingPodsAlias, Metric: runner.GuardMissingPodsPercent}, {Name: "nowhere", Metric: runner.GuardNoReadyPodTraffic}}
 
-// Guards describes the guards of scenarios whose parameters embed Params.
+// Guards returns a description of each safety limit (guard) that the canary scenarios check, by ID.
 func Guards() map[string]string { return defaultGuards.Descriptions() }
 
-// Params holds the parameters shared by the scenarios that are built on a Timeline.
+// Params holds the Rollout settings and timings that several canary scenarios share.
 type Params struct {
 	rolloutspec.Manifest
 	Replicas             int               `json:"replicas" min:"0" max:"200" doc:"replicas of the Rollout"`
@@ -27,13 +27,14 @@ type Params struct {
 	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout (setWeight, pause, setCanaryScale), or short: [20, pause forever]; the update stops at the first pause without end"`
 	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	// PodReadyInterval is the interval at which pods become ready. A controller on a busy machine can still
-	// keep up with 200 ms.
+	// PodReadyInterval is the time between two pods becoming ready. The minimum is 200 ms, which the
+	// controller can still follow on a busy machine.
 	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"`
 	QuietPeriod      scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// DefaultParams returns an update that pauses at 50 % of the traffic.
+// DefaultParams returns the parameters of a canary update with 10 replicas that pauses at 50 % of the
+// traffic.
 func DefaultParams() Params {
 	return Params{
 		Replicas: 10, Routing: string(rollouts.RoutingServices),
@@ -42,7 +43,8 @@ func DefaultParams() Params {
 	}
 }
 
-// Remarks returns notes on the steps and on the user's manifest.
+// Remarks returns notes for the report: which canary steps are skipped, and which values come from the
+// user's manifest.
 func (p *Params) Remarks() []string {
 	return append(p.Steps.SkippedStepNotes(), p.Manifest.Remarks()...)
 }

@@ -21,7 +21,7 @@ type ProgressParams struct {
 	ThresholdValue          int    `json:"enough" min:"0" max:"200" doc:"the value of replicaProgressThreshold: pods, or percent of those wanted"`
 }
 
-// Values of ProgressParams.ThresholdUnit.
+// Values of the threshold parameter, which selects the unit of the Rollout's replicaProgressThreshold.
 const (
 	ThresholdNone    = "none"
 	ThresholdPercent = "percent"
@@ -85,7 +85,8 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 // Rollout for one second after the deadline, and retry backoff can add to that.
 const maxDeadlineLag = 10 * time.Second
 
-// deadlineClaim claims when the Rollout becomes Degraded, or that it never does.
+// deadlineClaim predicts when the Rollout becomes Degraded because of its progress deadline, or that
+// it never does.
 func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
 	rules := []rollouts.Rule{rollouts.RuleProgressDeadlineExceeded, rollouts.RuleProgressing, rollouts.RuleStatusPhase}
 	degraded := judge.Cond{Series: runner.SeriesPhase, Op: judge.Equal, Value: series.Text(rollouts.PhaseDegraded)}

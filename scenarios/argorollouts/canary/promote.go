@@ -16,7 +16,8 @@ type PromoteParams struct {
 	AbortScaleDownDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"how long an aborted canary is kept; the command comes inside it"`
 }
 
-// Values of PromoteParams.PromotePoint.
+// Values of the "when" parameter, which selects the state of the update in which the promote command
+// is sent.
 const (
 	PromoteWhilePaused  = "paused"
 	PromoteWhileScaling = "scaling"
@@ -24,7 +25,8 @@ const (
 	PromoteWhileAborted = "aborted"
 )
 
-// promoteCommands maps each value of PromoteParams.Command to its model action.
+// promoteCommands maps each value of the command parameter to the kubectl plugin command to simulate
+// and send.
 var promoteCommands = map[string]rollouts.MoveKind{
 	"promote": rollouts.MovePromote, "promote-full": rollouts.MovePromoteFull, "skip-step": rollouts.MoveSkipCurrentStep,
 	"skip-all": rollouts.MoveSkipAllSteps,
@@ -46,8 +48,8 @@ func defaultPromoteParams() *PromoteParams {
 	return p
 }
 
-// Plan simulates the promotion. It rejects steps that never reach the state that PromotePoint
-// requires.
+// Plan simulates the update and the promote command. It rejects canary steps with which the update
+// never reaches the state in which the command should be sent.
 func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")

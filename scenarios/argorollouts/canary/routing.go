@@ -20,7 +20,7 @@ type RoutingParams struct {
 	QuietPeriod         scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of RoutingParams.Variant.
+// Values of the course parameter, which selects what happens during the update.
 const (
 	RoutingPromoted          = "promoted"
 	RoutingThirdVersion      = "third"
@@ -29,7 +29,7 @@ const (
 	RoutingStableDegraded    = "degraded"
 )
 
-// Values of RoutingParams.HeaderRouteMode.
+// Values of the header parameter, which selects where setHeaderRoute steps are added to the Rollout.
 const (
 	HeaderRouteNone             = "none"
 	HeaderRouteAsFirstStep      = "first"
@@ -78,9 +78,9 @@ func (p *RoutingParams) Check(on runner.Environment) error {
 	return nil
 }
 
-// steps returns the Rollout's steps, including any header route, and one promotion for each pause.
-// A setCanaryScale stays in effect until the next one. The scale to one pod is therefore followed
-// by a scale to the first weight, and then by matchTrafficWeight.
+// steps returns the Rollout's canary steps, with any setHeaderRoute steps added, and one promote
+// command for each pause. A setCanaryScale step stays in effect until the next one, so after scaling
+// the canary to one pod, further steps restore scaling by traffic weight.
 func (p *RoutingParams) steps() ([]rollouts.CanaryStep, runner.MoveList) {
 	given, promotions, header := p.Steps.ModelSteps(), runner.PromoteEachPause(p.Steps), rollouts.CanaryStep{Header: rollouts.HeaderSet}
 	before := []rollouts.CanaryStep{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
@@ -96,7 +96,7 @@ func (p *RoutingParams) steps() ([]rollouts.CanaryStep, runner.MoveList) {
 	return append(before, given[1:]...), append(promotions, rollouts.MoveOfKind(rollouts.MovePromote))
 }
 
-// Plan simulates the moves of the selected variant.
+// Plan simulates the update, with the event that the course parameter selects.
 func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	var drill, promotions runner.MoveList
 	spec := p.ModelSpec()

@@ -18,7 +18,8 @@ type SupersededParams struct {
 	QuietPeriod    scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
 }
 
-// Values of SupersededParams.Variant.
+// Values of the course parameter, which selects the versions that are deployed during the paused
+// update.
 const (
 	SupersededByV3           = "third"
 	SupersededByV3ThenV2     = "third-then-second"
@@ -61,7 +62,7 @@ func (p *SupersededParams) Check(on runner.Environment) error {
 	return nil
 }
 
-// Plan simulates the moves of the selected variant.
+// Plan simulates the update and the deployments that supersede it.
 func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	var setUp, drill runner.MoveList
 	spec := p.ModelSpec()
@@ -105,8 +106,8 @@ func (p *SupersededParams) revertMoves() runner.MoveList {
 	return slices.Concat(runner.MoveList{rollouts.AllowReadyPods(runner.V1, left)}, out, runner.ReadyOneByOne(runner.V1, left, p.Replicas))
 }
 
-// missingPodMoves returns a move that leaves the given number of v1 pods unready; 0 restores all.
-// It returns nil if MissingPods is 0.
+// missingPodMoves returns the action that leaves the given number of stable pods unready; 0 makes all
+// ready again. It returns nil if the missingPods parameter is 0.
 func (p *SupersededParams) missingPodMoves(pods int) runner.MoveList {
 	if p.MissingPods == 0 {
 		return nil

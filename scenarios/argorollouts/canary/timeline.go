@@ -7,14 +7,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Titles of the first two phases of an update.
+// Names of the first two script steps of a canary update.
 const (
 	PhaseUpdate  = "update to v2"
 	PhaseV2Ready = "v2 becomes ready"
 )
 
-// Timeline builds a run phase by phase on the controller model, so that each phase can depend on
-// the state after the previous one. Phase titles must be unique.
+// Timeline simulates a canary update one phase at a time, so that each phase can depend on the state
+// after the previous one. Each phase becomes a script step in a real run, so titles must be unique.
 type Timeline struct {
 	*rollouts.Simulator
 	validationErr error
@@ -39,15 +39,16 @@ func (c *Timeline) UpdateToV2() {
 	c.RampUp(PhaseV2Ready, runner.V2, 0)
 }
 
-// RampUp adds a phase that makes pods of version ready one by one, up to pods, or all if pods is 0.
-// Timed pauses elapse along the way.
+// RampUp adds a phase in which pods of a version become ready one by one, until the given number is
+// ready (0 means all). Timed pause steps elapse meanwhile.
 func (c *Timeline) RampUp(title, version string, pods int) {
 	c.StartPhase(title)
 	c.ReadyOneByOne(version, pods)
 	c.AddPhase(title)
 }
 
-// RampUpIfUnready calls RampUp for all pods if version has any unready pod.
+// RampUpIfUnready adds a phase in which the unready pods of a version become ready one by one. It does
+// nothing if all are ready.
 func (c *Timeline) RampUpIfUnready(title, version string) {
 	if c.Machine.HasUnavailablePods(version) {
 		c.RampUp(title, version, 0)
@@ -74,8 +75,8 @@ func (c *Timeline) RejectIf(condition bool, field, format string, args ...any) {
 	}
 }
 
-// BuildPlan converts a timeline to a plan with the common canary claims. The callback, if not nil,
-// adds the scenario's own claims.
+// BuildPlan converts a simulated update into a plan that can be run and judged, with the predictions
+// that all canary scenarios share. If addClaims is not nil, it adds the scenario's own predictions.
 func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *judge.Prediction)) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.Result(), p.QuietPeriod)
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards

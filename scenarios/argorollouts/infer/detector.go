@@ -245,8 +245,8 @@ func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Obje
 			by(changedBy(r.now.body, o.Body, "spec")))
 		return
 	}
-	// Without another move at this resourceVersion, the change may be in template fields that the
-	// recording omits.
+	// If no other move explains the new generation, assume that the pod template changed in a field
+	// that the recording omits.
 	if !template && len(r.moves) > 0 && r.moves[len(r.moves)-1].ResourceVersion == o.ResourceVersion {
 		return
 	}
@@ -280,8 +280,8 @@ func stepsOf(steps []v1alpha1.CanaryStep) (rolloutspec.Steps, error) {
 	return out, json.Unmarshal(raw, &out)
 }
 
-// resolvePending identifies the pending template change once the controller has reacted, or drops
-// it if the template hash did not change.
+// resolvePending classifies a pod template change as an update or a rollback once the controller has
+// reported the new hash. It discards the change if the hash stayed the same.
 func (r *MoveDetector) resolvePending(observed ObservedMove, was, next *v1alpha1.Rollout) {
 	i := r.pendingIndex()
 	if hash := next.Status.CurrentPodHash; hash != was.Status.CurrentPodHash {

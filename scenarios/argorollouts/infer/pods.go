@@ -23,10 +23,9 @@ type podCounts struct {
 	available, desired int
 }
 
-// findPodOwners returns the names of the Rollout's ReplicaSets if the states include all their
-// pods, starting at the resourceVersion from. Otherwise it returns the reason why not. An
-// incomplete set of pods must not be used, because a version would seem to have none. The states
-// must be in resourceVersion order.
+// findPodOwners returns the names of the Rollout's ReplicaSets, provided that all their pods were
+// recorded from the given resourceVersion on. Otherwise it returns the reason why not, because with
+// incomplete data a version would seem to have no pods. The states must be in resourceVersion order.
 func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owners []string, whyNot string) {
 	counts := map[string]*podCounts{}
 	for _, o := range states {

@@ -74,8 +74,8 @@ func InferFromRecording(source RecordingSource, base time.Time, namespace, name,
 	return s, err
 }
 
-// alignMoveTimes moves each move's start before the receipt of anything that it may have caused.
-// This is needed because watches on different resources race with each other.
+// alignMoveTimes backdates each move so that it precedes every object change that it may have caused.
+// Watches on different resources race with each other, so an effect can be received before its cause.
 func (s *InferredScript) alignMoveTimes(all []receivedObject) {
 	for i := range s.Moves {
 		a := &s.Moves[i]
@@ -95,8 +95,8 @@ func (s *InferredScript) alignMoveTimes(all []receivedObject) {
 	}
 }
 
-// CopyFiltered writes the records that keep accepts to w and closes it. It merges in others, which must be
-// sorted by time.
+// CopyFiltered copies the records for which keep returns true to w, and closes w. It also inserts the
+// records in others, which must be sorted by time.
 func (t RecordingSource) CopyFiltered(w *recording.Writer, others []recording.Record, keep func(*recording.Record) (bool, error)) error {
 	end, err := t.each(func(f *recording.Record) error {
 		for ; len(others) > 0 && others[0].ReceivedNS <= f.ReceivedNS; others = others[1:] {
@@ -136,8 +136,8 @@ func (s *InferredScript) WriteRecording(source RecordingSource, namespace, name 
 	})
 }
 
-// steps returns the step records that running the script would have produced, and the gaps for late
-// states.
+// steps returns the records to add to the recording: the start and end of each script step, and a gap
+// marker for each object state that was received out of order.
 func (s *InferredScript) steps() []recording.Record {
 	var out []recording.Record
 	for i, phase := range s.Params.Script.Phases() {

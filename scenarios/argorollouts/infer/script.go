@@ -36,7 +36,7 @@ type InferredScript struct {
 	// progress, or detection has stopped.
 	Finished bool
 
-	// late holds gaps for states that were received in a different order than they were stored.
+	// late marks the periods in which object states were received out of resourceVersion order.
 	late []recording.Gap
 	// podOwners lists the ReplicaSets whose pods are kept in the recording.
 	podOwners []string
@@ -138,8 +138,9 @@ func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
 	}
 }
 
-// addUntil appends an "until" entry if the next move came before the controller was idle. It
-// reports whether the controller was idle.
+// addUntil reports whether the controller is idle in the snapshot. If it is not, addUntil appends
+// "until WEIGHT" to the script, so that the simulation applies the next move at the same canary
+// weight.
 func (t *scriptBuilder) addUntil(o snapshot, at time.Duration) (idle bool) {
 	idle, weight := t.now.IsSettled(t.rules, t.world(o, at))
 	if !idle {

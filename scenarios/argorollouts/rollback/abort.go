@@ -17,7 +17,7 @@ type AbortParams struct {
 	AbortAtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
 }
 
-// Values of AbortParams.Intervention.
+// Values of the escape parameter, which selects the command that is sent during the rollback.
 const (
 	InterventionAbort       = "abort"
 	InterventionPromoteFull = "promote-full"

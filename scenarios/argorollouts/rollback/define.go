@@ -19,7 +19,7 @@ type rollbackParams interface {
 
 func (p *Params) shared() *Params { return p }
 
-// define completes d with what the rollback scenarios share.
+// define fills in the parts of a scenario definition that both rollback scenarios share.
 func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d = runner.Define(d)
 	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityStartupTime, cluster.CapabilityMesh})
@@ -29,8 +29,8 @@ func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	return d
 }
 
-// components adds istiod on clusters that can carry traffic, because istiod delivers the weights to
-// the client.
+// components returns the controllers to install: Argo Rollouts, and istiod if the cluster can carry
+// real requests, because istiod delivers the traffic weights to the client.
 func components(on cluster.Capabilities) []string {
 	if on.Has(cluster.CapabilityTraffic) {
 		return []string{scenario.ArgoRollouts, scenario.Istiod}

@@ -25,21 +25,23 @@ type Params struct {
 	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	OldReplicaSetState   string            `json:"oldReplicaSet" enum:"gone,running" doc:"roll back after the old ReplicaSet went to 0, or while it still runs inside scaleDownDelaySeconds"`
-	// PodReadyInterval is the interval at which pods become ready. A controller on a busy machine can still
-	// keep up with 200 ms.
+	// PodReadyInterval is the time between two pods becoming ready. The minimum is 200 ms, which the
+	// controller can still follow on a busy machine.
 	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"`
 	QuietPeriod      scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
 	scenario.RequestParams
 }
 
-// Values of Params.OldReplicaSetState.
+// Values of the oldReplicaSet parameter, which selects whether the previous version still has pods
+// when the rollback starts.
 const (
 	OldReplicaSetGone    = "gone"
 	OldReplicaSetRunning = "running"
 )
 
-// DefaultParams reproduces the incident that the scenario is based on: 20 pods,
-// minPodsPerReplicaSet 2, and the steps 5 %, pause, 100 %.
+// DefaultParams returns the Rollout settings with which a rollback overloads its first pods, as in the
+// production incident behind this scenario: 20 replicas, minPodsPerReplicaSet 2, and the steps 5 %,
+// pause, 100 %.
 func DefaultParams() Params {
 	return Params{
 		Replicas: 20, MinPodsPerReplicaSet: 2, Routing: string(rollouts.RoutingServices), RollbackWindow: 3,
@@ -60,7 +62,8 @@ func (p Params) SendsRequests(on cluster.Capabilities) bool {
 	return p.Replicas > 0 && p.RequestParams.SendsRequests(on)
 }
 
-// Remarks returns notes on the steps and on the user's manifest.
+// Remarks returns notes for the report: which canary steps are skipped, and which values come from the
+// user's manifest.
 func (p *Params) Remarks() []string {
 	return append(p.Steps.SkippedStepNotes(), p.Manifest.Remarks()...)
 }

@@ -41,8 +41,8 @@ func (p *Params) PlanWithIntervention(on runner.Environment, opts rollouts.Rollb
 	return plan
 }
 
-// rollbackClaims claims the weights, the ReplicaSet sizes, the final state, and that it stays
-// unchanged.
+// rollbackClaims predicts the canary weights and ReplicaSet sizes during a rollback, the final state,
+// and that the final state does not change.
 func rollbackClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Claim {
 	return slices.Concat([]judge.Claim{p.WeightsClaim(), p.SizesClaim("canary-sizes", runner.V1), p.SizesClaim("stable-sizes", runner.V2)},
 		exposureClaims(p, on), []judge.Claim{
@@ -59,8 +59,8 @@ func rollbackClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 		})
 }
 
-// exposureClaims claims the highest weight before all canary pods are available, or that the canary
-// is fully available throughout.
+// exposureClaims predicts the highest canary weight that is set before all canary pods are available.
+// If they are available throughout, it predicts that instead.
 func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Claim {
 	replicas := p.Spec.Replicas
 	if replicas == 0 { // no pod can be overloaded

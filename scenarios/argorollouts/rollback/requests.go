@@ -26,8 +26,8 @@ type requestPredictor struct {
 	scenario.RequestParams
 }
 
-// addTo adds the request claims, guards and measurements to out. The request panels come first in
-// the chart because they show the impact on users.
+// addTo adds the predictions, safety limits and statistics about client requests to out. Their charts
+// come first because they show the impact on users.
 func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64) {
 	out.Claims, out.Guards, out.TrafficMeasures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.definitions()...)
@@ -88,12 +88,13 @@ const (
 
 const responseLagBasis = "0.2 s were measured between a delivery and the first answer that follows it"
 
-// claims checks that istiod delivers the weights that the controller writes, and that the responses
-// follow the delivered weights.
+// claims returns the predictions that istiod delivers the weights that the controller writes, and that
+// the responses follow the delivered weights.
 func (k requestPredictor) claims() []judge.Claim {
 	debounce := []string{"istiod: PILOT_DEBOUNCE_AFTER 100 ms, PILOT_DEBOUNCE_MAX 10 s (pilot/pkg/features/tuning.go)"}
 	picks := []string{"grpc-go picks the target of each request at random by its weight (internal/wrr/random.go, v1.85.0): the share is binomial"}
-	// All of these series change at the promotion, while v1's share of the requests stays the same.
+	// These series all change when v1 is promoted from canary to stable, although the share of the
+	// requests that v1 receives stays the same.
 	moving := []string{SeriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget}
 	out := []judge.Claim{
 		{

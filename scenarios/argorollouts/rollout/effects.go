@@ -65,14 +65,15 @@ func (c *Simulation) rollBack(move ScriptMove) {
 	}
 }
 
-// expectUpdate adds a note if no update is in progress.
+// expectUpdate warns the script's author if a move that needs an update in progress comes when there
+// is none.
 func (c *Simulation) expectUpdate(ScriptMove) {
 	if c.Machine().Status().FullyPromoted() {
 		c.noteNoOp("no update is under way then%s", c.finishedUpdateHint())
 	}
 }
 
-// expectAnalysis adds a note if no analysis is running.
+// expectAnalysis warns the script's author if a move ends an analysis while none is running.
 func (c *Simulation) expectAnalysis(ScriptMove) {
 	if !c.Machine().IsWaitingForAnalysis() {
 		c.noteNoOp("no analysis runs then%s", c.finishedUpdateHint())

@@ -20,7 +20,7 @@ import (
 // that take part in the script are named v1, v2 and so on, oldest first. Uninvolved versions get
 // other names.
 type LiveRollout struct {
-	// InitialState is the initial state.
+	// InitialState holds the Rollout, its ReplicaSets and its traffic routing before the first move.
 	InitialState rollouts.World `json:"world"`
 	// TemplateHashByVersion maps each version to its pod template hash, including versions deployed later.
 	TemplateHashByVersion map[string]string `json:"hashes"`
@@ -67,11 +67,13 @@ func (f *LiveRollout) checkUnchanged(p *Params) error {
 	return nil
 }
 
-// podTimings lists the timings that are possible on a user's cluster. Tables show the first one.
+// podTimings lists the ways in which pods may become ready on a user's cluster, where Reckon does not
+// control them. Reports show the simulation with the first one.
 var podTimings = []podTiming{{}, {together: true}, {prompt: true}, {late: true}, {together: true, late: true}}
 
-// predictLive returns the claims that hold for every pod timing, because the script does not
-// control pod readiness on a user's cluster. Notes list the skipped claims with the reason.
+// predictLive returns the prediction for a Rollout on a user's cluster. Reckon does not control pod
+// readiness there, so it keeps only the claims that hold however fast pods become ready. Notes list
+// the skipped claims with the reason.
 func (p *Params) predictLive(version string, limits map[string]float64) judge.Prediction {
 	rules, _ := rollouts.RulesFor(version)
 	plan := p.planOf(p.simulate(rules, podTiming{}))
@@ -125,8 +127,8 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	out.Chart.EventMarkSeries = nil // marks come from the controller log, which was not recorded
 	if p.LiveRollout.StopReason != "" {
 		out.Notes = append(out.Notes, "what came later is not judged: "+p.LiveRollout.StopReason)
-		// Guards cover the whole recording, but the model has seen only its first part, so it
-		// cannot predict that they stay safe.
+		// Guards are evaluated on the whole recording, but only its first part was simulated. Do not
+		// predict that they stay within their limits.
 		for i, g := range out.Guards {
 			if *g.Expected <= g.Limit {
 				out.Guards[i].Expected = nil

@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// ScriptMove is one entry in the rollout scenario's list of moves: a user action or a fault. Either
-// Keyword or one of the fields of Details is set.
+// ScriptMove is one entry of a user-written script: a command such as "abort", or a fault such as
+// losing pods. Keyword is set for a move without arguments, and one of the embedded fields otherwise.
 type ScriptMove struct {
 	Keyword string
 	// RollbackRevision is the rollback target. 0 means the previous revision.
@@ -32,7 +32,7 @@ type PodSelection struct {
 	Role    string `json:"of"`
 }
 
-// outOf returns how many of total pods are meant. A percentage is rounded up.
+// outOf returns how many of total pods are selected. A percentage is rounded up.
 func (p PodSelection) outOf(total int) int {
 	if p.Percent > 0 {
 		return (total*p.Percent + 99) / 100
@@ -57,14 +57,14 @@ const (
 	RoleStable = "stable"
 )
 
-// ExternalActors returns the actors that can perform a move instead of Reckon. Reckon then waits
-// for the move.
+// ExternalActors returns the words that may follow "by" in a move, such as "update by git". Reckon
+// does not perform such a move but waits for it.
 func ExternalActors() []string { return []string{"git", "you"} }
 
 // VersionRoles returns the valid values of PodSelection.Role.
 func VersionRoles() []string { return []string{RoleCanary, RoleStable} }
 
-// Shape returns the type that describes a move written as a YAML mapping.
+// Shape returns the struct from which the JSON schema of a move's YAML mapping form is generated.
 func (ScriptMove) Shape() any { return Details{} }
 
 const (
@@ -237,7 +237,8 @@ func (m ScriptMove) String() string {
 // AffectsController reports whether the move stops or starts the controller.
 func (m ScriptMove) AffectsController() bool { return m.definition().refusal == controllerRefusal }
 
-// Action returns the model action of a move that maps directly to one.
+// Action returns the kind of simulated action that the move triggers, such as an abort, or MoveNone if
+// it has no single one.
 func (m ScriptMove) Action() rollouts.MoveKind { return m.definition().action }
 
 // LiveEffect returns what the move writes on an existing cluster, or an error if it is not allowed

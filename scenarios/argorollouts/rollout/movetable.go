@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Names of the moves that other code refers to.
+// Keywords of script moves, as users write them in a drill file.
 const (
 	MoveUpdate            = "update"
 	MoveRollBack          = "roll back"
@@ -33,7 +33,8 @@ const (
 	untilName             = "until"
 )
 
-// Details holds the moves that take an argument, and the modifiers By and WithoutWaiting.
+// Details holds the arguments of a script move, such as the replica count of "scale 20", and the
+// modifiers "by" and "at once".
 type Details struct {
 	MakeUnready    *PodSelection      `json:"lose,omitempty"`
 	MakeReadyAgain *PodSelection      `json:"regain,omitempty"`
@@ -59,7 +60,7 @@ type Details struct {
 // mappingKeys lists the moves in Details, in the order in which error messages name them.
 var mappingKeys = []string{"lose", "regain", "scale", "load", "steps", "set", "wait", "controller", untilName}
 
-// LiveEffect is what a move writes on an existing cluster.
+// LiveEffect identifies the part of the Rollout that a move writes when it runs on a user's cluster.
 type LiveEffect int
 
 // The effects of a move on an existing cluster.
@@ -90,19 +91,19 @@ type moveDefinition struct {
 	format func(Details) string
 	check  func(ScriptMove) error
 
-	// live is the effect on an existing cluster. By default the move is refused there, and refusal
-	// optionally gives the reason.
+	// live is what the move writes on a user's cluster. The zero value forbids the move there, and
+	// refusal optionally gives the reason.
 	live    LiveEffect
 	refusal string
 
-	// whilePaused allows the move between pause and resume.
+	// whilePaused allows the move while the Rollout's spec.paused is set.
 	whilePaused bool
-	// simulate applies model moves, adds notes and rejects states that the model does not cover.
-	// action is applied after it. Both are optional.
+	// simulate applies the move to the controller model, and action is a command that is simulated
+	// afterwards. Both are optional.
 	simulate func(*Simulation, ScriptMove)
 	action   rollouts.MoveKind
-	// execute performs action on a cluster. It is nil for actions that other scenarios also use,
-	// which runner.Executor.Send performs.
+	// execute performs the action on a cluster. It is nil for actions that runner.Executor.SendMove
+	// already implements.
 	execute runner.SendFunc
 }
 

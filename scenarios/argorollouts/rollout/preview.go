@@ -46,7 +46,8 @@ func (p *Params) PredictGuards(version string, limits map[string]float64) ([]jud
 	return out.Guards, err
 }
 
-// InitialGuardValues returns the guards with their values in the initial state.
+// InitialGuardValues returns the safety metrics (guards), such as the load per pod, before the
+// script's first move.
 func (p *Params) InitialGuardValues(rules rollouts.ReleaseRules, limits map[string]float64) []judge.Guard {
 	return p.planOf(p.WithScript(nil).simulate(rules, podTiming{})).PredictGuards(limits)
 }

@@ -19,7 +19,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// maxReplicas equals the upper bound of the replicas parameter.
+// maxReplicas is the largest replica count that a script may scale to. It matches the limit of the
+// replicas parameter.
 const maxReplicas = 500
 
 // maxScriptMoves limits the number of moves that a user can specify, because simulation time grows
@@ -53,7 +54,7 @@ func (s Script) endsAnalyses() bool {
 	return slices.ContainsFunc(s, func(m ScriptMove) bool { return m.Keyword == MoveAnalysisSucceeds || m.Keyword == MoveAnalysisFails })
 }
 
-// Scenario defines the rollout scenario.
+// Scenario defines the scenario named "rollout", which runs a user-written script against a Rollout.
 var Scenario = runner.Define(scenario.Definition[*Params]{
 	Name:    "rollout",
 	Summary: "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?",
@@ -99,7 +100,8 @@ func defaultParams() *Params {
 	}
 }
 
-// Remarks returns notes on the steps and on the user's manifest.
+// Remarks returns notes for the report: which canary steps are skipped, and how the tested Rollout
+// differs from the user's manifest.
 func (p *Params) Remarks() []string {
 	notes := p.Steps.SkippedStepNotes()
 	if p.Script.endsAnalyses() {

@@ -16,8 +16,8 @@ import (
 // as it goes, because the translation depends on the state that the previous move left.
 type Simulation struct {
 	simulator *rollouts.Simulator
-	// modelMoves counts the model moves so far. They are also recorded in the trace, except in a
-	// clone, which is used only to look ahead.
+	// modelMoves counts the actions applied to the controller model so far. isClone is set in a copy
+	// that only looks ahead and so records no trace.
 	modelMoves int
 	isClone    bool
 	// versions lists the deployed versions, starting with v1.
@@ -48,15 +48,15 @@ type Simulation struct {
 	ReconcilesForever bool
 }
 
-// podTiming describes how pods become ready on a cluster where the script does not control them,
-// and when the move after an "until" happens. The zero value matches a scripted run: pods become
-// ready one by one, and the move happens as early as possible.
+// podTiming selects one way in which pods may become ready on a cluster where Reckon does not control
+// them. In the zero value, pods become ready one by one, and a move that waits for a canary weight
+// happens as soon as that weight is reached.
 type podTiming struct {
 	// together makes all unready pods become ready at once.
 	together bool
 	// prompt makes new pods ready before the controller's next reconcile.
 	prompt bool
-	// late delays the move to the last moment at which the canary still has the same weight.
+	// late delays a move that waits for a canary weight until just before the weight changes again.
 	late bool
 }
 
@@ -196,10 +196,12 @@ func (c *Simulation) ApplyMove(move ScriptMove) {
 	}
 }
 
-// minStateSeconds is how long a state must last for a move to reliably happen within it.
+// minStateSeconds is how long a pause or scale-down delay must still last for the script to reliably
+// act before it ends.
 const minStateSeconds = 10
 
-// IsTransient reports whether the current state may end before the next move can be applied.
+// IsTransient reports whether a pause or scale-down delay ends so soon that a real run could not
+// reliably apply the next move before it does.
 func (c *Simulation) IsTransient() bool {
 	what, _ := c.expiringTimer()
 	return what != ""
@@ -226,7 +228,7 @@ func (c *Simulation) Machine() *rollouts.Machine { return c.simulator.Machine }
 // PodsHeldUnready returns how many pods of version are held unready until a "regain" move restores them.
 func (c *Simulation) PodsHeldUnready(version string) int { return c.lost[version] }
 
-// do applies one model move.
+// do applies one action to the controller model and updates the count of pods that are held unready.
 func (c *Simulation) do(mv rollouts.RolloutMove) {
 	var before map[string]int // spec.replicas by version, needed only while pods are held unready
 	if len(c.lost) > 0 {
@@ -277,12 +279,12 @@ func (c *Simulation) noteNoOp(format string, args ...any) {
 	c.note(format, args...)
 }
 
-// FreezeReadiness caps each version's ready pods at the current count, so that new pods become
-// ready one by one.
+// FreezeReadiness stops further pods from becoming ready by themselves, so that the simulation can
+// make them ready one by one.
 func (c *Simulation) FreezeReadiness() { c.freeze(0) }
 
-// freeze caps the ready pods at their current count, for each ReplicaSet with at least size desired
-// pods.
+// freeze stops further pods from becoming ready in each ReplicaSet whose spec.replicas is at least
+// size.
 func (c *Simulation) freeze(size int) {
 	for _, rs := range c.Machine().ReplicaSets() {
 		if rs.SpecReplicas >= size && c.simulator.ReadyLimits[rs.Version] > rs.Available {
@@ -291,7 +293,8 @@ func (c *Simulation) freeze(size int) {
 	}
 }
 
-// maxModelMoves limits the model moves that can follow from one script move.
+// maxModelMoves limits the simulated events, such as pods becoming ready and timers firing, that
+// follow one script move.
 const maxModelMoves = 5000
 
 // AdvanceUntilInputNeeded simulates until the controller needs user input: pods become ready one by one, timed

@@ -100,8 +100,8 @@ func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, viola
 	return out
 }
 
-// countPreconditions counts what a script needs besides commands: pod losses, and moves that must
-// happen at a specific time.
+// countPreconditions measures how unlikely a script is in practice: it counts pod losses and moves
+// that must happen at a specific moment.
 func countPreconditions(steps []timedMove) int {
 	n := 0
 	for i, t := range steps {
@@ -150,8 +150,8 @@ func (r *SearchTarget) findAffectedReleases(f *Fault) {
 	}
 }
 
-// minimalCauses returns a minimal set of behaviors that removes the fault when copied from others
-// into rules.
+// minimalCauses finds the differences between two releases that explain a fault. It returns the source
+// locations of a minimal set of behaviors that removes the fault when copied from others into rules.
 func minimalCauses(rules, others rollouts.ReleaseRules, has func(rollouts.ReleaseRules) bool) []rollouts.Basis {
 	needed := rollouts.BehaviourDifferences(rules, others)
 	for i := 0; i < len(needed); {

@@ -5,14 +5,14 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 )
 
-// timedMove is a move and the timing of the move after it.
+// timedMove is a script move together with the moment at which the next move follows it.
 type timedMove struct {
 	move rollout.ScriptMove
 	then moveTiming
 }
 
-// moveTiming is the canary weight, in percent, at which the next move happens, or one of the
-// constants below.
+// moveTiming specifies when the next move happens: at a canary weight in percent (if positive), when
+// the controller is idle, or immediately.
 type moveTiming int
 
 const (

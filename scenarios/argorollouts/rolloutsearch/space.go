@@ -26,7 +26,8 @@ func noneKnown(ruleViolation) bool { return false }
 
 // outcome is the result of applying a move.
 type outcome[S any] struct {
-	// stops lists the idle state first, because it gives the simplest scripts.
+	// stops lists the states in which the next move can happen. The idle state is first, because it
+	// gives the simplest scripts.
 	stops      []branchPoint[S]
 	violations []ruleViolation
 }
@@ -37,7 +38,8 @@ type branchPoint[S any] struct {
 	at   S
 }
 
-// ruleViolation is a violation's ID with the model rules that cause it.
+// ruleViolation identifies a safety violation and the controller behaviors (model rules) that cause
+// it.
 type ruleViolation struct {
 	id    string
 	rules []rollouts.Rule
@@ -48,8 +50,8 @@ type violationKey struct{ what, by string }
 
 func (f ruleViolation) kind() violationKey { return violationKey{f.id, fmt.Sprint(f.rules)} }
 
-// maxFrontier limits how many Rollouts the search holds for expansion, which keeps memory below 1
-// GB.
+// maxFrontier limits how many simulated Rollouts the breadth-first search keeps for its next level,
+// which keeps memory below 1 GB.
 const maxFrontier = 200_000
 
 // search explores all scripts of up to the given number of moves. It stops early if ctx ends.

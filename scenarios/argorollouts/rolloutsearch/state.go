@@ -10,9 +10,9 @@ import (
 // state is a simulated Rollout between two moves of a script.
 type state struct {
 	sim *rollout.Simulation
-	// excused counts, by version, the pods that a move made unready and that have not recovered.
-	// Their absence alone is not a violation. Likewise, after a scale-up, replicas keeps the old
-	// count until the new pods have had time to start.
+	// excused counts, by version, the pods that the script itself made unready, so that their absence
+	// is not blamed on the controller. For the same reason, replicas keeps its old value after a
+	// scale-up until the new pods have had time to start.
 	excused  map[string]int
 	replicas int
 	// aborted holds the versions that were aborted and not promoted since.
@@ -28,7 +28,7 @@ func initialState(rules rollouts.ReleaseRules, spec rollouts.Spec) *state {
 
 func unwatched(*rollouts.World) {}
 
-// clone returns an independent copy without a monitor.
+// clone returns an independent copy of the state, without its state change callback.
 func (s *state) clone() *state {
 	out := &state{sim: s.sim.Clone(), excused: maps.Clone(s.excused), replicas: s.replicas, aborted: maps.Clone(s.aborted)}
 	out.machine().OnStateChange(unwatched)
@@ -89,7 +89,7 @@ func (s *state) settle() {
 	s.prune()
 }
 
-// prune drops excused pods that have recovered and aborted versions that were promoted.
+// prune stops tracking pods that are ready again, and aborted versions that have since been promoted.
 func (s *state) prune() {
 	for version, n := range s.excused {
 		rs, _ := s.machine().ReplicaSet(version)

@@ -8,7 +8,7 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// IDs of the violations that are not guards.
+// IDs of the problems that a search reports in addition to exceeded safety limits.
 const (
 	// ViolationStuck means that the Rollout never reaches the state that the user requested.
 	ViolationStuck = "stuck"
@@ -140,8 +140,8 @@ func (r *SearchTarget) isEnabled(what string) bool {
 	return enabled
 }
 
-// collectViolations returns the violations of an idle state and of the path to it. The callback can
-// annotate or exclude each one.
+// collectViolations returns the violations in the idle state s and those that the monitor saw on the
+// way to it. The annotate callback can add causes to a violation or exclude it.
 func (r *SearchTarget) collectViolations(s *state, w *guardMonitor, annotate func(ruleViolation) (ruleViolation, bool)) []ruleViolation {
 	var out []ruleViolation
 	for _, f := range w.broken {

@@ -64,10 +64,11 @@ type ManifestAdapter interface {
 	Adapt(given func(param string) bool) (notes []string)
 }
 
-// Source returns the embedded Manifest.
+// Source returns m. Through embedding, it gives access to the Manifest of any scenario's parameters.
 func (m *Manifest) Source() *Manifest { return m }
 
-// Remarks returns the notes for a run that applies the manifest's values to the built-in Rollout.
+// Remarks returns notes for the report on which values were taken from the user's manifest and which
+// were ignored.
 func (m *Manifest) Remarks() []string {
 	if m.UserRollout == nil {
 		return nil
@@ -75,7 +76,8 @@ func (m *Manifest) Remarks() []string {
 	return append([]string{fmt.Sprintf("values are those of %s of %s", m.UserRollout.Name, m.UserRollout.Location)}, m.UserRollout.Notes...)
 }
 
-// ReplacementNotes returns the additional notes for a run that creates the user's Rollout itself.
+// ReplacementNotes describes how the Rollout that is created for the test differs from the user's
+// manifest.
 func (m *Manifest) ReplacementNotes() []string {
 	if m.UserRollout == nil {
 		return nil
@@ -130,7 +132,8 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	if err := applyRollout(params, f, ro, given); err != nil {
 		return err
 	}
-	// A misspelt field may be why an autoscaler does not seem to belong to the Rollout.
+	// Also report unknown fields of autoscalers: a typo may be why one does not seem to target the
+	// Rollout.
 	read := holder.Source().UserRollout
 	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(f.AutoscalersAndPDBs...), notes)
 	return nil

@@ -7,8 +7,8 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 )
 
-// skippedStepKinds lists the step kinds that a drill treats as immediately successful, with what
-// that omits.
+// skippedStepKinds lists the kinds of canary step that Reckon treats as immediately successful, each
+// with a note on what is not tested as a result.
 var skippedStepKinds = []struct{ kind, omitted string }{
 	{"analysis", "no AnalysisRun is made"},
 	{"experiment", "its pods and their traffic are left out"},

@@ -27,9 +27,9 @@ type Step struct {
 	Passed
 }
 
-// Passed holds the step kinds that a drill skips. They change neither the canary's weight nor its
-// pods, and the objects they reference do not exist in a drill. Each is replaced by a setWeight to
-// the current weight, which succeeds immediately.
+// Passed holds the kinds of canary step that Reckon does not run, such as analyses. They change
+// neither the canary's weight nor its pods, and the objects they reference do not exist in the test
+// cluster. Each is replaced by a setWeight to the current weight, which succeeds immediately.
 type Passed struct {
 	Analysis       *v1alpha1.RolloutAnalysis       `json:"analysis,omitempty"`
 	Experiment     *v1alpha1.RolloutExperimentStep `json:"experiment,omitempty"`
@@ -85,7 +85,7 @@ func PauseAtWeights(weights ...int) (out Steps) {
 // plain is Step without its custom JSON decoding.
 type plain Step
 
-// Shape returns the type that describes a step written as a YAML mapping.
+// Shape returns the struct from which the JSON schema of a step's YAML mapping form is generated.
 func (Step) Shape() any { return plain{} }
 
 // stepForms describes the step syntax for error messages.

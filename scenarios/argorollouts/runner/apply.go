@@ -20,8 +20,8 @@ import (
 
 type fields = map[string]any
 
-// ApplyMove applies one simulated move to the cluster. It does not wait for the controller to
-// react.
+// ApplyMove performs one planned action, such as a deployment or a promotion, on the cluster. It does
+// not wait for the controller to react.
 func (s *Executor) ApplyMove(ctx context.Context, stop rollouts.MoveResult) error {
 	defer func() { s.previousRow, s.lastMoveAt = stop.FinalRow, s.Driver.Clock.Now() }()
 	if err := s.updateReadiness(ctx, stop.Move); err != nil {
@@ -33,7 +33,7 @@ func (s *Executor) ApplyMove(ctx context.Context, stop rollouts.MoveResult) erro
 	return s.SendMove(ctx, stop.Move)
 }
 
-// updateReadiness tells the simulated pods how many of them may be ready after mv.
+// updateReadiness sets how many simulated pods of each version may be ready after the move.
 func (s *Executor) updateReadiness(ctx context.Context, mv rollouts.RolloutMove) error {
 	pods := s.Driver.Readiness
 	if pods == nil || mv.Kind == rollouts.MoveAdvanceClock || mv.Kind == rollouts.MoveNone {

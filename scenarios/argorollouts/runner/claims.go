@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Predict builds the full prediction. limits overrides the default guard limits.
+// Predict returns the full prediction for the plan: claims, guards, time series, chart and table. The
+// limits map overrides the default limits of guards.
 func (p *RolloutPlan) Predict(limits map[string]float64) judge.Prediction {
 	return p.addClaimsAndGuards(judge.Prediction{
 		Model: "rollouts " + string(p.Rules.Group), Notes: p.Notes, SeriesDefinitions: append(p.definitions(), p.guardSeries(limits)...),
@@ -50,13 +51,14 @@ func AppendSourceRefs(refs []string, locations ...rollouts.Basis) []string {
 	return refs
 }
 
-// NewClaim returns a claim that cites the source locations of rules.
+// NewClaim returns a claim (a checkable prediction) that cites the controller source lines behind the
+// given model rules.
 func (p *RolloutPlan) NewClaim(id, sentence string, check judge.Check, rules ...rollouts.Rule) judge.Claim {
 	return judge.Claim{ID: id, Sentence: sentence, Basis: p.SourceRefs(rules...), Check: check}
 }
 
-// SequenceCheck returns a check that the recorded series named of takes the same values, within
-// window, as in the simulated trace.
+// SequenceCheck returns a check that, within the window, a recorded time series takes the same values
+// in the same order as in the simulated trace.
 func (p *RolloutPlan) SequenceCheck(trace rollouts.Trace, window series.Window, of string) judge.SequenceCheck {
 	return judge.SequenceCheck{SeriesName: of, ExpectedValues: judge.IntsToValues(trace.ValueSequence(p.modelValue(of))...), Window: window}
 }
@@ -97,8 +99,9 @@ func (p *RolloutPlan) WeightSourceRefs(t rollouts.Trace) (out []string) {
 	return append(out, p.SourceRefs(rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard)...)
 }
 
-// isWeightWithheld reports whether the reconcile computed a weight but did not write it. The subset
-// check of some releases does not count, because it blocks only the DestinationRule.
+// isWeightWithheld reports whether the controller computed a canary weight in this reconcile but did
+// not write it to the VirtualService. It is false if only the update of the DestinationRule was
+// blocked.
 func isWeightWithheld(r *rollouts.Row) bool { return r.Err != "" || r.WeightBlockedBy == "G" }
 
 // SizesClaim claims the sequence of spec.replicas values of a version's ReplicaSet.
@@ -193,12 +196,13 @@ func NewCondition(of string, op judge.Op, n int) judge.Cond {
 	return judge.Cond{Series: of, Op: op, Value: series.Number(float64(n))}
 }
 
-// MaxCPUSampleGap is the longest gap between CPU samples for which the controller still counts as alive.
-// CPU time is sampled every second and recorded only when it changes. An idle controller leaves
-// gaps of 2 to 4 s (see results/baselines).
+// MaxCPUSampleGap is the longest time without a new CPU sample for which the controller still counts
+// as running. CPU time is sampled every second and recorded only when it changes. An idle controller
+// leaves gaps of 2 to 4 s (see results/baselines).
 const MaxCPUSampleGap = 6 * time.Second
 
-// UnchangedClaim claims that the named series do not change during the final quiet period.
+// UnchangedClaim predicts that the named time series do not change in the idle period at the end of
+// the run.
 func (p *RolloutPlan) UnchangedClaim(id, sentence string, of ...string) judge.Claim {
 	return judge.Claim{
 		ID: id, Sentence: sentence, Basis: []string{"no rule of the model has anything left to do"},

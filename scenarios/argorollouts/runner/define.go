@@ -21,8 +21,8 @@ type DrillParams interface {
 	Plan(on Environment) *RolloutPlan
 }
 
-// Environment is a scenario's input together with the Argo Rollouts release under test and the
-// model rules for that release.
+// Environment describes what a scenario runs against: the cluster, the Argo Rollouts release, and the
+// simulation rules for that release.
 type Environment struct {
 	scenario.Input
 	Version string
@@ -36,9 +36,9 @@ func NewEnvironment(in scenario.Input) Environment {
 	return Environment{in, version, rules}
 }
 
-// Define completes d with what Rollout scenarios share. It sets Components and Check, and the
-// other functions and Guards unless d has its own. By default a scenario needs a service mesh and
-// pods whose readiness the script controls, and its script applies the planned moves.
+// Define fills in the parts of a scenario definition that all Rollout scenarios share. It always sets
+// Components and Check, and sets the other functions and Guards if they are nil. By default a scenario
+// needs a service mesh and pods whose readiness the script controls.
 func Define[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d.Components, d.Check = scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}), check[P]
 	if d.Guards == nil {
@@ -59,7 +59,8 @@ func Define[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
 	return d
 }
 
-// Guards describes the default guards of a Rollout scenario.
+// Guards returns a description of each safety limit (guard) that a Rollout scenario checks by default,
+// by ID.
 func Guards() map[string]string { return defaultGuards.Descriptions() }
 
 // ExpectedDuration returns how long the planned moves take.

@@ -23,7 +23,7 @@ func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
 			judge.Line{Series: SeriesPreviewVersion, Label: "preview"})
 	case !p.IsBasicCanary():
 		panel("canary weight", "%", p.predictedLine(SeriesCanaryWeight, "VirtualService"))
-		if p.PodReadyInterval == 0 { // otherwise no claim covers these series
+		if p.PodReadyInterval == 0 { // plans with an interval do not predict the selected versions
 			panel("version that traffic leads to", "", judge.Line{Series: SeriesCanaryTarget, Label: "canary"},
 				judge.Line{Series: SeriesStableTarget, Label: "stable"})
 		}

@@ -23,21 +23,23 @@ const (
 	// backoff, which ranges from 1 ms to 10 s (utils/queue/queue.go, v1.8.2).
 	moveLimit  = 25 * time.Second
 	setUpLimit = 60 * time.Second
-	// divergedLimit replaces moveLimit once an earlier state in the same step was not reached.
+	// divergedLimit is the shorter timeout that applies once the controller has deviated from the
+	// prediction in the current step.
 	divergedLimit = 3 * time.Second
 	// idlePeriod is how long the Rollout must be unchanged before the next move. The controller can
 	// miss a write that races with one of its own; see driver.Driver.WaitUnchanged.
 	idlePeriod = 500 * time.Millisecond
 	idleLimit  = 15 * time.Second
-	// idleBetweenPods is the idle period between two pods becoming ready. It can be shorter because
-	// that move does not write the Rollout.
+	// idleBetweenPods is how long the Rollout must be unchanged before the next pod is made ready. It
+	// can be short, because making a pod ready does not write the Rollout and so cannot race with the
+	// controller.
 	idleBetweenPods = 200 * time.Millisecond
-	// settlePeriod is the idle period when no reaction is predicted. It gives an unexpected
-	// reaction time to appear.
+	// settlePeriod is how long to wait after an action to which the controller is predicted not to
+	// react. It gives an unexpected reaction time to appear.
 	settlePeriod = 1500 * time.Millisecond
-	// firstPodReactionTime is the idle period after the first pod of a rollback while reconciles
-	// fail. The status then does not show that the controller has seen the pod, and the drill must
-	// find out whether the pod gets traffic.
+	// firstPodReactionTime is how long to wait after the first pod of a rollback is ready, if the
+	// controller's reconciles are failing. A failed reconcile writes no status, so only waiting shows
+	// whether the pod gets traffic.
 	firstPodReactionTime = 5 * time.Second
 	// pollInterval is how often the recorded state is compared with the expected state.
 	pollInterval = 50 * time.Millisecond
@@ -58,8 +60,8 @@ type Executor struct {
 	// applied.
 	previousRow rollouts.Row
 	lastMoveAt  time.Time
-	// pendingDelay is the duration of earlier moves that were not waited for. It extends the next
-	// timeout.
+	// pendingDelay is the total duration of pauses and delays that the script has not waited for yet.
+	// It is added to the next timeout.
 	pendingDelay time.Duration
 }
 
@@ -80,7 +82,7 @@ func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
 	for _, phase := range s.Phases() {
 		steps = append(steps, ScriptStep{phase.Title, func(ctx context.Context) error { return s.RunPhase(ctx, phase) }})
 	}
-	if s.PodReadyInterval == 0 { // otherwise status.phase has already shown that the controller is done
+	if s.PodReadyInterval == 0 { // plans with an interval wait for status.phase after each move instead
 		steps = append(steps, ScriptStep{StepSettle, s.waitUntilIdle})
 	}
 	if err := s.RunSetUp(ctx); err != nil {
@@ -174,15 +176,15 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 		still = firstPodReactionTime
 	case within && ahead[1].Move.Kind == rollouts.MoveAllowReadyPods:
 		still = idleBetweenPods
-	case s.PodReadyInterval > 0 && (idle || stop.ReconcilesForever): // some claims cover exactly this step
+	case s.PodReadyInterval > 0 && (idle || stop.ReconcilesForever): // let an unexpected reaction appear within this step
 		still = settlePeriod
 	}
 	return s.Driver.WaitUnchanged(ctx, ResourceRollouts, still, idleLimit)
 }
 
-// waitForStop waits for the state predicted for the first move in ahead. It also accepts a later
-// state that follows from time passing alone, because a short-lived state can end before it is
-// observed.
+// waitForStop waits until the cluster is in the state that is predicted after ahead[0]. It also
+// accepts a later state that follows from time passing alone, because a short-lived state can end
+// before it is observed.
 func (s *Executor) waitForStop(ctx context.Context, ahead []rollouts.MoveResult, limit time.Duration) error {
 	n := 1
 	for ; n < len(ahead) && ahead[n].Move.Kind == rollouts.MoveAdvanceClock; n++ {

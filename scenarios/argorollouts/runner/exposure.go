@@ -14,12 +14,11 @@ const (
 	SeriesCanaryIncomplete = "canary-lacks" // 1 while some but not all canary pods are available
 )
 
-// WeightWhileUnreadyClaims claims, for each phase, the highest weight of a new version while only some
-// of its pods are available. It also returns the series that the claims need.
-//
-// Both values come from the Rollout's status. A reconcile computes the weight and the pod count
-// from one view of the cluster, so a pod that becomes ready in between cannot skew the result. A
-// claim is undecided if the controller never observed such a state.
+// WeightWhileUnreadyClaims predicts, for each script step, the highest canary weight while only some
+// of the canary's pods are available. It also returns the time series that these claims need. Weight
+// and pod count both come from the Rollout's status, which one reconcile writes from one view of the
+// cluster, so a pod that becomes ready in between cannot skew the result. A claim is inconclusive if
+// the controller never observed such a state.
 func (p *RolloutPlan) WeightWhileUnreadyClaims() ([]judge.Claim, []series.Definition) {
 	if p.isBlueGreen() || p.IsBasicCanary() || p.Spec.DynamicStableScale {
 		return nil, nil

@@ -9,7 +9,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// IDs of the Rollout guards. Each guard has one unit and reads the series of the same name.
+// IDs of the safety limits (guards) of Rollout scenarios. Each guard is evaluated on the time series
+// of the same name.
 const (
 	GuardOverload           = "overload"
 	GuardCanaryOverload     = "canary-overload" // overload of v1 during a rollback to it
@@ -60,8 +61,8 @@ func (g guardMetric) description() string { return g.doc + ": " + g.formula }
 // GuardAlias maps the name that a scenario gives a guard to the ID of the metric it measures.
 type GuardAlias struct{ Name, Metric string }
 
-// GuardSet lists the guards that a scenario evaluates by default. The first must be an overload
-// guard. A drill enables any other guard by setting a limit for it.
+// GuardSet lists the safety limits (guards) that a scenario checks by default. The first must be the
+// limit on load per pod. A drill file enables any other guard by setting a limit for it.
 type GuardSet []GuardAlias
 
 var defaultGuards = GuardSet{{GuardOverload, GuardOverload}, {GuardMissingPodsAlias, GuardMissingPods},
@@ -80,8 +81,9 @@ func (all GuardSet) Descriptions() map[string]string {
 	return out
 }
 
-// selected returns the default guards plus those named in limits. If limits names a default guard
-// by its metric ID, the guard takes that name.
+// selected returns the guards to evaluate: the scenario's defaults plus those for which the user set a
+// limit. If the user refers to a default guard by its metric ID instead of its alias, it is reported
+// under that ID.
 func (all GuardSet) selected(limits map[string]float64) GuardSet {
 	out := slices.Clone(all)
 	for _, name := range slices.Sorted(maps.Keys(limits)) {

@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// MoveList is a fixed sequence of moves that does not depend on how the controller reacts.
+// MoveList is a fixed sequence of actions on a Rollout, such as deploying, making pods ready and
+// promoting.
 type MoveList = []rollouts.RolloutMove
 
 // DeployInitialVersion returns a simulator in which v1 is deployed and fully ready. The simulator
@@ -45,7 +46,8 @@ func ReadyOneByOne(version string, from, to int) (out MoveList) {
 	return out
 }
 
-// CanaryParams holds the parameters shared by canary scenarios that use a fixed MoveList.
+// CanaryParams holds the Rollout settings of those canary scenarios whose actions do not depend on how
+// the controller reacts.
 type CanaryParams struct {
 	rolloutspec.Manifest
 	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"replicas of the Rollout"`
@@ -82,7 +84,8 @@ func (c *CanaryParams) Adapt(given func(param string) bool) (notes []string) {
 	return notes
 }
 
-// Remarks returns notes on the steps and on the user's manifest.
+// Remarks returns notes for the report: which canary steps are skipped, and which values come from the
+// user's manifest.
 func (c *CanaryParams) Remarks() []string {
 	return append(c.Steps.SkippedStepNotes(), c.Manifest.Remarks()...)
 }
@@ -97,8 +100,8 @@ func (c CanaryParams) Check(on Environment) error {
 	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), CheckSteps("steps", c.Steps))
 }
 
-// CheckSteps requires steps to start with a weight above 0 and an indefinite pause, where the
-// script intervenes. It also rejects setCanaryScale steps and timed pauses.
+// CheckSteps returns an error unless the canary steps start with a weight above 0 and an indefinite
+// pause, at which the scenario acts. It also rejects setCanaryScale steps and timed pauses.
 func CheckSteps(field string, steps rolloutspec.Steps) error {
 	if err := steps.Check(); err != nil {
 		return err

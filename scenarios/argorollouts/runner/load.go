@@ -86,7 +86,7 @@ func (l *trafficLoad) route(spec *rollouts.Spec, active, canary, stable, weight 
 	}
 }
 
-// GuardMeter computes guard values from model states.
+// GuardMeter computes safety metrics, such as the load per pod, for states of a simulated Rollout.
 type GuardMeter struct {
 	Spec rollouts.Spec
 	load trafficLoad
@@ -95,7 +95,8 @@ type GuardMeter struct {
 // TrafficShares returns each ReplicaSet's percentage of the traffic in the last measured state.
 func (m *GuardMeter) TrafficShares() []float64 { return m.load.share }
 
-// GuardValues holds the values of the three default guards.
+// GuardValues holds the safety metrics of one state: the load per pod as a multiple of normal, the
+// number of missing pods, and the percentage of traffic that goes to a version without a ready pod.
 type GuardValues struct{ Overload, MissingPods, NoReadyPodTraffic float64 }
 
 // All yields each guard's ID and value.

@@ -93,7 +93,8 @@ func (p *RolloutPlan) buildDefaultRollout(ro *v1alpha1.Rollout) error {
 	return nil
 }
 
-// strategy returns the Rollout's strategy before applySpec adds the parameters.
+// strategy returns the Rollout's spec.strategy without canary steps and scale-down delays, which
+// applySpec adds.
 func (p *RolloutPlan) strategy() v1alpha1.RolloutStrategy {
 	if p.UserRollout != nil {
 		return p.UserRollout.RolloutObject().Spec.Strategy

@@ -26,13 +26,14 @@ type RolloutPlan struct {
 	Versions []string
 	// QuietPeriod is how long the Rollout must stay unchanged after the last move.
 	QuietPeriod time.Duration
-	// PodReadyInterval is the interval between pods becoming ready in a simulation made with rollouts.NewDeployedSimulator.
-	// It is 0 otherwise.
+	// PodReadyInterval is the time between two pods becoming ready. If it is 0, the next pod becomes
+	// ready as soon as the controller is idle.
 	PodReadyInterval time.Duration
 	// AddClaims adds claims and the series they need to the prediction. If it is nil, the
 	// prediction uses TraceClaims.
 	AddClaims func(*judge.Prediction)
-	// SendFuncs performs the kinds of move that only this scenario uses.
+	// SendFuncs maps each kind of move that only this scenario uses to the function that performs it
+	// on a cluster.
 	SendFuncs map[rollouts.MoveKind]SendFunc
 	// Guards lists the guards that are evaluated by default.
 	Guards GuardSet
@@ -62,7 +63,7 @@ const (
 	V3 = rollouts.V3
 )
 
-// Names of the script steps that run in addition to the simulated phases.
+// Names of the script steps that every run has before and after the scenario's own actions.
 const (
 	StepSetUp       = "set-up"
 	StepSettle      = "come to rest"
@@ -80,7 +81,8 @@ func NewPlan(simulation rollouts.Simulation, quiet scenario.Duration) *RolloutPl
 	return p
 }
 
-// allStops yields the simulated state after each move of the set-up and of the drill.
+// allStops yields the simulated result of each move, first those of the set-up and then those under
+// test.
 func (p *RolloutPlan) allStops(yield func(*rollouts.MoveResult) bool) {
 	for _, stops := range [][]rollouts.MoveResult{p.SetUpResults, p.MoveResults} {
 		for i := range stops {

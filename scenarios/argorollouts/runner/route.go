@@ -40,7 +40,7 @@ func (p *RolloutPlan) resolveNames() objectNames {
 	}
 	c := strategy.Canary
 	out.canary, out.stable = c.CanaryService, c.StableService
-	if c.PingPong != nil { // the initial roles
+	if c.PingPong != nil { // ping starts as the canary Service, and pong as the stable one
 		out.canary, out.stable = c.PingPong.PingService, c.PingPong.PongService
 	}
 	if c.TrafficRouting == nil {
@@ -65,9 +65,9 @@ func (p *RolloutPlan) resolveNames() objectNames {
 	return out
 }
 
-// ReadRouting fills the routing fields of w from the Services, VirtualServices and
-// ResourceDestinationRules. each yields all objects of a resource, and version maps a pod template hash to
-// a version name. For other routers it uses the weights in the Rollout's status.
+// ReadRouting fills the routing fields of the model state w from Services, VirtualServices and
+// DestinationRules. The each function iterates over the objects of a resource, and version maps a pod
+// template hash to a version name. Without Istio, the weights come from the Rollout's status.
 func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, yield func(*series.ObjectView)),
 	version func(hash string) string) {
 	names, noted := p.names(), w.Status.Weights

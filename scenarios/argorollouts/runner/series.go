@@ -28,8 +28,8 @@ const (
 	ResourceDestinationRules = "destinationrules.networking.istio.io"
 )
 
-// Series names. RolloutPlan.definitions describes each one. Series encode a version as a number: 1
-// is v1, and 0 is no version.
+// Names of the time series that are derived from the recording of a Rollout. Those that hold a
+// workload version use a number: 1 for v1, 2 for v2, and 0 for none.
 const (
 	SeriesReplicas           = "wanted"
 	SeriesTotalPods          = "total"
@@ -64,8 +64,9 @@ const (
 func SizeSeries(version string) string      { return "size." + version }
 func AvailableSeries(version string) string { return "available." + version }
 
-// servingSeries returns the series name for a version's available pods that have not been deleted.
-// The ReplicaSet status shows a deletion only one reconcile later.
+// servingSeries returns the name of the time series that counts a version's available pods, excluding
+// deleted ones. The ReplicaSet status alone is not enough, because it shows a deletion one reconcile
+// late.
 func servingSeries(version string) string { return "serving." + version }
 
 // modelValue returns a function that reads the named series' value from a row of the trace.
@@ -269,8 +270,9 @@ func (p *RolloutPlan) defineReplicaSetSeries(name, doc, version string, value fu
 		}}}
 }
 
-// definePodSeries defines a series that counts a version's pods that are not being deleted. If pods
-// were not recorded, as in an import of ReplicaSets only, its value exceeds any ReplicaSet status.
+// definePodSeries defines a time series that counts a version's pods that are not being deleted. If
+// the recording has no pods at all, the value is very large, so that taking the minimum with the
+// ReplicaSet's status yields the status.
 func (p *RolloutPlan) definePodSeries(name, version string) series.Definition {
 	label, is := driver.VersionLabel, version
 	if p.TemplateHashByVersion != nil {

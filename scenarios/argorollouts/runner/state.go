@@ -16,10 +16,10 @@ import (
 // observedState holds the parts of the cluster state that can be compared with the model.
 type observedState struct {
 	rollout  series.ObjectView
-	sets     map[string]series.ObjectView // by version
-	versions map[string]string            // by hash
+	sets     map[string]series.ObjectView // ReplicaSets by version name
+	versions map[string]string            // version names by pod template hash
 	routes   rollouts.World
-	analyses int // number of running ResourceAnalysisRuns
+	analyses int // number of running AnalysisRuns
 }
 
 // observe returns the most recently recorded state.
@@ -61,7 +61,8 @@ func (d *differences) compare(what string, got, want any) {
 	}
 }
 
-// diffCurrent compares only the Rollout's current version.
+// diffCurrent reports whether the version in status.currentPodHash differs from the predicted one. It
+// ignores all other state.
 func (st observedState) diffCurrent(want *rollouts.Row) (d differences) {
 	d.compare("current", st.versions[st.rollout.Status.CurrentPodHash], want.CurrentVersion)
 	return d

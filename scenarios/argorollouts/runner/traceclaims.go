@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// TraceClaims returns the default claims, which cover the whole trace: routing, ReplicaSet sizes,
-// status and the final state.
+// TraceClaims returns the default predictions for a whole run: traffic routing, ReplicaSet sizes,
+// Rollout status and the final state.
 func (p *RolloutPlan) TraceClaims() []judge.Claim {
 	out := p.routingClaims()
 	for _, v := range p.Versions {
@@ -131,8 +131,8 @@ func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
 		check, rules...)
 }
 
-// canaryTargetClaims claims which versions the canary Service or subset selects. For phases in
-// which the selector flaps, it claims the flapping instead.
+// canaryTargetClaims predicts which versions the canary Service or subset selects. For script steps in
+// which the controller switches the selector back and forth, it predicts that instead.
 func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out []judge.Claim) {
 	phases, after, n := p.Phases(), 0, 0
 	for i, phase := range phases {
@@ -195,7 +195,7 @@ func (p *RolloutPlan) canaryTargetCheck(phases []rollouts.ScriptPhase, to string
 // A higher rate indicates a reconcile loop.
 const maxIdleReconcilesPerSecond = 1
 
-// steadyStateClaims claims that nothing changes after the last move.
+// steadyStateClaims predicts that nothing changes after the last action of the script.
 func (p *RolloutPlan) steadyStateClaims() []judge.Claim {
 	unchanged := append(p.ProgressSeries(), SeriesTotalPods, SeriesStableVersion, SeriesCurrentVersion, SeriesPaused, SeriesAbort)
 	if p.Spec.HasSecondVirtualService {

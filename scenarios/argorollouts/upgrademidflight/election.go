@@ -30,15 +30,15 @@ const (
 // leases is the resource of the leader election Lease.
 const leases = "leases.coordination.k8s.io"
 
-// Names of the leader election series. The old controller is process 1, and the new one is process
-// 2.
+// seriesHolder names the time series of the leader election Lease's holderIdentity.
 const seriesHolder = "lease"
 
 func seriesIdentity(process int) string { return fmt.Sprintf("identity.%d", process) }
 func seriesLeads(process int) string    { return fmt.Sprintf("leads.%d", process) }
 func seriesWrote(process int) string    { return fmt.Sprintf("wrote.%d", process) }
 
-// processes lists the numbers of the old and the new controller.
+// processes holds the numbers that identify the old (1) and the new (2) controller process in a
+// recording.
 var processes = [2]int{1, 2}
 
 func electionDefinitions() []series.Definition {
@@ -61,8 +61,8 @@ func electionDefinitions() []series.Definition {
 	return out
 }
 
-// electionClaims claims the order of the leaders, the time without a leader, and that only the
-// leader writes.
+// electionClaims predicts the order in which the controllers hold the Lease, the time without a
+// leader, and that only the leader writes.
 func (k upgradePredictor) electionClaims() []judge.Claim {
 	in := k.DrillWindow()
 	basis := k.SourceRefs(rollouts.RuleLeaderLease, rollouts.RuleLeaseKeptOnShutdown)
@@ -79,7 +79,8 @@ func (k upgradePredictor) electionClaims() []judge.Claim {
 	}
 }
 
-// markBroken returns f as a broken finding with the given reason, located at point p.
+// markBroken marks a finding as contradicting the prediction, with the given reason and with point p
+// as evidence.
 func markBroken(f judge.Finding, p series.Point, format string, args ...any) judge.Finding {
 	f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf(format, args...)
 	if at := p.Time; at > 0 {
@@ -137,11 +138,13 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// leaderGapCheck checks the time without a leader.
+// leaderGapCheck checks the time from the shutdown of the old controller until the new one becomes the
+// leader.
 type leaderGapCheck struct{ end string }
 
-// The gap is shortest if the old controller stops just before renewing its Lease. It is longest if
-// the old controller has just renewed, and the new one both observes that late and retries late.
+// Bounds of the time without a leader. It is shortest if the old controller stops just before renewing
+// its Lease. It is longest if the old controller has just renewed, and the new one both observes that
+// late and retries late.
 const (
 	minLeaderGap = leaseDuration - renewEvery - requestSlack
 	maxLeaderGap = leaseDuration + 2*maxRetryInterval + requestSlack

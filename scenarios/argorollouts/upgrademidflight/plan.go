@@ -16,8 +16,8 @@ import (
 func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
 	from, _ := rollouts.RulesFor(scenario.ModelVersion(p.FromVersion))
 	to, _ := rollouts.RulesFor(scenario.ModelVersion(p.ToVersion))
-	// Use the upgrade-noop model to find the upgrade's effect on a Rollout with an update in
-	// progress.
+	// Find out whether the change of release alone affects a Rollout that is in the middle of an
+	// update.
 	_, cause := rollouts.NewUpgradeHistory(rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
 		PausedMidUpdate:           true,
 		AnalysisStepOmitsDefaults: p.UpdateStateAtUpgrade == WhenAnalysing}, from.Group).ChangeVersion(to.Group)
@@ -50,7 +50,8 @@ func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
 // rollbackRevisions is the Rollout's rollbackWindow.revisions in the rolling-back case.
 const rollbackRevisions = 3
 
-// setUp deploys v1. In the rolling-back case it also promotes v2.
+// setUp simulates the initial deployment of v1. If the scenario tests a rollback, it also updates to
+// v2 and promotes it.
 func (p *Params) setUp(from rollouts.ReleaseRules) *canary.Timeline {
 	spec := p.ModelSpec(p.AbortScaleDownDelay)
 	if i := slices.IndexFunc(spec.Steps, func(s rollouts.CanaryStep) bool {
@@ -69,9 +70,9 @@ func (p *Params) setUp(from rollouts.ReleaseRules) *canary.Timeline {
 	return c
 }
 
-// advanceToUpgrade simulates the update up to the point where the controller is replaced. last is
-// the move that the old controller is still handling when it stops, if any. next is the move that
-// the update then waits for.
+// advanceToUpgrade simulates the update up to the point where the controller is replaced. It returns
+// two actions: last, which the old controller is still handling when it stops (if any), and next,
+// which the update needs in order to continue.
 func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.RolloutMove) {
 	switch writes := p.StopPoint == StopAtWeightWrite; p.UpdateStateAtUpgrade {
 	case WhenScaling:
@@ -113,8 +114,8 @@ func readyHalf(c *canary.Timeline, version string) rollouts.RolloutMove {
 	return rollouts.AllowReadyPods(version, c.ReplicaSetOf(version).SpecReplicas)
 }
 
-// checkUpgradePoint rejects parameters with which the update is not in the state that
-// UpdateStateAtUpgrade requires at the upgrade.
+// checkUpgradePoint rejects parameters with which the update is not in the requested state (paused,
+// scaling and so on) when the controller is replaced.
 func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
 	rs := c.ReplicaSetOf(s.CurrentVersion)
@@ -133,9 +134,8 @@ func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 		"%s: the abort does not last", p.Steps)
 }
 
-// addShutdownPhase adds the phase in which the old controller stops. If last is a move, the
-// controller stops during the final reconcile for that move, so that reconcile's events are
-// dropped.
+// addShutdownPhase simulates stopping the old controller. If last is set, the controller stops in the
+// middle of reconciling that action, so the events of that reconcile are not expected.
 func (p *Params) addShutdownPhase(c *canary.Timeline, last rollouts.RolloutMove) {
 	if last.Kind != rollouts.MoveNone {
 		c.AddPhase(p.stepEnd(), last)
@@ -146,20 +146,22 @@ func (p *Params) addShutdownPhase(c *canary.Timeline, last rollouts.RolloutMove)
 		StopByKill: rollouts.MoveKillController}[p.StopMethod]))
 }
 
-// addPendingMove applies the move that the update waits for while the new controller is running.
+// addPendingMove simulates the action that lets the update continue, such as a promotion, after the
+// new controller has started.
 func addPendingMove(c *canary.Timeline, next rollouts.RolloutMove) {
 	switch {
 	case next.Kind == rollouts.MoveAllowReadyPods: // the controller sees the pods become ready one by one
 		c.RampUp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
 	case next.Kind == rollouts.MoveAdvanceClock:
 		c.AddPhase("abort delay", next)
-	// In any other case, the update has restarted from its first step.
+	// An analysis that is no longer running needs no result: the update has restarted from its first
+	// step.
 	case next.Kind == rollouts.MovePromote, next.Kind == rollouts.MoveAnalysisPasses && c.Machine.IsWaitingForAnalysis():
 		c.AddPhase(string(next.Kind), next)
 	}
 }
 
-// maxPhases stops the simulation of an update that makes no progress.
+// maxPhases limits the phases that finishUpdate simulates, in case the update makes no progress.
 const maxPhases = 20
 
 // finishUpdate makes pods ready, promotes pauses and waits out delays until nothing is pending.

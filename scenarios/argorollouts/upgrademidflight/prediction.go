@@ -13,12 +13,12 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
-// Names of the series that upgrade-mid-flight adds.
+// Names of the time series that show whether the new controller started another update.
 const (
 	seriesRevision = "revision"    // the Rollout's revision
 	seriesHash     = "hash.wanted" // status.currentPodHash
 	seriesSets     = "replicasets" // number of ReplicaSets
-	seriesAnalyses = "analyses"    // number of ResourceAnalysisRuns
+	seriesAnalyses = "analyses"    // number of AnalysisRuns
 )
 
 func definitions() []series.Definition {
@@ -59,7 +59,7 @@ func (k upgradePredictor) addTo(out *judge.Prediction) {
 	}
 }
 
-// takeoverClaims claims that the new controller starts, keeps running and continues the update.
+// takeoverClaims predicts that the new controller starts, keeps running and continues the update.
 func (k upgradePredictor) takeoverClaims() []judge.Claim {
 	tag := " (" + scenario.ModelVersion(k.p.ToVersion) + ")"
 	program := []string{"cmd/rollouts-controller/main.go" + tag}

@@ -28,7 +28,8 @@ type Params struct {
 	AbortScaleDownDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
 }
 
-// Values of Params.UpdateStateAtUpgrade.
+// Values of the "when" parameter, which selects the state of the update when the controller is
+// replaced.
 const (
 	WhenPaused      = "paused"
 	WhenScaling     = "scaling"
@@ -37,19 +38,21 @@ const (
 	WhenRollingBack = "rolling-back"
 )
 
-// Values of Params.StopPoint.
+// Values of the "at" parameter, which selects whether the old controller stops while idle or during a
+// reconcile.
 const (
 	StopWhenIdle      = "rest"
 	StopAtWeightWrite = "write"
 )
 
-// Values of Params.StopMethod.
+// Values of the "how" parameter, which selects whether the old controller gets SIGTERM or SIGKILL.
 const (
 	StopGracefully = "graceful"
 	StopByKill     = "kill"
 )
 
-// Scenario defines upgrade-mid-flight.
+// Scenario defines upgrade-mid-flight, which replaces the controller while a canary update is in
+// progress.
 var Scenario = runner.Define(scenario.Definition[*Params]{
 	Name:    "upgrade-mid-flight",
 	Summary: "replace the controller by another version while a canary scales, pauses, is aborted or rolled back: who takes over what?",
@@ -83,8 +86,8 @@ func (p *Params) releasesByComponent() map[string][]string {
 
 func (p *Params) usesLeaderElection() bool { return p.LeaderElection }
 
-// Check validates the parameters. It rejects at: write for cases in which no weight is about to be
-// written.
+// Check validates the parameters. It rejects stopping the controller at its next write of a traffic
+// weight if no such write would follow.
 func (p *Params) Check(on runner.Environment) error {
 	switch err := cmp.Or(scenario.CheckRelease("from", p.FromVersion), scenario.CheckRelease("to", p.ToVersion), p.Params.Check(on)); {
 	case err != nil:

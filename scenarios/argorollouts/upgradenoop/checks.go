@@ -12,8 +12,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// tally combines per-Rollout results into one finding. A broken result takes precedence over an
-// inconclusive one.
+// tally combines the results for individual Rollouts into one finding. One wrong prediction outweighs
+// any number of inconclusive results.
 type tally struct {
 	held            int
 	broken, unclear []string
@@ -161,7 +161,8 @@ func (effectCheck) Series() []string {
 		seriesSelector, seriesRoutes, seriesSubsets}, invariantSeries...)
 }
 
-// Results for a Rollout in addition to the rollouts.Effect values.
+// Results for a Rollout that could not be tested, or on which the upgrade had an effect that was not
+// predicted.
 const (
 	untested         = "not tested"
 	unexpectedEffect = "otherwise"

@@ -46,8 +46,8 @@ type generator struct {
 // different pod counts.
 const replicas = 4
 
-// steps returns canary steps that pause at 50 % after a smaller weight, so that a restarted update
-// is visible.
+// steps returns canary steps that pause at 50 % after a weight of 25 %. If an upgrade restarts the
+// steps, the drop in weight reveals it.
 func steps(more ...any) items {
 	out := items{weight(25), object{"pause": object{"duration": int64(1)}}, weight(50), object{"pause": object{}}}
 	return append(out, more...)
@@ -71,8 +71,8 @@ func with(strategy object, fields object) object {
 	return strategy
 }
 
-// rollout adds a Rollout, alternating between two namespaces, and returns its namespace. Objects
-// that it references must be added there.
+// rollout generates a Rollout and returns its namespace, which alternates between two. Objects that
+// the Rollout references must be generated in the same namespace.
 func (g *generator) rollout(name, setup string, strategy object, change ...func(spec object)) string {
 	namespace := []string{defaultNamespace, otherNamespace}[g.n%2]
 	g.n++
@@ -136,7 +136,8 @@ func (g *generator) canaries() {
 	g.istio("istio-paused", setupPaused)
 }
 
-// istio adds a canary with Istio routing and a managed route.
+// istio generates a canary Rollout with Istio routing and a managed header route, with its Services
+// and VirtualService.
 func (g *generator) istio(name, setup string) {
 	header := object{"setHeaderRoute": object{"name": "tester",
 		"match": items{object{"headerName": "x-tester", "headerValue": object{"exact": "yes"}}}}}

@@ -41,9 +41,9 @@ func ParamsForLiveRollouts(all []*unstructured.Unstructured, from, to string) (*
 	return p, nil
 }
 
-// StepRecords returns the step records that the script would have produced. The arguments are when
-// the controller was replaced, when the new one was ready, and the end, in nanoseconds since the
-// recording's start.
+// StepRecords returns script step markers for a recording of an upgrade that Reckon only watched. The
+// arguments are the times when the controller was replaced, when the new one was ready, and when the
+// recording ended, in nanoseconds since its start.
 func (p *Params) StepRecords(replaced, ready, end int64) []recording.Record {
 	l := p.upgradeSequence()[0]
 	step := func(name string, from, to int64) []recording.Record {

@@ -19,11 +19,11 @@ type observation struct {
 	newSets, changedSets     int
 	podsCreated, podsDeleted int
 	scalingDown              scaleDownCounts
-	// runs counts created ResourceAnalysisRuns.
+	// runs counts the AnalysisRuns that were created.
 	runs   int
 	writes int
-	// changes holds the new values of each invariant series, in order. routes holds the changes to
-	// routing objects.
+	// changes holds the new values of each Rollout field that an idle controller should not change, by
+	// series name. routes holds the changes to Services, VirtualServices and DestinationRules.
 	changes map[string][]series.Point
 	routes  []series.Point
 	// disturbed is when the Rollout first lost a pod, had its traffic moved or became Degraded. It
@@ -32,8 +32,8 @@ type observation struct {
 	refs      []string
 }
 
-// scaleDownCounts covers the ReplicaSets that were in their scale-down delay at the start of the
-// window: their number, how many delays ended within it, and how many pods they gained.
+// scaleDownCounts describes the old ReplicaSets that were waiting to be scaled down when a time window
+// began: how many there were, how many were scaled down within it, and how many pods they gained.
 type scaleDownCounts struct{ sets, ended, made int }
 
 // invariantSeries lists the series of a Rollout that an idle controller does not change.
@@ -221,8 +221,8 @@ func (s observation) touched() bool {
 	return s.newSets+s.changedSets+s.podsCreated+s.podsDeleted+s.runs+len(s.routes)+len(s.changes) > 0
 }
 
-// matches reports whether the observation shows the changes that define effect e and none that it
-// excludes. It ignores the update that follows, such as pod counts and weights.
+// matches reports whether the observed changes are those that the predicted upgrade effect e causes.
+// It ignores details of an update that the upgrade triggers, such as pod counts and weights.
 func (s observation) matches(e rollouts.UpgradeEffect) bool {
 	again := len(s.changes[seriesHash]) > 0 && len(s.changes[seriesRevision]) > 0
 	switch e {

@@ -250,7 +250,8 @@ func (k *predictor) basis(of []rolloutPrediction, i int) (out []string) {
 	return runner.AppendSourceRefs(out, groupOf(k.upgrades[i].from).NoEffectSourceRefs()...)
 }
 
-// guards returns the guards on disturbed Rollouts and on pruned fields.
+// guards returns the scenario's two safety limits: on Rollouts that the upgrade disrupts, and on spec
+// fields that the new CRDs prune.
 func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 	disturbed := 0.0
 	for _, c := range k.predictions {
@@ -261,7 +262,8 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 		}
 	}
 	first, last := k.upgrades[0], k.upgrades[len(k.upgrades)-1]
-	// Exclude the CRD change: no controller runs then, and the watches on Rollouts are interrupted.
+	// Count disruptions only once the new controller starts. While the CRDs change, no controller runs
+	// and the watches on Rollouts are interrupted.
 	started := series.Window{FirstStep: first.step(stepStart), LastStep: last.step(stepWatch)}
 	all := series.Window{FirstStep: first.step(stepStop), LastStep: last.step(stepWatch)}
 	out := []judge.Guard{

@@ -28,7 +28,7 @@ type Params struct {
 	OnLiveCluster bool `json:"found,omitempty" derived:"yes"`
 }
 
-// Scenario defines upgrade-noop.
+// Scenario defines upgrade-noop, which checks whether upgrading the controller changes idle Rollouts.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "upgrade-noop",
 	Summary: "replace the controller by another version while nothing else changes: which Rollouts does that touch?",
@@ -36,8 +36,8 @@ var Scenario = scenario.Definition[*Params]{
 	Guards:      map[string]string{GuardDisruptedByUpgrade: disturbedDescription, GuardLostFields: lostFieldsDescription},
 	Clusterwide: true,
 	Defaults:    defaultParams,
-	// Needs requires simulated pods, which become ready without their images and can be bound to any
-	// node.
+	// The scenario needs simulated pods, which become ready without their images and can be bound to
+	// any node.
 	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}),
 	Check:            (*Params).validate,

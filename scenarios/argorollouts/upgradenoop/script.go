@@ -20,8 +20,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Names of the script steps, which claims use as time windows. The steps of an upgrade are followed
-// by the release; see upgrade.step.
+// Names of the script steps. Steps that run once per upgrade get the release appended, as in "start
+// v1.9.2".
 const (
 	stepUpdate  = "update the fleet"
 	stepPrepare = "change what others would change"
@@ -36,8 +36,8 @@ const (
 	stepPromote = "promote the paused"
 )
 
-// Timeouts. They only bound a run that goes wrong, and no claim depends on them. Each Rollout adds
-// settleForEach to settleLimit.
+// The Rollouts must settle within settleLimit plus settleForEach per Rollout. These timeouts only end
+// a run that goes wrong; no prediction depends on them.
 const (
 	settleLimit   = 60 * time.Second
 	settleForEach = 500 * time.Millisecond

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Series name prefixes. Each has one series per object.
+// Prefixes of time series names. Each object has its own series, named PREFIX/NAMESPACE/NAME.
 const (
 	seriesRevision   = "revision"
 	seriesHash       = "pod hash"
@@ -30,7 +30,7 @@ const (
 	seriesRoutes     = "routes"
 	seriesSubsets    = "subsets"
 	seriesRuns       = "analysis run"
-	// seriesLost holds the lines that the script logs.
+	// seriesLost has one entry for each spec field that the new CRDs pruned.
 	seriesLost = "lost"
 	// seriesDisturbed and seriesLostSum are computed from the other series.
 	seriesDisturbed = "rollouts disturbed"

@@ -55,8 +55,9 @@ func (s objectCache) all(rec *recorder.Recorder) map[string]series.ObjectView {
 	return out
 }
 
-// await waits until the predicate is holds for every given Rollout. It calls help, if not nil, for
-// each Rollout that does not satisfy it yet. It skips untestable and rejected Rollouts.
+// await polls until the predicate "is" holds for every given Rollout. If help is not nil, await calls
+// it for each Rollout that is not there yet, for example to promote it. It skips untestable and
+// rejected Rollouts.
 func (s *upgradeScript) await(ctx context.Context, what string, members []InventoryEntry, is func(InventoryEntry,
 	*series.ObjectView) bool, help func(InventoryEntry, *series.ObjectView) error) error {
 	begin := s.st.Clock.Now()
