@@ -16,17 +16,20 @@ const (
 	// maxSigmas is the tolerance in standard deviations. It is wide enough that none of a day's
 	// thousands of samples exceeds it by chance.
 	maxSigmas = 6
-	// simulationRuns is enough to estimate a mean and a standard deviation.
+	// simulationRuns is the number of random simulations used to estimate a mean and a standard
+	// deviation.
 	simulationRuns = 100
 )
 
-// covBound is the allowed range of the CoV at one sample time, as a ratio.
+// covBound is the allowed range, at one sample time, of the coefficient of variation (CoV) of
+// connections per istiod replica. low and high are ratios, not percentages.
 type covBound struct {
 	at        time.Duration
 	low, high float64
 }
 
-// covBandCheck checks that the observed CoV stays within its bounds.
+// covBandCheck checks that the coefficient of variation of connections per istiod replica stays
+// within the predicted range at each sample.
 type covBandCheck struct {
 	predicted string
 	bounds    func(*series.Set) ([]covBound, error)
@@ -62,13 +65,14 @@ func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
 	return f, nil
 }
 
-// maxRandomCoV returns the highest CoV that uniformly random replica choice explains.
+// maxRandomCoV returns the highest coefficient of variation of connections per replica that is
+// plausible if each proxy picks an istiod replica at random.
 func maxRandomCoV(f connmodel.ProxyPool) float64 {
 	return f.BaselineCoV() + maxSigmas*f.BaselineCoVStdDev()
 }
 
-// steadyStateBounds returns the bounds for the samples at which only random imbalance should
-// remain.
+// steadyStateBounds returns the allowed connection imbalance for the samples taken long after the
+// last change of istiod replicas, when only random imbalance should remain.
 func (f *GaugeData) steadyStateBounds(set *series.Set) ([]covBound, error) {
 	connected, err := set.Get(series.ConnectedProxiesSeries)
 	if err != nil {
@@ -83,8 +87,9 @@ func (f *GaugeData) steadyStateBounds(set *series.Set) ([]covBound, error) {
 	return out, nil
 }
 
-// simulatedBounds returns bounds for all samples from the connection model. The exact times of
-// replica changes are unknown, so it simulates the earliest, the latest and some in between.
+// simulatedBounds returns the allowed connection imbalance at each sample, by simulating the
+// proxies' connections. It is unknown when exactly between two samples a replica started or
+// stopped, so it simulates the earliest time, the latest and some in between.
 func (f *GaugeData) simulatedBounds(*series.Set) ([]covBound, error) {
 	out := make([]covBound, len(f.SampleTimes))
 	for i, at := range f.SampleTimes {
@@ -107,10 +112,10 @@ func (f *GaugeData) simulatedBounds(*series.Set) ([]covBound, error) {
 // eventTimeEstimate estimates the time of an event that first shows in the given sample.
 type eventTimeEstimate func(reading int) time.Duration
 
-// eventTimeEstimates returns the candidate times for the replica changes that the function did
-// selects. They extend one scrape interval in both directions, for three reasons: a pod's sample
-// can be that old, a pod is scraped before it is Ready, and proxies can take that long to notice
-// that it is gone.
+// eventTimeEstimates returns the candidate times at which istiod replicas started or stopped, if
+// any replica satisfies did. They extend one scrape interval in both directions, for three reasons:
+// a pod's sample can be that old, a pod is scraped before it is Ready, and proxies can take that
+// long to notice that it is gone.
 func (f *GaugeData) eventTimeEstimates(did func(ReplicaSpan) bool) []eventTimeEstimate {
 	if !slices.ContainsFunc(f.Replicas, did) {
 		return []eventTimeEstimate{nil}

@@ -12,9 +12,8 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-// GaugeData summarizes imported istiod connection gauges. The recording holds the samples:
-// series.ConnectionsToName per replica, and series.ConnectionCoVSeries, MaxOverMeanName and ConnectedProxiesSeries
-// overall.
+// GaugeData summarizes the connection counts of istiod replicas that were imported from Prometheus
+// or Grafana. The samples themselves are stored in the recording.
 type GaugeData struct {
 	// ConnectionAge and RequestLimit are istiod's settings, or 0 if the user did not specify them.
 	ConnectionAge scenario.Duration `json:"connectionAge"`
@@ -45,14 +44,16 @@ type ReplicaSpan struct {
 	LastSampleIndex  int    `json:"to"`
 }
 
-// GaugesScenario evaluates imported istiod connection gauges.
+// GaugesScenario checks whether the connection counts of istiod replicas, imported from Prometheus
+// or Grafana, are as evenly balanced as the model predicts.
 var GaugesScenario = define(scenario.Definition[*GaugeData]{
 	Name:    "imported-gauges",
 	Summary: "connections of each istiod, as Prometheus read them",
 	Predict: (*GaugeData).predict,
 })
 
-// predict returns the claims of the istiod connection scenarios that gauges can verify.
+// predict returns the expected balance of connections across istiod replicas. It lists as skipped
+// the claims that periodic samples cannot verify.
 func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 	out := judge.Prediction{
 		Model: connections.ModelName, SeriesDefinitions: f.definitions(),
@@ -120,22 +121,23 @@ func (f *GaugeData) replicasAt(reading int) int {
 	return n
 }
 
-// changed reports whether replicas may have changed just before a sample. It is always true for the
-// first, whose history is unknown.
+// changed reports whether an istiod replica may have started or stopped just before the sample with
+// this index. It is true for the first sample, because nothing is known about the time before it.
 func (f *GaugeData) changed(reading int) bool {
 	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r ReplicaSpan) bool {
 		return r.FirstSampleIndex == reading || r.LastSampleIndex == reading-1
 	})
 }
 
-// gapBefore reports whether more data is missing before a sample than failed scrapes explain.
-// Prometheus bridges those for five minutes.
+// gapBefore reports whether there is a long gap in the data before the sample with this index.
+// Failed scrapes cause no such gap, because Prometheus repeats the last value for five minutes.
 func (f *GaugeData) gapBefore(reading int) bool {
 	return reading > 0 && f.SampleTimes[reading]-f.SampleTimes[reading-1] > max(5*time.Minute, 3*f.SampleInterval)
 }
 
-// settleTime returns how long after a change all older connections have ended. It adds one scrape
-// interval because a replica is scraped shortly before it is Ready.
+// settleTime returns how long after an istiod replica starts or stops all proxies have reconnected
+// at least once. It adds one scrape interval, because a replica is scraped shortly before it is
+// Ready.
 func (f *GaugeData) settleTime() time.Duration {
 	return f.settings().ConnectionLifetime().Longest() + f.SampleInterval
 }

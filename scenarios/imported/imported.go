@@ -31,7 +31,7 @@ func define[P any](d scenario.Definition[*P]) scenario.Definition[*P] {
 	return d
 }
 
-// sampled defines a series from the samples of the same name.
+// sampled defines a time series whose points are the recorded metric samples with the same name.
 func sampled(name, unit, doc string) series.Definition {
 	return series.Definition{Name: name, Unit: unit, Description: doc, Sample: &series.FromSample{MetricName: name}}
 }

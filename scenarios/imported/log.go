@@ -25,16 +25,16 @@ type RolloutUpdate struct {
 	Revision int `json:"revision" derived:"yes"`
 	// CanaryWeights lists the canary weights in the order logged.
 	CanaryWeights []int `json:"weights" derived:"yes"`
-	// Replicas is 0 if unknown.
+	// Replicas is the Rollout's replica count, or 0 if it is unknown.
 	Replicas         int  `json:"replicas" derived:"yes"`
 	InRollbackWindow bool `json:"inWindow" derived:"yes"`
 	// PromotionReason is the reason for the promotion, or "" if the log ends earlier.
 	PromotionReason string `json:"promoted,omitempty" derived:"yes"`
-	// HasLoadData is true if the log shows the canary pods' load until the promotion or the first
-	// overload.
+	// HasLoadData is true if the log has enough detail to compute the load per canary pod, up to
+	// the promotion or the first overload.
 	HasLoadData bool `json:"loads,omitempty" derived:"yes"`
-	// InterferingEvent describes another event during the update that the log does not show in enough
-	// detail.
+	// InterferingEvent describes an event that makes the update unpredictable from the log, such as
+	// an abort. It is "" if there was none.
 	InterferingEvent string `json:"disturbed,omitempty" derived:"yes"`
 	// ManifestParams holds the settings from the manifest, if the user provided one.
 	ManifestParams *rollout.Params `json:"rollout,omitempty" derived:"yes"`

@@ -14,12 +14,14 @@ var aggregateName = regexp.MustCompile(`(?i)^(` +
 	`(grand |sub)?(total|sum|all|mean|avg|average|median|min|minimum|max|maximum|count|stddev|row|index|threshold|limit|target)(:?$| ?\(| .)` +
 	`|.* (total|sum|mean|average)$|#?$|(unnamed: \d+|id|no\.?)$)`)
 
-// minEvidence is how many different values a series needs before a match with the other series
-// cannot be a coincidence. Small idle fleets do have 2, 1 and 1 connections.
+// minEvidence is how many distinct values a time series needs before Reckon concludes that it is
+// computed from the other series. With fewer, a match may be chance: three idle pods can have 2, 1
+// and 1 connections.
 const minEvidence = 4
 
-// checkAggregates looks for a series that is computed from the others, whatever its name. It
-// returns an error if that is certain and would change the result, and otherwise a note.
+// checkAggregates looks for an imported series that is not a pod but a sum, a mean or a row number.
+// It returns an error for a certain sum or row number, which would distort the result, and a note
+// for a suspected sum or mean.
 func (t table) checkAggregates() (notes []string, err error) {
 	times := slices.Sorted(maps.Keys(t))
 	if len(times) < 2 {

@@ -18,12 +18,13 @@ const maxPreamble = 50
 type csvHeader struct {
 	names     []string
 	separator rune
-	// line is the number of the header's line, and end the offset of the next one.
+	// line is the header's line number in the file, and end is the byte offset of the next line.
 	line, end int
 }
 
-// findHeader returns the widest of the first rows that isHeader accepts, and tries each separator.
-// isHeader also gets the next row, which is nil at the end of the file.
+// findHeader finds the header row of a CSV file: among the first rows that isHeader accepts, with
+// any common separator, the one with the most cells. isHeader also gets the following row, or nil
+// at the end of the file.
 func findHeader(text []byte, isHeader func(row, next []string) bool) (best csvHeader, found bool) {
 	var rows []csvHeader
 	var lines [][]byte
@@ -79,8 +80,8 @@ func countFilled(row []string) (n int) {
 	return n
 }
 
-// eachRow calls visit for each row below the header that is not blank, and adds the file name and
-// the line to its error.
+// eachRow calls visit for each non-blank row below the header. It prefixes an error from visit with
+// the file name and line number.
 func (h csvHeader) eachRow(f File, visit func(row []string) error) error {
 	for r := newCSVReader(f.Text[h.end:], h.separator); ; {
 		row, err := r.Read()
@@ -120,8 +121,8 @@ func findGaugeHeader(text []byte) (csvHeader, bool) {
 	})
 }
 
-// findTimeColumn returns the index of the time column, or -1. If no name is a known one, the values
-// in the first row decide.
+// findTimeColumn returns the index of a CSV file's time column, or -1. It looks for a known column
+// name, and otherwise for a timestamp in the first data row.
 func findTimeColumn(names, first []string) int {
 	if i := slices.IndexFunc(names, timeColumn.MatchString); i >= 0 || len(first) != len(names) {
 		return i
@@ -129,7 +130,8 @@ func findTimeColumn(names, first []string) int {
 	return slices.IndexFunc(first, isTimestamp)
 }
 
-// isTimestamp reports whether a cell is a time since 2001, which no number of connections can be.
+// isTimestamp reports whether a CSV cell holds a time after September 2001. As a Unix time, that is
+// too large to be a connection count.
 func isTimestamp(cell string) bool {
 	at, err := millis(cell)
 	return err == nil && at >= 1e12

@@ -93,7 +93,8 @@ func total(row map[string]int) (n int) {
 	return n
 }
 
-// gauges accumulates the scenario's parameters and records, one sample at a time.
+// gauges converts istiod's connection counts, one sample at a time, to a summary and to the records
+// of a recording.
 type gauges struct {
 	imported.GaugeData
 	facts  recordList
@@ -125,6 +126,7 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 	g.before = row
 }
 
-// restarted reports whether a pod lost most of its connections at once, as after an OOM kill.
-// Connection aging alone never takes a pod below the mean.
+// restarted reports whether an istiod pod lost most of its connections between two samples, as
+// after an OOM kill. Connections that merely reach their maximum age never take a pod below the
+// mean.
 func restarted(before, now, mean int) bool { return before >= 10 && 4*now < min(before, mean) }

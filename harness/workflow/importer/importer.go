@@ -29,10 +29,12 @@ type Options struct {
 	// RolloutName selects a Rollout as NAME or NAMESPACE/NAME. Revision selects one of its updates.
 	RolloutName string
 	Revision    int
-	Rollout     *rollout.Params
+	// Rollout holds the settings read from the Rollout's manifest.
+	Rollout *rollout.Params
 	// ArgoRolloutsVersion is the release of Argo Rollouts.
 	ArgoRolloutsVersion string
-	ConnectionAge       time.Duration
+	// ConnectionAge is istiod's keepaliveMaxServerConnectionAge setting.
+	ConnectionAge time.Duration
 	// IstiodStreamsPerSecond is istiod's rate limit, in new streams per second per replica.
 	IstiodStreamsPerSecond float64
 }
@@ -47,7 +49,8 @@ const (
 	KindIstiodGauges  InputKind = "gauges of istiod"
 )
 
-// signatures identifies a file's kind by its content. The first match wins.
+// signatures lists patterns that identify the kind of an input file by its content. The first match
+// wins.
 var signatures = []struct {
 	InputKind
 	*regexp.Regexp
@@ -77,7 +80,7 @@ func (f File) kind() InputKind {
 	return ""
 }
 
-// normalizeNewlines rewrites a text in which lines end with CR alone.
+// normalizeNewlines converts all line endings to LF if any line ends with a lone CR.
 func normalizeNewlines(text []byte) []byte {
 	if bytes.Count(text, []byte("\r")) == bytes.Count(text, []byte("\r\n")) {
 		return text
@@ -123,7 +126,7 @@ func KindOf(files []File) (InputKind, error) {
 type parsedInput struct {
 	scenario scenario.Scenario
 	params   any
-	// about names the workload, and limits describes the precision of the data.
+	// about names the imported workload. limits tells the user how precise the imported data is.
 	about, limits string
 	// version is the Argo Rollouts version, if known.
 	version string
@@ -132,7 +135,7 @@ type parsedInput struct {
 	write func(*recording.Writer) error
 }
 
-// DrillName is the drill name of all imported recordings.
+// DrillName is stored in imported recordings where other recordings name the drill that they ran.
 const DrillName = "import"
 
 // Import converts the files into a recording and returns its header and content. reckon is the
@@ -186,8 +189,8 @@ func record(h recording.Header, write func(*recording.Writer) error) ([]byte, er
 // recordList holds a recording's records in order.
 type recordList []recording.Record
 
-// add appends a record. It keeps times strictly increasing, because the input's order is more
-// precise than its timestamps.
+// add appends a record at the given time, or just after the previous record if that is later. This
+// preserves the input's order when several lines have the same timestamp.
 func (all *recordList) add(at time.Duration, f recording.Record) {
 	f.ReceivedNS = max(int64(at), all.end())
 	*all = append(*all, f)
@@ -222,8 +225,8 @@ func names(files []File) string {
 	return strings.Join(out, ", ")
 }
 
-// choose returns the one Rollout in all (NAMESPACE/NAME) that matches name. An empty name matches
-// any.
+// choose returns the only Rollout that matches the user's --name flag, or an error that lists the
+// candidates. all holds NAMESPACE/NAME strings, and an empty name matches every Rollout.
 func choose(files []File, all []string, name string) (string, error) {
 	all = slices.Compact(slices.Sorted(slices.Values(all)))
 	meant := slices.DeleteFunc(slices.Clone(all), func(one string) bool {

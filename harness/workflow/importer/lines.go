@@ -55,8 +55,9 @@ func linesOf(files []File) ([]line, error) {
 
 const expectedFields = "the fields time (RFC 3339), msg, namespace and rollout, as text, JSON or CSV"
 
-// checkEntries returns an error if the file mentions an update that could not be parsed. Otherwise
-// the result would be that nothing happened.
+// checkEntries returns an error if a log file mentions a Rollout update that is missing from the
+// parsed entries. Without this check, an unsupported log format would look like a log without
+// updates.
 func checkEntries(f File, entries []line) error {
 	for _, l := range entries {
 		if strings.Contains(l.Msg, updateMessage) && (l.Rollout != "" || !updated.MatchString(l.Msg)) {
@@ -70,8 +71,9 @@ func checkEntries(f File, entries []line) error {
 	return nil
 }
 
-// isNewestFirst reports whether time runs backwards, as it does in exports of log stores. It counts
-// steps, because the logs of two pods in one file jump back once.
+// isNewestFirst reports whether log entries are in reverse time order, as in exports from log
+// stores. It uses the majority of adjacent pairs, because time also jumps back once where the logs
+// of two pods are concatenated.
 func isNewestFirst(entries []line) bool {
 	direction := 0
 	for i := 1; i < len(entries); i++ {
@@ -147,8 +149,9 @@ func findTime(field func(name string) string) time.Time {
 // maxNesting limits how deep parseJSON searches, because it scans the text again at each level.
 const maxNesting = 12
 
-// parseJSON returns the log entries anywhere in a JSON value. Log stores such as Loki, Cloud Logging
-// and Elasticsearch wrap them, and some move the time to an enclosing object: that is outer.
+// parseJSON returns the log entries nested anywhere in a JSON value, as exported by Loki, Cloud
+// Logging or Elasticsearch. outer is the timestamp of the enclosing object, used for entries
+// without their own.
 func parseJSON(raw json.RawMessage, outer time.Time, depth int) (out []line) {
 	if depth > maxNesting {
 		return nil
@@ -212,8 +215,8 @@ func parseObject(raw json.RawMessage, fields map[string]json.RawMessage, outer t
 // field matches a key=value pair in logrus's text format.
 var field = regexp.MustCompile(`(\w+)=("(?:[^"\\]|\\.)*"|\S*)`)
 
-// parseLine reads a line in either --logformat, after any prefix. It returns nothing for other
-// lines, and several entries if the line wraps them.
+// parseLine parses one Argo Rollouts log line in text or JSON format, ignoring any prefix. It
+// returns nil for other lines, and several entries for a JSON line that contains several.
 func parseLine(text string) []line {
 	text = strings.TrimSpace(text)
 	if i := strings.Index(text, `{"`); i >= 0 {

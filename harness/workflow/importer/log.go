@@ -72,7 +72,8 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 	}, nil
 }
 
-// updateIn returns the log lines of the requested update, by default the last one.
+// updateIn returns the log entries of the Rollout revision that opts selects, by default the
+// latest.
 func updateIn(files []File, all []line, opts Options) (lines []line, revision int, err error) {
 	var rollouts []string
 	for _, l := range all {
@@ -119,20 +120,21 @@ func numbers(re *regexp.Regexp, text string) []int {
 	return out
 }
 
-// logParser reads an update's lines twice, because the load per pod depends on the replica count,
-// which appears only at the end.
+// logParser extracts one Rollout update from its log entries. It makes two passes, because the load
+// per pod depends on the replica count, which the log reveals only at the end.
 type logParser struct {
 	imported.RolloutUpdate
 	facts recordList
 	// fromNothing is true if the canary started with zero pods.
 	fromNothing bool
-	// counts holds the replica counts from status patches. Once over is true, they no longer reveal
-	// the canary's pods.
+	// counts holds the replica counts from the logged status patches.
 	counts map[string]int
-	over   bool
+	// over is true once counts no longer reveals the number of canary pods.
+	over bool
 }
 
-// classify uses one line to determine the kind of update.
+// classify notes what a log entry reveals about the update: its replica count, a rollback, the
+// promotion, or an interruption such as an abort.
 func (t *logParser) classify(l line) {
 	if t.PromotionReason != "" {
 		return
@@ -154,7 +156,8 @@ func (t *logParser) classify(l line) {
 	}
 }
 
-// conclude fills in what classify could not determine.
+// conclude runs after all log entries are classified. It settles the Rollout's replica count, using
+// the manifest if the log ends before the promotion.
 func (t *logParser) conclude() {
 	if !t.fromNothing {
 		t.InterferingEvent = cmp.Or(t.InterferingEvent, "the version had pods before, and the log does not say how many")
@@ -173,7 +176,7 @@ func (t *logParser) conclude() {
 // recordLine records a log line and the samples derived from it.
 func (t *logParser) recordLine(at time.Duration, l line) {
 	t.facts.add(at, recording.Record{Log: &recording.Log{Component: scenario.ArgoRollouts, Line: l.text}})
-	// unavailable pods may now belong to another revision
+	// Once another revision is scaled up, unavailable pods no longer belong to the canary alone.
 	if n := numbers(scaled, l.Msg); n != nil && n[0] != t.Revision && n[2] > n[1] {
 		t.over = true
 	}
@@ -185,7 +188,8 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 	if completed.MatchString(l.Msg) && !t.over {
 		t.over, t.HasLoadData = true, t.Replicas > 0 && len(t.CanaryWeights) > 0
 	}
-	// A reconcile with a stale status logs a change again, so use only the first "Previous".
+	// A reconcile with a stale status logs the same weight change again, so use only the first
+	// "Previous weights" message.
 	if n := numbers(weighed, l.Msg); n != nil && (len(t.CanaryWeights) == 0 || strings.HasPrefix(l.Msg, "New")) {
 		if len(t.CanaryWeights) == 0 && n[0] > 0 {
 			t.InterferingEvent, t.over = "another update was on its way", true
@@ -199,7 +203,8 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 	}
 }
 
-// count applies a merge patch of the status, in which null means 0.
+// count applies a logged merge patch of the Rollout's status to the replica counts, and records the
+// available canary pods and their load. A null in the patch means 0.
 func (t *logParser) count(at time.Duration, patch map[string]any) {
 	for name := range t.counts {
 		if value, changed := patch[name]; changed {

@@ -20,20 +20,21 @@ type table map[int64]map[string]int
 // maxConnections is more than any istiod serves. A larger value must be a byte count or a counter.
 const maxConnections = 100_000
 
-// seriesID identifies a series. pilot_xds has one for each pod and each version of the proxies.
+// seriesID identifies one time series of istiod's pilot_xds metric, which has a series for each
+// istiod pod and proxy version.
 type seriesID struct{ pod, version string }
 
 // tableBuilder collects the values of one file.
 type tableBuilder struct {
 	table table
-	// filled has the times at which each series has a value.
+	// filled holds the Unix times, in milliseconds, at which each series already has a value.
 	filled map[seriesID]map[int64]bool
 	// ignored are the columns or series whose names show that they are not pods.
 	ignored []string
-	// ambiguous is the first value such as 1.000, which is one or one thousand.
+	// ambiguous describes the first value like "1.000", which could mean one or one thousand.
 	ambiguous string
-	// pointMayGroup is set if the file suggests that a point separates thousands: it has semicolons
-	// between cells, or other values without decimals.
+	// pointMayGroup is true if "." may be a thousands separator in this file, because the file
+	// separates cells with semicolons or has other values without a decimal point.
 	pointMayGroup bool
 }
 
@@ -47,7 +48,8 @@ func (b *tableBuilder) ignore(name string) {
 	}
 }
 
-// put adds a value to its pod. An empty value is a missing sample, not 0.
+// put parses a connection count and adds it to the pod's total at the given time. An empty value is
+// a missing sample, not 0.
 func (b *tableBuilder) put(at int64, id seriesID, text string) error {
 	if text = strings.TrimSpace(text); text == "" || text == "NaN" || text == "null" || text == "undefined" {
 		return nil
@@ -102,8 +104,8 @@ func tableOf(f File) (t table, notes []string, err error) {
 // podLabels lists the labels that can name a pod, in order of preference.
 var podLabels = []string{"pod", "pod_name", "kubernetes_pod_name", "instance"}
 
-// readMatrix reads the response to a range query, its data alone, or its result alone as promtool
-// prints it.
+// readMatrix reads the JSON response to a Prometheus range query. It accepts the whole response,
+// its "data" object, or the "result" array that promtool prints.
 func (b *tableBuilder) readMatrix(text []byte) error {
 	type data struct {
 		Result []struct {
@@ -159,7 +161,8 @@ func (b *tableBuilder) readMatrix(text []byte) error {
 	return nil
 }
 
-// Labels in the name of a series that has no legend.
+// These patterns extract Prometheus labels from a CSV column name. Grafana uses the label set as
+// the name if the query has no legend.
 var (
 	podLabel     = regexp.MustCompile(`\b(?:pod|pod_name|kubernetes_pod_name)="([^"]+)"`)
 	versionLabel = regexp.MustCompile(`\bversion="([^"]+)"`)

@@ -49,8 +49,8 @@ func readWatch(files []File, opts Options) (parsedInput, error) {
 	return a, nil
 }
 
-// describeStates infers the moves from watched objects. cut explains why the states end early, if
-// they do.
+// describeStates infers what the user did to a Rollout, such as updates and promotions, from the
+// watched objects. cut is the reason why the input ends early, or "" if it is complete.
 func describeStates(files []File, states []recording.Object, opts Options, cut string) (parsedInput, error) {
 	unseen := map[string]string{}
 	for _, resource := range resources {
@@ -100,8 +100,9 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 	}, nil
 }
 
-// routesEndEarly reports whether the VirtualService watch stopped before the Rollout's. The
-// controller writes each weight to the route first, so the status cannot keep changing without it.
+// routesEndEarly reports whether the watch of VirtualServices ended before the watch of the
+// Rollout. The controller writes each canary weight to the VirtualService first, so repeated weight
+// changes in the Rollout's status alone mean that events are missing.
 func routesEndEarly(states []recording.Object, rollout string) bool {
 	var weights []int32
 	for _, o := range slices.Backward(states) {
@@ -221,12 +222,13 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	return append(out, o), err
 }
 
-// stamp matches timestamps that are no later than the object's write.
+// stamp matches the timestamp fields of a Kubernetes object that cannot be later than the time at
+// which the object was written.
 var stamp = regexp.MustCompile(`"(?:creationTimestamp|lastUpdateTime|lastTransitionTime|time)":"([^"]+)"`)
 
-// assignTimes gives each state the latest timestamp in it or any earlier state, because kubectl
-// prints no event times. The recording starts at the Rollout's first change, since existing objects
-// may be months old.
+// assignTimes estimates when each watch event occurred, because kubectl prints no event times. It
+// uses the latest timestamp in that object or any earlier one. base is the time of the Rollout's
+// first change, since objects that existed before the watch may be months old.
 func assignTimes(states []recording.Object, rollout string) (all recordList, base time.Time) {
 	times, latest, met := make([]time.Time, len(states)), time.Time{}, 0
 	for i, o := range states {

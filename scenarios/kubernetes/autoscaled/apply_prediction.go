@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// OverloadGuard names the guard on load per pod, and its series. Its default limit is the same as
-// for Rollouts.
+// OverloadGuard is the id of the safety check on load per pod, and the name of its time series. By
+// default, a pod may carry 1.5 times its normal load.
 const (
 	OverloadGuard        = "overload"
 	defaultOverloadLimit = 1.5

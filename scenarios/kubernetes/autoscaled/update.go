@@ -69,7 +69,8 @@ func (p *UpdateParams) validate(map[string]string) error {
 	return nil
 }
 
-// newestRules are used where the Kubernetes version does not matter.
+// newestRules model the HPA of the latest Kubernetes version. Duration estimates use them, because
+// the version makes no difference there.
 var newestRules, _ = hpa.RulesFor("newest")
 
 // expectedDuration estimates the run time from the replica counts that the newest rules predict.

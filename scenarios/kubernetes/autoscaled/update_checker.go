@@ -7,9 +7,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// rescaleChecker checks each change of spec.replicas against the running and pending pod counts. A
-// sync reads the pods before it writes the size, so the size may be based on any state since the
-// previous change.
+// rescaleChecker checks that the HPA model explains each change of spec.replicas. The HPA counts
+// the pods before it writes the new size, so any running and pending pod counts since the previous
+// change may be the cause.
 type rescaleChecker struct {
 	autoscaler hpa.Autoscaler
 	podCounts  map[[2]int]bool // running and pending counts since the last change

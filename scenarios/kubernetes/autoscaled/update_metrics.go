@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// heartbeatInterval is how often the heartbeat counters increase. It is shorter than the HPA sync
-// period.
+// heartbeatInterval is how often a counter in each pod's metrics increases. It is shorter than the
+// HPA sync period, so that every sync changes the HPA's status and can be observed.
 const heartbeatInterval = 2 * time.Second
 
 // podMetricsWriter writes a PodMetrics object for every running pod, ready or not, as

@@ -173,7 +173,8 @@ func (k updateClaimBuilder) lines() []judge.Line {
 		{Series: SeriesRunningPods, Label: "pods that run"}}
 }
 
-// table shows the result of one HPA sync for each pod count that can occur during the update.
+// table returns a report table with the replica count that one HPA sync chooses, for each number of
+// pods that can run during the update.
 func (k updateClaimBuilder) table() judge.Table {
 	lower, upper := k.deployment.Deployment.PodBounds()
 	t := judge.Table{

@@ -5,8 +5,8 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// targetMi is the HPA's target, as in manifests/workload/autoscaler.yaml. milli converts Mi to
-// millibytes, which the controller computes in.
+// targetMi is the HPA's memory target per pod in Mi, as in manifests/workload/autoscaler.yaml.
+// milli is the number of millibytes in one Mi; the HPA controller computes in milli-units.
 const (
 	targetMi = 100
 	milli    = 1000 << 20
@@ -36,7 +36,8 @@ func (p *UpdateParams) maxPods(replicas int) int {
 	return upper
 }
 
-// isDeterministic reports whether the whole sequence of replica counts is certain.
+// isDeterministic reports whether the HPA model allows only one sequence of replica counts during
+// the update.
 func (s predictedSizes) isDeterministic() bool {
 	return s.during.IsConstant() || s.during.HasUniqueOrder && s.minPeak == s.during.MaxSize()
 }

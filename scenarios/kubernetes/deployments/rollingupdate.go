@@ -54,7 +54,8 @@ var RollingUpdateScenario = scenario.Definition[*RollingUpdateParams]{
 	Exclusive:        (*RollingUpdateParams).isExclusive,
 }
 
-// needs requires scripted readiness if the update is held partway or pods become ready one by one.
+// needs returns the required cluster capabilities. Pausing the update partway, or making pods ready
+// one by one, requires simulated pods whose readiness the script controls.
 func (p *RollingUpdateParams) needs() cluster.Capabilities {
 	if p.ChangeDuringUpdate != DuringUpdateNothing || p.ReadinessMode != ReadinessStartup {
 		return cluster.Capabilities{cluster.CapabilityScriptedReadiness}

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// tableSizes are the replica counts shown in the table of pod bounds. From 4 replicas on, a default
-// update makes a pod unavailable.
+// tableSizes are the replica counts for which the report shows the effect of maxSurge and
+// maxUnavailable. 4 is the smallest count at which the default of 25% makes a pod unavailable.
 var tableSizes = []int{1, 2, 3, 4, 10}
 
 // predict explores all rollouts that the model allows and simulates one of them for the report.
@@ -76,7 +76,7 @@ func (p *RollingUpdateParams) versions() []string {
 	return []string{workload.V1, workload.V2}
 }
 
-// moves returns the script's actions as moves for the model.
+// moves returns the changes that the script makes to the Deployment, as input for the simulation.
 func (p *RollingUpdateParams) moves() []deployment.DeploymentMove {
 	switch p.ChangeDuringUpdate {
 	case DuringUpdateScale:
@@ -89,8 +89,9 @@ func (p *RollingUpdateParams) moves() []deployment.DeploymentMove {
 	return []deployment.DeploymentMove{deployment.DeployVersion(workload.V2)}
 }
 
-// overallPodBounds returns pod bounds that hold for the whole run. If the script scales the
-// Deployment, they cover both sizes, because pods that were never created do not count as lost.
+// overallPodBounds returns the minimum available pods and the maximum desired pods over the whole
+// run. If the script scales the Deployment, the bounds cover the replica counts before and after
+// that, because pods that were never created do not count as lost.
 func (p *RollingUpdateParams) overallPodBounds() (lower, upper int) {
 	lower, upper = p.PodBounds()
 	if p.ChangeDuringUpdate == DuringUpdateScale {
@@ -110,12 +111,12 @@ func (p *RollingUpdateParams) maxReplicas() int {
 	return p.Replicas
 }
 
-// sizeClaimsAfter claims the ReplicaSet sizes at the end of a step, after the given number of
-// moves.
+// sizeClaimsAfter claims the size of each ReplicaSet at the end of a script step. moves is the
+// number of changes that the script has made to the Deployment by then.
 func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step string, moves int) []judge.Claim {
 	trace, err := deployment.Simulate(p.ModelSpec(), p.moves()[:moves]...)
 	if err != nil {
-		return nil // unreachable: Predict has already simulated these moves
+		return nil // unreachable: predict has already simulated these moves
 	}
 	var out []judge.Claim
 	for _, v := range []string{workload.V1, workload.V2} {

@@ -93,7 +93,8 @@ func (p *ScalingParams) runScript(ctx context.Context, st *driver.Driver) error 
 // ScalingStepName returns the name of the step for the i-th scaling, counted from 0.
 func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d", i+1, size) }
 
-// predict expects one write per scaling, because there is only one active ReplicaSet.
+// predict expects the controller to resize the Deployment's only ReplicaSet exactly once for each
+// change of spec.replicas.
 func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1)
 	window := series.Window{FirstStep: ScalingStepName(0, p.ReplicaCounts[0]), LastStep: workload.StepQuietPeriod}

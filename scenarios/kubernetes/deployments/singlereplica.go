@@ -34,7 +34,8 @@ var SingleReplicaRestartScenario = scenario.Definition[*SingleReplicaRestartPara
 	ExpectedDuration: (*SingleReplicaRestartParams).expectedDuration,
 }
 
-// needs requires scripted readiness only for flapping, which the test application cannot do.
+// needs returns the required cluster capabilities. A pod whose readiness flaps must be simulated,
+// because the test application in real pods cannot do that.
 func (p *SingleReplicaRestartParams) needs() cluster.Capabilities {
 	if p.FlapReadiness {
 		return cluster.Capabilities{cluster.CapabilityScriptedReadiness}

@@ -11,8 +11,9 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// predict explores all rollouts of a single pod. If the model allows more than one order, the
-// differences do not affect availability.
+// predict returns the expected behaviour of a one-pod Deployment during a restart. The controller
+// may scale the two ReplicaSets in more than one order, but availability is the same in all of
+// them.
 func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
 	trace, err := deployment.Simulate(p.ModelSpec(), deployment.DeployVersion(workload.V2))

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// StalledWindow covers the stalled update, in which maxSurge and maxUnavailable are guaranteed and
-// checked by claims. UndoWindow covers the undo, in which they are checked by guards.
+// StalledWindow is the part of a run before `kubectl rollout undo`, in which the controller
+// guarantees maxSurge and maxUnavailable. UndoWindow is the rest, in which it can exceed them.
 var (
 	StalledWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: StepVerifyNoRollback}
 	UndoWindow    = series.Window{FirstStep: StepUndo, LastStep: workload.StepQuietPeriod}

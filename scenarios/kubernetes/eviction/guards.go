@@ -34,10 +34,9 @@ func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 	return out
 }
 
-// expectedOutage returns 1 if the model predicts a moment without a ready pod, 0 if it rules one
-// out, and nil if that depends on timing. With parallel evictions, new pods may be ready before the
-// last old one is evicted, so the result is certain only if the PDB keeps a pod or no new pod
-// becomes ready.
+// expectedOutage returns 1 if the evictions are certain to leave no pod ready for a moment, 0 if
+// they are certain not to, and nil if that depends on timing. With parallel evictions, a new pod
+// may become ready before the last old one is evicted.
 func (k claimBuilder) expectedOutage() *float64 {
 	orderly := k.Method != MethodKubectl || k.Replicas == 1
 	gone := k.trace.ReadyAtStart == 0 || k.ReplacementReadiness == ReplacementNeverReady && k.podsLeft() == 0

@@ -147,9 +147,9 @@ func formatObservedRange(states [][]series.Value) (string, []series.Value) {
 	return formatRange(int(low), int(high)), slices.Compact(judge.Floats(low, high))
 }
 
-// refusalCountCheck checks the number of refusals. On a slow machine, a new pod may become ready
-// before every old pod has had its first response, which allows another eviction. Too few refusals
-// are then inconclusive instead of a failure.
+// refusalCountCheck checks how many evictions the API server refused. On a slow machine, a
+// replacement pod may become ready during the first round of requests, so that the PDB allows an
+// extra eviction. Too few refusals are then inconclusive instead of a failure.
 type refusalCountCheck struct {
 	judge.EventCountCheck
 	pods int
@@ -161,7 +161,7 @@ func (u refusalCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 		return f, err
 	}
 	var points [3][]series.Point
-	in, _ := set.ResolveWindow(u.Window) // Count.Eval has already resolved this window
+	in, _ := set.ResolveWindow(u.Window) // EventCountCheck.Eval has already resolved this window
 	for i, name := range []string{u.SeriesName, SeriesStatusCodes, workload.SeriesReadyPods} {
 		s, err := set.Get(name)
 		if err != nil {
@@ -190,8 +190,9 @@ func (k claimBuilder) maxRefusals() int {
 	return k.Replicas * (1 + int(k.timeout()/max(k.Interval.AsTimeDuration(), time.Millisecond)))
 }
 
-// causeClaim claims which reasons refusals may give. A refusal that arrives before the controller
-// has processed the last eviction gives a different reason, depending on the version.
+// causeClaim claims which reasons the API server may give for refusing an eviction. Depending on
+// the Kubernetes version, the reason differs until the disruption controller has processed the
+// previous eviction.
 func (k claimBuilder) causeClaim() judge.Claim {
 	possible := k.possibleCauses()
 	return judge.Claim{
@@ -234,7 +235,7 @@ func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if err != nil {
 		return f, err
 	}
-	in, _ := set.ResolveWindow(c.Window) // Path.Eval has already resolved this window
+	in, _ := set.ResolveWindow(c.Window) // StatePath.Eval has already resolved this window
 	n, reasons := len(refusals.Changes(in)), slices.Compact(slices.Sorted(slices.Values(seen)))
 	f.Observed = workload.FormatWithUnit("refusals")(fmt.Sprint(n)) + ", " + formatReasons(seen)
 	f.Values = judge.IntsToValues(n, len(reasons))

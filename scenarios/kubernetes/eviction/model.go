@@ -6,7 +6,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// newestRules are used where the Kubernetes version does not matter.
+// newestRules model evictions in the latest Kubernetes version. Duration estimates use them,
+// because the version makes no difference there.
 var newestRules, _ = disruption.RulesFor("v1.37.2")
 
 // simulate runs the disruption model with these parameters.
@@ -62,7 +63,8 @@ func granted(t disruption.Trace) int {
 	return n
 }
 
-// These functions each select one number from a state of the model.
+// allowed and the following functions each return one PDB status field or pod count from a
+// simulated state.
 func allowed(l disruption.Snapshot) int { return l.Status.DisruptionsAllowed }
 func healthy(l disruption.Snapshot) int { return l.Status.CurrentHealthy }
 func desired(l disruption.Snapshot) int { return l.Status.DesiredHealthy }

@@ -144,8 +144,8 @@ func (k claimBuilder) responseSourceRefs() []string {
 	return k.apiBasis(rules...)
 }
 
-// sequenceClaims claims the exact sequences of PDB status values and pod counts. It requires that
-// the script orders the evictions.
+// sequenceClaims claims the exact sequences of PDB status values and pod counts. They are
+// predictable only if the script evicts one pod at a time.
 func (k claimBuilder) sequenceClaims() []judge.Claim {
 	deleting := k.apiBasis(disruption.RuleDeleteEvictedPod)
 	var out []judge.Claim
@@ -182,9 +182,9 @@ func (k claimBuilder) pdbStatusClaims() []judge.Claim {
 	return out
 }
 
-// isDesiredHealthyConstant reports whether desiredHealthy stays the same when the only pod is
-// evicted. For a moment, a percentage may then have no pods to apply to, and whether the controller
-// reconciles in that moment is a race.
+// isDesiredHealthyConstant reports whether the PDB's status.desiredHealthy is certain not to
+// change. Evicting the only pod can change it briefly, if the disruption controller reconciles a
+// percentage limit while there are no pods.
 func (k claimBuilder) isDesiredHealthyConstant() bool {
 	if k.Replicas > 1 || granted(k.trace) == 0 {
 		return true
@@ -222,8 +222,8 @@ func (k claimBuilder) podClaims() []judge.Claim {
 	return out
 }
 
-// isRacy reports whether parallel evictions race with new pods becoming ready. An outage then
-// depends on timing, and only the guard reports it.
+// isRacy reports whether parallel evictions race with replacement pods becoming ready. An outage
+// then depends on timing and cannot be predicted.
 func (k claimBuilder) isRacy() bool {
 	return k.Method == MethodKubectl && k.ReplacementReadiness == ReplacementAfterStartup
 }
@@ -298,7 +298,7 @@ func (k claimBuilder) chart() judge.Chart {
 	return c
 }
 
-// table shows the model's run, with one row per eviction.
+// table returns a report table of the simulated evictions, with one row for each request.
 func (k claimBuilder) table() judge.Table {
 	t := judge.Table{Title: "one run of the model",
 		Head: []string{"round", "pod", "answer", "ready", "currentHealthy", "desiredHealthy", "disruptionsAllowed", "why"}}

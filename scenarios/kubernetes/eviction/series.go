@@ -75,8 +75,8 @@ func only(name string, statusCode int) series.Definition {
 	})
 }
 
-// code returns the code in the response's Status object, which clients rely on, or else the HTTP
-// code.
+// code returns the status code of a recorded eviction response. It prefers the code in the Status
+// object, which clients rely on, to the HTTP code.
 func code(c *recording.APICall) int {
 	if failure, ok := failureOf(c); ok && failure.Code != 0 {
 		return int(failure.Code)

@@ -58,7 +58,8 @@ func (p *SharedBudgetParams) expectedDuration() time.Duration {
 
 func (p *SharedBudgetParams) pods() int { return p.StatefulSetCount * p.Replicas }
 
-// StepEvictDuringUpdate runs while the first new pod of each StatefulSet is running but not ready.
+// StepEvictDuringUpdate names the script step that requests an eviction while the first updated pod
+// of each StatefulSet is running but not ready.
 const StepEvictDuringUpdate = "evict a pod"
 
 // sharedBudgetScript holds the state of one run of the shared-budget script.
@@ -126,8 +127,8 @@ func (s sharedBudgetScript) create(ctx context.Context) error {
 	return errors.Join(s.apply(ctx, workload.V1), s.Client.Create(ctx, workload.NewPDB(s.Namespace, intstr.FromInt(s.MinAvailable))))
 }
 
-// evict requests a dry-run eviction, like `kubectl drain --dry-run=server`. The response is that of
-// a real eviction, but any missing pod is then due to the update alone.
+// evict requests a dry-run eviction, like `kubectl drain --dry-run=server`. The API server responds
+// as it would to a real eviction but deletes no pod, so only the update affects availability.
 func (s sharedBudgetScript) evict(ctx context.Context) error {
 	err := s.TypedClient.PolicyV1().Evictions(s.Namespace).Evict(ctx, &policyv1.Eviction{
 		ObjectMeta:    metav1.ObjectMeta{Namespace: s.Namespace, Name: statefulSetName(0) + "-0"},

@@ -10,19 +10,20 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Results for an object in addition to the model's effects: it differed from the prediction, or was
-// not observed.
+// Outcomes that reports show for a workload that behaved differently than predicted, and for one
+// that is missing from the recording.
 const (
 	effectUnexpected = "otherwise"
 	effectUnknown    = "not told"
 )
 
-// effectsCheck checks that a component upgrade had the predicted effect on each of some objects.
+// effectsCheck checks that upgrading one control plane component had the predicted effect, such as
+// restarted pods, on each workload of one kind.
 type effectsCheck struct {
 	componentUpgrade
 	members []InventoryObject
-	// minWatchTime is how long every control plane component must have been alive after the
-	// upgrade. A stalled component changes nothing, which would prove nothing.
+	// minWatchTime is how long every control plane component must keep running after the upgrade.
+	// Otherwise unchanged workloads could just mean that a component had stalled.
 	minWatchTime time.Duration
 }
 

@@ -7,7 +7,8 @@ import (
 	"reckon.dev/reckon/harness/model/k8supgrade"
 )
 
-// Inventory summarizes the manifests, with everything that the prediction depends on.
+// Inventory lists the workloads in the user's manifests, with the fields that decide whether a
+// Kubernetes upgrade restarts their pods.
 type Inventory struct {
 	// Digest identifies the manifests. A run fails if they have changed since it was planned.
 	Digest  string            `json:"digest"`

@@ -12,10 +12,12 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Name prefixes of series. Most have one series per object.
+// Names of the time series of the kubernetes-upgrade scenario. Most are prefixes, with one series
+// for each Kubernetes object.
 const (
 	seriesGeneration = "generation" // metadata.generation of a workload
-	// The next three track owned objects. Their value is the owner followed by the object's UID.
+	// seriesPod, seriesSet and seriesRevision track pods, ReplicaSets and ControllerRevisions. Each
+	// value is the object's owner followed by the object's UID.
 	seriesPod       = "pod"
 	seriesSet       = "replicaset"
 	seriesRevision  = "revision"
@@ -58,7 +60,7 @@ func definitions() []series.Definition {
 	return out
 }
 
-// observation holds what happened to an object during an interval.
+// observation holds the changes to one workload and its pods during a control plane upgrade.
 type observation struct {
 	known              bool
 	written            bool // its spec changed
@@ -68,7 +70,8 @@ type observation struct {
 	refs               []string
 }
 
-// effect classifies the observation as one of the model's effects. It returns "" if none matches.
+// effect classifies the observed changes as restarted pods, a new revision only, or untouched. It
+// returns "" if they fit none of these.
 func (s observation) effect() k8supgrade.Effect {
 	switch {
 	case s.written || s.sets > 0 || s.revisions > 1:
@@ -176,5 +179,5 @@ func (r *observationReader) count(family string, m InventoryObject, in series.In
 	return made, gone
 }
 
-// maxRefs limits how many objects a finding refers to.
+// maxRefs limits how many changed objects a report cites as evidence for one workload.
 const maxRefs = 6

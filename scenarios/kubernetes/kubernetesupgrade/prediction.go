@@ -55,7 +55,7 @@ func (c componentUpgrade) predictEffect(m InventoryObject) k8supgrade.Outcome {
 	return k8supgrade.Predict(m.Workload, scenario.ModelVersion(c.from), scenario.ModelVersion(c.to))
 }
 
-// window covers all component upgrades.
+// window returns the part of the run from the first control plane upgrade to the end of the last.
 func (k claimBuilder) window() series.Window {
 	return series.Window{FirstStep: k.changes[0].step(stepStart), LastStep: k.changes[len(k.changes)-1].step(stepWatch)}
 }
@@ -105,8 +105,8 @@ func (k claimBuilder) guard(limit float64) judge.Guard {
 		Expected: &expected, Window: k.window()}
 }
 
-// computed derives the series that counts deleted pods. It declares no source resources, because a
-// gap in a watch hides only when a pod was deleted, not that it was.
+// computed returns the time series of the number of pods deleted during the upgrade. It stays valid
+// if the pod watch was interrupted, because the relist still reveals each deletion, only later.
 func (k claimBuilder) computed(set *series.Set) []*series.Series {
 	out := &series.Series{Name: seriesDisturbed, Unit: "pods", Description: guardSentence}
 	in, ok := set.ResolveWindow(k.window())
@@ -126,7 +126,8 @@ func (k claimBuilder) computed(set *series.Set) []*series.Series {
 	return []*series.Series{out}
 }
 
-// tables lists the objects that each release affects.
+// tables returns a report table of the workloads that each Kubernetes release is predicted to
+// affect, or nil if there are none.
 func (k claimBuilder) tables() []judge.Table {
 	touched := judge.Table{Title: "Objects that the change touches", Head: []string{"by", "object", "effect", "why", "what to do"}}
 	for _, c := range k.changes {

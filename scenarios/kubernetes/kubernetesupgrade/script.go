@@ -13,15 +13,15 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// Names of script steps, which claims use as time windows. The steps of an upgrade are followed by
-// the component and its version.
+// Names of the script's steps. stepStart and stepWatch are prefixes, as in "start kube-apiserver
+// v1.34.3".
 const (
 	stepSettle = "calm"
 	stepStart  = "start"
 	stepWatch  = "watch"
 )
 
-// Timeouts for the workloads to become idle. They end a run that has gone wrong.
+// The workloads must become idle within settleLimit plus settleTimePerObject for each of them.
 const (
 	settleLimit         = 60 * time.Second
 	settleTimePerObject = time.Second

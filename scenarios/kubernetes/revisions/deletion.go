@@ -124,7 +124,8 @@ func newOwnershipCounts(state []series.Value) *ownershipCounts {
 	return &ownershipCounts{deployments: n(0), sets: n(1), free: n(2), parents: n(3), live: n(4), existing: n(5)}
 }
 
-// formatDeletionOrder lists the objects that were deleted or orphaned, in order.
+// formatDeletionOrder formats the order in which objects were deleted or orphaned, as in "2 pods →
+// 1 ReplicaSet → 1 Deployment".
 func formatDeletionOrder(states [][]series.Value) (string, []series.Value) {
 	var what []string
 	var many []int

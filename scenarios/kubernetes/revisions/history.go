@@ -9,21 +9,24 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// history is the model's result for three rollouts and an undo.
+// history is a Deployment's simulated revision history over three rollouts and a `kubectl rollout
+// undo`.
 type history struct {
 	rows          []row
 	kubectlOutput string // the message that kubectl prints
 	end           *deployment.RevisionHistory
 }
 
-// row is the list of revisions after one event.
+// row holds a Deployment's revisions after one event, such as an apply, and those that the event
+// removed.
 type row struct {
 	event     string
 	revisions []deployment.Revision
 	removed   []deployment.Revision
 }
 
-// history simulates the script. Each rollout finishes before the next action.
+// history simulates the Deployment's revisions while the script applies each pod template and then
+// undoes the last. Each rollout finishes before the next change.
 func (p *Params) history() history {
 	h := history{end: deployment.NewRevisionHistory(workload.ObjectName, p.RevisionHistoryLimit)}
 	for _, v := range p.versions() {

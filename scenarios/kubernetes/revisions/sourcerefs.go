@@ -43,8 +43,8 @@ const (
 	store      = "staging/src/k8s.io/apiserver/pkg/registry/generic/registry/store.go"
 )
 
-// tags lists the Kubernetes tags that the line numbers refer to, one for each version group of the
-// model.
+// tags lists the Kubernetes releases that the four line numbers of each source location refer to,
+// in the order of deployment.Groups.
 var tags = [4]string{"v1.33.4", "v1.34.2", "v1.36.3", "v1.37.2"}
 
 var sourceLocations = map[source]struct {
@@ -73,7 +73,8 @@ var sourceLocations = map[source]struct {
 	past:         {deployer + "util/deployment_util.go", [4]int{271, 271, 271, 271}},
 }
 
-// sources formats the source locations for a version group.
+// sources formats Kubernetes source locations as "file:line (tag)", for the given range of
+// releases.
 func sources(group deployment.ReleaseGroup, of ...source) []string {
 	i := slices.Index(deployment.Groups(), group)
 	if i < 0 {

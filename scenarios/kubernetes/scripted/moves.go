@@ -11,7 +11,8 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// The moves that a script can contain. Those that end in N take a number.
+// Moves are the actions that a user's script can apply to a workload. N stands for a number, as in
+// "scale 5".
 const (
 	MoveUpdate                 = "update"
 	MoveUpdateToUnreadyVersion = "bad update" // update to a version whose pods never become ready
@@ -22,7 +23,7 @@ const (
 	MoveDeletePod              = "delete N" // delete the pod at an ordinal
 )
 
-// SearchMovesHelp lists the moves that a search tries, for display to users.
+// SearchMovesHelp is help text that lists the script actions which the fault search tries.
 const SearchMovesHelp = "update, bad update, roll back, break, scale, and of a StatefulSet also partition and delete"
 
 type move struct {

@@ -51,7 +51,7 @@ func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error)
 	return out, nil
 }
 
-// lowestReady returns the lowest number of ready pods during the phase.
+// lowestReady returns the lowest number of ready pods between this script action and the next.
 func (l phase) lowestReady() int {
 	n := min(l.afterMove.ready(), l.settled.ready())
 	if l.lowPoint.source.Line > 0 {
@@ -107,7 +107,8 @@ func (p podCountsCheck) Eval(set *series.Set) (out judge.Finding, err error) {
 	return out, nil
 }
 
-// values returns the number, ready pods and existing pods of each version that has pods.
+// values returns three numbers for each pod template version that has pods: the version's index,
+// its ready pods and its existing pods.
 func (c podCounts) values() []series.Value {
 	out := []series.Value{}
 	for i, n := range c {

@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// ScriptParams holds the script and its timing.
+// ScriptParams holds a user-defined list of actions on a workload, such as "update" or "scale 5",
+// and their timing.
 type ScriptParams struct {
 	Script         []string          `json:"script" asked:"yes" doc:"moves, each when the controller rests: update, bad update, roll back, break, scale N; of a StatefulSet also partition N, delete N"`
 	PodStartupTime scenario.Duration `json:"startup" doc:"how long a pod runs at least before it is ready"`
@@ -23,7 +24,7 @@ func defaultScriptParams(script ...string) ScriptParams {
 
 func (p *ScriptParams) scriptParams() *ScriptParams { return p }
 
-// scenarioParams is implemented by the parameters of both scenarios.
+// scenarioParams is implemented by the parameters of the deployment and statefulset scenarios.
 type scenarioParams interface {
 	scriptParams() *ScriptParams
 	// size returns the initial replica count, and the time to replace a pod excluding its startup.
@@ -63,7 +64,8 @@ func simulateScript(s scenarioParams, versions map[string]string, script []strin
 	return c, nil
 }
 
-// define completes d with what both scenarios share.
+// define fills in the parts of a scenario definition that the deployment and statefulset scenarios
+// share.
 func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness})
 	d.Check = func(p P, versions map[string]string) error {

@@ -11,16 +11,19 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// An actor applies moves to a workload in a cluster.
+// An actor applies script actions, such as updates and scaling, to a Deployment or StatefulSet in a
+// cluster.
 type actor struct {
 	*workload.Script
 	deploy   func()
 	waitIdle workload.Action
-	// ownMove returns the action for a move that only this kind of workload has.
+	// ownMove returns the action that sets the partition or deletes a pod. It is nil for
+	// Deployments.
 	ownMove func(m move) workload.Action
 }
 
-// steps returns the window formed by the two steps of the i-th phase.
+// steps returns the time window of the script's i-th action. It spans two steps: applying the
+// action, and letting new pods become ready.
 func (l phase) steps(i int) series.Window {
 	return series.Window{FirstStep: fmt.Sprintf("%d %s", i+1, l.move), LastStep: fmt.Sprintf("%d pods become ready", i+1)}
 }

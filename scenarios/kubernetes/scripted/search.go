@@ -26,9 +26,9 @@ func DefaultSearchLimits() map[string]float64 {
 	return map[string]float64{workload.OutageGuard: 0, workload.SeriesAvailabilityShortfall: 0, FaultStuck: 0}
 }
 
-// A Search looks for sequences of moves that cause faults. Params must be validated parameters of
-// the deployment or statefulset scenario. If Releases lists two Kubernetes releases, it looks for
-// faults that only the second one has.
+// A Search simulates sequences of updates, rollbacks and scaling to find those that cause a fault,
+// such as an outage. Params must be validated parameters of the deployment or statefulset scenario.
+// If Releases lists two Kubernetes releases, it looks for faults that only the second one has.
 type Search struct {
 	Params      any
 	Releases    []string
@@ -87,8 +87,9 @@ func (s Search) simulateReleases(script []string) (on []*simulation) {
 
 var versionName = regexp.MustCompile(`v\d+`)
 
-// stateKey identifies a state for deduplication. It replaces each version name with its rank among
-// the versions still in use and whether it is healthy.
+// stateKey returns a key under which the search merges equivalent simulation states. So that
+// version numbers do not matter, it replaces each with its rank among the versions in use and
+// whether its pods become ready.
 func stateKey(on []*simulation) string {
 	c := on[0]
 	text := fmt.Sprintln(c.template, c.previous)

@@ -18,24 +18,25 @@ type workloadModel interface {
 	verbs() []string
 	// do applies a move. The version is that of the pod template after the move.
 	do(m move, version string) error
-	// settle runs the controller until it is idle. Only pods of the good versions become ready.
+	// settle runs the controller until it is idle. Only pods of the versions listed in good become
+	// ready.
 	settle(good []string) lowPoint
 	pods(version string) podCount
 	// minReady returns the number of pods that the update strategy must keep ready.
 	minReady() int
-	// pending reports whether the workload has not reached its spec, and returns the controller
-	// source location that decides this.
+	// pending reports whether the rollout is incomplete, and returns the location in the
+	// controller's source that decides this.
 	pending() (bool, sourceref.Basis)
-	// stateKey encodes all state that affects future behaviour. extraMoves returns the search moves
-	// that apply only to this kind of workload.
+	// stateKey encodes all state that affects the controller's future behaviour.
 	stateKey() string
+	// extraMoves returns the actions that the fault search tries only on this kind of workload.
 	extraMoves() []move
 	// basePrediction returns the pod series and the claims that hold for any script.
 	basePrediction(in scenario.Input, c *simulation, all series.Window) judge.Prediction
 }
 
-// lowPoint is the lowest number of ready pods after the controller removed some. Its source is
-// empty if the controller removed none.
+// lowPoint is the lowest number of ready pods that the controller's own deletions caused, with the
+// responsible location in its source. The location is empty if it deleted no ready pod.
 type lowPoint struct {
 	ready  int
 	source sourceref.Basis
@@ -75,9 +76,9 @@ func (c podCounts) ready() (n int) {
 	return n
 }
 
-// A phase is one move and its consequences. No pod becomes ready until the controller has reacted
-// to the move, as with pods that take seconds to start. This makes the end state of each phase
-// deterministic.
+// A phase is one script action and the pod counts that result from it. No pod becomes ready until
+// the controller has reacted to the action, as with pods that take seconds to start. This makes the
+// end state of each phase deterministic.
 type phase struct {
 	move
 	// template is the desired version, and good lists the versions whose pods become ready.
@@ -90,7 +91,7 @@ type phase struct {
 	source             sourceref.Basis
 }
 
-// A simulation is a script run on a workload model.
+// A simulation applies a script's actions to a simulated workload and keeps the result of each.
 type simulation struct {
 	workloadModel
 	versions, good     []string

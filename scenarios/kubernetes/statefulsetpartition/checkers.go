@@ -11,7 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// statefulSetSeries lists the series that come first in each state. The pod series follow.
+// statefulSetSeries lists the time series that actionChecker reads from the StatefulSet itself. In
+// each recorded state, their values precede those of the pods.
 var statefulSetSeries = []string{
 	workload.SeriesSpecReplicas, workload.SeriesPartition, workload.SeriesTemplateVersion,
 	workload.SeriesSpecObserved, workload.SeriesCurrentRevision, workload.SeriesUpdateRevision,
@@ -28,14 +29,14 @@ const (
 	perSet
 )
 
-// actionChecker converts recorded states to events for the StatefulSet model's checker.
+// actionChecker checks that the StatefulSet model allows each recorded pod creation and deletion.
 type actionChecker struct {
 	checker *statefulset.Checker
 	spec    statefulset.Spec
 	set     *statefulset.Set
 	pods    []podState
-	// names maps revision names to template versions. Each status with a current observedGeneration
-	// provides one entry.
+	// names maps ControllerRevision names to pod template versions. An entry is added whenever the
+	// StatefulSet's observedGeneration is current.
 	names map[string]string
 }
 
@@ -88,8 +89,8 @@ func (w *actionChecker) observeStatefulSet(v []series.Value) error {
 	return w.checker.Observe(statefulset.Event{Kind: statefulset.StatefulSetChanged, Set: &set})
 }
 
-// podState is a parsed value of the series named by workload.OrdinalPodStateSeries. An empty version means
-// that there is no pod.
+// podState is the recorded state of the pod at one StatefulSet ordinal. An empty version means that
+// there is no pod.
 type podState struct {
 	version                            string
 	ready, terminating, failed, byHand bool

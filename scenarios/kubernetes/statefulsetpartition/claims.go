@@ -114,8 +114,8 @@ func (k claimBuilder) partitionClaims() []judge.Claim {
 	return out
 }
 
-// minOverlapStartup is the startup time from which all pods deleted in one reconcile are certain to
-// be down at the same time. The calls of a reconcile are milliseconds apart.
+// minOverlapStartup is the shortest pod startup time at which pods that one reconcile deletes are
+// certain to be unready at the same time. Those deletions are milliseconds apart.
 const minOverlapStartup = 200 * time.Millisecond
 
 // minReadyClaim claims the minimum number of ready pods. With a very short startup time it claims

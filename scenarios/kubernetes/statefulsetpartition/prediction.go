@@ -88,7 +88,7 @@ func chart() judge.Chart {
 	}}
 }
 
-// table shows the model's run, with one row per event.
+// table returns a report table of the simulated StatefulSet update, with one row for each event.
 func (k claimBuilder) table() judge.Table {
 	t := judge.Table{
 		Title: "one run of the model: ? is a pod that is not ready, - one that terminates",

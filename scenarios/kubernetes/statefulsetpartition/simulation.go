@@ -5,8 +5,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// simulation is one run of the model. It represents all runs, because the order of deletions does
-// not depend on when pods become ready.
+// simulation is the result of simulating the StatefulSet update once. That is enough, because the
+// order of pod deletions does not depend on when pods become ready.
 type simulation struct {
 	trace statefulset.Trace
 	// afterUpdate is the state when the update reaches the partition or gets stuck, afterRollback

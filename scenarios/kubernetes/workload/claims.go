@@ -18,8 +18,8 @@ type ClaimBuilder struct {
 	// Versions lists the pod template versions that the drill applies, in order.
 	Versions []string
 	Rules    deployment.ReleaseRules
-	// TerminationTime is how long a real pod may take to terminate, in addition to the linger
-	// parameter.
+	// TerminationTime is how long a real pod may take to terminate, in addition to
+	// Deployment.TerminationDelay.
 	TerminationTime time.Duration
 	// NoPods is true if the run never has a pod, so that claims about pods are omitted.
 	NoPods bool
@@ -83,10 +83,10 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 	}
 }
 
-// ExistingPodsClaim claims an upper bound on the number of pods, including terminating ones.
-// Terminating pods do not count against maxSurge, so a rolling update can have upper + old pods.
-// Only Recreate waits for terminating pods, and only until their containers have exited; a real pod
-// exists a little longer.
+// ExistingPodsClaim claims an upper bound on the number of pods, including terminating ones. Those
+// do not count against maxSurge, so a rolling update can have upper (replicas + maxSurge) pods plus
+// the old ones. Only Recreate waits for terminating pods, and only until their containers have
+// exited; a real pod exists a little longer.
 func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) judge.Claim {
 	n := k.Deployment.Replicas
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.CapabilityKubelet) {

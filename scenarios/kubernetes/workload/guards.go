@@ -8,10 +8,10 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Ids of the guards for updates with more than one old ReplicaSet. In such updates maxSurge and
-// maxUnavailable are not guaranteed: a reconcile that has not yet seen its own last write scales
-// from a stale ReplicaSet and can exceed them. The claim "moves" allows for that, and these guards
-// decide whether it was safe.
+// Ids of the safety checks on maxSurge and maxUnavailable. With more than one old ReplicaSet, the
+// Deployment controller can exceed both limits, because a reconcile that has not yet seen its own
+// last write scales from stale data. The model allows for that, and these checks report whether it
+// happened.
 const (
 	MaxPodsGuard   = "ceiling"
 	ShortfallGuard = "short"
@@ -43,8 +43,8 @@ func ShortfallDefinition(lower int) series.Definition {
 	return DefinePodsBelow(SeriesAvailabilityShortfall, "available pods that are missing below the lower fence", SeriesAvailablePods, lower)
 }
 
-// RequestedGuards is like Guards but returns only the guards for which the drill sets a limit. Use
-// it when claims already cover the same bounds.
+// RequestedGuards returns the safety checks on maxSurge and maxUnavailable for which the user set a
+// limit. Use it when claims already cover the default limits.
 func (k ClaimBuilder) RequestedGuards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
 	return slices.DeleteFunc(k.Guards(limits, upper, window), func(g judge.Guard) bool {
 		_, requested := limits[g.ID]
@@ -52,8 +52,8 @@ func (k ClaimBuilder) RequestedGuards(limits map[string]float64, upper int, wind
 	})
 }
 
-// Guards returns guards for the maxSurge and maxUnavailable bounds. The prediction must include
-// ShortfallDefinition.
+// Guards returns the safety checks that the Deployment respects maxSurge and maxUnavailable. upper
+// is replicas + maxSurge. The prediction must also include ShortfallDefinition.
 func (k ClaimBuilder) Guards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
 	names, basis := GuardDescriptions(), k.SourceRefs(deployment.RuleSurgeUnavailableRounding)
 	return []judge.Guard{

@@ -60,9 +60,9 @@ type manifestParams interface {
 func (o *DeploymentSource) own() (string, string, **Origin)  { return "Deployment", o.File, &o.Origin }
 func (o *StatefulSetSource) own() (string, string, **Origin) { return "StatefulSet", o.File, &o.Origin }
 
-// LoadManifest reads the manifest that params names, if any, and fills in the parameters that the
-// user did not set. The given function reports whether the user set a parameter, and the directory
-// of the file that set it.
+// LoadManifest reads the manifest file that params names, if any, and fills in the parameters that
+// the user did not set. The callback given reports whether the user set a parameter, and returns
+// the directory of the file that set it.
 func LoadManifest(params any, given func(param string) (dir string, ok bool)) error {
 	o, ok := params.(manifestParams)
 	if !ok {
@@ -145,7 +145,8 @@ func ReadWorkload(o manifest.Object, template map[string]any, others []manifest.
 	return m, nil
 }
 
-// SourceOf returns the object that sets param.
+// SourceOf returns the Kubernetes object that a parameter was read from: the workload, its PDB or
+// its autoscaler.
 func (m *Manifest) SourceOf(param string) manifest.Object {
 	if o, other := m.from[param]; other {
 		return o

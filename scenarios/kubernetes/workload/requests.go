@@ -122,10 +122,10 @@ func (p ServingParams) safeShutdownDelay() time.Duration {
 	return staleRouteTime
 }
 
-// maxStaleRouteTime returns how long requests may be routed to a pod that no longer accepts them.
-// With a single replica, the old pod is deleted as soon as the new one is available. Without
-// minReadySeconds, kube-proxy has then just added the new pod, so it waits for minSyncPeriod before
-// it removes the old one. A long enough minReadySeconds avoids that wait.
+// maxStaleRouteTime returns how long kube-proxy may route requests to a deleted pod. kube-proxy
+// normally waits up to minSyncPeriod after its last rule update. A one-pod Deployment with a long
+// enough minReadySeconds avoids that wait, because the update that added the new pod is then long
+// past.
 func maxStaleRouteTime(d DeploymentParams) time.Duration {
 	soonest := deployment.ReleaseRules{}.AvailabilityDelayBounds(d.MinReadySeconds).NotBefore // the same in every release
 	if d.Replicas == 1 && soonest >= staleRouteTime {
@@ -210,8 +210,8 @@ func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, 
 	return append(out, k.responseClaims(startup, window)...)
 }
 
-// causes returns the failure causes to attribute to pod termination if pods also reject requests
-// because of a concurrency limit. Otherwise it returns nil, which counts all causes.
+// causes returns the kinds of failed request that count as lost to pod termination. It returns nil,
+// meaning all kinds, unless the pods also reject requests because of a concurrency limit.
 func (p ServingParams) causes() []recording.Cause {
 	if p.Concurrency == 0 {
 		return nil

@@ -35,7 +35,8 @@ func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.C
 	}
 }
 
-// scalingChecker feeds the recorded states to the Deployment model's checker.
+// scalingChecker checks that the Deployment model allows each recorded change of a ReplicaSet's
+// size.
 type scalingChecker struct {
 	spec     deployment.Spec
 	versions []string

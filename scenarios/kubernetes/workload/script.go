@@ -34,7 +34,7 @@ const (
 // IdleTime is how long objects must stay unchanged to count as idle.
 const IdleTime = 500 * time.Millisecond
 
-// An Action is one part of a script.
+// An Action is one operation of a test script, such as patching a workload or waiting for its pods.
 type Action func(ctx context.Context) error
 
 // InOrder returns an action that runs the actions in order and stops at the first error.
@@ -75,7 +75,7 @@ type Script struct {
 // TimeoutFor returns the timeout for a script that is expected to take d.
 func TimeoutFor(d time.Duration) time.Duration { return 2*d + ControllerTimeout }
 
-// Add appends actions that belong to no step.
+// Add appends actions to the script without recording them as a named step.
 func (s *Script) Add(actions ...Action) { s.actions = append(s.actions, actions...) }
 
 // Step appends a named, recorded step that consists of the actions.
@@ -98,8 +98,8 @@ func (s *Script) Finish(quiet time.Duration) {
 		})))
 }
 
-// Setup returns wait with another error: a timeout during the set-up makes the run invalid, because
-// there is nothing to judge.
+// Setup returns an action that runs wait and reports its error as a failed set-up. A timeout then
+// makes the run invalid instead of counting against the controller, because the test has not begun.
 func Setup(wait Action) Action {
 	return func(ctx context.Context) error {
 		if err := wait(ctx); err != nil {
@@ -133,12 +133,12 @@ func (s *Script) Patch(format string, args ...any) Action {
 	}
 }
 
-// Apply changes the template to another version.
+// Apply returns an action that starts a rollout by changing the version label of the pod template.
 func (s *Script) Apply(version string) Action {
 	return s.Patch(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, driver.VersionLabel, version)
 }
 
-// Scale changes the number of replicas.
+// Scale returns an action that sets the workload's spec.replicas.
 func (s *Script) Scale(replicas int) Action { return s.Patch(`{"spec":{"replicas":%d}}`, replicas) }
 
 // ReadyAfter makes each simulated pod of the version ready d after it starts running.
@@ -151,7 +151,7 @@ func (s *Script) KeepReady(version string, pods int) Action {
 	return Do(func() { s.Readiness.KeepReady(version, pods) })
 }
 
-// Within runs the actions with another timeout.
+// Within returns an action that runs the actions with the given timeout instead of s.Timeout.
 func (s *Script) Within(timeout time.Duration, actions ...Action) Action {
 	return func(ctx context.Context) error {
 		defer func(before time.Duration) { s.Timeout = before }(s.Timeout)
@@ -160,17 +160,19 @@ func (s *Script) Within(timeout time.Duration, actions ...Action) Action {
 	}
 }
 
-// Until waits until an object of the resource satisfies match. what describes that state.
+// Until returns an action that waits until an object of the resource satisfies match. The text what
+// describes the awaited state in the timeout error.
 func (s *Script) Until(what, resource string, match func(v *series.ObjectView) bool) Action {
 	return func(ctx context.Context) error { return s.WaitFor(ctx, what, resource, s.Timeout, match) }
 }
 
-// Pause waits for d.
+// Pause returns an action that sleeps for d.
 func (s *Script) Pause(d time.Duration) Action {
 	return func(ctx context.Context) error { return s.Sleep(ctx, d) }
 }
 
-// Quiet waits until the controllers have been alive for d.
+// Quiet returns an action that changes nothing and waits until the controllers have been running
+// for another d.
 func (s *Script) Quiet(d time.Duration) Action {
 	return func(ctx context.Context) error { return s.WaitQuietPeriod(ctx, d) }
 }

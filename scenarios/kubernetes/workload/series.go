@@ -55,7 +55,8 @@ const (
 	SeriesInTransition          = "unsettled"   // 1 while a pod is terminating or no pod is ready
 )
 
-// DesiredReplicasSeries and the functions below name the series of one version's ReplicaSet and pods.
+// DesiredReplicasSeries and the following functions each return the name of a time series about the
+// ReplicaSet or the pods of one pod template version.
 func DesiredReplicasSeries(version string) string    { return "wanted." + version }
 func StatusReplicasSeries(version string) string     { return "pods." + version }
 func AvailablePodsSeries(version string) string      { return "available." + version }

@@ -57,8 +57,8 @@ func (p ServingParams) AppConfig(d DeploymentParams, startup time.Duration) driv
 	return app
 }
 
-// TerminationTime returns how long a real pod may take to terminate, excluding the linger
-// parameter: the preStop sleep, draining, and the kubelet's overhead.
+// TerminationTime returns how long a real pod may take to terminate: the preStop sleep, draining
+// requests, and the kubelet's overhead. It excludes the Deployment's TerminationDelay.
 func (p ServingParams) TerminationTime() time.Duration {
 	return p.PreStopSleep.AsTimeDuration() + scenario.RequestTimeout + sigtermDelay
 }

@@ -44,7 +44,8 @@ func OrdinalHasLivePodSeries(ordinal int) string { return fmt.Sprintf("live.%d",
 // partition.
 func PodsBelowPartitionSeries(partition int) string { return fmt.Sprintf("live.below.%d", partition) }
 
-// Suffixes that follow the version in a pod's state. A ready pod has none.
+// Suffixes that encode a pod's condition in its recorded state, as in "v2?" for an unready pod of
+// version v2. A ready pod has no suffix.
 const (
 	SuffixUnready         = "?"
 	SuffixTerminating     = "-"

@@ -37,7 +37,7 @@ func (p StatefulSetParams) ModelSpec() statefulset.Spec {
 // PodName returns the name of the pod at an ordinal.
 func PodName(ordinal int) string { return fmt.Sprintf("%s-%d", ObjectName, ordinal) }
 
-// revisionHistoryLimit is the API's default.
+// revisionHistoryLimit is the Kubernetes default for a StatefulSet's spec.revisionHistoryLimit.
 const revisionHistoryLimit = 10
 
 // BuildStatefulSet returns the StatefulSet object for these parameters, with the given pod template

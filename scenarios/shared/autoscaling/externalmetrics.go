@@ -27,16 +27,17 @@ const (
 	heartbeatMetric = "pulse"
 )
 
-// heartbeatInterval is how often the heartbeat counter increases. It is shorter than the HPA sync
-// period.
+// heartbeatInterval is how often the heartbeat metric, a counter, increases. It is shorter than the
+// HPA sync period, so that every sync changes the HPA's status and can be observed.
 const heartbeatInterval = time.Second
 
-// DiscoveryTimeout allows the controller manager to discover a new API, which it tries every 30 s
-// (cmd/kube-controller-manager/app/controllermanager.go:579, v1.37.2).
+// DiscoveryTimeout is how long to wait for kube-controller-manager to discover a new metrics API.
+// It refreshes API discovery every 30 s (cmd/kube-controller-manager/app/controllermanager.go:579,
+// v1.37.2).
 const DiscoveryTimeout = 75 * time.Second
 
-// targetPerPod is the target load per pod in milli-units, which the controller computes in. The HPA
-// manifests specify it as 1.
+// targetPerPod is the HPA's target load per pod, which the HPA manifests specify as 1. It is in
+// milli-units, as in the HPA controller.
 const targetPerPod = 1000
 
 // ExternalLoad converts a total load, in percent of one pod's target, to the HPA model's external

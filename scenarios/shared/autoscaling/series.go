@@ -23,7 +23,7 @@ const ResourceHPAs = "horizontalpodautoscalers.autoscaling"
 // Names of the HPA's time series.
 const (
 	SeriesDesiredReplicas = "desired" // status.desiredReplicas
-	SeriesScalingActive   = "active"  // condition SeriesScalingActive as status/reason
+	SeriesScalingActive   = "active"  // condition ScalingActive as status/reason
 	SeriesHeartbeat       = "pulse"   // the heartbeat counter that the HPA last read
 )
 
@@ -50,8 +50,8 @@ func DefineSeries(name, doc string, value func(*series.ObjectView) (series.Value
 	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{Resource: ResourceHPAs, Value: value}}
 }
 
-// MetricValueReader returns a function that reads a value from an HPA's status.currentMetrics. It uses
-// the first entry that the function of accepts.
+// MetricValueReader returns a function that reads a value from an HPA's status.currentMetrics. It
+// uses the first metric for which the callback returns true.
 func MetricValueReader(of func(series.CurrentMetric) (text string, ok bool)) func(*series.ObjectView) (series.Value, bool) {
 	return func(v *series.ObjectView) (series.Value, bool) {
 		for _, m := range v.Status.CurrentMetrics {

@@ -23,7 +23,8 @@ import (
 
 const pods = "pods"
 
-// ErrNoInventory reports that the parameters were planned without reading the manifests.
+// ErrNoInventory reports that a run's parameters lack the list of objects in the user's manifests,
+// which is filled in when the run is planned.
 var ErrNoInventory = errors.New("the parameters do not say what the fleet has: plan the run again")
 
 // ManifestsChangedError reports that the manifests at path changed after the run was planned.
@@ -148,7 +149,8 @@ func bind(ctx context.Context, st *driver.Driver) error {
 	}
 }
 
-// ignoreIfStopped returns nil if the script has ended, since that is what caused err.
+// ignoreIfStopped returns err, or nil if err was caused by the cancellation of ctx or the end of
+// the recording.
 func ignoreIfStopped(ctx context.Context, err error) error {
 	if ctx.Err() != nil || errors.Is(err, recorder.ErrStopped) {
 		return nil
