@@ -25,8 +25,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// buildFlags specify the drills whose components to fetch, and where to write them besides the
-// cache.
+// buildFlags are the flags of `reckon build`: the drills whose components to get, and the
+// destinations to copy the components to in addition to the cache.
 type buildFlags struct {
 	drills              []string
 	into, export, image string
@@ -229,8 +229,8 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 	return nil
 }
 
-// ensureSymlink creates a symbolic link to path in dir, replacing an outdated one. It keeps a correct link,
-// because go test reruns cached tests that depend on a file with a newer timestamp.
+// ensureSymlink creates a symbolic link to path in dir, replacing an outdated one. It keeps a
+// correct link, because go test reruns cached tests that depend on a file with a newer timestamp.
 func ensureSymlink(path, dir string) error {
 	if dir == "" {
 		return nil

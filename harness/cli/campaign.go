@@ -25,14 +25,15 @@ var (
 		"node-image", "repeat", "drill", "fleet", "baselines", "recorded", "search"}
 )
 
-// addResumeFlag registers --resume.
+// addResumeFlag registers --resume, whose optional value names the campaign to continue.
 func addResumeFlag(cmd *cobra.Command, campaignOf *string) {
 	cmd.Flags().StringVar(campaignOf, resumeFlag, "", "run what is left of a campaign, by default the latest, and report all of it")
 	cmd.Flags().Lookup(resumeFlag).NoOptDefVal = campaign.LatestAlias
 }
 
-// campaignToResume returns the campaign that --resume selects, either by its value or by the
-// command's argument. It returns an error if one of the planned flags is set.
+// campaignToResume returns the name of the campaign to continue, from the value of --resume or from
+// the command's argument. It fails if the user also set one of the flags in planned, because a
+// resumed campaign reuses its saved plan.
 func campaignToResume(cmd *cobra.Command, args []string, value string, planned []string) (string, error) {
 	for _, name := range planned {
 		if cmd.Flags().Changed(name) {

@@ -80,7 +80,8 @@ Applications of Argo CD.
 	return cmd
 }
 
-// gcPercent makes garbage collection less frequent. The models allocate a lot and retain little.
+// gcPercent is the GOGC value for commands that run many controller simulations. They allocate a
+// lot and retain little, so less frequent garbage collection is faster.
 const gcPercent = 200
 
 func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
@@ -123,7 +124,7 @@ func shouldFail(r *findings.Report) bool {
 // validateVersions validates --version, --from and --to, and sets f.version to the version to
 // check.
 func (f *checkFlags) validateVersions() error {
-	if (f.from == "") != (f.to == "") { // an unset shell variable
+	if (f.from == "") != (f.to == "") { // probably an unset shell variable
 		return errors.New("--from and --to: one of the two versions is missing")
 	}
 	f.version = cmp.Or(f.to, strings.TrimPrefix(f.version, scenario.ArgoRollouts+"="))
@@ -148,7 +149,7 @@ func (f *checkFlags) validatePaths(paths []string) error {
 		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.deep > 0 {
 			return fmt.Errorf("%s is no file: a time is given as --deep=%s", path, path)
 		}
-		_, noDirectory := os.Stat(f.against) // a commit also contains the parent directories
+		_, noDirectory := os.Stat(f.against) // a git revision, unlike a directory, also contains paths such as ../x
 		if f.against != "" && (filepath.IsAbs(path) || path == manifest.StdinPath || noDirectory == nil && !filepath.IsLocal(path)) {
 			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory",
 				path)
@@ -206,7 +207,8 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 	})
 }
 
-// maxBaselineSize leaves room for the findings of 100,000 workloads.
+// maxBaselineSize limits the file that --baseline names. It leaves room for the findings of 100,000
+// workloads.
 const maxBaselineSize = 256 * bounded.MiB
 
 // readBaseline reads the known findings from file. An empty file name returns none.

@@ -5,11 +5,13 @@ import (
 	"slices"
 )
 
-// maxRepeatedClaims is the longest run of equal claims that is printed in full.
+// maxRepeatedClaims is the maximum number of consecutive identical predictions that are printed one
+// by one.
 const maxRepeatedClaims = 3
 
-// collapseClaims replaces a long run of claims that differ only in their ID with one line. This
-// happens, for example, when an upgrade affects none of many Rollouts.
+// collapseClaims replaces consecutive predictions that differ only in their ID with one line, if
+// there are more than maxRepeatedClaims. This happens, for example, when an upgrade affects none of
+// many Rollouts.
 func collapseClaims(claims []claimPrediction) []claimPrediction {
 	var out []claimPrediction
 	for len(claims) > 0 {

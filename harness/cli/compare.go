@@ -64,8 +64,8 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	return exitWith(code, nil)
 }
 
-// comparisonExitCode follows diff: 0 if nothing differs and 1 if something does. An incomplete
-// comparison without differences is inconclusive.
+// comparisonExitCode returns 0 if nothing differs and 1 if something does, like diff(1). If nothing
+// differs but some runs could not be compared, it returns the code for an inconclusive result.
 func comparisonExitCode(c compare.Comparison) int {
 	switch {
 	case c.Differences() > 0:

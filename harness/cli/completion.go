@@ -25,7 +25,8 @@ func completeBy(cmd *cobra.Command, flag string, by cobra.CompletionFunc) {
 	}
 }
 
-// completeDrills offers shipped drills, scenarios and files.
+// completeDrills provides shell completion for a drill argument: built-in drills, scenarios and
+// file names.
 func completeDrills(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -35,8 +36,8 @@ func completeDrills(_ *cobra.Command, args []string, _ string) ([]string, cobra.
 	return slices.Compact(names), cobra.ShellCompDirectiveDefault
 }
 
-// completeSet offers the parameters of the drill in args, or of all scenarios if there is none. For
-// an enumerated parameter it also offers the values.
+// completeSet provides shell completion for --set: the parameters of the drill in args, or of all
+// scenarios if there is none. For an enumerated parameter it also offers the values.
 func completeSet(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 	var out []string
 	for _, s := range scenariosOf(args) {
@@ -70,7 +71,8 @@ func scenariosOf(args []string) []scenario.Scenario {
 	return out
 }
 
-// completeVersion offers COMPONENT=VERSION of the releases that are known to build.
+// completeVersion provides shell completion for --version: COMPONENT=VERSION for each release that
+// is known to build.
 func completeVersion(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	var names []string
 	for _, s := range scenariosOf(args) {
@@ -90,7 +92,8 @@ func versionsOfComponents(names []string) []string {
 	return out
 }
 
-// completeCampaigns offers the campaigns in results, the latest first.
+// completeCampaigns returns a shell completion function that offers the campaign IDs in the results
+// directory, newest first.
 func completeCampaigns(results *string, others cobra.ShellCompDirective) cobra.CompletionFunc {
 	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		all, err := campaign.List(*results)
@@ -105,7 +108,8 @@ func completeCampaigns(results *string, others cobra.ShellCompDirective) cobra.C
 	}
 }
 
-// completeGate offers the components that have a default gate drill, and then their releases.
+// completeGate provides shell completion for `reckon gate`: first a component, then its known
+// releases.
 func completeGate(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) == 0 {
 		return []string{scenario.ArgoRollouts, scenario.Kubernetes}, cobra.ShellCompDirectiveNoFileComp

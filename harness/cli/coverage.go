@@ -8,7 +8,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
-// planVersionNotes returns the notes on the versions of a plan that the models do not cover.
+// planVersionNotes returns a warning for each component version in the plan that Reckon's
+// controller models have not been verified against.
 func planVersionNotes(p *plan.Plan) []string {
 	used := scenario.VersionSet{}
 	for _, c := range p.Cells {
@@ -20,7 +21,8 @@ func planVersionNotes(p *plan.Plan) []string {
 	return used.CoverageNotes()
 }
 
-// runVersionNotes returns the notes on the versions of runs that the models do not cover.
+// runVersionNotes returns a warning for each component version in the runs that Reckon's controller
+// models have not been verified against.
 func runVersionNotes(runs []report.RunData) []string {
 	used := scenario.VersionSet{}
 	for _, r := range runs {

@@ -61,16 +61,16 @@ func explainUnknownFlag(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w%s", err, suggest.DidYouMean(name, known))
 }
 
-// targetFlags maps the flags that select a command's target to a description of their value. They
-// must not be empty: with an unset shell variable, the command would evaluate a different target
-// and might pass.
+// targetFlags lists the flags that select what a command examines, with a description of the value
+// for error messages. An empty value is an error: with an unset shell variable, the command would
+// examine something else and might pass.
 var targetFlags = map[string]string{
 	"fleet": "the path", "rollout": "the manifest", "deployment": "the manifest", "statefulset": "the manifest",
 	"drill": "the drill", "kubernetes": "the version", "context": "the context", "on": "the context", "plan": "the hash",
 }
 
-// mayBeEmpty lists the target flags for which the first release treated an empty value as unset.
-// Scripts may rely on that.
+// mayBeEmpty lists the commands and flags for which an empty value only causes a warning and counts
+// as unset. Existing scripts may rely on that.
 var mayBeEmpty = []string{"gate --drill", "gate --fleet", "run --plan", "cluster up --kubernetes"}
 
 func (a *app) checkTargetFlags(cmd *cobra.Command, _ []string) (err error) {

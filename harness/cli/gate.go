@@ -158,7 +158,8 @@ func (a *app) decider(output string) upgrade.GateDecisionFunc {
 	}
 }
 
-// decide compares the gate's runs, prints the decision, and returns an error with its exit code.
+// decide compares the runs of the old and the new version, prints whether the upgrade is
+// acceptable, and returns an error with the exit code unless it is.
 func (a *app) decide(f *upgrade.Gate, sides upgrade.GateRuns, codes []int, output string) error {
 	c, err := lookup.CompareRunSets(f.Component+" "+f.OldVersion, sides[0], f.Component+" "+f.NewVersion, sides[1])
 	if err != nil {

@@ -33,7 +33,7 @@ type importFlags struct {
 	versions                  []string
 }
 
-// flagsByKind lists the flags that apply to each kind of evidence.
+// flagsByKind lists the flags of `reckon import` that apply to each kind of input file.
 var flagsByKind = map[importer.InputKind][]string{
 	importer.KindControllerLog: {"name", "version", "revision", "rollout"},
 	importer.KindKubectlWatch:  {"name", "version"},
@@ -104,7 +104,7 @@ func (f *importFlags) check(files []importer.File, given func(flag string) bool)
 	return err
 }
 
-// Size limits of evidence, which is held in memory.
+// Size limits for the input files of `reckon import`, which are held in memory.
 const (
 	maxEvidenceFile  = 512 * bounded.MiB
 	maxEvidenceTotal = bounded.GiB

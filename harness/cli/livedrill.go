@@ -80,7 +80,8 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 	}, err
 }
 
-// loadLiveDrill loads a drill for the Rollout that --rollout names, and the tier needed to run it.
+// loadLiveDrill loads a drill for the Rollout that --rollout names. It also returns the trust tier,
+// the level of write access to the cluster, that the drill's steps require.
 func (a *app) loadLiveDrill(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
 	if o.RolloutPath == "" {
 		return nil, "", exit.UsageError(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))

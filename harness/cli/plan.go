@@ -104,7 +104,8 @@ func clusterOf(c plan.Cell) string {
 	return "own"
 }
 
-// resourceNotes describes the clusters and other resources that the plan creates.
+// resourceNotes returns sentences for `reckon plan` that describe the clusters that running the
+// plan creates.
 func resourceNotes(p *plan.Plan) []string {
 	var out []string
 	for _, name := range cluster.Providers() {

@@ -96,7 +96,7 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		key := newCellPrediction(c.Name, prediction)
 		if output == "text" {
 			key.Claims, key.changed = collapseClaims(key.Claims), scenario.ChangedParams(s.Defaults(), params)
-			if a.verbose || len(p.Cells) <= report.MaxDetailedRuns { // this costs as much as dozens of predictions
+			if a.verbose || len(p.Cells) <= report.MaxDetailedRuns { // slow: it repeats the prediction for dozens of parameter values
 				key.turns = scenario.FindDecisiveParams(s, params, in, prediction)
 			}
 		}

@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// previewPredictions prints the predictions of a small campaign if its components are not cached
-// yet. Predictions need no components, and compiling them takes a long time.
+// previewPredictions prints the predicted results of a few planned runs if their binaries are not
+// cached yet. This gives the user something to read during a long download or build.
 func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell) {
 	if a.quiet || len(cells) > report.MaxDetailedRuns {
 		return
@@ -28,7 +28,7 @@ func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cel
 	}
 	beside := *a
 	beside.Out = a.Err                                          // standard output is reserved for the results
-	_ = beside.predict(&plan.Plan{Cells: cells}, "text", false) // the runs will report the same errors
+	_ = beside.predict(&plan.Plan{Cells: cells}, "text", false) // ignore the error: the runs report it later
 	fmt.Fprintln(a.Err)
 	st.Printf("the runs wait for %s", describeBuildWait(lacking, runtime.GOMAXPROCS(0)))
 }

@@ -197,8 +197,9 @@ func NewSuite(p *plan.Plan, results string, streams Environment) (*suite.Suite, 
 	return &suite.Suite{Plan: p, RunCell: executor.NewBuildAndRunFunc(e), RemoveSharedClusters: e.Close}, nil
 }
 
-// printResults prints the verdicts and returns an error with the worst exit code of the results and
-// of codes. page is the path of the campaign's HTML page.
+// printResults prints the verdicts of finished runs. It returns an error with the most severe exit
+// code among the results and codes, unless that is 0. page is the path of the HTML overview of all
+// runs.
 func (a *app) printResults(results []suite.Result, output, page string, codes ...int) error {
 	for _, r := range results {
 		codes = append(codes, exit.CodesForResult(r)...)
@@ -206,7 +207,7 @@ func (a *app) printResults(results []suite.Result, output, page string, codes ..
 	executor.PrintRunErrors(a.Err, results)
 	runs, dirs := executor.JudgedRuns(results)
 	code, missing := exit.MostSevereCode(codes), len(results)-len(runs)
-	if missing > 0 && output == "markdown" { // must come first: the headline ignores missing runs
+	if missing > 0 && output == "markdown" { // print this first, because the Markdown heading does not count missing runs
 		fmt.Fprintf(a.Out, "> **NOT DONE**: %d of %d runs have no verdict\n\n", missing, len(results))
 	}
 	return exitWith(code, a.printRuns(runs, dirs, page, missing, output, code))
@@ -224,8 +225,8 @@ func (a *app) printRuns(runs []report.RunData, dirs []engine.RunDir, page string
 	return a.printSummary(runs, missing, output)
 }
 
-// printPaths prints the paths of the reports. For a large campaign it prints only those of runs
-// that did not pass, followed by the campaign's page.
+// printPaths prints the path of each run's HTML report. With many runs it prints only those of runs
+// that did not pass, followed by the path of the overview page.
 func (a *app) printPaths(runs []report.RunData, dirs []engine.RunDir, page string) {
 	many := len(runs) > report.MaxDetailedRuns
 	fmt.Fprintln(a.Out)

@@ -22,7 +22,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/scripted"
 )
 
-// maxMoves limits --moves. Each additional move multiplies the number of scripts by four to five.
+// maxMoves is the highest value that `reckon search --moves` accepts. Each additional move, such as
+// an update or an abort, multiplies the number of sequences to simulate by four to five.
 const maxMoves = 20
 
 // searchMemoryLimit is the Go runtime's soft memory limit during a search, in bytes.

@@ -28,7 +28,8 @@ func (a *app) trustConfig(f contextFlags) trust.Config {
 	return trust.Config{Kubeconfig: f.kubeconfig, TrustFilePath: f.trust, Getenv: a.Getenv}
 }
 
-// openTrusted opens a trusted cluster. A signal ends it at once, even during a login.
+// openTrusted connects to an existing cluster if the trust file permits the requested access. A
+// signal interrupts it immediately, even during an interactive login.
 func (a *app) openTrusted(ctx context.Context, f contextFlags, w trust.AccessRequest) (*trust.Access, error) {
 	return exit.CallInterruptibly(ctx, func() (*trust.Access, error) {
 		access, err := a.trustConfig(f).OpenTrustedCluster(ctx, a.Clock.Now(), w)

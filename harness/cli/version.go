@@ -64,7 +64,8 @@ var (
 	revisionTime string // commit time in Unix seconds
 )
 
-// unversioned is the version of a build without VCS information. It sorts before all others.
+// unversioned is the version of a build without VCS information. In semantic version order it comes
+// before all others.
 const unversioned = "v0.0.0-0+unknown"
 
 // ownVersion returns Reckon's version: a tag or a pseudo-version

@@ -199,8 +199,8 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 	return a.printWatchResult(out, dir, err, f)
 }
 
-// printObservedRun prints a run that was watched or imported, and returns the error for its exit
-// code.
+// printObservedRun prints the verdict of a run from `reckon watch` or `reckon import`. It returns
+// an error with the exit code unless the run passed.
 func (a *app) printObservedRun(run report.RunData, dir engine.RunDir, output string) error {
 	code := exit.CodeForOutcome(run.Verdict.Outcome)
 	return exitWith(code, a.printRuns([]report.RunData{run}, []engine.RunDir{dir}, "", 0, output, code))

@@ -12,8 +12,9 @@ import (
 	"reckon.dev/reckon/harness/workflow/job"
 )
 
-// newWorker returns the hidden command that the pods of `run --on` execute. It exits with 0
-// whatever the verdicts are, because a broken claim is a result and Kubernetes should not retry it.
+// newWorker returns the hidden command that each pod of the Job from `reckon run --on` executes. It
+// exits with 0 whatever the verdicts are, because a failed run is a valid result and Kubernetes
+// should not retry the pod.
 func newWorker(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: job.WorkerCommand + " ORDER...", Hidden: true, Args: cobra.MinimumNArgs(1),

@@ -8,12 +8,13 @@ import (
 const (
 	// ageColumns is the approximate number of time samples in the heat map.
 	ageColumns = 90
-	// minShade keeps a cell with a single connection visible.
+	// minShade is the minimum opacity of a heat map cell, so that a single connection is still
+	// visible.
 	minShade = 0.08
 )
 
-// addConnectionAges draws a heat map of connection ages, with one row per age bucket and the oldest on top.
-// Connections that opened together form a dark diagonal.
+// addConnectionAges draws a heat map of the ages of open connections over time, with one row per
+// age bucket and the oldest on top. Connections that opened together form a dark diagonal.
 func (b *chartBuilder) addConnectionAges() {
 	width := b.run.Prediction.Chart.ConnectionAgeBucketWidth
 	if width <= 0 || b.set.ConnectionHistory == nil || b.x.in.To <= b.x.in.From {

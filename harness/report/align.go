@@ -2,10 +2,10 @@ package report
 
 import "slices"
 
-// A predicted sequence has an order but no times. To draw it behind the observed line, each
-// observed value is matched with a predicted one.
+// A prediction lists the values that a metric takes in order, but not when. To draw it on the time
+// axis, this file matches each observed value with a predicted one.
 
-// alignment maps an observed sequence onto a predicted one.
+// alignment matches the values that a metric was observed to take with the predicted values.
 type alignment struct {
 	// match holds, for each observed value, the index of its predicted value or -1.
 	match []int
@@ -24,7 +24,8 @@ func (a alignment) truncated() bool {
 	return !slices.Contains(a.match, -1) && !slices.ContainsFunc(a.missing, func(m missingValue) bool { return m.after < len(a.match) })
 }
 
-// maxAlign is the maximum size of the longest-common-subsequence table.
+// maxAlign is the maximum number of entries in the table that align uses to find the longest common
+// subsequence.
 const maxAlign = 1 << 22
 
 // align matches the sequences by their longest common subsequence, so that one extra value does not

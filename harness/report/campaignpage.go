@@ -39,7 +39,8 @@ type campaignView struct {
 	SparklineHeight int
 }
 
-// campaignRow is one run in the list. Rows can be filtered by result, scenario and version.
+// campaignRow is one run in the HTML list of a campaign's runs. Rows can be filtered by result,
+// scenario and version.
 type campaignRow struct {
 	LinkedRun
 	Badges      []badge
@@ -50,7 +51,7 @@ type campaignRow struct {
 	rank        int // index in predictionLabels
 }
 
-// filter is a control that narrows the rows by one field.
+// filter is a drop-down menu on the campaign page that hides the rows with other values.
 type filter struct {
 	Name    string
 	Choices []string
@@ -94,7 +95,8 @@ func WriteCampaignHTML(w io.Writer, c CampaignPage) error {
 
 func lastBadge(of []badge) badge { return of[len(of)-1] }
 
-// choices returns the sorted values to filter by, without those that every row has.
+// choices returns the sorted options of a filter menu. It omits values that every row has, because
+// they would hide nothing.
 func choices(rows []campaignRow, of func(campaignRow) []string) []string {
 	rowsWith := map[string]int{}
 	for _, r := range rows {
@@ -111,8 +113,8 @@ const (
 	sparklinePoints = 300
 )
 
-// SparklinePath returns an SVG path of the first numeric line of a run's chart. It returns "" if the
-// run has no series or no such line.
+// SparklinePath returns the SVG path of a miniature chart of the run's first numeric metric. It
+// returns "" if the run has no time series or no numeric metric.
 func SparklinePath(r RunData) string {
 	if r.SeriesSet == nil {
 		return ""

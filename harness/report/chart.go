@@ -18,7 +18,7 @@ import (
 // percentages of the width, and y coordinates are pixels.
 type chart struct {
 	Caption string
-	// HasPredictions reports that some line has a predicted sequence, and Intervals that some line has a
+	// HasPredictions is set if any line has predicted values, and HasIntervals if any line has a
 	// confidence interval.
 	HasPredictions, HasIntervals bool
 	// RightMargin is the margin for the labels at the ends of the lines, in pixels.
@@ -32,7 +32,8 @@ type chart struct {
 	Hover          hover
 }
 
-// event is one mark of an event series.
+// event is a point in time to mark on the chart, such as a Kubernetes event or a controller log
+// line.
 type event struct {
 	At      float64
 	T       time.Duration
@@ -140,7 +141,8 @@ func (b *chartBuilder) addSteps() {
 	b.lane(l)
 }
 
-// addFindings marks the time at which each claim or guard broke.
+// addFindings adds a lane to the chart that marks when each prediction failed or safety limit was
+// exceeded.
 func (b *chartBuilder) addFindings() {
 	l := lane{Title: "What did not hold"}
 	for _, e := range evidenceOf(b.run.Verdict) {
@@ -155,7 +157,8 @@ func (b *chartBuilder) addFindings() {
 	b.lane(l)
 }
 
-// addRecorderGaps draws the recording's gaps and the faults that invalidated the run.
+// addRecorderGaps adds a lane to the chart that shows when watches were interrupted and which
+// failures made the run invalid.
 func (b *chartBuilder) addRecorderGaps() {
 	l := lane{Title: "Recorder"}
 	for _, g := range b.set.Gaps {
@@ -184,7 +187,7 @@ func gapMeaning(g series.Gap) string {
 	return "changes may be lost"
 }
 
-// addEvents collects the chart's marks: events and changes of state series.
+// addEvents adds a lane to the chart that marks events and state changes, in time order.
 func (b *chartBuilder) addEvents() error {
 	for _, name := range b.run.Prediction.Chart.EventMarkSeries {
 		s, err := b.set.Get(name)

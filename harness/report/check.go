@@ -55,7 +55,8 @@ func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 	return t.err
 }
 
-// printDiff prints the findings added and resolved since another revision or version.
+// printDiff prints the findings that were added and resolved compared with another git revision or
+// controller version.
 func (t *textWriter) printDiff(c *findings.ReportDiff) {
 	t.printCauses("NEW", c.Added)
 	for _, gone := range findings.GroupByCause(c.Resolved) {
@@ -78,7 +79,7 @@ func (t *textWriter) printDiff(c *findings.ReportDiff) {
 	}
 }
 
-// nameRollouts names the first Rollout, with the total if there are several.
+// nameRollouts returns the name of the first Rollout, together with the total if there are several.
 func nameRollouts(all []findings.WorkloadRef) string {
 	if len(all) == 1 {
 		return all[0].Name
@@ -108,7 +109,8 @@ func (t *textWriter) labelled(word, text string) {
 	t.hanging(label+columnGap, len(word+columnGap), text)
 }
 
-// printCauses prints each cause with its effects, locations, fixes and reproduction command.
+// printCauses groups findings by the manifest field that causes them, and prints each group with
+// its effects, source locations, fixes and a command to reproduce it.
 func (t *textWriter) printCauses(word string, found []findings.Finding) {
 	for _, c := range findings.GroupByCause(found) {
 		if c.Findings[0].Rule == findings.RuleIDUnchecked {
@@ -138,7 +140,8 @@ func (t *textWriter) printCauses(word string, found []findings.Finding) {
 	}
 }
 
-// causeTitle returns the offending field and its value, or else the rule's description.
+// causeTitle returns the manifest field that causes a group of findings, with its value. Without
+// such a field it returns the event that triggers them.
 func causeTitle(c findings.Cause) string {
 	if c.Field == "" {
 		return c.Findings[0].TriggerEvent

@@ -10,10 +10,10 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// CheckJSONFormat names the schema of the JSON of a check.
+// CheckJSONFormat is the value of "format" in the JSON output of `reckon check`.
 const CheckJSONFormat = "reckon/check/v1"
 
-// WriteCheckJSON writes the report of a check as JSON, with the command's exit code.
+// WriteCheckJSON writes the findings of `reckon check` as JSON, with the command's exit code.
 func WriteCheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 	return EncodeJSON(w, struct {
 		Format   string `json:"format"`
@@ -22,7 +22,7 @@ func WriteCheckJSON(w io.Writer, r *findings.Report, exitCode int) error {
 	}{CheckJSONFormat, exitCode, r})
 }
 
-// WriteCheckMarkdown writes a table of causes for a pull request.
+// WriteCheckMarkdown writes the findings of `reckon check` as a Markdown table, for a pull request.
 func WriteCheckMarkdown(w io.Writer, r *findings.Report) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n", md(checkSummary(r)))
@@ -148,7 +148,7 @@ func WriteGitHubAnnotations(w io.Writer, r *findings.Report) error {
 	return err
 }
 
-// alertMessage returns the message to show at an alert's line.
+// alertMessage returns the annotation text for all findings that point at the same source line.
 func alertMessage(a findings.Alert) string {
 	text := findingLine(a.Findings[0])
 	if n := len(a.Findings); n > 1 {

@@ -31,18 +31,19 @@ func WriteComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error
 	return t.err
 }
 
-// isNoteworthy reports whether the cells differ, may differ, or could not be compared.
+// isNoteworthy reports whether a compared pair of configurations belongs in the report: their
+// results differ, may differ, or could not be compared.
 func isNoteworthy(c compare.CellPair) bool {
 	return c.NotComparedReason != "" || len(c.Differences) > 0 || len(nonNumeric(c.Unsettled)) > 0
 }
 
-// nonNumeric drops the differences between measurements. With few runs, all measurements differ, so
-// the report sums them up in one sentence.
+// nonNumeric returns ds without the differences in measured numbers, such as durations. With few
+// runs those always differ, so reports sum them up in one sentence.
 func nonNumeric(ds []compare.Difference) []compare.Difference {
 	return slices.DeleteFunc(slices.Clone(ds), func(d compare.Difference) bool { return d.Shift != nil })
 }
 
-// cellWord returns the result label of a pair of cells.
+// cellWord returns the label for the comparison of one configuration, such as "SAME" or "DIFFERS".
 func cellWord(c compare.CellPair) string {
 	switch {
 	case c.NotComparedReason != "":
@@ -88,7 +89,7 @@ func (t *textWriter) rows(data judge.Table) {
 	t.paintedTable(tab, indent)
 }
 
-// printUnpaired lists the cells that exist on one side only.
+// printUnpaired lists the configurations that were run on only one side of the comparison.
 func (t *textWriter) printUnpaired(c compare.Comparison) {
 	for _, side := range unpairedSides(c) {
 		for _, n := range side.cells {
@@ -100,7 +101,8 @@ func (t *textWriter) printUnpaired(c compare.Comparison) {
 	}
 }
 
-// sideLines describes each side: its number of runs and the versions that differ from the other.
+// sideLines returns a description of each side of a comparison: its number of runs, and the
+// component versions that the other side does not have.
 func sideLines(c compare.CellPair) (a, b string) {
 	line := func(own, other compare.Side) string {
 		out := count(own.ValidRunCount, "run")
@@ -132,7 +134,8 @@ func unpairedSides(c compare.Comparison) []unpairedSide {
 	return []unpairedSide{{"A", c.OnlyInBaseline}, {"B", c.OnlyInCandidate}}
 }
 
-// runsNeededHint states how many runs would confirm the unsettled differences.
+// runsNeededHint returns a suffix that states how many runs on each side would show whether the
+// unconfirmed differences are real.
 func runsNeededHint(c compare.Comparison) string {
 	if c.RunsNeeded == 0 {
 		return ""
@@ -152,7 +155,8 @@ func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
 	return out
 }
 
-// sideText returns a side's observed value, with its prediction if the result did not hold.
+// sideText returns the value observed on one side of a comparison. If a prediction failed or a
+// limit was exceeded, it adds that status and the predicted value.
 func sideText(s compare.SideResult) string {
 	if s.Result == "" || s.Result == string(judge.StatusHeld) || s.Predicted == "" {
 		return s.Observed
@@ -163,7 +167,8 @@ func sideText(s compare.SideResult) string {
 	return fmt.Sprintf("%s (%s, predicted %s)", s.Observed, s.Result, s.Predicted)
 }
 
-// evidenceText describes the evidence for a difference and its direction.
+// evidenceText states whether the controller models predict a difference between two runs, whether
+// it is better or worse, and how large it is.
 func evidenceText(d compare.Difference) string {
 	var out []string
 	switch {
@@ -186,7 +191,8 @@ func evidenceText(d compare.Difference) string {
 	return strings.Join(out, ", ")
 }
 
-// shiftText prints a shift with its interval: "+1.2 s (0.9 to 1.6)".
+// shiftText formats the difference between two medians with its confidence interval: "+1.2 s (+0.9
+// to +1.6)".
 func shiftText(s stats.Shift, unit string) string {
 	if unit != "" {
 		unit = " " + unit
@@ -198,7 +204,7 @@ func shiftText(s stats.Shift, unit string) string {
 	return text
 }
 
-// variations describes what differs between the repetitions of a side.
+// variations describes the results that differ between repeated runs of the same configuration.
 func variations(c compare.CellPair) []string {
 	var out []string
 	for _, v := range c.Varies {

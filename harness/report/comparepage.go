@@ -21,7 +21,8 @@ type comparisonView struct {
 	Details             []judge.Table
 }
 
-// comparedCell is a pair of cells with the timeline of one run from each side.
+// comparedCell is the template data for one compared configuration, with the timeline of one run
+// from each side.
 type comparedCell struct {
 	Name, Label, DescriptionA, DescriptionB string
 	Notes, Variations                       []string
@@ -88,7 +89,8 @@ func chartOf(side compare.Side, runs []RunData) (*chart, error) {
 	return nil, nil
 }
 
-// describeUnpaired describes a cell that exists on one side only.
+// describeUnpaired describes a configuration that was run on only one side of a comparison, and how
+// it differs from the most similar one on the other side.
 func describeUnpaired(n compare.CellID) string {
 	out := fmt.Sprintf("%s (%s)", n.Cell, n.Provider)
 	if len(n.NearestDifferences) > 0 {

@@ -11,7 +11,8 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// WriteGateText writes a gate decision for a terminal: one line per cell, then the differences.
+// WriteGateText writes the result of an upgrade gate for a terminal: one line per cell, then the
+// differences.
 func WriteGateText(w io.Writer, d gate.Decision, o TextOptions) error {
 	t := newTextWriter(w, o)
 	t.headline(combineSummaries(gateSummaries(d)), gateTitle(d)+": "+gateClassCounts(d))
@@ -41,8 +42,9 @@ func WriteGateText(w io.Writer, d gate.Decision, o TextOptions) error {
 	return t.err
 }
 
-// gateSummaries returns each cell's summary for the new version. An unpredicted change counts as
-// "not as predicted" even if all claims held.
+// gateSummaries returns the result labels of each configuration that an upgrade gate ran on the new
+// version. A change that no model predicts counts as "not as predicted", even if each run matched
+// its own prediction.
 func gateSummaries(d gate.Decision) []RunResultLabels {
 	out := make([]RunResultLabels, len(d.Cells))
 	for i, c := range d.Cells {
@@ -63,7 +65,8 @@ func gateTotals(d gate.Decision) string {
 	return first + second + gateEnding(d)
 }
 
-// gateEnding states the gate's outcome. A cell that was already unsafe does not fail the gate.
+// gateEnding returns the end of an upgrade gate's summary line, which says whether the gate passes.
+// A configuration that was already unsafe on the old version does not fail the gate.
 func gateEnding(d gate.Decision) string {
 	worse := countClass(d, gate.GuardRegression)
 	ending := map[judge.Outcome]string{judge.Pass: ": the gate passes", judge.Fail: ": the gate fails",
@@ -80,8 +83,8 @@ func gateEnding(d gate.Decision) string {
 // detailRows is the maximum number of rows of a detail table shown in a terminal.
 const detailRows = 25
 
-// printDetail prints the first rows of a claim's table as paragraphs, because the table is too wide for
-// a terminal.
+// printDetail prints the first rows of a table as one paragraph each, because the table is too wide
+// for a terminal.
 func (t *textWriter) printDetail(cell string, of judge.Table) {
 	t.print("\n")
 	t.paragraph("", cell+": "+of.Title)
@@ -108,7 +111,8 @@ func gateTitle(d gate.Decision) string {
 	return fmt.Sprintf("%s %s → %s", d.Component, d.OldVersion, d.NewVersion)
 }
 
-// gateClassCounts counts the cells by class.
+// gateClassCounts formats how many configurations the upgrade left unchanged, changed or made
+// worse.
 func gateClassCounts(d gate.Decision) string {
 	if len(d.Cells) == 0 {
 		return "no cell was compared, so nothing is told"
@@ -127,7 +131,8 @@ func countClass(d gate.Decision, class gate.UpgradeEffect) int {
 	return lists.Count(d.Cells, func(c gate.CellResult) bool { return c.Class == class })
 }
 
-// cellFinding returns a cell's one-line result: its first reason, or else its differences.
+// cellFinding returns one line on how an upgrade affects a configuration: the first reason for its
+// classification, or else the list of differing results.
 func cellFinding(d gate.Decision, c gate.CellResult) string {
 	var out string
 	switch {
@@ -148,7 +153,7 @@ func cellFinding(d gate.Decision, c gate.CellResult) string {
 	return out
 }
 
-// WriteGateJSON writes a gate decision as JSON, with the command's exit code.
+// WriteGateJSON writes the result of an upgrade gate as JSON, with the command's exit code.
 func WriteGateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 	return EncodeJSON(w, struct {
 		gate.Decision
@@ -156,7 +161,7 @@ func WriteGateJSON(w io.Writer, d gate.Decision, exitCode int) error {
 	}{d, exitCode})
 }
 
-// WriteGateMarkdown writes a gate decision as Markdown for a pull request.
+// WriteGateMarkdown writes the result of an upgrade gate as Markdown for a pull request.
 func WriteGateMarkdown(w io.Writer, d gate.Decision) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", combineSummaries(gateSummaries(d)), md(gateTitle(d)),
@@ -186,7 +191,8 @@ func WriteGateMarkdown(w io.Writer, d gate.Decision) error {
 	return err
 }
 
-// WriteGateHTML writes a page with the gate decision and each cell's old and new timelines side by side.
+// WriteGateHTML writes a page with the result of an upgrade gate and each cell's old and new
+// timelines side by side.
 func WriteGateHTML(w io.Writer, d gate.Decision, old, new []RunData) error {
 	all := combineSummaries(gateSummaries(d))
 	v := comparisonView{

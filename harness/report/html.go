@@ -50,8 +50,8 @@ func writePage(w io.Writer, name, subject string, data any) error {
 	return err
 }
 
-// WriteRunHTML writes a run's report as a self-contained page that works offline and without JavaScript. It
-// fails if w fails or the chart uses an undefined series, which is a bug.
+// WriteRunHTML writes a run's report as a self-contained page that works offline and without
+// JavaScript. It fails if w fails or the chart uses an undefined series, which is a bug.
 func WriteRunHTML(w io.Writer, r RunData) error {
 	c, err := newChart(r)
 	if err != nil {
@@ -85,7 +85,7 @@ type pageView struct {
 // badge is one result label in the headline.
 type badge struct{ Label, Class, Glyph string }
 
-// badges returns one badge per label, each with its own text, symbol and colour.
+// badges converts a run's result labels to HTML badges, each with a text, a symbol and a colour.
 func badges(a RunResultLabels) []badge {
 	var out []badge
 	for _, word := range a.words() {
@@ -115,8 +115,8 @@ type guardView struct {
 	Bullet                             bullet
 }
 
-// bullet is a bullet graph of a guard's worst value against its limit. Values are percentages of
-// its width; -1 is not drawn.
+// bullet is a bullet graph of a safety metric: its worst observed value, its limit and its
+// predicted value. Each is a percentage of the graph's width; -1 is not drawn.
 type bullet struct{ Worst, Limit, Expected float64 }
 
 // binaryView is one row in the table of the programs that a run used.
@@ -221,8 +221,8 @@ func glyph(s judge.Status) string {
 	return "?"
 }
 
-// formatInstant formats a time relative to both the chart and the recording. The judge's messages use the
-// latter.
+// formatInstant formats a time as an offset from the start of the chart and from the start of the
+// recording. Failure messages use the latter.
 func formatInstant(sec *float64, r RunData) string {
 	if sec == nil {
 		return ""

@@ -106,9 +106,10 @@ func (s *junitSuite) add(v judge.Verdict) {
 
 func seconds(s float64) string { return fmt.Sprintf("%.3f", s) }
 
-// addRunCase adds a test case. Repetitions of a cell share a suite, so the name includes the repetition.
-// The class includes the suite's name, which GitLab and Jenkins do not show otherwise. Jenkins
-// splits the class at its last dot into a package (the cell) and a class (the scenario).
+// addRunCase adds a test case for one run. Repeated runs share a suite, so the name includes the
+// repetition. The class name includes the suite's name, which GitLab and Jenkins do not show
+// otherwise. Jenkins splits it at its last dot into a package (the cell) and a class (the
+// scenario).
 func (s *junitSuite) addRunCase(v judge.Verdict, name string, c junitCase) {
 	c.Name, c.Class = fmt.Sprintf("%s (repetition %d)", name, v.Repetition), s.Name+"."+v.Scenario
 	s.addCase(c)
@@ -186,7 +187,8 @@ func namedCells(head, row []string) string {
 	return strings.Join(parts, "; ")
 }
 
-// disagreementLines returns one line per disagreement that the claim found.
+// disagreementLines returns one line for each period in which the given claim found that traffic
+// weights and actual responses did not match.
 func disagreementLines(v judge.Verdict, claim string) []string {
 	var out []string
 	for _, d := range v.Disagreements {
@@ -220,8 +222,8 @@ func guardCase(v judge.Verdict, g judge.GuardResult) junitCase {
 	return statusCase(v, g.Status, v.Gate.Guards, label, summary, g.Why, text)
 }
 
-// statusCase converts a claim's or guard's status to a test case. In an invalid run every case is an
-// error, because its results mean nothing.
+// statusCase converts the status of a prediction or safety check to a JUnit test case. In an
+// invalid run every case is an error, because its results mean nothing.
 func statusCase(v judge.Verdict, s judge.Status, gate, label, summary, why, text string) junitCase {
 	switch {
 	case v.Outcome == judge.Invalid:
@@ -248,8 +250,8 @@ func formatRecordingTime(sec *float64) string {
 	return formatSeconds(*sec) + " of the recording"
 }
 
-// xmlLines joins the non-empty parts. CDATA has no escaping, so it also replaces characters that XML
-// forbids.
+// xmlLines joins the non-empty parts with newlines. It replaces the characters that XML forbids,
+// because a CDATA section cannot escape them.
 func xmlLines(parts ...string) string {
 	var out []string
 	for _, p := range parts {

@@ -7,7 +7,7 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// tally counts results by status.
+// tally counts how many of a run's checks held, broke or were inconclusive.
 type tally struct{ held, broken, unclear, all int }
 
 func (t *tally) add(s judge.Status) {
@@ -50,7 +50,8 @@ func whyTitle(v judge.Verdict) string {
 	return "Why the run is " + string(v.Outcome)
 }
 
-// claimWord returns a claim's label, and notes if the gate only reports broken claims.
+// claimWord returns the status label of a prediction. It adds "(reported only)" if the prediction
+// failed but the drill is configured not to fail on that.
 func claimWord(c judge.ClaimResult, gate judge.Gate) string {
 	if c.Status == judge.StatusBroken && gate.Claims == "report" {
 		return word(c.Status) + " (reported only)"
@@ -58,7 +59,8 @@ func claimWord(c judge.ClaimResult, gate judge.Gate) string {
 	return word(c.Status)
 }
 
-// guardWord returns a guard's label, including whether the model predicted the result.
+// guardWord returns the status label of a safety limit, including whether the model predicted that
+// result.
 func guardWord(g judge.GuardResult) string {
 	if g.Expected == nil || g.Worst == nil {
 		return word(g.Status)
@@ -85,7 +87,8 @@ func asPredicted(g judge.GuardResult) bool {
 	return g.Expected != nil && g.Worst != nil && number(*g.Expected) == number(*g.Worst)
 }
 
-// guardMeaning explains a broken guard in one sentence. It returns "" for other guards.
+// guardMeaning returns a sentence that compares an exceeded safety limit with the prediction. It
+// returns "" if the limit was not exceeded.
 func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 	if g.Status != judge.StatusBroken || g.Worst == nil {
 		return ""
@@ -152,7 +155,8 @@ func brokenClaimClause(v judge.Verdict, t tally) string {
 // everyGuardHeld ends the summary sentence of a safe run.
 const everyGuardHeld = "; every guard held."
 
-// headline returns the summary sentence for a list, without the remark that every guard held.
+// headline returns a run's summary sentence for use in a list, without the suffix "every guard
+// held".
 func headline(v judge.Verdict) string {
 	if reported, safe := strings.CutSuffix(runSentence(v), everyGuardHeld); safe {
 		return reported + "."
@@ -160,8 +164,9 @@ func headline(v judge.Verdict) string {
 	return runSentence(v)
 }
 
-// guardClause returns the part of the summary sentence about guards. Of several broken guards it
-// prefers an unpredicted one, so that a worse run is never presented as predicted.
+// guardClause returns the part of a run's summary sentence that is about safety limits. If several
+// were exceeded, it prefers one that was not predicted, so that the sentence never understates a
+// surprise.
 func guardClause(v judge.Verdict, claimsHeld bool) string {
 	var broken []judge.GuardResult
 	reported := 0

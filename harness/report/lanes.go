@@ -13,7 +13,8 @@ type lane struct {
 	Rows  []laneRow
 }
 
-// laneRow is one line of a lane: bars (spans) or ticks (instants) and a label.
+// laneRow is one labelled row below the chart's plots. It shows time spans as bars and points in
+// time as ticks.
 type laneRow struct {
 	Class string
 	Bars  []bar
@@ -21,13 +22,13 @@ type laneRow struct {
 	Label string
 	// LabelAbove puts the label above the row, because no free span is wide enough.
 	LabelAbove bool
-	// Left and Width give the free span that holds the label. Right aligns the label to the end of
-	// that span, next to the item it names.
+	// Left and Width give the position of the empty span that holds the label, as percentages.
+	// AlignRight moves the label to the end of that span, next to the item that it names.
 	Left, Width float64
 	AlignRight  bool
 }
 
-// bar is a span in percent of the width.
+// bar is a time span on the chart. Left and Width are percentages of the chart's width.
 type bar struct {
 	Left, Width float64
 	Title       string
@@ -35,7 +36,7 @@ type bar struct {
 	Shade float64
 }
 
-// mark is an instant in percent of the width.
+// mark is a point in time on the chart. At is a percentage of the chart's width.
 type mark struct {
 	At    float64
 	Title string
@@ -64,7 +65,8 @@ func (r *laneRow) positionLabel(stretches ...freeSpan) {
 	r.LabelAbove, r.Width = true, 100
 }
 
-// barRow makes a row of one span: its label goes inside, after or before it.
+// barRow returns a chart row that shows one time span. Its label goes inside, after or before the
+// bar, wherever it fits first.
 func barRow(class, label string, b bar) laneRow {
 	r := laneRow{Class: class, Label: label, Bars: []bar{b}}
 	end := b.Left + b.Width
@@ -72,8 +74,8 @@ func barRow(class, label string, b bar) laneRow {
 	return r
 }
 
-// tickRow makes a row of instants. Its label goes after the last tick, before the first, or in the
-// widest space between two.
+// tickRow returns a chart row with a tick mark for each point in time. Its label goes after the
+// last tick, before the first, or in the widest space between two.
 func tickRow(class, label string, ticks []mark) laneRow {
 	r := laneRow{Class: class, Label: label, Ticks: ticks}
 	first, last := ticks[0].At, ticks[len(ticks)-1].At

@@ -10,8 +10,8 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// WriteRunsMarkdown writes the runs for a pull request, a job summary or a committed baseline. Its tables
-// diff well line by line.
+// WriteRunsMarkdown writes the runs for a pull request, a job summary or a committed baseline. Its
+// tables diff well line by line.
 func WriteRunsMarkdown(w io.Writer, rs []RunData) error {
 	var b strings.Builder
 	if vs := Verdicts(rs); len(vs) > 1 {
@@ -22,7 +22,7 @@ func WriteRunsMarkdown(w io.Writer, rs []RunData) error {
 		if i > 0 || len(rs) > 1 {
 			b.WriteString("\n")
 		}
-		if len(rs) > MaxDetailedRuns { // each call runs the model dozens of times
+		if len(rs) > MaxDetailedRuns { // too slow for many runs: it repeats the prediction dozens of times
 			r.DecisiveParams = nil
 		}
 		markdownRun(&b, r)
@@ -42,7 +42,8 @@ func markdownSummary(b *strings.Builder, vs []judge.Verdict) {
 	}
 }
 
-// markdownLabel formats a summary label, in bold unless it is good.
+// markdownLabel formats a result label for a Markdown table. All labels except "as predicted" and
+// "safe" are bold.
 func markdownLabel(word string) string {
 	switch word {
 	case "":

@@ -30,7 +30,8 @@ type panel struct {
 	Strips      []laneRow
 }
 
-// plotLine is one step line with the predicted sequence behind it.
+// plotLine is the template data for one metric in a plot: a step line, with the predicted values
+// drawn behind it.
 type plotLine struct {
 	// ID is the line's index in hover.Lines.
 	ID int
@@ -38,10 +39,11 @@ type plotLine struct {
 	// colour-blind readers.
 	Color, Dash int
 	Label       string
-	// Path draws the observed values, Ghost those that were predicted, and Departed those that were
-	// not.
+	// Path is the SVG path of all observed values. PredictedPath covers the parts that match the
+	// prediction, and UnpredictedPath the others.
 	Path, PredictedPath, UnpredictedPath string
-	// IntervalPath draws the confidence interval, and Area fills a judge.SparseArea line down to zero.
+	// IntervalPath is the SVG path of the confidence interval. AreaPath fills the area down to zero
+	// for a metric of kind judge.SparseArea.
 	IntervalPath, AreaPath string
 	// Predicted is the predicted sequence as text, and Result describes how well it matched.
 	Predicted, Result string
@@ -49,7 +51,8 @@ type plotLine struct {
 	Empty             bool
 }
 
-// limit is a guard's limit line. Above shades the area in which the series exceeds it.
+// limit is a horizontal line in a plot at a safety limit. ExceededPath is the SVG path that shades
+// the area in which the metric exceeds it.
 type limit struct {
 	Label        string
 	Y            string
@@ -58,7 +61,7 @@ type limit struct {
 	Shown bool
 }
 
-// note is a text at a point of the plot.
+// note is a text annotation next to a point in a plot.
 type note struct {
 	x, y      float64
 	X         string
@@ -69,7 +72,7 @@ type note struct {
 	AlignLeft bool
 }
 
-// endLabel names a line where it ends.
+// endLabel is the name and last value of a plotted line, shown in the right margin.
 type endLabel struct {
 	Y     float64
 	Text  string
@@ -89,7 +92,7 @@ const (
 	labelGap = 14.0
 )
 
-// track holds the points of one line inside the window, with monotonic times.
+// track holds the data points of one plotted line within the chart's time window, in time order.
 type track struct {
 	line   judge.Line
 	series *series.Series
@@ -98,7 +101,8 @@ type track struct {
 	low, high []series.Point
 }
 
-// alwaysZero reports whether a judge.SparseArea line is always zero.
+// alwaysZero reports whether the line is of a kind that is drawn only while it is above zero, and
+// never is.
 func (t track) alwaysZero() bool {
 	return t.line.Kind == judge.SparseArea && !slices.ContainsFunc(t.points, func(p series.Point) bool { return p.Value.Num > 0 })
 }
@@ -218,8 +222,8 @@ func (b *chartBuilder) plot(out *panel, tracks []track) {
 	}
 }
 
-// scale covers all observed and predicted values, nearby limits and zero. A plot of counts that
-// does not start at zero exaggerates changes.
+// scale returns a y axis that covers all observed and predicted values, nearby limits and zero. A
+// plot of counts that does not start at zero exaggerates changes.
 func (b *chartBuilder) scale(tracks []track) valueScale {
 	s := valueScale{top: panelTop, bottom: panelBottom}
 	for _, t := range tracks {
@@ -381,8 +385,8 @@ func (b *chartBuilder) drawPrediction(out *panel, l *plotLine, t track, y valueS
 	l.MatchesPrediction, l.Result = b.describeMatch(out, t, a, y)
 }
 
-// describeMatch describes how well the line followed the prediction. Values missing because the run
-// ended early are not deviations.
+// describeMatch reports whether the observed values match the predicted sequence, and describes the
+// result for the legend. Values that are missing because the run ended early are not deviations.
 func (b *chartBuilder) describeMatch(out *panel, t track, a alignment, y valueScale) (follows bool, words string) {
 	lost := slices.ContainsFunc(b.set.GapsOf(t.series.Resources, b.x.in), func(g series.Gap) bool { return !g.Lossless })
 	switch {
@@ -399,7 +403,8 @@ func (b *chartBuilder) describeMatch(out *panel, t track, a alignment, y valueSc
 // maxNotes is the maximum number of deviations labelled per line.
 const maxNotes = 3
 
-// markDeviations labels the first deviations in the plot and returns a count of all of them.
+// markDeviations annotates the first few points at which a line deviates from its prediction, and
+// returns a legend text that counts all deviations.
 func (b *chartBuilder) markDeviations(out *panel, t track, a alignment, y valueScale) string {
 	extra, notes := 0, 0
 	for i, p := range t.points {
@@ -513,7 +518,8 @@ func (b *chartBuilder) hatchGaps(out *panel, t track) {
 	}
 }
 
-// strip shows a series of texts, such as a phase, as named spans.
+// strip returns a chart row for a series with text values, such as a Rollout's phase, with one
+// labelled bar per value.
 func (b *chartBuilder) strip(t track) laneRow {
 	r := laneRow{Class: "strip", Label: t.line.Label, LabelAbove: true, Width: 100}
 	for i, p := range t.points {

@@ -14,8 +14,8 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// RunData holds everything that a report shows about one run. Text and Markdown need only Verdict
-// and Changed. If SeriesSet is nil, the HTML page has no timeline.
+// RunData holds everything that a report shows about one run. Text and Markdown reports need only
+// Verdict and ChangedParams. If SeriesSet is nil, the HTML page has no timeline.
 type RunData struct {
 	Header  recording.Header
 	Verdict judge.Verdict
@@ -23,13 +23,16 @@ type RunData struct {
 	ChangedParams []string
 	Prediction    judge.Prediction
 	SeriesSet     *series.Set
-	// SparklinePath caches the result of Sparkline, so that the caller can release SeriesSet.
+	// SparklinePath caches the SVG path of the run's miniature chart, so that the caller can free
+	// the much larger SeriesSet.
 	SparklinePath string
-	// DecisiveParams optionally queries the model for the parameters that flip a guard's result.
+	// DecisiveParams returns the parameters for which another value would change whether a safety
+	// limit is exceeded. It is slow, and may be nil.
 	DecisiveParams func() []judge.DecisiveParam
 }
 
-// guardExplanations returns, by guard ID, sentences that explain the result and what would flip it.
+// guardExplanations returns sentences for each safety limit, keyed by its ID, that explain the
+// result and name the parameter changes that would reverse it.
 func (r RunData) guardExplanations() map[string][]string {
 	out := map[string][]string{}
 	for _, g := range r.Verdict.Guards {
@@ -46,10 +49,10 @@ func (r RunData) guardExplanations() map[string][]string {
 	return out
 }
 
-// number prints a value without needless digits.
+// number formats a value without needless digits.
 func number(v float64) string { return series.Number(v).String() }
 
-// optional prints a value that may be missing.
+// optional formats v, or returns "-" if it is nil.
 func optional(v *float64) string {
 	if v == nil {
 		return "-"
@@ -60,7 +63,7 @@ func optional(v *float64) string {
 // formatSeconds formats seconds, which the judge has already rounded to milliseconds.
 func formatSeconds(s float64) string { return strconv.FormatFloat(s, 'f', -1, 64) + " s" }
 
-// count prints "1 claim" or "7 claims".
+// count formats a number with a noun in the singular or plural: "1 claim", "7 claims".
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -68,7 +71,7 @@ func count(n int, noun string) string {
 	return groupThousands(int64(n)) + " " + noun + "s"
 }
 
-// groupThousands prints a whole number with commas between thousands.
+// groupThousands formats an integer with commas between thousands.
 func groupThousands(n int64) string {
 	s := strconv.FormatInt(n, 10)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
@@ -90,8 +93,8 @@ func versions(v judge.Verdict) []string {
 	return out
 }
 
-// sourceEdits lists the source changes made before building, so that the reader knows that the verdict is
-// not about the released binary.
+// sourceEdits lists the source changes made before building, so that the reader knows that the
+// verdict is not about the released binary.
 func sourceEdits(v judge.Verdict) []string {
 	var out []string
 	for _, c := range v.Components {
@@ -102,7 +105,8 @@ func sourceEdits(v judge.Verdict) []string {
 	return out
 }
 
-// fidelity describes which parts of the cluster were real. Every report must print it.
+// fidelity describes which parts of the test cluster were real and which were simulated. Every
+// report must include it, so that readers know what the result covers.
 func fidelity(v judge.Verdict) string {
 	switch {
 	case v.Cluster.Fidelity == "":
@@ -136,7 +140,8 @@ func Verdicts(runs []RunData) []judge.Verdict {
 	return lists.Map(runs, func(r RunData) judge.Verdict { return r.Verdict })
 }
 
-// evidence holds the fields that the results of claims and of guards have in common.
+// evidence is the result of one check in a run, with the data that supports it. It unifies
+// judge.ClaimResult (a prediction) and judge.GuardResult (a safety limit).
 type evidence struct {
 	kind, id, sentence, why string
 	status                  judge.Status

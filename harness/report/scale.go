@@ -27,7 +27,8 @@ func (s timeScale) bar(from, to time.Duration, title string) bar {
 	return bar{Left: left, Width: round3(right - left), Title: title}
 }
 
-// round3 keeps coordinates short: a thousandth of a percent is under a pixel.
+// round3 rounds a chart coordinate to three decimals. A thousandth of a percent is less than a
+// pixel.
 func round3(v float64) float64 { return math.Round(v*1000) / 1000 }
 
 // seconds returns the time since the start of the window.
@@ -111,7 +112,7 @@ func niceTicks(lo, hi float64, n int) []float64 {
 	return out
 }
 
-// formatSignificant prints a coordinate with the given significant digits and no more.
+// formatSignificant formats v with at most the given number of significant digits.
 func formatSignificant(v float64, digits int) string {
 	if math.Abs(v) < 1e-9 {
 		return "0"

@@ -9,12 +9,16 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// RunResultLabels holds the two headline results of a run: whether the controller behaved as predicted, and
-// whether that was safe. They are separate because a run can be "as predicted, unsafe".
-type RunResultLabels struct{ Predicted, SafetyLabel string }
+// RunResultLabels holds the two headline results of a run. They are separate because a controller
+// can behave as predicted and still be unsafe.
+type RunResultLabels struct {
+	// Predicted says whether the controller behaved as predicted, such as "as predicted".
+	Predicted string
+	// SafetyLabel is "safe", "unsafe", or "" if the run does not show which.
+	SafetyLabel string
+}
 
-// Labels of a Summary, in addition to the outcomes invalid and inconclusive. Safe is "" if it is
-// unknown.
+// The result labels that reports print for a run, in addition to "invalid" and "inconclusive".
 const (
 	predicted   = "as predicted"
 	unpredicted = "not as predicted"
@@ -23,14 +27,14 @@ const (
 	unsafe      = "unsafe"
 )
 
-// predictionLabels returns the values of Summary.Predicted, worst first.
+// predictionLabels returns the labels that say whether a run matched its prediction, worst first.
 func predictionLabels() []string {
 	return []string{unpredicted, string(judge.Invalid), stopped, string(judge.OutcomeInconclusive), predicted}
 }
 
-// ResultLabelsOf derives Predicted from a run's claims and Safe from its guards. An invalid run has
-// no Safe. An inconclusive or stopped run can be unsafe but never safe. A guard that broke
-// although it was predicted safe counts as a wrong prediction.
+// ResultLabelsOf derives a run's two result labels from its verdict. An invalid run has no safety
+// label. An inconclusive or stopped run can be unsafe but never safe. Exceeding a limit that was
+// predicted to hold counts as a wrong prediction.
 func ResultLabelsOf(v judge.Verdict) RunResultLabels {
 	claims, guards := tallyClaims(v), tallyGuards(v)
 	out := RunResultLabels{Predicted: predicted}
@@ -74,7 +78,8 @@ func (a RunResultLabels) words() []string {
 	return []string{a.Predicted, a.SafetyLabel}
 }
 
-// combineSummaries returns the worst of each label. The result is safe only if all runs are.
+// combineSummaries merges the result labels of several runs by taking the worst of each. The result
+// is safe only if all runs are.
 func combineSummaries(of []RunResultLabels) RunResultLabels {
 	if len(of) == 0 {
 		return RunResultLabels{Predicted: string(judge.OutcomeInconclusive)}
@@ -97,7 +102,8 @@ func FormatRunTotals(vs []judge.Verdict) string {
 	return first + second
 }
 
-// totals returns the prediction counts and the safety counts, to be printed in that order.
+// totals returns the two halves of a summary line: how many runs matched their prediction, and how
+// many were safe.
 func totals(noun string, of []RunResultLabels) (first, second string) {
 	var parts []string
 	for _, word := range predictionLabels() {
@@ -112,8 +118,8 @@ func totals(noun string, of []RunResultLabels) (first, second string) {
 	return all + ": " + strings.Join(parts, ", "), safetyTotals(of, "; ", fmt.Sprintf("the %d", len(of)))
 }
 
-// safetyTotals formats the safety counts. If some runs are safe and the rest are unknown, it gives
-// both numbers, because the rest may be unsafe.
+// safetyTotals formats how many runs were safe or unsafe. If some are safe and the rest are
+// unknown, it gives both numbers, because the rest may be unsafe.
 func safetyTotals(of []RunResultLabels, lead, them string) string {
 	is := func(word string) int {
 		return lists.Count(of, func(a RunResultLabels) bool { return a.SafetyLabel == word })

@@ -25,7 +25,8 @@ type TextOptions struct {
 // gets one line, and only those that need attention are printed in full.
 const MaxDetailedRuns = 4
 
-// WriteRunsText writes the runs for a terminal. Colour only repeats information that is also in the text.
+// WriteRunsText writes the runs for a terminal. Colour only repeats information that is also in the
+// text.
 func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 	t := newTextWriter(w, o)
 	t.many = len(rs) > MaxDetailedRuns
@@ -39,7 +40,7 @@ func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 		if i > 0 || t.many {
 			t.print("\n")
 		}
-		if t.many && !o.Verbose { // each call runs the model dozens of times
+		if t.many && !o.Verbose { // too slow for many runs: it repeats the prediction dozens of times
 			r.DecisiveParams = nil
 		}
 		t.run(r)
@@ -111,7 +112,8 @@ const indent = "  "
 type textWriter struct {
 	w io.Writer
 	o TextOptions
-	// many is set if details common to all runs are printed once, at the end.
+	// many is set if there are too many runs to print in full. Details that they share are then
+	// printed once, at the end.
 	many bool
 	err  error
 }
@@ -266,7 +268,7 @@ func (t *textWriter) traffic(v judge.Verdict) {
 }
 
 func (t *textWriter) reasons(v judge.Verdict) {
-	// the summary sentence already gives the only reason
+	// Skip the list if the run passed, or if its summary sentence already gives the only reason.
 	if v.Outcome == judge.Pass || v.Outcome != judge.Fail && len(v.Reasons) == 1 {
 		return
 	}

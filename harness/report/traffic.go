@@ -106,7 +106,8 @@ func formatShare(e *judge.ShareEstimate) string {
 	return fmt.Sprintf("%s %% (%s to %s)", decimals(e.Percent), decimals(e.LowerPercent), decimals(e.UpperPercent))
 }
 
-// decimals formats a value that is already rounded to two decimals.
+// decimals formats a value without trailing zeros. The caller has already rounded it to two
+// decimals.
 func decimals(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
 // latency formats the percentiles in milliseconds with three digits, the histogram's precision.
@@ -165,7 +166,8 @@ func disagreementRow(d judge.Disagreement) []string {
 		formatDeliveredWeight(d), formatShare(d.ServedShare), cause}
 }
 
-// formatDeliveredWeight formats the delivered weight, and adds the intended share if it differs.
+// formatDeliveredWeight formats the canary weight that istiod delivered to the proxies, and adds
+// the intended weight if that differs.
 func formatDeliveredWeight(d judge.Disagreement) string {
 	text := weight(d.DeliveredWeight)
 	if d.IntendedWeight != nil && (d.DeliveredWeight == nil || *d.IntendedWeight != *d.DeliveredWeight) {

@@ -34,8 +34,9 @@ func PredictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeE
 	return out
 }
 
-// DiffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped
-// by identical changes. It uses the reports to decide whether a change affects the findings.
+// DiffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped by
+// identical changes. before and after are the check reports of the revisions, which show whether a
+// change affects the findings.
 func DiffRollouts(was, is *manifest.Set, before, after *findings.Report) []findings.EditedRollouts {
 	then, now := byNameAndFile(was), byNameAndFile(is)
 	all := maps.Clone(then)
@@ -73,7 +74,8 @@ func byNameAndFile(f *manifest.Set) map[string]manifest.Object {
 	return out
 }
 
-// outcomes returns each Rollout's findings as comparable text.
+// outcomes returns each Rollout's findings as a string, keyed by name and file, so that two reports
+// can be compared.
 func outcomes(r *findings.Report) map[string]string {
 	out := map[string]string{}
 	for _, f := range slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories) {

@@ -88,8 +88,9 @@ func (k *specGroup) validationProblem() string {
 	return ""
 }
 
-// unsupportedReason explains why no rule could be evaluated for a replica count, or returns "" if
-// one could. In the first case, the absence of findings does not mean that the Rollout is safe.
+// unsupportedReason returns why none of the rules could be evaluated for this spec at a replica
+// count, or "" if at least one could. A Rollout for which no rule was evaluated must not be
+// reported as safe.
 func (k *specGroup) unsupportedReason(replicas int) string {
 	var why error
 	for _, s := range k.results {

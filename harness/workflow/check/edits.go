@@ -35,7 +35,8 @@ func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 	return out
 }
 
-// applyFix returns the fix that applies change to a copy of the spec. now is the field's current value.
+// applyFix returns a candidate fix in which change is applied to a copy of the spec. now is the
+// field's current value, and do is the instruction for the user.
 func (of *normalizedSpec) applyFix(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) candidateFix {
 	spec := of.spec.DeepCopy()
 	change(spec)
@@ -74,7 +75,8 @@ func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []ca
 	return out
 }
 
-// commonWeights are the weights that users typically write.
+// commonWeights are setWeight values that users typically write. A suggested fix tries them in this
+// order.
 var commonWeights = []int32{75, 50, 25, 20, 10, 5, 2, 1}
 
 // weightFixes returns fixes that delete the last one, two or more setWeight steps, followed by

@@ -57,7 +57,8 @@ func (a *evaluator) evaluate(s *rule, of *normalizedSpec, replicas int) evaluati
 // errNotApplicable means that the Rollout does not use the feature that the rule tests.
 var errNotApplicable = errors.New("the Rollout has nothing that this is about")
 
-// query is a rule bound to a spec, for any replica count.
+// query holds the scenario parameters for evaluating one rule against one Rollout spec, except for
+// the replica count.
 type query struct {
 	*rule
 	scenario scenario.Scenario
@@ -70,7 +71,8 @@ type query struct {
 	err         error
 }
 
-// queryFor builds a query. The spec supplies the parameters that the rule does not set.
+// queryFor returns the cached scenario parameters for evaluating a rule against a Rollout spec. The
+// spec supplies the parameters that the rule does not set.
 func (a *evaluator) queryFor(s *rule, of *normalizedSpec) query {
 	return once(&a.queries, s.ID+" "+of.key, func() query {
 		out := query{rule: s}
@@ -169,7 +171,8 @@ func input(version string) scenario.Input {
 		Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 }
 
-// violations returns the guards and final values that a prediction violates.
+// violations returns the safety limits that a prediction exceeds and the expected final values that
+// it misses.
 func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation {
 	var out []findings.Violation
 	for _, g := range p.Guards {

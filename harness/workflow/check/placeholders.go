@@ -9,15 +9,17 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Placeholders in Rule.ParamOverrides and FinalValue.Value.
+// Placeholders that a rule can use in its parameters and expected final values. They are expanded
+// for each Rollout.
 const (
 	replicasPlaceholder   = "{replicas}"   // the replica count
 	scaledUpPlaceholder   = "{half more}"  // 1.5 times the replica count, up to maxScaleReplicas
-	fullUpdatePlaceholder = "{to the end}" // the moves of a full update, with all promotions
-	midUpdatePlaceholder  = "{on the way}" // the moves up to the last weight below 100, if any
+	fullUpdatePlaceholder = "{to the end}" // the actions that update a Rollout and promote it to the end
+	midUpdatePlaceholder  = "{on the way}" // the actions that take an update to its last weight below 100, if any
 )
 
-// maxScaleReplicas is the limit of the rollout scenario's scale move.
+// maxScaleReplicas is the highest replica count to which the "rollout" scenario can scale a
+// Rollout.
 const maxScaleReplicas = 500
 
 // sizeReplacer expands the placeholders that depend on the replica count.

@@ -59,7 +59,8 @@ func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) 
 	return out
 }
 
-// addFinding adds f to the failing findings or to the advisories.
+// addFinding adds f to the report. It becomes an advisory, which does not fail the check, if it is
+// hypothetical or has no known fix.
 func (w *reportBuilder) addFinding(to *findings.Report, f findings.Finding) {
 	if f.Rule == findings.RuleIDUnchecked || f.Precondition == "" && f.SuggestedEdit != nil {
 		to.Findings = append(to.Findings, f)
@@ -141,7 +142,8 @@ func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Find
 	return out, true
 }
 
-// finding returns a finding for the rule with no violations filled in.
+// finding returns a finding that identifies the Rollout and the rule. The caller fills in the
+// violations.
 func (m rolloutEntry) finding(s *rule) findings.Finding {
 	at := rolloutOf(m.Object)
 	return findings.Finding{

@@ -10,14 +10,16 @@ import (
 // ruleResult holds the results of one rule for one spec, by replica count.
 type ruleResult struct {
 	rule *rule
-	// violations and fixes have entries for the unsafe counts. A fix is nil if none is known.
+	// violations and fixes are keyed by the replica counts that violate the rule. A fix is nil if
+	// none is known.
 	violations map[int][]findings.Violation
 	fixes      map[int]*candidateFix
-	// evaluated maps each supported count to the possibly capped count that was evaluated.
+	// evaluated maps each requested replica count to the count that was simulated, which is lower
+	// if the scenario has a maximum.
 	evaluated map[int]int
 	// unsupported holds the errors for the counts that the scenario rejects.
 	unsupported map[int]error
-	// maxSafeReplicas is the highest count such that all counts from 1 up to it are safe.
+	// maxSafeReplicas is the largest n for which every replica count from 1 to n is safe.
 	maxSafeReplicas int
 }
 

@@ -20,14 +20,17 @@ type rule struct {
 	Scenario       string
 	ParamOverrides []string
 	FinalValues    []finalValue
-	// ExtraGuards lists guards to check in addition to defaultGuards.
+	// ExtraGuards lists the IDs of safety limits that this rule checks in addition to
+	// defaultGuards.
 	ExtraGuards []string
-	// Precondition describes a hypothetical manifest change that ParamOverrides simulates. Such a
-	// rule applies only to Rollouts without that change, and its findings are advisories.
+	// Precondition describes a hypothetical change of the manifest, such as "spec.rollbackWindow is
+	// set". A rule that has one applies only to Rollouts without that change, and its findings do
+	// not fail the check.
 	Precondition string
 }
 
-// finalValue is the value that a claim's predicted sequence must end with.
+// finalValue is the value that a predicted metric, such as the canary weight, must have at the end
+// of a scenario.
 type finalValue struct {
 	ClaimID, Value string
 	// FailureText describes the consequence of any other value.
@@ -88,8 +91,9 @@ var rolloutRules = []rule{
 	},
 }
 
-// defaultGuards are the guards on the service that clients receive. Guards on unavailable pods are
-// omitted, because maxUnavailable and the rule's replica count allow those.
+// defaultGuards are the safety limits that every rule checks: overloaded pods and traffic that no
+// pod serves. Limits on unavailable pods are omitted, because maxUnavailable and the rule's replica
+// count allow those.
 var defaultGuards = []string{"overload", "nowhere", "to-nobody"}
 
 // allRules returns the rules for all kinds of workloads.

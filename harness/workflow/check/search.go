@@ -17,10 +17,12 @@ import (
 // searchRulePrefix starts the rule IDs of findings from the search, such as "search-stuck".
 const searchRulePrefix = "search-"
 
-// maxSearchMoves limits the length of searched scripts. Longer ones are unrealistic.
+// maxSearchMoves is the maximum number of user actions, such as updates and aborts, in a sequence
+// that --deep simulates. Longer sequences are unrealistic.
 const maxSearchMoves = 6
 
-// searchJob is the search for one spec at one replica count.
+// searchJob is the search for harmful sequences of user actions on one Rollout spec at one replica
+// count.
 type searchJob struct {
 	*normalizedSpec
 	replicas int
@@ -28,8 +30,9 @@ type searchJob struct {
 	result   rolloutsearch.SearchResult
 }
 
-// addSearchFindings adds what the search finds within FaultSearchDuration. All jobs reach the same depth, so
-// a Rollout's findings do not depend on its position in the manifests.
+// addSearchFindings simulates ever longer sequences of user actions until FaultSearchDuration has
+// passed, and reports the harmful ones. All Rollouts are searched to the same depth, so that
+// findings do not depend on their order in the manifests.
 func (w *reportBuilder) addSearchFindings(groups []*specGroup, to *findings.Report) {
 	ctx, cancel := context.WithTimeout(context.Background(), w.FaultSearchDuration)
 	defer cancel()

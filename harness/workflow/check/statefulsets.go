@@ -11,8 +11,9 @@ import (
 	"reckon.dev/reckon/harness/model/k8sversion"
 )
 
-// statefulSetNotes returns notes on a StatefulSet whose updates behave differently from
-// Kubernetes 1.38 on. They are not findings, because no run has confirmed these rules.
+// statefulSetNotes returns notes on a StatefulSet whose updates behave differently from Kubernetes
+// 1.38 on. They do not fail the check, because that behaviour has not been confirmed on a real
+// cluster.
 func statefulSetNotes(o podOwner) []string {
 	if o.err != nil || o.GetKind() != "StatefulSet" {
 		return nil

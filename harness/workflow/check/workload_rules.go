@@ -24,7 +24,8 @@ type workloadRule struct {
 	remedies []remedy
 }
 
-// remedy is an edit of the manifest field that sets param.
+// remedy is a possible fix for a workload: param names the field to edit, do is the instruction for
+// the user, and set holds the scenario parameters that simulate the edit.
 type remedy struct {
 	param, do string
 	set       []string
@@ -55,8 +56,9 @@ var workloadRules = []workloadRule{
 	},
 }
 
-// restartParams applies to a Deployment that has one replica or allows all pods to be unavailable. Both
-// behave like a single replica.
+// restartParams returns the scenario parameters for the restart rule, and whether the rule applies.
+// It applies to a Deployment that has one replica or allows all pods to be unavailable, which
+// behaves like a single replica.
 func (o podOwner) restartParams() ([]string, bool) {
 	if o.GetKind() != "Deployment" || o.intParam("replicas") == 1 {
 		return nil, o.GetKind() == "Deployment"
@@ -67,8 +69,9 @@ func (o podOwner) restartParams() ([]string, bool) {
 	return []string{"replicas=1", "maxUnavailable=1"}, err == nil && lower <= 0
 }
 
-// drainParams applies to a workload with a PDB, which counts all pods that it selects. The count is
-// capped at 100, above which percentages round in the same way.
+// drainParams returns the scenario parameters for the node drain rule, and whether the workload has
+// a PodDisruptionBudget. The PDB's pod count is capped at 100, above which percentages round in the
+// same way.
 func (o podOwner) drainParams() ([]string, bool) {
 	beyond := max(0, o.pdbPods-100)
 	sets := []string{fmt.Sprint("replicas=", o.pdbPods-beyond), fmt.Sprint("budgets=", min(2, o.intParam("budgets")))}
@@ -78,8 +81,9 @@ func (o podOwner) drainParams() ([]string, bool) {
 	return sets, o.ValuesByParam["limit"] != nil
 }
 
-// applyParams applies to a workload that has an HPA and also sets replicas. Only the fraction of pods
-// that remains matters, so large counts are scaled down.
+// applyParams returns the scenario parameters for the kubectl apply rule, and whether the workload
+// both has an HPA and sets spec.replicas. Only the fraction of pods that remains matters, so large
+// counts are scaled down.
 func (o podOwner) applyParams() (sets []string, is bool) {
 	const takes = 500
 	upper := max(takes, o.intParam("maxReplicas"), o.intParam("replicas"))

@@ -16,7 +16,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// podOwner is a Deployment, StatefulSet or Rollout as the built-in controllers see it.
+// podOwner is a Deployment, StatefulSet or Rollout, with the settings that matter for restarts,
+// evictions and autoscaling.
 type podOwner struct {
 	manifest.Object
 	*workload.Manifest

@@ -42,9 +42,9 @@ func (p FaultConfirmation) String() string {
 	return text
 }
 
-// ConfirmFaults runs each fault's script on real controllers and adds the results to out. It returns exit
-// codes only for runs that decide nothing: a passing run confirms the fault, and a failing run
-// shows an error in the model.
+// ConfirmFaults runs each fault that the simulation found on a real controller, and adds the
+// results to out. It returns exit codes only for invalid or inconclusive runs: a passing run
+// confirms the fault, and a failing run shows an error in the model.
 func (s *Search) ConfirmFaults(ctx context.Context, runPlan executor.RunPlanFunc, out *Result) ([]int, error) {
 	p, err := s.PlanFaultRuns(out.Faults)
 	if err != nil {
@@ -65,7 +65,8 @@ func (s *Search) ConfirmFaults(ctx context.Context, runPlan executor.RunPlanFunc
 	return codes, nil
 }
 
-// PlanFaultRuns returns a plan with one cell for each fault and version, ordered by fault.
+// PlanFaultRuns returns a plan that runs each fault's sequence of actions on each searched
+// controller version, ordered by fault.
 func (s *Search) PlanFaultRuns(all []Fault) (*plan.Plan, error) {
 	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
 	around := s.cell.ExpectedDurationSec - of.ExpectedDuration(s.params).Seconds()

@@ -44,7 +44,8 @@ func (f *Options) CheckDrillFile() error {
 	return fmt.Errorf("--drill %s is there, and no search wrote it: name another file", f.DrillFile)
 }
 
-// drillSummary marks the drill files that a search wrote and may overwrite.
+// drillSummary is the metadata.summary of drill files that a search writes. A later search
+// overwrites only files that contain it.
 const drillSummary = "what reckon search found"
 
 // WriteDrillFile saves the faults' move sequences as a drill in DrillFile, if that is set. Without

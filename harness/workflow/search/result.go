@@ -20,9 +20,9 @@ type Result struct {
 	UnmodeledVersions []string `json:"unread,omitempty"`
 	// Notes list assumptions about the manifest and the versions.
 	Notes []string `json:"notes,omitempty"`
-	// SearchedDepth is the length up to which all move sequences were simulated. StatesReached is the
-	// number of states that they reached. AllStatesExplored is set if longer sequences reach no
-	// further states.
+	// SearchedDepth is the length up to which all sequences of actions were simulated.
+	// StatesReached is the number of states that they reached. AllStatesExplored is set if longer
+	// sequences reach no further states.
 	SearchedDepth     int  `json:"moves"`
 	StatesReached     int  `json:"states"`
 	AllStatesExplored bool `json:"complete"`
@@ -43,9 +43,9 @@ type Fault struct {
 	Descriptions    []string `json:"says"`
 	SourceCitations []string `json:"basis"`
 	Moves           []string `json:"script"`
-	// AffectedReleases lists the release ranges that have the fault. NearestUnaffectedRange is the nearest
-	// range without it, and ExplainingSourceLines lists the upstream source lines that explain the
-	// difference.
+	// AffectedReleases lists the release ranges that have the fault. NearestUnaffectedReleases is
+	// the nearest range without it, and ExplainingSourceLines lists the upstream source lines that
+	// explain the difference.
 	AffectedReleases          []string `json:"on"`
 	NearestUnaffectedReleases string   `json:"not,omitempty"`
 	ExplainingSourceLines     []string `json:"because,omitempty"`

@@ -31,7 +31,7 @@ type Options struct {
 	MaxMoves, MaxFaults int
 	// OldVersion and NewVersion are two releases to compare. Both are empty in a search of one release.
 	OldVersion, NewVersion string
-	// DrillFile is the path at which WriteDrill saves the faults as a drill. If it is empty,
+	// DrillFile is the path at which WriteDrillFile saves the faults as a drill. If it is empty,
 	// nothing is saved.
 	DrillFile string
 }

@@ -21,11 +21,12 @@ import (
 
 // A target is a kind of workload that can be searched.
 type target struct {
-	// scenario runs scripts on this kind. Its name is also the name of the flag for the manifest.
+	// scenario simulates sequences of actions on this kind of workload. Its name is also the name
+	// of the flag that takes the manifest.
 	scenario         scenario.Scenario
 	component, title string
-	// all maps every problem that can be searched for to its limit, and defaults those that are
-	// searched for without --guard. exampleGuard is one with an adjustable limit, for error
+	// all maps each problem that a search can look for to its limit. defaults is the subset that is
+	// used without --guard. exampleGuard names a problem with an adjustable limit, for error
 	// messages.
 	all, defaults map[string]float64
 	exampleGuard  string
@@ -85,7 +86,8 @@ func findInRollout(ctx context.Context, s *Search) Result {
 	for _, f := range result.Faults {
 		w := Fault{NearestUnaffectedReleases: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
 			Moves: lists.Map(f.Script, rollout.ScriptMove.String), moves: f.MoveCount()}
-		// A difference between two releases cannot be evaluated on one of them.
+		// Workarounds are tested on a single release, so skip faults that consist only of a
+		// difference between two releases.
 		if slices.ContainsFunc(f.Violations, func(one rolloutsearch.Violation) bool { return one.ID != rolloutsearch.ViolationDiverges }) {
 			w.occursWith = func(params any) bool { return on(s.latest(), params).Reproduces(&f) }
 		}
@@ -154,7 +156,7 @@ func affectedReleases(search scripted.Search, what string, script []string) (on 
 			name = "1.34.2-1.34.x"
 		}
 		if confirmed(searched) && !confirmed(group.Release()) {
-			continue // unconfirmed rules are reported only to users who search them
+			continue // omit releases that no real run has confirmed, unless the user searched one
 		}
 		if search.Releases[len(search.Releases)-1] = group.Release(); search.HasFault(what, script) {
 			on = append(on, name)

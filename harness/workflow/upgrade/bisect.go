@@ -26,8 +26,8 @@ import (
 // BisectOptions specify a bisection.
 type BisectOptions struct {
 	plan.Overrides
-	// Component names the component to bisect, followed by its good and its bad version. An empty
-	// name means the component that the drill tests.
+	// Component is the component to bisect; empty means the one that the drill tests. GoodVersion
+	// and BadVersion are the ends of the release range.
 	Component, GoodVersion, BadVersion string
 	// BaselinesDir is a directory of recordings to search instead of running the drill.
 	BaselinesDir string
@@ -89,7 +89,7 @@ func Bisect(ctx context.Context, drill string, f *BisectOptions) (*BisectResult,
 		return nil, err
 	}
 	find := bisect.Search
-	if s.BaselinesDir != "" { // also finds a temporary difference between equal ends
+	if s.BaselinesDir != "" { // recordings are cheap, so compare all of them; this also finds a change that was reverted
 		find = bisect.SearchLinear
 	} else if outcome != bisect.OutcomeDiffers {
 		return s.endInconclusive(outcome)
@@ -206,8 +206,8 @@ func releasesInRange(ctx context.Context, f *BisectOptions) ([]string, error) {
 	}), nil
 }
 
-// availableReleases returns the recorded releases with Baselines, and otherwise those that can be
-// built.
+// availableReleases returns the releases that have recordings if BaselinesDir is set, and otherwise
+// those that can be built.
 func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) {
 	if f.BaselinesDir != "" {
 		return lookup.RecordedReleases(ctx, f.BaselinesDir, f.Component)
@@ -226,7 +226,8 @@ func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) 
 	return all, nil
 }
 
-// compareEnds compares the bad version with the good one.
+// compareEnds runs the drill on the first and the last release of the range and reports whether
+// they differ.
 func (s *bisection) compareEnds(ctx context.Context) (bisect.Outcome, error) {
 	fmt.Fprintf(s.Out, "%s %s to %s: %d releases\n", s.Component, s.GoodVersion, s.BadVersion, len(s.versions))
 	runs, err := s.runsOn(ctx, s.GoodVersion)

@@ -21,7 +21,7 @@ import (
 // A Gate specifies the comparison of two versions of a component.
 type Gate struct {
 	plan.Overrides
-	// Component names the component to upgrade, followed by its old and its new version.
+	// Component is the component to upgrade from OldVersion to NewVersion.
 	Component, OldVersion, NewVersion string
 	// Drill runs on both versions. Empty means the component's default drill.
 	Drill string
@@ -30,16 +30,17 @@ type Gate struct {
 	ManifestsPath string
 	// BaselinesDir is a directory of recordings to use instead of running the old version.
 	BaselinesDir string
-	// MaxSearchedScripts is the number of move sequences, found by searching the model for faults, to add to
-	// the gate as cells.
+	// MaxSearchedScripts is the maximum number of extra test cases to add. They are the shortest
+	// sequences of user actions whose simulated result differs between the two versions.
 	MaxSearchedScripts int
 }
 
 // GateRuns are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
 type GateRuns [3][]report.RunData
 
-// GateDecisionFunc evaluates and prints a gate's runs, and returns the command's error. codes are the
-// exit codes that no verdict implies.
+// GateDecisionFunc decides from the finished runs whether an upgrade passes, prints the decision,
+// and returns the command's error. codes are additional exit codes, such as that of an
+// interruption.
 type GateDecisionFunc func(g *Gate, sides GateRuns, codes []int) error
 
 // Run runs the gate's plans as a new campaign and calls decide.

@@ -23,8 +23,8 @@ type GatePlan struct {
 	old, new, upgrades *plan.Plan
 }
 
-// Combined merges the plans into one. For each cell it also returns the index in GateRuns of the plan
-// that the cell came from.
+// Combined merges the plans for the old version, the new version and the upgrade into one. For each
+// cell of the result it also returns which plan it came from, as an index into GateRuns.
 func (p GatePlan) Combined(f *Gate) (*plan.Plan, []int) {
 	if f.BaselinesDir != "" { // the old version is not run
 		p.old = &plan.Plan{Drill: p.old.Drill}
@@ -90,8 +90,8 @@ func planVersion(d *drills.Drill, o plan.Overrides, component, version string) (
 	return p, nil
 }
 
-// upgradeScenarios maps a component to the scenario that upgrades it under idle workloads. The
-// parameters of these scenarios are the versions and the manifests.
+// upgradeScenarios maps a component to the scenario that upgrades it while idle workloads are
+// deployed. These scenarios take the two versions and the manifests as parameters.
 var upgradeScenarios = map[string]string{scenario.ArgoRollouts: "upgrade-noop", scenario.Kubernetes: "kubernetes-upgrade"}
 
 // planUpgrade plans the upgrade from the old version to the new one, if the component has a
@@ -139,8 +139,8 @@ func intermediateReleases(from, to string) []string {
 	return slices.SortedFunc(maps.Values(newest), semver.Compare)
 }
 
-// gateSearchMoves is the maximum script length in a gate's search, which then takes a second or
-// two.
+// gateSearchMoves is the maximum number of user actions in a sequence that `reckon gate --search`
+// simulates. At this depth the search takes a second or two.
 const gateSearchMoves = 4
 
 // addSearchCells searches for scripts whose result differs between the versions, and adds them as

@@ -25,7 +25,8 @@ type Catalogue struct {
 	KubernetesVersions []string `json:"kubernetes,omitempty"`
 	// Drills lists the drills to include.
 	Drills []string `json:"drills"`
-	// KeyClaimsByScenario lists the IDs of each scenario's most informative claims.
+	// KeyClaimsByScenario lists, for each scenario, the IDs of the predictions that the page always
+	// shows.
 	KeyClaimsByScenario map[string][]string `json:"tells"`
 	// CoverageCases lists the behaviors that the drills should cover.
 	CoverageCases []CoverageCase `json:"situations"`

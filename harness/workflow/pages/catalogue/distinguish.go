@@ -16,8 +16,8 @@ func (l rowResults) ids(first []string) []string {
 	return lists.Unique(slices.Concat(first, slices.Concat(lists.Map(l, cellResult.ids)...)))
 }
 
-// partition encodes which versions have the same prediction for id. For each version it lists the
-// index of the first version with an equal prediction.
+// partition returns a key that describes which versions have the same prediction for id. For each
+// version it lists the index of the first version with an equal prediction.
 func (l rowResults) partition(id string) string {
 	var out strings.Builder
 	for _, s := range l {
@@ -30,9 +30,9 @@ func (l rowResults) partition(id string) string {
 // trivialPartition returns the partition in which all versions agree.
 func (l rowResults) trivialPartition() string { return strings.Repeat("0 ", len(l)) }
 
-// distinguishingIDs returns a small set of claims and guards that separates all different
-// predictions of the row. It prefers IDs that every version has. An ID that only some versions have
-// is accompanied by its counterparts in the other versions.
+// distinguishingIDs returns a small set of claim and guard IDs that is enough to show every
+// difference between the versions in a table row. It prefers IDs that every version has. For an ID
+// that only some versions have, it adds the equivalent IDs of the others.
 func (l rowResults) distinguishingIDs(keyClaims []string) []string {
 	all := l.ids(keyClaims)
 	made := func(id string) bool {
@@ -59,8 +59,8 @@ func (l rowResults) distinguishingIDs(keyClaims []string) []string {
 	return out
 }
 
-// fills reports whether id has a prediction for a version for which no chosen ID with the same
-// partition has one.
+// fills reports whether showing id adds information: it has a prediction for a version for which
+// the chosen IDs with the same partition key have none.
 func (l rowResults) fills(chosen []string, id, kind string) bool {
 	for _, s := range l {
 		has := slices.ContainsFunc(chosen, func(c string) bool { return l.partition(c) == kind && s.predicted(c) != "" })
@@ -71,7 +71,8 @@ func (l rowResults) fills(chosen []string, id, kind string) bool {
 	return false
 }
 
-// refine splits classes further by the partition kind.
+// refine splits groups of equivalent versions further. classes holds each version's group, and kind
+// is a key from partition.
 func refine(classes []string, kind string) []string {
 	out := make([]string, len(classes))
 	for i, k := range strings.Fields(kind) {

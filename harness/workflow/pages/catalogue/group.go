@@ -12,7 +12,8 @@ import (
 // versionGroup holds the results of a row's versions that behave the same.
 type versionGroup rowResults
 
-// groups groups a row's versions that agree on the claims and guards listed in apart.
+// groups partitions a table row's versions into groups that have equal results for the IDs in
+// apart.
 func (l rowResults) groups(apart []string) []versionGroup {
 	var out []versionGroup
 	for _, s := range l {

@@ -78,7 +78,8 @@ func (c *Catalogue) WriteMarkdown(w io.Writer, recorded []trackrecord.Baseline, 
 
 func key(t table, r row) string { return t.drill + "/" + r.name }
 
-// checkKeyClaimsExist rejects key claims that no cell of their scenario has.
+// checkKeyClaimsExist returns an error if the configuration lists a claim ID that its scenario
+// never produces.
 func (p page) checkKeyClaimsExist() error {
 	var errs []error
 	for name, ids := range p.KeyClaimsByScenario {
@@ -98,7 +99,8 @@ func (p page) checkKeyClaimsExist() error {
 	return errors.Join(errs...)
 }
 
-// checkExplanations checks that the explanations cover exactly the mismatches.
+// checkExplanations returns an error if a recording differs from its prediction without an
+// explanation in the configuration, or if an explanation matches no such difference.
 func (p page) checkExplanations() error {
 	var errs []error
 	explained := map[string]bool{}
@@ -138,7 +140,8 @@ func (p page) checkExplanations() error {
 	return errors.Join(errs...)
 }
 
-// summary writes the totals.
+// summary writes how many cells the page has, and how many were recorded and matched their
+// prediction.
 func (p page) summary(b *strings.Builder) {
 	rows := slices.Collect(maps.Values(p.lines))
 	cells := slices.Concat(rows...)
@@ -198,7 +201,7 @@ func (p page) index(b *strings.Builder, sections []section) {
 func (s section) summary() string {
 	known, err := scenarios.Get(s.scenario)
 	if err != nil {
-		panic(err) // its cells were planned
+		panic(err) // cannot happen: Load has already planned this scenario
 	}
 	return known.Summary
 }
@@ -239,7 +242,7 @@ func sentence(summary string) string {
 	return text
 }
 
-// differences writes the explanations.
+// differences writes the section that explains why some recordings differ from their prediction.
 func (p page) differences(b *strings.Builder) {
 	b.WriteString("\n## Where they differ\n\n")
 	if len(p.ExplainedMismatches) == 0 {
@@ -254,7 +257,8 @@ func (p page) differences(b *strings.Builder) {
 	}
 }
 
-// coverage writes which rows cover each case, and what is not covered.
+// coverage writes the section that lists, for each behavior of interest, the cells that test it and
+// what remains untested.
 func (p page) coverage(b *strings.Builder) {
 	if len(p.CoverageCases) == 0 {
 		return

@@ -35,7 +35,7 @@ type IssueCell struct {
 	// ClaimAndGuardIDs lists the IDs of the claims and guards to display.
 	ClaimAndGuardIDs []string `json:"shows"`
 
-	// cell is set by Load.
+	// cell is the planned cell that Drill and Cell name. LoadIssues sets it.
 	cell plan.Cell
 }
 
