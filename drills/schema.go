@@ -73,7 +73,7 @@ func options() (*jsonschema.ForOptions, error) {
 		reflect.TypeFor[intorpercent.IntOrPercent](): numberOrPercentage(),
 		reflect.TypeFor[cpumodel.Limit]():            cores(),
 	}}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.Passed]()) { // the Rollout CRD validates these
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.SkippedStep]()) { // the Rollout CRD validates these
 		durations.TypeSchemas[f.Type.Elem()] = &jsonschema.Schema{Type: "object"}
 	}
 	whole, err := jsonschema.ForType(reflect.TypeOf(rolloutspec.Step{}.Shape()), durations)

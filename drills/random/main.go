@@ -58,7 +58,7 @@ func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
 	moves = append(moves, rollout.ScriptMove{Keyword: rollout.MovePromoteFull})
 	if random.IntN(2) == 0 {
 		replicas := p.Replicas + pick(random, -1, 1, 2)
-		moves = append(moves, rollout.ScriptMove{Details: rollout.Details{ScaleTo: &replicas}})
+		moves = append(moves, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{ScaleTo: &replicas}})
 	}
 	return moves
 }

@@ -31,26 +31,26 @@ type Params struct {
 
 // Values of the course parameter, which selects what happens during the blue-green update.
 const (
-	VariantUpdate             = "update"
-	VariantAbort              = "abort"
-	VariantRetry              = "retry"
-	VariantSuperseded         = "superseded"
-	VariantSupersededApproved = "superseded-approved"
-	VariantRollback           = "rollback"
-	VariantRollbackEarly      = "rollback-early"
-	VariantRollForwardAgain   = "forward-again"
-	VariantScaled             = "scaled"
+	variantUpdate             = "update"
+	variantAbort              = "abort"
+	variantRetry              = "retry"
+	variantSuperseded         = "superseded"
+	variantSupersededApproved = "superseded-approved"
+	variantRollback           = "rollback"
+	variantRollbackEarly      = "rollback-early"
+	variantRollForwardAgain   = "forward-again"
+	variantScaled             = "scaled"
 )
 
 // Values of the approval parameter that make an update wait before its promotion.
 const (
-	ApprovalManual = "by-hand"
-	ApprovalTimed  = "seconds"
+	approvalManual = "by-hand"
+	approvalTimed  = "seconds"
 )
 
 // Scenario defines blue-green, which checks when the controller switches the active Service during an
 // update.
-var Scenario = runner.Define(scenario.Definition[*Params]{
+var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "blue-green",
 	Summary: "update, abort, supersede or roll back a blue-green Rollout: when does the active Service move, and who approved it?",
 
@@ -61,7 +61,7 @@ var Scenario = runner.Define(scenario.Definition[*Params]{
 
 func defaultParams() *Params {
 	return &Params{
-		Variant: VariantUpdate, Replicas: 4, PreviewReplicaCount: 1, ApprovalMode: ApprovalManual, AutoPromotionSeconds: 8,
+		Variant: variantUpdate, Replicas: 4, PreviewReplicaCount: 1, ApprovalMode: approvalManual, AutoPromotionSeconds: 8,
 		ScaleDownDelay: 20, AbortScaleDownDelay: 10, QuietPeriod: scenario.Duration(10 * time.Second),
 	}
 }
@@ -71,19 +71,19 @@ func (p *Params) Check(runner.Environment) error {
 	switch {
 	case p.PreviewReplicaCount > p.Replicas:
 		return scenario.NewFieldError("previewReplicaCount", "%d is more than the %d replicas", p.PreviewReplicaCount, p.Replicas)
-	case p.Variant == VariantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas ||
-		p.ApprovalMode != ApprovalManual):
+	case p.Variant == variantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas ||
+		p.ApprovalMode != approvalManual):
 		return scenario.NewFieldError("course", "%s needs a preview that is smaller than replicas, and approval: %s",
-			p.Variant, ApprovalManual)
-	case p.PromoteEarly && p.ApprovalMode != ApprovalTimed:
-		return scenario.NewFieldError("promoteEarly", "goes with approval: %s only", ApprovalTimed)
-	case p.PromoteFull && p.Variant != VariantRollback:
-		return scenario.NewFieldError("promoteFull", "goes with course: %s only", VariantRollback)
-	case p.MissingPods > 0 && p.Variant != VariantRollbackEarly:
-		return scenario.NewFieldError("missingPods", "goes with course: %s only", VariantRollbackEarly)
+			p.Variant, approvalManual)
+	case p.PromoteEarly && p.ApprovalMode != approvalTimed:
+		return scenario.NewFieldError("promoteEarly", "goes with approval: %s only", approvalTimed)
+	case p.PromoteFull && p.Variant != variantRollback:
+		return scenario.NewFieldError("promoteFull", "goes with course: %s only", variantRollback)
+	case p.MissingPods > 0 && p.Variant != variantRollbackEarly:
+		return scenario.NewFieldError("missingPods", "goes with course: %s only", variantRollbackEarly)
 	case p.MissingPods > p.Replicas:
 		return scenario.NewFieldError("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
-	case p.Variant == VariantRetry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minAbortDelay:
+	case p.Variant == variantRetry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minAbortDelay:
 		return scenario.NewFieldError("abortScaleDownDelaySeconds", "%d may be over before the retry, expected 0 or at least %d",
 			p.AbortScaleDownDelay, minAbortDelay)
 	}
@@ -95,8 +95,8 @@ const minAbortDelay = 6
 
 // spec returns the Rollout spec for the model.
 func (p *Params) spec() rollouts.Spec {
-	b := &rollouts.BlueGreen{RequiresManualPromotion: p.ApprovalMode == ApprovalManual}
-	if p.ApprovalMode == ApprovalTimed {
+	b := &rollouts.BlueGreen{RequiresManualPromotion: p.ApprovalMode == approvalManual}
+	if p.ApprovalMode == approvalTimed {
 		b.AutoPromotionSeconds = p.AutoPromotionSeconds
 	}
 	if p.PreviewReplicaCount > 0 {

@@ -14,40 +14,40 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	var setUp, drill runner.MoveList
 	gone := runner.MoveList{rollouts.AdvanceClock(p.ScaleDownDelay)}
 	switch p.Variant {
-	case VariantUpdate:
+	case variantUpdate:
 		drill = slices.Concat(p.updateMoves(runner.V2), gone)
-	case VariantAbort:
+	case variantAbort:
 		drill = append(p.previewMoves(runner.V2), rollouts.MoveOfKind(rollouts.MoveAbort))
 		if p.AbortScaleDownDelay > 0 {
 			drill = append(drill, rollouts.AdvanceClock(p.AbortScaleDownDelay))
 		}
-	case VariantRetry:
+	case variantRetry:
 		drill = append(p.previewMoves(runner.V2), rollouts.MoveOfKind(rollouts.MoveAbort), rollouts.MoveOfKind(rollouts.MoveRetry))
 		drill = slices.Concat(drill, p.promotionMoves(runner.V2), gone)
-	case VariantSuperseded, VariantSupersededApproved:
+	case variantSuperseded, variantSupersededApproved:
 		drill = p.previewMoves(runner.V2)
-		if p.Variant == VariantSupersededApproved {
+		if p.Variant == variantSupersededApproved {
 			drill = append(drill, rollouts.MoveOfKind(rollouts.MovePromote))
 		}
 		drill = slices.Concat(drill, p.updateMoves(runner.V3), gone)
-	case VariantRollback:
+	case variantRollback:
 		setUp = slices.Concat(p.updateMoves(runner.V2), gone, runner.MoveList{rollouts.AllowReadyPods(runner.V1, 0)})
 		drill = p.updateMoves(runner.V1)
 		if p.PromoteFull {
 			drill = append(drill, rollouts.MoveOfKind(rollouts.MovePromoteFull))
 		}
 		drill = slices.Concat(drill, gone)
-	case VariantRollbackEarly:
+	case variantRollbackEarly:
 		setUp = p.updateMoves(runner.V2)
 		if p.MissingPods > 0 {
 			drill = runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-p.MissingPods)}
 		}
 		drill = append(drill, rollouts.Deploy(runner.V1), rollouts.AllowReadyPods(runner.V1, p.Replicas))
 		drill = slices.Concat(drill, p.approvalMoves(), gone)
-	case VariantRollForwardAgain:
+	case variantRollForwardAgain:
 		setUp = slices.Concat(p.updateMoves(runner.V2), runner.MoveList{rollouts.Deploy(runner.V1)})
 		drill = slices.Concat(runner.MoveList{rollouts.Deploy(runner.V2)}, p.approvalMoves(), gone)
-	case VariantScaled:
+	case variantScaled:
 		more := p.Replicas + 2
 		drill = append(p.previewMoves(runner.V2), rollouts.Scale(more), rollouts.AllowReadyPods(runner.V1, more))
 		drill = slices.Concat(drill, p.approvalMoves(), runner.ReadyOneByOne(runner.V2, p.previewPods(), more), gone)
@@ -55,14 +55,14 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	plan := runner.PlanFromMoves(on, p.spec(), p.QuietPeriod, setUp, drill)
 	// Report a stuck rollback in a note. It breaks no safety limit, because the version that should be
 	// replaced still has all its pods.
-	if (p.Variant == VariantRollback || p.Variant == VariantRollbackEarly) && plan.FinalRow().ActiveSelector != runner.V1 {
+	if (p.Variant == variantRollback || p.Variant == variantRollbackEarly) && plan.FinalRow().ActiveSelector != runner.V1 {
 		plan.Notes = append(plan.Notes,
 			"the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
 	}
 	// In these variants the old ReplicaSet must not be scaled down before the last action. Allow two
 	// seconds for each action.
 	if minDelay := 2 * len(drill); p.ScaleDownDelay < minDelay &&
-		slices.Contains([]string{VariantSuperseded, VariantSupersededApproved, VariantRollbackEarly, VariantRollForwardAgain}, p.Variant) {
+		slices.Contains([]string{variantSuperseded, variantSupersededApproved, variantRollbackEarly, variantRollForwardAgain}, p.Variant) {
 		plan.ValidationErr = scenario.NewFieldError("scaleDownDelaySeconds",
 			"%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Variant, minDelay)
 	}
@@ -80,11 +80,11 @@ func (p *Params) previewMoves(version string) runner.MoveList {
 // approvalMoves returns the moves that end the pause before a promotion.
 func (p *Params) approvalMoves() runner.MoveList {
 	switch {
-	case p.ApprovalMode == ApprovalManual:
+	case p.ApprovalMode == approvalManual:
 		return runner.MoveList{rollouts.MoveOfKind(rollouts.MovePromote)}
-	case p.ApprovalMode == ApprovalTimed && p.PromoteEarly:
+	case p.ApprovalMode == approvalTimed && p.PromoteEarly:
 		return runner.MoveList{rollouts.MoveOfKind(rollouts.MovePromote), rollouts.AdvanceClock(p.AutoPromotionSeconds)}
-	case p.ApprovalMode == ApprovalTimed:
+	case p.ApprovalMode == approvalTimed:
 		return runner.MoveList{rollouts.AdvanceClock(p.AutoPromotionSeconds)}
 	}
 	return nil

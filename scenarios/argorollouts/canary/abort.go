@@ -23,23 +23,23 @@ type AbortParams struct {
 
 // Values of the retry parameter, which selects when the aborted update is retried.
 const (
-	RetryNone              = "none"
-	RetryAtOnce            = "at-once"
-	RetryAfterAbortSettles = "after"
+	retryNone              = "none"
+	retryAtOnce            = "at-once"
+	retryAfterAbortSettles = "after"
 )
 
 // AbortScenario defines canary-abort: it aborts an update, optionally while pods are unready,
 // and optionally retries it.
-var AbortScenario = runner.Define(scenario.Definition[*AbortParams]{
+var AbortScenario = runner.DefineScenario(scenario.Definition[*AbortParams]{
 	Name:    "canary-abort",
 	Summary: "abort a canary update, with pods missing or not, and retry it: who carries the traffic meanwhile?",
 
-	Guards:   Guards(),
+	Guards:   GuardDescriptions(),
 	Defaults: defaultAbortParams,
 })
 
 func defaultAbortParams() *AbortParams {
-	return &AbortParams{Params: DefaultParams(), AbortScaleDownDelay: 5, RetryMode: RetryNone}
+	return &AbortParams{Params: DefaultParams(), AbortScaleDownDelay: 5, RetryMode: retryNone}
 }
 
 // minDelayForImmediateRetry is the smallest abortScaleDownDelaySeconds that allows a retry right after
@@ -60,20 +60,20 @@ var (
 func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.timelineBeforeAbort(on)
 	c.AddPhase(firstAbort.command, rollouts.MoveOfKind(rollouts.MoveAbort))
-	if p.RetryMode == RetryAtOnce {
+	if p.RetryMode == retryAtOnce {
 		c.AddPhase("retry", rollouts.MoveOfKind(rollouts.MoveRetry))
 	}
-	c.RampUpIfUnready(firstAbort.stableReady, runner.V1)
-	c.RampUpIfUnready("v2 becomes ready again", runner.V2)
+	c.MakeAllPodsReady(firstAbort.stableReady, runner.V1)
+	c.MakeAllPodsReady("v2 becomes ready again", runner.V2)
 	c.WaitForScaleDown(firstAbort.delay)
-	if p.RetryMode == RetryAfterAbortSettles {
+	if p.RetryMode == retryAfterAbortSettles {
 		c.AddPhase("retry", rollouts.MoveOfKind(rollouts.MoveRetry))
-		c.RampUpIfUnready("v1 becomes ready after the retry", runner.V1)
-		c.RampUpIfUnready("v2 becomes ready once more", runner.V2)
+		c.MakeAllPodsReady("v1 becomes ready after the retry", runner.V1)
+		c.MakeAllPodsReady("v2 becomes ready once more", runner.V2)
 	}
 	if p.AbortAgainAfterRetry {
 		c.AddPhase(secondAbort.command, rollouts.MoveOfKind(rollouts.MoveAbort))
-		c.RampUpIfUnready(secondAbort.stableReady, runner.V1)
+		c.MakeAllPodsReady(secondAbort.stableReady, runner.V1)
 		c.WaitForScaleDown(secondAbort.delay)
 	}
 	return p.BuildPlan(c, addAbortClaims)
@@ -84,10 +84,10 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
-	c.RejectIf(p.RetryMode == RetryAtOnce && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minDelayForImmediateRetry,
+	c.RejectIf(p.RetryMode == retryAtOnce && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minDelayForImmediateRetry,
 		"abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortScaleDownDelay,
 		minDelayForImmediateRetry)
-	c.RejectIf(p.AbortAgainAfterRetry && p.RetryMode == RetryNone, "again", "wants a retry, expected retry: at-once or after")
+	c.RejectIf(p.AbortAgainAfterRetry && p.RetryMode == retryNone, "again", "wants a retry, expected retry: at-once or after")
 	c.UpdateToV2()
 	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end",
 		p.Steps)
@@ -130,7 +130,7 @@ func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 			kept.Window.FirstStep = a.stableReady
 		}
 		out.Claims = append(out.Claims,
-			p.NewClaim(ClaimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
+			p.NewClaim(claimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
 				rollouts.RuleAbortDelay, rollouts.RuleDelayScaleDownOnAbort, rollouts.RuleRemoveScaleDownDeadlines))
 	}
 }

@@ -24,14 +24,14 @@ type AutoscaledParams struct {
 
 // Values of the "when" parameter, which selects the point of the update at which the load changes.
 const (
-	LoadWhileScaling   = "scaling"
-	LoadWhilePaused    = "paused"
-	LoadWhileFinishing = "finishing"
+	loadWhileScaling   = "scaling"
+	loadWhilePaused    = "paused"
+	loadWhileFinishing = "finishing"
 )
 
 // AutoscaledScenario defines canary-autoscaled: a HorizontalPodAutoscaler scales the Rollout
 // during a canary update.
-var AutoscaledScenario = runner.Define(scenario.Definition[*AutoscaledParams]{
+var AutoscaledScenario = runner.DefineScenario(scenario.Definition[*AutoscaledParams]{
 	Name:    "canary-autoscaled",
 	Summary: "an autoscaler scales a Rollout in the middle of a canary update: does the traffic move before the pods are there?",
 
@@ -45,7 +45,7 @@ var AutoscaledScenario = runner.Define(scenario.Definition[*AutoscaledParams]{
 // the change and after scaling.
 func defaultAutoscaledParams() *AutoscaledParams {
 	p := &AutoscaledParams{Params: DefaultParams(), MinReplicas: 1, MaxReplicas: 40, InitialLoadPercent: 950,
-		NewLoadPercent: 1520, LoadChangePoint: LoadWhilePaused}
+		NewLoadPercent: 1520, LoadChangePoint: loadWhilePaused}
 	p.Steps = rolloutspec.PauseAtWeights(20, 30)
 	return p
 }

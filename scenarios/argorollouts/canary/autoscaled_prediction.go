@@ -18,16 +18,16 @@ const stubMetricsNote = "the external metrics API is a stub: the script writes t
 
 // Names of the time series that the canary-autoscaled scenario derives from a recording.
 const (
-	SeriesAverageLoad    = "average" // load per pod, as computed by the HPA
-	SeriesExcessReplicas = "excess"  // replicas beyond those that the higher load needs
+	seriesAverageLoad    = "average" // load per pod, as computed by the HPA
+	seriesExcessReplicas = "excess"  // replicas beyond those that the higher load needs
 )
 
 const excessDescription = "replicas above those that the greater of both loads needs; by default none"
 
 // autoscaledGuardDescriptions returns the canary guards and the guard on excess replicas.
 func autoscaledGuardDescriptions() map[string]string {
-	out := Guards()
-	out[SeriesExcessReplicas] = excessDescription
+	out := GuardDescriptions()
+	out[seriesExcessReplicas] = excessDescription
 	return out
 }
 
@@ -45,8 +45,8 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 	// The HPA counts the pods of both versions as the current size, so it can overshoot.
 	worst := float64(max(0, slices.Max(plan.ValueSequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
 	out.Guards = append(out.Guards, judge.Guard{
-		ID: SeriesExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStartFromStatusReplicas),
-		Series: SeriesExcessReplicas, Limit: on.Guards[SeriesExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
+		ID: seriesExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStartFromStatusReplicas),
+		Series: seriesExcessReplicas, Limit: on.Guards[seriesExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
 		{Series: runner.SeriesReplicas, Label: "spec.replicas"},
@@ -56,9 +56,9 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 
 func (p *AutoscaledParams) definitions() []series.Definition {
 	return append(autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
-		autoscaling.DefineSeries(SeriesAverageLoad, "load of a pod as the autoscaler computed it",
+		autoscaling.DefineSeries(seriesAverageLoad, "load of a pod as the autoscaler computed it",
 			autoscaling.MetricValueReader(autoscaling.AverageLoadValue)),
-		runner.DefineDerivedSeries(SeriesExcessReplicas, "pods", "replicas above those that the greater load needs",
+		runner.DefineDerivedSeries(seriesExcessReplicas, "pods", "replicas above those that the greater load needs",
 			func(in []float64) float64 { return max(0, in[0]-float64(p.neededReplicas())) }, runner.SeriesReplicas),
 	)
 }

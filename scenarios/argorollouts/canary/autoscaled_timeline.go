@@ -33,12 +33,12 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c := &hpaTimeline{Timeline: NewTimeline(rules, p.ModelSpec(-1)),
 		autoscaler: p.initialHPA().SyncWithExternalMetric(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas),
 		load:       autoscaling.ExternalLoad(p.InitialLoadPercent)}
-	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	c.syncHPA()
-	if p.LoadChangePoint != LoadWhileScaling {
-		c.grow(PhaseV2Ready, runner.V2)
+	if p.LoadChangePoint != loadWhileScaling {
+		c.grow(phaseV2Ready, runner.V2)
 	}
-	if p.LoadChangePoint == LoadWhileFinishing {
+	if p.LoadChangePoint == loadWhileFinishing {
 		c.promote(c.hasPausesLeft)
 	}
 	c.load = autoscaling.ExternalLoad(p.NewLoadPercent)
@@ -46,7 +46,7 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c.AddPhase(stepLoad, rollouts.Scale(c.autoscaler.CurrentReplicas))
 	c.syncHPA()
 	c.grow("v2 becomes ready under the new load", runner.V2)
-	if p.LoadChangePoint == LoadWhilePaused {
+	if p.LoadChangePoint == loadWhilePaused {
 		c.promoteIfPaused()
 		c.grow("v2 becomes ready after the pause", runner.V2)
 	}
@@ -82,7 +82,7 @@ func (c *hpaTimeline) readyStableToThreshold() {
 // than an HPA sync period, so growTo rejects parameters with which the HPA would scale meanwhile.
 func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 	before := len(c.Result().Rows)
-	c.RampUp(name, version, maxReady)
+	c.MakePodsReady(name, version, maxReady)
 	for _, r := range c.Result().Rows[before:] {
 		n := c.autoscaler.SyncWithExternalMetric(c.load, r.TotalDesiredPods()).CurrentReplicas
 		c.RejectIf(n != c.autoscaler.CurrentReplicas, "steps",
@@ -132,5 +132,5 @@ func (c *hpaTimeline) hasPausesLeft() bool {
 
 // isUserCommand reports whether the move is a deployment of v2 or a promotion.
 func isUserCommand(stop rollouts.MoveResult) bool {
-	return stop.PhaseTitle == PhaseUpdate && stop.Move.Kind == rollouts.MoveDeploy || stop.Move.Kind == rollouts.MovePromote
+	return stop.PhaseTitle == PhaseTitleUpdateToV2 && stop.Move.Kind == rollouts.MoveDeploy || stop.Move.Kind == rollouts.MovePromote
 }

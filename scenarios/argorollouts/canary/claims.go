@@ -17,9 +17,9 @@ import (
 // state does not change.
 func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 	if !p.IsBasicCanary() {
-		out = append(out, p.WeightsClaim())
+		out = append(out, p.CanaryWeightsClaim())
 	}
-	out = append(out, p.SizesClaim("canary-sizes", runner.V2), p.SizesClaim("stable-sizes", runner.V1))
+	out = append(out, p.ReplicaCountsClaim("canary-sizes", runner.V2), p.ReplicaCountsClaim("stable-sizes", runner.V1))
 	phases := p.Phases()
 	for _, phase := range phases {
 		out = append(out, phaseClaims(p, phase)...)
@@ -54,8 +54,8 @@ func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge
 	for _, what := range [][3]string{{"weights", "the canary weight", runner.SeriesCanaryWeight},
 		{"v2", "the size of v2", runner.SizeSeries(runner.V2)}, {"v1", "the size of v1", runner.SizeSeries(runner.V1)}} {
 		if check := p.SequenceCheck(phase.Trace, runner.StepWindow(phase.Title), what[2]); len(check.ExpectedValues) > 1 {
-			claim := p.NewClaim(ClaimID(phase.Title)+"-"+what[0],
-				fmt.Sprintf("in the step %q %s takes exactly these values", phase.Title, what[1]), check, p.SizeRules()...)
+			claim := p.NewClaim(claimID(phase.Title)+"-"+what[0],
+				fmt.Sprintf("in the step %q %s takes exactly these values", phase.Title, what[1]), check, p.ReplicaCountRules()...)
 			if check.SeriesName == runner.SeriesCanaryWeight {
 				claim.Basis = p.WeightSourceRefs(phase.Trace)
 			}
@@ -65,15 +65,15 @@ func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge
 	return out
 }
 
-// ClaimID derives a claim ID from the title of a script step by replacing spaces with hyphens.
-func ClaimID(title string) string { return strings.ReplaceAll(title, " ", "-") }
+// claimID derives a claim ID from the title of a script step by replacing spaces with hyphens.
+func claimID(title string) string { return strings.ReplaceAll(title, " ", "-") }
 
 // selectorClaims predicts how often the controller changes a Service selector. For script steps in
 // which the controller reconciles in an endless loop, it predicts only a lower bound.
 func selectorClaims(p *runner.RolloutPlan, phases []rollouts.ScriptPhase) (out []judge.Claim) {
 	for _, phase := range phases {
 		if phase.IsHotLooping() {
-			out = append(out, p.SelectorFlappingClaim(ClaimID(phase.Title)+"-switches", runner.StepWindow(phase.Title)))
+			out = append(out, p.SelectorFlappingClaim(claimID(phase.Title)+"-switches", runner.StepWindow(phase.Title)))
 		}
 	}
 	if out != nil {

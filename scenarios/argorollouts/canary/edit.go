@@ -21,13 +21,13 @@ type EditParams struct {
 
 // Values of the edit parameter, which selects the Rollout field that is changed during the pause.
 const (
-	EditSteps    = "steps"
-	EditReplicas = "replicas"
+	editSteps    = "steps"
+	editReplicas = "replicas"
 )
 
 // EditScenario defines canary-steps-edited: it edits the steps or the replica count while the
 // canary is paused.
-var EditScenario = runner.Define(scenario.Definition[*EditParams]{
+var EditScenario = runner.DefineScenario(scenario.Definition[*EditParams]{
 	Name:    "canary-steps-edited",
 	Summary: "edit the steps or the replicas of a canary while it is paused: what becomes of its weight and pods?",
 
@@ -36,7 +36,7 @@ var EditScenario = runner.Define(scenario.Definition[*EditParams]{
 
 func defaultEditParams() *EditParams {
 	return &EditParams{
-		CanaryParams: runner.DefaultCanaryParams(), EditedField: EditSteps, NewReplicas: 6,
+		CanaryParams: runner.DefaultCanaryParams(), EditedField: editSteps, NewReplicas: 6,
 		NewSteps:    rolloutspec.Steps{rolloutspec.SetWeight(20), rolloutspec.PauseIndefinitely(), rolloutspec.SetWeight(100)},
 		QuietPeriod: scenario.Duration(10 * time.Second),
 	}
@@ -48,19 +48,19 @@ func (p *EditParams) Check(on runner.Environment) error {
 		return err
 	}
 	switch {
-	case p.EditedField == EditSteps && p.NewSteps.String() == p.Steps.String():
+	case p.EditedField == editSteps && p.NewSteps.String() == p.Steps.String():
 		return scenario.NewFieldError("newSteps", "are the same as steps")
-	case p.EditedField == EditReplicas && p.NewReplicas == p.Replicas:
+	case p.EditedField == editReplicas && p.NewReplicas == p.Replicas:
 		return scenario.NewFieldError("newReplicas", "are as many as replicas")
-	case p.EditedField == EditReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
+	case p.EditedField == editReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
 		return scenario.NewFieldError("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
-	case p.EditedField == EditReplicas && p.DynamicStableScale:
+	case p.EditedField == editReplicas && p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once",
-			EditReplicas)
-	case p.RestoreReplicasAfterwards && p.EditedField != EditReplicas:
-		return scenario.NewFieldError("scaleBack", "goes with edit: %s only", EditReplicas)
-	case p.EditedField == EditSteps && len(p.NewSteps) > 0:
-		return runner.CheckSteps("newSteps", p.NewSteps)
+			editReplicas)
+	case p.RestoreReplicasAfterwards && p.EditedField != editReplicas:
+		return scenario.NewFieldError("scaleBack", "goes with edit: %s only", editReplicas)
+	case p.EditedField == editSteps && len(p.NewSteps) > 0:
+		return runner.ValidateCanarySteps("newSteps", p.NewSteps)
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (p *EditParams) Check(on runner.Environment) error {
 // Plan simulates the update up to its first pause, the edit, and the remaining promotions.
 func (p *EditParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	edit, steps, back := p.scaleMoves(p.NewReplicas), p.Steps, runner.MoveList{}
-	if p.EditedField == EditSteps {
+	if p.EditedField == editSteps {
 		edit, steps = runner.MoveList{{Kind: rollouts.MoveEditSteps, Steps: p.NewSteps.ModelSteps()}}, p.NewSteps
 	} else if p.RestoreReplicasAfterwards {
 		back = p.scaleMoves(p.Replicas)

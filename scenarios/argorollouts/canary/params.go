@@ -16,8 +16,8 @@ import (
 var defaultGuards = runner.GuardSet{{Name: runner.GuardOverload, Metric: runner.GuardOverload},
 	{Name: runner.GuardMissingPodsAlias, Metric: runner.GuardMissingPodsPercent}, {Name: "nowhere", Metric: runner.GuardNoReadyPodTraffic}}
 
-// Guards returns a description of each safety limit (guard) that the canary scenarios check, by ID.
-func Guards() map[string]string { return defaultGuards.Descriptions() }
+// GuardDescriptions returns a description of each safety limit (guard) that the canary scenarios check, by ID.
+func GuardDescriptions() map[string]string { return defaultGuards.Descriptions() }
 
 // Params holds the Rollout settings and timings that several canary scenarios share.
 type Params struct {

@@ -23,8 +23,8 @@ type ProgressParams struct {
 
 // Values of the threshold parameter, which selects the unit of the Rollout's replicaProgressThreshold.
 const (
-	ThresholdNone    = "none"
-	ThresholdPercent = "percent"
+	thresholdNone    = "none"
+	thresholdPercent = "percent"
 )
 
 // progressAbortDelay is the Rollout's abortScaleDownDelaySeconds.
@@ -32,16 +32,16 @@ const progressAbortDelay = 5
 
 // ProgressScenario defines canary-progress: some pods of an update stay unready. It shows when
 // the update proceeds anyway, when it times out, and which events the controller logs.
-var ProgressScenario = runner.Define(scenario.Definition[*ProgressParams]{
+var ProgressScenario = runner.DefineScenario(scenario.Definition[*ProgressParams]{
 	Name:    "canary-progress",
 	Summary: "not all pods of a canary update become ready: replicaProgressThreshold and the progress deadline",
 
-	Guards:   Guards(),
+	Guards:   GuardDescriptions(),
 	Defaults: defaultProgressParams,
 })
 
 func defaultProgressParams() *ProgressParams {
-	return &ProgressParams{Params: DefaultParams(), ProgressDeadlineSeconds: 8, ReadyCanaryPods: 3, ThresholdUnit: ThresholdNone}
+	return &ProgressParams{Params: DefaultParams(), ProgressDeadlineSeconds: 8, ReadyCanaryPods: 3, ThresholdUnit: thresholdNone}
 }
 
 const phaseDeadline = "progress deadline"
@@ -51,18 +51,18 @@ const phaseDeadline = "progress deadline"
 func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec := p.ModelSpec(progressAbortDelay)
 	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.ProgressDeadlineSeconds, p.ProgressDeadlineAbort
-	if p.ThresholdUnit != ThresholdNone {
+	if p.ThresholdUnit != thresholdNone {
 		spec.ReplicaProgressThreshold = &rollouts.ReplicaProgressThreshold{Type: rollouts.ThresholdType(p.ThresholdUnit), Value: p.ThresholdValue}
 	}
 	c := NewTimeline(on.Rules, spec)
-	c.RejectIf(p.ThresholdUnit == ThresholdPercent && p.ThresholdValue > 100, "enough", "%d %% is more than all pods", p.ThresholdValue)
+	c.RejectIf(p.ThresholdUnit == thresholdPercent && p.ThresholdValue > 100, "enough", "%d %% is more than all pods", p.ThresholdValue)
 	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready", "%d is more than the %d replicas", p.ReadyCanaryPods, p.Replicas)
-	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	c.RejectIf(p.ReadyCanaryPods > c.ReplicaSetOf(runner.V2).SpecReplicas, "ready",
 		"%d is more than the %d pods that v2 has in its first step",
 		p.ReadyCanaryPods, c.ReplicaSetOf(runner.V2).SpecReplicas)
 	if p.ReadyCanaryPods > 0 {
-		c.RampUp("some pods of v2 become ready", runner.V2, p.ReadyCanaryPods)
+		c.MakePodsReady("some pods of v2 become ready", runner.V2, p.ReadyCanaryPods)
 	}
 	if c.Machine.Status().Paused {
 		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
@@ -73,7 +73,7 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if c.Machine.Status().Abort {
 		c.WaitForScaleDown("abort delay")
 	} else {
-		c.RampUp("the others become ready", runner.V2, 0)
+		c.MakePodsReady("the others become ready", runner.V2, 0)
 	}
 	return p.BuildPlan(c, func(p *runner.RolloutPlan, out *judge.Prediction) {
 		out.Claims = append(out.Claims, p.AbortEventsClaim("abort-events", rollouts.RuleDeadlineAbort, rollouts.RuleWeightWhenAborted),
@@ -100,6 +100,6 @@ func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
 	return p.NewClaim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.ElapsedTimeCheck{
 		StartCondition: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual,
 			phase.InitialRow.AvailableByVersion[runner.V2]), EndCondition: degraded,
-		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{FirstStep: PhaseUpdate, LastStep: phaseDeadline},
+		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{FirstStep: PhaseTitleUpdateToV2, LastStep: phaseDeadline},
 	}, rules...)
 }

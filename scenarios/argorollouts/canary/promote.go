@@ -19,10 +19,10 @@ type PromoteParams struct {
 // Values of the "when" parameter, which selects the state of the update in which the promote command
 // is sent.
 const (
-	PromoteWhilePaused  = "paused"
-	PromoteWhileScaling = "scaling"
-	PromoteWithoutPods  = "no-pods"
-	PromoteWhileAborted = "aborted"
+	promoteWhilePaused  = "paused"
+	promoteWhileScaling = "scaling"
+	promoteWithoutPods  = "no-pods"
+	promoteWhileAborted = "aborted"
 )
 
 // promoteCommands maps each value of the command parameter to the kubectl plugin command to simulate
@@ -34,16 +34,16 @@ var promoteCommands = map[string]rollouts.MoveKind{
 
 // PromoteScenario defines canary-promote: it sends one of the kubectl plugin's promote commands
 // at a chosen point of an update.
-var PromoteScenario = runner.Define(scenario.Definition[*PromoteParams]{
+var PromoteScenario = runner.DefineScenario(scenario.Definition[*PromoteParams]{
 	Name:    "canary-promote",
 	Summary: "promote a canary update, paused or not: does the traffic wait for the pods?",
 
-	Guards:   Guards(),
+	Guards:   GuardDescriptions(),
 	Defaults: defaultPromoteParams,
 })
 
 func defaultPromoteParams() *PromoteParams {
-	p := &PromoteParams{Params: DefaultParams(), Command: "promote", PromotePoint: PromoteWhilePaused, AbortScaleDownDelay: 5}
+	p := &PromoteParams{Params: DefaultParams(), Command: "promote", PromotePoint: promoteWhilePaused, AbortScaleDownDelay: 5}
 	p.Steps = rolloutspec.PauseAtWeights(20, 60)
 	return p
 }
@@ -54,28 +54,28 @@ func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
 	c.RejectIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
-	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
-	if p.PromotePoint != PromoteWithoutPods {
-		c.RampUp(PhaseV2Ready, runner.V2, 0)
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
+	if p.PromotePoint != promoteWithoutPods {
+		c.MakePodsReady(phaseV2Ready, runner.V2, 0)
 		c.RejectIf(!c.Machine.Status().Paused, "steps", "%s has no pause without end to send the command in or after", p.Steps)
 	}
 	switch p.PromotePoint {
-	case PromoteWhileScaling:
+	case promoteWhileScaling:
 		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
 		rs := c.ReplicaSetOf(runner.V2)
 		c.RejectIf(rs.SpecReplicas < rs.Available+2, "when",
 			"scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d",
 			p.Steps, p.Replicas, rs.SpecReplicas-rs.Available)
 		c.AddPhase("one more pod of v2 becomes ready", rollouts.AllowReadyPods(runner.V2, rs.Available+1))
-	case PromoteWhileAborted:
+	case promoteWhileAborted:
 		c.AddPhase("abort", rollouts.MoveOfKind(rollouts.MoveAbort))
 	}
 	c.AddPhase("the command", rollouts.MoveOfKind(promoteCommands[p.Command]))
-	c.RampUpIfUnready("v1 becomes ready after the command", runner.V1)
+	c.MakeAllPodsReady("v1 becomes ready after the command", runner.V1)
 	if c.Machine.Status().Abort {
 		c.WaitForScaleDown("abort delay")
 	} else {
-		c.RampUp("v2 becomes ready after the command", runner.V2, 0)
+		c.MakePodsReady("v2 becomes ready after the command", runner.V2, 0)
 	}
 	return p.BuildPlan(c, addPromoteClaims)
 }
@@ -84,7 +84,7 @@ func addPromoteClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 	if !p.IsBasicCanary() {
 		out.Claims = append(out.Claims,
 			p.NewClaim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
-				p.MaxWeightWhileUnreadyCheck(runner.V2), rollouts.RuleWeightOnPromoteFull, rollouts.RuleWeightOfPreviousStep,
+				p.MaxCanaryWeightCheck(runner.V2), rollouts.RuleWeightOnPromoteFull, rollouts.RuleWeightOfPreviousStep,
 				rollouts.RuleWeightOfCurrentStep,
 				rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard))
 	}

@@ -22,27 +22,27 @@ type RoutingParams struct {
 
 // Values of the course parameter, which selects what happens during the update.
 const (
-	RoutingPromoted          = "promoted"
-	RoutingThirdVersion      = "third"
-	RoutingWeightEdited      = "edited"
-	RoutingCanaryUnavailable = "canary-lost"
-	RoutingStableDegraded    = "degraded"
+	routingPromoted          = "promoted"
+	routingThirdVersion      = "third"
+	routingWeightEdited      = "edited"
+	routingCanaryUnavailable = "canary-lost"
+	routingStableDegraded    = "degraded"
 )
 
 // Values of the header parameter, which selects where setHeaderRoute steps are added to the Rollout.
 const (
-	HeaderRouteNone             = "none"
-	HeaderRouteAsFirstStep      = "first"
-	HeaderRouteAfterCanaryScale = "scaled"
-	HeaderRouteRemoved          = "removed"
+	headerRouteNone             = "none"
+	headerRouteAsFirstStep      = "first"
+	headerRouteAfterCanaryScale = "scaled"
+	headerRouteRemoved          = "removed"
 )
 
-// RoutesOmitted is the value of RoutingParams.RouteListing for a Rollout that lists no routes.
-const RoutesOmitted = "omitted"
+// routesOmitted is the value of RoutingParams.RouteListing for a Rollout that lists no routes.
+const routesOmitted = "omitted"
 
 // RoutingScenario defines canary-routing: it checks canary weights with an unlisted route, two
 // VirtualServices, a managed header route, or an edit by another client.
-var RoutingScenario = runner.Define(scenario.Definition[*RoutingParams]{
+var RoutingScenario = runner.DefineScenario(scenario.Definition[*RoutingParams]{
 	Name:    "canary-routing",
 	Summary: "one named route, two VirtualServices, a managed route, an edit by somebody else: does a canary's weight arrive?",
 
@@ -52,8 +52,8 @@ var RoutingScenario = runner.Define(scenario.Definition[*RoutingParams]{
 func defaultRoutingParams() *RoutingParams {
 	c := runner.DefaultCanaryParams()
 	c.Replicas = 4
-	return &RoutingParams{CanaryParams: c, RouteListing: "listed", VirtualServiceCount: 1, HeaderRouteMode: HeaderRouteNone,
-		Variant: RoutingPromoted, EditedWeight: 90, QuietPeriod: scenario.Duration(10 * time.Second)}
+	return &RoutingParams{CanaryParams: c, RouteListing: "listed", VirtualServiceCount: 1, HeaderRouteMode: headerRouteNone,
+		Variant: routingPromoted, EditedWeight: 90, QuietPeriod: scenario.Duration(10 * time.Second)}
 }
 
 // Check rejects combinations that the built-in manifests do not cover, and edits that change
@@ -67,13 +67,13 @@ func (p *RoutingParams) Check(on runner.Environment) error {
 		return scenario.NewFieldError("routing", "this scenario knows %s only", rollouts.RoutingServices)
 	case p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale", "this scenario is about routes")
-	case p.RouteListing == RoutesOmitted && p.VirtualServiceCount > 1:
+	case p.RouteListing == routesOmitted && p.VirtualServiceCount > 1:
 		return scenario.NewFieldError("virtualServices", "go with routes: listed only")
-	case p.Variant == RoutingWeightEdited && p.HeaderRouteMode != HeaderRouteNone:
-		return scenario.NewFieldError("header", "goes with other courses than %s", RoutingWeightEdited)
-	case p.Variant == RoutingWeightEdited && (p.RouteListing == RoutesOmitted || p.EditedWeight == *p.Steps[0].SetWeight):
+	case p.Variant == routingWeightEdited && p.HeaderRouteMode != headerRouteNone:
+		return scenario.NewFieldError("header", "goes with other courses than %s", routingWeightEdited)
+	case p.Variant == routingWeightEdited && (p.RouteListing == routesOmitted || p.EditedWeight == *p.Steps[0].SetWeight):
 		return scenario.NewFieldError("weight", "course %s needs a listed route and another weight than the first step's",
-			RoutingWeightEdited)
+			routingWeightEdited)
 	}
 	return nil
 }
@@ -85,11 +85,11 @@ func (p *RoutingParams) steps() ([]rollouts.CanaryStep, runner.MoveList) {
 	given, promotions, header := p.Steps.ModelSteps(), runner.PromoteEachPause(p.Steps), rollouts.CanaryStep{Header: rollouts.HeaderSet}
 	before := []rollouts.CanaryStep{rollouts.ScaleTo(1), header, rollouts.PauseForever()}
 	switch p.HeaderRouteMode {
-	case HeaderRouteNone:
+	case headerRouteNone:
 		return given, promotions
-	case HeaderRouteAsFirstStep:
+	case headerRouteAsFirstStep:
 		return slices.Insert(given, 0, header), promotions
-	case HeaderRouteRemoved:
+	case headerRouteRemoved:
 		before = append(before, rollouts.CanaryStep{Header: rollouts.HeaderRemoved})
 	}
 	before = append(before, rollouts.ScaleToWeight(*given[0].SetWeight), given[0], rollouts.ScaleMatchWeight())
@@ -101,18 +101,18 @@ func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	var drill, promotions runner.MoveList
 	spec := p.ModelSpec()
 	spec.Steps, promotions = p.steps()
-	spec.RoutesOmitted, spec.HasSecondVirtualService = p.RouteListing == RoutesOmitted, p.VirtualServiceCount > 1
+	spec.RoutesOmitted, spec.HasSecondVirtualService = p.RouteListing == routesOmitted, p.VirtualServiceCount > 1
 	switch p.Variant {
-	case RoutingPromoted:
+	case routingPromoted:
 		drill = p.movesToFirstPause(runner.V2)
-	case RoutingThirdVersion:
+	case routingThirdVersion:
 		drill = slices.Concat(p.movesToFirstPause(runner.V2), p.movesToFirstPause(runner.V3))
-	case RoutingWeightEdited:
+	case routingWeightEdited:
 		drill = append(p.movesToFirstPause(runner.V2), rollouts.RolloutMove{Kind: rollouts.MoveEditWeight, Count: p.EditedWeight})
-	case RoutingCanaryUnavailable:
+	case routingCanaryUnavailable:
 		drill = append(p.movesToFirstPause(runner.V2), rollouts.AllowReadyPods(runner.V2, 0),
 			rollouts.AllowReadyPods(runner.V2, p.Replicas))
-	case RoutingStableDegraded:
+	case routingStableDegraded:
 		drill = slices.Concat(runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2),
 			runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas)})
 	}
@@ -122,7 +122,7 @@ func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 // movesToFirstPause returns moves that deploy version and make its first pods ready one by one.
 // Pods created later become ready immediately.
 func (p *RoutingParams) movesToFirstPause(version string) runner.MoveList {
-	if p.HeaderRouteMode == HeaderRouteAfterCanaryScale || p.HeaderRouteMode == HeaderRouteRemoved {
+	if p.HeaderRouteMode == headerRouteAfterCanaryScale || p.HeaderRouteMode == headerRouteRemoved {
 		return runner.MoveList{rollouts.Deploy(version), rollouts.AllowReadyPods(version, 1), rollouts.AllowReadyPods(version, p.Replicas)}
 	}
 	return p.MovesToFirstPause(version)

@@ -19,11 +19,11 @@ type SizesParams struct {
 // SizesScenario defines canary-sizes: it runs an update through all steps and checks the
 // ReplicaSet sizes that result from the weight, setCanaryScale, minPodsPerReplicaSet, maxSurge and
 // maxUnavailable.
-var SizesScenario = runner.Define(scenario.Definition[*SizesParams]{
+var SizesScenario = runner.DefineScenario(scenario.Definition[*SizesParams]{
 	Name:    "canary-sizes",
 	Summary: "how many pods each version has at each step of a canary update, with and without traffic routing",
 
-	Guards:   Guards(),
+	Guards:   GuardDescriptions(),
 	Defaults: defaultSizesParams,
 })
 
@@ -45,7 +45,7 @@ func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	for range p.Steps {
 		if s := c.Machine.Status(); s.Paused && s.CurrentStepIndex < len(p.Steps) {
 			c.AddPhase(fmt.Sprintf("promote past step %d", s.CurrentStepIndex+1), rollouts.MoveOfKind(rollouts.MovePromote))
-			c.RampUp(fmt.Sprintf("v2 becomes ready after step %d", s.CurrentStepIndex+1), runner.V2, 0)
+			c.MakePodsReady(fmt.Sprintf("v2 becomes ready after step %d", s.CurrentStepIndex+1), runner.V2, 0)
 		}
 	}
 	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to rest",

@@ -21,17 +21,17 @@ type SupersededParams struct {
 // Values of the course parameter, which selects the versions that are deployed during the paused
 // update.
 const (
-	SupersededByV3           = "third"
-	SupersededByV3ThenV2     = "third-then-second"
-	SupersededByV3ThenV1     = "third-then-first"
-	SupersededByStable       = "back-to-first"
-	SupersededByOlder        = "back-to-older"
-	SupersededStableDegraded = "degraded"
+	supersededByV3           = "third"
+	supersededByV3ThenV2     = "third-then-second"
+	supersededByV3ThenV1     = "third-then-first"
+	supersededByStable       = "back-to-first"
+	supersededByOlder        = "back-to-older"
+	supersededStableDegraded = "degraded"
 )
 
 // SupersededScenario defines canary-superseded: while a canary is paused, it deploys a third
 // version or the first one again, optionally with unready stable pods.
-var SupersededScenario = runner.Define(scenario.Definition[*SupersededParams]{
+var SupersededScenario = runner.DefineScenario(scenario.Definition[*SupersededParams]{
 	Name:    "canary-superseded",
 	Summary: "a third version, or the first again, while a canary is paused: who gets its traffic meanwhile?",
 
@@ -39,7 +39,7 @@ var SupersededScenario = runner.Define(scenario.Definition[*SupersededParams]{
 })
 
 func defaultSupersededParams() *SupersededParams {
-	return &SupersededParams{CanaryParams: runner.DefaultCanaryParams(), Variant: SupersededByV3,
+	return &SupersededParams{CanaryParams: runner.DefaultCanaryParams(), Variant: supersededByV3,
 		QuietPeriod: scenario.Duration(10 * time.Second)}
 }
 
@@ -51,10 +51,10 @@ func (p *SupersededParams) Check(on runner.Environment) error {
 	switch {
 	case p.MissingPods > p.Replicas:
 		return scenario.NewFieldError("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
-	case p.MissingPods > 0 && p.Variant == SupersededByOlder:
-		return scenario.NewFieldError("missingPods", "course %s has no pods of v1 to miss", SupersededByOlder)
-	case p.MissingPods == 0 && p.Variant == SupersededStableDegraded:
-		return scenario.NewFieldError("missingPods", "course %s needs some", SupersededStableDegraded)
+	case p.MissingPods > 0 && p.Variant == supersededByOlder:
+		return scenario.NewFieldError("missingPods", "course %s has no pods of v1 to miss", supersededByOlder)
+	case p.MissingPods == 0 && p.Variant == supersededStableDegraded:
+		return scenario.NewFieldError("missingPods", "course %s needs some", supersededStableDegraded)
 	case p.MissingPods > 0 && p.DynamicStableScale:
 		return scenario.NewFieldError("missingPods",
 			"does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
@@ -68,12 +68,12 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec := p.ModelSpec()
 	spec.RollbackWindowRevisions = p.RollbackWindow
 	switch p.Variant {
-	case SupersededStableDegraded:
+	case supersededStableDegraded:
 		drill = slices.Concat(p.missingPodMoves(p.MissingPods), p.MovesToFirstPause(runner.V2), p.missingPodMoves(0),
 			runner.PromoteEachPause(p.Steps))
-	case SupersededByStable:
+	case supersededByStable:
 		drill = slices.Concat(p.MovesToFirstPause(runner.V2), p.missingPodMoves(p.MissingPods), p.revertMoves(), p.missingPodMoves(0))
-	case SupersededByOlder:
+	case supersededByOlder:
 		setUp = slices.Concat(p.MovesToFirstPause(runner.V2), runner.PromoteEachPause(p.Steps), p.WaitForScaleDown(),
 			runner.MoveList{rollouts.AdvanceClock(rollouts.CreationGapSeconds)})
 		drill = slices.Concat(p.MovesToFirstPause(runner.V3), p.redeployMoves(runner.V1))
@@ -83,7 +83,7 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 			p.MovesToFirstPause(runner.V3), p.missingPodMoves(0), runner.PromoteEachPause(p.Steps))
 	}
 	drill = append(drill, p.WaitForScaleDown()...)
-	if version, again := map[string]string{SupersededByV3ThenV2: runner.V2, SupersededByV3ThenV1: runner.V1}[p.Variant]; again {
+	if version, again := map[string]string{supersededByV3ThenV2: runner.V2, supersededByV3ThenV1: runner.V1}[p.Variant]; again {
 		drill = slices.Concat(drill, p.redeployMoves(version), p.WaitForScaleDown())
 	}
 	return runner.PlanFromMoves(on, spec, p.QuietPeriod, setUp, drill)

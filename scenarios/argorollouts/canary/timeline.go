@@ -9,8 +9,8 @@ import (
 
 // Names of the first two script steps of a canary update.
 const (
-	PhaseUpdate  = "update to v2"
-	PhaseV2Ready = "v2 becomes ready"
+	PhaseTitleUpdateToV2 = "update to v2"
+	phaseV2Ready         = "v2 becomes ready"
 )
 
 // Timeline simulates a canary update one phase at a time, so that each phase can depend on the state
@@ -35,23 +35,23 @@ func (c *Timeline) AddPhase(title string, moves ...rollouts.RolloutMove) {
 
 // UpdateToV2 deploys v2 and makes its pods ready.
 func (c *Timeline) UpdateToV2() {
-	c.AddPhase(PhaseUpdate, rollouts.Deploy(runner.V2))
-	c.RampUp(PhaseV2Ready, runner.V2, 0)
+	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
+	c.MakePodsReady(phaseV2Ready, runner.V2, 0)
 }
 
-// RampUp adds a phase in which pods of a version become ready one by one, until the given number is
+// MakePodsReady adds a phase in which pods of a version become ready one by one, until the given number is
 // ready (0 means all). Timed pause steps elapse meanwhile.
-func (c *Timeline) RampUp(title, version string, pods int) {
+func (c *Timeline) MakePodsReady(title, version string, pods int) {
 	c.StartPhase(title)
 	c.ReadyOneByOne(version, pods)
 	c.AddPhase(title)
 }
 
-// RampUpIfUnready adds a phase in which the unready pods of a version become ready one by one. It does
+// MakeAllPodsReady adds a phase in which the unready pods of a version become ready one by one. It does
 // nothing if all are ready.
-func (c *Timeline) RampUpIfUnready(title, version string) {
+func (c *Timeline) MakeAllPodsReady(title, version string) {
 	if c.Machine.HasUnavailablePods(version) {
-		c.RampUp(title, version, 0)
+		c.MakePodsReady(title, version, 0)
 	}
 }
 

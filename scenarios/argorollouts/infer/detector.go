@@ -83,8 +83,8 @@ func NewMoveDetector(namespace, name string) *MoveDetector {
 	}}
 }
 
-// IsRelevant reports whether o is the Rollout, is owned by it, or may be referenced by it.
-func (r *MoveDetector) IsRelevant(o recording.Object) bool {
+// isRelevant reports whether o is the Rollout, is owned by it, or may be referenced by it.
+func (r *MoveDetector) isRelevant(o recording.Object) bool {
 	switch {
 	case o.Resource == runner.ResourceRollouts:
 		return o.Namespace == r.Namespace && o.Name == r.Name
@@ -113,7 +113,7 @@ func (r *MoveDetector) StopReason() string { return r.stopReason }
 
 // Observe processes one object state. It ignores objects that are unrelated to the Rollout.
 func (r *MoveDetector) Observe(at time.Duration, o recording.Object) error {
-	if !r.IsRelevant(o) || r.stopReason != "" {
+	if !r.isRelevant(o) || r.stopReason != "" {
 		return nil
 	}
 	if o.Resource == runner.ResourceRollouts {
@@ -228,11 +228,11 @@ func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Obje
 	add func(rollout.ScriptMove, ...string)) {
 	a, b := was.Spec.DeepCopy(), next.Spec.DeepCopy()
 	if n := b.Replicas; n != nil && (a.Replicas == nil || *a.Replicas != *n) {
-		add(rollout.ScriptMove{Details: rollout.Details{ScaleTo: new(int(*n))}}, "spec", "replicas")
+		add(rollout.ScriptMove{MoveArguments: rollout.MoveArguments{ScaleTo: new(int(*n))}}, "spec", "replicas")
 	}
 	if x, y := a.Strategy.Canary, b.Strategy.Canary; x != nil && y != nil && !equality.Semantic.DeepEqual(x.Steps, y.Steps) {
 		if steps, err := stepsOf(y.Steps); err == nil {
-			add(rollout.ScriptMove{Details: rollout.Details{Steps: &steps}}, "spec", "strategy", "canary", "steps")
+			add(rollout.ScriptMove{MoveArguments: rollout.MoveArguments{Steps: &steps}}, "spec", "strategy", "canary", "steps")
 		} else {
 			r.stop(observed.ObservedAt, "its steps were changed to some that the model does not know: %v", err)
 		}

@@ -21,7 +21,7 @@ type LiveTracker struct {
 // Add stores an object state that was received at the given time. It ignores duplicates and
 // unrelated objects.
 func (l *LiveTracker) Add(at time.Duration, o recording.Object) {
-	if !NewMoveDetector(l.Namespace, l.Name).IsRelevant(o) {
+	if !NewMoveDetector(l.Namespace, l.Name).isRelevant(o) {
 		return
 	}
 	l.mu.Lock()

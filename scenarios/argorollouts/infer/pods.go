@@ -29,7 +29,7 @@ type podCounts struct {
 func findPodOwners(r *MoveDetector, states []receivedObject, from uint64) (owners []string, whyNot string) {
 	counts := map[string]*podCounts{}
 	for _, o := range states {
-		if o.Resource == runner.ResourceReplicaSets && counts[o.Name] == nil && r.IsRelevant(o.Object) {
+		if o.Resource == runner.ResourceReplicaSets && counts[o.Name] == nil && r.isRelevant(o.Object) {
 			counts[o.Name] = &podCounts{recorded: sets.New[string](), running: sets.New[string]()}
 		}
 	}

@@ -132,7 +132,7 @@ func (s *InferredScript) WriteRecording(source RecordingSource, namespace, name 
 		case f.Object.Resource == runner.ResourcePods:
 			return f.Object.Namespace == namespace && slices.Contains(s.podOwners, owner(f.Object.Body, "ReplicaSet")), nil
 		}
-		return mine.IsRelevant(*f.Object) && (f.Object.Resource != workloads || f.Object.Name == workload), nil
+		return mine.isRelevant(*f.Object) && (f.Object.Resource != workloads || f.Object.Name == workload), nil
 	})
 }
 
@@ -147,7 +147,7 @@ func (s *InferredScript) steps() []recording.Record {
 		}
 		out = append(out, runner.StepRecords(phase.Title, start, max(start, end))...)
 	}
-	out = slices.Concat(out, runner.StepRecords(runner.StepSettle, s.CoveredUntil, s.CoveredUntil),
+	out = slices.Concat(out, runner.StepRecords(runner.StepWaitUntilIdle, s.CoveredUntil, s.CoveredUntil),
 		runner.StepRecords(runner.StepQuietPeriod, s.CoveredUntil, s.CoveredUntil))
 	for i := range s.late {
 		out = append(out, recording.Record{ReceivedNS: s.late[i].ToNS, Gap: &s.late[i]})

@@ -84,7 +84,7 @@ func (r *MoveDetector) InferScript(version string, base time.Time, until time.Du
 		}
 		t.addUntil(r.moves[i+1].before, next)
 		t.LiveRollout.MovesOverlap = t.LiveRollout.MovesOverlap ||
-			r.moves[i+1].ResourceVersion != a.ResourceVersion && !t.now.SizesAreSettled(t.rules, t.world(r.moves[i+1].before, next))
+			r.moves[i+1].ResourceVersion != a.ResourceVersion && !t.now.HasStableReplicaCounts(t.rules, t.world(r.moves[i+1].before, next))
 	}
 	out.Params = t.Params
 	out.Params.LiveRollout.StopReason = out.StopReason
@@ -115,7 +115,7 @@ func newScriptBuilder(first snapshot, at time.Duration, names versionNames, vers
 	t := &scriptBuilder{Params: p, names: names, base: base}
 	t.rules, _ = rollouts.RulesFor(version)
 	p.LiveRollout = &rollout.LiveRollout{TemplateHashByVersion: names.involved}
-	p.LiveRollout.SoleRouteName = p.EmptyPlan().DefaultRouteName(first.each)
+	p.LiveRollout.SoleRouteName = p.PlanWithoutMoves().DefaultRouteName(first.each)
 	if p.LiveRollout.SoleRouteName != "" && p.Steps.HasManagedRoute() {
 		return nil, errors.New("the Rollout does not name the route of its VirtualService, and its steps make others: the model does not know which one has the weight")
 	}
@@ -125,7 +125,7 @@ func newScriptBuilder(first snapshot, at time.Duration, names versionNames, vers
 }
 
 func (t *scriptBuilder) world(o snapshot, at time.Duration) rollouts.World {
-	return o.world(t.base.Add(at), t.EmptyPlan(), t.names.of)
+	return o.world(t.base.Add(at), t.PlanWithoutMoves(), t.names.of)
 }
 
 func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
@@ -144,7 +144,7 @@ func (t *scriptBuilder) addMove(move rollout.ScriptMove) {
 func (t *scriptBuilder) addUntil(o snapshot, at time.Duration) (idle bool) {
 	idle, weight := t.now.IsSettled(t.rules, t.world(o, at))
 	if !idle {
-		t.Script = append(t.Script, rollout.ScriptMove{Details: rollout.Details{UntilWeight: &weight}})
+		t.Script = append(t.Script, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{UntilWeight: &weight}})
 	}
 	return idle
 }

@@ -19,8 +19,8 @@ type AbortParams struct {
 
 // Values of the escape parameter, which selects the command that is sent during the rollback.
 const (
-	InterventionAbort       = "abort"
-	InterventionPromoteFull = "promote-full"
+	interventionAbort       = "abort"
+	interventionPromoteFull = "promote-full"
 )
 
 // AbortScenario defines rollback-window-abort: it sends abort or promote --full during a
@@ -33,12 +33,12 @@ var AbortScenario = define(scenario.Definition[*AbortParams]{
 })
 
 func defaultAbortParams() *AbortParams {
-	return &AbortParams{Params: DefaultParams(), Intervention: InterventionAbort, AbortAtWeight: 100}
+	return &AbortParams{Params: DefaultParams(), Intervention: interventionAbort, AbortAtWeight: 100}
 }
 
 // Check validates the parameters and rejects an abort at a weight that the model never reaches.
 func (p *AbortParams) Check(on runner.Environment) error {
-	if err := p.Params.Check(on); err != nil || p.Intervention != InterventionAbort {
+	if err := p.Params.Check(on); err != nil || p.Intervention != interventionAbort {
 		return err
 	}
 	if p.DynamicStableScale {
@@ -55,10 +55,10 @@ func (p *AbortParams) Check(on runner.Environment) error {
 // Plan simulates the abort or promote --full during the rollback. For an abort, it also adds claims
 // on whether the abort persists and whether an event or a condition reports it.
 func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
-	if p.Intervention == InterventionPromoteFull {
-		return p.PlanWithIntervention(on, rollouts.RollbackOptions{PromoteFullBeforeFirstPod: true})
+	if p.Intervention == interventionPromoteFull {
+		return p.planWithIntervention(on, rollouts.RollbackOptions{PromoteFullBeforeFirstPod: true})
 	}
-	plan := p.PlanWithIntervention(on, rollouts.RollbackOptions{AbortAtWeight: &p.AbortAtWeight})
+	plan := p.planWithIntervention(on, rollouts.RollbackOptions{AbortAtWeight: &p.AbortAtWeight})
 	addClaims, rules := plan.AddClaims, []rollouts.Rule{rollouts.RuleRemoveAbort, rollouts.RuleWeightWhenAborted}
 	plan.AddClaims = func(out *judge.Prediction) {
 		addClaims(out)

@@ -35,8 +35,8 @@ type Params struct {
 // Values of the oldReplicaSet parameter, which selects whether the previous version still has pods
 // when the rollback starts.
 const (
-	OldReplicaSetGone    = "gone"
-	OldReplicaSetRunning = "running"
+	oldReplicaSetGone    = "gone"
+	oldReplicaSetRunning = "running"
 )
 
 // DefaultParams returns the Rollout settings with which a rollback overloads its first pods, as in the
@@ -46,7 +46,7 @@ func DefaultParams() Params {
 	return Params{
 		Replicas: 20, MinPodsPerReplicaSet: 2, Routing: string(rollouts.RoutingServices), RollbackWindow: 3,
 		Steps:          rolloutspec.Steps{rolloutspec.SetWeight(5), rolloutspec.PauseFor(time.Second), rolloutspec.SetWeight(100)},
-		ScaleDownDelay: 1, OldReplicaSetState: OldReplicaSetGone,
+		ScaleDownDelay: 1, OldReplicaSetState: oldReplicaSetGone,
 		PodReadyInterval: scenario.Duration(time.Second), QuietPeriod: scenario.Duration(10 * time.Second),
 		// Each pod can serve 60 requests per second. That is three times its normal load with 10
 		// pods, and six times with the incident's 20. A concurrency of 12 keeps a pod from
@@ -71,11 +71,11 @@ func (p *Params) Remarks() []string {
 // Check rejects parameters that the controller would reject or with which the scenario would never
 // finish.
 func (p *Params) Check(on runner.Environment) error {
-	if p.OldReplicaSetState == OldReplicaSetRunning && p.ScaleDownDelay < 30 {
+	if p.OldReplicaSetState == oldReplicaSetRunning && p.ScaleDownDelay < 30 {
 		return scenario.NewFieldError("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30",
 			p.ScaleDownDelay)
 	}
-	if p.OldReplicaSetState == OldReplicaSetRunning && p.DynamicStableScale {
+	if p.OldReplicaSetState == oldReplicaSetRunning && p.DynamicStableScale {
 		return scenario.NewFieldError("oldReplicaSet", "running does not go with dynamicStableScale, which keeps no old ReplicaSet")
 	}
 	return cmp.Or(p.Steps.Check(), p.RequestParams.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))

@@ -16,13 +16,13 @@ import (
 
 // Plan simulates a rollback without any intervention.
 func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
-	return p.PlanWithIntervention(on, rollouts.RollbackOptions{})
+	return p.planWithIntervention(on, rollouts.RollbackOptions{})
 }
 
-// PlanWithIntervention simulates a rollback with the intervention in opts, such as an abort. It promotes
+// planWithIntervention simulates a rollback with the intervention in opts, such as an abort. It promotes
 // indefinite pauses, as an operator would.
-func (p *Params) PlanWithIntervention(on runner.Environment, opts rollouts.RollbackOptions) *runner.RolloutPlan {
-	opts.OldPodsStillRunning, opts.PromotePauses = p.OldReplicaSetState == OldReplicaSetRunning, true
+func (p *Params) planWithIntervention(on runner.Environment, opts rollouts.RollbackOptions) *runner.RolloutPlan {
+	opts.OldPodsStillRunning, opts.PromotePauses = p.OldReplicaSetState == oldReplicaSetRunning, true
 	plan := runner.NewPlan(rollouts.SimulateRollback(on.Rules, p.spec(), opts), p.QuietPeriod)
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
 	if plan.SetUpError != "" {
@@ -44,7 +44,9 @@ func (p *Params) PlanWithIntervention(on runner.Environment, opts rollouts.Rollb
 // rollbackClaims predicts the canary weights and ReplicaSet sizes during a rollback, the final state,
 // and that the final state does not change.
 func rollbackClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Claim {
-	return slices.Concat([]judge.Claim{p.WeightsClaim(), p.SizesClaim("canary-sizes", runner.V1), p.SizesClaim("stable-sizes", runner.V2)},
+	return slices.Concat(
+		[]judge.Claim{p.CanaryWeightsClaim(), p.ReplicaCountsClaim("canary-sizes", runner.V1),
+			p.ReplicaCountsClaim("stable-sizes", runner.V2)},
 		exposureClaims(p, on), []judge.Claim{
 			p.PromotionClaim(),
 			p.FinalValueClaim("final-weight", "the canary weight at the end", runner.SeriesCanaryWeight,
@@ -73,7 +75,7 @@ func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 		return []judge.Claim{p.NewClaim("exposure", fmt.Sprintf("the canary never has fewer than %d available pods", replicas),
 			whole, rollouts.RuleRollbackToActive)}
 	}
-	check, rules := p.MaxWeightWhileUnreadyCheck(runner.V1),
+	check, rules := p.MaxCanaryWeightCheck(runner.V1),
 		[]rollouts.Rule{rollouts.RuleWeightWithoutCanaryPods, rollouts.RuleWeightOfPreviousStep,
 			rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard}
 	if !on.Has(cluster.CapabilityScriptedReadiness) { // real pods may become available two at a time

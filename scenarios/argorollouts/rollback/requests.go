@@ -14,10 +14,10 @@ import (
 
 // Names of the series in runs that send requests.
 const (
-	SeriesStatusWeight          = "status-weight"    // canary weight in the Rollout's status, percent
-	SeriesDeliveredStableWeight = "delivered-stable" // stable weight that istiod delivered, percent
-	SeriesDeliveredWeight       = "delivered"        // canary weight that istiod delivered, percent
-	SeriesExpectedV1Share       = "meant"            // share of the requests that should go to v1, percent
+	seriesStatusWeight          = "status-weight"    // canary weight in the Rollout's status, percent
+	seriesDeliveredStableWeight = "delivered-stable" // stable weight that istiod delivered, percent
+	seriesDeliveredWeight       = "delivered"        // canary weight that istiod delivered, percent
+	seriesExpectedV1Share       = "meant"            // share of the requests that should go to v1, percent
 )
 
 // requestPredictor predicts what happens to the requests that are sent during a rollback.
@@ -32,7 +32,7 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 	out.Claims, out.Guards, out.TrafficMeasures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.definitions()...)
 	out.Chart.Panels = append(judge.RequestPanels(driver.GRPCClient, k.Versions,
-		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"}, judge.Line{Series: SeriesDeliveredWeight, Label: "istiod"}),
+		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"}, judge.Line{Series: seriesDeliveredWeight, Label: "istiod"}),
 		out.Chart.Panels...)
 }
 
@@ -40,19 +40,19 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 // controller and the client.
 func (k requestPredictor) definitions() []series.Definition {
 	defs := []series.Definition{
-		runner.DefineStatusWeight(SeriesStatusWeight),
-		{Name: SeriesDeliveredStableWeight, Unit: "%", Description: "stable weight as istiod delivered it", Sample: &series.FromSample{
+		runner.DefineStatusWeight(seriesStatusWeight),
+		{Name: seriesDeliveredStableWeight, Unit: "%", Description: "stable weight as istiod delivered it", Sample: &series.FromSample{
 			MetricName:  recording.DeliveredWeight,
 			Labels:      map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
 			GapResource: recording.XDSStreamGapResource,
 		}},
 		// Derive the canary weight from the stable weight, because istiod omits a destination with
 		// weight 0.
-		runner.DefineDerivedSeries(SeriesDeliveredWeight, "%", "canary weight as istiod delivered it",
-			func(in []float64) float64 { return 100 - in[0] }, SeriesDeliveredStableWeight),
-		runner.DefineDerivedSeries(SeriesExpectedV1Share, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
-			return in[0]*runner.BoolValue(in[1] == 1).Num + (100-in[0])*runner.BoolValue(in[2] == 1).Num
-		}, SeriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
+		runner.DefineDerivedSeries(seriesDeliveredWeight, "%", "canary weight as istiod delivered it",
+			func(in []float64) float64 { return 100 - in[0] }, seriesDeliveredStableWeight),
+		runner.DefineDerivedSeries(seriesExpectedV1Share, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
+			return in[0]*runner.BoolToSeriesValue(in[1] == 1).Num + (100-in[0])*runner.BoolToSeriesValue(in[2] == 1).Num
+		}, seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
 	}
 	return append(defs, series.RequestDefinitions(driver.GRPCClient, k.Versions...)...)
 }
@@ -95,19 +95,19 @@ func (k requestPredictor) claims() []judge.Claim {
 	picks := []string{"grpc-go picks the target of each request at random by its weight (internal/wrr/random.go, v1.85.0): the share is binomial"}
 	// These series all change when v1 is promoted from canary to stable, although the share of the
 	// requests that v1 receives stays the same.
-	moving := []string{SeriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget}
+	moving := []string{seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget}
 	out := []judge.Claim{
 		{
 			ID: "share", Sentence: "v1 is sent the share of the requests that the delivered weight says", Basis: picks,
-			Check: judge.TrafficShare{RequestTarget: k.v1Requests(), WeightSeries: SeriesExpectedV1Share, TargetSeries: moving,
+			Check: judge.TrafficShare{RequestTarget: k.v1Requests(), WeightSeries: seriesExpectedV1Share, TargetSeries: moving,
 				PropagationDelay: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
 		},
 		{
 			ID: "weights-agree", Sentence: "the weight in the status, in the VirtualService, as delivered and as answered are the same, or the recording says why not",
 			Basis: append(debounce, picks...),
 			Check: judge.WeightAgreement{
-				RequestTarget: k.v1Requests(), RolloutStatusSeries: SeriesStatusWeight, VirtualServiceSeries: runner.SeriesCanaryWeight,
-				DeliveredSeries: SeriesDeliveredWeight, IntendedSeries: SeriesExpectedV1Share, TargetSeries: moving,
+				RequestTarget: k.v1Requests(), RolloutStatusSeries: seriesStatusWeight, VirtualServiceSeries: runner.SeriesCanaryWeight,
+				DeliveredSeries: seriesDeliveredWeight, IntendedSeries: seriesExpectedV1Share, TargetSeries: moving,
 				Limits: judge.LagLimits{StatusToVirtualService: writeLimit, VirtualServiceToClient: deliverLimit,
 					ClientToResponses: responseLag}, Window: k.DrillWindow(),
 			},
@@ -118,7 +118,7 @@ func (k requestPredictor) claims() []judge.Claim {
 	}
 	return append(out, judge.Claim{
 		ID: "delivered", Sentence: "istiod delivers every weight that the controller writes", Basis: debounce,
-		Check: judge.PropagationCheck{SourceSeries: runner.SeriesCanaryWeight, FollowerSeries: SeriesDeliveredWeight,
+		Check: judge.PropagationCheck{SourceSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
 			MaxDelay: deliverLimit, Window: k.DrillWindow()},
 	})
 }
@@ -127,7 +127,7 @@ func (k requestPredictor) claims() []judge.Claim {
 func (k requestPredictor) measures() []judge.Measure {
 	aim := k.v1Requests()
 	v1Incomplete := []judge.Cond{runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, k.Spec.Replicas),
-		runner.NewCondition(SeriesDeliveredWeight, judge.Greater, 0)}
+		runner.NewCondition(seriesDeliveredWeight, judge.Greater, 0)}
 	v2Remains := []judge.Cond{runner.NewCondition(runner.SeriesPromoted, judge.Equal, 1),
 		runner.NewCondition(runner.AvailableSeries(runner.V2), judge.Greater, 0)}
 	during := series.Window{FirstStep: rollouts.PhaseTitleRollBackToV1, LastStep: rollouts.PhaseTitleWaitForScaleDownDelays}
@@ -141,7 +141,7 @@ func (k requestPredictor) measures() []judge.Measure {
 			{Name: "after", Window: runner.StepWindow(runner.StepQuietPeriod)},
 		},
 		PropagationDelays: []judge.Delay{
-			{Name: "VirtualService to istiod's delivery", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: SeriesDeliveredWeight,
+			{Name: "VirtualService to istiod's delivery", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
 				MaxWait: deliverLimit, Window: k.DrillWindow()},
 			{Name: "VirtualService to the first answer that follows it", WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
 				MaxWait: deliverLimit, Window: k.DrillWindow()},

@@ -99,7 +99,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 		out.Guards[i].Window.LastStep = ""
 	}
 	if len(p.LiveRollout.HarmlessPodLosses) == 0 { // otherwise pods could be unavailable for an unrelated reason
-		claims, defs := plan.WeightWhileUnreadyClaims()
+		claims, defs := plan.PredictMaxCanaryWeights()
 		out.Claims, out.SeriesDefinitions = append(out.Claims, claims...), append(out.SeriesDefinitions, defs...)
 	}
 	if n := len(p.Script); p.LiveRollout.Truncated && n > 0 && p.Script[n-1].UntilWeight != nil {
@@ -201,8 +201,8 @@ func (f *LiveRollout) versionLegend() string {
 	return "versions by their template's hash: " + strings.Join(out, ", ")
 }
 
-// EmptyPlan returns a plan without moves. It describes only the Rollout and its routing objects.
-func (p *Params) EmptyPlan() *runner.RolloutPlan {
+// PlanWithoutMoves returns a plan without moves. It describes only the Rollout and its routing objects.
+func (p *Params) PlanWithoutMoves() *runner.RolloutPlan {
 	plan := &runner.RolloutPlan{UserRollout: p.UserRollout, SoleRouteName: p.LiveRollout.SoleRouteName}
 	plan.Spec = p.ModelSpec()
 	return plan
@@ -220,9 +220,9 @@ func (p *Params) IsSettled(rules rollouts.ReleaseRules, found rollouts.World) (r
 		reachedWeight(rollouts.NewMachineFromState(rules, p.ModelSpec(), found))
 }
 
-// SizesAreSettled reports whether the controller would leave the ReplicaSet sizes of the given
+// HasStableReplicaCounts reports whether the controller would leave the ReplicaSet sizes of the given
 // state unchanged.
-func (p *Params) SizesAreSettled(rules rollouts.ReleaseRules, found rollouts.World) bool {
+func (p *Params) HasStableReplicaCounts(rules rollouts.ReleaseRules, found rollouts.World) bool {
 	m := rollouts.NewMachineFromState(rules, p.ModelSpec(), found)
 	m.ReconcileUntilStable(maxModelMoves)
 	return slices.EqualFunc(found.ReplicaSets, m.ReplicaSets(),

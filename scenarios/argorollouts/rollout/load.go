@@ -30,18 +30,18 @@ type hpaSync struct {
 	load, replicas, desired int
 }
 
-// PodUsageGuardID is the ID of the guard on the busiest pod's usage during a load move. Its default
+// podUsageGuardID is the ID of the guard on the busiest pod's usage during a load move. Its default
 // limit is the HPA's target plus the 10 % tolerance.
 const (
-	PodUsageGuardID  = "usage"
+	podUsageGuardID  = "usage"
 	usageLimit       = 110
 	usageDescription = "what a pod of the busiest version uses in the step of a load, in percent of the autoscaler's target"
 )
 
-// guardDescriptions returns the common Rollout guards and PodUsageGuardID.
+// guardDescriptions returns the common Rollout guards and podUsageGuardID.
 func guardDescriptions() map[string]string {
-	out := runner.Guards()
-	out[PodUsageGuardID] = usageDescription
+	out := runner.DefaultGuardDescriptions()
+	out[podUsageGuardID] = usageDescription
 	return out
 }
 
@@ -83,13 +83,13 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 		rollouts.RuleScaleStatus))
 	out.SeriesDefinitions = slices.Concat(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
 		[]series.Definition{
-			runner.DefineDerivedSeries(PodUsageGuardID, "%", usageDescription, func(in []float64) float64 {
+			runner.DefineDerivedSeries(podUsageGuardID, "%", usageDescription, func(in []float64) float64 {
 				return float64(int(in[0] * float64(l.load*l.replicas) / max(in[1], 1)))
 			}, runner.GuardOverload, runner.SeriesReplicas),
 		})
 	out.Guards = append(out.Guards,
-		judge.Guard{ID: PodUsageGuardID, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: PodUsageGuardID,
-			Limit: judge.LimitOf(limits, PodUsageGuardID, usageLimit), Expected: new(float64(l.busiest)),
+		judge.Guard{ID: podUsageGuardID, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: podUsageGuardID,
+			Limit: judge.LimitOf(limits, podUsageGuardID, usageLimit), Expected: new(float64(l.busiest)),
 			Window: runner.StepWindow(l.title)})
 }
 

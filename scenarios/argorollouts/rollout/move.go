@@ -19,7 +19,7 @@ type ScriptMove struct {
 	Keyword string
 	// RollbackRevision is the rollback target. 0 means the previous revision.
 	RollbackRevision int
-	Details
+	MoveArguments
 }
 
 // PodSelection selects some canary or stable pods to make unready, or to make ready again. A "regain" move
@@ -57,15 +57,15 @@ const (
 	RoleStable = "stable"
 )
 
-// ExternalActors returns the words that may follow "by" in a move, such as "update by git". Reckon
+// externalActors returns the words that may follow "by" in a move, such as "update by git". Reckon
 // does not perform such a move but waits for it.
-func ExternalActors() []string { return []string{"git", "you"} }
+func externalActors() []string { return []string{"git", "you"} }
 
 // VersionRoles returns the valid values of PodSelection.Role.
 func VersionRoles() []string { return []string{RoleCanary, RoleStable} }
 
 // Shape returns the struct from which the JSON schema of a move's YAML mapping form is generated.
-func (ScriptMove) Shape() any { return Details{} }
+func (ScriptMove) Shape() any { return MoveArguments{} }
 
 const (
 	atOnce = " at once"
@@ -82,7 +82,7 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 		}
 		return m.check()
 	}
-	var out Details
+	var out MoveArguments
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&out); err != nil {
@@ -97,7 +97,7 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 	if given != 1 {
 		return fmt.Errorf("bad move %s: a mapping has exactly one of %s; %s", text, strings.Join(mappingKeys, ", "), syntaxHint())
 	}
-	*m = ScriptMove{Details: out}
+	*m = ScriptMove{MoveArguments: out}
 	return m.check()
 }
 
@@ -112,9 +112,9 @@ func (m ScriptMove) check() error {
 			return fmt.Errorf("expected either a number of pods or a percentage from 1 to 100")
 		}
 	}
-	if m.PerformedBy != "" && !slices.Contains(ExternalActors(), m.PerformedBy) {
-		return fmt.Errorf("by %s: expected %s%s", m.PerformedBy, strings.Join(ExternalActors(), " or "),
-			suggest.DidYouMean(m.PerformedBy, ExternalActors()))
+	if m.PerformedBy != "" && !slices.Contains(externalActors(), m.PerformedBy) {
+		return fmt.Errorf("by %s: expected %s%s", m.PerformedBy, strings.Join(externalActors(), " or "),
+			suggest.DidYouMean(m.PerformedBy, externalActors()))
 	}
 	if check := m.definition().check; check != nil {
 		return check(m)
@@ -137,7 +137,7 @@ var fillers = []string{"of", "to", "pod", "pods"}
 func (m *ScriptMove) parse(phrase string) error {
 	text, now := strings.CutSuffix(strings.Join(strings.Fields(phrase), " "), atOnce)
 	text, who, _ := strings.Cut(text, by)
-	*m = ScriptMove{Details: Details{WithoutWaiting: now, PerformedBy: who}}
+	*m = ScriptMove{MoveArguments: MoveArguments{WithoutWaiting: now, PerformedBy: who}}
 	for _, def := range moveTable {
 		if def.isKeyword() && (def.name == text || slices.Contains(def.aliases, text)) {
 			m.Keyword = def.name
@@ -164,10 +164,10 @@ func (m *ScriptMove) parsePhrase(verb string, args []string) error {
 		if def.name != verb {
 			continue
 		}
-		if err := def.parse(&m.Details, args); err != nil {
+		if err := def.parse(&m.MoveArguments, args); err != nil {
 			return fmt.Errorf("%s: %w", verb, err)
 		}
-		if def.isSet(m.Details) {
+		if def.isSet(m.MoveArguments) {
 			return nil
 		}
 	}
@@ -212,7 +212,7 @@ func parsePods(into **PodSelection, args []string) error {
 // MarshalJSON encodes the move as a phrase, or as a mapping if it has no phrase form.
 func (m ScriptMove) MarshalJSON() ([]byte, error) {
 	if m.definition().isMappingOnly() {
-		return json.Marshal(m.Details)
+		return json.Marshal(m.MoveArguments)
 	}
 	return json.Marshal(m.String())
 }
@@ -223,7 +223,7 @@ func (m ScriptMove) String() string {
 	if m.RollbackRevision > 0 {
 		text = fmt.Sprintf("%s to %d", m.Keyword, m.RollbackRevision)
 	} else if format := m.definition().format; format != nil {
-		text = format(m.Details)
+		text = format(m.MoveArguments)
 	}
 	if m.PerformedBy != "" {
 		text += by + m.PerformedBy
@@ -234,16 +234,16 @@ func (m ScriptMove) String() string {
 	return text
 }
 
-// AffectsController reports whether the move stops or starts the controller.
-func (m ScriptMove) AffectsController() bool { return m.definition().refusal == controllerRefusal }
+// affectsController reports whether the move stops or starts the controller.
+func (m ScriptMove) affectsController() bool { return m.definition().refusal == controllerRefusal }
 
 // Action returns the kind of simulated action that the move triggers, such as an abort, or MoveNone if
 // it has no single one.
 func (m ScriptMove) Action() rollouts.MoveKind { return m.definition().action }
 
-// LiveEffect returns what the move writes on an existing cluster, or an error if it is not allowed
+// WriteTarget returns what the move writes on an existing cluster, or an error if it is not allowed
 // there.
-func (m ScriptMove) LiveEffect() (LiveEffect, error) {
+func (m ScriptMove) WriteTarget() (MoveWriteTarget, error) {
 	def := m.definition()
 	return def.live, errorIf(def.live == liveRefused, "%s: %s", m,
 		cmp.Or(def.refusal, "that is made on clusters of Reckon's own only; leave out --context"))

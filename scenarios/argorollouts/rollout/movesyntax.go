@@ -53,6 +53,6 @@ func MovePattern() string {
 			phrases = append(phrases, def.name+def.arguments)
 		}
 	}
-	return "^((" + strings.Join(phrases, "|") + ")(" + by + "(" + strings.Join(ExternalActors(), "|") + "))?(" + atOnce + ")?|" +
+	return "^((" + strings.Join(phrases, "|") + ")(" + by + "(" + strings.Join(externalActors(), "|") + "))?(" + atOnce + ")?|" +
 		untilName + definitionNamed(untilName).arguments + ")$"
 }

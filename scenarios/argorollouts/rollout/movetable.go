@@ -33,9 +33,9 @@ const (
 	untilName             = "until"
 )
 
-// Details holds the arguments of a script move, such as the replica count of "scale 20", and the
+// MoveArguments holds the arguments of a script move, such as the replica count of "scale 20", and the
 // modifiers "by" and "at once".
-type Details struct {
+type MoveArguments struct {
 	MakeUnready    *PodSelection      `json:"lose,omitempty"`
 	MakeReadyAgain *PodSelection      `json:"regain,omitempty"`
 	ScaleTo        *int               `json:"scale,omitempty"`
@@ -50,22 +50,22 @@ type Details struct {
 	// UntilWeight modifies the previous move: the next move starts as soon as the canary has this
 	// percentage of the traffic.
 	UntilWeight *int `json:"until,omitempty"`
-	// PerformedBy names who performs the move on a user's cluster: one of ExternalActors, or "" for Reckon.
+	// PerformedBy names who performs the move on a user's cluster: one of externalActors, or "" for Reckon.
 	PerformedBy string `json:"by,omitempty"`
 	// WithoutWaiting applies the move right after the controller's first reaction to the previous one,
 	// without waiting for pods or timers.
 	WithoutWaiting bool `json:"atOnce,omitempty"`
 }
 
-// mappingKeys lists the moves in Details, in the order in which error messages name them.
+// mappingKeys lists the moves in MoveArguments, in the order in which error messages name them.
 var mappingKeys = []string{"lose", "regain", "scale", "load", "steps", "set", "wait", "controller", untilName}
 
-// LiveEffect identifies the part of the Rollout that a move writes when it runs on a user's cluster.
-type LiveEffect int
+// MoveWriteTarget identifies the part of the Rollout that a move writes when it runs on a user's cluster.
+type MoveWriteTarget int
 
 // The effects of a move on an existing cluster.
 const (
-	liveRefused LiveEffect = iota
+	liveRefused MoveWriteTarget = iota
 	WritesNothing
 	WritesStatus
 	WritesTemplate
@@ -81,19 +81,19 @@ type moveDefinition struct {
 	// help is the move's description in README.md.
 	help string
 
-	// isSet reports whether a Details holds this move. It is nil for a keyword.
-	isSet func(Details) bool
+	// isSet reports whether a MoveArguments holds this move. It is nil for a keyword.
+	isSet func(MoveArguments) bool
 	// example shows the move with its arguments, and arguments is a regular expression for the text
 	// after the name.
 	example, arguments string
 	// parse stores the words after the name. It is nil if the move can only be written as a mapping.
-	parse  func(*Details, []string) error
-	format func(Details) string
+	parse  func(*MoveArguments, []string) error
+	format func(MoveArguments) string
 	check  func(ScriptMove) error
 
 	// live is what the move writes on a user's cluster. The zero value forbids the move there, and
 	// refusal optionally gives the reason.
-	live    LiveEffect
+	live    MoveWriteTarget
 	refusal string
 
 	// whilePaused allows the move while the Rollout's spec.paused is set.
@@ -104,7 +104,7 @@ type moveDefinition struct {
 	action   rollouts.MoveKind
 	// execute performs the action on a cluster. It is nil for actions that runner.Executor.SendMove
 	// already implements.
-	execute runner.SendFunc
+	execute runner.MoveApplierFunc
 }
 
 func (d *moveDefinition) isKeyword() bool     { return d.isSet == nil }
@@ -188,9 +188,9 @@ var moveTable = []*moveDefinition{
 		name: "lose", example: loseExample, arguments: podsArguments, refusal: podsRefusal,
 		help: "makes that many pods unready, one after the other, as when their node fails. Also `lose 80% stable` " +
 			"(of the ready pods, rounded up) and `{lose: {pods: 3, of: canary}}`",
-		isSet:  func(d Details) bool { return d.MakeUnready != nil },
-		parse:  func(d *Details, args []string) error { return parsePods(&d.MakeUnready, args) },
-		format: func(d Details) string { return "lose " + d.MakeUnready.String() },
+		isSet:  func(d MoveArguments) bool { return d.MakeUnready != nil },
+		parse:  func(d *MoveArguments, args []string) error { return parsePods(&d.MakeUnready, args) },
+		format: func(d MoveArguments) string { return "lose " + d.MakeUnready.String() },
 		check: func(m ScriptMove) error {
 			return errorIf(m.MakeUnready.Count < 1 && m.MakeUnready.Percent == 0,
 				"lose: how many pods? Expected at least 1, such as %q", loseExample)
@@ -200,9 +200,9 @@ var moveTable = []*moveDefinition{
 	{
 		name: "regain", example: "regain canary", arguments: podsArguments, refusal: podsRefusal,
 		help:   "makes the lost pods ready again. `regain 2 canary` and `regain 50% stable` (rounded up) restore some of them",
-		isSet:  func(d Details) bool { return d.MakeReadyAgain != nil },
-		parse:  func(d *Details, args []string) error { return parsePods(&d.MakeReadyAgain, args) },
-		format: func(d Details) string { return "regain " + d.MakeReadyAgain.String() },
+		isSet:  func(d MoveArguments) bool { return d.MakeReadyAgain != nil },
+		parse:  func(d *MoveArguments, args []string) error { return parsePods(&d.MakeReadyAgain, args) },
+		format: func(d MoveArguments) string { return "regain " + d.MakeReadyAgain.String() },
 		check: func(m ScriptMove) error {
 			return errorIf(m.MakeReadyAgain.Count < 0, "regain: %d is no number of pods", m.MakeReadyAgain.Count)
 		},
@@ -211,9 +211,9 @@ var moveTable = []*moveDefinition{
 	{
 		name: "scale", example: "scale 20", arguments: `( to)? [0-9]+`, live: WritesReplicas, whilePaused: true,
 		help:   "changes `spec.replicas`",
-		isSet:  func(d Details) bool { return d.ScaleTo != nil },
-		parse:  func(d *Details, args []string) error { return parseNumber(&d.ScaleTo, args) },
-		format: func(d Details) string { return fmt.Sprintf("scale %d", *d.ScaleTo) },
+		isSet:  func(d MoveArguments) bool { return d.ScaleTo != nil },
+		parse:  func(d *MoveArguments, args []string) error { return parseNumber(&d.ScaleTo, args) },
+		format: func(d MoveArguments) string { return fmt.Sprintf("scale %d", *d.ScaleTo) },
 		check: func(m ScriptMove) error {
 			return errorIf(*m.ScaleTo < 0 || *m.ScaleTo > maxReplicas,
 				"scale: %d is no number of replicas, expected 0 to %d", *m.ScaleTo, maxReplicas)
@@ -227,12 +227,12 @@ var moveTable = []*moveDefinition{
 	{
 		name: "wait", example: "wait 30s", arguments: ` [0-9a-zµ.]+`, live: WritesNothing, whilePaused: true,
 		help:  "lets time pass",
-		isSet: func(d Details) bool { return d.Wait != nil },
-		parse: func(d *Details, args []string) error {
+		isSet: func(d MoveArguments) bool { return d.Wait != nil },
+		parse: func(d *MoveArguments, args []string) error {
 			d.Wait = new(scenario.Duration)
 			return d.Wait.UnmarshalText([]byte(strings.Join(args, "")))
 		},
-		format: func(d Details) string { return "wait " + d.Wait.String() },
+		format: func(d MoveArguments) string { return "wait " + d.Wait.String() },
 		simulate: func(c *Simulation, m ScriptMove) {
 			c.do(rollouts.AdvanceClock(int((m.Wait.AsTimeDuration() + time.Second - 1) / time.Second)))
 		},
@@ -240,9 +240,9 @@ var moveTable = []*moveDefinition{
 	{
 		name: untilName, example: "until 25", arguments: ` [0-9]+%?`, live: WritesNothing,
 		help:   "starts the next move as soon as the canary has reached that weight; see below",
-		isSet:  func(d Details) bool { return d.UntilWeight != nil },
-		parse:  func(d *Details, args []string) error { return parseNumber(&d.UntilWeight, args) },
-		format: func(d Details) string { return fmt.Sprintf("until %d", *d.UntilWeight) },
+		isSet:  func(d MoveArguments) bool { return d.UntilWeight != nil },
+		parse:  func(d *MoveArguments, args []string) error { return parseNumber(&d.UntilWeight, args) },
+		format: func(d MoveArguments) string { return fmt.Sprintf("until %d", *d.UntilWeight) },
 		check: func(m ScriptMove) error {
 			return cmp.Or(errorIf(*m.UntilWeight < 0 ||
 				*m.UntilWeight > 100, "until: %d is no weight to wait for, expected 0 to 100", *m.UntilWeight),
@@ -271,9 +271,9 @@ var moveTable = []*moveDefinition{
 		name: "load", example: "load 150", arguments: ` [0-9]+%?`,
 		help: "sets the traffic to 150 % of what the replicas are sized for; each pod carries its share. A real autoscaler " +
 			"evaluates their mean once and may scale. Once in a script, canaries only",
-		isSet:  func(d Details) bool { return d.HPALoadPercent != nil },
-		parse:  func(d *Details, args []string) error { return parseNumber(&d.HPALoadPercent, args) },
-		format: func(d Details) string { return fmt.Sprintf("load %d", *d.HPALoadPercent) },
+		isSet:  func(d MoveArguments) bool { return d.HPALoadPercent != nil },
+		parse:  func(d *MoveArguments, args []string) error { return parseNumber(&d.HPALoadPercent, args) },
+		format: func(d MoveArguments) string { return fmt.Sprintf("load %d", *d.HPALoadPercent) },
 		check: func(m ScriptMove) error {
 			return errorIf(*m.HPALoadPercent < 1 ||
 				*m.HPALoadPercent > 10000, "load: expected 1 to 10000 percent, not %d", *m.HPALoadPercent)
@@ -281,7 +281,7 @@ var moveTable = []*moveDefinition{
 		simulate: func(c *Simulation, m ScriptMove) { c.simulateLoad(*m.HPALoadPercent) },
 	},
 	{
-		name: "unpin stable", action: rollouts.MoveUnpinStableSelector, execute: (*runner.Executor).UnpinStable,
+		name: "unpin stable", action: rollouts.MoveUnpinStableSelector, execute: (*runner.Executor).RemoveStableSelectorHash,
 		help: "removes the hash from the selector of the stable or active Service, as when it is replaced from Git or has " +
 			"just become ping or pong",
 		simulate: func(c *Simulation, _ ScriptMove) {
@@ -306,14 +306,14 @@ var moveTable = []*moveDefinition{
 	{
 		name: "controller", example: "controller v1.9.2", arguments: ` [^ ]+`, refusal: controllerRefusal,
 		help:  "replaces the controller with that release",
-		isSet: func(d Details) bool { return d.ControllerRelease != "" },
-		parse: func(d *Details, args []string) error {
+		isSet: func(d MoveArguments) bool { return d.ControllerRelease != "" },
+		parse: func(d *MoveArguments, args []string) error {
 			if len(args) == 1 { // otherwise the phrase is reported as an unknown move
 				d.ControllerRelease = args[0]
 			}
 			return nil
 		},
-		format: func(d Details) string { return "controller " + d.ControllerRelease },
+		format: func(d MoveArguments) string { return "controller " + d.ControllerRelease },
 		check: func(m ScriptMove) error {
 			return errorIf(scenario.CheckRelease("", m.ControllerRelease) != nil,
 				"controller: %q is no version, expected one such as v1.9.2, or directory@v1.9.2", m.ControllerRelease)
@@ -325,22 +325,22 @@ var moveTable = []*moveDefinition{
 	{
 		name: "steps", example: "{steps: [...]}", live: WritesSteps,
 		help:     "changes the steps: `{steps: [20, pause forever, 100]}`",
-		isSet:    func(d Details) bool { return d.Steps != nil },
-		format:   func(d Details) string { return "edit steps to " + d.Steps.String() },
+		isSet:    func(d MoveArguments) bool { return d.Steps != nil },
+		format:   func(d MoveArguments) string { return "edit steps to " + d.Steps.String() },
 		simulate: func(c *Simulation, m ScriptMove) { c.editSteps(*m.Steps) },
 	},
 	{
 		name: "set", example: "{set: {...}}", simulate: (*Simulation).setFields,
 		help: "changes `rollbackWindow`, `minPodsPerReplicaSet`, `dynamicStableScale`, `scaleDownDelaySeconds` or " +
 			"`abortScaleDownDelaySeconds`: `{set: {rollbackWindow: 3}}`",
-		isSet:  func(d Details) bool { return d.SetFields != nil },
-		format: func(d Details) string { return "set " + d.SetFields.String() },
+		isSet:  func(d MoveArguments) bool { return d.SetFields != nil },
+		format: func(d MoveArguments) string { return "set " + d.SetFields.String() },
 		check:  func(m ScriptMove) error { return m.SetFields.check() },
 	},
 }
 
 // patchPaused returns a function that sets spec.paused.
-func patchPaused(paused bool) runner.SendFunc {
+func patchPaused(paused bool) runner.MoveApplierFunc {
 	return func(s *runner.Executor, ctx context.Context, ro *v1alpha1.Rollout) error {
 		return s.PatchSpec(ctx, ro, map[string]any{"paused": paused})
 	}
@@ -359,7 +359,7 @@ func definitionNamed(name string) *moveDefinition {
 // definition returns the move's entry in moveTable.
 func (m ScriptMove) definition() *moveDefinition {
 	for _, def := range moveTable {
-		if def.isSet != nil && def.isSet(m.Details) {
+		if def.isSet != nil && def.isSet(m.MoveArguments) {
 			return def
 		}
 	}
@@ -379,8 +379,8 @@ func (c *Simulation) dispatch(move ScriptMove) {
 }
 
 // sendFuncs returns the execute functions of moveTable, by action.
-func sendFuncs() map[rollouts.MoveKind]runner.SendFunc {
-	out := map[rollouts.MoveKind]runner.SendFunc{}
+func sendFuncs() map[rollouts.MoveKind]runner.MoveApplierFunc {
+	out := map[rollouts.MoveKind]runner.MoveApplierFunc{}
 	for _, def := range moveTable {
 		if def.execute != nil {
 			out[def.action] = def.execute

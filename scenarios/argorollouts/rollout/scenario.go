@@ -55,7 +55,7 @@ func (s Script) endsAnalyses() bool {
 }
 
 // Scenario defines the scenario named "rollout", which runs a user-written script against a Rollout.
-var Scenario = runner.Define(scenario.Definition[*Params]{
+var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "rollout",
 	Summary: "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?",
 
@@ -71,7 +71,7 @@ var Scenario = runner.Define(scenario.Definition[*Params]{
 // releasesByComponent returns the controller releases that the script starts, with "" for the
 // initial one. It returns nil if the script never stops or starts the controller.
 func (p *Params) releasesByComponent() map[string][]string {
-	if !slices.ContainsFunc(p.Script, ScriptMove.AffectsController) {
+	if !slices.ContainsFunc(p.Script, ScriptMove.affectsController) {
 		return nil
 	}
 	releases := sets.New("")
@@ -93,7 +93,7 @@ func (p *Params) needs() cluster.Capabilities {
 func defaultParams() *Params {
 	c := runner.DefaultCanaryParams()
 	return &Params{
-		Script: Script{{Keyword: MoveUpdate}, {Details: Details{MakeUnready: &PodSelection{Count: 3, Role: RoleCanary}}},
+		Script: Script{{Keyword: MoveUpdate}, {MoveArguments: MoveArguments{MakeUnready: &PodSelection{Count: 3, Role: RoleCanary}}},
 			{Keyword: MoveAbort}, {Keyword: MoveRetry}, {Keyword: MovePromote}},
 		Replicas: c.Replicas, Steps: c.Steps, Routing: c.Routing, ScaleDownDelay: c.ScaleDownDelay, AbortScaleDownDelay: 5,
 		QuietPeriod: scenario.Duration(10 * time.Second),
@@ -140,14 +140,14 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules, podTiming{})
 	plan := p.planOf(c)
 	if p.LiveRollout == nil { // a script inferred from a recording has already happened, so it is never rejected
-		plan.ValidationErr = cmp.Or(c.validationErr, plan.CheckSettles(on.Version))
+		plan.ValidationErr = cmp.Or(c.validationErr, plan.CheckReachesSteadyState(on.Version))
 	}
-	if _, requested := on.Guards[PodUsageGuardID]; requested && c.hpaSync == nil {
+	if _, requested := on.Guards[podUsageGuardID]; requested && c.hpaSync == nil {
 		plan.Notes = append(plan.Notes, "guard usage is not judged: the script has no load")
 	}
 	if c.hpaSync != nil {
 		plan.AddClaims = func(out *judge.Prediction) {
-			out.Claims = plan.TraceClaims()
+			out.Claims = plan.DefaultClaims()
 			c.hpaSync.addTo(plan, on.Guards, out)
 		}
 	}
@@ -157,7 +157,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.simulator.Result(), p.QuietPeriod)
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
-	plan.UserRollout, plan.NoOpMoves, plan.SendFuncs = p.UserRollout, c.noOpMoves, sendFuncs()
+	plan.UserRollout, plan.NoOpMoves, plan.MoveAppliers = p.UserRollout, c.noOpMoves, sendFuncs()
 	if p.LiveRollout != nil {
 		plan.TemplateHashByVersion, plan.SoleRouteName = p.LiveRollout.TemplateHashByVersion, p.LiveRollout.SoleRouteName
 	}

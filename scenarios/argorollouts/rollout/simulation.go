@@ -309,12 +309,12 @@ func (c *Simulation) AdvanceAllTimers() { c.advance(nil, math.MaxInt) }
 func (c *Simulation) advance(until *int, patience int) {
 	for range maxModelMoves {
 		c.freeze(1) // a ReplicaSet that shrank may grow again before the next move
-		if until != nil && c.ReachedWeight() >= *until && (!c.timing.late || c.nextEventExceeds(*until)) {
+		if until != nil && c.ReachedCanaryWeight() >= *until && (!c.timing.late || c.nextEventExceeds(*until)) {
 			return
 		}
 		if !c.readyNextPod() && !c.fireNextTimer(patience) {
 			if until != nil {
-				c.note("the canary stops at %d %%", c.ReachedWeight())
+				c.note("the canary stops at %d %%", c.ReachedCanaryWeight())
 			}
 			return
 		}
@@ -326,11 +326,11 @@ func (c *Simulation) advance(until *int, patience int) {
 // pods is a different state from one without them.
 func (c *Simulation) nextEventExceeds(weight int) bool {
 	next := c.Clone()
-	return weight >= 100 || !next.readyNextPod() && !next.fireNextTimer(maxWaitSeconds) || next.ReachedWeight() > weight
+	return weight >= 100 || !next.readyNextPod() && !next.fireNextTimer(maxWaitSeconds) || next.ReachedCanaryWeight() > weight
 }
 
-// ReachedWeight returns the weight that the canary has reached.
-func (c *Simulation) ReachedWeight() int { return reachedWeight(c.Machine()) }
+// ReachedCanaryWeight returns the weight that the canary has reached.
+func (c *Simulation) ReachedCanaryWeight() int { return reachedWeight(c.Machine()) }
 
 // reachedWeight returns the weight of the last completed step, capped at the canary's actual
 // traffic weight. The cap matters for a rollback inside rollbackWindow, which skips all steps

@@ -28,7 +28,7 @@ func toScript(steps []timedMove) rollout.Script {
 		move.WithoutWaiting = i > 0 && steps[i-1].then == atOnce
 		out = append(out, move)
 		if t.then > 0 && i+1 < len(steps) {
-			out = append(out, rollout.ScriptMove{Details: rollout.Details{UntilWeight: new(int(t.then))}})
+			out = append(out, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{UntilWeight: new(int(t.then))}})
 		}
 	}
 	return out
@@ -61,7 +61,7 @@ func (s *state) moves(replicas int) []rollout.ScriptMove {
 		if m.Spec().Replicas == more {
 			more = replicas
 		}
-		out = append(out, rollout.ScriptMove{Details: rollout.Details{ScaleTo: &more}})
+		out = append(out, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{ScaleTo: &more}})
 	}
 	if under {
 		out = append(out, s.podLossMoves(rollout.RoleCanary, status.CurrentVersion)...)
@@ -82,11 +82,11 @@ func (s *state) podLossMoves(role, version string) []rollout.ScriptMove {
 		out = append(out, lose(rs.Available, role))
 	}
 	if lost > 0 {
-		out = append(out, rollout.ScriptMove{Details: rollout.Details{MakeReadyAgain: &rollout.PodSelection{Role: role}}})
+		out = append(out, rollout.ScriptMove{MoveArguments: rollout.MoveArguments{MakeReadyAgain: &rollout.PodSelection{Role: role}}})
 	}
 	return out
 }
 
 func lose(pods int, role string) rollout.ScriptMove {
-	return rollout.ScriptMove{Details: rollout.Details{MakeUnready: &rollout.PodSelection{Count: pods, Role: role}}}
+	return rollout.ScriptMove{MoveArguments: rollout.MoveArguments{MakeUnready: &rollout.PodSelection{Count: pods, Role: role}}}
 }

@@ -87,5 +87,5 @@ func (r *SearchTarget) strandedTraffic(s *state) float64 {
 	case status.Abort:
 		return 0 // the user requested the stable version
 	}
-	return unserved - float64(100-s.sim.ReachedWeight())
+	return unserved - float64(100-s.sim.ReachedCanaryWeight())
 }

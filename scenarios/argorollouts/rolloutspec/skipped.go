@@ -18,7 +18,7 @@ var skippedStepKinds = []struct{ kind, omitted string }{
 }
 
 // kind returns the JSON name of the field that is set, or "" if none is.
-func (p Passed) kind() string {
+func (p SkippedStep) kind() string {
 	switch {
 	case p.Analysis != nil:
 		return "analysis"

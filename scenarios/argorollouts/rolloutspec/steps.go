@@ -24,13 +24,13 @@ type Step struct {
 	SetWeight      *int         `json:"setWeight,omitempty"`
 	Pause          *Pause       `json:"pause,omitempty"`
 	SetCanaryScale *CanaryScale `json:"setCanaryScale,omitempty"`
-	Passed
+	SkippedStep
 }
 
-// Passed holds the kinds of canary step that Reckon does not run, such as analyses. They change
+// SkippedStep holds the kinds of canary step that Reckon does not run, such as analyses. They change
 // neither the canary's weight nor its pods, and the objects they reference do not exist in the test
 // cluster. Each is replaced by a setWeight to the current weight, which succeeds immediately.
-type Passed struct {
+type SkippedStep struct {
 	Analysis       *v1alpha1.RolloutAnalysis       `json:"analysis,omitempty"`
 	Experiment     *v1alpha1.RolloutExperimentStep `json:"experiment,omitempty"`
 	SetHeaderRoute *v1alpha1.SetHeaderRoute        `json:"setHeaderRoute,omitempty"`

@@ -60,9 +60,9 @@ func TestStepForms(t *testing.T) {
 			err: `bad canary step {"pause":{"duration":-5}}: a duration is text with a unit, such as "1s" or "500ms", not -5 (expected ` +
 				forms + `)`},
 		"an analysis in short": {text: `"analysis"`,
-			want: rolloutspec.Step{Passed: rolloutspec.Passed{Analysis: &v1alpha1.RolloutAnalysis{}}}, short: "analysis"},
+			want: rolloutspec.Step{SkippedStep: rolloutspec.SkippedStep{Analysis: &v1alpha1.RolloutAnalysis{}}}, short: "analysis"},
 		"a plugin": {text: `{"plugin":{"name":"a/b"}}`,
-			want: rolloutspec.Step{Passed: rolloutspec.Passed{Plugin: &v1alpha1.PluginStep{Name: "a/b"}}}, short: "plugin"},
+			want: rolloutspec.Step{SkippedStep: rolloutspec.SkippedStep{Plugin: &v1alpha1.PluginStep{Name: "a/b"}}}, short: "plugin"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

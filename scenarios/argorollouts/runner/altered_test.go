@@ -107,7 +107,7 @@ func setReconcileCount(n float64) alteration {
 	return func(tp *enginetest.Recording) {
 		for _, f := range tp.Records {
 			if f.Sample != nil && f.Sample.Series == count {
-				f.Sample.Value = n * runner.BoolValue(f.ReceivedNS > tp.Records[tp.IndexOfStepStart(quiet)].ReceivedNS).Num
+				f.Sample.Value = n * runner.BoolToSeriesValue(f.ReceivedNS > tp.Records[tp.IndexOfStepStart(quiet)].ReceivedNS).Num
 			}
 		}
 		add(quiet, recording.Record{Sample: &recording.Sample{Series: count, Labels: map[string]string{"name": runner.RolloutName},

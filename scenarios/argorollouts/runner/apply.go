@@ -55,14 +55,14 @@ func (s *Executor) updateReadiness(ctx context.Context, mv rollouts.RolloutMove)
 	return nil
 }
 
-// SendFunc performs a move on a cluster. Only the namespace and name of ro are set.
-type SendFunc func(s *Executor, ctx context.Context, ro *v1alpha1.Rollout) error
+// MoveApplierFunc performs a move on a cluster. Only the namespace and name of ro are set.
+type MoveApplierFunc func(s *Executor, ctx context.Context, ro *v1alpha1.Rollout) error
 
 // SendMove applies mv to the cluster or to the controller process. Moves that only change pod readiness
 // or let time pass need no action here.
 func (s *Executor) SendMove(ctx context.Context, mv rollouts.RolloutMove) error {
 	ro := &v1alpha1.Rollout{ObjectMeta: metav1.ObjectMeta{Namespace: s.Driver.Namespace, Name: s.names().rollout}}
-	if send := s.SendFuncs[mv.Kind]; send != nil {
+	if send := s.MoveAppliers[mv.Kind]; send != nil {
 		return send(s, ctx, ro)
 	}
 	switch mv.Kind {
@@ -160,10 +160,10 @@ func (s *Executor) editWeight(ctx context.Context, weight int) error {
 		client.RawPatch(types.JSONPatchType, fmt.Appendf(nil, "["+set+","+set+"]", 0, 100-weight, 1, weight)))
 }
 
-// UnpinStable removes the pod template hash from the selector of the stable or active Service. That
+// RemoveStableSelectorHash removes the pod template hash from the selector of the stable or active Service. That
 // change does not trigger a reconcile (service/service.go:169, v1.8.2), so it waits for the
 // controller's watch to catch up and then annotates the Rollout to trigger one.
-func (s *Executor) UnpinStable(ctx context.Context, ro *v1alpha1.Rollout) error {
+func (s *Executor) RemoveStableSelectorHash(ctx context.Context, ro *v1alpha1.Rollout) error {
 	name := cmp.Or(s.names().active, s.names().stable)
 	if now := s.observe(); pingIsStable(&now.rollout) {
 		name = s.names().canary

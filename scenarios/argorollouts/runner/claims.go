@@ -25,7 +25,7 @@ func (p *RolloutPlan) addClaimsAndGuards(out judge.Prediction, limits map[string
 	if p.AddClaims != nil {
 		p.AddClaims(&out)
 	} else {
-		out.Claims = p.TraceClaims()
+		out.Claims = p.DefaultClaims()
 	}
 	return out
 }
@@ -76,8 +76,8 @@ func (p *RolloutPlan) FinalValueClaim(id, sentence, of string, rules ...rollouts
 		rules...)
 }
 
-// WeightsClaim claims that the canary weight takes exactly the simulated values, in order.
-func (p *RolloutPlan) WeightsClaim() judge.Claim {
+// CanaryWeightsClaim claims that the canary weight takes exactly the simulated values, in order.
+func (p *RolloutPlan) CanaryWeightsClaim() judge.Claim {
 	out := p.SequenceClaim("weights", "the canary weight takes exactly these values, in this order", SeriesCanaryWeight)
 	out.Basis = p.WeightSourceRefs(p.Trace)
 	return out
@@ -104,14 +104,14 @@ func (p *RolloutPlan) WeightSourceRefs(t rollouts.Trace) (out []string) {
 // blocked.
 func isWeightWithheld(r *rollouts.Row) bool { return r.Err != "" || r.WeightBlockedBy == "G" }
 
-// SizesClaim claims the sequence of spec.replicas values of a version's ReplicaSet.
-func (p *RolloutPlan) SizesClaim(id, version string) judge.Claim {
+// ReplicaCountsClaim claims the sequence of spec.replicas values of a version's ReplicaSet.
+func (p *RolloutPlan) ReplicaCountsClaim(id, version string) judge.Claim {
 	return p.SequenceClaim(id, "the ReplicaSet of "+version+" takes exactly these sizes, in this order",
-		SizeSeries(version), p.SizeRules()...)
+		SizeSeries(version), p.ReplicaCountRules()...)
 }
 
-// SizeRules returns the model rules that decide ReplicaSet sizes for the Rollout's strategy.
-func (p *RolloutPlan) SizeRules() []rollouts.Rule {
+// ReplicaCountRules returns the model rules that decide ReplicaSet sizes for the Rollout's strategy.
+func (p *RolloutPlan) ReplicaCountRules() []rollouts.Rule {
 	switch {
 	case p.isBlueGreen():
 		return []rollouts.Rule{rollouts.RulePreviewReplicaCount, rollouts.RuleScaleUpPreviewCheckPoint, rollouts.RuleScalingEvent,
@@ -178,9 +178,9 @@ func (p *RolloutPlan) promotionRules() []rollouts.Rule {
 	return []rollouts.Rule{rollouts.RuleShouldFullPromote, rollouts.RulePromoteNeedsAvailablePods, rollouts.RulePromoteInRollbackWindow}
 }
 
-// MaxWeightWhileUnreadyCheck returns a check of the highest canary weight while version has fewer available pods
+// MaxCanaryWeightCheck returns a check of the highest canary weight while version has fewer available pods
 // than spec.replicas. It also checks how many pods were available when that weight was set.
-func (p *RolloutPlan) MaxWeightWhileUnreadyCheck(version string) judge.ConditionalMaxCheck {
+func (p *RolloutPlan) MaxCanaryWeightCheck(version string) judge.ConditionalMaxCheck {
 	weight, available, _ := p.MaxWeightBelowAvailablePods(version, p.Spec.Replicas)
 	out := judge.ConditionalMaxCheck{SeriesName: SeriesCanaryWeight,
 		WhileCondition: NewCondition(AvailableSeries(version), judge.Less, p.Spec.Replicas),

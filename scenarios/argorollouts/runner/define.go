@@ -36,13 +36,13 @@ func NewEnvironment(in scenario.Input) Environment {
 	return Environment{in, version, rules}
 }
 
-// Define fills in the parts of a scenario definition that all Rollout scenarios share. It always sets
+// DefineScenario fills in the parts of a scenario definition that all Rollout scenarios share. It always sets
 // Components and Check, and sets the other functions and Guards if they are nil. By default a scenario
 // needs a service mesh and pods whose readiness the script controls.
-func Define[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
+func DefineScenario[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d.Components, d.Check = scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}), check[P]
 	if d.Guards == nil {
-		d.Guards = Guards()
+		d.Guards = DefaultGuardDescriptions()
 	}
 	if d.Needs == nil {
 		d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness, cluster.CapabilityMesh})
@@ -59,9 +59,9 @@ func Define[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
 	return d
 }
 
-// Guards returns a description of each safety limit (guard) that a Rollout scenario checks by default,
+// DefaultGuardDescriptions returns a description of each safety limit (guard) that a Rollout scenario checks by default,
 // by ID.
-func Guards() map[string]string { return defaultGuards.Descriptions() }
+func DefaultGuardDescriptions() map[string]string { return defaultGuards.Descriptions() }
 
 // ExpectedDuration returns how long the planned moves take.
 func ExpectedDuration[P DrillParams](p P) time.Duration {

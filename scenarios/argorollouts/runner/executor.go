@@ -83,7 +83,7 @@ func (s *Executor) Run(ctx context.Context, steps ...ScriptStep) error {
 		steps = append(steps, ScriptStep{phase.Title, func(ctx context.Context) error { return s.RunPhase(ctx, phase) }})
 	}
 	if s.PodReadyInterval == 0 { // plans with an interval wait for status.phase after each move instead
-		steps = append(steps, ScriptStep{StepSettle, s.waitUntilIdle})
+		steps = append(steps, ScriptStep{StepWaitUntilIdle, s.waitUntilIdle})
 	}
 	if err := s.RunSetUp(ctx); err != nil {
 		return err
@@ -232,7 +232,7 @@ func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differ
 // the rest of the reconcile.
 func (s *Executor) WaitForWeight(ctx context.Context, limit time.Duration, is func(weight int) bool) error {
 	return s.Driver.WaitFor(ctx, "the weight", ResourceVirtualServices, limit, func(v *series.ObjectView) bool {
-		weight, ok := s.WeightReader(RolloutName)(v)
+		weight, ok := s.weightReader(RolloutName)(v)
 		return ok && is(int(weight.Num))
 	})
 }

@@ -10,16 +10,16 @@ import (
 
 // Names of the series that are read from the Rollout's status only.
 const (
-	SeriesStatusWeight     = "noted-weight" // the canary weight in the status
-	SeriesCanaryIncomplete = "canary-lacks" // 1 while some but not all canary pods are available
+	seriesStatusWeight     = "noted-weight" // the canary weight in the status
+	seriesCanaryIncomplete = "canary-lacks" // 1 while some but not all canary pods are available
 )
 
-// WeightWhileUnreadyClaims predicts, for each script step, the highest canary weight while only some
+// PredictMaxCanaryWeights predicts, for each script step, the highest canary weight while only some
 // of the canary's pods are available. It also returns the time series that these claims need. Weight
 // and pod count both come from the Rollout's status, which one reconcile writes from one view of the
 // cluster, so a pod that becomes ready in between cannot skew the result. A claim is inconclusive if
 // the controller never observed such a state.
-func (p *RolloutPlan) WeightWhileUnreadyClaims() ([]judge.Claim, []series.Definition) {
+func (p *RolloutPlan) PredictMaxCanaryWeights() ([]judge.Claim, []series.Definition) {
 	if p.isBlueGreen() || p.IsBasicCanary() || p.Spec.DynamicStableScale {
 		return nil, nil
 	}
@@ -41,7 +41,7 @@ func (p *RolloutPlan) WeightWhileUnreadyClaims() ([]judge.Claim, []series.Defini
 		}
 		claims = append(claims, p.NewClaim(numberedID("exposure", len(claims)+1),
 			fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", phase.Title),
-			judge.ConditionalMaxCheck{SeriesName: SeriesStatusWeight, WhileCondition: NewCondition(SeriesCanaryIncomplete, judge.Equal, 1),
+			judge.ConditionalMaxCheck{SeriesName: seriesStatusWeight, WhileCondition: NewCondition(seriesCanaryIncomplete, judge.Equal, 1),
 				ExpectedMax: float64(weight), Window: in}, rollouts.RuleWeightOfPreviousStep,
 			rollouts.RuleWeightOfCurrentStep, rollouts.RuleRollbackWindowSkipsSteps))
 	}
@@ -49,15 +49,15 @@ func (p *RolloutPlan) WeightWhileUnreadyClaims() ([]judge.Claim, []series.Defini
 		return nil, nil
 	}
 	return claims, []series.Definition{
-		DefineStatusWeight(SeriesStatusWeight),
-		DefineRolloutSeries(SeriesCanaryIncomplete,
+		DefineStatusWeight(seriesStatusWeight),
+		DefineRolloutSeries(seriesCanaryIncomplete,
 			"1 while the status counts some of the canary's pods beside those of a full stable version, and not all",
 			func(v *series.ObjectView) (series.Value, bool) {
 				if v.Spec.Replicas == nil {
 					return series.Value{}, false
 				}
 				canary := v.Status.AvailableReplicas - *v.Spec.Replicas
-				return BoolValue(v.Status.StableRS != v.Status.CurrentPodHash && 0 < canary && canary < *v.Spec.Replicas), true
+				return BoolToSeriesValue(v.Status.StableRS != v.Status.CurrentPodHash && 0 < canary && canary < *v.Spec.Replicas), true
 			}),
 	}
 }

@@ -18,7 +18,7 @@ type MoveList = []rollouts.RolloutMove
 // is still in the set-up phase.
 func DeployInitialVersion(m *rollouts.Machine) *rollouts.Simulator {
 	p := rollouts.NewSimulator(m)
-	p.StartPhase(StepSetUp, rollouts.Deploy(V1), rollouts.AllowReadyPods(V1, m.Spec().Replicas),
+	p.StartPhase(stepSetUp, rollouts.Deploy(V1), rollouts.AllowReadyPods(V1, m.Spec().Replicas),
 		rollouts.AdvanceClock(rollouts.CreationGapSeconds))
 	return p
 }
@@ -27,13 +27,13 @@ func DeployInitialVersion(m *rollouts.Machine) *rollouts.Simulator {
 // move as a phase of its own.
 func PlanFromMoves(on Environment, spec rollouts.Spec, quiet scenario.Duration, setUp MoveList, drill ...MoveList) *RolloutPlan {
 	p := DeployInitialVersion(rollouts.NewMachine(on.Rules, spec))
-	p.StartPhase(StepSetUp, setUp...)
+	p.StartPhase(stepSetUp, setUp...)
 	p.EndSetUp()
 	for i, mv := range slices.Concat(drill...) {
 		p.StartPhase(fmt.Sprintf("%d: %s", i+1, mv), mv)
 	}
 	out := NewPlan(p.Result(), quiet)
-	out.ValidationErr = out.CheckSettles(on.Version)
+	out.ValidationErr = out.CheckReachesSteadyState(on.Version)
 	return out
 }
 
@@ -97,12 +97,12 @@ func (c CanaryParams) Check(on Environment) error {
 		return scenario.NewFieldError("minPodsPerReplicaSet",
 			"does not go with dynamicStableScale here: the order in which both ReplicaSets are sized would decide")
 	}
-	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), CheckSteps("steps", c.Steps))
+	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), ValidateCanarySteps("steps", c.Steps))
 }
 
-// CheckSteps returns an error unless the canary steps start with a weight above 0 and an indefinite
+// ValidateCanarySteps returns an error unless the canary steps start with a weight above 0 and an indefinite
 // pause, at which the scenario acts. It also rejects setCanaryScale steps and timed pauses.
-func CheckSteps(field string, steps rolloutspec.Steps) error {
+func ValidateCanarySteps(field string, steps rolloutspec.Steps) error {
 	if err := steps.Check(); err != nil {
 		return err
 	}

@@ -30,11 +30,11 @@ type RolloutPlan struct {
 	// ready as soon as the controller is idle.
 	PodReadyInterval time.Duration
 	// AddClaims adds claims and the series they need to the prediction. If it is nil, the
-	// prediction uses TraceClaims.
+	// prediction uses DefaultClaims.
 	AddClaims func(*judge.Prediction)
-	// SendFuncs maps each kind of move that only this scenario uses to the function that performs it
+	// MoveAppliers maps each kind of move that only this scenario uses to the function that performs it
 	// on a cluster.
-	SendFuncs map[rollouts.MoveKind]SendFunc
+	MoveAppliers map[rollouts.MoveKind]MoveApplierFunc
 	// Guards lists the guards that are evaluated by default.
 	Guards GuardSet
 	Notes  []string
@@ -65,9 +65,9 @@ const (
 
 // Names of the script steps that every run has before and after the scenario's own actions.
 const (
-	StepSetUp       = "set-up"
-	StepSettle      = "come to rest"
-	StepQuietPeriod = "quiet"
+	stepSetUp         = "set-up"
+	StepWaitUntilIdle = "come to rest"
+	StepQuietPeriod   = "quiet"
 )
 
 // NewPlan returns the plan of a simulated script.
@@ -159,9 +159,9 @@ func (p *RolloutPlan) moveDuration(mv rollouts.RolloutMove) time.Duration {
 	return 0
 }
 
-// CheckSettles returns an error if the simulated controller never reaches a steady state after some
+// CheckReachesSteadyState returns an error if the simulated controller never reaches a steady state after some
 // move, or if the set-up does not end fully promoted.
-func (p *RolloutPlan) CheckSettles(version string) error {
+func (p *RolloutPlan) CheckReachesSteadyState(version string) error {
 	for stop := range p.allStops {
 		if stop.FinalRow.ReconcileNumber < 0 {
 			return scenario.NewFieldError("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, stop.Move)

@@ -195,7 +195,7 @@ func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 	case "header-at-pause":
 		tp.toggleHeaderRoute(t)
 	case "promotions":
-		addLogLine(runner.StepSettle, 0, "Rollout completed update to revision 9 (abc): Nobody asked")(tp.Recording)
+		addLogLine(runner.StepWaitUntilIdle, 0, "Rollout completed update to revision 9 (abc): Nobody asked")(tp.Recording)
 	case "quiet":
 		tp.sized(t, tp.IndexOfStepStart(runner.StepQuietPeriod)+1, runner.V1, more)
 	case "calm":

@@ -83,7 +83,7 @@ func (p *RolloutPlan) ReadRouting(w *rollouts.World, each func(resource string, 
 		}
 	})
 	each(ResourceVirtualServices, func(v *series.ObjectView) {
-		weight, ok := p.WeightReader(v.Metadata.Name)(v)
+		weight, ok := p.weightReader(v.Metadata.Name)(v)
 		switch {
 		case ok && v.Metadata.Name == names.virtualService:
 			w.CanaryWeight, w.HasHeaderRoute = int(weight.Num), hasHeader(v)

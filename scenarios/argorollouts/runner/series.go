@@ -119,21 +119,21 @@ func (p *RolloutPlan) definitions() []series.Definition {
 		}),
 		DefineRolloutSeries(SeriesPromoted, "1 when the wanted ReplicaSet is the stable one",
 			func(v *series.ObjectView) (series.Value, bool) {
-				return BoolValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
+				return BoolToSeriesValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
 			}),
-		DefineLogSeries(SeriesCompleted, "reason of a completed update",
+		defineLogSeries(SeriesCompleted, "reason of a completed update",
 			`"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
-		DefineLogSeries(SeriesAbortEvents, "RolloutAborted events", `"event_reason":"RolloutAborted"`),
-		DefineLogSeries(SeriesEvents, "messages of the controller's events", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
-		DefineLogSeries(SeriesWrites, "what the controller wrote", WriteLogPattern),
-		DefineLogSeries(SeriesReconciles, "passes", `"msg":"(Reconciliation completed)"`),
-		DefineLogSeries(SeriesSelectorSwitches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
-		DefineLogSeries(SeriesRestartedPods, "pods that the controller evicts for a restart", `restarting Pod that's older`),
+		defineLogSeries(SeriesAbortEvents, "RolloutAborted events", `"event_reason":"RolloutAborted"`),
+		defineLogSeries(SeriesEvents, "messages of the controller's events", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
+		defineLogSeries(SeriesWrites, "what the controller wrote", WriteLogPattern),
+		defineLogSeries(SeriesReconciles, "passes", `"msg":"(Reconciliation completed)"`),
+		defineLogSeries(SeriesSelectorSwitches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
+		defineLogSeries(SeriesRestartedPods, "pods that the controller evicts for a restart", `restarting Pod that's older`),
 		{Name: SeriesRunningAnalyses, Description: "analyses that run",
 			Sum: &series.SumOfObjects{Resource: ResourceAnalysisRuns, Value: func(v *series.ObjectView) (float64, bool) {
-				return BoolValue(isAnalysisRunning(v)).Num, true
+				return BoolToSeriesValue(isAnalysisRunning(v)).Num, true
 			}}},
-		DefineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
+		defineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
 		{Name: SeriesControllerCPU, Unit: "s", Description: "CPU seconds of the controller",
 			Sample: &series.FromSample{MetricName: "process_cpu_seconds_total"}},
 	}
@@ -178,12 +178,12 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 	}
 	defs := []series.Definition{
 		{Name: SeriesCanaryWeight, Unit: "%", Description: "canary weight of the VirtualService",
-			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.WeightReader(names.virtualService)}},
+			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.weightReader(names.virtualService)}},
 		{Name: SeriesSecondCanaryWeight, Unit: "%", Description: "canary weight of the second VirtualService",
-			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.WeightReader(names.second)}},
+			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.weightReader(names.second)}},
 		{Name: SeriesHeaderRoute, Description: "1 while the VirtualService has the managed route",
 			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: func(v *series.ObjectView) (series.Value, bool) {
-				return BoolValue(hasHeader(v)), v.Metadata.Name == names.virtualService
+				return BoolToSeriesValue(hasHeader(v)), v.Metadata.Name == names.virtualService
 			}}},
 	}
 	if names.ingress != "" {
@@ -221,8 +221,8 @@ func DefineStatusWeight(name string) series.Definition {
 	return out
 }
 
-// WeightReader returns a function that reads the canary weight from the named VirtualService.
-func (p *RolloutPlan) WeightReader(name string) func(*series.ObjectView) (series.Value, bool) {
+// weightReader returns a function that reads the canary weight from the named VirtualService.
+func (p *RolloutPlan) weightReader(name string) func(*series.ObjectView) (series.Value, bool) {
 	names := p.names()
 	return func(v *series.ObjectView) (series.Value, bool) {
 		for _, http := range v.Spec.HTTP {
@@ -292,11 +292,11 @@ func DefineRolloutSeries(name, doc string, value func(*series.ObjectView) (serie
 
 // DefineRolloutFlag defines a series that is 1 while the predicate holds for the Rollout, and 0 otherwise.
 func DefineRolloutFlag(name, doc string, holds func(*series.ObjectView) bool) series.Definition {
-	return DefineRolloutSeries(name, doc, func(v *series.ObjectView) (series.Value, bool) { return BoolValue(holds(v)), true })
+	return DefineRolloutSeries(name, doc, func(v *series.ObjectView) (series.Value, bool) { return BoolToSeriesValue(holds(v)), true })
 }
 
-// DefineLogSeries defines a series of the controller's log lines that match expression.
-func DefineLogSeries(name, doc, expression string) series.Definition {
+// defineLogSeries defines a series of the controller's log lines that match expression.
+func defineLogSeries(name, doc, expression string) series.Definition {
 	return series.Definition{Name: name, Description: doc,
 		Log: &series.FromLog{Component: argorollouts.ComponentName, Match: regexp.MustCompile(expression)}}
 }
@@ -366,8 +366,8 @@ func hashValue(hash string) series.Value {
 // intValue converts an optional field to a series value. Nil becomes 0.
 func intValue(n *int) series.Value { return series.Number(float64(ptr.Deref(n, 0))) }
 
-// BoolValue converts b to the series value 1 or 0.
-func BoolValue(b bool) series.Value { return series.Number(float64(boolToInt(b))) }
+// BoolToSeriesValue converts b to the series value 1 or 0.
+func BoolToSeriesValue(b bool) series.Value { return series.Number(float64(boolToInt(b))) }
 
 func boolToInt(b bool) int {
 	if b {

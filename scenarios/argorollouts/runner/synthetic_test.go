@@ -83,7 +83,7 @@ func (tp *syntheticRecording) weight(name string, weight int, header bool) {
 	routes := []obj{{"name": runner.RouteName,
 		"route": []obj{{"destination": obj{"host": runner.CanaryService, "subset": runner.CanarySubset}, "weight": weight}}},
 		{"name": runner.HeaderRouteName}}
-	tp.object(runner.ResourceVirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolValue(header).Num)]}})
+	tp.object(runner.ResourceVirtualServices, name, obj{"spec": obj{"http": routes[:1+int(runner.BoolToSeriesValue(header).Num)]}})
 }
 
 // row records the changes of one reconcile in order: pod availability, routing objects, the
@@ -108,7 +108,7 @@ func (tp *syntheticRecording) row(r, before rollouts.Row) {
 	tp.weight("drill-second", r.SecondCanaryWeight, r.HasHeaderRoute)
 	tp.object(runner.ResourceAnalysisRuns, runner.RolloutName, obj{"status": obj{"phase": map[bool]string{true: "Running"}[r.Analysing]}})
 	status := obj{"phase": r.Phase, "currentPodHash": r.CurrentVersion, "stableRS": r.StableVersion, "currentStepIndex": r.StepIndex,
-		"abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolValue(r.Paused).Num))}
+		"abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolToSeriesValue(r.Paused).Num))}
 	tp.object(runner.ResourceRollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
 	for _, v := range tp.Versions {
 		tp.set(v, r.SizeByVersion[v], r.AvailableByVersion[v])

@@ -11,12 +11,12 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// TraceClaims returns the default predictions for a whole run: traffic routing, ReplicaSet sizes,
+// DefaultClaims returns the default predictions for a whole run: traffic routing, ReplicaSet sizes,
 // Rollout status and the final state.
-func (p *RolloutPlan) TraceClaims() []judge.Claim {
+func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 	out := p.routingClaims()
 	for _, v := range p.Versions {
-		out = append(out, p.SizesClaim("size-"+v, v))
+		out = append(out, p.ReplicaCountsClaim("size-"+v, v))
 	}
 	pauses := []rollouts.Rule{rollouts.RuleResetStatus, rollouts.RuleRollbackWindowSkipsSteps}
 	if p.isBlueGreen() {
@@ -28,7 +28,7 @@ func (p *RolloutPlan) TraceClaims() []judge.Claim {
 		p.NewClaim("most-pods", "the greatest number of pods that all versions together are wanted to have",
 			judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.Highest, Low: maxPods, High: maxPods,
 				Unit: "pods", Window: p.DrillWindow()},
-			p.SizeRules()...),
+			p.ReplicaCountRules()...),
 		p.SequenceClaim("paused", "the Rollout is paused and goes on exactly so (1 = paused)", SeriesPaused, pauses...),
 		p.AbortStatusClaim("abort"),
 		p.SequenceClaim("stable", "these versions are the stable one, in this order (1 = v1)", SeriesStableVersion, p.promotionRules()...),
@@ -57,8 +57,8 @@ func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
 		in, last := StepWindow(phase.Title), phase.MoveResults[len(phase.MoveResults)-1]
 		if (phase.InitialRow.Analysing || last.FinalRow.Analysing) && !last.ControllerDown {
 			out = append(out, p.NewClaim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", phase.Title),
-				judge.FinalValueCheck{SeriesName: SeriesRunningAnalyses, ExpectedValue: BoolValue(last.FinalRow.Analysing), Window: in},
-				rule))
+				judge.FinalValueCheck{SeriesName: SeriesRunningAnalyses, ExpectedValue: BoolToSeriesValue(last.FinalRow.Analysing),
+					Window: in}, rule))
 		}
 		if slices.ContainsFunc(phase.MoveResults, func(s rollouts.MoveResult) bool { return s.Move.Kind == rollouts.MoveRestartPods }) {
 			minAvailable, all := float64(slices.Min(phase.ValueSequence(rollouts.Row.TotalAvailablePods))),
@@ -96,7 +96,7 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 		rule = rollouts.RulePingPong
 	}
 	leads := target + " leads to exactly these versions, in this order"
-	out := append([]judge.Claim{p.WeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+leads, rule)...)
+	out := append([]judge.Claim{p.CanaryWeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+leads, rule)...)
 	out = append(out, p.SequenceClaim("stable-to", "the stable "+leads, SeriesStableTarget, rule),
 		p.noReadyPodClaim(rollouts.RuleWeightWithoutCanaryPods, rollouts.RuleWeightBeforeSubsets, rollouts.RuleSubsetGuard))
 	if p.Spec.HasSecondVirtualService {
@@ -111,7 +111,7 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	out = append(out, p.SequenceClaim("header", "the managed route is there and gone exactly so (1 = there)", SeriesHeaderRoute, rules...))
 	if i := slices.IndexFunc(p.MoveResults, func(s rollouts.MoveResult) bool { return s.Move.Kind == rollouts.MovePromote }); i > 0 {
 		out = append(out, p.NewClaim("header-at-pause", "whether the managed route is there before the first promotion (1 = there)",
-			judge.FinalValueCheck{SeriesName: SeriesHeaderRoute, ExpectedValue: BoolValue(p.MoveResults[i-1].FinalRow.HasHeaderRoute),
+			judge.FinalValueCheck{SeriesName: SeriesHeaderRoute, ExpectedValue: BoolToSeriesValue(p.MoveResults[i-1].FinalRow.HasHeaderRoute),
 				Window: series.Window{FirstStep: p.DrillWindow().FirstStep, LastStep: p.MoveResults[i-1].PhaseTitle}}, rules...))
 	}
 	return out

@@ -20,7 +20,7 @@ func (p *Params) Plan(runner.Environment) *runner.RolloutPlan {
 	// update.
 	_, cause := rollouts.NewUpgradeHistory(rollouts.UpgradeTraits{CreatedByUpdate: true, WaitsForManualPromotion: true,
 		PausedMidUpdate:           true,
-		AnalysisStepOmitsDefaults: p.UpdateStateAtUpgrade == WhenAnalysing}, from.Group).ChangeVersion(to.Group)
+		AnalysisStepOmitsDefaults: p.UpdateStateAtUpgrade == whenAnalysing}, from.Group).ChangeVersion(to.Group)
 	c := p.setUp(from)
 	last, next := p.advanceToUpgrade(c)
 	p.checkUpgradePoint(c)
@@ -56,16 +56,16 @@ func (p *Params) setUp(from rollouts.ReleaseRules) *canary.Timeline {
 	spec := p.ModelSpec(p.AbortScaleDownDelay)
 	if i := slices.IndexFunc(spec.Steps, func(s rollouts.CanaryStep) bool {
 		return s.Pause != nil && s.Pause.Indefinite
-	}); i >= 0 && p.UpdateStateAtUpgrade == WhenAnalysing {
+	}); i >= 0 && p.UpdateStateAtUpgrade == whenAnalysing {
 		spec.Steps[i] = rollouts.AnalysisStep()
 	}
-	if p.UpdateStateAtUpgrade != WhenRollingBack {
+	if p.UpdateStateAtUpgrade != whenRollingBack {
 		return canary.NewTimeline(from, spec)
 	}
 	spec.RollbackWindowRevisions = rollbackRevisions
 	c := canary.NewTimeline(from, spec)
 	c.StartPhase(stepSetUp, rollouts.Deploy(runner.V2), rollouts.MoveOfKind(rollouts.MovePromoteFull))
-	c.RampUp(stepSetUp, runner.V2, 0)
+	c.MakePodsReady(stepSetUp, runner.V2, 0)
 	c.EndSetUp()
 	return c
 }
@@ -74,20 +74,20 @@ func (p *Params) setUp(from rollouts.ReleaseRules) *canary.Timeline {
 // two actions: last, which the old controller is still handling when it stops (if any), and next,
 // which the update needs in order to continue.
 func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.RolloutMove) {
-	switch writes := p.StopPoint == StopAtWeightWrite; p.UpdateStateAtUpgrade {
-	case WhenScaling:
-		c.AddPhase(canary.PhaseUpdate, rollouts.Deploy(runner.V2))
+	switch writes := p.StopPoint == stopAtWeightWrite; p.UpdateStateAtUpgrade {
+	case whenScaling:
+		c.AddPhase(canary.PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 		if writes { // a promotion would skip a step that is complete but not yet recorded as complete
 			return readyHalf(c, runner.V2), next
 		}
 		return last, readyHalf(c, runner.V2)
-	case WhenRollingBack:
+	case whenRollingBack:
 		c.AddPhase(rollouts.PhaseTitleRollBackToV1, rollouts.Deploy(runner.V1))
 		if writes {
 			return rollouts.AllowReadyPods(runner.V1, 1), rollouts.AllowReadyPods(runner.V1, p.Replicas)
 		}
 		return last, readyHalf(c, runner.V1)
-	case WhenAborting:
+	case whenAborting:
 		c.UpdateToV2()
 		if writes {
 			return rollouts.MoveOfKind(rollouts.MoveAbort), rollouts.AdvanceClock(p.AbortScaleDownDelay)
@@ -100,7 +100,7 @@ func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.Rollo
 		return last, rollouts.AdvanceClock(seconds)
 	}
 	c.UpdateToV2()
-	if p.UpdateStateAtUpgrade == WhenAnalysing {
+	if p.UpdateStateAtUpgrade == whenAnalysing {
 		return last, rollouts.MoveOfKind(rollouts.MoveAnalysisPasses)
 	}
 	return last, rollouts.MoveOfKind(rollouts.MovePromote)
@@ -110,7 +110,7 @@ func (p *Params) advanceToUpgrade(c *canary.Timeline) (last, next rollouts.Rollo
 // ready.
 func readyHalf(c *canary.Timeline, version string) rollouts.RolloutMove {
 	rs := c.ReplicaSetOf(version)
-	c.RampUp("some of "+version+" becomes ready", version, rs.Available+(rs.SpecReplicas-rs.Available)/2)
+	c.MakePodsReady("some of "+version+" becomes ready", version, rs.Available+(rs.SpecReplicas-rs.Available)/2)
 	return rollouts.AllowReadyPods(version, c.ReplicaSetOf(version).SpecReplicas)
 }
 
@@ -119,18 +119,18 @@ func readyHalf(c *canary.Timeline, version string) rollouts.RolloutMove {
 func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
 	rs := c.ReplicaSetOf(s.CurrentVersion)
-	c.RejectIf(p.UpdateStateAtUpgrade != WhenRollingBack && s.FullyPromoted(), "steps",
+	c.RejectIf(p.UpdateStateAtUpgrade != whenRollingBack && s.FullyPromoted(), "steps",
 		"%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
-	c.RejectIf(p.UpdateStateAtUpgrade == WhenAnalysing && !c.Machine.IsWaitingForAnalysis(), "steps",
+	c.RejectIf(p.UpdateStateAtUpgrade == whenAnalysing && !c.Machine.IsWaitingForAnalysis(), "steps",
 		"with %s and %d replicas the update never gets to its analysis",
 		p.Steps, p.Replicas)
-	c.RejectIf(p.UpdateStateAtUpgrade == WhenPaused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause",
+	c.RejectIf(p.UpdateStateAtUpgrade == whenPaused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause",
 		p.Steps, p.Replicas)
-	c.RejectIf((p.UpdateStateAtUpgrade == WhenScaling || p.UpdateStateAtUpgrade == WhenRollingBack && p.StopPoint == StopWhenIdle) &&
+	c.RejectIf((p.UpdateStateAtUpgrade == whenScaling || p.UpdateStateAtUpgrade == whenRollingBack && p.StopPoint == stopWhenIdle) &&
 		(rs.Available == 0 || rs.Available == rs.SpecReplicas),
 		"steps", "with %s and %d replicas the first weight wants %d pods, of which there is none to wait for; expected one that wants at least 2",
 		p.Steps, p.Replicas, rs.SpecReplicas)
-	c.RejectIf(p.UpdateStateAtUpgrade == WhenAborting && p.StopPoint == StopWhenIdle && !s.Abort, "steps",
+	c.RejectIf(p.UpdateStateAtUpgrade == whenAborting && p.StopPoint == stopWhenIdle && !s.Abort, "steps",
 		"%s: the abort does not last", p.Steps)
 }
 
@@ -142,8 +142,8 @@ func (p *Params) addShutdownPhase(c *canary.Timeline, last rollouts.RolloutMove)
 		rows := c.Result().Rows
 		rows[len(rows)-1].Events = nil
 	}
-	c.StartPhase(p.stepEnd(), rollouts.MoveOfKind(map[string]rollouts.MoveKind{StopGracefully: rollouts.MoveStopController,
-		StopByKill: rollouts.MoveKillController}[p.StopMethod]))
+	c.StartPhase(p.stepEnd(), rollouts.MoveOfKind(map[string]rollouts.MoveKind{stopGracefully: rollouts.MoveStopController,
+		stopByKill: rollouts.MoveKillController}[p.StopMethod]))
 }
 
 // addPendingMove simulates the action that lets the update continue, such as a promotion, after the
@@ -151,7 +151,7 @@ func (p *Params) addShutdownPhase(c *canary.Timeline, last rollouts.RolloutMove)
 func addPendingMove(c *canary.Timeline, next rollouts.RolloutMove) {
 	switch {
 	case next.Kind == rollouts.MoveAllowReadyPods: // the controller sees the pods become ready one by one
-		c.RampUp("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
+		c.MakePodsReady("the rest of "+next.Version+" becomes ready", next.Version, next.Count)
 	case next.Kind == rollouts.MoveAdvanceClock:
 		c.AddPhase("abort delay", next)
 	// An analysis that is no longer running needs no result: the update has restarted from its first
@@ -170,9 +170,9 @@ func finishUpdate(c *canary.Timeline) {
 		_, delayed := c.Machine.SecondsToNextScaleDown()
 		switch s := c.Machine.Status(); {
 		case c.Machine.HasUnavailablePods(runner.V1):
-			c.RampUpIfUnready("v1 becomes whole"+suffix, runner.V1)
+			c.MakeAllPodsReady("v1 becomes whole"+suffix, runner.V1)
 		case c.Machine.HasUnavailablePods(runner.V2):
-			c.RampUpIfUnready("v2 becomes whole"+suffix, runner.V2)
+			c.MakeAllPodsReady("v2 becomes whole"+suffix, runner.V2)
 		case s.Abort && delayed && c.PhaseTitle == "abort delay"+suffix: // the new controller has set its own deadline
 			c.WaitForScaleDown(c.PhaseTitle + ", again")
 		case s.Abort && delayed:

@@ -91,11 +91,11 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 				MinQuietDuration: k.p.QuietPeriod.AsTimeDuration(), Window: after},
 		},
 	}
-	if k.p.StopPoint == StopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
+	if k.p.StopPoint == stopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
 		out = append(out, judge.Claim{ID: "goes-on", Sentence: resumes, Basis: k.sourceRefs(),
 			Check: k.SequenceCheck(takes.Trace, runner.StepWindow(takes.Title), runner.SeriesStepIndex)})
 	}
-	if k.p.UpdateStateAtUpgrade == WhenAnalysing {
+	if k.p.UpdateStateAtUpgrade == whenAnalysing {
 		out = append(out, judge.Claim{ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
 			Check: judge.FinalValueCheck{SeriesName: seriesAnalyses, ExpectedValue: series.Number(analyses), Window: k.DrillWindow()}})
 	}

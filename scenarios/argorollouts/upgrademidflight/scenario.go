@@ -31,33 +31,33 @@ type Params struct {
 // Values of the "when" parameter, which selects the state of the update when the controller is
 // replaced.
 const (
-	WhenPaused      = "paused"
-	WhenScaling     = "scaling"
-	WhenAnalysing   = "analysing"
-	WhenAborting    = "aborting"
-	WhenRollingBack = "rolling-back"
+	whenPaused      = "paused"
+	whenScaling     = "scaling"
+	whenAnalysing   = "analysing"
+	whenAborting    = "aborting"
+	whenRollingBack = "rolling-back"
 )
 
 // Values of the "at" parameter, which selects whether the old controller stops while idle or during a
 // reconcile.
 const (
-	StopWhenIdle      = "rest"
-	StopAtWeightWrite = "write"
+	stopWhenIdle      = "rest"
+	stopAtWeightWrite = "write"
 )
 
 // Values of the "how" parameter, which selects whether the old controller gets SIGTERM or SIGKILL.
 const (
-	StopGracefully = "graceful"
-	StopByKill     = "kill"
+	stopGracefully = "graceful"
+	stopByKill     = "kill"
 )
 
 // Scenario defines upgrade-mid-flight, which replaces the controller while a canary update is in
 // progress.
-var Scenario = runner.Define(scenario.Definition[*Params]{
+var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "upgrade-mid-flight",
 	Summary: "replace the controller by another version while a canary scales, pauses, is aborted or rolled back: who takes over what?",
 
-	Guards:             canary.Guards(),
+	Guards:             canary.GuardDescriptions(),
 	Defaults:           defaultParams,
 	Script:             (*Params).runScript,
 	ExpectedDuration:   (*Params).expectedDuration,
@@ -68,8 +68,8 @@ var Scenario = runner.Define(scenario.Definition[*Params]{
 
 func defaultParams() *Params {
 	p := &Params{
-		FromVersion: "v1.8.3", ToVersion: "v1.9.2", UpdateStateAtUpgrade: WhenPaused, StopPoint: StopWhenIdle,
-		StopMethod: StopGracefully, UnblockDuringDowntime: true,
+		FromVersion: "v1.8.3", ToVersion: "v1.9.2", UpdateStateAtUpgrade: whenPaused, StopPoint: stopWhenIdle,
+		StopMethod: stopGracefully, UnblockDuringDowntime: true,
 		Downtime: scenario.Duration(3 * time.Second),
 		Params:   canary.DefaultParams(), AbortScaleDownDelay: 15,
 	}
@@ -97,17 +97,17 @@ func (p *Params) Check(on runner.Environment) error {
 	case p.AbortScaleDownDelay == 0:
 		return scenario.NewFieldError("abortScaleDownDelaySeconds",
 			"0 is never, so that nothing follows the abort; expected -1 or at least 1")
-	case p.UpdateStateAtUpgrade == WhenRollingBack && p.DynamicStableScale:
+	case p.UpdateStateAtUpgrade == whenRollingBack && p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale",
 			"does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
-	case p.StopPoint == StopWhenIdle:
+	case p.StopPoint == stopWhenIdle:
 		return nil
-	case p.UpdateStateAtUpgrade == WhenPaused || p.UpdateStateAtUpgrade == WhenAnalysing:
+	case p.UpdateStateAtUpgrade == whenPaused || p.UpdateStateAtUpgrade == whenAnalysing:
 		return scenario.NewFieldError("at", "write does not go with when: %s, after which pods are made before a weight is written",
 			p.UpdateStateAtUpgrade)
 	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
 		return scenario.NewFieldError("at", "write does not go with routing: none, where no weight is written")
-	case p.UpdateStateAtUpgrade == WhenAborting && (p.DynamicStableScale || p.AbortScaleDownDelay < 0 || p.UnblockDuringDowntime):
+	case p.UpdateStateAtUpgrade == whenAborting && (p.DynamicStableScale || p.AbortScaleDownDelay < 0 || p.UnblockDuringDowntime):
 		return scenario.NewFieldError("at",
 			"write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
 	}
@@ -132,7 +132,7 @@ const (
 )
 
 func (p *Params) stepEnd() string {
-	return fmt.Sprintf("%s %s", map[string]string{StopGracefully: "stop", StopByKill: "kill"}[p.StopMethod], p.FromVersion)
+	return fmt.Sprintf("%s %s", map[string]string{stopGracefully: "stop", stopByKill: "kill"}[p.StopMethod], p.FromVersion)
 }
 
 // stepTakeover returns the name of the step in which the new controller takes over.

@@ -78,7 +78,7 @@ const writeLimit = 15 * time.Second
 // weight for the phase's first move.
 func (s *upgradeScript) stopController(ctx context.Context, phase rollouts.ScriptPhase) error {
 	s.leader = s.leaseHolder()
-	if err := s.ApplyMove(ctx, phase.MoveResults[0]); err != nil || s.p.StopPoint == StopWhenIdle {
+	if err := s.ApplyMove(ctx, phase.MoveResults[0]); err != nil || s.p.StopPoint == stopWhenIdle {
 		return err
 	}
 	if err := s.WaitForWeight(ctx, writeLimit, func(weight int) bool { return weight == phase.FinalRow().CanaryWeight }); err != nil {

@@ -172,7 +172,7 @@ func TestPredictedRedeploymentPassesButIsUnsafe(t *testing.T) {
 		t.Fatalf("%s: %q", v.Outcome, v.Reasons)
 	}
 	g := v.Guards[0]
-	if g.ID != GuardDisruptedByUpgrade || g.Status != judge.StatusBroken || *g.Worst != 1 || *g.Expected != 1 {
+	if g.ID != guardDisruptedByUpgrade || g.Status != judge.StatusBroken || *g.Worst != 1 || *g.Expected != 1 {
 		t.Errorf("guard %+v", g)
 	}
 }

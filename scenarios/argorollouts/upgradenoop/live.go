@@ -68,7 +68,7 @@ func (k *predictor) restrictToLive(out judge.Prediction) judge.Prediction {
 		return true
 	})
 	out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
-		if g.ID == GuardDisruptedByUpgrade {
+		if g.ID == guardDisruptedByUpgrade {
 			return false
 		}
 		not = append(not, "guard "+g.ID)

@@ -17,8 +17,8 @@ import (
 
 // IDs and descriptions of the scenario's guards.
 const (
-	GuardDisruptedByUpgrade = "disturbed"
-	GuardLostFields         = "lost-fields"
+	guardDisruptedByUpgrade = "disturbed"
+	guardLostFields         = "lost-fields"
 	disturbedDescription    = "Rollouts that lose a pod, or whose traffic moves, by the change of the controller alone"
 	lostFieldsDescription   = "fields of stored Rollouts that the other version's CRDs take away"
 )
@@ -267,9 +267,9 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 	started := series.Window{FirstStep: first.step(stepStart), LastStep: last.step(stepWatch)}
 	all := series.Window{FirstStep: first.step(stepStop), LastStep: last.step(stepWatch)}
 	out := []judge.Guard{
-		{ID: GuardDisruptedByUpgrade, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[GuardDisruptedByUpgrade],
+		{ID: guardDisruptedByUpgrade, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[guardDisruptedByUpgrade],
 			Expected: &disturbed, Window: started},
-		{ID: GuardLostFields, Sentence: lostFieldsDescription, Series: seriesLostSum, Limit: limits[GuardLostFields], Window: all},
+		{ID: guardLostFields, Sentence: lostFieldsDescription, Series: seriesLostSum, Limit: limits[guardLostFields], Window: all},
 	}
 	if k.tested() == 0 {
 		out[0].Expected = nil

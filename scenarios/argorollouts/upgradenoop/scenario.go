@@ -33,7 +33,7 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "upgrade-noop",
 	Summary: "replace the controller by another version while nothing else changes: which Rollouts does that touch?",
 
-	Guards:      map[string]string{GuardDisruptedByUpgrade: disturbedDescription, GuardLostFields: lostFieldsDescription},
+	Guards:      map[string]string{guardDisruptedByUpgrade: disturbedDescription, guardLostFields: lostFieldsDescription},
 	Clusterwide: true,
 	Defaults:    defaultParams,
 	// The scenario needs simulated pods, which become ready without their images and can be bound to

@@ -33,7 +33,7 @@ type moveScope struct {
 // scopeOf returns what a move writes. It fails for moves that work only on clusters managed by
 // Reckon.
 func scopeOf(m rollout.ScriptMove) (moveScope, error) {
-	effect, err := m.LiveEffect()
+	effect, err := m.WriteTarget()
 	if err != nil {
 		return moveScope{}, err
 	}
@@ -43,7 +43,7 @@ func scopeOf(m rollout.ScriptMove) (moveScope, error) {
 	return scopes[effect], nil
 }
 
-var scopes = map[rollout.LiveEffect]moveScope{
+var scopes = map[rollout.MoveWriteTarget]moveScope{
 	rollout.WritesNothing:  {tier: trust.TierWatch},
 	rollout.WritesStatus:   {tier: trust.TierStatus, resource: runner.ResourceRollouts + "/status"},
 	rollout.WritesTemplate: {trust.TierTemplate, runner.ResourceRollouts, templateField},
@@ -78,7 +78,7 @@ func instruction(m rollout.ScriptMove) string {
 		change = "remove the last setWeight from the steps"
 	default:
 		change = rollout.ScriptMove{Keyword: m.Keyword, RollbackRevision: m.RollbackRevision,
-			Details: rollout.Details{ScaleTo: m.ScaleTo, Steps: m.Steps, Wait: m.Wait}}.String()
+			MoveArguments: rollout.MoveArguments{ScaleTo: m.ScaleTo, Steps: m.Steps, Wait: m.Wait}}.String()
 	}
 	if m.PerformedBy == "git" {
 		change += ", then commit and sync"

@@ -188,11 +188,11 @@ func moveOf(p *rollout.Params, j *Journal, f JournalField) rollout.ScriptMove {
 	case slices.Equal(f.Path, stepsField):
 		steps := rolloutspec.Steps{}
 		_ = json.Unmarshal(f.OriginalValue, &steps) // These steps were already parsed when the drill started.
-		return rollout.ScriptMove{Details: rollout.Details{Steps: &steps}}
+		return rollout.ScriptMove{MoveArguments: rollout.MoveArguments{Steps: &steps}}
 	case slices.Equal(f.Path, replicasField):
 		replicas := 1
 		_ = json.Unmarshal(f.OriginalValue, &replicas) // null keeps the default
-		return rollout.ScriptMove{Details: rollout.Details{ScaleTo: &replicas}}
+		return rollout.ScriptMove{MoveArguments: rollout.MoveArguments{ScaleTo: &replicas}}
 	}
 	for _, rs := range p.LiveRollout.InitialState.ReplicaSets {
 		if p.LiveRollout.TemplateHashByVersion[rs.Version] == j.OriginalTemplateHash {

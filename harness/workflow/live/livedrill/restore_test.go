@@ -124,7 +124,7 @@ func TestJournalsOfEarlierReleasesAreRestored(t *testing.T) {
 func TestGitOpsRefusalsStateWhenTheToolReverts(t *testing.T) {
 	t.Parallel()
 	update, byGit := rollout.ScriptMove{Keyword: rollout.MoveUpdate},
-		rollout.ScriptMove{Keyword: rollout.MoveUpdate, Details: rollout.Details{PerformedBy: "git"}}
+		rollout.ScriptMove{Keyword: rollout.MoveUpdate, MoveArguments: rollout.MoveArguments{PerformedBy: "git"}}
 	idle := &infer.RolloutState{Idle: true, Params: &rollout.Params{Replicas: 2}}
 	for label, want := range map[string]string{
 		"argocd.argoproj.io/tracking-id": "if selfHeal is on", "kustomize.toolkit.fluxcd.io/name": "unless the Kustomization is suspended",
