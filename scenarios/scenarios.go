@@ -55,7 +55,7 @@ func All() []scenario.Scenario {
 		eviction.Scenario.Erase(),
 		eviction.SharedBudgetScenario.Erase(),
 		autoscaled.UpdateScenario.Erase(),
-		autoscaled.ApplyScenario.Erase(),
+		autoscaled.ManifestApplyScenario.Erase(),
 		connections.MassEvictionScenario.Erase(),
 		connections.ScaleOutScenario.Erase(),
 		connections.AutoscaledScenario.Erase(),
@@ -86,7 +86,7 @@ func Get(name string) (scenario.Scenario, error) {
 
 // GetIncludingImported is like Get, but also knows the scenarios of imported recordings.
 func GetIncludingImported(name string) (scenario.Scenario, error) {
-	for _, s := range []scenario.Scenario{imported.LogScenario.Erase(), imported.GaugesScenario.Erase()} {
+	for _, s := range []scenario.Scenario{imported.RolloutsLogScenario.Erase(), imported.IstiodMetricsScenario.Erase()} {
 		if s.Name == name {
 			return s, nil
 		}

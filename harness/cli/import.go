@@ -83,7 +83,7 @@ What the evidence cannot answer is said first, and is never counted as held.
 }
 
 func (f *importFlags) check(files []importer.File, given func(flag string) bool) error {
-	kind, err := importer.KindOf(files)
+	kind, err := importer.DetectInputKind(files)
 	if err != nil {
 		return err
 	}

@@ -95,8 +95,8 @@ func (f *GaugeData) simulatedBounds(*series.Set) ([]covBound, error) {
 	for i, at := range f.SampleTimes {
 		out[i] = covBound{at, math.Inf(1), 0}
 	}
-	for _, went := range f.eventTimeEstimates(func(r ReplicaSpan) bool { return r.LastSampleIndex+1 < len(f.SampleTimes) }) {
-		for _, came := range f.eventTimeEstimates(func(r ReplicaSpan) bool { return r.FirstSampleIndex > 0 }) {
+	for _, went := range f.eventTimeEstimates(func(r ReplicaLifetime) bool { return r.LastSampleIndex+1 < len(f.SampleTimes) }) {
+		for _, came := range f.eventTimeEstimates(func(r ReplicaLifetime) bool { return r.FirstSampleIndex > 0 }) {
 			bands, err := connmodel.Simulate(context.Background(), f.plan(went, came), simulationRuns, 1)
 			if err != nil {
 				return nil, err
@@ -116,7 +116,7 @@ type eventTimeEstimate func(reading int) time.Duration
 // any replica satisfies did. They extend one scrape interval in both directions, for three reasons:
 // a pod's sample can be that old, a pod is scraped before it is Ready, and proxies can take that
 // long to notice that it is gone.
-func (f *GaugeData) eventTimeEstimates(did func(ReplicaSpan) bool) []eventTimeEstimate {
+func (f *GaugeData) eventTimeEstimates(did func(ReplicaLifetime) bool) []eventTimeEstimate {
 	if !slices.ContainsFunc(f.Replicas, did) {
 		return []eventTimeEstimate{nil}
 	}

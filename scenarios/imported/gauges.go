@@ -23,30 +23,30 @@ type GaugeData struct {
 	SampleTimes    []time.Duration `json:"readings" derived:"yes"`
 	SampleInterval time.Duration   `json:"step" derived:"yes"`
 	// Replicas lists the replicas in order of appearance.
-	Replicas []ReplicaSpan `json:"replicas" derived:"yes"`
+	Replicas []ReplicaLifetime `json:"replicas" derived:"yes"`
 	// FirstConnectionTotal, PeakConnectionTotal and LastConnectionTotal count the connections of all replicas at
 	// the first, highest and last sample.
 	FirstConnectionTotal int `json:"first" derived:"yes"`
 	PeakConnectionTotal  int `json:"most" derived:"yes"`
 	LastConnectionTotal  int `json:"last" derived:"yes"`
 	// FirstCoV is the coefficient of variation of connections per replica in the first sample.
-	// MaxOverMean is the highest ratio of the busiest replica's connections to the mean.
-	FirstCoV    float64 `json:"firstCoV" derived:"yes"`
-	MaxOverMean float64 `json:"hottest" derived:"yes"`
+	// PeakBusiestToMeanRatio is the highest ratio of the busiest replica's connections to the mean.
+	FirstCoV               float64 `json:"firstCoV" derived:"yes"`
+	PeakBusiestToMeanRatio float64 `json:"hottest" derived:"yes"`
 	// Notes describes the imported series that were ignored or may not belong to istiod pods.
 	Notes []string `json:"notes,omitempty" derived:"yes"`
 }
 
-// ReplicaSpan is one istiod process and the inclusive range of sample indexes in which it appears.
-type ReplicaSpan struct {
+// ReplicaLifetime is one istiod process and the inclusive range of sample indexes in which it appears.
+type ReplicaLifetime struct {
 	Name             string `json:"name"`
 	FirstSampleIndex int    `json:"from"`
 	LastSampleIndex  int    `json:"to"`
 }
 
-// GaugesScenario checks whether the connection counts of istiod replicas, imported from Prometheus
+// IstiodMetricsScenario checks whether the connection counts of istiod replicas, imported from Prometheus
 // or Grafana, are as evenly balanced as the model predicts.
-var GaugesScenario = define(scenario.Definition[*GaugeData]{
+var IstiodMetricsScenario = define(scenario.Definition[*GaugeData]{
 	Name:    "imported-gauges",
 	Summary: "connections of each istiod, as Prometheus read them",
 	Predict: (*GaugeData).predict,
@@ -79,14 +79,14 @@ func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 		connmodel.RuleImbalancePlateau, covBandCheck{"within the model's runs", f.simulatedBounds}, f.spreadSkipReason())
 	addClaim("even-again", "once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
 		connmodel.RuleRebalanceDeadline, covBandCheck{fmt.Sprintf("after %s", f.settleTime()), f.steadyStateBounds}, f.evenSkipReason())
-	if f.MaxOverMean > connections.DefaultBusiestReplicaLimit {
+	if f.PeakBusiestToMeanRatio > connections.DefaultBusiestReplicaLimit {
 		id := connections.BusiestReplicaGuard
 		out.Guards = []judge.Guard{{ID: id, Sentence: connections.GuardDescriptions()[id],
 			Series: series.MaxOverMeanName, Limit: connections.DefaultBusiestReplicaLimit}}
 	} else {
 		out.Notes = append(out.Notes,
 			skippedNote("guard "+connections.BusiestReplicaGuard,
-				fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.MaxOverMean)))
+				fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.PeakBusiestToMeanRatio)))
 	}
 	out.Notes = append(out.Notes, f.Notes...)
 	return out, nil
@@ -99,7 +99,7 @@ func (f *GaugeData) definitions() []series.Definition {
 		sampled(series.ConnectedProxiesSeries, "connections", "connections of all replicas"),
 	}
 	for i, r := range f.Replicas {
-		if slices.IndexFunc(f.Replicas, func(other ReplicaSpan) bool { return other.Name == r.Name }) == i {
+		if slices.IndexFunc(f.Replicas, func(other ReplicaLifetime) bool { return other.Name == r.Name }) == i {
 			out = append(out, sampled(series.ConnectionsToName(r.Name), "connections", "connections of one replica"))
 		}
 	}
@@ -124,7 +124,7 @@ func (f *GaugeData) replicasAt(reading int) int {
 // changed reports whether an istiod replica may have started or stopped just before the sample with
 // this index. It is true for the first sample, because nothing is known about the time before it.
 func (f *GaugeData) changed(reading int) bool {
-	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r ReplicaSpan) bool {
+	return f.gapBefore(reading) || slices.ContainsFunc(f.Replicas, func(r ReplicaLifetime) bool {
 		return r.FirstSampleIndex == reading || r.LastSampleIndex == reading-1
 	})
 }

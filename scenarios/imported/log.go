@@ -15,9 +15,9 @@ import (
 
 // Names of the series extracted from a controller log.
 const (
-	WeightSeries    = "weight"
-	AvailableSeries = "canary-available"
-	OverloadSeries  = runner.GuardOverload
+	CanaryWeightSeries        = "weight"
+	AvailableCanaryPodsSeries = "canary-available"
+	LoadPerPodSeries          = runner.GuardOverload
 )
 
 // RolloutUpdate is one revision of a Rollout, reconstructed from the controller's log.
@@ -40,8 +40,8 @@ type RolloutUpdate struct {
 	ManifestParams *rollout.Params `json:"rollout,omitempty" derived:"yes"`
 }
 
-// LogScenario evaluates a RolloutUpdate imported from a controller log.
-var LogScenario = define(scenario.Definition[*RolloutUpdate]{
+// RolloutsLogScenario evaluates a RolloutUpdate imported from a controller log.
+var RolloutsLogScenario = define(scenario.Definition[*RolloutUpdate]{
 	Name:    "imported-log",
 	Summary: "an update of a Rollout, as its controller logged it",
 	Predict: (*RolloutUpdate).predict,
@@ -55,13 +55,13 @@ func (u *RolloutUpdate) predict(in scenario.Input) (judge.Prediction, error) {
 		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing",
 			"a log has the Rollout's status, and no other object")},
 		SeriesDefinitions: []series.Definition{
-			sampled(WeightSeries, "%", "canary weight in the Rollout's status"),
-			sampled(AvailableSeries, "pods", "available pods beyond all those of other versions"),
-			sampled(OverloadSeries, "x", "load on each available canary pod, in units of its fair share"),
+			sampled(CanaryWeightSeries, "%", "canary weight in the Rollout's status"),
+			sampled(AvailableCanaryPodsSeries, "pods", "available pods beyond all those of other versions"),
+			sampled(LoadPerPodSeries, "x", "load on each available canary pod, in units of its fair share"),
 		},
 		Chart: judge.Chart{Panels: []judge.Panel{
-			{Title: "canary weight", Unit: "%", Lines: []judge.Line{{Series: WeightSeries, Label: "status"}}},
-			{Title: "canary", Unit: "pods", Lines: []judge.Line{{Series: AvailableSeries, Label: "available"}}},
+			{Title: "canary weight", Unit: "%", Lines: []judge.Line{{Series: CanaryWeightSeries, Label: "status"}}},
+			{Title: "canary", Unit: "pods", Lines: []judge.Line{{Series: AvailableCanaryPodsSeries, Label: "available"}}},
 		}},
 	}
 	if why := u.skipReason(version); why != "" {
@@ -70,8 +70,8 @@ func (u *RolloutUpdate) predict(in scenario.Input) (judge.Prediction, error) {
 		u.addWeightsClaim(&out, version)
 	}
 	if u.HasLoadData {
-		out.Guards = []judge.Guard{{ID: OverloadSeries, Sentence: "load on each available canary pod stays at or below the limit",
-			Series: OverloadSeries, Limit: runner.OverloadLimit}}
+		out.Guards = []judge.Guard{{ID: LoadPerPodSeries, Sentence: "load on each available canary pod stays at or below the limit",
+			Series: LoadPerPodSeries, Limit: runner.OverloadLimit}}
 	} else {
 		out.Notes = append(out.Notes,
 			skippedNote("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
@@ -151,10 +151,10 @@ type subsequenceCheck []int
 
 func (a subsequenceCheck) Predicted() string        { return workload.FormatSequence(a) }
 func (a subsequenceCheck) Expected() []series.Value { return judge.IntsToValues(a...) }
-func (a subsequenceCheck) Series() []string         { return []string{WeightSeries} }
+func (a subsequenceCheck) Series() []string         { return []string{CanaryWeightSeries} }
 
 func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
-	s, err := set.Get(WeightSeries)
+	s, err := set.Get(CanaryWeightSeries)
 	if err != nil {
 		return judge.Finding{}, err
 	}

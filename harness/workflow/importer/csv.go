@@ -133,6 +133,6 @@ func findTimeColumn(names, first []string) int {
 // isTimestamp reports whether a CSV cell holds a time after September 2001. As a Unix time, that is
 // too large to be a connection count.
 func isTimestamp(cell string) bool {
-	at, err := millis(cell)
+	at, err := parseUnixMillis(cell)
 	return err == nil && at >= 1e12
 }

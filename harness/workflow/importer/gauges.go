@@ -19,7 +19,7 @@ const maxTimeSpan = 24 * time.Hour
 func readGauges(files []File, opts Options) (parsedInput, error) {
 	all, notes := table{}, []string(nil)
 	for _, f := range files {
-		t, more, err := tableOf(f)
+		t, more, err := readConnectionTable(f)
 		if err != nil {
 			return parsedInput{}, err
 		}
@@ -59,7 +59,7 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	if n := len(all) - len(times); n > 0 {
 		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
 	}
-	return parsedInput{scenario: imported.GaugesScenario.Erase(), params: g.GaugeData, about: "istiod", limits: limits,
+	return parsedInput{scenario: imported.IstiodMetricsScenario.Erase(), params: g.GaugeData, about: "istiod", limits: limits,
 		base: time.UnixMilli(times[0]), write: g.facts.write}, nil
 }
 
@@ -104,7 +104,8 @@ type gauges struct {
 func (g *gauges) read(at time.Duration, row map[string]int) {
 	reading := len(g.SampleTimes)
 	cov, hottest, _ := connmodel.MeasureImbalance(slices.Sorted(maps.Values(row)))
-	g.SampleTimes, g.LastConnectionTotal, g.MaxOverMean = append(g.SampleTimes, at), total(row), max(g.MaxOverMean, hottest)
+	g.SampleTimes, g.LastConnectionTotal = append(g.SampleTimes, at), total(row)
+	g.PeakBusiestToMeanRatio = max(g.PeakBusiestToMeanRatio, hottest)
 	if g.PeakConnectionTotal = max(g.PeakConnectionTotal, g.LastConnectionTotal); reading == 0 {
 		g.FirstConnectionTotal, g.FirstCoV = g.LastConnectionTotal, cov
 	}
@@ -116,8 +117,8 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 		}
 	}
 	for _, pod := range slices.Sorted(maps.Keys(row)) {
-		if !slices.ContainsFunc(g.Replicas, func(r imported.ReplicaSpan) bool { return r.Name == pod && r.LastSampleIndex == reading }) {
-			g.Replicas = append(g.Replicas, imported.ReplicaSpan{Name: pod, FirstSampleIndex: reading, LastSampleIndex: reading})
+		if !slices.ContainsFunc(g.Replicas, func(r imported.ReplicaLifetime) bool { return r.Name == pod && r.LastSampleIndex == reading }) {
+			g.Replicas = append(g.Replicas, imported.ReplicaLifetime{Name: pod, FirstSampleIndex: reading, LastSampleIndex: reading})
 		}
 		g.facts = append(g.facts, sample(at, series.ConnectionsToName(pod), float64(row[pod])))
 	}

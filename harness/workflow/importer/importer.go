@@ -100,8 +100,8 @@ func (f File) firstLine() string {
 // empty reports whether the file is blank, as it is after watching a resource with no objects.
 func (f File) empty() bool { return len(bytes.TrimSpace(f.Text)) == 0 }
 
-// KindOf detects the kind of the files, which must all have the same kind.
-func KindOf(files []File) (InputKind, error) {
+// DetectInputKind detects the kind of the files, which must all have the same kind.
+func DetectInputKind(files []File) (InputKind, error) {
 	var out InputKind
 	for _, f := range files {
 		kind := f.kind()
@@ -135,13 +135,13 @@ type parsedInput struct {
 	write func(*recording.Writer) error
 }
 
-// DrillName is stored in imported recordings where other recordings name the drill that they ran.
-const DrillName = "import"
+// importDrillName is stored in imported recordings where other recordings name the drill that they ran.
+const importDrillName = "import"
 
 // Import converts the files into a recording and returns its header and content. reckon is the
 // version to put into the header. The error wraps infer.ErrNoMoves if nothing happens in the files.
 func Import(files []File, opts Options, reckon string) (recording.Header, []byte, error) {
-	kind, err := KindOf(files)
+	kind, err := DetectInputKind(files)
 	if err != nil {
 		return recording.Header{}, nil, err
 	}
@@ -155,8 +155,8 @@ func Import(files []File, opts Options, reckon string) (recording.Header, []byte
 		return recording.Header{}, nil, err
 	}
 	h := recording.Header{
-		RunID: DrillName + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: DrillName,
-		Cell: fmt.Sprintf("%s[%s]", DrillName, a.about), Repetition: 1,
+		RunID: importDrillName + "-" + a.base.UTC().Format("20060102T150405Z"), Drill: importDrillName,
+		Cell: fmt.Sprintf("%s[%s]", importDrillName, a.about), Repetition: 1,
 		Scenario: a.scenario.Name, GateModes: map[string]string{"claims": "fail", "guards": "report"},
 		StartTime: a.base.UTC(), ReckonVersion: reckon,
 		Components: []recording.Component{},
@@ -225,9 +225,9 @@ func names(files []File) string {
 	return strings.Join(out, ", ")
 }
 
-// choose returns the only Rollout that matches the user's --name flag, or an error that lists the
+// selectRollout returns the only Rollout that matches the user's --name flag, or an error that lists the
 // candidates. all holds NAMESPACE/NAME strings, and an empty name matches every Rollout.
-func choose(files []File, all []string, name string) (string, error) {
+func selectRollout(files []File, all []string, name string) (string, error) {
 	all = slices.Compact(slices.Sorted(slices.Values(all)))
 	meant := slices.DeleteFunc(slices.Clone(all), func(one string) bool {
 		return name != "" && one != name && !strings.HasSuffix(one, "/"+name)

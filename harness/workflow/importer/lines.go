@@ -27,9 +27,9 @@ type line struct {
 
 func (l line) about() string { return l.Namespace + "/" + l.Rollout }
 
-// linesOf returns the log entries of all files, the oldest first. A file that cannot be read as a
+// readLogEntries returns the log entries of all files, the oldest first. A file that cannot be read as a
 // log is an error, unless another file has entries and this one does not mention an update.
-func linesOf(files []File) ([]line, error) {
+func readLogEntries(files []File) ([]line, error) {
 	var parts [][]line
 	for _, f := range files {
 		part := readEntries(f)

@@ -35,11 +35,11 @@ const (
 
 // readLog extracts one update of one Rollout from controller logs.
 func readLog(files []File, opts Options) (parsedInput, error) {
-	all, err := linesOf(files)
+	all, err := readLogEntries(files)
 	if err != nil {
 		return parsedInput{}, err
 	}
-	lines, revision, err := updateIn(files, all, opts)
+	lines, revision, err := selectUpdate(files, all, opts)
 	if err != nil {
 		return parsedInput{}, err
 	}
@@ -66,15 +66,16 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 		return parsedInput{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", opts.ArgoRolloutsVersion, names(files), version)
 	}
 	return parsedInput{
-		scenario: imported.LogScenario.Erase(), params: t.RolloutUpdate, about: fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
+		scenario: imported.RolloutsLogScenario.Erase(), params: t.RolloutUpdate,
+		about:  fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
 		limits: "the order is exact, times are the log's", version: cmp.Or(opts.ArgoRolloutsVersion, version),
 		base: lines[0].Time, write: t.facts.write,
 	}, nil
 }
 
-// updateIn returns the log entries of the Rollout revision that opts selects, by default the
+// selectUpdate returns the log entries of the Rollout revision that opts selects, by default the
 // latest.
-func updateIn(files []File, all []line, opts Options) (lines []line, revision int, err error) {
+func selectUpdate(files []File, all []line, opts Options) (lines []line, revision int, err error) {
 	var rollouts []string
 	for _, l := range all {
 		if updated.MatchString(l.Msg) && l.Rollout != "" {
@@ -86,7 +87,7 @@ func updateIn(files []File, all []line, opts Options) (lines []line, revision in
 			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods",
 			names(files), infer.ErrNoMoves, len(all), updateMessage)
 	}
-	name, err := choose(files, rollouts, opts.RolloutName)
+	name, err := selectRollout(files, rollouts, opts.RolloutName)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -195,7 +196,7 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 			t.InterferingEvent, t.over = "another update was on its way", true
 		}
 		t.CanaryWeights = slices.Compact(append(t.CanaryWeights, n[0]))
-		t.facts.add(at, sample(at, imported.WeightSeries, float64(n[0])))
+		t.facts.add(at, sample(at, imported.CanaryWeightSeries, float64(n[0])))
 	}
 	var patch struct{ Status map[string]any }
 	if text, ok := strings.CutPrefix(l.Msg, patched); ok && !t.over && json.Unmarshal([]byte(text), &patch) == nil {
@@ -219,6 +220,6 @@ func (t *logParser) count(at time.Duration, patch map[string]any) {
 	available := max(0, t.counts["availableReplicas"]-others)
 	overload := float64(t.CanaryWeights[len(t.CanaryWeights)-1]*t.Replicas) / float64(100*max(available, 1))
 	t.HasLoadData = t.HasLoadData || overload > runner.OverloadLimit
-	t.facts.add(at, sample(at, imported.AvailableSeries, float64(available)))
-	t.facts.add(at, sample(at, imported.OverloadSeries, overload))
+	t.facts.add(at, sample(at, imported.AvailableCanaryPodsSeries, float64(available)))
+	t.facts.add(at, sample(at, imported.LoadPerPodSeries, overload))
 }

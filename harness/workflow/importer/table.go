@@ -82,8 +82,8 @@ func (b *tableBuilder) put(at int64, id seriesID, text string) error {
 	return nil
 }
 
-// tableOf reads Prometheus JSON or CSV. The notes report what was left out or looks suspicious.
-func tableOf(f File) (t table, notes []string, err error) {
+// readConnectionTable reads Prometheus JSON or CSV. The notes report what was left out or looks suspicious.
+func readConnectionTable(f File) (t table, notes []string, err error) {
 	b := &tableBuilder{table: table{}, filled: map[seriesID]map[int64]bool{}}
 	if text := bytes.TrimSpace(f.Text); jsonStart.Match(text) {
 		if err := b.readMatrix(text); err != nil {
@@ -199,7 +199,7 @@ func (b *tableBuilder) readCSV(f File) error {
 		if timeAt < 0 {
 			timeAt = max(0, findTimeColumn(h.names, row))
 		}
-		at, err := millis(row[timeAt])
+		at, err := parseUnixMillis(row[timeAt])
 		if err == nil && b.table[at] != nil {
 			return fmt.Errorf("%s is there twice, expected a row a time and a column a pod", row[timeAt])
 		}
@@ -216,9 +216,9 @@ func (b *tableBuilder) readCSV(f File) error {
 	})
 }
 
-// millis parses a numeric or formatted time as Unix milliseconds. The time zone is irrelevant,
+// parseUnixMillis parses a numeric or formatted time as Unix milliseconds. The time zone is irrelevant,
 // because only differences are used.
-func millis(text string) (int64, error) {
+func parseUnixMillis(text string) (int64, error) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		if n < 1e11 { // seconds; as milliseconds it would be before 1974
 			n *= 1000

@@ -34,7 +34,7 @@ var resources = map[string]string{
 
 // readWatch converts kubectl's watch output into what `reckon watch` would have recorded.
 func readWatch(files []File, opts Options) (parsedInput, error) {
-	states, cut, err := statesOf(files)
+	states, cut, err := readWatchedObjects(files)
 	if err != nil {
 		return parsedInput{}, err
 	}
@@ -70,7 +70,7 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 		return parsedInput{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2",
 			scenario.ArgoRollouts)
 	}
-	about, err := choose(files, rollouts, opts.RolloutName)
+	about, err := selectRollout(files, rollouts, opts.RolloutName)
 	if err != nil {
 		return parsedInput{}, err
 	}
@@ -133,8 +133,8 @@ func (t *truncation) String() string {
 	return fmt.Sprintf("%s ends within an object (line %d)", t.file, t.line)
 }
 
-// statesOf returns the objects of all files in resourceVersion order, and the earliest truncation.
-func statesOf(files []File) (out []recording.Object, earliest *truncation, err error) {
+// readWatchedObjects returns the objects of all files in resourceVersion order, and the earliest truncation.
+func readWatchedObjects(files []File) (out []recording.Object, earliest *truncation, err error) {
 	for _, f := range files {
 		states, cut, err := readStates(f)
 		if err != nil {
@@ -222,9 +222,9 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	return append(out, o), err
 }
 
-// stamp matches the timestamp fields of a Kubernetes object that cannot be later than the time at
+// timestampField matches the timestamp fields of a Kubernetes object that cannot be later than the time at
 // which the object was written.
-var stamp = regexp.MustCompile(`"(?:creationTimestamp|lastUpdateTime|lastTransitionTime|time)":"([^"]+)"`)
+var timestampField = regexp.MustCompile(`"(?:creationTimestamp|lastUpdateTime|lastTransitionTime|time)":"([^"]+)"`)
 
 // assignTimes estimates when each watch event occurred, because kubectl prints no event times. It
 // uses the latest timestamp in that object or any earlier one. base is the time of the Rollout's
@@ -233,7 +233,7 @@ func assignTimes(states []recording.Object, rollout string) (all recordList, bas
 	times, latest, met := make([]time.Time, len(states)), time.Time{}, 0
 	for i, o := range states {
 		before := latest
-		for _, m := range stamp.FindAllSubmatch(o.Body, -1) {
+		for _, m := range timestampField.FindAllSubmatch(o.Body, -1) {
 			if t, err := time.Parse(time.RFC3339, string(m[1])); err == nil && t.After(latest) {
 				latest = t
 			}

@@ -120,7 +120,7 @@ func workloadTarget(of scenario.Scenario) target {
 }
 
 func findInWorkload(ctx context.Context, s *Search) Result {
-	search := scripted.Search{Params: s.params, FaultLimits: s.limits, Releases: lists.Map(s.versions, scenario.ModelVersion)}
+	search := scripted.FaultSearch{Params: s.params, FaultLimits: s.limits, Releases: lists.Map(s.versions, scenario.ModelVersion)}
 	result := search.Run(ctx, s.MaxMoves)
 	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
 		AllStatesExplored: result.Exhausted, Faults: []Fault{}}
@@ -133,7 +133,7 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 		if i < 0 {
 			w := Fault{Moves: f.ShortestMoves, moves: len(f.ShortestMoves)}
 			w.occursWith = func(params any) bool {
-				return scripted.Search{Params: params, Releases: search.Releases, FaultLimits: s.limits}.HasFault(what, f.ShortestMoves)
+				return scripted.FaultSearch{Params: params, Releases: search.Releases, FaultLimits: s.limits}.HasFault(what, f.ShortestMoves)
 			}
 			w.AffectedReleases, w.NearestUnaffectedReleases = affectedReleases(search, what, f.ShortestMoves)
 			i, out.Faults = len(out.Faults), append(out.Faults, w)
@@ -145,7 +145,7 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 
 // affectedReleases returns the Kubernetes release ranges that have a fault, and those that do not.
 // It uses the ranges of the StatefulSet model, because Deployments behave the same on all.
-func affectedReleases(search scripted.Search, what string, script []string) (on []string, not string) {
+func affectedReleases(search scripted.FaultSearch, what string, script []string) (on []string, not string) {
 	var without []string
 	searched := search.Releases[len(search.Releases)-1]
 	confirmed := func(version string) bool { return scenario.UnconfirmedNote(scenario.Kubernetes, version) == "" }

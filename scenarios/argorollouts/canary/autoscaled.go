@@ -97,7 +97,8 @@ func (p *AutoscaledParams) Check(on runner.Environment) error {
 		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d",
 			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
-	if n := p.initialHPA().SyncWithExternalMetric(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas).CurrentReplicas; n != p.Replicas {
+	load := autoscaling.LoadToExternalMetric(p.InitialLoadPercent)
+	if n := p.initialHPA().SyncWithExternalMetric(load, p.Replicas).CurrentReplicas; n != p.Replicas {
 		return scenario.NewFieldError("load",
 			"at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests",
 			p.InitialLoadPercent, n, p.Replicas)

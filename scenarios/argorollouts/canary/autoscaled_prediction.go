@@ -56,7 +56,7 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 
 func (p *AutoscaledParams) definitions() []series.Definition {
 	return append(autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
-		autoscaling.DefineSeries(seriesAverageLoad, "load of a pod as the autoscaler computed it",
+		autoscaling.DefineHPASeries(seriesAverageLoad, "load of a pod as the autoscaler computed it",
 			autoscaling.MetricValueReader(autoscaling.AverageLoadValue)),
 		runner.DefineDerivedSeries(seriesExcessReplicas, "pods", "replicas above those that the greater load needs",
 			func(in []float64) float64 { return max(0, in[0]-float64(p.neededReplicas())) }, runner.SeriesReplicas),
@@ -94,7 +94,7 @@ func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
 
 // hpaClaims returns the claims about the HPA's own behavior.
 func hpaClaims(p *runner.RolloutPlan, k autoscaling.ClaimBuilder) []judge.Claim {
-	desired, syncs := p.SequenceCheck(p.Trace, p.DrillWindow(), runner.SeriesReplicas), autoscaling.MinSyncs(p.QuietPeriod)
+	desired, syncs := p.SequenceCheck(p.Trace, p.DrillWindow(), runner.SeriesReplicas), autoscaling.MinSyncsWithin(p.QuietPeriod)
 	desired.SeriesName = autoscaling.SeriesDesiredReplicas
 	for _, stop := range p.MoveResults {
 		if isUserCommand(stop) {

@@ -31,8 +31,8 @@ type hpaTimeline struct {
 
 func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	c := &hpaTimeline{Timeline: NewTimeline(rules, p.ModelSpec(-1)),
-		autoscaler: p.initialHPA().SyncWithExternalMetric(autoscaling.ExternalLoad(p.InitialLoadPercent), p.Replicas),
-		load:       autoscaling.ExternalLoad(p.InitialLoadPercent)}
+		autoscaler: p.initialHPA().SyncWithExternalMetric(autoscaling.LoadToExternalMetric(p.InitialLoadPercent), p.Replicas),
+		load:       autoscaling.LoadToExternalMetric(p.InitialLoadPercent)}
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	c.syncHPA()
 	if p.LoadChangePoint != loadWhileScaling {
@@ -41,7 +41,7 @@ func (p *AutoscaledParams) simulate(rules rollouts.ReleaseRules) *hpaTimeline {
 	if p.LoadChangePoint == loadWhileFinishing {
 		c.promote(c.hasPausesLeft)
 	}
-	c.load = autoscaling.ExternalLoad(p.NewLoadPercent)
+	c.load = autoscaling.LoadToExternalMetric(p.NewLoadPercent)
 	c.autoscaler = c.autoscaler.SyncWithExternalMetric(c.load, c.Result().FinalRow().TotalDesiredPods())
 	c.AddPhase(stepLoad, rollouts.Scale(c.autoscaler.CurrentReplicas))
 	c.syncHPA()

@@ -26,9 +26,9 @@ func (t *tally) finding(total int) judge.Finding {
 		SampleCount: t.held + len(t.broken), EvidenceRefs: t.refs}
 	switch {
 	case len(t.broken) > 0:
-		f.Status, f.Reason = judge.StatusBroken, bulkapply.ListNames(t.broken)
+		f.Status, f.Reason = judge.StatusBroken, bulkapply.FormatNameList(t.broken)
 	case len(t.unclear) > 0:
-		f.Status, f.Reason = judge.Inconclusive, bulkapply.ListNames(t.unclear)
+		f.Status, f.Reason = judge.Inconclusive, bulkapply.FormatNameList(t.unclear)
 	case total == 0:
 		return judge.Inconclusivef("there is no Rollout")
 	}
@@ -46,8 +46,8 @@ func describeLossyGap(set *series.Set, in series.Interval) string {
 	return ""
 }
 
-func (i *Inventory) loadedCheck() bulkapply.LoadedCheck {
-	c := bulkapply.LoadedCheck{Problems: i.Problems, Objects: len(i.Rollouts), Detailed: true}
+func (i *Inventory) loadedCheck() bulkapply.ObjectsAcceptedCheck {
+	c := bulkapply.ObjectsAcceptedCheck{Problems: i.Problems, Objects: len(i.Rollouts), Detailed: true}
 	for _, m := range i.Rollouts {
 		if m.Rejected {
 			c.Invalid++
@@ -135,7 +135,7 @@ func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	return judge.Finding{Status: judge.StatusBroken, Observed: fmt.Sprintf("%d rejected", len(lines)),
 		Values: judge.IntsToValues(len(lines)),
-		Reason: bulkapply.ListNames(lines), SampleCount: len(lines)}, nil
+		Reason: bulkapply.FormatNameList(lines), SampleCount: len(lines)}, nil
 }
 
 // effectCheck checks that an upgrade has the predicted effect on each of the given Rollouts.

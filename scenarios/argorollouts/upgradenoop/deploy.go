@@ -22,7 +22,7 @@ import (
 // deploy creates all objects under the old controller. It records those that the API server rejects
 // and waits for the other Rollouts to become Healthy.
 func (s *upgradeScript) deploy(ctx context.Context) error {
-	err := bulkapply.Create(ctx, s.st, slices.Concat(s.manifests.Dependencies, s.manifests.Rollouts))
+	err := bulkapply.CreateObjects(ctx, s.st, slices.Concat(s.manifests.Dependencies, s.manifests.Rollouts))
 	if err != nil {
 		return err
 	}

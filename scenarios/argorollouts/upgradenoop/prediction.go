@@ -116,7 +116,7 @@ func (k *predictor) notes() []string {
 			names = append(names, fmt.Sprintf("%s (%s)", c.Key(), c.effects[i].Effect))
 		}
 		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d Rollouts, %s", l.step("touched by"),
-			len(names), len(k.predictions), bulkapply.ListNames(names)), ", "))
+			len(names), len(k.predictions), bulkapply.FormatNameList(names)), ", "))
 	}
 	if n := len(k.untested()); n > 0 {
 		out = append(out, fmt.Sprintf("not tested: %d of %d Rollouts", n, len(k.predictions)))
@@ -129,7 +129,7 @@ func (k *predictor) notes() []string {
 	}
 	if len(promoted) > 0 {
 		out = append(out, "promoted in spite of paused=true, as nothing stops their updates without end, or an analysis or a long pause comes before: "+
-			bulkapply.ListNames(promoted))
+			bulkapply.FormatNameList(promoted))
 	}
 	if n := len(k.Inventory.UnknownDocuments); n > 0 {
 		out = append(out, fmt.Sprintf("%d documents are of kinds that are not loaded, the first is %s", n, k.Inventory.UnknownDocuments[0]))

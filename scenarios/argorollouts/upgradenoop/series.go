@@ -91,7 +91,7 @@ func definitions() []series.Definition {
 		text(seriesSelector, runner.ResourceServices, func(v view) string { return string(v.Spec.Selector) }),
 		text(seriesRoutes, runner.ResourceVirtualServices, routes),
 		text(seriesSubsets, runner.ResourceDestinationRules, subsets),
-		bulkapply.Rejections,
+		bulkapply.RejectedObjectsSeries,
 		{Name: seriesLost, Log: &series.FromLog{Component: logLost, Match: regexp.MustCompile(`^(.*)$`)}},
 		{Name: seriesDisturbed, Unit: "Rollouts", Description: disturbedDescription,
 			Sample: &series.FromSample{MetricName: seriesDisturbed}},

@@ -103,7 +103,7 @@ func (p *AutoscaledParams) peakReplicas() int { return slices.Max(p.scaleUpSizes
 // load returns the total load when each initial replica is at percent of its target. The total does
 // not change as replicas are added.
 func (p *AutoscaledParams) load(percent int) hpa.ExternalMetric {
-	return autoscaling.ExternalLoad(percent * p.Replicas)
+	return autoscaling.LoadToExternalMetric(percent * p.Replicas)
 }
 
 // stabilizationWindow returns the HPA's scale-down stabilization window.

@@ -17,9 +17,9 @@ import (
 // Values of the "field" parameter, which specifies whether the manifest keeps, never had, or drops
 // spec.replicas.
 const (
-	ReplicasKept    = "kept"
-	ReplicasAbsent  = "absent"
-	ReplicasRemoved = "removed"
+	replicasKept    = "kept"
+	replicasAbsent  = "absent"
+	replicasRemoved = "removed"
 )
 
 // ApplyParams holds the parameters of the autoscaled-apply scenario. Replicas is the value in the
@@ -33,9 +33,9 @@ type ApplyParams struct {
 	QuietPeriod       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
 }
 
-// ApplyScenario applies a manifest to a Deployment that its HPA has scaled to maxReplicas, and
+// ManifestApplyScenario applies a manifest to a Deployment that its HPA has scaled to maxReplicas, and
 // checks how far the replica count drops and how it recovers.
-var ApplyScenario = scenario.Definition[*ApplyParams]{
+var ManifestApplyScenario = scenario.Definition[*ApplyParams]{
 	Name:    "autoscaled-apply",
 	Summary: "apply a manifest with replicas over a Deployment under an autoscaler: how far does it fall, and how does it come back?",
 
@@ -51,7 +51,7 @@ var ApplyScenario = scenario.Definition[*ApplyParams]{
 }
 
 func defaultApplyParams() *ApplyParams {
-	return &ApplyParams{Replicas: 3, ReplicasFieldMode: ReplicasKept, MinReplicas: 3, MaxReplicas: 20,
+	return &ApplyParams{Replicas: 3, ReplicasFieldMode: replicasKept, MinReplicas: 3, MaxReplicas: 20,
 		QuietPeriod: scenario.Duration(12 * time.Second)}
 }
 
@@ -75,15 +75,15 @@ func (p *ApplyParams) deployment() workload.DeploymentParams {
 
 // runScript waits for the HPA to stabilize, applies v2, and waits until all replicas are back.
 func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := p.deployment().NewScript(st, workload.TimeoutFor(p.expectedDuration()))
-	w.Deploy()
-	w.Step(StepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st) })
-	w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, 0), w.Patch("%s", p.patch()))
-	back := w.Until("all replicas", workload.ResourceDeployments, func(v *series.ObjectView) bool {
+	w := p.deployment().NewScript(st, workload.ScriptTimeout(p.expectedDuration()))
+	w.AddDeployStep()
+	w.AddStep(stepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st) })
+	w.AddStep(workload.StepUpdate, w.ReadyAfter(workload.V2, 0), w.Patch("%s", p.patch()))
+	back := w.WaitUntil("all replicas", workload.ResourceDeployments, func(v *series.ObjectView) bool {
 		return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
 	})
-	w.Step(workload.StepSettle, func(ctx context.Context) error { return cmp.Or(back(ctx), w.Settled(workload.V2)(ctx)) })
-	w.Finish(p.QuietPeriod.AsTimeDuration())
+	w.AddStep(workload.StepSettle, func(ctx context.Context) error { return cmp.Or(back(ctx), w.WaitUntilSettled(workload.V2)(ctx)) })
+	w.AddFinalSteps(p.QuietPeriod.AsTimeDuration())
 	return autoscaling.ExternalMetricsStub{Driver: st}.InstallAndRun(ctx, 100*p.MaxReplicas, w.Run)
 }
 
@@ -103,7 +103,7 @@ func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {
 // patch returns what the three-way merge of kubectl apply or Helm would send: the fields that
 // differ from the live object, and null for fields that only the previous manifest had.
 func (p *ApplyParams) patch() string {
-	replicas := map[string]string{ReplicasKept: fmt.Sprintf(`"replicas":%d,`, p.Replicas),
-		ReplicasRemoved: `"replicas":null,`}[p.ReplicasFieldMode]
+	replicas := map[string]string{replicasKept: fmt.Sprintf(`"replicas":%d,`, p.Replicas),
+		replicasRemoved: `"replicas":null,`}[p.ReplicasFieldMode]
 	return fmt.Sprintf(`{"spec":{%s"template":{"metadata":{"labels":{%q:%q}}}}}`, replicas, driver.VersionLabel, workload.V2)
 }

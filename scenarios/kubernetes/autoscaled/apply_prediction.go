@@ -11,26 +11,26 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// OverloadGuard is the id of the safety check on load per pod, and the name of its time series. By
+// overloadGuard is the id of the safety check on load per pod, and the name of its time series. By
 // default, a pod may carry 1.5 times its normal load.
 const (
-	OverloadGuard        = "overload"
+	overloadGuard        = "overload"
 	defaultOverloadLimit = 1.5
 )
 
 // applyGuardDescriptions describes the overload guard.
 var applyGuardDescriptions = map[string]string{
-	OverloadGuard: "load on each pod that is wanted, in units of what it is to carry; by default 1.5",
+	overloadGuard: "load on each pod that is wanted, in units of what it is to carry; by default 1.5",
 }
 
 // replicaSequence returns the predicted values of spec.replicas. If the field is removed, the API
 // server defaults it to 1.
 func (p *ApplyParams) replicaSequence(rules hpa.ReleaseRules) []int {
 	a := rules.NewAutoscaler(hpa.ReplicaBounds{Min: p.MinReplicas, Max: p.MaxReplicas}, hpa.PodMetricUsage{}, p.MaxReplicas)
-	a.CurrentReplicas = map[string]int{ReplicasKept: p.Replicas, ReplicasAbsent: p.MaxReplicas, ReplicasRemoved: 1}[p.ReplicasFieldMode]
+	a.CurrentReplicas = map[string]int{replicasKept: p.Replicas, replicasAbsent: p.MaxReplicas, replicasRemoved: 1}[p.ReplicasFieldMode]
 	out := []int{p.MaxReplicas, a.CurrentReplicas}
 	for a.CurrentReplicas != p.MaxReplicas { // the HPA remembers that it recommended maxReplicas
-		a = a.SyncWithExternalMetric(autoscaling.ExternalLoad(100*p.MaxReplicas), a.CurrentReplicas)
+		a = a.SyncWithExternalMetric(autoscaling.LoadToExternalMetric(100*p.MaxReplicas), a.CurrentReplicas)
 		out = append(out, a.CurrentReplicas)
 	}
 	return slices.Compact(out)
@@ -51,7 +51,7 @@ func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
 	out.Notes = append(out.Notes, "the external metrics API is a stub: the script writes a load that needs all replicas")
 	out.SeriesDefinitions = append(append(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue)...),
 		series.Definition{
-			Name: OverloadGuard, Unit: "x", Description: "load on each pod, in units of its fair share",
+			Name: overloadGuard, Unit: "x", Description: "load on each pod, in units of its fair share",
 			Derive: &series.Derived{Inputs: []string{workload.SeriesSpecReplicas}, Value: load},
 		})
 	out.Claims = append(out.Claims, judge.Claim{
@@ -65,9 +65,9 @@ func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
 		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(), workload.StepWindow(workload.StepQuietPeriod)),
 		d.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Guards = []judge.Guard{{
-		ID: OverloadGuard, Sentence: applyGuardDescriptions[OverloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
-		Series: OverloadGuard, Window: window,
-		Limit: judge.LimitOf(in.Guards, OverloadGuard, defaultOverloadLimit), Expected: new(load([]float64{float64(slices.Min(sizes))})),
+		ID: overloadGuard, Sentence: applyGuardDescriptions[overloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
+		Series: overloadGuard, Window: window,
+		Limit: judge.LimitOf(in.Guards, overloadGuard, defaultOverloadLimit), Expected: new(load([]float64{float64(slices.Min(sizes))})),
 	}}
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0,
 		judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.SeriesSpecReplicas, Label: "spec.replicas"}}})

@@ -48,7 +48,7 @@ func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
 		k.deployment.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Guards = k.guards(in.Guards)
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: k.lines()}}, out.Chart.Panels...)
-	out.Tables = append(out.Tables, k.table(), k.deployment.TraceTable(trace))
+	out.Tables = append(out.Tables, k.table(), k.deployment.SimulatedRolloutTable(trace))
 	return out, nil
 }
 
@@ -57,7 +57,7 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "settled", Sentence: "the sizes before the update, from the autoscaler's creation to rest",
 		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleUsageRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
-		Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.StepWindow(StepAutoscale), k.before...),
+		Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.StepWindow(stepAutoscale), k.before...),
 	}}
 	why := k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleUnreadyPodsCount, hpa.RuleTolerance,
 		hpa.RuleUsageRatioTimesPodCount, hpa.RuleKeepScaleDirection, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
@@ -78,7 +78,7 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 		ID: "rescales", Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
 		Basis: why,
 		Check: judge.StatePath{
-			SeriesNames:      []string{workload.SeriesSpecReplicas, SeriesRunningPods, SeriesPendingPods},
+			SeriesNames:      []string{workload.SeriesSpecReplicas, seriesRunningPods, seriesPendingPods},
 			ModelDescription: "only sizes of the model",
 			MinTransitions:   1, Window: workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return (&rescaleChecker{autoscaler: k.settled}).next },
@@ -116,7 +116,8 @@ func (k updateClaimBuilder) livenessClaims() []judge.Claim {
 	return []judge.Claim{
 		k.ScalingActiveClaim(workload.UpdateWindow),
 		{ID: "reading", Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleUnreadyPodsCount, hpa.RuleIgnoreDeletedPods),
-			Check: autoscaling.AlwaysEquals(SeriesAverageMemory, fmt.Sprintf("%dMi", usageMi(k.UsagePercentOfTarget)), workload.UpdateWindow)},
+			Check: autoscaling.ExpectAlwaysText(seriesAverageMemory, fmt.Sprintf("%dMi", usageMi(k.UsagePercentOfTarget)),
+				workload.UpdateWindow)},
 		k.MinSyncsClaim(k.minSyncs(), "it looks again and again while the update is under way",
 			series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}),
 	}
@@ -127,7 +128,7 @@ func usageMi(percent int) int { return percent * targetMi / 100 }
 
 // minSyncs returns the minimum number of HPA syncs during the update.
 func (k updateClaimBuilder) minSyncs() int {
-	return autoscaling.MinSyncs(time.Duration(k.batchCount(k.settled.CurrentReplicas)) * k.PodStartupTime.AsTimeDuration())
+	return autoscaling.MinSyncsWithin(time.Duration(k.batchCount(k.settled.CurrentReplicas)) * k.PodStartupTime.AsTimeDuration())
 }
 
 // podClaims claims that the Deployment respects maxSurge and maxUnavailable at every replica count.
@@ -144,18 +145,18 @@ func (k updateClaimBuilder) podClaims() []judge.Claim {
 	return append(out, d.FinalSizeClaim(workload.V1, 0, workload.UpdateWindow))
 }
 
-// ExcessReplicasGuard names the guard on replicas that the HPA adds because of the update.
-const ExcessReplicasGuard = "excess"
+// excessReplicasGuard names the guard on replicas that the HPA adds because of the update.
+const excessReplicasGuard = "excess"
 
 // updateGuardDescriptions describes the guard on excess replicas.
 var updateGuardDescriptions = map[string]string{
-	ExcessReplicasGuard: "replicas that the update adds though no pod uses more; by default none",
+	excessReplicasGuard: "replicas that the update adds though no pod uses more; by default none",
 }
 
 func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 	g := judge.Guard{
-		ID: ExcessReplicasGuard, Sentence: updateGuardDescriptions[ExcessReplicasGuard], Series: SeriesExcessReplicas,
-		Limit: limits[ExcessReplicasGuard], Window: workload.UpdateWindow,
+		ID: excessReplicasGuard, Sentence: updateGuardDescriptions[excessReplicasGuard], Series: seriesExcessReplicas,
+		Limit: limits[excessReplicasGuard], Window: workload.UpdateWindow,
 		Basis: k.SourceRefs(hpa.RuleUsageRatioTimesPodCount),
 	}
 	if k.minPeak == k.during.MaxSize() {
@@ -170,7 +171,7 @@ func (k updateClaimBuilder) lines() []judge.Line {
 		replicas.Predicted = workload.ToFloats(k.during.Sizes)
 	}
 	return []judge.Line{replicas, {Series: autoscaling.SeriesDesiredReplicas, Label: "wanted by the autoscaler"},
-		{Series: SeriesRunningPods, Label: "pods that run"}}
+		{Series: seriesRunningPods, Label: "pods that run"}}
 }
 
 // table returns a report table with the replica count that one HPA sync chooses, for each number of

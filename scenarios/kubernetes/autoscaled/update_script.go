@@ -12,30 +12,30 @@ import (
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
 
-// StepAutoscale names the script step that creates the HPA and waits until it is stable.
-const StepAutoscale = "autoscale"
+// stepAutoscale names the script step that creates the HPA and waits until it is stable.
+const stepAutoscale = "autoscale"
 
 // runScript deploys v1, adds an HPA, waits for it to stabilize, and updates to v2.
 func (p *UpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w := p.NewScript(st, workload.ScriptTimeout(p.expectedDuration()))
 	m := &podMetricsWriter{st: st, usage: usageMi(p.UsagePercentOfTarget), measured: map[string]bool{}}
 	ctx, stop := context.WithCancelCause(ctx)
 	var writer sync.WaitGroup
 	defer func() { stop(nil); writer.Wait() }()
-	w.Step(autoscaling.StepStubMetrics, func(ctx context.Context) error { return autoscaling.PodMetricsStub.Install(ctx, st) })
-	w.Add(workload.Do(func() {
+	w.AddStep(autoscaling.StepStubMetrics, func(ctx context.Context) error { return autoscaling.PodMetricsStub.Install(ctx, st) })
+	w.AddActions(workload.ActionFromFunc(func() {
 		writer.Go(func() {
 			if err := m.run(ctx); err != nil {
 				stop(err)
 			}
 		})
 	}))
-	w.Deploy()
-	w.Step(StepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st, m) },
-		w.Within(workload.ControllerTimeout, w.Settled(workload.V1)))
-	w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, p.PodStartupTime.AsTimeDuration()), w.Apply(workload.V2))
-	w.Step(workload.StepSettle, w.Settled(workload.V2))
-	w.Finish(p.QuietPeriod.AsTimeDuration())
+	w.AddDeployStep()
+	w.AddStep(stepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st, m) },
+		w.WithTimeout(workload.ControllerTimeout, w.WaitUntilSettled(workload.V1)))
+	w.AddStep(workload.StepUpdate, w.ReadyAfter(workload.V2, p.PodStartupTime.AsTimeDuration()), w.UpdateToVersion(workload.V2))
+	w.AddStep(workload.StepSettle, w.WaitUntilSettled(workload.V2))
+	w.AddFinalSteps(p.QuietPeriod.AsTimeDuration())
 	return w.Run(ctx)
 }
 

@@ -8,10 +8,10 @@ import (
 
 // Names of the autoscaled-update series, in addition to those of the Deployment and the HPA.
 const (
-	SeriesAverageMemory  = "reading" // average memory per pod, as the HPA last computed it
-	SeriesRunningPods    = "running" // pods that are running and not terminating
-	SeriesPendingPods    = "pending" // pods that are not running yet
-	SeriesExcessReplicas = "excess"  // replicas above the count before the update
+	seriesAverageMemory  = "reading" // average memory per pod, as the HPA last computed it
+	seriesRunningPods    = "running" // pods that are running and not terminating
+	seriesPendingPods    = "pending" // pods that are not running yet
+	seriesExcessReplicas = "excess"  // replicas above the count before the update
 )
 
 // Resource names of the HPA's metrics, in the order of its spec.
@@ -22,11 +22,11 @@ const (
 
 func definitions(before int) []series.Definition {
 	return append(autoscaling.HPASeriesDefinitions(average(heartbeatResource)),
-		autoscaling.DefineSeries(SeriesAverageMemory, "average memory of a pod as the autoscaler computed it",
+		autoscaling.DefineHPASeries(seriesAverageMemory, "average memory of a pod as the autoscaler computed it",
 			autoscaling.MetricValueReader(average(memory))),
-		pods(SeriesRunningPods, "pods that run and are not being deleted", "Running"),
-		pods(SeriesPendingPods, "pods that do not run yet", "Pending"),
-		workload.DerivePodCount(SeriesExcessReplicas, "replicas above those before the update", []string{workload.SeriesSpecReplicas},
+		pods(seriesRunningPods, "pods that run and are not being deleted", "Running"),
+		pods(seriesPendingPods, "pods that do not run yet", "Pending"),
+		workload.DerivePodCount(seriesExcessReplicas, "replicas above those before the update", []string{workload.SeriesSpecReplicas},
 			func(in []float64) float64 { return in[0] - float64(before) }),
 	)
 }

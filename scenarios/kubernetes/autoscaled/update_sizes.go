@@ -26,7 +26,7 @@ func (p *UpdateParams) sizes(rules hpa.ReleaseRules) predictedSizes {
 	var s predictedSizes
 	s.before, s.settled = a.SyncUntilStable()
 	s.during = s.settled.ExploreReachableSizes(p.maxPods)
-	s.minPeak = s.settled.ReplicasAfterSurgeSyncs(p.maxPods, autoscaling.MinSyncs(p.PodStartupTime.AsTimeDuration()))
+	s.minPeak = s.settled.ReplicasAfterSurgeSyncs(p.maxPods, autoscaling.MinSyncsWithin(p.PodStartupTime.AsTimeDuration()))
 	return s
 }
 

@@ -13,15 +13,15 @@ import (
 // Values of RollingUpdateParams.ChangeDuringUpdate, which selects a second change during the
 // update.
 const (
-	DuringUpdateNothing  = "nothing"
-	DuringUpdateScale    = "scale"
-	DuringUpdateRollover = "rollover"
+	duringUpdateNothing  = "nothing"
+	duringUpdateScale    = "scale"
+	duringUpdateRollover = "rollover"
 )
 
 // Values of the "readiness" parameter, which selects how new pods become ready.
 const (
-	ReadinessStartup  = "start-up"
-	ReadinessOneByOne = "one-by-one"
+	readinessStartup  = "start-up"
+	readinessOneByOne = "one-by-one"
 )
 
 // RollingUpdateParams holds the parameters of the rolling-update scenario.
@@ -57,14 +57,14 @@ var RollingUpdateScenario = scenario.Definition[*RollingUpdateParams]{
 // needs returns the required cluster capabilities. Pausing the update partway, or making pods ready
 // one by one, requires simulated pods whose readiness the script controls.
 func (p *RollingUpdateParams) needs() cluster.Capabilities {
-	if p.ChangeDuringUpdate != DuringUpdateNothing || p.ReadinessMode != ReadinessStartup {
+	if p.ChangeDuringUpdate != duringUpdateNothing || p.ReadinessMode != readinessStartup {
 		return cluster.Capabilities{cluster.CapabilityScriptedReadiness}
 	}
 	return cluster.Capabilities{cluster.CapabilityStartupTime}
 }
 
 func rollingUpdateGuardDescriptions() map[string]string {
-	names := workload.GuardDescriptions()
+	names := workload.PodBoundGuardDescriptions()
 	maps.Copy(names, workload.RequestGuardDescriptions())
 	return names
 }
@@ -72,8 +72,8 @@ func rollingUpdateGuardDescriptions() map[string]string {
 func defaultRollingUpdateParams() *RollingUpdateParams {
 	return &RollingUpdateParams{
 		DeploymentParams: workload.DefaultDeployment(4),
-		ReadinessMode:    ReadinessStartup, PodStartupTime: scenario.Duration(500 * time.Millisecond),
-		ChangeDuringUpdate: DuringUpdateNothing, HoldAtReadyPods: 1, ScaleTo: 8, QuietPeriod: workload.DefaultQuietPeriod,
+		ReadinessMode:    readinessStartup, PodStartupTime: scenario.Duration(500 * time.Millisecond),
+		ChangeDuringUpdate: duringUpdateNothing, HoldAtReadyPods: 1, ScaleTo: 8, QuietPeriod: workload.DefaultQuietPeriod,
 		ServingParams: workload.DefaultServing(),
 	}
 }
@@ -82,7 +82,7 @@ func (p *RollingUpdateParams) validate(map[string]string) error {
 	if err := cmp.Or(p.DeploymentParams.Check(), p.ServingParams.Check(p.DeploymentParams)); err != nil {
 		return err
 	}
-	if p.ChangeDuringUpdate != DuringUpdateNothing && p.Strategy == workload.Recreate {
+	if p.ChangeDuringUpdate != duringUpdateNothing && p.Strategy == workload.Recreate {
 		return scenario.NewFieldError("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way",
 			p.ChangeDuringUpdate)
 	}
@@ -103,12 +103,12 @@ func (p *RollingUpdateParams) maxPods() int {
 func (p *RollingUpdateParams) expectedDuration() time.Duration {
 	each := p.PodStartupTime.AsTimeDuration() + time.Duration(p.MinReadySeconds)*time.Second + p.TerminationDelay.AsTimeDuration()
 	rounds := p.Replicas
-	if lower, upper := p.PodBounds(); p.ReadinessMode == ReadinessStartup && upper > lower {
+	if lower, upper := p.PodBounds(); p.ReadinessMode == readinessStartup && upper > lower {
 		rounds = (p.Replicas + upper - lower - 1) / (upper - lower)
 	}
-	if p.ChangeDuringUpdate != DuringUpdateNothing {
+	if p.ChangeDuringUpdate != duringUpdateNothing {
 		rounds *= 2
 	}
-	return 6*time.Second + workload.EstimatePodTime(2*p.Replicas) + time.Duration(rounds)*(each+200*time.Millisecond) +
+	return 6*time.Second + workload.EstimatePodCreationTime(2*p.Replicas) + time.Duration(rounds)*(each+200*time.Millisecond) +
 		p.QuietPeriod.AsTimeDuration()
 }

@@ -21,18 +21,18 @@ func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 	if in.Capabilities.Has(cluster.CapabilityKubelet) {
 		k.TerminationTime = p.TerminationTime()
 	}
-	k.NoPods = p.Replicas == 0 && p.ChangeDuringUpdate != DuringUpdateScale
+	k.NoPods = p.Replicas == 0 && p.ChangeDuringUpdate != duringUpdateScale
 	trace, err := deployment.Simulate(p.ModelSpec(), p.moves()...)
 	if err != nil {
 		return judge.Prediction{}, fmt.Errorf("the model does not settle: %w", err)
 	}
 	out := k.BasePrediction()
 	lower, upper := p.overallPodBounds()
-	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.ShortfallDefinition(lower))
-	if p.ChangeDuringUpdate == DuringUpdateRollover {
-		out.Guards = k.Guards(in.Guards, upper, workload.UpdateWindow)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineShortfallSeries(lower))
+	if p.ChangeDuringUpdate == duringUpdateRollover {
+		out.Guards = k.PodBoundGuards(in.Guards, upper, workload.UpdateWindow)
 	} else {
-		out.Guards = k.RequestedGuards(in.Guards, upper, workload.UpdateWindow)
+		out.Guards = k.ConfiguredPodBoundGuards(in.Guards, upper, workload.UpdateWindow)
 		out.Claims = append(out.Claims, k.MaxPodsClaim(upper, workload.UpdateWindow))
 		out.Claims = append(out.Claims, k.MinAvailableClaims(lower, workload.UpdateWindow)...)
 	}
@@ -42,17 +42,17 @@ func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 		out.Claims = append(out.Claims,
 			k.RevisionClaims(workload.UpdateWindow, map[string][]int{workload.V1: {1}, workload.V2: {0, 2}, workload.V3: {0, 3}})...)
 	}
-	if p.ChangeDuringUpdate == DuringUpdateNothing {
+	if p.ChangeDuringUpdate == duringUpdateNothing {
 		out.Claims = append(out.Claims, k.SizeSequenceClaims(workload.UpdateWindow)...)
 	} else {
-		out.Claims = append(out.Claims, p.sizeClaimsAfter(k, "held", StepHoldUpdate, 1)...)
+		out.Claims = append(out.Claims, p.sizeClaimsAfter(k, "held", stepHoldUpdate, 1)...)
 	}
-	if p.ChangeDuringUpdate == DuringUpdateScale {
-		out.Claims = append(out.Claims, p.sizeClaimsAfter(k, "scaled", StepScale, 2)...)
+	if p.ChangeDuringUpdate == duringUpdateScale {
+		out.Claims = append(out.Claims, p.sizeClaimsAfter(k, "scaled", stepScale, 2)...)
 	}
 	if p.TerminationDelay > 0 {
 		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.maxReplicas(), workload.UpdateWindow),
-			k.TerminatingAfterDoneClaim(workload.UpdateWindow))
+			k.TerminationAfterRolloutClaim(workload.UpdateWindow))
 	}
 	final := trace.FinalRow()
 	out.Claims = append(out.Claims, k.FinalStateClaims(p.finalVersion(), final.TotalReplicas, len(p.versions()), workload.UpdateWindow)...)
@@ -65,12 +65,12 @@ func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 		slices.Sort(sizes)
 		out.Tables = append(out.Tables, k.PodBoundsTable(slices.Compact(sizes)...))
 	}
-	out.Tables = append(out.Tables, k.TraceTable(trace))
+	out.Tables = append(out.Tables, k.SimulatedRolloutTable(trace))
 	return out, nil
 }
 
 func (p *RollingUpdateParams) versions() []string {
-	if p.ChangeDuringUpdate == DuringUpdateRollover {
+	if p.ChangeDuringUpdate == duringUpdateRollover {
 		return []string{workload.V1, workload.V2, workload.V3}
 	}
 	return []string{workload.V1, workload.V2}
@@ -79,10 +79,10 @@ func (p *RollingUpdateParams) versions() []string {
 // moves returns the changes that the script makes to the Deployment, as input for the simulation.
 func (p *RollingUpdateParams) moves() []deployment.DeploymentMove {
 	switch p.ChangeDuringUpdate {
-	case DuringUpdateScale:
+	case duringUpdateScale:
 		return []deployment.DeploymentMove{deployment.DeployWithReadyLimit(workload.V2, p.HoldAtReadyPods), deployment.ScaleTo(p.ScaleTo),
 			deployment.LiftReadyLimit(workload.V2)}
-	case DuringUpdateRollover:
+	case duringUpdateRollover:
 		return []deployment.DeploymentMove{deployment.DeployWithReadyLimit(workload.V2, p.HoldAtReadyPods),
 			deployment.DeployVersion(workload.V3)}
 	}
@@ -94,7 +94,7 @@ func (p *RollingUpdateParams) moves() []deployment.DeploymentMove {
 // that, because pods that were never created do not count as lost.
 func (p *RollingUpdateParams) overallPodBounds() (lower, upper int) {
 	lower, upper = p.PodBounds()
-	if p.ChangeDuringUpdate == DuringUpdateScale {
+	if p.ChangeDuringUpdate == duringUpdateScale {
 		after := p.DeploymentParams
 		after.Replicas = p.ScaleTo
 		l, m := after.PodBounds()
@@ -105,7 +105,7 @@ func (p *RollingUpdateParams) overallPodBounds() (lower, upper int) {
 
 // maxReplicas returns the largest replica count of the run.
 func (p *RollingUpdateParams) maxReplicas() int {
-	if p.ChangeDuringUpdate == DuringUpdateScale {
+	if p.ChangeDuringUpdate == duringUpdateScale {
 		return max(p.Replicas, p.ScaleTo)
 	}
 	return p.Replicas

@@ -10,33 +10,33 @@ import (
 
 // Step names of the rolling-update scenario.
 const (
-	StepHoldUpdate = "hold"
-	StepScale      = "scale"
-	StepRollover   = "update to v3"
+	stepHoldUpdate = "hold"
+	stepScale      = "scale"
+	stepRollover   = "update to v3"
 )
 
 // runScript deploys v1, updates to v2, makes the optional second change, and waits for the rollout
 // to finish.
 func (p *RollingUpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w := p.NewScript(st, workload.ScriptTimeout(p.expectedDuration()))
 	w.App = p.AppConfig(p.DeploymentParams, p.PodStartupTime.AsTimeDuration())
-	w.Deploy()
+	w.AddDeployStep()
 	w.StartRequests(p.serving())
 	readiness := w.KeepReady(workload.V2, p.HoldAtReadyPods)
-	if p.ChangeDuringUpdate == DuringUpdateNothing {
+	if p.ChangeDuringUpdate == duringUpdateNothing {
 		readiness = p.readinessPolicy(w)
 	}
-	w.Step(workload.StepUpdate, readiness, w.Apply(workload.V2))
+	w.AddStep(workload.StepUpdate, readiness, w.UpdateToVersion(workload.V2))
 	switch p.ChangeDuringUpdate {
-	case DuringUpdateScale:
-		w.Step(StepHoldUpdate, w.WaitIdle)
-		w.Step(StepScale, w.Scale(p.ScaleTo), w.WaitIdle)
-	case DuringUpdateRollover:
-		w.Step(StepHoldUpdate, w.WaitIdle)
-		w.Step(StepRollover, w.Apply(workload.V3))
+	case duringUpdateScale:
+		w.AddStep(stepHoldUpdate, w.WaitIdle)
+		w.AddStep(stepScale, w.Scale(p.ScaleTo), w.WaitIdle)
+	case duringUpdateRollover:
+		w.AddStep(stepHoldUpdate, w.WaitIdle)
+		w.AddStep(stepRollover, w.UpdateToVersion(workload.V3))
 	}
-	w.Step(workload.StepSettle, p.readinessPolicy(w), w.Settled(p.finalVersion()))
-	w.Finish(p.QuietPeriod.AsTimeDuration())
+	w.AddStep(workload.StepSettle, p.readinessPolicy(w), w.WaitUntilSettled(p.finalVersion()))
+	w.AddFinalSteps(p.QuietPeriod.AsTimeDuration())
 	w.StopRequests(p.serving())
 	return w.Run(ctx)
 }
@@ -55,8 +55,8 @@ func (p *RollingUpdateParams) finalVersion() string { return p.versions()[len(p.
 
 // readinessPolicy lets the pods of the final version become ready.
 func (p *RollingUpdateParams) readinessPolicy(w *workload.DeploymentScript) workload.Action {
-	if p.ReadinessMode == ReadinessOneByOne {
-		return workload.Do(func() {
+	if p.ReadinessMode == readinessOneByOne {
+		return workload.ActionFromFunc(func() {
 			w.Readiness.ReadyOnePerInterval(p.finalVersion(), max(p.PodStartupTime.AsTimeDuration(), time.Millisecond))
 		})
 	}

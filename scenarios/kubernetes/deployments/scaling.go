@@ -74,30 +74,31 @@ func (p *ScalingParams) expectedDuration() time.Duration {
 	total := 5*time.Second + p.QuietPeriod.AsTimeDuration()
 	for _, n := range p.sizes() {
 		total += time.Second + p.PodStartupTime.AsTimeDuration() + time.Duration(p.MinReadySeconds)*time.Second +
-			p.TerminationDelay.AsTimeDuration() + workload.EstimatePodTime(n)
+			p.TerminationDelay.AsTimeDuration() + workload.EstimatePodCreationTime(n)
 	}
 	return total
 }
 
 // runScript deploys v1 and scales it.
 func (p *ScalingParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
-	w.Deploy()
+	w := p.NewScript(st, workload.ScriptTimeout(p.expectedDuration()))
+	w.AddDeployStep()
 	for i, n := range p.ReplicaCounts {
-		w.Step(ScalingStepName(i, n), w.ReadyAfter(workload.V1, p.PodStartupTime.AsTimeDuration()), w.Scale(n), w.Settled(workload.V1))
+		w.AddStep(scalingStepName(i, n), w.ReadyAfter(workload.V1, p.PodStartupTime.AsTimeDuration()), w.Scale(n),
+			w.WaitUntilSettled(workload.V1))
 	}
-	w.Finish(p.QuietPeriod.AsTimeDuration())
+	w.AddFinalSteps(p.QuietPeriod.AsTimeDuration())
 	return w.Run(ctx)
 }
 
-// ScalingStepName returns the name of the step for the i-th scaling, counted from 0.
-func ScalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d", i+1, size) }
+// scalingStepName returns the name of the step for the i-th scaling, counted from 0.
+func scalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d", i+1, size) }
 
 // predict expects the controller to resize the Deployment's only ReplicaSet exactly once for each
 // change of spec.replicas.
 func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1)
-	window := series.Window{FirstStep: ScalingStepName(0, p.ReplicaCounts[0]), LastStep: workload.StepQuietPeriod}
+	window := series.Window{FirstStep: scalingStepName(0, p.ReplicaCounts[0]), LastStep: workload.StepQuietPeriod}
 	var moves []deployment.DeploymentMove
 	for _, n := range p.ReplicaCounts {
 		moves = append(moves, deployment.ScaleTo(n))
@@ -120,6 +121,6 @@ func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, last, 1, window)...)
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Chart.Window.FirstStep = window.FirstStep
-	out.Tables = append(out.Tables, k.TraceTable(trace))
+	out.Tables = append(out.Tables, k.SimulatedRolloutTable(trace))
 	return out, nil
 }

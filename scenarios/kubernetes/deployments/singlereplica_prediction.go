@@ -23,7 +23,7 @@ func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Predictio
 	lower, upper := p.PodBounds()
 
 	out := k.BasePrediction()
-	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.OutageDefinition())
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineOutageSeries())
 	out.Guards = append(out.Guards, outageGuard(k, in.Guards, lower))
 	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, workload.UpdateWindow))
 	out.Claims = append(out.Claims, p.availabilityClaims(k, lower, in.Capabilities)...)
@@ -40,7 +40,7 @@ func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Predictio
 		out.Claims = append(out.Claims, p.flappingClaims(k)...)
 	}
 	if p.WithPDB {
-		out.SeriesDefinitions = append(out.SeriesDefinitions, workload.PDBDefinitions()...)
+		out.SeriesDefinitions = append(out.SeriesDefinitions, workload.PDBSeriesDefinitions()...)
 		out.Claims = append(out.Claims,
 			k.NewClaim("budget",
 				"the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
@@ -54,7 +54,7 @@ func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Predictio
 	if p.Strategy == workload.RollingUpdate {
 		out.Tables = append(out.Tables, k.PodBoundsTable(1))
 	}
-	out.Tables = append(out.Tables, k.TraceTable(trace))
+	out.Tables = append(out.Tables, k.SimulatedRolloutTable(trace))
 	return out, nil
 }
 
@@ -114,7 +114,7 @@ func (p *SingleReplicaRestartParams) flappingClaims(k workload.ClaimBuilder) []j
 	ready, available := workload.ReadyPodsSeries(workload.V2), workload.AvailablePodsSeries(workload.V2)
 	return []judge.Claim{
 		k.NewClaim("flap-available", "a pod whose readiness flaps does not become available",
-			judge.AlwaysHoldsCheck{Cond: workload.SeriesEquals(available, 0), Window: workload.StepWindow(StepFlapReadiness)},
+			judge.AlwaysHoldsCheck{Cond: workload.SeriesEquals(available, 0), Window: workload.StepWindow(stepFlapReadiness)},
 			deployment.RuleMinReadySeconds),
 		k.NewClaim("steady-available", "the pod is available minReadySeconds after it became ready for good", judge.ElapsedTimeCheck{
 			StartCondition: workload.SeriesAtLeast(ready, 1), EndCondition: workload.SeriesAtLeast(available, 1),

@@ -12,28 +12,28 @@ import (
 
 // Step names of the single-replica-restart scenario.
 const (
-	StepFlapReadiness = "readiness flaps"
+	stepFlapReadiness = "readiness flaps"
 	StepStaysReady    = "ready for good"
 )
 
 // runScript deploys one pod, restarts the Deployment and waits for the rollout to finish.
 func (p *SingleReplicaRestartParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
+	w := p.NewScript(st, workload.ScriptTimeout(p.expectedDuration()))
 	w.App = p.AppConfig(p.DeploymentParams, p.PodStartupTime.AsTimeDuration())
-	w.Deploy()
+	w.AddDeployStep()
 	if p.WithPDB {
-		w.Step("add a budget", func(ctx context.Context) error { return createPDB(ctx, st) })
+		w.AddStep("add a budget", func(ctx context.Context) error { return createPDB(ctx, st) })
 	}
 	w.StartRequests(p.ServingParams)
 	if p.FlapReadiness {
-		w.Step(workload.StepUpdate, w.KeepReady(workload.V2, 0), w.Restart(workload.V2))
-		w.Step(StepFlapReadiness, p.flap(w)...)
-		w.Step(StepStaysReady, w.ReadyAfter(workload.V2, 0), w.Complete(workload.V2))
+		w.AddStep(workload.StepUpdate, w.KeepReady(workload.V2, 0), w.Restart(workload.V2))
+		w.AddStep(stepFlapReadiness, p.flap(w)...)
+		w.AddStep(StepStaysReady, w.ReadyAfter(workload.V2, 0), w.WaitForRollout(workload.V2))
 	} else {
-		w.Step(workload.StepUpdate, w.ReadyAfter(workload.V2, p.PodStartupTime.AsTimeDuration()), w.Restart(workload.V2))
+		w.AddStep(workload.StepUpdate, w.ReadyAfter(workload.V2, p.PodStartupTime.AsTimeDuration()), w.Restart(workload.V2))
 	}
-	w.Step(workload.StepSettle, w.Settled(workload.V2))
-	w.Finish(p.QuietPeriod.AsTimeDuration())
+	w.AddStep(workload.StepSettle, w.WaitUntilSettled(workload.V2))
+	w.AddFinalSteps(p.QuietPeriod.AsTimeDuration())
 	w.StopRequests(p.ServingParams)
 	return w.Run(ctx)
 }
@@ -52,15 +52,15 @@ func createPDB(ctx context.Context, st *driver.Driver) error {
 // for a while.
 func (p *SingleReplicaRestartParams) flap(w *workload.DeploymentScript) []workload.Action {
 	isNew := func(v *series.ObjectView) bool { return workload.TemplateVersion(v) == workload.V2 }
-	created := w.Until("a new pod", workload.ResourceReplicaSets,
+	created := w.WaitUntil("a new pod", workload.ResourceReplicaSets,
 		func(v *series.ObjectView) bool { return isNew(v) && v.Status.Replicas == 1 })
-	actions := []workload.Action{w.Within(workload.ControllerTimeout+p.TerminationDelay.AsTimeDuration(), created),
+	actions := []workload.Action{w.WithTimeout(workload.ControllerTimeout+p.TerminationDelay.AsTimeDuration(), created),
 		w.Pause(p.PodStartupTime.AsTimeDuration())}
 	for _, n := range []int{1, 0} {
-		noticed := w.Until("the flap noticed", workload.ResourceReplicaSets, func(v *series.ObjectView) bool {
+		noticed := w.WaitUntil("the flap noticed", workload.ResourceReplicaSets, func(v *series.ObjectView) bool {
 			return isNew(v) && v.Status.ReadyReplicas == n
 		})
-		actions = append(actions, w.KeepReady(workload.V2, n), w.Within(workload.ControllerTimeout, noticed), w.Pause(flapTime))
+		actions = append(actions, w.KeepReady(workload.V2, n), w.WithTimeout(workload.ControllerTimeout, noticed), w.Pause(flapTime))
 	}
 	return actions
 }

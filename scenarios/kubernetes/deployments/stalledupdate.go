@@ -23,7 +23,7 @@ var StalledUpdateScenario = scenario.Definition[*StalledUpdateParams]{
 	Name:    "stalled-update",
 	Summary: "update to pods that never become ready: where does it stop, when is it reported, what does undo do?",
 
-	Guards:           workload.GuardDescriptions(),
+	Guards:           workload.PodBoundGuardDescriptions(),
 	Defaults:         defaultStalledUpdateParams,
 	Needs:            scenario.Always[*StalledUpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 	Check:            (*StalledUpdateParams).validate,
@@ -57,6 +57,6 @@ func (p *StalledUpdateParams) isExclusive() bool {
 
 func (p *StalledUpdateParams) expectedDuration() time.Duration {
 	deadline := time.Duration(p.ProgressDeadlineSeconds) * time.Second
-	return 10*time.Second + workload.EstimatePodTime(2*p.Replicas) + deadline + p.WatchAfterDeadline.AsTimeDuration() +
+	return 10*time.Second + workload.EstimatePodCreationTime(2*p.Replicas) + deadline + p.WatchAfterDeadline.AsTimeDuration() +
 		p.TerminationDelay.AsTimeDuration() + p.QuietPeriod.AsTimeDuration()
 }

@@ -11,11 +11,11 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// StalledWindow is the part of a run before `kubectl rollout undo`, in which the controller
-// guarantees maxSurge and maxUnavailable. UndoWindow is the rest, in which it can exceed them.
+// stalledWindow is the part of a run before `kubectl rollout undo`, in which the controller
+// guarantees maxSurge and maxUnavailable. undoWindow is the rest, in which it can exceed them.
 var (
-	StalledWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: StepVerifyNoRollback}
-	UndoWindow    = series.Window{FirstStep: StepUndo, LastStep: workload.StepQuietPeriod}
+	stalledWindow = series.Window{FirstStep: workload.StepUpdate, LastStep: StepVerifyNoRollback}
+	undoWindow    = series.Window{FirstStep: StepUndo, LastStep: workload.StepQuietPeriod}
 )
 
 // deadlineExceeded is the value of the Progressing condition after the progress deadline.
@@ -35,10 +35,10 @@ func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 	}
 	lower, upper := p.PodBounds()
 	out := k.BasePrediction()
-	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, StalledWindow))
-	out.Claims = append(out.Claims, k.MinAvailableClaims(lower, StalledWindow)...)
-	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.ShortfallDefinition(lower))
-	out.Guards = k.Guards(in.Guards, upper, UndoWindow)
+	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, stalledWindow))
+	out.Claims = append(out.Claims, k.MinAvailableClaims(lower, stalledWindow)...)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineShortfallSeries(lower))
+	out.Guards = k.PodBoundGuards(in.Guards, upper, undoWindow)
 	out.Claims = append(out.Claims, k.ScalingStepsClaim(workload.UpdateWindow, 1))
 	out.Claims = append(out.Claims, k.PodCountClaims(workload.UpdateWindow)...)
 	out.Claims = append(out.Claims, p.stallClaims(k, stalled.FinalRow())...)
@@ -47,20 +47,20 @@ func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, erro
 	out.Claims = append(out.Claims, p.undoClaims(k)...)
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V1, p.Replicas, 3, workload.UpdateWindow)...)
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
-	out.Tables = append(out.Tables, k.TraceTable(whole))
+	out.Tables = append(out.Tables, k.SimulatedRolloutTable(whole))
 	return out, nil
 }
 
 // stallClaims claims the exact ReplicaSet sizes at which the update stalls.
 func (p *StalledUpdateParams) stallClaims(k workload.ClaimBuilder, at deployment.Row) []judge.Claim {
 	var out []judge.Claim
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		out = append(out, k.NewClaim("stalled-"+v, "the wanted size of "+v+" where the update stalls",
-			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), StalledWindow, at.Version(v).Replicas),
+			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), stalledWindow, at.Version(v).Replicas),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets))
 	}
 	return append(out, k.NewClaim("stalled-available", "available pods where the update stalls",
-		workload.ExpectFinalValue(workload.SeriesAvailablePods, StalledWindow, at.AvailablePods), deployment.RuleScaleDownOldReplicaSets))
+		workload.ExpectFinalValue(workload.SeriesAvailablePods, stalledWindow, at.AvailablePods), deployment.RuleScaleDownOldReplicaSets))
 }
 
 // deadlineClaims claims that Progressing becomes False progressDeadlineSeconds after the last
@@ -75,7 +75,7 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 	}
 	writes := stalled.Writes()
 	last := writes[len(writes)-1]
-	window := series.Window{FirstStep: workload.StepUpdate, LastStep: StepWaitForDeadline}
+	window := series.Window{FirstStep: workload.StepUpdate, LastStep: stepWaitForDeadline}
 	return []judge.Claim{{
 		ID: "deadline", Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before",
 			p.ProgressDeadlineSeconds),
@@ -94,7 +94,7 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 // nothing.
 func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Claim {
 	of := []string{workload.SeriesTemplateVersion, workload.SeriesRevision, workload.SeriesProgressingCondition}
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		of = append(of, workload.DesiredReplicasSeries(v), workload.NonTerminatingPodsSeries(v))
 	}
 	return judge.Claim{

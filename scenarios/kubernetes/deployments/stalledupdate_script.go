@@ -11,7 +11,7 @@ import (
 // Step names of the stalled-update scenario.
 const (
 	StepStall            = "stall"
-	StepWaitForDeadline  = "wait for the deadline"
+	stepWaitForDeadline  = "wait for the deadline"
 	StepVerifyNoRollback = "no rollback"
 	StepUndo             = "undo"
 )
@@ -19,19 +19,19 @@ const (
 // runScript deploys v1, updates to a v2 that stalls, waits past the progress deadline, and undoes
 // the update.
 func (p *StalledUpdateParams) runScript(ctx context.Context, st *driver.Driver) error {
-	w := p.NewScript(st, workload.TimeoutFor(p.expectedDuration()))
-	w.Deploy()
-	w.Step(workload.StepUpdate, w.KeepReady(workload.V2, p.ReadyPodsBeforeStall), w.Apply(workload.V2))
-	w.Step(StepStall, w.WaitIdle)
-	w.Step(StepWaitForDeadline, w.Until("Progressing False", workload.ResourceDeployments, func(v *series.ObjectView) bool {
+	w := p.NewScript(st, workload.ScriptTimeout(p.expectedDuration()))
+	w.AddDeployStep()
+	w.AddStep(workload.StepUpdate, w.KeepReady(workload.V2, p.ReadyPodsBeforeStall), w.UpdateToVersion(workload.V2))
+	w.AddStep(StepStall, w.WaitIdle)
+	w.AddStep(stepWaitForDeadline, w.WaitUntil("Progressing False", workload.ResourceDeployments, func(v *series.ObjectView) bool {
 		return v.HasCondition("Progressing", "False")
 	}))
-	w.Step(StepVerifyNoRollback, w.Quiet(p.WatchAfterDeadline.AsTimeDuration()))
-	w.Step(StepUndo, func(ctx context.Context) error {
+	w.AddStep(StepVerifyNoRollback, w.WaitWhileAlive(p.WatchAfterDeadline.AsTimeDuration()))
+	w.AddStep(StepUndo, func(ctx context.Context) error {
 		_, err := w.Undo(ctx, 0)
 		return err
 	})
-	w.Step(workload.StepSettle, w.Settled(workload.V1))
-	w.Finish(p.QuietPeriod.AsTimeDuration())
+	w.AddStep(workload.StepSettle, w.WaitUntilSettled(workload.V1))
+	w.AddFinalSteps(p.QuietPeriod.AsTimeDuration())
 	return w.Run(ctx)
 }

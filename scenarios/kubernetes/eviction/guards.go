@@ -28,7 +28,7 @@ func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 	out := []judge.Guard{guard(workload.OutageGuard, workload.OutageGuard, k.expectedOutage(), ClaimWindow,
 		append(k.responseSourceRefs(), k.countBasis(disruption.RuleTerminatingNotCounted)...))}
 	if k.drains() {
-		out = append(out, guard(PodsLeftOnNodeGuard, SeriesPodsOnDrainedNode, new(float64(k.podsLeft())),
+		out = append(out, guard(PodsLeftOnNodeGuard, seriesPodsOnDrainedNode, new(float64(k.podsLeft())),
 			workload.StepWindow(workload.StepQuietPeriod), k.responseSourceRefs()))
 	}
 	return out

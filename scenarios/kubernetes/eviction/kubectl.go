@@ -92,16 +92,16 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "grants", Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again",
 		Basis: k.responseSourceRefs(),
-		Check: judge.EventCountCheck{SeriesName: SeriesGrantedEvictions, Min: granted(k.trace), Max: granted(k.trace),
-			LivenessSeries: SeriesStatusCodes, Window: EvictionWindow},
+		Check: judge.EventCountCheck{SeriesName: seriesGrantedEvictions, Min: granted(k.trace), Max: granted(k.trace),
+			LivenessSeries: seriesStatusCodes, Window: EvictionWindow},
 	}}
 	if refused > 0 {
 		out = append(out, judge.Claim{
 			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval",
 			Basis: k.responseSourceRefs(),
 			Check: workload.FormattedCheck{
-				Check: refusalCountCheck{judge.EventCountCheck{SeriesName: SeriesRefusedEvictions, Min: refused, Max: k.maxRefusals(),
-					LivenessSeries: SeriesStatusCodes, Window: EvictionWindow}, k.Replicas},
+				Check: refusalCountCheck{judge.EventCountCheck{SeriesName: seriesRefusedEvictions, Min: refused, Max: k.maxRefusals(),
+					LivenessSeries: seriesStatusCodes, Window: EvictionWindow}, k.Replicas},
 				Format: func(value string) string { // omit the maximum, which only reflects the timeout
 					if lower, _, ok := strings.Cut(value, " to "); ok {
 						return "at least " + lower
@@ -162,7 +162,7 @@ func (u refusalCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	var points [3][]series.Point
 	in, _ := set.ResolveWindow(u.Window) // EventCountCheck.Eval has already resolved this window
-	for i, name := range []string{u.SeriesName, SeriesStatusCodes, workload.SeriesReadyPods} {
+	for i, name := range []string{u.SeriesName, seriesStatusCodes, workload.SeriesReadyPods} {
 		s, err := set.Get(name)
 		if err != nil {
 			return f, err
@@ -198,7 +198,7 @@ func (k claimBuilder) causeClaim() judge.Claim {
 	return judge.Claim{
 		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
 		Basis: k.apiBasis(disruption.RuleRefusalCause),
-		Check: refusalCauseCheck{judge.StatePath{SeriesNames: []string{SeriesRefusalCause},
+		Check: refusalCauseCheck{judge.StatePath{SeriesNames: []string{seriesRefusalCause},
 			ModelDescription: formatReasons(possible), Want: judge.Texts(possible...),
 			Window: EvictionWindow, NewValidator: func() judge.StateValidator {
 				return func(state []series.Value) error {
@@ -216,7 +216,7 @@ func (k claimBuilder) causeClaim() judge.Claim {
 type refusalCauseCheck struct{ judge.StatePath }
 
 func (c refusalCauseCheck) Series() []string {
-	return []string{SeriesRefusalCause, SeriesRefusedEvictions}
+	return []string{seriesRefusalCause, seriesRefusedEvictions}
 }
 
 func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
@@ -231,7 +231,7 @@ func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if err != nil || len(seen) == 0 {
 		return f, err
 	}
-	refusals, err := set.Get(SeriesRefusedEvictions)
+	refusals, err := set.Get(seriesRefusedEvictions)
 	if err != nil {
 		return f, err
 	}

@@ -37,7 +37,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	w := workload.NewClaimBuilder(p.workload(), in, workload.V1)
 	out := w.BasePrediction()
 	out.Model = fmt.Sprintf("disruption %s, %s", k.api.ReleaseRange(), out.Model)
-	out.SeriesDefinitions = append(p.definitions(), workload.OutageDefinition())
+	out.SeriesDefinitions = append(p.definitions(), workload.DefineOutageSeries())
 	out.Guards = k.guards(in.Guards)
 	if p.Method == MethodKubectl {
 		out.Claims = append(out.Claims, k.parallelEvictionClaims()...)
@@ -79,12 +79,12 @@ func (k claimBuilder) responseClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "answers", Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(),
 		Basis: k.responseSourceRefs(),
-		Check: workload.ExpectValues(SeriesStatusCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
+		Check: workload.ExpectValues(seriesStatusCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
 	}}
 	if why := k.reasons(); len(why) > 0 {
 		out = append(out, judge.Claim{
 			ID: "cause", Sentence: "the refusals give this reason, and no other one", Basis: k.responseSourceRefs(),
-			Check: judge.SequenceCheck{SeriesName: SeriesRefusalCause, ExpectedValues: why, Window: EvictionWindow},
+			Check: judge.SequenceCheck{SeriesName: seriesRefusalCause, ExpectedValues: why, Window: EvictionWindow},
 		})
 	}
 	if k.PDBCount > 1 {
@@ -92,7 +92,7 @@ func (k claimBuilder) responseClaims() []judge.Claim {
 			ID: "http", Sentence: "no response says 201, as the handler of creations writes under a Status: what is no success becomes an error, which clients see",
 			Basis: append(k.apiBasis(disruption.RuleMultipleBudgets),
 				"k8s.io/apiserver/pkg/endpoints/handlers/finisher/finisher.go:61 (v0.37.2, v0.34.2)"),
-			Check: workload.ExpectValues(SeriesHTTPCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
+			Check: workload.ExpectValues(seriesHTTPCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
 		})
 	}
 	return out
@@ -177,7 +177,7 @@ func (k claimBuilder) pdbStatusClaims() []judge.Claim {
 	}
 	if k.isDesiredHealthyConstant() {
 		out = append(out, k.sequence("desired", "desiredHealthy does not move: it comes of spec.replicas, or is the number itself",
-			SeriesDesiredHealthy, desired, k.countBasis(disruption.RuleExpectedPodCount)))
+			seriesDesiredHealthy, desired, k.countBasis(disruption.RuleExpectedPodCount)))
 	}
 	return out
 }
@@ -250,9 +250,9 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 		return judge.Claim{ID: id, Sentence: sentence, Basis: k.responseSourceRefs(), Check: workload.ExpectFinalPods(of, ClaimWindow, n)}
 	}
 	return []judge.Claim{
-		final("left-on-node", sentence, SeriesPodsOnDrainedNode, k.podsLeft()),
+		final("left-on-node", sentence, seriesPodsOnDrainedNode, k.podsLeft()),
 		final("on-other-node", "every pod that was evicted has another one in its place, on the other node",
-			SeriesPodsOnSpareNode, granted(k.trace)),
+			seriesPodsOnSpareNode, granted(k.trace)),
 	}
 }
 
@@ -263,11 +263,11 @@ func (k claimBuilder) steadyStateClaim() judge.Claim {
 		ID: "quiet-budget", Sentence: "the budget's status does not move after the end, and the disruption controller answers when it is asked afterwards",
 		Basis: k.countBasis(disruption.RuleObservedGeneration),
 		Check: judge.NoChangeCheck{
-			SeriesNames:      []string{workload.SeriesDisruptionsAllowed, workload.SeriesCurrentHealthy, SeriesDesiredHealthy},
+			SeriesNames:      []string{workload.SeriesDisruptionsAllowed, workload.SeriesCurrentHealthy, seriesDesiredHealthy},
 			MinQuietDuration: k.QuietPeriod.AsTimeDuration(),
 			Window:           workload.StepWindow(workload.StepQuietPeriod),
 			LivenessProof: &judge.LivenessProof{
-				Cond:   workload.SeriesEquals(SeriesPDBControllerAlive, 1),
+				Cond:   workload.SeriesEquals(seriesPDBControllerAlive, 1),
 				Window: workload.StepWindow(StepPDBLivenessCheck),
 			},
 		},
@@ -278,7 +278,7 @@ func (k claimBuilder) chart() judge.Chart {
 	line := func(of, label string, number func(disruption.Snapshot) int) judge.Line {
 		return judge.Line{Series: of, Label: label, Predicted: workload.ToFloats(k.trace.ValueSequence(number))}
 	}
-	c := judge.Chart{Window: ClaimWindow, EventMarkSeries: []string{SeriesStatusCodes},
+	c := judge.Chart{Window: ClaimWindow, EventMarkSeries: []string{seriesStatusCodes},
 		Panels: []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{
 			line(workload.SeriesReadyPods, "ready", ready), line(workload.SeriesNonTerminatingPods, "live", live),
 			{Series: workload.SeriesExistingPods, Label: "existing"},
@@ -287,12 +287,12 @@ func (k claimBuilder) chart() judge.Chart {
 		c.Panels = append(c.Panels, judge.Panel{Title: "the budget's status", Unit: "pods", Lines: []judge.Line{
 			line(workload.SeriesDisruptionsAllowed, "disruptionsAllowed", allowed),
 			line(workload.SeriesCurrentHealthy, "currentHealthy", healthy),
-			{Series: SeriesDesiredHealthy, Label: "desiredHealthy"},
+			{Series: seriesDesiredHealthy, Label: "desiredHealthy"},
 		}})
 	}
 	if k.drains() {
 		c.Panels = append(c.Panels, judge.Panel{Title: "where they live", Unit: "pods", Lines: []judge.Line{
-			{Series: SeriesPodsOnDrainedNode, Label: "drained node"}, {Series: SeriesPodsOnSpareNode, Label: "other node"},
+			{Series: seriesPodsOnDrainedNode, Label: "drained node"}, {Series: seriesPodsOnSpareNode, Label: "other node"},
 		}})
 	}
 	return c

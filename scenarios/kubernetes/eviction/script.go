@@ -17,10 +17,10 @@ import (
 
 // Step names of the eviction scenario.
 const (
-	StepCreateNode       = "make a node"
-	StepCreatePDB        = "add a budget"
-	StepMakePodsUnready  = "pods lose their readiness"
-	StepCordon           = "cordon the node"
+	stepCreateNode       = "make a node"
+	stepCreatePDB        = "add a budget"
+	stepMakePodsUnready  = "pods lose their readiness"
+	stepCordon           = "cordon the node"
 	StepEvict            = "evict"
 	StepPDBLivenessCheck = "ask the disruption controller for a sign of life"
 )
@@ -38,24 +38,24 @@ type scriptRun struct {
 func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	r := &scriptRun{p, p.workload().NewScript(st, workload.ControllerTimeout), map[string]bool{}}
 	if p.drains() {
-		r.Step(StepCreateNode, r.makeNode(drainedSuffix))
+		r.AddStep(stepCreateNode, r.makeNode(drainedSuffix))
 	}
-	r.Step(workload.StepDeploy, r.Create(r.pinToNodes), r.ReadyAfter(workload.V1, neverReady))
+	r.AddStep(workload.StepDeploy, r.Create(r.pinToNodes), r.ReadyAfter(workload.V1, neverReady))
 	if p.PDBLimitField != NoPDB {
-		r.Step(StepCreatePDB, r.createPDBs)
+		r.AddStep(stepCreatePDB, r.createPDBs)
 	}
 	if p.UnreadyPods > 0 {
-		r.Step(StepMakePodsUnready, r.makePodsUnready)
+		r.AddStep(stepMakePodsUnready, r.makePodsUnready)
 	}
 	if p.drains() {
-		r.Step(StepCordon, r.cordon)
+		r.AddStep(stepCordon, r.cordon)
 	}
 	evict := map[string]workload.Action{MethodEvictions: r.evictSequentially, MethodDrain: r.drain, MethodKubectl: r.kubectlDrain}
-	r.Step(StepEvict, evict[p.Method])
-	r.Step(workload.StepSettle, r.settle)
-	r.Finish(p.QuietPeriod.AsTimeDuration())
+	r.AddStep(StepEvict, evict[p.Method])
+	r.AddStep(workload.StepSettle, r.settle)
+	r.AddFinalSteps(p.QuietPeriod.AsTimeDuration())
 	if p.PDBLimitField != NoPDB {
-		r.Step(StepPDBLivenessCheck, r.checkControllerLiveness)
+		r.AddStep(StepPDBLivenessCheck, r.checkControllerLiveness)
 	}
 	return r.Run(ctx)
 }

@@ -18,15 +18,15 @@ const evictions = "pods/eviction"
 
 // Names of the eviction scenario's series.
 const (
-	SeriesStatusCodes        = "answers"                // code in each response's Status object
-	SeriesGrantedEvictions   = "granted"                // responses with code 201
-	SeriesRefusedEvictions   = "refused"                // responses with code 429
-	SeriesHTTPCodes          = "http"                   // code of each HTTP response
-	SeriesRefusalCause       = "cause"                  // reason for the last refusal
-	SeriesDesiredHealthy     = "desired"                // status.desiredHealthy of the PDB
-	SeriesPDBControllerAlive = "budget answered"        // 1 once the disruption controller has observed the liveness check
-	SeriesPodsOnDrainedNode  = "pods on the node"       // non-terminating pods on the drained node
-	SeriesPodsOnSpareNode    = "pods on the other node" // non-terminating pods on the spare node
+	seriesStatusCodes        = "answers"                // code in each response's Status object
+	seriesGrantedEvictions   = "granted"                // responses with code 201
+	seriesRefusedEvictions   = "refused"                // responses with code 429
+	seriesHTTPCodes          = "http"                   // code of each HTTP response
+	seriesRefusalCause       = "cause"                  // reason for the last refusal
+	seriesDesiredHealthy     = "desired"                // status.desiredHealthy of the PDB
+	seriesPDBControllerAlive = "budget answered"        // 1 once the disruption controller has observed the liveness check
+	seriesPodsOnDrainedNode  = "pods on the node"       // non-terminating pods on the drained node
+	seriesPodsOnSpareNode    = "pods on the other node" // non-terminating pods on the spare node
 )
 
 // Name suffixes of the two nodes that a drain uses.
@@ -37,30 +37,30 @@ const (
 
 func (p *Params) definitions() []series.Definition {
 	defs := append(workload.DeploymentSeriesDefinitions(workload.V1),
-		call(SeriesStatusCodes, "code of each answer", func(c *recording.APICall) (series.Value, bool) {
+		call(seriesStatusCodes, "code of each answer", func(c *recording.APICall) (series.Value, bool) {
 			return series.Number(float64(code(c))), code(c) != 0
 		}),
-		only(SeriesGrantedEvictions, created),
-		only(SeriesRefusedEvictions, disruption.StatusTooManyRequests),
-		call(SeriesHTTPCodes, "code of each HTTP response", readHTTPCode),
-		call(SeriesRefusalCause, "why the last refusal was one", func(c *recording.APICall) (series.Value, bool) {
+		only(seriesGrantedEvictions, created),
+		only(seriesRefusedEvictions, disruption.StatusTooManyRequests),
+		call(seriesHTTPCodes, "code of each HTTP response", readHTTPCode),
+		call(seriesRefusalCause, "why the last refusal was one", func(c *recording.APICall) (series.Value, bool) {
 			text := reason(c)
 			return series.Text(text), text != ""
 		}),
 	)
 	defs[len(defs)-1].Call.IsState = true
 	if p.PDBLimitField != NoPDB {
-		defs = append(defs, workload.PDBDefinitions()...)
+		defs = append(defs, workload.PDBSeriesDefinitions()...)
 		defs = append(defs,
-			workload.DefineWorkloadSeries(workload.ResourcePDBs, SeriesDesiredHealthy, "status.desiredHealthy",
+			workload.DefineWorkloadSeries(workload.ResourcePDBs, seriesDesiredHealthy, "status.desiredHealthy",
 				func(v *series.ObjectView) (series.Value, bool) {
 					return series.Number(float64(v.Status.DesiredHealthy)), v.Status.ObservedGeneration != nil
 				}),
-			workload.DefineWorkloadSeries(workload.ResourcePDBs, SeriesPDBControllerAlive,
+			workload.DefineWorkloadSeries(workload.ResourcePDBs, seriesPDBControllerAlive,
 				"1 once the disruption controller observed what it was asked for last", workload.ReadLivenessCheck))
 	}
 	if p.drains() {
-		defs = append(defs, onNode(SeriesPodsOnDrainedNode, drainedSuffix), onNode(SeriesPodsOnSpareNode, spareSuffix))
+		defs = append(defs, onNode(seriesPodsOnDrainedNode, drainedSuffix), onNode(seriesPodsOnSpareNode, spareSuffix))
 	}
 	return defs
 }

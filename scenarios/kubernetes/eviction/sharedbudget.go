@@ -58,9 +58,9 @@ func (p *SharedBudgetParams) expectedDuration() time.Duration {
 
 func (p *SharedBudgetParams) pods() int { return p.StatefulSetCount * p.Replicas }
 
-// StepEvictDuringUpdate names the script step that requests an eviction while the first updated pod
+// stepEvictDuringUpdate names the script step that requests an eviction while the first updated pod
 // of each StatefulSet is running but not ready.
-const StepEvictDuringUpdate = "evict a pod"
+const stepEvictDuringUpdate = "evict a pod"
 
 // sharedBudgetScript holds the state of one run of the shared-budget script.
 type sharedBudgetScript struct {
@@ -73,11 +73,12 @@ type sharedBudgetScript struct {
 func (p *SharedBudgetParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w := &workload.Script{Driver: st, Timeout: workload.SetupTimeout}
 	s := sharedBudgetScript{p, w}
-	w.Step(workload.StepDeploy, w.ReadyAfter(workload.V1, 0), s.create, workload.Setup(s.await(s.Replicas-1, workload.V1, s.pods())))
-	w.Step(workload.StepUpdate, func(ctx context.Context) error { return s.apply(ctx, workload.V2) },
+	w.AddStep(workload.StepDeploy, w.ReadyAfter(workload.V1, 0), s.create,
+		workload.InvalidateRunOnError(s.await(s.Replicas-1, workload.V1, s.pods())))
+	w.AddStep(workload.StepUpdate, func(ctx context.Context) error { return s.apply(ctx, workload.V2) },
 		s.await(s.Replicas-1, workload.V2, s.pods()-s.StatefulSetCount))
-	w.Step(StepEvictDuringUpdate, s.evict)
-	w.Step(workload.StepSettle, w.ReadyAfter(workload.V2, 0), s.await(0, workload.V2, s.pods()))
+	w.AddStep(stepEvictDuringUpdate, s.evict)
+	w.AddStep(workload.StepSettle, w.ReadyAfter(workload.V2, 0), s.await(0, workload.V2, s.pods()))
 	return w.Run(ctx)
 }
 
@@ -110,15 +111,15 @@ func (s sharedBudgetScript) await(ordinal int, version string, healthy int) work
 	var actions []workload.Action
 	for i := range s.StatefulSetCount {
 		name := fmt.Sprintf("%s-%d", statefulSetName(i), ordinal)
-		actions = append(actions, s.Until(name+" at "+version, workload.ResourcePods, func(v *series.ObjectView) bool {
+		actions = append(actions, s.WaitUntil(name+" at "+version, workload.ResourcePods, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == name && v.Metadata.Labels[driver.VersionLabel] == version && v.Status.Phase == "Running"
 		}))
 	}
-	return workload.InOrder(append(actions,
+	return workload.ChainActions(append(actions,
 		func(ctx context.Context) error {
 			return s.WaitUnchanged(ctx, workload.ResourcePods, time.Second, s.Timeout)
 		},
-		s.Until(fmt.Sprintf("a budget with %d healthy pods", healthy), workload.ResourcePDBs, func(v *series.ObjectView) bool {
+		s.WaitUntil(fmt.Sprintf("a budget with %d healthy pods", healthy), workload.ResourcePDBs, func(v *series.ObjectView) bool {
 			return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy
 		}))...)
 }

@@ -13,15 +13,15 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// Names of the shared-budget series. PodsBelowMinAvailable also names its guard.
+// Names of the shared-budget series. podsBelowMinAvailable also names its guard.
 const (
-	SeriesDryRunStatusCode = "answer"
-	PodsBelowMinAvailable  = "short"
+	seriesDryRunStatusCode = "answer"
+	podsBelowMinAvailable  = "short"
 )
 
 // sharedBudgetGuardDescriptions describes the guard on pods missing below minAvailable.
 var sharedBudgetGuardDescriptions = map[string]string{
-	PodsBelowMinAvailable: "ready pods that are missing below the budget's minAvailable; by default none",
+	podsBelowMinAvailable: "ready pods that are missing below the budget's minAvailable; by default none",
 }
 
 // simulateMidUpdate returns the PDB's status while the last pod of each StatefulSet is unready, and
@@ -46,7 +46,7 @@ func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error
 	status, answer := p.simulateMidUpdate(rules)
 	lower, updates := status.CurrentHealthy, []string{fmt.Sprint(sets.Basis(statefulset.RuleUpdateHighestOrdinalFirst))}
 	claimWindow := series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}
-	evictionWindow := workload.StepWindow(StepEvictDuringUpdate)
+	evictionWindow := workload.StepWindow(stepEvictDuringUpdate)
 	return judge.Prediction{
 		Model: "disruption " + rules.ReleaseRange(), SeriesDefinitions: p.definitions(),
 		Claims: []judge.Claim{
@@ -57,14 +57,14 @@ func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error
 				Check: workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, evictionWindow, status.DisruptionsAllowed)},
 			{ID: "answer", Sentence: "the answer to an eviction meanwhile",
 				Basis: []string{rules.Basis(disruption.RuleIfHealthyBudgetPolicy), rules.Basis(disruption.RuleBudgetExhausted)},
-				Check: workload.ExpectValues(SeriesDryRunStatusCode, evictionWindow, answer.Code)},
+				Check: workload.ExpectValues(seriesDryRunStatusCode, evictionWindow, answer.Code)},
 			{ID: "final-ready", Sentence: "ready pods of v2 at the end", Basis: updates,
 				Check: workload.ExpectFinalValue(workload.ReadyPodsSeries(workload.V2), claimWindow, p.pods())},
 		},
-		Guards: []judge.Guard{{ID: PodsBelowMinAvailable, Sentence: sharedBudgetGuardDescriptions[PodsBelowMinAvailable],
-			Basis: updates, Series: PodsBelowMinAvailable, Limit: in.Guards[PodsBelowMinAvailable],
+		Guards: []judge.Guard{{ID: podsBelowMinAvailable, Sentence: sharedBudgetGuardDescriptions[podsBelowMinAvailable],
+			Basis: updates, Series: podsBelowMinAvailable, Limit: in.Guards[podsBelowMinAvailable],
 			Expected: new(float64(max(0, p.MinAvailable-lower))), Window: claimWindow}},
-		Chart: judge.Chart{Window: claimWindow, EventMarkSeries: []string{SeriesDryRunStatusCode}, Panels: []judge.Panel{
+		Chart: judge.Chart{Window: claimWindow, EventMarkSeries: []string{seriesDryRunStatusCode}, Panels: []judge.Panel{
 			{Title: "pods under the budget", Unit: "pods",
 				Lines: []judge.Line{{Series: workload.SeriesReadyPods, Label: "ready"},
 					{Series: workload.SeriesDisruptionsAllowed, Label: "may be evicted"}}},
@@ -73,8 +73,8 @@ func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error
 }
 
 func (p *SharedBudgetParams) definitions() []series.Definition {
-	return append(slices.Concat(workload.StatefulSetDefinitions(0, nil, workload.V2), workload.PDBDefinitions()),
-		workload.DefinePodsBelow(PodsBelowMinAvailable, "ready pods that are missing below minAvailable",
+	return append(slices.Concat(workload.StatefulSetSeriesDefinitions(0, nil, workload.V2), workload.PDBSeriesDefinitions()),
+		workload.DefinePodsBelow(podsBelowMinAvailable, "ready pods that are missing below minAvailable",
 			workload.SeriesReadyPods, p.MinAvailable),
-		call(SeriesDryRunStatusCode, "code of the answer to an eviction", readHTTPCode))
+		call(seriesDryRunStatusCode, "code of the answer to an eviction", readHTTPCode))
 }

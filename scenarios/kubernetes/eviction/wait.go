@@ -17,7 +17,7 @@ import (
 
 // pods returns the recorder's current pods, sorted by name.
 func (r *scriptRun) pods() []corev1.Pod {
-	return workload.Current[corev1.Pod](r.Driver, workload.ResourcePods)
+	return workload.LatestRecordedObjects[corev1.Pod](r.Driver, workload.ResourcePods)
 }
 
 func isReady(pod corev1.Pod) bool {
@@ -100,7 +100,7 @@ func (r *scriptRun) waitPDBsCurrent(ctx context.Context) error {
 	}
 	return r.WaitFor(ctx, "the budget counts its pods", workload.ResourcePDBs, workload.ControllerTimeout, func(*series.ObjectView) bool {
 		ready := countReady(r.pods())
-		budgets := workload.Current[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
+		budgets := workload.LatestRecordedObjects[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
 		return len(budgets) == r.PDBCount && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {
 			return b.Status.ObservedGeneration < b.Generation || b.Generation == 0 ||
 				len(b.Status.DisruptedPods) > 0 || int(b.Status.CurrentHealthy) != ready

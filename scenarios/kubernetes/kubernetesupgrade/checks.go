@@ -81,9 +81,9 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 	detail.Title = fmt.Sprintf("%s: %s", c.step("under"), f.Observed)
 	switch {
 	case len(broken) > 0:
-		f.Status, f.Reason = judge.StatusBroken, bulkapply.ListNames(broken)
+		f.Status, f.Reason = judge.StatusBroken, bulkapply.FormatNameList(broken)
 	case len(missing) > 0:
-		f.Status, f.Reason = judge.Inconclusive, bulkapply.ListNames(missing)
+		f.Status, f.Reason = judge.Inconclusive, bulkapply.FormatNameList(missing)
 	}
 	return f, nil
 }

@@ -47,7 +47,7 @@ func definitions() []series.Definition {
 	}
 	out := []series.Definition{
 		owned(seriesPod, "pods"), owned(seriesSet, "replicasets.apps"), owned(seriesRevision, "controllerrevisions.apps"),
-		bulkapply.Rejections,
+		bulkapply.RejectedObjectsSeries,
 		{Name: seriesDisturbed, Unit: "pods", Description: guardSentence, Sample: &series.FromSample{MetricName: seriesDisturbed}},
 	}
 	for _, kind := range slices.Sorted(maps.Keys(resourceByKind)) {

@@ -13,9 +13,9 @@ import (
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
-// GuardPodsDeletedByUpgrade names the guard on pods that are deleted only because of the upgrade.
+// guardPodsDeletedByUpgrade names the guard on pods that are deleted only because of the upgrade.
 const (
-	GuardPodsDeletedByUpgrade = "disturbed"
+	guardPodsDeletedByUpgrade = "disturbed"
 	guardSentence             = "pods that end by the change of the control plane alone"
 )
 
@@ -36,7 +36,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	}
 	k := claimBuilder{p, p.upgrades()}
 	return judge.Prediction{
-		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[GuardPodsDeletedByUpgrade])},
+		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[guardPodsDeletedByUpgrade])},
 		SeriesDefinitions:  definitions(),
 		ComputeExtraSeries: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(), Panels: []judge.Panel{{
@@ -64,7 +64,7 @@ func (k claimBuilder) claims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "loaded", Sentence: "every object of the fleet was read, and taken by the API server",
 		Basis: []string{"formula: the list of problems is empty"},
-		Check: bulkapply.LoadedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
+		Check: bulkapply.ObjectsAcceptedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
 	}}
 	for _, c := range k.changes {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
@@ -101,7 +101,7 @@ func (k claimBuilder) guard(limit float64) judge.Guard {
 			expected += float64(c.predictEffect(m).ReplacedPods)
 		}
 	}
-	return judge.Guard{ID: GuardPodsDeletedByUpgrade, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
+	return judge.Guard{ID: guardPodsDeletedByUpgrade, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
 		Expected: &expected, Window: k.window()}
 }
 

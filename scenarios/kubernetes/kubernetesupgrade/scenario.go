@@ -34,7 +34,7 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "kubernetes-upgrade",
 	Summary: "replace the control plane by a later Kubernetes while nothing else changes: which workloads does that restart?",
 
-	Guards:      map[string]string{GuardPodsDeletedByUpgrade: guardSentence},
+	Guards:      map[string]string{guardPodsDeletedByUpgrade: guardSentence},
 	Clusterwide: true,
 	Defaults:    defaultParams,
 	// Needs requires simulated pods, which run on any node that they are bound to.

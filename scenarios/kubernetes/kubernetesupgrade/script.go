@@ -60,11 +60,11 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 	}
 	w := &workload.Script{Driver: st}
 	waitIdle := func(ctx context.Context) error { return p.waitIdle(ctx, st) }
-	w.Step(bulkapply.StepDeploy, func(ctx context.Context) error { return bulkapply.Create(ctx, st, f.Objects) })
-	w.Step(stepSettle, waitIdle)
+	w.AddStep(bulkapply.StepDeploy, func(ctx context.Context) error { return bulkapply.CreateObjects(ctx, st, f.Objects) })
+	w.AddStep(stepSettle, waitIdle)
 	for _, c := range p.upgrades() {
-		w.Step(c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.component, c.to) })
-		w.Step(c.step(stepWatch), w.Quiet(p.WatchDuration.AsTimeDuration()), waitIdle)
+		w.AddStep(c.step(stepStart), func(ctx context.Context) error { return st.Kubernetes.Replace(ctx, c.component, c.to) })
+		w.AddStep(c.step(stepWatch), w.WaitWhileAlive(p.WatchDuration.AsTimeDuration()), waitIdle)
 	}
 	return bulkapply.WithPodBinding(ctx, st, w.Run)
 }

@@ -23,7 +23,7 @@ func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
 	out.Claims = append(out.Claims,
 		k.claim("owned",
 			"pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
-			workload.ExpectValues(SeriesOwnedPods, adoptionWindow, n, n+1, n, n-1, n), adoption, release, manage),
+			workload.ExpectValues(seriesOwnedPods, adoptionWindow, n, n+1, n, n-1, n), adoption, release, manage),
 		k.claim("counted", "status.replicas of the ReplicaSet: what it controls when a pass begins",
 			workload.ExpectValues(workload.StatusReplicasSeries(workload.V1), adoptionWindow, n, n+1, n, n-1, n), counted),
 		k.NewClaim("size", "spec.replicas of the ReplicaSet: the Deployment has no part in this",
@@ -48,7 +48,7 @@ func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 // foreignPodClaims claims that a pod with only the template's labels is ignored.
 func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 	window := workload.StepWindow(StepCreateForeignPod)
-	isUnowned := workload.SeriesEquals(OwnedPodsSeries(RoleWithoutTemplateHash), 0)
+	isUnowned := workload.SeriesEquals(ownedPodsSeries(RoleWithoutTemplateHash), 0)
 	isUncounted := workload.SeriesEquals(workload.StatusReplicasSeries(workload.V1), n)
 	return []judge.Claim{
 		k.claim("foreign-free", "a pod without the label pod-template-hash gets no owner",
@@ -71,7 +71,7 @@ func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 		{
 			ID: "own-stay", Sentence: "the ReplicaSet's own pods, which are ready, stay",
 			Basis: append(k.SourceRefs(deployment.RulePodDeletionOrder), k.sources(victims)...),
-			Check: workload.ExpectAlways(workload.SeriesEquals(SeriesCreatedPods, n), window, "untouched", fmt.Sprintf("%%s of %d left", n)),
+			Check: workload.ExpectAlways(workload.SeriesEquals(seriesCreatedPods, n), window, "untouched", fmt.Sprintf("%%s of %d left", n)),
 		},
 	}
 }
@@ -83,34 +83,34 @@ func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 		k.claim("released", "a pod that loses the label app loses its owner", expectTemporaryOwner(RoleReleased, adoptionWindow), release),
 		k.claim("released-stays", "and lives on", expectExistence(RoleReleased, 0, 1), release, manage),
 		k.claim("replaced", "another is created in its place",
-			workload.ExpectValues(SeriesCreatedPods, workload.StepWindow(StepReleasePod), n, n-1, n), manage),
+			workload.ExpectValues(seriesCreatedPods, workload.StepWindow(StepReleasePod), n, n-1, n), manage),
 	}
 }
 
 // expectExistence returns a check of the successive counts of non-terminating pods that have the
 // role label. The count is 0 until the script labels the pod.
 func expectExistence(role string, counts ...int) judge.Check {
-	return workload.FormattedCheck{Check: workload.ExpectValues(NonTerminatingPodsSeries(role), adoptionWindow, counts...),
+	return workload.FormattedCheck{Check: workload.ExpectValues(nonTerminatingPodsSeries(role), adoptionWindow, counts...),
 		Format: workload.FormatBool("none", "there")}
 }
 
 // expectTemporaryOwner returns a check that the pod with the role label is owned by a ReplicaSet for
 // a while, and then no longer.
 func expectTemporaryOwner(role string, in series.Window) judge.Check {
-	return workload.FormattedCheck{Check: workload.ExpectValues(OwnedPodsSeries(role), in, 0, 1, 0),
+	return workload.FormattedCheck{Check: workload.ExpectValues(ownedPodsSeries(role), in, 0, 1, 0),
 		Format: workload.FormatBool("not owned", "owned")}
 }
 
 func (k claimBuilder) ownershipChart() judge.Chart {
 	return judge.Chart{Window: adoptionWindow, Panels: []judge.Panel{
 		{Title: "pods", Unit: "pods", Lines: []judge.Line{
-			{Series: workload.NonTerminatingPodsSeries(workload.V1), Label: "by label"}, {Series: SeriesOwnedPods, Label: "controlled"},
+			{Series: workload.NonTerminatingPodsSeries(workload.V1), Label: "by label"}, {Series: seriesOwnedPods, Label: "controlled"},
 			{Series: workload.StatusReplicasSeries(workload.V1), Label: "counted"},
 		}},
 		{Title: "pods of the script", Unit: "pods", Lines: []judge.Line{
-			{Series: NonTerminatingPodsSeries(RoleWithoutTemplateHash), Label: RoleWithoutTemplateHash},
-			{Series: NonTerminatingPodsSeries(RoleOwnerless), Label: RoleOwnerless},
-			{Series: NonTerminatingPodsSeries(RoleReleased), Label: RoleReleased},
+			{Series: nonTerminatingPodsSeries(RoleWithoutTemplateHash), Label: RoleWithoutTemplateHash},
+			{Series: nonTerminatingPodsSeries(RoleOwnerless), Label: RoleOwnerless},
+			{Series: nonTerminatingPodsSeries(RoleReleased), Label: RoleReleased},
 		}},
 	}}
 }

@@ -34,14 +34,14 @@ const (
 )
 
 func (run *scriptRun) addAdoptionSteps() {
-	run.Step(StepCreateForeignPod, func(ctx context.Context) error { return run.create(ctx, RoleWithoutTemplateHash, "") },
-		run.Until("the foreign pod ready", workload.ResourcePods, func(v *series.ObjectView) bool {
+	run.AddStep(StepCreateForeignPod, func(ctx context.Context) error { return run.create(ctx, RoleWithoutTemplateHash, "") },
+		run.WaitUntil("the foreign pod ready", workload.ResourcePods, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == RoleWithoutTemplateHash && v.HasCondition("Ready", "True")
 		}), run.WaitIdle)
-	run.Step(StepCreateStrayPod, run.createStrayPod,
+	run.AddStep(StepCreateStrayPod, run.createStrayPod,
 		run.gone(workload.ResourcePods, func(v series.ObjectView) bool { return v.Metadata.Name == RoleOwnerless }), run.WaitIdle)
-	run.Step(StepReleasePod, run.releasePod, run.WaitIdle)
-	run.Finish(run.p.QuietPeriod.AsTimeDuration())
+	run.AddStep(StepReleasePod, run.releasePod, run.WaitIdle)
+	run.AddFinalSteps(run.p.QuietPeriod.AsTimeDuration())
 }
 
 // createStrayPod creates a pod that the selector matches. The pod never becomes ready, so the

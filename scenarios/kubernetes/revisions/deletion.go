@@ -32,8 +32,8 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 	out.Claims = append(out.Claims, k.recreationClaims(n)...)
 	out.Claims = append(out.Claims, k.ScalingStepsClaim(workload.UpdateWindow, 1))
 	out.Chart.Panels = append(out.Chart.Panels, judge.Panel{Title: "objects", Lines: []judge.Line{
-		{Series: SeriesDeploymentExists, Label: "Deployment"}, {Series: SeriesReplicaSetCount, Label: "ReplicaSets"},
-		{Series: SeriesOrphanedReplicaSets, Label: "without an owner"},
+		{Series: seriesDeploymentExists, Label: "Deployment"}, {Series: seriesReplicaSetCount, Label: "ReplicaSets"},
+		{Series: seriesOrphanedReplicaSets, Label: "without an owner"},
 	}})
 	out.Tables = append(out.Tables, k.lifecycleTable())
 }
@@ -41,15 +41,15 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 // states returns the states that an object goes through under the propagation policy.
 func (p *Params) states(object string) []string {
 	switch {
-	case object == SeriesDeploymentState && p.DeletionPropagation == PropagationBackground:
+	case object == seriesDeploymentState && p.DeletionPropagation == PropagationBackground:
 		return []string{there, gone}
-	case object == SeriesDeploymentState && p.DeletionPropagation == PropagationForeground:
+	case object == seriesDeploymentState && p.DeletionPropagation == PropagationForeground:
 		return []string{there, withFinalizers(there, metav1.FinalizerDeleteDependents), gone}
-	case object == SeriesDeploymentState:
+	case object == seriesDeploymentState:
 		return []string{there, withFinalizers(there, metav1.FinalizerOrphanDependents), gone}
 	case p.DeletionPropagation == PropagationOrphan:
 		return []string{controlled, ownerless}
-	case p.DeletionPropagation == PropagationForeground && object == ReplicaSetStateSeries(workload.V2): // the ReplicaSet that has pods
+	case p.DeletionPropagation == PropagationForeground && object == replicaSetStateSeries(workload.V2): // the ReplicaSet that has pods
 		return []string{controlled, withFinalizers(controlled, metav1.FinalizerDeleteDependents), gone}
 	}
 	return []string{controlled, gone}
@@ -66,9 +66,9 @@ func (k claimBuilder) lifecycleClaims() []judge.Claim {
 		return k.claim(id, object+" goes through exactly these states",
 			workload.ExpectTexts(of, deletionWindow, k.p.states(of)...), basis...)
 	}
-	out := []judge.Claim{claim("deployment", "the Deployment", SeriesDeploymentState)}
-	for _, v := range k.Versions {
-		out = append(out, claim("replicaset-"+v, "the ReplicaSet of "+v, ReplicaSetStateSeries(v)))
+	out := []judge.Claim{claim("deployment", "the Deployment", seriesDeploymentState)}
+	for _, v := range k.TemplateVersions {
+		out = append(out, claim("replicaset-"+v, "the ReplicaSet of "+v, replicaSetStateSeries(v)))
 	}
 	return out
 }
@@ -88,7 +88,7 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 			"ReplicaSets set free → Deployment", checkOrphaned, k.sources(orphaning, orphaned)},
 	}
 	rule := rules[k.p.DeletionPropagation]
-	of := []string{SeriesDeploymentExists, SeriesReplicaSetCount, SeriesOrphanedReplicaSets, workload.ReplicaSetCountSeries(workload.V2),
+	of := []string{seriesDeploymentExists, seriesReplicaSetCount, seriesOrphanedReplicaSets, workload.ReplicaSetCountSeries(workload.V2),
 		workload.NonTerminatingPodsSeries(workload.V2), workload.SeriesExistingPods}
 	return judge.Claim{
 		ID: "order", Sentence: rule.sentence, Basis: rule.basis,
@@ -190,7 +190,7 @@ func checkOrphaned(f *ownershipCounts) error {
 
 // leftoverClaims claims which objects remain after the deletion.
 func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
-	sets, basis := len(k.Versions), orphaning
+	sets, basis := len(k.TemplateVersions), orphaning
 	if k.p.DeletionPropagation != PropagationOrphan {
 		sets, n, basis = 0, 0, collected
 	}
@@ -199,10 +199,10 @@ func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 		return k.claim(id, sentence, workload.FormattedCheck{Check: check, Format: workload.FormatWithUnit(units)}, basis)
 	}
 	return []judge.Claim{
-		left("left-deployments", "Deployments", "Deployments that are left", SeriesDeploymentExists, 0, finalizers),
-		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", SeriesReplicaSetCount, sets, basis),
+		left("left-deployments", "Deployments", "Deployments that are left", seriesDeploymentExists, 0, finalizers),
+		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", seriesReplicaSetCount, sets, basis),
 		left("left-pods", "pods", "pods that are left", workload.SeriesExistingPods, n, basis),
-		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", SeriesOwnedPods, n, basis),
+		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", seriesOwnedPods, n, basis),
 	}
 }
 
@@ -214,13 +214,13 @@ func (k claimBuilder) recreationClaims(n int) (out []judge.Claim) {
 			k.NewClaim("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
 				workload.ExpectFinalValue(workload.RevisionSeries(workload.V2), recreationWindow, 1), deployment.RuleNextRevisionNumber),
 			k.claim("new-pods", "pods of the Deployment that was created again",
-				workload.ExpectFinalPods(SeriesCreatedPods, recreationWindow, n), manage),
+				workload.ExpectFinalPods(seriesCreatedPods, recreationWindow, n), manage),
 		}
 	}
-	for i, v := range k.Versions {
+	for i, v := range k.TemplateVersions {
 		out = append(out,
 			k.claim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back",
-				workload.ExpectFinalText(ReplicaSetStateSeries(v), recreationWindow, controlled), adoption),
+				workload.ExpectFinalText(replicaSetStateSeries(v), recreationWindow, controlled), adoption),
 			k.NewClaim("old-revision-"+v, "with the revision that it had",
 				workload.ExpectFinalValue(workload.RevisionSeries(v), recreationWindow, i+1), deployment.RuleNextRevisionNumber))
 	}
@@ -231,9 +231,9 @@ func (k claimBuilder) recreationClaims(n int) (out []judge.Claim) {
 
 func (k claimBuilder) lifecycleTable() judge.Table {
 	t := judge.Table{Title: "states after the deletion, propagation " + k.p.DeletionPropagation, Head: []string{"object", "states"}}
-	t.Rows = [][]string{{"Deployment", strings.Join(k.p.states(SeriesDeploymentState), " → ")}}
-	for _, v := range k.Versions {
-		t.Rows = append(t.Rows, []string{"ReplicaSet of " + v, strings.Join(k.p.states(ReplicaSetStateSeries(v)), " → ")})
+	t.Rows = [][]string{{"Deployment", strings.Join(k.p.states(seriesDeploymentState), " → ")}}
+	for _, v := range k.TemplateVersions {
+		t.Rows = append(t.Rows, []string{"ReplicaSet of " + v, strings.Join(k.p.states(replicaSetStateSeries(v)), " → ")})
 	}
 	return t
 }

@@ -22,14 +22,15 @@ var policies = map[string]metav1.DeletionPropagation{
 }
 
 func (run *scriptRun) addDeletionSteps() {
-	run.Step(workload.StepUpdate, run.update(workload.V2, nil))
-	cascade := workload.InOrder(run.gone(workload.ResourceReplicaSets, everything), run.gone(workload.ResourcePods, everything))
+	run.AddStep(workload.StepUpdate, run.update(workload.V2, nil))
+	cascade := workload.ChainActions(run.gone(workload.ResourceReplicaSets, everything), run.gone(workload.ResourcePods, everything))
 	if run.p.DeletionPropagation == PropagationOrphan {
-		cascade = workload.InOrder()
+		cascade = workload.ChainActions()
 	}
-	run.Step(StepDelete, run.remove, run.gone(workload.ResourceDeployments, everything), cascade, run.Unchanged(workload.IdleTime))
-	run.Step(workload.StepQuietPeriod, run.Quiet(run.p.QuietPeriod.AsTimeDuration()))
-	run.Step(workload.StepLivenessCheck, run.recreateDeployment)
+	run.AddStep(StepDelete, run.remove, run.gone(workload.ResourceDeployments, everything), cascade,
+		run.WaitUntilUnchanged(workload.IdleTime))
+	run.AddStep(workload.StepQuietPeriod, run.WaitWhileAlive(run.p.QuietPeriod.AsTimeDuration()))
+	run.AddStep(workload.StepLivenessCheck, run.recreateDeployment)
 }
 
 // remove deletes the Deployment.
@@ -53,5 +54,5 @@ func (run *scriptRun) recreateDeployment(ctx context.Context) error {
 		return fmt.Errorf("creating the Deployment again: %w", err)
 	}
 	// A new Deployment starts at generation 1, so the old script's last generation does not apply.
-	return run.p.NewScript(run.Driver, run.Timeout).Settled(workload.V2)(ctx)
+	return run.p.NewScript(run.Driver, run.Timeout).WaitUntilSettled(workload.V2)(ctx)
 }

@@ -13,8 +13,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// FullWindow is the part of a run from the Deployment's creation to the end of the quiet period.
-var FullWindow = series.Window{FirstStep: workload.StepDeploy, LastStep: workload.StepQuietPeriod}
+// fullWindow is the part of a run from the Deployment's creation to the end of the quiet period.
+var fullWindow = series.Window{FirstStep: workload.StepDeploy, LastStep: workload.StepQuietPeriod}
 
 // claimBuilder builds the claims of the revisions scenario.
 type claimBuilder struct {
@@ -53,7 +53,7 @@ func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 	h := k.p.history()
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "answer", Sentence: "what kubectl rollout undo says", Basis: []string{refRollback, refSelectRevision, refSkipRollback},
-		Check: workload.ExpectTexts(SeriesKubectlOutput, workload.StepWindow(StepUndo), h.kubectlOutput),
+		Check: workload.ExpectTexts(seriesKubectlOutput, workload.StepWindow(StepUndo), h.kubectlOutput),
 	})
 	out.Claims = append(out.Claims, k.revisionClaims(h)...)
 	out.Claims = append(out.Claims, k.cleanupClaims(h)...)
@@ -65,19 +65,19 @@ func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 
 // revisionClaims claims that a reused template gets the next revision number and loses its old one.
 func (k claimBuilder) revisionClaims(h history) (out []judge.Claim) {
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		out = append(out, k.NewClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
-			workload.ExpectValues(workload.RevisionSeries(v), FullWindow, h.numbers(v)...),
+			workload.ExpectValues(workload.RevisionSeries(v), fullWindow, h.numbers(v)...),
 			deployment.RuleNextRevisionNumber, deployment.RuleRevisionHistoryLimit))
 	}
 	out = append(out, k.NewClaim("revisions", "the Deployment has exactly these revisions",
-		workload.ExpectTexts(workload.SeriesRevision, FullWindow, toStrings(h.deploymentRevisions())...), deployment.RuleNextRevisionNumber))
+		workload.ExpectTexts(workload.SeriesRevision, fullWindow, toStrings(h.deploymentRevisions())...), deployment.RuleNextRevisionNumber))
 	for _, r := range h.end.Revisions() {
 		if len(r.PreviousNumbers) > 0 {
 			numbers := strings.Join(toStrings(r.PreviousNumbers), ",")
 			out = append(out, k.claim("past-"+r.Template,
 				"the numbers that the ReplicaSet of "+r.Template+" had before are kept in its annotation revision-history",
-				workload.ExpectFinalText(RevisionHistorySeries(r.Template), FullWindow, numbers), past))
+				workload.ExpectFinalText(revisionHistorySeries(r.Template), fullWindow, numbers), past))
 		}
 	}
 	return out
@@ -95,16 +95,16 @@ func toStrings(numbers []int) (out []string) {
 func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 	cleanup := append(k.SourceRefs(deployment.RuleRevisionHistoryLimit), k.sources(byRevision, afterRollout)...)
 	var out []judge.Claim
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		count := min(1, h.rows[len(h.rows)-1].number(v))
 		out = append(out, judge.Claim{
 			ID: "kept-" + v, Basis: cleanup,
 			Sentence: fmt.Sprintf("what becomes of the ReplicaSet of %s, with a limit of %d old ones", v, k.p.RevisionHistoryLimit),
-			Check: workload.FormattedCheck{Check: workload.ExpectFinalValue(workload.ReplicaSetCountSeries(v), FullWindow, count),
+			Check: workload.FormattedCheck{Check: workload.ExpectFinalValue(workload.ReplicaSetCountSeries(v), fullWindow, count),
 				Format: workload.FormatBool("removed", "kept")},
 		})
 	}
-	peak := workload.ExpectPeakPods(SeriesReplicaSetCount, FullWindow, h.maxReplicaSets(), h.maxReplicaSets())
+	peak := workload.ExpectPeakPods(seriesReplicaSetCount, fullWindow, h.maxReplicaSets(), h.maxReplicaSets())
 	peak.Unit = "ReplicaSets"
 	return append(out, judge.Claim{ID: "most-kept", Basis: cleanup, Check: peak,
 		Sentence: "ReplicaSets at the same time: the old ones of the limit, the one that is left and the new one",
@@ -115,15 +115,15 @@ func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 // template.
 func (k claimBuilder) currentReplicaSetClaim() judge.Claim {
 	of := []string{workload.SeriesTemplateVersion}
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		of = append(of, workload.ReplicaSetCountSeries(v))
 	}
 	return judge.Claim{
 		ID: "current-stays", Sentence: "the ReplicaSet of the Deployment's own template is never removed, whatever the limit",
 		Basis: append(k.sources(oldOnly), k.SourceRefs(deployment.RuleRevisionHistoryLimit)...),
 		Check: judge.StatePath{
-			SeriesNames: of, ModelDescription: "the current one stays", MinTransitions: len(k.Versions), Window: FullWindow,
-			NewValidator: func() judge.StateValidator { return (&currentReplicaSetChecker{versions: k.Versions}).next },
+			SeriesNames: of, ModelDescription: "the current one stays", MinTransitions: len(k.TemplateVersions), Window: fullWindow,
+			NewValidator: func() judge.StateValidator { return (&currentReplicaSetChecker{versions: k.TemplateVersions}).next },
 			Describe:     formatTemplates,
 		},
 	}

@@ -29,8 +29,8 @@ type scriptRun struct {
 
 // runScript deploys v1 and runs the selected action.
 func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
-	run := &scriptRun{p.NewScript(st, workload.TimeoutFor(p.expectedDuration())), p}
-	run.Deploy()
+	run := &scriptRun{p.NewScript(st, workload.ScriptTimeout(p.expectedDuration())), p}
+	run.AddDeployStep()
 	switch p.Action {
 	case ActionAdopt:
 		run.addAdoptionSteps()
@@ -44,29 +44,29 @@ func (p *Params) runScript(ctx context.Context, st *driver.Driver) error {
 
 func (run *scriptRun) addUndoSteps() {
 	h := run.p.history()
-	run.Step(workload.StepUpdate, run.update(workload.V2, h.removed(1)))
-	run.Step(StepUpdateToV3, run.update(workload.V3, h.removed(2)))
-	run.Step(StepUndo, run.runUndo)
-	run.Step(workload.StepSettle, run.settle(h.current().Template, h.removed(3)))
-	run.Finish(run.p.QuietPeriod.AsTimeDuration())
+	run.AddStep(workload.StepUpdate, run.update(workload.V2, h.removed(1)))
+	run.AddStep(StepUpdateToV3, run.update(workload.V3, h.removed(2)))
+	run.AddStep(StepUndo, run.runUndo)
+	run.AddStep(workload.StepSettle, run.settle(h.current().Template, h.removed(3)))
+	run.AddFinalSteps(run.p.QuietPeriod.AsTimeDuration())
 }
 
 // update applies a template version and waits for its rollout to finish. Rollouts must not overlap:
 // the controller orders old ReplicaSets by creation time in whole seconds and then by name, which
 // is unpredictable (pkg/controller/controller_utils.go:1232, v1.37.2).
 func (run *scriptRun) update(version string, removed []string) workload.Action {
-	return workload.InOrder(run.ReadyAfter(version, 0), run.Apply(version), run.settle(version, removed))
+	return workload.ChainActions(run.ReadyAfter(version, 0), run.UpdateToVersion(version), run.settle(version, removed))
 }
 
 // settle waits until the rollout is complete, the pods of other versions are gone, and the
 // ReplicaSets beyond revisionHistoryLimit are deleted.
 func (run *scriptRun) settle(version string, removed []string) workload.Action {
 	others := func(v series.ObjectView) bool { return v.Metadata.Labels[driver.VersionLabel] != version }
-	actions := []workload.Action{run.Complete(version), run.gone(workload.ResourcePods, others)}
+	actions := []workload.Action{run.WaitForRollout(version), run.gone(workload.ResourcePods, others)}
 	for _, r := range removed {
 		actions = append(actions, run.gone(workload.ResourceReplicaSets, ofVersion(r)))
 	}
-	return workload.InOrder(append(actions, run.WaitIdle)...)
+	return workload.ChainActions(append(actions, run.WaitIdle)...)
 }
 
 // runUndo undoes the rollout and records the message that kubectl would print, even if that is an
@@ -89,7 +89,8 @@ func ofVersion(version string) func(series.ObjectView) bool {
 
 // objects returns the current objects of a resource that satisfy match.
 func (run *scriptRun) objects(resource string, match func(series.ObjectView) bool) []series.ObjectView {
-	return slices.DeleteFunc(workload.Current[series.ObjectView](run.Driver, resource), func(v series.ObjectView) bool { return !match(v) })
+	all := workload.LatestRecordedObjects[series.ObjectView](run.Driver, resource)
+	return slices.DeleteFunc(all, func(v series.ObjectView) bool { return !match(v) })
 }
 
 // gone waits until the current objects that satisfy match are deleted.

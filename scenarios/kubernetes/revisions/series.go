@@ -10,26 +10,26 @@ import (
 
 // Series names.
 const (
-	SeriesKubectlOutput       = "answer"     // the message of kubectl rollout undo
-	SeriesReplicaSetCount     = "kept"       // ReplicaSets of all versions
-	SeriesDeploymentState     = "deployment" // whether the Deployment exists, with its finalizers
-	SeriesDeploymentExists    = "exists"     // 1 while the Deployment exists
-	SeriesOwnedPods           = "owned"      // non-terminating pods that a ReplicaSet controls
-	SeriesCreatedPods         = "own"        // the owned pods that the ReplicaSet created
-	SeriesOrphanedReplicaSets = "free-sets"  // ReplicaSets that no Deployment controls
+	seriesKubectlOutput       = "answer"     // the message of kubectl rollout undo
+	seriesReplicaSetCount     = "kept"       // ReplicaSets of all versions
+	seriesDeploymentState     = "deployment" // whether the Deployment exists, with its finalizers
+	seriesDeploymentExists    = "exists"     // 1 while the Deployment exists
+	seriesOwnedPods           = "owned"      // non-terminating pods that a ReplicaSet controls
+	seriesCreatedPods         = "own"        // the owned pods that the ReplicaSet created
+	seriesOrphanedReplicaSets = "free-sets"  // ReplicaSets that no Deployment controls
 )
 
-// ReplicaSetStateSeries names the series of a version's ReplicaSet: whether it has an owner, and its
+// replicaSetStateSeries names the series of a version's ReplicaSet: whether it has an owner, and its
 // finalizers.
-func ReplicaSetStateSeries(version string) string { return "replicaset." + version }
+func replicaSetStateSeries(version string) string { return "replicaset." + version }
 
-// RevisionHistorySeries names the series of the former revision numbers of a version's ReplicaSet.
-func RevisionHistorySeries(version string) string { return "past." + version }
+// revisionHistorySeries names the series of the former revision numbers of a version's ReplicaSet.
+func revisionHistorySeries(version string) string { return "past." + version }
 
-// NonTerminatingPodsSeries names the series that counts a role's non-terminating pods. OwnedPodsSeries
+// nonTerminatingPodsSeries names the series that counts a role's non-terminating pods. ownedPodsSeries
 // names the series that counts those controlled by a ReplicaSet.
-func NonTerminatingPodsSeries(role string) string { return "alive." + role }
-func OwnedPodsSeries(role string) string          { return "owned." + role }
+func nonTerminatingPodsSeries(role string) string { return "alive." + role }
+func ownedPodsSeries(role string) string          { return "owned." + role }
 
 // revisionHistoryAnnotation holds a ReplicaSet's former revision numbers
 // (pkg/controller/deployment/util/deployment_util.go:41, v1.37.2).
@@ -46,25 +46,25 @@ const (
 // definitions defines the series that only this scenario uses.
 func definitions(versions []string) []series.Definition {
 	defs := []series.Definition{
-		{Name: SeriesKubectlOutput, Description: "answers of kubectl rollout undo",
+		{Name: seriesKubectlOutput, Description: "answers of kubectl rollout undo",
 			Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
-		defineState(SeriesDeploymentState, "the Deployment, with its finalizers", workload.ResourceDeployments,
+		defineState(seriesDeploymentState, "the Deployment, with its finalizers", workload.ResourceDeployments,
 			func(v *series.ObjectView) (string, bool) {
 				return there, v.Metadata.Name == workload.ObjectName
 			}),
-		count(SeriesDeploymentExists, "Deployments", workload.ResourceDeployments, func(v *series.ObjectView) bool {
+		count(seriesDeploymentExists, "Deployments", workload.ResourceDeployments, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == workload.ObjectName
 		}),
-		count(SeriesOrphanedReplicaSets, "ReplicaSets that no Deployment controls", workload.ResourceReplicaSets,
+		count(seriesOrphanedReplicaSets, "ReplicaSets that no Deployment controls", workload.ResourceReplicaSets,
 			func(v *series.ObjectView) bool { return !isControlledBy(v, "Deployment") }),
-		count(SeriesOwnedPods, "pods that a ReplicaSet controls", workload.ResourcePods, isOwned),
-		count(SeriesCreatedPods, "pods that a ReplicaSet controls and created", workload.ResourcePods, isCreatedByReplicaSet),
+		count(seriesOwnedPods, "pods that a ReplicaSet controls", workload.ResourcePods, isOwned),
+		count(seriesCreatedPods, "pods that a ReplicaSet controls and created", workload.ResourcePods, isCreatedByReplicaSet),
 	}
 	for _, role := range []string{RoleWithoutTemplateHash, RoleOwnerless, RoleReleased} {
 		defs = append(defs,
-			count(NonTerminatingPodsSeries(role), role+" pods that do not terminate", workload.ResourcePods,
+			count(nonTerminatingPodsSeries(role), role+" pods that do not terminate", workload.ResourcePods,
 				func(v *series.ObjectView) bool { return workload.IsNotTerminating(v) && hasRole(v, role) }),
-			count(OwnedPodsSeries(role), role+" pods that a ReplicaSet controls", workload.ResourcePods,
+			count(ownedPodsSeries(role), role+" pods that a ReplicaSet controls", workload.ResourcePods,
 				func(v *series.ObjectView) bool { return isOwned(v) && hasRole(v, role) }),
 		)
 	}
@@ -73,13 +73,13 @@ func definitions(versions []string) []series.Definition {
 		sets = append(sets, workload.ReplicaSetCountSeries(version))
 		defs = append(defs, defineReplicaSetState(version), defineRevisionHistory(version))
 	}
-	total := workload.DefinePodSum(SeriesReplicaSetCount, "ReplicaSets of all versions", sets)
+	total := workload.DefinePodSum(seriesReplicaSetCount, "ReplicaSets of all versions", sets)
 	total.Unit = "ReplicaSets"
 	return append(defs, total)
 }
 
 func defineReplicaSetState(version string) series.Definition {
-	return defineState(ReplicaSetStateSeries(version), "the ReplicaSet of "+version+", its owner and its finalizers",
+	return defineState(replicaSetStateSeries(version), "the ReplicaSet of "+version+", its owner and its finalizers",
 		workload.ResourceReplicaSets, func(v *series.ObjectView) (string, bool) {
 			state := ownerless
 			if isControlledBy(v, "Deployment") {
@@ -90,7 +90,7 @@ func defineReplicaSetState(version string) series.Definition {
 }
 
 func defineRevisionHistory(version string) series.Definition {
-	return series.Definition{Name: RevisionHistorySeries(version), Description: "former revisions of the ReplicaSet of " + version,
+	return series.Definition{Name: revisionHistorySeries(version), Description: "former revisions of the ReplicaSet of " + version,
 		Object: &series.FromObject{
 			Resource: workload.ResourceReplicaSets, Value: func(v *series.ObjectView) (series.Value, bool) {
 				past := v.Metadata.Annotations[revisionHistoryAnnotation]

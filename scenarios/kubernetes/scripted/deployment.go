@@ -21,7 +21,7 @@ var DeploymentScenario = define(scenario.Definition[*deploymentParams]{
 	Summary: "any script on any Deployment: updates that fail, roll backs and scaling, in the order that you give",
 
 	Defaults: func() *deploymentParams {
-		return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(MoveUpdateToUnreadyVersion, "scale 15", MoveRollBack)}
+		return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(moveUpdateToUnreadyVersion, "scale 15", moveRollBack)}
 	},
 })
 
@@ -51,15 +51,15 @@ type deploymentModel struct {
 }
 
 func (deploymentModel) verbs() []string {
-	return []string{MoveUpdate, MoveUpdateToUnreadyVersion, MoveRollBack, MoveMakePodsUnready, MoveScale}
+	return []string{moveUpdate, moveUpdateToUnreadyVersion, moveRollBack, moveMakePodsUnready, moveScale}
 }
 
 func (d deploymentModel) do(m move, version string) error {
 	switch m.verb {
-	case MoveScale:
+	case moveScale:
 		d.Scale(m.n)
 		return checkSize(m.n, workload.MaxReplicas*3/2) // a search may scale up by half
-	case MoveMakePodsUnready:
+	case moveMakePodsUnready:
 		d.LimitAvailable(version, 0)
 	default:
 		d.Deploy(version)
@@ -141,5 +141,5 @@ func (p *deploymentParams) actor(st *driver.Driver, timeout time.Duration) actor
 	// Keep all old ReplicaSets, as the model does. The scenario "revisions" tests their cleanup.
 	kept.RevisionHistoryLimit = max(kept.RevisionHistoryLimit, len(p.Script))
 	w := kept.NewScript(st, timeout)
-	return actor{&w.Script, w.Deploy, w.WaitIdle, nil}
+	return actor{&w.Script, w.AddDeployStep, w.WaitIdle, nil}
 }

@@ -14,13 +14,13 @@ import (
 // Moves are the actions that a user's script can apply to a workload. N stands for a number, as in
 // "scale 5".
 const (
-	MoveUpdate                 = "update"
-	MoveUpdateToUnreadyVersion = "bad update" // update to a version whose pods never become ready
-	MoveRollBack               = "roll back"  // return to the previous template
-	MoveMakePodsUnready        = "break"      // make the current version's pods permanently unready
-	MoveScale                  = "scale N"
-	MovePartition              = "partition N"
-	MoveDeletePod              = "delete N" // delete the pod at an ordinal
+	moveUpdate                 = "update"
+	moveUpdateToUnreadyVersion = "bad update" // update to a version whose pods never become ready
+	moveRollBack               = "roll back"  // return to the previous template
+	moveMakePodsUnready        = "break"      // make the current version's pods permanently unready
+	moveScale                  = "scale N"
+	movePartition              = "partition N"
+	moveDeletePod              = "delete N" // delete the pod at an ordinal
 )
 
 // SearchMovesHelp is help text that lists the script actions which the fault search tries.

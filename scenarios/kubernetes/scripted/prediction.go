@@ -32,7 +32,7 @@ func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error)
 	}
 	out.Claims = append(out.Claims,
 		workload.StaysUnchangedClaim(podCountsCheck{want: c.podCounts()}.Series(), p.scriptParams().QuietPeriod.AsTimeDuration()))
-	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.OutageDefinition(),
+	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineOutageSeries(),
 		workload.DefinePodsBelow(workload.SeriesAvailabilityShortfall, "ready pods that are missing below the lower fence",
 			workload.SeriesReadyPods, floor))
 	guard := func(id string, worst int) judge.Guard {

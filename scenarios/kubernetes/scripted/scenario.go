@@ -81,7 +81,7 @@ func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
 func maxReplicas(s scenarioParams) int {
 	n, _ := s.size()
 	for _, text := range s.scriptParams().Script {
-		if m, err := parse(text, []string{MoveScale}); err == nil {
+		if m, err := parse(text, []string{moveScale}); err == nil {
 			n = max(n, m.n)
 		}
 	}
@@ -92,6 +92,6 @@ func maxReplicas(s scenarioParams) int {
 func expectedDuration[P scenarioParams](s P) time.Duration {
 	_, pod := s.size()
 	p := s.scriptParams()
-	return 3*time.Second + p.QuietPeriod.AsTimeDuration() +
-		time.Duration(len(p.Script))*(3*time.Second+4*(pod+p.PodStartupTime.AsTimeDuration())+workload.EstimatePodTime(maxReplicas(s)))
+	perMove := 3*time.Second + 4*(pod+p.PodStartupTime.AsTimeDuration()) + workload.EstimatePodCreationTime(maxReplicas(s))
+	return 3*time.Second + p.QuietPeriod.AsTimeDuration() + time.Duration(len(p.Script))*perMove
 }

@@ -38,21 +38,21 @@ func runScript[P scenarioParams](s P, ctx context.Context, st *driver.Driver) er
 	startup := s.scriptParams().PodStartupTime.AsTimeDuration()
 	r := scriptRun{s.actor(st, workload.ControllerTimeout+time.Duration(maxReplicas(s))*(pod+startup+time.Second)), c.versions}
 	r.deploy()
-	r.Add(r.waitIdle) // ReplicaSets are ordered by creation time, in whole seconds
+	r.AddActions(r.waitIdle) // ReplicaSets are ordered by creation time, in whole seconds
 	for i, l := range c.phases {
-		r.Step(l.steps(i).FirstStep, workload.Do(func() {
+		r.AddStep(l.steps(i).FirstStep, workload.ActionFromFunc(func() {
 			for _, v := range l.good {
 				st.Readiness.StopMarkingReady(v)
 			}
 		}), r.move(l), func(ctx context.Context) error { return r.await(ctx, l.afterMove) })
-		r.Step(l.steps(i).LastStep, func(ctx context.Context) error {
+		r.AddStep(l.steps(i).LastStep, func(ctx context.Context) error {
 			for _, v := range l.good {
 				st.Readiness.ReadyAfter(v, startup)
 			}
 			return r.await(ctx, l.settled)
 		})
 	}
-	r.Finish(s.scriptParams().QuietPeriod.AsTimeDuration())
+	r.AddFinalSteps(s.scriptParams().QuietPeriod.AsTimeDuration())
 	return r.Run(ctx)
 }
 
@@ -63,14 +63,14 @@ type scriptRun struct {
 
 func (r scriptRun) move(l phase) workload.Action {
 	switch l.verb {
-	case MoveMakePodsUnready:
+	case moveMakePodsUnready:
 		return r.KeepReady(l.template, 0)
-	case MoveScale:
+	case moveScale:
 		return r.Scale(l.n)
-	case MovePartition, MoveDeletePod:
+	case movePartition, moveDeletePod:
 		return r.ownMove(l.move)
 	}
-	return r.Apply(l.template)
+	return r.UpdateToVersion(l.template)
 }
 
 // await waits until the controller is idle with the given pod counts.
@@ -87,7 +87,7 @@ func (r scriptRun) await(ctx context.Context, want podCounts) error {
 // has reports whether the current pods match want and none is terminating.
 func (r scriptRun) has(want podCounts) bool {
 	now := make(podCounts, len(r.versions))
-	for _, v := range workload.Current[series.ObjectView](r.Driver, workload.ResourcePods) {
+	for _, v := range workload.LatestRecordedObjects[series.ObjectView](r.Driver, workload.ResourcePods) {
 		if v.Metadata.DeletionTimestamp != "" {
 			return false
 		}

@@ -14,22 +14,22 @@ import (
 
 // Faults that a search can find, in addition to guard violations.
 const (
-	// FaultStuck means that the desired template is healthy, but the controller never completes its
+	// faultStuck means that the desired template is healthy, but the controller never completes its
 	// rollout.
-	FaultStuck = "stuck"
-	// FaultDiverged means that two Kubernetes releases end up with different pod counts.
-	FaultDiverged = "otherwise"
+	faultStuck = "stuck"
+	// faultDiverged means that two Kubernetes releases end up with different pod counts.
+	faultDiverged = "otherwise"
 )
 
 // DefaultSearchLimits returns the faults that a search looks for by default, with their limits.
 func DefaultSearchLimits() map[string]float64 {
-	return map[string]float64{workload.OutageGuard: 0, workload.SeriesAvailabilityShortfall: 0, FaultStuck: 0}
+	return map[string]float64{workload.OutageGuard: 0, workload.SeriesAvailabilityShortfall: 0, faultStuck: 0}
 }
 
-// A Search simulates sequences of updates, rollbacks and scaling to find those that cause a fault,
+// A FaultSearch simulates sequences of updates, rollbacks and scaling to find those that cause a fault,
 // such as an outage. Params must be validated parameters of the deployment or statefulset scenario.
 // If Releases lists two Kubernetes releases, it looks for faults that only the second one has.
-type Search struct {
+type FaultSearch struct {
 	Params      any
 	Releases    []string
 	FaultLimits map[string]float64
@@ -43,7 +43,7 @@ type FaultKind struct {
 }
 
 // Run tries all scripts with up to the given number of moves, or stops when ctx ends.
-func (s Search) Run(ctx context.Context, moves int) explore.Result[string, FaultKind] {
+func (s FaultSearch) Run(ctx context.Context, moves int) explore.Result[string, FaultKind] {
 	// A state is stored as the sequence of moves that leads to it, because those sequences are
 	// short and fast to simulate again.
 	type state struct {
@@ -67,14 +67,14 @@ func (s Search) Run(ctx context.Context, moves int) explore.Result[string, Fault
 	return space.Search(ctx, state{form: stateKey(s.simulateReleases(nil))}, moves)
 }
 
-func (s Search) moves(c *simulation) []move {
+func (s FaultSearch) moves(c *simulation) []move {
 	n, _ := s.Params.(scenarioParams).size()
-	return append([]move{{verb: MoveUpdate}, {verb: MoveUpdateToUnreadyVersion}, {verb: MoveRollBack}, {MoveScale, n + (n+1)/2},
-		{MoveScale, n}, {MoveScale, n / 2}, {verb: MoveMakePodsUnready}}, c.extraMoves()...)
+	return append([]move{{verb: moveUpdate}, {verb: moveUpdateToUnreadyVersion}, {verb: moveRollBack}, {moveScale, n + (n+1)/2},
+		{moveScale, n}, {moveScale, n / 2}, {verb: moveMakePodsUnready}}, c.extraMoves()...)
 }
 
 // simulateReleases simulates the script on each release. It returns nil if a move is impossible.
-func (s Search) simulateReleases(script []string) (on []*simulation) {
+func (s FaultSearch) simulateReleases(script []string) (on []*simulation) {
 	for _, release := range s.Releases {
 		c, err := simulateScript(s.Params.(scenarioParams), map[string]string{scenario.Kubernetes: release}, script)
 		if err != nil {
@@ -104,7 +104,7 @@ func stateKey(on []*simulation) string {
 }
 
 // faults returns the faults that the last move caused.
-func (s Search) faults(on []*simulation) []FaultKind {
+func (s FaultSearch) faults(on []*simulation) []FaultKind {
 	old, c := on[0], on[len(on)-1]
 	out := s.controllerFaults(c)
 	if old == c {
@@ -112,19 +112,19 @@ func (s Search) faults(on []*simulation) []FaultKind {
 	}
 	before := s.controllerFaults(old)
 	out = slices.DeleteFunc(out, func(k FaultKind) bool {
-		return k.Type == FaultStuck && old.phaseFromEnd(0).isStuck() ||
+		return k.Type == faultStuck && old.phaseFromEnd(0).isStuck() ||
 			slices.ContainsFunc(before, func(b FaultKind) bool { return b.Type == k.Type })
 	})
 	if l := c.phaseFromEnd(0); !slices.Equal(old.phaseFromEnd(0).settled, l.settled) &&
 		slices.Equal(old.phaseFromEnd(1).settled, c.phaseFromEnd(1).settled) {
-		out = append(out, FaultKind{FaultDiverged, l.verb, l.source})
+		out = append(out, FaultKind{faultDiverged, l.verb, l.source})
 	}
 	return out
 }
 
 // controllerFaults returns the controller's faults after the last move. Pods that the script itself
 // removes do not count.
-func (s Search) controllerFaults(c *simulation) (out []FaultKind) {
+func (s FaultSearch) controllerFaults(c *simulation) (out []FaultKind) {
 	l := c.phaseFromEnd(0)
 	for _, g := range []struct {
 		id    string
@@ -134,8 +134,8 @@ func (s Search) controllerFaults(c *simulation) (out []FaultKind) {
 			out = append(out, FaultKind{Type: g.id, SourceRef: l.lowPoint.source})
 		}
 	}
-	if _, sought := s.FaultLimits[FaultStuck]; sought && l.isStuck() && !c.phaseFromEnd(1).isStuck() {
-		out = append(out, FaultKind{FaultStuck, l.verb, l.source})
+	if _, sought := s.FaultLimits[faultStuck]; sought && l.isStuck() && !c.phaseFromEnd(1).isStuck() {
+		out = append(out, FaultKind{faultStuck, l.verb, l.source})
 	}
 	return out
 }
@@ -147,8 +147,8 @@ func (l phase) describeStuck() string {
 }
 
 // HasFault reports whether the script causes the given fault.
-func (s Search) HasFault(what string, script []string) bool {
-	if what != FaultDiverged { // ignore how the earlier release behaves
+func (s FaultSearch) HasFault(what string, script []string) bool {
+	if what != faultDiverged { // ignore how the earlier release behaves
 		s.Releases = s.Releases[len(s.Releases)-1:]
 	}
 	on := s.simulateReleases(script)
@@ -156,7 +156,7 @@ func (s Search) HasFault(what string, script []string) bool {
 }
 
 // DescribeFault returns a one-sentence description of a fault that the script causes.
-func (s Search) DescribeFault(what string, script []string) string {
+func (s FaultSearch) DescribeFault(what string, script []string) string {
 	on := s.simulateReleases(script)
 	l := on[len(on)-1].phaseFromEnd(0)
 	switch what {
@@ -165,7 +165,7 @@ func (s Search) DescribeFault(what string, script []string) string {
 	case workload.SeriesAvailabilityShortfall:
 		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s",
 			l.lowPoint.ready, l.minReady, l.settled)
-	case FaultStuck:
+	case faultStuck:
 		return l.describeStuck()
 	}
 	return fmt.Sprintf("ends with ready pods %s, not %s", l.settled, on[0].phaseFromEnd(0).settled)

@@ -31,16 +31,16 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 		{DeploymentScenario.Erase(), `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
 		{DeploymentScenario.Erase(), `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
 		{DeploymentScenario.Erase(), `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
-		{StatefulSetScenario.Erase(), `{}`, "v1.34.3", FaultStuck, "bad update, update"},
+		{StatefulSetScenario.Erase(), `{}`, "v1.34.3", faultStuck, "bad update, update"},
 		{StatefulSetScenario.Erase(), `{}`, "v1.34.3", "gap", "bad update, scale 1"},
-		{StatefulSetScenario.Erase(), parallel, "v1.34.3", FaultStuck, ""},
-		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.0", FaultStuck, "bad update, update"},
+		{StatefulSetScenario.Erase(), parallel, "v1.34.3", faultStuck, ""},
+		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.0", faultStuck, "bad update, update"},
 		{StatefulSetScenario.Erase(), `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0",
-			FaultStuck, "bad update, update"},
-		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.4", FaultDiverged, ""},
+			faultStuck, "bad update, update"},
+		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.4", faultDiverged, ""},
 	} {
 		got := ""
-		for _, f := range (Search{paramsOf(t, c.of, c.set), strings.Fields(c.releases), DefaultSearchLimits()}).Run(t.Context(),
+		for _, f := range (FaultSearch{paramsOf(t, c.of, c.set), strings.Fields(c.releases), DefaultSearchLimits()}).Run(t.Context(),
 			5).Discoveries {
 			if f.Finding.Type == c.what && got == "" {
 				got = strings.Join(f.ShortestMoves, ", ")
@@ -65,7 +65,7 @@ func TestDeduplicationLosesNoFault(t *testing.T) {
 		paramsOf(t, StatefulSetScenario.Erase(), `{"partition":1}`),
 		paramsOf(t, StatefulSetScenario.Erase(), `{"policy":"Parallel"}`),
 	} {
-		s := Search{params, []string{"v1.34.3"}, DefaultSearchLimits()}
+		s := FaultSearch{params, []string{"v1.34.3"}, DefaultSearchLimits()}
 		all, forms := map[FaultKind]int{}, map[string]bool{}
 		var walk func(script []string)
 		walk = func(script []string) {

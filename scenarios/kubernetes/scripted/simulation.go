@@ -118,17 +118,17 @@ func (c *simulation) phaseFromEnd(n int) phase {
 
 func (c *simulation) applyMove(m move) error {
 	switch m.verb {
-	case MoveUpdate, MoveUpdateToUnreadyVersion:
+	case moveUpdate, moveUpdateToUnreadyVersion:
 		c.template, c.previous = version(len(c.versions)), c.template
-		if c.versions = append(c.versions, c.template); m.verb == MoveUpdate {
+		if c.versions = append(c.versions, c.template); m.verb == moveUpdate {
 			c.good = append(c.good, c.template)
 		}
-	case MoveRollBack:
+	case moveRollBack:
 		if c.previous == "" {
 			return errors.New("there was no update to roll back")
 		}
 		c.template, c.previous = c.previous, c.template
-	case MoveMakePodsUnready:
+	case moveMakePodsUnready:
 		if c.pods(c.template).ready == 0 {
 			return fmt.Errorf("%s has no ready pod to break", c.template)
 		}

@@ -23,7 +23,7 @@ var StatefulSetScenario = define(scenario.Definition[*statefulParams]{
 	Summary: "any script on any StatefulSet: updates that fail, roll backs, scaling, partitions and deleted pods",
 
 	Defaults: func() *statefulParams {
-		return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(MoveUpdateToUnreadyVersion, MoveRollBack, "delete 2")}
+		return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(moveUpdateToUnreadyVersion, moveRollBack, "delete 2")}
 	},
 })
 
@@ -51,24 +51,24 @@ type statefulModel struct {
 }
 
 func (statefulModel) verbs() []string {
-	return []string{MoveUpdate, MoveUpdateToUnreadyVersion, MoveRollBack, MoveMakePodsUnready, MoveScale, MovePartition, MoveDeletePod}
+	return []string{moveUpdate, moveUpdateToUnreadyVersion, moveRollBack, moveMakePodsUnready, moveScale, movePartition, moveDeletePod}
 }
 
 func (s statefulModel) do(m move, version string) error {
 	switch m.verb {
-	case MoveScale:
+	case moveScale:
 		s.EditSpec(func(spec *statefulset.Spec) { spec.Replicas = m.n })
 		return checkSize(m.n, maxOrdinals)
-	case MovePartition:
+	case movePartition:
 		s.EditSpec(func(spec *statefulset.Spec) { spec.Partition = m.n })
 		if m.n > maxOrdinals {
 			return fmt.Errorf("expected a partition of 0 to %d, got %d", maxOrdinals, m.n)
 		}
-	case MoveDeletePod:
+	case moveDeletePod:
 		if s.ApplyPodEvent(statefulset.PodTerminating, m.n) != nil {
 			return fmt.Errorf("there is no pod at ordinal %d then, counted from 0", m.n)
 		}
-	case MoveMakePodsUnready:
+	case moveMakePodsUnready:
 		for ordinal, pod := range s.Pods() {
 			if pod.Revision == version && pod.Ready {
 				_ = s.ApplyPodEvent(statefulset.PodUnready, ordinal) // cannot fail for a ready pod
@@ -132,20 +132,20 @@ func (s statefulModel) stateKey() string {
 }
 
 func (s statefulModel) extraMoves() []move {
-	return []move{{MovePartition, 0}, {MovePartition, s.params.Partition}, {MoveDeletePod, 0},
-		{MoveDeletePod, s.StatefulSet().Spec.Replicas - 1}}
+	return []move{{movePartition, 0}, {movePartition, s.params.Partition}, {moveDeletePod, 0},
+		{moveDeletePod, s.StatefulSet().Spec.Replicas - 1}}
 }
 
 func (s statefulModel) basePrediction(in scenario.Input, c *simulation, _ series.Window) judge.Prediction {
 	out := s.params.BasePrediction(in.Versions)
-	out.SeriesDefinitions = workload.StatefulSetDefinitions(0, nil, c.versions...)
+	out.SeriesDefinitions = workload.StatefulSetSeriesDefinitions(0, nil, c.versions...)
 	return out
 }
 
 func (p *statefulParams) actor(st *driver.Driver, timeout time.Duration) actor {
 	w := p.NewScript(st, timeout)
-	return actor{&w.Script, w.Deploy, w.WaitIdle, func(m move) workload.Action {
-		if m.verb == MovePartition {
+	return actor{&w.Script, w.AddDeployStep, w.WaitIdle, func(m move) workload.Action {
+		if m.verb == movePartition {
 			return w.SetPartition(m.n)
 		}
 		pod := &corev1.Pod{}

@@ -85,7 +85,7 @@ func (p *Params) protectedPartitions() []int {
 
 // lowestPartition returns the lowest partition of the run.
 func (p *Params) lowestPartition() int {
-	if p.NeverReadyOrdinal != NotSet || p.SecondPartition == NotSet {
+	if p.NeverReadyOrdinal != notSet || p.SecondPartition == notSet {
 		return p.Partition
 	}
 	return min(p.Partition, p.SecondPartition)
@@ -192,7 +192,7 @@ func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) 
 
 // stuckPodClaims claims the state of the unready pod before and after the template is rolled back.
 func (k claimBuilder) stuckPodClaims() []judge.Claim {
-	rolledBack := series.Window{FirstStep: StepRollback, LastStep: StepWaitAfterRollback}
+	rolledBack := series.Window{FirstStep: StepRollback, LastStep: stepWaitAfterRollback}
 	at := func(id, sentence string, s snapshot, window series.Window) judge.Claim {
 		return judge.Claim{
 			ID: id, Sentence: sentence, Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),

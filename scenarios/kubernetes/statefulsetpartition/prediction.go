@@ -25,7 +25,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 	rules, spec := p.ModelRulesAndSpec(in.Versions)
 	k := claimBuilder{p, rules, spec, p.simulate(rules, spec, settleInOrder), workload.StoresMaxUnavailable(in.Versions)}
 	out := p.BasePrediction(in.Versions)
-	out.SeriesDefinitions = append(workload.StatefulSetDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2),
+	out.SeriesDefinitions = append(workload.StatefulSetSeriesDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2),
 		workload.DefineMissingPods(UnreadyGuard, "pods of the set that are missing or not ready", workload.SeriesReadyPods))
 	out.Chart, out.Tables = chart(), []judge.Table{k.table()}
 	if p.Replicas > 0 { // without pods there is no series of pods
@@ -40,7 +40,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 		out.Claims = append(out.Claims, k.maxUnavailableClaim())
 	}
 	out.Claims = append(out.Claims, k.statusClaims("staged", k.firstPhaseWindow(), k.sim.afterUpdate)...)
-	if p.NeverReadyOrdinal != NotSet {
+	if p.NeverReadyOrdinal != notSet {
 		out.Claims = append(out.Claims, k.stuckPodClaims()...)
 	}
 	out.Claims = append(out.Claims, k.statusClaims("final", workload.UpdateWindow, k.sim.final)...)
@@ -68,9 +68,9 @@ func (k claimBuilder) updateRules() []statefulset.Rule {
 
 // firstPhaseWindow covers the update until it reaches the partition or gets stuck.
 func (k claimBuilder) firstPhaseWindow() series.Window {
-	w := series.Window{FirstStep: workload.StepUpdate, LastStep: StepReachPartition}
-	if k.NeverReadyOrdinal != NotSet {
-		w.LastStep = StepPodStuckUnready
+	w := series.Window{FirstStep: workload.StepUpdate, LastStep: stepReachPartition}
+	if k.NeverReadyOrdinal != notSet {
+		w.LastStep = stepPodStuckUnready
 	}
 	return w
 }

@@ -11,8 +11,8 @@ import (
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// NotSet means that an ordinal or partition parameter is not set.
-const NotSet = -1
+// notSet means that an ordinal or partition parameter is not set.
+const notSet = -1
 
 // Params holds the parameters of the statefulset-partition scenario.
 type Params struct {
@@ -43,13 +43,13 @@ func defaultParams() *Params {
 	set := workload.DefaultStatefulSet(5)
 	set.Partition = 2
 	return &Params{
-		StatefulSetParams: set, SecondPartition: 0, NeverReadyOrdinal: NotSet,
+		StatefulSetParams: set, SecondPartition: 0, NeverReadyOrdinal: notSet,
 		PodStartupTime: scenario.Duration(500 * time.Millisecond), QuietPeriod: workload.DefaultQuietPeriod,
 	}
 }
 
 func (p *Params) validate(map[string]string) error {
-	if p.NeverReadyOrdinal == NotSet {
+	if p.NeverReadyOrdinal == notSet {
 		return nil
 	}
 	if p.NeverReadyOrdinal >= p.Replicas {
@@ -73,11 +73,11 @@ func (p *Params) idleTime() time.Duration {
 
 func (p *Params) expectedDuration() time.Duration {
 	moved := max(0, p.Replicas-p.Partition)
-	if p.SecondPartition != NotSet {
+	if p.SecondPartition != notSet {
 		moved = max(moved, p.Replicas-p.SecondPartition)
 	}
 	total := 5*time.Second + time.Duration(p.Replicas)*300*time.Millisecond + p.QuietPeriod.AsTimeDuration()
-	if p.NeverReadyOrdinal != NotSet {
+	if p.NeverReadyOrdinal != notSet {
 		total += p.QuietPeriod.AsTimeDuration() + 4*p.idleTime()
 		moved *= 2
 	}

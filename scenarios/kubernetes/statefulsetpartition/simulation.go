@@ -57,7 +57,7 @@ func (p *Params) simulate(rules statefulset.ReleaseRules, spec statefulset.Spec,
 	settle(w, stuck)
 	out := simulation{afterUpdate: takeSnapshot(w)}
 	switch {
-	case p.NeverReadyOrdinal != NotSet:
+	case p.NeverReadyOrdinal != notSet:
 		w.Deploy(workload.V1)
 		settle(w, stuck)
 		out.afterRollback = takeSnapshot(w)
@@ -66,7 +66,7 @@ func (p *Params) simulate(rules statefulset.ReleaseRules, spec statefulset.Spec,
 			_ = w.ApplyPodEvent(statefulset.PodTerminating, p.NeverReadyOrdinal) // cannot fail: the pod exists
 			settle(w, stuck)
 		}
-	case p.SecondPartition != NotSet:
+	case p.SecondPartition != notSet:
 		w.EditSpec(func(s *statefulset.Spec) { s.Partition = p.SecondPartition })
 		settle(w, stuck)
 	}

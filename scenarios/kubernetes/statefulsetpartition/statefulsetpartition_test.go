@@ -25,7 +25,7 @@ func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.In
 	for _, policy := range []statefulset.PodManagementPolicy{statefulset.OrderedReady, statefulset.Parallel} {
 		for name, change := range map[string]func(*Params){
 			"defaults":     func(*Params) {},
-			"left":         func(p *Params) { p.SecondPartition = NotSet },
+			"left":         func(p *Params) { p.SecondPartition = notSet },
 			"raised":       func(p *Params) { p.SecondPartition = 4 },
 			"lowered to 1": func(p *Params) { p.SecondPartition = 1 },
 			"above":        func(p *Params) { p.Partition = 9 },
@@ -161,7 +161,7 @@ func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 		{func(*Params) {}, map[string]float64{UnreadyGuard: 0}, 0, new(1.0)},
 		{func(p *Params) { p.MaxUnavailable = intorpercent.IntOrPercent{Value: 2} }, map[string]float64{UnreadyGuard: 2}, 2, new(2.0)},
 		{func(p *Params) { p.MaxUnavailable, p.PodStartupTime = intorpercent.IntOrPercent{Value: 2}, 0 }, nil, 1, nil},
-		{func(p *Params) { p.Partition, p.SecondPartition = 9, NotSet }, nil, 1, new(0.0)},
+		{func(p *Params) { p.Partition, p.SecondPartition = 9, notSet }, nil, 1, new(0.0)},
 	} {
 		p := Scenario.Defaults()
 		c.change(p)
@@ -207,7 +207,7 @@ func TestPredictionIsIndependentOfPodTiming(t *testing.T) {
 		p := Scenario.Defaults()
 		p.Replicas = rapid.IntRange(1, 7).Draw(rt, "replicas")
 		p.Partition = rapid.IntRange(0, 8).Draw(rt, "partition")
-		p.SecondPartition = rapid.IntRange(NotSet, 8).Draw(rt, "then")
+		p.SecondPartition = rapid.IntRange(notSet, 8).Draw(rt, "then")
 		p.PodManagementPolicy = rapid.SampledFrom([]string{string(statefulset.OrderedReady), string(statefulset.Parallel)}).Draw(rt,
 			"policy")
 		p.MaxUnavailable = intorpercent.IntOrPercent{Value: rapid.IntRange(0, 4).Draw(rt, "maxUnavailable")}

@@ -15,9 +15,9 @@ import (
 // ClaimBuilder builds claims about one Deployment from the model of one Kubernetes version.
 type ClaimBuilder struct {
 	Deployment DeploymentParams
-	// Versions lists the pod template versions that the drill applies, in order.
-	Versions []string
-	Rules    deployment.ReleaseRules
+	// TemplateVersions lists the pod template versions that the drill applies, in order.
+	TemplateVersions []string
+	Rules            deployment.ReleaseRules
 	// TerminationTime is how long a real pod may take to terminate, in addition to
 	// Deployment.TerminationDelay.
 	TerminationTime time.Duration
@@ -30,7 +30,7 @@ type ClaimBuilder struct {
 // version.
 func NewClaimBuilder(d DeploymentParams, in scenario.Input, versions ...string) ClaimBuilder {
 	rules, _ := deployment.RulesFor(scenario.ControllerManagerVersion(in.Versions))
-	return ClaimBuilder{Deployment: d, Versions: versions, Rules: rules, on: in.Capabilities}
+	return ClaimBuilder{Deployment: d, TemplateVersions: versions, Rules: rules, on: in.Capabilities}
 }
 
 // BasePrediction returns a prediction with the model name, series definitions and chart, but no
@@ -38,7 +38,7 @@ func NewClaimBuilder(d DeploymentParams, in scenario.Input, versions ...string) 
 func (k ClaimBuilder) BasePrediction() judge.Prediction {
 	return judge.Prediction{
 		Model:             "deployment " + string(k.Rules.Group),
-		SeriesDefinitions: DeploymentSeriesDefinitions(k.Versions...),
+		SeriesDefinitions: DeploymentSeriesDefinitions(k.TemplateVersions...),
 		Chart:             k.chart(),
 		Notes:             k.Deployment.Origin.PredictionNotes(),
 	}
@@ -91,7 +91,7 @@ func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) ju
 	n := k.Deployment.Replicas
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.CapabilityKubelet) {
 		return k.NewClaim("existing", "no more pods than replicas run at any time, terminating ones included",
-			ExpectPeakPods(SeriesUnfinishedPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
+			ExpectPeakPods(seriesUnfinishedPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
 	}
 	if k.Deployment.Strategy == Recreate {
 		return k.NewClaim("existing", "no more pods than replicas exist at any time, terminating ones included",
@@ -102,15 +102,15 @@ func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) ju
 		ExpectPeakPods(SeriesExistingPods, window, n, upper+old), deployment.RuleNewReplicaSetSize)
 }
 
-// TerminatingAfterDoneClaim bounds how long old pods keep terminating after the rollout is complete and
+// TerminationAfterRolloutClaim bounds how long old pods keep terminating after the rollout is complete and
 // `kubectl rollout status` has returned.
-func (k ClaimBuilder) TerminatingAfterDoneClaim(window series.Window) judge.Claim {
+func (k ClaimBuilder) TerminationAfterRolloutClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "done-early", Sentence: "from the rollout's completion to the end of its last terminating pod",
 		Basis: append(k.SourceRefs(deployment.RuleRolloutComplete), "how long a pod takes to terminate, and what the control loops need"),
 		Check: judge.ElapsedTimeCheck{
-			StartCondition: SeriesEquals(SeriesRolloutComplete, 1),
-			EndCondition:   SeriesEquals(SeriesTerminatingPods, 0),
+			StartCondition: SeriesEquals(seriesRolloutComplete, 1),
+			EndCondition:   SeriesEquals(seriesTerminatingPods, 0),
 			Max:            k.Deployment.TerminationDelay.AsTimeDuration() + k.TerminationTime + MaxReactionTime, Window: window,
 		},
 	}
@@ -122,7 +122,7 @@ func (k ClaimBuilder) SizeSequenceClaims(window series.Window) (out []judge.Clai
 	spec := k.Deployment.ModelSpec()
 	spec.TemplateVersion = V2
 	all := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		if sizes, ok := all.SizeSequenceByVersion[v]; ok && all.AllStatesExplored && all.HasUniqueScalingOrder {
 			out = append(out, k.NewClaim("sizes-"+v, "the ReplicaSet of "+v+" takes exactly these sizes: no other order is possible",
 				ExpectValues(DesiredReplicasSeries(v), window, sizes...),
@@ -155,7 +155,7 @@ func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, w
 	out := append(k.RolloutCompleteClaims(revision, window), k.NewClaim("final-available", "available pods at the end",
 		ExpectFinalValue(SeriesAvailablePods, window, replicas), deployment.RuleNewReplicaSetSize))
 	sizes := map[string]int{version: replicas}
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		out = append(out, k.FinalSizeClaim(v, sizes[v], window))
 	}
 	if k.NoPods {
@@ -174,7 +174,7 @@ func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, w
 // The scenario "revisions" covers the cleanup of old ReplicaSets.
 func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string][]int) []judge.Claim {
 	var out []judge.Claim
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		out = append(out,
 			k.NewClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 before it exists",
 				ExpectValues(RevisionSeries(v), window, revisions[v]...), deployment.RuleNextRevisionNumber),
@@ -189,7 +189,7 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 // change, while the controller is alive.
 func (k ClaimBuilder) SteadyStateClaim(d time.Duration) judge.Claim {
 	of := []string{SeriesTotalDesiredPods, SeriesProgressingCondition, SeriesRevision}
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		of = append(of, DesiredReplicasSeries(v))
 		if !k.NoPods {
 			of = append(of, NonTerminatingPodsSeries(v), ReadyPodsSeries(v))
@@ -207,7 +207,7 @@ func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: d, Window: StepWindow(StepQuietPeriod),
 			LivenessProof: &judge.LivenessProof{
-				Cond:   SeriesEquals(SeriesControllerAlive, 1),
+				Cond:   SeriesEquals(seriesControllerAlive, 1),
 				Window: StepWindow(StepLivenessCheck),
 			},
 		},
@@ -216,11 +216,11 @@ func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 
 func (k ClaimBuilder) chart() judge.Chart {
 	return judge.Chart{Window: UpdateWindow, Panels: []judge.Panel{
-		PodsByVersionPanel("wanted by the ReplicaSets", k.Versions, DesiredReplicasSeries,
+		PodsByVersionPanel("wanted by the ReplicaSets", k.TemplateVersions, DesiredReplicasSeries,
 			judge.Line{Series: SeriesTotalDesiredPods, Label: "total"}),
-		PodsByVersionPanel("ready", k.Versions, ReadyPodsSeries, judge.Line{Series: SeriesReadyPods, Label: "total"}),
+		PodsByVersionPanel("ready", k.TemplateVersions, ReadyPodsSeries, judge.Line{Series: SeriesReadyPods, Label: "total"}),
 		{Title: "pods that exist", Unit: "pods", Lines: []judge.Line{
-			{Series: SeriesExistingPods, Label: "existing"}, {Series: SeriesTerminatingPods, Label: "terminating"},
+			{Series: SeriesExistingPods, Label: "existing"}, {Series: seriesTerminatingPods, Label: "terminating"},
 			{Series: SeriesAvailablePods, Label: "available by status"},
 		}},
 	}}
@@ -260,10 +260,10 @@ func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 	return t
 }
 
-// TraceTable returns a report table of one simulated rollout, with one row per event.
-func (k ClaimBuilder) TraceTable(trace deployment.Trace) judge.Table {
+// SimulatedRolloutTable returns a report table of one simulated rollout, with one row per event.
+func (k ClaimBuilder) SimulatedRolloutTable(trace deployment.Trace) judge.Table {
 	t := judge.Table{Title: "one run of the model, the pods becoming available one by one", Head: []string{"event"}}
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		t.Head = append(t.Head, v+" wanted", v+" available")
 	}
 	t.Head = append(t.Head, "available", "wanted")
@@ -302,7 +302,7 @@ func (k ClaimBuilder) traceRow(row deployment.Row) []string {
 		event += formatWrite(w)
 	}
 	out := []string{event}
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		one := row.Version(v)
 		out = append(out, fmt.Sprint(one.Replicas), fmt.Sprint(one.Available))
 	}

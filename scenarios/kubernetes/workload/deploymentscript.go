@@ -30,8 +30,8 @@ func (p DeploymentParams) NewScript(st *driver.Driver, timeout time.Duration) *D
 	}}
 }
 
-// Deploy appends the step that creates the Deployment at V1.
-func (s *DeploymentScript) Deploy() { s.Step(StepDeploy, s.Create(func(*corev1.PodSpec) {})) }
+// AddDeployStep appends the step that creates the Deployment at V1.
+func (s *DeploymentScript) AddDeployStep() { s.AddStep(StepDeploy, s.Create(func(*corev1.PodSpec) {})) }
 
 // Create creates the Deployment at V1, with the pod spec changed by edit, and waits until its
 // rollout is complete.
@@ -46,13 +46,13 @@ func (s *DeploymentScript) Create(edit func(*corev1.PodSpec)) Action {
 		return s.create(ctx, "Deployment", d)
 	}
 	timeout := s.AdjustTimeout(SetupTimeout + time.Duration(s.Deployment.MinReadySeconds)*time.Second)
-	return InOrder(s.ReadyAfter(V1, 0), create, Setup(s.Within(timeout, s.Complete(V1))))
+	return ChainActions(s.ReadyAfter(V1, 0), create, InvalidateRunOnError(s.WithTimeout(timeout, s.WaitForRollout(V1))))
 }
 
-// Complete waits until the controller has observed the script's last write and reports that all
+// WaitForRollout waits until the controller has observed the script's last write and reports that all
 // desired pods are at the version and available.
-func (s *DeploymentScript) Complete(version string) Action {
-	return s.Until(version+" complete", ResourceDeployments, func(v *series.ObjectView) bool {
+func (s *DeploymentScript) WaitForRollout(version string) Action {
+	return s.WaitUntil(version+" complete", ResourceDeployments, func(v *series.ObjectView) bool {
 		return s.observedLastWrite(v) && IsRolloutComplete(v, version)
 	})
 }
@@ -84,7 +84,7 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 		return err
 	}
 	for {
-		if err := s.Unchanged(IdleTime)(ctx); err != nil || s.hasConverged() {
+		if err := s.WaitUntilUnchanged(IdleTime)(ctx); err != nil || s.hasConverged() {
 			return err
 		}
 		if s.Clock.Since(begin) > s.Timeout {
@@ -94,16 +94,16 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 }
 
 func (s *DeploymentScript) hasConverged() bool {
-	return !slices.ContainsFunc(Current[series.ObjectView](s.Driver, ResourceReplicaSets), func(v series.ObjectView) bool {
+	return !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, ResourceReplicaSets), func(v series.ObjectView) bool {
 		return !IsGenerationObserved(&v) || v.Status.Replicas != int(number(v.Spec.Replicas)) ||
 			v.Status.ReadyReplicas != v.Status.AvailableReplicas
-	}) && !slices.ContainsFunc(Current[series.ObjectView](s.Driver, ResourcePods), func(v series.ObjectView) bool {
+	}) && !slices.ContainsFunc(LatestRecordedObjects[series.ObjectView](s.Driver, ResourcePods), func(v series.ObjectView) bool {
 		return v.Metadata.DeletionTimestamp != ""
 	})
 }
 
-// Settled waits until the version's rollout is complete, all other pods are gone and the
+// WaitUntilSettled waits until the version's rollout is complete, all other pods are gone and the
 // controllers are idle.
-func (s *DeploymentScript) Settled(version string) Action {
-	return InOrder(s.Complete(version), s.WaitIdle)
+func (s *DeploymentScript) WaitUntilSettled(version string) Action {
+	return ChainActions(s.WaitForRollout(version), s.WaitIdle)
 }

@@ -13,8 +13,8 @@ import (
 // last write scales from stale data. The model allows for that, and these checks report whether it
 // happened.
 const (
-	MaxPodsGuard   = "ceiling"
-	ShortfallGuard = "short"
+	maxPodsGuard   = "ceiling"
+	shortfallGuard = "short"
 )
 
 // OutageGuard names the guard, and its series, that detects moments without a ready pod.
@@ -23,43 +23,43 @@ const OutageGuard = "gap"
 // OutageDescription describes OutageGuard to users.
 const OutageDescription = "1 while no pod is ready; by default never"
 
-// OutageDefinition defines the series that OutageGuard limits.
-func OutageDefinition() series.Definition {
+// DefineOutageSeries defines the series that OutageGuard limits.
+func DefineOutageSeries() series.Definition {
 	return series.Definition{Name: OutageGuard, Description: "1 while no pod is ready", Derive: &series.Derived{
 		Inputs: []string{SeriesReadyPods}, Value: func(in []float64) float64 { return BoolValue(in[0] <= 0).Num },
 	}}
 }
 
-// GuardDescriptions maps the ids of the rolling update guards to their descriptions.
-func GuardDescriptions() map[string]string {
+// PodBoundGuardDescriptions maps the ids of the rolling update guards to their descriptions.
+func PodBoundGuardDescriptions() map[string]string {
 	return map[string]string{
-		MaxPodsGuard:   "pods that all ReplicaSets want together; by default replicas + surge",
-		ShortfallGuard: "available pods that are missing below replicas - unavailable; by default none",
+		maxPodsGuard:   "pods that all ReplicaSets want together; by default replicas + surge",
+		shortfallGuard: "available pods that are missing below replicas - unavailable; by default none",
 	}
 }
 
-// ShortfallDefinition defines the series that ShortfallGuard limits.
-func ShortfallDefinition(lower int) series.Definition {
+// DefineShortfallSeries defines the series that shortfallGuard limits.
+func DefineShortfallSeries(lower int) series.Definition {
 	return DefinePodsBelow(SeriesAvailabilityShortfall, "available pods that are missing below the lower fence", SeriesAvailablePods, lower)
 }
 
-// RequestedGuards returns the safety checks on maxSurge and maxUnavailable for which the user set a
+// ConfiguredPodBoundGuards returns the safety checks on maxSurge and maxUnavailable for which the user set a
 // limit. Use it when claims already cover the default limits.
-func (k ClaimBuilder) RequestedGuards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
-	return slices.DeleteFunc(k.Guards(limits, upper, window), func(g judge.Guard) bool {
+func (k ClaimBuilder) ConfiguredPodBoundGuards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
+	return slices.DeleteFunc(k.PodBoundGuards(limits, upper, window), func(g judge.Guard) bool {
 		_, requested := limits[g.ID]
 		return !requested
 	})
 }
 
-// Guards returns the safety checks that the Deployment respects maxSurge and maxUnavailable. upper
-// is replicas + maxSurge. The prediction must also include ShortfallDefinition.
-func (k ClaimBuilder) Guards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
-	names, basis := GuardDescriptions(), k.SourceRefs(deployment.RuleSurgeUnavailableRounding)
+// PodBoundGuards returns the safety checks that the Deployment respects maxSurge and maxUnavailable. upper
+// is replicas + maxSurge. The prediction must also include DefineShortfallSeries.
+func (k ClaimBuilder) PodBoundGuards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
+	names, basis := PodBoundGuardDescriptions(), k.SourceRefs(deployment.RuleSurgeUnavailableRounding)
 	return []judge.Guard{
-		{ID: MaxPodsGuard, Sentence: names[MaxPodsGuard], Basis: basis, Series: SeriesTotalDesiredPods,
-			Limit: judge.LimitOf(limits, MaxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
-		{ID: ShortfallGuard, Sentence: names[ShortfallGuard], Basis: basis, Series: SeriesAvailabilityShortfall,
-			Limit: limits[ShortfallGuard], Expected: new(0.0), Window: window},
+		{ID: maxPodsGuard, Sentence: names[maxPodsGuard], Basis: basis, Series: SeriesTotalDesiredPods,
+			Limit: judge.LimitOf(limits, maxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
+		{ID: shortfallGuard, Sentence: names[shortfallGuard], Basis: basis, Series: SeriesAvailabilityShortfall,
+			Limit: limits[shortfallGuard], Expected: new(0.0), Window: window},
 	}
 }

@@ -80,8 +80,8 @@ const dedicatedClusterThreshold = 200
 // NeedsDedicatedCluster reports whether any of the sizes is too large for a shared cluster.
 func NeedsDedicatedCluster(sizes ...int) bool { return slices.Max(sizes) >= dedicatedClusterThreshold }
 
-// EstimatePodTime returns roughly how long it takes to create or delete n pods.
-func EstimatePodTime(n int) time.Duration { return time.Duration(n) * 15 * time.Millisecond }
+// EstimatePodCreationTime returns roughly how long it takes to create or delete n pods.
+func EstimatePodCreationTime(n int) time.Duration { return time.Duration(n) * 15 * time.Millisecond }
 
 // DefaultQuietPeriod is how long a workload must stay unchanged at the end of a run, unless the
 // drill overrides it.

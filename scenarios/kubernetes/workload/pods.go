@@ -15,7 +15,7 @@ func (k ClaimBuilder) PodCountClaims(window series.Window) []judge.Claim {
 		return nil
 	}
 	var of []string
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		of = append(of, DesiredReplicasSeries(v), NonTerminatingPodsSeries(v))
 	}
 	return []judge.Claim{{
@@ -23,7 +23,7 @@ func (k ClaimBuilder) PodCountClaims(window series.Window) []judge.Claim {
 		Basis: []string{"pkg/controller/replicaset/replica_set.go, manageReplicas: the difference between the pods and spec.replicas"},
 		Check: judge.StatePath{
 			SeriesNames: of, ModelDescription: "only pods that are wanted", Window: window,
-			NewValidator: func() judge.StateValidator { return (&podCountChecker{versions: k.Versions}).next },
+			NewValidator: func() judge.StateValidator { return (&podCountChecker{versions: k.TemplateVersions}).next },
 		},
 	}}
 }

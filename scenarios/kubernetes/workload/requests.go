@@ -15,7 +15,7 @@ import (
 // window must end with the quiet period, and startup is the new pods' startup time.
 func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingParams, startup time.Duration,
 	limits map[string]float64, window series.Window) {
-	out.SeriesDefinitions = append(out.SeriesDefinitions, series.RequestDefinitions(driver.HTTPClient, k.Versions...)...)
+	out.SeriesDefinitions = append(out.SeriesDefinitions, series.RequestDefinitions(driver.HTTPClient, k.TemplateVersions...)...)
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.requestSeries()...)
 	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
 	errorGuard, latencyGuard := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
@@ -23,9 +23,9 @@ func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingPara
 	errorGuard.Expected = p.peakErrorPercent(k.Deployment, startup)
 	out.Guards = append(out.Guards, errorGuard, latencyGuard)
 	out.TrafficMeasures = append(out.TrafficMeasures, judge.Measure{
-		Title: "requests", Client: driver.HTTPClient, Versions: k.Versions,
+		Title: "requests", Client: driver.HTTPClient, Versions: k.TemplateVersions,
 		Periods: []judge.Period{
-			{Name: "before", Window: StepWindow(StepBaselineTraffic)},
+			{Name: "before", Window: StepWindow(stepBaselineTraffic)},
 			{Name: "update", Window: series.Window{FirstStep: window.FirstStep, LastStep: StepSettle}},
 			{Name: "while no pod is ready",
 				WhileConditions: []judge.Cond{SeriesBelow(SeriesReadyPods, 1)},
@@ -33,7 +33,7 @@ func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingPara
 			{Name: "after", Window: StepWindow(StepQuietPeriod)},
 		},
 	})
-	out.Chart.Panels = append(judge.RequestPanels(driver.HTTPClient, k.Versions), out.Chart.Panels...)
+	out.Chart.Panels = append(judge.RequestPanels(driver.HTTPClient, k.TemplateVersions), out.Chart.Panels...)
 }
 
 // defaultErrorLimit is the error guard's default limit, in percent. An update should lose no
@@ -92,9 +92,9 @@ func (p ServingParams) servingTimeAfterDeletion(d DeploymentParams) time.Duratio
 	return p.PreStopSleep.AsTimeDuration() + d.TerminationDelay.AsTimeDuration()
 }
 
-// PredictLoss predicts the requests lost in an update of at least one pod, given the new pods'
+// PredictRequestLoss predicts the requests lost in an update of at least one pod, given the new pods'
 // startup time.
-func (p ServingParams) PredictLoss(d DeploymentParams, startup time.Duration) RequestLoss {
+func (p ServingParams) PredictRequestLoss(d DeploymentParams, startup time.Duration) RequestLoss {
 	lower, _ := d.PodBounds()
 	switch {
 	case d.Strategy == Recreate:
@@ -182,7 +182,7 @@ func (p ServingParams) requests(d time.Duration) int64 {
 // peakErrorPercent returns the predicted error rate of the worst second, or nil if it cannot be
 // predicted. Pods with a concurrency limit may reject additional requests.
 func (p ServingParams) peakErrorPercent(d DeploymentParams, startup time.Duration) *float64 {
-	cost := p.PredictLoss(d, startup)
+	cost := p.PredictRequestLoss(d, startup)
 	switch {
 	case cost.MinOutage >= time.Second:
 		return new(100.0)
@@ -194,7 +194,7 @@ func (p ServingParams) peakErrorPercent(d DeploymentParams, startup time.Duratio
 
 // LostRequestClaims returns claims about how many requests the update loses, and when.
 func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, window series.Window) []judge.Claim {
-	cost := p.PredictLoss(k.Deployment, startup)
+	cost := p.PredictRequestLoss(k.Deployment, startup)
 	out := []judge.Claim{{ID: "lost", Sentence: cost.Explanation, Basis: cost.SourceRefs,
 		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
 			Min: cost.MinFailed, Max: cost.MaxFailed, Window: window}}}
@@ -204,7 +204,7 @@ func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, 
 	if cost.MinOutage >= time.Second {
 		out = append(out, judge.Claim{
 			ID: "unserved", Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
-			Basis: []string{refProxyFallback, refNoEndpoints, refNoRetry}, Check: expectNoResponse(SeriesRoutablePods, window),
+			Basis: []string{refProxyFallback, refNoEndpoints, refNoRetry}, Check: expectNoResponse(seriesRoutablePods, window),
 		})
 	}
 	return append(out, k.responseClaims(startup, window)...)
@@ -223,14 +223,14 @@ func (p ServingParams) causes() []recording.Cause {
 // versions whose startup time is below recorderLag, for which the recording is too imprecise.
 func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window) []judge.Claim {
 	var out []judge.Claim
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		if v != V1 && startup < recorderLag {
 			continue
 		}
 		out = append(out, judge.Claim{
 			ID: "answers-" + v, Sentence: v + " answers only while a pod of it is ready, terminating or not",
 			Basis: []string{refTerminatingEndpoint, refProxyFallback},
-			Check: expectNoResponse(RoutablePodsSeries(v), window, v),
+			Check: expectNoResponse(routablePodsSeries(v), window, v),
 		})
 	}
 	return out
@@ -246,7 +246,7 @@ func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) jud
 		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refProxySync},
 		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
 			Window: window, Part: &judge.WindowPart{
-				WhileConditions: []judge.Cond{SeriesEquals(SeriesInTransition, 1)},
+				WhileConditions: []judge.Cond{SeriesEquals(seriesInTransition, 1)},
 				StartOffset:     serves - p.WorkPerRequest.AsTimeDuration() - recorderLag, EndOffset: staleRouteTime, Inverted: true,
 			}},
 	}
@@ -264,12 +264,12 @@ func (k ClaimBuilder) requestSeries() []series.Definition {
 	const doc = "pods that are ready, terminating ones included"
 	routable := func(v *series.ObjectView) bool { return v.HasCondition("Ready", "True") }
 	var out []series.Definition
-	for _, v := range k.Versions {
-		out = append(out, DefinePodCount(RoutablePodsSeries(v), v, doc, routable))
+	for _, v := range k.TemplateVersions {
+		out = append(out, DefinePodCount(routablePodsSeries(v), v, doc, routable))
 	}
-	return append(out, DefinePodCount(SeriesRoutablePods, "", doc, routable),
-		series.Definition{Name: SeriesInTransition, Description: "1 while a pod terminates or none is ready", Derive: &series.Derived{
-			Inputs: []string{SeriesTerminatingPods, SeriesReadyPods},
+	return append(out, DefinePodCount(seriesRoutablePods, "", doc, routable),
+		series.Definition{Name: seriesInTransition, Description: "1 while a pod terminates or none is ready", Derive: &series.Derived{
+			Inputs: []string{seriesTerminatingPods, SeriesReadyPods},
 			Value:  func(in []float64) float64 { return BoolValue(in[0] > 0 || in[1] < 1).Num },
 		}})
 }

@@ -77,7 +77,7 @@ func TestPredictLoss(t *testing.T) {
 		if startup == 0 {
 			startup = 2 * time.Second
 		}
-		got := s.PredictLoss(d, startup)
+		got := s.PredictRequestLoss(d, startup)
 		if got.MinFailed != c.least || got.MaxFailed != c.most || got.MinOutage != c.outage {
 			t.Errorf("%s: %d to %d lost, outage %s; want %d to %d, %s", name, got.MinFailed, got.MaxFailed,
 				got.MinOutage, c.least, c.most, c.outage)

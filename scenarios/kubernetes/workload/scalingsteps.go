@@ -12,13 +12,13 @@ import (
 // controller would make, given a state that it could have observed.
 func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.Claim {
 	of := []string{SeriesSpecReplicas, SeriesTemplateVersion}
-	for _, v := range k.Versions {
+	for _, v := range k.TemplateVersions {
 		of = append(of, ReplicaSetCountSeries(v), DesiredReplicasSeries(v), StatusReplicasSeries(v), AvailablePodsSeries(v),
 			desiredAnnotationOf(v), maxAnnotationOf(v))
 	}
 	running := k.Deployment.Strategy == Recreate && !k.NoPods
 	if running {
-		for _, v := range k.Versions {
+		for _, v := range k.TemplateVersions {
 			of = append(of, unfinishedOf(v))
 		}
 	}
@@ -29,7 +29,7 @@ func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.C
 		Check: judge.StatePath{
 			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: lower, Window: window,
 			NewValidator: func() judge.StateValidator {
-				return (&scalingChecker{spec: k.Deployment.ModelSpec(), versions: k.Versions, running: running}).next
+				return (&scalingChecker{spec: k.Deployment.ModelSpec(), versions: k.TemplateVersions, running: running}).next
 			},
 		},
 	}

@@ -16,13 +16,13 @@ import (
 // Names of script steps. Claims use them to define time windows.
 const (
 	StepDeploy          = "deploy v1"
-	StepStartRequests   = "requests begin"
-	StepBaselineTraffic = "before"
+	stepStartRequests   = "requests begin"
+	stepBaselineTraffic = "before"
 	StepUpdate          = "update to v2"
 	StepSettle          = "settle"
 	StepQuietPeriod     = "quiet"
 	StepLivenessCheck   = "ask for a sign of life"
-	StepStopRequests    = "requests end"
+	stepStopRequests    = "requests end"
 )
 
 // Timeouts that end a run that has gone wrong. No claim depends on them.
@@ -37,8 +37,8 @@ const IdleTime = 500 * time.Millisecond
 // An Action is one operation of a test script, such as patching a workload or waiting for its pods.
 type Action func(ctx context.Context) error
 
-// InOrder returns an action that runs the actions in order and stops at the first error.
-func InOrder(actions ...Action) Action {
+// ChainActions returns an action that runs the actions in order and stops at the first error.
+func ChainActions(actions ...Action) Action {
 	return func(ctx context.Context) error {
 		for _, act := range actions {
 			if err := act(ctx); err != nil {
@@ -49,13 +49,13 @@ func InOrder(actions ...Action) Action {
 	}
 }
 
-// Do returns an action that calls f, which cannot fail. Scripts use it to change pod readiness.
-func Do(f func()) Action {
+// ActionFromFunc returns an action that calls f, which cannot fail. Scripts use it to change pod readiness.
+func ActionFromFunc(f func()) Action {
 	return func(context.Context) error { f(); return nil }
 }
 
 // Script is a list of steps on one workload, with the actions that Deployments and StatefulSets
-// share. Add, Step, Deploy and Finish append to the list, and Run runs it.
+// share. The Add methods append to the list, and Run runs it.
 type Script struct {
 	*driver.Driver
 	// Timeout limits each wait for the workload.
@@ -72,35 +72,35 @@ type Script struct {
 	lastGeneration int64
 }
 
-// TimeoutFor returns the timeout for a script that is expected to take d.
-func TimeoutFor(d time.Duration) time.Duration { return 2*d + ControllerTimeout }
+// ScriptTimeout returns the timeout for a script that is expected to take d.
+func ScriptTimeout(d time.Duration) time.Duration { return 2*d + ControllerTimeout }
 
-// Add appends actions to the script without recording them as a named step.
-func (s *Script) Add(actions ...Action) { s.actions = append(s.actions, actions...) }
+// AddActions appends actions to the script without recording them as a named step.
+func (s *Script) AddActions(actions ...Action) { s.actions = append(s.actions, actions...) }
 
-// Step appends a named, recorded step that consists of the actions.
-func (s *Script) Step(name string, actions ...Action) {
-	s.Add(func(ctx context.Context) error { return s.RunStep(ctx, name, InOrder(actions...)) })
+// AddStep appends a named, recorded step that consists of the actions.
+func (s *Script) AddStep(name string, actions ...Action) {
+	s.AddActions(func(ctx context.Context) error { return s.RunStep(ctx, name, ChainActions(actions...)) })
 }
 
 // Run runs the script and stops at the first error.
-func (s *Script) Run(ctx context.Context) error { return InOrder(s.actions...)(ctx) }
+func (s *Script) Run(ctx context.Context) error { return ChainActions(s.actions...)(ctx) }
 
-// Finish appends the quiet period and a step that verifies that the controller is still alive. That
+// AddFinalSteps appends the quiet period and a step that verifies that the controller is still alive. That
 // step makes a spec change that affects no pod and waits until the controller has observed it.
-func (s *Script) Finish(quiet time.Duration) {
-	s.Step(StepQuietPeriod, s.Quiet(quiet))
-	s.Step(StepLivenessCheck,
+func (s *Script) AddFinalSteps(quiet time.Duration) {
+	s.AddStep(StepQuietPeriod, s.WaitWhileAlive(quiet))
+	s.AddStep(StepLivenessCheck,
 		s.Patch(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel, s.historyLimit+1),
-		s.Within(ControllerTimeout, s.Until("an answer", s.resources[0], func(v *series.ObjectView) bool {
+		s.WithTimeout(ControllerTimeout, s.WaitUntil("an answer", s.resources[0], func(v *series.ObjectView) bool {
 			value, _ := ReadLivenessCheck(v)
 			return value.Num == 1
 		})))
 }
 
-// Setup returns an action that runs wait and reports its error as a failed set-up. A timeout then
+// InvalidateRunOnError returns an action that runs wait and reports its error as a failed set-up. A timeout then
 // makes the run invalid instead of counting against the controller, because the test has not begun.
-func Setup(wait Action) Action {
+func InvalidateRunOnError(wait Action) Action {
 	return func(ctx context.Context) error {
 		if err := wait(ctx); err != nil {
 			return fmt.Errorf("the set-up failed: %v", err)
@@ -133,8 +133,8 @@ func (s *Script) Patch(format string, args ...any) Action {
 	}
 }
 
-// Apply returns an action that starts a rollout by changing the version label of the pod template.
-func (s *Script) Apply(version string) Action {
+// UpdateToVersion returns an action that starts a rollout by changing the version label of the pod template.
+func (s *Script) UpdateToVersion(version string) Action {
 	return s.Patch(`{"spec":{"template":{"metadata":{"labels":{%q:%q}}}}}`, driver.VersionLabel, version)
 }
 
@@ -143,26 +143,26 @@ func (s *Script) Scale(replicas int) Action { return s.Patch(`{"spec":{"replicas
 
 // ReadyAfter makes each simulated pod of the version ready d after it starts running.
 func (s *Script) ReadyAfter(version string, d time.Duration) Action {
-	return Do(func() { s.SetStartupTime(version, d) })
+	return ActionFromFunc(func() { s.SetStartupTime(version, d) })
 }
 
 // KeepReady keeps the given number of pods of the version ready.
 func (s *Script) KeepReady(version string, pods int) Action {
-	return Do(func() { s.Readiness.KeepReady(version, pods) })
+	return ActionFromFunc(func() { s.Readiness.KeepReady(version, pods) })
 }
 
-// Within returns an action that runs the actions with the given timeout instead of s.Timeout.
-func (s *Script) Within(timeout time.Duration, actions ...Action) Action {
+// WithTimeout returns an action that runs the actions with the given timeout instead of s.Timeout.
+func (s *Script) WithTimeout(timeout time.Duration, actions ...Action) Action {
 	return func(ctx context.Context) error {
 		defer func(before time.Duration) { s.Timeout = before }(s.Timeout)
 		s.Timeout = timeout
-		return InOrder(actions...)(ctx)
+		return ChainActions(actions...)(ctx)
 	}
 }
 
-// Until returns an action that waits until an object of the resource satisfies match. The text what
+// WaitUntil returns an action that waits until an object of the resource satisfies match. The text what
 // describes the awaited state in the timeout error.
-func (s *Script) Until(what, resource string, match func(v *series.ObjectView) bool) Action {
+func (s *Script) WaitUntil(what, resource string, match func(v *series.ObjectView) bool) Action {
 	return func(ctx context.Context) error { return s.WaitFor(ctx, what, resource, s.Timeout, match) }
 }
 
@@ -171,14 +171,14 @@ func (s *Script) Pause(d time.Duration) Action {
 	return func(ctx context.Context) error { return s.Sleep(ctx, d) }
 }
 
-// Quiet returns an action that changes nothing and waits until the controllers have been running
+// WaitWhileAlive returns an action that changes nothing and waits until the controllers have been running
 // for another d.
-func (s *Script) Quiet(d time.Duration) Action {
+func (s *Script) WaitWhileAlive(d time.Duration) Action {
 	return func(ctx context.Context) error { return s.WaitQuietPeriod(ctx, d) }
 }
 
-// Unchanged waits until the workload and the objects that it owns have not changed for d.
-func (s *Script) Unchanged(d time.Duration) Action {
+// WaitUntilUnchanged waits until the workload and the objects that it owns have not changed for d.
+func (s *Script) WaitUntilUnchanged(d time.Duration) Action {
 	return func(ctx context.Context) error {
 		for _, resource := range s.resources {
 			if err := s.WaitUnchanged(ctx, resource, d, s.Timeout); err != nil {
@@ -198,8 +198,8 @@ func (s *Script) observedLastWrite(v *series.ObjectView) bool {
 	return v.Metadata.Name == ObjectName && int64(v.Metadata.Generation) >= s.lastGeneration && IsGenerationObserved(v)
 }
 
-// Current returns the recorder's current objects of a resource, sorted by name.
-func Current[T any](st *driver.Driver, resource string) []T {
+// LatestRecordedObjects returns the recorder's current objects of a resource, sorted by name.
+func LatestRecordedObjects[T any](st *driver.Driver, resource string) []T {
 	var out []T
 	for _, o := range st.Recorder.Objects(resource, st.Namespace) {
 		var object T

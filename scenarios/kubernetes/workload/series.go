@@ -38,21 +38,21 @@ const (
 	SeriesTemplateVersion       = "template"    // version of its pod template
 	SeriesRevision              = "revision"    // its revision annotation
 	SeriesProgressingCondition  = "progressing" // condition Progressing as status/reason
-	SeriesRolloutComplete       = "done"        // 1 while the last version's rollout is complete
-	SeriesControllerAlive       = "answered"    // 1 once the controller has observed the liveness check
+	seriesRolloutComplete       = "done"        // 1 while the last version's rollout is complete
+	seriesControllerAlive       = "answered"    // 1 once the controller has observed the liveness check
 	SeriesTotalDesiredPods      = "total"       // sum of spec.replicas of all ReplicaSets
 	SeriesAvailablePods         = "available"   // sum of status.availableReplicas of all ReplicaSets
 	SeriesNonTerminatingPods    = "live"        // pods that exist and are not terminating
-	SeriesTerminatingPods       = "terminating" // pods that are being deleted
+	seriesTerminatingPods       = "terminating" // pods that are being deleted
 	SeriesExistingPods          = "existing"    // all pods, including terminating ones
-	SeriesUnfinishedPods        = "unfinished"  // pods that have neither succeeded nor failed
+	seriesUnfinishedPods        = "unfinished"  // pods that have neither succeeded nor failed
 	SeriesReadyPods             = "ready"       // pods that are Ready and not terminating
 	SeriesMissingOldPods        = "missing"     // spec.replicas minus the non-terminating pods of v1
 	SeriesAvailabilityShortfall = "short"       // available pods missing below replicas - maxUnavailable
 	SeriesDisruptionsAllowed    = "allowed"     // status.disruptionsAllowed of the PDB
 	SeriesCurrentHealthy        = "healthy"     // status.currentHealthy of the PDB
-	SeriesRoutablePods          = "routable"    // pods that are Ready, including terminating ones
-	SeriesInTransition          = "unsettled"   // 1 while a pod is terminating or no pod is ready
+	seriesRoutablePods          = "routable"    // pods that are Ready, including terminating ones
+	seriesInTransition          = "unsettled"   // 1 while a pod is terminating or no pod is ready
 )
 
 // DesiredReplicasSeries and the following functions each return the name of a time series about the
@@ -66,11 +66,11 @@ func NonTerminatingPodsSeries(version string) string { return "live." + version 
 func ReadyPodsSeries(version string) string          { return "ready." + version }
 func RevisionSeries(version string) string           { return "revision." + version }
 func ReplicaSetCountSeries(version string) string    { return "sets." + version }
-func RoutablePodsSeries(version string) string       { return "routable." + version }
+func routablePodsSeries(version string) string       { return "routable." + version }
 func unfinishedOf(version string) string             { return "unfinished." + version }
 
-// PDBDefinitions defines the series of the drill's PodDisruptionBudget.
-func PDBDefinitions() []series.Definition {
+// PDBSeriesDefinitions defines the series of the drill's PodDisruptionBudget.
+func PDBSeriesDefinitions() []series.Definition {
 	budget := func(name, doc string, value func(*series.ObjectView) int) series.Definition {
 		return series.Definition{Name: name, Unit: "pods", Description: doc,
 			Object: &series.FromObject{Resource: ResourcePDBs, Value: func(v *series.ObjectView) (series.Value, bool) {
@@ -94,11 +94,11 @@ func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 			return series.Text(text), text != ""
 		}),
 		ofDeployment(SeriesProgressingCondition, "condition Progressing, status and reason", ConditionReader("Progressing")),
-		ofDeployment(SeriesRolloutComplete, "1 while the rollout of the last version is complete",
+		ofDeployment(seriesRolloutComplete, "1 while the rollout of the last version is complete",
 			func(v *series.ObjectView) (series.Value, bool) {
 				return BoolValue(IsRolloutComplete(v, versions[len(versions)-1])), true
 			}),
-		ofDeployment(SeriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
+		ofDeployment(seriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
 	}
 	var desired, available, live []string
 	for _, v := range versions {
@@ -124,11 +124,11 @@ func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 		DefinePodSum(SeriesTotalDesiredPods, "pods that all ReplicaSets want", desired),
 		DefinePodSum(SeriesAvailablePods, "available pods by the ReplicaSets' status", available),
 		DefinePodSum(SeriesNonTerminatingPods, "pods that exist and do not terminate", live),
-		DefinePodCount(SeriesTerminatingPods, "", "pods that are being deleted",
+		DefinePodCount(seriesTerminatingPods, "", "pods that are being deleted",
 			func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp != "" }),
 		DefinePodCount(SeriesReadyPods, "", "ready pods", isReady),
 		DefinePodCount(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
-		DefinePodCount(SeriesUnfinishedPods, "", "pods that have not ended", isUnfinished),
+		DefinePodCount(seriesUnfinishedPods, "", "pods that have not ended", isUnfinished),
 		DefineMissingPods(SeriesMissingOldPods, "pods of v1 that its ReplicaSet no longer has", NonTerminatingPodsSeries(V1)),
 	)
 }

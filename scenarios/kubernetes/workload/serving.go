@@ -82,19 +82,19 @@ func (s *DeploymentScript) StartRequests(p ServingParams) {
 	if !p.SendsRequests(s.Capabilities) {
 		return
 	}
-	s.Step(StepStartRequests, func(ctx context.Context) error {
+	s.AddStep(stepStartRequests, func(ctx context.Context) error {
 		if err := s.Client.Create(ctx, service(s.Namespace)); err != nil {
 			return err
 		}
 		return s.Traffic.Start(ctx, driver.TrafficConfig{Client: driver.HTTPClient, Service: ObjectName,
 			Port: 80, RequestsPerSecond: p.RequestsPerSecond, Timeout: scenario.RequestTimeout})
 	})
-	s.Step(StepBaselineTraffic, s.Pause(baselineDuration))
+	s.AddStep(stepBaselineTraffic, s.Pause(baselineDuration))
 }
 
 // StopRequests appends the step that stops the requests.
 func (s *DeploymentScript) StopRequests(p ServingParams) {
 	if p.SendsRequests(s.Capabilities) {
-		s.Step(StepStopRequests, s.Traffic.Stop)
+		s.AddStep(stepStopRequests, s.Traffic.Stop)
 	}
 }

@@ -28,28 +28,28 @@ func (p StatefulSetParams) NewScript(st *driver.Driver, timeout time.Duration) *
 	}}
 }
 
-// Deploy appends the step that creates the StatefulSet at V1 and waits until it is complete and
+// AddDeployStep appends the step that creates the StatefulSet at V1 and waits until it is complete and
 // idle.
-func (s *StatefulSetScript) Deploy() {
+func (s *StatefulSetScript) AddDeployStep() {
 	n := s.StatefulSet.Replicas
-	s.Step(StepDeploy, s.ReadyAfter(V1, 0), func(ctx context.Context) error {
+	s.AddStep(StepDeploy, s.ReadyAfter(V1, 0), func(ctx context.Context) error {
 		set, err := s.StatefulSet.BuildStatefulSet(s.Namespace, V1)
 		if err != nil {
 			return err
 		}
 		return s.create(ctx, "StatefulSet", set)
-	}, Setup(s.Within(SetupTimeout+time.Duration(n)*time.Second, s.Updated(V1, n))))
+	}, InvalidateRunOnError(s.WithTimeout(SetupTimeout+time.Duration(n)*time.Second, s.WaitForUpdatedPods(V1, n))))
 }
 
-// Updated waits until the controller has observed the current spec, the given number of pods are at
+// WaitForUpdatedPods waits until the controller has observed the current spec, the given number of pods are at
 // the update revision, all replicas are ready, and nothing changes any more.
-func (s *StatefulSetScript) Updated(version string, pods int) Action {
-	return InOrder(s.Until(fmt.Sprintf("%d pods at %s", pods, version), ResourceStatefulSets, func(v *series.ObjectView) bool {
+func (s *StatefulSetScript) WaitForUpdatedPods(version string, pods int) Action {
+	return ChainActions(s.WaitUntil(fmt.Sprintf("%d pods at %s", pods, version), ResourceStatefulSets, func(v *series.ObjectView) bool {
 		n := s.StatefulSet.Replicas
 		return v.Metadata.Name == ObjectName && IsGenerationObserved(v) &&
 			TemplateVersion(v) == version &&
 			v.Status.UpdatedReplicas == pods && v.Status.ReadyReplicas == n && v.Status.Replicas == n
-	}), s.Unchanged(IdleTime))
+	}), s.WaitUntilUnchanged(IdleTime))
 }
 
 // WaitIdle waits until the controller has observed the current spec and nothing changes.
@@ -59,7 +59,7 @@ func (s *StatefulSetScript) WaitIdle(ctx context.Context) error {
 		return err
 	}
 	s.lastGeneration = set.Generation
-	return InOrder(s.waitObserved, s.Unchanged(IdleTime))(ctx)
+	return ChainActions(s.waitObserved, s.WaitUntilUnchanged(IdleTime))(ctx)
 }
 
 // SetPartition sets updateStrategy.rollingUpdate.partition.

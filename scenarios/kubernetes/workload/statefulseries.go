@@ -15,7 +15,7 @@ import (
 const ManualDeletionLabel = "reckon.dev/deleted-by-hand"
 
 // Names of StatefulSet series. StatefulSets also use SeriesSpecReplicas, SeriesTemplateVersion,
-// SeriesControllerAlive, SeriesReadyPods and SeriesExistingPods.
+// seriesControllerAlive, SeriesReadyPods and SeriesExistingPods.
 const (
 	SeriesPartition            = "partition"       // updateStrategy.rollingUpdate.partition
 	SeriesStoredMaxUnavailable = "maxUnavailable"  // maxUnavailable as the API server stored it
@@ -53,9 +53,9 @@ const (
 	SuffixManuallyDeleted = " by hand"
 )
 
-// StatefulSetDefinitions defines the series of a StatefulSet with the given number of ordinals,
+// StatefulSetSeriesDefinitions defines the series of a StatefulSet with the given number of ordinals,
 // partitions and pod template versions.
-func StatefulSetDefinitions(ordinals int, partitions []int, versions ...string) []series.Definition {
+func StatefulSetSeriesDefinitions(ordinals int, partitions []int, versions ...string) []series.Definition {
 	defs := ofStatefulSet()
 	for i := range ordinals {
 		defs = append(defs,
@@ -114,7 +114,7 @@ func ofStatefulSet() []series.Definition {
 		set(SeriesStatusReplicas, "status.replicas", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.Replicas)), true
 		}),
-		set(SeriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
+		set(seriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
 	}
 }
 

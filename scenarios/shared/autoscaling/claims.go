@@ -27,12 +27,12 @@ func (k ClaimBuilder) SourceRefs(rules ...hpa.Rule) []string {
 func (k ClaimBuilder) ScalingActiveClaim(in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "active", Sentence: "the autoscaler computes a size from the metric all the time", Basis: k.SourceRefs(hpa.RuleScalingActive),
-		Check: AlwaysEquals(SeriesScalingActive, ValidMetricFound, in),
+		Check: ExpectAlwaysText(seriesScalingActive, validMetricFound, in),
 	}
 }
 
-// AlwaysEquals returns a check that a series has the given text throughout the window.
-func AlwaysEquals(of, text string, in series.Window) judge.Check {
+// ExpectAlwaysText returns a check that a series has the given text throughout the window.
+func ExpectAlwaysText(of, text string, in series.Window) judge.Check {
 	return workload.ExpectAlways(workload.SeriesEqualsText(of, text), in, "always "+text, "%s")
 }
 
@@ -41,7 +41,7 @@ func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Wind
 	return judge.Claim{
 		ID: "syncs", Sentence: sentence, Basis: k.SourceRefs(hpa.RuleSyncPeriod, hpa.RuleWriteStatusOnChange),
 		Check: judge.StatePath{
-			SeriesNames: []string{SeriesHeartbeat}, ModelDescription: fmt.Sprintf("at least %d syncs", minimum),
+			SeriesNames: []string{seriesHeartbeat}, ModelDescription: fmt.Sprintf("at least %d syncs", minimum),
 			MinTransitions: minimum, Window: in,
 			NewValidator: func() judge.StateValidator { return func([]series.Value) error { return nil } },
 			Want:         judge.IntsToValues(minimum),
@@ -60,7 +60,7 @@ func (k ClaimBuilder) SteadyStateClaim(replicas string, d time.Duration, in seri
 		ID: "quiet-autoscaler", Sentence: "the size does not change after the end, while the autoscaler goes on looking",
 		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
 		Check: judge.NoChangeCheck{SeriesNames: []string{replicas, SeriesDesiredReplicas}, MinQuietDuration: d,
-			LivenessSeries: SeriesHeartbeat,
+			LivenessSeries: seriesHeartbeat,
 			MaxSilence:     SyncPeriod + workload.MaxReactionTime, Window: in},
 	}
 }

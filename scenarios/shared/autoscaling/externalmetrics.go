@@ -40,9 +40,9 @@ const DiscoveryTimeout = 75 * time.Second
 // milli-units, as in the HPA controller.
 const targetPerPod = 1000
 
-// ExternalLoad converts a total load, in percent of one pod's target, to the HPA model's external
+// LoadToExternalMetric converts a total load, in percent of one pod's target, to the HPA model's external
 // metric.
-func ExternalLoad(percent int) hpa.ExternalMetric {
+func LoadToExternalMetric(percent int) hpa.ExternalMetric {
 	return hpa.ExternalMetric{Total: int64(percent) * targetPerPod / 100, Target: targetPerPod}
 }
 
@@ -107,7 +107,9 @@ func (r ExternalMetricsStub) fill(object map[string]any, value string) {
 }
 
 // milliQuantity formats a load in percent as a Kubernetes quantity, such as "1500m".
-func milliQuantity(percent int) string { return fmt.Sprintf("%dm", ExternalLoad(percent).Total) }
+func milliQuantity(percent int) string {
+	return fmt.Sprintf("%dm", LoadToExternalMetric(percent).Total)
+}
 
 func (r ExternalMetricsStub) write(ctx context.Context, name, value string) error {
 	object := externalMetrics.NewObject(r.Driver.Namespace, name)

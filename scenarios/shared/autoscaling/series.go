@@ -14,8 +14,8 @@ const SyncPeriod = 5 * time.Second
 // machine took 5.4 s.
 const MaxSyncInterval = SyncPeriod + time.Second
 
-// MinSyncs returns the minimum number of HPA syncs within d.
-func MinSyncs(d time.Duration) int { return int((d - 100*time.Millisecond) / MaxSyncInterval) }
+// MinSyncsWithin returns the minimum number of HPA syncs within d.
+func MinSyncsWithin(d time.Duration) int { return int((d - 100*time.Millisecond) / MaxSyncInterval) }
 
 // ResourceHPAs is the recorded resource name of HorizontalPodAutoscalers.
 const ResourceHPAs = "horizontalpodautoscalers.autoscaling"
@@ -23,30 +23,30 @@ const ResourceHPAs = "horizontalpodautoscalers.autoscaling"
 // Names of the HPA's time series.
 const (
 	SeriesDesiredReplicas = "desired" // status.desiredReplicas
-	SeriesScalingActive   = "active"  // condition ScalingActive as status/reason
-	SeriesHeartbeat       = "pulse"   // the heartbeat counter that the HPA last read
+	seriesScalingActive   = "active"  // condition ScalingActive as status/reason
+	seriesHeartbeat       = "pulse"   // the heartbeat counter that the HPA last read
 )
 
 var readScalingActive = workload.ConditionReader("ScalingActive")
 
-// ValidMetricFound is the value of the SeriesScalingActive series for a working HPA.
-const ValidMetricFound = "True/ValidMetricFound"
+// validMetricFound is the value of the seriesScalingActive series for a working HPA.
+const validMetricFound = "True/ValidMetricFound"
 
 // HPASeriesDefinitions defines the HPA's series; pulse extracts the heartbeat counter from a metric. The
 // controller writes the status only when it changes, so without a heartbeat most syncs would be
 // invisible.
 func HPASeriesDefinitions(pulse func(series.CurrentMetric) (text string, ok bool)) []series.Definition {
 	return []series.Definition{
-		DefineSeries(SeriesDesiredReplicas, "status.desiredReplicas of the autoscaler", func(v *series.ObjectView) (series.Value, bool) {
+		DefineHPASeries(SeriesDesiredReplicas, "status.desiredReplicas of the autoscaler", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredReplicas)), len(v.Status.Conditions) > 0
 		}),
-		DefineSeries(SeriesScalingActive, "condition ScalingActive of the autoscaler, status and reason", readScalingActive),
-		DefineSeries(SeriesHeartbeat, "the counter as the autoscaler computed it", MetricValueReader(pulse)),
+		DefineHPASeries(seriesScalingActive, "condition ScalingActive of the autoscaler, status and reason", readScalingActive),
+		DefineHPASeries(seriesHeartbeat, "the counter as the autoscaler computed it", MetricValueReader(pulse)),
 	}
 }
 
-// DefineSeries defines a series that is read from the HPA object.
-func DefineSeries(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
+// DefineHPASeries defines a series that is read from the HPA object.
+func DefineHPASeries(name, doc string, value func(*series.ObjectView) (series.Value, bool)) series.Definition {
 	return series.Definition{Name: name, Description: doc, Object: &series.FromObject{Resource: ResourceHPAs, Value: value}}
 }
 
@@ -67,6 +67,6 @@ func MetricValueReader(of func(series.CurrentMetric) (text string, ok bool)) fun
 func IsStableAt(replicas int) func(*series.ObjectView) bool {
 	return func(v *series.ObjectView) bool {
 		condition, _ := readScalingActive(v)
-		return v.Status.DesiredReplicas == replicas && condition.Text == ValidMetricFound
+		return v.Status.DesiredReplicas == replicas && condition.Text == validMetricFound
 	}
 }

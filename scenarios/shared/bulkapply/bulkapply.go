@@ -52,9 +52,9 @@ func NewEmptyObject(version, kind, namespace, name string) *unstructured.Unstruc
 	return out
 }
 
-// Create creates the objects, along with any missing namespaces and anything else that their pods
+// CreateObjects creates the objects, along with any missing namespaces and anything else that their pods
 // need for admission. It records the objects that the API server rejects and continues.
-func Create(ctx context.Context, st *driver.Driver, objects []manifest.Object) error {
+func CreateObjects(ctx context.Context, st *driver.Driver, objects []manifest.Object) error {
 	there := map[string]bool{}
 	for _, o := range objects {
 		there[o.String()] = true

@@ -17,12 +17,12 @@ const StepDeploy = "deploy the fleet"
 // SeriesRejected names the series of the objects that the API server rejected.
 const SeriesRejected = "rejected"
 
-// Rejections defines SeriesRejected.
-var Rejections = series.Definition{Name: SeriesRejected,
+// RejectedObjectsSeries defines SeriesRejected.
+var RejectedObjectsSeries = series.Definition{Name: SeriesRejected,
 	Log: &series.FromLog{Component: RejectionLogName, Match: regexp.MustCompile(`^(.*)$`)}}
 
-// ListNames joins the first ten names and counts the rest.
-func ListNames(names []string) string { return suggest.List(names, 10) }
+// FormatNameList joins the first ten names and counts the rest.
+func FormatNameList(names []string) string { return suggest.List(names, 10) }
 
 // FormatCounts returns a summary such as "4 untouched, 3 restarted", in the given order.
 func FormatCounts[Effect ~string](counts map[string]int, order ...Effect) string {
@@ -35,8 +35,8 @@ func FormatCounts[Effect ~string](counts map[string]int, order ...Effect) string
 	return strings.Join(out, ", ")
 }
 
-// LoadedCheck checks that every manifest was read and that the API server accepted every object.
-type LoadedCheck struct {
+// ObjectsAcceptedCheck checks that every manifest was read and that the API server accepted every object.
+type ObjectsAcceptedCheck struct {
 	// Problems lists the documents that could not be read.
 	Problems []manifest.Remark
 	// Objects counts the objects under test, and Invalid those that are predicted to be rejected.
@@ -45,20 +45,20 @@ type LoadedCheck struct {
 	Detailed bool
 }
 
-func (c LoadedCheck) Predicted() string {
+func (c ObjectsAcceptedCheck) Predicted() string {
 	if n := len(c.Problems) + c.Invalid; n > 0 {
 		return fmt.Sprintf("all but %d", n)
 	}
 	return "everything"
 }
 
-func (c LoadedCheck) Expected() []series.Value {
+func (c ObjectsAcceptedCheck) Expected() []series.Value {
 	return judge.IntsToValues(len(c.Problems) + c.Invalid)
 }
 
-func (LoadedCheck) Series() []string { return []string{SeriesRejected} }
+func (ObjectsAcceptedCheck) Series() []string { return []string{SeriesRejected} }
 
-func (c LoadedCheck) Eval(set *series.Set) (judge.Finding, error) {
+func (c ObjectsAcceptedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(series.Window{FirstStep: StepDeploy, LastStep: StepDeploy})
 	if !ok {
 		return judge.Inconclusivef("the script did not reach the end of %q", StepDeploy), nil
@@ -77,7 +77,7 @@ func (c LoadedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(texts) == 0 {
 		return judge.Finding{Status: judge.StatusHeld, Observed: "everything", SampleCount: c.Objects}, nil
 	}
-	f := judge.Inconclusivef("%s", ListNames(texts))
+	f := judge.Inconclusivef("%s", FormatNameList(texts))
 	if c.Detailed {
 		f.Observed, f.Detail = fmt.Sprintf("%d problems", len(texts)), &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}}
 		for _, text := range texts {
