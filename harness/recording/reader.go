@@ -15,6 +15,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/klauspost/compress/zstd"
+
+	"reckon.dev/reckon/harness/recording/jsonscan"
 )
 
 // Errors for recordings that are invalid and must not be evaluated.
@@ -182,7 +184,7 @@ func (r *Reader) parseObjectLine(text []byte, l *line) bool {
 	if !ok {
 		return false
 	}
-	if body, ok = bytes.CutSuffix(body, []byte(objectEnd)); !ok || !isValidJSON(body) {
+	if body, ok = bytes.CutSuffix(body, []byte(objectEnd)); !ok || !jsonscan.Valid(body) {
 		return false
 	}
 	h := cursor{rest: head}

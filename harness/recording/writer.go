@@ -12,6 +12,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
+
+	"reckon.dev/reckon/harness/recording/jsonscan"
 )
 
 // Writer appends records to a recording. It is safe for concurrent use. After the first write
@@ -145,11 +147,10 @@ func (w *Writer) append(f *Record) error {
 	return w.put()
 }
 
-// isSingleLineJSON reports whether a body can be written unchanged. The recorder slices bodies out
-// of server responses without validating them. Checking here finds a corrupt body at write time
-// instead of when the recording is read.
+// isSingleLineJSON reports whether a body can be written unchanged. Checking here finds a corrupt
+// body at write time instead of when the recording is read.
 func isSingleLineJSON(body []byte) bool {
-	return isValidJSON(body) && bytes.IndexByte(body, '\n') < 0
+	return jsonscan.Valid(body) && bytes.IndexByte(body, '\n') < 0
 }
 
 // write writes a value as a line.

@@ -17,6 +17,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
+
+	"reckon.dev/reckon/harness/recording/jsonscan"
 )
 
 const (
@@ -147,29 +149,32 @@ func (s *server) page(ctx context.Context, res Resource, accept string, query ur
 			Continue        string `json:"continue"`
 		} `json:"metadata"`
 	}
-	it := walk(text)
-	for it.next() && err == nil {
-		switch string(it.key) {
+	scanner := jsonscan.New(text)
+	for key := range scanner.Items {
+		switch string(jsonscan.Key(key)) {
 		case "metadata":
-			err = json.Unmarshal(it.value, &list.Metadata)
+			err = json.Unmarshal(scanner.Value(), &list.Metadata)
 		case "items":
-			err = eachElement(it.value, each)
+			err = eachElement(scanner, each)
+		}
+		if err != nil {
+			break
 		}
 	}
-	return list.Metadata.ResourceVersion, list.Metadata.Continue, cmp.Or(err, it.err)
+	return list.Metadata.ResourceVersion, list.Metadata.Continue, cmp.Or(scanner.Err(), err)
 }
 
-func eachElement(array []byte, each func([]byte) error) error {
-	if string(array) == "null" {
+// eachElement calls each for every element of the scanner's next value, which is an array or null.
+func eachElement(s *jsonscan.Scanner, each func([]byte) error) error {
+	if s.Peek() == 'n' {
 		return nil
 	}
-	it := walk(array)
-	for it.next() {
-		if err := each(it.value); err != nil {
+	for range s.Items {
+		if err := each(s.Value()); err != nil {
 			return err
 		}
 	}
-	return it.err
+	return nil
 }
 
 // watch starts a watch after the given resourceVersion and returns once the server has responded.

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+
+	"reckon.dev/reckon/harness/recording/jsonscan"
 )
 
 // Trim appends to dst the JSON of object without the fields that need not be recorded. It must not
@@ -65,24 +67,26 @@ type memberRules = map[string]*trimRule
 func keep(listed memberRules) *trimRule { return &trimRule{keep: true, listed: listed} }
 func drop(listed memberRules) *trimRule { return &trimRule{listed: listed} }
 
+// append appends the trimmed form of a JSON value to dst.
 func (r *trimRule) append(dst, value []byte) ([]byte, error) {
-	value = value[skipSpace(value, 0):]
-	if len(value) == 0 {
-		return dst, errJSON
-	}
-	open := value[0]
-	if open != '{' && open != '[' {
-		return append(dst, value...), nil
+	s := jsonscan.New(value)
+	dst = r.appendNext(dst, s)
+	return dst, s.Err()
+}
+
+// appendNext appends the trimmed form of the scanner's next value to dst. A nil rule trims nothing.
+func (r *trimRule) appendNext(dst []byte, s *jsonscan.Scanner) []byte {
+	open := s.Peek()
+	if r == nil || open != '{' && open != '[' {
+		return append(dst, s.Value()...)
 	}
 	dst = append(dst, open)
 	empty := len(dst)
-	var err error
-	it := walk(value)
-	for it.next() {
+	for key := range s.Items {
 		sub := r
 		if open == '{' {
 			var listed bool
-			if sub, listed = r.listed[string(it.key)]; sub == nil && listed != r.keep {
+			if sub, listed = r.listed[string(jsonscan.Key(key))]; sub == nil && listed != r.keep {
 				continue
 			}
 		}
@@ -90,15 +94,11 @@ func (r *trimRule) append(dst, value []byte) ([]byte, error) {
 			dst = append(dst, ',')
 		}
 		if open == '{' {
-			dst = append(append(dst, it.rawKey...), ':')
+			dst = append(append(dst, key...), ':')
 		}
-		if sub == nil {
-			dst = append(dst, it.value...)
-		} else if dst, err = sub.append(dst, it.value); err != nil {
-			return dst, err
-		}
+		dst = sub.appendNext(dst, s)
 	}
-	return append(dst, open+2), it.err
+	return append(dst, open+2) // '{'+2 is '}' and '['+2 is ']'
 }
 
 // identity is the object metadata that the recorder itself needs.
@@ -109,29 +109,31 @@ type identity struct {
 
 // identify reads the metadata of an object, or the version of a bookmark.
 func identify(object []byte) (identity, error) {
-	it := walk(object)
-	for it.next() {
-		if string(it.key) == "metadata" {
-			return readIdentity(it.value)
+	s := jsonscan.New(object)
+	for key := range s.Items {
+		if string(jsonscan.Key(key)) == "metadata" {
+			return readIdentity(s)
 		}
 	}
-	return identity{}, fmt.Errorf("%w: an object without metadata", errJSON)
+	return identity{}, fmt.Errorf("%w: an object without metadata", jsonscan.ErrMalformed)
 }
 
-func readIdentity(metadata []byte) (id identity, err error) {
+func readIdentity(s *jsonscan.Scanner) (id identity, err error) {
 	var version []byte
-	it := walk(metadata)
-	for err == nil && (id.name == nil || id.namespace == nil || version == nil) && it.next() {
-		switch string(it.key) {
+	for key := range s.Items {
+		switch string(jsonscan.Key(key)) {
 		case "name":
-			id.name, err = unquote(it.value)
+			id.name, err = jsonscan.Unquote(s.Value())
 		case "namespace":
-			id.namespace, err = unquote(it.value)
+			id.namespace, err = jsonscan.Unquote(s.Value())
 		case "resourceVersion":
-			version, err = unquote(it.value)
+			version, err = jsonscan.Unquote(s.Value())
+		}
+		if err != nil || id.name != nil && id.namespace != nil && version != nil {
+			break
 		}
 	}
-	if err = cmp.Or(err, it.err); err != nil {
+	if err = cmp.Or(err, s.Err()); err != nil {
 		return id, err
 	}
 	if id.version, err = strconv.ParseUint(string(version), 10, 64); err != nil {
@@ -160,17 +162,17 @@ func splitEvent(line []byte) (kind, object []byte, err error) {
 
 // parseEvent parses a watch event with any whitespace and member order.
 func parseEvent(line []byte) (kind, object []byte, err error) {
-	it := walk(line)
-	for it.next() && err == nil {
-		switch string(it.key) {
+	s := jsonscan.New(line)
+	for key := range s.Items {
+		switch string(jsonscan.Key(key)) {
 		case "type":
-			kind, err = unquote(it.value)
+			kind, err = jsonscan.Unquote(s.Value())
 		case "object":
-			object = it.value
+			object = s.Value()
 		}
 	}
-	if err = cmp.Or(err, it.err); err == nil && (len(kind) == 0 || len(object) == 0) {
-		err = errJSON
+	if err = cmp.Or(err, s.Err()); err == nil && (len(kind) == 0 || len(object) == 0) {
+		err = jsonscan.ErrMalformed
 	}
 	return kind, object, err
 }

@@ -6,14 +6,15 @@ import (
 	"errors"
 	"reflect"
 	"strings"
+
+	"reckon.dev/reckon/harness/recording/jsonscan"
 )
 
 // decoder is a faster equivalent of json.Unmarshal for ObjectView; json.Unmarshal would dominate
 // evaluation time. It skips the members that ObjectView has no field for and interns plain strings.
 // The input must be valid JSON, which recording.Reader guarantees.
 type decoder struct {
-	text     []byte
-	at       int
+	scanner  jsonscan.Scanner
 	name     []byte
 	interned map[string]string
 }
@@ -25,8 +26,8 @@ const (
 )
 
 func (d *decoder) decode(text []byte, into *ObjectView) error {
-	d.text, d.at = text, 0
-	if err := d.value(reflect.ValueOf(into).Elem()); err == nil {
+	d.scanner = *jsonscan.New(text)
+	if err := d.value(reflect.ValueOf(into).Elem()); err == nil && d.scanner.Err() == nil {
 		return nil
 	}
 	*into = ObjectView{}
@@ -59,7 +60,7 @@ func fieldsOf(t reflect.Type, known map[reflect.Type]map[string]int) map[reflect
 // value decodes the next value, using encoding/json for rare types. After an error the caller must
 // decode the whole text with encoding/json.
 func (d *decoder) value(v reflect.Value) error {
-	first := d.next()
+	first := d.scanner.Peek()
 	switch kind := v.Kind(); {
 	case first == '{' && kind == reflect.Struct:
 		return d.object(v)
@@ -68,9 +69,9 @@ func (d *decoder) value(v reflect.Value) error {
 	case first == '[' && kind == reflect.Slice && viewFields[v.Type().Elem()] != nil && v.IsNil():
 		return d.array(v)
 	}
-	text := d.skip()
+	text := d.scanner.Value()
 	switch {
-	case first == '"' && v.Kind() == reflect.String && isPlainASCII(text):
+	case first == '"' && v.Kind() == reflect.String && text != nil && isPlainASCII(text):
 		v.SetString(d.str(text))
 	case v.Kind() == reflect.Int && isSmallUint(text):
 		n := 0
@@ -88,10 +89,9 @@ func (d *decoder) value(v reflect.Value) error {
 func (d *decoder) labels(v reflect.Value) error {
 	labels := map[string]string{}
 	v.Set(reflect.ValueOf(labels))
-	for d.open(); d.more(); {
-		key := d.key()
-		value := d.skip()
-		if !isPlainASCII(key) || !isPlainASCII(value) || value[0] != '"' {
+	for key := range d.scanner.Items {
+		value := d.scanner.Value()
+		if !isPlainASCII(key) || !isPlainASCII(value) || !bytes.HasPrefix(value, []byte(`"`)) {
 			return errUnusual
 		}
 		labels[d.str(key)] = d.str(value)
@@ -101,8 +101,7 @@ func (d *decoder) labels(v reflect.Value) error {
 
 func (d *decoder) object(v reflect.Value) error {
 	fields := viewFields[v.Type()]
-	for d.open(); d.more(); {
-		key := d.key()
+	for key := range d.scanner.Items {
 		if !isPlainASCII(key) {
 			return errUnusual
 		}
@@ -112,10 +111,10 @@ func (d *decoder) object(v reflect.Value) error {
 				d.name[i] += 'a' - 'A'
 			}
 		}
-		if i, ok := fields[string(d.name)]; !ok {
-			d.skip()
-		} else if err := d.value(v.Field(i)); err != nil {
-			return err
+		if i, ok := fields[string(d.name)]; ok {
+			if err := d.value(v.Field(i)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -123,7 +122,7 @@ func (d *decoder) object(v reflect.Value) error {
 
 func (d *decoder) array(v reflect.Value) error {
 	v.Set(reflect.MakeSlice(v.Type(), 0, 1))
-	for d.open(); d.more(); {
+	for range d.scanner.Items {
 		n := v.Len()
 		v.Grow(1)
 		v.SetLen(n + 1)
@@ -136,30 +135,6 @@ func (d *decoder) array(v reflect.Value) error {
 
 // errUnusual makes decode fall back to encoding/json.
 var errUnusual = errors.New("unusual JSON")
-
-// open skips the opening bracket of an object or array.
-func (d *decoder) open() { d.at++ }
-
-// more advances to the next member or element. After the last one it skips the closing bracket and
-// returns false.
-func (d *decoder) more() bool {
-	if d.next() == ',' {
-		d.at++
-	}
-	if c := d.next(); c != '}' && c != ']' {
-		return true
-	}
-	d.at++
-	return false
-}
-
-// key reads a key, with its quotes, and the colon.
-func (d *decoder) key() []byte {
-	key := d.skip()
-	d.next()
-	d.at++
-	return key
-}
 
 // str unquotes and interns a plain string.
 func (d *decoder) str(quoted []byte) string {
@@ -196,56 +171,4 @@ func isPlainASCII(quoted []byte) bool {
 		}
 	}
 	return true
-}
-
-// next skips white space and returns the byte after it, 0 at the end.
-func (d *decoder) next() byte {
-	for ; d.at < len(d.text); d.at++ {
-		switch c := d.text[d.at]; c {
-		case ' ', '\t', '\r', '\n':
-		default:
-			return c
-		}
-	}
-	return 0
-}
-
-// skip returns the value or key that comes next.
-func (d *decoder) skip() []byte {
-	first, begin := d.next(), d.at
-	switch first {
-	case '"':
-		d.at = endOfString(d.text, d.at)
-	case '{', '[':
-		d.at = endOfNested(d.text, d.at)
-	default:
-		for d.at < len(d.text) && bytes.IndexByte([]byte(",}] \t\r\n"), d.text[d.at]) < 0 {
-			d.at++
-		}
-	}
-	return d.text[begin:d.at]
-}
-
-func endOfString(text []byte, at int) int {
-	for at++; text[at] != '"'; at++ {
-		if text[at] == '\\' {
-			at++
-		}
-	}
-	return at + 1
-}
-
-func endOfNested(text []byte, at int) int {
-	for depth := 0; ; at++ {
-		switch text[at] {
-		case '"':
-			at = endOfString(text, at) - 1
-		case '{', '[':
-			depth++
-		case '}', ']':
-			if depth--; depth == 0 {
-				return at + 1
-			}
-		}
-	}
 }

@@ -1,12 +1,13 @@
-package recording
+package jsonscan
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// FuzzValid checks that isValidJSON agrees with json.Valid.
+// FuzzValid checks that Valid agrees with json.Valid.
 func FuzzValid(f *testing.F) {
 	for _, text := range []string{
 		``, ` `, `{}`, ` [ ] `, `{"a":[1,-2.5e+3,{"b":null}],"c":"\u00e9\n\"","d":true,"e":false}`,
@@ -14,18 +15,12 @@ func FuzzValid(f *testing.F) {
 		`[,]`, `[1,]`, `[1 2]`, `{1:2}`,
 		`-`, `01`, `1.`, `.5`, `1e`, `1e+`, `+1`, `0`, `-0`, `0.0E-0`, `tru`, `nulll`, `{}{}`, `{}]`, `[}`,
 		"\x00", "{}\x00", `{"a":1]`, "\ufeff{}",
+		`{"t":12,"object":{"change":"added","rv":7,"body":{"metadata":{"labels":{"a":"b c!"}},"spec":[[],{}]}}}`,
 	} {
 		f.Add([]byte(text))
 	}
-	for _, fact := range sample {
-		text, err := json.Marshal(fact)
-		if err != nil {
-			f.Fatal(err)
-		}
-		f.Add(text)
-	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if got, want := isValidJSON(text), json.Valid(text); got != want {
+		if got, want := Valid(text), json.Valid(text); got != want {
 			t.Fatalf("%q: %t, json.Valid says %t", text, got, want)
 		}
 	})
@@ -34,8 +29,24 @@ func FuzzValid(f *testing.F) {
 func TestNestingIsBoundedAsInEncodingJSON(t *testing.T) {
 	for _, depth := range []int{maxDepth - 1, maxDepth, maxDepth + 1} {
 		text := []byte(strings.Repeat(`[`, depth) + strings.Repeat(`]`, depth))
-		if got, want := isValidJSON(text), json.Valid(text); got != want {
+		if got, want := Valid(text), json.Valid(text); got != want {
 			t.Errorf("depth %d: %t, json.Valid says %t", depth, got, want)
 		}
+	}
+}
+
+func TestItemsSkipsTheValuesThatAreNotRead(t *testing.T) {
+	s := New([]byte(` { "a" : [1, {"b":2}] , "\u0062" : [ "}" , null ] , "c" : 3 } `))
+	var got []string
+	for key := range s.Items {
+		got = append(got, string(Key(key)))
+		if string(Key(key)) == "b" {
+			for range s.Items {
+				got = append(got, string(s.Value()))
+			}
+		}
+	}
+	if want := []string{"a", "b", `"}"`, "null", "c"}; s.Err() != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, s.Err(), want)
 	}
 }
