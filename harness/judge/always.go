@@ -26,7 +26,7 @@ func (c AlwaysHoldsCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	points := s.Changes(in)
 	if len(points) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.Cond.Series), nil
+		return noSampleInWindow(c.Cond.Series), nil
 	}
 	f := Finding{Status: StatusHeld, Observed: "always", SampleCount: len(points)}
 	wrong := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool { return c.Cond.Holds(p.Value) })

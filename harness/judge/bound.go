@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -71,7 +72,7 @@ func (c BoundCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	points := s.Changes(in)
 	if len(points) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.SeriesName), nil
+		return noSampleInWindow(c.SeriesName), nil
 	}
 	passed := slices.DeleteFunc(slices.Clone(points), func(p series.Point) bool {
 		return !c.exceeds(p.Value.Num) || obscuringGap(set, s, in, p) != nil
@@ -89,11 +90,10 @@ func (c BoundCheck) exceeds(v float64) bool {
 }
 
 func (c BoundCheck) finding(points []series.Point, samples int) Finding {
-	extreme := points[0]
-	for _, p := range points[1:] {
-		if c.isMoreExtreme(p.Value.Num, extreme.Value.Num) {
-			extreme = p
-		}
+	byValue := func(a, b series.Point) int { return cmp.Compare(a.Value.Num, b.Value.Num) }
+	extreme := slices.MaxFunc(points, byValue)
+	if c.Extreme == Lowest {
+		extreme = slices.MinFunc(points, byValue)
 	}
 	v := extreme.Value.Num
 	f := Finding{Status: StatusHeld, Observed: c.format(v), Values: Floats(v), SampleCount: samples}.at(extreme)
@@ -104,11 +104,4 @@ func (c BoundCheck) finding(points []series.Point, samples int) Finding {
 		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%s was %.6g at the %s; predicted: %s", c.SeriesName, v, c.Extreme, c.Predicted())
 	}
 	return f
-}
-
-func (c BoundCheck) isMoreExtreme(v, than float64) bool {
-	if c.Extreme == Lowest {
-		return v < than
-	}
-	return v > than
 }

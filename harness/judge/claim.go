@@ -197,8 +197,7 @@ func inconclusive(samples int, format string, args ...any) Finding {
 }
 
 func (f Finding) at(p series.Point) Finding {
-	t := p.Time
-	f.DecidedAt = &t
+	f.DecidedAt = new(p.Time)
 	f.EvidenceRefs = append(f.EvidenceRefs, p.SourceRef)
 	return f
 }

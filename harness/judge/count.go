@@ -24,15 +24,8 @@ type EventCountCheck struct {
 	Window          series.Window
 }
 
-func (c EventCountCheck) Series() []string        { return withLiveness(c.SeriesName, c.LivenessSeries) }
+func (c EventCountCheck) Series() []string        { return nonEmpty(c.SeriesName, c.LivenessSeries) }
 func (c EventCountCheck) livenessNames() []string { return []string{c.LivenessSeries} }
-
-func withLiveness(of, liveness string) []string {
-	if liveness == "" {
-		return []string{of}
-	}
-	return []string{of, liveness}
-}
 
 func (c EventCountCheck) Predicted() string {
 	if c.Min == c.Max {
@@ -56,7 +49,7 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	in, ok := set.ResolveWindow(c.Window)
 	if !ok {
-		return inconclusive(0, "the script did not run from step %q to the end of step %q", c.Window.FirstStep, c.Window.LastStep), nil
+		return windowNotReached(c.Window), nil
 	}
 	points := s.Changes(in)
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprint(len(points)), Values: IntsToValues(len(points)), SampleCount: len(points)}
@@ -67,7 +60,7 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 		}
 		f.SampleCount = max(len(points), seen)
 	} else if len(points) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.SeriesName), nil
+		return noSampleInWindow(c.SeriesName), nil
 	}
 	if why := LivenessProblem(set, in, c.MinWindowLength, ""); why != "" && len(points) <= c.Max {
 		return inconclusive(f.SampleCount, "%s, so there may have been more of %s", why, c.SeriesName), nil
@@ -98,8 +91,7 @@ func countLivenessPoints(set *series.Set, name string, w series.Window) (int, *F
 	}
 	n := len(s.Changes(in))
 	if n == 0 {
-		f := inconclusive(0, "no sample of %s inside the window", name)
-		return 0, &f, nil
+		return 0, new(noSampleInWindow(name)), nil
 	}
 	return n, nil, nil
 }

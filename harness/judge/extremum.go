@@ -3,7 +3,6 @@ package judge
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -48,18 +47,9 @@ func (c ConditionalMaxCheck) Expected() []series.Value {
 }
 
 func (c ConditionalMaxCheck) Eval(set *series.Set) (Finding, error) {
-	for _, name := range c.Series() {
-		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
-			return deref(early), err
-		}
-	}
-	in, _ := set.ResolveWindow(c.Window)
-	states, err := set.Join(in, c.Series()...)
-	if err != nil {
-		return Finding{}, err
-	}
-	if len(states) == 0 {
-		return inconclusive(0, "%s were never known together inside the window", strings.Join(c.Series(), ", ")), nil
+	states, in, early, err := joinSeries(set, c.Series(), c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
 	var best *series.JointState
 	samples := 0

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -16,14 +17,36 @@ func resolveSeries(set *series.Set, name string, w series.Window) (*series.Serie
 	}
 	in, ok := set.ResolveWindow(w)
 	if !ok {
-		f := inconclusive(0, "the script did not run from step %q to the end of step %q", w.FirstStep, w.LastStep)
-		return s, in, &f, nil
+		return s, in, new(windowNotReached(w)), nil
 	}
 	if len(s.Points) == 0 {
-		f := inconclusive(0, "no sample of %s was recorded", name)
-		return s, in, &f, nil
+		return s, in, new(inconclusive(0, "no sample of %s was recorded", name)), nil
 	}
 	return s, in, nil, nil
+}
+
+// joinSeries returns the combined states of the named series in a window. It returns an
+// inconclusive finding if the window was not reached or the series never all had a value.
+func joinSeries(set *series.Set, names []string, w series.Window) ([]series.JointState, series.Interval, *Finding, error) {
+	in, _ := set.ResolveWindow(w)
+	for _, name := range names {
+		if _, _, early, err := resolveSeries(set, name, w); err != nil || early != nil {
+			return nil, in, early, err
+		}
+	}
+	states, err := set.Join(in, names...)
+	if err == nil && len(states) == 0 {
+		return nil, in, new(inconclusive(0, "%s were never known together inside the window", strings.Join(names, ", "))), nil
+	}
+	return states, in, nil, err
+}
+
+func windowNotReached(w series.Window) Finding {
+	return inconclusive(0, "the script did not run from step %q to the end of step %q", w.FirstStep, w.LastStep)
+}
+
+func noSampleInWindow(name string) Finding {
+	return inconclusive(0, "no sample of %s inside the window", name)
 }
 
 // checkGaps makes f inconclusive if a watch gap could hide a change in the named series. A lossless

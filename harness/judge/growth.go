@@ -19,7 +19,7 @@ type CounterGrowthCheck struct {
 	Window          series.Window
 }
 
-func (c CounterGrowthCheck) Series() []string { return withLiveness(c.SeriesName, c.LivenessSeries) }
+func (c CounterGrowthCheck) Series() []string { return nonEmpty(c.SeriesName, c.LivenessSeries) }
 
 func (c CounterGrowthCheck) Predicted() string {
 	if c.Max >= UnboundedCount {

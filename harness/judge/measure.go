@@ -142,15 +142,10 @@ func (m Measure) measure(set *series.Set) (MeasureResult, error) {
 func (m Measure) Series() []string {
 	var out []string
 	for _, p := range m.Periods {
-		for _, c := range p.WhileConditions {
-			out = append(out, c.Series)
-		}
+		out = append(out, seriesOf(p.WhileConditions)...)
 	}
 	for _, d := range m.PropagationDelays {
-		out = append(out, d.WeightSeries)
-		if d.FollowerSeries != "" {
-			out = append(out, d.FollowerSeries)
-		}
+		out = append(out, nonEmpty(d.WeightSeries, d.FollowerSeries)...)
 	}
 	return out
 }
@@ -198,11 +193,7 @@ func intervalsWhere(set *series.Set, conds []Cond, in series.Interval) ([]series
 	if len(conds) == 0 {
 		return []series.Interval{in}, nil
 	}
-	names := make([]string, len(conds))
-	for i, c := range conds {
-		names[i] = c.Series
-	}
-	states, err := set.Join(in, names...)
+	states, err := set.Join(in, seriesOf(conds)...)
 	if err != nil {
 		return nil, err
 	}
@@ -229,7 +220,7 @@ func (m Measure) fill(r *PeriodResult, t *series.Tally) {
 	for _, version := range m.Versions {
 		if t.ScheduledRequests > 0 {
 			answered := targetCounts{n: t.ScheduledRequests, k: t.Succeeded(version)}
-			r.Versions = append(r.Versions, VersionResult{version, answered.estimate(orDefault(m.ConfidenceLevel, 0.95))})
+			r.Versions = append(r.Versions, VersionResult{version, answered.estimate(cmp.Or(m.ConfidenceLevel, 0.95))})
 		}
 	}
 	r.Latency = latencies(&t.Latency)
@@ -306,12 +297,7 @@ func (r *DelayResult) put(changes int, took []time.Duration) {
 	r.Min, r.Median, r.Max = round(d.shortest), round(d.median), round(d.longest)
 }
 
-func joinNotes(a, b string) string {
-	if a == "" {
-		return b
-	}
-	return a + "; " + b
-}
+func joinNotes(notes ...string) string { return strings.Join(nonEmpty(notes...), "; ") }
 
 // maxDetectionDelay is the longest acceptable expected wait for the first request on a new route.
 // Beyond it, the measured delay reflects the request rate more than the change.
@@ -341,10 +327,10 @@ func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.
 		}
 	}
 	if unseen > 0 {
-		r.Note = fmt.Sprintf("%s at neither 0 nor 100 %% before: no single answer shows them", changeCount(unseen))
+		r.Note = fmt.Sprintf("%s at neither 0 nor 100 %% before: no single answer shows them", countOf(unseen, "change"))
 	}
 	if few > 0 {
-		r.Note = joinNotes(r.Note, fmt.Sprintf("%s with too few requests", changeCount(few)))
+		r.Note = joinNotes(r.Note, fmt.Sprintf("%s with too few requests", countOf(few, "change")))
 	}
 	r.put(len(changes), took)
 	r.MaxOverestimateSec = round(worst)

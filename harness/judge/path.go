@@ -2,7 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"strings"
 
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -37,25 +36,13 @@ func (c StatePath) Predicted() string        { return c.ModelDescription }
 func (c StatePath) Expected() []series.Value { return c.Want }
 
 func (c StatePath) Eval(set *series.Set) (Finding, error) {
-	for _, name := range c.SeriesNames {
-		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
-			return deref(early), err
-		}
-	}
-	in, _ := set.ResolveWindow(c.Window)
-	states, err := set.Join(in, c.SeriesNames...)
-	if err != nil {
-		return Finding{}, err
-	}
-	if len(states) == 0 {
-		return inconclusive(0, "%s were never known together inside the window", strings.Join(c.SeriesNames, ", ")), nil
+	states, in, early, err := joinSeries(set, c.SeriesNames, c.Window)
+	if err != nil || early != nil {
+		return deref(early), err
 	}
 	walk, all := c.NewValidator(), make([][]series.Value, len(states))
 	for i, st := range states {
-		all[i] = make([]series.Value, len(st.Points))
-		for j, p := range st.Points {
-			all[i][j] = p.Value
-		}
+		all[i] = mapSlice(st.Points, pointValue)
 		if err := walk(all[i]); err != nil {
 			return c.broken(set, in, states[:i+1], err), nil
 		}

@@ -38,9 +38,9 @@ func (c PropagationCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	all := matchChanges(from, to, in, c.MaxDelay)
 	if len(all) == 0 {
-		return checkTimingGaps(set, in, inconclusive(0, "%s never changed inside the window", c.SourceSeries), from), nil
+		return checkGaps(set, in, true, inconclusive(0, "%s never changed inside the window", c.SourceSeries), c.SourceSeries), nil
 	}
-	return c.finding(set, from, to, in, all), nil
+	return c.finding(set, in, all), nil
 }
 
 // propagation pairs a change with the point at which the other series took its value.
@@ -103,12 +103,12 @@ func changesOf(s *series.Series, in series.Interval) []series.Point {
 	return points[min(1, len(points)):]
 }
 
-func (c PropagationCheck) finding(set *series.Set, from, to *series.Series, in series.Interval, all []propagation) Finding {
+func (c PropagationCheck) finding(set *series.Set, in series.Interval, all []propagation) Finding {
 	f := Finding{Status: StatusHeld, Unit: Seconds, SampleCount: len(all)}
 	f.Observed, f.Values = describeDelays(all)
 	unclear := f
 	for _, p := range all {
-		switch miss := c.evalChange(set, from, to, f, p); miss.Status {
+		switch miss := c.evalChange(set, f, p); miss.Status {
 		case StatusBroken:
 			return miss // a gap elsewhere cannot undo an observed violation
 		case Inconclusive:
@@ -122,9 +122,10 @@ func (c PropagationCheck) finding(set *series.Set, from, to *series.Series, in s
 }
 
 // evalChange evaluates one change. Only gaps that may have delayed this change affect it.
-func (c PropagationCheck) evalChange(set *series.Set, from, to *series.Series, f Finding, p propagation) Finding {
+func (c PropagationCheck) evalChange(set *series.Set, f Finding, p propagation) Finding {
 	if p.arrived || p.already {
-		return checkTimingGaps(set, series.Interval{From: min(p.change.Time, p.at.Time), To: max(p.change.Time, p.at.Time)}, f, from, to)
+		when := series.Interval{From: min(p.change.Time, p.at.Time), To: max(p.change.Time, p.at.Time)}
+		return checkGaps(set, when, true, f, c.Series()...)
 	}
 	if p.overtaken {
 		return f
@@ -138,18 +139,7 @@ func (c PropagationCheck) evalChange(set *series.Set, from, to *series.Series, f
 	}
 	f.Status = StatusBroken
 	f.Reason = fmt.Sprintf("%s became %s, and %s did not within %s", c.SourceSeries, p.change.Value, c.FollowerSeries, seconds(c.MaxDelay))
-	return checkTimingGaps(set, when, f, from, to)
-}
-
-// checkTimingGaps makes a finding about timing inconclusive if any series has a gap in the
-// interval.
-func checkTimingGaps(set *series.Set, in series.Interval, f Finding, tracks ...*series.Series) Finding {
-	for _, s := range tracks {
-		for _, g := range set.GapsOf(s.Resources, in) {
-			return inconclusiveForGap(f, g)
-		}
-	}
-	return f
+	return checkGaps(set, when, true, f, c.Series()...)
 }
 
 // describeDelays summarizes the delays: "7 changes: 0.125 s to 0.238 s (median 0.161 s)".
@@ -168,14 +158,14 @@ func describeDelays(all []propagation) (string, []series.Value) {
 			missed++
 		}
 	}
-	text := fmt.Sprintf("%s: none arrived", changeCount(len(all)))
+	text := fmt.Sprintf("%s: none arrived", countOf(len(all), "change"))
 	values := IntsToValues(len(all))
 	switch d, ok := summarizeDurations(took); {
 	case len(took) == 1 && len(all) == 1:
 		text = "1 change: " + seconds(took[0])
 		values = append(values, durations(took[0])...)
 	case ok:
-		text = fmt.Sprintf("%s: %s to %s (median %s)", changeCount(len(all)), seconds(d.shortest), seconds(d.longest), seconds(d.median))
+		text = fmt.Sprintf("%s: %s to %s (median %s)", countOf(len(all), "change"), seconds(d.shortest), seconds(d.longest), seconds(d.median))
 		values = append(values, durations(d.shortest, d.longest, d.median)...)
 	}
 	values = append(values, NamedCounts(map[string]int{"overtaken": overtaken, "already": already, "missed": missed})...)
@@ -183,11 +173,12 @@ func describeDelays(all []propagation) (string, []series.Value) {
 		countSuffix(int64(missed), "not within the limit"), values
 }
 
-func changeCount(n int) string {
+// countOf formats a count with its noun in the singular or plural: "1 change", "2 changes".
+func countOf(n int, noun string) string {
 	if n == 1 {
-		return "1 change"
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d changes", n)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 type durationSummary struct{ shortest, median, longest time.Duration }

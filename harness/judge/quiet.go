@@ -39,7 +39,7 @@ func (p LivenessProof) missing(set *series.Set) (string, error) {
 	}
 	in, ok := set.ResolveWindow(p.Window)
 	if !ok {
-		return fmt.Sprintf("the script did not run from step %q to the end of step %q", p.Window.FirstStep, p.Window.LastStep), nil
+		return windowNotReached(p.Window).Reason, nil
 	}
 	before, known := s.At(in.From)
 	after, _ := s.At(in.To)

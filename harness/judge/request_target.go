@@ -126,12 +126,10 @@ func reliableBins(bins []series.Bin) []series.Bin {
 func resolveRequestWindow(set *series.Set, client string, w series.Window) (series.Interval, *Finding) {
 	in, ok := set.ResolveWindow(w)
 	if !ok {
-		f := inconclusive(0, "the script did not run from step %q to the end of step %q", w.FirstStep, w.LastStep)
-		return in, &f
+		return in, new(windowNotReached(w))
 	}
 	if len(set.Traffic[client]) == 0 {
-		f := inconclusive(0, "no request of client %s was recorded", client)
-		return in, &f
+		return in, new(inconclusive(0, "no request of client %s was recorded", client))
 	}
 	return in, nil
 }

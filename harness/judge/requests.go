@@ -57,15 +57,11 @@ func (c RequestCountCheck) Series() []string {
 	if c.Part == nil {
 		return nil
 	}
-	return c.Part.series()
+	return seriesOf(c.Part.WhileConditions)
 }
 
-func (p *WindowPart) series() []string {
-	var out []string
-	for _, cond := range p.WhileConditions {
-		out = append(out, cond.Series)
-	}
-	return out
+func seriesOf(conds []Cond) []string {
+	return mapSlice(conds, func(c Cond) string { return c.Series })
 }
 
 // intervals returns the periods of in that the part selects.
@@ -105,7 +101,7 @@ func (c RequestCountCheck) Predicted() string {
 	case c.CountedKind == RequestsServed && len(c.Versions) > 0:
 		what += " by " + strings.Join(c.Versions, ", ")
 	case c.CountedKind == RequestsFailed && len(c.Causes) > 0:
-		what += " of " + joinCauses(c.Causes)
+		what += " of " + strings.Join(mapSlice(c.Causes, func(c recording.Cause) string { return string(c) }), ", ")
 	}
 	switch {
 	case c.Min == c.Max:
@@ -120,14 +116,6 @@ func (c RequestCountCheck) Predicted() string {
 
 func (c RequestCountCheck) Expected() []series.Value {
 	return slices.Concat(Counts(c.Min, c.Max), Texts(c.CountedKind), Texts(c.Versions...), Texts(c.Causes...))
-}
-
-func joinCauses(causes []recording.Cause) string {
-	out := make([]string, len(causes))
-	for i, c := range causes {
-		out[i] = string(c)
-	}
-	return strings.Join(out, ", ")
 }
 
 func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {

@@ -18,16 +18,7 @@ type SequenceCheck struct {
 	Window         series.Window
 }
 
-// IntsToValues converts integers to series values.
-func IntsToValues(ns ...int) []series.Value {
-	out := make([]series.Value, len(ns))
-	for i, n := range ns {
-		out[i] = series.Number(float64(n))
-	}
-	return out
-}
-
-func (c SequenceCheck) Series() []string         { return withLiveness(c.SeriesName, c.LivenessSeries) }
+func (c SequenceCheck) Series() []string         { return nonEmpty(c.SeriesName, c.LivenessSeries) }
 func (c SequenceCheck) Predicted() string        { return joinValues(c.ExpectedValues) }
 func (c SequenceCheck) Expected() []series.Value { return c.ExpectedValues }
 func (c SequenceCheck) livenessNames() []string  { return []string{c.LivenessSeries} }
@@ -48,17 +39,14 @@ func (c SequenceCheck) Eval(set *series.Set) (Finding, error) {
 		return *early, nil
 	}
 	if len(s.Changes(in)) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.SeriesName), nil
+		return noSampleInWindow(c.SeriesName), nil
 	}
 	return c.compare(set, s, in, 0), nil
 }
 
 func (c SequenceCheck) compare(set *series.Set, s *series.Series, in series.Interval, livenessPoints int) Finding {
 	points := s.Changes(in)
-	got := make([]series.Value, len(points))
-	for i, p := range points {
-		got[i] = p.Value
-	}
+	got := mapSlice(points, pointValue)
 	f := Finding{Status: StatusHeld, Observed: joinValues(got), Values: got, SampleCount: max(len(points), livenessPoints)}
 	if slices.Equal(got, c.ExpectedValues) {
 		return checkGaps(set, in, false, f, c.SeriesName)
@@ -113,9 +101,5 @@ func joinValues(vs []series.Value) string {
 	if len(vs) == 0 {
 		return "(nothing)"
 	}
-	parts := make([]string, len(vs))
-	for i, v := range vs {
-		parts[i] = v.String()
-	}
-	return strings.Join(parts, " → ")
+	return strings.Join(mapSlice(vs, series.Value.String), " → ")
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -51,14 +50,7 @@ func (c TrafficShare) Expected() []series.Value {
 	return append(Texts(c.Version, c.WeightSeries), Floats(c.level())...)
 }
 
-func (c TrafficShare) level() float64 { return orDefault(c.ConfidenceLevel, DefaultConfidenceLevel) }
-
-func orDefault(v, fallback float64) float64 {
-	if v == 0 {
-		return fallback
-	}
-	return v
-}
+func (c TrafficShare) level() float64 { return cmp.Or(c.ConfidenceLevel, DefaultConfidenceLevel) }
 
 // segment is a period of constant weight with its request counts.
 type segment struct {
@@ -87,7 +79,7 @@ func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
 		return Finding{}, err
 	}
 	if len(all) == 0 {
-		return inconclusive(0, "no sample of %s inside the window", c.WeightSeries), nil
+		return noSampleInWindow(c.WeightSeries), nil
 	}
 	f := c.finding(all)
 	if f.Status == StatusBroken {
@@ -306,17 +298,17 @@ func (c TrafficShare) table(all []segment) *Table {
 }
 
 func (c TrafficShare) resolution() float64 {
-	return orDefault(c.ResolutionPercentPoints, DefaultShareResolution)
+	return cmp.Or(c.ResolutionPercentPoints, DefaultShareResolution)
 }
 
 // requiredRequests returns the total number of requests needed to reach the resolution at the most
 // demanding weight.
 func (c TrafficShare) requiredRequests(all []segment) int64 {
-	need, known := int64(1), map[string]bool{}
+	need, known := int64(1), map[float64]bool{}
 	for _, st := range all {
-		if key := strconv.FormatFloat(st.point.Value.Num, 'g', -1, 64); !known[key] {
-			known[key] = true
-			need = max(need, RequiredSampleSize(st.point.Value.Num, c.resolution(), st.level))
+		if weight := st.point.Value.Num; !known[weight] {
+			known[weight] = true
+			need = max(need, RequiredSampleSize(weight, c.resolution(), st.level))
 		}
 	}
 	return need

@@ -43,21 +43,29 @@ func (f Finding) valuesOrText() []series.Value {
 
 // Texts converts names and states to series values.
 func Texts[T ~string](texts ...T) []series.Value {
-	out := make([]series.Value, len(texts))
-	for i, text := range texts {
-		out[i] = series.Text(string(text))
-	}
-	return out
+	return mapSlice(texts, func(text T) series.Value { return series.Text(string(text)) })
 }
 
 // Counts converts request counts to series values.
 func Counts(ns ...int64) []series.Value {
-	out := make([]series.Value, len(ns))
-	for i, n := range ns {
-		out[i] = series.Number(float64(n))
+	return mapSlice(ns, func(n int64) series.Value { return series.Number(float64(n)) })
+}
+
+// IntsToValues converts integers to series values.
+func IntsToValues(ns ...int) []series.Value {
+	return mapSlice(ns, func(n int) series.Value { return series.Number(float64(n)) })
+}
+
+// mapSlice returns the result of f for each element of in.
+func mapSlice[T, R any](in []T, f func(T) R) []R {
+	out := make([]R, len(in))
+	for i, v := range in {
+		out[i] = f(v)
 	}
 	return out
 }
+
+func pointValue(p series.Point) series.Value { return p.Value }
 
 // Floats converts numbers to series values with six significant digits, which hides the rounding
 // errors of ratios.
@@ -79,11 +87,7 @@ func rounded(format byte, precision int, vs []float64) []series.Value {
 
 // durations converts durations to seconds, rounded to milliseconds.
 func durations(ds ...time.Duration) []series.Value {
-	out := make([]float64, len(ds))
-	for i, d := range ds {
-		out[i] = d.Seconds()
-	}
-	return Rounded(3, out...)
+	return Rounded(3, mapSlice(ds, time.Duration.Seconds)...)
 }
 
 // NamedCounts returns each name with its count, in the order of the names. It omits zero counts.

@@ -313,6 +313,5 @@ func roundPtr(d *time.Duration) *float64 {
 	if d == nil {
 		return nil
 	}
-	s := round(*d)
-	return &s
+	return new(round(*d))
 }

@@ -1,7 +1,9 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/recording/series"
@@ -81,12 +83,7 @@ const (
 )
 
 func (c WeightAgreement) Series() []string {
-	var out []string
-	for _, name := range []string{c.RolloutStatusSeries, c.VirtualServiceSeries, c.DeliveredSeries, c.IntendedSeries} {
-		if name != "" {
-			out = append(out, name)
-		}
-	}
+	out := nonEmpty(c.RolloutStatusSeries, c.VirtualServiceSeries, c.DeliveredSeries, c.IntendedSeries)
 	out = append(out, c.TargetSeries...)
 	if c.TargetsResolvableWhen != nil {
 		out = append(out, c.TargetsResolvableWhen.Series)
@@ -94,12 +91,11 @@ func (c WeightAgreement) Series() []string {
 	return out
 }
 
-func (c WeightAgreement) intendedSeries() string {
-	if c.IntendedSeries != "" {
-		return c.IntendedSeries
-	}
-	return c.DeliveredSeries
+func nonEmpty(names ...string) []string {
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
+
+func (c WeightAgreement) intendedSeries() string { return cmp.Or(c.IntendedSeries, c.DeliveredSeries) }
 
 func (c WeightAgreement) Predicted() string {
 	return fmt.Sprintf("agree, but for %s (writing), %s (delivery) and %s (answers), or explained",
@@ -151,7 +147,7 @@ type agreementEvaluator struct {
 func (w *agreementEvaluator) finding() Finding {
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("agree throughout, %d requests", w.due),
 		Values: Counts(w.due), SampleCount: int(w.due)}
-	sortByTime(w.out)
+	slices.SortStableFunc(w.out, func(a, b Disagreement) int { return cmp.Compare(a.at.From, b.at.From) })
 	f.Disagreements = w.out
 	unexplained := 0
 	for i, d := range w.out {
@@ -164,7 +160,7 @@ func (w *agreementEvaluator) finding() Finding {
 		}
 	}
 	if n := len(w.out); n > 0 {
-		f.Observed = fmt.Sprintf("%s, %d unexplained", disagreementCount(n), unexplained)
+		f.Observed = fmt.Sprintf("%s, %d unexplained", countOf(n, "disagreement"), unexplained)
 		f.Values = IntsToValues(n, unexplained)
 		if n == 1 { // an isolated disagreement is a category of its own in comparisons
 			f.Values[0] = series.Text("isolated")
@@ -176,27 +172,10 @@ func (w *agreementEvaluator) finding() Finding {
 	if w.windows == 0 && w.intendedSeries() != "" {
 		return inconclusive(int(w.due), "no requests of client %s at a weight that is known", w.Client)
 	}
-	f = checkGaps(w.set, w.in, false, f, w.storedSeries()...)
+	// A gap in the watch of the Rollout or the VirtualService can hide a disagreement. An outage of the
+	// stream from istiod causes a disagreement and hides none.
+	f = checkGaps(w.set, w.in, false, f, nonEmpty(w.RolloutStatusSeries, w.VirtualServiceSeries)...)
 	return checkTrafficGaps(w.set, w.Client, w.in, f)
-}
-
-// storedSeries returns the series whose watch gaps can hide a disagreement. It omits Delivered: an
-// outage of the istiod stream causes a disagreement and hides none.
-func (w *agreementEvaluator) storedSeries() []string {
-	var out []string
-	for _, name := range []string{w.RolloutStatusSeries, w.VirtualServiceSeries} {
-		if name != "" {
-			out = append(out, name)
-		}
-	}
-	return out
-}
-
-func disagreementCount(n int) string {
-	if n == 1 {
-		return "1 disagreement"
-	}
-	return fmt.Sprintf("%d disagreements", n)
 }
 
 // comparePair records each period in which series a and b differ for longer than limit.
@@ -238,18 +217,19 @@ func (w *agreementEvaluator) add(between string, at series.Interval, cause strin
 
 // weightAt returns the value of a series at a time, or nil if it has none.
 func (w *agreementEvaluator) weightAt(name string, at time.Duration) *float64 {
-	if name == "" {
-		return nil
+	if p, ok := w.pointAt(name, at); ok {
+		return &p.Value.Num
 	}
+	return nil
+}
+
+// pointAt returns the named series' point at a time, or false if the series or the point is missing.
+func (w *agreementEvaluator) pointAt(name string, at time.Duration) (series.Point, bool) {
 	s, err := w.set.Get(name)
 	if err != nil {
-		return nil
+		return series.Point{}, false
 	}
-	p, ok := s.At(at)
-	if !ok {
-		return nil
-	}
-	return &p.Value.Num
+	return s.At(at)
 }
 
 // firstGap returns the series' first gap in the interval, or nil.
@@ -321,13 +301,5 @@ func (w *agreementEvaluator) undeliveredCause(at series.Interval, states []serie
 // wasStored reports whether the VirtualService had weight v at or before the given time.
 func (w *agreementEvaluator) wasStored(v series.Value, before time.Duration) bool {
 	s, err := w.set.Get(w.VirtualServiceSeries)
-	if err != nil {
-		return false
-	}
-	for _, p := range s.Points {
-		if p.Time <= before && p.Value == v {
-			return true
-		}
-	}
-	return false
+	return err == nil && slices.ContainsFunc(s.Points, func(p series.Point) bool { return p.Time <= before && p.Value == v })
 }

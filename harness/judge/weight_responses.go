@@ -3,17 +3,12 @@ package judge
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/stats"
 )
-
-func sortByTime(ds []Disagreement) {
-	slices.SortStableFunc(ds, func(a, b Disagreement) int { return cmp.Compare(a.at.From, b.at.From) })
-}
 
 // phase is a period with a constant intended weight, and the request bins inside it.
 type phase struct {
@@ -42,10 +37,10 @@ func (w *agreementEvaluator) compareResponses() error {
 			tests += len(p.bins)
 		}
 	}
-	level := 1 - (1-orDefault(w.ConfidenceLevel, DefaultConfidenceLevel))/float64(max(tests, 1))
+	level := 1 - (1-cmp.Or(w.ConfidenceLevel, DefaultConfidenceLevel))/float64(max(tests, 1))
 	var runs []series.Interval
 	for _, p := range phases {
-		for _, r := range p.mismatches(w.RequestTarget, level, w.slidingWindow()) {
+		for _, r := range p.mismatches(w.RequestTarget, level, cmp.Or(w.SlidingWindow, time.Second)) {
 			if n := len(runs); n > 0 && runs[n-1].To == r.From {
 				runs[n-1].To = r.To // merge adjacent mismatches
 				continue
@@ -57,13 +52,6 @@ func (w *agreementEvaluator) compareResponses() error {
 		w.recordMismatch(r, phases, level)
 	}
 	return nil
-}
-
-func (w *agreementEvaluator) slidingWindow() time.Duration {
-	if w.SlidingWindow == 0 {
-		return time.Second
-	}
-	return w.SlidingWindow
 }
 
 // phases splits the window wherever the intended weight changes. It drops bins that span a change
@@ -215,7 +203,7 @@ func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, leve
 	}
 	bins := reliableBins(w.set.WholeBins(w.Client, at))
 	t := series.Sum(bins)
-	e := targetCounts{n: t.ScheduledRequests, k: t.Succeeded(w.Version)}.estimate(orDefault(w.ConfidenceLevel, DefaultConfidenceLevel))
+	e := targetCounts{n: t.ScheduledRequests, k: t.Succeeded(w.Version)}.estimate(cmp.Or(w.ConfidenceLevel, DefaultConfidenceLevel))
 	w.add(BetweenDeliveredAndServed, at, w.responseCause(at, bins, phases, level), &e)
 	return true
 }
@@ -300,24 +288,17 @@ func (w *agreementEvaluator) failureCause(t *series.Tally) string {
 	if most.Cause == recording.CauseClientRace {
 		return fmt.Sprintf("client race (%d requests)", most.Count)
 	}
-	words, ok := failureDescriptions[most.Cause]
-	if !ok {
-		words = string(most.Cause)
-	}
+	words := cmp.Or(failureDescriptions[most.Cause], string(most.Cause))
 	return fmt.Sprintf("requests of that share fail: %s (%d requests)", words, most.Count)
 }
 
 // previousWeight returns the intended weight before the last change that preceded the interval.
 func (w *agreementEvaluator) previousWeight(at series.Interval) (float64, bool) {
-	s, err := w.set.Get(w.intendedSeries())
-	if err != nil {
-		return 0, false
-	}
-	now, ok := s.At(at.From)
+	now, ok := w.pointAt(w.intendedSeries(), at.From)
 	if !ok {
 		return 0, false
 	}
-	p, ok := s.At(now.Time - 1)
+	p, ok := w.pointAt(w.intendedSeries(), now.Time-1)
 	return p.Value.Num, ok
 }
 
@@ -342,11 +323,9 @@ func (w *agreementEvaluator) lagCause(at series.Interval) string {
 	if took := at.To - at.From; took > watchExpiry-watchExpirySlack && took < watchExpiry+watchExpirySlack {
 		return waits
 	}
-	if w.TargetsResolvableWhen != nil {
-		if s, err := w.set.Get(w.TargetsResolvableWhen.Series); err == nil {
-			if p, ok := s.At(at.From); ok && !w.TargetsResolvableWhen.Holds(p.Value) {
-				return waits
-			}
+	if resolvable := w.TargetsResolvableWhen; resolvable != nil {
+		if p, ok := w.pointAt(resolvable.Series, at.From); ok && !resolvable.Holds(p.Value) {
+			return waits
 		}
 	}
 	return CauseUnexplained

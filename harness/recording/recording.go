@@ -7,6 +7,7 @@
 package recording
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 )
@@ -46,10 +47,7 @@ func (h Header) ModelVersions() map[string]string {
 		if _, replaced := out[c.Name]; replaced {
 			continue
 		}
-		out[c.Name] = c.Version
-		if c.BaseRelease != "" {
-			out[c.Name] = c.BaseRelease
-		}
+		out[c.Name] = cmp.Or(c.BaseRelease, c.Version)
 	}
 	return out
 }

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"strings"
 
 	"golang.org/x/mod/semver"
@@ -19,10 +20,7 @@ func SplitVersion(v string) (dir, version string) {
 // "directory@base" build.
 func ModelVersion(v string) string {
 	dir, version := SplitVersion(v)
-	if version == "" {
-		return dir
-	}
-	return version
+	return cmp.Or(version, dir)
 }
 
 // CheckRelease returns a FieldError unless version is a semantic version or "directory@version".

@@ -12,8 +12,10 @@ import (
 
 // claims compares the predicted value, observed value and status of each claim.
 func (c *pairComparer) claims() {
-	for _, id := range claimIDs(c.a, c.b) {
-		a, b := claimsOf(c.a, id), claimsOf(c.b, id)
+	inA, idsA := claimsByID(c.a)
+	inB, idsB := claimsByID(c.b)
+	for _, id := range distinct(append(idsA, idsB...)) {
+		a, b := inA[id], inB[id]
 		d := Difference{Kind: KindClaim, SubjectID: id, A: claimSummary(a), B: claimSummary(b),
 			series: append(checkedSeries(c.a, id), checkedSeries(c.b, id)...), p: 1}
 		d.Sentence = append(slices.Clone(a), b...)[0].Sentence
@@ -32,29 +34,20 @@ func (c *pairComparer) claims() {
 	}
 }
 
-func claimIDs(a, b []JudgedRun) []string {
-	var out []string
-	for _, r := range slices.Concat(a, b) {
-		for _, claim := range r.Verdict.Claims {
-			if !slices.Contains(out, claim.ID) {
-				out = append(out, claim.ID)
-			}
-		}
+// resultsByID groups the claim or guard results of the runs by ID. It also returns the IDs of all
+// results in order, with duplicates.
+func resultsByID[R any](runs []JudgedRun, results func(JudgedRun) []R, id func(R) string) (byID map[string][]R, ids []string) {
+	byID = map[string][]R{}
+	for _, r := range slices.Concat(mapSlice(runs, results)...) {
+		byID[id(r)], ids = append(byID[id(r)], r), append(ids, id(r))
 	}
-	return out
+	return byID, ids
 }
 
-// claimsOf returns the results of a claim from the runs that have it.
-func claimsOf(runs []JudgedRun, id string) []judge.ClaimResult {
-	var out []judge.ClaimResult
-	for _, r := range runs {
-		for _, claim := range r.Verdict.Claims {
-			if claim.ID == id {
-				out = append(out, claim)
-			}
-		}
-	}
-	return out
+// claimsByID groups the claim results of the runs by claim ID, and lists the IDs in order.
+func claimsByID(runs []JudgedRun) (map[string][]judge.ClaimResult, []string) {
+	return resultsByID(runs, func(r JudgedRun) []judge.ClaimResult { return r.Verdict.Claims },
+		func(r judge.ClaimResult) string { return r.ID })
 }
 
 // checkedSeries returns the series that a claim makes assertions about.
@@ -83,12 +76,7 @@ func claimSummary(rs []judge.ClaimResult) SideResult {
 
 // joinDistinct joins up to three distinct values with "or" and counts the rest.
 func joinDistinct(values []string) string {
-	var out []string
-	for _, v := range values {
-		if !slices.Contains(out, v) {
-			out = append(out, v)
-		}
-	}
+	out := distinct(values)
 	const most = 3
 	if len(out) > most {
 		return strings.Join(out[:most], " or ") + fmt.Sprintf(" or %d others", len(out)-most)
@@ -97,11 +85,7 @@ func joinDistinct(values []string) string {
 }
 
 func claimStatuses(rs []judge.ClaimResult) []judge.Status {
-	out := make([]judge.Status, len(rs))
-	for i, r := range rs {
-		out[i] = r.Status
-	}
-	return out
+	return mapSlice(rs, func(r judge.ClaimResult) judge.Status { return r.Status })
 }
 
 // formatStatuses summarizes statuses: "held", or "held in 2 of 3, broken in 1".
@@ -147,7 +131,7 @@ func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status)
 	for i, statuses := range [][]judge.Status{a, b} {
 		if len(statuses) > 0 && !all(statuses, judge.StatusHeld) && !all(statuses, judge.StatusBroken) {
 			c.Varies = append(c.Varies,
-				Variation{Side: []string{"A", "B"}[i], Kind: kind, SubjectID: id, Description: formatStatuses(statuses),
+				Variation{Side: sideNames[i], Kind: kind, SubjectID: id, Description: formatStatuses(statuses),
 					Unreliable: true, HeldFractions: held})
 		}
 	}
@@ -185,7 +169,8 @@ func (c *pairComparer) compareObservations(d Difference, a, b []judge.ClaimResul
 		}
 	}
 	if len(differing) == 1 {
-		c.compareNumbers(d, numbersAt(a, differing[0]), numbersAt(b, differing[0]), a[0].Unit)
+		value := func(r judge.ClaimResult) float64 { return r.Values[differing[0]].Num }
+		c.compareNumbers(d, mapSlice(a, value), mapSlice(b, value), a[0].Unit)
 	}
 }
 
@@ -201,25 +186,13 @@ func (c *pairComparer) compareCategories(d Difference, a, b []judge.ClaimResult)
 		if !allMatch(rs, sameValue) {
 			d.separated = false
 			c.Varies = append(c.Varies,
-				Variation{Side: []string{"A", "B"}[i], Kind: d.Kind, SubjectID: d.SubjectID, Description: claimSummary(rs).Observed})
+				Variation{Side: sideNames[i], Kind: d.Kind, SubjectID: d.SubjectID, Description: claimSummary(rs).Observed})
 		}
 	}
 	if d.separated {
 		d.p = stats.MinPValue(len(a), len(b))
 	}
 	c.add(d)
-}
-
-func same(values []string) bool {
-	return !slices.ContainsFunc(values, func(v string) bool { return v != values[0] })
-}
-
-func numbersAt(rs []judge.ClaimResult, at int) []float64 {
-	out := make([]float64, len(rs))
-	for i, r := range rs {
-		out[i] = r.Values[at].Num
-	}
-	return out
 }
 
 // seconds is the unit of durations.
@@ -243,8 +216,10 @@ func (c *pairComparer) compareNumbers(d Difference, a, b []float64, unit string)
 
 // guards compares each guard's worst value and its time above the limit.
 func (c *pairComparer) guards() {
-	for _, id := range guardIDs(c.a, c.b) {
-		a, b := guardsOf(c.a, id), guardsOf(c.b, id)
+	inA, idsA := guardsByID(c.a)
+	inB, idsB := guardsByID(c.b)
+	for _, id := range distinct(append(idsA, idsB...)) {
+		a, b := inA[id], inB[id]
 		c.noteUnreliable(KindGuard, id, guardStatuses(a), guardStatuses(b))
 		if len(a) == 0 || len(b) == 0 {
 			c.add(Difference{Kind: KindGuard, SubjectID: id, A: guardSummary(a), B: guardSummary(b),
@@ -252,11 +227,15 @@ func (c *pairComparer) guards() {
 			continue
 		}
 		c.guard(id, a, b)
-		of := Difference{Kind: KindDuration, SubjectID: "above the limit of " + id, p: 1}
-		above, over := aboveOf(a), aboveOf(b)
-		of.A, of.B = SideResult{Observed: formatRange(above, seconds)}, SideResult{Observed: formatRange(over, seconds)}
-		c.compareNumbers(of, above, over, seconds)
+		above := func(r judge.GuardResult) float64 { return r.AboveSec }
+		c.compareDurations("above the limit of "+id, mapSlice(a, above), mapSlice(b, above))
 	}
+}
+
+// compareDurations compares two samples of a duration, in seconds, with a rank test.
+func (c *pairComparer) compareDurations(subject string, a, b []float64) {
+	c.compareNumbers(Difference{Kind: KindDuration, SubjectID: subject, A: SideResult{Observed: formatRange(a, seconds)},
+		B: SideResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
 }
 
 func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
@@ -286,36 +265,14 @@ func sameExpectedWorst(a, b *float64) bool {
 	return a == b || a != nil && b != nil && number(*a) == number(*b)
 }
 
-func guardIDs(a, b []JudgedRun) []string {
-	var out []string
-	for _, r := range slices.Concat(a, b) {
-		for _, g := range r.Verdict.Guards {
-			if !slices.Contains(out, g.ID) {
-				out = append(out, g.ID)
-			}
-		}
-	}
-	return out
-}
-
-func guardsOf(runs []JudgedRun, id string) []judge.GuardResult {
-	var out []judge.GuardResult
-	for _, r := range runs {
-		for _, g := range r.Verdict.Guards {
-			if g.ID == id {
-				out = append(out, g)
-			}
-		}
-	}
-	return out
+// guardsByID groups the guard results of the runs by guard ID, and lists the IDs in order.
+func guardsByID(runs []JudgedRun) (map[string][]judge.GuardResult, []string) {
+	return resultsByID(runs, func(r JudgedRun) []judge.GuardResult { return r.Verdict.Guards },
+		func(r judge.GuardResult) string { return r.ID })
 }
 
 func guardStatuses(rs []judge.GuardResult) []judge.Status {
-	out := make([]judge.Status, len(rs))
-	for i, r := range rs {
-		out[i] = r.Status
-	}
-	return out
+	return mapSlice(rs, func(r judge.GuardResult) judge.Status { return r.Status })
 }
 
 func guardSummary(rs []judge.GuardResult) SideResult {
@@ -336,14 +293,6 @@ func worstOf(rs []judge.GuardResult) []float64 {
 		if r.Worst != nil {
 			out = append(out, *r.Worst)
 		}
-	}
-	return out
-}
-
-func aboveOf(rs []judge.GuardResult) []float64 {
-	out := make([]float64, len(rs))
-	for i, r := range rs {
-		out[i] = r.AboveSec
 	}
 	return out
 }

@@ -257,10 +257,7 @@ func (c *Comparison) testSignificance() {
 			}
 		}
 	}
-	ps := make([]float64, len(tested))
-	for i, d := range tested {
-		ps[i] = d.p
-	}
+	ps := mapSlice(tested, func(d *Difference) float64 { return d.p })
 	for i, found := range stats.Significant(ps, c.SignificanceLevel) {
 		switch {
 		case found:
@@ -314,6 +311,9 @@ func pair(a, b cellRuns) CellPair {
 	return c.CellPair
 }
 
+// sideNames are the labels of the baseline runs and of the candidate runs in reports.
+var sideNames = [2]string{"A", "B"}
+
 // pairComparer holds the state of one CellPair's comparison.
 type pairComparer struct {
 	CellPair
@@ -324,14 +324,11 @@ func (c *pairComparer) add(d Difference) { c.Differences = append(c.Differences,
 
 // outcomes records a variation if a side's outcomes are mixed, invalid or inconclusive.
 func (c *pairComparer) outcomes() {
-	for _, side := range []struct {
-		name string
-		Side
-	}{{"A", c.A}, {"B", c.B}} {
+	for i, side := range []Side{c.A, c.B} {
 		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.OutcomeInconclusive]
 		if len(side.Outcomes) > 1 || flawed > 0 {
 			c.Varies = append(c.Varies,
-				Variation{Side: side.name, Kind: KindClaim, SubjectID: "outcome", Description: formatOutcomes(side.Outcomes),
+				Variation{Side: sideNames[i], Kind: KindClaim, SubjectID: "outcome", Description: formatOutcomes(side.Outcomes),
 					Unreliable: true})
 		}
 	}

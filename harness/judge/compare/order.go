@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -18,31 +19,22 @@ const raceWindow = 150 * time.Millisecond
 // all runs of B.
 func (h *trajectoryComparer) order() {
 	o := h.findSwaps()
-	left := map[int]map[int]bool{}
-	for p := range o.swapped {
-		for _, i := range []int{p[0], p[1]} {
-			if left[i] == nil {
-				left[i] = map[int]bool{}
+	// Report the transition with the most swaps first, and each swapped pair only once.
+	for left := maps.Clone(o.swapped); len(left) > 0; {
+		counts := make([]int, len(o.all))
+		for pair := range left {
+			counts[pair[0]]++
+			counts[pair[1]]++
+		}
+		i := slices.Index(counts, slices.Max(counts))
+		var others []int
+		for j := range o.all {
+			if pair := [2]int{min(i, j), max(i, j)}; left[pair] {
+				others = append(others, j)
+				delete(left, pair)
 			}
 		}
-		left[p[0]][p[1]], left[p[1]][p[0]] = true, true
-	}
-	for {
-		counts := map[int]int{}
-		for i, others := range left {
-			if len(others) > 0 {
-				counts[i] = len(others)
-			}
-		}
-		if len(counts) == 0 {
-			break
-		}
-		i := byNumber(counts)[0]
-		h.recordSwap(o, i, left[i])
-		for j := range left[i] {
-			delete(left[j], i)
-		}
-		delete(left, i)
+		h.recordSwap(o, i, others)
 	}
 	if len(o.swapped) == 0 && o.uneven > 0 { // it still counts as a statistical test
 		h.add(Difference{Kind: KindOrder, p: 1})
@@ -131,23 +123,18 @@ func between(x, y moment) (sign int, apart time.Duration) {
 }
 
 // recordSwap records a transition whose order relative to others changed.
-func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others map[int]bool) {
+func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others []int) {
 	var before, after []string // relative to transition i in A; reversed in B
 	about := []string{o.all[i].series}
-	for j := range o.all {
-		if !others[j] {
-			continue
-		}
+	for _, j := range others {
 		if orderIn(h.a, o.all[i], o.all[j]).sign < 0 {
 			after = append(after, o.all[j].String())
 		} else {
 			before = append(before, o.all[j].String())
 		}
-		if !slices.Contains(about, o.all[j].series) {
-			about = append(about, o.all[j].series)
-		}
+		about = append(about, o.all[j].series)
 	}
-	d := Difference{Kind: KindOrder, SubjectID: o.all[i].String(), series: about, separated: true}
+	d := Difference{Kind: KindOrder, SubjectID: o.all[i].String(), series: distinct(about), separated: true}
 	d.A.Observed, d.B.Observed = neighbours(before, after), neighbours(after, before)
 	d.p = min(1, float64(max(o.uneven, 1))*stats.MinPValue(len(h.a), len(h.b)))
 	h.attributeOrderToModel(&d)

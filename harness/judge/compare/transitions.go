@@ -1,22 +1,22 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/util/stats"
 )
 
 // compareTrajectories compares the values, extremes, event order and step durations of both sides.
 func (c *pairComparer) compareTrajectories() {
-	h := trajectoryComparer{pairComparer: c, a: trajectories(c.a), b: trajectories(c.b)}
+	h := trajectoryComparer{pairComparer: c, a: mapSlice(c.a, trajectoryOf), b: mapSlice(c.b, trajectoryOf)}
 	for _, name := range h.names() {
 		h.values(name)
-		h.extreme(name, "highest", func(t trajectory) (float64, bool) { v, ok := t.highest[name]; return v, ok })
-		h.extreme(name, "lowest", func(t trajectory) (float64, bool) { v, ok := t.lowest[name]; return v, ok })
+		h.extreme(name, "highest", func(t trajectory) map[string]float64 { return t.highest })
+		h.extreme(name, "lowest", func(t trajectory) map[string]float64 { return t.lowest })
 	}
 	h.order()
 	h.steps()
@@ -26,14 +26,6 @@ func (c *pairComparer) compareTrajectories() {
 type trajectoryComparer struct {
 	*pairComparer
 	a, b []trajectory
-}
-
-func trajectories(runs []JudgedRun) []trajectory {
-	out := make([]trajectory, len(runs))
-	for i, r := range runs {
-		out[i] = trajectoryOf(r)
-	}
-	return out
 }
 
 func (h *trajectoryComparer) both() []trajectory { return slices.Concat(h.a, h.b) }
@@ -64,35 +56,24 @@ func (h *trajectoryComparer) cutSide(name string) string {
 	return "B"
 }
 
-// occurrences counts the runs of each side that contain a transition.
-type occurrences struct{ a, b int }
-
-// separates reports whether the transition occurred in all runs of one side and none of the other.
-func (s occurrences) separates(a, b int) bool { return s.a == a && s.b == 0 || s.a == 0 && s.b == b }
-
 // values compares the values that a series takes.
 func (h *trajectoryComparer) values(name string) {
-	counts := map[transition]occurrences{}
-	for _, t := range h.a {
-		for _, tr := range t.of(name) {
-			s := counts[tr]
-			s.a++
-			counts[tr] = s
-		}
-	}
-	for _, t := range h.b {
-		for _, tr := range t.of(name) {
-			s := counts[tr]
-			s.b++
-			counts[tr] = s
+	counts := map[transition][2]int{} // the number of runs of each side that have the transition
+	for side, ts := range [][]trajectory{h.a, h.b} {
+		for _, t := range ts {
+			for _, tr := range numbered(t.values[name], name) {
+				n := counts[tr]
+				n[side]++
+				counts[tr] = n
+			}
 		}
 	}
 	parted, uneven := map[transition]bool{}, 0
-	for tr, s := range counts {
-		if s.a+s.b < len(h.a)+len(h.b) {
+	for tr, n := range counts {
+		if n != [2]int{len(h.a), len(h.b)} {
 			uneven++
 		}
-		if s.separates(len(h.a), len(h.b)) {
+		if n == [2]int{len(h.a), 0} || n == [2]int{0, len(h.b)} {
 			parted[tr] = true
 		}
 	}
@@ -111,26 +92,13 @@ func (h *trajectoryComparer) values(name string) {
 	h.add(d)
 }
 
-// of returns the transitions of a series.
-func (t trajectory) of(name string) []transition { return numbered(t.values[name], name) }
-
 // varying records a series whose values differ between the runs of one side.
 func (h *trajectoryComparer) varying(name string) {
-	all := func(ts []trajectory) []string {
-		out := make([]string, len(ts))
-		for i, t := range ts {
-			out[i] = strings.Join(t.values[name], arrow)
-		}
-		return out
-	}
-	for _, side := range []struct {
-		name  string
-		texts []string
-	}{{"A", all(h.a)}, {"B", all(h.b)}} {
-		if !same(side.texts) {
-			h.Varies = append(h.Varies, Variation{Side: side.name, Kind: KindTransition, SubjectID: name,
-				Description: fmt.Sprintf("%d courses in %d runs", len(slices.Compact(slices.Sorted(slices.Values(side.texts)))),
-					len(side.texts))})
+	for i, ts := range [][]trajectory{h.a, h.b} {
+		sequences := distinct(mapSlice(ts, func(t trajectory) string { return strings.Join(t.values[name], arrow) }))
+		if len(sequences) > 1 {
+			h.Varies = append(h.Varies, Variation{Side: sideNames[i], Kind: KindTransition, SubjectID: name,
+				Description: fmt.Sprintf("%d courses in %d runs", len(sequences), len(ts))})
 		}
 	}
 }
@@ -202,17 +170,8 @@ func abridged(values []string, name string, matter map[transition]bool) string {
 }
 
 // extreme compares the highest or lowest value of a series.
-func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) (float64, bool)) {
-	collect := func(ts []trajectory) []float64 {
-		var out []float64
-		for _, t := range ts {
-			if v, ok := of(t); ok {
-				out = append(out, v)
-			}
-		}
-		return out
-	}
-	a, b := collect(h.a), collect(h.b)
+func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) map[string]float64) {
+	a, b := collect(h.a, of, name), collect(h.b, of, name)
 	if len(a) == 0 || len(b) == 0 ||
 		slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
 		return
@@ -225,26 +184,24 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) (fl
 
 // steps compares how long the script's steps took.
 func (h *trajectoryComparer) steps() {
-	var names []string
-	for _, s := range h.pairComparer.a[0].SeriesSet.Steps {
-		if _, ok := h.a[0].steps[s.Name]; ok && !slices.Contains(names, s.Name) {
-			names = append(names, s.Name)
+	steps := func(t trajectory) map[string]float64 { return t.steps }
+	names := mapSlice(h.pairComparer.a[0].SeriesSet.Steps, func(s series.ScriptStep) string { return s.Name })
+	for _, name := range distinct(names) {
+		if _, ok := h.a[0].steps[name]; ok {
+			h.compareDurations("step "+name, collect(h.a, steps, name), collect(h.b, steps, name))
 		}
 	}
-	for _, name := range names {
-		collect := func(ts []trajectory) []float64 {
-			var out []float64
-			for _, t := range ts {
-				if v, ok := t.steps[name]; ok {
-					out = append(out, v)
-				}
-			}
-			return out
+}
+
+// collect returns the value for key in the selected map of each trajectory that has the key.
+func collect(ts []trajectory, of func(trajectory) map[string]float64, key string) []float64 {
+	var out []float64
+	for _, t := range ts {
+		if v, ok := of(t)[key]; ok {
+			out = append(out, v)
 		}
-		a, b := collect(h.a), collect(h.b)
-		h.compareNumbers(Difference{Kind: KindDuration, SubjectID: "step " + name, A: SideResult{Observed: formatRange(a, seconds)},
-			B: SideResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
 	}
+	return out
 }
 
 // attributeToModel confirms d if a claim or guard on the same series already differs according to
@@ -283,14 +240,4 @@ func (c *pairComparer) heldAbout(names []string) bool {
 		}
 	}
 	return true
-}
-
-// byNumber returns the keys sorted by descending count, then by key.
-func byNumber(counts map[int]int) []int {
-	out := make([]int, 0, len(counts))
-	for i := range counts {
-		out = append(out, i)
-	}
-	slices.SortFunc(out, func(i, j int) int { return cmp.Or(cmp.Compare(counts[j], counts[i]), cmp.Compare(i, j)) })
-	return out
 }

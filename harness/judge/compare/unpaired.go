@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -38,7 +39,7 @@ func differing(own, other CellID, side string) []string {
 		case len(a[name])+len(b[name]) > maxValueBytes:
 			out = append(out, name)
 		default:
-			out = append(out, fmt.Sprintf("%s %s, and %s in %s", name, orUnset(a[name]), orUnset(b[name]), side))
+			out = append(out, fmt.Sprintf("%s %s, and %s in %s", name, cmp.Or(a[name], "unset"), cmp.Or(b[name], "unset"), side))
 		}
 	}
 	return out
@@ -53,11 +54,4 @@ func members(n CellID) map[string]string {
 		out[name] = strings.Trim(string(value), `"`)
 	}
 	return out
-}
-
-func orUnset(value string) string {
-	if value == "" {
-		return "unset"
-	}
-	return value
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -234,10 +235,7 @@ func (l *objectCache) apply(s ObjectState) {
 	default:
 		l.store(s)
 	}
-	waiters := make([]*waiter, 0, len(l.waiters))
-	for wt := range l.waiters {
-		waiters = append(waiters, wt)
-	}
+	waiters := slices.AppendSeq(make([]*waiter, 0, len(l.waiters)), maps.Keys(l.waiters))
 	l.wake()
 	l.mu.Unlock()
 	for _, wt := range waiters {
@@ -288,19 +286,14 @@ func (l *objectCache) get(key string) (ObjectState, bool) {
 	return ObjectState{}, false
 }
 
-func (l *objectCache) keys() map[string]bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	out := make(map[string]bool, len(l.objects))
-	for key := range l.objects {
-		out[key] = true
-	}
-	return out
-}
-
 func (l *objectCache) all() []ObjectState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.copyObjects()
+}
+
+// copyObjects returns a copy of every cached object's state. The caller holds the lock.
+func (l *objectCache) copyObjects() []ObjectState {
 	out := make([]ObjectState, 0, len(l.objects))
 	for _, o := range l.objects {
 		out = append(out, *o)
@@ -397,11 +390,7 @@ func (l *objectCache) attach(wt *waiter) []ObjectState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.waiters[wt] = true
-	out := make([]ObjectState, 0, len(l.objects))
-	for _, o := range l.objects {
-		out = append(out, *o)
-	}
-	return out
+	return l.copyObjects()
 }
 
 func (l *objectCache) forget(wt *waiter) {

@@ -34,7 +34,7 @@ type callRecorder struct {
 
 // RoundTrip implements http.RoundTripper.
 func (c *callRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
-	if !isWrite(req.Method) {
+	if writeVerbs[req.Method] == "" {
 		return c.base.RoundTrip(req)
 	}
 	req, body, err := readRequest(req)
@@ -57,12 +57,9 @@ func (c *callRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-func isWrite(method string) bool {
-	switch method {
-	case http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete:
-		return true
-	}
-	return false
+// writeVerbs maps each HTTP method that modifies objects to its Kubernetes API verb.
+var writeVerbs = map[string]string{
+	http.MethodPost: "create", http.MethodPut: "update", http.MethodPatch: "patch", http.MethodDelete: "delete",
 }
 
 // readRequest reads the body and returns a request that can send it.
@@ -119,18 +116,9 @@ func ServerPath(config *rest.Config) string {
 // name is empty if it appears only in the body. prefix is the result of ServerPath.
 func DescribeWrite(req *http.Request, prefix string) (verb, resource, name string) {
 	target := parsePath(strings.TrimPrefix(req.URL.Path, prefix))
-	switch req.Method {
-	case http.MethodPost:
-		verb = "create"
-	case http.MethodPut:
-		verb = "update"
-	case http.MethodPatch:
-		verb = "patch"
-	case http.MethodDelete:
-		verb = "delete"
-		if target.name == "" {
-			verb = "deletecollection"
-		}
+	verb = writeVerbs[req.Method]
+	if verb == "delete" && target.name == "" {
+		verb = "deletecollection"
 	}
 	return verb, target.resource, strings.TrimPrefix(target.namespace+"/"+target.name, "/")
 }

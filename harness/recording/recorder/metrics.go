@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -44,9 +45,7 @@ type MetricsEndpoint struct {
 // means "unchanged", unless the sampler logged an error.
 func MetricsSampler(name string, interval time.Duration, page MetricsEndpoint) Sampler {
 	m := &scraper{MetricsEndpoint: page, last: map[string]float64{}}
-	if m.HTTPClient == nil {
-		m.HTTPClient = http.DefaultClient
-	}
+	m.HTTPClient = cmp.Or(m.HTTPClient, http.DefaultClient)
 	return Sampler{Name: name, Interval: interval, Sample: m.sample}
 }
 

@@ -7,6 +7,7 @@
 package recorder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,9 +105,7 @@ func New(cfg Config) (*Recorder, error) {
 	if cfg.Clock == nil {
 		cfg.Clock = clock.RealClock{}
 	}
-	if cfg.StartTimeout == 0 {
-		cfg.StartTimeout = defaultStartTimeout
-	}
+	cfg.StartTimeout = cmp.Or(cfg.StartTimeout, defaultStartTimeout)
 	r := &Recorder{cfg: cfg, clock: cfg.Clock, stopped: make(chan struct{}), heartbeats: map[string][]time.Duration{}}
 	if err := r.addWatches(); err != nil {
 		return nil, err
@@ -147,20 +146,23 @@ func (r *Recorder) Start(ctx context.Context) error {
 		fmt.Errorf("not ready within %s", r.cfg.StartTimeout))
 	defer cancel()
 
-	barrier := newBarrier(len(r.watches) + len(r.cfg.Samplers))
+	results := make(chan error, len(r.watches)+len(r.cfg.Samplers))
+	ready := func(err error) { results <- err }
 	for _, w := range r.watches {
-		r.tasks.Go(func() { w.run(r.ctx, startCtx, barrier.ready) })
+		r.tasks.Go(func() { w.run(r.ctx, startCtx, ready) })
 	}
 	for _, s := range r.cfg.Samplers {
-		r.tasks.Go(func() { r.sample(r.ctx, startCtx, s, barrier.ready) })
+		r.tasks.Go(func() { r.sample(r.ctx, startCtx, s, ready) })
 	}
 	r.tasks.Go(r.flush)
-	if err := barrier.wait(); err != nil {
-		r.cancel()
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
+	for range cap(results) {
+		if err := <-results; err != nil {
+			r.cancel()
+			if ctx.Err() != nil {
+				err = context.Cause(ctx)
+			}
+			return fmt.Errorf("starting the recorder: %w", err)
 		}
-		return fmt.Errorf("starting the recorder: %w", err)
 	}
 	return nil
 }
@@ -230,9 +232,7 @@ func (r *Recorder) LogLineRecorder(component string) func(line string) {
 // Processes are numbered as in recording.Log.
 func (r *Recorder) ProcessLogLineRecorder(component string, process int) func(line string) {
 	return func(line string) {
-		if len(line) > maxLogLine {
-			line = line[:maxLogLine]
-		}
+		line = line[:min(len(line), maxLogLine)]
 		r.emit(recording.Record{Log: &recording.Log{Component: component, ProcessNumber: process, Line: line}})
 	}
 }
@@ -295,23 +295,4 @@ func (r *Recorder) fail(err error) {
 	if first && r.cfg.OnFault != nil {
 		r.cfg.OnFault(err)
 	}
-}
-
-// barrier waits for n reports, or for the first error among them.
-type barrier struct {
-	reports chan error
-	n       int
-}
-
-func newBarrier(n int) *barrier { return &barrier{make(chan error, n), n} }
-
-func (b *barrier) ready(err error) { b.reports <- err }
-
-func (b *barrier) wait() error {
-	for range b.n {
-		if err := <-b.reports; err != nil {
-			return err
-		}
-	}
-	return nil
 }

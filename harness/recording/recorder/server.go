@@ -51,9 +51,7 @@ func newServer(cfg *rest.Config) (*server, error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.Timeout = 0 // a timeout would end watches
 	cfg.DisableCompression = true
-	if cfg.UserAgent == "" {
-		cfg.UserAgent = "reckon-recorder"
-	}
+	cfg.UserAgent = cmp.Or(cfg.UserAgent, "reckon-recorder")
 	base, _, err := rest.DefaultServerUrlFor(cfg)
 	if err != nil {
 		return nil, err
@@ -105,9 +103,7 @@ func statusError(code int, text []byte) error {
 	if err := json.Unmarshal(text, &st); err != nil || st.Kind != "Status" {
 		st = metav1.Status{Status: metav1.StatusFailure, Message: http.StatusText(code)}
 	}
-	if st.Code == 0 {
-		st.Code = int32(code)
-	}
+	st.Code = cmp.Or(st.Code, int32(code))
 	return &apierrors.StatusError{ErrStatus: st}
 }
 
@@ -120,9 +116,7 @@ func (s *server) list(ctx context.Context, res Resource, accept string, each fun
 		if err != nil {
 			return 0, err
 		}
-		if version == 0 {
-			version = v
-		}
+		version = cmp.Or(version, v)
 		if next == "" {
 			return version, nil
 		}

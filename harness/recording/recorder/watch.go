@@ -229,13 +229,13 @@ func (w *watch) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	gone := w.cache.keys()
+	listed := map[string]bool{}
 	for _, state := range states {
-		delete(gone, state.key())
+		listed[state.key()] = true
 		w.put(state)
 	}
-	for key := range gone {
-		if state, ok := w.cache.get(key); ok {
+	for _, state := range w.cache.all() {
+		if !listed[state.key()] {
 			state.Change, state.ResourceVersion = recording.Deleted, version
 			w.put(state)
 		}

@@ -508,12 +508,9 @@ func (b *builder) derive(s *Series, d *Derived) error {
 }
 
 func refs(points []Point) string {
-	out := ""
+	out := make([]string, len(points))
 	for i, p := range points {
-		if i > 0 {
-			out += ", "
-		}
-		out += p.SourceRef
+		out[i] = p.SourceRef
 	}
-	return out
+	return strings.Join(out, ", ")
 }

@@ -376,7 +376,6 @@ type joiner struct {
 	in    Interval
 	now   []Point // current point of each series
 	seen  []bool
-	known int
 	clock time.Duration
 	last  uint64
 	out   []JointState
@@ -384,17 +383,13 @@ type joiner struct {
 
 func (j *joiner) advance(m trackPoint) {
 	j.clock, j.last = max(j.clock, m.point.Time), m.point.ResourceVersion
-	if !j.seen[m.track] {
-		j.seen[m.track] = true
-		j.known++
-	}
-	j.now[m.track] = m.point
+	j.now[m.track], j.seen[m.track] = m.point, true
 }
 
 // state appends the current joint state and ends the previous one. States that ended before the
 // interval are dropped, so the first one is the state at its start.
 func (j *joiner) state(stored bool) {
-	if j.known < len(j.now) {
+	if slices.Contains(j.seen, false) {
 		return
 	}
 	next := JointState{Since: max(j.clock, j.in.From), Points: slices.Clone(j.now)}

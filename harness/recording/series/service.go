@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"reckon.dev/reckon/harness/model/kubeproxy"
 	"reckon.dev/reckon/harness/recording"
 )
@@ -53,15 +55,9 @@ func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 	c := kubeproxy.SliceChange{At: t, SliceName: o.Name, FromInitialList: o.Change == recording.ChangeListed}
 	if o.Change != recording.Deleted {
 		for _, e := range s.Endpoints {
-			is := func(condition *bool, unknown bool) bool {
-				if condition == nil {
-					return unknown
-				}
-				return *condition
-			}
 			c.Endpoints = append(c.Endpoints, kubeproxy.Endpoint{
-				Pod: e.TargetRef.Name, Ready: is(e.Conditions.Ready, true), Serving: is(e.Conditions.Serving, true),
-				Terminating: is(e.Conditions.Terminating, false),
+				Pod: e.TargetRef.Name, Ready: ptr.Deref(e.Conditions.Ready, true),
+				Serving: ptr.Deref(e.Conditions.Serving, true), Terminating: ptr.Deref(e.Conditions.Terminating, false),
 			})
 		}
 	}

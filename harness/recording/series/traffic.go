@@ -3,6 +3,7 @@ package series
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -201,7 +202,7 @@ func (b *builder) traffic(t time.Duration, tr *recording.Traffic) {
 
 // finishTraffic sorts the bins, adds gaps for missing data, and computes the traffic series.
 func (b *builder) finishTraffic() {
-	for _, client := range sortedKeys(b.set.Traffic) {
+	for _, client := range slices.Sorted(maps.Keys(b.set.Traffic)) {
 		bins := b.set.Traffic[client]
 		slices.SortStableFunc(bins, func(x, y Bin) int { return cmp.Compare(x.Seq, y.Seq) })
 		b.set.Gaps = append(b.set.Gaps, trafficGaps(client, bins, b.set.End)...)

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -83,10 +84,7 @@ func (s *Driver) ConfigureRealPods(t *corev1.PodTemplateSpec, app AppConfig) {
 
 // env returns the environment variables that configure the application.
 func (a AppConfig) env() []corev1.EnvVar {
-	onTerm := a.SIGTERMBehavior
-	if onTerm == "" {
-		onTerm = OnTermDrain
-	}
+	onTerm := cmp.Or(a.SIGTERMBehavior, OnTermDrain)
 	out := []corev1.EnvVar{
 		EnvFromField("POD_NAME", "metadata.name"), EnvFromField("POD_IP", "status.podIP"),
 		EnvFromField("VERSION", "metadata.labels['"+VersionLabel+"']"),

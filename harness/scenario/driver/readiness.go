@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -281,11 +282,7 @@ func (r *ReadinessController) advance(version string, p policy, now time.Time) p
 func (r *ReadinessController) snapshot() map[string]policy {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := make(map[string]policy, len(r.policies))
-	for k, v := range r.policies {
-		out[k] = v
-	}
-	return out
+	return maps.Clone(r.policies)
 }
 
 // mark sets the pod's readiness gate condition. It ignores a pod that no longer exists.
