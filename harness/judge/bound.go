@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Extreme selects the minimum or the maximum of a series.
+// Extreme specifies whether a BoundCheck applies to the minimum or the maximum of a time series.
 type Extreme string
 
 const (
@@ -78,13 +78,13 @@ func (c BoundCheck) Eval(set *series.Set) (Finding, error) {
 		return !c.exceeds(p.Value.Num) || obscuringGap(set, s, in, p) != nil
 	})
 	if len(passed) > 0 {
-		return c.finding(passed, len(points)), nil // a gap cannot undo an observed violation
+		return c.finding(passed, len(points)), nil // missing data cannot undo an observed violation
 	}
 	return checkGaps(set, in, false, c.finding(points, len(points)), c.SeriesName), nil
 }
 
-// exceeds reports whether v is past the limit in the direction of the extreme. Values missed in a
-// gap cannot change that result.
+// exceeds reports whether v is below the lower limit of a minimum or above the upper limit of a
+// maximum. Such a value fails the check even if other values were not recorded.
 func (c BoundCheck) exceeds(v float64) bool {
 	return c.Extreme == Lowest && v < c.Low || c.Extreme == Highest && v > c.High
 }

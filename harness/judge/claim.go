@@ -24,8 +24,9 @@ type Claim struct {
 	Check Check
 }
 
-// Check evaluates one claim against the series of a recording. It should also have the method
-// Expected() []series.Value; see the function Expected.
+// Check tests one predicted behaviour against the time series of a recording. Implementations
+// should also have the method Expected() []series.Value, which returns the predicted values so that
+// they can be compared between runs.
 type Check interface {
 	// Predicted returns the expected value as text for reports.
 	Predicted() string
@@ -64,15 +65,16 @@ type Guard struct {
 	Window        series.Window
 }
 
-// Prediction holds the expected results of one cell and describes how to report them.
+// Prediction holds the expected results of a scenario for one combination of versions and
+// parameters, and describes how to report them.
 type Prediction struct {
 	Claims []Claim
 	Guards []Guard
-	// Model names the model that made it ("rollouts 1.8.0-1.8.2").
+	// Model names the controller simulation that made the prediction, such as "rollouts 1.8.0-1.8.2".
 	Model string
 	// Notes are caveats to show in every report, for example that no model covers the version.
 	Notes []string
-	// NoOpMoves counts the scenario's moves (scripted actions) that have nothing to act on.
+	// NoOpMoves counts the scripted actions that are predicted to have no effect.
 	NoOpMoves int
 	// SeriesDefinitions define the series that claims, guards and charts read.
 	SeriesDefinitions []series.Definition
@@ -85,8 +87,8 @@ type Prediction struct {
 	TrafficMeasures []Measure
 	// Tables show the prediction in readable form, such as the model's trace.
 	Tables []Table
-	// TablesFirst prints the tables before the claims. Set it if they are the main result, such as
-	// the outcome for each object.
+	// TablesFirst makes the report print Tables before the list of claims. Set it if the tables are
+	// the main result, such as the outcome for each object.
 	TablesFirst bool
 }
 
@@ -125,7 +127,7 @@ type Chart struct {
 type Panel struct {
 	Title string
 	Unit  string
-	// None is the text shown instead of the plot when every series drawn as a SparseArea stays at
+	// None is the text shown instead of the plot if every series drawn as a filled area is always
 	// zero.
 	None  string
 	Lines []Line
@@ -138,9 +140,10 @@ type Panel struct {
 type LineKind string
 
 const (
-	// StepLine holds each value until the next one. It suits configured values.
+	// StepLine draws a line that stays at each value until the next one. It suits configured values.
 	StepLine LineKind = ""
-	// SparseArea is a filled area that is omitted if it is always zero. It suits failures by cause.
+	// SparseArea draws a filled area, and omits a series that is always zero. It suits failure
+	// counts.
 	SparseArea LineKind = "rare"
 )
 
@@ -170,14 +173,16 @@ const (
 type Finding struct {
 	Status   Status
 	Observed string
-	// Values is the data behind Observed, which comparisons use. An observation that contains a
-	// measurement must set it. If it is nil, observations can only be equal or different.
+	// Values holds the observation as numbers and names, so that runs can be compared without parsing
+	// the Observed text. It must be set if the observation contains a measurement. If it is nil, two
+	// observations can only be equal or different.
 	Values []series.Value
-	// Unit is Seconds if Values depends on timing, and otherwise empty.
+	// Unit is "s" if the observed values depend on timing, and empty otherwise.
 	Unit string
 	// Reason explains a broken or inconclusive finding, in one sentence.
 	Reason string
-	// DecidedAt is when the deciding state was received, or nil if there is none.
+	// DecidedAt is when the recorder received the state that determined the result, or nil if no
+	// single state did.
 	DecidedAt *time.Duration
 	// EvidenceRefs identifies the recorded Kubernetes object versions that determined the result.
 	EvidenceRefs []string
@@ -185,7 +190,8 @@ type Finding struct {
 	SampleCount int
 	// Detail is an optional breakdown of Observed.
 	Detail *Table
-	// Disagreements is set by WeightAgreement checks.
+	// Disagreements lists the periods in which the configured and the effective traffic weight
+	// differed. Only WeightAgreement checks set it.
 	Disagreements []Disagreement
 }
 

@@ -8,14 +8,14 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// UnboundedCount is the Max of a EventCountCheck or CounterGrowthCheck with no upper limit.
+// UnboundedCount, as the Max of an EventCountCheck or CounterGrowthCheck, means that there is no
+// upper limit.
 const UnboundedCount = math.MaxInt32
 
-// EventCountCheck checks the number of events of a series in the window. A missing event proves nothing if
-// the source was not recorded: a log that was never read has no errors either. LivenessSeries
-// therefore names a series that must have points in the window. Without it, a count of zero is
-// inconclusive. MinWindowLength is how long every component must have been running in the window,
-// as in NoChangeCheck; zero disables that requirement.
+// EventCountCheck checks that the number of events in a time window is between Min and Max. A count
+// of zero could also mean that the source was not recorded, so it is inconclusive unless the series
+// named by LivenessSeries has points in the window. MinWindowLength is how long every component
+// must have been running in the window; zero disables that requirement.
 type EventCountCheck struct {
 	SeriesName      string
 	Min, Max        int // Max may be UnboundedCount

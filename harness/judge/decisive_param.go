@@ -13,7 +13,8 @@ type DecisiveParam struct {
 	SafeWithAlternative bool
 }
 
-// maxCurrentLen is the maximum length of the clause that repeats the current value.
+// maxCurrentLen is the maximum length of the ", not VALUE," clause in a DecisiveParam's text. A
+// longer one is omitted.
 const maxCurrentLen = 20
 
 func (t DecisiveParam) String() string {

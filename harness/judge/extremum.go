@@ -17,7 +17,8 @@ type ConditionalMaxCheck struct {
 	Window         series.Window
 }
 
-// ValueAtFirstMax is the expected value of another series when an ConditionalMaxCheck is first reached.
+// ValueAtFirstMax is the value that a second series must have when the series of a
+// ConditionalMaxCheck first reaches its maximum.
 type ValueAtFirstMax struct {
 	SeriesName    string
 	ExpectedValue float64
@@ -92,13 +93,14 @@ func extremumFinding(set *series.Set, in series.Interval, c ConditionalMaxCheck,
 		}
 	}
 	if value > c.ExpectedMax && c.isCertain(set, in, best) {
-		return f // a gap cannot undo an observed violation
+		return f // missing data cannot undo an observed violation
 	}
 	return checkGaps(set, in, false, f, c.Series()...)
 }
 
-// isCertain reports whether the value and the condition coincided regardless of watch gaps. During
-// a gap in either series, its real state may have differed from the recorded one.
+// isCertain reports whether the maximum certainly occurred while the condition held. It is
+// uncertain if the watch behind either series was interrupted, because the real state may then have
+// differed from the recorded one.
 func (c ConditionalMaxCheck) isCertain(set *series.Set, in series.Interval, st *series.JointState) bool {
 	for i, name := range []string{c.SeriesName, c.WhileCondition.Series} {
 		s, err := set.Get(name)

@@ -49,9 +49,10 @@ func noSampleInWindow(name string) Finding {
 	return inconclusive(0, "no sample of %s inside the window", name)
 }
 
-// checkGaps makes f inconclusive if a watch gap could hide a change in the named series. A lossless
-// gap only delays events, so it matters only if timing is set or if a delayed event may belong on
-// the other side of the window's start or end.
+// checkGaps makes f inconclusive if a watch interruption could hide a change in the named series.
+// An interruption after which the watch resumed only delays events. It matters only if the finding
+// depends on timing, or if a delayed event may belong on the other side of the interval's start or
+// end.
 func checkGaps(set *series.Set, in series.Interval, timing bool, f Finding, names ...string) Finding {
 	for _, name := range names {
 		s, err := set.Get(name)
@@ -85,10 +86,11 @@ func straddles(g series.Gap, s *series.Series, in series.Interval) bool {
 	})
 }
 
-// obscuringGap returns a gap that makes it uncertain whether p applied during the interval, or nil.
-// If the watch was down at the start of the interval, a point delivered on reconnection may predate
-// the interval, and the previous value may already have been replaced. A point composed from
-// several objects during a lossy gap may describe a state that never existed.
+// obscuringGap returns a watch interruption that makes it uncertain whether the value p applied
+// during the interval, or nil. If the watch was down at the start of the interval, a value
+// delivered on reconnection may predate the interval, and the previous value may already have been
+// replaced. A value computed from several objects while events were lost may describe a state that
+// never existed.
 func obscuringGap(set *series.Set, s *series.Series, in series.Interval, p series.Point) *series.Gap {
 	for _, g := range set.GapsOf(s.Resources, series.Interval{From: in.From, To: in.From}) {
 		late := func(p series.Point) bool { return in.From < p.Time && p.Time <= g.To }
@@ -104,8 +106,9 @@ func obscuringGap(set *series.Set, s *series.Series, in series.Interval, p serie
 	return nil
 }
 
-// firstCertain returns the first point that certainly applied during the interval. If there is
-// none, it returns the first point and the gap that obscures it.
+// firstCertain returns the first point whose value applied during the interval regardless of watch
+// interruptions. If there is none, it returns the first point and the interruption that makes it
+// uncertain.
 func firstCertain(set *series.Set, s *series.Series, in series.Interval, points []series.Point) (series.Point, *series.Gap) {
 	for _, p := range points {
 		if obscuringGap(set, s, in, p) == nil {

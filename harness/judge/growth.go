@@ -7,9 +7,10 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// CounterGrowthCheck checks that a counter, such as a controller's reconcile count, grows by Min to Max
-// (inclusive) in the window. Samplers record only changes, so LivenessSeries and MinWindowLength
-// distinguish a constant counter from one that was not sampled, as in NoChangeCheck.
+// CounterGrowthCheck checks that a counter, such as a controller's reconcile count, grows by Min to
+// Max (inclusive) in a time window. Only changes are recorded, so a constant counter looks like one
+// that was not sampled. To tell them apart, the series named by LivenessSeries must not pause for
+// longer than MaxSilence, and every component must have run for MinWindowLength.
 type CounterGrowthCheck struct {
 	SeriesName      string
 	Min, Max        float64 // Max may be UnboundedCount

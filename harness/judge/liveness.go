@@ -7,9 +7,10 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// LivenessProblem explains why inactivity in the interval proves nothing: a component may have been
-// running for less than the required time. It returns "" if all components ran long enough or the
-// recording has no heartbeats. The component named by absent is expected to be down.
+// LivenessProblem returns a message if the heartbeats of a component show that it may have run for
+// less than the given duration in the interval, so that a lack of activity is not evidence. It
+// returns "" if all components ran long enough or the recording has no heartbeats. The component
+// named by absent is expected to be down.
 func LivenessProblem(set *series.Set, in series.Interval, long time.Duration, absent string) string {
 	for _, part := range set.HeartbeatSources() {
 		signs := set.Heartbeats[part]

@@ -11,7 +11,8 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Measure defines statistics on a client's requests that are reported but not judged.
+// Measure selects statistics on a load client's requests that the report shows but that cannot fail
+// the run.
 type Measure struct {
 	Title  string
 	Client string
@@ -28,7 +29,7 @@ type Measure struct {
 	ConfidenceLevel float64
 }
 
-// Period is a named window, optionally narrowed to the times when all WhileConditions conditions
+// Period is a named part of a run, optionally narrowed to the times when all of WhileConditions
 // hold.
 type Period struct {
 	Name            string
@@ -36,8 +37,9 @@ type Period struct {
 	Window          series.Window
 }
 
-// Delay measures how long weight changes take to propagate: until another series has the same
-// value, or until the first response that the old weight could not have produced.
+// Delay describes how to measure the time that a traffic weight change takes to propagate: until
+// another series has the same value, or until the first response that the old weight could not have
+// produced.
 type Delay struct {
 	Name string
 	// WeightSeries names the series of the weight, in percent.
@@ -60,7 +62,8 @@ type MeasureResult struct {
 	Delays  []DelayResult  `json:"delays,omitempty"`
 }
 
-// PeriodResult summarizes the requests in the bins that lie entirely inside a Period.
+// PeriodResult summarizes the requests sent during a Period. It counts only the load client's
+// reporting intervals that lie entirely inside the period.
 type PeriodResult struct {
 	Name string `json:"name"`
 	// Seconds is the total length of the request intervals that the result covers.
@@ -303,8 +306,8 @@ func joinNotes(notes ...string) string { return strings.Join(nonEmpty(notes...),
 // Beyond it, the measured delay reflects the request rate more than the change.
 const maxDetectionDelay = time.Second
 
-// measureResponses measures from each weight change to the end of the first bin with a response
-// that the old weight could not have produced.
+// measureResponses measures the time from each traffic weight change to the end of the first
+// reporting interval with a response that the old weight could not have produced.
 func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.Interval, r *DelayResult) {
 	var took []time.Duration
 	var worst time.Duration
@@ -336,9 +339,9 @@ func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.
 	r.MaxOverestimateSec = round(worst)
 }
 
-// detectionDelay returns how long after a change takes effect its first response may be counted,
-// and whether that is acceptable. It is one bin plus the wait for a request on the new route. That
-// request has arrived with 99 % probability once 4.6 are expected (e^-4.6 = 0.01).
+// detectionDelay returns how long it may take to observe a weight change in the responses, and
+// whether that is short enough. It is one reporting interval plus the wait for a request on the new
+// route. That request has arrived with 99 % probability once 4.6 are expected (e^-4.6 = 0.01).
 func (d Delay) detectionDelay(bins []series.Bin, before, after float64) (time.Duration, bool) {
 	moved := after
 	if before == 100 {
@@ -353,8 +356,9 @@ func (d Delay) detectionDelay(bins []series.Bin, before, after float64) (time.Du
 	return coming + t.Duration/time.Duration(t.BinCount), coming <= maxDetectionDelay
 }
 
-// firstShiftedResponse returns the end of the first bin with a response from the version (old
-// weight 0) or from any other version (old weight 100).
+// firstShiftedResponse returns the end of the first reporting interval that shows the weight
+// change: one with a response from the target version if its old weight was 0, or from another
+// version if it was 100.
 func (d Delay) firstShiftedResponse(bins []series.Bin, before float64) (time.Duration, bool) {
 	for i := range bins {
 		t := series.Sum(bins[i : i+1])

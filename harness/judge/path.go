@@ -6,22 +6,24 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// StatePath checks that a model allows every transition of the combined state of several series. It
-// starts from the state at the start of the window and follows resourceVersion order.
+// StatePath checks that several time series change together only in ways that a simulation of the
+// controller allows. It starts from their values at the start of the window and follows
+// resourceVersion order.
 type StatePath struct {
 	SeriesNames []string
 	// ModelDescription is a short description of the model for reports.
 	ModelDescription string
-	// Want is the data behind Rule, if Rule varies with the model or the parameters.
+	// Want holds the values that ModelDescription is built from, if they vary with the controller
+	// version or the parameters.
 	Want []series.Value
 	// NewValidator returns a validator for one evaluation. The validator receives every state in
 	// order, including the first, with one value per series.
 	NewValidator func() StateValidator
-	// MinTransitions is the minimum number of transitions. A path without any proves nothing if the
-	// model predicts some.
+	// MinTransitions is the minimum number of state changes that must occur. It keeps a run in which
+	// nothing happened from passing.
 	MinTransitions int
-	// Describe summarizes a valid path from all its states, as a finding's Observed and Values. By
-	// default, the report shows the number of transitions.
+	// Describe optionally turns the sequence of valid states into the text and the values that the
+	// report shows as the observation. By default, the report shows the number of state changes.
 	Describe func(states [][]series.Value) (string, []series.Value)
 	// Unit is the unit of the values that Describe returns.
 	Unit   string

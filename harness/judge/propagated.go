@@ -8,9 +8,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// PropagationCheck checks that series FollowerSeries follows every change of series SourceSeries within a
-// limit, for example that istiod delivers each stored weight. A change that is superseded within
-// the limit need not arrive. Neither does a following change back to the value that FollowerSeries
+// PropagationCheck checks that every change of SourceSeries appears in FollowerSeries within
+// MaxDelay, for example that istiod delivers each weight written to a VirtualService. A change need
+// not appear if it is superseded within MaxDelay, or if it returns to the value that FollowerSeries
 // still has.
 type PropagationCheck struct {
 	SourceSeries, FollowerSeries string
@@ -43,7 +43,8 @@ func (c PropagationCheck) Eval(set *series.Set) (Finding, error) {
 	return c.finding(set, in, all), nil
 }
 
-// propagation pairs a change with the point at which the other series took its value.
+// propagation pairs a change of the source series with the point at which the following series took
+// the same value.
 type propagation struct {
 	change  series.Point
 	at      series.Point
@@ -51,8 +52,8 @@ type propagation struct {
 	// overtaken reports that the source series changed again before the propagation time limit had
 	// passed.
 	overtaken bool
-	// already reports that the other series still had the value, because the previous change never
-	// arrived.
+	// already is true if the following series still had the new value, because the previous change
+	// never reached it.
 	already bool
 }
 
@@ -121,7 +122,8 @@ func (c PropagationCheck) finding(set *series.Set, in series.Interval, all []pro
 	return checkGaps(set, in, false, f, c.SourceSeries)
 }
 
-// evalChange evaluates one change. Only gaps that may have delayed this change affect it.
+// evalChange checks whether one change of the source series propagated in time. Only watch
+// interruptions that may have delayed this change make it inconclusive.
 func (c PropagationCheck) evalChange(set *series.Set, f Finding, p propagation) Finding {
 	if p.arrived || p.already {
 		when := series.Interval{From: min(p.change.Time, p.at.Time), To: max(p.change.Time, p.at.Time)}

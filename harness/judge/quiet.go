@@ -8,12 +8,12 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// NoChangeCheck checks that none of the series changes from the start of the window until the script's next
-// step. Many faults begin only after an update appears to be complete. Inactivity proves something
-// only while the components are running. Every component with heartbeats, except AbsentComponent,
-// must have run for at least MinQuietDuration. LivenessSeries optionally names a series that
-// changes constantly and must not pause for longer than MaxSilence. LivenessProof optionally
-// requires the component to react to a later request.
+// NoChangeCheck checks that none of the series changes from the start of the window until the
+// script's next step, because many faults begin only after an update appears to be complete. A
+// stalled controller would also change nothing, so every component with heartbeats, except
+// AbsentComponent, must have run for at least MinQuietDuration. LivenessSeries optionally names a
+// series that changes constantly and must not pause for longer than MaxSilence. LivenessProof
+// optionally requires the component to react to a later request.
 type NoChangeCheck struct {
 	SeriesNames      []string
 	MinQuietDuration time.Duration
@@ -31,7 +31,8 @@ type LivenessProof struct {
 	Window series.Window
 }
 
-// missing explains why the proof failed, or returns "" if it succeeded.
+// missing returns the reason why the recording does not show the condition changing from false to
+// true, or "" if it does.
 func (p LivenessProof) missing(set *series.Set) (string, error) {
 	s, err := set.Get(p.Cond.Series)
 	if err != nil {
@@ -133,7 +134,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 		}
 	}
 	lasted := in.To - in.From
-	if len(set.Heartbeats) > 0 { // the window was extended until all components had run for c.For; its length is incidental
+	if len(set.Heartbeats) > 0 { // the window was extended until all components had run for MinQuietDuration; its length is incidental
 		lasted = c.MinQuietDuration
 	}
 	f := Finding{Status: StatusHeld, Observed: "no change for " + seconds(lasted), Values: durations(lasted),

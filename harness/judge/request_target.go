@@ -25,7 +25,7 @@ type RequestTarget struct {
 // runs breaks such a claim by chance.
 const DefaultConfidenceLevel = 0.999
 
-// targetCounts counts the requests for a RequestTarget.
+// targetCounts counts how many of a load client's requests were routed to one workload version.
 type targetCounts struct {
 	// n counts all requests except those that failed with recording.CauseClientRace. k counts those
 	// routed to the version, whether they succeeded or failed.
@@ -110,7 +110,8 @@ func (e ShareEstimate) String() string {
 	return fmt.Sprintf("%d of %d, %s (%s)", e.MatchingRequests, e.TotalRequests, percent(e.Percent), e.formatInterval())
 }
 
-// reliableBins returns the bins with consistent counts, without duplicates.
+// reliableBins drops the load client's reporting intervals that are duplicates or whose counts do
+// not add up.
 func reliableBins(bins []series.Bin) []series.Bin {
 	var out []series.Bin
 	for i := range bins {

@@ -45,7 +45,7 @@ type WindowPart struct {
 	Inverted               bool
 }
 
-// UnlimitedRequests is the Max of a RequestCountCheck check with no upper limit.
+// UnlimitedRequests, as the Max of a RequestCountCheck, means that there is no upper limit.
 const UnlimitedRequests = math.MaxInt64
 
 // NoFailures returns a check that no request of the client fails with these causes in the window.
@@ -137,7 +137,7 @@ func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
 	f.Observed, f.Values = c.describe(tally, least, most)
 	switch {
 	case least > c.Max && c.Part == nil:
-		return c.broken(f, whole, least), nil // a gap cannot undo an observed violation
+		return c.broken(f, whole, least), nil // missing data cannot undo an observed violation
 	case least > c.Max:
 		f = c.broken(f, whole, least)
 	case most < c.Min:

@@ -8,9 +8,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// SequenceCheck checks that a series takes exactly the given values, in order. For event series,
-// LivenessSeries works as in EventCountCheck: if it has points, an empty sequence is a valid
-// observation.
+// SequenceCheck checks that a series takes exactly the given values, in order. An empty sequence of
+// events is inconclusive unless the series named by LivenessSeries has points, which shows that the
+// source was recorded.
 type SequenceCheck struct {
 	SeriesName     string
 	ExpectedValues []series.Value

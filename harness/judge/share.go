@@ -12,9 +12,10 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// TrafficShare checks that requests are routed in proportion to the delivered weight. In each
-// segment of constant weight, the exact binomial interval of the version's share must contain the
-// weight. A weight of 0 or 100 tolerates no stray request.
+// TrafficShare checks that a workload version receives the share of requests that its traffic
+// weight specifies. In each period of constant weight, the exact binomial confidence interval of
+// the share must contain the weight. At a weight of 0 or 100 %, a single misrouted request fails
+// the check.
 type TrafficShare struct {
 	RequestTarget
 	// WeightSeries names the series of the version's delivered weight, in percent. Requests are ignored
@@ -59,10 +60,11 @@ type segment struct {
 	targetCounts
 	// leftOut counts the requests scheduled while the weight was unknown.
 	leftOut int64
-	// level is the confidence level of this segment alone.
+	// level is the confidence level for this period, after the correction for testing several
+	// periods.
 	level float64
-	// stray is the first request interval with a request that should be impossible at a weight of 0
-	// % or 100 %.
+	// stray is the first reporting interval with a request that should be impossible at a weight of 0
+	// or 100 percent.
 	stray *series.Bin
 }
 
@@ -83,7 +85,7 @@ func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
 	}
 	f := c.finding(all)
 	if f.Status == StatusBroken {
-		return f, nil // a gap cannot undo an observed violation
+		return f, nil // missing data cannot undo an observed violation
 	}
 	if need := c.requiredRequests(all); int64(f.SampleCount) < need {
 		f.Status, f.Reason = Inconclusive,
@@ -137,8 +139,8 @@ func splitPoints(set *series.Set, weight *series.Series, also []string, in serie
 	return slices.CompactFunc(out, func(a, b series.Point) bool { return a.Time == b.Time }), nil
 }
 
-// count sums the bins that lie entirely in the segment: their requests were scheduled after the
-// change had time to propagate and were sent before the next change.
+// count adds up the requests that the segment's weight must have routed: those scheduled after the
+// change had time to propagate, and sent before the next change.
 func (c TrafficShare) count(set *series.Set, s *series.Series, bins []series.Bin, st *segment, until time.Duration) {
 	tally := series.NewTally()
 	for i := range bins {
@@ -179,8 +181,9 @@ func unknownWeight(set *series.Set, s *series.Series, in series.Interval, propag
 	return false
 }
 
-// assignLevels sets each segment's confidence level so that together they reach level. Weights of 0
-// and 100 cannot fail by chance, so they do not count as tests.
+// assignLevels sets each segment's confidence level so that the overall confidence is level
+// (Bonferroni correction). Weights of 0 and 100 cannot fail by chance, so they do not count as
+// tests.
 func assignLevels(all []segment, level float64) []segment {
 	tests := 0
 	for _, st := range all {
@@ -301,8 +304,8 @@ func (c TrafficShare) resolution() float64 {
 	return cmp.Or(c.ResolutionPercentPoints, DefaultShareResolution)
 }
 
-// requiredRequests returns the total number of requests needed to reach the resolution at the most
-// demanding weight.
+// requiredRequests returns how many requests are needed to detect a deviation of
+// ResolutionPercentPoints at every weight that occurred.
 func (c TrafficShare) requiredRequests(all []segment) int64 {
 	need, known := int64(1), map[float64]bool{}
 	for _, st := range all {

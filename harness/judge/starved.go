@@ -8,8 +8,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// A pod counts as CPU-starved if it stalls for starvedFor within starvedWithin. Scripts treat half
-// a second without changes as an idle controller, and claims allow one or two seconds.
+// The pod that runs Reckon counts as CPU-starved if it stalls for a total of starvedFor within any
+// period of starvedWithin. Stalls of that length distort results: scripts treat half a second
+// without changes as an idle controller, and claims allow one or two seconds.
 const (
 	starvedFor    = time.Second
 	starvedWithin = 3 * time.Second

@@ -12,7 +12,8 @@ import (
 // Seconds is the Unit of an observation that depends on timing.
 const Seconds = "s"
 
-// expecter is a Check that provides the data behind its Predicted text.
+// expecter is implemented by checks that can return their prediction as values, in addition to
+// text.
 type expecter interface{ Expected() []series.Value }
 
 // Expected returns the data that c predicts, which does not depend on wording. It reports false if
@@ -25,7 +26,8 @@ func Expected(c Check) ([]series.Value, bool) {
 	return e.Expected(), true
 }
 
-// expectedOrText returns the data that c predicts, or else its text as one opaque value.
+// expectedOrText returns the values that c predicts. If c provides none, it returns the predicted
+// text as a single value.
 func expectedOrText(c Check) []series.Value {
 	if values, ok := Expected(c); ok {
 		return values
@@ -33,7 +35,8 @@ func expectedOrText(c Check) []series.Value {
 	return Texts(c.Predicted())
 }
 
-// valuesOrText returns the observed data, or else the text as one opaque value.
+// valuesOrText returns the observed values. If there are none, it returns the observed text as a
+// single value.
 func (f Finding) valuesOrText() []series.Value {
 	if f.Values != nil {
 		return f.Values

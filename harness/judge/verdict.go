@@ -24,7 +24,8 @@ const (
 	Invalid             Outcome = "invalid"
 )
 
-// Gate sets whether broken claims and guards fail the run ("fail") or are only reported ("report").
+// Gate configures whether a wrong prediction (Claims) or an exceeded safety limit (Guards) fails
+// the run ("fail") or is only reported ("report").
 type Gate struct {
 	Claims string `json:"claims,omitempty"`
 	Guards string `json:"guards,omitempty"`
@@ -74,8 +75,9 @@ type ClaimResult struct {
 	Samples   int      `json:"samples"`
 	// Detail is an optional breakdown of Observed, such as the segments of a TrafficShare.
 	Detail *Table `json:"detail,omitempty"`
-	// Expected and Values are the data behind Predicted and Observed, and Unit is that of Values.
-	// They are not stored, so a recording must be judged again before it is compared.
+	// Expected and Values hold the prediction and the observation as comparable values, and Unit is
+	// the unit of Values. They are not written to JSON, so a recording must be judged again before it
+	// is compared.
 	Expected []series.Value `json:"-"`
 	Values   []series.Value `json:"-"`
 	Unit     string         `json:"-"`

@@ -9,10 +9,10 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// WeightAgreement checks that a traffic weight is the same at every hop: the Rollout status, the
-// VirtualService, the route that istiod delivered, and the share of responses. Each hop may lag
-// behind the previous one by its limit. A longer disagreement breaks the claim unless the recording
-// explains it.
+// WeightAgreement checks that a canary's traffic weight is the same in the Rollout status, the
+// VirtualService, the route that istiod delivered, and the share of responses. Each may lag behind
+// the previous one by a limit. A longer difference fails the check unless the recording shows its
+// cause.
 type WeightAgreement struct {
 	RequestTarget
 	// RolloutStatusSeries, VirtualServiceSeries and DeliveredSeries name the weight's series, in percent, for
@@ -40,13 +40,13 @@ type WeightAgreement struct {
 	Window                series.Window
 }
 
-// LagLimits holds the maximum lag of each hop: from the Rollout status to the VirtualService
-// (StatusToVirtualService), from there to istiod's clients (VirtualServiceToClient), and from there
-// to responses (ClientToResponses).
+// LagLimits holds the maximum time that a traffic weight change may take from the Rollout status to
+// the VirtualService, from there to istiod's clients, and from there to the responses.
 type LagLimits struct{ StatusToVirtualService, VirtualServiceToClient, ClientToResponses time.Duration }
 
-// Disagreement is a period in which two adjacent hops had different weights for longer than their
-// limit. The weights are those at its start; ServedShare covers the whole period.
+// Disagreement is a period in which a traffic weight differed for too long between two consecutive
+// stages: the Rollout status, the VirtualService, istiod's routes and the responses. The weights
+// are those at its start; ServedShare covers the whole period.
 type Disagreement struct {
 	// ClaimID is the id of the claim that found it.
 	ClaimID     string  `json:"claim"`
@@ -75,7 +75,7 @@ type Disagreement struct {
 // CauseUnexplained is the Cause of a disagreement that the recording does not explain.
 const CauseUnexplained = "unexplained"
 
-// Values of Disagreement.HopPair.
+// Names of the pairs of stages between which a traffic weight can differ, for Disagreement.HopPair.
 const (
 	BetweenStatusAndStored    = "status and VirtualService"
 	BetweenStoredAndDelivered = "VirtualService and istiod"
@@ -133,7 +133,8 @@ func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
 	return w.finding(), nil
 }
 
-// agreementEvaluator holds the state of one WeightAgreement evaluation.
+// agreementEvaluator evaluates a WeightAgreement check on one recording and collects the periods in
+// which the weights differ.
 type agreementEvaluator struct {
 	WeightAgreement
 	set *series.Set

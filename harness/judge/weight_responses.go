@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// phase is a period with a constant intended weight, and the request bins inside it.
+// phase is a period in which the intended traffic weight is constant, with the request results of
+// that period.
 type phase struct {
 	weight   float64
 	from, to time.Duration
@@ -54,8 +55,8 @@ func (w *agreementEvaluator) compareResponses() error {
 	return nil
 }
 
-// phases splits the window wherever the intended weight changes. It drops bins that span a change
-// or in which the weight is unknown.
+// phases splits the window wherever the intended traffic weight changes. It drops the request
+// results of reporting intervals that span a change or in which the weight is unknown.
 func (w *agreementEvaluator) phases(s *series.Series) ([]phase, error) {
 	bins := reliableBins(w.set.WholeBins(w.Client, w.in))
 	points, err := splitPoints(w.set, s, w.TargetSeries, w.in)
@@ -84,9 +85,10 @@ func (w *agreementEvaluator) phases(s *series.Series) ([]phase, error) {
 	return out, nil
 }
 
-// mismatches returns the periods in which the sliding window disagrees with the weight. A period
-// starts at the bin that made the window disagree, or at the start of the phase if no window has
-// agreed yet. It ends at the start of the longest window that agrees again.
+// mismatches returns the periods in which the share of responses in a sliding window does not match
+// the traffic weight. A period starts at the reporting interval that caused the mismatch, or at the
+// start of the phase if no window has matched yet. It ends at the start of the longest window that
+// matches again.
 func (p phase) mismatches(aim RequestTarget, level float64, over time.Duration) []series.Interval {
 	var out []series.Interval
 	open, oldest, sums := false, 0, p.sums(aim)
@@ -111,7 +113,8 @@ func (p phase) mismatches(aim RequestTarget, level float64, over time.Duration) 
 			last.To, open = max(last.From, p.bins[oldest].Span().From), false
 		}
 	}
-	// at the end of the phase, the part that agrees may be shorter than a window
+	// At the end of the phase, the requests that match the weight again may span less than a full
+	// sliding window.
 	for i := oldest + 1; open && i < len(p.bins); i++ {
 		if sums.agree(i, len(p.bins), p.weight, level) {
 			last := &out[len(out)-1]
@@ -152,9 +155,9 @@ func isPlausible(least, most, n int64, weight, level float64) bool {
 	return stats.BinomialUpperTail(least, n, weight/100) >= rare && stats.BinomialLowerTail(most, n, weight/100) >= rare
 }
 
-// recordMismatch records a mismatch and its causes. Failures and responses from the wrong version
-// have different causes, so the time before the first failure and after the last is recorded
-// separately if it exceeds the limit.
+// recordMismatch records a period in which the share of responses did not match the traffic weight.
+// Failures and responses from the wrong version have different causes, so the time before the first
+// failure and after the last is recorded separately if it exceeds the lag limit.
 func (w *agreementEvaluator) recordMismatch(at series.Interval, phases []phase, level float64) {
 	if at.To-at.From <= w.Limits.ClientToResponses {
 		return
@@ -191,12 +194,14 @@ func (w *agreementEvaluator) failureSpan(bins []series.Bin) (first, last time.Du
 	return first, last, some
 }
 
-// failures counts the failures that may have been for the version, including client races.
+// failures counts the failed requests that may have been routed to the version, including those
+// that failed because the gRPC client was not ready for a new route.
 func (w *agreementEvaluator) failures(t *series.Tally) int64 {
 	return t.FailedWhere(func(k series.FailureKind) bool { return w.ownsFailure(k) || w.mayOwnFailure(k) })
 }
 
-// recordPart records one part of a mismatch unless it is tolerated, and reports whether it did.
+// recordPart records a Disagreement for the interval and returns true, unless all misrouted
+// responses came within the allowed lag after a weight change.
 func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, level float64) bool {
 	if w.tolerated(at, phases, level) {
 		return false

@@ -77,9 +77,11 @@ type Cluster struct {
 
 // Names used by runs that execute inside a pod.
 const (
-	// RunLocationKey is the key in Cluster.Properties that names the pod and node of the run.
+	// RunLocationKey is the key in Cluster.Facts whose value names the pod and node in which the run
+	// executed.
 	RunLocationKey = "ran in"
-	// RunnerPodSampler is the sampler whose late ticks show that the pod was starved of CPU.
+	// RunnerPodSampler names the periodic sampler in the pod that runs Reckon. Delays of its ticks
+	// show that the pod was starved of CPU.
 	RunnerPodSampler = "pod"
 )
 
@@ -126,7 +128,7 @@ type Object struct {
 	Name      string `json:"name"`
 	// ResourceVersion is metadata.resourceVersion. All kinds share one etcd, so it orders objects across kinds.
 	ResourceVersion uint64 `json:"rv"`
-	// Body is the object without managedFields (pods are trimmed further).
+	// Body is the object's JSON without managedFields. For pods, it holds only selected fields.
 	Body json.RawMessage `json:"body"`
 }
 
@@ -246,7 +248,7 @@ type Connection struct {
 	// GRPCCode is the gRPC status code name of a closed or rejected connection. It is empty if the
 	// proxy closed the connection itself.
 	GRPCCode string `json:"code,omitempty"`
-	// ErrorMessage is the error.
+	// ErrorMessage is the text of the error that closed or rejected the connection.
 	ErrorMessage string `json:"text,omitempty"`
 }
 
@@ -271,8 +273,9 @@ const (
 const (
 	// ConnectionsGapResource is the Gap.Resource for missing connection events.
 	ConnectionsGapResource = "connections.xds"
-	// SimulatedProxiesSampler is the sampler whose late ticks show that the simulated proxies were starved of
-	// CPU, which makes their event times unreliable.
+	// SimulatedProxiesSampler names the periodic sampler in the process that simulates Istio proxies.
+	// Delays of its ticks show that the process was starved of CPU, which makes its event times
+	// unreliable.
 	SimulatedProxiesSampler = "fleet"
 )
 
@@ -305,7 +308,8 @@ const (
 	ReplicaGone ReplicaEvent = "gone"
 )
 
-// Names under which the load client records its xDS routes.
+// Metric and resource names under which the load client records the routes that it receives from
+// istiod.
 const (
 	// DeliveredWeight is the weight that istiod delivered for a target (label
 	// "target") of a route (label "route"), in percent.
@@ -388,7 +392,7 @@ type Gap struct {
 	Reason   string `json:"reason"`
 }
 
-// LateTick marks a sampler tick that was delayed by more than its interval allows.
+// LateTick records that a periodic measurement ran later than its interval allows.
 type LateTick struct {
 	Sampler string `json:"sampler"`
 	DelayNS int64  `json:"byNS"`
@@ -397,7 +401,7 @@ type LateTick struct {
 	AtNS int64 `json:"atNS,omitempty"`
 }
 
-// FaultStop marks a Fault that records a deliberate stop of the run instead of a failure.
+// FaultStop is the Fault.FailedPart of a run that was stopped deliberately, not by a failure.
 const FaultStop = "stop"
 
 // Fault records a failure of the environment or the recorder, which invalidates the run.

@@ -41,8 +41,9 @@ type Definition[P any] struct {
 	// Components returns the components to install on a cluster with these capabilities, in
 	// addition to Kubernetes itself.
 	Components func(on cluster.Capabilities) []string
-	// PredictQuickly does the work of Check and Predict, but computes only claims and guards. It is
-	// for scenarios that are evaluated thousands of times.
+	// PredictQuickly validates the parameters and predicts only the claims and guards, without charts
+	// or tables. It is a faster form of Check and Predict for scenarios that are evaluated thousands
+	// of times.
 	PredictQuickly func(P, Input) (judge.Prediction, error)
 	// MaxPods returns the maximum number of pods that exist at once during the script. It is for
 	// parameters that can require more pods than fit on real nodes.
@@ -50,15 +51,17 @@ type Definition[P any] struct {
 	// Exclusive reports whether a run needs a dedicated cluster, because it would disturb or slow
 	// down other runs.
 	Exclusive func(P) bool
-	// Releases maps each component that the script replaces to its distinct versions, in the order in
-	// which the script installs them. A version may be a directory, as in a drill's matrix. An empty
-	// first version means the cell's own. Releases returns nil if these parameters replace nothing.
+	// Releases returns the versions that the script installs one after another, without duplicates,
+	// for each component that it upgrades. A version may be a source directory, as in a drill's
+	// matrix. An empty first version means the version that the run starts with. Releases returns nil
+	// if these parameters upgrade nothing.
 	Releases func(P) map[string][]string
-	// UsesLeaderElection reports whether the releases may run at the same time.
+	// UsesLeaderElection reports whether the old and the new controller version may run at the same
+	// time during an upgrade, with leader election.
 	UsesLeaderElection func(P) bool
-	// Load reads the files that parameters name into params when a run is planned, so that the
-	// prediction depends on params alone. The dir function returns the directory of the file that set
-	// a parameter, or "" if no file did.
+	// Load reads any files that the parameters refer to and stores their content in params, so that
+	// the prediction needs no file access. It is called when a run is planned. The dir function
+	// returns the directory of the file that set a parameter, or "" if no file did.
 	Load func(params P, dir func(param string) string) error
 }
 
@@ -69,8 +72,8 @@ func Always[P, R any](result R) func(P) R { return func(P) R { return result } }
 // Its functions accept only the type that its Defaults returns. The optional ones are never nil.
 type Scenario = *Definition[any]
 
-// Erase returns d as a Scenario. Functions that d omits return zero values, except PredictQuickly,
-// which calls Check and Predict.
+// Erase converts d to a Scenario, whose functions take the parameters as type any. Functions that d
+// omits return zero values, except PredictQuickly, which calls Check and Predict.
 func (d Definition[P]) Erase() Scenario {
 	if d.Components == nil {
 		d.Components = Always[cluster.Capabilities, []string](nil)

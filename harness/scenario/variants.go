@@ -11,9 +11,10 @@ import (
 	"reckon.dev/reckon/harness/judge"
 )
 
-// FindDecisiveParams returns the single-parameter changes that flip a guard between safe and
-// unsafe. now is the prediction for the unchanged parameters. It skips invalid values. It also
-// skips values that turn more moves into no-ops, because skipping a move does not make it safe.
+// FindDecisiveParams returns the changes to a single parameter that would make a safe prediction
+// unsafe or the reverse. now is the prediction for the unchanged parameters. It skips invalid
+// values, and values with which more of the scripted actions have no effect, because skipping an
+// action does not make it safe.
 func FindDecisiveParams(s Scenario, params any, in Input, now judge.Prediction) []judge.DecisiveParam {
 	tried := SingleParamVariants(s.Defaults(), params)
 	found := make([][]judge.DecisiveParam, len(tried))

@@ -31,8 +31,8 @@ func CheckRelease(field, version string) error {
 	return NewFieldError(field, "%q is no version, expected one such as v1.9.2, or directory@v1.9.2", version)
 }
 
-// RolloutsUpgradePath returns the Definition.Releases of an Argo Rollouts upgrade, or for a
-// restart if from equals to.
+// RolloutsUpgradePath lists the Argo Rollouts versions that an upgrade installs, in the form of
+// Definition.Releases. If from equals to, as in a restart, the version is listed once.
 func RolloutsUpgradePath(from, to string) map[string][]string {
 	releases := []string{from}
 	if to != from {

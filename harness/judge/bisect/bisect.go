@@ -14,11 +14,11 @@ const (
 	OutcomeSkipped Outcome = "not told"
 )
 
-// Result holds the version indexes that a search ended with. LastSameIndex is the last version
-// known to behave like the oldest, and FirstDifferentIndex is the first known to differ. Skipped
-// lists the inconclusive versions between them, any of which may be the real first. Untried lists
-// the versions before LastSameIndex that were not tried; an intermittent difference may start
-// there.
+// Result is the outcome of a search, as indexes into the list of versions. LastSameIndex is the
+// last version known to behave like the oldest, and FirstDifferentIndex is the first known to
+// differ. Skipped lists the inconclusive versions between them, any of which may be the first to
+// differ. Untried lists the versions before LastSameIndex that were not tried; an intermittent
+// difference may start there.
 type Result struct {
 	LastSameIndex, FirstDifferentIndex int
 	Skipped                            []int
@@ -85,7 +85,8 @@ func SearchLinear(n int, trial func(i int) (Outcome, error)) (Result, error) {
 	return out, nil
 }
 
-// next returns the untried version closest to the middle.
+// next returns the untried version closest to the middle of the remaining range, or false if all
+// were tried.
 func next(f Result, tried []bool) (int, bool) {
 	middle := (f.LastSameIndex + f.FirstDifferentIndex) / 2
 	for offset := 0; offset < f.FirstDifferentIndex-f.LastSameIndex; offset++ {

@@ -11,15 +11,16 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// cellRuns holds the repetitions of one cell.
+// cellRuns holds the repeated runs of one scenario with the same parameters and versions.
 type cellRuns struct {
 	key  string
 	name CellID
 	runs []JudgedRun
 }
 
-// groupSides groups each side's runs by cell. If both sides have a cell in several versions, as in
-// a campaign over releases, cells are paired by their full names, including versions.
+// groupSides groups the baseline runs and the candidate runs by scenario and parameters. If both
+// sets contain several component versions of the same combination, the versions also become part of
+// the key by which groups are paired.
 func groupSides(nameA string, a []JudgedRun, nameB string, b []JudgedRun) (before, after []cellRuns, err error) {
 	before, errA := group(nameA, a, UnversionedName)
 	after, errB := group(nameB, b, UnversionedName)
@@ -32,8 +33,9 @@ func groupSides(nameA string, a []JudgedRun, nameB string, b []JudgedRun) (befor
 	return before, after, cmp.Or(errA, errB)
 }
 
-// group collects the repetitions of each cell, in order of appearance. Cells are identified by
-// scenario, provider and parameters, and by version if the name includes it.
+// group collects the runs that have the same scenario, cluster provider and parameters, in order of
+// appearance. If the named function returns names that include versions, each version gets its own
+// group.
 func group(side string, runs []JudgedRun, named func(recording.Header) string) ([]cellRuns, error) {
 	var out []cellRuns
 	for _, r := range runs {
@@ -125,8 +127,8 @@ func (c cellRuns) side() Side {
 	return out
 }
 
-// missing explains why a side has no valid run, using the first reason that its runs give. It
-// returns nil if there is a valid run.
+// missing returns a message that none of the runs is valid, with the first reason that they give.
+// It returns nil if there is a valid run.
 func (c cellRuns) missing(side string, valid []JudgedRun) []string {
 	if len(valid) > 0 {
 		return nil

@@ -60,7 +60,7 @@ func checkedSeries(runs []JudgedRun, id string) []string {
 	return nil
 }
 
-// notClaimed is shown for a claim that one side's model does not make.
+// notClaimed is the text shown if a claim is predicted for only one of the two compared versions.
 const notClaimed = "(not claimed)"
 
 func claimSummary(rs []judge.ClaimResult) SideResult {
@@ -117,7 +117,7 @@ func all(statuses []judge.Status, s judge.Status) bool {
 	return len(statuses) > 0 && count(statuses, s) == len(statuses)
 }
 
-// opposed reports whether one side always held and the other always broke.
+// opposed reports whether one list contains only "held" and the other only "broken".
 func opposed(a, b []judge.Status) bool {
 	return all(a, judge.StatusHeld) && all(b, judge.StatusBroken) || all(a, judge.StatusBroken) && all(b, judge.StatusHeld)
 }
@@ -137,7 +137,8 @@ func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status)
 	}
 }
 
-// samePrediction reports whether both sides make the claim and predict the same values.
+// samePrediction reports whether both sets of runs have the claim and predict the same values for
+// it.
 func samePrediction(a, b []judge.ClaimResult) bool {
 	return len(a) > 0 && len(b) > 0 && slices.EqualFunc(a[0].Expected, b[0].Expected, sameValue)
 }
@@ -179,7 +180,8 @@ func allMatch(rs []judge.ClaimResult, match func(a, b series.Value) bool) bool {
 	return !slices.ContainsFunc(rs, func(r judge.ClaimResult) bool { return !slices.EqualFunc(r.Values, rs[0].Values, match) })
 }
 
-// compareCategories reports a difference if each side is consistent, and otherwise a variation.
+// compareCategories compares non-numeric observations. It records a difference if the runs within
+// each set agree with each other, and otherwise records which set varies.
 func (c *pairComparer) compareCategories(d Difference, a, b []judge.ClaimResult) {
 	d.separated = true
 	for i, rs := range [][]judge.ClaimResult{a, b} {
@@ -305,8 +307,9 @@ func worstAsPredicted(rs []judge.GuardResult) bool {
 	})
 }
 
-// withinPrediction reports whether every run broke or kept the limit as predicted and was no worse
-// than predicted. With real pods, the observed load is usually slightly lower.
+// withinPrediction reports whether, in every run, the guard's limit was exceeded exactly if that
+// was predicted, and the worst value was no higher than predicted. With real pods, the observed
+// load is usually slightly lower.
 func withinPrediction(rs []judge.GuardResult) bool {
 	return !slices.ContainsFunc(rs, func(r judge.GuardResult) bool {
 		if r.Expected == nil || r.Worst == nil || r.Status == judge.Inconclusive {

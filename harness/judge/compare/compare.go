@@ -61,18 +61,21 @@ type Comparison struct {
 	RunsNeeded int `json:"enough,omitempty"`
 }
 
-// CellID identifies a cell independently of component versions.
+// CellID identifies a combination of scenario, cluster provider and parameters (a cell), regardless
+// of component versions.
 type CellID struct {
 	Scenario string          `json:"scenario"`
 	Cell     string          `json:"cell"`
 	Provider string          `json:"provider"`
 	Params   json.RawMessage `json:"params,omitempty"`
-	// NearestDifferences lists how an unpaired cell differs from the most similar cell on the other
-	// side.
+	// NearestDifferences is set if only one of the compared sets of runs has this parameter
+	// combination. It lists the parameters that differ from the most similar combination in the other
+	// set.
 	NearestDifferences []string `json:"unlike,omitempty"`
 }
 
-// CellPair is the comparison of two cells that differ only in component versions, if at all.
+// CellPair compares the baseline runs and the candidate runs of one scenario with the same
+// parameters.
 type CellPair struct {
 	CellID
 	A Side `json:"a"`
@@ -81,13 +84,14 @@ type CellPair struct {
 	// listed separately.
 	Differences []Difference `json:"differences"`
 	Unsettled   []Difference `json:"unsettled"`
-	// Varies lists what differs between the repetitions of one side.
+	// Varies lists the results that differ between repeated runs of the same version.
 	Varies []Variation `json:"varies"`
 	// NotComparedReason explains why the cells could not be compared. It is empty if they were.
 	NotComparedReason string `json:"missing,omitempty"`
 }
 
-// Side summarizes the runs on one side of a CellPair.
+// Side summarizes either the baseline runs or the candidate runs of one scenario and parameter
+// combination.
 type Side struct {
 	// ValidRunCount is the number of runs compared, which excludes invalid ones.
 	ValidRunCount int                   `json:"runs"`
@@ -116,7 +120,8 @@ const (
 type EvidenceKind string
 
 const (
-	// EvidenceFromModel means that the predictions differ, or that only one side met its prediction.
+	// EvidenceFromModel means that the two versions have different predictions, or that only one of
+	// them behaved as predicted.
 	EvidenceFromModel EvidenceKind = "model"
 	// EvidenceFromRuns means that the difference is statistically significant.
 	EvidenceFromRuns EvidenceKind = "runs"
@@ -136,7 +141,8 @@ type Difference struct {
 	A         SideResult   `json:"a"`
 	B         SideResult   `json:"b"`
 	Basis     EvidenceKind `json:"basis"`
-	// PredictedByModels reports that the models predict this difference and each side met its prediction.
+	// PredictedByModels is true if the simulations of the two versions predict this difference, and
+	// both versions behaved as predicted.
 	PredictedByModels bool `json:"known"`
 	// Worse and Better report how a guard's worst value in the candidate runs compares with that in
 	// the baseline runs.
@@ -146,9 +152,10 @@ type Difference struct {
 	Shift *stats.Shift `json:"shift,omitempty"`
 	Unit  string       `json:"unit,omitempty"`
 
-	// series names the series involved.
+	// series names the time series in which the difference was found.
 	series []string
-	// p is the p-value. separated reports that the values of A and B do not overlap.
+	// p is the p-value of the difference. separated is true if the values of the baseline runs and of
+	// the candidate runs do not overlap.
 	p         float64
 	separated bool
 }
@@ -159,7 +166,8 @@ func (d Difference) IsTiming() bool {
 	return d.Kind == KindDuration || d.Shift != nil && d.Unit == seconds
 }
 
-// SideResult holds the predicted and observed values of one side of a Difference.
+// SideResult holds the predicted and observed values of a claim or guard in either the baseline
+// runs or the candidate runs.
 type SideResult struct {
 	Observed  string `json:"observed"`
 	Predicted string `json:"predicted,omitempty"`
@@ -167,13 +175,14 @@ type SideResult struct {
 	Result string `json:"result,omitempty"`
 }
 
-// Variation is something that differs between the repetitions of one side.
+// Variation describes a result that differs between repeated runs of the same version.
 type Variation struct {
 	Side        string `json:"side"`
 	Kind        Kind   `json:"kind"`
 	SubjectID   string `json:"of"`
 	Description string `json:"what"`
-	// Unreliable reports that a status or outcome varies, so the cell's result cannot be trusted.
+	// Unreliable is true if repeated runs disagree on whether a claim, a guard or the whole run
+	// passed.
 	Unreliable bool `json:"unsure,omitempty"`
 	// HeldFractions is the fraction of baseline runs and of candidate runs in which the varying claim or
 	// guard held.
@@ -186,8 +195,9 @@ type Fraction struct {
 	Total int `json:"n"`
 }
 
-// RunSets compares the runs of side A (before) with those of side B (after). It returns an error if
-// pairing is ambiguous because one side has a cell in several versions.
+// RunSets compares the baseline runs a with the candidate runs b. It returns an error if the runs
+// cannot be paired because only one set has the same scenario and parameters with several component
+// versions.
 func RunSets(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) (Comparison, error) {
 	if o.SignificanceLevel == 0 {
 		o.SignificanceLevel = stats.DefaultSignificanceLevel
@@ -235,15 +245,16 @@ func (c CellPair) Unreliable() bool {
 	return c.NotComparedReason != "" || slices.ContainsFunc(c.Varies, func(v Variation) bool { return v.Unreliable })
 }
 
-// Complete reports whether every cell is paired and every pair has valid runs on both sides.
+// Complete reports whether every parameter combination has valid baseline runs and valid candidate
+// runs.
 func (c Comparison) Complete() bool {
 	return len(c.Cells) > 0 && len(c.OnlyInBaseline)+len(c.OnlyInCandidate) == 0 &&
 		!slices.ContainsFunc(c.Cells, func(c CellPair) bool { return c.NotComparedReason != "" })
 }
 
-// testSignificance tests the candidate differences of all cells together, correcting for multiple
-// comparisons. A candidate that is not significant is kept as unsettled if the values of the two
-// sides do not overlap.
+// testSignificance decides which of the possible differences are statistically significant, with a
+// correction for multiple comparisons. One that is not significant is kept as unconfirmed if the
+// baseline and candidate values do not overlap.
 func (c *Comparison) testSignificance() {
 	var tested []*Difference
 	parted := 0
@@ -276,8 +287,8 @@ func (c *Comparison) testSignificance() {
 	}
 }
 
-// partitionDifferences sorts the candidates by kind into Differences and Unsettled, and drops those
-// without evidence.
+// partitionDifferences splits the possible differences into confirmed and unconfirmed ones, sorted
+// by kind, and drops those without evidence.
 func (c *CellPair) partitionDifferences() {
 	all := c.Differences
 	c.Differences, c.Unsettled = []Difference{}, []Difference{}
@@ -297,7 +308,7 @@ func (c *CellPair) partitionDifferences() {
 	}
 }
 
-// pair compares two cells that have the same scenario and parameters.
+// pair compares the baseline runs and the candidate runs of one scenario with the same parameters.
 func pair(a, b cellRuns) CellPair {
 	c := pairComparer{CellPair: CellPair{CellID: a.name, A: a.side(), B: b.side()}, a: a.valid(), b: b.valid()}
 	if len(c.a) == 0 || len(c.b) == 0 {
@@ -314,7 +325,8 @@ func pair(a, b cellRuns) CellPair {
 // sideNames are the labels of the baseline runs and of the candidate runs in reports.
 var sideNames = [2]string{"A", "B"}
 
-// pairComparer holds the state of one CellPair's comparison.
+// pairComparer compares the valid baseline runs (a) with the valid candidate runs (b), and collects
+// the differences in its CellPair.
 type pairComparer struct {
 	CellPair
 	a, b []JudgedRun
@@ -322,7 +334,8 @@ type pairComparer struct {
 
 func (c *pairComparer) add(d Difference) { c.Differences = append(c.Differences, d) }
 
-// outcomes records a variation if a side's outcomes are mixed, invalid or inconclusive.
+// outcomes records a Variation for each set of runs whose outcomes are mixed, invalid or
+// inconclusive.
 func (c *pairComparer) outcomes() {
 	for i, side := range []Side{c.A, c.B} {
 		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.OutcomeInconclusive]

@@ -11,12 +11,12 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// raceWindow is the distance below which the order of two transitions is meaningless. Two
-// controllers that react to the same change can act in either order.
+// raceWindow is the time within which two events count as simultaneous. Two controllers that react
+// to the same change can act in either order.
 const raceWindow = 150 * time.Millisecond
 
-// order finds pairs of transitions that have one order in all runs of A and the opposite order in
-// all runs of B.
+// order finds pairs of events that occur in one order in all baseline runs and in the opposite
+// order in all candidate runs.
 func (h *trajectoryComparer) order() {
 	o := h.findSwaps()
 	// Report the transition with the most swaps first, and each swapped pair only once.
@@ -36,12 +36,13 @@ func (h *trajectoryComparer) order() {
 		}
 		h.recordSwap(o, i, others)
 	}
-	if len(o.swapped) == 0 && o.uneven > 0 { // it still counts as a statistical test
+	if len(o.swapped) == 0 && o.uneven > 0 { // count the comparison in the correction for multiple tests
 		h.add(Difference{Kind: KindOrder, p: 1})
 	}
 }
 
-// orderSwaps holds the pairs of transitions whose order differs between the sides.
+// orderSwaps holds the pairs of events whose order differs between the baseline runs and the
+// candidate runs.
 type orderSwaps struct {
 	all     []transition
 	swapped map[[2]int]bool
@@ -85,11 +86,11 @@ func (h *trajectoryComparer) common() []transition {
 	return out
 }
 
-// pairOrder is the order of two transitions over all runs of a side.
+// pairOrder describes the order of two events across repeated runs of one version.
 type pairOrder struct {
 	// sign is -1 if the first always comes first, 1 if the second does, and 0 if the order varies.
 	sign int
-	// apart and farthest are the minimum and maximum time between them.
+	// apart and farthest are the minimum and maximum time between the two events.
 	apart, farthest time.Duration
 }
 
@@ -109,8 +110,9 @@ func orderIn(ts []trajectory, x, y transition) pairOrder {
 	return out
 }
 
-// between orders two moments by resourceVersion if both have one. Otherwise it uses receipt time,
-// and returns 0 for moments closer than raceWindow.
+// between returns the order of two events (-1, 0 or 1) and the time between them. It orders by
+// resourceVersion if both have one. Otherwise it uses the receipt times, and returns 0 if they are
+// closer than raceWindow.
 func between(x, y moment) (sign int, apart time.Duration) {
 	apart = max(x.t-y.t, y.t-x.t)
 	switch {
@@ -122,7 +124,8 @@ func between(x, y moment) (sign int, apart time.Duration) {
 	return cmp.Compare(x.t, y.t), apart
 }
 
-// recordSwap records a transition whose order relative to others changed.
+// recordSwap records that event i changed its order relative to the events with the indexes in
+// others.
 func (h *trajectoryComparer) recordSwap(o orderSwaps, i int, others []int) {
 	var before, after []string // relative to transition i in A; reversed in B
 	about := []string{o.all[i].series}
@@ -159,8 +162,9 @@ func neighbours(after, before []string) string {
 	return strings.Join(out, "; ")
 }
 
-// attributeOrderToModel confirms an order difference if the models predict it for at least one pair
-// of series. Models make no predictions about script steps.
+// attributeOrderToModel marks a change in the order of events as confirmed if a claim or guard on
+// two of the series involved already differs between the versions. Script steps are ignored,
+// because nothing predicts their order.
 func (h *trajectoryComparer) attributeOrderToModel(d *Difference) {
 	if len(d.series) == 1 {
 		h.attributeToModel(d)

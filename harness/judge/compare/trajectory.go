@@ -34,11 +34,12 @@ func (t transition) String() string {
 type moment struct {
 	t  time.Duration
 	rv uint64 // 0 if the value is not from an API object
-	// begin reports that the series already had the value at the start of the window.
+	// begin is true if the series already had the value when the compared period began.
 	begin bool
 }
 
-// trajectory holds the transitions of one run.
+// trajectory holds the sequence of values of each time series in one run, and when each value
+// appeared.
 type trajectory struct {
 	// names lists the series, in the order of their definitions.
 	names  []string
@@ -50,7 +51,8 @@ type trajectory struct {
 	steps map[string]float64
 	// gapped lists the series in which a watch gap may have lost changes.
 	gapped []string
-	// computed lists derived series, whose order only repeats that of their inputs.
+	// computed lists the series that are derived from others. Their changes only repeat the order of
+	// their inputs.
 	computed []string
 }
 

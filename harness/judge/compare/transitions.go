@@ -22,7 +22,8 @@ func (c *pairComparer) compareTrajectories() {
 	h.steps()
 }
 
-// trajectoryComparer holds the trajectories of both sides' runs.
+// trajectoryComparer compares the sequences of values in the baseline runs (a) with those in the
+// candidate runs (b).
 type trajectoryComparer struct {
 	*pairComparer
 	a, b []trajectory
@@ -92,7 +93,8 @@ func (h *trajectoryComparer) values(name string) {
 	h.add(d)
 }
 
-// varying records a series whose values differ between the runs of one side.
+// varying records a Variation if the series takes different values in repeated runs of the same
+// version.
 func (h *trajectoryComparer) varying(name string) {
 	for i, ts := range [][]trajectory{h.a, h.b} {
 		sequences := distinct(mapSlice(ts, func(t trajectory) string { return strings.Join(t.values[name], arrow) }))
@@ -122,7 +124,7 @@ func commonSequence(ts []trajectory, name string) []string {
 	return best
 }
 
-// numbered converts a sequence of values to transitions.
+// numbered pairs each value of a series with how many times it has occurred so far.
 func numbered(values []string, name string) []transition {
 	out, times := make([]transition, len(values)), map[string]int{}
 	for i, v := range values {
@@ -132,8 +134,8 @@ func numbered(values []string, name string) []transition {
 	return out
 }
 
-// withNeighbours returns the transitions that separate the sides, and the ones just before and
-// after them, which show where the other side has something missing.
+// withNeighbours returns the value changes that occur with only one of the two versions, plus the
+// changes just before and after them, which give the reader context.
 func withNeighbours(parted map[transition]bool, a, b []string, name string) map[transition]bool {
 	out := map[transition]bool{}
 	for _, values := range [][]string{a, b} {
@@ -152,7 +154,8 @@ func withNeighbours(parted map[transition]bool, a, b []string, name string) map[
 // maxUnabridged is the length of the longest sequence that is printed in full.
 const maxUnabridged = 10
 
-// abridged formats a sequence. For a long one it keeps only the ends and the relevant transitions.
+// abridged formats a sequence of values. For a long sequence it keeps only the first, the last and
+// those marked in matter.
 func abridged(values []string, name string, matter map[transition]bool) string {
 	if len(values) == 0 {
 		return "(nothing)"
@@ -204,8 +207,9 @@ func collect(ts []trajectory, of func(trajectory) map[string]float64, key string
 	return out
 }
 
-// attributeToModel confirms d if a claim or guard on the same series already differs according to
-// the models. The difference is Known if each side met its prediction.
+// attributeToModel marks d as confirmed if a claim or guard on the same series already differs
+// between the versions according to the predictions. It also marks d as predicted if both versions
+// behaved as predicted.
 func (c *pairComparer) attributeToModel(d *Difference) {
 	var settled, unknown bool
 	for _, of := range c.Differences {
@@ -220,8 +224,8 @@ func (c *pairComparer) attributeToModel(d *Difference) {
 	}
 }
 
-// covers reports whether a claim or guard concerns exactly the series of a difference: only that
-// series, or both series of an order difference.
+// covers reports whether the series that a claim or guard reads (about) match those of a difference
+// (happened). A single series must be the only one read; several must all be read.
 func (c *pairComparer) covers(about, happened []string) bool {
 	if len(happened) == 1 {
 		return !slices.ContainsFunc(about, func(name string) bool { return name != happened[0] }) && len(about) > 0

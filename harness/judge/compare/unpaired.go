@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// nearestDifferences lists how an unpaired cell differs from the most similar cell on the other
-// side: "replicas 3, and 5 in B". It returns nil if that side has no cell of the scenario.
+// nearestDifferences lists the parameters in which c differs from the most similar entry of others,
+// such as "replicas 3, and 5 in B". It returns nil if others has no runs of the same scenario.
 func nearestDifferences(c cellRuns, side string, others []cellRuns) []string {
 	var least []string
 	for _, other := range others {

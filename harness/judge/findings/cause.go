@@ -11,7 +11,8 @@ type Cause struct {
 	// Field and CurrentValue are the field to edit and its value. They are empty if no fix is
 	// known.
 	Field, CurrentValue string
-	// Precondition is the Precondition that the findings share.
+	// Precondition is the manifest change, if any, that must happen before these findings affect the
+	// workloads.
 	Precondition string
 	// Findings has one entry per rule and workload, worst first.
 	Findings []Finding
@@ -44,8 +45,9 @@ func GroupByCause(findings []Finding) []Cause {
 	return out
 }
 
-// Severity returns the highest ratio of a guard's worst value to its limit, or the raw value if the
-// limit is 0. A BadOutcome has severity 0.
+// Severity returns how far the finding exceeds its safety limits: the highest ratio of a worst
+// value to its limit, or the value itself if the limit is 0. A violation without a number, such as
+// a bad final state, counts as 0.
 func (f Finding) Severity() float64 {
 	worst := 0.0
 	for _, h := range f.Violations {

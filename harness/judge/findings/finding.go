@@ -95,7 +95,8 @@ type Violation struct {
 	Worst      float64 `json:"worst,omitempty"`
 	Limit      float64 `json:"limit,omitempty"`
 	BadOutcome string  `json:"end,omitempty"`
-	// OutcomeClaim is the claim value that shows BadOutcome in a run: "final-promoted is 0".
+	// OutcomeClaim names the claim and value by which a real run would confirm the bad final state,
+	// such as "final-promoted is 0".
 	OutcomeClaim string `json:"claim,omitempty"`
 }
 

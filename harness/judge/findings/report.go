@@ -23,8 +23,9 @@ type Report struct {
 	GuardDescriptions map[string]string `json:"guards,omitempty"`
 	// Notes are additional remarks for the reader.
 	Notes []string `json:"notes,omitempty"`
-	// Caveats are the Notes that limit the verdict, such as a version that no model covers. The
-	// formats for CI show only these. Location is zero if a caveat applies to the whole check.
+	// Caveats are the notes that reduce confidence in the result, such as an unsupported controller
+	// version. Output formats for CI show only these notes. Location is zero if a caveat applies to
+	// the whole check.
 	Caveats []Warning `json:"-"`
 	// Warnings are unknown and duplicated fields. They do not fail the check.
 	Warnings []Warning `json:"warnings,omitempty"`
@@ -38,7 +39,8 @@ type Warning struct {
 	Text     string   `json:"text"`
 }
 
-// AddCaveats adds notes that limit the verdict, and skips those that the report already has.
+// AddCaveats adds notes that reduce confidence in the result, and skips those that the report
+// already has.
 func (r *Report) AddCaveats(at Location, texts ...string) {
 	for _, text := range texts {
 		if caveat := (Warning{at, text}); !slices.Contains(r.Caveats, caveat) {
@@ -90,7 +92,7 @@ func (r *Report) Counts() (unsafe, unchecked int) {
 // Workload returns the workload that the finding is about.
 func (f Finding) Workload() WorkloadRef { return WorkloadRef{f.WorkloadName, f.Manifest} }
 
-// Accept moves each finding for which reason returns a non-empty string to r.Accepted.
+// Accept moves each finding for which reason returns a non-empty string to r.AcceptedFindings.
 func (r *Report) Accept(reason func(Finding) string) {
 	r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool {
 		if f.AcceptReason = reason(f); f.AcceptReason == "" {

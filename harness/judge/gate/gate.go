@@ -15,10 +15,11 @@ import (
 // Format names the schema of a gate's decision as JSON.
 const Format = "reckon/gate/v1"
 
-// UpgradeEffect is the effect of the upgrade on one cell.
+// UpgradeEffect classifies how an upgrade changes the results of one scenario and parameter
+// combination.
 type UpgradeEffect string
 
-// The classes, from worst to best.
+// The possible effects of an upgrade, from worst to best.
 const (
 	// UnpredictedChange means that behaviour changed in a way that the models do not predict.
 	UnpredictedChange UpgradeEffect = "changed, unknown"
@@ -32,7 +33,7 @@ const (
 	Unchanged UpgradeEffect = "unchanged"
 )
 
-// Decision is the result of gating one upgrade.
+// Decision states whether a component can be upgraded from one version to another, and why.
 type Decision struct {
 	Format     string `json:"format"`
 	Component  string `json:"component"`
@@ -48,17 +49,20 @@ type Decision struct {
 	Comparison compare.Comparison `json:"comparison"`
 }
 
-// CellResult is the classification of one cell.
+// CellResult describes the effect of the upgrade on one scenario and parameter combination (a
+// cell).
 type CellResult struct {
 	compare.CellID
 	Class   UpgradeEffect `json:"class"`
 	Reasons []string      `json:"reasons,omitempty"`
-	// RepetitionsNeeded estimates how many runs per side would settle an inconclusive cell. It is 0
-	// if the cell is conclusive or more runs would not help.
+	// RepetitionsNeeded estimates how many runs of each version would make an inconclusive result
+	// conclusive. It is 0 if the result is conclusive or more runs would not help.
 	RepetitionsNeeded int `json:"repeat,omitempty"`
-	// Details holds the claim tables of an unpaired run, such as the outcome for each object.
+	// Details holds the detailed result tables of a run that upgraded the component in place, such as
+	// the outcome for each object.
 	Details []judge.Table `json:"details,omitempty"`
-	// PairIndex is the cell's index in Decision.Comparison, or -1 if it is unpaired.
+	// PairIndex is the index of the matching entry in Decision.Comparison.Cells, or -1 if old and new
+	// runs were not compared.
 	PairIndex int `json:"pair"`
 	// Verdicts holds the verdicts of the runs with the new version.
 	Verdicts []judge.Verdict `json:"-"`
@@ -67,9 +71,9 @@ type CellResult struct {
 // Fails reports whether the class blocks the upgrade.
 func (c UpgradeEffect) Fails() bool { return c == UnpredictedChange || c == GuardRegression }
 
-// Decide classifies every cell of a comparison that has the old version on side A. swaps are the
-// verdicts of runs that upgraded the component in place. Those are unpaired and are classified by
-// their own verdicts.
+// Decide decides whether the upgrade is safe, from a comparison of runs with the old version (side
+// A) and the new one (side B). swaps are the verdicts of runs that upgraded the component in place;
+// each is classified on its own.
 func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verdict) Decision {
 	d := Decision{Format: Format, Component: component, OldVersion: from, NewVersion: to, Comparison: c, Cells: []CellResult{}}
 	for i, cell := range c.Cells {
@@ -92,8 +96,8 @@ func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verd
 	return d
 }
 
-// outcome combines the cells' classes. A failure takes precedence over an inconclusive cell, and a
-// gate without cells is inconclusive.
+// outcome combines the results of all parameter combinations. A failure takes precedence over an
+// inconclusive result, and an empty list is inconclusive.
 func outcome(cells []CellResult) judge.Outcome {
 	has := func(which func(UpgradeEffect) bool) bool {
 		return slices.ContainsFunc(cells, func(c CellResult) bool { return which(c.Class) })
@@ -139,8 +143,8 @@ func classifyUpgrade(v judge.Verdict) CellResult {
 	return out
 }
 
-// mergeSummaries appends the claims' summaries to the first reason. The report's table shows only
-// that reason, and the class alone does not show how many objects were tested.
+// mergeSummaries appends the summaries in found to the first reason, because the report's table
+// shows only that reason and should include how many objects were tested.
 func mergeSummaries(reasons, found []string) []string {
 	if len(reasons) > 0 {
 		found = append([]string{reasons[0]}, found...)
@@ -152,7 +156,8 @@ func mergeSummaries(reasons, found []string) []string {
 	return append([]string{strings.Join(found, "; ")}, reasons...)
 }
 
-// classifyPair classifies a pair of cells by its differences and its unreliable results.
+// classifyPair determines the effect of the upgrade from the differences between the old and the
+// new version's runs, and from how much repeated runs vary.
 func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
 	out := CellResult{CellID: c.CellID, Class: Unchanged, PairIndex: i, Verdicts: c.B.Verdicts}
 	if c.NotComparedReason != "" {
@@ -218,7 +223,8 @@ func describeFailure(d compare.Difference) string {
 	return text + ", which no model predicts"
 }
 
-// repetitionsNeeded estimates how many runs per side would settle a varying result.
+// repetitionsNeeded estimates how many runs of each version are needed to get a conclusive answer
+// about a result that varies between runs.
 func repetitionsNeeded(v compare.Variation, c compare.CellPair, alpha float64) int {
 	if v.HeldFractions != nil {
 		return stats.SampleSizeToDetect(v.HeldFractions[0].Count, v.HeldFractions[0].Total, v.HeldFractions[1].Count,

@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// ObjectState is one recorded version of an object. Callers must not modify its body.
+// ObjectState is one recorded version of a Kubernetes object. Callers must not modify its body.
 type ObjectState struct {
 	// ReceivedAt is when the recorder received this version, as an offset from the start of the recording.
 	ReceivedAt time.Duration
@@ -88,10 +88,11 @@ func (r *Recorder) Objects(resource, namespace string) []ObjectState {
 	return out
 }
 
-// Sync waits until no gap is open and the recorder has caught up with the API server's state at the
-// time of the call. It covers the named resources, or all if none are named, and has no timeout
-// other than ctx. A later gap never starts before a successful Sync. The events of an object that
-// was created and deleted just before the call may still be in flight.
+// Sync waits until no watch is interrupted and the recorder has caught up with the API server's
+// state at the time of the call. It covers the named resources, or all if none are named, and has
+// no timeout other than ctx. An interruption that is recorded later never starts before a
+// successful Sync. The events of an object that was created and deleted just before the call may
+// still be in flight.
 func (r *Recorder) Sync(ctx context.Context, resources ...string) error {
 	watches := r.watches
 	if len(resources) > 0 {
@@ -144,8 +145,8 @@ func (r *Recorder) find(resource string) []*watch {
 	return out
 }
 
-// syncWithRetry retries sync while the server is unreachable, then waits for the resulting gap to
-// close.
+// syncWithRetry waits until the watch has caught up with the API server. It retries while the
+// server is unreachable, and then waits until the interruption has been recorded.
 func (w *watch) syncWithRetry(ctx context.Context) error {
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		err := w.sync(ctx)
@@ -349,7 +350,7 @@ func (l *objectCache) noteWatchStarted() {
 	l.wake()
 }
 
-// end wakes all waiters because no more events will arrive.
+// end unblocks every goroutine that is waiting on the cache, because the watch has stopped.
 func (l *objectCache) end() { close(l.ended) }
 
 func (l *objectCache) isEnded() bool {
@@ -399,7 +400,7 @@ func (l *objectCache) forget(wt *waiter) {
 	delete(l.waiters, wt)
 }
 
-// waiter waits for the first state that matches.
+// waiter receives object states from a watch and delivers the first one that satisfies match.
 type waiter struct {
 	mu    sync.Mutex
 	match func(ObjectState) bool

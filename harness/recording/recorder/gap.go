@@ -30,9 +30,9 @@ func (g *gap) markLossy() {
 	g.lost = true
 }
 
-// from returns the start of the gap. If the server ended the stream cleanly and the watch can
-// resume, the stream was valid until it ended. Otherwise it is only known to be valid until its
-// last activity.
+// from returns when the watch interruption began. If the server ended the stream cleanly and the
+// watch can resume, that is when the stream ended. Otherwise it is the stream's last activity, the
+// latest time at which it is known to have worked.
 func (g *gap) from() time.Duration {
 	if g.orderly && !g.lost {
 		return g.brokeAt
@@ -50,7 +50,8 @@ func (g *gap) pending() <-chan struct{} {
 	return g.closed
 }
 
-// openGap begins a gap, or extends the one that is open.
+// openGap notes that the watch was interrupted by err. It does nothing if an interruption is
+// already in progress.
 func (w *watch) openGap(err error) {
 	w.gap.mu.Lock()
 	defer w.gap.mu.Unlock()
@@ -66,8 +67,8 @@ func (w *watch) openGap(err error) {
 	w.gap.orderly, w.gap.reason = endedByServer(err), reason
 }
 
-// closeGap ends an open gap once the watch has caught up with a fresh list. Backlog events have
-// late receipt times, so the gap must cover them.
+// closeGap records the end of a watch interruption once the watch has caught up with a fresh list.
+// Events from the backlog are received late, so the recorded interruption must cover them.
 func (w *watch) closeGap(ctx context.Context) {
 	open := w.gap.pending() != nil
 	for backoff := minBackoff; open && ctx.Err() == nil; backoff = min(2*backoff, maxBackoff) {

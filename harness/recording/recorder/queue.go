@@ -25,7 +25,8 @@ type queue struct {
 	tickets chan *ticket
 }
 
-// ticket is a reserved position in the queue.
+// ticket reserves a position and a timestamp in the queue for a record that may still be being
+// decoded.
 type ticket struct {
 	record recording.Record
 	// pending reaches zero once the record is complete.
@@ -57,7 +58,7 @@ func (t *ticket) drop() {
 }
 
 // put timestamps and enqueues tickets. It blocks when the writer is behind, which delays other
-// timestamps. The delay is recorded as a late tick of the sampler "recorder".
+// timestamps; such a delay is recorded as a recording.LateTick with the sampler name "recorder".
 func (q *queue) put(tickets ...*ticket) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

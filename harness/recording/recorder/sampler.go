@@ -23,8 +23,8 @@ type Sampler struct {
 	Sample   func(ctx context.Context) ([]recording.Sample, error)
 }
 
-// sample runs a sampler until ctx ends. It reports the first success, or the
-// last error when there was none before startCtx ended.
+// sample runs a sampler until ctx ends. It calls ready once: with nil after the first successful
+// sample, or with the last error if none succeeded before startCtx ended.
 func (r *Recorder) sample(ctx, startCtx context.Context, s Sampler, ready func(error)) {
 	if err := r.firstSample(startCtx, s); err != nil {
 		ready(fmt.Errorf("sampler %s: %w", s.Name, err))

@@ -25,9 +25,9 @@ func TrimPod(dst, object []byte) ([]byte, error) { return podRule.append(dst, ob
 // the rest of the pod spec.
 func TrimUserObject(dst, object []byte) ([]byte, error) { return userObjectRule.append(dst, object) }
 
-// trimRule selects the members of a JSON object to keep. A listed member with its own rule is
-// trimmed by that rule (each element, for an array). For the other members, listed is an allowlist
-// if keep is true and a denylist otherwise.
+// trimRule selects the fields of a JSON object to record. A listed field with a rule of its own is
+// trimmed by that rule, element by element if it is an array. Of the other fields, only the listed
+// ones are kept if keep is true, and only the unlisted ones otherwise.
 type trimRule struct {
 	keep   bool
 	listed map[string]*trimRule

@@ -77,7 +77,7 @@ func (w *watch) run(ctx, startCtx context.Context, ready func(error)) {
 	}
 }
 
-// begin lists and establishes the first watch.
+// begin lists the resource and establishes its first watch, retrying until startCtx ends.
 func (w *watch) begin(ctx, startCtx context.Context) (*stream, error) {
 	for try := 1; ; try++ {
 		err := w.list(startCtx)
@@ -244,7 +244,7 @@ func (w *watch) list(ctx context.Context) error {
 	return nil
 }
 
-// put records a state that did not come from the stream.
+// put records an object state that came from a list instead of a watch event.
 func (w *watch) put(state ObjectState) {
 	t := w.r.queue.take()
 	state.ReceivedAt = time.Duration(t.record.ReceivedNS)

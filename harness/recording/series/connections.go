@@ -58,8 +58,8 @@ const (
 	ProxyStopped EndReason = "proxy left"
 	// AfterGoAway means that either side closed the connection after a GOAWAY.
 	AfterGoAway EndReason = "goaway"
-	// ClosedByProxy means that the proxy closed the connection without a GOAWAY, to simulate one
-	// that was opened before the run.
+	// ClosedByProxy means that the proxy closed the connection without a GOAWAY from the server.
+	// Simulated proxies do so to imitate a connection that was opened before the run.
 	ClosedByProxy EndReason = "by proxy"
 	// ConnectionLost means that the connection broke.
 	ConnectionLost EndReason = "lost"
@@ -137,7 +137,8 @@ func (f *ConnectionHistory) AgeHistograms(in Interval, every, width time.Duratio
 	return out
 }
 
-// meshEvent is a connection or replica event at the time when it happened.
+// meshEvent is an event of a proxy connection or of an istiod replica, with the time at which it
+// happened.
 type meshEvent struct {
 	t          time.Duration
 	connection *recording.Connection
@@ -189,8 +190,9 @@ func (a *historyBuilder) take(e *meshEvent) {
 	p.last = e.t
 }
 
-// connection applies a proxy event. An event that contradicts the proxy's state is still applied,
-// and adds a gap since the proxy's previous event.
+// connection updates the history with one event of a proxy. If the event contradicts the proxy's
+// state, it is still applied, and the time since the proxy's previous event is marked as missing
+// data.
 func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording.Connection, ref string) {
 	if why := p.invalidReason(a, c); why != "" {
 		a.gaps = append(a.gaps, Gap{Resource: recording.ConnectionsGapResource, From: p.last, To: t,

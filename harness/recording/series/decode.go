@@ -34,7 +34,8 @@ func (d *decoder) decode(text []byte, into *ObjectView) error {
 	return json.Unmarshal(text, into)
 }
 
-// viewFields maps each struct type in a ObjectView to its field indexes by lowercase JSON name.
+// viewFields maps each struct type within ObjectView to the indexes of its fields, by lowercase
+// JSON name.
 var viewFields = fieldsOf(reflect.TypeFor[ObjectView](), map[reflect.Type]map[string]int{})
 
 func fieldsOf(t reflect.Type, known map[reflect.Type]map[string]int) map[reflect.Type]map[string]int {
@@ -85,7 +86,8 @@ func (d *decoder) value(v reflect.Value) error {
 	return nil
 }
 
-// labels reads a map[string]string, which is the one kind of map in a ObjectView.
+// labels decodes a JSON object of strings into v. All maps within ObjectView are of type
+// map[string]string.
 func (d *decoder) labels(v reflect.Value) error {
 	labels := map[string]string{}
 	v.Set(reflect.ValueOf(labels))
@@ -133,7 +135,8 @@ func (d *decoder) array(v reflect.Value) error {
 	return nil
 }
 
-// errUnusual makes decode fall back to encoding/json.
+// errUnusual reports JSON that the fast decoder does not handle, so that decode falls back to
+// encoding/json.
 var errUnusual = errors.New("unusual JSON")
 
 // str unquotes and interns a plain string.

@@ -9,20 +9,22 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// FromMesh defines a state series over proxy connections and istiod replicas. It has a point at
-// each event time at which the value changes.
+// FromMesh defines a time series that is computed from proxy connections and istiod replicas. It
+// has a point wherever an event changes the value.
 type FromMesh struct {
 	Value MeshValue
 	// SlidingWindow is the length of the sliding window that MeshState.EventsInWindow covers. 0 covers all
 	// events so far.
 	SlidingWindow time.Duration
-	// FixedInterval replaces the sliding window with fixed intervals of this length from t = 0. The series
-	// is evaluated at the end of each, and Last covers that interval.
+	// FixedInterval replaces the sliding window with consecutive intervals of this length, starting
+	// at time 0. The series is evaluated at the end of each, and MeshState.EventsInWindow covers that
+	// interval.
 	FixedInterval time.Duration
 }
 
-// MeshValue computes a value from the mesh state. ok is false if the value is undefined, such as
-// the CoV of zero connections. The series then keeps its previous value, if any, and gets a gap.
+// MeshValue computes a number from the state of the proxies and istiod replicas. ok is false if it
+// is undefined, such as the variation of zero connections. The series then keeps its previous
+// value, if any, and the period is marked as missing data.
 type MeshValue func(*MeshState) (value float64, ok bool)
 
 // MeshState is the state of the proxies and istiod replicas at one instant.
@@ -102,7 +104,8 @@ func (s *MeshState) MaxOverMean() (ratio float64, ok bool) {
 	return float64(most*len(s.ready)) / float64(sum), true
 }
 
-// change is one validated update of a MeshState.
+// change describes how one proxy or replica event changes the connection counts and the replicas'
+// readiness.
 type change struct {
 	t   time.Duration
 	ref string
@@ -134,7 +137,8 @@ func (s *MeshState) apply(c *change) {
 	delete(s.ready, c.unready)
 }
 
-// finishMesh sorts the mesh events, adds gaps for inconsistent ones, and computes the mesh series.
+// finishMesh builds the history of proxy connections and istiod replicas from their events, and
+// computes the series about them. Inconsistent events are marked as missing data.
 func (b *builder) finishMesh() {
 	if len(b.meshEvents) == 0 {
 		return
@@ -180,16 +184,18 @@ func (b *builder) walk(way windowKey, readers []int, changes []change) {
 	}
 }
 
-// walker replays changes in order to compute a group of series.
+// walker replays proxy and replica events in order, to compute the series that share one time
+// window.
 type walker struct {
 	*builder
 	readers []int
 	state   MeshState
-	// holes holds, for each series, the point since which it has been undefined.
+	// holes holds, for each series whose value is currently undefined, the point at which it became
+	// undefined.
 	holes []*Point
 }
 
-// instants evaluates the series whenever an event occurs or leaves the window.
+// instants computes the series' values whenever an event occurs or drops out of the sliding window.
 func (w *walker) instants(over time.Duration, changes []change) {
 	oldest := 0
 	for next := 0; next < len(changes) || over > 0 && oldest < next; {

@@ -36,8 +36,9 @@ type Definition struct {
 	Derive *Derived
 }
 
-// FromObject defines a state series over the objects of one resource. Value returns false to ignore
-// an object. ValueWhenDeleted is the value after the object is deleted; nil keeps the last value.
+// FromObject defines a time series whose value is extracted from the objects of one Kubernetes
+// resource. Value returns false to ignore an object. ValueWhenDeleted is the value after the object
+// is deleted; nil keeps the last value.
 type FromObject struct {
 	Resource         string
 	Namespace        string
@@ -78,25 +79,25 @@ type FromLog struct {
 	Match   *regexp.Regexp
 }
 
-// FromCall defines an event series over Reckon's API calls to one resource, such as
-// "pods/eviction". With IsState, each value holds until the next call changes it. Value returns
-// false to ignore a call.
+// FromCall defines a series with one event for each of Reckon's API calls to a resource, such as
+// "pods/eviction". If IsState is true, each value instead holds until the next call changes it.
+// Value returns false to ignore a call.
 type FromCall struct {
 	Resource string
 	Value    func(*recording.APICall) (Value, bool)
 	IsState  bool
 }
 
-// FromSample defines a state series over the samples of one metric. GapResource, such as
-// recording.XDSStreamGapResource, links the series to that resource's gaps, so that claims do not
-// rely on missing data. Without it the series has no gaps.
+// FromSample defines a time series from the samples of one metric. If GapResource is set, such as
+// to recording.XDSStreamGapResource, the recorded interruptions of that source count as missing
+// data in the series. Otherwise the series is assumed to be complete.
 type FromSample struct {
 	MetricName  string
 	Labels      map[string]string
 	GapResource string
 }
 
-// Derived defines a state series as a function of previously defined series, joined by Set.Join.
+// Derived defines a time series as a function of previously defined series, joined by Set.Join.
 // Value must return a finite number, so it has to choose its own stand-in for infinity.
 type Derived struct {
 	Inputs []string
@@ -181,7 +182,8 @@ type builder struct {
 	each map[int]map[string]*Series
 	// meshEvents holds the proxy and replica events in order of receipt.
 	meshEvents []meshEvent
-	// service collects data on istiod's Service if any mesh series is defined.
+	// service collects the EndpointSlice changes and kube-proxy log lines of istiod's Service. It is
+	// filled only if readsMesh is true, which means that a series about proxy connections is defined.
 	service   kubeproxy.ServiceHistory
 	readsMesh bool
 	base      time.Time
@@ -343,8 +345,8 @@ func (b *builder) addToObjectSeries(i int, t time.Duration, o *recording.Object,
 	}
 }
 
-// append keeps a point only when it changes the series, so that memory is
-// bounded by changes, not by writes.
+// append adds a point to series i unless it repeats the last value, so that memory grows with the
+// number of changes, not of writes.
 func (b *builder) append(i int, p Point) {
 	if b.changes(i, p) {
 		b.series[i].Points = append(b.series[i].Points, p)

@@ -27,8 +27,8 @@ func FailedSeriesName(client string) string { return client + ".failed" }
 // with a resolution of one request.
 func FailedShareName(client string) string { return client + ".failed-share" }
 
-// OnTimeSeriesName returns the variant of FailedShareName or P99LatencySeriesName that covers only
-// intervals sent on schedule. Guard limits apply to this variant.
+// OnTimeSeriesName returns the name of the variant of an error rate or latency series that counts
+// only requests sent on schedule. Safety limits apply to this variant.
 func OnTimeSeriesName(name string) string { return name + ".punctual" }
 
 // FailureRateName returns the name of the series for failures per second with one cause, in a

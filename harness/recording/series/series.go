@@ -1,10 +1,10 @@
 // Package series turns a recording into time series, such as the canary weight, a ReplicaSet's
 // available pods or a controller's log lines.
 //
-// Points have two orderings. T is the receipt time and is used for durations. RV is the
-// resourceVersion, which orders states across kinds because they share one etcd. Queries over
-// several series, such as "the weight while fewer than 20 pods are available", use RV order because
-// watches of different kinds race each other.
+// Points have two orderings. Time is the receipt time and is used for durations.
+// ResourceVersion orders states across kinds because they share one etcd. Queries over
+// several series, such as "the weight while fewer than 20 pods are available", use resourceVersion
+// order because watches of different kinds race each other.
 //
 // The package does not use client-go, a clock or the network.
 package series
@@ -62,7 +62,7 @@ const (
 	KindEvent
 )
 
-// Series is one named step function (or list of events).
+// Series is a named time series: either a value that changes in steps, or a list of events.
 type Series struct {
 	Name        string
 	Unit        string
@@ -75,8 +75,8 @@ type Series struct {
 	// CombinesObjects is true if the series combines values from several objects. If a watch interruption
 	// lost events, such a series may show combinations that never existed.
 	CombinesObjects bool
-	// stored is true if every point has a resourceVersion. It is false for series derived partly
-	// from samples.
+	// stored is true if every point comes from a Kubernetes object and so has a resourceVersion. It
+	// is false for a series that is derived partly from metric samples.
 	stored bool
 }
 
@@ -146,7 +146,7 @@ type Set struct {
 	Steps  []ScriptStep
 	Gaps   []Gap
 	Faults []Fault
-	// Traffic holds each load client's intervals, in order.
+	// Traffic holds each load client's request results, in the order of its reporting intervals.
 	Traffic map[string][]Bin
 	// ConnectionHistory is the history of proxy connections and istiod replicas, or nil if none were recorded.
 	ConnectionHistory *ConnectionHistory
@@ -305,8 +305,8 @@ func (s *Series) Changes(in Interval) []Point {
 	return out
 }
 
-// SampleEvery samples a state series at regular steps from the start of the interval, as if
-// scraping a gauge. T is the sample time. There are no samples before the first point.
+// SampleEvery returns the value of the series at regular steps from the start of the interval, as
+// if scraping a gauge. There are no samples before the first point.
 func (s *Series) SampleEvery(in Interval, every time.Duration) []Point {
 	changes := s.Changes(in)
 	if s.Kind != KindState || every <= 0 || len(changes) == 0 {
@@ -371,7 +371,7 @@ func (s *Set) Join(in Interval, names ...string) ([]JointState, error) {
 	return j.out, nil
 }
 
-// joiner holds the state of a Join in progress.
+// joiner merges the points of several time series into a sequence of their combined values.
 type joiner struct {
 	in    Interval
 	now   []Point // current point of each series
@@ -386,8 +386,9 @@ func (j *joiner) advance(m trackPoint) {
 	j.now[m.track], j.seen[m.track] = m.point, true
 }
 
-// state appends the current joint state and ends the previous one. States that ended before the
-// interval are dropped, so the first one is the state at its start.
+// state appends the current combination of values to the result and ends the previous one.
+// Combinations that ended before the interval are dropped, so the first one holds the values at its
+// start.
 func (j *joiner) state(stored bool) {
 	if slices.Contains(j.seen, false) {
 		return

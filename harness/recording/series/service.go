@@ -20,7 +20,7 @@ const (
 	xdsService   = "istiod"
 )
 
-// slice holds the EndpointSlice fields that are needed here.
+// slice holds the fields of an EndpointSlice that show which istiod pods can receive connections.
 type slice struct {
 	Metadata struct {
 		Labels map[string]string `json:"labels"`
@@ -40,7 +40,8 @@ type slice struct {
 	} `json:"endpoints"`
 }
 
-// xdsSlice records o if it is an EndpointSlice of istiod's Service.
+// xdsSlice adds the endpoints of o to the Service's history if o is an EndpointSlice of istiod's
+// Service.
 func (b *builder) xdsSlice(t time.Duration, o *recording.Object) error {
 	if o.Resource != EndpointSlices || o.Namespace != xdsNamespace || !b.readsMesh {
 		return nil

@@ -9,7 +9,8 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Tally aggregates the request results of several intervals.
+// Tally holds the total responses, failures and latencies of a load client over several reporting
+// intervals.
 type Tally struct {
 	// BinCount is the number of aggregated request intervals, and Duration is their total length.
 	BinCount          int

@@ -11,10 +11,10 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// FromTraffic defines a state series over a load client's results, with a point at the end of each
-// interval. SlidingWindow is the period that a point covers: 0 for that interval alone, Cumulative
-// for everything so far, or the length of a sliding window. A window that is not yet full or has
-// missing intervals yields no point.
+// FromTraffic defines a time series from a load client's request results, with a point at the end
+// of each reporting interval. SlidingWindow is the period that a point covers: 0 for that interval
+// alone, Cumulative for everything so far, or the length of a sliding window. A window that is not
+// yet full or has missing intervals yields no point.
 type FromTraffic struct {
 	// Client is the client's name in the recording: "grpc" or "http".
 	Client        string
@@ -114,7 +114,7 @@ func ShareDefinitions(name, client, version string, over time.Duration, level fl
 	}
 }
 
-// Bin holds a load client's request results for one interval.
+// Bin holds the results of the requests that a load client scheduled in one reporting interval.
 type Bin struct {
 	recording.Traffic
 	// ReceivedAt is when the recorder received the bin.
@@ -131,8 +131,9 @@ func (b *Bin) MaxSendDelay() time.Duration { return time.Duration(b.MaxSendDelay
 // ms interval; a later request may belong to the next one.
 const MaxSendDelay = 50 * time.Millisecond
 
-// IsOnTime reports whether bins[i] and its predecessor were both sent on time. The predecessor
-// matters because a burst loads the servers for longer than it lasts.
+// IsOnTime reports whether the load client sent the requests of bins[i] and of the previous
+// interval on schedule. The previous interval matters because a burst of late requests loads the
+// servers for longer than it lasts.
 func IsOnTime(bins []Bin, i int) bool {
 	return bins[i].MaxSendDelay() <= MaxSendDelay && (i == 0 || bins[i-1].MaxSendDelay() <= MaxSendDelay)
 }
@@ -191,8 +192,8 @@ func (s *Set) bins(client string, keep func(Interval) bool) []Bin {
 	return out
 }
 
-// traffic stores a bin. Bins may arrive out of order, because a slow request delays only its own
-// bin.
+// traffic stores the request results of one reporting interval. Intervals may arrive out of order,
+// because a slow request delays only its own.
 func (b *builder) traffic(t time.Duration, tr *recording.Traffic) {
 	if b.set.Traffic == nil {
 		b.set.Traffic = map[string][]Bin{}
@@ -271,8 +272,9 @@ func sortByTime(points []Point) []Point {
 	return slices.CompactFunc(points, func(a, b Point) bool { return a.Value == b.Value })
 }
 
-// binTolerance is the allowed distance between consecutive bins, since the client's clock is
-// converted separately for each. Missing bins are detected by sequence number.
+// binTolerance is the allowed time between the end of one reporting interval and the start of the
+// next, since the client's clock is converted separately for each. Missing intervals are detected
+// by sequence number.
 const binTolerance = time.Millisecond
 
 // trafficGaps returns the periods in which a client's results are unknown: before its first bin,

@@ -2,8 +2,8 @@ package series
 
 import "encoding/json"
 
-// ObjectView holds the fields that series read, across all recorded kinds. Decoding each object once into
-// this one type keeps evaluation fast.
+// ObjectView holds the fields of Kubernetes objects that time series are computed from, for all
+// recorded kinds. Decoding each object once into this one type keeps evaluation fast.
 type ObjectView struct {
 	Metadata struct {
 		Name              string            `json:"name"`
@@ -60,7 +60,7 @@ type ObjectView struct {
 		ObservedGeneration json.RawMessage `json:"observedGeneration"`
 		// TerminatingReplicas is nil if the API server does not support the field.
 		TerminatingReplicas *int `json:"terminatingReplicas"`
-		// StatefulSet.
+		// Fields of a StatefulSet's status.
 		CurrentRevision string `json:"currentRevision"`
 		UpdateRevision  string `json:"updateRevision"`
 		// Fields of a PodDisruptionBudget.

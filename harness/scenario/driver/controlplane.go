@@ -7,10 +7,10 @@ import (
 	"reckon.dev/reckon/harness/infra/component"
 )
 
-// ControlPlane lets a script manage istiod replicas and the proxies that connect to them. With
-// simulated pods, the replicas are local processes and proxies choose uniformly among the ready
-// ones. With real pods, they belong to the Helm chart's Deployment and kube-proxy chooses. All
-// replica and connection events are recorded.
+// ControlPlane lets a scenario start, scale and evict the replicas of istiod, Istio's control
+// plane, and connect proxies to them. On a cluster with simulated pods, the replicas are local
+// processes and each proxy picks a ready one uniformly at random. With real pods, they belong to
+// the Helm chart's Deployment and kube-proxy picks. All replica and connection events are recorded.
 type ControlPlane interface {
 	IstiodReplicas
 	Proxies
@@ -59,9 +59,9 @@ type Proxies interface {
 // ProxyConfig describes a group of proxies that each keep one connection to istiod.
 type ProxyConfig struct {
 	Proxies int
-	// StartTogether gives all connections the same start time, so that they expire in waves.
-	// Otherwise they start in steady state: each first connection lasts only the remainder of a
-	// lifetime that began earlier.
+	// StartTogether gives all connections the same start time, so that they reach their maximum age
+	// together. Otherwise each proxy's first connection lasts only a part of that age, as in a mesh
+	// that has been running for a long time.
 	StartTogether bool
 	// ConnectionAge and GracePeriod determine the distribution of connection lifetimes for the
 	// steady-state start.

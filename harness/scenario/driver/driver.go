@@ -39,15 +39,20 @@ type Driver struct {
 	// Capabilities are the features that the cluster supports.
 	Capabilities cluster.Capabilities
 	Recorder     *recorder.Recorder
-	// Readiness is nil if scripts cannot control pod readiness on this cluster.
+	// Readiness decides when simulated pods become ready. It is nil if scripts cannot control pod
+	// readiness on this cluster.
 	Readiness *ReadinessController
-	// Traffic is nil if pods cannot receive requests on this cluster.
+	// Traffic sends requests to the workload. It is nil if pods cannot receive requests on this
+	// cluster.
 	Traffic Traffic
-	// ControlPlane is nil unless the scenario needs cluster.CapabilityScriptedMesh.
+	// ControlPlane manages istiod replicas and their proxies. It is nil unless the scenario requires
+	// cluster.CapabilityScriptedMesh.
 	ControlPlane ControlPlane
-	// Controller is nil unless the scenario replaces the controller under test.
+	// Controller stops, starts and upgrades the controller under test. It is nil unless the scenario
+	// does so.
 	Controller Controller
-	// Kubernetes is nil unless the scenario replaces the Kubernetes control plane.
+	// Kubernetes replaces control plane components with other releases. It is nil unless the scenario
+	// does so.
 	Kubernetes Kubernetes
 	// TestAppImage is the test application's container image, on clusters with real pods.
 	TestAppImage string

@@ -53,7 +53,8 @@ type ReadinessController struct {
 	marked map[types.UID]bool
 	// running holds the time at which each pod was first observed running. Only Run accesses it.
 	running map[types.UID]time.Time
-	// blocked holds the pods that must stay unready, at one version or at any ("").
+	// blocked holds the pods that must stay unready. An entry with an empty version applies to the
+	// pod at every version.
 	blocked map[blockedPod]bool
 }
 
@@ -64,9 +65,6 @@ func NewReadinessController(c client.Client, clk clock.Clock) *ReadinessControll
 		marked:  map[types.UID]bool{},
 		running: map[types.UID]time.Time{}, blocked: map[blockedPod]bool{}}
 }
-
-// ReadyImmediately marks every pod of the version ready as soon as it is running.
-func (r *ReadinessController) ReadyImmediately(version string) { r.set(version, policy{open: true}) }
 
 // KeepReady keeps exactly k pods of the version ready, or all of them if there are fewer.
 func (r *ReadinessController) KeepReady(version string, k int) { r.set(version, policy{limit: k}) }
@@ -266,7 +264,8 @@ func (r *ReadinessController) started(waiting []*corev1.Pod, after time.Duration
 	return up, next
 }
 
-// advance moves a ramp's next tick past now, unless the policy has been replaced in the meantime.
+// advance schedules the next time after now at which a ReadyOnePerInterval policy marks a pod
+// ready. It stores that time unless the policy has been replaced in the meantime.
 func (r *ReadinessController) advance(version string, p policy, now time.Time) policy {
 	for !now.Before(p.next) {
 		p.next = p.next.Add(p.every)

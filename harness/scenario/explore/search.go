@@ -10,7 +10,8 @@ import (
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
-// A Space defines a state space with states of type S, moves of type M and discoveries of type F.
+// A Space defines a graph to search, with states of type S, moves between them of type M, and
+// reportable results (discoveries) of type F.
 type Space[S, M any, F comparable] struct {
 	// AppendStateKey appends the bytes that identify a state. States with equal keys must behave alike,
 	// because only one of them is expanded.
@@ -118,9 +119,9 @@ type hashedTransition[S, M any, F comparable] struct {
 	hash stateHash
 }
 
-// expandLevel visits the states that are one move away from level; done is false if ctx ended
-// first. Each level is many times larger than the last, so the new states are returned only if keep
-// is set.
+// expandLevel visits the states that are one move away from those in level; done is false if ctx
+// ended first. Each level is many times larger than the last, so the new states are returned only
+// if keep is set.
 func (x *searcher[S, M, F]) expandLevel(ctx context.Context, level []node[S], keep bool) (next []node[S], done bool) {
 	for part := range slices.Chunk(level, batchSize) {
 		steps := x.transitions(ctx, part)
