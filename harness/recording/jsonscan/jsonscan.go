@@ -5,8 +5,10 @@ package jsonscan
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"math/bits"
 	"strings"
 )
 
@@ -82,8 +84,10 @@ func (s *Scanner) Value() []byte {
 		s.Items(func([]byte) bool { return true })
 	case '"':
 		s.require(s.string())
+	case 't', 'f', 'n':
+		s.require(s.word("true") || s.word("false") || s.word("null"))
 	default:
-		s.require(s.word("true") || s.word("false") || s.word("null") || s.number())
+		s.require(s.number())
 	}
 	if s.failed {
 		return nil
@@ -105,8 +109,10 @@ func (s *Scanner) Items(yield func(quotedKey []byte) bool) {
 	for more := s.Peek() != end; more; more = s.token(',') {
 		var key []byte
 		if open == '{' {
-			s.require(s.Peek() == '"')
-			key = s.Value()
+			first := s.Peek()
+			begin := s.at
+			s.require(first == '"' && s.string())
+			key = s.text[begin:s.at]
 			s.require(s.token(':'))
 		}
 		s.Peek()
@@ -141,23 +147,36 @@ func (s *Scanner) token(c byte) bool {
 
 // string reads a JSON string, starting at its opening quote, and reports whether it is valid.
 func (s *Scanner) string() bool {
-	text := s.text
-	for at := s.at + 1; at < len(text); at++ {
-		switch c := text[at]; {
-		case c > '"' && c != '\\':
-		case c == '"':
-			s.at = at + 1
+	s.at++
+	for {
+		s.at += plainPrefixLen(s.text[s.at:])
+		if s.at < len(s.text) && s.text[s.at] == '"' {
+			s.at++
 			return true
-		case c == '\\':
-			if s.at = at + 1; !s.escape() {
-				return false
-			}
-			at = s.at - 1
-		case c < ' ':
+		}
+		if !s.oneOf(`\`) || !s.escape() {
 			return false
 		}
 	}
-	return false
+}
+
+// plainPrefixLen returns the number of bytes before the first quote, backslash or control character.
+// Strings are most of the input, so it tests eight bytes at a time.
+func plainPrefixLen(text []byte) int {
+	const ones = 0x0101010101010101
+	n := 0
+	for ; n+8 <= len(text); n += 8 {
+		// Each subtraction sets the high bit of the first ASCII byte that matches its test.
+		w := binary.LittleEndian.Uint64(text[n:])
+		quote, backslash, control := (w^'"'*ones)-ones, (w^'\\'*ones)-ones, w-' '*ones
+		if found := (quote | backslash | control) &^ w & (0x80 * ones); found != 0 {
+			return n + bits.TrailingZeros64(found)/8
+		}
+	}
+	for n < len(text) && text[n] >= ' ' && text[n] != '"' && text[n] != '\\' {
+		n++
+	}
+	return n
 }
 
 // escape reads the part of a string escape after the backslash, and reports whether it is valid.

@@ -50,3 +50,17 @@ func TestItemsSkipsTheValuesThatAreNotRead(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", got, s.Err(), want)
 	}
 }
+
+func TestEveryByteIsValidatedAtEveryPositionOfAString(t *testing.T) {
+	for at := 1; at < 20; at++ {
+		for _, before := range []byte{'a', ' ', '!', '#', '\\', 0x7f, 0x80, 0xa2, 0xdc, 0xff} {
+			for c := range 256 {
+				text := []byte(`"` + strings.Repeat("a", 20) + `"`)
+				text[at], text[at+1] = before, byte(c)
+				if got, want := Valid(text), json.Valid(text); got != want {
+					t.Fatalf("%q: got %t, want %t", text, got, want)
+				}
+			}
+		}
+	}
+}
