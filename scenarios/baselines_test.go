@@ -45,18 +45,18 @@ func wantNoDifference(t *testing.T, run report.RunData) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := compare.RunSets("A", []compare.JudgedRun{same}, "B", []compare.JudgedRun{same}, compare.Options{})
+	got, err := compare.Runs("A", []compare.JudgedRun{same}, "B", []compare.JudgedRun{same}, compare.Options{})
 	if err != nil || len(got.Cells) != 1 {
 		t.Fatalf("compared with itself: %d cells, %v", len(got.Cells), err)
 	}
 	c := got.Cells[0]
 	if run.Verdict.Scenario == kubernetesupgrade.Scenario.Name { // replacing the API server interrupts every watch
-		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Kind == compare.KindTransition })
+		c.Variations = slices.DeleteFunc(c.Variations, func(v compare.Variation) bool { return v.Kind == compare.KindTransition })
 	}
 	if run.Verdict.Outcome == judge.OutcomeInconclusive { // a comparison reports such claims as unsure
-		c.Varies = slices.DeleteFunc(c.Varies, func(v compare.Variation) bool { return v.Unreliable })
+		c.Variations = slices.DeleteFunc(c.Variations, func(v compare.Variation) bool { return v.Unreliable })
 	}
-	if len(c.Differences)+len(c.Unsettled)+len(c.Varies) > 0 {
+	if len(c.Differences)+len(c.UnconfirmedDifferences)+len(c.Variations) > 0 {
 		t.Errorf("compared with itself: %+v", c)
 	}
 }

@@ -39,12 +39,12 @@ func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
 		{"steady", `"2562047h"`, "steady: 2562047h0m0s is too long, expected at most 6h", true},
 		{"replicas", "0", "replicas: 0 is too small", false},
 	} {
-		s := connections.RestartScenario.Erase()
+		s := connections.RestartScenario.AsScenario()
 		params, err := scenario.WithParam(s.Defaults(), c.name, []byte(c.value))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := scenario.Evaluate(s, params, scenario.Input{}); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+		if _, err := scenario.Evaluate(s, params, scenario.PredictionInput{}); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%s=%s: %v", c.name, c.value, err)
 		}
 		if err := scenario.CheckRecordedBounds(params); (err == nil) != c.recorded {

@@ -29,39 +29,39 @@ import (
 // All returns every scenario, in the order in which they are listed.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		rollout.Scenario.Erase(),
-		rollback.WindowScenario.Erase(),
-		rollback.AbortScenario.Erase(),
-		canary.AbortScenario.Erase(),
-		canary.SizesScenario.Erase(),
-		canary.PromoteScenario.Erase(),
-		canary.ProgressScenario.Erase(),
-		canary.AutoscaledScenario.Erase(),
-		bluegreen.Scenario.Erase(),
-		canary.SupersededScenario.Erase(),
-		canary.EditScenario.Erase(),
-		canary.RoutingScenario.Erase(),
-		upgradenoop.Scenario.Erase(),
-		upgrademidflight.Scenario.Erase(),
-		kubernetesupgrade.Scenario.Erase(),
-		scripted.DeploymentScenario.Erase(),
-		deployments.RollingUpdateScenario.Erase(),
-		deployments.ScalingScenario.Erase(),
-		deployments.SingleReplicaRestartScenario.Erase(),
-		deployments.StalledUpdateScenario.Erase(),
-		revisions.Scenario.Erase(),
-		scripted.StatefulSetScenario.Erase(),
-		statefulsetpartition.Scenario.Erase(),
-		eviction.Scenario.Erase(),
-		eviction.SharedBudgetScenario.Erase(),
-		autoscaled.UpdateScenario.Erase(),
-		autoscaled.ManifestApplyScenario.Erase(),
-		connections.MassEvictionScenario.Erase(),
-		connections.ScaleOutScenario.Erase(),
-		connections.AutoscaledScenario.Erase(),
-		connections.RestartScenario.Erase(),
-		istiodthrottle.Scenario.Erase(),
-		istiodcost.Scenario.Erase(),
+		rollout.Scenario.AsScenario(),
+		rollback.WindowScenario.AsScenario(),
+		rollback.AbortScenario.AsScenario(),
+		canary.AbortScenario.AsScenario(),
+		canary.SizesScenario.AsScenario(),
+		canary.PromoteScenario.AsScenario(),
+		canary.ProgressScenario.AsScenario(),
+		canary.AutoscaledScenario.AsScenario(),
+		bluegreen.Scenario.AsScenario(),
+		canary.SupersededScenario.AsScenario(),
+		canary.EditScenario.AsScenario(),
+		canary.RoutingScenario.AsScenario(),
+		upgradenoop.Scenario.AsScenario(),
+		upgrademidflight.Scenario.AsScenario(),
+		kubernetesupgrade.Scenario.AsScenario(),
+		scripted.DeploymentScenario.AsScenario(),
+		deployments.RollingUpdateScenario.AsScenario(),
+		deployments.ScalingScenario.AsScenario(),
+		deployments.SingleReplicaRestartScenario.AsScenario(),
+		deployments.StalledUpdateScenario.AsScenario(),
+		revisions.Scenario.AsScenario(),
+		scripted.StatefulSetScenario.AsScenario(),
+		statefulsetpartition.Scenario.AsScenario(),
+		eviction.Scenario.AsScenario(),
+		eviction.SharedBudgetScenario.AsScenario(),
+		autoscaled.UpdateScenario.AsScenario(),
+		autoscaled.ManifestApplyScenario.AsScenario(),
+		connections.MassEvictionScenario.AsScenario(),
+		connections.ScaleOutScenario.AsScenario(),
+		connections.AutoscaledScenario.AsScenario(),
+		connections.RestartScenario.AsScenario(),
+		istiodthrottle.Scenario.AsScenario(),
+		istiodcost.Scenario.AsScenario(),
 	}
 }
 
@@ -86,7 +86,7 @@ func Get(name string) (scenario.Scenario, error) {
 
 // GetIncludingImported is like Get, but also knows the scenarios of imported recordings.
 func GetIncludingImported(name string) (scenario.Scenario, error) {
-	for _, s := range []scenario.Scenario{imported.RolloutsLogScenario.Erase(), imported.IstiodMetricsScenario.Erase()} {
+	for _, s := range []scenario.Scenario{imported.RolloutsLogScenario.AsScenario(), imported.IstiodMetricsScenario.AsScenario()} {
 		if s.Name == name {
 			return s, nil
 		}

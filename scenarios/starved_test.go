@@ -32,7 +32,7 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 		for at, end := c.every, tp.Records[len(tp.Records)-1].ReceivedAt(); at < end; at += c.every {
 			tp.Records = append(tp.Records,
 				recording.Record{ReceivedNS: int64(at),
-					LateTick: &recording.LateTick{Sampler: recording.RunnerPodSampler, DelayNS: int64(70 * time.Millisecond)}})
+					LateTick: &recording.LateSamplerTick{Sampler: recording.RunnerPodSampler, DelayNS: int64(70 * time.Millisecond)}})
 		}
 		slices.SortStableFunc(tp.Records, func(a, b recording.Record) int { return cmp.Compare(a.ReceivedNS, b.ReceivedNS) })
 		if v := tp.Verdict(); v.Outcome != c.want {

@@ -68,7 +68,7 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 // differs but some runs could not be compared, it returns the code for an inconclusive result.
 func comparisonExitCode(c compare.Comparison) int {
 	switch {
-	case c.Differences() > 0:
+	case c.DifferenceCount() > 0:
 		return exit.CodeFail
 	case !c.Complete():
 		return exit.CodeInconclusive

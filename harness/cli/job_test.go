@@ -104,8 +104,8 @@ func (y *jobFixture) expectAllCells(c *command, cells int) {
 	y.must(json.Unmarshal([]byte(c.stdout.String()), &out))
 	seen := map[string]bool{}
 	for _, v := range out.Runs {
-		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Facts[recording.RunLocationKey], "pod reckon-") {
-			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Facts[recording.RunLocationKey])
+		if seen[v.Cell] = true; !strings.HasPrefix(v.Cluster.Properties[recording.RunLocationKey], "pod reckon-") {
+			y.t.Errorf("%s ran in %q", v.Cell, v.Cluster.Properties[recording.RunLocationKey])
 		}
 	}
 	if len(out.Runs) != cells || len(seen) != cells {

@@ -89,7 +89,7 @@ func (a *app) describe(name, output string) error {
 	if err != nil {
 		return exit.UsageError(fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", ")))
 	}
-	needs := s.Needs(s.Defaults())
+	needs := s.RequiredCapabilities(s.Defaults())
 	d := scenarioDescription{listEntry: listEntry{s.Name, s.Summary}, Components: map[string][]string{}}
 	for _, p := range scenario.DescribeParams(s.Defaults()) {
 		d.Parameters = append(d.Parameters, parameter(p))

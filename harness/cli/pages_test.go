@@ -110,7 +110,7 @@ controller; the page behind a name says what happens, what is predicted and from
 		}
 		var on []string
 		for _, provider := range cluster.Providers() {
-			if len(cluster.CapabilitiesOf(provider).Missing(s.Needs(s.Defaults()))) == 0 {
+			if len(cluster.CapabilitiesOf(provider).Missing(s.RequiredCapabilities(s.Defaults()))) == 0 {
 				on = append(on, provider)
 			}
 		}

@@ -87,7 +87,7 @@ func (a *app) predict(p *plan.Plan, output string, basis bool) error {
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		in := scenario.Input{Versions: plan.ModelVersions(c.Versions),
+		in := scenario.PredictionInput{Versions: plan.ModelVersions(c.Versions),
 			Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits}
 		prediction, err := scenario.Predict(s, params, in)
 		if err != nil {
@@ -118,7 +118,7 @@ func newCellPrediction(cell string, p judge.Prediction) cellPrediction {
 		k.Claims = append(k.Claims, claimPrediction{c.ID, c.Sentence, c.Check.Predicted(), c.Basis})
 	}
 	for _, g := range p.Guards {
-		k.Guards = append(k.Guards, guardPrediction{g.ID, g.Limit, g.Expected, cmp.Or(p.Counted(g.Series), g.Sentence)})
+		k.Guards = append(k.Guards, guardPrediction{g.ID, g.Limit, g.PredictedWorst, cmp.Or(p.SeriesDescription(g.Series), g.Sentence)})
 	}
 	return k
 }

@@ -17,7 +17,9 @@ func (c AlwaysHoldsCheck) Series() []string { return []string{c.Cond.Series} }
 func (c AlwaysHoldsCheck) Predicted() string {
 	return fmt.Sprintf("always %s %s", c.Cond.Op, c.Cond.Value)
 }
-func (c AlwaysHoldsCheck) Expected() []series.Value { return append(Texts(c.Cond.Op), c.Cond.Value) }
+func (c AlwaysHoldsCheck) Expected() []series.Value {
+	return append(TextValues(c.Cond.Op), c.Cond.Value)
+}
 
 func (c AlwaysHoldsCheck) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.Cond.Series, c.Window)

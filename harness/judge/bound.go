@@ -10,19 +10,19 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Extreme specifies whether a BoundCheck applies to the minimum or the maximum of a time series.
-type Extreme string
+// ExtremumKind specifies whether a BoundCheck applies to the minimum or the maximum of a time series.
+type ExtremumKind string
 
 const (
-	Lowest  Extreme = "lowest"
-	Highest Extreme = "highest"
+	ExtremumMin ExtremumKind = "lowest"
+	ExtremumMax ExtremumKind = "highest"
 )
 
 // BoundCheck checks that the minimum or maximum of a series is between Low and High, inclusive. It
 // reports the extreme as the observed value, so that the reader sees the margin.
 type BoundCheck struct {
 	SeriesName string
-	Extreme    Extreme
+	Extreme    ExtremumKind
 	Low, High  float64
 	Unit       string
 	Window     series.Window
@@ -34,9 +34,9 @@ func (c BoundCheck) Predicted() string {
 	switch {
 	case c.Low == c.High:
 		return fmt.Sprintf("%s exactly %.6g%s", c.Extreme, c.Low, c.unit(c.Low))
-	case c.Extreme == Lowest && math.IsInf(c.High, 1):
+	case c.Extreme == ExtremumMin && math.IsInf(c.High, 1):
 		return fmt.Sprintf("at least %.6g%s", c.Low, c.unit(c.Low))
-	case c.Extreme == Highest && math.IsInf(c.Low, -1):
+	case c.Extreme == ExtremumMax && math.IsInf(c.Low, -1):
 		return fmt.Sprintf("at most %.6g%s", c.High, c.unit(c.High))
 	case math.IsInf(c.High, 1):
 		return fmt.Sprintf("%s from %.6g%s up", c.Extreme, c.Low, c.unit(c.Low))
@@ -47,7 +47,7 @@ func (c BoundCheck) Predicted() string {
 }
 
 func (c BoundCheck) Expected() []series.Value {
-	return append(Texts(c.Extreme), Floats(c.Low, c.High)...)
+	return append(TextValues(c.Extreme), FloatValues(c.Low, c.High)...)
 }
 
 func (c BoundCheck) format(v float64) string {
@@ -86,19 +86,19 @@ func (c BoundCheck) Eval(set *series.Set) (Finding, error) {
 // exceeds reports whether v is below the lower limit of a minimum or above the upper limit of a
 // maximum. Such a value fails the check even if other values were not recorded.
 func (c BoundCheck) exceeds(v float64) bool {
-	return c.Extreme == Lowest && v < c.Low || c.Extreme == Highest && v > c.High
+	return c.Extreme == ExtremumMin && v < c.Low || c.Extreme == ExtremumMax && v > c.High
 }
 
 func (c BoundCheck) finding(points []series.Point, samples int) Finding {
 	byValue := func(a, b series.Point) int { return cmp.Compare(a.Value.Num, b.Value.Num) }
 	extreme := slices.MaxFunc(points, byValue)
-	if c.Extreme == Lowest {
+	if c.Extreme == ExtremumMin {
 		extreme = slices.MinFunc(points, byValue)
 	}
 	v := extreme.Value.Num
-	f := Finding{Status: StatusHeld, Observed: c.format(v), Values: Floats(v), SampleCount: samples}.at(extreme)
-	if c.Unit == Seconds {
-		f.Unit = Seconds
+	f := Finding{Status: StatusHeld, Observed: c.format(v), Values: FloatValues(v), SampleCount: samples}.at(extreme)
+	if c.Unit == UnitSeconds {
+		f.Unit = UnitSeconds
 	}
 	if v < c.Low || v > c.High {
 		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%s was %.6g at the %s; predicted: %s", c.SeriesName, v, c.Extreme, c.Predicted())

@@ -57,8 +57,8 @@ type Guard struct {
 	Series   string
 	// Limit is the highest safe value.
 	Limit float64
-	// Expected is the worst value that the model predicts, or nil if it predicts none.
-	Expected *float64
+	// PredictedWorst is the worst value that the model predicts, or nil if it predicts none.
+	PredictedWorst *float64
 	// TrafficClient names the traffic client, if the series measures requests. The guard is inconclusive
 	// if that client sent too few requests on schedule.
 	TrafficClient string
@@ -84,7 +84,7 @@ type Prediction struct {
 	// Chart describes the report's timeline.
 	Chart Chart
 	// TrafficMeasures are traffic statistics that are reported but do not affect the outcome.
-	TrafficMeasures []Measure
+	TrafficMeasures []TrafficMeasure
 	// Tables show the prediction in readable form, such as the model's trace.
 	Tables []Table
 	// TablesFirst makes the report print Tables before the list of claims. Set it if the tables are
@@ -92,8 +92,8 @@ type Prediction struct {
 	TablesFirst bool
 }
 
-// Counted returns the description and unit of a series, or "" if it is not defined.
-func (p Prediction) Counted(name string) string {
+// SeriesDescription returns the description and unit of a series, or "" if it is not defined.
+func (p Prediction) SeriesDescription(name string) string {
 	i := slices.IndexFunc(p.SeriesDefinitions, func(d series.Definition) bool { return d.Name == name })
 	if i < 0 {
 		return ""
@@ -127,10 +127,10 @@ type Chart struct {
 type Panel struct {
 	Title string
 	Unit  string
-	// None is the text shown instead of the plot if every series drawn as a filled area is always
+	// AllZeroText is the text shown instead of the plot if every series drawn as a filled area is always
 	// zero.
-	None  string
-	Lines []Line
+	AllZeroText string
+	Lines       []Line
 	// SeriesPrefix plots every series with this prefix, in addition to Lines. It is for per-replica
 	// series, whose names are not known in advance.
 	SeriesPrefix string
@@ -154,11 +154,11 @@ type Line struct {
 	Kind      LineKind
 	Predicted []float64
 	// Band is the confidence interval drawn behind a measured value.
-	Band *Band
+	Band *ConfidenceBand
 }
 
-// Band names the series of a confidence interval's bounds, as made by series.ShareDefinitions.
-type Band struct{ LowerBoundSeries, UpperBoundSeries string }
+// ConfidenceBand names the series of a confidence interval's bounds, as made by series.ShareDefinitions.
+type ConfidenceBand struct{ LowerBoundSeries, UpperBoundSeries string }
 
 // Status is the result of a claim or guard.
 type Status string
@@ -191,7 +191,7 @@ type Finding struct {
 	// Detail is an optional breakdown of Observed.
 	Detail *Table
 	// Disagreements lists the periods in which the configured and the effective traffic weight
-	// differed. Only WeightAgreement checks set it.
+	// differed. Only WeightAgreementCheck checks set it.
 	Disagreements []Disagreement
 }
 

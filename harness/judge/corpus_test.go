@@ -561,8 +561,8 @@ func (p *parser) claim(c *corpusCase, line string) {
 		check.Window = w()
 		claim.Check = check
 	case "bound":
-		check := judge.BoundCheck{Extreme: judge.Extreme(p.next("lowest or highest"))}
-		if check.Extreme != judge.Lowest && check.Extreme != judge.Highest {
+		check := judge.BoundCheck{Extreme: judge.ExtremumKind(p.next("lowest or highest"))}
+		if check.Extreme != judge.ExtremumMin && check.Extreme != judge.ExtremumMax {
 			p.fail("expected lowest or highest, not %q", check.Extreme)
 		}
 		check.SeriesName = p.next("a series")
@@ -574,7 +574,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 		check.Window = w()
 		claim.Check = check
 	case "path":
-		check := judge.StatePath{SeriesNames: strings.Split(p.next("series"), ",")}
+		check := judge.StateTransitionCheck{SeriesNames: strings.Split(p.next("series"), ",")}
 		p.expect("rule")
 		check.ModelDescription = p.next("a rule")
 		if check.NewValidator = rules[check.ModelDescription]; check.NewValidator == nil {
@@ -602,7 +602,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 	})
 }
 
-// rules holds toy models for StatePath checks, by name.
+// rules holds toy models for StateTransitionCheck checks, by name.
 var rules = map[string]func() judge.StateValidator{
 	"rising": func() judge.StateValidator {
 		return moves(func(before, now []series.Value) error {
@@ -661,7 +661,7 @@ func (p *parser) guard(c *corpusCase, line string) {
 	g.Limit = p.number()
 	if p.accept("expected") {
 		n := p.number()
-		g.Expected = &n
+		g.PredictedWorst = &n
 	}
 	g.Window = p.window()
 	c.guards = append(c.guards, g)
@@ -673,7 +673,7 @@ func (p *parser) guard(c *corpusCase, line string) {
 		r := v.Guards[0]
 		out := fmt.Sprintf("%s, %d samples", r.Status, r.Samples)
 		if r.Worst != nil {
-			out += fmt.Sprintf(", worst %g%s at %gs, above for %gs", *r.Worst, r.Unit, *r.AtSec, r.AboveSec)
+			out += fmt.Sprintf(", worst %g%s at %gs, above for %gs", *r.Worst, r.Unit, *r.AtSec, r.SecondsAboveLimit)
 		}
 		out += formatEvidence(r.Objects, r.Why)
 		for _, n := range r.Notes {

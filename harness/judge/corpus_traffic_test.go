@@ -48,7 +48,7 @@ func (p *parser) outcome(tr *recording.Traffic) int64 {
 	}
 	what, version, _ := strings.Cut(what, ":")
 	cause, target, _ := strings.Cut(what, "/")
-	if slices.Contains(recording.Causes(), recording.Cause(cause)) {
+	if slices.Contains(recording.FailureCauses(), recording.Cause(cause)) {
 		tr.Failures = append(tr.Failures,
 			recording.Failure{Cause: recording.Cause(cause), Target: target, Version: version, Count: n, FirstError: cause + " it was"})
 		return n
@@ -91,7 +91,7 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 		return p.share()
 	case "lost":
 		client, of := p.next("a client"), p.causes()
-		return judge.NoFailures(client, p.window(), of...)
+		return judge.NoFailedRequestsCheck(client, p.window(), of...)
 	case "requests":
 		return p.requestsCheck()
 	case "propagated":
@@ -109,7 +109,7 @@ func (p *parser) trafficCheck(kind string) judge.Check {
 }
 
 func (p *parser) share() judge.Check {
-	check := judge.TrafficShare{WeightSeries: p.next("a series")}
+	check := judge.TrafficShareCheck{WeightSeries: p.next("a series")}
 	p.expect("of")
 	check.RequestTarget = p.requestTarget()
 	if p.accept("after") {
@@ -158,7 +158,7 @@ func (p *parser) requestsCheck() judge.Check {
 }
 
 func (p *parser) agree() judge.Check {
-	check := judge.WeightAgreement{}
+	check := judge.WeightAgreementCheck{}
 	names := strings.Split(p.next("three series"), ",")
 	if len(names) != 3 {
 		p.fail("expected three series, not %q", names)
@@ -186,7 +186,7 @@ func (p *parser) agree() judge.Check {
 func disagreements(ds []judge.Disagreement) string {
 	out := ""
 	for _, d := range ds {
-		out += fmt.Sprintf(" [%s, %s for %s", d.HopPair, time.Duration(d.FromSec*1e9).Round(time.Millisecond),
+		out += fmt.Sprintf(" [%s, %s for %s", d.DisagreeingSources, time.Duration(d.FromSec*1e9).Round(time.Millisecond),
 			time.Duration(d.DurationSec*1e9).Round(time.Millisecond))
 		if d.Ongoing {
 			out += " to the end"

@@ -42,9 +42,9 @@ func (c ConditionalMaxCheck) Predicted() string {
 
 func (c ConditionalMaxCheck) Expected() []series.Value {
 	if c.AtFirstMax == nil {
-		return Floats(c.ExpectedMax)
+		return FloatValues(c.ExpectedMax)
 	}
-	return Floats(c.ExpectedMax, c.AtFirstMax.ExpectedValue)
+	return FloatValues(c.ExpectedMax, c.AtFirstMax.ExpectedValue)
 }
 
 func (c ConditionalMaxCheck) Eval(set *series.Set) (Finding, error) {
@@ -74,7 +74,7 @@ func extremumFinding(set *series.Set, in series.Interval, c ConditionalMaxCheck,
 	at := best.Since
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("%.6g", value), SampleCount: samples, DecidedAt: &at,
 		EvidenceRefs: distinctRefs(best.Points)}
-	f.Values = Floats(value)
+	f.Values = FloatValues(value)
 	if value != c.ExpectedMax {
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("%s reached %.6g while %s", c.SeriesName, value, c.WhileCondition)
@@ -86,7 +86,7 @@ func extremumFinding(set *series.Set, in series.Interval, c ConditionalMaxCheck,
 	if c.AtFirstMax != nil {
 		companion := best.Points[2].Value.Num
 		f.Observed = fmt.Sprintf("%.6g, first at %.6g %s", value, companion, c.AtFirstMax.Unit)
-		f.Values = Floats(value, companion)
+		f.Values = FloatValues(value, companion)
 		if f.Status == StatusHeld && companion != c.AtFirstMax.ExpectedValue {
 			f.Status = StatusBroken
 			f.Reason = fmt.Sprintf("%s was first reached at %.6g %s", c.SeriesName, companion, c.AtFirstMax.Unit)

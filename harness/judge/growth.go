@@ -32,7 +32,7 @@ func (c CounterGrowthCheck) Predicted() string {
 	return fmt.Sprintf("grows by %.6g to %.6g", c.Min, c.Max)
 }
 
-func (c CounterGrowthCheck) Expected() []series.Value { return Floats(c.Min, c.Max) }
+func (c CounterGrowthCheck) Expected() []series.Value { return FloatValues(c.Min, c.Max) }
 
 func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.SeriesName, c.Window)
@@ -58,7 +58,7 @@ func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	last, _ := s.At(in.To)
 	by := last.Value.Num - first.Value.Num
-	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("grew by %.6g", by), Values: Floats(by), SampleCount: len(s.Changes(in))}
+	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("grew by %.6g", by), Values: FloatValues(by), SampleCount: len(s.Changes(in))}
 	switch {
 	case by < 0:
 		return inconclusive(f.SampleCount, "%s fell, so it was reset inside the window", c.SeriesName), nil

@@ -29,7 +29,7 @@ func verdict(t *testing.T) judge.Verdict {
 	v, err := judge.Judge(
 		recording.Header{
 			RunID: "run", Drill: "d", Cell: "c", Repetition: 2, Scenario: "s",
-			Cluster:    recording.Cluster{Provider: "embedded", Facts: map[string]string{"b": "2", "a": "1"}},
+			Cluster:    recording.Cluster{Provider: "embedded", Properties: map[string]string{"b": "2", "a": "1"}},
 			Components: []recording.Component{{Name: "argo-rollouts", Version: "v1.8.2", Digests: map[string]string{"y": "2", "x": "1"}}},
 		},
 		judge.Prediction{
@@ -40,7 +40,7 @@ func verdict(t *testing.T) judge.Verdict {
 				{ID: "f", Sentence: "the end", Check: judge.FinalValueCheck{SeriesName: "weight", ExpectedValue: series.Number(0)}},
 			},
 			Guards: []judge.Guard{{ID: "load", Sentence: "load", Basis: []string{"weight / available"},
-				Series: "load", Limit: 1.5, Expected: &expected, Window: window}},
+				Series: "load", Limit: 1.5, PredictedWorst: &expected, Window: window}},
 		},
 		c.set(t), judge.Gate{Claims: "fail", Guards: "fail"})
 	if err != nil {
@@ -71,7 +71,7 @@ func TestVerdictIdentifiesRun(t *testing.T) {
 	v := verdict(t)
 	if v.Format != judge.VerdictFormat || v.RunID != "run" || v.Drill != "d" || v.Cell != "c" || v.Repetition != 2 ||
 		v.Scenario != "s" || v.Model != "m" ||
-		v.Outcome != judge.Fail || v.DurationSec != 10 || v.Facts != 7 || len(v.Components) != 1 ||
+		v.Outcome != judge.Fail || v.DurationSec != 10 || v.RecordCount != 7 || len(v.Components) != 1 ||
 		v.Cluster.Provider != "embedded" || !slices.Equal(v.Notes, []string{"note"}) {
 		t.Errorf("verdict %+v", v)
 	}
@@ -80,7 +80,7 @@ func TestVerdictIdentifiesRun(t *testing.T) {
 		t.Errorf("reasons %q", v.Reasons)
 	}
 	g := v.Guards[0]
-	if g.Series != "load" || g.Unit != "x" || g.Status != judge.StatusBroken || g.AboveSec != 5 || *g.AtSec != 4 ||
+	if g.Series != "load" || g.Unit != "x" || g.Status != judge.StatusBroken || g.SecondsAboveLimit != 5 || *g.AtSec != 4 ||
 		len(g.Notes) != 1 || !strings.Contains(g.Notes[0], "uncertain") {
 		t.Errorf("guard %+v", g)
 	}

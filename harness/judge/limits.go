@@ -2,8 +2,8 @@ package judge
 
 import "reckon.dev/reckon/harness/recording/series"
 
-// LimitOf returns the drill's limit for a guard, or the fallback if it sets none.
-func LimitOf(limits map[string]float64, id string, fallback float64) float64 {
+// GuardLimit returns the drill's limit for a guard, or the fallback if it sets none.
+func GuardLimit(limits map[string]float64, id string, fallback float64) float64 {
 	if limit, ok := limits[id]; ok {
 		return limit
 	}
@@ -26,9 +26,9 @@ func RequestGuards(client string, sentences map[string]string, limits map[string
 	window series.Window) (errors, latency Guard) {
 	of := func(id, name string, fallback float64) Guard {
 		return Guard{ID: id, Sentence: sentences[id], TrafficClient: client, Series: series.OnTimeSeriesName(name),
-			Limit: LimitOf(limits, id, fallback), Window: window}
+			Limit: GuardLimit(limits, id, fallback), Window: window}
 	}
-	errors = of(ErrorsGuard, series.FailedShareName(client), defaultErrors)
+	errors = of(ErrorsGuard, series.FailedPercentSeriesName(client), defaultErrors)
 	latency = of(LatencyGuard, series.P99LatencySeriesName(client), defaultLatencyLimit)
 	latency.Basis = []string{"the time of a request and of its way"}
 	return errors, latency

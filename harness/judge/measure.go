@@ -11,9 +11,9 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Measure selects statistics on a load client's requests that the report shows but that cannot fail
+// TrafficMeasure selects statistics on a load client's requests that the report shows but that cannot fail
 // the run.
-type Measure struct {
+type TrafficMeasure struct {
 	Title  string
 	Client string
 	// Periods are the parts of the run to report separately.
@@ -23,7 +23,7 @@ type Measure struct {
 	// BusiestPodCount is the number of busiest pods whose request rate is reported.
 	BusiestPodCount int
 	// PropagationDelays are the propagation delays to report.
-	PropagationDelays []Delay
+	PropagationDelays []PropagationDelay
 	// ConfidenceLevel is the confidence level of each share's interval. The default is 0.95, which readers
 	// expect of an error bar.
 	ConfidenceLevel float64
@@ -37,10 +37,10 @@ type Period struct {
 	Window          series.Window
 }
 
-// Delay describes how to measure the time that a traffic weight change takes to propagate: until
+// PropagationDelay describes how to measure the time that a traffic weight change takes to propagate: until
 // another series has the same value, or until the first response that the old weight could not have
 // produced.
-type Delay struct {
+type PropagationDelay struct {
 	Name string
 	// WeightSeries names the series of the weight, in percent.
 	WeightSeries string
@@ -54,12 +54,12 @@ type Delay struct {
 	Window  series.Window
 }
 
-// MeasureResult holds the statistics of one Measure.
-type MeasureResult struct {
-	Title   string         `json:"title"`
-	Client  string         `json:"client"`
-	Periods []PeriodResult `json:"periods,omitempty"`
-	Delays  []DelayResult  `json:"delays,omitempty"`
+// TrafficMeasureResult holds the statistics of one Measure.
+type TrafficMeasureResult struct {
+	Title   string                   `json:"title"`
+	Client  string                   `json:"client"`
+	Periods []PeriodResult           `json:"periods,omitempty"`
+	Delays  []PropagationDelayResult `json:"delays,omitempty"`
 }
 
 // PeriodResult summarizes the requests sent during a Period. It counts only the load client's
@@ -104,8 +104,8 @@ type PodResult struct {
 	PerSecond      float64 `json:"perSecond"`
 }
 
-// DelayResult summarizes the propagation delays of a Delay, in seconds.
-type DelayResult struct {
+// PropagationDelayResult summarizes the propagation delays of a Delay, in seconds.
+type PropagationDelayResult struct {
 	Name string `json:"name"`
 	// WeightChanges counts the traffic weight changes. MeasuredChanges counts those whose propagation
 	// delay could be measured.
@@ -119,10 +119,10 @@ type DelayResult struct {
 	Note               string  `json:"note,omitempty"`
 }
 
-func (m Measure) measure(set *series.Set) (MeasureResult, error) {
-	out := MeasureResult{Title: m.Title, Client: m.Client}
+func (m TrafficMeasure) measure(set *series.Set) (TrafficMeasureResult, error) {
+	out := TrafficMeasureResult{Title: m.Title, Client: m.Client}
 	if len(m.Versions) == 0 {
-		m.Versions = slices.Sorted(maps.Keys(series.Sum(reliableBins(set.Traffic[m.Client])).SuccessesByVersion))
+		m.Versions = slices.Sorted(maps.Keys(series.SumBins(reliableBins(set.Traffic[m.Client])).SuccessesByVersion))
 	}
 	for _, p := range m.Periods {
 		r, err := m.period(set, p)
@@ -142,7 +142,7 @@ func (m Measure) measure(set *series.Set) (MeasureResult, error) {
 }
 
 // Series returns the names of the series that m reads.
-func (m Measure) Series() []string {
+func (m TrafficMeasure) Series() []string {
 	var out []string
 	for _, p := range m.Periods {
 		out = append(out, seriesOf(p.WhileConditions)...)
@@ -153,7 +153,7 @@ func (m Measure) Series() []string {
 	return out
 }
 
-func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
+func (m TrafficMeasure) period(set *series.Set, p Period) (PeriodResult, error) {
 	r := PeriodResult{Name: p.Name}
 	in, ok := set.ResolveWindow(p.Window)
 	parts, err := intervalsWhere(set, p.WhileConditions, in)
@@ -167,9 +167,9 @@ func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
 		r.Note = "never so"
 		return r, nil
 	}
-	tally := series.NewTally()
+	tally := series.NewRequestTally()
 	for _, part := range parts {
-		for _, b := range reliableBins(set.WholeBins(m.Client, part)) {
+		for _, b := range reliableBins(set.BinsWithin(m.Client, part)) {
 			tally.Add(&b)
 		}
 	}
@@ -179,7 +179,7 @@ func (m Measure) period(set *series.Set, p Period) (PeriodResult, error) {
 }
 
 // note explains why the requests are incomplete, or returns "".
-func (m Measure) note(set *series.Set, parts []series.Interval, tally *series.Tally) string {
+func (m TrafficMeasure) note(set *series.Set, parts []series.Interval, tally *series.RequestTally) string {
 	for _, part := range parts {
 		for _, g := range set.GapsOf([]string{series.TrafficResource(m.Client)}, part) {
 			return describeGap(g)
@@ -217,7 +217,7 @@ func intervalsWhere(set *series.Set, conds []Cond, in series.Interval) ([]series
 	return out, nil
 }
 
-func (m Measure) fill(r *PeriodResult, t *series.Tally) {
+func (m TrafficMeasure) fill(r *PeriodResult, t *series.RequestTally) {
 	r.Seconds, r.ScheduledRequests, r.Served = round(t.Duration), t.ScheduledRequests, t.Succeeded()
 	r.Failed, r.Causes = t.ScheduledRequests-t.Succeeded(), t.CausesByFrequency()
 	for _, version := range m.Versions {
@@ -246,7 +246,7 @@ func latencies(h *series.Histogram) *LatencyResult {
 }
 
 // busiestPods returns the n pods that served the most requests.
-func busiestPods(t *series.Tally, n int) []PodResult {
+func busiestPods(t *series.RequestTally, n int) []PodResult {
 	var out []PodResult
 	for pod, count := range t.SuccessesByPod {
 		out = append(out, PodResult{Pod: pod.Name, Version: pod.Version, RequestsServed: count,
@@ -258,8 +258,8 @@ func busiestPods(t *series.Tally, n int) []PodResult {
 	return out[:min(max(n, 0), len(out))]
 }
 
-func (d Delay) measure(set *series.Set) (DelayResult, error) {
-	r := DelayResult{Name: d.Name}
+func (d PropagationDelay) measure(set *series.Set) (PropagationDelayResult, error) {
+	r := PropagationDelayResult{Name: d.Name}
 	from, err := set.Get(d.WeightSeries)
 	if err != nil {
 		return r, err
@@ -290,7 +290,7 @@ func (d Delay) measure(set *series.Set) (DelayResult, error) {
 	return r, nil
 }
 
-func (r *DelayResult) put(changes int, took []time.Duration) {
+func (r *PropagationDelayResult) put(changes int, took []time.Duration) {
 	r.WeightChanges, r.MeasuredChanges = changes, len(took)
 	d, ok := summarizeDurations(took)
 	if !ok {
@@ -308,7 +308,7 @@ const maxDetectionDelay = time.Second
 
 // measureResponses measures the time from each traffic weight change to the end of the first
 // reporting interval with a response that the old weight could not have produced.
-func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.Interval, r *DelayResult) {
+func (d PropagationDelay) measureResponses(set *series.Set, from *series.Series, in series.Interval, r *PropagationDelayResult) {
 	var took []time.Duration
 	var worst time.Duration
 	changes, few, unseen := changesOf(from, in), 0, 0
@@ -342,12 +342,12 @@ func (d Delay) measureResponses(set *series.Set, from *series.Series, in series.
 // detectionDelay returns how long it may take to observe a weight change in the responses, and
 // whether that is short enough. It is one reporting interval plus the wait for a request on the new
 // route. That request has arrived with 99 % probability once 4.6 are expected (e^-4.6 = 0.01).
-func (d Delay) detectionDelay(bins []series.Bin, before, after float64) (time.Duration, bool) {
+func (d PropagationDelay) detectionDelay(bins []series.TrafficBin, before, after float64) (time.Duration, bool) {
 	moved := after
 	if before == 100 {
 		moved = 100 - after
 	}
-	t := series.Sum(bins)
+	t := series.SumBins(bins)
 	expected := float64(t.ScheduledRequests) * moved / 100
 	if t.BinCount == 0 || expected <= 0 {
 		return 0, false
@@ -359,9 +359,9 @@ func (d Delay) detectionDelay(bins []series.Bin, before, after float64) (time.Du
 // firstShiftedResponse returns the end of the first reporting interval that shows the weight
 // change: one with a response from the target version if its old weight was 0, or from another
 // version if it was 100.
-func (d Delay) firstShiftedResponse(bins []series.Bin, before float64) (time.Duration, bool) {
+func (d PropagationDelay) firstShiftedResponse(bins []series.TrafficBin, before float64) (time.Duration, bool) {
 	for i := range bins {
-		t := series.Sum(bins[i : i+1])
+		t := series.SumBins(bins[i : i+1])
 		moved := t.Succeeded(d.ResponseTarget.Version)
 		if before == 100 {
 			moved = t.Succeeded() - moved

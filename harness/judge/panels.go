@@ -12,11 +12,11 @@ func RequestPanels(client string, versions []string, weights ...Line) []Panel {
 	for _, version := range versions {
 		name := series.ShareSeriesName(client, version)
 		shares.Lines = append(shares.Lines,
-			Line{Series: name, Label: version, Band: &Band{LowerBoundSeries: name + ".low", UpperBoundSeries: name + ".high"}})
+			Line{Series: name, Label: version, Band: &ConfidenceBand{LowerBoundSeries: name + ".low", UpperBoundSeries: name + ".high"}})
 	}
-	failures := Panel{Title: "Failures", Unit: "requests per second, by cause", None: "no request failed"}
-	for _, cause := range recording.Causes() {
-		failures.Lines = append(failures.Lines, Line{Series: series.FailureRateName(client, cause), Label: string(cause), Kind: SparseArea})
+	failures := Panel{Title: "Failures", Unit: "requests per second, by cause", AllZeroText: "no request failed"}
+	for _, cause := range recording.FailureCauses() {
+		failures.Lines = append(failures.Lines, Line{Series: series.FailureRateSeriesName(client, cause), Label: string(cause), Kind: SparseArea})
 	}
 	latency := Panel{Title: "Latency", Unit: "ms, from when a request was due, in 1 s", Lines: []Line{
 		{Series: series.P99LatencySeriesName(client), Label: "p99"}, {Series: series.MedianLatencySeriesName(client), Label: "median"},

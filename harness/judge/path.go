@@ -6,16 +6,16 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// StatePath checks that several time series change together only in ways that a simulation of the
+// StateTransitionCheck checks that several time series change together only in ways that a simulation of the
 // controller allows. It starts from their values at the start of the window and follows
 // resourceVersion order.
-type StatePath struct {
+type StateTransitionCheck struct {
 	SeriesNames []string
 	// ModelDescription is a short description of the model for reports.
 	ModelDescription string
-	// Want holds the values that ModelDescription is built from, if they vary with the controller
+	// ExpectedValues holds the values that ModelDescription is built from, if they vary with the controller
 	// version or the parameters.
-	Want []series.Value
+	ExpectedValues []series.Value
 	// NewValidator returns a validator for one evaluation. The validator receives every state in
 	// order, including the first, with one value per series.
 	NewValidator func() StateValidator
@@ -33,11 +33,11 @@ type StatePath struct {
 // StateValidator returns a one-line error if state cannot follow the states it received before.
 type StateValidator func(state []series.Value) error
 
-func (c StatePath) Series() []string         { return c.SeriesNames }
-func (c StatePath) Predicted() string        { return c.ModelDescription }
-func (c StatePath) Expected() []series.Value { return c.Want }
+func (c StateTransitionCheck) Series() []string         { return c.SeriesNames }
+func (c StateTransitionCheck) Predicted() string        { return c.ModelDescription }
+func (c StateTransitionCheck) Expected() []series.Value { return c.ExpectedValues }
 
-func (c StatePath) Eval(set *series.Set) (Finding, error) {
+func (c StateTransitionCheck) Eval(set *series.Set) (Finding, error) {
 	states, in, early, err := joinSeries(set, c.SeriesNames, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
@@ -65,12 +65,12 @@ func (c StatePath) Eval(set *series.Set) (Finding, error) {
 // broken returns the finding for an invalid transition. The finding is inconclusive if an earlier
 // gap may hide intermediate states, because it lost changes or delayed them past the window's start
 // or end.
-func (c StatePath) broken(set *series.Set, in series.Interval, states []series.JointState, why error) Finding {
+func (c StateTransitionCheck) broken(set *series.Set, in series.Interval, states []series.JointState, why error) Finding {
 	last := states[len(states)-1]
 	at := last.Since
 	f := Finding{
 		Status: StatusBroken, Observed: fmt.Sprintf("move %d is not allowed", len(states)-1), Reason: why.Error(),
-		Values: append(Texts(StatusBroken), IntsToValues(len(states)-1)...), SampleCount: len(states), DecidedAt: &at,
+		Values: append(TextValues(StatusBroken), IntsToValues(len(states)-1)...), SampleCount: len(states), DecidedAt: &at,
 	}
 	var changed []series.Point
 	for i, p := range last.Points {

@@ -24,7 +24,7 @@ func (c PropagationCheck) Predicted() string {
 }
 
 func (c PropagationCheck) Expected() []series.Value {
-	return append(Texts(c.SourceSeries, c.FollowerSeries), durations(c.MaxDelay)...)
+	return append(TextValues(c.SourceSeries, c.FollowerSeries), durations(c.MaxDelay)...)
 }
 
 func (c PropagationCheck) Eval(set *series.Set) (Finding, error) {
@@ -105,7 +105,7 @@ func changesOf(s *series.Series, in series.Interval) []series.Point {
 }
 
 func (c PropagationCheck) finding(set *series.Set, in series.Interval, all []propagation) Finding {
-	f := Finding{Status: StatusHeld, Unit: Seconds, SampleCount: len(all)}
+	f := Finding{Status: StatusHeld, Unit: UnitSeconds, SampleCount: len(all)}
 	f.Observed, f.Values = describeDelays(all)
 	unclear := f
 	for _, p := range all {

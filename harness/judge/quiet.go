@@ -103,7 +103,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 		if len(changes) > 0 {
 			p, gap := firstCertain(set, s, in, changes)
 			f := Finding{Status: StatusBroken, Observed: fmt.Sprintf("%s became %s", name, p.Value), SampleCount: samples}.at(p)
-			f.Values = append(Texts(name), p.Value)
+			f.Values = append(TextValues(name), p.Value)
 			f.Reason = fmt.Sprintf("%s changed %s after the end", name, seconds(p.Time-in.From))
 			if gap != nil {
 				return inconclusiveForGap(f, *gap), nil
@@ -138,6 +138,6 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 		lasted = c.MinQuietDuration
 	}
 	f := Finding{Status: StatusHeld, Observed: "no change for " + seconds(lasted), Values: durations(lasted),
-		Unit: Seconds, SampleCount: samples}
+		Unit: UnitSeconds, SampleCount: samples}
 	return checkGaps(set, in, false, f, c.SeriesNames...), nil
 }

@@ -38,7 +38,7 @@ type targetCounts struct {
 	races int64
 }
 
-func (a RequestTarget) count(t *series.Tally) targetCounts {
+func (a RequestTarget) count(t *series.RequestTally) targetCounts {
 	out := targetCounts{k: t.Succeeded(a.Version), races: t.Failed(recording.CauseClientRace)}
 	out.n = t.ScheduledRequests - out.races
 	for kind, n := range t.Failures {
@@ -112,8 +112,8 @@ func (e ShareEstimate) String() string {
 
 // reliableBins drops the load client's reporting intervals that are duplicates or whose counts do
 // not add up.
-func reliableBins(bins []series.Bin) []series.Bin {
-	var out []series.Bin
+func reliableBins(bins []series.TrafficBin) []series.TrafficBin {
+	var out []series.TrafficBin
 	for i := range bins {
 		if bins[i].IsConsistent() && (i == 0 || bins[i].Seq != bins[i-1].Seq) {
 			out = append(out, bins[i])

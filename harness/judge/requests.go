@@ -48,8 +48,8 @@ type WindowPart struct {
 // UnlimitedRequests, as the Max of a RequestCountCheck, means that there is no upper limit.
 const UnlimitedRequests = math.MaxInt64
 
-// NoFailures returns a check that no request of the client fails with these causes in the window.
-func NoFailures(client string, window series.Window, causes ...recording.Cause) RequestCountCheck {
+// NoFailedRequestsCheck returns a check that no request of the client fails with these causes in the window.
+func NoFailedRequestsCheck(client string, window series.Window, causes ...recording.Cause) RequestCountCheck {
 	return RequestCountCheck{Client: client, CountedKind: RequestsFailed, Causes: causes, Window: window}
 }
 
@@ -115,7 +115,7 @@ func (c RequestCountCheck) Predicted() string {
 }
 
 func (c RequestCountCheck) Expected() []series.Value {
-	return slices.Concat(Counts(c.Min, c.Max), Texts(c.CountedKind), Texts(c.Versions...), Texts(c.Causes...))
+	return slices.Concat(int64Values(c.Min, c.Max), TextValues(c.CountedKind), TextValues(c.Versions...), TextValues(c.Causes...))
 }
 
 func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
@@ -127,12 +127,12 @@ func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
 	if err != nil {
 		return Finding{}, err
 	}
-	tally := series.Sum(whole)
+	tally := series.SumBins(whole)
 	if tally.ScheduledRequests == 0 {
 		return checkTrafficGaps(set, c.Client, in, inconclusive(0, "no request of client %s was due inside the window", c.Client)), nil
 	}
 	least := c.count(tally)
-	most := least + c.count(series.Sum(edges))
+	most := least + c.count(series.SumBins(edges))
 	f := Finding{Status: StatusHeld, SampleCount: int(tally.ScheduledRequests)}
 	f.Observed, f.Values = c.describe(tally, least, most)
 	switch {
@@ -150,18 +150,18 @@ func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
 }
 
 // bins returns the bins inside the window and those that span its start or end.
-func (c RequestCountCheck) bins(set *series.Set, in series.Interval) (whole, edges []series.Bin, err error) {
+func (c RequestCountCheck) bins(set *series.Set, in series.Interval) (whole, edges []series.TrafficBin, err error) {
 	if c.Part == nil {
-		return reliableBins(set.WholeBins(c.Client, in)), reliableBins(set.EdgeBins(c.Client, in)), nil
+		return reliableBins(set.BinsWithin(c.Client, in)), reliableBins(set.BinsCrossingBounds(c.Client, in)), nil
 	}
 	parts, err := c.Part.intervals(set, in)
 	for _, part := range parts {
-		whole = append(whole, reliableBins(set.WholeBins(c.Client, part))...)
+		whole = append(whole, reliableBins(set.BinsWithin(c.Client, part))...)
 	}
 	return whole, nil, err
 }
 
-func (c RequestCountCheck) count(t *series.Tally) int64 {
+func (c RequestCountCheck) count(t *series.RequestTally) int64 {
 	switch c.CountedKind {
 	case RequestsScheduled:
 		return t.ScheduledRequests
@@ -172,10 +172,10 @@ func (c RequestCountCheck) count(t *series.Tally) int64 {
 }
 
 // describe formats the observed count. For failures it lists all causes, including uncounted ones.
-func (c RequestCountCheck) describe(t *series.Tally, least, most int64) (string, []series.Value) {
-	text, values := fmt.Sprintf("%d of %d", least, t.ScheduledRequests), Counts(least, t.ScheduledRequests)
+func (c RequestCountCheck) describe(t *series.RequestTally, least, most int64) (string, []series.Value) {
+	text, values := fmt.Sprintf("%d of %d", least, t.ScheduledRequests), int64Values(least, t.ScheduledRequests)
 	if most > least {
-		text, values = fmt.Sprintf("%d to %d of %d", least, most, t.ScheduledRequests), Counts(least, most, t.ScheduledRequests)
+		text, values = fmt.Sprintf("%d to %d of %d", least, most, t.ScheduledRequests), int64Values(least, most, t.ScheduledRequests)
 	}
 	if c.CountedKind != RequestsFailed {
 		return text, values
@@ -183,8 +183,8 @@ func (c RequestCountCheck) describe(t *series.Tally, least, most int64) (string,
 	var mine, others []string
 	for _, cause := range t.CausesByFrequency() {
 		count := fmt.Sprintf("%s %d", cause.Cause, cause.Count)
-		values = slices.Concat(values, Texts(cause.Cause), Counts(cause.Count))
-		if c.count(&series.Tally{Failures: map[series.FailureKind]int64{{Cause: cause.Cause}: 1}}) > 0 {
+		values = slices.Concat(values, TextValues(cause.Cause), int64Values(cause.Count))
+		if c.count(&series.RequestTally{Failures: map[series.FailureKind]int64{{Cause: cause.Cause}: 1}}) > 0 {
 			mine = append(mine, count)
 		} else {
 			others = append(others, count)
@@ -208,11 +208,11 @@ func (c RequestCountCheck) why(n int64) string {
 }
 
 // broken marks f as broken at the first bin with a counted request.
-func (c RequestCountCheck) broken(f Finding, bins []series.Bin, n int64) Finding {
+func (c RequestCountCheck) broken(f Finding, bins []series.TrafficBin, n int64) Finding {
 	f.Status, f.Reason = StatusBroken, c.why(n)
 	for i := range bins {
 		b := &bins[i]
-		if c.count(series.Sum(bins[i:i+1])) == 0 {
+		if c.count(series.SumBins(bins[i:i+1])) == 0 {
 			continue
 		}
 		f = f.at(series.Point{Time: b.Span().From, SourceRef: b.Ref()})
@@ -225,12 +225,12 @@ func (c RequestCountCheck) broken(f Finding, bins []series.Bin, n int64) Finding
 }
 
 // firstError returns the error message of the bin's first counted failure.
-func (c RequestCountCheck) firstError(b *series.Bin) string {
+func (c RequestCountCheck) firstError(b *series.TrafficBin) string {
 	if c.CountedKind != RequestsFailed {
 		return ""
 	}
 	for _, f := range b.Failures {
-		if c.count(&series.Tally{Failures: map[series.FailureKind]int64{{Cause: f.Cause}: f.Count}}) > 0 {
+		if c.count(&series.RequestTally{Failures: map[series.FailureKind]int64{{Cause: f.Cause}: f.Count}}) > 0 {
 			return f.FirstError
 		}
 	}

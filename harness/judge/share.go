@@ -12,11 +12,11 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// TrafficShare checks that a workload version receives the share of requests that its traffic
+// TrafficShareCheck checks that a workload version receives the share of requests that its traffic
 // weight specifies. In each period of constant weight, the exact binomial confidence interval of
 // the share must contain the weight. At a weight of 0 or 100 %, a single misrouted request fails
 // the check.
-type TrafficShare struct {
+type TrafficShareCheck struct {
 	RequestTarget
 	// WeightSeries names the series of the version's delivered weight, in percent. Requests are ignored
 	// while a gap makes the weight uncertain.
@@ -33,25 +33,27 @@ type TrafficShare struct {
 	// DefaultConfidenceLevel.
 	ConfidenceLevel float64
 	// ResolutionPercentPoints is the deviation, in percentage points, that the total number of requests must be
-	// able to detect. It defaults to DefaultShareResolution.
+	// able to detect. It defaults to defaultShareResolution.
 	ResolutionPercentPoints float64
 	Window                  series.Window
 }
 
-// DefaultShareResolution, in percentage points, distinguishes any two steps of a typical canary.
-const DefaultShareResolution = 5
+// defaultShareResolution, in percentage points, distinguishes any two steps of a typical canary.
+const defaultShareResolution = 5
 
-func (c TrafficShare) Series() []string { return append([]string{c.WeightSeries}, c.TargetSeries...) }
+func (c TrafficShareCheck) Series() []string {
+	return append([]string{c.WeightSeries}, c.TargetSeries...)
+}
 
-func (c TrafficShare) Predicted() string {
+func (c TrafficShareCheck) Predicted() string {
 	return fmt.Sprintf("%s in proportion to %s, at %s", c.Version, c.WeightSeries, percent(100*c.level()))
 }
 
-func (c TrafficShare) Expected() []series.Value {
-	return append(Texts(c.Version, c.WeightSeries), Floats(c.level())...)
+func (c TrafficShareCheck) Expected() []series.Value {
+	return append(TextValues(c.Version, c.WeightSeries), FloatValues(c.level())...)
 }
 
-func (c TrafficShare) level() float64 { return cmp.Or(c.ConfidenceLevel, DefaultConfidenceLevel) }
+func (c TrafficShareCheck) level() float64 { return cmp.Or(c.ConfidenceLevel, DefaultConfidenceLevel) }
 
 // segment is a period of constant weight with its request counts.
 type segment struct {
@@ -65,10 +67,10 @@ type segment struct {
 	level float64
 	// stray is the first reporting interval with a request that should be impossible at a weight of 0
 	// or 100 percent.
-	stray *series.Bin
+	stray *series.TrafficBin
 }
 
-func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
+func (c TrafficShareCheck) Eval(set *series.Set) (Finding, error) {
 	s, in, early, err := resolveSeries(set, c.WeightSeries, c.Window)
 	if err != nil || early != nil {
 		return deref(early), err
@@ -97,13 +99,13 @@ func (c TrafficShare) Eval(set *series.Set) (Finding, error) {
 }
 
 // segments splits the window at each weight change and counts the requests of each segment.
-func (c TrafficShare) segments(set *series.Set, s *series.Series, in series.Interval) ([]segment, error) {
+func (c TrafficShareCheck) segments(set *series.Set, s *series.Series, in series.Interval) ([]segment, error) {
 	var out []segment
 	points, err := splitPoints(set, s, c.TargetSeries, in)
 	if err != nil {
 		return nil, err
 	}
-	bins := reliableBins(set.WholeBins(c.Client, in))
+	bins := reliableBins(set.BinsWithin(c.Client, in))
 	for i, p := range points {
 		until := time.Duration(math.MaxInt64)
 		if i+1 < len(points) {
@@ -141,8 +143,8 @@ func splitPoints(set *series.Set, weight *series.Series, also []string, in serie
 
 // count adds up the requests that the segment's weight must have routed: those scheduled after the
 // change had time to propagate, and sent before the next change.
-func (c TrafficShare) count(set *series.Set, s *series.Series, bins []series.Bin, st *segment, until time.Duration) {
-	tally := series.NewTally()
+func (c TrafficShareCheck) count(set *series.Set, s *series.Series, bins []series.TrafficBin, st *segment, until time.Duration) {
+	tally := series.NewRequestTally()
 	for i := range bins {
 		b := &bins[i]
 		span := b.Span()
@@ -162,8 +164,8 @@ func (c TrafficShare) count(set *series.Set, s *series.Series, bins []series.Bin
 	st.targetCounts = c.RequestTarget.count(tally)
 }
 
-func (c TrafficShare) strays(b *series.Bin, weight float64) bool {
-	one := c.RequestTarget.count(series.Sum([]series.Bin{*b}))
+func (c TrafficShareCheck) strays(b *series.TrafficBin, weight float64) bool {
+	one := c.RequestTarget.count(series.SumBins([]series.TrafficBin{*b}))
 	return weight == 0 && one.k > 0 || weight == 100 && one.k+one.unknown < one.n
 }
 
@@ -203,7 +205,7 @@ func (st segment) holds() bool {
 	return low <= share && share <= high
 }
 
-func (c TrafficShare) finding(all []segment) Finding {
+func (c TrafficShareCheck) finding(all []segment) Finding {
 	f := Finding{Status: StatusHeld, Detail: c.table(all)}
 	var shares []string
 	var races, leftOut int64
@@ -217,7 +219,7 @@ func (c TrafficShare) finding(all []segment) Finding {
 		f.SampleCount += int(st.n)
 		e := st.estimate(st.level)
 		shares = append(shares, fmt.Sprintf("%s: %s", percent(st.point.Value.Num), e))
-		f.Values = slices.Concat(f.Values, Floats(st.point.Value.Num), Counts(e.MatchingRequests, e.TotalRequests), Floats(e.Percent))
+		f.Values = slices.Concat(f.Values, FloatValues(st.point.Value.Num), int64Values(e.MatchingRequests, e.TotalRequests), FloatValues(e.Percent))
 		if st.holds() {
 			continue
 		}
@@ -233,7 +235,7 @@ func (c TrafficShare) finding(all []segment) Finding {
 	f.Observed = strings.Join(shares, "; ")
 	if judged > maxInlineSegments {
 		f.Observed = fmt.Sprintf("in proportion in %d of %d stretches, %d requests", judged-off, judged, f.SampleCount)
-		f.Values, f.Unit = IntsToValues(judged-off, judged, f.SampleCount), Seconds // longer runs send more requests
+		f.Values, f.Unit = IntsToValues(judged-off, judged, f.SampleCount), UnitSeconds // longer runs send more requests
 	}
 	if judged == 0 {
 		f.Observed = "-"
@@ -243,7 +245,7 @@ func (c TrafficShare) finding(all []segment) Finding {
 	return f
 }
 
-func (c TrafficShare) why(st segment, e ShareEstimate) string {
+func (c TrafficShareCheck) why(st segment, e ShareEstimate) string {
 	switch st.point.Value.Num {
 	case 0:
 		return fmt.Sprintf("%d of %d requests were for %s at a weight of 0 %%, which tolerates none", st.k, st.n, c.Version)
@@ -267,7 +269,7 @@ func countSuffix(n int64, what string) string {
 }
 
 // title returns the detail table's title, including which requests were ignored and why.
-func (c TrafficShare) title() string {
+func (c TrafficShareCheck) title() string {
 	text := fmt.Sprintf("share of %s for each stretch of a constant weight, with binomial intervals at %s over all",
 		c.Version, percent(100*c.level()))
 	if c.PropagationDelay > 0 {
@@ -279,7 +281,7 @@ func (c TrafficShare) title() string {
 	return text
 }
 
-func (c TrafficShare) table(all []segment) *Table {
+func (c TrafficShareCheck) table(all []segment) *Table {
 	t := &Table{
 		Title: c.title(),
 		Head: []string{"from", "for", "weight", "requests", "for " + c.Version, "target unknown", "client races",
@@ -300,13 +302,13 @@ func (c TrafficShare) table(all []segment) *Table {
 	return t
 }
 
-func (c TrafficShare) resolution() float64 {
-	return cmp.Or(c.ResolutionPercentPoints, DefaultShareResolution)
+func (c TrafficShareCheck) resolution() float64 {
+	return cmp.Or(c.ResolutionPercentPoints, defaultShareResolution)
 }
 
 // requiredRequests returns how many requests are needed to detect a deviation of
 // ResolutionPercentPoints at every weight that occurred.
-func (c TrafficShare) requiredRequests(all []segment) int64 {
+func (c TrafficShareCheck) requiredRequests(all []segment) int64 {
 	need, known := int64(1), map[float64]bool{}
 	for _, st := range all {
 		if weight := st.point.Value.Num; !known[weight] {

@@ -82,7 +82,7 @@ func TestTrafficShareFalseAlarmRate(t *testing.T) {
 			weights = append(weights, rng.IntN(101))
 		}
 		set := rollout(t, rng, weights, 1+rng.Int64N(60), inProportion)
-		if eval(t, judge.TrafficShare{RequestTarget: canary, WeightSeries: "w", ConfidenceLevel: 0.9, ResolutionPercentPoints: 100},
+		if eval(t, judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", ConfidenceLevel: 0.9, ResolutionPercentPoints: 100},
 			set).Status == judge.StatusBroken {
 			broken++
 		}
@@ -105,7 +105,7 @@ func TestTrafficShareDetectsDeviation(t *testing.T) {
 		n := 2 * judge.RequiredSampleSize(float64(weight), points, judge.DefaultConfidenceLevel) / 10
 		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		set := rollout(t, rng, []int{weight}, n+1, func(int) float64 { return off / 100 })
-		if f := eval(t, judge.TrafficShare{RequestTarget: canary, WeightSeries: "w", ResolutionPercentPoints: points},
+		if f := eval(t, judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", ResolutionPercentPoints: points},
 			set); f.Status != judge.StatusBroken {
 			rt.Errorf("a share of %g %% at a weight of %d is %s: %s", off, weight, f.Status, f.Observed)
 		}
@@ -138,7 +138,7 @@ func TestWeightAgreementFalseAlarmRate(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 100 {
 		set := rollout(t, rng, []int{0, 5, 5, 40, 40, 80, 100, 100}, 30, inProportion)
-		check := judge.WeightAgreement{RequestTarget: canary, DeliveredSeries: "w", Limits: judge.LagLimits{}}
+		check := judge.WeightAgreementCheck{RequestTarget: canary, DeliveredSeries: "w", Limits: judge.LagLimits{}}
 		if f := eval(t, check, set); f.Status == judge.StatusBroken {
 			t.Fatalf("%s: %+v", f.Reason, f.Disagreements)
 		}
@@ -159,7 +159,7 @@ func TestWeightAgreementMeasuresResponseLag(t *testing.T) {
 			}
 			return float64(w) / 100
 		})
-		f := eval(t, judge.WeightAgreement{RequestTarget: canary, DeliveredSeries: "w",
+		f := eval(t, judge.WeightAgreementCheck{RequestTarget: canary, DeliveredSeries: "w",
 			Limits: judge.LagLimits{ClientToResponses: 500 * time.Millisecond}},
 			set)
 		if len(f.Disagreements) != 1 || f.Status != judge.StatusBroken {
@@ -183,7 +183,7 @@ func TestMeasuresReportPeriods(t *testing.T) {
 		"step drill 2..11", "end 12")
 	window := series.Window{FirstStep: "drill", LastStep: "drill"}
 	short := judge.Cond{Series: "pods", Op: judge.Less, Value: series.Number(3)}
-	m := judge.Measure{
+	m := judge.TrafficMeasure{
 		Title: "requests", Client: "grpc", BusiestPodCount: 1,
 		Periods: []judge.Period{
 			{Name: "drill", Window: window},
@@ -192,12 +192,12 @@ func TestMeasuresReportPeriods(t *testing.T) {
 			{Name: "not there", Window: series.Window{FirstStep: "later"}},
 			{Name: "to the end"},
 		},
-		PropagationDelays: []judge.Delay{
+		PropagationDelays: []judge.PropagationDelay{
 			{Name: "to the first answer", WeightSeries: "w", ResponseTarget: &canary, MaxWait: 2 * time.Second, Window: window},
 			{Name: "from the pods to the weight", WeightSeries: "pods", FollowerSeries: "w", MaxWait: time.Second, Window: window},
 		},
 	}
-	v, err := judge.Judge(recording.Header{}, judge.Prediction{TrafficMeasures: []judge.Measure{m}}, set, judge.Gate{})
+	v, err := judge.Judge(recording.Header{}, judge.Prediction{TrafficMeasures: []judge.TrafficMeasure{m}}, set, judge.Gate{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,7 +214,7 @@ from the pods to the weight: 0 of 2 changes, 0 to 0 (0), error 0: nothing to mea
 		t.Error(diff)
 	}
 	m.Periods[1].WhileConditions[0].Series = "no such"
-	if _, err := judge.Judge(recording.Header{}, judge.Prediction{TrafficMeasures: []judge.Measure{m}}, set, judge.Gate{}); err == nil {
+	if _, err := judge.Judge(recording.Header{}, judge.Prediction{TrafficMeasures: []judge.TrafficMeasure{m}}, set, judge.Gate{}); err == nil {
 		t.Error("a measure of an unknown series is no error")
 	}
 	if !slices.Contains(m.Series(), "no such") {
@@ -222,7 +222,7 @@ from the pods to the weight: 0 of 2 changes, 0 to 0 (0), error 0: nothing to mea
 	}
 }
 
-func formatMeasure(m judge.MeasureResult) string {
+func formatMeasure(m judge.TrafficMeasureResult) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", m.Client)
 	for _, p := range m.Periods {
@@ -259,9 +259,9 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 		"requests grpc 9..14 every 0.1 v1=80 v2=20", "step drill 3..13", "end 14")
 	window := series.Window{FirstStep: "drill", LastStep: "drill"}
 	v, err := judge.Judge(recording.Header{}, judge.Prediction{Claims: []judge.Claim{
-		{ID: "weights-agree", Check: judge.WeightAgreement{RequestTarget: canary, VirtualServiceSeries: "vs", DeliveredSeries: "w",
+		{ID: "weights-agree", Check: judge.WeightAgreementCheck{RequestTarget: canary, VirtualServiceSeries: "vs", DeliveredSeries: "w",
 			Limits: judge.LagLimits{VirtualServiceToClient: time.Second, ClientToResponses: time.Second}, Window: window}},
-		{ID: "shares", Check: judge.TrafficShare{RequestTarget: canary, WeightSeries: "w", PropagationDelay: 200 * time.Millisecond,
+		{ID: "shares", Check: judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w", PropagationDelay: 200 * time.Millisecond,
 			PropagationBasis: "measured", Window: window}},
 	}}, set, judge.Gate{})
 	if err != nil {
@@ -279,16 +279,16 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 func TestPredictionsOfTrafficReadWell(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]judge.Check{
-		"v2 in proportion to w, at 99.9 %": judge.TrafficShare{RequestTarget: canary, WeightSeries: "w",
+		"v2 in proportion to w, at 99.9 %": judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w",
 			PropagationDelay: 500 * time.Millisecond, PropagationBasis: "measured"},
-		"0 failed":                   judge.NoFailures("grpc", series.Window{}),
-		"0 failed of reset, refused": judge.NoFailures("grpc", series.Window{}, recording.CauseReset, recording.CauseRefused),
+		"0 failed":                   judge.NoFailedRequestsCheck("grpc", series.Window{}),
+		"0 failed of reset, refused": judge.NoFailedRequestsCheck("grpc", series.Window{}, recording.CauseReset, recording.CauseRefused),
 		"at least 5 answered by v2": judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsServed,
 			Versions: []string{"v2"}, Min: 5, Max: judge.UnlimitedRequests},
 		"at most 5 failed": judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsFailed, Max: 5},
 		"2 to 5 due":       judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsScheduled, Min: 2, Max: 5},
 		"each change of a reaches b within 1.000 s": judge.PropagationCheck{SourceSeries: "a", FollowerSeries: "b", MaxDelay: time.Second},
-		"agree, but for 0.500 s (writing), 1.000 s (delivery) and 2.000 s (answers), or explained": judge.WeightAgreement{
+		"agree, but for 0.500 s (writing), 1.000 s (delivery) and 2.000 s (answers), or explained": judge.WeightAgreementCheck{
 			Limits: judge.LagLimits{StatusToVirtualService: 500 * time.Millisecond, VirtualServiceToClient: time.Second,
 				ClientToResponses: 2 * time.Second}},
 	} {

@@ -9,16 +9,16 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// Seconds is the Unit of an observation that depends on timing.
-const Seconds = "s"
+// UnitSeconds is the Unit of an observation that depends on timing.
+const UnitSeconds = "s"
 
 // expecter is implemented by checks that can return their prediction as values, in addition to
 // text.
 type expecter interface{ Expected() []series.Value }
 
-// Expected returns the data that c predicts, which does not depend on wording. It reports false if
+// ExpectedValues returns the data that c predicts, which does not depend on wording. It reports false if
 // c provides only a text. Campaigns store a digest of the values, so their order must not change.
-func Expected(c Check) ([]series.Value, bool) {
+func ExpectedValues(c Check) ([]series.Value, bool) {
 	e, ok := c.(expecter)
 	if !ok {
 		return nil, false
@@ -29,10 +29,10 @@ func Expected(c Check) ([]series.Value, bool) {
 // expectedOrText returns the values that c predicts. If c provides none, it returns the predicted
 // text as a single value.
 func expectedOrText(c Check) []series.Value {
-	if values, ok := Expected(c); ok {
+	if values, ok := ExpectedValues(c); ok {
 		return values
 	}
-	return Texts(c.Predicted())
+	return TextValues(c.Predicted())
 }
 
 // valuesOrText returns the observed values. If there are none, it returns the observed text as a
@@ -41,16 +41,16 @@ func (f Finding) valuesOrText() []series.Value {
 	if f.Values != nil {
 		return f.Values
 	}
-	return Texts(f.Observed)
+	return TextValues(f.Observed)
 }
 
-// Texts converts names and states to series values.
-func Texts[T ~string](texts ...T) []series.Value {
+// TextValues converts names and states to series values.
+func TextValues[T ~string](texts ...T) []series.Value {
 	return mapSlice(texts, func(text T) series.Value { return series.Text(string(text)) })
 }
 
-// Counts converts request counts to series values.
-func Counts(ns ...int64) []series.Value {
+// int64Values converts request counts to series values.
+func int64Values(ns ...int64) []series.Value {
 	return mapSlice(ns, func(n int64) series.Value { return series.Number(float64(n)) })
 }
 
@@ -70,15 +70,17 @@ func mapSlice[T, R any](in []T, f func(T) R) []R {
 
 func pointValue(p series.Point) series.Value { return p.Value }
 
-// Floats converts numbers to series values with six significant digits, which hides the rounding
+// FloatValues converts numbers to series values with six significant digits, which hides the rounding
 // errors of ratios.
-func Floats(vs ...float64) []series.Value { return Significant(6, vs...) }
+func FloatValues(vs ...float64) []series.Value { return RoundToSignificantDigits(6, vs...) }
 
-// Significant converts numbers to series values with the given number of significant digits.
-func Significant(digits int, vs ...float64) []series.Value { return rounded('g', digits, vs) }
+// RoundToSignificantDigits converts numbers to series values with the given number of significant digits.
+func RoundToSignificantDigits(digits int, vs ...float64) []series.Value {
+	return rounded('g', digits, vs)
+}
 
-// Rounded converts numbers to series values with the given number of decimals.
-func Rounded(decimals int, vs ...float64) []series.Value { return rounded('f', decimals, vs) }
+// RoundToDecimals converts numbers to series values with the given number of decimals.
+func RoundToDecimals(decimals int, vs ...float64) []series.Value { return rounded('f', decimals, vs) }
 
 func rounded(format byte, precision int, vs []float64) []series.Value {
 	out := make([]series.Value, len(vs))
@@ -90,7 +92,7 @@ func rounded(format byte, precision int, vs []float64) []series.Value {
 
 // durations converts durations to seconds, rounded to milliseconds.
 func durations(ds ...time.Duration) []series.Value {
-	return Rounded(3, mapSlice(ds, time.Duration.Seconds)...)
+	return RoundToDecimals(3, mapSlice(ds, time.Duration.Seconds)...)
 }
 
 // NamedCounts returns each name with its count, in the order of the names. It omits zero counts.

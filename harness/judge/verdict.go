@@ -49,15 +49,15 @@ type Verdict struct {
 	// StoppedDeliberately reports that the outcome is invalid only because the run was stopped deliberately.
 	StoppedDeliberately bool `json:"stopped,omitempty"`
 	// Disagreements lists when and why traffic weights and responses did not match.
-	Disagreements []Disagreement        `json:"disagreements,omitempty"`
-	Measures      []MeasureResult       `json:"measures,omitempty"`
-	Gate          Gate                  `json:"gate"`
-	Model         string                `json:"model"`
-	Notes         []string              `json:"notes,omitempty"`
-	Components    []recording.Component `json:"components"`
-	Cluster       recording.Cluster     `json:"cluster"`
-	// Facts is the number of records in the recording, and DurationSec is its duration.
-	Facts       int64   `json:"facts"`
+	Disagreements []Disagreement         `json:"disagreements,omitempty"`
+	Measures      []TrafficMeasureResult `json:"measures,omitempty"`
+	Gate          Gate                   `json:"gate"`
+	Model         string                 `json:"model"`
+	Notes         []string               `json:"notes,omitempty"`
+	Components    []recording.Component  `json:"components"`
+	Cluster       recording.Cluster      `json:"cluster"`
+	// RecordCount is the number of records in the recording, and DurationSec is its duration.
+	RecordCount int64   `json:"facts"`
 	DurationSec float64 `json:"lastedSeconds"`
 }
 
@@ -73,7 +73,7 @@ type ClaimResult struct {
 	AtSec     *float64 `json:"atSeconds,omitempty"`
 	Objects   []string `json:"objects,omitempty"`
 	Samples   int      `json:"samples"`
-	// Detail is an optional breakdown of Observed, such as the segments of a TrafficShare.
+	// Detail is an optional breakdown of Observed, such as the segments of a TrafficShareCheck.
 	Detail *Table `json:"detail,omitempty"`
 	// Expected and Values hold the prediction and the observation as comparable values, and Unit is
 	// the unit of Values. They are not written to JSON, so a recording must be judged again before it
@@ -92,16 +92,16 @@ type GuardResult struct {
 	Series string  `json:"series,omitempty"`
 	Unit   string  `json:"unit,omitempty"`
 	Limit  float64 `json:"limit"`
-	// Expected is the worst value that the model predicts, if it predicts one.
-	Expected *float64 `json:"expected,omitempty"`
-	Worst    *float64 `json:"worst,omitempty"`
-	// AboveSec is how long the limit was exceeded, in seconds, by the recorder's clock.
-	AboveSec float64  `json:"aboveSeconds"`
-	Status   Status   `json:"status"`
-	Why      string   `json:"why,omitempty"`
-	AtSec    *float64 `json:"atSeconds,omitempty"`
-	Objects  []string `json:"objects,omitempty"`
-	Samples  int      `json:"samples"`
+	// PredictedWorst is the worst value that the model predicts, if it predicts one.
+	PredictedWorst *float64 `json:"expected,omitempty"`
+	Worst          *float64 `json:"worst,omitempty"`
+	// SecondsAboveLimit is how long the limit was exceeded, in seconds, by the recorder's clock.
+	SecondsAboveLimit float64  `json:"aboveSeconds"`
+	Status            Status   `json:"status"`
+	Why               string   `json:"why,omitempty"`
+	AtSec             *float64 `json:"atSeconds,omitempty"`
+	Objects           []string `json:"objects,omitempty"`
+	Samples           int      `json:"samples"`
 	// Notes describe uncertainty in the numbers that does not affect the status.
 	Notes []string `json:"notes,omitempty"`
 }
@@ -112,7 +112,7 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 	v := Verdict{
 		Format: VerdictFormat, RunID: h.RunID, Drill: h.Drill, Cell: h.Cell, Repetition: h.Repetition,
 		Scenario: h.Scenario, Gate: gate, Model: p.Model, Notes: p.Notes, Components: h.Components,
-		Cluster: h.Cluster, Facts: set.Facts, DurationSec: round(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
+		Cluster: h.Cluster, RecordCount: set.RecordCount, DurationSec: round(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
 	}
 	for _, c := range p.Claims {
 		f, err := c.Check.Eval(set)
@@ -201,9 +201,9 @@ func (v *Verdict) count() (broken, unclear []string) {
 	return broken, unclear
 }
 
-// ErrNotFinite is returned if a guard's limit or expected value is NaN or infinite, which cannot be
+// errNotFinite is returned if a guard's limit or expected value is NaN or infinite, which cannot be
 // compared or written as JSON. It indicates a bug.
-var ErrNotFinite = errors.New("not a finite number")
+var errNotFinite = errors.New("not a finite number")
 
 func (g Guard) eval(set *series.Set) (GuardResult, error) {
 	r, err := g.evalLimit(set)
@@ -220,7 +220,7 @@ func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 	if !ok {
 		return
 	}
-	bins := set.WholeBins(g.TrafficClient, in)
+	bins := set.BinsWithin(g.TrafficClient, in)
 	late, most := 0, time.Duration(0)
 	for i := range bins {
 		if most = max(most, bins[i].MaxSendDelay()); !series.IsOnTime(bins, i) {
@@ -239,9 +239,9 @@ func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 
 func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	r := GuardResult{ID: g.ID, Sentence: g.Sentence, Basis: g.Basis, Series: g.Series, Limit: g.Limit,
-		Expected: g.Expected, Status: StatusHeld}
-	if !finite(g.Limit) || g.Expected != nil && !finite(*g.Expected) {
-		return r, fmt.Errorf("limit or expected value: %w", ErrNotFinite)
+		PredictedWorst: g.PredictedWorst, Status: StatusHeld}
+	if !finite(g.Limit) || g.PredictedWorst != nil && !finite(*g.PredictedWorst) {
+		return r, fmt.Errorf("limit or expected value: %w", errNotFinite)
 	}
 	s, in, early, err := resolveSeries(set, g.Series, g.Window)
 	if err != nil {
@@ -262,7 +262,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	}
 	worst, tooLong := worstOf(states, g.Limit)
 	value := worst.Points[0].Value.Num
-	r.Worst, r.AboveSec, r.Samples = &value, round(tooLong), len(states)
+	r.Worst, r.SecondsAboveLimit, r.Samples = &value, round(tooLong), len(states)
 	r.AtSec, r.Objects = roundPtr(&worst.Since), distinctRefs(worst.Points)
 	if value <= g.Limit {
 		f := checkGaps(set, in, false, Finding{Status: StatusHeld}, g.Series)

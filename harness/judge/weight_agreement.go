@@ -9,11 +9,11 @@ import (
 	"reckon.dev/reckon/harness/recording/series"
 )
 
-// WeightAgreement checks that a canary's traffic weight is the same in the Rollout status, the
+// WeightAgreementCheck checks that a canary's traffic weight is the same in the Rollout status, the
 // VirtualService, the route that istiod delivered, and the share of responses. Each may lag behind
 // the previous one by a limit. A longer difference fails the check unless the recording shows its
 // cause.
-type WeightAgreement struct {
+type WeightAgreementCheck struct {
 	RequestTarget
 	// RolloutStatusSeries, VirtualServiceSeries and DeliveredSeries name the weight's series, in percent, for
 	// the Rollout status, the VirtualService and istiod. An empty name skips that hop.
@@ -54,9 +54,9 @@ type Disagreement struct {
 	DurationSec float64 `json:"forSeconds"`
 	// Ongoing reports that the disagreement lasted until the end of the window.
 	Ongoing bool `json:"ongoing,omitempty"`
-	// HopPair names the two adjacent sources of the traffic weight that disagreed, such as "status
+	// DisagreeingSources names the two adjacent sources of the traffic weight that disagreed, such as "status
 	// and VirtualService".
-	HopPair string `json:"between"`
+	DisagreeingSources string `json:"between"`
 	// The weights are in percent, or nil if unknown.
 	RolloutStatusWeight  *float64 `json:"status,omitempty"`
 	VirtualServiceWeight *float64 `json:"stored,omitempty"`
@@ -75,14 +75,14 @@ type Disagreement struct {
 // CauseUnexplained is the Cause of a disagreement that the recording does not explain.
 const CauseUnexplained = "unexplained"
 
-// Names of the pairs of stages between which a traffic weight can differ, for Disagreement.HopPair.
+// Names of the pairs of stages between which a traffic weight can differ, for Disagreement.DisagreeingSources.
 const (
-	BetweenStatusAndStored    = "status and VirtualService"
-	BetweenStoredAndDelivered = "VirtualService and istiod"
-	BetweenDeliveredAndServed = "istiod and answers"
+	betweenStatusAndStored    = "status and VirtualService"
+	betweenStoredAndDelivered = "VirtualService and istiod"
+	betweenDeliveredAndServed = "istiod and answers"
 )
 
-func (c WeightAgreement) Series() []string {
+func (c WeightAgreementCheck) Series() []string {
 	out := nonEmpty(c.RolloutStatusSeries, c.VirtualServiceSeries, c.DeliveredSeries, c.IntendedSeries)
 	out = append(out, c.TargetSeries...)
 	if c.TargetsResolvableWhen != nil {
@@ -95,18 +95,20 @@ func nonEmpty(names ...string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
-func (c WeightAgreement) intendedSeries() string { return cmp.Or(c.IntendedSeries, c.DeliveredSeries) }
+func (c WeightAgreementCheck) intendedSeries() string {
+	return cmp.Or(c.IntendedSeries, c.DeliveredSeries)
+}
 
-func (c WeightAgreement) Predicted() string {
+func (c WeightAgreementCheck) Predicted() string {
 	return fmt.Sprintf("agree, but for %s (writing), %s (delivery) and %s (answers), or explained",
 		seconds(c.Limits.StatusToVirtualService), seconds(c.Limits.VirtualServiceToClient), seconds(c.Limits.ClientToResponses))
 }
 
-func (c WeightAgreement) Expected() []series.Value {
+func (c WeightAgreementCheck) Expected() []series.Value {
 	return durations(c.Limits.StatusToVirtualService, c.Limits.VirtualServiceToClient, c.Limits.ClientToResponses)
 }
 
-func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
+func (c WeightAgreementCheck) Eval(set *series.Set) (Finding, error) {
 	for _, name := range c.Series() {
 		if _, _, early, err := resolveSeries(set, name, c.Window); err != nil || early != nil {
 			return deref(early), err
@@ -116,12 +118,12 @@ func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
 	if early != nil {
 		return *early, nil
 	}
-	w := &agreementEvaluator{WeightAgreement: c, set: set, in: in}
-	if err := w.comparePair(c.RolloutStatusSeries, c.VirtualServiceSeries, BetweenStatusAndStored,
+	w := &agreementEvaluator{WeightAgreementCheck: c, set: set, in: in}
+	if err := w.comparePair(c.RolloutStatusSeries, c.VirtualServiceSeries, betweenStatusAndStored,
 		c.Limits.StatusToVirtualService, w.unwrittenCause); err != nil {
 		return Finding{}, err
 	}
-	if err := w.comparePair(c.VirtualServiceSeries, c.DeliveredSeries, BetweenStoredAndDelivered,
+	if err := w.comparePair(c.VirtualServiceSeries, c.DeliveredSeries, betweenStoredAndDelivered,
 		c.Limits.VirtualServiceToClient, w.undeliveredCause); err != nil {
 		return Finding{}, err
 	}
@@ -133,10 +135,10 @@ func (c WeightAgreement) Eval(set *series.Set) (Finding, error) {
 	return w.finding(), nil
 }
 
-// agreementEvaluator evaluates a WeightAgreement check on one recording and collects the periods in
+// agreementEvaluator evaluates a WeightAgreementCheck check on one recording and collects the periods in
 // which the weights differ.
 type agreementEvaluator struct {
-	WeightAgreement
+	WeightAgreementCheck
 	set *series.Set
 	in  series.Interval
 	out []Disagreement
@@ -147,7 +149,7 @@ type agreementEvaluator struct {
 
 func (w *agreementEvaluator) finding() Finding {
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("agree throughout, %d requests", w.due),
-		Values: Counts(w.due), SampleCount: int(w.due)}
+		Values: int64Values(w.due), SampleCount: int(w.due)}
 	slices.SortStableFunc(w.out, func(a, b Disagreement) int { return cmp.Compare(a.at.From, b.at.From) })
 	f.Disagreements = w.out
 	unexplained := 0
@@ -157,7 +159,7 @@ func (w *agreementEvaluator) finding() Finding {
 		}
 		if unexplained++; unexplained == 1 {
 			f.Status, f.DecidedAt = StatusBroken, &w.out[i].at.From
-			f.Reason = fmt.Sprintf("%s disagreed for %s, and nothing in the recording says why", d.HopPair, seconds(d.at.To-d.at.From))
+			f.Reason = fmt.Sprintf("%s disagreed for %s, and nothing in the recording says why", d.DisagreeingSources, seconds(d.at.To-d.at.From))
 		}
 	}
 	if n := len(w.out); n > 0 {
@@ -208,7 +210,7 @@ func (w *agreementEvaluator) comparePair(a, b, between string, limit time.Durati
 
 func (w *agreementEvaluator) add(between string, at series.Interval, cause string, answered *ShareEstimate) {
 	w.out = append(w.out, Disagreement{
-		HopPair: between, FromSec: round(at.From), DurationSec: round(at.To - at.From), Ongoing: at.To >= w.in.To,
+		DisagreeingSources: between, FromSec: round(at.From), DurationSec: round(at.To - at.From), Ongoing: at.To >= w.in.To,
 		RolloutStatusWeight: w.weightAt(w.RolloutStatusSeries, at.From), VirtualServiceWeight: w.weightAt(w.VirtualServiceSeries, at.From),
 		DeliveredWeight: w.weightAt(w.DeliveredSeries, at.From),
 		IntendedWeight:  w.weightAt(w.IntendedSeries, at.From),

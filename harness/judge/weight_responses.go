@@ -15,7 +15,7 @@ import (
 type phase struct {
 	weight   float64
 	from, to time.Duration
-	bins     []series.Bin
+	bins     []series.TrafficBin
 }
 
 // compareResponses records each period in which the version's share of responses differs from the
@@ -33,7 +33,7 @@ func (w *agreementEvaluator) compareResponses() error {
 	tests := 0
 	for _, p := range phases {
 		w.windows += len(p.bins)
-		w.due += series.Sum(p.bins).ScheduledRequests
+		w.due += series.SumBins(p.bins).ScheduledRequests
 		if 0 < p.weight && p.weight < 100 {
 			tests += len(p.bins)
 		}
@@ -58,7 +58,7 @@ func (w *agreementEvaluator) compareResponses() error {
 // phases splits the window wherever the intended traffic weight changes. It drops the request
 // results of reporting intervals that span a change or in which the weight is unknown.
 func (w *agreementEvaluator) phases(s *series.Series) ([]phase, error) {
-	bins := reliableBins(w.set.WholeBins(w.Client, w.in))
+	bins := reliableBins(w.set.BinsWithin(w.Client, w.in))
 	points, err := splitPoints(w.set, s, w.TargetSeries, w.in)
 	if err != nil {
 		return nil, err
@@ -162,7 +162,7 @@ func (w *agreementEvaluator) recordMismatch(at series.Interval, phases []phase, 
 	if at.To-at.From <= w.Limits.ClientToResponses {
 		return
 	}
-	bins := reliableBins(w.set.WholeBins(w.Client, at))
+	bins := reliableBins(w.set.BinsWithin(w.Client, at))
 	from, to := at.From, at.To
 	if first, last, some := w.failureSpan(bins); some {
 		if first-from > w.Limits.ClientToResponses {
@@ -181,9 +181,9 @@ func (w *agreementEvaluator) recordMismatch(at series.Interval, phases []phase, 
 }
 
 // failureSpan returns the period in which requests that may have been for the version failed.
-func (w *agreementEvaluator) failureSpan(bins []series.Bin) (first, last time.Duration, some bool) {
+func (w *agreementEvaluator) failureSpan(bins []series.TrafficBin) (first, last time.Duration, some bool) {
 	for i := range bins {
-		if w.failures(series.Sum(bins[i:i+1])) == 0 {
+		if w.failures(series.SumBins(bins[i:i+1])) == 0 {
 			continue
 		}
 		if !some {
@@ -196,7 +196,7 @@ func (w *agreementEvaluator) failureSpan(bins []series.Bin) (first, last time.Du
 
 // failures counts the failed requests that may have been routed to the version, including those
 // that failed because the gRPC client was not ready for a new route.
-func (w *agreementEvaluator) failures(t *series.Tally) int64 {
+func (w *agreementEvaluator) failures(t *series.RequestTally) int64 {
 	return t.FailedWhere(func(k series.FailureKind) bool { return w.ownsFailure(k) || w.mayOwnFailure(k) })
 }
 
@@ -206,22 +206,22 @@ func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, leve
 	if w.tolerated(at, phases, level) {
 		return false
 	}
-	bins := reliableBins(w.set.WholeBins(w.Client, at))
-	t := series.Sum(bins)
+	bins := reliableBins(w.set.BinsWithin(w.Client, at))
+	t := series.SumBins(bins)
 	e := targetCounts{n: t.ScheduledRequests, k: t.Succeeded(w.Version)}.estimate(cmp.Or(w.ConfidenceLevel, DefaultConfidenceLevel))
-	w.add(BetweenDeliveredAndServed, at, w.responseCause(at, bins, phases, level), &e)
+	w.add(betweenDeliveredAndServed, at, w.responseCause(at, bins, phases, level), &e)
 	return true
 }
 
 // responseCause explains why the share of responses differs from the intended weight.
-func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.Bin, phases []phase, level float64) string {
+func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.TrafficBin, phases []phase, level float64) string {
 	if g := w.firstGap(w.intendedSeries(), at); g != nil {
 		if g.Resource == recording.XDSStreamGapResource {
 			return "answers lag: stream from istiod was down"
 		}
 		return w.watchGapCause(at, w.intendedSeries())
 	}
-	t := series.Sum(bins)
+	t := series.SumBins(bins)
 	failed := w.failures(t)
 	if failed > 0 && w.failuresExplain(at, phases, level) {
 		return w.failureCause(t)
@@ -235,14 +235,14 @@ func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.Bin
 
 // settledRequests sums the phase's requests in the interval, except those sent within the lag limit
 // of the phase's start.
-func (w *agreementEvaluator) settledRequests(p phase, at series.Interval) *series.Tally {
-	var out []series.Bin
+func (w *agreementEvaluator) settledRequests(p phase, at series.Interval) *series.RequestTally {
+	var out []series.TrafficBin
 	for i := range p.bins {
 		if span := p.bins[i].Span(); at.From <= span.From && span.To <= at.To && span.From >= p.from+w.Limits.ClientToResponses {
 			out = append(out, p.bins[i])
 		}
 	}
-	return series.Sum(out)
+	return series.SumBins(out)
 }
 
 // tolerated reports whether all stray responses came within the lag limit of a change. A sliding
@@ -272,18 +272,18 @@ func (w *agreementEvaluator) failuresExplain(at series.Interval, phases []phase,
 var failureDescriptions = map[recording.Cause]string{
 	recording.CauseOverloaded:  "its pods are overloaded",
 	recording.CauseInjected:    "its pods were told to fail them",
-	recording.NoEndpoint:       "no endpoint",
+	recording.CauseNoEndpoint:  "no endpoint",
 	recording.CauseRefused:     "connections are refused",
 	recording.CauseReset:       "connections are reset",
-	recording.TimedOut:         "no answer in time",
-	recording.NoRoute:          "no route",
+	recording.CauseTimedOut:    "no answer in time",
+	recording.CauseNoRoute:     "no route",
 	recording.CauseClientLimit: "the client is at its limit",
-	recording.OtherCause:       "other errors",
+	recording.CauseOther:       "other errors",
 }
 
 // failureCause describes the most frequent cause among the version's failures.
-func (w *agreementEvaluator) failureCause(t *series.Tally) string {
-	mine := series.NewTally()
+func (w *agreementEvaluator) failureCause(t *series.RequestTally) string {
+	mine := series.NewRequestTally()
 	for kind, n := range t.Failures {
 		if w.ownsFailure(kind) || w.mayOwnFailure(kind) {
 			mine.Failures[kind] += n
@@ -309,8 +309,8 @@ func (w *agreementEvaluator) previousWeight(at series.Interval) (float64, bool) 
 
 // matchesWeight reports whether the responses are consistent with weight. It ignores the last of
 // several bins, because the change may have arrived during it.
-func (w *agreementEvaluator) matchesWeight(bins []series.Bin, weight, level float64) bool {
-	t := series.Sum(bins[:max(min(1, len(bins)), len(bins)-1)])
+func (w *agreementEvaluator) matchesWeight(bins []series.TrafficBin, weight, level float64) bool {
+	t := series.SumBins(bins[:max(min(1, len(bins)), len(bins)-1)])
 	k := t.Succeeded(w.Version)
 	return t.ScheduledRequests > 0 && isPlausible(k, k+w.failures(t), t.ScheduledRequests, weight, level)
 }

@@ -44,7 +44,7 @@ func (c ElapsedTimeCheck) Eval(set *series.Set) (Finding, error) {
 		return checkGaps(set, in, true, f, c.Series()...), nil
 	}
 	took := b.Time - a.Time
-	f := Finding{Status: StatusHeld, Observed: seconds(took), Values: durations(took), Unit: Seconds, SampleCount: 2}.at(b)
+	f := Finding{Status: StatusHeld, Observed: seconds(took), Values: durations(took), Unit: UnitSeconds, SampleCount: 2}.at(b)
 	if took < c.Min || took > c.Max {
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("it took %s", seconds(took))

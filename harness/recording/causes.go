@@ -1,7 +1,7 @@
 package recording
 
-// Causes returns all request failure causes in declaration order.
-func Causes() []Cause {
-	return []Cause{CauseOverloaded, CauseInjected, NoEndpoint, CauseRefused, CauseReset, TimedOut, NoRoute,
-		CauseClientRace, CauseClientLimit, OtherCause}
+// FailureCauses returns all request failure causes in declaration order.
+func FailureCauses() []Cause {
+	return []Cause{CauseOverloaded, CauseInjected, CauseNoEndpoint, CauseRefused, CauseReset, CauseTimedOut, CauseNoRoute,
+		CauseClientRace, CauseClientLimit, CauseOther}
 }

@@ -164,10 +164,10 @@ func (r *Reader) Next() (Record, error) {
 func (r *Reader) Trailer() *Trailer { return r.trailer }
 
 func (r *Reader) verifyTrailer(t Trailer) error {
-	want := Trailer{Facts: r.records, Bytes: r.bytes, EndNS: t.EndNS}
+	want := Trailer{RecordCount: r.records, Bytes: r.bytes, EndNS: t.EndNS}
 	want.Digest = finishDigest(r.hash, want)
 	if t != want {
-		return fmt.Errorf("%w (%d of %d facts read)", ErrEdited, r.records, t.Facts)
+		return fmt.Errorf("%w (%d of %d facts read)", ErrEdited, r.records, t.RecordCount)
 	}
 	if _, err := r.lines.ReadByte(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("%w: something follows the trailer", ErrEdited)

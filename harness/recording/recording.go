@@ -72,12 +72,12 @@ type Cluster struct {
 	Fidelity string `json:"fidelity"`
 	// Capabilities lists the features that the cluster provider supports.
 	Capabilities []string          `json:"offers,omitempty"`
-	Facts        map[string]string `json:"facts,omitempty"`
+	Properties   map[string]string `json:"facts,omitempty"`
 }
 
 // Names used by runs that execute inside a pod.
 const (
-	// RunLocationKey is the key in Cluster.Facts whose value names the pod and node in which the run
+	// RunLocationKey is the key in Cluster.Properties whose value names the pod and node in which the run
 	// executed.
 	RunLocationKey = "ran in"
 	// RunnerPodSampler names the periodic sampler in the pod that runs Reckon. Delays of its ticks
@@ -88,15 +88,15 @@ const (
 // Record is one observation. Exactly one of the pointers is set.
 type Record struct {
 	// ReceivedNS is the receipt time in nanoseconds since Header.StartTime, monotonic.
-	ReceivedNS int64      `json:"t"`
-	Object     *Object    `json:"object,omitempty"`
-	Step       *StepEvent `json:"step,omitempty"`
-	Sample     *Sample    `json:"sample,omitempty"`
-	APICall    *APICall   `json:"call,omitempty"`
-	Log        *Log       `json:"log,omitempty"`
-	Gap        *Gap       `json:"gap,omitempty"`
-	LateTick   *LateTick  `json:"late,omitempty"`
-	Fault      *Fault     `json:"fault,omitempty"`
+	ReceivedNS int64            `json:"t"`
+	Object     *Object          `json:"object,omitempty"`
+	Step       *StepEvent       `json:"step,omitempty"`
+	Sample     *Sample          `json:"sample,omitempty"`
+	APICall    *APICall         `json:"call,omitempty"`
+	Log        *Log             `json:"log,omitempty"`
+	Gap        *Gap             `json:"gap,omitempty"`
+	LateTick   *LateSamplerTick `json:"late,omitempty"`
+	Fault      *Fault           `json:"fault,omitempty"`
 	// Traffic holds a load client's request results for one interval.
 	Traffic *Traffic `json:"traffic,omitempty"`
 	// Connection is a lifecycle event of a proxy's connection to istiod.
@@ -202,24 +202,24 @@ const (
 	CauseOverloaded Cause = "overloaded"
 	// CauseInjected means that the server was configured to fail a fraction of requests.
 	CauseInjected Cause = "injected"
-	// NoEndpoint means that the request was routed to a version with no ready pod.
-	NoEndpoint Cause = "no-endpoint"
+	// CauseNoEndpoint means that the request was routed to a version with no ready pod.
+	CauseNoEndpoint Cause = "no-endpoint"
 	// CauseRefused means that nothing was listening at the endpoint.
 	CauseRefused Cause = "refused"
 	// CauseReset means that the connection closed before the response arrived.
 	CauseReset Cause = "reset"
-	// TimedOut means that no response arrived within the client's timeout.
-	TimedOut Cause = "timed-out"
-	// NoRoute means that the client had no route for the request.
-	NoRoute Cause = "no-route"
+	// CauseTimedOut means that no response arrived within the client's timeout.
+	CauseTimedOut Cause = "timed-out"
+	// CauseNoRoute means that the client had no route for the request.
+	CauseNoRoute Cause = "no-route"
 	// CauseClientRace means that grpc-go picked a cluster that its balancer did not know yet. This is a
 	// client fault, never the controller's.
 	CauseClientRace Cause = "client-race"
 	// CauseClientLimit means that the client hit its circuit breaker or ran out of ports or file
 	// descriptors.
 	CauseClientLimit Cause = "client-limit"
-	// OtherCause covers all remaining failures. Failure.FirstError has the error.
-	OtherCause Cause = "other"
+	// CauseOther covers all remaining failures. Failure.FirstError has the error.
+	CauseOther Cause = "other"
 )
 
 // Bucket is one latency histogram bucket: its lowest value in microseconds and its count.
@@ -311,9 +311,9 @@ const (
 // Metric and resource names under which the load client records the routes that it receives from
 // istiod.
 const (
-	// DeliveredWeight is the weight that istiod delivered for a target (label
+	// DeliveredWeightMetric is the weight that istiod delivered for a target (label
 	// "target") of a route (label "route"), in percent.
-	DeliveredWeight = "delivered_weight"
+	DeliveredWeightMetric = "delivered_weight"
 	// XDSStreamGapResource is the Gap.Resource for interruptions of the xDS stream from istiod.
 	XDSStreamGapResource = "delivered.xds"
 )
@@ -321,25 +321,25 @@ const (
 // CFS metrics of a container with a CPU limit, named as the kubelet exports them. For a local
 // process they are read from its cgroup.
 const (
-	CPUPeriods          = "container_cpu_cfs_periods_total"
-	CPUThrottledPeriods = "container_cpu_cfs_throttled_periods_total"
-	CPUThrottledSeconds = "container_cpu_cfs_throttled_seconds_total"
-	CPUUsageSeconds     = "container_cpu_usage_seconds_total"
+	CPUPeriodsMetric          = "container_cpu_cfs_periods_total"
+	CPUThrottledPeriodsMetric = "container_cpu_cfs_throttled_periods_total"
+	CPUThrottledSecondsMetric = "container_cpu_cfs_throttled_seconds_total"
+	CPUUsageSecondsMetric     = "container_cpu_usage_seconds_total"
 	// ContainerLabel is the label that holds the container name. IstiodContainer is its value for
 	// istiod.
 	ContainerLabel  = "container"
 	IstiodContainer = "discovery"
-	// MachineCPUs is the metric for the machine's CPU count.
-	MachineCPUs = "machine_cpu_cores"
+	// MachineCPUsMetric is the metric for the machine's CPU count.
+	MachineCPUsMetric = "machine_cpu_cores"
 )
 
 // Memory metrics of a replica, in bytes, with the label "replica".
 const (
-	// ResidentMemory is the process's RSS and PeakMemory its high-water mark. AnonymousMemory is
+	// ResidentMemoryMetric is the process's RSS and PeakMemoryMetric its high-water mark. AnonymousMemoryMetric is
 	// the RSS that is not file-backed, so it excludes the program text.
-	ResidentMemory  = "memory_resident_bytes"
-	PeakMemory      = "memory_peak_bytes"
-	AnonymousMemory = "memory_anonymous_bytes"
+	ResidentMemoryMetric  = "memory_resident_bytes"
+	PeakMemoryMetric      = "memory_peak_bytes"
+	AnonymousMemoryMetric = "memory_anonymous_bytes"
 	// LiveHeapMetric is the Go heap in use after a garbage collection that the script forced. The label
 	// "at" names the point in the script.
 	LiveHeapMetric = "heap_live_bytes"
@@ -392,8 +392,8 @@ type Gap struct {
 	Reason   string `json:"reason"`
 }
 
-// LateTick records that a periodic measurement ran later than its interval allows.
-type LateTick struct {
+// LateSamplerTick records that a periodic measurement ran later than its interval allows.
+type LateSamplerTick struct {
 	Sampler string `json:"sampler"`
 	DelayNS int64  `json:"byNS"`
 	// AtNS is when the tick finally ran, in nanoseconds since Header.StartTime. It is set only if
@@ -414,7 +414,7 @@ type Fault struct {
 
 // Trailer is the last line of a recording. A file without one is truncated.
 type Trailer struct {
-	Facts int64 `json:"facts"`
+	RecordCount int64 `json:"facts"`
 	// Bytes counts the uncompressed bytes before the trailer.
 	Bytes int64 `json:"bytes"`
 	// EndNS is when the recorder stopped, in nanoseconds since Header.StartTime.

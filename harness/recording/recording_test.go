@@ -28,13 +28,13 @@ var sample = []Record{
 	{ReceivedNS: 6, APICall: &APICall{Verb: "patch", Resource: `,"object":{`, Name: "a", Body: json.RawMessage(`{"a":{}}`)}},
 	{ReceivedNS: 7, Log: &Log{Component: "istiod", Line: "line\nwith a newline and \x00"}},
 	{ReceivedNS: 8, Gap: &Gap{Resource: "pods", FromNS: 1, ToNS: 2, Lossless: true, Reason: "cut"}},
-	{ReceivedNS: 9, LateTick: &LateTick{Sampler: "s", DelayNS: 3}},
+	{ReceivedNS: 9, LateTick: &LateSamplerTick{Sampler: "s", DelayNS: 3}},
 	{ReceivedNS: 10, Fault: &Fault{FailedPart: "istiod", Detail: "exit"}},
 	{ReceivedNS: 11, Connection: &Connection{Event: Closed, Proxy: "p", Replica: "istiod-0", AtNS: 10, AgeNS: 4,
 		GRPCCode: "Unavailable", ErrorMessage: `a "quoted" <text>`}},
 	{ReceivedNS: 12, Connection: &Connection{Event: ProxyStarted, Proxy: `,"body":`}},
 	{ReceivedNS: 13, Replica: &Replica{Name: "istiod-0", Event: ReplicaGone, AtNS: 12, RemovalMethod: "SIGKILL"}},
-	{ReceivedNS: 14, LateTick: &LateTick{Sampler: SimulatedProxiesSampler, DelayNS: 3, AtNS: 13}},
+	{ReceivedNS: 14, LateTick: &LateSamplerTick{Sampler: SimulatedProxiesSampler, DelayNS: 3, AtNS: 13}},
 }
 
 // written returns a complete recording of the records.
@@ -75,7 +75,7 @@ func read(file []byte) ([]Record, *Trailer, error) {
 
 func TestRoundTrip(t *testing.T) {
 	facts, trailer, err := read(written(t, sample...))
-	if err != io.EOF || trailer == nil || trailer.Facts != int64(len(sample)) || trailer.EndNS != 99 {
+	if err != io.EOF || trailer == nil || trailer.RecordCount != int64(len(sample)) || trailer.EndNS != 99 {
 		t.Fatalf("%v, trailer %+v", err, trailer)
 	}
 	for i := range sample {
@@ -89,7 +89,7 @@ func TestLinesMatchEncodingJSON(t *testing.T) {
 	facts := append(slices.Clone(sample),
 		Record{ReceivedNS: 15, Object: &Object{Name: "<&>\u2028\"\\"}},
 		Record{ReceivedNS: 16, Object: &Object{Body: json.RawMessage("{\n\t\"a\": \"<&>\"\r}")}},
-		Record{ReceivedNS: 17, Object: &Object{Body: json.RawMessage(`1`)}, LateTick: &LateTick{}},
+		Record{ReceivedNS: 17, Object: &Object{Body: json.RawMessage(`1`)}, LateTick: &LateSamplerTick{}},
 		Record{ReceivedNS: 18},
 	)
 	var want bytes.Buffer

@@ -104,7 +104,7 @@ func (w *Writer) Close(endNS int64) error {
 		_ = w.zw.Close()
 		return w.err
 	}
-	trailer := Trailer{Facts: w.records, Bytes: w.bytes, EndNS: endNS}
+	trailer := Trailer{RecordCount: w.records, Bytes: w.bytes, EndNS: endNS}
 	trailer.Digest = finishDigest(w.hash, trailer)
 	err := w.write(struct {
 		Trailer Trailer `json:"trailer"`
@@ -118,7 +118,7 @@ func (w *Writer) Close(endNS int64) error {
 
 // finishDigest adds the trailer's fields to the hash of the lines and returns the digest.
 func finishDigest(lines hash.Hash, t Trailer) string {
-	fmt.Fprintf(lines, "%d facts, %d bytes, end %d", t.Facts, t.Bytes, t.EndNS)
+	fmt.Fprintf(lines, "%d facts, %d bytes, end %d", t.RecordCount, t.Bytes, t.EndNS)
 	return "sha256:" + hex.EncodeToString(lines.Sum(nil))
 }
 

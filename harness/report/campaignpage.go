@@ -70,7 +70,7 @@ func WriteCampaignHTML(w io.Writer, c CampaignPage) error {
 		v.Rows = append(v.Rows, campaignRow{
 			LinkedRun: r, Badges: badges(of), ResultText: of.PlainText(), Summary: headline(r.Verdict),
 			Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
-			RunLocation: r.Verdict.Cluster.Facts[recording.RunLocationKey],
+			RunLocation: r.Verdict.Cluster.Properties[recording.RunLocationKey],
 		})
 		v.Fidelities = append(v.Fidelities, fidelity(r.Verdict))
 	}

@@ -178,7 +178,7 @@ func (b *chartBuilder) addRecorderGaps() {
 }
 
 func gapMeaning(g series.Gap) string {
-	if series.IsTraffic(g.Resource) || g.Resource == recording.ConnectionsGapResource {
+	if series.IsTrafficResource(g.Resource) || g.Resource == recording.ConnectionsGapResource {
 		return g.Reason
 	}
 	if g.Lossless {

@@ -18,7 +18,7 @@ func WriteComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error
 	t := newTextWriter(w, o)
 	first := true
 	for _, cell := range c.Cells {
-		if !isNoteworthy(cell) && !(o.Verbose && len(cell.Varies) > 0) {
+		if !isNoteworthy(cell) && !(o.Verbose && len(cell.Variations) > 0) {
 			continue
 		}
 		if !first {
@@ -34,7 +34,7 @@ func WriteComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error
 // isNoteworthy reports whether a compared pair of configurations belongs in the report: their
 // results differ, may differ, or could not be compared.
 func isNoteworthy(c compare.CellPair) bool {
-	return c.NotComparedReason != "" || len(c.Differences) > 0 || len(nonNumeric(c.Unsettled)) > 0
+	return c.NotComparedReason != "" || len(c.Differences) > 0 || len(nonNumeric(c.UnconfirmedDifferences)) > 0
 }
 
 // nonNumeric returns ds without the differences in measured numbers, such as durations. With few
@@ -50,7 +50,7 @@ func cellWord(c compare.CellPair) string {
 		return "NOT COMPARED"
 	case len(c.Differences) > 0:
 		return "DIFFERS"
-	case len(nonNumeric(c.Unsettled)) > 0:
+	case len(nonNumeric(c.UnconfirmedDifferences)) > 0:
 		return "UNSETTLED"
 	}
 	return "SAME"
@@ -65,16 +65,16 @@ func (t *textWriter) compared(c compare.Comparison, cell compare.CellPair, headi
 		t.paragraph(indent, cell.NotComparedReason)
 	}
 	t.rows(differenceTable(cell.Differences, t.o.Verbose))
-	unsettled := nonNumeric(cell.Unsettled)
+	unsettled := nonNumeric(cell.UnconfirmedDifferences)
 	if t.o.Verbose {
-		unsettled = cell.Unsettled
+		unsettled = cell.UnconfirmedDifferences
 	}
 	if len(unsettled) > 0 {
 		t.print("\n")
 		t.paragraph(indent, unsettledTitle(c, cell)+":")
 		t.rows(differenceTable(unsettled, t.o.Verbose))
 	}
-	if len(cell.Varies) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(nonNumeric(cell.Unsettled)) > 0) {
+	if len(cell.Variations) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(nonNumeric(cell.UnconfirmedDifferences)) > 0) {
 		t.print("\n")
 		t.paragraph(indent+"varies  ", strings.Join(variations(cell), "; "))
 	}
@@ -104,14 +104,14 @@ func (t *textWriter) printUnpaired(c compare.Comparison) {
 // sideLines returns a description of each side of a comparison: its number of runs, and the
 // component versions that the other side does not have.
 func sideLines(c compare.CellPair) (a, b string) {
-	line := func(own, other compare.Side) string {
+	line := func(own, other compare.RunSetSummary) string {
 		out := count(own.ValidRunCount, "run")
 		differ := lists.Filter(own.Versions, func(v string) bool { return !slices.Contains(other.Versions, v) })
 		if len(differ) > 0 {
 			out += " of " + strings.Join(differ, ", ")
 		}
-		if own.Model != other.Model {
-			out += ", model " + own.Model
+		if own.PredictionModelName != other.PredictionModelName {
+			out += ", model " + own.PredictionModelName
 		}
 		return out
 	}
@@ -157,7 +157,7 @@ func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
 
 // sideText returns the value observed on one side of a comparison. If a prediction failed or a
 // limit was exceeded, it adds that status and the predicted value.
-func sideText(s compare.SideResult) string {
+func sideText(s compare.RunSetResult) string {
 	if s.Result == "" || s.Result == string(judge.StatusHeld) || s.Predicted == "" {
 		return s.Observed
 	}
@@ -174,9 +174,9 @@ func evidenceText(d compare.Difference) string {
 	switch {
 	case d.PredictedByModels:
 		out = append(out, "as both models predict")
-	case d.Basis == compare.EvidenceFromModel:
+	case d.Evidence == compare.EvidenceFromModel:
 		out = append(out, "not as predicted")
-	case d.Basis == compare.EvidenceFromRuns && d.Shift == nil:
+	case d.Evidence == compare.EvidenceFromRuns && d.Shift == nil:
 		out = append(out, "no model says so")
 	}
 	if d.Worse {
@@ -185,7 +185,7 @@ func evidenceText(d compare.Difference) string {
 	if d.Better {
 		out = append(out, "better")
 	}
-	if s := d.Shift; s != nil && d.Basis != compare.EvidenceFromModel {
+	if s := d.Shift; s != nil && d.Evidence != compare.EvidenceFromModel {
 		out = append(out, shiftText(*s, d.Unit))
 	}
 	return strings.Join(out, ", ")
@@ -207,7 +207,7 @@ func shiftText(s stats.Shift, unit string) string {
 // variations describes the results that differ between repeated runs of the same configuration.
 func variations(c compare.CellPair) []string {
 	var out []string
-	for _, v := range c.Varies {
+	for _, v := range c.Variations {
 		out = append(out, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description))
 	}
 	return out
@@ -220,10 +220,10 @@ func ComparisonSummary(c compare.Comparison) string {
 		if len(cell.Differences) > 0 {
 			differing++
 		}
-		measured += len(cell.Unsettled) - len(nonNumeric(cell.Unsettled))
+		measured += len(cell.UnconfirmedDifferences) - len(nonNumeric(cell.UnconfirmedDifferences))
 	}
 	out := count(len(c.Cells), "cell") + " compared: "
-	switch n := c.Differences(); {
+	switch n := c.DifferenceCount(); {
 	case len(c.Cells) == 0:
 		out = "no cell of one side has a partner on the other"
 	case n == 0:
@@ -277,7 +277,7 @@ func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.Cel
 		b.WriteString("\n")
 		markdownTable(b, t)
 	}
-	if t := differenceTable(nonNumeric(cell.Unsettled), true); len(t.Rows) > 0 {
+	if t := differenceTable(nonNumeric(cell.UnconfirmedDifferences), true); len(t.Rows) > 0 {
 		fmt.Fprintf(b, "\n%s:\n\n", unsettledTitle(c, cell))
 		markdownTable(b, t)
 	}

@@ -38,7 +38,7 @@ func WriteComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) erro
 		Badges: []badge{{Label: "SAME", Class: "good"}},
 	}
 	switch {
-	case c.Differences() > 0:
+	case c.DifferenceCount() > 0:
 		v.Badges[0] = badge{Label: "DIFFERS", Class: "bad"}
 	case !c.Complete():
 		v.Badges[0] = badge{Label: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}
@@ -67,7 +67,7 @@ func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b 
 	if t := differenceTable(cell.Differences, true); len(t.Rows) > 0 {
 		out.Differences = &t
 	}
-	if t := differenceTable(cell.Unsettled, true); len(t.Rows) > 0 {
+	if t := differenceTable(cell.UnconfirmedDifferences, true); len(t.Rows) > 0 {
 		t.Title = unsettledTitle(c, cell)
 		out.UnconfirmedDifferences = &t
 	}
@@ -80,7 +80,7 @@ func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b 
 }
 
 // chartOf returns the timeline of the side's first valid run that has series.
-func chartOf(side compare.Side, runs []RunData) (*chart, error) {
+func chartOf(side compare.RunSetSummary, runs []RunData) (*chart, error) {
 	for _, r := range runs {
 		if r.SeriesSet != nil && r.Verdict.Outcome != judge.Invalid && slices.Contains(side.RunIDs, r.Header.RunID) {
 			return newChart(r)

@@ -125,7 +125,7 @@ func header(cell string, repetition int) recording.Header {
 		},
 		Cluster: recording.Cluster{
 			Provider: "embedded", Fidelity: "etcd, kube-apiserver, controller manager and every controller under test are real; nodes and pods are simulated by kwok, so there is no traffic",
-			Facts: map[string]string{"kubernetes": "v1.37.2", "nodes": "4 (kwok)", "cpus": "8", "os": "linux/amd64"},
+			Properties: map[string]string{"kubernetes": "v1.37.2", "nodes": "4 (kwok)", "cpus": "8", "os": "linux/amd64"},
 		},
 		StartTime: time.Date(2026, 11, 29, 21, 25, 45, 0, time.UTC), ReckonVersion: "v0.1.0",
 	}
@@ -219,9 +219,9 @@ func prediction() judge.Prediction {
 		Guards: []judge.Guard{
 			{ID: "overload", Sentence: "No pod gets more than 1.5 times the requests that it was sized for.",
 				Basis:  []string{"formula: share of requests × replicas / available pods"},
-				Series: "overload", Limit: 1.5, Expected: &twenty, Window: window},
+				Series: "overload", Limit: 1.5, PredictedWorst: &twenty, Window: window},
 			{ID: "surge", Sentence: "The old ReplicaSet never asks for more than 25 pods.", Series: "size{v1}",
-				Limit: 25, Expected: &twenty, Window: window},
+				Limit: 25, PredictedWorst: &twenty, Window: window},
 		},
 		SeriesDefinitions: definitions(),
 		Chart: judge.Chart{Window: window, EventMarkSeries: []string{"events"}, Panels: []judge.Panel{
@@ -347,7 +347,7 @@ func invalid(t testing.TB) RunData {
 func hostile(t testing.TB) RunData {
 	const evil = "\"><script>alert('1')</script>|`*\x1b[31m]]>\n&amp;"
 	h := header(cell, 5)
-	h.Cell, h.Scenario, h.Cluster.Facts = "a \"cell\" | "+evil, evil, map[string]string{evil: evil}
+	h.Cell, h.Scenario, h.Cluster.Properties = "a \"cell\" | "+evil, evil, map[string]string{evil: evil}
 	h.Params = json.RawMessage(`{"a</script><b>":"</style>"}`)
 	h.Components[0].Version = evil
 	p := prediction()
@@ -361,10 +361,10 @@ func hostile(t testing.TB) RunData {
 	tp.log(31, "</script> <!-- %s", "<img src=x onerror=alert(3)>")
 	tp.fact(recording.Record{ReceivedNS: at9(33), Fault: &recording.Fault{FailedPart: evil, Detail: evil}})
 	r := tp.run(36.2, p, judge.Gate{})
-	r.Verdict.Disagreements = []judge.Disagreement{{ClaimID: evil, HopPair: evil, Cause: evil}}
+	r.Verdict.Disagreements = []judge.Disagreement{{ClaimID: evil, DisagreeingSources: evil, Cause: evil}}
 	r.Verdict.Claims[0].Detail = &judge.Table{Title: evil, Head: []string{evil, evil}, Rows: [][]string{{evil, evil}}}
-	r.Verdict.Measures = []judge.MeasureResult{{
-		Title: evil, Client: evil, Delays: []judge.DelayResult{{Name: evil, Note: evil}},
+	r.Verdict.Measures = []judge.TrafficMeasureResult{{
+		Title: evil, Client: evil, Delays: []judge.PropagationDelayResult{{Name: evil, Note: evil}},
 		Periods: []judge.PeriodResult{{Name: evil, Note: evil, Failed: 1, Causes: []series.CauseCount{{Cause: evil, Count: 1}},
 			Versions: []judge.VersionResult{{Version: evil}}, Pods: []judge.PodResult{{Pod: evil, Version: evil}}}},
 	}}

@@ -57,7 +57,7 @@ func measuredRun(t testing.TB) RunData {
 }
 
 func (tp *recordingBuilder) delivered(sec float64, weight int) {
-	tp.fact(recording.Record{ReceivedNS: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeight,
+	tp.fact(recording.Record{ReceivedNS: at9(sec), Sample: &recording.Sample{Series: recording.DeliveredWeightMetric,
 		Labels: map[string]string{"target": "canary", "route": "primary"}, Value: float64(weight), AtNS: at9(sec)}})
 }
 
@@ -91,7 +91,7 @@ func (tp *recordingBuilder) requests(rng *rand.Rand, from, to float64) {
 		tr := &recording.Traffic{Client: gatewayClient, Seq: int64(i), FromNS: int64(i) * 1e8, ToNS: int64(i+1) * 1e8,
 			ScheduledRequests: 30}
 		if sec >= 29 && sec < 32 {
-			tr.Failures = []recording.Failure{{Cause: recording.NoEndpoint, FirstError: "weighted-target: no targets to pick from",
+			tr.Failures = []recording.Failure{{Cause: recording.CauseNoEndpoint, FirstError: "weighted-target: no targets to pick from",
 				Count: canary}}
 			canary = 0
 			tr.Responses = []recording.PodResponses{{Version: "v1", Pod: "shop-v1-a", Count: 30 - tr.Failures[0].Count}}
@@ -122,7 +122,7 @@ func measuredPrediction() judge.Prediction {
 	aim := judge.RequestTarget{Client: gatewayClient, Version: "v2", Targets: []string{"canary"}}
 	defs := definitions()[:5]
 	defs = append(defs, series.Definition{Name: "delivered", Unit: "%", Sample: &series.FromSample{
-		MetricName: recording.DeliveredWeight, Labels: map[string]string{"target": "canary"}, GapResource: recording.XDSStreamGapResource}})
+		MetricName: recording.DeliveredWeightMetric, Labels: map[string]string{"target": "canary"}, GapResource: recording.XDSStreamGapResource}})
 	defs = append(defs, series.RequestDefinitions(gatewayClient, "v1", "v2")...)
 	missing := judge.Cond{Series: "available{v2}", Op: judge.Equal, Value: series.Number(0)}
 	chart := judge.Chart{Window: window, Panels: append(
@@ -135,24 +135,24 @@ func measuredPrediction() judge.Prediction {
 		Claims: []judge.Claim{
 			{ID: "shares", Sentence: "Requests are answered in proportion to the delivered weights.",
 				Basis: []string{"docs/features/traffic-management/istio.md"},
-				Check: judge.TrafficShare{RequestTarget: aim, WeightSeries: "delivered", PropagationDelay: 500 * time.Millisecond,
+				Check: judge.TrafficShareCheck{RequestTarget: aim, WeightSeries: "delivered", PropagationDelay: 500 * time.Millisecond,
 					PropagationBasis: "measured: 7 to 190 ms", Window: window}},
 			{ID: "none-lost", Sentence: "No request fails.", Basis: []string{"formula: available > 0"},
-				Check: judge.NoFailures(gatewayClient, window)},
+				Check: judge.NoFailedRequestsCheck(gatewayClient, window)},
 			{ID: "delivery", Sentence: "Each weight is delivered within a second.", Basis: []string{"measured"},
 				Check: judge.PropagationCheck{SourceSeries: "weight", FollowerSeries: "delivered", MaxDelay: time.Second, Window: window}},
 			{ID: "weights-agree", Sentence: "The weights and the answers agree, or the recording says why.", Basis: []string{"measured"},
-				Check: judge.WeightAgreement{RequestTarget: aim, VirtualServiceSeries: "weight", DeliveredSeries: "delivered",
+				Check: judge.WeightAgreementCheck{RequestTarget: aim, VirtualServiceSeries: "weight", DeliveredSeries: "delivered",
 					Limits: judge.LagLimits{StatusToVirtualService: time.Second, VirtualServiceToClient: time.Second,
 						ClientToResponses: time.Second}, Window: window}},
 		},
 		Guards: []judge.Guard{
-			{ID: "errors", Sentence: "At most 5 % of the requests of a second fail.", Series: series.FailedShareName(gatewayClient),
+			{ID: "errors", Sentence: "At most 5 % of the requests of a second fail.", Series: series.FailedPercentSeriesName(gatewayClient),
 				Limit: 5, Window: window},
 			{ID: "p99", Sentence: "Of a hundred answers one takes longer than 100 ms at most.",
 				Series: series.P99LatencySeriesName(gatewayClient), Limit: 100, Window: window},
 		},
-		TrafficMeasures: []judge.Measure{{
+		TrafficMeasures: []judge.TrafficMeasure{{
 			Title: "rollout", Client: gatewayClient, BusiestPodCount: 1,
 			Periods: []judge.Period{
 				{Name: "all of it", Window: window},
@@ -161,7 +161,7 @@ func measuredPrediction() judge.Prediction {
 					Window:          window},
 				{Name: "after", Window: series.Window{FirstStep: "stay quiet", LastStep: "stay quiet"}},
 			},
-			PropagationDelays: []judge.Delay{
+			PropagationDelays: []judge.PropagationDelay{
 				{Name: "VirtualService to istiod", WeightSeries: "weight", FollowerSeries: "delivered",
 					MaxWait: 10 * time.Second, Window: window},
 				{Name: "istiod to the first answer", WeightSeries: "delivered", ResponseTarget: &aim,

@@ -24,9 +24,9 @@ func compared() compare.Comparison {
 		}
 		return compare.CellPair{
 			CellID: compare.CellID{Scenario: "toy", Cell: name, Provider: "embedded"},
-			A:      compare.Side{ValidRunCount: 2, Versions: []string{"argo-rollouts v1", "kubernetes v1.37.2"}, Model: "rollouts 1"},
-			B: compare.Side{
-				ValidRunCount: 2, Versions: []string{"argo-rollouts v2", "kubernetes v1.37.2"}, Model: "rollouts 2",
+			A:      compare.RunSetSummary{ValidRunCount: 2, Versions: []string{"argo-rollouts v1", "kubernetes v1.37.2"}, PredictionModelName: "rollouts 1"},
+			B: compare.RunSetSummary{
+				ValidRunCount: 2, Versions: []string{"argo-rollouts v2", "kubernetes v1.37.2"}, PredictionModelName: "rollouts 2",
 				Verdicts: []judge.Verdict{{Outcome: judge.Pass, Guards: []judge.GuardResult{{Status: guard}}}},
 			},
 		}
@@ -35,40 +35,40 @@ func compared() compare.Comparison {
 	known, unknown, worse, flaky, slower, unsettled := cell("known"), cell("unknown | odd"), cell("worse"),
 		cell("flaky"), cell("slower"), cell("unsettled")
 	known.Differences = []compare.Difference{{
-		Kind: compare.KindClaim, SubjectID: "exposure", Sentence: "the greatest weight", Basis: compare.EvidenceFromModel,
+		Kind: compare.KindClaim, SubjectID: "exposure", Sentence: "the greatest weight", Evidence: compare.EvidenceFromModel,
 		PredictedByModels: true,
-		A:                 compare.SideResult{Observed: "1", Predicted: "1", Result: held},
-		B:                 compare.SideResult{Observed: "2", Predicted: "2", Result: held},
+		A:                 compare.RunSetResult{Observed: "1", Predicted: "1", Result: held},
+		B:                 compare.RunSetResult{Observed: "2", Predicted: "2", Result: held},
 	}}
 	unknown.Differences = []compare.Difference{{
-		Kind: compare.KindClaim, SubjectID: "weights", Basis: compare.EvidenceFromModel,
-		A: compare.SideResult{Observed: "0 → 100", Predicted: "0 → 100", Result: held},
-		B: compare.SideResult{Observed: "0 → 50", Predicted: "0 → 100", Result: broken},
+		Kind: compare.KindClaim, SubjectID: "weights", Evidence: compare.EvidenceFromModel,
+		A: compare.RunSetResult{Observed: "0 → 100", Predicted: "0 → 100", Result: held},
+		B: compare.RunSetResult{Observed: "0 → 50", Predicted: "0 → 100", Result: broken},
 	}, {
-		Kind: compare.KindTransition, SubjectID: "weight", Basis: compare.EvidenceFromRuns, A: compare.SideResult{Observed: "0 → 100"},
-		B: compare.SideResult{Observed: "0 → 50"},
+		Kind: compare.KindTransition, SubjectID: "weight", Evidence: compare.EvidenceFromRuns, A: compare.RunSetResult{Observed: "0 → 100"},
+		B: compare.RunSetResult{Observed: "0 → 50"},
 	}}
 	worse.Differences = []compare.Difference{{
-		Kind: compare.KindGuard, SubjectID: "overload", Basis: compare.EvidenceFromModel, PredictedByModels: true, Worse: true,
-		A: compare.SideResult{Observed: "worst 10", Predicted: "worst 10", Result: broken},
-		B: compare.SideResult{Observed: "worst 20", Predicted: "worst 20", Result: broken},
+		Kind: compare.KindGuard, SubjectID: "overload", Evidence: compare.EvidenceFromModel, PredictedByModels: true, Worse: true,
+		A: compare.RunSetResult{Observed: "worst 10", Predicted: "worst 10", Result: broken},
+		B: compare.RunSetResult{Observed: "worst 20", Predicted: "worst 20", Result: broken},
 	}}
-	flaky.Varies = []compare.Variation{{Side: "B", Kind: compare.KindClaim, SubjectID: "weights",
+	flaky.Variations = []compare.Variation{{Side: "B", Kind: compare.KindClaim, SubjectID: "weights",
 		Description: "held in 1 of 2, broken in 1 of 2",
 		Unreliable:  true, HeldFractions: &[2]compare.Fraction{{Count: 2, Total: 2}, {Count: 1, Total: 2}}}}
 	slower.Differences = []compare.Difference{{
-		Kind: compare.KindDuration, SubjectID: "step go", Basis: compare.EvidenceFromRuns, A: compare.SideResult{Observed: "1 s"},
-		B:    compare.SideResult{Observed: "2 s"},
+		Kind: compare.KindDuration, SubjectID: "step go", Evidence: compare.EvidenceFromRuns, A: compare.RunSetResult{Observed: "1 s"},
+		B:    compare.RunSetResult{Observed: "2 s"},
 		Unit: "s", Shift: &stats.Shift{FirstSampleSize: 4, SecondSampleSize: 4, MedianDifference: 1,
 			ConfidenceLow: 0.9, ConfidenceHigh: 1.25, HasInterval: true, PValue: 0.03},
 	}}
-	unsettled.Unsettled = []compare.Difference{{
-		Kind: compare.KindOrder, SubjectID: "weight = 100", Basis: compare.EvidenceTooFewRuns,
-		A: compare.SideResult{Observed: "before pods = 2"},
-		B: compare.SideResult{Observed: "after pods = 2"},
+	unsettled.UnconfirmedDifferences = []compare.Difference{{
+		Kind: compare.KindOrder, SubjectID: "weight = 100", Evidence: compare.EvidenceTooFewRuns,
+		A: compare.RunSetResult{Observed: "before pods = 2"},
+		B: compare.RunSetResult{Observed: "after pods = 2"},
 	}, {
-		Kind: compare.KindDuration, SubjectID: "step stop", Basis: compare.EvidenceTooFewRuns, A: compare.SideResult{Observed: "1 s"},
-		B: compare.SideResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{MedianDifference: 1},
+		Kind: compare.KindDuration, SubjectID: "step stop", Evidence: compare.EvidenceTooFewRuns, A: compare.RunSetResult{Observed: "1 s"},
+		B: compare.RunSetResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{MedianDifference: 1},
 	}}
 	return compare.Comparison{
 		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", SignificanceLevel: stats.DefaultSignificanceLevel,

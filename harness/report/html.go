@@ -144,9 +144,9 @@ func newView(r RunData, c *chart) pageView {
 	out := pageView{
 		Title: ResultLabelsOf(v).String() + " " + v.Cell, Badges: badges(ResultLabelsOf(v)),
 		Summary: runSentence(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), SourceEdits: sourceEdits(v),
-		RecordingSize: count(int(v.Facts), "fact") + " in " + formatSeconds(v.DurationSec),
+		RecordingSize: count(int(v.RecordCount), "fact") + " in " + formatSeconds(v.DurationSec),
 		Chart:         c, Tables: r.Prediction.Tables,
-		ClusterProperties: pairs(v.Cluster.Facts), Params: params(r.Header.Params), Run: runPairs(r),
+		ClusterProperties: pairs(v.Cluster.Properties), Params: params(r.Header.Params), Run: runPairs(r),
 		ChangedParams: strings.Join(r.ChangedParams, " "), Binaries: binariesOf(v),
 	}
 	if !r.Header.StartTime.IsZero() {
@@ -191,7 +191,7 @@ func (p *pageView) results(r RunData) {
 		p.Guards = append(p.Guards, guardView{
 			GuardResult: g, ElementID: fmt.Sprintf("guard-%d", i+1), Label: guardWord(g), Class: string(g.Status),
 			Glyph: glyph(g.Status), At: formatInstant(g.AtSec, r), Explanations: meanings[g.ID],
-			Description: cmp.Or(r.Prediction.Counted(g.Series), g.Sentence), Bullet: newBullet(g),
+			Description: cmp.Or(r.Prediction.SeriesDescription(g.Series), g.Sentence), Bullet: newBullet(g),
 		})
 	}
 }
@@ -241,7 +241,7 @@ func formatInstant(sec *float64, r RunData) string {
 
 func newBullet(g judge.GuardResult) bullet {
 	b := bullet{-1, -1, -1}
-	upper := max(g.Limit, ptr.Deref(g.Worst, g.Limit), ptr.Deref(g.Expected, g.Limit))
+	upper := max(g.Limit, ptr.Deref(g.Worst, g.Limit), ptr.Deref(g.PredictedWorst, g.Limit))
 	if !(upper > 0) {
 		return b
 	}
@@ -250,8 +250,8 @@ func newBullet(g judge.GuardResult) bullet {
 	if g.Worst != nil {
 		b.Worst = scale(*g.Worst)
 	}
-	if g.Expected != nil {
-		b.Expected = scale(*g.Expected)
+	if g.PredictedWorst != nil {
+		b.Expected = scale(*g.PredictedWorst)
 	}
 	return b
 }

@@ -187,7 +187,7 @@ func TestChartOfAnUnknownSeriesIsAnError(t *testing.T) {
 		"line": {Panels: []judge.Panel{{Title: "p", Lines: []judge.Line{{Series: "no such"}}}}},
 		"mark": {EventMarkSeries: []string{"no such"}},
 		"band": {Panels: []judge.Panel{{Title: "p",
-			Lines: []judge.Line{{Series: "weight", Band: &judge.Band{LowerBoundSeries: "weight", UpperBoundSeries: "no such"}}}}}},
+			Lines: []judge.Line{{Series: "weight", Band: &judge.ConfidenceBand{LowerBoundSeries: "weight", UpperBoundSeries: "no such"}}}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := passing(t)

@@ -210,11 +210,11 @@ func claimCase(v judge.Verdict, c judge.ClaimResult) junitCase {
 
 func guardCase(v judge.Verdict, g judge.GuardResult) junitCase {
 	text := xmlLines(g.Sentence,
-		field("limit", number(g.Limit)), field("predicted worst", optional(g.Expected)), field("observed worst", optional(g.Worst)),
-		field("above for", formatSeconds(g.AboveSec)), field("why", g.Why), field("at", formatRecordingTime(g.AtSec)),
+		field("limit", number(g.Limit)), field("predicted worst", optional(g.PredictedWorst)), field("observed worst", optional(g.Worst)),
+		field("above for", formatSeconds(g.SecondsAboveLimit)), field("why", g.Why), field("at", formatRecordingTime(g.AtSec)),
 		field("meaning", guardMeaning(g, v.Gate)),
 		field("basis", strings.Join(g.Basis, "; ")), field("object versions", formatObjectRefs(g.Objects...)))
-	summary := fmt.Sprintf("limit %s, predicted worst %s, observed worst %s", number(g.Limit), optional(g.Expected), optional(g.Worst))
+	summary := fmt.Sprintf("limit %s, predicted worst %s, observed worst %s", number(g.Limit), optional(g.PredictedWorst), optional(g.Worst))
 	label := guardWord(g)
 	if g.Status == judge.StatusBroken && v.Gate.Guards == "report" {
 		label += " (reported only)"

@@ -62,10 +62,10 @@ func claimWord(c judge.ClaimResult, gate judge.Gate) string {
 // guardWord returns the status label of a safety limit, including whether the model predicted that
 // result.
 func guardWord(g judge.GuardResult) string {
-	if g.Expected == nil || g.Worst == nil {
+	if g.PredictedWorst == nil || g.Worst == nil {
 		return word(g.Status)
 	}
-	foreseen := *g.Expected > g.Limit
+	foreseen := *g.PredictedWorst > g.Limit
 	switch {
 	case g.Status == judge.StatusHeld && foreseen:
 		return "HELD (predicted to break)"
@@ -75,7 +75,7 @@ func guardWord(g judge.GuardResult) string {
 		return "BROKEN (as predicted)"
 	case !foreseen:
 		return "BROKEN (predicted safe)"
-	case *g.Worst > *g.Expected:
+	case *g.Worst > *g.PredictedWorst:
 		return "BROKEN (worse than predicted)"
 	}
 	return "BROKEN (milder than predicted)"
@@ -84,7 +84,7 @@ func guardWord(g judge.GuardResult) string {
 // asPredicted reports whether the worst value equals the predicted one. It compares formatted
 // values, because ratios have rounding errors.
 func asPredicted(g judge.GuardResult) bool {
-	return g.Expected != nil && g.Worst != nil && number(*g.Expected) == number(*g.Worst)
+	return g.PredictedWorst != nil && g.Worst != nil && number(*g.PredictedWorst) == number(*g.Worst)
 }
 
 // guardMeaning returns a sentence that compares an exceeded safety limit with the prediction. It
@@ -95,14 +95,14 @@ func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
 	}
 	worst, text := number(*g.Worst), ""
 	switch {
-	case g.Expected == nil:
+	case g.PredictedWorst == nil:
 		text = fmt.Sprintf("worst %s is above the limit %s; the model predicts no value", worst, number(g.Limit))
 	case asPredicted(g):
-		text = fmt.Sprintf("worst %s equals the predicted %s: as the model predicts, and unsafe", worst, number(*g.Expected))
-	case *g.Expected <= g.Limit:
-		text = fmt.Sprintf("worst %s where the model predicts a safe %s", worst, number(*g.Expected))
+		text = fmt.Sprintf("worst %s equals the predicted %s: as the model predicts, and unsafe", worst, number(*g.PredictedWorst))
+	case *g.PredictedWorst <= g.Limit:
+		text = fmt.Sprintf("worst %s where the model predicts a safe %s", worst, number(*g.PredictedWorst))
 	default:
-		text = fmt.Sprintf("worst %s where the model predicts %s; both are unsafe", worst, number(*g.Expected))
+		text = fmt.Sprintf("worst %s where the model predicts %s; both are unsafe", worst, number(*g.PredictedWorst))
 	}
 	if gate.Guards == "report" {
 		text += " (reported only: the gate does not count guards)"
@@ -189,7 +189,7 @@ func guardClause(v judge.Verdict, claimsHeld bool) string {
 		return everyGuardHeld
 	}
 	g := broken[reported]
-	what := fmt.Sprintf("%s reached %s against a limit of %s, for %s", g.ID, number(*g.Worst), number(g.Limit), formatSeconds(g.AboveSec))
+	what := fmt.Sprintf("%s reached %s against a limit of %s, for %s", g.ID, number(*g.Worst), number(g.Limit), formatSeconds(g.SecondsAboveLimit))
 	if brokeUnexpectedly(g) {
 		what += ", although the model predicted it safe"
 	}

@@ -104,8 +104,8 @@ func markdownGuards(b *strings.Builder, r RunData) {
 	markdownRow(b, "Guard", "Limit", "Predicted worst", "Observed worst", "Above for", "Result")
 	markdownRow(b, "---", "---:", "---:", "---:", "---:", "---")
 	for _, g := range v.Guards {
-		markdownRow(b, "**"+md(g.ID)+"**: "+md(g.Sentence), number(g.Limit), optional(g.Expected), optional(g.Worst),
-			formatSeconds(g.AboveSec), boldUnlessHeld(g.Status, guardWord(g)))
+		markdownRow(b, "**"+md(g.ID)+"**: "+md(g.Sentence), number(g.Limit), optional(g.PredictedWorst), optional(g.Worst),
+			formatSeconds(g.SecondsAboveLimit), boldUnlessHeld(g.Status, guardWord(g)))
 	}
 	meanings := r.guardExplanations()
 	for _, g := range v.Guards {

@@ -56,7 +56,7 @@ func observedValue(v judge.Verdict, id string) string {
 	}
 	for _, g := range v.Guards {
 		if g.ID == id {
-			return fmt.Sprintf("worst %s, above %s for %s", optional(g.Worst), number(g.Limit), formatSeconds(g.AboveSec))
+			return fmt.Sprintf("worst %s, above %s for %s", optional(g.Worst), number(g.Limit), formatSeconds(g.SecondsAboveLimit))
 		}
 	}
 	return "-"

@@ -110,7 +110,7 @@ func (t track) alwaysZero() bool {
 // format formats a value. Traffic values get three digits, because they come from only a few
 // hundred requests.
 func (t track) format(v series.Value) string {
-	if v.Text == "" && slices.ContainsFunc(t.series.Resources, series.IsTraffic) {
+	if v.Text == "" && slices.ContainsFunc(t.series.Resources, series.IsTrafficResource) {
 		return formatMeasurement(v.Num)
 	}
 	return v.String()
@@ -151,7 +151,7 @@ func (b *chartBuilder) panel(p judge.Panel) error {
 		out.Unit = "" // the title already includes it
 	}
 	if len(tracks) == 0 && len(out.Strips) == 0 {
-		out.EmptyText = p.None
+		out.EmptyText = p.AllZeroText
 	}
 	b.plot(&out, tracks)
 	b.out.Panels = append(b.out.Panels, out)
@@ -500,8 +500,8 @@ func (b *chartBuilder) markWorstValue(out *panel, g judge.Guard, y valueScale) {
 			text := "worst " + number(*r.Worst)
 			if asPredicted(r) {
 				text += ", as predicted"
-			} else if r.Expected != nil {
-				text += ", predicted " + number(*r.Expected)
+			} else if r.PredictedWorst != nil {
+				text += ", predicted " + number(*r.PredictedWorst)
 			}
 			b.note(out, t, y.y(*r.Worst), text, "worst")
 		}

@@ -24,22 +24,22 @@ func TestGuardLabelShowsPrediction(t *testing.T) {
 		want  string
 	}{
 		"held":              {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1)}, "HELD"},
-		"held as predicted": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), Expected: pointerTo(1)}, "HELD"},
-		"predicted to break": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), Expected: pointerTo(20)},
+		"held as predicted": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), PredictedWorst: pointerTo(1)}, "HELD"},
+		"predicted to break": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), PredictedWorst: pointerTo(20)},
 			"HELD (predicted to break)"},
 		"no prediction": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20)}, "BROKEN"},
-		"as predicted": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20), Expected: pointerTo(20)},
+		"as predicted": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20), PredictedWorst: pointerTo(20)},
 			"BROKEN (as predicted)"},
 		"equal but for digits": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(6.666666666666667),
-			Expected: pointerTo(20.0 / 3)},
+			PredictedWorst: pointerTo(20.0 / 3)},
 			"BROKEN (as predicted)"},
-		"worse": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(21), Expected: pointerTo(20)},
+		"worse": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(21), PredictedWorst: pointerTo(20)},
 			"BROKEN (worse than predicted)"},
-		"milder": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), Expected: pointerTo(20)},
+		"milder": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), PredictedWorst: pointerTo(20)},
 			"BROKEN (milder than predicted)"},
-		"predicted safe": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), Expected: pointerTo(1)},
+		"predicted safe": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), PredictedWorst: pointerTo(1)},
 			"BROKEN (predicted safe)"},
-		"nothing seen": {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, Expected: pointerTo(20)}, "INCONCLUSIVE"},
+		"nothing seen": {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, PredictedWorst: pointerTo(20)}, "INCONCLUSIVE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := guardWord(c.guard); got != c.want {
@@ -75,7 +75,7 @@ func TestRunSentenceForEachOutcome(t *testing.T) {
 
 func TestHeadlinePrefersUnpredictedGuard(t *testing.T) {
 	guard := func(id string, expected, worst float64) judge.GuardResult {
-		return judge.GuardResult{ID: id, Limit: 1, Expected: &expected, Worst: &worst, AboveSec: 2, Status: judge.StatusBroken}
+		return judge.GuardResult{ID: id, Limit: 1, PredictedWorst: &expected, Worst: &worst, SecondsAboveLimit: 2, Status: judge.StatusBroken}
 	}
 	foreseen, worse := guard("overload", 20, 20), guard("errors", 0, 35)
 	for name, c := range map[string]struct {

@@ -61,7 +61,7 @@ func ResultLabelsOf(v judge.Verdict) RunResultLabels {
 
 // brokeUnexpectedly reports whether g broke although the model predicted a value within its limit.
 func brokeUnexpectedly(g judge.GuardResult) bool {
-	return g.Status == judge.StatusBroken && g.Expected != nil && *g.Expected <= g.Limit
+	return g.Status == judge.StatusBroken && g.PredictedWorst != nil && *g.PredictedWorst <= g.Limit
 }
 
 // String returns the labels in upper case: "AS PREDICTED, UNSAFE".

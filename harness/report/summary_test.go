@@ -49,7 +49,7 @@ func TestSummarize(t *testing.T) {
 
 func TestSummarizeStoppedAndMispredictedRuns(t *testing.T) {
 	guard := func(status judge.Status, predicted, worst float64) []judge.GuardResult {
-		return []judge.GuardResult{{ID: "overload", Status: status, Limit: 1.5, Expected: &predicted, Worst: &worst}}
+		return []judge.GuardResult{{ID: "overload", Status: status, Limit: 1.5, PredictedWorst: &predicted, Worst: &worst}}
 	}
 	for want, c := range map[string]struct {
 		verdict judge.Verdict

@@ -212,7 +212,7 @@ func (t *textWriter) run(r RunData) {
 	if !t.many {
 		t.paragraph(indent+"fidelity  ", fidelity(v))
 	}
-	t.print("%srecorded  %s, %s\n", indent, count(int(v.Facts), "fact"), formatSeconds(v.DurationSec))
+	t.print("%srecorded  %s, %s\n", indent, count(int(v.RecordCount), "fact"), formatSeconds(v.DurationSec))
 }
 
 // headline writes a run's result labels, each in its colour, followed by a title.
@@ -240,7 +240,7 @@ func (t *textWriter) guards(r RunData) {
 	tab := &table{columns: []column{{"GUARD", true}, {"LIMIT", false}, {"PREDICTED WORST", true},
 		{"OBSERVED WORST", true}, {"ABOVE FOR", true}, {"RESULT", false}}}
 	for _, g := range v.Guards {
-		tab.add(g.ID, number(g.Limit), optional(g.Expected), optional(g.Worst), formatSeconds(g.AboveSec), guardWord(g))
+		tab.add(g.ID, number(g.Limit), optional(g.PredictedWorst), optional(g.Worst), formatSeconds(g.SecondsAboveLimit), guardWord(g))
 	}
 	t.table(tab)
 	meanings := r.guardExplanations()

@@ -37,14 +37,14 @@ func measureTables(v judge.Verdict) []judge.Table {
 	return out
 }
 
-func measureTitle(m judge.MeasureResult, what string) string {
+func measureTitle(m judge.TrafficMeasureResult, what string) string {
 	if m.Title != "" {
 		what = m.Title + ": " + what
 	}
 	return what + " (client " + m.Client + ")"
 }
 
-func periodTable(m judge.MeasureResult) judge.Table {
+func periodTable(m judge.TrafficMeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "requests"), Head: []string{"period", "for", "due", "answered", "failed"}}
 	versions := versionsOf(m)
 	for _, version := range versions {
@@ -63,7 +63,7 @@ func periodTable(m judge.MeasureResult) judge.Table {
 }
 
 // versionsOf returns the sorted versions that appear in any period.
-func versionsOf(m judge.MeasureResult) []string {
+func versionsOf(m judge.TrafficMeasureResult) []string {
 	var out []string
 	for _, p := range m.Periods {
 		for _, v := range p.Versions {
@@ -118,7 +118,7 @@ func latency(l *judge.LatencyResult) string {
 	return strings.Join(lists.Map([]float64{l.P50, l.P90, l.P99, l.Max}, formatMeasurement), " / ")
 }
 
-func podTable(m judge.MeasureResult) judge.Table {
+func podTable(m judge.TrafficMeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "busiest pods"), Head: []string{"period", "pod", "version", "requests", "per second"}}
 	for _, p := range m.Periods {
 		for _, pod := range p.Pods {
@@ -128,7 +128,7 @@ func podTable(m judge.MeasureResult) judge.Table {
 	return t
 }
 
-func delayTable(m judge.MeasureResult) judge.Table {
+func delayTable(m judge.TrafficMeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "delays"),
 		Head: []string{"delay", "changes", "measured", "min", "median", "max", "too long by up to"}}
 	for _, d := range m.Delays {

@@ -13,7 +13,7 @@ import (
 
 // Predict returns the prediction of s with a note on each version that the models do not fully
 // cover. Use it instead of s.Predict wherever a prediction is shown or judged.
-func Predict(s Scenario, params any, in Input) (judge.Prediction, error) {
+func Predict(s Scenario, params any, in PredictionInput) (judge.Prediction, error) {
 	out, err := s.Predict(params, in)
 	if err != nil || len(out.Claims) == 0 {
 		return out, err

@@ -19,13 +19,13 @@ type Definition[P any] struct {
 	// Defaults returns a new parameter struct with default values. Its field tags are json (the
 	// name), doc, min, max and enum (the bounds), and unset (the number that means "not set").
 	Defaults func() P
-	// Needs returns the cluster capabilities that the scenario requires with these parameters.
-	Needs func(P) cluster.Capabilities
+	// RequiredCapabilities returns the cluster capabilities that the scenario requires with these parameters.
+	RequiredCapabilities func(P) cluster.Capabilities
 	// Check rejects parameters that the components would reject or that make the scenario
 	// meaningless. It runs before anything starts. The versions map is keyed by component.
 	Check func(params P, versions map[string]string) error
 	// Predict computes the prediction. It has no side effects and takes milliseconds.
-	Predict func(P, Input) (judge.Prediction, error)
+	Predict func(P, PredictionInput) (judge.Prediction, error)
 	// Script runs the scenario against a cluster. An error makes the run invalid. Misbehaviour of a
 	// component is not a script error: the judge reports it.
 	Script func(P, context.Context, *driver.Driver) error
@@ -41,16 +41,16 @@ type Definition[P any] struct {
 	// Components returns the components to install on a cluster with these capabilities, in
 	// addition to Kubernetes itself.
 	Components func(on cluster.Capabilities) []string
-	// PredictQuickly validates the parameters and predicts only the claims and guards, without charts
+	// PredictClaimsAndGuards validates the parameters and predicts only the claims and guards, without charts
 	// or tables. It is a faster form of Check and Predict for scenarios that are evaluated thousands
 	// of times.
-	PredictQuickly func(P, Input) (judge.Prediction, error)
+	PredictClaimsAndGuards func(P, PredictionInput) (judge.Prediction, error)
 	// MaxPods returns the maximum number of pods that exist at once during the script. It is for
 	// parameters that can require more pods than fit on real nodes.
 	MaxPods func(P) int
-	// Exclusive reports whether a run needs a dedicated cluster, because it would disturb or slow
+	// NeedsDedicatedCluster reports whether a run needs a dedicated cluster, because it would disturb or slow
 	// down other runs.
-	Exclusive func(P) bool
+	NeedsDedicatedCluster func(P) bool
 	// Releases returns the versions that the script installs one after another, without duplicates,
 	// for each component that it upgrades. A version may be a source directory, as in a drill's
 	// matrix. An empty first version means the version that the run starts with. Releases returns nil
@@ -59,27 +59,27 @@ type Definition[P any] struct {
 	// UsesLeaderElection reports whether the old and the new controller version may run at the same
 	// time during an upgrade, with leader election.
 	UsesLeaderElection func(P) bool
-	// Load reads any files that the parameters refer to and stores their content in params, so that
+	// LoadParamFiles reads any files that the parameters refer to and stores their content in params, so that
 	// the prediction needs no file access. It is called when a run is planned. The dir function
 	// returns the directory of the file that set a parameter, or "" if no file did.
-	Load func(params P, dir func(param string) string) error
+	LoadParamFiles func(params P, dir func(param string) string) error
 }
 
-// Always returns a function that ignores its argument and returns result.
-func Always[P, R any](result R) func(P) R { return func(P) R { return result } }
+// ConstantFunc returns a function that ignores its argument and returns result.
+func ConstantFunc[P, R any](result R) func(P) R { return func(P) R { return result } }
 
 // A Scenario is a Definition without its parameter type, for code that handles all scenarios alike.
 // Its functions accept only the type that its Defaults returns. The optional ones are never nil.
 type Scenario = *Definition[any]
 
-// Erase converts d to a Scenario, whose functions take the parameters as type any. Functions that d
-// omits return zero values, except PredictQuickly, which calls Check and Predict.
-func (d Definition[P]) Erase() Scenario {
+// AsScenario converts d to a Scenario, whose functions take the parameters as type any. Functions that d
+// omits return zero values, except PredictClaimsAndGuards, which calls Check and Predict.
+func (d Definition[P]) AsScenario() Scenario {
 	if d.Components == nil {
-		d.Components = Always[cluster.Capabilities, []string](nil)
+		d.Components = ConstantFunc[cluster.Capabilities, []string](nil)
 	}
-	if d.PredictQuickly == nil {
-		d.PredictQuickly = func(params P, in Input) (judge.Prediction, error) {
+	if d.PredictClaimsAndGuards == nil {
+		d.PredictClaimsAndGuards = func(params P, in PredictionInput) (judge.Prediction, error) {
 			if err := d.Check(params, in.Versions); err != nil {
 				return judge.Prediction{}, err
 			}
@@ -88,24 +88,26 @@ func (d Definition[P]) Erase() Scenario {
 	}
 	return &Definition[any]{
 		Name: d.Name, Summary: d.Summary, Guards: d.Guards, Clusterwide: d.Clusterwide, Components: d.Components,
-		Defaults:           func() any { return d.Defaults() },
-		Needs:              erase(d.Needs),
-		Check:              eraseWithArg(d.Check),
-		Predict:            func(params any, in Input) (judge.Prediction, error) { return d.Predict(params.(P), in) },
-		PredictQuickly:     func(params any, in Input) (judge.Prediction, error) { return d.PredictQuickly(params.(P), in) },
-		Script:             func(params any, ctx context.Context, st *driver.Driver) error { return d.Script(params.(P), ctx, st) },
-		ExpectedDuration:   erase(d.ExpectedDuration),
-		MaxPods:            erase(d.MaxPods),
-		Exclusive:          erase(d.Exclusive),
-		Releases:           erase(d.Releases),
-		UsesLeaderElection: erase(d.UsesLeaderElection),
-		Load:               eraseWithArg(d.Load),
+		Defaults:             func() any { return d.Defaults() },
+		RequiredCapabilities: erase(d.RequiredCapabilities),
+		Check:                eraseWithArg(d.Check),
+		Predict:              func(params any, in PredictionInput) (judge.Prediction, error) { return d.Predict(params.(P), in) },
+		PredictClaimsAndGuards: func(params any, in PredictionInput) (judge.Prediction, error) {
+			return d.PredictClaimsAndGuards(params.(P), in)
+		},
+		Script:                func(params any, ctx context.Context, st *driver.Driver) error { return d.Script(params.(P), ctx, st) },
+		ExpectedDuration:      erase(d.ExpectedDuration),
+		MaxPods:               erase(d.MaxPods),
+		NeedsDedicatedCluster: erase(d.NeedsDedicatedCluster),
+		Releases:              erase(d.Releases),
+		UsesLeaderElection:    erase(d.UsesLeaderElection),
+		LoadParamFiles:        eraseWithArg(d.LoadParamFiles),
 	}
 }
 
 func erase[P, R any](f func(P) R) func(any) R {
 	if f == nil {
-		return Always[any](*new(R))
+		return ConstantFunc[any](*new(R))
 	}
 	return func(params any) R { return f(params.(P)) }
 }

@@ -23,7 +23,7 @@ type Param struct {
 }
 
 // DescribeParams lists the parameters of a defaults struct in field order. It omits fields tagged
-// "derived", which Definition.Load fills in and users cannot set.
+// "derived", which Definition.LoadParamFiles fills in and users cannot set.
 func DescribeParams(defaults any) []Param {
 	var out []Param
 	value := reflect.Indirect(reflect.ValueOf(defaults))

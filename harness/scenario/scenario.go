@@ -45,9 +45,9 @@ func VersionedComponents(s Scenario, on cluster.Capabilities) []string {
 	})
 }
 
-// Input holds everything besides the parameters that a prediction depends on. All of it is stored
+// PredictionInput holds everything besides the parameters that a prediction depends on. All of it is stored
 // in the recording's header.
-type Input struct {
+type PredictionInput struct {
 	Versions map[string]string
 	// Capabilities are those of the cluster that the scenario runs on.
 	Capabilities cluster.Capabilities
@@ -57,9 +57,9 @@ type Input struct {
 
 // Evaluate validates the parameters and returns a prediction. Callers may rely only on its claims
 // and guards.
-func Evaluate(s Scenario, params any, in Input) (judge.Prediction, error) {
+func Evaluate(s Scenario, params any, in PredictionInput) (judge.Prediction, error) {
 	if err := CheckBounds(params); err != nil {
 		return judge.Prediction{}, err
 	}
-	return s.PredictQuickly(params, in)
+	return s.PredictClaimsAndGuards(params, in)
 }

@@ -202,7 +202,7 @@ var leaky = scenario.Definition[*leaks]{
 	Defaults: func() *leaks { return &leaks{List: []string{"a"}, Ready: true, Window: 3, Mode: "wet"} },
 	Check:    (*leaks).validate,
 	Predict:  (*leaks).predict,
-}.Erase()
+}.AsScenario()
 
 type leaks struct {
 	List   []string `json:"list"`
@@ -219,7 +219,7 @@ func (p *leaks) validate(_ map[string]string) error {
 	return nil
 }
 
-func (p *leaks) predict(scenario.Input) (judge.Prediction, error) {
+func (p *leaks) predict(scenario.PredictionInput) (judge.Prediction, error) {
 	drops := float64(len(p.List))
 	if !p.Ready {
 		drops = 10
@@ -227,7 +227,7 @@ func (p *leaks) predict(scenario.Input) (judge.Prediction, error) {
 	if p.Window == 0 || p.Mode != "wet" {
 		drops = 0
 	}
-	return judge.Prediction{Guards: []judge.Guard{{ID: "untold"}, {ID: "drops", Limit: 2, Expected: &drops}}}, nil
+	return judge.Prediction{Guards: []judge.Guard{{ID: "untold"}, {ID: "drops", Limit: 2, PredictedWorst: &drops}}}, nil
 }
 
 func TestFindDecisiveParams(t *testing.T) {
@@ -248,12 +248,12 @@ func TestFindDecisiveParams(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			now, err := leaky.Predict(&c.params, scenario.Input{})
+			now, err := leaky.Predict(&c.params, scenario.PredictionInput{})
 			if err != nil {
 				t.Fatal(err)
 			}
 			var got []string
-			for _, turn := range scenario.FindDecisiveParams(leaky, &c.params, scenario.Input{}, now) {
+			for _, turn := range scenario.FindDecisiveParams(leaky, &c.params, scenario.PredictionInput{}, now) {
 				got = append(got, turn.String())
 			}
 			if !reflect.DeepEqual(got, c.want) {

@@ -15,7 +15,7 @@ import (
 // unsafe or the reverse. now is the prediction for the unchanged parameters. It skips invalid
 // values, and values with which more of the scripted actions have no effect, because skipping an
 // action does not make it safe.
-func FindDecisiveParams(s Scenario, params any, in Input, now judge.Prediction) []judge.DecisiveParam {
+func FindDecisiveParams(s Scenario, params any, in PredictionInput, now judge.Prediction) []judge.DecisiveParam {
 	tried := SingleParamVariants(s.Defaults(), params)
 	found := make([][]judge.DecisiveParam, len(tried))
 	var all sync.WaitGroup
@@ -56,11 +56,11 @@ func (v Variant) flippedGuards(now, then []judge.Guard) []judge.DecisiveParam {
 	var out []judge.DecisiveParam
 	for _, g := range now {
 		i := slices.IndexFunc(then, func(other judge.Guard) bool { return other.ID == g.ID })
-		if i < 0 || g.Expected == nil || then[i].Expected == nil {
+		if i < 0 || g.PredictedWorst == nil || then[i].PredictedWorst == nil {
 			continue
 		}
-		worst := *then[i].Expected
-		if safe := worst <= then[i].Limit; safe != (*g.Expected <= g.Limit) {
+		worst := *then[i].PredictedWorst
+		if safe := worst <= then[i].Limit; safe != (*g.PredictedWorst <= g.Limit) {
 			out = append(out, judge.DecisiveParam{Guard: g.ID, Param: v.Name, Current: v.OldValue,
 				Alternative: v.NewValue, Worst: worst, SafeWithAlternative: safe})
 		}

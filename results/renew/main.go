@@ -115,7 +115,7 @@ func resultKey(run engine.RunDir) ([]byte, error) {
 		claims[i] = judge.ClaimResult{ID: c.ID, Predicted: c.Predicted, Status: c.Status}
 	}
 	for i, g := range guards {
-		guards[i] = judge.GuardResult{ID: g.ID, Limit: g.Limit, Expected: g.Expected, Status: g.Status}
+		guards[i] = judge.GuardResult{ID: g.ID, Limit: g.Limit, PredictedWorst: g.PredictedWorst, Status: g.Status}
 	}
 	// A cell that is about Kubernetes has the version in its name or parameters. For all others,
 	// a new default version is no reason to replace the recording.

@@ -61,7 +61,7 @@ func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 	}
 	f.Observed = fmt.Sprintf("CoV up to %.0f %% in %d readings", peak, len(bounds))
-	f.Values = judge.Rounded(0, peak, float64(len(bounds)))
+	f.Values = judge.RoundToDecimals(0, peak, float64(len(bounds)))
 	return f, nil
 }
 

@@ -54,14 +54,14 @@ var IstiodMetricsScenario = define(scenario.Definition[*GaugeData]{
 
 // predict returns the expected balance of connections across istiod replicas. It lists as skipped
 // the claims that periodic samples cannot verify.
-func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
+func (f *GaugeData) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	out := judge.Prediction{
 		Model: connections.ModelName, SeriesDefinitions: f.definitions(),
 		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+
 			connections.NoControlPlaneGuard,
 			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.SampleInterval))},
 		Chart: judge.Chart{Panels: []judge.Panel{
-			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ConnectionsToName("")},
+			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
 			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.ConnectionCoVSeries, Label: "observed"}}},
 		}},
 	}
@@ -82,7 +82,7 @@ func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 	if f.PeakBusiestToMeanRatio > connections.DefaultBusiestReplicaLimit {
 		id := connections.BusiestReplicaGuard
 		out.Guards = []judge.Guard{{ID: id, Sentence: connections.GuardDescriptions()[id],
-			Series: series.MaxOverMeanName, Limit: connections.DefaultBusiestReplicaLimit}}
+			Series: series.ConnectionMaxToMeanRatioSeries, Limit: connections.DefaultBusiestReplicaLimit}}
 	} else {
 		out.Notes = append(out.Notes,
 			skippedNote("guard "+connections.BusiestReplicaGuard,
@@ -95,12 +95,12 @@ func (f *GaugeData) predict(in scenario.Input) (judge.Prediction, error) {
 func (f *GaugeData) definitions() []series.Definition {
 	out := []series.Definition{
 		sampled(series.ConnectionCoVSeries, "%", "standard deviation of the replicas' connections by their mean"),
-		sampled(series.MaxOverMeanName, "x", "connections of the fullest replica by the mean"),
+		sampled(series.ConnectionMaxToMeanRatioSeries, "x", "connections of the fullest replica by the mean"),
 		sampled(series.ConnectedProxiesSeries, "connections", "connections of all replicas"),
 	}
 	for i, r := range f.Replicas {
 		if slices.IndexFunc(f.Replicas, func(other ReplicaLifetime) bool { return other.Name == r.Name }) == i {
-			out = append(out, sampled(series.ConnectionsToName(r.Name), "connections", "connections of one replica"))
+			out = append(out, sampled(series.ReplicaConnectionsSeriesName(r.Name), "connections", "connections of one replica"))
 		}
 	}
 	return out

@@ -24,10 +24,10 @@ var errNotRunnable = errors.New("what was imported cannot be played")
 // define completes the definition of an imported scenario, which can be evaluated but not run.
 func define[P any](d scenario.Definition[*P]) scenario.Definition[*P] {
 	d.Defaults = func() *P { return new(P) }
-	d.Needs = scenario.Always[*P](cluster.ExistingClusterDescription.Capabilities)
+	d.RequiredCapabilities = scenario.ConstantFunc[*P](cluster.ExistingClusterDescription.Capabilities)
 	d.Check = func(*P, map[string]string) error { return errNotRunnable }
 	d.Script = func(*P, context.Context, *driver.Driver) error { return errNotRunnable }
-	d.ExpectedDuration = scenario.Always[*P](time.Duration(0))
+	d.ExpectedDuration = scenario.ConstantFunc[*P](time.Duration(0))
 	return d
 }
 

@@ -48,7 +48,7 @@ var RolloutsLogScenario = define(scenario.Definition[*RolloutUpdate]{
 })
 
 // predict predicts the canary weights if the Rollout manifest and the controller version are known.
-func (u *RolloutUpdate) predict(in scenario.Input) (judge.Prediction, error) {
+func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	version := in.Versions[scenario.ArgoRollouts]
 	out := judge.Prediction{
 		Model: "none",

@@ -134,7 +134,7 @@ func (t *OutputReader) connections(c *ConnectionBatch) error {
 		t.send(recording.Record{Connection: &e})
 	}
 	if c.LateNS > int64(maxTickDelay) {
-		t.send(recording.Record{LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler,
+		t.send(recording.Record{LateTick: &recording.LateSamplerTick{Sampler: recording.SimulatedProxiesSampler,
 			DelayNS: c.LateNS, AtNS: t.offset(c.ToNS)}})
 	}
 	return nil

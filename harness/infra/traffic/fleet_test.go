@@ -64,7 +64,7 @@ func TestFleetOutputBecomesRecords(t *testing.T) {
 	want := []recording.Record{
 		fact(recording.ProxyStarted, "", 1050, 0), fact(recording.Rejected, "b", 1050, 0), fact(recording.Connected, "a", 1150, 0),
 		fact(recording.GoAway, "a", 1250, 100),
-		{ReceivedNS: 1700 * ms, LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler,
+		{ReceivedNS: 1700 * ms, LateTick: &recording.LateSamplerTick{Sampler: recording.SimulatedProxiesSampler,
 			DelayNS: 51 * ms, AtNS: 1300 * ms}},
 		fact(recording.Closed, "a", 1350, 200), fact(recording.Connected, "b", 1450, 0), fact(recording.ProxyStopped, "b", 1550, 100),
 	}

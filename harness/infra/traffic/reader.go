@@ -316,7 +316,7 @@ func (t *OutputReader) weights(w *Weights) error {
 	}
 	for _, target := range slices.Sorted(maps.Keys(w.PercentByTarget)) {
 		t.send(recording.Record{Sample: &recording.Sample{
-			Series: recording.DeliveredWeight, Labels: map[string]string{"route": w.Route, "target": target},
+			Series: recording.DeliveredWeightMetric, Labels: map[string]string{"route": w.Route, "target": target},
 			Value: w.PercentByTarget[target], AtNS: t.offset(w.AtNS),
 		}})
 	}

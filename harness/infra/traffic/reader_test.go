@@ -118,7 +118,7 @@ func TestLoadOutputBecomesRecords(t *testing.T) {
 	}
 	sample := func(target string, percent float64) recording.Record {
 		return recording.Record{ReceivedNS: now, Sample: &recording.Sample{
-			Series: recording.DeliveredWeight, Labels: map[string]string{"route": "primary", "target": target},
+			Series: recording.DeliveredWeightMetric, Labels: map[string]string{"route": "primary", "target": target},
 			Value: percent, AtNS: 900 * ms,
 		}}
 	}

@@ -57,13 +57,13 @@ func TestReleasesDifferAsPredicted(t *testing.T) {
 			for _, b := range releases {
 				t.Run(fmt.Sprintf("%s against %s by %s", a, b, routing), func(t *testing.T) {
 					t.Parallel()
-					got, err := compare.RunSets(a, runs[a], b, runs[b], compare.Options{})
+					got, err := compare.Runs(a, runs[a], b, runs[b], compare.Options{})
 					if err != nil || !got.Complete() || len(got.Cells) != 1 {
 						t.Fatalf("%+v, %v", got, err)
 					}
 					text := brief(got.Cells[0])
 					differ := routing == "subsets" && slices.Contains(one, a) != slices.Contains(one, b)
-					if n := got.Differences(); differ != (n > 0) {
+					if n := got.DifferenceCount(); differ != (n > 0) {
 						t.Errorf("%d differences:\n%s", n, text)
 					}
 					if a == "v1.8.2" && b == "v1.8.3" && differ {
@@ -105,8 +105,8 @@ func TestHalvesOfOneVersionDoNotDiffer(t *testing.T) {
 						b = append(b, r)
 					}
 				}
-				got, err := compare.RunSets("A", a, "B", b, compare.Options{})
-				if err != nil || got.Differences() > 0 || !got.Complete() {
+				got, err := compare.Runs("A", a, "B", b, compare.Options{})
+				if err != nil || got.DifferenceCount() > 0 || !got.Complete() {
 					t.Errorf("parted by %b: %v\n%s", mask, err, brief(got.Cells[0]))
 				}
 			}
@@ -134,7 +134,7 @@ func oneReleaseAgainstItself(t *testing.T, pairs *atomic.Int32) {
 			t.Parallel()
 			for i, a := range dirs {
 				for _, b := range dirs[i+1:] {
-					sides, err := compare.RunSets("A", recorded(t, a), "B", recorded(t, b), compare.Options{})
+					sides, err := compare.Runs("A", recorded(t, a), "B", recorded(t, b), compare.Options{})
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -186,7 +186,7 @@ func BenchmarkSides(b *testing.B) {
 		old, new = append(old, r), append(new, r)
 	}
 	for b.Loop() {
-		if _, err := compare.RunSets("A", old, "B", new, compare.Options{}); err != nil {
+		if _, err := compare.Runs("A", old, "B", new, compare.Options{}); err != nil {
 			b.Fatal(err)
 		}
 	}

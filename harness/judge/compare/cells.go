@@ -22,8 +22,8 @@ type cellRuns struct {
 // sets contain several component versions of the same combination, the versions also become part of
 // the key by which groups are paired.
 func groupSides(nameA string, a []JudgedRun, nameB string, b []JudgedRun) (before, after []cellRuns, err error) {
-	before, errA := group(nameA, a, UnversionedName)
-	after, errB := group(nameB, b, UnversionedName)
+	before, errA := group(nameA, a, unversionedName)
+	after, errB := group(nameB, b, unversionedName)
 	if errA == nil || errB == nil {
 		return before, after, cmp.Or(errA, errB)
 	}
@@ -41,7 +41,7 @@ func group(side string, runs []JudgedRun, named func(recording.Header) string) (
 	for _, r := range runs {
 		name := nameOf(r)
 		key := strings.Join([]string{name.Scenario, name.Provider, string(name.Params)}, "\x00")
-		if name.Cell = named(r.Header); name.Cell != UnversionedName(r.Header) {
+		if name.Cell = named(r.Header); name.Cell != unversionedName(r.Header) {
 			key += "\x00" + name.Cell
 		}
 		g := find(out, key)
@@ -71,13 +71,13 @@ func nameOf(r JudgedRun) CellID {
 	if len(params) == 0 {
 		params = r.Header.Params
 	}
-	return CellID{Scenario: r.Header.Scenario, Cell: UnversionedName(r.Header), Provider: r.Header.Cluster.Provider,
+	return CellID{Scenario: r.Header.Scenario, Cell: unversionedName(r.Header), Provider: r.Header.Cluster.Provider,
 		Params: bytes.TrimSpace(params)}
 }
 
-// UnversionedName returns the name of a run's cell without component versions:
+// unversionedName returns the name of a run's cell without component versions:
 // "rollback-window[routing=subsets]".
-func UnversionedName(h recording.Header) string {
+func unversionedName(h recording.Header) string {
 	name, list, ok := strings.Cut(strings.TrimSuffix(h.Cell, "]"), "[")
 	if !ok {
 		return h.Cell
@@ -116,9 +116,9 @@ func (c cellRuns) valid() []JudgedRun {
 	})
 }
 
-func (c cellRuns) side() Side {
-	out := Side{ValidRunCount: len(c.valid()), Outcomes: map[judge.Outcome]int{}, Versions: versionsOf(c.runs[0].Header),
-		Model: c.runs[0].Verdict.Model}
+func (c cellRuns) side() RunSetSummary {
+	out := RunSetSummary{ValidRunCount: len(c.valid()), Outcomes: map[judge.Outcome]int{}, Versions: versionsOf(c.runs[0].Header),
+		PredictionModelName: c.runs[0].Verdict.Model}
 	for _, r := range c.runs {
 		out.Outcomes[r.Verdict.Outcome]++
 		out.RunIDs = append(out.RunIDs, r.Header.RunID)

@@ -22,11 +22,11 @@ func (c *pairComparer) claims() {
 		c.noteUnreliable(KindClaim, id, claimStatuses(a), claimStatuses(b))
 		switch {
 		case !samePrediction(a, b):
-			d.Basis, d.PredictedByModels = EvidenceFromModel, all(claimStatuses(a), judge.StatusHeld) &&
+			d.Evidence, d.PredictedByModels = EvidenceFromModel, all(claimStatuses(a), judge.StatusHeld) &&
 				all(claimStatuses(b), judge.StatusHeld)
 			c.add(d)
 		case opposed(claimStatuses(a), claimStatuses(b)):
-			d.Basis = EvidenceFromModel
+			d.Evidence = EvidenceFromModel
 			c.add(d)
 		default:
 			c.compareObservations(d, conclusive(a), conclusive(b))
@@ -63,15 +63,15 @@ func checkedSeries(runs []JudgedRun, id string) []string {
 // notClaimed is the text shown if a claim is predicted for only one of the two compared versions.
 const notClaimed = "(not claimed)"
 
-func claimSummary(rs []judge.ClaimResult) SideResult {
+func claimSummary(rs []judge.ClaimResult) RunSetResult {
 	if len(rs) == 0 {
-		return SideResult{Observed: notClaimed, Predicted: notClaimed}
+		return RunSetResult{Observed: notClaimed, Predicted: notClaimed}
 	}
 	var predicted, observed []string
 	for _, r := range rs {
 		predicted, observed = append(predicted, r.Predicted), append(observed, r.Observed)
 	}
-	return SideResult{Observed: joinDistinct(observed), Predicted: joinDistinct(predicted), Result: formatStatuses(claimStatuses(rs))}
+	return RunSetResult{Observed: joinDistinct(observed), Predicted: joinDistinct(predicted), Result: formatStatuses(claimStatuses(rs))}
 }
 
 // joinDistinct joins up to three distinct values with "or" and counts the rest.
@@ -130,7 +130,7 @@ func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status)
 	}
 	for i, statuses := range [][]judge.Status{a, b} {
 		if len(statuses) > 0 && !all(statuses, judge.StatusHeld) && !all(statuses, judge.StatusBroken) {
-			c.Varies = append(c.Varies,
+			c.Variations = append(c.Variations,
 				Variation{Side: sideNames[i], Kind: kind, SubjectID: id, Description: formatStatuses(statuses),
 					Unreliable: true, HeldFractions: held})
 		}
@@ -187,7 +187,7 @@ func (c *pairComparer) compareCategories(d Difference, a, b []judge.ClaimResult)
 	for i, rs := range [][]judge.ClaimResult{a, b} {
 		if !allMatch(rs, sameValue) {
 			d.separated = false
-			c.Varies = append(c.Varies,
+			c.Variations = append(c.Variations,
 				Variation{Side: sideNames[i], Kind: d.Kind, SubjectID: d.SubjectID, Description: claimSummary(rs).Observed})
 		}
 	}
@@ -198,7 +198,7 @@ func (c *pairComparer) compareCategories(d Difference, a, b []judge.ClaimResult)
 }
 
 // seconds is the unit of durations.
-const seconds = judge.Seconds
+const seconds = judge.UnitSeconds
 
 // timeResolution is the precision of Reckon's watches, timers and scripts, in seconds. Smaller
 // shifts are ignored.
@@ -225,19 +225,19 @@ func (c *pairComparer) guards() {
 		c.noteUnreliable(KindGuard, id, guardStatuses(a), guardStatuses(b))
 		if len(a) == 0 || len(b) == 0 {
 			c.add(Difference{Kind: KindGuard, SubjectID: id, A: guardSummary(a), B: guardSummary(b),
-				Sentence: append(slices.Clone(a), b...)[0].Sentence, Basis: EvidenceFromModel})
+				Sentence: append(slices.Clone(a), b...)[0].Sentence, Evidence: EvidenceFromModel})
 			continue
 		}
 		c.guard(id, a, b)
-		above := func(r judge.GuardResult) float64 { return r.AboveSec }
+		above := func(r judge.GuardResult) float64 { return r.SecondsAboveLimit }
 		c.compareDurations("above the limit of "+id, mapSlice(a, above), mapSlice(b, above))
 	}
 }
 
 // compareDurations compares two samples of a duration, in seconds, with a rank test.
 func (c *pairComparer) compareDurations(subject string, a, b []float64) {
-	c.compareNumbers(Difference{Kind: KindDuration, SubjectID: subject, A: SideResult{Observed: formatRange(a, seconds)},
-		B: SideResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
+	c.compareNumbers(Difference{Kind: KindDuration, SubjectID: subject, A: RunSetResult{Observed: formatRange(a, seconds)},
+		B: RunSetResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
 }
 
 func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
@@ -251,11 +251,11 @@ func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
 	d.Worse = shift.MedianDifference > 0 || all(guardStatuses(a), judge.StatusHeld) && all(guardStatuses(b), judge.StatusBroken)
 	d.Better = !d.Worse && shift.MedianDifference < 0
 	switch {
-	case !sameExpectedWorst(a[0].Expected, b[0].Expected):
-		d.Basis, d.PredictedByModels = EvidenceFromModel, withinPrediction(a) && withinPrediction(b)
+	case !sameExpectedWorst(a[0].PredictedWorst, b[0].PredictedWorst):
+		d.Evidence, d.PredictedByModels = EvidenceFromModel, withinPrediction(a) && withinPrediction(b)
 		c.add(d)
 	case opposed(guardStatuses(a), guardStatuses(b)):
-		d.Basis = EvidenceFromModel
+		d.Evidence = EvidenceFromModel
 		c.add(d)
 	case worstAsPredicted(a) && worstAsPredicted(b): // both sides match the same prediction
 	default:
@@ -277,13 +277,13 @@ func guardStatuses(rs []judge.GuardResult) []judge.Status {
 	return mapSlice(rs, func(r judge.GuardResult) judge.Status { return r.Status })
 }
 
-func guardSummary(rs []judge.GuardResult) SideResult {
+func guardSummary(rs []judge.GuardResult) RunSetResult {
 	if len(rs) == 0 {
-		return SideResult{Observed: notClaimed, Predicted: notClaimed}
+		return RunSetResult{Observed: notClaimed, Predicted: notClaimed}
 	}
-	out := SideResult{Observed: "worst " + formatRange(worstOf(rs), ""), Result: formatStatuses(guardStatuses(rs))}
-	if rs[0].Expected != nil {
-		out.Predicted = "worst " + number(*rs[0].Expected)
+	out := RunSetResult{Observed: "worst " + formatRange(worstOf(rs), ""), Result: formatStatuses(guardStatuses(rs))}
+	if rs[0].PredictedWorst != nil {
+		out.Predicted = "worst " + number(*rs[0].PredictedWorst)
 	}
 	return out
 }
@@ -303,7 +303,7 @@ func worstOf(rs []judge.GuardResult) []float64 {
 // formatted values, because ratios have rounding errors.
 func worstAsPredicted(rs []judge.GuardResult) bool {
 	return !slices.ContainsFunc(rs, func(r judge.GuardResult) bool {
-		return r.Expected == nil || r.Worst == nil || number(*r.Expected) != number(*r.Worst)
+		return r.PredictedWorst == nil || r.Worst == nil || number(*r.PredictedWorst) != number(*r.Worst)
 	})
 }
 
@@ -312,11 +312,11 @@ func worstAsPredicted(rs []judge.GuardResult) bool {
 // load is usually slightly lower.
 func withinPrediction(rs []judge.GuardResult) bool {
 	return !slices.ContainsFunc(rs, func(r judge.GuardResult) bool {
-		if r.Expected == nil || r.Worst == nil || r.Status == judge.Inconclusive {
+		if r.PredictedWorst == nil || r.Worst == nil || r.Status == judge.Inconclusive {
 			return true
 		}
-		return (*r.Expected > r.Limit) != (r.Status == judge.StatusBroken) ||
-			*r.Worst > *r.Expected && number(*r.Worst) != number(*r.Expected)
+		return (*r.PredictedWorst > r.Limit) != (r.Status == judge.StatusBroken) ||
+			*r.Worst > *r.PredictedWorst && number(*r.Worst) != number(*r.PredictedWorst)
 	})
 }
 

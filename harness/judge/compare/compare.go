@@ -78,27 +78,27 @@ type CellID struct {
 // parameters.
 type CellPair struct {
 	CellID
-	A Side `json:"a"`
-	B Side `json:"b"`
+	A RunSetSummary `json:"a"`
+	B RunSetSummary `json:"b"`
 	// Differences lists the confirmed differences. Unconfirmed ones, which need more runs, are
 	// listed separately.
-	Differences []Difference `json:"differences"`
-	Unsettled   []Difference `json:"unsettled"`
-	// Varies lists the results that differ between repeated runs of the same version.
-	Varies []Variation `json:"varies"`
+	Differences            []Difference `json:"differences"`
+	UnconfirmedDifferences []Difference `json:"unsettled"`
+	// Variations lists the results that differ between repeated runs of the same version.
+	Variations []Variation `json:"varies"`
 	// NotComparedReason explains why the cells could not be compared. It is empty if they were.
 	NotComparedReason string `json:"missing,omitempty"`
 }
 
-// Side summarizes either the baseline runs or the candidate runs of one scenario and parameter
+// RunSetSummary summarizes either the baseline runs or the candidate runs of one scenario and parameter
 // combination.
-type Side struct {
+type RunSetSummary struct {
 	// ValidRunCount is the number of runs compared, which excludes invalid ones.
-	ValidRunCount int                   `json:"runs"`
-	Outcomes      map[judge.Outcome]int `json:"outcomes"`
-	Versions      []string              `json:"versions"`
-	Model         string                `json:"model,omitempty"`
-	RunIDs        []string              `json:"runIDs"`
+	ValidRunCount       int                   `json:"runs"`
+	Outcomes            map[judge.Outcome]int `json:"outcomes"`
+	Versions            []string              `json:"versions"`
+	PredictionModelName string                `json:"model,omitempty"`
+	RunIDs              []string              `json:"runIDs"`
 	// Verdicts holds the verdict of each run.
 	Verdicts []judge.Verdict `json:"-"`
 }
@@ -138,9 +138,9 @@ type Difference struct {
 	// step.
 	SubjectID string       `json:"of"`
 	Sentence  string       `json:"sentence,omitempty"`
-	A         SideResult   `json:"a"`
-	B         SideResult   `json:"b"`
-	Basis     EvidenceKind `json:"basis"`
+	A         RunSetResult `json:"a"`
+	B         RunSetResult `json:"b"`
+	Evidence  EvidenceKind `json:"basis"`
 	// PredictedByModels is true if the simulations of the two versions predict this difference, and
 	// both versions behaved as predicted.
 	PredictedByModels bool `json:"known"`
@@ -166,9 +166,9 @@ func (d Difference) IsTiming() bool {
 	return d.Kind == KindDuration || d.Shift != nil && d.Unit == seconds
 }
 
-// SideResult holds the predicted and observed values of a claim or guard in either the baseline
+// RunSetResult holds the predicted and observed values of a claim or guard in either the baseline
 // runs or the candidate runs.
-type SideResult struct {
+type RunSetResult struct {
 	Observed  string `json:"observed"`
 	Predicted string `json:"predicted,omitempty"`
 	// Result is held, broken or inconclusive, with counts if the runs disagree.
@@ -195,10 +195,10 @@ type Fraction struct {
 	Total int `json:"n"`
 }
 
-// RunSets compares the baseline runs a with the candidate runs b. It returns an error if the runs
+// Runs compares the baseline runs a with the candidate runs b. It returns an error if the runs
 // cannot be paired because only one set has the same scenario and parameters with several component
 // versions.
-func RunSets(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) (Comparison, error) {
+func Runs(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) (Comparison, error) {
 	if o.SignificanceLevel == 0 {
 		o.SignificanceLevel = stats.DefaultSignificanceLevel
 	}
@@ -226,8 +226,8 @@ func RunSets(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options
 	return out, nil
 }
 
-// Differences returns the number of confirmed differences.
-func (c Comparison) Differences() int {
+// DifferenceCount returns the number of confirmed differences.
+func (c Comparison) DifferenceCount() int {
 	n := 0
 	for _, cell := range c.Cells {
 		n += len(cell.Differences)
@@ -242,7 +242,7 @@ func (c CellPair) BehaviourDifferences() []Difference {
 
 // Unreliable reports whether the cell's repetitions disagree, are inconclusive or are missing.
 func (c CellPair) Unreliable() bool {
-	return c.NotComparedReason != "" || slices.ContainsFunc(c.Varies, func(v Variation) bool { return v.Unreliable })
+	return c.NotComparedReason != "" || slices.ContainsFunc(c.Variations, func(v Variation) bool { return v.Unreliable })
 }
 
 // Complete reports whether every parameter combination has valid baseline runs and valid candidate
@@ -260,7 +260,7 @@ func (c *Comparison) testSignificance() {
 	parted := 0
 	for i := range c.Cells {
 		for j := range c.Cells[i].Differences {
-			if d := &c.Cells[i].Differences[j]; d.Basis == "" {
+			if d := &c.Cells[i].Differences[j]; d.Evidence == "" {
 				tested = append(tested, d)
 				if d.separated {
 					parted++
@@ -272,15 +272,15 @@ func (c *Comparison) testSignificance() {
 	for i, found := range stats.Significant(ps, c.SignificanceLevel) {
 		switch {
 		case found:
-			tested[i].Basis = EvidenceFromRuns
+			tested[i].Evidence = EvidenceFromRuns
 		case tested[i].separated:
-			tested[i].Basis = EvidenceTooFewRuns
+			tested[i].Evidence = EvidenceTooFewRuns
 		}
 	}
 	unsettled := 0
 	for i := range c.Cells {
 		c.Cells[i].partitionDifferences()
-		unsettled += len(c.Cells[i].Unsettled)
+		unsettled += len(c.Cells[i].UnconfirmedDifferences)
 	}
 	if c.StatisticalTestCount = len(tested); unsettled > 0 {
 		c.RunsNeeded = stats.MinSampleSize(c.SignificanceLevel * float64(parted) / float64(c.StatisticalTestCount))
@@ -291,20 +291,20 @@ func (c *Comparison) testSignificance() {
 // by kind, and drops those without evidence.
 func (c *CellPair) partitionDifferences() {
 	all := c.Differences
-	c.Differences, c.Unsettled = []Difference{}, []Difference{}
+	c.Differences, c.UnconfirmedDifferences = []Difference{}, []Difference{}
 	for _, kind := range []Kind{KindClaim, KindGuard, KindTransition, KindOrder, KindExtreme, KindDuration} {
 		for _, d := range all {
 			switch {
-			case d.Kind != kind || d.Basis == "":
-			case d.Basis == EvidenceTooFewRuns:
-				c.Unsettled = append(c.Unsettled, d)
+			case d.Kind != kind || d.Evidence == "":
+			case d.Evidence == EvidenceTooFewRuns:
+				c.UnconfirmedDifferences = append(c.UnconfirmedDifferences, d)
 			default:
 				c.Differences = append(c.Differences, d)
 			}
 		}
 	}
-	if c.Varies == nil {
-		c.Varies = []Variation{}
+	if c.Variations == nil {
+		c.Variations = []Variation{}
 	}
 }
 
@@ -337,10 +337,10 @@ func (c *pairComparer) add(d Difference) { c.Differences = append(c.Differences,
 // outcomes records a Variation for each set of runs whose outcomes are mixed, invalid or
 // inconclusive.
 func (c *pairComparer) outcomes() {
-	for i, side := range []Side{c.A, c.B} {
+	for i, side := range []RunSetSummary{c.A, c.B} {
 		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.OutcomeInconclusive]
 		if len(side.Outcomes) > 1 || flawed > 0 {
-			c.Varies = append(c.Varies,
+			c.Variations = append(c.Variations,
 				Variation{Side: sideNames[i], Kind: KindClaim, SubjectID: "outcome", Description: formatOutcomes(side.Outcomes),
 					Unreliable: true})
 		}

@@ -36,16 +36,16 @@ func (lines seriesList) run(t *testing.T, shift float64) compare.JudgedRun {
 			of := judge.SequenceCheck{SeriesName: words[6]}
 			var check judge.Check = of
 			if names := strings.Split(words[6], ","); len(names) > 1 {
-				check = judge.StatePath{SeriesNames: names}
+				check = judge.StateTransitionCheck{SeriesNames: names}
 			}
 			r.Prediction.Claims = append(r.Prediction.Claims, judge.Claim{ID: words[1], Check: check})
 			r.Verdict.Claims = append(r.Verdict.Claims,
 				judge.ClaimResult{ID: words[1], Predicted: words[2], Observed: words[3], Status: judge.Status(words[4]),
-					Expected: judge.Texts(words[2]), Values: []series.Value{value(words[3])}})
+					Expected: judge.TextValues(words[2]), Values: []series.Value{value(words[3])}})
 		case words[0] == "guard":
 			g := judge.GuardResult{ID: words[1], Series: words[1], Limit: 1, Status: judge.Status(words[4])}
 			if v, err := strconv.ParseFloat(words[2], 64); err == nil {
-				g.Expected = &v
+				g.PredictedWorst = &v
 			}
 			worst := number(t, words[3])
 			g.Worst = &worst
@@ -189,8 +189,8 @@ func TestSides(t *testing.T) {
 			want: "~ claim c in B: held in 2 of 3, broken in 1 of 3 (unsure)",
 		},
 		"other words for the same values": {
-			a: observing(times(t, 4, "claim c soon fast held about weight"), judge.Seconds, 1),
-			b: observing(times(t, 4, "claim c early quick held about weight"), judge.Seconds, 1),
+			a: observing(times(t, 4, "claim c soon fast held about weight"), judge.UnitSeconds, 1),
+			b: observing(times(t, 4, "claim c early quick held about weight"), judge.UnitSeconds, 1),
 		},
 		"a measurement whose text has no number": {
 			a:    observing(times(t, 4, "claim c soon fast held about weight"), "", 1),
@@ -198,8 +198,8 @@ func TestSides(t *testing.T) {
 			want: "claim c: fast | slow (runs)",
 		},
 		"a duration that differs by less than the resolution": {
-			a: observing(times(t, 4, "claim c soon fast held about weight"), judge.Seconds, 1),
-			b: observing(times(t, 4, "claim c soon slow held about weight"), judge.Seconds, 1.01),
+			a: observing(times(t, 4, "claim c soon fast held about weight"), judge.UnitSeconds, 1),
+			b: observing(times(t, 4, "claim c soon slow held about weight"), judge.UnitSeconds, 1.01),
 		},
 		"a guard that is worse, as both models say": {
 			a:    times(t, 1, "guard load 10 10 broken"),
@@ -237,7 +237,7 @@ func TestSides(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, err := compare.RunSets("A", c.a, "B", c.b, compare.Options{})
+			got, err := compare.Runs("A", c.a, "B", c.b, compare.Options{})
 			if err != nil || len(got.Cells) != 1 {
 				t.Fatalf("%v, %d cells", err, len(got.Cells))
 			}
@@ -255,7 +255,7 @@ func TestSides(t *testing.T) {
 func observing(runs []compare.JudgedRun, unit string, v float64) []compare.JudgedRun {
 	for _, r := range runs {
 		c := &r.Verdict.Claims[0]
-		c.Expected, c.Values, c.Unit = judge.Floats(0, 10), judge.Floats(v), unit
+		c.Expected, c.Values, c.Unit = judge.FloatValues(0, 10), judge.FloatValues(v), unit
 	}
 	return runs
 }
@@ -275,7 +275,7 @@ func brief(c compare.CellPair) string {
 		out = append(out, fmt.Sprintf("%s%s %s: %s | %s%s", mark, d.Kind, d.SubjectID, d.A.Observed, d.B.Observed, basis))
 	}
 	for _, d := range c.Differences {
-		basis := []string{string(d.Basis)}
+		basis := []string{string(d.Evidence)}
 		if d.PredictedByModels {
 			basis = append(basis, "known")
 		}
@@ -284,10 +284,10 @@ func brief(c compare.CellPair) string {
 		}
 		line("", d, " ("+strings.Join(basis, ", ")+")")
 	}
-	for _, d := range c.Unsettled {
+	for _, d := range c.UnconfirmedDifferences {
 		line("? ", d, "")
 	}
-	for _, v := range c.Varies {
+	for _, v := range c.Variations {
 		text := fmt.Sprintf("~ %s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description)
 		if v.Unreliable {
 			text += " (unsure)"
@@ -307,7 +307,7 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 	}
 	old := []compare.JudgedRun{cell(`{"n":1}`, "v1", "toy[argo-rollouts=v1,n=1]"), cell(`{"n":2}`, "v1", "toy[argo-rollouts=v1,n=2]")}
 	new := []compare.JudgedRun{cell(`{"n":3}`, "v2", "toy[argo-rollouts=v2,n=3]"), cell(`{"n":1}`, "v2", "other[argo-rollouts=v2]")}
-	got, err := compare.RunSets("old", old, "new", new, compare.Options{})
+	got, err := compare.Runs("old", old, "new", new, compare.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -318,7 +318,7 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 	if got.Complete() {
 		t.Error("complete, with cells that have no partner")
 	}
-	_, err = compare.RunSets("old", append(old, cell(`{"n":1}`, "v3", "toy")), "new", new, compare.Options{})
+	_, err = compare.Runs("old", append(old, cell(`{"n":1}`, "v3", "toy")), "new", new, compare.Options{})
 	if want := "old has toy[n=1] with several versions, of which one must be chosen: argo-rollouts v1, and argo-rollouts v3"; err == nil ||
 		err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
@@ -328,12 +328,12 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 func TestInvalidRunsAreLeftOut(t *testing.T) {
 	t.Parallel()
 	valid, invalid := seriesList("weight 0@1").run(t, 0), seriesList("outcome invalid\nweight 7@1").run(t, 0)
-	got, err := compare.RunSets("A", []compare.JudgedRun{valid, invalid}, "B", []compare.JudgedRun{valid}, compare.Options{})
-	if err != nil || len(got.Cells) != 1 || got.Cells[0].A.ValidRunCount != 1 || !got.Cells[0].Unreliable() || got.Differences() != 0 {
+	got, err := compare.Runs("A", []compare.JudgedRun{valid, invalid}, "B", []compare.JudgedRun{valid}, compare.Options{})
+	if err != nil || len(got.Cells) != 1 || got.Cells[0].A.ValidRunCount != 1 || !got.Cells[0].Unreliable() || got.DifferenceCount() != 0 {
 		t.Errorf("one invalid run of two: %+v, %v", got, err)
 	}
 	invalid.Verdict.Reasons = []string{"set-up: too late"}
-	got, err = compare.RunSets("A", []compare.JudgedRun{valid}, "B", []compare.JudgedRun{invalid}, compare.Options{})
+	got, err = compare.Runs("A", []compare.JudgedRun{valid}, "B", []compare.JudgedRun{invalid}, compare.Options{})
 	if err != nil || got.Cells[0].NotComparedReason != "none of the runs of B is valid (set-up: too late)" || got.Complete() {
 		t.Errorf("no valid run: %+v, %v", got, err)
 	}

@@ -175,8 +175,8 @@ func (h *trajectoryComparer) attributeOrderToModel(d *Difference) {
 			continue
 		}
 		of := Difference{series: []string{d.series[0], other}}
-		if h.attributeToModel(&of); of.Basis != "" {
-			d.Basis, d.PredictedByModels = of.Basis, of.PredictedByModels
+		if h.attributeToModel(&of); of.Evidence != "" {
+			d.Evidence, d.PredictedByModels = of.Evidence, of.PredictedByModels
 			return
 		}
 	}

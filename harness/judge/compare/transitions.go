@@ -41,7 +41,7 @@ func (h *trajectoryComparer) names() []string {
 			continue
 		}
 		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return slices.Contains(t.gapped, name) }) {
-			h.Varies = append(h.Varies,
+			h.Variations = append(h.Variations,
 				Variation{Side: h.cutSide(name), Kind: KindTransition, SubjectID: name, Description: "its watch was cut: not compared"})
 			continue
 		}
@@ -99,7 +99,7 @@ func (h *trajectoryComparer) varying(name string) {
 	for i, ts := range [][]trajectory{h.a, h.b} {
 		sequences := distinct(mapSlice(ts, func(t trajectory) string { return strings.Join(t.values[name], arrow) }))
 		if len(sequences) > 1 {
-			h.Varies = append(h.Varies, Variation{Side: sideNames[i], Kind: KindTransition, SubjectID: name,
+			h.Variations = append(h.Variations, Variation{Side: sideNames[i], Kind: KindTransition, SubjectID: name,
 				Description: fmt.Sprintf("%d courses in %d runs", len(sequences), len(ts))})
 		}
 	}
@@ -179,8 +179,8 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) map
 		slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
 		return
 	}
-	d := Difference{Kind: KindExtreme, SubjectID: which + " " + name, A: SideResult{Observed: formatRange(a, "")},
-		B: SideResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
+	d := Difference{Kind: KindExtreme, SubjectID: which + " " + name, A: RunSetResult{Observed: formatRange(a, "")},
+		B: RunSetResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
 	h.attributeToModel(&d)
 	h.compareNumbers(d, a, b, "")
 }
@@ -213,14 +213,14 @@ func collect(ts []trajectory, of func(trajectory) map[string]float64, key string
 func (c *pairComparer) attributeToModel(d *Difference) {
 	var settled, unknown bool
 	for _, of := range c.Differences {
-		if of.Basis != EvidenceFromModel || of.Kind != KindClaim && of.Kind != KindGuard || !c.covers(of.series, d.series) {
+		if of.Evidence != EvidenceFromModel || of.Kind != KindClaim && of.Kind != KindGuard || !c.covers(of.series, d.series) {
 			continue
 		}
 		settled = true
 		unknown = unknown || !of.PredictedByModels
 	}
 	if settled {
-		d.Basis, d.PredictedByModels = EvidenceFromModel, !unknown && c.heldAbout(d.series)
+		d.Evidence, d.PredictedByModels = EvidenceFromModel, !unknown && c.heldAbout(d.series)
 	}
 }
 

@@ -62,9 +62,9 @@ func (f Finding) key() key {
 	return k
 }
 
-// NewOrWorse returns the findings of the first list that are absent from the second list or less
+// newOrWorse returns the findings of the first list that are absent from the second list or less
 // severe there.
-func NewOrWorse(findings, others []Finding) []Finding {
+func newOrWorse(findings, others []Finding) []Finding {
 	worst := map[key]float64{}
 	for _, f := range others {
 		worst[f.key()] = max(worst[f.key()], f.Severity())
@@ -79,7 +79,7 @@ func NewOrWorse(findings, others []Finding) []Finding {
 // report.
 func (r *Report) Compare(was *Report, from, to string) {
 	now, then := slices.Concat(r.Findings, r.AcceptedFindings), slices.Concat(was.Findings, was.AcceptedFindings)
-	r.Diff = &ReportDiff{From: from, To: to, Added: NewOrWorse(r.Findings, then), Resolved: NewOrWorse(then, now)}
+	r.Diff = &ReportDiff{From: from, To: to, Added: newOrWorse(r.Findings, then), Resolved: newOrWorse(then, now)}
 	r.Diff.Resolved = slices.DeleteFunc(r.Diff.Resolved, func(f Finding) bool { // a finding that only became milder is not resolved
 		return slices.ContainsFunc(now, func(other Finding) bool { return other.key() == f.key() })
 	})
@@ -89,7 +89,7 @@ func (r *Report) Compare(was *Report, from, to string) {
 // same severity.
 func (r *Report) AcceptKnown(others []Finding, reason string) {
 	fresh := map[key]bool{}
-	for _, f := range NewOrWorse(r.Findings, others) {
+	for _, f := range newOrWorse(r.Findings, others) {
 		fresh[f.key()] = true
 	}
 	r.Accept(func(f Finding) string {

@@ -173,7 +173,7 @@ func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
 	if out.Class.Fails() {
 		return out
 	}
-	for _, v := range c.Varies {
+	for _, v := range c.Variations {
 		if v.Unreliable {
 			out.escalate(Inconclusive)
 			out.Reasons = append(out.Reasons, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description))
@@ -231,7 +231,7 @@ func repetitionsNeeded(v compare.Variation, c compare.CellPair, alpha float64) i
 			v.HeldFractions[1].Total, alpha)
 	}
 	flawed := 0 // these runs must be repeated
-	for _, side := range []compare.Side{c.A, c.B} {
+	for _, side := range []compare.RunSetSummary{c.A, c.B} {
 		flawed = max(flawed, side.Outcomes[judge.Invalid]+side.Outcomes[judge.OutcomeInconclusive])
 	}
 	if flawed == 0 {

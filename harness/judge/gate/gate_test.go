@@ -68,7 +68,7 @@ func testCase(t *testing.T, body string) {
 			now.addResult(t, words[0], strings.TrimSpace(strings.TrimPrefix(line, words[0])))
 		}
 	}
-	c, err := compare.RunSets("v1", sides["old"].runs, "v2", sides["new"].runs, compare.Options{})
+	c, err := compare.Runs("v1", sides["old"].runs, "v2", sides["new"].runs, compare.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,10 +121,10 @@ func (s *side) addResult(t *testing.T, what, rest string) {
 		switch parts := strings.Split(rest, " | "); what {
 		case "claim":
 			claim := judge.ClaimResult{ID: parts[0], Predicted: parts[1], Observed: parts[2], Status: judge.Status(parts[3])}
-			claim.Expected, claim.Values = judge.Texts(parts[1]), judge.Texts(parts[2])
+			claim.Expected, claim.Values = judge.TextValues(parts[1]), judge.TextValues(parts[2])
 			amount, unit, _ := strings.Cut(parts[2], " ")
-			if n, err := strconv.ParseFloat(amount, 64); err == nil && (unit == "" || unit == judge.Seconds) {
-				claim.Values, claim.Unit = judge.Floats(n), unit
+			if n, err := strconv.ParseFloat(amount, 64); err == nil && (unit == "" || unit == judge.UnitSeconds) {
+				claim.Values, claim.Unit = judge.FloatValues(n), unit
 			}
 			if len(parts) > 4 {
 				claim.Detail = &judge.Table{Title: parts[4]}
@@ -134,7 +134,7 @@ func (s *side) addResult(t *testing.T, what, rest string) {
 			g := judge.GuardResult{ID: parts[0], Series: parts[0], Limit: 1.5, Status: judge.Status(parts[3]), Why: "unsafe"}
 			if parts[1] != "-" {
 				expected := number(t, parts[1])
-				g.Expected = &expected
+				g.PredictedWorst = &expected
 			}
 			worst := number(t, parts[2])
 			g.Worst = &worst

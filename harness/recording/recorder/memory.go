@@ -14,7 +14,7 @@ import (
 // memoryFields are the lines of a process's status that are sampled
 // (Documentation/filesystems/proc.rst, table 1-2).
 var memoryFields = map[string]string{
-	"VmRSS": recording.ResidentMemory, "VmHWM": recording.PeakMemory, "RssAnon": recording.AnonymousMemory,
+	"VmRSS": recording.ResidentMemoryMetric, "VmHWM": recording.PeakMemoryMetric, "RssAnon": recording.AnonymousMemoryMetric,
 }
 
 // MemorySampler returns a sampler of a process's memory from /proc. The peak comes from the kernel,

@@ -24,9 +24,9 @@ func TestOnlyChangedMemoryIsSampled(t *testing.T) {
 		want         []recording.Sample
 	}{
 		{"all of it at first", status, []recording.Sample{
-			sample(recording.PeakMemory, 120000), sample(recording.ResidentMemory, 110000), sample(recording.AnonymousMemory, 50000)}},
+			sample(recording.PeakMemoryMetric, 120000), sample(recording.ResidentMemoryMetric, 110000), sample(recording.AnonymousMemoryMetric, 50000)}},
 		{"nothing while it stays", status, nil},
-		{"what is less", strings.Replace(status, "110000", "90000", 1), []recording.Sample{sample(recording.ResidentMemory, 90000)}},
+		{"what is less", strings.Replace(status, "110000", "90000", 1), []recording.Sample{sample(recording.ResidentMemoryMetric, 90000)}},
 		{"nothing of a process that has none any more", "Name:\tpilot-discovery\nState:\tZ (zombie)\n", nil},
 	} {
 		got, err := parseMemoryStatus(c.status, labels, last)

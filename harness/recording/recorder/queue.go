@@ -58,7 +58,7 @@ func (t *ticket) drop() {
 }
 
 // put timestamps and enqueues tickets. It blocks when the writer is behind, which delays other
-// timestamps; such a delay is recorded as a recording.LateTick with the sampler name "recorder".
+// timestamps; such a delay is recorded as a recording.LateSamplerTick with the sampler name "recorder".
 func (q *queue) put(tickets ...*ticket) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -84,7 +84,7 @@ func (q *queue) stall(t *ticket) {
 	}
 	q.tickets <- &ticket{record: recording.Record{
 		ReceivedNS: t.record.ReceivedNS,
-		LateTick:   &recording.LateTick{Sampler: "recorder", DelayNS: int64(late)},
+		LateTick:   &recording.LateSamplerTick{Sampler: "recorder", DelayNS: int64(late)},
 	}}
 }
 

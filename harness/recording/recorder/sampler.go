@@ -38,7 +38,7 @@ func (r *Recorder) sample(ctx, startCtx context.Context, s Sampler, ready func(e
 			return
 		}
 		if late := r.clock.Now().Sub(next); late > s.Interval {
-			r.emit(recording.Record{LateTick: &recording.LateTick{Sampler: s.Name, DelayNS: int64(late)}})
+			r.emit(recording.Record{LateTick: &recording.LateSamplerTick{Sampler: s.Name, DelayNS: int64(late)}})
 			next = next.Add(late / s.Interval * s.Interval)
 		}
 		if err := r.sampleOnce(ctx, s); err != nil && ctx.Err() == nil {

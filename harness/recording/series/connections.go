@@ -18,7 +18,7 @@ type ConnectionHistory struct {
 	Disconnections []Disconnection
 	// Attempts lists the connection attempts that reached a replica, ordered by end time. Older
 	// recordings have none.
-	Attempts []Attempt
+	Attempts []ConnectionAttempt
 	// Replicas lists the replicas in order of first appearance.
 	Replicas []Replica
 	// ServiceHistory holds the EndpointSlice changes and kube-proxy log of istiod's Service. It is nil if
@@ -65,8 +65,8 @@ const (
 	ConnectionLost EndReason = "lost"
 )
 
-// Attempt is one connection attempt, until the replica admitted or rejected the stream.
-type Attempt struct {
+// ConnectionAttempt is one connection attempt, until the replica admitted or rejected the stream.
+type ConnectionAttempt struct {
 	Replica  string
 	From, To time.Duration
 	// AcceptedAt is when the replica accepted the connection.
@@ -101,8 +101,8 @@ type Replica struct {
 // Ended reports whether the replica was gone at the end of the recording.
 func (r *Replica) Ended() bool { return r.gone }
 
-// AgeColumn is a histogram of connection ages at one instant.
-type AgeColumn struct {
+// ConnectionAgeHistogram is a histogram of connection ages at one instant.
+type ConnectionAgeHistogram struct {
 	At time.Duration
 	// Counts[i] is the number of connections with an age in [i*width, (i+1)*width).
 	Counts []int
@@ -110,11 +110,11 @@ type AgeColumn struct {
 
 // AgeHistograms returns the columns of a heat map of connection ages: one histogram with bucket size width
 // for each step of the interval. All columns have the same number of buckets.
-func (f *ConnectionHistory) AgeHistograms(in Interval, every, width time.Duration) []AgeColumn {
+func (f *ConnectionHistory) AgeHistograms(in Interval, every, width time.Duration) []ConnectionAgeHistogram {
 	if every <= 0 || width <= 0 || in.To < in.From {
 		return nil
 	}
-	out := make([]AgeColumn, (in.To-in.From)/every+1)
+	out := make([]ConnectionAgeHistogram, (in.To-in.From)/every+1)
 	for i := range out {
 		out[i].At = in.From + time.Duration(i)*every
 	}
@@ -205,7 +205,7 @@ func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording
 	}
 	admission := time.Duration(c.AttemptDurationNS - c.AcceptedNS)
 	if c.AcceptedNS > 0 && c.Replica != "" {
-		a.fleet.Attempts = append(a.fleet.Attempts, Attempt{
+		a.fleet.Attempts = append(a.fleet.Attempts, ConnectionAttempt{
 			Replica: c.Replica, From: t - time.Duration(c.AttemptDurationNS), AcceptedAt: t - admission, To: t,
 			Admitted: c.Event == recording.Connected,
 		})

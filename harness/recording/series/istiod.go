@@ -5,31 +5,31 @@ import "time"
 // Names of the series that MeshDefinitions defines.
 const (
 	// ProxyCountSeries counts all proxies, ConnectedProxiesSeries the connected ones, and
-	// WithoutControlPlaneName those with no working connection.
-	ProxyCountSeries        = "proxies"
-	ConnectedProxiesSeries  = "proxies.connected"
-	WithoutControlPlaneName = "proxies.without"
-	// ReadyReplicasName counts istiod's Ready replicas.
-	ReadyReplicasName = "istiod.ready"
-	// OnUnreadyReplicasName counts open connections to replicas that are not Ready.
-	OnUnreadyReplicasName = "connections.unplaced"
+	// DisconnectedProxiesSeries those with no working connection.
+	ProxyCountSeries          = "proxies"
+	ConnectedProxiesSeries    = "proxies.connected"
+	DisconnectedProxiesSeries = "proxies.without"
+	// ReadyIstiodReplicasSeries counts istiod's Ready replicas.
+	ReadyIstiodReplicasSeries = "istiod.ready"
+	// ConnectionsToUnreadyReplicasSeries counts open connections to replicas that are not Ready.
+	ConnectionsToUnreadyReplicasSeries = "connections.unplaced"
 	// ConnectionCoVSeries is the coefficient of variation of connections per Ready replica, in percent.
-	// MaxOverMeanName is their maximum divided by their mean.
-	ConnectionCoVSeries = "connections.cov"
-	MaxOverMeanName     = "connections.max-mean"
-	// ConnectRateName, RejectRateName and GoAwayRateName count events in a sliding one-second
+	// ConnectionMaxToMeanRatioSeries is their maximum divided by their mean.
+	ConnectionCoVSeries            = "connections.cov"
+	ConnectionMaxToMeanRatioSeries = "connections.max-mean"
+	// ConnectRateSeries, rejectRateSeries and GoAwayRateSeries count events in a sliding one-second
 	// window. ConnectsPerSecondSeries counts them per whole second.
-	ConnectRateName         = "connects.rate"
+	ConnectRateSeries       = "connects.rate"
 	ConnectsPerSecondSeries = "connects"
-	RejectRateName          = "rejects.rate"
-	GoAwayRateName          = "goaways.rate"
+	rejectRateSeries        = "rejects.rate"
+	GoAwayRateSeries        = "goaways.rate"
 	// TotalRejectsSeries is the cumulative count of rejected attempts.
 	TotalRejectsSeries = "rejects"
 )
 
-// ConnectionsToName returns the name of the series of open connections to a replica. It exists for
+// ReplicaConnectionsSeriesName returns the name of the series of open connections to a replica. It exists for
 // every recorded replica and needs no Definition.
-func ConnectionsToName(replica string) string { return "connections.to." + replica }
+func ReplicaConnectionsSeriesName(replica string) string { return "connections.to." + replica }
 
 // MeshDefinitions returns the standard series about proxies and istiod replicas.
 func MeshDefinitions() []Definition {
@@ -50,17 +50,17 @@ func MeshDefinitions() []Definition {
 	return []Definition{
 		now(ProxyCountSeries, "proxies", "proxies that there are", func(s *MeshState) int { return s.Proxies }),
 		now(ConnectedProxiesSeries, "proxies", "proxies with a connection to istiod", func(s *MeshState) int { return s.ConnectedProxies }),
-		now(WithoutControlPlaneName, "proxies", "proxies without a control plane", (*MeshState).WithoutControlPlane),
-		now(ReadyReplicasName, "replicas", "replicas of istiod that are Ready", (*MeshState).ReadyReplicaCount),
-		now(OnUnreadyReplicasName, "connections", "connections to no Ready replica", (*MeshState).OnUnreadyReplicas),
+		now(DisconnectedProxiesSeries, "proxies", "proxies without a control plane", (*MeshState).ProxiesWithoutControlPlane),
+		now(ReadyIstiodReplicasSeries, "replicas", "replicas of istiod that are Ready", (*MeshState).ReadyReplicaCount),
+		now(ConnectionsToUnreadyReplicasSeries, "connections", "connections to no Ready replica", (*MeshState).ConnectionsToUnreadyReplicas),
 		def(ConnectionCoVSeries, "%", "coefficient of variation of the connections of the Ready replicas",
 			FromMesh{Value: (*MeshState).CoefficientOfVariation}),
-		def(MaxOverMeanName, "", "most connections of a Ready replica by their mean", FromMesh{Value: (*MeshState).MaxOverMean}),
-		rate(ConnectRateName, "connections made", connects),
+		def(ConnectionMaxToMeanRatioSeries, "", "most connections of a Ready replica by their mean", FromMesh{Value: (*MeshState).MaxToMeanConnectionRatio}),
+		rate(ConnectRateSeries, "connections made", connects),
 		def(ConnectsPerSecondSeries, "1/s", "connections made in each second",
 			FromMesh{Value: count(connects), FixedInterval: time.Second}),
-		rate(RejectRateName, "attempts to connect in vain", rejects),
+		rate(rejectRateSeries, "attempts to connect in vain", rejects),
 		now(TotalRejectsSeries, "attempts", "attempts to connect in vain so far", rejects),
-		rate(GoAwayRateName, "requests to leave", func(s *MeshState) int { return s.EventsInWindow.GoAways }),
+		rate(GoAwayRateSeries, "requests to leave", func(s *MeshState) int { return s.EventsInWindow.GoAways }),
 	}
 }

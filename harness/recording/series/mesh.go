@@ -57,9 +57,9 @@ func (e *ConnectionCounts) add(kind recording.ConnectionEvent, times int) {
 // ReadyReplicaCount returns the number of Ready replicas.
 func (s *MeshState) ReadyReplicaCount() int { return len(s.ready) }
 
-// WithoutControlPlane returns the number of proxies that are disconnected or connected to a hung
+// ProxiesWithoutControlPlane returns the number of proxies that are disconnected or connected to a hung
 // replica.
-func (s *MeshState) WithoutControlPlane() int {
+func (s *MeshState) ProxiesWithoutControlPlane() int {
 	n := s.Proxies - s.ConnectedProxies
 	for name := range s.hung {
 		n += s.connections[name]
@@ -67,9 +67,9 @@ func (s *MeshState) WithoutControlPlane() int {
 	return n
 }
 
-// OnUnreadyReplicas returns the number of open connections to replicas that are not Ready, have
+// ConnectionsToUnreadyReplicas returns the number of open connections to replicas that are not Ready, have
 // silently died, or are unknown.
-func (s *MeshState) OnUnreadyReplicas() int {
+func (s *MeshState) ConnectionsToUnreadyReplicas() int {
 	sum, _, _ := s.loads()
 	return s.ConnectedProxies - sum
 }
@@ -95,8 +95,8 @@ func (s *MeshState) CoefficientOfVariation() (percent float64, ok bool) {
 	return 100 * math.Sqrt(variance) / mean, true
 }
 
-// MaxOverMean returns the highest connection count of a Ready replica divided by the mean.
-func (s *MeshState) MaxOverMean() (ratio float64, ok bool) {
+// MaxToMeanConnectionRatio returns the highest connection count of a Ready replica divided by the mean.
+func (s *MeshState) MaxToMeanConnectionRatio() (ratio float64, ok bool) {
 	sum, _, most := s.loads()
 	if sum == 0 {
 		return 0, false
@@ -278,7 +278,7 @@ func (b *builder) perReplica(changes []change) {
 		}
 		s := byName[name]
 		if s == nil {
-			s = &Series{Name: ConnectionsToName(name), Unit: "connections", Description: "connections to " + name,
+			s = &Series{Name: ReplicaConnectionsSeriesName(name), Unit: "connections", Description: "connections to " + name,
 				Resources: []string{recording.ConnectionsGapResource}}
 			byName[name] = s
 			b.set.byName[s.Name] = s

@@ -28,38 +28,38 @@ func TestMeshSeries(t *testing.T) {
 	}{
 		{"proxies are there from their begin until they leave", series.ProxyCountSeries, "4@0s 3@5s",
 			two().StopProxies(5*s, "a")},
-		{"those without a connection have no control plane", series.WithoutControlPlaneName, "4@0s 2@1s 3@2s 2@3s",
+		{"those without a connection have no control plane", series.DisconnectedProxiesSeries, "4@0s 2@1s 3@2s 2@3s",
 			two().Connect(s, "i0", "a", "b").Close(2*s, "Unavailable", "a").StopProxies(3*s, "a")},
 		{"a connection that its proxy takes along is open no more", series.ConnectedProxiesSeries, "0@0s 2@1s 1@2s",
 			two().Connect(s, "i0", "a", "b").StopProxies(2*s, "a")},
-		{"each replica has its connections", series.ConnectionsToName("i0"), "0@0s 2@1s 1@3s",
+		{"each replica has its connections", series.ReplicaConnectionsSeriesName("i0"), "0@0s 2@1s 1@3s",
 			two().Connect(s, "i0", "a", "b").Connect(2*s, "i1", "c").Close(3*s, "", "b")},
-		{"a replica without any has a series", series.ConnectionsToName("i1"), "0@0s",
+		{"a replica without any has a series", series.ReplicaConnectionsSeriesName("i1"), "0@0s",
 			two().Connect(s, "i0", "a", "b")},
-		{"replicas count while they are Ready", series.ReadyReplicasName, "1@0s 2@1s 1@2s 0@3s 1@4s",
+		{"replicas count while they are Ready", series.ReadyIstiodReplicasSeries, "1@0s 2@1s 1@2s 0@3s 1@4s",
 			recordingtest.NewConnectionEvents().AddReplicaEvent(0, recording.ReplicaReady, "i0").AddReplicaEvent(s,
 				recording.ReplicaStarted, "i1").AddReplicaEvent(s,
 				recording.ReplicaReady, "i1", "i1").
 				AddReplicaEvent(2*s, recording.ReplicaUnready, "i0").AddReplicaEvent(3*s, recording.ReplicaGone,
 				"i0", "i1").AddReplicaEvent(4*s,
 				recording.ReplicaReady, "i0")},
-		{"what is open to none of them is unplaced", series.OnUnreadyReplicasName, "0@0s 1@2s 3@3s",
+		{"what is open to none of them is unplaced", series.ConnectionsToUnreadyReplicasSeries, "0@0s 1@2s 3@3s",
 			two().Connect(s, "i0", "a", "b").Connect(2*s, "", "c").AddReplicaEvent(3*s, recording.ReplicaUnready, "i0")},
 		{"one of two has all", series.ConnectionCoVSeries, "100@1s", two().Connect(s, "i0", "a", "b")},
 		{"three and one", series.ConnectionCoVSeries, "100@1s 0@2s 33.3333@3s 50@4s",
 			two().StartProxies(0, "e").Connect(s, "i0", "a").Connect(2*s, "i1", "b").Connect(3*s, "i0", "c").Connect(4*s, "i0", "d")},
 		{"a replica that is not Ready does not count", series.ConnectionCoVSeries, "100@1s 0@2s",
 			two().Connect(s, "i0", "a").AddReplicaEvent(2*s, recording.ReplicaUnready, "i1")},
-		{"the most by the mean", series.MaxOverMeanName, "2@1s 1.5@2s", two().Connect(s, "i0", "a", "b", "c").Connect(2*s, "i1", "d")},
+		{"the most by the mean", series.ConnectionMaxToMeanRatioSeries, "2@1s 1.5@2s", two().Connect(s, "i0", "a", "b", "c").Connect(2*s, "i1", "d")},
 		{"what happens at one instant is one point", series.ConnectionCoVSeries, "0@1s 100@2s",
 			two().Connect(s, "i0", "a").Connect(s, "i1", "b").Close(2*s, "", "a").Connect(2*s, "i1", "a")},
-		{"a window slides", series.ConnectRateName, "0@0s 2@1s 3@1.5s 1@2s 0@2.5s",
+		{"a window slides", series.ConnectRateSeries, "0@0s 2@1s 3@1.5s 1@2s 0@2.5s",
 			two().Connect(s, "i0", "a", "b").Connect(s+s/2, "i0", "c")},
 		{"seconds are counted at their ends", series.ConnectsPerSecondSeries, "0@1s 3@2s 0@3s 1@4s 0@5s",
 			two().Connect(s, "i0", "a", "b").Connect(2*s-1, "i0", "c").Connect(3*s, "i0", "d")},
 		{"refusals", series.TotalRejectsSeries, "0@0s 2@1s 3@2s",
 			two().Reject(s, "ResourceExhausted", "a", "b").Reject(2*s, "Unavailable", "a")},
-		{"requests to leave", series.GoAwayRateName, "0@0s 1@2s 0@3s", two().Connect(s, "i0", "a").GoAway(2*s, "a")},
+		{"requests to leave", series.GoAwayRateSeries, "0@0s 1@2s 0@3s", two().Connect(s, "i0", "a").GoAway(2*s, "a")},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -90,7 +90,7 @@ func TestMeshEventsAreSortedByEventTime(t *testing.T) {
 		f.Records[i].ReceivedNS = int64(3 * time.Second)
 	}
 	set := read(t, 4000, series.MeshDefinitions(), f.Records...)
-	if got := points(t, set, series.ReadyReplicasName) + ", " + points(t, set, series.ConnectionCoVSeries); got != "0@0s 1@500ms, 0@1s" {
+	if got := points(t, set, series.ReadyIstiodReplicasSeries) + ", " + points(t, set, series.ConnectionCoVSeries); got != "0@0s 1@500ms, 0@1s" {
 		t.Error(got)
 	}
 }
@@ -112,7 +112,7 @@ func TestUndefinedValueIsAGapOfThatSeriesOnly(t *testing.T) {
 	if g := set.Gaps[0]; g.Source() != "value of "+series.ConnectionCoVSeries || !g.Undefined() {
 		t.Errorf("source %q", g.Source())
 	}
-	without, err := set.Get(series.WithoutControlPlaneName)
+	without, err := set.Get(series.DisconnectedProxiesSeries)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +189,7 @@ func TestConnectionsAndDisconnections(t *testing.T) {
 		t.Errorf("%d refusals and %d absences over, want 3 and 6: %+v", rejects, over, set.ConnectionHistory.Disconnections)
 	}
 	ages := set.ConnectionHistory.AgeHistograms(series.Interval{From: 2 * s, To: 8 * s}, 3*s, 2*s)
-	if diff := cmp.Diff([]series.AgeColumn{{2 * s, []int{4, 0, 0, 0}}, {5 * s, []int{0, 0, 1, 0}}, {8 * s, []int{1, 1, 0, 1}}},
+	if diff := cmp.Diff([]series.ConnectionAgeHistogram{{2 * s, []int{4, 0, 0, 0}}, {5 * s, []int{0, 0, 1, 0}}, {8 * s, []int{1, 1, 0, 1}}},
 		ages); diff != "" {
 		t.Error(diff)
 	}
@@ -204,7 +204,7 @@ func TestAttemptsThatWereAccepted(t *testing.T) {
 	refused.Replica, refused.AttemptDurationNS, refused.AcceptedNS = "i1", int64(2*s), int64(s)
 	connected.AttemptDurationNS, connected.AcceptedNS = int64(s), int64(s/4)
 	set := read(t, 10_000, series.MeshDefinitions(), f.Records...)
-	want := []series.Attempt{{Replica: "i1", To: 2 * s, AcceptedAt: s},
+	want := []series.ConnectionAttempt{{Replica: "i1", To: 2 * s, AcceptedAt: s},
 		{Replica: "i0", From: 4 * s, To: 5 * s, AcceptedAt: 4*s + s/4, Admitted: true}}
 	if diff := cmp.Diff(want, set.ConnectionHistory.Attempts); diff != "" {
 		t.Error(diff)
@@ -238,8 +238,8 @@ func TestLateTicksAreFoundByTheirTime(t *testing.T) {
 	t.Parallel()
 	set := read(t, 10_000, nil,
 		recording.Record{ReceivedNS: at(5000),
-			LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler, DelayNS: at(400), AtNS: at(3000)}},
-		recording.Record{ReceivedNS: at(3000), LateTick: &recording.LateTick{Sampler: "metrics", DelayNS: at(100)}},
+			LateTick: &recording.LateSamplerTick{Sampler: recording.SimulatedProxiesSampler, DelayNS: at(400), AtNS: at(3000)}},
+		recording.Record{ReceivedNS: at(3000), LateTick: &recording.LateSamplerTick{Sampler: "metrics", DelayNS: at(100)}},
 	)
 	for _, tt := range []struct {
 		sampler    string
@@ -363,13 +363,13 @@ func TestMeshSeriesCountEveryConnectionOnce(t *testing.T) {
 			total += n
 		}
 		same(rt, "connected", value(series.ConnectedProxiesSeries), float64(total))
-		same(rt, "without", value(series.WithoutControlPlaneName), float64(absent))
+		same(rt, "without", value(series.DisconnectedProxiesSeries), float64(absent))
 		same(rt, "proxies", value(series.ProxyCountSeries), float64(total+absent))
-		same(rt, "ready", value(series.ReadyReplicasName), float64(len(ready)))
+		same(rt, "ready", value(series.ReadyIstiodReplicasSeries), float64(len(ready)))
 		placed := 0
 		var loads []float64
 		for _, s := range set.ConnectionHistory.OpenConnectionsByReplica {
-			name := strings.TrimPrefix(s.Name, series.ConnectionsToName(""))
+			name := strings.TrimPrefix(s.Name, series.ReplicaConnectionsSeriesName(""))
 			p, _ := s.At(at)
 			same(rt, s.Name, p.Value.Num, float64(open[name]))
 			if ready[name] {
@@ -377,11 +377,11 @@ func TestMeshSeriesCountEveryConnectionOnce(t *testing.T) {
 				loads = append(loads, p.Value.Num)
 			}
 		}
-		same(rt, "unplaced", value(series.OnUnreadyReplicasName), float64(total-placed))
+		same(rt, "unplaced", value(series.ConnectionsToUnreadyReplicasSeries), float64(total-placed))
 		if placed > 0 {
 			same(rt, "CoV", value(series.ConnectionCoVSeries), cov(loads))
 		}
-		same(rt, "connects in the last second", value(series.ConnectRateName), float64(connects(f.Records, at-time.Second, at)))
+		same(rt, "connects in the last second", value(series.ConnectRateSeries), float64(connects(f.Records, at-time.Second, at)))
 		second := at / time.Second * time.Second
 		same(rt, "connects in the second before", value(series.ConnectsPerSecondSeries),
 			float64(connects(f.Records, second-time.Second-1, second-1)))

@@ -124,7 +124,7 @@ func Read(r *recording.Reader, defs []Definition) (*Set, error) {
 			return nil, err
 		}
 	}
-	b.set.Facts = r.Trailer().Facts
+	b.set.RecordCount = r.Trailer().RecordCount
 	b.set.End = time.Duration(r.Trailer().EndNS)
 	return b.finish()
 }
@@ -420,7 +420,7 @@ func subset(want, got map[string]string) bool {
 	return true
 }
 
-func (b *builder) late(t time.Duration, l *recording.LateTick) {
+func (b *builder) late(t time.Duration, l *recording.LateSamplerTick) {
 	if l.AtNS != 0 {
 		t = time.Duration(l.AtNS)
 	}

@@ -12,28 +12,28 @@ import (
 // confidence interval.
 func ShareSeriesName(client, version string) string { return client + ".share." + version }
 
-// SucceededSeriesName returns the name of the series that counts all requests served by a version.
-func SucceededSeriesName(client, version string) string { return client + ".answered." + version }
+// succeededSeriesName returns the name of the series that counts all requests served by a version.
+func succeededSeriesName(client, version string) string { return client + ".answered." + version }
 
-// ScheduledSeriesName returns the name of the series that counts all scheduled requests.
-func ScheduledSeriesName(client string) string { return client + ".due" }
+// scheduledSeriesName returns the name of the series that counts all scheduled requests.
+func scheduledSeriesName(client string) string { return client + ".due" }
 
-// FailedSeriesName returns the name of the series that counts all failed requests, excluding
+// failedSeriesName returns the name of the series that counts all failed requests, excluding
 // recording.CauseClientRace.
-func FailedSeriesName(client string) string { return client + ".failed" }
+func failedSeriesName(client string) string { return client + ".failed" }
 
-// FailedShareName returns the name of the series for the percentage of scheduled requests that
+// FailedPercentSeriesName returns the name of the series for the percentage of scheduled requests that
 // failed in a sliding one-second window, excluding recording.CauseClientRace. It is an exact count
 // with a resolution of one request.
-func FailedShareName(client string) string { return client + ".failed-share" }
+func FailedPercentSeriesName(client string) string { return client + ".failed-share" }
 
 // OnTimeSeriesName returns the name of the variant of an error rate or latency series that counts
 // only requests sent on schedule. Safety limits apply to this variant.
 func OnTimeSeriesName(name string) string { return name + ".punctual" }
 
-// FailureRateName returns the name of the series for failures per second with one cause, in a
+// FailureRateSeriesName returns the name of the series for failures per second with one cause, in a
 // sliding one-second window.
-func FailureRateName(client string, cause recording.Cause) string {
+func FailureRateSeriesName(client string, cause recording.Cause) string {
 	return client + ".failures." + string(cause)
 }
 
@@ -50,26 +50,26 @@ func RequestDefinitions(client string, versions ...string) []Definition {
 			Traffic: &FromTraffic{Client: client, SlidingWindow: over, Value: value}}
 	}
 	out := []Definition{
-		def(ScheduledSeriesName(client), "requests", "requests due so far", Cumulative, CountScheduled()),
-		def(FailedSeriesName(client), "requests", "requests that failed so far, but for client races", Cumulative, CountFailed()),
-		def(FailedShareName(client), "%", "part of the requests due within 1 s that failed, but for client races", second, PercentFailed()),
+		def(scheduledSeriesName(client), "requests", "requests due so far", Cumulative, CountScheduled()),
+		def(failedSeriesName(client), "requests", "requests that failed so far, but for client races", Cumulative, CountFailed()),
+		def(FailedPercentSeriesName(client), "%", "part of the requests due within 1 s that failed, but for client races", second, PercentFailed()),
 		def(MedianLatencySeriesName(client), "ms", "median latency of the answers within 1 s", second, LatencyMS(0.5)),
 		def(P99LatencySeriesName(client), "ms", "99th percentile of the latency of the answers within 1 s", second, LatencyMS(0.99)),
 	}
 	for _, d := range out[2:] {
-		if d.Name == FailedShareName(client) || d.Name == P99LatencySeriesName(client) {
+		if d.Name == FailedPercentSeriesName(client) || d.Name == P99LatencySeriesName(client) {
 			of := *d.Traffic
 			of.OnTimeOnly = true
 			out = append(out, Definition{Name: OnTimeSeriesName(d.Name), Unit: d.Unit,
 				Description: d.Description + ", of those sent when due", Traffic: &of})
 		}
 	}
-	for _, cause := range recording.Causes() {
-		out = append(out, def(FailureRateName(client, cause), "1/s", fmt.Sprintf("requests that failed within 1 s: %s", cause),
+	for _, cause := range recording.FailureCauses() {
+		out = append(out, def(FailureRateSeriesName(client, cause), "1/s", fmt.Sprintf("requests that failed within 1 s: %s", cause),
 			second, PerSecond(CountFailed(cause))))
 	}
 	for _, version := range versions {
-		out = append(out, def(SucceededSeriesName(client, version), "requests", "requests that "+version+" answered so far",
+		out = append(out, def(succeededSeriesName(client, version), "requests", "requests that "+version+" answered so far",
 			Cumulative, CountSucceeded(version)))
 		out = append(out, ShareDefinitions(ShareSeriesName(client, version), client, version, second, errorBar)...)
 	}

@@ -107,8 +107,8 @@ const trafficPrefix = "traffic."
 // TrafficResource returns the Gap.Resource for a load client's missing request results.
 func TrafficResource(client string) string { return trafficPrefix + client }
 
-// IsTraffic reports whether a gap resource refers to a load client.
-func IsTraffic(resource string) bool { return strings.HasPrefix(resource, trafficPrefix) }
+// IsTrafficResource reports whether a gap resource refers to a load client.
+func IsTrafficResource(resource string) bool { return strings.HasPrefix(resource, trafficPrefix) }
 
 // undefinedPrefix is the prefix of Gap.Resource for periods in which a series was undefined.
 const undefinedPrefix = "value."
@@ -147,7 +147,7 @@ type Set struct {
 	Gaps   []Gap
 	Faults []Fault
 	// Traffic holds each load client's request results, in the order of its reporting intervals.
-	Traffic map[string][]Bin
+	Traffic map[string][]TrafficBin
 	// ConnectionHistory is the history of proxy connections and istiod replicas, or nil if none were recorded.
 	ConnectionHistory *ConnectionHistory
 	// Heartbeats holds the recorded heartbeats by component.
@@ -157,8 +157,8 @@ type Set struct {
 	lateness           []SamplerDelay
 	// End is when the recorder stopped.
 	End time.Duration
-	// Facts is the number of records in the recording.
-	Facts int64
+	// RecordCount is the number of records in the recording.
+	RecordCount int64
 }
 
 // Get returns the named series, ErrUnknownSeries when nothing defines it.

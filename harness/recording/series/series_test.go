@@ -240,8 +240,8 @@ func TestSeriesHoldTheChangesOfTheirSource(t *testing.T) {
 			if got := pointsOf(t, set, "s"); got != c.want {
 				t.Errorf("points %s, want %s", got, c.want)
 			}
-			if set.Facts != int64(len(c.facts)) || set.End != ms(10) {
-				t.Errorf("%d facts, end %s", set.Facts, set.End)
+			if set.RecordCount != int64(len(c.facts)) || set.End != ms(10) {
+				t.Errorf("%d facts, end %s", set.RecordCount, set.End)
 			}
 		})
 	}
@@ -399,8 +399,8 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 		step(20, "deploy", "begin", ""), step(30, "stray", "end", ""),
 		recording.Record{ReceivedNS: at(40), Gap: &recording.Gap{Resource: replicaSets, FromNS: at(31), ToNS: at(39),
 			Lossless: true, Reason: "the server closed the watch"}},
-		recording.Record{ReceivedNS: at(41), LateTick: &recording.LateTick{Sampler: "traffic", DelayNS: 5}},
-		recording.Record{ReceivedNS: at(42), LateTick: &recording.LateTick{Sampler: "traffic", DelayNS: 6}},
+		recording.Record{ReceivedNS: at(41), LateTick: &recording.LateSamplerTick{Sampler: "traffic", DelayNS: 5}},
+		recording.Record{ReceivedNS: at(42), LateTick: &recording.LateSamplerTick{Sampler: "traffic", DelayNS: 6}},
 		recording.Record{ReceivedNS: at(50), Fault: &recording.Fault{FailedPart: "kwok", Detail: "exited"}},
 		recording.Record{ReceivedNS: at(51), APICall: &recording.APICall{Verb: "patch", Resource: rollouts, Name: "drill"}})
 	steps := []series.ScriptStep{
@@ -419,8 +419,8 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 	if !reflect.DeepEqual(set.Faults, []series.Fault{{At: ms(50), FailedPart: "kwok", Detail: "exited"}}) {
 		t.Errorf("faults %+v", set.Faults)
 	}
-	if set.LateTicksBySampler["traffic"] != 2 || set.Facts != 12 {
-		t.Errorf("late %v, %d facts", set.LateTicksBySampler, set.Facts)
+	if set.LateTicksBySampler["traffic"] != 2 || set.RecordCount != 12 {
+		t.Errorf("late %v, %d facts", set.LateTicksBySampler, set.RecordCount)
 	}
 	for name, c := range map[string]struct {
 		w    series.Window

@@ -9,9 +9,9 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Tally holds the total responses, failures and latencies of a load client over several reporting
+// RequestTally holds the total responses, failures and latencies of a load client over several reporting
 // intervals.
-type Tally struct {
+type RequestTally struct {
 	// BinCount is the number of aggregated request intervals, and Duration is their total length.
 	BinCount          int
 	Duration          time.Duration
@@ -33,14 +33,14 @@ type FailureKind struct {
 	Version, Target string
 }
 
-// NewTally returns an empty Tally.
-func NewTally() *Tally {
-	return &Tally{SuccessesByVersion: map[string]int64{}, SuccessesByPod: map[Pod]int64{}, Failures: map[FailureKind]int64{}}
+// NewRequestTally returns an empty RequestTally.
+func NewRequestTally() *RequestTally {
+	return &RequestTally{SuccessesByVersion: map[string]int64{}, SuccessesByPod: map[Pod]int64{}, Failures: map[FailureKind]int64{}}
 }
 
-// Sum aggregates bins into a Tally.
-func Sum(bins []Bin) *Tally {
-	t := NewTally()
+// SumBins aggregates bins into a RequestTally.
+func SumBins(bins []TrafficBin) *RequestTally {
+	t := NewRequestTally()
 	for i := range bins {
 		t.Add(&bins[i])
 	}
@@ -48,12 +48,12 @@ func Sum(bins []Bin) *Tally {
 }
 
 // Add adds an interval to the tally.
-func (t *Tally) Add(b *Bin) { t.count(b, 1) }
+func (t *RequestTally) Add(b *TrafficBin) { t.count(b, 1) }
 
 // Remove subtracts an interval that was added before.
-func (t *Tally) Remove(b *Bin) { t.count(b, -1) }
+func (t *RequestTally) Remove(b *TrafficBin) { t.count(b, -1) }
 
-func (t *Tally) count(b *Bin, times int64) {
+func (t *RequestTally) count(b *TrafficBin, times int64) {
 	span := b.Span()
 	t.BinCount += int(times)
 	t.Duration += time.Duration(times) * (span.To - span.From)
@@ -79,7 +79,7 @@ func put[K comparable](counts map[K]int64, key K, n int64) {
 
 // Succeeded returns the number of requests served by the given versions, or by all if none are
 // given.
-func (t *Tally) Succeeded(versions ...string) int64 {
+func (t *RequestTally) Succeeded(versions ...string) int64 {
 	var sum int64
 	for version, n := range t.SuccessesByVersion {
 		if len(versions) == 0 || slices.Contains(versions, version) {
@@ -91,7 +91,7 @@ func (t *Tally) Succeeded(versions ...string) int64 {
 
 // Failed returns the number of failures with the given causes. Without arguments it counts all
 // except recording.CauseClientRace.
-func (t *Tally) Failed(causes ...recording.Cause) int64 {
+func (t *RequestTally) Failed(causes ...recording.Cause) int64 {
 	return t.FailedWhere(func(f FailureKind) bool {
 		if len(causes) == 0 {
 			return f.Cause != recording.CauseClientRace
@@ -101,7 +101,7 @@ func (t *Tally) Failed(causes ...recording.Cause) int64 {
 }
 
 // FailedWhere returns the number of failures for which counts returns true.
-func (t *Tally) FailedWhere(counts func(FailureKind) bool) int64 {
+func (t *RequestTally) FailedWhere(counts func(FailureKind) bool) int64 {
 	var sum int64
 	for kind, n := range t.Failures {
 		if counts(kind) {
@@ -118,7 +118,7 @@ type CauseCount struct {
 }
 
 // CausesByFrequency returns the failure counts by cause, most frequent first.
-func (t *Tally) CausesByFrequency() []CauseCount {
+func (t *RequestTally) CausesByFrequency() []CauseCount {
 	counts := map[recording.Cause]int64{}
 	for kind, n := range t.Failures {
 		counts[kind.Cause] += n

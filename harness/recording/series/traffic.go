@@ -30,27 +30,27 @@ const Cumulative = time.Duration(-1)
 
 // TrafficValue computes a value from aggregated requests. ok is false if the value is undefined,
 // such as a percentage of zero requests; the series then keeps its last value.
-type TrafficValue func(*Tally) (value float64, ok bool)
+type TrafficValue func(*RequestTally) (value float64, ok bool)
 
 // CountScheduled counts the scheduled requests.
 func CountScheduled() TrafficValue {
-	return func(t *Tally) (float64, bool) { return float64(t.ScheduledRequests), true }
+	return func(t *RequestTally) (float64, bool) { return float64(t.ScheduledRequests), true }
 }
 
 // CountSucceeded counts the requests served by the given versions, or by all if none are given.
 func CountSucceeded(versions ...string) TrafficValue {
-	return func(t *Tally) (float64, bool) { return float64(t.Succeeded(versions...)), true }
+	return func(t *RequestTally) (float64, bool) { return float64(t.Succeeded(versions...)), true }
 }
 
 // CountFailed counts the failures with the given causes. Without arguments it counts all except
 // recording.CauseClientRace, which is not the fault of the system under test.
 func CountFailed(causes ...recording.Cause) TrafficValue {
-	return func(t *Tally) (float64, bool) { return float64(t.Failed(causes...)), true }
+	return func(t *RequestTally) (float64, bool) { return float64(t.Failed(causes...)), true }
 }
 
 // PerSecond converts a count to a rate.
 func PerSecond(count TrafficValue) TrafficValue {
-	return func(t *Tally) (float64, bool) {
+	return func(t *RequestTally) (float64, bool) {
 		n, ok := count(t)
 		return n / t.Duration.Seconds(), ok && t.Duration > 0
 	}
@@ -59,30 +59,30 @@ func PerSecond(count TrafficValue) TrafficValue {
 // PercentFailed computes CountFailed as a percentage of the scheduled requests. It is exact, with a
 // resolution of 100/n percent for n requests.
 func PercentFailed(causes ...recording.Cause) TrafficValue {
-	return func(t *Tally) (float64, bool) {
+	return func(t *RequestTally) (float64, bool) {
 		return 100 * float64(t.Failed(causes...)) / float64(t.ScheduledRequests), t.ScheduledRequests > 0
 	}
 }
 
 // PercentSucceeded computes the percentage of scheduled requests that a version served. It
-// estimates the version's traffic weight, within ShareLowerBound and ShareUpperBound.
+// estimates the version's traffic weight, within shareLowerBound and shareUpperBound.
 func PercentSucceeded(version string) TrafficValue {
-	return func(t *Tally) (float64, bool) {
+	return func(t *RequestTally) (float64, bool) {
 		return 100 * float64(t.Succeeded(version)) / float64(t.ScheduledRequests), t.ScheduledRequests > 0
 	}
 }
 
-// ShareLowerBound computes the lower bound of the binomial confidence interval of PercentSucceeded.
-func ShareLowerBound(version string, level float64) TrafficValue {
-	return func(t *Tally) (float64, bool) {
+// shareLowerBound computes the lower bound of the binomial confidence interval of PercentSucceeded.
+func shareLowerBound(version string, level float64) TrafficValue {
+	return func(t *RequestTally) (float64, bool) {
 		low, _ := stats.ClopperPearson(t.Succeeded(version), t.ScheduledRequests, level)
 		return 100 * low, t.ScheduledRequests > 0
 	}
 }
 
-// ShareUpperBound computes the upper bound of the binomial confidence interval of PercentSucceeded.
-func ShareUpperBound(version string, level float64) TrafficValue {
-	return func(t *Tally) (float64, bool) {
+// shareUpperBound computes the upper bound of the binomial confidence interval of PercentSucceeded.
+func shareUpperBound(version string, level float64) TrafficValue {
+	return func(t *RequestTally) (float64, bool) {
 		_, high := stats.ClopperPearson(t.Succeeded(version), t.ScheduledRequests, level)
 		return 100 * high, t.ScheduledRequests > 0
 	}
@@ -92,7 +92,7 @@ func ShareUpperBound(version string, level float64) TrafficValue {
 // milliseconds. The true value is up to one histogram bucket (1/128) higher. Failed requests are
 // excluded.
 func LatencyMS(q float64) TrafficValue {
-	return func(t *Tally) (float64, bool) {
+	return func(t *RequestTally) (float64, bool) {
 		at, ok := t.Latency.Quantile(q)
 		return float64(at.LowMicroseconds) / 1000, ok
 	}
@@ -109,46 +109,46 @@ func ShareDefinitions(name, client, version string, over time.Duration, level fl
 	at := fmt.Sprintf("binomial interval at %.6g %%, ", 100*level)
 	return []Definition{
 		def("", what, PercentSucceeded(version)),
-		def(".low", at+"lower end: "+what, ShareLowerBound(version, level)),
-		def(".high", at+"upper end: "+what, ShareUpperBound(version, level)),
+		def(".low", at+"lower end: "+what, shareLowerBound(version, level)),
+		def(".high", at+"upper end: "+what, shareUpperBound(version, level)),
 	}
 }
 
-// Bin holds the results of the requests that a load client scheduled in one reporting interval.
-type Bin struct {
+// TrafficBin holds the results of the requests that a load client scheduled in one reporting interval.
+type TrafficBin struct {
 	recording.Traffic
 	// ReceivedAt is when the recorder received the bin.
 	ReceivedAt time.Duration
 }
 
 // Span returns the interval that the bin covers.
-func (b *Bin) Span() Interval { return Interval{time.Duration(b.FromNS), time.Duration(b.ToNS)} }
+func (b *TrafficBin) Span() Interval { return Interval{time.Duration(b.FromNS), time.Duration(b.ToNS)} }
 
 // MaxSendDelay returns the maximum delay between a request's scheduled and actual send time.
-func (b *Bin) MaxSendDelay() time.Duration { return time.Duration(b.MaxSendDelayNS) }
+func (b *TrafficBin) MaxSendDelay() time.Duration { return time.Duration(b.MaxSendDelayNS) }
 
-// MaxSendDelay is the longest delay at which a request still counts as on time. It is half of a 100
+// maxOnTimeDelay is the longest delay at which a request still counts as on time. It is half of a 100
 // ms interval; a later request may belong to the next one.
-const MaxSendDelay = 50 * time.Millisecond
+const maxOnTimeDelay = 50 * time.Millisecond
 
 // IsOnTime reports whether the load client sent the requests of bins[i] and of the previous
 // interval on schedule. The previous interval matters because a burst of late requests loads the
 // servers for longer than it lasts.
-func IsOnTime(bins []Bin, i int) bool {
-	return bins[i].MaxSendDelay() <= MaxSendDelay && (i == 0 || bins[i-1].MaxSendDelay() <= MaxSendDelay)
+func IsOnTime(bins []TrafficBin, i int) bool {
+	return bins[i].MaxSendDelay() <= maxOnTimeDelay && (i == 0 || bins[i-1].MaxSendDelay() <= maxOnTimeDelay)
 }
 
 // Ref returns a description of the bin for Point.SourceRef.
-func (b *Bin) Ref() string { return fmt.Sprintf("requests of %s, interval %d", b.Client, b.Seq) }
+func (b *TrafficBin) Ref() string { return fmt.Sprintf("requests of %s, interval %d", b.Client, b.Seq) }
 
 // IsConsistent reports whether the bin has a positive length and a result for every scheduled
 // request.
-func (b *Bin) IsConsistent() bool {
+func (b *TrafficBin) IsConsistent() bool {
 	return b.FromNS < b.ToNS && b.ScheduledRequests >= 0 && b.counted() == b.ScheduledRequests
 }
 
 // counted returns the number of responses plus failures, or -1 if any count is negative.
-func (b *Bin) counted() int64 {
+func (b *TrafficBin) counted() int64 {
 	var sum int64
 	for _, a := range b.Responses {
 		if a.Count < 0 {
@@ -165,25 +165,25 @@ func (b *Bin) counted() int64 {
 	return sum
 }
 
-// WholeBins returns the client's bins that lie entirely within in, in order.
-func (s *Set) WholeBins(client string, in Interval) []Bin {
+// BinsWithin returns the client's bins that lie entirely within in, in order.
+func (s *Set) BinsWithin(client string, in Interval) []TrafficBin {
 	return s.bins(client, func(b Interval) bool { return in.From <= b.From && b.To <= in.To })
 }
 
-// EdgeBins returns the client's bins that lie partly inside and partly outside in.
-func (s *Set) EdgeBins(client string, in Interval) []Bin {
+// BinsCrossingBounds returns the client's bins that lie partly inside and partly outside in.
+func (s *Set) BinsCrossingBounds(client string, in Interval) []TrafficBin {
 	return s.bins(client, func(b Interval) bool { return b.overlaps(in) && (b.From < in.From || in.To < b.To) })
 }
 
 // OverlappingBins returns the client's bins that overlap in.
-func (s *Set) OverlappingBins(client string, in Interval) []Bin {
+func (s *Set) OverlappingBins(client string, in Interval) []TrafficBin {
 	return s.bins(client, func(b Interval) bool { return b.overlaps(in) })
 }
 
 func (i Interval) overlaps(in Interval) bool { return min(i.To, in.To) > max(i.From, in.From) }
 
-func (s *Set) bins(client string, keep func(Interval) bool) []Bin {
-	var out []Bin
+func (s *Set) bins(client string, keep func(Interval) bool) []TrafficBin {
+	var out []TrafficBin
 	for _, b := range s.Traffic[client] {
 		if keep(b.Span()) {
 			out = append(out, b)
@@ -196,16 +196,16 @@ func (s *Set) bins(client string, keep func(Interval) bool) []Bin {
 // because a slow request delays only its own.
 func (b *builder) traffic(t time.Duration, tr *recording.Traffic) {
 	if b.set.Traffic == nil {
-		b.set.Traffic = map[string][]Bin{}
+		b.set.Traffic = map[string][]TrafficBin{}
 	}
-	b.set.Traffic[tr.Client] = append(b.set.Traffic[tr.Client], Bin{Traffic: *tr, ReceivedAt: t})
+	b.set.Traffic[tr.Client] = append(b.set.Traffic[tr.Client], TrafficBin{Traffic: *tr, ReceivedAt: t})
 }
 
 // finishTraffic sorts the bins, adds gaps for missing data, and computes the traffic series.
 func (b *builder) finishTraffic() {
 	for _, client := range slices.Sorted(maps.Keys(b.set.Traffic)) {
 		bins := b.set.Traffic[client]
-		slices.SortStableFunc(bins, func(x, y Bin) int { return cmp.Compare(x.Seq, y.Seq) })
+		slices.SortStableFunc(bins, func(x, y TrafficBin) int { return cmp.Compare(x.Seq, y.Seq) })
 		b.set.Gaps = append(b.set.Gaps, trafficGaps(client, bins, b.set.End)...)
 	}
 	tracks := map[track][]int{}
@@ -230,9 +230,9 @@ type track struct {
 func (b *builder) slide(key track, readers []int) {
 	bins := b.set.Traffic[key.client]
 	if len(bins) > 0 && key.over == Cumulative {
-		b.points(readers, NewTally(), Point{Time: bins[0].Span().From, SourceRef: bins[0].Ref()})
+		b.points(readers, NewRequestTally(), Point{Time: bins[0].Span().From, SourceRef: bins[0].Ref()})
 	}
-	tally, oldest := NewTally(), 0
+	tally, oldest := NewRequestTally(), 0
 	for i := range bins {
 		span := bins[i].Span()
 		counts := func(i int) bool { return !key.punctual || IsOnTime(bins, i) }
@@ -257,7 +257,7 @@ func (b *builder) slide(key track, readers []int) {
 	}
 }
 
-func (b *builder) points(readers []int, tally *Tally, at Point) {
+func (b *builder) points(readers []int, tally *RequestTally, at Point) {
 	for _, i := range readers {
 		if value, ok := b.defs[i].Traffic.Value(tally); ok {
 			at.Value = Number(value)
@@ -279,7 +279,7 @@ const binTolerance = time.Millisecond
 
 // trafficGaps returns the periods in which a client's results are unknown: before its first bin,
 // after its last, where bins are missing or overlap, and where counts do not add up.
-func trafficGaps(client string, bins []Bin, end time.Duration) []Gap {
+func trafficGaps(client string, bins []TrafficBin, end time.Duration) []Gap {
 	var out []Gap
 	gap := func(from, to time.Duration, reason string, args ...any) {
 		out = append(out, Gap{Resource: TrafficResource(client), From: min(from, to), To: max(from, to),

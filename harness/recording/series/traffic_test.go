@@ -57,7 +57,7 @@ func TestTrafficSeries(t *testing.T) {
 	t.Parallel()
 	facts := []recording.Record{
 		bin(0, answers{"v1": 8, "v2": 2}, nil),
-		bin(1, answers{"v1": 5}, failures{recording.NoEndpoint: 5}),
+		bin(1, answers{"v1": 5}, failures{recording.CauseNoEndpoint: 5}),
 		bin(2, answers{"v1": 9}, failures{recording.CauseClientRace: 1}),
 		bin(3, answers{"v2": 10}, nil),
 	}
@@ -130,7 +130,7 @@ func TestMissingRequestDataIsAGap(t *testing.T) {
 	t.Parallel()
 	unsound := bin(1, answers{"v1": 3}, nil)
 	unsound.Traffic.ScheduledRequests = 5
-	negative := bin(1, answers{"v1": 3}, failures{recording.OtherCause: -3})
+	negative := bin(1, answers{"v1": 3}, failures{recording.CauseOther: -3})
 	apart := bin(1, answers{"v1": 3}, nil)
 	apart.Traffic.FromNS += at(50)
 	later := func(f recording.Record) recording.Record {
@@ -172,8 +172,8 @@ func TestMissingRequestDataIsAGap(t *testing.T) {
 }
 
 // anyBins generates consistent bins with responses, failures and latencies.
-func anyBins(rt *rapid.T) []series.Bin {
-	var out []series.Bin
+func anyBins(rt *rapid.T) []series.TrafficBin {
+	var out []series.TrafficBin
 	for i := range rapid.IntRange(1, 12).Draw(rt, "bins") {
 		tr := recording.Traffic{Client: "grpc", Seq: int64(i), FromNS: at(100 * i), ToNS: at(100 * (i + 1))}
 		for range rapid.IntRange(0, 4).Draw(rt, "answers") {
@@ -188,17 +188,17 @@ func anyBins(rt *rapid.T) []series.Bin {
 		for range rapid.IntRange(0, 2).Draw(rt, "failures") {
 			n := rapid.Int64Range(1, 50).Draw(rt, "n")
 			tr.Failures = append(tr.Failures,
-				recording.Failure{Cause: rapid.SampledFrom([]recording.Cause{recording.NoEndpoint, recording.CauseClientRace}).Draw(rt,
+				recording.Failure{Cause: rapid.SampledFrom([]recording.Cause{recording.CauseNoEndpoint, recording.CauseClientRace}).Draw(rt,
 					"cause"),
 					Count: n})
 			tr.ScheduledRequests += n
 		}
-		out = append(out, series.Bin{Traffic: tr})
+		out = append(out, series.TrafficBin{Traffic: tr})
 	}
 	return out
 }
 
-var tallies = []gocmp.Option{gocmp.AllowUnexported(series.Tally{}), cmpopts.EquateEmpty(),
+var tallies = []gocmp.Option{gocmp.AllowUnexported(series.RequestTally{}), cmpopts.EquateEmpty(),
 	gocmp.Comparer(func(a, b series.Histogram) bool {
 		return slices.Equal(a.Buckets(), b.Buckets()) && a.TotalCount() == b.TotalCount()
 	})}
@@ -207,7 +207,7 @@ func TestRequestsAreConserved(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		bins := anyBins(rt)
-		tally := series.Sum(bins)
+		tally := series.SumBins(bins)
 		if got := tally.Succeeded() + tally.Failed() + tally.Failed(recording.CauseClientRace); got != tally.ScheduledRequests {
 			rt.Fatalf("%d answered or failed, %d were due", got, tally.ScheduledRequests)
 		}
@@ -231,16 +231,16 @@ func TestMergedIntervalsAreOneInterval(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		bins := anyBins(rt)
-		one := series.Bin{Traffic: recording.Traffic{Client: "grpc", FromNS: bins[0].FromNS, ToNS: bins[len(bins)-1].ToNS}}
+		one := series.TrafficBin{Traffic: recording.Traffic{Client: "grpc", FromNS: bins[0].FromNS, ToNS: bins[len(bins)-1].ToNS}}
 		for _, b := range bins {
 			one.ScheduledRequests += b.ScheduledRequests
 			one.Responses = append(one.Responses, b.Responses...)
 			one.Failures = append(one.Failures, b.Failures...)
 			one.Latency = append(one.Latency, b.Latency...)
 		}
-		want := series.Sum([]series.Bin{one})
+		want := series.SumBins([]series.TrafficBin{one})
 		want.BinCount = len(bins)
-		if diff := gocmp.Diff(want, series.Sum(bins), tallies...); diff != "" {
+		if diff := gocmp.Diff(want, series.SumBins(bins), tallies...); diff != "" {
 			rt.Fatalf("many intervals are not what one is:\n%s", diff)
 		}
 	})
@@ -251,11 +251,11 @@ func TestSlidingTallyEqualsFreshTally(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		bins := anyBins(rt)
 		from := rapid.IntRange(0, len(bins)).Draw(rt, "from")
-		tally := series.Sum(bins)
+		tally := series.SumBins(bins)
 		for i := range from {
 			tally.Remove(&bins[i])
 		}
-		if diff := gocmp.Diff(series.Sum(bins[from:]), tally, tallies...); diff != "" {
+		if diff := gocmp.Diff(series.SumBins(bins[from:]), tally, tallies...); diff != "" {
 			rt.Fatal(diff)
 		}
 	})

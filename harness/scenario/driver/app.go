@@ -107,13 +107,13 @@ func EnvFromField(name, path string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}}
 }
 
-// RealPodExtraTimeout is added to timeouts on clusters where kubelets start and stop the pods.
-const RealPodExtraTimeout = 2 * time.Minute
+// realPodExtraTimeout is added to timeouts on clusters where kubelets start and stop the pods.
+const realPodExtraTimeout = 2 * time.Minute
 
-// AdjustTimeout returns limit, extended by RealPodExtraTimeout if the cluster runs real pods.
+// AdjustTimeout returns limit, extended by realPodExtraTimeout if the cluster runs real pods.
 func (s *Driver) AdjustTimeout(limit time.Duration) time.Duration {
 	if s.Capabilities.Has(cluster.CapabilityKubelet) {
-		return limit + RealPodExtraTimeout
+		return limit + realPodExtraTimeout
 	}
 	return limit
 }

@@ -32,7 +32,7 @@ func SummarizePrediction(c plan.Cell) (PredictionSummary, error) {
 	if err != nil {
 		return PredictionSummary{}, err
 	}
-	p, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(c.Versions),
+	p, err := s.Predict(params, scenario.PredictionInput{Versions: plan.ModelVersions(c.Versions),
 		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits})
 	if err != nil {
 		return PredictionSummary{}, fmt.Errorf("predicting cell %s: %w", c.Name, err)
@@ -45,14 +45,14 @@ func summarize(p judge.Prediction) PredictionSummary {
 		PredictedByGuardID: map[string]string{}}
 	for _, c := range p.Claims {
 		k.PredictedByClaimID[c.ID] = c.Check.Predicted()
-		if values, ok := judge.Expected(c.Check); ok {
+		if values, ok := judge.ExpectedValues(c.Check); ok {
 			k.Digests[c.ID] = digest(values)
 		}
 	}
 	for _, g := range p.Guards {
 		worst := "no value"
-		if g.Expected != nil {
-			worst = fmt.Sprint(*g.Expected)
+		if g.PredictedWorst != nil {
+			worst = fmt.Sprint(*g.PredictedWorst)
 		}
 		k.PredictedByGuardID[g.ID] = fmt.Sprintf("limit %g, worst %s", g.Limit, worst)
 	}

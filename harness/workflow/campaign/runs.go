@@ -208,13 +208,13 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 // sameResults reports whether two verdicts on one recording agree in everything that decides a
 // result. It ignores texts, which a later release may reword.
 func sameResults(a, b judge.Verdict) bool {
-	return a.Outcome == b.Outcome && a.Gate == b.Gate && a.Facts == b.Facts &&
+	return a.Outcome == b.Outcome && a.Gate == b.Gate && a.RecordCount == b.RecordCount &&
 		slices.EqualFunc(a.Claims, b.Claims, func(x, y judge.ClaimResult) bool {
 			return x.ID == y.ID && x.Status == y.Status && x.Samples == y.Samples
 		}) &&
 		slices.EqualFunc(a.Guards, b.Guards, func(x, y judge.GuardResult) bool {
-			return x.ID == y.ID && x.Status == y.Status && x.Limit == y.Limit && x.AboveSec == y.AboveSec &&
-				ptr.Equal(x.Expected, y.Expected) && ptr.Equal(x.Worst, y.Worst)
+			return x.ID == y.ID && x.Status == y.Status && x.Limit == y.Limit && x.SecondsAboveLimit == y.SecondsAboveLimit &&
+				ptr.Equal(x.PredictedWorst, y.PredictedWorst) && ptr.Equal(x.Worst, y.Worst)
 		})
 }
 

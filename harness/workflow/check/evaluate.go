@@ -165,8 +165,8 @@ func (q query) evaluate(version string, replicas int) evaluation {
 var kubernetesVersion = toolchain.ComponentByName(scenario.Kubernetes).Default
 
 // input returns the scenario input for a version of Argo Rollouts.
-func input(version string) scenario.Input {
-	return scenario.Input{
+func input(version string) scenario.PredictionInput {
+	return scenario.PredictionInput{
 		Versions:     map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: kubernetesVersion},
 		Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 }
@@ -176,8 +176,8 @@ func input(version string) scenario.Input {
 func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation {
 	var out []findings.Violation
 	for _, g := range p.Guards {
-		if g.Expected != nil && *g.Expected > g.Limit && (slices.Contains(defaultGuards, g.ID) || slices.Contains(s.ExtraGuards, g.ID)) {
-			out = append(out, findings.Violation{Guard: g.ID, Worst: *g.Expected, Limit: g.Limit})
+		if g.PredictedWorst != nil && *g.PredictedWorst > g.Limit && (slices.Contains(defaultGuards, g.ID) || slices.Contains(s.ExtraGuards, g.ID)) {
+			out = append(out, findings.Violation{Guard: g.ID, Worst: *g.PredictedWorst, Limit: g.Limit})
 		}
 	}
 	for _, end := range s.FinalValues {

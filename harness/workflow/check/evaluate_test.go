@@ -90,7 +90,7 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
+			in := scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 				Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 			quick, quickErr := scenario.Evaluate(q.scenario, params, in)
 			slowErr := scenario.CheckBounds(params)
@@ -115,7 +115,7 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 			}
 			for _, g := range slow.Guards {
 				if at := slices.IndexFunc(quick.Guards, func(o judge.Guard) bool { return o.ID == g.ID }); slices.Contains(defaultGuards,
-					g.ID) && !reflect.DeepEqual(quick.Guards[at].Expected, g.Expected) {
+					g.ID) && !reflect.DeepEqual(quick.Guards[at].PredictedWorst, g.PredictedWorst) {
 					t.Fatalf("%s: guard %s differs", q.ID, g.ID)
 				}
 			}
@@ -171,7 +171,7 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := scene.Predict(params, scenario.Input{Versions: plan.ModelVersions(p.Cells[0].Versions),
+			got, err := scene.Predict(params, scenario.PredictionInput{Versions: plan.ModelVersions(p.Cells[0].Versions),
 				Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 			if harms := s.rule.violations(got, 12); err != nil || !reflect.DeepEqual(harms, s.violations[12]) {
 				t.Errorf("%q predicts %v, error %v; want %v", args, harms, err, s.violations[12])

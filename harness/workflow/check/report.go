@@ -175,7 +175,7 @@ func describeGuards(known map[string]string, version string, f findings.Finding)
 	}
 	for _, h := range f.Violations {
 		if at := slices.IndexFunc(p.Guards, func(g judge.Guard) bool { return g.ID == h.Guard }); at >= 0 {
-			known[h.Guard] = cmp.Or(known[h.Guard], p.Counted(p.Guards[at].Series), p.Guards[at].Sentence)
+			known[h.Guard] = cmp.Or(known[h.Guard], p.SeriesDescription(p.Guards[at].Series), p.Guards[at].Sentence)
 		}
 	}
 }

@@ -38,7 +38,7 @@ type istiods interface {
 // scriptsIstiod reports whether the scenario itself controls istiod's replicas and the proxies that
 // connect to them.
 func (r *run) scriptsIstiod() bool {
-	return slices.Contains(r.scenario.Needs(r.params), cluster.CapabilityScriptedMesh)
+	return slices.Contains(r.scenario.RequiredCapabilities(r.params), cluster.CapabilityScriptedMesh)
 }
 
 // AwaitConnected waits until every proxy is connected to a replica that still exists.
@@ -99,7 +99,7 @@ func (r *run) observer(fail context.CancelCauseFunc, rec *recorder.Recorder, pul
 
 // recordCPUCount records the machine's number of CPUs.
 func recordCPUCount(rec *recorder.Recorder, cpus int) {
-	rec.RecordExternal(recording.Record{Sample: &recording.Sample{Series: recording.MachineCPUs, Value: float64(cpus)}})
+	rec.RecordExternal(recording.Record{Sample: &recording.Sample{Series: recording.MachineCPUsMetric, Value: float64(cpus)}})
 }
 
 // limitInterval is how often the cgroup CPU counters of istiod are sampled. It equals the kernel's CFS
@@ -120,8 +120,8 @@ func limitSampler(replica string, read func() (cgroup.CPUStat, error)) recorder.
 			return recording.Sample{Series: name, Labels: labels, Value: value}
 		}
 		return []recording.Sample{
-			of(recording.CPUPeriods, float64(s.RunnablePeriods)), of(recording.CPUThrottledPeriods, float64(s.ThrottledPeriods)),
-			of(recording.CPUThrottledSeconds, s.ThrottledTime.Seconds()), of(recording.CPUUsageSeconds, s.CPUUsage.Seconds()),
+			of(recording.CPUPeriodsMetric, float64(s.RunnablePeriods)), of(recording.CPUThrottledPeriodsMetric, float64(s.ThrottledPeriods)),
+			of(recording.CPUThrottledSecondsMetric, s.ThrottledTime.Seconds()), of(recording.CPUUsageSecondsMetric, s.CPUUsage.Seconds()),
 		}, nil
 	}}
 }

@@ -354,15 +354,15 @@ func (r *run) header() recording.Header {
 		Cluster: recording.Cluster{Provider: r.cell.Provider},
 	}
 	if r.cluster != nil {
-		h.Cluster = recording.Cluster{Provider: r.cluster.Provider(), Fidelity: r.cluster.Fidelity(), Facts: r.cluster.Metadata()}
+		h.Cluster = recording.Cluster{Provider: r.cluster.Provider(), Fidelity: r.cluster.Fidelity(), Properties: r.cluster.Metadata()}
 	}
 	if r.engine.HostPodName != "" {
 		facts := map[string]string{recording.RunLocationKey: r.engine.HostPodName}
-		maps.Copy(facts, h.Cluster.Facts)
-		h.Cluster.Facts = facts
+		maps.Copy(facts, h.Cluster.Properties)
+		h.Cluster.Properties = facts
 	}
 	for i, c := range h.Components { // record the version that the nodes really run
-		if v := h.Cluster.Facts["version/kube-apiserver"]; c.Source == fromNodeImage && v != "" {
+		if v := h.Cluster.Properties["version/kube-apiserver"]; c.Source == fromNodeImage && v != "" {
 			h.Components[i].Version = v
 		}
 	}

@@ -178,7 +178,7 @@ func (s *podRuntime) sampleThrottling(rec *recorder.Recorder) error {
 		recordCPUCount(rec, int(node.Status.Capacity.Cpu().Value()))
 		at := s.client.NodeEndpoint(node.Name, "metrics/cadvisor")
 		go rec.RunSampler(s.watching, recorder.MetricsSampler("cgroups/"+node.Name, throttleInterval, recorder.MetricsEndpoint{
-			URL: at.URL, HTTPClient: at.HTTPClient, NamePrefixes: []string{"container_cpu_cfs_", recording.CPUUsageSeconds},
+			URL: at.URL, HTTPClient: at.HTTPClient, NamePrefixes: []string{"container_cpu_cfs_", recording.CPUUsageSecondsMetric},
 			RequiredLabels: map[string]string{"namespace": istio.Namespace},
 			ExtraLabels:    map[string]string{"node": node.Name},
 		}))

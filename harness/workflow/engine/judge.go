@@ -58,19 +58,19 @@ func PredictFromHeader(h recording.Header) (judge.Prediction, error) {
 }
 
 // modelInput returns a recording's scenario, its parameters and the other input for its model.
-func modelInput(h recording.Header) (scenario.Scenario, any, scenario.Input, error) {
+func modelInput(h recording.Header) (scenario.Scenario, any, scenario.PredictionInput, error) {
 	s, params, err := recordedScenario(h)
 	if err != nil {
-		return nil, nil, scenario.Input{}, err
+		return nil, nil, scenario.PredictionInput{}, err
 	}
 	if err := scenario.CheckRecordedBounds(params); err != nil {
-		return nil, nil, scenario.Input{}, fmt.Errorf("parameters in the recording's header: %w", err)
+		return nil, nil, scenario.PredictionInput{}, fmt.Errorf("parameters in the recording's header: %w", err)
 	}
 	on, err := cluster.ParseRecordedCapabilities(h.Cluster.Provider, h.Cluster.Capabilities)
 	if err != nil {
-		return nil, nil, scenario.Input{}, fmt.Errorf("the cluster in the recording's header: %w", err)
+		return nil, nil, scenario.PredictionInput{}, fmt.Errorf("the cluster in the recording's header: %w", err)
 	}
-	return s, params, scenario.Input{Versions: h.ModelVersions(), Capabilities: on, Guards: h.Guards}, nil
+	return s, params, scenario.PredictionInput{Versions: h.ModelVersions(), Capabilities: on, Guards: h.Guards}, nil
 }
 
 // changedParams lists a recording's parameters that differ from the current defaults. It returns

@@ -32,14 +32,14 @@ import (
 // meshScenario runs a script with istiod and proxies. It has no predictions.
 func meshScenario(script func(ctx context.Context, st *driver.Driver) error) scenario.Scenario {
 	return scenario.Definition[*struct{}]{
-		Name:             "mesh",
-		Defaults:         func() *struct{} { return &struct{}{} },
-		Needs:            scenario.Always[*struct{}](cluster.Capabilities{cluster.CapabilityScriptedMesh}),
-		Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
-		Predict:          func(*struct{}, scenario.Input) (p judge.Prediction, _ error) { return p, nil },
-		Script:           func(_ *struct{}, ctx context.Context, st *driver.Driver) error { return script(ctx, st) },
-		ExpectedDuration: scenario.Always[*struct{}](time.Minute),
-	}.Erase()
+		Name:                 "mesh",
+		Defaults:             func() *struct{} { return &struct{}{} },
+		RequiredCapabilities: scenario.ConstantFunc[*struct{}](cluster.Capabilities{cluster.CapabilityScriptedMesh}),
+		Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.Istiod}),
+		Predict:              func(*struct{}, scenario.PredictionInput) (p judge.Prediction, _ error) { return p, nil },
+		Script:               func(_ *struct{}, ctx context.Context, st *driver.Driver) error { return script(ctx, st) },
+		ExpectedDuration:     scenario.ConstantFunc[*struct{}](time.Minute),
+	}.AsScenario()
 }
 
 // meshRun is one run of a script that is recorded but not judged.
@@ -313,7 +313,7 @@ func TestTheMemoryOfIstiodIsMeasured(t *testing.T) {
 	if at["istiod-0"] != "before" || at["istiod-1"] != "after" {
 		t.Errorf("live heaps of %v", at)
 	}
-	for _, series := range []string{recording.ResidentMemory, recording.PeakMemory, recording.AnonymousMemory} {
+	for _, series := range []string{recording.ResidentMemoryMetric, recording.PeakMemoryMetric, recording.AnonymousMemoryMetric} {
 		if sum, replicas := m.peak(series); replicas != 2 || sum < 30e6 {
 			t.Errorf("%s reached %g in %d replicas", series, sum, replicas)
 		}

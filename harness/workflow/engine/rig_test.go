@@ -103,7 +103,7 @@ func (r *rig) judged() *engine.RunResult {
 	if err != nil {
 		r.t.Fatalf("no verdict: %v", err)
 	}
-	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.Facts, out.Run.Verdict.DurationSec,
+	r.t.Logf("%s, %d facts, %.1f s: %s", out.Run.Verdict.Outcome, out.Run.Verdict.RecordCount, out.Run.Verdict.DurationSec,
 		strings.Join(out.Run.Verdict.Reasons, "; "))
 	return out
 }

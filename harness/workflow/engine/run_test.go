@@ -60,7 +60,7 @@ func wantGuardBroken(t *testing.T, out *engine.RunResult) {
 		if g.ID != runner.GuardOverload {
 			continue
 		}
-		if g.Status != judge.StatusBroken || g.Worst == nil || g.Expected == nil || *g.Worst != *g.Expected {
+		if g.Status != judge.StatusBroken || g.Worst == nil || g.PredictedWorst == nil || *g.Worst != *g.PredictedWorst {
 			t.Errorf("guard: %+v", g)
 		}
 		return
@@ -157,7 +157,7 @@ func wantHeader(t *testing.T, h recording.Header) {
 			t.Errorf("no digest of %s in the header", want)
 		}
 	}
-	if h.Cluster.Fidelity == "" || h.Cluster.Facts["version/kube-apiserver"] == "" || h.Scenario != "rollback-window" {
+	if h.Cluster.Fidelity == "" || h.Cluster.Properties["version/kube-apiserver"] == "" || h.Scenario != "rollback-window" {
 		t.Errorf("header: %+v", h)
 	}
 }

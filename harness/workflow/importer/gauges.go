@@ -59,7 +59,7 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	if n := len(all) - len(times); n > 0 {
 		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
 	}
-	return parsedInput{scenario: imported.IstiodMetricsScenario.Erase(), params: g.GaugeData, about: "istiod", limits: limits,
+	return parsedInput{scenario: imported.IstiodMetricsScenario.AsScenario(), params: g.GaugeData, about: "istiod", limits: limits,
 		base: time.UnixMilli(times[0]), write: g.facts.write}, nil
 }
 
@@ -111,7 +111,7 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 	}
 	for i, r := range g.Replicas {
 		if n, there := row[r.Name]; r.LastSampleIndex == reading-1 && !there {
-			g.facts = append(g.facts, sample(at, series.ConnectionsToName(r.Name), 0))
+			g.facts = append(g.facts, sample(at, series.ReplicaConnectionsSeriesName(r.Name), 0))
 		} else if r.LastSampleIndex == reading-1 && !restarted(g.before[r.Name], n, g.LastConnectionTotal/len(row)) {
 			g.Replicas[i].LastSampleIndex = reading
 		}
@@ -120,9 +120,9 @@ func (g *gauges) read(at time.Duration, row map[string]int) {
 		if !slices.ContainsFunc(g.Replicas, func(r imported.ReplicaLifetime) bool { return r.Name == pod && r.LastSampleIndex == reading }) {
 			g.Replicas = append(g.Replicas, imported.ReplicaLifetime{Name: pod, FirstSampleIndex: reading, LastSampleIndex: reading})
 		}
-		g.facts = append(g.facts, sample(at, series.ConnectionsToName(pod), float64(row[pod])))
+		g.facts = append(g.facts, sample(at, series.ReplicaConnectionsSeriesName(pod), float64(row[pod])))
 	}
-	g.facts = append(g.facts, sample(at, series.ConnectionCoVSeries, 100*cov), sample(at, series.MaxOverMeanName, hottest),
+	g.facts = append(g.facts, sample(at, series.ConnectionCoVSeries, 100*cov), sample(at, series.ConnectionMaxToMeanRatioSeries, hottest),
 		sample(at, series.ConnectedProxiesSeries, float64(g.LastConnectionTotal)))
 	g.before = row
 }

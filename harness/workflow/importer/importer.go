@@ -162,8 +162,8 @@ func Import(files []File, opts Options, reckon string) (recording.Header, []byte
 		Components: []recording.Component{},
 		Cluster: recording.Cluster{
 			Provider: cluster.ExistingClusterDescription.Name, Capabilities: []string{string(cluster.CapabilityObserveOnly)},
-			Fidelity: fmt.Sprintf("imported from %s: %s", kind, a.limits),
-			Facts:    map[string]string{"files": names(files)},
+			Fidelity:   fmt.Sprintf("imported from %s: %s", kind, a.limits),
+			Properties: map[string]string{"files": names(files)},
 		},
 	}
 	if a.version != "" {

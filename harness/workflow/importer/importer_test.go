@@ -109,7 +109,7 @@ func exported(r report.RunData, phase time.Duration) (csv, matrix string) {
 		csv += fmt.Sprintf("\r\n%d", millis)
 		for _, replica := range r.SeriesSet.ConnectionHistory.Replicas {
 			if csv += ","; slices.ContainsFunc(replica.ReadyIntervals, func(in series.Interval) bool { return in.Contains(at) }) {
-				p, _ := must(r.SeriesSet.Get(series.ConnectionsToName(replica.Name))).At(at)
+				p, _ := must(r.SeriesSet.Get(series.ReplicaConnectionsSeriesName(replica.Name))).At(at)
 				csv, values[replica.Name] = csv+p.Value.String(),
 					append(values[replica.Name], [2]any{float64(millis) / 1000, p.Value.String()})
 			}

@@ -66,7 +66,7 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 		return parsedInput{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", opts.ArgoRolloutsVersion, names(files), version)
 	}
 	return parsedInput{
-		scenario: imported.RolloutsLogScenario.Erase(), params: t.RolloutUpdate,
+		scenario: imported.RolloutsLogScenario.AsScenario(), params: t.RolloutUpdate,
 		about:  fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
 		limits: "the order is exact, times are the log's", version: cmp.Or(opts.ArgoRolloutsVersion, version),
 		base: lines[0].Time, write: t.facts.write,

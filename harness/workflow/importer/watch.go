@@ -94,7 +94,7 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 		found.StopReason, found.Truncated = strings.TrimPrefix(found.StopReason+"; "+cut, "; "), true
 	}
 	return parsedInput{
-		scenario: rollout.Scenario.Erase(), params: story.Params, about: about, version: opts.ArgoRolloutsVersion, base: base,
+		scenario: rollout.Scenario.AsScenario(), params: story.Params, about: about, version: opts.ArgoRolloutsVersion, base: base,
 		limits: "the order is the store's; times are the seconds that objects carry, and a watch that ended between two objects does not show",
 		write:  func(w *recording.Writer) error { return story.WriteRecording(rec, namespace, name, w) },
 	}, nil

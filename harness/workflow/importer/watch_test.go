@@ -56,7 +56,7 @@ func TestPodsAreUsedIfComplete(t *testing.T) {
 				t.Errorf("got %v with the notes %s", statuses(v), notes)
 			}
 			for _, g := range v.Guards {
-				if g.Status == judge.StatusBroken && g.Expected != nil && *g.Expected <= g.Limit {
+				if g.Status == judge.StatusBroken && g.PredictedWorst != nil && *g.PredictedWorst <= g.Limit {
 					t.Errorf("guard %s counts as predicted safe, although the prediction ends before pods were lost", g.ID)
 				}
 			}

@@ -296,7 +296,7 @@ func CompareRunSets(nameA string, a []report.RunData, nameB string, b []report.R
 	if err != nil {
 		return compare.Comparison{}, err
 	}
-	c, err := compare.RunSets(nameA, before, nameB, after, compare.Options{})
+	c, err := compare.Runs(nameA, before, nameB, after, compare.Options{})
 	return c, exit.UsageError(err)
 }
 

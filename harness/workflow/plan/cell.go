@@ -159,7 +159,7 @@ func (w parsedOverrides) baseVersions(d *drills.Drill, s scenario.Scenario) map[
 // cluster if the scenario disrupts the cluster or controls istiod. It also does if its controllers run
 // as local processes, because those watch all namespaces.
 func canShareCluster(s scenario.Scenario, params any, on cluster.Capabilities) bool {
-	if s.Exclusive(params) || slices.Contains(s.Needs(params), cluster.CapabilityScriptedMesh) {
+	if s.NeedsDedicatedCluster(params) || slices.Contains(s.RequiredCapabilities(params), cluster.CapabilityScriptedMesh) {
 		return false
 	}
 	return on.Has(cluster.CapabilityKubelet) || len(s.Components(on)) == 0

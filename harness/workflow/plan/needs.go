@@ -10,7 +10,7 @@ import (
 // checkNeeds returns an error if the provider does not offer a capability that the scenario needs
 // with these parameters.
 func checkNeeds(provider string, s scenario.Scenario, params any) error {
-	if missing := cluster.CapabilitiesOf(provider).Missing(s.Needs(params)); len(missing) > 0 {
+	if missing := cluster.CapabilitiesOf(provider).Missing(s.RequiredCapabilities(params)); len(missing) > 0 {
 		return fmt.Errorf("scenario %s needs %s, which provider %s does not offer", s.Name, missing, provider)
 	}
 	return nil

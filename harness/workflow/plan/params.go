@@ -65,7 +65,7 @@ func loadParamFiles(s scenario.Scenario, params any, from paramOrigins) error {
 	if err := cmp.Or(rolloutspec.Load(params, given), workload.LoadManifest(params, given)); err != nil {
 		return err
 	}
-	return s.Load(params, func(param string) string { return from[param].Dir() })
+	return s.LoadParamFiles(params, func(param string) string { return from[param].Dir() })
 }
 
 // checkParams checks the parameters' bounds and then runs the scenario's own validation.

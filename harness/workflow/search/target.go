@@ -49,15 +49,15 @@ func modeledBy[R any](rulesFor func(string) (R, bool)) func(string) bool {
 func targetFor(o plan.Overrides) target {
 	switch {
 	case o.DeploymentPath != "":
-		return workloadTarget(scripted.DeploymentScenario.Erase())
+		return workloadTarget(scripted.DeploymentScenario.AsScenario())
 	case o.StatefulSetPath != "":
-		return workloadTarget(scripted.StatefulSetScenario.Erase())
+		return workloadTarget(scripted.StatefulSetScenario.AsScenario())
 	}
 	return rolloutTarget()
 }
 
 func rolloutTarget() target {
-	q := target{scenario: rollout.Scenario.Erase(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
+	q := target{scenario: rollout.Scenario.AsScenario(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
 		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(), exampleGuard: runner.GuardOverload,
 		find: findInRollout}
 	q.all[runner.GuardMissingPodsAlias] = runner.MissingPodsLimit
@@ -124,7 +124,7 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 	result := search.Run(ctx, s.MaxMoves)
 	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
 		AllStatesExplored: result.Exhausted, Faults: []Fault{}}
-	if key, err := scenario.Evaluate(s.scenario, s.params, scenario.Input{Versions: s.cell.Versions}); err == nil {
+	if key, err := scenario.Evaluate(s.scenario, s.params, scenario.PredictionInput{Versions: s.cell.Versions}); err == nil {
 		out.Notes = key.Notes
 	}
 	for _, f := range result.Discoveries {

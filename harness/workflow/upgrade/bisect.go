@@ -282,7 +282,7 @@ func (s *bisection) tryVersion(ctx context.Context, version string) (bisect.Outc
 		s.recordTrial(version, bisect.OutcomeSkipped, err.Error())
 		return bisect.OutcomeSkipped, nil
 	}
-	c, err := compare.RunSets(s.Component+" "+s.GoodVersion, s.goodRuns, s.Component+" "+version, runs, compare.Options{})
+	c, err := compare.Runs(s.Component+" "+s.GoodVersion, s.goodRuns, s.Component+" "+version, runs, compare.Options{})
 	if err != nil {
 		return "", exit.UsageError(err)
 	}

@@ -56,7 +56,7 @@ var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 
 	Defaults: defaultParams,
 	// The script must control pod readiness. No service mesh is needed.
-	Needs: scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
 })
 
 func defaultParams() *Params {

@@ -114,7 +114,7 @@ func (p *AutoscaledParams) Check(on runner.Environment) error {
 const hpaSetupTime = 20 * time.Second
 
 func (p *AutoscaledParams) expectedDuration() time.Duration {
-	return estimateHPADuration(p.Plan(runner.NewEnvironment(scenario.Input{})))
+	return estimateHPADuration(p.Plan(runner.NewEnvironment(scenario.PredictionInput{})))
 }
 
 // estimateHPADuration returns the plan's duration plus half an HPA sync period before each command

@@ -46,7 +46,7 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 	worst := float64(max(0, slices.Max(plan.ValueSequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
 	out.Guards = append(out.Guards, judge.Guard{
 		ID: seriesExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStartFromStatusReplicas),
-		Series: seriesExcessReplicas, Limit: on.Guards[seriesExcessReplicas], Expected: &worst, Window: plan.DrillWindow(),
+		Series: seriesExcessReplicas, Limit: on.Guards[seriesExcessReplicas], PredictedWorst: &worst, Window: plan.DrillWindow(),
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
 		{Series: runner.SeriesReplicas, Label: "spec.replicas"},

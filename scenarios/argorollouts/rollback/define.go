@@ -22,7 +22,7 @@ func (p *Params) shared() *Params { return p }
 // define fills in the parts of a scenario definition that both rollback scenarios share.
 func define[P rollbackParams](d scenario.Definition[P]) scenario.Definition[P] {
 	d = runner.DefineScenario(d)
-	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityStartupTime, cluster.CapabilityMesh})
+	d.RequiredCapabilities = scenario.ConstantFunc[P](cluster.Capabilities{cluster.CapabilityStartupTime, cluster.CapabilityMesh})
 	d.MaxPods = func(p P) int { return 2 * p.shared().Replicas } // both versions at full size
 	d.Components, d.Guards, d.Script = components, defaultGuards.Descriptions(), runScript[P]
 	maps.Copy(d.Guards, requestGuardDescriptions)

@@ -42,7 +42,7 @@ func (k requestPredictor) definitions() []series.Definition {
 	defs := []series.Definition{
 		runner.DefineStatusWeight(seriesStatusWeight),
 		{Name: seriesDeliveredStableWeight, Unit: "%", Description: "stable weight as istiod delivered it", Sample: &series.FromSample{
-			MetricName:  recording.DeliveredWeight,
+			MetricName:  recording.DeliveredWeightMetric,
 			Labels:      map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
 			GapResource: recording.XDSStreamGapResource,
 		}},
@@ -99,13 +99,13 @@ func (k requestPredictor) claims() []judge.Claim {
 	out := []judge.Claim{
 		{
 			ID: "share", Sentence: "v1 is sent the share of the requests that the delivered weight says", Basis: picks,
-			Check: judge.TrafficShare{RequestTarget: k.v1Requests(), WeightSeries: seriesExpectedV1Share, TargetSeries: moving,
+			Check: judge.TrafficShareCheck{RequestTarget: k.v1Requests(), WeightSeries: seriesExpectedV1Share, TargetSeries: moving,
 				PropagationDelay: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
 		},
 		{
 			ID: "weights-agree", Sentence: "the weight in the status, in the VirtualService, as delivered and as answered are the same, or the recording says why not",
 			Basis: append(debounce, picks...),
-			Check: judge.WeightAgreement{
+			Check: judge.WeightAgreementCheck{
 				RequestTarget: k.v1Requests(), RolloutStatusSeries: seriesStatusWeight, VirtualServiceSeries: runner.SeriesCanaryWeight,
 				DeliveredSeries: seriesDeliveredWeight, IntendedSeries: seriesExpectedV1Share, TargetSeries: moving,
 				Limits: judge.LagLimits{StatusToVirtualService: writeLimit, VirtualServiceToClient: deliverLimit,
@@ -124,14 +124,14 @@ func (k requestPredictor) claims() []judge.Claim {
 }
 
 // measures returns the request statistics to report before, during and after the rollback.
-func (k requestPredictor) measures() []judge.Measure {
+func (k requestPredictor) measures() []judge.TrafficMeasure {
 	aim := k.v1Requests()
 	v1Incomplete := []judge.Cond{runner.NewCondition(runner.AvailableSeries(runner.V1), judge.Less, k.Spec.Replicas),
 		runner.NewCondition(seriesDeliveredWeight, judge.Greater, 0)}
 	v2Remains := []judge.Cond{runner.NewCondition(runner.SeriesPromoted, judge.Equal, 1),
 		runner.NewCondition(runner.AvailableSeries(runner.V2), judge.Greater, 0)}
 	during := series.Window{FirstStep: rollouts.PhaseTitleRollBackToV1, LastStep: rollouts.PhaseTitleWaitForScaleDownDelays}
-	return []judge.Measure{{
+	return []judge.TrafficMeasure{{
 		Title: "rollback", Client: driver.GRPCClient, Versions: k.Versions, BusiestPodCount: 3,
 		Periods: []judge.Period{
 			{Name: "before", Window: runner.StepWindow(stepBefore)},
@@ -140,7 +140,7 @@ func (k requestPredictor) measures() []judge.Measure {
 			{Name: "v1 promoted, v2 still there", WhileConditions: v2Remains, Window: during},
 			{Name: "after", Window: runner.StepWindow(runner.StepQuietPeriod)},
 		},
-		PropagationDelays: []judge.Delay{
+		PropagationDelays: []judge.PropagationDelay{
 			{Name: "VirtualService to istiod's delivery", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
 				MaxWait: deliverLimit, Window: k.DrillWindow()},
 			{Name: "VirtualService to the first answer that follows it", WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
@@ -161,10 +161,10 @@ func (k requestPredictor) guards(limits map[string]float64) []judge.Guard {
 	errors, latency := judge.RequestGuards(driver.GRPCClient, requestGuardDescriptions, limits, errorLimit, k.DrillWindow())
 	errors.Basis = []string{"what the available pods cannot take of what is sent to them, if they cannot take it all: rate x weight/100 - available x concurrency x (1 s/work - 1), in one second"}
 	if expected, ok := k.maxRejectedPercent(); ok {
-		errors.Expected = &expected
+		errors.PredictedWorst = &expected
 	}
 	if k.WorkPerRequest > 0 { // a busy pod rejects requests instead of queueing them, so latency equals the work time
-		latency.Expected = new(float64(k.WorkPerRequest.AsTimeDuration().Milliseconds()))
+		latency.PredictedWorst = new(float64(k.WorkPerRequest.AsTimeDuration().Milliseconds()))
 	}
 	return []judge.Guard{errors, latency}
 }

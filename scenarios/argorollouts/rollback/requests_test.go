@@ -24,7 +24,7 @@ const (
 func deliveredWeightRecords(tp *enginetest.Recording, target string) []int {
 	var out []int
 	for i, f := range tp.Records {
-		if s := f.Sample; s != nil && s.Series == recording.DeliveredWeight && s.Labels["route"] == "primary" &&
+		if s := f.Sample; s != nil && s.Series == recording.DeliveredWeightMetric && s.Labels["route"] == "primary" &&
 			s.Labels["target"] == target {
 			out = append(out, i)
 		}

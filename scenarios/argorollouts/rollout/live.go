@@ -89,7 +89,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 			})
 		})
 		for i, g := range next.Guards {
-			*out.Guards[i].Expected = max(*out.Guards[i].Expected, *g.Expected)
+			*out.Guards[i].PredictedWorst = max(*out.Guards[i].PredictedWorst, *g.PredictedWorst)
 		}
 	}
 	not.skip(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {
@@ -130,8 +130,8 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 		// Guards are evaluated on the whole recording, but only its first part was simulated. Do not
 		// predict that they stay within their limits.
 		for i, g := range out.Guards {
-			if *g.Expected <= g.Limit {
-				out.Guards[i].Expected = nil
+			if *g.PredictedWorst <= g.Limit {
+				out.Guards[i].PredictedWorst = nil
 			}
 		}
 	}

@@ -89,7 +89,7 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 		})
 	out.Guards = append(out.Guards,
 		judge.Guard{ID: podUsageGuardID, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: podUsageGuardID,
-			Limit: judge.LimitOf(limits, podUsageGuardID, usageLimit), Expected: new(float64(l.busiest)),
+			Limit: judge.GuardLimit(limits, podUsageGuardID, usageLimit), PredictedWorst: new(float64(l.busiest)),
 			Window: runner.StepWindow(l.title)})
 }
 

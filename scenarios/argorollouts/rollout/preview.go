@@ -41,7 +41,7 @@ func (p *Params) PredictGuards(version string, limits map[string]float64) ([]jud
 		scriptOnly.LiveRollout = new(*p.LiveRollout)
 		scriptOnly.LiveRollout.StopReason = ""
 	}
-	out, err := scriptOnly.predict(scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
+	out, err := scriptOnly.predict(scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 		Guards: limits})
 	return out.Guards, err
 }

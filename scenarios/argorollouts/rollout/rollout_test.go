@@ -63,7 +63,7 @@ func predict(t testing.TB, params, version string) judge.Prediction {
 	if err := rollout.Scenario.Check(p, in); err != nil {
 		t.Fatalf("%s on %s: %v", params, version, err)
 	}
-	out, err := rollout.Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded), Versions: in})
+	out, err := rollout.Scenario.Predict(p, scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded), Versions: in})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func text(p judge.Prediction) string {
 		}
 	}
 	for _, g := range p.Guards {
-		fmt.Fprintf(&b, "    guard %-8s limit %g, predicted worst %.4g\n", g.ID, g.Limit, *g.Expected)
+		fmt.Fprintf(&b, "    guard %-8s limit %g, predicted worst %.4g\n", g.ID, g.Limit, *g.PredictedWorst)
 	}
 	return b.String()
 }
@@ -281,9 +281,9 @@ func TestHintsIgnoreChangesThatMakeMovesNoOps(t *testing.T) {
 		t.Errorf("%d moves are in vain after the update is over, want 3", over.NoOpMoves)
 	}
 	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
-	in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"},
+	in := scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"},
 		Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
-	for _, turn := range scenario.FindDecisiveParams(rollout.Scenario.Erase(), paramsWith(t, params), in, predict(t, params, "v1.8.2")) {
+	for _, turn := range scenario.FindDecisiveParams(rollout.Scenario.AsScenario(), paramsWith(t, params), in, predict(t, params, "v1.8.2")) {
 		if turn.Alternative == "[10, pause forever, 25]" {
 			t.Errorf("%+v", turn)
 		}

@@ -59,13 +59,13 @@ var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "rollout",
 	Summary: "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?",
 
-	Guards:         guardDescriptions(),
-	Defaults:       defaultParams,
-	Needs:          (*Params).needs,
-	Predict:        (*Params).predict,
-	PredictQuickly: (*Params).predictQuickly,
-	Script:         (*Params).executeScript,
-	Releases:       (*Params).releasesByComponent,
+	Guards:                 guardDescriptions(),
+	Defaults:               defaultParams,
+	RequiredCapabilities:   (*Params).needs,
+	Predict:                (*Params).predict,
+	PredictClaimsAndGuards: (*Params).predictQuickly,
+	Script:                 (*Params).executeScript,
+	Releases:               (*Params).releasesByComponent,
 })
 
 // releasesByComponent returns the controller releases that the script starts, with "" for the
@@ -166,7 +166,7 @@ func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 
 // predictQuickly validates the parameters and returns the claims and guards, using a single
 // simulation.
-func (p *Params) predictQuickly(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predictQuickly(in scenario.PredictionInput) (judge.Prediction, error) {
 	if p.LiveRollout == nil {
 		return runner.PredictQuickly(p, in)
 	}
@@ -177,7 +177,7 @@ func (p *Params) predictQuickly(in scenario.Input) (judge.Prediction, error) {
 }
 
 // predict simulates the script on the model of the release under test.
-func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	version := in.Versions[scenario.ArgoRollouts]
 	if p.LiveRollout != nil {
 		return p.predictLive(version, in.Guards), nil
@@ -201,8 +201,8 @@ func (p *Params) productionNotes(version string, limits map[string]float64) []st
 	}
 	var out []string
 	for _, g := range guards {
-		text := fmt.Sprintf("%s %g", g.ID, *g.Expected)
-		if *g.Expected > g.Limit {
+		text := fmt.Sprintf("%s %g", g.ID, *g.PredictedWorst)
+		if *g.PredictedWorst > g.Limit {
 			text += " (unsafe)"
 		}
 		out = append(out, text)

@@ -131,7 +131,7 @@ func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 			p := paramsWith(t, params)
 			for _, f := range newTarget(p, version, allLimits()).Search(t.Context(), 3).Faults {
 				p.Script = f.Script
-				in := scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
+				in := scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 					Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
 				if err := rollout.Scenario.Check(p, in.Versions); err != nil {
 					t.Errorf("%s on %s: %s: %v", params, version, f.Script, err)
@@ -143,8 +143,8 @@ func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 				}
 				for _, w := range f.Violations {
 					i := slices.IndexFunc(key.Guards, func(g judge.Guard) bool { return g.ID == w.ID })
-					if i >= 0 && *key.Guards[i].Expected <= key.Guards[i].Limit {
-						t.Errorf("%s on %s: %s: %s is %g in the answer key", params, version, f.Script, w.ID, *key.Guards[i].Expected)
+					if i >= 0 && *key.Guards[i].PredictedWorst <= key.Guards[i].Limit {
+						t.Errorf("%s on %s: %s: %s is %g in the answer key", params, version, f.Script, w.ID, *key.Guards[i].PredictedWorst)
 					}
 				}
 			}
@@ -202,14 +202,14 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 			return
 		}
 		p.Script = toScript(steps)
-		key, err := rollout.Scenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.ArgoRollouts: version},
+		key, err := rollout.Scenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 			Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, g := range key.Guards {
-			if math.Abs(*g.Expected-worst[g.ID]) > 1e-9 {
-				t.Fatalf("%s: %s is %g in the answer key, and %g in a search", p.Script, g.ID, *g.Expected, worst[g.ID])
+			if math.Abs(*g.PredictedWorst-worst[g.ID]) > 1e-9 {
+				t.Fatalf("%s: %s is %g in the answer key, and %g in a search", p.Script, g.ID, *g.PredictedWorst, worst[g.ID])
 			}
 		}
 	})

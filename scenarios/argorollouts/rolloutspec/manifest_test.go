@@ -23,7 +23,7 @@ func describePrediction(name, manifest string) string {
 	if err != nil {
 		return err.Error()
 	}
-	key, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(p.Cells[0].Versions),
+	key, err := s.Predict(params, scenario.PredictionInput{Versions: plan.ModelVersions(p.Cells[0].Versions),
 		Capabilities: cluster.CapabilitiesOf(p.Cells[0].Provider)})
 	if err != nil {
 		return err.Error()
@@ -36,7 +36,7 @@ func describePrediction(name, manifest string) string {
 		fmt.Fprintf(&b, "  note: %s\n", note)
 	}
 	for _, g := range key.Guards {
-		fmt.Fprintf(&b, "  guard %s: %.4g\n", g.ID, *g.Expected)
+		fmt.Fprintf(&b, "  guard %s: %.4g\n", g.ID, *g.PredictedWorst)
 	}
 	return b.String()
 }

@@ -24,13 +24,13 @@ type DrillParams interface {
 // Environment describes what a scenario runs against: the cluster, the Argo Rollouts release, and the
 // simulation rules for that release.
 type Environment struct {
-	scenario.Input
+	scenario.PredictionInput
 	Version string
 	Rules   rollouts.ReleaseRules
 }
 
 // NewEnvironment returns the environment for in. It uses the newest rules if in names no release.
-func NewEnvironment(in scenario.Input) Environment {
+func NewEnvironment(in scenario.PredictionInput) Environment {
 	version := in.Versions[scenario.ArgoRollouts]
 	rules, _ := rollouts.RulesFor(version)
 	return Environment{in, version, rules}
@@ -40,15 +40,15 @@ func NewEnvironment(in scenario.Input) Environment {
 // Components and Check, and sets the other functions and Guards if they are nil. By default a scenario
 // needs a service mesh and pods whose readiness the script controls.
 func DefineScenario[P DrillParams](d scenario.Definition[P]) scenario.Definition[P] {
-	d.Components, d.Check = scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}), check[P]
+	d.Components, d.Check = scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.ArgoRollouts}), check[P]
 	if d.Guards == nil {
 		d.Guards = DefaultGuardDescriptions()
 	}
-	if d.Needs == nil {
-		d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness, cluster.CapabilityMesh})
+	if d.RequiredCapabilities == nil {
+		d.RequiredCapabilities = scenario.ConstantFunc[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness, cluster.CapabilityMesh})
 	}
 	if d.Predict == nil {
-		d.Predict, d.PredictQuickly = Predict[P], PredictQuickly[P]
+		d.Predict, d.PredictClaimsAndGuards = Predict[P], PredictQuickly[P]
 	}
 	if d.Script == nil {
 		d.Script = func(p P, ctx context.Context, st *driver.Driver) error { return NewExecutor(p, st).Run(ctx) }
@@ -65,7 +65,7 @@ func DefaultGuardDescriptions() map[string]string { return defaultGuards.Descrip
 
 // ExpectedDuration returns how long the planned moves take.
 func ExpectedDuration[P DrillParams](p P) time.Duration {
-	return p.Plan(NewEnvironment(scenario.Input{})).EstimateDuration()
+	return p.Plan(NewEnvironment(scenario.PredictionInput{})).EstimateDuration()
 }
 
 // check rejects parameters that the controller would reject or whose run could not be judged.
@@ -73,7 +73,7 @@ func check[P DrillParams](p P, versions map[string]string) error {
 	if err := scenario.CheckBounds(p); err != nil {
 		return err
 	}
-	_, err := validatedPlan(p, NewEnvironment(scenario.Input{Versions: versions}))
+	_, err := validatedPlan(p, NewEnvironment(scenario.PredictionInput{Versions: versions}))
 	return err
 }
 
@@ -85,9 +85,9 @@ func validatedPlan(p DrillParams, on Environment) (*RolloutPlan, error) {
 	return plan, plan.ValidationErr
 }
 
-// PredictQuickly validates the parameters and returns the claims and guards, using a single
+// PredictClaimsAndGuards validates the parameters and returns the claims and guards, using a single
 // simulation.
-func PredictQuickly[P DrillParams](p P, in scenario.Input) (judge.Prediction, error) {
+func PredictQuickly[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction, error) {
 	plan, err := validatedPlan(p, NewEnvironment(in))
 	if err != nil {
 		return judge.Prediction{}, err
@@ -96,7 +96,7 @@ func PredictQuickly[P DrillParams](p P, in scenario.Input) (judge.Prediction, er
 }
 
 // Predict simulates the moves on the model of the release under test.
-func Predict[P DrillParams](p P, in scenario.Input) (judge.Prediction, error) {
+func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction, error) {
 	out := p.Plan(NewEnvironment(in)).Predict(in.Guards)
 	out.Notes = append(out.Notes, p.Remarks()...)
 	return out, nil

@@ -67,7 +67,7 @@ type Executor struct {
 
 // NewExecutor plans params and returns an executor for the plan.
 func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
-	return &Executor{RolloutPlan: params.Plan(NewEnvironment(scenario.Input{Capabilities: st.Capabilities, Versions: st.Versions})),
+	return &Executor{RolloutPlan: params.Plan(NewEnvironment(scenario.PredictionInput{Capabilities: st.Capabilities, Versions: st.Versions})),
 		Driver: st, controllerVersion: st.Versions[scenario.ArgoRollouts]}
 }
 

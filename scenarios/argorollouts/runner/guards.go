@@ -106,11 +106,11 @@ func (p *RolloutPlan) PredictGuards(limits map[string]float64) (out []judge.Guar
 		of := guardMetrics[g.Metric]
 		values = append(values, of.value)
 		out = append(out, judge.Guard{ID: g.Name, Sentence: of.description(), Basis: []string{of.formula}, Series: g.Name,
-			Limit: judge.LimitOf(limits, g.Name, of.limit), Expected: new(0.0), Window: p.DrillWindow()})
+			Limit: judge.GuardLimit(limits, g.Name, of.limit), PredictedWorst: new(0.0), Window: p.DrillWindow()})
 	}
 	p.forEachLoad(func(l *trafficLoad, _ bool) {
 		for i, value := range values {
-			*out[i].Expected = max(*out[i].Expected, value(l))
+			*out[i].PredictedWorst = max(*out[i].PredictedWorst, value(l))
 		}
 	})
 	return out

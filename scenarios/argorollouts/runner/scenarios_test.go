@@ -47,13 +47,13 @@ func eachScenario(t *testing.T, test func(*testing.T, scenario.Scenario)) {
 // testInput is a scenario's parameters together with its other input.
 type testInput struct {
 	Params any
-	scenario.Input
+	scenario.PredictionInput
 }
 
 // input returns a scenario's defaults with the given YAML overrides.
 func input(t testing.TB, s scenario.Scenario, version string, params ...string) testInput {
 	t.Helper()
-	in := testInput{s.Defaults(), scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded),
+	in := testInput{s.Defaults(), scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded),
 		Versions: map[string]string{scenario.ArgoRollouts: version, scenario.Kubernetes: "v1.34.2"}}}
 	if s.Name == "upgrade-mid-flight" {
 		params = append([]string{upgradePaths[version]}, params...)
@@ -73,7 +73,7 @@ func input(t testing.TB, s scenario.Scenario, version string, params ...string) 
 // predict returns the prediction for in. It fails the test if the parameters are rejected.
 func predict(t testing.TB, s scenario.Scenario, in testInput) judge.Prediction {
 	t.Helper()
-	key, err := s.Predict(in.Params, in.Input)
+	key, err := s.Predict(in.Params, in.PredictionInput)
 	if refusal := s.Check(in.Params, in.Versions); err != nil || refusal != nil {
 		t.Fatalf("%+v: %v, %v", in.Params, refusal, err)
 	}
@@ -87,7 +87,7 @@ func text(p judge.Prediction) string {
 		fmt.Fprintf(&b, "    %-12s %s\n", c.ID, c.Check.Predicted())
 	}
 	for _, g := range p.Guards {
-		fmt.Fprintf(&b, "    guard %-8s limit %g, predicted worst %.4g\n", g.ID, g.Limit, *g.Expected)
+		fmt.Fprintf(&b, "    guard %-8s limit %g, predicted worst %.4g\n", g.ID, g.Limit, *g.PredictedWorst)
 	}
 	return b.String()
 }
@@ -189,7 +189,7 @@ func TestAGuardHasOneUnit(t *testing.T) {
 		}
 		key, got := predict(t, s, in), []string{}
 		for _, g := range key.Guards {
-			got = append(got, fmt.Sprintf("%s %.3g", g.ID, *g.Expected))
+			got = append(got, fmt.Sprintf("%s %.3g", g.ID, *g.PredictedWorst))
 		}
 		if scenariotest.CheckSeriesDefined(t, c.scenario, key); strings.Join(got, ", ") != c.want {
 			t.Errorf("%+v: %s", c, got)

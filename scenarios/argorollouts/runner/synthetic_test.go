@@ -24,7 +24,7 @@ type obj = map[string]any
 const hashLabel = "rollouts-pod-template-hash"
 
 func planOf(in testInput) *runner.RolloutPlan {
-	return in.Params.(runner.DrillParams).Plan(runner.NewEnvironment(in.Input))
+	return in.Params.(runner.DrillParams).Plan(runner.NewEnvironment(in.PredictionInput))
 }
 
 // syntheticRecording is the recording of a controller that behaves exactly as planned. Records are
@@ -174,8 +174,8 @@ func TestSimulatedRecordingSatisfiesPrediction(t *testing.T) {
 					t.Errorf("%s on %s: %s: %q", cell, version, v.Outcome, v.Reasons)
 				}
 				for _, g := range v.Guards {
-					if g.Worst == nil || *g.Worst-*g.Expected > 0.001 || *g.Expected-*g.Worst > 0.001 {
-						t.Errorf("%s on %s: guard %s: %s, expected %g", cell, version, g.ID, g.Why, *g.Expected)
+					if g.Worst == nil || *g.Worst-*g.PredictedWorst > 0.001 || *g.PredictedWorst-*g.Worst > 0.001 {
+						t.Errorf("%s on %s: guard %s: %s, expected %g", cell, version, g.ID, g.Why, *g.PredictedWorst)
 					}
 				}
 				if wrong.Claims = slices.DeleteFunc(wrong.Claims,

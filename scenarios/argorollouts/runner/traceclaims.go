@@ -26,7 +26,7 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 	maxPods := float64(slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods)))
 	out = append(out,
 		p.NewClaim("most-pods", "the greatest number of pods that all versions together are wanted to have",
-			judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.Highest, Low: maxPods, High: maxPods,
+			judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.ExtremumMax, Low: maxPods, High: maxPods,
 				Unit: "pods", Window: p.DrillWindow()},
 			p.ReplicaCountRules()...),
 		p.SequenceClaim("paused", "the Rollout is paused and goes on exactly so (1 = paused)", SeriesPaused, pauses...),
@@ -68,7 +68,7 @@ func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
 					judge.EventCountCheck{SeriesName: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in},
 					rollouts.RuleRestart),
 				p.NewClaim("least-"+n, "the fewest that are available meanwhile",
-					judge.BoundCheck{SeriesName: AvailableSeries(phase.InitialRow.CurrentVersion), Extreme: judge.Lowest, Low: minAvailable,
+					judge.BoundCheck{SeriesName: AvailableSeries(phase.InitialRow.CurrentVersion), Extreme: judge.ExtremumMin, Low: minAvailable,
 						High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
 		}
 	}
@@ -120,7 +120,7 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 // noReadyPodClaim claims the highest percentage of traffic that is routed to a version without an
 // available pod.
 func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
-	check := judge.BoundCheck{SeriesName: GuardNoReadyPodTraffic, Extreme: judge.Highest, Unit: "%", Window: p.DrillWindow()}
+	check := judge.BoundCheck{SeriesName: GuardNoReadyPodTraffic, Extreme: judge.ExtremumMax, Unit: "%", Window: p.DrillWindow()}
 	p.forEachLoad(func(l *trafficLoad, sure bool) {
 		check.High = max(check.High, l.noReadyPodTraffic())
 		if sure {

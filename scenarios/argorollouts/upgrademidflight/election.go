@@ -93,7 +93,7 @@ func markBroken(f judge.Finding, p series.Point, format string, args ...any) jud
 type leaderOrderCheck struct{ in series.Window }
 
 func (leaderOrderCheck) Predicted() string        { return "1 → 2" }
-func (leaderOrderCheck) Expected() []series.Value { return judge.Texts("1", "2") }
+func (leaderOrderCheck) Expected() []series.Value { return judge.TextValues("1", "2") }
 func (leaderOrderCheck) Series() []string {
 	return []string{seriesHolder, seriesIdentity(1), seriesIdentity(2)}
 }
@@ -125,7 +125,7 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for _, p := range changes {
 		held = append(held, cmp.Or(number[p.Value.Text], "?"))
 	}
-	f := judge.Finding{Status: judge.StatusHeld, Observed: strings.Join(held, " → "), Values: judge.Texts(held...),
+	f := judge.Finding{Status: judge.StatusHeld, Observed: strings.Join(held, " → "), Values: judge.TextValues(held...),
 		SampleCount: len(changes)}
 	for _, g := range set.GapsOf(holder.Resources, in) {
 		if !g.Lossless {
@@ -155,7 +155,7 @@ func (leaderGapCheck) Predicted() string {
 }
 
 func (leaderGapCheck) Expected() []series.Value {
-	return judge.Rounded(1, minLeaderGap.Seconds(), maxLeaderGap.Seconds())
+	return judge.RoundToDecimals(1, minLeaderGap.Seconds(), maxLeaderGap.Seconds())
 }
 
 func (leaderGapCheck) Series() []string { return []string{seriesLeads(2)} }
@@ -179,7 +179,7 @@ func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 	p := leads.Points[0]
 	took := p.Time - step.Begin
 	f := judge.Finding{Status: judge.StatusHeld, Observed: fmt.Sprintf("%.1f s", took.Seconds()), SampleCount: 2}
-	f.Values, f.Unit = judge.Rounded(1, took.Seconds()), judge.Seconds
+	f.Values, f.Unit = judge.RoundToDecimals(1, took.Seconds()), judge.UnitSeconds
 	f.DecidedAt = &p.Time
 	if took < minLeaderGap || took > maxLeaderGap {
 		return markBroken(f, p, "it took %.3f s", took.Seconds()), nil

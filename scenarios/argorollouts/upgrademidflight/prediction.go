@@ -74,8 +74,8 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		resumes, analyses = "the version that takes over begins again with the first step: "+k.cause.Reason, 2
 	}
 	out := []judge.Claim{
-		{ID: "starts", Sentence: starts, Basis: program, Check: judge.StepSucceeded{Step: k.p.stepStart()}},
-		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceeded{Step: stepQuiet}},
+		{ID: "starts", Sentence: starts, Basis: program, Check: judge.StepSucceededCheck{Step: k.p.stepStart()}},
+		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
 		{
 			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written",
 			Basis: []string{"formula: nobody else writes weights, selectors and sizes"},

@@ -57,13 +57,13 @@ var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "upgrade-mid-flight",
 	Summary: "replace the controller by another version while a canary scales, pauses, is aborted or rolled back: who takes over what?",
 
-	Guards:             canary.GuardDescriptions(),
-	Defaults:           defaultParams,
-	Script:             (*Params).runScript,
-	ExpectedDuration:   (*Params).expectedDuration,
-	Exclusive:          (*Params).usesLeaderElection, // the Lease is outside the run's namespace
-	Releases:           (*Params).releasesByComponent,
-	UsesLeaderElection: (*Params).usesLeaderElection,
+	Guards:                canary.GuardDescriptions(),
+	Defaults:              defaultParams,
+	Script:                (*Params).runScript,
+	ExpectedDuration:      (*Params).expectedDuration,
+	NeedsDedicatedCluster: (*Params).usesLeaderElection, // the Lease is outside the run's namespace
+	Releases:              (*Params).releasesByComponent,
+	UsesLeaderElection:    (*Params).usesLeaderElection,
 })
 
 func defaultParams() *Params {

@@ -203,7 +203,7 @@ func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	f := t.finding(len(c.of))
 	if len(c.of) == 1 {
-		f.Observed, f.Values = last, judge.Texts(last)
+		f.Observed, f.Values = last, judge.TextValues(last)
 	}
 	return f, nil
 }

@@ -136,7 +136,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 		{Namespace: "n", Name: "redone", Location: "a.yaml:9",
 			UpgradeTraits: rollouts.UpgradeTraits{CreatedByUpdate: true, AntiAffinity: rollouts.AntiAffinityPreferred}},
 	}}
-	p, err := Scenario.Predict(params, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
+	p, err := Scenario.Predict(params, scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func TestPredictedRedeploymentPassesButIsUnsafe(t *testing.T) {
 		t.Fatalf("%s: %q", v.Outcome, v.Reasons)
 	}
 	g := v.Guards[0]
-	if g.ID != guardDisruptedByUpgrade || g.Status != judge.StatusBroken || *g.Worst != 1 || *g.Expected != 1 {
+	if g.ID != guardDisruptedByUpgrade || g.Status != judge.StatusBroken || *g.Worst != 1 || *g.PredictedWorst != 1 {
 		t.Errorf("guard %+v", g)
 	}
 }

@@ -105,7 +105,7 @@ func predictDocs(t *testing.T, docs ...string) judge.Prediction {
 		t.Fatal(err)
 	}
 	out, err := Scenario.Predict(plannedParams(t, func(p *Params) { p.ManifestPath = file }),
-		scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
+		scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ const maxIdleWrites = 5
 const maxIndividualClaims = 100
 
 // predict returns the upgrade's predicted effect on each Rollout.
-func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	p = new(*p) // the caller's parameters must not change
 	if p.Inventory == nil && p.ManifestPath != "" {
 		return judge.Prediction{}, bulkapply.ErrNoInventory
@@ -177,8 +177,8 @@ func (k *predictor) claims() []judge.Claim {
 		out = append(out,
 			claim(l.step("accepted by"), "the version's CRDs accept every manifest", crdAcceptanceCheck{k, l},
 				"manifests/crds/rollout-crd.yaml"+tag),
-			claim(l.step("starts"), "the version starts", judge.StepSucceeded{Step: l.step(stepStart)}, program),
-			claim(l.step("lives"), "the version runs until it has been watched", judge.StepSucceeded{Step: l.step(stepWatch)}, program),
+			claim(l.step("starts"), "the version starts", judge.StepSucceededCheck{Step: l.step(stepStart)}, program),
+			claim(l.step("lives"), "the version runs until it has been watched", judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
 			claim(l.step("fleet under"), "no Rollout is touched but those that the model names", summaryCheck{effectCheck{k, k.predictions, i}},
 				k.basis(k.predictions, i)...),
 		)
@@ -268,14 +268,14 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 	all := series.Window{FirstStep: first.step(stepStop), LastStep: last.step(stepWatch)}
 	out := []judge.Guard{
 		{ID: guardDisruptedByUpgrade, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[guardDisruptedByUpgrade],
-			Expected: &disturbed, Window: started},
+			PredictedWorst: &disturbed, Window: started},
 		{ID: guardLostFields, Sentence: lostFieldsDescription, Series: seriesLostSum, Limit: limits[guardLostFields], Window: all},
 	}
 	if k.tested() == 0 {
-		out[0].Expected = nil
+		out[0].PredictedWorst = nil
 	}
 	if k.from == k.to && !k.RevertAfterwards {
-		out[1].Expected = new(0.0)
+		out[1].PredictedWorst = new(0.0)
 	}
 	return out
 }

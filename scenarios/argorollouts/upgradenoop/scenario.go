@@ -38,14 +38,14 @@ var Scenario = scenario.Definition[*Params]{
 	Defaults:    defaultParams,
 	// The scenario needs simulated pods, which become ready without their images and can be bound to
 	// any node.
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.ArgoRollouts}),
-	Check:            (*Params).validate,
-	Predict:          (*Params).predict,
-	Script:           (*Params).runScript,
-	ExpectedDuration: (*Params).expectedDuration,
-	Releases:         (*Params).releasesByComponent,
-	Load:             (*Params).loadFiles,
+	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.ArgoRollouts}),
+	Check:                (*Params).validate,
+	Predict:              (*Params).predict,
+	Script:               (*Params).runScript,
+	ExpectedDuration:     (*Params).expectedDuration,
+	Releases:             (*Params).releasesByComponent,
+	LoadParamFiles:       (*Params).loadFiles,
 }
 
 func defaultParams() *Params {

@@ -18,7 +18,7 @@ func plannedParams(t testing.TB, change func(*Params)) *Params {
 	t.Helper()
 	p := Scenario.Defaults()
 	change(p)
-	if err := Scenario.Load(p, noDirectory); err != nil {
+	if err := Scenario.LoadParamFiles(p, noDirectory); err != nil {
 		t.Fatal(err)
 	}
 	if err := Scenario.Check(p, nil); err != nil {
@@ -44,7 +44,7 @@ func TestPredictionsUseDefinedSeriesAndCiteSources(t *testing.T) {
 	t.Parallel()
 	pairs(func(name, from, to string, back bool) {
 		p := plannedParams(t, func(p *Params) { p.FromVersion, p.ToVersion, p.RevertAfterwards = from, to, back })
-		prediction, err := Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
+		prediction, err := Scenario.Predict(p, scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,7 +151,7 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	}
 	p := Scenario.Defaults()
 	p.ManifestPath = "no such directory"
-	if err, ok := Scenario.Load(p, noDirectory).(*scenario.FieldError); !ok || err.Field != "fleet" {
+	if err, ok := Scenario.LoadParamFiles(p, noDirectory).(*scenario.FieldError); !ok || err.Field != "fleet" {
 		t.Errorf("a directory that is not there: %v", err)
 	}
 }

@@ -24,7 +24,7 @@ func (f MeshParams) attempts(fleet *series.ConnectionHistory, replicas []readyPe
 // attemptsTo returns the attempts to one replica, in recording time. The model may admit an attempt
 // that was rejected, or the reverse, so each attempt borrows the missing timings from the nearest
 // one with the opposite result.
-func (f MeshParams) attemptsTo(name string, all []series.Attempt) []connmodel.ConnectionAttempt {
+func (f MeshParams) attemptsTo(name string, all []series.ConnectionAttempt) []connmodel.ConnectionAttempt {
 	var refused, admitted []connmodel.ConnectionAttempt
 	for _, a := range all {
 		one := connmodel.ConnectionAttempt{StartedAt: a.From, AcceptDelay: a.AcceptedAt - a.From}

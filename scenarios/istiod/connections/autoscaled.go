@@ -43,14 +43,14 @@ var AutoscaledScenario = scenario.Definition[*AutoscaledParams]{
 	Name:    "istiod-autoscaled",
 	Summary: "a push storm scales istiod out and in again: which of the new replicas ever carry a connection?",
 
-	Guards:           GuardDescriptions(),
-	Defaults:         defaultAutoscaledParams,
-	Needs:            (*AutoscaledParams).needs,
-	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
-	Check:            (*AutoscaledParams).validate,
-	Predict:          (*AutoscaledParams).predict,
-	Script:           (*AutoscaledParams).runScript,
-	ExpectedDuration: (*AutoscaledParams).expectedDuration,
+	Guards:               GuardDescriptions(),
+	Defaults:             defaultAutoscaledParams,
+	RequiredCapabilities: (*AutoscaledParams).needs,
+	Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:                (*AutoscaledParams).validate,
+	Predict:              (*AutoscaledParams).predict,
+	Script:               (*AutoscaledParams).runScript,
+	ExpectedDuration:     (*AutoscaledParams).expectedDuration,
 }
 
 // needs returns the required cluster capabilities. istiod must run as local processes, because the
@@ -249,7 +249,7 @@ const seriesDesired = "replicas wanted"
 // predict returns the scenario's claims, guards and tables. The values shown assume
 // AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
-func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
@@ -291,7 +291,7 @@ func (p *AutoscaledParams) predict(in scenario.Input) (judge.Prediction, error) 
 			}},
 		}})
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0, judge.Panel{Title: "Size of istiod", Unit: "replicas", Lines: []judge.Line{
-		{Series: seriesDesired, Label: "wanted by the autoscaler"}, {Series: series.ReadyReplicasName, Label: "Ready"},
+		{Series: seriesDesired, Label: "wanted by the autoscaler"}, {Series: series.ReadyIstiodReplicasSeries, Label: "Ready"},
 	}})
 	out.Tables = []judge.Table{k.nominal.TimelineTable("the fleet after the storm")}
 	return out, nil
@@ -319,7 +319,7 @@ func (u unusedReplicasCheck) Predicted() string {
 	return fmt.Sprintf("%.1f of %d on average", sum, len(u.nominal))
 }
 
-func (u unusedReplicasCheck) Expected() []series.Value { return judge.Floats(u.nominal...) }
+func (u unusedReplicasCheck) Expected() []series.Value { return judge.FloatValues(u.nominal...) }
 
 func (unusedReplicasCheck) Series() []string { return nil }
 

@@ -60,7 +60,7 @@ func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.B
 	at := c.replay.window.From + out.WorstObservation.At
 	f = judge.Finding{Status: judge.StatusHeld, SampleCount: len(observed), DecidedAt: &at, Observed: fmt.Sprintf(
 		"%.1f sd off the model throughout, %.1f at most", out.RMSDeviation, out.LargestDeviation)}
-	f.Values, f.Unit = judge.Rounded(1, out.RMSDeviation, out.LargestDeviation), judge.Seconds // the distance depends on timing
+	f.Values, f.Unit = judge.RoundToDecimals(1, out.RMSDeviation, out.LargestDeviation), judge.UnitSeconds // the distance depends on timing
 	if !out.WithinTolerance {
 		f.Status, f.Reason = judge.StatusBroken,
 			fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
@@ -121,7 +121,7 @@ func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.F
 	}
 	f = judge.Finding{Status: judge.StatusHeld, SampleCount: samples, Observed: cmp.Or(missing, q.format(value-from))}
 	if missing == "" {
-		f.Values, f.Unit = judge.Significant(4, value-from), q.unit
+		f.Values, f.Unit = judge.RoundToSignificantDigits(4, value-from), q.unit
 	}
 	switch {
 	case missing != "" && sample.RunsWithoutValue > bands.Runs/rareOneIn: // some model runs have no value either
@@ -177,7 +177,7 @@ func (l lifetimeCheck) Predicted() string {
 }
 
 func (l lifetimeCheck) Expected() []series.Value {
-	return judge.Rounded(1, l.life.Shortest().Seconds(), l.life.Longest().Seconds())
+	return judge.RoundToDecimals(1, l.life.Shortest().Seconds(), l.life.Longest().Seconds())
 }
 
 func (l lifetimeCheck) Series() []string { return nil }
@@ -206,7 +206,7 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 			overdue, l.life.Longest().Seconds())}, nil
 	}
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: n, Observed: fmt.Sprintf("%.1f to %.1f s", lower.Seconds(), upper.Seconds())}
-	f.Values, f.Unit = judge.Rounded(1, lower.Seconds(), upper.Seconds()), judge.Seconds
+	f.Values, f.Unit = judge.RoundToDecimals(1, lower.Seconds(), upper.Seconds()), judge.UnitSeconds
 	if low, high := l.life.Shortest()-maxAdmissionDelay-maxObservationDelay, l.life.Longest()+maxObservationDelay; lower < low ||
 		upper > high {
 		f.Status, f.Reason = l.replay.mismatchStatus(false,
@@ -286,7 +286,7 @@ func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 		out, err := bands.CompareObservations(connmodel.MetricConnectionCount, []connmodel.Observation{{At: bands.Plan.ReadingTimes[last], Value: n[1]}})
 		f := judge.Finding{Status: judge.StatusHeld, DecidedAt: &at, SampleCount: int(n[0]),
 			Observed: fmt.Sprintf("%.0f of %.0f connected", n[1], n[0])}
-		f.Values = judge.Rounded(0, n[1], n[0])
+		f.Values = judge.RoundToDecimals(0, n[1], n[0])
 		if n[1] < out.WorstBand.Mean && !out.WithinTolerance {
 			f.Status, f.Reason = judge.StatusBroken,
 				fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)

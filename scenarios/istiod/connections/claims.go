@@ -35,7 +35,7 @@ type claimBuilder struct {
 
 // newClaimBuilder simulates the events with assumed startup times, and returns a builder for the
 // claims of one prediction.
-func newClaimBuilder(f MeshParams, in scenario.Input, events []connmodel.Event) (claimBuilder, error) {
+func newClaimBuilder(f MeshParams, in scenario.PredictionInput, events []connmodel.Event) (claimBuilder, error) {
 	n, err := f.simulateBeforeRun(events)
 	k := claimBuilder{fleet: f, replay: &replay{fleet: f}, nominal: n}
 	if in.Capabilities.Has(cluster.CapabilityKubelet) {
@@ -79,7 +79,7 @@ func (k claimBuilder) SteadyStateClaims() []judge.Claim {
 			connmodel.CoV, series.ConnectionCoVSeries, percent, steady,
 			fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev()), connmodel.RuleBaselineCoV),
 		k.curveClaim("steady-rate", "and as many begin as end for their age", connmodel.MetricConnectRate,
-			series.ConnectRateName, 1, steady,
+			series.ConnectRateSeries, 1, steady,
 			fmt.Sprintf("%.2f 1/s", f.ReconnectRate()), connmodel.RuleSteadyReconnectRate))
 }
 
@@ -101,7 +101,7 @@ func (k claimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.R
 // ReconnectsClaim claims that the rate of new connections follows the model.
 func (k claimBuilder) ReconnectsClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
 	return k.curveClaim("reconnects", "connections begin at the model's rate, echoes included", connmodel.MetricConnectRate,
-		series.ConnectRateName, 1,
+		series.ConnectRateSeries, 1,
 		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleSimulatedRunSpread)...)
 }
 
@@ -209,11 +209,11 @@ const (
 
 func (k claimBuilder) guards(limits map[string]float64, expected guardPeaks) []judge.Guard {
 	guard := func(id, name string, usual, expected float64) judge.Guard {
-		return judge.Guard{ID: id, Sentence: GuardDescriptions()[id], Series: name, Limit: judge.LimitOf(limits, id, usual),
-			Expected: &expected, Window: series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveAfterChange}}
+		return judge.Guard{ID: id, Sentence: GuardDescriptions()[id], Series: name, Limit: judge.GuardLimit(limits, id, usual),
+			PredictedWorst: &expected, Window: series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveAfterChange}}
 	}
 	return []judge.Guard{guard(NoControlPlaneGuard, noControlPlaneSeries, defaultNoControlPlaneLimit, expected.without),
-		guard(BusiestReplicaGuard, series.MaxOverMeanName, DefaultBusiestReplicaLimit, expected.hottest)}
+		guard(BusiestReplicaGuard, series.ConnectionMaxToMeanRatioSeries, DefaultBusiestReplicaLimit, expected.hottest)}
 }
 
 // noControlPlaneSeries is the series that NoControlPlaneGuard limits.
@@ -223,7 +223,7 @@ const noControlPlaneSeries = "proxies.without.share"
 func noControlPlaneDefinition() series.Definition {
 	return series.Definition{Name: noControlPlaneSeries, Unit: "%", Description: "proxies without a control plane", Mesh: &series.FromMesh{
 		Value: func(s *series.MeshState) (float64, bool) {
-			return 100 * float64(s.WithoutControlPlane()) / float64(s.Proxies), s.Proxies > 0
+			return 100 * float64(s.ProxiesWithoutControlPlane()) / float64(s.Proxies), s.Proxies > 0
 		},
 	}}
 }
@@ -236,17 +236,17 @@ func (k claimBuilder) chart() judge.Chart {
 		Window:                   k.fleet.window(),
 		ConnectionAgeBucketWidth: k.fleet.ConnectionLifetime().Longest() / ageClasses,
 		Panels: []judge.Panel{
-			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ConnectionsToName("")},
+			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
 			{Title: "Unevenness (CoV)", Unit: "%, with the band of 5 to 95 % of the model's runs", Lines: []judge.Line{
 				{Series: series.ConnectionCoVSeries, Label: "observed",
-					Band: &judge.Band{LowerBoundSeries: covLow, UpperBoundSeries: covHigh}}}},
+					Band: &judge.ConfidenceBand{LowerBoundSeries: covLow, UpperBoundSeries: covHigh}}}},
 			{Title: "Connections that begin", Unit: "in a second, with the model's band", Lines: []judge.Line{
-				{Series: series.ConnectRateName, Label: "observed",
-					Band: &judge.Band{LowerBoundSeries: connectsLow, UpperBoundSeries: connectsHigh}}}},
+				{Series: series.ConnectRateSeries, Label: "observed",
+					Band: &judge.ConfidenceBand{LowerBoundSeries: connectsLow, UpperBoundSeries: connectsHigh}}}},
 			{Title: "Proxies without a control plane", Unit: "proxies",
-				Lines: []judge.Line{{Series: series.WithoutControlPlaneName, Label: "proxies"}}},
+				Lines: []judge.Line{{Series: series.DisconnectedProxiesSeries, Label: "proxies"}}},
 			{Title: "Replicas that are Ready", Unit: "replicas",
-				Lines: []judge.Line{{Series: series.ReadyReplicasName, Label: "replicas"}}},
+				Lines: []judge.Line{{Series: series.ReadyIstiodReplicasSeries, Label: "replicas"}}},
 		},
 	}
 }

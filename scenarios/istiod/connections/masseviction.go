@@ -43,14 +43,14 @@ var MassEvictionScenario = scenario.Definition[*MassEvictionParams]{
 	Name:    "istiod-mass-eviction",
 	Summary: "take most replicas of istiod away at once: how uneven do the connections get, for how long, and who is without a control plane?",
 
-	Guards:           GuardDescriptions(),
-	Defaults:         defaultMassEvictionParams,
-	Needs:            (*MassEvictionParams).needs,
-	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
-	Check:            (*MassEvictionParams).validate,
-	Predict:          (*MassEvictionParams).predict,
-	Script:           (*MassEvictionParams).runScript,
-	ExpectedDuration: (*MassEvictionParams).expectedDuration,
+	Guards:               GuardDescriptions(),
+	Defaults:             defaultMassEvictionParams,
+	RequiredCapabilities: (*MassEvictionParams).needs,
+	Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:                (*MassEvictionParams).validate,
+	Predict:              (*MassEvictionParams).predict,
+	Script:               (*MassEvictionParams).runScript,
+	ExpectedDuration:     (*MassEvictionParams).expectedDuration,
 }
 
 // needs returns the required cluster capabilities. SIGSTOP and a delayed replacement need istiod to
@@ -129,7 +129,7 @@ func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 // predict returns the scenario's claims, guards and tables. The values shown assume
 // AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
-func (p *MassEvictionParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *MassEvictionParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err

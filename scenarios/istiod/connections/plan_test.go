@@ -17,8 +17,8 @@ func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 	const ms = time.Millisecond
 	// All attempts start at 2 s and are accepted 5 ms later. The other times are relative to that.
 	const accepted = 2*s + 5*ms
-	ended := func(replica string, after time.Duration, admitted bool) series.Attempt {
-		return series.Attempt{Replica: replica, From: 2 * s, AcceptedAt: accepted, To: accepted + after, Admitted: admitted}
+	ended := func(replica string, after time.Duration, admitted bool) series.ConnectionAttempt {
+		return series.ConnectionAttempt{Replica: replica, From: 2 * s, AcceptedAt: accepted, To: accepted + after, Admitted: admitted}
 	}
 	window := series.Interval{From: s, To: 50 * s}
 	seen := func(replica int, held, refusal, admitted, answer time.Duration) connmodel.ConnectionAttempt {
@@ -26,23 +26,23 @@ func TestRequestLimitDelayIsSeparatedFromMachineDelay(t *testing.T) {
 			AdmittedAt: accepted - window.From + admitted, FirstResponseDelay: answer}
 	}
 	for name, c := range map[string]struct {
-		attempts []series.Attempt
+		attempts []series.ConnectionAttempt
 		want     []connmodel.ConnectionAttempt
 	}{
 		"the second of two waits": {
-			[]series.Attempt{ended("a", 5*ms, true), ended("a", 55*ms, true), ended("b", 75*ms, true), ended("gone before", 5*ms, true)},
+			[]series.ConnectionAttempt{ended("a", 5*ms, true), ended("a", 55*ms, true), ended("b", 75*ms, true), ended("gone before", 5*ms, true)},
 			[]connmodel.ConnectionAttempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms), seen(1, 0, 0, 0, 75*ms)},
 		},
 		"whichever that is": {
-			[]series.Attempt{ended("a", 55*ms, true), ended("a", 5*ms, true)},
+			[]series.ConnectionAttempt{ended("a", 55*ms, true), ended("a", 5*ms, true)},
 			[]connmodel.ConnectionAttempt{seen(0, 0, 0, 0, 5*ms), seen(0, 0, 0, 50*ms, 5*ms)},
 		},
 		"the limit is asked as late as a refusal comes": {
-			[]series.Attempt{ended("a", 400*ms, true), ended("a", 450*ms, true), ended("a", 300*ms, false)},
+			[]series.ConnectionAttempt{ended("a", 400*ms, true), ended("a", 450*ms, true), ended("a", 300*ms, false)},
 			[]connmodel.ConnectionAttempt{seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 300*ms, 100*ms), seen(0, 300*ms, 0, 350*ms, 100*ms)},
 		},
 		"but before the answer": {
-			[]series.Attempt{ended("a", 100*ms, true), ended("a", 300*ms, false)},
+			[]series.ConnectionAttempt{ended("a", 100*ms, true), ended("a", 300*ms, false)},
 			[]connmodel.ConnectionAttempt{seen(0, 100*ms, 200*ms, 100*ms, 0), seen(0, 100*ms, 200*ms, 100*ms, 0)},
 		},
 	} {

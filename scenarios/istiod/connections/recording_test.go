@@ -61,7 +61,7 @@ func TestAProxyOnAHungReplicaHasNoControlPlane(t *testing.T) {
 	t.Parallel()
 	v := enginetest.Load(t, "../../../results/baselines/istiod-ways/istiod-mass-eviction-hung-1").Verdict()
 	g := v.Guards[0]
-	if g.ID != connections.NoControlPlaneGuard || g.Status != judge.StatusBroken || *g.Worst < 25 || *g.Expected < 25 {
+	if g.ID != connections.NoControlPlaneGuard || g.Status != judge.StatusBroken || *g.Worst < 25 || *g.PredictedWorst < 25 {
 		t.Errorf("%+v", g)
 	}
 }
@@ -233,7 +233,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		want  string
 		of    string
 	}{
-		"the proxies were starved": {insert(recording.Record{LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler,
+		"the proxies were starved": {insert(recording.Record{LateTick: &recording.LateSamplerTick{Sampler: recording.SimulatedProxiesSampler,
 			DelayNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
 		"orphans come back three seconds later, on a machine that can make them": {delayReconnects,
 			"the machine was too slow to tell, an attempt to connect took", atOnce},

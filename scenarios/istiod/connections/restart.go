@@ -31,15 +31,15 @@ var RestartScenario = scenario.Definition[*RestartParams]{
 	Name:    "istiod-restart",
 	Summary: "replace every replica of istiod: how long are proxies without a control plane, and what comes back an age later?",
 
-	Guards:           GuardDescriptions(),
-	Defaults:         defaultRestartParams,
-	Needs:            (*RestartParams).needs,
-	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
-	Check:            (*RestartParams).validate,
-	Predict:          (*RestartParams).predict,
-	Script:           (*RestartParams).runScript,
-	ExpectedDuration: (*RestartParams).expectedDuration,
-	Releases:         (*RestartParams).releasesByComponent,
+	Guards:               GuardDescriptions(),
+	Defaults:             defaultRestartParams,
+	RequiredCapabilities: (*RestartParams).needs,
+	Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:                (*RestartParams).validate,
+	Predict:              (*RestartParams).predict,
+	Script:               (*RestartParams).runScript,
+	ExpectedDuration:     (*RestartParams).expectedDuration,
+	Releases:             (*RestartParams).releasesByComponent,
 }
 
 func defaultRestartParams() *RestartParams {
@@ -108,7 +108,7 @@ func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error 
 // predict returns the scenario's claims, guards and tables. The values shown assume
 // AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
-func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *RestartParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
@@ -118,7 +118,7 @@ func (p *RestartParams) predict(in scenario.Input) (judge.Prediction, error) {
 	// cannot predict this peak.
 	for i := range out.Guards {
 		if out.Guards[i].ID == BusiestReplicaGuard {
-			out.Guards[i].Expected = nil
+			out.Guards[i].PredictedWorst = nil
 		}
 	}
 	out.Claims = append(k.SteadyStateClaims(),

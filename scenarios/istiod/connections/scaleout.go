@@ -30,14 +30,14 @@ var ScaleOutScenario = scenario.Definition[*ScaleOutParams]{
 	Name:    "istiod-scale-out",
 	Summary: "give istiod more replicas: when do they carry their share of the connections?",
 
-	Guards:           GuardDescriptions(),
-	Defaults:         defaultScaleOutParams,
-	Needs:            (*ScaleOutParams).needs,
-	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
-	Check:            (*ScaleOutParams).validate,
-	Predict:          (*ScaleOutParams).predict,
-	Script:           (*ScaleOutParams).runScript,
-	ExpectedDuration: (*ScaleOutParams).expectedDuration,
+	Guards:               GuardDescriptions(),
+	Defaults:             defaultScaleOutParams,
+	RequiredCapabilities: (*ScaleOutParams).needs,
+	Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:                (*ScaleOutParams).validate,
+	Predict:              (*ScaleOutParams).predict,
+	Script:               (*ScaleOutParams).runScript,
+	ExpectedDuration:     (*ScaleOutParams).expectedDuration,
 }
 
 func defaultScaleOutParams() *ScaleOutParams {
@@ -81,7 +81,7 @@ func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error
 // predict returns the scenario's claims, guards and tables. The values shown assume
 // AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
 // evaluated with the recorded times.
-func (p *ScaleOutParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *ScaleOutParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err

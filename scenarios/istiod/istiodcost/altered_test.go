@@ -34,9 +34,9 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 	}{
 		"the heap keeps what was sent":              {times(3, recording.LiveHeapMetric, "at", "after the slow ramp"), "live-heap"},
 		"the burst leaves a heap of its own":        {times(3, recording.LiveHeapMetric, "at", "after the burst"), "live-heap-again"},
-		"proxies that come slowly take ten times":   {times(10, recording.PeakMemory, "replica", "istiod-0"), "ramp"},
-		"the push takes ten times":                  {times(10, recording.PeakMemory, "replica", "istiod-0"), "push"},
-		"the burst takes ten times":                 {times(10, recording.PeakMemory, "replica", "istiod-1"), "burst"},
+		"proxies that come slowly take ten times":   {times(10, recording.PeakMemoryMetric, "replica", "istiod-0"), "ramp"},
+		"the push takes ten times":                  {times(10, recording.PeakMemoryMetric, "replica", "istiod-0"), "push"},
+		"the burst takes ten times":                 {times(10, recording.PeakMemoryMetric, "replica", "istiod-1"), "burst"},
 		"every second proxy is pushed to once more": {times(1.5, "pilot_xds_pushes", "replica", "istiod-0"), "answers"},
 		"istiod knows half of the mesh":             {times(0.5, "pilot_services", "replica", "istiod-0"), "services"},
 		"a proxy stays away": {func(tp *enginetest.Recording) {

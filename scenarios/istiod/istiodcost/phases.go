@@ -132,7 +132,7 @@ func (a pushCountCheck) Predicted() string {
 
 func (a pushCountCheck) Expected() []series.Value {
 	w := a.want()
-	return judge.Rounded(0, w[ramp], w[push], w[burst])
+	return judge.RoundToDecimals(0, w[ramp], w[push], w[burst])
 }
 
 func (a pushCountCheck) Series() []string { return []string{clustersName(first), clustersName(second)} }
@@ -152,7 +152,7 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 	}
 	f.Observed = fmt.Sprintf("%.0f, then %.0f; %.0f of the second", all[ramp].clusters, all[push].clusters, all[burst].clusters)
-	f.Values = judge.Rounded(0, all[ramp].clusters, all[push].clusters, all[burst].clusters)
+	f.Values = judge.RoundToDecimals(0, all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.SampleCount, f.DecidedAt = len(all), &all[burst].end
 	for i, want := range a.want() {
 		if all[i].clusters != want && f.Status == judge.StatusHeld {

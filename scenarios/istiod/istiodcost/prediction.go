@@ -36,7 +36,7 @@ const (
 
 // buildPrediction returns the expected connection and push counts, and the memory use that the
 // regressions over earlier measurements predict.
-func (p *Params) buildPrediction(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) buildPrediction(in scenario.PredictionInput) (judge.Prediction, error) {
 	laws, err := committedLaws()
 	if err != nil && !errors.Is(err, memmodel.ErrTooFewMeasurements) {
 		return judge.Prediction{}, err
@@ -55,7 +55,7 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 		Claims: []judge.Claim{
 			p.connected("connected", "every proxy that comes one by one is connected", StepMeasureRampHeap),
 			{ID: "services", Sentence: "istiod knows the services of the mesh, and next to none beside", Basis: []string{basisPush},
-				Check: judge.BoundCheck{SeriesName: servicesName, Extreme: judge.Highest, Low: float64(p.services()),
+				Check: judge.BoundCheck{SeriesName: servicesName, Extreme: judge.ExtremumMax, Low: float64(p.services()),
 					High: float64(p.services() + clusterServices), Window: series.Window{FirstStep: StepIdle, LastStep: StepFullPush}}},
 			{ID: "answers", Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all",
 				Basis: []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
@@ -79,7 +79,7 @@ const clusterServices = 3
 func (p *Params) connected(id, sentence, step string) judge.Claim {
 	n := float64(p.Connections)
 	return judge.Claim{ID: id, Sentence: sentence, Basis: []string{basisInitialPush},
-		Check: judge.BoundCheck{SeriesName: series.ConnectedProxiesSeries, Extreme: judge.Lowest, Low: n, High: n, Unit: "proxies",
+		Check: judge.BoundCheck{SeriesName: series.ConnectedProxiesSeries, Extreme: judge.ExtremumMin, Low: n, High: n, Unit: "proxies",
 			Window: series.Window{FirstStep: step, LastStep: step}}}
 }
 
@@ -114,7 +114,7 @@ func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 			low = math.Inf(-1)
 		}
 		return judge.Claim{ID: id, Sentence: sentence, Basis: append(basis, basisLaw),
-			Check: judge.BoundCheck{SeriesName: of, Extreme: judge.Highest, Low: low, High: high, Unit: "MB",
+			Check: judge.BoundCheck{SeriesName: of, Extreme: judge.ExtremumMax, Low: low, High: high, Unit: "MB",
 				Window: series.Window{FirstStep: step, LastStep: step}}}
 	}
 	ramp := claim("ramp", "proxies that come one by one take little memory beside it", memmodel.PeakRSSAfterRamp,
@@ -148,7 +148,7 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 		usual = float64(p.MemoryLimitMiB) * (1 << 20) / mega
 	}
 	g := judge.Guard{
-		ID: MemoryGuard, Sentence: guardDescriptions[MemoryGuard], Series: memoryName, Limit: judge.LimitOf(limits, MemoryGuard, usual),
+		ID: MemoryGuard, Sentence: guardDescriptions[MemoryGuard], Series: memoryName, Limit: judge.GuardLimit(limits, MemoryGuard, usual),
 		Window: series.Window{FirstStep: StepStartIstiod, LastStep: StepMeasureBurstHeap},
 	}
 	if laws != nil {
@@ -156,7 +156,7 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 		for _, q := range []memmodel.MemoryMetric{memmodel.PeakRSSAfterPush, memmodel.PeakRSSAfterBurst} {
 			worst = max(worst, math.Round(laws[q].FittedBytes(p.load())/mega))
 		}
-		g.Expected = &worst
+		g.PredictedWorst = &worst
 	}
 	return g
 }

@@ -41,8 +41,8 @@ func (r *fakeRun) step(name string, in func()) {
 
 // memory records a replica's resident and peak memory, given in MB.
 func (r *fakeRun) memory(replica string, resident, peak float64) {
-	r.sample(recording.ResidentMemory, replica, resident*mega)
-	r.sample(recording.PeakMemory, replica, peak*mega)
+	r.sample(recording.ResidentMemoryMetric, replica, resident*mega)
+	r.sample(recording.PeakMemoryMetric, replica, peak*mega)
 }
 
 func (r *fakeRun) heap(replica, at string, mb float64) {
@@ -196,13 +196,13 @@ func TestDeviationsBreakTheirClaims(t *testing.T) {
 		"a heap that keeps what was sent": {typical().replaced(recording.LiveHeapMetric, first, twice), nil, []string{"live-heap"}},
 		"a heap that a burst leaves larger": {typical().replaced(recording.LiveHeapMetric, second, twice),
 			nil, []string{"live-heap-again"}},
-		"twice the memory of the first":  {typical().replaced(recording.PeakMemory, first, twice), nil, []string{"ramp", "push"}},
-		"twice the memory of the second": {typical().replaced(recording.PeakMemory, second, twice), nil, []string{"burst"}},
-		"half the memory of the second": {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }),
+		"twice the memory of the first":  {typical().replaced(recording.PeakMemoryMetric, first, twice), nil, []string{"ramp", "push"}},
+		"twice the memory of the second": {typical().replaced(recording.PeakMemoryMetric, second, twice), nil, []string{"burst"}},
+		"half the memory of the second": {typical().replaced(recording.PeakMemoryMetric, second, func(v float64) float64 { return v / 2 }),
 			nil, []string{"burst"}},
-		"twice of one that is held back": {typical().replaced(recording.PeakMemory, second, twice),
+		"twice of one that is held back": {typical().replaced(recording.PeakMemoryMetric, second, twice),
 			func(p *Params) { p.MemoryLimitMiB = 512 }, []string{"burst"}},
-		"half of one that is held back": {typical().replaced(recording.PeakMemory, second, func(v float64) float64 { return v / 2 }),
+		"half of one that is held back": {typical().replaced(recording.PeakMemoryMetric, second, func(v float64) float64 { return v / 2 }),
 			func(p *Params) { p.MemoryLimitMiB = 512 }, nil},
 		"one proxy is pushed to twice": {typical().replaced("pilot_xds_pushes", first, func(v float64) float64 { return v + 1 }),
 			nil, []string{"answers"}},
@@ -241,7 +241,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		return func(f recording.Record) bool { return f.Sample != nil && f.Sample.Series == of }
 	}
 	for name, r := range map[string]*fakeRun{
-		"no memory":     typical().without(lacks(recording.PeakMemory)),
+		"no memory":     typical().without(lacks(recording.PeakMemoryMetric)),
 		"no heap":       typical().without(lacks(recording.LiveHeapMetric)),
 		"no answers":    typical().without(lacks("pilot_xds_pushes")),
 		"no CPU":        typical().without(lacks("process_cpu_seconds_total")),

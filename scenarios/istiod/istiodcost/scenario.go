@@ -44,12 +44,12 @@ var Scenario = scenario.Definition[*Params]{
 	Guards:   guardDescriptions,
 	Defaults: defaultParams,
 	// Needs requires istiod as a local process, because the live heap of a pod cannot be queried.
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedMesh, cluster.CapabilityIstiodProcesses}),
-	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
-	Check:            (*Params).validate,
-	Predict:          (*Params).buildPrediction,
-	Script:           (*Params).runScript,
-	ExpectedDuration: (*Params).expectedDuration,
+	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedMesh, cluster.CapabilityIstiodProcesses}),
+	Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:                (*Params).validate,
+	Predict:              (*Params).buildPrediction,
+	Script:               (*Params).runScript,
+	ExpectedDuration:     (*Params).expectedDuration,
 }
 
 func defaultParams() *Params {

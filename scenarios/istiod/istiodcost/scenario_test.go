@@ -24,7 +24,7 @@ func TestPredictionUsesOnlyDefinedSeries(t *testing.T) {
 		"own namespace": params(func(p *Params) { p.ServiceVisibility = ScopeNamespace }),
 		"held back":     params(func(p *Params) { p.MemoryLimitMiB = 512 }),
 	} {
-		key, err := Scenario.Predict(p, scenario.Input{})
+		key, err := Scenario.Predict(p, scenario.PredictionInput{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,7 +106,7 @@ func TestMemoryGuardLimit(t *testing.T) {
 		"the parameter's":         {params(func(p *Params) { p.MemoryLimitMiB = 512 }), nil, 536.870912},
 		"the drill's":             {params(func(p *Params) { p.MemoryLimitMiB = 512 }), map[string]float64{MemoryGuard: 300}, 300},
 	} {
-		key, err := Scenario.Predict(c.p, scenario.Input{Guards: c.limits})
+		key, err := Scenario.Predict(c.p, scenario.PredictionInput{Guards: c.limits})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -140,7 +140,7 @@ func TestTheExpectedTimeGrowsWithTheLoad(t *testing.T) {
 		b < a+large.rampTime()-small.rampTime() {
 		t.Errorf("%s and %s", a, b)
 	}
-	if !slices.Contains(Scenario.Needs(small), "processes") {
+	if !slices.Contains(Scenario.RequiredCapabilities(small), "processes") {
 		t.Error("it does not need processes")
 	}
 }

@@ -56,10 +56,10 @@ func definitions() []series.Definition {
 			series.Definition{Name: name, Unit: "MB", Description: doc,
 				Derive: &series.Derived{Inputs: []string{raw}, Value: func(in []float64) float64 { return in[0] / mega }}})
 	}
-	inMB(memoryName, "memory that is resident of the istiod that was sampled last", of(recording.ResidentMemory))
+	inMB(memoryName, "memory that is resident of the istiod that was sampled last", of(recording.ResidentMemoryMetric))
 	for _, replica := range []string{first, second} {
-		inMB(peakName(replica), "the most memory that was ever resident of "+replica, of(recording.PeakMemory, "replica", replica))
-		inMB(residentName(replica), "memory that is resident of "+replica, of(recording.ResidentMemory, "replica", replica))
+		inMB(peakName(replica), "the most memory that was ever resident of "+replica, of(recording.PeakMemoryMetric, "replica", replica))
+		inMB(residentName(replica), "memory that is resident of "+replica, of(recording.ResidentMemoryMetric, "replica", replica))
 		out = append(out,
 			series.Definition{Name: cpuName(replica), Unit: "s", Description: "CPU that " + replica + " has used",
 				Sample: of("process_cpu_seconds_total", "replica", replica)},

@@ -42,10 +42,10 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, "admissions"},
-		"the kernel enforces no limit":    {times(recording.CPUPeriods, 0), "in-force"},
-		"four times as much is used":      {times(recording.CPUUsageSeconds, 4), "capped"},
-		"twice as many are throttled":     {times(recording.CPUThrottledPeriods, 2), "throttled"},
-		"nothing was used when throttled": {times(recording.CPUUsageSeconds, 0.3), "throttled"},
+		"the kernel enforces no limit":    {times(recording.CPUPeriodsMetric, 0), "in-force"},
+		"four times as much is used":      {times(recording.CPUUsageSecondsMetric, 4), "capped"},
+		"twice as many are throttled":     {times(recording.CPUThrottledPeriodsMetric, 2), "throttled"},
+		"nothing was used when throttled": {times(recording.CPUUsageSecondsMetric, 0.3), "throttled"},
 	} {
 		enginetest.AssertTamperingBreaks(t, name, recorded, c.alter, c.claim)
 	}

@@ -30,7 +30,7 @@ type windowCheck struct {
 }
 
 func (c windowCheck) Predicted() string        { return c.predicted }
-func (c windowCheck) Expected() []series.Value { return judge.Floats(c.want) }
+func (c windowCheck) Expected() []series.Value { return judge.FloatValues(c.want) }
 func (c windowCheck) Series() []string         { return c.of }
 
 func (c windowCheck) Eval(set *series.Set) (judge.Finding, error) {
@@ -126,7 +126,7 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 	limit := connmodel.DefaultRequestLimit(k.params.procs(machine))
 	low, high := k.admissionRange(limit)
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(at), Observed: fmt.Sprintf("%d in %s", maximum, k.span())}
-	f.Values = judge.Floats(float64(maximum), k.span().Seconds())
+	f.Values = judge.FloatValues(float64(maximum), k.span().Seconds())
 	switch {
 	case len(at) < k.params.Connections:
 		return judge.Inconclusivef("%d connections were made, expected %d", len(at), k.params.Connections), nil
@@ -187,7 +187,7 @@ func (k claimBuilder) checkEnforced(_ *series.Set, rs []cpuSample, _ cpumodel.Cg
 	c := totalCount(rs)
 	maximum := cpumodel.MaxPeriods(c.Span + k.sampleSkew())
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(rs), Observed: fmt.Sprintf("%d in %s", c.Periods, rounded(c.Span))}
-	f.Values = judge.Floats(float64(c.Periods), rounded(c.Span).Seconds())
+	f.Values = judge.FloatValues(float64(c.Periods), rounded(c.Span).Seconds())
 	if c.Periods < 1 || c.Periods > maximum {
 		f.Status, f.Reason = judge.StatusBroken,
 			fmt.Sprintf("%d periods were counted in %s, expected 1 to %d", c.Periods, rounded(c.Span), maximum)
@@ -217,7 +217,7 @@ func (k claimBuilder) checkCapped(_ *series.Set, rs []cpuSample, account cpumode
 			break
 		}
 	}
-	f.Observed, f.Values = fmt.Sprintf("%.3g cores", worst), judge.Significant(3, worst)
+	f.Observed, f.Values = fmt.Sprintf("%.3g cores", worst), judge.RoundToSignificantDigits(3, worst)
 	return f, nil
 }
 
@@ -225,7 +225,7 @@ func (k claimBuilder) checkThrottled(set *series.Set, rs []cpuSample, account cp
 	c := totalCount(rs)
 	low, high := account.MinThrottledPeriods(c), account.MaxThrottledPeriods(c)
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(rs),
-		Values: judge.Rounded(1, float64(c.ThrottledPeriods), float64(c.Periods), percent(c.ThrottledPeriods, c.Periods),
+		Values: judge.RoundToDecimals(1, float64(c.ThrottledPeriods), float64(c.Periods), percent(c.ThrottledPeriods, c.Periods),
 			float64(low), float64(high)),
 		Observed: fmt.Sprintf("%d of %d (%.1f %%), %d to %d are possible", c.ThrottledPeriods, c.Periods,
 			percent(c.ThrottledPeriods, c.Periods), low, high)}

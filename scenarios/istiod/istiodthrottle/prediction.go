@@ -25,7 +25,7 @@ const defaultThrottledLimit = 25
 
 // predict returns the expected effects of the CPU limit on istiod. Throttling depends on actual CPU
 // use, so the claims check that the two are consistent.
-func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k := claimBuilder{params: p, pods: in.Capabilities.Has(cluster.CapabilityKubelet)}
 	push := series.Window{FirstStep: StepPush, LastStep: StepPush}
 	return judge.Prediction{
@@ -38,7 +38,7 @@ func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
 		Claims:             k.claims(),
 		Guards: []judge.Guard{{
 			ID: ThrottledGuard, Sentence: guardSentence, Series: throttledShare,
-			Limit: judge.LimitOf(in.Guards, ThrottledGuard, defaultThrottledLimit), Window: push,
+			Limit: judge.GuardLimit(in.Guards, ThrottledGuard, defaultThrottledLimit), Window: push,
 		}},
 		Chart:  chart(),
 		Tables: p.tables(),

@@ -70,11 +70,11 @@ func (h histogram) definitions() []series.Definition {
 func definitions() []series.Definition {
 	istiod := map[string]string{recording.ContainerLabel: recording.IstiodContainer}
 	out := []series.Definition{
-		sampled(cpuUse, "s", "CPU time that istiod used", recording.CPUUsageSeconds, istiod),
-		sampled(cpuPeriods, "periods", "periods of its limit that the kernel counted", recording.CPUPeriods, istiod),
-		sampled(cpuThrottled, "periods", "those that were throttled", recording.CPUThrottledPeriods, istiod),
-		sampled(cpuLost, "s", "time for which CPUs waited", recording.CPUThrottledSeconds, istiod),
-		sampled(cpus, "CPUs", "CPUs of the machine", recording.MachineCPUs, nil),
+		sampled(cpuUse, "s", "CPU time that istiod used", recording.CPUUsageSecondsMetric, istiod),
+		sampled(cpuPeriods, "periods", "periods of its limit that the kernel counted", recording.CPUPeriodsMetric, istiod),
+		sampled(cpuThrottled, "periods", "those that were throttled", recording.CPUThrottledPeriodsMetric, istiod),
+		sampled(cpuLost, "s", "time for which CPUs waited", recording.CPUThrottledSecondsMetric, istiod),
+		sampled(cpus, "CPUs", "CPUs of the machine", recording.MachineCPUsMetric, nil),
 		sampled(procs, "", "GOMAXPROCS of istiod", "go_sched_gomaxprocs_threads", nil),
 	}
 	return append(append(out, convergence().definitions()...), listeners().definitions()...)
@@ -158,7 +158,7 @@ func computed(set *series.Set) []*series.Series {
 		c := between(s[0], s[1])
 		add := func(of *series.Series, v float64) {
 			of.Points = append(of.Points,
-				series.Point{Time: s[0].t, Value: series.Number(v), SourceRef: "sample of " + recording.CPUUsageSeconds})
+				series.Point{Time: s[0].t, Value: series.Number(v), SourceRef: "sample of " + recording.CPUUsageSecondsMetric})
 		}
 		add(use, c.UsedTime.Seconds()/c.Span.Seconds())
 		add(share, percent(c.ThrottledPeriods, c.Periods))

@@ -44,14 +44,14 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "istiod-throttle",
 	Summary: "push changes from an istiod with a limit on CPU: how often is it throttled, and what does its use say of that?",
 
-	Guards:           guardDescriptions,
-	Defaults:         defaultParams,
-	Needs:            (*Params).needs,
-	Components:       scenario.Always[cluster.Capabilities]([]string{scenario.Istiod}),
-	Check:            (*Params).validate,
-	Predict:          (*Params).predict,
-	Script:           (*Params).runScript,
-	ExpectedDuration: (*Params).expectedDuration,
+	Guards:               guardDescriptions,
+	Defaults:             defaultParams,
+	RequiredCapabilities: (*Params).needs,
+	Components:           scenario.ConstantFunc[cluster.Capabilities]([]string{scenario.Istiod}),
+	Check:                (*Params).validate,
+	Predict:              (*Params).predict,
+	Script:               (*Params).runScript,
+	ExpectedDuration:     (*Params).expectedDuration,
 }
 
 // guardDescriptions holds the description of each guard by ID.

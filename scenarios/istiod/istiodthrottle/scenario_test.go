@@ -27,7 +27,7 @@ func params(change func(p *istiodthrottle.Params)) *istiodthrottle.Params {
 
 func predict(t testing.TB, p *istiodthrottle.Params, provider string) judge.Prediction {
 	t.Helper()
-	out, err := istiodthrottle.Scenario.Predict(p, scenario.Input{Capabilities: cluster.CapabilitiesOf(provider)})
+	out, err := istiodthrottle.Scenario.Predict(p, scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(provider)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func (tp *fakeRun) step(name string, from, to time.Duration) {
 }
 
 func (tp *fakeRun) recording() []recording.Record {
-	tp.sample(time.Second, recording.MachineCPUs, tp.cpus, nil)
+	tp.sample(time.Second, recording.MachineCPUsMetric, tp.cpus, nil)
 	tp.sample(2*time.Second, "go_sched_gomaxprocs_threads", tp.procs, nil)
 	tp.step(connections.StepConnectProxies, connectBegin, quietBegin-time.Millisecond)
 	tp.step(istiodthrottle.StepQuietPeriod, quietBegin, pushBegin-time.Millisecond)
@@ -163,10 +163,10 @@ func (tp *fakeRun) recording() []recording.Record {
 
 func (tp *fakeRun) cpu(at time.Duration, c counts) {
 	labels := map[string]string{recording.ContainerLabel: recording.IstiodContainer}
-	tp.sample(at, recording.CPUPeriods, float64(c.periods), labels)
-	tp.sample(at, recording.CPUThrottledPeriods, float64(c.throttled), labels)
-	tp.sample(at, recording.CPUThrottledSeconds, c.lost.Seconds(), labels)
-	tp.sample(at, recording.CPUUsageSeconds, c.use.Seconds(), labels)
+	tp.sample(at, recording.CPUPeriodsMetric, float64(c.periods), labels)
+	tp.sample(at, recording.CPUThrottledPeriodsMetric, float64(c.throttled), labels)
+	tp.sample(at, recording.CPUThrottledSecondsMetric, c.lost.Seconds(), labels)
+	tp.sample(at, recording.CPUUsageSecondsMetric, c.use.Seconds(), labels)
 }
 
 func verdict(t *testing.T, p *istiodthrottle.Params, facts []recording.Record) judge.Verdict {
@@ -278,9 +278,9 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		change func(facts []recording.Record) []recording.Record
 		claim  string
 	}{
-		"the machine's CPUs":  {without(recording.MachineCPUs), "throttled"},
+		"the machine's CPUs":  {without(recording.MachineCPUsMetric), "throttled"},
 		"GOMAXPROCS":          {without("go_sched_gomaxprocs_threads"), "gomaxprocs"},
-		"the kernel's counts": {without(recording.CPUPeriods), "in-force"},
+		"the kernel's counts": {without(recording.CPUPeriodsMetric), "in-force"},
 		"whose counts they are": {func(facts []recording.Record) []recording.Record {
 			tp := &fakeRun{facts: facts}
 			tp.cpu(40*time.Second+readingsEvery/2, counts{})
@@ -288,7 +288,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		}, "capped"},
 		"when the proxies were admitted": {func(facts []recording.Record) []recording.Record {
 			return append(facts, recording.Record{ReceivedNS: int64(10 * time.Second),
-				LateTick: &recording.LateTick{Sampler: recording.SimulatedProxiesSampler, DelayNS: int64(time.Second)}})
+				LateTick: &recording.LateSamplerTick{Sampler: recording.SimulatedProxiesSampler, DelayNS: int64(time.Second)}})
 		}, "admissions"},
 		"whether all were admitted": {func(facts []recording.Record) []recording.Record {
 			return slices.DeleteFunc(facts, func(f recording.Record) bool { return f.Connection != nil && f.Connection.Proxy == "p000" })

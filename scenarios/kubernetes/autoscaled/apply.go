@@ -39,15 +39,15 @@ var ManifestApplyScenario = scenario.Definition[*ApplyParams]{
 	Name:    "autoscaled-apply",
 	Summary: "apply a manifest with replicas over a Deployment under an autoscaler: how far does it fall, and how does it come back?",
 
-	Guards:           applyGuardDescriptions,
-	Defaults:         defaultApplyParams,
-	Needs:            scenario.Always[*ApplyParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*ApplyParams).validate,
-	Predict:          (*ApplyParams).predict,
-	Script:           (*ApplyParams).runScript,
-	ExpectedDuration: (*ApplyParams).expectedDuration,
+	Guards:               applyGuardDescriptions,
+	Defaults:             defaultApplyParams,
+	RequiredCapabilities: scenario.ConstantFunc[*ApplyParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*ApplyParams).validate,
+	Predict:              (*ApplyParams).predict,
+	Script:               (*ApplyParams).runScript,
+	ExpectedDuration:     (*ApplyParams).expectedDuration,
 	// The CRD that stubs the metrics API is cluster-wide.
-	Exclusive: scenario.Always[*ApplyParams](true),
+	NeedsDedicatedCluster: scenario.ConstantFunc[*ApplyParams](true),
 }
 
 func defaultApplyParams() *ApplyParams {

@@ -37,7 +37,7 @@ func (p *ApplyParams) replicaSequence(rules hpa.ReleaseRules) []int {
 }
 
 // predict derives the replica counts from the HPA model.
-func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *ApplyParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	if err := p.validate(nil); err != nil {
 		return judge.Prediction{}, err
 	}
@@ -67,7 +67,7 @@ func (p *ApplyParams) predict(in scenario.Input) (judge.Prediction, error) {
 	out.Guards = []judge.Guard{{
 		ID: overloadGuard, Sentence: applyGuardDescriptions[overloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
 		Series: overloadGuard, Window: window,
-		Limit: judge.LimitOf(in.Guards, overloadGuard, defaultOverloadLimit), Expected: new(load([]float64{float64(slices.Min(sizes))})),
+		Limit: judge.GuardLimit(in.Guards, overloadGuard, defaultOverloadLimit), PredictedWorst: new(load([]float64{float64(slices.Min(sizes))})),
 	}}
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0,
 		judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.SeriesSpecReplicas, Label: "spec.replicas"}}})

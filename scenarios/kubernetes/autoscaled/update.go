@@ -26,15 +26,15 @@ var UpdateScenario = scenario.Definition[*UpdateParams]{
 	Name:    "autoscaled-update",
 	Summary: "update a Deployment under a HorizontalPodAutoscaler: are the surge's pods taken for load?",
 
-	Guards:           updateGuardDescriptions,
-	Defaults:         defaultUpdateParams,
-	Needs:            scenario.Always[*UpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*UpdateParams).validate,
-	Predict:          (*UpdateParams).predict,
-	Script:           (*UpdateParams).runScript,
-	ExpectedDuration: (*UpdateParams).expectedDuration,
+	Guards:               updateGuardDescriptions,
+	Defaults:             defaultUpdateParams,
+	RequiredCapabilities: scenario.ConstantFunc[*UpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*UpdateParams).validate,
+	Predict:              (*UpdateParams).predict,
+	Script:               (*UpdateParams).runScript,
+	ExpectedDuration:     (*UpdateParams).expectedDuration,
 	// The CRD that stubs the metrics API is cluster-wide.
-	Exclusive: scenario.Always[*UpdateParams](true),
+	NeedsDedicatedCluster: scenario.ConstantFunc[*UpdateParams](true),
 }
 
 func defaultUpdateParams() *UpdateParams {

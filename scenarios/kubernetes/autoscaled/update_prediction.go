@@ -27,7 +27,7 @@ type updateClaimBuilder struct {
 }
 
 // predict derives the replica counts from the HPA model, and the rollout from the Deployment model.
-func (p *UpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *UpdateParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	s := p.sizes(rules)
 	k := updateClaimBuilder{UpdateParams: p, predictedSizes: s, ClaimBuilder: autoscaling.ClaimBuilder{Rules: rules},
@@ -77,7 +77,7 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 	}, judge.Claim{
 		ID: "rescales", Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
 		Basis: why,
-		Check: judge.StatePath{
+		Check: judge.StateTransitionCheck{
 			SeriesNames:      []string{workload.SeriesSpecReplicas, seriesRunningPods, seriesPendingPods},
 			ModelDescription: "only sizes of the model",
 			MinTransitions:   1, Window: workload.UpdateWindow,
@@ -160,7 +160,7 @@ func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 		Basis: k.SourceRefs(hpa.RuleUsageRatioTimesPodCount),
 	}
 	if k.minPeak == k.during.MaxSize() {
-		g.Expected = new(float64(k.minPeak - k.settled.CurrentReplicas))
+		g.PredictedWorst = new(float64(k.minPeak - k.settled.CurrentReplicas))
 	}
 	return []judge.Guard{g}
 }

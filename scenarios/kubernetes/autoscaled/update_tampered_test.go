@@ -47,7 +47,7 @@ func TestSyncPeriodMatchesRecordings(t *testing.T) {
 	t.Parallel()
 	for _, dir := range recordings(t) {
 		tp := enginetest.Load(t, dir)
-		if got := tp.Header.Cluster.Facts["horizontal-pod-autoscaler-sync-period"]; got != autoscaling.SyncPeriod.String() {
+		if got := tp.Header.Cluster.Properties["horizontal-pod-autoscaler-sync-period"]; got != autoscaling.SyncPeriod.String() {
 			t.Errorf("%s: %q", dir, got)
 		}
 	}

@@ -35,7 +35,7 @@ func check(p *autoscaled.UpdateParams) error {
 
 func predict(t testing.TB, version string, p *autoscaled.UpdateParams) judge.Prediction {
 	t.Helper()
-	out, err := autoscaled.UpdateScenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
+	out, err := autoscaled.UpdateScenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,15 +43,15 @@ var RollingUpdateScenario = scenario.Definition[*RollingUpdateParams]{
 	Name:    "rolling-update",
 	Summary: "change a Deployment's template: how few pods are available, how many exist, in which order?",
 
-	Guards:           rollingUpdateGuardDescriptions(),
-	Defaults:         defaultRollingUpdateParams,
-	Needs:            (*RollingUpdateParams).needs,
-	Check:            (*RollingUpdateParams).validate,
-	Predict:          (*RollingUpdateParams).predict,
-	Script:           (*RollingUpdateParams).runScript,
-	ExpectedDuration: (*RollingUpdateParams).expectedDuration,
-	MaxPods:          (*RollingUpdateParams).maxPods,
-	Exclusive:        (*RollingUpdateParams).isExclusive,
+	Guards:                rollingUpdateGuardDescriptions(),
+	Defaults:              defaultRollingUpdateParams,
+	RequiredCapabilities:  (*RollingUpdateParams).needs,
+	Check:                 (*RollingUpdateParams).validate,
+	Predict:               (*RollingUpdateParams).predict,
+	Script:                (*RollingUpdateParams).runScript,
+	ExpectedDuration:      (*RollingUpdateParams).expectedDuration,
+	MaxPods:               (*RollingUpdateParams).maxPods,
+	NeedsDedicatedCluster: (*RollingUpdateParams).isExclusive,
 }
 
 // needs returns the required cluster capabilities. Pausing the update partway, or making pods ready

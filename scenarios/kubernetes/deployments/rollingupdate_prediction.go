@@ -16,7 +16,7 @@ import (
 var tableSizes = []int{1, 2, 3, 4, 10}
 
 // predict explores all rollouts that the model allows and simulates one of them for the report.
-func (p *RollingUpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *RollingUpdateParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, p.versions()...)
 	if in.Capabilities.Has(cluster.CapabilityKubelet) {
 		k.TerminationTime = p.TerminationTime()

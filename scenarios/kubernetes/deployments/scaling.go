@@ -28,13 +28,13 @@ var ScalingScenario = scenario.Definition[*ScalingParams]{
 	Name:    "scaling",
 	Summary: "scale a Deployment to 0 and back, or to any sizes: one write each, no new revision, nothing else moves",
 
-	Defaults:         defaultScalingParams,
-	Needs:            scenario.Always[*ScalingParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*ScalingParams).validate,
-	Predict:          (*ScalingParams).predict,
-	Script:           (*ScalingParams).runScript,
-	ExpectedDuration: (*ScalingParams).expectedDuration,
-	Exclusive:        (*ScalingParams).isExclusive,
+	Defaults:              defaultScalingParams,
+	RequiredCapabilities:  scenario.ConstantFunc[*ScalingParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                 (*ScalingParams).validate,
+	Predict:               (*ScalingParams).predict,
+	Script:                (*ScalingParams).runScript,
+	ExpectedDuration:      (*ScalingParams).expectedDuration,
+	NeedsDedicatedCluster: (*ScalingParams).isExclusive,
 }
 
 func defaultScalingParams() *ScalingParams {
@@ -96,7 +96,7 @@ func scalingStepName(i, size int) string { return fmt.Sprintf("scale %d: to %d",
 
 // predict expects the controller to resize the Deployment's only ReplicaSet exactly once for each
 // change of spec.replicas.
-func (p *ScalingParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *ScalingParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1)
 	window := series.Window{FirstStep: scalingStepName(0, p.ReplicaCounts[0]), LastStep: workload.StepQuietPeriod}
 	var moves []deployment.DeploymentMove

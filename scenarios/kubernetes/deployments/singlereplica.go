@@ -25,13 +25,13 @@ var SingleReplicaRestartScenario = scenario.Definition[*SingleReplicaRestartPara
 	Name:    "single-replica-restart",
 	Summary: "restart a Deployment of one pod: is there an instant without an available pod, and for how long?",
 
-	Guards:           singleReplicaRestartGuardDescriptions(),
-	Defaults:         defaultSingleReplicaRestartParams,
-	Needs:            (*SingleReplicaRestartParams).needs,
-	Check:            (*SingleReplicaRestartParams).validate,
-	Predict:          (*SingleReplicaRestartParams).predict,
-	Script:           (*SingleReplicaRestartParams).runScript,
-	ExpectedDuration: (*SingleReplicaRestartParams).expectedDuration,
+	Guards:               singleReplicaRestartGuardDescriptions(),
+	Defaults:             defaultSingleReplicaRestartParams,
+	RequiredCapabilities: (*SingleReplicaRestartParams).needs,
+	Check:                (*SingleReplicaRestartParams).validate,
+	Predict:              (*SingleReplicaRestartParams).predict,
+	Script:               (*SingleReplicaRestartParams).runScript,
+	ExpectedDuration:     (*SingleReplicaRestartParams).expectedDuration,
 }
 
 // needs returns the required cluster capabilities. A pod whose readiness flaps must be simulated,

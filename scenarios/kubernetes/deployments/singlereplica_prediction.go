@@ -14,7 +14,7 @@ import (
 // predict returns the expected behaviour of a one-pod Deployment during a restart. The controller
 // may scale the two ReplicaSets in more than one order, but availability is the same in all of
 // them.
-func (p *SingleReplicaRestartParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *SingleReplicaRestartParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
 	trace, err := deployment.Simulate(p.ModelSpec(), deployment.DeployVersion(workload.V2))
 	if err != nil {
@@ -67,7 +67,7 @@ func outageGuard(k workload.ClaimBuilder, limits map[string]float64, lower int) 
 	return judge.Guard{
 		ID: workload.OutageGuard, Sentence: workload.OutageDescription,
 		Basis:  k.SourceRefs(outageRules...),
-		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], Expected: new(workload.BoolValue(lower == 0).Num),
+		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], PredictedWorst: new(workload.BoolValue(lower == 0).Num),
 		Window: workload.UpdateWindow,
 	}
 }

@@ -36,7 +36,7 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 		"pods that refuse some by themselves": {`{"preStop":"3s","concurrency":1}`, nil},
 	} {
 		p, err := deployments.SingleReplicaRestartScenario.Predict(with(t, c.params),
-			scenario.Input{Capabilities: cluster.CapabilitiesOf(cluster.ProviderKind)})
+			scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderKind)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,8 +44,8 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 			if g.ID != judge.ErrorsGuard {
 				continue
 			}
-			if (g.Expected == nil) != (c.want == nil) || c.want != nil && *g.Expected != *c.want {
-				t.Errorf("%s: expected %v, want %v", name, g.Expected, c.want)
+			if (g.PredictedWorst == nil) != (c.want == nil) || c.want != nil && *g.PredictedWorst != *c.want {
+				t.Errorf("%s: expected %v, want %v", name, g.PredictedWorst, c.want)
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 
 func TestFlapRequiresScriptedReadiness(t *testing.T) {
 	t.Parallel()
-	needs := deployments.SingleReplicaRestartScenario.Needs(with(t, `{"minReadySeconds":4,"flap":true}`))
+	needs := deployments.SingleReplicaRestartScenario.RequiredCapabilities(with(t, `{"minReadySeconds":4,"flap":true}`))
 	if missing := cluster.CapabilitiesOf(cluster.ProviderKind).Missing(needs); len(missing) != 1 ||
 		missing[0] != cluster.CapabilityScriptedReadiness {
 		t.Errorf("kind lacks %v", missing)

@@ -23,14 +23,14 @@ var StalledUpdateScenario = scenario.Definition[*StalledUpdateParams]{
 	Name:    "stalled-update",
 	Summary: "update to pods that never become ready: where does it stop, when is it reported, what does undo do?",
 
-	Guards:           workload.PodBoundGuardDescriptions(),
-	Defaults:         defaultStalledUpdateParams,
-	Needs:            scenario.Always[*StalledUpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*StalledUpdateParams).validate,
-	Predict:          (*StalledUpdateParams).predict,
-	Script:           (*StalledUpdateParams).runScript,
-	ExpectedDuration: (*StalledUpdateParams).expectedDuration,
-	Exclusive:        (*StalledUpdateParams).isExclusive,
+	Guards:                workload.PodBoundGuardDescriptions(),
+	Defaults:              defaultStalledUpdateParams,
+	RequiredCapabilities:  scenario.ConstantFunc[*StalledUpdateParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                 (*StalledUpdateParams).validate,
+	Predict:               (*StalledUpdateParams).predict,
+	Script:                (*StalledUpdateParams).runScript,
+	ExpectedDuration:      (*StalledUpdateParams).expectedDuration,
+	NeedsDedicatedCluster: (*StalledUpdateParams).isExclusive,
 }
 
 func defaultStalledUpdateParams() *StalledUpdateParams {

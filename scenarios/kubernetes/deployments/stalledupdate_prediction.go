@@ -22,7 +22,7 @@ var (
 const deadlineExceeded = "False/ProgressDeadlineExceeded"
 
 // predict simulates the update until it stalls, and then the undo.
-func (p *StalledUpdateParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *StalledUpdateParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k := workload.NewClaimBuilder(p.DeploymentParams, in, workload.V1, workload.V2)
 	stall := deployment.DeployWithReadyLimit(workload.V2, p.ReadyPodsBeforeStall)
 	stalled, err := deployment.Simulate(p.ModelSpec(), stall)

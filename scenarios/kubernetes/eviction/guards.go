@@ -22,7 +22,7 @@ func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
 	guard := func(id, of string, expected *float64, window series.Window, basis []string) judge.Guard {
 		return judge.Guard{
 			ID: id, Sentence: guardDescriptions[id], Basis: basis, Series: of,
-			Limit: limits[id], Expected: expected, Window: window,
+			Limit: limits[id], PredictedWorst: expected, Window: window,
 		}
 	}
 	out := []judge.Guard{guard(workload.OutageGuard, workload.OutageGuard, k.expectedOutage(), ClaimWindow,

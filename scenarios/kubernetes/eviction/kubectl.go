@@ -116,8 +116,8 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 		out = append(out, judge.Claim{
 			ID: "allowed", Sentence: "disruptionsAllowed stays between nothing and what all ready pods give",
 			Basis: append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...),
-			Check: judge.StatePath{SeriesNames: []string{workload.SeriesDisruptionsAllowed},
-				ModelDescription: formatRange(0, upper), Want: judge.IntsToValues(0, upper),
+			Check: judge.StateTransitionCheck{SeriesNames: []string{workload.SeriesDisruptionsAllowed},
+				ModelDescription: formatRange(0, upper), ExpectedValues: judge.IntsToValues(0, upper),
 				Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
 					return func(state []series.Value) error {
 						if n := state[0].Num; n < 0 || n > float64(upper) {
@@ -144,7 +144,7 @@ func formatObservedRange(states [][]series.Value) (string, []series.Value) {
 	for _, s := range states {
 		low, high = min(low, s[0].Num), max(high, s[0].Num)
 	}
-	return formatRange(int(low), int(high)), slices.Compact(judge.Floats(low, high))
+	return formatRange(int(low), int(high)), slices.Compact(judge.FloatValues(low, high))
 }
 
 // refusalCountCheck checks how many evictions the API server refused. On a slow machine, a
@@ -198,8 +198,8 @@ func (k claimBuilder) causeClaim() judge.Claim {
 	return judge.Claim{
 		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
 		Basis: k.apiBasis(disruption.RuleRefusalCause),
-		Check: refusalCauseCheck{judge.StatePath{SeriesNames: []string{seriesRefusalCause},
-			ModelDescription: formatReasons(possible), Want: judge.Texts(possible...),
+		Check: refusalCauseCheck{judge.StateTransitionCheck{SeriesNames: []string{seriesRefusalCause},
+			ModelDescription: formatReasons(possible), ExpectedValues: judge.TextValues(possible...),
 			Window: EvictionWindow, NewValidator: func() judge.StateValidator {
 				return func(state []series.Value) error {
 					if !slices.Contains(possible, state[0].Text) {
@@ -212,8 +212,8 @@ func (k claimBuilder) causeClaim() judge.Claim {
 }
 
 // refusalCauseCheck checks the refusal reasons and also reports the number of refusals, which
-// judge.StatePath cannot do because it merges consecutive equal values.
-type refusalCauseCheck struct{ judge.StatePath }
+// judge.StateTransitionCheck cannot do because it merges consecutive equal values.
+type refusalCauseCheck struct{ judge.StateTransitionCheck }
 
 func (c refusalCauseCheck) Series() []string {
 	return []string{seriesRefusalCause, seriesRefusedEvictions}
@@ -227,7 +227,7 @@ func (c refusalCauseCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 		return "", nil
 	}
-	f, err := c.StatePath.Eval(set)
+	f, err := c.StateTransitionCheck.Eval(set)
 	if err != nil || len(seen) == 0 {
 		return f, err
 	}

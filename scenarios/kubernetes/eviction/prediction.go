@@ -28,7 +28,7 @@ type claimBuilder struct {
 }
 
 // predict simulates the evictions.
-func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k := claimBuilder{Params: p}
 	k.api, _ = disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	k.controller, _ = disruption.RulesFor(scenario.ControllerManagerVersion(in.Versions))

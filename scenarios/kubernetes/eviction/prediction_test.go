@@ -18,7 +18,7 @@ var versions = []string{"v1.34.2", "v1.36.3", "v1.37.2", "v1.99.0"}
 
 func predict(t testing.TB, p *eviction.Params, version string) judge.Prediction {
 	t.Helper()
-	out, err := eviction.Scenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
+	out, err := eviction.Scenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		"all at once, a floor": {kubectl(func(p *eviction.Params) { p.PDBLimitField = eviction.PDBMinAvailable }),
 			nil, "gap 0 0, left 0 0"},
 	} {
-		out, err := eviction.Scenario.Predict(c.params, scenario.Input{Guards: c.limits,
+		out, err := eviction.Scenario.Predict(c.params, scenario.PredictionInput{Guards: c.limits,
 			Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}})
 		if err != nil {
 			t.Fatal(err)
@@ -183,8 +183,8 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		var got []string
 		for _, g := range out.Guards {
 			expected := "-"
-			if g.Expected != nil {
-				expected = fmt.Sprint(*g.Expected)
+			if g.PredictedWorst != nil {
+				expected = fmt.Sprint(*g.PredictedWorst)
 			}
 			got = append(got, fmt.Sprintf("%s %g %s", g.ID, g.Limit, expected))
 		}

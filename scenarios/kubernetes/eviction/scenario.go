@@ -51,13 +51,13 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "eviction",
 	Summary: "evict pods or drain their node: what does a PodDisruptionBudget answer, and is there an instant without a ready pod?",
 
-	Guards:           guardDescriptions,
-	Defaults:         defaultParams,
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*Params).validate,
-	Predict:          (*Params).predict,
-	Script:           (*Params).runScript,
-	ExpectedDuration: (*Params).expectedDuration,
+	Guards:               guardDescriptions,
+	Defaults:             defaultParams,
+	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*Params).validate,
+	Predict:              (*Params).predict,
+	Script:               (*Params).runScript,
+	ExpectedDuration:     (*Params).expectedDuration,
 }
 
 func defaultParams() *Params {

@@ -32,13 +32,13 @@ var SharedBudgetScenario = scenario.Definition[*SharedBudgetParams]{
 	Name:    "shared-budget",
 	Summary: "update several StatefulSets under one PodDisruptionBudget: does it hold them back, and what does a drain get meanwhile?",
 
-	Guards:           sharedBudgetGuardDescriptions,
-	Defaults:         defaultSharedBudgetParams,
-	Needs:            scenario.Always[*SharedBudgetParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*SharedBudgetParams).validate,
-	Predict:          (*SharedBudgetParams).predict,
-	Script:           (*SharedBudgetParams).runScript,
-	ExpectedDuration: (*SharedBudgetParams).expectedDuration,
+	Guards:               sharedBudgetGuardDescriptions,
+	Defaults:             defaultSharedBudgetParams,
+	RequiredCapabilities: scenario.ConstantFunc[*SharedBudgetParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*SharedBudgetParams).validate,
+	Predict:              (*SharedBudgetParams).predict,
+	Script:               (*SharedBudgetParams).runScript,
+	ExpectedDuration:     (*SharedBudgetParams).expectedDuration,
 }
 
 func defaultSharedBudgetParams() *SharedBudgetParams {

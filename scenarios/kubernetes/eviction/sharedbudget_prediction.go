@@ -40,7 +40,7 @@ func (p *SharedBudgetParams) simulateMidUpdate(rules disruption.ReleaseRules) (d
 
 // predict assumes that each StatefulSet replaces one pod at a time, and evaluates the PDB in that
 // state.
-func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *SharedBudgetParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	rules, _ := disruption.RulesFor(in.Versions[scenario.Kubernetes])
 	sets, _ := statefulset.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	status, answer := p.simulateMidUpdate(rules)
@@ -63,7 +63,7 @@ func (p *SharedBudgetParams) predict(in scenario.Input) (judge.Prediction, error
 		},
 		Guards: []judge.Guard{{ID: podsBelowMinAvailable, Sentence: sharedBudgetGuardDescriptions[podsBelowMinAvailable],
 			Basis: updates, Series: podsBelowMinAvailable, Limit: in.Guards[podsBelowMinAvailable],
-			Expected: new(float64(max(0, p.MinAvailable-lower))), Window: claimWindow}},
+			PredictedWorst: new(float64(max(0, p.MinAvailable-lower))), Window: claimWindow}},
 		Chart: judge.Chart{Window: claimWindow, EventMarkSeries: []string{seriesDryRunStatusCode}, Panels: []judge.Panel{
 			{Title: "pods under the budget", Unit: "pods",
 				Lines: []judge.Line{{Series: workload.SeriesReadyPods, Label: "ready"},

@@ -251,7 +251,7 @@ func TestGuards(t *testing.T) {
 			t.Errorf("%s has no guard %s", c.recording, c.guard)
 			continue
 		}
-		if g := guards[i]; g.Status != c.status || g.Worst == nil || *g.Worst != c.worst || g.Expected == nil || *g.Expected != c.worst {
+		if g := guards[i]; g.Status != c.status || g.Worst == nil || *g.Worst != c.worst || g.PredictedWorst == nil || *g.PredictedWorst != c.worst {
 			t.Errorf("%s, limits %v: %+v", c.recording, c.limits, g)
 		}
 	}

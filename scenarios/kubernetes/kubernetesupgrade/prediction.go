@@ -26,7 +26,7 @@ type claimBuilder struct {
 }
 
 // predict returns the effect of the control plane upgrade on each object.
-func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	p = new(*p) // the caller's parameters must not change
 	if p.Inventory == nil && p.ManifestsPath != "" {
 		return judge.Prediction{}, bulkapply.ErrNoInventory
@@ -70,7 +70,7 @@ func (k claimBuilder) claims() []judge.Claim {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
 		out = append(out, judge.Claim{
 			ID: c.step("starts"), Sentence: "the release starts on what the older one left", Basis: []string{program},
-			Check: judge.StepSucceeded{Step: c.step(stepStart)},
+			Check: judge.StepSucceededCheck{Step: c.step(stepStart)},
 		})
 		for _, kind := range k.Inventory.kinds() {
 			members := slices.DeleteFunc(slices.Clone(k.Inventory.Objects), func(m InventoryObject) bool { return m.Kind != kind })
@@ -102,7 +102,7 @@ func (k claimBuilder) guard(limit float64) judge.Guard {
 		}
 	}
 	return judge.Guard{ID: guardPodsDeletedByUpgrade, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
-		Expected: &expected, Window: k.window()}
+		PredictedWorst: &expected, Window: k.window()}
 }
 
 // computed returns the time series of the number of pods deleted during the upgrade. It stays valid

@@ -38,15 +38,15 @@ var Scenario = scenario.Definition[*Params]{
 	Clusterwide: true,
 	Defaults:    defaultParams,
 	// Needs requires simulated pods, which run on any node that they are bound to.
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*Params).validate,
-	Predict:          (*Params).predict,
-	Script:           (*Params).runScript,
-	ExpectedDuration: (*Params).expectedDuration,
+	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*Params).validate,
+	Predict:              (*Params).predict,
+	Script:               (*Params).runScript,
+	ExpectedDuration:     (*Params).expectedDuration,
 	// Other runs cannot share a control plane that is being replaced.
-	Exclusive: scenario.Always[*Params](true),
-	Releases:  (*Params).releasesByComponent,
-	Load:      (*Params).loadFiles,
+	NeedsDedicatedCluster: scenario.ConstantFunc[*Params](true),
+	Releases:              (*Params).releasesByComponent,
+	LoadParamFiles:        (*Params).loadFiles,
 }
 
 func defaultParams() *Params {

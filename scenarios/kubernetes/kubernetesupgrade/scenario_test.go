@@ -39,8 +39,8 @@ func TestAffectedObjectsAreListedFirst(t *testing.T) {
 	for to, want := range map[string]float64{"v1.34.0": 7, "v1.34.3": 0} {
 		p := Scenario.Defaults()
 		p.ToVersion = to
-		out, err := Scenario.Predict(p, scenario.Input{})
-		if err != nil || *out.Guards[0].Expected != want || len(out.Tables) != 1 {
+		out, err := Scenario.Predict(p, scenario.PredictionInput{})
+		if err != nil || *out.Guards[0].PredictedWorst != want || len(out.Tables) != 1 {
 			t.Errorf("%s: %+v, %v, want %g pods", to, out.Guards, err, want)
 		}
 	}

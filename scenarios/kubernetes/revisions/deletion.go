@@ -92,8 +92,8 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 		workload.NonTerminatingPodsSeries(workload.V2), workload.SeriesExistingPods}
 	return judge.Claim{
 		ID: "order", Sentence: rule.sentence, Basis: rule.basis,
-		Check: judge.StatePath{
-			SeriesNames: of, ModelDescription: rule.order, Want: judge.Texts(k.p.DeletionPropagation),
+		Check: judge.StateTransitionCheck{
+			SeriesNames: of, ModelDescription: rule.order, ExpectedValues: judge.TextValues(k.p.DeletionPropagation),
 			MinTransitions: 1, Window: deletionWindow,
 			Describe: formatDeletionOrder,
 			NewValidator: func() judge.StateValidator {
@@ -149,7 +149,7 @@ func formatDeletionOrder(states [][]series.Value) (string, []series.Value) {
 		add("Deployments", was.deployments-now.deployments)
 		was = now
 	}
-	values := append(judge.Texts(what...), judge.IntsToValues(many...)...)
+	values := append(judge.TextValues(what...), judge.IntsToValues(many...)...)
 	for i, n := range many {
 		what[i] = workload.FormatWithUnit(what[i])(fmt.Sprint(n))
 	}

@@ -23,7 +23,7 @@ type claimBuilder struct {
 }
 
 // predict derives the claims from the revision history model or from the ownership rules.
-func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k := claimBuilder{workload.NewClaimBuilder(p.DeploymentParams, in, p.versions()...), p}
 	k.NoPods = p.Replicas == 0
 	out := k.BasePrediction()
@@ -121,7 +121,7 @@ func (k claimBuilder) currentReplicaSetClaim() judge.Claim {
 	return judge.Claim{
 		ID: "current-stays", Sentence: "the ReplicaSet of the Deployment's own template is never removed, whatever the limit",
 		Basis: append(k.sources(oldOnly), k.SourceRefs(deployment.RuleRevisionHistoryLimit)...),
-		Check: judge.StatePath{
+		Check: judge.StateTransitionCheck{
 			SeriesNames: of, ModelDescription: "the current one stays", MinTransitions: len(k.TemplateVersions), Window: fullWindow,
 			NewValidator: func() judge.StateValidator { return (&currentReplicaSetChecker{versions: k.TemplateVersions}).next },
 			Describe:     formatTemplates,
@@ -159,7 +159,7 @@ func formatTemplates(states [][]series.Value) (string, []series.Value) {
 		of = append(of, s[0].Text)
 	}
 	of = slices.Compact(of)
-	return strings.Join(of, ", ") + ": each stayed", judge.Texts(of...)
+	return strings.Join(of, ", ") + ": each stayed", judge.TextValues(of...)
 }
 
 // table shows the list of revisions after each event.

@@ -40,13 +40,13 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "revisions",
 	Summary: "undo, adoption and deletion: which revisions remain, whom does a ReplicaSet own, what goes with its owner?",
 
-	Defaults:         defaultParams,
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*Params).validate,
-	Predict:          (*Params).predict,
-	Script:           (*Params).runScript,
-	ExpectedDuration: (*Params).expectedDuration,
-	Exclusive:        (*Params).isExclusive,
+	Defaults:              defaultParams,
+	RequiredCapabilities:  scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                 (*Params).validate,
+	Predict:               (*Params).predict,
+	Script:                (*Params).runScript,
+	ExpectedDuration:      (*Params).expectedDuration,
+	NeedsDedicatedCluster: (*Params).isExclusive,
 }
 
 func defaultParams() *Params {

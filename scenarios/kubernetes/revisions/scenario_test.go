@@ -58,7 +58,7 @@ func forEachCase(yield func(name, version string, p *revisions.Params)) {
 
 func predict(t testing.TB, version string, p *revisions.Params) judge.Prediction {
 	t.Helper()
-	out, err := revisions.Scenario.Predict(p, scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
+	out, err := revisions.Scenario.Predict(p, scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: version}})
 	if err != nil {
 		t.Fatal(err)
 	}

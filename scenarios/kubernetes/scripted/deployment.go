@@ -129,7 +129,7 @@ func (d deploymentModel) stateKey() string {
 
 func (deploymentModel) extraMoves() []move { return nil }
 
-func (d deploymentModel) basePrediction(in scenario.Input, c *simulation, all series.Window) judge.Prediction {
+func (d deploymentModel) basePrediction(in scenario.PredictionInput, c *simulation, all series.Window) judge.Prediction {
 	k := workload.NewClaimBuilder(d.params.DeploymentParams, in, c.versions...)
 	out := k.BasePrediction()
 	out.Claims = append(out.Claims, k.ScalingStepsClaim(all, 0))

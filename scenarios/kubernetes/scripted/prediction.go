@@ -18,7 +18,7 @@ func guardDescriptions() map[string]string {
 }
 
 // predict simulates the script on the model.
-func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error) {
+func predict[P scenarioParams](p P, in scenario.PredictionInput) (judge.Prediction, error) {
 	c, err := simulate(p, in.Versions)
 	if err != nil {
 		return judge.Prediction{}, err
@@ -37,7 +37,7 @@ func predict[P scenarioParams](p P, in scenario.Input) (judge.Prediction, error)
 			workload.SeriesReadyPods, floor))
 	guard := func(id string, worst int) judge.Guard {
 		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
-			Limit: judge.LimitOf(in.Guards, id, 0), Expected: new(float64(max(0, worst))), Window: all}
+			Limit: judge.GuardLimit(in.Guards, id, 0), PredictedWorst: new(float64(max(0, worst))), Window: all}
 	}
 	out.Guards = []judge.Guard{guard(workload.OutageGuard, 1-lower), guard(workload.SeriesAvailabilityShortfall, floor-lower)}
 	if last := c.phaseFromEnd(0); last.isStuck() {

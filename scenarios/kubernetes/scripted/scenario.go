@@ -67,12 +67,12 @@ func simulateScript(s scenarioParams, versions map[string]string, script []strin
 // define fills in the parts of a scenario definition that the deployment and statefulset scenarios
 // share.
 func define[P scenarioParams](d scenario.Definition[P]) scenario.Definition[P] {
-	d.Needs = scenario.Always[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness})
+	d.RequiredCapabilities = scenario.ConstantFunc[P](cluster.Capabilities{cluster.CapabilityScriptedReadiness})
 	d.Check = func(p P, versions map[string]string) error {
 		_, err := simulate(p, versions)
 		return err
 	}
-	d.Exclusive = func(p P) bool { return workload.NeedsDedicatedCluster(maxReplicas(p)) }
+	d.NeedsDedicatedCluster = func(p P) bool { return workload.NeedsDedicatedCluster(maxReplicas(p)) }
 	d.Guards, d.Predict, d.Script, d.ExpectedDuration = guardDescriptions(), predict[P], runScript[P], expectedDuration[P]
 	return d
 }

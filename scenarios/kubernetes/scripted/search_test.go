@@ -27,17 +27,17 @@ func TestTheShortestScriptIsFound(t *testing.T) {
 		of                        scenario.Scenario
 		set, releases, what, want string
 	}{
-		{DeploymentScenario.Erase(), `{}`, "v1.34.3", "gap", ""},
-		{DeploymentScenario.Erase(), `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
-		{DeploymentScenario.Erase(), `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
-		{DeploymentScenario.Erase(), `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
-		{StatefulSetScenario.Erase(), `{}`, "v1.34.3", faultStuck, "bad update, update"},
-		{StatefulSetScenario.Erase(), `{}`, "v1.34.3", "gap", "bad update, scale 1"},
-		{StatefulSetScenario.Erase(), parallel, "v1.34.3", faultStuck, ""},
-		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.0", faultStuck, "bad update, update"},
-		{StatefulSetScenario.Erase(), `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0",
+		{DeploymentScenario.AsScenario(), `{}`, "v1.34.3", "gap", ""},
+		{DeploymentScenario.AsScenario(), `{}`, "v1.34.3", "short", "bad update, scale 5, scale 15, bad update, scale 10"},
+		{DeploymentScenario.AsScenario(), `{"strategy":"Recreate"}`, "v1.34.3", "gap", "update"},
+		{DeploymentScenario.AsScenario(), `{"strategy":"Recreate"}`, "v1.33.4 v1.34.3", "gap", ""},
+		{StatefulSetScenario.AsScenario(), `{}`, "v1.34.3", faultStuck, "bad update, update"},
+		{StatefulSetScenario.AsScenario(), `{}`, "v1.34.3", "gap", "bad update, scale 1"},
+		{StatefulSetScenario.AsScenario(), parallel, "v1.34.3", faultStuck, ""},
+		{StatefulSetScenario.AsScenario(), parallel, "v1.34.3 v1.35.0", faultStuck, "bad update, update"},
+		{StatefulSetScenario.AsScenario(), `{"policy":"Parallel","replicas":6,"maxUnavailable":2}`, "v1.34.3 v1.35.0",
 			faultStuck, "bad update, update"},
-		{StatefulSetScenario.Erase(), parallel, "v1.34.3 v1.35.4", faultDiverged, ""},
+		{StatefulSetScenario.AsScenario(), parallel, "v1.34.3 v1.35.4", faultDiverged, ""},
 	} {
 		got := ""
 		for _, f := range (FaultSearch{paramsOf(t, c.of, c.set), strings.Fields(c.releases), DefaultSearchLimits()}).Run(t.Context(),
@@ -61,9 +61,9 @@ func TestDeduplicationLosesNoFault(t *testing.T) {
 		moves++
 	}
 	for _, params := range []any{
-		paramsOf(t, DeploymentScenario.Erase(), `{"replicas":3,"maxSurge":"100%","maxUnavailable":0}`),
-		paramsOf(t, StatefulSetScenario.Erase(), `{"partition":1}`),
-		paramsOf(t, StatefulSetScenario.Erase(), `{"policy":"Parallel"}`),
+		paramsOf(t, DeploymentScenario.AsScenario(), `{"replicas":3,"maxSurge":"100%","maxUnavailable":0}`),
+		paramsOf(t, StatefulSetScenario.AsScenario(), `{"partition":1}`),
+		paramsOf(t, StatefulSetScenario.AsScenario(), `{"policy":"Parallel"}`),
 	} {
 		s := FaultSearch{params, []string{"v1.34.3"}, DefaultSearchLimits()}
 		all, forms := map[FaultKind]int{}, map[string]bool{}
@@ -102,14 +102,14 @@ func TestInvalidMovesAreReported(t *testing.T) {
 		of           scenario.Scenario
 		script, want string
 	}{
-		{DeploymentScenario.Erase(), ``, "0 moves, expected 1 to 20"},
-		{DeploymentScenario.Erase(), `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
-		{DeploymentScenario.Erase(), `"roll back"`, "no update to roll back"},
-		{DeploymentScenario.Erase(), `"delete 1"`, "unknown move"},
-		{DeploymentScenario.Erase(), `"scale N"`, "expected a number"},
-		{DeploymentScenario.Erase(), `"scale 0"`, "expected 1 to 3000 replicas"},
-		{StatefulSetScenario.Erase(), `"delete 3"`, "no pod at ordinal 3"},
-		{StatefulSetScenario.Erase(), `"bad update","break"`, "v2 has no ready pod"},
+		{DeploymentScenario.AsScenario(), ``, "0 moves, expected 1 to 20"},
+		{DeploymentScenario.AsScenario(), `"update","rollback"`, `script[1]: unknown move "rollback", did you mean "roll back"`},
+		{DeploymentScenario.AsScenario(), `"roll back"`, "no update to roll back"},
+		{DeploymentScenario.AsScenario(), `"delete 1"`, "unknown move"},
+		{DeploymentScenario.AsScenario(), `"scale N"`, "expected a number"},
+		{DeploymentScenario.AsScenario(), `"scale 0"`, "expected 1 to 3000 replicas"},
+		{StatefulSetScenario.AsScenario(), `"delete 3"`, "no pod at ordinal 3"},
+		{StatefulSetScenario.AsScenario(), `"bad update","break"`, "v2 has no ready pod"},
 	} {
 		if err := c.of.Check(paramsOf(t, c.of, `{"script":[`+c.script+`]}`), nil); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.script, err, c.want)

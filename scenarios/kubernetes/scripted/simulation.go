@@ -32,7 +32,7 @@ type workloadModel interface {
 	// extraMoves returns the actions that the fault search tries only on this kind of workload.
 	extraMoves() []move
 	// basePrediction returns the pod series and the claims that hold for any script.
-	basePrediction(in scenario.Input, c *simulation, all series.Window) judge.Prediction
+	basePrediction(in scenario.PredictionInput, c *simulation, all series.Window) judge.Prediction
 }
 
 // lowPoint is the lowest number of ready pods that the controller's own deletions caused, with the

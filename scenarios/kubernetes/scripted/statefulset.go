@@ -136,7 +136,7 @@ func (s statefulModel) extraMoves() []move {
 		{moveDeletePod, s.StatefulSet().Spec.Replicas - 1}}
 }
 
-func (s statefulModel) basePrediction(in scenario.Input, c *simulation, _ series.Window) judge.Prediction {
+func (s statefulModel) basePrediction(in scenario.PredictionInput, c *simulation, _ series.Window) judge.Prediction {
 	out := s.params.BasePrediction(in.Versions)
 	out.SeriesDefinitions = workload.StatefulSetSeriesDefinitions(0, nil, c.versions...)
 	return out

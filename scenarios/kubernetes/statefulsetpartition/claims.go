@@ -23,8 +23,8 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	return judge.Claim{
 		ID: "order", Sentence: sentence,
 		Basis: k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleWaitWhileUnavailable)...),
-		Check: judge.StatePath{
-			SeriesNames: of, ModelDescription: formatOrdinals(going), Want: judge.IntsToValues(going...),
+		Check: judge.StateTransitionCheck{
+			SeriesNames: of, ModelDescription: formatOrdinals(going), ExpectedValues: judge.IntsToValues(going...),
 			MinTransitions: 2 * len(going), Window: workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return (&deletionOrderChecker{want: going}).next },
 			Describe: func(states [][]series.Value) (string, []series.Value) {
@@ -148,7 +148,7 @@ func (k claimBuilder) controllerActionsClaim() judge.Claim {
 		ID: "moves", Sentence: "every pod that is made or deleted is a move of the controller, from a state that it can have seen",
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleCreateMissingPod, statefulset.RuleRevisionForNewPod,
 			statefulset.RuleWaitWhileUnavailable)...),
-		Check: judge.StatePath{
+		Check: judge.StateTransitionCheck{
 			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: 3 * len(k.sim.deletionOrder()),
 			Window:       workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return newActionChecker(k.rules, k.spec, k.Replicas).next },

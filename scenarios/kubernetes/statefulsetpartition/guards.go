@@ -17,12 +17,12 @@ var guardDescriptions = map[string]string{
 func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 	g := judge.Guard{
 		ID: UnreadyGuard, Sentence: guardDescriptions[UnreadyGuard], Series: UnreadyGuard,
-		Limit: judge.LimitOf(limits, UnreadyGuard, 1), Window: workload.UpdateWindow,
+		Limit: judge.GuardLimit(limits, UnreadyGuard, 1), Window: workload.UpdateWindow,
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailable)...),
 	}
 	// With a short startup time, one pod may be back before the next is deleted.
 	if worst := k.Replicas - k.sim.trace.MinReady(); worst <= 1 || k.PodStartupTime.AsTimeDuration() >= minOverlapStartup {
-		g.Expected = new(float64(worst))
+		g.PredictedWorst = new(float64(worst))
 	}
 	return g
 }

@@ -21,7 +21,7 @@ type claimBuilder struct {
 
 // predict simulates the script once. The deletion order, each ordinal's revisions and the minimum
 // number of ready pods are the same in all runs, as a randomized test verifies.
-func (p *Params) predict(in scenario.Input) (judge.Prediction, error) {
+func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	rules, spec := p.ModelRulesAndSpec(in.Versions)
 	k := claimBuilder{p, rules, spec, p.simulate(rules, spec, settleInOrder), workload.StoresMaxUnavailable(in.Versions)}
 	out := p.BasePrediction(in.Versions)

@@ -282,7 +282,7 @@ func TestUnreadyGuard(t *testing.T) {
 		tp := editableRecording{enginetest.Load(t, "testdata/"+c.recording)}
 		tp.Header.Guards = c.limits
 		g := tp.Verdict().Guards[0]
-		if g.Status != c.status || g.Worst == nil || *g.Worst != c.worst || g.Expected == nil || *g.Expected != c.worst {
+		if g.Status != c.status || g.Worst == nil || *g.Worst != c.worst || g.PredictedWorst == nil || *g.PredictedWorst != c.worst {
 			t.Errorf("%s, limits %v: %+v", c.recording, c.limits, g)
 		}
 	}

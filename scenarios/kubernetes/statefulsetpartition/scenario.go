@@ -30,13 +30,13 @@ var Scenario = scenario.Definition[*Params]{
 	Name:    "statefulset-partition",
 	Summary: "update a StatefulSet down to a partition, then lower it: which ordinals move, in which order, and what if one is stuck?",
 
-	Guards:           guardDescriptions,
-	Defaults:         defaultParams,
-	Needs:            scenario.Always[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
-	Check:            (*Params).validate,
-	Predict:          (*Params).predict,
-	Script:           (*Params).runScript,
-	ExpectedDuration: (*Params).expectedDuration,
+	Guards:               guardDescriptions,
+	Defaults:             defaultParams,
+	RequiredCapabilities: scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
+	Check:                (*Params).validate,
+	Predict:              (*Params).predict,
+	Script:               (*Params).runScript,
+	ExpectedDuration:     (*Params).expectedDuration,
 }
 
 func defaultParams() *Params {

@@ -19,7 +19,7 @@ import (
 var versions = []string{"v1.34.2", "v1.35.0", "v1.36.0", "v1.37.2", "v1.99.0"}
 
 // forEachCase calls yield with parameters that cover all branches of the prediction.
-func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.Input)) {
+func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.PredictionInput)) {
 	t.Helper()
 	n := 0
 	for _, policy := range []statefulset.PodManagementPolicy{statefulset.OrderedReady, statefulset.Parallel} {
@@ -48,7 +48,7 @@ func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.In
 				}
 				n++
 				yield(fmt.Sprintf("%s, %s, %s", name, policy, version), p,
-					scenario.Input{Versions: map[string]string{scenario.Kubernetes: version}})
+					scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: version}})
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func forEachCase(t *testing.T, yield func(name string, p *Params, in scenario.In
 	}
 }
 
-func predict(t *testing.T, params *Params, in scenario.Input) judge.Prediction {
+func predict(t *testing.T, params *Params, in scenario.PredictionInput) judge.Prediction {
 	t.Helper()
 	p, err := Scenario.Predict(params, in)
 	if err != nil {
@@ -68,7 +68,7 @@ func predict(t *testing.T, params *Params, in scenario.Input) judge.Prediction {
 
 func TestPredictionsUseDefinedSeries(t *testing.T) {
 	t.Parallel()
-	forEachCase(t, func(name string, params *Params, in scenario.Input) {
+	forEachCase(t, func(name string, params *Params, in scenario.PredictionInput) {
 		p := predict(t, params, in)
 		scenariotest.CheckSeriesDefined(t, name, p)
 	})
@@ -76,7 +76,7 @@ func TestPredictionsUseDefinedSeries(t *testing.T) {
 
 func TestClaimsAreWellFormed(t *testing.T) {
 	t.Parallel()
-	forEachCase(t, func(name string, params *Params, in scenario.Input) {
+	forEachCase(t, func(name string, params *Params, in scenario.PredictionInput) {
 		p := predict(t, params, in)
 		scenariotest.CheckWellFormed(t, name, p)
 		if first := p.Tables[0].Rows[0][0]; first != "start" {
@@ -115,8 +115,8 @@ func TestVersionsDiffer(t *testing.T) {
 		"v1.37.2": {"2", "lowest exactly 3 pods", "leaving: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
 	} {
 		on := map[string]string{scenario.Kubernetes: version}
-		got := predicted(t, predict(t, two, scenario.Input{Versions: on}), "max-unavailable", "least-ready")
-		got = append(got, predicted(t, predict(t, stuck, scenario.Input{Versions: on}), "order", "least-ready")...)
+		got := predicted(t, predict(t, two, scenario.PredictionInput{Versions: on}), "max-unavailable", "least-ready")
+		got = append(got, predicted(t, predict(t, stuck, scenario.PredictionInput{Versions: on}), "order", "least-ready")...)
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", version, got, want)
 		}
@@ -136,7 +136,7 @@ func TestBothGatesMustBeOn(t *testing.T) {
 		{"v1.36.0", "v1.35.0", "unset", "lowest exactly 4 pods",
 			"[v1.36.0 drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server]"},
 	} {
-		in := scenario.Input{Versions: map[string]string{scenario.Kubernetes: c.server, scenario.ControllerManager: c.manager}}
+		in := scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: c.server, scenario.ControllerManager: c.manager}}
 		prediction := predict(t, p, in)
 		if got := predicted(t, prediction, "max-unavailable", "least-ready"); !slices.Equal(got, []string{c.field, c.least}) {
 			t.Errorf("%s with %s: %q", c.server, c.manager, got)
@@ -165,10 +165,10 @@ func TestTheGuardTakesTheDrillsLimit(t *testing.T) {
 	} {
 		p := Scenario.Defaults()
 		c.change(p)
-		in := scenario.Input{Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}, Guards: c.limits}
+		in := scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: "v1.37.2"}, Guards: c.limits}
 		g := predict(t, p, in).Guards[0]
-		if g.ID != UnreadyGuard || g.Limit != c.limit || (g.Expected == nil) != (c.expected == nil) ||
-			g.Expected != nil && *g.Expected != *c.expected {
+		if g.ID != UnreadyGuard || g.Limit != c.limit || (g.PredictedWorst == nil) != (c.expected == nil) ||
+			g.PredictedWorst != nil && *g.PredictedWorst != *c.expected {
 			t.Errorf("limits %v: %+v", c.limits, g)
 		}
 	}

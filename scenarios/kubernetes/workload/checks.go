@@ -38,7 +38,7 @@ func ExpectValues(name string, in series.Window, values ...int) judge.Check {
 
 // ExpectTexts returns a check that the named time series takes exactly these text values, in order.
 func ExpectTexts(name string, in series.Window, texts ...string) judge.Check {
-	return judge.SequenceCheck{SeriesName: name, ExpectedValues: judge.Texts(texts...), Window: in}
+	return judge.SequenceCheck{SeriesName: name, ExpectedValues: judge.TextValues(texts...), Window: in}
 }
 
 // ExpectFinalValue returns a check that the named time series is n at the end of the window.
@@ -58,13 +58,13 @@ func ExpectFinalPods(name string, in series.Window, n int) judge.Check {
 
 // ExpectPeakPods returns a check that the maximum of a pod count lies between low and high.
 func ExpectPeakPods(name string, in series.Window, low, high int) judge.BoundCheck {
-	return judge.BoundCheck{SeriesName: name, Extreme: judge.Highest, Low: float64(low), High: float64(high), Unit: "pods", Window: in}
+	return judge.BoundCheck{SeriesName: name, Extreme: judge.ExtremumMax, Low: float64(low), High: float64(high), Unit: "pods", Window: in}
 }
 
 // ExpectMinPods returns a check that a pod count never falls below n. If exact is true, the count
 // must also reach n.
 func ExpectMinPods(name string, in series.Window, n int, exact bool) judge.Check {
-	c := judge.BoundCheck{SeriesName: name, Extreme: judge.Lowest, Low: float64(n), High: math.Inf(1), Unit: "pods", Window: in}
+	c := judge.BoundCheck{SeriesName: name, Extreme: judge.ExtremumMin, Low: float64(n), High: math.Inf(1), Unit: "pods", Window: in}
 	if exact {
 		c.High = c.Low
 	}

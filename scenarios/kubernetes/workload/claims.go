@@ -28,7 +28,7 @@ type ClaimBuilder struct {
 
 // NewClaimBuilder returns a builder that uses the model for the run's kube-controller-manager
 // version.
-func NewClaimBuilder(d DeploymentParams, in scenario.Input, versions ...string) ClaimBuilder {
+func NewClaimBuilder(d DeploymentParams, in scenario.PredictionInput, versions ...string) ClaimBuilder {
 	rules, _ := deployment.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	return ClaimBuilder{Deployment: d, TemplateVersions: versions, Rules: rules, on: in.Capabilities}
 }
@@ -179,7 +179,7 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 			k.NewClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 before it exists",
 				ExpectValues(RevisionSeries(v), window, revisions[v]...), deployment.RuleNextRevisionNumber),
 			k.NewClaim("one-set-"+v, "there is never a second ReplicaSet of "+v,
-				judge.BoundCheck{SeriesName: ReplicaSetCountSeries(v), Extreme: judge.Highest, Low: 1, High: 1, Window: window},
+				judge.BoundCheck{SeriesName: ReplicaSetCountSeries(v), Extreme: judge.ExtremumMax, Low: 1, High: 1, Window: window},
 				deployment.RuleFindNewReplicaSet))
 	}
 	return out

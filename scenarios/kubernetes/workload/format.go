@@ -18,7 +18,7 @@ type FormattedCheck struct {
 func (w FormattedCheck) Predicted() string { return w.formatSequence(w.Check.Predicted()) }
 
 func (w FormattedCheck) Expected() []series.Value {
-	values, _ := judge.Expected(w.Check)
+	values, _ := judge.ExpectedValues(w.Check)
 	return values
 }
 

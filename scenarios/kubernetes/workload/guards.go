@@ -58,8 +58,8 @@ func (k ClaimBuilder) PodBoundGuards(limits map[string]float64, upper int, windo
 	names, basis := PodBoundGuardDescriptions(), k.SourceRefs(deployment.RuleSurgeUnavailableRounding)
 	return []judge.Guard{
 		{ID: maxPodsGuard, Sentence: names[maxPodsGuard], Basis: basis, Series: SeriesTotalDesiredPods,
-			Limit: judge.LimitOf(limits, maxPodsGuard, float64(upper)), Expected: new(float64(upper)), Window: window},
+			Limit: judge.GuardLimit(limits, maxPodsGuard, float64(upper)), PredictedWorst: new(float64(upper)), Window: window},
 		{ID: shortfallGuard, Sentence: names[shortfallGuard], Basis: basis, Series: SeriesAvailabilityShortfall,
-			Limit: limits[shortfallGuard], Expected: new(0.0), Window: window},
+			Limit: limits[shortfallGuard], PredictedWorst: new(0.0), Window: window},
 	}
 }

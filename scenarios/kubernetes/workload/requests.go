@@ -20,9 +20,9 @@ func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingPara
 	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
 	errorGuard, latencyGuard := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
 	errorGuard.Basis = []string{"an update that keeps its promise loses no request"}
-	errorGuard.Expected = p.peakErrorPercent(k.Deployment, startup)
+	errorGuard.PredictedWorst = p.peakErrorPercent(k.Deployment, startup)
 	out.Guards = append(out.Guards, errorGuard, latencyGuard)
-	out.TrafficMeasures = append(out.TrafficMeasures, judge.Measure{
+	out.TrafficMeasures = append(out.TrafficMeasures, judge.TrafficMeasure{
 		Title: "requests", Client: driver.HTTPClient, Versions: k.TemplateVersions,
 		Periods: []judge.Period{
 			{Name: "before", Window: StepWindow(stepBaselineTraffic)},
@@ -216,7 +216,7 @@ func (p ServingParams) causes() []recording.Cause {
 	if p.Concurrency == 0 {
 		return nil
 	}
-	return []recording.Cause{recording.CauseRefused, recording.CauseReset, recording.TimedOut, recording.OtherCause}
+	return []recording.Cause{recording.CauseRefused, recording.CauseReset, recording.CauseTimedOut, recording.CauseOther}
 }
 
 // responseClaims claims that a version responds only while one of its pods is ready. It skips new

@@ -26,7 +26,7 @@ func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.C
 		ID: "moves", Sentence: "every change of a ReplicaSet's size is a write of the controller's loop, from a state that it can have seen",
 		Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods,
 			deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling),
-		Check: judge.StatePath{
+		Check: judge.StateTransitionCheck{
 			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: lower, Window: window,
 			NewValidator: func() judge.StateValidator {
 				return (&scalingChecker{spec: k.Deployment.ModelSpec(), versions: k.TemplateVersions, running: running}).next

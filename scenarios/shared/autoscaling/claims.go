@@ -40,12 +40,12 @@ func ExpectAlwaysText(of, text string, in series.Window) judge.Check {
 func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "syncs", Sentence: sentence, Basis: k.SourceRefs(hpa.RuleSyncPeriod, hpa.RuleWriteStatusOnChange),
-		Check: judge.StatePath{
+		Check: judge.StateTransitionCheck{
 			SeriesNames: []string{seriesHeartbeat}, ModelDescription: fmt.Sprintf("at least %d syncs", minimum),
 			MinTransitions: minimum, Window: in,
-			NewValidator: func() judge.StateValidator { return func([]series.Value) error { return nil } },
-			Want:         judge.IntsToValues(minimum),
-			Unit:         judge.Seconds, // the count grows with the duration of the run
+			NewValidator:   func() judge.StateValidator { return func([]series.Value) error { return nil } },
+			ExpectedValues: judge.IntsToValues(minimum),
+			Unit:           judge.UnitSeconds, // the count grows with the duration of the run
 			Describe: func(states [][]series.Value) (string, []series.Value) {
 				return fmt.Sprintf("%d syncs", len(states)-1), judge.IntsToValues(len(states) - 1)
 			},

@@ -35,14 +35,14 @@ func TestBinsAreEmittedInOrderOnceTheirRequestsEnded(t *testing.T) {
 	if len(r.lines) != 0 {
 		t.Fatalf("emitted %+v while a request of bin 0 is in flight", r.lines)
 	}
-	r.end(slow, outcome{failure: recording.Failure{Cause: recording.TimedOut, FirstError: "late"}}, time.Second)
+	r.end(slow, outcome{failure: recording.Failure{Cause: recording.CauseTimedOut, FirstError: "late"}}, time.Second)
 	if len(r.lines) != 2 {
 		t.Fatalf("emitted %d bins, want those that are over", len(r.lines))
 	}
 	r.stop(250 * ms)
 	want := []traffic.Bin{
 		{Seq: 0, FromNS: 0, ToNS: 100e6, ScheduledRequests: 1,
-			Failures: []recording.Failure{{Cause: recording.TimedOut, FirstError: "late", Count: 1}}},
+			Failures: []recording.Failure{{Cause: recording.CauseTimedOut, FirstError: "late", Count: 1}}},
 		{Seq: 1, FromNS: 100e6, ToNS: 200e6, ScheduledRequests: 1, MaxSendDelayNS: 3e6,
 			Responses: []recording.PodResponses{{Version: "v1", Pod: "a", Count: 1}},
 			Latency:   []recording.Bucket{{LowMicroseconds: 4000, Count: 1}}},

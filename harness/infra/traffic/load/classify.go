@@ -25,7 +25,7 @@ func rpcFailure(err error, serverCause, version string) recording.Failure {
 	switch code := status.Code(err); {
 	case f.Cause != "":
 	case code == codes.DeadlineExceeded:
-		f.Cause = recording.TimedOut
+		f.Cause = recording.CauseTimedOut
 	case code == codes.ResourceExhausted && strings.Contains(text, "overloaded"):
 		f.Cause = recording.CauseOverloaded
 	default:
@@ -38,7 +38,7 @@ func rpcFailure(err error, serverCause, version string) recording.Failure {
 func httpFailure(err error) recording.Failure {
 	f := recording.Failure{FirstError: truncate(err.Error())}
 	if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() || errors.Is(err, context.DeadlineExceeded) {
-		f.Cause = recording.TimedOut
+		f.Cause = recording.CauseTimedOut
 		return f
 	}
 	f.Cause = causeOf(err.Error())
@@ -63,13 +63,13 @@ func causeOf(text string) recording.Cause {
 		return recording.CauseClientRace
 	// weightedaggregator/aggregator.go:259, endpointsharding.go:292, priority/balancer_priority.go:31
 	case has("no targets to pick from", "no children to pick from", "all priorities are removed", "produced zero addresses"):
-		return recording.NoEndpoint
+		return recording.CauseNoEndpoint
 	// internal/xds/xdsclient/requests_counter.go: the circuit breaker of a cluster
 	case has("exceeded on service", "cannot assign requested address", "too many open files"):
 		return recording.CauseClientLimit
 	// xdsclient/authority.go:505, resolver/serviceconfig.go:168, and failed DNS lookups
 	case has("has been removed", "no matched route was found", "does not have a supported route action", "no such host"):
-		return recording.NoRoute
+		return recording.CauseNoRoute
 	// The address of a deleted pod is unreachable, or dialing it times out.
 	case has("connection refused", "no route to host", "network is unreachable", "i/o timeout"):
 		return recording.CauseRefused
@@ -78,7 +78,7 @@ func causeOf(text string) recording.Cause {
 		"server closed idle connection", "use of closed network connection"):
 		return recording.CauseReset
 	}
-	return recording.OtherCause
+	return recording.CauseOther
 }
 
 // targetIn returns the target of the first xDS cluster named in text.

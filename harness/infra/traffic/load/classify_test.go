@@ -25,8 +25,8 @@ func TestRPCErrorsHaveTheirCauseAndTarget(t *testing.T) {
 		target string
 	}{
 		{codes.Unavailable, `unknown cluster selected for RPC: "cluster:` + canary + `"`, "", recording.CauseClientRace, "canary"},
-		{codes.Unavailable, "weighted-target: no targets to pick from", "", recording.NoEndpoint, ""},
-		{codes.Unavailable, "no children to pick from", "", recording.NoEndpoint, ""},
+		{codes.Unavailable, "weighted-target: no targets to pick from", "", recording.CauseNoEndpoint, ""},
+		{codes.Unavailable, "no children to pick from", "", recording.CauseNoEndpoint, ""},
 		{codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp 127.0.0.22:8080: connect: connection refused"`,
 			"", recording.CauseRefused, ""},
 		{codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp 10.1.0.9:8080: i/o timeout"`,
@@ -37,11 +37,11 @@ func TestRPCErrorsHaveTheirCauseAndTarget(t *testing.T) {
 			"", recording.CauseClientLimit, "stable"},
 		{codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp 10.1.0.9:8080: connect: cannot assign requested address"`,
 			"", recording.CauseClientLimit, ""},
-		{codes.DeadlineExceeded, "context deadline exceeded", "", recording.TimedOut, ""},
-		{codes.DeadlineExceeded, "latest balancer error: weighted-target: no targets to pick from", "", recording.TimedOut, ""},
+		{codes.DeadlineExceeded, "context deadline exceeded", "", recording.CauseTimedOut, ""},
+		{codes.DeadlineExceeded, "latest balancer error: weighted-target: no targets to pick from", "", recording.CauseTimedOut, ""},
 		{codes.Unavailable, `failed to push new configuration: xds: resource "` + canary + `" of type "ClusterResource" has been removed`,
-			"", recording.NoRoute, "canary"},
-		{codes.Unavailable, "no matched route was found", "", recording.NoRoute, ""},
+			"", recording.CauseNoRoute, "canary"},
+		{codes.Unavailable, "no matched route was found", "", recording.CauseNoRoute, ""},
 		{codes.ResourceExhausted, "overloaded", "overloaded", recording.CauseOverloaded, ""},
 		{codes.ResourceExhausted, "overloaded", "", recording.CauseOverloaded, ""},
 		{codes.Internal, "injected", "injected", recording.CauseInjected, ""},
@@ -53,8 +53,8 @@ func TestRPCErrorsHaveTheirCauseAndTarget(t *testing.T) {
 		{codes.Unavailable, "transport is closing", "", recording.CauseReset, ""},
 		{codes.Unavailable, "the connection is draining", "", recording.CauseReset, ""},
 		{codes.Internal, "stream terminated by RST_STREAM with error code: CANCEL", "", recording.CauseReset, ""},
-		{codes.Unimplemented, "unknown service reckon.traffic.v1.Echo", "", recording.OtherCause, ""},
-		{codes.Unavailable, "outbound|80||app.demo.svc.cluster.local: something new", "", recording.OtherCause, "app"},
+		{codes.Unimplemented, "unknown service reckon.traffic.v1.Echo", "", recording.CauseOther, ""},
+		{codes.Unavailable, "outbound|80||app.demo.svc.cluster.local: something new", "", recording.CauseOther, "app"},
 	} {
 		got := rpcFailure(status.Error(tt.code, tt.text), tt.told, "")
 		if got.Cause != tt.cause || got.Target != tt.target || got.FirstError != tt.text || got.Count != 0 {
@@ -74,13 +74,13 @@ func TestHTTPErrorsHaveTheirCause(t *testing.T) {
 		"http: server closed idle connection":                               recording.CauseReset,
 		"dial tcp 10.96.0.7:80: connect: cannot assign requested address":   recording.CauseClientLimit,
 		"dial tcp 10.96.0.7:80: socket: too many open files":                recording.CauseClientLimit,
-		"malformed HTTP response":                                           recording.OtherCause,
+		"malformed HTTP response":                                           recording.CauseOther,
 	} {
 		if got := httpFailure(errors.New(text)); got.Cause != want || got.FirstError != text {
 			t.Errorf("%s: %+v, want %s", text, got, want)
 		}
 	}
-	if got := httpFailure(fmt.Errorf("dial: %w", context.DeadlineExceeded)); got.Cause != recording.TimedOut {
+	if got := httpFailure(fmt.Errorf("dial: %w", context.DeadlineExceeded)); got.Cause != recording.CauseTimedOut {
 		t.Errorf("%+v", got)
 	}
 }

@@ -121,7 +121,7 @@ func httpOutcome(resp *http.Response) outcome {
 	}
 	cause := recording.Cause(resp.Header.Get(echo.CauseKey))
 	if cause == "" {
-		cause = recording.OtherCause
+		cause = recording.CauseOther
 	}
 	return outcome{failure: recording.Failure{Cause: cause, Version: who.Version,
 		FirstError: fmt.Sprintf("HTTP status %s of pod %q", resp.Status, who.Pod)}}

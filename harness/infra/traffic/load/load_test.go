@@ -196,9 +196,9 @@ func TestAServerThatHangsDoesNotStallTheSchedule(t *testing.T) {
 		maxInFlight int
 		want        map[recording.Cause]int64
 	}{
-		{"room for all", 1000, map[recording.Cause]int64{recording.TimedOut: 160}},
+		{"room for all", 1000, map[recording.Cause]int64{recording.CauseTimedOut: 160}},
 		// 40 are sent and hang until after the end.
-		{"room for 40", 40, map[recording.Cause]int64{recording.TimedOut: 40, recording.CauseClientLimit: 120}},
+		{"room for 40", 40, map[recording.Cause]int64{recording.CauseTimedOut: 40, recording.CauseClientLimit: 120}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -225,8 +225,8 @@ func TestAVersionWithoutEndpointsFailsItsShareAndNothingElse(t *testing.T) {
 	cfg := i.config(500)
 	cfg.Duration = time.Second
 	got := sum(begin(t, cfg).wait(), 0, always)
-	assertShare(t, got.failures[recording.NoEndpoint], got.due, 0.2)
-	if got.failed() != got.failures[recording.NoEndpoint] {
+	assertShare(t, got.failures[recording.CauseNoEndpoint], got.due, 0.2)
+	if got.failed() != got.failures[recording.CauseNoEndpoint] {
 		t.Errorf("%+v", got)
 	}
 }

@@ -31,11 +31,11 @@ func newRecording(t *testing.T) *Recording {
 }
 
 // tally sums the given traffic records and checks that each is consistent.
-func tally(t *testing.T, rc *Recording, facts []int) *series.Tally {
+func tally(t *testing.T, rc *Recording, facts []int) *series.RequestTally {
 	t.Helper()
-	sum := series.NewTally()
+	sum := series.NewRequestTally()
 	for _, i := range facts {
-		b := series.Bin{Traffic: *rc.Records[i].Traffic}
+		b := series.TrafficBin{Traffic: *rc.Records[i].Traffic}
 		if !b.IsConsistent() {
 			t.Errorf("interval %d does not add up", b.Seq)
 		}

@@ -324,8 +324,8 @@ func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
 	out := SteadyState{StableHash: name(left.StableVersion), DesiredHash: name(left.DesiredVersion),
 		CanaryWeight: left.CanaryWeight, Aborted: left.Aborted}
 	for _, g := range left.Guards {
-		if *g.Expected > g.Limit {
-			out.ExceededGuards = append(out.ExceededGuards, fmt.Sprintf("%s %g", g.ID, *g.Expected))
+		if *g.PredictedWorst > g.Limit {
+			out.ExceededGuards = append(out.ExceededGuards, fmt.Sprintf("%s %g", g.ID, *g.PredictedWorst))
 		}
 	}
 	return out
@@ -342,7 +342,7 @@ func (d *Drill) worst(p *rollout.Params, sizes []ForecastPoint) ([]GuardForecast
 			if len(out) <= i {
 				out = append(out, GuardForecast{Guard: g.ID, Limit: g.Limit})
 			}
-			size.Value = *g.Expected
+			size.Value = *g.PredictedWorst
 			out[i].Points = append(out[i].Points, size)
 		}
 	}

@@ -259,7 +259,7 @@ func (d *Drill) cost(p *rollout.Params, way []restoreStep) cost {
 		return cost{waits: 2} // the model cannot simulate this order
 	}
 	for _, g := range guards {
-		out.harm += max(0, *g.Expected-g.Limit)
+		out.harm += max(0, *g.PredictedWorst-g.Limit)
 	}
 	lefts := on.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits)
 	if last := lefts[len(lefts)-1]; last.StableVersion != last.DesiredVersion {

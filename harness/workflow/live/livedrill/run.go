@@ -248,8 +248,8 @@ func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error
 		return nil
 	}
 	for _, g := range now.Params.InitialGuardValues(now.Rules, w.drill.GuardLimits) {
-		if *g.Expected > g.Limit {
-			return stopped("guard %s is broken: %g, the limit is %g", g.ID, *g.Expected, g.Limit)
+		if *g.PredictedWorst > g.Limit {
+			return stopped("guard %s is broken: %g, the limit is %g", g.ID, *g.PredictedWorst, g.Limit)
 		}
 	}
 	return nil

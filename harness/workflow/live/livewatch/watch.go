@@ -108,7 +108,7 @@ func (r Run) record(dir engine.RunDir, t *NamespaceRecorder, scenarioName string
 		Cluster: recording.Cluster{
 			Provider: cluster.ExistingClusterDescription.Name, Fidelity: r.fidelity(),
 			Capabilities: []string{string(cluster.CapabilityObserveOnly)},
-			Facts:        map[string]string{"context": r.Access.Context, "server": r.Access.Server, "kube-system": r.Access.KubeSystemUID},
+			Properties:   map[string]string{"context": r.Access.Context, "server": r.Access.Server, "kube-system": r.Access.KubeSystemUID},
 		},
 		StartTime: t.base, ReckonVersion: r.ReckonVersion,
 	})

@@ -86,7 +86,7 @@ func recorded(t *testing.T, change func(*judge.Verdict)) []trackrecord.Baseline 
 	for i := range v.Claims {
 		v.Claims[i].Observed, v.Claims[i].Status = v.Claims[i].Predicted, judge.StatusHeld
 	}
-	v.Guards[0].Worst, v.Guards[0].Status = v.Guards[0].Expected, judge.StatusBroken
+	v.Guards[0].Worst, v.Guards[0].Status = v.Guards[0].PredictedWorst, judge.StatusBroken
 	change(&v)
 	return []trackrecord.Baseline{{Dir: "baselines/it", Verdict: v}}
 }

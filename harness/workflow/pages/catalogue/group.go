@@ -79,7 +79,7 @@ func (a versionGroup) worst(id string) float64 {
 // worst returns a guard's observed worst value, or the predicted one if the cell was not run.
 func (s cellResult) worst(g judge.GuardResult) *float64 {
 	if len(s.runs) == 0 {
-		return g.Expected
+		return g.PredictedWorst
 	}
 	return g.Worst
 }

@@ -67,11 +67,11 @@ func disagreements(v judge.Verdict) []string {
 }
 
 func surprising(g judge.GuardResult) bool {
-	if g.Expected == nil || g.Worst == nil {
+	if g.PredictedWorst == nil || g.Worst == nil {
 		return false
 	}
-	foreseen, broken := *g.Expected > g.Limit, g.Status == judge.StatusBroken
-	worse := *g.Worst > *g.Expected && number(*g.Worst) != number(*g.Expected) // ratios carry rounding errors
+	foreseen, broken := *g.PredictedWorst > g.Limit, g.Status == judge.StatusBroken
+	worse := *g.Worst > *g.PredictedWorst && number(*g.Worst) != number(*g.PredictedWorst) // ratios carry rounding errors
 	return foreseen != broken || broken && worse
 }
 
@@ -81,8 +81,8 @@ func (s cellResult) predicted(id string) string {
 	if i := claimAt(v, id); i >= 0 {
 		return v.Claims[i].Predicted
 	}
-	if i := guardAt(v, id); i >= 0 && v.Guards[i].Expected != nil {
-		return "worst " + number(*v.Guards[i].Expected)
+	if i := guardAt(v, id); i >= 0 && v.Guards[i].PredictedWorst != nil {
+		return "worst " + number(*v.Guards[i].PredictedWorst)
 	}
 	return ""
 }

@@ -49,7 +49,7 @@ func PredictedVerdict(c plan.Cell) (judge.Verdict, error) {
 	if err != nil {
 		return judge.Verdict{}, err
 	}
-	p, err := s.Predict(params, scenario.Input{Versions: plan.ModelVersions(c.Versions),
+	p, err := s.Predict(params, scenario.PredictionInput{Versions: plan.ModelVersions(c.Versions),
 		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits})
 	if err != nil {
 		return judge.Verdict{}, err
@@ -60,7 +60,7 @@ func PredictedVerdict(c plan.Cell) (judge.Verdict, error) {
 			judge.ClaimResult{ID: claim.ID, Sentence: claim.Sentence, Basis: claim.Basis, Predicted: claim.Check.Predicted()})
 	}
 	for _, guard := range p.Guards {
-		v.Guards = append(v.Guards, judge.GuardResult{ID: guard.ID, Sentence: guard.Sentence, Limit: guard.Limit, Expected: guard.Expected})
+		v.Guards = append(v.Guards, judge.GuardResult{ID: guard.ID, Sentence: guard.Sentence, Limit: guard.Limit, PredictedWorst: guard.PredictedWorst})
 	}
 	return v, nil
 }

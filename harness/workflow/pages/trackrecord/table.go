@@ -135,10 +135,10 @@ func statusSuffix(s judge.Status) string {
 
 // expected returns a guard's predicted worst value, or "".
 func expected(g judge.GuardResult) string {
-	if g.Expected == nil {
+	if g.PredictedWorst == nil {
 		return ""
 	}
-	return number(*g.Expected)
+	return number(*g.PredictedWorst)
 }
 
 func worst(g judge.GuardResult) string {
@@ -148,7 +148,7 @@ func worst(g judge.GuardResult) string {
 	case g.Status != judge.StatusBroken:
 		return number(*g.Worst)
 	}
-	return fmt.Sprintf("%s, above %s for %s s", number(*g.Worst), number(g.Limit), number(g.AboveSec))
+	return fmt.Sprintf("%s, above %s for %s s", number(*g.Worst), number(g.Limit), number(g.SecondsAboveLimit))
 }
 
 // number prints a value without needless digits.

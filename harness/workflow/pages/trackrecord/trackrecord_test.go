@@ -59,8 +59,8 @@ func recorded(version string, repetition int) trackrecord.Baseline {
 		Scenario: "rollback-window", Repetition: repetition,
 		Claims: []judge.ClaimResult{{ID: "exposure", Predicted: "100, first at 1 available",
 			Observed: "100, first at 2 | 3", Status: judge.StatusBroken}},
-		Guards: []judge.GuardResult{{ID: "overload", Limit: 1.5, Expected: &expected, Worst: &worst,
-			AboveSec: 12.5, Status: judge.StatusBroken}},
+		Guards: []judge.GuardResult{{ID: "overload", Limit: 1.5, PredictedWorst: &expected, Worst: &worst,
+			SecondsAboveLimit: 12.5, Status: judge.StatusBroken}},
 		Components: []recording.Component{{Name: "argo-rollouts", Version: version}},
 	}}
 }
