@@ -8,13 +8,9 @@ import (
 // scalingEvent reports whether spec.replicas changed since an active ReplicaSet was last scaled.
 // sync.go:538 (v1.37.2), :540 (v1.34.2)
 func (v *View) scalingEvent() bool {
-	for i := range v.ReplicaSets {
-		r := &v.ReplicaSets[i]
-		if r.Replicas > 0 && r.DesiredReplicasAnnotation != NoAnnotation && r.DesiredReplicasAnnotation != v.Spec.Replicas {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.ReplicaSets, func(r ReplicaSet) bool {
+		return r.Replicas > 0 && r.DesiredReplicasAnnotation != NoAnnotation && r.DesiredReplicasAnnotation != v.Spec.Replicas
+	})
 }
 
 // scale reconciles a Deployment that is paused or whose spec.replicas changed. It creates no
@@ -118,15 +114,12 @@ func (p *reconciler) appendActive(add int) {
 // dropUnchanged removes writes that change neither the size nor the annotations. sync.go:407
 // (v1.37.2), :412 (v1.34.2)
 func (p *reconciler) dropUnchanged(from int) {
-	kept := p.out[:from]
-	for _, s := range p.out[from:] {
+	kept := slices.DeleteFunc(p.out[from:], func(s ScaleWrite) bool {
 		r := &p.ReplicaSets[s.ReplicaSetIndex]
-		if s.FromReplicas != s.ToReplicas || r.DesiredReplicasAnnotation != p.Spec.Replicas ||
-			r.MaxReplicasAnnotation != p.Spec.MaxTotalReplicas() {
-			kept = append(kept, s)
-		}
-	}
-	p.out = kept
+		return s.FromReplicas == s.ToReplicas && r.DesiredReplicasAnnotation == p.Spec.Replicas &&
+			r.MaxReplicasAnnotation == p.Spec.MaxTotalReplicas()
+	})
+	p.out = p.out[:from+len(kept)]
 }
 
 // proportion returns how many pods one ReplicaSet gains or loses in proportional scaling, capped at

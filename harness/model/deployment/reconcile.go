@@ -96,10 +96,9 @@ func (p *reconciler) rolling() {
 	if p.NewReplicaSetIndex == NoReplicaSetIndex {
 		p.create()
 	}
-	if p.scaleNew() {
-		return
+	if !p.scaleNew() {
+		p.scaleOld()
 	}
-	p.scaleOld()
 }
 
 // scaleNew scales the new ReplicaSet towards spec.replicas and reports whether its size changed

@@ -54,7 +54,7 @@ func (p *reconciler) scaleBlueGreen() {
 	}
 	for _, rs := range p.others(v) {
 		if live := p.live(&rs); !p.selected(rs.Version) && live.SpecReplicas > 0 {
-			if size := p.delayedSize(live); size != live.SpecReplicas {
+			if size := p.delayedSize(live, v.Spec.Replicas); size != live.SpecReplicas {
 				p.resize(&rs, size)
 			}
 		}
@@ -85,17 +85,17 @@ func (p *reconciler) selected(version string) bool {
 }
 
 // delayedSize returns an old ReplicaSet's size during its scale-down delay (scaleDownDelayHelper).
-// The reconcile that sets the deadline keeps the size. Later ones set it to spec.replicas until the
-// deadline. rollout/replicaset.go:282 (v1.8.2), called with spec.replicas at
-// rollout/bluegreen.go:234
-func (p *reconciler) delayedSize(rs *ReplicaSet) int {
+// The reconcile that sets the deadline keeps the size. Later ones set it to waitingSize until the
+// deadline. rollout/replicaset.go:282 (v1.8.2). The blue-green strategy passes spec.replicas
+// (rollout/bluegreen.go:234), and the canary strategy the ReplicaSet's own size.
+func (p *reconciler) delayedSize(rs *ReplicaSet, waitingSize int) int {
 	switch {
 	case rs.ScaleDownDeadline == nil:
 		at := p.m.world.NowSeconds + p.m.spec.scaleDownDelay()
 		rs.ScaleDownDeadline = &at
 		return rs.SpecReplicas
 	case *rs.ScaleDownDeadline > p.m.world.NowSeconds:
-		return p.m.spec.Replicas
+		return waitingSize
 	}
 	return 0
 }

@@ -67,10 +67,7 @@ func (r ReleaseRules) DesiredCanaryWeight(v View) int {
 // has traffic routing (UseSetCanaryScale). After an abort, the step applies only with
 // abortScaleDownDelaySeconds: 0. utils/replicaset/canary.go:505 (v1.8.2)
 func (v View) canaryScale() *CanaryScale {
-	if _, never, _ := v.Spec.abortDelay(); v.Spec.basic() || v.Status.Abort && !never {
-		return nil
-	}
-	if v.step() == nil {
+	if _, never, _ := v.Spec.abortDelay(); v.Spec.basic() || v.Status.Abort && !never || v.step() == nil {
 		return nil
 	}
 	for i := v.Status.CurrentStepIndex; i >= 0; i-- {

@@ -10,10 +10,7 @@ import (
 // rollout/canary.go:433 (v1.8.2)
 func (p *reconciler) scale() bool {
 	p.removeDeadlines()
-	if p.scaleStable() || p.scaleNew() {
-		return true
-	}
-	return p.scaleOthers()
+	return p.scaleStable() || p.scaleNew() || p.scaleOthers()
 }
 
 // live returns the mutable ReplicaSet that the snapshot rs was copied from.
@@ -133,12 +130,8 @@ func (p *reconciler) scaleOthers() bool {
 	v := p.view()
 	others := p.others(v)
 	scaled := p.removeUnhealthy(others)
-	total := 0
-	for _, rs := range p.start.ReplicaSets {
-		total += rs.Available
-	}
 	_, unavailable := v.Spec.surgeAndUnavailable()
-	spare := total - (v.Spec.Replicas - unavailable)
+	spare := p.start.podCounts().Available - (v.Spec.Replicas - unavailable)
 	if spare <= 0 {
 		return false // upstream reports no scaling, even if it removed unhealthy pods
 	}
@@ -166,15 +159,9 @@ func (p *reconciler) scaleOthers() bool {
 	return scaled
 }
 
+// others returns the ReplicaSets that are neither new nor stable but still have pods, newest first.
 func (p *reconciler) others(v View) []ReplicaSet {
-	var out []ReplicaSet
-	for _, rs := range p.start.ReplicaSets {
-		isNew := v.NewReplicaSet != nil && rs.Version == v.NewReplicaSet.Version
-		isStable := v.StableReplicaSet != nil && rs.Version == v.StableReplicaSet.Version
-		if !isNew && !isStable && rs.SpecReplicas > 0 {
-			out = append(out, rs)
-		}
-	}
+	out := slices.DeleteFunc(slices.Clone(v.OtherReplicaSets), func(rs ReplicaSet) bool { return rs.SpecReplicas <= 0 })
 	slices.SortStableFunc(out, func(a, b ReplicaSet) int { return cmp.Compare(b.Revision, a.Revision) })
 	return out
 }
@@ -198,15 +185,7 @@ func (p *reconciler) otherSize(v View, rs *ReplicaSet) int {
 	if !v.Status.FullyPromoted() && rs.ScaleDownDeadline == nil || v.Spec.DynamicStableScale {
 		return 0
 	}
-	if rs.ScaleDownDeadline == nil {
-		at := p.m.world.NowSeconds + v.Spec.scaleDownDelay()
-		rs.ScaleDownDeadline = &at
-		return rs.SpecReplicas
-	}
-	if *rs.ScaleDownDeadline > p.m.world.NowSeconds {
-		return rs.SpecReplicas
-	}
-	return 0
+	return p.delayedSize(rs, rs.SpecReplicas)
 }
 
 // referenced reports whether traffic may still reach version (isReplicaSetReferenced).

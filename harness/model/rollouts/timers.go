@@ -1,27 +1,16 @@
 package rollouts
 
-// timedPause returns the current pause step if it has a duration, and nil otherwise.
-func (m *Machine) timedPause() *Pause {
-	s := m.Status()
-	if !s.Paused || s.CurrentStepIndex >= len(m.spec.Steps) {
-		return nil
-	}
-	pause := m.spec.Steps[s.CurrentStepIndex].Pause
-	if pause == nil || pause.Indefinite {
-		return nil
-	}
-	return pause
-}
-
 // SecondsToPauseEnd returns the seconds until the current pause ends, or false if it will not end by
 // itself. In steady state, an expired pause persists only because every reconcile fails.
 func (m *Machine) SecondsToPauseEnd() (seconds int, ok bool) {
-	s, b := m.Status(), m.spec.BlueGreen
-	pause := m.timedPause()
-	if b != nil && s.Paused && !b.RequiresManualPromotion {
+	s := m.Status()
+	var pause *Pause
+	if b := m.spec.BlueGreen; b != nil && !b.RequiresManualPromotion {
 		pause = &Pause{Seconds: b.AutoPromotionSeconds}
+	} else if s.CurrentStepIndex < len(m.spec.Steps) {
+		pause = m.spec.Steps[s.CurrentStepIndex].Pause
 	}
-	if pause == nil {
+	if !s.Paused || pause == nil || pause.Indefinite {
 		return 0, false
 	}
 	left := s.PausedAt + pause.Seconds - m.world.NowSeconds

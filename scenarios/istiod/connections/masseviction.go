@@ -86,13 +86,7 @@ func (p *MassEvictionParams) events() []connmodel.Event {
 }
 
 func (p *MassEvictionParams) departure() connmodel.ReplicaDeparture {
-	switch p.RemovalMethod {
-	case RemoveByKill:
-		return departureFor(SIGKILL)
-	case RemoveBySIGSTOP:
-		return departureFor(SIGSTOP)
-	}
-	return departureFor(SIGTERM)
+	return departureFor(p.removalMethod(nil)) // pods and local processes end their connections alike
 }
 
 // runScript removes the oldest replicas and waits for their replacements.

@@ -234,13 +234,9 @@ func (s *Simulator) newConnection() int32 {
 
 // leave removes a replica. Its connections hang until their clients notice.
 func (s *Simulator) leave(replica int32, how ReplicaDeparture, t float64) {
-	for i, r := range s.ready {
-		if r == replica {
-			s.ready[i] = s.ready[len(s.ready)-1]
-			s.ready = s.ready[:len(s.ready)-1]
-			break
-		}
-	}
+	last := len(s.ready) - 1
+	s.ready[slices.Index(s.ready, replica)] = s.ready[last] // validation ensures that the replica is Ready
+	s.ready = s.ready[:last]
 	n := int64(s.count[replica])
 	s.connected -= n
 	s.squares -= n * n
