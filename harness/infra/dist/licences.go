@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,17 +29,15 @@ var readme = regexp.MustCompile(`(?i)^readme([.].*)?$`)
 // licences prints the licences of Go and of all modules linked into the programs. Each text is
 // printed once, with the modules that use it.
 func licences(w io.Writer, programs []string) error {
-	versions := map[string]bool{}
+	var versions []string
 	for _, p := range programs {
 		modules, err := modulesOf(p)
 		if err != nil {
 			return err
 		}
-		for _, m := range modules {
-			versions[m] = true
-		}
+		versions = append(versions, modules...)
 	}
-	dirs, err := sourceDirs(slices.Sorted(maps.Keys(versions)))
+	dirs, err := sourceDirs(slices.Compact(slices.Sorted(slices.Values(versions))))
 	if err != nil {
 		return err
 	}
@@ -158,10 +157,7 @@ func textsIn(dir string, named *regexp.Regexp) ([]string, error) {
 // printTexts prints each licence text with its modules, most common first.
 func printTexts(w io.Writer, modulesByText map[string][]string) error {
 	texts := slices.SortedFunc(maps.Keys(modulesByText), func(a, b string) int {
-		if n := len(modulesByText[b]) - len(modulesByText[a]); n != 0 {
-			return n
-		}
-		return strings.Compare(a, b)
+		return cmp.Or(len(modulesByText[b])-len(modulesByText[a]), strings.Compare(a, b))
 	})
 	var b bytes.Buffer
 	for _, text := range texts {

@@ -9,7 +9,8 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
+
+	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
 // Layout of the ELF64 program header table, in bytes: its offset, the size of an entry, and the
@@ -51,15 +52,8 @@ func loaders(w io.Writer, programs []string) error {
 			return fmt.Errorf("%s: %w", p, err)
 		}
 		defer f.Close()
-		for _, s := range f.Progs {
-			if s.Type != elf.PT_INTERP {
-				continue
-			}
-			path, err := io.ReadAll(s.Open())
-			if err != nil {
-				return fmt.Errorf("%s: %w", p, err)
-			}
-			out = append(out, strings.TrimRight(string(path), "\x00"))
+		if loader := image.DynamicLoader(f); loader != "" {
+			out = append(out, loader)
 		}
 	}
 	slices.Sort(out)

@@ -2,65 +2,36 @@ package toolchain
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
-	"path"
 	"path/filepath"
-	"strings"
 )
 
 // copyAssets copies the component's assets from root to <out>/assets, keeping their relative paths.
 // A pattern without matches is an error, because missing CRDs would cause a confusing failure
 // later.
-func copyAssets(c Component, root, out string) error {
+func copyAssets(c Component, root fs.FS, out string) error {
 	for _, pattern := range c.Assets {
-		files, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(pattern)))
+		files, err := fs.Glob(root, pattern)
 		if err != nil {
 			return err
 		}
 		if len(files) == 0 {
 			return fmt.Errorf("%s: no file matches %s in its sources", c.Name, pattern)
 		}
-		for _, f := range files {
-			if info, err := os.Stat(f); err == nil && info.IsDir() {
+		for _, name := range files {
+			if info, err := fs.Stat(root, name); err == nil && info.IsDir() {
 				continue
 			}
-			rel, err := filepath.Rel(root, f)
-			if err != nil {
-				return err
-			}
-			if err := copyFile(f, filepath.Join(out, "assets", rel), 0o644); err != nil {
+			if err := copyFile(root, name, filepath.Join(out, "assets", name), 0o644); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-func copyFile(from, to string, mode fs.FileMode) error {
-	f, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return writeFile(f, to, mode)
-}
-
-// writeFile creates a new file and its parent directories. It fails if the file exists.
-func writeFile(from io.Reader, to string, mode fs.FileMode) error {
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, from)
-	return errors.Join(err, f.Close())
 }
 
 // moduleAssets extracts the assets for downloaded binaries from the Go module of the same version,
@@ -77,14 +48,15 @@ func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work 
 	if errors.Is(err, ErrNoGo) {
 		archive, sum, err = s.moduleByProxy(ctx, f, query, work)
 	}
-	root := filepath.Join(work, "assets")
+	var z *zip.ReadCloser
 	if err == nil {
-		err = unzipAssets(archive, s.component, root)
+		z, err = zip.OpenReader(archive)
 	}
 	if err != nil {
 		return "", fmt.Errorf("the manifests of %s %s: %w", s.component.Name, s.version, err)
 	}
-	return sum, copyAssets(s.component, root, dir)
+	defer z.Close()
+	return sum, copyAssets(s.component, moduleRoot(z, s.component.Module), dir)
 }
 
 // moduleByGo lets the go command download and verify the module with the user's settings. It
@@ -107,40 +79,12 @@ func (s *releaseSource) moduleByGo(ctx context.Context, query, work string) (arc
 	return m.Zip, m.Sum, err
 }
 
-// unzipAssets extracts the component's assets from a module archive into root.
-func unzipAssets(archive string, c Component, root string) error {
-	z, err := zip.OpenReader(archive)
-	if err != nil {
-		return err
+// moduleRoot returns the directory module@version of a module's archive, or the whole archive if it
+// has no such directory.
+func moduleRoot(archive fs.FS, module string) fs.FS {
+	dirs, _ := fs.Glob(archive, module+"@*") // a module path has no wildcards
+	if root, err := fs.Sub(archive, cmp.Or(dirs...)); err == nil {
+		return root
 	}
-	defer z.Close()
-	for _, entry := range z.File {
-		_, name, _ := strings.Cut(entry.Name, "@") // module@version/path
-		_, name, _ = strings.Cut(name, "/")
-		if !c.isAsset(name) || entry.FileInfo().IsDir() || !filepath.IsLocal(name) {
-			continue
-		}
-		if err := unzip(entry, filepath.Join(root, filepath.FromSlash(name))); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (c Component) isAsset(name string) bool {
-	for _, pattern := range c.Assets {
-		if ok, _ := path.Match(pattern, name); ok {
-			return true
-		}
-	}
-	return false
-}
-
-func unzip(entry *zip.File, to string) error {
-	r, err := entry.Open()
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	return writeFile(r, to, 0o644)
+	return archive
 }

@@ -60,40 +60,37 @@ const keyFormat = 2
 // ErrChecksumMismatch, ErrNoSpace, ErrNoGo or ErrUnbuildableDirectory. If ctx is canceled, Build
 // kills the compilers and returns the cause.
 func (b *Builder) Build(ctx context.Context, req Request) (Artifact, error) {
-	s, err := b.newSession()
+	p, err := b.plan(req)
 	if err != nil {
 		return Artifact{}, err
 	}
-	o, err := s.plan(req)
-	if err != nil {
-		return Artifact{}, err
-	}
-	return s.obtain(ctx, o)
+	return p.obtain(ctx)
 }
 
 // IsCached reports whether Build would find the component in the cache.
 func (b *Builder) IsCached(req Request) bool {
-	s, err := b.newSession()
+	p, err := b.plan(req)
 	if err != nil {
 		return false
 	}
-	o, err := s.plan(req)
-	if err != nil {
-		return false
-	}
-	_, ok := s.findCached(o.candidates)
+	_, ok := p.findCached()
 	return ok
 }
 
 // buildPlan is a resolved request with the sources that can provide it.
 type buildPlan struct {
+	*session
 	component  Component
 	candidates []candidate // at least one
 	meter      *progressReporter
 	skipped    []string // why allowed sources are not candidates
 }
 
-func (s *session) plan(req Request) (buildPlan, error) {
+func (b *Builder) plan(req Request) (buildPlan, error) {
+	s, err := b.newSession()
+	if err != nil {
+		return buildPlan{}, err
+	}
 	c, err := find(s.components, req.Component)
 	if err != nil {
 		return buildPlan{}, err
@@ -114,7 +111,7 @@ func (s *session) plan(req Request) (buildPlan, error) {
 		return buildPlan{}, err
 	}
 	offers, err := s.candidates(c, sources)
-	return buildPlan{c, offers, m, skipped}, err
+	return buildPlan{s, c, offers, m, skipped}, err
 }
 
 // candidate is a source together with the artifact that it would produce.
@@ -218,9 +215,9 @@ func (s *session) key(c Component, a Artifact, id SourceIdentity) string {
 
 // findCached returns the cache entry of the first candidate that has one. A damaged entry counts as
 // missing.
-func (s *session) findCached(offers []candidate) (Artifact, bool) {
-	for _, o := range offers {
-		got, err := load(s.cache.entryDir(o.artifact.Component, o.artifact.Version, o.artifact.CacheKey))
+func (p buildPlan) findCached() (Artifact, bool) {
+	for _, o := range p.candidates {
+		got, err := load(p.cache.entryDir(o.artifact.Component, o.artifact.Version, o.artifact.CacheKey))
 		if err == nil && got.CacheKey == o.artifact.CacheKey {
 			return got, true
 		}
@@ -229,24 +226,24 @@ func (s *session) findCached(offers []candidate) (Artifact, bool) {
 }
 
 // obtain returns a cached artifact, or tries each candidate in order.
-func (s *session) obtain(ctx context.Context, o buildPlan) (Artifact, error) {
-	c, offers, m := o.component, o.candidates, o.meter
-	if got, ok := s.findCached(offers); ok {
+func (p buildPlan) obtain(ctx context.Context) (Artifact, error) {
+	c, offers, m := p.component, p.candidates, p.meter
+	if got, ok := p.findCached(); ok {
 		m.phase(PhaseReady)
 		return got, nil
 	}
-	l, err := s.cache.lock(ctx, c.Name, offers[0].artifact.Version, m)
+	l, err := p.cache.lock(ctx, c.Name, offers[0].artifact.Version, m)
 	if err != nil {
 		return Artifact{}, err
 	}
 	defer l.Release()
-	if got, ok := s.findCached(offers); ok { // another builder finished it meanwhile
+	if got, ok := p.findCached(); ok { // another builder finished it meanwhile
 		m.phase(PhaseReady)
 		return got, nil
 	}
-	refused := o.skipped
+	refused := p.skipped
 	for i, o := range offers {
-		got, err := s.make(ctx, c, o)
+		got, err := p.make(ctx, c, o)
 		if err == nil {
 			m.message(PhaseReady, "from "+o.artifact.Origin.Kind)
 			return got, nil

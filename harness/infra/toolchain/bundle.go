@@ -40,20 +40,8 @@ func ExportBundle(w io.Writer, artifacts []Artifact) error {
 
 // files calls yield for each file of the artifact, with its path relative to the cache.
 func (a Artifact) files(yield func(name, file string, info fs.FileInfo) error) error {
-	root := path.Join("bin", a.Component, filepath.Base(a.Dir))
-	return filepath.WalkDir(a.Dir, func(file string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		rel, err := filepath.Rel(a.Dir, file)
-		if err != nil {
-			return err
-		}
-		return yield(path.Join(root, filepath.ToSlash(rel)), file, info)
+	return walkFiles(a.Dir, func(name, file string, info fs.FileInfo) error {
+		return yield(path.Join("bin", a.Component, filepath.Base(a.Dir), name), file, info)
 	})
 }
 

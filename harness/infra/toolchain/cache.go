@@ -61,6 +61,15 @@ type Image struct {
 	Size   int64  `json:"size"`   // size of the image archive, in bytes
 }
 
+// locate resolves the image's path against its cache directory and checks the archive's size.
+func (img *Image) locate(dir string) error {
+	img.Path = filepath.Join(dir, img.Path)
+	if info, err := os.Stat(img.Path); err != nil || info.Size() != img.Size {
+		return fmt.Errorf("%w: %s is not the archive that was made", ErrCachedBinaryDamaged, img.Path)
+	}
+	return nil
+}
+
 // BinaryPath returns the path of the named binary, or an error that lists the available ones.
 func (a Artifact) BinaryPath(program string) (string, error) {
 	names := make([]string, len(a.Binaries))
@@ -210,10 +219,8 @@ func load(dir string) (Artifact, error) {
 		}
 	}
 	for i := range a.Images {
-		img := &a.Images[i]
-		img.Path = filepath.Join(dir, img.Path)
-		if info, err := os.Stat(img.Path); err != nil || info.Size() != img.Size {
-			return Artifact{}, fmt.Errorf("%w: %s is not the archive that was made", ErrCachedBinaryDamaged, img.Path)
+		if err := a.Images[i].locate(dir); err != nil {
+			return Artifact{}, err
 		}
 	}
 	if a.AssetsDir != "" {
@@ -241,21 +248,13 @@ func writeManifest(dir string, a Artifact, programs []Program) error {
 	raw, err := os.ReadFile(filepath.Join(dir, imageList))
 	if err == nil {
 		err = json.Unmarshal(raw, &a.Images)
-	} else if errors.Is(err, fs.ErrNotExist) {
-		err = nil
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		info, err := d.Info()
-		if err == nil {
-			a.SizeBytes += info.Size()
-		}
-		return err
+	err = walkFiles(dir, func(_, _ string, info fs.FileInfo) error {
+		a.SizeBytes += info.Size()
+		return nil
 	})
 	if err != nil {
 		return err

@@ -103,13 +103,12 @@ func (c Component) ldflags(version, sum string) string {
 	major, rest, _ := strings.Cut(strings.TrimPrefix(version, "v"), ".")
 	minor, _, _ := strings.Cut(rest, ".")
 	fill := strings.NewReplacer("{version}", version, "{major}", major, "{minor}", minor, "{sum}", sum)
-	var b strings.Builder
-	b.WriteString("-s -w")
+	flags := "-s -w"
 	if c.CGO {
-		b.WriteString(" -linkmode=external -extldflags=-static")
+		flags += " -linkmode=external -extldflags=-static"
 	}
 	for _, x := range c.LDFlags {
-		b.WriteString(" -X " + fill.Replace(x))
+		flags += " -X " + fill.Replace(x)
 	}
-	return b.String()
+	return flags
 }

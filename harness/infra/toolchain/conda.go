@@ -11,8 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 )
 
 // ErrNoConda means that no conda client is installed.
@@ -51,7 +49,7 @@ func (s *condaSource) Make(ctx context.Context, dir, work string) (Origin, error
 		}
 		origin.Downloads = append(origin.Downloads, about)
 		for _, program := range s.component.Conda[name] {
-			if err := copyFile(filepath.Join(prefix, "bin", program), filepath.Join(dir, "bin", program), 0o755); err != nil {
+			if err := copyFile(os.DirFS(prefix), "bin/"+program, filepath.Join(dir, "bin", program), 0o755); err != nil {
 				return Origin{}, err
 			}
 		}
@@ -59,24 +57,17 @@ func (s *condaSource) Make(ctx context.Context, dir, work string) (Origin, error
 	return origin, nil
 }
 
+// findConda returns the path of the preferred conda client in the PATH of an environment.
 func findConda(env []string) (string, error) {
 	for _, name := range condaClients {
-		if path, err := lookPath(env, name); err == nil {
-			return path, nil
+		for _, dir := range filepath.SplitList(lookup(env, "PATH")) {
+			path := filepath.Join(dir, name)
+			if info, err := os.Stat(path); err == nil && !info.IsDir() && info.Mode()&0o111 != 0 {
+				return filepath.Abs(path)
+			}
 		}
 	}
 	return "", ErrNoConda
-}
-
-// lookPath finds a program in the PATH of an environment.
-func lookPath(env []string, name string) (string, error) {
-	for _, dir := range filepath.SplitList(lookup(env, "PATH")) {
-		path := filepath.Join(dir, name)
-		if info, err := os.Stat(path); err == nil && !info.IsDir() && info.Mode()&0o111 != 0 {
-			return filepath.Abs(path)
-		}
-	}
-	return "", exec.ErrNotFound
 }
 
 func (s *condaSource) install(ctx context.Context, client, prefix string, packages []string) error {
@@ -88,10 +79,7 @@ func (s *condaSource) install(ctx context.Context, client, prefix string, packag
 	cmd := exec.CommandContext(ctx, client, args...)
 	cmd.Env = s.session.env
 	cmd.Stdout, cmd.Stderr = lines, lines
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = 5 * time.Second
-	err := cmd.Run()
+	err := runProcessGroup(cmd)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

@@ -12,8 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
@@ -50,7 +48,7 @@ func (s *debianSource) Make(ctx context.Context, dir, work string) (Origin, erro
 		return Origin{}, err
 	}
 	for _, p := range s.component.Programs {
-		if err := copyFile(filepath.Join(root, p.Package), filepath.Join(dir, "bin", p.Name), 0o755); err != nil {
+		if err := copyFile(os.DirFS(root), p.Package, filepath.Join(dir, "bin", p.Name), 0o755); err != nil {
 			return Origin{}, err
 		}
 	}
@@ -144,9 +142,7 @@ func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	// Use a private mount namespace, so that debootstrap's mounts vanish however it exits.
 	// Otherwise removing the directory could delete files through a mount.
 	cmd.SysProcAttr = childAttributes(true)
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = 5 * time.Second
-	err = cmd.Run()
+	err = runProcessGroup(cmd)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -52,11 +53,7 @@ func (s *directorySource) Identify() (SourceIdentity, error) {
 
 // ldflags makes the binary report its base release, with the content hash as semver build metadata.
 func (s *directorySource) ldflags() string {
-	base := s.base
-	if base == "" {
-		base = "v0.0.0"
-	}
-	return s.component.ldflags(base+"+dir."+s.hash[:12], s.hash)
+	return s.component.ldflags(cmp.Or(s.base, "v0.0.0")+"+dir."+s.hash[:12], s.hash)
 }
 
 func (s *directorySource) packages() []string {
@@ -81,18 +78,15 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 		return Origin{}, err
 	}
 	s.meter.phase(PhaseResolve)
-	flags := []string{"-ldflags=" + s.ldflags()}
-	overlay, err := s.overlay(s.dir, work)
+	flags, err := s.overlayFlags(s.dir, work)
 	if err != nil {
 		return Origin{}, err
 	}
-	if overlay != "" {
-		flags = append(flags, "-overlay="+overlay)
-	}
+	flags = append(flags, "-ldflags="+s.ldflags())
 	if err := s.compile(ctx, s.dir, s.packages(), flags, dir, work); err != nil {
 		return Origin{}, err
 	}
-	if err := copyAssets(s.component, s.dir, dir); err != nil {
+	if err := copyAssets(s.component, os.DirFS(s.dir), dir); err != nil {
 		return Origin{}, err
 	}
 	after, err := s.content()

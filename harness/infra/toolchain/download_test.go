@@ -124,7 +124,7 @@ func TestRetryWaits(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var waits []string
-			m := newProgressReporter(ProgressFunc(func(e BuildEvent) {
+			m := newProgressReporter(progressFunc(func(e BuildEvent) {
 				_, wait, _ := strings.Cut(e.CurrentItem, "retrying in ")
 				if waits = append(waits, wait); len(waits) == len(c.want) {
 					cancel()

@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 )
@@ -71,11 +70,7 @@ func (s *embeddedSource) Make(ctx context.Context, dir, work string) (Origin, er
 		return Origin{}, err
 	}
 	err = s.each(func(name string, text []byte) error {
-		file := filepath.Join(src, filepath.FromSlash(name))
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			return err
-		}
-		return os.WriteFile(file, bytes.TrimPrefix(text, []byte(ignoreBuildTag)), 0o644)
+		return writeFile(bytes.NewReader(bytes.TrimPrefix(text, []byte(ignoreBuildTag))), filepath.Join(src, name), 0o644)
 	})
 	if err != nil {
 		return Origin{}, err
@@ -85,10 +80,9 @@ func (s *embeddedSource) Make(ctx context.Context, dir, work string) (Origin, er
 		return Origin{}, err
 	}
 	ldflags := s.component.ldflags("", "")
-	return Origin{Kind: FromReckon, Module: s.component.Module, DirContentHash: sum,
-			ModuleChecksum: p.moduleSum(s.component.Module, s.version),
-			LDFlag:         ldflags},
-		s.compile(ctx, src, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work)
+	origin := Origin{Kind: FromReckon, Module: s.component.Module, DirContentHash: sum,
+		ModuleChecksum: p.moduleSum(s.component.Module, s.version), LDFlag: ldflags}
+	return origin, s.compile(ctx, src, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work)
 }
 
 // each calls do for every source file, in lexical order.

@@ -2,6 +2,7 @@ package toolchain
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -115,14 +117,9 @@ func (g *goCommand) run(ctx context.Context, r goRun) ([]byte, error) {
 	var stdout bytes.Buffer
 	stderr := &lineWriter{take: r.line}
 	cmd := exec.CommandContext(ctx, g.path, r.args...)
-	cmd.Dir, cmd.Env = r.dir, append(append([]string(nil), g.env...), r.env...)
+	cmd.Dir, cmd.Env = r.dir, slices.Concat(g.env, r.env)
 	cmd.Stdout, cmd.Stderr = &stdout, stderr
-	// Use a separate process group, so that one signal also kills the compilers and linkers.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = 5 * time.Second // a grandchild may hold the pipes open
-
-	err := cmd.Run()
+	err := runProcessGroup(cmd)
 	if err == nil {
 		return stdout.Bytes(), nil
 	}
@@ -136,6 +133,15 @@ func (g *goCommand) run(ctx context.Context, r goRun) ([]byte, error) {
 	return stdout.Bytes(), &goError{verb: r.args[0], tail: stderr.tail(), err: err}
 }
 
+// runProcessGroup runs cmd in its own process group, so that canceling its context also kills its
+// children, such as compilers and linkers. If cmd.SysProcAttr is set, it must set Setpgid.
+func runProcessGroup(cmd *exec.Cmd) error {
+	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{Setpgid: true})
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = 5 * time.Second // a grandchild may hold the pipes open
+	return cmd.Run()
+}
+
 // lineWriter splits what is written to it into lines and keeps the last ones.
 type lineWriter struct {
 	take    func(string) bool
@@ -144,16 +150,14 @@ type lineWriter struct {
 }
 
 func (w *lineWriter) Write(p []byte) (int, error) {
-	n := len(p)
-	for {
-		i := bytes.IndexByte(p, '\n')
-		if i < 0 {
-			w.partial = append(w.partial, p...)
-			return n, nil
+	for piece := range bytes.Lines(p) {
+		w.partial = append(w.partial, piece...)
+		if line, complete := bytes.CutSuffix(w.partial, []byte("\n")); complete {
+			w.add(string(line))
+			w.partial = w.partial[:0]
 		}
-		w.add(string(append(w.partial, p[:i]...)))
-		w.partial, p = w.partial[:0], p[i+1:]
 	}
+	return len(p), nil
 }
 
 func (w *lineWriter) add(line string) {

@@ -68,7 +68,7 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 		return Origin{}, s.withVersions(ctx, err)
 	}
 	return Origin{Kind: FromModule, Module: s.component.Module, ModuleChecksum: sum, LDFlag: ldflags, Edits: s.component.Edits},
-		copyAssets(s.component, root, dir)
+		copyAssets(s.component, os.DirFS(root), dir)
 }
 
 // replaceByCopy points the build module at a patched copy of the component's module. The copy has
@@ -116,7 +116,7 @@ func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	// The set of programs determines which modules go.sum must list.
 	programs := sha256.Sum256([]byte(strings.Join(s.component.packages(), " ")))
 	dir := s.session.cache.pinDir(s.component.Name, s.version, fmt.Sprintf("%x", programs[:4]))
-	if p, err := readPin(dir); !errors.Is(err, fs.ErrNotExist) {
+	if p, err := readPin(os.DirFS(dir), "go.mod", "go.sum"); !errors.Is(err, fs.ErrNotExist) {
 		return p, err
 	}
 	if err := s.resolve(ctx, temp); err != nil {
@@ -125,7 +125,7 @@ func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	if err := replaceDir(temp, dir); err != nil {
 		return pin{}, err
 	}
-	return readPin(dir)
+	return readPin(os.DirFS(dir), "go.mod", "go.sum")
 }
 
 // resolve writes the component's build module to dir. Go's checksum database verifies all

@@ -128,7 +128,7 @@ func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := writeImages(dir, map[string]v1.Image{"localhost/reckon/hello:v1": img}); err != nil {
+	if err := storeImage(dir, "localhost/reckon/hello:v1", img); err != nil {
 		t.Fatal(err)
 	}
 	if err := writeManifest(dir, Artifact{Component: "hello", Version: "v1", CacheKey: sha("hello")}, nil); err != nil {

@@ -145,7 +145,7 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 	if err != nil {
 		return err
 	}
-	return writeImages(dir, map[string]v1.Image{NodeRepository + ":" + tag: img})
+	return storeImage(dir, NodeRepository+":"+tag, img)
 }
 
 // layer opens a layer stored in a part's assets.
@@ -160,14 +160,7 @@ const kindFiles = "images/base/files"
 // and enables the services that it enables.
 func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) error {
 	root := filepath.Join(s.parts["kind"].AssetsDir, filepath.FromSlash(kindFiles))
-	err := filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		name, err := filepath.Rel(root, file)
-		if err != nil {
-			return err
-		}
+	err := walkFiles(root, func(name, file string, _ fs.FileInfo) error {
 		mode := fs.FileMode(0o644)
 		if strings.HasPrefix(name, "usr/local/bin/") || strings.HasPrefix(name, "kind/bin/") {
 			mode = 0o755
@@ -334,54 +327,34 @@ func (s *nodeSource) writeImage(ref, file string) error {
 	if !ok {
 		return fmt.Errorf("kubeadm %s wants the image %s, which reckon does not know how to make", s.version, ref)
 	}
-	program, err := s.parts[of.part].BinaryPath(filepath.Base(of.path))
-	if err != nil {
-		return err
-	}
-	tree := image.NewTree()
-	if err := tree.AddFile(of.path, 0o755, program); err != nil {
-		return err
-	}
-	tree.AddDir("tmp", 0o777)
-	top, err := tree.WriteLayer(file + ".layer")
-	if err != nil {
-		return err
-	}
-	layers := []v1.Layer{top}
+	var base []v1.Layer
 	if strings.HasPrefix(repository(ref), "kube-") {
-		base, err := s.layer("node-root", firewallLayer)
+		firewall, err := s.layer("node-root", firewallLayer)
 		if err != nil {
 			return err
 		}
-		layers = []v1.Layer{base, top}
+		base = []v1.Layer{firewall}
 	}
-	img, err := image.New(v1.Config{Env: []string{image.PathEnv}, Entrypoint: []string{"/" + of.path}}, layers...)
+	spec := ImageSpec{Programs: map[string]string{of.path: filepath.Base(of.path)}, Entrypoint: []string{"/" + of.path}}
+	img, err := programImage(s.parts[of.part], spec, file+".layer", base...)
 	if err != nil {
 		return err
 	}
 	return image.WriteOCI(file, ref, img)
 }
 
-// writeImages writes `docker load` archives into a cache entry.
-func writeImages(dir string, images map[string]v1.Image) error {
+// storeImage writes an image into the cache entry at dir, as an archive for `docker load`.
+func storeImage(dir, ref string, img v1.Image) error {
 	if err := os.MkdirAll(filepath.Join(dir, "images"), 0o755); err != nil {
 		return err
 	}
-	var list []Image
-	for ref, img := range images {
-		rel := filepath.Join("images", repository(ref)+".tar")
-		if err := image.WriteDocker(filepath.Join(dir, rel), ref, img); err != nil {
-			return err
-		}
-		about, err := describeImage(ref, rel, dir, img)
-		if err != nil {
-			return err
-		}
-		list = append(list, about)
+	rel := filepath.Join("images", repository(ref)+".tar")
+	if err := image.WriteDocker(filepath.Join(dir, rel), ref, img); err != nil {
+		return err
 	}
-	raw, err := json.Marshal(list)
+	about, err := describeImage(ref, rel, dir, img)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, imageList), raw, 0o644)
+	return writeJSON(filepath.Join(dir, imageList), []Image{about})
 }

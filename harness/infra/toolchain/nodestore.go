@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -128,20 +129,9 @@ func awaitSocket(ctx context.Context, socket string) error {
 // addStore adds containerd's blobs and metadata database to the tree. Its other files are empty or
 // recreated at startup.
 func addStore(tree *image.Tree, store string) error {
-	return filepath.WalkDir(store, func(file string, d os.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		name, err := filepath.Rel(store, file)
-		if err != nil {
-			return err
-		}
+	return walkFiles(store, func(name, file string, info fs.FileInfo) error {
 		if !strings.HasPrefix(name, "io.containerd.content.v1.content/blobs/") && name != "io.containerd.metadata.v1.bolt/meta.db" {
 			return nil
-		}
-		info, err := d.Info()
-		if err != nil {
-			return err
 		}
 		return tree.AddFile("var/lib/containerd/"+name, info.Mode(), file)
 	})

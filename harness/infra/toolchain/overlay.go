@@ -1,7 +1,6 @@
 package toolchain
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -61,27 +60,20 @@ func (c *compilation) copyEdited(root, dir string) error {
 	return nil
 }
 
-// overlay writes the edited files and the map that go build reads into work,
-// and returns the map's path, "" when there is nothing to edit.
-func (c *compilation) overlay(root, work string) (string, error) {
+// overlayFlags writes the edited files to work and returns the go build flags that use them in
+// place of the originals under root. It returns nil if there is nothing to edit.
+func (c *compilation) overlayFlags(root, work string) ([]string, error) {
 	edited, err := c.editedFiles(root)
-	if err != nil {
-		return "", err
+	if err != nil || len(edited) == 0 {
+		return nil, err
 	}
 	replace := map[string]string{}
 	for path, text := range edited {
 		replace[path] = filepath.Join(work, fmt.Sprintf("edit%d.go", len(replace)))
 		if err := os.WriteFile(replace[path], []byte(text), 0o644); err != nil {
-			return "", err
+			return nil, err
 		}
 	}
-	if len(replace) == 0 {
-		return "", nil
-	}
-	raw, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
 	file := filepath.Join(work, "overlay.json")
-	return file, os.WriteFile(file, raw, 0o644)
+	return []string{"-overlay=" + file}, writeJSON(file, map[string]any{"Replace": replace})
 }

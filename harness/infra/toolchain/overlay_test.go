@@ -24,7 +24,7 @@ func TestOverlay(t *testing.T) {
 				}
 			}
 			comp := compilation{component: Component{Name: "widget", Edits: []Edit{edit}}, version: "v1.0.0"}
-			file, err := comp.overlay(root, work)
+			flags, err := comp.overlayFlags(root, work)
 			if c.err != "" {
 				if err == nil || !strings.Contains(err.Error(), c.err) {
 					t.Fatalf("got %v, want an error with %q", err, c.err)
@@ -35,8 +35,8 @@ func TestOverlay(t *testing.T) {
 				t.Fatal(err)
 			}
 			if c.want == "" {
-				if file != "" {
-					t.Fatalf("an overlay %s where none is needed", file)
+				if flags != nil {
+					t.Fatalf("an overlay %s where none is needed", flags)
 				}
 				return
 			}

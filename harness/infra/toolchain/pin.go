@@ -2,12 +2,13 @@ package toolchain
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"golang.org/x/mod/modfile"
@@ -27,21 +28,16 @@ type pin struct{ mod, sum []byte }
 
 // committedPin returns the pin of a component's default version.
 func committedPin(name string) (pin, error) {
-	mod, err := pins.ReadFile(path.Join("pins", name, "go.mod.pin"))
-	if err != nil {
-		return pin{}, err
-	}
-	sum, err := pins.ReadFile(path.Join("pins", name, "go.sum.pin"))
-	return pin{mod: mod, sum: sum}, err
+	return readPin(pins, path.Join("pins", name, "go.mod.pin"), path.Join("pins", name, "go.sum.pin"))
 }
 
-// readPin reads a build module from a directory.
-func readPin(dir string) (pin, error) {
-	mod, err := os.ReadFile(filepath.Join(dir, "go.mod"))
+// readPin reads a pin from its two files.
+func readPin(files fs.FS, modFile, sumFile string) (pin, error) {
+	mod, err := fs.ReadFile(files, modFile)
 	if err != nil {
 		return pin{}, err
 	}
-	sum, err := os.ReadFile(filepath.Join(dir, "go.sum"))
+	sum, err := fs.ReadFile(files, sumFile)
 	return pin{mod: mod, sum: sum}, err
 }
 
@@ -92,8 +88,8 @@ func buildModule(name, module, version string, source []byte) ([]byte, error) {
 			steps = append(steps, to.AddReplace(r.Old.Path, r.Old.Version, n.path, n.version))
 		}
 	}
-	if i := slices.IndexFunc(steps, func(err error) bool { return err != nil }); i >= 0 {
-		return nil, fmt.Errorf("build module of %s@%s: %w", module, version, steps[i])
+	if err := cmp.Or(steps...); err != nil {
+		return nil, fmt.Errorf("build module of %s@%s: %w", module, version, err)
 	}
 	to.Cleanup()
 	return to.Format()

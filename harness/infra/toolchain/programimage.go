@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -36,9 +37,7 @@ const imageFormat = 1
 
 // complete fills in defaults.
 func (s ImageSpec) complete(a Artifact) ImageSpec {
-	if s.Repository == "" {
-		s.Repository = "localhost/reckon/" + a.Component
-	}
+	s.Repository = cmp.Or(s.Repository, "localhost/reckon/"+a.Component)
 	if len(s.Programs) == 0 {
 		s.Programs = map[string]string{}
 		for _, b := range a.Binaries {
@@ -103,23 +102,29 @@ func digestsOf(a Artifact) []Binary {
 	return out
 }
 
-func writeProgramImage(a Artifact, spec ImageSpec, tag, dir, work string) error {
+// programImage returns an image that has the artifact's programs on top of the base layers. It
+// writes their layer to layerFile, which must exist for as long as the image is used.
+func programImage(a Artifact, spec ImageSpec, layerFile string, base ...v1.Layer) (v1.Image, error) {
 	tree := image.NewTree()
 	for path, program := range spec.Programs {
 		from, err := a.BinaryPath(program)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if err := tree.AddFile(path, 0o755, from); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	tree.AddDir("tmp", 0o777)
-	layer, err := tree.WriteLayer(filepath.Join(work, "layer.tar"))
+	layer, err := tree.WriteLayer(layerFile)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	img, err := image.New(v1.Config{Env: []string{image.PathEnv}, Entrypoint: spec.Entrypoint, User: spec.User}, layer)
+	return image.New(v1.Config{Env: []string{image.PathEnv}, Entrypoint: spec.Entrypoint, User: spec.User}, append(base, layer)...)
+}
+
+func writeProgramImage(a Artifact, spec ImageSpec, tag, dir, work string) error {
+	img, err := programImage(a, spec, filepath.Join(work, "layer.tar"))
 	if err != nil {
 		return err
 	}
@@ -131,11 +136,7 @@ func writeProgramImage(a Artifact, spec ImageSpec, tag, dir, work string) error 
 	if err != nil {
 		return err
 	}
-	raw, err := json.Marshal(about)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, imageInfoFile), raw, 0o644)
+	return writeJSON(filepath.Join(dir, imageInfoFile), about)
 }
 
 // Files of a cached image.
@@ -171,9 +172,6 @@ func loadImage(dir string) (Image, error) {
 	if err := json.Unmarshal(raw, &img); err != nil {
 		return Image{}, fmt.Errorf("%w: %w", ErrCachedBinaryDamaged, err)
 	}
-	img.Path = filepath.Join(dir, img.Path)
-	if info, err := os.Stat(img.Path); err != nil || info.Size() != img.Size {
-		return Image{}, fmt.Errorf("%w: %s is not the archive that was made", ErrCachedBinaryDamaged, img.Path)
-	}
-	return img, nil
+	err = img.locate(dir)
+	return img, err
 }

@@ -34,12 +34,6 @@ type BuildEvent struct {
 // Update concurrently. Update must return quickly, because it blocks the go command.
 type Progress interface{ Update(BuildEvent) }
 
-// ProgressFunc adapts a function to the Progress interface.
-type ProgressFunc func(BuildEvent)
-
-// Update calls the function.
-func (f ProgressFunc) Update(e BuildEvent) { f(e) }
-
 // progressReporter converts the go command's output into the events of one build.
 type progressReporter struct {
 	to    Progress

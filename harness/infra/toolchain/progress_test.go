@@ -29,7 +29,7 @@ func TestProgressNeverExceedsTotal(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			var got []string
-			m := newProgressReporter(ProgressFunc(func(e BuildEvent) {
+			m := newProgressReporter(progressFunc(func(e BuildEvent) {
 				got = append(got, string(e.Phase)+" "+strconv.Itoa(e.CompletedItems)+"/"+strconv.Itoa(e.TotalItems))
 			}), "c", "v")
 			m.expect(tt.stale, []string{"main"})
@@ -101,3 +101,8 @@ func TestOnlyHarmlessFlagsOfTheUserAreKept(t *testing.T) {
 		}
 	}
 }
+
+// progressFunc adapts a function to the Progress interface.
+type progressFunc func(BuildEvent)
+
+func (f progressFunc) Update(e BuildEvent) { f(e) }

@@ -81,16 +81,13 @@ func (s *session) available(ctx context.Context, c Component) ([]string, error) 
 func listVersions(ctx context.Context, g *goCommand, module string) ([]string, error) {
 	out, err := g.run(ctx, goRun{args: []string{"list", "-m", "-versions", "-json", module},
 		env: []string{"GOFLAGS=-mod=mod"}, dir: "/"}) // outside of any module
-	if failed, ok := err.(*goError); ok {
-		if kind := classify(failed.tail); kind != nil {
-			return nil, fmt.Errorf("listing the versions of %s: %w: %w", module, kind, failed)
-		}
+	var m struct{ Versions []string }
+	if err == nil {
+		err = json.Unmarshal(out, &m)
+	} else if failed, ok := err.(*goError); ok && classify(failed.tail) != nil {
+		err = fmt.Errorf("%w: %w", classify(failed.tail), failed)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("listing the versions of %s: %w", module, err)
-	}
-	var m struct{ Versions []string }
-	if err := json.Unmarshal(out, &m); err != nil {
 		return nil, fmt.Errorf("listing the versions of %s: %w", module, err)
 	}
 	return m.Versions, nil

@@ -2,6 +2,8 @@ package image
 
 import (
 	"archive/tar"
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -48,21 +50,16 @@ func WriteDocker(file, ref string, img v1.Image) error {
 
 // WriteOCI writes img as an OCI archive for `ctr images import`, tagged as ref. Unlike Docker's
 // format, it preserves the manifest digest.
-func WriteOCI(file, ref string, img v1.Image) (err error) {
+func WriteOCI(file, ref string, img v1.Image) error {
 	f, err := os.Create(file)
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if closeErr := f.Close(); err == nil {
-			err = closeErr
-		}
-	}()
 	a := &archive{tw: tar.NewWriter(f), have: map[v1.Hash]bool{}}
-	if err := a.image(ref, img); err != nil {
+	if err := cmp.Or(a.image(ref, img), a.tw.Close(), f.Close()); err != nil {
 		return fmt.Errorf("archive of %s: %w", ref, err)
 	}
-	return a.tw.Close()
+	return nil
 }
 
 // archive is an OCI image layout in a tar file.
@@ -146,21 +143,13 @@ func (a *archive) layers(img v1.Image) error {
 func blob(h v1.Hash) string { return path.Join("blobs", h.Algorithm, h.Hex) }
 
 func (a *archive) add(name string, data []byte) error {
-	if err := a.header(name, int64(len(data))); err != nil {
-		return err
-	}
-	_, err := a.tw.Write(data)
-	return err
+	return a.stream(name, int64(len(data)), bytes.NewReader(data))
 }
 
 func (a *archive) stream(name string, size int64, content io.Reader) error {
-	if err := a.header(name, size); err != nil {
+	if err := a.tw.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644, Size: size, ModTime: epoch}); err != nil {
 		return err
 	}
 	_, err := io.Copy(a.tw, content)
 	return err
-}
-
-func (a *archive) header(name string, size int64) error {
-	return a.tw.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644, Size: size, ModTime: epoch})
 }

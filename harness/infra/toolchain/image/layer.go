@@ -2,6 +2,7 @@ package image
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
@@ -29,26 +30,16 @@ func (l *layer) MediaType() (types.MediaType, error)  { return types.OCIUncompre
 
 // WriteLayer writes the tree to file and returns it as a layer. The file must exist for as long as
 // the layer is used.
-func (t *Tree) WriteLayer(file string) (_ v1.Layer, err error) {
+func (t *Tree) WriteLayer(file string) (v1.Layer, error) {
 	f, err := os.Create(file)
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		if closeErr := f.Close(); err == nil {
-			err = closeErr
-		}
-	}()
 	sum := sha256.New()
 	buffer := bufio.NewWriterSize(f, 1<<20)
-	if err := t.write(io.MultiWriter(buffer, sum)); err != nil {
-		return nil, err
-	}
-	if err := buffer.Flush(); err != nil {
-		return nil, err
-	}
-	size, err := f.Seek(0, io.SeekCurrent)
-	if err != nil {
+	err = cmp.Or(t.write(io.MultiWriter(buffer, sum)), buffer.Flush())
+	size, seekErr := f.Seek(0, io.SeekCurrent)
+	if err := cmp.Or(err, seekErr, f.Close()); err != nil {
 		return nil, err
 	}
 	digest := v1.Hash{Algorithm: "sha256", Hex: hex.EncodeToString(sum.Sum(nil))}
@@ -62,10 +53,9 @@ func OpenLayer(file string) (v1.Layer, error) {
 		return nil, err
 	}
 	defer f.Close()
-	sum := sha256.New()
-	size, err := io.Copy(sum, f)
+	digest, size, err := v1.SHA256(f)
 	if err != nil {
 		return nil, err
 	}
-	return &layer{path: file, digest: v1.Hash{Algorithm: "sha256", Hex: hex.EncodeToString(sum.Sum(nil))}, size: size}, nil
+	return &layer{path: file, digest: digest, size: size}, nil
 }

@@ -69,10 +69,7 @@ type closure struct {
 
 // add adds one file, given by its path below the root.
 func (c *closure) add(name string) error {
-	name, err := c.resolveDir(name)
-	if err != nil {
-		return err
-	}
+	name = c.resolveDir(name)
 	if c.done[name] {
 		return nil
 	}
@@ -107,18 +104,15 @@ func join(dir, to string) string {
 	return path.Join(dir, to)
 }
 
-// resolveDir replaces a first directory that is a link (lib -> usr/lib).
-func (c *closure) resolveDir(name string) (string, error) {
+// resolveDir cleans a path and resolves its first directory if that is a symlink, as lib often is
+// to usr/lib.
+func (c *closure) resolveDir(name string) string {
 	name = strings.TrimPrefix(path.Clean("/"+name), "/")
-	first, rest, ok := strings.Cut(name, "/")
-	if !ok {
-		return name, nil
+	first, rest, nested := strings.Cut(name, "/")
+	if to, err := os.Readlink(filepath.Join(c.root, first)); nested && err == nil {
+		return path.Join(join("", to), rest)
 	}
-	to, err := os.Readlink(filepath.Join(c.root, first))
-	if err != nil {
-		return name, nil // a directory
-	}
-	return path.Join(join("", to), rest), nil
+	return name
 }
 
 // libraries adds the loader and shared libraries that an ELF file needs.
@@ -128,7 +122,7 @@ func (c *closure) libraries(name, file string) error {
 		return nil // not an ELF file
 	}
 	defer f.Close()
-	if loader := interpreter(f); loader != "" {
+	if loader := DynamicLoader(f); loader != "" {
 		if err := c.add(loader); err != nil {
 			return fmt.Errorf("%s: its loader: %w", name, err)
 		}
@@ -167,7 +161,8 @@ func (c *closure) sharedObject(lib string) error {
 	return fmt.Errorf("no library %s below %s", lib, c.root)
 }
 
-func interpreter(f *elf.File) string {
+// DynamicLoader returns the path of the loader that an ELF program requires, or "" if it has none.
+func DynamicLoader(f *elf.File) string {
 	for _, p := range f.Progs {
 		if p.Type != elf.PT_INTERP {
 			continue

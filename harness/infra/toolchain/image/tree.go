@@ -2,7 +2,6 @@ package image
 
 import (
 	"archive/tar"
-	"bytes"
 	"fmt"
 	"io"
 	"io/fs"
@@ -112,9 +111,7 @@ func (t *Tree) rootEntry(file, name string, first map[uint64]string) error {
 	}
 	stat := info.Sys().(*syscall.Stat_t)
 	kept := tar.Header{Typeflag: h.Typeflag, Linkname: h.Linkname, Mode: h.Mode, Uid: int(stat.Uid), Gid: int(stat.Gid), Size: h.Size}
-	if h.Typeflag == tar.TypeChar || h.Typeflag == tar.TypeBlock {
-		kept.Devmajor, kept.Devminor = h.Devmajor, h.Devminor
-	}
+	kept.Devmajor, kept.Devminor = h.Devmajor, h.Devminor // zero except for devices
 	if h.Typeflag == tar.TypeReg && stat.Nlink > 1 {
 		if other, ok := first[stat.Ino]; ok {
 			kept.Typeflag, kept.Linkname, kept.Size = tar.TypeLink, other, 0
@@ -157,7 +154,7 @@ func (e entry) write(tw *tar.Writer) error {
 		return nil
 	}
 	if e.source == "" {
-		_, err := io.Copy(tw, bytes.NewReader(e.data))
+		_, err := tw.Write(e.data)
 		return err
 	}
 	f, err := os.Open(e.source)
