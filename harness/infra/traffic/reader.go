@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -76,12 +77,8 @@ type OutputReader struct {
 
 // NewOutputReader returns a reader that calls emit from the goroutine that calls Read.
 func NewOutputReader(cfg OutputReaderConfig, emit func(recording.Record)) *OutputReader {
-	if cfg.MaxClockSkew == 0 {
-		cfg.MaxClockSkew = defaultMaxClockSkew
-	}
-	if cfg.MaxDelay == 0 {
-		cfg.MaxDelay = defaultMaxDelay
-	}
+	cfg.MaxClockSkew = cmp.Or(cfg.MaxClockSkew, defaultMaxClockSkew)
+	cfg.MaxDelay = cmp.Or(cfg.MaxDelay, defaultMaxDelay)
 	return &OutputReader{cfg: cfg, emit: emit, started: make(chan struct{})}
 }
 
@@ -218,13 +215,9 @@ func (t *OutputReader) bin(b *Bin) error {
 	if err := t.checkBin(b); err != nil {
 		return err
 	}
-	answered, failed := b.Counts()
 	t.seq++
 	t.edgeNS = b.ToNS
-	t.totals.Bins++
-	t.totals.ScheduledRequests += b.ScheduledRequests
-	t.totals.Succeeded += answered
-	t.totals.Failed += failed
+	t.totals.AddBin(b)
 	t.send(recording.Record{Traffic: &recording.Traffic{
 		Client: t.cfg.Client, Seq: b.Seq, FromNS: t.offset(b.FromNS), ToNS: t.offset(b.ToNS), ScheduledRequests: b.ScheduledRequests,
 		Responses: b.Responses, Failures: b.Failures, MaxSendDelayNS: b.MaxSendDelayNS, Latency: b.Latency,
@@ -256,7 +249,7 @@ func (t *OutputReader) checkBin(b *Bin) error {
 		return invalidOutput("bin %d has %d requests due in %v, at %g a second", b.Seq, b.ScheduledRequests,
 			time.Duration(b.ToNS-b.FromNS), t.hello.Settings.RequestsPerSecond)
 	}
-	return t.checkClock(b)
+	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.MaxSendDelayNS)+t.cfg.MaxDelay)
 }
 
 // onSchedule reports whether the bin's request count matches the configured rate, within one for
@@ -288,11 +281,6 @@ func checkCounts(b *Bin) error {
 		return invalidOutput("bin %d: %d requests were answered, %d have a latency", b.Seq, answered, slow)
 	}
 	return nil
-}
-
-// checkClock detects clock skew: a bin must arrive after its end, and not too long after.
-func (t *OutputReader) checkClock(b *Bin) error {
-	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.MaxSendDelayNS)+t.cfg.MaxDelay)
 }
 
 // checkAge returns an error if an interval that ended at toNS arrived too early, or more than limit
@@ -353,8 +341,9 @@ func (t *OutputReader) gap(toNS int64, how string, lossless bool) {
 }
 
 func (t *OutputReader) end(e *Summary) error {
-	if want := (Summary{AtNS: e.AtNS, Bins: t.totals.Bins, ScheduledRequests: t.totals.ScheduledRequests, Succeeded: t.totals.Succeeded,
-		Failed: t.totals.Failed, ProxyTotals: t.FleetTotals()}); *e != want {
+	want := t.totals
+	want.AtNS, want.ProxyTotals = e.AtNS, t.FleetTotals()
+	if *e != want {
 		return invalidOutput("the client counts %+v, its lines %+v", *e, want)
 	}
 	if t.fleet != nil {

@@ -52,18 +52,17 @@ func (s *Sink) Close() {
 
 func (s *Sink) run() {
 	defer close(s.done)
-	broken := false
+	var err error
 	for range s.wake {
 		s.mu.Lock()
 		lines, over := s.lines, s.closed
 		s.lines = nil
 		s.mu.Unlock()
 		for _, l := range lines {
-			if broken {
+			if err != nil {
 				break
 			}
-			if err := s.out.Encode(l); err != nil {
-				broken = true
+			if err = s.out.Encode(l); err != nil {
 				s.failed(err)
 			}
 		}

@@ -9,6 +9,7 @@ package traffic
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 
@@ -116,6 +117,15 @@ type Summary struct {
 	ProxyTotals       FleetTotals `json:"fleet,omitzero"`
 }
 
+// AddBin adds the requests of one reporting interval to the totals.
+func (s *Summary) AddBin(b *Bin) {
+	answered, failed := b.Counts()
+	s.Bins++
+	s.ScheduledRequests += b.ScheduledRequests
+	s.Succeeded += answered
+	s.Failed += failed
+}
+
 // Encoder numbers and writes lines. It is not safe for concurrent use.
 type Encoder struct {
 	w io.Writer
@@ -139,16 +149,11 @@ func (e *Encoder) Encode(l Line) error {
 	return nil
 }
 
-// decode parses one line strictly, because the client and the runner are the same version.
+// decode parses one line of a client's output and checks that it holds exactly one message.
 func decode(raw []byte) (Line, error) {
 	var l Line
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&l); err != nil {
+	if err := UnmarshalStrict(raw, &l); err != nil {
 		return Line{}, err
-	}
-	if d.InputOffset() != int64(len(bytes.TrimRight(raw, " \r"))) {
-		return Line{}, fmt.Errorf("more than one value")
 	}
 	set := 0
 	for _, is := range []bool{l.Hello != nil, l.Bin != nil, l.Weights != nil, l.Stream != nil, l.Connections != nil, l.Summary != nil} {
@@ -160,4 +165,18 @@ func decode(raw []byte) (Line, error) {
 		return Line{}, fmt.Errorf("%d messages, want one", set)
 	}
 	return l, nil
+}
+
+// UnmarshalStrict decodes a line that holds one JSON value and rejects unknown fields. Both ends of
+// the stream are the same version of Reckon, so an unknown field is a bug.
+func UnmarshalStrict(line []byte, into any) error {
+	d := json.NewDecoder(bytes.NewReader(line))
+	d.DisallowUnknownFields()
+	if err := d.Decode(into); err != nil {
+		return err
+	}
+	if d.InputOffset() != int64(len(bytes.TrimRight(line, " \r"))) {
+		return errors.New("more than one value")
+	}
+	return nil
 }

@@ -1,12 +1,13 @@
 package echo
 
 import (
-	"errors"
-	"fmt"
+	"cmp"
 	"math"
 	"net/netip"
 	"strconv"
 	"time"
+
+	"reckon.dev/reckon/harness/infra/traffic"
 )
 
 // SIGTERMBehavior selects how the server reacts to SIGTERM.
@@ -60,17 +61,20 @@ func FromEnv(getenv func(string) string) (Config, error) {
 		FailureFraction:       e.share("FAIL_SHARE"),
 		MaxConcurrentRequests: e.number("CONCURRENCY", 0, math.MaxInt32),
 		RequestDuration:       e.duration("WORK"),
-		OnTerm:                SIGTERMBehavior(getenv("ON_TERM")),
+		OnTerm:                cmp.Or(SIGTERMBehavior(getenv("ON_TERM")), DrainOnSIGTERM),
 		LingerDuration:        e.duration("LINGER"),
 	}
 	if every := e.duration("READY_EVERY"); every > 0 {
 		slots := e.number("READY_SLOTS", 1, 1<<16)
 		c.ReadyAfter += time.Duration(slot(e.address("POD_IP"), slots)+1) * every
-	} else if getenv("READY_SLOTS") != "" {
-		e.addError("READY_SLOTS", "is of no use without READY_EVERY")
+	} else {
+		e.Require(getenv("READY_SLOTS") == "", "READY_SLOTS is of no use without READY_EVERY")
 	}
-	e.onTerm(&c)
-	return c, e.err()
+	lingers := c.OnTerm == LingerOnSIGTERM
+	e.Require(lingers || c.OnTerm == DrainOnSIGTERM || c.OnTerm == ExitOnSIGTERM, "ON_TERM is %q, want drain, exit or linger", c.OnTerm)
+	e.Require(!lingers || c.LingerDuration != 0, "LINGER is not set, ON_TERM=linger needs it")
+	e.Require(lingers || c.LingerDuration == 0, "LINGER is of no use without ON_TERM=linger")
+	return c, e.Err()
 }
 
 // slot returns the position of an address in the readiness order.
@@ -85,89 +89,37 @@ func slot(ip netip.Addr, slots int) int {
 // envReader parses environment variables and collects the errors.
 type envReader struct {
 	getenv func(string) string
-	errs   []string
-}
-
-func (e *envReader) addError(name, format string, args ...any) {
-	e.errs = append(e.errs, name+" "+fmt.Sprintf(format, args...))
-}
-
-func (e *envReader) err() error {
-	if len(e.errs) == 0 {
-		return nil
-	}
-	text := e.errs[0]
-	for _, more := range e.errs[1:] {
-		text += "; " + more
-	}
-	return errors.New(text)
+	traffic.SettingErrors
 }
 
 func (e *envReader) required(name string) string {
 	v := e.getenv(name)
-	if v == "" {
-		e.addError(name, "is not set")
-	}
+	e.Require(v != "", "%s is not set", name)
 	return v
 }
 
 func (e *envReader) duration(name string) time.Duration {
-	v := e.getenv(name)
-	if v == "" {
-		return 0
-	}
-	d, err := time.ParseDuration(v)
-	if err != nil || d < 0 {
-		e.addError(name, "is %q, want a duration such as 1.5s", v)
-	}
+	d, err := time.ParseDuration(cmp.Or(e.getenv(name), "0"))
+	e.Require(err == nil && d >= 0, "%s is %q, want a duration such as 1.5s", name, e.getenv(name))
 	return d
 }
 
 func (e *envReader) share(name string) float64 {
-	v := e.getenv(name)
-	if v == "" {
-		return 0
-	}
-	f, err := strconv.ParseFloat(v, 64)
-	if err != nil || !(f >= 0 && f <= 1) {
-		e.addError(name, "is %q, want a number from 0 to 1", v)
-	}
+	f, err := strconv.ParseFloat(cmp.Or(e.getenv(name), "0"), 64)
+	e.Require(err == nil && f >= 0 && f <= 1, "%s is %q, want a number from 0 to 1", name, e.getenv(name))
 	return f
 }
 
 // number parses an integer. An unset variable is 0.
 func (e *envReader) number(name string, minimum, maximum int) int {
-	v := e.getenv(name)
-	if v == "" {
-		v = "0"
-	}
-	n, err := strconv.Atoi(v)
-	if err != nil || n < minimum || n > maximum {
-		e.addError(name, "is %q, want a whole number from %d to %d", e.getenv(name), minimum, maximum)
-	}
+	n, err := strconv.Atoi(cmp.Or(e.getenv(name), "0"))
+	e.Require(err == nil && n >= minimum && n <= maximum,
+		"%s is %q, want a whole number from %d to %d", name, e.getenv(name), minimum, maximum)
 	return n
 }
 
 func (e *envReader) address(name string) netip.Addr {
 	ip, err := netip.ParseAddr(e.getenv(name))
-	if err != nil {
-		e.addError(name, "is %q, want an IP address", e.getenv(name))
-	}
+	e.Require(err == nil, "%s is %q, want an IP address", name, e.getenv(name))
 	return ip
-}
-
-func (e *envReader) onTerm(c *Config) {
-	switch c.OnTerm {
-	case "":
-		c.OnTerm = DrainOnSIGTERM
-	case DrainOnSIGTERM, ExitOnSIGTERM, LingerOnSIGTERM:
-	default:
-		e.addError("ON_TERM", "is %q, want drain, exit or linger", string(c.OnTerm))
-	}
-	switch lingers := c.OnTerm == LingerOnSIGTERM; {
-	case lingers && c.LingerDuration == 0:
-		e.addError("LINGER", "is not set, ON_TERM=linger needs it")
-	case !lingers && c.LingerDuration != 0:
-		e.addError("LINGER", "is of no use without ON_TERM=linger")
-	}
 }

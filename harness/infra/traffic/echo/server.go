@@ -18,10 +18,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
+	"reckon.dev/reckon/harness/infra/traffic"
 	"reckon.dev/reckon/harness/recording"
 )
-
-type cause = recording.Cause
 
 // Server serves gRPC and HTTP echo requests.
 type Server struct {
@@ -107,12 +106,8 @@ func (s *Server) work(ctx context.Context) error {
 		}
 	}
 	if s.cfg.RequestDuration > 0 {
-		timer := time.NewTimer(s.cfg.RequestDuration)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := traffic.Sleep(ctx, s.cfg.RequestDuration); err != nil {
+			return err
 		}
 	}
 	if s.cfg.FailureFraction > 0 && rand.Float64() < s.cfg.FailureFraction {

@@ -2,6 +2,7 @@ package echo
 
 import (
 	"context"
+	"reckon.dev/reckon/harness/recording"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -23,15 +24,10 @@ const (
 	CauseKey = "reckon-cause"
 )
 
-// service is the interface that grpc checks the implementation against.
-type service interface {
-	call(ctx context.Context) error
-}
-
 func serviceDesc() *grpc.ServiceDesc {
 	return &grpc.ServiceDesc{
 		ServiceName: "reckon.traffic.v1.Echo",
-		HandlerType: (*service)(nil),
+		HandlerType: (*any)(nil),
 		Methods:     []grpc.MethodDesc{{MethodName: "Call", Handler: handle}},
 	}
 }
@@ -41,7 +37,7 @@ func handle(srv any, ctx context.Context, decode func(any) error, _ grpc.UnarySe
 	if err := decode(new(emptypb.Empty)); err != nil {
 		return nil, err
 	}
-	if err := srv.(service).call(ctx); err != nil {
+	if err := srv.(*Server).call(ctx); err != nil {
 		return nil, err
 	}
 	return new(emptypb.Empty), nil
@@ -61,15 +57,12 @@ func (s *Server) call(ctx context.Context) error {
 	if isRefusal {
 		return status.Error(refused.code, refused.Error())
 	}
-	if err != nil {
-		return status.FromContextError(err).Err()
-	}
-	return nil
+	return status.FromContextError(err).Err() // nil if err is nil
 }
 
 // rejection is a request failure caused by the server's configuration.
 type rejection struct {
-	cause  cause
+	cause  recording.Cause
 	code   codes.Code
 	status int // HTTP status code
 }

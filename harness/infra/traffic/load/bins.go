@@ -132,11 +132,7 @@ func (b *bins) flush() {
 	for len(b.open) > 0 && b.open[0].closed && b.open[0].pending == 0 {
 		line := b.line(b.open[0])
 		b.open = b.open[1:]
-		answered, failed := line.Counts()
-		b.total.Bins++
-		b.total.ScheduledRequests += line.ScheduledRequests
-		b.total.Succeeded += answered
-		b.total.Failed += failed
+		b.total.AddBin(&line)
 		b.emit(traffic.Line{Bin: &line})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"regexp"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -36,12 +37,10 @@ func rpcFailure(err error, serverCause, version string) recording.Failure {
 
 // httpFailure classifies an HTTP request that got no response.
 func httpFailure(err error) recording.Failure {
-	f := recording.Failure{FirstError: truncate(err.Error())}
+	f := recording.Failure{Cause: causeOf(err.Error()), FirstError: truncate(err.Error())}
 	if network, ok := errors.AsType[net.Error](err); ok && network.Timeout() || errors.Is(err, context.DeadlineExceeded) {
 		f.Cause = recording.CauseTimedOut
-		return f
 	}
-	f.Cause = causeOf(err.Error())
 	return f
 }
 
@@ -50,12 +49,7 @@ func httpFailure(err error) recording.Failure {
 // another.
 func causeOf(text string) recording.Cause {
 	has := func(parts ...string) bool {
-		for _, p := range parts {
-			if strings.Contains(text, p) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })
 	}
 	switch {
 	// internal/xds/balancer/clustermanager/picker.go:50

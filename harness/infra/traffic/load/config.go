@@ -1,15 +1,13 @@
 package load
 
 import (
-	"errors"
+	"cmp"
 	"flag"
 	"fmt"
 	"io"
 	"math"
-	"net"
 	"net/netip"
 	"net/url"
-	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/infra/traffic"
@@ -72,20 +70,14 @@ func Parse(args []string, getenv func(string) string, usage io.Writer) (Config, 
 	if f.NArg() > 0 {
 		return Config{}, fmt.Errorf("unexpected argument %q", f.Arg(0))
 	}
-	if c.ClientName == "" {
-		c.ClientName = c.Transport
-	}
+	c.ClientName = cmp.Or(c.ClientName, c.Transport)
 	return c, c.check()
 }
 
 // check returns an error that lists all invalid settings on one line.
 func (c Config) check() error {
-	var wrong []string
-	need := func(ok bool, format string, args ...any) {
-		if !ok {
-			wrong = append(wrong, fmt.Sprintf(format, args...))
-		}
-	}
+	var wrong traffic.SettingErrors
+	need := wrong.Require
 	need(c.RequestsPerSecond > 0 && c.RequestsPerSecond <= 100_000, "-rate is %v, want up to 100000 per second", c.RequestsPerSecond)
 	need(c.Duration >= 0, "-duration is %v", c.Duration)
 	need(c.Timeout > 0, "-timeout is %v, want more than 0", c.Timeout)
@@ -93,8 +85,8 @@ func (c Config) check() error {
 	need(c.ReportInterval >= time.Millisecond, "-bin is %v, want at least 1ms", c.ReportInterval)
 	switch c.Transport {
 	case TransportGRPC:
-		need(hostPort(c.Target), "-target is %q, want HOST:PORT", c.Target)
-		need(hostPort(c.IstiodAddress), "-istiod is %q, want HOST:PORT", c.IstiodAddress)
+		need(traffic.IsHostPort(c.Target), "-target is %q, want HOST:PORT", c.Target)
+		need(traffic.IsHostPort(c.IstiodAddress), "-istiod is %q, want HOST:PORT", c.IstiodAddress)
 		need(c.Namespace != "", "-namespace is not set")
 		need(c.Pod != "", "-pod is not set")
 		_, err := netip.ParseAddr(c.IP)
@@ -105,15 +97,7 @@ func (c Config) check() error {
 	default:
 		need(false, "-transport is %q, want grpc or http", c.Transport)
 	}
-	if len(wrong) == 0 {
-		return nil
-	}
-	return errors.New(strings.Join(wrong, "; "))
-}
-
-func hostPort(s string) bool {
-	host, port, err := net.SplitHostPort(s)
-	return err == nil && host != "" && port != ""
+	return wrong.Err()
 }
 
 // settings returns the configuration as reported in the Hello line.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -22,9 +23,9 @@ const istioVersion = "1.31.0-grpc"
 
 // node returns the client's xDS node ID and metadata. istiod requires four parts in the ID: type,
 // address, pod.namespace and domain.
-func (c Config) node() (id string, metadata map[string]string) {
+func (c Config) node() (id string, metadata map[string]any) {
 	return fmt.Sprintf("sidecar~%s~%s.%s~%s.svc.cluster.local", c.IP, c.Pod, c.Namespace, c.Namespace),
-		map[string]string{
+		map[string]any{
 			"GENERATOR": "grpc", "NAMESPACE": c.Namespace, "CLUSTER_ID": "Kubernetes",
 			"ISTIO_VERSION": istioVersion, "INSTANCE_IPS": c.IP,
 		}
@@ -84,12 +85,7 @@ func (t *grpcTransport) ready(ctx context.Context) error {
 func (t *grpcTransport) send(ctx context.Context) outcome {
 	var trailer metadata.MD
 	err := t.conn.Invoke(ctx, echo.RPCMethod, new(emptypb.Empty), new(emptypb.Empty), grpc.Trailer(&trailer))
-	get := func(key string) string {
-		if v := trailer.Get(key); len(v) > 0 {
-			return v[0]
-		}
-		return ""
-	}
+	get := func(key string) string { return cmp.Or(trailer.Get(key)...) }
 	if err != nil {
 		return outcome{failure: rpcFailure(err, get(echo.CauseKey), get(echo.VersionKey))}
 	}

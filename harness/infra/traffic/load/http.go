@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"reckon.dev/reckon/harness/infra/traffic"
 	"reckon.dev/reckon/harness/infra/traffic/echo"
 	"reckon.dev/reckon/harness/recording"
 )
@@ -29,7 +31,7 @@ type httpTransport struct {
 	transport *http.Transport
 }
 
-func newHTTP(cfg Config) (*httpTransport, error) {
+func newHTTP(cfg Config) *httpTransport {
 	t := &httpTransport{url: cfg.Target}
 	t.transport = &http.Transport{
 		DialContext:         t.dial,
@@ -38,7 +40,7 @@ func newHTTP(cfg Config) (*httpTransport, error) {
 		MaxIdleConns:        cfg.MaxInFlight,
 		MaxIdleConnsPerHost: cfg.MaxInFlight,
 	}
-	return t, nil
+	return t
 }
 
 // ready resolves the target and waits until it accepts a connection. A Service keeps its address,
@@ -49,7 +51,7 @@ func (t *httpTransport) ready(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if sleep(ctx, readyRetry) != nil {
+		if traffic.Sleep(ctx, readyRetry) != nil {
 			return fmt.Errorf("%s does not answer: %w", t.url, err)
 		}
 	}
@@ -60,15 +62,11 @@ func (t *httpTransport) find(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	port := u.Port()
-	if port == "" {
-		port = "80"
-	}
 	addresses, err := net.DefaultResolver.LookupHost(ctx, u.Hostname())
 	if err != nil {
 		return err
 	}
-	address := net.JoinHostPort(addresses[0], port)
+	address := net.JoinHostPort(addresses[0], cmp.Or(u.Port(), "80"))
 	conn, err := t.dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err
@@ -119,24 +117,9 @@ func httpOutcome(resp *http.Response) outcome {
 	if resp.StatusCode == http.StatusOK && who.Pod != "" {
 		return outcome{response: who}
 	}
-	cause := recording.Cause(resp.Header.Get(echo.CauseKey))
-	if cause == "" {
-		cause = recording.CauseOther
-	}
+	cause := cmp.Or(recording.Cause(resp.Header.Get(echo.CauseKey)), recording.CauseOther)
 	return outcome{failure: recording.Failure{Cause: cause, Version: who.Version,
 		FirstError: fmt.Sprintf("HTTP status %s of pod %q", resp.Status, who.Pod)}}
 }
 
 func (t *httpTransport) close() { t.transport.CloseIdleConnections() }
-
-// sleep waits, or returns the error of ctx.
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

@@ -26,7 +26,7 @@ type transport interface {
 
 func (c Config) transport() (transport, error) {
 	if c.Transport == TransportHTTP {
-		return newHTTP(c)
+		return newHTTP(c), nil
 	}
 	return newGRPC(c)
 }

@@ -66,7 +66,7 @@ func (w *routeWatcher) run(ctx context.Context) {
 			}
 		}
 		// Jitter keeps clients from reconnecting all at once.
-		_ = sleep(ctx, pause/2+rand.N(pause/2))
+		_ = traffic.Sleep(ctx, pause/2+rand.N(pause/2))
 		pause = min(2*pause, maxBackoff)
 	}
 }
@@ -106,11 +106,7 @@ func (w *routeWatcher) stream(ctx context.Context) (worked bool, err error) {
 
 // request returns a discovery request for only the target's routes.
 func (w *routeWatcher) request() (*discovery.DiscoveryRequest, error) {
-	id, about := w.cfg.node()
-	fields := map[string]any{}
-	for k, v := range about {
-		fields[k] = v
-	}
+	id, fields := w.cfg.node()
 	metadata, err := structpb.NewStruct(fields)
 	if err != nil {
 		return nil, err
@@ -197,12 +193,10 @@ func (w *routeWatcher) decode(a *discovery.DiscoveryResponse) (routes, error) {
 
 // serves reports whether a virtual host matches host, ignoring the port.
 func serves(v *route.VirtualHost, host string) bool {
-	for _, d := range v.Domains {
-		if name, _, _ := strings.Cut(d, ":"); d == "*" || name == host {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.Domains, func(domain string) bool {
+		name, _, _ := strings.Cut(domain, ":")
+		return domain == "*" || name == host
+	})
 }
 
 // add stores the weights of the routes that point to clusters. Among routes with the same name the

@@ -52,18 +52,14 @@ func run(args []string, getenv func(string) string, stdin io.Reader, stdout, std
 		return 2
 	}
 	err := verbs[args[0]](ctx, args[1:], getenv, stdout, stderr)
-	if wrong, ok := errors.AsType[usageError](err); ok {
-		if errors.Is(err, flag.ErrHelp) {
-			return 0
-		}
-		fmt.Fprintf(stderr, "reckon-traffic %s: %v\n", args[0], wrong)
+	if err == nil || errors.Is(err, flag.ErrHelp) {
+		return 0
+	}
+	fmt.Fprintf(stderr, "reckon-traffic %s: %v\n", args[0], err)
+	if _, ok := errors.AsType[usageError](err); ok {
 		return 2
 	}
-	if err != nil {
-		fmt.Fprintf(stderr, "reckon-traffic %s: %v\n", args[0], err)
-		return 1
-	}
-	return 0
+	return 1
 }
 
 // usageError marks an invalid command line or environment.

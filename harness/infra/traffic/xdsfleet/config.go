@@ -36,11 +36,9 @@
 package xdsfleet
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"net"
 	"strings"
 	"time"
 
@@ -112,30 +110,20 @@ func Parse(args []string, usage io.Writer) (Config, error) {
 
 // check returns an error that lists all invalid settings on one line.
 func (c Config) check() error {
-	var wrong []string
-	need := func(ok bool, format string, args ...any) {
-		if !ok {
-			wrong = append(wrong, fmt.Sprintf(format, args...))
-		}
-	}
+	var wrong traffic.SettingErrors
+	need := wrong.Require
 	need(c.ClientName != "", "-client is empty")
 	need(c.InitialProxies > 0 && c.InitialProxies <= maxProxies, "-proxies is %d, want 1 to %d", c.InitialProxies, maxProxies)
 	need(c.FirstProxyID >= 0 && c.FirstProxyID <= maxProxies-c.InitialProxies, "-first is %d, want 0 to %d",
 		c.FirstProxyID, maxProxies-c.InitialProxies)
-	if c.IstiodAddress != "" {
-		host, port, err := net.SplitHostPort(c.IstiodAddress)
-		need(err == nil && host != "" && port != "", "-istiod is %q, want HOST:PORT", c.IstiodAddress)
-	}
+	need(c.IstiodAddress == "" || traffic.IsHostPort(c.IstiodAddress), "-istiod is %q, want HOST:PORT", c.IstiodAddress)
 	need(c.ProxyVersion != "", "-cohort is empty")
 	need(c.Namespace != "" && !strings.ContainsAny(c.Namespace, "~."), "-namespace is %q, want a namespace", c.Namespace)
 	need(c.RampUpDuration >= 0, "-over is %v", c.RampUpDuration)
 	need(c.MaxConnectionAge > 0 || c.NoLifetimeStagger && c.MaxConnectionAge == 0, "-age is %v, want more than 0, or -together",
 		c.MaxConnectionAge)
 	need(c.ConnectionAgeGrace >= 0, "-grace is %v", c.ConnectionAgeGrace)
-	if len(wrong) == 0 {
-		return nil
-	}
-	return errors.New(strings.Join(wrong, "; "))
+	return wrong.Err()
 }
 
 // settings returns the configuration as reported in the Hello line.

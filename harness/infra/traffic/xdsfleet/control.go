@@ -3,12 +3,13 @@ package xdsfleet
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"io"
-	"net"
 	"strings"
 	"time"
+
+	"reckon.dev/reckon/harness/infra/traffic"
 )
 
 // controlLine is one JSON line of the fleet's standard input.
@@ -31,16 +32,11 @@ type command struct {
 // replica is a Ready istiod replica.
 type replica struct{ name, addr string }
 
-// parseCommand parses one line strictly, because the fleet and the runner are the same version.
+// parseCommand parses and validates one line of standard input.
 func parseCommand(raw []byte) (command, error) {
 	var o controlLine
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&o); err != nil {
+	if err := traffic.UnmarshalStrict(raw, &o); err != nil {
 		return command{}, err
-	}
-	if d.InputOffset() != int64(len(bytes.TrimRight(raw, " \r"))) {
-		return command{}, fmt.Errorf("more than one value")
 	}
 	if o.Ready != nil {
 		if o.Grow != 0 || o.Over != "" {
@@ -52,17 +48,11 @@ func parseCommand(raw []byte) (command, error) {
 	if o.Grow < 1 || o.Grow > maxProxies {
 		return command{}, fmt.Errorf("neither ready nor grow by 1 to %d", maxProxies)
 	}
-	c := command{grow: o.Grow}
-	if o.Over != "" {
-		var err error
-		if c.over, err = time.ParseDuration(o.Over); err != nil {
-			return command{}, err
-		}
+	over, err := time.ParseDuration(cmp.Or(o.Over, "0"))
+	if over < 0 {
+		return command{}, fmt.Errorf("grow over %v", over)
 	}
-	if c.over < 0 {
-		return command{}, fmt.Errorf("grow over %v", c.over)
-	}
-	return c, nil
+	return command{grow: o.Grow, over: over}, err
 }
 
 func parseReady(list []string) ([]replica, error) {
@@ -70,8 +60,7 @@ func parseReady(list []string) ([]replica, error) {
 	names := map[string]bool{}
 	for _, text := range list {
 		name, addr, ok := strings.Cut(text, "=")
-		host, port, err := net.SplitHostPort(addr)
-		if !ok || name == "" || err != nil || host == "" || port == "" {
+		if !ok || name == "" || !traffic.IsHostPort(addr) {
 			return nil, fmt.Errorf("%q is ready, want NAME=HOST:PORT", text)
 		}
 		if names[name] {

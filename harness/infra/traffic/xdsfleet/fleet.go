@@ -17,7 +17,6 @@ import (
 type fleet struct {
 	cfg     Config
 	journal *journal
-	pick    ReplicaPicker
 	ready   *readySet // nil if all proxies use one address
 	next    int       // ID of the next proxy
 
@@ -65,10 +64,8 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 type fatalError struct{ error }
 
 func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traffic.Line)) error {
-	f.pick = service(f.cfg.IstiodAddress)
 	if f.cfg.IstiodAddress == "" {
 		f.ready = &readySet{}
-		f.pick = f.ready
 		if err := f.awaitReady(ctx, commands); err != nil {
 			return err
 		}
@@ -155,7 +152,7 @@ func (f *fleet) startProxies(ctx context.Context, n int, over time.Duration, sta
 	f.next += n
 	f.proxies.Go(func() {
 		for i := range n {
-			sleep(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(n))))
+			_ = traffic.Sleep(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(n))))
 			if ctx.Err() != nil {
 				return
 			}
@@ -168,7 +165,7 @@ func (f *fleet) startProxies(ctx context.Context, n int, over time.Duration, sta
 // proxy returns a new proxy with its own random source.
 func (f *fleet) proxy(number int, staggered bool) *proxy {
 	p := &proxy{
-		cfg: &f.cfg, journal: f.journal, pick: f.pick, number: number,
+		cfg: &f.cfg, journal: f.journal, ready: f.ready, number: number,
 		random: rand.New(rand.NewPCG(f.cfg.Seed, uint64(number))), config: resourcesByType{},
 	}
 	if staggered {

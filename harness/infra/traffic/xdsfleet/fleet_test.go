@@ -278,7 +278,7 @@ func TestPushUpdatesSubscriptions(t *testing.T) {
 	all, ready := replicas(t, 1, 0, 0, "a.demo", "b.demo")
 	r := startFleet(t, Config{InitialProxies: 1, NoLifetimeStagger: true, Seed: 1}, ready)
 	before := len(awaitRequest(t, all[0], routeType))
-	all[0].Push(xdstest.ServiceNames{"b.demo", "c.demo"})
+	all[0].SetState(xdstest.ServiceNames{"b.demo", "c.demo"})
 	// Pushes and acknowledgements interleave, so compare only subscription changes.
 	var changes []string
 	await.Until(t, "two changes", func() bool {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/structpb"
 
+	"reckon.dev/reckon/harness/infra/traffic"
 	"reckon.dev/reckon/harness/recording"
 )
 
@@ -22,7 +23,7 @@ import (
 type proxy struct {
 	cfg     *Config
 	journal *journal
-	pick    ReplicaPicker
+	ready   *readySet // nil if all proxies use one address
 	number  int
 	random  *rand.Rand
 	backoff reconnectBackoff
@@ -76,14 +77,17 @@ func (p *proxy) run(ctx context.Context) {
 	p.record(recording.ProxyStarted, "", nil)
 	for ctx.Err() == nil {
 		p.attempt(ctx)
-		sleep(ctx, p.backoff.next(p.random))
+		_ = traffic.Sleep(ctx, p.backoff.next(p.random))
 	}
 	p.record(recording.ProxyStopped, "", nil)
 }
 
 // attempt tries to connect once and returns when that connection has ended.
 func (p *proxy) attempt(ctx context.Context) {
-	name, addr, ok := p.pick.Pick(p.random)
+	name, addr, ok := "", p.cfg.IstiodAddress, true
+	if p.ready != nil {
+		name, addr, ok = p.ready.Pick(p.random)
+	}
 	if !ok {
 		p.record(recording.Rejected, "", status.Error(codes.Unavailable, "no replica is ready"))
 		return
@@ -165,21 +169,8 @@ func (p *proxy) recordGoAway() {
 
 // truncate shortens an error text to keep output lines small.
 func truncate(text string) string {
-	const most = 200
-	if len(text) > most {
-		text = text[:most]
-	}
-	return text
-}
-
-// sleep returns after a time, or when ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
+	const limit = 200
+	return text[:min(len(text), limit)]
 }
 
 // dial connects with pilot-agent's 5 s timeout.

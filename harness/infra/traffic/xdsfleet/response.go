@@ -1,6 +1,8 @@
 package xdsfleet
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -86,12 +88,9 @@ func (a *response) parse(raw []byte) error {
 		case 6:
 			a.removed = append(a.removed, string(value))
 		case 7:
-			return fields(value, func(n protowire.Number, id []byte) error {
-				if n == 1 {
-					a.replica = replicaName(id)
-				}
-				return nil
-			})
+			id, err := fieldAt(value, 1)
+			a.replica = replicaName(id)
+			return err
 		}
 		return nil
 	})
@@ -126,7 +125,7 @@ func parseResource(typ string, raw []byte) (resource, error) {
 		case 1:
 			version = value
 		case 2:
-			body, err := anyValue(value)
+			body, err := fieldAt(value, anyValue)
 			if err != nil {
 				return err
 			}
@@ -164,79 +163,63 @@ func endpointsOf(cluster []byte) ([]string, error) {
 		case 2:
 			delivered = number == 3
 		case 3:
-			return fields(value, func(n protowire.Number, value []byte) error {
-				if n == 2 {
-					service = string(value)
-				}
-				return nil
-			})
-		}
-		return nil
-	})
-	switch {
-	case err != nil || !delivered:
-		return nil, err
-	case service != "":
-		return []string{service}, nil
-	}
-	return []string{name}, nil
-}
-
-// routesOf reads the names of a Listener's routes: filter_chains 3 and
-// default_filter_chain 25, filters 3, typed_config 4, rds 3, route_config_name 2
-// (config/listener/v3/listener.pb.go, listener_components.pb.go,
-// http_connection_manager.pb.go).
-func routesOf(listener []byte) ([]string, error) {
-	var out []string
-	rds := only(2, func(name []byte) error {
-		out = append(out, string(name))
-		return nil
-	})
-	config := func(raw []byte) error {
-		typ, manager, err := anyParts(raw)
-		if err != nil || !strings.HasSuffix(typ, ".HttpConnectionManager") {
+			found, err := fieldAt(value, 2)
+			service = string(found)
 			return err
 		}
-		return fields(manager, only(3, func(raw []byte) error { return fields(raw, rds) }))
+		return nil
+	})
+	if err != nil || !delivered {
+		return nil, err
 	}
-	filter := only(4, config)
-	chain := only(3, func(raw []byte) error { return fields(raw, filter) })
+	return []string{cmp.Or(service, name)}, nil
+}
+
+// routesOf returns the names of the route configurations that a serialized Listener refers to. The
+// field numbers are from config/listener/v3/listener.pb.go, listener_components.pb.go and
+// http_connection_manager.pb.go.
+func routesOf(listener []byte) ([]string, error) {
+	const filterChains, defaultFilterChain, filters, typedConfig, rds, routeConfigName = 3, 25, 3, 4, 3, 2
+	var out []string
+	visitChainField := func(n protowire.Number, filter []byte) error {
+		if n != filters {
+			return nil
+		}
+		typ, err := fieldAt(filter, typedConfig, anyTypeURL)
+		if err != nil || !bytes.HasSuffix(typ, []byte(".HttpConnectionManager")) {
+			return err
+		}
+		name, err := fieldAt(filter, typedConfig, anyValue, rds, routeConfigName)
+		if name != nil {
+			out = append(out, string(name))
+		}
+		return err
+	}
 	err := fields(listener, func(n protowire.Number, value []byte) error {
-		if n == 3 || n == 25 {
-			return fields(value, chain)
+		if n == filterChains || n == defaultFilterChain {
+			return fields(value, visitChainField)
 		}
 		return nil
 	})
 	return out, err
 }
 
-// only returns a field visitor that calls do only for field want.
-func only(want protowire.Number, do func([]byte) error) func(protowire.Number, []byte) error {
-	return func(n protowire.Number, value []byte) error {
-		if n != want {
-			return nil
-		}
-		return do(value)
-	}
-}
+// Field numbers of google.protobuf.Any.
+const anyTypeURL, anyValue = 1, 2
 
-// anyValue returns the serialized message in a protobuf Any. anyParts also returns its type URL.
-func anyValue(raw []byte) ([]byte, error) {
-	_, value, err := anyParts(raw)
-	return value, err
-}
-
-func anyParts(raw []byte) (name string, value []byte, err error) {
-	err = fields(raw, func(n protowire.Number, v []byte) error {
-		switch n {
-		case 1:
-			name = string(v)
-		case 2:
-			value = v
+// fieldAt returns the length-delimited field at a path of field numbers in a serialized protobuf
+// message, or nil if it is not set.
+func fieldAt(message []byte, path ...protowire.Number) (found []byte, err error) {
+	err = fields(message, func(n protowire.Number, value []byte) error {
+		if n == path[0] {
+			found = value
 		}
 		return nil
 	})
-	return name, value, err
+	if err != nil || len(path) == 1 {
+		return found, err
+	}
+	return fieldAt(found, path[1:]...)
 }
 
 var errWire = errors.New("an answer that is no protobuf")

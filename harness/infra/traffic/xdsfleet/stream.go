@@ -1,6 +1,7 @@
 package xdsfleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -170,11 +171,7 @@ func (s *stream) receive() error {
 func (s *stream) handleFirstResponse(a *response) {
 	s.admitted = true
 	s.backoff.reset()
-	replica := s.picked
-	if a.replica != "" {
-		replica = a.replica
-	}
-	s.connected(replica)
+	s.connected(cmp.Or(a.replica, s.picked))
 	if s.firstLifetime > 0 {
 		time.AfterFunc(s.firstLifetime, func() { s.end(errLifetimeOver) })
 		s.firstLifetime = 0
@@ -184,9 +181,9 @@ func (s *stream) handleFirstResponse(a *response) {
 // apply stores a response's resources and subscribes to what follows: the clusters' endpoints, then
 // listeners, then their routes.
 func (s *stream) apply(a *response) error {
-	before, _ := s.desiredNames(dependentType(a.typ))
+	next := dependentType[a.typ]
+	before, _ := s.desiredNames(next)
 	s.config[a.typ] = s.config[a.typ].apply(a)
-	next := dependentType(a.typ)
 	if next != "" && s.subscribed[next] {
 		if err := s.updateSubscription(next, before); err != nil {
 			return err
@@ -206,16 +203,8 @@ func (s *stream) apply(a *response) error {
 	return nil
 }
 
-// dependentType returns the type that resources of typ refer to, or "".
-func dependentType(typ string) string {
-	switch typ {
-	case clusterType:
-		return endpointType
-	case listenerType:
-		return routeType
-	}
-	return ""
-}
+// dependentType maps an xDS resource type to the type that its resources refer to.
+var dependentType = map[string]string{clusterType: endpointType, listenerType: routeType}
 
 // updateSubscription subscribes to new names and unsubscribes from removed ones.
 func (s *stream) updateSubscription(typ string, before []string) error {

@@ -3,10 +3,10 @@ package xdstest
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	cluster "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
@@ -16,9 +16,7 @@ import (
 	route "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	hcm "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	discovery "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 )
@@ -33,61 +31,33 @@ type ServiceNames []string
 // Istiod is a fake istiod replica for sidecars. It serves delta ADS with names, versions and
 // nonces, enforces a maximum connection age, and can reject streams.
 type Istiod struct {
-	discovery.UnimplementedAggregatedDiscoveryServiceServer
+	controlPlane[ServiceNames]
 	// Name is the name that the replica reports in syncz responses.
 	Name string
 	// RejectStream, if set, rejects a new stream by returning an error.
 	RejectStream func() error
 
-	mu       sync.Mutex
-	mesh     ServiceNames
-	version  int
-	changed  chan struct{} // closed at the next change
-	streams  int
-	requests []*discovery.DeltaDiscoveryRequest
-
-	grpc *grpc.Server
+	requests []*discovery.DeltaDiscoveryRequest // guarded by mu
 }
 
 // NewIstiod returns a fake istiod that serves mesh after Start.
 func NewIstiod(name string, mesh ServiceNames) *Istiod {
-	return &Istiod{Name: name, mesh: mesh, version: 1, changed: make(chan struct{})}
+	i := &Istiod{Name: name}
+	i.SetState(mesh)
+	return i
 }
 
 // Start serves on a listener until Stop. A connection gets GOAWAY at age ± 10 % and is closed after
 // grace plus one second. An age of 0 disables this.
 func (i *Istiod) Start(on net.Listener, age, grace time.Duration) {
-	var opts []grpc.ServerOption
-	if age > 0 {
-		opts = append(opts, grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: age, MaxConnectionAgeGrace: grace}))
-	}
-	i.grpc = grpc.NewServer(opts...)
-	discovery.RegisterAggregatedDiscoveryServiceServer(i.grpc, i)
-	go func(server *grpc.Server) { _ = server.Serve(on) }(i.grpc) // ended by Stop
+	i.serve(i, on, age, grace)
 }
-
-// Stop closes the listener and all streams immediately, like a killed process.
-func (i *Istiod) Stop() { i.grpc.Stop() }
 
 // Drain sends GOAWAY to all clients and serves them until they disconnect.
 func (i *Istiod) Drain() { i.grpc.GracefulStop() }
 
-// Push replaces the mesh and pushes it to all streams.
-func (i *Istiod) Push(mesh ServiceNames) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.mesh = mesh
-	i.version++
-	close(i.changed)
-	i.changed = make(chan struct{})
-}
-
 // OpenStreams returns the number of open streams.
-func (i *Istiod) OpenStreams() int {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return i.streams
-}
+func (i *Istiod) OpenStreams() int { return int(i.streams.Load()) }
 
 // Requests returns all received requests, in order.
 func (i *Istiod) Requests() []*discovery.DeltaDiscoveryRequest {
@@ -112,8 +82,8 @@ func (i *Istiod) DeltaAggregatedResources(ads discovery.AggregatedDiscoveryServi
 			return err
 		}
 	}
-	i.count(1)
-	defer i.count(-1)
+	i.streams.Add(1)
+	defer i.streams.Add(-1)
 	s := &sidecar{Istiod: i, ads: ads, names: map[string]map[string]bool{}}
 	requests := received(ads.Context(), ads.Recv)
 	_, _, changed := i.current()
@@ -133,18 +103,6 @@ func (i *Istiod) DeltaAggregatedResources(ads discovery.AggregatedDiscoveryServi
 			}
 		}
 	}
-}
-
-func (i *Istiod) count(by int) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.streams += by
-}
-
-func (i *Istiod) current() (ServiceNames, int, <-chan struct{}) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return i.mesh, i.version, i.changed
 }
 
 func (s *sidecar) respond(r *discovery.DeltaDiscoveryRequest) error {
@@ -218,20 +176,11 @@ func (s *sidecar) push() error {
 			if err := s.sendAll(typ); err != nil {
 				return err
 			}
-		} else if err := s.send(typ, sorted(s.names[typ]), nil); err != nil {
+		} else if err := s.send(typ, slices.Sorted(maps.Keys(s.names[typ])), nil); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func sorted(names map[string]bool) []string {
-	var out []string
-	for name := range names {
-		out = append(out, name)
-	}
-	slices.Sort(out)
-	return out
 }
 
 func (s *sidecar) send(typ string, names, removed []string) error {
@@ -275,10 +224,7 @@ func sidecarResource(typ, name string) proto.Message {
 		if !strings.HasPrefix(name, "outbound|") {
 			return &cluster.Cluster{Name: name, ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_STATIC}}
 		}
-		return &cluster.Cluster{
-			Name: name, ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS},
-			EdsClusterConfig: &cluster.Cluster_EdsClusterConfig{EdsConfig: ads(), ServiceName: name},
-		}
+		return edsCluster(name)
 	case endpointType:
 		return &endpoint.ClusterLoadAssignment{ClusterName: name}
 	case listenerType:

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	cluster "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
@@ -22,8 +21,6 @@ import (
 	hcm "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	discovery "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
 	matcher "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/keepalive"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -56,60 +53,25 @@ type Route struct {
 
 // Server is a fake control plane for proxyless gRPC clients.
 type Server struct {
-	discovery.UnimplementedAggregatedDiscoveryServiceServer
+	controlPlane[State]
 	host, port string
-
-	mu      sync.Mutex
-	state   State
-	version int
-	changed chan struct{} // closed at the next change
-	grpc    *grpc.Server
-	streams int
 }
 
 // New returns a Server for one Service, such as app.demo.svc.cluster.local on port 8080.
 func New(host, port string, state State) *Server {
-	return &Server{host: host, port: port, state: state, version: 1, changed: make(chan struct{})}
+	s := &Server{host: host, port: port}
+	s.SetState(state)
+	return s
 }
 
-// SetState replaces the state and pushes it to all streams.
-func (s *Server) SetState(state State) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.state = state
-	s.version++
-	close(s.changed)
-	s.changed = make(chan struct{})
-}
-
-// Start serves on a listener until Stop. Connections older than maxAge are
-// closed as istiod closes them; 0 is never.
+// Start serves on a listener until Stop. Like istiod, it closes connections older than maxAge,
+// unless that is 0.
 func (s *Server) Start(on net.Listener, maxAge time.Duration) {
-	var opts []grpc.ServerOption
-	if maxAge > 0 {
-		opts = append(opts, grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: maxAge,
-			MaxConnectionAgeGrace: 50 * time.Millisecond}))
-	}
-	s.grpc = grpc.NewServer(opts...)
-	discovery.RegisterAggregatedDiscoveryServiceServer(s.grpc, s)
-	go func(server *grpc.Server) { _ = server.Serve(on) }(s.grpc) // ended by Stop
+	s.serve(s, on, maxAge, 50*time.Millisecond)
 }
-
-// Stop cuts all streams and closes the listener.
-func (s *Server) Stop() { s.grpc.Stop() }
 
 // TotalStreams returns the total number of streams opened.
-func (s *Server) TotalStreams() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.streams
-}
-
-func (s *Server) current() (State, int, <-chan struct{}) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.state, s.version, s.changed
-}
+func (s *Server) TotalStreams() int { return int(s.streams.Load()) }
 
 // received returns a channel of a stream's requests, which is closed when the stream ends.
 func received[T any](ctx context.Context, recv func() (T, error)) <-chan T {
@@ -134,9 +96,7 @@ func received[T any](ctx context.Context, recv func() (T, error)) <-chan T {
 // StreamAggregatedResources responds to new or changed subscriptions, and resends all subscribed
 // resources when the state changes.
 func (s *Server) StreamAggregatedResources(ads discovery.AggregatedDiscoveryService_StreamAggregatedResourcesServer) error {
-	s.mu.Lock()
-	s.streams++
-	s.mu.Unlock()
+	s.streams.Add(1)
 	requests := received(ads.Context(), ads.Recv)
 	asked := map[string][]string{}
 	_, _, changed := s.current()
@@ -171,37 +131,34 @@ func (s *Server) deliver(ads discovery.AggregatedDiscoveryService_StreamAggregat
 	state, version, _ := s.current()
 	out := &discovery.DiscoveryResponse{TypeUrl: typ, VersionInfo: fmt.Sprint(version), Nonce: fmt.Sprint(version, "/", len(names), typ)}
 	for _, name := range names {
-		for _, m := range s.resource(state, typ, name) {
-			x, err := anypb.New(m)
-			if err != nil {
-				return err
-			}
-			out.Resources = append(out.Resources, x)
+		if m := s.resource(state, typ, name); m != nil {
+			out.Resources = append(out.Resources, must(m))
 		}
 	}
 	return ads.Send(out)
 }
 
-// resource returns the resource of a name, if there is one.
-func (s *Server) resource(state State, typ, name string) []proto.Message {
-	switch typ {
-	case listenerType:
-		if name == s.host+":"+s.port {
-			return []proto.Message{s.listener(name)}
-		}
-	case routeType:
-		if name == s.cluster("") {
-			return []proto.Message{s.routes(state)}
-		}
-	case clusterType:
-		return []proto.Message{&cluster.Cluster{
-			Name: name, ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS},
-			EdsClusterConfig: &cluster.Cluster_EdsClusterConfig{EdsConfig: ads(), ServiceName: name},
-		}}
-	case endpointType:
-		return []proto.Message{s.endpoints(state, name)}
+// resource returns the xDS resource with the given type and name, or nil.
+func (s *Server) resource(state State, typ, name string) proto.Message {
+	switch {
+	case typ == listenerType && name == s.host+":"+s.port:
+		return s.listener(name)
+	case typ == routeType && name == s.cluster(""):
+		return s.routes(state)
+	case typ == clusterType:
+		return edsCluster(name)
+	case typ == endpointType:
+		return s.endpoints(state, name)
 	}
 	return nil
+}
+
+// edsCluster returns a cluster whose endpoints are delivered over ADS under the same name.
+func edsCluster(name string) *cluster.Cluster {
+	return &cluster.Cluster{
+		Name: name, ClusterDiscoveryType: &cluster.Cluster_Type{Type: cluster.Cluster_EDS},
+		EdsClusterConfig: &cluster.Cluster_EdsClusterConfig{EdsConfig: ads(), ServiceName: name},
+	}
 }
 
 func (s *Server) cluster(subset string) string {
