@@ -158,27 +158,21 @@ func (d *Drill) ScenarioNode(i int) strictyaml.Node {
 }
 
 func (d *Drill) defaults() {
-	if d.Spec.Cluster.Provider == "" {
-		d.Spec.Cluster.Provider = cluster.DefaultProvider
-	}
-	if d.Spec.Gate.Claims == "" {
-		d.Spec.Gate.Claims = "fail"
-	}
-	if d.Spec.Gate.Guards == "" {
-		d.Spec.Gate.Guards = "report"
-	}
+	d.Spec.Cluster.Provider = cmp.Or(d.Spec.Cluster.Provider, cluster.DefaultProvider)
+	d.Spec.Gate.Claims = cmp.Or(d.Spec.Gate.Claims, "fail")
+	d.Spec.Gate.Guards = cmp.Or(d.Spec.Gate.Guards, "report")
 }
 
 func (d *Drill) validate() error {
 	root := d.doc.Root()
 	if d.APIVersion != APIVersion {
-		return orRoot(root.Find("apiVersion"), root).Errorf("apiVersion is %q, expected %q", d.APIVersion, APIVersion)
+		return cmp.Or(root.Find("apiVersion"), root).Errorf("apiVersion is %q, expected %q", d.APIVersion, APIVersion)
 	}
 	if d.Kind != Kind {
-		return orRoot(root.Find("kind"), root).Errorf("kind is %q, expected %q", d.Kind, Kind)
+		return cmp.Or(root.Find("kind"), root).Errorf("kind is %q, expected %q", d.Kind, Kind)
 	}
 	if !nameForm.MatchString(d.Metadata.Name) {
-		return orRoot(root.Find("metadata", "name"), root).Errorf("the drill needs a name of lower-case letters, digits and dashes, not %q",
+		return cmp.Or(root.Find("metadata", "name"), root).Errorf("the drill needs a name of lower-case letters, digits and dashes, not %q",
 			d.Metadata.Name)
 	}
 	if node := d.YAMLNodeAt("spec", "repeat"); node.IsZero() {
@@ -238,7 +232,7 @@ func (d *Drill) validateGate() error {
 
 func (d *Drill) validateScenarios() error {
 	if len(d.Spec.Scenarios) == 0 {
-		return orRoot(d.YAMLNodeAt("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s",
+		return cmp.Or(d.YAMLNodeAt("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s",
 			strings.Join(scenarios.Names(), ", "))
 	}
 	var components []string
@@ -246,7 +240,7 @@ func (d *Drill) validateScenarios() error {
 		node := d.ScenarioNode(i)
 		s, err := scenarios.Get(sc.Name)
 		if err != nil {
-			return orRoot(node.Find("name"), node).Errorf("%v; there are %s", err, strings.Join(scenarios.Names(), ", "))
+			return cmp.Or(node.Find("name"), node).Errorf("%v; there are %s", err, strings.Join(scenarios.Names(), ", "))
 		}
 		if utf8.RuneCountInString(sc.Label) > 40 || strings.ContainsAny(sc.Label, "[],#\n") {
 			return node.Find("label").Errorf("expected at most 40 characters, none of them a bracket, comma, # or line break")
@@ -254,8 +248,7 @@ func (d *Drill) validateScenarios() error {
 		if err := checkKeys(node, sc, s); err != nil {
 			return err
 		}
-		components = append(components,
-			scenario.VersionedComponents(s, cluster.CapabilitiesOf(cmp.Or(d.Spec.Cluster.Provider, cluster.DefaultProvider)))...)
+		components = append(components, scenario.VersionedComponents(s, cluster.CapabilitiesOf(d.Spec.Cluster.Provider))...)
 	}
 	return d.checkReleases(slices.Compact(slices.Sorted(slices.Values(components))))
 }
@@ -343,13 +336,6 @@ func (d *Drill) unknownGuard() error {
 		}
 	}
 	return nil
-}
-
-func orRoot(n, root strictyaml.Node) strictyaml.Node {
-	if n.IsZero() {
-		return root
-	}
-	return n
 }
 
 var versionForm = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$`)

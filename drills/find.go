@@ -20,10 +20,7 @@ var shipped embed.FS
 
 // BuiltInNames lists the names of the built-in drills.
 func BuiltInNames() []string {
-	files, err := fs.Glob(shipped, "*.yaml")
-	if err != nil {
-		panic(err) // the pattern is a constant
-	}
+	files, _ := fs.Glob(shipped, "*.yaml") // fails only for a malformed pattern
 	for i, f := range files {
 		files[i] = strings.TrimSuffix(f, ".yaml")
 	}

@@ -69,9 +69,9 @@ func options() (*jsonschema.ForOptions, error) {
 		reflect.TypeFor[rolloutspec.PauseDuration](): {
 			Types: []string{"integer", "string"}, Minimum: jsonschema.Ptr(0.0), Pattern: "^([0-9]+|" + durationPattern + ")$",
 		},
-		reflect.TypeFor[deployment.IntOrPercent]():   numberOrPercentage(),
-		reflect.TypeFor[intorpercent.IntOrPercent](): numberOrPercentage(),
-		reflect.TypeFor[cpumodel.Limit]():            cores(),
+		reflect.TypeFor[deployment.IntOrPercent]():   numberOrString("integer", percentPattern),
+		reflect.TypeFor[intorpercent.IntOrPercent](): numberOrString("integer", percentPattern),
+		reflect.TypeFor[cpumodel.Limit]():            numberOrString("number", cpumodel.LimitPattern),
 	}}
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.SkippedStep]()) { // the Rollout CRD validates these
 		durations.TypeSchemas[f.Type.Elem()] = &jsonschema.Schema{Type: "object"}
@@ -117,25 +117,19 @@ func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	}}, nil
 }
 
-// numberOrPercentage returns the schema for values such as 2, "2" or "25%". Some fields allow more
-// than 100%.
-func numberOrPercentage() *jsonschema.Schema {
+// numberOrString returns the schema of a non-negative number of the given JSON type, or of a string
+// that matches pattern.
+func numberOrString(numberType, pattern string) *jsonschema.Schema {
 	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
-		{Type: "integer", Minimum: jsonschema.Ptr(0.0)},
-		{Type: "string", Pattern: `^[0-9]+%?$`},
-	}}
-}
-
-// cores returns the schema for CPU quantities such as 2, "1.5" or "600m".
-func cores() *jsonschema.Schema {
-	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{
-		{Type: "number", Minimum: jsonschema.Ptr(0.0)},
-		{Type: "string", Pattern: cpumodel.LimitPattern},
+		{Type: numberType, Minimum: jsonschema.Ptr(0.0)},
+		{Type: "string", Pattern: pattern},
 	}}
 }
 
 const (
 	durationPattern = `([0-9.]+(ns|us|µs|ms|s|m|h))+`
+	// percentPattern matches "2" or "25%". Some fields allow more than 100%.
+	percentPattern = `^[0-9]+%?$`
 	// versionPattern matches a release, or a source directory with an optional base release; see
 	// CheckVersion.
 	versionPattern = `^(v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?|(\.[^@]*|[^@]*/[^@]*)(@v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)?)$`

@@ -17,24 +17,17 @@ func StringAt(m map[string]any, path ...string) string {
 
 // MapsIn returns the maps in a list field.
 func MapsIn(m map[string]any, field string) []map[string]any {
-	items, _ := m[field].([]any)
-	var out []map[string]any
-	for _, item := range items {
-		if entry, ok := item.(map[string]any); ok {
-			out = append(out, entry)
-		}
-	}
-	return out
+return itemsOfType[map[string]any](m[field])
 }
 
-// stringsIn returns the strings in a list.
-func stringsIn(v any) []string {
-	items, _ := v.([]any)
-	var out []string
-	for _, item := range items {
-		if name, ok := item.(string); ok {
-			out = append(out, name)
-		}
-	}
-	return out
+// itemsOfType returns the items of a decoded list that have type T.
+func itemsOfType[T any](list any) []T {
+items, _ := list.([]any)
+var out []T
+for _, item := range items {
+if typed, ok := item.(T); ok {
+out = append(out, typed)
+}
+}
+return out
 }

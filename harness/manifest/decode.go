@@ -81,15 +81,11 @@ func keyText(key any) (string, bool) {
 	switch key := key.(type) {
 	case string:
 		return key, true
-	case int:
-		return strconv.Itoa(key), true
-	case int64:
-		return strconv.FormatInt(key, 10), true
+	case int, int64, bool:
+		return fmt.Sprint(key), true
 	case float64:
 		text := strconv.FormatFloat(key, 'g', -1, 32)
 		return cmp.Or(map[string]string{"+Inf": ".inf", "-Inf": "-.inf", "NaN": ".nan"}[text], text), true
-	case bool:
-		return strconv.FormatBool(key), true
 	}
 	return "", false
 }

@@ -82,7 +82,7 @@ func (r *referenceCollector) routing(routing map[string]any) {
 	}
 	r.add("DestinationRule", StringAt(routing, "istio", "destinationRule", "name"))
 	r.add("Ingress", StringAt(routing, "nginx", "stableIngress"))
-	for _, name := range stringsIn(MapAt(routing, "nginx")["stableIngresses"]) {
+	for _, name := range itemsOfType[string](MapAt(routing, "nginx")["stableIngresses"]) {
 		r.add("Ingress", name)
 	}
 	r.add("Ingress", StringAt(routing, "alb", "ingress"))

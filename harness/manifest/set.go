@@ -50,10 +50,7 @@ func (o Object) Location() string { return fmt.Sprintf("%s:%d", o.File, o.Line) 
 
 // String returns the kind and name, such as "Rollout shop/cart".
 func (o Object) String() string {
-	if o.GetNamespace() == "" {
-		return o.GetKind() + " " + o.GetName()
-	}
-	return o.GetKind() + " " + o.GetNamespace() + "/" + o.GetName()
+	return Reference{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()}.String()
 }
 
 // Remark is a message about a source location.
@@ -140,11 +137,16 @@ func readPath(path, namespace string) (*Parsed, error) {
 
 // NewSet returns a set of generated objects.
 func NewSet(objects []*unstructured.Unstructured, namespace string) (*Set, error) {
-	found := &Parsed{Objects: make([]Object, len(objects))}
+	return (&Parsed{Objects: generated(objects)}).groupWithDigest(namespace)
+}
+
+// generated gives objects that come from no file a placeholder location.
+func generated(objects []*unstructured.Unstructured) []Object {
+	out := make([]Object, len(objects))
 	for i, o := range objects {
-		found.Objects[i] = Object{Unstructured: o, File: "generated", Line: i + 1}
+		out[i] = Object{Unstructured: o, File: "generated", Line: i + 1}
 	}
-	return found.groupWithDigest(namespace)
+	return out
 }
 
 // Parsed holds objects in the order in which they were read, before they are grouped.

@@ -49,11 +49,7 @@ func makesPods(o Object) bool {
 
 // NewWorkloads returns the workloads among generated objects.
 func NewWorkloads(objects []*unstructured.Unstructured, namespace string) *Workloads {
-	all := make([]Object, len(objects))
-	for i, o := range objects {
-		all[i] = Object{Unstructured: o, File: "generated", Line: i + 1}
-	}
-	return workloadsOf(all, namespace)
+	return workloadsOf(generated(objects), namespace)
 }
 
 func workloadsOf(all []Object, namespace string) *Workloads {
@@ -68,10 +64,9 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 		if o.GetKind() == "ScaledObject" {
 			out.ScaledObjects = append(out.ScaledObjects, o)
 		}
-		made := len(o.GetOwnerReferences()) > 0
 		why := ""
 		switch {
-		case made:
+		case len(o.GetOwnerReferences()) > 0:
 			why = "its owner makes it"
 		case place(o) < 0:
 			why = "not needed, pods are simulated"
@@ -84,8 +79,7 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 		}
 		normalize(&o, namespace)
 		if first, twice := seen[o.String()]; twice {
-			out.Problems = append(out.Problems,
-				Remark{o.Location(), fmt.Sprintf("%s was read from %s already: this one %s", o, first.Location(), notLoaded)})
+			out.Problems = append(out.Problems, Remark{o.Location(), duplicateMessage(o, first)})
 			continue
 		}
 		seen[o.String()] = o

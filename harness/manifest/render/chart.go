@@ -53,8 +53,9 @@ type chartCache struct {
 	marked map[*common.File]*common.File
 	// numbered lists the source files of marked templates, indexed by the number in their marks.
 	numbered []*file
-	// rules caches whether a value affects a field, for each template line.
-	rules map[string]bool
+
+	// affects caches, as a bool, whether a Helm value affects the field that a template line writes.
+	affects sync.Map
 }
 
 // chartKey identifies a chart directory, however many links lead to it.
@@ -89,7 +90,7 @@ func newChartCache(repo *repofs.FS, helm *helmPool, timeout time.Duration) *char
 	return &chartCache{
 		repo: repo, helm: helm, timeout: timeout,
 		all: map[chartKey]*loadedChart{}, files: map[*common.File]*file{}, same: map[digest]*file{}, archives: map[digest]*chart.Chart{},
-		values: map[*common.File]*values{}, marked: map[*common.File]*common.File{}, rules: map[string]bool{},
+		values: map[*common.File]*values{}, marked: map[*common.File]*common.File{},
 	}
 }
 

@@ -32,17 +32,17 @@ const maxFile = 8 << 20
 // working directory. It needs git and fetches nothing.
 func Checkout(ctx context.Context, dir, commit string) (*Snapshot, error) {
 	g := git{ctx, dir}
-	at, err := g.run(nil, "rev-parse", "--show-toplevel", "--show-prefix", "--absolute-git-dir")
+	at, err := g.run("rev-parse", "--show-toplevel", "--show-prefix", "--absolute-git-dir")
 	if err != nil {
 		return nil, err
 	}
 	where := strings.Split(string(at), "\n")
-	id, err := g.run(nil, "rev-parse", "--verify", "--quiet", "--end-of-options", commit+"^{commit}")
+	id, err := g.run("rev-parse", "--verify", "--quiet", "--end-of-options", commit+"^{commit}")
 	if err != nil {
 		return nil, fmt.Errorf("%s is no commit that this repository has: name one, or fetch it first", commit)
 	}
 	g.dir = where[0]
-	list, err := g.run(nil, "ls-tree", "-r", "-z", "-l", strings.TrimSpace(string(id)))
+	list, err := g.run("ls-tree", "-r", "-z", "-l", strings.TrimSpace(string(id)))
 	if err != nil {
 		return nil, err
 	}
@@ -96,10 +96,10 @@ func (g git) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-func (g git) run(in io.Reader, args ...string) ([]byte, error) {
+func (g git) run(args ...string) ([]byte, error) {
 	var stderr bytes.Buffer
 	cmd := g.command(args...)
-	cmd.Stdin, cmd.Stderr = in, &stderr
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	return out, g.failed(err, stderr.String())
 }

@@ -67,9 +67,7 @@ func (t chartTree) chart() *chart.Chart {
 	return out
 }
 
-func runHelm(job helmJob) (map[string]string, error) {
-	var files map[string]string
-	var err error
+func runHelm(job helmJob) (files map[string]string, err error) {
 	if job.Release != nil {
 		files, err = job.Release.render()
 	} else {

@@ -38,7 +38,7 @@ func (m lineMap) of(want []string) Origin {
 // output, which happens when a template compares or truncates text.
 func (t *trace) mapLines(c *chart.Chart) (lineMap, bool) {
 	out := lineMap{template: t.source(c, t.template).origin(1, nil)}
-	files, err := t.run(t.charts.withMarks(c), t.changedValues(nil), true)
+	files, err := t.run(mapTemplates(c, t.charts.markedFile), t.changedValues(nil), true)
 	if err != nil {
 		return out, false
 	}
@@ -58,26 +58,29 @@ func (t *trace) mapLines(c *chart.Chart) (lineMap, bool) {
 	return out, found.Objects[t.item].GetKind() == t.object["kind"]
 }
 
-// withMarks returns a copy of a chart whose templates mark each field with its line.
-func (c *chartCache) withMarks(of *chart.Chart) *chart.Chart {
+// mapTemplates returns a copy of a chart and its subcharts in which each template is replaced by
+// the result of replace. A nil result drops the template.
+func mapTemplates(of *chart.Chart, replace func(*chart.Chart, *common.File) *common.File) *chart.Chart {
 	out := *of
-	out.Templates = make([]*common.File, len(of.Templates))
-	for i, f := range of.Templates {
-		out.Templates[i] = c.markedFile(f)
+	out.Templates = nil
+	for _, f := range of.Templates {
+		if f = replace(of, f); f != nil {
+			out.Templates = append(out.Templates, f)
+		}
 	}
-	subs := of.Dependencies()
 	out.SetDependencies()
-	for _, sub := range subs {
-		out.AddDependency(c.withMarks(sub))
+	for _, sub := range of.Dependencies() {
+		out.AddDependency(mapTemplates(sub, replace))
 	}
 	return &out
 }
 
-func (c *chartCache) markedFile(f *common.File) *common.File {
+// markedFile returns a copy of a template in which each YAML key is marked with its line number.
+func (c *chartCache) markedFile(_ *chart.Chart, f *common.File) *common.File {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.marked[f] == nil {
-		c.marked[f] = &common.File{Name: f.Name, Data: parseTemplate(f.Data).marked(len(c.numbered))}
+		c.marked[f] = &common.File{Name: f.Name, Data: markKeys(f.Data, len(c.numbered))}
 		c.numbered = append(c.numbered, c.files[f])
 	}
 	return c.marked[f]
@@ -97,19 +100,12 @@ func (c *chartCache) markOrigin(file, line string) Origin {
 
 // onlyTemplate returns a copy of a chart with just one template and the helpers that it may
 // include.
-func onlyTemplate(of *chart.Chart, template string) *chart.Chart {
-	out := *of
-	out.Templates = nil
-	for _, f := range of.Templates {
-		if name := path.Join(of.ChartFullPath(), f.Name); name == template || strings.HasPrefix(path.Base(name), "_") ||
-			bytes.Contains(f.Data, []byte("define")) {
-			out.Templates = append(out.Templates, f)
+func onlyTemplate(whole *chart.Chart, template string) *chart.Chart {
+	return mapTemplates(whole, func(of *chart.Chart, f *common.File) *common.File {
+		name := path.Join(of.ChartFullPath(), f.Name)
+		if name == template || strings.HasPrefix(path.Base(name), "_") || bytes.Contains(f.Data, []byte("define")) {
+			return f
 		}
-	}
-	subs := of.Dependencies()
-	out.SetDependencies()
-	for _, sub := range subs {
-		out.AddDependency(onlyTemplate(sub, template))
-	}
-	return &out
+		return nil
+	})
 }

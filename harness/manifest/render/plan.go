@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"helm.sh/helm/v4/pkg/chart/common"
 	"path"
 	"slices"
 	"strings"
@@ -89,12 +90,9 @@ func (p *planner) load() {
 
 // mayCreateApplications reports whether a chart's templates mention Applications.
 func mayCreateApplications(l *loadedChart) bool {
-	for _, f := range l.chart.Templates {
-		if bytes.Contains(f.Data, []byte("kind: Application")) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.chart.Templates, func(f *common.File) bool {
+		return bytes.Contains(f.Data, []byte("kind: Application"))
+	})
 }
 
 // planUnclaimed plans the selected charts that no Application names, with the values files from the

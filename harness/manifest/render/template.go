@@ -9,83 +9,62 @@ import (
 	"text/template/parse"
 )
 
-// insertion is a text to insert at an offset of a template.
-type insertion struct {
-	at   int
-	text string
-}
-
-// insertAll applies insertions to a template.
-func insertAll(text []byte, all []insertion) []byte {
-	slices.SortStableFunc(all, func(a, b insertion) int { return cmp.Compare(a.at, b.at) })
-	var out bytes.Buffer
-	from := 0
-	for _, one := range all {
-		out.Write(text[from:one.at])
-		out.WriteString(one.text)
-		from = one.at
-	}
-	out.Write(text[from:])
-	return out.Bytes()
-}
-
-// parsedTemplate holds a template and its literal text nodes.
-type parsedTemplate struct {
-	text    []byte
-	written []*parse.TextNode
-}
-
-// parseTemplate parses a template. After a syntax error the result has no nodes; Helm reports the
-// error.
-func parseTemplate(text []byte) parsedTemplate {
-	s := parsedTemplate{text: text}
+// literalTexts returns the parts of a template that are outside of actions, in order. It returns
+// nil after a syntax error, which Helm reports.
+func literalTexts(text []byte) []*parse.TextNode {
 	tree, all := parse.New("template"), map[string]*parse.Tree{}
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse(string(text), "", "", all); err != nil {
-		return s
+		return nil
 	}
+	var out []*parse.TextNode
 	for _, t := range all {
-		s.add(t.Root)
+		out = append(out, textNodes(t.Root)...)
 	}
-	return s
+	slices.SortFunc(out, func(a, b *parse.TextNode) int { return cmp.Compare(a.Pos, b.Pos) })
+	return out
 }
 
-func (s *parsedTemplate) add(list *parse.ListNode) {
-	if list == nil {
-		return
-	}
-	for _, node := range list.Nodes {
-		switch n := node.(type) {
-		case *parse.TextNode:
-			s.written = append(s.written, n)
-		case *parse.IfNode:
-			s.add(n.List)
-			s.add(n.ElseList)
-		case *parse.WithNode:
-			s.add(n.List)
-			s.add(n.ElseList)
-		case *parse.RangeNode:
-			s.add(n.List)
-			s.add(n.ElseList)
+// textNodes returns the text nodes in lists of template nodes, including those in nested blocks.
+func textNodes(lists ...*parse.ListNode) []*parse.TextNode {
+	var out []*parse.TextNode
+	for _, list := range lists {
+		if list == nil {
+			continue
+		}
+		for _, node := range list.Nodes {
+			switch n := node.(type) {
+			case *parse.TextNode:
+				out = append(out, n)
+			case *parse.IfNode:
+				out = append(out, textNodes(n.List, n.ElseList)...)
+			case *parse.WithNode:
+				out = append(out, textNodes(n.List, n.ElseList)...)
+			case *parse.RangeNode:
+				out = append(out, textNodes(n.List, n.ElseList)...)
+			}
 		}
 	}
+	return out
 }
 
 // fieldStart matches the start of a line that holds a YAML key.
 var fieldStart = regexp.MustCompile(`(?m)^[ \t]*((?:- +)*["']?[\w./-]+["']?:(?:\s|$))`)
 
-// marked returns the template with a mark before each YAML key. The mark holds the file number and
-// the line.
-func (s parsedTemplate) marked(file int) []byte {
-	var marks []insertion
-	for _, node := range s.written {
+// markKeys returns a Helm template with a mark before each YAML key. The mark holds the given file
+// number and the key's line, and survives rendering.
+func markKeys(text []byte, file int) []byte {
+	var out []byte
+	from := 0
+	for _, node := range literalTexts(text) {
 		for _, found := range fieldStart.FindAllSubmatchIndex(node.Text, -1) {
 			at := int(node.Pos) + found[2]
-			marks = append(marks, insertion{at, fmt.Sprintf("\ue000%d:%d\ue001", file, 1+bytes.Count(s.text[:at], []byte("\n")))})
+			out = fmt.Appendf(out, "%s\ue000%d:%d\ue001", text[from:at], file, 1+bytes.Count(text[:at], []byte("\n")))
+			from = at
 		}
 	}
-	return insertAll(s.text, marks)
+	return append(out, text[from:]...)
 }
 
-// mark matches the marks that marked inserts.
+// mark matches the file and line numbers that markKeys inserts into a template.
 var mark = regexp.MustCompile("\ue000(\\d+):(\\d+)\ue001")

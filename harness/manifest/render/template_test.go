@@ -38,7 +38,7 @@ func TestMarksChangeNothing(t *testing.T) {
 		if _, err := template.New("x").Funcs(template.FuncMap{"list": func() []int { return nil }}).Parse(text); err != nil {
 			return
 		}
-		want, withMarks := run(text), string(parseTemplate([]byte(text)).marked(1))
+		want, withMarks := run(text), string(markKeys([]byte(text), 1))
 		got := run(withMarks)
 		if mark.ReplaceAllString(got, "") != want {
 			t.Fatalf("%q marked as %q is %q, want %q", text, withMarks, got, want)

@@ -159,7 +159,7 @@ func (t *trace) affectingPaths(want []string, paths [][]string) [][]string {
 	}
 	var open [][]string
 	for _, path := range paths {
-		if _, known := t.charts.rule(name(path)); !known {
+		if _, known := t.charts.affects.Load(name(path)); !known {
 			open = append(open, path)
 		}
 	}
@@ -173,7 +173,7 @@ func (t *trace) affectingPaths(want []string, paths [][]string) [][]string {
 		result := t.test(want, paths)
 		if result == unchanged || len(paths) == 1 {
 			for _, path := range paths {
-				t.charts.learn(name(path), result == changed)
+				t.charts.affects.Store(name(path), result == changed)
 			}
 			return
 		}
@@ -182,22 +182,9 @@ func (t *trace) affectingPaths(want []string, paths [][]string) [][]string {
 	}
 	halve(open)
 	return slices.DeleteFunc(slices.Clone(paths), func(path []string) bool {
-		yes, _ := t.charts.rule(name(path))
-		return !yes
+		affects, _ := t.charts.affects.Load(name(path))
+		return affects != true
 	})
-}
-
-func (c *chartCache) rule(name string) (yes, known bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	yes, known = c.rules[name]
-	return yes, known
-}
-
-func (c *chartCache) learn(name string, yes bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.rules[name] = yes
 }
 
 // The effects of changed values on a field.

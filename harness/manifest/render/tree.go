@@ -2,8 +2,11 @@ package render
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
+	"text/template"
 
 	"helm.sh/helm/v4/pkg/chart/common"
 )
@@ -119,15 +122,10 @@ func leafCount(value any) int {
 	return max(n, 1)
 }
 
-// isFalsy reports whether a template's "if" treats a value as false.
+// isFalsy reports whether a template's "if" treats a value as false, or the value is the text "0".
 func isFalsy(value any) bool {
-	switch v := value.(type) {
-	case map[string]any:
-		return len(v) == 0
-	case []any:
-		return len(v) == 0
-	}
-	return value == nil || value == false || value == "" || text(value) == "0"
+	truth, _ := template.IsTrue(value)
+	return !truth || text(value) == "0"
 }
 
 // equal reports whether a rendered field equals a value. A number equals its string form.
@@ -135,27 +133,10 @@ func equal(a, b any) bool {
 	switch a := a.(type) {
 	case map[string]any:
 		b, ok := b.(map[string]any)
-		if !ok || len(a) != len(b) {
-			return false
-		}
-		for name, below := range a {
-			other, there := b[name]
-			if !there || !equal(below, other) {
-				return false
-			}
-		}
-		return true
+		return ok && maps.EqualFunc(a, b, equal)
 	case []any:
 		b, ok := b.([]any)
-		if !ok || len(a) != len(b) {
-			return false
-		}
-		for i := range a {
-			if !equal(a[i], b[i]) {
-				return false
-			}
-		}
-		return true
+		return ok && slices.EqualFunc(a, b, equal)
 	}
 	switch b.(type) {
 	case map[string]any, []any:

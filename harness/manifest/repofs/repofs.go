@@ -214,9 +214,6 @@ func (f *FS) ReadDir(name string) ([]fs.DirEntry, error) {
 	return entries, UnwrapPathError(err)
 }
 
-// ErrNotRegular is the error for a pipe, a device or a directory in place of a file.
-var ErrNotRegular = errors.New("is no regular file")
-
 // ReadFile returns the content of a regular file of at most limit bytes.
 func (f *FS) ReadFile(name string, limit bounded.Size) ([]byte, error) {
 	path, open := f.AbsPath(name), os.OpenFile
@@ -233,7 +230,7 @@ func (f *FS) ReadFile(name string, limit bounded.Size) ([]byte, error) {
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, ErrNotRegular
+		return nil, errors.New("is no regular file")
 	}
 	content, err := bounded.ReadAll(file, "the file", limit)
 	return content, UnwrapPathError(err)

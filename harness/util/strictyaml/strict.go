@@ -8,7 +8,9 @@ package strictyaml
 import (
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -94,11 +96,10 @@ func parse(d *Document, text []byte) (*Document, error) {
 			bodies = append(bodies, doc.Body)
 		}
 	}
-	switch len(bodies) {
-	case 0:
+	if len(bodies) == 0 {
 		return nil, &Error{Source: source, Msg: "the document is empty, expected YAML or JSON"}
-	case 1:
-	default:
+	}
+	if len(bodies) > 1 {
 		return nil, &Error{Source: source, Msg: fmt.Sprintf("expected one YAML document, found %d", len(bodies))}
 	}
 	if d.root, err = (&anchors{doc: d, named: map[string]anchored{}}).expand(bodies[0]); err != nil {
@@ -212,6 +213,14 @@ func (n Node) child(key string, value ast.Node) Node {
 	return Node{doc: n.doc, node: value, path: join(n.path, pathSegment(key))}
 }
 
+// Dir returns the directory of the node's file, or "" if the node came from a flag.
+func (n Node) Dir() string {
+	if n.doc == nil || n.doc.flat {
+		return ""
+	}
+	return filepath.Dir(n.doc.Source)
+}
+
 // Errorf returns an error located at the node.
 func (n Node) Errorf(format string, args ...any) error {
 	out := &Error{Field: n.path, Line: n.Line(), Msg: fmt.Sprintf(format, args...)}
@@ -245,28 +254,7 @@ func (n Node) JSON() ([]byte, error) {
 	if err := yaml.NodeToValue(n.node, &v); err != nil {
 		return nil, err
 	}
-	return json.Marshal(jsonable(v))
-}
-
-// jsonable recursively converts map keys to strings.
-func jsonable(v any) any {
-	switch v := v.(type) {
-	case map[any]any:
-		out := map[string]any{}
-		for k, e := range v {
-			out[fmt.Sprint(k)] = jsonable(e)
-		}
-		return out
-	case map[string]any:
-		for k, e := range v {
-			v[k] = jsonable(e)
-		}
-	case []any:
-		for i, e := range v {
-			v[i] = jsonable(e)
-		}
-	}
-	return v
+	return json.Marshal(v)
 }
 
 // maxDepth limits nesting, and therefore recursion.
@@ -326,8 +314,8 @@ type Shaped interface{ Shape() any }
 
 // check returns the first mismatch between the node and type t.
 func (n Node) check(t reflect.Type) error {
-	if shaped, ok := shapeOf(t); ok && pairs(n.node) != nil {
-		if err := n.checkStruct(shaped); err != nil {
+	if shaped, ok := reflect.Zero(t).Interface().(Shaped); ok && t.Kind() == reflect.Struct && pairs(n.node) != nil {
+		if err := n.checkStruct(reflect.TypeOf(shaped.Shape())); err != nil {
 			return err
 		}
 	}
@@ -347,17 +335,6 @@ func (n Node) check(t reflect.Type) error {
 		return nil
 	}
 	return n.tryUnmarshal(t)
-}
-
-func shapeOf(t reflect.Type) (reflect.Type, bool) {
-	if t.Kind() != reflect.Struct {
-		return nil, false
-	}
-	shaped, ok := reflect.Zero(t).Interface().(Shaped)
-	if !ok {
-		return nil, false
-	}
-	return reflect.TypeOf(shaped.Shape()), true
 }
 
 func (n Node) tryUnmarshal(t reflect.Type) error {
@@ -391,20 +368,20 @@ func (n Node) brief() string {
 }
 
 func (n Node) checkStruct(t reflect.Type) error {
-	names := fieldNames(t)
+	names, types := settableFields(t)
 	entries := pairs(n.node)
 	if entries == nil {
 		return n.Errorf("expected a mapping with fields %s, got %s", strings.Join(names, ", "), n.brief())
 	}
 	for _, kv := range entries {
 		key := keyOf(kv)
-		f, ok := fieldByName(t, key)
-		if !ok {
+		i := slices.Index(names, key)
+		if i < 0 {
 			return n.child(key, kv.Key).Errorf("unknown field%s; expected one of %s", suggest.DidYouMean(key, names),
 				strings.Join(names, ", "))
 		}
-		kv.Value = keepText(kv.Value, f.Type)
-		if err := n.child(key, kv.Value).check(f.Type); err != nil {
+		kv.Value = keepText(kv.Value, types[i])
+		if err := n.child(key, kv.Value).check(types[i]); err != nil {
 			return err
 		}
 	}
@@ -470,31 +447,16 @@ func join(path, key string) string {
 	return path + "." + key
 }
 
-func fieldNames(t reflect.Type) []string {
-	var out []string
+// settableFields returns the JSON names and the types of the struct fields that a document may set.
+// Fields with the tag "derived" are computed, so they are left out.
+func settableFields(t reflect.Type) (names []string, types []reflect.Type) {
 	for _, f := range reflect.VisibleFields(t) {
-		if name := jsonName(f); name != "" {
-			out = append(out, name)
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if name != "" && name != "-" && !f.Anonymous && f.Tag.Get("derived") == "" {
+			names, types = append(names, name), append(types, f.Type)
 		}
 	}
-	return out
-}
-
-func fieldByName(t reflect.Type, name string) (reflect.StructField, bool) {
-	for _, f := range reflect.VisibleFields(t) {
-		if jsonName(f) == name {
-			return f, true
-		}
-	}
-	return reflect.StructField{}, false
-}
-
-func jsonName(f reflect.StructField) string {
-	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-	if f.Anonymous || name == "-" || f.Tag.Get("derived") != "" { // derived fields are computed, not set by the user
-		return ""
-	}
-	return name
+	return names, types
 }
 
 func kindName(t reflect.Type) string {
