@@ -22,7 +22,8 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-// APIVersion and Kind of drill files.
+// APIVersion and Kind are the values that every drill file must have in its apiVersion and kind
+// fields.
 const (
 	APIVersion = "reckon/v1"
 	Kind       = "Drill"
@@ -42,7 +43,7 @@ type Drill struct {
 	doc *strictyaml.Document
 }
 
-// Metadata names a drill.
+// Metadata holds a drill's name and one-line summary.
 type Metadata struct {
 	Name    string `json:"name"`
 	Summary string `json:"summary,omitempty"`
@@ -77,14 +78,15 @@ type Cluster struct {
 	NodeImage string `json:"nodeImage,omitempty"`
 }
 
-// Scenario is one scenario of a drill with its own matrix.
+// Scenario is one entry of a drill's scenario list: the scenario to run, its parameters and the
+// values to vary.
 type Scenario struct {
 	Name string `json:"name"`
-	// Label distinguishes cells of the same scenario in names and reports.
+	// Label is added to names in reports, to tell apart entries that run the same scenario.
 	Label  string         `json:"label,omitempty"`
 	Params map[string]any `json:"params,omitempty"`
-	// Matrix lists the values of each component version or parameter that varies. Every combination
-	// becomes a cell.
+	// Matrix lists the values of each component version or parameter that varies. The scenario runs
+	// for every combination, which is called a cell.
 	Matrix      map[string][]any   `json:"matrix,omitempty"`
 	GuardLimits map[string]float64 `json:"guards,omitempty"`
 }
@@ -297,7 +299,7 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 	return nil
 }
 
-// checkGuard rejects a guard that the scenario does not have.
+// checkGuard returns an error if the scenario has no guard (safety limit) with the name key.
 func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 	guards := slices.Sorted(maps.Keys(s.Guards))
 	switch {
@@ -310,7 +312,8 @@ func checkGuard(node strictyaml.Node, key string, s scenario.Scenario) error {
 		strings.Join(guards, ", "))
 }
 
-// unknownGuard looks for an unknown guard name in a drill that failed to decode.
+// unknownGuard returns an error for the first guard name that its scenario does not define. It
+// reads the YAML loosely, because it is used after strict decoding has failed.
 func (d *Drill) unknownGuard() error {
 	var loose struct {
 		Spec struct {

@@ -98,7 +98,8 @@ func options() (*jsonschema.ForOptions, error) {
 	return durations, err
 }
 
-// moveSchema returns the schema of a move, which is a keyword, a phrase or a mapping.
+// moveSchema returns the JSON schema of one action in a rollout script. An action is written as a
+// keyword, a phrase or a mapping.
 func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
 	whole, err := jsonschema.ForType(reflect.TypeOf(rollout.ScriptMove{}.Shape()), options)
 	if err != nil {

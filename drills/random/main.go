@@ -47,9 +47,9 @@ func main() {
 
 func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
 
-// opening returns the first moves of a script. Every script starts with an update. Random moves
-// rarely complete one, so most scripts with a long scale-down delay also promote it: the moves
-// that follow then meet an old ReplicaSet that still has its pods.
+// opening returns the first moves (user actions) of a random script. Every script starts with an
+// update. Random moves rarely complete the update, so most scripts with a long scale-down delay
+// also promote it. Later moves then run while the old ReplicaSet still has its pods.
 func opening(random *rand.Rand, p *rollout.Params) rollout.Script {
 	moves := rollout.Script{{Keyword: rollout.MoveUpdate}}
 	if p.ScaleDownDelay < longDelay || random.IntN(4) == 0 {

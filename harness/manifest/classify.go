@@ -8,19 +8,20 @@ import (
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
-// API groups of the kinds that are loaded.
+// API groups of Argo Rollouts and of Istio's traffic management resources.
 const (
 	argo  = "argoproj.io"
 	istio = "networking.istio.io"
 )
 
-// creationOrder is the order in which dependencies are created before the Rollouts.
+// creationOrder lists the kinds that Rollouts depend on, in the order in which they are created on
+// the test cluster.
 var creationOrder = []string{
 	"Namespace", "PriorityClass", "ServiceAccount", "Service", "Deployment", "ReplicaSet", "PodTemplate", "Ingress",
 	"VirtualService", "DestinationRule", "ClusterAnalysisTemplate", "AnalysisTemplate", "HorizontalPodAutoscaler", "PodDisruptionBudget",
 }
 
-// groups maps each loaded kind to its API group.
+// groups maps each kind that Reckon creates on its test cluster to its API group.
 var groups = map[string]string{
 	"Namespace": "", "ServiceAccount": "", "Service": "", "PodTemplate": "",
 	"PriorityClass": "scheduling.k8s.io", "Deployment": "apps", "ReplicaSet": "apps", "Ingress": "networking.k8s.io",
@@ -31,8 +32,8 @@ var groups = map[string]string{
 // clusterScoped are the kinds without a namespace.
 var clusterScoped = []string{"Namespace", "PriorityClass", "ClusterAnalysisTemplate"}
 
-// unneededKinds are not loaded, because simulated pods do not need them. Secrets must never be
-// loaded, because everything loaded is recorded.
+// unneededKinds are not created on the test cluster, because simulated pods do not need them.
+// Secrets must never be created there, because all objects on the cluster are recorded.
 var unneededKinds = []string{
 	"ConfigMap", "Secret", "StatefulSet", "DaemonSet", "Job", "CronJob", "NetworkPolicy", "Role", "RoleBinding", "ClusterRole",
 	"ClusterRoleBinding", "PersistentVolumeClaim", "StorageClass", "LimitRange", "ResourceQuota", "ServiceMonitor", "PodMonitor",
@@ -46,7 +47,8 @@ func isLoadedKind(o Object) bool {
 	return known && group == o.GroupVersionKind().Group
 }
 
-// classify sorts objects into the fields of the set.
+// classify sorts parsed objects into Rollouts, their dependencies, duplicates and objects that are
+// skipped.
 func (f *Set) classify(all []Object, namespace string) {
 	parallel.For(len(all), func(i int) {
 		o := &all[i]

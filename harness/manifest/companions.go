@@ -41,16 +41,16 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 	}
 }
 
-// indexPDB stores a PodDisruptionBudget under its least used label, so that a lookup never has to
-// compare thousands of them.
+// indexPDB indexes a PodDisruptionBudget by the selector label that the fewest others use, so that
+// finding a workload's PDBs never compares thousands of selectors.
 func (f *Set) indexPDB(budget Object) {
 	keys := pdbKeys(budget, MapAt(budget.Object, "spec", "selector", "matchLabels"))
 	key := slices.MinFunc(keys[min(1, len(keys)-1):], func(a, b [3]string) int { return len(f.pdbs[a]) - len(f.pdbs[b]) })
 	f.pdbs[key] = append(f.pdbs[key], budget)
 }
 
-// pdbKeys returns the index keys for a set of labels: one for the namespace alone, and one for each
-// label.
+// pdbKeys returns the keys for looking up PodDisruptionBudgets by labels: one for the object's
+// namespace alone, and one for each label.
 func pdbKeys(o Object, labels map[string]any) [][3]string {
 	out := [][3]string{{o.GetNamespace()}}
 	for _, name := range slices.Sorted(maps.Keys(labels)) {

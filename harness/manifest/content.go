@@ -17,17 +17,17 @@ func StringAt(m map[string]any, path ...string) string {
 
 // MapsIn returns the maps in a list field.
 func MapsIn(m map[string]any, field string) []map[string]any {
-return itemsOfType[map[string]any](m[field])
+	return itemsOfType[map[string]any](m[field])
 }
 
 // itemsOfType returns the items of a decoded list that have type T.
 func itemsOfType[T any](list any) []T {
-items, _ := list.([]any)
-var out []T
-for _, item := range items {
-if typed, ok := item.(T); ok {
-out = append(out, typed)
-}
-}
-return out
+	items, _ := list.([]any)
+	var out []T
+	for _, item := range items {
+		if typed, ok := item.(T); ok {
+			out = append(out, typed)
+		}
+	}
+	return out
 }

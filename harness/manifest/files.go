@@ -31,7 +31,8 @@ const (
 	// MaxFileSize is the size limit for a file that the user names, and for standard input. It
 	// leaves room for the export of a large cluster.
 	MaxFileSize = 512 * bounded.MiB
-	// maxFoundSize is for a file that is found in a directory, and maxTotalSize for all files.
+	// maxFoundSize is the size limit for a file that is found by searching a directory.
+	// maxTotalSize is the limit for all files together.
 	maxFoundSize = 128 * bounded.MiB
 	maxTotalSize = bounded.GiB
 )
@@ -62,7 +63,7 @@ type file struct {
 	Parsed
 }
 
-// chart is a chart directory and the range of its files in reader.files.
+// chart is the directory of a Helm chart. Its files are reader.files[from:to].
 type chart struct {
 	dir      string
 	from, to int
@@ -120,7 +121,8 @@ func (r *reader) open(name string) error {
 	return repofs.UnwrapPathError(err)
 }
 
-// missing handles a named path that cannot be found: it may be one of the shipped examples.
+// missing handles a path that could not be opened. If it names one of Reckon's embedded example
+// manifests, that is read instead. Otherwise it returns the error.
 func (r *reader) missing(name string, err error) error {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -233,8 +235,8 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 	}
 }
 
-// mayBeDirectory reports whether a link that was not followed may lead to a directory that would
-// have been read.
+// mayBeDirectory reports whether a symlink that could not be followed may point to a directory of
+// manifests. If so, the user is told that it was skipped.
 func mayBeDirectory(link string, err error) bool {
 	if outside, ok := errors.AsType[*repofs.OutsideAllowedDirsError](err); ok {
 		return !outside.IsFile && !strings.HasPrefix(link, ".")

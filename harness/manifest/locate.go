@@ -21,7 +21,8 @@ func ResolveDrillPath(dir, path string) string {
 	return from
 }
 
-// JoinDir resolves a relative path against dir. It leaves Stdin unchanged.
+// JoinDir resolves a relative path against dir. It leaves "-", which means standard input,
+// unchanged.
 func JoinDir(dir, path string) string {
 	if dir == "" || path == StdinPath || filepath.IsAbs(path) {
 		return path
@@ -29,8 +30,9 @@ func JoinDir(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// Select returns the objects of a kind that match the NAME of a FILE#NAME reference, and the
-// qualified names of all objects of that kind. An empty name matches every object.
+// Select returns the objects of a kind whose name or namespace/name equals name. An empty name
+// matches all of them. For error messages, it also returns the namespace/name of every object of
+// that kind.
 func Select(objects []Object, kind, name string) (found []Object, names []string) {
 	for _, o := range objects {
 		if o.GetKind() != kind {

@@ -96,10 +96,12 @@ func topLevelKey(line []byte) string {
 	return string(bytes.Trim(bytes.TrimSpace(name), `"'`))
 }
 
-// bulkyKinds can be larger than all other manifests together, and only their names are needed.
+// bulkyKinds are the kinds of which only the metadata is parsed. They can be larger than all other
+// manifests together, and only their names are needed.
 var bulkyKinds = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
 
-// behaviourKinds affect how a workload behaves. For other kinds the name is enough.
+// behaviourKinds are the kinds that affect how a workload rolls out or scales, and so are always
+// parsed in full.
 var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet",
 	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
 
@@ -114,7 +116,8 @@ func kindOf(line []byte) string {
 	return kind
 }
 
-// headerOnly reduces a document to apiVersion, kind and metadata if only its name matters.
+// headerOnly reduces a YAML document to apiVersion, kind and metadata if Reckon needs only the
+// object's name. Other documents are returned unchanged.
 func (d document) headerOnly(namesOnly bool) document {
 	var head []byte
 	kind, within := "", false

@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// source is a document that holds one object or a List.
+// source is the YAML or JSON document that one object, or a List of objects, was parsed from.
 type source struct {
 	document
 	objects int
@@ -21,7 +21,8 @@ type source struct {
 	items []document
 }
 
-// textRef identifies an object by its document and its index in it.
+// textRef locates an object's source text: the YAML document, and the object's index in it if it is
+// a List.
 type textRef struct {
 	*source
 	item int
@@ -43,7 +44,8 @@ func (o Object) FieldPositionFunc() func(path ...string) yamlpos.Position {
 	}
 }
 
-// parse returns the object's text, and the object's path in it.
+// parse parses the object's source text with line numbers. above is the path to the object within
+// that text, such as items[3] in a List.
 func (w *textRef) parse() (parsed *yamlpos.Source, above []string) {
 	text, item := w.text()
 	parsed, _ = yamlpos.Parse(text.text, text.line) // it parsed before
@@ -95,7 +97,8 @@ type splitter struct {
 	rest document
 }
 
-// values returns the next value, or its items if it is a List.
+// values consumes the next top-level JSON value and returns its text, or the text of each item if
+// it is a List.
 func (s *splitter) values() []document {
 	whole := s.next()
 	if token := s.token(); token == json.Delim('[') {
@@ -142,7 +145,7 @@ func (s *splitter) skip() {
 	s.failed = s.Decode(&value) != nil || s.failed
 }
 
-// next returns the text from the next value on.
+// next returns the remaining JSON text, starting at the next value, together with its line number.
 func (s *splitter) next() document {
 	text := bytes.TrimLeft(s.all[s.InputOffset():], " \t\r\n,:")
 	s.rest.line += bytes.Count(s.rest.text[:len(s.rest.text)-len(text)], []byte("\n"))
@@ -150,7 +153,8 @@ func (s *splitter) next() document {
 	return s.rest
 }
 
-// ended cuts d off at the decoder's current position.
+// ended truncates a document at the JSON decoder's current position, so that it holds only the
+// value just read.
 func (s *splitter) ended(d document) document {
 	d.text = d.text[:len(d.text)-len(s.all)+int(s.InputOffset())]
 	return d

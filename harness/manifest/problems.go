@@ -8,29 +8,30 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Problems of documents that are not manifests at all.
+// Messages for YAML documents that are not Kubernetes objects.
 const (
 	noObject = "is no object: expected apiVersion, kind and metadata"
 	noKind   = "has no apiVersion or no kind: expected a Kubernetes object"
 )
 
-// Problems of the input of another tool.
+// Messages for Kustomize and Helm input that must be rendered before Reckon can read it.
 const (
 	isKustomization = "is a kustomization: render it first, with kustomize build"
 	isChartFile     = "is the Chart.yaml of a Helm chart: render it first, with helm template"
 	isChart         = "is a Helm chart: render it first, with helm template"
 )
 
-// MayHideWorkload reports whether the document with this problem may contain a workload. Documents
-// that are not manifests do not, and duplicates are in Set.DuplicateRollouts.
+// MayHideWorkload reports whether the document that this problem is about may contain a workload
+// that was not read. That is not so for documents that are not manifests, or for duplicates, which
+// are in Set.DuplicateRollouts.
 func (r Remark) MayHideWorkload() bool {
 	return r.Text != noObject && r.Text != noKind && !strings.Contains(r.Text, notLoaded)
 }
 
-// TriageProblems sorts the problems of manifests from which a scenario takes one workload. A document
-// that cannot be read is an error: it may be the workload's autoscaler or PodDisruptionBudget,
-// without which the prediction could wrongly be safe. Unrendered input of Kustomize or Helm and
-// objects that occur twice are notes.
+// TriageProblems splits the problems found while reading manifests into warnings and an error. An
+// unreadable document is an error, because it may be the workload's autoscaler or
+// PodDisruptionBudget, without which an unsafe workload could look safe. Unrendered Kustomize or
+// Helm input and duplicate objects are only warnings.
 func TriageProblems(problems []Remark) (notes []string, err error) {
 	const maxNotes = 3
 	for _, p := range problems {
@@ -48,7 +49,7 @@ func TriageProblems(problems []Remark) (notes []string, err error) {
 	return notes, nil
 }
 
-// companionGroups are the API groups of the kinds that change a prediction about a workload.
+// companionGroups maps the kinds of autoscalers and PodDisruptionBudgets to their API groups.
 var companionGroups = map[string]string{"HorizontalPodAutoscaler": "autoscaling", "ScaledObject": "keda.sh",
 	"PodDisruptionBudget": "policy"}
 
@@ -83,7 +84,8 @@ func invalidCompanion(o Object) (field []string, err error) {
 	return nil, nil
 }
 
-// isMisspelling reports whether got is near kind and is not another kind of the same API group.
+// isMisspelling reports whether got looks like a typo of kind, and is not a real kind of the same
+// API group.
 func isMisspelling(got, kind string) bool {
 	others := []string{"ScaledJob", "PodSecurityPolicy"}
 	return !slices.Contains(others, got) && suggest.DidYouMean(got, []string{kind}) != ""

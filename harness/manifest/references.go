@@ -8,7 +8,8 @@ import (
 // Reference names an object that a workload depends on.
 type Reference struct {
 	Kind, Namespace, Name string
-	// CanBeStubbed reports that an empty object works as well if the real one is missing.
+	// CanBeStubbed is true if Reckon can create an empty placeholder when the referenced object is
+	// missing.
 	CanBeStubbed bool
 }
 

@@ -57,8 +57,9 @@ func (f *Set) AutoscalerFor(w Object) *Scaler {
 	return nil
 }
 
-// sameEnvironment reports whether o belongs to the workload w and not to another workload of that
-// name in a nearer file.
+// sameEnvironment reports whether an autoscaler or PDB, o, belongs to the workload w. It does not
+// if it comes from another Helm release, or if a workload with the same name is closer to it in the
+// directory tree.
 func (f *Set) sameEnvironment(o, w Object) bool {
 	if o.RenderingID != "" {
 		return o.RenderingID == w.RenderingID
@@ -79,8 +80,9 @@ func (f *Set) ResolveReference(ro Object, kind, name string) *Object {
 	return nil
 }
 
-// nearestObject returns the index of the object that was rendered with a Rollout, or else of the
-// plain manifest in the nearest file. It returns -1 if n is 0.
+// nearestObject chooses among n objects with the same name. It returns the index of the one from
+// the same Helm release as ro, or else of the plain manifest whose path is closest to ro's. It
+// returns -1 if n is 0.
 func nearestObject(n int, object func(i int) Object, ro Object) int {
 	out, best := -1, -1
 	for i := range n {

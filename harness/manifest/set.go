@@ -53,7 +53,7 @@ func (o Object) String() string {
 	return Reference{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()}.String()
 }
 
-// Remark is a message about a source location.
+// Remark is a message about a file or a line of the user's manifests.
 type Remark struct {
 	Location string `json:"place"`
 	Text     string `json:"text"`
@@ -194,7 +194,8 @@ func (f *Set) noRollout() error {
 		strings.Join(extensions, ", "), f.firstProblem())
 }
 
-// groupWithDigest is GroupIntoSet for callers that need at least one Rollout and the digest.
+// groupWithDigest sorts the objects into a Set and computes its Digest. It fails if there is no
+// Rollout.
 func (found *Parsed) groupWithDigest(namespace string) (*Set, error) {
 	f, err := found.GroupIntoSet(namespace)
 	if err != nil {

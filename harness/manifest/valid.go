@@ -68,8 +68,9 @@ func isUnrendered(v any) bool {
 	return false
 }
 
-// specViolation returns the first commonly broken validation rule that a spec breaks, or ""
-// (pkg/apis/rollouts/validation/validation.go:98, v1.8.3).
+// specViolation describes the first validation error in a Rollout spec, or returns "". It checks
+// only the controller's most commonly broken rules (pkg/apis/rollouts/validation/validation.go:98,
+// v1.8.3).
 func specViolation(spec *v1alpha1.RolloutSpec) string {
 	canary, blueGreen := spec.Strategy.Canary, spec.Strategy.BlueGreen
 	switch {

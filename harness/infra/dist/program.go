@@ -43,7 +43,7 @@ func readBuildInfo(program string) (*buildinfo.BuildInfo, error) {
 	return info, nil
 }
 
-// loaders prints the distinct dynamic loaders that the programs require.
+// loaders prints the path of each dynamic loader, such as ld-linux, that the programs require.
 func loaders(w io.Writer, programs []string) error {
 	var out []string
 	for _, p := range programs {

@@ -77,7 +77,7 @@ func (b *Builder) IsCached(req Request) bool {
 	return ok
 }
 
-// buildPlan is a resolved request with the sources that can provide it.
+// buildPlan is a request for a component, resolved to the sources that can provide it.
 type buildPlan struct {
 	*session
 	component  Component
@@ -114,7 +114,7 @@ func (b *Builder) plan(req Request) (buildPlan, error) {
 	return buildPlan{s, c, offers, m, skipped}, err
 }
 
-// candidate is a source together with the artifact that it would produce.
+// candidate is one way to obtain a component, together with the cache entry that it would produce.
 type candidate struct {
 	source   Source
 	artifact Artifact // only the fields known before building
@@ -134,7 +134,7 @@ func (s *session) candidates(c Component, sources []Source) ([]candidate, error)
 	return out, nil
 }
 
-// session is a Builder with its defaults applied.
+// session holds a Builder's settings, with defaults applied, for the duration of one call.
 type session struct {
 	components []Component
 	cache      cache
@@ -188,8 +188,8 @@ func (s *session) findGo(ctx context.Context) (*goCommand, error) {
 	return g, err
 }
 
-// key hashes all inputs that determine a cache entry. It omits the Go version, because binaries
-// from an older Go behave the same; the manifest records it.
+// key returns the cache key of a build: a hash of all inputs that determine its output. It omits
+// the Go version, because binaries from an older Go behave the same; manifest.json records it.
 func (s *session) key(c Component, a Artifact, id SourceIdentity) string {
 	content := Component{Name: c.Name, Programs: c.Programs, Assets: c.Assets, Recipe: c.Recipe, Packages: c.Packages}
 	var env []string
@@ -225,7 +225,8 @@ func (p buildPlan) findCached() (Artifact, bool) {
 	return Artifact{}, false
 }
 
-// obtain returns a cached artifact, or tries each candidate in order.
+// obtain returns the component from the cache, or else builds it from the first source that
+// succeeds.
 func (p buildPlan) obtain(ctx context.Context) (Artifact, error) {
 	c, offers, m := p.component, p.candidates, p.meter
 	if got, ok := p.findCached(); ok {
@@ -268,7 +269,7 @@ func withEarlierErrors(refused []string, err error) error {
 	return fmt.Errorf("%w (before that, %s)", err, strings.Join(refused, "; "))
 }
 
-// make builds a candidate and adds it to the cache atomically.
+// make downloads or compiles a component from one source and adds it to the cache atomically.
 func (s *session) make(ctx context.Context, c Component, o candidate) (Artifact, error) {
 	a, began := o.artifact, s.now()
 	entry := s.cache.entryDir(a.Component, a.Version, a.CacheKey)

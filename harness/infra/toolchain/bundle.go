@@ -23,7 +23,8 @@ import (
 // ErrInvalidBundle means that a file is not a valid, complete bundle.
 var ErrInvalidBundle = errors.New("no whole bundle of components")
 
-// ExportBundle writes components as a bundle.
+// ExportBundle writes cached components to w as a compressed archive, for import on an offline
+// machine.
 func ExportBundle(w io.Writer, artifacts []Artifact) error {
 	z, err := zstd.NewWriter(w)
 	if err != nil {
@@ -84,9 +85,9 @@ func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
 	return out, err
 }
 
-// unpackBundle writes a bundle's files below dir, after checking all of them against their
-// manifests. A manifest comes after its files, so this takes two passes. r may be a pipe, so the
-// first pass keeps a copy in work.
+// unpackBundle writes a bundle's files below dir, after checking them against each component's
+// manifest.json. That file comes last in the archive, so this takes two passes. r may be a pipe, so
+// the first pass keeps a copy in work.
 func unpackBundle(ctx context.Context, r io.Reader, dir, work string) error {
 	packed, err := os.Create(filepath.Join(work, "bundle"))
 	if err != nil {

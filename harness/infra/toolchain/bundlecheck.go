@@ -73,7 +73,7 @@ func (c cancelableReader) Read(p []byte) (int, error) {
 	return c.r.Read(p)
 }
 
-// bundleEntry is what a bundle contains of one component.
+// bundleEntry holds the file sizes and the manifest.json of one component in a bundle archive.
 type bundleEntry struct {
 	sizes    map[string]int64 // by path below the entry, without the manifest
 	manifest *Artifact

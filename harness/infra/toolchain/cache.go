@@ -57,7 +57,7 @@ type Image struct {
 	Ref    string `json:"ref"`    // name and tag; the tag includes a content hash
 	Path   string `json:"path"`   // absolute path; the cache's metadata file stores it relative to the artifact's directory
 	Digest string `json:"digest"` // digest of the image manifest
-	ID     string `json:"id"`     // ID is the digest of the image configuration, known as the image ID.
+	ID     string `json:"id"`     // digest of the image configuration
 	Size   int64  `json:"size"`   // size of the image archive, in bytes
 }
 
@@ -101,7 +101,7 @@ func (a Artifact) Verify(ctx context.Context) error {
 
 const manifest = "manifest.json"
 
-// imageList is the file in which a source lists its images for writeManifest.
+// imageList is the file in a cache entry that lists the component's container images.
 const imageList = "images.json"
 
 func fileName(version string) string { return strings.ReplaceAll(version, ":", "-") }
@@ -154,7 +154,8 @@ func (c cache) inTemp(component, version string, do func(dir, work string) error
 	return explainDiskError(c.dir, do(dir, work))
 }
 
-// replaceDir renames from to to, removing any damaged entry at to.
+// replaceDir moves the directory from to the path to, first removing anything that is already
+// there.
 func replaceDir(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
@@ -232,7 +233,7 @@ func load(dir string) (Artifact, error) {
 	return a, nil
 }
 
-// writeManifest records the sizes and digests of the files in dir.
+// writeManifest writes manifest.json for the cache entry in dir, with its files' sizes and digests.
 func writeManifest(dir string, a Artifact, programs []Program) error {
 	for _, p := range programs {
 		rel := filepath.Join("bin", p.Name)

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// compilation holds the state of one build of a component. All sources embed it.
+// compilation holds the state of one download or build of a component. Every Source embeds it.
 type compilation struct {
 	component Component
 	version   string
@@ -109,8 +109,9 @@ func (c *compilation) runOnline(ctx context.Context, r goRun) (out []byte, err e
 	return out, err
 }
 
-// list finds the packages that need compiling, for progress reports. The go command's Stale is
-// false for packages in the build cache. A main package that only needs linking counts as compiled.
+// list asks `go list` which packages need compiling, so that progress can be reported as a
+// fraction. Packages in the build cache are not counted, nor is a main package that only needs
+// linking.
 func (c *compilation) list(ctx context.Context, dir string, packages, flags, env []string) error {
 	args := append([]string{"list", "-deps", "-f", "{{.ImportPath}}\t{{.Stale}}\t{{.StaleReason}}"}, flags...)
 	out, err := c.runOnline(ctx, goRun{dir: dir, env: env, args: append(args, packages...)})
@@ -121,7 +122,8 @@ func (c *compilation) list(ctx context.Context, dir string, packages, flags, env
 	return nil
 }
 
-// parseStale parses list's output lines: import path, Stale and StaleReason.
+// parseStale reports for each package whether it needs compiling. It parses `go list` output in
+// which each line has the import path, Stale and StaleReason.
 func parseStale(out string) map[string]bool {
 	stale := map[string]bool{}
 	for line := range strings.Lines(out) {
@@ -133,7 +135,8 @@ func parseStale(out string) map[string]bool {
 	return stale
 }
 
-// explain converts a failed go command to one of this package's error types.
+// explain converts the error of a failed go command to a CompileError, a VersionError or one of the
+// Err variables, depending on the command's output.
 func (c *compilation) explain(err error) error {
 	failed, ok := err.(*goError)
 	if !ok {

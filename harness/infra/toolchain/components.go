@@ -10,7 +10,7 @@ import (
 // Component describes how to obtain one program, or several that are built together. All
 // component-specific data belongs here.
 type Component struct {
-	Name    string // as users write it: argo-rollouts
+	Name    string // name on the command line, such as argo-rollouts
 	Module  string // Go module path that holds the main packages
 	Default string // version used when none is requested
 	Pin     string // directory under pins/ with the go.mod and go.sum for Default
@@ -41,8 +41,8 @@ type Component struct {
 	// Recipe selects a special build method. Empty means the published release or module.
 	Recipe BuildRecipe `json:",omitempty"`
 
-	// Sources holds the code of a Reckon program that shares packages with Reckon itself. It is
-	// built as the module Module. Nil means the directory own/<Name>.
+	// Sources holds the embedded Go code of a helper program that shares packages with Reckon. It
+	// is compiled under the module path in Module. If nil, the code is in the directory own/<Name>.
 	Sources fs.FS `json:"-"`
 
 	// Packages lists the Debian packages of a root file system.
@@ -52,7 +52,7 @@ type Component struct {
 	// only Reckon's own dependencies.
 	CompileTime time.Duration `json:"-"`
 
-	// Tags are build tags.
+	// Tags are the Go build tags to compile the programs with.
 	Tags []string `json:",omitempty"`
 
 	// CGO is true if the programs need a C compiler. They are linked statically, because they run
@@ -187,8 +187,8 @@ func argoRollouts() Component {
 	}
 }
 
-// istiod uses pseudo-versions, because Istio's tags are not valid Go module versions. These commits
-// led to Istio 1.31.
+// istiod describes Istio's control plane. It uses pseudo-versions, because Istio's tags are not
+// valid Go module versions. The listed commits precede Istio 1.31.
 func istiod() Component {
 	const v = "istio.io/istio/pkg/version."
 	return Component{
@@ -215,8 +215,8 @@ func istiod() Component {
 // charts is where Istio's module keeps its Helm charts.
 const charts = "manifests/charts"
 
-// traffic is the server and client for drills with real traffic. It is built from the packages
-// under harness that it imports, with Reckon's own dependency versions.
+// traffic describes reckon-traffic, the echo server and load generator for drills that send real
+// requests. It is compiled from embedded sources, with Reckon's own dependency versions.
 func traffic() Component {
 	return Component{
 		Name: "traffic", Module: "reckon.dev/reckon/harness", Default: "v1.0.0", Pin: "traffic", Recipe: RecipeEmbedded,

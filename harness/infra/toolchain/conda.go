@@ -23,7 +23,8 @@ var condaClients = []string{"micromamba", "mamba", "conda"}
 // verifies them, using its own mirror settings.
 type condaSource struct{ compilation }
 
-// Identify uses only the version, because rebuilds of a package contain the same release.
+// Identify returns the cache identity of a conda-forge build. It depends only on the version,
+// because rebuilds of a package contain the same release.
 func (s *condaSource) Identify() (SourceIdentity, error) {
 	return SourceIdentity{Version: s.version, Kind: FromConda}, nil
 }

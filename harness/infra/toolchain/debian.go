@@ -22,7 +22,8 @@ var ErrNoDebian = errors.New("no Debian root file system can be made here")
 // debianSuite is the Debian release used for node images.
 const debianSuite = "bookworm"
 
-// debianFormat must be incremented when the selection of files changes.
+// debianFormat is part of the root file system's cache key. Increment it when the selection of
+// files changes.
 const debianFormat = 2
 
 // debianSource builds the nodes' root file system from Debian packages, and a smaller one for
@@ -30,7 +31,8 @@ const debianFormat = 2
 // content determines the tag of images built from it.
 type debianSource struct{ compilation }
 
-// Identify uses the suite and the package names.
+// Identify returns the cache identity of the root file system, which depends on the Debian release
+// and the package names.
 func (s *debianSource) Identify() (SourceIdentity, error) {
 	return SourceIdentity{Version: s.component.Default, Kind: FromDebian, Inputs: s.inputs()}, nil
 }

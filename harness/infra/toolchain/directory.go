@@ -26,7 +26,7 @@ type directorySource struct {
 	hash string // set by Identify
 }
 
-// directory returns the source for a request that sets Dir.
+// directory returns the Source that compiles the local directory in req.SourceDir.
 func (s *session) directory(job compilation, req Request) ([]Source, error) {
 	if req.Version != "" {
 		if err := checkVersion(job.component, req.Version); err != nil {
@@ -40,7 +40,7 @@ func (s *session) directory(job compilation, req Request) ([]Source, error) {
 	return []Source{&directorySource{compilation: job, dir: dir, base: req.Version}}, nil
 }
 
-// Identify hashes the directory.
+// Identify returns a cache identity that is based on a hash of the source directory's content.
 func (s *directorySource) Identify() (SourceIdentity, error) {
 	var err error
 	if s.hash, err = s.content(); err != nil {
@@ -51,7 +51,8 @@ func (s *directorySource) Identify() (SourceIdentity, error) {
 	return SourceIdentity{Version: s.version, Kind: FromDirectory, Inputs: append([]string{s.hash, s.ldflags()}, s.packages()...)}, nil
 }
 
-// ldflags makes the binary report its base release, with the content hash as semver build metadata.
+// ldflags returns linker flags that make the binary report the release that the directory is based
+// on, with the content hash as semver build metadata.
 func (s *directorySource) ldflags() string {
 	return s.component.ldflags(cmp.Or(s.base, "v0.0.0")+"+dir."+s.hash[:12], s.hash)
 }

@@ -22,11 +22,12 @@ var own embed.FS
 // from Reckon's own build and is stripped when they are extracted.
 const ignoreBuildTag = "//go:build ignore\n"
 
-// embeddedSource compiles a program whose sources are embedded in Reckon. Any dependencies come
-// from the component's pin.
+// embeddedSource compiles a program whose sources are embedded in Reckon. Its dependency versions
+// come from a go.mod and go.sum under pins/.
 type embeddedSource struct{ compilation }
 
-// Identify hashes the sources and the pin.
+// Identify returns a cache identity that is based on a hash of the embedded sources, go.mod and
+// go.sum.
 func (s *embeddedSource) Identify() (SourceIdentity, error) {
 	sum, err := s.hash()
 	return SourceIdentity{Version: s.version, Kind: FromReckon, Inputs: []string{sum}}, err
@@ -53,7 +54,7 @@ func (s *embeddedSource) pin() (pin, error) {
 	return pin{mod: []byte("module " + s.component.packages()[0] + "\n\ngo 1.26\n")}, nil
 }
 
-// Make writes the sources out and compiles them.
+// Make extracts the embedded sources to work and compiles them into dir.
 func (s *embeddedSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	if err := s.findGo(ctx); err != nil {
 		return Origin{}, err

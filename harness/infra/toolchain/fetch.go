@@ -100,7 +100,7 @@ func (f *fetcher) read(ctx context.Context, url string) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// Limits of downloads, in bytes.
+// Size limits of downloads, in bytes.
 const (
 	maxDownloadSize = 2 << 30 // a program or an archive; the largest has about 150 MB
 	maxTextSize     = 1 << 20 // a list of checksums, or a module's version info
@@ -193,7 +193,8 @@ func (f *fetcher) knownDigest(url string) (expectedDigest, error) {
 	return expectedDigest{}, nil
 }
 
-// announce reports a digest that is trusted on first use.
+// announce tells the user that a download had no known checksum, so its digest is trusted on first
+// use.
 func (f *fetcher) announce(url, digest string) {
 	f.meter.message(PhaseTrustOnFirstUse, redactLogin(url)+"@sha256:"+digest)
 }

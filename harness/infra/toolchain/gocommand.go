@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// tailLines is how much of a failed command's output an error keeps: enough
-// for the compiler's ten errors of a package and their headings.
+// tailLines is the number of final output lines that the error of a failed command includes. It is
+// enough for the ten errors that the compiler prints for a package, with their headings.
 const tailLines = 40
 
 // goCommand runs the go command with one environment.
@@ -29,7 +29,8 @@ type goCommand struct {
 	toolchain string
 }
 
-// compilerGOGC reduces compile time by about 10 %. The user's own GOGC overrides it.
+// compilerGOGC makes the Go compiler collect garbage less often, which reduces compile time by
+// about 10 %. The user's own GOGC overrides it.
 const compilerGOGC = "GOGC=400"
 
 // newGoCommand locates the go command and overrides the variables that affect build output. It
@@ -62,7 +63,7 @@ func keptFlags(flags string) string {
 	return kept
 }
 
-// lookup returns the last value of a variable, as exec does.
+// lookup returns the value of an environment variable in env. As in os/exec, the last entry wins.
 func lookup(env []string, name string) (value string) {
 	for _, kv := range env {
 		if v, ok := strings.CutPrefix(kv, name+"="); ok {

@@ -13,10 +13,11 @@ import (
 )
 
 const (
-	// oldestGo introduced the tool directive, which build modules use.
+	// oldestGo is the minimum Go version for compiling components. It introduced the tool
+	// directive, which the generated go.mod files use.
 	oldestGo = "go1.24.0"
-	// ownGo is the go line of Reckon's go.mod. When a newer toolchain is needed, asking for at
-	// least this one reuses the download that `make build` caused.
+	// ownGo is the Go version in Reckon's go.mod. When a component needs a newer toolchain, Reckon
+	// requests at least this version, because `make build` has already downloaded it.
 	ownGo = "go1.26.0"
 )
 
@@ -61,8 +62,8 @@ func (g *goCommand) satisfies(release string) bool {
 	return !version.IsValid(installed) || version.Compare(installed, release) >= 0
 }
 
-// userToolchain restores the user's GOTOOLCHAIN for one command. An empty value makes Go read its
-// configuration files.
+// userToolchain returns the environment entry that restores the user's GOTOOLCHAIN for one command.
+// An empty value makes Go read its configuration files.
 func (g *goCommand) userToolchain() []string { return []string{"GOTOOLCHAIN=" + g.toolchain} }
 
 // canSwitch reports whether the user's settings let Go select a newer toolchain.

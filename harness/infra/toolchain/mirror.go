@@ -60,8 +60,8 @@ func isDockerHub(host string) bool {
 	return err == nil && registry.RegistryStr() == name.DefaultRegistry
 }
 
-// imageOf returns the release's image. The former one is used if only that has a mirror, so that
-// existing mirror settings keep working.
+// imageOf returns the image to download a release from. It returns the image's former location if
+// only that one has a mirror configured, so that existing mirror settings keep working.
 func (f *fetcher) imageOf(r *Release) string {
 	if r.FormerImage != "" && f.mirrored(r.Image) == r.Image && f.mirrored(r.FormerImage) != r.FormerImage {
 		return r.FormerImage
@@ -69,7 +69,8 @@ func (f *fetcher) imageOf(r *Release) string {
 	return r.Image
 }
 
-// login finds USER:PASSWORD@ before a host, also where that follows HOST=.
+// login matches the USER:PASSWORD@ part of a URL, an image reference or a HOST=LOCATION mirror
+// setting.
 var login = regexp.MustCompile(`^([^/:=]*=)?(\w+://)?([^/]+)@`)
 
 // redactLogin removes the credentials from an address, so that it is safe to print or store.

@@ -19,8 +19,9 @@ import (
 // pinned.
 type moduleSource struct{ compilation }
 
-// Identify uses the version, and for the default version also the committed pin. Dependencies of
-// other versions are resolved at build time.
+// Identify returns the cache identity of a build from a Go module. For the default version it
+// includes the committed go.mod and go.sum. Dependencies of other versions are resolved at build
+// time.
 func (s *moduleSource) Identify() (SourceIdentity, error) {
 	id := SourceIdentity{Version: s.version, Kind: FromModule, Inputs: s.component.packages()}
 	if !s.pinned() {
@@ -35,8 +36,8 @@ func (s *moduleSource) pinned() bool {
 	return s.version == s.component.Default && s.component.Pin != ""
 }
 
-// Make compiles in a copy of the pin and takes the assets from the module
-// cache, which the build has just filled.
+// Make compiles the component's Go module with pinned dependencies. It then copies assets such as
+// CRDs from the module cache, which the build has just filled.
 func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	if err := s.findGo(ctx); err != nil {
 		return Origin{}, err
@@ -71,8 +72,8 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 		copyAssets(s.component, os.DirFS(root), dir)
 }
 
-// replaceByCopy points the build module at a patched copy of the component's module. The copy has
-// the same requirements, so the pin remains valid.
+// replaceByCopy makes a patched copy of the component's module in dir, and adds a replace directive
+// for it to the go.mod in build. The copy has the same requirements, so go.sum remains valid.
 func (s *moduleSource) replaceByCopy(build, root, dir string) error {
 	if err := s.copyEdited(root, dir); err != nil {
 		return err
@@ -104,8 +105,9 @@ func (s *moduleSource) root(ctx context.Context, build string) (string, error) {
 	return m.Dir, err
 }
 
-// findPin returns the committed pin for the default version. For other versions it returns the
-// cached pin, or resolves a new one in temp. The caller holds the version's lock.
+// findPin returns the go.mod and go.sum to build with: the committed ones for the default version,
+// or else cached ones, or else new ones that it resolves in temp. The caller must hold the
+// version's cache lock.
 func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	if s.pinned() {
 		return committedPin(s.component.Pin)
@@ -128,8 +130,8 @@ func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 	return readPin(os.DirFS(dir), "go.mod", "go.sum")
 }
 
-// resolve writes the component's build module to dir. Go's checksum database verifies all
-// downloads.
+// resolve writes a go.mod and go.sum to dir that pin all dependencies of the component. Go's
+// checksum database verifies all downloads.
 func (s *moduleSource) resolve(ctx context.Context, dir string) error {
 	s.meter.phase(PhaseResolve)
 	// An empty go.mod stops the go command from using one in a parent directory.

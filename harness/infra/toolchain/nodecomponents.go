@@ -5,7 +5,8 @@ func nodeComponents() []Component {
 	return []Component{kubernetesNode(), containerd(), runc(), criTools(), cniPlugins(), coreDNS(), kind(), pause(), nodeRoot(), kindNode()}
 }
 
-// kubernetesNode is separate from kubernetes because embedded clusters do not need it.
+// kubernetesNode describes the kubelet, kubeadm, kubectl and kube-proxy. They are a separate
+// component from the control plane, because clusters with simulated nodes do not need them.
 func kubernetesNode() Component {
 	c := kubernetes()
 	c.Name, c.Pin = "kubernetes-node", "kubernetes-node"
@@ -108,8 +109,9 @@ func pause() Component {
 	}
 }
 
-// nodeRoot has the packages of kind's base image (images/base/Dockerfile, v0.33.0), without those
-// for storage. It adds ebtables, and socat for port forwarding.
+// nodeRoot describes the Debian root file system of a kind node. It has the packages of kind's base
+// image (images/base/Dockerfile, v0.33.0) except those for storage, plus ebtables, and socat for
+// port forwarding.
 func nodeRoot() Component {
 	return Component{
 		Name: "node-root", Module: "debian", Default: "v12.0.0", Recipe: RecipeDebian,
@@ -124,7 +126,7 @@ func nodeRoot() Component {
 	}
 }
 
-// kindNode is the node image. Its version is the Kubernetes version.
+// kindNode describes the kind node image. Its version is the Kubernetes version.
 func kindNode() Component {
 	k := kubernetes()
 	return Component{

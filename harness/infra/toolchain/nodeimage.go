@@ -47,7 +47,8 @@ func (s *nodeSource) nodeParts() []string {
 
 func (s *nodeSource) debianRuntime() bool { return semver.Compare(s.version, "v1.36.0-0") < 0 }
 
-// Identify uses the build inputs of every part, whichever source provides it.
+// Identify returns the cache identity of the node image. It is derived from the cache keys of the
+// components in the image, regardless of whether they are downloaded or compiled.
 func (s *nodeSource) Identify() (SourceIdentity, error) {
 	inputs := []string{fmt.Sprint(nodeFormat)}
 	for _, name := range s.nodeParts() {
@@ -75,7 +76,8 @@ func (s *nodeSource) part(c Component) Request {
 	return Request{Component: c.Name, Version: c.Default}
 }
 
-// build builds all parts and returns a digest of their contents.
+// build downloads or compiles every component of the node image and returns a digest of their
+// contents.
 func (s *nodeSource) build(ctx context.Context) (string, error) {
 	s.parts = map[string]Artifact{}
 	h := sha256.New()
@@ -109,7 +111,7 @@ func (a Artifact) content() (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// Make builds the parts and assembles the image.
+// Make obtains the components of a kind node and assembles them into the node image.
 func (s *nodeSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	content, err := s.build(ctx)
 	if err != nil {
@@ -148,7 +150,7 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 	return storeImage(dir, NodeRepository+":"+tag, img)
 }
 
-// layer opens a layer stored in a part's assets.
+// layer opens an image layer that is stored in the cache entry of the component named part.
 func (s *nodeSource) layer(part, file string) (v1.Layer, error) {
 	return image.OpenLayer(filepath.Join(s.parts[part].AssetsDir, file))
 }
@@ -156,8 +158,8 @@ func (s *nodeSource) layer(part, file string) (v1.Layer, error) {
 // kindFiles is where kind's module keeps the files of its base image.
 const kindFiles = "images/base/files"
 
-// addFiles adds kind's own files, with the modes that its Dockerfile gives them,
-// and enables the services that it enables.
+// addFiles adds the scripts and configuration files of kind's base image to the node image. File
+// modes and enabled systemd services match kind's Dockerfile.
 func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) error {
 	root := filepath.Join(s.parts["kind"].AssetsDir, filepath.FromSlash(kindFiles))
 	err := walkFiles(root, func(name, file string, _ fs.FileInfo) error {
@@ -194,7 +196,7 @@ provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 `
 
-// nodePrograms lists the directory in the node for each part's binaries.
+// nodePrograms lists, for each component, the directory of the node image that its binaries go in.
 var nodePrograms = []struct{ part, dir string }{
 	{"containerd", "usr/local/bin"}, {"crictl", "usr/local/bin"}, {"runc", "usr/local/sbin"},
 	{"kubernetes-node", "usr/bin"}, {"cni-plugins", "opt/cni/bin"},
@@ -308,8 +310,8 @@ func repository(ref string) string {
 	return name
 }
 
-// nodeImages maps each image to the part that provides its binary and the binary's path in the
-// image.
+// nodeImages maps each image that kubeadm needs to the component that provides its binary, and to
+// the binary's path in the image.
 var nodeImages = map[string]struct{ part, path string }{
 	"kube-apiserver":          {"kubernetes", "usr/local/bin/kube-apiserver"},
 	"kube-controller-manager": {"kubernetes", "usr/local/bin/kube-controller-manager"},
@@ -320,8 +322,9 @@ var nodeImages = map[string]struct{ part, path string }{
 	"pause":                   {"pause", "pause"},
 }
 
-// writeImage writes an image that contains one binary. Kubernetes images also get the firewall
-// layer, which has kube-proxy's tools and the loader that conda-forge's binaries need.
+// writeImage writes an OCI archive of an image that contains one binary. Kubernetes images also get
+// a base layer with kube-proxy's iptables tools and the dynamic loader that conda-forge's binaries
+// need.
 func (s *nodeSource) writeImage(ref, file string) error {
 	of, ok := nodeImages[repository(ref)]
 	if !ok {

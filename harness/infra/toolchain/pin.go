@@ -14,24 +14,23 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// pins holds the committed pins. The files end in .pin, because embed rejects a directory that
-// contains a go.mod.
+// pins holds the go.mod and go.sum for the default version of each component. The file names end in
+// .pin, because embed rejects a directory that contains a go.mod.
 //
 //go:embed pins
 var pins embed.FS
 
-// pin is the go.mod and go.sum of a build module, a small module that requires the component and
-// fixes all its dependencies. The committed pins of kwok and CoreDNS, which are not under test, use
-// Kubernetes' versions of shared modules. Four fifths of their packages are then compiled only
-// once.
+// pin is the go.mod and go.sum of a small wrapper module that requires a component and pins all its
+// dependencies. kwok and CoreDNS are not under test, so their committed pins use Kubernetes'
+// versions of shared modules. Four fifths of their packages are then compiled only once.
 type pin struct{ mod, sum []byte }
 
-// committedPin returns the pin of a component's default version.
+// committedPin returns the embedded go.mod and go.sum for a component's default version.
 func committedPin(name string) (pin, error) {
 	return readPin(pins, path.Join("pins", name, "go.mod.pin"), path.Join("pins", name, "go.sum.pin"))
 }
 
-// readPin reads a pin from its two files.
+// readPin reads a go.mod and a go.sum from the named files.
 func readPin(files fs.FS, modFile, sumFile string) (pin, error) {
 	mod, err := fs.ReadFile(files, modFile)
 	if err != nil {
@@ -52,7 +51,7 @@ func (p pin) write(dir string) error {
 	return os.WriteFile(filepath.Join(dir, "go.sum"), p.sum, 0o644)
 }
 
-// moduleSum finds a module's checksum ("h1:...") in the pin, or returns "".
+// moduleSum returns a module's checksum ("h1:...") from go.sum, or "" if it is not listed.
 func (p pin) moduleSum(module, version string) string {
 	want := module + " " + version + " "
 	for line := range bytes.Lines(p.sum) {
@@ -63,9 +62,9 @@ func (p pin) moduleSum(module, version string) string {
 	return ""
 }
 
-// buildModule returns a go.mod that builds a component as its own go.mod, source, would. It copies
-// the directives that apply only in the main module (replace, exclude, godebug) and the go line,
-// which sets the GODEBUG defaults.
+// buildModule returns the go.mod of a wrapper module for compiling a component. source is the
+// component's own go.mod. It copies the directives that apply only in the main module (replace,
+// exclude, godebug) and the go line, which sets the GODEBUG defaults.
 func buildModule(name, module, version string, source []byte) ([]byte, error) {
 	from, err := modfile.Parse(module+"@"+version+"/go.mod", source, nil)
 	if err != nil {

@@ -35,7 +35,7 @@ type ImageSpec struct {
 // imageFormat must be incremented when the same inputs produce a different image.
 const imageFormat = 1
 
-// complete fills in defaults.
+// complete returns the image spec with its empty fields set to the defaults for an artifact.
 func (s ImageSpec) complete(a Artifact) ImageSpec {
 	s.Repository = cmp.Or(s.Repository, "localhost/reckon/"+a.Component)
 	if len(s.Programs) == 0 {

@@ -73,9 +73,10 @@ func (m *progressReporter) download(line string) bool {
 	return ok
 }
 
-// expect sets the packages of the build, where true means stale, and its main packages. Up-to-date
-// packages are kept too, because the list can be wrong: another build may change the build cache,
-// and a package with a stale import may not need recompiling.
+// expect starts counting compiled packages. packages maps each import path to whether it needs
+// compiling, and mains lists the main packages. Up-to-date packages are kept too, because the list
+// can be wrong: another build may change the build cache, and a package with a stale import may not
+// need recompiling.
 func (m *progressReporter) expect(packages map[string]bool, mains []string) {
 	m.todo, m.total, m.begun, m.mains = packages, 0, 0, map[string]bool{}
 	for _, stale := range packages {

@@ -42,7 +42,8 @@ func (r *Release) hasVersion(version string) bool {
 // location that has them for every version.
 type releaseSource struct{ compilation }
 
-// Identify uses the version and edits. Digest checks ensure that a release's files never change.
+// Identify returns the cache identity of a download, which depends on the version and the binary
+// patches. Checksums ensure that a release's files never change.
 func (s *releaseSource) Identify() (SourceIdentity, error) {
 	return SourceIdentity{Version: s.version, Kind: FromRelease, Inputs: []string{fmt.Sprint(s.edits())}}, nil
 }
@@ -55,7 +56,8 @@ func (s *releaseSource) edits() []Edit {
 	return s.component.Release.Edits
 }
 
-// Make fetches each program.
+// Make downloads and patches the component's binaries, and adds assets such as CRDs from its Go
+// module.
 func (s *releaseSource) Make(ctx context.Context, dir, work string) (Origin, error) {
 	f := s.session.fetcher(s.meter)
 	origin := Origin{Kind: FromRelease, Edits: s.edits()}

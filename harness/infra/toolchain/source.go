@@ -38,13 +38,13 @@ type Origin struct {
 	ModuleChecksum string   `json:"sum,omitempty"`     // go.sum's checksum of the module
 	Downloads      []string `json:"files,omitempty"`   // downloaded URLs or packages, each with its digest
 	Dir            string   `json:"dir,omitempty"`     // absolute path at the time of the build
-	DirContentHash string   `json:"hash,omitempty"`    // of the directory's content, hex
+	DirContentHash string   `json:"hash,omitempty"`    // hex SHA-256 of the source directory's content
 	BaseRelease    string   `json:"base,omitempty"`    // release that the directory is based on, if stated
 	LDFlag         string   `json:"ldflags,omitempty"` // value of -ldflags
 	Edits          []Edit   `json:"edits,omitempty"`   // patches applied to the sources or the binary
 }
 
-// Kinds of origin.
+// Values of Origin.Kind, which records where a component's binaries came from.
 const (
 	FromRelease   = "release"     // files or images published upstream
 	FromConda     = "conda-forge" // a conda-forge package
@@ -106,7 +106,8 @@ func (s *session) sources(c Component, req Request, m *progressReporter) ([]Sour
 // allows reports whether the user permits a kind of source.
 func (s *session) allows(kind string) bool { return len(s.from) == 0 || slices.Contains(s.from, kind) }
 
-// published returns the allowed sources for a published version.
+// published returns the allowed ways to obtain a published version of a component, in the order to
+// try them.
 func (s *session) published(job compilation, ipv4Only bool) []Source {
 	order := s.from
 	if len(order) == 0 {

@@ -93,8 +93,9 @@ func listVersions(ctx context.Context, g *goCommand, module string) ([]string, e
 	return m.Versions, nil
 }
 
-// buildable returns the listed and known versions, without unknown pre-releases, releases older
-// than c.Oldest and those that need a newer Go than goVer.
+// buildable returns the sorted versions of a component that can be compiled, from the registry's
+// list and c.Known. It leaves out unknown pre-releases, releases older than c.Oldest, and releases
+// that need a newer Go than goVer.
 func buildable(c Component, listed []string, goVer string) []string {
 	all := slices.Concat(listed, c.Known)
 	all = slices.DeleteFunc(all, func(v string) bool {

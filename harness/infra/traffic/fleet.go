@@ -8,16 +8,17 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// SimulatedProxySettings is the configuration of a fleet of simulated proxies.
+// SimulatedProxySettings is the configuration that a process of simulated Istio sidecars reports at
+// startup.
 type SimulatedProxySettings struct {
 	// InitialProxies is the initial number of proxies.
 	InitialProxies int `json:"proxies"`
 	// ProxyVersion is the version that the proxies report to istiod.
 	ProxyVersion string `json:"cohort"`
-	// IstiodAddress is the address that all proxies connect to. If empty, each connection picks one of the
-	// Ready replicas listed on the fleet's standard input.
+	// IstiodAddress is the address that all proxies connect to. If empty, each connection picks one
+	// of the Ready istiod replicas listed on the simulator's standard input.
 	IstiodAddress string `json:"istiod,omitempty"`
-	// RampUpNS is the time over which the proxies start.
+	// RampUpNS is the period over which the proxies are started, in nanoseconds.
 	RampUpNS int64 `json:"overNS,omitempty"`
 	// NoLifetimeStagger is true if proxies never close a connection themselves. Otherwise each closes
 	// its first one after a random remaining lifetime, which staggers connection ages.
@@ -31,16 +32,16 @@ type SimulatedProxySettings struct {
 	Seed          uint64 `json:"seed"`
 }
 
-// ConnectionBatch holds a fleet's connection events in (FromNS, ToNS], in time order. Batches are
-// contiguous, and one is written at least every second.
+// ConnectionBatch holds the simulated proxies' connection events in the interval (FromNS, ToNS], in
+// time order. Batches are contiguous, and one is written at least every second.
 type ConnectionBatch struct {
 	Seq    int64 `json:"seq"`
 	FromNS int64 `json:"fromNS"`
 	ToNS   int64 `json:"toNS"`
 	// Events have timestamps in nanoseconds since the Unix epoch.
 	Events []recording.Connection `json:"events,omitempty"`
-	// LateNS is how long after its scheduled end the batch's interval ended, in nanoseconds. Its
-	// events may have been noticed that late too.
+	// LateNS is how late the timer that ended this batch fired, in nanoseconds. The timestamps of
+	// the batch's events may be late by as much.
 	LateNS int64 `json:"lateNS,omitempty"`
 }
 
@@ -57,7 +58,7 @@ type FleetTotals struct {
 	OpenConnections int64 `json:"open"`
 }
 
-// Add counts an event.
+// Add updates the totals for one connection event of a proxy.
 func (t *FleetTotals) Add(e recording.ConnectionEvent) {
 	switch e {
 	case recording.ProxyStarted:
@@ -75,11 +76,12 @@ func (t *FleetTotals) Add(e recording.ConnectionEvent) {
 	}
 }
 
-// maxTickDelay is how late an interval may end and still count as on time. It is half of the
-// fleet's 100 ms tick.
+// maxTickDelay is how late the proxy simulator's 100 ms reporting timer may fire before the delay
+// is recorded.
 const maxTickDelay = 50 * time.Millisecond
 
-// proxyTracker tracks the state of a fleet's proxies to validate their events.
+// proxyTracker tracks the connection state of each simulated proxy, to detect impossible events in
+// their output.
 type proxyTracker struct {
 	proxies map[string]*proxy
 
@@ -87,7 +89,7 @@ type proxyTracker struct {
 	totals FleetTotals
 }
 
-// proxy is one proxy and its connection.
+// proxy is the connection state of one simulated proxy, as derived from its events.
 type proxy struct {
 	open, gotGoAway, left bool
 	replica               string
@@ -234,7 +236,7 @@ func (p *proxy) validate(e *recording.Connection) error {
 	return nil
 }
 
-// checkAllStopped returns an error if a proxy is still running after the fleet has ended.
+// checkAllStopped returns an error if any simulated proxy has not reported that it stopped.
 func (b *proxyTracker) checkAllStopped() error {
 	for name, p := range b.proxies {
 		if !p.left {

@@ -22,20 +22,22 @@ var ErrInvalidOutput = errors.New("the client's record is not whole")
 
 // Defaults of OutputReaderConfig.
 const (
-	// defaultMaxClockSkew allows for reading one machine's clock at different moments. A larger
-	// skew indicates a different clock.
+	// defaultMaxClockSkew is the tolerated difference between the client's clock and Reckon's. It
+	// allows for reading one machine's clock at different moments; more indicates a different
+	// clock.
 	defaultMaxClockSkew = 20 * time.Millisecond
-	// defaultMaxDelay allows for a busy kubelet, which forwards the logs.
+	// defaultMaxDelay is how late a line of the client's output may arrive. It allows for a busy
+	// kubelet, which forwards the logs.
 	defaultMaxDelay = 5 * time.Second
 )
 
-// maxLosslessReconnect is how quickly a stream closed at the maximum connection age must return for
-// its gap to be lossless. istiod debounces changes for 100 ms and includes missed ones in the first
-// response.
+// maxLosslessReconnect is the longest interruption of the xDS stream in which no weight change
+// counts as missed, if istiod closed the stream at its maximum connection age. istiod debounces
+// changes for 100 ms and includes missed ones in the first response.
 const maxLosslessReconnect = time.Second
 
-// maxLine is the maximum line length in bytes. A bin with a hundred pods and many causes has about
-// 10 kB.
+// maxLine is the maximum length of a line of the client's output, in bytes. The report of an
+// interval with a hundred pods and many failure causes has about 10 kB.
 const maxLine = 1 << 20
 
 // OutputReaderConfig specifies the client to read and the recording's clock.
@@ -48,11 +50,11 @@ type OutputReaderConfig struct {
 	// Now returns the current time on the recording's clock. Like the recording's start time, the
 	// result should have a monotonic reading.
 	Now func() time.Time
-	// MaxClockSkew is how long before the end of its interval a bin of request results may arrive.
-	// 0 means 20 ms.
+	// MaxClockSkew is how far the client's clock may be ahead of Reckon's. 0 means 20 ms.
 	MaxClockSkew time.Duration
-	// MaxDelay is how long after its last request's timeout a bin may arrive. 0 means 5 s. It is
-	// not enforced for the first MaxDelay of a Read, while the log's backlog is read.
+	// MaxDelay is how late the results of an interval may arrive, after the timeout of its last
+	// request. 0 means 5 s. It is not enforced for the first MaxDelay of a Read, while the log's
+	// backlog is read.
 	MaxDelay time.Duration
 }
 
@@ -66,8 +68,8 @@ type OutputReader struct {
 	next   int64  // number of the next line
 	hello  *Hello // nil until received
 	ended  *Summary
-	seq    int64 // number of the next bin
-	edgeNS int64 // required start of the next bin
+	seq    int64 // sequence number of the next reporting interval
+	edgeNS int64 // Unix time at which the next reporting interval must start
 	totals Summary
 	up     bool
 	down   *StreamEvent  // the last disconnect, while the stream is down
@@ -82,13 +84,13 @@ func NewOutputReader(cfg OutputReaderConfig, emit func(recording.Record)) *Outpu
 	return &OutputReader{cfg: cfg, emit: emit, started: make(chan struct{})}
 }
 
-// Started returns a channel that is closed when the client's Hello line has been read.
+// Started returns a channel that is closed when the client has reported that it started.
 func (t *OutputReader) Started() <-chan struct{} { return t.started }
 
 // Ended reports whether the client's final summary line has been read.
 func (t *OutputReader) Ended() bool { return t.ended != nil }
 
-// Hello returns the client's Hello line, or nil if none has been read.
+// Hello returns the client's startup message, or nil if it has not been read yet.
 func (t *OutputReader) Hello() *Hello { return t.hello }
 
 // Read processes lines until EOF, which is not an error. It can be called again with a reopened
@@ -115,7 +117,8 @@ func (t *OutputReader) Read(r io.Reader) error {
 	}
 }
 
-// Close emits any open gaps. It returns an error if the client's summary line is missing.
+// Close records any interruption of the xDS stream or of the output that has not ended. It returns
+// an error if the client's final summary line is missing.
 func (t *OutputReader) Close() error {
 	if t.down != nil {
 		t.gap(t.cfg.Now().Sub(t.cfg.RecordingStart).Nanoseconds(), "not back when the record ended", false)
@@ -225,8 +228,8 @@ func (t *OutputReader) bin(b *Bin) error {
 	return nil
 }
 
-// checkBin rejects a bin that does not follow the previous one, has inconsistent counts, or arrived
-// too early or too late.
+// checkBin rejects the results of a reporting interval if they do not follow the previous interval,
+// have inconsistent counts, or arrived too early or too late.
 func (t *OutputReader) checkBin(b *Bin) error {
 	switch {
 	case t.hello == nil:
@@ -252,8 +255,8 @@ func (t *OutputReader) checkBin(b *Bin) error {
 	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.MaxSendDelayNS)+t.cfg.MaxDelay)
 }
 
-// onSchedule reports whether the bin's request count matches the configured rate, within one for
-// rounding. A lower count would mean unmeasured requests.
+// onSchedule reports whether an interval's request count matches the configured rate, within one
+// for rounding. A lower count would mean unmeasured requests.
 func (t *OutputReader) onSchedule(b *Bin) bool {
 	want := t.hello.Settings.RequestsPerSecond * time.Duration(b.ToNS-b.FromNS).Seconds()
 	return math.Abs(float64(b.ScheduledRequests)-want) <= 1
@@ -331,7 +334,8 @@ func (t *OutputReader) stream(s *StreamEvent) error {
 	return nil
 }
 
-// gap emits a gap for the time in which the xDS stream was down.
+// gap records the period in which the xDS stream was down, so that weights in it count as unknown
+// unless lossless is set.
 func (t *OutputReader) gap(toNS int64, how string, lossless bool) {
 	t.send(recording.Record{Gap: &recording.Gap{
 		Resource: recording.XDSStreamGapResource, FromNS: t.offset(t.down.AtNS), ToNS: toNS, Lossless: lossless,
@@ -358,7 +362,7 @@ func (t *OutputReader) end(e *Summary) error {
 	return nil
 }
 
-// offset converts a client's Unix time to an offset from the recording's base.
+// offset converts a Unix time to the time since the start of the recording, both in nanoseconds.
 func (t *OutputReader) offset(unixNS int64) int64 { return unixNS - t.cfg.RecordingStart.UnixNano() }
 
 func (t *OutputReader) send(f recording.Record) {

@@ -30,8 +30,8 @@ type Line struct {
 	Summary     *Summary         `json:"end,omitempty"`
 }
 
-// Hello is written once, when the client has its routes and connections and starts its schedule.
-// Stream and Weights lines may precede it.
+// Hello is the message that a traffic client writes once, when it has its routes and connections
+// and starts sending. Stream and Weights lines may precede it.
 type Hello struct {
 	// Client is the client's name, such as "grpc" or "http".
 	Client string `json:"client"`
@@ -50,7 +50,7 @@ type LoadSettings struct {
 	Transport string `json:"transport"`
 	// Target is a host and port, or a URL.
 	Target string `json:"target"`
-	// RequestsPerSecond is in requests per second.
+	// RequestsPerSecond is the constant rate at which requests are sent.
 	RequestsPerSecond float64 `json:"rate"`
 	// TimeoutNS is the time limit for a response, measured from sending.
 	TimeoutNS int64 `json:"timeoutNS"`
@@ -62,8 +62,9 @@ type LoadSettings struct {
 	KeepAlive bool `json:"keepAlive,omitempty"`
 }
 
-// Bin counts the requests scheduled in [FromNS, ToNS). It is written after all of them have
-// finished and after the previous bin. The fields match those of recording.Traffic.
+// Bin holds the results of the requests scheduled in one reporting interval, [FromNS, ToNS). It is
+// written after all of them have finished and after the previous interval. The fields match those
+// of recording.Traffic.
 type Bin struct {
 	Seq               int64                    `json:"seq"`
 	FromNS            int64                    `json:"fromNS"`
@@ -99,7 +100,8 @@ type StreamEvent struct {
 	AtNS int64 `json:"atNS"`
 	// Connected is true if the stream's first response arrived, and false if the stream ended.
 	Connected bool `json:"up"`
-	// SameWeights is true if that response had the same weights as the previous stream.
+	// SameWeights is true if a new xDS stream's first response had the same route weights as the
+	// previous stream.
 	SameWeights bool `json:"same,omitempty"`
 	// MaxAgeReached is true if istiod closed the connection because of its maximum age.
 	MaxAgeReached bool `json:"planned,omitempty"`

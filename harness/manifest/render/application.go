@@ -50,7 +50,8 @@ type source struct {
 	Plugin map[string]any `json:"plugin"`
 }
 
-// appSource is one source of an Application, with its context.
+// appSource is one entry of an Argo CD Application's sources, with the Application and the Git
+// repository that contain it.
 type appSource struct {
 	manifest.Object
 	source
@@ -65,7 +66,8 @@ func isArgo(o manifest.Object, kind string) bool {
 	return o.GetKind() == kind && o.GroupVersionKind().Group == "argoproj.io"
 }
 
-// addObjects records objects and plans what the Applications among them deploy.
+// addObjects adds objects to the result. For each Argo CD Application among them, it instead queues
+// the charts and manifests that the Application deploys.
 func (p *planner) addObjects(objects []manifest.Object) {
 	var all []manifest.Object
 	for _, o := range objects {
@@ -103,7 +105,8 @@ type remoteError string
 
 func (e remoteError) Error() string { return string(e) }
 
-// planApplication plans the renderings of an Application.
+// planApplication queues the Helm releases that an Argo CD Application deploys, and reports the
+// sources that cannot be rendered.
 func (p *planner) planApplication(o manifest.Object) {
 	var app application
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &app); err != nil {
@@ -128,8 +131,8 @@ func (p *planner) planApplication(o manifest.Object) {
 	}
 }
 
-// planSource plans the rendering of one source. With an error it returns the path of the field at
-// fault.
+// planSource queues the chart or reads the manifests of one source of an Argo CD Application. On
+// failure it also returns the path of the field that caused the error.
 func (p *planner) planSource(d appSource) (field []string, err error) {
 	dir := p.charts.repo.Rel(path.Join(d.root, d.env(d.source.Path)))
 	switch {

@@ -67,8 +67,8 @@ type chartKey struct {
 // digest is the hash of a file's content.
 type digest = [sha256.Size]byte
 
-// file is a source file that a user can edit. Identical vendored copies share one file, which is
-// the original if the repository has it.
+// file is a template or values file that findings can point the user to. Identical vendored copies
+// share one file, which is the original if the repository has it.
 type file struct {
 	name   string
 	copied bool
@@ -76,7 +76,7 @@ type file struct {
 	readers int
 }
 
-// loadedChart is a chart that any number of renderings can share.
+// loadedChart is a Helm chart that was read once and is shared by all of its releases.
 type loadedChart struct {
 	dir   string
 	chart *chart.Chart
@@ -133,7 +133,8 @@ func (c *chartCache) read(dir string) (*chart.Chart, error) {
 	return loader.LoadFiles(w.found)
 }
 
-// admit keeps a chart that was read, unless it exceeds a size limit.
+// admit counts a newly read chart against the size limits and indexes its files. It returns an
+// error if a limit is exceeded.
 func (c *chartCache) admit(read *chart.Chart, dir string, copied bool) error {
 	if err := checkChartSize(read); err != nil {
 		return err
@@ -287,7 +288,8 @@ func (l *loadedChart) line(field ...string) int {
 	return 1
 }
 
-// countRendering records one more rendering of a chart and its subcharts.
+// countRendering notes that one more release uses the templates and values.yaml of a chart and its
+// subcharts.
 func (c *chartCache) countRendering(of *chart.Chart) {
 	for _, f := range of.Raw {
 		if f.Name == valuesFile || strings.HasPrefix(f.Name, "templates/") {

@@ -23,12 +23,12 @@ const (
 	maxReleaseOutput = 32 << 20
 	maxErrorText     = 2000
 
-	// These are for all releases of one chart, of which a chart of Applications can create any
-	// number.
+	// These limits apply to all releases of one chart together. A chart that generates Argo CD
+	// Applications can create any number of releases.
 	maxChartOutput  = 512 << 20
 	maxChartObjects = 250_000
 	maxChartCPU     = 120 // times the limit of one release
-	// maxParentReleases counts the releases that contain Applications.
+	// maxParentReleases limits how many releases of one chart may generate Argo CD Applications.
 	maxParentReleases = 2000
 )
 
@@ -88,14 +88,15 @@ type usage struct {
 	exceeded       error
 }
 
-// err returns the limit that the chart has passed, or nil.
+// err returns an error if the chart's releases have exceeded a resource limit.
 func (u *usage) err() error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.exceeded
 }
 
-// addCall records a call to the sandbox, and returns its error with the remedy if there is one.
+// addCall adds the CPU time of one Helm rendering to the chart's total. It returns the rendering's
+// error, with a hint about --render-timeout if that would help.
 func (u *usage) addCall(cpu, timeout time.Duration, err error) error {
 	const remedy = "%w; --render-timeout raises it"
 	u.mu.Lock()
@@ -111,7 +112,8 @@ func (u *usage) addCall(cpu, timeout time.Duration, err error) error {
 	return err
 }
 
-// addOutput records the output of a release.
+// addOutput adds the size of one rendered release to the chart's totals and checks them against the
+// limits.
 func (u *usage) addOutput(bytes, objects int, hasApplications bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -34,8 +34,9 @@ func (m lineMap) of(want []string) Origin {
 	return m.template
 }
 
-// mapLines renders the object with marked templates. It returns false if the marks change the
-// output, which happens when a template compares or truncates text.
+// mapLines finds the template line behind each line of a rendered object, by rendering the chart
+// with line-number marks inserted. It returns false if the marks change the output, which happens
+// when a template compares or truncates text.
 func (t *trace) mapLines(c *chart.Chart) (lineMap, bool) {
 	out := lineMap{template: t.source(c, t.template).origin(1, nil)}
 	files, err := t.run(mapTemplates(c, t.charts.markedFile), t.changedValues(nil), true)
@@ -86,7 +87,8 @@ func (c *chartCache) markedFile(_ *chart.Chart, f *common.File) *common.File {
 	return c.marked[f]
 }
 
-// markOrigin returns the template line that a mark stands for.
+// markOrigin converts the file and line numbers of a mark in rendered output to a location in a
+// template.
 func (c *chartCache) markOrigin(file, line string) Origin {
 	c.mu.Lock()
 	defer c.mu.Unlock()

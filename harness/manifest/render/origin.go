@@ -35,8 +35,8 @@ func (s *Source) FieldOrigin(o manifest.Object, field string) Origin {
 	return s.trace(at, o.Object).originOf(want)
 }
 
-// trace returns the trace of an object. It caches the latest ones, because callers look up several
-// fields of each object.
+// trace returns the state for tracing a rendered object's fields to their source lines. It caches
+// the latest few, because callers look up several fields of each object.
 func (s *Source) trace(at objectRef, object map[string]any) *trace {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,8 +51,9 @@ func (s *Source) trace(at objectRef, object map[string]any) *trace {
 	return t
 }
 
-// lastWriter returns the origin that last set a values path, and the 1-based index of that values
-// source; 0 is the chart itself. The first known elements of the path must exist there.
+// lastWriter returns the line that sets the Helm value at the path want with the highest
+// precedence. It also returns the 1-based index of that values file, or 0 for the chart's defaults.
+// A file counts only if it has the first known elements of the path.
 func (t *trace) lastWriter(want []string, known int) (Origin, int) {
 	for _, path := range globals(want) {
 		known := known - len(want) + len(path)

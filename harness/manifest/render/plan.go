@@ -52,7 +52,7 @@ func newPlanner(o Options, c *chartCache, found *manifest.Parsed) *planner {
 // maxRounds limits how deeply Applications can create Applications.
 const maxRounds = 20
 
-// next returns the next batch of renderings, or nil when all are done.
+// next returns the next batch of Helm releases to render, or nil when all are done.
 func (p *planner) next() ([]*rendering, error) {
 	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
 		p.found.Problems = append(p.found.Problems,
@@ -95,8 +95,8 @@ func mayCreateApplications(l *loadedChart) bool {
 	})
 }
 
-// planUnclaimed plans the selected charts that no Application names, with the values files from the
-// command line.
+// planUnclaimed queues the charts that no Argo CD Application deploys and for which the function
+// which returns true. They are rendered with the values files from the command line.
 func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 	p.free = slices.DeleteFunc(p.free, func(l *loadedChart) bool { return p.taken[p.charts.repo.RealPath(l.dir)] })
 	all, err := expandPatterns(p.charts.repo, p.ValuesFiles)
@@ -126,8 +126,8 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 	return nil
 }
 
-// reportUnusedValues reports values-*.yaml files that no rendering uses, because they are probably
-// deployed.
+// reportUnusedValues warns about a chart's values-*.yaml files that no release was rendered with,
+// because they are probably used in a deployment.
 func (p *planner) reportUnusedValues() {
 	for _, dir := range p.found.ChartDirs {
 		l := p.charts.load(dir)
@@ -160,7 +160,8 @@ func (p *planner) owner(file string) string {
 	return out
 }
 
-// planRelease plans a chart with a set of values files, unless the set belongs to another chart.
+// planRelease queues a release of a chart with a set of values files, unless those files belong to
+// another chart.
 func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 	r := &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir}
 	for _, file := range s.files {
@@ -190,7 +191,8 @@ func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 	return nil
 }
 
-// add plans a rendering unless one with the same name exists. An Application can create itself.
+// add queues a release for rendering, unless one with the same name was queued before. That stops
+// an Application that creates itself.
 func (p *planner) add(r *rendering) {
 	if p.names[r.name] {
 		return

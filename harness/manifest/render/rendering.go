@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// rendering is one release of a chart.
+// rendering is one Helm release to render: a chart with its values, release name and namespace.
 type rendering struct {
 	// name is unique among renderings. with is the values file or Application that distinguishes
 	// it, if any. file and line are its location.
@@ -28,7 +28,7 @@ type rendering struct {
 	release, namespace string
 }
 
-// output is the result of one template.
+// output holds the objects that one Helm template produced, or its error.
 type output struct {
 	template string
 	objects  []manifest.Object
@@ -56,8 +56,9 @@ var capabilities = &common.Capabilities{
 	}),
 }
 
-// prepare returns the chart as Helm changes it for these values, and the values that templates
-// see. It is not limited, so call it only after the sandbox has done the same.
+// prepare returns the chart after Helm has processed its dependencies, and the merged values that
+// its templates see. It runs without resource limits, so call it only after the same release has
+// rendered in the sandbox.
 func (r *rendering) prepare() (*chart.Chart, common.Values, error) {
 	c := cloneChart(r.chart.chart)
 	config, err := mergeValues(r.values)
@@ -131,7 +132,7 @@ func (r *rendering) locateError(err error) error {
 	return fmt.Errorf("%s", text)
 }
 
-// templateFile returns the file of a template that the sandbox has named.
+// templateFile returns the path in the repository of a template, given Helm's name for it.
 func (r *rendering) templateFile(template string) string {
 	c, _, _ := r.prepare() // applies the aliases of subcharts; the caller has an error already
 	return r.source(c, template).name

@@ -14,8 +14,9 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 )
 
-// trace finds the origins of one object's fields by experiment, because templates are programs: a
-// value determines a field if changing the value changes the field.
+// trace finds the Helm values and template lines that determine the fields of one rendered object.
+// Templates are programs, so it experiments: a value determines a field if rendering with a changed
+// value changes the field.
 type trace struct {
 	objectRef
 	object map[string]any
@@ -44,7 +45,8 @@ func (t *trace) begin() {
 	}
 }
 
-// originOf returns the origin of a field.
+// originOf returns the line in a values file or template that determines the field at the path
+// want.
 func (t *trace) originOf(want []string) Origin {
 	t.once.Do(t.begin)
 	there := len(want)
@@ -60,7 +62,8 @@ func (t *trace) originOf(want []string) Origin {
 	return t.lastOrigin(t.findInputs(want), t.lines.of(want[:there]))
 }
 
-// lastOrigin returns the origin with the highest precedence among values paths, or else none.
+// lastOrigin returns the line with the highest precedence that sets one of the given Helm value
+// paths. If none of them is set, it returns the argument none.
 func (t *trace) lastOrigin(paths [][]string, none Origin) Origin {
 	var common []string
 	layer := -1
@@ -84,9 +87,9 @@ func (t *trace) lastOrigin(paths [][]string, none Origin) Origin {
 	return none
 }
 
-// findCopySource finds the value that a field or one of its ancestors is copied from, and the depth
-// of that ancestor. It tries larger values first, because many values equal 2 but few equal a whole
-// list.
+// findCopySource returns the path of the Helm value that a field, or one of its ancestors, is
+// copied from, and the depth of that ancestor. It tries maps and lists before scalars, because many
+// values equal 2 but few equal a whole list.
 func (t *trace) findCopySource(want []string) ([]string, int) {
 	for depth := len(want); depth > 0; depth-- {
 		if v, _ := valueAt(t.object, want[:depth]); leafCount(v) > 1 {
@@ -101,7 +104,8 @@ func (t *trace) findCopySource(want []string) ([]string, int) {
 	return nil, 0
 }
 
-// findEqualValue finds a value that equals a field and affects it.
+// findEqualValue returns the path of a Helm value that equals v and whose change alters the field
+// at want, or nil.
 func (t *trace) findEqualValue(want []string, v any) []string {
 	var same [][]string
 	t.eachValue(func(path []string, value any) {
@@ -150,8 +154,8 @@ func (t *trace) findInputs(want []string) [][]string {
 // maxTests limits how often a chart is rendered to trace one field.
 const maxTests = 300
 
-// affectingPaths returns the values paths that each change a field, using bisection. Results are
-// cached by template line for all releases.
+// affectingPaths returns those Helm value paths whose change alters the field at want. It bisects
+// the list, and caches the results by template line for all releases.
 func (t *trace) affectingPaths(want []string, paths [][]string) [][]string {
 	line := t.lines.of(want)
 	name := func(path []string) string {

@@ -177,8 +177,9 @@ func expandPatterns(repo *repofs.FS, given []string) ([]fileSet, error) {
 	return all, nil
 }
 
-// joinSets adds files to the sets with the same wildcard matches. A file that fits no set starts a
-// new one, together with the files common to all.
+// joinSets adds the values files in more to the releases in all whose wildcards matched the same
+// text. A file that fits no release starts a new one, together with the files that all releases
+// share.
 func joinSets(all, more []fileSet) []fileSet {
 	standing := map[string][]int{} // indices of more, by "name=text"
 	every := make([]int, len(more))
@@ -232,7 +233,8 @@ func (s fileSet) with(other fileSet) fileSet {
 	return fileSet{names: names, files: slices.Concat(s.files, other.files), matched: slices.Concat(s.matched, other.matched)}
 }
 
-// common returns the files that every set has.
+// common returns the set's values files that were named without a wildcard, and so apply to every
+// release.
 func (s fileSet) common() fileSet {
 	return fileSet{files: slices.DeleteFunc(slices.Clone(s.files), func(f string) bool { return slices.Contains(s.matched, f) })}
 }

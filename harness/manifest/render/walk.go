@@ -15,8 +15,8 @@ import (
 	"reckon.dev/reckon/harness/util/bounded"
 )
 
-// walk reads the files of a chart, except for its subcharts. Helm's own loader follows links in
-// circles and out of the repository.
+// walk reads the files of a Helm chart, except for its subcharts. It replaces Helm's own loader,
+// which follows symlink cycles and symlinks that leave the repository.
 type walk struct {
 	repo    *repofs.FS
 	dir     string
@@ -86,7 +86,8 @@ func (w *walk) visit(name string, entry fs.DirEntry) error {
 // parsedFiles are the files that Helm parses as YAML when it loads a chart.
 var parsedFiles = []string{chartFile, valuesFile, "Chart.lock", "requirements.yaml", "requirements.lock"}
 
-// unfollowed describes a link with an unknown target to Helm's ignore rules, which call only IsDir.
+// unfollowed is the fs.FileInfo of a symlink whose target could not be read. It is passed to Helm's
+// .helmignore rules, which call only IsDir.
 type unfollowed struct {
 	fs.FileInfo
 	isDir bool

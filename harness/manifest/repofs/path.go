@@ -74,7 +74,7 @@ func resolve(path string) (string, error) {
 	return follow(path), err
 }
 
-// below returns path relative to dir, and whether it is dir or lies in it.
+// below returns path relative to dir, and reports whether path is dir itself or inside it.
 func below(dir, path string) (rel string, inside bool) {
 	rel, err := filepath.Rel(dir, path)
 	return rel, err == nil && filepath.IsLocal(rel)

@@ -158,13 +158,13 @@ func (f *FS) locate(name string) (*os.Root, string, error) {
 	return nil, "", refused
 }
 
-// isGitDir ignores case, as the file systems of macOS do.
+// isGitDir reports whether a file name is ".git". It ignores case, as the file systems of macOS do.
 func isGitDir(name string) bool { return strings.EqualFold(name, gitDir) }
 
 // OutsideAllowedDirsError is the error for a name that leads to something the FS must not read. It does not
 // reveal the target.
 type OutsideAllowedDirsError struct {
-	// IsFile reports that the target is a regular file, and so no directory of manifests.
+	// IsFile is true if the target is a regular file rather than a directory.
 	IsFile   bool
 	inGitDir bool
 }

@@ -42,8 +42,9 @@ type (
 	}
 )
 
-// decoding restores untyped values with the types that they were sent with. Templates can tell an
-// integer from a float and an empty list from null; JSON loses the first and gob the second.
+// decoding is the CBOR configuration for messages between parent and child. It restores untyped
+// values with their original types. Helm templates can tell an integer from a float, which JSON
+// loses, and an empty list from null, which gob loses.
 var decoding, _ = cbor.DecOptions{
 	DefaultMapType:   reflect.TypeFor[map[string]any](),
 	IntDec:           cbor.IntDecConvertSignedOrFail,
@@ -90,9 +91,10 @@ func Serve[Request, Response any](name string, handle func(Request) (Response, e
 	}
 }
 
-// watch ends the process if a call passes a limit or the parent is gone. Go counts memory when it
-// reserves it, so a huge allocation is caught before its pages are touched. The kernel's limits
-// would not do: they differ between Linux and macOS, and cannot be reset for each call.
+// watch exits the child process if the current call exceeds its CPU or memory limit, or if the
+// parent has exited. Go counts memory when it reserves it, so a huge allocation is caught before
+// its pages are touched. Kernel limits are not used, because they differ between Linux and macOS
+// and cannot be reset for each call.
 func watch(parent int, deadline time.Duration, done <-chan struct{}) {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()

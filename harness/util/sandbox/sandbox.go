@@ -133,7 +133,8 @@ func startChild(ctx context.Context, name string, running *sync.WaitGroup) (*chi
 	return c, nil
 }
 
-// failure ends a child that did not reply and explains why it did not.
+// failure kills a child process that did not reply, and returns an error that names the limit it
+// exceeded or the cause of its crash.
 func (c *child) failure(limit time.Duration, cause error) error {
 	_ = c.cmd.Process.Kill() // it has usually exited
 	<-c.exited
@@ -152,7 +153,8 @@ func (c *child) failure(limit time.Duration, cause error) error {
 	return &LimitError{reason: fmt.Sprintf("its process ended (%s): %v", c.cmd.ProcessState, cause)}
 }
 
-// head keeps the start of a stream, where Go prints the cause of a crash.
+// head is an io.Writer that keeps the first 1024 bytes. That is where Go prints the cause of a
+// crash.
 type head []byte
 
 func (h *head) Write(p []byte) (int, error) {

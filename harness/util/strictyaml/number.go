@@ -27,7 +27,8 @@ func resolveExponent(node *ast.StringNode) ast.Node {
 	return number
 }
 
-// keepText undoes resolveExponent if t is a string type: 12e34 is also a valid name or hash.
+// keepText turns an unquoted scalar such as 12e34 back into a string if the target type t is a
+// string, because it is also a valid name or hash.
 func keepText(node ast.Node, t reflect.Type) ast.Node {
 	if number, ok := node.(*ast.FloatNode); ok && t.Kind() == reflect.String && exponent.MatchString(number.Token.Value) {
 		return ast.String(number.Token)

@@ -312,7 +312,8 @@ var unmarshaler = reflect.TypeFor[json.Unmarshaler]()
 // returns the struct that the mapping's fields are checked against.
 type Shaped interface{ Shape() any }
 
-// check returns the first mismatch between the node and type t.
+// check returns an error for the first part of the YAML node that cannot be decoded into the Go
+// type t.
 func (n Node) check(t reflect.Type) error {
 	if shaped, ok := reflect.Zero(t).Interface().(Shaped); ok && t.Kind() == reflect.Struct && pairs(n.node) != nil {
 		if err := n.checkStruct(reflect.TypeOf(shaped.Shape())); err != nil {
@@ -416,8 +417,8 @@ func (n Node) checkSlice(t reflect.Type) error {
 	return nil
 }
 
-// pairs returns the entries of a mapping; nil for anything else, and an empty,
-// non-nil slice for {}.
+// pairs returns the key-value entries of a YAML mapping. It returns nil for any other node, and an
+// empty, non-nil slice for {}.
 func pairs(node ast.Node) []*ast.MappingValueNode {
 	switch node := node.(type) {
 	case *ast.MappingNode:

@@ -22,7 +22,8 @@ func (t *Source) DuplicateKeyPaths(below ...string) [][]string {
 	return out
 }
 
-// duplicates does not follow aliases: it visits their anchors, and they may form cycles.
+// duplicates returns the paths of the repeated mapping keys below node. It does not follow aliases,
+// because their anchors are visited anyway and aliases may form cycles.
 func duplicates(node *yaml.Node, path []string) [][]string {
 	var out [][]string
 	switch node.Kind {

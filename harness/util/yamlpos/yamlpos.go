@@ -37,7 +37,8 @@ func SplitPath(field string) []string {
 	return out
 }
 
-// JoinPath is the inverse of SplitPath.
+// JoinPath formats path elements as a field path, such as "spec.steps[2].setWeight". It is the
+// inverse of SplitPath.
 func JoinPath(path []string) string {
 	var out strings.Builder
 	for _, field := range path {
@@ -124,7 +125,7 @@ func follow(node *yaml.Node, path []string) Position {
 	return at
 }
 
-// target resolves an alias.
+// target returns the node that a YAML alias refers to, or the node itself if it is not an alias.
 func target(node *yaml.Node) *yaml.Node {
 	if node.Kind == yaml.AliasNode && node.Alias != nil {
 		return node.Alias

@@ -60,14 +60,16 @@ func (t *Tree) closure(root string) closure {
 	return closure{tree: t, root: root, done: map[string]bool{}}
 }
 
-// closure adds files to a tree together with their symlink targets and libraries.
+// closure copies programs from a root file system into an image layer, together with the symlink
+// targets and shared libraries that they need.
 type closure struct {
 	tree *Tree
 	root string
 	done map[string]bool
 }
 
-// add adds one file, given by its path below the root.
+// add adds a file to the layer with everything that it needs. name is relative to the root file
+// system.
 func (c *closure) add(name string) error {
 	name = c.resolveDir(name)
 	if c.done[name] {
@@ -96,7 +98,7 @@ func (c *closure) add(name string) error {
 	return c.libraries(name, file)
 }
 
-// join resolves a link's target, which may begin at the root.
+// join returns the path, relative to the root file system, of the target of a symlink in dir.
 func join(dir, to string) string {
 	if path.IsAbs(to) {
 		return strings.TrimPrefix(path.Clean(to), "/")

@@ -77,7 +77,8 @@ func FromEnv(getenv func(string) string) (Config, error) {
 	return c, e.Err()
 }
 
-// slot returns the position of an address in the readiness order.
+// slot maps a pod's IP address to a number from 0 to slots-1. Pods with lower numbers become ready
+// first.
 func slot(ip netip.Addr, slots int) int {
 	if !ip.IsValid() || slots < 1 {
 		return 0
@@ -110,7 +111,7 @@ func (e *envReader) share(name string) float64 {
 	return f
 }
 
-// number parses an integer. An unset variable is 0.
+// number parses an environment variable as an integer within the bounds. An unset variable is 0.
 func (e *envReader) number(name string, minimum, maximum int) int {
 	n, err := strconv.Atoi(cmp.Or(e.getenv(name), "0"))
 	e.Require(err == nil && n >= minimum && n <= maximum,

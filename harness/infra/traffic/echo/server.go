@@ -130,7 +130,7 @@ func (s *Server) mux() http.Handler {
 	return mux
 }
 
-// echo serves one HTTP request.
+// echo responds to an HTTP request with the pod's name, version and template hash.
 func (s *Server) echo(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set(PodKey, s.cfg.Pod)
@@ -148,7 +148,7 @@ func (s *Server) echo(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, "%s %s %s\n", s.cfg.Pod, s.cfg.Version, s.cfg.TemplateHash)
 }
 
-// log writes one line with the time.
+// log writes one line to the server's output, prefixed with the time, pod name and version.
 func (s *Server) log(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// RPCMethod is the only RPC. Request and response are empty, so no generated code is needed. The
-// trailer identifies the pod, for failures too.
+// RPCMethod is the full name of the echo server's only gRPC method. Request and response are empty,
+// so no generated code is needed. The trailer identifies the pod, also when the call fails.
 const RPCMethod = "/reckon.traffic.v1.Echo/Call"
 
 // gRPC trailer keys, which are also the HTTP response header names.
@@ -32,7 +32,8 @@ func serviceDesc() *grpc.ServiceDesc {
 	}
 }
 
-// handle is the handler that generated code would provide, without interceptor support.
+// handle is the gRPC handler of the echo method. It replaces generated code and does not support
+// interceptors.
 func handle(srv any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 	if err := decode(new(emptypb.Empty)); err != nil {
 		return nil, err
@@ -43,7 +44,7 @@ func handle(srv any, ctx context.Context, decode func(any) error, _ grpc.UnarySe
 	return new(emptypb.Empty), nil
 }
 
-// call serves one RPC.
+// call serves one gRPC request and puts the pod's name, version and template hash in the trailer.
 func (s *Server) call(ctx context.Context) error {
 	who := metadata.Pairs(PodKey, s.cfg.Pod, VersionKey, s.cfg.Version, HashKey, s.cfg.TemplateHash)
 	err := s.work(ctx)

@@ -18,7 +18,7 @@ type outcome struct {
 	failure  recording.Failure
 }
 
-// failureKey groups the failures of a bin.
+// failureKey groups the failed requests of one reporting interval by cause, version and target.
 type failureKey struct {
 	cause           recording.Cause
 	version, target string
@@ -36,8 +36,9 @@ type bin struct {
 	latency   []time.Duration
 }
 
-// bins emits each bin, in order, once it is closed and its requests have finished. Only the
-// scheduler may call due, advance and stop; the other methods are safe for concurrent use.
+// bins groups request results into fixed reporting intervals. It emits each interval, in order,
+// once the interval is over and its requests have finished. Only the scheduler may call due,
+// advance and stop; the other methods are safe for concurrent use.
 type bins struct {
 	width time.Duration
 	start time.Time
@@ -49,7 +50,8 @@ type bins struct {
 	total traffic.Summary
 }
 
-// newBins returns a bins that calls emit with a lock held, so emit must not block.
+// newBins returns an empty series of reporting intervals of the given width. emit is called with a
+// lock held, so it must not block.
 func newBins(width time.Duration, start time.Time, emit func(traffic.Line)) *bins {
 	b := &bins{width: width, start: start, emit: emit, hist: hdrhistogram.New(1, time.Hour.Microseconds(), 2)}
 	b.open = []*bin{b.newBin(0)}
@@ -61,8 +63,8 @@ func (b *bins) newBin(from time.Duration) *bin {
 		failures: map[failureKey]*recording.Failure{}}
 }
 
-// due counts a request scheduled at an offset from the start and returns its bin. Offsets must not
-// decrease.
+// due counts a request that is scheduled at the given time since the start, and returns its
+// reporting interval. Times must not decrease between calls.
 func (b *bins) due(at, late time.Duration) *bin {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -73,7 +75,8 @@ func (b *bins) due(at, late time.Duration) *bin {
 	return x
 }
 
-// binAt returns the bin for an offset and closes all earlier bins.
+// binAt returns the reporting interval that contains a time since the start, and closes all earlier
+// intervals.
 func (b *bins) binAt(at time.Duration) *bin {
 	last := b.open[len(b.open)-1]
 	for at >= last.to {
@@ -84,7 +87,7 @@ func (b *bins) binAt(at time.Duration) *bin {
 	return last
 }
 
-// end records the outcome of a request in its bin.
+// end records a finished request's outcome and latency in the reporting interval x.
 func (b *bins) end(x *bin, o outcome, latency time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -107,7 +110,8 @@ func (x *bin) fail(f recording.Failure) {
 	x.failures[key].Count++
 }
 
-// advance closes the bins that end by at. All requests scheduled before at must have been counted.
+// advance closes the reporting intervals that end by the given time. All requests scheduled before
+// that time must have been counted.
 func (b *bins) advance(at time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -115,7 +119,7 @@ func (b *bins) advance(at time.Duration) {
 	b.flush()
 }
 
-// stop closes the last bin at the given offset. No request may be scheduled later.
+// stop ends the last reporting interval at the given time. No request may be scheduled later.
 func (b *bins) stop(at time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -127,7 +131,8 @@ func (b *bins) stop(at time.Duration) {
 	b.flush()
 }
 
-// flush emits the leading bins that are complete.
+// flush emits the oldest reporting intervals, as long as they are closed and have no request in
+// flight.
 func (b *bins) flush() {
 	for len(b.open) > 0 && b.open[0].closed && b.open[0].pending == 0 {
 		line := b.line(b.open[0])
@@ -137,7 +142,7 @@ func (b *bins) flush() {
 	}
 }
 
-// totals returns the sums over all emitted bins.
+// totals returns the request counts of all reporting intervals emitted so far.
 func (b *bins) totals() traffic.Summary {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -75,14 +75,15 @@ func causeOf(text string) recording.Cause {
 	return recording.CauseOther
 }
 
-// targetIn returns the target of the first xDS cluster named in text.
+// targetIn returns the subset or Service name of the first xDS cluster that an error text mentions,
+// or "".
 func targetIn(text string) string { return target(clusterName.FindString(text)) }
 
 // clusterName matches istiod's xDS cluster names: direction|port|subset|host.
 var clusterName = regexp.MustCompile(`outbound\|\d*\|[^|"\s]*\|[^|"\\\s:,]+`)
 
-// target returns an xDS cluster's name in a recording: its subset, or else the first label of its
-// host. It returns "" for names in another format.
+// target returns the short name under which an xDS cluster is recorded: its Istio subset, or else
+// the first label of its host. It returns "" for cluster names in another format.
 func target(cluster string) string {
 	parts := strings.Split(cluster, "|")
 	if len(parts) != 4 {

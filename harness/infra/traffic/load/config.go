@@ -13,7 +13,7 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
-// Transports.
+// Protocols that the load generator can send requests with.
 const (
 	TransportGRPC = "grpc" // proxyless gRPC, routed by istiod
 	TransportHTTP = "http" // plain HTTP to a Service address
@@ -26,7 +26,7 @@ type Config struct {
 	Transport  string
 	// Target is host:port of a Service for gRPC, a URL for HTTP.
 	Target string
-	// RequestsPerSecond is in requests per second.
+	// RequestsPerSecond is the constant rate at which requests are sent.
 	RequestsPerSecond float64
 	// Duration is how long to send requests. 0 means until the context ends.
 	Duration time.Duration
@@ -39,7 +39,7 @@ type Config struct {
 	// KeepAlive lets an HTTP connection serve more than one request.
 	KeepAlive bool
 
-	// IstiodAddress is host:port of plaintext xDS.
+	// IstiodAddress is the host:port of istiod's plaintext xDS server.
 	IstiodAddress string
 	// Namespace, Pod and IP identify the client to istiod.
 	Namespace, Pod, IP string
@@ -100,7 +100,7 @@ func (c Config) check() error {
 	return wrong.Err()
 }
 
-// settings returns the configuration as reported in the Hello line.
+// settings returns the configuration in the form that the client prints at startup.
 func (c Config) settings() traffic.LoadSettings {
 	return traffic.LoadSettings{
 		Transport: c.Transport, Target: c.Target, RequestsPerSecond: c.RequestsPerSecond, TimeoutNS: c.Timeout.Nanoseconds(),

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
-// transport sends requests.
+// transport sends requests to the workload over one protocol, gRPC or HTTP.
 type transport interface {
 	// ready waits until requests can be sent. If ctx ends first, it returns the reason.
 	ready(ctx context.Context) error
@@ -89,7 +89,7 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	return nil
 }
 
-// await waits for the first weights.
+// await blocks until istiod has delivered the first route weights, or ctx ends.
 func (w *routeWatcher) await(ctx context.Context) error {
 	select {
 	case <-w.first:

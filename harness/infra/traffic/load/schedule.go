@@ -59,8 +59,9 @@ func (s *schedule) due(k int64) time.Duration {
 	return time.Duration(float64(k) * float64(time.Second) / s.cfg.RequestsPerSecond)
 }
 
-// nextWakeup returns the time of the next request, bin boundary or end of the run. It adds a
-// nanosecond because run handles only times strictly before now.
+// nextWakeup returns the earliest of these times: request k is due, the reporting interval ends, or
+// the load ends. It adds a nanosecond, because the scheduler handles only times strictly before
+// now.
 func (s *schedule) nextWakeup(k int64, at time.Duration) time.Duration {
 	next := min(s.due(k), at-at%s.cfg.ReportInterval+s.cfg.ReportInterval)
 	if s.cfg.Duration > 0 {

@@ -34,8 +34,8 @@ const (
 	maxBackoff = 5 * time.Second
 )
 
-// routes holds weights in percent, by route and target. A target removed from its route stays, with
-// weight 0.
+// routes maps an Istio route name to the percentage of traffic for each destination. A destination
+// that was removed from its route stays, with weight 0.
 type routes map[string]map[string]float64
 
 // routeWatcher reports the route weights that istiod delivers. It uses a separate xDS stream from
@@ -52,7 +52,8 @@ func newRouteWatcher(cfg Config, emit func(traffic.Line)) *routeWatcher {
 	return &routeWatcher{cfg: cfg, emit: emit, first: make(chan struct{})}
 }
 
-// run watches until ctx ends.
+// run watches istiod's route weights until ctx ends, and reconnects with backoff when the stream
+// breaks.
 func (w *routeWatcher) run(ctx context.Context) {
 	pause := minBackoff
 	for ctx.Err() == nil {
@@ -104,7 +105,7 @@ func (w *routeWatcher) stream(ctx context.Context) (worked bool, err error) {
 	}
 }
 
-// request returns a discovery request for only the target's routes.
+// request returns the xDS request that subscribes to the routes of the Service under load.
 func (w *routeWatcher) request() (*discovery.DiscoveryRequest, error) {
 	id, fields := w.cfg.node()
 	metadata, err := structpb.NewStruct(fields)
@@ -167,7 +168,7 @@ func (w *routeWatcher) update(got routes) routes {
 // errNoRoutes means that a response has no routes for the target.
 var errNoRoutes = errors.New("no routes to the target")
 
-// decode reads the weights of all routes to the target.
+// decode extracts the weights of all routes to the Service under load from an xDS response.
 func (w *routeWatcher) decode(a *discovery.DiscoveryResponse) (routes, error) {
 	host, _, err := net.SplitHostPort(w.cfg.Target)
 	if err != nil {

@@ -25,8 +25,8 @@ import (
 // garbage collection run while requests are sent.
 const maxProcs = 2
 
-// fleetGC is the GOGC of the fleet command. Its heap is mostly idle connections, so a low value
-// keeps memory close to what they need.
+// fleetGC is the GOGC value for simulating proxies. Their heap is mostly idle connections, so a low
+// value keeps memory close to what they need.
 const fleetGC = 30
 
 const usage = `usage: reckon-traffic serve [-grpc ADDRESS] [-http ADDRESS]
@@ -98,7 +98,8 @@ func send(ctx context.Context, args []string, getenv func(string) string, stdout
 	return load.Run(ctx, cfg, stdout)
 }
 
-// connect returns the fleet command, which reads the Ready replicas from stdin.
+// connect returns the subcommand that simulates Istio proxies. It reads the Ready istiod replicas
+// from stdin.
 func connect(stdin io.Reader) func(context.Context, []string, func(string) string, io.Writer, io.Writer) error {
 	return func(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) error {
 		cfg, err := xdsfleet.Parse(args, stderr)

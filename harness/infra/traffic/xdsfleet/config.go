@@ -47,13 +47,15 @@ import (
 
 // Config specifies the number and behavior of the proxies. Parse builds it from a command line.
 type Config struct {
-	// ClientName is the name in the recording.
+	// ClientName identifies this group of proxies in the recording.
 	ClientName string
 	// InitialProxies is the initial number of proxies. FirstProxyID is the ID of the first one.
 	InitialProxies, FirstProxyID int
-	// IstiodAddress is the host:port of plaintext xDS. If empty, each connection picks a Ready replica.
+	// IstiodAddress is the host:port of istiod's plaintext xDS server. If empty, each connection
+	// picks a Ready replica.
 	IstiodAddress string
-	// RequestReplicaName makes each stream request the replica's name.
+	// RequestReplicaName makes each proxy query a debug endpoint for the name of the istiod pod
+	// that it is connected to.
 	RequestReplicaName bool
 	// ProxyVersion is the version that the proxies report. istiod counts connections by it.
 	ProxyVersion string
@@ -126,7 +128,7 @@ func (c Config) check() error {
 	return wrong.Err()
 }
 
-// settings returns the configuration as reported in the Hello line.
+// settings returns the configuration in the form that the simulator prints at startup.
 func (c Config) settings() traffic.SimulatedProxySettings {
 	return traffic.SimulatedProxySettings{
 		InitialProxies: c.InitialProxies, ProxyVersion: c.ProxyVersion, IstiodAddress: c.IstiodAddress,

@@ -12,7 +12,8 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
-// controlLine is one JSON line of the fleet's standard input.
+// controlLine is one JSON command on standard input. It sets the Ready istiod replicas or adds
+// proxies.
 type controlLine struct {
 	// Ready are the replicas that new connections may choose, as NAME=HOST:PORT.
 	Ready *[]string `json:"ready"`
@@ -21,7 +22,8 @@ type controlLine struct {
 	Over string `json:"over"`
 }
 
-// command is a validated controlLine.
+// command is a validated instruction from standard input: set the Ready istiod replicas, or add
+// proxies.
 type command struct {
 	ready    []replica
 	setReady bool

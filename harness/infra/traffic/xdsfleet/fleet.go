@@ -92,7 +92,7 @@ func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traff
 	return err
 }
 
-// awaitReady waits until any replica is ready.
+// awaitReady reads commands until one of them lists a Ready istiod replica.
 func (f *fleet) awaitReady(ctx context.Context, commands <-chan command) error {
 	for {
 		select {

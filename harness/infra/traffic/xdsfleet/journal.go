@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	// tick is how often events are written. A tick's delay shows how late events may have been
-	// noticed.
+	// tick is how often connection events are written. If the timer fires late, the events may have
+	// been noticed late too.
 	tick = 100 * time.Millisecond
-	// maxTickDelay is the delay above which a tick is reported even without events.
+	// maxTickDelay is how late the reporting timer may fire before the delay is reported, even
+	// without events.
 	maxTickDelay = tick / 2
-	// maxLineInterval is the longest time between two lines.
+	// maxLineInterval is the longest time between two lines of output.
 	maxLineInterval = time.Second
 	// maxEventsPerLine keeps a line below 1 MiB. Each event is under 500 bytes.
 	maxEventsPerLine = 1000
@@ -59,7 +60,7 @@ func (j *journal) add(e recording.Connection, of connection) int64 {
 	return e.AtNS
 }
 
-// run writes lines until ctx ends.
+// run writes the collected connection events every 100 ms until ctx ends.
 func (j *journal) run(ctx context.Context) {
 	due := j.start
 	timer := time.NewTimer(0)

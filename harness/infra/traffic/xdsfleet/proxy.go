@@ -110,8 +110,8 @@ func (p *proxy) attempt(ctx context.Context) {
 	}
 }
 
-// record adds an event to the journal and resets the connection state. picked names the replica of
-// an attempt that got no response.
+// record logs a connection event and resets the proxy's connection state. picked is the istiod
+// replica that was tried, for an attempt that got no response.
 func (p *proxy) record(event recording.ConnectionEvent, picked string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -129,7 +129,8 @@ func (p *proxy) record(event recording.ConnectionEvent, picked string, err error
 	p.conn = connection{}
 }
 
-// accepted notes the arrival of the server's first bytes, which it sends before reading anything.
+// accepted stores the time at which istiod's first bytes arrived on a new connection. An HTTP/2
+// server sends them before it reads anything.
 func (p *proxy) accepted(of *stream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -147,8 +148,8 @@ func (p *proxy) connected(replica string) {
 	p.recordGoAway()
 }
 
-// handleGoAway handles a GOAWAY on a stream. One that precedes the first response is recorded after
-// it, and one for a finished stream is ignored.
+// handleGoAway records an HTTP/2 GOAWAY from istiod. If the stream has had no response yet,
+// recording waits until it has. A GOAWAY for a finished stream is ignored.
 func (p *proxy) handleGoAway(of *stream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -173,7 +174,8 @@ func truncate(text string) string {
 	return text[:min(len(text), limit)]
 }
 
-// dial connects with pilot-agent's 5 s timeout.
+// dial opens a TCP connection to istiod, with the 5 s timeout of Istio's pilot-agent. It calls
+// accepted when the first bytes arrive, and goAway for each GOAWAY frame.
 func (p *proxy) dial(ctx context.Context, addr string, accepted, goAway func()) (net.Conn, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", addr)
 	if err != nil {

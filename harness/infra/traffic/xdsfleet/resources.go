@@ -44,7 +44,8 @@ func (h resourceSet) versions() map[string]string {
 	return out
 }
 
-// refs returns the sorted names of all referenced resources.
+// refs returns the sorted names of the xDS resources that these refer to: the endpoints of
+// clusters, or the routes of listeners.
 func (h resourceSet) refs() []string {
 	var out []string
 	for _, r := range h {

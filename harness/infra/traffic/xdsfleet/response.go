@@ -116,7 +116,8 @@ func replicaName(identifier []byte) string {
 	return string(identifier)
 }
 
-// parseResource reads a Resource (discovery.pb.go:921).
+// parseResource decodes the name, version and references of a serialized xDS Resource message
+// (discovery.pb.go:921).
 func parseResource(typ string, raw []byte) (resource, error) {
 	var name, version []byte
 	var refs []string

@@ -44,7 +44,8 @@ type stream struct {
 	subscribed map[string]bool
 }
 
-// run runs the stream and returns the error that ended it.
+// run connects to istiod, exchanges xDS messages until the stream ends, and returns the error that
+// ended it.
 func (s *stream) run(ctx context.Context, addr string) error {
 	conn, err := grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -101,7 +102,8 @@ func (s *stream) begin() error {
 	return s.subscribeOnce(endpointType, listenerType, routeType)
 }
 
-// subscribe fills in r as the initial request for a type.
+// subscribe makes r the stream's first request for an xDS resource type, with the versions that the
+// proxy already has.
 func (s *stream) subscribe(r *discovery.DeltaDiscoveryRequest, typ string, names []string) {
 	r.TypeUrl, r.ResourceNamesSubscribe, r.InitialResourceVersions = typ, names, s.config[typ].versions()
 	s.subscribed[typ] = true

@@ -40,7 +40,7 @@ type Istiod struct {
 	requests []*discovery.DeltaDiscoveryRequest // guarded by mu
 }
 
-// NewIstiod returns a fake istiod that serves mesh after Start.
+// NewIstiod returns a fake istiod replica that delivers the given Services once it is started.
 func NewIstiod(name string, mesh ServiceNames) *Istiod {
 	i := &Istiod{Name: name}
 	i.SetState(mesh)
@@ -75,7 +75,8 @@ type sidecar struct {
 	nonce int
 }
 
-// DeltaAggregatedResources responds to requests and pushes updates when the mesh changes.
+// DeltaAggregatedResources serves one delta xDS stream. It responds to requests and pushes updates
+// when the list of Services changes.
 func (i *Istiod) DeltaAggregatedResources(ads discovery.AggregatedDiscoveryService_DeltaAggregatedResourcesServer) error {
 	if i.RejectStream != nil {
 		if err := i.RejectStream(); err != nil {
@@ -202,7 +203,7 @@ func (s *sidecar) send(typ string, names, removed []string) error {
 	return s.ads.Send(out)
 }
 
-// names returns the resource names of a wildcard type.
+// names returns the names of all xDS clusters, or of all listeners, for these Services.
 func (m ServiceNames) names(typ string) []string {
 	var out []string
 	for _, service := range m {
