@@ -169,8 +169,8 @@ func (a *app) exportArtifacts(built []toolchain.Artifact, f buildFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	ref := toolchain.RunnerRef(ownVersion())
-	if err := writeAtomically(f.image, func(w io.Writer) error { return toolchain.WriteRunner(w, ref, self, built) }); err != nil {
+	ref := toolchain.RunnerImageRef(ownVersion())
+	if err := writeAtomically(f.image, func(w io.Writer) error { return toolchain.WriteRunnerImage(w, ref, self, built) }); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.Out, "image  %s  %s\n", f.image, ref)
@@ -215,7 +215,7 @@ func (a *app) importBundle(ctx context.Context, file string) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	got, err := b.Import(ctx, f)
+	got, err := b.ImportBundle(ctx, f)
 	if err != nil {
 		return exit.WrapBuildError(ctx, fmt.Errorf("%s: %w", file, err))
 	}
@@ -276,7 +276,7 @@ func (a *app) buildList(ctx context.Context, output string) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	entries, err := b.List(ctx)
+	entries, err := b.ListComponents(ctx)
 	if err != nil {
 		return exit.UsageError(err)
 	}

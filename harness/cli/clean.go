@@ -63,7 +63,7 @@ func (a *app) clean(ctx context.Context, all bool) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	paths, buildErr := b.Clean(ctx, abandonedAge)
+	paths, buildErr := b.RemoveAbandonedBuilds(ctx, abandonedAge)
 	for _, p := range paths {
 		fmt.Fprintf(a.Out, "removed %s\n", p)
 	}

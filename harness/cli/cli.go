@@ -157,7 +157,7 @@ func (a *app) cacheDir() (string, error) {
 	if a.cache != "" {
 		return filepath.Abs(a.cache)
 	}
-	dir, err := toolchain.DefaultCache()
+	dir, err := toolchain.DefaultCacheDir()
 	if err != nil {
 		err = fmt.Errorf("%w; --cache names one", err)
 	}

@@ -186,7 +186,7 @@ func (a *app) diagnoseRegistry(ctx context.Context) diagnosis {
 	if err != nil {
 		return diagnosis{what: err.Error()}
 	}
-	if _, err := b.Versions(ctx, toolchain.Catalogue()[0].Name); err != nil {
+	if _, err := b.AvailableVersions(ctx, toolchain.Catalogue()[0].Name); err != nil {
 		return diagnosis{optional: true, what: registryProblem(err)}
 	}
 	return diagnosis{ok: true, what: "the Go module registry answers"}

@@ -146,7 +146,7 @@ func (f *Set) resolveReferences() {
 	wanted := map[string]bool{}
 	for i, ro := range f.Rollouts {
 		var missing []string
-		for _, ref := range References(ro) {
+		for _, ref := range RolloutReferences(ro) {
 			wanted[ref.String()] = true
 			if f.byName[ref.String()] == nil && !ref.CanBeStubbed {
 				missing = append(missing, ref.String())

@@ -15,7 +15,7 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 	for _, ro := range f.Rollouts {
 		referred[ro.GetNamespace()+"/"+StringAt(ro.Object, "spec", "workloadRef", "name")] = true
 	}
-	f.scalers, f.pdbs, f.filesByName = map[string][]Scaler{}, map[[3]string][]Object{}, map[string][]string{}
+	f.scalers, f.pdbs, f.filesByName = map[string][]Autoscaler{}, map[[3]string][]Object{}, map[string][]string{}
 	for _, o := range all {
 		switch o.GroupVersionKind().GroupKind().String() {
 		case "Deployment.apps", "StatefulSet.apps":
@@ -94,7 +94,7 @@ var namespacedKinds = []string{"Rollout", "Deployment", "StatefulSet", "Horizont
 
 // InferMissingNamespaces sets the namespace of objects that have none, if their file uses exactly one. In
 // the output of `helm template -n`, only some objects have a namespace.
-func (found *Parsed) InferMissingNamespaces() {
+func (found *ParseResult) InferMissingNamespaces() {
 	named := map[string][]string{}
 	for _, o := range found.Objects {
 		if ns := o.GetNamespace(); ns != "" && slices.Contains(namespacedKinds, o.GetKind()) {

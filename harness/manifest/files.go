@@ -46,7 +46,7 @@ type reader struct {
 	files []*file
 	size  bounded.Size // of all files
 	// skipCharts is set if the caller renders charts, so that their files are not read. See
-	// Collect.
+	// ReadPaths.
 	skipCharts bool
 	charts     []chart
 	// seen holds the real paths of the files and directories already visited.
@@ -60,7 +60,7 @@ type file struct {
 	// namesOnly limits parsing to the metadata of objects that do not affect a workload's
 	// behaviour.
 	namesOnly bool
-	Parsed
+	ParseResult
 }
 
 // chart is the directory of a Helm chart. Its files are reader.files[from:to].
@@ -70,9 +70,9 @@ type chart struct {
 }
 
 // parseAll parses the files that were read.
-func (r *reader) parseAll() *Parsed {
+func (r *reader) parseAll() *ParseResult {
 	parallel.For(len(r.files), func(i int) { r.files[i].parse() })
-	all := &Parsed{}
+	all := &ParseResult{}
 	for _, c := range r.charts {
 		if r.skipCharts {
 			all.ChartDirs = append(all.ChartDirs, c.dir)
@@ -245,7 +245,7 @@ func mayBeDirectory(link string, err error) bool {
 }
 
 func (r *reader) unreadable(name string, err error) {
-	r.files = append(r.files, &file{Parsed: Parsed{Problems: []Remark{UnreadableFileRemark(name, err)}}})
+	r.files = append(r.files, &file{ParseResult: ParseResult{Problems: []Remark{UnreadableFileRemark(name, err)}}})
 }
 
 // UnreadableFileRemark returns a Remark that reports that a file could not be read.

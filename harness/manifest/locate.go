@@ -21,19 +21,19 @@ func ResolveDrillPath(dir, path string) string {
 	return from
 }
 
-// JoinDir resolves a relative path against dir. It leaves "-", which means standard input,
+// ResolveRelativePath resolves a relative path against dir. It leaves "-", which means standard input,
 // unchanged.
-func JoinDir(dir, path string) string {
+func ResolveRelativePath(dir, path string) string {
 	if dir == "" || path == StdinPath || filepath.IsAbs(path) {
 		return path
 	}
 	return filepath.Join(dir, path)
 }
 
-// Select returns the objects of a kind whose name or namespace/name equals name. An empty name
+// SelectByKindAndName returns the objects of a kind whose name or namespace/name equals name. An empty name
 // matches all of them. For error messages, it also returns the namespace/name of every object of
 // that kind.
-func Select(objects []Object, kind, name string) (found []Object, names []string) {
+func SelectByKindAndName(objects []Object, kind, name string) (found []Object, names []string) {
 	for _, o := range objects {
 		if o.GetKind() != kind {
 			continue

@@ -65,7 +65,7 @@ func TestObjectsAreMatchedByRendering(t *testing.T) {
 	scaler := "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: %s, namespace: shop}\nspec: {maxReplicas: %d, scaleTargetRef: {kind: Rollout, name: %s}}\n"
 	routed := strings.Replace(rollout, "canary: {", "canary: {stableService: web, ", 1)
 	service := "---\napiVersion: v1\nkind: Service\nmetadata: {name: web, namespace: shop}\n---\n"
-	all := &Parsed{}
+	all := &ParseResult{}
 	for rendering, text := range map[string]string{
 		"prod": routed + service + fmt.Sprintf(scaler, "cart", 360, "cart"), "stage": routed + service +
 			fmt.Sprintf(scaler, "cart", 1, "cart"), "dev": routed, "": fmt.Sprintf(scaler, "other", 9, "other"),

@@ -20,11 +20,11 @@ func (r Reference) String() string {
 	return r.Kind + " " + r.Namespace + "/" + r.Name
 }
 
-// References returns the objects that a Rollout's strategy, steps, workloadRef and pod template
+// RolloutReferences returns the objects that a Rollout's strategy, steps, workloadRef and pod template
 // name, and that the controller or the API server requires
 // (pkg/apis/rollouts/validation/validation_references.go, v1.9.2; the ServiceAccount and Priority
 // admission plugins).
-func References(ro Object) []Reference {
+func RolloutReferences(ro Object) []Reference {
 	r := &referenceCollector{namespace: ro.GetNamespace()}
 	for _, strategy := range []string{"canary", "blueGreen"} {
 		s := MapAt(ro.Object, "spec", "strategy", strategy)

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Scaler is a HorizontalPodAutoscaler or a KEDA ScaledObject.
-type Scaler struct {
+// Autoscaler is a HorizontalPodAutoscaler or a KEDA ScaledObject.
+type Autoscaler struct {
 	Object
 	// MinReplicas and MaxReplicas are the bounds of the replica count.
 	MinReplicas, MaxReplicas int
@@ -18,20 +18,20 @@ type Scaler struct {
 }
 
 // Scales reports whether o is the autoscaler's target.
-func (s Scaler) Scales(o Object) bool {
+func (s Autoscaler) Scales(o Object) bool {
 	return s.Target.Kind == o.GetKind() && s.Target.Namespace == o.GetNamespace() && s.Target.Name == o.GetName()
 }
 
 // AsAutoscaler returns o as an autoscaler, and false if it is not one. Unset bounds get the defaults of
 // autoscaling/v2 and of KEDA (https://keda.sh/docs/latest/reference/scaledobject-spec/).
-func AsAutoscaler(o Object) (Scaler, bool) {
-	least, most, from := "minReplicas", "maxReplicas", Scaler{Object: o, MinReplicas: 1}
+func AsAutoscaler(o Object) (Autoscaler, bool) {
+	least, most, from := "minReplicas", "maxReplicas", Autoscaler{Object: o, MinReplicas: 1}
 	switch group := o.GroupVersionKind().Group; {
 	case o.GetKind() == "HorizontalPodAutoscaler" && group == groups[o.GetKind()]:
 	case o.GetKind() == "ScaledObject" && group == "keda.sh":
-		least, most, from = "minReplicaCount", "maxReplicaCount", Scaler{Object: o, MaxReplicas: 100}
+		least, most, from = "minReplicaCount", "maxReplicaCount", Autoscaler{Object: o, MaxReplicas: 100}
 	default:
-		return Scaler{}, false
+		return Autoscaler{}, false
 	}
 	spec := MapAt(o.Object, "spec")
 	from.MinField, from.MaxField = "spec."+least, "spec."+most
@@ -49,7 +49,7 @@ func AsAutoscaler(o Object) (Scaler, bool) {
 // AutoscalerFor returns a workload's autoscaler, or nil. If there are several, as with one directory for
 // each environment, it prefers the one rendered with the workload, then the one in the nearest
 // file.
-func (f *Set) AutoscalerFor(w Object) *Scaler {
+func (f *Set) AutoscalerFor(w Object) *Autoscaler {
 	of := f.scalers[w.String()]
 	if i := nearestObject(len(of), func(i int) Object { return of[i].Object }, w); i >= 0 && f.sameEnvironment(of[i].Object, w) {
 		return &of[i]

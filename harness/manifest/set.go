@@ -82,13 +82,13 @@ type Set struct {
 	// repositories.
 	UnavailableSources []Remark
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
-	// Collect.
+	// ReadPaths.
 	Digest string
 
 	// byName indexes Dependencies. Each rendering may have its own object with a given name.
 	byName map[string][]Object
 	// scalers indexes autoscalers by their target.
-	scalers map[string][]Scaler
+	scalers map[string][]Autoscaler
 	// pdbs indexes PodDisruptionBudgets by namespace and by one label of their selector, if it has
 	// any.
 	pdbs map[[3]string][]Object
@@ -109,7 +109,7 @@ func Read(path, namespace string) (*Set, error) {
 
 // readPath reads the manifests at a path and names files relative to it. Without a default
 // namespace, objects that have none get the one of their file, as in check.
-func readPath(path, namespace string) (*Parsed, error) {
+func readPath(path, namespace string) (*ParseResult, error) {
 	repo, err := repofs.New("")
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func readPath(path, namespace string) (*Parsed, error) {
 
 // NewSet returns a set of generated objects.
 func NewSet(objects []*unstructured.Unstructured, namespace string) (*Set, error) {
-	return (&Parsed{Objects: generated(objects)}).groupWithDigest(namespace)
+	return (&ParseResult{Objects: generated(objects)}).groupWithDigest(namespace)
 }
 
 // generated gives objects that come from no file a placeholder location.
@@ -149,19 +149,19 @@ func generated(objects []*unstructured.Unstructured) []Object {
 	return out
 }
 
-// Parsed holds objects in the order in which they were read, before they are grouped.
-type Parsed struct {
-	Objects               []Object
-	Problems, Unavailable []Remark
+// ParseResult holds objects in the order in which they were read, before they are grouped.
+type ParseResult struct {
+	Objects                      []Object
+	Problems, UnavailableSources []Remark
 	// ChartDirs are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
 	ChartDirs []string
 }
 
-// Collect reads several files and directories, or standard input. Paths are relative to the base
+// ReadPaths reads several files and directories, or standard input. Paths are relative to the base
 // directory of repo, and locations keep the paths as given. It reads only the metadata of objects
 // that do not affect a workload's behaviour, such as Services.
-func Collect(repo *repofs.FS, paths ...string) (*Parsed, error) {
+func ReadPaths(repo *repofs.FS, paths ...string) (*ParseResult, error) {
 	r := &reader{seen: map[string]bool{}, repo: repo, skipCharts: true}
 	for _, path := range paths {
 		if err := r.open(path); err != nil {
@@ -171,17 +171,17 @@ func Collect(repo *repofs.FS, paths ...string) (*Parsed, error) {
 	return r.parseAll(), nil
 }
 
-// Parse parses manifests from memory in the same way as Collect.
-func Parse(name string, text []byte) *Parsed {
+// Parse parses manifests from memory in the same way as ReadPaths.
+func Parse(name string, text []byte) *ParseResult {
 	f := &file{name: name, text: text, namesOnly: true}
 	f.parse()
-	return &f.Parsed
+	return &f.ParseResult
 }
 
 // GroupIntoSet sorts the objects into a Set. Objects without a namespace get the given one. It fails if
 // there is no Rollout, Deployment or StatefulSet.
-func (found *Parsed) GroupIntoSet(namespace string) (*Set, error) {
-	f := &Set{Problems: found.Problems, UnavailableSources: found.Unavailable}
+func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
+	f := &Set{Problems: found.Problems, UnavailableSources: found.UnavailableSources}
 	f.classify(found.Objects, namespace)
 	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads) == 0 {
 		return nil, f.noRollout()
@@ -196,7 +196,7 @@ func (f *Set) noRollout() error {
 
 // groupWithDigest sorts the objects into a Set and computes its Digest. It fails if there is no
 // Rollout.
-func (found *Parsed) groupWithDigest(namespace string) (*Set, error) {
+func (found *ParseResult) groupWithDigest(namespace string) (*Set, error) {
 	f, err := found.GroupIntoSet(namespace)
 	if err != nil {
 		return nil, err

@@ -98,7 +98,7 @@ func BenchmarkRead(b *testing.B) {
 	}
 	defer repo.Close()
 	for b.Loop() {
-		found, err := Collect(repo, ".")
+		found, err := ReadPaths(repo, ".")
 		if err != nil {
 			b.Fatal(err)
 		}

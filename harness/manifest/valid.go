@@ -105,8 +105,8 @@ func specViolation(spec *v1alpha1.RolloutSpec) string {
 	return ""
 }
 
-// StepKinds lists the fields of a canary step, for use in messages.
-const StepKinds = "setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin"
+// CanaryStepFields lists the fields of a canary step, for use in messages.
+const CanaryStepFields = "setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin"
 
 func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
 	switch {
@@ -123,7 +123,7 @@ func invalidCanary(canary *v1alpha1.CanaryStrategy) string {
 	}
 	for i, step := range canary.Steps {
 		if step == (v1alpha1.CanaryStep{}) { // the API server drops misspelt fields
-			return fmt.Sprintf(".steps[%d] has none of %s", i, StepKinds)
+			return fmt.Sprintf(".steps[%d] has none of %s", i, CanaryStepFields)
 		}
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > most) {
 			return fmt.Sprintf(".steps[%d].setWeight is %d, expected 0 to %d", i, *w, most)

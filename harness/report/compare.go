@@ -193,7 +193,7 @@ func evidenceText(d compare.Difference) string {
 
 // shiftText formats the difference between two medians with its confidence interval: "+1.2 s (+0.9
 // to +1.6)".
-func shiftText(s stats.Shift, unit string) string {
+func shiftText(s stats.ShiftEstimate, unit string) string {
 	if unit != "" {
 		unit = " " + unit
 	}

@@ -59,7 +59,7 @@ func compared() compare.Comparison {
 	slower.Differences = []compare.Difference{{
 		Kind: compare.KindDuration, SubjectID: "step go", Evidence: compare.EvidenceFromRuns, A: compare.RunSetResult{Observed: "1 s"},
 		B:    compare.RunSetResult{Observed: "2 s"},
-		Unit: "s", Shift: &stats.Shift{FirstSampleSize: 4, SecondSampleSize: 4, MedianDifference: 1,
+		Unit: "s", Shift: &stats.ShiftEstimate{FirstSampleSize: 4, SecondSampleSize: 4, MedianDifference: 1,
 			ConfidenceLow: 0.9, ConfidenceHigh: 1.25, HasInterval: true, PValue: 0.03},
 	}}
 	unsettled.UnconfirmedDifferences = []compare.Difference{{
@@ -68,7 +68,7 @@ func compared() compare.Comparison {
 		B: compare.RunSetResult{Observed: "after pods = 2"},
 	}, {
 		Kind: compare.KindDuration, SubjectID: "step stop", Evidence: compare.EvidenceTooFewRuns, A: compare.RunSetResult{Observed: "1 s"},
-		B: compare.RunSetResult{Observed: "2 s"}, Unit: "s", Shift: &stats.Shift{MedianDifference: 1},
+		B: compare.RunSetResult{Observed: "2 s"}, Unit: "s", Shift: &stats.ShiftEstimate{MedianDifference: 1},
 	}}
 	return compare.Comparison{
 		Format: compare.Format, A: "argo-rollouts v1", B: "argo-rollouts v2", SignificanceLevel: stats.DefaultSignificanceLevel,

@@ -25,7 +25,7 @@ func writeImage(dir, tag string, files []string) error {
 			return err
 		}
 	}
-	img, err := image.New(toolchain.RunnerConfig(), layers...)
+	img, err := image.New(toolchain.RunnerImageConfig(), layers...)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func writeImage(dir, tag string, files []string) error {
 	if err != nil {
 		return err
 	}
-	refs := []string{toolchain.RunnerRef(tag), toolchain.RunnerRef("latest")}
+	refs := []string{toolchain.RunnerImageRef(tag), toolchain.RunnerImageRef("latest")}
 	for _, ref := range refs {
 		err := to.AppendImage(img, layout.WithPlatform(v1.Platform{OS: "linux", Architecture: runtime.GOARCH}),
 			layout.WithAnnotations(map[string]string{

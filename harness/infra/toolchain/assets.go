@@ -41,7 +41,7 @@ func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work 
 		return "", nil
 	}
 	query := s.version
-	if q := s.component.Release.Query; q != "" {
+	if q := s.component.Release.ModuleVersionQuery; q != "" {
 		query = s.fill(q, "")
 	}
 	archive, sum, err := s.moduleByGo(ctx, query, work)

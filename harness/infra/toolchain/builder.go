@@ -23,7 +23,7 @@ import (
 type Builder struct {
 	CacheDir   string           // directory; default: reckon below the user's cache directory
 	Components []Component      // default: Catalogue()
-	Progress   Progress         // default: none
+	Progress   ProgressListener // default: none
 	Now        func() time.Time // default: time.Now
 	GoCommand  string           // go command, a name or a path; default: go
 	Env        []string         // environment for subprocesses; default: os.Environ()
@@ -41,8 +41,8 @@ type Builder struct {
 	hasIPv6Loopback func() bool // replaces the probe in tests
 }
 
-// DefaultCache returns the cache directory used when Builder.CacheDir is empty.
-func DefaultCache() (string, error) {
+// DefaultCacheDir returns the cache directory used when Builder.CacheDir is empty.
+func DefaultCacheDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("no place for the build cache: %w", err)
@@ -116,11 +116,11 @@ func (b *Builder) plan(req Request) (buildPlan, error) {
 
 // candidate is one way to obtain a component, together with the cache entry that it would produce.
 type candidate struct {
-	source   Source
+	source   source
 	artifact Artifact // only the fields known before building
 }
 
-func (s *session) candidates(c Component, sources []Source) ([]candidate, error) {
+func (s *session) candidates(c Component, sources []source) ([]candidate, error) {
 	var out []candidate
 	for _, src := range sources {
 		id, err := src.Identify()
@@ -159,7 +159,7 @@ func (b *Builder) newSession() (*session, error) {
 	}
 	var err error
 	if s.cache.dir == "" {
-		if s.cache.dir, err = DefaultCache(); err != nil {
+		if s.cache.dir, err = DefaultCacheDir(); err != nil {
 			return nil, err
 		}
 	}
@@ -190,7 +190,7 @@ func (s *session) findGo(ctx context.Context) (*goCommand, error) {
 
 // key returns the cache key of a build: a hash of all inputs that determine its output. It omits
 // the Go version, because binaries from an older Go behave the same; manifest.json records it.
-func (s *session) key(c Component, a Artifact, id SourceIdentity) string {
+func (s *session) key(c Component, a Artifact, id sourceIdentity) string {
 	content := Component{Name: c.Name, Programs: c.Programs, Assets: c.Assets, Recipe: c.Recipe, Packages: c.Packages}
 	var env []string
 	if isCompiled(id.Kind) {
@@ -291,16 +291,16 @@ func (s *session) make(ctx context.Context, c Component, o candidate) (Artifact,
 	return load(entry)
 }
 
-// Clean removes temporary directories that killed builders left more than olderThan ago, and
+// RemoveAbandonedBuilds removes temporary directories that killed builders left more than olderThan ago, and
 // returns their paths. It does not affect running builds.
-func (b *Builder) Clean(_ context.Context, olderThan time.Duration) ([]string, error) {
+func (b *Builder) RemoveAbandonedBuilds(_ context.Context, olderThan time.Duration) ([]string, error) {
 	dir, now := b.CacheDir, time.Now
 	if b.Now != nil {
 		now = b.Now
 	}
 	if dir == "" {
 		var err error
-		if dir, err = DefaultCache(); err != nil {
+		if dir, err = DefaultCacheDir(); err != nil {
 			return nil, err
 		}
 	}

@@ -198,10 +198,10 @@ func TestCleanRemovesOldLeftoversButNotABuilderAtWork(t *testing.T) {
 		t.Fatal(l, err)
 	}
 	defer l.Release()
-	if got, err := b.builder.Clean(t.Context(), time.Hour); err != nil || len(got) > 0 {
+	if got, err := b.builder.RemoveAbandonedBuilds(t.Context(), time.Hour); err != nil || len(got) > 0 {
 		t.Errorf("removed %v, error %v; nothing is an hour old", got, err)
 	}
-	if got, err := b.builder.Clean(t.Context(), -time.Hour); err != nil || !slices.Equal(got, []string{dead}) {
+	if got, err := b.builder.RemoveAbandonedBuilds(t.Context(), -time.Hour); err != nil || !slices.Equal(got, []string{dead}) {
 		t.Errorf("removed %v, error %v; want %s", got, err, dead)
 	}
 }
@@ -332,7 +332,7 @@ func TestListCachedAndAvailable(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
-	entries, err := b.builder.List(t.Context())
+	entries, err := b.builder.ListComponents(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -342,7 +342,7 @@ func TestListCachedAndAvailable(t *testing.T) {
 		t.Errorf("entries %+v", entries)
 	}
 	b.builder.Env = append(b.builder.Env, "GOPROXY=off")
-	if entries, err = b.builder.List(t.Context()); err != nil {
+	if entries, err = b.builder.ListComponents(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if e := entries[0]; !errors.Is(e.RegistryErr, ErrNoNetwork) || !slices.Equal(e.Available, []string{"v1.0.0"}) {

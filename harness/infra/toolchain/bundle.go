@@ -62,9 +62,9 @@ func exportEntry(t *tar.Writer, a Artifact) error {
 	})
 }
 
-// Import adds a bundle's components to the cache and returns them. It adds nothing if the bundle is
+// ImportBundle adds a bundle's components to the cache and returns them. It adds nothing if the bundle is
 // truncated or contains unexpected files.
-func (b *Builder) Import(ctx context.Context, r io.Reader) ([]Artifact, error) {
+func (b *Builder) ImportBundle(ctx context.Context, r io.Reader) ([]Artifact, error) {
 	s, err := b.newSession()
 	if err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ func TestABundleIsAllThatAnotherMachineNeeds(t *testing.T) {
 	whole := bundle.Bytes()
 	other := &Builder{CacheDir: t.TempDir(), Components: b.builder.Components, GoCommand: filepath.Join(t.TempDir(), "go"),
 		AllowedSources: b.builder.AllowedSources, Env: []string{"GOPROXY=off"}}
-	got, err := other.Import(t.Context(), bytes.NewReader(whole))
+	got, err := other.ImportBundle(t.Context(), bytes.NewReader(whole))
 	if err != nil || len(got) != 1 || got[0].CacheKey != a.CacheKey {
 		t.Fatalf("%+v, %v", got, err)
 	}
@@ -36,7 +36,7 @@ func TestABundleIsAllThatAnotherMachineNeeds(t *testing.T) {
 	}
 	for name, bad := range map[string][]byte{"cut": whole[:len(whole)/2], "something else": []byte("hello"), "empty": nil} {
 		fresh := &Builder{CacheDir: t.TempDir(), Components: b.builder.Components}
-		if _, err := fresh.Import(t.Context(), bytes.NewReader(bad)); !errors.Is(err, ErrInvalidBundle) {
+		if _, err := fresh.ImportBundle(t.Context(), bytes.NewReader(bad)); !errors.Is(err, ErrInvalidBundle) {
 			t.Errorf("%s: error %v, want %v", name, err, ErrInvalidBundle)
 		}
 		if left, _ := filepath.Glob(filepath.Join(fresh.CacheDir, "bin", "*")); len(left) > 0 {
@@ -57,8 +57,8 @@ func TestBundlesWorkWithoutIPv6(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, p := newFixture(t), newPublisher(t)
-			b.released(p, Release{File: binary, Edits: []Edit{{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d"}}})
-			b.builder.Components[0].Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: `println("edited", gear`}}
+			b.released(p, ReleaseLocation{FileURL: binary, Edits: []SourcePatch{{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d"}}})
+			b.builder.Components[0].Edits = []SourcePatch{{File: "cmd/widget/main.go", Old: "println(gear", New: `println("edited", gear`}}
 			b.builder.hasIPv6Loopback = func() bool { return true }
 			p.files[binaryAt] = text(program)
 			noGo := filepath.Join(t.TempDir(), "go")
@@ -78,7 +78,7 @@ func TestBundlesWorkWithoutIPv6(t *testing.T) {
 			}
 			other := *b.builder
 			other.CacheDir, other.GoCommand, other.hasIPv6Loopback = t.TempDir(), noGo, func() bool { return false }
-			if _, err := other.Import(t.Context(), &bundle); err != nil {
+			if _, err := other.ImportBundle(t.Context(), &bundle); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := other.Build(t.Context(), req); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
@@ -160,7 +160,7 @@ func TestEditedBundlesAreRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := &fixture{t: t, builder: &Builder{CacheDir: t.TempDir()}}
-			_, err := b.builder.Import(t.Context(), packBundle(t, c.files))
+			_, err := b.builder.ImportBundle(t.Context(), packBundle(t, c.files))
 			if errors.Is(err, ErrInvalidBundle) != (c.want != "") || (err == nil) != (c.want == "") ||
 				!strings.Contains(fmt.Sprint(err), c.want) {
 				t.Errorf("error %v, want %q", err, c.want)

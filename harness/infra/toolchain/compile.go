@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// compilation holds the state of one download or build of a component. Every Source embeds it.
+// compilation holds the state of one download or build of a component. Every source embeds it.
 type compilation struct {
 	component Component
 	version   string

@@ -84,7 +84,7 @@ func checkVersion(c Component, version string) error {
 
 // packages returns the import paths of the component's main packages.
 func (c Component) packages() []string {
-	if c.Recipe == RecipeEmbedded && c.Sources == nil {
+	if c.Recipe == recipeEmbedded && c.Sources == nil {
 		return []string{"reckon.build/" + c.Name}
 	}
 	out := make([]string, len(c.Programs))

@@ -30,13 +30,13 @@ type Component struct {
 	Assets []string
 
 	// Edits are source patches that are required to run the programs as local processes.
-	Edits []Edit
+	Edits []SourcePatch
 
 	// Release locates the upstream binaries. It is nil if upstream publishes no suitable ones.
-	Release *Release `json:"-"`
+	Release *ReleaseLocation `json:"-"`
 
-	// Conda maps conda-forge packages to the programs that they provide.
-	Conda map[string][]string `json:"-"`
+	// CondaPackages maps conda-forge packages to the programs that they provide.
+	CondaPackages map[string][]string `json:"-"`
 
 	// Recipe selects a special build method. Empty means the published release or module.
 	Recipe BuildRecipe `json:",omitempty"`
@@ -69,9 +69,9 @@ type BuildRecipe string
 
 // Recipes for components that do not come from a published release or module.
 const (
-	RecipeEmbedded BuildRecipe = "own"         // compiled from sources embedded in Reckon
-	RecipeDebian   BuildRecipe = "debian-root" // a root file system of Debian packages
-	RecipeNode     BuildRecipe = "kind-node"   // a kind node image assembled from other components
+	recipeEmbedded BuildRecipe = "own"         // compiled from sources embedded in Reckon
+	recipeDebian   BuildRecipe = "debian-root" // a root file system of Debian packages
+	recipeNode     BuildRecipe = "kind-node"   // a kind node image assembled from other components
 )
 
 // Program is one binary of a component.
@@ -101,11 +101,11 @@ func kubernetes() Component {
 			{Name: "kube-controller-manager", Package: "cmd/kube-controller-manager"},
 			{Name: "kube-scheduler", Package: "cmd/kube-scheduler"},
 		},
-		LDFlags:     []string{v + "gitVersion={version}", v + "gitMajor={major}", v + "gitMinor={minor}"},
-		Release:     &Release{File: "https://dl.k8s.io/release/{version}/bin/linux/{arch}/{program}", Sums: "{file}.sha256"},
-		Conda:       map[string][]string{"kubernetes-server": {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}},
-		CompileTime: 40 * time.Minute,
-		Oldest:      "v1.29.4",
+		LDFlags:       []string{v + "gitVersion={version}", v + "gitMajor={major}", v + "gitMinor={minor}"},
+		Release:       &ReleaseLocation{FileURL: "https://dl.k8s.io/release/{version}/bin/linux/{arch}/{program}", ChecksumsURL: "{file}.sha256"},
+		CondaPackages: map[string][]string{"kubernetes-server": {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}},
+		CompileTime:   40 * time.Minute,
+		Oldest:        "v1.29.4",
 		Known: []string{
 			"v1.29.4", "v1.29.6", "v1.30.3", "v1.30.4", "v1.30.14", "v1.31.0", "v1.31.4", "v1.31.14", "v1.32.2", "v1.32.3", "v1.32.13",
 			"v1.33.2", "v1.33.4", "v1.33.6", "v1.33.13", "v1.34.0", "v1.34.1", "v1.34.2", "v1.34.3", "v1.34.4",
@@ -120,7 +120,7 @@ func kubeControllerManager() Component {
 	c := kubernetes()
 	c.Name = "kube-controller-manager"
 	c.Programs = []Program{{Name: "kube-controller-manager", Package: "cmd/kube-controller-manager"}}
-	c.Conda = map[string][]string{"kubernetes-server": {"kube-controller-manager"}}
+	c.CondaPackages = map[string][]string{"kubernetes-server": {"kube-controller-manager"}}
 	return c
 }
 
@@ -128,10 +128,10 @@ func etcd() Component {
 	return Component{
 		Name: "etcd", Module: "go.etcd.io/etcd/server/v3", Default: "v3.6.16", Pin: "etcd",
 		Programs: []Program{{Name: "etcd", Package: "."}},
-		Release: &Release{
-			File:        "https://github.com/etcd-io/etcd/releases/download/{version}/etcd-{version}-linux-{arch}.tar.gz",
-			ProgramPath: "etcd-{version}-linux-{arch}/{program}",
-			Sums:        "https://github.com/etcd-io/etcd/releases/download/{version}/SHA256SUMS",
+		Release: &ReleaseLocation{
+			FileURL:      "https://github.com/etcd-io/etcd/releases/download/{version}/etcd-{version}-linux-{arch}.tar.gz",
+			ProgramPath:  "etcd-{version}-linux-{arch}/{program}",
+			ChecksumsURL: "https://github.com/etcd-io/etcd/releases/download/{version}/SHA256SUMS",
 		},
 		CompileTime: 2 * time.Minute,
 		Oldest:      "v3.6.0",
@@ -143,7 +143,7 @@ func kwok() Component {
 	return Component{
 		Name: "kwok", Module: "sigs.k8s.io/kwok", Default: "v0.8.0", Pin: "kwok",
 		Programs:    []Program{{Name: "kwok", Package: "cmd/kwok"}},
-		Release:     &Release{File: "https://github.com/kubernetes-sigs/kwok/releases/download/{version}/{program}-linux-{arch}"},
+		Release:     &ReleaseLocation{FileURL: "https://github.com/kubernetes-sigs/kwok/releases/download/{version}/{program}-linux-{arch}"},
 		Assets:      []string{"kustomize/crd/bases/*.yaml", "kustomize/stage/*/*/*.yaml"},
 		CompileTime: 5 * time.Minute,
 		Oldest:      "v0.6.1",
@@ -168,14 +168,14 @@ func argoRollouts() Component {
 		LDFlags: []string{v + "gitTag={version}", v + "gitCommit={sum}", v + "gitTreeState=clean"},
 		Assets:  []string{"manifests/crds/*-crd.yaml", "manifests/namespace-install.yaml", "test/e2e/crds/istio.yaml"},
 		// The listen address is a constant without a flag: controller/controller.go:101 (v1.8.2).
-		Edits: []Edit{{
+		Edits: []SourcePatch{{
 			File: "controller/controller.go", Old: `"0.0.0.0:%d"`, New: `"127.0.0.1:%d"`,
 			Reason: "makes health and metrics listen on loopback only",
 		}},
-		Release: &Release{
+		Release: &ReleaseLocation{
 			Image: "quay.io/argoproj/argo-rollouts:{version}", ProgramPath: "bin/{program}",
 			// Patch the same constant in the binary, keeping its length.
-			Edits: []Edit{{
+			Edits: []SourcePatch{{
 				File: "rollouts-controller", Old: `0.0.0.0:%d`, New: `[00::1]:%d`,
 				Reason: "makes health and metrics listen on loopback only",
 			}},
@@ -196,8 +196,8 @@ func istiod() Component {
 		Programs: []Program{{Name: "pilot-discovery", Package: "pilot/cmd/pilot-discovery"}},
 		// Upstream's build tags: STANDARD_TAGS, Makefile.core.mk:237.
 		Tags: []string{"vtprotobuf", "disable_pgv"},
-		Release: &Release{
-			Image: "istio/pilot:{number}", ProgramPath: "usr/local/bin/{program}", Query: "{number}",
+		Release: &ReleaseLocation{
+			Image: "istio/pilot:{number}", ProgramPath: "usr/local/bin/{program}", ModuleVersionQuery: "{number}",
 			FormerImage: "registry.istio.io/release/pilot:{number}",
 		},
 		LDFlags: []string{v + "buildVersion={version}", v + "buildTag={version}"},
@@ -219,7 +219,7 @@ const charts = "manifests/charts"
 // requests. It is compiled from embedded sources, with Reckon's own dependency versions.
 func traffic() Component {
 	return Component{
-		Name: "traffic", Module: "reckon.dev/reckon/harness", Default: "v1.0.0", Pin: "traffic", Recipe: RecipeEmbedded,
+		Name: "traffic", Module: "reckon.dev/reckon/harness", Default: "v1.0.0", Pin: "traffic", Recipe: recipeEmbedded,
 		Programs:    []Program{{Name: "reckon-traffic", Package: "infra/traffic/reckon-traffic"}},
 		Sources:     harness.Sources(),
 		CompileTime: time.Minute,

@@ -25,8 +25,8 @@ type condaSource struct{ compilation }
 
 // Identify returns the cache identity of a conda-forge build. It depends only on the version,
 // because rebuilds of a package contain the same release.
-func (s *condaSource) Identify() (SourceIdentity, error) {
-	return SourceIdentity{Version: s.version, Kind: FromConda}, nil
+func (s *condaSource) Identify() (sourceIdentity, error) {
+	return sourceIdentity{Version: s.version, Kind: FromConda}, nil
 }
 
 // Make installs the packages into a scratch directory without their dependencies. The programs need
@@ -36,7 +36,7 @@ func (s *condaSource) Make(ctx context.Context, dir, work string) (Origin, error
 	if err != nil {
 		return Origin{}, err
 	}
-	packages := slices.Sorted(maps.Keys(s.component.Conda))
+	packages := slices.Sorted(maps.Keys(s.component.CondaPackages))
 	prefix := filepath.Join(work, "prefix")
 	s.meter.send(PhaseDownload, 0, 0, strings.Join(packages, ", "))
 	if err := s.install(ctx, client, prefix, packages); err != nil {
@@ -49,7 +49,7 @@ func (s *condaSource) Make(ctx context.Context, dir, work string) (Origin, error
 			return Origin{}, err
 		}
 		origin.Downloads = append(origin.Downloads, about)
-		for _, program := range s.component.Conda[name] {
+		for _, program := range s.component.CondaPackages[name] {
 			if err := copyFile(os.DirFS(prefix), "bin/"+program, filepath.Join(dir, "bin", program), 0o755); err != nil {
 				return Origin{}, err
 			}

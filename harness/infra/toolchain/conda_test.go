@@ -30,7 +30,7 @@ func TestCondaSource(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	c := widget()
-	c.Assets, c.Conda = nil, map[string][]string{"widget-server": {"widgetd"}}
+	c.Assets, c.CondaPackages = nil, map[string][]string{"widget-server": {"widgetd"}}
 	b.builder.Components, b.builder.AllowedSources = []Component{c}, []string{FromConda}
 	tools := t.TempDir()
 	b.builder.Env = append(b.builder.Env, "PATH="+tools+":/usr/bin:/bin")

@@ -16,8 +16,8 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// ErrNoDebian means that this machine cannot build a Debian root file system.
-var ErrNoDebian = errors.New("no Debian root file system can be made here")
+// ErrCannotBuildDebianRoot means that this machine cannot build a Debian root file system.
+var ErrCannotBuildDebianRoot = errors.New("no Debian root file system can be made here")
 
 // debianSuite is the Debian release used for node images.
 const debianSuite = "bookworm"
@@ -33,8 +33,8 @@ type debianSource struct{ compilation }
 
 // Identify returns the cache identity of the root file system, which depends on the Debian release
 // and the package names.
-func (s *debianSource) Identify() (SourceIdentity, error) {
-	return SourceIdentity{Version: s.component.Default, Kind: FromDebian, Inputs: s.inputs()}, nil
+func (s *debianSource) Identify() (sourceIdentity, error) {
+	return sourceIdentity{Version: s.component.Default, Kind: FromDebian, Inputs: s.inputs()}, nil
 }
 
 func (s *debianSource) inputs() []string {
@@ -63,7 +63,7 @@ func (s *debianSource) layers(ctx context.Context, root, dir string) error {
 	if err := os.MkdirAll(assets, 0o755); err != nil {
 		return err
 	}
-	tree := image.NewTree()
+	tree := image.NewFileTree()
 	if err := tree.AddRootFS(root, isExcludedFromNode); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *debianSource) layers(ctx context.Context, root, dir string) error {
 	if _, err := tree.WriteLayer(filepath.Join(assets, rootLayer)); err != nil {
 		return err
 	}
-	firewall := image.NewTree()
+	firewall := image.NewFileTree()
 	if err := firewall.AddPrograms(root, firewallPrograms, "usr/lib/*/xtables/*.so", "etc/alternatives/*ip*tables*",
 		"etc/ethertypes", "etc/protocols", "etc/services"); err != nil {
 		return err
@@ -119,10 +119,10 @@ func isExcludedFromNode(name string) bool {
 func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	tool, err := exec.LookPath("debootstrap")
 	if err != nil {
-		return fmt.Errorf("%w: no debootstrap in PATH (apt-get install debootstrap)", ErrNoDebian)
+		return fmt.Errorf("%w: no debootstrap in PATH (apt-get install debootstrap)", ErrCannotBuildDebianRoot)
 	}
 	if os.Geteuid() != 0 {
-		return fmt.Errorf("%w: debootstrap works for root only", ErrNoDebian)
+		return fmt.Errorf("%w: debootstrap works for root only", ErrCannotBuildDebianRoot)
 	}
 	args := []string{"--variant=minbase", "--include=" + strings.Join(s.component.Packages, ","), debianSuite, root}
 	if mirror := debianMirror(ctx); mirror != "" {
@@ -149,7 +149,7 @@ func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 		return context.Cause(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: debootstrap: %w: %s", ErrNoDebian, err, oneLine(lines.tail()))
+		return fmt.Errorf("%w: debootstrap: %w: %s", ErrCannotBuildDebianRoot, err, oneLine(lines.tail()))
 	}
 	return nil
 }

@@ -26,8 +26,8 @@ type directorySource struct {
 	hash string // set by Identify
 }
 
-// directory returns the Source that compiles the local directory in req.SourceDir.
-func (s *session) directory(job compilation, req Request) ([]Source, error) {
+// directory returns the source that compiles the local directory in req.SourceDir.
+func (s *session) directory(job compilation, req Request) ([]source, error) {
 	if req.Version != "" {
 		if err := checkVersion(job.component, req.Version); err != nil {
 			return nil, err
@@ -37,18 +37,18 @@ func (s *session) directory(job compilation, req Request) ([]Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnbuildableDirectory, err)
 	}
-	return []Source{&directorySource{compilation: job, dir: dir, base: req.Version}}, nil
+	return []source{&directorySource{compilation: job, dir: dir, base: req.Version}}, nil
 }
 
 // Identify returns a cache identity that is based on a hash of the source directory's content.
-func (s *directorySource) Identify() (SourceIdentity, error) {
+func (s *directorySource) Identify() (sourceIdentity, error) {
 	var err error
 	if s.hash, err = s.content(); err != nil {
-		return SourceIdentity{}, err
+		return sourceIdentity{}, err
 	}
 	s.version = "dir:" + s.hash[:12]
 	s.meter.event.Version = s.version
-	return SourceIdentity{Version: s.version, Kind: FromDirectory, Inputs: append([]string{s.hash, s.ldflags()}, s.packages()...)}, nil
+	return sourceIdentity{Version: s.version, Kind: FromDirectory, Inputs: append([]string{s.hash, s.ldflags()}, s.packages()...)}, nil
 }
 
 // ldflags returns linker flags that make the binary report the release that the directory is based
@@ -98,7 +98,7 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 		return Origin{}, fmt.Errorf("%w: %s changed during the build, build again", ErrUnbuildableDirectory, s.dir)
 	}
 	return Origin{Kind: FromDirectory, Module: s.component.Module, Dir: s.dir, DirContentHash: s.hash, BaseRelease: s.base,
-		LDFlag: s.ldflags(), Edits: s.component.Edits}, nil
+		LinkerFlags: s.ldflags(), Edits: s.component.Edits}, nil
 }
 
 // content hashes the directory and any local directories in its go.mod replace directives.

@@ -24,10 +24,10 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 )
 
-var widgetImage = Release{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}
+var widgetImage = ReleaseLocation{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}
 
 // downloadOnly publishes the widget on p and disables all other sources.
-func (b *fixture) downloadOnly(p *publisher, r Release) {
+func (b *fixture) downloadOnly(p *publisher, r ReleaseLocation) {
 	b.released(p, r)
 	b.builder.AllowedSources = []string{FromRelease}
 }
@@ -89,7 +89,7 @@ func TestTransientFailuresAreRetried(t *testing.T) {
 				if what == "manifest" || what == "layer" {
 					b.downloadOnly(p, widgetImage)
 				} else {
-					b.downloadOnly(p, Release{File: binary})
+					b.downloadOnly(p, ReleaseLocation{FileURL: binary})
 				}
 				mirror := serve(t, flaky(c.failures, part, c.fail, p.proxy(t)))
 				b.builder.Mirrors = []Mirror{{"dl.example", mirror}, {"images.example", mirror}}
@@ -271,7 +271,7 @@ func TestModuleProxies(t *testing.T) {
 func TestWithoutGoATagIsResolvedByTheFirstProxyThatHasIt(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
-	b.downloadOnly(p, Release{File: binary, Query: "{number}"})
+	b.downloadOnly(p, ReleaseLocation{FileURL: binary, ModuleVersionQuery: "{number}"})
 	b.builder.GoCommand = filepath.Join(t.TempDir(), "go")
 	p.files[binaryAt] = text(program)
 	const pseudo = "v0.0.0-20260102030405-abcdefabcdef"
@@ -298,12 +298,12 @@ func wantManifests(t *testing.T, a Artifact) {
 func TestDownloadDoesNotNeedTheModulesGoVersion(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
-	b.downloadOnly(p, Release{File: binary})
+	b.downloadOnly(p, ReleaseLocation{FileURL: binary})
 	p.files[strings.Replace(binaryAt, "v1.0.0", "v1.1.0", 1)] = text(program)
 	// The cache may be inside a module that requires a newer Go, too.
 	writeFiles(t, filepath.Dir(b.builder.CacheDir), map[string]string{"go.mod": "module above\n\ngo 1.999\n"})
 	wantManifests(t, b.build(Request{Component: "widget", Version: "v1.1.0"}))
-	if versions, err := b.builder.Versions(t.Context(), "widget"); err != nil || !slices.Contains(versions, "v1.1.0") {
+	if versions, err := b.builder.AvailableVersions(t.Context(), "widget"); err != nil || !slices.Contains(versions, "v1.1.0") {
 		t.Errorf("available: %v, %v", versions, err)
 	}
 }

@@ -28,9 +28,9 @@ type embeddedSource struct{ compilation }
 
 // Identify returns a cache identity that is based on a hash of the embedded sources, go.mod and
 // go.sum.
-func (s *embeddedSource) Identify() (SourceIdentity, error) {
+func (s *embeddedSource) Identify() (sourceIdentity, error) {
 	sum, err := s.hash()
-	return SourceIdentity{Version: s.version, Kind: FromReckon, Inputs: []string{sum}}, err
+	return sourceIdentity{Version: s.version, Kind: FromReckon, Inputs: []string{sum}}, err
 }
 
 func (s *embeddedSource) hash() (string, error) {
@@ -82,7 +82,7 @@ func (s *embeddedSource) Make(ctx context.Context, dir, work string) (Origin, er
 	}
 	ldflags := s.component.ldflags("", "")
 	origin := Origin{Kind: FromReckon, Module: s.component.Module, DirContentHash: sum,
-		ModuleChecksum: p.moduleSum(s.component.Module, s.version), LDFlag: ldflags}
+		ModuleChecksum: p.moduleSum(s.component.Module, s.version), LinkerFlags: ldflags}
 	return origin, s.compile(ctx, src, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work)
 }
 

@@ -62,7 +62,7 @@ func isDockerHub(host string) bool {
 
 // imageOf returns the image to download a release from. It returns the image's former location if
 // only that one has a mirror configured, so that existing mirror settings keep working.
-func (f *fetcher) imageOf(r *Release) string {
+func (f *fetcher) imageOf(r *ReleaseLocation) string {
 	if r.FormerImage != "" && f.mirrored(r.Image) == r.Image && f.mirrored(r.FormerImage) != r.FormerImage {
 		return r.FormerImage
 	}

@@ -22,8 +22,8 @@ type moduleSource struct{ compilation }
 // Identify returns the cache identity of a build from a Go module. For the default version it
 // includes the committed go.mod and go.sum. Dependencies of other versions are resolved at build
 // time.
-func (s *moduleSource) Identify() (SourceIdentity, error) {
-	id := SourceIdentity{Version: s.version, Kind: FromModule, Inputs: s.component.packages()}
+func (s *moduleSource) Identify() (sourceIdentity, error) {
+	id := sourceIdentity{Version: s.version, Kind: FromModule, Inputs: s.component.packages()}
 	if !s.pinned() {
 		return id, nil
 	}
@@ -68,7 +68,7 @@ func (s *moduleSource) Make(ctx context.Context, dir, work string) (Origin, erro
 	if err := s.compile(ctx, build, s.component.packages(), []string{"-ldflags=" + ldflags}, dir, work); err != nil {
 		return Origin{}, s.withVersions(ctx, err)
 	}
-	return Origin{Kind: FromModule, Module: s.component.Module, ModuleChecksum: sum, LDFlag: ldflags, Edits: s.component.Edits},
+	return Origin{Kind: FromModule, Module: s.component.Module, ModuleChecksum: sum, LinkerFlags: ldflags, Edits: s.component.Edits},
 		copyAssets(s.component, os.DirFS(root), dir)
 }
 

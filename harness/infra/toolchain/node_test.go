@@ -118,7 +118,7 @@ func TestKindFilesMatchLibraryVersion(t *testing.T) {
 func TestImagesOfAnEntryAreCheckedWhenItIsLoaded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	tree := image.NewTree()
+	tree := image.NewFileTree()
 	tree.AddData("hello", 0o644, []byte("hello"))
 	layer, err := tree.WriteLayer(filepath.Join(t.TempDir(), "layer.tar"))
 	if err != nil {
@@ -151,7 +151,7 @@ func TestAnImageOfProgramsIsMadeOnceAndItsDigestFollowsThem(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	a := b.build(Request{Component: "widget"})
-	first, err := b.builder.Image(t.Context(), a, ImageSpec{User: "65532"})
+	first, err := b.builder.BuildImage(t.Context(), a, ImageSpec{User: "65532"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestAnImageOfProgramsIsMadeOnceAndItsDigestFollowsThem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := b.builder.Image(t.Context(), a, ImageSpec{User: "65532"})
+	again, err := b.builder.BuildImage(t.Context(), a, ImageSpec{User: "65532"})
 	if err != nil || again != first {
 		t.Errorf("%+v, %v; want %+v", again, err, first)
 	}
@@ -171,22 +171,22 @@ func TestAnImageOfProgramsIsMadeOnceAndItsDigestFollowsThem(t *testing.T) {
 	}
 	other := *b.builder // a different cache directory must produce the same image
 	other.CacheDir = t.TempDir()
-	same, err := other.Image(t.Context(), a, ImageSpec{User: "65532"})
+	same, err := other.BuildImage(t.Context(), a, ImageSpec{User: "65532"})
 	if err != nil || same.Digest != first.Digest || same.Ref != first.Ref {
 		t.Errorf("%+v, %v; want the digest %s", same, err, first.Digest)
 	}
-	root, err := b.builder.Image(t.Context(), a, ImageSpec{})
+	root, err := b.builder.BuildImage(t.Context(), a, ImageSpec{})
 	if err != nil || root.Digest == first.Digest || root.Ref == first.Ref {
 		t.Errorf("%+v, %v; want another image than %s", root, err, first.Ref)
 	}
 	if err := os.Truncate(first.Path, 5); err != nil {
 		t.Fatal(err)
 	}
-	repaired, err := b.builder.Image(t.Context(), a, ImageSpec{User: "65532"})
+	repaired, err := b.builder.BuildImage(t.Context(), a, ImageSpec{User: "65532"})
 	if err != nil || repaired.Digest != first.Digest {
 		t.Errorf("%+v, %v", repaired, err)
 	}
-	if _, err := b.builder.Image(t.Context(), a, ImageSpec{Programs: map[string]string{"x": "no-such"}}); err == nil {
+	if _, err := b.builder.BuildImage(t.Context(), a, ImageSpec{Programs: map[string]string{"x": "no-such"}}); err == nil {
 		t.Error("no error for a program that is not there")
 	}
 	b.noLeftovers()

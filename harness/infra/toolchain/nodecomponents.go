@@ -16,7 +16,7 @@ func kubernetesNode() Component {
 		{Name: "kubectl", Package: "cmd/kubectl"},
 		{Name: "kube-proxy", Package: "cmd/kube-proxy"},
 	}
-	c.Conda = map[string][]string{"kubernetes-node": {"kubelet", "kubeadm", "kube-proxy"}, "kubernetes-client": {"kubectl"}}
+	c.CondaPackages = map[string][]string{"kubernetes-node": {"kubelet", "kubeadm", "kube-proxy"}, "kubernetes-client": {"kubectl"}}
 	return c
 }
 
@@ -76,7 +76,7 @@ func cniPlugins() Component {
 
 func coreDNS() Component {
 	return Component{
-		Name: "coredns", Module: "github.com/coredns/coredns", Default: "v1.14.3", Pin: "coredns", Recipe: RecipeEmbedded,
+		Name: "coredns", Module: "github.com/coredns/coredns", Default: "v1.14.3", Pin: "coredns", Recipe: recipeEmbedded,
 		Programs: []Program{{Name: "coredns", Package: "."}},
 		Known:    []string{"v1.14.3"},
 	}
@@ -103,7 +103,7 @@ func kind() Component {
 
 func pause() Component {
 	return Component{
-		Name: "pause", Module: "reckon.build/pause", Default: "v1.0.0", Recipe: RecipeEmbedded,
+		Name: "pause", Module: "reckon.build/pause", Default: "v1.0.0", Recipe: recipeEmbedded,
 		Programs: []Program{{Name: "pause", Package: "."}},
 		Known:    []string{"v1.0.0"},
 	}
@@ -114,7 +114,7 @@ func pause() Component {
 // port forwarding.
 func nodeRoot() Component {
 	return Component{
-		Name: "node-root", Module: "debian", Default: "v12.0.0", Recipe: RecipeDebian,
+		Name: "node-root", Module: "debian", Default: "v12.0.0", Recipe: recipeDebian,
 		// These programs preload the node's image store at build time. The paths are Debian's.
 		Programs: []Program{{Name: "containerd", Package: "usr/bin/containerd"}, {Name: "ctr", Package: "usr/bin/ctr"}},
 		Packages: []string{
@@ -130,6 +130,6 @@ func nodeRoot() Component {
 func kindNode() Component {
 	k := kubernetes()
 	return Component{
-		Name: "kind-node", Module: k.Module, Default: k.Default, Recipe: RecipeNode, Oldest: k.Oldest, Known: k.Known,
+		Name: "kind-node", Module: k.Module, Default: k.Default, Recipe: recipeNode, Oldest: k.Oldest, Known: k.Known,
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"reckon.dev/reckon/harness/infra/toolchain/image"
 )
 
-// NodeRepository is the repository name of Reckon's node images. They exist only locally.
-const NodeRepository = "localhost/reckon/kind-node"
+// nodeRepository is the repository name of Reckon's node images. They exist only locally.
+const nodeRepository = "localhost/reckon/kind-node"
 
 // nodeFormat must be incremented when the assembly of node images changes.
 const nodeFormat = 4
@@ -49,24 +49,24 @@ func (s *nodeSource) debianRuntime() bool { return semver.Compare(s.version, "v1
 
 // Identify returns the cache identity of the node image. It is derived from the cache keys of the
 // components in the image, regardless of whether they are downloaded or compiled.
-func (s *nodeSource) Identify() (SourceIdentity, error) {
+func (s *nodeSource) Identify() (sourceIdentity, error) {
 	inputs := []string{fmt.Sprint(nodeFormat)}
 	for _, name := range s.nodeParts() {
 		c, err := find(s.session.components, name)
 		if err != nil {
-			return SourceIdentity{}, err
+			return sourceIdentity{}, err
 		}
 		sources, err := s.session.sources(c, s.part(c), newProgressReporter(nil, name, ""))
 		if err != nil {
-			return SourceIdentity{}, err
+			return sourceIdentity{}, err
 		}
 		offers, err := s.session.candidates(c, sources[len(sources)-1:]) // the last source is the one that compiles it
 		if err != nil {
-			return SourceIdentity{}, err
+			return sourceIdentity{}, err
 		}
 		inputs = append(inputs, name+" "+offers[0].artifact.CacheKey)
 	}
-	return SourceIdentity{Version: s.version, Kind: FromReckon, Inputs: inputs}, nil
+	return sourceIdentity{Version: s.version, Kind: FromReckon, Inputs: inputs}, nil
 }
 
 func (s *nodeSource) part(c Component) Request {
@@ -124,8 +124,8 @@ func (s *nodeSource) Make(ctx context.Context, dir, work string) (Origin, error)
 // assemble writes the node image with the given tag.
 func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error {
 	s.meter.phase(PhaseAssemble)
-	tree := image.NewTree()
-	for _, step := range []func(context.Context, *image.Tree, string) error{s.addFiles, s.addPrograms, s.addSpec, s.addImages} {
+	tree := image.NewFileTree()
+	for _, step := range []func(context.Context, *image.FileTree, string) error{s.addFiles, s.addPrograms, s.addSpec, s.addImages} {
 		if err := step(ctx, tree, work); err != nil {
 			return err
 		}
@@ -147,7 +147,7 @@ func (s *nodeSource) assemble(ctx context.Context, dir, work, tag string) error 
 	if err != nil {
 		return err
 	}
-	return storeImage(dir, NodeRepository+":"+tag, img)
+	return storeImage(dir, nodeRepository+":"+tag, img)
 }
 
 // layer opens an image layer that is stored in the cache entry of the component named part.
@@ -160,7 +160,7 @@ const kindFiles = "images/base/files"
 
 // addFiles adds the scripts and configuration files of kind's base image to the node image. File
 // modes and enabled systemd services match kind's Dockerfile.
-func (s *nodeSource) addFiles(_ context.Context, tree *image.Tree, _ string) error {
+func (s *nodeSource) addFiles(_ context.Context, tree *image.FileTree, _ string) error {
 	root := filepath.Join(s.parts["kind"].AssetsDir, filepath.FromSlash(kindFiles))
 	err := walkFiles(root, func(name, file string, _ fs.FileInfo) error {
 		mode := fs.FileMode(0o644)
@@ -202,7 +202,7 @@ var nodePrograms = []struct{ part, dir string }{
 	{"kubernetes-node", "usr/bin"}, {"cni-plugins", "opt/cni/bin"},
 }
 
-func (s *nodeSource) addPrograms(_ context.Context, tree *image.Tree, _ string) error {
+func (s *nodeSource) addPrograms(_ context.Context, tree *image.FileTree, _ string) error {
 	if s.debianRuntime() {
 		linkRuntime(tree)
 	}
@@ -220,7 +220,7 @@ func (s *nodeSource) addPrograms(_ context.Context, tree *image.Tree, _ string) 
 }
 
 // linkRuntime links Debian's container runtime to the paths that kind expects.
-func linkRuntime(tree *image.Tree) {
+func linkRuntime(tree *image.FileTree) {
 	for _, program := range []string{"containerd", "containerd-shim-runc-v2", "ctr"} {
 		tree.AddSymlink("usr/local/bin/"+program, "/usr/bin/"+program)
 	}
@@ -239,7 +239,7 @@ func (s *nodeSource) runtimePart() Artifact {
 
 // addSpec adds the base OCI runtime spec: containerd's default without rlimits, plus kind's hook
 // that hides the host's identity (images/base/Dockerfile).
-func (s *nodeSource) addSpec(ctx context.Context, tree *image.Tree, _ string) error {
+func (s *nodeSource) addSpec(ctx context.Context, tree *image.FileTree, _ string) error {
 	ctr, err := s.runtimePart().BinaryPath("ctr")
 	if err != nil {
 		return err
@@ -262,7 +262,7 @@ func (s *nodeSource) addSpec(ctx context.Context, tree *image.Tree, _ string) er
 }
 
 // addImages adds the images of the control plane to the node's containerd.
-func (s *nodeSource) addImages(ctx context.Context, tree *image.Tree, work string) error {
+func (s *nodeSource) addImages(ctx context.Context, tree *image.FileTree, work string) error {
 	refs, err := s.imageNames(ctx)
 	if err != nil {
 		return err
@@ -343,7 +343,7 @@ func (s *nodeSource) writeImage(ref, file string) error {
 	if err != nil {
 		return err
 	}
-	return image.WriteOCI(file, ref, img)
+	return image.WriteOCIArchive(file, ref, img)
 }
 
 // storeImage writes an image into the cache entry at dir, as an archive for `docker load`.
@@ -352,7 +352,7 @@ func storeImage(dir, ref string, img v1.Image) error {
 		return err
 	}
 	rel := filepath.Join("images", repository(ref)+".tar")
-	if err := image.WriteDocker(filepath.Join(dir, rel), ref, img); err != nil {
+	if err := image.WriteDockerArchive(filepath.Join(dir, rel), ref, img); err != nil {
 		return err
 	}
 	about, err := describeImage(ref, rel, dir, img)

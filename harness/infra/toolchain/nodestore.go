@@ -34,7 +34,7 @@ disabled_plugins = [
 
 // importImages briefly runs the node's containerd on this machine to import the archives, and adds
 // its store to the tree. Nodes unpack each image on first use.
-func (s *nodeSource) importImages(ctx context.Context, tree *image.Tree, work string, archives []string) error {
+func (s *nodeSource) importImages(ctx context.Context, tree *image.FileTree, work string, archives []string) error {
 	dir := filepath.Join(work, "containerd")
 	if err := os.Mkdir(dir, 0o711); err != nil {
 		return err
@@ -128,7 +128,7 @@ func awaitSocket(ctx context.Context, socket string) error {
 
 // addStore adds containerd's blobs and metadata database to the tree. Its other files are empty or
 // recreated at startup.
-func addStore(tree *image.Tree, store string) error {
+func addStore(tree *image.FileTree, store string) error {
 	return walkFiles(store, func(name, file string, info fs.FileInfo) error {
 		if !strings.HasPrefix(name, "io.containerd.content.v1.content/blobs/") && name != "io.containerd.metadata.v1.bolt/meta.db" {
 			return nil

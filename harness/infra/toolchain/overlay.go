@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// Edit is a text replacement in one file of a component. The original is never modified: a local
+// SourcePatch is a text replacement in one file of a component. The original is never modified: a local
 // directory is overlaid, and a module is copied because -overlay rejects files in the module cache.
 // Edits are part of the cache key and the recorded Origin.
-type Edit struct {
+type SourcePatch struct {
 	File   string `json:"file"` // relative to the module's root
 	Old    string `json:"old"`  // must occur exactly once
 	New    string `json:"new"`

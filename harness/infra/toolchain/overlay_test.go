@@ -8,7 +8,7 @@ import (
 )
 
 func TestOverlay(t *testing.T) {
-	edit := Edit{File: "a.go", Old: `"0.0.0.0"`, New: `"127.0.0.1"`, Reason: "binds loopback"}
+	edit := SourcePatch{File: "a.go", Old: `"0.0.0.0"`, New: `"127.0.0.1"`, Reason: "binds loopback"}
 	for name, c := range map[string]struct{ source, want, err string }{
 		"edits the one place":                {source: `x = "0.0.0.0"`, want: `x = "127.0.0.1"`},
 		"leaves what is as wanted":           {source: `x = "127.0.0.1"`},
@@ -23,7 +23,7 @@ func TestOverlay(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			comp := compilation{component: Component{Name: "widget", Edits: []Edit{edit}}, version: "v1.0.0"}
+			comp := compilation{component: Component{Name: "widget", Edits: []SourcePatch{edit}}, version: "v1.0.0"}
 			flags, err := comp.overlayFlags(root, work)
 			if c.err != "" {
 				if err == nil || !strings.Contains(err.Error(), c.err) {
@@ -54,7 +54,7 @@ func TestSkipEditsUsesSeparateCacheEntry(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	c := widget()
-	c.Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear", Reason: "says so"}}
+	c.Edits = []SourcePatch{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear", Reason: "says so"}}
 	b.builder.Components = []Component{c}
 	dir := t.TempDir()
 	writeFiles(t, dir, widgetFiles("1.24"))

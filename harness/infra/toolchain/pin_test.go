@@ -97,7 +97,7 @@ func TestCommittedPinsBelongToTheDefaultVersions(t *testing.T) {
 				tools[tool.Path] = true
 			}
 			for _, pkg := range c.packages() {
-				if c.Recipe != RecipeEmbedded && !tools[pkg] {
+				if c.Recipe != recipeEmbedded && !tools[pkg] {
 					t.Errorf("the pin was not made for %s", pkg)
 				}
 			}

@@ -50,9 +50,9 @@ func (s ImageSpec) complete(a Artifact) ImageSpec {
 	return s
 }
 
-// Image returns an OCI archive of an artifact's programs, building it unless it is cached. The
+// BuildImage returns an OCI archive of an artifact's programs, building it unless it is cached. The
 // programs and spec determine its digest and tag.
-func (b *Builder) Image(ctx context.Context, a Artifact, spec ImageSpec) (Image, error) {
+func (b *Builder) BuildImage(ctx context.Context, a Artifact, spec ImageSpec) (Image, error) {
 	s, err := b.newSession()
 	if err != nil {
 		return Image{}, err
@@ -105,7 +105,7 @@ func digestsOf(a Artifact) []Binary {
 // programImage returns an image that has the artifact's programs on top of the base layers. It
 // writes their layer to layerFile, which must exist for as long as the image is used.
 func programImage(a Artifact, spec ImageSpec, layerFile string, base ...v1.Layer) (v1.Image, error) {
-	tree := image.NewTree()
+	tree := image.NewFileTree()
 	for path, program := range spec.Programs {
 		from, err := a.BinaryPath(program)
 		if err != nil {
@@ -129,7 +129,7 @@ func writeProgramImage(a Artifact, spec ImageSpec, tag, dir, work string) error 
 		return err
 	}
 	ref := spec.Repository + ":" + tag
-	if err := image.WriteOCI(filepath.Join(dir, imageArchive), ref, img); err != nil {
+	if err := image.WriteOCIArchive(filepath.Join(dir, imageArchive), ref, img); err != nil {
 		return err
 	}
 	about, err := describeImage(ref, imageArchive, dir, img)

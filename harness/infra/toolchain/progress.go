@@ -30,13 +30,13 @@ type BuildEvent struct {
 	CurrentItem    string // the package, module or URL just started, if any
 }
 
-// Progress receives build events. One Build sends them sequentially, but concurrent builds call
+// ProgressListener receives build events. One Build sends them sequentially, but concurrent builds call
 // Update concurrently. Update must return quickly, because it blocks the go command.
-type Progress interface{ Update(BuildEvent) }
+type ProgressListener interface{ Update(BuildEvent) }
 
 // progressReporter converts the go command's output into the events of one build.
 type progressReporter struct {
-	to    Progress
+	to    ProgressListener
 	event BuildEvent // template with Component and Version set
 
 	downloads int
@@ -46,7 +46,7 @@ type progressReporter struct {
 	mains     map[string]bool // main packages not yet started
 }
 
-func newProgressReporter(to Progress, component, version string) *progressReporter {
+func newProgressReporter(to ProgressListener, component, version string) *progressReporter {
 	return &progressReporter{to: to, event: BuildEvent{Component: component, Version: version}}
 }
 

@@ -19,22 +19,22 @@ import (
 	"golang.org/x/mod/module"
 )
 
-// Release locates a component's upstream binaries, published as files or in an image. Its strings
+// ReleaseLocation locates a component's upstream binaries, published as files or in an image. Its strings
 // may contain {version}, {number} (the version without "v"), {arch} and {program}.
-type Release struct {
-	File        string // URL of a binary, or of a .tar.gz that contains it
-	Image       string // reference of an image that contains the binary
-	ProgramPath string // the program's path in the archive or image
-	Sums        string // URL of the SHA-256 or a sha256sum list; may contain {file}; empty if unpublished
-	Query       string // the version's name in the module proxy, if different
-	Edits       []Edit // binary equivalents of Component.Edits; Old and New have equal length
+type ReleaseLocation struct {
+	FileURL            string        // URL of a binary, or of a .tar.gz that contains it
+	Image              string        // reference of an image that contains the binary
+	ProgramPath        string        // the program's path in the archive or image
+	ChecksumsURL       string        // URL of the SHA-256 or a sha256sum list; may contain {file}; empty if unpublished
+	ModuleVersionQuery string        // the version's name in the module proxy, if different
+	Edits              []SourcePatch // binary equivalents of Component.Edits; Old and New have equal length
 
 	// FormerImage is where the image used to be published. It is only fetched from a mirror.
 	FormerImage string
 }
 
 // hasVersion reports whether upstream binaries can exist for version. Pseudo-versions have none.
-func (r *Release) hasVersion(version string) bool {
+func (r *ReleaseLocation) hasVersion(version string) bool {
 	return r != nil && !module.IsPseudoVersion(version)
 }
 
@@ -44,12 +44,12 @@ type releaseSource struct{ compilation }
 
 // Identify returns the cache identity of a download, which depends on the version and the binary
 // patches. Checksums ensure that a release's files never change.
-func (s *releaseSource) Identify() (SourceIdentity, error) {
-	return SourceIdentity{Version: s.version, Kind: FromRelease, Inputs: []string{fmt.Sprint(s.edits())}}, nil
+func (s *releaseSource) Identify() (sourceIdentity, error) {
+	return sourceIdentity{Version: s.version, Kind: FromRelease, Inputs: []string{fmt.Sprint(s.edits())}}, nil
 }
 
 // edits returns the binary patches to apply, or nil if the request skips edits.
-func (s *releaseSource) edits() []Edit {
+func (s *releaseSource) edits() []SourcePatch {
 	if len(s.component.Edits) == 0 {
 		return nil
 	}
@@ -117,10 +117,10 @@ func (s *releaseSource) program(ctx context.Context, f *fetcher, name, to, work 
 		digest, err = f.fromImage(ctx, ref, in, to)
 		return ref, digest, err
 	}
-	url := s.fill(r.File, name)
+	url := s.fill(r.FileURL, name)
 	if in == "" {
 		use := isProgram
-		if r.Sums != "" { // the published digest already verifies it
+		if r.ChecksumsURL != "" { // the published digest already verifies it
 			use = func(string) error { return nil }
 		}
 		digest, err = f.file(ctx, url, s.sums(url, name), to, use)
@@ -152,7 +152,7 @@ func isProgram(file string) error {
 }
 
 func (s *releaseSource) sums(url, program string) string {
-	return strings.ReplaceAll(s.fill(s.component.Release.Sums, program), "{file}", url)
+	return strings.ReplaceAll(s.fill(s.component.Release.ChecksumsURL, program), "{file}", url)
 }
 
 func (s *releaseSource) fill(text, program string) string {

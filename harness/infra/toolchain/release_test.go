@@ -76,7 +76,7 @@ func text(s string) http.HandlerFunc {
 func sha(s string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s))) }
 
 // released gives the widget a release on p and makes that its first source.
-func (b *fixture) released(p *publisher, r Release) {
+func (b *fixture) released(p *publisher, r ReleaseLocation) {
 	c := widget()
 	c.Release = &r
 	b.builder.Components = []Component{c}
@@ -113,7 +113,7 @@ func (p *publisher) push(t *testing.T, ref string) {
 	t.Helper()
 	var layers []v1.Layer
 	for i, content := range []string{"older", program} {
-		tree := image.NewTree()
+		tree := image.NewFileTree()
 		tree.AddData("bin/widgetd", 0o755, []byte(content))
 		tree.AddData("etc/other", 0o644, []byte(content))
 		layer, err := tree.WriteLayer(filepath.Join(t.TempDir(), fmt.Sprint(i)))
@@ -139,20 +139,20 @@ func TestReleaseFormats(t *testing.T) {
 	t.Parallel()
 	packed := tarOf(t, "widget-v1.0.0-linux-amd64/widgetd", program)
 	for name, c := range map[string]struct {
-		release Release
+		release ReleaseLocation
 		files   map[string]string
 		image   bool
 	}{
 		"a program with its digest beside it": {
-			Release{File: binary, Sums: "{file}.sha256"}, map[string]string{binaryAt: program, binaryAt + ".sha256": sha(program)}, false,
+			ReleaseLocation{FileURL: binary, ChecksumsURL: "{file}.sha256"}, map[string]string{binaryAt: program, binaryAt + ".sha256": sha(program)}, false,
 		},
-		"a program without a digest": {Release{File: binary}, map[string]string{binaryAt: program}, false},
+		"a program without a digest": {ReleaseLocation{FileURL: binary}, map[string]string{binaryAt: program}, false},
 		"an archive in a list of digests": {
-			Release{File: archive, ProgramPath: "widget-{version}-linux-{arch}/{program}", Sums: "https://dl.example/{version}/SHA256SUMS"},
+			ReleaseLocation{FileURL: archive, ProgramPath: "widget-{version}-linux-{arch}/{program}", ChecksumsURL: "https://dl.example/{version}/SHA256SUMS"},
 			map[string]string{archiveAt: packed, "/v1.0.0/SHA256SUMS": sha("x") + "  other.tar.gz\n" + sha(packed) +
 				"  widget-v1.0.0-linux-amd64.tar.gz\n"}, false,
 		},
-		"an image": {Release{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}, nil, true},
+		"an image": {ReleaseLocation{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -210,7 +210,7 @@ func TestFailedDownloadFallsBack(t *testing.T) {
 		"a proxy's login page":     {text("<html>Sign in</html>"), "a web page", "a web page"},
 		"no such release":          {http.NotFound, "answers 404 Not Found", "answers 404 Not Found"},
 	} {
-		try := func(t *testing.T, r Release, says string) {
+		try := func(t *testing.T, r ReleaseLocation, says string) {
 			t.Parallel()
 			b, p := newFixture(t), newPublisher(t)
 			p.push(t, "org/widget:v1.0.0")
@@ -222,9 +222,9 @@ func TestFailedDownloadFallsBack(t *testing.T) {
 			}
 			b.wantNextSource(t, says)
 		}
-		t.Run(name+" for a file", func(t *testing.T) { try(t, Release{File: binary, Sums: "{file}.sha256"}, c.file) })
+		t.Run(name+" for a file", func(t *testing.T) { try(t, ReleaseLocation{FileURL: binary, ChecksumsURL: "{file}.sha256"}, c.file) })
 		t.Run(name+" for an image", func(t *testing.T) {
-			try(t, Release{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}, c.image)
+			try(t, ReleaseLocation{Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}, c.image)
 		})
 	}
 }
@@ -257,7 +257,7 @@ func TestNonExecutableDownloadIsRejected(t *testing.T) {
 				w.Header().Set("Content-Type", "application/octet-stream")
 				_, _ = w.Write(body) // a failed write makes the test fail later
 			}
-			b.released(p, Release{File: binary})
+			b.released(p, ReleaseLocation{FileURL: binary})
 			b.wantNextSource(t, fmt.Sprintf("%s%s: its %d bytes are no whole program", p.url, binaryAt, len(body)))
 		})
 	}
@@ -265,7 +265,7 @@ func TestNonExecutableDownloadIsRejected(t *testing.T) {
 
 func TestMirrorLoginIsSentButNotPrinted(t *testing.T) {
 	t.Parallel()
-	for name, r := range map[string]Release{"a file": {File: binary},
+	for name, r := range map[string]ReleaseLocation{"a file": {FileURL: binary},
 		"an image": {Image: "images.example/org/widget:{version}", ProgramPath: "bin/{program}"}} {
 		for password, want := range map[string]string{"secret%40": FromRelease, "secret": FromModule} {
 			t.Run(name+" from "+want, func(t *testing.T) {
@@ -295,7 +295,7 @@ func TestFileWithoutChecksumIsRejected(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
 	p.files[binaryAt], p.files[binaryAt+".sha256"] = text(program), text("none")
-	b.released(p, Release{File: binary, Sums: "{file}.sha256"})
+	b.released(p, ReleaseLocation{FileURL: binary, ChecksumsURL: "{file}.sha256"})
 	b.wantNextSource(t, "has no SHA-256 of widgetd")
 }
 
@@ -324,7 +324,7 @@ func (b *fixture) wantNextSource(t *testing.T, says string) {
 func TestChangedReleaseIsRejected(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
-	b.released(p, Release{File: binary})
+	b.released(p, ReleaseLocation{FileURL: binary})
 	b.builder.AllowedSources = []string{FromRelease}
 	p.files[binaryAt] = text(program)
 	a := b.build(Request{Component: "widget"})
@@ -341,10 +341,10 @@ func TestChangedReleaseIsRejected(t *testing.T) {
 func TestBinaryEditKeepsLength(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
-	edit := Edit{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d", Reason: "listens on loopback only"}
-	b.released(p, Release{File: binary, Edits: []Edit{edit}})
+	edit := SourcePatch{File: "widgetd", Old: "0.0.0.0:%d", New: "[00::1]:%d", Reason: "listens on loopback only"}
+	b.released(p, ReleaseLocation{FileURL: binary, Edits: []SourcePatch{edit}})
 	p.files[binaryAt] = text(program)
-	b.builder.Components[0].Edits = []Edit{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear"}}
+	b.builder.Components[0].Edits = []SourcePatch{{File: "cmd/widget/main.go", Old: "println(gear", New: "println(\"edited\", gear"}}
 	for _, c := range []struct {
 		unedited bool
 		want     string
@@ -360,7 +360,7 @@ func TestBinaryEditKeepsLength(t *testing.T) {
 func TestWithoutGoManifestsComeFromTheModulesArchive(t *testing.T) {
 	t.Parallel()
 	b, p := newFixture(t), newPublisher(t)
-	b.released(p, Release{File: binary})
+	b.released(p, ReleaseLocation{FileURL: binary})
 	b.builder.GoCommand = filepath.Join(t.TempDir(), "go")
 	p.files[binaryAt] = text(program)
 	zip, err := os.ReadFile(filepath.Join(b.proxy, widgetModule, "@v", "v1.0.0.zip"))

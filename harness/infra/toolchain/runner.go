@@ -25,10 +25,10 @@ const (
 	runnerCache      = "/usr/lib/reckon"
 )
 
-// RunnerConfig returns the runner image's configuration. It runs as a non-root user and supports a
+// RunnerImageConfig returns the runner image's configuration. It runs as a non-root user and supports a
 // read-only root file system: clusters and temporary files use /tmp, and results and the user's
 // drills use /work.
-func RunnerConfig() v1.Config {
+func RunnerImageConfig() v1.Config {
 	return v1.Config{
 		User:       "65532:65532",
 		Env:        []string{image.PathEnv},
@@ -39,15 +39,15 @@ func RunnerConfig() v1.Config {
 	}
 }
 
-// RunnerRef returns the runner image reference for a Reckon version. It replaces "+", which is
+// RunnerImageRef returns the runner image reference for a Reckon version. It replaces "+", which is
 // invalid in tags.
-func RunnerRef(version string) string {
+func RunnerImageRef(version string) string {
 	return RunnerRepository + ":" + strings.ReplaceAll(version, "+", "-")
 }
 
-// WriteRunner writes a runner image in `docker save` format. Each component is a separate layer, so
+// WriteRunnerImage writes a runner image in `docker save` format. Each component is a separate layer, so
 // that registries and nodes can reuse unchanged ones.
-func WriteRunner(w io.Writer, ref, reckon string, artifacts []Artifact) error {
+func WriteRunnerImage(w io.Writer, ref, reckon string, artifacts []Artifact) error {
 	tag, err := name.NewTag(ref)
 	if err != nil {
 		return err
@@ -67,18 +67,18 @@ func WriteRunner(w io.Writer, ref, reckon string, artifacts []Artifact) error {
 			return err
 		}
 	}
-	img, err := image.New(RunnerConfig(), layers...)
+	img, err := image.New(RunnerImageConfig(), layers...)
 	if err != nil {
 		return err
 	}
 	return tarball.Write(tag, img, w)
 }
 
-func runnerTrees(reckon string, artifacts []Artifact) ([]*image.Tree, error) {
-	var out []*image.Tree
+func runnerTrees(reckon string, artifacts []Artifact) ([]*image.FileTree, error) {
+	var out []*image.FileTree
 	programs := []string{reckon}
 	for _, a := range artifacts {
-		t := image.NewTree()
+		t := image.NewFileTree()
 		err := a.files(func(name, file string, _ fs.FileInfo) error {
 			return t.AddFile(path.Join(runnerCache, name), 0o755, file)
 		})
@@ -90,8 +90,8 @@ func runnerTrees(reckon string, artifacts []Artifact) ([]*image.Tree, error) {
 			programs = append(programs, b.Path)
 		}
 	}
-	own := image.NewTree()
-	for volume := range RunnerConfig().Volumes {
+	own := image.NewFileTree()
+	for volume := range RunnerImageConfig().Volumes {
 		own.AddDir(volume, 0o777)
 	}
 	return append(out, own), errors.Join(own.AddLibraries("/", programs), own.AddFile(runnerProgram, 0o755, reckon))

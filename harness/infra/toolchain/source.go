@@ -9,11 +9,11 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Source is one way to obtain a component: an upstream release, a package, or compiling it.
-type Source interface {
+// source is one way to obtain a component: an upstream release, a package, or compiling it.
+type source interface {
 	// Identify returns the cache identity of what Make would produce. It runs on every cache hit,
 	// so it must not use the network or run programs such as go.
-	Identify() (SourceIdentity, error)
+	Identify() (sourceIdentity, error)
 
 	// Make writes bin/<program> for each program, and any assets/, into the empty directory dir and
 	// returns their origin. work is a scratch directory on the same file system. Both are removed
@@ -24,8 +24,8 @@ type Source interface {
 	compiler() string
 }
 
-// SourceIdentity identifies the output of a Source. The cache key is derived from it.
-type SourceIdentity struct {
+// sourceIdentity identifies the output of a source. The cache key is derived from it.
+type sourceIdentity struct {
 	Version string   // as recorded: v1.8.2, or dir:<short hash of the content>
 	Kind    string   // same as Origin.Kind
 	Inputs  []string // all inputs that determine the output
@@ -33,15 +33,15 @@ type SourceIdentity struct {
 
 // Origin records where a binary came from.
 type Origin struct {
-	Kind           string   `json:"kind"`              // the kind of source, such as FromRelease or FromModule
-	Module         string   `json:"module,omitempty"`  // module path
-	ModuleChecksum string   `json:"sum,omitempty"`     // go.sum's checksum of the module
-	Downloads      []string `json:"files,omitempty"`   // downloaded URLs or packages, each with its digest
-	Dir            string   `json:"dir,omitempty"`     // absolute path at the time of the build
-	DirContentHash string   `json:"hash,omitempty"`    // hex SHA-256 of the source directory's content
-	BaseRelease    string   `json:"base,omitempty"`    // release that the directory is based on, if stated
-	LDFlag         string   `json:"ldflags,omitempty"` // value of -ldflags
-	Edits          []Edit   `json:"edits,omitempty"`   // patches applied to the sources or the binary
+	Kind           string        `json:"kind"`              // the kind of source, such as FromRelease or FromModule
+	Module         string        `json:"module,omitempty"`  // module path
+	ModuleChecksum string        `json:"sum,omitempty"`     // go.sum's checksum of the module
+	Downloads      []string      `json:"files,omitempty"`   // downloaded URLs or packages, each with its digest
+	Dir            string        `json:"dir,omitempty"`     // absolute path at the time of the build
+	DirContentHash string        `json:"hash,omitempty"`    // hex SHA-256 of the source directory's content
+	BaseRelease    string        `json:"base,omitempty"`    // release that the directory is based on, if stated
+	LinkerFlags    string        `json:"ldflags,omitempty"` // value of -ldflags
+	Edits          []SourcePatch `json:"edits,omitempty"`   // patches applied to the sources or the binary
 }
 
 // Values of Origin.Kind, which records where a component's binaries came from.
@@ -77,22 +77,22 @@ func ParseSources(s string) ([]string, error) {
 
 // sources returns the sources to try for a request, in order. Builder.AllowedSources filters and
 // orders them, unless the component has only one source.
-func (s *session) sources(c Component, req Request, m *progressReporter) ([]Source, error) {
+func (s *session) sources(c Component, req Request, m *progressReporter) ([]source, error) {
 	job := compilation{component: c, version: req.Version, session: s, meter: m}
 	if req.SourceDir != "" && c.Recipe != "" {
 		return nil, fmt.Errorf("%w: %s is not compiled from sources of its own", ErrUnbuildableDirectory, c.Name)
 	}
 	switch c.Recipe {
-	case RecipeEmbedded:
+	case recipeEmbedded:
 		if req.Version != c.Default {
 			return nil, &VersionError{Kind: ErrVersionUnavailable, Component: c.Name, Version: req.Version,
 				Reason: "reckon carries one version of it", Available: c.Known}
 		}
-		return []Source{&embeddedSource{job}}, nil
-	case RecipeDebian:
-		return []Source{&debianSource{job}}, nil
-	case RecipeNode:
-		return []Source{&nodeSource{compilation: job}}, nil
+		return []source{&embeddedSource{job}}, nil
+	case recipeDebian:
+		return []source{&debianSource{job}}, nil
+	case recipeNode:
+		return []source{&nodeSource{compilation: job}}, nil
 	}
 	if req.SourceDir != "" {
 		return s.directory(job, req)
@@ -108,17 +108,17 @@ func (s *session) allows(kind string) bool { return len(s.from) == 0 || slices.C
 
 // published returns the allowed ways to obtain a published version of a component, in the order to
 // try them.
-func (s *session) published(job compilation, ipv4Only bool) []Source {
+func (s *session) published(job compilation, ipv4Only bool) []source {
 	order := s.from
 	if len(order) == 0 {
 		order = SelectableSources()
 	}
-	var out []Source
+	var out []source
 	for _, kind := range order {
 		switch c := job.component; {
 		case kind == FromRelease && c.Release.hasVersion(job.version) && !(ipv4Only && c.releaseNeedsIPv6()):
 			out = append(out, &releaseSource{job})
-		case kind == FromConda && len(c.Conda) > 0:
+		case kind == FromConda && len(c.CondaPackages) > 0:
 			out = append(out, &condaSource{job})
 		case kind == FromModule:
 			out = append(out, &moduleSource{job})

@@ -23,9 +23,9 @@ type ComponentVersions struct {
 	RegistryErr error
 }
 
-// List returns the cached and available versions of every component, in catalogue order. It queries
+// ListComponents returns the cached and available versions of every component, in catalogue order. It queries
 // the module registry once per component.
-func (b *Builder) List(ctx context.Context) ([]ComponentVersions, error) {
+func (b *Builder) ListComponents(ctx context.Context) ([]ComponentVersions, error) {
 	s, err := b.newSession()
 	if err != nil {
 		return nil, err
@@ -47,9 +47,9 @@ func (b *Builder) List(ctx context.Context) ([]ComponentVersions, error) {
 	return out, g.Wait()
 }
 
-// Versions returns the releases of a component that can be built here, oldest first. If the
+// AvailableVersions returns the releases of a component that can be built here, oldest first. If the
 // registry query fails, it returns the known releases together with the error.
-func (b *Builder) Versions(ctx context.Context, component string) ([]string, error) {
+func (b *Builder) AvailableVersions(ctx context.Context, component string) ([]string, error) {
 	s, err := b.newSession()
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (b *Builder) Versions(ctx context.Context, component string) ([]string, err
 // available merges the registry's version list with c.Known, because a registry may serve versions
 // that it does not list. Without Go it returns only c.Known.
 func (s *session) available(ctx context.Context, c Component) ([]string, error) {
-	if c.Recipe == RecipeEmbedded || c.Recipe == RecipeDebian { // no registry has them
+	if c.Recipe == recipeEmbedded || c.Recipe == recipeDebian { // no registry has them
 		return c.Known, nil
 	}
 	g, err := s.findGo(ctx)

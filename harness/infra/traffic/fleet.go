@@ -45,8 +45,8 @@ type ConnectionBatch struct {
 	LateNS int64 `json:"lateNS,omitempty"`
 }
 
-// FleetTotals counts the connection events of all simulated proxies.
-type FleetTotals struct {
+// ProxyEventCounts counts the connection events of all simulated proxies.
+type ProxyEventCounts struct {
 	Intervals int64 `json:"intervals"`
 	// ProxiesStarted is the number of proxies ever started.
 	ProxiesStarted int64 `json:"proxies"`
@@ -59,7 +59,7 @@ type FleetTotals struct {
 }
 
 // Add updates the totals for one connection event of a proxy.
-func (t *FleetTotals) Add(e recording.ConnectionEvent) {
+func (t *ProxyEventCounts) Add(e recording.ConnectionEvent) {
 	switch e {
 	case recording.ProxyStarted:
 		t.ProxiesStarted++
@@ -86,7 +86,7 @@ type proxyTracker struct {
 	proxies map[string]*proxy
 
 	mu     sync.Mutex // guards totals, which is read concurrently with Read
-	totals FleetTotals
+	totals ProxyEventCounts
 }
 
 // proxy is the connection state of one simulated proxy, as derived from its events.
@@ -98,16 +98,16 @@ type proxy struct {
 
 func newProxyTracker() *proxyTracker { return &proxyTracker{proxies: map[string]*proxy{}} }
 
-// FleetTotals returns the simulated proxies' event counts so far. It is safe to call concurrently
+// ProxyEventCounts returns the simulated proxies' event counts so far. It is safe to call concurrently
 // with Read.
-func (t *OutputReader) FleetTotals() FleetTotals {
+func (t *OutputReader) ProxyEventCounts() ProxyEventCounts {
 	select {
 	case <-t.started: // t.fleet is set before started is closed
 	default:
-		return FleetTotals{}
+		return ProxyEventCounts{}
 	}
 	if t.fleet == nil {
-		return FleetTotals{}
+		return ProxyEventCounts{}
 	}
 	t.fleet.mu.Lock()
 	defer t.fleet.mu.Unlock()
@@ -118,7 +118,7 @@ func (t *OutputReader) connections(c *ConnectionBatch) error {
 	if err := t.checkConnections(c); err != nil {
 		return err
 	}
-	totals := t.FleetTotals()
+	totals := t.ProxyEventCounts()
 	totals.Intervals++
 	for i := range c.Events {
 		if err := t.fleet.apply(&c.Events[i]); err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 func (s *outputBuilder) fleet() *outputBuilder {
-	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000),
+	return s.add(OutputLine{Hello: &StartMessage{Client: "grpc", PID: 7, StartNS: at(1000),
 		ProxySettings: SimulatedProxySettings{InitialProxies: 2, ProxyVersion: "c"}}})
 }
 
@@ -25,11 +25,11 @@ func (s *outputBuilder) interval(seq int64, events ...recording.Connection) *out
 			c.Events[i].AtNS = at(1050 + 100*seq)
 		}
 	}
-	return s.add(Line{Connections: c})
+	return s.add(OutputLine{Connections: c})
 }
 
-func (s *outputBuilder) fleetEnd(totals FleetTotals) *outputBuilder {
-	return s.add(Line{Summary: &Summary{AtNS: at(1000 + 100*totals.Intervals), ProxyTotals: totals}})
+func (s *outputBuilder) fleetEnd(totals ProxyEventCounts) *outputBuilder {
+	return s.add(OutputLine{Summary: &Summary{AtNS: at(1000 + 100*totals.Intervals), ProxyTotals: totals}})
 }
 
 // proxyEvent returns an event of proxy "p" with the given connection age.
@@ -44,7 +44,7 @@ func fullLifecycle() *outputBuilder {
 		proxyEvent(recording.Connected, "a", 0)).
 		interval(2, proxyEvent(recording.GoAway, "a", 100)).interval(3, proxyEvent(recording.Closed, "a", 200)).
 		interval(4, proxyEvent(recording.Connected, "b", 0)).interval(5, proxyEvent(recording.ProxyStopped, "b", 100)).
-		fleetEnd(FleetTotals{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, OpenConnections: 1})
+		fleetEnd(ProxyEventCounts{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, OpenConnections: 1})
 }
 
 func TestFleetOutputBecomesRecords(t *testing.T) {
@@ -71,8 +71,8 @@ func TestFleetOutputBecomesRecords(t *testing.T) {
 	if diff := cmp.Diff(want, r.facts); diff != "" {
 		t.Error(diff)
 	}
-	if got, want := r.FleetTotals(),
-		(FleetTotals{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, OpenConnections: 1}); got != want {
+	if got, want := r.ProxyEventCounts(),
+		(ProxyEventCounts{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, OpenConnections: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }
@@ -104,7 +104,7 @@ func TestInvalidFleetOutputIsRejected(t *testing.T) {
 		change(s.lines[1].Connections)
 		return s
 	}
-	totals := FleetTotals{Intervals: 2, ProxiesStarted: 1}
+	totals := ProxyEventCounts{Intervals: 2, ProxiesStarted: 1}
 	for _, tt := range []struct {
 		name string
 		s    *outputBuilder
@@ -142,8 +142,8 @@ func TestInvalidFleetOutputIsRejected(t *testing.T) {
 				AttemptDurationNS: ms, AcceptedNS: 2 * ms}),
 			"after an attempt of 1ms, accepted after 2ms"},
 		{"an event that there is none", begun().interval(1, proxyEvent("lost", "", 0)), "there is no such event"},
-		{"other totals", left().fleetEnd(FleetTotals{Intervals: 2, ProxiesStarted: 2}), "the client counts"},
-		{"totals of requests", left().add(Line{Summary: &Summary{AtNS: at(1200), ScheduledRequests: 1, ProxyTotals: totals}}),
+		{"other totals", left().fleetEnd(ProxyEventCounts{Intervals: 2, ProxiesStarted: 2}), "the client counts"},
+		{"totals of requests", left().add(OutputLine{Summary: &Summary{AtNS: at(1200), ScheduledRequests: 1, ProxyTotals: totals}}),
 			"the client counts"},
 		{"a proxy that did not leave", begun().interval(1).fleetEnd(totals), `proxy "p" has not left`},
 	} {

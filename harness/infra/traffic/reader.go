@@ -59,14 +59,14 @@ type OutputReaderConfig struct {
 }
 
 // OutputReader validates the output lines of one client and converts them to records. Only Started
-// and FleetTotals are safe for concurrent use.
+// and ProxyEventCounts are safe for concurrent use.
 type OutputReader struct {
 	cfg     OutputReaderConfig
 	emit    func(recording.Record)
 	started chan struct{}
 
-	next   int64  // number of the next line
-	hello  *Hello // nil until received
+	next   int64         // number of the next line
+	hello  *StartMessage // nil until received
 	ended  *Summary
 	seq    int64 // sequence number of the next reporting interval
 	edgeNS int64 // Unix time at which the next reporting interval must start
@@ -90,8 +90,8 @@ func (t *OutputReader) Started() <-chan struct{} { return t.started }
 // Ended reports whether the client's final summary line has been read.
 func (t *OutputReader) Ended() bool { return t.ended != nil }
 
-// Hello returns the client's startup message, or nil if it has not been read yet.
-func (t *OutputReader) Hello() *Hello { return t.hello }
+// StartMessage returns the client's startup message, or nil if it has not been read yet.
+func (t *OutputReader) StartMessage() *StartMessage { return t.hello }
 
 // Read processes lines until EOF, which is not an error. It can be called again with a reopened
 // log: lines already read are skipped, and a partial last line is expected to be sent again.
@@ -172,14 +172,14 @@ func (t *OutputReader) line(raw []byte, last int64) (int64, error) {
 }
 
 // checkNotRestarted rejects a repeated line that comes from a new client process.
-func (t *OutputReader) checkNotRestarted(l Line) error {
+func (t *OutputReader) checkNotRestarted(l OutputLine) error {
 	if l.Hello != nil && t.hello != nil && *l.Hello != *t.hello {
 		return invalidOutput("the client started again: it was process %d, it is process %d", t.hello.PID, l.Hello.PID)
 	}
 	return nil
 }
 
-func (t *OutputReader) handleLine(l Line) error {
+func (t *OutputReader) handleLine(l OutputLine) error {
 	switch {
 	case l.Hello != nil:
 		return t.handleHello(l.Hello)
@@ -195,7 +195,7 @@ func (t *OutputReader) handleLine(l Line) error {
 	return t.end(l.Summary)
 }
 
-func (t *OutputReader) handleHello(h *Hello) error {
+func (t *OutputReader) handleHello(h *StartMessage) error {
 	switch {
 	case t.hello != nil:
 		return invalidOutput("the client says hello twice")
@@ -214,13 +214,13 @@ func (t *OutputReader) handleHello(h *Hello) error {
 	return nil
 }
 
-func (t *OutputReader) bin(b *Bin) error {
+func (t *OutputReader) bin(b *RequestInterval) error {
 	if err := t.checkBin(b); err != nil {
 		return err
 	}
 	t.seq++
 	t.edgeNS = b.ToNS
-	t.totals.AddBin(b)
+	t.totals.AddInterval(b)
 	t.send(recording.Record{Traffic: &recording.Traffic{
 		Client: t.cfg.Client, Seq: b.Seq, FromNS: t.offset(b.FromNS), ToNS: t.offset(b.ToNS), ScheduledRequests: b.ScheduledRequests,
 		Responses: b.Responses, Failures: b.Failures, MaxSendDelayNS: b.MaxSendDelayNS, Latency: b.Latency,
@@ -230,7 +230,7 @@ func (t *OutputReader) bin(b *Bin) error {
 
 // checkBin rejects the results of a reporting interval if they do not follow the previous interval,
 // have inconsistent counts, or arrived too early or too late.
-func (t *OutputReader) checkBin(b *Bin) error {
+func (t *OutputReader) checkBin(b *RequestInterval) error {
 	switch {
 	case t.hello == nil:
 		return invalidOutput("requests before the client said hello")
@@ -257,12 +257,12 @@ func (t *OutputReader) checkBin(b *Bin) error {
 
 // onSchedule reports whether an interval's request count matches the configured rate, within one
 // for rounding. A lower count would mean unmeasured requests.
-func (t *OutputReader) onSchedule(b *Bin) bool {
+func (t *OutputReader) onSchedule(b *RequestInterval) bool {
 	want := t.hello.Settings.RequestsPerSecond * time.Duration(b.ToNS-b.FromNS).Seconds()
 	return math.Abs(float64(b.ScheduledRequests)-want) <= 1
 }
 
-func checkCounts(b *Bin) error {
+func checkCounts(b *RequestInterval) error {
 	var slow int64
 	least := int64(1)
 	for _, x := range b.Responses {
@@ -301,7 +301,7 @@ func (t *OutputReader) checkAge(what string, toNS int64, limit time.Duration) er
 	return nil
 }
 
-func (t *OutputReader) weights(w *Weights) error {
+func (t *OutputReader) weights(w *RouteWeights) error {
 	if !t.up {
 		return invalidOutput("weights of route %q without a stream", w.Route)
 	}
@@ -346,7 +346,7 @@ func (t *OutputReader) gap(toNS int64, how string, lossless bool) {
 
 func (t *OutputReader) end(e *Summary) error {
 	want := t.totals
-	want.AtNS, want.ProxyTotals = e.AtNS, t.FleetTotals()
+	want.AtNS, want.ProxyTotals = e.AtNS, t.ProxyEventCounts()
 	if *e != want {
 		return invalidOutput("the client counts %+v, its lines %+v", *e, want)
 	}

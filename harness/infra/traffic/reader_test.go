@@ -25,39 +25,39 @@ func at(offsetMS int64) int64 { return testBase.UnixNano() + offsetMS*ms }
 
 // outputBuilder builds the output of a client that sends ten requests per 100 ms bin.
 type outputBuilder struct {
-	lines []Line
+	lines []OutputLine
 }
 
-func (s *outputBuilder) add(l Line) *outputBuilder {
+func (s *outputBuilder) add(l OutputLine) *outputBuilder {
 	l.LineNumber = int64(len(s.lines))
 	s.lines = append(s.lines, l)
 	return s
 }
 
 func (s *outputBuilder) hello() *outputBuilder {
-	return s.add(Line{Hello: &Hello{Client: "grpc", PID: 7, StartNS: at(1000),
+	return s.add(OutputLine{Hello: &StartMessage{Client: "grpc", PID: 7, StartNS: at(1000),
 		Settings: LoadSettings{Transport: "grpc", RequestsPerSecond: 100, TimeoutNS: 1000 * ms, BinWidthNS: 100 * ms}}})
 }
 
-func (s *outputBuilder) bin(seq int64, change ...func(*Bin)) *outputBuilder {
-	b := &Bin{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), ScheduledRequests: 10,
+func (s *outputBuilder) bin(seq int64, change ...func(*RequestInterval)) *outputBuilder {
+	b := &RequestInterval{Seq: seq, FromNS: at(1000 + 100*seq), ToNS: at(1100 + 100*seq), ScheduledRequests: 10,
 		Responses: []recording.PodResponses{{Version: "v1", Pod: "a", Count: 6}, {Version: "v2", Pod: "b", Count: 1}},
 		Failures:  []recording.Failure{{Cause: recording.CauseRefused, FirstError: "no", Count: 3}},
 		Latency:   []recording.Bucket{{LowMicroseconds: 100, Count: 7}}}
 	for _, f := range change {
 		f(b)
 	}
-	return s.add(Line{Bin: b})
+	return s.add(OutputLine{Bin: b})
 }
 
-func (s *outputBuilder) stream(x StreamEvent) *outputBuilder { return s.add(Line{Stream: &x}) }
+func (s *outputBuilder) stream(x StreamEvent) *outputBuilder { return s.add(OutputLine{Stream: &x}) }
 
 func (s *outputBuilder) weights(atMS int64, percent map[string]float64) *outputBuilder {
-	return s.add(Line{Weights: &Weights{AtNS: at(atMS), Route: "primary", PercentByTarget: percent}})
+	return s.add(OutputLine{Weights: &RouteWeights{AtNS: at(atMS), Route: "primary", PercentByTarget: percent}})
 }
 
 func (s *outputBuilder) end(bins int64) *outputBuilder {
-	return s.add(Line{Summary: &Summary{AtNS: at(1000 + 100*bins), Bins: bins, ScheduledRequests: 10 * bins,
+	return s.add(OutputLine{Summary: &Summary{AtNS: at(1000 + 100*bins), Bins: bins, ScheduledRequests: 10 * bins,
 		Succeeded: 7 * bins, Failed: 3 * bins}})
 }
 
@@ -103,7 +103,7 @@ func TestLoadOutputBecomesRecords(t *testing.T) {
 		map[string]float64{"stable": 95, "canary": 5}).hello().bin(0).bin(1).end(2)
 	r := newReaderRig(1300)
 	r.read(t, s.log(0))
-	if err := r.Close(); err != nil || !r.Ended() || r.Hello().PID != 7 {
+	if err := r.Close(); err != nil || !r.Ended() || r.StartMessage().PID != 7 {
 		t.Errorf("%v, ended %t", err, r.Ended())
 	}
 	<-r.Started()
@@ -158,7 +158,7 @@ func TestNonJSONLinesAreRecordedAsLogs(t *testing.T) {
 
 func TestInvalidLoadOutputIsRejected(t *testing.T) {
 	t.Parallel()
-	bin := func(change func(*Bin)) string { return new(outputBuilder).hello().bin(0, change).log(0) }
+	bin := func(change func(*RequestInterval)) string { return new(outputBuilder).hello().bin(0, change).log(0) }
 	good := new(outputBuilder).hello().bin(0).bin(1).end(2)
 	for _, tt := range []struct{ name, text, want string }{
 		{"a line is missing", good.log(0)[:strings.Index(good.log(0), "\n")+1] + good.log(2), "line 2 follows line 0"},
@@ -166,16 +166,16 @@ func TestInvalidLoadOutputIsRejected(t *testing.T) {
 		{"a line comes twice", new(outputBuilder).hello().bin(0).log(0) + new(outputBuilder).hello().bin(0).log(1),
 			"line 1 follows line 1"},
 		{"a bin is missing", new(outputBuilder).hello().bin(1).log(0), "bin 1 follows bin -1"},
-		{"a hole between bins", bin(func(b *Bin) { b.FromNS += ms }), "begins 1ms after the last one ended"},
-		{"a bin without length", bin(func(b *Bin) { b.ToNS = b.FromNS }), "bin 0 lasts 0s"},
-		{"a request without an end", bin(func(b *Bin) { b.ScheduledRequests++ }), "11 requests were due, 7 were answered and 3 failed"},
-		{"fewer requests than the schedule has", bin(func(b *Bin) {
+		{"a hole between bins", bin(func(b *RequestInterval) { b.FromNS += ms }), "begins 1ms after the last one ended"},
+		{"a bin without length", bin(func(b *RequestInterval) { b.ToNS = b.FromNS }), "bin 0 lasts 0s"},
+		{"a request without an end", bin(func(b *RequestInterval) { b.ScheduledRequests++ }), "11 requests were due, 7 were answered and 3 failed"},
+		{"fewer requests than the schedule has", bin(func(b *RequestInterval) {
 			b.ScheduledRequests, b.Responses, b.Failures, b.Latency = 0, nil, nil, nil
 		}), "0 requests due in 100ms, at 100 a second"},
 		{"no schedule", strings.Replace(good.log(0), `"rate":100`, `"rate":0`, 1), "a rate of 0 requests a second"},
-		{"an answer without latency", bin(func(b *Bin) { b.Latency[0].Count = 6 }), "7 requests were answered, 6 have a latency"},
-		{"a negative count", bin(func(b *Bin) { b.Failures[0].Count = -3; b.ScheduledRequests = 4 }), "counts -3"},
-		{"sent before it was due", bin(func(b *Bin) { b.MaxSendDelayNS = -ms }), "sent 1ms before it was due"},
+		{"an answer without latency", bin(func(b *RequestInterval) { b.Latency[0].Count = 6 }), "7 requests were answered, 6 have a latency"},
+		{"a negative count", bin(func(b *RequestInterval) { b.Failures[0].Count = -3; b.ScheduledRequests = 4 }), "counts -3"},
+		{"sent before it was due", bin(func(b *RequestInterval) { b.MaxSendDelayNS = -ms }), "sent 1ms before it was due"},
 		{"bins before hello", new(outputBuilder).bin(0).log(0), "before the client said hello"},
 		{"hello twice", new(outputBuilder).hello().hello().log(0), "hello twice"},
 		{"another client", strings.Replace(good.log(0), `"client":"grpc"`, `"client":"http"`, 1), `the client is "http", want "grpc"`},
@@ -341,7 +341,7 @@ func checkTrafficRecords(facts []recording.Record) error {
 		if b == nil {
 			continue
 		}
-		answered, failed := Bin{Responses: b.Responses, Failures: b.Failures}.Counts()
+		answered, failed := RequestInterval{Responses: b.Responses, Failures: b.Failures}.Counts()
 		switch {
 		case last == nil && b.Seq != 0, last != nil && (b.Seq != last.Seq+1 || b.FromNS != last.ToNS):
 			return fmt.Errorf("%+v after %+v", b, last)

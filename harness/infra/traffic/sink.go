@@ -5,36 +5,36 @@ import (
 	"sync"
 )
 
-// Sink writes lines from its own goroutine, so that a slow reader does not delay the traffic being
+// AsyncLineWriter writes lines from its own goroutine, so that a slow reader does not delay the traffic being
 // measured. Its queue is unbounded, but a run produces only a few kilobytes per second.
-type Sink struct {
+type AsyncLineWriter struct {
 	out    *Encoder
 	failed func(error)
 
 	mu     sync.Mutex
-	lines  []Line
+	lines  []OutputLine
 	wake   chan struct{} // signals new lines or Close
 	closed bool
 	done   chan struct{}
 }
 
-// NewSink returns a Sink that writes to out. It calls failed at most once, on the first write
+// NewAsyncLineWriter returns an AsyncLineWriter that writes to out. It calls failed at most once, on the first write
 // error.
-func NewSink(out io.Writer, failed func(error)) *Sink {
-	s := &Sink{out: NewEncoder(out), failed: failed, wake: make(chan struct{}, 1), done: make(chan struct{})}
+func NewAsyncLineWriter(out io.Writer, failed func(error)) *AsyncLineWriter {
+	s := &AsyncLineWriter{out: NewEncoder(out), failed: failed, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go s.run()
 	return s
 }
 
 // Enqueue queues a line and never blocks.
-func (s *Sink) Enqueue(l Line) {
+func (s *AsyncLineWriter) Enqueue(l OutputLine) {
 	s.mu.Lock()
 	s.lines = append(s.lines, l)
 	s.mu.Unlock()
 	s.signal()
 }
 
-func (s *Sink) signal() {
+func (s *AsyncLineWriter) signal() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
@@ -42,7 +42,7 @@ func (s *Sink) signal() {
 }
 
 // Close waits until all queued lines are written.
-func (s *Sink) Close() {
+func (s *AsyncLineWriter) Close() {
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()
@@ -50,7 +50,7 @@ func (s *Sink) Close() {
 	<-s.done
 }
 
-func (s *Sink) run() {
+func (s *AsyncLineWriter) run() {
 	defer close(s.done)
 	var err error
 	for range s.wake {

@@ -16,23 +16,23 @@ import (
 	"reckon.dev/reckon/harness/recording"
 )
 
-// Line is one line of JSON that a client writes to its standard output. Exactly
+// OutputLine is one line of JSON that a client writes to its standard output. Exactly
 // one of the pointers is set. All instants are nanoseconds since the Unix epoch.
-type Line struct {
+type OutputLine struct {
 	// LineNumber numbers the lines consecutively from 0.
-	LineNumber int64        `json:"n"`
-	Hello      *Hello       `json:"hello,omitempty"`
-	Bin        *Bin         `json:"bin,omitempty"`
-	Weights    *Weights     `json:"weights,omitempty"`
-	Stream     *StreamEvent `json:"stream,omitempty"`
+	LineNumber int64            `json:"n"`
+	Hello      *StartMessage    `json:"hello,omitempty"`
+	Bin        *RequestInterval `json:"bin,omitempty"`
+	Weights    *RouteWeights    `json:"weights,omitempty"`
+	Stream     *StreamEvent     `json:"stream,omitempty"`
 	// Connections holds a batch of connection events. Only simulated proxies write it.
 	Connections *ConnectionBatch `json:"connections,omitempty"`
 	Summary     *Summary         `json:"end,omitempty"`
 }
 
-// Hello is the message that a traffic client writes once, when it has its routes and connections
+// StartMessage is the message that a traffic client writes once, when it has its routes and connections
 // and starts sending. Stream and Weights lines may precede it.
-type Hello struct {
+type StartMessage struct {
 	// Client is the client's name, such as "grpc" or "http".
 	Client string `json:"client"`
 	PID    int    `json:"pid"`
@@ -62,10 +62,10 @@ type LoadSettings struct {
 	KeepAlive bool `json:"keepAlive,omitempty"`
 }
 
-// Bin holds the results of the requests scheduled in one reporting interval, [FromNS, ToNS). It is
+// RequestInterval holds the results of the requests scheduled in one reporting interval, [FromNS, ToNS). It is
 // written after all of them have finished and after the previous interval. The fields match those
 // of recording.Traffic.
-type Bin struct {
+type RequestInterval struct {
 	Seq               int64                    `json:"seq"`
 	FromNS            int64                    `json:"fromNS"`
 	ToNS              int64                    `json:"toNS"`
@@ -77,7 +77,7 @@ type Bin struct {
 }
 
 // Counts returns the number of successful and failed requests.
-func (b Bin) Counts() (answered, failed int64) {
+func (b RequestInterval) Counts() (answered, failed int64) {
 	for _, a := range b.Responses {
 		answered += a.Count
 	}
@@ -87,9 +87,9 @@ func (b Bin) Counts() (answered, failed int64) {
 	return answered, failed
 }
 
-// Weights holds a route's weights as delivered by istiod, in percent by target. It is written on
+// RouteWeights holds a route's weights as delivered by istiod, in percent by target. It is written on
 // every change. A target removed from the route has weight 0.
-type Weights struct {
+type RouteWeights struct {
 	AtNS            int64              `json:"atNS"`
 	Route           string             `json:"route"`
 	PercentByTarget map[string]float64 `json:"percent"`
@@ -111,16 +111,16 @@ type StreamEvent struct {
 
 // Summary is a client's last line. It holds the totals of all requests or connection events.
 type Summary struct {
-	AtNS              int64       `json:"atNS"`
-	Bins              int64       `json:"bins"`
-	ScheduledRequests int64       `json:"due"`
-	Succeeded         int64       `json:"answered"`
-	Failed            int64       `json:"failed"`
-	ProxyTotals       FleetTotals `json:"fleet,omitzero"`
+	AtNS              int64            `json:"atNS"`
+	Bins              int64            `json:"bins"`
+	ScheduledRequests int64            `json:"due"`
+	Succeeded         int64            `json:"answered"`
+	Failed            int64            `json:"failed"`
+	ProxyTotals       ProxyEventCounts `json:"fleet,omitzero"`
 }
 
-// AddBin adds the requests of one reporting interval to the totals.
-func (s *Summary) AddBin(b *Bin) {
+// AddInterval adds the requests of one reporting interval to the totals.
+func (s *Summary) AddInterval(b *RequestInterval) {
 	answered, failed := b.Counts()
 	s.Bins++
 	s.ScheduledRequests += b.ScheduledRequests
@@ -138,7 +138,7 @@ type Encoder struct {
 func NewEncoder(w io.Writer) *Encoder { return &Encoder{w: w} }
 
 // Encode gives the line its number and writes it, in one Write.
-func (e *Encoder) Encode(l Line) error {
+func (e *Encoder) Encode(l OutputLine) error {
 	l.LineNumber = e.n
 	raw, err := json.Marshal(l)
 	if err != nil {
@@ -152,10 +152,10 @@ func (e *Encoder) Encode(l Line) error {
 }
 
 // decode parses one line of a client's output and checks that it holds exactly one message.
-func decode(raw []byte) (Line, error) {
-	var l Line
+func decode(raw []byte) (OutputLine, error) {
+	var l OutputLine
 	if err := UnmarshalStrict(raw, &l); err != nil {
-		return Line{}, err
+		return OutputLine{}, err
 	}
 	set := 0
 	for _, is := range []bool{l.Hello != nil, l.Bin != nil, l.Weights != nil, l.Stream != nil, l.Connections != nil, l.Summary != nil} {
@@ -164,7 +164,7 @@ func decode(raw []byte) (Line, error) {
 		}
 	}
 	if set != 1 {
-		return Line{}, fmt.Errorf("%d messages, want one", set)
+		return OutputLine{}, fmt.Errorf("%d messages, want one", set)
 	}
 	return l, nil
 }

@@ -149,8 +149,8 @@ type Difference struct {
 	Worse  bool `json:"worse,omitempty"`
 	Better bool `json:"better,omitempty"`
 	// Shift estimates the candidate's value minus the baseline's value, in Unit.
-	Shift *stats.Shift `json:"shift,omitempty"`
-	Unit  string       `json:"unit,omitempty"`
+	Shift *stats.ShiftEstimate `json:"shift,omitempty"`
+	Unit  string               `json:"unit,omitempty"`
 
 	// series names the time series in which the difference was found.
 	series []string
@@ -269,7 +269,7 @@ func (c *Comparison) testSignificance() {
 		}
 	}
 	ps := mapSlice(tested, func(d *Difference) float64 { return d.p })
-	for i, found := range stats.Significant(ps, c.SignificanceLevel) {
+	for i, found := range stats.BenjaminiHochberg(ps, c.SignificanceLevel) {
 		switch {
 		case found:
 			tested[i].Evidence = EvidenceFromRuns

@@ -92,7 +92,7 @@ func (p *planner) addProblem(o manifest.Object, text string, field ...string) {
 
 // addUnavailable records that an object deploys something that is not in the repository.
 func (p *planner) addUnavailable(o manifest.Object, text string, field ...string) {
-	p.found.Unavailable = append(p.found.Unavailable, notRendered(o, text, field))
+	p.found.UnavailableSources = append(p.found.UnavailableSources, notRendered(o, text, field))
 }
 
 func notRendered(o manifest.Object, text string, field []string) manifest.Remark {
@@ -147,7 +147,7 @@ func (p *planner) planSource(d appSource) (field []string, err error) {
 		return []string{"plugin"}, remoteError("a plugin renders it")
 	}
 	inside := d.contains(path.Join(d.root, d.env(d.source.Path)))
-	if info, err := p.charts.repo.Stat(dir); inside && repofs.IsOutside(err) {
+	if info, err := p.charts.repo.Stat(dir); inside && repofs.IsOutsideAllowedDirs(err) {
 		return []string{"path"}, fileError(dir, err)
 	} else if !inside || err != nil || !info.IsDir() {
 		return []string{"path"}, fmt.Errorf("the repository has no directory %s", d.source.Path)
@@ -178,7 +178,7 @@ func (p *planner) addManifests(dir string, d appSource) error {
 	within := func(o manifest.Object) bool { return dir == "." || strings.HasPrefix(o.File, dir+"/") }
 	if !p.seen[dir] && !slices.ContainsFunc(p.found.Objects, within) {
 		p.seen[dir] = true // an Application may deploy its own directory
-		more, err := manifest.Collect(p.charts.repo, dir)
+		more, err := manifest.ReadPaths(p.charts.repo, dir)
 		if err != nil {
 			return err
 		}

@@ -110,13 +110,13 @@ func (p *planner) valueFiles(d appSource, entry string) ([]string, error) {
 	}
 	if !strings.ContainsAny(name, "*?") {
 		name = p.charts.repo.Rel(name)
-		if _, err := p.charts.repo.Stat(name); err != nil && !repofs.IsOutside(err) && d.Helm.IgnoreMissingValueFiles {
+		if _, err := p.charts.repo.Stat(name); err != nil && !repofs.IsOutsideAllowedDirs(err) && d.Helm.IgnoreMissingValueFiles {
 			return nil, nil
 		}
 		return []string{name}, nil
 	}
 	found, err := compile(name).files(p.charts.repo)
-	if repofs.IsOutside(err) || err != nil && !d.Helm.IgnoreMissingValueFiles {
+	if repofs.IsOutsideAllowedDirs(err) || err != nil && !d.Helm.IgnoreMissingValueFiles {
 		return nil, fmt.Errorf("values file %s: %w", entry, err)
 	}
 	named := map[string]bool{}

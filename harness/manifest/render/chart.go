@@ -152,14 +152,14 @@ func (c *chartCache) admit(read *chart.Chart, dir string, copied bool) error {
 // loading the chart reports it.
 func (c *chartCache) isChart(dir string) bool {
 	info, err := c.repo.Stat(path.Join(dir, chartFile))
-	return repofs.IsOutside(err) || err == nil && !info.IsDir()
+	return repofs.IsOutsideAllowedDirs(err) || err == nil && !info.IsDir()
 }
 
 // vendored loads the charts below charts/, which are directories and archives.
 func (c *chartCache) vendored(l *loadedChart) error {
 	dir := path.Join(l.dir, subcharts)
 	entries, err := c.repo.ReadDir(dir)
-	if repofs.IsOutside(err) || errors.Is(err, fs.ErrPermission) { // most charts have no such directory
+	if repofs.IsOutsideAllowedDirs(err) || errors.Is(err, fs.ErrPermission) { // most charts have no such directory
 		return fileError(dir, err)
 	}
 	for _, entry := range entries {
@@ -265,7 +265,7 @@ func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 				}
 				continue
 			}
-			if repofs.IsOutside(sub.err) {
+			if repofs.IsOutsideAllowedDirs(sub.err) {
 				why = "which was not read: " + oneLine(sub.err)
 			}
 		}

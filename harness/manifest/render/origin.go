@@ -25,7 +25,7 @@ type Origin struct {
 // FieldOrigin returns the line that determines a field such as "spec.strategy.canary.steps[2]". For an
 // unset field it returns the value that makes the chart omit it, or else the nearest enclosing
 // field.
-func (s *Source) FieldOrigin(o manifest.Object, field string) Origin {
+func (s *Result) FieldOrigin(o manifest.Object, field string) Origin {
 	want := yamlpos.SplitPath(field)
 	at, rendered := s.origins[o.Unstructured]
 	if !rendered {
@@ -37,7 +37,7 @@ func (s *Source) FieldOrigin(o manifest.Object, field string) Origin {
 
 // trace returns the state for tracing a rendered object's fields to their source lines. It caches
 // the latest few, because callers look up several fields of each object.
-func (s *Source) trace(at objectRef, object map[string]any) *trace {
+func (s *Result) trace(at objectRef, object map[string]any) *trace {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, t := range s.traces {

@@ -19,7 +19,7 @@ import (
 type planner struct {
 	Options
 	charts *chartCache
-	found  *manifest.Parsed
+	found  *manifest.ParseResult
 	free   []*loadedChart
 	// files caches values files, and taken holds the charts that are already planned or used as
 	// dependencies, both by real path. seen holds the manifest directories already read.
@@ -32,7 +32,7 @@ type planner struct {
 	stages []func() error
 }
 
-func newPlanner(o Options, c *chartCache, found *manifest.Parsed) *planner {
+func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner {
 	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{},
 		seen: map[string]bool{}, names: map[string]bool{}}
 	p.stages = []func() error{
@@ -142,7 +142,7 @@ func (p *planner) reportUnusedValues() {
 			}
 		}
 		if len(left) > 0 {
-			p.found.Unavailable = append(p.found.Unavailable,
+			p.found.UnavailableSources = append(p.found.UnavailableSources,
 				manifest.Remark{Location: path.Join(dir, chartFile), Text: "the chart is not rendered with " +
 					strings.Join(left, ", ") + ": name with --values what it is deployed with"})
 		}

@@ -48,8 +48,8 @@ type Options struct {
 	RenderCPULimit time.Duration
 }
 
-// Source holds rendered objects and can trace their fields to files.
-type Source struct {
+// Result holds rendered objects and can trace their fields to files.
+type Result struct {
 	Objects *manifest.Set
 
 	charts  *chartCache
@@ -69,7 +69,7 @@ type objectRef struct {
 // Read reads files and directories, or standard input for "-", and renders the charts in them.
 // The error is for invalid arguments, and for paths without a workload. The caller must close the
 // source, or cancel ctx, to end its child processes.
-func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
+func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 	repo, err := repofs.New(o.BaseDir, o.AllowDirs...)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
 		}
 	}
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
-	s := &Source{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
+	s := &Result{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()
 		return nil, err
@@ -93,20 +93,20 @@ func Read(ctx context.Context, paths []string, o Options) (*Source, error) {
 }
 
 // Close ends the child processes and releases the repository.
-func (s *Source) Close() {
+func (s *Result) Close() {
 	s.charts.helm.Close()
 	s.charts.repo.Close()
 }
 
 // FileContent returns the content of a file that objects or values came from. It is empty for input that
 // cannot be read twice, such as a pipe.
-func (s *Source) FileContent(file string) string {
+func (s *Result) FileContent(file string) string {
 	text, _ := s.charts.repo.ReadFile(file, manifest.MaxFileSize)
 	return string(text)
 }
 
-func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest.Set, error) {
-	found, err := manifest.Collect(s.charts.repo, paths...)
+func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest.Set, error) {
+	found, err := manifest.ReadPaths(s.charts.repo, paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +140,7 @@ func (s *Source) read(ctx context.Context, paths []string, o Options) (*manifest
 }
 
 // render runs renderings in parallel and returns their objects in order.
-func (s *Source) render(ctx context.Context, all []*rendering, failed *problems) ([]manifest.Object, error) {
+func (s *Result) render(ctx context.Context, all []*rendering, failed *problems) ([]manifest.Object, error) {
 	made := make([][]output, len(all))
 	errs := make([]error, len(all))
 	parallel.For(len(all), func(i int) {

@@ -176,8 +176,8 @@ func (e *OutsideAllowedDirsError) Error() string {
 	return "leads out of the repository; if you trust the target, allow its directory with check --allow-dir or " + AllowedDirsEnvVar
 }
 
-// IsOutside reports whether err is an OutsideAllowedDirsError.
-func IsOutside(err error) bool {
+// IsOutsideAllowedDirs reports whether err is an OutsideAllowedDirsError.
+func IsOutsideAllowedDirs(err error) bool {
 	_, ok := errors.AsType[*OutsideAllowedDirsError](err)
 	return ok
 }

@@ -145,7 +145,7 @@ func TestReadDirHidesGitDirectory(t *testing.T) {
 		t.Errorf("got %v, %v", entries, err)
 	}
 	for _, name := range []string{"a", ".git"} {
-		if _, err := repo.ReadDir(name); !repofs.IsOutside(err) {
+		if _, err := repo.ReadDir(name); !repofs.IsOutsideAllowedDirs(err) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

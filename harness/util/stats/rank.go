@@ -13,8 +13,8 @@ import (
 // DefaultSignificanceLevel is the conventional significance level: one false positive in twenty comparisons.
 const DefaultSignificanceLevel = 0.05
 
-// Shift estimates how much larger the second of two samples is than the first.
-type Shift struct {
+// ShiftEstimate estimates how much larger the second of two samples is than the first.
+type ShiftEstimate struct {
 	// FirstSampleSize and SecondSampleSize are the sizes of the samples.
 	FirstSampleSize  int `json:"n"`
 	SecondSampleSize int `json:"m"`
@@ -35,8 +35,8 @@ type Shift struct {
 // sample gives a p-value of 1.
 //
 // Ties are resolved conservatively, in favor of no difference.
-func EstimateShift(a, b []float64, alpha float64) Shift {
-	s := Shift{FirstSampleSize: len(a), SecondSampleSize: len(b), PValue: 1}
+func EstimateShift(a, b []float64, alpha float64) ShiftEstimate {
+	s := ShiftEstimate{FirstSampleSize: len(a), SecondSampleSize: len(b), PValue: 1}
 	if s.FirstSampleSize == 0 || s.SecondSampleSize == 0 {
 		return s
 	}
@@ -134,9 +134,9 @@ func MinSampleSize(alpha float64) int {
 	}
 }
 
-// Significant reports which p-values are significant at a false discovery rate of alpha (Benjamini
+// BenjaminiHochberg reports which p-values are significant at a false discovery rate of alpha (Benjamini
 // and Hochberg, Journal of the Royal Statistical Society B 57, 1995, p. 289).
-func Significant(ps []float64, alpha float64) []bool {
+func BenjaminiHochberg(ps []float64, alpha float64) []bool {
 	out := make([]bool, len(ps))
 	limit := threshold(ps, alpha)
 	for i, p := range ps {

@@ -31,7 +31,7 @@ func TestEstimateShift(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			got := EstimateShift(c.a, c.b, DefaultSignificanceLevel)
-			want := Shift{FirstSampleSize: len(c.a), SecondSampleSize: len(c.b), MedianDifference: c.median,
+			want := ShiftEstimate{FirstSampleSize: len(c.a), SecondSampleSize: len(c.b), MedianDifference: c.median,
 				ConfidenceLow: c.low, ConfidenceHigh: c.high, HasInterval: c.bounded, PValue: got.PValue}
 			if got != want || math.Abs(got.PValue-c.p) > 1e-12 {
 				t.Errorf("got %+v, want %+v with P %g", got, want, c.p)
@@ -105,7 +105,7 @@ func TestSignificantUsesBenjaminiHochberg(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := Significant(c.ps, DefaultSignificanceLevel); !slices.Equal(got, c.want) {
+			if got := BenjaminiHochberg(c.ps, DefaultSignificanceLevel); !slices.Equal(got, c.want) {
 				t.Errorf("got %v, want %v", got, c.want)
 			}
 		})

@@ -76,7 +76,7 @@ func (r RolloutsAddon) asProcess(ctx context.Context, c cluster.Cluster, artifac
 // inPod runs the Argo Rollouts controller as a Deployment that watches the default namespace. The
 // upstream manifests grant it permissions in only one namespace.
 func (r RolloutsAddon) inPod(ctx context.Context, c cluster.Cluster, loader cluster.ImageLoader, artifact toolchain.Artifact) error {
-	image, err := r.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: argorollouts.RunAsUser})
+	image, err := r.Builder.BuildImage(ctx, artifact, toolchain.ImageSpec{User: argorollouts.RunAsUser})
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ func runProxies(args []string) int {
 	if filepath.Base(os.Args[0]) == stickyFleet {
 		orders = sticky(orders)
 	}
-	cfg, err := xdsfleet.Parse(args, os.Stderr)
+	cfg, err := xdsfleet.ParseFlags(args, os.Stderr)
 	if err == nil {
 		err = xdsfleet.Run(ctx, cfg, orders, os.Stdout)
 	}

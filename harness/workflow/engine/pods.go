@@ -88,7 +88,7 @@ func (s *podRuntime) load(ctx context.Context) error {
 			continue
 		}
 		var err error
-		if images[part], err = s.run.engine.Builder.Image(ctx, artifact, toolchain.ImageSpec{User: user}); err != nil {
+		if images[part], err = s.run.engine.Builder.BuildImage(ctx, artifact, toolchain.ImageSpec{User: user}); err != nil {
 			return fmt.Errorf("the image of %s: %w", part, err)
 		}
 	}

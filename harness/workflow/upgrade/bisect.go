@@ -216,7 +216,7 @@ func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) 
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
-	all, err := b.Versions(ctx, f.Component)
+	all, err := b.AvailableVersions(ctx, f.Component)
 	if len(all) == 0 && err != nil {
 		return nil, exit.UsageError(err)
 	}

@@ -185,7 +185,7 @@ func findRollout(named, dir string) (*manifest.Set, manifest.Object, error) {
 	if i := strings.LastIndex(named, "#"); i >= 0 {
 		path, selector = named[:i], named[i+1:]
 	}
-	path = manifest.JoinDir(dir, path)
+	path = manifest.ResolveRelativePath(dir, path)
 	f, err := manifest.Read(path, "")
 	if err != nil {
 		return nil, manifest.Object{}, fmt.Errorf("%s: %w", path, err)
@@ -197,7 +197,7 @@ func findRollout(named, dir string) (*manifest.Set, manifest.Object, error) {
 // selectRollout returns the Rollout with the given name, or the only Rollout if the name is empty.
 func selectRollout(f *manifest.Set, path, selector string) (manifest.Object, error) {
 	const maxNames = 5
-	found, names := manifest.Select(f.Rollouts, "Rollout", selector)
+	found, names := manifest.SelectByKindAndName(f.Rollouts, "Rollout", selector)
 	switch {
 	case len(found) == 1:
 		return found[0], nil

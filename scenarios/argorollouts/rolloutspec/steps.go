@@ -89,7 +89,7 @@ type plain Step
 func (Step) Shape() any { return plain{} }
 
 // stepForms describes the step syntax for error messages.
-const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + manifest.StepKinds
+const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + manifest.CanaryStepFields
 
 // UnmarshalJSON parses a step in Rollout syntax or in a short form: a number is a weight, and
 // "pause" is a one-second pause.
@@ -113,7 +113,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 		return fmt.Errorf("bad canary step %s: %s (expected %s)", text, strings.TrimPrefix(err.Error(), "json: "), stepForms)
 	}
 	if Step(out).count() != 1 {
-		return fmt.Errorf("bad canary step %s: expected exactly one of %s", text, manifest.StepKinds)
+		return fmt.Errorf("bad canary step %s: expected exactly one of %s", text, manifest.CanaryStepFields)
 	}
 	*s = Step(out)
 	return nil

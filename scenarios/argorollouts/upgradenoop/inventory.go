@@ -98,7 +98,7 @@ func newInventoryEntry(ro manifest.Object) InventoryEntry {
 	}
 	m.AntiAffinity = antiAffinity(strategy)
 	m.TemplateHasPodAntiAffinity = manifest.MapAt(ro.Object, "spec", "template", "spec", "affinity", "podAntiAffinity") != nil
-	for _, ref := range manifest.References(ro) {
+	for _, ref := range manifest.RolloutReferences(ro) {
 		if resource, ok := routingSeries[ref.Kind]; ok {
 			m.RoutingObjects = append(m.RoutingObjects, resource+"/"+ref.Namespace+"/"+ref.Name)
 		}

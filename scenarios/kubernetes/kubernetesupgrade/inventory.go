@@ -41,7 +41,7 @@ var resourceByKind = map[string]string{
 
 func inventory(f *manifest.Workloads) *Inventory {
 	out := &Inventory{Digest: f.Digest, Problems: f.Problems, SkippedCount: len(f.SkippedObjects)}
-	var scalers []manifest.Scaler
+	var scalers []manifest.Autoscaler
 	for _, o := range f.Objects {
 		if s, is := manifest.AsAutoscaler(o); is {
 			scalers = append(scalers, s)
@@ -68,7 +68,7 @@ func inventory(f *manifest.Workloads) *Inventory {
 // clampToAutoscaler limits replicas to the bounds of the object's autoscaler. An HPA enforces its
 // bounds even without metrics, unless replicas is 0 (pkg/controller/podautoscaler/horizontal.go,
 // reconcileAutoscaler).
-func clampToAutoscaler(o manifest.Object, replicas int, scalers []manifest.Scaler) int {
+func clampToAutoscaler(o manifest.Object, replicas int, scalers []manifest.Autoscaler) int {
 	for _, s := range scalers {
 		if replicas > 0 && s.Scales(o) {
 			return max(s.MinReplicas, min(s.MaxReplicas, replicas))

@@ -164,7 +164,7 @@ func (m *Manifest) FormatValue(param string) string {
 // kind.
 func findWorkload(kind, named, dir string) (*Manifest, error) {
 	path, name, _ := strings.Cut(named, "#")
-	path = manifest.JoinDir(dir, path)
+	path = manifest.ResolveRelativePath(dir, path)
 	all, err := manifest.ReadWorkloads(path, "")
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -173,7 +173,7 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, names := manifest.Select(all.Objects, kind, name)
+	found, names := manifest.SelectByKindAndName(all.Objects, kind, name)
 	switch {
 	case len(names) == 0:
 		return nil, fmt.Errorf("%s has no %s", path, kind)

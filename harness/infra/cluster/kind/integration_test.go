@@ -146,7 +146,7 @@ func helloImage(t *testing.T) string {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	tree := image.NewTree()
+	tree := image.NewFileTree()
 	if err := tree.AddFile("hello", 0o755, filepath.Join(dir, "hello")); err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func helloImage(t *testing.T) string {
 		t.Fatal(err)
 	}
 	archive := filepath.Join(dir, "hello.tar")
-	if err := image.WriteOCI(archive, helloRef, img); err != nil {
+	if err := image.WriteOCIArchive(archive, helloRef, img); err != nil {
 		t.Fatal(err)
 	}
 	return archive

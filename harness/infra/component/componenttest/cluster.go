@@ -52,7 +52,7 @@ func LoadImage(t *testing.T, c *kind.Cluster, req toolchain.Request, user string
 	if err != nil {
 		t.Fatal(err)
 	}
-	img, err := b.Image(t.Context(), a, toolchain.ImageSpec{User: user})
+	img, err := b.BuildImage(t.Context(), a, toolchain.ImageSpec{User: user})
 	if err != nil {
 		t.Fatal(err)
 	}

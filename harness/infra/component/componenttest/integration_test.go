@@ -332,7 +332,7 @@ func talker(t *testing.T) string {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	tree := image.NewTree()
+	tree := image.NewFileTree()
 	if err := tree.AddFile("talker", 0o755, filepath.Join(dir, "talker")); err != nil {
 		t.Fatal(err)
 	}
@@ -345,7 +345,7 @@ func talker(t *testing.T) string {
 		t.Fatal(err)
 	}
 	archive := filepath.Join(dir, "talker.tar")
-	if err := image.WriteOCI(archive, talkerRef, img); err != nil {
+	if err := image.WriteOCIArchive(archive, talkerRef, img); err != nil {
 		t.Fatal(err)
 	}
 	return archive

@@ -39,8 +39,8 @@ func New(cfg v1.Config, layers ...v1.Layer) (v1.Image, error) {
 	return mutate.ConfigFile(img, file)
 }
 
-// WriteDocker writes img as an archive for `docker load`, tagged as ref.
-func WriteDocker(file, ref string, img v1.Image) error {
+// WriteDockerArchive writes img as an archive for `docker load`, tagged as ref.
+func WriteDockerArchive(file, ref string, img v1.Image) error {
 	tag, err := name.NewTag(ref)
 	if err != nil {
 		return err
@@ -48,9 +48,9 @@ func WriteDocker(file, ref string, img v1.Image) error {
 	return tarball.WriteToFile(file, tag, img)
 }
 
-// WriteOCI writes img as an OCI archive for `ctr images import`, tagged as ref. Unlike Docker's
+// WriteOCIArchive writes img as an OCI archive for `ctr images import`, tagged as ref. Unlike Docker's
 // format, it preserves the manifest digest.
-func WriteOCI(file, ref string, img v1.Image) error {
+func WriteOCIArchive(file, ref string, img v1.Image) error {
 	f, err := os.Create(file)
 	if err != nil {
 		return err

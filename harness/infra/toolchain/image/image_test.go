@@ -18,13 +18,13 @@ import (
 )
 
 // sample returns a tree with every kind of entry, added in forward or reverse order.
-func sample(t *testing.T, reverse bool) *Tree {
+func sample(t *testing.T, reverse bool) *FileTree {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "program")
 	if err := os.WriteFile(file, []byte("program"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tree := NewTree()
+	tree := NewFileTree()
 	steps := []func(){
 		func() { tree.AddData("etc/b.conf", 0o644, []byte("b")) },
 		func() { tree.AddSymlink("etc/a.conf", "b.conf") },
@@ -44,7 +44,7 @@ func sample(t *testing.T, reverse bool) *Tree {
 	return tree
 }
 
-func layerOf(t *testing.T, tree *Tree) v1.Layer {
+func layerOf(t *testing.T, tree *FileTree) v1.Layer {
 	t.Helper()
 	l, err := tree.WriteLayer(filepath.Join(t.TempDir(), "layer.tar"))
 	if err != nil {
@@ -129,7 +129,7 @@ func TestAddRootFS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree := NewTree()
+	tree := NewFileTree()
 	err = tree.AddRootFS(root, func(name string) bool { return strings.HasPrefix(name, "proc/") || name == "usr/share/doc/tool" })
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +160,7 @@ func TestArchivesHoldTheImageUnderItsName(t *testing.T) {
 	}
 	dir := t.TempDir()
 	const ref = "localhost/reckon/sample:v1"
-	if err := WriteDocker(filepath.Join(dir, "docker.tar"), ref, img); err != nil {
+	if err := WriteDockerArchive(filepath.Join(dir, "docker.tar"), ref, img); err != nil {
 		t.Fatal(err)
 	}
 	back, err := tarball.ImageFromPath(filepath.Join(dir, "docker.tar"), nil)
@@ -172,7 +172,7 @@ func TestArchivesHoldTheImageUnderItsName(t *testing.T) {
 	if a != b {
 		t.Errorf("docker archive holds %s, want %s", b, a)
 	}
-	if err := WriteOCI(filepath.Join(dir, "oci.tar"), ref, img); err != nil {
+	if err := WriteOCIArchive(filepath.Join(dir, "oci.tar"), ref, img); err != nil {
 		t.Fatal(err)
 	}
 	checkOCI(t, filepath.Join(dir, "oci.tar"), ref, img)
@@ -215,7 +215,7 @@ func TestProgramsComeWithLoaderAndLibraries(t *testing.T) {
 	if _, err := os.Stat("/bin/ls"); err != nil {
 		t.Skip("no /bin/ls")
 	}
-	tree := NewTree()
+	tree := NewFileTree()
 	if err := tree.AddPrograms("/", []string{"bin/ls"}); err != nil {
 		t.Skipf("not a Debian-like system: %v", err)
 	}
@@ -227,7 +227,7 @@ func TestProgramsComeWithLoaderAndLibraries(t *testing.T) {
 	if !libc || !loader {
 		t.Errorf("C library %t, loader %t", libc, loader)
 	}
-	if err := NewTree().AddPrograms("/", []string{"bin/no-such-program"}); err == nil {
+	if err := NewFileTree().AddPrograms("/", []string{"bin/no-such-program"}); err == nil {
 		t.Error("no error for a program that is not there")
 	}
 }

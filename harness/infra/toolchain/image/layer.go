@@ -30,7 +30,7 @@ func (l *layer) MediaType() (types.MediaType, error)  { return types.OCIUncompre
 
 // WriteLayer writes the tree to file and returns it as a layer. The file must exist for as long as
 // the layer is used.
-func (t *Tree) WriteLayer(file string) (v1.Layer, error) {
+func (t *FileTree) WriteLayer(file string) (v1.Layer, error) {
 	f, err := os.Create(file)
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (t *Tree) WriteLayer(file string) (v1.Layer, error) {
 	return &layer{path: file, digest: digest, size: size}, nil
 }
 
-// OpenLayer returns the layer in a file written by Tree.WriteLayer.
+// OpenLayer returns the layer in a file written by FileTree.WriteLayer.
 func OpenLayer(file string) (v1.Layer, error) {
 	f, err := os.Open(file)
 	if err != nil {

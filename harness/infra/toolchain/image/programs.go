@@ -13,7 +13,7 @@ import (
 
 // AddPrograms adds programs from the file system at root, with their symlink targets, dynamic
 // loader and shared libraries. patterns selects additional files, such as plugins.
-func (t *Tree) AddPrograms(root string, programs []string, patterns ...string) error {
+func (t *FileTree) AddPrograms(root string, programs []string, patterns ...string) error {
 	c := t.closure(root)
 	for _, p := range programs {
 		if err := c.add(p); err != nil {
@@ -40,7 +40,7 @@ func (t *Tree) AddPrograms(root string, programs []string, patterns ...string) e
 
 // AddLibraries adds the dynamic loader and shared libraries that programs need, from the file
 // system at root. It does not add the programs.
-func (t *Tree) AddLibraries(root string, programs []string) error {
+func (t *FileTree) AddLibraries(root string, programs []string) error {
 	c := t.closure(root)
 	for _, p := range programs {
 		if err := c.libraries(filepath.Base(p), p); err != nil {
@@ -50,7 +50,7 @@ func (t *Tree) AddLibraries(root string, programs []string) error {
 	return nil
 }
 
-func (t *Tree) closure(root string) closure {
+func (t *FileTree) closure(root string) closure {
 	// With a merged /usr, the loader's path starts with a symlink.
 	for _, dir := range []string{"lib", "lib64", "bin", "sbin"} {
 		if to, err := os.Readlink(filepath.Join(root, dir)); err == nil {
@@ -63,7 +63,7 @@ func (t *Tree) closure(root string) closure {
 // closure copies programs from a root file system into an image layer, together with the symlink
 // targets and shared libraries that they need.
 type closure struct {
-	tree *Tree
+	tree *FileTree
 	root string
 	done map[string]bool
 }

@@ -18,9 +18,9 @@ import (
 // epoch is the fixed timestamp of all files and images.
 var epoch = time.Unix(0, 0).UTC()
 
-// Tree holds the files of a layer, by path without a leading slash. Adding a path again replaces
+// FileTree holds the files of a layer, by path without a leading slash. Adding a path again replaces
 // the earlier entry.
-type Tree struct{ entries map[string]entry }
+type FileTree struct{ entries map[string]entry }
 
 // entry is a file of a tree: its header, and where its bytes come from.
 type entry struct {
@@ -29,10 +29,10 @@ type entry struct {
 	data   []byte
 }
 
-// NewTree returns an empty Tree.
-func NewTree() *Tree { return &Tree{entries: map[string]entry{}} }
+// NewFileTree returns an empty FileTree.
+func NewFileTree() *FileTree { return &FileTree{entries: map[string]entry{}} }
 
-func (t *Tree) put(name string, e entry) {
+func (t *FileTree) put(name string, e entry) {
 	name = strings.Trim(path.Clean("/"+name), "/")
 	if name == "" {
 		return
@@ -42,22 +42,22 @@ func (t *Tree) put(name string, e entry) {
 }
 
 // AddData adds a file with the given content.
-func (t *Tree) AddData(name string, mode fs.FileMode, data []byte) {
+func (t *FileTree) AddData(name string, mode fs.FileMode, data []byte) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeReg, Mode: int64(mode.Perm()), Size: int64(len(data))}, data: data})
 }
 
 // AddSymlink adds a symbolic link.
-func (t *Tree) AddSymlink(name, to string) {
+func (t *FileTree) AddSymlink(name, to string) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeSymlink, Mode: 0o777, Linkname: to}})
 }
 
 // AddDir adds a directory. Parent directories are added automatically.
-func (t *Tree) AddDir(name string, mode fs.FileMode) {
+func (t *FileTree) AddDir(name string, mode fs.FileMode) {
 	t.put(name, entry{header: tar.Header{Typeflag: tar.TypeDir, Mode: int64(mode.Perm())}})
 }
 
 // AddFile adds the local file source under name, following symlinks.
-func (t *Tree) AddFile(name string, mode fs.FileMode, source string) error {
+func (t *FileTree) AddFile(name string, mode fs.FileMode, source string) error {
 	info, err := os.Stat(source)
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (t *Tree) AddFile(name string, mode fs.FileMode, source string) error {
 
 // AddRootFS adds all files under dir, preserving owners, modes, symlinks and hard links. It omits
 // sockets, pipes, and files or directories for which skip returns true.
-func (t *Tree) AddRootFS(dir string, skip func(name string) bool) error {
+func (t *FileTree) AddRootFS(dir string, skip func(name string) bool) error {
 	first := map[uint64]string{} // first path of each hard-linked inode
 	return filepath.WalkDir(dir, func(file string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -91,7 +91,7 @@ func (t *Tree) AddRootFS(dir string, skip func(name string) bool) error {
 	})
 }
 
-func (t *Tree) rootEntry(file, name string, first map[uint64]string) error {
+func (t *FileTree) rootEntry(file, name string, first map[uint64]string) error {
 	info, err := os.Lstat(file)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (t *Tree) rootEntry(file, name string, first map[uint64]string) error {
 }
 
 // write writes the tree as a sorted tar archive, including parent directories.
-func (t *Tree) write(w io.Writer) error {
+func (t *FileTree) write(w io.Writer) error {
 	all := maps.Clone(t.entries)
 	for name := range t.entries {
 		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {

@@ -22,7 +22,7 @@ const (
 	LingerOnSIGTERM SIGTERMBehavior = "linger"
 )
 
-// Config controls the server's behavior. FromEnv reads it from these variables:
+// Config controls the server's behavior. ConfigFromEnv reads it from these variables:
 //
 //	POD_NAME       pod name, included in every response. Required
 //	VERSION        value of the label reckon.dev/version. Required
@@ -52,8 +52,8 @@ type Config struct {
 	LingerDuration        time.Duration
 }
 
-// FromEnv reads and validates the environment. The error lists all invalid variables on one line.
-func FromEnv(getenv func(string) string) (Config, error) {
+// ConfigFromEnv reads and validates the environment. The error lists all invalid variables on one line.
+func ConfigFromEnv(getenv func(string) string) (Config, error) {
 	e := envReader{getenv: getenv}
 	c := Config{
 		Pod: e.required("POD_NAME"), Version: e.required("VERSION"), TemplateHash: getenv("TEMPLATE_HASH"),

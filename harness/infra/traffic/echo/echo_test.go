@@ -37,7 +37,7 @@ func TestEnvironments(t *testing.T) {
 		{"ready one after the other", "READY_DELAY=1s READY_EVERY=500ms READY_SLOTS=10 POD_IP=10.1.1.7", // 263 % 10 = 3
 			Config{Pod: "app-1", Version: "v1", OnTerm: DrainOnSIGTERM, ReadyAfter: 3 * time.Second}},
 	} {
-		if got, err := FromEnv(environment(tt.env)); err != nil || got != tt.want {
+		if got, err := ConfigFromEnv(environment(tt.env)); err != nil || got != tt.want {
 			t.Errorf("%s: %+v, %v", tt.name, got, err)
 		}
 	}
@@ -59,7 +59,7 @@ func TestInvalidEnvironmentErrors(t *testing.T) {
 		"READY_SLOTS=3":      "READY_SLOTS is of no use without READY_EVERY",
 		"READY_EVERY=1s READY_SLOTS=0 POD_IP=10.0.0.1": `READY_SLOTS is "0"`,
 	} {
-		if _, err := FromEnv(environment(env)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+		if _, err := ConfigFromEnv(environment(env)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want %s", env, err, want)
 		}
 	}
@@ -161,7 +161,7 @@ func TestResponsesIdentifyThePod(t *testing.T) {
 	if code != codes.OK || status != http.StatusOK {
 		t.Fatalf("gRPC %v, HTTP %d", code, status)
 	}
-	for key, want := range map[string]string{PodKey: "app-1", VersionKey: "v1", HashKey: "abc", CauseKey: ""} {
+	for key, want := range map[string]string{PodKey: "app-1", VersionKey: "v1", TemplateHashKey: "abc", CauseKey: ""} {
 		if got := strings.Join(trailer.Get(key), ","); got != want {
 			t.Errorf("gRPC: %s is %q, want %q", key, got, want)
 		}

@@ -135,7 +135,7 @@ func (s *Server) echo(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set(PodKey, s.cfg.Pod)
 	h.Set(VersionKey, s.cfg.Version)
-	h.Set(HashKey, s.cfg.TemplateHash)
+	h.Set(TemplateHashKey, s.cfg.TemplateHash)
 	err := s.work(r.Context())
 	if refused, ok := errors.AsType[rejection](err); ok {
 		h.Set(CauseKey, string(refused.cause))

@@ -17,9 +17,9 @@ const RPCMethod = "/reckon.traffic.v1.Echo/Call"
 
 // gRPC trailer keys, which are also the HTTP response header names.
 const (
-	PodKey     = "reckon-pod"
-	VersionKey = "reckon-version"
-	HashKey    = "reckon-template-hash"
+	PodKey          = "reckon-pod"
+	VersionKey      = "reckon-version"
+	TemplateHashKey = "reckon-template-hash"
 	// CauseKey holds the recording.Cause of a request that the server rejected.
 	CauseKey = "reckon-cause"
 )
@@ -46,7 +46,7 @@ func handle(srv any, ctx context.Context, decode func(any) error, _ grpc.UnarySe
 
 // call serves one gRPC request and puts the pod's name, version and template hash in the trailer.
 func (s *Server) call(ctx context.Context) error {
-	who := metadata.Pairs(PodKey, s.cfg.Pod, VersionKey, s.cfg.Version, HashKey, s.cfg.TemplateHash)
+	who := metadata.Pairs(PodKey, s.cfg.Pod, VersionKey, s.cfg.Version, TemplateHashKey, s.cfg.TemplateHash)
 	err := s.work(ctx)
 	refused, isRefusal := err.(rejection)
 	if isRefusal {

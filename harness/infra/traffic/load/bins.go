@@ -42,7 +42,7 @@ type bin struct {
 type bins struct {
 	width time.Duration
 	start time.Time
-	emit  func(traffic.Line)
+	emit  func(traffic.OutputLine)
 
 	mu    sync.Mutex
 	open  []*bin // contiguous; the first is emitted next
@@ -52,7 +52,7 @@ type bins struct {
 
 // newBins returns an empty series of reporting intervals of the given width. emit is called with a
 // lock held, so it must not block.
-func newBins(width time.Duration, start time.Time, emit func(traffic.Line)) *bins {
+func newBins(width time.Duration, start time.Time, emit func(traffic.OutputLine)) *bins {
 	b := &bins{width: width, start: start, emit: emit, hist: hdrhistogram.New(1, time.Hour.Microseconds(), 2)}
 	b.open = []*bin{b.newBin(0)}
 	return b
@@ -137,8 +137,8 @@ func (b *bins) flush() {
 	for len(b.open) > 0 && b.open[0].closed && b.open[0].pending == 0 {
 		line := b.line(b.open[0])
 		b.open = b.open[1:]
-		b.total.AddBin(&line)
-		b.emit(traffic.Line{Bin: &line})
+		b.total.AddInterval(&line)
+		b.emit(traffic.OutputLine{Bin: &line})
 	}
 }
 
@@ -149,8 +149,8 @@ func (b *bins) totals() traffic.Summary {
 	return b.total
 }
 
-func (b *bins) line(x *bin) traffic.Bin {
-	out := traffic.Bin{
+func (b *bins) line(x *bin) traffic.RequestInterval {
+	out := traffic.RequestInterval{
 		Seq: b.total.Bins, FromNS: b.start.Add(x.from).UnixNano(), ToNS: b.start.Add(x.to).UnixNano(), ScheduledRequests: x.due,
 		MaxSendDelayNS: x.late.Nanoseconds(),
 		Latency:        b.buckets(x.latency),

@@ -15,12 +15,12 @@ const ms = time.Millisecond
 // binRig collects what bins emit.
 type binRig struct {
 	*bins
-	lines []traffic.Bin
+	lines []traffic.RequestInterval
 }
 
 func newBinRig() *binRig {
 	r := &binRig{}
-	r.bins = newBins(100*ms, time.Unix(0, 0), func(l traffic.Line) { r.lines = append(r.lines, *l.Bin) })
+	r.bins = newBins(100*ms, time.Unix(0, 0), func(l traffic.OutputLine) { r.lines = append(r.lines, *l.Bin) })
 	return r
 }
 
@@ -40,7 +40,7 @@ func TestBinsAreEmittedInOrderOnceTheirRequestsEnded(t *testing.T) {
 		t.Fatalf("emitted %d bins, want those that are over", len(r.lines))
 	}
 	r.stop(250 * ms)
-	want := []traffic.Bin{
+	want := []traffic.RequestInterval{
 		{Seq: 0, FromNS: 0, ToNS: 100e6, ScheduledRequests: 1,
 			Failures: []recording.Failure{{Cause: recording.CauseTimedOut, FirstError: "late", Count: 1}}},
 		{Seq: 1, FromNS: 100e6, ToNS: 200e6, ScheduledRequests: 1, MaxSendDelayNS: 3e6,

@@ -19,7 +19,7 @@ const (
 	TransportHTTP = "http" // plain HTTP to a Service address
 )
 
-// Config specifies the target and the rate of the load. Parse builds it from a command line.
+// Config specifies the target and the rate of the load. ParseFlags builds it from a command line.
 type Config struct {
 	// ClientName is the client's name in the recording. It defaults to the transport.
 	ClientName string
@@ -45,9 +45,9 @@ type Config struct {
 	Namespace, Pod, IP string
 }
 
-// Parse parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
+// ParseFlags parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
 // help was requested.
-func Parse(args []string, getenv func(string) string, usage io.Writer) (Config, error) {
+func ParseFlags(args []string, getenv func(string) string, usage io.Writer) (Config, error) {
 	f := flag.NewFlagSet("load", flag.ContinueOnError)
 	f.SetOutput(usage)
 	var c Config

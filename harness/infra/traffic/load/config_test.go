@@ -11,7 +11,7 @@ func TestParseFlags(t *testing.T) {
 	t.Parallel()
 	env := map[string]string{"POD_NAME": "load-0", "POD_NAMESPACE": "demo", "POD_IP": "10.1.0.9", "ISTIOD": "istiod:15010"}
 	getenv := func(name string) string { return env[name] }
-	got, err := Parse([]string{"-target", "app.demo.svc.cluster.local:8080"}, getenv, io.Discard)
+	got, err := ParseFlags([]string{"-target", "app.demo.svc.cluster.local:8080"}, getenv, io.Discard)
 	want := Config{
 		ClientName: "grpc", Transport: "grpc", Target: "app.demo.svc.cluster.local:8080", RequestsPerSecond: 50,
 		Timeout: time.Second, MaxInFlight: 1000,
@@ -20,7 +20,7 @@ func TestParseFlags(t *testing.T) {
 	if err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got, err := Parse([]string{"-transport=http", "-target=http://app.demo.svc/", "-client=web"},
+	if got, err := ParseFlags([]string{"-transport=http", "-target=http://app.demo.svc/", "-client=web"},
 		func(string) string { return "" }, io.Discard); err != nil || got.ClientName != "web" {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -34,7 +34,7 @@ func TestParseFlags(t *testing.T) {
 		"-target a:1 -max-in-flight 0":       "-max-in-flight is 0",
 		"-target a:1 -bin 1us -duration -1s": "-duration is -1s; -bin is 1µs",
 	} {
-		if _, err := Parse(strings.Fields(args), getenv, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseFlags(strings.Fields(args), getenv, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", args, err, want)
 		}
 	}

@@ -89,7 +89,7 @@ func (t *grpcTransport) send(ctx context.Context) outcome {
 	if err != nil {
 		return outcome{failure: rpcFailure(err, get(echo.CauseKey), get(echo.VersionKey))}
 	}
-	return outcome{response: recording.PodResponses{Version: get(echo.VersionKey), PodTemplateHash: get(echo.HashKey),
+	return outcome{response: recording.PodResponses{Version: get(echo.VersionKey), PodTemplateHash: get(echo.TemplateHashKey),
 		Pod: get(echo.PodKey)}}
 }
 

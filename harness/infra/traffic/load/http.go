@@ -112,7 +112,7 @@ func (t *httpTransport) send(ctx context.Context) outcome {
 }
 
 func httpOutcome(resp *http.Response) outcome {
-	who := recording.PodResponses{Version: resp.Header.Get(echo.VersionKey), PodTemplateHash: resp.Header.Get(echo.HashKey),
+	who := recording.PodResponses{Version: resp.Header.Get(echo.VersionKey), PodTemplateHash: resp.Header.Get(echo.TemplateHashKey),
 		Pod: resp.Header.Get(echo.PodKey)}
 	if resp.StatusCode == http.StatusOK && who.Pod != "" {
 		return outcome{response: who}

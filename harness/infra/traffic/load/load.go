@@ -41,7 +41,7 @@ func Run(ctx context.Context, cfg Config, out io.Writer) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var broken error // written by the sink's goroutine, which ends before it is read
-	record := traffic.NewSink(out, func(err error) {
+	record := traffic.NewAsyncLineWriter(out, func(err error) {
 		broken = err
 		cancel(err)
 	})
@@ -53,7 +53,7 @@ func Run(ctx context.Context, cfg Config, out io.Writer) error {
 	return err
 }
 
-func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
+func run(ctx context.Context, cfg Config, record *traffic.AsyncLineWriter) error {
 	t, err := cfg.transport()
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	}
 
 	start := time.Now()
-	record.Enqueue(traffic.Line{Hello: &traffic.Hello{Client: cfg.ClientName, PID: os.Getpid(), StartNS: start.UnixNano(),
+	record.Enqueue(traffic.OutputLine{Hello: &traffic.StartMessage{Client: cfg.ClientName, PID: os.Getpid(), StartNS: start.UnixNano(),
 		Settings: cfg.settings()}})
 	counts := newBins(cfg.ReportInterval, start, record.Enqueue)
 	s := &schedule{cfg: cfg, start: start, bins: counts, send: t.send}
@@ -85,7 +85,7 @@ func run(ctx context.Context, cfg Config, record *traffic.Sink) error {
 	watch.Wait()
 	end := counts.totals()
 	end.AtNS = time.Now().UnixNano()
-	record.Enqueue(traffic.Line{Summary: &end})
+	record.Enqueue(traffic.OutputLine{Summary: &end})
 	return nil
 }
 

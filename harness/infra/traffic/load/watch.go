@@ -42,13 +42,13 @@ type routes map[string]map[string]float64
 // the channel that sends requests, so a reported weight does not prove that requests follow it.
 type routeWatcher struct {
 	cfg   Config
-	emit  func(traffic.Line)
+	emit  func(traffic.OutputLine)
 	first chan struct{} // closed when the first weights arrive
 
 	known routes // nil before the first response
 }
 
-func newRouteWatcher(cfg Config, emit func(traffic.Line)) *routeWatcher {
+func newRouteWatcher(cfg Config, emit func(traffic.OutputLine)) *routeWatcher {
 	return &routeWatcher{cfg: cfg, emit: emit, first: make(chan struct{})}
 }
 
@@ -62,7 +62,7 @@ func (w *routeWatcher) run(ctx context.Context) {
 			pause = minBackoff
 			if ctx.Err() == nil {
 				text := truncate(err.Error())
-				w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: time.Now().UnixNano(), Reason: text,
+				w.emit(traffic.OutputLine{Stream: &traffic.StreamEvent{AtNS: time.Now().UnixNano(), Reason: text,
 					MaxAgeReached: strings.Contains(text, "max_age")}})
 			}
 		}
@@ -131,11 +131,11 @@ func (w *routeWatcher) handleResponse(a *discovery.DiscoveryResponse, at time.Ti
 		changed = w.update(got)
 	}
 	if begins {
-		w.emit(traffic.Line{Stream: &traffic.StreamEvent{AtNS: at.UnixNano(), Connected: true,
+		w.emit(traffic.OutputLine{Stream: &traffic.StreamEvent{AtNS: at.UnixNano(), Connected: true,
 			SameWeights: err == nil && len(changed) == 0}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
-		w.emit(traffic.Line{Weights: &traffic.Weights{AtNS: at.UnixNano(), Route: name, PercentByTarget: changed[name]}})
+		w.emit(traffic.OutputLine{Weights: &traffic.RouteWeights{AtNS: at.UnixNano(), Route: name, PercentByTarget: changed[name]}})
 	}
 }
 

@@ -75,7 +75,7 @@ func serve(ctx context.Context, args []string, getenv func(string) string, stdou
 	if err := f.Parse(args); err != nil {
 		return usageError{err}
 	}
-	cfg, err := echo.FromEnv(getenv)
+	cfg, err := echo.ConfigFromEnv(getenv)
 	if err != nil {
 		return usageError{err}
 	}
@@ -91,7 +91,7 @@ func serve(ctx context.Context, args []string, getenv func(string) string, stdou
 }
 
 func send(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) error {
-	cfg, err := load.Parse(args, getenv, stderr)
+	cfg, err := load.ParseFlags(args, getenv, stderr)
 	if err != nil {
 		return usageError{err}
 	}
@@ -102,7 +102,7 @@ func send(ctx context.Context, args []string, getenv func(string) string, stdout
 // from stdin.
 func connect(stdin io.Reader) func(context.Context, []string, func(string) string, io.Writer, io.Writer) error {
 	return func(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) error {
-		cfg, err := xdsfleet.Parse(args, stderr)
+		cfg, err := xdsfleet.ParseFlags(args, stderr)
 		if err != nil {
 			return usageError{err}
 		}

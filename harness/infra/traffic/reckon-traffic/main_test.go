@@ -315,7 +315,7 @@ func fleet(t testing.TB, n int, mesh xdstest.ServiceNames, rest ...string) (*pro
 // awaitOpen waits until n proxies are connected.
 func (r *record) awaitOpen(t testing.TB, n int64) {
 	t.Helper()
-	await.Until(t, fmt.Sprint(n, " connected proxies"), func() bool { return r.tap.FleetTotals().OpenConnections >= n })
+	await.Until(t, fmt.Sprint(n, " connected proxies"), func() bool { return r.tap.ProxyEventCounts().OpenConnections >= n })
 }
 
 func TestFleetOutputIsCompleteAfterSIGTERM(t *testing.T) {
@@ -334,7 +334,7 @@ func TestFleetOutputIsCompleteAfterSIGTERM(t *testing.T) {
 	if err := r.tap.Close(); err != nil {
 		t.Error(err)
 	}
-	if totals := r.tap.FleetTotals(); p.exitCode() != 0 || totals.ProxiesStarted != 50 ||
+	if totals := r.tap.ProxyEventCounts(); p.exitCode() != 0 || totals.ProxiesStarted != 50 ||
 		totals.Connects-totals.Closes != totals.OpenConnections {
 		t.Errorf("exit code %d, %+v", p.exitCode(), totals)
 	}

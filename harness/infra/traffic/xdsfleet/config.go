@@ -7,7 +7,7 @@
 //
 //	reckon-traffic fleet -proxies 862 -age 60s -grace 11s [flags]
 //
-// and stop it with SIGTERM. Parse lists the flags. Without -istiod, each connection picks a Ready
+// and stop it with SIGTERM. ParseFlags lists the flags. Without -istiod, each connection picks a Ready
 // replica uniformly at random, as kube-proxy does. The fleet reads the Ready replicas from JSON
 // lines on standard input, at any time, and starts once there is one:
 //
@@ -25,10 +25,10 @@
 // only with ENABLE_DEBUG_ENDPOINT_AUTH=false (statusgen.go:77). With -identify, each stream
 // requests it first. istiod lists no simulated proxy there, so the response is empty.
 //
-// Standard output is JSON lines (traffic.Line): a hello when the first proxy starts, a batch of
+// Standard output is JSON lines (traffic.OutputLine): a hello when the first proxy starts, a batch of
 // connection events for each 100 ms that has any and at least once per second, and a final summary.
 // A proxy's events are "begun", then "connected", "goaway" and "closed" for each connection or
-// "rejected" for each failed attempt, and "left" at shutdown. traffic.OutputReader.FleetTotals
+// "rejected" for each failed attempt, and "left" at shutdown. traffic.OutputReader.ProxyEventCounts
 // returns how many proxies have started and connected.
 //
 // Starting thousands of proxies at once can saturate a small machine for seconds and delay their
@@ -45,7 +45,7 @@ import (
 	"reckon.dev/reckon/harness/infra/traffic"
 )
 
-// Config specifies the number and behavior of the proxies. Parse builds it from a command line.
+// Config specifies the number and behavior of the proxies. ParseFlags builds it from a command line.
 type Config struct {
 	// ClientName identifies this group of proxies in the recording.
 	ClientName string
@@ -54,9 +54,9 @@ type Config struct {
 	// IstiodAddress is the host:port of istiod's plaintext xDS server. If empty, each connection
 	// picks a Ready replica.
 	IstiodAddress string
-	// RequestReplicaName makes each proxy query a debug endpoint for the name of the istiod pod
+	// QueryIstiodPodName makes each proxy query a debug endpoint for the name of the istiod pod
 	// that it is connected to.
-	RequestReplicaName bool
+	QueryIstiodPodName bool
 	// ProxyVersion is the version that the proxies report. istiod counts connections by it.
 	ProxyVersion string
 	// Namespace is the namespace that the proxies report.
@@ -80,9 +80,9 @@ type Config struct {
 // maxProxies limits proxy IDs, which are encoded in their IP addresses.
 const maxProxies = 1 << 20
 
-// Parse parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
+// ParseFlags parses the command line and prints errors and help to usage. It returns flag.ErrHelp if
 // help was requested.
-func Parse(args []string, usage io.Writer) (Config, error) {
+func ParseFlags(args []string, usage io.Writer) (Config, error) {
 	f := flag.NewFlagSet("fleet", flag.ContinueOnError)
 	f.SetOutput(usage)
 	var c Config
@@ -91,7 +91,7 @@ func Parse(args []string, usage io.Writer) (Config, error) {
 	f.IntVar(&c.FirstProxyID, "first", 0, "number of the first proxy: fleets of one recording must not share any")
 	f.StringVar(&c.IstiodAddress, "istiod", "",
 		"HOST:PORT of plaintext xDS (default: of a replica that is ready, as told on standard input)")
-	f.BoolVar(&c.RequestReplicaName, "identify", false,
+	f.BoolVar(&c.QueryIstiodPodName, "identify", false,
 		"ask each replica for its name, which istiod tells only with ENABLE_DEBUG_ENDPOINT_AUTH=false")
 	f.StringVar(&c.ProxyVersion, "cohort", "fleet", "version that the proxies say they have: the label of pilot_xds")
 	f.StringVar(&c.Namespace, "namespace", "mesh", "namespace that the proxies say they are in")

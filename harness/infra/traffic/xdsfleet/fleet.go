@@ -36,7 +36,7 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	record := traffic.NewSink(out, func(err error) { cancel(fatalError{err}) })
+	record := traffic.NewAsyncLineWriter(out, func(err error) { cancel(fatalError{err}) })
 	commands := make(chan command)
 	go func() {
 		take := func(c command) bool {
@@ -63,7 +63,7 @@ func Run(ctx context.Context, cfg Config, control io.Reader, out io.Writer) erro
 // fatalError is a cancellation cause that makes Run fail.
 type fatalError struct{ error }
 
-func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traffic.Line)) error {
+func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traffic.OutputLine)) error {
 	if f.cfg.IstiodAddress == "" {
 		f.ready = &readySet{}
 		if err := f.awaitReady(ctx, commands); err != nil {
@@ -71,7 +71,7 @@ func (f *fleet) run(ctx context.Context, commands <-chan command, put func(traff
 		}
 	}
 	start := time.Now()
-	put(traffic.Line{Hello: &traffic.Hello{Client: f.cfg.ClientName, PID: os.Getpid(), StartNS: start.UnixNano(),
+	put(traffic.OutputLine{Hello: &traffic.StartMessage{Client: f.cfg.ClientName, PID: os.Getpid(), StartNS: start.UnixNano(),
 		ProxySettings: f.cfg.settings()}})
 	f.journal = newJournal(start, put)
 	writing, stopWriting := context.WithCancel(context.WithoutCancel(ctx)) // until the last proxy has left

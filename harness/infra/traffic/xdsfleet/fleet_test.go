@@ -38,7 +38,7 @@ func TestEveryProxyIsConnectedAndTheRecordAddsUp(t *testing.T) {
 	}
 	totals := r.end()
 	totals.Intervals = 0
-	if want := (traffic.FleetTotals{ProxiesStarted: 90, Connects: 90, OpenConnections: 90}); totals != want {
+	if want := (traffic.ProxyEventCounts{ProxiesStarted: 90, Connects: 90, OpenConnections: 90}); totals != want {
 		t.Errorf("%+v, want %+v", totals, want)
 	}
 }
@@ -196,7 +196,7 @@ func TestIdentifyNamesReplicaBehindService(t *testing.T) {
 			t.Parallel()
 			all, ready := replicas(t, 1, 0, 0, "a.demo")
 			_, addr, _ := strings.Cut(strings.Trim(ready, `{"ready:[]}`), "=")
-			r := startFleet(t, Config{InitialProxies: 3, NoLifetimeStagger: true, IstiodAddress: addr, RequestReplicaName: tt.identify})
+			r := startFleet(t, Config{InitialProxies: 3, NoLifetimeStagger: true, IstiodAddress: addr, QueryIstiodPodName: tt.identify})
 			for _, e := range r.await(3, recording.Connected) {
 				if e.Replica != tt.want {
 					t.Errorf("%+v, want %q", e, tt.want)

@@ -25,16 +25,16 @@ const (
 // journal collects connection events. It timestamps them on arrival with one monotonic clock, so
 // they are in order.
 type journal struct {
-	put   func(traffic.Line)
+	put   func(traffic.OutputLine)
 	start time.Time
 
 	mu     sync.Mutex
 	events []recording.Connection
-	totals traffic.FleetTotals
+	totals traffic.ProxyEventCounts
 	edgeNS int64 // start of the next line's interval
 }
 
-func newJournal(start time.Time, put func(traffic.Line)) *journal {
+func newJournal(start time.Time, put func(traffic.OutputLine)) *journal {
 	return &journal{put: put, start: start, edgeNS: start.UnixNano()}
 }
 
@@ -98,7 +98,7 @@ func (j *journal) write(late time.Duration, always bool) {
 }
 
 func (j *journal) line(events []recording.Connection, toNS int64, late time.Duration) {
-	j.put(traffic.Line{Connections: &traffic.ConnectionBatch{
+	j.put(traffic.OutputLine{Connections: &traffic.ConnectionBatch{
 		Seq: j.totals.Intervals, FromNS: j.edgeNS, ToNS: toNS, Events: events, LateNS: late.Nanoseconds(),
 	}})
 	j.totals.Intervals++
@@ -110,5 +110,5 @@ func (j *journal) end() {
 	j.write(0, true)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.put(traffic.Line{Summary: &traffic.Summary{AtNS: j.edgeNS, ProxyTotals: j.totals}})
+	j.put(traffic.OutputLine{Summary: &traffic.Summary{AtNS: j.edgeNS, ProxyTotals: j.totals}})
 }

@@ -336,7 +336,7 @@ func TestAllInvalidFlagsAreReported(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			_, err := Parse(strings.Fields(tt.args), io.Discard)
+			_, err := ParseFlags(strings.Fields(tt.args), io.Discard)
 			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("error %v, want %q", err, tt.want)
 			}

@@ -134,7 +134,7 @@ func (r *rig) await(n int, kind recording.ConnectionEvent) []recording.Connectio
 }
 
 // end stops the fleet and returns its totals.
-func (r *rig) end() traffic.FleetTotals {
+func (r *rig) end() traffic.ProxyEventCounts {
 	r.t.Helper()
 	r.stop()
 	<-r.done
@@ -144,7 +144,7 @@ func (r *rig) end() traffic.FleetTotals {
 	if err := r.tap.Close(); err != nil {
 		r.t.Error(err)
 	}
-	return r.tap.FleetTotals()
+	return r.tap.ProxyEventCounts()
 }
 
 // replicas starts n fake istiods and returns them with the control line that marks them Ready.

@@ -86,7 +86,7 @@ func (s *stream) begin() error {
 	}
 	s.subscribed = map[string]bool{}
 	first := &discovery.DeltaDiscoveryRequest{Node: node, TypeUrl: syncType} // only the first request carries the node
-	if s.cfg.RequestReplicaName {
+	if s.cfg.QueryIstiodPodName {
 		if err := s.send(first); err != nil {
 			return err
 		}
