@@ -54,7 +54,7 @@ type PropagationDelay struct {
 	Window  series.Window
 }
 
-// TrafficMeasureResult holds the statistics of one Measure.
+// TrafficMeasureResult holds the statistics of one TrafficMeasure.
 type TrafficMeasureResult struct {
 	Title   string                   `json:"title"`
 	Client  string                   `json:"client"`
@@ -104,7 +104,7 @@ type PodResult struct {
 	PerSecond      float64 `json:"perSecond"`
 }
 
-// PropagationDelayResult summarizes the propagation delays of a Delay, in seconds.
+// PropagationDelayResult summarizes the propagation delays that were measured, in seconds.
 type PropagationDelayResult struct {
 	Name string `json:"name"`
 	// WeightChanges counts the traffic weight changes. MeasuredChanges counts those whose propagation
