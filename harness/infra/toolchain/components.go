@@ -101,8 +101,11 @@ func kubernetes() Component {
 			{Name: "kube-controller-manager", Package: "cmd/kube-controller-manager"},
 			{Name: "kube-scheduler", Package: "cmd/kube-scheduler"},
 		},
-		LDFlags:       []string{v + "gitVersion={version}", v + "gitMajor={major}", v + "gitMinor={minor}"},
-		Release:       &ReleaseLocation{FileURL: "https://dl.k8s.io/release/{version}/bin/linux/{arch}/{program}", ChecksumsURL: "{file}.sha256"},
+		LDFlags: []string{v + "gitVersion={version}", v + "gitMajor={major}", v + "gitMinor={minor}"},
+		Release: &ReleaseLocation{
+			FileURL:      "https://dl.k8s.io/release/{version}/bin/linux/{arch}/{program}",
+			ChecksumsURL: "{file}.sha256",
+		},
 		CondaPackages: map[string][]string{"kubernetes-server": {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}},
 		CompileTime:   40 * time.Minute,
 		Oldest:        "v1.29.4",
@@ -142,8 +145,10 @@ func etcd() Component {
 func kwok() Component {
 	return Component{
 		Name: "kwok", Module: "sigs.k8s.io/kwok", Default: "v0.8.0", Pin: "kwok",
-		Programs:    []Program{{Name: "kwok", Package: "cmd/kwok"}},
-		Release:     &ReleaseLocation{FileURL: "https://github.com/kubernetes-sigs/kwok/releases/download/{version}/{program}-linux-{arch}"},
+		Programs: []Program{{Name: "kwok", Package: "cmd/kwok"}},
+		Release: &ReleaseLocation{
+			FileURL: "https://github.com/kubernetes-sigs/kwok/releases/download/{version}/{program}-linux-{arch}",
+		},
 		Assets:      []string{"kustomize/crd/bases/*.yaml", "kustomize/stage/*/*/*.yaml"},
 		CompileTime: 5 * time.Minute,
 		Oldest:      "v0.6.1",

@@ -144,11 +144,13 @@ func TestReleaseFormats(t *testing.T) {
 		image   bool
 	}{
 		"a program with its digest beside it": {
-			ReleaseLocation{FileURL: binary, ChecksumsURL: "{file}.sha256"}, map[string]string{binaryAt: program, binaryAt + ".sha256": sha(program)}, false,
+			ReleaseLocation{FileURL: binary, ChecksumsURL: "{file}.sha256"},
+			map[string]string{binaryAt: program, binaryAt + ".sha256": sha(program)}, false,
 		},
 		"a program without a digest": {ReleaseLocation{FileURL: binary}, map[string]string{binaryAt: program}, false},
 		"an archive in a list of digests": {
-			ReleaseLocation{FileURL: archive, ProgramPath: "widget-{version}-linux-{arch}/{program}", ChecksumsURL: "https://dl.example/{version}/SHA256SUMS"},
+			ReleaseLocation{FileURL: archive, ProgramPath: "widget-{version}-linux-{arch}/{program}",
+				ChecksumsURL: "https://dl.example/{version}/SHA256SUMS"},
 			map[string]string{archiveAt: packed, "/v1.0.0/SHA256SUMS": sha("x") + "  other.tar.gz\n" + sha(packed) +
 				"  widget-v1.0.0-linux-amd64.tar.gz\n"}, false,
 		},

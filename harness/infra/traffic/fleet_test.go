@@ -72,7 +72,8 @@ func TestFleetOutputBecomesRecords(t *testing.T) {
 		t.Error(diff)
 	}
 	if got, want := r.ProxyEventCounts(),
-		(ProxyEventCounts{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1, OpenConnections: 1}); got != want {
+		(ProxyEventCounts{Intervals: 6, ProxiesStarted: 1, Connects: 2, GoAways: 1, Closes: 1, Rejects: 1,
+			OpenConnections: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

@@ -168,12 +168,14 @@ func TestInvalidLoadOutputIsRejected(t *testing.T) {
 		{"a bin is missing", new(outputBuilder).hello().bin(1).log(0), "bin 1 follows bin -1"},
 		{"a hole between bins", bin(func(b *RequestInterval) { b.FromNS += ms }), "begins 1ms after the last one ended"},
 		{"a bin without length", bin(func(b *RequestInterval) { b.ToNS = b.FromNS }), "bin 0 lasts 0s"},
-		{"a request without an end", bin(func(b *RequestInterval) { b.ScheduledRequests++ }), "11 requests were due, 7 were answered and 3 failed"},
+		{"a request without an end", bin(func(b *RequestInterval) { b.ScheduledRequests++ }),
+			"11 requests were due, 7 were answered and 3 failed"},
 		{"fewer requests than the schedule has", bin(func(b *RequestInterval) {
 			b.ScheduledRequests, b.Responses, b.Failures, b.Latency = 0, nil, nil, nil
 		}), "0 requests due in 100ms, at 100 a second"},
 		{"no schedule", strings.Replace(good.log(0), `"rate":100`, `"rate":0`, 1), "a rate of 0 requests a second"},
-		{"an answer without latency", bin(func(b *RequestInterval) { b.Latency[0].Count = 6 }), "7 requests were answered, 6 have a latency"},
+		{"an answer without latency", bin(func(b *RequestInterval) { b.Latency[0].Count = 6 }),
+			"7 requests were answered, 6 have a latency"},
 		{"a negative count", bin(func(b *RequestInterval) { b.Failures[0].Count = -3; b.ScheduledRequests = 4 }), "counts -3"},
 		{"sent before it was due", bin(func(b *RequestInterval) { b.MaxSendDelayNS = -ms }), "sent 1ms before it was due"},
 		{"bins before hello", new(outputBuilder).bin(0).log(0), "before the client said hello"},

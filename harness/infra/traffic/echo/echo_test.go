@@ -59,7 +59,8 @@ func TestInvalidEnvironmentErrors(t *testing.T) {
 		"READY_SLOTS=3":      "READY_SLOTS is of no use without READY_EVERY",
 		"READY_EVERY=1s READY_SLOTS=0 POD_IP=10.0.0.1": `READY_SLOTS is "0"`,
 	} {
-		if _, err := ConfigFromEnv(environment(env)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+		if _, err := ConfigFromEnv(environment(env)); err == nil || !strings.Contains(err.Error(), want) ||
+			strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want %s", env, err, want)
 		}
 	}
