@@ -50,7 +50,7 @@ type follower struct {
 	*Job
 	to OutputListener
 	// followed holds the names of the pods whose logs are being read. reported holds the messages that
-	// were already sent to the Listener.
+	// were already sent to the listener.
 	followed, reported map[string]bool
 	readers            sync.WaitGroup
 	giveUp             context.CancelCauseFunc
@@ -143,7 +143,7 @@ func (f *follower) once(emit func(string), text string) {
 // fatalWaitReasons lists the container waiting reasons that are fatal if no pod has started yet.
 var fatalWaitReasons = []string{"InvalidImageName", "ErrImageNeverPull", "ImagePullBackOff", "CreateContainerConfigError"}
 
-// waiting tells the Listener why a pod has not started. It gives up on the Job if the image is
+// waiting tells the listener why a pod has not started. It gives up on the Job if the image is
 // unusable and no pod has started yet.
 func (f *follower) waiting(pod *corev1.Pod) {
 	if w := stateOf(pod).Waiting; w != nil && slices.Contains(fatalWaitReasons, w.Reason) {
@@ -193,7 +193,7 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 	}
 }
 
-// ended tells the Listener about a pod that terminated before its log was complete.
+// ended tells the listener about a pod that terminated before its log was complete.
 func (f *follower) ended(pod *corev1.Pod, log *reader) {
 	switch end := stateOf(pod).Terminated; {
 	case end.ExitCode == 0:

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/suite"
 )
 
-// Unlike Ginkgo, RunAll can run several plans in one process.
+// RunWithoutGinkgo can run several plans in one process.
 func TestRunAllCanBeCalledRepeatedly(t *testing.T) {
 	t.Parallel()
 	broken := errors.New("broken")
