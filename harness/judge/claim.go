@@ -17,7 +17,11 @@ import (
 
 // Claim is one assertion about the controller's predicted behaviour.
 type Claim struct {
-	ID       string
+	ID string
+	// Title is shown in place of ID, such as "Canary weights".
+	Title string
+	// Unit is the unit of the claim's numbers. It defaults to that of the first series that Check reads.
+	Unit     string
 	Sentence string
 	// Basis cites the source lines, documentation or formulas that the claim is derived from.
 	Basis []string
@@ -51,7 +55,9 @@ func CheckedSeries(c Check) []string {
 
 // Guard is a safety limit on a series.
 type Guard struct {
-	ID       string
+	ID string
+	// Title is shown in place of ID, such as "Load per pod". The unit is that of Series.
+	Title    string
 	Sentence string
 	Basis    []string
 	Series   string
@@ -59,6 +65,10 @@ type Guard struct {
 	Limit float64
 	// PredictedWorst is the worst value that the model predicts, or nil if it predicts none.
 	PredictedWorst *float64
+	// PredictedState optionally holds the predicted values of other series at the worst moment, for Impact.
+	PredictedState map[string]float64
+	// Impact describes what a value above the limit does to the workload.
+	Impact func(Peak) Impact
 	// TrafficClient names the traffic client, if the series measures requests. The guard is inconclusive
 	// if that client sent too few requests on schedule.
 	TrafficClient string
@@ -68,6 +78,10 @@ type Guard struct {
 // Prediction holds the expected results of a scenario for one combination of versions and
 // parameters, and describes how to report them.
 type Prediction struct {
+	// Workload names what is tested: "shop/checkout", or "sample Rollout (20 replicas)" without a manifest.
+	Workload string
+	// Event names what happens to the workload, as a noun phrase: "a rollback".
+	Event  string
 	Claims []Claim
 	Guards []Guard
 	// Model names the controller simulation that made the prediction, such as "rollouts 1.8.0-1.8.2".
