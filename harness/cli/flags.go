@@ -128,22 +128,3 @@ func addParallelFlag(cmd *cobra.Command, parallel *int) {
 func addResultsFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "results", lookup.DefaultResultsDir, "directory for results")
 }
-
-// exitCodeMeanings describes each exit code for the help text.
-var exitCodeMeanings = map[int]string{
-	exit.CodePass: "all pass", exit.CodeFail: "a claim, or a guard that the drill counts, is broken",
-	exit.CodeUsage:        "usage, drill file, or a component that cannot be had",
-	exit.CodeInconclusive: "inconclusive: too little was seen to tell", exit.CodeInvalid: "invalid: the environment or the recorder failed",
-	exit.CodeAborted:       "interrupted",
-	exit.CodeRefused:       "refused: the cluster is not trusted, the plan's hash differs, or the campaign cannot go on",
-	exit.CodeCleanupFailed: "something is left that reckon clean removes",
-}
-
-// exitCodesHelp formats a list of exit codes for a command's help text.
-func exitCodesHelp(codes ...int) string {
-	out := "Exit codes:"
-	for _, code := range codes {
-		out += fmt.Sprintf("\n  %d  %s", code, exitCodeMeanings[code])
-	}
-	return out
-}

@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/workflow/exit"
+)
+
+// exitCodes maps the exit codes of one command to their meanings. An empty meaning stands for the
+// one in defaultExitCodes.
+type exitCodes map[int]string
+
+// defaultExitCodes has the usual meaning of each exit code.
+var defaultExitCodes = exitCodes{
+	exit.CodePass:          "success",
+	exit.CodeFail:          "a run failed",
+	exit.CodeUsage:         "invalid arguments or input, or a component is unavailable",
+	exit.CodeInconclusive:  "inconclusive: too little was observed to decide",
+	exit.CodeInvalid:       "the test environment or the recorder failed",
+	exit.CodeAborted:       "interrupted",
+	exit.CodeRefused:       "refused: untrusted cluster, changed plan, or campaign cannot resume",
+	exit.CodeCleanupFailed: "cleanup failed; run reckon clean",
+}
+
+// help formats the exit codes for the end of a command's help text.
+func (codes exitCodes) help() string {
+	var b strings.Builder
+	b.WriteString("Exit codes:")
+	for _, code := range slices.Sorted(maps.Keys(codes)) {
+		fmt.Fprintf(&b, "\n  %d  %s", code, cmp.Or(codes[code], defaultExitCodes[code]))
+	}
+	return b.String()
+}
+
+// exitCodesHelp formats exit codes that all have their usual meaning.
+func exitCodesHelp(codes ...int) string {
+	usual := exitCodes{}
+	for _, code := range codes {
+		usual[code] = ""
+	}
+	return usual.help()
+}
