@@ -76,7 +76,7 @@ func options() (*jsonschema.ForOptions, error) {
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[rolloutspec.SkippedStep]()) { // the Rollout CRD validates these
 		durations.TypeSchemas[f.Type.Elem()] = &jsonschema.Schema{Type: "object"}
 	}
-	whole, err := jsonschema.ForType(reflect.TypeOf(rolloutspec.Step{}.Shape()), durations)
+	whole, err := jsonschema.ForType(reflect.TypeOf(rolloutspec.Step{}.MappingForm()), durations)
 	if err != nil {
 		return nil, fmt.Errorf("schema of a canary step: %w", err)
 	}
@@ -101,7 +101,7 @@ func options() (*jsonschema.ForOptions, error) {
 // moveSchema returns the JSON schema of one action in a rollout script. An action is written as a
 // keyword, a phrase or a mapping.
 func moveSchema(options *jsonschema.ForOptions) (*jsonschema.Schema, error) {
-	whole, err := jsonschema.ForType(reflect.TypeOf(rollout.ScriptMove{}.Shape()), options)
+	whole, err := jsonschema.ForType(reflect.TypeOf(rollout.ScriptMove{}.MappingForm()), options)
 	if err != nil {
 		return nil, fmt.Errorf("schema of a move: %w", err)
 	}

@@ -328,7 +328,7 @@ func dirWith(t *testing.T, file []byte) string {
 	return dir
 }
 
-var fault = recording.Record{ReceivedNS: 5e8, Fault: &recording.Fault{FailedPart: "kwok", Detail: "exited with status 1"}}
+var fault = recording.Record{ReceivedNS: 5e8, Fault: &recording.RunFailure{FailedPart: "kwok", Detail: "exited with status 1"}}
 
 func TestJudgeRefusesCorruptRecordings(t *testing.T) {
 	t.Parallel()

@@ -24,8 +24,8 @@ func (f *contextFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.trust, "trust", trust.DefaultFile, "file that says what may be touched")
 }
 
-func (a *app) trustConfig(f contextFlags) trust.Config {
-	return trust.Config{Kubeconfig: f.kubeconfig, TrustFilePath: f.trust, Getenv: a.Getenv}
+func (a *app) trustConfig(f contextFlags) trust.FilePaths {
+	return trust.FilePaths{Kubeconfig: f.kubeconfig, TrustFilePath: f.trust, Getenv: a.Getenv}
 }
 
 // openTrusted connects to an existing cluster if the trust file permits the requested access. A

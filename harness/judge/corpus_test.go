@@ -207,7 +207,7 @@ func (p *parser) parse(line string) {
 	case "fault":
 		what, at := p.point()
 		c.facts = append(c.facts, corpusRecord{Record: recording.Record{ReceivedNS: int64(at),
-			Fault: &recording.Fault{FailedPart: what, Detail: strings.Join(p.rest(), " ")}}})
+			Fault: &recording.RunFailure{FailedPart: what, Detail: strings.Join(p.rest(), " ")}}})
 	case "signs":
 		p.heartbeats(c)
 	case "end":
@@ -537,7 +537,7 @@ func (p *parser) claim(c *corpusCase, line string) {
 		}
 		check.Window = w()
 		if p.accept("proof") {
-			check.LivenessProof = &judge.LivenessProof{Cond: p.cond(), Window: w()}
+			check.LivenessProof = &judge.ResponsivenessCheck{Cond: p.cond(), Window: w()}
 		}
 		claim.Check = check
 	case "growth":

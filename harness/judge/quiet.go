@@ -20,20 +20,20 @@ type NoChangeCheck struct {
 	AbsentComponent  string
 	LivenessSeries   string
 	MaxSilence       time.Duration
-	LivenessProof    *LivenessProof
+	LivenessProof    *ResponsivenessCheck
 	Window           series.Window
 }
 
-// LivenessProof is a condition that is false at the start of a window and true at its end. It shows
+// ResponsivenessCheck is a condition that is false at the start of a window and true at its end. It shows
 // that a component still reacts to requests.
-type LivenessProof struct {
+type ResponsivenessCheck struct {
 	Cond   Cond
 	Window series.Window
 }
 
 // missing returns the reason why the recording does not show the condition changing from false to
 // true, or "" if it does.
-func (p LivenessProof) missing(set *series.Set) (string, error) {
+func (p ResponsivenessCheck) missing(set *series.Set) (string, error) {
 	s, err := set.Get(p.Cond.Series)
 	if err != nil {
 		return "", err

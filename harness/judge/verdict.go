@@ -167,7 +167,7 @@ func (v *Verdict) decide(set *series.Set) {
 	switch {
 	case len(set.Faults) > 0:
 		v.Outcome, v.Reasons = Invalid, append(v.Reasons, broken...)
-		v.StoppedDeliberately = !slices.ContainsFunc(set.Faults, func(f series.Fault) bool { return f.FailedPart != recording.FaultStop })
+		v.StoppedDeliberately = !slices.ContainsFunc(set.Faults, func(f series.RunFailure) bool { return f.FailedPart != recording.FaultStop })
 	case len(broken) > 0:
 		v.Outcome, v.Reasons = Fail, broken
 		if why := starvationReason(set); why != "" {

@@ -96,7 +96,7 @@ type Record struct {
 	Log        *Log             `json:"log,omitempty"`
 	Gap        *Gap             `json:"gap,omitempty"`
 	LateTick   *LateSamplerTick `json:"late,omitempty"`
-	Fault      *Fault           `json:"fault,omitempty"`
+	Fault      *RunFailure      `json:"fault,omitempty"`
 	// Traffic holds a load client's request results for one interval.
 	Traffic *Traffic `json:"traffic,omitempty"`
 	// Connection is a lifecycle event of a proxy's connection to istiod.
@@ -401,11 +401,11 @@ type LateSamplerTick struct {
 	AtNS int64 `json:"atNS,omitempty"`
 }
 
-// FaultStop is the Fault.FailedPart of a run that was stopped deliberately, not by a failure.
+// FaultStop is the RunFailure.FailedPart of a run that was stopped deliberately, not by a failure.
 const FaultStop = "stop"
 
-// Fault records a failure of the environment or the recorder, which invalidates the run.
-type Fault struct {
+// RunFailure records a failure of the environment or the recorder, which invalidates the run.
+type RunFailure struct {
 	// FailedPart names the part that failed, such as "argo-rollouts", "kube-apiserver", "recorder" or
 	// "script".
 	FailedPart string `json:"what"`

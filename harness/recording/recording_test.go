@@ -29,7 +29,7 @@ var sample = []Record{
 	{ReceivedNS: 7, Log: &Log{Component: "istiod", Line: "line\nwith a newline and \x00"}},
 	{ReceivedNS: 8, Gap: &Gap{Resource: "pods", FromNS: 1, ToNS: 2, Lossless: true, Reason: "cut"}},
 	{ReceivedNS: 9, LateTick: &LateSamplerTick{Sampler: "s", DelayNS: 3}},
-	{ReceivedNS: 10, Fault: &Fault{FailedPart: "istiod", Detail: "exit"}},
+	{ReceivedNS: 10, Fault: &RunFailure{FailedPart: "istiod", Detail: "exit"}},
 	{ReceivedNS: 11, Connection: &Connection{Event: Closed, Proxy: "p", Replica: "istiod-0", AtNS: 10, AgeNS: 4,
 		GRPCCode: "Unavailable", ErrorMessage: `a "quoted" <text>`}},
 	{ReceivedNS: 12, Connection: &Connection{Event: ProxyStarted, Proxy: `,"body":`}},

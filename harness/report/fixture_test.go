@@ -277,7 +277,7 @@ func rollback(t testing.TB, h recording.Header, q runVariant) *recordingBuilder 
 	if q.faultAt > 0 {
 		tp.step(4.2, 0, "release one pod a second", "", func() { pods(tp, int(q.faultAt-9.08)) })
 		tp.fact(recording.Record{ReceivedNS: at9(q.faultAt),
-			Fault: &recording.Fault{FailedPart: "kube-apiserver",
+			Fault: &recording.RunFailure{FailedPart: "kube-apiserver",
 				Detail: "exited with status 2: etcdserver: mvcc: database space exceeded"}})
 		return tp
 	}
@@ -359,7 +359,7 @@ func hostile(t testing.TB) RunData {
 	tp.step(36.1, 36.15, evil, evil, func() {})
 	tp.rollout(36.16, "</script><script>alert(2)</script>", "v1")
 	tp.log(31, "</script> <!-- %s", "<img src=x onerror=alert(3)>")
-	tp.fact(recording.Record{ReceivedNS: at9(33), Fault: &recording.Fault{FailedPart: evil, Detail: evil}})
+	tp.fact(recording.Record{ReceivedNS: at9(33), Fault: &recording.RunFailure{FailedPart: evil, Detail: evil}})
 	r := tp.run(36.2, p, judge.Gate{})
 	r.Verdict.Disagreements = []judge.Disagreement{{ClaimID: evil, DisagreeingSources: evil, Cause: evil}}
 	r.Verdict.Claims[0].Detail = &judge.Table{Title: evil, Head: []string{evil, evil}, Rows: [][]string{{evil, evil}}}

@@ -92,16 +92,16 @@ const (
 	RuleStaleAnnotation Rule = "staleAnnotation"
 	RulePreviousCanary  Rule = "previousCanary"
 
-	RulePodTemplateHash      Rule = "templateHash"
-	RuleFindByHash           Rule = "findByHash"
-	RuleFindOldestReplicaSet Rule = "findOldest"
-	RuleFindByEqualTemplate  Rule = "findEqual"
-	RuleRemoveAffinity       Rule = "removeInjectedAntiAffinity"
-	RuleAffinityUpdate       Rule = "antiAffinityNeedsUpdate"
-	RuleAffinityWrite        Rule = "antiAffinityWritten"
-	RuleStepHash             Rule = "stepHash"
-	RuleRouteName            Rule = "routeName"
-	RuleAnalysisType         Rule = "analysisStepType"
+	RulePodTemplateHash       Rule = "templateHash"
+	RuleFindByHash            Rule = "findByHash"
+	RuleFindOldestReplicaSet  Rule = "findOldest"
+	RuleFindByEqualTemplate   Rule = "findEqual"
+	RuleRemoveAffinity        Rule = "removeInjectedAntiAffinity"
+	RuleAffinityUpdate        Rule = "antiAffinityNeedsUpdate"
+	RuleAffinityWrite         Rule = "antiAffinityWritten"
+	RuleStepHash              Rule = "stepHash"
+	RuleRouteName             Rule = "routeName"
+	RuleAnalysisStepTypeField Rule = "analysisStepType"
 
 	RuleLeaderLease         Rule = "lease"
 	RuleLeaseKeptOnShutdown Rule = "leaseIsKept"
@@ -215,7 +215,7 @@ var ruleSources = map[Rule]ruleSource{
 	RuleLeaseKeptOnShutdown:  {controller, "a controller that ends does not give its lease back"},
 	RuleLeaderStart:          {controller, "who has the lease starts its informers and workers, not before"},
 
-	RuleAnalysisType: {"pkg/apis/rollouts/v1alpha1/types.go", "analysisRunMetadata: a value up to v1.8, a pointer since v1.9"},
+	RuleAnalysisStepTypeField: {"pkg/apis/rollouts/v1alpha1/types.go", "analysisRunMetadata: a value up to v1.8, a pointer since v1.9"},
 }
 
 //go:embed places

@@ -72,8 +72,9 @@ type serialization struct {
 	// nullTime is true if a pod template's metadata is serialized with a null creationTimestamp.
 	// k8s.io/apimachinery pkg/apis/meta/v1/types.go:188, v0.29.3 and v0.34.1
 	nullTime bool
-	// filled is true if an analysis step is always serialized with analysisRunMetadata and never
-	// with clusterScope: false. pkg/apis/rollouts/v1alpha1/types.go:751 (v1.8.3), :787 (v1.9.2)
+	// filled reports that this release serializes an analysis step with an empty analysisRunMetadata,
+	// and omits clusterScope: false. Both change the step hash.
+	// pkg/apis/rollouts/v1alpha1/types.go:751 (v1.8.3), :787 (v1.9.2)
 	filled bool
 }
 
@@ -163,7 +164,7 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 	case c.Effect == EffectUntouched && l.PausedMidUpdate && l.bare && from.filled != next.filled:
 		c = UpgradeOutcome{EffectStepsRestarted,
 			"the hash of the steps changes: an analysis step is stored without what v1.8 always writes",
-			to.basisOf(RuleStepHash, RuleAnalysisType, RuleResetStatus)}
+			to.basisOf(RuleStepHash, RuleAnalysisStepTypeField, RuleResetStatus)}
 	}
 	return l, c
 }
@@ -186,7 +187,7 @@ func (l UpgradeHistory) ReapplyManifest() (UpgradeHistory, UpgradeOutcome) {
 	if l.PausedMidUpdate && l.bare && !was && !l.IsSpecRejected() && !l.at.serialization().filled {
 		return l, UpgradeOutcome{EffectStepsRestarted,
 			"the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away",
-			l.at.basisOf(RuleStepHash, RuleAnalysisType, RuleResetStatus)}
+			l.at.basisOf(RuleStepHash, RuleAnalysisStepTypeField, RuleResetStatus)}
 	}
 	return l, UpgradeOutcome{Effect: EffectUntouched}
 }

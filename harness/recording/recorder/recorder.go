@@ -220,7 +220,7 @@ func (r *Recorder) RecordCall(c recording.APICall) {
 
 // RecordFault records a failure that invalidates the run.
 func (r *Recorder) RecordFault(what, detail string) {
-	r.emit(recording.Record{Fault: &recording.Fault{FailedPart: what, Detail: detail}})
+	r.emit(recording.Record{Fault: &recording.RunFailure{FailedPart: what, Detail: detail}})
 }
 
 // LogLineRecorder returns a function that records lines of the component's log, truncated to 64 KiB.

@@ -267,7 +267,7 @@ func (b *builder) add(f *recording.Record) error {
 	case f.LateTick != nil:
 		b.late(f.ReceivedAt(), f.LateTick)
 	case f.Fault != nil:
-		b.set.Faults = append(b.set.Faults, Fault{f.ReceivedAt(), f.Fault.FailedPart, f.Fault.Detail})
+		b.set.Faults = append(b.set.Faults, RunFailure{f.ReceivedAt(), f.Fault.FailedPart, f.Fault.Detail})
 	}
 	return nil
 }
@@ -312,7 +312,7 @@ func (b *builder) object(t time.Duration, o *recording.Object) error {
 	return nil
 }
 
-// addToObjectSeries adds an object's state to its own series of definition i.
+// addToObjectSeries records an object's state for definition i, which has one series for each object.
 func (b *builder) addToObjectSeries(i int, t time.Duration, o *recording.Object, view *ObjectView) {
 	d := &b.defs[i]
 	value, ok := d.PerObject.Value(view)

@@ -133,8 +133,8 @@ func (g Gap) Source() string {
 	return "watch of " + g.Resource
 }
 
-// Fault is a failure that invalidated the run.
-type Fault struct {
+// RunFailure is a failure that invalidated the run.
+type RunFailure struct {
 	At                 time.Duration
 	FailedPart, Detail string
 }
@@ -145,7 +145,7 @@ type Set struct {
 	names  []string
 	Steps  []ScriptStep
 	Gaps   []Gap
-	Faults []Fault
+	Faults []RunFailure
 	// Traffic holds each load client's request results, in the order of its reporting intervals.
 	Traffic map[string][]TrafficBin
 	// ConnectionHistory is the history of proxy connections and istiod replicas, or nil if none were recorded.

@@ -401,7 +401,7 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 			Lossless: true, Reason: "the server closed the watch"}},
 		recording.Record{ReceivedNS: at(41), LateTick: &recording.LateSamplerTick{Sampler: "traffic", DelayNS: 5}},
 		recording.Record{ReceivedNS: at(42), LateTick: &recording.LateSamplerTick{Sampler: "traffic", DelayNS: 6}},
-		recording.Record{ReceivedNS: at(50), Fault: &recording.Fault{FailedPart: "kwok", Detail: "exited"}},
+		recording.Record{ReceivedNS: at(50), Fault: &recording.RunFailure{FailedPart: "kwok", Detail: "exited"}},
 		recording.Record{ReceivedNS: at(51), APICall: &recording.APICall{Verb: "patch", Resource: rollouts, Name: "drill"}})
 	steps := []series.ScriptStep{
 		{Name: "deploy", Begin: ms(1), End: ms(5), Ended: true},
@@ -416,7 +416,7 @@ func TestStepsGapsAndFaultsAreKept(t *testing.T) {
 	if !reflect.DeepEqual(set.Gaps, []series.Gap{gap}) {
 		t.Errorf("gaps %+v", set.Gaps)
 	}
-	if !reflect.DeepEqual(set.Faults, []series.Fault{{At: ms(50), FailedPart: "kwok", Detail: "exited"}}) {
+	if !reflect.DeepEqual(set.Faults, []series.RunFailure{{At: ms(50), FailedPart: "kwok", Detail: "exited"}}) {
 		t.Errorf("faults %+v", set.Faults)
 	}
 	if set.LateTicksBySampler["traffic"] != 2 || set.RecordCount != 12 {

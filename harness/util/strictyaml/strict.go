@@ -308,15 +308,15 @@ func (n Node) checkSupportedMapping(depth int) error {
 
 var unmarshaler = reflect.TypeFor[json.Unmarshaler]()
 
-// Shaped is implemented by types whose UnmarshalJSON accepts both a short form and a mapping. Shape
+// HasMappingForm is implemented by types whose UnmarshalJSON accepts both a short form and a mapping. MappingForm
 // returns the struct that the mapping's fields are checked against.
-type Shaped interface{ Shape() any }
+type HasMappingForm interface{ MappingForm() any }
 
 // check returns an error for the first part of the YAML node that cannot be decoded into the Go
 // type t.
 func (n Node) check(t reflect.Type) error {
-	if shaped, ok := reflect.Zero(t).Interface().(Shaped); ok && t.Kind() == reflect.Struct && pairs(n.node) != nil {
-		if err := n.checkStruct(reflect.TypeOf(shaped.Shape())); err != nil {
+	if shaped, ok := reflect.Zero(t).Interface().(HasMappingForm); ok && t.Kind() == reflect.Struct && pairs(n.node) != nil {
+		if err := n.checkStruct(reflect.TypeOf(shaped.MappingForm())); err != nil {
 			return err
 		}
 	}

@@ -42,10 +42,10 @@ type inner struct {
 	Label  string `json:"label"`
 }
 
-// form implements Shaped and accepts only a mapping.
+// form implements HasMappingForm and accepts only a mapping.
 type form struct{ inner }
 
-func (form) Shape() any { return inner{} }
+func (form) MappingForm() any { return inner{} }
 
 func (f *form) UnmarshalJSON(text []byte) error {
 	if len(text) > 0 && text[0] == '{' {

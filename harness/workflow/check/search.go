@@ -114,7 +114,7 @@ func (a *evaluator) searchAll(ctx context.Context, jobs []*searchJob, moves int)
 }
 
 // addFault adds a finding for each Rollout of the job that has the fault.
-func (w *reportBuilder) addFault(d *searchJob, f rolloutsearch.Fault, to *findings.Report) {
+func (w *reportBuilder) addFault(d *searchJob, f rolloutsearch.HarmfulScript, to *findings.Report) {
 	s, all := scriptRule(f.Script), candidateFixes(d.normalizedSpec, d.replicas)
 	fixIndex := slices.IndexFunc(all, func(e candidateFix) bool {
 		then := w.searchTarget(e.normalizedSpec, d.replicas)

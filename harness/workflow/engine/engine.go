@@ -341,7 +341,7 @@ func (r *run) invalidBeforeRecording(cause error) error {
 		return fmt.Errorf("%w: %w", ErrInvalidRun, errors.Join(cause, err))
 	}
 	at := r.engine.Clock.Since(r.base)
-	_ = w.Append(recording.Record{ReceivedNS: int64(at), Fault: &recording.Fault{FailedPart: "environment", Detail: cause.Error()}})
+	_ = w.Append(recording.Record{ReceivedNS: int64(at), Fault: &recording.RunFailure{FailedPart: "environment", Detail: cause.Error()}})
 	return fmt.Errorf("%w: %w", ErrInvalidRun, errors.Join(cause, w.Close(int64(at))))
 }
 

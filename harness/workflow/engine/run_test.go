@@ -169,7 +169,7 @@ func checkTampered(t *testing.T, out *engine.RunResult, h recording.Header, all 
 		return recording.Record{ReceivedNS: int64(ramp.To), Gap: &recording.Gap{
 			Resource: resource, FromNS: int64(ramp.From), ToNS: int64(ramp.To), Lossless: lossless, Reason: "cut by a test"}}
 	}
-	fault := recording.Record{ReceivedNS: end, Fault: &recording.Fault{FailedPart: "argo-rollouts", Detail: "ended by itself"}}
+	fault := recording.Record{ReceivedNS: end, Fault: &recording.RunFailure{FailedPart: "argo-rollouts", Detail: "ended by itself"}}
 	for name, c := range map[string]struct {
 		facts []recording.Record
 		want  judge.Outcome

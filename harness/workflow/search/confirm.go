@@ -67,7 +67,7 @@ func (s *Search) ConfirmFaults(ctx context.Context, runPlan executor.RunPlanFunc
 
 // PlanFaultRuns returns a plan that runs each fault's sequence of actions on each searched
 // controller version, ordered by fault.
-func (s *Search) PlanFaultRuns(all []Fault) (*plan.Plan, error) {
+func (s *Search) PlanFaultRuns(all []HarmfulScript) (*plan.Plan, error) {
 	out, of := &plan.Plan{Drill: "found", Parallel: 1}, s.scenario
 	around := s.cell.ExpectedDurationSec - of.ExpectedDuration(s.params).Seconds()
 	for i, w := range all {

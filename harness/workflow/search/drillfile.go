@@ -50,7 +50,7 @@ const drillSummary = "what reckon search found"
 
 // WriteDrillFile saves the faults' move sequences as a drill in DrillFile, if that is set. Without
 // faults it removes the file of an earlier search.
-func (s *Search) WriteDrillFile(all []Fault) error {
+func (s *Search) WriteDrillFile(all []HarmfulScript) error {
 	if s.DrillFile == "" {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (s *Search) WriteDrillFile(all []Fault) error {
 
 // marshalDrill returns the YAML of a drill that runs the faults' scripts. Its paths are relative to
 // dir.
-func (s *Search) marshalDrill(all []Fault, dir string) ([]byte, error) {
+func (s *Search) marshalDrill(all []HarmfulScript, dir string) ([]byte, error) {
 	type spec struct {
 		Scenarios []drills.Scenario `json:"scenarios"`
 	}
@@ -97,7 +97,7 @@ func (s *Search) marshalDrill(all []Fault, dir string) ([]byte, error) {
 }
 
 // cellLabel returns a unique label for the cell of fault i.
-func cellLabel(i int, w Fault) string {
+func cellLabel(i int, w HarmfulScript) string {
 	return fmt.Sprintf("%d %s", i+1, strings.Join(w.Problems, " "))
 }
 

@@ -29,7 +29,7 @@ func (s *Search) heading() string {
 	return fmt.Sprintf("%s: %s %s", what, s.title, strings.Join(s.versions, " to "))
 }
 
-func (s *Search) printFault(page *report.Printer, n int, w Fault) {
+func (s *Search) printFault(page *report.Printer, n int, w HarmfulScript) {
 	page.PrintParagraph(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")),
 		pluralize(w.moves, "move"), strings.Join(w.Moves, ", ")))
 	for _, text := range w.Descriptions {
@@ -56,7 +56,7 @@ func pluralize(n int, noun string) string {
 }
 
 // describeReleases lists the releases that have the fault.
-func (w Fault) describeReleases() string {
+func (w HarmfulScript) describeReleases() string {
 	if w.NearestUnaffectedReleases == "" {
 		first, _, _ := strings.Cut(w.AffectedReleases[0], "-")
 		return "on every release that the model knows, v" + first + " to v" + w.AffectedReleases[len(w.AffectedReleases)-1]

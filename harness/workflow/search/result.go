@@ -28,8 +28,8 @@ type Result struct {
 	AllStatesExplored bool `json:"complete"`
 	Interrupted       bool `json:"interrupted,omitempty"`
 	// HitMemoryLimit is set if the search stopped before MaxMoves to save memory.
-	HitMemoryLimit bool    `json:"crowded,omitempty"`
-	Faults         []Fault `json:"faults"`
+	HitMemoryLimit bool            `json:"crowded,omitempty"`
+	Faults         []HarmfulScript `json:"faults"`
 	// OmittedFaultCount is the number of further faults. None has fewer moves than those in Faults.
 	OmittedFaultCount int `json:"more"`
 	// ProblemsNotFound lists the problems that were searched for but that no move sequence caused.
@@ -37,8 +37,8 @@ type Result struct {
 	ExitCode         int      `json:"exitCode"`
 }
 
-// A Fault is a sequence of moves that causes one or more problems in the model.
-type Fault struct {
+// A HarmfulScript is a sequence of moves that causes one or more problems in the model.
+type HarmfulScript struct {
 	Problems        []string `json:"what"`
 	Descriptions    []string `json:"says"`
 	SourceCitations []string `json:"basis"`
@@ -75,7 +75,7 @@ func (s *Search) Run(ctx context.Context) Result {
 		out.ProblemsNotFound = append(out.ProblemsNotFound, rolloutsearch.ViolationDiverges)
 	}
 	out.ProblemsNotFound = slices.DeleteFunc(out.ProblemsNotFound, func(what string) bool {
-		return slices.ContainsFunc(out.Faults, func(w Fault) bool { return slices.Contains(w.Problems, what) })
+		return slices.ContainsFunc(out.Faults, func(w HarmfulScript) bool { return slices.Contains(w.Problems, what) })
 	})
 	if s.MaxFaults > 0 && len(out.Faults) > s.MaxFaults {
 		out.Faults, out.OmittedFaultCount = out.Faults[:s.MaxFaults], len(out.Faults)-s.MaxFaults
@@ -91,7 +91,7 @@ func (s *Search) Run(ctx context.Context) Result {
 // findWorkarounds returns, for each parameter, one plausible value that avoids the fault. It skips
 // replicas, steps and partition, because the fault's moves may not fit a workload with other
 // values.
-func (s *Search) findWorkarounds(w Fault) []string {
+func (s *Search) findWorkarounds(w HarmfulScript) []string {
 	var out []string
 	lastName := ""
 	versions := map[string]string{s.component: scenario.ModelVersion(s.latest())}

@@ -82,9 +82,9 @@ func findInRollout(ctx context.Context, s *Search) Result {
 		result = r.CompareWithRelease(ctx, rulesOf(s.latest()), s.MaxMoves)
 	}
 	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
-		AllStatesExplored: result.Exhaustive, Faults: []Fault{}}
+		AllStatesExplored: result.Exhaustive, Faults: []HarmfulScript{}}
 	for _, f := range result.Faults {
-		w := Fault{NearestUnaffectedReleases: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
+		w := HarmfulScript{NearestUnaffectedReleases: string(f.NearestUnaffectedRelease), ExplainingSourceLines: formatBasis(f.CauseSourceRefs...),
 			Moves: lists.Map(f.Script, rollout.ScriptMove.String), moves: f.MoveCount()}
 		// Workarounds are tested on a single release, so skip faults that consist only of a
 		// difference between two releases.
@@ -107,7 +107,7 @@ func rulesOf(version string) rollouts.ReleaseRules {
 	return rules
 }
 
-func (w *Fault) add(what, description string, basis ...rollouts.Basis) {
+func (w *HarmfulScript) add(what, description string, basis ...rollouts.Basis) {
 	w.Problems = lists.Unique(append(w.Problems, what))
 	w.Descriptions = lists.Unique(append(w.Descriptions, description))
 	w.SourceCitations = lists.Unique(append(w.SourceCitations, formatBasis(basis...)...))
@@ -123,15 +123,15 @@ func findInWorkload(ctx context.Context, s *Search) Result {
 	search := scripted.FaultSearch{Params: s.params, FaultLimits: s.limits, Releases: lists.Map(s.versions, scenario.ModelVersion)}
 	result := search.Run(ctx, s.MaxMoves)
 	out := Result{SearchedDepth: result.DepthSearched, StatesReached: result.StatesVisited,
-		AllStatesExplored: result.Exhausted, Faults: []Fault{}}
+		AllStatesExplored: result.Exhausted, Faults: []HarmfulScript{}}
 	if key, err := scenario.Evaluate(s.scenario, s.params, scenario.PredictionInput{Versions: s.cell.Versions}); err == nil {
 		out.Notes = key.Notes
 	}
 	for _, f := range result.Discoveries {
 		what := f.Finding.Type
-		i := slices.IndexFunc(out.Faults, func(w Fault) bool { return slices.Equal(w.Moves, f.ShortestMoves) })
+		i := slices.IndexFunc(out.Faults, func(w HarmfulScript) bool { return slices.Equal(w.Moves, f.ShortestMoves) })
 		if i < 0 {
-			w := Fault{Moves: f.ShortestMoves, moves: len(f.ShortestMoves)}
+			w := HarmfulScript{Moves: f.ShortestMoves, moves: len(f.ShortestMoves)}
 			w.occursWith = func(params any) bool {
 				return scripted.FaultSearch{Params: params, Releases: search.Releases, FaultLimits: s.limits}.HasFault(what, f.ShortestMoves)
 			}

@@ -64,8 +64,8 @@ func externalActors() []string { return []string{"git", "you"} }
 // VersionRoles returns the valid values of PodSelection.Role.
 func VersionRoles() []string { return []string{RoleCanary, RoleStable} }
 
-// Shape returns the struct from which the JSON schema of a move's YAML mapping form is generated.
-func (ScriptMove) Shape() any { return MoveArguments{} }
+// MappingForm returns the struct from which the JSON schema of a move's YAML mapping form is generated.
+func (ScriptMove) MappingForm() any { return MoveArguments{} }
 
 const (
 	atOnce = " at once"

@@ -16,16 +16,16 @@ import (
 // SearchResult holds the faults that a search found and how far it searched.
 type SearchResult struct {
 	// Faults is sorted by script length, shortest first.
-	Faults []Fault
+	Faults []HarmfulScript
 	// DepthSearched is the number of moves up to which the search is complete. Exhaustive is set if longer
 	// sequences of moves reach no new state.
 	DepthSearched, StatesVisited int
 	Exhaustive                   bool
 }
 
-// Fault is a shortest sequence of moves that makes a Rollout unsafe or stuck, with the violations
+// HarmfulScript is a shortest sequence of moves that makes a Rollout unsafe or stuck, with the violations
 // that it causes.
-type Fault struct {
+type HarmfulScript struct {
 	Script     rollout.Script
 	Violations []Violation
 	// AffectedReleases lists the release groups that have the fault.
@@ -76,7 +76,7 @@ func (r *SearchTarget) basis(rules []rollouts.Rule) []rollouts.Basis {
 // buildResult minimizes each script that the search found and merges violations with the same
 // script into one Fault.
 func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, violationKey], annotate func(ruleViolation,
-	S, rollout.ScriptMove) Violation, finish func(*Fault)) SearchResult {
+	S, rollout.ScriptMove) Violation, finish func(*HarmfulScript)) SearchResult {
 	out := SearchResult{DepthSearched: result.DepthSearched, StatesVisited: result.StatesVisited, Exhaustive: result.Exhausted}
 	for _, found := range result.Discoveries {
 		var is ruleViolation
@@ -85,13 +85,13 @@ func buildResult[S any](g searchSpace[S], result explore.Result[timedMove, viola
 			return f.kind() == found.Finding
 		}, g.minimize(found.Finding, found.ShortestMoves))
 		wrong, script := annotate(is, before, steps[len(steps)-1].move), toScript(steps)
-		if i := slices.IndexFunc(out.Faults, func(f Fault) bool { return slices.EqualFunc(f.Script, script, sameMove) }); i >= 0 {
+		if i := slices.IndexFunc(out.Faults, func(f HarmfulScript) bool { return slices.EqualFunc(f.Script, script, sameMove) }); i >= 0 {
 			out.Faults[i].Violations = append(out.Faults[i].Violations, wrong)
 			continue
 		}
-		out.Faults = append(out.Faults, Fault{Script: script, Violations: []Violation{wrong}, steps: steps})
+		out.Faults = append(out.Faults, HarmfulScript{Script: script, Violations: []Violation{wrong}, steps: steps})
 	}
-	slices.SortStableFunc(out.Faults, func(a, b Fault) int {
+	slices.SortStableFunc(out.Faults, func(a, b HarmfulScript) int {
 		return cmp.Or(len(a.steps)-len(b.steps), countPreconditions(a.steps)-countPreconditions(b.steps))
 	})
 	for i := range out.Faults {
@@ -118,22 +118,22 @@ func countPreconditions(steps []timedMove) int {
 func sameMove(a, b rollout.ScriptMove) bool { return a.String() == b.String() }
 
 // MoveCount returns the number of moves in the script, excluding "until" entries.
-func (f *Fault) MoveCount() int { return len(f.steps) }
+func (f *HarmfulScript) MoveCount() int { return len(f.steps) }
 
 // matches reports whether f has a violation with the same ID as other.
-func (f *Fault) matches(other ruleViolation) bool {
+func (f *HarmfulScript) matches(other ruleViolation) bool {
 	return slices.ContainsFunc(f.Violations, func(w Violation) bool { return w.ID == other.id })
 }
 
 // Reproduces reports whether f's script causes one of f's violations on this target.
-func (r *SearchTarget) Reproduces(f *Fault) bool {
+func (r *SearchTarget) Reproduces(f *HarmfulScript) bool {
 	steps, _ := r.searchSpace().prefixUntil(f.matches, f.steps)
 	return steps != nil
 }
 
 // findAffectedReleases fills in which release groups have the fault, and which source changes
 // explain the difference.
-func (r *SearchTarget) findAffectedReleases(f *Fault) {
+func (r *SearchTarget) findAffectedReleases(f *HarmfulScript) {
 	has := func(rules rollouts.ReleaseRules) bool {
 		other := *r
 		other.Rules = rules

@@ -72,7 +72,7 @@ func TestUpstreamBugsAreFoundOnAffectedReleasesOnly(t *testing.T) {
 		for _, version := range versions {
 			searched := newTarget(paramsWith(t, c.params), version,
 				map[string]float64{runner.GuardOverload: runner.OverloadLimit, ViolationStuck: 0}).Search(t.Context(), 3)
-			found := slices.ContainsFunc(searched.Faults, func(f Fault) bool {
+			found := slices.ContainsFunc(searched.Faults, func(f HarmfulScript) bool {
 				return f.matches(ruleViolation{id: c.what}) && fmt.Sprint(f.Script) == c.script
 			})
 			if found != slices.Contains(c.versions, version) {

@@ -29,7 +29,7 @@ func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.Rel
 				finalStateAfter(other.apply(before.new, last, noneKnown)))
 		}
 		return Violation{ID: f.id, Description: description, Basis: other.basis(f.rules)}
-	}, func(f *Fault) {
+	}, func(f *HarmfulScript) {
 		f.AffectedReleases, f.NearestUnaffectedRelease = []rollouts.ReleaseGroup{with.Group}, r.Rules.Group
 		f.CauseSourceRefs = minimalCauses(with, r.Rules, func(rules rollouts.ReleaseRules) bool {
 			as := other
@@ -44,9 +44,9 @@ func (r *SearchTarget) CompareWithRelease(ctx context.Context, with rollouts.Rel
 
 // newDuplicateFilter returns a predicate that reports whether earlier faults already covered all of
 // a fault's violations with the same causes.
-func newDuplicateFilter() func(Fault) bool {
+func newDuplicateFilter() func(HarmfulScript) bool {
 	seen := map[string]bool{}
-	return func(f Fault) bool {
+	return func(f HarmfulScript) bool {
 		news := false
 		for _, w := range f.Violations {
 			like := w.ID + fmt.Sprint(f.CauseSourceRefs)

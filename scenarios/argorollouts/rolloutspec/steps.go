@@ -85,8 +85,8 @@ func PauseAtWeights(weights ...int) (out Steps) {
 // plain is Step without its custom JSON decoding.
 type plain Step
 
-// Shape returns the struct from which the JSON schema of a step's YAML mapping form is generated.
-func (Step) Shape() any { return plain{} }
+// MappingForm returns the struct from which the JSON schema of a step's YAML mapping form is generated.
+func (Step) MappingForm() any { return plain{} }
 
 // stepForms describes the step syntax for error messages.
 const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + manifest.CanaryStepFields

@@ -12,7 +12,7 @@ import (
 
 // routingRules returns the history of kube-proxy's rules for istiod's Service, in times since the
 // start of the window. It returns nil if proxies pick Ready replicas directly.
-func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, window series.Interval) ([]connmodel.ServiceRules, error) {
+func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, window series.Interval) ([]connmodel.KubeProxyEndpoints, error) {
 	if fleet.ServiceHistory == nil {
 		return nil, nil
 	}
@@ -28,7 +28,7 @@ func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, windo
 		first = len(written) - 1
 	}
 	written[first].EarliestStart, written[first].LatestStart = window.From, window.From
-	var out []connmodel.ServiceRules
+	var out []connmodel.KubeProxyEndpoints
 	for _, w := range written[first:] {
 		if w.EarliestStart > window.To {
 			break
@@ -48,8 +48,8 @@ func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, windo
 
 // toModelRules converts kube-proxy rules to the model's replica indexes. A pod cannot be in the
 // rules before it is Ready, so if its readiness was observed later, the rules are delayed to match.
-func toModelRules(w kubeproxy.RoutingRules, replicas []readyPeriod, window series.Interval) (connmodel.ServiceRules, error) {
-	out := connmodel.ServiceRules{EffectiveFrom: connmodel.TimeRange{From: w.EarliestStart - window.From, To: w.LatestStart - window.From}}
+func toModelRules(w kubeproxy.RoutingRules, replicas []readyPeriod, window series.Interval) (connmodel.KubeProxyEndpoints, error) {
+	out := connmodel.KubeProxyEndpoints{EffectiveFrom: connmodel.TimeRange{From: w.EarliestStart - window.From, To: w.LatestStart - window.From}}
 	for _, pod := range w.Pods {
 		number := -1
 		for i, r := range replicas {

@@ -42,41 +42,41 @@ func replica(name string, from, to time.Duration) series.Replica {
 func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 	t.Parallel()
 	window := series.Interval{From: 10 * s, To: 50 * s}
-	rules := func(from, to time.Duration, replicas ...int) connmodel.ServiceRules {
-		return connmodel.ServiceRules{EffectiveFrom: connmodel.TimeRange{From: from, To: to}, Replicas: replicas}
+	rules := func(from, to time.Duration, replicas ...int) connmodel.KubeProxyEndpoints {
+		return connmodel.KubeProxyEndpoints{EffectiveFrom: connmodel.TimeRange{From: from, To: to}, Replicas: replicas}
 	}
 	for name, c := range map[string]struct {
 		replicas []series.Replica
 		service  *kubeproxy.ServiceHistory
-		want     []connmodel.ServiceRules
+		want     []connmodel.KubeProxyEndpoints
 		err      string
 	}{
 		"of processes nothing leads": {[]series.Replica{replica("a", 0, 50*s)}, nil, nil, ""},
 		"rules follow": {
 			[]series.Replica{replica("a", 0, 20*s), replica("b", 15*s, 50*s)},
 			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 20 * s: {"b"}}),
-			[]connmodel.ServiceRules{rules(0, 0, 0), rules(7*s, 8*s, 0, 1), rules(12*s, 13*s, 1)}, "",
+			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0), rules(7*s, 8*s, 0, 1), rules(12*s, 13*s, 1)}, "",
 		},
 		"those last written before the window are in force, and who was led to before that is forgotten": {
 			[]series.Replica{replica("x", 0, 4*s), replica("a", 0, 50*s), replica("b", 4*s, 50*s)},
 			service(map[time.Duration][]string{0: {"a", "x"}, 5 * s: {"a", "b"}}),
-			[]connmodel.ServiceRules{rules(0, 0, 0, 1)}, "",
+			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0, 1)}, "",
 		},
 		"a pod that was seen Ready late is led to no sooner": {
 			[]series.Replica{replica("a", 0, 50*s), replica("b", 20*s, 50*s)},
 			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}}),
-			[]connmodel.ServiceRules{rules(0, 0, 0), rules(10*s, 10*s, 0, 1)}, "",
+			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0), rules(10*s, 10*s, 0, 1)}, "",
 		},
 		"nor what is written after that": {
 			[]series.Replica{replica("a", 0, 50*s), replica("b", 25*s, 50*s)},
 			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 19 * s: {"a"}}),
-			[]connmodel.ServiceRules{rules(0, 0, 0), rules(15*s, 15*s, 0, 1), rules(15*s, 15*s, 0)}, "",
+			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0), rules(15*s, 15*s, 0, 1), rules(15*s, 15*s, 0)}, "",
 		},
 		"one that comes back has another number": {
 			[]series.Replica{{Name: "a", ReadyIntervals: []series.Interval{{From: 0, To: 20 * s}, {From: 30 * s, To: 50 * s}}},
 				replica("b", 0, 50*s)},
 			service(map[time.Duration][]string{0: {"a", "b"}, 20 * s: {"b"}, 30 * s: {"a", "b"}}),
-			[]connmodel.ServiceRules{rules(0, 0, 0, 1), rules(12*s, 13*s, 1), rules(22*s, 23*s, 2, 1)}, "",
+			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0, 1), rules(12*s, 13*s, 1), rules(22*s, 23*s, 2, 1)}, "",
 		},
 		"what was in force at the begin must be known": {
 			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{15 * s: {"a"}}), nil, "in force at 10s",

@@ -52,7 +52,7 @@ func (p *RollingUpdateParams) predict(in scenario.PredictionInput) (judge.Predic
 	}
 	if p.TerminationDelay > 0 {
 		out.Claims = append(out.Claims, k.ExistingPodsClaim(upper, p.maxReplicas(), workload.UpdateWindow),
-			k.TerminationAfterRolloutClaim(workload.UpdateWindow))
+			k.OldPodShutdownTimeClaim(workload.UpdateWindow))
 	}
 	final := trace.FinalRow()
 	out.Claims = append(out.Claims, k.FinalStateClaims(p.finalVersion(), final.TotalReplicas, len(p.versions()), workload.UpdateWindow)...)

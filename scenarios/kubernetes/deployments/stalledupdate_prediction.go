@@ -103,7 +103,7 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: p.WatchAfterDeadline.AsTimeDuration(),
 			Window: workload.StepWindow(StepVerifyNoRollback),
-			LivenessProof: &judge.LivenessProof{ // processing the undo proves that the controller was alive
+			LivenessProof: &judge.ResponsivenessCheck{ // processing the undo proves that the controller was alive
 				Cond:   workload.SeriesEqualsText(workload.SeriesRevision, "3"),
 				Window: series.Window{FirstStep: StepUndo, LastStep: workload.StepSettle},
 			},

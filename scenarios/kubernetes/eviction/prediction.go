@@ -266,7 +266,7 @@ func (k claimBuilder) steadyStateClaim() judge.Claim {
 			SeriesNames:      []string{workload.SeriesDisruptionsAllowed, workload.SeriesCurrentHealthy, seriesDesiredHealthy},
 			MinQuietDuration: k.QuietPeriod.AsTimeDuration(),
 			Window:           workload.StepWindow(workload.StepQuietPeriod),
-			LivenessProof: &judge.LivenessProof{
+			LivenessProof: &judge.ResponsivenessCheck{
 				Cond:   workload.SeriesEquals(seriesPDBControllerAlive, 1),
 				Window: workload.StepWindow(StepPDBLivenessCheck),
 			},

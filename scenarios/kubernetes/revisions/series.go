@@ -12,7 +12,7 @@ import (
 const (
 	seriesKubectlOutput       = "answer"     // the message of kubectl rollout undo
 	seriesReplicaSetCount     = "kept"       // ReplicaSets of all versions
-	seriesDeploymentState     = "deployment" // whether the Deployment exists, with its finalizers
+	seriesDeploymentState     = "deployment" // text that says whether the Deployment exists and lists its finalizers
 	seriesDeploymentExists    = "exists"     // 1 while the Deployment exists
 	seriesOwnedPods           = "owned"      // non-terminating pods that a ReplicaSet controls
 	seriesCreatedPods         = "own"        // the owned pods that the ReplicaSet created

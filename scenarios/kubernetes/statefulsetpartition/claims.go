@@ -213,7 +213,7 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.NoChangeCheck{
 			SeriesNames: pods, MinQuietDuration: k.QuietPeriod.AsTimeDuration(), Window: rolledBack,
-			LivenessProof: &judge.LivenessProof{ // recreating the pod proves that the controller was alive
+			LivenessProof: &judge.ResponsivenessCheck{ // recreating the pod proves that the controller was alive
 				Cond:   workload.SeriesEqualsText(workload.OrdinalVersionSeries(k.NeverReadyOrdinal), workload.V1),
 				Window: series.Window{FirstStep: StepDeleteStuckPod, LastStep: workload.StepSettle},
 			},

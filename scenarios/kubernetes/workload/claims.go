@@ -102,9 +102,9 @@ func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) ju
 		ExpectPeakPods(SeriesExistingPods, window, n, upper+old), deployment.RuleNewReplicaSetSize)
 }
 
-// TerminationAfterRolloutClaim bounds how long old pods keep terminating after the rollout is complete and
+// OldPodShutdownTimeClaim bounds how long old pods keep terminating after the rollout is complete and
 // `kubectl rollout status` has returned.
-func (k ClaimBuilder) TerminationAfterRolloutClaim(window series.Window) judge.Claim {
+func (k ClaimBuilder) OldPodShutdownTimeClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "done-early", Sentence: "from the rollout's completion to the end of its last terminating pod",
 		Basis: append(k.SourceRefs(deployment.RuleRolloutComplete), "how long a pod takes to terminate, and what the control loops need"),
@@ -206,7 +206,7 @@ func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 		Basis: []string{"no rule of the model has anything left to do"},
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: d, Window: StepWindow(StepQuietPeriod),
-			LivenessProof: &judge.LivenessProof{
+			LivenessProof: &judge.ResponsivenessCheck{
 				Cond:   SeriesEquals(seriesControllerAlive, 1),
 				Window: StepWindow(StepLivenessCheck),
 			},

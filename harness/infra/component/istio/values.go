@@ -34,7 +34,7 @@ func (c Config) values() map[string]any {
 		"env":                env,
 		"extraContainerArgs": anySlice(c.Args),
 		"telemetry":          map[string]any{"enabled": false},
-		// The chart writes this string to a YAML 1.1 file.
+		// Turns off Ingress handling. The value must stay a string, although YAML 1.1 reads a bare OFF as false.
 		"meshConfig": map[string]any{"ingressControllerMode": "OFF"},
 		"global": map[string]any{
 			"imagePullPolicy":              string(corev1.PullNever), // the image is preloaded into the nodes

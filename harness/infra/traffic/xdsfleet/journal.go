@@ -31,7 +31,7 @@ type journal struct {
 	mu     sync.Mutex
 	events []recording.Connection
 	totals traffic.ProxyEventCounts
-	edgeNS int64 // start of the next line's interval
+	edgeNS int64 // start of the time interval that the next journal entry will cover
 }
 
 func newJournal(start time.Time, put func(traffic.OutputLine)) *journal {

@@ -48,7 +48,7 @@ type SimulationPlan struct {
 	ReadingTimes        []time.Duration // ascending; a reading includes events at the same time
 	// RoutingRules lists the versions of kube-proxy's rules that route new connections. The first applies
 	// from time 0. If the list is empty, a connection chooses among the Ready replicas.
-	RoutingRules []ServiceRules
+	RoutingRules []KubeProxyEndpoints
 	// Attempts holds observed connection attempts, in any order. A simulated attempt takes as long
 	// as the observed attempt to the same replica with the nearest start time. Its first response
 	// takes as long as that of the attempt with the nearest admission time. Without observations,

@@ -47,17 +47,17 @@ func drawPlan(t *rapid.T) SimulationPlan {
 }
 
 // drawRules generates valid rules that may lag behind or run ahead of the replicas.
-func drawRules(t *rapid.T, p SimulationPlan) []ServiceRules {
+func drawRules(t *rapid.T, p SimulationPlan) []KubeProxyEndpoints {
 	ready := make([]time.Duration, p.Replicas)
 	for _, e := range p.sorted() {
 		if e.Kind == ReplicaReady {
 			ready = append(ready, e.At)
 		}
 	}
-	out := []ServiceRules{{Replicas: FirstReplicaNumbers(p.Replicas)}}
+	out := []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(p.Replicas)}}
 	for range rapid.IntRange(0, 5).Draw(t, "rules") {
 		from := out[len(out)-1].EffectiveFrom.To + time.Duration(rapid.IntRange(0, 200).Draw(t, "since"))*time.Second/10
-		r := ServiceRules{EffectiveFrom: TimeRange{from, from + time.Duration(rapid.IntRange(0, 20).Draw(t, "written"))*time.Second/10}}
+		r := KubeProxyEndpoints{EffectiveFrom: TimeRange{from, from + time.Duration(rapid.IntRange(0, 20).Draw(t, "written"))*time.Second/10}}
 		for replica, at := range ready {
 			if at <= from && rapid.Bool().Draw(t, "led to") {
 				r.Replicas = append(r.Replicas, replica)

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// ServiceRules is one version of kube-proxy's rules for the Service: the replicas that new
+// KubeProxyEndpoints is one version of kube-proxy's rules for the Service: the replicas that new
 // connections can reach. It may include replicas that have left and omit Ready ones. An empty list
 // refuses every connection.
-type ServiceRules struct {
+type KubeProxyEndpoints struct {
 	EffectiveFrom TimeRange // the time is drawn uniformly from this range
 	Replicas      []int
 }
@@ -80,7 +80,7 @@ func (s *Simulator) drawRules() {
 }
 
 // enforce routes new connections to the replicas in the given kube-proxy rules from now on.
-func (s *Simulator) enforce(r ServiceRules) {
+func (s *Simulator) enforce(r KubeProxyEndpoints) {
 	s.routable = s.routable[:0]
 	for _, replica := range r.Replicas {
 		s.routable = append(s.routable, int32(replica))

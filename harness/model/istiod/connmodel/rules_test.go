@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-func since(from, to float64, replicas ...int) ServiceRules {
-	return ServiceRules{TimeRange{at(from), at(to)}, replicas}
+func since(from, to float64, replicas ...int) KubeProxyEndpoints {
+	return KubeProxyEndpoints{TimeRange{at(from), at(to)}, replicas}
 }
 
 func play(t *testing.T, plan SimulationPlan) SimulatedRun {
@@ -27,7 +27,7 @@ func TestRulesThatFollowReadinessChangeNothing(t *testing.T) {
 		RequestLimit: 20, MaxReconnectDelay: EnvoyMaxReconnectDelay, Events: ReplicaReadyEvents(at(5), at(7)),
 		ReadingTimes: ReadingTimesEvery(time.Second, time.Minute)}
 	without := play(t, plan)
-	plan.RoutingRules = []ServiceRules{since(0, 0, 0, 1, 2), since(5, 5, 0, 1, 2, 3), since(7, 7, 0, 1, 2, 3, 4)}
+	plan.RoutingRules = []KubeProxyEndpoints{since(0, 0, 0, 1, 2), since(5, 5, 0, 1, 2, 3), since(7, 7, 0, 1, 2, 3, 4)}
 	if with := play(t, plan); !reflect.DeepEqual(with, without) {
 		t.Errorf("%+v, want %+v", with, without)
 	}
@@ -36,7 +36,7 @@ func TestRulesThatFollowReadinessChangeNothing(t *testing.T) {
 func TestARulesDrawLiesInItsSpan(t *testing.T) {
 	plan := SimulationPlan{Connections: 300, Replicas: 1, InitialDistribution: AgesInEquilibrium,
 		Events:       append(ReplicaReadyEvents(0), ConnectionArrivalEvents(1000, at(10), at(20))...),
-		RoutingRules: []ServiceRules{since(0, 0, 0), since(12, 18, 0, 1)}, ReadingTimes: ReadingTimesEvery(time.Second, at(20))}
+		RoutingRules: []KubeProxyEndpoints{since(0, 0, 0), since(12, 18, 0, 1)}, ReadingTimes: ReadingTimesEvery(time.Second, at(20))}
 	b := simulate(t, plan, 200)
 	spread := b.BandsOverTime(CoV)
 	if spread[12].Low != 1 || spread[15].Low == spread[15].High || spread[19].High == 1 {
@@ -47,12 +47,12 @@ func TestARulesDrawLiesInItsSpan(t *testing.T) {
 // One of two replicas leaves at 5 s, and the rules keep routing to it until 15 s.
 func TestRulesThatLag(t *testing.T) {
 	const connections = 400
-	plan := func(how ReplicaDeparture, rules ...ServiceRules) SimulationPlan {
+	plan := func(how ReplicaDeparture, rules ...KubeProxyEndpoints) SimulationPlan {
 		return SimulationPlan{Connections: connections, Replicas: 2, InitialDistribution: AgesInEquilibrium,
 			MaxReconnectDelay: EnvoyMaxReconnectDelay,
 			RoutingRules:      rules, Events: ReplicaLeaveEvents(at(5), how, 1), ReadingTimes: ReadingTimesEvery(at(0.5), time.Minute)}
 	}
-	lag := []ServiceRules{since(0, 0, 0, 1), since(15, 15, 0)}
+	lag := []KubeProxyEndpoints{since(0, 0, 0, 1), since(15, 15, 0)}
 	for _, c := range []struct {
 		name        string
 		plan        SimulationPlan
@@ -85,7 +85,7 @@ func TestRulesThatLag(t *testing.T) {
 func TestConnectionsRoutedToLeavingReplicaEndWithIt(t *testing.T) {
 	plan := SimulationPlan{
 		Connections: 100, Replicas: 1, InitialDistribution: AgesInEquilibrium, RequestLimit: 5, MaxReconnectDelay: EnvoyMaxReconnectDelay,
-		RoutingRules: []ServiceRules{since(0, 0, 0), since(10, 10, 1)},
+		RoutingRules: []KubeProxyEndpoints{since(0, 0, 0), since(10, 10, 1)},
 		Events: slices.Concat(ReplicaLeaveEvents(at(2),
 			ReplicaDeparture{MinNoticeDelay: at(4), MaxNoticeDelay: at(4), StopsRespondingAfter: TimeRange{at(4), at(4)}}, 0),
 			ReplicaReadyEvents(at(8)), ConnectionArrivalEvents(40, at(3), at(3))),

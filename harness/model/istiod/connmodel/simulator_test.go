@@ -254,20 +254,20 @@ func TestPlansThatAreRefused(t *testing.T) {
 			p.Events = ReplicaLeaveEvents(1, ReplicaDeparture{StopsRespondingAfter: TimeRange{3, 1}}, 1)
 		}, "in order"},
 		{func(p *SimulationPlan) {
-			p.RoutingRules = []ServiceRules{{EffectiveFrom: TimeRange{1, 1}, Replicas: FirstReplicaNumbers(2)}}
+			p.RoutingRules = []KubeProxyEndpoints{{EffectiveFrom: TimeRange{1, 1}, Replicas: FirstReplicaNumbers(2)}}
 		}, "since 0"},
-		{func(p *SimulationPlan) { p.RoutingRules = []ServiceRules{{}} }, "name no replica"},
+		{func(p *SimulationPlan) { p.RoutingRules = []KubeProxyEndpoints{{}} }, "name no replica"},
 		{func(p *SimulationPlan) {
-			p.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{2, 1}}}
+			p.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{2, 1}}}
 		}, "in order"},
 		{func(p *SimulationPlan) {
-			p.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}},
+			p.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}},
 				{EffectiveFrom: TimeRange{2, 2}}}
 		}, "in order"},
-		{func(p *SimulationPlan) { p.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(3)}} }, "not been Ready"},
+		{func(p *SimulationPlan) { p.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(3)}} }, "not been Ready"},
 		{func(p *SimulationPlan) {
 			p.Events, p.RoutingRules = ReplicaReadyEvents(2),
-				[]ServiceRules{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}, Replicas: FirstReplicaNumbers(3)}}
+				[]KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}, Replicas: FirstReplicaNumbers(3)}}
 		}, "not been Ready"},
 		{func(p *SimulationPlan) { p.Events = []Event{{Kind: ConnectionsArrive, Connections: -1}} }, "arrive"},
 		{func(p *SimulationPlan) { p.Events = []Event{{Kind: "sleeps"}} }, "unknown event"},
@@ -279,7 +279,7 @@ func TestPlansThatAreRefused(t *testing.T) {
 		}
 	}
 	good.Events = append(ReplicaReadyEvents(1), ReplicaLeaveEvents(2, AbruptDeparture(), 2)...)
-	good.RoutingRules = []ServiceRules{{Replicas: FirstReplicaNumbers(2)},
+	good.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)},
 		{EffectiveFrom: TimeRange{2, 3}, Replicas: FirstReplicaNumbers(3)}, {EffectiveFrom: TimeRange{3, 3}}}
 	if err := good.Validate(); err != nil {
 		t.Errorf("a replica that comes and leaves: %v", err)

@@ -100,7 +100,7 @@ func (s *apiServer) site(t *testing.T) livewatch.Site {
 		CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})}
 	config.AuthInfos["u"] = &api.AuthInfo{Token: "t"}
 	config.Contexts["stage"] = &api.Context{Cluster: "c", AuthInfo: "u"}
-	cfg := trust.Config{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), TrustFilePath: filepath.Join(t.TempDir(), "trust.yaml"),
+	cfg := trust.FilePaths{Kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), TrustFilePath: filepath.Join(t.TempDir(), "trust.yaml"),
 		Getenv: func(string) string { return "" }}
 	if err := clientcmd.WriteToFile(*config, cfg.Kubeconfig); err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ const responseTimeout = 30 * time.Second
 // OpenTrustedCluster checks a request against the trust file. It verifies the server address and certificate
 // authority before sending credentials. It then verifies the UID of kube-system, because clusters
 // can share an address. A denied request returns a *RefusalError.
-func (p Config) OpenTrustedCluster(ctx context.Context, now time.Time, w AccessRequest) (*Access, error) {
+func (p FilePaths) OpenTrustedCluster(ctx context.Context, now time.Time, w AccessRequest) (*Access, error) {
 	f, err := p.find(w.Context)
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func FormatTrustCommand(context, namespace string, tier Tier) string {
 	return fmt.Sprintf("reckon trust --context %s -n %s --tier %s", context, namespace, tier)
 }
 
-func (p Config) file() string { return cmp.Or(p.TrustFilePath, DefaultFile) }
+func (p FilePaths) file() string { return cmp.Or(p.TrustFilePath, DefaultFile) }
 
 // matchingEntries returns the unexpired entries with the context's server and certificate
 // authority. It does not contact the server.
@@ -159,7 +159,7 @@ func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*core
 
 // IdentifyCluster contacts a context's cluster and returns its identity for a new entry. It does not check
 // the trust file.
-func (p Config) IdentifyCluster(ctx context.Context, name string) (Cluster, error) {
+func (p FilePaths) IdentifyCluster(ctx context.Context, name string) (Cluster, error) {
 	f, err := p.find(name)
 	if err != nil {
 		return Cluster{}, err

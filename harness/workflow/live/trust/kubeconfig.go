@@ -24,8 +24,8 @@ import (
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Config locates the kubeconfig and the trust file.
-type Config struct {
+// FilePaths locates the kubeconfig and the trust file.
+type FilePaths struct {
 	// Kubeconfig is the path of the kubeconfig. It defaults to $KUBECONFIG, then ~/.kube/config.
 	Kubeconfig string
 	// TrustFilePath is the path of the trust file. It defaults to DefaultFile.
@@ -34,7 +34,7 @@ type Config struct {
 }
 
 // files returns the kubeconfig files to merge, in kubectl's order.
-func (p Config) files() []string {
+func (p FilePaths) files() []string {
 	switch env := p.Getenv(clientcmd.RecommendedConfigPathEnvVar); {
 	case p.Kubeconfig != "":
 		return []string{p.Kubeconfig}
@@ -54,7 +54,7 @@ type kubeContext struct {
 
 // find loads the named context. It never falls back to the current context, which any other program
 // can change.
-func (p Config) find(context string) (*kubeContext, error) {
+func (p FilePaths) find(context string) (*kubeContext, error) {
 	files := p.files()
 	if p.Kubeconfig != "" {
 		if _, err := os.Stat(p.Kubeconfig); err != nil {
@@ -158,7 +158,7 @@ func CertificateFingerprint(text []byte) (string, error) {
 
 // pluginPolicy reads the credential plugin policy from kubectl's kuberc file
 // (https://kubernetes.io/docs/reference/kubectl/kuberc/). The first document with a policy wins.
-func (p Config) pluginPolicy() (api.PluginPolicy, error) {
+func (p FilePaths) pluginPolicy() (api.PluginPolicy, error) {
 	path := p.Getenv("KUBERC")
 	if path == "off" {
 		return api.PluginPolicy{}, nil

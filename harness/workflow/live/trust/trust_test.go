@@ -85,9 +85,9 @@ func env(pairs map[string]string) func(string) string {
 }
 
 // trusted returns a Config whose trust file grants the tier status for the namespace shop.
-func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.Config {
+func trusted(t *testing.T, s *server, change func(*trust.Cluster)) trust.FilePaths {
 	t.Helper()
-	p := trust.Config{Kubeconfig: kubeconfig(t, s, nil), TrustFilePath: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
+	p := trust.FilePaths{Kubeconfig: kubeconfig(t, s, nil), TrustFilePath: filepath.Join(t.TempDir(), "trust.yaml"), Getenv: env(nil)}
 	c, err := p.IdentifyCluster(t.Context(), "stage")
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +111,7 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 	request := func(change func(*trust.AccessRequest)) trust.AccessRequest { w := shop; change(&w); return w }
 	for name, c := range map[string]struct {
 		entry func(*trust.Cluster)
-		place func(*testing.T, *server, *trust.Config)
+		place func(*testing.T, *server, *trust.FilePaths)
 		wish  trust.AccessRequest
 		now   time.Time
 		want  string
@@ -129,7 +129,7 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 			want: "has another certificate authority than"},
 		"trust that has ended": {wish: shop, now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC), want: "trusted stage until 2027-01-31"},
 		"another cluster at the same address": {
-			place: func(_ *testing.T, s *server, _ *trust.Config) { s.uid = "other" }, wish: shop, asked: true,
+			place: func(_ *testing.T, s *server, _ *trust.FilePaths) { s.uid = "other" }, wish: shop, asked: true,
 			want: "is another cluster behind the same address than",
 		},
 		"a namespace that is not listed": {wish: request(func(w *trust.AccessRequest) { w.Namespace = "prod" }),
@@ -138,22 +138,22 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 			want:  "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template",
 			asked: true},
 		"no right to see which cluster it is": {
-			place: func(_ *testing.T, s *server, _ *trust.Config) { s.code = http.StatusForbidden }, wish: shop, asked: true,
+			place: func(_ *testing.T, s *server, _ *trust.FilePaths) { s.code = http.StatusForbidden }, wish: shop, asked: true,
 			want: "may not get the namespace kube-system",
 		},
 		"credentials that are not taken": {
-			place: func(_ *testing.T, s *server, _ *trust.Config) { s.code = http.StatusUnauthorized },
+			place: func(_ *testing.T, s *server, _ *trust.FilePaths) { s.code = http.StatusUnauthorized },
 			wish:  shop, asked: true, want: "does not take the credentials",
 		},
 		"a server that anybody could be": {
-			place: func(t *testing.T, s *server, p *trust.Config) {
+			place: func(t *testing.T, s *server, p *trust.FilePaths) {
 				p.Kubeconfig = kubeconfig(t, s, func(c *api.Config) {
 					c.Clusters["c"].InsecureSkipTLSVerify, c.Clusters["c"].CertificateAuthorityData = true, nil
 				})
 			}, wish: shop, want: "has insecure-skip-tls-verify",
 		},
 		"a server without TLS": {
-			place: func(t *testing.T, s *server, p *trust.Config) {
+			place: func(t *testing.T, s *server, p *trust.FilePaths) {
 				p.Kubeconfig = kubeconfig(t, s, func(c *api.Config) { c.Clusters["c"].Server = "http://127.0.0.1:1" })
 			}, wish: shop, want: "expected an address that begins with https://",
 		},
