@@ -119,6 +119,24 @@ func (p Prediction) SeriesDescription(name string) string {
 	return text + ", in " + unit
 }
 
+// SeriesUnit returns the unit of a series, or "" if it is not defined.
+func (p Prediction) SeriesUnit(name string) string {
+	for _, d := range p.SeriesDefinitions {
+		if d.Name == name {
+			return d.Unit
+		}
+	}
+	return ""
+}
+
+// ClaimUnit returns the unit of a claim's numbers, or "" if they have none.
+func (p Prediction) ClaimUnit(c Claim) string {
+	if read := c.Check.Series(); c.Unit == "" && len(read) > 0 {
+		return p.SeriesUnit(read[0])
+	}
+	return c.Unit
+}
+
 // Table is a small table of text.
 type Table struct {
 	Title string     `json:"title"`

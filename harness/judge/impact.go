@@ -1,5 +1,7 @@
 package judge
 
+import "reckon.dev/reckon/harness/recording/series"
+
 // UnitYesNo is the unit of a series that is 1 while a condition holds, and otherwise 0.
 const UnitYesNo = "yes/no"
 
@@ -28,4 +30,25 @@ type Peak struct {
 	Value float64
 	// State holds the values of other series at that moment, by name. Any of them may be missing.
 	State map[string]float64
+}
+
+// valuesAt returns the value of every numeric series in the given state. Series of API objects are
+// aligned by resourceVersion, because two watches can deliver their events in either order.
+func valuesAt(set *series.Set, in series.Interval, state series.JointState) map[string]float64 {
+	out := map[string]float64{}
+	for _, s := range set.WithPrefix("") {
+		point, found := s.At(state.Since)
+		if s.HasResourceVersions() && state.ResourceVersion > 0 {
+			point, found = s.At(in.From)
+			for _, p := range s.Points {
+				if p.ResourceVersion <= state.ResourceVersion && p.ResourceVersion >= point.ResourceVersion {
+					point, found = p, true
+				}
+			}
+		}
+		if found && point.Value.Text == "" {
+			out[s.Name] = point.Value.Num
+		}
+	}
+	return out
 }

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -36,16 +37,19 @@ type Gate struct {
 // Verdict is the result of judging one run. It contains no wall-clock time or file path, so judging
 // a recording again produces identical bytes.
 type Verdict struct {
-	Format     string        `json:"format"`
-	RunID      string        `json:"runID"`
-	Drill      string        `json:"drill"`
-	Cell       string        `json:"cell"`
-	Repetition int           `json:"repetition"`
-	Scenario   string        `json:"scenario"`
-	Outcome    Outcome       `json:"outcome"`
-	Reasons    []string      `json:"reasons,omitempty"`
-	Claims     []ClaimResult `json:"claims"`
-	Guards     []GuardResult `json:"guards"`
+	Format     string `json:"format"`
+	RunID      string `json:"runID"`
+	Drill      string `json:"drill"`
+	Cell       string `json:"cell"`
+	Repetition int    `json:"repetition"`
+	Scenario   string `json:"scenario"`
+	// Workload and Event are copied from the Prediction. Verdicts of older releases have neither.
+	Workload string        `json:"workload,omitempty"`
+	Event    string        `json:"event,omitempty"`
+	Outcome  Outcome       `json:"outcome"`
+	Reasons  []string      `json:"reasons,omitempty"`
+	Claims   []ClaimResult `json:"claims"`
+	Guards   []GuardResult `json:"guards"`
 	// StoppedDeliberately reports that the outcome is invalid only because the run was stopped deliberately.
 	StoppedDeliberately bool `json:"stopped,omitempty"`
 	// Disagreements lists when and why traffic weights and responses did not match.
@@ -63,16 +67,19 @@ type Verdict struct {
 
 // ClaimResult is the result of one claim.
 type ClaimResult struct {
-	ID        string   `json:"id"`
-	Sentence  string   `json:"sentence"`
-	Basis     []string `json:"basis"`
-	Predicted string   `json:"predicted"`
-	Observed  string   `json:"observed"`
-	Status    Status   `json:"status"`
-	Why       string   `json:"why,omitempty"`
-	AtSec     *float64 `json:"atSeconds,omitempty"`
-	Objects   []string `json:"objects,omitempty"`
-	Samples   int      `json:"samples"`
+	ID    string `json:"id"`
+	Title string `json:"title,omitempty"`
+	// DisplayUnit is the unit of the numbers in Predicted and Observed.
+	DisplayUnit string   `json:"unit,omitempty"`
+	Sentence    string   `json:"sentence"`
+	Basis       []string `json:"basis"`
+	Predicted   string   `json:"predicted"`
+	Observed    string   `json:"observed"`
+	Status      Status   `json:"status"`
+	Why         string   `json:"why,omitempty"`
+	AtSec       *float64 `json:"atSeconds,omitempty"`
+	Objects     []string `json:"objects,omitempty"`
+	Samples     int      `json:"samples"`
 	// Detail is an optional breakdown of Observed, such as the segments of a TrafficShareCheck.
 	Detail *Table `json:"detail,omitempty"`
 	// Expected and Values hold the prediction and the observation as comparable values, and Unit is
@@ -86,6 +93,7 @@ type ClaimResult struct {
 // GuardResult is the result of one guard, with the worst observed value.
 type GuardResult struct {
 	ID       string   `json:"id"`
+	Title    string   `json:"title,omitempty"`
 	Sentence string   `json:"sentence"`
 	Basis    []string `json:"basis,omitempty"`
 	// Series names the series that the limit applies to, and Unit is its unit.
@@ -95,6 +103,8 @@ type GuardResult struct {
 	// PredictedWorst is the worst value that the model predicts, if it predicts one.
 	PredictedWorst *float64 `json:"expected,omitempty"`
 	Worst          *float64 `json:"worst,omitempty"`
+	// Impact says what the exceeded limit did to the workload: "sent 100 % of traffic to 1 of 20 pods".
+	Impact string `json:"impact,omitempty"`
 	// SecondsAboveLimit is how long the limit was exceeded, in seconds, by the recorder's clock.
 	SecondsAboveLimit float64  `json:"aboveSeconds"`
 	Status            Status   `json:"status"`
@@ -106,12 +116,19 @@ type GuardResult struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
+// Name returns the claim's title, or its ID if the verdict was stored without titles.
+func (c ClaimResult) Name() string { return cmp.Or(c.Title, c.ID) }
+
+// Name returns the guard's title, or its ID if the verdict was stored without titles.
+func (g GuardResult) Name() string { return cmp.Or(g.Title, g.ID) }
+
 // Judge evaluates a prediction against a run's series. Missing data is reported in the verdict. An
 // error indicates a bug, such as a claim on an undefined series.
 func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdict, error) {
 	v := Verdict{
 		Format: VerdictFormat, RunID: h.RunID, Drill: h.Drill, Cell: h.Cell, Repetition: h.Repetition,
-		Scenario: h.Scenario, Gate: gate, Model: p.Model, Notes: p.Notes, Components: h.Components,
+		Scenario: h.Scenario, Workload: p.Workload, Event: p.Event,
+		Gate: gate, Model: p.Model, Notes: p.Notes, Components: h.Components,
 		Cluster: h.Cluster, RecordCount: set.RecordCount, DurationSec: round(set.End), Claims: []ClaimResult{}, Guards: []GuardResult{},
 	}
 	for _, c := range p.Claims {
@@ -120,7 +137,8 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 			return Verdict{}, fmt.Errorf("claim %s: %w", c.ID, err)
 		}
 		v.Claims = append(v.Claims, ClaimResult{
-			ID: c.ID, Sentence: c.Sentence, Basis: c.Basis, Predicted: c.Check.Predicted(), Observed: f.Observed,
+			ID: c.ID, Title: c.Title, DisplayUnit: p.ClaimUnit(c),
+			Sentence: c.Sentence, Basis: c.Basis, Predicted: c.Check.Predicted(), Observed: f.Observed,
 			Status: f.Status, Why: f.Reason, AtSec: roundPtr(f.DecidedAt), Objects: f.EvidenceRefs,
 			Samples: f.SampleCount, Detail: f.Detail,
 			Expected: expectedOrText(c.Check), Values: f.valuesOrText(), Unit: f.Unit,
@@ -238,7 +256,7 @@ func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 }
 
 func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
-	r := GuardResult{ID: g.ID, Sentence: g.Sentence, Basis: g.Basis, Series: g.Series, Limit: g.Limit,
+	r := GuardResult{ID: g.ID, Title: g.Title, Sentence: g.Sentence, Basis: g.Basis, Series: g.Series, Limit: g.Limit,
 		PredictedWorst: g.PredictedWorst, Status: StatusHeld}
 	if !finite(g.Limit) || g.PredictedWorst != nil && !finite(*g.PredictedWorst) {
 		return r, fmt.Errorf("limit or expected value: %w", errNotFinite)
@@ -274,6 +292,10 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	if _, gap := firstCertain(set, s, in, above(states, g.Limit)); gap != nil {
 		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so that nobody can tell whether the limit was passed", describeGap(*gap))
 		return r, nil
+	}
+	if g.Impact != nil {
+		impact := g.Impact(Peak{Value: value, State: valuesAt(set, in, worst)})
+		r.Impact = impact.Verb.Past + " " + impact.Object
 	}
 	for _, gap := range set.GapsOf(s.Resources, in) {
 		r.Notes = append(r.Notes, describeGap(gap)+": the time above the limit is uncertain by as much")

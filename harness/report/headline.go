@@ -1,0 +1,171 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// A Word states what happened to the workload in a run.
+type Word string
+
+// The words that a result starts with.
+const (
+	WordUnsafe       Word = "UNSAFE"       // a safety limit was exceeded
+	WordInvalid      Word = "INVALID"      // the test environment failed
+	WordStopped      Word = "STOPPED"      // the user stopped the run
+	WordInconclusive Word = "INCONCLUSIVE" // too little was observed
+	WordCompleted    Word = "COMPLETED"    // the scenario has no safety limits
+	WordSafe         Word = "SAFE"         // no safety limit was exceeded
+)
+
+// wordsWorstFirst orders the words by how much attention they need.
+var wordsWorstFirst = []Word{WordUnsafe, WordInvalid, WordStopped, WordInconclusive, WordCompleted, WordSafe}
+
+// mispredictedLabel follows the word of a run in which a claim was wrong.
+const mispredictedLabel = "NOT AS PREDICTED"
+
+// A Headline is the start of a result, in every output format.
+type Headline struct {
+	Word Word
+	// Mispredicted reports that at least one claim about the controller was wrong.
+	Mispredicted bool
+	// Sentence says what happened to the workload, without a final period:
+	// "shop/checkout: a rollback sent 100 % of traffic to 1 of 20 pods for 12 s".
+	Sentence string
+}
+
+// Label returns the word, followed by ", NOT AS PREDICTED" if a claim was wrong.
+func (h Headline) Label() string {
+	if h.Mispredicted {
+		return string(h.Word) + ", " + mispredictedLabel
+	}
+	return string(h.Word)
+}
+
+// Rank orders headlines from the worst (0) to the best. A wrong prediction ranks below UNSAFE and
+// above every other word.
+func (h Headline) Rank() int {
+	rank := slices.Index(wordsWorstFirst, h.Word)
+	switch {
+	case h.Mispredicted:
+		return 2 * min(rank, 1)
+	case h.Word == WordUnsafe:
+		return 1
+	}
+	return rank + 2
+}
+
+// HeadlineOf returns the headline of a run. An incomplete run can be unsafe, but never safe.
+func HeadlineOf(v judge.Verdict) Headline {
+	workload := cmp.Or(v.Workload, v.Cell)
+	if v.Outcome == judge.Invalid && !v.StoppedDeliberately {
+		return Headline{Word: WordInvalid, Sentence: workload + ": no result, because the test itself failed: " + firstReason(v.Reasons)}
+	}
+	word, text := describeRun(v)
+	return Headline{Word: word, Mispredicted: tallyClaims(v).broken > 0 && !v.StoppedDeliberately, Sentence: workload + ": " + text}
+}
+
+func describeRun(v judge.Verdict) (Word, string) {
+	event := cmp.Or(v.Event, "the run")
+	exceeded := exceededGuards(v)
+	switch {
+	case len(exceeded) > 0 && v.StoppedDeliberately:
+		return WordUnsafe, event + " " + describeImpact(exceeded) + ", then the run was stopped"
+	case len(exceeded) > 0:
+		return WordUnsafe, event + " " + describeImpact(exceeded)
+	case v.StoppedDeliberately:
+		return WordStopped, "the run was stopped on request; no safety limit was exceeded until then"
+	case v.Outcome == judge.OutcomeInconclusive, tallyGuards(v).unclear > 0:
+		return WordInconclusive, "too little was observed to tell whether " + event + " is safe"
+	case len(v.Guards) == 0:
+		return WordCompleted, event + " was tested; this scenario has no safety limits"
+	}
+	return WordSafe, event + " stayed within all safety limits"
+}
+
+// exceededGuards returns the guards whose limit was exceeded. Those that were predicted to hold come
+// first, so that a headline never hides a surprise.
+func exceededGuards(v judge.Verdict) []judge.GuardResult {
+	all := lists.Filter(v.Guards, func(g judge.GuardResult) bool { return g.Status == judge.StatusBroken })
+	expected := lists.Filter(all, func(g judge.GuardResult) bool { return !brokeUnexpectedly(g) })
+	return append(lists.Filter(all, brokeUnexpectedly), expected...)
+}
+
+// describeImpact says what the first of the exceeded limits did, and for how long.
+func describeImpact(exceeded []judge.GuardResult) string {
+	g := exceeded[0]
+	text := g.Impact
+	if text == "" {
+		text = fmt.Sprintf("exceeded the limit on %q (%s, limit %s)", g.Name(), FormatOptional(g.Worst, g.Unit), FormatValue(g.Limit, g.Unit))
+	}
+	if g.SecondsAboveLimit > 0 {
+		text += " for " + FormatDuration(g.SecondsAboveLimit)
+	}
+	if len(exceeded) > 1 {
+		text += " and exceeded " + count(len(exceeded)-1, "more limit")
+	}
+	return text
+}
+
+// PredictionSentence says how well the model predicted a run. It returns "" for an invalid run.
+func PredictionSentence(v judge.Verdict) string {
+	claims := tallyClaims(v)
+	switch {
+	case v.StoppedDeliberately:
+		return "The prediction was not checked, because the run is incomplete."
+	case v.Outcome == judge.Invalid:
+		return ""
+	case claims.all == 0:
+		return "The model makes no prediction for this run."
+	case claims.broken > 0:
+		c := v.Claims[slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.Status == judge.StatusBroken })]
+		return fmt.Sprintf("The controller did not behave as predicted (%d of %s wrong). %s: predicted %s, observed %s.",
+			claims.broken, count(claims.all, "claim"), c.Name(),
+			judge.FormatClaimValue(c.Predicted, c.DisplayUnit), judge.FormatClaimValue(c.Observed, c.DisplayUnit))
+	}
+	matched := fmt.Sprintf("%d of %s", claims.held, count(claims.all, "claim"))
+	text := "The controller behaved as predicted (" + matched + ")"
+	if claims.unclear > 0 {
+		text = fmt.Sprintf("The prediction was checked only in part (%s matched, %d could not be checked)", matched, claims.unclear)
+	}
+	if i := slices.IndexFunc(v.Guards, brokeUnexpectedly); i >= 0 {
+		g := v.Guards[i]
+		return fmt.Sprintf("The model did not predict this impact (%s: predicted %s, observed %s). %s.",
+			g.Name(), FormatOptional(g.PredictedWorst, g.Unit), FormatOptional(g.Worst, g.Unit),
+			strings.Replace(text, "The ", "Otherwise the ", 1))
+	}
+	return text + "."
+}
+
+// HasScriptedReadiness reports whether the run's pods were simulated. Such pods become ready on a
+// timer, so durations that depend on readiness are not measurements of the user's workload.
+func HasScriptedReadiness(v judge.Verdict) bool {
+	return v.Cluster.Provider == "embedded" || strings.Contains(v.Cluster.Fidelity, "kwok")
+}
+
+// FormatValue formats a number with its unit: "20x", "84.5 %", "1 pod", or "yes" for judge.UnitYesNo.
+func FormatValue(v float64, unit string) string { return judge.FormatValue(v, unit) }
+
+// FormatOptional is FormatValue for a value that may be missing, which it shows as "-".
+func FormatOptional(v *float64, unit string) string {
+	if v == nil {
+		return "-"
+	}
+	return FormatValue(*v, unit)
+}
+
+// FormatDuration formats seconds for a sentence: "40 ms", "2.5 s", "12 s".
+func FormatDuration(sec float64) string {
+	switch {
+	case sec >= 9.95, sec == 0:
+		return fmt.Sprintf("%.0f s", sec)
+	case sec >= 0.9995:
+		return strings.TrimSuffix(fmt.Sprintf("%.1f", sec), ".0") + " s"
+	}
+	return fmt.Sprintf("%.0f ms", sec*1000)
+}
