@@ -1,6 +1,7 @@
 package autoscaled
 
 import (
+	"fmt"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge"
@@ -47,6 +48,7 @@ func (p *ApplyParams) predict(in scenario.PredictionInput) (judge.Prediction, er
 	load := func(replicas []float64) float64 { return float64(p.MaxReplicas) / max(1, replicas[0]) }
 
 	out := d.BasePrediction()
+	out.Event = "a manifest apply"
 	out.Model += ", autoscaler " + rules.ReleaseTag()
 	out.Notes = append(out.Notes, "the external metrics API is a stub: the script writes a load that needs all replicas")
 	out.SeriesDefinitions = append(append(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue)...),
@@ -55,7 +57,8 @@ func (p *ApplyParams) predict(in scenario.PredictionInput) (judge.Prediction, er
 			Derive: &series.Derived{Inputs: []string{workload.SeriesSpecReplicas}, Value: load},
 		})
 	out.Claims = append(out.Claims, judge.Claim{
-		ID: "replicas", Sentence: "spec.replicas takes exactly these values: the manifest's, and then one for each look of the autoscaler",
+		ID: "replicas", Title: "Replica counts",
+		Sentence: "spec.replicas takes exactly these values: the manifest's, and then one for each look of the autoscaler",
 		Basis: k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleExternalMetricReplicas, hpa.RuleStabilizationWindow,
 			hpa.RuleReplicaLimits),
 		Check: workload.ExpectValues(workload.SeriesSpecReplicas, window, sizes...),
@@ -65,11 +68,16 @@ func (p *ApplyParams) predict(in scenario.PredictionInput) (judge.Prediction, er
 		k.SteadyStateClaim(workload.SeriesSpecReplicas, p.QuietPeriod.AsTimeDuration(), workload.StepWindow(workload.StepQuietPeriod)),
 		d.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
 	out.Guards = []judge.Guard{{
-		ID: overloadGuard, Sentence: applyGuardDescriptions[overloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
+		ID: overloadGuard, Title: "Load per pod", Impact: overloadImpact,
+		Sentence: applyGuardDescriptions[overloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
 		Series: overloadGuard, Window: window,
 		Limit: judge.GuardLimit(in.Guards, overloadGuard, defaultOverloadLimit), PredictedWorst: new(load([]float64{float64(slices.Min(sizes))})),
 	}}
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0,
 		judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.SeriesSpecReplicas, Label: "spec.replicas"}}})
 	return out, nil
+}
+
+func overloadImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbRaise, Object: fmt.Sprintf("the load per pod to %.3gx the HPA target", p.Value)}
 }

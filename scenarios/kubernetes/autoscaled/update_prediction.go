@@ -37,6 +37,7 @@ func (p *UpdateParams) predict(in scenario.PredictionInput) (judge.Prediction, e
 		return judge.Prediction{}, err
 	}
 	out := k.deployment.BasePrediction()
+	out.Event = "a rolling update"
 	out.Model += ", autoscaler " + rules.ReleaseTag()
 	out.Notes = append(out.Notes, stubNote)
 	out.SeriesDefinitions = append(out.SeriesDefinitions, definitions(s.settled.CurrentReplicas)...)
@@ -55,28 +56,33 @@ func (p *UpdateParams) predict(in scenario.PredictionInput) (judge.Prediction, e
 // replicaClaims claims which replica counts the HPA chooses before and during the update.
 func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 	out := []judge.Claim{{
-		ID: "settled", Sentence: "the sizes before the update, from the autoscaler's creation to rest",
-		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleUsageRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
-		Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.StepWindow(stepAutoscale), k.before...),
+		ID: "settled", Title: "Replica counts before the update",
+		Sentence: "the sizes before the update, from the autoscaler's creation to rest",
+		Basis:    k.SourceRefs(hpa.RuleTolerance, hpa.RuleUsageRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
+		Check:    workload.ExpectValues(workload.SeriesSpecReplicas, workload.StepWindow(stepAutoscale), k.before...),
 	}}
 	why := k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleUnreadyPodsCount, hpa.RuleTolerance,
 		hpa.RuleUsageRatioTimesPodCount, hpa.RuleKeepScaleDirection, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
 	if k.during.IsConstant() {
 		size := k.settled.CurrentReplicas
 		return append(out,
-			judge.Claim{ID: "replicas", Sentence: "the update does not change spec.replicas", Basis: why,
+			judge.Claim{ID: "replicas", Title: "Replica counts during the update",
+				Sentence: "the update does not change spec.replicas", Basis: why,
 				Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.UpdateWindow, size)},
-			judge.Claim{ID: "desired", Sentence: "the autoscaler never wants another size", Basis: why,
+			judge.Claim{ID: "desired", Title: "HPA desired replicas",
+				Sentence: "the autoscaler never wants another size", Basis: why,
 				Check: workload.ExpectAlways(workload.SeriesEquals(autoscaling.SeriesDesiredReplicas, size), workload.UpdateWindow,
 					fmt.Sprintf("always %d", size), "%s")},
 		)
 	}
 	return append(out, k.scaleUpClaim(why), judge.Claim{
-		ID: "desired", Sentence: "the greatest size that the autoscaler wants", Basis: why,
+		ID: "desired", Title: "HPA desired replicas",
+		Sentence: "the greatest size that the autoscaler wants", Basis: why,
 		Check: k.peakCheck(autoscaling.SeriesDesiredReplicas),
 	}, judge.Claim{
-		ID: "rescales", Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
-		Basis: why,
+		ID: "rescales", Title: "HPA scaling steps",
+		Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
+		Basis:    why,
 		Check: judge.StateTransitionCheck{
 			SeriesNames:      []string{workload.SeriesSpecReplicas, seriesRunningPods, seriesPendingPods},
 			ModelDescription: "only sizes of the model",
@@ -99,8 +105,9 @@ func formatSizes(states [][]series.Value) (string, []series.Value) {
 
 // scaleUpClaim claims that the HPA mistakes the surge pods for load and scales up.
 func (k updateClaimBuilder) scaleUpClaim(why []string) judge.Claim {
-	c := judge.Claim{ID: "replicas", Sentence: "the update raises spec.replicas, though no pod uses more",
-		Basis: why, Check: k.peakCheck(workload.SeriesSpecReplicas)}
+	c := judge.Claim{ID: "replicas", Title: "Replica counts during the update",
+		Sentence: "the update raises spec.replicas, though no pod uses more",
+		Basis:    why, Check: k.peakCheck(workload.SeriesSpecReplicas)}
 	if k.isDeterministic() {
 		c.Check = workload.ExpectValues(workload.SeriesSpecReplicas, workload.UpdateWindow, k.during.Sizes...)
 	}
@@ -115,7 +122,8 @@ func (k updateClaimBuilder) peakCheck(of string) judge.Check {
 func (k updateClaimBuilder) livenessClaims() []judge.Claim {
 	return []judge.Claim{
 		k.ScalingActiveClaim(workload.UpdateWindow),
-		{ID: "reading", Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleUnreadyPodsCount, hpa.RuleIgnoreDeletedPods),
+		{ID: "reading", Title: "HPA metric value",
+			Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleUnreadyPodsCount, hpa.RuleIgnoreDeletedPods),
 			Check: autoscaling.ExpectAlwaysText(seriesAverageMemory, fmt.Sprintf("%dMi", usageMi(k.UsagePercentOfTarget)),
 				workload.UpdateWindow)},
 		k.MinSyncsClaim(k.minSyncs(), "it looks again and again while the update is under way",
@@ -155,7 +163,8 @@ var updateGuardDescriptions = map[string]string{
 
 func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 	g := judge.Guard{
-		ID: excessReplicasGuard, Sentence: updateGuardDescriptions[excessReplicasGuard], Series: seriesExcessReplicas,
+		ID: excessReplicasGuard, Title: "Replicas added by the HPA", Impact: excessReplicasImpact,
+		Sentence: updateGuardDescriptions[excessReplicasGuard], Series: seriesExcessReplicas,
 		Limit: limits[excessReplicasGuard], Window: workload.UpdateWindow,
 		Basis: k.SourceRefs(hpa.RuleUsageRatioTimesPodCount),
 	}
@@ -163,6 +172,10 @@ func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
 		g.PredictedWorst = new(float64(k.minPeak - k.settled.CurrentReplicas))
 	}
 	return []judge.Guard{g}
+}
+
+func excessReplicasImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbCause, Object: "an unnecessary HPA scale-up of " + workload.FormatCount(p.Value, "replicas")}
 }
 
 func (k updateClaimBuilder) lines() []judge.Line {

@@ -27,6 +27,7 @@ func (p *RollingUpdateParams) predict(in scenario.PredictionInput) (judge.Predic
 		return judge.Prediction{}, fmt.Errorf("the model does not settle: %w", err)
 	}
 	out := k.BasePrediction()
+	out.Event = p.event()
 	lower, upper := p.overallPodBounds()
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineShortfallSeries(lower))
 	if p.ChangeDuringUpdate == duringUpdateRollover {
@@ -67,6 +68,19 @@ func (p *RollingUpdateParams) predict(in scenario.PredictionInput) (judge.Predic
 	}
 	out.Tables = append(out.Tables, k.SimulatedRolloutTable(trace))
 	return out, nil
+}
+
+// event names what the script does to the Deployment.
+func (p *RollingUpdateParams) event() string {
+	switch {
+	case p.ChangeDuringUpdate == duringUpdateScale:
+		return "scaling to " + workload.FormatCount(p.ScaleTo, "replicas") + " during a rolling update"
+	case p.ChangeDuringUpdate == duringUpdateRollover:
+		return "a second update during a rolling update"
+	case p.Strategy == workload.Recreate:
+		return "an update with the Recreate strategy"
+	}
+	return "a rolling update"
 }
 
 func (p *RollingUpdateParams) versions() []string {
@@ -121,7 +135,7 @@ func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step 
 	var out []judge.Claim
 	for _, v := range []string{workload.V1, workload.V2} {
 		size := trace.FinalRow().Version(v).Replicas
-		out = append(out, k.NewClaim(id+"-"+v,
+		out = append(out, k.NewClaim(id+"-"+v, "Size of "+v+" when "+id,
 			fmt.Sprintf("%s wants this many pods when the update is %s at %d ready pods of v2", v, id, p.HoldAtReadyPods),
 			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), workload.StepWindow(step), size),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling))

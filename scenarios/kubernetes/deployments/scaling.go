@@ -109,12 +109,15 @@ func (p *ScalingParams) predict(in scenario.PredictionInput) (judge.Prediction, 
 	}
 	last := p.ReplicaCounts[len(p.ReplicaCounts)-1]
 	out := k.BasePrediction()
+	out.Event = "scaling (" + workload.FormatSequence(p.sizes()) + " replicas)"
 	out.Claims = append(out.Claims,
 		k.MaxPodsClaim(slices.Max(p.sizes()), window),
-		k.NewClaim("sizes", "the ReplicaSet takes exactly these sizes, one write for each scaling",
+		k.NewClaim("sizes", "ReplicaSet sizes",
+			"the ReplicaSet takes exactly these sizes, one write for each scaling",
 			workload.ExpectValues(workload.DesiredReplicasSeries(workload.V1), window, p.sizes()...), deployment.RuleScaleOnlyActiveSet),
 		k.ScalingStepsClaim(window, len(p.ReplicaCounts)),
-		k.NewClaim("no-revision", "a scaling makes no new revision",
+		k.NewClaim("no-revision", "Revision after scaling",
+			"a scaling makes no new revision",
 			workload.ExpectTexts(workload.SeriesRevision, window, "1"), deployment.RuleNextRevisionNumber),
 	)
 	out.Claims = append(out.Claims, k.PodCountClaims(window)...)

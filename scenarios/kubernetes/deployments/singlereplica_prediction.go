@@ -23,6 +23,7 @@ func (p *SingleReplicaRestartParams) predict(in scenario.PredictionInput) (judge
 	lower, upper := p.PodBounds()
 
 	out := k.BasePrediction()
+	out.Event = "a restart"
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineOutageSeries())
 	out.Guards = append(out.Guards, outageGuard(k, in.Guards, lower))
 	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, workload.UpdateWindow))
@@ -42,7 +43,7 @@ func (p *SingleReplicaRestartParams) predict(in scenario.PredictionInput) (judge
 	if p.WithPDB {
 		out.SeriesDefinitions = append(out.SeriesDefinitions, workload.PDBSeriesDefinitions()...)
 		out.Claims = append(out.Claims,
-			k.NewClaim("budget",
+			k.NewClaim("budget", "Disruptions allowed by the PDB",
 				"the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
 				workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, workload.UpdateWindow, 0), deployment.RuleScaleDownOldReplicaSets))
 	}
@@ -65,7 +66,7 @@ var outageRules = []deployment.Rule{deployment.RuleSurgeUnavailableRounding, dep
 // the strategy allows zero available pods.
 func outageGuard(k workload.ClaimBuilder, limits map[string]float64, lower int) judge.Guard {
 	return judge.Guard{
-		ID: workload.OutageGuard, Sentence: workload.OutageDescription,
+		ID: workload.OutageGuard, Title: workload.OutageTitle, Impact: workload.OutageImpact, Sentence: workload.OutageDescription,
 		Basis:  k.SourceRefs(outageRules...),
 		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], PredictedWorst: new(workload.BoolValue(lower == 0).Num),
 		Window: workload.UpdateWindow,
@@ -77,12 +78,14 @@ func outageGuard(k workload.ClaimBuilder, limits map[string]float64, lower int) 
 func (p *SingleReplicaRestartParams) availabilityClaims(k workload.ClaimBuilder, lower int, on cluster.Capabilities) []judge.Claim {
 	if lower > 0 {
 		return append(k.MinAvailableClaims(lower, workload.UpdateWindow),
-			k.NewClaim("old-goes-last", "the old pod is given up only after the new one is available", judge.ConditionalMaxCheck{
-				SeriesName: workload.SeriesMissingOldPods, ExpectedMax: 0, Window: workload.UpdateWindow,
-				WhileCondition: workload.SeriesBelow(workload.AvailablePodsSeries(workload.V2), 1),
-			}, deployment.RuleScaleDownOldReplicaSets, deployment.RuleSurgeUnavailableRounding))
+			k.NewClaim("old-goes-last", "Old pod deleted last",
+				"the old pod is given up only after the new one is available", judge.ConditionalMaxCheck{
+					SeriesName: workload.SeriesMissingOldPods, ExpectedMax: 0, Window: workload.UpdateWindow,
+					WhileCondition: workload.SeriesBelow(workload.AvailablePodsSeries(workload.V2), 1),
+				}, deployment.RuleScaleDownOldReplicaSets, deployment.RuleSurgeUnavailableRounding))
 	}
-	noReadyPod := k.NewClaim("none-ready", "there is an instant without a ready pod",
+	noReadyPod := k.NewClaim("none-ready", "Minimum ready pods",
+		"there is an instant without a ready pod",
 		workload.ExpectMinPods(workload.SeriesReadyPods, workload.UpdateWindow, 0, true), outageRules...)
 	return []judge.Claim{noReadyPod, p.outageClaim(k, on)}
 }
@@ -113,13 +116,15 @@ func (p *SingleReplicaRestartParams) flappingClaims(k workload.ClaimBuilder) []j
 	bounds := k.Rules.AvailabilityDelayBounds(p.MinReadySeconds)
 	ready, available := workload.ReadyPodsSeries(workload.V2), workload.AvailablePodsSeries(workload.V2)
 	return []judge.Claim{
-		k.NewClaim("flap-available", "a pod whose readiness flaps does not become available",
+		k.NewClaim("flap-available", "Availability while readiness flaps",
+			"a pod whose readiness flaps does not become available",
 			judge.AlwaysHoldsCheck{Cond: workload.SeriesEquals(available, 0), Window: workload.StepWindow(stepFlapReadiness)},
 			deployment.RuleMinReadySeconds),
-		k.NewClaim("steady-available", "the pod is available minReadySeconds after it became ready for good", judge.ElapsedTimeCheck{
-			StartCondition: workload.SeriesAtLeast(ready, 1), EndCondition: workload.SeriesAtLeast(available, 1),
-			Min: bounds.NotBefore, Max: bounds.NotAfter + workload.MaxReactionTime,
-			Window: series.Window{FirstStep: StepStaysReady, LastStep: workload.StepSettle},
-		}, deployment.RuleMinReadySeconds),
+		k.NewClaim("steady-available", "Time from ready to available",
+			"the pod is available minReadySeconds after it became ready for good", judge.ElapsedTimeCheck{
+				StartCondition: workload.SeriesAtLeast(ready, 1), EndCondition: workload.SeriesAtLeast(available, 1),
+				Min: bounds.NotBefore, Max: bounds.NotAfter + workload.MaxReactionTime,
+				Window: series.Window{FirstStep: StepStaysReady, LastStep: workload.StepSettle},
+			}, deployment.RuleMinReadySeconds),
 	}
 }

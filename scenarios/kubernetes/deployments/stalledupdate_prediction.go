@@ -35,6 +35,7 @@ func (p *StalledUpdateParams) predict(in scenario.PredictionInput) (judge.Predic
 	}
 	lower, upper := p.PodBounds()
 	out := k.BasePrediction()
+	out.Event = "the rollback of a stalled update"
 	out.Claims = append(out.Claims, k.MaxPodsClaim(upper, stalledWindow))
 	out.Claims = append(out.Claims, k.MinAvailableClaims(lower, stalledWindow)...)
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineShortfallSeries(lower))
@@ -55,11 +56,13 @@ func (p *StalledUpdateParams) predict(in scenario.PredictionInput) (judge.Predic
 func (p *StalledUpdateParams) stallClaims(k workload.ClaimBuilder, at deployment.Row) []judge.Claim {
 	var out []judge.Claim
 	for _, v := range k.TemplateVersions {
-		out = append(out, k.NewClaim("stalled-"+v, "the wanted size of "+v+" where the update stalls",
+		out = append(out, k.NewClaim("stalled-"+v, "Size of "+v+" when stalled",
+			"the wanted size of "+v+" where the update stalls",
 			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), stalledWindow, at.Version(v).Replicas),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets))
 	}
-	return append(out, k.NewClaim("stalled-available", "available pods where the update stalls",
+	return append(out, k.NewClaim("stalled-available", "Available pods when stalled",
+		"available pods where the update stalls",
 		workload.ExpectFinalValue(workload.SeriesAvailablePods, stalledWindow, at.AvailablePods), deployment.RuleScaleDownOldReplicaSets))
 }
 
@@ -77,7 +80,8 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 	last := writes[len(writes)-1]
 	window := series.Window{FirstStep: workload.StepUpdate, LastStep: stepWaitForDeadline}
 	return []judge.Claim{{
-		ID: "deadline", Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before",
+		ID: "deadline", Title: "Time to ProgressDeadlineExceeded",
+		Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before",
 			p.ProgressDeadlineSeconds),
 		Basis: append(k.SourceRefs(deployment.RuleProgressDeadlineExceeded, deployment.RuleProgressing,
 			deployment.RuleRequeueAfterDeadline),
@@ -98,8 +102,9 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 		of = append(of, workload.DesiredReplicasSeries(v), workload.NonTerminatingPodsSeries(v))
 	}
 	return judge.Claim{
-		ID: "no-rollback", Sentence: "after the deadline nothing is rolled back, and nothing else moves",
-		Basis: k.SourceRefs(deployment.RuleProgressDeadlineExceeded),
+		ID: "no-rollback", Title: "No automatic rollback",
+		Sentence: "after the deadline nothing is rolled back, and nothing else moves",
+		Basis:    k.SourceRefs(deployment.RuleProgressDeadlineExceeded),
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: p.WatchAfterDeadline.AsTimeDuration(),
 			Window: workload.StepWindow(StepVerifyNoRollback),
@@ -114,7 +119,8 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 // undoClaims claims that the undo gives v1's ReplicaSet the next revision number.
 func (p *StalledUpdateParams) undoClaims(k workload.ClaimBuilder) []judge.Claim {
 	revisions := func(version string, want ...int) judge.Claim {
-		return k.NewClaim("revisions-"+version, "the ReplicaSet of "+version+" has exactly these revisions",
+		return k.NewClaim("revisions-"+version, "Revisions of "+version,
+			"the ReplicaSet of "+version+" has exactly these revisions",
 			workload.ExpectValues(workload.RevisionSeries(version), workload.UpdateWindow, want...), deployment.RuleNextRevisionNumber)
 	}
 	v2 := []int{0, 2} // the revision is 0 while the ReplicaSet does not exist

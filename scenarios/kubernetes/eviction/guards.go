@@ -3,7 +3,6 @@ package eviction
 import (
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/disruption"
-	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
@@ -19,19 +18,24 @@ var guardDescriptions = map[string]string{
 // guards returns the safety guards. A PDB can work as specified and still be unsafe, by allowing
 // the only pod to be evicted or by blocking a drain forever.
 func (k claimBuilder) guards(limits map[string]float64) []judge.Guard {
-	guard := func(id, of string, expected *float64, window series.Window, basis []string) judge.Guard {
-		return judge.Guard{
-			ID: id, Sentence: guardDescriptions[id], Basis: basis, Series: of,
-			Limit: limits[id], PredictedWorst: expected, Window: window,
-		}
-	}
-	out := []judge.Guard{guard(workload.OutageGuard, workload.OutageGuard, k.expectedOutage(), ClaimWindow,
-		append(k.responseSourceRefs(), k.countBasis(disruption.RuleTerminatingNotCounted)...))}
+	out := []judge.Guard{{
+		ID: workload.OutageGuard, Title: workload.OutageTitle, Impact: workload.OutageImpact, Sentence: workload.OutageDescription,
+		Basis:  append(k.responseSourceRefs(), k.countBasis(disruption.RuleTerminatingNotCounted)...),
+		Series: workload.OutageGuard, Limit: limits[workload.OutageGuard], PredictedWorst: k.expectedOutage(), Window: ClaimWindow,
+	}}
 	if k.drains() {
-		out = append(out, guard(PodsLeftOnNodeGuard, seriesPodsOnDrainedNode, new(float64(k.podsLeft())),
-			workload.StepWindow(workload.StepQuietPeriod), k.responseSourceRefs()))
+		out = append(out, judge.Guard{
+			ID: PodsLeftOnNodeGuard, Title: "Pods left on the drained node", Impact: podsLeftImpact,
+			Sentence: guardDescriptions[PodsLeftOnNodeGuard], Basis: k.responseSourceRefs(),
+			Series: seriesPodsOnDrainedNode, Limit: limits[PodsLeftOnNodeGuard], PredictedWorst: new(float64(k.podsLeft())),
+			Window: workload.StepWindow(workload.StepQuietPeriod),
+		})
 	}
 	return out
+}
+
+func podsLeftImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbLeave, Object: workload.FormatCount(p.Value, "pods") + " stuck on the node"}
 }
 
 // expectedOutage returns 1 if the evictions are certain to leave no pod ready for a moment, 0 if

@@ -90,15 +90,17 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 		}
 	}
 	out := []judge.Claim{{
-		ID: "grants", Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again",
-		Basis: k.responseSourceRefs(),
+		ID: "grants", Title: "Granted evictions",
+		Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again",
+		Basis:    k.responseSourceRefs(),
 		Check: judge.EventCountCheck{SeriesName: seriesGrantedEvictions, Min: granted(k.trace), Max: granted(k.trace),
 			LivenessSeries: seriesStatusCodes, Window: EvictionWindow},
 	}}
 	if refused > 0 {
 		out = append(out, judge.Claim{
-			ID: "refusals", Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval",
-			Basis: k.responseSourceRefs(),
+			ID: "refusals", Title: "Refused evictions",
+			Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval",
+			Basis:    k.responseSourceRefs(),
 			Check: workload.FormattedCheck{
 				Check: refusalCountCheck{judge.EventCountCheck{SeriesName: seriesRefusedEvictions, Min: refused, Max: k.maxRefusals(),
 					LivenessSeries: seriesStatusCodes, Window: EvictionWindow}, k.Replicas},
@@ -114,8 +116,9 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 	if k.PDBLimitField != NoPDB {
 		upper := slices.Max(k.trace.ValueSequence(allowed))
 		out = append(out, judge.Claim{
-			ID: "allowed", Sentence: "disruptionsAllowed stays between nothing and what all ready pods give",
-			Basis: append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...),
+			ID: "allowed", Title: "PDB disruptionsAllowed",
+			Sentence: "disruptionsAllowed stays between nothing and what all ready pods give",
+			Basis:    append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...),
 			Check: judge.StateTransitionCheck{SeriesNames: []string{workload.SeriesDisruptionsAllowed},
 				ModelDescription: formatRange(0, upper), ExpectedValues: judge.IntsToValues(0, upper),
 				Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
@@ -196,8 +199,9 @@ func (k claimBuilder) maxRefusals() int {
 func (k claimBuilder) causeClaim() judge.Claim {
 	possible := k.possibleCauses()
 	return judge.Claim{
-		ID: "cause", Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
-		Basis: k.apiBasis(disruption.RuleRefusalCause),
+		ID: "cause", Title: "Refusal reasons",
+		Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
+		Basis:    k.apiBasis(disruption.RuleRefusalCause),
 		Check: refusalCauseCheck{judge.StateTransitionCheck{SeriesNames: []string{seriesRefusalCause},
 			ModelDescription: formatReasons(possible), ExpectedValues: judge.TextValues(possible...),
 			Window: EvictionWindow, NewValidator: func() judge.StateValidator {

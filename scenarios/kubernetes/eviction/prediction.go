@@ -36,6 +36,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 
 	w := workload.NewClaimBuilder(p.workload(), in, workload.V1)
 	out := w.BasePrediction()
+	out.Event = p.event()
 	out.Model = fmt.Sprintf("disruption %s, %s", k.api.ReleaseRange(), out.Model)
 	out.SeriesDefinitions = append(p.definitions(), workload.DefineOutageSeries())
 	out.Guards = k.guards(in.Guards)
@@ -58,6 +59,17 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	return out, nil
 }
 
+// event names what the script does to the Deployment.
+func (p *Params) event() string {
+	switch {
+	case p.drains():
+		return "a node drain"
+	case p.Evictions == 1 || p.Replicas == 1:
+		return "a pod eviction"
+	}
+	return fmt.Sprintf("a series of %d eviction requests", p.Evictions)
+}
+
 func (k claimBuilder) apiBasis(rules ...disruption.Rule) []string { return basis(k.api, rules) }
 func (k claimBuilder) countBasis(rules ...disruption.Rule) []string {
 	return basis(k.controller, rules)
@@ -77,19 +89,22 @@ const orderingNote = "each asked for when the wanted pods ran and the budget's s
 // responseClaims claims the status codes of the evictions and the reasons for refusals.
 func (k claimBuilder) responseClaims() []judge.Claim {
 	out := []judge.Claim{{
-		ID: "answers", Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(),
-		Basis: k.responseSourceRefs(),
-		Check: workload.ExpectValues(seriesStatusCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
+		ID: "answers", Title: "Eviction status codes",
+		Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(),
+		Basis:    k.responseSourceRefs(),
+		Check:    workload.ExpectValues(seriesStatusCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
 	}}
 	if why := k.reasons(); len(why) > 0 {
 		out = append(out, judge.Claim{
-			ID: "cause", Sentence: "the refusals give this reason, and no other one", Basis: k.responseSourceRefs(),
+			ID: "cause", Title: "Refusal reasons",
+			Sentence: "the refusals give this reason, and no other one", Basis: k.responseSourceRefs(),
 			Check: judge.SequenceCheck{SeriesName: seriesRefusalCause, ExpectedValues: why, Window: EvictionWindow},
 		})
 	}
 	if k.PDBCount > 1 {
 		out = append(out, judge.Claim{
-			ID: "http", Sentence: "no response says 201, as the handler of creations writes under a Status: what is no success becomes an error, which clients see",
+			ID: "http", Title: "HTTP status codes",
+			Sentence: "no response says 201, as the handler of creations writes under a Status: what is no success becomes an error, which clients see",
 			Basis: append(k.apiBasis(disruption.RuleMultipleBudgets),
 				"k8s.io/apiserver/pkg/endpoints/handlers/finisher/finisher.go:61 (v0.37.2, v0.34.2)"),
 			Check: workload.ExpectValues(seriesHTTPCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
@@ -153,30 +168,35 @@ func (k claimBuilder) sequenceClaims() []judge.Claim {
 		out = k.pdbStatusClaims()
 	}
 	return append(out,
-		k.sequence("ready", "so many pods are ready", workload.SeriesReadyPods, ready, slices.Concat(deleting, k.responseSourceRefs())),
-		k.sequence("live", "a pod goes for each grant and for nothing else, and a new one takes its place",
+		k.sequence("ready", "Ready pods",
+			"so many pods are ready", workload.SeriesReadyPods, ready, slices.Concat(deleting, k.responseSourceRefs())),
+		k.sequence("live", "Non-terminating pods",
+			"a pod goes for each grant and for nothing else, and a new one takes its place",
 			workload.SeriesNonTerminatingPods, live,
 			append(deleting, k.countBasis(disruption.RuleTerminatingNotCounted)...)),
 	)
 }
 
-func (k claimBuilder) sequence(id, sentence, of string, number func(disruption.Snapshot) int, basis []string) judge.Claim {
+func (k claimBuilder) sequence(id, title, sentence, of string, number func(disruption.Snapshot) int, basis []string) judge.Claim {
 	check := workload.ExpectValues(of, ClaimWindow, k.trace.ValueSequence(number)...)
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: check}
+	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: basis, Check: check}
 }
 
 // pdbStatusClaims claims the values that the API server and the controller write to the PDB's
 // status.
 func (k claimBuilder) pdbStatusClaims() []judge.Claim {
 	out := []judge.Claim{
-		k.sequence("allowed", "disruptionsAllowed: the API server takes one for each grant that the budget pays for, the controller gives it back for a ready pod",
+		k.sequence("allowed", "PDB disruptionsAllowed",
+			"disruptionsAllowed: the API server takes one for each grant that the budget pays for, the controller gives it back for a ready pod",
 			workload.SeriesDisruptionsAllowed, allowed,
 			append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...)),
-		k.sequence("healthy", "currentHealthy follows the ready pods, one by one", workload.SeriesCurrentHealthy,
+		k.sequence("healthy", "PDB currentHealthy",
+			"currentHealthy follows the ready pods, one by one", workload.SeriesCurrentHealthy,
 			healthy, k.countBasis(disruption.RuleCountHealthyPods, disruption.RuleTrackDisruptedPods)),
 	}
 	if k.isDesiredHealthyConstant() {
-		out = append(out, k.sequence("desired", "desiredHealthy does not move: it comes of spec.replicas, or is the number itself",
+		out = append(out, k.sequence("desired", "PDB desiredHealthy",
+			"desiredHealthy does not move: it comes of spec.replicas, or is the number itself",
 			seriesDesiredHealthy, desired, k.countBasis(disruption.RuleExpectedPodCount)))
 	}
 	return out
@@ -197,20 +217,23 @@ func (k claimBuilder) isDesiredHealthyConstant() bool {
 func (k claimBuilder) podClaims() []judge.Claim {
 	out := []judge.Claim{
 		{
-			ID: "no-surge", Sentence: "nothing surges, whatever was refused: a new pod is made only when another one is being deleted, though before that is gone",
-			Basis: k.countBasis(disruption.RuleTerminatingNotCounted),
-			Check: workload.ExpectPeakPods(workload.SeriesNonTerminatingPods, ClaimWindow, k.Replicas, k.Replicas),
+			ID: "no-surge", Title: "No surge pods",
+			Sentence: "nothing surges, whatever was refused: a new pod is made only when another one is being deleted, though before that is gone",
+			Basis:    k.countBasis(disruption.RuleTerminatingNotCounted),
+			Check:    workload.ExpectPeakPods(workload.SeriesNonTerminatingPods, ClaimWindow, k.Replicas, k.Replicas),
 		},
 		{
-			ID: "size", Sentence: "the ReplicaSet's wanted size does not move: an eviction is no business of the Deployment controller",
-			Basis: k.apiBasis(disruption.RuleDeleteEvictedPod),
-			Check: workload.ExpectValues(workload.SeriesTotalDesiredPods, ClaimWindow, k.Replicas),
+			ID: "size", Title: "ReplicaSet size",
+			Sentence: "the ReplicaSet's wanted size does not move: an eviction is no business of the Deployment controller",
+			Basis:    k.apiBasis(disruption.RuleDeleteEvictedPod),
+			Check:    workload.ExpectValues(workload.SeriesTotalDesiredPods, ClaimWindow, k.Replicas),
 		},
 	}
 	if k.PDBLimitField != NoPDB {
 		lower := k.minReady()
 		out = append(out, judge.Claim{
-			ID: "floor", Sentence: fmt.Sprintf("evictions never take the ready pods below %d, which the budget desires or the begin had",
+			ID: "floor", Title: "Minimum ready pods",
+			Sentence: fmt.Sprintf("evictions never take the ready pods below %d, which the budget desires or the begin had",
 				lower),
 			Basis: append(k.apiBasis(disruption.RuleBudgetExhausted), k.countBasis(disruption.RuleDisruptionsAllowed)...),
 			Check: workload.ExpectMinPods(workload.SeriesReadyPods, ClaimWindow, lower, false),
@@ -232,7 +255,8 @@ func (k claimBuilder) isRacy() bool {
 // cause no surge.
 func (k claimBuilder) outageClaim() judge.Claim {
 	if k.ReplacementReadiness == ReplacementNeverReady {
-		return judge.Claim{ID: "outage", Sentence: "no pod is ready, and none becomes so", Basis: k.responseSourceRefs(),
+		return judge.Claim{ID: "outage", Title: "Final ready pods",
+			Sentence: "no pod is ready, and none becomes so", Basis: k.responseSourceRefs(),
 			Check: workload.ExpectFinalPods(workload.SeriesReadyPods, ClaimWindow, 0)}
 	}
 	startup := k.PodStartupTime.AsTimeDuration()
@@ -246,12 +270,14 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 	if n := k.podsLeft(); n > 0 {
 		sentence = fmt.Sprintf("the drain never completes: %s left on the node", pods(fmt.Sprint(n)))
 	}
-	final := func(id, sentence, of string, n int) judge.Claim {
-		return judge.Claim{ID: id, Sentence: sentence, Basis: k.responseSourceRefs(), Check: workload.ExpectFinalPods(of, ClaimWindow, n)}
+	final := func(id, title, sentence, of string, n int) judge.Claim {
+		return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: k.responseSourceRefs(), Check: workload.ExpectFinalPods(of, ClaimWindow, n)}
 	}
 	return []judge.Claim{
-		final("left-on-node", sentence, seriesPodsOnDrainedNode, k.podsLeft()),
-		final("on-other-node", "every pod that was evicted has another one in its place, on the other node",
+		final("left-on-node", "Pods left on the drained node",
+			sentence, seriesPodsOnDrainedNode, k.podsLeft()),
+		final("on-other-node", "Pods moved to the other node",
+			"every pod that was evicted has another one in its place, on the other node",
 			seriesPodsOnSpareNode, granted(k.trace)),
 	}
 }
@@ -260,8 +286,9 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 // controller is alive.
 func (k claimBuilder) steadyStateClaim() judge.Claim {
 	return judge.Claim{
-		ID: "quiet-budget", Sentence: "the budget's status does not move after the end, and the disruption controller answers when it is asked afterwards",
-		Basis: k.countBasis(disruption.RuleObservedGeneration),
+		ID: "quiet-budget", Title: "PDB steady state",
+		Sentence: "the budget's status does not move after the end, and the disruption controller answers when it is asked afterwards",
+		Basis:    k.countBasis(disruption.RuleObservedGeneration),
 		Check: judge.NoChangeCheck{
 			SeriesNames:      []string{workload.SeriesDisruptionsAllowed, workload.SeriesCurrentHealthy, seriesDesiredHealthy},
 			MinQuietDuration: k.QuietPeriod.AsTimeDuration(),

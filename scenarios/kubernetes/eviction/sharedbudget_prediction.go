@@ -48,21 +48,27 @@ func (p *SharedBudgetParams) predict(in scenario.PredictionInput) (judge.Predict
 	claimWindow := series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}
 	evictionWindow := workload.StepWindow(stepEvictDuringUpdate)
 	return judge.Prediction{
+		Workload: workload.FormatCount(p.StatefulSetCount, "sample StatefulSets") + " with one PDB", Event: "a simultaneous update",
 		Model: "disruption " + rules.ReleaseRange(), SeriesDefinitions: p.definitions(),
 		Claims: []judge.Claim{
-			{ID: "floor", Sentence: "the fewest ready pods: each set takes one away, and asks no budget", Basis: updates,
+			{ID: "floor", Title: "Minimum ready pods",
+				Sentence: "the fewest ready pods: each set takes one away, and asks no budget", Basis: updates,
 				Check: workload.ExpectMinPods(workload.SeriesReadyPods, claimWindow, lower, true)},
-			{ID: "allowed", Sentence: "disruptions that the budget allows meanwhile: what updates take away counts",
-				Basis: []string{rules.Basis(disruption.RuleDisruptionsAllowed)},
-				Check: workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, evictionWindow, status.DisruptionsAllowed)},
-			{ID: "answer", Sentence: "the answer to an eviction meanwhile",
-				Basis: []string{rules.Basis(disruption.RuleIfHealthyBudgetPolicy), rules.Basis(disruption.RuleBudgetExhausted)},
-				Check: workload.ExpectValues(seriesDryRunStatusCode, evictionWindow, answer.Code)},
-			{ID: "final-ready", Sentence: "ready pods of v2 at the end", Basis: updates,
+			{ID: "allowed", Title: "PDB disruptionsAllowed",
+				Sentence: "disruptions that the budget allows meanwhile: what updates take away counts",
+				Basis:    []string{rules.Basis(disruption.RuleDisruptionsAllowed)},
+				Check:    workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, evictionWindow, status.DisruptionsAllowed)},
+			{ID: "answer", Title: "Eviction status code",
+				Sentence: "the answer to an eviction meanwhile",
+				Basis:    []string{rules.Basis(disruption.RuleIfHealthyBudgetPolicy), rules.Basis(disruption.RuleBudgetExhausted)},
+				Check:    workload.ExpectValues(seriesDryRunStatusCode, evictionWindow, answer.Code)},
+			{ID: "final-ready", Title: "Final ready pods",
+				Sentence: "ready pods of v2 at the end", Basis: updates,
 				Check: workload.ExpectFinalValue(workload.ReadyPodsSeries(workload.V2), claimWindow, p.pods())},
 		},
-		Guards: []judge.Guard{{ID: podsBelowMinAvailable, Sentence: sharedBudgetGuardDescriptions[podsBelowMinAvailable],
-			Basis: updates, Series: podsBelowMinAvailable, Limit: in.Guards[podsBelowMinAvailable],
+		Guards: []judge.Guard{{ID: podsBelowMinAvailable, Title: "Ready pods short of minAvailable", Impact: belowMinAvailableImpact,
+			Sentence: sharedBudgetGuardDescriptions[podsBelowMinAvailable],
+			Basis:    updates, Series: podsBelowMinAvailable, Limit: in.Guards[podsBelowMinAvailable],
 			PredictedWorst: new(float64(max(0, p.MinAvailable-lower))), Window: claimWindow}},
 		Chart: judge.Chart{Window: claimWindow, EventMarkSeries: []string{seriesDryRunStatusCode}, Panels: []judge.Panel{
 			{Title: "pods under the budget", Unit: "pods",
@@ -70,6 +76,10 @@ func (p *SharedBudgetParams) predict(in scenario.PredictionInput) (judge.Predict
 					{Series: workload.SeriesDisruptionsAllowed, Label: "may be evicted"}}},
 		}},
 	}, nil
+}
+
+func belowMinAvailableImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbLeave, Object: "the PDB " + workload.FormatCount(p.Value, "ready pods") + " short of minAvailable"}
 }
 
 func (p *SharedBudgetParams) definitions() []series.Definition {

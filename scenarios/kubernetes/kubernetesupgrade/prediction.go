@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/harness/model/k8supgrade"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 	"reckon.dev/reckon/scenarios/shared/bulkapply"
 )
 
@@ -36,6 +37,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	}
 	k := claimBuilder{p, p.upgrades()}
 	return judge.Prediction{
+		Workload: p.workloadName(), Event: fmt.Sprintf("a Kubernetes upgrade from %s to %s", p.FromVersion, p.ToVersion),
 		Model: "handover", Claims: k.claims(), Guards: []judge.Guard{k.guard(in.Guards[guardPodsDeletedByUpgrade])},
 		SeriesDefinitions:  definitions(),
 		ComputeExtraSeries: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
@@ -44,6 +46,21 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 			Lines: []judge.Line{{Series: seriesDisturbed, Label: "replaced"}},
 		}}},
 	}, nil
+}
+
+// workloadName describes the objects under test.
+func (p *Params) workloadName() string {
+	if len(p.Inventory.Objects) == 1 {
+		return p.Inventory.Objects[0].Key()
+	}
+	if p.ManifestsPath == "" {
+		return workload.FormatCount(len(p.Inventory.Objects), "sample objects")
+	}
+	return workload.FormatCount(len(p.Inventory.Objects), "objects") + " from your manifests"
+}
+
+func restartImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbRestart, Object: workload.FormatCount(p.Value, "pods")}
 }
 
 // predictEffect returns the upgrade's effect on an object. Only a controller manager upgrade can
@@ -62,20 +79,23 @@ func (k claimBuilder) window() series.Window {
 
 func (k claimBuilder) claims() []judge.Claim {
 	out := []judge.Claim{{
-		ID: "loaded", Sentence: "every object of the fleet was read, and taken by the API server",
-		Basis: []string{"formula: the list of problems is empty"},
-		Check: bulkapply.ObjectsAcceptedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
+		ID: "loaded", Title: "Manifests accepted",
+		Sentence: "every object of the fleet was read, and taken by the API server",
+		Basis:    []string{"formula: the list of problems is empty"},
+		Check:    bulkapply.ObjectsAcceptedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
 	}}
 	for _, c := range k.changes {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
 		out = append(out, judge.Claim{
-			ID: c.step("starts"), Sentence: "the release starts on what the older one left", Basis: []string{program},
+			ID: c.step("starts"), Title: c.step("Startup of"),
+			Sentence: "the release starts on what the older one left", Basis: []string{program},
 			Check: judge.StepSucceededCheck{Step: c.step(stepStart)},
 		})
 		for _, kind := range k.Inventory.kinds() {
 			members := slices.DeleteFunc(slices.Clone(k.Inventory.Objects), func(m InventoryObject) bool { return m.Kind != kind })
 			out = append(out, judge.Claim{
-				ID: c.step(kind + "s under"), Sentence: "what becomes of them", Basis: c.basis(members, program),
+				ID: c.step(kind + "s under"), Title: c.step(kind + "s after the upgrade to"),
+				Sentence: "what becomes of them", Basis: c.basis(members, program),
 				Check: effectsCheck{c, members, k.WatchDuration.AsTimeDuration()},
 			})
 		}
@@ -101,7 +121,8 @@ func (k claimBuilder) guard(limit float64) judge.Guard {
 			expected += float64(c.predictEffect(m).ReplacedPods)
 		}
 	}
-	return judge.Guard{ID: guardPodsDeletedByUpgrade, Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
+	return judge.Guard{ID: guardPodsDeletedByUpgrade, Title: "Pods restarted by the upgrade", Impact: restartImpact,
+		Sentence: guardSentence, Series: seriesDisturbed, Limit: limit,
 		PredictedWorst: &expected, Window: k.window()}
 }
 

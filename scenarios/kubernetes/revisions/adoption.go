@@ -21,12 +21,14 @@ func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
 	out.Claims = append(out.Claims, k.strayPodClaims(n)...)
 	out.Claims = append(out.Claims, k.releasedPodClaims(n)...)
 	out.Claims = append(out.Claims,
-		k.claim("owned",
+		k.claim("owned", "Pods owned by the ReplicaSet",
 			"pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
 			workload.ExpectValues(seriesOwnedPods, adoptionWindow, n, n+1, n, n-1, n), adoption, release, manage),
-		k.claim("counted", "status.replicas of the ReplicaSet: what it controls when a pass begins",
+		k.claim("counted", "ReplicaSet status.replicas",
+			"status.replicas of the ReplicaSet: what it controls when a pass begins",
 			workload.ExpectValues(workload.StatusReplicasSeries(workload.V1), adoptionWindow, n, n+1, n, n-1, n), counted),
-		k.NewClaim("size", "spec.replicas of the ReplicaSet: the Deployment has no part in this",
+		k.NewClaim("size", "ReplicaSet size",
+			"spec.replicas of the ReplicaSet: the Deployment has no part in this",
 			workload.ExpectValues(workload.DesiredReplicasSeries(workload.V1), adoptionWindow, n), deployment.RuleNewReplicaSetSize),
 	)
 	out.Claims = append(out.Claims, k.finalPodClaims(n)...)
@@ -38,9 +40,11 @@ func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 	pods := map[string]bool{"final-ready": true, "final-existing": true}
 	out := slices.DeleteFunc(k.FinalStateClaims(workload.V1, n, 1, adoptionWindow), func(c judge.Claim) bool { return pods[c.ID] })
 	return append(out,
-		k.claim("final-ready", "pods that are ready at the end, foreign and released ones included",
+		k.claim("final-ready", "Final ready pods",
+			"pods that are ready at the end, foreign and released ones included",
 			workload.ExpectFinalPods(workload.SeriesReadyPods, adoptionWindow, n+2), ignore, release),
-		k.claim("final-existing", "pods that exist at the end, foreign, released and terminating ones included",
+		k.claim("final-existing", "Final pod count",
+			"pods that exist at the end, foreign, released and terminating ones included",
 			workload.ExpectFinalPods(workload.SeriesExistingPods, adoptionWindow, n+2), ignore, release),
 	)
 }
@@ -51,12 +55,16 @@ func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 	isUnowned := workload.SeriesEquals(ownedPodsSeries(RoleWithoutTemplateHash), 0)
 	isUncounted := workload.SeriesEquals(workload.StatusReplicasSeries(workload.V1), n)
 	return []judge.Claim{
-		k.claim("foreign-free", "a pod without the label pod-template-hash gets no owner",
+		k.claim("foreign-free", "Non-matching pod not adopted",
+			"a pod without the label pod-template-hash gets no owner",
 			workload.ExpectAlways(isUnowned, adoptionWindow, "never owned", "%s owned"), ignore),
-		k.claim("foreign-stays", "and nobody deletes it", expectExistence(RoleWithoutTemplateHash, 0, 1), ignore, manage),
-		k.claim("foreign-uncounted", "nor is it counted, ready as it is",
+		k.claim("foreign-stays", "Non-matching pod not deleted",
+			"and nobody deletes it", expectExistence(RoleWithoutTemplateHash, 0, 1), ignore, manage),
+		k.claim("foreign-uncounted", "Non-matching pod not counted",
+			"nor is it counted, ready as it is",
 			workload.ExpectAlways(isUncounted, window, fmt.Sprintf("%d counted", n), "%s counted"), ignore, counted),
-		k.claim("foreign-ready", "by its labels alone there would be one ready pod more than are wanted",
+		k.claim("foreign-ready", "Ready pods with the non-matching pod",
+			"by its labels alone there would be one ready pod more than are wanted",
 			workload.ExpectFinalPods(workload.SeriesReadyPods, window, n+1), ignore),
 	}
 }
@@ -65,13 +73,16 @@ func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 	window := workload.StepWindow(StepCreateStrayPod)
 	return []judge.Claim{
-		k.claim("stray-adopted", "a pod without an owner that the selector matches gets the ReplicaSet as its owner",
+		k.claim("stray-adopted", "Matching pod adopted",
+			"a pod without an owner that the selector matches gets the ReplicaSet as its owner",
 			expectTemporaryOwner(RoleOwnerless, window), adoption),
-		k.claim("stray-goes", "and is deleted as the one too many", expectExistence(RoleOwnerless, 0, 1, 0), manage, victims),
+		k.claim("stray-goes", "Adopted pod deleted",
+			"and is deleted as the one too many", expectExistence(RoleOwnerless, 0, 1, 0), manage, victims),
 		{
-			ID: "own-stay", Sentence: "the ReplicaSet's own pods, which are ready, stay",
-			Basis: append(k.SourceRefs(deployment.RulePodDeletionOrder), k.sources(victims)...),
-			Check: workload.ExpectAlways(workload.SeriesEquals(seriesCreatedPods, n), window, "untouched", fmt.Sprintf("%%s of %d left", n)),
+			ID: "own-stay", Title: "Original pods kept",
+			Sentence: "the ReplicaSet's own pods, which are ready, stay",
+			Basis:    append(k.SourceRefs(deployment.RulePodDeletionOrder), k.sources(victims)...),
+			Check:    workload.ExpectAlways(workload.SeriesEquals(seriesCreatedPods, n), window, "untouched", fmt.Sprintf("%%s of %d left", n)),
 		},
 	}
 }
@@ -80,9 +91,12 @@ func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 // deleted.
 func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
-		k.claim("released", "a pod that loses the label app loses its owner", expectTemporaryOwner(RoleReleased, adoptionWindow), release),
-		k.claim("released-stays", "and lives on", expectExistence(RoleReleased, 0, 1), release, manage),
-		k.claim("replaced", "another is created in its place",
+		k.claim("released", "Relabelled pod released",
+			"a pod that loses the label app loses its owner", expectTemporaryOwner(RoleReleased, adoptionWindow), release),
+		k.claim("released-stays", "Released pod kept",
+			"and lives on", expectExistence(RoleReleased, 0, 1), release, manage),
+		k.claim("replaced", "Released pod replaced",
+			"another is created in its place",
 			workload.ExpectValues(seriesCreatedPods, workload.StepWindow(StepReleasePod), n, n-1, n), manage),
 	}
 }

@@ -26,7 +26,8 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 	n := k.p.Replicas
 	out.Claims = append(out.Claims, k.lifecycleClaims()...)
 	out.Claims = append(out.Claims, k.deletionOrderClaim(),
-		k.claim("no-new-pod", "no pod is created while the owners go",
+		k.claim("no-new-pod", "No pods created during deletion",
+			"no pod is created while the owners go",
 			workload.ExpectPeakPods(workload.SeriesExistingPods, deletionWindow, n, n), unmanaged, statusOnly))
 	out.Claims = append(out.Claims, k.leftoverClaims(n)...)
 	out.Claims = append(out.Claims, k.recreationClaims(n)...)
@@ -63,7 +64,8 @@ func (k claimBuilder) lifecycleClaims() []judge.Claim {
 		PropagationOrphan:     {finalizers, orphaning, orphaned, unfinished, statusOnly},
 	}[k.p.DeletionPropagation]
 	claim := func(id, object, of string) judge.Claim {
-		return k.claim(id, object+" goes through exactly these states",
+		return k.claim(id, "States of "+object,
+			object+" goes through exactly these states",
 			workload.ExpectTexts(of, deletionWindow, k.p.states(of)...), basis...)
 	}
 	out := []judge.Claim{claim("deployment", "the Deployment", seriesDeploymentState)}
@@ -91,7 +93,8 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	of := []string{seriesDeploymentExists, seriesReplicaSetCount, seriesOrphanedReplicaSets, workload.ReplicaSetCountSeries(workload.V2),
 		workload.NonTerminatingPodsSeries(workload.V2), workload.SeriesExistingPods}
 	return judge.Claim{
-		ID: "order", Sentence: rule.sentence, Basis: rule.basis,
+		ID: "order", Title: "Deletion order",
+		Sentence: rule.sentence, Basis: rule.basis,
 		Check: judge.StateTransitionCheck{
 			SeriesNames: of, ModelDescription: rule.order, ExpectedValues: judge.TextValues(k.p.DeletionPropagation),
 			MinTransitions: 1, Window: deletionWindow,
@@ -194,15 +197,19 @@ func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 	if k.p.DeletionPropagation != PropagationOrphan {
 		sets, n, basis = 0, 0, collected
 	}
-	left := func(id, units, sentence, of string, n int, basis source) judge.Claim {
+	left := func(id, title, units, sentence, of string, n int, basis source) judge.Claim {
 		check := workload.ExpectFinalValue(of, deletionWindow, n)
-		return k.claim(id, sentence, workload.FormattedCheck{Check: check, Format: workload.FormatWithUnit(units)}, basis)
+		return k.claim(id, title, sentence, workload.FormattedCheck{Check: check, Format: workload.FormatWithUnit(units)}, basis)
 	}
 	return []judge.Claim{
-		left("left-deployments", "Deployments", "Deployments that are left", seriesDeploymentExists, 0, finalizers),
-		left("left-replicasets", "ReplicaSets", "ReplicaSets that are left", seriesReplicaSetCount, sets, basis),
-		left("left-pods", "pods", "pods that are left", workload.SeriesExistingPods, n, basis),
-		left("left-owned", "pods", "pods that are left and that a ReplicaSet still controls", seriesOwnedPods, n, basis),
+		left("left-deployments", "Remaining Deployments",
+			"Deployments", "Deployments that are left", seriesDeploymentExists, 0, finalizers),
+		left("left-replicasets", "Remaining ReplicaSets",
+			"ReplicaSets", "ReplicaSets that are left", seriesReplicaSetCount, sets, basis),
+		left("left-pods", "Remaining pods",
+			"pods", "pods that are left", workload.SeriesExistingPods, n, basis),
+		left("left-owned", "Remaining owned pods",
+			"pods", "pods that are left and that a ReplicaSet still controls", seriesOwnedPods, n, basis),
 	}
 }
 
@@ -211,22 +218,27 @@ func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 func (k claimBuilder) recreationClaims(n int) (out []judge.Claim) {
 	if k.p.DeletionPropagation != PropagationOrphan {
 		return []judge.Claim{
-			k.NewClaim("new-revision", "created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
+			k.NewClaim("new-revision", "Revision after re-creation",
+				"created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
 				workload.ExpectFinalValue(workload.RevisionSeries(workload.V2), recreationWindow, 1), deployment.RuleNextRevisionNumber),
-			k.claim("new-pods", "pods of the Deployment that was created again",
+			k.claim("new-pods", "Pods after re-creation",
+				"pods of the Deployment that was created again",
 				workload.ExpectFinalPods(seriesCreatedPods, recreationWindow, n), manage),
 		}
 	}
 	for i, v := range k.TemplateVersions {
 		out = append(out,
-			k.claim("taken-back-"+v, "created again, the Deployment takes the ReplicaSet of "+v+" back",
+			k.claim("taken-back-"+v, "Owner of "+v+" after re-creation",
+				"created again, the Deployment takes the ReplicaSet of "+v+" back",
 				workload.ExpectFinalText(replicaSetStateSeries(v), recreationWindow, controlled), adoption),
-			k.NewClaim("old-revision-"+v, "with the revision that it had",
+			k.NewClaim("old-revision-"+v, "Revision of "+v+" after re-creation",
+				"with the revision that it had",
 				workload.ExpectFinalValue(workload.RevisionSeries(v), recreationWindow, i+1), deployment.RuleNextRevisionNumber))
 	}
-	return append(out, judge.Claim{ID: "old-pods", Sentence: "and no pod is created or deleted for that",
-		Basis: append(k.sources(manage), k.SourceRefs(deployment.RuleFindNewReplicaSet)...),
-		Check: workload.ExpectValues(workload.SeriesExistingPods, recreationWindow, n)})
+	return append(out, judge.Claim{ID: "old-pods", Title: "Pods after re-creation",
+		Sentence: "and no pod is created or deleted for that",
+		Basis:    append(k.sources(manage), k.SourceRefs(deployment.RuleFindNewReplicaSet)...),
+		Check:    workload.ExpectValues(workload.SeriesExistingPods, recreationWindow, n)})
 }
 
 func (k claimBuilder) lifecycleTable() judge.Table {

@@ -30,10 +30,13 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	out.SeriesDefinitions = append(out.SeriesDefinitions, definitions(p.versions())...)
 	switch p.Action {
 	case ActionAdopt:
+		out.Event = "the adoption and release of pods"
 		k.addAdoptionClaims(&out)
 	case ActionDelete:
+		out.Event = "a deletion with " + p.DeletionPropagation + " propagation"
 		k.addDeletionClaims(&out)
 	default:
+		out.Event = "a rollback with kubectl rollout undo"
 		k.addUndoClaims(&out)
 	}
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
@@ -41,8 +44,8 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 }
 
 // claim returns a claim that cites the given locations in the Kubernetes source.
-func (k claimBuilder) claim(id, sentence string, check judge.Check, of ...source) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.sources(of...), Check: check}
+func (k claimBuilder) claim(id, title, sentence string, check judge.Check, of ...source) judge.Claim {
+	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: k.sources(of...), Check: check}
 }
 
 // sources formats the source locations for the modelled Kubernetes version.
@@ -52,7 +55,8 @@ func (k claimBuilder) sources(of ...source) []string { return sources(k.Rules.Gr
 func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 	h := k.p.history()
 	out.Claims = append(out.Claims, judge.Claim{
-		ID: "answer", Sentence: "what kubectl rollout undo says", Basis: []string{refRollback, refSelectRevision, refSkipRollback},
+		ID: "answer", Title: "Output of kubectl rollout undo",
+		Sentence: "what kubectl rollout undo says", Basis: []string{refRollback, refSelectRevision, refSkipRollback},
 		Check: workload.ExpectTexts(seriesKubectlOutput, workload.StepWindow(StepUndo), h.kubectlOutput),
 	})
 	out.Claims = append(out.Claims, k.revisionClaims(h)...)
@@ -66,16 +70,18 @@ func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 // revisionClaims claims that a reused template gets the next revision number and loses its old one.
 func (k claimBuilder) revisionClaims(h history) (out []judge.Claim) {
 	for _, v := range k.TemplateVersions {
-		out = append(out, k.NewClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
+		out = append(out, k.NewClaim("revisions-"+v, "Revisions of "+v,
+			"the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
 			workload.ExpectValues(workload.RevisionSeries(v), fullWindow, h.numbers(v)...),
 			deployment.RuleNextRevisionNumber, deployment.RuleRevisionHistoryLimit))
 	}
-	out = append(out, k.NewClaim("revisions", "the Deployment has exactly these revisions",
+	out = append(out, k.NewClaim("revisions", "Deployment revisions",
+		"the Deployment has exactly these revisions",
 		workload.ExpectTexts(workload.SeriesRevision, fullWindow, toStrings(h.deploymentRevisions())...), deployment.RuleNextRevisionNumber))
 	for _, r := range h.end.Revisions() {
 		if len(r.PreviousNumbers) > 0 {
 			numbers := strings.Join(toStrings(r.PreviousNumbers), ",")
-			out = append(out, k.claim("past-"+r.Template,
+			out = append(out, k.claim("past-"+r.Template, "Revision history of "+r.Template,
 				"the numbers that the ReplicaSet of "+r.Template+" had before are kept in its annotation revision-history",
 				workload.ExpectFinalText(revisionHistorySeries(r.Template), fullWindow, numbers), past))
 		}
@@ -98,7 +104,8 @@ func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 	for _, v := range k.TemplateVersions {
 		count := min(1, h.rows[len(h.rows)-1].number(v))
 		out = append(out, judge.Claim{
-			ID: "kept-" + v, Basis: cleanup,
+			ID: "kept-" + v, Title: "Cleanup of " + v,
+			Basis:    cleanup,
 			Sentence: fmt.Sprintf("what becomes of the ReplicaSet of %s, with a limit of %d old ones", v, k.p.RevisionHistoryLimit),
 			Check: workload.FormattedCheck{Check: workload.ExpectFinalValue(workload.ReplicaSetCountSeries(v), fullWindow, count),
 				Format: workload.FormatBool("removed", "kept")},
@@ -106,7 +113,8 @@ func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 	}
 	peak := workload.ExpectPeakPods(seriesReplicaSetCount, fullWindow, h.maxReplicaSets(), h.maxReplicaSets())
 	peak.Unit = "ReplicaSets"
-	return append(out, judge.Claim{ID: "most-kept", Basis: cleanup, Check: peak,
+	return append(out, judge.Claim{ID: "most-kept", Title: "Maximum ReplicaSets",
+		Basis: cleanup, Check: peak,
 		Sentence: "ReplicaSets at the same time: the old ones of the limit, the one that is left and the new one",
 	}, k.currentReplicaSetClaim())
 }
@@ -119,8 +127,9 @@ func (k claimBuilder) currentReplicaSetClaim() judge.Claim {
 		of = append(of, workload.ReplicaSetCountSeries(v))
 	}
 	return judge.Claim{
-		ID: "current-stays", Sentence: "the ReplicaSet of the Deployment's own template is never removed, whatever the limit",
-		Basis: append(k.sources(oldOnly), k.SourceRefs(deployment.RuleRevisionHistoryLimit)...),
+		ID: "current-stays", Title: "Current ReplicaSet kept",
+		Sentence: "the ReplicaSet of the Deployment's own template is never removed, whatever the limit",
+		Basis:    append(k.sources(oldOnly), k.SourceRefs(deployment.RuleRevisionHistoryLimit)...),
 		Check: judge.StateTransitionCheck{
 			SeriesNames: of, ModelDescription: "the current one stays", MinTransitions: len(k.TemplateVersions), Window: fullWindow,
 			NewValidator: func() judge.StateValidator { return (&currentReplicaSetChecker{versions: k.TemplateVersions}).next },

@@ -1,6 +1,7 @@
 package scripted
 
 import (
+	"fmt"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
@@ -25,6 +26,7 @@ func predict[P scenarioParams](p P, in scenario.PredictionInput) (judge.Predicti
 	}
 	all := series.Window{FirstStep: c.phases[0].steps(0).FirstStep, LastStep: workload.StepQuietPeriod}
 	out := c.basePrediction(in, c, all)
+	out.Event = "the script [" + strings.Join(p.scriptParams().Script, ", ") + "]"
 	floor, lower := c.start.minReady, c.start.settled.ready()
 	for i, l := range c.phases {
 		out.Claims = append(out.Claims, l.claims(i)...)
@@ -35,11 +37,15 @@ func predict[P scenarioParams](p P, in scenario.PredictionInput) (judge.Predicti
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineOutageSeries(),
 		workload.DefinePodsBelow(workload.SeriesAvailabilityShortfall, "ready pods that are missing below the lower fence",
 			workload.SeriesReadyPods, floor))
-	guard := func(id string, worst int) judge.Guard {
-		return judge.Guard{ID: id, Sentence: guardDescriptions()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
+	guard := func(id, title string, impact func(judge.Peak) judge.Impact, worst int) judge.Guard {
+		return judge.Guard{ID: id, Title: title, Impact: impact,
+			Sentence: guardDescriptions()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
 			Limit: judge.GuardLimit(in.Guards, id, 0), PredictedWorst: new(float64(max(0, worst))), Window: all}
 	}
-	out.Guards = []judge.Guard{guard(workload.OutageGuard, 1-lower), guard(workload.SeriesAvailabilityShortfall, floor-lower)}
+	out.Guards = []judge.Guard{
+		guard(workload.OutageGuard, workload.OutageTitle, workload.OutageImpact, 1-lower),
+		guard(workload.SeriesAvailabilityShortfall, workload.ShortfallTitle, workload.ShortfallImpact, floor-lower),
+	}
 	if last := c.phaseFromEnd(0); last.isStuck() {
 		out.Notes = append(out.Notes, "stuck: "+last.describeStuck())
 	}
@@ -62,11 +68,14 @@ func (l phase) lowestReady() int {
 
 func (l phase) claims(i int) []judge.Claim {
 	id, steps := strings.ReplaceAll(l.steps(i).FirstStep, " ", "-"), l.steps(i)
+	name := fmt.Sprintf("move %d (%s)", i+1, l.move)
 	basis := []string{l.source.String()}
 	return []judge.Claim{
-		{ID: id + "-answer", Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
-			Basis: basis, Check: podCountsCheck{l.afterMove, workload.StepWindow(steps.FirstStep)}},
-		{ID: id + "-rest", Sentence: "ready and existing pods when all are ready that can be", Basis: basis,
+		{ID: id + "-answer", Title: "Pods right after " + name,
+			Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
+			Basis:    basis, Check: podCountsCheck{l.afterMove, workload.StepWindow(steps.FirstStep)}},
+		{ID: id + "-rest", Title: "Settled pods after " + name,
+			Sentence: "ready and existing pods when all are ready that can be", Basis: basis,
 			Check: podCountsCheck{l.settled, steps}},
 	}
 }

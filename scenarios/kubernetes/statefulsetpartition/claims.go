@@ -21,8 +21,9 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 		sentence += fmt.Sprintf("; the second time that %d leaves is by hand", k.NeverReadyOrdinal)
 	}
 	return judge.Claim{
-		ID: "order", Sentence: sentence,
-		Basis: k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleWaitWhileUnavailable)...),
+		ID: "order", Title: "Pod deletion order",
+		Sentence: sentence,
+		Basis:    k.basis(append(k.updateRules(), statefulset.RulePartition, statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.StateTransitionCheck{
 			SeriesNames: of, ModelDescription: formatOrdinals(going), ExpectedValues: judge.IntsToValues(going...),
 			MinTransitions: 2 * len(going), Window: workload.UpdateWindow,
@@ -63,9 +64,10 @@ func (k claimBuilder) ordinalClaims() []judge.Claim {
 			want = append(want, series.Text(version))
 		}
 		out = append(out, judge.Claim{
-			ID: fmt.Sprintf("ordinal-%d", i), Sentence: fmt.Sprintf("the pods there are at ordinal %d, one after the other", i),
-			Basis: k.basis(statefulset.RuleRevisionForNewPod, statefulset.RulePartition, statefulset.RuleReuseEqualRevision),
-			Check: judge.SequenceCheck{SeriesName: workload.OrdinalVersionSeries(i), ExpectedValues: want, Window: workload.UpdateWindow},
+			ID: fmt.Sprintf("ordinal-%d", i), Title: fmt.Sprintf("Versions of pod %d", i),
+			Sentence: fmt.Sprintf("the pods there are at ordinal %d, one after the other", i),
+			Basis:    k.basis(statefulset.RuleRevisionForNewPod, statefulset.RulePartition, statefulset.RuleReuseEqualRevision),
+			Check:    judge.SequenceCheck{SeriesName: workload.OrdinalVersionSeries(i), ExpectedValues: want, Window: workload.UpdateWindow},
 		})
 	}
 	return out
@@ -97,14 +99,16 @@ func (k claimBuilder) partitionClaims() []judge.Claim {
 	var out []judge.Claim
 	for i, n := range k.protectedPartitions() {
 		c := judge.Claim{
-			ID: "below-partition", Sentence: fmt.Sprintf("no pod below ordinal %d is touched while the partition is there", n),
-			Basis: k.basis(statefulset.RulePartition),
+			ID: "below-partition", Title: "Pods below the partition",
+			Sentence: fmt.Sprintf("no pod below ordinal %d is touched while the partition is there", n),
+			Basis:    k.basis(statefulset.RulePartition),
 		}
 		window := k.firstPhaseWindow()
 		if i > 0 || k.lowestPartition() >= n {
 			window = workload.UpdateWindow
 		}
 		if i > 0 {
+			c.Title = "Pods below both partitions"
 			c.ID, c.Sentence = "below-both", fmt.Sprintf("no pod below ordinal %d is touched at all", n)
 		}
 		c.Check = workload.ExpectAlways(workload.SeriesEquals(workload.PodsBelowPartitionSeries(n), n), window,
@@ -123,7 +127,8 @@ const minOverlapStartup = 200 * time.Millisecond
 func (k claimBuilder) minReadyClaim() judge.Claim {
 	lower, isExact := k.sim.trace.MinReady(), k.PodStartupTime.AsTimeDuration() >= minOverlapStartup
 	return judge.Claim{
-		ID: "least-ready", Sentence: fmt.Sprintf("at worst %d of %d pods are ready", lower, k.Replicas),
+		ID: "least-ready", Title: "Minimum ready pods",
+		Sentence: fmt.Sprintf("at worst %d of %d pods are ready", lower, k.Replicas),
 		Basis: k.basis(statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailableScope, statefulset.RuleMaxUnavailable,
 			statefulset.RuleMaxUnavailableFeatureGate, statefulset.RuleDropMaxUnavailableField),
 		Check: workload.ExpectMinPods(workload.SeriesReadyPods, workload.UpdateWindow, lower, isExact),
@@ -134,9 +139,10 @@ func (k claimBuilder) minReadyClaim() judge.Claim {
 // exists even without pods.
 func (k claimBuilder) noSurgeClaim() judge.Claim {
 	return judge.Claim{
-		ID: "no-surge", Sentence: "the status never counts more pods than there are replicas",
-		Basis: k.basis(statefulset.RuleCreateMissingPod),
-		Check: workload.ExpectPeakPods(workload.SeriesStatusReplicas, workload.UpdateWindow, k.Replicas, k.Replicas),
+		ID: "no-surge", Title: "No surge pods",
+		Sentence: "the status never counts more pods than there are replicas",
+		Basis:    k.basis(statefulset.RuleCreateMissingPod),
+		Check:    workload.ExpectPeakPods(workload.SeriesStatusReplicas, workload.UpdateWindow, k.Replicas, k.Replicas),
 	}
 }
 
@@ -145,7 +151,8 @@ func (k claimBuilder) noSurgeClaim() judge.Claim {
 func (k claimBuilder) controllerActionsClaim() judge.Claim {
 	of := slices.Concat(statefulSetSeries, k.seriesOfOrdinals(workload.OrdinalPodStateSeries))
 	return judge.Claim{
-		ID: "moves", Sentence: "every pod that is made or deleted is a move of the controller, from a state that it can have seen",
+		ID: "moves", Title: "Pod creations and deletions",
+		Sentence: "every pod that is made or deleted is a move of the controller, from a state that it can have seen",
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleCreateMissingPod, statefulset.RuleRevisionForNewPod,
 			statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.StateTransitionCheck{
@@ -165,27 +172,32 @@ func (k claimBuilder) maxUnavailableClaim() judge.Claim {
 		want = k.MaxUnavailable.String()
 	}
 	return judge.Claim{
-		ID: "max-unavailable", Sentence: "maxUnavailable as the API server stored it",
-		Basis: k.basis(statefulset.RuleDropMaxUnavailableField, statefulset.RuleMaxUnavailableFeatureGate),
-		Check: workload.ExpectFinalText(workload.SeriesStoredMaxUnavailable, workload.UpdateWindow, want),
+		ID: "max-unavailable", Title: "Stored maxUnavailable",
+		Sentence: "maxUnavailable as the API server stored it",
+		Basis:    k.basis(statefulset.RuleDropMaxUnavailableField, statefulset.RuleMaxUnavailableFeatureGate),
+		Check:    workload.ExpectFinalText(workload.SeriesStoredMaxUnavailable, workload.UpdateWindow, want),
 	}
 }
 
 // statusClaims claims the StatefulSet's status at the end of a window.
-func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) []judge.Claim {
-	final := func(what, sentence, of string, want int, words func(string) string, rules ...statefulset.Rule) judge.Claim {
+func (k claimBuilder) statusClaims(id, when string, window series.Window, s snapshot) []judge.Claim {
+	final := func(what, title, sentence, of string, want int, words func(string) string, rules ...statefulset.Rule) judge.Claim {
 		return judge.Claim{
-			ID: id + "-" + what, Sentence: sentence, Basis: k.basis(rules...),
+			ID: id + "-" + what, Title: title + " " + when,
+			Sentence: sentence, Basis: k.basis(rules...),
 			Check: workload.FormattedCheck{Check: workload.ExpectFinalValue(of, window, want), Format: words},
 		}
 	}
 	completed := int(workload.BoolValue(s.completed()).Num)
 	return []judge.Claim{
-		final("observed", "the controller has seen the spec", workload.SeriesSpecObserved, 1, workload.FormatYesNo,
+		final("observed", "Spec observed",
+			"the controller has seen the spec", workload.SeriesSpecObserved, 1, workload.FormatYesNo,
 			statefulset.RuleObservedGeneration),
-		final("updated", "pods at the template's revision, by the status", workload.SeriesUpdatedReplicas,
+		final("updated", "Updated pods",
+			"pods at the template's revision, by the status", workload.SeriesUpdatedReplicas,
 			s.updated(), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleCompleteRollingUpdate),
-		final("completed", "whether the update is complete: currentRevision is updateRevision", workload.SeriesUpdateCompleted,
+		final("completed", "Update complete",
+			"whether the update is complete: currentRevision is updateRevision", workload.SeriesUpdateCompleted,
 			completed, workload.FormatYesNo, statefulset.RuleCompleteRollingUpdate, statefulset.RuleReuseEqualRevision),
 	}
 }
@@ -193,24 +205,27 @@ func (k claimBuilder) statusClaims(id string, window series.Window, s snapshot) 
 // stuckPodClaims claims the state of the unready pod before and after the template is rolled back.
 func (k claimBuilder) stuckPodClaims() []judge.Claim {
 	rolledBack := series.Window{FirstStep: StepRollback, LastStep: stepWaitAfterRollback}
-	at := func(id, sentence string, s snapshot, window series.Window) judge.Claim {
+	at := func(id, title, sentence string, s snapshot, window series.Window) judge.Claim {
 		return judge.Claim{
-			ID: id, Sentence: sentence, Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
+			ID: id, Title: title, Sentence: sentence, Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
 			Check: workload.ExpectFinalText(workload.OrdinalPodStateSeries(k.NeverReadyOrdinal), window,
 				s.pods[k.NeverReadyOrdinal].String()),
 		}
 	}
 	out := []judge.Claim{
-		at("stuck-pod", "the pod that does not become ready, at the end of the update", k.sim.afterUpdate, k.firstPhaseWindow()),
-		at("rollback-pod", "the same ordinal, some time after the template was rolled back", k.sim.afterRollback, rolledBack),
+		at("stuck-pod", "Stuck pod after the update",
+			"the pod that does not become ready, at the end of the update", k.sim.afterUpdate, k.firstPhaseWindow()),
+		at("rollback-pod", "Stuck pod after the rollback",
+			"the same ordinal, some time after the template was rolled back", k.sim.afterRollback, rolledBack),
 	}
 	if !k.sim.needsManualDelete {
 		return out
 	}
 	pods := k.seriesOfOrdinals(workload.OrdinalPodStateSeries)
 	return append(out, judge.Claim{
-		ID: "rollback-quiet", Sentence: "rolling the template back replaces nothing: the pod that is not ready must be deleted by hand",
-		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
+		ID: "rollback-quiet", Title: "No progress after the rollback",
+		Sentence: "rolling the template back replaces nothing: the pod that is not ready must be deleted by hand",
+		Basis:    k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.NoChangeCheck{
 			SeriesNames: pods, MinQuietDuration: k.QuietPeriod.AsTimeDuration(), Window: rolledBack,
 			LivenessProof: &judge.ResponsivenessCheck{ // recreating the pod proves that the controller was alive

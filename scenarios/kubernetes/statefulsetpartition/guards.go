@@ -1,6 +1,8 @@
 package statefulsetpartition
 
 import (
+	"fmt"
+
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/statefulset"
 	"reckon.dev/reckon/scenarios/kubernetes/workload"
@@ -16,7 +18,8 @@ var guardDescriptions = map[string]string{
 
 func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 	g := judge.Guard{
-		ID: UnreadyGuard, Sentence: guardDescriptions[UnreadyGuard], Series: UnreadyGuard,
+		ID: UnreadyGuard, Title: "Unready pods", Impact: k.unreadyImpact,
+		Sentence: guardDescriptions[UnreadyGuard], Series: UnreadyGuard,
 		Limit: judge.GuardLimit(limits, UnreadyGuard, 1), Window: workload.UpdateWindow,
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailable)...),
 	}
@@ -25,4 +28,8 @@ func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 		g.PredictedWorst = new(float64(worst))
 	}
 	return g
+}
+
+func (p *Params) unreadyImpact(peak judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbLeave, Object: fmt.Sprintf("%g of %s unready", peak.Value, workload.FormatCount(p.Replicas, "pods"))}
 }

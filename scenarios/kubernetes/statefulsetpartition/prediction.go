@@ -25,6 +25,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	rules, spec := p.ModelRulesAndSpec(in.Versions)
 	k := claimBuilder{p, rules, spec, p.simulate(rules, spec, settleInOrder), workload.StoresMaxUnavailable(in.Versions)}
 	out := p.BasePrediction(in.Versions)
+	out.Event = p.event()
 	out.SeriesDefinitions = append(workload.StatefulSetSeriesDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2),
 		workload.DefineMissingPods(UnreadyGuard, "pods of the set that are missing or not ready", workload.SeriesReadyPods))
 	out.Chart, out.Tables = chart(), []judge.Table{k.table()}
@@ -39,13 +40,24 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	if p.MaxUnavailable.Value > 0 {
 		out.Claims = append(out.Claims, k.maxUnavailableClaim())
 	}
-	out.Claims = append(out.Claims, k.statusClaims("staged", k.firstPhaseWindow(), k.sim.afterUpdate)...)
+	out.Claims = append(out.Claims, k.statusClaims("staged", "after the first phase", k.firstPhaseWindow(), k.sim.afterUpdate)...)
 	if p.NeverReadyOrdinal != notSet {
 		out.Claims = append(out.Claims, k.stuckPodClaims()...)
 	}
-	out.Claims = append(out.Claims, k.statusClaims("final", workload.UpdateWindow, k.sim.final)...)
+	out.Claims = append(out.Claims, k.statusClaims("final", "at the end", workload.UpdateWindow, k.sim.final)...)
 	out.Claims = append(out.Claims, k.steadyStateClaim())
 	return out, nil
+}
+
+// event names what the script does to the StatefulSet.
+func (p *Params) event() string {
+	switch {
+	case p.NeverReadyOrdinal != notSet:
+		return "a stuck update with its rollback"
+	case p.Partition > 0:
+		return "a partitioned update"
+	}
+	return "a rolling update"
 }
 
 func (k claimBuilder) basis(rules ...statefulset.Rule) []string {

@@ -37,6 +37,7 @@ func NewClaimBuilder(d DeploymentParams, in scenario.PredictionInput, versions .
 // claims.
 func (k ClaimBuilder) BasePrediction() judge.Prediction {
 	return judge.Prediction{
+		Workload:          k.Deployment.Origin.WorkloadName("Deployment", k.Deployment.Replicas),
 		Model:             "deployment " + string(k.Rules.Group),
 		SeriesDefinitions: DeploymentSeriesDefinitions(k.TemplateVersions...),
 		Chart:             k.chart(),
@@ -56,13 +57,14 @@ func (k ClaimBuilder) SourceRefs(rules ...deployment.Rule) []string {
 }
 
 // NewClaim returns a claim that cites the Kubernetes source locations of the given model rules.
-func (k ClaimBuilder) NewClaim(id, sentence string, check judge.Check, rules ...deployment.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: check}
+func (k ClaimBuilder) NewClaim(id, title, sentence string, check judge.Check, rules ...deployment.Rule) judge.Claim {
+	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: k.SourceRefs(rules...), Check: check}
 }
 
 // MaxPodsClaim claims that the sum of spec.replicas over all ReplicaSets never exceeds upper.
 func (k ClaimBuilder) MaxPodsClaim(upper int, window series.Window) judge.Claim {
-	return k.NewClaim("ceiling", fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
+	return k.NewClaim("ceiling", "Maximum desired pods",
+		fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
 		ExpectPeakPods(SeriesTotalDesiredPods, window, k.Deployment.Replicas, upper),
 		deployment.RuleSurgeUnavailableRounding, deployment.RuleNewReplicaSetSize)
 }
@@ -74,10 +76,12 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 		return nil
 	}
 	return []judge.Claim{
-		k.NewClaim("floor", fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", lower),
+		k.NewClaim("floor", "Minimum available pods",
+			fmt.Sprintf("the ReplicaSets never report fewer than %d available pods", lower),
 			ExpectMinPods(SeriesAvailablePods, window, lower, false),
 			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
-		k.NewClaim("floor-pods", fmt.Sprintf("never fewer than %d pods are ready", lower),
+		k.NewClaim("floor-pods", "Minimum ready pods",
+			fmt.Sprintf("never fewer than %d pods are ready", lower),
 			ExpectMinPods(SeriesReadyPods, window, lower, false),
 			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets, deployment.RulePodDeletionOrder),
 	}
@@ -90,14 +94,16 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) judge.Claim {
 	n := k.Deployment.Replicas
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.CapabilityKubelet) {
-		return k.NewClaim("existing", "no more pods than replicas run at any time, terminating ones included",
+		return k.NewClaim("existing", "Maximum running pods",
+			"no more pods than replicas run at any time, terminating ones included",
 			ExpectPeakPods(seriesUnfinishedPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
 	}
 	if k.Deployment.Strategy == Recreate {
-		return k.NewClaim("existing", "no more pods than replicas exist at any time, terminating ones included",
+		return k.NewClaim("existing", "Maximum existing pods",
+			"no more pods than replicas exist at any time, terminating ones included",
 			ExpectPeakPods(SeriesExistingPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
 	}
-	return k.NewClaim("existing",
+	return k.NewClaim("existing", "Maximum existing pods",
 		fmt.Sprintf("pods that exist, terminating ones included, may pass the upper fence of %d: no fence counts them", upper),
 		ExpectPeakPods(SeriesExistingPods, window, n, upper+old), deployment.RuleNewReplicaSetSize)
 }
@@ -106,8 +112,9 @@ func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) ju
 // `kubectl rollout status` has returned.
 func (k ClaimBuilder) OldPodShutdownTimeClaim(window series.Window) judge.Claim {
 	return judge.Claim{
-		ID: "done-early", Sentence: "from the rollout's completion to the end of its last terminating pod",
-		Basis: append(k.SourceRefs(deployment.RuleRolloutComplete), "how long a pod takes to terminate, and what the control loops need"),
+		ID: "done-early", Title: "Termination time after the rollout",
+		Sentence: "from the rollout's completion to the end of its last terminating pod",
+		Basis:    append(k.SourceRefs(deployment.RuleRolloutComplete), "how long a pod takes to terminate, and what the control loops need"),
 		Check: judge.ElapsedTimeCheck{
 			StartCondition: SeriesEquals(seriesRolloutComplete, 1),
 			EndCondition:   SeriesEquals(seriesTerminatingPods, 0),
@@ -124,7 +131,8 @@ func (k ClaimBuilder) SizeSequenceClaims(window series.Window) (out []judge.Clai
 	all := deployment.ExploreAllRollouts(spec, deployment.PodFailureLimits{})
 	for _, v := range k.TemplateVersions {
 		if sizes, ok := all.SizeSequenceByVersion[v]; ok && all.AllStatesExplored && all.HasUniqueScalingOrder {
-			out = append(out, k.NewClaim("sizes-"+v, "the ReplicaSet of "+v+" takes exactly these sizes: no other order is possible",
+			out = append(out, k.NewClaim("sizes-"+v, "ReplicaSet sizes of "+v,
+				"the ReplicaSet of "+v+" takes exactly these sizes: no other order is possible",
 				ExpectValues(DesiredReplicasSeries(v), window, sizes...),
 				deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods, deployment.RuleScaleDownOldReplicaSets))
 		}
@@ -136,37 +144,44 @@ func (k ClaimBuilder) SizeSequenceClaims(window series.Window) (out []judge.Clai
 // Progressing condition then reports a complete rollout.
 func (k ClaimBuilder) RolloutCompleteClaims(revision int, window series.Window) []judge.Claim {
 	return []judge.Claim{
-		k.NewClaim("final-revision", "the Deployment's revision at the end",
+		k.NewClaim("final-revision", "Final revision",
+			"the Deployment's revision at the end",
 			ExpectFinalText(SeriesRevision, window, fmt.Sprint(revision)), deployment.RuleNextRevisionNumber),
-		k.NewClaim("final-progressing", "the condition Progressing at the end",
+		k.NewClaim("final-progressing", "Final Progressing condition",
+			"the condition Progressing at the end",
 			ExpectFinalText(SeriesProgressingCondition, window, "True/NewReplicaSetAvailable"), deployment.RuleRolloutComplete),
 	}
 }
 
 // FinalSizeClaim claims the spec.replicas of one version's ReplicaSet at the end of the window.
 func (k ClaimBuilder) FinalSizeClaim(version string, size int, window series.Window) judge.Claim {
-	return k.NewClaim("final-"+version, "the wanted size of "+version+" at the end",
+	return k.NewClaim("final-"+version, "Final ReplicaSet size of "+version,
+		"the wanted size of "+version+" at the end",
 		ExpectFinalValue(DesiredReplicasSeries(version), window, size), deployment.RuleScaleDownOldReplicaSets)
 }
 
 // FinalStateClaims claims that all pods end up at one version and that the Deployment reports a
 // complete rollout.
 func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, window series.Window) []judge.Claim {
-	out := append(k.RolloutCompleteClaims(revision, window), k.NewClaim("final-available", "available pods at the end",
+	out := append(k.RolloutCompleteClaims(revision, window), k.NewClaim("final-available", "Final available pods",
+		"available pods at the end",
 		ExpectFinalValue(SeriesAvailablePods, window, replicas), deployment.RuleNewReplicaSetSize))
 	sizes := map[string]int{version: replicas}
 	for _, v := range k.TemplateVersions {
 		out = append(out, k.FinalSizeClaim(v, sizes[v], window))
 	}
 	if k.NoPods {
-		return append(out, k.NewClaim("no-pods", "no pod ever exists",
+		return append(out, k.NewClaim("no-pods", "No pods created",
+			"no pod ever exists",
 			judge.SequenceCheck{SeriesName: SeriesExistingPods, LivenessSeries: SeriesSpecReplicas, Window: window},
 			deployment.RuleNewReplicaSetSize))
 	}
 	return append(out,
-		k.NewClaim("final-ready", "pods of "+version+" that are ready at the end",
+		k.NewClaim("final-ready", "Final ready pods",
+			"pods of "+version+" that are ready at the end",
 			ExpectFinalValue(ReadyPodsSeries(version), window, replicas), deployment.RuleRolloutComplete),
-		k.NewClaim("final-existing", "pods that exist at the end, terminating ones included",
+		k.NewClaim("final-existing", "Final pod count",
+			"pods that exist at the end, terminating ones included",
 			ExpectFinalValue(SeriesExistingPods, window, replicas), deployment.RuleScaleDownOldReplicaSets))
 }
 
@@ -176,9 +191,11 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 	var out []judge.Claim
 	for _, v := range k.TemplateVersions {
 		out = append(out,
-			k.NewClaim("revisions-"+v, "the ReplicaSet of "+v+" has exactly these revisions, 0 before it exists",
+			k.NewClaim("revisions-"+v, "Revisions of "+v,
+				"the ReplicaSet of "+v+" has exactly these revisions, 0 before it exists",
 				ExpectValues(RevisionSeries(v), window, revisions[v]...), deployment.RuleNextRevisionNumber),
-			k.NewClaim("one-set-"+v, "there is never a second ReplicaSet of "+v,
+			k.NewClaim("one-set-"+v, "ReplicaSet count of "+v,
+				"there is never a second ReplicaSet of "+v,
 				judge.BoundCheck{SeriesName: ReplicaSetCountSeries(v), Extreme: judge.ExtremumMax, Low: 1, High: 1, Window: window},
 				deployment.RuleFindNewReplicaSet))
 	}
@@ -202,8 +219,9 @@ func (k ClaimBuilder) SteadyStateClaim(d time.Duration) judge.Claim {
 // last change, while its controller is alive.
 func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 	return judge.Claim{
-		ID: "quiet", Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
-		Basis: []string{"no rule of the model has anything left to do"},
+		ID: "quiet", Title: "Steady state",
+		Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
+		Basis:    []string{"no rule of the model has anything left to do"},
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: d, Window: StepWindow(StepQuietPeriod),
 			LivenessProof: &judge.ResponsivenessCheck{
@@ -324,8 +342,9 @@ const MaxPodStartTime = 15 * time.Second
 // sourceRefs are the Kubernetes source locations that cause the outage.
 func OutageDurationClaim(low, high time.Duration, window series.Window, sourceRefs []string) judge.Claim {
 	return judge.Claim{
-		ID: "outage", Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
-		Basis: append(sourceRefs, "the new pod's start-up, and what the control loops need"),
+		ID: "outage", Title: "Outage duration",
+		Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
+		Basis:    append(sourceRefs, "the new pod's start-up, and what the control loops need"),
 		Check: judge.ElapsedTimeCheck{StartCondition: SeriesBelow(SeriesReadyPods, 1), EndCondition: SeriesAtLeast(SeriesReadyPods, 1),
 			Min: low, Max: high, Window: window},
 	}

@@ -68,6 +68,11 @@ func FormatWithUnit(units string) func(value string) string {
 	}
 }
 
+// FormatCount formats a number with its unit, given in the plural: "1 pod", "2 pods".
+func FormatCount[N int | float64](n N, units string) string {
+	return FormatWithUnit(units)(fmt.Sprint(n))
+}
+
 // ExpectAlways returns a check that cond holds throughout the window. Reports print the text held
 // if it does, and otherwise insert the observed value into the format string brokenFormat.
 func ExpectAlways(cond judge.Cond, in series.Window, held, brokenFormat string) judge.Check {

@@ -23,9 +23,29 @@ const OutageGuard = "gap"
 // OutageDescription describes OutageGuard to users.
 const OutageDescription = "1 while no pod is ready; by default never"
 
+// Titles of the guards that several scenarios share.
+const (
+	OutageTitle    = "Outage (no ready pod)"
+	ShortfallTitle = "Pods unavailable beyond maxUnavailable"
+)
+
+// OutageImpact describes a violation of OutageGuard.
+func OutageImpact(judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbLeave, Object: "no pod ready"}
+}
+
+// ShortfallImpact describes having fewer available pods than replicas - maxUnavailable.
+func ShortfallImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbLeave, Object: FormatCount(p.Value, "more pods") + " unavailable than maxUnavailable allows"}
+}
+
+func maxPodsImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbRaise, Object: "the total size of the ReplicaSets to " + FormatCount(p.Value, "pods")}
+}
+
 // DefineOutageSeries defines the series that OutageGuard limits.
 func DefineOutageSeries() series.Definition {
-	return series.Definition{Name: OutageGuard, Description: "1 while no pod is ready", Derive: &series.Derived{
+	return series.Definition{Name: OutageGuard, Unit: judge.UnitYesNo, Description: "1 while no pod is ready", Derive: &series.Derived{
 		Inputs: []string{SeriesReadyPods}, Value: func(in []float64) float64 { return BoolValue(in[0] <= 0).Num },
 	}}
 }
@@ -57,9 +77,11 @@ func (k ClaimBuilder) ConfiguredPodBoundGuards(limits map[string]float64, upper 
 func (k ClaimBuilder) PodBoundGuards(limits map[string]float64, upper int, window series.Window) []judge.Guard {
 	names, basis := PodBoundGuardDescriptions(), k.SourceRefs(deployment.RuleSurgeUnavailableRounding)
 	return []judge.Guard{
-		{ID: maxPodsGuard, Sentence: names[maxPodsGuard], Basis: basis, Series: SeriesTotalDesiredPods,
+		{ID: maxPodsGuard, Title: "Total desired pods", Impact: maxPodsImpact,
+			Sentence: names[maxPodsGuard], Basis: basis, Series: SeriesTotalDesiredPods,
 			Limit: judge.GuardLimit(limits, maxPodsGuard, float64(upper)), PredictedWorst: new(float64(upper)), Window: window},
-		{ID: shortfallGuard, Sentence: names[shortfallGuard], Basis: basis, Series: SeriesAvailabilityShortfall,
+		{ID: shortfallGuard, Title: ShortfallTitle, Impact: ShortfallImpact,
+			Sentence: names[shortfallGuard], Basis: basis, Series: SeriesAvailabilityShortfall,
 			Limit: limits[shortfallGuard], PredictedWorst: new(0.0), Window: window},
 	}
 }

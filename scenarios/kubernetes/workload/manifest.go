@@ -43,6 +43,16 @@ type Origin struct {
 	Notes            []string          `json:"notes,omitempty"`
 }
 
+// WorkloadName returns the object's namespace and name. If o is nil, it describes a sample workload
+// of the given kind and size instead.
+func (o *Origin) WorkloadName(kind string, replicas int) string {
+	if o == nil {
+		return fmt.Sprintf("sample %s (%s)", kind, FormatCount(replicas, "replicas"))
+	}
+	name, _, _ := strings.Cut(o.Description, " of ")
+	return name
+}
+
 // PredictionNotes returns notes that name the manifest behind a prediction. It returns nil if o is
 // nil.
 func (o *Origin) PredictionNotes() []string {

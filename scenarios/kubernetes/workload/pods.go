@@ -19,8 +19,9 @@ func (k ClaimBuilder) PodCountClaims(window series.Window) []judge.Claim {
 		of = append(of, DesiredReplicasSeries(v), NonTerminatingPodsSeries(v))
 	}
 	return []judge.Claim{{
-		ID: "pods-follow", Sentence: "no pod is made beyond what its ReplicaSet wants, and none goes before it wants fewer",
-		Basis: []string{"pkg/controller/replicaset/replica_set.go, manageReplicas: the difference between the pods and spec.replicas"},
+		ID: "pods-follow", Title: "Pod creations and deletions",
+		Sentence: "no pod is made beyond what its ReplicaSet wants, and none goes before it wants fewer",
+		Basis:    []string{"pkg/controller/replicaset/replica_set.go, manageReplicas: the difference between the pods and spec.replicas"},
 		Check: judge.StateTransitionCheck{
 			SeriesNames: of, ModelDescription: "only pods that are wanted", Window: window,
 			NewValidator: func() judge.StateValidator { return (&podCountChecker{versions: k.TemplateVersions}).next },

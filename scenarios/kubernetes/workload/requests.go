@@ -195,7 +195,8 @@ func (p ServingParams) peakErrorPercent(d DeploymentParams, startup time.Duratio
 // LostRequestClaims returns claims about how many requests the update loses, and when.
 func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, window series.Window) []judge.Claim {
 	cost := p.PredictRequestLoss(k.Deployment, startup)
-	out := []judge.Claim{{ID: "lost", Sentence: cost.Explanation, Basis: cost.SourceRefs,
+	out := []judge.Claim{{ID: "lost", Title: "Failed requests",
+		Sentence: cost.Explanation, Basis: cost.SourceRefs,
 		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
 			Min: cost.MinFailed, Max: cost.MaxFailed, Window: window}}}
 	if cost.MaxFailed > 0 {
@@ -203,8 +204,9 @@ func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, 
 	}
 	if cost.MinOutage >= time.Second {
 		out = append(out, judge.Claim{
-			ID: "unserved", Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
-			Basis: []string{refProxyFallback, refNoEndpoints, refNoRetry}, Check: expectNoResponse(seriesRoutablePods, window),
+			ID: "unserved", Title: "Responses during the outage",
+			Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
+			Basis:    []string{refProxyFallback, refNoEndpoints, refNoRetry}, Check: expectNoResponse(seriesRoutablePods, window),
 		})
 	}
 	return append(out, k.responseClaims(startup, window)...)
@@ -228,9 +230,10 @@ func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window
 			continue
 		}
 		out = append(out, judge.Claim{
-			ID: "answers-" + v, Sentence: v + " answers only while a pod of it is ready, terminating or not",
-			Basis: []string{refTerminatingEndpoint, refProxyFallback},
-			Check: expectNoResponse(routablePodsSeries(v), window, v),
+			ID: "answers-" + v, Title: "Responses from unready " + v + " pods",
+			Sentence: v + " answers only while a pod of it is ready, terminating or not",
+			Basis:    []string{refTerminatingEndpoint, refProxyFallback},
+			Check:    expectNoResponse(routablePodsSeries(v), window, v),
 		})
 	}
 	return out
@@ -241,7 +244,8 @@ func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window
 func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) judge.Claim {
 	serves := p.servingTimeAfterDeletion(k.Deployment)
 	return judge.Claim{
-		ID: "lost-only-then", Sentence: fmt.Sprintf("no request fails but from SIGTERM, %s after the first deletion, to %s after pods are ready and none terminates",
+		ID: "lost-only-then", Title: "Failures outside pod shutdown",
+		Sentence: fmt.Sprintf("no request fails but from SIGTERM, %s after the first deletion, to %s after pods are ready and none terminates",
 			serves, staleRouteTime),
 		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refProxySync},
 		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),

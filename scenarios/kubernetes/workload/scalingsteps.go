@@ -23,7 +23,8 @@ func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.C
 		}
 	}
 	return judge.Claim{
-		ID: "moves", Sentence: "every change of a ReplicaSet's size is a write of the controller's loop, from a state that it can have seen",
+		ID: "moves", Title: "ReplicaSet scaling steps",
+		Sentence: "every change of a ReplicaSet's size is a write of the controller's loop, from a state that it can have seen",
 		Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods,
 			deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling),
 		Check: judge.StateTransitionCheck{

@@ -80,7 +80,10 @@ func StoresMaxUnavailable(versions map[string]string) bool {
 // BasePrediction returns a prediction with the model name and notes, but no series or claims.
 func (p StatefulSetParams) BasePrediction(versions map[string]string) judge.Prediction {
 	rules, _ := p.ModelRulesAndSpec(versions)
-	out := judge.Prediction{Model: "statefulset " + string(rules.Group), Notes: p.Origin.PredictionNotes()}
+	out := judge.Prediction{
+		Workload: p.Origin.WorkloadName("StatefulSet", p.Replicas),
+		Model:    "statefulset " + string(rules.Group), Notes: p.Origin.PredictionNotes(),
+	}
 	out.Notes = append(out.Notes, p.featureGateNotes(rules, versions)...)
 	return out
 }

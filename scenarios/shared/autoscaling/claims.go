@@ -26,7 +26,8 @@ func (k ClaimBuilder) SourceRefs(rules ...hpa.Rule) []string {
 // it, a constant size could also mean that the HPA is not working.
 func (k ClaimBuilder) ScalingActiveClaim(in series.Window) judge.Claim {
 	return judge.Claim{
-		ID: "active", Sentence: "the autoscaler computes a size from the metric all the time", Basis: k.SourceRefs(hpa.RuleScalingActive),
+		ID: "active", Title: "HPA ScalingActive condition",
+		Sentence: "the autoscaler computes a size from the metric all the time", Basis: k.SourceRefs(hpa.RuleScalingActive),
 		Check: ExpectAlwaysText(seriesScalingActive, validMetricFound, in),
 	}
 }
@@ -39,7 +40,8 @@ func ExpectAlwaysText(of, text string, in series.Window) judge.Check {
 // MinSyncsClaim claims that the HPA syncs at least the given number of times in the window.
 func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Window) judge.Claim {
 	return judge.Claim{
-		ID: "syncs", Sentence: sentence, Basis: k.SourceRefs(hpa.RuleSyncPeriod, hpa.RuleWriteStatusOnChange),
+		ID: "syncs", Title: "HPA syncs",
+		Sentence: sentence, Basis: k.SourceRefs(hpa.RuleSyncPeriod, hpa.RuleWriteStatusOnChange),
 		Check: judge.StateTransitionCheck{
 			SeriesNames: []string{seriesHeartbeat}, ModelDescription: fmt.Sprintf("at least %d syncs", minimum),
 			MinTransitions: minimum, Window: in,
@@ -57,8 +59,9 @@ func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Wind
 // syncing.
 func (k ClaimBuilder) SteadyStateClaim(replicas string, d time.Duration, in series.Window) judge.Claim {
 	return judge.Claim{
-		ID: "quiet-autoscaler", Sentence: "the size does not change after the end, while the autoscaler goes on looking",
-		Basis: k.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
+		ID: "quiet-autoscaler", Title: "HPA steady state",
+		Sentence: "the size does not change after the end, while the autoscaler goes on looking",
+		Basis:    k.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
 		Check: judge.NoChangeCheck{SeriesNames: []string{replicas, SeriesDesiredReplicas}, MinQuietDuration: d,
 			LivenessSeries: seriesHeartbeat,
 			MaxSilence:     SyncPeriod + workload.MaxReactionTime, Window: in},
