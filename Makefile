@@ -9,7 +9,7 @@ STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' 
 STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
 COMPONENTS := $(CURDIR)/bin/components
 
-.PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
+.PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
 # As components are built: so all of it shares what the compiler has cached.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
@@ -128,6 +128,10 @@ nightly:
 # Pages that are made of the code: commands, scenarios and drills.
 pages:
 	$(SHARED) $(TEST) ./harness/cli ./scenarios/argorollouts/rollout -run TestPages -update
+
+# Draws docs/images/rollback-timeline.svg from a committed recording.
+pictures:
+	$(SHARED) $(TEST) ./harness/cli -run TestPictures -update
 
 # Pages that are made of committed recordings: catalogue, track record, gates, and the
 # list of the recordings.

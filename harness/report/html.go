@@ -20,7 +20,7 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-//go:embed report.html.tmpl report.css report.js compare.html.tmpl compare.css campaign.html.tmpl campaign.css campaign.js
+//go:embed *.tmpl *.css *.js
 var assets embed.FS
 
 // pageTemplates parses the HTML templates on first use, because most commands write no HTML.

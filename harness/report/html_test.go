@@ -111,8 +111,8 @@ func TestPageShowsKeyResults(t *testing.T) {
 	runs := withTraffic(t)
 	for name, want := range map[string][]string{
 		"pass": {"AS PREDICTED", "UNSAFE", "BROKEN (as predicted)", "as the model predicts, and unsafe",
-			"predicted 0 → 100 → 0: followed", "worst 20, as predicted",
-			"limit of guard overload: 1.5", "release one pod a second", "Rollout is healthy", "sha256:5b1f",
+			"predicted 0 → 100 → 0: followed", "peak 20, as predicted",
+			"safety limit: 1.5", "release one pod a second", "Rollout is healthy", "sha256:5b1f",
 			"simulated by kwok", "DestinationRule is not read", "rollout/sync.go:233"},
 		"fail": {"NOT AS PREDICTED", "departs: 1 value not predicted", "50, not predicted",
 			"value 3 is 50 where 0 was predicted", "virtualservices.networking.istio.io/shop@"},

@@ -54,9 +54,10 @@ type plotLine struct {
 // limit is a horizontal line in a plot at a safety limit. ExceededPath is the SVG path that shades
 // the area in which the metric exceeds it.
 type limit struct {
-	Label        string
-	Y            string
-	ExceededPath string
+	// Label is shown in the legend, and ShortLabel at the end of the line.
+	Label, ShortLabel string
+	Y                 float64
+	ExceededPath      string
 	// Shown is false when the limit is off the scale.
 	Shown bool
 }
@@ -465,11 +466,13 @@ func (b *chartBuilder) note(out *panel, t time.Duration, y float64, text, class 
 
 func (b *chartBuilder) limits(out *panel, t track, y valueScale) {
 	for _, g := range b.guardsOf(t) {
-		l := limit{Label: fmt.Sprintf("limit of guard %s: %s", g.ID, number(g.Limit)), Y: px(y.y(g.Limit)),
+		value := number(g.Limit) + strings.TrimSuffix(" "+t.series.Unit, " ")
+		value = strings.Replace(value, " x", "x", 1)
+		l := limit{Label: "safety limit: " + value, ShortLabel: "limit " + value, Y: round3(y.y(g.Limit)),
 			Shown: g.Limit <= y.hi && g.Limit >= y.lo}
 		if l.Shown {
 			l.ExceededPath = b.exceededPath(t.points, g.Limit, y)
-			out.EndLabels = append(out.EndLabels, endLabel{y.y(g.Limit), "limit " + number(g.Limit), "limit"})
+			out.EndLabels = append(out.EndLabels, endLabel{y.y(g.Limit), l.ShortLabel, "limit"})
 		} else {
 			l.Label += ", off the scale"
 		}
@@ -497,7 +500,7 @@ func (b *chartBuilder) markWorstValue(out *panel, g judge.Guard, y valueScale) {
 			continue
 		}
 		if t, ok := b.inWindow(*r.AtSec); ok {
-			text := "worst " + number(*r.Worst)
+			text := "peak " + number(*r.Worst)
 			if asPredicted(r) {
 				text += ", as predicted"
 			} else if r.PredictedWorst != nil {
