@@ -32,11 +32,14 @@ type covBound struct {
 // within the predicted range at each sample.
 type covBandCheck struct {
 	predicted string
-	bounds    func(*series.Set) ([]covBound, error)
+	// settings holds the inputs from which the bounds follow.
+	settings []series.Value
+	bounds   func(*series.Set) ([]covBound, error)
 }
 
-func (b covBandCheck) Predicted() string { return b.predicted }
-func (b covBandCheck) Series() []string  { return []string{series.ConnectionCoVSeries} }
+func (b covBandCheck) Predicted() string        { return b.predicted }
+func (b covBandCheck) Expected() []series.Value { return b.settings }
+func (b covBandCheck) Series() []string         { return []string{series.ConnectionCoVSeries} }
 
 func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
 	cov, err := set.Get(series.ConnectionCoVSeries)

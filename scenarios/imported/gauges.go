@@ -56,6 +56,7 @@ var IstiodMetricsScenario = define(scenario.Definition[*GaugeData]{
 // the claims that periodic samples cannot verify.
 func (f *GaugeData) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	out := judge.Prediction{
+		Workload: "istiod (imported metrics)", Event: "the distribution of proxy connections",
 		Model: connections.ModelName, SeriesDefinitions: f.definitions(),
 		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+
 			connections.NoControlPlaneGuard,
@@ -65,24 +66,26 @@ func (f *GaugeData) predict(in scenario.PredictionInput) (judge.Prediction, erro
 			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.ConnectionCoVSeries, Label: "observed"}}},
 		}},
 	}
-	addClaim := func(id, sentence string, rule connmodel.Rule, check judge.Check, why string) {
+	addClaim := func(id, title, sentence string, rule connmodel.Rule, check judge.Check, why string) {
 		if f.ConnectionAge == 0 {
 			why = "gauges do not tell keepaliveMaxServerConnectionAge: --connection-age does"
 		}
 		if law, _ := connmodel.FormulaFor(rule); why == "" {
-			out.Claims = append(out.Claims, judge.Claim{ID: id, Sentence: sentence, Basis: []string{law.String()}, Check: check})
+			out.Claims = append(out.Claims, judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: []string{law.String()}, Check: check})
 		} else {
 			out.Notes = append(out.Notes, skippedNote(id, why))
 		}
 	}
-	addClaim("spread", "how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
-		connmodel.RuleImbalancePlateau, covBandCheck{"within the model's runs", f.simulatedBounds}, f.spreadSkipReason())
-	addClaim("even-again", "once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
-		connmodel.RuleRebalanceDeadline, covBandCheck{fmt.Sprintf("after %s", f.settleTime()), f.steadyStateBounds}, f.evenSkipReason())
+	settings := judge.FloatValues(f.ConnectionAge.AsTimeDuration().Seconds(), f.settings().EffectiveRequestLimit())
+	addClaim("spread", "Connection imbalance",
+		"how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
+		connmodel.RuleImbalancePlateau, covBandCheck{"within the model's runs", settings, f.simulatedBounds}, f.spreadSkipReason())
+	addClaim("even-again", "Connections rebalanced",
+		"once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
+		connmodel.RuleRebalanceDeadline, covBandCheck{fmt.Sprintf("after %s", f.settleTime()),
+			judge.FloatValues(f.settleTime().Seconds()), f.steadyStateBounds}, f.evenSkipReason())
 	if f.PeakBusiestToMeanRatio > connections.DefaultBusiestReplicaLimit {
-		id := connections.BusiestReplicaGuard
-		out.Guards = []judge.Guard{{ID: id, Sentence: connections.GuardDescriptions()[id],
-			Series: series.ConnectionMaxToMeanRatioSeries, Limit: connections.DefaultBusiestReplicaLimit}}
+		out.Guards = []judge.Guard{connections.NewBusiestReplicaGuard(connections.DefaultBusiestReplicaLimit)}
 	} else {
 		out.Notes = append(out.Notes,
 			skippedNote("guard "+connections.BusiestReplicaGuard,

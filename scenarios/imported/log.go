@@ -1,6 +1,7 @@
 package imported
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -22,7 +23,9 @@ const (
 
 // RolloutUpdate is one revision of a Rollout, reconstructed from the controller's log.
 type RolloutUpdate struct {
-	Revision int `json:"revision" derived:"yes"`
+	// Name identifies the Rollout as namespace/name. Older recordings do not have it.
+	Name     string `json:"name,omitempty" derived:"yes"`
+	Revision int    `json:"revision" derived:"yes"`
 	// CanaryWeights lists the canary weights in the order logged.
 	CanaryWeights []int `json:"weights" derived:"yes"`
 	// Replicas is the Rollout's replica count, or 0 if it is unknown.
@@ -51,6 +54,7 @@ var RolloutsLogScenario = define(scenario.Definition[*RolloutUpdate]{
 func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	version := in.Versions[scenario.ArgoRollouts]
 	out := judge.Prediction{
+		Workload: cmp.Or(u.Name, "imported Rollout"), Event: u.describeEvent(),
 		Model: "none",
 		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing",
 			"a log has the Rollout's status, and no other object")},
@@ -70,14 +74,26 @@ func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, 
 		u.addWeightsClaim(&out, version)
 	}
 	if u.HasLoadData {
-		out.Guards = []judge.Guard{{ID: LoadPerPodSeries, Sentence: "load on each available canary pod stays at or below the limit",
-			Series: LoadPerPodSeries, Limit: runner.OverloadLimit}}
+		out.Guards = []judge.Guard{{ID: LoadPerPodSeries, Title: "Load per pod",
+			Sentence: "load on each available canary pod stays at or below the limit",
+			Series:   LoadPerPodSeries, Limit: runner.OverloadLimit, Impact: overloadImpact}}
 	} else {
 		out.Notes = append(out.Notes,
 			skippedNote("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
 	}
 	out.Notes = append(out.Notes, u.String())
 	return out, nil
+}
+
+func (u *RolloutUpdate) describeEvent() string {
+	if u.InRollbackWindow {
+		return fmt.Sprintf("a rollback (revision %d)", u.Revision)
+	}
+	return fmt.Sprintf("an update (revision %d)", u.Revision)
+}
+
+func overloadImpact(p judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbRaise, Object: fmt.Sprintf("the load per canary pod to %.3gx its normal level", p.Value)}
 }
 
 // String summarizes the update in one line.
@@ -116,9 +132,10 @@ func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 	rules, _ := rollouts.RulesFor(version)
 	out.Model = "rollouts " + string(rules.Group)
 	out.Claims = []judge.Claim{{
-		ID: "weights", Sentence: "the canary weight takes no other values than these, in this order; quick pods and commands may skip some",
-		Basis: []string{rules.Basis(rollouts.RuleWeightOfPreviousStep).String(), rules.Basis(rollouts.RuleWeightOfCurrentStep).String()},
-		Check: subsequenceCheck(u.simulate(rules)),
+		ID: "weights", Title: "Canary weights",
+		Sentence: "the canary weight takes no other values than these, in this order; quick pods and commands may skip some",
+		Basis:    []string{rules.Basis(rollouts.RuleWeightOfPreviousStep).String(), rules.Basis(rollouts.RuleWeightOfCurrentStep).String()},
+		Check:    subsequenceCheck(u.simulate(rules)),
 	}}
 }
 

@@ -55,7 +55,7 @@ func MeshDefinitions() []Definition {
 		now(ConnectionsToUnreadyReplicasSeries, "connections", "connections to no Ready replica", (*MeshState).ConnectionsToUnreadyReplicas),
 		def(ConnectionCoVSeries, "%", "coefficient of variation of the connections of the Ready replicas",
 			FromMesh{Value: (*MeshState).CoefficientOfVariation}),
-		def(ConnectionMaxToMeanRatioSeries, "", "most connections of a Ready replica by their mean", FromMesh{Value: (*MeshState).MaxToMeanConnectionRatio}),
+		def(ConnectionMaxToMeanRatioSeries, "x", "most connections of a Ready replica by their mean", FromMesh{Value: (*MeshState).MaxToMeanConnectionRatio}),
 		rate(ConnectRateSeries, "connections made", connects),
 		def(ConnectsPerSecondSeries, "1/s", "connections made in each second",
 			FromMesh{Value: count(connects), FixedInterval: time.Second}),

@@ -147,6 +147,12 @@ func predictionsDiffer(cell string, then, now PredictionSummary) []string {
 	of := "cell " + cell + ": "
 	out := changes(of+"the ", map[string]string{"model": then.Model}, map[string]string{"model": now.Model})
 	was, is := maps.Clone(then.PredictedByClaimID), maps.Clone(now.PredictedByClaimID)
+	for id, text := range then.PredictedByClaimID {
+		if _, ok := then.Digests[id]; !ok && digestOfText(text) == now.Digests[id] {
+			delete(was, id)
+			delete(is, id)
+		}
+	}
 	for id, old := range then.Digests { // Compare a claim by digest if both summaries have one, and otherwise by text.
 		switch current, ok := now.Digests[id]; {
 		case ok && current == old:

@@ -43,7 +43,8 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 	if err != nil {
 		return parsedInput{}, err
 	}
-	t := logParser{RolloutUpdate: imported.RolloutUpdate{Revision: revision, ManifestParams: opts.Rollout}, counts: map[string]int{}}
+	t := logParser{RolloutUpdate: imported.RolloutUpdate{Name: lines[0].about(), Revision: revision, ManifestParams: opts.Rollout},
+		counts: map[string]int{}}
 	for _, l := range lines {
 		t.classify(l)
 	}

@@ -67,14 +67,16 @@ func (k upgradePredictor) electionClaims() []judge.Claim {
 	in := k.DrillWindow()
 	basis := k.SourceRefs(rollouts.RuleLeaderLease, rollouts.RuleLeaseKeptOnShutdown)
 	return []judge.Claim{
-		{ID: "leaders", Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)",
-			Basis: basis, Check: leaderOrderCheck{in}},
+		{ID: "leaders", Title: "Order of leaders",
+			Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)",
+			Basis:    basis, Check: leaderOrderCheck{in}},
 		{
-			ID:       "without-a-leader",
+			ID: "without-a-leader", Title: "Time without a leader", Unit: "s",
 			Sentence: "from when the first version ends until the other leads it takes so long: the lease is not given back, and must be old enough",
 			Basis:    basis, Check: leaderGapCheck{end: k.p.stepEnd()},
 		},
-		{ID: "writers", Sentence: "a controller writes only while it leads", Basis: k.SourceRefs(rollouts.RuleLeaderStart),
+		{ID: "writers", Title: "Writes by the leader only",
+			Sentence: "a controller writes only while it leads", Basis: k.SourceRefs(rollouts.RuleLeaderStart),
 			Check: leaderWritesCheck{in: in, end: k.p.stepEnd()}},
 	}
 }

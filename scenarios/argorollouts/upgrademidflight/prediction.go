@@ -48,7 +48,15 @@ type upgradePredictor struct {
 	from  rollouts.ReleaseGroup
 }
 
+// updateStateNames describes each value of the "when" parameter for a result's first sentence.
+var updateStateNames = map[string]string{
+	whenPaused: "a paused update", whenScaling: "a canary scale-up", whenAnalysing: "an analysis step",
+	whenAborting: "an abort", whenRollingBack: "a rollback",
+}
+
 func (k upgradePredictor) addTo(out *judge.Prediction) {
+	out.Event = runner.DescribeControllerChange(k.p.FromVersion, k.p.ToVersion) + " during " +
+		updateStateNames[k.p.UpdateStateAtUpgrade]
 	out.Model = fmt.Sprintf("rollouts %s and %s", k.from, k.Rules.Group)
 	for i := range out.Tables {
 		out.Tables[i].Title += fmt.Sprintf("; before its start, that of %s", k.from)
@@ -74,11 +82,14 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		resumes, analyses = "the version that takes over begins again with the first step: "+k.cause.Reason, 2
 	}
 	out := []judge.Claim{
-		{ID: "starts", Sentence: starts, Basis: program, Check: judge.StepSucceededCheck{Step: k.p.stepStart()}},
-		{ID: "lives", Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
+		{ID: "starts", Title: "Startup of the new controller", Sentence: starts, Basis: program,
+			Check: judge.StepSucceededCheck{Step: k.p.stepStart()}},
+		{ID: "lives", Title: "No crash of the new controller",
+			Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
 		{
-			ID: "nobody-writes", Sentence: "while no controller runs, nothing that a controller writes is written",
-			Basis: []string{"formula: nobody else writes weights, selectors and sizes"},
+			ID: "nobody-writes", Title: "Writes while no controller runs",
+			Sentence: "while no controller runs, nothing that a controller writes is written",
+			Basis:    []string{"formula: nobody else writes weights, selectors and sizes"},
 			Check: judge.NoChangeCheck{SeriesNames: k.writtenByControllers(), MinQuietDuration: k.p.Downtime.AsTimeDuration(),
 				AbsentComponent: argorollouts.ComponentName,
 				Window:          runner.StepWindow(stepNoController)},
@@ -86,17 +97,19 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		k.StepIndexClaim(),
 		k.AbortStatusClaim("abort-status"),
 		{
-			ID: "revisions", Sentence: "with it comes no revision, no ReplicaSet and no other hash", Basis: k.sourceRefs(),
+			ID: "revisions", Title: "New revisions after the takeover",
+			Sentence: "with it comes no revision, no ReplicaSet and no other hash", Basis: k.sourceRefs(),
 			Check: judge.NoChangeCheck{SeriesNames: []string{seriesRevision, seriesSets, seriesHash},
 				MinQuietDuration: k.p.QuietPeriod.AsTimeDuration(), Window: after},
 		},
 	}
 	if k.p.StopPoint == stopWhenIdle { // otherwise it is unknown how much of its last reconcile the old controller completed
-		out = append(out, judge.Claim{ID: "goes-on", Sentence: resumes, Basis: k.sourceRefs(),
+		out = append(out, judge.Claim{ID: "goes-on", Title: "Step index after the takeover", Sentence: resumes, Basis: k.sourceRefs(),
 			Check: k.SequenceCheck(takes.Trace, runner.StepWindow(takes.Title), runner.SeriesStepIndex)})
 	}
 	if k.p.UpdateStateAtUpgrade == whenAnalysing {
-		out = append(out, judge.Claim{ID: "analyses", Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
+		out = append(out, judge.Claim{ID: "analyses", Title: "AnalysisRuns created",
+			Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
 			Check: judge.FinalValueCheck{SeriesName: seriesAnalyses, ExpectedValue: series.Number(analyses), Window: k.DrillWindow()}})
 	}
 	if k.p.LeaderElection {

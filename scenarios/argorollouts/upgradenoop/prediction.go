@@ -45,6 +45,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	}
 	k := newPredictor(p)
 	out := judge.Prediction{
+		Workload: k.describeWorkload(), Event: k.describeEvent(),
 		Model: "rollouts " + string(k.from) + " and " + string(k.to), Claims: k.claims(), Guards: k.guards(in.Guards),
 		SeriesDefinitions: definitions(), ComputeExtraSeries: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(k.upgrades[0]), Panels: []judge.Panel{{
@@ -56,6 +57,26 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		out = k.restrictToLive(out)
 	}
 	return out, nil
+}
+
+// describeWorkload names the Rollouts for a result's first sentence.
+func (k *predictor) describeWorkload() string {
+	switch n := len(k.predictions); {
+	case n == 1:
+		return k.predictions[0].Key()
+	case k.ManifestPath == "" && !k.OnLiveCluster:
+		return fmt.Sprintf("%d sample Rollouts", n)
+	default:
+		return fmt.Sprintf("%d Rollouts", n)
+	}
+}
+
+func (k *predictor) describeEvent() string {
+	event := runner.DescribeControllerChange(k.FromVersion, k.ToVersion)
+	if k.RevertAfterwards && k.FromVersion != k.ToVersion {
+		event += " and back"
+	}
+	return event
 }
 
 // noDirectory is the directory lookup for parameters that do not come from a file.
@@ -166,25 +187,31 @@ func (k *predictor) affected(upgradeIndex int) []rolloutPrediction {
 
 func (k *predictor) claims() []judge.Claim {
 	out := []judge.Claim{
-		claim("loaded", "every document of the fleet was read, and taken by the API server", k.Inventory.loadedCheck(),
+		claim("loaded", "Manifests loaded",
+			"every document of the fleet was read, and taken by the API server", k.Inventory.loadedCheck(),
 			"formula: the list of problems is empty"),
-		claim("calm", "the fleet lies still under the first version", idleCheck{k},
+		claim("calm", "Rollouts idle before the change",
+			"the fleet lies still under the first version", idleCheck{k},
 			"formula: every Rollout is Healthy, or Paused where it is to be, before the version is changed"),
 	}
 	for i, l := range k.upgrades {
 		tag := " (" + scenario.ModelVersion(l.to) + ")"
 		program := "cmd/rollouts-controller/main.go" + tag
 		out = append(out,
-			claim(l.step("accepted by"), "the version's CRDs accept every manifest", crdAcceptanceCheck{k, l},
+			claim(l.step("accepted by"), l.step("Manifests accepted by the CRDs of"),
+				"the version's CRDs accept every manifest", crdAcceptanceCheck{k, l},
 				"manifests/crds/rollout-crd.yaml"+tag),
-			claim(l.step("starts"), "the version starts", judge.StepSucceededCheck{Step: l.step(stepStart)}, program),
-			claim(l.step("lives"), "the version runs until it has been watched", judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
-			claim(l.step("fleet under"), "no Rollout is touched but those that the model names", summaryCheck{effectCheck{k, k.predictions, i}},
+			claim(l.step("starts"), l.step("Startup of controller"),
+				"the version starts", judge.StepSucceededCheck{Step: l.step(stepStart)}, program),
+			claim(l.step("lives"), l.step("No crash of controller"),
+				"the version runs until it has been watched", judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
+			claim(l.step("fleet under"), l.step("Rollouts affected by"),
+				"no Rollout is touched but those that the model names", summaryCheck{effectCheck{k, k.predictions, i}},
 				k.basis(k.predictions, i)...),
 		)
 		out = append(out, k.memberClaims(i, l)...)
 		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.effects[i].Effect == rollouts.EffectUntouched }) {
-			out = append(out, claim(l.step("status writes under"),
+			out = append(out, claim(l.step("status writes under"), l.step("Status writes per Rollout under"),
 				fmt.Sprintf("a Rollout that is not touched is written %d times at most", maxIdleWrites), writeCountCheck{k, i},
 				"formula: one write for each pass that finds a difference"))
 		}
@@ -192,8 +219,8 @@ func (k *predictor) claims() []judge.Claim {
 	return append(out, k.probeClaims()...)
 }
 
-func claim(id, sentence string, check judge.Check, basis ...string) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis, Check: check}
+func claim(id, title, sentence string, check judge.Check, basis ...string) judge.Claim {
+	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: basis, Check: check}
 }
 
 // memberClaims returns one claim per Rollout, or one per namespace if there are many Rollouts.
@@ -221,7 +248,7 @@ func (k *predictor) memberClaims(i int, l upgrade) []judge.Claim {
 		if c := of[name][0]; len(of[name]) == 1 {
 			sentence = cmp.Or(c.UntestableReason, c.effects[i].Reason, sentence)
 		}
-		out = append(out, claim(name+suffix, sentence, effectCheck{k, of[name], i}, k.basis(of[name], i)...))
+		out = append(out, claim(name+suffix, l.step("Effect of")+" on "+name, sentence, effectCheck{k, of[name], i}, k.basis(of[name], i)...))
 	}
 	return out
 }
@@ -267,9 +294,10 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 	started := series.Window{FirstStep: first.step(stepStart), LastStep: last.step(stepWatch)}
 	all := series.Window{FirstStep: first.step(stepStop), LastStep: last.step(stepWatch)}
 	out := []judge.Guard{
-		{ID: guardDisruptedByUpgrade, Sentence: disturbedDescription, Series: seriesDisturbed, Limit: limits[guardDisruptedByUpgrade],
-			PredictedWorst: &disturbed, Window: started},
-		{ID: guardLostFields, Sentence: lostFieldsDescription, Series: seriesLostSum, Limit: limits[guardLostFields], Window: all},
+		{ID: guardDisruptedByUpgrade, Title: "Disrupted Rollouts", Sentence: disturbedDescription, Series: seriesDisturbed,
+			Limit: limits[guardDisruptedByUpgrade], PredictedWorst: &disturbed, Window: started, Impact: k.disruptionImpact},
+		{ID: guardLostFields, Title: "Spec fields pruned by the CRDs", Sentence: lostFieldsDescription, Series: seriesLostSum,
+			Limit: limits[guardLostFields], Window: all, Impact: pruningImpact},
 	}
 	if k.tested() == 0 {
 		out[0].PredictedWorst = nil
@@ -278,6 +306,22 @@ func (k *predictor) guards(limits map[string]float64) []judge.Guard {
 		out[1].PredictedWorst = new(0.0)
 	}
 	return out
+}
+
+func (k *predictor) disruptionImpact(p judge.Peak) judge.Impact {
+	object := fmt.Sprintf("%.0f of %d Rollouts", p.Value, len(k.predictions))
+	if len(k.predictions) == 1 {
+		object = "the Rollout"
+	}
+	return judge.Impact{Verb: judge.Verb{Past: "disrupted", Base: "disrupt"}, Object: object}
+}
+
+func pruningImpact(p judge.Peak) judge.Impact {
+	object := fmt.Sprintf("%.0f fields from stored Rollouts", p.Value)
+	if p.Value == 1 {
+		object = "1 field from a stored Rollout"
+	}
+	return judge.Impact{Verb: judge.Verb{Past: "removed", Base: "remove"}, Object: object}
 }
 
 // computed returns the series that count disturbed Rollouts and pruned fields.

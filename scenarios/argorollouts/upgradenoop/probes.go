@@ -67,9 +67,12 @@ func (k *predictor) probeClaims() []judge.Claim {
 	last := groupOf(k.upgrades[len(k.upgrades)-1].to)
 	unchanged := runner.AppendSourceRefs(nil, last.NoEffectSourceRefs()...)
 	return []judge.Claim{
-		claim("apply again", "applying every manifest again makes no revision", reapply, unchanged...),
-		claim("scale", "one replica more is one pod more, and no revision", scale, unchanged...),
-		claim("promote", "every Rollout can be promoted", promote, last.Basis(rollouts.RuleShouldFullPromote).String()),
+		claim("apply again", "Reapplying manifests afterwards",
+			"applying every manifest again makes no revision", reapply, unchanged...),
+		claim("scale", "Scaling afterwards",
+			"one replica more is one pod more, and no revision", scale, unchanged...),
+		claim("promote", "Promotion afterwards",
+			"every Rollout can be promoted", promote, last.Basis(rollouts.RuleShouldFullPromote).String()),
 	}
 }
 

@@ -247,8 +247,7 @@ const metricsStubNote = "the metrics API is a stub: the drill writes what a stor
 const seriesDesired = "replicas wanted"
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
-// evaluated with the recorded times.
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times.
 func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
@@ -256,7 +255,7 @@ func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Predictio
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(in.Versions))
 	a := autoscaling.ClaimBuilder{Rules: rules}
-	out := k.BasePrediction(in.Guards)
+	out := k.BasePrediction("autoscaling during a push storm", in.Guards)
 	storm := series.Window{FirstStep: StepPushStorm, LastStep: StepObserveAfterChange}
 	steady := k.SteadyStateClaims()
 	if p.scaleInTime() < p.ConnectionLifetime().Shortest() { // no connection reaches its maximum age
@@ -264,19 +263,21 @@ func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Predictio
 	}
 	out.Claims = append(steady,
 		judge.Claim{
-			ID: "sizes", Sentence: "the autoscaler gives istiod exactly these sizes, in this order",
-			Basis: a.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
+			ID: "sizes", Title: "Replica counts", Unit: "replicas",
+			Sentence: "the autoscaler gives istiod exactly these sizes, in this order",
+			Basis:    a.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
 			Check: judge.SequenceCheck{SeriesName: seriesDesired,
 				ExpectedValues: judge.IntsToValues(append(p.scaleUpSizes(), p.Replicas)...), Window: storm},
 		},
 		a.ScalingActiveClaim(storm),
 		judge.Claim{
-			ID: "unused", Sentence: "replicas that came and went without ever having a connection",
-			Basis: basis(connmodel.RuleSteadyReconnectRate, connmodel.RuleScaleOut),
-			Check: unusedReplicasCheck{fleet: p.MeshParams, nominal: p.unusedProbabilities()},
+			ID: "unused", Title: "Added replicas that stayed unused", Unit: "replicas",
+			Sentence: "replicas that came and went without ever having a connection",
+			Basis:    basis(connmodel.RuleSteadyReconnectRate, connmodel.RuleScaleOut),
+			Check:    unusedReplicasCheck{fleet: p.MeshParams, nominal: p.unusedProbabilities()},
 		},
 		k.ImbalanceClaim(StepPushStorm, connmodel.RuleScaleOut, connmodel.RuleImbalancePlateau),
-		k.ReconnectsClaim(StepPushStorm, fmt.Sprintf("%.2f 1/s, and those of replicas that leave", k.nominal.FinalState().ReconnectRate()),
+		k.ReconnectsClaim(StepPushStorm, expectSteadyRate(k.nominal.FinalState(), ", plus the proxies of removed replicas"),
 			connmodel.RuleSteadyReconnectRate),
 		k.AllConnectedClaim())
 	out.Notes = append(out.Notes, metricsStubNote)

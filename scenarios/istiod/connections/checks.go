@@ -23,13 +23,12 @@ type curveCheck struct {
 	metric connmodel.Metric
 	series string
 	// scale converts the series' unit to the model's.
-	scale     float64
-	window    series.Window
-	predicted string
+	scale  float64
+	window series.Window
+	expectation
 }
 
-func (c curveCheck) Predicted() string { return c.predicted }
-func (c curveCheck) Series() []string  { return []string{c.series} }
+func (c curveCheck) Series() []string { return []string{c.series} }
 
 // Eval accepts the recorded series unless it deviates from the simulated mean more than 99.9 % of
 // the simulated runs do.
@@ -89,13 +88,12 @@ type scalarCheck struct {
 	// time.
 	since string
 	// observe returns the measured value. If there is none, missing gives the reason.
-	observe   func(set *series.Set) (value float64, missing string, samples int)
-	sample    func(b *connmodel.Bands) connmodel.Sample
-	predicted string
+	observe func(set *series.Set) (value float64, missing string, samples int)
+	sample  func(b *connmodel.Bands) connmodel.Sample
+	expectation
 }
 
-func (q scalarCheck) Predicted() string { return q.predicted }
-func (q scalarCheck) Series() []string  { return nil }
+func (q scalarCheck) Series() []string { return nil }
 
 func (q scalarCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if err := q.replay.load(set); err != nil {
@@ -256,11 +254,10 @@ func (r *replay) endedWithReplica(fleet *series.ConnectionHistory, c *series.Con
 // allConnectedCheck checks that every proxy is connected to a Ready istiod replica when the
 // observation ends.
 type allConnectedCheck struct {
-	replay    *replay
-	predicted string
+	replay *replay
+	expectation
 }
 
-func (b allConnectedCheck) Predicted() string { return b.predicted }
 func (b allConnectedCheck) Series() []string {
 	return []string{series.ProxyCountSeries, series.ConnectedProxiesSeries}
 }

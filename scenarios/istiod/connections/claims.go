@@ -44,15 +44,17 @@ func newClaimBuilder(f MeshParams, in scenario.PredictionInput, events []connmod
 	return k, err
 }
 
-// BasePrediction returns a prediction with the shared series, guards and chart. The caller adds the
-// claims.
-func (k claimBuilder) BasePrediction(limits map[string]float64) judge.Prediction {
+// BasePrediction returns a prediction with the shared series, guards and chart. event names the
+// change to istiod. The caller adds the claims.
+func (k claimBuilder) BasePrediction(event string, limits map[string]float64) judge.Prediction {
 	notes := []string{fmt.Sprintf("What is predicted takes a replica to be Ready %s after its start. Claims are held not against that, "+
 		"but against the model played with the times that were recorded: those are the machine's.", AssumedReplicaStartupTime)}
 	if k.kubeProxyRules != nil {
 		notes = append(notes, "And with the rules that kube-proxy wrote, and when it wrote them: they lead connections, and are behind.")
 	}
 	return judge.Prediction{
+		Workload:           fmt.Sprintf("istiod (%s, %d proxies)", countReplicas(k.fleet.Replicas), k.fleet.Connections),
+		Event:              event,
 		Model:              ModelName,
 		Notes:              notes,
 		SeriesDefinitions:  append(series.MeshDefinitions(), noControlPlaneDefinition()),
@@ -62,33 +64,44 @@ func (k claimBuilder) BasePrediction(limits map[string]float64) judge.Prediction
 	}
 }
 
+func countReplicas(n int) string {
+	if n == 1 {
+		return "1 replica"
+	}
+	return fmt.Sprintf("%d replicas", n)
+}
+
 // SteadyStateClaims returns the claims about connection lifetimes and about the steady state before the
 // scenario changes istiod's replicas.
 func (k claimBuilder) SteadyStateClaims() []judge.Claim {
 	f := connmodel.ProxyPool{Connections: k.fleet.Connections, Replicas: k.fleet.Replicas, Lifetime: k.fleet.ConnectionLifetime()}
 	out := []judge.Claim{{
-		ID: "lives", Sentence: "a connection that istiod ends lived for its age, a tenth more or less, and the time that its proxy takes",
-		Basis: basis(connmodel.RuleConnectionLifetime), Check: lifetimeCheck{k.replay, k.fleet.ConnectionLifetime()},
+		ID: "lives", Title: "Connection lifetime", Unit: "s",
+		Sentence: "a connection that istiod ends lived for its age, a tenth more or less, and the time that its proxy takes",
+		Basis:    basis(connmodel.RuleConnectionLifetime), Check: lifetimeCheck{k.replay, k.fleet.ConnectionLifetime()},
 	}}
 	if k.fleet.InitialDistribution == StartTogether {
 		return out
 	}
 	steady := series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveSteadyState}
 	return append(out,
-		k.curveClaim("steady-spread", "before anything is done, the connections are as uneven as chance makes them",
+		k.curveClaim("steady-spread", "Steady-state connection imbalance",
+			"before anything is done, the connections are as uneven as chance makes them",
 			connmodel.CoV, series.ConnectionCoVSeries, percent, steady,
-			fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev()), connmodel.RuleBaselineCoV),
-		k.curveClaim("steady-rate", "and as many begin as end for their age", connmodel.MetricConnectRate,
+			expectBaselineImbalance(f), connmodel.RuleBaselineCoV),
+		k.curveClaim("steady-rate", "Steady-state reconnect rate",
+			"and as many begin as end for their age", connmodel.MetricConnectRate,
 			series.ConnectRateSeries, 1, steady,
-			fmt.Sprintf("%.2f 1/s", f.ReconnectRate()), connmodel.RuleSteadyReconnectRate))
+			expectSteadyRate(f, ""), connmodel.RuleSteadyReconnectRate))
 }
 
 // ImbalanceClaim claims that the imbalance of connections per replica (their coefficient of variation)
 // follows the model. It covers the run from the step named from until the end.
 func (k claimBuilder) ImbalanceClaim(from string, rules ...connmodel.Rule) judge.Claim {
-	return k.curveClaim("spread", "how uneven the connections are follows the model's course", connmodel.CoV,
+	return k.curveClaim("spread", "Connection imbalance",
+		"how uneven the connections are follows the model's course", connmodel.CoV,
 		series.ConnectionCoVSeries, percent,
-		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, k.nominal.DescribeImbalance(),
+		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, k.nominal.expectImbalance(),
 		k.withRoutingRules(rules, connmodel.RuleSimulatedRunSpread)...)
 }
 
@@ -99,24 +112,26 @@ func (k claimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.R
 }
 
 // ReconnectsClaim claims that the rate of new connections follows the model.
-func (k claimBuilder) ReconnectsClaim(from, predicted string, rules ...connmodel.Rule) judge.Claim {
-	return k.curveClaim("reconnects", "connections begin at the model's rate, echoes included", connmodel.MetricConnectRate,
+func (k claimBuilder) ReconnectsClaim(from string, predicted expectation, rules ...connmodel.Rule) judge.Claim {
+	return k.curveClaim("reconnects", "Reconnect rate",
+		"connections begin at the model's rate, echoes included", connmodel.MetricConnectRate,
 		series.ConnectRateSeries, 1,
 		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleSimulatedRunSpread)...)
 }
 
-func (k claimBuilder) curveClaim(id, sentence string, m connmodel.Metric, name string, scale float64,
-	w series.Window, predicted string, rules ...connmodel.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: basis(rules...),
-		Check: curveCheck{replay: k.replay, metric: m, series: name, scale: scale, window: w, predicted: predicted}}
+func (k claimBuilder) curveClaim(id, title, sentence string, m connmodel.Metric, name string, scale float64,
+	w series.Window, predicted expectation, rules ...connmodel.Rule) judge.Claim {
+	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: basis(rules...),
+		Check: curveCheck{replay: k.replay, metric: m, series: name, scale: scale, window: w, expectation: predicted}}
 }
 
 // RebalanceTimeClaim claims that the connections take as long to rebalance as the model predicts. Time
 // is measured from the start of the step named since.
 func (k claimBuilder) RebalanceTimeClaim(since string) judge.Claim {
-	return judge.Claim{ID: "even-again", Sentence: "the connections are as even again as chance makes them when the model's are",
-		Basis: basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRebalanceDeadline}, connmodel.RuleBalancedThreshold)...),
-		Check: scalarCheck{replay: k.replay, unit: "s", since: since, predicted: k.nominal.DescribeRebalanceTime(),
+	return judge.Claim{ID: "even-again", Title: "Time to rebalance", Unit: "s",
+		Sentence: "the connections are as even again as chance makes them when the model's are",
+		Basis:    basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRebalanceDeadline}, connmodel.RuleBalancedThreshold)...),
+		Check: scalarCheck{replay: k.replay, unit: "s", since: since, expectation: k.nominal.expectRebalanceTime(),
 			sample: func(b *connmodel.Bands) connmodel.Sample { return b.SecondsToRebalance }, observe: k.replay.evenAgainTime}}
 }
 
@@ -139,7 +154,7 @@ func (r *replay) evenAgainTime(set *series.Set) (float64, string, int) {
 // OutageClaims returns the claims on the median and the longest time without a control plane, for
 // proxies whose replica went away.
 func (k claimBuilder) OutageClaims() []judge.Claim {
-	typical, last := k.nominal.DescribeOutages()
+	typical, last := k.nominal.expectOutages()
 	ages := func(pick func([]outage) outage) func(set *series.Set) (float64, string, int) {
 		return func(set *series.Set) (float64, string, int) {
 			all := k.replay.outages(set.ConnectionHistory)
@@ -155,22 +170,25 @@ func (k claimBuilder) OutageClaims() []judge.Claim {
 	}
 	laws := basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRequestLimit, connmodel.RuleBackOff})...)
 	return []judge.Claim{
-		{ID: "outage", Sentence: "half of the proxies that lose their replica have a control plane again so soon", Basis: laws,
+		{ID: "outage", Title: "Median time without a control plane", Unit: "s",
+			Sentence: "half of the proxies that lose their replica have a control plane again so soon", Basis: laws,
 			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(),
-				predicted: typical, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMedian },
+				expectation: typical, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMedian },
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)/2] })}},
-		{ID: "last-outage", Sentence: "and the one that waits longest, so late", Basis: laws,
+		{ID: "last-outage", Title: "Longest time without a control plane", Unit: "s",
+			Sentence: "and the one that waits longest, so late", Basis: laws,
 			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(),
-				predicted: last, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMax },
+				expectation: last, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMax },
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)-1] })}},
 	}
 }
 
 // AllConnectedClaim claims that every proxy is connected at the end.
 func (k claimBuilder) AllConnectedClaim() judge.Claim {
-	return judge.Claim{ID: "all-back", Sentence: "at the end every proxy is connected, but for those between two connections",
-		Basis: basis(connmodel.RuleSteadyReconnectRate),
-		Check: allConnectedCheck{k.replay, k.nominal.DescribeConnectedProxies()}}
+	return judge.Claim{ID: "all-back", Title: "Proxies connected at the end", Unit: "proxies",
+		Sentence: "at the end every proxy is connected, but for those between two connections",
+		Basis:    basis(connmodel.RuleSteadyReconnectRate),
+		Check:    allConnectedCheck{k.replay, k.nominal.expectConnectedProxies()}}
 }
 
 func basis(rules ...connmodel.Rule) []string {
@@ -208,12 +226,29 @@ const (
 )
 
 func (k claimBuilder) guards(limits map[string]float64, expected guardPeaks) []judge.Guard {
-	guard := func(id, name string, usual, expected float64) judge.Guard {
-		return judge.Guard{ID: id, Sentence: GuardDescriptions()[id], Series: name, Limit: judge.GuardLimit(limits, id, usual),
-			PredictedWorst: &expected, Window: series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveAfterChange}}
+	window := series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveAfterChange}
+	disconnected := judge.Guard{
+		ID: NoControlPlaneGuard, Title: "Proxies without a control plane", Sentence: GuardDescriptions()[NoControlPlaneGuard],
+		Series: noControlPlaneSeries, Limit: judge.GuardLimit(limits, NoControlPlaneGuard, defaultNoControlPlaneLimit),
+		PredictedWorst: &expected.without, Window: window,
+		Impact: func(p judge.Peak) judge.Impact {
+			return judge.Impact{Verb: judge.VerbLeave, Object: fmt.Sprintf("%.3g %% of proxies without a control plane", p.Value)}
+		},
 	}
-	return []judge.Guard{guard(NoControlPlaneGuard, noControlPlaneSeries, defaultNoControlPlaneLimit, expected.without),
-		guard(BusiestReplicaGuard, series.ConnectionMaxToMeanRatioSeries, DefaultBusiestReplicaLimit, expected.hottest)}
+	busiest := NewBusiestReplicaGuard(judge.GuardLimit(limits, BusiestReplicaGuard, DefaultBusiestReplicaLimit))
+	busiest.PredictedWorst, busiest.Window = &expected.hottest, window
+	return []judge.Guard{disconnected, busiest}
+}
+
+// NewBusiestReplicaGuard returns the guard on the busiest replica's connections, relative to the mean.
+func NewBusiestReplicaGuard(limit float64) judge.Guard {
+	return judge.Guard{
+		ID: BusiestReplicaGuard, Title: "Load on the busiest replica", Sentence: GuardDescriptions()[BusiestReplicaGuard],
+		Series: series.ConnectionMaxToMeanRatioSeries, Limit: limit,
+		Impact: func(p judge.Peak) judge.Impact {
+			return judge.Impact{Verb: judge.VerbLeave, Object: fmt.Sprintf("one replica with %.3gx the mean number of connections", p.Value)}
+		},
+	}
 }
 
 // noControlPlaneSeries is the series that NoControlPlaneGuard limits.

@@ -121,17 +121,16 @@ func (p *MassEvictionParams) removalMethod(on cluster.Capabilities) string {
 }
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
-// evaluated with the recorded times.
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times.
 func (p *MassEvictionParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	out := k.BasePrediction(in.Guards)
+	out := k.BasePrediction(p.describeEvent(), in.Guards)
 	out.Claims = append(k.SteadyStateClaims(),
 		k.ImbalanceClaim(StepEvict, connmodel.RuleImbalancePlateau, connmodel.RuleReconnectWave),
-		k.ReconnectsClaim(StepEvict, k.nominal.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
+		k.ReconnectsClaim(StepEvict, k.nominal.expectReconnectRate(p.ConnectionLifetime().Shortest()),
 			connmodel.RuleWaveDamping, connmodel.RuleTimeBeforeRebalancing),
 		k.RebalanceTimeClaim(StepEvict),
 	)
@@ -142,6 +141,13 @@ func (p *MassEvictionParams) predict(in scenario.PredictionInput) (judge.Predict
 	}
 	out.Tables = append([]judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the eviction")}, p.incidentTables()...)
 	return out, nil
+}
+
+// describeEvent names the removal for a result's first sentence.
+func (p *MassEvictionParams) describeEvent() string {
+	event := map[string]string{RemoveByKill: "the loss", RemoveByTerminate: "the termination", RemoveByEviction: "the eviction",
+		RemoveBySIGSTOP: "a hang"}[p.RemovalMethod]
+	return event + " of " + countReplicas(p.ReplicasToEvict)
 }
 
 // formulaTable returns the model's closed-form results for the report.
@@ -195,15 +201,15 @@ func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 	if p.Replicas == 1 { // the chart creates no PDB for a single replica
 		lets = p.ReplicasToEvict
 	}
-	count := func(id, sentence, of string, n int) judge.Claim {
-		return judge.Claim{ID: id, Sentence: sentence,
+	count := func(id, title, sentence, of string, n int) judge.Claim {
+		return judge.Claim{ID: id, Title: title, Unit: "evictions", Sentence: sentence,
 			Basis: []string{"Istio's chart: minAvailable 1, for more than one replica (manifests/charts/istio-control/istio-discovery/templates/poddisruptionbudget.yaml, 1.31)"},
 			Check: judge.EventCountCheck{SeriesName: of, Min: n, Max: n, LivenessSeries: seriesEvictions,
 				Window: series.Window{FirstStep: StepEvict, LastStep: StepEvict}}}
 	}
 	out.Claims = append(out.Claims,
-		count("granted", "the budget lets every replica go but one", seriesGranted, lets),
-		count("refused", "and refuses what is beyond that", seriesDenied, p.ReplicasToEvict-lets))
+		count("granted", "Allowed evictions", "the budget lets every replica go but one", seriesGranted, lets),
+		count("refused", "Refused evictions", "and refuses what is beyond that", seriesDenied, p.ReplicasToEvict-lets))
 }
 
 // incidentTables compares the model with the production incident that the drill istiod-incident

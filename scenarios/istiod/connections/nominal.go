@@ -82,29 +82,6 @@ func (f MeshParams) rebalanceTime(events []connmodel.Event) time.Duration {
 	return 2 * f.ConnectionLifetime().Longest()
 }
 
-// DescribeRebalanceTime describes how long the connections take to rebalance after the scenario changes istiod's
-// replicas.
-func (n preRunSimulation) DescribeRebalanceTime() string {
-	return n.formatRange(n.bands.SecondsToRebalance, n.actionAt)
-}
-
-// DescribeOutages describes the median and the longest time without a control plane.
-func (n preRunSimulation) DescribeOutages() (typical, longest string) {
-	return n.formatRange(n.bands.OutageMedian, 0), n.formatRange(n.bands.OutageMax, 0)
-}
-
-func (n preRunSimulation) formatRange(s connmodel.Sample, from time.Duration) string {
-	low, some := s.Quantile(0.05)
-	high, all := s.Quantile(0.95)
-	switch {
-	case !some:
-		return "never"
-	case !all:
-		return fmt.Sprintf("from %.1f s on", low-from.Seconds())
-	}
-	return fmt.Sprintf("%.1f to %.1f s", low-from.Seconds(), high-from.Seconds())
-}
-
 // medianPeak returns the highest median of a metric and when it occurs, ignoring times before from.
 // Both times count from the change to istiod's replicas.
 func (n preRunSimulation) medianPeak(m connmodel.Metric, from time.Duration) (peak float64, after time.Duration) {
@@ -114,33 +91,6 @@ func (n preRunSimulation) medianPeak(m connmodel.Metric, from time.Duration) (pe
 		}
 	}
 	return peak, after
-}
-
-// DescribeImbalance describes the connection imbalance (coefficient of variation): its peak, the time of
-// the peak, and its final value.
-func (n preRunSimulation) DescribeImbalance() string {
-	peak, after := n.medianPeak(connmodel.CoV, 0)
-	return fmt.Sprintf("up to %.0f %% after %s, then to %.0f %%", 100*peak, after,
-		100*n.FinalState().BaselineCoV())
-}
-
-// DescribeReconnectRate describes the steady reconnect rate and the median peak of the next reconnect wave. wave
-// is the earliest start of that wave, measured from the change to istiod's replicas.
-func (n preRunSimulation) DescribeReconnectRate(wave time.Duration) string {
-	peak, after := n.medianPeak(connmodel.MetricConnectRate, wave)
-	if peak == 0 {
-		return fmt.Sprintf("%.1f 1/s, no echo", n.FinalState().ReconnectRate())
-	}
-	return fmt.Sprintf("%.1f 1/s, an echo of %.0f 1/s after %s", n.FinalState().ReconnectRate(), peak, after)
-}
-
-// DescribeConnectedProxies describes how many proxies are connected at the end.
-func (n preRunSimulation) DescribeConnectedProxies() string {
-	all := n.FinalState().Connections
-	if unserved, _ := n.bands.StillDisconnected.Quantile(0.5); unserved > 0 {
-		return fmt.Sprintf("fewer than %d: the request limit keeps some out", all)
-	}
-	return fmt.Sprintf("%d connected", all)
 }
 
 // TimelineTable returns the simulated timeline as a table for reports.
@@ -183,8 +133,8 @@ func (n preRunSimulation) rowInterval() time.Duration {
 // equilibriumRows returns two rows for newFormulaTable: the steady-state reconnect rate, and the imbalance
 // that random choice alone causes. when is appended to the label of the second row.
 func equilibriumRows(f connmodel.ProxyPool, when string) (rate, chance [2]string) {
-	return [2]string{"reconnects in equilibrium", fmt.Sprintf("%.2f 1/s", f.ReconnectRate())},
-		[2]string{"CoV that chance alone makes" + when, fmt.Sprintf("%.1f ± %.1f %%", 100*f.BaselineCoV(), 100*f.BaselineCoVStdDev())}
+	return [2]string{"reconnects in equilibrium", expectSteadyRate(f, "").text},
+		[2]string{"CoV that chance alone makes" + when, expectBaselineImbalance(f).text}
 }
 
 // formatSeconds formats a duration for newFormulaTable.

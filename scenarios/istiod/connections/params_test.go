@@ -36,17 +36,17 @@ func TestPredictionTextsForEdgeCases(t *testing.T) {
 		return append(connmodel.ReplicaLeaveEvents(0, connmodel.AbruptDeparture(), connmodel.FirstReplicaNumbers(n)...),
 			connmodel.ReplicaReadyEvents(connmodel.EvenlySpacedTimes(n, AssumedReplicaStartupTime, AssumedReplicaStartupTime)...)...)
 	}
-	typical := func(n preRunSimulation) string { text, _ := n.DescribeOutages(); return text }
+	typical := func(n preRunSimulation) expectation { text, _ := n.expectOutages(); return text }
 	for name, c := range map[string]struct {
 		replicas int
 		limit    float64
-		text     func(preRunSimulation) string
+		text     func(preRunSimulation) expectation
 		want     string
 	}{
-		"all come back":                 {4, 0, preRunSimulation.DescribeConnectedProxies, "300 connected"},
-		"fewer are admitted than end":   {4, 1, preRunSimulation.DescribeConnectedProxies, "fewer than 300: the request limit keeps some out"},
+		"all come back":                 {4, 0, preRunSimulation.expectConnectedProxies, "300 connected"},
+		"fewer are admitted than end":   {4, 1, preRunSimulation.expectConnectedProxies, "fewer than 300, because the request limit rejects some"},
 		"half are never admitted":       {4, 0.1, typical, "never"},
-		"one replica is always as even": {1, 0, preRunSimulation.DescribeImbalance, "up to 0 % after 0s, then to 0 %"},
+		"one replica is always as even": {1, 0, preRunSimulation.expectImbalance, "peaks at 0 % after 0 s, ends at 0 %"},
 	} {
 		f := defaultMeshParams(c.replicas, 300)
 		f.RequestLimit = c.limit
@@ -54,7 +54,7 @@ func TestPredictionTextsForEdgeCases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := c.text(n); got != c.want {
+		if got := c.text(n).Predicted(); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

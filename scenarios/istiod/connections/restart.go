@@ -106,14 +106,17 @@ func (p *RestartParams) runScript(ctx context.Context, st *driver.Driver) error 
 }
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
-// evaluated with the recorded times.
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times.
 func (p *RestartParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	out := k.BasePrediction(in.Guards)
+	event := "a rolling restart"
+	if p.ToVersion != "" {
+		event = "a rolling update to " + p.ToVersion
+	}
+	out := k.BasePrediction(event, in.Guards)
 	// New replicas become Ready at different times while old ones still run, so nominal times
 	// cannot predict this peak.
 	for i := range out.Guards {
@@ -123,7 +126,7 @@ func (p *RestartParams) predict(in scenario.PredictionInput) (judge.Prediction, 
 	}
 	out.Claims = append(k.SteadyStateClaims(),
 		k.ImbalanceClaim(StepRestart, connmodel.RuleSIGTERMClosesStreams, connmodel.RuleUniformReplicaChoice),
-		k.ReconnectsClaim(StepRestart, k.nominal.DescribeReconnectRate(p.ConnectionLifetime().Shortest()),
+		k.ReconnectsClaim(StepRestart, k.nominal.expectReconnectRate(p.ConnectionLifetime().Shortest()),
 			connmodel.RuleSIGTERMClosesStreams, connmodel.RuleWaveDamping),
 		k.RebalanceTimeClaim(StepRestart))
 	out.Claims = append(out.Claims, k.OutageClaims()...)

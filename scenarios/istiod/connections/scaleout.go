@@ -79,18 +79,17 @@ func (p *ScaleOutParams) runScript(ctx context.Context, st *driver.Driver) error
 }
 
 // predict returns the scenario's claims, guards and tables. The values shown assume
-// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times. Its claims are
-// evaluated with the recorded times.
+// AssumedReplicaStartupTime, but the claims are checked with the recorded startup times.
 func (p *ScaleOutParams) predict(in scenario.PredictionInput) (judge.Prediction, error) {
 	k, err := newClaimBuilder(p.MeshParams, in, p.events())
 	if err != nil {
 		return judge.Prediction{}, err
 	}
-	out := k.BasePrediction(in.Guards)
+	out := k.BasePrediction(fmt.Sprintf("a scale-out to %d replicas", p.TargetReplicas), in.Guards)
 	out.Claims = append(k.SteadyStateClaims(),
 		k.ImbalanceClaim(StepScale, connmodel.RuleScaleOut, connmodel.RuleRebalanceDeadline,
 			connmodel.RuleProxyGrowth),
-		k.ReconnectsClaim(StepScale, fmt.Sprintf("%.2f 1/s throughout", k.nominal.FinalState().ReconnectRate()), connmodel.RuleSteadyReconnectRate),
+		k.ReconnectsClaim(StepScale, expectSteadyRate(k.nominal.FinalState(), " throughout"), connmodel.RuleSteadyReconnectRate),
 		k.RebalanceTimeClaim(StepScale),
 		k.AllConnectedClaim())
 	out.Tables = []judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the scale-out")}

@@ -51,15 +51,21 @@ type memoryLaws map[memmodel.MemoryMetric]memmodel.Regression
 // predict builds the prediction. It includes memory claims only if laws holds fitted regressions.
 func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Prediction {
 	out := judge.Prediction{
-		Model: ModelName, SeriesDefinitions: definitions(), Chart: chart(),
+		Workload: fmt.Sprintf("istiod (%d proxies, %d endpoints)", p.Connections, p.Endpoints),
+		Event:    "a full push followed by a reconnect burst",
+		Model:    ModelName, SeriesDefinitions: definitions(), Chart: chart(),
 		Claims: []judge.Claim{
-			p.connected("connected", "every proxy that comes one by one is connected", StepMeasureRampHeap),
-			{ID: "services", Sentence: "istiod knows the services of the mesh, and next to none beside", Basis: []string{basisPush},
+			p.connected("connected", "Proxies connected after the ramp",
+				"every proxy that comes one by one is connected", StepMeasureRampHeap),
+			{ID: "services", Title: "Services known to istiod",
+				Sentence: "istiod knows the services of the mesh, and next to none beside", Basis: []string{basisPush},
 				Check: judge.BoundCheck{SeriesName: servicesName, Extreme: judge.ExtremumMax, Low: float64(p.services()),
 					High: float64(p.services() + clusterServices), Window: series.Window{FirstStep: StepIdle, LastStep: StepFullPush}}},
-			{ID: "answers", Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all",
-				Basis: []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
-			p.connected("connected-again", "and every one is connected again after the first istiod was lost", StepMeasureBurstHeap),
+			{ID: "answers", Title: "CDS responses",
+				Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all",
+				Basis:    []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
+			p.connected("connected-again", "Proxies connected after the burst",
+				"and every one is connected again after the first istiod was lost", StepMeasureBurstHeap),
 		},
 	}
 	out.Guards = []judge.Guard{p.guard(limits, laws)}
@@ -76,9 +82,9 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 // clusterServices is the maximum number of Services in an empty cluster.
 const clusterServices = 3
 
-func (p *Params) connected(id, sentence, step string) judge.Claim {
+func (p *Params) connected(id, title, sentence, step string) judge.Claim {
 	n := float64(p.Connections)
-	return judge.Claim{ID: id, Sentence: sentence, Basis: []string{basisInitialPush},
+	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: []string{basisInitialPush},
 		Check: judge.BoundCheck{SeriesName: series.ConnectedProxiesSeries, Extreme: judge.ExtremumMin, Low: n, High: n, Unit: "proxies",
 			Window: series.Window{FirstStep: step, LastStep: step}}}
 }
@@ -107,28 +113,33 @@ func fitLaws(all []memmodel.Measurement) (memoryLaws, error) {
 // memoryClaims compares measured memory with the regressions' prediction intervals. If istiod has a
 // request limit or a memory limit, peaks have only an upper bound.
 func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
-	claim := func(id, sentence string, q memmodel.MemoryMetric, of, step string, basis ...string) judge.Claim {
+	claim := func(id, title, sentence string, q memmodel.MemoryMetric, of, step string, basis ...string) judge.Claim {
 		in := laws[q].Predict(p.load(), judge.DefaultConfidenceLevel)
 		low, high := math.Floor(in.Low/mega), math.Ceil(in.High/mega)
 		if q != memmodel.LiveHeap && !p.isUnconstrained() {
 			low = math.Inf(-1)
 		}
-		return judge.Claim{ID: id, Sentence: sentence, Basis: append(basis, basisLaw),
+		return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: append(basis, basisLaw),
 			Check: judge.BoundCheck{SeriesName: of, Extreme: judge.ExtremumMax, Low: low, High: high, Unit: "MB",
 				Window: series.Window{FirstStep: step, LastStep: step}}}
 	}
-	ramp := claim("ramp", "proxies that come one by one take little memory beside it", memmodel.PeakRSSAfterRamp,
+	ramp := claim("ramp", "Peak memory during the ramp",
+		"proxies that come one by one take little memory beside it", memmodel.PeakRSSAfterRamp,
 		peakName(first), StepConnectOneByOne)
 	ramp.Check = rampCheck{ramp.Check.(judge.BoundCheck)}
 	return []judge.Claim{
-		claim("live-heap", "what the heap holds follows from connections and endpoints", memmodel.LiveHeap,
+		claim("live-heap", "Live heap after the ramp",
+			"what the heap holds follows from connections and endpoints", memmodel.LiveHeap,
 			liveName(heapRamp), StepMeasureRampHeap, basisHeap),
-		claim("live-heap-again", "and is the same whether they came one by one or at once", memmodel.LiveHeap,
+		claim("live-heap-again", "Live heap after the burst",
+			"and is the same whether they came one by one or at once", memmodel.LiveHeap,
 			liveName(heapBurst), StepMeasureBurstHeap, basisHeap),
 		ramp,
-		claim("push", "a push to all at once takes more, for as long as what it sends is not garbage that was collected",
+		claim("push", "Peak memory during a full push",
+			"a push to all at once takes more, for as long as what it sends is not garbage that was collected",
 			memmodel.PeakRSSAfterPush, peakName(first), StepFullPush),
-		claim("burst", "and so does the connecting of all at once", memmodel.PeakRSSAfterBurst, peakName(second), StepReconnectAllAtOnce),
+		claim("burst", "Peak memory during a reconnect burst",
+			"and so does the connecting of all at once", memmodel.PeakRSSAfterBurst, peakName(second), StepReconnectAllAtOnce),
 	}
 }
 
@@ -148,7 +159,11 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 		usual = float64(p.MemoryLimitMiB) * (1 << 20) / mega
 	}
 	g := judge.Guard{
-		ID: MemoryGuard, Sentence: guardDescriptions[MemoryGuard], Series: memoryName, Limit: judge.GuardLimit(limits, MemoryGuard, usual),
+		ID: MemoryGuard, Title: "Memory of one replica", Sentence: guardDescriptions[MemoryGuard], Series: memoryName,
+		Impact: func(peak judge.Peak) judge.Impact {
+			return judge.Impact{Verb: judge.VerbRaise, Object: fmt.Sprintf("a replica's memory to %.0f MB", peak.Value)}
+		},
+		Limit:  judge.GuardLimit(limits, MemoryGuard, usual),
 		Window: series.Window{FirstStep: StepStartIstiod, LastStep: StepMeasureBurstHeap},
 	}
 	if laws != nil {

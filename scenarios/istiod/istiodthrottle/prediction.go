@@ -29,7 +29,9 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	k := claimBuilder{params: p, pods: in.Capabilities.Has(cluster.CapabilityKubelet)}
 	push := series.Window{FirstStep: StepPush, LastStep: StepPush}
 	return judge.Prediction{
-		Model: ModelName,
+		Workload: fmt.Sprintf("istiod (CPU limit %s, %d proxies)", p.CPULimit, p.Connections),
+		Event:    fmt.Sprintf("a configuration push every %s", p.PushInterval),
+		Model:    ModelName,
 		Notes: []string{
 			"istiod tells nobody its PushThrottle: it follows from GOMAXPROCS by the formula of its request limit, which shows in how fast it admits proxies.",
 		},
@@ -37,7 +39,10 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		ComputeExtraSeries: computed,
 		Claims:             k.claims(),
 		Guards: []judge.Guard{{
-			ID: ThrottledGuard, Sentence: guardSentence, Series: throttledShare,
+			ID: ThrottledGuard, Title: "CPU throttling", Sentence: guardSentence, Series: throttledShare,
+			Impact: func(peak judge.Peak) judge.Impact {
+				return judge.Impact{Verb: judge.VerbCause, Object: fmt.Sprintf("CPU throttling in up to %.0f %% of CFS periods", peak.Value)}
+			},
 			Limit: judge.GuardLimit(in.Guards, ThrottledGuard, defaultThrottledLimit), Window: push,
 		}},
 		Chart:  chart(),
@@ -46,9 +51,9 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 }
 
 func (k claimBuilder) claims() []judge.Claim {
-	claim := func(id, sentence string, basis []string, predicted string, want float64,
+	claim := func(id, title, unit, sentence string, basis []string, predicted string, want float64,
 		eval func(set *series.Set, in series.Interval) (judge.Finding, error), w series.Window, of ...string) judge.Claim {
-		return judge.Claim{ID: id, Sentence: sentence, Basis: basis,
+		return judge.Claim{ID: id, Title: title, Unit: unit, Sentence: sentence, Basis: basis,
 			Check: windowCheck{predicted: predicted, want: want, window: w, of: of, eval: eval}}
 	}
 	step := func(name string) series.Window { return series.Window{FirstStep: name, LastStep: name} }
@@ -58,19 +63,24 @@ func (k claimBuilder) claims() []judge.Claim {
 		procsBasis = cpumodel.GoRuntimeSourceRefs()
 	}
 	return []judge.Claim{
-		claim("gomaxprocs", "istiod runs Go code on as many CPUs at a time as its limit makes of it", procsBasis,
+		claim("gomaxprocs", "GOMAXPROCS", "threads",
+			"istiod runs Go code on as many CPUs at a time as its limit makes of it", procsBasis,
 			k.procsText(), float64(k.params.procs(maxCPUs)), k.checkProcs, step(StepPush), procs, cpus),
-		claim("admissions", "and admits new streams at the rate that follows", cpumodel.PushThrottleSourceRefs(),
+		claim("admissions", "Connection admission rate", "connections",
+			"and admits new streams at the rate that follows", cpumodel.PushThrottleSourceRefs(),
 			k.admissionsText(), k.params.admissionRate(),
 			k.checkAdmissions, step(connections.StepConnectProxies), series.ConnectedProxiesSeries),
-		claim("in-force", "the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time",
+		claim("in-force", "CPU limit enforcement", "periods",
+			"the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time",
 			cpumodel.CFSPeriodSourceRefs(), "some, and 10 a second at most", 10,
 			k.onCPUSamples(k.checkEnforced), step(StepPush), all...),
-		claim("capped", "in no second istiod uses more than the limit lets pass", cpumodel.CFSPeriodSourceRefs(),
+		claim("capped", "Peak CPU use", "cores",
+			"in no second istiod uses more than the limit lets pass", cpumodel.CFSPeriodSourceRefs(),
 			k.cappedText(), k.params.CPULimit.Cores(),
 			k.onCPUSamples(k.checkCapped), series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush},
 			all...),
-		claim("throttled", "as many periods are throttled as the CPU time that was used, and the time that was lost, allow for",
+		claim("throttled", "Throttled CFS periods", "periods",
+			"as many periods are throttled as the CPU time that was used, and the time that was lost, allow for",
 			cpumodel.CFSSliceSourceRefs(), k.throttledText(), k.params.CPULimit.QuotaPerPeriod().Seconds(),
 			k.onCPUSamples(k.checkThrottled), step(StepPush), append(all, k.measured()...)...),
 	}

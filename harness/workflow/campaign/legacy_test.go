@@ -1,0 +1,36 @@
+package campaign
+
+import (
+	"testing"
+
+	"reckon.dev/reckon/harness/judge"
+)
+
+func TestClaimsStoredWithoutDigestAreComparedByTheirNumbers(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		stored string
+		now    []float64
+		same   bool
+	}{
+		{"13.2 ± 3.5 %", []float64{13.2, 3.5}, true},
+		{"13.2 ± 3.5 %", []float64{13.2, 3.6}, false},
+		{"9.76 1/s", []float64{9.76}, true},
+		{"up to 173 % after 13s, then to 13 %", []float64{173, 13, 13}, true},
+		{"9.8 1/s, an echo of 42 1/s after 1m14s", []float64{9.8, 42, 74}, true},
+		{"9.8 1/s, no echo", []float64{9.8, 42, 74}, false},
+		{"48.0 to 53.0 s", []float64{48, 53}, true},
+		{"from 48.0 s on", []float64{48, 53}, false},
+		{"never", nil, true},
+		{"400 connected", []float64{400}, true},
+		{"fewer than 400: the request limit keeps some out", []float64{0, 400}, true},
+		{"fewer than 400: the request limit keeps some out", []float64{400}, false},
+	} {
+		then := PredictionSummary{PredictedByClaimID: map[string]string{"id": c.stored}}
+		now := PredictionSummary{PredictedByClaimID: map[string]string{"id": "reworded"},
+			Digests: map[string]string{"id": digest(judge.FloatValues(c.now...))}}
+		if got := predictionsDiffer("cell", then, now); (len(got) == 0) != c.same {
+			t.Errorf("stored %q, now %v: got differences %q", c.stored, c.now, got)
+		}
+	}
+}
