@@ -9,6 +9,18 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
+var variantEvents = map[string]string{
+	variantUpdate:             "a blue-green update",
+	variantAbort:              "an aborted blue-green update",
+	variantRetry:              "an aborted and retried blue-green update",
+	variantSuperseded:         "a second update during a blue-green preview",
+	variantSupersededApproved: "a second update after a blue-green approval",
+	variantRollback:           "a blue-green rollback",
+	variantRollbackEarly:      "a blue-green rollback within the scale-down delay",
+	variantRollForwardAgain:   "a redeployment after a blue-green rollback",
+	variantScaled:             "a scale-up during a blue-green update",
+}
+
 // Plan simulates the blue-green update, with the event that the course parameter selects.
 func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	var setUp, drill runner.MoveList
@@ -52,7 +64,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 		drill = append(p.previewMoves(runner.V2), rollouts.Scale(more), rollouts.AllowReadyPods(runner.V1, more))
 		drill = slices.Concat(drill, p.approvalMoves(), runner.ReadyOneByOne(runner.V2, p.previewPods(), more), gone)
 	}
-	plan := runner.PlanFromMoves(on, p.spec(), p.QuietPeriod, setUp, drill)
+	plan := runner.PlanFromMoves(on, variantEvents[p.Variant], p.spec(), p.QuietPeriod, setUp, drill)
 	// Report a stuck rollback in a note. It breaks no safety limit, because the version that should be
 	// replaced still has all its pods.
 	if (p.Variant == variantRollback || p.Variant == variantRollbackEarly) && plan.FinalRow().ActiveSelector != runner.V1 {

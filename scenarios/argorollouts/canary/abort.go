@@ -8,6 +8,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
 
@@ -59,6 +60,7 @@ var (
 // first) and the abort's scale-down delay elapses.
 func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.timelineBeforeAbort(on)
+	c.Event = p.event()
 	c.AddPhase(firstAbort.command, rollouts.MoveOfKind(rollouts.MoveAbort))
 	if p.RetryMode == retryAtOnce {
 		c.AddPhase("retry", rollouts.MoveOfKind(rollouts.MoveRetry))
@@ -77,6 +79,17 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		c.WaitForScaleDown(secondAbort.delay)
 	}
 	return p.BuildPlan(c, addAbortClaims)
+}
+
+func (p *AbortParams) event() string {
+	event := "an aborted update"
+	if p.RetryMode != retryNone {
+		event = "an aborted and retried update"
+	}
+	if unready := p.UnreadyStablePods + p.UnreadyCanaryPods; unready > 0 {
+		event += " with " + plural.Count(unready, "unready pod")
+	}
+	return event
 }
 
 // timelineBeforeAbort simulates the update up to the abort. It rejects parameters that leave
@@ -130,7 +143,8 @@ func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 			kept.Window.FirstStep = a.stableReady
 		}
 		out.Claims = append(out.Claims,
-			p.NewClaim(claimID(a.delay), fmt.Sprintf("v2 is kept for %s from when it gets nothing and v1 is whole", wait), kept,
+			p.NewClaim(claimID(a.delay), "Canary scale-down after "+a.command,
+				fmt.Sprintf("v2 is scaled down %s after it has no traffic and v1 is fully available", wait), kept,
 				rollouts.RuleAbortDelay, rollouts.RuleDelayScaleDownOnAbort, rollouts.RuleRemoveScaleDownDeadlines))
 	}
 }

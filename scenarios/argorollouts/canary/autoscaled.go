@@ -73,6 +73,7 @@ func (p *AutoscaledParams) Adapt(given func(param string) bool) (notes []string)
 // the HPA syncs.
 func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules)
+	c.Event = "a load change during an autoscaled update"
 	c.RejectIf(c.Machine.Status().StableVersion != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps",
 		"with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
 	plan := p.BuildPlan(c.Timeline, func(plan *runner.RolloutPlan, out *judge.Prediction) { p.addHPAPrediction(plan, on, out) })

@@ -9,6 +9,7 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/shared/autoscaling"
 )
@@ -39,19 +40,24 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 	out.Notes = append(out.Notes, stubMetricsNote)
 	out.SeriesDefinitions = append(out.SeriesDefinitions, p.definitions()...)
 	out.Claims = append(out.Claims,
-		plan.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas,
+		plan.SequenceClaim("replicas", "Rollout replicas", "spec.replicas follows the predicted sequence", runner.SeriesReplicas,
 			rollouts.RuleScaleStatus, rollouts.RuleScalingEvent))
 	out.Claims = slices.Concat(out.Claims, earlyWeightClaims(plan), hpaClaims(plan, k))
 	// The HPA counts the pods of both versions as the current size, so it can overshoot.
 	worst := float64(max(0, slices.Max(plan.ValueSequence(func(r rollouts.Row) int { return r.Replicas }))-p.neededReplicas()))
 	out.Guards = append(out.Guards, judge.Guard{
-		ID: seriesExcessReplicas, Sentence: excessDescription, Basis: k.SourceRefs(hpa.RuleStartFromStatusReplicas),
+		ID: seriesExcessReplicas, Title: "Excess replicas", Sentence: excessDescription, Impact: excessImpact,
+		Basis:  k.SourceRefs(hpa.RuleStartFromStatusReplicas),
 		Series: seriesExcessReplicas, Limit: on.Guards[seriesExcessReplicas], PredictedWorst: &worst, Window: plan.DrillWindow(),
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
 		{Series: runner.SeriesReplicas, Label: "spec.replicas"},
 		{Series: autoscaling.SeriesDesiredReplicas, Label: "wanted by the autoscaler"},
 	}}}, out.Chart.Panels...)
+}
+
+func excessImpact(peak judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbLeave, Object: "the Rollout with " + plural.Count(int(peak.Value), "unneeded replica")}
 }
 
 func (p *AutoscaledParams) definitions() []series.Definition {
@@ -87,9 +93,9 @@ func earlyWeightClaims(p *runner.RolloutPlan) []judge.Claim {
 	if check.Window.LastStep == "" {
 		return nil
 	}
-	return []judge.Claim{p.NewClaim("early",
-		fmt.Sprintf("the greatest canary weight from the new load on while v1 has fewer than its %d pods available", size), check,
-		rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard, rollouts.RuleAtDesiredReplicas, rollouts.RuleCurrentSetWeight)}
+	return []judge.Claim{p.NewClaim("early", "Peak weight while v1 scales up",
+		fmt.Sprintf("after the load change, the canary weight peaks at the predicted value while v1 has under %d available pods", size),
+		check, rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard, rollouts.RuleAtDesiredReplicas, rollouts.RuleCurrentSetWeight)}
 }
 
 // hpaClaims returns the claims about the HPA's own behavior.
@@ -104,9 +110,10 @@ func hpaClaims(p *runner.RolloutPlan, k autoscaling.ClaimBuilder) []judge.Claim 
 	why := k.SourceRefs(hpa.RuleStartFromStatusReplicas, hpa.RuleExternalMetricReplicas, hpa.RuleTolerance,
 		hpa.RuleHighestMetricWins, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits)
 	return []judge.Claim{
-		{ID: "desired", Sentence: "the autoscaler wants exactly these sizes, in this order", Basis: why, Check: desired},
+		{ID: "desired", Title: "HPA desired replicas", Sentence: "the HPA's desired replica count follows the predicted sequence",
+			Basis: why, Check: desired},
 		k.ScalingActiveClaim(p.DrillWindow()),
-		k.MinSyncsClaim(syncs, "it looks again and again, before each command and after the end", p.DrillWindow()),
+		k.MinSyncsClaim(syncs, "the HPA keeps syncing: before each command and after the last move", p.DrillWindow()),
 		k.SteadyStateClaim(runner.SeriesReplicas, p.QuietPeriod, runner.StepWindow(runner.StepQuietPeriod)),
 	}
 }

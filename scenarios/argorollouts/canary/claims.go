@@ -28,17 +28,20 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 		out = append(out, selectorClaims(p, phases)...)
 	}
 	if !p.IsBasicCanary() {
-		out = append(out, p.FinalValueClaim("final-weight", "the canary weight at the end", runner.SeriesCanaryWeight,
+		out = append(out, p.FinalValueClaim("final-weight", "Final canary weight",
+			"the canary weight ends at the predicted value", runner.SeriesCanaryWeight,
 			rollouts.RuleWeightWhenAborted, rollouts.RuleWeightWhenFullyPromoted, rollouts.RuleWaitForStablePods))
 	}
 	out = append(out, p.PromotionClaim(),
-		p.NewClaim("final-phase", "the phase at the end",
+		p.NewClaim("final-phase", "Final phase", "the Rollout ends in the predicted phase",
 			judge.FinalValueCheck{SeriesName: runner.SeriesPhase, ExpectedValue: series.Text(p.FinalRow().Phase), Window: p.DrillWindow()},
 			rollouts.RuleStatusPhase),
-		p.FinalValueClaim("final-promoted", p.FinalRow().CurrentVersion+" is the stable version at the end (1 = yes)",
+		p.FinalValueClaim("final-promoted", "Final promotion state",
+			p.FinalRow().CurrentVersion+" ends up promoted or not, as predicted (1 = promoted)",
 			runner.SeriesPromoted, rollouts.RuleShouldFullPromote))
 	if len(p.Spec.Steps) > 0 {
-		out = append(out, p.FinalValueClaim("final-index", "the step index at the end", runner.SeriesStepIndex,
+		out = append(out, p.FinalValueClaim("final-index", "Final step index",
+			"status.currentStepIndex ends at the predicted value", runner.SeriesStepIndex,
 			rollouts.RuleShouldFullPromote, rollouts.RuleRemoveAbort))
 	}
 	return append(out, steadyStateClaims(p)...)
@@ -51,11 +54,14 @@ func phaseClaims(p *runner.RolloutPlan, phase rollouts.ScriptPhase) (out []judge
 	if mv := phase.FirstMove(); mv.Kind == rollouts.MoveAdvanceClock && mv.Version == "" {
 		return nil
 	}
-	for _, what := range [][3]string{{"weights", "the canary weight", runner.SeriesCanaryWeight},
-		{"v2", "the size of v2", runner.SizeSeries(runner.V2)}, {"v1", "the size of v1", runner.SizeSeries(runner.V1)}} {
-		if check := p.SequenceCheck(phase.Trace, runner.StepWindow(phase.Title), what[2]); len(check.ExpectedValues) > 1 {
-			claim := p.NewClaim(claimID(phase.Title)+"-"+what[0],
-				fmt.Sprintf("in the step %q %s takes exactly these values", phase.Title, what[1]), check, p.ReplicaCountRules()...)
+	for _, what := range []struct{ id, title, noun, series string }{
+		{"weights", "Canary weights", "the canary weight", runner.SeriesCanaryWeight},
+		{"v2", "Desired pods of v2", "the size of the v2 ReplicaSet", runner.SizeSeries(runner.V2)},
+		{"v1", "Desired pods of v1", "the size of the v1 ReplicaSet", runner.SizeSeries(runner.V1)},
+	} {
+		if check := p.SequenceCheck(phase.Trace, runner.StepWindow(phase.Title), what.series); len(check.ExpectedValues) > 1 {
+			claim := p.NewClaim(claimID(phase.Title)+"-"+what.id, what.title+" ("+phase.Title+")",
+				fmt.Sprintf("during step %q, %s follows the predicted sequence", phase.Title, what.noun), check, p.ReplicaCountRules()...)
 			if check.SeriesName == runner.SeriesCanaryWeight {
 				claim.Basis = p.WeightSourceRefs(phase.Trace)
 			}
@@ -87,7 +93,8 @@ func selectorClaims(p *runner.RolloutPlan, phases []rollouts.ScriptPhase) (out [
 	if slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.Abort }) {
 		check.Max = judge.UnboundedCount
 	}
-	return append(out, p.NewClaim("switches", "how often the controller moves a Service's selector", check,
+	return append(out, p.NewClaim("switches", "Service selector changes",
+		"the controller changes Service selectors the predicted number of times", check,
 		rollouts.RuleServiceSelectors, rollouts.RuleCanaryService, rollouts.RuleCanaryServiceReset))
 }
 
@@ -99,20 +106,21 @@ const maxIdleReconciles = 15
 // steadyStateClaims predicts that no object changes or is written after the script ends. If the
 // simulated controller reconciles in an endless loop, it predicts that loop instead.
 func steadyStateClaims(p *runner.RolloutPlan) []judge.Claim {
-	quiet := p.UnchangedClaim("quiet", "nothing moves after the end", p.ProgressSeries()...)
+	quiet := p.UnchangedClaim("quiet", "Steady state", "the Rollout does not change after the last move", p.ProgressSeries()...)
 	grows := judge.CounterGrowthCheck{SeriesName: seriesReconcileCount, Max: maxIdleReconciles,
 		MinWindowLength: p.QuietPeriod, LivenessSeries: runner.SeriesControllerCPU,
 		MaxSilence: runner.MaxCPUSampleGap, Window: runner.StepWindow(runner.StepQuietPeriod)}
 	if p.IsHotLooping() {
 		grows.Min, grows.Max, grows.MinWindowLength = runner.MinSelectorFlaps, judge.UnboundedCount, 0
 		return []judge.Claim{quiet, p.SelectorFlappingClaim("restless", grows.Window),
-			p.NewClaim("reconciles", "and passes over the Rollout as often", grows, rollouts.RuleCanaryService,
-				rollouts.RuleCanaryServiceReset)}
+			p.NewClaim("reconciles", "Reconcile loop", "the controller keeps reconciling the Rollout after the last move", grows,
+				rollouts.RuleCanaryService, rollouts.RuleCanaryServiceReset)}
 	}
-	return []judge.Claim{quiet, p.UnchangedClaim("unwritten", "no object of the Rollout is written after the end",
+	return []judge.Claim{quiet, p.UnchangedClaim("unwritten", "Idle writes",
+		"the Rollout, its ReplicaSets and its routing objects are not updated after the last move",
 		WriteSeriesNames(p, runner.ResourceRollouts, runner.ResourceReplicaSets)...), {
-		ID: "reconciles", Sentence: "the controller passes over the Rollout a few times at most after the end",
-		Basis: []string{"no rule of the model wakes it"}, Check: grows,
+		ID: "reconciles", Title: "Idle reconciles", Sentence: "the controller reconciles the Rollout only a few times after the last move",
+		Basis: []string{"nothing triggers a reconcile in the simulation"}, Check: grows,
 	}}
 }
 
@@ -137,13 +145,13 @@ func WriteSeriesNames(p *runner.RolloutPlan, resources ...string) (out []string)
 }
 
 func definitions(p *runner.RolloutPlan) []series.Definition {
-	out := []series.Definition{{Name: seriesReconcileCount, Description: "passes of the controller over the Rollout",
+	out := []series.Definition{{Name: seriesReconcileCount, Description: "number of times that the controller reconciled the Rollout",
 		Sample: &series.FromSample{
 			MetricName: "rollout_reconcile_count", Labels: map[string]string{"name": runner.RolloutName},
 		}}}
 	for _, name := range WriteSeriesNames(p, runner.ResourceRollouts, runner.ResourceReplicaSets) {
 		resource := strings.TrimPrefix(name, writeSeriesPrefix)
-		out = append(out, series.Definition{Name: name, Description: "last written version of " + resource,
+		out = append(out, series.Definition{Name: name, Description: "latest resourceVersion of " + resource,
 			Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {
 				n, err := strconv.ParseFloat(v.Metadata.ResourceVersion, 64)
 				return series.Number(n), err == nil

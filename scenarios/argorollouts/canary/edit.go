@@ -5,6 +5,7 @@ import (
 
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
@@ -68,12 +69,14 @@ func (p *EditParams) Check(on runner.Environment) error {
 // Plan simulates the update up to its first pause, the edit, and the remaining promotions.
 func (p *EditParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	edit, steps, back := p.scaleMoves(p.NewReplicas), p.Steps, runner.MoveList{}
+	event := "scaling a paused update to " + plural.Count(p.NewReplicas, "replica")
 	if p.EditedField == editSteps {
+		event = "an edit of the steps during a pause"
 		edit, steps = runner.MoveList{{Kind: rollouts.MoveEditSteps, Steps: p.NewSteps.ModelSteps()}}, p.NewSteps
 	} else if p.RestoreReplicasAfterwards {
 		back = p.scaleMoves(p.Replicas)
 	}
-	return runner.PlanFromMoves(on, p.ModelSpec(), p.QuietPeriod, nil, p.MovesToFirstPause(runner.V2), edit,
+	return runner.PlanFromMoves(on, event, p.ModelSpec(), p.QuietPeriod, nil, p.MovesToFirstPause(runner.V2), edit,
 		runner.PromoteEachPause(steps), p.WaitForScaleDown(), back)
 }
 

@@ -55,6 +55,7 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		spec.ReplicaProgressThreshold = &rollouts.ReplicaProgressThreshold{Type: rollouts.ThresholdType(p.ThresholdUnit), Value: p.ThresholdValue}
 	}
 	c := NewTimeline(on.Rules, spec)
+	c.Event = "an update with unready pods"
 	c.RejectIf(p.ThresholdUnit == thresholdPercent && p.ThresholdValue > 100, "enough", "%d %% is more than all pods", p.ThresholdValue)
 	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready", "%d is more than the %d replicas", p.ReadyCanaryPods, p.Replicas)
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
@@ -93,11 +94,12 @@ func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
 	phase, ok := p.PhaseByTitle(phaseDeadline)
 	if !ok || phase.FinalRow().Phase != rollouts.PhaseDegraded {
 		degraded.Op = judge.NotEqual
-		return p.NewClaim("never-degraded", "the phase is never Degraded", judge.AlwaysHoldsCheck{Cond: degraded, Window: p.DrillWindow()},
-			rules...)
+		return p.NewClaim("never-degraded", "No Degraded phase", "the Rollout never becomes Degraded",
+			judge.AlwaysHoldsCheck{Cond: degraded, Window: p.DrillWindow()}, rules...)
 	}
 	wait := time.Duration(p.Spec.ProgressDeadlineSeconds) * time.Second
-	return p.NewClaim("deadline", fmt.Sprintf("the phase is Degraded %s after the last progress", wait), judge.ElapsedTimeCheck{
+	sentence := fmt.Sprintf("the Rollout becomes Degraded %s after it last made progress", wait)
+	return p.NewClaim("deadline", "Progress deadline", sentence, judge.ElapsedTimeCheck{
 		StartCondition: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual,
 			phase.InitialRow.AvailableByVersion[runner.V2]), EndCondition: degraded,
 		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{FirstStep: PhaseTitleUpdateToV2, LastStep: phaseDeadline},

@@ -32,6 +32,17 @@ var promoteCommands = map[string]rollouts.MoveKind{
 	"skip-all": rollouts.MoveSkipAllSteps,
 }
 
+// promoteEvents and promotePoints describe the values of the parameters command and when.
+var (
+	promoteEvents = map[string]string{
+		"promote": "a promotion", "promote-full": "a full promotion", "skip-step": "skipping a step", "skip-all": "skipping all steps",
+	}
+	promotePoints = map[string]string{
+		promoteWhilePaused: "at a pause", promoteWhileScaling: "during a scale-up",
+		promoteWithoutPods: "with no ready canary pod", promoteWhileAborted: "after an abort",
+	}
+)
+
 // PromoteScenario defines canary-promote: it sends one of the kubectl plugin's promote commands
 // at a chosen point of an update.
 var PromoteScenario = runner.DefineScenario(scenario.Definition[*PromoteParams]{
@@ -52,6 +63,7 @@ func defaultPromoteParams() *PromoteParams {
 // never reaches the state in which the command should be sent.
 func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
+	c.Event = promoteEvents[p.Command] + " " + promotePoints[p.PromotePoint]
 	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
 	c.RejectIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
@@ -83,7 +95,8 @@ func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 func addPromoteClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 	if !p.IsBasicCanary() {
 		out.Claims = append(out.Claims,
-			p.NewClaim("exposure", "the greatest canary weight while v2 lacks pods of its full size, and how many were available when it came",
+			p.NewClaim("exposure", "Peak weight before ready",
+				"before v2 is fully available, the canary weight peaks at the predicted value and pod count",
 				p.MaxCanaryWeightCheck(runner.V2), rollouts.RuleWeightOnPromoteFull, rollouts.RuleWeightOfPreviousStep,
 				rollouts.RuleWeightOfCurrentStep,
 				rollouts.RuleWaitForStablePods, rollouts.RuleSubsetGuard))

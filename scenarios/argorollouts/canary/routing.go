@@ -29,6 +29,14 @@ const (
 	routingStableDegraded    = "degraded"
 )
 
+var routingEvents = map[string]string{
+	routingPromoted:          "a canary update",
+	routingThirdVersion:      "a second update during a paused canary",
+	routingWeightEdited:      "a manual edit of the VirtualService",
+	routingCanaryUnavailable: "the loss of all canary pods",
+	routingStableDegraded:    "an update with an unready stable pod",
+}
+
 // Values of the header parameter, which selects where setHeaderRoute steps are added to the Rollout.
 const (
 	headerRouteNone             = "none"
@@ -116,7 +124,7 @@ func (p *RoutingParams) Plan(on runner.Environment) *runner.RolloutPlan {
 		drill = slices.Concat(runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas-1)}, p.movesToFirstPause(runner.V2),
 			runner.MoveList{rollouts.AllowReadyPods(runner.V1, p.Replicas)})
 	}
-	return runner.PlanFromMoves(on, spec, p.QuietPeriod, nil, drill, promotions, p.WaitForScaleDown())
+	return runner.PlanFromMoves(on, routingEvents[p.Variant], spec, p.QuietPeriod, nil, drill, promotions, p.WaitForScaleDown())
 }
 
 // movesToFirstPause returns moves that deploy version and make its first pods ready one by one.

@@ -29,6 +29,15 @@ const (
 	supersededStableDegraded = "degraded"
 )
 
+var supersededEvents = map[string]string{
+	supersededByV3:           "a second update during a paused canary",
+	supersededByV3ThenV2:     "a superseded update followed by a rollback to v2",
+	supersededByV3ThenV1:     "a superseded update followed by a rollback to v1",
+	supersededByStable:       "a rollback of a paused canary",
+	supersededByOlder:        "a rollback of a paused canary to an older version",
+	supersededStableDegraded: "an update with unready stable pods",
+}
+
 // SupersededScenario defines canary-superseded: while a canary is paused, it deploys a third
 // version or the first one again, optionally with unready stable pods.
 var SupersededScenario = runner.DefineScenario(scenario.Definition[*SupersededParams]{
@@ -86,7 +95,7 @@ func (p *SupersededParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if version, again := map[string]string{supersededByV3ThenV2: runner.V2, supersededByV3ThenV1: runner.V1}[p.Variant]; again {
 		drill = slices.Concat(drill, p.redeployMoves(version), p.WaitForScaleDown())
 	}
-	return runner.PlanFromMoves(on, spec, p.QuietPeriod, setUp, drill)
+	return runner.PlanFromMoves(on, supersededEvents[p.Variant], spec, p.QuietPeriod, setUp, drill)
 }
 
 // redeployMoves returns moves that redeploy and promote a version that has been scaled to zero.

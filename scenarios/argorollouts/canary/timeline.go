@@ -17,12 +17,14 @@ const (
 // after the previous one. Each phase becomes a script step in a real run, so titles must be unique.
 type Timeline struct {
 	*rollouts.Simulator
+	// Event names what happens to the Rollout; see runner.RolloutPlan.
+	Event         string
 	validationErr error
 }
 
 // NewTimeline returns a timeline in which v1 is deployed and ready.
 func NewTimeline(rules rollouts.ReleaseRules, spec rollouts.Spec) *Timeline {
-	return &Timeline{Simulator: rollouts.NewDeployedSimulator(rules, spec)}
+	return &Timeline{Simulator: rollouts.NewDeployedSimulator(rules, spec), Event: "a canary update"}
 }
 
 // AddPhase adds a phase with the given moves. If they complete a promotion, the phase also includes
@@ -80,7 +82,7 @@ func (c *Timeline) RejectIf(condition bool, field, format string, args ...any) {
 func (p *Params) BuildPlan(c *Timeline, addClaims func(*runner.RolloutPlan, *judge.Prediction)) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.Result(), p.QuietPeriod)
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
-	plan.ValidationErr, plan.Rules = c.validationErr, c.Machine.Rules()
+	plan.Event, plan.ValidationErr, plan.Rules = c.Event, c.validationErr, c.Machine.Rules()
 	plan.AddClaims = func(out *judge.Prediction) {
 		out.Claims, out.SeriesDefinitions = commonClaims(plan), append(out.SeriesDefinitions, definitions(plan)...)
 		if addClaims != nil {

@@ -56,9 +56,12 @@ func (p *AbortParams) Check(on runner.Environment) error {
 // on whether the abort persists and whether an event or a condition reports it.
 func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	if p.Intervention == interventionPromoteFull {
-		return p.planWithIntervention(on, rollouts.RollbackOptions{PromoteFullBeforeFirstPod: true})
+		plan := p.planWithIntervention(on, rollouts.RollbackOptions{PromoteFullBeforeFirstPod: true})
+		plan.Event = "a rollback with promote --full"
+		return plan
 	}
 	plan := p.planWithIntervention(on, rollouts.RollbackOptions{AbortAtWeight: &p.AbortAtWeight})
+	plan.Event = "an aborted rollback"
 	addClaims, rules := plan.AddClaims, []rollouts.Rule{rollouts.RuleRemoveAbort, rollouts.RuleWeightWhenAborted}
 	plan.AddClaims = func(out *judge.Prediction) {
 		addClaims(out)
@@ -67,10 +70,10 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 			return
 		}
 		const condition = "abort-condition"
-		out.Claims = append(out.Claims, plan.NewClaim(condition, "no condition says RolloutAborted (0 = none)",
+		out.Claims = append(out.Claims, plan.NewClaim(condition, "Abort condition", "the Progressing condition never reports RolloutAborted",
 			judge.AlwaysHoldsCheck{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
 		out.SeriesDefinitions = append(out.SeriesDefinitions,
-			runner.DefineRolloutFlag(condition, "1 while the condition Progressing has the reason RolloutAborted",
+			runner.DefineRolloutFlag(condition, "1 while the Progressing condition has the reason RolloutAborted",
 				func(v *series.ObjectView) bool { return runner.ProgressingReason(v) == rollouts.ReasonAborted }))
 	}
 	return plan

@@ -25,6 +25,7 @@ func (p *Params) planWithIntervention(on runner.Environment, opts rollouts.Rollb
 	opts.OldPodsStillRunning, opts.PromotePauses = p.OldReplicaSetState == oldReplicaSetRunning, true
 	plan := runner.NewPlan(rollouts.SimulateRollback(on.Rules, p.spec(), opts), p.QuietPeriod)
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
+	plan.Event = "a rollback"
 	if plan.SetUpError != "" {
 		plan.ValidationErr = scenario.NewFieldError("steps", "the set-up cannot end on Argo Rollouts %s: %s", on.Version, plan.SetUpError)
 	}
@@ -49,15 +50,15 @@ func rollbackClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 			p.ReplicaCountsClaim("stable-sizes", runner.V2)},
 		exposureClaims(p, on), []judge.Claim{
 			p.PromotionClaim(),
-			p.FinalValueClaim("final-weight", "the canary weight at the end", runner.SeriesCanaryWeight,
+			p.FinalValueClaim("final-weight", "Final canary weight", "the canary weight ends at the predicted value", runner.SeriesCanaryWeight,
 				rollouts.RuleWeightWhenFullyPromoted),
-			p.FinalValueClaim("final-canary", "the wanted size of v1 at the end", runner.SizeSeries(runner.V1),
+			p.FinalValueClaim("final-canary", "Final desired pods of v1", "the v1 ReplicaSet ends at the predicted size", runner.SizeSeries(runner.V1),
 				rollouts.RuleDesiredReplicaCounts),
-			p.FinalValueClaim("final-stable", "the wanted size of v2 at the end", runner.SizeSeries(runner.V2),
+			p.FinalValueClaim("final-stable", "Final desired pods of v2", "the v2 ReplicaSet ends at the predicted size", runner.SizeSeries(runner.V2),
 				rollouts.RuleScaleDownDelay),
-			p.FinalValueClaim("final-promoted", "v1 is the stable version at the end (1 = yes)", runner.SeriesPromoted,
-				rollouts.RuleShouldFullPromote),
-			p.UnchangedClaim("quiet", "nothing moves after the end", p.ProgressSeries()...),
+			p.FinalValueClaim("final-promoted", "Final promotion state",
+				"v1 ends up promoted or not, as predicted (1 = promoted)", runner.SeriesPromoted, rollouts.RuleShouldFullPromote),
+			p.UnchangedClaim("quiet", "Steady state", "the Rollout does not change after the last move", p.ProgressSeries()...),
 		})
 }
 
@@ -72,8 +73,8 @@ func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 		!slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.AvailableByVersion[runner.V1] < replicas }) {
 		whole := judge.AlwaysHoldsCheck{Cond: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, replicas),
 			Window: p.DrillWindow()}
-		return []judge.Claim{p.NewClaim("exposure", fmt.Sprintf("the canary never has fewer than %d available pods", replicas),
-			whole, rollouts.RuleRollbackToActive)}
+		return []judge.Claim{p.NewClaim("exposure", "Available canary pods",
+			fmt.Sprintf("the canary never has fewer than %d available pods", replicas), whole, rollouts.RuleRollbackToActive)}
 	}
 	check, rules := p.MaxCanaryWeightCheck(runner.V1),
 		[]rollouts.Rule{rollouts.RuleWeightWithoutCanaryPods, rollouts.RuleWeightOfPreviousStep,
@@ -81,12 +82,14 @@ func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 	if !on.Has(cluster.CapabilityScriptedReadiness) { // real pods may become available two at a time
 		check.AtFirstMax = nil
 	}
-	out := []judge.Claim{p.NewClaim("exposure",
-		fmt.Sprintf("the greatest canary weight while fewer than %d canary pods are available", replicas), check, rules...)}
+	out := []judge.Claim{p.NewClaim("exposure", "Peak weight before ready",
+		fmt.Sprintf("the canary weight peaks at the predicted value while fewer than %d canary pods are available", replicas),
+		check, rules...)}
 	if check.AtFirstMax == nil {
 		return out
 	}
 	_, _, size := p.MaxWeightBelowAvailablePods(runner.V1, replicas)
-	check.AtFirstMax = &judge.ValueAtFirstMax{SeriesName: runner.SizeSeries(runner.V1), ExpectedValue: float64(size), Unit: "wanted"}
-	return append(out, p.NewClaim("exposure-size", "the size of the canary ReplicaSet when that weight was first reached", check, rules...))
+	check.AtFirstMax = &judge.ValueAtFirstMax{SeriesName: runner.SizeSeries(runner.V1), ExpectedValue: float64(size), Unit: "desired"}
+	return append(out, p.NewClaim("exposure-size", "Desired pods at the peak weight",
+		"the canary ReplicaSet has the predicted size when the canary weight first peaks", check, rules...))
 }

@@ -98,13 +98,15 @@ func (k requestPredictor) claims() []judge.Claim {
 	moving := []string{seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget}
 	out := []judge.Claim{
 		{
-			ID: "share", Sentence: "v1 is sent the share of the requests that the delivered weight says", Basis: picks,
+			ID: "share", Title: "Share of requests to v1",
+			Sentence: "the share of requests that v1 receives matches the weight that istiod delivered", Basis: picks,
 			Check: judge.TrafficShareCheck{RequestTarget: k.v1Requests(), WeightSeries: seriesExpectedV1Share, TargetSeries: moving,
 				PropagationDelay: responseLag, PropagationBasis: responseLagBasis, Window: k.DrillWindow()},
 		},
 		{
-			ID: "weights-agree", Sentence: "the weight in the status, in the VirtualService, as delivered and as answered are the same, or the recording says why not",
-			Basis: append(debounce, picks...),
+			ID: "weights-agree", Title: "Weight consistency",
+			Sentence: "the Rollout's status, the VirtualService, istiod and the responses agree on the canary weight, apart from explained delays",
+			Basis:    append(debounce, picks...),
 			Check: judge.WeightAgreementCheck{
 				RequestTarget: k.v1Requests(), RolloutStatusSeries: seriesStatusWeight, VirtualServiceSeries: runner.SeriesCanaryWeight,
 				DeliveredSeries: seriesDeliveredWeight, IntendedSeries: seriesExpectedV1Share, TargetSeries: moving,
@@ -117,7 +119,7 @@ func (k requestPredictor) claims() []judge.Claim {
 		return out
 	}
 	return append(out, judge.Claim{
-		ID: "delivered", Sentence: "istiod delivers every weight that the controller writes", Basis: debounce,
+		ID: "delivered", Title: "Weight delivery", Sentence: "istiod delivers every weight that the controller writes", Basis: debounce,
 		Check: judge.PropagationCheck{SourceSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
 			MaxDelay: deliverLimit, Window: k.DrillWindow()},
 	})

@@ -89,7 +89,9 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 			})
 		})
 		for i, g := range next.Guards {
-			*out.Guards[i].PredictedWorst = max(*out.Guards[i].PredictedWorst, *g.PredictedWorst)
+			if *g.PredictedWorst > *out.Guards[i].PredictedWorst {
+				out.Guards[i].PredictedWorst, out.Guards[i].PredictedState = g.PredictedWorst, g.PredictedState
+			}
 		}
 	}
 	not.skip(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {

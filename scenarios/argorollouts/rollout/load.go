@@ -76,10 +76,11 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 	rules, _ := hpa.RulesFor("newest")
 	basis := autoscaling.ClaimBuilder{Rules: rules}.SourceRefs(hpa.RuleTolerance, hpa.RuleReplicaLimits)
 	out.Claims = append(out.Claims, judge.Claim{
-		ID: "desired", Sentence: "the replicas that the autoscaler wants by the mean of all pods", Basis: basis,
+		ID: "desired", Title: "HPA desired replicas",
+		Sentence: "the HPA computes the predicted replica count from the mean usage of all pods", Basis: basis,
 		Check: judge.FinalValueCheck{SeriesName: autoscaling.SeriesDesiredReplicas, ExpectedValue: series.Number(float64(l.desired)),
 			Window: runner.StepWindow(l.title)},
-	}, p.SequenceClaim("replicas", "spec.replicas takes exactly these values, in this order", runner.SeriesReplicas,
+	}, p.SequenceClaim("replicas", "Rollout replicas", "spec.replicas follows the predicted sequence", runner.SeriesReplicas,
 		rollouts.RuleScaleStatus))
 	out.SeriesDefinitions = slices.Concat(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
 		[]series.Definition{
@@ -88,9 +89,14 @@ func (l hpaSync) addTo(p *runner.RolloutPlan, limits map[string]float64, out *ju
 			}, runner.GuardOverload, runner.SeriesReplicas),
 		})
 	out.Guards = append(out.Guards,
-		judge.Guard{ID: podUsageGuardID, Sentence: usageDescription, Basis: []string{"load x overload"}, Series: podUsageGuardID,
+		judge.Guard{ID: podUsageGuardID, Title: "Usage of the busiest pod", Sentence: usageDescription,
+			Basis: []string{"load x overload"}, Series: podUsageGuardID, Impact: usageImpact,
 			Limit: judge.GuardLimit(limits, podUsageGuardID, usageLimit), PredictedWorst: new(float64(l.busiest)),
 			Window: runner.StepWindow(l.title)})
+}
+
+func usageImpact(peak judge.Peak) judge.Impact {
+	return judge.Impact{Verb: judge.VerbRaise, Object: fmt.Sprintf("the busiest pod's usage to %.0f %% of the HPA target", peak.Value)}
 }
 
 // executeScript applies the moves. For a load move it lets a real HPA scale the Rollout.

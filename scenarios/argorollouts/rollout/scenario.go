@@ -156,6 +156,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 
 func (p *Params) planOf(c *Simulation) *runner.RolloutPlan {
 	plan := runner.NewPlan(c.simulator.Result(), p.QuietPeriod)
+	plan.Event = p.event()
 	plan.Versions, plan.Notes = c.versions, append(plan.Notes, c.notes...)
 	plan.UserRollout, plan.NoOpMoves, plan.MoveAppliers = p.UserRollout, c.noOpMoves, sendFuncs()
 	if p.LiveRollout != nil {

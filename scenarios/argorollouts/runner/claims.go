@@ -21,6 +21,7 @@ func (p *RolloutPlan) Predict(limits map[string]float64) judge.Prediction {
 
 // addClaimsAndGuards returns out with the plan's claims and guards added.
 func (p *RolloutPlan) addClaimsAndGuards(out judge.Prediction, limits map[string]float64) judge.Prediction {
+	out.Workload, out.Event = p.workloadName(), p.Event
 	out.Guards, out.NoOpMoves = p.PredictGuards(limits), p.NoOpMoves
 	if p.AddClaims != nil {
 		p.AddClaims(&out)
@@ -53,8 +54,8 @@ func AppendSourceRefs(refs []string, locations ...rollouts.Basis) []string {
 
 // NewClaim returns a claim (a checkable prediction) that cites the controller source lines behind the
 // given model rules.
-func (p *RolloutPlan) NewClaim(id, sentence string, check judge.Check, rules ...rollouts.Rule) judge.Claim {
-	return judge.Claim{ID: id, Sentence: sentence, Basis: p.SourceRefs(rules...), Check: check}
+func (p *RolloutPlan) NewClaim(id, title, sentence string, check judge.Check, rules ...rollouts.Rule) judge.Claim {
+	return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: p.SourceRefs(rules...), Check: check}
 }
 
 // SequenceCheck returns a check that, within the window, a recorded time series takes the same values
@@ -64,13 +65,13 @@ func (p *RolloutPlan) SequenceCheck(trace rollouts.Trace, window series.Window, 
 }
 
 // SequenceClaim claims that the named series takes exactly the simulated values, in order.
-func (p *RolloutPlan) SequenceClaim(id, sentence, of string, rules ...rollouts.Rule) judge.Claim {
-	return p.NewClaim(id, sentence, p.SequenceCheck(p.Trace, p.DrillWindow(), of), rules...)
+func (p *RolloutPlan) SequenceClaim(id, title, sentence, of string, rules ...rollouts.Rule) judge.Claim {
+	return p.NewClaim(id, title, sentence, p.SequenceCheck(p.Trace, p.DrillWindow(), of), rules...)
 }
 
 // FinalValueClaim claims that the named series ends at the simulated final value.
-func (p *RolloutPlan) FinalValueClaim(id, sentence, of string, rules ...rollouts.Rule) judge.Claim {
-	return p.NewClaim(id, sentence,
+func (p *RolloutPlan) FinalValueClaim(id, title, sentence, of string, rules ...rollouts.Rule) judge.Claim {
+	return p.NewClaim(id, title, sentence,
 		judge.FinalValueCheck{SeriesName: of, ExpectedValue: series.Number(float64(p.modelValue(of)(p.FinalRow()))),
 			Window: p.DrillWindow()},
 		rules...)
@@ -78,7 +79,7 @@ func (p *RolloutPlan) FinalValueClaim(id, sentence, of string, rules ...rollouts
 
 // CanaryWeightsClaim claims that the canary weight takes exactly the simulated values, in order.
 func (p *RolloutPlan) CanaryWeightsClaim() judge.Claim {
-	out := p.SequenceClaim("weights", "the canary weight takes exactly these values, in this order", SeriesCanaryWeight)
+	out := p.SequenceClaim("weights", "Canary weights", "the canary weight follows the predicted sequence", SeriesCanaryWeight)
 	out.Basis = p.WeightSourceRefs(p.Trace)
 	return out
 }
@@ -106,7 +107,7 @@ func isWeightWithheld(r *rollouts.Row) bool { return r.Err != "" || r.WeightBloc
 
 // ReplicaCountsClaim claims the sequence of spec.replicas values of a version's ReplicaSet.
 func (p *RolloutPlan) ReplicaCountsClaim(id, version string) judge.Claim {
-	return p.SequenceClaim(id, "the ReplicaSet of "+version+" takes exactly these sizes, in this order",
+	return p.SequenceClaim(id, "Desired pods of "+version, "the "+version+" ReplicaSet is scaled to the predicted sizes, in order",
 		SizeSeries(version), p.ReplicaCountRules()...)
 }
 
@@ -128,21 +129,21 @@ func (p *RolloutPlan) ReplicaCountRules() []rollouts.Rule {
 // StepIndexClaim claims that the Rollout's current step index takes exactly the simulated values,
 // in order.
 func (p *RolloutPlan) StepIndexClaim() judge.Claim {
-	return p.SequenceClaim("steps", "the step index takes exactly these values, in this order", SeriesStepIndex,
+	return p.SequenceClaim("steps", "Step indexes", "status.currentStepIndex follows the predicted sequence", SeriesStepIndex,
 		rollouts.RuleResetStatus, rollouts.RuleAtDesiredReplicas, rollouts.RuleRollbackWindowSkipsSteps)
 }
 
 // AbortStatusClaim claims the sequence of status.abort values, which shows whether an abort
 // persists.
 func (p *RolloutPlan) AbortStatusClaim(id string) judge.Claim {
-	return p.SequenceClaim(id, "status.abort takes exactly these values (1 = aborted), in this order",
+	return p.SequenceClaim(id, "Abort status", "status.abort follows the predicted sequence (1 = aborted)",
 		SeriesAbort, rollouts.RuleWeightWhenAborted, rollouts.RuleRemoveAbort)
 }
 
 // AbortEventsClaim claims how many RolloutAborted events the controller logs.
 func (p *RolloutPlan) AbortEventsClaim(id string, rules ...rollouts.Rule) judge.Claim {
 	n := p.CountEvents(rollouts.EventAborted)
-	return p.NewClaim(id, "how often the controller logs RolloutAborted",
+	return p.NewClaim(id, "Abort events", "the controller logs the predicted number of RolloutAborted events",
 		judge.EventCountCheck{SeriesName: SeriesAbortEvents, Min: n, Max: n, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()},
 		rules...)
 }
@@ -151,9 +152,9 @@ func (p *RolloutPlan) AbortEventsClaim(id string, rules ...rollouts.Rule) judge.
 // promotes.
 func (p *RolloutPlan) PromotionClaim() judge.Claim {
 	if _, ok := p.CompletionMessage(); ok {
-		return p.promotionReasonsClaim("promotion", "the controller logs this reason for the promotion, once")
+		return p.promotionReasonsClaim("promotion", "the controller logs one promotion, with the predicted reason")
 	}
-	return p.NewClaim("promotion", "the controller never promotes",
+	return p.NewClaim("promotion", "Promotions", "the controller never promotes the new version",
 		judge.EventCountCheck{SeriesName: SeriesCompleted, LivenessSeries: SeriesLogLines, Window: p.DrillWindow()}, p.promotionRules()...)
 }
 
@@ -166,7 +167,7 @@ func (p *RolloutPlan) promotionReasonsClaim(id, sentence string) judge.Claim {
 			}
 		}
 	}
-	return p.NewClaim(id, sentence,
+	return p.NewClaim(id, "Promotion reasons", sentence,
 		judge.SequenceCheck{SeriesName: SeriesCompleted, ExpectedValues: reasons, LivenessSeries: SeriesLogLines,
 			Window: p.DrillWindow()}, p.promotionRules()...)
 }
@@ -203,9 +204,9 @@ const MaxCPUSampleGap = 6 * time.Second
 
 // UnchangedClaim predicts that the named time series do not change in the idle period at the end of
 // the run.
-func (p *RolloutPlan) UnchangedClaim(id, sentence string, of ...string) judge.Claim {
+func (p *RolloutPlan) UnchangedClaim(id, title, sentence string, of ...string) judge.Claim {
 	return judge.Claim{
-		ID: id, Sentence: sentence, Basis: []string{"no rule of the model has anything left to do"},
+		ID: id, Title: title, Sentence: sentence, Basis: []string{"the simulated controller has no work left"},
 		Check: judge.NoChangeCheck{SeriesNames: of, MinQuietDuration: p.QuietPeriod, LivenessSeries: SeriesControllerCPU,
 			MaxSilence: MaxCPUSampleGap, Window: StepWindow(StepQuietPeriod)},
 	}
@@ -236,7 +237,8 @@ const MinSelectorFlaps = 5
 // canary that still has pods points the Service at the canary and back, which triggers the next
 // reconcile.
 func (p *RolloutPlan) SelectorFlappingClaim(id string, in series.Window) judge.Claim {
-	return p.NewClaim(id, `in the step "`+in.FirstStep+`" the canary Service goes to the aborted version and back, again and again`,
+	return p.NewClaim(id, "Canary Service flapping",
+		`during step "`+in.FirstStep+`", the canary Service's selector keeps switching to the aborted version and back`,
 		judge.EventCountCheck{SeriesName: SeriesSelectorSwitches, Min: MinSelectorFlaps, Max: judge.UnboundedCount,
 			LivenessSeries: SeriesLogLines, Window: in},
 		rollouts.RuleCanaryService, rollouts.RuleCanaryServiceReset)

@@ -9,12 +9,15 @@ import (
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/scenario/driver"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
 // DrillParams is implemented by the parameters of every Rollout scenario.
 type DrillParams interface {
 	// Remarks returns notes on where the values came from and which of them are ignored.
 	Remarks() []string
+	// Source returns the user's manifest, which is empty if none was specified.
+	Source() *rolloutspec.Manifest
 	// Check returns an error if the parameters cannot be run.
 	Check(on Environment) error
 	// Plan simulates the scenario on the controller model.
@@ -81,11 +84,17 @@ func validatedPlan(p DrillParams, on Environment) (*RolloutPlan, error) {
 	if err := p.Check(on); err != nil {
 		return nil, err
 	}
-	plan := p.Plan(on)
+	plan := planOf(p, on)
 	return plan, plan.ValidationErr
 }
 
-// PredictClaimsAndGuards validates the parameters and returns the claims and guards, using a single
+func planOf(p DrillParams, on Environment) *RolloutPlan {
+	plan := p.Plan(on)
+	plan.paramSource = p.Source().UserRollout
+	return plan
+}
+
+// PredictQuickly validates the parameters and returns the claims and guards, using a single
 // simulation.
 func PredictQuickly[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction, error) {
 	plan, err := validatedPlan(p, NewEnvironment(in))
@@ -97,7 +106,7 @@ func PredictQuickly[P DrillParams](p P, in scenario.PredictionInput) (judge.Pred
 
 // Predict simulates the moves on the model of the release under test.
 func Predict[P DrillParams](p P, in scenario.PredictionInput) (judge.Prediction, error) {
-	out := p.Plan(NewEnvironment(in)).Predict(in.Guards)
+	out := planOf(p, NewEnvironment(in)).Predict(in.Guards)
 	out.Notes = append(out.Notes, p.Remarks()...)
 	return out, nil
 }

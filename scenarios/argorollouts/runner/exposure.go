@@ -40,7 +40,8 @@ func (p *RolloutPlan) PredictMaxCanaryWeights() ([]judge.Claim, []series.Definit
 			in.LastStep = StepQuietPeriod
 		}
 		claims = append(claims, p.NewClaim(numberedID("exposure", len(claims)+1),
-			fmt.Sprintf("in the step %q, the greatest weight of the canary while some of its pods are missing", phase.Title),
+			fmt.Sprintf("Peak weight before ready (%s)", phase.Title),
+			fmt.Sprintf("during step %q, the canary weight peaks at the predicted value while some canary pods are not ready", phase.Title),
 			judge.ConditionalMaxCheck{SeriesName: seriesStatusWeight, WhileCondition: NewCondition(seriesCanaryIncomplete, judge.Equal, 1),
 				ExpectedMax: float64(weight), Window: in}, rollouts.RuleWeightOfPreviousStep,
 			rollouts.RuleWeightOfCurrentStep, rollouts.RuleRollbackWindowSkipsSteps))
@@ -51,7 +52,7 @@ func (p *RolloutPlan) PredictMaxCanaryWeights() ([]judge.Claim, []series.Definit
 	return claims, []series.Definition{
 		DefineStatusWeight(seriesStatusWeight),
 		DefineRolloutSeries(seriesCanaryIncomplete,
-			"1 while the status counts some of the canary's pods beside those of a full stable version, and not all",
+			"1 while the Rollout's status shows that some, but not all, canary pods are available",
 			func(v *series.ObjectView) (series.Value, bool) {
 				if v.Spec.Replicas == nil {
 					return series.Value{}, false

@@ -36,24 +36,48 @@ const (
 
 // guardMetric is the quantity that a guard measures, with its default limit and description.
 type guardMetric struct {
-	value              func(*trafficLoad) float64
-	limit              float64
-	unit, doc, formula string
+	value                     func(*trafficLoad) float64
+	limit                     float64
+	title, unit, doc, formula string
+	// impactOfLoad describes a violation with pod counts, and is optional. impactOfValue needs only the value.
+	impactOfLoad  func(*trafficLoad) judge.Impact
+	impactOfValue func(float64) judge.Impact
 }
 
 var guardMetrics = map[string]guardMetric{
-	GuardOverload: {(*trafficLoad).overload, OverloadLimit, "x",
-		"load on each available pod of the busiest version, in units of its fair share",
-		"(share of the traffic x replicas) / max(available, 1)"},
-	GuardCanaryOverload: {(*trafficLoad).canaryOverload, OverloadLimit, "x",
-		"load on each available canary pod, in units of its fair share",
-		"(weight/100 x replicas) / max(available, 1)"},
-	GuardMissingPods: {(*trafficLoad).missingPods, MissingPodsLimit, "pods", "pods that the versions with traffic lack",
-		"replicas - available pods of the versions with traffic"},
-	GuardMissingPodsPercent: {(*trafficLoad).missingPercent, missingPercentLimit, "%", "pods that are wanted and available in no version",
-		"100 x (replicas - available pods of all versions) / replicas"},
-	GuardNoReadyPodTraffic: {(*trafficLoad).noReadyPodTraffic, NoReadyPodTrafficLimit, "%",
-		"traffic that leads to a version without an available pod", "percent of the traffic for versions with 0 available pods"},
+	GuardOverload: {
+		value: (*trafficLoad).overload, limit: OverloadLimit, title: "Load per pod", unit: "x",
+		doc:           "load per available pod of the busiest version, as a multiple of normal",
+		formula:       "(traffic share x replicas) / max(available pods, 1)",
+		impactOfLoad:  (*trafficLoad).overloadImpact,
+		impactOfValue: valueImpact(judge.VerbRaise, "the load per pod to %gx normal"),
+	},
+	GuardCanaryOverload: {
+		value: (*trafficLoad).canaryOverload, limit: OverloadLimit, title: "Load per pod", unit: "x",
+		doc:           "load per available canary pod, as a multiple of normal",
+		formula:       "(canary weight/100 x replicas) / max(available pods, 1)",
+		impactOfLoad:  (*trafficLoad).canaryOverloadImpact,
+		impactOfValue: valueImpact(judge.VerbRaise, "the load per canary pod to %gx normal"),
+	},
+	GuardMissingPods: {
+		value: (*trafficLoad).missingPods, limit: MissingPodsLimit, title: "Replica shortfall", unit: "pods",
+		doc:          "number of desired pods that are not serving traffic",
+		formula:      "replicas - available pods of the versions that receive traffic",
+		impactOfLoad: (*trafficLoad).missingPodsImpact, impactOfValue: shortfallImpact,
+	},
+	GuardMissingPodsPercent: {
+		value: (*trafficLoad).missingPercent, limit: missingPercentLimit, title: "Unavailable replicas", unit: "%",
+		doc:           "percentage of the desired pods that are unavailable",
+		formula:       "100 x (replicas - available pods of all versions) / replicas",
+		impactOfLoad:  (*trafficLoad).missingPercentImpact,
+		impactOfValue: valueImpact(judge.VerbLeave, "%g %% of the desired pods unavailable"),
+	},
+	GuardNoReadyPodTraffic: {
+		value: (*trafficLoad).noReadyPodTraffic, limit: NoReadyPodTrafficLimit, title: "Traffic with no ready pod", unit: "%",
+		doc:           "percentage of traffic that is routed to a version with no ready pod",
+		formula:       "sum of the traffic shares of versions with 0 available pods",
+		impactOfValue: valueImpact(judge.VerbSend, "%g %% of traffic to a version with no ready pod"),
+	},
 }
 
 func (g guardMetric) description() string { return g.doc + ": " + g.formula }
@@ -75,7 +99,7 @@ func (all GuardSet) Descriptions() map[string]string {
 		out[g.Metric] = guardMetrics[g.Metric].description()
 	}
 	for _, g := range all {
-		out[g.Name] = "here another name of " + g.Metric
+		out[g.Name] = "in this scenario, an alias of " + g.Metric
 		out[g.Metric] = guardMetrics[g.Metric].description()
 	}
 	return out
@@ -105,36 +129,39 @@ func (p *RolloutPlan) PredictGuards(limits map[string]float64) (out []judge.Guar
 	for _, g := range p.Guards.selected(limits) {
 		of := guardMetrics[g.Metric]
 		values = append(values, of.value)
-		out = append(out, judge.Guard{ID: g.Name, Sentence: of.description(), Basis: []string{of.formula}, Series: g.Name,
-			Limit: judge.GuardLimit(limits, g.Name, of.limit), PredictedWorst: new(0.0), Window: p.DrillWindow()})
+		out = append(out, judge.Guard{
+			ID: g.Name, Title: of.title, Sentence: of.description(), Basis: []string{of.formula}, Series: g.Name,
+			Limit: judge.GuardLimit(limits, g.Name, of.limit), PredictedWorst: new(0.0), Impact: p.impactOf(g.Metric),
+			Window: p.DrillWindow(),
+		})
 	}
+	// Only violations need a state. Safe predictions, which are most of those of `check`, copy nothing.
+	peaks := make([]trafficLoad, len(out))
 	p.forEachLoad(func(l *trafficLoad, _ bool) {
 		for i, value := range values {
-			*out[i].PredictedWorst = max(*out[i].PredictedWorst, value(l))
+			if v := value(l); v > *out[i].PredictedWorst {
+				*out[i].PredictedWorst = v
+				if v > out[i].Limit {
+					peaks[i].copyFrom(l)
+				}
+			}
 		}
 	})
+	for i := range peaks {
+		if peaks[i].available != nil {
+			out[i].PredictedState = p.stateOf(&peaks[i])
+		}
+	}
 	return out
 }
 
 // guardSeries defines the series that the guards read.
 func (p *RolloutPlan) guardSeries(limits map[string]float64) (out []series.Definition) {
-	inputs := []string{SeriesReplicas}
-	for _, v := range p.Versions {
-		inputs = append(inputs, AvailableSeries(v))
-	}
-	n := len(inputs)
-	if p.isBlueGreen() {
-		inputs = append(inputs, SeriesActiveVersion)
-	} else if !p.IsBasicCanary() {
-		inputs = append(inputs, SeriesStableTarget, SeriesCanaryTarget, SeriesCanaryWeight)
-	}
+	inputs := p.loadInputs()
 	for _, g := range p.Guards.selected(limits) {
 		of := guardMetrics[g.Metric]
 		value, from := func(in []float64) float64 {
-			var to [3]float64
-			copy(to[:], in[n:])
-			l := trafficLoad{replicas: in[0], available: in[1:n], share: make([]float64, n-1)}
-			l.route(&p.Spec, int(to[0])-1, int(to[1])-1, int(to[0])-1, int(to[2]))
+			l := p.loadFromInputs(in)
 			return of.value(&l)
 		}, inputs
 		switch g.Metric {

@@ -24,8 +24,9 @@ func DeployInitialVersion(m *rollouts.Machine) *rollouts.Simulator {
 }
 
 // PlanFromMoves returns a plan that deploys v1, applies the setUp moves, and then runs each drill
-// move as a phase of its own.
-func PlanFromMoves(on Environment, spec rollouts.Spec, quiet scenario.Duration, setUp MoveList, drill ...MoveList) *RolloutPlan {
+// move as a phase of its own. event becomes the plan's Event.
+func PlanFromMoves(on Environment, event string, spec rollouts.Spec, quiet scenario.Duration, setUp MoveList,
+	drill ...MoveList) *RolloutPlan {
 	p := DeployInitialVersion(rollouts.NewMachine(on.Rules, spec))
 	p.StartPhase(stepSetUp, setUp...)
 	p.EndSetUp()
@@ -33,7 +34,7 @@ func PlanFromMoves(on Environment, spec rollouts.Spec, quiet scenario.Duration, 
 		p.StartPhase(fmt.Sprintf("%d: %s", i+1, mv), mv)
 	}
 	out := NewPlan(p.Result(), quiet)
-	out.ValidationErr = out.CheckReachesSteadyState(on.Version)
+	out.Event, out.ValidationErr = event, out.CheckReachesSteadyState(on.Version)
 	return out
 }
 

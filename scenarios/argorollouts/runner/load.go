@@ -11,6 +11,10 @@ import (
 type trafficLoad struct {
 	replicas, weight float64
 	share, available []float64
+	// active, canary and stable are the indices of the versions that traffic is routed to, or -1.
+	active, canary, stable int
+	// spreadsEvenly is set without traffic routing, where every available pod gets the same share.
+	spreadsEvenly bool
 }
 
 // assign sends percent of the traffic to the version at the given index. A negative index spreads
@@ -45,10 +49,22 @@ func (l *trafficLoad) missingPercent() float64 {
 
 func (l *trafficLoad) overload() float64 {
 	worst := 0.0
-	for i, share := range l.share {
-		worst = max(worst, share/100*l.replicas/max(l.available[i], 1))
+	for i := range l.share {
+		worst = max(worst, l.loadPerPod(i))
 	}
 	return worst
+}
+
+// loadPerPod returns the load on each available pod of a version, as a multiple of normal.
+func (l *trafficLoad) loadPerPod(version int) float64 {
+	return l.share[version] / 100 * l.replicas / max(l.available[version], 1)
+}
+
+// copyFrom makes l a deep copy of from, and reuses l's memory.
+func (l *trafficLoad) copyFrom(from *trafficLoad) {
+	share, available := append(l.share[:0], from.share...), append(l.available[:0], from.available...)
+	*l = *from
+	l.share, l.available = share, available
 }
 
 func (l *trafficLoad) missingPods() float64 {
@@ -74,11 +90,12 @@ func (l *trafficLoad) noReadyPodTraffic() float64 {
 // route splits the traffic between the versions. active, canary and stable are indices into
 // l.share, or -1 for no version.
 func (l *trafficLoad) route(spec *rollouts.Spec, active, canary, stable, weight int) {
-	l.weight = float64(weight)
+	l.weight, l.active, l.canary, l.stable = float64(weight), active, canary, stable
 	switch {
 	case spec.BlueGreen != nil:
 		l.assign(active, 100)
 	case spec.Routing == rollouts.RoutingNone:
+		l.spreadsEvenly = true
 		l.assign(-1, 100)
 	default:
 		l.assign(stable, 100-weight)

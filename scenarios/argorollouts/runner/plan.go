@@ -22,6 +22,8 @@ import (
 // the source of both the prediction and the moves to apply to a cluster.
 type RolloutPlan struct {
 	rollouts.Simulation
+	// Event names what happens to the Rollout in a result's first sentence, such as "a rollback".
+	Event string
 	// Versions lists the workload versions in the order of their first deployment.
 	Versions []string
 	// QuietPeriod is how long the Rollout must stay unchanged after the last move.
@@ -53,6 +55,8 @@ type RolloutPlan struct {
 	// SoleRouteName is the name of the VirtualService's route if the Rollout lists no routes.
 	SoleRouteName string
 
+	// paramSource is the user's Rollout that the parameters were read from, if any.
+	paramSource *rolloutspec.UserRollout
 	cachedNames *objectNames
 }
 

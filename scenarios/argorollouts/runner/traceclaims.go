@@ -25,17 +25,18 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 	}
 	maxPods := float64(slices.Max(p.ValueSequence(rollouts.Row.TotalDesiredPods)))
 	out = append(out,
-		p.NewClaim("most-pods", "the greatest number of pods that all versions together are wanted to have",
+		p.NewClaim("most-pods", "Peak desired pods", "the desired pods of all ReplicaSets together peak at the predicted number",
 			judge.BoundCheck{SeriesName: SeriesTotalPods, Extreme: judge.ExtremumMax, Low: maxPods, High: maxPods,
 				Unit: "pods", Window: p.DrillWindow()},
 			p.ReplicaCountRules()...),
-		p.SequenceClaim("paused", "the Rollout is paused and goes on exactly so (1 = paused)", SeriesPaused, pauses...),
+		p.SequenceClaim("paused", "Pauses", "the Rollout pauses and resumes in the predicted order (1 = paused)", SeriesPaused, pauses...),
 		p.AbortStatusClaim("abort"),
-		p.SequenceClaim("stable", "these versions are the stable one, in this order (1 = v1)", SeriesStableVersion, p.promotionRules()...),
-		p.promotionReasonsClaim("promotions", "the controller logs exactly these reasons for promotions"))
+		p.SequenceClaim("stable", "Stable versions", "versions become stable in the predicted order (1 = v1)",
+			SeriesStableVersion, p.promotionRules()...),
+		p.promotionReasonsClaim("promotions", "the controller logs the predicted reason for each promotion"))
 	for _, v := range p.Versions {
-		out = append(out, p.FinalValueClaim("final-"+v, "the available pods of "+v+" at the end", AvailableSeries(v),
-			rollouts.RuleScaleDownDelay))
+		out = append(out, p.FinalValueClaim("final-"+v, "Final available pods of "+v,
+			v+" ends with the predicted number of available pods", AvailableSeries(v), rollouts.RuleScaleDownDelay))
 	}
 	return slices.Concat(out, p.analysisAndRestartClaims(), p.steadyStateClaims())
 }
@@ -56,7 +57,8 @@ func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
 		n, _, _ := strings.Cut(phase.Title, ":")
 		in, last := StepWindow(phase.Title), phase.MoveResults[len(phase.MoveResults)-1]
 		if (phase.InitialRow.Analysing || last.FinalRow.Analysing) && !last.ControllerDown {
-			out = append(out, p.NewClaim("analysis-"+n, fmt.Sprintf("analyses that run after the step %q", phase.Title),
+			out = append(out, p.NewClaim("analysis-"+n, "Running analyses after move "+n,
+				fmt.Sprintf("the predicted number of AnalysisRuns is still running after step %q", phase.Title),
 				judge.FinalValueCheck{SeriesName: SeriesRunningAnalyses, ExpectedValue: BoolToSeriesValue(last.FinalRow.Analysing),
 					Window: in}, rule))
 		}
@@ -64,10 +66,11 @@ func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
 			minAvailable, all := float64(slices.Min(phase.ValueSequence(rollouts.Row.TotalAvailablePods))),
 				phase.InitialRow.TotalDesiredPods()
 			out = append(out,
-				p.NewClaim("restarted-"+n, fmt.Sprintf("pods that are evicted in the step %q", phase.Title),
+				p.NewClaim("restarted-"+n, "Pods restarted by move "+n, fmt.Sprintf("the controller evicts every pod during step %q", phase.Title),
 					judge.EventCountCheck{SeriesName: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in},
 					rollouts.RuleRestart),
-				p.NewClaim("least-"+n, "the fewest that are available meanwhile",
+				p.NewClaim("least-"+n, "Minimum available pods during move "+n,
+					"the available pods drop to the predicted minimum during the restart",
 					judge.BoundCheck{SeriesName: AvailableSeries(phase.InitialRow.CurrentVersion), Extreme: judge.ExtremumMin, Low: minAvailable,
 						High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
 		}
@@ -80,9 +83,9 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	switch {
 	case p.isBlueGreen():
 		return []judge.Claim{
-			p.SequenceClaim("active", "the active Service selects exactly these versions, in this order (1 = v1)",
+			p.SequenceClaim("active", "Active Service versions", "the active Service selects the predicted versions, in order (1 = v1)",
 				SeriesActiveVersion, rollouts.RuleActiveService, rollouts.RuleFastTrack),
-			p.SequenceClaim("preview", "the preview Service selects exactly these versions, in this order",
+			p.SequenceClaim("preview", "Preview Service versions", "the preview Service selects the predicted versions, in order (1 = v1)",
 				SeriesPreviewVersion, rollouts.RulePreviewService),
 			p.noReadyPodClaim(rollouts.RuleActiveService),
 		}
@@ -95,22 +98,24 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	} else if p.Spec.PingPong {
 		rule = rollouts.RulePingPong
 	}
-	leads := target + " leads to exactly these versions, in this order"
-	out := append([]judge.Claim{p.CanaryWeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+leads, rule)...)
-	out = append(out, p.SequenceClaim("stable-to", "the stable "+leads, SeriesStableTarget, rule),
+	selects := target + " selects the predicted versions, in order (1 = v1)"
+	out := append([]judge.Claim{p.CanaryWeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+selects, rule)...)
+	out = append(out, p.SequenceClaim("stable-to", "Stable traffic targets", "the stable "+selects, SeriesStableTarget, rule),
 		p.noReadyPodClaim(rollouts.RuleWeightWithoutCanaryPods, rollouts.RuleWeightBeforeSubsets, rollouts.RuleSubsetGuard))
 	if p.Spec.HasSecondVirtualService {
-		out = append(out, p.SequenceClaim("weights-second",
-			"the second VirtualService's canary weight takes exactly these values, in this order", SeriesSecondCanaryWeight,
+		out = append(out, p.SequenceClaim("weights-second", "Canary weights of the second VirtualService",
+			"the canary weight in the second VirtualService follows the predicted sequence", SeriesSecondCanaryWeight,
 			rollouts.RuleWriteRouteWeight))
 	}
 	if !p.usesHeaderRoute() {
 		return out
 	}
 	rules := []rollouts.Rule{rollouts.RuleSetHeaderRoute, rollouts.RuleRemoveManagedRoutes, rollouts.RuleWaitForStablePods}
-	out = append(out, p.SequenceClaim("header", "the managed route is there and gone exactly so (1 = there)", SeriesHeaderRoute, rules...))
+	out = append(out, p.SequenceClaim("header", "Header route",
+		"the managed header route is added and removed in the predicted order (1 = present)", SeriesHeaderRoute, rules...))
 	if i := slices.IndexFunc(p.MoveResults, func(s rollouts.MoveResult) bool { return s.Move.Kind == rollouts.MovePromote }); i > 0 {
-		out = append(out, p.NewClaim("header-at-pause", "whether the managed route is there before the first promotion (1 = there)",
+		out = append(out, p.NewClaim("header-at-pause", "Header route at the first pause",
+			"the managed header route is present or absent as predicted before the first promotion (1 = present)",
 			judge.FinalValueCheck{SeriesName: SeriesHeaderRoute, ExpectedValue: BoolToSeriesValue(p.MoveResults[i-1].FinalRow.HasHeaderRoute),
 				Window: series.Window{FirstStep: p.DrillWindow().FirstStep, LastStep: p.MoveResults[i-1].PhaseTitle}}, rules...))
 	}
@@ -127,8 +132,8 @@ func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
 			check.Low = max(check.Low, l.noReadyPodTraffic())
 		}
 	})
-	return p.NewClaim("to-nobody", "the greatest share of the traffic, in percent, that leads to a version without an available pod",
-		check, rules...)
+	return p.NewClaim("to-nobody", "Peak traffic with no ready pod",
+		"the share of traffic that is routed to a version with no ready pod peaks at the predicted percentage", check, rules...)
 }
 
 // canaryTargetClaims predicts which versions the canary Service or subset selects. For script steps in
@@ -140,7 +145,7 @@ func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out [
 			continue
 		}
 		if after == 0 && i > 0 {
-			out = append(out, p.NewClaim("canary-to", "before the step "+phase.Title+" "+what,
+			out = append(out, p.NewClaim("canary-to", "Canary traffic targets", fmt.Sprintf("before step %q, %s", phase.Title, what),
 				p.canaryTargetCheck(phases[:i], phases[i-1].Title), rule))
 		}
 		after, n = i+1, n+1
@@ -154,9 +159,10 @@ func (p *RolloutPlan) canaryTargetClaims(what string, rule rollouts.Rule) (out [
 	}
 	switch {
 	case after == 0:
-		out = append(out, p.SequenceClaim("canary-to", what+" (1 = v1)", SeriesCanaryTarget, rule))
+		out = append(out, p.SequenceClaim("canary-to", "Canary traffic targets", what, SeriesCanaryTarget, rule))
 	case after < len(phases) && !phases[after-1].IsHotLooping():
-		out = append(out, p.NewClaim("canary-to-after", "from the step "+phases[after].Title+" on "+what,
+		out = append(out, p.NewClaim("canary-to-after", "Canary traffic targets after flapping",
+			fmt.Sprintf("from step %q onward, %s", phases[after].Title, what),
 			p.canaryTargetCheck(phases[after:], StepQuietPeriod), rule))
 	}
 	return out
@@ -206,15 +212,16 @@ func (p *RolloutPlan) steadyStateClaims() []judge.Claim {
 	}
 	switch {
 	case p.IsHotLooping():
-		return []judge.Claim{p.UnchangedClaim("quiet", "after the end nothing changes but the canary Service: no size, no weight",
+		return []judge.Claim{p.UnchangedClaim("quiet", "Steady state",
+			"after the last move, only the canary Service changes; replica counts and weights stay the same",
 			append(unchanged, SeriesStableTarget)...)}
 	case !p.isBlueGreen() && !p.IsBasicCanary():
 		unchanged = append(unchanged, SeriesCanaryTarget, SeriesStableTarget)
 	}
-	return []judge.Claim{p.UnchangedClaim("quiet",
-		"after the end nothing changes: no size, no selector, no weight, no write of the controller", append(unchanged, SeriesWrites)...), {
-		ID: "calm", Sentence: "after the end the controller's passes are few",
-		Basis: []string{"a pass that changes nothing is only followed by another where a timer is left"},
+	return []judge.Claim{p.UnchangedClaim("quiet", "Steady state",
+		"after the last move, the controller changes no replica count, selector, weight or status", append(unchanged, SeriesWrites)...), {
+		ID: "calm", Title: "Idle reconciles", Sentence: "after the last move, the controller reconciles at most once per second on average",
+		Basis: []string{"after a reconcile that changes nothing, only a pending timer triggers another"},
 		Check: judge.EventCountCheck{SeriesName: SeriesReconciles, Max: maxIdleReconcilesPerSecond * int(p.QuietPeriod/time.Second),
 			LivenessSeries: SeriesControllerCPU, MinWindowLength: p.QuietPeriod, Window: StepWindow(StepQuietPeriod)},
 	}}

@@ -1,0 +1,43 @@
+package rollout
+
+import (
+	"fmt"
+	"strings"
+)
+
+// maxEventLength is the longest list of moves, in bytes, that a result's first sentence spells out.
+const maxEventLength = 70
+
+// commonEvents names frequent scripts, by their moves without arguments and modifiers.
+var commonEvents = map[string]string{
+	"update":            "an update",
+	"roll back":         "a rollback",
+	"abort":             "an abort",
+	"promote":           "a promotion",
+	"promote full":      "a full promotion",
+	"update, abort":     "an aborted update",
+	"update, promote":   "a promoted update",
+	"update, roll back": "an update followed by a rollback",
+}
+
+// event returns a noun phrase for the script, such as "a rollback" or "the script [update, scale 20]".
+func (p *Params) event() string {
+	var names, phrases []string
+	for _, move := range p.Script {
+		if move.UntilWeight == nil && move.Wait == nil {
+			names = append(names, move.definition().name)
+		}
+		phrases = append(phrases, move.String())
+	}
+	if event, ok := commonEvents[strings.Join(names, ", ")]; ok {
+		return event
+	}
+	noun := "script"
+	if p.LiveRollout != nil { // the moves were observed, not written down
+		noun = "sequence"
+	}
+	if list := strings.Join(phrases, ", "); len(list) <= maxEventLength || len(phrases) == 1 {
+		return fmt.Sprintf("the %s [%s]", noun, list)
+	}
+	return fmt.Sprintf("a %s of %d moves", noun, len(phrases))
+}
