@@ -1,6 +1,10 @@
 package judge
 
-import "reckon.dev/reckon/harness/recording/series"
+import (
+	"fmt"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
 
 // GuardLimit returns the drill's limit for a guard, or the fallback if it sets none.
 func GuardLimit(limits map[string]float64, id string, fallback float64) float64 {
@@ -31,5 +35,11 @@ func RequestGuards(client string, sentences map[string]string, limits map[string
 	errors = of(ErrorsGuard, series.FailedPercentSeriesName(client), defaultErrors)
 	latency = of(LatencyGuard, series.P99LatencySeriesName(client), defaultLatencyLimit)
 	latency.Basis = []string{"the time of a request and of its way"}
+	errors.Title, errors.Impact = "Failed requests", func(p Peak) Impact {
+		return Impact{VerbFail, fmt.Sprintf("up to %.3g %% of requests", p.Value)}
+	}
+	latency.Title, latency.Impact = "Request latency (p99)", func(p Peak) Impact {
+		return Impact{VerbRaise, fmt.Sprintf("p99 latency to %.0f ms", p.Value)}
+	}
 	return errors, latency
 }
