@@ -41,6 +41,7 @@ export RECKON_TEST_TIER = $(TIER)
 # Programs of the integration tests, built or taken from the cache.
 components: build
 	$(RECKON) build --into $(COMPONENTS) etcd kwok kubernetes argo-rollouts $(if $(filter quick,$(TIER)),,istiod traffic)
+	$(if $(filter quick,$(TIER)),,$(RECKON) build argo-rollouts@v1.9.2)
 
 # What real clusters need beside them.
 kind-components: build

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -30,7 +31,7 @@ func TestPromisedCommands(t *testing.T) {
 	reckon := tier.ReckonPath(t)
 	dir := t.TempDir()
 	for _, c := range transcripts(t, "harness/cli/testdata/promised.md", 8) {
-		run(t, dir, c.command, "PATH="+filepath.Dir(reckon)+string(os.PathListSeparator)+os.Getenv("PATH"))
+		run(t, dir, c.command, pathWith(filepath.Dir(reckon)))
 	}
 }
 
@@ -44,20 +45,16 @@ func TestMakeDrill(t *testing.T) {
 	}
 }
 
-// TestTranscripts runs the console blocks of the README and the docs; none needs a cluster. Each
-// command must print the lines below it, in that order. Three dots match the rest of a line.
+// TestTranscripts runs the console blocks of the README and the docs, except for the tutorial. None
+// of them needs a cluster.
 func TestTranscripts(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("docs/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	bin := t.TempDir()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	link(t, self, filepath.Join(bin, "reckon"))
+	pages = slices.DeleteFunc(pages, func(page string) bool { return page == tutorialPage })
+	env := envWithTestBinary(t)
 	dir := newDocsWorkdir(t)
 	for _, page := range append(pages, "README.md") {
 		for _, c := range transcripts(t, page, 0) {
@@ -67,22 +64,74 @@ func TestTranscripts(t *testing.T) {
 				if slices.Contains([]string{"compare", "check", "search"}, strings.Fields(command + " x")[1]) {
 					command += " || test $? = 1" // exit code 1 reports a finding and is expected
 				}
-				out := run(t, dir, command, runMainEnv+"=1", "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
-				rest := strings.Split(out, "\n")
-				for _, want := range c.output {
-					begin, cut := strings.CutSuffix(want, "...")
-					i := slices.IndexFunc(rest, func(line string) bool {
-						line = strings.TrimSpace(line)
-						return line == want || cut && strings.HasPrefix(line, begin)
-					})
-					if i < 0 {
-						t.Fatalf("%s does not print %q, or not there:\n%s", c.command, want, out)
-					}
-					rest = rest[i+1:]
-				}
+				c.expectOutput(t, run(t, dir, command, env...))
 			})
 		}
 	}
+}
+
+const tutorialPage = "docs/tutorial.md"
+
+// TestTutorial runs the tutorial's commands in order, starting in a copy of the clone. Commands that
+// start a cluster run only in the long tier. A command must exit with 0, unless the page follows it
+// with `echo $?` and another code.
+func TestTutorial(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "clone")
+	if err := os.CopyFS(filepath.Join(dir, "manifests"), os.DirFS("manifests")); err != nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(read(t, tutorialPage), "```sh") {
+		t.Error("the tutorial has an sh block; use a console block, so that this test runs it")
+	}
+	const printExitCode = "echo $?"
+	steps := transcripts(t, tutorialPage, 8)
+	for i, step := range steps {
+		if target, ok := strings.CutPrefix(step.command, "cd "); ok {
+			dir = filepath.Join(dir, target)
+			continue
+		}
+		if step.command == printExitCode {
+			continue
+		}
+		passed := t.Run(step.command, func(t *testing.T) {
+			env := envWithTestBinary(t)
+			if strings.HasPrefix(step.command, "reckon run ") || strings.HasPrefix(step.command, "reckon gate ") {
+				tier.Long.SkipUnlessEnabled(t)
+				env = []string{pathWith(filepath.Dir(tier.ReckonPath(t)))}
+			}
+			code := 0
+			if i+1 < len(steps) && steps[i+1].command == printExitCode {
+				var err error
+				if code, err = strconv.Atoi(strings.Join(steps[i+1].output, "")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			out := runExpectingExit(t, dir, step.command, code, env...)
+			t.Log(out)
+			step.expectOutput(t, out)
+		})
+		if !passed {
+			return
+		}
+	}
+}
+
+// envWithTestBinary returns environment variables with which the command reckon runs this test binary.
+func envWithTestBinary(t *testing.T) []string {
+	t.Helper()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	bin := t.TempDir()
+	link(t, self, filepath.Join(bin, "reckon"))
+	return []string{runMainEnv + "=1", pathWith(bin)}
+}
+
+// pathWith returns a PATH variable that starts with dir.
+func pathWith(dir string) string {
+	return "PATH=" + dir + string(os.PathListSeparator) + os.Getenv("PATH")
 }
 
 // newDocsWorkdir returns a directory with the files that the docs assume: baselines, manifests, and
@@ -123,10 +172,10 @@ func TestReadmeMatchesCatalogueCounts(t *testing.T) {
 	t.Parallel()
 	counts := regexp.MustCompile(`Recorded: (\d+); as predicted: (\d+);`).FindStringSubmatch(read(t, "results/catalogue.md"))
 	if counts == nil {
-		t.Fatal("the catalogue counts nothing")
+		t.Fatal("the catalogue has no count of runs")
 	}
-	if want := "Of " + counts[1] + " recorded runs of Argo Rollouts " + counts[2] +
-		" went as predicted"; !strings.Contains(read(t, "README.md"), want) {
+	want := "Of " + counts[1] + " runs in the Argo Rollouts [catalogue](results/catalogue.md), " + counts[2] + " matched the prediction"
+	if !strings.Contains(strings.Join(strings.Fields(read(t, "README.md")), " "), want) {
 		t.Errorf("the README does not say %q", want)
 	}
 }
@@ -211,6 +260,24 @@ type transcript struct {
 	output  []string
 }
 
+// expectOutput checks that out has the transcript's lines, in order. Runs of spaces count as one, and
+// three dots match the rest of a line.
+func (c transcript) expectOutput(t *testing.T, out string) {
+	t.Helper()
+	normalize := func(line string) string { return strings.Join(strings.Fields(line), " ") }
+	rest := strings.Split(out, "\n")
+	for _, want := range c.output {
+		prefix, isPrefix := strings.CutSuffix(want, "...")
+		i := slices.IndexFunc(rest, func(line string) bool {
+			return normalize(line) == normalize(want) || isPrefix && strings.HasPrefix(normalize(line), normalize(prefix))
+		})
+		if i < 0 {
+			t.Fatalf("%s: the line %q is missing or out of order:\n%s", c.command, want, out)
+		}
+		rest = rest[i+1:]
+	}
+}
+
 // transcripts parses a page's console blocks. It fails if they have fewer than minCount commands.
 func transcripts(t *testing.T, page string, minCount int) []transcript {
 	t.Helper()
@@ -243,13 +310,19 @@ func read(t *testing.T, path string) string {
 
 func run(t *testing.T, dir, command string, env ...string) string {
 	t.Helper()
+	return runExpectingExit(t, dir, command, 0, env...)
+}
+
+// runExpectingExit runs a shell command, checks its exit code and returns its standard output.
+func runExpectingExit(t *testing.T, dir, command string, code int, env ...string) string {
+	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), env...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s%s", command, err, out, stderr.String())
+	if got := cmd.ProcessState.ExitCode(); got != code {
+		t.Fatalf("%s: exit code %d, want %d: %v\n%s%s", command, got, code, err, out, stderr.String())
 	}
 	return string(out)
 }

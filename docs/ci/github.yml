@@ -11,7 +11,7 @@ jobs:
     - uses: actions/cache/restore@v5
       with: {path: ~/.cache/reckon/bin, key: 'reckon-${{ github.run_id }}', restore-keys: reckon-}
     - run: git clone "${{ vars.RECKON_GIT }}" /tmp/reckon && make -C /tmp/reckon install PREFIX="$HOME/.local"
-    - run: ~/.local/bin/reckon run ci/drill.yaml -o markdown >> "$GITHUB_STEP_SUMMARY"
+    - run: ~/.local/bin/reckon run ci/drill.yaml --fail-on unsafe -o markdown >> "$GITHUB_STEP_SUMMARY"
     - uses: actions/cache/save@v5
       if: always()
       with: {path: ~/.cache/reckon/bin, key: 'reckon-${{ github.run_id }}'}
