@@ -99,7 +99,7 @@ func (g Grammar[C, S]) Parse(file, text string) ([]C, error) {
 	}
 	for _, b := range blocks {
 		if len(b.checks) == 0 {
-			return nil, fmt.Errorf("%s:%d: a case without lines checks nothing", file, b.Line)
+			return nil, fmt.Errorf("%s:%d: the test case is empty", file, b.Line)
 		}
 	}
 	return cases, nil
@@ -146,7 +146,7 @@ func ParseGroup[G ~string](name string, all []G) (G, error) {
 func ParseVersionGroups[G ~string](words []string, all []G) ([]G, error) {
 	switch {
 	case len(words) == 0:
-		return nil, errors.New("versions needs a group or all")
+		return nil, errors.New("\"versions\" must be followed by a version group or \"all\"")
 	case len(words) == 1 && words[0] == "all":
 		return all, nil
 	}
@@ -180,7 +180,7 @@ func (limit NumberLimit) Parse(word string) (int, error) {
 // ParseAll parses one or more numbers from 0 to the limit.
 func (limit NumberLimit) ParseAll(words []string) ([]int, error) {
 	if len(words) == 0 {
-		return nil, errors.New("numbers are missing")
+		return nil, errors.New("expected at least one number")
 	}
 	return parseEach(words, limit.Parse)
 }

@@ -232,15 +232,16 @@ func TestCheckerNamesTheIllegalWrite(t *testing.T) {
 		want   string
 	}{
 		{"created too large", [][4]int{{2, 4, 0, 0}},
-			"v2 created with 4: with 10 wanted, 3 surge, 2 unavailable, old v1 10 (10 available), no v2 yet the model allows v2 → 3, v1 → 8"},
+			"v2 created with 4: with 10 desired, 3 surge, 2 unavailable, old v1 10 (10 available), no v2 yet the " +
+				"model allows v2 → 3, v1 → 8"},
 		{"old one first", [][4]int{{1, 8, 10, 10}}, "v1 10 → 8: "},
 		{"one too many", [][4]int{{2, 3, 0, 0}, {1, 7, 10, 10}}, "v1 10 → 7: "},
 		{"further than the fencepost", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {2, 6, 0, 0}},
-			"v2 3 → 6: with 10 wanted, 3 surge, 2 unavailable, old v1 8 (10 available), new v2 3 (0 available) the model allows v2 → 5"},
+			"v2 3 → 6: with 10 desired, 3 surge, 2 unavailable, old v1 8 (10 available), new v2 3 (0 available) the model allows v2 → 5"},
 		{"before the new pod", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {1, 8, 8, 8}, {2, 5, 0, 0}, {2, 5, 5, 0}, {1, 7, 8, 8}},
 			"v1 8 → 7: "},
 		{"for two pods where there is one", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {1, 8, 8, 8}, {2, 5, 0, 0}, {2, 5, 5, 1}, {1, 6, 8, 8}},
-			"v1 8 → 6: with 10 wanted, 3 surge, 2 unavailable, old v1 8 (8 available), new v2 5 (1 available) the model allows v1 → 7"},
+			"v1 8 → 6: with 10 desired, 3 surge, 2 unavailable, old v1 8 (8 available), new v2 5 (1 available) the model allows v1 → 7"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, observe := updating(10)

@@ -30,7 +30,7 @@ func ParseIntOrPercent(s string) (IntOrPercent, error) {
 	digits, percent := strings.CutSuffix(s, "%")
 	n, err := strconv.ParseUint(digits, 10, 31) // accepts no sign, and fits an int32
 	if err != nil {
-		return IntOrPercent{}, fmt.Errorf("%q is neither a number of pods nor a percentage (such as 3 or 25%%)", s)
+		return IntOrPercent{}, fmt.Errorf("%q is not a number of pods or a percentage; expected a value such as 3 or 25%%", s)
 	}
 	return newIntOrPercent(int(n), percent), nil
 }

@@ -28,7 +28,7 @@ func (e *IllegalWriteError) Error() string {
 	}
 	fmt.Fprintf(&b, ": with %s the model allows %s", e.ViewBeforeWrite, e.ViewBeforeWrite.DescribeWrites(e.AllowedWrites))
 	if e.ViewsTried > 1 {
-		fmt.Fprintf(&b, ", and it is none of the writes in %d earlier states", e.ViewsTried-1)
+		fmt.Fprintf(&b, "; none of %d earlier states allows this change either", e.ViewsTried-1)
 	}
 	if e.HistoryTruncated {
 		b.WriteString(" (older history was dropped)")
@@ -39,7 +39,7 @@ func (e *IllegalWriteError) Error() string {
 // String summarizes the spec and each ReplicaSet's desired and available pods.
 func (v View) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d wanted", v.Spec.Replicas)
+	fmt.Fprintf(&b, "%d desired", v.Spec.Replicas)
 	if v.Spec.UsesRecreateStrategy {
 		b.WriteString(", Recreate")
 	} else {

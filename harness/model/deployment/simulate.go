@@ -47,7 +47,7 @@ func Simulate(spec Spec, moves ...DeploymentMove) (Trace, error) {
 	for _, move := range moves {
 		move(m)
 		if limit := settleLimit(m.spec); m.RunUntilStable(limit) == limit {
-			return m.Trace(), fmt.Errorf("not settled after %d steps", limit)
+			return m.Trace(), fmt.Errorf("the simulated Deployment did not reach a steady state within %d steps", limit)
 		}
 	}
 	return m.Trace(), nil

@@ -54,7 +54,7 @@ const (
 	semantic    = "v1.34.2"
 )
 
-const null = "v1.34 no longer writes the template's creationTimestamp: null, so the template seems to be another one"
+const null = "Kubernetes v1.34 omits creationTimestamp: null from pod templates, so the controller sees a changed template"
 
 // Predict returns the effect on w of upgrading the controller manager between two releases.
 func Predict(w Workload, from, to string) Outcome {
@@ -64,8 +64,8 @@ func Predict(w Workload, from, to string) Outcome {
 	switch w.Kind {
 	case "DaemonSet":
 		return Outcome{
-			Effect: NewRevisionOnly, Reason: null + "; its pods stay, as their generation of the template is the same",
-			Advice:     "nothing: kubectl rollout history has one revision more",
+			Effect: NewRevisionOnly, Reason: null + "; the pods keep running, because their template generation is unchanged",
+			Advice:     "no action needed; kubectl rollout history shows one extra revision",
 			SourceRefs: []string{at("daemon/update.go", 492, "v1.34.3"), at("daemon/util/daemonset_util.go", 170, "v1.34.3")},
 		}
 	case "StatefulSet":
@@ -79,7 +79,7 @@ func Predict(w Workload, from, to string) Outcome {
 func statefulSet(w Workload) Outcome {
 	out := Outcome{
 		Effect: PodsRestarted, ReplacedPods: max(0, w.Replicas-w.Partition), Reason: null,
-		Advice: "upgrade to v1.34.2 or later, which compares what templates mean",
+		Advice: "upgrade to v1.34.2 or later, which compares pod templates semantically",
 		SourceRefs: []string{at("statefulset/stateful_set_control.go", 241, "v1.34.1"),
 			at("history/controller_history.go", 135, "v1.34.1")},
 	}
@@ -88,7 +88,7 @@ func statefulSet(w Workload) Outcome {
 	}
 	if out.ReplacedPods == 0 {
 		out.Effect = NewRevisionOnly
-		out.Reason += fmt.Sprintf("; no pod is replaced before somebody %s",
+		out.Reason += fmt.Sprintf("; a pod is replaced only when a user %s",
 			map[bool]string{true: "deletes it", false: "lowers the partition"}[w.OnDelete])
 	}
 	return out

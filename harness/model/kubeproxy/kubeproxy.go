@@ -91,7 +91,7 @@ func (r ServiceHistory) RoutingRules() ([]RoutingRules, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%s did not say when it wrote rules", LogComponentName)
+		return nil, fmt.Errorf("%s did not log when it updated its rules", LogComponentName)
 	}
 	return out, nil
 }
@@ -140,7 +140,7 @@ func (r ServiceHistory) receivedChanges() ([]SliceChange, error) {
 		burst := out[i:end]
 		notified := r.notificationTimes(burst[0].At-maxWatchSkew, burst[len(burst)-1].At+maxWatchSkew)
 		if !pair(burst, notified) {
-			return nil, fmt.Errorf("the recorder was told of %d changes from %s to %s, and %s of %d", len(burst),
+			return nil, fmt.Errorf("the recording has %d EndpointSlice changes from %s to %s, but %s logged %d", len(burst),
 				burst[0].At, burst[len(burst)-1].At, LogComponentName, len(notified))
 		}
 		i = end - 1

@@ -51,7 +51,7 @@ func (c *Checker) Observe(e Event) error {
 	c.eventCount++
 	if e.Kind == StatefulSetChanged {
 		if e.Set == nil {
-			return fmt.Errorf("event %d: set: what it is now is missing", c.eventCount)
+			return fmt.Errorf("event %d: the StatefulSet change has no new state", c.eventCount)
 		}
 		c.sets = append(c.sets, *e.Set)
 		return nil
@@ -62,7 +62,7 @@ func (c *Checker) Observe(e Event) error {
 		}
 	}
 	if err := c.now.apply(e); err != nil {
-		return fmt.Errorf("event %d: %s: %w: the history has a gap", c.eventCount, e, err)
+		return fmt.Errorf("event %d: %s: %w: the recorded history is incomplete", c.eventCount, e, err)
 	}
 	if e.Kind == PodAdded {
 		c.added[e.Ordinal] = append(c.added[e.Ordinal], e)
@@ -150,7 +150,7 @@ func (c *Checker) done(a PodAction, then snapshot) bool {
 // rejectionError returns an error that lists what the model allows instead.
 func (c *Checker) rejectionError() error {
 	if len(c.sets) == 0 {
-		return fmt.Errorf("not allowed: there is no set yet")
+		return fmt.Errorf("not predicted: the StatefulSet does not exist yet")
 	}
 	newest := c.reconcile(view{len(c.sets) - 1, len(c.moments) - 1})
 	allowed := make([]string, 0, len(newest.Actions))
@@ -159,9 +159,9 @@ func (c *Checker) rejectionError() error {
 	}
 	switch {
 	case len(allowed) > 0:
-		return fmt.Errorf("not allowed in any view; the newest allows: %s", strings.Join(allowed, ", "))
+		return fmt.Errorf("not predicted; in the latest state the controller would: %s", strings.Join(allowed, ", "))
 	case newest.WaitingFor != "":
-		return fmt.Errorf("not allowed in any view; in the newest the controller waits for %s", newest.WaitingFor)
+		return fmt.Errorf("not predicted; in the latest state the controller waits for %s", newest.WaitingFor)
 	}
-	return fmt.Errorf("not allowed in any view; in the newest there is nothing to do")
+	return fmt.Errorf("not predicted; in the latest state the controller is idle")
 }

@@ -62,14 +62,14 @@ func (s snapshot) clone() snapshot {
 }
 
 // apply updates the snapshot with a pod event. It returns an error if the event does not fit the
-// pod's state, which means that the history has a gap.
+// pod's state, which means that the recorded history is incomplete.
 func (s snapshot) apply(e Event) error {
 	pod, ok := s.pods[e.Ordinal]
 	if ok == (e.Kind == PodAdded) {
 		if ok {
-			return fmt.Errorf("there is such a pod already")
+			return fmt.Errorf("the pod already exists")
 		}
-		return fmt.Errorf("there is no such pod")
+		return fmt.Errorf("the pod does not exist")
 	}
 	switch e.Kind {
 	case PodAdded:
@@ -85,7 +85,7 @@ func (s snapshot) apply(e Event) error {
 		delete(s.pods, e.Ordinal)
 		return nil
 	default:
-		return fmt.Errorf("unknown kind of event")
+		return fmt.Errorf("unknown event kind")
 	}
 	s.pods[e.Ordinal] = pod
 	return nil

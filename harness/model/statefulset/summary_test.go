@@ -31,7 +31,7 @@ func SplitIntoPhases(history []Event) ([]Phase, error) {
 			continue
 		}
 		if len(out) == 0 {
-			return nil, fmt.Errorf("event %d: %s: there is no set yet", i+1, e)
+			return nil, fmt.Errorf("event %d: %s: the StatefulSet does not exist yet", i+1, e)
 		}
 		phase := &out[len(out)-1]
 		phase.observe(e, now, down)

@@ -118,7 +118,7 @@ func (w *World) Reconcile() bool {
 			e = Event{Kind: PodTerminating, Ordinal: a.Ordinal}
 		}
 		if err := w.applyEvent(e, a.Reason); err != nil {
-			panic("a pass over everything cannot fail: " + err.Error())
+			panic("bug: reconciling with an up-to-date view failed: " + err.Error())
 		}
 	}
 	set := w.set

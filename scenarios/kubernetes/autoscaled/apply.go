@@ -26,18 +26,18 @@ const (
 // manifest.
 type ApplyParams struct {
 	workload.DeploymentSource
-	Replicas          int               `json:"replicas" min:"1" max:"500" doc:"spec.replicas of the manifest"`
-	ReplicasFieldMode string            `json:"field" enum:"kept,absent,removed" doc:"whether the manifest has spec.replicas, never had it, or loses it by this apply"`
-	MinReplicas       int               `json:"minReplicas" min:"1" max:"500" doc:"least replicas of the autoscaler"`
-	MaxReplicas       int               `json:"maxReplicas" min:"1" max:"500" doc:"most replicas of the autoscaler; the load needs them all"`
-	QuietPeriod       scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
+	Replicas          int               `json:"replicas" min:"1" max:"500" doc:"spec.replicas in the applied manifest"`
+	ReplicasFieldMode string            `json:"field" enum:"kept,absent,removed" doc:"whether the applied manifest keeps spec.replicas, never had it, or removes it"`
+	MinReplicas       int               `json:"minReplicas" min:"1" max:"500" doc:"minReplicas of the HPA"`
+	MaxReplicas       int               `json:"maxReplicas" min:"1" max:"500" doc:"maxReplicas of the HPA; the simulated load needs this many pods"`
+	QuietPeriod       scenario.Duration `json:"quiet" min:"10s" doc:"how long to watch for unexpected changes at the end; at least two HPA syncs"`
 }
 
 // ManifestApplyScenario applies a manifest to a Deployment that its HPA has scaled to maxReplicas, and
 // checks how far the replica count drops and how it recovers.
 var ManifestApplyScenario = scenario.Definition[*ApplyParams]{
 	Name:    "autoscaled-apply",
-	Summary: "apply a manifest with replicas over a Deployment under an autoscaler: how far does it fall, and how does it come back?",
+	Summary: "apply a manifest to a Deployment that an HPA has scaled up: how far does the replica count drop?",
 
 	Guards:               applyGuardDescriptions,
 	Defaults:             defaultApplyParams,
@@ -57,7 +57,8 @@ func defaultApplyParams() *ApplyParams {
 
 func (p *ApplyParams) validate(map[string]string) error {
 	if p.MinReplicas > p.MaxReplicas {
-		return scenario.NewFieldError("minReplicas", "%d is more than the %d of maxReplicas", p.MinReplicas, p.MaxReplicas)
+		return scenario.NewFieldError("minReplicas", "%d exceeds maxReplicas (%d); lower minReplicas or raise maxReplicas",
+			p.MinReplicas, p.MaxReplicas)
 	}
 	return nil
 }
@@ -79,7 +80,7 @@ func (p *ApplyParams) runScript(ctx context.Context, st *driver.Driver) error {
 	w.AddDeployStep()
 	w.AddStep(stepAutoscale, func(ctx context.Context) error { return p.createHPA(ctx, st) })
 	w.AddStep(workload.StepUpdate, w.ReadyAfter(workload.V2, 0), w.Patch("%s", p.patch()))
-	back := w.WaitUntil("all replicas", workload.ResourceDeployments, func(v *series.ObjectView) bool {
+	back := w.WaitUntil("a complete rollout at maxReplicas", workload.ResourceDeployments, func(v *series.ObjectView) bool {
 		return workload.IsRolloutComplete(v, workload.V2) && v.Status.Replicas == p.MaxReplicas
 	})
 	w.AddStep(workload.StepSettle, func(ctx context.Context) error { return cmp.Or(back(ctx), w.WaitUntilSettled(workload.V2)(ctx)) })
@@ -94,9 +95,9 @@ func (p *ApplyParams) createHPA(ctx context.Context, st *driver.Driver) error {
 	}
 	autoscaler.Spec.ScaleTargetRef.APIVersion, autoscaler.Spec.ScaleTargetRef.Kind = "apps/v1", "Deployment"
 	if err := st.Client.Create(ctx, autoscaler); err != nil {
-		return fmt.Errorf("creating the autoscaler: %w", err)
+		return fmt.Errorf("creating the HPA: %w", err)
 	}
-	return st.WaitFor(ctx, "an autoscaler at rest", autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
+	return st.WaitFor(ctx, "a stable HPA at maxReplicas", autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
 		autoscaling.IsStableAt(p.MaxReplicas))
 }
 

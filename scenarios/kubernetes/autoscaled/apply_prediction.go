@@ -21,7 +21,7 @@ const (
 
 // applyGuardDescriptions describes the overload guard.
 var applyGuardDescriptions = map[string]string{
-	overloadGuard: "load on each pod that is wanted, in units of what it is to carry; by default 1.5",
+	overloadGuard: "load per desired pod, as a multiple of the HPA target (default limit: 1.5x)",
 }
 
 // replicaSequence returns the predicted values of spec.replicas. If the field is removed, the API
@@ -50,15 +50,15 @@ func (p *ApplyParams) predict(in scenario.PredictionInput) (judge.Prediction, er
 	out := d.BasePrediction()
 	out.Event = "a manifest apply"
 	out.Model += ", autoscaler " + rules.ReleaseTag()
-	out.Notes = append(out.Notes, "the external metrics API is a stub: the script writes a load that needs all replicas")
+	out.Notes = append(out.Notes, "the external metrics API is simulated: it reports a constant load that needs maxReplicas pods")
 	out.SeriesDefinitions = append(append(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue)...),
 		series.Definition{
-			Name: overloadGuard, Unit: "x", Description: "load on each pod, in units of its fair share",
+			Name: overloadGuard, Unit: "x", Description: "load per desired pod, as a multiple of the HPA target",
 			Derive: &series.Derived{Inputs: []string{workload.SeriesSpecReplicas}, Value: load},
 		})
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "replicas", Title: "Replica counts",
-		Sentence: "spec.replicas takes exactly these values: the manifest's, and then one for each look of the autoscaler",
+		Sentence: "spec.replicas takes exactly these values: the apply sets it, and each HPA sync then corrects it",
 		Basis: k.SourceRefs(hpa.RuleStartFromSpecReplicas, hpa.RuleExternalMetricReplicas, hpa.RuleStabilizationWindow,
 			hpa.RuleReplicaLimits),
 		Check: workload.ExpectValues(workload.SeriesSpecReplicas, window, sizes...),
@@ -71,7 +71,8 @@ func (p *ApplyParams) predict(in scenario.PredictionInput) (judge.Prediction, er
 		ID: overloadGuard, Title: "Load per pod", Impact: overloadImpact,
 		Sentence: applyGuardDescriptions[overloadGuard], Basis: []string{"maxReplicas / spec.replicas"},
 		Series: overloadGuard, Window: window,
-		Limit: judge.GuardLimit(in.Guards, overloadGuard, defaultOverloadLimit), PredictedWorst: new(load([]float64{float64(slices.Min(sizes))})),
+		Limit:          judge.GuardLimit(in.Guards, overloadGuard, defaultOverloadLimit),
+		PredictedWorst: new(load([]float64{float64(slices.Min(sizes))})),
 	}}
 	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0,
 		judge.Panel{Title: "replicas", Unit: "pods", Lines: []judge.Line{{Series: workload.SeriesSpecReplicas, Label: "spec.replicas"}}})

@@ -13,18 +13,18 @@ import (
 // UpdateParams holds the parameters of the autoscaled-update scenario.
 type UpdateParams struct {
 	workload.DeploymentParams
-	MinReplicas          int               `json:"minReplicas" min:"1" max:"100" doc:"least replicas of the autoscaler"`
-	MaxReplicas          int               `json:"maxReplicas" min:"1" max:"100" doc:"most replicas of the autoscaler"`
-	UsagePercentOfTarget int               `json:"usage" min:"1" max:"1000" doc:"what each pod uses, always, in percent of the autoscaler's target"`
-	PodStartupTime       scenario.Duration `json:"startup" doc:"how long a new pod runs, and has a metric, before it is ready"`
-	QuietPeriod          scenario.Duration `json:"quiet" min:"10s" doc:"how long nothing may change after the end, two syncs of the autoscaler at least"`
+	MinReplicas          int               `json:"minReplicas" min:"1" max:"100" doc:"minReplicas of the HPA"`
+	MaxReplicas          int               `json:"maxReplicas" min:"1" max:"100" doc:"maxReplicas of the HPA"`
+	UsagePercentOfTarget int               `json:"usage" min:"1" max:"1000" doc:"constant memory usage of each pod, in percent of the HPA target"`
+	PodStartupTime       scenario.Duration `json:"startup" doc:"how long a new pod runs and reports metrics before it becomes ready"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"10s" doc:"how long to watch for unexpected changes at the end; at least two HPA syncs"`
 }
 
 // UpdateScenario updates a Deployment that has an HPA while the usage per pod stays constant, so
 // that only the update's surge changes the number of pods.
 var UpdateScenario = scenario.Definition[*UpdateParams]{
 	Name:    "autoscaled-update",
-	Summary: "update a Deployment under a HorizontalPodAutoscaler: are the surge's pods taken for load?",
+	Summary: "update a Deployment that has an HPA: does the HPA mistake surge pods for load and scale up?",
 
 	Guards:               updateGuardDescriptions,
 	Defaults:             defaultUpdateParams,
@@ -49,21 +49,24 @@ func (p *UpdateParams) validate(map[string]string) error {
 		return err
 	}
 	if p.Strategy == workload.Recreate {
-		return scenario.NewFieldError("strategy", "%q has no surge, expected %s", p.Strategy, workload.RollingUpdate)
+		return scenario.NewFieldError("strategy", "strategy %q creates no surge pods, which this scenario tests; use %s", p.Strategy,
+			workload.RollingUpdate)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d",
+		return scenario.NewFieldError("replicas", "%d is outside the HPA's minReplicas and maxReplicas; expected %d to %d",
 			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
 	if lower, _ := p.PodBounds(); lower == 0 {
-		return scenario.NewFieldError("maxUnavailable", "with no pod left there is no metric, expected at least one pod that stays")
+		return scenario.NewFieldError("maxUnavailable",
+			"this value lets all pods be unavailable, which leaves the HPA without metrics; keep at least one pod available")
 	}
 	if p.PodStartupTime.AsTimeDuration() < autoscaling.MaxSyncInterval {
-		return scenario.NewFieldError("startup", "%s may be over before the autoscaler looks, expected at least %s",
+		return scenario.NewFieldError("startup", "with a startup time of %s, the surge can end between two HPA syncs; use at least %s",
 			p.PodStartupTime, autoscaling.MaxSyncInterval)
 	}
 	if d := p.expectedDuration(); d > hpa.StabilizationWindow-time.Minute {
-		return scenario.NewFieldError("startup", "the run would take %s: after %s the autoscaler forgets what it proposed",
+		return scenario.NewFieldError("startup",
+			"the run would take %s, too close to the HPA's %s stabilization window; lower startup or the replica count",
 			d.Round(time.Second), hpa.StabilizationWindow)
 	}
 	return nil

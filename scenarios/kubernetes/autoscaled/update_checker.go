@@ -30,5 +30,6 @@ func (w *rescaleChecker) next(state []series.Value) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%d replicas became %d: no number of pods since the last change leads there", w.autoscaler.CurrentReplicas, size)
+	return fmt.Errorf("spec.replicas changed from %d to %d, but no recorded pod count would make the HPA choose that value",
+		w.autoscaler.CurrentReplicas, size)
 }

@@ -35,12 +35,12 @@ type podMetricsWriter struct {
 func (m *podMetricsWriter) run(ctx context.Context) error {
 	list, changed, err := driver.PodInformer{Client: m.st.TypedClient, Namespace: m.st.Namespace}.Pods(ctx)
 	if err != nil {
-		return fmt.Errorf("watching the pods to measure: %w", err)
+		return fmt.Errorf("watching pods to simulate their metrics: %w", err)
 	}
 	tick := m.st.Clock.After(heartbeatInterval)
 	for {
 		if err := m.syncObjects(ctx, list()); err != nil && ctx.Err() == nil {
-			return fmt.Errorf("writing metrics: %w", err)
+			return fmt.Errorf("writing simulated pod metrics: %w", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -49,7 +49,7 @@ func (m *podMetricsWriter) run(ctx context.Context) error {
 		case <-tick:
 			tick = m.st.Clock.After(heartbeatInterval)
 			if err := m.incrementHeartbeat(ctx, list()); err != nil && ctx.Err() == nil {
-				return fmt.Errorf("writing metrics: %w", err)
+				return fmt.Errorf("writing simulated pod metrics: %w", err)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // stubNote is a caveat that every report of this scenario shows.
-const stubNote = "the resource metrics API is a stub: the script writes a PodMetrics object for each pod that runs, and a custom resource definition serves them; there is no metrics-server and no kubelet"
+const stubNote = "the resource metrics API is simulated: Reckon writes a PodMetrics object for each running pod, without metrics-server"
 
 // updateClaimBuilder builds the claims of the autoscaled-update scenario.
 type updateClaimBuilder struct {
@@ -57,7 +57,7 @@ func (p *UpdateParams) predict(in scenario.PredictionInput) (judge.Prediction, e
 func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "settled", Title: "Replica counts before the update",
-		Sentence: "the sizes before the update, from the autoscaler's creation to rest",
+		Sentence: "spec.replicas takes these values between the creation of the HPA and the update",
 		Basis:    k.SourceRefs(hpa.RuleTolerance, hpa.RuleUsageRatioTimesPodCount, hpa.RuleStabilizationWindow, hpa.RuleReplicaLimits),
 		Check:    workload.ExpectValues(workload.SeriesSpecReplicas, workload.StepWindow(stepAutoscale), k.before...),
 	}}
@@ -70,22 +70,22 @@ func (k updateClaimBuilder) replicaClaims() []judge.Claim {
 				Sentence: "the update does not change spec.replicas", Basis: why,
 				Check: workload.ExpectValues(workload.SeriesSpecReplicas, workload.UpdateWindow, size)},
 			judge.Claim{ID: "desired", Title: "HPA desired replicas",
-				Sentence: "the autoscaler never wants another size", Basis: why,
+				Sentence: "the HPA's status.desiredReplicas does not change during the update", Basis: why,
 				Check: workload.ExpectAlways(workload.SeriesEquals(autoscaling.SeriesDesiredReplicas, size), workload.UpdateWindow,
 					fmt.Sprintf("always %d", size), "%s")},
 		)
 	}
 	return append(out, k.scaleUpClaim(why), judge.Claim{
 		ID: "desired", Title: "HPA desired replicas",
-		Sentence: "the greatest size that the autoscaler wants", Basis: why,
+		Sentence: "the HPA's status.desiredReplicas peaks at this value", Basis: why,
 		Check: k.peakCheck(autoscaling.SeriesDesiredReplicas),
 	}, judge.Claim{
 		ID: "rescales", Title: "HPA scaling steps",
-		Sentence: "every change of spec.replicas is one that a sync makes, from pods that there were since the last one",
+		Sentence: "each change of spec.replicas matches what the HPA computes from the recorded pod counts",
 		Basis:    why,
 		Check: judge.StateTransitionCheck{
 			SeriesNames:      []string{workload.SeriesSpecReplicas, seriesRunningPods, seriesPendingPods},
-			ModelDescription: "only sizes of the model",
+			ModelDescription: "only predicted scaling steps",
 			MinTransitions:   1, Window: workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return (&rescaleChecker{autoscaler: k.settled}).next },
 			Describe:     formatSizes,
@@ -106,7 +106,7 @@ func formatSizes(states [][]series.Value) (string, []series.Value) {
 // scaleUpClaim claims that the HPA mistakes the surge pods for load and scales up.
 func (k updateClaimBuilder) scaleUpClaim(why []string) judge.Claim {
 	c := judge.Claim{ID: "replicas", Title: "Replica counts during the update",
-		Sentence: "the update raises spec.replicas, though no pod uses more",
+		Sentence: "the HPA raises spec.replicas during the update, although the usage per pod is constant",
 		Basis:    why, Check: k.peakCheck(workload.SeriesSpecReplicas)}
 	if k.isDeterministic() {
 		c.Check = workload.ExpectValues(workload.SeriesSpecReplicas, workload.UpdateWindow, k.during.Sizes...)
@@ -123,10 +123,11 @@ func (k updateClaimBuilder) livenessClaims() []judge.Claim {
 	return []judge.Claim{
 		k.ScalingActiveClaim(workload.UpdateWindow),
 		{ID: "reading", Title: "HPA metric value",
-			Sentence: "what it reads is constant", Basis: k.SourceRefs(hpa.RuleUnreadyPodsCount, hpa.RuleIgnoreDeletedPods),
+			Sentence: "the average memory usage that the HPA reads stays constant",
+			Basis:    k.SourceRefs(hpa.RuleUnreadyPodsCount, hpa.RuleIgnoreDeletedPods),
 			Check: autoscaling.ExpectAlwaysText(seriesAverageMemory, fmt.Sprintf("%dMi", usageMi(k.UsagePercentOfTarget)),
 				workload.UpdateWindow)},
-		k.MinSyncsClaim(k.minSyncs(), "it looks again and again while the update is under way",
+		k.MinSyncsClaim(k.minSyncs(), "the HPA keeps syncing during the update",
 			series.Window{FirstStep: workload.StepUpdate, LastStep: workload.StepSettle}),
 	}
 }
@@ -158,7 +159,7 @@ const excessReplicasGuard = "excess"
 
 // updateGuardDescriptions describes the guard on excess replicas.
 var updateGuardDescriptions = map[string]string{
-	excessReplicasGuard: "replicas that the update adds though no pod uses more; by default none",
+	excessReplicasGuard: "replicas that the HPA adds during the update at constant usage per pod (default limit: 0)",
 }
 
 func (k updateClaimBuilder) guards(limits map[string]float64) []judge.Guard {
@@ -183,8 +184,8 @@ func (k updateClaimBuilder) lines() []judge.Line {
 	if k.isDeterministic() {
 		replicas.Predicted = workload.ToFloats(k.during.Sizes)
 	}
-	return []judge.Line{replicas, {Series: autoscaling.SeriesDesiredReplicas, Label: "wanted by the autoscaler"},
-		{Series: seriesRunningPods, Label: "pods that run"}}
+	return []judge.Line{replicas, {Series: autoscaling.SeriesDesiredReplicas, Label: "HPA desiredReplicas"},
+		{Series: seriesRunningPods, Label: "running pods"}}
 }
 
 // table returns a report table with the replica count that one HPA sync chooses, for each number of
@@ -192,8 +193,9 @@ func (k updateClaimBuilder) lines() []judge.Line {
 func (k updateClaimBuilder) table() judge.Table {
 	lower, upper := k.deployment.Deployment.PodBounds()
 	t := judge.Table{
-		Title: fmt.Sprintf("one sync at %d replicas and %d%% of the target", k.settled.CurrentReplicas, k.UsagePercentOfTarget),
-		Head:  []string{"pods that run", "proposed", "chosen", "proposed, two of them without a reading"},
+		Title: fmt.Sprintf("Result of one HPA sync at %d replicas and %d%% of the target usage", k.settled.CurrentReplicas,
+			k.UsagePercentOfTarget),
+		Head: []string{"running pods", "recommended replicas", "chosen replicas", "recommended if 2 pods have no metrics"},
 	}
 	for n := lower; n <= upper; n++ {
 		proposed, _ := k.Rules.RecommendReplicas(k.settled.CurrentReplicas, k.settled.Usage, hpa.PodCounts{WithMetrics: n})

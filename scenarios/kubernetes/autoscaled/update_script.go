@@ -50,10 +50,10 @@ func (p *UpdateParams) createHPA(ctx context.Context, st *driver.Driver, m *podM
 		return err
 	}
 	if err := st.Client.Create(ctx, autoscaler); err != nil {
-		return fmt.Errorf("creating the autoscaler: %w", err)
+		return fmt.Errorf("creating the HPA: %w", err)
 	}
 	rules, _ := hpa.RulesFor(scenario.ControllerManagerVersion(st.Versions))
 	rest := p.sizes(rules).settled.CurrentReplicas
-	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d pods", rest), autoscaling.ResourceHPAs,
+	return st.WaitFor(ctx, fmt.Sprintf("a stable HPA with desiredReplicas %d", rest), autoscaling.ResourceHPAs,
 		workload.SetupTimeout, autoscaling.IsStableAt(rest))
 }

@@ -22,11 +22,11 @@ const (
 
 func definitions(before int) []series.Definition {
 	return append(autoscaling.HPASeriesDefinitions(average(heartbeatResource)),
-		autoscaling.DefineHPASeries(seriesAverageMemory, "average memory of a pod as the autoscaler computed it",
+		autoscaling.DefineHPASeries(seriesAverageMemory, "average memory usage per pod, as reported by the HPA",
 			autoscaling.MetricValueReader(average(memory))),
-		pods(seriesRunningPods, "pods that run and are not being deleted", "Running"),
-		pods(seriesPendingPods, "pods that do not run yet", "Pending"),
-		workload.DerivePodCount(seriesExcessReplicas, "replicas above those before the update", []string{workload.SeriesSpecReplicas},
+		pods(seriesRunningPods, "running pods, excluding terminating ones", "Running"),
+		pods(seriesPendingPods, "pending pods", "Pending"),
+		workload.DerivePodCount(seriesExcessReplicas, "replicas added since the update began", []string{workload.SeriesSpecReplicas},
 			func(in []float64) float64 { return in[0] - float64(before) }),
 	)
 }

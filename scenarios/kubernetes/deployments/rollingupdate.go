@@ -27,12 +27,12 @@ const (
 // RollingUpdateParams holds the parameters of the rolling-update scenario.
 type RollingUpdateParams struct {
 	workload.DeploymentParams
-	ReadinessMode      string            `json:"readiness" enum:"start-up,one-by-one" doc:"each new pod becomes ready so long after it runs, or one new pod each"`
-	PodStartupTime     scenario.Duration `json:"startup" doc:"the time of readiness"`
-	ChangeDuringUpdate string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"what happens while the update is held: nothing, another number of replicas, or a third template"`
-	HoldAtReadyPods    int               `json:"held" min:"0" max:"2000" doc:"ready pods of the new version at which the update is held for that"`
-	ScaleTo            int               `json:"scaleTo" min:"0" max:"2000" doc:"replicas after the scaling"`
-	QuietPeriod        scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	ReadinessMode      string            `json:"readiness" enum:"start-up,one-by-one" doc:"start-up: each pod becomes ready after the startup time; one-by-one: one pod per startup time"`
+	PodStartupTime     scenario.Duration `json:"startup" doc:"how long a new pod runs before it becomes ready"`
+	ChangeDuringUpdate string            `json:"meanwhile" enum:"nothing,scale,rollover" doc:"second change during the update: nothing, scale (to scaleTo), or rollover (to a third version)"`
+	HoldAtReadyPods    int               `json:"held" min:"0" max:"2000" doc:"number of ready new pods at which the update is held for the second change"`
+	ScaleTo            int               `json:"scaleTo" min:"0" max:"2000" doc:"new replica count, if meanwhile is scale"`
+	QuietPeriod        scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 	workload.ServingParams
 }
 
@@ -41,7 +41,7 @@ type RollingUpdateParams struct {
 // during the update.
 var RollingUpdateScenario = scenario.Definition[*RollingUpdateParams]{
 	Name:    "rolling-update",
-	Summary: "change a Deployment's template: how few pods are available, how many exist, in which order?",
+	Summary: "update a Deployment's pod template: does the rollout respect maxSurge and maxUnavailable?",
 
 	Guards:                rollingUpdateGuardDescriptions(),
 	Defaults:              defaultRollingUpdateParams,
@@ -83,7 +83,7 @@ func (p *RollingUpdateParams) validate(map[string]string) error {
 		return err
 	}
 	if p.ChangeDuringUpdate != duringUpdateNothing && p.Strategy == workload.Recreate {
-		return scenario.NewFieldError("meanwhile", "%q is not there for the strategy Recreate, which cannot be held half-way",
+		return scenario.NewFieldError("meanwhile", "%q needs strategy RollingUpdate, because a Recreate update cannot be held partway",
 			p.ChangeDuringUpdate)
 	}
 	return nil

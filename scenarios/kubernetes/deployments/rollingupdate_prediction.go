@@ -24,7 +24,7 @@ func (p *RollingUpdateParams) predict(in scenario.PredictionInput) (judge.Predic
 	k.NoPods = p.Replicas == 0 && p.ChangeDuringUpdate != duringUpdateScale
 	trace, err := deployment.Simulate(p.ModelSpec(), p.moves()...)
 	if err != nil {
-		return judge.Prediction{}, fmt.Errorf("the model does not settle: %w", err)
+		return judge.Prediction{}, fmt.Errorf("simulating the Deployment update: %w", err)
 	}
 	out := k.BasePrediction()
 	out.Event = p.event()
@@ -136,7 +136,7 @@ func (p *RollingUpdateParams) sizeClaimsAfter(k workload.ClaimBuilder, id, step 
 	for _, v := range []string{workload.V1, workload.V2} {
 		size := trace.FinalRow().Version(v).Replicas
 		out = append(out, k.NewClaim(id+"-"+v, "Size of "+v+" when "+id,
-			fmt.Sprintf("%s wants this many pods when the update is %s at %d ready pods of v2", v, id, p.HoldAtReadyPods),
+			fmt.Sprintf("the ReplicaSet of %s has this size after the update is %s with %d ready v2 pods", v, id, p.HoldAtReadyPods),
 			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), workload.StepWindow(step), size),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling))
 	}

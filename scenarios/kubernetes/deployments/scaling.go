@@ -18,15 +18,15 @@ import (
 // ScalingParams holds the parameters of the scaling scenario.
 type ScalingParams struct {
 	workload.DeploymentParams
-	ReplicaCounts  []int             `json:"sizes" doc:"the numbers of replicas that the Deployment is scaled to, one after the other"`
-	PodStartupTime scenario.Duration `json:"startup" doc:"how long a pod runs before it is ready"`
-	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	ReplicaCounts  []int             `json:"sizes" doc:"replica counts to scale the Deployment to, in order"`
+	PodStartupTime scenario.Duration `json:"startup" doc:"how long a new pod runs before it becomes ready"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 }
 
 // ScalingScenario scales an idle Deployment through a list of replica counts, which may include 0.
 var ScalingScenario = scenario.Definition[*ScalingParams]{
 	Name:    "scaling",
-	Summary: "scale a Deployment to 0 and back, or to any sizes: one write each, no new revision, nothing else moves",
+	Summary: "scale a Deployment up, down or to zero: is its ReplicaSet resized once each time, without a new revision?",
 
 	Defaults:              defaultScalingParams,
 	RequiredCapabilities:  scenario.ConstantFunc[*ScalingParams](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
@@ -46,16 +46,17 @@ func defaultScalingParams() *ScalingParams {
 
 func (p *ScalingParams) validate(map[string]string) error {
 	if len(p.ReplicaCounts) == 0 || len(p.ReplicaCounts) > 20 {
-		return scenario.NewFieldError("sizes", "%d sizes, expected 1 to 20", len(p.ReplicaCounts))
+		return scenario.NewFieldError("sizes", "the list has %d replica counts; expected 1 to 20", len(p.ReplicaCounts))
 	}
 	before := p.Replicas
 	for i, n := range p.ReplicaCounts {
 		if n < 0 || n > workload.MaxReplicas {
-			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is no number of replicas, expected 0 to %d",
+			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is not a valid replica count; expected 0 to %d",
 				n, workload.MaxReplicas)
 		}
 		if n == before {
-			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i), "%d is the size that the Deployment has already", n)
+			return scenario.NewFieldError(fmt.Sprintf("sizes[%d]", i),
+				"the Deployment already has %d replicas at this point; each size must differ from the previous one", n)
 		}
 		before = n
 	}
@@ -113,11 +114,11 @@ func (p *ScalingParams) predict(in scenario.PredictionInput) (judge.Prediction, 
 	out.Claims = append(out.Claims,
 		k.MaxPodsClaim(slices.Max(p.sizes()), window),
 		k.NewClaim("sizes", "ReplicaSet sizes",
-			"the ReplicaSet takes exactly these sizes, one write for each scaling",
+			"the ReplicaSet is resized exactly once for each change of spec.replicas",
 			workload.ExpectValues(workload.DesiredReplicasSeries(workload.V1), window, p.sizes()...), deployment.RuleScaleOnlyActiveSet),
 		k.ScalingStepsClaim(window, len(p.ReplicaCounts)),
 		k.NewClaim("no-revision", "Revision after scaling",
-			"a scaling makes no new revision",
+			"scaling does not create a new revision",
 			workload.ExpectTexts(workload.SeriesRevision, window, "1"), deployment.RuleNextRevisionNumber),
 	)
 	out.Claims = append(out.Claims, k.PodCountClaims(window)...)

@@ -12,10 +12,10 @@ import (
 // SingleReplicaRestartParams holds the parameters of the single-replica-restart scenario.
 type SingleReplicaRestartParams struct {
 	workload.DeploymentParams
-	PodStartupTime scenario.Duration `json:"startup" doc:"how long the new pod runs before it is ready"`
-	WithPDB        bool              `json:"budget" doc:"a PodDisruptionBudget with minAvailable 1 stands beside the Deployment"`
-	FlapReadiness  bool              `json:"flap" doc:"the new pod loses its readiness once, before it has been ready for minReadySeconds"`
-	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	PodStartupTime scenario.Duration `json:"startup" doc:"how long a new pod runs before it becomes ready"`
+	WithPDB        bool              `json:"budget" doc:"add a PodDisruptionBudget with minAvailable 1"`
+	FlapReadiness  bool              `json:"flap" doc:"make the new pod unready once, before minReadySeconds has passed"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 	workload.ServingParams
 }
 
@@ -23,7 +23,7 @@ type SingleReplicaRestartParams struct {
 // this causes an outage depends on how maxSurge and maxUnavailable are rounded.
 var SingleReplicaRestartScenario = scenario.Definition[*SingleReplicaRestartParams]{
 	Name:    "single-replica-restart",
-	Summary: "restart a Deployment of one pod: is there an instant without an available pod, and for how long?",
+	Summary: "restart a Deployment that has one pod: is there an outage, and how long does it last?",
 
 	Guards:               singleReplicaRestartGuardDescriptions(),
 	Defaults:             defaultSingleReplicaRestartParams,
@@ -60,11 +60,12 @@ const flapTime = time.Second
 
 func (p *SingleReplicaRestartParams) validate(map[string]string) error {
 	if p.Replicas != 1 {
-		return scenario.NewFieldError("replicas", "%d is not one replica: the scenario rolling-update takes any number", p.Replicas)
+		return scenario.NewFieldError("replicas",
+			"this scenario needs exactly 1 replica, got %d; use the rolling-update scenario for other sizes", p.Replicas)
 	}
 	if p.FlapReadiness && p.MinReadySeconds < 3 {
 		return scenario.NewFieldError("flap",
-			"a flap needs minReadySeconds of at least 3, not %d: the pod is ready for %s before it loses its readiness, and timestamps have whole seconds",
+			"flap needs minReadySeconds of at least 3, got %d; otherwise the pod could become available in the %s before it flaps",
 			p.MinReadySeconds, flapTime)
 	}
 	return cmp.Or(p.ServingParams.Check(p.DeploymentParams), p.DeploymentParams.Check())

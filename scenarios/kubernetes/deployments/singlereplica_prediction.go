@@ -44,8 +44,9 @@ func (p *SingleReplicaRestartParams) predict(in scenario.PredictionInput) (judge
 		out.SeriesDefinitions = append(out.SeriesDefinitions, workload.PDBSeriesDefinitions()...)
 		out.Claims = append(out.Claims,
 			k.NewClaim("budget", "Disruptions allowed by the PDB",
-				"the budget allows no disruption at the end, and stood in nobody's way: it binds evictions, not the Deployment",
-				workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, workload.UpdateWindow, 0), deployment.RuleScaleDownOldReplicaSets))
+				"the PDB allows no disruptions but does not block the restart, because PDBs only limit evictions",
+				workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, workload.UpdateWindow, 0),
+				deployment.RuleScaleDownOldReplicaSets))
 	}
 	out.Claims = append(out.Claims, k.FinalStateClaims(workload.V2, 1, 2, workload.UpdateWindow)...)
 	out.Claims = append(out.Claims, k.SteadyStateClaim(p.QuietPeriod.AsTimeDuration()))
@@ -79,13 +80,13 @@ func (p *SingleReplicaRestartParams) availabilityClaims(k workload.ClaimBuilder,
 	if lower > 0 {
 		return append(k.MinAvailableClaims(lower, workload.UpdateWindow),
 			k.NewClaim("old-goes-last", "Old pod deleted last",
-				"the old pod is given up only after the new one is available", judge.ConditionalMaxCheck{
+				"the old pod is deleted only after the new pod is available", judge.ConditionalMaxCheck{
 					SeriesName: workload.SeriesMissingOldPods, ExpectedMax: 0, Window: workload.UpdateWindow,
 					WhileCondition: workload.SeriesBelow(workload.AvailablePodsSeries(workload.V2), 1),
 				}, deployment.RuleScaleDownOldReplicaSets, deployment.RuleSurgeUnavailableRounding))
 	}
 	noReadyPod := k.NewClaim("none-ready", "Minimum ready pods",
-		"there is an instant without a ready pod",
+		"the number of ready pods drops to zero",
 		workload.ExpectMinPods(workload.SeriesReadyPods, workload.UpdateWindow, 0, true), outageRules...)
 	return []judge.Claim{noReadyPod, p.outageClaim(k, on)}
 }
@@ -121,7 +122,7 @@ func (p *SingleReplicaRestartParams) flappingClaims(k workload.ClaimBuilder) []j
 			judge.AlwaysHoldsCheck{Cond: workload.SeriesEquals(available, 0), Window: workload.StepWindow(stepFlapReadiness)},
 			deployment.RuleMinReadySeconds),
 		k.NewClaim("steady-available", "Time from ready to available",
-			"the pod is available minReadySeconds after it became ready for good", judge.ElapsedTimeCheck{
+			"the new pod becomes available after it has been ready for minReadySeconds without interruption", judge.ElapsedTimeCheck{
 				StartCondition: workload.SeriesAtLeast(ready, 1), EndCondition: workload.SeriesAtLeast(available, 1),
 				Min: bounds.NotBefore, Max: bounds.NotAfter + workload.MaxReactionTime,
 				Window: series.Window{FirstStep: StepStaysReady, LastStep: workload.StepSettle},

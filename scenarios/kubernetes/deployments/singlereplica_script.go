@@ -43,7 +43,7 @@ func createPDB(ctx context.Context, st *driver.Driver) error {
 	if err := st.Client.Create(ctx, workload.NewPDB(st.Namespace, intstr.FromInt32(1))); err != nil {
 		return err
 	}
-	return st.WaitFor(ctx, "the budget counts its pod", workload.ResourcePDBs, workload.ControllerTimeout, func(v *series.ObjectView) bool {
+	return st.WaitFor(ctx, "an up-to-date PDB status", workload.ResourcePDBs, workload.ControllerTimeout, func(v *series.ObjectView) bool {
 		return v.Status.ExpectedPods == 1 && v.Status.CurrentHealthy == 1
 	})
 }
@@ -57,9 +57,10 @@ func (p *SingleReplicaRestartParams) flap(w *workload.DeploymentScript) []worklo
 	actions := []workload.Action{w.WithTimeout(workload.ControllerTimeout+p.TerminationDelay.AsTimeDuration(), created),
 		w.Pause(p.PodStartupTime.AsTimeDuration())}
 	for _, n := range []int{1, 0} {
-		noticed := w.WaitUntil("the flap noticed", workload.ResourceReplicaSets, func(v *series.ObjectView) bool {
-			return isNew(v) && v.Status.ReadyReplicas == n
-		})
+		noticed := w.WaitUntil("the readiness change in the ReplicaSet status", workload.ResourceReplicaSets,
+			func(v *series.ObjectView) bool {
+				return isNew(v) && v.Status.ReadyReplicas == n
+			})
 		actions = append(actions, w.KeepReady(workload.V2, n), w.WithTimeout(workload.ControllerTimeout, noticed), w.Pause(flapTime))
 	}
 	return actions

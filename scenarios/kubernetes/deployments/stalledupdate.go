@@ -11,9 +11,9 @@ import (
 // StalledUpdateParams holds the parameters of the stalled-update scenario.
 type StalledUpdateParams struct {
 	workload.DeploymentParams
-	ReadyPodsBeforeStall int               `json:"ready" min:"0" max:"2000" doc:"pods of the new version that become ready before the update stalls"`
-	WatchAfterDeadline   scenario.Duration `json:"noRollback" min:"1s" doc:"how long after the deadline nothing may be rolled back"`
-	QuietPeriod          scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	ReadyPodsBeforeStall int               `json:"ready" min:"0" max:"2000" doc:"number of new pods that become ready before the update stalls"`
+	WatchAfterDeadline   scenario.Duration `json:"noRollback" min:"1s" doc:"how long to watch for an automatic rollback after the progress deadline"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 }
 
 // StalledUpdateScenario updates a Deployment to pods that never become ready. The update stops at
@@ -21,7 +21,7 @@ type StalledUpdateParams struct {
 // after `kubectl rollout undo`.
 var StalledUpdateScenario = scenario.Definition[*StalledUpdateParams]{
 	Name:    "stalled-update",
-	Summary: "update to pods that never become ready: where does it stop, when is it reported, what does undo do?",
+	Summary: "update a Deployment to pods that never become ready: where does it stall, and does kubectl rollout undo recover it?",
 
 	Guards:                workload.PodBoundGuardDescriptions(),
 	Defaults:              defaultStalledUpdateParams,
@@ -42,10 +42,11 @@ func defaultStalledUpdateParams() *StalledUpdateParams {
 
 func (p *StalledUpdateParams) validate(map[string]string) error {
 	if p.Replicas == 0 {
-		return scenario.NewFieldError("replicas", "an update without pods does not stall, expected at least 1")
+		return scenario.NewFieldError("replicas", "an update with 0 replicas cannot stall; expected at least 1")
 	}
 	if p.ReadyPodsBeforeStall >= p.Replicas {
-		return scenario.NewFieldError("ready", "%d pods of %d make the update complete, expected fewer", p.ReadyPodsBeforeStall, p.Replicas)
+		return scenario.NewFieldError("ready", "with %d of %d pods ready, the update does not stall; set ready below replicas",
+			p.ReadyPodsBeforeStall, p.Replicas)
 	}
 	return p.DeploymentParams.Check()
 }

@@ -57,12 +57,12 @@ func (p *StalledUpdateParams) stallClaims(k workload.ClaimBuilder, at deployment
 	var out []judge.Claim
 	for _, v := range k.TemplateVersions {
 		out = append(out, k.NewClaim("stalled-"+v, "Size of "+v+" when stalled",
-			"the wanted size of "+v+" where the update stalls",
+			"the ReplicaSet of "+v+" has this size when the update stalls",
 			workload.ExpectFinalValue(workload.DesiredReplicasSeries(v), stalledWindow, at.Version(v).Replicas),
 			deployment.RuleNewReplicaSetSize, deployment.RuleScaleDownOldReplicaSets))
 	}
 	return append(out, k.NewClaim("stalled-available", "Available pods when stalled",
-		"available pods where the update stalls",
+		"this many pods are available when the update stalls",
 		workload.ExpectFinalValue(workload.SeriesAvailablePods, stalledWindow, at.AvailablePods), deployment.RuleScaleDownOldReplicaSets))
 }
 
@@ -81,11 +81,11 @@ func (p *StalledUpdateParams) deadlineClaims(k workload.ClaimBuilder, stalled de
 	window := series.Window{FirstStep: workload.StepUpdate, LastStep: stepWaitForDeadline}
 	return []judge.Claim{{
 		ID: "deadline", Title: "Time to ProgressDeadlineExceeded",
-		Sentence: fmt.Sprintf("Progressing is False %d s after the last progress, and not before",
+		Sentence: fmt.Sprintf("the Progressing condition becomes False %d s after the update last made progress",
 			p.ProgressDeadlineSeconds),
 		Basis: append(k.SourceRefs(deployment.RuleProgressDeadlineExceeded, deployment.RuleProgressing,
 			deployment.RuleRequeueAfterDeadline),
-			"timestamps of whole seconds, and what the control loops need"),
+			"allows for one-second timestamp precision and controller latency"),
 		Check: judge.ElapsedTimeCheck{
 			StartCondition: workload.SeriesEquals(workload.DesiredReplicasSeries(last.Version), last.ToReplicas),
 			EndCondition:   workload.SeriesEqualsText(workload.SeriesProgressingCondition, deadlineExceeded),
@@ -103,7 +103,7 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 	}
 	return judge.Claim{
 		ID: "no-rollback", Title: "No automatic rollback",
-		Sentence: "after the deadline nothing is rolled back, and nothing else moves",
+		Sentence: "the controller does not roll back or scale the Deployment after the progress deadline",
 		Basis:    k.SourceRefs(deployment.RuleProgressDeadlineExceeded),
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: p.WatchAfterDeadline.AsTimeDuration(),
@@ -120,7 +120,7 @@ func (p *StalledUpdateParams) noRollbackClaim(k workload.ClaimBuilder) judge.Cla
 func (p *StalledUpdateParams) undoClaims(k workload.ClaimBuilder) []judge.Claim {
 	revisions := func(version string, want ...int) judge.Claim {
 		return k.NewClaim("revisions-"+version, "Revisions of "+version,
-			"the ReplicaSet of "+version+" has exactly these revisions",
+			"the ReplicaSet of "+version+" has these revision numbers, in order (0 means that it does not exist)",
 			workload.ExpectValues(workload.RevisionSeries(version), workload.UpdateWindow, want...), deployment.RuleNextRevisionNumber)
 	}
 	v2 := []int{0, 2} // the revision is 0 while the ReplicaSet does not exist

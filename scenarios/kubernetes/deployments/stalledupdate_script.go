@@ -23,9 +23,10 @@ func (p *StalledUpdateParams) runScript(ctx context.Context, st *driver.Driver) 
 	w.AddDeployStep()
 	w.AddStep(workload.StepUpdate, w.KeepReady(workload.V2, p.ReadyPodsBeforeStall), w.UpdateToVersion(workload.V2))
 	w.AddStep(StepStall, w.WaitIdle)
-	w.AddStep(stepWaitForDeadline, w.WaitUntil("Progressing False", workload.ResourceDeployments, func(v *series.ObjectView) bool {
-		return v.HasCondition("Progressing", "False")
-	}))
+	w.AddStep(stepWaitForDeadline,
+		w.WaitUntil("the condition Progressing=False", workload.ResourceDeployments, func(v *series.ObjectView) bool {
+			return v.HasCondition("Progressing", "False")
+		}))
 	w.AddStep(StepVerifyNoRollback, w.WaitWhileAlive(p.WatchAfterDeadline.AsTimeDuration()))
 	w.AddStep(StepUndo, func(ctx context.Context) error {
 		_, err := w.Undo(ctx, 0)

@@ -12,7 +12,7 @@ const PodsLeftOnNodeGuard = "left"
 // guardDescriptions describes the outage guard and the guard on pods left after a drain.
 var guardDescriptions = map[string]string{
 	workload.OutageGuard: workload.OutageDescription,
-	PodsLeftOnNodeGuard:  "pods that are left on the node at the end of a drain; by default none",
+	PodsLeftOnNodeGuard:  "pods still on the node when the drain ends (default limit: 0)",
 }
 
 // guards returns the safety guards. A PDB can work as specified and still be unsafe, by allowing

@@ -30,14 +30,14 @@ func (r *scriptRun) kubectlDrain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeoutCause(ctx, r.timeout(), fmt.Errorf("no end within %s", r.timeout()))
+	limited, cancel := context.WithTimeoutCause(ctx, r.timeout(), fmt.Errorf("timed out after %s", r.timeout()))
 	defer cancel()
 	var all errgroup.Group // no shared context: one failure must not cancel other evictions
 	for _, pod := range pods {
 		all.Go(func() error { return r.evictWithRetry(ctx, limited, pod) })
 	}
 	if err := all.Wait(); err != nil {
-		return fmt.Errorf("the end of the drain (%v): %w", err, driver.ErrNotReached)
+		return fmt.Errorf("eviction of all pods from the node (%v): %w", err, driver.ErrNotReached)
 	}
 	if err := r.waitAllRunning(ctx); err != nil || r.ReplacementReadiness == ReplacementNeverReady {
 		return err
@@ -59,7 +59,7 @@ func (r *scriptRun) evictWithRetry(ctx, limited context.Context, pod string) err
 		case code == created || code == http.StatusNotFound:
 			return r.Recorder.WaitGone(limited, workload.ResourcePods, r.Namespace, pod)
 		case code != http.StatusTooManyRequests:
-			return fmt.Errorf("evicting %s: answer %d", pod, code)
+			return fmt.Errorf("evicting pod %s: the API server returned unexpected status code %d", pod, code)
 		}
 		if err := r.Sleep(limited, r.Interval.AsTimeDuration()); err != nil {
 			return err
@@ -91,7 +91,7 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 	}
 	out := []judge.Claim{{
 		ID: "grants", Title: "Granted evictions",
-		Sentence: "so many evictions are granted, all pods being asked for at once and the refused ones again",
+		Sentence: "the API server grants this many evictions when all are requested in parallel and refusals are retried",
 		Basis:    k.responseSourceRefs(),
 		Check: judge.EventCountCheck{SeriesName: seriesGrantedEvictions, Min: granted(k.trace), Max: granted(k.trace),
 			LivenessSeries: seriesStatusCodes, Window: EvictionWindow},
@@ -99,7 +99,7 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 	if refused > 0 {
 		out = append(out, judge.Claim{
 			ID: "refusals", Title: "Refused evictions",
-			Sentence: "at first at least so many are refused, which is what the budget cannot pay for; at most each pod once in an interval",
+			Sentence: "the API server refuses at least the evictions that exceed the PDB, and each pod at most once per retry interval",
 			Basis:    k.responseSourceRefs(),
 			Check: workload.FormattedCheck{
 				Check: refusalCountCheck{judge.EventCountCheck{SeriesName: seriesRefusedEvictions, Min: refused, Max: k.maxRefusals(),
@@ -117,14 +117,14 @@ func (k claimBuilder) parallelEvictionClaims() []judge.Claim {
 		upper := slices.Max(k.trace.ValueSequence(allowed))
 		out = append(out, judge.Claim{
 			ID: "allowed", Title: "PDB disruptionsAllowed",
-			Sentence: "disruptionsAllowed stays between nothing and what all ready pods give",
+			Sentence: "the PDB's disruptionsAllowed stays between 0 and its value when all pods are ready",
 			Basis:    append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...),
 			Check: judge.StateTransitionCheck{SeriesNames: []string{workload.SeriesDisruptionsAllowed},
 				ModelDescription: formatRange(0, upper), ExpectedValues: judge.IntsToValues(0, upper),
 				Describe: formatObservedRange, Window: ClaimWindow, NewValidator: func() judge.StateValidator {
 					return func(state []series.Value) error {
 						if n := state[0].Num; n < 0 || n > float64(upper) {
-							return fmt.Errorf("disruptionsAllowed was %.6g", n)
+							return fmt.Errorf("the PDB's disruptionsAllowed was %.6g, outside the predicted range", n)
 						}
 						return nil
 					}
@@ -183,7 +183,8 @@ func (u refusalCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if len(refusals)+paid < u.Min {
 		return f, nil
 	}
-	return judge.Inconclusivef("%s, and %d new pods were ready before %d answers were there: the machine was too slow to tell",
+	return judge.Inconclusivef("%s, but the machine was too slow to be sure: %d replacement pods became "+
+		"ready before the first %d eviction responses arrived",
 		f.Reason, paid, u.pods), nil
 }
 
@@ -200,14 +201,14 @@ func (k claimBuilder) causeClaim() judge.Claim {
 	possible := k.possibleCauses()
 	return judge.Claim{
 		ID: "cause", Title: "Refusal reasons",
-		Sentence: "the refusals give no reason but those of a status before and after the controller's look at a grant",
+		Sentence: "each refused eviction gives one of the reasons expected for an exhausted PDB",
 		Basis:    k.apiBasis(disruption.RuleRefusalCause),
 		Check: refusalCauseCheck{judge.StateTransitionCheck{SeriesNames: []string{seriesRefusalCause},
 			ModelDescription: formatReasons(possible), ExpectedValues: judge.TextValues(possible...),
 			Window: EvictionWindow, NewValidator: func() judge.StateValidator {
 				return func(state []series.Value) error {
 					if !slices.Contains(possible, state[0].Text) {
-						return fmt.Errorf("the reason %q", state[0].Text)
+						return fmt.Errorf("an eviction was refused with the unexpected reason %q", state[0].Text)
 					}
 					return nil
 				}

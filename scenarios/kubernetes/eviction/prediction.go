@@ -83,28 +83,25 @@ func basis(of disruption.ReleaseRules, rules []disruption.Rule) []string {
 	return out
 }
 
-// orderingNote tells the reader of a claim why the order of responses is deterministic.
-const orderingNote = "each asked for when the wanted pods ran and the budget's status counted them"
-
 // responseClaims claims the status codes of the evictions and the reasons for refusals.
 func (k claimBuilder) responseClaims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "answers", Title: "Eviction status codes",
-		Sentence: "the evictions are answered exactly so, " + orderingNote + k.foreverSuffix(),
+		Sentence: "sequential evictions return these status codes (201 granted, 429 refused, 500 error)" + k.foreverSuffix(),
 		Basis:    k.responseSourceRefs(),
 		Check:    workload.ExpectValues(seriesStatusCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
 	}}
 	if why := k.reasons(); len(why) > 0 {
 		out = append(out, judge.Claim{
 			ID: "cause", Title: "Refusal reasons",
-			Sentence: "the refusals give this reason, and no other one", Basis: k.responseSourceRefs(),
+			Sentence: "the API server gives exactly these reasons for refusing evictions", Basis: k.responseSourceRefs(),
 			Check: judge.SequenceCheck{SeriesName: seriesRefusalCause, ExpectedValues: why, Window: EvictionWindow},
 		})
 	}
 	if k.PDBCount > 1 {
 		out = append(out, judge.Claim{
 			ID: "http", Title: "HTTP status codes",
-			Sentence: "no response says 201, as the handler of creations writes under a Status: what is no success becomes an error, which clients see",
+			Sentence: "with two PDBs on a pod, the HTTP response itself has the error code, so clients see a failure",
 			Basis: append(k.apiBasis(disruption.RuleMultipleBudgets),
 				"k8s.io/apiserver/pkg/endpoints/handlers/finisher/finisher.go:61 (v0.37.2, v0.34.2)"),
 			Check: workload.ExpectValues(seriesHTTPCodes, EvictionWindow, k.trace.HTTPStatusCodes()...),
@@ -130,9 +127,9 @@ func refusalReason(a disruption.EvictionResponse) string { return cmp.Or(a.Cause
 func (k claimBuilder) foreverSuffix() string {
 	switch {
 	case k.trace.BlockedForever && granted(k.trace) == 0:
-		return "; it would go on so for ever"
+		return "; every retry would be refused"
 	case k.trace.BlockedForever:
-		return "; the last refusal would be repeated for ever"
+		return "; every further retry would be refused"
 	}
 	return ""
 }
@@ -169,9 +166,10 @@ func (k claimBuilder) sequenceClaims() []judge.Claim {
 	}
 	return append(out,
 		k.sequence("ready", "Ready pods",
-			"so many pods are ready", workload.SeriesReadyPods, ready, slices.Concat(deleting, k.responseSourceRefs())),
+			"the number of ready pods takes these values, in order", workload.SeriesReadyPods, ready,
+			slices.Concat(deleting, k.responseSourceRefs())),
 		k.sequence("live", "Non-terminating pods",
-			"a pod goes for each grant and for nothing else, and a new one takes its place",
+			"each granted eviction deletes one pod, which is then replaced; no other pod is deleted",
 			workload.SeriesNonTerminatingPods, live,
 			append(deleting, k.countBasis(disruption.RuleTerminatingNotCounted)...)),
 	)
@@ -187,16 +185,16 @@ func (k claimBuilder) sequence(id, title, sentence, of string, number func(disru
 func (k claimBuilder) pdbStatusClaims() []judge.Claim {
 	out := []judge.Claim{
 		k.sequence("allowed", "PDB disruptionsAllowed",
-			"disruptionsAllowed: the API server takes one for each grant that the budget pays for, the controller gives it back for a ready pod",
+			"disruptionsAllowed drops when a ready pod is evicted, and recovers when its replacement is ready",
 			workload.SeriesDisruptionsAllowed, allowed,
 			append(k.apiBasis(disruption.RuleDecrementBudget), k.countBasis(disruption.RuleDisruptionsAllowed)...)),
 		k.sequence("healthy", "PDB currentHealthy",
-			"currentHealthy follows the ready pods, one by one", workload.SeriesCurrentHealthy,
+			"the PDB's currentHealthy follows the number of ready pods", workload.SeriesCurrentHealthy,
 			healthy, k.countBasis(disruption.RuleCountHealthyPods, disruption.RuleTrackDisruptedPods)),
 	}
 	if k.isDesiredHealthyConstant() {
 		out = append(out, k.sequence("desired", "PDB desiredHealthy",
-			"desiredHealthy does not move: it comes of spec.replicas, or is the number itself",
+			"the PDB's desiredHealthy stays constant",
 			seriesDesiredHealthy, desired, k.countBasis(disruption.RuleExpectedPodCount)))
 	}
 	return out
@@ -218,13 +216,13 @@ func (k claimBuilder) podClaims() []judge.Claim {
 	out := []judge.Claim{
 		{
 			ID: "no-surge", Title: "No surge pods",
-			Sentence: "nothing surges, whatever was refused: a new pod is made only when another one is being deleted, though before that is gone",
+			Sentence: "evictions cause no surge: a replacement pod is created only after the evicted pod starts terminating",
 			Basis:    k.countBasis(disruption.RuleTerminatingNotCounted),
 			Check:    workload.ExpectPeakPods(workload.SeriesNonTerminatingPods, ClaimWindow, k.Replicas, k.Replicas),
 		},
 		{
 			ID: "size", Title: "ReplicaSet size",
-			Sentence: "the ReplicaSet's wanted size does not move: an eviction is no business of the Deployment controller",
+			Sentence: "evictions do not change the ReplicaSet's spec.replicas",
 			Basis:    k.apiBasis(disruption.RuleDeleteEvictedPod),
 			Check:    workload.ExpectValues(workload.SeriesTotalDesiredPods, ClaimWindow, k.Replicas),
 		},
@@ -233,7 +231,7 @@ func (k claimBuilder) podClaims() []judge.Claim {
 		lower := k.minReady()
 		out = append(out, judge.Claim{
 			ID: "floor", Title: "Minimum ready pods",
-			Sentence: fmt.Sprintf("evictions never take the ready pods below %d, which the budget desires or the begin had",
+			Sentence: fmt.Sprintf("at least %d pods stay ready (the PDB's desiredHealthy, or the initial ready count if lower)",
 				lower),
 			Basis: append(k.apiBasis(disruption.RuleBudgetExhausted), k.countBasis(disruption.RuleDisruptionsAllowed)...),
 			Check: workload.ExpectMinPods(workload.SeriesReadyPods, ClaimWindow, lower, false),
@@ -256,7 +254,7 @@ func (k claimBuilder) isRacy() bool {
 func (k claimBuilder) outageClaim() judge.Claim {
 	if k.ReplacementReadiness == ReplacementNeverReady {
 		return judge.Claim{ID: "outage", Title: "Final ready pods",
-			Sentence: "no pod is ready, and none becomes so", Basis: k.responseSourceRefs(),
+			Sentence: "no pod is ready at the end, because the replacement pods never become ready", Basis: k.responseSourceRefs(),
 			Check: workload.ExpectFinalPods(workload.SeriesReadyPods, ClaimWindow, 0)}
 	}
 	startup := k.PodStartupTime.AsTimeDuration()
@@ -271,13 +269,14 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 		sentence = fmt.Sprintf("the drain never completes: %s left on the node", pods(fmt.Sprint(n)))
 	}
 	final := func(id, title, sentence, of string, n int) judge.Claim {
-		return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: k.responseSourceRefs(), Check: workload.ExpectFinalPods(of, ClaimWindow, n)}
+		return judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: k.responseSourceRefs(),
+			Check: workload.ExpectFinalPods(of, ClaimWindow, n)}
 	}
 	return []judge.Claim{
 		final("left-on-node", "Pods left on the drained node",
 			sentence, seriesPodsOnDrainedNode, k.podsLeft()),
 		final("on-other-node", "Pods moved to the other node",
-			"every pod that was evicted has another one in its place, on the other node",
+			"each evicted pod is replaced by a pod on the other node",
 			seriesPodsOnSpareNode, granted(k.trace)),
 	}
 }
@@ -287,7 +286,7 @@ func (k claimBuilder) drainClaims() []judge.Claim {
 func (k claimBuilder) steadyStateClaim() judge.Claim {
 	return judge.Claim{
 		ID: "quiet-budget", Title: "PDB steady state",
-		Sentence: "the budget's status does not move after the end, and the disruption controller answers when it is asked afterwards",
+		Sentence: "the PDB's status stays unchanged at the end of the run, while the disruption controller is running",
 		Basis:    k.countBasis(disruption.RuleObservedGeneration),
 		Check: judge.NoChangeCheck{
 			SeriesNames:      []string{workload.SeriesDisruptionsAllowed, workload.SeriesCurrentHealthy, seriesDesiredHealthy},
@@ -307,18 +306,18 @@ func (k claimBuilder) chart() judge.Chart {
 	}
 	c := judge.Chart{Window: ClaimWindow, EventMarkSeries: []string{seriesStatusCodes},
 		Panels: []judge.Panel{{Title: "pods", Unit: "pods", Lines: []judge.Line{
-			line(workload.SeriesReadyPods, "ready", ready), line(workload.SeriesNonTerminatingPods, "live", live),
+			line(workload.SeriesReadyPods, "ready", ready), line(workload.SeriesNonTerminatingPods, "non-terminating", live),
 			{Series: workload.SeriesExistingPods, Label: "existing"},
 		}}}}
 	if k.PDBLimitField != NoPDB {
-		c.Panels = append(c.Panels, judge.Panel{Title: "the budget's status", Unit: "pods", Lines: []judge.Line{
+		c.Panels = append(c.Panels, judge.Panel{Title: "PDB status", Unit: "pods", Lines: []judge.Line{
 			line(workload.SeriesDisruptionsAllowed, "disruptionsAllowed", allowed),
 			line(workload.SeriesCurrentHealthy, "currentHealthy", healthy),
 			{Series: seriesDesiredHealthy, Label: "desiredHealthy"},
 		}})
 	}
 	if k.drains() {
-		c.Panels = append(c.Panels, judge.Panel{Title: "where they live", Unit: "pods", Lines: []judge.Line{
+		c.Panels = append(c.Panels, judge.Panel{Title: "pods by node", Unit: "pods", Lines: []judge.Line{
 			{Series: seriesPodsOnDrainedNode, Label: "drained node"}, {Series: seriesPodsOnSpareNode, Label: "other node"},
 		}})
 	}
@@ -327,8 +326,9 @@ func (k claimBuilder) chart() judge.Chart {
 
 // table returns a report table of the simulated evictions, with one row for each request.
 func (k claimBuilder) table() judge.Table {
-	t := judge.Table{Title: "one run of the model",
-		Head: []string{"round", "pod", "answer", "ready", "currentHealthy", "desiredHealthy", "disruptionsAllowed", "why"}}
+	t := judge.Table{Title: "Simulated eviction requests",
+		Head: []string{"round", "pod", "status code", "ready pods", "currentHealthy", "desiredHealthy", "disruptionsAllowed",
+			"refusal reason"}}
 	for i, row := range k.trace.Rows {
 		round := cmp.Or(row.DrainRound, i+1)
 		t.Rows = append(t.Rows, []string{

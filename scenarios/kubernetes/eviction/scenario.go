@@ -30,26 +30,26 @@ const (
 // Params holds the parameters of the eviction scenario.
 type Params struct {
 	workload.DeploymentSource
-	Replicas                   int                     `json:"replicas" min:"1" max:"100" doc:"replicas of the Deployment"`
-	PDBLimitField              string                  `json:"budget" enum:"minAvailable,maxUnavailable,none" doc:"which limit the PodDisruptionBudget has; none: there is no budget"`
-	PDBLimit                   deployment.IntOrPercent `json:"limit" doc:"the limit, a number of pods or a percentage, which is rounded up for both"`
-	PDBCount                   int                     `json:"budgets" min:"1" max:"2" doc:"how many such budgets select the pods"`
-	UnhealthyPodEvictionPolicy string                  `json:"unhealthyPodEvictionPolicy" enum:"unset,IfHealthyBudget,AlwaysAllow" doc:"the budget's rule for pods that run and are not ready"`
-	UnreadyPods                int                     `json:"unready" min:"0" max:"100" doc:"how many of the pods, the first by name, run and are not ready when evictions begin"`
-	Method                     string                  `json:"how" enum:"evictions,drain,kubectl" doc:"evictions of one pod after the other, by name, a refused one again; a drain of the node that holds all pods, in rounds; or that drain as kubectl does it, which asks for all at once"`
-	Evictions                  int                     `json:"evictions" min:"1" max:"1000" doc:"how many evictions are asked for, if how is evictions"`
-	Interval                   scenario.Duration       `json:"interval" doc:"from the end of an eviction to the next one; in a drain, from a refusal to the next round, which is 5s in kubectl"`
-	MaxFailedDrainRounds       int                     `json:"patience" min:"1" max:"100" doc:"after how many rounds without success a drain gives up; kubectl goes on until its --timeout, which is set to match"`
-	ReplacementReadiness       string                  `json:"replacement" enum:"after,never" doc:"whether new pods become ready"`
-	PodStartupTime             scenario.Duration       `json:"startup" doc:"how long a new pod runs before it is ready"`
-	QuietPeriod                scenario.Duration       `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	Replicas                   int                     `json:"replicas" min:"1" max:"100" doc:"spec.replicas of the Deployment"`
+	PDBLimitField              string                  `json:"budget" enum:"minAvailable,maxUnavailable,none" doc:"field that the PodDisruptionBudget (PDB) sets; none creates no PDB"`
+	PDBLimit                   deployment.IntOrPercent `json:"limit" doc:"value of the PDB's minAvailable or maxUnavailable: a number, or a percentage (rounded up)"`
+	PDBCount                   int                     `json:"budgets" min:"1" max:"2" doc:"number of identical PDBs that select the pods"`
+	UnhealthyPodEvictionPolicy string                  `json:"unhealthyPodEvictionPolicy" enum:"unset,IfHealthyBudget,AlwaysAllow" doc:"the PDB's policy for evicting pods that are running but not ready"`
+	UnreadyPods                int                     `json:"unready" min:"0" max:"100" doc:"number of pods that are running but not ready when evictions begin"`
+	Method                     string                  `json:"how" enum:"evictions,drain,kubectl" doc:"evictions: evict pods one by one; drain: drain their node sequentially; kubectl: drain it in parallel"`
+	Evictions                  int                     `json:"evictions" min:"1" max:"1000" doc:"number of eviction requests, including retries, if how is evictions"`
+	Interval                   scenario.Duration       `json:"interval" doc:"delay between eviction requests, or between retries in a drain (kubectl uses 5s)"`
+	MaxFailedDrainRounds       int                     `json:"patience" min:"1" max:"100" doc:"number of retry rounds without progress after which a drain gives up"`
+	ReplacementReadiness       string                  `json:"replacement" enum:"after,never" doc:"whether replacement pods become ready after the startup time, or never"`
+	PodStartupTime             scenario.Duration       `json:"startup" doc:"how long a new pod runs before it becomes ready"`
+	QuietPeriod                scenario.Duration       `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 }
 
 // Scenario evicts the pods of a Deployment, one by one or by draining their node, and checks which
 // evictions a PDB allows.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "eviction",
-	Summary: "evict pods or drain their node: what does a PodDisruptionBudget answer, and is there an instant without a ready pod?",
+	Summary: "evict pods or drain their node: does the PodDisruptionBudget allow it, and is there an outage?",
 
 	Guards:               guardDescriptions,
 	Defaults:             defaultParams,
@@ -74,16 +74,19 @@ func (p *Params) validate(map[string]string) error {
 		return err
 	}
 	if p.PDBLimit.IsPercent() && p.PDBLimit.Value() > 100 { // pkg/apis/policy/validation/validation.go:59 (v1.37.2)
-		return scenario.NewFieldError("limit", "%s is more than all, expected 0%% to 100%%, or a number of pods", p.PDBLimit)
+		return scenario.NewFieldError("limit", "%s is not a valid PDB limit; expected 0%% to 100%%, or a number of pods", p.PDBLimit)
 	}
 	if p.UnreadyPods > p.Replicas {
-		return scenario.NewFieldError("unready", "%d of %d replicas cannot be unready", p.UnreadyPods, p.Replicas)
+		return scenario.NewFieldError("unready", "%d unready pods exceed the %d replicas; lower unready or raise replicas",
+			p.UnreadyPods, p.Replicas)
 	}
 	if p.PDBLimitField == NoPDB && p.PDBCount > 1 {
-		return scenario.NewFieldError("budgets", "with no budget there are not %d of them", p.PDBCount)
+		return scenario.NewFieldError("budgets", "budgets=%d conflicts with budget=none; set budget to minAvailable or maxUnavailable",
+			p.PDBCount)
 	}
 	if p.PDBLimitField == NoPDB && p.UnhealthyPodEvictionPolicy != PolicyUnset {
-		return scenario.NewFieldError("unhealthyPodEvictionPolicy", "it is a field of a budget, and there is none")
+		return scenario.NewFieldError("unhealthyPodEvictionPolicy",
+			"this policy needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable")
 	}
 	return p.workload().Check()
 }

@@ -129,8 +129,9 @@ func (r *scriptRun) checkControllerLiveness(ctx context.Context) error {
 	if err := r.Client.Patch(ctx, b, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
 		return err
 	}
-	return r.WaitFor(ctx, "an answer", workload.ResourcePDBs, workload.ControllerTimeout, func(v *series.ObjectView) bool {
-		return v.Metadata.Name == workload.ObjectName && v.Metadata.Labels[workload.LivenessCheckLabel] != "" &&
-			workload.IsGenerationObserved(v)
-	})
+	return r.WaitFor(ctx, "the controller's response to a liveness check", workload.ResourcePDBs, workload.ControllerTimeout,
+		func(v *series.ObjectView) bool {
+			return v.Metadata.Name == workload.ObjectName && v.Metadata.Labels[workload.LivenessCheckLabel] != "" &&
+				workload.IsGenerationObserved(v)
+		})
 }

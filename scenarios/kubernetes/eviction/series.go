@@ -37,13 +37,13 @@ const (
 
 func (p *Params) definitions() []series.Definition {
 	defs := append(workload.DeploymentSeriesDefinitions(workload.V1),
-		call(seriesStatusCodes, "code of each answer", func(c *recording.APICall) (series.Value, bool) {
+		call(seriesStatusCodes, "status code of each eviction response", func(c *recording.APICall) (series.Value, bool) {
 			return series.Number(float64(code(c))), code(c) != 0
 		}),
 		only(seriesGrantedEvictions, created),
 		only(seriesRefusedEvictions, disruption.StatusTooManyRequests),
-		call(seriesHTTPCodes, "code of each HTTP response", readHTTPCode),
-		call(seriesRefusalCause, "why the last refusal was one", func(c *recording.APICall) (series.Value, bool) {
+		call(seriesHTTPCodes, "HTTP code of each eviction response", readHTTPCode),
+		call(seriesRefusalCause, "reason for the last refused eviction", func(c *recording.APICall) (series.Value, bool) {
 			text := reason(c)
 			return series.Text(text), text != ""
 		}),
@@ -57,10 +57,11 @@ func (p *Params) definitions() []series.Definition {
 					return series.Number(float64(v.Status.DesiredHealthy)), v.Status.ObservedGeneration != nil
 				}),
 			workload.DefineWorkloadSeries(workload.ResourcePDBs, seriesPDBControllerAlive,
-				"1 once the disruption controller observed what it was asked for last", workload.ReadLivenessCheck))
+				"1 once the disruption controller has responded to the liveness check", workload.ReadLivenessCheck))
 	}
 	if p.drains() {
-		defs = append(defs, onNode(seriesPodsOnDrainedNode, drainedSuffix), onNode(seriesPodsOnSpareNode, spareSuffix))
+		defs = append(defs, onNode(seriesPodsOnDrainedNode, "non-terminating pods on the drained node", drainedSuffix),
+			onNode(seriesPodsOnSpareNode, "non-terminating pods on the other node", spareSuffix))
 	}
 	return defs
 }
@@ -70,7 +71,7 @@ func call(name, doc string, value func(*recording.APICall) (series.Value, bool))
 }
 
 func only(name string, statusCode int) series.Definition {
-	return call(name, fmt.Sprintf("answers of code %d", statusCode), func(c *recording.APICall) (series.Value, bool) {
+	return call(name, fmt.Sprintf("eviction responses with status code %d", statusCode), func(c *recording.APICall) (series.Value, bool) {
 		return series.Number(float64(statusCode)), code(c) == statusCode
 	})
 }
@@ -101,8 +102,8 @@ func failureOf(c *recording.APICall) (metav1.Status, bool) {
 	return st, len(c.FailureStatus) > 0 && json.Unmarshal(c.FailureStatus, &st) == nil
 }
 
-func onNode(name, suffix string) series.Definition {
-	return workload.DefinePodCount(name, "", "pods that live on the node "+suffix[1:], func(v *series.ObjectView) bool {
+func onNode(name, doc, suffix string) series.Definition {
+	return workload.DefinePodCount(name, "", doc, func(v *series.ObjectView) bool {
 		return workload.IsNotTerminating(v) && strings.HasSuffix(v.Spec.NodeName, suffix)
 	})
 }

@@ -21,16 +21,16 @@ import (
 
 // SharedBudgetParams holds the parameters of the shared-budget scenario.
 type SharedBudgetParams struct {
-	StatefulSetCount int `json:"sets" min:"1" max:"10" doc:"StatefulSets whose pods the budget selects"`
-	Replicas         int `json:"replicas" min:"1" max:"10" doc:"replicas of each"`
-	MinAvailable     int `json:"minAvailable" min:"1" max:"100" doc:"minAvailable of the budget"`
+	StatefulSetCount int `json:"sets" min:"1" max:"10" doc:"number of StatefulSets whose pods the PodDisruptionBudget selects"`
+	Replicas         int `json:"replicas" min:"1" max:"10" doc:"spec.replicas of each StatefulSet"`
+	MinAvailable     int `json:"minAvailable" min:"1" max:"100" doc:"minAvailable of the PodDisruptionBudget"`
 }
 
 // SharedBudgetScenario updates several StatefulSets that share one PodDisruptionBudget at the same
 // time, and requests an eviction during the update.
 var SharedBudgetScenario = scenario.Definition[*SharedBudgetParams]{
 	Name:    "shared-budget",
-	Summary: "update several StatefulSets under one PodDisruptionBudget: does it hold them back, and what does a drain get meanwhile?",
+	Summary: "update several StatefulSets that share a PodDisruptionBudget: do ready pods drop below minAvailable?",
 
 	Guards:               sharedBudgetGuardDescriptions,
 	Defaults:             defaultSharedBudgetParams,
@@ -47,7 +47,8 @@ func defaultSharedBudgetParams() *SharedBudgetParams {
 
 func (p *SharedBudgetParams) validate(map[string]string) error {
 	if p.MinAvailable > p.pods() {
-		return scenario.NewFieldError("minAvailable", "%d is more than the %d pods that there are", p.MinAvailable, p.pods())
+		return scenario.NewFieldError("minAvailable", "%d exceeds the total of %d pods; lower minAvailable, or raise sets or replicas",
+			p.MinAvailable, p.pods())
 	}
 	return nil
 }
@@ -119,7 +120,7 @@ func (s sharedBudgetScript) await(ordinal int, version string, healthy int) work
 		func(ctx context.Context) error {
 			return s.WaitUnchanged(ctx, workload.ResourcePods, time.Second, s.Timeout)
 		},
-		s.WaitUntil(fmt.Sprintf("a budget with %d healthy pods", healthy), workload.ResourcePDBs, func(v *series.ObjectView) bool {
+		s.WaitUntil(fmt.Sprintf("a PDB status with %d healthy pods", healthy), workload.ResourcePDBs, func(v *series.ObjectView) bool {
 			return workload.IsGenerationObserved(v) && v.Status.CurrentHealthy == healthy
 		}))...)
 }

@@ -21,7 +21,7 @@ const (
 
 // sharedBudgetGuardDescriptions describes the guard on pods missing below minAvailable.
 var sharedBudgetGuardDescriptions = map[string]string{
-	podsBelowMinAvailable: "ready pods that are missing below the budget's minAvailable; by default none",
+	podsBelowMinAvailable: "ready pods short of the PDB's minAvailable (default limit: 0)",
 }
 
 // simulateMidUpdate returns the PDB's status while the last pod of each StatefulSet is unready, and
@@ -52,18 +52,18 @@ func (p *SharedBudgetParams) predict(in scenario.PredictionInput) (judge.Predict
 		Model: "disruption " + rules.ReleaseRange(), SeriesDefinitions: p.definitions(),
 		Claims: []judge.Claim{
 			{ID: "floor", Title: "Minimum ready pods",
-				Sentence: "the fewest ready pods: each set takes one away, and asks no budget", Basis: updates,
+				Sentence: "each StatefulSet takes down one pod at the same time, because updates ignore PDBs", Basis: updates,
 				Check: workload.ExpectMinPods(workload.SeriesReadyPods, claimWindow, lower, true)},
 			{ID: "allowed", Title: "PDB disruptionsAllowed",
-				Sentence: "disruptions that the budget allows meanwhile: what updates take away counts",
+				Sentence: "pods that are down for the update reduce the PDB's disruptionsAllowed",
 				Basis:    []string{rules.Basis(disruption.RuleDisruptionsAllowed)},
 				Check:    workload.ExpectFinalValue(workload.SeriesDisruptionsAllowed, evictionWindow, status.DisruptionsAllowed)},
 			{ID: "answer", Title: "Eviction status code",
-				Sentence: "the answer to an eviction meanwhile",
+				Sentence: "a dry-run eviction during the update returns this status code",
 				Basis:    []string{rules.Basis(disruption.RuleIfHealthyBudgetPolicy), rules.Basis(disruption.RuleBudgetExhausted)},
 				Check:    workload.ExpectValues(seriesDryRunStatusCode, evictionWindow, answer.Code)},
 			{ID: "final-ready", Title: "Final ready pods",
-				Sentence: "ready pods of v2 at the end", Basis: updates,
+				Sentence: "this many v2 pods are ready at the end", Basis: updates,
 				Check: workload.ExpectFinalValue(workload.ReadyPodsSeries(workload.V2), claimWindow, p.pods())},
 		},
 		Guards: []judge.Guard{{ID: podsBelowMinAvailable, Title: "Ready pods short of minAvailable", Impact: belowMinAvailableImpact,
@@ -71,9 +71,9 @@ func (p *SharedBudgetParams) predict(in scenario.PredictionInput) (judge.Predict
 			Basis:    updates, Series: podsBelowMinAvailable, Limit: in.Guards[podsBelowMinAvailable],
 			PredictedWorst: new(float64(max(0, p.MinAvailable-lower))), Window: claimWindow}},
 		Chart: judge.Chart{Window: claimWindow, EventMarkSeries: []string{seriesDryRunStatusCode}, Panels: []judge.Panel{
-			{Title: "pods under the budget", Unit: "pods",
+			{Title: "pods selected by the PDB", Unit: "pods",
 				Lines: []judge.Line{{Series: workload.SeriesReadyPods, Label: "ready"},
-					{Series: workload.SeriesDisruptionsAllowed, Label: "may be evicted"}}},
+					{Series: workload.SeriesDisruptionsAllowed, Label: "disruptionsAllowed"}}},
 		}},
 	}, nil
 }
@@ -84,7 +84,7 @@ func belowMinAvailableImpact(p judge.Peak) judge.Impact {
 
 func (p *SharedBudgetParams) definitions() []series.Definition {
 	return append(slices.Concat(workload.StatefulSetSeriesDefinitions(0, nil, workload.V2), workload.PDBSeriesDefinitions()),
-		workload.DefinePodsBelow(podsBelowMinAvailable, "ready pods that are missing below minAvailable",
+		workload.DefinePodsBelow(podsBelowMinAvailable, "ready pods short of the PDB's minAvailable",
 			workload.SeriesReadyPods, p.MinAvailable),
-		call(seriesDryRunStatusCode, "code of the answer to an eviction", readHTTPCode))
+		call(seriesDryRunStatusCode, "HTTP code of the eviction response", readHTTPCode))
 }

@@ -73,7 +73,7 @@ func (r *scriptRun) readyNewPods(ctx context.Context) error {
 // waitAllRunning waits until all desired pods are running, none is terminating, and the PDB status
 // is current.
 func (r *scriptRun) waitAllRunning(ctx context.Context) error {
-	err := r.WaitFor(ctx, "all pods run", workload.ResourcePods, workload.ControllerTimeout, func(*series.ObjectView) bool {
+	err := r.WaitFor(ctx, "all pods running", workload.ResourcePods, workload.ControllerTimeout, func(*series.ObjectView) bool {
 		pods := r.pods()
 		return len(pods) == r.Replicas && !slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
 			return pod.DeletionTimestamp != nil || pod.Status.Phase != corev1.PodRunning
@@ -98,7 +98,7 @@ func (r *scriptRun) waitPDBsCurrent(ctx context.Context) error {
 	if r.PDBLimitField == NoPDB {
 		return nil
 	}
-	return r.WaitFor(ctx, "the budget counts its pods", workload.ResourcePDBs, workload.ControllerTimeout, func(*series.ObjectView) bool {
+	return r.WaitFor(ctx, "an up-to-date PDB status", workload.ResourcePDBs, workload.ControllerTimeout, func(*series.ObjectView) bool {
 		ready := countReady(r.pods())
 		budgets := workload.LatestRecordedObjects[policyv1.PodDisruptionBudget](r.Driver, workload.ResourcePDBs)
 		return len(budgets) == r.PDBCount && !slices.ContainsFunc(budgets, func(b policyv1.PodDisruptionBudget) bool {

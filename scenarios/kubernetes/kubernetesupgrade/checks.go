@@ -45,7 +45,7 @@ func (c effectsCheck) Series() []string {
 func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepStart), LastStep: c.step(stepWatch)})
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", c.step(stepWatch)), nil
+		return judge.Inconclusivef("the run ended before step %q finished", c.step(stepWatch)), nil
 	}
 	if after, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepWatch), LastStep: c.step(stepWatch)}); ok {
 		if why := judge.LivenessProblem(set, after, c.minWatchTime, ""); why != "" {
@@ -54,7 +54,8 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	for _, g := range set.GapsOf(append(watchedResources(), resourceByKind[c.members[0].Kind]), in) {
 		if !g.Lossless && g.To >= in.To { // an earlier gap is harmless: the relist shows what changed
-			return judge.Inconclusivef("the %s was cut from %.3f s on", g.Source(), g.From.Seconds()), nil
+			return judge.Inconclusivef("the %s was interrupted at %.3f s and did not resume, so changes may have been missed",
+				g.Source(), g.From.Seconds()), nil
 		}
 	}
 	r, n := newReader(set), map[string]int{}
@@ -67,10 +68,11 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 		switch {
 		case !got.known:
 			found = effectUnknown
-			missing = append(missing, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Location))
+			missing = append(missing, fmt.Sprintf("%s (%s) is missing from the recording", m.Key(), m.Location))
 		case got.effect() != want.Effect || got.podsGone != want.ReplacedPods:
 			found = effectUnexpected
-			broken = append(broken, fmt.Sprintf("%s (%s) was predicted to be %s: %s", m.Key(), m.Location, formatOutcome(want), got))
+			broken = append(broken,
+				fmt.Sprintf("%s (%s) was predicted to be %s, but the run showed: %s", m.Key(), m.Location, formatOutcome(want), got))
 			f.EvidenceRefs = append(f.EvidenceRefs, got.refs...)
 		}
 		if n[found]++; found != string(k8supgrade.Untouched) {
@@ -78,7 +80,7 @@ func (c effectsCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 	}
 	f.Observed, f.Values = formatCounts(n), judge.NamedCounts(n)
-	detail.Title = fmt.Sprintf("%s: %s", c.step("under"), f.Observed)
+	detail.Title = fmt.Sprintf("%s: %s", c.step(c.members[0].Kind+"s after the upgrade to"), f.Observed)
 	switch {
 	case len(broken) > 0:
 		f.Status, f.Reason = judge.StatusBroken, bulkapply.FormatNameList(broken)

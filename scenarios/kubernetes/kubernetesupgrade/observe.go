@@ -89,12 +89,12 @@ func (s observation) effect() k8supgrade.Effect {
 func (s observation) String() string {
 	var out []string
 	if s.written {
-		out = append(out, "its spec was written")
+		out = append(out, "spec changed")
 	}
 	for _, c := range []struct {
 		n    int
 		what string
-	}{{s.revisions, "new revision"}, {s.sets, "new ReplicaSet"}, {s.podsGone, "pod ended"}, {s.podsMade, "pod made"}} {
+	}{{s.revisions, "new revisions"}, {s.sets, "new ReplicaSets"}, {s.podsGone, "pods deleted"}, {s.podsMade, "pods created"}} {
 		if c.n > 0 {
 			out = append(out, fmt.Sprintf("%s: %d", c.what, c.n))
 		}

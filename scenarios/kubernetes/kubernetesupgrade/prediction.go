@@ -3,6 +3,7 @@ package kubernetesupgrade
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"reckon.dev/reckon/harness/infra/cluster"
@@ -17,7 +18,7 @@ import (
 // guardPodsDeletedByUpgrade names the guard on pods that are deleted only because of the upgrade.
 const (
 	guardPodsDeletedByUpgrade = "disturbed"
-	guardSentence             = "pods that end by the change of the control plane alone"
+	guardSentence             = "pods deleted only because the control plane was upgraded"
 )
 
 // claimBuilder builds the prediction for a set of manifests and a sequence of upgrades.
@@ -42,8 +43,8 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		SeriesDefinitions:  definitions(),
 		ComputeExtraSeries: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(), Panels: []judge.Panel{{
-			Title: "Pods that ended by the change of the control plane", Unit: "pods",
-			Lines: []judge.Line{{Series: seriesDisturbed, Label: "replaced"}},
+			Title: "Pods deleted by the control plane upgrade", Unit: "pods",
+			Lines: []judge.Line{{Series: seriesDisturbed, Label: "deleted pods"}},
 		}}},
 	}, nil
 }
@@ -80,22 +81,22 @@ func (k claimBuilder) window() series.Window {
 func (k claimBuilder) claims() []judge.Claim {
 	out := []judge.Claim{{
 		ID: "loaded", Title: "Manifests accepted",
-		Sentence: "every object of the fleet was read, and taken by the API server",
-		Basis:    []string{"formula: the list of problems is empty"},
+		Sentence: "all manifests are readable, and the API server accepts every object",
+		Basis:    []string{"the manifest read errors and the API server's rejections"},
 		Check:    bulkapply.ObjectsAcceptedCheck{Problems: k.Inventory.Problems, Objects: len(k.Inventory.Objects)},
 	}}
 	for _, c := range k.changes {
 		program := "cmd/" + c.component + " (" + scenario.ModelVersion(c.to) + ")"
 		out = append(out, judge.Claim{
 			ID: c.step("starts"), Title: c.step("Startup of"),
-			Sentence: "the release starts on what the older one left", Basis: []string{program},
+			Sentence: "the new version starts with the cluster state that the previous version stored", Basis: []string{program},
 			Check: judge.StepSucceededCheck{Step: c.step(stepStart)},
 		})
 		for _, kind := range k.Inventory.kinds() {
 			members := slices.DeleteFunc(slices.Clone(k.Inventory.Objects), func(m InventoryObject) bool { return m.Kind != kind })
 			out = append(out, judge.Claim{
 				ID: c.step(kind + "s under"), Title: c.step(kind + "s after the upgrade to"),
-				Sentence: "what becomes of them", Basis: c.basis(members, program),
+				Sentence: "the upgrade has the predicted effect on each object of this kind", Basis: c.basis(members, program),
 				Check: effectsCheck{c, members, k.WatchDuration.AsTimeDuration()},
 			})
 		}
@@ -109,7 +110,7 @@ func (c componentUpgrade) basis(members []InventoryObject, program string) []str
 		out = append(out, c.predictEffect(m).SourceRefs...)
 	}
 	if slices.Sort(out); len(out) == 0 {
-		return []string{program + ": nothing in it writes to an object that is as it was left"}
+		return []string{program + ": does not modify existing objects after an upgrade"}
 	}
 	return slices.Compact(out)
 }
@@ -150,7 +151,7 @@ func (k claimBuilder) computed(set *series.Set) []*series.Series {
 // tables returns a report table of the workloads that each Kubernetes release is predicted to
 // affect, or nil if there are none.
 func (k claimBuilder) tables() []judge.Table {
-	touched := judge.Table{Title: "Objects that the change touches", Head: []string{"by", "object", "effect", "why", "what to do"}}
+	touched := judge.Table{Title: "Objects affected by the upgrade", Head: []string{"version", "object", "effect", "why", "what to do"}}
 	for _, c := range k.changes {
 		for _, m := range k.Inventory.Objects {
 			if o := c.predictEffect(m); o.Effect != k8supgrade.Untouched {
@@ -175,20 +176,22 @@ func (k claimBuilder) notes() []string {
 	var out []string
 	for _, c := range k.changes {
 		if c.component == cluster.ControllerManager {
-			out = append(out, fmt.Sprintf("by %s: %s", c.to, effectsCheck{componentUpgrade: c, members: k.Inventory.Objects}.Predicted()))
+			out = append(out, fmt.Sprintf("predicted effect of the upgrade to %s on the objects: %s", c.to,
+				effectsCheck{componentUpgrade: c, members: k.Inventory.Objects}.Predicted()))
 		}
 	}
 	if n := len(k.Inventory.Problems); n > 0 {
-		out = append(out, fmt.Sprintf("%d documents are not loaded, the first is %s", n, k.Inventory.Problems[0]))
+		out = append(out, fmt.Sprintf("%d YAML documents could not be loaded; the first is %s", n, k.Inventory.Problems[0]))
 	}
 	if k.Inventory.SkippedCount > 0 {
-		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.SkippedCount))
+		out = append(out, fmt.Sprintf("%d objects were skipped, because simulated pods do not need them", k.Inventory.SkippedCount))
 	}
 	return out
 }
 
 // formatCounts returns a summary such as "4 untouched, 3 restarted".
 func formatCounts(n map[string]int) string {
-	return bulkapply.FormatCounts(n, k8supgrade.Untouched, k8supgrade.NewRevisionOnly, k8supgrade.PodsRestarted,
+	text := bulkapply.FormatCounts(n, k8supgrade.Untouched, k8supgrade.NewRevisionOnly, k8supgrade.PodsRestarted,
 		effectUnexpected, effectUnknown)
+	return strings.NewReplacer(effectUnexpected, "not as predicted", effectUnknown, "not recorded").Replace(text)
 }

@@ -17,13 +17,13 @@ import (
 
 // Params holds the parameters of the kubernetes-upgrade scenario.
 type Params struct {
-	FromVersion          string            `json:"from" doc:"release that the fleet lives under"`
-	IntermediateVersions []string          `json:"through,omitempty" doc:"releases on the way, as a control plane takes one minor version at a time: [v1.34.3]"`
-	ToVersion            string            `json:"to" doc:"release that takes its place in the end"`
-	ManifestsPath        string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
-	CopiesPerWorkload    int               `json:"copies" min:"1" max:"100" doc:"how many of each workload a generated fleet has"`
-	SettleTime           scenario.Duration `json:"calm" doc:"how long nothing may have changed before a release is, and before what follows is judged"`
-	WatchDuration        scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched at least after each change"`
+	FromVersion          string            `json:"from" doc:"Kubernetes version before the upgrade"`
+	IntermediateVersions []string          `json:"through,omitempty" doc:"intermediate Kubernetes versions, one for each minor version, such as [v1.34.3]"`
+	ToVersion            string            `json:"to" doc:"Kubernetes version after the upgrade"`
+	ManifestsPath        string            `json:"fleet" doc:"your manifests: a directory, a file, or - for standard input; empty uses sample workloads"`
+	CopiesPerWorkload    int               `json:"copies" min:"1" max:"100" doc:"number of copies of each sample workload"`
+	SettleTime           scenario.Duration `json:"calm" doc:"how long the workloads must stay unchanged before and after each upgrade step"`
+	WatchDuration        scenario.Duration `json:"watch" min:"1s" doc:"minimum time to watch the workloads after each upgrade step"`
 	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 }
@@ -32,7 +32,7 @@ type Params struct {
 // the workloads are idle.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "kubernetes-upgrade",
-	Summary: "replace the control plane by a later Kubernetes while nothing else changes: which workloads does that restart?",
+	Summary: "upgrade the Kubernetes control plane while workloads are idle: which pods does the upgrade restart?",
 
 	Guards:      map[string]string{guardPodsDeletedByUpgrade: guardSentence},
 	Clusterwide: true,
@@ -104,10 +104,12 @@ func (p *Params) validate(map[string]string) error {
 		}
 		switch before := all[i-1]; {
 		case semver.Compare(scenario.ModelVersion(release), scenario.ModelVersion(before)) < 0:
-			return scenario.NewFieldError(field, "%s is older than %s: a control plane is not taken back", release, before)
+			return scenario.NewFieldError(field, "%s is older than %s; Kubernetes does not support control plane downgrades", release,
+				before)
 		case minor(release)-minor(before) > 1:
 			return scenario.NewFieldError(field,
-				"%s is %d minor versions after %s, and a control plane takes one at a time: name the releases on the way in through, beginning with the latest patch of v1.%d",
+				"%s is %d minor versions after %s, but a control plane cannot skip one; list the intermediate "+
+					"versions in the through parameter, starting with the latest v1.%d patch",
 				release, minor(release)-minor(before), before, minor(before)+1)
 		}
 	}

@@ -22,13 +22,13 @@ func (k claimBuilder) addAdoptionClaims(out *judge.Prediction) {
 	out.Claims = append(out.Claims, k.releasedPodClaims(n)...)
 	out.Claims = append(out.Claims,
 		k.claim("owned", "Pods owned by the ReplicaSet",
-			"pods that the ReplicaSet controls: one too many after the adoption, one too few after the release, and as many as are wanted",
+			"the ReplicaSet owns one extra pod after the adoption and one too few after the release, and corrects both",
 			workload.ExpectValues(seriesOwnedPods, adoptionWindow, n, n+1, n, n-1, n), adoption, release, manage),
 		k.claim("counted", "ReplicaSet status.replicas",
-			"status.replicas of the ReplicaSet: what it controls when a pass begins",
+			"the ReplicaSet's status.replicas counts the pods that it owns at the start of each reconcile",
 			workload.ExpectValues(workload.StatusReplicasSeries(workload.V1), adoptionWindow, n, n+1, n, n-1, n), counted),
 		k.NewClaim("size", "ReplicaSet size",
-			"spec.replicas of the ReplicaSet: the Deployment has no part in this",
+			"adopting and releasing pods does not change the ReplicaSet's spec.replicas",
 			workload.ExpectValues(workload.DesiredReplicasSeries(workload.V1), adoptionWindow, n), deployment.RuleNewReplicaSetSize),
 	)
 	out.Claims = append(out.Claims, k.finalPodClaims(n)...)
@@ -41,10 +41,10 @@ func (k claimBuilder) finalPodClaims(n int) []judge.Claim {
 	out := slices.DeleteFunc(k.FinalStateClaims(workload.V1, n, 1, adoptionWindow), func(c judge.Claim) bool { return pods[c.ID] })
 	return append(out,
 		k.claim("final-ready", "Final ready pods",
-			"pods that are ready at the end, foreign and released ones included",
+			"this many pods are ready at the end, including the two without an owner",
 			workload.ExpectFinalPods(workload.SeriesReadyPods, adoptionWindow, n+2), ignore, release),
 		k.claim("final-existing", "Final pod count",
-			"pods that exist at the end, foreign, released and terminating ones included",
+			"this many pods exist at the end, including ownerless and terminating ones",
 			workload.ExpectFinalPods(workload.SeriesExistingPods, adoptionWindow, n+2), ignore, release),
 	)
 }
@@ -56,15 +56,15 @@ func (k claimBuilder) foreignPodClaims(n int) []judge.Claim {
 	isUncounted := workload.SeriesEquals(workload.StatusReplicasSeries(workload.V1), n)
 	return []judge.Claim{
 		k.claim("foreign-free", "Non-matching pod not adopted",
-			"a pod without the label pod-template-hash gets no owner",
+			"the ReplicaSet does not adopt a pod without the pod-template-hash label",
 			workload.ExpectAlways(isUnowned, adoptionWindow, "never owned", "%s owned"), ignore),
 		k.claim("foreign-stays", "Non-matching pod not deleted",
-			"and nobody deletes it", expectExistence(RoleWithoutTemplateHash, 0, 1), ignore, manage),
+			"the pod without the pod-template-hash label is not deleted", expectExistence(RoleWithoutTemplateHash, 0, 1), ignore, manage),
 		k.claim("foreign-uncounted", "Non-matching pod not counted",
-			"nor is it counted, ready as it is",
+			"the ReplicaSet's status does not count the pod without the pod-template-hash label",
 			workload.ExpectAlways(isUncounted, window, fmt.Sprintf("%d counted", n), "%s counted"), ignore, counted),
 		k.claim("foreign-ready", "Ready pods with the non-matching pod",
-			"by its labels alone there would be one ready pod more than are wanted",
+			"the pod without the pod-template-hash label is ready in addition to the desired replicas",
 			workload.ExpectFinalPods(workload.SeriesReadyPods, window, n+1), ignore),
 	}
 }
@@ -74,15 +74,16 @@ func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 	window := workload.StepWindow(StepCreateStrayPod)
 	return []judge.Claim{
 		k.claim("stray-adopted", "Matching pod adopted",
-			"a pod without an owner that the selector matches gets the ReplicaSet as its owner",
+			"the ReplicaSet adopts an ownerless pod that matches its selector",
 			expectTemporaryOwner(RoleOwnerless, window), adoption),
 		k.claim("stray-goes", "Adopted pod deleted",
-			"and is deleted as the one too many", expectExistence(RoleOwnerless, 0, 1, 0), manage, victims),
+			"the ReplicaSet deletes the adopted pod as surplus", expectExistence(RoleOwnerless, 0, 1, 0), manage, victims),
 		{
 			ID: "own-stay", Title: "Original pods kept",
-			Sentence: "the ReplicaSet's own pods, which are ready, stay",
+			Sentence: "the ReplicaSet keeps its original ready pods when it adopts an unready one",
 			Basis:    append(k.SourceRefs(deployment.RulePodDeletionOrder), k.sources(victims)...),
-			Check:    workload.ExpectAlways(workload.SeriesEquals(seriesCreatedPods, n), window, "untouched", fmt.Sprintf("%%s of %d left", n)),
+			Check: workload.ExpectAlways(workload.SeriesEquals(seriesCreatedPods, n), window, "untouched",
+				fmt.Sprintf("%%s of %d left", n)),
 		},
 	}
 }
@@ -92,11 +93,12 @@ func (k claimBuilder) strayPodClaims(n int) []judge.Claim {
 func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 	return []judge.Claim{
 		k.claim("released", "Relabelled pod released",
-			"a pod that loses the label app loses its owner", expectTemporaryOwner(RoleReleased, adoptionWindow), release),
+			"the ReplicaSet releases a pod whose app label no longer matches its selector",
+			expectTemporaryOwner(RoleReleased, adoptionWindow), release),
 		k.claim("released-stays", "Released pod kept",
-			"and lives on", expectExistence(RoleReleased, 0, 1), release, manage),
+			"the pod that the ReplicaSet released keeps running", expectExistence(RoleReleased, 0, 1), release, manage),
 		k.claim("replaced", "Released pod replaced",
-			"another is created in its place",
+			"the ReplicaSet creates a replacement for the released pod",
 			workload.ExpectValues(seriesCreatedPods, workload.StepWindow(StepReleasePod), n, n-1, n), manage),
 	}
 }
@@ -105,7 +107,7 @@ func (k claimBuilder) releasedPodClaims(n int) []judge.Claim {
 // role label. The count is 0 until the script labels the pod.
 func expectExistence(role string, counts ...int) judge.Check {
 	return workload.FormattedCheck{Check: workload.ExpectValues(nonTerminatingPodsSeries(role), adoptionWindow, counts...),
-		Format: workload.FormatBool("none", "there")}
+		Format: workload.FormatBool("absent", "present")}
 }
 
 // expectTemporaryOwner returns a check that the pod with the role label is owned by a ReplicaSet for
@@ -118,10 +120,11 @@ func expectTemporaryOwner(role string, in series.Window) judge.Check {
 func (k claimBuilder) ownershipChart() judge.Chart {
 	return judge.Chart{Window: adoptionWindow, Panels: []judge.Panel{
 		{Title: "pods", Unit: "pods", Lines: []judge.Line{
-			{Series: workload.NonTerminatingPodsSeries(workload.V1), Label: "by label"}, {Series: seriesOwnedPods, Label: "controlled"},
-			{Series: workload.StatusReplicasSeries(workload.V1), Label: "counted"},
+			{Series: workload.NonTerminatingPodsSeries(workload.V1), Label: "with the template's labels"},
+			{Series: seriesOwnedPods, Label: "owned by the ReplicaSet"},
+			{Series: workload.StatusReplicasSeries(workload.V1), Label: "status.replicas"},
 		}},
-		{Title: "pods of the script", Unit: "pods", Lines: []judge.Line{
+		{Title: "pods that Reckon created or relabelled", Unit: "pods", Lines: []judge.Line{
 			{Series: nonTerminatingPodsSeries(RoleWithoutTemplateHash), Label: RoleWithoutTemplateHash},
 			{Series: nonTerminatingPodsSeries(RoleOwnerless), Label: RoleOwnerless},
 			{Series: nonTerminatingPodsSeries(RoleReleased), Label: RoleReleased},
@@ -131,12 +134,12 @@ func (k claimBuilder) ownershipChart() judge.Chart {
 
 func ownershipTable(n int) judge.Table {
 	return judge.Table{
-		Title: "what becomes of a pod, by its labels and its owner",
-		Head:  []string{"pod", "selector", "owner", "becomes", "controlled"},
+		Title: "How the ReplicaSet treats a pod, by its labels and owner",
+		Head:  []string{"pod", "selector", "owner", "result", "owned pods"},
 		Rows: [][]string{
-			{"foreign: the template's labels", "no match", "none", "nothing", fmt.Sprint(n)},
-			{"stray: with pod-template-hash", "match", "none", "adopted, then deleted as one too many", fmt.Sprintf("%d, then %d", n+1, n)},
-			{"released: the label app changed", "no match", "the ReplicaSet", "let go, then replaced", fmt.Sprintf("%d, then %d", n-1, n)},
+			{"foreign: no pod-template-hash label", "no match", "none", "ignored", fmt.Sprint(n)},
+			{"stray: all selector labels", "match", "none", "adopted, then deleted as surplus", fmt.Sprintf("%d, then %d", n+1, n)},
+			{"released: app label changed", "no match", "the ReplicaSet", "released, then replaced", fmt.Sprintf("%d, then %d", n-1, n)},
 		},
 	}
 }

@@ -35,7 +35,7 @@ const (
 
 func (run *scriptRun) addAdoptionSteps() {
 	run.AddStep(StepCreateForeignPod, func(ctx context.Context) error { return run.create(ctx, RoleWithoutTemplateHash, "") },
-		run.WaitUntil("the foreign pod ready", workload.ResourcePods, func(v *series.ObjectView) bool {
+		run.WaitUntil("readiness of the pod without pod-template-hash", workload.ResourcePods, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == RoleWithoutTemplateHash && v.HasCondition("Ready", "True")
 		}), run.WaitIdle)
 	run.AddStep(StepCreateStrayPod, run.createStrayPod,
@@ -49,7 +49,7 @@ func (run *scriptRun) addAdoptionSteps() {
 func (run *scriptRun) createStrayPod(ctx context.Context) error {
 	sets := run.objects(workload.ResourceReplicaSets, ofVersion(workload.V1))
 	if len(sets) != 1 {
-		return fmt.Errorf("%d ReplicaSets of v1 after the set-up, expected one", len(sets))
+		return fmt.Errorf("found %d ReplicaSets of v1 after setup; expected 1", len(sets))
 	}
 	run.Readiness.SetUnready(RoleOwnerless, true)
 	if err := run.create(ctx, RoleOwnerless, sets[0].Metadata.Labels[appsv1.DefaultDeploymentUniqueLabelKey]); err != nil {
@@ -72,14 +72,14 @@ func (run *scriptRun) releasePod(ctx context.Context) error {
 		}
 	}
 	if mine == "" {
-		return errors.New("the ReplicaSet has no pod")
+		return errors.New("cannot relabel a pod: the ReplicaSet has no pods")
 	}
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: run.Namespace, Name: mine}}
 	body := fmt.Sprintf(`{"metadata":{"labels":{"app":"aside",%q:%q}}}`, RoleLabel, RoleReleased)
 	if err := run.Client.Patch(ctx, pod, client.RawPatch(types.MergePatchType, []byte(body))); err != nil {
-		return fmt.Errorf("taking the label: %w", err)
+		return fmt.Errorf("changing the pod's app label: %w", err)
 	}
-	return run.WaitFor(ctx, "another pod ready", workload.ResourcePods, run.Timeout, func(v *series.ObjectView) bool {
+	return run.WaitFor(ctx, "a ready replacement pod", workload.ResourcePods, run.Timeout, func(v *series.ObjectView) bool {
 		return !names[v.Metadata.Name] && v.HasCondition("Ready", "True")
 	})
 }

@@ -27,7 +27,7 @@ func (k claimBuilder) addDeletionClaims(out *judge.Prediction) {
 	out.Claims = append(out.Claims, k.lifecycleClaims()...)
 	out.Claims = append(out.Claims, k.deletionOrderClaim(),
 		k.claim("no-new-pod", "No pods created during deletion",
-			"no pod is created while the owners go",
+			"no pod is created while the Deployment and its ReplicaSets are being deleted",
 			workload.ExpectPeakPods(workload.SeriesExistingPods, deletionWindow, n, n), unmanaged, statusOnly))
 	out.Claims = append(out.Claims, k.leftoverClaims(n)...)
 	out.Claims = append(out.Claims, k.recreationClaims(n)...)
@@ -65,7 +65,7 @@ func (k claimBuilder) lifecycleClaims() []judge.Claim {
 	}[k.p.DeletionPropagation]
 	claim := func(id, object, of string) judge.Claim {
 		return k.claim(id, "States of "+object,
-			object+" goes through exactly these states",
+			object+" goes through these states and finalizers, in order",
 			workload.ExpectTexts(of, deletionWindow, k.p.states(of)...), basis...)
 	}
 	out := []judge.Claim{claim("deployment", "the Deployment", seriesDeploymentState)}
@@ -82,12 +82,12 @@ func (k claimBuilder) deletionOrderClaim() judge.Claim {
 		walk            func(*ownershipCounts) error
 		basis           []string
 	}{
-		PropagationBackground: {"owners go before what they own: no ReplicaSet before the Deployment, no pod before its ReplicaSet",
+		PropagationBackground: {"owners are deleted first: the Deployment, then its ReplicaSets, then their pods",
 			"Deployment → ReplicaSets → pods", checkOwnersFirst, k.sources(dependents, collected)},
-		PropagationForeground: {"owners go after what they own: no ReplicaSet before its last pod, the Deployment last",
+		PropagationForeground: {"dependents are deleted first: the pods, then their ReplicaSet, then the Deployment",
 			"pods → their ReplicaSet → Deployment", checkOwnersLast, k.sources(waiting, blocking)},
-		PropagationOrphan: {"no ReplicaSet and no pod goes, and the Deployment only after its ReplicaSets have no owner",
-			"ReplicaSets set free → Deployment", checkOrphaned, k.sources(orphaning, orphaned)},
+		PropagationOrphan: {"the Deployment is deleted after its ReplicaSets are orphaned; no ReplicaSet or pod is deleted",
+			"ReplicaSets orphaned → Deployment", checkOrphaned, k.sources(orphaning, orphaned)},
 	}
 	rule := rules[k.p.DeletionPropagation]
 	of := []string{seriesDeploymentExists, seriesReplicaSetCount, seriesOrphanedReplicaSets, workload.ReplicaSetCountSeries(workload.V2),
@@ -154,7 +154,8 @@ func formatDeletionOrder(states [][]series.Value) (string, []series.Value) {
 	}
 	values := append(judge.TextValues(what...), judge.IntsToValues(many...)...)
 	for i, n := range many {
-		what[i] = workload.FormatWithUnit(what[i])(fmt.Sprint(n))
+		// The value "ReplicaSets set free" is stored in verdicts, so only its display changes.
+		what[i] = workload.FormatCount(n, strings.Replace(what[i], "ReplicaSets set free", "orphaned ReplicaSets", 1))
 	}
 	return strings.Join(what, " → "), values
 }
@@ -162,9 +163,9 @@ func formatDeletionOrder(states [][]series.Value) (string, []series.Value) {
 func checkOwnersFirst(f *ownershipCounts) error {
 	switch {
 	case f.deployments > 0 && f.sets < f.first.sets:
-		return errors.New("a ReplicaSet went while the Deployment was there")
+		return errors.New("a ReplicaSet was deleted before its Deployment")
 	case f.parents > 0 && f.live < f.first.live:
-		return errors.New("a pod went while its ReplicaSet was there")
+		return errors.New("a pod was deleted before its ReplicaSet")
 	}
 	return nil
 }
@@ -172,9 +173,9 @@ func checkOwnersFirst(f *ownershipCounts) error {
 func checkOwnersLast(f *ownershipCounts) error {
 	switch {
 	case f.parents == 0 && f.existing > 0:
-		return fmt.Errorf("the ReplicaSet went before %d of its pods", f.existing)
+		return fmt.Errorf("the ReplicaSet was deleted before %d of its pods", f.existing)
 	case f.deployments == 0 && f.sets > 0:
-		return fmt.Errorf("the Deployment went before %d of its ReplicaSets", f.sets)
+		return fmt.Errorf("the Deployment was deleted before %d of its ReplicaSets", f.sets)
 	}
 	return nil
 }
@@ -182,11 +183,11 @@ func checkOwnersLast(f *ownershipCounts) error {
 func checkOrphaned(f *ownershipCounts) error {
 	switch {
 	case f.sets < f.first.sets:
-		return errors.New("a ReplicaSet went")
+		return errors.New("a ReplicaSet was deleted although it should have been orphaned")
 	case f.live < f.first.live:
-		return errors.New("a pod went")
+		return errors.New("a pod was deleted although its ReplicaSet should have been orphaned")
 	case f.deployments == 0 && f.free < f.sets:
-		return fmt.Errorf("the Deployment went while it owned %d ReplicaSets", f.sets-f.free)
+		return fmt.Errorf("the Deployment was deleted while it still owned %d ReplicaSets", f.sets-f.free)
 	}
 	return nil
 }
@@ -203,13 +204,13 @@ func (k claimBuilder) leftoverClaims(n int) []judge.Claim {
 	}
 	return []judge.Claim{
 		left("left-deployments", "Remaining Deployments",
-			"Deployments", "Deployments that are left", seriesDeploymentExists, 0, finalizers),
+			"Deployments", "no Deployment remains after the deletion", seriesDeploymentExists, 0, finalizers),
 		left("left-replicasets", "Remaining ReplicaSets",
-			"ReplicaSets", "ReplicaSets that are left", seriesReplicaSetCount, sets, basis),
+			"ReplicaSets", "this many ReplicaSets remain after the deletion", seriesReplicaSetCount, sets, basis),
 		left("left-pods", "Remaining pods",
-			"pods", "pods that are left", workload.SeriesExistingPods, n, basis),
+			"pods", "this many pods remain after the deletion", workload.SeriesExistingPods, n, basis),
 		left("left-owned", "Remaining owned pods",
-			"pods", "pods that are left and that a ReplicaSet still controls", seriesOwnedPods, n, basis),
+			"pods", "this many remaining pods are still owned by a ReplicaSet", seriesOwnedPods, n, basis),
 	}
 }
 
@@ -219,30 +220,30 @@ func (k claimBuilder) recreationClaims(n int) (out []judge.Claim) {
 	if k.p.DeletionPropagation != PropagationOrphan {
 		return []judge.Claim{
 			k.NewClaim("new-revision", "Revision after re-creation",
-				"created again, the Deployment begins with revision 1: its history went with its ReplicaSets",
+				"the re-created Deployment starts at revision 1, because its old ReplicaSets were deleted",
 				workload.ExpectFinalValue(workload.RevisionSeries(workload.V2), recreationWindow, 1), deployment.RuleNextRevisionNumber),
 			k.claim("new-pods", "Pods after re-creation",
-				"pods of the Deployment that was created again",
+				"the re-created Deployment creates this many pods",
 				workload.ExpectFinalPods(seriesCreatedPods, recreationWindow, n), manage),
 		}
 	}
 	for i, v := range k.TemplateVersions {
 		out = append(out,
 			k.claim("taken-back-"+v, "Owner of "+v+" after re-creation",
-				"created again, the Deployment takes the ReplicaSet of "+v+" back",
+				"the re-created Deployment adopts the orphaned ReplicaSet of "+v,
 				workload.ExpectFinalText(replicaSetStateSeries(v), recreationWindow, controlled), adoption),
 			k.NewClaim("old-revision-"+v, "Revision of "+v+" after re-creation",
-				"with the revision that it had",
+				"the adopted ReplicaSet keeps its revision number",
 				workload.ExpectFinalValue(workload.RevisionSeries(v), recreationWindow, i+1), deployment.RuleNextRevisionNumber))
 	}
 	return append(out, judge.Claim{ID: "old-pods", Title: "Pods after re-creation",
-		Sentence: "and no pod is created or deleted for that",
+		Sentence: "re-creating the Deployment neither creates nor deletes pods",
 		Basis:    append(k.sources(manage), k.SourceRefs(deployment.RuleFindNewReplicaSet)...),
 		Check:    workload.ExpectValues(workload.SeriesExistingPods, recreationWindow, n)})
 }
 
 func (k claimBuilder) lifecycleTable() judge.Table {
-	t := judge.Table{Title: "states after the deletion, propagation " + k.p.DeletionPropagation, Head: []string{"object", "states"}}
+	t := judge.Table{Title: "Object states after deletion with propagation " + k.p.DeletionPropagation, Head: []string{"object", "states"}}
 	t.Rows = [][]string{{"Deployment", strings.Join(k.p.states(seriesDeploymentState), " → ")}}
 	for _, v := range k.TemplateVersions {
 		t.Rows = append(t.Rows, []string{"ReplicaSet of " + v, strings.Join(k.p.states(replicaSetStateSeries(v)), " → ")})

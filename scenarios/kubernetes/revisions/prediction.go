@@ -56,7 +56,7 @@ func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 	h := k.p.history()
 	out.Claims = append(out.Claims, judge.Claim{
 		ID: "answer", Title: "Output of kubectl rollout undo",
-		Sentence: "what kubectl rollout undo says", Basis: []string{refRollback, refSelectRevision, refSkipRollback},
+		Sentence: "kubectl rollout undo prints this message", Basis: []string{refRollback, refSelectRevision, refSkipRollback},
 		Check: workload.ExpectTexts(seriesKubectlOutput, workload.StepWindow(StepUndo), h.kubectlOutput),
 	})
 	out.Claims = append(out.Claims, k.revisionClaims(h)...)
@@ -71,18 +71,19 @@ func (k claimBuilder) addUndoClaims(out *judge.Prediction) {
 func (k claimBuilder) revisionClaims(h history) (out []judge.Claim) {
 	for _, v := range k.TemplateVersions {
 		out = append(out, k.NewClaim("revisions-"+v, "Revisions of "+v,
-			"the ReplicaSet of "+v+" has exactly these revisions, 0 while there is none",
+			"the ReplicaSet of "+v+" has these revision numbers, in order (0 means that it does not exist)",
 			workload.ExpectValues(workload.RevisionSeries(v), fullWindow, h.numbers(v)...),
 			deployment.RuleNextRevisionNumber, deployment.RuleRevisionHistoryLimit))
 	}
 	out = append(out, k.NewClaim("revisions", "Deployment revisions",
-		"the Deployment has exactly these revisions",
-		workload.ExpectTexts(workload.SeriesRevision, fullWindow, toStrings(h.deploymentRevisions())...), deployment.RuleNextRevisionNumber))
+		"the Deployment has these revision numbers, in order",
+		workload.ExpectTexts(workload.SeriesRevision, fullWindow, toStrings(h.deploymentRevisions())...),
+		deployment.RuleNextRevisionNumber))
 	for _, r := range h.end.Revisions() {
 		if len(r.PreviousNumbers) > 0 {
 			numbers := strings.Join(toStrings(r.PreviousNumbers), ",")
 			out = append(out, k.claim("past-"+r.Template, "Revision history of "+r.Template,
-				"the numbers that the ReplicaSet of "+r.Template+" had before are kept in its annotation revision-history",
+				"the ReplicaSet of "+r.Template+" lists its earlier revision numbers in its revision-history annotation",
 				workload.ExpectFinalText(revisionHistorySeries(r.Template), fullWindow, numbers), past))
 		}
 	}
@@ -105,8 +106,9 @@ func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 		count := min(1, h.rows[len(h.rows)-1].number(v))
 		out = append(out, judge.Claim{
 			ID: "kept-" + v, Title: "Cleanup of " + v,
-			Basis:    cleanup,
-			Sentence: fmt.Sprintf("what becomes of the ReplicaSet of %s, with a limit of %d old ones", v, k.p.RevisionHistoryLimit),
+			Basis: cleanup,
+			Sentence: fmt.Sprintf("the ReplicaSet of %s is kept or removed according to revisionHistoryLimit %d", v,
+				k.p.RevisionHistoryLimit),
 			Check: workload.FormattedCheck{Check: workload.ExpectFinalValue(workload.ReplicaSetCountSeries(v), fullWindow, count),
 				Format: workload.FormatBool("removed", "kept")},
 		})
@@ -115,7 +117,7 @@ func (k claimBuilder) cleanupClaims(h history) []judge.Claim {
 	peak.Unit = "ReplicaSets"
 	return append(out, judge.Claim{ID: "most-kept", Title: "Maximum ReplicaSets",
 		Basis: cleanup, Check: peak,
-		Sentence: "ReplicaSets at the same time: the old ones of the limit, the one that is left and the new one",
+		Sentence: "at most revisionHistoryLimit + 2 ReplicaSets exist at once, because cleanup waits for the rollout",
 	}, k.currentReplicaSetClaim())
 }
 
@@ -128,10 +130,11 @@ func (k claimBuilder) currentReplicaSetClaim() judge.Claim {
 	}
 	return judge.Claim{
 		ID: "current-stays", Title: "Current ReplicaSet kept",
-		Sentence: "the ReplicaSet of the Deployment's own template is never removed, whatever the limit",
+		Sentence: "the Deployment's current ReplicaSet is never deleted, regardless of revisionHistoryLimit",
 		Basis:    append(k.sources(oldOnly), k.SourceRefs(deployment.RuleRevisionHistoryLimit)...),
 		Check: judge.StateTransitionCheck{
-			SeriesNames: of, ModelDescription: "the current one stays", MinTransitions: len(k.TemplateVersions), Window: fullWindow,
+			SeriesNames: of, ModelDescription: "current ReplicaSet always kept", MinTransitions: len(k.TemplateVersions),
+			Window:       fullWindow,
 			NewValidator: func() judge.StateValidator { return (&currentReplicaSetChecker{versions: k.TemplateVersions}).next },
 			Describe:     formatTemplates,
 		},
@@ -151,11 +154,11 @@ func (c *currentReplicaSetChecker) next(state []series.Value) error {
 	}
 	i := slices.Index(c.versions, c.template)
 	if i < 0 {
-		return fmt.Errorf("the template is %s, which the drill does not apply", c.template)
+		return fmt.Errorf("the Deployment has template version %s, which this scenario never applied", c.template)
 	}
 	there := state[1+i].Num > 0
 	if c.seen && !there {
-		return fmt.Errorf("the ReplicaSet of %s went while that was the Deployment's template", c.template)
+		return fmt.Errorf("the ReplicaSet of %s was deleted while it was the Deployment's current ReplicaSet", c.template)
 	}
 	c.seen = there
 	return nil
@@ -168,12 +171,12 @@ func formatTemplates(states [][]series.Value) (string, []series.Value) {
 		of = append(of, s[0].Text)
 	}
 	of = slices.Compact(of)
-	return strings.Join(of, ", ") + ": each stayed", judge.TextValues(of...)
+	return strings.Join(of, ", ") + ": each kept while current", judge.TextValues(of...)
 }
 
 // table shows the list of revisions after each event.
 func table(h history) judge.Table {
-	t := judge.Table{Title: "the revisions after each event, the current one marked", Head: []string{"event", "revisions", "removed"}}
+	t := judge.Table{Title: "Revisions after each event (* marks the current one)", Head: []string{"event", "revisions", "removed"}}
 	for _, r := range h.rows {
 		var removed []string
 		for _, one := range r.removed {

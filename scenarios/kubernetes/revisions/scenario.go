@@ -29,16 +29,16 @@ const (
 // Params holds the parameters of the revisions scenario.
 type Params struct {
 	workload.DeploymentParams
-	Action              string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"undo or undo-to after three templates; pods that match a ReplicaSet or do not; the deletion of the Deployment"`
-	ToRevision          int               `json:"toRevision" min:"1" max:"1000" doc:"undo-to: the revision to go back to, which may be gone"`
-	DeletionPropagation string            `json:"propagation" enum:"background,foreground,orphan" doc:"delete: what becomes of what the Deployment owns"`
-	QuietPeriod         scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	Action              string            `json:"act" enum:"undo,undo-to,adopt,delete" doc:"operation to test: undo, undo-to (a given revision), adopt (pod ownership), or delete (the Deployment)"`
+	ToRevision          int               `json:"toRevision" min:"1" max:"1000" doc:"revision to roll back to, if act is undo-to"`
+	DeletionPropagation string            `json:"propagation" enum:"background,foreground,orphan" doc:"deletion propagation policy, if act is delete"`
+	QuietPeriod         scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 }
 
 // Scenario tests an undo, the adoption of pods, or the deletion of a Deployment.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "revisions",
-	Summary: "undo, adoption and deletion: which revisions remain, whom does a ReplicaSet own, what goes with its owner?",
+	Summary: "roll back or delete a Deployment, or relabel its pods: which revisions, ReplicaSets and pods remain?",
 
 	Defaults:              defaultParams,
 	RequiredCapabilities:  scenario.ConstantFunc[*Params](cluster.Capabilities{cluster.CapabilityScriptedReadiness}),
@@ -62,10 +62,10 @@ func (p *Params) validate(map[string]string) error {
 	}
 	if p.Action == ActionDelete && p.RevisionHistoryLimit == 0 {
 		return scenario.NewFieldError("revisionHistoryLimit",
-			"0 leaves no old ReplicaSet whose end could be looked at, expected at least 1")
+			"act=delete needs an old ReplicaSet to observe; expected at least 1")
 	}
 	if p.Replicas == 0 && !p.undoes() {
-		return scenario.NewFieldError("replicas", "%s is about pods, expected at least 1", p.Action)
+		return scenario.NewFieldError("replicas", "act=%s needs pods; expected at least 1 replica", p.Action)
 	}
 	return nil
 }

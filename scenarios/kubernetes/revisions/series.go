@@ -46,25 +46,25 @@ const (
 // definitions defines the series that only this scenario uses.
 func definitions(versions []string) []series.Definition {
 	defs := []series.Definition{
-		{Name: seriesKubectlOutput, Description: "answers of kubectl rollout undo",
+		{Name: seriesKubectlOutput, Description: "output of kubectl rollout undo",
 			Log: &series.FromLog{Component: kubectl, Match: regexp.MustCompile(`.+`)}},
-		defineState(seriesDeploymentState, "the Deployment, with its finalizers", workload.ResourceDeployments,
+		defineState(seriesDeploymentState, "state and finalizers of the Deployment", workload.ResourceDeployments,
 			func(v *series.ObjectView) (string, bool) {
 				return there, v.Metadata.Name == workload.ObjectName
 			}),
 		count(seriesDeploymentExists, "Deployments", workload.ResourceDeployments, func(v *series.ObjectView) bool {
 			return v.Metadata.Name == workload.ObjectName
 		}),
-		count(seriesOrphanedReplicaSets, "ReplicaSets that no Deployment controls", workload.ResourceReplicaSets,
+		count(seriesOrphanedReplicaSets, "ReplicaSets without an owning Deployment", workload.ResourceReplicaSets,
 			func(v *series.ObjectView) bool { return !isControlledBy(v, "Deployment") }),
-		count(seriesOwnedPods, "pods that a ReplicaSet controls", workload.ResourcePods, isOwned),
-		count(seriesCreatedPods, "pods that a ReplicaSet controls and created", workload.ResourcePods, isCreatedByReplicaSet),
+		count(seriesOwnedPods, "pods owned by a ReplicaSet", workload.ResourcePods, isOwned),
+		count(seriesCreatedPods, "pods created and owned by a ReplicaSet", workload.ResourcePods, isCreatedByReplicaSet),
 	}
 	for _, role := range []string{RoleWithoutTemplateHash, RoleOwnerless, RoleReleased} {
 		defs = append(defs,
-			count(nonTerminatingPodsSeries(role), role+" pods that do not terminate", workload.ResourcePods,
+			count(nonTerminatingPodsSeries(role), role+" pods, excluding terminating ones", workload.ResourcePods,
 				func(v *series.ObjectView) bool { return workload.IsNotTerminating(v) && hasRole(v, role) }),
-			count(ownedPodsSeries(role), role+" pods that a ReplicaSet controls", workload.ResourcePods,
+			count(ownedPodsSeries(role), role+" pods owned by a ReplicaSet", workload.ResourcePods,
 				func(v *series.ObjectView) bool { return isOwned(v) && hasRole(v, role) }),
 		)
 	}

@@ -18,7 +18,7 @@ import (
 // DeploymentScenario runs a user-defined script on a Deployment.
 var DeploymentScenario = define(scenario.Definition[*deploymentParams]{
 	Name:    "deployment",
-	Summary: "any script on any Deployment: updates that fail, roll backs and scaling, in the order that you give",
+	Summary: "run your own sequence of updates, failed updates, rollbacks and scaling on a Deployment",
 
 	Defaults: func() *deploymentParams {
 		return &deploymentParams{workload.DefaultDeployment(10), defaultScriptParams(moveUpdateToUnreadyVersion, "scale 15", moveRollBack)}

@@ -24,7 +24,7 @@ const (
 )
 
 // SearchMovesHelp is help text that lists the script actions which the fault search tries.
-const SearchMovesHelp = "update, bad update, roll back, break, scale, and of a StatefulSet also partition and delete"
+const SearchMovesHelp = "update, bad update, roll back, break and scale; for a StatefulSet also partition and delete"
 
 type move struct {
 	verb string
@@ -43,10 +43,10 @@ func parse(text string, verbs []string) (move, error) {
 		}
 	}
 	if !numbered && len(words) > 0 && slices.Contains(verbs, words[0]+" N") {
-		return out, fmt.Errorf("%q: expected a number of 0 or more, such as %s 2", text, words[0])
+		return out, fmt.Errorf("move %q needs a number of 0 or more, such as: %s 2", text, words[0])
 	}
 	if !slices.Contains(verbs, out.verb) {
-		return out, fmt.Errorf("unknown move %q%s, expected one of %s", text, suggest.DidYouMean(out.verb, verbs),
+		return out, fmt.Errorf("unknown move %q%s; valid moves: %s", text, suggest.DidYouMean(out.verb, verbs),
 			strings.Join(verbs, ", "))
 	}
 	return out, nil

@@ -13,8 +13,9 @@ import (
 // guardDescriptions describes the outage and shortfall guards.
 func guardDescriptions() map[string]string {
 	return map[string]string{
-		workload.OutageGuard:                 workload.OutageDescription,
-		workload.SeriesAvailabilityShortfall: "ready pods that are missing below replicas - unavailable, at the fewest replicas of the script; by default none",
+		workload.OutageGuard: workload.OutageDescription,
+		workload.SeriesAvailabilityShortfall: "ready pods short of replicas - maxUnavailable, at the script's " +
+			"lowest replica count (default limit: 0)",
 	}
 }
 
@@ -35,11 +36,11 @@ func predict[P scenarioParams](p P, in scenario.PredictionInput) (judge.Predicti
 	out.Claims = append(out.Claims,
 		workload.StaysUnchangedClaim(podCountsCheck{want: c.podCounts()}.Series(), p.scriptParams().QuietPeriod.AsTimeDuration()))
 	out.SeriesDefinitions = append(out.SeriesDefinitions, workload.DefineOutageSeries(),
-		workload.DefinePodsBelow(workload.SeriesAvailabilityShortfall, "ready pods that are missing below the lower fence",
+		workload.DefinePodsBelow(workload.SeriesAvailabilityShortfall, "ready pods short of replicas - maxUnavailable",
 			workload.SeriesReadyPods, floor))
 	guard := func(id, title string, impact func(judge.Peak) judge.Impact, worst int) judge.Guard {
 		return judge.Guard{ID: id, Title: title, Impact: impact,
-			Sentence: guardDescriptions()[id], Basis: []string{"the ready pods of all versions"}, Series: id,
+			Sentence: guardDescriptions()[id], Basis: []string{"the simulated number of ready pods across all versions"}, Series: id,
 			Limit: judge.GuardLimit(in.Guards, id, 0), PredictedWorst: new(float64(max(0, worst))), Window: all}
 	}
 	out.Guards = []judge.Guard{
@@ -50,9 +51,9 @@ func predict[P scenarioParams](p P, in scenario.PredictionInput) (judge.Predicti
 		out.Notes = append(out.Notes, "stuck: "+last.describeStuck())
 	}
 	out.Chart = judge.Chart{Window: all, Panels: []judge.Panel{
-		workload.PodsByVersionPanel("ready", c.versions, workload.ReadyPodsSeries,
+		workload.PodsByVersionPanel("ready pods", c.versions, workload.ReadyPodsSeries,
 			judge.Line{Series: workload.SeriesReadyPods, Label: "total"}),
-		workload.PodsByVersionPanel("pods that exist", c.versions, workload.NonTerminatingPodsSeries),
+		workload.PodsByVersionPanel("non-terminating pods", c.versions, workload.NonTerminatingPodsSeries),
 	}}
 	return out, nil
 }
@@ -72,10 +73,10 @@ func (l phase) claims(i int) []judge.Claim {
 	basis := []string{l.source.String()}
 	return []judge.Claim{
 		{ID: id + "-answer", Title: "Pods right after " + name,
-			Sentence: "ready and existing pods when the controller has answered the move, before any becomes ready",
+			Sentence: "each version has these ready/total pods once the controller has reacted, before new pods become ready",
 			Basis:    basis, Check: podCountsCheck{l.afterMove, workload.StepWindow(steps.FirstStep)}},
 		{ID: id + "-rest", Title: "Settled pods after " + name,
-			Sentence: "ready and existing pods when all are ready that can be", Basis: basis,
+			Sentence: "each version has these ready/total pods once all healthy pods are ready", Basis: basis,
 			Check: podCountsCheck{l.settled, steps}},
 	}
 }

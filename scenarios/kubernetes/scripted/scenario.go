@@ -13,9 +13,9 @@ import (
 // ScriptParams holds a user-defined list of actions on a workload, such as "update" or "scale 5",
 // and their timing.
 type ScriptParams struct {
-	Script         []string          `json:"script" asked:"yes" doc:"moves, each when the controller rests: update, bad update, roll back, break, scale N; of a StatefulSet also partition N, delete N"`
-	PodStartupTime scenario.Duration `json:"startup" doc:"how long a pod runs at least before it is ready"`
-	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end"`
+	Script         []string          `json:"script" asked:"yes" doc:"moves to run in order: update, bad update, roll back, break, scale N; StatefulSets also: partition N, delete N"`
+	PodStartupTime scenario.Duration `json:"startup" doc:"minimum time that a new pod runs before it becomes ready"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end of the run"`
 }
 
 func defaultScriptParams(script ...string) ScriptParams {
@@ -38,14 +38,14 @@ const maxMoves = 20
 // simulate runs the script on the model. An error names the invalid parameter or move.
 func simulate(s scenarioParams, versions map[string]string) (*simulation, error) {
 	if n := len(s.scriptParams().Script); n == 0 || n > maxMoves {
-		return nil, scenario.NewFieldError("script", "%d moves, expected 1 to %d", n, maxMoves)
+		return nil, scenario.NewFieldError("script", "the script has %d moves; expected 1 to %d", n, maxMoves)
 	}
 	return simulateScript(s, versions, s.scriptParams().Script)
 }
 
 func simulateScript(s scenarioParams, versions map[string]string, script []string) (*simulation, error) {
 	if n, _ := s.size(); n == 0 {
-		return nil, scenario.NewFieldError("replicas", "nothing happens to no pods, expected 1 or more")
+		return nil, scenario.NewFieldError("replicas", "this scenario needs pods; expected at least 1 replica")
 	}
 	m, err := s.model(versions)
 	if err != nil {

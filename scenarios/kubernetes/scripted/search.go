@@ -143,7 +143,8 @@ func (s FaultSearch) controllerFaults(c *simulation) (out []FaultKind) {
 func (l phase) isStuck() bool { return l.pending && slices.Contains(l.good, l.template) }
 
 func (l phase) describeStuck() string {
-	return fmt.Sprintf("%s is wanted and its pods would be ready, but it stays at ready pods %s, for good", l.template, l.settled)
+	return fmt.Sprintf("the rollout of %s never completes although that version is healthy; ready/total pods stay at %s", l.template,
+		l.settled)
 }
 
 // HasFault reports whether the script causes the given fault.
@@ -161,12 +162,13 @@ func (s FaultSearch) DescribeFault(what string, script []string) string {
 	l := on[len(on)-1].phaseFromEnd(0)
 	switch what {
 	case workload.OutageGuard:
-		return "the controller takes the last ready pod"
+		return "the controller deletes the last ready pod"
 	case workload.SeriesAvailabilityShortfall:
-		return fmt.Sprintf("the controller leaves %d ready, where the strategy asks for %d; ends with ready pods %s",
+		return fmt.Sprintf("the controller reduces ready pods to %d although the update strategy requires %d; final ready/total pods: %s",
 			l.lowPoint.ready, l.minReady, l.settled)
 	case faultStuck:
 		return l.describeStuck()
 	}
-	return fmt.Sprintf("ends with ready pods %s, not %s", l.settled, on[0].phaseFromEnd(0).settled)
+	return fmt.Sprintf("final ready/total pods are %s on the new Kubernetes version, but %s on the old one", l.settled,
+		on[0].phaseFromEnd(0).settled)
 }

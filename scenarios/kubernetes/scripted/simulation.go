@@ -125,12 +125,12 @@ func (c *simulation) applyMove(m move) error {
 		}
 	case moveRollBack:
 		if c.previous == "" {
-			return errors.New("there was no update to roll back")
+			return errors.New("\"roll back\" needs an earlier update in the script")
 		}
 		c.template, c.previous = c.previous, c.template
 	case moveMakePodsUnready:
 		if c.pods(c.template).ready == 0 {
-			return fmt.Errorf("%s has no ready pod to break", c.template)
+			return fmt.Errorf("\"break\" needs a ready pod, but %s has none at this point in the script", c.template)
 		}
 		c.good = slices.DeleteFunc(c.good, func(v string) bool { return v == c.template })
 	}

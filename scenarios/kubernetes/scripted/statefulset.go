@@ -20,7 +20,7 @@ import (
 // StatefulSetScenario runs a user-defined script on a StatefulSet.
 var StatefulSetScenario = define(scenario.Definition[*statefulParams]{
 	Name:    "statefulset",
-	Summary: "any script on any StatefulSet: updates that fail, roll backs, scaling, partitions and deleted pods",
+	Summary: "run your own sequence of updates, rollbacks, scaling, partition changes and pod deletions on a StatefulSet",
 
 	Defaults: func() *statefulParams {
 		return &statefulParams{workload.DefaultStatefulSet(3), defaultScriptParams(moveUpdateToUnreadyVersion, moveRollBack, "delete 2")}
@@ -66,7 +66,7 @@ func (s statefulModel) do(m move, version string) error {
 		}
 	case moveDeletePod:
 		if s.ApplyPodEvent(statefulset.PodTerminating, m.n) != nil {
-			return fmt.Errorf("there is no pod at ordinal %d then, counted from 0", m.n)
+			return fmt.Errorf("no pod has ordinal %d at this point in the script; ordinals start at 0", m.n)
 		}
 	case moveMakePodsUnready:
 		for ordinal, pod := range s.Pods() {

@@ -72,13 +72,14 @@ func (w *actionChecker) observeStatefulSet(v []series.Value) error {
 	template, update := v[atTemplate].Text, v[atUpdate].Text
 	if v[atObserved].Num == 1 {
 		if was, ok := w.names[update]; ok && was != template {
-			return fmt.Errorf("status.updateRevision %s is that of %s, and the template is %s", update, was, template)
+			return fmt.Errorf("status.updateRevision %s belongs to version %s, but the pod template is at version %s", update, was,
+				template)
 		}
 		w.names[update] = template
 	}
 	current, ok := w.names[v[atCurrent].Text]
 	if !ok {
-		return fmt.Errorf("status.currentRevision %s is of no template that there was", v[atCurrent].Text)
+		return fmt.Errorf("status.currentRevision %s does not match any recorded pod template", v[atCurrent].Text)
 	}
 	set := statefulset.Set{Spec: w.spec, Template: template, Current: current}
 	set.Spec.Replicas, set.Spec.Partition = int(v[atReplicas].Num), int(v[atPartition].Num)
@@ -163,7 +164,7 @@ func summarizeActions(states [][]series.Value) (string, []series.Value) {
 			}
 		}
 	}
-	return fmt.Sprintf("%d pods deleted, %d made", deleted, made), judge.IntsToValues(deleted, made)
+	return fmt.Sprintf("%d pods deleted, %d created", deleted, made), judge.IntsToValues(deleted, made)
 }
 
 // deletedOrdinals returns the ordinals whose pods were deleted, in order.
@@ -194,10 +195,10 @@ func (l *deletionOrderChecker) next(live []series.Value) error {
 			continue
 		}
 		if l.gone == len(l.want) {
-			return fmt.Errorf("ordinal %d was deleted, where nothing more was predicted", i)
+			return fmt.Errorf("the pod at ordinal %d was deleted, but no further deletion was predicted", i)
 		}
 		if want := l.want[l.gone]; i != want {
-			return fmt.Errorf("deletion %d was ordinal %d, where %d was predicted", l.gone+1, i, want)
+			return fmt.Errorf("deletion number %d removed the pod at ordinal %d; the prediction was ordinal %d", l.gone+1, i, want)
 		}
 		l.gone++
 	}

@@ -16,9 +16,9 @@ import (
 func (k claimBuilder) deletionOrderClaim() judge.Claim {
 	going := k.sim.deletionOrder()
 	of := k.seriesOfOrdinals(workload.OrdinalHasLivePodSeries)
-	sentence := "pods leave in exactly this order: no other is possible"
+	sentence := "pods are deleted in exactly this order of ordinals"
 	if k.sim.needsManualDelete {
-		sentence += fmt.Sprintf("; the second time that %d leaves is by hand", k.NeverReadyOrdinal)
+		sentence += fmt.Sprintf("; the second deletion of ordinal %d is manual", k.NeverReadyOrdinal)
 	}
 	return judge.Claim{
 		ID: "order", Title: "Pod deletion order",
@@ -47,9 +47,9 @@ func (p *Params) seriesOfOrdinals(name func(ordinal int) string) (out []string) 
 // formatOrdinals formats a sequence of deleted ordinals.
 func formatOrdinals(of []int) string {
 	if len(of) == 0 {
-		return "no pod leaves"
+		return "no pod deleted"
 	}
-	return "leaving: " + workload.FormatSequence(of)
+	return "deleted ordinals: " + workload.FormatSequence(of)
 }
 
 // ordinalClaims claims the sequence of pod versions at each ordinal.
@@ -65,9 +65,10 @@ func (k claimBuilder) ordinalClaims() []judge.Claim {
 		}
 		out = append(out, judge.Claim{
 			ID: fmt.Sprintf("ordinal-%d", i), Title: fmt.Sprintf("Versions of pod %d", i),
-			Sentence: fmt.Sprintf("the pods there are at ordinal %d, one after the other", i),
+			Sentence: fmt.Sprintf("the pod at ordinal %d has these versions, in order", i),
 			Basis:    k.basis(statefulset.RuleRevisionForNewPod, statefulset.RulePartition, statefulset.RuleReuseEqualRevision),
-			Check:    judge.SequenceCheck{SeriesName: workload.OrdinalVersionSeries(i), ExpectedValues: want, Window: workload.UpdateWindow},
+			Check: judge.SequenceCheck{SeriesName: workload.OrdinalVersionSeries(i), ExpectedValues: want,
+				Window: workload.UpdateWindow},
 		})
 	}
 	return out
@@ -100,7 +101,7 @@ func (k claimBuilder) partitionClaims() []judge.Claim {
 	for i, n := range k.protectedPartitions() {
 		c := judge.Claim{
 			ID: "below-partition", Title: "Pods below the partition",
-			Sentence: fmt.Sprintf("no pod below ordinal %d is touched while the partition is there", n),
+			Sentence: fmt.Sprintf("no pod below ordinal %d is replaced while the partition protects it", n),
 			Basis:    k.basis(statefulset.RulePartition),
 		}
 		window := k.firstPhaseWindow()
@@ -109,7 +110,7 @@ func (k claimBuilder) partitionClaims() []judge.Claim {
 		}
 		if i > 0 {
 			c.Title = "Pods below both partitions"
-			c.ID, c.Sentence = "below-both", fmt.Sprintf("no pod below ordinal %d is touched at all", n)
+			c.ID, c.Sentence = "below-both", fmt.Sprintf("no pod below ordinal %d is replaced at any time", n)
 		}
 		c.Check = workload.ExpectAlways(workload.SeriesEquals(workload.PodsBelowPartitionSeries(n), n), window,
 			"untouched", fmt.Sprintf("%%s of %d left", n))
@@ -128,7 +129,7 @@ func (k claimBuilder) minReadyClaim() judge.Claim {
 	lower, isExact := k.sim.trace.MinReady(), k.PodStartupTime.AsTimeDuration() >= minOverlapStartup
 	return judge.Claim{
 		ID: "least-ready", Title: "Minimum ready pods",
-		Sentence: fmt.Sprintf("at worst %d of %d pods are ready", lower, k.Replicas),
+		Sentence: fmt.Sprintf("at least %d of %d pods stay ready", lower, k.Replicas),
 		Basis: k.basis(statefulset.RuleWaitWhileUnavailable, statefulset.RuleMaxUnavailableScope, statefulset.RuleMaxUnavailable,
 			statefulset.RuleMaxUnavailableFeatureGate, statefulset.RuleDropMaxUnavailableField),
 		Check: workload.ExpectMinPods(workload.SeriesReadyPods, workload.UpdateWindow, lower, isExact),
@@ -140,7 +141,7 @@ func (k claimBuilder) minReadyClaim() judge.Claim {
 func (k claimBuilder) noSurgeClaim() judge.Claim {
 	return judge.Claim{
 		ID: "no-surge", Title: "No surge pods",
-		Sentence: "the status never counts more pods than there are replicas",
+		Sentence: "status.replicas never exceeds spec.replicas",
 		Basis:    k.basis(statefulset.RuleCreateMissingPod),
 		Check:    workload.ExpectPeakPods(workload.SeriesStatusReplicas, workload.UpdateWindow, k.Replicas, k.Replicas),
 	}
@@ -152,11 +153,11 @@ func (k claimBuilder) controllerActionsClaim() judge.Claim {
 	of := slices.Concat(statefulSetSeries, k.seriesOfOrdinals(workload.OrdinalPodStateSeries))
 	return judge.Claim{
 		ID: "moves", Title: "Pod creations and deletions",
-		Sentence: "every pod that is made or deleted is a move of the controller, from a state that it can have seen",
+		Sentence: "every pod creation and deletion is one that the simulated StatefulSet controller could make",
 		Basis: k.basis(append(k.updateRules(), statefulset.RuleCreateMissingPod, statefulset.RuleRevisionForNewPod,
 			statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.StateTransitionCheck{
-			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: 3 * len(k.sim.deletionOrder()),
+			SeriesNames: of, ModelDescription: "only predicted pod changes", MinTransitions: 3 * len(k.sim.deletionOrder()),
 			Window:       workload.UpdateWindow,
 			NewValidator: func() judge.StateValidator { return newActionChecker(k.rules, k.spec, k.Replicas).next },
 			Describe:     summarizeActions,
@@ -173,7 +174,7 @@ func (k claimBuilder) maxUnavailableClaim() judge.Claim {
 	}
 	return judge.Claim{
 		ID: "max-unavailable", Title: "Stored maxUnavailable",
-		Sentence: "maxUnavailable as the API server stored it",
+		Sentence: "the API server stores this value for maxUnavailable",
 		Basis:    k.basis(statefulset.RuleDropMaxUnavailableField, statefulset.RuleMaxUnavailableFeatureGate),
 		Check:    workload.ExpectFinalText(workload.SeriesStoredMaxUnavailable, workload.UpdateWindow, want),
 	}
@@ -191,13 +192,13 @@ func (k claimBuilder) statusClaims(id, when string, window series.Window, s snap
 	completed := int(workload.BoolValue(s.completed()).Num)
 	return []judge.Claim{
 		final("observed", "Spec observed",
-			"the controller has seen the spec", workload.SeriesSpecObserved, 1, workload.FormatYesNo,
+			"the StatefulSet's status.observedGeneration is current", workload.SeriesSpecObserved, 1, workload.FormatYesNo,
 			statefulset.RuleObservedGeneration),
 		final("updated", "Updated pods",
-			"pods at the template's revision, by the status", workload.SeriesUpdatedReplicas,
+			"status.updatedReplicas has this value", workload.SeriesUpdatedReplicas,
 			s.updated(), workload.FormatWithUnit("pods"), statefulset.RulePartition, statefulset.RuleCompleteRollingUpdate),
 		final("completed", "Update complete",
-			"whether the update is complete: currentRevision is updateRevision", workload.SeriesUpdateCompleted,
+			"the update is complete if status.currentRevision equals status.updateRevision", workload.SeriesUpdateCompleted,
 			completed, workload.FormatYesNo, statefulset.RuleCompleteRollingUpdate, statefulset.RuleReuseEqualRevision),
 	}
 }
@@ -214,9 +215,10 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 	}
 	out := []judge.Claim{
 		at("stuck-pod", "Stuck pod after the update",
-			"the pod that does not become ready, at the end of the update", k.sim.afterUpdate, k.firstPhaseWindow()),
+			"the stuck pod has this version when the update stalls (? means unready)", k.sim.afterUpdate, k.firstPhaseWindow()),
 		at("rollback-pod", "Stuck pod after the rollback",
-			"the same ordinal, some time after the template was rolled back", k.sim.afterRollback, rolledBack),
+			"the stuck pod's ordinal has this version after the template is rolled back (? means unready)", k.sim.afterRollback,
+			rolledBack),
 	}
 	if !k.sim.needsManualDelete {
 		return out
@@ -224,7 +226,7 @@ func (k claimBuilder) stuckPodClaims() []judge.Claim {
 	pods := k.seriesOfOrdinals(workload.OrdinalPodStateSeries)
 	return append(out, judge.Claim{
 		ID: "rollback-quiet", Title: "No progress after the rollback",
-		Sentence: "rolling the template back replaces nothing: the pod that is not ready must be deleted by hand",
+		Sentence: "rolling back the template replaces no pod until the unready pod is deleted manually",
 		Basis:    k.basis(append(k.updateRules(), statefulset.RuleWaitWhileUnavailable)...),
 		Check: judge.NoChangeCheck{
 			SeriesNames: pods, MinQuietDuration: k.QuietPeriod.AsTimeDuration(), Window: rolledBack,

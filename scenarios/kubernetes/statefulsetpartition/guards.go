@@ -13,7 +13,7 @@ const UnreadyGuard = "unready"
 
 // guardDescriptions describes the guard on unready pods.
 var guardDescriptions = map[string]string{
-	UnreadyGuard: "pods of the set that are not ready at once; by default 1, which is what an update of one pod at a time costs",
+	UnreadyGuard: "StatefulSet pods that are missing or unready at the same time (default limit: 1)",
 }
 
 func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
@@ -31,5 +31,6 @@ func (k claimBuilder) guard(limits map[string]float64) judge.Guard {
 }
 
 func (p *Params) unreadyImpact(peak judge.Peak) judge.Impact {
-	return judge.Impact{Verb: judge.VerbLeave, Object: fmt.Sprintf("%g of %s unready", peak.Value, workload.FormatCount(p.Replicas, "pods"))}
+	return judge.Impact{Verb: judge.VerbLeave,
+		Object: fmt.Sprintf("%g of %s unready", peak.Value, workload.FormatCount(p.Replicas, "pods"))}
 }

@@ -27,7 +27,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 	out := p.BasePrediction(in.Versions)
 	out.Event = p.event()
 	out.SeriesDefinitions = append(workload.StatefulSetSeriesDefinitions(p.Replicas, p.protectedPartitions(), workload.V1, workload.V2),
-		workload.DefineMissingPods(UnreadyGuard, "pods of the set that are missing or not ready", workload.SeriesReadyPods))
+		workload.DefineMissingPods(UnreadyGuard, "StatefulSet pods that are missing or unready", workload.SeriesReadyPods))
 	out.Chart, out.Tables = chart(), []judge.Table{k.table()}
 	if p.Replicas > 0 { // without pods there is no series of pods
 		out.Claims = append(out.Claims, k.deletionOrderClaim())
@@ -90,9 +90,9 @@ func (k claimBuilder) firstPhaseWindow() series.Window {
 func chart() judge.Chart {
 	versions := []string{workload.V1, workload.V2}
 	return judge.Chart{Window: workload.UpdateWindow, Panels: []judge.Panel{
-		workload.PodsByVersionPanel("ready", versions, workload.ReadyPodsSeries,
+		workload.PodsByVersionPanel("ready pods", versions, workload.ReadyPodsSeries,
 			judge.Line{Series: workload.SeriesReadyPods, Label: "total"}),
-		workload.PodsByVersionPanel("live", versions, workload.NonTerminatingPodsSeries,
+		workload.PodsByVersionPanel("non-terminating pods", versions, workload.NonTerminatingPodsSeries,
 			judge.Line{Series: workload.SeriesExistingPods, Label: "existing"}),
 		{Title: "status", Unit: "pods", Lines: []judge.Line{
 			{Series: workload.SeriesUpdatedReplicas, Label: "updatedReplicas"}, {Series: workload.SeriesPartition, Label: "partition"},
@@ -103,8 +103,8 @@ func chart() judge.Chart {
 // table returns a report table of the simulated StatefulSet update, with one row for each event.
 func (k claimBuilder) table() judge.Table {
 	t := judge.Table{
-		Title: "one run of the model: ? is a pod that is not ready, - one that terminates",
-		Head:  []string{"event", "why", "pods", "ready"},
+		Title: "Simulated update (? marks an unready pod, - a terminating pod)",
+		Head:  []string{"event", "reason", "pods", "ready"},
 	}
 	add := func(event string, row statefulset.Row) {
 		t.Rows = append(t.Rows, []string{event, string(row.Reason), row.PodsString(), fmt.Sprint(row.ReadyPods())})

@@ -17,10 +17,10 @@ const notSet = -1
 // Params holds the parameters of the statefulset-partition scenario.
 type Params struct {
 	workload.StatefulSetParams
-	SecondPartition   int               `json:"thenPartition" min:"-1" max:"1000" doc:"the partition after the first part of the update; -1 leaves it"`
-	NeverReadyOrdinal int               `json:"stuck" min:"-1" max:"49" doc:"ordinal whose pod never becomes ready at v2, upon which the template is rolled back instead of the partition lowered; -1 is none"`
-	PodStartupTime    scenario.Duration `json:"startup" doc:"how long a new pod runs before it is ready"`
-	QuietPeriod       scenario.Duration `json:"quiet" min:"1s" doc:"how long nothing may change after the end, and while the update is stuck after the rollback"`
+	SecondPartition   int               `json:"thenPartition" min:"-1" max:"1000" doc:"partition to set once the update has reached the first partition; -1 keeps it"`
+	NeverReadyOrdinal int               `json:"stuck" min:"-1" max:"49" doc:"ordinal whose new pod never becomes ready, followed by a rollback; -1 for none"`
+	PodStartupTime    scenario.Duration `json:"startup" doc:"how long a new pod runs before it becomes ready"`
+	QuietPeriod       scenario.Duration `json:"quiet" min:"1s" doc:"how long to watch for unexpected changes at the end, and after the rollback"`
 }
 
 // Scenario updates a StatefulSet from the highest ordinal down to a partition and then lowers the
@@ -28,7 +28,7 @@ type Params struct {
 // rolling back the template replaces it.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "statefulset-partition",
-	Summary: "update a StatefulSet down to a partition, then lower it: which ordinals move, in which order, and what if one is stuck?",
+	Summary: "update a StatefulSet with a partition: in which order are pods replaced, and does a rollback fix a stuck pod?",
 
 	Guards:               guardDescriptions,
 	Defaults:             defaultParams,
@@ -53,10 +53,12 @@ func (p *Params) validate(map[string]string) error {
 		return nil
 	}
 	if p.NeverReadyOrdinal >= p.Replicas {
-		return scenario.NewFieldError("stuck", "there is no ordinal %d among %d replicas", p.NeverReadyOrdinal, p.Replicas)
+		return scenario.NewFieldError("stuck", "ordinal %d does not exist with %d replicas; ordinals start at 0", p.NeverReadyOrdinal,
+			p.Replicas)
 	}
 	if p.NeverReadyOrdinal < p.Partition {
-		return scenario.NewFieldError("stuck", "ordinal %d is below the partition %d and never gets to v2",
+		return scenario.NewFieldError("stuck",
+			"ordinal %d is below partition %d, so its pod is never updated; raise stuck or lower partition",
 			p.NeverReadyOrdinal, p.Partition)
 	}
 	return nil

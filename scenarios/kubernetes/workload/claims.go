@@ -64,7 +64,7 @@ func (k ClaimBuilder) NewClaim(id, title, sentence string, check judge.Check, ru
 // MaxPodsClaim claims that the sum of spec.replicas over all ReplicaSets never exceeds upper.
 func (k ClaimBuilder) MaxPodsClaim(upper int, window series.Window) judge.Claim {
 	return k.NewClaim("ceiling", "Maximum desired pods",
-		fmt.Sprintf("all ReplicaSets together never want more than %d pods", upper),
+		fmt.Sprintf("the sum of spec.replicas over all ReplicaSets never exceeds %d", upper),
 		ExpectPeakPods(SeriesTotalDesiredPods, window, k.Deployment.Replicas, upper),
 		deployment.RuleSurgeUnavailableRounding, deployment.RuleNewReplicaSetSize)
 }
@@ -81,7 +81,7 @@ func (k ClaimBuilder) MinAvailableClaims(lower int, window series.Window) []judg
 			ExpectMinPods(SeriesAvailablePods, window, lower, false),
 			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets),
 		k.NewClaim("floor-pods", "Minimum ready pods",
-			fmt.Sprintf("never fewer than %d pods are ready", lower),
+			fmt.Sprintf("at least %d pods stay ready", lower),
 			ExpectMinPods(SeriesReadyPods, window, lower, false),
 			deployment.RuleSurgeUnavailableRounding, deployment.RuleScaleDownOldReplicaSets, deployment.RulePodDeletionOrder),
 	}
@@ -95,16 +95,16 @@ func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) ju
 	n := k.Deployment.Replicas
 	if k.Deployment.Strategy == Recreate && k.on.Has(cluster.CapabilityKubelet) {
 		return k.NewClaim("existing", "Maximum running pods",
-			"no more pods than replicas run at any time, terminating ones included",
+			"the number of running pods, including terminating ones, never exceeds spec.replicas",
 			ExpectPeakPods(seriesUnfinishedPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
 	}
 	if k.Deployment.Strategy == Recreate {
 		return k.NewClaim("existing", "Maximum existing pods",
-			"no more pods than replicas exist at any time, terminating ones included",
+			"the number of pods, including terminating ones, never exceeds spec.replicas",
 			ExpectPeakPods(SeriesExistingPods, window, n, n), deployment.RuleRecreateWaitForOldPods)
 	}
 	return k.NewClaim("existing", "Maximum existing pods",
-		fmt.Sprintf("pods that exist, terminating ones included, may pass the upper fence of %d: no fence counts them", upper),
+		fmt.Sprintf("the number of pods can exceed replicas + maxSurge (%d), because terminating pods do not count toward it", upper),
 		ExpectPeakPods(SeriesExistingPods, window, n, upper+old), deployment.RuleNewReplicaSetSize)
 }
 
@@ -113,8 +113,8 @@ func (k ClaimBuilder) ExistingPodsClaim(upper, old int, window series.Window) ju
 func (k ClaimBuilder) OldPodShutdownTimeClaim(window series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "done-early", Title: "Termination time after the rollout",
-		Sentence: "from the rollout's completion to the end of its last terminating pod",
-		Basis:    append(k.SourceRefs(deployment.RuleRolloutComplete), "how long a pod takes to terminate, and what the control loops need"),
+		Sentence: "the last old pod finishes terminating within this time after the rollout is complete",
+		Basis:    append(k.SourceRefs(deployment.RuleRolloutComplete), "the pod termination time, plus controller latency"),
 		Check: judge.ElapsedTimeCheck{
 			StartCondition: SeriesEquals(seriesRolloutComplete, 1),
 			EndCondition:   SeriesEquals(seriesTerminatingPods, 0),
@@ -132,7 +132,7 @@ func (k ClaimBuilder) SizeSequenceClaims(window series.Window) (out []judge.Clai
 	for _, v := range k.TemplateVersions {
 		if sizes, ok := all.SizeSequenceByVersion[v]; ok && all.AllStatesExplored && all.HasUniqueScalingOrder {
 			out = append(out, k.NewClaim("sizes-"+v, "ReplicaSet sizes of "+v,
-				"the ReplicaSet of "+v+" takes exactly these sizes: no other order is possible",
+				"the ReplicaSet of "+v+" takes exactly these sizes, in order",
 				ExpectValues(DesiredReplicasSeries(v), window, sizes...),
 				deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods, deployment.RuleScaleDownOldReplicaSets))
 		}
@@ -145,10 +145,10 @@ func (k ClaimBuilder) SizeSequenceClaims(window series.Window) (out []judge.Clai
 func (k ClaimBuilder) RolloutCompleteClaims(revision int, window series.Window) []judge.Claim {
 	return []judge.Claim{
 		k.NewClaim("final-revision", "Final revision",
-			"the Deployment's revision at the end",
+			"the Deployment ends at this revision",
 			ExpectFinalText(SeriesRevision, window, fmt.Sprint(revision)), deployment.RuleNextRevisionNumber),
 		k.NewClaim("final-progressing", "Final Progressing condition",
-			"the condition Progressing at the end",
+			"the Deployment's Progressing condition ends with this status and reason",
 			ExpectFinalText(SeriesProgressingCondition, window, "True/NewReplicaSetAvailable"), deployment.RuleRolloutComplete),
 	}
 }
@@ -156,7 +156,7 @@ func (k ClaimBuilder) RolloutCompleteClaims(revision int, window series.Window) 
 // FinalSizeClaim claims the spec.replicas of one version's ReplicaSet at the end of the window.
 func (k ClaimBuilder) FinalSizeClaim(version string, size int, window series.Window) judge.Claim {
 	return k.NewClaim("final-"+version, "Final ReplicaSet size of "+version,
-		"the wanted size of "+version+" at the end",
+		"the ReplicaSet of "+version+" ends with this spec.replicas",
 		ExpectFinalValue(DesiredReplicasSeries(version), window, size), deployment.RuleScaleDownOldReplicaSets)
 }
 
@@ -164,7 +164,7 @@ func (k ClaimBuilder) FinalSizeClaim(version string, size int, window series.Win
 // complete rollout.
 func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, window series.Window) []judge.Claim {
 	out := append(k.RolloutCompleteClaims(revision, window), k.NewClaim("final-available", "Final available pods",
-		"available pods at the end",
+		"this many pods are available at the end",
 		ExpectFinalValue(SeriesAvailablePods, window, replicas), deployment.RuleNewReplicaSetSize))
 	sizes := map[string]int{version: replicas}
 	for _, v := range k.TemplateVersions {
@@ -172,16 +172,16 @@ func (k ClaimBuilder) FinalStateClaims(version string, replicas, revision int, w
 	}
 	if k.NoPods {
 		return append(out, k.NewClaim("no-pods", "No pods created",
-			"no pod ever exists",
+			"no pod is ever created",
 			judge.SequenceCheck{SeriesName: SeriesExistingPods, LivenessSeries: SeriesSpecReplicas, Window: window},
 			deployment.RuleNewReplicaSetSize))
 	}
 	return append(out,
 		k.NewClaim("final-ready", "Final ready pods",
-			"pods of "+version+" that are ready at the end",
+			"this many pods of "+version+" are ready at the end",
 			ExpectFinalValue(ReadyPodsSeries(version), window, replicas), deployment.RuleRolloutComplete),
 		k.NewClaim("final-existing", "Final pod count",
-			"pods that exist at the end, terminating ones included",
+			"this many pods exist at the end, including terminating ones",
 			ExpectFinalValue(SeriesExistingPods, window, replicas), deployment.RuleScaleDownOldReplicaSets))
 }
 
@@ -192,10 +192,10 @@ func (k ClaimBuilder) RevisionClaims(window series.Window, revisions map[string]
 	for _, v := range k.TemplateVersions {
 		out = append(out,
 			k.NewClaim("revisions-"+v, "Revisions of "+v,
-				"the ReplicaSet of "+v+" has exactly these revisions, 0 before it exists",
+				"the ReplicaSet of "+v+" has these revision numbers, in order (0 means that it does not exist)",
 				ExpectValues(RevisionSeries(v), window, revisions[v]...), deployment.RuleNextRevisionNumber),
 			k.NewClaim("one-set-"+v, "ReplicaSet count of "+v,
-				"there is never a second ReplicaSet of "+v,
+				"the controller creates exactly one ReplicaSet for "+v,
 				judge.BoundCheck{SeriesName: ReplicaSetCountSeries(v), Extreme: judge.ExtremumMax, Low: 1, High: 1, Window: window},
 				deployment.RuleFindNewReplicaSet))
 	}
@@ -220,8 +220,8 @@ func (k ClaimBuilder) SteadyStateClaim(d time.Duration) judge.Claim {
 func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 	return judge.Claim{
 		ID: "quiet", Title: "Steady state",
-		Sentence: "nothing moves after the end, and the controller answers when it is asked afterwards",
-		Basis:    []string{"no rule of the model has anything left to do"},
+		Sentence: "the workload stays unchanged at the end of the run, while its controller is running",
+		Basis:    []string{"the simulated controller has reached a steady state"},
 		Check: judge.NoChangeCheck{
 			SeriesNames: of, MinQuietDuration: d, Window: StepWindow(StepQuietPeriod),
 			LivenessProof: &judge.ResponsivenessCheck{
@@ -234,12 +234,12 @@ func StaysUnchangedClaim(of []string, d time.Duration) judge.Claim {
 
 func (k ClaimBuilder) chart() judge.Chart {
 	return judge.Chart{Window: UpdateWindow, Panels: []judge.Panel{
-		PodsByVersionPanel("wanted by the ReplicaSets", k.TemplateVersions, DesiredReplicasSeries,
+		PodsByVersionPanel("desired pods (ReplicaSet spec.replicas)", k.TemplateVersions, DesiredReplicasSeries,
 			judge.Line{Series: SeriesTotalDesiredPods, Label: "total"}),
-		PodsByVersionPanel("ready", k.TemplateVersions, ReadyPodsSeries, judge.Line{Series: SeriesReadyPods, Label: "total"}),
-		{Title: "pods that exist", Unit: "pods", Lines: []judge.Line{
+		PodsByVersionPanel("ready pods", k.TemplateVersions, ReadyPodsSeries, judge.Line{Series: SeriesReadyPods, Label: "total"}),
+		{Title: "existing pods", Unit: "pods", Lines: []judge.Line{
 			{Series: SeriesExistingPods, Label: "existing"}, {Series: seriesTerminatingPods, Label: "terminating"},
-			{Series: SeriesAvailablePods, Label: "available by status"},
+			{Series: SeriesAvailablePods, Label: "available"},
 		}},
 	}}
 }
@@ -258,9 +258,9 @@ func PodsByVersionPanel(title string, versions []string, seriesName func(version
 // users choose them.
 func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 	t := judge.Table{
-		Title: fmt.Sprintf("fences of maxSurge %s and maxUnavailable %s; pods that terminate count in none (ask with linger)",
+		Title: fmt.Sprintf("Pod limits with maxSurge %s and maxUnavailable %s, excluding terminating pods",
 			k.Deployment.MaxSurge, k.Deployment.MaxUnavailable),
-		Head: []string{"replicas", "surge", "unavailable", "least available", "most wanted", "old pods go"},
+		Head: []string{"replicas", "maxSurge", "maxUnavailable", "minimum available", "maximum desired", "old pods are deleted"},
 	}
 	for _, n := range sizes {
 		d := k.Deployment
@@ -280,11 +280,11 @@ func (k ClaimBuilder) PodBoundsTable(sizes ...int) judge.Table {
 
 // SimulatedRolloutTable returns a report table of one simulated rollout, with one row per event.
 func (k ClaimBuilder) SimulatedRolloutTable(trace deployment.Trace) judge.Table {
-	t := judge.Table{Title: "one run of the model, the pods becoming available one by one", Head: []string{"event"}}
+	t := judge.Table{Title: "Simulated rollout, with new pods becoming available one at a time", Head: []string{"event"}}
 	for _, v := range k.TemplateVersions {
-		t.Head = append(t.Head, v+" wanted", v+" available")
+		t.Head = append(t.Head, v+" desired", v+" available")
 	}
-	t.Head = append(t.Head, "available", "wanted")
+	t.Head = append(t.Head, "total available", "total desired")
 	for _, row := range append([]deployment.Row{trace.InitialRow}, trace.Rows...) {
 		t.Rows = append(t.Rows, k.traceRow(row))
 	}
@@ -300,13 +300,13 @@ func elide(rows [][]string) [][]string {
 		return rows
 	}
 	gap := make([]string, len(rows[0]))
-	gap[0] = fmt.Sprintf("… %d rows …", left)
+	gap[0] = fmt.Sprintf("… %d rows omitted …", left)
 	return slices.Concat(rows[:head], [][]string{gap}, rows[len(rows)-tail:])
 }
 
 func formatWrite(w deployment.TracedScaleWrite) string {
 	if w.DecidingRule == deployment.RuleCreateReplicaSet {
-		return fmt.Sprintf("%s made with %d", w.Version, w.ToReplicas)
+		return fmt.Sprintf("%s created with size %d", w.Version, w.ToReplicas)
 	}
 	return fmt.Sprintf("%s %d → %d", w.Version, w.FromReplicas, w.ToReplicas)
 }
@@ -343,8 +343,8 @@ const MaxPodStartTime = 15 * time.Second
 func OutageDurationClaim(low, high time.Duration, window series.Window, sourceRefs []string) judge.Claim {
 	return judge.Claim{
 		ID: "outage", Title: "Outage duration",
-		Sentence: "there is an outage, from the first instant without a ready pod to the next ready one",
-		Basis:    append(sourceRefs, "the new pod's start-up, and what the control loops need"),
+		Sentence: "the outage lasts this long, from losing the last ready pod until a new pod is ready",
+		Basis:    append(sourceRefs, "the new pod's startup time, plus controller latency"),
 		Check: judge.ElapsedTimeCheck{StartCondition: SeriesBelow(SeriesReadyPods, 1), EndCondition: SeriesAtLeast(SeriesReadyPods, 1),
 			Min: low, Max: high, Window: window},
 	}

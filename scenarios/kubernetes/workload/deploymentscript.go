@@ -88,7 +88,7 @@ func (s *DeploymentScript) WaitIdle(ctx context.Context) error {
 			return err
 		}
 		if s.Clock.Since(begin) > s.Timeout {
-			return fmt.Errorf("ReplicaSets with the pods that they want, and no other: %w within %s", driver.ErrNotReached, s.Timeout)
+			return fmt.Errorf("the desired pod count in every ReplicaSet: %w within %s", driver.ErrNotReached, s.Timeout)
 		}
 	}
 }

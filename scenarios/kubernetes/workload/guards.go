@@ -21,7 +21,7 @@ const (
 const OutageGuard = "gap"
 
 // OutageDescription describes OutageGuard to users.
-const OutageDescription = "1 while no pod is ready; by default never"
+const OutageDescription = "whether there is a moment with no ready pod (default limit: 0, meaning never)"
 
 // Titles of the guards that several scenarios share.
 const (
@@ -45,7 +45,7 @@ func maxPodsImpact(p judge.Peak) judge.Impact {
 
 // DefineOutageSeries defines the series that OutageGuard limits.
 func DefineOutageSeries() series.Definition {
-	return series.Definition{Name: OutageGuard, Unit: judge.UnitYesNo, Description: "1 while no pod is ready", Derive: &series.Derived{
+	return series.Definition{Name: OutageGuard, Unit: judge.UnitYesNo, Description: "whether no pod is ready", Derive: &series.Derived{
 		Inputs: []string{SeriesReadyPods}, Value: func(in []float64) float64 { return BoolValue(in[0] <= 0).Num },
 	}}
 }
@@ -53,14 +53,14 @@ func DefineOutageSeries() series.Definition {
 // PodBoundGuardDescriptions maps the ids of the rolling update guards to their descriptions.
 func PodBoundGuardDescriptions() map[string]string {
 	return map[string]string{
-		maxPodsGuard:   "pods that all ReplicaSets want together; by default replicas + surge",
-		shortfallGuard: "available pods that are missing below replicas - unavailable; by default none",
+		maxPodsGuard:   "sum of spec.replicas over all ReplicaSets (default limit: replicas + maxSurge)",
+		shortfallGuard: "available pods short of replicas - maxUnavailable (default limit: 0)",
 	}
 }
 
 // DefineShortfallSeries defines the series that shortfallGuard limits.
 func DefineShortfallSeries(lower int) series.Definition {
-	return DefinePodsBelow(SeriesAvailabilityShortfall, "available pods that are missing below the lower fence", SeriesAvailablePods, lower)
+	return DefinePodsBelow(SeriesAvailabilityShortfall, "available pods short of replicas - maxUnavailable", SeriesAvailablePods, lower)
 }
 
 // ConfiguredPodBoundGuards returns the safety checks on maxSurge and maxUnavailable for which the user set a

@@ -24,13 +24,13 @@ import (
 
 // DeploymentSource is embedded in parameters that can be read from a user's Deployment manifest.
 type DeploymentSource struct {
-	File   string  `json:"deployment,omitempty" doc:"manifest of a Deployment of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets, with the budget and the autoscaler beside it"`
+	File   string  `json:"deployment,omitempty" doc:"your Deployment manifest, which fills unset parameters: FILE, FILE#NAMESPACE/NAME, or - for standard input"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
 
 // StatefulSetSource is embedded in parameters that can be read from a user's StatefulSet manifest.
 type StatefulSetSource struct {
-	File   string  `json:"statefulset,omitempty" doc:"manifest of a StatefulSet of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets"`
+	File   string  `json:"statefulset,omitempty" doc:"your StatefulSet manifest, which fills unset parameters: FILE, FILE#NAMESPACE/NAME, or - for standard input"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
 
@@ -59,7 +59,7 @@ func (o *Origin) PredictionNotes() []string {
 	if o == nil {
 		return nil
 	}
-	return append([]string{"values are those of " + o.Description}, o.Notes...)
+	return append([]string{"parameter values were read from " + o.Description}, o.Notes...)
 }
 
 // manifestParams is implemented by parameters that can be read from a manifest.
@@ -90,15 +90,17 @@ func LoadManifest(params any, given func(param string) (dir string, ok bool)) er
 	}
 	switch appsv1.StatefulSetUpdateStrategyType(manifest.StringAt(r.object.Object, "spec", "updateStrategy", "type")) {
 	case appsv1.OnDeleteStatefulSetStrategyType:
-		return scenario.NewFieldError(param, "%s: spec.updateStrategy.type: with OnDelete nothing is updated before somebody deletes pods, "+
-			"and this scenario is about RollingUpdate", r.Description)
+		return scenario.NewFieldError(param,
+			"%s: spec.updateStrategy.type: OnDelete is not supported, because it updates pods only when they are deleted. "+
+				"Use RollingUpdate to run this scenario", r.Description)
 	case appsv1.RecreateStatefulSetStrategyType:
 		return scenario.NewFieldError(param, "%s: spec.updateStrategy.type: Recreate (enabled by default from Kubernetes 1.38 on) "+
 			"is not modelled: it stops all pods on every update. Use RollingUpdate to run this scenario", r.Description)
 	}
 	if _, specified := given("maxReplicas"); !specified && r.ValuesByParam["maxReplicas"] == nil &&
 		slices.ContainsFunc(scenario.DescribeParams(params), func(p scenario.Param) bool { return p.Name == "maxReplicas" }) {
-		return scenario.NewFieldError(param, "%s: no autoscaler stands beside it: name the directory that has both, or set maxReplicas",
+		return scenario.NewFieldError(param,
+			"%s: no autoscaler found for this workload; pass a directory that contains both, or set maxReplicas",
 			r.Description)
 	}
 	r.FieldPathByParam, err = r.FillParams(params, func(param string) bool { _, ok := given(param); return ok })
@@ -186,12 +188,12 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 	found, names := manifest.SelectByKindAndName(all.Objects, kind, name)
 	switch {
 	case len(names) == 0:
-		return nil, fmt.Errorf("%s has no %s", path, kind)
+		return nil, fmt.Errorf("%s contains no %s", path, kind)
 	case len(found) == 0:
-		return nil, fmt.Errorf("%s has no %s %s%s; there are %s", path, kind, name, suggest.DidYouMean(name, names),
+		return nil, fmt.Errorf("%s contains no %s named %s%s; found: %s", path, kind, name, suggest.DidYouMean(name, names),
 			strings.Join(names, ", "))
 	case len(found) > 1:
-		return nil, fmt.Errorf("%s has %d %ss: say which, such as %s#%s", path, len(found), kind, path, names[0])
+		return nil, fmt.Errorf("%s contains %d %ss; select one by name, such as %s#%s", path, len(found), kind, path, names[0])
 	}
 	m, err := ReadWorkload(found[0], manifest.MapAt(found[0].Object, "spec", "template"), append(all.Objects, all.ScaledObjects...))
 	if err != nil {
@@ -239,7 +241,7 @@ func (m *Manifest) readDeployment() error {
 		return err
 	}
 	if d.Spec.Paused {
-		m.Notes = append(m.Notes, "spec.paused holds every update back: this is what happens once it is resumed")
+		m.Notes = append(m.Notes, "spec.paused is true; the result shows what happens after the Deployment is resumed")
 	}
 	defaults := DefaultDeployment(int(ptr.Deref(d.Spec.Replicas, 1)))
 	m.set("replicas", "spec.replicas", defaults.Replicas)
@@ -269,7 +271,7 @@ func (m *Manifest) readStatefulSet() error {
 	}
 	m.set("replicas", "spec.replicas", int(ptr.Deref(s.Spec.Replicas, 1)))
 	if o := s.Spec.Ordinals; o != nil && o.Start > 0 {
-		m.Notes = append(m.Notes, fmt.Sprintf("ordinals count from 0 here, which is your pod %d", o.Start))
+		m.Notes = append(m.Notes, fmt.Sprintf("ordinals in this result start at 0, which corresponds to your pod with ordinal %d", o.Start))
 	}
 	m.set("policy", "spec.podManagementPolicy", cmp.Or(s.Spec.PodManagementPolicy, appsv1.OrderedReadyPodManagement))
 	if r := s.Spec.UpdateStrategy.RollingUpdate; r != nil {
@@ -339,7 +341,7 @@ func (m *Manifest) readPDBs(of map[string]string) error {
 			m.set("unhealthyPodEvictionPolicy", "spec.unhealthyPodEvictionPolicy"+at, *b.Spec.UnhealthyPodEvictionPolicy)
 		}
 	}
-	m.set("budgets", "the number of budgets that select its pods", max(1, found))
+	m.set("budgets", "the number of PodDisruptionBudgets that select its pods", max(1, found))
 	return nil
 }
 
@@ -358,14 +360,14 @@ func (m *Manifest) readAutoscaler() error {
 		m.set("maxReplicas", s.MaxField+" of "+by, s.MaxReplicas)
 		if manifest.MapAt(m.object.Object, "spec")["replicas"] != nil && !m.object.ExportedFromCluster {
 			m.Notes = append(m.Notes,
-				fmt.Sprintf("spec.replicas stands in the manifest, so applying it sets %v replicas whatever %s has made of them",
+				fmt.Sprintf("the manifest sets spec.replicas, so each apply resets the replica count to %v and overrides %s",
 					m.ValuesByParam["replicas"], by))
 			return nil
 		}
 		m.set("field", "spec.replicas", "absent")
 		m.set("replicas", m.FieldPathByParam["minReplicas"], lower)
 		m.from["replicas"] = o
-		m.Notes = append(m.Notes, fmt.Sprintf("replicas are %d, the least that %s allows", lower, by))
+		m.Notes = append(m.Notes, fmt.Sprintf("assuming %d replicas, the minimum that %s allows", lower, by))
 		return nil
 	}
 	return nil

@@ -19,13 +19,13 @@ const (
 // DeploymentParams holds the scenario parameters that configure a Deployment.
 type DeploymentParams struct {
 	DeploymentSource
-	Replicas                int                     `json:"replicas" min:"0" max:"2000" doc:"replicas of the Deployment"`
-	Strategy                string                  `json:"strategy" enum:"RollingUpdate,Recreate" doc:"strategy.type"`
-	MaxSurge                deployment.IntOrPercent `json:"maxSurge" doc:"pods above replicas during an update, a number or a percentage, which is rounded up"`
-	MaxUnavailable          deployment.IntOrPercent `json:"maxUnavailable" doc:"pods that may be missing below replicas, a number or a percentage, which is rounded down"`
-	MinReadySeconds         int                     `json:"minReadySeconds" min:"0" max:"600" doc:"how long a pod must be ready to be available"`
-	ProgressDeadlineSeconds int                     `json:"progressDeadlineSeconds" min:"1" max:"3600" doc:"how long an update may make no progress before it is reported as stuck"`
-	RevisionHistoryLimit    int                     `json:"revisionHistoryLimit" min:"0" max:"100" doc:"old ReplicaSets that are kept"`
+	Replicas                int                     `json:"replicas" min:"0" max:"2000" doc:"spec.replicas of the Deployment"`
+	Strategy                string                  `json:"strategy" enum:"RollingUpdate,Recreate" doc:"update strategy of the Deployment (spec.strategy.type)"`
+	MaxSurge                deployment.IntOrPercent `json:"maxSurge" doc:"pods allowed above replicas during an update: a number, or a percentage (rounded up)"`
+	MaxUnavailable          deployment.IntOrPercent `json:"maxUnavailable" doc:"pods that may be unavailable during an update: a number, or a percentage (rounded down)"`
+	MinReadySeconds         int                     `json:"minReadySeconds" min:"0" max:"600" doc:"seconds that a pod must be ready before it counts as available"`
+	ProgressDeadlineSeconds int                     `json:"progressDeadlineSeconds" min:"1" max:"3600" doc:"seconds without progress after which the update is reported as failed"`
+	RevisionHistoryLimit    int                     `json:"revisionHistoryLimit" min:"0" max:"100" doc:"number of old ReplicaSets to keep"`
 	TerminationDelay        scenario.Duration       `json:"linger" doc:"how long a pod takes to terminate"`
 }
 
@@ -42,7 +42,7 @@ func DefaultDeployment(replicas int) DeploymentParams {
 // (pkg/apis/apps/validation/validation.go, ValidateDeploymentSpec, v1.37.2).
 func (p DeploymentParams) Check() error {
 	if p.ProgressDeadlineSeconds <= p.MinReadySeconds {
-		return scenario.NewFieldError("progressDeadlineSeconds", "%d is no deadline, expected more than minReadySeconds, which is %d",
+		return scenario.NewFieldError("progressDeadlineSeconds", "%d must be greater than minReadySeconds (%d)",
 			p.ProgressDeadlineSeconds, p.MinReadySeconds)
 	}
 	if p.Strategy == Recreate {

@@ -20,10 +20,10 @@ func (k ClaimBuilder) PodCountClaims(window series.Window) []judge.Claim {
 	}
 	return []judge.Claim{{
 		ID: "pods-follow", Title: "Pod creations and deletions",
-		Sentence: "no pod is made beyond what its ReplicaSet wants, and none goes before it wants fewer",
-		Basis:    []string{"pkg/controller/replicaset/replica_set.go, manageReplicas: the difference between the pods and spec.replicas"},
+		Sentence: "pods are created and deleted only to match their ReplicaSet's spec.replicas",
+		Basis:    []string{"pkg/controller/replicaset/replica_set.go, manageReplicas: compares the pod count with spec.replicas"},
 		Check: judge.StateTransitionCheck{
-			SeriesNames: of, ModelDescription: "only pods that are wanted", Window: window,
+			SeriesNames: of, ModelDescription: "pods follow spec.replicas", Window: window,
 			NewValidator: func() judge.StateValidator { return (&podCountChecker{versions: k.TemplateVersions}).next },
 		},
 	}}
@@ -54,9 +54,9 @@ func (f *podCountChecker) next(state []series.Value) error {
 		lower, upper := min(size, f.before[i]), max(size, f.before[i])
 		switch was := f.last[2*i+1].Num; {
 		case pods > was && pods > upper:
-			return fmt.Errorf("%s has %g pods and its ReplicaSet wants %g", v, pods, size)
+			return fmt.Errorf("version %s has %g pods, more than its ReplicaSet's spec.replicas of %g", v, pods, size)
 		case pods < was && pods < lower:
-			return fmt.Errorf("a pod of %s went: %g are left and its ReplicaSet wants %g", v, pods, size)
+			return fmt.Errorf("a pod of %s was deleted, leaving %g, fewer than its ReplicaSet's spec.replicas of %g", v, pods, size)
 		}
 		if pods == size {
 			f.before[i] = size

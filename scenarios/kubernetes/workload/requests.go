@@ -19,7 +19,7 @@ func (k ClaimBuilder) AddRequestPredictions(out *judge.Prediction, p ServingPara
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.requestSeries()...)
 	out.Claims = append(out.Claims, k.LostRequestClaims(p, startup, window)...)
 	errorGuard, latencyGuard := judge.RequestGuards(driver.HTTPClient, RequestGuardDescriptions(), limits, defaultErrorLimit, window)
-	errorGuard.Basis = []string{"an update that keeps its promise loses no request"}
+	errorGuard.Basis = []string{"a zero-downtime update fails no request"}
 	errorGuard.PredictedWorst = p.peakErrorPercent(k.Deployment, startup)
 	out.Guards = append(out.Guards, errorGuard, latencyGuard)
 	out.TrafficMeasures = append(out.TrafficMeasures, judge.TrafficMeasure{
@@ -44,8 +44,8 @@ const defaultErrorLimit = 0
 // apply to real pods only.
 func RequestGuardDescriptions() map[string]string {
 	return map[string]string{
-		judge.ErrorsGuard:  "failed requests, in percent of those of one second, where pods are real",
-		judge.LatencyGuard: "the 99th percentile of one second's answers, in milliseconds from when they were due, where pods are real",
+		judge.ErrorsGuard:  "percentage of requests that fail in one second (real pods only)",
+		judge.LatencyGuard: "p99 latency over one second, in ms from each request's scheduled send time (real pods only)",
 	}
 }
 
@@ -68,12 +68,17 @@ const (
 
 // Source references for the claims about requests.
 const (
-	refSigterm             = "pkg/kubelet/kuberuntime/kuberuntime_container.go:896, 915 (v1.37.2): the preStop sleep, then SIGTERM"
-	refTerminatingEndpoint = "k8s.io/endpointslice/utils.go:39 (v0.37.2): a pod that terminates is not ready from its deletion on, but serving as long as it is Ready"
-	refProxyFallback       = "pkg/proxy/topology.go:74 (v1.37.2): without a ready endpoint requests go to those that are serving and terminating"
-	refNoEndpoints         = "pkg/proxy/iptables/proxier.go:889 (v1.37.2): a Service without endpoints rejects connections, by ICMP, of which Linux sends one client few (kubernetes#90810): others time out"
-	refProxySync           = "pkg/proxy/runner/bounded_frequency_runner.go:136 (v1.37.2): kube-proxy waits for minSyncPeriod, 1 s, after each write of its rules"
-	refNoRetry             = "the client sends each request once"
+	refSigterm = "pkg/kubelet/kuberuntime/kuberuntime_container.go:896, 915 (v1.37.2): the " +
+		"kubelet runs the preStop sleep, then sends SIGTERM"
+	refTerminatingEndpoint = "k8s.io/endpointslice/utils.go:39 (v0.37.2): a terminating pod's endpoint is " +
+		"not ready, but is serving while the pod is Ready"
+	refProxyFallback = "pkg/proxy/topology.go:74 (v1.37.2): without a ready endpoint, kube-proxy " +
+		"routes to terminating endpoints that are serving"
+	refNoEndpoints = "pkg/proxy/iptables/proxier.go:889 (v1.37.2): a Service without endpoints " +
+		"rejects connections by ICMP; Linux rate-limits those replies, so most requests time out (kubernetes#90810)"
+	refProxySync = "pkg/proxy/runner/bounded_frequency_runner.go:136 (v1.37.2): kube-proxy waits " +
+		"for minSyncPeriod (1 s) between rule updates"
+	refNoRetry = "the client does not retry requests"
 )
 
 // RequestLoss is the predicted effect of an update on requests.
@@ -102,13 +107,14 @@ func (p ServingParams) PredictRequestLoss(d DeploymentParams, startup time.Durat
 	case lower == 0:
 		return p.lossWithOutage(d, startup)
 	case p.servingTimeAfterDeletion(d) >= p.safeShutdownDelay():
-		return RequestLoss{Explanation: fmt.Sprintf("no request is lost: each pod serves on for longer than the %s in which it may still be led to",
+		return RequestLoss{Explanation: fmt.Sprintf(
+			"no request fails, because each deleted pod keeps serving for the %s in which kube-proxy may still route to it",
 			staleRouteTime), SourceRefs: []string{refSigterm, refTerminatingEndpoint, refProxySync}}
 	}
 	each := maxStaleRouteTime(d) + p.WorkPerRequest.AsTimeDuration()
 	return RequestLoss{
 		MaxFailed: p.requests(each) * int64(d.Replicas) / int64(lower),
-		Explanation: fmt.Sprintf("at most the requests of %s are lost, each pod its part of them: those that are still led to a pod that accepts none",
+		Explanation: fmt.Sprintf("each deleted pod fails its share of requests for at most %s, until kube-proxy stops routing to it",
 			each), SourceRefs: []string{refSigterm, refTerminatingEndpoint, refProxySync},
 	}
 }
@@ -145,7 +151,8 @@ func (p ServingParams) lossWithOutage(d DeploymentParams, startup time.Duration)
 	}
 	return RequestLoss{
 		MinFailed: lower, MaxFailed: p.requests(upper), MinOutage: outage,
-		Explanation: fmt.Sprintf("the old pods answer until SIGTERM, %s after their deletion, and the new ones only after their start-up, %s: what is sent between fails",
+		Explanation: fmt.Sprintf(
+			"requests fail between the old pods' shutdown (%s after deletion) and the end of the new pods' startup (%s)",
 			p.servingTimeAfterDeletion(d), startup),
 		SourceRefs: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refNoEndpoints, refNoRetry},
 	}
@@ -159,9 +166,9 @@ func (p ServingParams) lossWithRecreate(d DeploymentParams, startup time.Duratio
 		MaxFailed: p.requests(startup + MaxPodStartTime + MaxReactionTime + p.TerminationTime() - p.PreStopSleep.AsTimeDuration() +
 			staleRouteTime),
 		MinOutage: startup,
-		Explanation: fmt.Sprintf("the new pods are made only when the old ones have ended: what is sent during their start-up, %s, fails, and more",
+		Explanation: fmt.Sprintf("requests fail for at least the new pods' startup time (%s), because Recreate stops all old pods first",
 			startup),
-		SourceRefs: []string{"pkg/controller/deployment/recreate.go:99 (v1.37.2): nothing is made until all old pods have ended",
+		SourceRefs: []string{"pkg/controller/deployment/recreate.go:99 (v1.37.2): new pods are created only after all old pods have exited",
 			refProxyFallback, refNoEndpoints, refNoRetry},
 	}
 }
@@ -205,7 +212,7 @@ func (k ClaimBuilder) LostRequestClaims(p ServingParams, startup time.Duration, 
 	if cost.MinOutage >= time.Second {
 		out = append(out, judge.Claim{
 			ID: "unserved", Title: "Responses during the outage",
-			Sentence: "no request is answered from the end of the last old pod to the readiness of the first new one",
+			Sentence: "no request succeeds between the exit of the last old pod and the readiness of the first new pod",
 			Basis:    []string{refProxyFallback, refNoEndpoints, refNoRetry}, Check: expectNoResponse(seriesRoutablePods, window),
 		})
 	}
@@ -231,7 +238,7 @@ func (k ClaimBuilder) responseClaims(startup time.Duration, window series.Window
 		}
 		out = append(out, judge.Claim{
 			ID: "answers-" + v, Title: "Responses from unready " + v + " pods",
-			Sentence: v + " answers only while a pod of it is ready, terminating or not",
+			Sentence: v + " serves requests only while one of its pods is Ready, even if that pod is terminating",
 			Basis:    []string{refTerminatingEndpoint, refProxyFallback},
 			Check:    expectNoResponse(routablePodsSeries(v), window, v),
 		})
@@ -245,7 +252,8 @@ func (k ClaimBuilder) lossWindowClaim(p ServingParams, window series.Window) jud
 	serves := p.servingTimeAfterDeletion(k.Deployment)
 	return judge.Claim{
 		ID: "lost-only-then", Title: "Failures outside pod shutdown",
-		Sentence: fmt.Sprintf("no request fails but from SIGTERM, %s after the first deletion, to %s after pods are ready and none terminates",
+		Sentence: fmt.Sprintf("requests fail only between SIGTERM (%s after the first pod deletion) and %s "+
+			"after the last pod has terminated and a new one is ready",
 			serves, staleRouteTime),
 		Basis: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refProxySync},
 		Check: judge.RequestCountCheck{Client: driver.HTTPClient, CountedKind: judge.RequestsFailed, Causes: p.causes(),
@@ -265,14 +273,14 @@ func expectNoResponse(readyPods string, window series.Window, versions ...string
 
 // requestSeries defines the pod series that the request claims use.
 func (k ClaimBuilder) requestSeries() []series.Definition {
-	const doc = "pods that are ready, terminating ones included"
+	const doc = "Ready pods, including terminating ones"
 	routable := func(v *series.ObjectView) bool { return v.HasCondition("Ready", "True") }
 	var out []series.Definition
 	for _, v := range k.TemplateVersions {
 		out = append(out, DefinePodCount(routablePodsSeries(v), v, doc, routable))
 	}
 	return append(out, DefinePodCount(seriesRoutablePods, "", doc, routable),
-		series.Definition{Name: seriesInTransition, Description: "1 while a pod terminates or none is ready", Derive: &series.Derived{
+		series.Definition{Name: seriesInTransition, Description: "1 while a pod is terminating or no pod is ready", Derive: &series.Derived{
 			Inputs: []string{seriesTerminatingPods, SeriesReadyPods},
 			Value:  func(in []float64) float64 { return BoolValue(in[0] > 0 || in[1] < 1).Num },
 		}})

@@ -24,11 +24,11 @@ func (k ClaimBuilder) ScalingStepsClaim(window series.Window, lower int) judge.C
 	}
 	return judge.Claim{
 		ID: "moves", Title: "ReplicaSet scaling steps",
-		Sentence: "every change of a ReplicaSet's size is a write of the controller's loop, from a state that it can have seen",
+		Sentence: "every change of a ReplicaSet's size is one that the simulated Deployment controller could make",
 		Basis: k.SourceRefs(deployment.RuleNewReplicaSetSize, deployment.RuleCleanupUnhealthyPods,
 			deployment.RuleScaleDownOldReplicaSets, deployment.RuleProportionalScaling),
 		Check: judge.StateTransitionCheck{
-			SeriesNames: of, ModelDescription: "only moves of the model", MinTransitions: lower, Window: window,
+			SeriesNames: of, ModelDescription: "only predicted scaling steps", MinTransitions: lower, Window: window,
 			NewValidator: func() judge.StateValidator {
 				return (&scalingChecker{spec: k.Deployment.ModelSpec(), versions: k.TemplateVersions, running: running}).next
 			},

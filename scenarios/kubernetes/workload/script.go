@@ -92,10 +92,11 @@ func (s *Script) AddFinalSteps(quiet time.Duration) {
 	s.AddStep(StepQuietPeriod, s.WaitWhileAlive(quiet))
 	s.AddStep(StepLivenessCheck,
 		s.Patch(`{"metadata":{"labels":{%q:"yes"}},"spec":{"revisionHistoryLimit":%d}}`, LivenessCheckLabel, s.historyLimit+1),
-		s.WithTimeout(ControllerTimeout, s.WaitUntil("an answer", s.resources[0], func(v *series.ObjectView) bool {
-			value, _ := ReadLivenessCheck(v)
-			return value.Num == 1
-		})))
+		s.WithTimeout(ControllerTimeout,
+			s.WaitUntil("the controller's response to a liveness check", s.resources[0], func(v *series.ObjectView) bool {
+				value, _ := ReadLivenessCheck(v)
+				return value.Num == 1
+			})))
 }
 
 // InvalidateRunOnError returns an action that runs wait and reports its error as a failed set-up. A timeout then
@@ -103,7 +104,7 @@ func (s *Script) AddFinalSteps(quiet time.Duration) {
 func InvalidateRunOnError(wait Action) Action {
 	return func(ctx context.Context) error {
 		if err := wait(ctx); err != nil {
-			return fmt.Errorf("the set-up failed: %v", err)
+			return fmt.Errorf("setup failed before the test began: %v", err)
 		}
 		return nil
 	}
@@ -191,7 +192,7 @@ func (s *Script) WaitUntilUnchanged(d time.Duration) Action {
 
 // waitObserved waits until the controller has observed the script's last write.
 func (s *Script) waitObserved(ctx context.Context) error {
-	return s.WaitFor(ctx, "our last write observed", s.resources[0], s.Timeout, s.observedLastWrite)
+	return s.WaitFor(ctx, "an up-to-date status.observedGeneration", s.resources[0], s.Timeout, s.observedLastWrite)
 }
 
 func (s *Script) observedLastWrite(v *series.ObjectView) bool {

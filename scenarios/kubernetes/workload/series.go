@@ -88,17 +88,17 @@ func PDBSeriesDefinitions() []series.Definition {
 func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 	defs := []series.Definition{
 		ofDeployment(SeriesSpecReplicas, "spec.replicas of the Deployment", readSpecReplicas),
-		ofDeployment(SeriesTemplateVersion, "version of the Deployment's template", readTemplateVersion),
+		ofDeployment(SeriesTemplateVersion, "version of the Deployment's pod template", readTemplateVersion),
 		ofDeployment(SeriesRevision, "revision of the Deployment", func(v *series.ObjectView) (series.Value, bool) {
 			text := v.Metadata.Annotations[revisionAnnotation]
 			return series.Text(text), text != ""
 		}),
-		ofDeployment(SeriesProgressingCondition, "condition Progressing, status and reason", ConditionReader("Progressing")),
+		ofDeployment(SeriesProgressingCondition, "status and reason of the Progressing condition", ConditionReader("Progressing")),
 		ofDeployment(seriesRolloutComplete, "1 while the rollout of the last version is complete",
 			func(v *series.ObjectView) (series.Value, bool) {
 				return BoolValue(IsRolloutComplete(v, versions[len(versions)-1])), true
 			}),
-		ofDeployment(seriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
+		ofDeployment(seriesControllerAlive, "1 once the controller has responded to the liveness check", ReadLivenessCheck),
 	}
 	var desired, available, live []string
 	for _, v := range versions {
@@ -109,27 +109,27 @@ func DeploymentSeriesDefinitions(versions ...string) []series.Definition {
 				func(w *series.ObjectView) float64 { return float64(w.Status.Replicas) }),
 			replicaSets(AvailablePodsSeries(v), v, "status.availableReplicas",
 				func(w *series.ObjectView) float64 { return float64(w.Status.AvailableReplicas) }),
-			replicaSets(desiredAnnotationOf(v), v, "annotation desired-replicas", annotation(desiredAnnotation)),
-			replicaSets(maxAnnotationOf(v), v, "annotation max-replicas", annotation(maxAnnotation)),
-			replicaSets(RevisionSeries(v), v, "annotation revision", annotation(revisionAnnotation)),
-			replicaSets(ReplicaSetCountSeries(v), v, "number", func(*series.ObjectView) float64 { return 1 }),
-			DefinePodCount(unfinishedOf(v), v, "pods that have not ended", isUnfinished),
-			DefinePodCount(NonTerminatingPodsSeries(v), v, "pods that do not terminate", IsNotTerminating),
+			replicaSets(desiredAnnotationOf(v), v, "desired-replicas annotation", annotation(desiredAnnotation)),
+			replicaSets(maxAnnotationOf(v), v, "max-replicas annotation", annotation(maxAnnotation)),
+			replicaSets(RevisionSeries(v), v, "revision annotation", annotation(revisionAnnotation)),
+			replicaSets(ReplicaSetCountSeries(v), v, "count", func(*series.ObjectView) float64 { return 1 }),
+			DefinePodCount(unfinishedOf(v), v, "pods that have not exited", isUnfinished),
+			DefinePodCount(NonTerminatingPodsSeries(v), v, "non-terminating pods", IsNotTerminating),
 			DefinePodCount(ReadyPodsSeries(v), v, "ready pods", isReady),
 		)
 		desired, available, live = append(desired, DesiredReplicasSeries(v)), append(available, AvailablePodsSeries(v)),
 			append(live, NonTerminatingPodsSeries(v))
 	}
 	return append(defs,
-		DefinePodSum(SeriesTotalDesiredPods, "pods that all ReplicaSets want", desired),
-		DefinePodSum(SeriesAvailablePods, "available pods by the ReplicaSets' status", available),
-		DefinePodSum(SeriesNonTerminatingPods, "pods that exist and do not terminate", live),
-		DefinePodCount(seriesTerminatingPods, "", "pods that are being deleted",
+		DefinePodSum(SeriesTotalDesiredPods, "sum of spec.replicas over all ReplicaSets", desired),
+		DefinePodSum(SeriesAvailablePods, "sum of status.availableReplicas over all ReplicaSets", available),
+		DefinePodSum(SeriesNonTerminatingPods, "non-terminating pods", live),
+		DefinePodCount(seriesTerminatingPods, "", "terminating pods",
 			func(v *series.ObjectView) bool { return v.Metadata.DeletionTimestamp != "" }),
 		DefinePodCount(SeriesReadyPods, "", "ready pods", isReady),
-		DefinePodCount(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
-		DefinePodCount(seriesUnfinishedPods, "", "pods that have not ended", isUnfinished),
-		DefineMissingPods(SeriesMissingOldPods, "pods of v1 that its ReplicaSet no longer has", NonTerminatingPodsSeries(V1)),
+		DefinePodCount(SeriesExistingPods, "", "all pods, including terminating ones", func(*series.ObjectView) bool { return true }),
+		DefinePodCount(seriesUnfinishedPods, "", "pods that have not exited", isUnfinished),
+		DefineMissingPods(SeriesMissingOldPods, "spec.replicas minus the non-terminating pods of v1", NonTerminatingPodsSeries(V1)),
 	)
 }
 

@@ -16,8 +16,8 @@ import (
 // ServingParams configures the requests and how real pods handle them during shutdown.
 type ServingParams struct {
 	scenario.RequestParams
-	SIGTERMBehavior string            `json:"shutdown" enum:"drain,exit" doc:"what the program does on SIGTERM, where pods are real: refuse what is new and end what is under way, or exit at once; with linger it first serves on for so long"`
-	PreStopSleep    scenario.Duration `json:"preStop" doc:"how long the kubelet sleeps before it sends SIGTERM, in whole seconds, where pods are real"`
+	SIGTERMBehavior string            `json:"shutdown" enum:"drain,exit" doc:"what real pods do on SIGTERM: drain (finish requests in flight) or exit immediately"`
+	PreStopSleep    scenario.Duration `json:"preStop" doc:"preStop sleep before SIGTERM, in whole seconds (real pods only)"`
 }
 
 // DefaultServing returns parameters for an application that drains on SIGTERM, as most web servers
@@ -36,9 +36,10 @@ func (p ServingParams) Check(d DeploymentParams) error {
 	}
 	switch {
 	case p.PreStopSleep.AsTimeDuration()%time.Second != 0:
-		return scenario.NewFieldError("preStop", "a preStop sleep has whole seconds, not %s", p.PreStopSleep)
+		return scenario.NewFieldError("preStop", "the preStop sleep must be a whole number of seconds, got %s", p.PreStopSleep)
 	case p.SIGTERMBehavior == driver.OnTermExit && d.TerminationDelay > 0:
-		return scenario.NewFieldError("linger", "%s contradicts shutdown: exit: a program that exits at once does not linger",
+		return scenario.NewFieldError("linger",
+			"linger=%s conflicts with shutdown=exit, which stops the pod immediately; set linger=0s or shutdown=drain",
 			d.TerminationDelay)
 	}
 	return nil

@@ -44,12 +44,13 @@ func (s *StatefulSetScript) AddDeployStep() {
 // WaitForUpdatedPods waits until the controller has observed the current spec, the given number of pods are at
 // the update revision, all replicas are ready, and nothing changes any more.
 func (s *StatefulSetScript) WaitForUpdatedPods(version string, pods int) Action {
-	return ChainActions(s.WaitUntil(fmt.Sprintf("%d pods at %s", pods, version), ResourceStatefulSets, func(v *series.ObjectView) bool {
-		n := s.StatefulSet.Replicas
-		return v.Metadata.Name == ObjectName && IsGenerationObserved(v) &&
-			TemplateVersion(v) == version &&
-			v.Status.UpdatedReplicas == pods && v.Status.ReadyReplicas == n && v.Status.Replicas == n
-	}), s.WaitUntilUnchanged(IdleTime))
+	return ChainActions(s.WaitUntil(fmt.Sprintf("%d pods at version %s", pods, version), ResourceStatefulSets,
+		func(v *series.ObjectView) bool {
+			n := s.StatefulSet.Replicas
+			return v.Metadata.Name == ObjectName && IsGenerationObserved(v) &&
+				TemplateVersion(v) == version &&
+				v.Status.UpdatedReplicas == pods && v.Status.ReadyReplicas == n && v.Status.Replicas == n
+		}), s.WaitUntilUnchanged(IdleTime))
 }
 
 // WaitIdle waits until the controller has observed the current spec and nothing changes.

@@ -59,26 +59,27 @@ func StatefulSetSeriesDefinitions(ordinals int, partitions []int, versions ...st
 	defs := ofStatefulSet()
 	for i := range ordinals {
 		defs = append(defs,
-			ofPod(OrdinalPodStateSeries(i), i, "version of the pod, and ? unready, - terminating, ! failed", podState),
+			ofPod(OrdinalPodStateSeries(i), i, "version of the pod, followed by ? if unready, - if terminating, or ! if failed", podState),
 			ofPod(OrdinalVersionSeries(i), i, "version of the pod", podVersion),
-			DefinePodCount(OrdinalHasLivePodSeries(i), "", "1 while the pod exists and does not terminate", func(v *series.ObjectView) bool {
-				return v.Metadata.Name == PodName(i) && IsNotTerminating(v)
-			}),
+			DefinePodCount(OrdinalHasLivePodSeries(i), "", "1 while the pod exists and is not terminating",
+				func(v *series.ObjectView) bool {
+					return v.Metadata.Name == PodName(i) && IsNotTerminating(v)
+				}),
 		)
 	}
 	for _, p := range partitions {
-		defs = append(defs, DefinePodCount(PodsBelowPartitionSeries(p), V1, fmt.Sprintf("live pods of v1 below ordinal %d", p),
+		defs = append(defs, DefinePodCount(PodsBelowPartitionSeries(p), V1, fmt.Sprintf("non-terminating v1 pods below ordinal %d", p),
 			func(v *series.ObjectView) bool {
 				return IsNotTerminating(v) && ordinalOf(v.Metadata.Name) < p
 			}))
 	}
 	for _, v := range versions {
-		defs = append(defs, DefinePodCount(NonTerminatingPodsSeries(v), v, "pods that do not terminate", IsNotTerminating),
+		defs = append(defs, DefinePodCount(NonTerminatingPodsSeries(v), v, "non-terminating pods", IsNotTerminating),
 			DefinePodCount(ReadyPodsSeries(v), v, "ready pods", isReady))
 	}
 	return append(defs,
 		DefinePodCount(SeriesReadyPods, "", "ready pods", isReady),
-		DefinePodCount(SeriesExistingPods, "", "pods that exist", func(*series.ObjectView) bool { return true }),
+		DefinePodCount(SeriesExistingPods, "", "all pods, including terminating ones", func(*series.ObjectView) bool { return true }),
 	)
 }
 
@@ -89,15 +90,15 @@ func ofStatefulSet() []series.Definition {
 	name := func(s string) (series.Value, bool) { return series.Text(s), s != "" }
 	return []series.Definition{
 		set(SeriesSpecReplicas, "spec.replicas", readSpecReplicas),
-		set(SeriesTemplateVersion, "version of the template", readTemplateVersion),
-		set(SeriesPartition, "the update's partition", func(v *series.ObjectView) (series.Value, bool) {
+		set(SeriesTemplateVersion, "version of the StatefulSet's pod template", readTemplateVersion),
+		set(SeriesPartition, "spec.updateStrategy.rollingUpdate.partition", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(number(v.Spec.UpdateStrategy.RollingUpdate.Partition)), true
 		}),
-		set(SeriesStoredMaxUnavailable, "maxUnavailable as it is stored", func(v *series.ObjectView) (series.Value, bool) {
+		set(SeriesStoredMaxUnavailable, "maxUnavailable as stored by the API server", func(v *series.ObjectView) (series.Value, bool) {
 			stored := strings.Trim(string(v.Spec.UpdateStrategy.RollingUpdate.MaxUnavailable), `"`)
 			return series.Text(cmp.Or(stored, ValueUnset)), true
 		}),
-		set(SeriesSpecObserved, "1 when the status speaks of the spec as it is", func(v *series.ObjectView) (series.Value, bool) {
+		set(SeriesSpecObserved, "1 when status.observedGeneration is current", func(v *series.ObjectView) (series.Value, bool) {
 			return BoolValue(IsGenerationObserved(v)), true
 		}),
 		set(SeriesCurrentRevision, "status.currentRevision",
@@ -114,7 +115,7 @@ func ofStatefulSet() []series.Definition {
 		set(SeriesStatusReplicas, "status.replicas", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.Replicas)), true
 		}),
-		set(seriesControllerAlive, "1 once the controller observed what it was asked for last", ReadLivenessCheck),
+		set(seriesControllerAlive, "1 once the controller has responded to the liveness check", ReadLivenessCheck),
 	}
 }
 

@@ -15,10 +15,10 @@ import (
 // StatefulSetParams holds the scenario parameters that configure a StatefulSet.
 type StatefulSetParams struct {
 	StatefulSetSource
-	Replicas            int                       `json:"replicas" min:"0" max:"50" doc:"replicas of the StatefulSet"`
-	Partition           int                       `json:"partition" min:"0" max:"1000" doc:"updateStrategy.rollingUpdate.partition: ordinals below it stay"`
-	PodManagementPolicy string                    `json:"policy" enum:"OrderedReady,Parallel" doc:"podManagementPolicy"`
-	MaxUnavailable      intorpercent.IntOrPercent `json:"maxUnavailable" unset:"0" doc:"pods that an update may have down at once, a number or a percentage, which is rounded down, to at least 1; 0 leaves it unset"`
+	Replicas            int                       `json:"replicas" min:"0" max:"50" doc:"spec.replicas of the StatefulSet"`
+	Partition           int                       `json:"partition" min:"0" max:"1000" doc:"rolling update partition; pods with a lower ordinal are not updated"`
+	PodManagementPolicy string                    `json:"policy" enum:"OrderedReady,Parallel" doc:"spec.podManagementPolicy of the StatefulSet"`
+	MaxUnavailable      intorpercent.IntOrPercent `json:"maxUnavailable" unset:"0" doc:"pods that may be unavailable during an update: a number or percentage; 0 leaves it unset"`
 	TerminationDelay    scenario.Duration         `json:"linger" doc:"how long a pod takes to terminate"`
 }
 
@@ -30,7 +30,8 @@ func DefaultStatefulSet(replicas int) StatefulSetParams {
 // ModelSpec converts the parameters to the spec that the StatefulSet model uses.
 func (p StatefulSetParams) ModelSpec() statefulset.Spec {
 	return statefulset.Spec{
-		Replicas: p.Replicas, Policy: statefulset.PodManagementPolicy(p.PodManagementPolicy), Partition: p.Partition, MaxUnavailable: p.MaxUnavailable,
+		Replicas: p.Replicas, Policy: statefulset.PodManagementPolicy(p.PodManagementPolicy), Partition: p.Partition,
+		MaxUnavailable: p.MaxUnavailable,
 	}
 }
 
@@ -95,10 +96,12 @@ func (p StatefulSetParams) featureGateNotes(rules statefulset.ReleaseRules, vers
 	case p.MaxUnavailable.Value == 0:
 		return nil
 	case !StoresMaxUnavailable(versions):
-		return []string{fmt.Sprintf("%s drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server",
+		return []string{fmt.Sprintf(
+			"the API server of Kubernetes %s drops maxUnavailable, because the MaxUnavailableStatefulSet feature gate is off",
 			versions[scenario.Kubernetes])}
 	case !rules.MaxUnavailableGateEnabled:
-		return []string{fmt.Sprintf("the controller manager %s ignores maxUnavailable, which is stored: its gate MaxUnavailableStatefulSet is off",
+		return []string{fmt.Sprintf(
+			"kube-controller-manager %s ignores the stored maxUnavailable, because its MaxUnavailableStatefulSet feature gate is off",
 			scenario.ControllerManagerVersion(versions))}
 	}
 	return nil

@@ -42,7 +42,7 @@ func (s *DeploymentScript) Undo(ctx context.Context, revision int) (string, erro
 		return "", err
 	}
 	if err := s.Client.Patch(ctx, d, client.RawPatch(types.JSONPatchType, body)); err != nil {
-		return "", fmt.Errorf("undoing the Deployment: %w", err)
+		return "", fmt.Errorf("rolling back the Deployment: %w", err)
 	}
 	s.lastGeneration = d.Generation
 	return "rolled back", nil

@@ -27,7 +27,7 @@ func (k ClaimBuilder) SourceRefs(rules ...hpa.Rule) []string {
 func (k ClaimBuilder) ScalingActiveClaim(in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "active", Title: "HPA ScalingActive condition",
-		Sentence: "the autoscaler computes a size from the metric all the time", Basis: k.SourceRefs(hpa.RuleScalingActive),
+		Sentence: "the HPA can compute a replica count from its metric throughout the update", Basis: k.SourceRefs(hpa.RuleScalingActive),
 		Check: ExpectAlwaysText(seriesScalingActive, validMetricFound, in),
 	}
 }
@@ -60,7 +60,7 @@ func (k ClaimBuilder) MinSyncsClaim(minimum int, sentence string, in series.Wind
 func (k ClaimBuilder) SteadyStateClaim(replicas string, d time.Duration, in series.Window) judge.Claim {
 	return judge.Claim{
 		ID: "quiet-autoscaler", Title: "HPA steady state",
-		Sentence: "the size does not change after the end, while the autoscaler goes on looking",
+		Sentence: "the replica count stays unchanged at the end of the run, while the HPA keeps syncing",
 		Basis:    k.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
 		Check: judge.NoChangeCheck{SeriesNames: []string{replicas, SeriesDesiredReplicas}, MinQuietDuration: d,
 			LivenessSeries: seriesHeartbeat,

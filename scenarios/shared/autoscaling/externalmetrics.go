@@ -76,7 +76,7 @@ func (r ExternalMetricsStub) Install(ctx context.Context, load int) error {
 		object.SetLabels(map[string]string{"of": name})
 		r.fill(object.Object, value)
 		if err := r.Driver.Client.Create(ctx, object); err != nil {
-			return fmt.Errorf("writing the first metric %s: %w", name, err)
+			return fmt.Errorf("creating the simulated metric %s: %w", name, err)
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func (r ExternalMetricsStub) write(ctx context.Context, name, value string) erro
 	object := externalMetrics.NewObject(r.Driver.Namespace, name)
 	r.fill(object.Object, value)
 	if err := r.Driver.Client.Patch(ctx, object, client.Merge); err != nil {
-		return fmt.Errorf("writing the metric %s: %w", name, err)
+		return fmt.Errorf("updating the simulated metric %s: %w", name, err)
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (s MetricsAPIStub) Install(ctx context.Context, st *driver.Driver) error {
 		return err
 	}
 	if err := st.Client.Create(ctx, definition); err != nil {
-		return fmt.Errorf("defining the metrics API: %w", err)
+		return fmt.Errorf("creating the CRD of the simulated metrics API: %w", err)
 	}
 	for {
 		list := &unstructured.UnstructuredList{}
@@ -61,7 +61,7 @@ func (s MetricsAPIStub) Install(ctx context.Context, st *driver.Driver) error {
 			return nil
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("the metrics API does not answer: %w", err)
+			return fmt.Errorf("the simulated metrics API is not responding: %w", err)
 		}
 		if err := st.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err

@@ -37,11 +37,11 @@ const validMetricFound = "True/ValidMetricFound"
 // invisible.
 func HPASeriesDefinitions(pulse func(series.CurrentMetric) (text string, ok bool)) []series.Definition {
 	return []series.Definition{
-		DefineHPASeries(SeriesDesiredReplicas, "status.desiredReplicas of the autoscaler", func(v *series.ObjectView) (series.Value, bool) {
+		DefineHPASeries(SeriesDesiredReplicas, "status.desiredReplicas of the HPA", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Number(float64(v.Status.DesiredReplicas)), len(v.Status.Conditions) > 0
 		}),
-		DefineHPASeries(seriesScalingActive, "condition ScalingActive of the autoscaler, status and reason", readScalingActive),
-		DefineHPASeries(seriesHeartbeat, "the counter as the autoscaler computed it", MetricValueReader(pulse)),
+		DefineHPASeries(seriesScalingActive, "status and reason of the HPA's ScalingActive condition", readScalingActive),
+		DefineHPASeries(seriesHeartbeat, "heartbeat counter that the HPA last read", MetricValueReader(pulse)),
 	}
 }
 

@@ -25,11 +25,11 @@ const pods = "pods"
 
 // ErrNoInventory reports that a run's parameters lack the list of objects in the user's manifests,
 // which is filled in when the run is planned.
-var ErrNoInventory = errors.New("the parameters do not say what the fleet has: plan the run again")
+var ErrNoInventory = errors.New("the run's parameters are missing the list of objects in the manifests; start a new run")
 
 // ManifestsChangedError reports that the manifests at path changed after the run was planned.
 func ManifestsChangedError(path string) error {
-	return fmt.Errorf("the manifests below %s are not those that the run was planned for: plan it again", path)
+	return fmt.Errorf("the manifests in %s changed after the run was planned; start a new run", path)
 }
 
 // RejectionLogName is the component name under which objects that the API server rejects are
@@ -104,7 +104,7 @@ func placeholderFor(ref manifest.Reference) *unstructured.Unstructured {
 
 func ensure(ctx context.Context, st *driver.Driver, o client.Object) error {
 	if err := st.Client.Create(ctx, o); client.IgnoreAlreadyExists(err) != nil {
-		return fmt.Errorf("making %s %s: %w", o.GetObjectKind().GroupVersionKind().Kind, o.GetName(), err)
+		return fmt.Errorf("creating %s %s: %w", o.GetObjectKind().GroupVersionKind().Kind, o.GetName(), err)
 	}
 	return nil
 }

@@ -47,9 +47,9 @@ type ObjectsAcceptedCheck struct {
 
 func (c ObjectsAcceptedCheck) Predicted() string {
 	if n := len(c.Problems) + c.Invalid; n > 0 {
-		return fmt.Sprintf("all but %d", n)
+		return fmt.Sprintf("all objects except %d", n)
 	}
-	return "everything"
+	return "all objects"
 }
 
 func (c ObjectsAcceptedCheck) Expected() []series.Value {
@@ -61,7 +61,7 @@ func (ObjectsAcceptedCheck) Series() []string { return []string{SeriesRejected} 
 func (c ObjectsAcceptedCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(series.Window{FirstStep: StepDeploy, LastStep: StepDeploy})
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", StepDeploy), nil
+		return judge.Inconclusivef("the run ended before step %q finished", StepDeploy), nil
 	}
 	rejected, err := set.Get(SeriesRejected)
 	if err != nil {
@@ -75,11 +75,12 @@ func (c ObjectsAcceptedCheck) Eval(set *series.Set) (judge.Finding, error) {
 		texts = append(texts, p.Value.Text)
 	}
 	if len(texts) == 0 {
-		return judge.Finding{Status: judge.StatusHeld, Observed: "everything", SampleCount: c.Objects}, nil
+		return judge.Finding{Status: judge.StatusHeld, Observed: "all objects", SampleCount: c.Objects}, nil
 	}
 	f := judge.Inconclusivef("%s", FormatNameList(texts))
 	if c.Detailed {
-		f.Observed, f.Detail = fmt.Sprintf("%d problems", len(texts)), &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}}
+		f.Observed, f.Detail = fmt.Sprintf("%d problems", len(texts)),
+			&judge.Table{Title: "Manifests that could not be loaded", Head: []string{"problem"}}
 		for _, text := range texts {
 			f.Detail.Rows = append(f.Detail.Rows, []string{text})
 		}
