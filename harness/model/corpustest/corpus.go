@@ -146,7 +146,7 @@ func ParseGroup[G ~string](name string, all []G) (G, error) {
 func ParseVersionGroups[G ~string](words []string, all []G) ([]G, error) {
 	switch {
 	case len(words) == 0:
-		return nil, errors.New("\"versions\" must be followed by a version group or \"all\"")
+		return nil, errors.New("versions must be followed by a version group or all")
 	case len(words) == 1 && words[0] == "all":
 		return all, nil
 	}

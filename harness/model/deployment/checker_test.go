@@ -236,7 +236,7 @@ func TestCheckerNamesTheIllegalWrite(t *testing.T) {
 				"model allows v2 → 3, v1 → 8"},
 		{"old one first", [][4]int{{1, 8, 10, 10}}, "v1 10 → 8: "},
 		{"one too many", [][4]int{{2, 3, 0, 0}, {1, 7, 10, 10}}, "v1 10 → 7: "},
-		{"further than the fencepost", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {2, 6, 0, 0}},
+		{"beyond maxSurge", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {2, 6, 0, 0}},
 			"v2 3 → 6: with 10 desired, 3 surge, 2 unavailable, old v1 8 (10 available), new v2 3 (0 available) the model allows v2 → 5"},
 		{"before the new pod", [][4]int{{2, 3, 0, 0}, {1, 8, 10, 10}, {1, 8, 8, 8}, {2, 5, 0, 0}, {2, 5, 5, 0}, {1, 7, 8, 8}},
 			"v1 8 → 7: "},
@@ -278,7 +278,7 @@ func TestCheckerAllowsStaleViewExceptOfWrittenReplicaSet(t *testing.T) {
 	must(observe("v2", 5, 5, 2))
 	must(observe("v1", 7, 8, 8)) // based on the version of v2 with one available pod
 	if err := observe("v1", 5, 8, 8); err == nil {
-		t.Error("two more went for the one pod that is left")
+		t.Error("two more pods removed after one became available")
 	}
 }
 

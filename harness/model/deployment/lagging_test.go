@@ -79,9 +79,9 @@ func TestARolloverCanExceedTheFencepostsWithLag(t *testing.T) {
 		}
 	}
 	if above == 0 || below == 0 {
-		t.Errorf("%d times above, %d below; both were seen", above, below)
+		t.Errorf("%d runs exceeded maxSurge and %d exceeded maxUnavailable; want both to occur", above, below)
 	}
-	t.Logf("of 6000 rollovers with lag, %d were above and %d below a fencepost", above, below)
+	t.Logf("of 6000 rollovers with lag, %d exceeded maxSurge and %d exceeded maxUnavailable", above, below)
 }
 
 // Without cache lag, the limits hold from any state that satisfies them.

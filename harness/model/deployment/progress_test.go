@@ -13,7 +13,7 @@ func TestDeadlineIsExceededWithinASecondEitherWay(t *testing.T) {
 		t.Errorf("%+v %t", b, ok)
 	}
 	if _, ok := ProgressDeadlineBounds(math.MaxInt32); ok {
-		t.Error("the largest int32 is no deadline")
+		t.Error("the maximum int32 must disable the deadline")
 	}
 	if b, ok := ProgressDeadlineBounds(0); !ok || b.NotBefore != 0 {
 		t.Errorf("%+v %t", b, ok)

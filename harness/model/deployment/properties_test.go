@@ -55,7 +55,7 @@ func TestAnyViewGivesSaneWrites(t *testing.T) {
 			}
 			if w.ToReplicas > w.FromReplicas && (w.DecidingRule == RuleScaleNewReplicaSet || w.DecidingRule == RuleCreateReplicaSet) &&
 				total-w.FromReplicas+w.ToReplicas > v.Spec.MaxTotalReplicas() {
-				t.Fatalf("above the fencepost: %+v in %s", w, v)
+				t.Fatalf("maxSurge exceeded: %+v in %s", w, v)
 			}
 			total += w.ToReplicas - w.FromReplicas
 			sizes[w.ReplicaSetIndex] = w.ToReplicas
@@ -144,7 +144,7 @@ func TestSimulateMatchesExplore(t *testing.T) {
 		}
 		for version, sizes := range e.SizeSequenceByVersion {
 			if got := trace.SizeSequence(version); !slices.Equal(got, sizes) {
-				t.Fatalf("%s played %v, unique order %v", version, got, sizes)
+				t.Fatalf("%s simulated %v, unique order %v", version, got, sizes)
 			}
 		}
 		final := trace.FinalRow()

@@ -17,7 +17,7 @@ func TestParseErrorsCarryFileAndLine(t *testing.T) {
 		"at evictions replicas=x":                 `x.test:1: replicas: "x" is not a number`,
 		"at evictions pace=3":                     `x.test:1: unknown option "pace=3"`,
 		"at evictions replacement=soon":           `x.test:1: unknown option "replacement=soon"`,
-		"at evictions replicas=1":                 "x.test:1: a case without lines",
+		"at evictions replicas=1":                 "x.test:1: the test case is empty",
 		"at status d:ready":                       "x.test:1: one budget is needed",
 		"budgets minAvailable=1\nat status d:odd": `x.test:2: unknown state of a pod "odd"`,
 		"at answer":                               "x.test:1: a pod is missing",

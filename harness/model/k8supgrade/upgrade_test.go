@@ -20,7 +20,7 @@ func TestUpgradeEffects(t *testing.T) {
 		"a StatefulSet by v1.34.0":      {set, "v1.33.4", "v1.34.0", k8supgrade.PodsRestarted, 3},
 		"a StatefulSet by v1.34.1":      {set, "v1.31.4", "v1.34.1", k8supgrade.PodsRestarted, 3},
 		"from the partition on":         {partitioned, "v1.33.4", "v1.34.0", k8supgrade.PodsRestarted, 1},
-		"none that is deleted by hand":  {byHand, "v1.33.4", "v1.34.0", k8supgrade.NewRevisionOnly, 0},
+		"OnDelete restarts no pod":      {byHand, "v1.33.4", "v1.34.0", k8supgrade.NewRevisionOnly, 0},
 		"one without pods":              {empty, "v1.33.4", "v1.34.0", k8supgrade.NewRevisionOnly, 0},
 		"a StatefulSet by v1.34.2":      {set, "v1.33.4", "v1.34.2", k8supgrade.Untouched, 0},
 		"a StatefulSet within v1.34":    {set, "v1.34.0", "v1.34.3", k8supgrade.Untouched, 0},

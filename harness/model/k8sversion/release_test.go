@@ -41,7 +41,7 @@ func TestKnownReleasesWereRead(t *testing.T) {
 	for _, version := range toolchain.Catalogue()[i].Known {
 		for model, knows := range models {
 			if !knows(version) {
-				t.Errorf("%s: the %s model was not held against its source; the package's documentation says how", version, model)
+				t.Errorf("%s: the %s model was not verified against this release's source; see the package documentation", version, model)
 			}
 		}
 	}

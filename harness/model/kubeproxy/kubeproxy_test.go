@@ -21,12 +21,12 @@ func TestUsablePods(t *testing.T) {
 		of   []Endpoint
 		want string
 	}{
-		"those that are Ready":                   {[]Endpoint{ready("b"), unready("c"), ready("a")}, "[a b]"},
-		"not those that end, while one is Ready": {[]Endpoint{ending("b"), ready("a")}, "[a]"},
-		"those that end and serve, if none is":   {[]Endpoint{ending("b"), unready("c"), {Pod: "d", Terminating: true}}, "[b]"},
-		"none":                                   {nil, "[]"},
-		"one in two slices is one":               {[]Endpoint{ready("a"), ready("a")}, "[a]"},
-		"a Ready one that ends is led to (publishNotReadyAddresses)": {[]Endpoint{{Pod: "a", Ready: true,
+		"ready endpoints": {[]Endpoint{ready("b"), unready("c"), ready("a")}, "[a b]"},
+		"terminating endpoints are skipped while one is ready":    {[]Endpoint{ending("b"), ready("a")}, "[a]"},
+		"serving terminating endpoints are used if none is ready": {[]Endpoint{ending("b"), unready("c"), {Pod: "d", Terminating: true}}, "[b]"},
+		"none":                                  {nil, "[]"},
+		"an endpoint in two slices counts once": {[]Endpoint{ready("a"), ready("a")}, "[a]"},
+		"a ready terminating endpoint is used (publishNotReadyAddresses)": {[]Endpoint{{Pod: "a", Ready: true,
 			Serving: true, Terminating: true}}, "[a]"},
 	} {
 		if got := fmt.Sprint(RoutablePods(c.of)); got != c.want {
@@ -75,13 +75,13 @@ func TestRulesReflectEndpointsAtSyncStart(t *testing.T) {
 		said    []LogEntry
 		want    string
 	}{
-		"what is listed was known before": {[]SliceChange{listed}, logEntries(t, "begins 10", "writes 20", "done 30"), "[20ms-30ms [a]]"},
-		"a change while they are written waits for the next": {
+		"the initial list is already known": {[]SliceChange{listed}, logEntries(t, "begins 10", "writes 20", "done 30"), "[20ms-30ms [a]]"},
+		"a change during a sync waits for the next sync": {
 			[]SliceChange{listed, at(1000*ms, ready("a"), ready("b")), at(1020*ms, ready("b"))},
 			logEntries(t, "told 1001", "begins 1002", "told 1021", "writes 1030", "done 1050", "begins 2050", "writes 2060", "done 2070"),
 			"[1030ms-1050ms [a b]] [2060ms-2070ms [b]]",
 		},
-		"the recorder may be told a little later than kube-proxy": {
+		"the recorder may see a change after kube-proxy": {
 			[]SliceChange{listed, at(1010*ms, ready("a"), ready("b"))},
 			logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"), "[1002ms-1003ms [a b]]",
 		},
@@ -90,30 +90,30 @@ func TestRulesReflectEndpointsAtSyncStart(t *testing.T) {
 			logEntries(t, "begins 1001", "writes 1001", "done 1003", "told 1010", "begins 2003", "writes 2004", "done 2005"),
 			"[1001ms-1003ms [a]] [2004ms-2005ms [b]]",
 		},
-		"what failed is not in force": {
+		"a failed sync has no effect": {
 			[]SliceChange{listed, at(1000*ms, ready("b"))},
 			logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002",
 				"fails 1003", "done 1004", "begins 2000", "writes 2001", "done 2002"),
 			"[11ms-12ms [a]] [2001ms-2002ms [b]]",
 		},
-		"the same rules are not new ones": {
+		"unchanged rules are not repeated": {
 			[]SliceChange{listed, at(1000*ms, ready("a"), unready("b"))},
 			logEntries(t, "begins 10", "writes 11", "done 12", "told 1000", "begins 1001", "writes 1002", "done 1003"), "[11ms-12ms [a]]",
 		},
 		"all slices count": {
 			[]SliceChange{listed, other}, logEntries(t, "told 5000", "begins 5001", "writes 5002", "done 5003"), "[5002ms-5003ms [a z]]",
 		},
-		"a slice that is deleted has nothing": {
+		"a deleted slice has no endpoints": {
 			[]SliceChange{listed, at(1000 * ms)}, logEntries(t, "told 1000", "begins 1001", "writes 1002", "done 1003"),
 			"[1002ms-1003ms []]",
 		},
-		"of more that it was told of, the nearest is meant": {
+		"the nearest of several notifications is used": {
 			[]SliceChange{listed, at(1000*ms, ready("b"))},
 			logEntries(t, "told 300", "begins 301", "writes 302", "done 303", "told 999", "begins 1400",
 				"writes 1401", "done 1402", "told 1500"),
 			"[302ms-303ms [a]] [1401ms-1402ms [b]]",
 		},
-		"a change while a round begins to write is not in it, although it is told of before": {
+		"a change at the start of a sync is deferred although it was logged earlier": {
 			[]SliceChange{listed, at(1000*ms, ready("b"))},
 			logEntries(t, "begins 990", "told 1001", "writes 1010", "done 1050", "begins 2050", "writes 2051", "done 2052"),
 			"[1010ms-1050ms [a]] [2051ms-2052ms [b]]",
@@ -143,12 +143,12 @@ func TestIncompleteLogIsAnError(t *testing.T) {
 		r    ServiceHistory
 		want string
 	}{
-		"nothing at all": {ServiceHistory{Log: nil}, "did not say when it wrote"},
-		"nothing of the change": {ServiceHistory{[]SliceChange{change}, logEntries(t, "begins 10", "done 12")},
-			"1 changes from 1s to 1s, and kube-proxy of 0"},
-		"of one of two changes": {ServiceHistory{[]SliceChange{change, change}, logEntries(t, "told 1000", "begins 1001", "done 1002")},
+		"nothing at all": {ServiceHistory{Log: nil}, "did not log when it updated"},
+		"the change is not logged": {ServiceHistory{[]SliceChange{change}, logEntries(t, "begins 10", "done 12")},
+			"1 EndpointSlice changes from 1s to 1s, but kube-proxy logged 0"},
+		"one of two changes is logged": {ServiceHistory{[]SliceChange{change, change}, logEntries(t, "told 1000", "begins 1001", "done 1002")},
 			"2 changes"},
-		"of one long after it was": {ServiceHistory{[]SliceChange{change}, logEntries(t, "told 2001", "begins 2001", "done 2002")},
+		"the change is logged too late": {ServiceHistory{[]SliceChange{change}, logEntries(t, "told 2001", "begins 2001", "done 2002")},
 			"1 changes"},
 	} {
 		if _, err := c.r.RoutingRules(); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -49,7 +49,7 @@ func (p *UpdateParams) validate(map[string]string) error {
 		return err
 	}
 	if p.Strategy == workload.Recreate {
-		return scenario.NewFieldError("strategy", "strategy %q creates no surge pods, which this scenario tests; use %s", p.Strategy,
+		return scenario.NewFieldError("strategy", "%q creates no surge pods, which this scenario tests; use %s", p.Strategy,
 			workload.RollingUpdate)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {

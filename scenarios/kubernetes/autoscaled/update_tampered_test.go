@@ -107,13 +107,13 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"the surged count becomes the size": {atTarget, func(tp *enginetest.Recording) { resize(tp, 10) }, []string{"replicas"}},
 		"one pod more":                      {atTarget, func(tp *enginetest.Recording) { resize(tp, 9) }, []string{"replicas"}},
 		"one pod less":                      {atTarget, func(tp *enginetest.Recording) { resize(tp, 7) }, []string{"replicas"}},
-		"the surged count is wanted": {atTarget, func(tp *enginetest.Recording) {
+		"desiredReplicas includes the surge": {atTarget, func(tp *enginetest.Recording) {
 			tp.SetObjectField(firstEventAfter(tp, workload.StepSettle, autoscaling.ResourceHPAs), 10, "status", "desiredReplicas")
 		}, []string{"desired"}},
-		"the autoscaler does not look during the update": {atTarget, func(tp *enginetest.Recording) {
+		"the HPA does not sync during the update": {atTarget, func(tp *enginetest.Recording) {
 			dropHPAEvents(tp, workload.StepUpdate, workload.StepQuietPeriod)
 		}, []string{"syncs"}},
-		"it looks, and cannot read the metric": {atTarget, func(tp *enginetest.Recording) {
+		"the HPA syncs but cannot read the metric": {atTarget, func(tp *enginetest.Recording) {
 			setHPAField(tp, []any{map[string]any{"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric"}},
 				"status", "conditions")
 		}, []string{"active"}},
@@ -126,7 +126,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, []string{"active"}},
-		"it reads something else": {atTarget, func(tp *enginetest.Recording) {
+		"the HPA reads a different value": {atTarget, func(tp *enginetest.Recording) {
 			setHPAField(tp, []any{map[string]any{"resource": map[string]any{"name": "memory",
 				"current": map[string]any{"averageValue": "80Mi"}}}},
 				"status", "currentMetrics")

@@ -81,8 +81,8 @@ func TestClaimsAreWellFormed(t *testing.T) {
 	forEachCase(func(name, version string, p *autoscaled.UpdateParams) {
 		prediction := predict(t, version, p)
 		scenariotest.CheckWellFormed(t, name, prediction)
-		if !slices.ContainsFunc(prediction.Notes, func(n string) bool { return strings.Contains(n, "stub") }) {
-			t.Errorf("%s: no note says that the metrics come from a stub", name)
+		if !slices.ContainsFunc(prediction.Notes, func(n string) bool { return strings.Contains(n, "API is simulated") }) {
+			t.Errorf("%s: no note says that the metrics are simulated", name)
 		}
 	})
 }
@@ -107,17 +107,17 @@ func TestPredictions(t *testing.T) {
 		params   *autoscaled.UpdateParams
 		id, want string
 	}{
-		"at the target nothing moves":                  {at(100, 20, nil), "replicas", "8"},
-		"nor inside the tolerance":                     {at(110, 20, nil), "replicas", "8"},
-		"above it, the update finds the maximum":       {at(130, 12, nil), "replicas", "12"},
-		"which was reached before":                     {at(130, 12, nil), "settled", "8 → 11 → 12"},
-		"below it, the update scales up":               {at(85, 9, nil), "replicas", "8 → 9"},
-		"and again while it lasts":                     {at(85, 10, startup(13*time.Second)), "replicas", "8 → 9 → 10"},
-		"how far is a matter of time":                  {at(85, 40, startup(13*time.Second)), "replicas", "highest 11 to 40 pods"},
-		"not without a surge":                          {at(85, 20, noSurge), "replicas", "8"},
-		"far below it, it takes a larger surge":        {at(60, 20, nil), "replicas", "8"},
-		"such as of everything":                        {at(60, 10, double), "replicas", "highest exactly 10 pods"},
-		"the update is seen more than once in general": {at(100, 20, nil), "syncs", "at least 2 syncs"},
+		"no scaling at the target":                                   {at(100, 20, nil), "replicas", "8"},
+		"no scaling within the tolerance":                            {at(110, 20, nil), "replicas", "8"},
+		"above the target, the update runs at maxReplicas":           {at(130, 12, nil), "replicas", "12"},
+		"above the target, maxReplicas is reached before the update": {at(130, 12, nil), "settled", "8 → 11 → 12"},
+		"below the target, the update scales up":                     {at(85, 9, nil), "replicas", "8 → 9"},
+		"the scale-up repeats during the update":                     {at(85, 10, startup(13*time.Second)), "replicas", "8 → 9 → 10"},
+		"the final size depends on timing":                           {at(85, 40, startup(13*time.Second)), "replicas", "highest 11 to 40 pods"},
+		"not without a surge":                                        {at(85, 20, noSurge), "replicas", "8"},
+		"far below the target, the default surge is too small":       {at(60, 20, nil), "replicas", "8"},
+		"far below the target, a full surge scales up":               {at(60, 10, double), "replicas", "highest exactly 10 pods"},
+		"the update is seen more than once in general":               {at(100, 20, nil), "syncs", "at least 2 syncs"},
 	} {
 		if err := check(c.params); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -134,17 +134,17 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*autoscaled.UpdateParams){
 		"<nil>": nil,
-		`strategy: "Recreate" has no surge, expected RollingUpdate`:                                 func(p *autoscaled.UpdateParams) { p.Strategy = "Recreate" },
-		"replicas: 8 is outside the autoscaler's bounds, expected 9 to 20":                          func(p *autoscaled.UpdateParams) { p.MinReplicas = 9 },
-		"replicas: 8 is outside the autoscaler's bounds, expected 1 to 7":                           func(p *autoscaled.UpdateParams) { p.MaxReplicas = 7 },
-		"maxUnavailable: with no pod left there is no metric, expected at least one pod that stays": func(p *autoscaled.UpdateParams) { p.MaxUnavailable = deployment.Percent(100) },
-		"startup: 1s may be over before the autoscaler looks, expected at least 6s": func(p *autoscaled.UpdateParams) {
+		`strategy: "Recreate" creates no surge pods, which this scenario tests; use RollingUpdate`:                                       func(p *autoscaled.UpdateParams) { p.Strategy = "Recreate" },
+		"replicas: 8 is outside the HPA's minReplicas and maxReplicas; expected 9 to 20":                                                 func(p *autoscaled.UpdateParams) { p.MinReplicas = 9 },
+		"replicas: 8 is outside the HPA's minReplicas and maxReplicas; expected 1 to 7":                                                  func(p *autoscaled.UpdateParams) { p.MaxReplicas = 7 },
+		"maxUnavailable: this value lets all pods be unavailable, which leaves the HPA without metrics; keep at least one pod available": func(p *autoscaled.UpdateParams) { p.MaxUnavailable = deployment.Percent(100) },
+		"startup: with a startup time of 1s, the surge can end between two HPA syncs; use at least 6s": func(p *autoscaled.UpdateParams) {
 			p.PodStartupTime = scenario.Duration(time.Second)
 		},
 		"quiet: 5s is too short, expected at least 10s": func(p *autoscaled.UpdateParams) {
 			p.QuietPeriod = scenario.Duration(5 * time.Second)
 		},
-		"startup: the run would take 10m29s: after 5m0s the autoscaler forgets what it proposed": func(p *autoscaled.UpdateParams) {
+		"startup: the run would take 10m29s, too close to the HPA's 5m0s stabilization window; lower startup or the replica count": func(p *autoscaled.UpdateParams) {
 			p.PodStartupTime = scenario.Duration(5 * time.Minute)
 		},
 		"usage: 0 is too small, expected 1 to 1000": func(p *autoscaled.UpdateParams) { p.UsagePercentOfTarget = 0 },

@@ -29,7 +29,7 @@ func TestRollingUpdateTamperedRequestsBreakClaims(t *testing.T) {
 		"a request is lost although the pods served on": {"kind-four-preStop", func(tp *enginetest.Recording) {
 			tp.FailRequests(updateIntervals(tp)[20:21], "v2", reset, 1)
 		}, "lost"},
-		"more are lost than are led to pods that end": {"kind-four", func(tp *enginetest.Recording) {
+		"more requests fail than stale routes explain": {"kind-four", func(tp *enginetest.Recording) {
 			tp.FailRequests(updateIntervals(tp), "v1", reset, 2)
 			tp.FailRequests(updateIntervals(tp), "v2", reset, 2)
 		}, "lost"},

@@ -52,7 +52,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 		alter     func(tp *enginetest.Recording)
 		claim     string
 	}{
-		"a pod too many is wanted": {"four", func(tp *enginetest.Recording) {
+		"one pod too many is desired": {"four", func(tp *enginetest.Recording) {
 			insertResize(tp, findReplicaSet(tp, "v2", 2, 0), 3)
 		}, "ceiling"},
 		"the new ReplicaSet grows before there is room": {"four", func(tp *enginetest.Recording) {
@@ -74,10 +74,10 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			terminate(tp, at, readyPod(tp, "v1", 1))
 			terminate(tp, at, readyPod(tp, "v1", 2))
 		}, "floor-pods"},
-		"the only possible order is left": {"two", func(tp *enginetest.Recording) {
+		"the scaling order differs": {"two", func(tp *enginetest.Recording) {
 			tp.SetObjectField(findReplicaSet(tp, "v2", 1, 0), 2, "spec", "replicas")
 		}, "sizes-v2"},
-		"a scaling divides the pods otherwise": {"scaled-up", func(tp *enginetest.Recording) {
+		"a scaling is split differently": {"scaled-up", func(tp *enginetest.Recording) {
 			at := tp.IndexOfStepStart("scale")
 			i := tp.IndexOfObject(workload.ResourceReplicaSets, 0, func(o *recording.Object, v *series.ObjectView) bool {
 				return int64(o.ResourceVersion) > 0 && v.Metadata.Annotations["deployment.kubernetes.io/desired-replicas"] == "20" &&
@@ -88,7 +88,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 			}
 			tp.SetObjectField(i, 9, "spec", "replicas")
 		}, "moves"},
-		"new pods are wanted while old ones terminate": {"recreate", func(tp *enginetest.Recording) {
+		"new pods are desired while old ones terminate": {"recreate", func(tp *enginetest.Recording) {
 			at := findReplicaSet(tp, "v1", 0, 0)
 			i := tp.InsertModifiedCopy(at, findReplicaSet(tp, "v2", 4, 0), func(*recording.Object) {})
 			tp.SetObjectField(i, 4, "spec", "replicas")
@@ -113,7 +113,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 				o.Change, o.Name = recording.Added, "one-too-many"
 			})
 		}, "pods-follow"},
-		"an old pod goes before its ReplicaSet wants fewer": {"rollover", func(tp *enginetest.Recording) {
+		"an old pod is deleted before its ReplicaSet shrinks": {"rollover", func(tp *enginetest.Recording) {
 			tp.InsertModifiedCopy(tp.IndexOfStepStart(workload.StepUpdate), readyPod(tp, "v1", 0),
 				func(o *recording.Object) { o.Change = recording.Deleted })
 		}, "pods-follow"},
@@ -125,7 +125,7 @@ func TestRollingUpdateTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, "final-ready"},
-		"a pod appears where none is wanted": {"none", func(tp *enginetest.Recording) {
+		"a pod appears with zero replicas": {"none", func(tp *enginetest.Recording) {
 			fact := enginetest.Load(t, "testdata/rolling-update/four").Records
 			i := slices.IndexFunc(fact, func(f recording.Record) bool {
 				return f.Object != nil && f.Object.Resource == workload.ResourcePods

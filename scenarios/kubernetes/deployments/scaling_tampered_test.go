@@ -19,7 +19,7 @@ func TestScalingTamperedRecordingsBreakClaims(t *testing.T) {
 		"a step between": {func(tp *enginetest.Recording) {
 			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "sizes"},
-		"a size that nobody asked for": {func(tp *enginetest.Recording) {
+		"an unrequested size": {func(tp *enginetest.Recording) {
 			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0, empty), 2, "spec", "replicas")
 		}, "moves"},
 		"a new revision": {func(tp *enginetest.Recording) {

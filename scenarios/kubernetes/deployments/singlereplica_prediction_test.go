@@ -27,13 +27,13 @@ func TestPredictedPeakErrorRate(t *testing.T) {
 		params string
 		want   *float64
 	}{
-		"drain: some of a second, and nobody knows how many": {`{}`, nil},
-		"preStop: none":                       {`{"preStop":"3s"}`, &none},
-		"linger: none":                        {`{"linger":"3s"}`, &none},
-		"no surge: all of a second":           {`{"maxSurge":0,"maxUnavailable":1}`, &all},
-		"no surge and preStop: it depends":    {`{"maxSurge":0,"maxUnavailable":1,"preStop":"3s"}`, nil},
-		"Recreate: all of a second":           {`{"strategy":"Recreate","preStop":"3s"}`, &all},
-		"pods that refuse some by themselves": {`{"preStop":"3s","concurrency":1}`, nil},
+		"drain: the error rate is unpredictable":    {`{}`, nil},
+		"preStop: none":                             {`{"preStop":"3s"}`, &none},
+		"linger: none":                              {`{"linger":"3s"}`, &none},
+		"no surge: all requests of one second fail": {`{"maxSurge":0,"maxUnavailable":1}`, &all},
+		"no surge with preStop: depends on timing":  {`{"maxSurge":0,"maxUnavailable":1,"preStop":"3s"}`, nil},
+		"Recreate: all of a second":                 {`{"strategy":"Recreate","preStop":"3s"}`, &all},
+		"pods with a concurrency limit":             {`{"preStop":"3s","concurrency":1}`, nil},
 	} {
 		p, err := deployments.SingleReplicaRestartScenario.Predict(with(t, c.params),
 			scenario.PredictionInput{Capabilities: cluster.CapabilitiesOf(cluster.ProviderKind)})

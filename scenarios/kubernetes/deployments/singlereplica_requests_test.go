@@ -71,7 +71,7 @@ func TestSingleReplicaTamperedRequestsBreakClaims(t *testing.T) {
 		"a request is lost although the pod served on": {"kind-preStop", func(tp *enginetest.Recording) {
 			tp.FailRequests(servedBy(tp, updateIntervals(tp), "v2")[:1], "v2", refused, 1)
 		}, "lost"},
-		"more are lost than are led to a pod that ends": {"kind-drain", func(tp *enginetest.Recording) {
+		"more requests fail than stale routes explain": {"kind-drain", func(tp *enginetest.Recording) {
 			tp.FailRequests(updateIntervals(tp), "v1", refused, 10)
 			tp.FailRequests(updateIntervals(tp), "v2", refused, 10)
 		}, "lost"},

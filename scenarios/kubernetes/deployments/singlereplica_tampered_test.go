@@ -42,7 +42,7 @@ func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 			tp.InsertModifiedCopy(tp.IndexOfStepStart(workload.StepSettle), tp.IndexOfObject(workload.ResourcePods, 0, of("v1", ready)),
 				func(o *recording.Object) { o.Change = recording.Deleted })
 		}, "floor-pods"},
-		"two new pods are wanted": {"defaults", func(tp *enginetest.Recording) {
+		"two new pods are desired": {"defaults", func(tp *enginetest.Recording) {
 			tp.SetObjectField(tp.IndexOfObject(workload.ResourceReplicaSets, 0,
 				of("v2", func(v *series.ObjectView) bool { return *v.Spec.Replicas == 1 })),
 				2, "spec", "replicas")
@@ -80,7 +80,7 @@ func TestSingleReplicaTamperedRecordingsBreakClaims(t *testing.T) {
 				of("v2", func(v *series.ObjectView) bool { return v.Status.ReadyReplicas == 1 }))
 			tp.SetObjectField(i, 1, "status", "availableReplicas")
 		}, "flap-available"},
-		"a pod that is ready for good is available at once": {"flapping", func(tp *enginetest.Recording) {
+		"a ready pod skips minReadySeconds": {"flapping", func(tp *enginetest.Recording) {
 			i, n := -1, 0
 			for begin := tp.IndexOfStepStart(deployments.StepStaysReady); i < begin; n++ {
 				i = tp.IndexOfObject(workload.ResourceReplicaSets, n,

@@ -109,20 +109,20 @@ func TestPredictions(t *testing.T) {
 		id, want string
 	}{
 		"one pod that must be available is never evicted": {one(func(*eviction.Params) {}), "answers", "429 → 429 → 429"},
-		"and none is made in its place":                   {one(func(*eviction.Params) {}), "live", "1"},
+		"a refused eviction creates no pod":               {one(func(*eviction.Params) {}), "live", "1"},
 		"without a budget there is a gap": {one(func(p *eviction.Params) { p.PDBLimitField = eviction.NoPDB }),
 			"outage", "1.000 s to 6.000 s"},
 		"it has no end if the new pod is never ready": {one(func(p *eviction.Params) {
 			p.PDBLimitField, p.ReplacementReadiness = eviction.NoPDB, eviction.ReplacementNeverReady
 		}), "outage", "0 pods"},
-		"a crash loop is in the way of a drain": {one(func(p *eviction.Params) {
+		"a crash loop blocks a drain": {one(func(p *eviction.Params) {
 			p.UnreadyPods, p.Method = 1, eviction.MethodDrain
 		}), "answers", "429 → 429 → 429"},
-		"but not with AlwaysAllow": {one(func(p *eviction.Params) {
+		"AlwaysAllow evicts a crash-looping pod": {one(func(p *eviction.Params) {
 			p.UnreadyPods, p.Method, p.UnhealthyPodEvictionPolicy = 1, eviction.MethodDrain, "AlwaysAllow"
 		}), "answers", "201"},
 		"a second budget is an error": {params(func(p *eviction.Params) { p.PDBCount = 2 }), "answers", "500 → 500 → 500"},
-		"and a drain gives up at once": {params(func(p *eviction.Params) {
+		"a drain fails at once with two PDBs": {params(func(p *eviction.Params) {
 			p.PDBCount, p.Method = 2, eviction.MethodDrain
 		}), "left-on-node", "3 pods"},
 		"a drain waits for the new pods": {params(func(p *eviction.Params) { p.Method = eviction.MethodDrain }),
@@ -132,7 +132,7 @@ func TestPredictions(t *testing.T) {
 		"a budget that lets the only pod go is a gap too": {one(func(p *eviction.Params) {
 			p.PDBLimitField, p.Evictions = eviction.PDBMaxUnavailable, 1
 		}), "outage", "1.000 s to 6.000 s"},
-		"what is desired by a share of no pods is a race": {one(func(p *eviction.Params) {
+		"desiredHealthy of zero pods is not predicted": {one(func(p *eviction.Params) {
 			p.PDBLimit, p.UnreadyPods, p.UnhealthyPodEvictionPolicy = deployment.Percent(100), 1, "AlwaysAllow"
 		}), "desired", "no claim"},
 	} {
@@ -163,15 +163,15 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 		"evictions":       {params(func(*eviction.Params) {}), nil, "gap 0 0"},
 		"a drill's limit": {params(func(*eviction.Params) {}), map[string]float64{workload.OutageGuard: 1}, "gap 1 0"},
 		"a drain":         {onDrain(func(*eviction.Params) {}), nil, "gap 0 0, left 0 0"},
-		"one that never ends": {onDrain(func(p *eviction.Params) {
+		"a drain that never finishes": {onDrain(func(p *eviction.Params) {
 			p.ReplacementReadiness = eviction.ReplacementNeverReady
 		}), map[string]float64{eviction.PodsLeftOnNodeGuard: 2}, "gap 0 0, left 2 2"},
 		"a drain without budget": {onDrain(func(p *eviction.Params) { p.PDBLimitField = eviction.NoPDB }), nil, "gap 0 1, left 0 0"},
 		"all at once":            {kubectl(func(*eviction.Params) {}), nil, "gap 0 -, left 0 0"},
-		"all at once, for good": {kubectl(func(p *eviction.Params) {
+		"parallel evictions, permanent outage": {kubectl(func(p *eviction.Params) {
 			p.ReplacementReadiness = eviction.ReplacementNeverReady
 		}), nil, "gap 0 1, left 0 0"},
-		"all at once, one pod": {kubectl(func(p *eviction.Params) { p.Replicas = 1 }), nil, "gap 0 1, left 0 0"},
+		"parallel evictions, one pod": {kubectl(func(p *eviction.Params) { p.Replicas = 1 }), nil, "gap 0 1, left 0 0"},
 		"all at once, a floor": {kubectl(func(p *eviction.Params) { p.PDBLimitField = eviction.PDBMinAvailable }),
 			nil, "gap 0 0, left 0 0"},
 	} {
@@ -197,11 +197,11 @@ func TestGuardsTakeTheDrillsLimits(t *testing.T) {
 func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, p := range map[string]*eviction.Params{
-		"unready: 4 of 3 replicas cannot be unready": params(func(p *eviction.Params) { p.UnreadyPods = 4 }),
-		"budgets: with no budget there are not 2 of them": params(func(p *eviction.Params) {
+		"unready: 4 unready pods exceed the 3 replicas; lower unready or raise replicas": params(func(p *eviction.Params) { p.UnreadyPods = 4 }),
+		"budgets: budgets=2 conflicts with budget=none; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
 			p.PDBLimitField, p.PDBCount = eviction.NoPDB, 2
 		}),
-		"unhealthyPodEvictionPolicy: it is a field of a budget, and there is none": params(func(p *eviction.Params) {
+		"unhealthyPodEvictionPolicy: this policy needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
 			p.PDBLimitField, p.UnhealthyPodEvictionPolicy = eviction.NoPDB, "AlwaysAllow"
 		}),
 		"replicas: 0 is too small, expected 1 to 100":                                           params(func(p *eviction.Params) { p.Replicas = 0 }),

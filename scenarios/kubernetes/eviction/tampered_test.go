@@ -51,7 +51,7 @@ func nthEviction(t *testing.T, rec *enginetest.Recording, nth int) *recording.AP
 			}
 		}
 	}
-	t.Fatal("there are not so many evictions")
+	t.Fatal("the recording has too few evictions")
 	return nil
 }
 
@@ -102,14 +102,14 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"a pod went though the budget was spent": {mustBeAvailable, func(_ *testing.T, rec *enginetest.Recording) {
 			deleteReadyPod(rec, eviction.StepEvict)
 		}, []string{"live", "ready", "floor"}},
-		"the charge was forgotten": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
+		"disruptionsAllowed is not decremented": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
 			for i := rec.IndexOfStepStart(eviction.StepEvict); i < len(rec.Records); i++ {
 				if o := rec.Records[i].Object; o != nil && o.Resource == workload.ResourcePDBs {
 					rec.SetObjectField(i, 1, "status", "disruptionsAllowed")
 				}
 			}
 		}, []string{"allowed"}},
-		"an allowance too many": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
+		"disruptionsAllowed is too high": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
 			rec.SetObjectField(rec.IndexOfObject(workload.ResourcePDBs, 2, allows(1)), 2, "status", "disruptionsAllowed")
 		}, []string{"allowed"}},
 		"a pod counted as healthy for longer": {oneOfThree, func(_ *testing.T, rec *enginetest.Recording) {
@@ -144,7 +144,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				o.Name, o.ResourceVersion = "drill-stayed", 1<<40
 			})
 		}, []string{"left-on-node"}},
-		"a pod was made nowhere": {drain, func(_ *testing.T, rec *enginetest.Recording) {
+		"a replacement pod has no node": {drain, func(_ *testing.T, rec *enginetest.Recording) {
 			pod := rec.IndexOfObject(workload.ResourcePods, 0, func(o *recording.Object, v *series.ObjectView) bool {
 				return len(v.Spec.NodeName) > 7 && v.Spec.NodeName[len(v.Spec.NodeName)-7:] == "-refuge"
 			})
@@ -215,7 +215,7 @@ func TestSlowResponsesReduceRefusals(t *testing.T) {
 		return refused(f) && upper >= 17
 	})
 	for _, c := range rec.Verdict().Claims {
-		if c.ID == "refusals" && (c.Status != judge.Inconclusive || !strings.Contains(c.Why, "the machine was too slow to tell")) {
+		if c.ID == "refusals" && (c.Status != judge.Inconclusive || !strings.Contains(c.Why, "the machine was too slow to be sure")) {
 			t.Errorf("%s: %s", c.Status, c.Why)
 		}
 	}

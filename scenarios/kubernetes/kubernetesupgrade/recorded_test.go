@@ -41,7 +41,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, "starts kube-apiserver v1.34.0"},
-		"somebody edits the Deployment": {func(tp *enginetest.Recording) {
+		"another client edits the Deployment": {func(tp *enginetest.Recording) {
 			i := tp.IndexOfObject("deployments.apps", 0, named("web"))
 			edited := tp.InsertModifiedCopy(tp.IndexOfStepStart(watch), i, func(o *recording.Object) { o.Change = recording.Modified })
 			tp.SetObjectField(edited, 7, "metadata", "generation")

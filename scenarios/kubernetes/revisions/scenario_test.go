@@ -155,17 +155,17 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"undo without pods": {func(p *revisions.Params) { p.Replicas = 0 }, ""},
 		"adopt without pods": {func(p *revisions.Params) {
 			p.Action, p.Replicas = revisions.ActionAdopt, 0
-		}, "replicas: adopt is about pods, expected at least 1"},
+		}, "replicas: act=adopt needs pods; expected at least 1 replica"},
 		"delete without pods": {func(p *revisions.Params) {
 			p.Action, p.Replicas = revisions.ActionDelete, 0
-		}, "replicas: delete is about pods, expected at least 1"},
+		}, "replicas: act=delete needs pods; expected at least 1 replica"},
 		"an unknown act": {func(p *revisions.Params) { p.Action = "undoto" },
 			`act: "undoto" is unknown, expected undo | undo-to | adopt | delete, did you mean "undo-to"?`},
 		"revision 0": {func(p *revisions.Params) { p.ToRevision = 0 }, "toRevision: 0 is too small, expected 1 to 1000"},
 		"an unknown policy": {func(p *revisions.Params) { p.DeletionPropagation = "orphans" },
 			`propagation: "orphans" is unknown, expected background | foreground | orphan, did you mean "orphan"?`},
 		"a deadline too early": {func(p *revisions.Params) { p.ProgressDeadlineSeconds, p.MinReadySeconds = 5, 5 },
-			"progressDeadlineSeconds: 5 is no deadline, expected more than minReadySeconds, which is 5"},
+			"progressDeadlineSeconds: 5 must be greater than minReadySeconds (5)"},
 	} {
 		err := check(params(c.change))
 		if got := fmt.Sprint(err); c.want == "" && err != nil || c.want != "" && got != c.want {

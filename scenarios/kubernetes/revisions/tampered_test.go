@@ -81,12 +81,12 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 			tp.removeEarly(workload.V1, revisions.StepUpdateToV3)
 		}, "most-kept"},
 		"one ReplicaSet too many is kept": {limit0, func(tp *editableRecording) { tp.keep(workload.V1) }, "most-kept"},
-		"undo says that there was nothing": {limit10, func(tp *editableRecording) {
+		"undo wrongly reports no history": {limit10, func(tp *editableRecording) {
 			tp.setKubectlOutput(`no rollout history found for deployment "drill"`)
 		}, "answer"},
-		"undo says that it did what it could": {limit0, func(tp *editableRecording) { tp.setKubectlOutput("rolled back") }, "answer"},
-		"a size jumps":                        {limit10, func(tp *editableRecording) { tp.resize(workload.V3, 7) }, "moves"},
-		"a number changes in the quiet time":  {limit10, func(tp *editableRecording) { tp.changeRevisionInQuietPeriod("5") }, "quiet"},
+		"undo wrongly reports success":       {limit0, func(tp *editableRecording) { tp.setKubectlOutput("rolled back") }, "answer"},
+		"a size jumps":                       {limit10, func(tp *editableRecording) { tp.resize(workload.V3, 7) }, "moves"},
+		"a number changes in the quiet time": {limit10, func(tp *editableRecording) { tp.changeRevisionInQuietPeriod("5") }, "quiet"},
 
 		"a foreign pod is deleted": {adopt, func(tp *editableRecording) {
 			tp.deletePod(revisions.RoleWithoutTemplateHash, workload.StepQuietPeriod)
@@ -122,10 +122,10 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"a ReplicaSet goes before its owner": {background, func(tp *editableRecording) {
 			tp.remove(workload.V2, revisions.StepDelete)
 		}, "order"},
-		"a pod outlives its owner for good": {background, func(tp *editableRecording) { tp.dropPodDeletion() }, "left-pods"},
-		"a ReplicaSet outlives its owner":   {background, func(tp *editableRecording) { tp.keep(workload.V1) }, "left-replicasets"},
-		"a pod outlives its owner":          {foreground, func(tp *editableRecording) { tp.deletePodAfterReplicaSet(workload.V2) }, "order"},
-		"the Deployment goes first":         {foreground, func(tp *editableRecording) { tp.deleteDeploymentFirst() }, "order"},
+		"a pod is never garbage collected": {background, func(tp *editableRecording) { tp.dropPodDeletion() }, "left-pods"},
+		"a ReplicaSet outlives its owner":  {background, func(tp *editableRecording) { tp.keep(workload.V1) }, "left-replicasets"},
+		"a pod outlives its owner":         {foreground, func(tp *editableRecording) { tp.deletePodAfterReplicaSet(workload.V2) }, "order"},
+		"the Deployment goes first":        {foreground, func(tp *editableRecording) { tp.deleteDeploymentFirst() }, "order"},
 		"no finalizer holds the Deployment": {foreground, func(tp *editableRecording) { tp.unhold(workload.ResourceDeployments) },
 			"deployment"},
 		"no finalizer holds the ReplicaSet": {foreground, func(tp *editableRecording) { tp.unhold(workload.ResourceReplicaSets) },
@@ -159,11 +159,11 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 func TestObservedValues(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]map[string]string{
-		limit1:     {"current-stays": "v1, v2, v3, v2: each stayed", "kept-v1": "removed", "kept-v2": "kept"},
-		adopt:      {"foreign-free": "never owned", "own-stay": "untouched", "stray-goes": "none → there → none"},
+		limit1:     {"current-stays": "v1, v2, v3, v2: each kept while current", "kept-v1": "removed", "kept-v2": "kept"},
+		adopt:      {"foreign-free": "never owned", "own-stay": "untouched", "stray-goes": "absent → present → absent"},
 		background: {"order": "1 Deployment → 2 ReplicaSets → 2 pods"},
 		foreground: {"order": "1 ReplicaSet → 2 pods → 1 ReplicaSet → 1 Deployment"},
-		orphan:     {"order": "2 ReplicaSets set free → 1 Deployment", "left-pods": "2 pods"},
+		orphan:     {"order": "2 orphaned ReplicaSets → 1 Deployment", "left-pods": "2 pods"},
 	} {
 		for _, c := range load(t, name).Verdict().Claims {
 			if text, ok := want[c.ID]; ok && c.Observed != text {
@@ -223,7 +223,7 @@ func (tp *editableRecording) each(resource string, match func(*series.ObjectView
 	tp.t.Helper()
 	found := tp.indexes(resource, match)
 	if len(found) == 0 {
-		tp.t.Fatalf("the recording has no such fact about %s", resource)
+		tp.t.Fatalf("the recording has no matching record for %s", resource)
 	}
 	for _, i := range found {
 		do(i)
@@ -267,7 +267,7 @@ func (tp *editableRecording) lastBefore(resource, step string, match func(*serie
 		}
 	}
 	if last < 0 {
-		tp.t.Fatalf("no such fact about %s before %s", resource, step)
+		tp.t.Fatalf("no matching record for %s before %s", resource, step)
 	}
 	return last
 }

@@ -190,7 +190,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 		"another version's order of a Parallel set that is stuck": {"v1.34.2-stuck-parallel",
 			func(tp editableRecording) { tp.setKubernetesVersion("v1.37.2") },
 			"order moves least-ready"},
-		"and the other way round": {"stuck-parallel", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") },
+		"the reverse version mismatch": {"stuck-parallel", func(tp editableRecording) { tp.setKubernetesVersion("v1.34.2") },
 			"order moves least-ready"},
 		"the stuck pod is deleted, and not by hand": {"stuck", func(tp editableRecording) {
 			for _, i := range tp.podEvents(2, byHand) {
@@ -296,11 +296,11 @@ func TestObservedValues(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]map[string]string{
 		"max-unavailable": {
-			"order": "leaving: 4 → 3 → 2 → 1 → 0", "moves": "5 pods deleted, 5 made", "below-partition": "untouched",
+			"order": "deleted ordinals: 4 → 3 → 2 → 1 → 0", "moves": "5 pods deleted, 5 created", "below-partition": "untouched",
 			"staged-updated": "4 pods", "staged-completed": "no", "final-completed": "yes",
 		},
-		"nothing-moves": {"order": "no pod leaves", "moves": "0 pods deleted, 0 made"},
-		"stuck":         {"order": "leaving: 4 → 3 → 2 → 2 → 4 → 3"},
+		"nothing-moves": {"order": "no pod deleted", "moves": "0 pods deleted, 0 created"},
+		"stuck":         {"order": "deleted ordinals: 4 → 3 → 2 → 2 → 4 → 3"},
 	} {
 		for _, c := range enginetest.Load(t, "testdata/"+name).Verdict().Claims {
 			if text, ok := want[c.ID]; ok && c.Observed != text {

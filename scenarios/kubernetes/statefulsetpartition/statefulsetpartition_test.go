@@ -108,11 +108,11 @@ func TestVersionsDiffer(t *testing.T) {
 	stuck := Scenario.Defaults()
 	stuck.PodManagementPolicy, stuck.Partition, stuck.NeverReadyOrdinal = string(statefulset.Parallel), 0, 2
 	for version, want := range map[string][]string{
-		"v1.34.2": {"unset", "lowest exactly 4 pods", "leaving: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
+		"v1.34.2": {"unset", "lowest exactly 4 pods", "deleted ordinals: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
 		// includes a manual deletion
-		"v1.35.0": {"2", "lowest exactly 3 pods", "leaving: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
-		"v1.36.0": {"unset", "lowest exactly 4 pods", "leaving: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
-		"v1.37.2": {"2", "lowest exactly 3 pods", "leaving: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
+		"v1.35.0": {"2", "lowest exactly 3 pods", "deleted ordinals: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
+		"v1.36.0": {"unset", "lowest exactly 4 pods", "deleted ordinals: 4 → 3 → 2 → 4 → 3 → 2", "lowest exactly 3 pods"},
+		"v1.37.2": {"2", "lowest exactly 3 pods", "deleted ordinals: 4 → 3 → 2 → 2 → 4 → 3", "lowest exactly 4 pods"},
 	} {
 		on := map[string]string{scenario.Kubernetes: version}
 		got := predicted(t, predict(t, two, scenario.PredictionInput{Versions: on}), "max-unavailable", "least-ready")
@@ -132,9 +132,9 @@ func TestBothGatesMustBeOn(t *testing.T) {
 	for _, c := range []struct{ server, manager, field, least, notes string }{
 		{"v1.37.2", "v1.37.2", "2", "lowest exactly 3 pods", "[]"},
 		{"v1.37.2", "v1.36.0", "2", "lowest exactly 4 pods",
-			"[the controller manager v1.36.0 ignores maxUnavailable, which is stored: its gate MaxUnavailableStatefulSet is off]"},
+			"[kube-controller-manager v1.36.0 ignores the stored maxUnavailable, because its MaxUnavailableStatefulSet feature gate is off]"},
 		{"v1.36.0", "v1.35.0", "unset", "lowest exactly 4 pods",
-			"[v1.36.0 drops maxUnavailable: the gate MaxUnavailableStatefulSet is off in its API server]"},
+			"[the API server of Kubernetes v1.36.0 drops maxUnavailable, because the MaxUnavailableStatefulSet feature gate is off]"},
 	} {
 		in := scenario.PredictionInput{Versions: map[string]string{scenario.Kubernetes: c.server, scenario.ControllerManager: c.manager}}
 		prediction := predict(t, p, in)
@@ -178,13 +178,13 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*Params){
 		"<nil>": func(p *Params) { p.NeverReadyOrdinal = 4 },
-		"stuck: there is no ordinal 5 among 5 replicas":                   func(p *Params) { p.NeverReadyOrdinal = 5 },
-		"stuck: ordinal 1 is below the partition 2 and never gets to v2":  func(p *Params) { p.NeverReadyOrdinal = 1 },
-		"stuck: -2 is too small, expected -1 to 49":                       func(p *Params) { p.NeverReadyOrdinal = -2 },
-		"policy: \"Serial\" is unknown, expected OrderedReady | Parallel": func(p *Params) { p.PodManagementPolicy = "Serial" },
-		"partition: -1 is too small, expected 0 to 1000":                  func(p *Params) { p.Partition = -1 },
-		"thenPartition: -2 is too small, expected -1 to 1000":             func(p *Params) { p.SecondPartition = -2 },
-		"replicas: 51 is too large, expected 0 to 50":                     func(p *Params) { p.Replicas = 51 },
+		"stuck: ordinal 5 does not exist with 5 replicas; ordinals start at 0":                               func(p *Params) { p.NeverReadyOrdinal = 5 },
+		"stuck: ordinal 1 is below partition 2, so its pod is never updated; raise stuck or lower partition": func(p *Params) { p.NeverReadyOrdinal = 1 },
+		"stuck: -2 is too small, expected -1 to 49":                                                          func(p *Params) { p.NeverReadyOrdinal = -2 },
+		"policy: \"Serial\" is unknown, expected OrderedReady | Parallel":                                    func(p *Params) { p.PodManagementPolicy = "Serial" },
+		"partition: -1 is too small, expected 0 to 1000":                                                     func(p *Params) { p.Partition = -1 },
+		"thenPartition: -2 is too small, expected -1 to 1000":                                                func(p *Params) { p.SecondPartition = -2 },
+		"replicas: 51 is too large, expected 0 to 50":                                                        func(p *Params) { p.Replicas = 51 },
 	} {
 		p := Scenario.Defaults()
 		change(p)

@@ -37,15 +37,15 @@ func TestFormattedCheck(t *testing.T) {
 	} {
 		w := workload.FormattedCheck{Check: constantCheck{text: c.text, status: judge.StatusHeld}, Format: c.words}
 		if got := w.Predicted(); got != c.want {
-			t.Errorf("predicted %q is said as %q, want %q", c.text, got, c.want)
+			t.Errorf("predicted %q is formatted as %q, want %q", c.text, got, c.want)
 		}
 		if f, _ := w.Eval(nil); f.Observed != c.want {
-			t.Errorf("observed %q is said as %q, want %q", c.text, f.Observed, c.want)
+			t.Errorf("observed %q is formatted as %q, want %q", c.text, f.Observed, c.want)
 		}
 	}
 	none := workload.FormattedCheck{Check: constantCheck{text: "-", status: judge.Inconclusive}, Format: workload.FormatWithUnit("pods")}
 	if f, _ := none.Eval(nil); f.Observed != "-" {
-		t.Errorf("nothing observed is said as %q", f.Observed)
+		t.Errorf("a missing observation is formatted as %q", f.Observed)
 	}
 }
 

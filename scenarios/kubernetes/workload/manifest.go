@@ -190,8 +190,8 @@ func findWorkload(kind, named, dir string) (*Manifest, error) {
 	case len(names) == 0:
 		return nil, fmt.Errorf("%s contains no %s", path, kind)
 	case len(found) == 0:
-		return nil, fmt.Errorf("%s contains no %s named %s%s; found: %s", path, kind, name, suggest.DidYouMean(name, names),
-			strings.Join(names, ", "))
+		return nil, fmt.Errorf("%s contains no %s named %s (found: %s)%s", path, kind, name, strings.Join(names, ", "),
+			suggest.DidYouMean(name, names))
 	case len(found) > 1:
 		return nil, fmt.Errorf("%s contains %d %ss; select one by name, such as %s#%s", path, len(found), kind, path, names[0])
 	}

@@ -152,7 +152,7 @@ func (p ServingParams) lossWithOutage(d DeploymentParams, startup time.Duration)
 	return RequestLoss{
 		MinFailed: lower, MaxFailed: p.requests(upper), MinOutage: outage,
 		Explanation: fmt.Sprintf(
-			"requests fail between the old pods' shutdown (%s after deletion) and the end of the new pods' startup (%s)",
+			"requests can fail only between the old pods' shutdown (%s after deletion) and the end of the new pods' startup (%s)",
 			p.servingTimeAfterDeletion(d), startup),
 		SourceRefs: []string{refSigterm, refTerminatingEndpoint, refProxyFallback, refNoEndpoints, refNoRetry},
 	}

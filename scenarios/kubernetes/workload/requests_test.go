@@ -25,51 +25,51 @@ func TestPredictLoss(t *testing.T) {
 		outage      time.Duration
 		because     string
 	}{
-		"drain": {func(*deploy, *serve) {}, 0, 0, 202, 0, "still led to"},
-		"exit":  {func(_ *deploy, s *serve) { s.SIGTERMBehavior = driver.OnTermExit }, 0, 0, 202, 0, "still led to"},
+		"drain": {func(*deploy, *serve) {}, 0, 0, 202, 0, "stops routing to it"},
+		"exit":  {func(_ *deploy, s *serve) { s.SIGTERMBehavior = driver.OnTermExit }, 0, 0, 202, 0, "stops routing to it"},
 		"kube-proxy has nothing to wait for after minReadySeconds": {func(d *deploy, _ *serve) { d.MinReadySeconds = 3 },
-			0, 0, 102, 0, "still led to"},
-		"its second is not over after a short one": {func(d *deploy, _ *serve) { d.MinReadySeconds = 2 }, 0, 0, 202, 0, "still led to"},
-		"preStop as long as requests may be led to it": {func(_ *deploy, s *serve) { s.PreStopSleep = seconds(2) },
-			0, 0, 0, 0, "no request is lost"},
-		"preStop as long, and then what is under way is cut": {func(_ *deploy, s *serve) {
+			0, 0, 102, 0, "stops routing to it"},
+		"a short minReadySeconds does not cover minSyncPeriod": {func(d *deploy, _ *serve) { d.MinReadySeconds = 2 }, 0, 0, 202, 0, "stops routing to it"},
+		"preStop covers stale routes": {func(_ *deploy, s *serve) { s.PreStopSleep = seconds(2) },
+			0, 0, 0, 0, "no request fails"},
+		"preStop covers stale routes but not requests in flight": {func(_ *deploy, s *serve) {
 			s.PreStopSleep, s.SIGTERMBehavior = seconds(2), driver.OnTermExit
-		}, 0, 0, 202, 0, "still led to"},
+		}, 0, 0, 202, 0, "stops routing to it"},
 		"preStop longer, and exit": {func(_ *deploy, s *serve) {
 			s.PreStopSleep, s.SIGTERMBehavior = seconds(3), driver.OnTermExit
-		}, 0, 0, 0, 0, "no request is lost"},
-		"linger as long": {func(d *deploy, _ *serve) { d.TerminationDelay = seconds(2) }, 0, 0, 0, 0, "no request is lost"},
+		}, 0, 0, 0, 0, "no request fails"},
+		"linger as long": {func(d *deploy, _ *serve) { d.TerminationDelay = seconds(2) }, 0, 0, 0, 0, "no request fails"},
 		"both together": {func(d *deploy, s *serve) {
 			d.TerminationDelay, s.PreStopSleep = seconds(1), seconds(1)
-		}, 0, 0, 0, 0, "no request is lost"},
-		"preStop that is too short":                {func(_ *deploy, s *serve) { s.PreStopSleep = seconds(1) }, 0, 0, 202, 0, "still led to"},
-		"requests take long":                       {func(_ *deploy, s *serve) { s.WorkPerRequest = seconds(0.4) }, 0, 0, 240, 0, "still led to"},
-		"four pods, one of them at a time missing": {func(d *deploy, _ *serve) { d.Replicas = 4 }, 0, 0, 269, 0, "each pod its part"},
+		}, 0, 0, 0, 0, "no request fails"},
+		"preStop that is too short":                {func(_ *deploy, s *serve) { s.PreStopSleep = seconds(1) }, 0, 0, 202, 0, "stops routing to it"},
+		"requests take long":                       {func(_ *deploy, s *serve) { s.WorkPerRequest = seconds(0.4) }, 0, 0, 240, 0, "stops routing to it"},
+		"four pods, one of them at a time missing": {func(d *deploy, _ *serve) { d.Replicas = 4 }, 0, 0, 269, 0, "its share of requests"},
 		"four pods, none missing": {func(d *deploy, _ *serve) {
 			d.Replicas, d.MaxUnavailable = 4, deployment.Int(0)
-		}, 0, 0, 202, 0, "each pod its part"},
+		}, 0, 0, 202, 0, "its share of requests"},
 
-		"no surge": {func(d *deploy, _ *serve) { noSurge(d) }, 0, 100, 2402, time.Second, "answer until SIGTERM"},
+		"no surge": {func(d *deploy, _ *serve) { noSurge(d) }, 0, 100, 2402, time.Second, "the old pods' shutdown"},
 		"no surge, exit": {func(d *deploy, s *serve) { noSurge(d); s.SIGTERMBehavior = driver.OnTermExit },
-			0, 101, 2402, time.Second, "answer until SIGTERM"},
+			0, 101, 2402, time.Second, "the old pods' shutdown"},
 		"no surge, slow start": {func(d *deploy, _ *serve) { noSurge(d) }, 10 * time.Second, 900,
-			3202, 9 * time.Second, "answer until SIGTERM"},
-		"no surge, preStop may do": {func(d *deploy, s *serve) { noSurge(d); s.PreStopSleep = seconds(3) }, 0,
-			0, 2102, 0, "answer until SIGTERM"},
-		"no surge, preStop surely does": {func(d *deploy, s *serve) { noSurge(d); s.PreStopSleep = seconds(25) },
-			0, 0, 0, 0, "answer until SIGTERM"},
+			3202, 9 * time.Second, "the old pods' shutdown"},
+		"no surge, preStop may cover the startup": {func(d *deploy, s *serve) { noSurge(d); s.PreStopSleep = seconds(3) }, 0,
+			0, 2102, 0, "the old pods' shutdown"},
+		"no surge, preStop covers the startup": {func(d *deploy, s *serve) { noSurge(d); s.PreStopSleep = seconds(25) },
+			0, 0, 0, 0, "the old pods' shutdown"},
 		"all may be missing at once": {func(d *deploy, _ *serve) {
 			d.Replicas, d.MaxUnavailable = 4, deployment.Percent(100)
-		}, 0, 100, 2402, time.Second, "answer until SIGTERM"},
+		}, 0, 100, 2402, time.Second, "the old pods' shutdown"},
 
 		"Recreate": {func(d *deploy, _ *serve) { d.Strategy = workload.Recreate }, 0, 200,
-			2600, 2 * time.Second, "when the old ones have ended"},
+			2600, 2 * time.Second, "Recreate stops all old pods first"},
 		"Recreate, exit": {func(d *deploy, s *serve) {
 			d.Strategy, s.SIGTERMBehavior = workload.Recreate, driver.OnTermExit
-		}, 0, 201, 2600, 2 * time.Second, "when the old ones have ended"},
-		"Recreate, preStop helps not": {func(d *deploy, s *serve) {
+		}, 0, 201, 2600, 2 * time.Second, "Recreate stops all old pods first"},
+		"Recreate, preStop does not help": {func(d *deploy, s *serve) {
 			d.Strategy, s.PreStopSleep = workload.Recreate, seconds(30)
-		}, 0, 200, 2600, 2 * time.Second, "when the old ones have ended"},
+		}, 0, 200, 2600, 2 * time.Second, "Recreate stops all old pods first"},
 	} {
 		d, s := workload.DefaultDeployment(1), workload.DefaultServing()
 		c.change(&d, &s)
