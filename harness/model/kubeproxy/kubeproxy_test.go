@@ -147,9 +147,9 @@ func TestIncompleteLogIsAnError(t *testing.T) {
 		"the change is not logged": {ServiceHistory{[]SliceChange{change}, logEntries(t, "begins 10", "done 12")},
 			"1 EndpointSlice changes from 1s to 1s, but kube-proxy logged 0"},
 		"one of two changes is logged": {ServiceHistory{[]SliceChange{change, change}, logEntries(t, "told 1000", "begins 1001", "done 1002")},
-			"2 changes"},
+			"2 EndpointSlice changes"},
 		"the change is logged too late": {ServiceHistory{[]SliceChange{change}, logEntries(t, "told 2001", "begins 2001", "done 2002")},
-			"1 changes"},
+			"1 EndpointSlice changes"},
 	} {
 		if _, err := c.r.RoutingRules(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: error %v, want one with %q", name, err, c.want)

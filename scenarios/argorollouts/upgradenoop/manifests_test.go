@@ -177,8 +177,8 @@ func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 
 func TestLoadedClaimCountsUnreadableDocuments(t *testing.T) {
 	t.Parallel()
-	for want, docs := range map[string][]string{"everything": {manifestText("a", "", "")},
-		"all but 1": {manifestText("a", "", ""), "a: b: c"}} {
+	for want, docs := range map[string][]string{"all objects": {manifestText("a", "", "")},
+		"all objects except 1": {manifestText("a", "", ""), "a: b: c"}} {
 		if got := predictDocs(t, docs...).Claims[0]; got.ID != "loaded" || got.Check.Predicted() != want {
 			t.Errorf("%s: %s, want %s", got.ID, got.Check.Predicted(), want)
 		}

@@ -261,7 +261,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 				}
 				return true
 			})
-		}, "the recorder was told of", restartOfPods},
+		}, "EndpointSlice changes from", restartOfPods},
 		"there is no proxy": {func(tp *enginetest.Recording) {
 			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return f.Replica == nil && f.Connection == nil })
 		}, "tells of no proxy", scaleOut},

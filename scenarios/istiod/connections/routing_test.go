@@ -86,7 +86,7 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 		},
 		"kube-proxy must have said it": {
 			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.ServiceHistory{Changes: []kubeproxy.SliceChange{{FromInitialList: true}}},
-			nil, "did not say when",
+			nil, "did not log when",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
