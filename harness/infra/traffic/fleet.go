@@ -147,22 +147,22 @@ func (t *OutputReader) connections(c *ConnectionBatch) error {
 func (t *OutputReader) checkConnections(c *ConnectionBatch) error {
 	switch {
 	case t.hello == nil:
-		return invalidOutput("connections before the client said hello")
+		return invalidOutput("connection events arrived before the client's hello message")
 	case t.fleet == nil:
-		return invalidOutput("connections of a client that is no fleet")
+		return invalidOutput("connection events arrived from a client that does not simulate proxies")
 	case c.Seq != t.seq:
 		return invalidOutput("interval %d follows interval %d", c.Seq, t.seq-1)
 	case c.FromNS != t.edgeNS:
-		return invalidOutput("interval %d begins %v after the last one ended", c.Seq, time.Duration(c.FromNS-t.edgeNS))
+		return invalidOutput("interval %d starts %v after the previous one ended", c.Seq, time.Duration(c.FromNS-t.edgeNS))
 	case c.ToNS < c.FromNS:
-		return invalidOutput("interval %d lasts %v", c.Seq, time.Duration(c.ToNS-c.FromNS))
+		return invalidOutput("interval %d has the invalid duration %v", c.Seq, time.Duration(c.ToNS-c.FromNS))
 	case c.LateNS < 0:
-		return invalidOutput("interval %d ended %v before it was due", c.Seq, time.Duration(-c.LateNS))
+		return invalidOutput("interval %d ended %v earlier than scheduled", c.Seq, time.Duration(-c.LateNS))
 	}
 	last := c.FromNS
 	for _, e := range c.Events {
 		if e.AtNS < last || e.AtNS > c.ToNS {
-			return invalidOutput("interval %d has an event of %s out of its order", c.Seq, e.Proxy)
+			return invalidOutput("interval %d has an out-of-order event for %s", c.Seq, e.Proxy)
 		}
 		last = e.AtNS
 	}
@@ -194,20 +194,20 @@ func (b *proxyTracker) apply(e *recording.Connection) error {
 // has started.
 func (p *proxy) validate(e *recording.Connection) error {
 	impossible := func(format string, args ...any) error {
-		return invalidOutput("proxy %q is said to be %s: %s", e.Proxy, e.Event, fmt.Sprintf(format, args...))
+		return invalidOutput("proxy %q has an invalid %s event: %s", e.Proxy, e.Event, fmt.Sprintf(format, args...))
 	}
 	begins := e.Event == recording.ProxyStarted
 	switch {
 	case e.Proxy == "":
-		return impossible("it has no name")
+		return impossible("the proxy has no name")
 	case begins && p != nil:
-		return impossible("it was there before")
+		return impossible("the proxy has already started")
 	case begins:
 		return nil
 	case p == nil:
-		return impossible("it has not begun")
+		return impossible("the proxy has not started")
 	case p.left:
-		return impossible("it has left")
+		return impossible("the proxy has already stopped")
 	}
 	open, closed := true, true // the states in which the event is valid
 	switch e.Event {
@@ -217,21 +217,23 @@ func (p *proxy) validate(e *recording.Connection) error {
 		closed = false
 	case recording.ProxyStopped:
 	default:
-		return impossible("there is no such event")
+		return impossible("unknown event type")
 	}
 	switch {
 	case p.open && !open:
-		return impossible("it has a connection")
+		return impossible("the proxy is already connected")
 	case !p.open && !closed:
-		return impossible("it has no connection")
+		return impossible("the proxy is not connected")
 	case e.Event == recording.GoAway && p.gotGoAway:
-		return impossible("it was asked to leave before")
+		return impossible("the proxy has already received a GOAWAY")
 	case p.open && e.Replica != p.replica:
-		return impossible("its connection is to %q, not to %q", p.replica, e.Replica)
+		return impossible("the proxy is connected to %q, not to %q", p.replica, e.Replica)
 	case p.open && e.AgeNS != e.AtNS-p.sinceNS, !p.open && e.AgeNS != 0:
-		return impossible("with an age of %v, for a connection since %d at %d", time.Duration(e.AgeNS), p.sinceNS, e.AtNS)
+		return impossible("connection age %v does not match the connect time %d and the event time %d",
+			time.Duration(e.AgeNS), p.sinceNS, e.AtNS)
 	case e.AcceptedNS < 0 || e.AcceptedNS > e.AttemptDurationNS:
-		return impossible("after an attempt of %v, accepted after %v", time.Duration(e.AttemptDurationNS), time.Duration(e.AcceptedNS))
+		return impossible("the attempt took %v, but was accepted after %v",
+			time.Duration(e.AttemptDurationNS), time.Duration(e.AcceptedNS))
 	}
 	return nil
 }
@@ -240,7 +242,7 @@ func (p *proxy) validate(e *recording.Connection) error {
 func (b *proxyTracker) checkAllStopped() error {
 	for name, p := range b.proxies {
 		if !p.left {
-			return invalidOutput("proxy %q has not left, and the fleet has ended", name)
+			return invalidOutput("proxy %q was still running when the proxy simulator exited", name)
 		}
 	}
 	return nil
@@ -254,6 +256,6 @@ func (t *OutputReader) emitFleetGap() {
 	}
 	t.send(recording.Record{Gap: &recording.Gap{
 		Resource: recording.ConnectionsGapResource, FromNS: t.offset(t.edgeNS), ToNS: t.cfg.Now().Sub(t.cfg.RecordingStart).Nanoseconds(),
-		Reason: "the record of the proxies' connections broke off",
+		Reason: "the proxy simulator's output ended early",
 	}})
 }

@@ -87,7 +87,7 @@ func TestTruncatedFleetOutputLeavesAGap(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	want := recording.Gap{Resource: recording.ConnectionsGapResource, FromNS: 1100 * ms, ToNS: 1900 * ms,
-		Reason: "the record of the proxies' connections broke off"}
+		Reason: "the proxy simulator's output ended early"}
 	if last := r.facts[len(r.facts)-1].Gap; last == nil || *last != want {
 		t.Errorf("%+v, want %+v", last, want)
 	}
@@ -111,42 +111,42 @@ func TestInvalidFleetOutputIsRejected(t *testing.T) {
 		s    *outputBuilder
 		want string
 	}{
-		{"before hello", new(outputBuilder).interval(0), "before the client said hello"},
-		{"of a client that sends requests", new(outputBuilder).hello().interval(0), "of a client that is no fleet"},
-		{"requests of a fleet", new(outputBuilder).fleet().bin(0), "requests of a fleet"},
+		{"before hello", new(outputBuilder).interval(0), "before the client's hello"},
+		{"of a client that sends requests", new(outputBuilder).hello().interval(0), "a client that does not simulate proxies"},
+		{"requests of a fleet", new(outputBuilder).fleet().bin(0), "request counts arrived from the proxy simulator"},
 		{"an interval is missing", new(outputBuilder).fleet().interval(1), "interval 1 follows interval -1"},
-		{"a hole between intervals", moved(func(c *ConnectionBatch) { c.FromNS += ms }), "begins 1ms after the last one ended"},
-		{"an interval that ends before it begins", moved(func(c *ConnectionBatch) { c.ToNS = c.FromNS - 1 }), "interval 0 lasts -1ns"},
-		{"an interval that ended before it was due", moved(func(c *ConnectionBatch) { c.LateNS = -1 }), "ended 1ns before it was due"},
-		{"an event before the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.FromNS - 1 }), "out of its order"},
-		{"an event after the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.ToNS + 1 }), "out of its order"},
+		{"a hole between intervals", moved(func(c *ConnectionBatch) { c.FromNS += ms }), "starts 1ms after the previous one ended"},
+		{"an interval that ends before it begins", moved(func(c *ConnectionBatch) { c.ToNS = c.FromNS - 1 }), "interval 0 has the invalid duration -1ns"},
+		{"an interval that ended earlier than scheduled", moved(func(c *ConnectionBatch) { c.LateNS = -1 }), "ended 1ns earlier than scheduled"},
+		{"an event before the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.FromNS - 1 }), "out-of-order event"},
+		{"an event after the interval", moved(func(c *ConnectionBatch) { c.Events[0].AtNS = c.ToNS + 1 }), "out-of-order event"},
 		{"events in another order",
 			new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted, Proxy: "p", AtNS: at(1060)},
-				proxyEvent(recording.Connected, "a", 0)), "out of its order"},
+				proxyEvent(recording.Connected, "a", 0)), "out-of-order event"},
 		{"a proxy without a name", new(outputBuilder).fleet().interval(0, recording.Connection{Event: recording.ProxyStarted}),
-			"it has no name"},
-		{"a proxy that has not begun", new(outputBuilder).fleet().interval(0, proxyEvent(recording.Connected, "a", 0)), "it has not begun"},
-		{"a proxy that begins twice", begun().interval(1, proxyEvent(recording.ProxyStarted, "", 0)), "it was there before"},
-		{"a proxy that comes back", left().interval(2, proxyEvent(recording.Connected, "a", 0)), "it has left"},
-		{"a second connection", open().interval(2, proxyEvent(recording.Connected, "a", 0)), "it has a connection"},
-		{"a refusal of one that is connected", open().interval(2, proxyEvent(recording.Rejected, "", 0)), "it has a connection"},
-		{"an end without a connection", begun().interval(1, proxyEvent(recording.Closed, "", 0)), "it has no connection"},
-		{"a request to leave without a connection", begun().interval(1, proxyEvent(recording.GoAway, "", 0)), "it has no connection"},
-		{"two requests to leave", open().interval(2, proxyEvent(recording.GoAway, "a", 100), proxyEvent(recording.GoAway, "a", 100)),
-			"it was asked to leave before"},
+			"the proxy has no name"},
+		{"a proxy that has not begun", new(outputBuilder).fleet().interval(0, proxyEvent(recording.Connected, "a", 0)), "the proxy has not started"},
+		{"a proxy that begins twice", begun().interval(1, proxyEvent(recording.ProxyStarted, "", 0)), "the proxy has already started"},
+		{"a proxy that comes back", left().interval(2, proxyEvent(recording.Connected, "a", 0)), "the proxy has already stopped"},
+		{"a second connection", open().interval(2, proxyEvent(recording.Connected, "a", 0)), "the proxy is already connected"},
+		{"a refusal of one that is connected", open().interval(2, proxyEvent(recording.Rejected, "", 0)), "the proxy is already connected"},
+		{"an end without a connection", begun().interval(1, proxyEvent(recording.Closed, "", 0)), "the proxy is not connected"},
+		{"a request to leave without a connection", begun().interval(1, proxyEvent(recording.GoAway, "", 0)), "the proxy is not connected"},
+		{"two GOAWAY frames", open().interval(2, proxyEvent(recording.GoAway, "a", 100), proxyEvent(recording.GoAway, "a", 100)),
+			"the proxy has already received a GOAWAY"},
 		{"the end of another replica's connection", open().interval(2, proxyEvent(recording.Closed, "b", 100)),
-			`its connection is to "a", not to "b"`},
-		{"an age that is not that of the connection", open().interval(2, proxyEvent(recording.Closed, "a", 99)), "with an age of 99ms"},
-		{"an age without a connection", begun().interval(1, proxyEvent(recording.Rejected, "", 1)), "with an age of 1ms"},
+			`the proxy is connected to "a", not to "b"`},
+		{"an age that is not that of the connection", open().interval(2, proxyEvent(recording.Closed, "a", 99)), "connection age 99ms"},
+		{"an age without a connection", begun().interval(1, proxyEvent(recording.Rejected, "", 1)), "connection age 1ms"},
 		{"an attempt that was accepted after it was over",
 			begun().interval(1, recording.Connection{Event: recording.Rejected, Proxy: "p", AtNS: at(1150),
 				AttemptDurationNS: ms, AcceptedNS: 2 * ms}),
-			"after an attempt of 1ms, accepted after 2ms"},
-		{"an event that there is none", begun().interval(1, proxyEvent("lost", "", 0)), "there is no such event"},
-		{"other totals", left().fleetEnd(ProxyEventCounts{Intervals: 2, ProxiesStarted: 2}), "the client counts"},
+			"the attempt took 1ms, but was accepted after 2ms"},
+		{"an event that there is none", begun().interval(1, proxyEvent("lost", "", 0)), "unknown event type"},
+		{"other totals", left().fleetEnd(ProxyEventCounts{Intervals: 2, ProxiesStarted: 2}), "the client's totals"},
 		{"totals of requests", left().add(OutputLine{Summary: &Summary{AtNS: at(1200), ScheduledRequests: 1, ProxyTotals: totals}}),
-			"the client counts"},
-		{"a proxy that did not leave", begun().interval(1).fleetEnd(totals), `proxy "p" has not left`},
+			"the client's totals"},
+		{"a proxy that did not leave", begun().interval(1).fleetEnd(totals), `proxy "p" was still running`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -169,7 +169,7 @@ func TestFleetClockSkewIsDetected(t *testing.T) {
 		{"at once", 1100, 0, ""},
 		{"before it ended", 1079, 0, "received 21ms before it ended"},
 		{"after the delay of a log", 1100 + 5000, 0, ""},
-		{"too late", 1100 + 5001, 0, "received 5.001s after it ended, the limit is 5s"},
+		{"too late", 1100 + 5001, 0, "received 5.001s after it ended (limit: 5s"},
 		{"as late as the fleet itself", 1100 + 5001, 1, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -219,11 +219,11 @@ func checkConnectionRecords(facts []recording.Record) error {
 		switch c.Event {
 		case recording.Connected, recording.Rejected:
 			if open {
-				return fmt.Errorf("%+v, and it has a connection", c)
+				return fmt.Errorf("%+v: the proxy is already connected", c)
 			}
 		case recording.GoAway, recording.Closed:
 			if !open {
-				return fmt.Errorf("%+v, and it has no connection", c)
+				return fmt.Errorf("%+v: the proxy is not connected", c)
 			}
 		}
 		switch c.Event {

@@ -18,7 +18,7 @@ import (
 // ErrInvalidOutput means that a client's output cannot be trusted: lines are missing, counts do not
 // add up, or clocks disagree. Other errors of OutputReader.Read come from the io.Reader, and
 // reading can resume after them.
-var ErrInvalidOutput = errors.New("the client's record is not whole")
+var ErrInvalidOutput = errors.New("the traffic client's output is invalid or incomplete")
 
 // Defaults of OutputReaderConfig.
 const (
@@ -121,11 +121,12 @@ func (t *OutputReader) Read(r io.Reader) error {
 // an error if the client's final summary line is missing.
 func (t *OutputReader) Close() error {
 	if t.down != nil {
-		t.gap(t.cfg.Now().Sub(t.cfg.RecordingStart).Nanoseconds(), "not back when the record ended", false)
+		t.gap(t.cfg.Now().Sub(t.cfg.RecordingStart).Nanoseconds(), "the xDS stream was still disconnected when the client's output ended",
+			false)
 	}
 	if t.ended == nil {
 		t.emitFleetGap()
-		return invalidOutput("the client did not say that it ended: its last line is number %d", t.next-1)
+		return invalidOutput("the client's end message is missing; the last line received is number %d", t.next-1)
 	}
 	return nil
 }
@@ -138,7 +139,7 @@ func readLine(r *bufio.Reader) (string, error) {
 		line = append(line, part...)
 		switch {
 		case len(line) > maxLine:
-			return "", invalidOutput("a line of more than %d bytes", maxLine)
+			return "", invalidOutput("a line is longer than %d bytes", maxLine)
 		case errors.Is(err, bufio.ErrBufferFull):
 			continue
 		case err != nil:
@@ -152,7 +153,7 @@ func readLine(r *bufio.Reader) (string, error) {
 func (t *OutputReader) line(raw []byte, last int64) (int64, error) {
 	l, err := decode(raw)
 	if err != nil {
-		return last, invalidOutput("a line after number %d: %v: %.120s", t.next-1, err, raw)
+		return last, invalidOutput("cannot parse the line after number %d: %v: %.120s", t.next-1, err, raw)
 	}
 	switch {
 	case last >= 0 && l.LineNumber != last+1:
@@ -162,7 +163,7 @@ func (t *OutputReader) line(raw []byte, last int64) (int64, error) {
 	case l.LineNumber < t.next:
 		return l.LineNumber, t.checkNotRestarted(l)
 	case t.ended != nil:
-		return last, invalidOutput("line %d comes after the last one", l.LineNumber)
+		return last, invalidOutput("line %d follows the client's end message", l.LineNumber)
 	}
 	if err := t.handleLine(l); err != nil {
 		return last, fmt.Errorf("line %d: %w", l.LineNumber, err)
@@ -174,7 +175,7 @@ func (t *OutputReader) line(raw []byte, last int64) (int64, error) {
 // checkNotRestarted rejects a repeated line that comes from a new client process.
 func (t *OutputReader) checkNotRestarted(l OutputLine) error {
 	if l.Hello != nil && t.hello != nil && *l.Hello != *t.hello {
-		return invalidOutput("the client started again: it was process %d, it is process %d", t.hello.PID, l.Hello.PID)
+		return invalidOutput("the client restarted: its process changed from %d to %d", t.hello.PID, l.Hello.PID)
 	}
 	return nil
 }
@@ -198,13 +199,13 @@ func (t *OutputReader) handleLine(l OutputLine) error {
 func (t *OutputReader) handleHello(h *StartMessage) error {
 	switch {
 	case t.hello != nil:
-		return invalidOutput("the client says hello twice")
+		return invalidOutput("the client sent its hello message twice")
 	case h.Client != t.cfg.Client:
-		return invalidOutput("the client is %q, want %q", h.Client, t.cfg.Client)
+		return invalidOutput("the client name is %q, expected %q", h.Client, t.cfg.Client)
 	case h.ProxySettings == (SimulatedProxySettings{}) && h.Settings.RequestsPerSecond <= 0:
-		return invalidOutput("a rate of %g requests a second", h.Settings.RequestsPerSecond)
+		return invalidOutput("invalid rate of %g requests per second", h.Settings.RequestsPerSecond)
 	case h.Settings.TimeoutNS < 0:
-		return invalidOutput("a time limit of %d ns", h.Settings.TimeoutNS)
+		return invalidOutput("invalid request timeout of %d ns", h.Settings.TimeoutNS)
 	}
 	t.hello, t.edgeNS = h, h.StartNS
 	if h.ProxySettings != (SimulatedProxySettings{}) {
@@ -233,26 +234,28 @@ func (t *OutputReader) bin(b *RequestInterval) error {
 func (t *OutputReader) checkBin(b *RequestInterval) error {
 	switch {
 	case t.hello == nil:
-		return invalidOutput("requests before the client said hello")
+		return invalidOutput("request counts arrived before the client's hello message")
 	case t.fleet != nil:
-		return invalidOutput("requests of a fleet, which sends none")
+		return invalidOutput("request counts arrived from the proxy simulator, which sends no requests")
 	case b.Seq != t.seq:
-		return invalidOutput("bin %d follows bin %d", b.Seq, t.seq-1)
+		return invalidOutput("interval %d follows interval %d", b.Seq, t.seq-1)
 	case b.FromNS != t.edgeNS:
-		return invalidOutput("bin %d begins %v after the last one ended", b.Seq, time.Duration(b.FromNS-t.edgeNS))
+		return invalidOutput("interval %d starts %v after the previous one ended", b.Seq, time.Duration(b.FromNS-t.edgeNS))
 	case b.ToNS <= b.FromNS:
-		return invalidOutput("bin %d lasts %v", b.Seq, time.Duration(b.ToNS-b.FromNS))
+		return invalidOutput("interval %d has the invalid duration %v", b.Seq, time.Duration(b.ToNS-b.FromNS))
 	case b.MaxSendDelayNS < 0:
-		return invalidOutput("bin %d was sent %v before it was due", b.Seq, time.Duration(-b.MaxSendDelayNS))
+		return invalidOutput("interval %d was sent %v earlier than scheduled", b.Seq, time.Duration(-b.MaxSendDelayNS))
 	}
 	if err := checkCounts(b); err != nil {
 		return err
 	}
 	if !t.onSchedule(b) {
-		return invalidOutput("bin %d has %d requests due in %v, at %g a second", b.Seq, b.ScheduledRequests,
+		return invalidOutput("interval %d has %d scheduled requests in %v, which does not match the rate of %g per second",
+			b.Seq, b.ScheduledRequests,
 			time.Duration(b.ToNS-b.FromNS), t.hello.Settings.RequestsPerSecond)
 	}
-	return t.checkAge(fmt.Sprintf("bin %d", b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.MaxSendDelayNS)+t.cfg.MaxDelay)
+	return t.checkAge(fmt.Sprintf("interval %d",
+		b.Seq), b.ToNS, time.Duration(t.hello.Settings.TimeoutNS+b.MaxSendDelayNS)+t.cfg.MaxDelay)
 }
 
 // onSchedule reports whether an interval's request count matches the configured rate, within one
@@ -277,11 +280,12 @@ func checkCounts(b *RequestInterval) error {
 	answered, failed := b.Counts()
 	switch {
 	case least < 1:
-		return invalidOutput("bin %d counts %d of something", b.Seq, least)
+		return invalidOutput("interval %d has the invalid count %d", b.Seq, least)
 	case answered+failed != b.ScheduledRequests:
-		return invalidOutput("bin %d: %d requests were due, %d were answered and %d failed", b.Seq, b.ScheduledRequests, answered, failed)
+		return invalidOutput("interval %d: %d requests were scheduled, but %d succeeded and %d failed",
+			b.Seq, b.ScheduledRequests, answered, failed)
 	case slow != answered:
-		return invalidOutput("bin %d: %d requests were answered, %d have a latency", b.Seq, answered, slow)
+		return invalidOutput("interval %d: %d requests succeeded, but %d have a latency", b.Seq, answered, slow)
 	}
 	return nil
 }
@@ -292,10 +296,10 @@ func (t *OutputReader) checkAge(what string, toNS int64, limit time.Duration) er
 	now := t.cfg.Now()
 	age := now.Sub(t.cfg.RecordingStart) - time.Duration(t.offset(toNS))
 	if age < -t.cfg.MaxClockSkew {
-		return invalidOutput("%s was received %v before it ended: the clocks disagree", what, -age)
+		return invalidOutput("%s was received %v before it ended: the clocks are out of sync", what, -age)
 	}
 	if age > limit && now.Sub(t.began) > t.cfg.MaxDelay {
-		return invalidOutput("%s was received %v after it ended, the limit is %v: the clocks disagree, or the log is not followed",
+		return invalidOutput("%s was received %v after it ended (limit: %v): the clocks are out of sync, or the log stream is delayed",
 			what, age, limit)
 	}
 	return nil
@@ -303,7 +307,7 @@ func (t *OutputReader) checkAge(what string, toNS int64, limit time.Duration) er
 
 func (t *OutputReader) weights(w *RouteWeights) error {
 	if !t.up {
-		return invalidOutput("weights of route %q without a stream", w.Route)
+		return invalidOutput("weights for route %q arrived while the xDS stream was disconnected", w.Route)
 	}
 	for _, target := range slices.Sorted(maps.Keys(w.PercentByTarget)) {
 		t.send(recording.Record{Sample: &recording.Sample{
@@ -316,7 +320,7 @@ func (t *OutputReader) weights(w *RouteWeights) error {
 
 func (t *OutputReader) stream(s *StreamEvent) error {
 	if s.Connected == t.up {
-		return invalidOutput("the stream from istiod is said to be up (%t) twice", s.Connected)
+		return invalidOutput("the xDS stream reported connected=%t twice in a row", s.Connected)
 	}
 	t.up = s.Connected
 	switch {
@@ -325,11 +329,11 @@ func (t *OutputReader) stream(s *StreamEvent) error {
 	case t.down != nil:
 		away := time.Duration(s.AtNS - t.down.AtNS)
 		lossless := s.SameWeights && t.down.MaxAgeReached && away < maxLosslessReconnect
-		weights := "other weights"
+		weights := "different weights"
 		if s.SameWeights {
 			weights = "the same weights"
 		}
-		t.gap(t.offset(s.AtNS), fmt.Sprintf("back after %v with %s", away, weights), lossless)
+		t.gap(t.offset(s.AtNS), fmt.Sprintf("the xDS stream reconnected after %v with %s", away, weights), lossless)
 	}
 	return nil
 }
@@ -348,7 +352,7 @@ func (t *OutputReader) end(e *Summary) error {
 	want := t.totals
 	want.AtNS, want.ProxyTotals = e.AtNS, t.ProxyEventCounts()
 	if *e != want {
-		return invalidOutput("the client counts %+v, its lines %+v", *e, want)
+		return invalidOutput("the client's totals %+v differ from the sum of its lines %+v", *e, want)
 	}
 	if t.fleet != nil {
 		if err := t.fleet.checkAllStopped(); err != nil {
@@ -356,7 +360,7 @@ func (t *OutputReader) end(e *Summary) error {
 		}
 	}
 	if t.down != nil {
-		t.gap(t.offset(e.AtNS), "not back when the client ended", false)
+		t.gap(t.offset(e.AtNS), "the xDS stream was still disconnected when the client exited", false)
 	}
 	t.ended = e
 	return nil

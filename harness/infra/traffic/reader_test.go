@@ -165,32 +165,32 @@ func TestInvalidLoadOutputIsRejected(t *testing.T) {
 		{"the beginning is missing", good.log(1), "lines 0 to 0 are missing"},
 		{"a line comes twice", new(outputBuilder).hello().bin(0).log(0) + new(outputBuilder).hello().bin(0).log(1),
 			"line 1 follows line 1"},
-		{"a bin is missing", new(outputBuilder).hello().bin(1).log(0), "bin 1 follows bin -1"},
-		{"a hole between bins", bin(func(b *RequestInterval) { b.FromNS += ms }), "begins 1ms after the last one ended"},
-		{"a bin without length", bin(func(b *RequestInterval) { b.ToNS = b.FromNS }), "bin 0 lasts 0s"},
+		{"a bin is missing", new(outputBuilder).hello().bin(1).log(0), "interval 1 follows interval -1"},
+		{"a hole between bins", bin(func(b *RequestInterval) { b.FromNS += ms }), "starts 1ms after the previous one ended"},
+		{"a bin without length", bin(func(b *RequestInterval) { b.ToNS = b.FromNS }), "interval 0 has the invalid duration 0s"},
 		{"a request without an end", bin(func(b *RequestInterval) { b.ScheduledRequests++ }),
-			"11 requests were due, 7 were answered and 3 failed"},
+			"11 requests were scheduled, but 7 succeeded and 3 failed"},
 		{"fewer requests than the schedule has", bin(func(b *RequestInterval) {
 			b.ScheduledRequests, b.Responses, b.Failures, b.Latency = 0, nil, nil, nil
-		}), "0 requests due in 100ms, at 100 a second"},
-		{"no schedule", strings.Replace(good.log(0), `"rate":100`, `"rate":0`, 1), "a rate of 0 requests a second"},
+		}), "0 scheduled requests in 100ms, which does not match the rate of 100"},
+		{"no schedule", strings.Replace(good.log(0), `"rate":100`, `"rate":0`, 1), "invalid rate of 0 requests per second"},
 		{"an answer without latency", bin(func(b *RequestInterval) { b.Latency[0].Count = 6 }),
-			"7 requests were answered, 6 have a latency"},
-		{"a negative count", bin(func(b *RequestInterval) { b.Failures[0].Count = -3; b.ScheduledRequests = 4 }), "counts -3"},
-		{"sent before it was due", bin(func(b *RequestInterval) { b.MaxSendDelayNS = -ms }), "sent 1ms before it was due"},
-		{"bins before hello", new(outputBuilder).bin(0).log(0), "before the client said hello"},
-		{"hello twice", new(outputBuilder).hello().hello().log(0), "hello twice"},
-		{"another client", strings.Replace(good.log(0), `"client":"grpc"`, `"client":"http"`, 1), `the client is "http", want "grpc"`},
-		{"other totals", new(outputBuilder).hello().bin(0).end(2).log(0), "the client counts"},
-		{"more after the end", new(outputBuilder).hello().bin(0).end(1).bin(1).log(0), "line 3 comes after the last one"},
-		{"weights without a stream", new(outputBuilder).weights(900, nil).log(0), "without a stream"},
+			"7 requests succeeded, but 6 have a latency"},
+		{"a negative count", bin(func(b *RequestInterval) { b.Failures[0].Count = -3; b.ScheduledRequests = 4 }), "invalid count -3"},
+		{"sent earlier than scheduled", bin(func(b *RequestInterval) { b.MaxSendDelayNS = -ms }), "sent 1ms earlier than scheduled"},
+		{"bins before hello", new(outputBuilder).bin(0).log(0), "before the client's hello"},
+		{"hello twice", new(outputBuilder).hello().hello().log(0), "hello message twice"},
+		{"another client", strings.Replace(good.log(0), `"client":"grpc"`, `"client":"http"`, 1), `the client name is "http", expected "grpc"`},
+		{"other totals", new(outputBuilder).hello().bin(0).end(2).log(0), "the client's totals"},
+		{"more after the end", new(outputBuilder).hello().bin(0).end(1).bin(1).log(0), "line 3 follows the client's end message"},
+		{"weights without a stream", new(outputBuilder).weights(900, nil).log(0), "stream was disconnected"},
 		{"a stream that comes twice", new(outputBuilder).stream(StreamEvent{Connected: true}).stream(StreamEvent{Connected: true}).log(0),
 			"twice"},
 		{"an unknown field", `{"n":0,"hullo":{}}` + "\n", "unknown field"},
-		{"nothing", `{"n":0}` + "\n", "0 messages, want one"},
-		{"two values", `{"n":0,"end":{}} {}` + "\n", "more than one value"},
+		{"nothing", `{"n":0}` + "\n", "0 messages, expected one"},
+		{"two values", `{"n":0,"end":{}} {}` + "\n", "the line has more than one JSON value"},
 		{"half a line", `{"n":0,` + "\n", "unexpected EOF"},
-		{"a line without end", strings.Repeat("x", maxLine+1), "a line of more than"},
+		{"a line without end", strings.Repeat("x", maxLine+1), "a line is longer than"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -209,7 +209,7 @@ func TestRestartedClientIsRejected(t *testing.T) {
 	r.read(t, s.log(0))
 	other := strings.Replace(s.log(0), `"pid":7`, `"pid":8`, 1)
 	if err := r.Read(strings.NewReader(other)); !errors.Is(err, ErrInvalidOutput) ||
-		!strings.Contains(err.Error(), "it was process 7, it is process 8") {
+		!strings.Contains(err.Error(), "its process changed from 7 to 8") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -225,9 +225,9 @@ func TestLoadClockSkewIsDetected(t *testing.T) {
 		{"within what clocks of one machine differ", 1000, 1085, ""},
 		{"before it ended", 1000, 1079, "received 21ms before it ended"},
 		{"after the time limit of a request and the delay of a log", 1000, 1100 + 6000, ""},
-		{"too late", 1000, 1100 + 6001, "received 6.001s after it ended, the limit is 6s"},
+		{"too late", 1000, 1100 + 6001, "received 6.001s after it ended (limit: 6s"},
 		{"from the past of a log", 60_000, 65_000, ""},
-		{"long after the past of a log", 60_000, 65_001, "the limit is 6s"},
+		{"long after the past of a log", 60_000, 65_001, "(limit: 6s)"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -262,10 +262,10 @@ func TestGapsOfTheStreamAreLosslessOnlyIfNothingCanHaveBeenMissed(t *testing.T) 
 		lossless bool
 		reason   string
 	}{
-		{"a planned end, soon back, same weights", planned, 2052, true, true, "max_age; back after 52ms with the same weights"},
-		{"other weights", planned, 2052, false, false, "max_age; back after 52ms with other weights"},
-		{"a second later", planned, 3000, true, false, "max_age; back after 1s with the same weights"},
-		{"no planned end", broke, 2010, true, false, "EOF; back after 10ms with the same weights"},
+		{"a planned end, soon back, same weights", planned, 2052, true, true, "max_age; the xDS stream reconnected after 52ms with the same weights"},
+		{"different weights", planned, 2052, false, false, "max_age; the xDS stream reconnected after 52ms with different weights"},
+		{"a second later", planned, 3000, true, false, "max_age; the xDS stream reconnected after 1s with the same weights"},
+		{"no planned end", broke, 2010, true, false, "EOF; the xDS stream reconnected after 10ms with the same weights"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -287,12 +287,12 @@ func TestLostStreamLeavesAGapUntilTheEnd(t *testing.T) {
 	s := new(outputBuilder).hello().stream(StreamEvent{Connected: true}).bin(0).stream(StreamEvent{AtNS: at(1050), Reason: "EOF"})
 	r := newReaderRig(1700)
 	r.read(t, s.log(0))
-	if err := r.Close(); !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), "did not say that it ended") {
+	if err := r.Close(); !errors.Is(err, ErrInvalidOutput) || !strings.Contains(err.Error(), "end message is missing") {
 		t.Errorf("error %v", err)
 	}
 	last := r.facts[len(r.facts)-1].Gap
 	if want := (recording.Gap{Resource: recording.XDSStreamGapResource, FromNS: 1050 * ms, ToNS: 1700 * ms,
-		Reason: "EOF; not back when the record ended"}); last == nil || *last != want {
+		Reason: "EOF; the xDS stream was still disconnected when the client's output ended"}); last == nil || *last != want {
 		t.Errorf("%+v", last)
 	}
 	r = newReaderRig(1700)

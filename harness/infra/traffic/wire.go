@@ -164,7 +164,7 @@ func decode(raw []byte) (OutputLine, error) {
 		}
 	}
 	if set != 1 {
-		return OutputLine{}, fmt.Errorf("%d messages, want one", set)
+		return OutputLine{}, fmt.Errorf("the line has %d messages, expected one", set)
 	}
 	return l, nil
 }
@@ -178,7 +178,7 @@ func UnmarshalStrict(line []byte, into any) error {
 		return err
 	}
 	if d.InputOffset() != int64(len(bytes.TrimRight(line, " \r"))) {
-		return errors.New("more than one value")
+		return errors.New("the line has more than one JSON value")
 	}
 	return nil
 }

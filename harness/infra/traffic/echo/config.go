@@ -68,12 +68,13 @@ func ConfigFromEnv(getenv func(string) string) (Config, error) {
 		slots := e.number("READY_SLOTS", 1, 1<<16)
 		c.ReadyAfter += time.Duration(slot(e.address("POD_IP"), slots)+1) * every
 	} else {
-		e.Require(getenv("READY_SLOTS") == "", "READY_SLOTS is of no use without READY_EVERY")
+		e.Require(getenv("READY_SLOTS") == "", "READY_SLOTS requires READY_EVERY")
 	}
 	lingers := c.OnTerm == LingerOnSIGTERM
-	e.Require(lingers || c.OnTerm == DrainOnSIGTERM || c.OnTerm == ExitOnSIGTERM, "ON_TERM is %q, want drain, exit or linger", c.OnTerm)
-	e.Require(!lingers || c.LingerDuration != 0, "LINGER is not set, ON_TERM=linger needs it")
-	e.Require(lingers || c.LingerDuration == 0, "LINGER is of no use without ON_TERM=linger")
+	e.Require(lingers || c.OnTerm == DrainOnSIGTERM || c.OnTerm == ExitOnSIGTERM, "ON_TERM is %q, expected drain, exit or linger",
+		c.OnTerm)
+	e.Require(!lingers || c.LingerDuration != 0, "ON_TERM=linger requires LINGER")
+	e.Require(lingers || c.LingerDuration == 0, "LINGER requires ON_TERM=linger")
 	return c, e.Err()
 }
 
@@ -101,13 +102,13 @@ func (e *envReader) required(name string) string {
 
 func (e *envReader) duration(name string) time.Duration {
 	d, err := time.ParseDuration(cmp.Or(e.getenv(name), "0"))
-	e.Require(err == nil && d >= 0, "%s is %q, want a duration such as 1.5s", name, e.getenv(name))
+	e.Require(err == nil && d >= 0, "%s is %q, expected a duration such as 1.5s", name, e.getenv(name))
 	return d
 }
 
 func (e *envReader) share(name string) float64 {
 	f, err := strconv.ParseFloat(cmp.Or(e.getenv(name), "0"), 64)
-	e.Require(err == nil && f >= 0 && f <= 1, "%s is %q, want a number from 0 to 1", name, e.getenv(name))
+	e.Require(err == nil && f >= 0 && f <= 1, "%s is %q, expected a number from 0 to 1", name, e.getenv(name))
 	return f
 }
 
@@ -115,12 +116,12 @@ func (e *envReader) share(name string) float64 {
 func (e *envReader) number(name string, minimum, maximum int) int {
 	n, err := strconv.Atoi(cmp.Or(e.getenv(name), "0"))
 	e.Require(err == nil && n >= minimum && n <= maximum,
-		"%s is %q, want a whole number from %d to %d", name, e.getenv(name), minimum, maximum)
+		"%s is %q, expected an integer from %d to %d", name, e.getenv(name), minimum, maximum)
 	return n
 }
 
 func (e *envReader) address(name string) netip.Addr {
 	ip, err := netip.ParseAddr(e.getenv(name))
-	e.Require(err == nil, "%s is %q, want an IP address", name, e.getenv(name))
+	e.Require(err == nil, "%s is %q, expected an IP address", name, e.getenv(name))
 	return ip
 }

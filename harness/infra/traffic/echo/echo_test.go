@@ -47,16 +47,16 @@ func TestInvalidEnvironmentErrors(t *testing.T) {
 	t.Parallel()
 	for env, want := range map[string]string{
 		"POD_NAME= VERSION=": "POD_NAME is not set; VERSION is not set",
-		"READY_DELAY=2":      `READY_DELAY is "2", want a duration such as 1.5s`,
-		"WORK=-1s":           `WORK is "-1s", want a duration`,
-		"FAIL_SHARE=20%":     `FAIL_SHARE is "20%", want a number from 0 to 1`,
+		"READY_DELAY=2":      `READY_DELAY is "2", expected a duration such as 1.5s`,
+		"WORK=-1s":           `WORK is "-1s", expected a duration`,
+		"FAIL_SHARE=20%":     `FAIL_SHARE is "20%", expected a number from 0 to 1`,
 		"FAIL_SHARE=NaN":     `FAIL_SHARE is "NaN"`,
-		"CONCURRENCY=-1":     `CONCURRENCY is "-1", want a whole number from 0`,
-		"ON_TERM=stay":       `ON_TERM is "stay", want drain, exit or linger`,
-		"ON_TERM=linger":     "LINGER is not set, ON_TERM=linger needs it",
-		"LINGER=1s":          "LINGER is of no use without ON_TERM=linger",
-		"READY_EVERY=1s":     `READY_SLOTS is "", want a whole number from 1 to 65536; POD_IP is "", want an IP address`,
-		"READY_SLOTS=3":      "READY_SLOTS is of no use without READY_EVERY",
+		"CONCURRENCY=-1":     `CONCURRENCY is "-1", expected an integer from 0`,
+		"ON_TERM=stay":       `ON_TERM is "stay", expected drain, exit or linger`,
+		"ON_TERM=linger":     "ON_TERM=linger requires LINGER",
+		"LINGER=1s":          "LINGER requires ON_TERM=linger",
+		"READY_EVERY=1s":     `READY_SLOTS is "", expected an integer from 1 to 65536; POD_IP is "", expected an IP address`,
+		"READY_SLOTS=3":      "READY_SLOTS requires READY_EVERY",
 		"READY_EVERY=1s READY_SLOTS=0 POD_IP=10.0.0.1": `READY_SLOTS is "0"`,
 	} {
 		if _, err := ConfigFromEnv(environment(env)); err == nil || !strings.Contains(err.Error(), want) ||

@@ -51,19 +51,19 @@ func ParseFlags(args []string, getenv func(string) string, usage io.Writer) (Con
 	f := flag.NewFlagSet("load", flag.ContinueOnError)
 	f.SetOutput(usage)
 	var c Config
-	f.StringVar(&c.ClientName, "client", "", "name in the recording (default: the transport)")
-	f.StringVar(&c.Transport, "transport", TransportGRPC, "grpc: proxyless, routed by istiod; http: through a Service")
+	f.StringVar(&c.ClientName, "client", "", "client name in the recording (default: the transport)")
+	f.StringVar(&c.Transport, "transport", TransportGRPC, "grpc (proxyless, routed by istiod) or http (through a Service)")
 	f.StringVar(&c.Target, "target", "", "grpc: HOST:PORT of a Service, e.g. app.demo.svc.cluster.local:8080; http: URL")
 	f.Float64Var(&c.RequestsPerSecond, "rate", 50, "requests per second")
-	f.DurationVar(&c.Duration, "duration", 0, "how long requests are sent; 0: until SIGTERM")
-	f.DurationVar(&c.Timeout, "timeout", time.Second, "how long a request waits for its answer")
-	f.IntVar(&c.MaxInFlight, "max-in-flight", 1000, "requests that may wait at once; more fail here, as client-limit")
-	f.DurationVar(&c.ReportInterval, "bin", 100*time.Millisecond, "interval that one line counts")
-	f.BoolVar(&c.KeepAlive, "keep-alive", false, "http: one connection serves many requests (default: one each)")
-	f.StringVar(&c.IstiodAddress, "istiod", getenv("ISTIOD"), "grpc: HOST:PORT of plaintext xDS (env ISTIOD)")
+	f.DurationVar(&c.Duration, "duration", 0, "how long to send requests; 0 means until SIGTERM")
+	f.DurationVar(&c.Timeout, "timeout", time.Second, "timeout for each request")
+	f.IntVar(&c.MaxInFlight, "max-in-flight", 1000, "maximum concurrent requests; further requests fail with the cause client-limit")
+	f.DurationVar(&c.ReportInterval, "bin", 100*time.Millisecond, "time interval that each output line covers")
+	f.BoolVar(&c.KeepAlive, "keep-alive", false, "http: reuse connections (default: a new connection for each request)")
+	f.StringVar(&c.IstiodAddress, "istiod", getenv("ISTIOD"), "grpc: HOST:PORT of istiod's plaintext xDS server (env ISTIOD)")
 	f.StringVar(&c.Namespace, "namespace", getenv("POD_NAMESPACE"), "grpc: namespace of this client (env POD_NAMESPACE)")
 	f.StringVar(&c.Pod, "pod", getenv("POD_NAME"), "grpc: name of this client's pod (env POD_NAME)")
-	f.StringVar(&c.IP, "ip", getenv("POD_IP"), "grpc: address of this client's pod (env POD_IP)")
+	f.StringVar(&c.IP, "ip", getenv("POD_IP"), "grpc: IP address of this client's pod (env POD_IP)")
 	if err := f.Parse(args); err != nil {
 		return Config{}, err
 	}
@@ -78,24 +78,25 @@ func ParseFlags(args []string, getenv func(string) string, usage io.Writer) (Con
 func (c Config) check() error {
 	var wrong traffic.SettingErrors
 	need := wrong.Require
-	need(c.RequestsPerSecond > 0 && c.RequestsPerSecond <= 100_000, "-rate is %v, want up to 100000 per second", c.RequestsPerSecond)
-	need(c.Duration >= 0, "-duration is %v", c.Duration)
-	need(c.Timeout > 0, "-timeout is %v, want more than 0", c.Timeout)
-	need(c.MaxInFlight > 0 && c.MaxInFlight <= math.MaxInt32, "-max-in-flight is %d, want at least 1", c.MaxInFlight)
-	need(c.ReportInterval >= time.Millisecond, "-bin is %v, want at least 1ms", c.ReportInterval)
+	need(c.RequestsPerSecond > 0 && c.RequestsPerSecond <= 100_000,
+		"-rate is %v, expected more than 0 and at most 100000 requests per second", c.RequestsPerSecond)
+	need(c.Duration >= 0, "-duration is %v, expected 0 or more", c.Duration)
+	need(c.Timeout > 0, "-timeout is %v, expected more than 0", c.Timeout)
+	need(c.MaxInFlight > 0 && c.MaxInFlight <= math.MaxInt32, "-max-in-flight is %d, expected at least 1", c.MaxInFlight)
+	need(c.ReportInterval >= time.Millisecond, "-bin is %v, expected at least 1ms", c.ReportInterval)
 	switch c.Transport {
 	case TransportGRPC:
-		need(traffic.IsHostPort(c.Target), "-target is %q, want HOST:PORT", c.Target)
-		need(traffic.IsHostPort(c.IstiodAddress), "-istiod is %q, want HOST:PORT", c.IstiodAddress)
+		need(traffic.IsHostPort(c.Target), "-target is %q, expected HOST:PORT", c.Target)
+		need(traffic.IsHostPort(c.IstiodAddress), "-istiod is %q, expected HOST:PORT", c.IstiodAddress)
 		need(c.Namespace != "", "-namespace is not set")
 		need(c.Pod != "", "-pod is not set")
 		_, err := netip.ParseAddr(c.IP)
-		need(err == nil, "-ip is %q, want an address", c.IP)
+		need(err == nil, "-ip is %q, expected an IP address", c.IP)
 	case TransportHTTP:
 		u, err := url.Parse(c.Target)
-		need(err == nil && u.Scheme == "http" && u.Host != "", "-target is %q, want a URL such as http://app.demo.svc:80/", c.Target)
+		need(err == nil && u.Scheme == "http" && u.Host != "", "-target is %q, expected a URL such as http://app.demo.svc:80/", c.Target)
 	default:
-		need(false, "-transport is %q, want grpc or http", c.Transport)
+		need(false, "-transport is %q, expected grpc or http", c.Transport)
 	}
 	return wrong.Err()
 }

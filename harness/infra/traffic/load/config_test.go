@@ -25,14 +25,14 @@ func TestParseFlags(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for args, want := range map[string]string{
-		"":                                   `-target is "", want HOST:PORT`,
+		"":                                   `-target is "", expected HOST:PORT`,
 		"-target a:1 b":                      `unexpected argument "b"`,
-		"-target a:1 -rate 0 -timeout 0s":    "-rate is 0, want up to 100000 per second; -timeout is 0s",
-		"-target a:1 -ip x -istiod y":        `-istiod is "y", want HOST:PORT; -ip is "x"`,
-		"-transport http -target https://a/": "want a URL such as http",
-		"-transport tcp -target a:1":         `-transport is "tcp", want grpc or http`,
+		"-target a:1 -rate 0 -timeout 0s":    "-rate is 0, expected more than 0 and at most 100000 requests per second; -timeout is 0s",
+		"-target a:1 -ip x -istiod y":        `-istiod is "y", expected HOST:PORT; -ip is "x"`,
+		"-transport http -target https://a/": "expected a URL such as http",
+		"-transport tcp -target a:1":         `-transport is "tcp", expected grpc or http`,
 		"-target a:1 -max-in-flight 0":       "-max-in-flight is 0",
-		"-target a:1 -bin 1us -duration -1s": "-duration is -1s; -bin is 1µs",
+		"-target a:1 -bin 1us -duration -1s": "-duration is -1s, expected 0 or more; -bin is 1µs",
 	} {
 		if _, err := ParseFlags(strings.Fields(args), getenv, io.Discard); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", args, err, want)

@@ -77,7 +77,7 @@ func (t *grpcTransport) ready(ctx context.Context) error {
 			return nil
 		}
 		if !t.conn.WaitForStateChange(ctx, state) {
-			return fmt.Errorf("the channel to %s is %v: %w", t.conn.Target(), state, ctx.Err())
+			return fmt.Errorf("the gRPC channel to %s is in state %v: %w", t.conn.Target(), state, ctx.Err())
 		}
 	}
 }

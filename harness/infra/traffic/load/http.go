@@ -52,7 +52,7 @@ func (t *httpTransport) ready(ctx context.Context) error {
 			return nil
 		}
 		if traffic.Sleep(ctx, readyRetry) != nil {
-			return fmt.Errorf("%s does not answer: %w", t.url, err)
+			return fmt.Errorf("%s does not respond: %w", t.url, err)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func httpOutcome(resp *http.Response) outcome {
 	}
 	cause := cmp.Or(recording.Cause(resp.Header.Get(echo.CauseKey)), recording.CauseOther)
 	return outcome{failure: recording.Failure{Cause: cause, Version: who.Version,
-		FirstError: fmt.Sprintf("HTTP status %s of pod %q", resp.Status, who.Pod)}}
+		FirstError: fmt.Sprintf("HTTP status %s from pod %q", resp.Status, who.Pod)}}
 }
 
 func (t *httpTransport) close() { t.transport.CloseIdleConnections() }

@@ -122,7 +122,7 @@ func TestMaxAgeReconnectIsALosslessGap(t *testing.T) {
 		if g := f.Gap; g != nil {
 			gaps++
 			// A busy machine may reconnect slowly, and the last gap may still be open.
-			soon := g.ToNS-g.FromNS < time.Second.Nanoseconds() && strings.Contains(g.Reason, "back after")
+			soon := g.ToNS-g.FromNS < time.Second.Nanoseconds() && strings.Contains(g.Reason, "reconnected after")
 			if g.Resource != recording.XDSStreamGapResource || g.Lossless != soon || g.ToNS <= g.FromNS ||
 				!strings.Contains(g.Reason, "max_age") {
 				t.Errorf("gap %+v", g)
@@ -268,7 +268,7 @@ func TestUnreachableTargetIsAnError(t *testing.T) {
 	i := &istiod{address: closed.Addr().String()}
 	for want, cfg := range map[string]Config{
 		"delivered no routes to " + testHost: i.config(10),
-		"does not answer":                    httpConfig(closed.Addr().String(), 10),
+		"does not respond":                   httpConfig(closed.Addr().String(), 10),
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 150*time.Millisecond)
 		var out bytes.Buffer
@@ -283,12 +283,12 @@ func TestUnreachableTargetIsAnError(t *testing.T) {
 // failingWriter fails every write.
 type failingWriter struct{}
 
-func (failingWriter) Write([]byte) (int, error) { return 0, fmt.Errorf("nobody reads") }
+func (failingWriter) Write([]byte) (int, error) { return 0, fmt.Errorf("reader is closed") }
 
 func TestRunFailsWhenOutputIsClosed(t *testing.T) {
 	t.Parallel()
 	_, at := pod(t, echo.Config{Pod: "app-1", Version: "v1"})
-	if err := Run(t.Context(), httpConfig(at, 100), failingWriter{}); err == nil || !strings.Contains(err.Error(), "nobody reads") {
+	if err := Run(t.Context(), httpConfig(at, 100), failingWriter{}); err == nil || !strings.Contains(err.Error(), "reader is closed") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -70,8 +70,8 @@ func (e usageError) Unwrap() error { return e.error }
 func serve(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) error {
 	f := flag.NewFlagSet("serve", flag.ContinueOnError)
 	f.SetOutput(stderr)
-	grpcAt := f.String("grpc", ":8080", "address of gRPC")
-	httpAt := f.String("http", ":8081", "address of HTTP, /readyz and /healthz")
+	grpcAt := f.String("grpc", ":8080", "listen address for gRPC")
+	httpAt := f.String("http", ":8081", "listen address for HTTP, including /readyz and /healthz")
 	if err := f.Parse(args); err != nil {
 		return usageError{err}
 	}

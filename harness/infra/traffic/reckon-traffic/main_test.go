@@ -351,7 +351,7 @@ func TestWrongCommandLinesExitWithTwo(t *testing.T) {
 		{"serve -colour red", "flag provided but not defined: -colour"},
 		{"serve", "reckon-traffic serve: POD_NAME is not set; VERSION is not set\n"},
 		{"fleet -together", "reckon-traffic fleet: -proxies is 0"},
-		{"load", `reckon-traffic load: -target is "", want HOST:PORT`},
+		{"load", `reckon-traffic load: -target is "", expected HOST:PORT`},
 	} {
 		var stderr bytes.Buffer
 		if code := run(strings.Fields(tt.args), func(string) string { return "" }, strings.NewReader(""), io.Discard, &stderr); code != 2 ||

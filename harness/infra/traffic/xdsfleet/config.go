@@ -86,21 +86,24 @@ func ParseFlags(args []string, usage io.Writer) (Config, error) {
 	f := flag.NewFlagSet("fleet", flag.ContinueOnError)
 	f.SetOutput(usage)
 	var c Config
-	f.StringVar(&c.ClientName, "client", "fleet", "name in the recording")
-	f.IntVar(&c.InitialProxies, "proxies", 0, "how many proxies begin")
-	f.IntVar(&c.FirstProxyID, "first", 0, "number of the first proxy: fleets of one recording must not share any")
+	f.StringVar(&c.ClientName, "client", "fleet", "client name in the recording")
+	f.IntVar(&c.InitialProxies, "proxies", 0, "initial number of simulated proxies")
+	f.IntVar(&c.FirstProxyID, "first", 0, "number of the first proxy; numbers must be unique within a recording")
 	f.StringVar(&c.IstiodAddress, "istiod", "",
-		"HOST:PORT of plaintext xDS (default: of a replica that is ready, as told on standard input)")
+		"HOST:PORT of istiod's plaintext xDS server (default: a ready replica listed on standard input)")
 	f.BoolVar(&c.QueryIstiodPodName, "identify", false,
-		"ask each replica for its name, which istiod tells only with ENABLE_DEBUG_ENDPOINT_AUTH=false")
-	f.StringVar(&c.ProxyVersion, "cohort", "fleet", "version that the proxies say they have: the label of pilot_xds")
-	f.StringVar(&c.Namespace, "namespace", "mesh", "namespace that the proxies say they are in")
-	f.DurationVar(&c.RampUpDuration, "over", 0, "how long it takes until all have begun, evenly")
-	f.BoolVar(&c.NoLifetimeStagger, "together", false, "connections that begin together end together (default: as after a long time)")
-	f.DurationVar(&c.MaxConnectionAge, "age", 0, "istiod's keepaliveMaxServerConnectionAge; needed without -together")
-	f.DurationVar(&c.ConnectionAgeGrace, "grace", 11*time.Second, "how long after its age istiod cuts off a proxy that waits")
-	f.BoolVar(&c.CloseOnGoAway, "close-on-goaway", false, "leave when asked to (default: wait to be cut off, as pilot-agent)")
-	f.Uint64Var(&c.Seed, "seed", 1, "of all randomness")
+		"query each istiod replica's name (requires ENABLE_DEBUG_ENDPOINT_AUTH=false in istiod)")
+	f.StringVar(&c.ProxyVersion, "cohort", "fleet", "version that the proxies report, which becomes the version label of pilot_xds")
+	f.StringVar(&c.Namespace, "namespace", "mesh", "namespace that the proxies report")
+	f.DurationVar(&c.RampUpDuration, "over", 0, "ramp-up time over which the proxies start at an even rate")
+	f.BoolVar(&c.NoLifetimeStagger, "together", false,
+		"do not stagger connection lifetimes (default: stagger them as in a long-running mesh)")
+	f.DurationVar(&c.MaxConnectionAge, "age", 0, "istiod's keepaliveMaxServerConnectionAge; required unless -together is set")
+	f.DurationVar(&c.ConnectionAgeGrace, "grace", 11*time.Second,
+		"time after the maximum connection age at which istiod closes a connection")
+	f.BoolVar(&c.CloseOnGoAway, "close-on-goaway", false,
+		"disconnect on GOAWAY (default: wait until istiod closes the connection, like pilot-agent)")
+	f.Uint64Var(&c.Seed, "seed", 1, "random seed")
 	if err := f.Parse(args); err != nil {
 		return Config{}, err
 	}
@@ -115,16 +118,17 @@ func (c Config) check() error {
 	var wrong traffic.SettingErrors
 	need := wrong.Require
 	need(c.ClientName != "", "-client is empty")
-	need(c.InitialProxies > 0 && c.InitialProxies <= maxProxies, "-proxies is %d, want 1 to %d", c.InitialProxies, maxProxies)
-	need(c.FirstProxyID >= 0 && c.FirstProxyID <= maxProxies-c.InitialProxies, "-first is %d, want 0 to %d",
+	need(c.InitialProxies > 0 && c.InitialProxies <= maxProxies, "-proxies is %d, expected 1 to %d", c.InitialProxies, maxProxies)
+	need(c.FirstProxyID >= 0 && c.FirstProxyID <= maxProxies-c.InitialProxies, "-first is %d, expected 0 to %d",
 		c.FirstProxyID, maxProxies-c.InitialProxies)
-	need(c.IstiodAddress == "" || traffic.IsHostPort(c.IstiodAddress), "-istiod is %q, want HOST:PORT", c.IstiodAddress)
+	need(c.IstiodAddress == "" || traffic.IsHostPort(c.IstiodAddress), "-istiod is %q, expected HOST:PORT", c.IstiodAddress)
 	need(c.ProxyVersion != "", "-cohort is empty")
-	need(c.Namespace != "" && !strings.ContainsAny(c.Namespace, "~."), "-namespace is %q, want a namespace", c.Namespace)
-	need(c.RampUpDuration >= 0, "-over is %v", c.RampUpDuration)
-	need(c.MaxConnectionAge > 0 || c.NoLifetimeStagger && c.MaxConnectionAge == 0, "-age is %v, want more than 0, or -together",
+	need(c.Namespace != "" && !strings.ContainsAny(c.Namespace, "~."), "-namespace is %q, expected a valid namespace name", c.Namespace)
+	need(c.RampUpDuration >= 0, "-over is %v, expected 0 or more", c.RampUpDuration)
+	need(c.MaxConnectionAge > 0 || c.NoLifetimeStagger && c.MaxConnectionAge == 0,
+		"-age is %v, expected more than 0 unless -together is set",
 		c.MaxConnectionAge)
-	need(c.ConnectionAgeGrace >= 0, "-grace is %v", c.ConnectionAgeGrace)
+	need(c.ConnectionAgeGrace >= 0, "-grace is %v, expected 0 or more", c.ConnectionAgeGrace)
 	return wrong.Err()
 }
 

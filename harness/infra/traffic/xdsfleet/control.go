@@ -42,17 +42,17 @@ func parseCommand(raw []byte) (command, error) {
 	}
 	if o.Ready != nil {
 		if o.Grow != 0 || o.Over != "" {
-			return command{}, fmt.Errorf("ready and grow at once")
+			return command{}, fmt.Errorf("a command cannot have both ready and grow")
 		}
 		ready, err := parseReady(*o.Ready)
 		return command{ready: ready, setReady: true}, err
 	}
 	if o.Grow < 1 || o.Grow > maxProxies {
-		return command{}, fmt.Errorf("neither ready nor grow by 1 to %d", maxProxies)
+		return command{}, fmt.Errorf("expected ready, or grow with 1 to %d proxies", maxProxies)
 	}
 	over, err := time.ParseDuration(cmp.Or(o.Over, "0"))
 	if over < 0 {
-		return command{}, fmt.Errorf("grow over %v", over)
+		return command{}, fmt.Errorf("invalid ramp-up time %v for grow", over)
 	}
 	return command{grow: o.Grow, over: over}, err
 }
@@ -63,10 +63,10 @@ func parseReady(list []string) ([]replica, error) {
 	for _, text := range list {
 		name, addr, ok := strings.Cut(text, "=")
 		if !ok || name == "" || !traffic.IsHostPort(addr) {
-			return nil, fmt.Errorf("%q is ready, want NAME=HOST:PORT", text)
+			return nil, fmt.Errorf("invalid ready replica %q, expected NAME=HOST:PORT", text)
 		}
 		if names[name] {
-			return nil, fmt.Errorf("%q is ready twice", name)
+			return nil, fmt.Errorf("ready replica %q is listed twice", name)
 		}
 		names[name] = true
 		out = append(out, replica{name, addr})
@@ -85,7 +85,7 @@ func readCommands(from io.Reader, take func(command) bool) error {
 		}
 		c, err := parseCommand(lines.Bytes())
 		if err != nil {
-			return fmt.Errorf("standard input has %.120q: %w", lines.Text(), err)
+			return fmt.Errorf("invalid command %.120q on standard input: %w", lines.Text(), err)
 		}
 		if !take(c) {
 			return nil

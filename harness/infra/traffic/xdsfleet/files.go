@@ -14,14 +14,14 @@ const spareFiles = 100
 func checkFileLimit(proxies int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		return fmt.Errorf("asking how many files may be open: %w", err)
+		return fmt.Errorf("reading the open file limit: %w", err)
 	}
 	return checkFilesFit(proxies, uint64(limit.Cur))
 }
 
 func checkFilesFit(proxies int, limit uint64) error {
 	if need := uint64(proxies + spareFiles); limit < need {
-		return fmt.Errorf("%d proxies need %d open files, and %d are allowed: raise the limit with `ulimit -n %d`",
+		return fmt.Errorf("%d proxies need %d open files, but the limit is %d; raise it with `ulimit -n %d`",
 			proxies, need, limit, need)
 	}
 	return nil

@@ -97,10 +97,10 @@ func (f *fleet) awaitReady(ctx context.Context, commands <-chan command) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("no replica was said to be ready on standard input: %w", context.Cause(ctx))
+			return fmt.Errorf("standard input listed no ready istiod replica: %w", context.Cause(ctx))
 		case c := <-commands:
 			if !c.setReady {
-				return errors.New("the fleet is to grow before any replica was said to be ready")
+				return errors.New("received a grow command before any ready istiod replica")
 			}
 			if f.ready.set(c.ready); len(c.ready) > 0 {
 				return nil
@@ -130,7 +130,7 @@ func (f *fleet) do(ctx context.Context, c command) error {
 	if !c.setReady {
 		all := f.next - f.cfg.FirstProxyID + c.grow
 		if f.next+c.grow > maxProxies {
-			return fmt.Errorf("the fleet is to grow to %d proxies from number %d on, want up to %d", all, f.cfg.FirstProxyID, maxProxies)
+			return fmt.Errorf("cannot grow to %d proxies starting at number %d; the maximum is %d", all, f.cfg.FirstProxyID, maxProxies)
 		}
 		if err := checkFileLimit(all); err != nil {
 			return err
@@ -139,7 +139,7 @@ func (f *fleet) do(ctx context.Context, c command) error {
 		return nil
 	}
 	if f.ready == nil {
-		return errors.New("replicas are said to be ready to a fleet with -istiod, where others choose")
+		return errors.New("a list of ready replicas cannot be combined with -istiod")
 	}
 	f.ready.set(c.ready)
 	return nil

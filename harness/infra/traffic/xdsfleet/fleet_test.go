@@ -190,7 +190,7 @@ func TestIdentifyNamesReplicaBehindService(t *testing.T) {
 		want     string
 	}{
 		{"asked", true, "istiod-0"},
-		{"not asked", false, ""},
+		{"not queried", false, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -334,11 +334,11 @@ func TestInvalidCommandStopsFleet(t *testing.T) {
 		control string
 		want    string
 	}{
-		{"no order", "", "{}", "neither ready nor grow"},
-		{"growth before there is a replica", "", `{"grow":1}`, "to grow before any replica"},
-		{"ready replicas behind a Service", "127.0.0.1:1", ready, "where others choose"},
+		{"no order", "", "{}", "expected ready, or grow"},
+		{"growth before there is a replica", "", `{"grow":1}`, "grow command before any ready"},
+		{"ready replicas behind a Service", "127.0.0.1:1", ready, "cannot be combined with -istiod"},
 		{"more than there are files for", "127.0.0.1:1", `{"grow":1000000}`, "ulimit -n 1000101"},
-		{"more than there are addresses for", "127.0.0.1:1", fmt.Sprintf(`{"grow":%d}`, maxProxies), "want up to"},
+		{"more than there are addresses for", "127.0.0.1:1", fmt.Sprintf(`{"grow":%d}`, maxProxies), "the maximum is"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

@@ -279,16 +279,16 @@ func TestInvalidCommandsAreRejected(t *testing.T) {
 		{"no replicas", `{"ready":[]}`, ""},
 		{"growth", `{"grow":3,"over":"1m30s"}`, ""},
 		{"growth at once", `{"grow":3}`, ""},
-		{"neither", `{}`, "neither ready nor grow"},
-		{"both", `{"ready":[],"grow":1}`, "at once"},
-		{"less", `{"grow":-1}`, "neither ready nor grow"},
+		{"neither", `{}`, "expected ready, or grow"},
+		{"both", `{"ready":[],"grow":1}`, "both ready and grow"},
+		{"less", `{"grow":-1}`, "expected ready, or grow"},
 		{"a time that is none", `{"grow":1,"over":"soon"}`, "invalid duration"},
-		{"a time before now", `{"grow":1,"over":"-1s"}`, "grow over -1s"},
-		{"a replica without a name", `{"ready":["=127.0.0.1:1"]}`, "want NAME=HOST:PORT"},
-		{"a replica without a port", `{"ready":["a=127.0.0.1"]}`, "want NAME=HOST:PORT"},
-		{"a replica twice", `{"ready":["a=h:1","a=h:2"]}`, "ready twice"},
+		{"a time before now", `{"grow":1,"over":"-1s"}`, "invalid ramp-up time -1s"},
+		{"a replica without a name", `{"ready":["=127.0.0.1:1"]}`, "expected NAME=HOST:PORT"},
+		{"a replica without a port", `{"ready":["a=127.0.0.1"]}`, "expected NAME=HOST:PORT"},
+		{"a replica twice", `{"ready":["a=h:1","a=h:2"]}`, "listed twice"},
 		{"an unknown field", `{"shrink":1}`, "unknown field"},
-		{"two values", `{"grow":1}{}`, "more than one value"},
+		{"two values", `{"grow":1}{}`, "the line has more than one JSON value"},
 		{"no JSON", `ready`, "invalid character"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -326,13 +326,13 @@ func TestAllInvalidFlagsAreReported(t *testing.T) {
 	for _, tt := range []struct{ name, args, want string }{
 		{"an age", "-proxies 5 -age 30s", ""},
 		{"together", "-proxies 5 -together -istiod istiod:15010 -identify", ""},
-		{"nothing", "", "-proxies is 0, want 1 to 1048576; -age is 0s, want more than 0, or -together"},
-		{"numbers that end", "-proxies 2 -together -first 1048575", "-first is 1048575, want 0 to 1048574"},
-		{"no address", "-proxies 1 -together -istiod istiod", `-istiod is "istiod", want HOST:PORT`},
+		{"nothing", "", "-proxies is 0, expected 1 to 1048576; -age is 0s, expected more than 0 unless -together is set"},
+		{"numbers that end", "-proxies 2 -together -first 1048575", "-first is 1048575, expected 0 to 1048574"},
+		{"no address", "-proxies 1 -together -istiod istiod", `-istiod is "istiod", expected HOST:PORT`},
 		{"a namespace with parts", "-proxies 1 -together -namespace a.b", `-namespace is "a.b"`},
 		{"an argument", "-proxies 1 -together now", `unexpected argument "now"`},
 		{"times before now", "-proxies 1 -age -1s -over -1s -grace -1s",
-			"-over is -1s; -age is -1s, want more than 0, or -together; -grace is -1s"},
+			"-over is -1s, expected 0 or more; -age is -1s, expected more than 0 unless -together is set; -grace is -1s"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

@@ -49,8 +49,8 @@ type connection struct {
 
 // Reasons why a proxy closes its own connection.
 var (
-	errLifetimeOver = errors.New("the rest of its life is over")
-	errGoAway       = errors.New("it was asked to leave")
+	errLifetimeOver = errors.New("the connection reached its simulated lifetime")
+	errGoAway       = errors.New("istiod sent GOAWAY")
 )
 
 func (p *proxy) name() string { return fmt.Sprintf("proxy-%05d", p.number) }

@@ -53,7 +53,7 @@ func (codec) Name() string { return "proto" }
 func (codec) Marshal(v any) (mem.BufferSlice, error) {
 	m, ok := v.(proto.Message)
 	if !ok {
-		return nil, fmt.Errorf("%T is no message", v)
+		return nil, fmt.Errorf("%T is not a protobuf message", v)
 	}
 	raw, err := proto.Marshal(m)
 	if err != nil {
@@ -65,7 +65,7 @@ func (codec) Marshal(v any) (mem.BufferSlice, error) {
 func (codec) Unmarshal(data mem.BufferSlice, v any) error {
 	a, ok := v.(*response)
 	if !ok {
-		return fmt.Errorf("%T is no answer", v)
+		return fmt.Errorf("%T is not an xDS response", v)
 	}
 	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer whole.Free()
@@ -223,7 +223,7 @@ func fieldAt(message []byte, path ...protowire.Number) (found []byte, err error)
 	return fieldAt(found, path[1:]...)
 }
 
-var errWire = errors.New("an answer that is no protobuf")
+var errWire = errors.New("the xDS response is not valid protobuf")
 
 // fields calls do for each length-delimited field of a protobuf message.
 func fields(raw []byte, do func(protowire.Number, []byte) error) error {
