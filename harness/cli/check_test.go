@@ -64,7 +64,7 @@ func TestCheck(t *testing.T) {
 		"good bad --version v1.9.2":     {exit.CodeFail, "2 Rollouts on Argo Rollouts v1.9.2: 1 unsafe"},
 		"bad --from v1.8.3 --to v1.9.2": {exit.CodePass, "0 new and 0 gone since v1.8.3"},
 		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 disturbed by v1.9.2"},
-		"none":                  {exit.CodeUsage, "the fleet has no Rollout"},
+		"none":                  {exit.CodeUsage, "the manifests contain no Rollout"},
 		"gone":                  {exit.CodeUsage, "no such file"},
 		"bad --baseline " + bad: {exit.CodeUsage, "expected what reckon check -o json="},
 		"bad --from v1.8.3":     {exit.CodeUsage, "[to]"},

@@ -27,7 +27,7 @@ func TestWithoutAContainerEngineOnlyKindIsRefused(t *testing.T) {
 	withoutEngine(t)
 	clusters := filepath.Join(t.TempDir(), "clusters")
 	code, _, stderr := inProcess(t, "cluster", "up", "--provider", "kind", "--clusters", clusters)
-	if code != exit.CodeInvalid || !strings.Contains(stderr, "no container engine answers") {
+	if code != exit.CodeInvalid || !strings.Contains(stderr, "no container engine is available") {
 		t.Errorf("up: code %d, %s", code, stderr)
 	}
 	for _, args := range [][]string{{"clean"}, {"cluster", "list"}} {
@@ -75,7 +75,7 @@ func TestUnavailableNodeImageIsUsageError(t *testing.T) {
 			args[1] = "scenario:" + args[1]
 		}
 		code, _, stderr := inProcess(t, args...)
-		if code != exit.CodeUsage || !strings.Contains(stderr, "no image for the nodes: my/node:v9 is not here and cannot be pulled") {
+		if code != exit.CodeUsage || !strings.Contains(stderr, "no kind node image is available: my/node:v9 is not in the local image store and cannot be pulled") {
 			t.Errorf("%v: code %d, %s", args, code, stderr)
 		}
 	}
@@ -116,7 +116,7 @@ func TestLeftoverKindClusterIsReportedWithoutEngine(t *testing.T) {
 		t.Errorf("list: code %d, %s", code, stdout)
 	}
 	if code, _, stderr := inProcess(t, "clean", "--clusters", clusters); code != exit.CodeCleanupFailed ||
-		!strings.Contains(stderr, "cannot be removed") {
+		!strings.Contains(stderr, "cannot remove the clusters") {
 		t.Errorf("clean: code %d, %s", code, stderr)
 	}
 }

@@ -206,7 +206,7 @@ drill: 9 s, 1800 due, 1760 answered, 40 failed [{overloaded 36} {client-race 4}]
 while pods are missing: 2 s, 400 due, 360 answered, 40 failed [{overloaded 36} {client-race 4}] v1: 360 of 400, 90 % (86.63 to 92.76 %) v2: 0 of 400, 0 % (0 to 0.92 %) p99 2 of 360 [{v1-0 v1 360 180}] 
 never: 0 s, 0 due, 0 answered, 0 failed [] [] never so
 not there: 0 s, 0 due, 0 answered, 0 failed [] [] the script did not get there
-to the end: 11 s, 2200 due, 2160 answered, 40 failed [{overloaded 36} {client-race 4}] v1: 1360 of 2200, 61.82 % (59.75 to 63.85 %) v2: 800 of 2200, 36.36 % (34.35 to 38.41 %) p99 2 of 2160 [{v1-0 v1 1360 123.64}] the count of the requests of client grpc was cut from 0.000 s to 1.000 s (its first interval begins then)
+to the end: 11 s, 2200 due, 2160 answered, 40 failed [{overloaded 36} {client-race 4}] v1: 1360 of 2200, 61.82 % (59.75 to 63.85 %) v2: 800 of 2200, 36.36 % (34.35 to 38.41 %) p99 2 of 2160 [{v1-0 v1 1360 123.64}] the request data of client grpc was cut from 0.000 s to 1.000 s (the client had not started reporting)
 to the first answer: 1 of 2 changes, 1.5 to 1.5 (1.5), error 0.614: 1 change at neither 0 nor 100 % before: no single answer shows them
 from the pods to the weight: 0 of 2 changes, 0 to 0 (0), error 0: nothing to measure
 `

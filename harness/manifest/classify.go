@@ -81,13 +81,14 @@ func (f *Set) classify(all []Object, namespace string) {
 				f.DuplicateRollouts = append(f.DuplicateRollouts, o)
 			}
 		case slices.Contains(unneededKinds, o.GetKind()):
-			f.UnneededObjects = append(f.UnneededObjects, Remark{o.Location(), o.String() + ": not needed, pods are simulated"})
+			f.UnneededObjects = append(f.UnneededObjects, Remark{o.Location(), o.String() +
+				": skipped, because simulated pods do not need it"})
 		case o.GroupVersionKind().Group == argo && strings.EqualFold(strings.Trim(o.GetKind(), ".s"), "Rollout"):
 			f.Problems = append(f.Problems,
 				Remark{o.Location(), fmt.Sprintf("%s: there is no kind %s, did you mean Rollout?", o, o.GetKind())})
 		default:
 			f.UnknownKindObjects = append(f.UnknownKindObjects,
-				Remark{o.Location(), fmt.Sprintf("%s of %s: a kind that is not loaded", o, o.GetAPIVersion())})
+				Remark{o.Location(), fmt.Sprintf("%s (%s): skipped, because Reckon does not load this kind", o, o.GetAPIVersion())})
 		}
 	}
 	for _, o := range sorted {
@@ -161,7 +162,7 @@ func (f *Set) resolveReferences() {
 		unwanted := slices.Contains(workloads, o.GetKind()) && !wanted[o.String()] ||
 			o.GetKind() == "HorizontalPodAutoscaler" && targetKind(o) != "Rollout"
 		if unwanted {
-			f.UnneededObjects = append(f.UnneededObjects, Remark{o.Location(), o.String() + ": no Rollout needs it"})
+			f.UnneededObjects = append(f.UnneededObjects, Remark{o.Location(), o.String() + ": skipped, because no Rollout refers to it"})
 		}
 		return unwanted
 	})

@@ -41,7 +41,7 @@ func (f *Set) indexWorkloads(all []Object, namespace string) {
 	}
 }
 
-// indexPDB indexes a PodDisruptionBudget by the selector label that the fewest others use, so that
+// indexPDB indexes a PodDisruptionBudget by the selector label that is least common, so that
 // finding a workload's PDBs never compares thousands of selectors.
 func (f *Set) indexPDB(budget Object) {
 	keys := pdbKeys(budget, MapAt(budget.Object, "spec", "selector", "matchLabels"))

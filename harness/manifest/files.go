@@ -132,7 +132,7 @@ func (r *reader) missing(name string, err error) error {
 		return nil
 	}
 	if strings.ContainsAny(name, "~*$") {
-		return fmt.Errorf("%w: taken as it is written, since a shell replaces no ~ or * behind a =", err)
+		return fmt.Errorf("%w (the shell does not expand ~ or * after =, so the path was used literally)", err)
 	}
 	return err
 }
@@ -236,7 +236,7 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 }
 
 // mayBeDirectory reports whether a symlink that could not be followed may point to a directory of
-// manifests. If so, the user is told that it was skipped.
+// manifests. If so, Reckon reports that it was skipped.
 func mayBeDirectory(link string, err error) bool {
 	if outside, ok := errors.AsType[*repofs.OutsideAllowedDirsError](err); ok {
 		return !outside.IsFile && !strings.HasPrefix(link, ".")

@@ -190,7 +190,7 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 }
 
 func (f *Set) noRollout() error {
-	return fmt.Errorf("the fleet has no Rollout: expected manifests of kind Rollout, below a directory in files that end with %s%s",
+	return fmt.Errorf("the manifests contain no Rollout (in directories, Reckon reads files that end with %s)%s",
 		strings.Join(extensions, ", "), f.firstProblem())
 }
 
@@ -216,7 +216,7 @@ func (f *Set) firstProblem() string {
 		return ""
 	}
 	tell := all[max(0, slices.IndexFunc(all, func(r Remark) bool { return strings.Contains(r.Text, "render") }))]
-	return fmt.Sprintf("; of %d that cannot be read or loaded the first is %s", len(all), tell)
+	return fmt.Sprintf("; skipped documents: %d, for example %s", len(all), tell)
 }
 
 func digest(objects []Object) string {

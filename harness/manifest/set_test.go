@@ -111,7 +111,7 @@ func TestWhatIsNotLoadedIsListedWithItsLine(t *testing.T) {
 			"b.yaml:1: Rollout shop/cart was read from a.yaml:1 already",
 		}},
 		{f.UnknownKindObjects, []string{"c.yaml:1: KafkaTopic orders"}},
-		{f.UnneededObjects, []string{"c.yaml:5: Secret", "c.yaml:9: Deployment drill/other: no Rollout needs it"}},
+		{f.UnneededObjects, []string{"c.yaml:5: Secret", "c.yaml:9: Deployment drill/other: skipped, because no Rollout refers to it"}},
 	} {
 		got := texts(c.list)
 		for _, want := range c.want {
@@ -128,9 +128,9 @@ func TestWhatIsNotLoadedIsListedWithItsLine(t *testing.T) {
 func TestWithoutARolloutThereIsNoFleet(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ text, want string }{
-		"nothing":     {"", "the fleet has no Rollout"},
-		"other kinds": {"apiVersion: v1\nkind: Service\nmetadata: {name: x}\n", "the fleet has no Rollout"},
-		"no YAML":     {"a: [\n", "the first is x.yaml:"},
+		"nothing":     {"", "the manifests contain no Rollout"},
+		"other kinds": {"apiVersion: v1\nkind: Service\nmetadata: {name: x}\n", "the manifests contain no Rollout"},
+		"no YAML":     {"a: [\n", "for example x.yaml:"},
 		"a table":     {"NAMESPACE   NAME   DESIRED\nshop        cart   3\n", "add -o yaml"},
 		"of Markdown": {"```yaml\n" + rollout + "```\n",
 			"x.yaml:1: yaml: found character that cannot start any token; the line belongs to a Markdown page, not to the file"},
@@ -338,7 +338,7 @@ func TestAFileIsAFleet(t *testing.T) {
 	if err != nil || rollouts(f) != "a" || f.Rollouts[0].Location() != "export.txt:1" {
 		t.Errorf("%+v, %v", f, err)
 	}
-	for path, want := range map[string]string{"gone": "no such file or directory", "*.yaml": "a shell replaces no ~ or * behind a ="} {
+	for path, want := range map[string]string{"gone": "no such file or directory", "*.yaml": "the shell does not expand ~ or * after ="} {
 		if _, err := Read(filepath.Join(dir, path), "drill"); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)
 		}
@@ -354,10 +354,10 @@ func TestAnUnrenderedDirectorySaysHowToRenderIt(t *testing.T) {
 		"a chart": {
 			map[string]string{"Chart.yaml": "apiVersion: v2\nname: x\n", "values.yaml": "a: b\n",
 				"templates/r.yaml": "kind: {{ .Values.a }}\n"},
-			"of 1 that cannot be read or loaded the first is Chart.yaml: is a Helm chart: render it first, with helm template (unread as they stand: 3 of its documents)",
+			"skipped documents: 1, for example Chart.yaml: is a Helm chart: render it first, with helm template (unread as they stand: 3 of its documents)",
 		},
 		"a chart behind other files": {map[string]string{".ci.yml": "a: b\n", "x/Chart.yaml": "name: x\n"},
-			"of 2 that cannot be read or loaded the first is x/Chart.yaml: is a Helm chart"},
+			"skipped documents: 2, for example x/Chart.yaml: is a Helm chart"},
 		"a kustomization": {map[string]string{"kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [../base]\n"},
 			"kustomize build"},
 		"a kustomization of few words": {map[string]string{"kustomization.yaml": "resources: [../base]\n"}, "kustomize build"},

@@ -36,7 +36,7 @@ func ReadWorkloads(path, namespace string) (*Workloads, error) {
 	}
 	out := workloadsOf(found.Objects, namespace)
 	if out.Problems = append(found.Problems, out.Problems...); !slices.ContainsFunc(out.Objects, makesPods) {
-		return nil, fmt.Errorf("there is no Deployment, StatefulSet, DaemonSet, Job or CronJob%s",
+		return nil, fmt.Errorf("the manifests contain no Deployment, StatefulSet, DaemonSet, Job or CronJob%s",
 			(&Set{Problems: out.Problems}).firstProblem())
 	}
 	return out, nil
@@ -67,9 +67,9 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 		why := ""
 		switch {
 		case len(o.GetOwnerReferences()) > 0:
-			why = "its owner makes it"
+			why = "its owner creates it"
 		case place(o) < 0:
-			why = "not needed, pods are simulated"
+			why = "simulated pods do not need it"
 		case o.GetKind() == "HorizontalPodAutoscaler" && targetKind(o) == "Rollout":
 			why = "it scales a Rollout"
 		}

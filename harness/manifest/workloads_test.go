@@ -70,7 +70,7 @@ func TestAFileWithoutWorkloadsSaysSo(t *testing.T) {
 		if err := os.WriteFile(file, []byte("kind: "+kind+"\napiVersion: v1\nmetadata: {name: a}\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := manifest.ReadWorkloads(file, ""); err == nil || !strings.Contains(err.Error(), "there is no Deployment") {
+		if _, err := manifest.ReadWorkloads(file, ""); err == nil || !strings.Contains(err.Error(), "the manifests contain no Deployment") {
 			t.Errorf("of a %s: error %v", kind, err)
 		}
 	}

@@ -21,11 +21,11 @@ import (
 
 // Errors for recordings that are invalid and must not be evaluated.
 var (
-	ErrFormat = errors.New("not a recording of format " + Format)
+	ErrFormat = errors.New("not a Reckon recording: expected format " + Format)
 	// ErrTruncated means that the file ends without a trailer.
-	ErrTruncated = errors.New("the recording was cut: it has no trailer")
+	ErrTruncated = errors.New("the recording is truncated: its trailer is missing")
 	// ErrEdited means that the trailer's counts or digest do not match the content.
-	ErrEdited = errors.New("the recording was edited: its digest does not match")
+	ErrEdited = errors.New("the recording was modified: its checksum does not match")
 )
 
 // maxLine is the maximum line length in bytes. etcd limits an API object to 1.5 MiB.
@@ -45,7 +45,7 @@ type unknownFormatError struct{ format string }
 
 func (e *unknownFormatError) Error() string {
 	if strings.HasPrefix(e.format, formatPrefix) {
-		return fmt.Sprintf("a recording of format %q, which a newer reckon made: this one reads %s, update it", e.format, Format)
+		return fmt.Sprintf("the recording has format %q, but this version of Reckon reads only %s; upgrade Reckon", e.format, Format)
 	}
 	return ErrFormat.Error()
 }
@@ -141,13 +141,13 @@ func (r *Reader) Next() (Record, error) {
 	case errors.Is(err, io.EOF):
 		return Record{}, ErrTruncated
 	case err != nil:
-		return Record{}, fmt.Errorf("%w: after %d facts: %v", ErrTruncated, r.records, err)
+		return Record{}, fmt.Errorf("%w: after %d records: %v", ErrTruncated, r.records, err)
 	}
 	var l line
 	if !r.parseObjectLine(text, &l) {
 		l = line{}
 		if err := json.Unmarshal(text, &l); err != nil {
-			return Record{}, fmt.Errorf("%w: fact %d: %v", ErrEdited, r.records+1, err)
+			return Record{}, fmt.Errorf("%w: record %d: %v", ErrEdited, r.records+1, err)
 		}
 	}
 	if l.Trailer != nil {
@@ -167,10 +167,10 @@ func (r *Reader) verifyTrailer(t Trailer) error {
 	want := Trailer{RecordCount: r.records, Bytes: r.bytes, EndNS: t.EndNS}
 	want.Digest = finishDigest(r.hash, want)
 	if t != want {
-		return fmt.Errorf("%w (%d of %d facts read)", ErrEdited, r.records, t.RecordCount)
+		return fmt.Errorf("%w (%d of %d records read)", ErrEdited, r.records, t.RecordCount)
 	}
 	if _, err := r.lines.ReadByte(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%w: something follows the trailer", ErrEdited)
+		return fmt.Errorf("%w: unexpected data after the trailer", ErrEdited)
 	}
 	r.trailer = &t
 	return io.EOF

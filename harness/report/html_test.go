@@ -120,8 +120,8 @@ func TestPageShowsKeyResults(t *testing.T) {
 		"measured": {"its interval", "all of it", "442: no-endpoint 440, client-race 2", "18,000", "busiest pods",
 			"VirtualService to istiod",
 			"Three-way check", "UNEXPLAINED", "requests of that share fail: no endpoint (400 requests)",
-			"stream from istiod was down for 4.400 s",
-			"stream from istiod cut for 4.4 s", "measured: 7 to 190 ms", "not in proportion", "client-race"},
+			"xDS stream from istiod was down for 4.400 s",
+			"xDS stream from istiod cut for 4.4 s", "measured: 7 to 190 ms", "not in proportion", "client-race"},
 		"invalid": {"INVALID", "database space exceeded", "not finished", "followed until the run ended, 1 value not reached",
 			"the chart goes to the end of the recording"},
 	} {

@@ -465,7 +465,7 @@ func TestEveryFormatShowsSourceEdits(t *testing.T) {
 }
 
 func TestEveryFormatRendersARunThatCannotBeRead(t *testing.T) {
-	v := judge.UnreadableVerdict(recording.Header{}, "the recording was cut: it has no trailer")
+	v := judge.UnreadableVerdict(recording.Header{}, "the recording is truncated: its trailer is missing")
 	var b bytes.Buffer
 	for name, err := range map[string]error{
 		"text": WriteRunsText(&b, []RunData{{Verdict: v}}, TextOptions{}), "json": WriteVerdictJSON(&b, v), "junit": WriteRunsJUnit(&b, []judge.Verdict{v}),

@@ -20,10 +20,10 @@ import (
 )
 
 // ErrUnsupported is wrapped by New when this machine does not allow setting a CPU limit.
-var ErrUnsupported = errors.New("no cgroup can be made here that limits CPU time")
+var ErrUnsupported = errors.New("cannot create a cgroup with a CPU limit")
 
 // advice is the remedy printed with ErrUnsupported.
-const advice = "run as root, or under `systemd-run --user --scope -p Delegate=yes`, or on provider kind"
+const advice = "run as root, run under `systemd-run --user --scope -p Delegate=yes`, or use --provider kind"
 
 // CPUStat holds the kernel's CPU counters for a group.
 type CPUStat struct {
@@ -200,7 +200,7 @@ func parseStat(text string, version int) (CPUStat, error) {
 		values[name] = n
 	}
 	if _, ok := values["nr_periods"]; !ok {
-		return CPUStat{}, errors.New("cpu.stat has no nr_periods: the kernel limits nothing")
+		return CPUStat{}, errors.New("cpu.stat has no nr_periods field, so the kernel does not enforce CPU limits")
 	}
 	s := CPUStat{RunnablePeriods: values["nr_periods"], ThrottledPeriods: values["nr_throttled"],
 		ThrottledTime: time.Duration(values["throttled_time"])}

@@ -45,7 +45,7 @@ func parseHierarchies(mountinfo, groups string, hasCPU func(dir string) bool) (h
 			out.own, out.parents = append(out.own, own), append(out.parents, []string{own})
 		}
 		if !ok && len(out.own) > 0 {
-			return out, errors.New("no cgroup counts CPU time (cpuacct)")
+			return out, errors.New("no cgroup has the cpuacct controller, which measures CPU time")
 		}
 	}
 	if len(out.own) > 0 {
@@ -65,7 +65,7 @@ func parseHierarchies(mountinfo, groups string, hasCPU func(dir string) bool) (h
 		}
 	}
 	if len(parents) == 0 {
-		return out, fmt.Errorf("neither %s nor a cgroup above it gives its children the controller cpu (cgroup.subtree_control)", own)
+		return out, fmt.Errorf("neither %s nor a parent cgroup enables the cpu controller in cgroup.subtree_control", own)
 	}
 	return hierarchies{version: 2, parents: [][]string{parents}, own: []string{own}}, nil
 }

@@ -57,7 +57,7 @@ func TestParseHierarchiesErrors(t *testing.T) {
 	for name, c := range map[string]struct{ mounts, groups, want string }{
 		"nothing is mounted":                 {"24 30 0:21 / /proc rw - proc proc rw\n", "0::/\n", "no cgroups are mounted"},
 		"version 1 without the counts":       {split[:strings.Index(split, "\n")+1], "1:cpu:/\n", "cpuacct"},
-		"version 2 without the controller":   {unified, "0::/a/b\n", "neither /sys/fs/cgroup/a/b nor a cgroup above it"},
+		"version 2 without the controller":   {unified, "0::/a/b\n", "neither /sys/fs/cgroup/a/b nor a parent cgroup"},
 		"a group outside of what is mounted": {inContainer, "4:cpu,cpuacct:/elsewhere\n", "no cgroups are mounted"},
 	} {
 		if got, err := parseHierarchies(c.mounts, c.groups, none); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -19,7 +19,7 @@ var validName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
 // CheckName returns an error if name is not a valid cluster name.
 func CheckName(name string) error {
 	if !validName.MatchString(name) {
-		return fmt.Errorf("name %q is not 1 to 40 small letters, digits and inner dashes", name)
+		return fmt.Errorf("invalid name %q: use 1 to 40 lowercase letters, digits and dashes, with no dash at either end", name)
 	}
 	return nil
 }
@@ -35,7 +35,7 @@ func RandomName() string {
 // directory absolute and replaces an empty name with a random one.
 func ResolveRootAndName(root, name string) (absRoot, clusterName string, err error) {
 	if root == "" {
-		return "", "", errors.New("no root directory given")
+		return "", "", errors.New("the cluster's root directory is not set")
 	}
 	name = cmp.Or(name, RandomName())
 	root, err = filepath.Abs(root)
@@ -50,7 +50,8 @@ const MaxWorkers = 7
 // CheckWorkers returns an error unless n is between 0 and MaxWorkers.
 func CheckWorkers(n int) error {
 	if n < 0 || n > MaxWorkers {
-		return fmt.Errorf("%d is no number of workers, expected 0 to %d: all nodes are containers of one machine, and each takes about 300 MB",
+		return fmt.Errorf(
+			"invalid worker count %d, expected 0 to %d: every node is a container on this machine and uses about 300 MB of memory",
 			n, MaxWorkers)
 	}
 	return nil
@@ -63,7 +64,7 @@ func CheckNodeImage(want string) error {
 		return nil
 	}
 	if _, err := name.ParseReference(want); err != nil || strings.HasPrefix(want, "-") {
-		return fmt.Errorf("%q is no image of nodes, expected auto, build or a reference such as kindest/node:v1.34.2", want)
+		return fmt.Errorf("invalid node image %q, expected auto, build, or an image reference such as kindest/node:v1.34.2", want)
 	}
 	return nil
 }

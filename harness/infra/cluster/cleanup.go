@@ -18,7 +18,7 @@ type CleanupError struct {
 }
 
 func (e *CleanupError) Error() string {
-	return fmt.Sprintf("clean-up incomplete, left: %s, to be removed with `%s`: %v", e.Resources,
+	return fmt.Sprintf("cleanup failed and left %s behind (run `%s` to remove it): %v", e.Resources,
 		cmp.Or(e.CleanupCommand, CleanCommand), e.Err)
 }
 

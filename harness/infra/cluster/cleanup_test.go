@@ -17,9 +17,9 @@ func TestCleanupError(t *testing.T) {
 		want string
 	}{
 		"a plain error becomes one": {cause,
-			"clean-up incomplete, left: cluster x, to be removed with `reckon clean`: docker rm: no answer"},
+			"cleanup failed and left cluster x behind (run `reckon clean` to remove it): docker rm: no answer"},
 		"one that knows better is kept": {fmt.Errorf("starting: %w", inner),
-			"starting: clean-up incomplete, left: cluster c, to be removed with `reckon cluster down c`: docker rm: no answer"},
+			"starting: cleanup failed and left cluster c behind (run `reckon cluster down c` to remove it): docker rm: no answer"},
 		"one among other errors is kept":    {errors.Join(errors.New("interrupted"), inner), "interrupted\n" + inner.Error()},
 		"without an error nothing is left ": {nil, ""},
 	} {

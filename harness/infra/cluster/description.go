@@ -44,13 +44,13 @@ var descriptions = []ProviderDescription{
 		Name: ProviderEmbedded, Capabilities: Capabilities{CapabilityMesh, CapabilityScriptedMesh,
 			CapabilityIstiodProcesses, CapabilityStartupTime, CapabilityScriptedReadiness},
 		SupportedFields: []string{FieldNodes}, SetupAndTeardownTime: 8 * time.Second,
-		CreatedResourcesText: "one embedded cluster (processes on loopback ports, one directory in the cache).",
+		CreatedResourcesText: "one embedded cluster (local processes on loopback ports, and one directory in the cache).",
 	},
 	{
 		Name: ProviderKind, Capabilities: Capabilities{CapabilityKubelet, CapabilityTraffic, CapabilityMesh,
 			CapabilityScriptedMesh, CapabilityStartupTime},
 		SupportedFields: []string{FieldWorkers, FieldNodeImage}, SetupAndTeardownTime: 45 * time.Second, RequiresSingleRelease: true,
-		CreatedResourcesText: "one kind cluster (containers and a network of the local container engine, one directory in the cache).",
+		CreatedResourcesText: "one kind cluster (containers and a network in the local container engine, and one directory in the cache).",
 	},
 }
 
@@ -65,7 +65,8 @@ func Describe(name string) (ProviderDescription, error) {
 			return d, nil
 		}
 	}
-	return ProviderDescription{}, fmt.Errorf("unknown provider %q%s; there are %s", name, suggest.DidYouMean(name, Providers()),
+	return ProviderDescription{}, fmt.Errorf("unknown provider %q%s; available providers: %s",
+		name, suggest.DidYouMean(name, Providers()),
 		strings.Join(Providers(), ", "))
 }
 
@@ -136,12 +137,12 @@ func ParseRecordedCapabilities(provider string, offers []string) (Capabilities, 
 		return CapabilitiesOf(ProviderEmbedded), nil
 	}
 	if len(offers) == 0 {
-		return nil, fmt.Errorf("provider %s, but not what it offers", provider)
+		return nil, fmt.Errorf("provider %s is specified without its capabilities", provider)
 	}
 	var out Capabilities
 	for _, name := range offers {
 		if !slices.Contains(append(AllCapabilities(), ExistingClusterDescription.Capabilities...), Capability(name)) {
-			return nil, fmt.Errorf("offers %q, and what is known is %s", name, AllCapabilities())
+			return nil, fmt.Errorf("unknown provider capability %q; known capabilities: %s", name, AllCapabilities())
 		}
 		out = append(out, Capability(name))
 	}

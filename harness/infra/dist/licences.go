@@ -48,7 +48,7 @@ func licences(w io.Writer, programs []string) error {
 			return err
 		}
 		if len(texts) == 0 {
-			return fmt.Errorf("%s has no licence", name)
+			return fmt.Errorf("%s has no licence file", name)
 		}
 		for _, text := range texts {
 			modulesByText[text] = append(modulesByText[text], name)

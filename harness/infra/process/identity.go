@@ -27,7 +27,7 @@ func (i Identity) String() string {
 func ParseIdentity(s string) (Identity, error) {
 	parts := strings.SplitN(s, ":", 3)
 	if len(parts) != 3 {
-		return Identity{}, fmt.Errorf("process identity %q: want pid:start:boot", s)
+		return Identity{}, fmt.Errorf("invalid process identity %q, expected pid:start:boot", s)
 	}
 	pid, err := strconv.Atoi(parts[0])
 	start, startErr := strconv.ParseUint(parts[1], 10, 64)

@@ -36,18 +36,18 @@ type logSink struct {
 func openLog(spec Spec) (*logSink, error) {
 	file, err := os.OpenFile(spec.LogPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("log: %w", err)
+		return nil, fmt.Errorf("opening the log file: %w", err)
 	}
 	info, err := file.Stat()
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("log: %w", err), file.Close())
+		return nil, errors.Join(fmt.Errorf("opening the log file: %w", err), file.Close())
 	}
 	sink := &logSink{writer: file, file: file, offset: info.Size(), onLine: spec.OnLogLine, done: make(chan struct{})}
 	if spec.OnLogLine == nil {
 		return sink, nil
 	}
 	if sink.reader, sink.writer, err = os.Pipe(); err != nil {
-		return nil, errors.Join(fmt.Errorf("log: %w", err), file.Close())
+		return nil, errors.Join(fmt.Errorf("opening the log file: %w", err), file.Close())
 	}
 	return sink, nil
 }

@@ -51,12 +51,12 @@ const errorTailLines = 5
 
 // Error returns the exit status with the crash message or the end of the log.
 func (e *ExitError) Error() string {
-	ended := fmt.Sprintf("%s (pid %d) ended by itself: %s", e.Name, e.PID, e.State)
+	ended := fmt.Sprintf("%s (pid %d) exited unexpectedly: %s", e.Name, e.PID, e.State)
 	switch last := e.LogTail[max(0, len(e.LogTail)-errorTailLines):]; {
 	case e.PanicMessage != "":
 		return fmt.Sprintf("%s: %s; see its log %s", ended, e.PanicMessage, e.LogPath)
 	case len(last) > 0:
-		return fmt.Sprintf("%s; its log %s ends:\n%s", ended, e.LogPath, strings.Join(last, "\n"))
+		return fmt.Sprintf("%s; last lines of its log %s:\n%s", ended, e.LogPath, strings.Join(last, "\n"))
 	}
 	return fmt.Sprintf("%s; its log %s is empty", ended, e.LogPath)
 }

@@ -321,6 +321,6 @@ func TestEnvironmentIsNotInherited(t *testing.T) {
 
 func TestMarkNeedsAllVariables(t *testing.T) {
 	if _, ok := parseMark([]string{EnvClusterName + "=x"}); ok {
-		t.Error("a lone RECKON_CLUSTER in somebody's shell counts as ours")
+		t.Error("a lone RECKON_CLUSTER in a user's shell counts as managed by Reckon")
 	}
 }

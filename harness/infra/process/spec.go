@@ -52,13 +52,13 @@ type Spec struct {
 func (s Spec) validate() error {
 	switch {
 	case s.Name == "":
-		return errors.New("process: a spec needs a name")
+		return errors.New("process: the name is not set")
 	case s.Path == "":
-		return fmt.Errorf("process %s: no binary given", s.Name)
+		return fmt.Errorf("process %s: the binary is not set", s.Name)
 	case s.LogPath == "":
-		return fmt.Errorf("process %s: no log path given", s.Name)
+		return fmt.Errorf("process %s: the log path is not set", s.Name)
 	case s.Detached && s.OnLogLine != nil:
-		return fmt.Errorf("process %s: the log of a detached process cannot be teed", s.Name)
+		return fmt.Errorf("process %s: cannot copy the log of a detached process to a second writer", s.Name)
 	}
 	return nil
 }

@@ -108,7 +108,7 @@ func killAll(ctx context.Context, processes []*Process) error {
 		select {
 		case <-p.Done():
 		case <-ctx.Done():
-			errs = append(errs, fmt.Errorf("process %s (pid %d) did not end: %w", p.Name(), p.PID(), ctx.Err()))
+			errs = append(errs, fmt.Errorf("process %s (pid %d) did not exit: %w", p.Name(), p.PID(), ctx.Err()))
 		}
 	}
 	return errors.Join(errs...)

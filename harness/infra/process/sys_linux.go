@@ -132,7 +132,7 @@ func awaitPidfd(ctx context.Context, fd int, i Identity) error {
 			return fmt.Errorf("wait for %s: %w", i, err)
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("process %s did not end: %w", i, ctx.Err())
+			return fmt.Errorf("process %s did not exit: %w", i, ctx.Err())
 		}
 	}
 }

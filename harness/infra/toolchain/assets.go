@@ -20,7 +20,7 @@ func copyAssets(c Component, root fs.FS, out string) error {
 			return err
 		}
 		if len(files) == 0 {
-			return fmt.Errorf("%s: no file matches %s in its sources", c.Name, pattern)
+			return fmt.Errorf("%s: no source file matches %s", c.Name, pattern)
 		}
 		for _, name := range files {
 			if info, err := fs.Stat(root, name); err == nil && info.IsDir() {
@@ -53,7 +53,7 @@ func (s *releaseSource) moduleAssets(ctx context.Context, f *fetcher, dir, work 
 		z, err = zip.OpenReader(archive)
 	}
 	if err != nil {
-		return "", fmt.Errorf("the manifests of %s %s: %w", s.component.Name, s.version, err)
+		return "", fmt.Errorf("collecting the manifests of %s %s: %w", s.component.Name, s.version, err)
 	}
 	defer z.Close()
 	return sum, copyAssets(s.component, moduleRoot(z, s.component.Module), dir)

@@ -45,7 +45,7 @@ type Builder struct {
 func DefaultCacheDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("no place for the build cache: %w", err)
+		return "", fmt.Errorf("cannot find a directory for the build cache: %w", err)
 	}
 	return filepath.Join(dir, "reckon"), nil
 }
@@ -266,7 +266,7 @@ func withEarlierErrors(refused []string, err error) error {
 	if len(refused) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w (before that, %s)", err, strings.Join(refused, "; "))
+	return fmt.Errorf("%w (sources tried earlier: %s)", err, strings.Join(refused, "; "))
 }
 
 // make downloads or compiles a component from one source and adds it to the cache atomically.

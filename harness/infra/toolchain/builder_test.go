@@ -96,7 +96,7 @@ func TestTwoBuildersAtOnceMakeOneEntry(t *testing.T) {
 		t.Errorf("%d builds ran, want 1", strings.Count(string(raw), "x"))
 	}
 	if b.events.count(PhaseWait) == 0 {
-		t.Error("nobody said that it waits")
+		t.Error("the wait was not reported")
 	}
 	b.noLeftovers()
 }
@@ -262,12 +262,12 @@ func TestFailuresHaveAKindAndOneClearMessage(t *testing.T) {
 		{name: "go line too new", req: Request{Version: "v1.1.0"}, kind: ErrGoTooOld,
 			says: []string{"needs Go 1.999 or newer", "but go1.", "GOTOOLCHAIN=auto", "available: v1.0.0 v1.2.0 v1.3.0"}},
 		{name: "v forgotten", req: Request{Version: "1.0.0"}, kind: ErrVersionUnavailable, says: []string{"did you mean v1.0.0?"}},
-		{name: "not a version", req: Request{Version: "latest"}, kind: ErrVersionUnavailable, says: []string{"want a full version"}},
+		{name: "not a version", req: Request{Version: "latest"}, kind: ErrVersionUnavailable, says: []string{"expected a full version"}},
 		{name: "path as version", req: Request{Version: "v1.0.0/../.."}, kind: ErrVersionUnavailable},
 		{name: "unknown component", req: Request{Component: "wigdet"}, kind: ErrUnknownComponent,
 			says: []string{"did you mean \"widget\"?"}},
 		{name: "registry switched off", req: Request{Version: "v1.0.0"}, env: "GOPROXY=off", kind: ErrNoNetwork,
-			says: []string{"cannot be reached"}},
+			says: []string{"cannot reach the Go module proxy"}},
 		{name: "registry unreachable", req: Request{Version: "v1.0.0"}, env: "GOPROXY=http://127.0.0.1:1", kind: ErrNoNetwork},
 		{name: "disk full", onBuild: "echo 'write out: no space left on device' >&2; exit 1", kind: ErrNoSpace},
 		{name: "directory without module", req: Request{SourceDir: "testdata"}, kind: ErrUnbuildableDirectory, says: []string{"go.mod"}},

@@ -21,7 +21,7 @@ import (
 // that have no Go, registry or network.
 
 // ErrInvalidBundle means that a file is not a valid, complete bundle.
-var ErrInvalidBundle = errors.New("no whole bundle of components")
+var ErrInvalidBundle = errors.New("invalid or incomplete component bundle")
 
 // ExportBundle writes cached components to w as a compressed archive, for import on an offline
 // machine.

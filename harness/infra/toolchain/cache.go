@@ -65,7 +65,7 @@ type Image struct {
 func (img *Image) locate(dir string) error {
 	img.Path = filepath.Join(dir, img.Path)
 	if info, err := os.Stat(img.Path); err != nil || info.Size() != img.Size {
-		return fmt.Errorf("%w: %s is not the archive that was made", ErrCachedBinaryDamaged, img.Path)
+		return fmt.Errorf("%w: %s has changed since it was built", ErrCachedBinaryDamaged, img.Path)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (a Artifact) BinaryPath(program string) (string, error) {
 		}
 		names[i] = b.Name
 	}
-	return "", fmt.Errorf("%s %s has no program %q (it has %s)", a.Component, a.Version, program, strings.Join(names, ", "))
+	return "", fmt.Errorf("%s %s has no program %q (available: %s)", a.Component, a.Version, program, strings.Join(names, ", "))
 }
 
 // Verify checks the SHA-256 of every binary and returns ErrCachedBinaryDamaged on a mismatch.
@@ -93,7 +93,7 @@ func (a Artifact) Verify(ctx context.Context) error {
 			return fmt.Errorf("%w: %w", ErrCachedBinaryDamaged, err)
 		}
 		if got != b.SHA256 {
-			return fmt.Errorf("%w: %s has SHA-256 %s, was built with %s", ErrCachedBinaryDamaged, b.Path, got, b.SHA256)
+			return fmt.Errorf("%w: %s has SHA-256 %s, but had %s when it was built", ErrCachedBinaryDamaged, b.Path, got, b.SHA256)
 		}
 	}
 	return nil
@@ -216,7 +216,7 @@ func load(dir string) (Artifact, error) {
 		b.Path = filepath.Join(dir, b.Path)
 		info, err := os.Stat(b.Path)
 		if err != nil || info.Size() != b.Size || info.Mode()&0o100 == 0 {
-			return Artifact{}, fmt.Errorf("%w: %s is not the file that was built", ErrCachedBinaryDamaged, b.Path)
+			return Artifact{}, fmt.Errorf("%w: %s has changed since it was built", ErrCachedBinaryDamaged, b.Path)
 		}
 	}
 	for i := range a.Images {
@@ -239,7 +239,7 @@ func writeManifest(dir string, a Artifact, programs []Program) error {
 		rel := filepath.Join("bin", p.Name)
 		digest, size, err := digestFile(filepath.Join(dir, rel))
 		if err != nil {
-			return fmt.Errorf("%s %s: the build made no %s: %w", a.Component, a.Version, p.Name, err)
+			return fmt.Errorf("%s %s: the build did not produce %s: %w", a.Component, a.Version, p.Name, err)
 		}
 		a.Binaries = append(a.Binaries, Binary{Name: p.Name, Path: rel, SHA256: digest, Size: size})
 	}

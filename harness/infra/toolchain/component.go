@@ -40,14 +40,14 @@ func ParseRequest(s string) (Request, error) {
 	}
 	r := Request{Component: s[:i]}
 	if r.Component == "" {
-		return Request{}, fmt.Errorf("%q names no component: want NAME, NAME@VERSION or NAME=DIRECTORY", s)
+		return Request{}, fmt.Errorf("invalid component %q, expected NAME, NAME@VERSION or NAME=DIRECTORY", s)
 	}
 	if i == len(s) {
 		return r, nil
 	}
 	switch value := s[i+1:]; {
 	case value == "":
-		return Request{}, fmt.Errorf("%q: nothing after %q", s, s[i:i+1])
+		return Request{}, fmt.Errorf("invalid component %q: expected a value after %q", s, s[i:i+1])
 	case strings.HasPrefix(value, ".") || strings.ContainsRune(value, filepath.Separator):
 		r.SourceDir = value
 	default:
@@ -65,7 +65,7 @@ func find(components []Component, name string) (Component, error) {
 		}
 		names[i] = c.Name
 	}
-	return Component{}, fmt.Errorf("%w %q%s; there are %s",
+	return Component{}, fmt.Errorf("%w %q%s; available components: %s",
 		ErrUnknownComponent, name, suggest.DidYouMean(name, names), strings.Join(names, ", "))
 }
 
@@ -75,11 +75,11 @@ func checkVersion(c Component, version string) error {
 	if semver.IsValid(version) && semver.Canonical(version)+semver.Build(version) == version {
 		return nil
 	}
-	hint := "want a full version such as " + c.Default
+	hint := "expected a full version such as " + c.Default
 	if v := "v" + version; semver.IsValid(v) && semver.Canonical(v) == v {
 		hint = "did you mean " + v + "?"
 	}
-	return fmt.Errorf("%w: %s %q is not a version: %s", ErrVersionUnavailable, c.Name, version, hint)
+	return fmt.Errorf("%w: %s %q is not a valid version: %s", ErrVersionUnavailable, c.Name, version, hint)
 }
 
 // packages returns the import paths of the component's main packages.

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrNoConda means that no conda client is installed.
-var ErrNoConda = errors.New("no micromamba, mamba or conda in PATH")
+var ErrNoConda = errors.New("micromamba, mamba and conda were not found in PATH")
 
 // condaClients lists the supported clients in order of preference.
 var condaClients = []string{"micromamba", "mamba", "conda"}
@@ -104,7 +104,7 @@ func condaReason(output string) string {
 func condaPackage(prefix, name string) (string, error) {
 	found, err := filepath.Glob(filepath.Join(prefix, "conda-meta", name+"-*.json"))
 	if err != nil || len(found) != 1 {
-		return "", fmt.Errorf("conda-forge's %s was not installed", name)
+		return "", fmt.Errorf("the conda-forge package %s was not installed", name)
 	}
 	raw, err := os.ReadFile(found[0])
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrCannotBuildDebianRoot means that this machine cannot build a Debian root file system.
-var ErrCannotBuildDebianRoot = errors.New("no Debian root file system can be made here")
+var ErrCannotBuildDebianRoot = errors.New("cannot create a Debian root file system on this machine")
 
 // debianSuite is the Debian release used for node images.
 const debianSuite = "bookworm"
@@ -119,10 +119,10 @@ func isExcludedFromNode(name string) bool {
 func (s *debianSource) debootstrap(ctx context.Context, root string) error {
 	tool, err := exec.LookPath("debootstrap")
 	if err != nil {
-		return fmt.Errorf("%w: no debootstrap in PATH (apt-get install debootstrap)", ErrCannotBuildDebianRoot)
+		return fmt.Errorf("%w: debootstrap was not found in PATH (run: apt-get install debootstrap)", ErrCannotBuildDebianRoot)
 	}
 	if os.Geteuid() != 0 {
-		return fmt.Errorf("%w: debootstrap works for root only", ErrCannotBuildDebianRoot)
+		return fmt.Errorf("%w: debootstrap must run as root", ErrCannotBuildDebianRoot)
 	}
 	args := []string{"--variant=minbase", "--include=" + strings.Join(s.component.Packages, ","), debianSuite, root}
 	if mirror := debianMirror(ctx); mirror != "" {

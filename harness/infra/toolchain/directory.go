@@ -95,7 +95,7 @@ func (s *directorySource) Make(ctx context.Context, dir, work string) (Origin, e
 		return Origin{}, err
 	}
 	if after != s.hash {
-		return Origin{}, fmt.Errorf("%w: %s changed during the build, build again", ErrUnbuildableDirectory, s.dir)
+		return Origin{}, fmt.Errorf("%w: %s changed during the build; run the build again", ErrUnbuildableDirectory, s.dir)
 	}
 	return Origin{Kind: FromDirectory, Module: s.component.Module, Dir: s.dir, DirContentHash: s.hash, BaseRelease: s.base,
 		LinkerFlags: s.ldflags(), Edits: s.component.Edits}, nil

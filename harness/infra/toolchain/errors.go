@@ -11,14 +11,14 @@ import (
 // Build errors, for use with errors.Is. Their messages are one line, unlike a CompileError's.
 var (
 	ErrUnknownComponent     = errors.New("unknown component")
-	ErrVersionUnavailable   = errors.New("version cannot be had")
-	ErrGoTooOld             = errors.New("a newer Go is needed")
+	ErrVersionUnavailable   = errors.New("version is not available")
+	ErrGoTooOld             = errors.New("a newer Go version is required")
 	ErrNoGo                 = errors.New("no usable go command")
-	ErrNoNetwork            = errors.New("the module registry cannot be reached")
-	ErrChecksumMismatch     = errors.New("checksum differs")
+	ErrNoNetwork            = errors.New("cannot reach the Go module proxy")
+	ErrChecksumMismatch     = errors.New("checksum does not match")
 	ErrNoSpace              = errors.New("no space left")
-	ErrUnbuildableDirectory = errors.New("directory cannot be built")
-	ErrCachedBinaryDamaged  = errors.New("cached binary is damaged")
+	ErrUnbuildableDirectory = errors.New("cannot build the source directory")
+	ErrCachedBinaryDamaged  = errors.New("cached binary is corrupt")
 )
 
 // VersionError explains why a version cannot be built and lists those that can. It matches

@@ -113,7 +113,7 @@ func (e expectedDigest) check(at, digest string) error {
 	if e.digest == "" || e.digest == digest {
 		return nil
 	}
-	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s as %s has it", ErrChecksumMismatch, at, digest, e.digest, e.source)
+	return fmt.Errorf("%w: %s has SHA-256 %s, expected %s (from %s)", ErrChecksumMismatch, at, digest, e.digest, e.source)
 }
 
 // get downloads url to the writer to, and fails if the body exceeds limit bytes.
@@ -122,7 +122,7 @@ func (f *fetcher) get(ctx context.Context, url string, limit int64, to io.Writer
 	at := redactLogin(url)
 	f.meter.send(PhaseDownload, 0, 0, at)
 	unreached := func(err error) error {
-		return fmt.Errorf("%s cannot be had: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer error repeats the URL
+		return fmt.Errorf("cannot download %s: %w", at, cmp.Or(errors.Unwrap(err), err)) // the outer error repeats the URL
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -165,7 +165,7 @@ func (f *fetcher) publishedDigest(ctx context.Context, url, name string) (expect
 			return expectedDigest{fields[0], at}, nil
 		}
 	}
-	return expectedDigest{}, fmt.Errorf("%w: %s has no SHA-256 of %s", ErrChecksumMismatch, at, name)
+	return expectedDigest{}, fmt.Errorf("%w: %s lists no SHA-256 for %s", ErrChecksumMismatch, at, name)
 }
 
 // pinnedDigests lists the digests of the releases that the shipped drills use, in sha256sum format
@@ -183,7 +183,7 @@ func (f *fetcher) knownDigest(url string) (expectedDigest, error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return expectedDigest{}, err
 	}
-	for _, list := range []struct{ lines, by string }{{pinnedDigests, "this reckon"}, {string(kept), f.cache.digests()}} {
+	for _, list := range []struct{ lines, by string }{{pinnedDigests, "Reckon's built-in checksums"}, {string(kept), f.cache.digests()}} {
 		for line := range strings.Lines(list.lines) {
 			if digest, of, ok := strings.Cut(strings.TrimSpace(line), "  "); ok && of == redactLogin(url) {
 				return expectedDigest{digest, list.by}, nil

@@ -24,7 +24,8 @@ func ParseMirrors(s string) ([]Mirror, error) {
 	for f := range strings.FieldsFuncSeq(s, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }) {
 		host, at, ok := strings.Cut(f, "=")
 		if !ok || host == "" || strings.Contains(host, "/") || !mirrorLocation.MatchString(at) {
-			return nil, fmt.Errorf("%q is no mirror: expected HOST=PLACE, as in dl.k8s.io=https://mirror.example/k8s", redactLogin(f))
+			return nil, fmt.Errorf("invalid mirror %q, expected HOST=LOCATION, for example dl.k8s.io=https://mirror.example/k8s",
+				redactLogin(f))
 		}
 		out = append(out, Mirror{host, strings.TrimSuffix(at, "/")})
 	}

@@ -113,7 +113,7 @@ func (s *moduleSource) findPin(ctx context.Context, temp string) (pin, error) {
 		return committedPin(s.component.Pin)
 	}
 	if old := s.component.Oldest; old != "" && semver.Compare(s.version, old) < 0 {
-		return pin{}, s.versionError(ErrVersionUnavailable, "releases before "+old+" do not build with today's Go")
+		return pin{}, s.versionError(ErrVersionUnavailable, "releases before "+old+" do not compile with current Go versions")
 	}
 	// The set of programs determines which modules go.sum must list.
 	programs := sha256.Sum256([]byte(strings.Join(s.component.packages(), " ")))
@@ -181,7 +181,7 @@ func (s *moduleSource) fetchModFile(ctx context.Context, dir string) ([]byte, er
 	}
 	switch kind := classify(m.Error); kind {
 	case nil:
-		return nil, s.versionError(ErrVersionUnavailable, "the module registry says: "+oneLine(m.Error))
+		return nil, s.versionError(ErrVersionUnavailable, "the Go module proxy returned: "+oneLine(m.Error))
 	case ErrGoTooOld:
 		return nil, s.versionError(kind, oneLine(m.Error))
 	default:

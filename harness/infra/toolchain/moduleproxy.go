@@ -38,7 +38,8 @@ func moduleProxies(goproxy string) []string {
 // has it. It returns the archive's path and checksum.
 func (s *releaseSource) moduleByProxy(ctx context.Context, f *fetcher, query, work string) (archive, sum string, err error) {
 	goproxy := lookup(s.session.env, "GOPROXY")
-	err = fmt.Errorf("%w, and GOPROXY=%s names no module proxy; set it to one, or import a bundle", ErrNoGo, redactLogin(goproxy))
+	err = fmt.Errorf("%w, and GOPROXY=%s lists no module proxy; set GOPROXY to a proxy URL, or import a bundle",
+		ErrNoGo, redactLogin(goproxy))
 	archive = filepath.Join(work, "module.zip")
 	for _, proxy := range moduleProxies(goproxy) {
 		if sum, err = s.downloadModule(ctx, f, proxy, query, archive); err == nil || ctx.Err() != nil {

@@ -298,7 +298,7 @@ func (s *nodeSource) imageNames(ctx context.Context) ([]string, error) {
 	}
 	pause := sandboxImage.FindSubmatch(config)
 	if pause == nil {
-		return nil, fmt.Errorf("kind's containerd configuration names no sandbox image")
+		return nil, fmt.Errorf("kind's containerd configuration does not specify a sandbox image")
 	}
 	return append(refs, string(pause[1])), nil
 }
@@ -328,7 +328,7 @@ var nodeImages = map[string]struct{ part, path string }{
 func (s *nodeSource) writeImage(ref, file string) error {
 	of, ok := nodeImages[repository(ref)]
 	if !ok {
-		return fmt.Errorf("kubeadm %s wants the image %s, which reckon does not know how to make", s.version, ref)
+		return fmt.Errorf("kubeadm %s requires the image %s, which Reckon cannot build", s.version, ref)
 	}
 	var base []v1.Layer
 	if strings.HasPrefix(repository(ref), "kube-") {

@@ -74,14 +74,14 @@ func (s *nodeSource) withContainerd(ctx context.Context, dir string, do func(con
 	case early := <-ended:
 		cancel()
 		<-result
-		return fmt.Errorf("containerd ended by itself: %v: %s", early, oneLine(lines.tail()))
+		return fmt.Errorf("containerd exited unexpectedly: %v: %s", early, oneLine(lines.tail()))
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM) // lets it close its database
 	select {
 	case <-ended:
 	case <-time.After(10 * time.Second):
 		_ = cmd.Process.Kill()
-		return errors.Join(err, errors.New("containerd did not end when asked"))
+		return errors.Join(err, errors.New("containerd did not exit after the stop signal"))
 	}
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)

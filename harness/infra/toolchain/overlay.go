@@ -28,7 +28,7 @@ func (c *compilation) editedFiles(root string) (map[string]string, error) {
 		path := filepath.Join(root, filepath.FromSlash(e.File))
 		text, err := os.ReadFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s %s has no %s, where reckon %s", c.component.Name, c.version, e.File, e.Reason)
+			return nil, fmt.Errorf("cannot patch %s %s: %s is missing (the patch %s)", c.component.Name, c.version, e.File, e.Reason)
 		}
 		if err != nil {
 			return nil, err
@@ -37,7 +37,8 @@ func (c *compilation) editedFiles(root string) (map[string]string, error) {
 		case strings.Count(string(text), e.Old) == 1:
 			out[path] = strings.Replace(string(text), e.Old, e.New, 1)
 		case !strings.Contains(string(text), e.New):
-			return nil, fmt.Errorf("%s %s: %s does not hold %q once, where reckon %s", c.component.Name, c.version, e.File, e.Old, e.Reason)
+			return nil, fmt.Errorf("cannot patch %s %s: %s must contain %q exactly once (the patch %s)",
+				c.component.Name, c.version, e.File, e.Old, e.Reason)
 		}
 	}
 	return out, nil

@@ -14,7 +14,7 @@ func TestOverlay(t *testing.T) {
 		"leaves what is as wanted":           {source: `x = "127.0.0.1"`},
 		"refuses a source with neither text": {source: `x = ":80"`, err: "binds loopback"},
 		"refuses two places":                 {source: `x, y = "0.0.0.0", "0.0.0.0"`, err: "once"},
-		"refuses a missing file":             {err: "has no a.go"},
+		"refuses a missing file":             {err: "a.go is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root, work := t.TempDir(), t.TempDir()

@@ -88,7 +88,7 @@ func buildModule(name, module, version string, source []byte) ([]byte, error) {
 		}
 	}
 	if err := cmp.Or(steps...); err != nil {
-		return nil, fmt.Errorf("build module of %s@%s: %w", module, version, err)
+		return nil, fmt.Errorf("preparing the Go module that builds %s@%s: %w", module, version, err)
 	}
 	to.Cleanup()
 	return to.Format()

@@ -98,7 +98,8 @@ func (s *releaseSource) patch(bin string) error {
 			return err
 		}
 		if n := bytes.Count(program, []byte(e.Old)); n != 1 || len(e.Old) != len(e.New) {
-			return fmt.Errorf("%s %s holds %q %d times, where reckon %s", e.File, s.version, e.Old, n, e.Reason)
+			return fmt.Errorf("cannot patch %s %s: it contains %q %d times, expected once (the patch %s)",
+				e.File, s.version, e.Old, n, e.Reason)
 		}
 		if err := os.WriteFile(file, bytes.Replace(program, []byte(e.Old), []byte(e.New), 1), 0o755); err != nil {
 			return err
@@ -146,7 +147,7 @@ func isProgram(file string) error {
 	f, err := elf.NewFile(bytes.NewReader(data))
 	size := uint64(len(data))
 	if err != nil || slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Off+p.Filesz > size }) {
-		return fmt.Errorf("its %d bytes are no whole program: they begin with %q", size, data[:min(size, 24)])
+		return fmt.Errorf("the download (%d bytes) is not a complete executable; it starts with %q", size, data[:min(size, 24)])
 	}
 	return nil
 }
@@ -173,7 +174,7 @@ func fromArchive(archive, name, to string) error {
 	}
 	found, err := fromTar(z, name, to)
 	if err == nil && !found {
-		err = fmt.Errorf("the archive holds no %s", name)
+		err = fmt.Errorf("the archive does not contain %s", name)
 	}
 	return err
 }

@@ -178,7 +178,7 @@ func TestReleaseFormats(t *testing.T) {
 			if !slices.ContainsFunc(b.events.events, func(e BuildEvent) bool {
 				return e.Phase == PhaseTrustOnFirstUse && e.CurrentItem == a.Origin.Downloads[0]
 			}) {
-				t.Errorf("nobody said that %s is trusted", a.Origin.Downloads[0])
+				t.Errorf("no message reports that %s is trusted", a.Origin.Downloads[0])
 			}
 			if _, err := os.Stat(filepath.Join(a.AssetsDir, "crds", "widget.yaml")); err != nil {
 				t.Error(err)
@@ -196,7 +196,7 @@ func startResponse(w http.ResponseWriter) {
 
 func TestFailedDownloadFallsBack(t *testing.T) {
 	t.Parallel()
-	const silence = "sent nothing for"
+	const silence = "sent no data for"
 	for name, c := range map[string]struct {
 		serve       http.HandlerFunc
 		file, image string // expected errors for a file and for an image
@@ -210,7 +210,7 @@ func TestFailedDownloadFallsBack(t *testing.T) {
 		"a host that hangs":        {func(w http.ResponseWriter, r *http.Request) { startResponse(w); <-r.Context().Done() }, silence, silence},
 		"a host that says nothing": {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, silence, silence},
 		"a proxy's login page":     {text("<html>Sign in</html>"), "a web page", "a web page"},
-		"no such release":          {http.NotFound, "answers 404 Not Found", "answers 404 Not Found"},
+		"no such release":          {http.NotFound, "returned HTTP 404 Not Found", "returned HTTP 404 Not Found"},
 	} {
 		try := func(t *testing.T, r ReleaseLocation, says string) {
 			t.Parallel()
@@ -260,7 +260,7 @@ func TestNonExecutableDownloadIsRejected(t *testing.T) {
 				_, _ = w.Write(body) // a failed write makes the test fail later
 			}
 			b.released(p, ReleaseLocation{FileURL: binary})
-			b.wantNextSource(t, fmt.Sprintf("%s%s: its %d bytes are no whole program", p.url, binaryAt, len(body)))
+			b.wantNextSource(t, fmt.Sprintf("%s%s: the download (%d bytes) is not a complete executable", p.url, binaryAt, len(body)))
 		})
 	}
 }
@@ -288,7 +288,7 @@ func TestMirrorLoginIsSentButNotPrinted(t *testing.T) {
 			})
 		}
 	}
-	if _, err := ParseMirrors("a=ftp://me:secret@x"); err == nil || !strings.HasPrefix(err.Error(), `"a=ftp://x" is no mirror`) {
+	if _, err := ParseMirrors("a=ftp://me:secret@x"); err == nil || !strings.HasPrefix(err.Error(), `invalid mirror "a=ftp://x"`) {
 		t.Errorf("error %v", err)
 	}
 }
@@ -298,7 +298,7 @@ func TestFileWithoutChecksumIsRejected(t *testing.T) {
 	b, p := newFixture(t), newPublisher(t)
 	p.files[binaryAt], p.files[binaryAt+".sha256"] = text(program), text("none")
 	b.released(p, ReleaseLocation{FileURL: binary, ChecksumsURL: "{file}.sha256"})
-	b.wantNextSource(t, "has no SHA-256 of widgetd")
+	b.wantNextSource(t, "lists no SHA-256 for widgetd")
 }
 
 // wantNextSource checks that the build falls back to the next source, reports why in one line, and
@@ -311,7 +311,7 @@ func (b *fixture) wantNextSource(t *testing.T, says string) {
 	}
 	i := slices.IndexFunc(b.events.events, func(e BuildEvent) bool { return e.Phase == PhaseFallback })
 	if i < 0 {
-		t.Fatal("nobody said that the next source is tried")
+		t.Fatal("no message reports that the next source is tried")
 	}
 	if said := b.events.events[i].CurrentItem; !strings.Contains(said, says) || strings.Contains(said, "\n") {
 		t.Errorf("said %q, want one line with %q", said, says)
@@ -388,7 +388,7 @@ func TestParseSourcesAndMirrors(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
 		"": "[] <nil>", "module, release": "[module release] <nil>",
-		"modul": `[] "modul" is no source of components, did you mean "module"?: expected a list of release, conda-forge, module`,
+		"modul": `[] unknown download source "modul", did you mean "module"?; --source takes a comma-separated list of release, conda-forge, module`,
 	} {
 		if got, err := ParseSources(in); fmt.Sprint(got, " ", err) != want {
 			t.Errorf("%q: %v %v, want %s", in, got, err, want)
@@ -411,7 +411,7 @@ func TestParseSourcesAndMirrors(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"dl.k8s.io", "=x", "a=", "a=ftp://x", "a=http://x:1;b=y", "https://dl.k8s.io=https://x"} {
-		if _, err := ParseMirrors(bad); err == nil || !strings.Contains(err.Error(), "expected HOST=PLACE") {
+		if _, err := ParseMirrors(bad); err == nil || !strings.Contains(err.Error(), "expected HOST=LOCATION") {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}

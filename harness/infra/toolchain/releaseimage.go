@@ -49,7 +49,7 @@ func (f *fetcher) fromImage(ctx context.Context, ref, program, to string) (diges
 		err = nil // the login has expired, but the image is public
 	}
 	if isDenied(err) && loginErr != nil {
-		err = fmt.Errorf("%w, and the stored login could not be read: %w", err, loginErr)
+		err = fmt.Errorf("%w, and the stored registry credentials could not be read: %w", err, loginErr)
 	}
 	if err != nil || want.digest != "" {
 		return digest, err
@@ -145,7 +145,7 @@ func fromLayers(img v1.Image, program, to string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("no layer has a file /%s", strings.TrimPrefix(program, "/"))
+	return fmt.Errorf("no image layer contains /%s", strings.TrimPrefix(program, "/"))
 }
 
 // fromLayer extracts a file from a layer. It reads the whole layer, so that the digest is verified.

@@ -89,5 +89,5 @@ func newStatusError(url string, resp *http.Response) *statusError {
 }
 
 func (e *statusError) Error() string {
-	return fmt.Sprintf("%s answers %d %s", e.url, e.code, http.StatusText(e.code))
+	return fmt.Sprintf("%s returned HTTP %d %s", e.url, e.code, http.StatusText(e.code))
 }

@@ -67,7 +67,7 @@ func ParseSources(s string) ([]string, error) {
 	for kind := range strings.SplitSeq(s, ",") {
 		kind = strings.TrimSpace(kind)
 		if !slices.Contains(SelectableSources(), kind) {
-			return nil, fmt.Errorf("%q is no source of components%s: expected a list of %s",
+			return nil, fmt.Errorf("unknown download source %q%s; --source takes a comma-separated list of %s",
 				kind, suggest.DidYouMean(kind, SelectableSources()), strings.Join(SelectableSources(), ", "))
 		}
 		out = append(out, kind)
@@ -80,13 +80,13 @@ func ParseSources(s string) ([]string, error) {
 func (s *session) sources(c Component, req Request, m *progressReporter) ([]source, error) {
 	job := compilation{component: c, version: req.Version, session: s, meter: m}
 	if req.SourceDir != "" && c.Recipe != "" {
-		return nil, fmt.Errorf("%w: %s is not compiled from sources of its own", ErrUnbuildableDirectory, c.Name)
+		return nil, fmt.Errorf("%w: %s cannot be built from a local checkout", ErrUnbuildableDirectory, c.Name)
 	}
 	switch c.Recipe {
 	case recipeEmbedded:
 		if req.Version != c.Default {
 			return nil, &VersionError{Kind: ErrVersionUnavailable, Component: c.Name, Version: req.Version,
-				Reason: "reckon carries one version of it", Available: c.Known}
+				Reason: "Reckon includes only one version of this component", Available: c.Known}
 		}
 		return []source{&embeddedSource{job}}, nil
 	case recipeDebian:

@@ -19,8 +19,8 @@ type guardedTransport struct {
 }
 
 var (
-	errWebPage     = errors.New("the answer is a web page, as of a proxy that wants a login")
-	errIdleTimeout = errors.New("the host sent nothing")
+	errWebPage     = errors.New("the server returned a web page instead of the file; a proxy may require a login")
+	errIdleTimeout = errors.New("the server sent no data")
 	errTruncated   = errors.New("cut")
 )
 

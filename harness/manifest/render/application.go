@@ -75,7 +75,7 @@ func (p *planner) addObjects(objects []manifest.Object) {
 		case isArgo(o, "Application"):
 			all = append(all, o)
 		case isArgo(o, "ApplicationSet"):
-			p.addUnavailable(o, "the Applications that it makes are not known here: argocd appset generate -o yaml gives them")
+			p.addUnavailable(o, "Reckon does not expand ApplicationSets; pass the output of argocd appset generate -o yaml")
 		default:
 			p.found.Objects = append(p.found.Objects, o)
 		}
@@ -139,12 +139,12 @@ func (p *planner) planSource(d appSource) (field []string, err error) {
 	case d.Ref != "" && d.source.Path == "" && d.Chart == "":
 		return nil, nil // this source only provides values files
 	case d.Chart != "":
-		return []string{"chart"}, remoteError(fmt.Sprintf("chart %s of %s is not in this repository: helm template gives what it makes",
+		return []string{"chart"}, remoteError(fmt.Sprintf("chart %s from %s is not in this repository; pass the output of helm template",
 			d.Chart, withoutCredentials(d.RepoURL)))
 	case !d.matchesURL(d.RepoURL):
 		return []string{"repoURL"}, remoteError(withoutCredentials(d.RepoURL) + " is another repository")
 	case d.Plugin != nil:
-		return []string{"plugin"}, remoteError("a plugin renders it")
+		return []string{"plugin"}, remoteError("it uses a config management plugin, which Reckon does not run")
 	}
 	inside := d.contains(path.Join(d.root, d.env(d.source.Path)))
 	if info, err := p.charts.repo.Stat(dir); inside && repofs.IsOutsideAllowedDirs(err) {

@@ -142,10 +142,10 @@ func TestApplicationsAreRendered(t *testing.T) {
 			},
 			unseen: []string{
 				"argocd/a.yaml:17: Application argocd/b is not rendered: https://git.example.com/acme/shop.git is another repository",
-				"argocd/a.yaml:8: Application argocd/a is not rendered: chart redis of https://git.example.com/acme/deploy.git is not in this repository: helm template gives what it makes",
-				"argocd/d.yaml:35: Application argocd/f is not rendered: values file https://example.com/values.yaml would have to be fetched",
-				"argocd/d.yaml:45: Application argocd/g is not rendered: a plugin renders it",
-				"argocd/set.yaml:1: ApplicationSet all is not rendered: the Applications that it makes are not known here: argocd appset generate -o yaml gives them",
+				"argocd/a.yaml:8: Application argocd/a is not rendered: chart redis from https://git.example.com/acme/deploy.git is not in this repository; pass the output of helm template",
+				"argocd/d.yaml:35: Application argocd/f is not rendered: values file https://example.com/values.yaml is a URL, and Reckon does not download files",
+				"argocd/d.yaml:45: Application argocd/g is not rendered: it uses a config management plugin, which Reckon does not run",
+				"argocd/set.yaml:1: ApplicationSet all is not rendered: Reckon does not expand ApplicationSets; pass the output of argocd appset generate -o yaml",
 			},
 		},
 	} {

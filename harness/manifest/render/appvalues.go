@@ -152,7 +152,7 @@ func (d appSource) valueFile(entry string) (string, error) {
 		}
 	}
 	if strings.Contains(name, "://") {
-		return "", remoteError(fmt.Sprintf("values file %s would have to be fetched", withoutCredentials(name)))
+		return "", remoteError(fmt.Sprintf("values file %s is a URL, and Reckon does not download files", withoutCredentials(name)))
 	}
 	if strings.HasPrefix(name, "/") {
 		above = d.root

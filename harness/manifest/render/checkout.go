@@ -39,7 +39,7 @@ func Checkout(ctx context.Context, dir, commit string) (*Snapshot, error) {
 	where := strings.Split(string(at), "\n")
 	id, err := g.run("rev-parse", "--verify", "--quiet", "--end-of-options", commit+"^{commit}")
 	if err != nil {
-		return nil, fmt.Errorf("%s is no commit that this repository has: name one, or fetch it first", commit)
+		return nil, fmt.Errorf("commit %s is not in this repository; check the name, or fetch it first", commit)
 	}
 	g.dir = where[0]
 	list, err := g.run("ls-tree", "-r", "-z", "-l", strings.TrimSpace(string(id)))
@@ -111,7 +111,7 @@ func (g git) failed(err error, said string) error {
 	case g.ctx.Err() != nil:
 		return context.Cause(g.ctx)
 	case errors.Is(err, exec.ErrNotFound):
-		return errors.New("git is not installed, which reads other states of a repository")
+		return errors.New("git is not installed; Reckon needs it to read other commits")
 	}
 	first, _, _ := strings.Cut(strings.TrimSpace(said), "\n")
 	return fmt.Errorf("git: %w: %s", err, first)

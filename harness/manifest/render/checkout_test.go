@@ -106,7 +106,7 @@ func TestCheckoutOfUnknownCommit(t *testing.T) {
 	commit(t, dir)
 	for _, name := range []string{"gone", "--all", "HEAD:base"} {
 		if _, err := Checkout(t.Context(), dir, name); err == nil ||
-			err.Error() != name+" is no commit that this repository has: name one, or fetch it first" {
+			err.Error() != "commit "+name+" is not in this repository; check the name, or fetch it first" {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

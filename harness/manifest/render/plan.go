@@ -105,11 +105,11 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 	}
 	broken := func(dir string) bool { return p.charts.load(dir).err != nil } // load has reported it
 	if len(p.ValuesFiles) > 0 && len(p.free) == 0 && len(p.names) == 0 && !slices.ContainsFunc(p.found.ChartDirs, broken) {
-		return errors.New("values files are given, and there is no chart to render with them: expected a directory with Chart.yaml")
+		return errors.New("values files were given, but no Helm chart was found: expected a directory with Chart.yaml")
 	}
 	outside := func(file string) bool { return p.owner(file) == "" }
 	if len(p.free) > 1 && slices.ContainsFunc(all, func(s fileSet) bool { return slices.ContainsFunc(s.matched, outside) }) {
-		return fmt.Errorf("values files with wildcards are for one chart, and there are %d, such as %s and %s: name the one that is meant",
+		return fmt.Errorf("a values pattern with wildcards needs exactly one chart, but there are %d (such as %s and %s); specify one",
 			len(p.free), p.free[0].dir, p.free[1].dir)
 	}
 	for _, l := range p.free {
@@ -143,8 +143,8 @@ func (p *planner) reportUnusedValues() {
 		}
 		if len(left) > 0 {
 			p.found.UnavailableSources = append(p.found.UnavailableSources,
-				manifest.Remark{Location: path.Join(dir, chartFile), Text: "the chart is not rendered with " +
-					strings.Join(left, ", ") + ": name with --values what it is deployed with"})
+				manifest.Remark{Location: path.Join(dir, chartFile), Text: "the chart was not rendered with " +
+					strings.Join(left, ", ") + "; use --values to list the files that you deploy it with"})
 		}
 	}
 }

@@ -134,7 +134,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	found.Problems = slices.Concat(slices.DeleteFunc(found.Problems, p.isAboutValuesFile), s.charts.problems, failed.remarks())
 	f, err := found.GroupIntoSet(o.Namespace)
 	if err != nil && len(p.names) > 0 {
-		return nil, fmt.Errorf("no chart makes a Rollout with these values, of %d that were rendered; %w", len(p.names), err)
+		return nil, fmt.Errorf("no chart produces a Rollout with these values (charts rendered: %d); %w", len(p.names), err)
 	}
 	return f, err
 }

@@ -81,17 +81,17 @@ func TestWhatIsRendered(t *testing.T) {
 		"a chart below the one that needs it": {
 			files: mergeFiles(vendored, service("web", "https://charts.example.com")), want: []string{"default/web web/Chart.yaml:1"},
 		},
-		"a chart that nobody has": {
+		"a missing dependency": {
 			files:    mergeFiles(service("web", "https://charts.example.com"), map[string]string{"x.yaml": plain("till")}),
 			want:     []string{"default/till x.yaml:1"},
 			problems: []string{"web/Chart.yaml:5: the chart is rendered without its dependency base 3.x.x, which is not below charts/: run helm dependency build"},
 		},
-		"values files that nobody names": {
+		"unused values files": {
 			files:  mergeFiles(base, map[string]string{"base/values-prod.yaml": "replicas: 9\n", "base/values-stage.yaml": "replicas: 1\n"}),
 			want:   []string{"default/base base/Chart.yaml:1"},
-			unseen: []string{"base/Chart.yaml: the chart is not rendered with values-prod.yaml, values-stage.yaml: name with --values what it is deployed with"},
+			unseen: []string{"base/Chart.yaml: the chart was not rendered with values-prod.yaml, values-stage.yaml; use --values to list the files that you deploy it with"},
 		},
-		"a schema that would have to be fetched": {
+		"a remote schema": {
 			files: mergeFiles(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}),
 			want:  []string{"default/base base/Chart.yaml:1"},
 		},
@@ -190,16 +190,16 @@ func TestInvalidArguments(t *testing.T) {
 		want          string
 	}{
 		"no such path":     {[]string{"gone"}, nil, "gone: no such file or directory"},
-		"nothing to check": {[]string{"empty"}, nil, "the fleet has no Rollout"},
+		"nothing to check": {[]string{"empty"}, nil, "the manifests contain no Rollout"},
 		"a chart without one": {[]string{"web"}, nil,
-			"no chart makes a Rollout with these values, of 1 that were rendered; the fleet has no Rollout"},
+			"no chart produces a Rollout with these values (charts rendered: 1); the manifests contain no Rollout"},
 		"no such values":    {[]string{"base"}, []string{"gone.yaml"}, "values file gone.yaml: no such file or directory"},
-		"no file that fits": {[]string{"base"}, []string{"services/*/gone.yaml"}, "values file services/*/gone.yaml: no file fits"},
+		"no file that fits": {[]string{"base"}, []string{"services/*/gone.yaml"}, "values file services/*/gone.yaml: no file matches"},
 		"no directory that fits": {[]string{"base"}, []string{"gone/*/values.yaml"},
 			"values file gone/*/values.yaml: no such file or directory"},
 		"values that are no YAML": {[]string{"base"}, []string{"bad.yaml"}, "values file bad.yaml: cannot unmarshal"},
-		"values without a chart":  {[]string{"x.yaml"}, []string{"bad.yaml"}, "there is no chart to render with them"},
-		"values for which chart":  {[]string{"."}, []string{"services/*/values.yaml"}, "there are 2, such as base and web: name the one"},
+		"values without a chart":  {[]string{"x.yaml"}, []string{"bad.yaml"}, "no Helm chart was found"},
+		"values for which chart":  {[]string{"."}, []string{"services/*/values.yaml"}, "there are 2 (such as base and web); specify one"},
 	} {
 		_, err := Read(t.Context(), c.paths, Options{BaseDir: dir, ValuesFiles: c.values})
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {

@@ -117,7 +117,7 @@ func (p pattern) files(repo *repofs.FS) ([]fileSet, error) {
 	}
 	out, err := p.search(repo, p.fixedPart())
 	if err == nil && len(out) == 0 {
-		err = fmt.Errorf("no file fits")
+		err = fmt.Errorf("no file matches")
 	}
 	return out, err
 }

@@ -57,7 +57,7 @@ func (r *Recorder) WaitGone(ctx context.Context, resource, namespace, name strin
 	for _, w := range watches {
 		err := w.cache.await(ctx, func() bool { return w.cache.objects[namespace+"/"+name] == nil })
 		if err != nil {
-			return fmt.Errorf("waiting for the end of %s %s/%s: %w", resource, namespace, name, err)
+			return fmt.Errorf("waiting for the deletion of %s %s/%s: %w", resource, namespace, name, err)
 		}
 	}
 	return nil

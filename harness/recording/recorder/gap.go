@@ -58,7 +58,7 @@ func (w *watch) openGap(err error) {
 	if w.gap.open {
 		return
 	}
-	reason := fmt.Sprintf("the watch was cut: %v", err)
+	reason := fmt.Sprintf("the watch was interrupted: %v", err)
 	if err == io.EOF {
 		reason = "the server closed the watch"
 	}
@@ -84,7 +84,7 @@ func (w *watch) closeGap(ctx context.Context) {
 // have been lost.
 func (w *watch) endGap() {
 	w.gap.markLossy()
-	w.writeGap("; it was still open when the recorder stopped")
+	w.writeGap("; it had not resumed when the recorder stopped")
 }
 
 func (w *watch) writeGap(suffix string) {
@@ -96,7 +96,7 @@ func (w *watch) writeGap(suffix string) {
 	w.gap.open = false
 	defer close(w.gap.closed)
 	if w.gap.lost && suffix == "" {
-		suffix = "; its version had expired and the resource was listed anew"
+		suffix = "; its resourceVersion had expired, so the resource was listed again"
 	}
 	w.r.emit(recording.Record{Gap: &recording.Gap{
 		Resource: w.name,

@@ -25,7 +25,7 @@ func MemorySampler(name string, interval time.Duration, pid int, labels map[stri
 	return Sampler{Name: name, Interval: interval, Sample: func(context.Context) ([]recording.Sample, error) {
 		text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
 		if err != nil {
-			return nil, fmt.Errorf("memory of process %d: %w", pid, err)
+			return nil, fmt.Errorf("reading the memory usage of process %d: %w", pid, err)
 		}
 		return parseMemoryStatus(string(text), labels, last)
 	}}
@@ -43,7 +43,7 @@ func parseMemoryStatus(status string, labels map[string]string, last map[string]
 		}
 		kB, err := strconv.ParseFloat(strings.TrimSuffix(strings.TrimSpace(value), " kB"), 64)
 		if err != nil {
-			return nil, fmt.Errorf("memory of a process: %q is no number of kB", strings.TrimSpace(line))
+			return nil, fmt.Errorf("reading process memory usage: %q is not a valid size in kB", strings.TrimSpace(line))
 		}
 		if bytes := kB * 1024; last[series] != bytes {
 			last[series] = bytes

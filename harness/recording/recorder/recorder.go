@@ -96,9 +96,9 @@ type Recorder struct {
 func New(cfg Config) (*Recorder, error) {
 	switch {
 	case cfg.Writer == nil:
-		return nil, errors.New("recorder: no writer")
+		return nil, errors.New("recorder: the writer is not set")
 	case cfg.StartTime.IsZero():
-		return nil, errors.New("recorder: no base time")
+		return nil, errors.New("recorder: the base time is not set")
 	case cfg.REST == nil && len(cfg.Resources) > 0:
 		return nil, errors.New("recorder: no API server to watch")
 	}
@@ -128,7 +128,7 @@ func (r *Recorder) addWatches() error {
 	for _, res := range r.cfg.Resources {
 		id := res.Name() + " in " + res.Namespace
 		if seen[id] {
-			return fmt.Errorf("recorder: %s is to be recorded twice", id)
+			return fmt.Errorf("recorder: resource %s is listed twice", id)
 		}
 		seen[id] = true
 		r.watches = append(r.watches, newWatch(r, srv, res))

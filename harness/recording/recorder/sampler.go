@@ -57,7 +57,7 @@ func (r *Recorder) firstSample(ctx context.Context, s Sampler) error {
 			return nil
 		}
 		if !r.sleepUntil(ctx, r.clock.Now().Add(min(s.Interval, maxBackoff))) {
-			return fmt.Errorf("%w (last: %w)", context.Cause(ctx), err)
+			return fmt.Errorf("%w (last error: %w)", context.Cause(ctx), err)
 		}
 	}
 }

@@ -110,7 +110,7 @@ func TestASamplerThatNeverSucceedsKeepsTheScriptFromStarting(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = r.Start(t.Context())
-		if err == nil || !strings.Contains(err.Error(), "sampler dead: not ready within 30s (last: refused)") {
+		if err == nil || !strings.Contains(err.Error(), "sampler dead: not ready within 30s (last error: refused)") {
 			t.Errorf("Start: %v", err)
 		}
 		if err := r.Stop(context.Background()); err != nil {

@@ -203,7 +203,7 @@ func (s *stream) next() ([]byte, error) {
 	s.long = s.long[:0]
 	for errors.Is(err, bufio.ErrBufferFull) {
 		if s.long = append(s.long, text...); len(s.long) > maxEvent {
-			return nil, fmt.Errorf("an event is longer than %d bytes", maxEvent)
+			return nil, fmt.Errorf("a watch event is longer than %d bytes", maxEvent)
 		}
 		text, err = s.lines.ReadSlice('\n')
 	}

@@ -115,7 +115,7 @@ func identify(object []byte) (identity, error) {
 			return readIdentity(s)
 		}
 	}
-	return identity{}, fmt.Errorf("%w: an object without metadata", jsonscan.ErrMalformed)
+	return identity{}, fmt.Errorf("%w: the object has no metadata", jsonscan.ErrMalformed)
 }
 
 func readIdentity(s *jsonscan.Scanner) (id identity, err error) {

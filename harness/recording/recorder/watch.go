@@ -24,7 +24,7 @@ const (
 )
 
 // errNoResponse means that the server did not respond to a watch request in time.
-var errNoResponse = fmt.Errorf("the server did not answer within %s", openLimit)
+var errNoResponse = fmt.Errorf("the API server did not respond within %s", openLimit)
 
 // watch records one resource. It lists, watches, resumes from the last resourceVersion after an
 // interruption, and relists when that version has expired.
@@ -92,7 +92,7 @@ func (w *watch) begin(ctx, startCtx context.Context) (*stream, error) {
 		}
 		w.pause(startCtx, min(minBackoff<<min(try, 4), maxBackoff))
 		if startCtx.Err() != nil {
-			return nil, fmt.Errorf("%w (last: %w)", context.Cause(startCtx), err)
+			return nil, fmt.Errorf("%w (last error: %w)", context.Cause(startCtx), err)
 		}
 	}
 }
@@ -193,7 +193,7 @@ func (w *watch) decode(line []byte, at time.Duration) (ObjectState, error) {
 	case string(kind) == "ERROR":
 		return ObjectState{}, statusError(500, object)
 	case change == "" && string(kind) != "BOOKMARK":
-		return ObjectState{}, fmt.Errorf("unknown event %q", kind)
+		return ObjectState{}, fmt.Errorf("unknown watch event type %q", kind)
 	}
 	return w.state(change, object, at)
 }

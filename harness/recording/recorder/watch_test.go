@@ -155,7 +155,7 @@ func TestExpiredVersionRelistsWithLossyGap(t *testing.T) {
 	g.api.compact()
 	g.api.up()
 	got := g.finish()
-	if gap := got.onlyGap(t); gap.Lossless || !strings.Contains(gap.Reason, "listed anew") {
+	if gap := got.onlyGap(t); gap.Lossless || !strings.Contains(gap.Reason, "listed again") {
 		t.Errorf("gap %+v", gap)
 	}
 	if v := got.versions(recording.ChangeListed); !slices.Contains(v, last) {
@@ -176,7 +176,7 @@ func TestErrorEvent410Relists(t *testing.T) {
 	g.api.end(gone)
 	g.api.awaitWatches(g.ctx, 2)
 	got := g.finish()
-	if gap := got.onlyGap(t); gap.Lossless || !strings.Contains(gap.Reason, "listed anew") {
+	if gap := got.onlyGap(t); gap.Lossless || !strings.Contains(gap.Reason, "listed again") {
 		t.Errorf("gap %+v", gap)
 	}
 	if v := got.versions(recording.ChangeListed); len(v) != 1 {

@@ -196,7 +196,7 @@ func (a *historyBuilder) take(e *meshEvent) {
 func (a *historyBuilder) connection(p *proxyState, t time.Duration, c *recording.Connection, ref string) {
 	if why := p.invalidReason(a, c); why != "" {
 		a.gaps = append(a.gaps, Gap{Resource: recording.ConnectionsGapResource, From: p.last, To: t,
-			Reason: fmt.Sprintf("%s is said to be %s, and %s", c.Proxy, c.Event, why)})
+			Reason: fmt.Sprintf("proxy %s has an invalid %s event: %s", c.Proxy, c.Event, why)})
 	}
 	if !p.started && c.Event != recording.ProxyStopped {
 		p.started = true
@@ -246,26 +246,26 @@ func (p *proxyState) invalidReason(a *historyBuilder, c *recording.Connection) s
 	switch c.Event {
 	case recording.ProxyStarted:
 		if p.started {
-			return "it was there before"
+			return "the proxy has already started"
 		}
 		return ""
 	case recording.Connected, recording.Rejected:
 		if open {
-			return "it has a connection"
+			return "the proxy is already connected"
 		}
 	case recording.GoAway, recording.Closed:
 		if !open {
-			return "it has no connection"
+			return "the proxy is not connected"
 		}
 	case recording.ProxyStopped:
 	default:
-		return "there is no such event"
+		return "unknown event type"
 	}
 	switch {
 	case !p.started:
-		return "it has not begun"
+		return "the proxy has not started"
 	case open && a.fleet.Connections[p.current].Replica != c.Replica:
-		return "its connection is to " + a.fleet.Connections[p.current].Replica
+		return "the proxy is connected to " + a.fleet.Connections[p.current].Replica
 	}
 	return ""
 }

@@ -43,24 +43,26 @@ func MeshDefinitions() []Definition {
 		return def(name, unit, doc, FromMesh{Value: count(of)})
 	}
 	rate := func(name, doc string, of func(*MeshState) int) Definition {
-		return def(name, "1/s", doc+" within the last second", FromMesh{Value: count(of), SlidingWindow: time.Second})
+		return def(name, "1/s", doc+" in the last second", FromMesh{Value: count(of), SlidingWindow: time.Second})
 	}
 	connects := func(s *MeshState) int { return s.EventsInWindow.Connects }
 	rejects := func(s *MeshState) int { return s.EventsInWindow.Rejects }
 	return []Definition{
-		now(ProxyCountSeries, "proxies", "proxies that there are", func(s *MeshState) int { return s.Proxies }),
-		now(ConnectedProxiesSeries, "proxies", "proxies with a connection to istiod", func(s *MeshState) int { return s.ConnectedProxies }),
-		now(DisconnectedProxiesSeries, "proxies", "proxies without a control plane", (*MeshState).ProxiesWithoutControlPlane),
-		now(ReadyIstiodReplicasSeries, "replicas", "replicas of istiod that are Ready", (*MeshState).ReadyReplicaCount),
-		now(ConnectionsToUnreadyReplicasSeries, "connections", "connections to no Ready replica", (*MeshState).ConnectionsToUnreadyReplicas),
-		def(ConnectionCoVSeries, "%", "coefficient of variation of the connections of the Ready replicas",
+		now(ProxyCountSeries, "proxies", "running proxies", func(s *MeshState) int { return s.Proxies }),
+		now(ConnectedProxiesSeries, "proxies", "proxies connected to istiod", func(s *MeshState) int { return s.ConnectedProxies }),
+		now(DisconnectedProxiesSeries, "proxies", "proxies disconnected from istiod", (*MeshState).ProxiesWithoutControlPlane),
+		now(ReadyIstiodReplicasSeries, "replicas", "Ready istiod replicas", (*MeshState).ReadyReplicaCount),
+		now(ConnectionsToUnreadyReplicasSeries, "connections", "connections to istiod replicas that are not Ready",
+			(*MeshState).ConnectionsToUnreadyReplicas),
+		def(ConnectionCoVSeries, "%", "connection imbalance across Ready istiod replicas (coefficient of variation)",
 			FromMesh{Value: (*MeshState).CoefficientOfVariation}),
-		def(ConnectionMaxToMeanRatioSeries, "x", "most connections of a Ready replica by their mean", FromMesh{Value: (*MeshState).MaxToMeanConnectionRatio}),
-		rate(ConnectRateSeries, "connections made", connects),
-		def(ConnectsPerSecondSeries, "1/s", "connections made in each second",
+		def(ConnectionMaxToMeanRatioSeries, "x", "connections of the busiest Ready istiod replica, relative to the mean",
+			FromMesh{Value: (*MeshState).MaxToMeanConnectionRatio}),
+		rate(ConnectRateSeries, "new connections", connects),
+		def(ConnectsPerSecondSeries, "1/s", "new connections per second",
 			FromMesh{Value: count(connects), FixedInterval: time.Second}),
-		rate(rejectRateSeries, "attempts to connect in vain", rejects),
-		now(TotalRejectsSeries, "attempts", "attempts to connect in vain so far", rejects),
-		rate(GoAwayRateSeries, "requests to leave", func(s *MeshState) int { return s.EventsInWindow.GoAways }),
+		rate(rejectRateSeries, "failed connection attempts", rejects),
+		now(TotalRejectsSeries, "attempts", "total failed connection attempts", rejects),
+		rate(GoAwayRateSeries, "GOAWAY frames from istiod", func(s *MeshState) int { return s.EventsInWindow.GoAways }),
 	}
 }

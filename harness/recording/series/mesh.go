@@ -262,7 +262,7 @@ func (w *walker) addGap(i int, hole *Point, until time.Duration) {
 	}
 	name := w.series[w.readers[i]].Name
 	w.set.Gaps = append(w.set.Gaps, Gap{
-		Resource: undefinedPrefix + name, From: hole.Time, To: until, Reason: "it has none since " + hole.SourceRef,
+		Resource: undefinedPrefix + name, From: hole.Time, To: until, Reason: "undefined since " + hole.SourceRef,
 	})
 }
 

@@ -59,7 +59,7 @@ func TestMeshSeries(t *testing.T) {
 			two().Connect(s, "i0", "a", "b").Connect(2*s-1, "i0", "c").Connect(3*s, "i0", "d")},
 		{"refusals", series.TotalRejectsSeries, "0@0s 2@1s 3@2s",
 			two().Reject(s, "ResourceExhausted", "a", "b").Reject(2*s, "Unavailable", "a")},
-		{"requests to leave", series.GoAwayRateSeries, "0@0s 1@2s 0@3s", two().Connect(s, "i0", "a").GoAway(2*s, "a")},
+		{"GOAWAY frames", series.GoAwayRateSeries, "0@0s 1@2s 0@3s", two().Connect(s, "i0", "a").GoAway(2*s, "a")},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -106,7 +106,7 @@ func TestUndefinedValueIsAGapOfThatSeriesOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := gapsOf(set, cov.Resources...), "2s-3s it has none since i0 gone; 4s-5s it has none since a closed, i0"; got != want {
+	if got, want := gapsOf(set, cov.Resources...), "2s-3s undefined since i0 gone; 4s-5s undefined since a closed, i0"; got != want {
 		t.Errorf("gaps of %s: %s, want %s", cov.Name, got, want)
 	}
 	if g := set.Gaps[0]; g.Source() != "value of "+series.ConnectionCoVSeries || !g.Undefined() {
@@ -133,20 +133,20 @@ func TestInconsistentEventsLeaveAGap(t *testing.T) {
 		want  string
 	}{
 		{"a connection of a proxy that has not begun", recordingtest.NewConnectionEvents().Connect(s, "i0", "a"),
-			"0s-1s a is said to be connected, and it has not begun"},
-		{"a proxy that begins twice", begun().StartProxies(2*s, "a"), "1s-2s a is said to be begun, and it was there before"},
-		{"an end without a connection", begun().Close(2*s, "", "a"), "1s-2s a is said to be closed, and it has no connection"},
+			"0s-1s proxy a has an invalid connected event: the proxy has not started"},
+		{"a proxy that begins twice", begun().StartProxies(2*s, "a"), "1s-2s proxy a has an invalid begun event: the proxy has already started"},
+		{"an end without a connection", begun().Close(2*s, "", "a"), "1s-2s proxy a has an invalid closed event: the proxy is not connected"},
 		{"a second connection", begun().Connect(2*s, "i0", "a").Connect(3*s, "i1", "a"),
-			"2s-3s a is said to be connected, and it has a connection"},
+			"2s-3s proxy a has an invalid connected event: the proxy is already connected"},
 		{"a refusal of one that is connected", begun().Connect(2*s, "i0", "a").Reject(3*s, "Unavailable", "a"),
-			"2s-3s a is said to be rejected, and it has a connection"},
+			"2s-3s proxy a has an invalid rejected event: the proxy is already connected"},
 		{"the end of another connection", &recordingtest.ConnectionEvents{Records: append(begun().Connect(2*s, "i0", "a").Records,
 			recording.Record{Connection: &recording.Connection{Event: recording.Closed, Proxy: "a", Replica: "i1", AtNS: int64(3 * s)}})},
-			"2s-3s a is said to be closed, and its connection is to i0"},
+			"2s-3s proxy a has an invalid closed event: the proxy is connected to i0"},
 		{"an event that there is none", &recordingtest.ConnectionEvents{Records: append(begun().Records,
 			recording.Record{Connection: &recording.Connection{Event: "lost", Proxy: "a", AtNS: int64(2 * s)}})},
-			"1s-2s a is said to be lost, and there is no such event"},
-		{"one that left twice", begun().StopProxies(2*s, "a").StopProxies(3*s, "a"), "2s-3s a is said to be left, and it has not begun"},
+			"1s-2s proxy a has an invalid lost event: unknown event type"},
+		{"one that left twice", begun().StopProxies(2*s, "a").StopProxies(3*s, "a"), "2s-3s proxy a has an invalid left event: the proxy has not started"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

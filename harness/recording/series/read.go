@@ -131,7 +131,7 @@ func Read(r *recording.Reader, defs []Definition) (*Set, error) {
 
 // ErrDefinition is returned for invalid or inconsistent definitions. Like ErrUnknownSeries, it
 // indicates a programming error.
-var ErrDefinition = errors.New("bad series definition")
+var ErrDefinition = errors.New("invalid series definition")
 
 func checkDefinitions(defs []Definition) error {
 	known := map[string]bool{}
@@ -150,7 +150,8 @@ func checkDefinitions(defs []Definition) error {
 			return fmt.Errorf("%w: %q is defined twice", ErrDefinition, d.Name)
 		}
 		if d.Mesh != nil && (d.Mesh.SlidingWindow < 0 || d.Mesh.FixedInterval < 0 || d.Mesh.SlidingWindow > 0 && d.Mesh.FixedInterval > 0) {
-			return fmt.Errorf("%w: %q counts over %v and every %v, expected one of them", ErrDefinition, d.Name,
+			return fmt.Errorf("%w: %q has a sliding window of %v and a fixed interval of %v, expected at most one, and no negative value",
+				ErrDefinition, d.Name,
 				d.Mesh.SlidingWindow, d.Mesh.FixedInterval)
 		}
 		if d.Derive != nil {

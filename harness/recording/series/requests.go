@@ -50,26 +50,26 @@ func RequestDefinitions(client string, versions ...string) []Definition {
 			Traffic: &FromTraffic{Client: client, SlidingWindow: over, Value: value}}
 	}
 	out := []Definition{
-		def(scheduledSeriesName(client), "requests", "requests due so far", Cumulative, CountScheduled()),
-		def(failedSeriesName(client), "requests", "requests that failed so far, but for client races", Cumulative, CountFailed()),
-		def(FailedPercentSeriesName(client), "%", "part of the requests due within 1 s that failed, but for client races", second, PercentFailed()),
-		def(MedianLatencySeriesName(client), "ms", "median latency of the answers within 1 s", second, LatencyMS(0.5)),
-		def(P99LatencySeriesName(client), "ms", "99th percentile of the latency of the answers within 1 s", second, LatencyMS(0.99)),
+		def(scheduledSeriesName(client), "requests", "total scheduled requests", Cumulative, CountScheduled()),
+		def(failedSeriesName(client), "requests", "total failed requests, excluding client-side races", Cumulative, CountFailed()),
+		def(FailedPercentSeriesName(client), "%", "request error rate over 1 s, excluding client-side races", second, PercentFailed()),
+		def(MedianLatencySeriesName(client), "ms", "median response latency over 1 s", second, LatencyMS(0.5)),
+		def(P99LatencySeriesName(client), "ms", "p99 response latency over 1 s", second, LatencyMS(0.99)),
 	}
 	for _, d := range out[2:] {
 		if d.Name == FailedPercentSeriesName(client) || d.Name == P99LatencySeriesName(client) {
 			of := *d.Traffic
 			of.OnTimeOnly = true
 			out = append(out, Definition{Name: OnTimeSeriesName(d.Name), Unit: d.Unit,
-				Description: d.Description + ", of those sent when due", Traffic: &of})
+				Description: d.Description + " (only requests sent on schedule)", Traffic: &of})
 		}
 	}
 	for _, cause := range recording.FailureCauses() {
-		out = append(out, def(FailureRateSeriesName(client, cause), "1/s", fmt.Sprintf("requests that failed within 1 s: %s", cause),
+		out = append(out, def(FailureRateSeriesName(client, cause), "1/s", fmt.Sprintf("failed requests per second, cause %s", cause),
 			second, PerSecond(CountFailed(cause))))
 	}
 	for _, version := range versions {
-		out = append(out, def(succeededSeriesName(client, version), "requests", "requests that "+version+" answered so far",
+		out = append(out, def(succeededSeriesName(client, version), "requests", "total requests served by "+version,
 			Cumulative, CountSucceeded(version)))
 		out = append(out, ShareDefinitions(ShareSeriesName(client, version), client, version, second, errorBar)...)
 	}

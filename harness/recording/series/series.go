@@ -119,16 +119,16 @@ func (g Gap) Undefined() bool { return strings.HasPrefix(g.Resource, undefinedPr
 // Source describes the interrupted data source, such as "watch of pods".
 func (g Gap) Source() string {
 	if client, ok := strings.CutPrefix(g.Resource, trafficPrefix); ok {
-		return "count of the requests of client " + client
+		return "request data of client " + client
 	}
 	if name, ok := strings.CutPrefix(g.Resource, undefinedPrefix); ok {
 		return "value of " + name
 	}
 	switch g.Resource {
 	case recording.XDSStreamGapResource:
-		return "stream from istiod"
+		return "xDS stream from istiod"
 	case recording.ConnectionsGapResource:
-		return "record of the proxies' connections"
+		return "proxy connection data"
 	}
 	return "watch of " + g.Resource
 }

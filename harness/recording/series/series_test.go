@@ -471,20 +471,20 @@ func TestInvalidDefinitionsAreRejected(t *testing.T) {
 		defs []series.Definition
 		want string
 	}{
-		"no source":   {[]series.Definition{{Name: "a"}}, `bad series definition: "a" has 0 sources, expected one`},
-		"two sources": {[]series.Definition{both}, `bad series definition: "b" has 2 sources, expected one`},
+		"no source":   {[]series.Definition{{Name: "a"}}, `invalid series definition: "a" has 0 sources, expected one`},
+		"two sources": {[]series.Definition{both}, `invalid series definition: "b" has 2 sources, expected one`},
 		"the same name twice": {[]series.Definition{size("a", replicaSets), size("a", rollouts)},
-			`bad series definition: "a" is defined twice`},
+			`invalid series definition: "a" is defined twice`},
 		"an input that is not": {[]series.Definition{derived("a", constant(1), "b")},
-			`bad series definition: "a" is derived from "b", which is not defined before it`},
+			`invalid series definition: "a" is derived from "b", which is not defined before it`},
 		"an input that is later": {[]series.Definition{derived("a", constant(1), "s"), size("s", replicaSets)},
-			`bad series definition: "a" is derived from "s", which is not defined before it`},
+			`invalid series definition: "a" is derived from "s", which is not defined before it`},
 		"itself as input": {[]series.Definition{derived("a", constant(1), "a")},
-			`bad series definition: "a" is derived from "a", which is not defined before it`},
+			`invalid series definition: "a" is derived from "a", which is not defined before it`},
 		"not a number": {[]series.Definition{size("s", replicaSets), derived("a", constant(math.NaN()), "s")},
-			`series "a": bad series definition: the value for [2] is NaN, expected a finite number`},
+			`series "a": invalid series definition: the value for [2] is NaN, expected a finite number`},
 		"infinity": {[]series.Definition{size("s", replicaSets), derived("a", constant(math.Inf(1)), "s")},
-			`series "a": bad series definition: the value for [2] is +Inf, expected a finite number`},
+			`series "a": invalid series definition: the value for [2] is +Inf, expected a finite number`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -505,7 +505,7 @@ func TestUndecodableObjectIsAnError(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	if _, err := tryRead(t, 10, nil, bad); err != nil {
-		t.Errorf("nobody reads the object, but: %v", err)
+		t.Errorf("no series reads the object, but: %v", err)
 	}
 }
 

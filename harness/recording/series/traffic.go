@@ -105,12 +105,12 @@ func ShareDefinitions(name, client, version string, over time.Duration, level fl
 		return Definition{Name: name + suffix, Unit: "%", Description: doc,
 			Traffic: &FromTraffic{Client: client, Value: value, SlidingWindow: over}}
 	}
-	what := fmt.Sprintf("share of the requests due that %s answered within %s", version, over)
-	at := fmt.Sprintf("binomial interval at %.6g %%, ", 100*level)
+	what := fmt.Sprintf("share of scheduled requests served by %s over %s", version, over)
+	at := fmt.Sprintf("%.6g %% binomial confidence interval, ", 100*level)
 	return []Definition{
 		def("", what, PercentSucceeded(version)),
-		def(".low", at+"lower end: "+what, shareLowerBound(version, level)),
-		def(".high", at+"upper end: "+what, shareUpperBound(version, level)),
+		def(".low", at+"lower bound: "+what, shareLowerBound(version, level)),
+		def(".high", at+"upper bound: "+what, shareUpperBound(version, level)),
 	}
 }
 
@@ -286,28 +286,28 @@ func trafficGaps(client string, bins []TrafficBin, end time.Duration) []Gap {
 			Reason: fmt.Sprintf(reason, args...)})
 	}
 	if first := bins[0].Span(); first.From > 0 {
-		gap(0, first.From-1, "its first interval begins then")
+		gap(0, first.From-1, "the client had not started reporting")
 	}
 	covered := bins[0].Span().To
 	for i := range bins {
 		b := &bins[i]
 		span := b.Span()
 		if !b.IsConsistent() {
-			gap(span.From, span.To, "interval %d has %d requests due, and tells of %d", b.Seq, b.ScheduledRequests, b.counted())
+			gap(span.From, span.To, "interval %d has %d scheduled requests, but results for %d", b.Seq, b.ScheduledRequests, b.counted())
 		}
 		switch {
 		case i == 0:
 		case b.Seq == bins[i-1].Seq:
-			gap(covered, span.From, "interval %d is there twice", b.Seq)
+			gap(covered, span.From, "interval %d appears twice", b.Seq)
 		case b.Seq != bins[i-1].Seq+1:
 			gap(covered, span.From, "intervals %d to %d are missing", bins[i-1].Seq+1, b.Seq-1)
 		case max(span.From-covered, covered-span.From) > binTolerance:
-			gap(covered, span.From, "interval %d does not follow on interval %d", b.Seq, bins[i-1].Seq)
+			gap(covered, span.From, "interval %d does not start where interval %d ends", b.Seq, bins[i-1].Seq)
 		}
 		covered = max(covered, span.To)
 	}
 	if covered < end {
-		gap(covered+1, end, "interval %d was its last", bins[len(bins)-1].Seq)
+		gap(covered+1, end, "the client stopped reporting after interval %d", bins[len(bins)-1].Seq)
 	}
 	return out
 }

@@ -146,19 +146,19 @@ func TestMissingRequestDataIsAGap(t *testing.T) {
 		want  string
 	}{
 		"whole":                {whole, 300, ""},
-		"the end is missing":   {whole, 500, "300.000001ms to 500ms: interval 2 was its last"},
-		"the begin is missing": {[]recording.Record{later(bin(0, nil, nil))}, 1100, "0s to 999.999999ms: its first interval begins then"},
+		"the end is missing":   {whole, 500, "300.000001ms to 500ms: the client stopped reporting after interval 2"},
+		"the begin is missing": {[]recording.Record{later(bin(0, nil, nil))}, 1100, "0s to 999.999999ms: the client had not started reporting"},
 		"one is missing":       {[]recording.Record{whole[0], whole[2]}, 300, "100ms to 200ms: intervals 1 to 1 are missing"},
 		"one is there twice": {[]recording.Record{whole[0], whole[1], whole[1], whole[2]}, 300,
-			"100ms to 200ms: interval 1 is there twice"},
+			"100ms to 200ms: interval 1 appears twice"},
 		"sums do not fit": {[]recording.Record{whole[0], unsound, whole[2]}, 300,
-			"100ms to 200ms: interval 1 has 5 requests due, and tells of 3"},
+			"100ms to 200ms: interval 1 has 5 scheduled requests, but results for 3"},
 		"a number is below zero": {[]recording.Record{whole[0], negative, whole[2]}, 300,
-			"100ms to 200ms: interval 1 has 0 requests due, and tells of -1"},
+			"100ms to 200ms: interval 1 has 0 scheduled requests, but results for -1"},
 		"a hole between two": {[]recording.Record{whole[0], apart, whole[2]}, 300,
-			"100ms to 150ms: interval 1 does not follow on interval 0"},
+			"100ms to 150ms: interval 1 does not start where interval 0 ends"},
 		"an interval without length": {[]recording.Record{whole[0], empty}, 100,
-			"100ms to 100ms: interval 1 has 0 requests due, and tells of 0"},
+			"100ms to 100ms: interval 1 has 0 scheduled requests, but results for 0"},
 	} {
 		set := read(t, c.end, []series.Definition{traffic("a", series.Cumulative, series.CountSucceeded())}, c.facts...)
 		var got []string
@@ -344,8 +344,8 @@ func TestSampleSeriesInheritsSourceGaps(t *testing.T) {
 			t.Errorf("%s a resource there are %d gaps, want %d", name, got, want)
 		}
 	}
-	for resource, want := range map[string]string{recording.XDSStreamGapResource: "stream from istiod",
-		"pods": "watch of pods", series.TrafficResource("http"): "count of the requests of client http"} {
+	for resource, want := range map[string]string{recording.XDSStreamGapResource: "xDS stream from istiod",
+		"pods": "watch of pods", series.TrafficResource("http"): "request data of client http"} {
 		if got := (series.Gap{Resource: resource}).Source(); got != want {
 			t.Errorf("the gap of %s is one of the %s, want %s", resource, got, want)
 		}

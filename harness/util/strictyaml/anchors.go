@@ -47,7 +47,7 @@ func (a *anchors) expand(node ast.Node) (ast.Node, error) {
 
 func (a *anchors) add(node ast.Node, size int) error {
 	if a.count += size; a.count > maxExpandedValues {
-		return Node{doc: a.doc, node: node}.Errorf("the document is too long with its aliases written out, expected at most %d values",
+		return Node{doc: a.doc, node: node}.Errorf("the document is too large after expanding its aliases, expected at most %d values",
 			maxExpandedValues)
 	}
 	return nil
@@ -57,7 +57,7 @@ func (a *anchors) alias(node *ast.AliasNode) (ast.Node, error) {
 	name := node.Value.GetToken().Value
 	found, ok := a.named[name]
 	if !ok {
-		return nil, Node{doc: a.doc, node: node}.Errorf("*%s stands for nothing: expected &%s before a value above", name, name)
+		return nil, Node{doc: a.doc, node: node}.Errorf("alias *%s is undefined: define the anchor &%s earlier in the file", name, name)
 	}
 	return found.node, a.add(node, found.size)
 }
@@ -78,7 +78,7 @@ func (a *anchors) mapping(node ast.Node) (ast.Node, error) {
 		}
 		more := mergeable(value)
 		if more == nil {
-			return nil, Node{doc: a.doc, node: kv.Value}.Errorf("<< takes the fields of a mapping, or of a list of them")
+			return nil, Node{doc: a.doc, node: kv.Value}.Errorf("the merge key << needs a mapping or a list of mappings")
 		}
 		merged = append(merged, more...)
 	}

@@ -69,7 +69,7 @@ func ParseValue(source, key, value string) (*Document, error) {
 		return nil, err
 	}
 	if entries := pairs(d.root); len(entries) != 1 || keyOf(entries[0]) != key {
-		return nil, d.Root().Errorf("%q is no YAML value", value)
+		return nil, d.Root().Errorf("%q is not a valid YAML value", value)
 	}
 	return d, nil
 }
@@ -116,7 +116,7 @@ func (d *Document) syntaxError(err error, text []byte) error {
 			out.Line = tk.Position.Line
 		}
 	}
-	out.Msg = "bad YAML: " + out.Msg + SyntaxHint(text, out.Line)
+	out.Msg = "invalid YAML: " + out.Msg + SyntaxHint(text, out.Line)
 	return out
 }
 
@@ -268,12 +268,12 @@ func (n Node) checkSupported(depth int) error {
 	switch node := n.node.(type) {
 	case *ast.NullNode:
 		if depth > 0 {
-			return n.Errorf("the value is missing: give one, or leave the field out")
+			return n.Errorf("the value is missing: set one, or remove the field")
 		}
 	case *ast.TagNode:
 		return n.Errorf("YAML tags are not supported")
 	case *ast.NanNode, *ast.InfinityNode:
-		return n.Errorf("%s is no number that can be compared", n.node.GetToken().Value)
+		return n.Errorf("%s is not a finite number", n.node.GetToken().Value)
 	case *ast.SequenceNode:
 		for i := range node.Values {
 			if err := n.Index(i).checkSupported(depth + 1); err != nil {
@@ -293,10 +293,10 @@ func (n Node) checkSupportedMapping(depth int) error {
 		switch kv.Key.(type) {
 		case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode:
 		default:
-			return Node{doc: n.doc, node: kv.Key, path: n.path}.Errorf("%s is no name of a field", keyOf(kv))
+			return Node{doc: n.doc, node: kv.Key, path: n.path}.Errorf("%s is not a valid field name", keyOf(kv))
 		}
 		if line, ok := seen[keyOf(kv)]; ok {
-			return at.Errorf("the field is given twice, first on line %d", line)
+			return at.Errorf("duplicate field, first set on line %d", line)
 		}
 		seen[keyOf(kv)] = at.Line()
 		if err := n.child(keyOf(kv), kv.Value).checkSupported(depth + 1); err != nil {
@@ -363,7 +363,7 @@ func (n Node) brief() string {
 	const longest = 60
 	text, err := n.JSON()
 	if err != nil || len(text) > longest {
-		return "something long"
+		return "a long value"
 	}
 	return string(text)
 }

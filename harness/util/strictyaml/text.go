@@ -23,7 +23,7 @@ func decoded(text []byte) ([]byte, error) {
 		return nil, err
 	}
 	if bytes.IndexByte(out, 0) >= 0 {
-		return nil, errors.New("this is no text: expected YAML or JSON in UTF-8")
+		return nil, errors.New("the file is not UTF-8 text: expected YAML or JSON")
 	}
 	return out, nil
 }

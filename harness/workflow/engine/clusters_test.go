@@ -238,7 +238,7 @@ func TestTeardownLeftoversAreReported(t *testing.T) {
 			t.Errorf("left %v, error %v", out.CleanupErr, err)
 		}
 		if err := e.Close(t.Context()); cluster.AsCleanupError(err) == nil ||
-			!strings.Contains(err.Error(), "left: cluster v1.37.2, to be removed with `reckon clean`: no answer") {
+			!strings.Contains(err.Error(), "left cluster v1.37.2 behind (run `reckon clean` to remove it): no answer") {
 			t.Errorf("Close: %v", err)
 		}
 		if err := e.Close(t.Context()); err != nil {

@@ -305,7 +305,7 @@ func TestKubectlWatchAgreesWithRecording(t *testing.T) {
 		cut := watched(rec, true, "Rollout", "ReplicaSet", "VirtualService")
 		cut[2] = cut[2][:strings.Index(cut[2], "\n}")+2]
 		if _, _, err := importer.Import(files(append(cut, "")...), opts, ""); strings.Contains(weights(v), "100") &&
-			!strings.Contains(fmt.Sprint(err), "was cut") {
+			!strings.Contains(fmt.Sprint(err), "is truncated") {
 			t.Errorf("routes that end early: %v", err)
 		}
 		v = imported(t, opts, watched(rec, false, "Rollout", "ReplicaSet")...)

@@ -45,7 +45,7 @@ func TestPathsAreRelativeToDrillFile(t *testing.T) {
 		}
 	}
 	_, err := plan.New(drills.ForScenario("upgrade-noop"), plan.Overrides{ParamAssignments: []string{"fleet=-"}})
-	if err == nil || !strings.Contains(err.Error(), "the fleet has no Rollout") {
+	if err == nil || !strings.Contains(err.Error(), "the manifests contain no Rollout") {
 		t.Errorf("of an empty standard input: %v", err)
 	}
 }

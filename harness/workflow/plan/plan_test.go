@@ -282,10 +282,10 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		"wrong type": {plan.Overrides{ParamAssignments: []string{"replicas=many"}},
 			`--set replicas=many: replicas: expected a whole number, got "many"`},
 		"no value": {plan.Overrides{ParamAssignments: []string{"replicas="}},
-			`--set replicas=: replicas: the value is missing: give one, or leave the field out`},
-		"no YAML": {plan.Overrides{ParamAssignments: []string{"steps=[5"}}, `--set steps=[5: bad YAML: sequence end token ']' not found`},
+			`--set replicas=: replicas: the value is missing: set one, or remove the field`},
+		"no YAML": {plan.Overrides{ParamAssignments: []string{"steps=[5"}}, `--set steps=[5: invalid YAML: sequence end token ']' not found`},
 		"two fields in one": {plan.Overrides{ParamAssignments: []string{"replicas=5\nramp: 2s"}},
-			`--set replicas=5 ramp: 2s: "5\nramp: 2s" is no YAML value`},
+			`--set replicas=5 ramp: 2s: "5\nramp: 2s" is not a valid YAML value`},
 		"out of bounds": {plan.Overrides{ParamAssignments: []string{"replicas=501"}},
 			`--set replicas=501: replicas: 501 is too large, expected 0 to 500`},
 		"a step out of bounds": {plan.Overrides{ParamAssignments: []string{"steps=[5, 101]"}},
@@ -612,7 +612,7 @@ func TestProviderLimitsAreCheckedWhenPlanning(t *testing.T) {
 		want string // empty if planning succeeds
 	}{
 		"an option for an image": {drillOn("{provider: kind}", restart),
-			plan.Overrides{NodeImage: "--privileged"}, `--node-image: "--privileged" is no image of nodes`},
+			plan.Overrides{NodeImage: "--privileged"}, `--node-image: invalid node image "--privileged"`},
 		"an image for simulated nodes": {drillOn("{provider: embedded, nodeImage: build}", restart),
 			plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: means nothing to the provider embedded"},
 		"workers of simulated nodes": {drillOn("{provider: embedded, workers: 2}", restart),

@@ -143,7 +143,7 @@ func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 		"nothing touched": {
 			[]string{unchanged, pod("a"), pod("b"), pod("c")}, "touched by v1.9.2: 0 of 1 Rollouts",
 			[]string{"Touched by v1.9.2: 0 of 1 Rollouts (1 untouched)", "Not part of the run",
-				"f.yaml:3: Pod a of v1: a kind that is not loaded (and 2 more Pod)"},
+				"f.yaml:3: Pod a (v1): skipped, because Reckon does not load this kind (and 2 more Pod)"},
 			[]string{"drill/calm untouched"},
 		},
 	} {

@@ -244,7 +244,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 					return
 				}
 			}
-		}, "it has a connection", scaleOut},
+		}, "the proxy is already connected", scaleOut},
 		"no replica was ever ready": {func(tp *enginetest.Recording) {
 			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return f.Replica == nil })
 		}, "no replica of istiod was Ready", scaleOut},

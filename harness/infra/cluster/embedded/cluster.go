@@ -86,7 +86,7 @@ func (c *Cluster) start(ctx context.Context, component string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.down {
-		return fmt.Errorf("cluster %s is down", c.cfg.Name)
+		return fmt.Errorf("cluster %s has been shut down", c.cfg.Name)
 	}
 	spec := c.plan.spec(component)
 	spec.Detached = c.cfg.Detached
@@ -134,13 +134,13 @@ var restartable = map[string]func(*probes, context.Context) error{
 // restartableProcess returns a component's process, or an error if it cannot be restarted.
 func (c *Cluster) restartableProcess(component string) (*process.Process, error) {
 	if restartable[component] == nil {
-		return nil, fmt.Errorf("cluster %s: %q cannot be restarted, only %s", c.cfg.Name, component,
+		return nil, fmt.Errorf("cluster %s: cannot restart %q; restartable components: %s", c.cfg.Name, component,
 			strings.Join(slices.Sorted(maps.Keys(restartable)), " and "))
 	}
 	if p := c.Processes()[component]; p != nil {
 		return p, nil
 	}
-	return nil, fmt.Errorf("cluster %s has no %s", c.cfg.Name, component)
+	return nil, fmt.Errorf("cluster %s does not run %s", c.cfg.Name, component)
 }
 
 // StopComponent kills a component immediately, like a crash. Its port stays reserved. There is no
@@ -161,7 +161,7 @@ func (c *Cluster) StartComponent(ctx context.Context, component string) error {
 		return err
 	}
 	if p.Running() {
-		return fmt.Errorf("cluster %s: %s is running", c.cfg.Name, component)
+		return fmt.Errorf("cluster %s: %s is already running", c.cfg.Name, component)
 	}
 	if err := c.start(ctx, component); err != nil {
 		return err
@@ -227,7 +227,7 @@ func (c *Cluster) Down(ctx context.Context) error {
 	if err == nil { // if a process did not exit, keep the directory so that Clean can find it
 		err = removeTree(c.layout.dir)
 	}
-	return cluster.WrapCleanupError(fmt.Sprintf("cluster %s (its processes, and %s)", c.cfg.Name, c.layout.dir), err)
+	return cluster.WrapCleanupError(fmt.Sprintf("cluster %s (its processes and the directory %s)", c.cfg.Name, c.layout.dir), err)
 }
 
 // releasePorts closes this process's copy of each port reservation.

@@ -11,7 +11,7 @@ import (
 
 const (
 	providerName = cluster.ProviderEmbedded
-	fidelity     = "real etcd, apiserver, controller manager, scheduler and controllers; nodes and pods simulated by kwok, readiness scripted"
+	fidelity     = "real control plane, simulated pods (readiness is scripted)"
 	defaultNodes = 2
 )
 
@@ -74,7 +74,7 @@ func (c Config) complete() (Config, error) {
 	case c.Nodes == 0:
 		c.Nodes = defaultNodes
 	case c.Nodes < 0 || c.Nodes > MaxNodes:
-		return c, fmt.Errorf("embedded cluster: %d nodes; 1 to %d can be simulated", c.Nodes, MaxNodes)
+		return c, fmt.Errorf("embedded cluster: invalid node count %d, expected 1 to %d", c.Nodes, MaxNodes)
 	}
 	if c.OnProgress == nil {
 		c.OnProgress = func(string) {}
@@ -90,11 +90,11 @@ func (b Binaries) check() error {
 		info, err := os.Stat(path)
 		switch {
 		case path == "":
-			errs = append(errs, fmt.Errorf("embedded cluster: no binary of %s given", name))
+			errs = append(errs, fmt.Errorf("embedded cluster: the path of the %s binary is not set", name))
 		case err != nil:
-			errs = append(errs, fmt.Errorf("embedded cluster: binary of %s: %w", name, err))
+			errs = append(errs, fmt.Errorf("embedded cluster: %s binary: %w", name, err))
 		case info.IsDir() || info.Mode()&0o111 == 0:
-			errs = append(errs, fmt.Errorf("embedded cluster: binary of %s: %s is not an executable file", name, path))
+			errs = append(errs, fmt.Errorf("embedded cluster: %s binary: %s is not an executable file", name, path))
 		}
 	}
 	return errors.Join(errs...)

@@ -48,7 +48,7 @@ func newCredentials(name string, now time.Time) (*credentials, error) {
 	ca, err := newAuthority("reckon-"+name, now)
 	etcdCA, etcdErr := newAuthority("reckon-"+name+"-etcd", now)
 	if err := cmp.Or(err, etcdErr); err != nil {
-		return nil, fmt.Errorf("certificates: %w", err)
+		return nil, fmt.Errorf("creating certificates: %w", err)
 	}
 	// check keeps the first error in err, so that the key pairs can be listed in a table.
 	check := func(pair keyPair, pairErr error) keyPair {
@@ -77,7 +77,7 @@ func newCredentials(name string, now time.Time) (*credentials, error) {
 		kwokName:              check(ca.client(kwokUser)),
 	}
 	if err != nil {
-		return nil, fmt.Errorf("certificates: %w", err)
+		return nil, fmt.Errorf("creating certificates: %w", err)
 	}
 	return c, nil
 }
@@ -112,7 +112,7 @@ func (c *credentials) writeKubeconfig(path, name, server, user string, pair keyP
 	config.CurrentContext = name
 	data, err := clientcmd.Write(*config)
 	if err != nil {
-		return fmt.Errorf("kubeconfig of %s: %w", user, err)
+		return fmt.Errorf("writing the kubeconfig for %s: %w", user, err)
 	}
 	return writeFile(path, data)
 }

@@ -57,7 +57,7 @@ func TestComponentThatDiesIsNamedAndNothingIsLeft(t *testing.T) {
 	if err == nil {
 		t.Fatal("Up with a program that only exits")
 	}
-	for _, want := range []string{"ended by itself", "exit status 7", "no space left on device"} {
+	for _, want := range []string{"exited unexpectedly", "exit status 7", "no space left on device"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("error lacks %q: %v", want, err)
 		}
@@ -110,7 +110,7 @@ func TestDuplicateNameIsRejected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := create(cfg); err == nil || !strings.Contains(err.Error(), "there is a cluster one") {
+	if _, err := create(cfg); err == nil || !strings.Contains(err.Error(), "cluster one already exists") {
 		t.Errorf("second cluster of a name: %v", err)
 	}
 	for range 2 {

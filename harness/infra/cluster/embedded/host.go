@@ -16,7 +16,7 @@ func (c *Cluster) ReservePorts(n int) ([]int, error) {
 	defer c.mu.Unlock()
 	if c.down {
 		releaseAll(got)
-		return nil, fmt.Errorf("cluster %s is down", c.cfg.Name)
+		return nil, fmt.Errorf("cluster %s has been shut down", c.cfg.Name)
 	}
 	ports := make([]int, n)
 	for i, r := range got {

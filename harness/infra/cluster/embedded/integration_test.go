@@ -428,9 +428,9 @@ func checkManagerRestart(t *testing.T, c *Cluster) {
 	}
 	if sets, err := client.AppsV1().ReplicaSets("default").List(t.Context(), metav1.ListOptions{LabelSelector: "app=orphan"}); err != nil ||
 		len(sets.Items) != 0 {
-		t.Errorf("somebody reconciles although the controller manager was stopped: %v, %v", sets.Items, err)
+		t.Errorf("ReplicaSets were reconciled although the controller manager was stopped: %v, %v", sets.Items, err)
 	}
-	lap("nobody reconciled")
+	lap("no reconcile")
 	if err := c.StartComponent(t.Context(), cluster.ControllerManager); err != nil {
 		t.Fatal(err)
 	}
@@ -457,9 +457,9 @@ func checkRefusedRestarts(t *testing.T, c *Cluster) {
 		err  error
 		want string
 	}{
-		"the start of what runs": {c.StartComponent(t.Context(), cluster.ControllerManager), "kube-controller-manager is running"},
+		"the start of what runs": {c.StartComponent(t.Context(), cluster.ControllerManager), "kube-controller-manager is already running"},
 		"what cannot come back": {c.RestartComponent(t.Context(), etcdName),
-			`"etcd" cannot be restarted, only kube-apiserver and kube-controller-manager`},
+			`cannot restart "etcd"; restartable components: kube-apiserver and kube-controller-manager`},
 		"the stop of what cannot be back": {c.StopComponent(t.Context(), kwokName), `"kwok" cannot be restarted`},
 	} {
 		if do.err == nil || !strings.Contains(do.err.Error(), do.want) {

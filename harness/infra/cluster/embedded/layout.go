@@ -60,7 +60,7 @@ func explainDiskError(err error) error {
 	case errors.Is(err, syscall.ENOSPC):
 		return fmt.Errorf("the disk that holds the cluster is full: %w", err)
 	case errors.Is(err, syscall.EDQUOT):
-		return fmt.Errorf("the disk quota of this user is used up: %w", err)
+		return fmt.Errorf("the current user's disk quota is exceeded: %w", err)
 	}
 	return err
 }

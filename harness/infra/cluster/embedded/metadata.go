@@ -104,14 +104,14 @@ func (c *Cluster) etcdVersion(ctx context.Context) (string, error) {
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return "", fmt.Errorf("etcd's version: %w", err)
+		return "", fmt.Errorf("reading the etcd version: %w", err)
 	}
 	defer response.Body.Close()
 	var result struct {
 		Server string `json:"etcdserver"`
 	}
 	if err := json.NewDecoder(response.Body).Decode(&result); err != nil {
-		return "", fmt.Errorf("etcd's version: %w", err)
+		return "", fmt.Errorf("reading the etcd version: %w", err)
 	}
 	return "v" + result.Server, nil
 }

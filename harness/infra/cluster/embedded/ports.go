@@ -54,7 +54,7 @@ func reserveAmong(candidates []int, n int) ([]*reservation, error) {
 	for i := 0; len(got) < n; i++ {
 		if i == len(candidates) {
 			releaseAll(got)
-			return nil, fmt.Errorf("no %d free ports in %d-%d", n, firstPort, lastPort)
+			return nil, fmt.Errorf("cannot find %d free ports in the range %d-%d", n, firstPort, lastPort)
 		}
 		switch r, err := reservePort(candidates[i]); {
 		case err == nil:
@@ -73,7 +73,7 @@ func releaseAll(rs []*reservation) {
 	}
 }
 
-var errPortTaken = errors.New("port taken")
+var errPortTaken = errors.New("port is already in use")
 
 func reservePort(port int) (*reservation, error) {
 	file, err := reserveName(port)
@@ -100,7 +100,8 @@ func candidatePorts(low, high int) ([]int, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("all ports in %d-%d are ephemeral here (net.ipv4.ip_local_port_range is %d-%d): none can be reserved safely",
+		return nil, fmt.Errorf(
+			"cannot reserve a port: all of %d-%d is in the kernel's ephemeral range (net.ipv4.ip_local_port_range is %d-%d)",
 			firstPort, lastPort, low, high)
 	}
 	return out, nil

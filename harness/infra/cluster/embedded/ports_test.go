@@ -84,7 +84,7 @@ func TestPortInUseIsNotReserved(t *testing.T) {
 	for _, address := range []string{"127.0.0.1", "0.0.0.0"} {
 		l, err := net.Listen("tcp", net.JoinHostPort(address, strconv.Itoa(port)))
 		if err != nil {
-			t.Skip("somebody was faster:", err)
+			t.Skip("another process took the port:", err)
 		}
 		if _, err := reservePort(port); !errors.Is(err, errPortTaken) {
 			t.Errorf("reserved a port that %s listens on: %v", l.Addr(), err)
@@ -111,7 +111,7 @@ func TestCandidatesAvoidEphemeralPorts(t *testing.T) {
 		}
 	}
 	if _, err := candidatePorts(1024, 65535); err == nil {
-		t.Error("all ports are ephemeral, and nobody says so")
+		t.Error("all ports are ephemeral, but no error was returned")
 	}
 }
 

@@ -104,7 +104,7 @@ func usable(node *corev1.Node) bool {
 func (p *probes) defaultServiceAccount(ctx context.Context) error {
 	account := cache.NewListWatchFromClient(p.client.CoreV1().RESTClient(), "serviceaccounts", metav1.NamespaceDefault,
 		fields.OneTermEqualSelector("metadata.name", "default"))
-	return p.until(ctx, "the default service account", account, &corev1.ServiceAccount{}, func(e watch.Event) (bool, error) {
+	return p.until(ctx, "the default ServiceAccount", account, &corev1.ServiceAccount{}, func(e watch.Event) (bool, error) {
 		return e.Type == watch.Added || e.Type == watch.Modified, nil
 	})
 }

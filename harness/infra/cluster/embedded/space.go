@@ -11,7 +11,7 @@ const minFree = 256 << 20
 func checkSpace(dir string, free func(string) (uint64, error)) error {
 	n, err := free(dir)
 	if err != nil {
-		return fmt.Errorf("free space of %s: %w", dir, err)
+		return fmt.Errorf("checking the free disk space of %s: %w", dir, err)
 	}
 	if n < minFree {
 		return fmt.Errorf("only %d MiB are free on the disk of %s; a cluster needs %d MiB", n>>20, dir, minFree>>20)

@@ -114,7 +114,7 @@ func (c *Cluster) install() (err error) {
 	// Rename fails if the target is a non-empty directory, such as an existing cluster's.
 	if err := os.Rename(dir, c.layout.dir); err != nil {
 		if errors.Is(err, os.ErrExist) {
-			return fmt.Errorf("there is a cluster %s in %s already", c.cfg.Name, c.cfg.ClustersDir)
+			return fmt.Errorf("cluster %s already exists in %s", c.cfg.Name, c.cfg.ClustersDir)
 		}
 		return explainDiskError(err)
 	}
@@ -142,7 +142,7 @@ const readyTimeout = 4 * time.Minute
 func (c *Cluster) boot(ctx context.Context) error {
 	ctx, stop := c.cancelOnFailure(ctx)
 	defer stop()
-	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready within %s", readyTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("the cluster did not become ready within %s", readyTimeout))
 	defer cancel()
 	var err error
 	if c.probe, err = newProbes(c); err != nil {

@@ -35,7 +35,7 @@ func retryOnce(ctx context.Context, remove func(context.Context) ([]cluster.Remo
 	}
 	more, again := remove(ctx)
 	if again != nil {
-		again = fmt.Errorf("%w (tried twice; the first time: %v)", again, first)
+		again = fmt.Errorf("%w (second attempt; the first failed with: %v)", again, first)
 	}
 	return append(removed, more...), again
 }
@@ -160,7 +160,7 @@ func (p *Provider) Clean(ctx context.Context, all bool) ([]cluster.RemovedResour
 		if len(states) == 0 {
 			return nil, errors.Join(errs...)
 		}
-		return nil, errors.Join(append(errs, fmt.Errorf("clusters in %s cannot be removed: %w", root, err))...)
+		return nil, errors.Join(append(errs, fmt.Errorf("cannot remove the clusters in %s: %w", root, err))...)
 	}
 	keep := map[string]bool{}
 	for name, s := range states {
@@ -207,7 +207,8 @@ func awaitCommands(ctx context.Context, lay layout) error {
 		select {
 		case <-time.After(enginePollInterval):
 		case <-deadline:
-			return fmt.Errorf("process %d has been making a node of a cluster that nobody wants for %s: does the container engine hang?",
+			return fmt.Errorf(
+				"process %d is still creating a node for a deleted cluster after %s; check that the container engine responds",
 				running[0].PID, commandTimeout("run"))
 		case <-ctx.Done():
 			return context.Cause(ctx)

@@ -74,7 +74,7 @@ func (c *Cluster) watch() error {
 			if err == nil {
 				err = fmt.Errorf("it exited with status %s", code)
 			}
-			c.MarkStopped(fmt.Errorf("node %s ended by itself: %w", n.Name, err))
+			c.MarkStopped(fmt.Errorf("node %s stopped unexpectedly: %w", n.Name, err))
 		}()
 	}
 	return nil
@@ -94,7 +94,8 @@ func (c *Cluster) Down(ctx context.Context) error {
 	}
 	c.MarkStopped(nil)
 	_, err := removeCluster(ctx, c.engine, c.cfg.ClustersDir, c.cfg.Name, c.interrupted)
-	return cluster.WrapCleanupError(fmt.Sprintf("kind cluster %s (its containers, network and %s)", c.cfg.Name, c.layout.dir), err)
+	return cluster.WrapCleanupError(fmt.Sprintf("kind cluster %s (its containers, its network and the directory %s)",
+		c.cfg.Name, c.layout.dir), err)
 }
 
 // LoadImages imports OCI archives into every node's container runtime, so that pods need no

@@ -31,7 +31,7 @@ func setUpNetwork(ctx context.Context, client clientset.Interface, all []nodes.N
 	for _, n := range all {
 		me, ok := known[n.String()]
 		if !ok {
-			return fmt.Errorf("node %s is not known to the API server", n)
+			return fmt.Errorf("node %s is not registered with the API server", n)
 		}
 		mtu, err := mtuOf(ctx, n)
 		if err != nil {
@@ -84,7 +84,7 @@ func mtuOf(ctx context.Context, n nodes.Node) (int, error) {
 	}
 	mtu, err := strconv.Atoi(strings.TrimSpace(output))
 	if err != nil {
-		return 0, fmt.Errorf("network of node %s: its MTU is %q", n, output)
+		return 0, fmt.Errorf("configuring the network of node %s: invalid MTU %q", n, output)
 	}
 	return mtu, nil
 }
@@ -93,7 +93,7 @@ func mtuOf(ctx context.Context, n nodes.Node) (int, error) {
 func runNetworkCommand(n nodes.Node, cmd kindexec.Cmd) (string, error) {
 	var output bytes.Buffer
 	if err := cmd.SetStdout(&output).SetStderr(&output).Run(); err != nil {
-		return "", fmt.Errorf("network of node %s: %w: %s", n, err, lastLines(output.String()))
+		return "", fmt.Errorf("configuring the network of node %s: %w: %s", n, err, lastLines(output.String()))
 	}
 	return output.String(), nil
 }

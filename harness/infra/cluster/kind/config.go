@@ -9,7 +9,7 @@ import (
 
 const (
 	providerName = cluster.ProviderKind
-	fidelity     = "everything real: kubelets, containers, probes, signals, kube-proxy and CNI, on nodes that are containers of one machine"
+	fidelity     = "real control plane, kubelets, pods and networking (all nodes are containers on one machine)"
 	defaultNodes = 1
 	maxNodes     = cluster.MaxWorkers + 1
 )
@@ -55,7 +55,7 @@ func (c Config) complete() (Config, error) {
 	case c.Nodes == 0:
 		c.Nodes = defaultNodes
 	case c.Nodes < 0 || c.Nodes > maxNodes:
-		return c, fmt.Errorf("kind cluster: %d nodes; 1 to %d can be made", c.Nodes, maxNodes)
+		return c, fmt.Errorf("kind cluster: invalid node count %d, expected 1 to %d", c.Nodes, maxNodes)
 	}
 	if c.OnProgress == nil {
 		c.OnProgress = func(string) {}

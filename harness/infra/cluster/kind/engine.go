@@ -18,7 +18,7 @@ import (
 )
 
 // ErrNoContainerEngine means that no container engine is installed and responding.
-var ErrNoContainerEngine = errors.New("no container engine answers")
+var ErrNoContainerEngine = errors.New("no container engine is available")
 
 // engine runs a container engine's CLI. All engines that kind supports share the same syntax.
 type engine struct{ name string }
@@ -86,7 +86,7 @@ func (e engine) provider(log *logger) *kindcluster.Provider {
 }
 
 // errTimeout means that an engine command timed out.
-var errTimeout = errors.New("no answer")
+var errTimeout = errors.New("no response")
 
 // commandTimeout returns the timeout for an engine command. The timeouts only catch a hung engine
 // and are far longer than a busy machine needs. "wait" has none (0), because it returns only when a
@@ -118,7 +118,7 @@ func (e engine) output(ctx context.Context, limit time.Duration, args ...string)
 	if limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, limit,
-			fmt.Errorf("%s %s: %w within %s: does the container engine hang?", e.name, args[0], errTimeout, limit))
+			fmt.Errorf("%s %s: %w within %s; check that the container engine responds", e.name, args[0], errTimeout, limit))
 		defer cancel()
 	}
 	var stdout, stderr bytes.Buffer
@@ -243,7 +243,8 @@ func (e engine) node(ctx context.Context, id string) ([]container, error) {
 		select {
 		case <-time.After(enginePollInterval):
 		case <-deadline:
-			return nil, fmt.Errorf("%s has been making container %s for %s: does it hang?", e.name, id, commandTimeout("run"))
+			return nil, fmt.Errorf("%s is still creating container %s after %s; check that the container engine responds",
+				e.name, id, commandTimeout("run"))
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
@@ -303,7 +304,7 @@ func (e engine) remove(ctx context.Context, nodes []container) error {
 		names = append(names, cmp.Or(n.Name, n.ID))
 	}
 	if _, err := e.run(ctx, args...); err != nil {
-		return fmt.Errorf("%s is not removed: %w", strings.Join(names, ", "), err)
+		return fmt.Errorf("cannot remove %s: %w", strings.Join(names, ", "), err)
 	}
 	return nil
 }

@@ -105,7 +105,7 @@ func TestNetworkUsesDefaultMTU(t *testing.T) {
 		engine, bridge, want string
 	}{
 		"a cloud's":            {"docker", "echo 1460", " --opt com.docker.network.driver.mtu=1460 "},
-		"nobody set one":       {"docker", "echo '<no value>'", ""},
+		"not set":              {"docker", "echo '<no value>'", ""},
 		"no default network":   {"docker", "exit 1", ""},
 		"podman finds its own": {"podman", "echo 1460", ""},
 	} {
@@ -155,7 +155,7 @@ func TestImagesAreUnpackedByTheNodesOwnSnapshotter(t *testing.T) {
 	}
 	for name, tt := range map[string]struct{ imports, says string }{
 		"it loads":      {"cat > imported", ""},
-		"a full disk":   {`echo "write: no space left on device" >&2; exit 1`, "the disk of the container engine is full"},
+		"a full disk":   {`echo "write: no space left on device" >&2; exit 1`, "the container engine's disk is full"},
 		"another error": {`echo "ctr: unexpected media type" >&2; exit 1`, "unexpected media type"},
 	} {
 		t.Run(name, func(t *testing.T) {

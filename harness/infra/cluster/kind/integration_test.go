@@ -229,7 +229,7 @@ func podStates(t *testing.T, client clientset.Interface) string {
 func TestAnInterruptInAnyPhaseLeavesNothing(t *testing.T) {
 	for phase, in := range map[string]tier.Tier{
 		"Preparing nodes": tier.Quick, "Writing configuration": tier.Wide, "Starting control-plane": tier.Quick,
-		"Connecting nodes": tier.Wide, "Waiting for nodes": tier.Wide,
+		"Configuring the pod network": tier.Wide, "Waiting for nodes": tier.Wide,
 	} {
 		t.Run(phase, func(t *testing.T) {
 			in.SkipUnlessEnabled(t)
@@ -333,9 +333,9 @@ func TestNodeExitFailsCluster(t *testing.T) {
 	select {
 	case <-c.Done():
 	case <-await.Context(t).Done():
-		t.Fatal("nobody noticed")
+		t.Fatal("the failure was not detected")
 	}
-	if err := c.Err(); err == nil || !strings.Contains(err.Error(), "control-plane ended by itself") {
+	if err := c.Err(); err == nil || !strings.Contains(err.Error(), "control-plane stopped unexpectedly") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -288,7 +288,7 @@ func TestResolveNodeImage(t *testing.T) {
 		"auto, no registry":          {NodeImage{Source: "auto", Build: ok}, built.Ref, built.Ref, ""},
 		"auto, nothing works":        {NodeImage{Build: never}, "", "", "no route to host"},
 		"build":                      {NodeImage{Source: "build", Build: ok}, built.Ref, built.Ref, ""},
-		"build, nothing to build it": {NodeImage{Source: "build"}, "", "", "nothing to build"},
+		"build, nothing to build it": {NodeImage{Source: "build"}, "", "", "no image builder"},
 		"a reference":                {NodeImage{Source: "my/node:v2"}, "my/node:v2", "my/node:v2", ""},
 		"a reference, not there":     {NodeImage{Source: "my/node:v2"}, "", "", "no route to host"},
 	} {
@@ -449,7 +449,7 @@ Run 'docker run --help' for more information
 	if !strings.Contains(line, "unable to apply caps") {
 		t.Errorf("kept %q", line)
 	}
-	for text, want := range map[string]string{line: "lacks a capability", "privileged mode is not allowed": "let the engine allow",
+	for text, want := range map[string]string{line: "missing a Linux capability", "privileged mode is not allowed": "configure the container engine to allow",
 		"no such image": ""} {
 		if got := privilegedHint(errors.New(text)); want == "" && got != "" || !strings.Contains(got, want) {
 			t.Errorf("%s: %q, want %q", text, got, want)
@@ -529,7 +529,7 @@ func TestFailedRemovalIsRetriedOnce(t *testing.T) {
 				t.Fatalf("error %v, want one that says what is left", err)
 			}
 			for _, want := range []string{"kind cluster mine", layoutOf(root, "mine").dir, "`reckon clean`",
-				"mine-control-plane is not removed", "the daemon is busy", "tried twice"} {
+				"cannot remove mine-control-plane", "the daemon is busy", "second attempt"} {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("no %q in %v", want, err)
 				}
@@ -552,7 +552,7 @@ func TestFailedCleanupReportsLeftovers(t *testing.T) {
 	f.write("half-a-node", inspected(t, "half-a-node", "mine", layoutOf(root, "mine").mark()))
 	f.write("rm-fails", strings.Repeat("busy\n", 9))
 	_, err := Up(t.Context(), Config{ClustersDir: root, Options: cluster.Options{Name: "mine"}, NodeImage: NodeImage{Source: "my/node:v1"}})
-	if left := cluster.AsCleanupError(err); left == nil || !strings.Contains(left.Error(), "half-a-node is not removed") {
+	if left := cluster.AsCleanupError(err); left == nil || !strings.Contains(left.Error(), "cannot remove half-a-node") {
 		t.Errorf("error %v\ncalls\n%s", err, f.calls())
 	}
 }
@@ -561,7 +561,7 @@ func TestHungEngineTimesOut(t *testing.T) {
 	f := newFakeEngine(t)
 	f.write("hangs", "")
 	if _, _, err := (engine{name: "docker"}).output(t.Context(), 50*time.Millisecond, "info"); !errors.Is(err, errTimeout) ||
-		!strings.Contains(err.Error(), "docker info: no answer within 50ms") {
+		!strings.Contains(err.Error(), "docker info: no response within 50ms") {
 		t.Errorf("at the limit of a command: %v", err)
 	}
 	stop := errors.New("stopped by a test")

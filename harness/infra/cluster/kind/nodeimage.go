@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNoNodeImage means that the node image is missing and cannot be built or pulled.
-var ErrNoNodeImage = errors.New("no image for the nodes")
+var ErrNoNodeImage = errors.New("no kind node image is available")
 
 // NodeImageLabel marks node images that reckon built.
 const NodeImageLabel = "dev.reckon=kind-node"
@@ -47,15 +47,15 @@ func (n NodeImage) auto(ctx context.Context, e engine, progress func(string)) (r
 		return got, pullErr
 	}
 	if tagOf(pinned) == pinned {
-		pullErr = fmt.Errorf("%w (releases of kind have images of Kubernetes %s)", pullErr, publishedVersions())
+		pullErr = fmt.Errorf("%w (kind publishes node images for Kubernetes %s)", pullErr, publishedVersions())
 	}
 	if n.Build == nil {
 		return got, pullErr
 	}
-	progress(fmt.Sprintf("%s cannot be pulled: building a node image", tagOf(pinned)))
+	progress(fmt.Sprintf("cannot pull %s; building a node image instead", tagOf(pinned)))
 	got, err := n.build(ctx, e, progress)
 	if err != nil && ctx.Err() == nil {
-		return got, fmt.Errorf("%w; and %w", err, pullErr)
+		return got, fmt.Errorf("%w; pulling also failed: %w", err, pullErr)
 	}
 	return got, err
 }
@@ -87,7 +87,7 @@ func pull(ctx context.Context, e engine, ref string, progress func(string)) (res
 		return resolvedImage{}, context.Cause(ctx)
 	}
 	if err != nil {
-		return resolvedImage{}, fmt.Errorf("%w: %s is not here and cannot be pulled: %w", ErrNoNodeImage, ref, err)
+		return resolvedImage{}, fmt.Errorf("%w: %s is not in the local image store and cannot be pulled: %w", ErrNoNodeImage, ref, err)
 	}
 	id, err := e.imageID(ctx, ref)
 	return resolvedImage{ref, id}, err
@@ -102,7 +102,7 @@ func isPermanent(err error) bool {
 // build builds Reckon's node image and loads it into the engine if it is missing.
 func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (resolvedImage, error) {
 	if n.Build == nil {
-		return resolvedImage{}, fmt.Errorf("%w: nothing to build it with", ErrNoNodeImage)
+		return resolvedImage{}, fmt.Errorf("%w: no image builder is configured", ErrNoNodeImage)
 	}
 	archive, err := n.Build(ctx)
 	if err != nil && ctx.Err() == nil {
@@ -121,7 +121,7 @@ func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (
 	}
 	id, err = e.imageID(ctx, archive.Ref)
 	if err == nil && id == "" {
-		err = fmt.Errorf("%w: %s loaded %s, and does not know %s", ErrNoNodeImage, e.name, archive.Path, archive.Ref)
+		err = fmt.Errorf("%w: %s loaded %s, but the image %s is still missing", ErrNoNodeImage, e.name, archive.Path, archive.Ref)
 	}
 	return resolvedImage{archive.Ref, id}, err
 }
@@ -129,7 +129,7 @@ func (n NodeImage) build(ctx context.Context, e engine, progress func(string)) (
 // explainDiskError adds a readable explanation when the engine's disk is full.
 func explainDiskError(err error) error {
 	if err != nil && strings.Contains(err.Error(), "no space left on device") {
-		return fmt.Errorf("the disk of the container engine is full: %w", err)
+		return fmt.Errorf("the container engine's disk is full: %w", err)
 	}
 	return err
 }

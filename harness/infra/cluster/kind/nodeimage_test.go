@@ -54,7 +54,7 @@ func TestNodeImageFallbacks(t *testing.T) {
 		"not published, built": {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2",
 			true, "localhost/reckon/kind-node:v1", "", 1},
 		"not published": {"docker", none + `echo "manifest unknown" >&2; exit 1 ;; esac`, "v1.37.2",
-			false, "", "kindest/node:v1.37.2 is not here and cannot be pulled: docker pull: exit status 1: manifest unknown (releases of kind have images of Kubernetes v1.37.0, v1.36.4, ", 1},
+			false, "", "kindest/node:v1.37.2 is not in the local image store and cannot be pulled: docker pull: exit status 1: manifest unknown (kind publishes node images for Kubernetes v1.37.0, v1.36.4, ", 1},
 		"a full disk": {"docker", none + `echo "no space left on device" >&2; exit 1 ;; esac`,
 			"v1.36.4", false, "", "no space left on device", 1},
 		"no registry": {"docker", none + `echo "no route to host" >&2; exit 1 ;; esac`, "v1.36.4",

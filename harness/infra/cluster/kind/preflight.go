@@ -9,7 +9,7 @@ import (
 )
 
 // ErrUnsuitableHost means that the container engine's host cannot run kind nodes.
-var ErrUnsuitableHost = errors.New("nodes cannot run here")
+var ErrUnsuitableHost = errors.New("this machine cannot run kind nodes")
 
 // host describes the engine's machine, which may be remote, as seen from a privileged container.
 type host struct {
@@ -59,9 +59,9 @@ func (e engine) probe(ctx context.Context, root, image string) (host, error) {
 func privilegedHint(err error) string {
 	switch text := err.Error(); {
 	case strings.Contains(text, "unable to apply caps"):
-		return "; the machine itself lacks a capability, so privileged containers need a runtime that does without it: see .ci/engine"
+		return "; the host is missing a Linux capability, so privileged containers need a runtime that does not request it (see .ci/engine)"
 	case strings.Contains(text, "rivileged"):
-		return "; nodes have to be privileged containers: let the engine allow them"
+		return "; kind nodes are privileged containers, so configure the container engine to allow those"
 	}
 	return ""
 }
@@ -117,17 +117,18 @@ func (h host) checks(nodes int) []HostCheck {
 		atLeast("inotify instances", h.instances, instancesPerNode*nodes, "sysctl -w fs.inotify.max_user_instances=512"),
 		atLeast("inotify watches", h.watches, watchesPerNode*nodes, "sysctl -w fs.inotify.max_user_watches=524288"),
 		{OK: h.files == 0 || h.files >= wantFiles,
-			Message: fmt.Sprintf("%s open files allowed in a container, %d wanted (the engine's default-ulimits)",
+			Message: fmt.Sprintf("open file limit in containers: %s, recommended: %d (set default-ulimits in the container engine)",
 				orUnlimited(h.files), wantFiles)},
 		{OK: h.memory >= need, Fatal: h.memory < need/2,
-			Message: fmt.Sprintf("%d MB of memory available, %d MB wanted with %d node(s)", h.memory>>20, need>>20, nodes)},
+			Message: fmt.Sprintf("available memory: %d MB, recommended: %d MB for %d node(s)", h.memory>>20, need>>20, nodes)},
 		{OK: h.disk >= wantDisk, Fatal: h.disk < wantDisk/3,
-			Message: fmt.Sprintf("%d GB free on the engine's disk, %d GB wanted", h.disk>>30, int64(wantDisk)>>30)},
+			Message: fmt.Sprintf("free space on the container engine's disk: %d GB, recommended: %d GB",
+				h.disk>>30, int64(wantDisk)>>30)},
 		{OK: true, Message: describeCgroup(h.cgroup)},
 	}
 	if h.missingSysResource() {
 		out = append(out, HostCheck{OK: true,
-			Message: "no CAP_SYS_RESOURCE, not even privileged: containers keep the OOM score of their node"})
+			Message: "privileged containers do not get CAP_SYS_RESOURCE, so pods inherit their node's OOM score"})
 	}
 	return out
 }
@@ -141,13 +142,13 @@ func orUnlimited(n int) string {
 
 func describeCgroup(version int) string {
 	if version == 1 {
-		return "cgroup v1: kubelets are told to put up with it (failCgroupV1: false), and drive cgroups themselves"
+		return "cgroup v1: kubelets will run with failCgroupV1: false and the cgroupfs driver"
 	}
 	return "cgroup v2"
 }
 
 func atLeast(what string, got, want int, remedy string) HostCheck {
-	f := HostCheck{OK: got >= want, Message: fmt.Sprintf("%d %s, %d wanted", got, what, want)}
+	f := HostCheck{OK: got >= want, Message: fmt.Sprintf("%d %s, recommended: %d", got, what, want)}
 	if !f.OK {
 		f.Message += ": " + remedy
 	}
@@ -168,13 +169,13 @@ func CheckHost(ctx context.Context, root string, nodes int) []HostCheck {
 	}
 	if image == "" {
 		return append(out, HostCheck{OK: true,
-			Message: "privileged containers and limits: seen once the engine has a node image (reckon cluster up --provider kind)"})
+			Message: "privileged containers and limits: not checked until a node image exists (run: reckon cluster up --provider kind)"})
 	}
 	h, err := e.probe(ctx, root, image)
 	if err != nil {
 		return append(out, HostCheck{Fatal: true, Message: err.Error()})
 	}
-	return append(append(out, HostCheck{OK: true, Message: "privileged containers run"}), h.checks(nodes)...)
+	return append(append(out, HostCheck{OK: true, Message: "privileged containers are allowed"}), h.checks(nodes)...)
 }
 
 // anyNodeImage returns any local node image from Reckon or kind, or "" if there is none.

@@ -46,7 +46,7 @@ func notReadyReason(ctx context.Context, client clientset.Interface, n int) stri
 		return err.Error()
 	}
 	if dns.Status.AvailableReplicas == 0 {
-		return "no pod of coredns is available"
+		return "no CoreDNS pod is available"
 	}
 	if _, err := client.CoreV1().ServiceAccounts("default").Get(ctx, "default", metav1.GetOptions{}); err != nil {
 		return err.Error()
@@ -62,5 +62,5 @@ func notReady(node corev1.Node) string {
 			return fmt.Sprintf("node %s: %s", node.Name, c.Message)
 		}
 	}
-	return "node " + node.Name + " has not reported"
+	return "node " + node.Name + " has not reported its status"
 }

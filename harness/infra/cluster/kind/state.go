@@ -63,7 +63,7 @@ func (s *state) createDir(root string) error {
 	}
 	err = os.Rename(temp, layoutOf(root, s.Name).dir)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%w: there is a cluster %s in %s already", ErrNameTaken, s.Name, root)
+		return fmt.Errorf("%w: cluster %s already exists in %s", ErrNameTaken, s.Name, root)
 	}
 	return err
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // ErrNameTaken means that a cluster with this name exists, whether or not Reckon created it.
-var ErrNameTaken = errors.New("the name is taken")
+var ErrNameTaken = errors.New("the cluster name is already in use")
 
 // Up creates a cluster and waits until pods can be created, scheduled and run. If it fails or ctx
 // ends, it removes everything except logs, or returns a cluster.CleanupError that lists what
@@ -96,7 +96,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 	all, err := e.nodes(ctx)
 	for _, n := range all {
 		if n.Cluster == cfg.Name {
-			err = fmt.Errorf("%w: %s has a kind cluster %s that this one is not (%s)", ErrNameTaken, e.name, cfg.Name, n.Name)
+			err = fmt.Errorf("%w: %s already runs another kind cluster named %s (node %s)", ErrNameTaken, e.name, cfg.Name, n.Name)
 		}
 	}
 	if err != nil {
@@ -109,7 +109,7 @@ func create(ctx context.Context, cfg Config, e engine, image resolvedImage, h ho
 const readyTimeout = 6 * time.Minute
 
 func (c *Cluster) boot(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("not ready within %s", readyTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, fmt.Errorf("the cluster did not become ready within %s", readyTimeout))
 	defer cancel()
 	log := &logger{progress: c.cfg.OnProgress}
 	c.kind = c.engine.provider(log)
@@ -123,11 +123,11 @@ func (c *Cluster) boot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.cfg.OnProgress("Connecting nodes")
+	c.cfg.OnProgress("Configuring the pod network")
 	if err := setUpNetwork(ctx, c.client, all); err != nil {
 		return err
 	}
-	c.cfg.OnProgress("Waiting for nodes, DNS and the service account")
+	c.cfg.OnProgress("Waiting for nodes, DNS and the default ServiceAccount")
 	if err := awaitReady(ctx, c.client, c.cfg.Nodes); err != nil {
 		return err
 	}
@@ -257,7 +257,7 @@ func (c *Cluster) withLogs(ctx context.Context, err error) error {
 		logErr = errors.Join(logErr, os.WriteFile(filepath.Join(dir, "failed-command.log"), []byte(failed.output), 0o644))
 	}
 	if logErr != nil {
-		return errors.Join(err, fmt.Errorf("logs (in %s as far as they go): %w", dir, logErr))
+		return errors.Join(err, fmt.Errorf("collecting logs (partial logs are in %s): %w", dir, logErr))
 	}
 	return fmt.Errorf("%w; logs are in %s", err, dir)
 }

@@ -45,7 +45,7 @@ func New(name string, m Config) (cluster.Provider, error) {
 	case cluster.ProviderKind:
 		return NewKind(m), nil
 	}
-	return nil, fmt.Errorf("provider %s makes no clusters", name)
+	return nil, fmt.Errorf("provider %s cannot create clusters", name)
 }
 
 // All returns every provider, configured only to list and remove the clusters under root.
@@ -117,7 +117,7 @@ func nodeArchive(ctx context.Context, b *toolchain.Builder, req toolchain.Reques
 		return kind.ImageArchive{}, err
 	}
 	if len(artifact.Images) != 1 {
-		return kind.ImageArchive{}, errors.New("the node image is not in its entry")
+		return kind.ImageArchive{}, errors.New("the build cache entry does not contain the node image")
 	}
 	img := artifact.Images[0]
 	return kind.ImageArchive{Ref: img.Ref, ID: img.ID, Path: img.Path}, nil

@@ -103,7 +103,7 @@ func (d *DeployedController) applyAndWait(ctx context.Context) error {
 		return err
 	}
 	if len(pods) != 1 {
-		return fmt.Errorf("deployment %s/%s has %d pods, want 1", d.config.Namespace, deployment, len(pods))
+		return fmt.Errorf("deployment %s/%s has %d pods, expected 1", d.config.Namespace, deployment, len(pods))
 	}
 	d.setPod(ctx, &pods[0])
 	if err := d.awaitLeadership(ctx); err != nil {
@@ -136,7 +136,7 @@ func (d *DeployedController) awaitLeadership(ctx context.Context) error {
 	leases := d.Client.Kube.CoordinationV1().Leases(d.config.Namespace)
 	for {
 		lease, err := leases.Get(ctx, LeaseName, metav1.GetOptions{})
-		holder := "nobody"
+		holder := "none"
 		if err == nil {
 			holder = ptr.Deref(lease.Spec.HolderIdentity, holder)
 		}
@@ -146,7 +146,7 @@ func (d *DeployedController) awaitLeadership(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("pod %s does not lead (%s does): %w", d.PodName, holder, context.Cause(ctx))
+			return fmt.Errorf("pod %s did not become the leader (current leader: %s): %w", d.PodName, holder, context.Cause(ctx))
 		case <-d.watch.Done():
 			return d.watch.Err()
 		case <-time.After(leadPoll):
@@ -164,11 +164,11 @@ func (d *DeployedController) Replace(ctx context.Context, c DeployConfig, opts .
 	c.REST, c.Namespace, c.WatchNamespace = d.config.REST, d.config.Namespace, d.config.WatchNamespace
 	next := &DeployedController{Client: d.Client, config: c}
 	if err := InstallCRDs(ctx, c.REST, c.ManifestsDir, opts...); err != nil {
-		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s by %s: %w", d.config.Version, c.Version, err)
+		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s with %s: %w", d.config.Version, c.Version, err)
 	}
 	d.watch.Stop()
 	if err := next.applyAndWait(ctx); err != nil {
-		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s by %s: %w", d.config.Version, c.Version, err)
+		return nil, fmt.Errorf("replacing the Argo Rollouts controller %s with %s: %w", d.config.Version, c.Version, err)
 	}
 	return next, nil
 }

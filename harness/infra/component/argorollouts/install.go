@@ -43,7 +43,7 @@ func InstallCRDs(ctx context.Context, config *rest.Config, assets string, opts .
 func loadCRDs(assets string, istio bool) ([]*unstructured.Unstructured, error) {
 	files, err := filepath.Glob(filepath.Join(assets, "manifests", "crds", "*.yaml"))
 	if err != nil || len(files) == 0 {
-		return nil, fmt.Errorf("no CRDs of Argo Rollouts under %s: rebuild the component", assets)
+		return nil, fmt.Errorf("the Argo Rollouts CRDs are missing from %s; rebuild the component", assets)
 	}
 	if istio {
 		files = append([]string{filepath.Join(assets, "test", "e2e", "crds", "istio.yaml")}, files...)

@@ -38,7 +38,7 @@ func (c DeployConfig) manifests() ([]*unstructured.Unstructured, error) {
 	file := filepath.Join(c.ManifestsDir, "manifests", "namespace-install.yaml")
 	objects, err := incluster.ReadManifests(file)
 	if err != nil {
-		return nil, fmt.Errorf("no manifests of Argo Rollouts %s, rebuild the component: %w", c.Version, err)
+		return nil, fmt.Errorf("the manifests of Argo Rollouts %s are missing; rebuild the component: %w", c.Version, err)
 	}
 	var out []*unstructured.Unstructured
 	found := false
@@ -93,7 +93,7 @@ func (c DeployConfig) patchDeployment(d *appsv1.Deployment) error {
 	containers := d.Spec.Template.Spec.Containers
 	i := slices.IndexFunc(containers, func(x corev1.Container) bool { return x.Name == ContainerName })
 	if i < 0 {
-		return fmt.Errorf("no container %s", ContainerName)
+		return fmt.Errorf("container %s not found", ContainerName)
 	}
 	container := &containers[i]
 	container.Image, container.ImagePullPolicy = c.Image, corev1.PullNever

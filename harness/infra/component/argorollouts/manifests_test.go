@@ -172,7 +172,7 @@ func TestMissingManifestsAreNamed(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"kind: Service\napiVersion: v1\nmetadata: {name: x}\n":                                                                  "no Deployment",
-		"kind: Deployment\napiVersion: apps/v1\nmetadata: {name: x}\nspec: {template: {spec: {containers: [{name: other}]}}}\n": "no container argo-rollouts",
+		"kind: Deployment\napiVersion: apps/v1\nmetadata: {name: x}\nspec: {template: {spec: {containers: [{name: other}]}}}\n": "container argo-rollouts not found",
 		"kind: Deployment\napiVersion: apps/v1\nmetadata: {name: x}\nspec: {replicas: many}\n":                                  "Deployment x",
 	} {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {

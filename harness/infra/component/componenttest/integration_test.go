@@ -398,7 +398,7 @@ func checkErrorMessages(t *testing.T, config argorollouts.DeployConfig) {
 		{"no image", func(d *argorollouts.DeployConfig) { d.Image = "localhost/no/such:image" }, time.Minute,
 			[]string{"ErrImageNeverPull", "localhost/no/such:image"}},
 		{"no such flag", func(d *argorollouts.DeployConfig) { d.Args = []string{"--no-such-flag"} },
-			15 * time.Second, []string{"unknown flag: --no-such-flag", "exit code 1", "15s is not enough"}},
+			15 * time.Second, []string{"unknown flag: --no-such-flag", "exited with code 1", "15s is not enough"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := config
@@ -478,7 +478,7 @@ func crash(t *testing.T, controller *argorollouts.DeployedController) {
 	select {
 	case <-controller.Done():
 	case <-await.Context(t).Done():
-		t.Fatal("nobody noticed")
+		t.Fatal("the failure was not detected")
 	}
 	if err := controller.Err(); err == nil || !strings.Contains(err.Error(), controller.PodName) {
 		t.Errorf("error %v", err)

@@ -43,7 +43,7 @@ func (h *Releases) CheckNamesUnused(ctx context.Context, names ...string) error 
 			return releaseError(ctx, name, err)
 		}
 		if len(all) > 0 {
-			return fmt.Errorf("namespace %s has a Helm release %s already (%s)", h.namespace, name, all[len(all)-1].Info.Status)
+			return fmt.Errorf("namespace %s already has a Helm release %s (%s)", h.namespace, name, all[len(all)-1].Info.Status)
 		}
 	}
 	return nil

@@ -74,7 +74,7 @@ func TestAReleaseFromInstallToUninstall(t *testing.T) {
 		"meta.helm.sh/release-name": "demo", "meta.helm.sh/release-namespace": "drill", "helm.sh/resource-policy": "none",
 	})
 	if err := h.CheckNamesUnused(t.Context(), "other", "demo"); err == nil ||
-		!strings.Contains(err.Error(), "release demo already (deployed)") {
+		!strings.Contains(err.Error(), "already has a Helm release demo (deployed)") {
 		t.Errorf("error %v", err)
 	}
 
@@ -130,8 +130,8 @@ func TestInvalidReleasesAreRejected(t *testing.T) {
 		chart *chart.Chart
 		want  string
 	}{
-		{"hooks", hooked, "has hooks, which are not run here: demo/templates/a.yaml"},
-		{"a newer Kubernetes", newer, "is for Kubernetes >=1.99, the cluster has v1.37.2"},
+		{"hooks", hooked, "has Helm hooks, which Reckon does not run: demo/templates/a.yaml"},
+		{"a newer Kubernetes", newer, "requires Kubernetes >=1.99, but the cluster runs v1.37.2"},
 		{"a template that fails", broken, "two lines"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -24,7 +24,7 @@ func Render(ctx context.Context, e engine.Engine, caps *common.Capabilities, r *
 		return err
 	}
 	if want := r.Chart.Metadata.KubeVersion; want != "" && !chartutil.IsCompatibleRange(want, caps.KubeVersion.String()) {
-		return fmt.Errorf("its chart is for Kubernetes %s, the cluster has %s", want, caps.KubeVersion.Version)
+		return fmt.Errorf("the chart requires Kubernetes %s, but the cluster runs %s", want, caps.KubeVersion.Version)
 	}
 	values, err := util.ToRenderValues(r.Chart, r.Config, common.ReleaseOptions{
 		Name: r.Name, Namespace: r.Namespace, Revision: r.Version, IsInstall: r.Version == 1, IsUpgrade: r.Version > 1,
@@ -47,7 +47,7 @@ func Render(ctx context.Context, e engine.Engine, caps *common.Capabilities, r *
 		return err
 	}
 	if len(hooks) > 0 {
-		return fmt.Errorf("its chart has hooks, which are not run here: %s", hooks[0].Path)
+		return fmt.Errorf("the chart has Helm hooks, which Reckon does not run: %s", hooks[0].Path)
 	}
 	var all strings.Builder
 	for _, m := range manifests {

@@ -36,13 +36,13 @@ func (h *Releases) history(ctx context.Context, name string) ([]*release.Release
 	of := labels.Set{"owner": "helm", "name": name}
 	list, err := h.secrets().List(ctx, metav1.ListOptions{LabelSelector: of.String()})
 	if err != nil {
-		return nil, fmt.Errorf("reading Helm's releases: %w", err)
+		return nil, fmt.Errorf("reading Helm releases: %w", err)
 	}
 	var out []*release.Release
 	for _, s := range list.Items {
 		r, err := decode(s.Data[secretKey])
 		if err != nil {
-			return nil, fmt.Errorf("reading Helm's releases: secret %s: %w", s.Name, err)
+			return nil, fmt.Errorf("reading Helm releases: secret %s: %w", s.Name, err)
 		}
 		r.Labels = s.Labels
 		out = append(out, r)

@@ -57,7 +57,7 @@ func (c *Client) AwaitNodeName(ctx context.Context, pod *corev1.Pod) (string, er
 			return p.Spec.NodeName, nil
 		}
 		if cause := poll.Sleep(ctx, pollInterval); cause != nil {
-			return "", fmt.Errorf("the node of pod %s: %w", pod.Name, errors.Join(cause, err))
+			return "", fmt.Errorf("finding the node of pod %s: %w", pod.Name, errors.Join(cause, err))
 		}
 	}
 }
@@ -165,7 +165,7 @@ func (c *Client) whyNotReady(ctx context.Context, pod *corev1.Pod) string {
 		details = append(details, containerState(s))
 		at := Container{pod.Namespace, pod.Name, s.Name}
 		if tail := c.lastLines(ctx, at, s.State.Running == nil && s.LastTerminationState.Terminated != nil); tail != "" {
-			details = append(details, "its log ends: "+tail)
+			details = append(details, "last log lines: "+tail)
 		}
 	}
 	warning := c.lastWarning(ctx, pod)
@@ -187,9 +187,9 @@ func containerState(s *corev1.ContainerStatus) string {
 	case s.State.Terminated != nil:
 		out += " " + describeTermination(s.State.Terminated)
 	case s.State.Running != nil && !s.Ready:
-		out += " runs and is not ready"
+		out += " is running but not ready"
 	default:
-		out += " runs"
+		out += " is running"
 	}
 	if s.RestartCount > 0 {
 		out += fmt.Sprintf(", restarted %d times", s.RestartCount)
@@ -202,9 +202,9 @@ func containerState(s *corev1.ContainerStatus) string {
 
 // describeTermination describes a container's exit code or signal.
 func describeTermination(t *corev1.ContainerStateTerminated) string {
-	how := fmt.Sprintf("ended with exit code %d", t.ExitCode)
+	how := fmt.Sprintf("exited with code %d", t.ExitCode)
 	if t.Signal != 0 {
-		how = fmt.Sprintf("was ended by signal %d", t.Signal)
+		how = fmt.Sprintf("was killed by signal %d", t.Signal)
 	}
 	if t.Reason != "" && t.Reason != "Error" && t.Reason != "Completed" {
 		how += " (" + t.Reason + ")"

@@ -17,7 +17,7 @@ func TestNodeOfWaitsForScheduling(t *testing.T) {
 	c := &Client{Kube: fake.NewClientset(pod)}
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 2*pollInterval, errors.New("too long"))
 	defer cancel()
-	if node, err := c.AwaitNodeName(ctx, pod); err == nil || err.Error() != "the node of pod pod: too long" {
+	if node, err := c.AwaitNodeName(ctx, pod); err == nil || err.Error() != "finding the node of pod pod: too long" {
 		t.Errorf("%q, %v", node, err)
 	}
 	bound := pod.DeepCopy()

@@ -110,15 +110,15 @@ func TestFailureReason(t *testing.T) {
 	}{
 		{"as before", func(*corev1.Pod) {}, ""},
 		{"not ready for a while", func(p *corev1.Pod) { p.Status.ContainerStatuses[0].Ready = false }, ""},
-		{"another one", func(p *corev1.Pod) { p.UID = "2" }, "replaced by another"},
-		{"on its way out", func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }, "is being deleted"},
+		{"another one", func(p *corev1.Pod) { p.UID = "2" }, "replaced by a new pod"},
+		{"terminating", func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }, "is being deleted"},
 		{"restarted", func(p *corev1.Pod) {
 			p.Status.ContainerStatuses[0].RestartCount = 2
 			p.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 2, Reason: "Error"}
-		}, "container main of pod p restarted: it ended with exit code 2"},
+		}, "container main of pod p restarted: it exited with code 2"},
 		{"out of memory", func(p *corev1.Pod) {
 			p.Status.ContainerStatuses[0].State.Terminated = &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}
-		}, "exit code 137 (OOMKilled)"},
+		}, "exited with code 137 (OOMKilled)"},
 		{"evicted", func(p *corev1.Pod) { p.Status.Phase, p.Status.Message = corev1.PodFailed, "disk pressure" }, "Failed disk pressure"},
 	} {
 		pod := first.DeepCopy()

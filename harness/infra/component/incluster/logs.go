@@ -19,7 +19,7 @@ import (
 )
 
 // ErrLogIncomplete means that FollowLog may have missed lines.
-var ErrLogIncomplete = errors.New("lines of the log may be missing")
+var ErrLogIncomplete = errors.New("log lines may be missing")
 
 const (
 	// overlap is how far before the last delivered line a reopened log stream starts. The container
@@ -97,7 +97,7 @@ func (f *follower) start(ctx context.Context) error {
 	for {
 		pod, err := f.pod(ctx)
 		if apierrors.IsNotFound(err) {
-			return fmt.Errorf("the log of %s: %w", f.of, err)
+			return fmt.Errorf("reading the log of %s: %w", f.of, err)
 		}
 		if err == nil {
 			f.uid = pod.UID
@@ -130,7 +130,7 @@ func (f *follower) state(ctx context.Context) (runState, error) {
 	for {
 		pod, err := f.pod(ctx)
 		if apierrors.IsNotFound(err) || err == nil && !sameObject(pod, f.uid) {
-			return 0, fmt.Errorf("%w: pod %s is gone", ErrLogIncomplete, f.of.Pod)
+			return 0, fmt.Errorf("%w: pod %s no longer exists", ErrLogIncomplete, f.of.Pod)
 		}
 		if err == nil {
 			return runStateOf(statusOf(pod, f.of.Name), f.id)
@@ -205,7 +205,7 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 		}
 		switch {
 		case errors.Is(err, io.EOF) && !follow && len(again) > 0:
-			return fmt.Errorf("%w: the log of %s was cut or rotated", ErrLogIncomplete, f.of)
+			return fmt.Errorf("%w: the log of %s was truncated or rotated", ErrLogIncomplete, f.of)
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
@@ -219,7 +219,7 @@ func (f *follower) read(ctx context.Context, previous, follow bool) error {
 func (f *follower) deliver(e entry, again []entry) ([]entry, error) {
 	if len(again) > 0 {
 		if want := again[0]; !e.at.Equal(want.at) || e.line != want.line {
-			return nil, fmt.Errorf("%w: the log of %s goes on with %q, not with %q", ErrLogIncomplete, f.of,
+			return nil, fmt.Errorf("%w: after reconnecting, the log of %s continues with %q, expected %q", ErrLogIncomplete, f.of,
 				shorten(e.line), shorten(want.line))
 		}
 		return again[1:], nil
@@ -250,7 +250,7 @@ func parseEntry(text string) (entry, error) {
 	stamp, line, _ := strings.Cut(text, " ")
 	at, err := time.Parse(time.RFC3339Nano, stamp)
 	if err != nil {
-		return entry{}, fmt.Errorf("the kubelet says: %s", oneLine(text))
+		return entry{}, fmt.Errorf("kubelet error: %s", oneLine(text))
 	}
 	return entry{at, line}, nil
 }

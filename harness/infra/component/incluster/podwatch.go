@@ -76,7 +76,7 @@ func (w *PodWatch) watchOnce(ctx context.Context) error {
 	pods := w.client.Kube.CoreV1().Pods(w.first.Namespace)
 	pod, err := pods.Get(ctx, w.first.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		return fmt.Errorf("pod %s is gone", w.first.Name)
+		return fmt.Errorf("pod %s no longer exists", w.first.Name)
 	}
 	if err != nil {
 		return nil
@@ -121,7 +121,7 @@ func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 		ctx, cancel := context.WithTimeout(ctx, explainTimeout)
 		defer cancel()
 		if tail := w.client.lastLines(ctx, Container{pod.Namespace, pod.Name, s.Name}, s.State.Terminated == nil); tail != "" {
-			why += "; its log ends: " + tail
+			why += "; last log lines: " + tail
 		}
 	}
 	return errors.New(why)
@@ -132,7 +132,7 @@ func (w *PodWatch) check(ctx context.Context, pod *corev1.Pod) error {
 func failureReason(first, pod *corev1.Pod) string {
 	name := "pod " + pod.Name
 	if !sameObject(pod, first.UID) {
-		return name + " was replaced by another of its name"
+		return name + " was replaced by a new pod with the same name"
 	}
 	for i := range pod.Status.ContainerStatuses {
 		s := &pod.Status.ContainerStatuses[i]

@@ -28,10 +28,10 @@ func loadCharts(assets string) (charts, error) {
 	var c charts
 	var err error
 	if c.base, err = loader.LoadDir(filepath.Join(dir, "base")); err != nil {
-		return c, fmt.Errorf("no chart of Istio's base, rebuild the component: %w", err)
+		return c, fmt.Errorf("the Istio base chart is missing; rebuild the component: %w", err)
 	}
 	if c.istiod, err = loader.LoadDir(filepath.Join(dir, "istio-control", "istio-discovery")); err != nil {
-		return c, fmt.Errorf("no chart of istiod, rebuild the component: %w", err)
+		return c, fmt.Errorf("the istiod chart is missing; rebuild the component: %w", err)
 	}
 	objects, err := incluster.ReadManifests(filepath.Join(dir, "base", "files", "crd-all.gen.yaml"))
 	for _, o := range objects {

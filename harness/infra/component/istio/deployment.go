@@ -82,7 +82,7 @@ func (d *ManagedDeployment) Deploy(ctx context.Context, spec component.IstiodSpe
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, deployTimeout, fmt.Errorf("istiod is not rolled out within %s", deployTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, deployTimeout, fmt.Errorf("the istiod rollout did not finish within %s", deployTimeout))
 	defer cancel()
 	if err := d.istio.Upgrade(ctx, c); err != nil {
 		return err
@@ -105,7 +105,8 @@ func (d *ManagedDeployment) setDesired(ctx context.Context, spec component.Istio
 	}
 	switch sets := chartSetsGOMAXPROCS(c.ChartsDir); {
 	case sets && spec.DefaultGOMAXPROCS:
-		return Config{}, errors.New("the chart always sets GOMAXPROCS of a pod up to Istio 1.31: leaving it to Go's runtime is for processes, and for later charts")
+		return Config{}, errors.New(
+			"the istiod chart always sets GOMAXPROCS up to Istio 1.31; for Go's default, use the embedded provider or a newer Istio")
 	case !sets && !spec.DefaultGOMAXPROCS:
 		c.Env[gomaxprocsEnv] = strconv.Itoa(cpus(spec))
 	}
@@ -152,7 +153,7 @@ func chartConfig(spec component.IstiodSpec) Config {
 // otherwise does what `kubectl rollout restart` does.
 func (d *ManagedDeployment) Restart(ctx context.Context, spec component.IstiodSpec, maxSurge int) error {
 	if maxSurge < 1 {
-		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
+		return fmt.Errorf("invalid surge %d, expected 1 or more: a new replica must be Ready before an old one stops", maxSurge)
 	}
 	d.mu.Lock()
 	before := d.spec
@@ -209,7 +210,7 @@ func (d *ManagedDeployment) patch(ctx context.Context, patch map[string]any, sub
 	_, err = d.cfg.Kube.AppsV1().Deployments(d.istio.Namespace()).Patch(ctx, deployment, types.MergePatchType,
 		body, metav1.PatchOptions{FieldManager: fieldManager}, subresource...)
 	if err != nil {
-		return fmt.Errorf("patching the deployment of istiod: %w", err)
+		return fmt.Errorf("patching the istiod Deployment: %w", err)
 	}
 	return nil
 }
@@ -225,10 +226,10 @@ func (d *ManagedDeployment) Evict(ctx context.Context, names []string, how compo
 	end, ok := map[string]func(context.Context, string) error{"eviction": d.evictPod, "delete": d.deletePod,
 		"force": d.forcePod}[how.Method]
 	if !ok {
-		return nil, fmt.Errorf("pods are not evicted by %q, expected eviction, delete or force", how.Method)
+		return nil, fmt.Errorf("unknown pod eviction method %q, expected eviction, delete or force", how.Method)
 	}
 	if there := d.Replicas(); slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(there, n) }) {
-		return nil, fmt.Errorf("not all of %s are there to evict: there are %s", strings.Join(names, ", "), strings.Join(there, ", "))
+		return nil, fmt.Errorf("cannot evict %s: the only istiod replicas are %s", strings.Join(names, ", "), strings.Join(there, ", "))
 	}
 	d.setRemovalMethod(how.Method, names...)
 	results := make([]error, len(names))
@@ -321,7 +322,7 @@ func (d *ManagedDeployment) AwaitReady(ctx context.Context, replicas int, limit 
 			if err := context.Cause(ctx); !errors.Is(err, component.ErrStateNotReached) {
 				return err
 			}
-			return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s (%d are there, %d Ready)",
+			return fmt.Errorf("waiting for %d Ready istiod replicas: %w within %s (%d exist, %d are Ready)",
 				replicas, component.ErrStateNotReached, limit, there, ready)
 		}
 	}

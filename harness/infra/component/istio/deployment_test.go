@@ -134,7 +134,7 @@ func TestPodLifecycleEvents(t *testing.T) {
 		t.Errorf("replicas %v", got)
 	}
 	if err := h.AwaitReady(t.Context(), 2, 50*time.Millisecond); !errors.Is(err, component.ErrStateNotReached) ||
-		!strings.Contains(err.Error(), "2 are there, 1 Ready") {
+		!strings.Contains(err.Error(), "2 exist, 1 are Ready") {
 		t.Errorf("error %v", err)
 	}
 	h.update("b", true, nil)
@@ -197,7 +197,7 @@ func TestContainerExitFailsRun(t *testing.T) {
 	h.update("a", false, func(p *corev1.Pod) {
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1, State: ended}}
 	})
-	if err := h.AwaitReady(t.Context(), 9, limit); err == nil || !strings.Contains(err.Error(), "replica a of istiod ended by itself") ||
+	if err := h.AwaitReady(t.Context(), 9, limit); err == nil || !strings.Contains(err.Error(), "istiod replica a stopped unexpectedly") ||
 		!strings.Contains(err.Error(), "137 (OOMKilled)") {
 		t.Errorf("error %v", err)
 	}
@@ -290,9 +290,9 @@ func TestUnsupportedPodOperations(t *testing.T) {
 		"one that is not there": {func() error {
 			_, err := h.Evict(ctx, []string{"x"}, component.Eviction{Method: "force"})
 			return err
-		}, "there are a"},
+		}, "the only istiod replicas are a"},
 		"a restart before any":    {func() error { return h.Restart(ctx, component.IstiodSpec{Replicas: 1}, 1) }, "not deployed yet"},
-		"a restart without surge": {func() error { return h.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
+		"a restart without surge": {func() error { return h.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "invalid surge 0"},
 		"Go's own GOMAXPROCS": {func() error {
 			return h.Deploy(ctx, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true})
 		}, "always sets GOMAXPROCS"},

@@ -25,7 +25,7 @@ func InstallCRDs(ctx context.Context, config *rest.Config, assets string) error 
 	}
 	crds, err := incluster.ReadManifests(filepath.Join(assets, "manifests", "charts", "base", "files", "crd-all.gen.yaml"))
 	if err != nil {
-		return fmt.Errorf("no CRDs of Istio, rebuild the component: %w", err)
+		return fmt.Errorf("the Istio CRDs are missing; rebuild the component: %w", err)
 	}
 	return client.InstallCRDs(ctx, Namespace, crds)
 }
@@ -97,7 +97,7 @@ func number(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 
 func (p *ProcessSet) writeMesh() error {
 	if err := os.WriteFile(filepath.Join(p.cfg.LogDir, meshFile), []byte(mesh), 0o600); err != nil {
-		return fmt.Errorf("istiod's mesh configuration: %w", err)
+		return fmt.Errorf("istiod mesh configuration: %w", err)
 	}
 	return nil
 }
@@ -106,15 +106,15 @@ func (p *ProcessSet) writeMesh() error {
 func checkSpec(spec component.IstiodSpec) error {
 	switch {
 	case spec.Replicas < 1:
-		return fmt.Errorf("%d replicas of istiod, expected 1 or more", spec.Replicas)
+		return fmt.Errorf("invalid istiod replica count %d, expected 1 or more", spec.Replicas)
 	case spec.MaxConnectionAge < 0:
-		return fmt.Errorf("connection age %s, expected a positive one, or 0 for istiod's own", spec.MaxConnectionAge)
+		return fmt.Errorf("invalid connection age %s, expected a positive duration, or 0 for istiod's default", spec.MaxConnectionAge)
 	case spec.MaxStreamsPerSecond < 0:
-		return errors.New("a negative request limit, which istiod takes for its own default")
+		return errors.New("the request limit must not be negative: istiod would use its default instead")
 	case spec.CPULimitMillicores < 0:
-		return fmt.Errorf("a CPU limit of %d thousandths of a core, expected more than 0, or 0 for none", spec.CPULimitMillicores)
+		return fmt.Errorf("invalid CPU limit of %d millicores, expected a positive value, or 0 for no limit", spec.CPULimitMillicores)
 	case spec.MemoryLimitBytes < 0:
-		return fmt.Errorf("memory limit %d, expected a positive one in bytes, or 0 for none", spec.MemoryLimitBytes)
+		return fmt.Errorf("invalid memory limit of %d bytes, expected a positive value, or 0 for no limit", spec.MemoryLimitBytes)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func (p *ProcessSet) CollectGarbage(ctx context.Context, name, at string) error 
 	live := 0.0
 	for range collections {
 		if live, err = p.liveHeap(ctx, found[0].metrics); err != nil {
-			return fmt.Errorf("the live heap of %s: %w", name, err)
+			return fmt.Errorf("reading the live heap size of %s: %w", name, err)
 		}
 	}
 	p.mu.Lock()
@@ -68,7 +68,7 @@ func heapAlloc(profile io.Reader) (bytes float64, err error) {
 	for lines.Scan() { // read to the end so that the connection is reused
 		if text, ok := strings.CutPrefix(lines.Text(), "# HeapAlloc = "); ok {
 			if bytes, err = strconv.ParseFloat(text, 64); err != nil {
-				return 0, fmt.Errorf("%q is no number of bytes", lines.Text())
+				return 0, fmt.Errorf("%q is not a valid byte count", lines.Text())
 			}
 		}
 	}
@@ -76,13 +76,14 @@ func heapAlloc(profile io.Reader) (bytes float64, err error) {
 		return 0, err
 	}
 	if bytes < 0 {
-		return 0, errors.New(`a profile without the line "# HeapAlloc"`)
+		return 0, errors.New(`the heap profile has no "# HeapAlloc" line`)
 	}
 	return bytes, nil
 }
 
 // errHeapUnavailable explains why a pod's live heap cannot be read.
-var errHeapUnavailable = errors.New("only istiods that are processes can be asked for their live heap: what comes to a pod through the API server is not from its own machine")
+var errHeapUnavailable = errors.New(
+	"the live heap size is available only with the embedded provider: istiod serves heap profiles only to localhost")
 
 // CollectGarbage returns an error, because only istiod processes expose their heap.
 func (d *ManagedDeployment) CollectGarbage(context.Context, string, string) error {

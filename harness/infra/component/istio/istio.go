@@ -129,7 +129,7 @@ func (i *Istio) install(ctx context.Context) (began bool, err error) {
 	if err := i.Client.EnsureNamespace(ctx, i.config.Namespace); err != nil {
 		return false, err
 	}
-	i.config.OnProgress("installing Istio's base")
+	i.config.OnProgress("installing the Istio base chart")
 	if err := releases.Install(ctx, releaseBase, charts.base, baseValues()); err != nil {
 		return true, err
 	}
@@ -170,7 +170,7 @@ func (i *Istio) upgrade(ctx context.Context, c Config) (charts, error) {
 	}
 	i.config = c
 	releases := i.releases()
-	c.OnProgress("upgrading Istio's base")
+	c.OnProgress("upgrading the Istio base chart")
 	if err := releases.Upgrade(ctx, releaseBase, charts.base, baseValues()); err != nil {
 		return charts, err
 	}
@@ -214,7 +214,7 @@ func XDSAddress(namespace string) string {
 func (i *Istio) Pods(ctx context.Context) ([]corev1.Pod, error) {
 	list, err := i.Client.Kube.CoreV1().Pods(i.config.Namespace).List(ctx, metav1.ListOptions{LabelSelector: PodLabelSelector})
 	if err != nil {
-		return nil, fmt.Errorf("listing istiod's pods: %w", err)
+		return nil, fmt.Errorf("listing istiod pods: %w", err)
 	}
 	return list.Items, nil
 }

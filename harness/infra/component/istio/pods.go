@@ -56,7 +56,7 @@ func (d *ManagedDeployment) observe(ctx context.Context) error {
 		informer.RunWithContext(ctx)
 	}()
 	if !cache.WaitForCacheSync(ctx.Done(), handler.HasSynced) {
-		return errors.Join(context.Cause(ctx), errors.New("istiod's pods could not be listed"))
+		return errors.Join(context.Cause(ctx), errors.New("cannot list istiod pods"))
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func (d *ManagedDeployment) onPodUpdate(ctx context.Context, now *corev1.Pod) {
 	ready := now.DeletionTimestamp == nil && incluster.IsPodReady(now)
 	p.terminating = p.terminating || now.DeletionTimestamp != nil
 	if !p.terminating && (restartsOf(now) > p.restarts || now.Status.Phase == corev1.PodFailed) {
-		d.fail(fmt.Errorf("replica %s of istiod ended by itself: %s", now.Name, describeExit(now)))
+		d.fail(fmt.Errorf("istiod replica %s stopped unexpectedly: %s", now.Name, describeExit(now)))
 	}
 	if ready != p.ready {
 		p.ready = ready
@@ -146,7 +146,7 @@ func describeExit(p *corev1.Pod) string {
 			}
 		}
 	}
-	return fmt.Sprintf("it is %s: %s", p.Status.Phase, p.Status.Message)
+	return fmt.Sprintf("its pod phase is %s: %s", p.Status.Phase, p.Status.Message)
 }
 
 func (d *ManagedDeployment) event(name string, what recording.ReplicaEvent, at time.Duration) {

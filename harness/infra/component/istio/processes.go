@@ -102,7 +102,7 @@ func applyCPULimit(limit cpumodel.Limit, spec *process.Spec) (*cgroup.Group, err
 	}
 	group, err := cgroup.New(spec.Name, limit.QuotaPerPeriod(), cpumodel.CFSPeriod)
 	if err != nil {
-		return nil, fmt.Errorf("a CPU limit of %s for %s: %w", limit, spec.Name, err)
+		return nil, fmt.Errorf("setting a CPU limit of %s for %s: %w", limit, spec.Name, err)
 	}
 	spec.WrapStart = group.Start
 	return group, nil
@@ -135,7 +135,7 @@ func (p *ProcessSet) Deploy(ctx context.Context, spec component.IstiodSpec) erro
 	there := p.generation > 0
 	p.mu.Unlock()
 	if there {
-		return errors.New("istiod is there already: it is scaled or restarted")
+		return errors.New("istiod is already deployed; scale or restart it instead")
 	}
 	if err := p.setDesired(ctx, spec, 0); err != nil {
 		return err
@@ -147,7 +147,7 @@ func (p *ProcessSet) Deploy(ctx context.Context, spec component.IstiodSpec) erro
 // ones as new ones become Ready, so that the Ready count never drops below the desired number.
 func (p *ProcessSet) Restart(ctx context.Context, spec component.IstiodSpec, maxSurge int) error {
 	if maxSurge < 1 {
-		return fmt.Errorf("a surge of %d, expected 1 or more: no replica ends before another is Ready", maxSurge)
+		return fmt.Errorf("invalid surge %d, expected 1 or more: a new replica must be Ready before an old one stops", maxSurge)
 	}
 	return p.setDesired(ctx, spec, maxSurge)
 }
@@ -173,7 +173,7 @@ func (p *ProcessSet) setDesired(ctx context.Context, spec component.IstiodSpec, 
 // Scale changes the number of replicas. Scaling down sends SIGTERM to the newest.
 func (p *ProcessSet) Scale(_ context.Context, replicas int) error {
 	if replicas < 0 {
-		return fmt.Errorf("%d replicas of istiod, expected 0 or more", replicas)
+		return fmt.Errorf("invalid istiod replica count %d, expected 0 or more", replicas)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -193,7 +193,7 @@ func (p *ProcessSet) Replicas() []string {
 // until Close. The list of refused evictions is always empty.
 func (p *ProcessSet) Evict(_ context.Context, names []string, how component.Eviction) ([]string, error) {
 	if signals[how.Method] == 0 {
-		return nil, fmt.Errorf("processes are not evicted by %q, expected SIGTERM, SIGKILL or SIGSTOP", how.Method)
+		return nil, fmt.Errorf("unknown eviction method %q for istiod processes, expected SIGTERM, SIGKILL or SIGSTOP", how.Method)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -222,7 +222,8 @@ func (p *ProcessSet) find(names []string) ([]*replica, error) {
 	for _, name := range names {
 		i := slices.IndexFunc(serving, func(r *replica) bool { return r.name == name })
 		if i < 0 || slices.Contains(out, serving[i]) {
-			return nil, fmt.Errorf("no replica %q of istiod is there (once): there are %s", name, strings.Join(namesOf(serving), ", "))
+			return nil, fmt.Errorf("istiod replica %q does not exist or is listed twice; running replicas: %s",
+				name, strings.Join(namesOf(serving), ", "))
 		}
 		out = append(out, serving[i])
 	}
@@ -257,7 +258,7 @@ func (p *ProcessSet) AwaitReady(ctx context.Context, replicas int, limit time.Du
 	defer cancel()
 	err := p.await(ctx, replicas)
 	if errors.Is(err, component.ErrStateNotReached) {
-		return fmt.Errorf("%d replicas of istiod, all Ready: %w within %s", replicas, err, limit)
+		return fmt.Errorf("waiting for %d Ready istiod replicas: %w within %s", replicas, err, limit)
 	}
 	return err
 }

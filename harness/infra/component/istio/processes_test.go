@@ -275,7 +275,7 @@ func TestEvictedReplicasStayAway(t *testing.T) {
 	r.awaitEvents("istiod-0", "started", "ready", "unready SIGKILL", "gone SIGKILL")
 	r.awaitReplicas("istiod-1")
 	if err := r.AwaitReady(t.Context(), 2, 300*time.Millisecond); !errors.Is(err, component.ErrStateNotReached) ||
-		!strings.Contains(err.Error(), "2 replicas of istiod") {
+		!strings.Contains(err.Error(), "2 Ready istiod replicas") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -359,7 +359,7 @@ func TestReplicaExitFailsRun(t *testing.T) {
 		}
 	}
 	err := <-r.failed
-	if !strings.Contains(err.Error(), "istiod-1") || !strings.Contains(err.Error(), "ended by itself: signal: killed") ||
+	if !strings.Contains(err.Error(), "istiod-1") || !strings.Contains(err.Error(), "exited unexpectedly: signal: killed") ||
 		!strings.Contains(err.Error(), "this is istiod-1") {
 		t.Errorf("error %v", err)
 	}
@@ -424,16 +424,16 @@ func TestInvalidProcessOperations(t *testing.T) {
 		do   func() error
 		want string
 	}{
-		"a second deployment":     {func() error { return r.Deploy(ctx, component.IstiodSpec{Replicas: 1}) }, "there already"},
-		"no replicas":             {func() error { return r.Restart(ctx, component.IstiodSpec{}, 1) }, "0 replicas"},
-		"a restart without surge": {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "surge of 0"},
-		"a negative scale":        {func() error { return r.Scale(ctx, -1) }, "-1 replicas"},
+		"a second deployment":     {func() error { return r.Deploy(ctx, component.IstiodSpec{Replicas: 1}) }, "already deployed"},
+		"no replicas":             {func() error { return r.Restart(ctx, component.IstiodSpec{}, 1) }, "replica count 0"},
+		"a restart without surge": {func() error { return r.Restart(ctx, component.IstiodSpec{Replicas: 1}, 0) }, "invalid surge 0"},
+		"a negative scale":        {func() error { return r.Scale(ctx, -1) }, "replica count -1"},
 		"a limit that is none": {func() error {
 			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MaxStreamsPerSecond: -1}, 1)
 		}, "request limit"},
 		"less memory than none": {func() error {
 			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, MemoryLimitBytes: -1}, 1)
-		}, "memory limit -1"},
+		}, "memory limit of -1"},
 		"the heap of none": {func() error { return r.CollectGarbage(ctx, "istiod-7", "now") }, "istiod-0, istiod-1"},
 		"less CPU than none": {func() error {
 			return r.Restart(ctx, component.IstiodSpec{Replicas: 1, CPULimitMillicores: -1}, 1)
@@ -481,8 +481,8 @@ func TestInvalidHeapProfile(t *testing.T) {
 		err     string
 	}{
 		"as Go writes it": {"heap profile: 1: 2\n# runtime.MemStats\n# Alloc = 7\n# HeapAlloc = 4096\n# HeapIdle = 9\n", 4096, ""},
-		"an empty one":    {"", 0, "without the line"},
-		"no number":       {"# HeapAlloc = many\n", 0, "no number of bytes"},
+		"an empty one":    {"", 0, "has no \"# HeapAlloc\" line"},
+		"no number":       {"# HeapAlloc = many\n", 0, "not a valid byte count"},
 	} {
 		got, err := heapAlloc(strings.NewReader(c.profile))
 		if got != c.want || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {

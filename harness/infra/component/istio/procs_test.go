@@ -29,7 +29,7 @@ func TestGOMAXPROCSFollowsSpecWithAnyChart(t *testing.T) {
 		"1.32, a limit is rounded up":   {from132, component.IstiodSpec{Replicas: 1, CPULimitMillicores: 1500}, "2", ""},
 		"1.32, left to Go's runtime":    {from132, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}, "", ""},
 		"1.31 cannot leave it to Go's":  {upTo131, component.IstiodSpec{Replicas: 1, DefaultGOMAXPROCS: true}, "", "always sets GOMAXPROCS"},
-		"a bad spec is refused as ever": {from132, component.IstiodSpec{}, "", "0 replicas"},
+		"a bad spec is refused as ever": {from132, component.IstiodSpec{}, "", "replica count 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -83,7 +83,7 @@ func (p *ProcessSet) start() {
 	name := fmt.Sprintf("istiod-%d", p.next)
 	got, err := p.cfg.ReservePorts(3)
 	if err != nil {
-		p.fail(fmt.Errorf("ports of %s: %w", name, err))
+		p.fail(fmt.Errorf("reserving ports for %s: %w", name, err))
 		return
 	}
 	at := ports{http: got[0], xds: got[1], metrics: got[2]}
@@ -197,7 +197,7 @@ func (p *ProcessSet) probe(ctx context.Context, r *replica, url string) {
 		case <-tick.C():
 		case <-overdue:
 			p.mu.Lock()
-			p.fail(fmt.Errorf("%s was not Ready within %s; its log ends:\n%s", r.name, readyTimeout,
+			p.fail(fmt.Errorf("%s was not Ready within %s; last log lines:\n%s", r.name, readyTimeout,
 				strings.Join(r.process.LogTail(failureLines), "\n")))
 			p.mu.Unlock()
 			return

@@ -126,7 +126,7 @@ func (c *closure) libraries(name, file string) error {
 	defer f.Close()
 	if loader := DynamicLoader(f); loader != "" {
 		if err := c.add(loader); err != nil {
-			return fmt.Errorf("%s: its loader: %w", name, err)
+			return fmt.Errorf("%s: reading its dynamic loader: %w", name, err)
 		}
 	}
 	// Section 0 must be SHT_NULL. In conda-forge's binaries, patchelf overwrites it with a segment
@@ -136,7 +136,7 @@ func (c *closure) libraries(name, file string) error {
 	}
 	libs, err := f.ImportedLibraries()
 	if err != nil {
-		return fmt.Errorf("%s: its libraries: %w", name, err)
+		return fmt.Errorf("%s: reading its shared libraries: %w", name, err)
 	}
 	for _, lib := range libs {
 		if err := c.sharedObject(lib); err != nil {
@@ -160,7 +160,7 @@ func (c *closure) sharedObject(lib string) error {
 			return c.add(name)
 		}
 	}
-	return fmt.Errorf("no library %s below %s", lib, c.root)
+	return fmt.Errorf("shared library %s not found under %s", lib, c.root)
 }
 
 // DynamicLoader returns the path of the loader that an ELF program requires, or "" if it has none.

@@ -34,7 +34,7 @@ func Context(t testing.TB) context.Context {
 	}
 	left := time.Until(deadline)
 	ctx, cancel := context.WithTimeoutCause(t.Context(), left*9/10,
-		fmt.Errorf("it did not come in the %s that the tests had left", left.Round(time.Second)))
+		fmt.Errorf("the condition was not met in the %s before the test deadline", left.Round(time.Second)))
 	t.Cleanup(cancel)
 	return ctx
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "regenerate the golden files")
 
 // Check compares got with the file testdata/name and prints a diff if they differ.
 func Check(t *testing.T, name string, got []byte) {

@@ -29,7 +29,7 @@ func (r Tier) Enabled() bool {
 func (r Tier) SkipUnlessEnabled(t testing.TB) {
 	t.Helper()
 	if !r.Enabled() {
-		t.Skipf("`make test TIER=%s` runs it", names[r])
+		t.Skipf("skipped in this tier; run `make test TIER=%s`", names[r])
 	}
 }
 
@@ -56,7 +56,7 @@ func ReckonPathForKind(t testing.TB) string {
 func envOrSkip(t testing.TB, variable, target string) string {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("brings clusters up; not with -short")
+		t.Skip("skipped with -short: the test starts clusters")
 	}
 	value := os.Getenv(variable)
 	if value == "" {

@@ -56,7 +56,7 @@ func (p *Provider) SetDefaults() support.E2EClusterProvider { return p }
 // Create creates the cluster and returns the kubeconfig's path.
 func (p *Provider) Create(ctx context.Context, args ...string) (string, error) {
 	if len(args) > 0 {
-		return "", fmt.Errorf("embedded cluster: arguments %q are not understood", args)
+		return "", fmt.Errorf("embedded cluster: unsupported arguments %q", args)
 	}
 	if p.cluster != nil {
 		return p.cluster.Kubeconfig(), nil
@@ -85,7 +85,7 @@ func (p *Provider) GetKubeconfig() string {
 // GenerateKubeconfig returns the path of the existing administrator kubeconfig.
 func (p *Provider) GenerateKubeconfig(...string) (string, error) {
 	if p.cluster == nil {
-		return "", errors.New("embedded cluster: not created yet")
+		return "", errors.New("embedded cluster: call Create first")
 	}
 	return p.cluster.Kubeconfig(), nil
 }
@@ -101,7 +101,7 @@ func (p *Provider) GetKubectlContext() string {
 // ExportLogs copies the logs of all components.
 func (p *Provider) ExportLogs(_ context.Context, dest string) error {
 	if p.cluster == nil {
-		return errors.New("embedded cluster: not created yet")
+		return errors.New("embedded cluster: call Create first")
 	}
 	return os.CopyFS(dest, os.DirFS(p.cluster.LogDir()))
 }
