@@ -1,5 +1,5 @@
-# What results/kubernetes.md is made of, beside the drills and the committed recordings:
-# `make track-record`. The form is that of catalogue.yaml.
+# Configuration of results/kubernetes.md, which `make track-record` generates.
+# The format is the same as in catalogue.yaml.
 component: kubernetes
 kubernetes: [v1.34.2, v1.37.2]
 drills: [single-replica-restart, evictions, revisions, statefulsets, autoscaled-update, deployments]

@@ -1,11 +1,11 @@
-# Public reports of what controllers do, and the cells of drills that show it. Versions
-# are as the reports say them. results/track-record.md is made of this and of the
-# committed recordings: `make track-record`.
+# Public bug reports and the drill cells that reproduce them. `bad` and `good` are the affected
+# and unaffected versions according to the report. `make track-record` generates
+# results/track-record.md from this file and the committed recordings.
 issues:
 # Argo Rollouts
 - url: https://github.com/argoproj/argo-rollouts/issues/3941
-  about: a rollback inside rollbackWindow skips to the last weight and sends all traffic to the first pod that is available
-  bad: open since November 2024, no release is said to be without it
+  about: a rollback inside rollbackWindow skips to the last weight and sends all traffic to the first available pod
+  bad: all known releases (open since November 2024)
   good: none known (fix proposed in argoproj/argo-rollouts#4852)
   runs:
   - drill: rollback-versions
@@ -21,10 +21,10 @@ issues:
     cell: rollback-window[the incident,argo-rollouts=v1.8.2]
     shows: [exposure, overload, errors]
 - url: https://github.com/argoproj/argo-rollouts/issues/4696
-  about: an upgrade of the controller gives untouched Rollouts a new revision with the same pod template
+  about: a controller upgrade creates a new revision for Rollouts whose pod template did not change
   bad: the upgrade from v1.8.3 to v1.9.0
-  good: no release is named (fix proposed in argoproj/argo-rollouts#4755)
-  source: not all Rollouts. Every hash changes, but a ReplicaSet with an equal template is found again (utils/replicaset/replicaset.go:68, v1.9.2); a new revision comes where templates differ, by preferred anti-affinity or an edit
+  good: no fixed release is specified (fix proposed in argoproj/argo-rollouts#4755)
+  source: only some Rollouts are affected. Every template hash changes, but the controller still finds a ReplicaSet with an equal template (utils/replicaset/replicaset.go:68, v1.9.2). It creates a new revision only if the templates differ, because of preferred anti-affinity or an edited ReplicaSet
   runs:
   - drill: rollouts-noop
     cell: upgrade-noop[1.8 to 1.9 and back]
@@ -33,7 +33,7 @@ issues:
     cell: upgrade-noop[1.9 to 1.10]
     shows: [fleet under v1.10.1, disturbed]
 - url: https://github.com/argoproj/argo-rollouts/issues/3724
-  about: a preview that loses a pod has its prePromotionAnalysis ended, which counts as a success, and is promoted
+  about: if a blue-green preview loses a pod, its prePromotionAnalysis is terminated and counts as successful, so the preview is promoted
   bad: up to v1.8.3
   good: v1.8.4 and v1.9.0
   runs:
@@ -47,8 +47,8 @@ issues:
     cell: rollout[3724 a preview loses its pod,argo-rollouts=v1.9.2]
     shows: [analysis-2, active, abort]
 - url: https://github.com/argoproj/argo-rollouts/issues/5006
-  about: in the first update after pingPong is switched on the stable Service selects the canary too, which gets 33 % at a weight of 20
-  bad: no release is named
+  about: in the first update after pingPong is enabled, the stable Service also selects canary pods, so the canary gets 33 % of traffic at a weight of 20
+  bad: version not specified
   good: none known (fix proposed in argoproj/argo-rollouts#4994)
   runs:
   - drill: rollouts-reports
@@ -58,32 +58,32 @@ issues:
     cell: rollout[5006 ping-pong,argo-rollouts=v1.10.1]
     shows: [stable-to, overload]
 - url: https://github.com/argoproj/argo-rollouts/issues/4607
-  about: idle stable pods dilute the mean, so that an autoscaler does not answer to a canary that is overloaded
-  bad: no release is named
+  about: idle stable pods lower the average utilization, so the HPA does not react to an overloaded canary
+  bad: version not specified
   good: none known
   runs:
   - drill: rollouts-reports
     cell: rollout[4607 a diluted average,argo-rollouts=v1.9.2]
     shows: [desired, usage]
 - url: https://github.com/argoproj/argo-rollouts/issues/3910
-  about: steps mix pauses without an end and pauses of a bare number, which is seconds
-  bad: no fault; asked of v1.7.2
+  about: canary steps mix indefinite pauses with pauses whose duration has no unit, which means seconds
+  bad: none (a usage question about v1.7.2, not a bug)
   good: all
   runs:
   - drill: rollouts-reports
     cell: rollout[3910 pauses,argo-rollouts=v1.7.2]
     shows: [steps, paused]
 - url: https://github.com/argoproj/argo-rollouts/issues/4709
-  about: the name of a VirtualService is cut at its first dot, and what follows is taken for its namespace
+  about: the controller splits a VirtualService name at its first dot and treats the next part as the namespace
   bad: up to v1.9
   good: v1.10
-  source: the fix cuts at the last dot, so that name.namespace.svc.cluster.local, which resolves up to v1.9, does not any more (utils/istio/istio.go:40, v1.10.1)
+  source: the fix splits at the last dot instead. As a result, name.namespace.svc.cluster.local works up to v1.9 but not in v1.10 (utils/istio/istio.go:40, v1.10.1)
   runs:
   - drill: rollouts-reports
     cell: upgrade-noop[4709 names]
     shows: [fleet under v1.10.1, shop/long]
 - url: https://github.com/argoproj/argo-rollouts/issues/4841
-  about: an abort with dynamicStableScale and minPodsPerReplicaSet leaves the weight and the canary where they are
+  about: with dynamicStableScale and minPodsPerReplicaSet, an abort neither lowers the canary weight nor scales the canary down
   bad: v1.9.0
   good: v1.8.3
   runs:
@@ -97,9 +97,9 @@ issues:
     cell: canary-abort[issue 4841 dynamic with least pods,argo-rollouts=v1.10.1]
     shows: [weights, canary-sizes, final-weight]
 - url: https://github.com/argoproj/argo-rollouts/issues/4898
-  about: an abort with dynamicStableScale and a set abortScaleDownDelaySeconds waits for itself
+  about: with dynamicStableScale and an explicit abortScaleDownDelaySeconds, an abort deadlocks and the canary keeps traffic
   bad: v1.9.0 and later
-  good: no release is named (fixed in argoproj/argo-rollouts#4900)
+  good: no fixed release is specified (fixed in argoproj/argo-rollouts#4900)
   runs:
   - drill: rollouts-catalogue-a
     cell: canary-abort[issue 4898 dynamic with a delay,argo-rollouts=v1.8.3]
@@ -111,10 +111,10 @@ issues:
     cell: canary-abort[issue 4898 dynamic with a delay,argo-rollouts=v1.10.1]
     shows: [weights, canary-sizes, stable-sizes, final-weight]
 - url: https://github.com/argoproj/argo-rollouts/issues/4775
-  about: a new revision pushed during a canary points the DestinationRule at a ReplicaSet without pods
+  about: a new revision during a canary points the DestinationRule at a ReplicaSet that has no pods
   bad: v1.9.0
   good: none known (fix proposed in argoproj/argo-rollouts#4838)
-  source: both. A ReplicaSet of no pods is not waited for (rollout/trafficrouting/istio/istio.go:362, v1.9.2), but from v1.9 on the weight is 0 before the subset moves (rollout/trafficrouting.go:298, v1.9.2); what is left is for proxies that have not heard of it
+  source: the controller does not wait for a ReplicaSet with zero replicas (rollout/trafficrouting/istio/istio.go:362, v1.9.2). Since v1.9, however, it sets the weight to 0 before it switches the subset (rollout/trafficrouting.go:298, v1.9.2), so only proxies with an outdated weight are affected
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-superseded[third,argo-rollouts=v1.8.3,routing=subsets]
@@ -126,9 +126,9 @@ issues:
     cell: canary-superseded[third,argo-rollouts=v1.10.1,routing=subsets]
     shows: [canary-to, to-nobody]
 - url: https://github.com/argoproj/argo-rollouts/issues/3020
-  about: a rollback with dynamicStableScale sends all traffic to a stable ReplicaSet that has been scaled down
+  about: with dynamicStableScale, a rollback sends all traffic to a stable ReplicaSet that has been scaled down
   bad: v1.4.1
-  good: the 1.4, 1.5 and 1.6 lines since argoproj/argo-rollouts#3077
+  good: 1.4.x, 1.5.x and 1.6.x releases that include argoproj/argo-rollouts#3077
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-superseded[3020,argo-rollouts=v1.7.2]
@@ -140,10 +140,10 @@ issues:
     cell: canary-superseded[3020,argo-rollouts=v1.10.1]
     shows: [weights, size-v1, overload]
 - url: https://github.com/argoproj/argo-rollouts/issues/3372
-  about: a third revision with dynamicStableScale sends all traffic to the one stable pod that is left
-  bad: the 1.6 line
-  good: the 1.8 line since argoproj/argo-rollouts#3878
-  source: the stable pod is spared from v1.8.1 on (rollout/trafficrouting.go:266, v1.8.2); the canary Service still moves to the third version with its first pod (rollout/service.go:323, v1.8.2), which then has the weight of three
+  about: with dynamicStableScale, a third revision during a canary sends all traffic to the one remaining stable pod
+  bad: 1.6.x
+  good: 1.8.x releases that include argoproj/argo-rollouts#3878
+  source: since v1.8.1 the stable pod is protected (rollout/trafficrouting.go:266, v1.8.2). The canary Service still switches to the third revision as soon as its first pod is available (rollout/service.go:323, v1.8.2), so that pod gets the traffic of three
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-superseded[3372,argo-rollouts=v1.7.2]
@@ -158,9 +158,9 @@ issues:
     cell: canary-superseded[3372,argo-rollouts=v1.10.1]
     shows: [weights, overload]
 - url: https://github.com/argoproj/argo-rollouts/issues/4128
-  about: an abort does nothing while pods of the canary are not available, with subsets of a DestinationRule
-  bad: 'v1.8.1, said to be since v1.7.3 (argoproj/argo-rollouts#4319: v1.8.2)'
-  good: v1.7.1; no release is named (argoproj/argo-rollouts#4299)
+  about: with DestinationRule subsets, an abort has no effect while canary pods are unavailable
+  bad: v1.8.1, reportedly since v1.7.3 (argoproj/argo-rollouts#4319 reports v1.8.2)
+  good: v1.7.1; no fixed release is specified (argoproj/argo-rollouts#4299)
   runs:
   - drill: rollouts-catalogue-a
     cell: canary-abort[issue 4128 pods of v2 missing by subsets,argo-rollouts=v1.7.2]
@@ -175,8 +175,8 @@ issues:
     cell: canary-abort[issue 4128 pods of v2 missing by subsets,argo-rollouts=v1.10.1]
     shows: [abort-weights, overload]
 - url: https://github.com/argoproj/argo-rollouts/issues/4626
-  about: with subsets of a DestinationRule the progress deadline never aborts a canary whose pods do not become available
-  bad: open since February 2026, after argoproj/argo-rollouts#4612
+  about: with DestinationRule subsets, the progress deadline never aborts a canary whose pods stay unavailable
+  bad: builds after argoproj/argo-rollouts#4612 (open since February 2026)
   good: none known (fixes proposed in argoproj/argo-rollouts#4823 and argoproj/argo-rollouts#4962)
   runs:
   - drill: rollouts-catalogue-a
@@ -195,10 +195,10 @@ issues:
     cell: canary-progress[issue 4626 the deadline by subsets,argo-rollouts=v1.10.1]
     shows: [abort-events, final-phase]
 - url: https://github.com/argoproj/argo-rollouts/pull/4612
-  about: a rollback inside rollbackWindow while a canary is paused gives the last weight to pods that the first step asks for
-  bad: before its merge of February 2026
-  good: no release is named
-  source: 'the order is mended from v1.9 on, first the subset and then the weight (rollout/trafficrouting/istio/istio.go:380, v1.9.2), the overload is not: a rollback in the window still gets the last weight with as many pods as the first step asks for (rollout/trafficrouting.go:252, v1.9.2)'
+  about: a rollback inside rollbackWindow during a paused canary applies the last step's weight with only the first step's pod count
+  bad: builds before this pull request was merged in February 2026
+  good: version not specified
+  source: "v1.9 fixes the order and switches the subset before the weight (rollout/trafficrouting/istio/istio.go:380, v1.9.2). The overload remains: the rollback still gets the last step's weight with the first step's pod count (rollout/trafficrouting.go:252, v1.9.2)"
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-superseded[4612,argo-rollouts=v1.8.3]
@@ -210,8 +210,8 @@ issues:
     cell: canary-superseded[4612,argo-rollouts=v1.10.1]
     shows: [weights, to-nobody, overload]
 - url: https://github.com/argoproj/argo-rollouts/issues/4534
-  about: a third revision during a canary takes the pods of the second at once, without scaleDownDelaySeconds
-  bad: open since November 2025, no release is named
+  about: a third revision during a canary scales down the second revision immediately, ignoring scaleDownDelaySeconds
+  bad: version not specified (open since November 2025)
   good: none known (fix proposed in argoproj/argo-rollouts#4645)
   runs:
   - drill: rollouts-catalogue-b
@@ -221,10 +221,10 @@ issues:
     cell: canary-superseded[third,argo-rollouts=v1.10.1,routing=services]
     shows: [weights, canary-to, size-v2]
 - url: https://github.com/argoproj/argo-rollouts/issues/4390
-  about: with a stable pod missing, a third revision leaves the canary subset with the second while its pods go
-  bad: August 2025, no release is named
-  good: closed, no release is named
-  source: v1.8.3 to v1.8.5 do it, where the DestinationRule is skipped without an error (rollout/trafficrouting/istio/istio.go:332, v1.8.3); in v1.8.2 and from v1.9 on the pass ends there, before any pod goes
+  about: if a stable pod is missing, a third revision leaves the canary subset pointing at the second revision while that revision is scaled down
+  bad: version not specified (reported in August 2025)
+  good: version not specified (the issue is closed)
+  source: v1.8.3 to v1.8.5 are affected, because they skip the DestinationRule update without an error (rollout/trafficrouting/istio/istio.go:332, v1.8.3). In v1.8.2 and since v1.9, the reconcile stops there, before any pod is removed
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-superseded[third with a stable pod missing,argo-rollouts=v1.8.2,routing=subsets]
@@ -239,10 +239,10 @@ issues:
     cell: canary-superseded[third with a stable pod missing,argo-rollouts=v1.10.1,routing=subsets]
     shows: [weights, canary-to, to-nobody]
 - url: https://github.com/argoproj/argo-rollouts/issues/4458
-  about: with replicaProgressThreshold the steps go on, and the promotion at the end waits for every pod
-  bad: reported of a commit before v1.9.0
+  about: with replicaProgressThreshold, the steps proceed but the final promotion waits for every pod
+  bad: a development build before v1.9.0
   good: none known
-  source: no release does so. v1.8 does not have the field, and v1.9 asks for the threshold at the promotion as well (rollout/sync.go:952, v1.9.2)
+  source: no release is affected. v1.8 does not have the field, and v1.9 also applies the threshold to the promotion (rollout/sync.go:952, v1.9.2)
   runs:
   - drill: rollouts-catalogue-a
     cell: canary-progress[issue 4458 half of the pods at the end,argo-rollouts=v1.8.3]
@@ -257,8 +257,8 @@ issues:
     cell: canary-progress[two pods are enough,argo-rollouts=v1.9.2]
     shows: [promotion, missing]
 - url: https://github.com/argoproj/argo-rollouts/issues/4424
-  about: promote --full with dynamicStableScale and more canary pods than replicas gives the canary a weight above 100
-  bad: open since August 2025, no release is named
+  about: with dynamicStableScale and more canary pods than replicas, promote --full sets a canary weight above 100
+  bad: version not specified (open since August 2025)
   good: none known (fix proposed in argoproj/argo-rollouts#4425)
   runs:
   - drill: rollouts-catalogue-a
@@ -269,8 +269,8 @@ issues:
     shows: [weights, promotion]
 - url: https://github.com/argoproj/argo-rollouts/issues/1681
   about: promote --full sends all traffic to a ReplicaSet whose pods are not ready
-  bad: December 2021, no release is named
-  good: since argoproj/argo-rollouts#1683
+  bad: version not specified (reported in December 2021)
+  good: releases that include argoproj/argo-rollouts#1683
   runs:
   - drill: rollouts-catalogue-a
     cell: canary-promote[issue 1681 dynamic while it scales,argo-rollouts=v1.7.2]
@@ -282,10 +282,10 @@ issues:
     cell: canary-promote[while it scales,argo-rollouts=v1.10.1,command=promote-full]
     shows: [weights, stable-sizes, overload]
 - url: https://github.com/argoproj/argo-rollouts/issues/4566
-  about: minPodsPerReplicaSet above replicas keeps an update from ever ending
+  about: if minPodsPerReplicaSet is greater than replicas, an update never finishes
   bad: v1.8.3
-  good: no release is named (fixed in argoproj/argo-rollouts#4570)
-  source: v1.9 promotes with more pods than replicas (rollout/sync.go:951, v1.9.2), v1.10 has no more (utils/replicaset/canary.go:357, v1.10.1)
+  good: no fixed release is specified (fixed in argoproj/argo-rollouts#4570)
+  source: v1.9 promotes even with more pods than replicas (rollout/sync.go:951, v1.9.2). v1.10 caps the pod count at replicas (utils/replicaset/canary.go:357, v1.10.1)
   runs:
   - drill: rollouts-catalogue-a
     cell: canary-sizes[issue 4570 one replica and two pods,argo-rollouts=v1.7.2]
@@ -300,8 +300,8 @@ issues:
     cell: canary-sizes[issue 4570 one replica and two pods,argo-rollouts=v1.10.1]
     shows: [canary-sizes, final-phase, promotion]
 - url: https://github.com/argoproj/argo-rollouts/issues/3284
-  about: maxSurge paces nothing where traffic is routed, so that half of the pods start at once
-  bad: 'all versions, by design (argoproj/argo-rollouts#3397: v1.6.5)'
+  about: maxSurge is ignored with traffic routing, so half of the pods start at the same time
+  bad: all versions, by design (argoproj/argo-rollouts#3397 reports v1.6.5)
   good: none
   runs:
   - drill: rollouts-catalogue-a
@@ -314,7 +314,7 @@ issues:
     cell: canary-sizes[basic canary with a surge only,argo-rollouts=v1.10.1]
     shows: [update-to-v2-v2, canary-sizes]
 - url: https://github.com/argoproj/argo-rollouts/issues/3681
-  about: with dynamicStableScale the stable pods go as soon as the weight 100 is written, before proxies know of it
+  about: with dynamicStableScale, stable pods are removed as soon as the weight is set to 100, before the proxies receive the change
   bad: all versions, by design
   good: none known (argoproj/argo-rollouts#4854 proposes a delay)
   runs:
@@ -325,10 +325,10 @@ issues:
     cell: canary-sizes[issue 3681 no pod of v1 at weight 100,argo-rollouts=v1.10.1]
     shows: [v2-becomes-ready-weights, v2-becomes-ready-v1]
 - url: https://github.com/argoproj/argo-rollouts/issues/3774
-  about: after an abort and a retry the next abort takes the canary at once, without abortScaleDownDelaySeconds
+  about: after an abort and a retry, the next abort scales down the canary immediately, ignoring abortScaleDownDelaySeconds
   bad: v1.7.1
-  good: closed as a duplicate, no release is named
-  source: v1.7.2 has it no more. v1.7.1 filled the annotation of the deadline from the labels when it settled a conflict, that is with nothing (rollout/controller.go:990)
+  good: version not specified (closed as a duplicate)
+  source: v1.7.2 is not affected. When v1.7.1 resolved an update conflict, it copied the deadline annotation from the labels, so the value was empty (rollout/controller.go:990)
   runs:
   - drill: rollouts-catalogue-a
     cell: canary-abort[issue 3774 abort and retry and abort,argo-rollouts=v1.7.2]
@@ -337,8 +337,8 @@ issues:
     cell: canary-abort[issue 3774 abort and retry and abort,argo-rollouts=v1.10.1]
     shows: [abort-status, canary-sizes, abort-delay-again]
 - url: https://github.com/argoproj/argo-rollouts/issues/3078
-  about: the selector of the canary Service goes to and fro after an abort
-  bad: open since October 2023, no release is named
+  about: the canary Service's selector flaps after an abort
+  bad: version not specified (open since October 2023)
   good: none known (fix proposed in argoproj/argo-rollouts#4442)
   runs:
   - drill: rollouts-catalogue-a
@@ -357,10 +357,10 @@ issues:
     cell: canary-abort[zero keeps nothing,argo-rollouts=v1.10.1]
     shows: [switches, unwritten]
 - url: https://github.com/argoproj/argo-rollouts/issues/1841
-  about: abortScaleDownDelaySeconds of 0 is said to keep the canary, and takes it at once
+  about: abortScaleDownDelaySeconds of 0 is documented to keep the canary pods, but they are removed immediately
   bad: v1.1.1
-  good: none (expected without setCanaryScale, by a maintainer)
-  source: 'setCanaryScale keeps it in the first step only: an abort goes back to that step (rollout/canary.go:407, v1.8.2)'
+  good: none (a maintainer states that this is expected without setCanaryScale)
+  source: setCanaryScale keeps the pods only if it is the first step, because an abort resets the Rollout to that step (rollout/canary.go:407, v1.8.2)
   runs:
   - drill: rollouts-catalogue-a
     cell: canary-abort[zero keeps nothing,argo-rollouts=v1.8.2]
@@ -376,9 +376,9 @@ issues:
     shows: [canary-sizes]
 - url: https://github.com/argoproj/argo-rollouts/issues/3304
   about: a blue-green rollback inside rollbackWindow never becomes active
-  bad: open since January 2024; v1.3.3, without the window, is good
+  bad: open since January 2024 (v1.3.3, which has no rollbackWindow, is not affected)
   good: none known
-  source: 'v1.10 does it no more: such a rollback is fast (rollout/sync.go:954, v1.10.1)'
+  source: v1.10 is not affected, because it fast-tracks such a rollback (rollout/sync.go:954, v1.10.1)
   runs:
   - drill: rollouts-catalogue-b
     cell: blue-green[3304,argo-rollouts=v1.7.2]
@@ -396,15 +396,15 @@ issues:
     cell: blue-green[3304 with promote --full,argo-rollouts=v1.9.2]
     shows: [active, promotions]
 - url: https://github.com/argoproj/argo-rollouts/issues/2939
-  about: a rollback inside rollbackWindow to pods that are still up walks the steps, and scales those pods
+  about: a rollback inside rollbackWindow to a ReplicaSet that is still running goes through all steps and rescales that ReplicaSet
   bad: v1.5.1
-  good: the 1.6 line since argoproj/argo-rollouts#2953
+  good: 1.6.x releases that include argoproj/argo-rollouts#2953
   runs:
   - drill: rollback-controls
     cell: rollback-window[old ReplicaSet running,argo-rollouts=v1.8.2]
     shows: [weights, canary-sizes]
 - url: https://github.com/argoproj/argo-rollouts/issues/4552
-  about: replicas changed during a blue-green update resize the active ReplicaSet before anything is promoted
+  about: changing replicas during a blue-green update resizes the active ReplicaSet before the promotion
   bad: v1.8.1 and later
   good: none known
   runs:
@@ -418,10 +418,10 @@ issues:
     cell: blue-green[4552,argo-rollouts=v1.10.1]
     shows: [active, size-v1, size-v2, missing]
 - url: https://github.com/argoproj/argo-rollouts/issues/3884
-  about: a VirtualService with one route that has a name is not written where the Rollout lists no routes
-  bad: October 2024, no release is named
-  good: no release is named (fixed in argoproj/argo-rollouts#4055; v1.9.0 by argoproj/argo-rollouts#4741, which calls v1.8.3 and v1.8.4 bad)
-  source: v1.8.3 is good (rollout/trafficrouting/istio/istio.go:915, v1.8.3); v1.8.2 lacks the lines
+  about: if the Rollout lists no routes, the controller does not update a VirtualService whose only route has a name
+  bad: version not specified (reported in October 2024)
+  good: v1.9.0 according to argoproj/argo-rollouts#4741, which lists v1.8.3 and v1.8.4 as affected (fixed in argoproj/argo-rollouts#4055)
+  source: v1.8.3 already has the fix (rollout/trafficrouting/istio/istio.go:915, v1.8.3), and v1.8.2 does not
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-routing[4055,argo-rollouts=v1.7.2]
@@ -439,7 +439,7 @@ issues:
     cell: canary-routing[4055,argo-rollouts=v1.10.1]
     shows: [weights]
 - url: https://github.com/argoproj/argo-rollouts/issues/4741
-  about: of several routes with names none is written where the Rollout lists no routes, and nothing says so
+  about: if the Rollout lists no routes and the VirtualService has several named routes, the controller updates none of them and reports no error
   bad: v1.9.0
   good: none known
   runs:
@@ -453,7 +453,7 @@ issues:
     cell: canary-routing[4055 with a managed route,argo-rollouts=v1.10.1]
     shows: [weights, promotions]
 - url: https://github.com/argoproj/argo-rollouts/issues/4486
-  about: a setHeaderRoute before any pod of the canary is there comes to nothing
+  about: a setHeaderRoute step has no effect if it runs before any canary pod exists
   bad: v1.8.3
   good: v1.7.2
   runs:
@@ -470,10 +470,10 @@ issues:
     cell: canary-routing[managed route,argo-rollouts=v1.10.1,header=first]
     shows: [header, header-at-pause]
 - url: https://github.com/argoproj/argo-rollouts/issues/4716
-  about: a managed route is gone for good when the canary's pods are restarted at a later pause
-  bad: May 2026, no release is named
-  good: closed as a duplicate of argoproj/argo-rollouts#4561, no release is named
-  source: 'it has another cause than the one that it was closed for: managed routes are removed while no pod of the canary is available (rollout/trafficrouting.go:217, v1.8.2), and made by their own step only'
+  about: a managed route is permanently removed if the canary pods restart during a later pause
+  bad: version not specified (reported in May 2026)
+  good: version not specified (closed as a duplicate of argoproj/argo-rollouts#4561)
+  source: the cause differs from that of argoproj/argo-rollouts#4561. The controller removes managed routes while no canary pod is available (rollout/trafficrouting.go:217, v1.8.2), and only the route's own step creates it
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-routing[4716,argo-rollouts=v1.7.2]
@@ -485,8 +485,8 @@ issues:
     cell: canary-routing[4716,argo-rollouts=v1.10.1]
     shows: [header, header-at-pause]
 - url: https://github.com/argoproj/argo-rollouts/issues/4561
-  about: a setHeaderRoute step is over without its route while a stable pod is missing
-  bad: open since December 2025, since argoproj/argo-rollouts#3878
+  about: while a stable pod is missing, a setHeaderRoute step completes without creating its route
+  bad: releases that include argoproj/argo-rollouts#3878 (open since December 2025)
   good: none known (fixes proposed in argoproj/argo-rollouts#4562 and argoproj/argo-rollouts#4697)
   runs:
   - drill: rollouts-catalogue-b
@@ -499,9 +499,9 @@ issues:
     cell: canary-routing[4561,argo-rollouts=v1.10.1]
     shows: [header, header-at-pause, steps]
 - url: https://github.com/argoproj/argo-rollouts/issues/3617
-  about: a third revision during a canary leaves the second's managed route leading to a Service without pods
-  bad: no release is named
-  good: since argoproj/argo-rollouts#3898
+  about: a third revision during a canary leaves the second revision's managed route pointing at a Service without pods
+  bad: version not specified
+  good: releases that include argoproj/argo-rollouts#3898
   runs:
   - drill: rollouts-catalogue-b
     cell: canary-routing[3617,argo-rollouts=v1.7.2]
@@ -512,10 +512,9 @@ issues:
   - drill: rollouts-catalogue-b
     cell: canary-routing[3617,argo-rollouts=v1.10.1]
     shows: [header, canary-to]
-# Kubernetes
 - url: https://github.com/argoproj/argo-rollouts/issues/4847
-  about: an autoscaler of an external metric takes the pods of a canary for a part of the size
-  bad: open since July 2026, no release is said to be without it
+  about: an HPA with an external metric counts the extra canary pods as part of the Rollout's size
+  bad: all known releases (open since July 2026)
   good: none known (fix proposed in argoproj/argo-rollouts#4868)
   runs:
   - drill: rollouts-catalogue-a
@@ -524,8 +523,9 @@ issues:
   - drill: rollouts-catalogue-a
     cell: canary-autoscaled[issue 4847 a canary pod is adopted,argo-rollouts=v1.10.1]
     shows: [replicas, excess]
+# Kubernetes
 - url: https://github.com/kubernetes/kubernetes/pull/22516
-  about: maxSurge and a percentage of maxUnavailable that both round to 0 mean one pod at a time, which is all of one
+  about: if maxSurge and a percentage maxUnavailable both round to 0, one pod may be unavailable, which is an outage for a single replica
   bad: all versions, by design
   good: none
   runs:
@@ -538,7 +538,7 @@ issues:
     cell: single-replica-restart[1 percent unavailable,kubernetes=v1.37.2]
     shows: [gap]
 - url: https://github.com/kubernetes/kubernetes/issues/66811
-  about: a budget of one available pod over a Deployment of one keeps a drain waiting for ever, as an eviction surges nothing
+  about: a PodDisruptionBudget with minAvailable 1 on a single-replica Deployment blocks a drain forever, because an eviction creates no surge pod
   bad: all versions, by design
   good: none
   runs:
@@ -555,9 +555,9 @@ issues:
     cell: eviction[one pod without a budget,kubernetes=v1.37.2]
     shows: [answers, outage, gap]
 - url: https://github.com/kubernetes/kubernetes/issues/72320
-  about: pods that are not ready cannot be evicted where their budget is spent, unless the budget says AlwaysAllow
+  about: unready pods cannot be evicted once their PodDisruptionBudget is exhausted, unless unhealthyPodEvictionPolicy is AlwaysAllow
   bad: all versions by default
-  good: AlwaysAllow, beta since 1.27
+  good: clusters that use AlwaysAllow (beta since 1.27)
   runs:
   - drill: evictions
     kubernetes: v1.37.2
@@ -568,7 +568,7 @@ issues:
     cell: eviction[crash loop with AlwaysAllow,kubernetes=v1.37.2]
     shows: [answers]
 - url: https://github.com/kubernetes/kubernetes/issues/95498
-  about: pods that are terminating count for nothing, so that more exist during an update than replicas and maxSurge
+  about: a Deployment does not count terminating pods, so more than replicas + maxSurge pods can exist during an update
   bad: all versions by default
   good: none
   runs:
@@ -577,9 +577,9 @@ issues:
     cell: rolling-update[lingering,kubernetes=v1.37.2]
     shows: [ceiling, existing, done-early]
 - url: https://github.com/kubernetes/kubernetes/issues/72775
-  about: an autoscaler takes the surge of an update for load and keeps it
-  bad: up to 1.18 for sure
-  good: unknown (fixes kubernetes/kubernetes#85027 and kubernetes/kubernetes#89465)
+  about: an HPA counts the surge pods of a rolling update as load and keeps the higher replica count
+  bad: at least up to 1.18
+  good: "unknown (fixes: kubernetes/kubernetes#85027 and kubernetes/kubernetes#89465)"
   runs:
   - drill: autoscaled-update
     kubernetes: v1.34.2
@@ -594,9 +594,9 @@ issues:
     cell: autoscaled-update[at the target,kubernetes=v1.37.2]
     shows: [replicas, excess]
 - url: https://github.com/kubernetes/kubernetes/issues/137409
-  about: with Parallel pod management a StatefulSet's broken pod of an older revision is never replaced
+  about: with Parallel pod management, a StatefulSet never replaces a broken pod of an older revision
   bad: v1.35.0 to v1.35.3
-  good: before; off from v1.35.4 and in 1.36; on again in 1.37 with a fix
+  good: releases before v1.35.0; v1.35.4 and later 1.35 releases and 1.36, which disable the feature; 1.37, which enables it with a fix
   runs:
   - drill: statefulsets
     kubernetes: v1.34.2
@@ -611,9 +611,9 @@ issues:
     cell: statefulset-partition[stuck and Parallel,kubernetes=v1.37.2]
     shows: [stuck-pod, rollback-pod, final-completed]
 - url: https://github.com/kubernetes/kubernetes/issues/86280
-  about: requests are lost when pods end, as the end of a pod and the news of it go their ways at the same time
+  about: requests fail when pods terminate, because the pod's shutdown and its removal from the endpoints run concurrently
   bad: all versions, by design
-  good: none (a preStop sleep spares them)
+  good: none (a preStop sleep avoids the failures)
   runs:
   - drill: shutdown
     cell: single-replica-restart[exit at once]
@@ -622,10 +622,10 @@ issues:
     cell: single-replica-restart[preStop sleep]
     shows: [lost, errors]
 - url: https://github.com/kubernetes/kubernetes/issues/134773
-  about: an upgrade of the control plane replaces the pods of StatefulSets that nobody touched
-  bad: from v1.33 or older to v1.34.0 or v1.34.1
+  about: a control plane upgrade restarts the pods of StatefulSets that did not change
+  bad: upgrades from v1.33 or older to v1.34.0 or v1.34.1
   good: v1.34.2
-  source: revisions are compared byte by byte (pkg/controller/history/controller_history.go:135, v1.34.1), and the template's creationTimestamp is no longer written as null. DaemonSets get a new revision too, also from v1.34.2 on, and keep their pods
+  source: revisions are compared byte by byte (pkg/controller/history/controller_history.go:135, v1.34.1), and the template's creationTimestamp is no longer serialized as null. DaemonSets also get a new revision, even in v1.34.2 and later, but keep their pods
   runs:
   - drill: kubernetes-upgrade
     cell: kubernetes-upgrade[1.33.4 to 1.34.0]
@@ -634,10 +634,10 @@ issues:
     cell: kubernetes-upgrade[1.33.4 to 1.34.3]
     shows: [StatefulSets under kube-controller-manager v1.34.3, DaemonSets under kube-controller-manager v1.34.3, disturbed]
 - url: https://github.com/kubernetes/kubernetes/issues/66385
-  about: each apply of a manifest with replicas takes away what the autoscaler has added
+  about: applying a manifest that sets replicas removes the pods that the HPA added
   bad: all versions, by design
-  good: none; a manifest without the field, whose first apply leaves one pod
-  source: without spec.behavior the autoscaler at most doubles at each look, so it comes back by 6 and 12
+  good: none (omit replicas from the manifest, but the first apply without it scales to one pod)
+  source: without spec.behavior, the HPA at most doubles the replicas in each sync, so it recovers through 6 and 12 replicas
   runs:
   - drill: applies
     cell: autoscaled-apply[field=kept]
@@ -649,35 +649,35 @@ issues:
     cell: autoscaled-apply[field=absent]
     shows: [replicas, overload]
 - url: https://github.com/kubernetes/kubernetes/issues/89820
-  about: two StatefulSets under one budget are updated together, and both pods go at the same time
+  about: two StatefulSets that share a PodDisruptionBudget are updated together, and both lose a pod at the same time
   bad: all versions, by design
   good: none
-  source: a budget binds evictions and no controller; pods that an update takes count against it
+  source: a PodDisruptionBudget limits evictions, not controllers. Pods that an update removes still count against it
   runs:
   - drill: applies
     cell: shared-budget[one pod each]
     shows: [floor, answer, short]
 # Istio
 - url: https://github.com/istio/istio/issues/34106
-  about: connections to the control plane are closed again and again, which is taken for a fault
+  about: proxy connections to istiod close periodically, which looks like a fault
   bad: all versions, by design
-  good: none needed
-  source: istiod ends each connection at 0.9 to 1.1 of its age. Of 30 minutes that is 27 to 33, as the times in the report are
+  good: not applicable
+  source: istiod closes each connection after 0.9 to 1.1 times the maximum connection age. For 30 minutes that is 27 to 33 minutes, which matches the report
   runs:
   - drill: istiod
     cell: istiod-scale-out[three to six]
     shows: [lives]
 - url: https://github.com/istio/istio/issues/57064
-  about: a proxy goes on holding a connection to a replica that went away without a word, and gets no updates
-  bad: no version is named
-  good: no release is named
-  source: keepalive of the stream notices after 10 to 40 s, as these proxies show. They are Reckon's, and a fault of pilot-agent would not show in them
+  about: a proxy keeps its connection to an istiod replica that disappeared without closing it, and receives no updates
+  bad: version not specified
+  good: version not specified
+  source: the stream's keepalive detects the dead replica after 10 to 40 s. The recorded proxies are simulated, so they would not show a bug in pilot-agent
   runs:
   - drill: istiod-ways
     cell: istiod-mass-eviction[hung]
     shows: [outage, last-outage, without-control-plane]
 - url: https://github.com/istio/istio/issues/11181
-  about: a new replica of the control plane gets its share of connections only when old ones reach their age
+  about: a new istiod replica gets its share of connections only when existing connections reach their maximum age
   bad: all versions, by design
   good: none
   runs:
@@ -685,9 +685,9 @@ issues:
     cell: istiod-scale-out[three to six]
     shows: [spread, even-again]
 - url: https://github.com/istio/istio/issues/35263
-  about: proxies that reconnect all at once are served by a rate limit, the last of them late
-  bad: before the limit; a default of 100 a second is said to be too much
-  good: a limit of 25 a second, the default since istio/istio#37094
+  about: when many proxies reconnect at the same time, istiod's rate limit delays the last ones
+  bad: releases with a default limit of 100 requests per second, which is reported as too high, or with no limit
+  good: releases with a default limit of 25 requests per second (since istio/istio#37094)
   runs:
   - drill: istiod-incident
     cell: istiod-mass-eviction[the usual limit]

@@ -38,7 +38,7 @@ func main() {
 func renew(out io.Writer, from, baselines string) error {
 	recordings, err := filepath.Glob(filepath.Join(from, engine.RunsDir, "*Z-*", engine.RecordingFile))
 	if err != nil || len(recordings) == 0 {
-		return fmt.Errorf("no runs in %s (%v)", from, err)
+		return fmt.Errorf("no runs found in %s (%v)", from, err)
 	}
 	for _, file := range recordings {
 		run := engine.RunDir(filepath.Dir(file))

@@ -91,9 +91,9 @@ func Load(source string, text []byte) (*Catalogue, error) {
 func (c *Catalogue) checkCase(s CoverageCase, at strictyaml.Node) error {
 	switch {
 	case s.Description == "":
-		return at.Errorf("what is missing")
+		return at.Errorf(`the field "what" is missing`)
 	case len(s.CoveringRows) == 0 && s.NotCovered == "":
-		return at.Errorf("rows or lacks is missing: what covers it, or why does nothing?")
+		return at.Errorf("rows or lacks is missing: list the covering rows, or explain why there are none")
 	}
 	for i, name := range s.CoveringRows {
 		if _, err := c.row(name); err != nil {
@@ -105,7 +105,7 @@ func (c *Catalogue) checkCase(s CoverageCase, at strictyaml.Node) error {
 
 func (c *Catalogue) checkExplanation(e MismatchExplanation, at strictyaml.Node) error {
 	if len(e.Cells) == 0 || len(e.ClaimAndGuardIDs) == 0 || e.Reason == "" || e.UpstreamSource == "" {
-		return at.Errorf("expected cells, of, why and source")
+		return at.Errorf(`expected the fields "cells", "of", "why" and "source"`)
 	}
 	i := slices.IndexFunc(c.tables, func(t table) bool { return t.drill == e.Drill })
 	if i < 0 {
@@ -215,7 +215,7 @@ func planTable(name, component string, kubernetes []string) (table, error) {
 		}
 		r := t.at(without(c.Name, component+"="+version), c.Scenario)
 		if _, twice := r.cells[version]; twice {
-			return table{}, fmt.Errorf("the cells of %s have the version %s twice", r.name, version)
+			return table{}, fmt.Errorf("row %s has two cells with version %s", r.name, version)
 		}
 		r.cells[version] = c
 	}

@@ -161,7 +161,7 @@ func TestExplanationsMustMatchMismatches(t *testing.T) {
 	}{
 		"a claim that broke": {list, recorded(t, broken),
 			cell + `: exposure was predicted as "100, first at 2 available" and observed as "100, first at 1 | 2": disagreements has no explanation of it`},
-		"a claim that nobody can tell": {list, recorded(t, func(v *judge.Verdict) { v.Claims[0].Status = judge.Inconclusive }),
+		"an inconclusive claim": {list, recorded(t, func(v *judge.Verdict) { v.Claims[0].Status = judge.Inconclusive }),
 			cell + ": weights was predicted"},
 		"a guard that broke by more": {list, recorded(t, worst(11, judge.StatusBroken)),
 			cell + `: overload was predicted as "worst 10" and observed as "worst 11"`},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 )
 
@@ -50,18 +51,20 @@ func (a versionGroup) describe(ids []string) string {
 	var out []string
 	s := a[0]
 	for _, id := range ids {
-		if text := s.predicted(id); text != "" && !slices.Contains(s.unsafe(), id) {
-			out = append(out, trackrecord.EscapeTableCell(id+" "+text)+s.observedSuffix(id))
+		if s.predicted(id) != "" && !slices.Contains(s.unsafe(), id) {
+			out = append(out, trackrecord.EscapeTableCell(s.describePrediction(id))+s.observedSuffix(id))
 		}
 	}
 	for _, id := range s.unsafe() {
-		out = append(out, fmt.Sprintf("**%s %s**", id, number(a.worst(id))))
+		label := s.label(id)
+		out = append(out, fmt.Sprintf("**%s: %s**", label.Title, judge.FormatValue(a.worst(id), label.Unit)))
 	}
 	if len(s.runs) == 0 {
 		out = append(out, trackrecord.NotRunLabel)
 	}
 	if ids := s.differs(); len(ids) > 0 {
-		out = append(out, fmt.Sprintf("%s [not as predicted](#where-they-differ)", trackrecord.EscapeTableCell(strings.Join(ids, ", "))))
+		titles := lists.Map(ids, func(id string) string { return s.label(id).Title })
+		out = append(out, trackrecord.EscapeTableCell(strings.Join(titles, ", "))+": [not as predicted](#prediction-mismatches)")
 	}
 	return strings.Join(out, "; ")
 }

@@ -17,16 +17,18 @@ import (
 	"reckon.dev/reckon/scenarios"
 )
 
-const head = `# What %[1]s does, by version
+const head = `# %[1]s behavior by version
 
-Look for the scenario, then for the cell, then for your version.
+This page shows how each version of %[1]s behaved in Reckon's test cases. Find the [scenario](../docs/scenarios.md), then
+the case, then your version.
 
-- *all* versions do the same, or each has its line. The words are ids of claims, which [the scenario's page](../docs/scenarios.md) explains, and what was seen.
-- A guard in bold, such as **overload 20**, is the worst value where it is above the limit: an outcome that is unsafe.
-- A number such as #3941 leads to the public report that the cell shows.
-- Real controllers were recorded doing it, as predicted, unless a line says otherwise.
+- "all" means that every tested version behaved the same.
+- A result in bold, such as **Load per pod: 20x**, is the worst value of a measure that exceeded its safety limit.
+- In a result, v1, v2 and v3 are successive revisions of the test application, and arrows show how a value changed over time.
+- A number such as #3941 links to the public bug report that the case reproduces.
+- Results are predictions that a recording of the real controller confirmed, unless marked "not run" or "not as predicted".
 
-Made of [%[2]s](%[2]s) and of the verdicts in [baselines](baselines/README.md) by ` + "`make track-record`" + `.
+` + "`make track-record`" + ` generates this page from [%[2]s](%[2]s) and the [recordings](baselines/README.md).
 
 `
 
@@ -92,7 +94,7 @@ func (p page) checkKeyClaimsExist() error {
 		all := made.ids(nil)
 		for _, id := range ids {
 			if !slices.Contains(all, id) {
-				errs = append(errs, fmt.Errorf("tells: %s makes no claim %q%s", name, id, suggest.DidYouMean(id, all)))
+				errs = append(errs, fmt.Errorf("tells: scenario %s has no claim %q%s", name, id, suggest.DidYouMean(id, all)))
 			}
 		}
 	}
@@ -118,7 +120,7 @@ func (p page) checkExplanations() error {
 					name := t.drill + "/" + s.cell.Name + "/" + id
 					if !explained[name] {
 						errs = append(errs,
-							fmt.Errorf("%s of %s: %s was predicted as %q and observed as %q: disagreements has no explanation of it",
+							fmt.Errorf("%s of %s: %s was predicted as %q and observed as %q: add an explanation under disagreements",
 								s.cell.Name, t.drill, id, s.predicted(id), s.observed(id)))
 					}
 					delete(explained, name)
@@ -131,7 +133,7 @@ func (p page) checkExplanations() error {
 			for _, id := range e.ClaimAndGuardIDs {
 				if explained[e.Drill+"/"+cell+"/"+id] {
 					errs = append(errs,
-						fmt.Errorf("disagreements explains %s of %s of %s, where no recording differs from its prediction",
+						fmt.Errorf("disagreements explains %s of %s of %s, but it matches its prediction; remove the entry",
 							id, cell, e.Drill))
 				}
 			}
@@ -147,8 +149,9 @@ func (p page) summary(b *strings.Builder) {
 	cells := slices.Concat(rows...)
 	run := lists.Count(cells, func(s cellResult) bool { return len(s.runs) > 0 })
 	differ := lists.Count(cells, func(s cellResult) bool { return len(s.differs()) > 0 })
-	fmt.Fprintf(b, "%d cells in %d rows, %d of them with versions that differ. Recorded: %d; as predicted: %d; otherwise: %d.\n\n",
-		len(cells), len(rows), lists.Count(rows, p.differ), run, run-differ, differ)
+	fmt.Fprintf(b, "Versions differ in %d of %d cases. Each combination of a case and a version is a cell, and there are %d cells.\n",
+		lists.Count(rows, p.differ), len(rows), len(cells))
+	fmt.Fprintf(b, "Recorded: %d; as predicted: %d; not as predicted: %d.\n\n", run, run-differ, differ)
 }
 
 func (p page) differ(l rowResults) bool {
@@ -190,7 +193,7 @@ func label(cell string) string {
 
 // index writes the table of contents.
 func (p page) index(b *strings.Builder, sections []section) {
-	trackrecord.WriteTableHeader(b, "Scenario", "What it does", "Cells", "Versions differ in")
+	trackrecord.WriteTableHeader(b, "Scenario", "Description", "Cases", "Cases where versions differ")
 	for _, s := range sections {
 		differ := lists.Count(s.lines, p.differ)
 		trackrecord.WriteTableRow(b, fmt.Sprintf("[%s](#%s)", s.scenario, s.scenario), s.summary(),
@@ -210,7 +213,7 @@ func (s section) summary() string {
 func (p page) section(b *strings.Builder, s section) {
 	recorded := lists.Map(s.drills, func(drill string) string { return fmt.Sprintf("[%s](baselines/%s)", drill, drill) })
 	fmt.Fprintf(b, "\n## %s\n\n%s Recordings: %s.\n\n", s.scenario, sentence(s.summary()), strings.Join(recorded, ", "))
-	trackrecord.WriteTableHeader(b, "Cell", "Versions", "What they do")
+	trackrecord.WriteTableHeader(b, "Case", "Versions", "Result")
 	for i, name := range s.rows {
 		l, keyClaims := s.lines[i], p.KeyClaimsByScenario[s.scenario]
 		apart := l.distinguishingIDs(keyClaims)
@@ -236,7 +239,7 @@ func (p page) issueLinks(l rowResults) string {
 // sentence capitalizes a summary and adds a period.
 func sentence(summary string) string {
 	text := strings.ToUpper(summary[:1]) + summary[1:]
-	if !strings.HasSuffix(text, "?") {
+	if !strings.HasSuffix(text, "?") && !strings.HasSuffix(text, ".") {
 		text += "."
 	}
 	return text
@@ -244,12 +247,12 @@ func sentence(summary string) string {
 
 // differences writes the section that explains why some recordings differ from their prediction.
 func (p page) differences(b *strings.Builder) {
-	b.WriteString("\n## Where they differ\n\n")
+	b.WriteString("\n## Prediction mismatches\n\n")
 	if len(p.ExplainedMismatches) == 0 {
-		b.WriteString("Nowhere: every committed recording is as predicted.\n")
+		b.WriteString("None: every committed recording matches its prediction.\n")
 		return
 	}
-	trackrecord.WriteTableHeader(b, "Cells", "Of", "Why", "Source")
+	trackrecord.WriteTableHeader(b, "Cells", "Claim or guard", "Explanation", "Upstream source")
 	for _, e := range p.ExplainedMismatches {
 		trackrecord.WriteTableRow(b, trackrecord.EscapeTableCell(strings.Join(e.Cells, "; ")+" of "+e.Drill),
 			trackrecord.EscapeTableCell(strings.Join(e.ClaimAndGuardIDs, ", ")),
@@ -263,8 +266,8 @@ func (p page) coverage(b *strings.Builder) {
 	if len(p.CoverageCases) == 0 {
 		return
 	}
-	b.WriteString("\n## By situation\n\n")
-	trackrecord.WriteTableHeader(b, "Situation", "Cells", "Not covered")
+	b.WriteString("\n## Coverage\n\n")
+	trackrecord.WriteTableHeader(b, "Situation", "Cases that cover it", "Not covered")
 	for _, s := range p.CoverageCases {
 		trackrecord.WriteTableRow(b, trackrecord.EscapeTableCell(s.Description), cmp.Or(listByScenario(s.CoveringRows), "none"),
 			trackrecord.EscapeTableCell(s.NotCovered))

@@ -18,14 +18,19 @@ type cellResult struct {
 	// representative is the run to display: the first that differs from its prediction, or else the
 	// first. If the cell was not run, it holds only the prediction.
 	representative trackrecord.Baseline
+	// prediction supplies the titles and units of the claims and guards.
+	prediction judge.Verdict
 }
 
 func resultOf(c plan.Cell, recorded []trackrecord.Baseline) (cellResult, error) {
-	s := cellResult{cell: c, runs: trackrecord.BaselinesForCell(c, recorded)}
+	prediction, err := trackrecord.PredictedVerdict(c)
+	if err != nil {
+		return cellResult{}, err
+	}
+	s := cellResult{cell: c, runs: trackrecord.BaselinesForCell(c, recorded), prediction: prediction}
 	if len(s.runs) == 0 {
-		v, err := trackrecord.PredictedVerdict(c)
-		s.representative.Verdict = v
-		return s, err
+		s.representative.Verdict = prediction
+		return s, nil
 	}
 	i := slices.IndexFunc(s.runs, func(r trackrecord.Baseline) bool { return len(disagreements(r.Verdict)) > 0 })
 	s.representative = s.runs[max(i, 0)]
@@ -105,7 +110,19 @@ func (s cellResult) observedSuffix(id string) string {
 	if i < 0 || s.predicted(id) == s.observed(id) || len(s.runs) == 0 || s.representative.Verdict.Claims[i].Status == judge.StatusHeld {
 		return ""
 	}
-	return ", observed " + trackrecord.EscapeTableCell(s.observed(id))
+	return ", observed " + trackrecord.EscapeTableCell(judge.FormatClaimValue(s.observed(id), s.label(id).Unit))
+}
+
+func (s cellResult) label(id string) trackrecord.Label { return trackrecord.LabelOf(s.prediction, id) }
+
+// describePrediction returns the title of a claim or guard and its predicted value with the unit.
+// The ID must have a prediction.
+func (s cellResult) describePrediction(id string) string {
+	label, v := s.label(id), s.representative.Verdict
+	if i := claimAt(v, id); i >= 0 {
+		return label.Title + ": " + judge.FormatClaimValue(v.Claims[i].Predicted, label.Unit)
+	}
+	return label.Title + ": " + judge.FormatValue(*v.Guards[guardAt(v, id)].PredictedWorst, label.Unit)
 }
 
 // unsafe returns the IDs of the exceeded guards. It uses the prediction if the cell was not run.

@@ -15,8 +15,10 @@ import (
 
 const indexHead = `# Recordings of real controllers
 
-A folder for each drill, and in it a directory for each run, by the names of its cell: the recording, and the verdict that today's models
-give. This page is made by ` + "`make track-record`" + `.
+This directory has one folder per drill and, inside it, one directory per run. Each run has a recording and the verdict that Reckon
+computes from it. ` + "`make track-record`" + ` generates this page.
+
+You can read, re-evaluate and compare the recordings without a cluster:
 
 ` + "```sh" + `
 reckon report results/baselines/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1
@@ -27,20 +29,25 @@ reckon compare results/baselines/rollback-versions@argo-rollouts=v1.8.2 results/
 `
 
 const indexTail = `
-## What is committed, and how it is renewed
+## Which runs are committed
 
-- A run of each cell that a page tells of or a test reads. The [catalogue](../catalogue.md) and the [track record](../track-record.md) are made of
-  verdicts, gates and bisections of recordings.
-- Recordings are for ever: every later version opens and judges them. Tests judge a fourth of them, ` + "`make test-wide`" + ` all.
-- ` + "`make baselines`" + ` runs the drills again, on a machine that does nothing else; ` + "`make baselines-rollouts`" +
-	` and others do a part. A run that
-  has the same cell, controller version, predictions and results as the committed one does not replace it. So most recordings are
-  from Kubernetes v1.37.2, although the drills run on the default version.
-- One drill: ` + "`reckon run DRILL --results bin/baselines`" + `, then ` + "`go run ./results/renew bin/baselines`" +
-	` and ` + "`make track-record`" + `.
-- After a change of a model: ` + "`go test ./scenarios -run TestBaselines -update`" +
-	` writes the verdicts anew, and their diff says what changed.
-- A recording whose drill or cell is gone is to be deleted: a test names it.
+The repository keeps a run of each cell that a test or a page uses, such as the [catalogue](../catalogue.md) and the
+[track record](../track-record.md). Every later version of Reckon must be able to open and evaluate these recordings.
+The normal tests evaluate a quarter of them, and ` + "`make test-wide`" + ` evaluates all.
+
+## Update the recordings
+
+| Task | Command |
+| --- | --- |
+| Record all drills again, on an idle machine | ` + "`make baselines`" + ` |
+| Record one group of drills | ` + "`make baselines-rollouts`" + `, or another ` + "`baselines-*`" + ` target |
+| Record one drill | ` + "`reckon run DRILL --results bin/baselines && go run ./results/renew bin/baselines && make track-record`" + ` |
+| Update the verdicts after a change to a model, then review their diff | ` + "`make expected-results`" + ` |
+
+A new run replaces a committed one only if its cell, controller version, predictions or results differ. That is why most recordings
+are from Kubernetes v1.37.2, although the drills run on the default version.
+
+When you remove a drill or a cell, delete its recordings too. A test reports any that remain.
 `
 
 // WriteRecordingIndex writes a Markdown index of the recordings. It fails if a recording's cell is no longer
@@ -48,7 +55,7 @@ const indexTail = `
 func WriteRecordingIndex(w io.Writer, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(indexHead)
-	WriteTableHeader(&b, "Folder", "Drill", "Recordings", "As predicted")
+	WriteTableHeader(&b, "Drill", "Description", "Recordings", "Matched the prediction")
 	plans := planCache{}
 	byDrill := map[string][]Baseline{}
 	for _, r := range recorded {

@@ -66,7 +66,7 @@ func LoadIssues(source string, text []byte) ([]Issue, error) {
 				return nil, at.Find("runs").Index(j).Errorf("%v", err)
 			}
 			if len(run.ClaimAndGuardIDs) == 0 {
-				return nil, at.Find("runs").Index(j).Errorf("shows is missing: which claims and guards are about the issue?")
+				return nil, at.Find("runs").Index(j).Errorf("shows is missing: list the claims and guards that demonstrate the issue")
 			}
 		}
 	}

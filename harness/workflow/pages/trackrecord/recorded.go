@@ -56,11 +56,12 @@ func PredictedVerdict(c plan.Cell) (judge.Verdict, error) {
 	}
 	v := judge.Verdict{Drill: c.Drill, Cell: c.Name, Scenario: c.Scenario, Model: p.Model}
 	for _, claim := range p.Claims {
-		v.Claims = append(v.Claims,
-			judge.ClaimResult{ID: claim.ID, Sentence: claim.Sentence, Basis: claim.Basis, Predicted: claim.Check.Predicted()})
+		v.Claims = append(v.Claims, judge.ClaimResult{ID: claim.ID, Title: claim.Title, DisplayUnit: p.ClaimUnit(claim),
+			Sentence: claim.Sentence, Basis: claim.Basis, Predicted: claim.Check.Predicted()})
 	}
 	for _, guard := range p.Guards {
-		v.Guards = append(v.Guards, judge.GuardResult{ID: guard.ID, Sentence: guard.Sentence, Limit: guard.Limit, PredictedWorst: guard.PredictedWorst})
+		v.Guards = append(v.Guards, judge.GuardResult{ID: guard.ID, Title: guard.Title, Unit: p.SeriesUnit(guard.Series),
+			Sentence: guard.Sentence, Limit: guard.Limit, PredictedWorst: guard.PredictedWorst})
 	}
 	return v, nil
 }

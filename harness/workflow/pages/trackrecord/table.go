@@ -8,17 +8,22 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 const head = `# Track record
 
-Public reports of what controllers do, and what real controllers were recorded doing in the cells of drills that show them. What was
-seen is what was predicted, unless *predicted* says otherwise; of a cell that was not run it is today's model's word.
-The commands use the drill's Kubernetes version. Each linked verdict names the version that it was recorded on.
+This page compares public bug reports with recordings of real controllers. Each section lists the test cases (cells) that reproduce
+one report, their results, and the commands to run them again.
 
-Made of [public-issues.yaml](public-issues.yaml) and of the verdicts in [baselines](baselines/README.md) by ` + "`make track-record`" + `.
+- A result matched Reckon's prediction unless a different predicted value follows it in parentheses.
+- A result in bold exceeded its safety limit.
+- A cell marked "not run" has no recording and shows only the prediction.
+- In a result, v1, v2 and v3 are successive revisions of the test application, and arrows show how a value changed over time.
+- The commands use the drill's Kubernetes version. Each linked recording states the version that it ran on.
+
+` + "`make track-record`" + ` generates this page from [public-issues.yaml](public-issues.yaml)
+and the [recordings](baselines/README.md).
 
 `
 
@@ -30,7 +35,7 @@ const NotRunLabel = "not run"
 func WriteIssuesPage(w io.Writer, issues []Issue, recorded []Baseline) error {
 	var b strings.Builder
 	b.WriteString(head)
-	WriteTableHeader(&b, "Report", "What happens")
+	WriteTableHeader(&b, "Report", "Problem")
 	for _, issue := range issues {
 		WriteTableRow(&b, fmt.Sprintf("[%s](#%s)", issue.short(), issue.anchor()), EscapeTableCell(issue.Summary))
 	}
@@ -44,17 +49,17 @@ func WriteIssuesPage(w io.Writer, issues []Issue, recorded []Baseline) error {
 }
 
 func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
-	fmt.Fprintf(b, "\n## %s\n\n[The report](%s): %s.\n\n- Bad: %s.\n- Good: %s.\n", i.short(), i.URL, i.Summary,
-		i.AffectedVersion, i.UnaffectedVersion)
+	fmt.Fprintf(b, "\n## %s\n\n[Reported problem](%s): %s.\n\n- Reported as affected: %s.\n- Reported as not affected: %s.\n",
+		i.short(), i.URL, i.Summary, i.AffectedVersion, i.UnaffectedVersion)
 	if i.ContradictingSource != "" {
-		fmt.Fprintf(b, "- The source says: %s.\n", i.ContradictingSource)
+		fmt.Fprintf(b, "- According to the source code: %s.\n", i.ContradictingSource)
 	}
 	if len(i.ReproducingCells) == 0 {
-		b.WriteString("\nNo drill shows it yet.\n")
+		b.WriteString("\nNo drill reproduces this report yet.\n")
 		return nil
 	}
 	b.WriteString("\n")
-	WriteTableHeader(b, "Cell", "Seen")
+	WriteTableHeader(b, "Cell", "Result")
 	var commands []string
 	for _, run := range i.ReproducingCells {
 		observed, err := run.describe(recorded)
@@ -75,52 +80,54 @@ func (i Issue) write(b *strings.Builder, recorded []Baseline) error {
 // describe returns a cell's observed results with a link to the recording, or its prediction if it
 // was not run.
 func (r IssueCell) describe(recorded []Baseline) (string, error) {
+	predicted, err := PredictedVerdict(r.cell)
+	if err != nil {
+		return "", err
+	}
 	runs := BaselinesForCell(r.cell, recorded)
 	if len(runs) == 0 {
-		predicted, err := PredictedVerdict(r.cell)
-		if err != nil {
-			return "", err
-		}
-		parts, err := describeResults(predicted, r.ClaimAndGuardIDs, false)
+		parts, err := describeResults(predicted, predicted, r.ClaimAndGuardIDs, false)
 		return strings.Join(append([]string{NotRunLabel}, parts...), "; "), err
 	}
-	parts, err := describeResults(runs[0].Verdict, r.ClaimAndGuardIDs, true)
+	parts, err := describeResults(runs[0].Verdict, predicted, r.ClaimAndGuardIDs, true)
 	return strings.Join(append(parts, link(runs)), "; "), err
 }
 
 // link returns a Markdown link to the first recording.
 func link(runs []Baseline) string {
-	text := fmt.Sprintf("[recorded](%s)", runs[0].Dir)
+	text := fmt.Sprintf("[recording](%s)", runs[0].Dir)
 	if n := len(runs); n > 1 {
-		text += fmt.Sprintf(", first of %d", n)
+		text += fmt.Sprintf(" (first of %d runs)", n)
 	}
 	return text
 }
 
-// describeResults formats the observed value of each given claim and guard. It adds the prediction
-// if that differs or the cell was not run.
-func describeResults(v judge.Verdict, ids []string, ran bool) ([]string, error) {
+// describeResults formats the observed value of each given claim and guard of v, with the titles and
+// units from labels. It adds the prediction if that differs or the cell was not run.
+func describeResults(v, labels judge.Verdict, ids []string, ran bool) ([]string, error) {
 	var out []string
 	for _, id := range ids {
 		claim := slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.ID == id })
 		guard := slices.IndexFunc(v.Guards, func(g judge.GuardResult) bool { return g.ID == id })
+		label := LabelOf(labels, id)
 		var observed, predicted string
 		switch {
 		case claim >= 0:
 			c := v.Claims[claim]
-			observed, predicted = c.Observed+statusSuffix(c.Status), c.Predicted
+			observed = judge.FormatClaimValue(c.Observed, label.Unit) + statusSuffix(c.Status)
+			predicted = judge.FormatClaimValue(c.Predicted, label.Unit)
 		case guard >= 0:
-			observed, predicted = worst(v.Guards[guard]), expected(v.Guards[guard])
+			observed, predicted = worst(v.Guards[guard], label.Unit), expected(v.Guards[guard], label.Unit)
 		default:
 			return nil, fmt.Errorf("the verdict has no claim or guard %q", id)
 		}
 		switch {
 		case !ran:
 			observed = "predicted " + predicted
-		case predicted != "" && !strings.HasPrefix(observed, predicted):
+		case predicted != "" && !strings.HasPrefix(strings.TrimPrefix(observed, "**"), predicted):
 			observed += " (predicted " + predicted + ")"
 		}
-		out = append(out, EscapeTableCell(id+" "+observed))
+		out = append(out, EscapeTableCell(label.Title+": "+observed))
 	}
 	return out, nil
 }
@@ -134,25 +141,27 @@ func statusSuffix(s judge.Status) string {
 }
 
 // expected returns a guard's predicted worst value, or "".
-func expected(g judge.GuardResult) string {
+func expected(g judge.GuardResult, unit string) string {
 	if g.PredictedWorst == nil {
 		return ""
 	}
-	return number(*g.PredictedWorst)
+	return judge.FormatValue(*g.PredictedWorst, unit)
 }
 
-func worst(g judge.GuardResult) string {
+// worst returns a guard's worst observed value, in bold and with its duration if it exceeded the limit.
+func worst(g judge.GuardResult, unit string) string {
 	switch {
 	case g.Worst == nil:
-		return "nothing seen"
+		return "no data"
 	case g.Status != judge.StatusBroken:
-		return number(*g.Worst)
+		return judge.FormatValue(*g.Worst, unit)
 	}
-	return fmt.Sprintf("%s, above %s for %s s", number(*g.Worst), number(g.Limit), number(g.SecondsAboveLimit))
+	value, duration := judge.FormatValue(*g.Worst, unit), judge.FormatValue(g.SecondsAboveLimit, "s")
+	if unit == judge.UnitYesNo {
+		return fmt.Sprintf("**%s** for %s", value, duration)
+	}
+	return fmt.Sprintf("**%s**, above the limit of %s for %s", value, judge.FormatValue(g.Limit, unit), duration)
 }
-
-// number prints a value without needless digits.
-func number(v float64) string { return series.Number(v).String() }
 
 // short returns the issue as owner/name#number.
 func (i Issue) short() string {
