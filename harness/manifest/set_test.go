@@ -338,7 +338,7 @@ func TestAFileIsAFleet(t *testing.T) {
 	if err != nil || rollouts(f) != "a" || f.Rollouts[0].Location() != "export.txt:1" {
 		t.Errorf("%+v, %v", f, err)
 	}
-	for path, want := range map[string]string{"gone": "no such file or directory", "*.yaml": "the shell does not expand ~ or * after ="} {
+	for path, want := range map[string]string{"gone": "no such file or directory", "*.yaml": "so the path was used literally)"} {
 		if _, err := Read(filepath.Join(dir, path), "drill"); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)
 		}

@@ -58,7 +58,7 @@ func fakeDiscovery(args []string) int {
 		fmt.Println("panic: no idea")
 		return 3
 	case "never":
-		select {}
+		time.Sleep(time.Hour) // an empty select would trip the deadlock detector
 	}
 	term := make(chan os.Signal, 1)
 	signal.Notify(term, syscall.SIGTERM)
