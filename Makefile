@@ -1,9 +1,9 @@
-# Two commands from a fresh machine: `make drill` and `make test`.
+# On a fresh machine, start with `make drill` and `make test`.
 GO ?= go
 RECKON := bin/reckon
-# What `reckon version` orders by: the latest tag, the commit and its time.
+# `reckon version` derives its version from the latest tag, the commit and the commit time.
 CLI := reckon.dev/reckon/harness/cli
-# -s -w: no tables for debuggers; stack traces stay.
+# -s -w drops debugger tables but keeps stack traces.
 STAMP := -s -w -X $(CLI).revision=$(shell git describe --tags --match 'v[0-9]*' --long --always --dirty --abbrev=12 2>/dev/null) -X $(CLI).revisionTime=$(shell git log -1 --format=%ct 2>/dev/null)
 # Go's own default for GOPROXY, for machines that have Reckon but no Go.
 STAMP += -X reckon.dev/reckon/harness/infra/toolchain.defaultModuleProxy=$(shell sed -n 's/^GOPROXY=//p' "$$($(GO) env GOROOT)/go.env")
@@ -11,7 +11,7 @@ COMPONENTS := $(CURDIR)/bin/components
 
 .PHONY: install dist build drill drill-kind test test-wide test-random test-race test-nodes test-kind unit components kind-components kind-node lint bench nightly digests pages pictures track-record expected-results test-recordings baselines baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind clean
 
-# As components are built: so all of it shares what the compiler has cached.
+# Use the same compiler flags as component builds, so that both share the build cache.
 GCFLAGS := $(shell sed -n 's/^[a-z].*/"-gcflags=&"/p' harness/infra/toolchain/gcflags)
 SHARED := CGO_ENABLED=0 GOGC=$${GOGC:-400} GOFLAGS='$(strip $(shell $(GO) env GOFLAGS) -trimpath $(GCFLAGS))'
 
@@ -28,32 +28,32 @@ FORCE:
 drill: build
 	$(RECKON) run default
 
-# Real pods, istiod and Argo Rollouts in containers: wants a container engine, and
-# builds what no registry gives (docs/real-pods.md).
+# Runs real pods, istiod and Argo Rollouts in containers. It needs a container engine, and builds
+# the images that it cannot pull (docs/real-pods.md).
 drill-kind: build
 	$(RECKON) run kind
 
-# How much of the tests: quick, long or wide (docs/contributing.md).
+# The test tier: quick, long or wide (docs/contributing.md).
 TIER = quick
 $(if $(filter quick long wide,$(TIER)),,$(error TIER=$(TIER): expected quick, long or wide))
 export RECKON_TEST_TIER = $(TIER)
 
-# Programs of the integration tests, built or taken from the cache.
+# Builds the binaries for the integration tests, or takes them from the cache.
 components: build
 	$(RECKON) build --into $(COMPONENTS) etcd kwok kubernetes argo-rollouts $(if $(filter quick,$(TIER)),,istiod traffic)
 	$(if $(filter quick,$(TIER)),,$(RECKON) build argo-rollouts@v1.9.2)
 
-# What real clusters need beside them.
+# The additional components that kind clusters need.
 kind-components: build
 	$(RECKON) build kind-node istiod argo-rollouts traffic
 
-# The image of real clusters' nodes, which their tests want (as root; docs/real-pods.md).
+# The kind node image. Building it needs root (docs/real-pods.md).
 kind-node: build
 	$(RECKON) build kind-node
 
-# A test waits until what it waits for has come: only a hang takes as long as the timeout.
-# Not vetted here: that is lint's, and would look through every dependency anew.
-# Property tests draw the same cases everywhere; RAPID_SEED=0 draws new ones.
+# Tests wait for conditions, so only a hang reaches the timeout. Vet is off because `make lint` runs
+# it, and it would analyze all dependencies again. Property tests use a fixed seed; RAPID_SEED=0
+# picks a random one.
 export RAPID_SEED ?= 1
 # Selects the quarter of the recordings that is judged again; 0 to 3 repeats a selection.
 RECKON_TEST_SAMPLE ?= $(shell git rev-list --count HEAD 2>/dev/null)
@@ -61,8 +61,8 @@ export RECKON_TEST_SAMPLE
 TEST = $(GO) test -vet off -timeout $(if $(filter wide,$(TIER)),4h,1h)
 WITH_COMPONENTS := RECKON_TEST_BINARIES=$(COMPONENTS) RECKON=$(CURDIR)/$(RECKON)
 
-# Those with clusters first, and two packages more than there are cores: while they wait,
-# the others compute.
+# Packages that start clusters go first. They mostly wait, so two more packages than cores run at
+# once.
 test: components
 	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p $$(($$(nproc) + 2)) ./harness/cli ./harness/workflow/engine ./...
 
@@ -81,34 +81,34 @@ test-random: build
 	$(SHARED) $(GO) run ./drills/random -version $(RANDOM_ON) -seed $(RANDOM_SEED) > bin/random.yaml
 	$(RECKON) run bin/random.yaml --version argo-rollouts=$(RANDOM_ON) --parallel 5
 
-# Packages whose goroutines share memory. Programs that they start have no race detector.
+# Runs the concurrent packages with the race detector. It does not cover the programs that they
+# start.
 test-race: TIER = long
 test-race: components
 	RECKON_TEST_BINARIES=$(COMPONENTS) $(TEST) -race ./harness/cli ./harness/workflow/executor ./harness/workflow/progress ./harness/workflow/lookup ./harness/workflow/upgrade \
 	  ./harness/infra/cluster/... ./harness/infra/component/... \
 	  ./harness/workflow/engine ./harness/infra/process ./harness/recording/recorder ./harness/recording ./harness/scenario/driver ./harness/workflow/suite ./harness/infra/toolchain ./harness/infra/traffic/...
 
-# Clusters of real nodes and the components in them, one package after the other: two
-# cores are few.
+# Tests kind clusters and their components, one package at a time so that two cores are enough.
 WITH_KIND := RECKON_TEST_KIND=$(CURDIR)/$(RECKON)
 test-nodes: kind-components
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 ./harness/infra/cluster/kind ./harness/infra/component/componenttest
 
-# The same, drills on real pods, and a campaign as a Job.
+# Also runs drills on real pods, and a campaign as a Job.
 test-kind: TIER = wide
 test-kind: test-nodes
 	$(SHARED) $(WITH_KIND) $(TEST) -p 1 -count 1 -run Pods ./harness/workflow/engine .
 	$(SHARED) $(WITH_KIND) $(TEST) -count 1 -run AsAJob ./harness/cli
 
-# Digests of all releases that shipped drills name, as their makers publish them today.
+# Refreshes the pinned digests of all releases that the built-in drills use.
 VERSIONS = $(sort $(shell grep -hoE $(1) drills/*.yaml))
 digests: build
 	rm -rf bin/digests
-	$(RECKON) build --cache bin/digests --from release etcd kwok kubernetes argo-rollouts \
+	$(RECKON) build --cache bin/digests --source release etcd kwok kubernetes argo-rollouts \
 	  $(addprefix kubernetes@,$(call VERSIONS,'v1\.3[0-9]\.[0-9]+')) $(addprefix argo-rollouts@,$(call VERSIONS,'v1\.([7-9]|1[0-9])\.[0-9]+'))
 	sort -k2 bin/digests/releases.sha256 > harness/infra/toolchain/pins/releases.sha256
 
-# What needs no cluster.
+# The tests that need no cluster.
 unit:
 	$(SHARED) $(TEST) -short ./...
 
@@ -122,11 +122,11 @@ bench: TIER = long
 bench: components
 	$(SHARED) $(WITH_COMPONENTS) $(TEST) -p 1 -run '^$$' -bench . -benchtime 1x ./...
 
-# What .github/workflows/nightly.yml runs.
+# The same drill as in .github/workflows/nightly.yml.
 nightly:
 	.ci/nightly
 
-# Pages that are made of the code: commands, scenarios and drills.
+# Regenerates the reference pages for commands, scenarios and drills.
 pages:
 	$(SHARED) $(TEST) ./harness/cli ./scenarios/argorollouts/rollout -run TestPages -update
 
@@ -134,8 +134,8 @@ pages:
 pictures:
 	$(SHARED) $(TEST) ./harness/cli -run TestPictures -update
 
-# Pages that are made of committed recordings: catalogue, track record, gates, and the
-# list of the recordings.
+# Regenerates the pages that come from committed recordings: catalogue, track record, gates and the
+# list of recordings.
 track-record:
 	$(SHARED) $(TEST) ./scenarios -run 'TestTrackRecord|TestCatalogue|TestBaselinesPage|TestExpectedResults' -update
 	$(SHARED) $(TEST) ./harness/cli -run TestGatePages -update
@@ -145,8 +145,8 @@ expected-results:
 	$(SHARED) $(TEST) ./scenarios -run 'TestBaselines$$' -update
 	$(MAKE) track-record
 
-# What real controllers did, as committed below results/baselines (its README says how it is
-# renewed). A run that answers as the committed one does leaves that alone.
+# Renews the recordings in results/baselines (see its README). A committed recording is kept if the
+# new run has the same result.
 KEEP = $(SHARED) $(GO) run ./results/renew bin/baselines && $(MAKE) track-record
 baselines: baselines-rollouts baselines-kubernetes baselines-istiod baselines-istiod-kind baselines-kind
 
@@ -167,21 +167,21 @@ baselines-kubernetes: build
 	  $(RECKON) run $$drill --results bin/baselines || exit 1; done
 	$(KEEP)
 
-# Real istiods and their proxies, whose times are those of the machine: more than an
-# hour, alone on it, and as root for the limits on their CPU.
+# Timings depend on the machine, so keep it otherwise idle. Takes over an hour, and needs root for
+# the CPU limits.
 baselines-istiod: build
 	rm -rf bin/baselines
 	for drill in istiod istiod-incident istiod-throttle istiod-cost istiod-ways; do \
 	  $(RECKON) run $$drill --results bin/baselines || exit 1; done
 	$(KEEP)
 
-# And those of real pods, half an hour.
+# istiod on real pods. Takes half an hour.
 baselines-istiod-kind: build
 	rm -rf bin/baselines
 	$(RECKON) run istiod-kind --repeat 5 --results bin/baselines
 	$(KEEP)
 
-# On real pods, and alone on its machine: what other work does to it is in its numbers.
+# Real pods. Keep the machine otherwise idle, because other load changes the measurements.
 baselines-kind: build
 	rm -rf bin/baselines
 	for drill in shutdown rollback-requests rollback-escapes; do \
@@ -194,7 +194,7 @@ clean: build
 
 PREFIX ?= /usr/local
 
-# What was built, so that `make build && sudo make install` compiles nothing as root.
+# Installs the existing binary, so that `make build && sudo make install` compiles nothing as root.
 install: | $(RECKON)
 	install -d $(DESTDIR)$(PREFIX)/bin $(addprefix $(DESTDIR)$(PREFIX)/share/,bash-completion/completions zsh/site-functions fish/vendor_completions.d)
 	install -m 755 $(RECKON) $(DESTDIR)$(PREFIX)/bin/reckon

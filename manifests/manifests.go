@@ -1,4 +1,4 @@
-// Package manifests holds every YAML that reaches a cluster.
+// Package manifests embeds the YAML that scenarios apply to clusters.
 package manifests
 
 import "embed"

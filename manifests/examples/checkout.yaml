@@ -1,4 +1,4 @@
-# A Rollout as a team has it, for drills that are about one's own.
+# A typical Rollout, as an example of testing your own manifest.
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata: {name: checkout, namespace: shop}

@@ -1,4 +1,4 @@
-# Rollouts of the shapes that public reports name, for drill rollouts-reports.
+# Rollouts that reproduce upstream issues, for the drill rollouts-reports.
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata: {name: analysed, namespace: shop}

@@ -1,5 +1,5 @@
-# A Deployment as many have it: half of its pods may go at once, and a budget and an
-# autoscaler stand beside it.
+# A typical Deployment with a PodDisruptionBudget and an autoscaler. Half of its pods may be
+# unavailable during an update.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web, namespace: shop}

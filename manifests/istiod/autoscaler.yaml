@@ -7,12 +7,12 @@ spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: istiod}
   maxReplicas: 1
   metrics:
-  # What all replicas use together, of which each is to use 1.
+  # The total usage of all replicas. The target is 1 per replica.
   - type: External
     external:
       metric: {name: readings, selector: {matchLabels: {of: load}}}
       target: {type: AverageValue, averageValue: "1"}
-  # A counter far below its target, by which each look of the controller leaves a trace.
+  # A counter far below its target, so that every sync changes the status and is recorded.
   - type: External
     external:
       metric: {name: readings, selector: {matchLabels: {of: pulse}}}

@@ -1,5 +1,5 @@
-# What the autoscaler scales: it stands for istiod's Deployment, whose replicas are
-# processes beside the cluster and follow its size.
+# A placeholder for istiod's Deployment, which the autoscaler scales. Reckon runs one local istiod
+# process for each of its replicas.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,6 +1,6 @@
-# kwok reads this and every Stage that follows. Stages that are given here are
-# the only ones: kwok has none built in (its release ships them as a manifest).
-# Flags win over options (kwok v0.8.0, pkg/kwok/cmd/root.go).
+# The kwok configuration. kwok has no built-in Stages (its release ships them as a manifest), so it
+# uses only those that follow. Flags take precedence over these options (kwok v0.8.0,
+# pkg/kwok/cmd/root.go).
 apiVersion: config.kwok.x-k8s.io/v1alpha1
 kind: KwokConfiguration
 options:
@@ -11,12 +11,12 @@ options:
   # More workers than the default 4: a stage waits for one API call, and a drill
   # may flip hundreds of pods at once.
   podPlayStageParallelism: 16
-  # The rest are kwok's defaults. They have to be written down: kwok v0.8.0 has
-  # defaults only for a configuration that is not given at all (pkg/config/vars.go,
+  # The rest are kwok's defaults. They must be repeated, because kwok v0.8.0 applies its
+  # defaults only if there is no configuration at all (pkg/config/vars.go,
   # GetKwokConfiguration).
   nodePlayStageParallelism: 4
   nodeLeaseParallelism: 4
   podsOnNodeSyncParallelism: 1
   enablePodsOnNodeSyncListPager: true
-  # No server: there is nothing to listen for.
+  # kwok's HTTP server is not needed.
   enableDebuggingHandlers: false

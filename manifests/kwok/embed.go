@@ -1,6 +1,5 @@
-// Package kwok holds what the simulation of nodes and pods is made of: kwok's
-// configuration with our Stages, the Node that is simulated, and the rights
-// that kwok has.
+// Package kwok embeds the manifests for simulated nodes and pods: kwok's configuration
+// and Stages, the Node template, and kwok's RBAC permissions.
 package kwok
 
 import "embed"

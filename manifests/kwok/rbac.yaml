@@ -1,5 +1,5 @@
-# What kwok may do: kustomize/rbac/role.yaml of kwok v0.8.0 without the kinds of
-# kwok's own API group, which is not installed.
+# kwok's RBAC permissions: kustomize/rbac/role.yaml of kwok v0.8.0, without kwok's own API group,
+# which is not installed.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,5 @@
-# The autoscaler of the Rollout under drill. Bounds are filled in by the scenario. There
-# is no spec.behavior: what the flags of the controller say applies.
+# The autoscaler of the Rollout under test. The scenario sets the replica range. There is no
+# spec.behavior, so the controller's flags apply.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -8,7 +8,7 @@ spec:
   scaleTargetRef: {apiVersion: argoproj.io/v1alpha1, kind: Rollout, name: drill}
   maxReplicas: 1
   metrics:
-  # The load of all pods together, of which each is to carry 1.
+  # The total load of all pods. The target is 1 per pod.
   - type: External
     external:
       metric: {name: readings, selector: {matchLabels: {of: load}}}

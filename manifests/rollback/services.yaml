@@ -1,9 +1,9 @@
 # Service routing: the controller moves the selectors of two Services and the
 # weights of one VirtualService.
 #
-# The first route matches no request. It names both destinations, so that a
-# weight that leaves 0 is no news of a cluster to a proxyless gRPC client: grpc-go
-# fails requests in the moment in which it learns of one.
+# The first route matches no request. It lists both destinations, so that a proxyless gRPC client
+# knows both clusters before a weight rises above 0. grpc-go fails requests at the moment when it
+# learns of a new cluster.
 apiVersion: v1
 kind: Service
 metadata: {name: drill-stable}

@@ -1,6 +1,6 @@
-# Subset routing: one Service; the controller moves the labels of two subsets
-# of a DestinationRule and the weights of one VirtualService. The first route of
-# that is explained in services.yaml.
+# Subset routing with one Service: the controller changes the labels of two DestinationRule subsets
+# and the weights of one VirtualService. services.yaml explains the first route of the
+# VirtualService.
 apiVersion: v1
 kind: Service
 metadata: {name: drill}

@@ -1,5 +1,5 @@
-# The Rollout under drill. Replicas, steps and routing are filled in by the
-# scenario; the readiness gate hands the pods' readiness to its script.
+# The Rollout under test. The scenario sets replicas, steps and routing, and controls pod readiness
+# through the readiness gate.
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata:

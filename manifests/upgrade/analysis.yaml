@@ -1,5 +1,5 @@
-# An analysis that takes no measurement while a drill lasts: it goes on until somebody
-# ends it, and is successful then.
+# An analysis that takes no measurement during a drill. It runs until it is terminated, and then
+# counts as successful.
 apiVersion: argoproj.io/v1alpha1
 kind: AnalysisTemplate
 metadata:

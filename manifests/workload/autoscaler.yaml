@@ -1,5 +1,5 @@
-# The autoscaler of the Deployment under drill. Bounds are filled in by the
-# scenario. There is no spec.behavior: what the flags of the controller say applies.
+# The autoscaler of the Deployment under test. The scenario sets the replica range. There is no
+# spec.behavior, so the controller's flags apply.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -8,8 +8,8 @@ spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: drill}
   maxReplicas: 1
   metrics:
-  # The metric that the drill is about. Not cpu, for which the controller leaves out
-  # pods that are not ready.
+  # The metric under test. It is not cpu, because the controller ignores the CPU usage of pods that
+  # are not ready.
   - type: Resource
     resource:
       name: memory

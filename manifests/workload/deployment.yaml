@@ -1,5 +1,5 @@
-# The Deployment under drill. Size, strategy and times are filled in by the
-# scenario; the readiness gate hands the pods' readiness to its script.
+# The Deployment under test. The scenario sets replicas, strategy and timings, and controls pod
+# readiness through the readiness gate.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

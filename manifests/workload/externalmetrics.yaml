@@ -1,7 +1,7 @@
-# A stand-in for the external metrics API, which an adapter of some monitoring serves:
-# what the drill writes is what the autoscaler reads. The name of the metric is the
-# resource's, the series is chosen by its labels. The group belongs to Kubernetes, so the
-# API server wants to be told that nobody approved this definition.
+# Replaces the external metrics API, which a monitoring adapter normally serves: the drill writes
+# the values that the autoscaler reads. The resource name is the metric name, and labels select the
+# series. The API group belongs to Kubernetes, so the API server requires an annotation that marks
+# this CRD as unapproved.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,6 +1,6 @@
-# A stand-in for the resource metrics API, which metrics-server serves: what the
-# drill writes is what the autoscaler reads. The group belongs to Kubernetes, so the
-# API server wants to be told that nobody approved this definition.
+# Replaces the resource metrics API of metrics-server: the drill writes the values that the
+# autoscaler reads. The API group belongs to Kubernetes, so the API server requires an annotation
+# that marks this CRD as unapproved.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,5 +1,5 @@
-# The StatefulSet under drill. Size, strategy and policy are filled in by the
-# scenario; the readiness gate hands the pods' readiness to its script.
+# The StatefulSet under test. The scenario sets replicas, strategy and policy, and controls pod
+# readiness through the readiness gate.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,4 +1,4 @@
-# What a service has unless its own values say otherwise.
+# Defaults for all services.
 replicas: 2
 autoscaling: {} # {min: 2, max: 20}
 rollbackWindow:

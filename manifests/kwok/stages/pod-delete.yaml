@@ -1,6 +1,6 @@
-# After kustomize/stage/pod/fast/pod-delete.yaml of kwok v0.8.0. Deletes at once, with grace period 0, or after
-# what the annotation reckon.dev/linger says ("5s"): a pod that takes its time to terminate. Finalizers of
-# others are respected. A pod whose grace period is 0 already is the API server's to delete: see pod-left-over.yaml.
+# Based on kustomize/stage/pod/fast/pod-delete.yaml of kwok v0.8.0. Deletes a pod immediately, or
+# after the delay in the annotation reckon.dev/linger ("5s"). Finalizers are respected. The API
+# server deletes pods whose grace period is already 0; see pod-left-over.yaml.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

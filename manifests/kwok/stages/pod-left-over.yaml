@@ -20,7 +20,7 @@ spec:
       operator: 'In'
       values:
       - 'ReplicaSet'
-  # As a rule the second write comes before that, and kwok has nothing to do.
+  # The second write usually comes before this delay ends, and kwok has nothing to do.
   delay:
     durationMilliseconds: 1000
   next:

@@ -1,6 +1,6 @@
-# The drill opened the gate: the condition reckon.dev/ready is True, the pod is
-# not Ready yet. Exclusive with pod-unready, because kwok would pick one of two
-# matching stages by chance.
+# Makes a pod Ready once the drill has set its condition reckon.dev/ready to True. The selector
+# must not overlap with that of pod-unready, because kwok picks one of several matching stages at
+# random.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

@@ -1,6 +1,6 @@
-# The drill closed the gate: the condition reckon.dev/ready is not True, the pod
-# is still Ready. What a failing readiness probe looks like, so ContainersReady
-# and the containers' ready go with it.
+# Makes a Ready pod unready once its condition reckon.dev/ready is no longer True. Like a
+# failing readiness probe, it also clears ContainersReady and the ready field of each
+# container.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
