@@ -1,10 +1,10 @@
-# What one `kubectl apply`, or one upgrade of a chart, does beside the new version: to the
-# replicas that an autoscaler chose, and to pods that a budget seems to protect.
+# Side effects of `kubectl apply` or a chart upgrade: on the replica count that an autoscaler chose,
+# and on pods that a PodDisruptionBudget seems to protect.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: applies
-  summary: an apply over an autoscaler's replicas, and over StatefulSets under one budget
+  summary: kubectl apply with an autoscaler or a shared PodDisruptionBudget
 spec:
   cluster: {provider: embedded}
   parallel: 2

@@ -1,10 +1,10 @@
-# The drill of `make drill`: the incident that Reckon was built for, on the
-# version that it was analysed on, and beside it what a restart of one pod costs.
+# The drill that `make drill` runs: the rollbackWindow incident on the version where it was
+# analyzed, and a restart of a Deployment with one pod.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: default
-  summary: a rollback inside rollbackWindow on Argo Rollouts v1.8.2, and a restart of a one-replica Deployment
+  summary: a rollback inside rollbackWindow, and a single-pod restart
 spec:
   cluster: {provider: embedded}
   parallel: 2

@@ -1,17 +1,17 @@
-# What Deployments and their relatives do, all of it in one cluster: the fences
-# at each size, an update that is scaled or changed half-way, that stalls,
-# scaling alone, a restart of one pod, revisions, a StatefulSet's partition and
-# evictions. The last four have drills of their own with more cells.
+# Deployment behavior, in one shared cluster: maxSurge and maxUnavailable at each size, updates
+# that are scaled, replaced or stalled midway, scaling alone, a single-pod restart, revisions,
+# StatefulSet partitions and evictions. The last four also have their own drills with more
+# cells.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: deployments
-  summary: the fences at many sizes and strategies, scaling, rollover, a stall; restarts, revisions, a StatefulSet, evictions
+  summary: Deployment updates, scaling, restarts, revisions and evictions
 spec:
   cluster: {provider: embedded}
   parallel: 8
   scenarios:
-  # Long cells first, so that none of them is left over at the end.
+  # Long cells come first, so that parallel runs finish at about the same time.
   - {name: stalled-update, label: none ready}
   - name: stalled-update
     label: some ready
@@ -23,7 +23,7 @@ spec:
     label: stuck
     params: {partition: 0, stuck: 2}
   - {name: statefulset-partition, label: partition}
-  # Without its gate (Kubernetes v1.34) maxUnavailable is dropped.
+  # Without its feature gate (Kubernetes v1.34), maxUnavailable is dropped.
   - name: statefulset-partition
     label: maxUnavailable 2
     params: {maxUnavailable: 2, partition: 1}

@@ -97,7 +97,7 @@ var nameForm = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 func Load(source string, text []byte) (*Drill, error) {
 	doc, err := strictyaml.Parse(source, text)
 	if err != nil && bytes.Contains(text, []byte("{{")) {
-		return nil, fmt.Errorf("%w; it looks like a template: render it first", err)
+		return nil, fmt.Errorf("%w; the file looks like a template, so render it first", err)
 	}
 	if err != nil {
 		return nil, err
@@ -131,7 +131,8 @@ func checkIsDrill(root strictyaml.Node) error {
 	case kind == "" || kind == Kind || version == "" || strings.HasPrefix(version, "reckon"):
 		return nil
 	default:
-		return root.Find("kind").Errorf("this is a %s of %s, expected a drill (apiVersion: %s, kind: %s); `reckon scenarios` lists what can be asked about a workload",
+		return root.Find("kind").Errorf("this file is a %s (%s), expected a drill (apiVersion: %s, kind: %s); "+
+			"to test a workload, choose a scenario from `reckon scenarios`",
 			kind, version, APIVersion, Kind)
 	}
 }
@@ -174,18 +175,18 @@ func (d *Drill) validate() error {
 		return cmp.Or(root.Find("kind"), root).Errorf("kind is %q, expected %q", d.Kind, Kind)
 	}
 	if !nameForm.MatchString(d.Metadata.Name) {
-		return cmp.Or(root.Find("metadata", "name"), root).Errorf("the drill needs a name of lower-case letters, digits and dashes, not %q",
+		return cmp.Or(root.Find("metadata", "name"), root).Errorf("the drill name must consist of lower-case letters, digits and dashes, got %q",
 			d.Metadata.Name)
 	}
 	if node := d.YAMLNodeAt("spec", "repeat"); node.IsZero() {
 		d.Spec.Repetitions = 1
 	} else if d.Spec.Repetitions < 1 || d.Spec.Repetitions > 1000 {
-		return node.Errorf("%d is no number of repetitions, expected 1 to 1000", d.Spec.Repetitions)
+		return node.Errorf("invalid number of repetitions %d, expected 1 to 1000", d.Spec.Repetitions)
 	}
 	if node := d.YAMLNodeAt("spec", "parallel"); node.IsZero() {
 		d.Spec.Parallel = 1
 	} else if d.Spec.Parallel < 1 || d.Spec.Parallel > MaxParallel {
-		return node.Errorf("%d is no number of runs at a time, expected 1 to %d", d.Spec.Parallel, MaxParallel)
+		return node.Errorf("invalid number of parallel runs %d, expected 1 to %d", d.Spec.Parallel, MaxParallel)
 	}
 	d.defaults()
 	for _, check := range []func() error{d.validateCluster, d.validateGate, d.validateScenarios} {
@@ -211,7 +212,7 @@ func (d *Drill) validateCluster() error {
 		}
 	}
 	if node := d.YAMLNodeAt("spec", "cluster", "nodes"); !node.IsZero() && (c.SimulatedNodes < 1 || c.SimulatedNodes > 1000) {
-		return node.Errorf("%d is no number of nodes, expected 1 to 1000", c.SimulatedNodes)
+		return node.Errorf("invalid number of nodes %d, expected 1 to 1000", c.SimulatedNodes)
 	}
 	if err := cluster.CheckWorkers(c.Workers); err != nil {
 		return d.YAMLNodeAt("spec", "cluster", "workers").Errorf("%v", err)
@@ -225,7 +226,7 @@ func (d *Drill) validateCluster() error {
 func (d *Drill) validateGate() error {
 	for _, gate := range []struct{ field, value string }{{"claims", d.Spec.Gate.Claims}, {"guards", d.Spec.Gate.Guards}} {
 		if values := []string{"fail", "report"}; !slices.Contains(values, gate.value) {
-			return d.YAMLNodeAt("spec", "gate", gate.field).Errorf("%q is unknown, expected fail or report%s",
+			return d.YAMLNodeAt("spec", "gate", gate.field).Errorf("unknown value %q, expected fail or report%s",
 				gate.value, suggest.DidYouMean(gate.value, values))
 		}
 	}
@@ -234,7 +235,7 @@ func (d *Drill) validateGate() error {
 
 func (d *Drill) validateScenarios() error {
 	if len(d.Spec.Scenarios) == 0 {
-		return cmp.Or(d.YAMLNodeAt("spec", "scenarios"), d.doc.Root()).Errorf("the drill names no scenario; there are %s",
+		return cmp.Or(d.YAMLNodeAt("spec", "scenarios"), d.doc.Root()).Errorf("the drill lists no scenarios; available scenarios: %s",
 			strings.Join(scenarios.Names(), ", "))
 	}
 	var components []string
@@ -242,10 +243,10 @@ func (d *Drill) validateScenarios() error {
 		node := d.ScenarioNode(i)
 		s, err := scenarios.Get(sc.Name)
 		if err != nil {
-			return cmp.Or(node.Find("name"), node).Errorf("%v; there are %s", err, strings.Join(scenarios.Names(), ", "))
+			return cmp.Or(node.Find("name"), node).Errorf("%v; available scenarios: %s", err, strings.Join(scenarios.Names(), ", "))
 		}
 		if utf8.RuneCountInString(sc.Label) > 40 || strings.ContainsAny(sc.Label, "[],#\n") {
-			return node.Find("label").Errorf("expected at most 40 characters, none of them a bracket, comma, # or line break")
+			return node.Find("label").Errorf("a label must have at most 40 characters and no brackets, commas, # or line breaks")
 		}
 		if err := checkKeys(node, sc, s); err != nil {
 			return err
@@ -260,10 +261,10 @@ func (d *Drill) checkReleases(components []string) error {
 	for _, key := range slices.Sorted(maps.Keys(d.Spec.Releases)) {
 		switch node := d.YAMLNodeAt("spec", "releases", key); {
 		case !slices.Contains(components, key):
-			return node.Errorf("no scenario of the drill has a choice of it%s; expected one of %s",
+			return node.Errorf("no scenario in this drill lets you choose the version of this component%s; expected one of %s",
 				suggest.DidYouMean(key, components), strings.Join(components, ", "))
 		case len(d.Spec.Releases[key]) == 0:
-			return node.Errorf("the list is empty, so there would be no cell")
+			return node.Errorf("the list is empty, expected at least one version")
 		}
 	}
 	return nil
@@ -285,7 +286,7 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 				sc.Name, suggest.DidYouMean(key, axes), strings.Join(axes, ", "))
 		}
 		if len(sc.Matrix[key]) == 0 {
-			return node.Find("matrix", key).Errorf("the list is empty, so the scenario would have no cell")
+			return node.Find("matrix", key).Errorf("the list is empty, expected at least one value")
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(sc.GuardLimits)) {
@@ -293,7 +294,7 @@ func checkKeys(node strictyaml.Node, sc Scenario, s scenario.Scenario) error {
 			return err
 		}
 		if limit := sc.GuardLimits[key]; limit < 0 {
-			return node.Find("guards", key).Errorf("%g is no limit, expected 0 or more", limit)
+			return node.Find("guards", key).Errorf("invalid guard limit %g, expected 0 or more", limit)
 		}
 	}
 	return nil
@@ -354,7 +355,7 @@ func CheckVersion(v string) error {
 	case versionForm.MatchString(v), directory:
 		return nil
 	case versionForm.MatchString("v" + v):
-		return fmt.Errorf("%q is no version, did you mean %q?", v, "v"+v)
+		return fmt.Errorf("invalid version %q, did you mean %q?", v, "v"+v)
 	}
-	return fmt.Errorf("%q is no version, expected one such as v1.8.2, or a directory", v)
+	return fmt.Errorf("invalid version %q, expected a release such as v1.8.2, or a source directory", v)
 }

@@ -190,7 +190,7 @@ func TestFind(t *testing.T) {
 		"a file that is not there": {arg: "nothing.yaml", err: "reading the drill: open nothing.yaml: no such file or directory"},
 		"a directory":              {arg: "testdata/", err: "reading the drill: read testdata/: is a directory"},
 		"a name that is nearly right": {arg: "defualt",
-			err: `no drill file, shipped drill or scenario "defualt", did you mean "default"?; `},
+			err: `no drill file, built-in drill or scenario is named "defualt", did you mean "default"?; `},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -210,7 +210,7 @@ func TestFind(t *testing.T) {
 		})
 	}
 	if _, err := drills.LoadBuiltIn("rollback-control"); err == nil ||
-		err.Error() != `no shipped drill "rollback-control", did you mean "rollback-controls"?` {
+		err.Error() != `unknown built-in drill "rollback-control", did you mean "rollback-controls"?` {
 		t.Errorf("error %v", err)
 	}
 }
@@ -220,14 +220,14 @@ func TestCheckVersion(t *testing.T) {
 	for version, want := range map[string]string{
 		"v1.8.2": "", "v1.9.0-rc1": "", "../fork": "", "./fork": "", "/src/fork": "", "..": "", "../fork@v1.8.2": "",
 		"../fork@v1.9.0-rc1": "",
-		"1.8.2":              `"1.8.2" is no version, did you mean "v1.8.2"?`,
-		"v1.8":               `"v1.8" is no version, expected one such as v1.8.2, or a directory`,
-		"":                   `"" is no version, expected one such as v1.8.2, or a directory`,
-		"latest":             `"latest" is no version, expected one such as v1.8.2, or a directory`,
-		"v1.8.2 ":            `"v1.8.2 " is no version, expected one such as v1.8.2, or a directory`,
-		"../fork@main":       `"main" is no version, expected one such as v1.8.2, or a directory`,
-		"../fork@1.8.2":      `"1.8.2" is no version, did you mean "v1.8.2"?`,
-		"../fork@":           `"" is no version, expected one such as v1.8.2, or a directory`,
+		"1.8.2":              `invalid version "1.8.2", did you mean "v1.8.2"?`,
+		"v1.8":               `invalid version "v1.8", expected a release such as v1.8.2, or a source directory`,
+		"":                   `invalid version "", expected a release such as v1.8.2, or a source directory`,
+		"latest":             `invalid version "latest", expected a release such as v1.8.2, or a source directory`,
+		"v1.8.2 ":            `invalid version "v1.8.2 ", expected a release such as v1.8.2, or a source directory`,
+		"../fork@main":       `invalid version "main", expected a release such as v1.8.2, or a source directory`,
+		"../fork@1.8.2":      `invalid version "1.8.2", did you mean "v1.8.2"?`,
+		"../fork@":           `invalid version "", expected a release such as v1.8.2, or a source directory`,
 	} {
 		got := ""
 		if err := drills.CheckVersion(version); err != nil {

@@ -1,9 +1,9 @@
-# The Eviction API and PodDisruptionBudgets: pod by pod, and as a drain of their node.
+# The Eviction API and PodDisruptionBudgets: single evictions and node drains.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: evictions
-  summary: evictions and drains against PodDisruptionBudgets, 14 cells
+  summary: evictions and node drains with PodDisruptionBudgets
 spec:
   cluster: {provider: embedded}
   parallel: 5

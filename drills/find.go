@@ -31,7 +31,7 @@ func BuiltInNames() []string {
 func LoadBuiltIn(name string) (*Drill, error) {
 	text, err := shipped.ReadFile(name + ".yaml")
 	if err != nil {
-		return nil, fmt.Errorf("no shipped drill %q%s", name, suggest.DidYouMean(name, BuiltInNames()))
+		return nil, fmt.Errorf("unknown built-in drill %q%s", name, suggest.DidYouMean(name, BuiltInNames()))
 	}
 	return Load("drills/"+name+".yaml", text)
 }
@@ -51,7 +51,7 @@ func Find(arg string) (*Drill, error) {
 	switch {
 	case scenario && !slices.Contains(scenarios.Names(), name):
 		_, err := scenarios.Get(name)
-		return nil, fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", "))
+		return nil, fmt.Errorf("%w; available scenarios: %s", err, strings.Join(scenarios.Names(), ", "))
 	case scenario:
 		return ForScenario(name), nil
 	case arg == StdinName:
@@ -64,7 +64,7 @@ func Find(arg string) (*Drill, error) {
 		return ForScenario(arg), nil
 	}
 	all := append(BuiltInNames(), scenarios.Names()...)
-	return nil, fmt.Errorf("no drill file, shipped drill or scenario %q%s; `reckon drills` and `reckon scenarios` list what there is",
+	return nil, fmt.Errorf("no drill file, built-in drill or scenario is named %q%s; see `reckon drills` and `reckon scenarios`",
 		arg, suggest.DidYouMean(arg, all))
 }
 
@@ -80,7 +80,7 @@ func IsFile(arg string) bool {
 func open(path string) (*Drill, error) {
 	// opening a named pipe could block forever
 	if info, err := os.Stat(path); err == nil && !info.IsDir() && !info.Mode().IsRegular() && !isInheritedStream(path) {
-		return nil, fmt.Errorf("reading the drill: %s is no regular file", path)
+		return nil, fmt.Errorf("reading the drill: %s is not a regular file", path)
 	}
 	f, err := os.Open(path)
 	if err != nil {

@@ -38,8 +38,8 @@ func TestFindInStreams(t *testing.T) {
 		"a drill":         {text: small},
 		"nothing":         {err: "the document is empty, expected YAML or JSON"},
 		"too much":        {text: strings.Repeat("# more\n", 100000), err: "the document is too long"},
-		"something else":  {text: "apiVersion: apps/v1\nkind: Deployment\n", err: "this is a Deployment of apps/v1, expected a drill"},
-		"a Helm template": {text: "metadata: {name: {{ .Values.name }}\n", err: "it looks like a template: render it first"},
+		"something else":  {text: "apiVersion: apps/v1\nkind: Deployment\n", err: "this file is a Deployment (apps/v1), expected a drill"},
+		"a Helm template": {text: "metadata: {name: {{ .Values.name }}\n", err: "the file looks like a template, so render it first"},
 	} {
 		for _, arg := range []string{drills.StdinName, ""} {
 			from, to, err := os.Pipe()

@@ -1,10 +1,10 @@
-# A push storm makes the autoscaler add replicas of istiod, and take them away again:
-# soon after the storm, or with the autoscaler's own five minutes of memory.
+# A burst of pushes makes the autoscaler add istiod replicas. It removes them soon afterwards, or
+# after its default stabilization window of five minutes.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-autoscaled
-  summary: do the replicas that an autoscaler adds in a push storm ever carry a connection? with and without behavior
+  summary: whether autoscaled istiod replicas receive any connections
 spec:
   cluster: {provider: embedded}
   scenarios:

@@ -1,11 +1,11 @@
-# What istiod costs: memory and CPU of one replica against connections and endpoints. The
-# grid is what the laws of memory are fitted to; the other cells hold them against what
-# they were not fitted to. Alone on its machine, in about half an hour.
+# Memory and CPU of one istiod replica by number of connections and endpoints. The memory model is
+# fitted to the grid of cells, and the other cells validate it. Run it on an otherwise idle machine.
+# It takes about half an hour.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-cost
-  summary: memory and CPU of one istiod with up to 400 proxies and 8,000 endpoints, after a slow ramp, a full push and a burst
+  summary: istiod's memory and CPU by proxies and endpoints
 spec:
   cluster: {provider: embedded}
   scenarios:

@@ -1,10 +1,10 @@
-# The incident of istiod-incident at its own time scale: the age of a connection is
-# 15 minutes, so the run takes about 20.
+# istiod-incident in real time. The maximum connection age is 15 minutes, so the run takes 20 to 25
+# minutes.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-incident-15m
-  summary: 19 of 24 istiods gone with 862 proxies, at the incident's own age of 15 minutes (takes 25 minutes)
+  summary: losing 19 of 24 istiods, in real time (25 minutes)
 spec:
   cluster: {provider: embedded}
   scenarios:

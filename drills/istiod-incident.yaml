@@ -1,12 +1,12 @@
-# An incident at its full size: 20 of 24 istiods gone at once, with 862 proxies. Its
-# time is compressed from an age of 15 minutes to one of one. The second cell lets
-# each istiod admit two streams a second in place of twenty: less uneven, for more time
-# without a control plane. Wants about 4 GiB of memory.
+# An incident at full size: 20 of 24 istiods stop at once, with 862 proxies connected. The maximum
+# connection age is shortened from 15 minutes to one. The second cell limits each istiod to 2 new
+# streams per second instead of 20, which spreads connections more evenly but leaves proxies
+# disconnected for longer. Needs about 4 GiB of memory.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-incident
-  summary: 20 of 24 istiods gone at once with 862 proxies, with the usual request limit and with one of two a second
+  summary: losing 20 of 24 istiods with 862 proxies
 spec:
   cluster: {provider: embedded}
   scenarios:

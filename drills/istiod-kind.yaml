@@ -1,11 +1,11 @@
-# The same on real pods: the chart's Deployment and PodDisruptionBudget, the Eviction
-# API, and kube-proxy in place of an even choice, whose rules and when it wrote them
-# are recorded: it is behind the pods' readiness.
+# The istiod drill on real pods, with the chart's Deployment and PodDisruptionBudget, the Eviction
+# API and kube-proxy. Changes to kube-proxy's rules are recorded, because they lag behind pod
+# readiness.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-kind
-  summary: istiod's pods are evicted, scaled and restarted, with proxies that kube-proxy leads to them
+  summary: evicting, scaling and restarting istiod pods
 spec:
   cluster: {provider: kind}
   scenarios:

@@ -1,12 +1,12 @@
-# What a limit on CPU does to an istiod that pushes changes: at 600m, at one core and at
-# two, small ones each second and large ones every three; and at 600m with GOMAXPROCS as
-# Go's runtime would choose it. Each istiod is a process in a cgroup with the limit: run
-# it as root, or where groups are delegated.
+# How a CPU limit (600m, one core, two cores) slows istiod's pushes, with small changes every
+# second and large ones every three seconds. One variant at 600m lets the Go runtime choose
+# GOMAXPROCS. Each istiod runs in its own cgroup, so the drill needs root or delegated
+# cgroups.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-throttle
-  summary: pushes from an istiod with a limit of 600m, one and two cores, and what its mean use says of throttling
+  summary: istiod's push latency under CPU limits
 spec:
   cluster: {provider: embedded}
   scenarios:

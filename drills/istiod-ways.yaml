@@ -1,10 +1,10 @@
-# Other ways for istiod's replicas to come and go: one after the other, and hung in
-# place of gone. (An upgrade is istiod-restart with its parameter to.)
+# A rolling restart of istiod, and replicas that hang instead of exiting. To test an upgrade, run
+# the scenario istiod-restart with its parameter `to`.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod-ways
-  summary: istiod is restarted one replica at a time, and hangs in place of ending
+  summary: rolling restarts and hung replicas of istiod
 spec:
   cluster: {provider: embedded}
   scenarios:

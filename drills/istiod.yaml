@@ -1,10 +1,10 @@
-# What becomes of the connections to istiod when its replicas come and go: 15 runs
-# that hold real istiods against the connection model.
+# How proxy connections move when istiod replicas are added and removed. The 15 runs compare real
+# istiods with the connection model.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: istiod
-  summary: istiod loses six of eight replicas, doubles from three, and is restarted, with hundreds of proxies connected
+  summary: proxy connections when istiod fails, scales or restarts
 spec:
   cluster: {provider: embedded}
   repeat: 5

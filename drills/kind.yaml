@@ -1,11 +1,11 @@
-# The drill of `make drill-kind`: nothing simulated. The incident again, on ten
-# real pods behind a real istiod, with a client that counts who answered; the
-# same with the last setWeight left out; and what a restart of one pod loses.
+# The drill that `make drill-kind` runs, with nothing simulated: the rollbackWindow incident on ten
+# pods with istiod and a traffic client, the same without the last setWeight, and a single-pod
+# restart.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: kind
-  summary: a rollback inside rollbackWindow and a restart of one pod, on real pods under real requests
+  summary: the default drill with real pods and requests
 spec:
   cluster: {provider: kind}
   scenarios:

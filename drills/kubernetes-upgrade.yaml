@@ -1,10 +1,10 @@
-# Workloads that lie still while the control plane is replaced by a later Kubernetes.
-# --set fleet=DIR takes manifests of your own in place of the generated fleet.
+# Upgrades the control plane while the workloads are idle. Use --set fleet=DIR to test your own
+# manifests instead of the generated workloads.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: kubernetes-upgrade
-  summary: which workloads does an upgrade of Kubernetes restart? v1.33 to v1.34.0 and v1.34.3, and v1.31 to v1.34 one by one
+  summary: which workloads a Kubernetes upgrade restarts
 spec:
   cluster: {provider: embedded, nodes: 6}
   scenarios:

@@ -1,13 +1,13 @@
-# What is worth a look every night: the rollback on the newest release of each line of
-# Argo Rollouts, the ways out of it, and what Deployments do on the oldest and the newest
-# Kubernetes that is drilled. On simulated pods, so that any machine can run it. It fails
-# where a controller does otherwise than its model says; what models say is unsafe is
-# reported only.
+# The nightly regression suite: the rollback and its recovery options on the newest release of
+# each Argo Rollouts minor version, and Deployments on the oldest and newest tested Kubernetes.
+# Pods are simulated, so any machine can run it. The drill fails if a controller does not behave
+# as predicted. Exceeded safety limits are only reported, because several cells are known to be
+# unsafe.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: nightly
-  summary: rollbacks on four lines of Argo Rollouts, Deployments on two versions of Kubernetes; 36 cells
+  summary: rollbacks and Deployments across supported versions
 spec:
   cluster: {provider: embedded}
   parallel: 2
@@ -24,7 +24,7 @@ spec:
     label: promote --full
     params: {escape: promote-full}
     matrix: {argo-rollouts: [v1.8.3, v1.9.2, v1.10.1]}
-  # The controls: safe on every release.
+  # Control cases, which are safe on every release.
   - name: rollback-window
     label: no window
     params: {rollbackWindow: 0}
@@ -66,7 +66,7 @@ spec:
     label: no surge
     params: {maxSurge: 0, maxUnavailable: 1}
     matrix: {kubernetes: [v1.31.4, v1.34.3]}
-  # In the middle of an upgrade: the controller manager is one minor version behind.
+  # During a cluster upgrade: the controller manager is one minor version behind.
   - name: rolling-update
     label: half-way
     matrix: {kubernetes: [v1.34.3], kube-controller-manager: [v1.33.4]}

@@ -1,10 +1,10 @@
-# Somebody's own Rollout, and a script: three pods of the canary are gone when it has a
-# quarter of the traffic, somebody aborts, and tries again.
+# An example of a script for your own Rollout. Three canary pods are lost at 25 % of the traffic,
+# and the update is aborted and retried.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: node-dies-at-25
-  summary: a Rollout from its manifest loses three canary pods at 25 %, is aborted and retried
+  summary: losing canary pods at 25 %, then abort and retry
 spec:
   scenarios:
   - name: rollout

@@ -1,10 +1,10 @@
-# What `kubectl rollout undo` does to the list of revisions, whom a ReplicaSet
-# owns, and what goes with its owner.
+# How `kubectl rollout undo` changes the revision history, which pods a ReplicaSet adopts, and what
+# is deleted together with its owner.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: revisions
-  summary: undo with four limits, an undo to a revision that is gone, adoption, and three ways to delete
+  summary: rollout undo, pod adoption and cascading deletion
 spec:
   cluster: {provider: embedded}
   parallel: 5
@@ -24,14 +24,14 @@ spec:
   - name: revisions
     label: undo to revision 1
     params: {act: undo-to, toRevision: 1}
-  # With a limit of 1 revision 1 is gone when v3 is there.
+  # With revisionHistoryLimit 1, revision 1 is deleted once v3 exists.
   - name: revisions
     label: undo to a revision that is gone
     params: {act: undo-to, toRevision: 1, revisionHistoryLimit: 1}
   - name: revisions
     label: adopt
     params: {act: adopt}
-  # Pods that take a second to terminate show who waits for whom.
+  # Pods take a second to terminate, which shows the order of the deletions.
   - name: revisions
     label: delete in the background
     params: {act: delete, propagation: background, linger: 1s}

@@ -1,9 +1,9 @@
-# The rollback's ways out, and the shapes of it that are safe or said to be.
+# Ways to recover from the rollback, and variants that are safe or said to be safe.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollback-controls
-  summary: abort and promote --full in the window, and the controls, on Argo Rollouts v1.7.2, v1.8.2, v1.8.3, v1.9.2 and v1.10.1
+  summary: recovery options and safe variants of the rollback
 spec:
   cluster: {provider: embedded}
   parallel: 2
@@ -15,19 +15,19 @@ spec:
   - name: rollback-window-abort
     label: promote --full
     params: {escape: promote-full}
-  # No rollbackWindow: the steps are walked.
+  # Without rollbackWindow, the rollback runs all steps.
   - name: rollback-window
     label: no window
     params: {rollbackWindow: 0}
-  # The old ReplicaSet is still up inside scaleDownDelaySeconds: no exposure.
+  # Within scaleDownDelaySeconds, the old ReplicaSet still has all its pods.
   - name: rollback-window
     label: old ReplicaSet running
     params: {oldReplicaSet: running, scaleDownDelaySeconds: 30}
-  # The stable version, v2, is scaled down with the weight: there is no way back left.
+  # The stable version, v2, scales down with its weight, so it cannot take the traffic back.
   - name: rollback-window
     label: dynamicStableScale
     params: {dynamicStableScale: true}
-  # The last setWeight removed, alone, absent, and followed by a pause.
+  # Step lists with the last setWeight removed, alone, absent, or followed by a pause.
   - name: rollback-window
     matrix:
       steps:

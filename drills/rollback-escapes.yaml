@@ -1,10 +1,10 @@
-# The ways out of the incident on real pods, under the requests of
-# rollback-requests: who notices an abort, and what promote --full spares.
+# Recovery from the rollback incident on real pods, with the load of rollback-requests: how abort
+# and promote --full affect the requests.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollback-escapes
-  summary: abort and promote --full during the rollback, on real pods under 400 requests a second
+  summary: abort and promote --full during a rollback, under load
 spec:
   cluster: {provider: kind}
   scenarios:

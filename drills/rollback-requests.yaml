@@ -1,13 +1,13 @@
-# What users get of the incident: ten real pods behind a real istiod, 400
-# requests a second, each pod fit for 60 of them, which is half as much again as
-# its share. With both lists of steps, so that the difference is counted in
-# requests, and with both kinds of routing where the versions differ: with
-# subsets, v1.8.2 waits for two pods, v1.8.3 for one.
+# The rollback incident as clients see it: ten real pods with istiod, at 400
+# requests per second. Each pod can serve 60 per second, 1.5 times its normal share.
+# Both step lists run, so that their failed requests can be compared. Both kinds of
+# routing run where versions differ: with subsets, v1.8.2 waits for two pods and
+# v1.8.3 for one.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollback-requests
-  summary: the rollback on real pods under 400 requests a second, with both lists of steps and both kinds of routing
+  summary: the rollback at 400 requests per second
 spec:
   cluster: {provider: kind}
   scenarios:

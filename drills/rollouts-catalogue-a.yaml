@@ -1,10 +1,10 @@
-# A catalogue of what happens to a canary update, one release of each group that the
-# model tells apart. Cells named after a public report play its set-up.
+# Canary updates, on one release of each group of versions that behaves differently. Cells named
+# after an upstream issue reproduce its setup.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-catalogue-a
-  summary: canary updates aborted, sized, promoted, stuck and autoscaled, on Argo Rollouts v1.7.2, v1.8.2, v1.8.3, v1.9.2 and v1.10.1
+  summary: aborted, promoted, stuck and autoscaled canary updates
 spec:
   cluster: {provider: embedded}
   releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
@@ -37,8 +37,8 @@ spec:
   - name: canary-abort
     label: issue 3774 abort and retry and abort
     params: {retry: at-once, again: true, abortScaleDownDelaySeconds: 10, quiet: 6s}
-  # Zero is said to keep the canary: it does so with setCanaryScale in the first step, and
-  # then the canary Service never comes to rest (#3078).
+  # A delay of 0 is documented to keep the canary. It does so with setCanaryScale in the first step,
+  # but then the canary Service is updated endlessly (#3078).
   - name: canary-abort
     label: zero keeps nothing
     params: {abortScaleDownDelaySeconds: 0, quiet: 6s}
@@ -81,7 +81,7 @@ spec:
   - name: canary-sizes
     label: issue 3284 maxSurge paces nothing routed
     params: {replicas: 20, maxSurge: 2, maxUnavailable: 0, steps: [50, pause forever], quiet: 6s}
-  # With the weight at 100 there is no pod of v1 left, whatever proxies still know.
+  # At weight 100, v1 has no pods left, even if proxies still route to it.
   - name: canary-sizes
     label: issue 3681 no pod of v1 at weight 100
     params: {dynamicStableScale: true, steps: [100, pause forever], quiet: 6s}
@@ -98,7 +98,7 @@ spec:
   - name: canary-promote
     label: while it scales by subsets
     params: {when: scaling, routing: subsets, quiet: 6s}
-  # Here the weight follows the pods, one by one as long as they are slower than passes.
+  # The weight follows the pods one by one, as long as they start slower than reconciles.
   - name: canary-promote
     label: issue 1681 dynamic while it scales
     params: {when: scaling, dynamicStableScale: true, command: promote-full, ramp: 2s, quiet: 6s}
@@ -128,12 +128,12 @@ spec:
   - name: canary-progress
     label: issue 4458 most pods are enough
     params: {threshold: percent, enough: 60, quiet: 6s}
-  # The threshold is met by pods of before the last pause, and the promotion follows it.
+  # Pods from before the last pause already meet the threshold, so the promotion follows.
   - name: canary-progress
     label: issue 4458 half of the pods at the end
     params: {threshold: percent, enough: 50, ready: 5, quiet: 6s}
 
-  # A HorizontalPodAutoscaler scales in the middle of it.
+  # A HorizontalPodAutoscaler scales the Rollout during the update.
   - name: canary-autoscaled
     label: at a pause
   - name: canary-autoscaled
@@ -148,8 +148,8 @@ spec:
   - name: canary-autoscaled
     label: at the end
     params: {when: finishing}
-  # A canary of less than a tenth of the pods is inside the autoscaler's tolerance, which
-  # takes it for a part of the size.
+  # A canary with under a tenth of the pods is within the autoscaler's tolerance, so the autoscaler
+  # counts it as part of the replicas.
   - name: canary-autoscaled
     label: issue 4847 a canary pod is adopted
     params: {load: 1000, newLoad: 1000, steps: [10, pause forever, 50, pause forever]}

@@ -1,20 +1,20 @@
-# What comes between an update of Argo Rollouts and its end, on every version group that
-# the model tells apart: blue-green Rollouts, canaries that are superseded or
-# edited, and their routes. Numbers in labels are those of public reports of argoproj/argo-rollouts.
+# Blue-green Rollouts, canaries that are superseded or edited midway, and their routes, on one
+# release of each group of versions that behaves differently. Numbers in labels are issues of
+# argoproj/argo-rollouts.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-catalogue-b
-  summary: blue-green Rollouts, superseded and edited canaries, and their routes, on Argo Rollouts v1.7.2, v1.8.2, v1.8.3, v1.9.2 and v1.10.1
+  summary: blue-green Rollouts, superseded canaries and managed routes
 spec:
   cluster: {provider: embedded}
   parallel: 2
   releases: {argo-rollouts: [v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1]}
   scenarios:
-  # A preview of one pod, approved by hand.
+  # A preview with one pod and manual promotion.
   - name: blue-green
     label: approved
-  # A promotion by hand begins the wait anew.
+  # A manual promotion restarts the wait.
   - name: blue-green
     label: promoted before its seconds
     params: {approval: seconds, promoteEarly: true, previewReplicaCount: 0}
@@ -25,7 +25,7 @@ spec:
   - name: blue-green
     label: retried
     params: {course: retry, previewReplicaCount: 0}
-  # The second version is scaled up to all replicas on its way out.
+  # The second version is scaled up to all replicas before it is removed.
   - name: blue-green
     label: superseded
     params: {course: superseded}
@@ -33,7 +33,7 @@ spec:
   - name: blue-green
     label: superseded after its approval
     params: {course: superseded-approved, scaleDownDelaySeconds: 24}
-  # Up to v1.9 it never ends.
+  # Up to v1.9 the update never finishes.
   - name: blue-green
     label: "3304"
     params: {course: rollback, rollbackWindow: 3, previewReplicaCount: 0, scaleDownDelaySeconds: 2}
@@ -43,14 +43,14 @@ spec:
   - name: blue-green
     label: rolled back early
     params: {course: rollback-early, previewReplicaCount: 0}
-  # A preview of one pod: the pods that are still up are scaled down to it.
+  # With a preview of one pod, the remaining pods are scaled down to one.
   - name: blue-green
     label: rolled back early to a preview
     params: {course: rollback-early}
   - name: blue-green
     label: rolled back early with a pod missing
     params: {course: rollback-early, previewReplicaCount: 0, missingPods: 1}
-  # Up to v1.9 the way forward again needs no approval.
+  # Up to v1.9, rolling forward again needs no approval.
   - name: blue-green
     label: forward again
     params: {course: forward-again, previewReplicaCount: 0}
@@ -59,7 +59,7 @@ spec:
     label: "4552"
     params: {course: scaled, scaleDownDelaySeconds: 2}
 
-  # A third version while the second is paused; by subsets it is the case of #4775 and #4534.
+  # A third version while the second is paused. With subsets, this is #4775 and #4534.
   - name: canary-superseded
     label: third
     matrix: {routing: [services, subsets]}
@@ -79,16 +79,16 @@ spec:
   - name: canary-superseded
     label: "3020"
     params: {course: back-to-first, dynamicStableScale: true, steps: [80, pause forever, 100]}
-  # The second was promoted before: back to the first while the third is paused.
+  # The second version was promoted. Roll back to the first while the third is paused.
   - name: canary-superseded
     label: "4612"
     params: {course: back-to-older, rollbackWindow: 3, routing: subsets, steps: [10, pause forever, 70]}
-  # One ReplicaSet is in between: a window of one does not reach so far back.
+  # One ReplicaSet lies in between, so the target is outside a rollbackWindow of 1.
   - name: canary-superseded
     label: the first after the third
     params: {course: third-then-first}
     matrix: {rollbackWindow: [1, 2]}
-  # The second was never promoted: in the window it is promoted without its steps.
+  # The second version was never promoted. Inside the window, it skips its steps.
   - name: canary-superseded
     label: the second after the third
     params: {course: third-then-second}
@@ -122,26 +122,26 @@ spec:
   - name: canary-routing
     label: "4055"
     params: {routes: omitted}
-  # With a managed route beside it no version patches it.
+  # If it also has a managed route, no controller version patches it.
   - name: canary-routing
     label: 4055 with a managed route
     params: {routes: omitted, header: scaled}
   - name: canary-routing
     label: two VirtualServices and an edit
     params: {virtualServices: 2, course: edited}
-  # A managed route from its step to the promotion, as the first step, and removed by a step.
+  # A managed route that lasts until promotion, is the first step, or is removed by a step.
   - name: canary-routing
     label: managed route
     matrix: {header: [first, scaled, removed]}
-  # The canary's pods are gone for a moment: the route goes with them, for good.
+  # The canary briefly loses its pods, which removes the route permanently.
   - name: canary-routing
     label: "4716"
     params: {header: scaled, course: canary-lost}
-  # A third version while the second's managed route is there.
+  # A third version arrives while the second one's managed route exists.
   - name: canary-routing
     label: "3617"
     params: {header: scaled, course: third}
-  # With a stable pod missing the step is over without its route.
+  # With one stable pod missing, the step completes without creating its route.
   - name: canary-routing
     label: "4561"
     params: {header: scaled, course: degraded}

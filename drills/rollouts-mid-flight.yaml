@@ -1,10 +1,10 @@
-# The controller is replaced while a canary is under way: by the next version, by the one
-# before, and by itself, which is a restart and the control.
+# The controller is replaced during a canary update: by the next version, by the previous one, and
+# by the same version as a control case.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-mid-flight
-  summary: what does another controller take over of a canary that scales, pauses, analyses, is aborted or rolled back?
+  summary: upgrading Argo Rollouts during a canary update
 spec:
   cluster: {provider: embedded}
   scenarios:
@@ -24,7 +24,7 @@ spec:
     label: restarted
     params: {from: v1.9.2, to: v1.9.2}
     matrix: {when: [paused, scaling, aborting, rolling-back]}
-  # Killed, not asked to end: among others while it writes a Service over and over.
+  # SIGKILL instead of a graceful stop, including while it repeatedly updates a Service.
   - name: upgrade-mid-flight
     label: killed
     params: {from: v1.8.3, to: v1.9.2, how: kill}
@@ -33,7 +33,7 @@ spec:
     label: killed by subsets
     params: {from: v1.8.3, to: v1.9.2, how: kill, routing: subsets}
     matrix: {when: [scaling, rolling-back]}
-  # In the middle of the pass that writes the weight.
+  # During the reconcile that writes the weight.
   - name: upgrade-mid-flight
     label: at a write
     params: {from: v1.8.3, to: v1.9.2, at: write, how: kill}
@@ -42,26 +42,26 @@ spec:
     label: at the write of an abort
     params: {from: v1.8.3, to: v1.9.2, at: write, when: aborting, meanwhile: false}
     matrix: {how: [graceful, kill]}
-  # What the update waits for comes only under the other version.
+  # The event that the update waits for happens only after the replacement.
   - name: upgrade-mid-flight
     label: then goes on
     params: {from: v1.8.3, to: v1.9.2, meanwhile: false}
     matrix: {when: [paused, scaling, rolling-back]}
-  # The weight goes down with each pod of v1 up to 1.8, by the steps from 1.9 on.
+  # Up to v1.8 the weight drops with each pod of v1. From v1.9 it follows the steps.
   - name: upgrade-mid-flight
     label: with dynamicStableScale
     params: {when: aborting, meanwhile: false, dynamicStableScale: true, abortScaleDownDelaySeconds: -1, steps: [20, 50, 80, pause forever]}
     matrix:
       from: [v1.8.3, v1.9.2]
       to: [v1.8.3, v1.9.2]
-  # The hash of the steps changes on the way back, so that the update begins again.
+  # The downgrade changes the hash of the steps, so the update starts again.
   - name: upgrade-mid-flight
     label: analysing
     params: {when: analysing, steps: [20, 50, pause forever, 100]}
     matrix:
       from: [v1.8.3, v1.9.2]
       to: [v1.8.3, v1.9.2]
-  # Two controllers and one lease: asked to end, and killed.
+  # Two controllers with leader election. The leader is stopped gracefully, or killed.
   - name: upgrade-mid-flight
     label: elected
     params: {from: v1.8.3, to: v1.9.2, when: rolling-back, election: true}

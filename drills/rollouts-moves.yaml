@@ -1,9 +1,9 @@
-# The moves of scenario rollout that no catalogue makes.
+# The moves of the scenario rollout that the catalogue drills do not cover.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-moves
-  summary: restarts of pods, analyses that pass and fail, edited fields, a load, and a controller that is away
+  summary: pod restarts, analyses, spec edits and controller outages
 spec:
   cluster: {provider: embedded}
   releases: {argo-rollouts: [v1.8.2, v1.10.1]}

@@ -1,11 +1,11 @@
-# A fleet that lies still while the Argo Rollouts controller is replaced by another
-# version of it, and by the first one again. --set fleet=DIR takes manifests of your
-# own in place of the generated fleet.
+# Replaces the Argo Rollouts controller with another version, and then restores the first one, while
+# all Rollouts are idle. Use --set fleet=DIR to test your own manifests instead of the generated
+# Rollouts.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-noop
-  summary: which Rollouts does a change of the controller's version touch? v1.8.3, v1.9.2 and v1.10.1, up, down and back
+  summary: which idle Rollouts a controller upgrade changes
 spec:
   cluster: {provider: embedded, nodes: 8}
   scenarios:

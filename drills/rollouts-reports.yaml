@@ -1,9 +1,9 @@
-# Public reports as data. Numbers in labels are those of argoproj/argo-rollouts.
+# Reproductions of upstream issues. Numbers in labels are issues of argoproj/argo-rollouts.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-reports
-  summary: an analysis that loses its pod, ping-pong just switched on, a diluted average, pauses in seconds, names of VirtualServices
+  summary: reproductions of upstream Argo Rollouts issues
 spec:
   cluster: {provider: embedded}
   scenarios:

@@ -1,13 +1,13 @@
-# What `reckon gate argo-rollouts OLD NEW` runs on both versions: the rollback in its
-# window in the shapes in which releases did not do the same, its ways out, and its
-# controls. To it come the cells of the scenario upgrade-noop, in which the new version
-# takes the place of the old one: they are no part of this file, for they hold both
-# versions (parameters from and to), and the manifests of --fleet (parameter fleet).
+# The cells that `reckon gate argo-rollouts OLD NEW` runs on both versions: the variants of the
+# rollback in which releases have differed, its recovery options, and control cases. The gate adds
+# cells of the scenario upgrade-noop, which replace the old controller with the new one. Those are
+# not in this file, because they depend on both versions (parameters from and to) and on the
+# manifests of --fleet (parameter fleet).
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: rollouts-upgrade
-  summary: what reckon gate argo-rollouts runs on both versions, rollbacks in their window with ways out and controls
+  summary: the rollbacks that reckon gate argo-rollouts compares
 spec:
   cluster: {provider: embedded}
   parallel: 2
@@ -21,7 +21,7 @@ spec:
   - name: rollback-window-abort
     label: promote --full
     params: {escape: promote-full}
-  # The last setWeight removed, alone, absent, and followed by a pause.
+  # Step lists with the last setWeight removed, alone, absent, or followed by a pause.
   - name: rollback-window
     matrix:
       steps:

@@ -31,7 +31,7 @@ func Schema() (*jsonschema.Schema, error) {
 	}
 	schema, err := jsonschema.For[Drill](options)
 	if err != nil {
-		return nil, fmt.Errorf("making the schema: %w", err)
+		return nil, fmt.Errorf("generating the schema: %w", err)
 	}
 	schema.Schema = "https://json-schema.org/draft/2020-12/schema"
 	schema.Title = "Reckon drill"

@@ -1,10 +1,10 @@
-# What a restart of one pod loses, by how the pod ends: the race of SIGTERM
-# against the removal of the pod from the Service's endpoints.
+# How many requests a single-pod restart fails, by shutdown behavior. SIGTERM races with the removal
+# of the pod from the Service's endpoints.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: shutdown
-  summary: requests that a restart of a one-replica Deployment loses, by how its pod shuts down and with or without surge
+  summary: failed requests during a restart, by shutdown behavior
 spec:
   cluster: {provider: kind}
   scenarios:

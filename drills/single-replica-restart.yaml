@@ -1,10 +1,10 @@
-# `kubectl rollout restart` of a Deployment with one pod, and what changes the
-# answer to whether that costs an outage.
+# `kubectl rollout restart` of a Deployment with one pod, and the settings that decide whether the
+# restart causes an outage.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: single-replica-restart
-  summary: a restart of a one-replica Deployment and eight variants of it
+  summary: nine ways to restart a single-pod Deployment
 spec:
   cluster: {provider: embedded}
   parallel: 6

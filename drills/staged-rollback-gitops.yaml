@@ -5,7 +5,7 @@ apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: staged-rollback-gitops
-  summary: "staged-rollback for a Rollout that Argo CD or Flux manages: you commit each change, Reckon promotes and judges"
+  summary: staged-rollback for Argo CD or Flux; you commit each change
 spec:
   cluster: {provider: embedded}
   scenarios:

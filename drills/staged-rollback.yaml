@@ -1,11 +1,11 @@
-# A rollback in the window with and without the step that it jumps to. Made for a Rollout
-# of your own (docs/your-cluster.md): the update is the same program with another
-# annotation, so that it ends where it began.
+# Rolls back inside rollbackWindow, with and without the last setWeight. It is meant for your own
+# Rollout (docs/your-cluster.md): the update only changes an annotation, so the application is the
+# same throughout.
 apiVersion: reckon/v1
 kind: Drill
 metadata:
   name: staged-rollback
-  summary: "roll back to weight 100, take the last setWeight out of the steps, roll back to 5, and leave by promote --full"
+  summary: rollbacks of your own Rollout on a staging cluster
 spec:
   cluster: {provider: embedded}
   scenarios:
@@ -14,13 +14,13 @@ spec:
       script:
       - update
       - promote full       # skipped unless the update waits at an indefinite pause
-      - roll back          # jumps to the last setWeight, with one pod there
+      - roll back          # jumps to the last setWeight while one pod is ready
       - drop last weight
-      - roll back          # to the update again
+      - roll back          # to the updated template again
       - promote full
       - roll back          # now the last setWeight is 5
       - until 5
-      - promote full       # the way out of it
+      - promote full       # finishes the rollback
       replicas: 2
       minPodsPerReplicaSet: 1
       steps: [5, pause 10s, 100]

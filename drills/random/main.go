@@ -32,8 +32,8 @@ const longDelay = 600
 
 func main() {
 	version := flag.String("version", "v1.10.1", "release of Argo Rollouts")
-	scripts := flag.Uint64("scripts", 200, "how many")
-	seed := flag.Uint64("seed", 1, "the same one gives the same scripts")
+	scripts := flag.Uint64("scripts", 200, "number of scripts to generate")
+	seed := flag.Uint64("seed", 1, "random seed; the same seed generates the same scripts")
 	flag.Parse()
 	fmt.Print(head)
 	for n := range *scripts {

@@ -38,15 +38,18 @@ func newBuild(a *app) *cobra.Command {
 	var bundle, output string
 	cmd := &cobra.Command{
 		Use:   "build [COMPONENT[@VERSION|=DIRECTORY]...]",
-		Short: "Get components and cache them (default: the default drill's)",
-		Long: `Get components into the cache: from the files and images that their makers
-release, from conda-forge, or compiled from their Go modules, whichever serves
-first. --from, or RECKON_FROM, chooses and orders; RECKON_MIRRORS names places that
-serve what another host has (dl.k8s.io=https://mirror.example/k8s, separated by
-commas), also of images (quay.io=registry.example/quay).
+		Short: "Download or compile the components that drills need",
+		Long: `Store components such as Kubernetes and Argo Rollouts in the cache. Without
+arguments, get those of the default drill. Reckon tries official releases,
+conda-forge, and compiling the Go module, in that order.
 
-A bundle carries components to machines without a network, Go or any of these.`,
-		Example: `  reckon build argo-rollouts@v1.9.2 --from module
+--source or RECKON_SOURCE chooses the sources and their order. RECKON_MIRRORS
+redirects hosts, as a comma-separated list such as
+dl.k8s.io=https://mirror.example/k8s,quay.io=registry.example/quay.
+Use --export and --import to move components to an offline machine.
+
+` + exitCodesHelp(exit.CodePass, exit.CodeUsage, exit.CodeAborted),
+		Example: `  reckon build argo-rollouts@v1.9.2 --source module
   reckon build --for nightly --image reckon.tar
   reckon build --export reckon-components.tar.zst
   reckon build --import reckon-components.tar.zst`,
@@ -56,24 +59,24 @@ A bundle carries components to machines without a network, Go or any of these.`,
 				return a.buildList(cmd.Context(), output)
 			case bundle != "":
 				if len(args) > 0 {
-					return exit.UsageError(fmt.Errorf("--import takes all that the bundle has: remove %s", strings.Join(args, " ")))
+					return exit.UsageError(fmt.Errorf("--import always imports the whole bundle: remove %s", strings.Join(args, " ")))
 				}
 				return a.importBundle(cmd.Context(), bundle)
 			}
 			return a.build(cmd.Context(), args, f)
 		},
 	}
-	cmd.Flags().BoolVar(&list, "list", false, "show what is cached and what can be had")
-	cmd.Flags().StringVar(&f.into, "into", "", "also link the programs into this directory")
-	cmd.Flags().StringVar(&f.export, "export", "", "also write the components to this file, for --import elsewhere")
-	cmd.Flags().StringVar(&f.image, "image", "", "also write an image with this reckon and the components to this file, for run --on")
-	cmd.Flags().StringArrayVar(&f.drills, "for", nil, "get all that a drill needs")
+	cmd.Flags().BoolVar(&list, "list", false, "list the cached and available versions")
+	cmd.Flags().StringVar(&f.into, "into", "", "also symlink the binaries into this directory")
+	cmd.Flags().StringVar(&f.export, "export", "", "also write the components to this bundle file")
+	cmd.Flags().StringVar(&f.image, "image", "", "also write a container image for run --on to this file")
+	cmd.Flags().StringArrayVar(&f.drills, "for", nil, "get every component that this drill needs")
 	completeBy(cmd, "for", completeDrills)
-	cmd.Flags().StringVar(&bundle, "import", "", "take components from a file that --export wrote")
+	cmd.Flags().StringVar(&bundle, "import", "", "import a bundle file that --export wrote")
 	addOutputFlag(cmd, &output, "text", "json")
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		if cmd.Flags().Changed("output") && !list {
-			return errors.New("--output is for --list")
+			return errors.New("--output requires --list")
 		}
 		return nil
 	})
@@ -140,7 +143,7 @@ func (a *app) build(ctx context.Context, args []string, f buildFlags) error {
 		built = append(built, artifact)
 		if portable && artifact.NeedsIPv6() {
 			progress.PrintError(a.Err, fmt.Sprintf("warning: %s %s was downloaded, so it only runs where the address ::1 exists; "+
-				"with Go and the source module it is compiled and runs anywhere", artifact.Component, artifact.Version))
+				"compile it with --source module to make it run anywhere", artifact.Component, artifact.Version))
 		}
 		for _, img := range artifact.Images {
 			fmt.Fprintf(a.Out, "%s %s  %s  %s@%s\n", artifact.Component, artifact.Version, img.Path, img.Ref, img.Digest)
@@ -181,10 +184,10 @@ func (a *app) exportArtifacts(built []toolchain.Artifact, f buildFlags) error {
 // Commands call it before they start any slow work.
 func checkWritable(file string) error {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return fmt.Errorf("%s is a directory, expected the name of a file", file)
+		return fmt.Errorf("%s is a directory, expected a file name", file)
 	}
 	if info, err := os.Stat(filepath.Dir(file)); err != nil || !info.IsDir() {
-		return fmt.Errorf("%s: there is no directory %s", file, filepath.Dir(file))
+		return fmt.Errorf("%s: the directory %s does not exist", file, filepath.Dir(file))
 	}
 	return nil
 }
@@ -293,7 +296,7 @@ func (a *app) buildList(ctx context.Context, output string) error {
 		rows = append(rows, []string{e.Component, e.DefaultVersion, cached, available})
 	}
 	page := a.newPrinter()
-	page.PrintTable([]string{"COMPONENT", "DEFAULT", "CACHED", "CAN BE HAD"}, rows...)
+	page.PrintTable([]string{"COMPONENT", "DEFAULT", "CACHED", "AVAILABLE"}, rows...)
 	return page.Err()
 }
 

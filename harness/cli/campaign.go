@@ -27,7 +27,7 @@ var (
 
 // addResumeFlag registers --resume, whose optional value names the campaign to continue.
 func addResumeFlag(cmd *cobra.Command, campaignOf *string) {
-	cmd.Flags().StringVar(campaignOf, resumeFlag, "", "run what is left of a campaign, by default the latest, and report all of it")
+	cmd.Flags().StringVar(campaignOf, resumeFlag, "", "finish an interrupted campaign (default: the latest)")
 	cmd.Flags().Lookup(resumeFlag).NoOptDefVal = campaign.LatestAlias
 }
 
@@ -37,7 +37,7 @@ func addResumeFlag(cmd *cobra.Command, campaignOf *string) {
 func campaignToResume(cmd *cobra.Command, args []string, value string, planned []string) (string, error) {
 	for _, name := range planned {
 		if cmd.Flags().Changed(name) {
-			return "", fmt.Errorf("--%s and --%s: what is run stands in the campaign", resumeFlag, name)
+			return "", fmt.Errorf("--%s cannot be combined with --%s: it reuses the saved plan", resumeFlag, name)
 		}
 	}
 	switch {
@@ -46,7 +46,7 @@ func campaignToResume(cmd *cobra.Command, args []string, value string, planned [
 	case len(args) == 0:
 		return value, nil
 	case value != campaign.LatestAlias:
-		return "", fmt.Errorf("--%s: %s and %s are two campaigns", resumeFlag, value, args[0])
+		return "", fmt.Errorf("--%s takes one campaign, got %s and %s", resumeFlag, value, args[0])
 	}
 	return args[0], nil
 }

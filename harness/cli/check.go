@@ -39,14 +39,20 @@ func newCheck(a *app) *cobra.Command {
 	f := &checkFlags{}
 	cmd := &cobra.Command{
 		Use:   "check PATH...|-",
-		Short: "Find the Rollouts that a rollback, an abort or an update would hurt, without a cluster",
-		Long: `Ask the model of a version what happens to each Rollout when it is updated, rolled
-back, aborted, scaled and so on, at the most and at the fewest replicas that its
-autoscaler allows; and to Deployments and StatefulSets when they are restarted, applied
-or drained. Paths are manifests, Helm charts, and directories with both and with
-Applications of Argo CD.
+		Short: "Find workloads in your manifests that an update or rollback would harm",
+		Long: `Predict what happens to each Rollout during an update, rollback, abort or
+scale-up, at its minimum and maximum replica count. Deployments and StatefulSets
+are checked for restarts, applies and node drains. No cluster is needed.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeAborted),
+A PATH is a manifest, a Helm chart, or a directory with manifests, charts and
+Argo CD Applications.
+
+` + exitCodes{
+			exit.CodePass:    "nothing is unsafe, apart from accepted findings",
+			exit.CodeFail:    "a workload is unsafe, or could not be checked",
+			exit.CodeUsage:   "invalid arguments or input",
+			exit.CodeAborted: "",
+		}.help(),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
 			"reckon check . --from v1.8.3 --to v1.9.2"),
@@ -55,23 +61,23 @@ Applications of Argo CD.
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.ValuesFiles, "values", nil,
-		"values file of the charts, in the order in which Helm takes them; one with * or {name} makes a release of each file that fits")
-	flags.StringVar(&f.ReleaseName, "release", "", "name of a chart's release (default: the chart's)")
+		"Helm values file (repeatable); a pattern with * or {name} creates one release per matching file")
+	flags.StringVar(&f.ReleaseName, "release", "", "Helm release name (default: the chart name)")
 	flags.StringVarP(&f.Namespace, "namespace", "n", "",
-		"namespace of objects that name none (default: the one that their file names, else default)")
+		"namespace for objects without one (default: the one used in their file, or default)")
 	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil,
-		"directory outside the repository that symbolic links and chart dependencies may lead to; may be repeated")
+		"directory outside the repository that symlinks and chart dependencies may use (repeatable)")
 	flags.DurationVar(&f.RenderCPULimit, "render-timeout", 0,
 		"CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
-	flags.StringVar(&f.version, "version", toolchain.ComponentByName(scenario.ArgoRollouts).Default, "version of Argo Rollouts")
-	flags.StringVar(&f.from, "from", "", "tell what comes and goes with another version of Argo Rollouts: the old one")
-	flags.StringVar(&f.to, "to", "", "the new one")
+	flags.StringVar(&f.version, "version", toolchain.ComponentByName(scenario.ArgoRollouts).Default, "Argo Rollouts version")
+	flags.StringVar(&f.from, "from", "", "compare two Argo Rollouts versions: the old version")
+	flags.StringVar(&f.to, "to", "", "the new version for --from")
 	flags.StringVar(&f.against, "against", "",
-		"tell what differs from another state, and fail on what that makes unsafe: a commit, branch or tag, or a directory")
-	flags.StringVar(&f.baseline, "baseline", "", "fail on what this file has not: one that -o json=FILE wrote")
+		"fail only on findings that are new since this Git revision or directory")
+	flags.StringVar(&f.baseline, "baseline", "", "fail only on findings that are not in this file, written by -o json=FILE")
 	flags.StringArrayVarP(&f.outputs, "output", "o", nil,
-		strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE; may be given several times (default: text)")
-	flags.DurationVar(&f.deep, "deep", 0, "also search each different Rollout for scripts that go wrong, for so long in all: --deep=5m")
+		strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE (repeatable; default: text)")
+	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of moves for this long, such as --deep=5m")
 	flags.Lookup("deep").NoOptDefVal = "30s"
 	complete(cmd, "output", checkFormats())
 	cmd.MarkFlagsRequiredTogether("from", "to")
@@ -91,7 +97,7 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 		err = cmp.Or(f.validateVersions(), f.validatePaths(paths))
 	}
 	if f.deep < 0 {
-		err = fmt.Errorf("--deep: %s is no time to search for, expected one such as --deep=5m", f.deep)
+		err = fmt.Errorf("--deep: %s is negative, expected a duration such as --deep=5m", f.deep)
 	}
 	if f.RenderCPULimit < 0 {
 		err = fmt.Errorf("--render-timeout: %s is negative, expected a duration such as 30s", f.RenderCPULimit)
@@ -147,11 +153,11 @@ func (f *checkFlags) validatePaths(paths []string) error {
 	for _, path := range slices.Concat(paths, f.ValuesFiles) {
 		_, missing := os.Stat(path)
 		if _, err := time.ParseDuration(path); err == nil && missing != nil && f.deep > 0 {
-			return fmt.Errorf("%s is no file: a time is given as --deep=%s", path, path)
+			return fmt.Errorf("file %s not found; to pass a duration, write --deep=%s", path, path)
 		}
 		_, noDirectory := os.Stat(f.against) // a git revision, unlike a directory, also contains paths such as ../x
 		if f.against != "" && (filepath.IsAbs(path) || path == manifest.StdinPath || noDirectory == nil && !filepath.IsLocal(path)) {
-			return fmt.Errorf("--against reads the same paths in both states, and %s is in neither: expected one below the working directory",
+			return fmt.Errorf("--against cannot compare %s: expected a relative path below the working directory",
 				path)
 		}
 	}
@@ -196,7 +202,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 			o.BaseDir = dir
 			old, err := render.Read(ctx, paths, o)
 			if err != nil {
-				return nil, exit.UsageError(fmt.Errorf("--against %s, which stands for the working directory: %w", f.against, err))
+				return nil, exit.UsageError(fmt.Errorf("reading the same paths in --against %s: %w", f.against, err))
 			}
 			defer old.Close()
 			was := check.Run(old.Objects, check.Options{ArgoRolloutsVersion: f.version, LocateField: old.FieldOrigin})
@@ -228,7 +234,7 @@ func readBaseline(file string) ([]findings.Finding, error) {
 		findings.Report
 	}
 	if err := json.Unmarshal(text, &known); err != nil || known.Format != report.CheckJSONFormat {
-		return nil, errors.Join(fmt.Errorf("--baseline %s: expected what reckon check -o json=%s writes", file, file), err)
+		return nil, errors.Join(fmt.Errorf("--baseline %s: expected a file written by reckon check -o json=%s", file, file), err)
 	}
 	return slices.Concat(known.Findings, known.AcceptedFindings), nil
 }

@@ -63,13 +63,13 @@ func TestCheck(t *testing.T) {
 		"bad --baseline " + known:       {exit.CodePass, "0 unsafe; 1 finding accepted"},
 		"good bad --version v1.9.2":     {exit.CodeFail, "2 Rollouts on Argo Rollouts v1.9.2: 1 unsafe"},
 		"bad --from v1.8.3 --to v1.9.2": {exit.CodePass, "0 new and 0 gone since v1.8.3"},
-		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 disturbed by v1.9.2"},
+		"../../manifests/examples/shop --from v1.8.3 --to v1.9.2": {exit.CodeFail, "2 disrupted by v1.9.2"},
 		"none":                  {exit.CodeUsage, "the manifests contain no Rollout"},
 		"gone":                  {exit.CodeUsage, "no such file"},
-		"bad --baseline " + bad: {exit.CodeUsage, "expected what reckon check -o json="},
+		"bad --baseline " + bad: {exit.CodeUsage, "expected a file written by reckon check -o json="},
 		"bad --from v1.8.3":     {exit.CodeUsage, "[to]"},
-		"bad --version 1.9":     {exit.CodeUsage, `"1.9" is no version, expected one such as v1.9.2`},
-		"bad -o json -o github": {exit.CodeUsage, "json goes to standard output already, expected github=FILE"},
+		"bad --version 1.9":     {exit.CodeUsage, `invalid version "1.9", expected a release such as v1.9.2`},
+		"bad -o json -o github": {exit.CodeUsage, "json already goes to standard output, expected github=FILE"},
 		"bad -o srif=x":         {exit.CodeUsage, `did you mean "sarif"?`},
 		"":                      {exit.CodeUsage, "requires at least 1 arg"},
 	} {
@@ -116,7 +116,7 @@ func TestCheckAgainstAnotherState(t *testing.T) {
 			"NEW  1 Rollout: spec.strategy.canary.steps is [5, 100]", "EDITED  shop/pay: spec.strategy.canary.steps is [5, 100], not [5]",
 		}},
 		"no worse": {strings.Replace(safeRollout, "setWeight: 5", "setWeight: 4", 1), exit.CodePass,
-			[]string{"steps is [4], not [5]; no situation goes otherwise"}},
+			[]string{"steps is [4], not [5]; the findings are unchanged"}},
 		"the same": {safeRollout, exit.CodePass, []string{"0 new and 0 gone"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -35,14 +35,14 @@ func (a *app) parseCheckOutputs(given, taken []string) ([]checkOutput, error) {
 			return nil, err
 		}
 		if file == "" && printed != "" {
-			return nil, fmt.Errorf("--output %s: %s goes to standard output already, expected %s=FILE", one, printed, format)
+			return nil, fmt.Errorf("--output %s: %s already goes to standard output, expected %s=FILE", one, printed, format)
 		}
 		if file == "" {
 			printed = format
 		} else if err := checkWritable(file); err != nil {
 			return nil, fmt.Errorf("--output %s: %w", one, err)
 		} else if slices.ContainsFunc(taken, func(other string) bool { return filepath.Clean(other) == filepath.Clean(file) }) {
-			return nil, fmt.Errorf("--output %s: %s is read or written already, expected another file", one, file)
+			return nil, fmt.Errorf("--output %s: %s is already used as an input or output, expected another file", one, file)
 		}
 		taken = append(taken, file)
 		out = append(out, checkOutput{format, file, a})

@@ -17,14 +17,20 @@ func newClean(a *app) *cobra.Command {
 	var live contextFlags
 	cmd := &cobra.Command{
 		Use:   "clean",
-		Short: "Remove everything of ours that a crash left",
-		Long: `Remove processes, containers, networks, directories and half-built components that a crash left.
-Clusters of a reckon that is still running, and those of "cluster up", stay
-unless --all is given; with it, the copies of node images in the container
-engine go too. Results and built components stay.
+		Short: "Remove what a crashed run left behind",
+		Long: `Remove the processes, containers, networks and temporary files of crashed runs.
+Results and cached components are kept. Clusters that are in use or were started
+by "reckon cluster up" are kept unless you pass --all.
 
-With --context it is about a cluster of yours: what a drill changed there, and did not
-put back, is put back. Values that somebody has changed since stay, and are named.`,
+With --context, revert what an unfinished drill changed on that cluster. Fields
+that another client has changed since are listed and not reverted.
+
+` + exitCodes{
+			exit.CodePass:          "",
+			exit.CodeUsage:         "invalid arguments or input",
+			exit.CodeRefused:       "the cluster is not trusted, or a drill is still running on it",
+			exit.CodeCleanupFailed: "something could not be removed or restored",
+		}.help(),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if live.context != "" {
@@ -34,7 +40,7 @@ put back, is put back. Values that somebody has changed since stay, and are name
 		},
 	}
 	live.add(cmd)
-	cmd.Flags().BoolVar(&all, "all", false, "running clusters too")
+	cmd.Flags().BoolVar(&all, "all", false, "also remove running clusters and loaded node images")
 	return cmd
 }
 
@@ -69,7 +75,7 @@ func (a *app) clean(ctx context.Context, all bool) error {
 	}
 	if err := errors.Join(clusterErr, buildErr); err != nil {
 		return &exit.Error{Code: exit.CodeCleanupFailed,
-			Err: fmt.Errorf("clean-up incomplete (is it another user's, or is something mounted there?): %w", err)}
+			Err: fmt.Errorf("cleanup is incomplete (check for mounts and for files of another user): %w", err)}
 	}
 	if len(removed)+len(paths) == 0 {
 		fmt.Fprintln(a.Out, "nothing to remove")

@@ -81,7 +81,7 @@ type app struct {
 	quiet, verbose bool
 	cache          string
 	clusters       string
-	from           string
+	sources        string
 	args           []string // the command line, without the program's name
 	goos           string   // replaces runtime.GOOS in tests
 }
@@ -92,15 +92,15 @@ const helpWidth = 80
 func newRoot(a *app) *cobra.Command {
 	root := asGroup(&cobra.Command{
 		Use:   "reckon",
-		Short: "Chaos and drill runner for Kubernetes controllers, with an answer key",
-		Long: `Reckon brings up a real cluster with real controllers, plays a scenario, records
-what really happened, and holds the recording against what a model of that
-controller version predicts.
+		Short: "Test what updates, rollbacks and controller upgrades do to Kubernetes workloads",
+		Long: `Reckon tests what updates, rollbacks and controller upgrades do to your
+Kubernetes workloads. It predicts the result by simulating the controller, and
+confirms it by running the real controller in a temporary local cluster.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid,
-			exit.CodeAborted, exit.CodeRefused, exit.CodeCleanupFailed),
-		Example: examples("reckon predict rollback-window --version argo-rollouts=v1.9.2", "reckon run default",
-			"reckon gate argo-rollouts v1.8.3 v1.9.2"),
+A scenario is one test, such as a rollback. A drill is a file that lists
+scenarios and the versions to run them on. Start with "reckon check".`,
+		Example: examples("reckon check ./manifests", "reckon predict rollback-window --version argo-rollouts=v1.9.2",
+			"reckon run default", "reckon gate argo-rollouts v1.8.3 v1.9.2"),
 		SilenceErrors: true, SilenceUsage: true,
 		Version: ownVersion(),
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
@@ -108,22 +108,37 @@ controller version predicts.
 		},
 	})
 	root.SetFlagErrorFunc(explainUnknownFlag)
-	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "no progress on standard error")
-	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "tell every run in full, however many there are")
+	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "do not print progress on standard error")
+	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "print full details, such as every claim of every run")
 	root.PersistentFlags().StringVar(&a.cache, "cache", "",
-		"directory of built components and clusters (default: reckon in the user's cache directory)")
-	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory of clusters (default: clusters in the cache directory)")
-	root.AddCommand(
-		newRun(a), newWorker(a), interruptible(newCampaigns(a)), newMerge(a), interruptible(newPlan(a)),
-		interruptible(newPredict(a)), newCheck(a), interruptible(newJudge(a)), interruptible(newReport(a)),
-		interruptible(newCompare(a)), newGate(a), newBisect(a), newSearch(a), interruptible(newScenarios(a)), interruptible(newDrills(a)),
-		newBuild(a), newCluster(a), interruptible(newTrust(a)), newWatch(a), interruptible(newImport(a)),
-		newDoctor(a), newClean(a), interruptible(newSchema(a)), newVersion(a),
-	)
+		"directory for components and clusters (default: reckon in the user cache directory)")
+	root.PersistentFlags().StringVar(&a.clusters, "clusters", "", "directory for clusters (default: clusters in the cache directory)")
+	addCommandGroup(root, "Common tasks", newCheck(a), interruptible(newPredict(a)), newRun(a), newGate(a))
+	addCommandGroup(root, "Investigate a problem", newSearch(a), newBisect(a), interruptible(newImport(a)))
+	addCommandGroup(root, "Use an existing cluster", interruptible(newTrust(a)), newWatch(a))
+	addCommandGroup(root, "Choose and write drills", interruptible(newScenarios(a)), interruptible(newDrills(a)),
+		interruptible(newPlan(a)), interruptible(newSchema(a)))
+	addCommandGroup(root, "Work with results", interruptible(newReport(a)), interruptible(newCompare(a)),
+		interruptible(newCampaigns(a)), newMerge(a), interruptible(newJudge(a)))
+	addCommandGroup(root, "Set up this machine", newDoctor(a), newBuild(a), newCluster(a), newClean(a))
+	root.AddCommand(newVersion(a), newWorker(a))
+	addDefaultExitCodes(root)
 	root.SetGlobalNormalizationFunc(normalizeFlagName)
 	width := cmp.Or(a.textOptions().Width, helpWidth)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", fmt.Sprintf(".FlagUsagesWrapped %d", width)))
 	return root
+}
+
+// The help lists commands in the order in which they are added, so that the common ones come first.
+func init() { cobra.EnableCommandSorting = false }
+
+// addCommandGroup adds commands to root under a heading in its help.
+func addCommandGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		root.AddCommand(cmd)
+	}
 }
 
 // interruptible makes cmd return immediately on a signal. Use it only for commands that have
@@ -144,8 +159,8 @@ func asGroup(cmd *cobra.Command) *cobra.Command {
 		if len(args) == 0 {
 			return nil
 		}
-		names := lists.Map(cmd.Commands(), (*cobra.Command).Name)
-		return exit.UsageError(fmt.Errorf("unknown command %q for %q%s; there are %s", args[0], cmd.CommandPath(),
+		names := lists.Map(lists.Filter(cmd.Commands(), func(c *cobra.Command) bool { return !c.Hidden }), (*cobra.Command).Name)
+		return exit.UsageError(fmt.Errorf("unknown command %q for %q%s; available commands: %s", args[0], cmd.CommandPath(),
 			suggest.DidYouMean(args[0], names), strings.Join(names, ", ")))
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
@@ -159,7 +174,7 @@ func (a *app) cacheDir() (string, error) {
 	}
 	dir, err := toolchain.DefaultCacheDir()
 	if err != nil {
-		err = fmt.Errorf("%w; --cache names one", err)
+		err = fmt.Errorf("%w; choose a cache directory with --cache DIR", err)
 	}
 	return dir, err
 }
@@ -171,7 +186,7 @@ func (a *app) withCacheHint(err error) error {
 	if !ok || cacheErr != nil || a.cache != "" || path.Op != "mkdir" || !strings.HasPrefix(cache+"/", path.Path+"/") {
 		return err
 	}
-	return fmt.Errorf("%w: the cache %s cannot be made, --cache DIR names another", err, cache)
+	return fmt.Errorf("%w: cannot create the cache directory %s; choose another with --cache DIR", err, cache)
 }
 
 // clustersDir returns the directory that has one subdirectory for each cluster.
@@ -182,7 +197,7 @@ func (a *app) clustersDir() (string, error) {
 		dir = filepath.Join(dir, "clusters")
 	}
 	if err == nil && strings.Contains(dir, ",") {
-		return "", fmt.Errorf("%s: kwok takes a path with a comma for two, --clusters DIR names one without", dir)
+		return "", fmt.Errorf("%s: kwok does not support paths with a comma; choose another directory with --clusters DIR", dir)
 	}
 	return dir, err
 }

@@ -27,7 +27,7 @@ import (
 )
 
 func newCluster(a *app) *cobra.Command {
-	cmd := asGroup(&cobra.Command{Use: "cluster", Short: "A cluster to play with"})
+	cmd := asGroup(&cobra.Command{Use: "cluster", Short: "Manage local clusters for experiments"})
 	cmd.AddCommand(newClusterUp(a), newClusterDown(a), newClusterList(a))
 	return cmd
 }
@@ -50,10 +50,18 @@ func newClusterUp(a *app) *cobra.Command {
 	var f upFlags
 	cmd := &cobra.Command{
 		Use:   "up",
-		Short: "Bring a cluster up and print its kubeconfig",
-		Long: `Bring a cluster up that outlives this command, and print its kubeconfig. With
---version argo-rollouts=VERSION the controller runs in it: for every namespace of an
-embedded cluster, for default in one of kind. reckon cluster down removes it.`,
+		Short: "Start a local cluster and print its kubeconfig path",
+		Long: `Start a local cluster that keeps running until "reckon cluster down". With
+--version argo-rollouts=VERSION, also start that controller. It manages all
+namespaces of an embedded cluster, and the default namespace of a kind cluster.
+
+` + exitCodes{
+			exit.CodePass:          "",
+			exit.CodeUsage:         "",
+			exit.CodeInvalid:       "the cluster failed to start",
+			exit.CodeAborted:       "",
+			exit.CodeCleanupFailed: "",
+		}.help(),
 		Example: examples("reckon cluster up --version argo-rollouts=v1.9.2", "eval \"$(reckon cluster up --kubernetes v1.34.2)\""),
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -64,18 +72,18 @@ embedded cluster, for default in one of kind. reckon cluster down removes it.`,
 		},
 	}
 	a.addFromFlag(cmd)
-	cmd.Flags().StringVar(&f.name, "name", "", "name (default: a random one)")
+	cmd.Flags().StringVar(&f.name, "name", "", "cluster name (default: random)")
 	cmd.Flags().StringVar(&f.provider, "provider", cluster.DefaultProvider,
-		"embedded (processes, simulated nodes) or kind (containers, nothing simulated)")
+		"embedded (simulated pods) or kind (real pods)")
 	cmd.Flags().StringVar(&f.version, "kubernetes", "", "Kubernetes version")
 	cmd.Flags().StringArrayVar(&f.versions, "version", nil,
-		"run a component at a version or from a directory, COMPONENT=VERSION: argo-rollouts, kubernetes")
-	cmd.Flags().IntVar(&f.nodes, "nodes", 0, "embedded: simulated nodes (default 2)")
-	cmd.Flags().IntVar(&f.workers, "workers", 0, "kind: nodes beside the control plane's")
+		"run argo-rollouts or kubernetes at a version or from a directory: COMPONENT=VERSION")
+	cmd.Flags().IntVar(&f.nodes, "nodes", 0, "number of simulated nodes, for embedded (default 2)")
+	cmd.Flags().IntVar(&f.workers, "workers", 0, "number of worker nodes, for kind")
 	cmd.Flags().StringVar(&f.nodeImage, "node-image", "auto",
-		"kind: auto (kind's own if the engine has or can pull it, else build), build, or a reference")
+		"node image for kind: auto (pull, or else build), build, or an image reference")
 	cmd.Flags().BoolVar(&f.audit, "audit", false,
-		"embedded: write down each request that changes something, in logs/audit.log beside the kubeconfig")
+		"log API writes to logs/audit.log next to the kubeconfig, for embedded")
 	addOutputFlag(cmd, &f.output, "text", "json")
 	complete(cmd, "provider", cluster.Providers())
 	complete(cmd, "kubernetes", toolchain.ComponentByName(scenario.Kubernetes).Known)
@@ -93,11 +101,11 @@ func (f *upFlags) check(changed func(string) bool) error {
 	}
 	for _, field := range provider.UnsupportedFields() {
 		if name := fieldFlags[field]; changed(name) {
-			return fmt.Errorf("--%s means nothing to the provider %s", name, f.provider)
+			return fmt.Errorf("--%s is not supported by provider %s", name, f.provider)
 		}
 	}
 	if f.audit && provider.Capabilities.Has(cluster.CapabilityKubelet) {
-		return fmt.Errorf("--audit means nothing to the provider %s", f.provider)
+		return fmt.Errorf("--audit is not supported by provider %s", f.provider)
 	}
 	if f.name != "" {
 		if err := cluster.CheckName(f.name); err != nil {
@@ -105,7 +113,7 @@ func (f *upFlags) check(changed func(string) bool) error {
 		}
 	}
 	if f.nodes < 0 || f.nodes > embedded.MaxNodes {
-		return fmt.Errorf("--nodes: %d is no number of simulated nodes, expected 1 to %d", f.nodes, embedded.MaxNodes)
+		return fmt.Errorf("--nodes: invalid number of simulated nodes %d, expected 1 to %d", f.nodes, embedded.MaxNodes)
 	}
 	if err := cluster.CheckWorkers(f.workers); err != nil {
 		return fmt.Errorf("--workers: %w", err)
@@ -138,7 +146,7 @@ var upComponents = []string{scenario.ArgoRollouts, scenario.Kubernetes}
 
 func (f *upFlags) setVersion(component, version string) error {
 	if !slices.Contains(upComponents, component) {
-		return fmt.Errorf("no component %q%s; there are %s", component, suggest.DidYouMean(component, upComponents),
+		return fmt.Errorf("unknown component %q%s; expected one of %s", component, suggest.DidYouMean(component, upComponents),
 			strings.Join(upComponents, ", "))
 	}
 	if err := drills.CheckVersion(version); err != nil {
@@ -248,8 +256,15 @@ func (a *app) providers() ([]cluster.Provider, error) {
 func newClusterDown(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "down [NAME]",
-		Short: "Remove a cluster, by default the only one of cluster up",
-		Args:  cobra.MaximumNArgs(1),
+		Short: "Remove a local cluster",
+		Long: `Remove a local cluster. NAME is optional if "reckon cluster up" started only one.
+
+` + exitCodes{
+			exit.CodePass:          "",
+			exit.CodeUsage:         "no such cluster",
+			exit.CodeCleanupFailed: "the cluster could not be removed",
+		}.help(),
+		Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 			all, _ := a.allClusters(cmd.Context())
 			return namesOf(all), cobra.ShellCompDirectiveNoFileComp
@@ -281,7 +296,7 @@ func (a *app) clusterDown(ctx context.Context, args []string) error {
 					Err: err}}
 		}
 	}
-	fmt.Fprintf(a.Out, "removed cluster %s (%s), with all that ran in it\n", chosen.Name, chosen.Provider)
+	fmt.Fprintf(a.Out, "removed cluster %s (%s) and everything in it", chosen.Name, chosen.Provider)
 	return nil
 }
 
@@ -300,11 +315,11 @@ func chooseCluster(all []cluster.Summary, args []string) (cluster.Summary, error
 	up := lists.Filter(all, func(c cluster.Summary) bool { return c.Detached })
 	switch len(up) {
 	case 0:
-		return cluster.Summary{}, errors.New("there is no cluster of `reckon cluster up`")
+		return cluster.Summary{}, errors.New("no cluster started by `reckon cluster up` was found")
 	case 1:
 		return up[0], nil
 	}
-	return cluster.Summary{}, fmt.Errorf("which cluster? There are %s", strings.Join(namesOf(up), ", "))
+	return cluster.Summary{}, fmt.Errorf("several clusters exist; name one of %s", strings.Join(namesOf(up), ", "))
 }
 
 func namesOf(clusters []cluster.Summary) []string {
@@ -331,7 +346,7 @@ func newClusterList(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List clusters",
+		Short: "List local clusters",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.clusterList(cmd.Context(), output)
@@ -362,9 +377,9 @@ func (a *app) clusterList(ctx context.Context, output string) error {
 func owner(c cluster.Summary) string {
 	switch {
 	case c.Detached:
-		return "nobody (cluster up)"
+		return "user (cluster up)"
 	case c.OwnerAlive:
 		return "a running reckon"
 	}
-	return "gone (reckon clean removes it)"
+	return "exited (run reckon clean)"
 }

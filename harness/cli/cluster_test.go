@@ -21,8 +21,8 @@ func TestChooseCluster(t *testing.T) {
 		"the one that is named":    {clusters: []cluster.Summary{up("a"), up("b")}, args: "b", want: "b"},
 		"that of a run, by name":   {clusters: []cluster.Summary{up("a"), of("run")}, args: "run", want: "run"},
 		"the only one":             {clusters: []cluster.Summary{of("run"), up("a")}, want: "a"},
-		"none, of several":         {clusters: []cluster.Summary{up("a"), up("b")}, err: "which cluster? There are a, b"},
-		"none, where only runs go": {clusters: []cluster.Summary{of("run")}, err: "there is no cluster of `reckon cluster up`"},
+		"none, of several":         {clusters: []cluster.Summary{up("a"), up("b")}, err: "several clusters exist; name one of a, b"},
+		"none, where only runs go": {clusters: []cluster.Summary{of("run")}, err: "no cluster started by `reckon cluster up` was found"},
 		"none of that name": {clusters: []cluster.Summary{up("mine")}, args: "mime",
 			err: `"mime", did you mean "mine"?; see reckon cluster list`},
 	} {

@@ -24,9 +24,16 @@ func newDoctor(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check what this machine can do, and say what each lack means",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), output) },
+		Short: "Check that this machine can run drills",
+		Long: `Check Go, disk space, memory, the open file limit and the requirements of kind.
+
+` + exitCodes{
+			exit.CodePass:    "drills can run, possibly with warnings",
+			exit.CodeInvalid: "a required check failed",
+			exit.CodeAborted: "",
+		}.help(),
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.doctor(cmd.Context(), output) },
 	}
 	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
@@ -60,7 +67,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 	for _, diagnose := range checks {
 		found := withDiagnosisTimeout(ctx, diagnose)
 		if ctx.Err() != nil { // the results of an interrupted check are unreliable
-			return &exit.Error{Code: exit.CodeAborted, Err: errors.New("interrupted: not everything was looked at")}
+			return &exit.Error{Code: exit.CodeAborted, Err: errors.New("interrupted before all checks finished")}
 		}
 		if all = append(all, found...); output == "text" { // print each result as soon as it is known
 			a.printDiagnoses(found)
@@ -72,7 +79,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 		}
 	}
 	if bad := lists.Count(all, func(d diagnosis) bool { return !d.ok && !d.optional }); bad > 0 {
-		return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("%d lacks: see above", bad)}
+		return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("%d required check(s) failed; see above", bad)}
 	}
 	return nil
 }
@@ -82,7 +89,7 @@ func (a *app) doctor(ctx context.Context, output string) error {
 const diagnosisTimeout = 2 * time.Minute
 
 func withDiagnosisTimeout(ctx context.Context, diagnose func(context.Context) []diagnosis) []diagnosis {
-	ctx, cancel := context.WithTimeoutCause(ctx, diagnosisTimeout, fmt.Errorf("no answer within %s", diagnosisTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, diagnosisTimeout, fmt.Errorf("no response within %s", diagnosisTimeout))
 	defer cancel()
 	return diagnose(ctx)
 }
@@ -92,9 +99,9 @@ func (a *app) printDiagnoses(findings []diagnosis) {
 		mark := "ok  "
 		switch {
 		case !f.ok && f.optional:
-			mark = "lack"
+			mark = "warn"
 		case !f.ok:
-			mark = "LACK"
+			mark = "FAIL"
 		}
 		a.newPrinter().PrintParagraph(mark+"  ", f.what)
 	}
@@ -128,10 +135,10 @@ func diagnoseGo(ctx context.Context) diagnosis {
 		return diagnosis{what: fmt.Sprintf("the go command: %v", context.Cause(ctx))}
 	}
 	if err != nil {
-		return diagnosis{optional: true, what: "no go command in PATH: components can be downloaded or imported, and not compiled"}
+		return diagnosis{optional: true, what: "no go command in PATH: components can be downloaded or imported, but not compiled"}
 	}
 	return diagnosis{ok: true, what: "Go " + strings.TrimSpace(strings.TrimPrefix(string(out), "go")) +
-		": compiles components; for one that needs a newer Go, it switches toolchains if GOTOOLCHAIN allows that"}
+		": can compile components, and switches to a newer toolchain when needed if GOTOOLCHAIN allows it"}
 }
 
 func diagnoseGCC() diagnosis {
@@ -150,7 +157,7 @@ func diagnoseDisk(dir string) diagnosis {
 		if unix.Statfs(dir, &s) == nil {
 			free := s.Bavail * uint64(s.Bsize)
 			return diagnosis{ok: free >= recommendedDisk, optional: free >= minDisk,
-				what: fmt.Sprintf("%d GB free at %s: downloaded components take 1 GB, compiling them about 10", free>>30, dir)}
+				what: fmt.Sprintf("%d GB free at %s: downloaded components need 1 GB, and compiling them needs about 10 GB", free>>30, dir)}
 		}
 	}
 	return diagnosis{what: "the free disk space cannot be read"}
@@ -168,7 +175,7 @@ func diagnoseMemory() diagnosis {
 		}
 	}
 	return diagnosis{ok: kb<<10 >= minMemory,
-		what: fmt.Sprintf("%d MB of memory available: a cluster with its controller takes about 1 GB, linking the API server 1.5 GB",
+		what: fmt.Sprintf("%d MB of memory available: a cluster with its controller needs about 1 GB, and compiling the API server 1.5 GB",
 			kb>>10)}
 }
 
@@ -178,7 +185,7 @@ func diagnoseOpenFiles() diagnosis {
 		return diagnosis{what: "the limit of open files cannot be read"}
 	}
 	return diagnosis{ok: limit.Max >= minOpenFiles,
-		what: fmt.Sprintf("%d open files allowed: four clusters at a time want %d (ulimit -n)", limit.Max, minOpenFiles)}
+		what: fmt.Sprintf("%d open files allowed: four parallel clusters need %d (ulimit -n)", limit.Max, minOpenFiles)}
 }
 
 func (a *app) diagnoseRegistry(ctx context.Context) diagnosis {
@@ -189,7 +196,7 @@ func (a *app) diagnoseRegistry(ctx context.Context) diagnosis {
 	if _, err := b.AvailableVersions(ctx, toolchain.Catalogue()[0].Name); err != nil {
 		return diagnosis{optional: true, what: registryProblem(err)}
 	}
-	return diagnosis{ok: true, what: "the Go module registry answers"}
+	return diagnosis{ok: true, what: "the Go module registry is reachable"}
 }
 
 // registryProblem describes an error from listing the versions of a component.

@@ -35,17 +35,17 @@ func diagnoseNodeBuild(ctx context.Context) diagnosis {
 	err := exec.CommandContext(ctx, "pkg-config", "--exists", "libseccomp").Run()
 	if ctx.Err() != nil {
 		return diagnosis{optional: true,
-			what: fmt.Sprintf("kind: whether a node image can be built is not known: pkg-config: %v", context.Cause(ctx))}
+			what: fmt.Sprintf("kind: cannot determine whether a node image can be built: pkg-config: %v", context.Cause(ctx))}
 	}
 	if err != nil {
 		missing = append(missing, "libseccomp-dev")
 	}
 	if os.Geteuid() != 0 {
-		missing = append(missing, "the rights of root")
+		missing = append(missing, "root privileges")
 	}
 	if len(missing) > 0 {
-		return diagnosis{optional: true, what: "kind: a node image cannot be built, for want of " + strings.Join(missing, ", ") +
-			" (Debian packages of these names): only images that the engine has or can pull"}
+		return diagnosis{optional: true, what: "kind: cannot build a node image without " + strings.Join(missing, ", ") +
+			" (Debian package names); only existing or pullable images can be used"}
 	}
 	return diagnosis{ok: true, optional: true, what: "kind: a node image can be built (reckon build kind-node)"}
 }

@@ -79,7 +79,7 @@ func TestInvalidDocumentedCommandIsDetected(t *testing.T) {
 	for line, want := range map[string]string{
 		"make drill":             "",
 		"make tset":              "the Makefile has no target tset",
-		"bin/reckon run nigthly": `no drill file, shipped drill or scenario "nigthly"`,
+		"bin/reckon run nigthly": `no drill file, built-in drill or scenario is named "nigthly"`,
 		"bin/reckon run --resume --results x -o markdown":        "",
 		"bin/reckon run --resmue":                                "unknown flag: --resmue",
 		"bin/reckon claen || true":                               `unknown command "claen"`,

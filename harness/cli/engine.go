@@ -24,11 +24,11 @@ func (a *app) builder(st *progress.Printer) (*toolchain.Builder, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, err := toolchain.ParseSources(a.from)
+	sources, err := toolchain.ParseSources(a.sources)
 	if err != nil {
-		return nil, exit.UsageError(fmt.Errorf("--from: %w", err))
+		return nil, exit.UsageError(fmt.Errorf("--source: %w", err))
 	}
-	return &toolchain.Builder{CacheDir: cache, Progress: st, Now: a.Clock.Now, AllowedSources: from}, nil
+	return &toolchain.Builder{CacheDir: cache, Progress: st, Now: a.Clock.Now, AllowedSources: sources}, nil
 }
 
 func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.Engine, error) {
@@ -53,10 +53,16 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 	}, nil
 }
 
-// addFromFlag registers --from on a command that downloads or builds components.
+// addFromFlag registers --source, and its hidden alias --from, on a command that downloads or builds
+// components.
 func (a *app) addFromFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.from, "from", "", "where components may come from, in order: a list of "+
-		strings.Join(toolchain.SelectableSources(), ", ")+" (default: all of these)")
+	flags := cmd.Flags()
+	flags.StringVar(&a.sources, "source", "", "where to get components, in order of preference (default "+
+		strings.Join(toolchain.SelectableSources(), ",")+")")
+	flags.StringVar(&a.sources, "from", "", "alias of --source")
+	flags.Lookup("from").Hidden = true
+	cmd.MarkFlagsMutuallyExclusive("source", "from")
+	complete(cmd, "source", toolchain.SelectableSources())
 }
 
 // textOptions returns the options for text output. Colour and width are set only for a terminal.

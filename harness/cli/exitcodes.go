@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"reckon.dev/reckon/harness/workflow/exit"
 )
 
@@ -26,10 +28,12 @@ var defaultExitCodes = exitCodes{
 	exit.CodeCleanupFailed: "cleanup failed; run reckon clean",
 }
 
+const exitCodesHeading = "Exit codes:"
+
 // help formats the exit codes for the end of a command's help text.
 func (codes exitCodes) help() string {
 	var b strings.Builder
-	b.WriteString("Exit codes:")
+	b.WriteString(exitCodesHeading)
 	for _, code := range slices.Sorted(maps.Keys(codes)) {
 		fmt.Fprintf(&b, "\n  %d  %s", code, cmp.Or(codes[code], defaultExitCodes[code]))
 	}
@@ -43,4 +47,18 @@ func exitCodesHelp(codes ...int) string {
 		usual[code] = ""
 	}
 	return usual.help()
+}
+
+// simpleExitCodes are the exit codes of a command that only prints information.
+var simpleExitCodes = exitCodes{exit.CodePass: "", exit.CodeUsage: "invalid arguments or input"}
+
+// addDefaultExitCodes appends simpleExitCodes to the help of each command below parent that does not
+// list its own. It skips commands that only group others.
+func addDefaultExitCodes(parent *cobra.Command) {
+	for _, cmd := range parent.Commands() {
+		addDefaultExitCodes(cmd)
+		if !cmd.HasSubCommands() && !strings.Contains(cmd.Long, exitCodesHeading) {
+			cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n\n" + simpleExitCodes.help()
+		}
+	}
 }

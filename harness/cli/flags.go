@@ -28,7 +28,7 @@ func normalizeFlagName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 // addOutputFlag registers --output with the known formats. The first one is the default.
 func addOutputFlag(cmd *cobra.Command, output *string, known ...string) {
 	last := len(known) - 1
-	cmd.Flags().StringVarP(output, "output", "o", known[0], strings.Join(known[:last], ", ")+" or "+known[last])
+	cmd.Flags().StringVarP(output, "output", "o", known[0], "output format: "+strings.Join(known[:last], ", ")+" or "+known[last])
 	complete(cmd, "output", known)
 	addPreRunCheck(cmd, func(*cobra.Command) error { return checkOneOf("output", *output, known) })
 }
@@ -49,14 +49,18 @@ func explainUnknownFlag(cmd *cobra.Command, err error) error {
 	}
 	name := unknown.GetSpecifiedName()
 	var known []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			known = append(known, f.Name)
+		}
+	})
 	if slices.Contains(known, "set") {
 		for _, s := range scenarios.All() {
 			known = append(known, scenario.ParamNames(s.Defaults())...)
 		}
 	}
 	if slices.Contains(known, name) {
-		return fmt.Errorf("%w; a parameter is set with --set %s=VALUE", err, name)
+		return fmt.Errorf("%w; to set a scenario parameter, use --set %s=VALUE", err, name)
 	}
 	return fmt.Errorf("%w%s", err, suggest.DidYouMean(name, known))
 }
@@ -79,7 +83,7 @@ func (a *app) checkTargetFlags(cmd *cobra.Command, _ []string) (err error) {
 		switch {
 		case !ok || f.Value.String() != "":
 		case slices.ContainsFunc(mayBeEmpty, func(use string) bool { return strings.HasSuffix(cmd.CommandPath()+" --"+f.Name, use) }):
-			progress.PrintError(a.Err, fmt.Sprintf("--%s is empty, and counts as not given", f.Name))
+			progress.PrintError(a.Err, fmt.Sprintf("--%s is empty and is ignored", f.Name))
 		default:
 			err = fmt.Errorf("--%s: %s is missing", f.Name, what)
 		}
@@ -93,15 +97,15 @@ func requireDrillArg(cmd *cobra.Command, args []string) error {
 	case 0:
 		for _, kind := range []string{"rollout", "deployment", "statefulset"} { // each is both a flag and a scenario
 			if cmd.Flags().Changed(kind) {
-				return fmt.Errorf("expected what happens to it: the scenario %s takes any script, and `reckon scenarios` lists others",
+				return fmt.Errorf("missing scenario: %s runs any script on this workload, and `reckon scenarios` lists the others",
 					kind)
 			}
 		}
-		return errors.New("expected a drill or a scenario; `reckon drills` and `reckon scenarios` list what there is")
+		return errors.New("expected a drill or a scenario; see `reckon drills` and `reckon scenarios`")
 	case 1:
 		return nil
 	}
-	return fmt.Errorf("expected one drill or scenario, not %q too; a parameter is set with --set NAME=VALUE, each with a --set of its own",
+	return fmt.Errorf("unexpected argument %q: expected one drill or scenario; use a separate --set NAME=VALUE for each parameter",
 		args[1])
 }
 
@@ -122,7 +126,7 @@ func addPreRunCheck(cmd *cobra.Command, check func(*cobra.Command) error) {
 func examples(commands ...string) string { return "  " + strings.Join(commands, "\n  ") }
 
 func addParallelFlag(cmd *cobra.Command, parallel *int) {
-	cmd.Flags().IntVar(parallel, "parallel", 0, "runs at a time (default: as the drill says, else 1)")
+	cmd.Flags().IntVar(parallel, "parallel", 0, "number of parallel runs (default: the drill's value, or 1)")
 }
 
 func addResultsFlag(cmd *cobra.Command, dir *string) {

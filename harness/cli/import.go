@@ -44,16 +44,23 @@ func newImport(a *app) *cobra.Command {
 	var f importFlags
 	cmd := &cobra.Command{
 		Use:   "import FILE...|-",
-		Short: "Judge evidence that you have: a controller's log, a watch, istiod's gauges",
-		Long: `Make an ordinary run of what was kept of an incident, and judge it:
+		Short: "Analyze a past incident from controller logs, watch output or metrics",
+		Long: `Convert data from an incident into a run, and judge it. Supported inputs:
 
-  the log of Argo Rollouts, as text, JSON or CSV
-  kubectl get -w --output-watch-events -o json, of Rollouts, ReplicaSets, Pods and routes
-  sum by (pod) (pilot_xds), as a range query of Prometheus or as Grafana's CSV
+  - the Argo Rollouts controller log, as text, JSON or CSV
+  - kubectl get -w --output-watch-events -o json, for Rollouts, ReplicaSets,
+    Pods and routes
+  - sum by (pod) (pilot_xds), as a Prometheus range query or Grafana CSV
 
-What the evidence cannot answer is said first, and is never counted as held.
+Claims that the data cannot verify are listed first and never count as passed.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive),
+` + exitCodes{
+			exit.CodePass:         "the controller behaved as predicted",
+			exit.CodeFail:         "the controller did not behave as predicted",
+			exit.CodeUsage:        "invalid arguments or input",
+			exit.CodeInconclusive: "the input has too little data to decide",
+			exit.CodeInvalid:      "the run could not be stored or judged",
+		}.help(),
 		Example: examples("reckon import controller.log --rollout checkout.yaml --version argo-rollouts=v1.8.2",
 			"reckon import rollouts.json replicasets.json --version argo-rollouts=v1.9.2",
 			"reckon import connections.csv --connection-age 30m"),
@@ -69,14 +76,14 @@ What the evidence cannot answer is said first, and is never counted as held.
 			return a.importEvidence(cmd.Context(), files, f)
 		},
 	}
-	cmd.Flags().StringVar(&f.RolloutName, "name", "", "which of several Rollouts, NAME or NAMESPACE/NAME")
-	cmd.Flags().IntVar(&f.Revision, "revision", 0, "of a log: which update (default: the last)")
-	cmd.Flags().StringVar(&f.manifest, "rollout", "", "of a log: the Rollout's manifest as it was then, FILE or FILE#NAMESPACE/NAME")
-	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that ran, argo-rollouts=VERSION (default: as a log's first line says)")
+	cmd.Flags().StringVar(&f.RolloutName, "name", "", "Rollout to analyze if the input has several: NAME or NAMESPACE/NAME")
+	cmd.Flags().IntVar(&f.Revision, "revision", 0, "for a log: the revision to analyze (default: the last)")
+	cmd.Flags().StringVar(&f.manifest, "rollout", "", "for a log: the Rollout's manifest at that time, FILE or FILE#NAMESPACE/NAME")
+	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "controller version, argo-rollouts=VERSION (default: read from the log)")
 	cmd.Flags().DurationVar(&f.ConnectionAge, "connection-age", 0,
-		"of gauges: istiod's keepaliveMaxServerConnectionAge; the chart's is 30m")
+		"for metrics: istiod's keepaliveMaxServerConnectionAge (30m in the Helm chart)")
 	cmd.Flags().Float64Var(&f.IstiodStreamsPerSecond, "request-limit", 0,
-		"of gauges: PILOT_MAX_REQUESTS_PER_SECOND (default: istiod's own on one core, 20)")
+		"for metrics: PILOT_MAX_REQUESTS_PER_SECOND (default 20, as on one core)")
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit")
 	return cmd
@@ -89,14 +96,14 @@ func (f *importFlags) check(files []importer.File, given func(flag string) bool)
 	}
 	for _, flag := range slices.Concat(flagsByKind[importer.KindControllerLog], flagsByKind[importer.KindIstiodGauges]) {
 		if given(flag) && !slices.Contains(flagsByKind[kind], flag) {
-			return fmt.Errorf("--%s says nothing of %s, expected --%s", flag, kind, strings.Join(flagsByKind[kind], ", --"))
+			return fmt.Errorf("--%s does not apply to %s; supported flags: --%s", flag, kind, strings.Join(flagsByKind[kind], ", --"))
 		}
 	}
 	switch {
 	case given("connection-age") && (f.ConnectionAge < 10*time.Second || f.ConnectionAge > 24*time.Hour):
 		return fmt.Errorf("--connection-age: expected 10s to 24h, not %s", f.ConnectionAge)
 	case given("request-limit") && !(f.IstiodStreamsPerSecond > 0 && f.IstiodStreamsPerSecond <= 10000):
-		return fmt.Errorf("--request-limit: expected up to 10000 streams a second, not %g", f.IstiodStreamsPerSecond)
+		return fmt.Errorf("--request-limit: expected above 0 and up to 10000 streams per second, not %g", f.IstiodStreamsPerSecond)
 	case f.results == "":
 		return errors.New("--results: the directory is missing")
 	}
@@ -146,7 +153,7 @@ func readEvidence(paths []string) ([]importer.File, error) {
 			return nil, err
 		}
 		if bytes.HasPrefix(text, []byte("\x1f\x8b")) {
-			return nil, fmt.Errorf("%s is compressed: zcat FILE | reckon import -", name)
+			return nil, fmt.Errorf("%s is compressed; use: zcat FILE | reckon import -", name)
 		}
 		if text, err = strictyaml.ToUTF8(text); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)

@@ -146,7 +146,7 @@ func TestCompareCampaigns(t *testing.T) {
 	}
 	code, _, stderr = inProcess(t, "compare", "--results", results, name, "yesterday")
 	if code != exit.CodeUsage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+
-		results+", which `reckon campaigns` lists\n" {
+		results+"; see `reckon campaigns`\n" {
 		t.Errorf("code %d, %s", code, stderr)
 	}
 }
@@ -159,10 +159,10 @@ func TestGateCampaignIsResumedOnlyByGate(t *testing.T) {
 	})
 	const name = "20261130T120000Z-rollback-versions"
 	for args, want := range map[string]string{
-		"run --resume":                  "no campaign has begun in " + results,
-		"run --resume=" + name:          "the campaign " + name + " is one of `reckon gate`, which resumes it",
-		"gate --resume":                 "the campaign " + name + " cannot go on, begin another: ",
-		"gate --resume --drill scaling": "--resume and --drill: what is run stands in the campaign",
+		"run --resume":                  "no campaigns found in " + results,
+		"run --resume=" + name:          "campaign " + name + " was started by another command; resume it with `reckon gate --resume`",
+		"gate --resume":                 "cannot resume campaign " + name + ", so start a new one: ",
+		"gate --resume --drill scaling": "--resume cannot be combined with --drill: it reuses the saved plan",
 		"gate --baselines " + results +
 			" argo v1.8.2 v1.8.3": "4 arguments, expected 3: a directory of recordings is given as --baselines=DIR",
 	} {

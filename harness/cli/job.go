@@ -23,12 +23,12 @@ type jobFlags struct {
 var jobOnlyFlags = []string{"namespace", "image", "shards", "cpu", "arch"}
 
 func (f *jobFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.KubeContext, "on", "", "run the cells in the pods of one Job, on the cluster of this context")
-	cmd.Flags().StringVarP(&f.Namespace, "namespace", "n", "", "with --on: the Job's namespace (default: the one that is trusted for jobs)")
-	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: where nodes get the image that reckon build --image made")
-	cmd.Flags().IntVar(&f.Shards, "shards", 0, "with --on: how many pods")
-	cmd.Flags().StringVar(&f.cpu, "cpu", "1", "with --on: request and limit of a pod for each run at a time")
-	cmd.Flags().StringVar(&f.Arch, "arch", "", "with --on: the image's architecture, which selects the nodes; "+
+	cmd.Flags().StringVar(&f.KubeContext, "on", "", "run the drill as a Kubernetes Job on the cluster of this kubeconfig context")
+	cmd.Flags().StringVarP(&f.Namespace, "namespace", "n", "", "with --on: the Job's namespace (default: the one trusted for jobs)")
+	cmd.Flags().StringVar(&f.Image, "image", "", "with --on: reference of the image from reckon build --image")
+	cmd.Flags().IntVar(&f.Shards, "shards", 0, "with --on: number of pods")
+	cmd.Flags().StringVar(&f.cpu, "cpu", "1", "with --on: CPU request and limit per parallel run")
+	cmd.Flags().StringVar(&f.Arch, "arch", "", "with --on: node architecture, or "+
 		anyArch+" for a multi-platform image (default: this machine's)")
 }
 
@@ -52,24 +52,24 @@ func nodeArch(flag string) (string, error) {
 func (f *jobFlags) check(given func(flag string) bool) error {
 	if !given("on") {
 		if i := slices.IndexFunc(jobOnlyFlags, given); i >= 0 {
-			return fmt.Errorf("--%s is for --on CONTEXT, which is missing", jobOnlyFlags[i])
+			return fmt.Errorf("--%s requires --on CONTEXT", jobOnlyFlags[i])
 		}
 		return nil
 	}
-	local := []string{"context", "shard", "junit", "ginkgo", "from"}
+	local := []string{"context", "shard", "junit", "ginkgo", "source", "from"}
 	cpu, err := resource.ParseQuantity(f.cpu)
 	f.MilliCPU = cpu.MilliValue()
 	switch i := slices.IndexFunc(local, given); {
 	case i >= 0:
-		return fmt.Errorf("--on and --%s: that is for cells which this machine runs", local[i])
+		return fmt.Errorf("--on cannot be combined with --%s, which applies only to runs started on this machine", local[i])
 	case f.KubeContext == "":
 		return errors.New("--on: the context is missing")
 	case f.Image == "":
-		return errors.New("--image is missing: `reckon build --for DRILL --image FILE` makes one to push")
+		return errors.New("--image is missing: create an image with `reckon build --for DRILL --image FILE` and push it")
 	case f.Shards < 1:
-		return errors.New("--shards: expected how many pods, at least 1")
+		return errors.New("--shards: expected the number of pods, at least 1")
 	case err != nil || f.MilliCPU < 1:
-		return fmt.Errorf("--cpu: %q is no share of processors, expected one such as 1 or 500m", f.cpu)
+		return fmt.Errorf("--cpu: invalid CPU quantity %q, expected a value such as 1 or 500m", f.cpu)
 	}
 	f.Arch, err = nodeArch(f.Arch)
 	return err

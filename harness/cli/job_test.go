@@ -147,7 +147,7 @@ func (y *jobFixture) testLostLogs() {
 	}
 	y.proxy.setDown(false)
 	c = y.reckon("--resume")
-	y.expectEnd(c, exit.CodeInconclusive, "of shard 1 is cut after line 2", "of shard 2 has lost its beginning", "2 of 4 runs are left")
+	y.expectEnd(c, exit.CodeInconclusive, "of shard 1 is truncated after line 2", "of shard 2 is missing its first lines", "2 of 4 runs are left")
 	c = y.reckon("--resume")
 	y.expectEnd(c, exit.CodePass)
 	y.expectAllCells(c, 4)
@@ -167,7 +167,7 @@ func (y *jobFixture) testLostPods() {
 			y.must(client.IgnoreNotFound(y.client.SubResource("eviction").Create(ctx, &pod, &policyv1.Eviction{})))
 		}
 	}
-	y.expectEnd(c, exit.CodePass, first[0].Name+" of shard 1 was taken away", first[1].Name+" of shard 2 was taken away")
+	y.expectEnd(c, exit.CodePass, first[0].Name+" of shard 1 was deleted", first[1].Name+" of shard 2 was deleted")
 	if y.expectAllCells(c, 24); len(y.runDirs()) != before+24 {
 		y.t.Errorf("%d runs were filed", len(y.runDirs())-before)
 	}

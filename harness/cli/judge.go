@@ -24,12 +24,17 @@ func newJudge(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "judge RUN-DIR...",
-		Short: "Judge recordings again with today's models",
-		Long: `Judge recordings again. verdict.json is compared with the new verdict and left
-as it is; a verdict that changed is said so. A recording that was cut or edited
-is refused.
+		Short: "Re-evaluate recorded runs with the current models",
+		Long: `Evaluate recordings again, and warn if a result differs from the stored
+verdict.json. No file is changed.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid),
+` + exitCodes{
+			exit.CodePass:         "all runs passed",
+			exit.CodeFail:         "",
+			exit.CodeUsage:        "invalid arguments or input",
+			exit.CodeInconclusive: "",
+			exit.CodeInvalid:      "a run was invalid, or its recording is truncated or modified",
+		}.help(),
 		Example: examples("reckon judge results/runs/latest", "reckon judge results/runs/*-nightly-* -o junit"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -49,7 +54,7 @@ func (a *app) judge(dirs []string, output string) error {
 		}
 		run, err := engine.Judge(engine.RunDir(dir), engine.PredictFromHeader)
 		if err != nil {
-			progress.PrintError(a.Err, "refused: "+err.Error())
+			progress.PrintError(a.Err, "cannot use the recording: "+err.Error())
 			codes = append(codes, exit.CodeInvalid)
 			continue
 		}
@@ -68,7 +73,7 @@ func checkRunDir(dir string) error {
 		return nil
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return exit.UsageError(fmt.Errorf("%s is no run directory", dir))
+		return exit.UsageError(fmt.Errorf("%s is not a run directory", dir))
 	}
 	return nil
 }
@@ -81,15 +86,22 @@ func (a *app) warnIfVerdictChanged(dir string, v judge.Verdict) {
 	}
 	var now strings.Builder
 	if err == nil && report.WriteVerdictJSON(&now, v) == nil && string(old) != now.String() {
-		progress.PrintError(a.Err, fmt.Sprintf("%s: the verdict differs from the one in %s", dir, engine.VerdictFile))
+		progress.PrintError(a.Err, fmt.Sprintf("%s: the new verdict differs from the one in %s", dir, engine.VerdictFile))
 	}
 }
 
 func newReport(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
-		Use:     "report RUN-DIR",
-		Short:   "Render a run again",
+		Use:   "report RUN-DIR",
+		Short: "Print the report of a recorded run",
+		Long: `Print the report of a recorded run in another format, or with -v in full.
+
+` + exitCodes{
+			exit.CodePass:    "the report was printed, whatever the result of the run",
+			exit.CodeUsage:   "invalid arguments or input",
+			exit.CodeInvalid: "the recording is missing, truncated or modified",
+		}.help(),
 		Example: examples("reckon report results/runs/latest -o html > run.html"),
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -98,7 +110,7 @@ func newReport(a *app) *cobra.Command {
 			}
 			run, err := engine.Judge(engine.RunDir(args[0]), engine.PredictFromHeader)
 			if err != nil {
-				return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %w", err)}
+				return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use the recording: %w", err)}
 			}
 			switch output {
 			case "html":

@@ -42,9 +42,9 @@ func TestWithoutAContainerEngineOnlyKindIsRefused(t *testing.T) {
 
 func TestDoctorTreatsGoAsOptional(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	if _, stdout, _ := inProcess(t, "doctor"); !strings.Contains(stdout, "lack  no go command") ||
-		!strings.Contains(stdout, "lack  the Go module registry was not queried") {
-		t.Errorf("Go is no lack that drills can do with:\n%s", stdout)
+	if _, stdout, _ := inProcess(t, "doctor"); !strings.Contains(stdout, "warn  no go command") ||
+		!strings.Contains(stdout, "warn  the Go module registry was not queried") {
+		t.Errorf("a missing go command is not reported as a warning:\n%s", stdout)
 	}
 }
 

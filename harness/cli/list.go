@@ -27,7 +27,7 @@ func newScenarios(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:               "scenarios [NAME]",
-		Short:             "List scenarios, or print the parameters of one",
+		Short:             "List scenarios, or show the parameters of one",
 		Example:           examples("reckon scenarios", "reckon scenarios rollback-window"),
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: cobra.FixedCompletions(scenarios.Names(), cobra.ShellCompDirectiveNoFileComp),
@@ -87,7 +87,7 @@ type parameter struct {
 func (a *app) describe(name, output string) error {
 	s, err := scenarios.Get(name)
 	if err != nil {
-		return exit.UsageError(fmt.Errorf("%w; there are %s", err, strings.Join(scenarios.Names(), ", ")))
+		return exit.UsageError(fmt.Errorf("%w; available scenarios: %s", err, strings.Join(scenarios.Names(), ", ")))
 	}
 	needs := s.RequiredCapabilities(s.Defaults())
 	d := scenarioDescription{listEntry: listEntry{s.Name, s.Summary}, Components: map[string][]string{}}
@@ -119,7 +119,7 @@ func (d scenarioDescription) print(page *report.Printer, needs string) {
 	for _, p := range d.Parameters {
 		rows = append(rows, []string{p.Name, p.Type, p.Default, p.Bounds, p.Doc})
 	}
-	page.PrintTable([]string{"PARAMETER", "TYPE", "DEFAULT", "BOUNDS", "MEANING"}, rows...)
+	page.PrintTable([]string{"PARAMETER", "TYPE", "DEFAULT", "ALLOWED", "MEANING"}, rows...)
 	if len(d.Guards) > 0 {
 		page.PrintParagraph("", "")
 		rows = nil
@@ -134,7 +134,7 @@ func newDrills(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "drills",
-		Short: "List the drills that ship with reckon",
+		Short: "List the built-in drills",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			var all []listEntry

@@ -114,16 +114,16 @@ func testRefusals(t *testing.T, th *liveCluster) {
 	drill := append([]string{"plan"}, s.drillArgs("staged-rollback")...)
 	refused("may not get the namespace kube-system", "trust", "-n", "refused")
 	s.grantAndTrust("template", "watch", "-n", "refused")
-	refused("has no right to", append([]string{"run", "--plan", func() string { _, hash := s.planDrill("staged-rollback"); return hash }()},
+	refused("has no RBAC permission to", append([]string{"run", "--plan", func() string { _, hash := s.planDrill("staged-rollback"); return hash }()},
 		s.drillArgs("staged-rollback")...)...)
-	refused("the namespace other is not among those", "watch", "-n", "other", "rollout/checkout")
+	refused("namespace other on stage is not trusted", "watch", "-n", "other", "rollout/checkout")
 	refused("--plan is missing", append([]string{"run"}, s.drillArgs("staged-rollback")...)...)
 	_, old := s.planDrill("staged-rollback")
 	s.edit("kubectl-scale", func(ro *v1alpha1.Rollout) { ro.Spec.Replicas = new(int32(3)) })
 	s.until("it has three pods", func(ro *v1alpha1.Rollout) bool {
 		return ro.Status.AvailableReplicas == 3 && ro.Status.Phase == v1alpha1.RolloutPhaseHealthy
 	})
-	refused("the plan has the hash", append([]string{"run", "--plan", old}, s.drillArgs("staged-rollback")...)...)
+	refused("the plan has changed", append([]string{"run", "--plan", old}, s.drillArgs("staged-rollback")...)...)
 	s.edit("argocd-controller", func(ro *v1alpha1.Rollout) {
 		ro.Annotations = map[string]string{"argocd.argoproj.io/tracking-id": "shop:argoproj.io/Rollout:refused/checkout"}
 	})
@@ -177,7 +177,7 @@ func testKilled(t *testing.T, th *liveCluster, after int) {
 		}
 	}
 	again := s.start(append([]string{"run", "--plan", hash}, s.drillArgs("staged-rollback")...)...)
-	if again.expectExit(6); !strings.Contains(again.stderrText(), "`reckon clean --context stage` does") {
+	if again.expectExit(6); !strings.Contains(again.stderrText(), "`reckon clean --context stage`") {
 		t.Error(again.stderrText())
 	}
 	clean := s.start("clean")

@@ -16,15 +16,20 @@ func newMerge(a *app) *cobra.Command {
 	f := &runFlags{}
 	cmd := &cobra.Command{
 		Use:   "merge DIR...",
-		Short: "Make one campaign of what several machines ran",
-		Long: `Make one campaign of the shards of a plan, each run by ` + "`reckon run --shard`" + `. A
-DIR is what a machine left below its --results, a folder of such directories, or
-a campaign's own directory. Runs are copied below RESULTS and judged anew.
+		Short: "Combine the results of sharded runs",
+		Long: `Combine the results of "reckon run --shard" into one campaign below --results.
+A DIR is a shard's results directory, a directory of those, or a campaign
+directory. All shards must come from the same plan. Missing cells are listed,
+and "reckon run --resume" runs them.
 
-Every cell must be there once, of the same plan. What lacks is named, and can be
-run here: ` + "`reckon run --resume`" + `.
-
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted),
+` + exitCodes{
+			exit.CodePass:         "all runs passed",
+			exit.CodeFail:         "",
+			exit.CodeUsage:        "invalid arguments or input",
+			exit.CodeInconclusive: "a run is inconclusive, or shards are missing or do not match",
+			exit.CodeInvalid:      "",
+			exit.CodeAborted:      "",
+		}.help(),
 		Example: examples("reckon merge shards/*", "reckon merge results -o markdown"),
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -47,7 +52,7 @@ func (a *app) merge(ctx context.Context, paths []string, f *runFlags) error {
 	missing, err := campaign.FindMissingShardsOrCells(pieces)
 	if err != nil {
 		return &exit.Error{Code: exit.CodeInconclusive,
-			Err: fmt.Errorf("%w. Name those that belong together, by their own directories", err)}
+			Err: fmt.Errorf("%w. Pass only the campaign directories that belong together", err)}
 	}
 	w, err := a.newExecutor(f)
 	if err != nil {

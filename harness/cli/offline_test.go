@@ -76,28 +76,28 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		code int
 		want string
 	}{
-		"unknown command": {[]string{"plam"}, 2, `reckon: unknown command "plam" for "reckon", did you mean "plan"?; there are `},
+		"unknown command": {[]string{"plam"}, 2, `reckon: unknown command "plam" for "reckon", did you mean "plan"?; available commands: `},
 		"unknown subcommand": {[]string{"cluster", "upp"}, 2,
-			`reckon: unknown command "upp" for "reckon cluster", did you mean "up"?; there are down, list, up`},
+			`reckon: unknown command "upp" for "reckon cluster", did you mean "up"?; available commands: up, down, list`},
 		"unknown flag": {[]string{"plan", "--sett", "a=b", "default"}, 2,
 			`reckon: unknown flag: --sett, did you mean "set"? (usage: reckon plan DRILL|SCENARIO [flags])`},
 		"a parameter as a flag": {[]string{"predict", "rollback-window", "--replicas", "5"}, 2,
-			`reckon: unknown flag: --replicas; a parameter is set with --set replicas=VALUE (usage: `},
+			`reckon: unknown flag: --replicas; to set a scenario parameter, use --set replicas=VALUE (usage: `},
 		"a parameter misspelt": {[]string{"predict", "rollback-window", "--replcas=5"}, 2,
 			`reckon: unknown flag: --replcas, did you mean "replicas"? (usage: `},
 		"a parameter apart": {[]string{"run", "rollback-window", "--set", "replicas=5", "ramp=1s"},
-			2, `reckon: expected one drill or scenario, not "ramp=1s" too; a parameter is set with --set NAME=VALUE, each with a --set of its own (usage: `},
+			2, `reckon: unexpected argument "ramp=1s": expected one drill or scenario; use a separate --set NAME=VALUE for each parameter (usage: `},
 		"argument missing": {[]string{"plan"}, 2,
-			"reckon: expected a drill or a scenario; `reckon drills` and `reckon scenarios` list what there is (usage: reckon plan DRILL|SCENARIO [flags])"},
+			"reckon: expected a drill or a scenario; see `reckon drills` and `reckon scenarios` (usage: reckon plan DRILL|SCENARIO [flags])"},
 		"argument too much": {[]string{"version", "x"}, 2,
 			`reckon: unknown command "x" for "reckon version" (usage: reckon version [flags])`},
 		"nothing to judge": {[]string{"judge"}, 2,
 			`reckon: requires at least 1 arg(s), only received 0 (usage: reckon judge RUN-DIR... [flags])`},
 		"unknown drill": {[]string{"plan", "defualt"}, 2,
-			`reckon: no drill file, shipped drill or scenario "defualt", did you mean "default"?; ` +
-				"`reckon drills` and `reckon scenarios` list what there is"},
+			`reckon: no drill file, built-in drill or scenario is named "defualt", did you mean "default"?; ` +
+				"see `reckon drills` and `reckon scenarios`"},
 		"unknown scenario": {[]string{"scenarios", "rollback-windw"}, 2,
-			`reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; there are rollout, rollback-window, rollback-window-abort`},
+			`reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; available scenarios: rollout, rollback-window, rollback-window-abort`},
 		"a file that is not": {[]string{"run", "no/such.yaml"}, 2,
 			`reckon: reading the drill: open no/such.yaml: no such file or directory`},
 		"a bad drill": {[]string{"plan", "../../drills/testdata/invalid-unknown-parameter.yaml"},
@@ -105,15 +105,15 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		"a bad parameter": {[]string{"predict", "default", "--set", "replicas=many"}, 2,
 			`reckon: --set replicas=many: replicas: expected a whole number, got "many"`},
 		"unknown parameter": {[]string{"predict", "rolling-update", "--set", "replica=7"}, 2,
-			`reckon: --set replica=7: no parameter "replica", did you mean "replicas"?; there are `},
+			`reckon: --set replica=7: unknown parameter "replica", did you mean "replicas"?; expected one of `},
 		"a bad version": {[]string{"plan", "default", "--version", "argo-rollouts=1.8.2"}, 2,
-			`reckon: --version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
+			`reckon: --version argo-rollouts=1.8.2: invalid version "1.8.2", did you mean "v1.8.2"?`},
 		"kubernetes by two flags": {[]string{"predict", "default", "--kubernetes", "v1.34.2", "--version", "kubernetes=v1.34.2"},
 			2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
 		"a Rollout, and no scenario": {[]string{"predict", "--rollout", "web.yaml"}, 2,
-			"reckon: expected what happens to it: the scenario rollout takes any script"},
+			"reckon: missing scenario: rollout runs any script"},
 		"an upgrade by --version": {[]string{"predict", "upgrade-noop", "--version", "argo-rollouts=v1.9.2"},
-			2, `reckon: --version argo-rollouts=v1.9.2: no component "argo-rollouts"; there are kubernetes, kube-controller-manager; the versions of an upgrade are set with --set from=OLD --set to=NEW`},
+			2, `reckon: --version argo-rollouts=v1.9.2: unknown component "argo-rollouts"; expected one of kubernetes, kube-controller-manager; set the versions of an upgrade with --set from=OLD --set to=NEW`},
 		"an empty Rollout":         {[]string{"predict", "rollback-window", "--rollout="}, 2, `reckon: --rollout: the manifest is missing`},
 		"no version of kubernetes": {[]string{"run", "default", "--kubernetes="}, 2, `reckon: --kubernetes: the version is missing`},
 		"a forbidden skew": {[]string{"run", "default", "--version", "kube-controller-manager=v1.32.3"},
@@ -122,22 +122,22 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		"no such provider": {[]string{"cluster", "up", "--provider", "kimd"}, 2,
 			`reckon: unknown provider "kimd", did you mean "kind"?; there are embedded, kind`},
 		"another provider's flag": {[]string{"cluster", "up", "--workers", "2"}, 2,
-			`reckon: --workers means nothing to the provider embedded`},
+			`reckon: --workers is not supported by provider embedded`},
 		"nodes that are workers": {[]string{"cluster", "up", "--provider", "kind", "--nodes", "2"}, 2,
-			`reckon: --nodes means nothing to the provider kind`},
+			`reckon: --nodes is not supported by provider kind`},
 		"too many workers": {[]string{"cluster", "up", "--provider", "kind", "--workers", "99"}, 2,
 			`reckon: --workers: invalid worker count 99, expected 0 to 7: every node is a container on this machine and uses about 300 MB of memory`},
 		"too many nodes": {[]string{"cluster", "up", "--nodes", "99999"}, 2,
-			`reckon: --nodes: 99999 is no number of simulated nodes, expected 1 to 10000`},
+			`reckon: --nodes: invalid number of simulated nodes 99999, expected 1 to 10000`},
 		"no name of a cluster": {[]string{"cluster", "up", "--name", "My_Cluster"}, 2,
 			`reckon: --name: invalid name "My_Cluster": use 1 to 40 lowercase letters, digits and dashes, with no dash at either end`},
 		"an option for an image": {[]string{"cluster", "up", "--provider", "kind", "--node-image=--privileged"},
 			2, `reckon: --node-image: invalid node image "--privileged", expected auto, build, or an image reference such as kindest/node:v1.34.2`},
 		"sources for a node": {[]string{"cluster", "up", "--provider", "kind", "--kubernetes", "../k@v1.37.2"},
-			2, `reckon: --kubernetes ../k@v1.37.2: provider kind runs a release of Kubernetes`},
+			2, `reckon: --kubernetes ../k@v1.37.2: provider kind can only run released Kubernetes versions`},
 		"no results": {[]string{"run", "default", "--results", ""}, 2, `reckon: --results: the directory is missing`},
 		"a scenario that is not": {[]string{"run", "scenario:rollback-windw"}, 2,
-			`reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; there are `},
+			`reckon: unknown scenario "rollback-windw", did you mean "rollback-window"?; available scenarios: `},
 		"a drill for its scenario": {[]string{"run", "single-replica-restart", "--provider", "kind"}, 2,
 			`reckon: drills/single-replica-restart.yaml:`},
 		"unknown output": {[]string{"plan", "default", "-o", "jsn"}, 2,
@@ -154,24 +154,24 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		"nothing to compare with": {[]string{"compare", "x"}, 2,
 			`reckon: accepts 2 arg(s), received 1 (usage: reckon compare A B [flags])`},
 		"no directory": {[]string{"compare", "no/such", "no/such"}, 2,
-			`reckon: no/such is neither a directory of recordings nor a campaign in results, which ` + "`reckon campaigns` lists"},
+			`reckon: no/such is neither a directory of recordings nor a campaign in results; see ` + "`reckon campaigns`"},
 		"no recordings": {[]string{"compare", "testdata", "testdata"}, 2, `reckon: no recording in testdata`},
 		"no such choice": {[]string{"compare", defaultBaselines + "@argo-rollout=v1.8.2", defaultBaselines},
-			2, `reckon: ../../results/baselines@argo-rollout=v1.8.2: "argo-rollout=v1.8.2" is no choice, did you mean "argo-rollouts"?; expected KEY=VALUE`},
+			2, `reckon: ../../results/baselines@argo-rollout=v1.8.2: invalid selector "argo-rollout=v1.8.2", did you mean "argo-rollouts"?; expected KEY=VALUE`},
 		"no such version recorded": {[]string{"compare", defaultBaselines + "@argo-rollouts=v1.6.0", defaultBaselines},
 			2, `reckon: none of the `},
 		"no such repetition": {[]string{"compare", defaultBaselines + "@repetition=first", defaultBaselines},
-			2, `reckon: ../../results/baselines@repetition=first: repetition "first" is none, expected a number, odd or even`},
+			2, `reckon: ../../results/baselines@repetition=first: invalid repetition "first", expected a number, odd or even`},
 		"a workload for a drill": {[]string{"plan", "../../drills/testdata/invalid-deployment.yaml"}, 2,
-			`reckon: ../../drills/testdata/invalid-deployment.yaml:2: kind: this is a Deployment of apps/v1, expected a drill (apiVersion: reckon/v1, kind: Drill)`},
+			`reckon: ../../drills/testdata/invalid-deployment.yaml:2: kind: this file is a Deployment (apps/v1), expected a drill (apiVersion: reckon/v1, kind: Drill)`},
 		"a parameter's version": {[]string{"predict", "upgrade-noop", "--set", "to=1.9.2"}, 2,
-			`reckon: --set to=1.9.2: to: "1.9.2" is no version, did you mean "v1.9.2"?`},
+			`reckon: --set to=1.9.2: to: invalid version "1.9.2", did you mean "v1.9.2"?`},
 		"no component to play": {[]string{"cluster", "up", "--version", "argo-rollout=v1.9.2"}, 2,
-			`reckon: --version argo-rollout=v1.9.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes`},
+			`reckon: --version argo-rollout=v1.9.2: unknown component "argo-rollout", did you mean "argo-rollouts"?; expected one of argo-rollouts, kubernetes`},
 		"a version to play, twice": {[]string{"cluster", "up", "--version", "kubernetes=v1.34.2", "--kubernetes", "v1.34.2"},
 			2, `reckon: --kubernetes v1.34.2: kubernetes is given twice`},
 		"a comma in a path": {[]string{"run", "default", "--clusters", "/nowhere/a,b"}, 2,
-			`reckon: /nowhere/a,b: kwok takes a path with a comma for two, --clusters DIR names one without`},
+			`reckon: /nowhere/a,b: kwok does not support paths with a comma; choose another directory with --clusters DIR`},
 		"an unknown output": {[]string{"drills", "--format", "yaml"}, 2, `reckon: unknown output "yaml", expected one of text, json`},
 		"several versions": {[]string{"compare", defaultBaselines + "@drill=rollback-versions",
 			defaultBaselines + "@drill=rollback-versions,argo-rollouts=v1.8.2"}, 2,
@@ -179,9 +179,9 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		"a gate for nothing": {[]string{"gate", "etcd", "v3.6.15", "v3.6.16"}, 2,
 			`reckon: --drill is missing: no drill is the default for etcd`},
 		"a gate of no version": {[]string{"gate", "argo-rollouts", "1.8.3", "v1.9.2"}, 2,
-			`reckon: --version argo-rollouts=1.8.3: "1.8.3" is no version, did you mean "v1.8.3"?`},
+			`reckon: --version argo-rollouts=1.8.3: invalid version "1.8.3", did you mean "v1.8.3"?`},
 		"a gate of another part": {[]string{"gate", "istiod", "v1.8.3", "v1.9.2", "--drill", "rollback-versions"},
-			2, `reckon: --version istiod=v1.8.3: no component "istiod"`},
+			2, `reckon: --version istiod=v1.8.3: unknown component "istiod"`},
 		"no good version": {[]string{"bisect", "rollback-window", "--bad", "v1.9.2"}, 2, `reckon: --good: the version is missing`},
 		"good after bad": {[]string{"bisect", "rollback-window", "--good", "v1.9.2", "--bad", "v1.8.3"},
 			2, `reckon: --good v1.9.2 is not before --bad v1.8.3`},
@@ -211,7 +211,7 @@ func TestLegacyEmptyFlagsAreAccepted(t *testing.T) {
 		{"cluster up --provider kimd", "--kubernetes"},
 	} {
 		wantCode, wantOut, wantErr := inProcess(t, strings.Fields(c.args)...)
-		wantErr = "reckon: " + c.flag + " is empty, and counts as not given\n" + wantErr
+		wantErr = "reckon: " + c.flag + " is empty and is ignored\n" + wantErr
 		if code, stdout, stderr := inProcess(t, append(strings.Fields(c.args), c.flag, "")...); code != wantCode ||
 			stdout != wantOut || stderr != wantErr {
 			t.Errorf("%s %s: code %d, want %d\n%s%s", c.args, c.flag, code, wantCode, stdout, stderr)
@@ -222,7 +222,7 @@ func TestLegacyEmptyFlagsAreAccepted(t *testing.T) {
 func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 	t.Parallel()
 	code, _, stderr := inProcess(t, "plan", "single-replica-restart", "--provider", "kind")
-	const want = "this is the drill single-replica-restart, and the scenario of that name can run so: scenario:single-replica-restart"
+	const want = "single-replica-restart is both a drill and a scenario: to use the scenario, pass scenario:single-replica-restart"
 	if code != exit.CodeUsage || !strings.Contains(stderr, want) {
 		t.Errorf("code %d, %s", code, stderr)
 	}
@@ -240,7 +240,7 @@ func TestADrillThatCannotRunNamesTheScenarioThatCan(t *testing.T) {
 func TestGroupsPrintTheirHelp(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{nil, {"cluster"}} {
-		if code, stdout, stderr := inProcess(t, args...); code != exit.CodePass || !strings.Contains(stdout, "Available Commands") ||
+		if code, stdout, stderr := inProcess(t, args...); code != exit.CodePass || !strings.Contains(stdout, "Commands:") ||
 			stderr != "" {
 			t.Errorf("%q: code %d, %s%s", args, code, stdout, stderr)
 		}
@@ -348,12 +348,12 @@ func TestJudgeRefusesCorruptRecordings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, "judge", c.dir)
-			if code != exit.CodeInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") ||
+			if code != exit.CodeInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: cannot use the recording: ") ||
 				!strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 				t.Errorf("code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}
 			code, stdout, stderr = inProcess(t, "report", c.dir)
-			if code != exit.CodeInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: refused: ") {
+			if code != exit.CodeInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: cannot use the recording: ") {
 				t.Errorf("report: code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}
 		})
@@ -364,7 +364,7 @@ func TestAMistypedRunDirectoryIsAUsageError(t *testing.T) {
 	t.Parallel()
 	for _, verb := range []string{"judge", "report"} {
 		code, stdout, stderr := inProcess(t, verb, filepath.Join(t.TempDir(), "no"))
-		if code != exit.CodeUsage || stdout != "" || !strings.HasSuffix(stderr, "is no run directory\n") {
+		if code != exit.CodeUsage || stdout != "" || !strings.HasSuffix(stderr, "is not a run directory\n") {
 			t.Errorf("%s: code %d\nstdout %s\nstderr %s", verb, code, stdout, stderr)
 		}
 	}
@@ -412,7 +412,7 @@ func TestJudgeWarnsOfChangedVerdict(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, _, stderr := inProcess(t, "judge", dir); strings.Contains(stderr,
-			"the verdict differs from the one in verdict.json") != printed {
+			"the new verdict differs from the one in verdict.json") != printed {
 			t.Errorf("stderr %q", stderr)
 		}
 		if left, err := os.ReadFile(path); err != nil || string(left) != text {

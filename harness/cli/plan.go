@@ -11,6 +11,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -22,12 +23,18 @@ func newPlan(a *app) *cobra.Command {
 	var shards int
 	cmd := &cobra.Command{
 		Use:   "plan DRILL|SCENARIO",
-		Short: "Print cells, versions and what will be made where. Touches nothing",
-		Long: `Print what a drill does: its cells and versions, and what will be made where.
+		Short: "Show what a drill would run, without running it",
+		Long: `Show a drill's cells (test cases), versions, clusters and expected duration.
 
-With --context it is about a Rollout on a cluster of yours, which --rollout names: every
-write, what the model predicts there, and what is left if Reckon dies in between. Nothing
-is written, and read access is enough. -o role prints the RBAC objects for the run.`,
+With --context and --rollout, show each write that the drill would make to your
+Rollout, its predicted effect, and what would be left if Reckon crashed then.
+This needs only read access. -o role prints the RBAC objects for the run.
+
+` + exitCodes{
+			exit.CodePass:    "",
+			exit.CodeUsage:   "invalid arguments or input",
+			exit.CodeRefused: "the cluster is not trusted, or the Rollout is not ready for a drill",
+		}.help(),
 		Example: examples("reckon plan default", "reckon plan my-drill.yaml -o json", "reckon plan default --shards 4 -o github",
 			"sed s/v1.8.2/v1.9.2/ my-drill.yaml | reckon plan -",
 			"reckon plan staged-rollback --context stage --rollout shop/checkout"),
@@ -54,11 +61,11 @@ is written, and read access is enough. -o role prints the RBAC objects for the r
 	live.rbac.add(cmd)
 	live.rbac.addControllerNamespace(cmd)
 	addAllowDriftFlag(cmd, &live.allowDrift)
-	cmd.Flags().IntVar(&shards, "shards", 0, "deal the cells to so many machines; -o github and gitlab print the matrix of jobs")
+	cmd.Flags().IntVar(&shards, "shards", 0, "split the cells across this many machines; -o github or -o gitlab prints the CI matrix")
 	addOutputFlag(cmd, &output, "text", "json", "github", "gitlab", roleOutput)
 	addPreRunCheck(cmd, func(*cobra.Command) error {
 		if shards == 0 && (output == "github" || output == "gitlab") {
-			return fmt.Errorf("-o %s prints the jobs of --shards, which is missing", output)
+			return fmt.Errorf("-o %s requires --shards", output)
 		}
 		return nil
 	})
@@ -87,7 +94,7 @@ func printPlan(page *report.Printer, p *plan.Plan) {
 			strconv.Itoa(c.Repetitions),
 			c.ExpectedDuration().Round(time.Second).String(), fmt.Sprintf("claims %s, guards %s", c.Gate.Claims, c.Gate.Guards)})
 	}
-	page.PrintTable([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "EXPECTED", "GATE"}, rows...)
+	page.PrintTable([]string{"CELL", "VERSIONS", "PROVIDER", "CLUSTER", "REPEAT", "DURATION", "GATE"}, rows...)
 	page.PrintParagraph("", "")
 	for _, note := range planVersionNotes(p) {
 		page.PrintParagraph("note: ", note)
@@ -112,11 +119,11 @@ func resourceNotes(p *plan.Plan) []string {
 		provider, _ := cluster.Describe(name) // cannot fail: name comes from Providers
 		on := slices.DeleteFunc(slices.Clone(p.Cells), func(c plan.Cell) bool { return c.Provider != name })
 		if slices.ContainsFunc(on, func(c plan.Cell) bool { return !c.SharesCluster }) {
-			out = append(out, "own: the run makes, and removes again, "+provider.CreatedResourcesText)
+			out = append(out, "own: each run creates, and afterwards removes, "+provider.CreatedResourcesText)
 		}
 		if slices.ContainsFunc(on, func(c plan.Cell) bool { return c.SharesCluster }) {
-			out = append(out, "shared: all runs with the same versions have, each in a namespace of its own, "+provider.CreatedResourcesText)
+			out = append(out, "shared: runs with the same versions use separate namespaces in "+provider.CreatedResourcesText)
 		}
 	}
-	return append(out, "No other cluster and no other kubeconfig is touched.")
+	return append(out, "No other cluster or kubeconfig is changed.")
 }

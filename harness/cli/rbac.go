@@ -19,7 +19,7 @@ type rbacFlags struct{ subject, controllerNamespace string }
 // add registers --subject. The command must have the flag --output.
 func (f *rbacFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.subject, "subject", "",
-		"with -o role: bind the Roles to user:NAME, group:NAME or serviceaccount:NAMESPACE:NAME (default: a new ServiceAccount named reckon)")
+		"with -o role: user:NAME, group:NAME or serviceaccount:NAMESPACE:NAME to bind (default: a new ServiceAccount)")
 	addPreRunCheck(cmd, func(cmd *cobra.Command) error {
 		if f.subject != "" && cmd.Flag("output").Value.String() != roleOutput {
 			return fmt.Errorf("--subject requires -o %s", roleOutput)
@@ -30,7 +30,7 @@ func (f *rbacFlags) add(cmd *cobra.Command) {
 
 func (f *rbacFlags) addControllerNamespace(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.controllerNamespace, "controller-namespace", "",
-		"with -o role: also allow reading the version of Argo Rollouts from its Deployment in this namespace")
+		"with -o role: also allow reading the Argo Rollouts Deployment in this namespace")
 }
 
 func (a *app) printRBAC(f rbacFlags, permissions []trust.Permission) error {

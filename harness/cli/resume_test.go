@@ -107,19 +107,19 @@ func TestResumeErrorsAreOneLine(t *testing.T) {
 		code    int
 		want    string
 	}{
-		"no campaign at all":      {t.TempDir(), "--resume", 2, "no campaign has begun in "},
+		"no campaign at all":      {t.TempDir(), "--resume", 2, "no campaigns found in "},
 		"no campaign of the name": {whole, "--resume rollback-version", 2, `no campaign "rollback-version" in `},
-		"two campaigns":           {whole, "--resume=a b", 2, "--resume: a and b are two campaigns"},
+		"two campaigns":           {whole, "--resume=a b", 2, "--resume takes one campaign, got a and b"},
 		"an empty name":           {whole, "--resume=", 2, "--resume: the campaign is missing"},
-		"another parameter":       {whole, "--resume --set replicas=3", 2, "--resume and --set: what is run stands in the campaign"},
-		"another filter":          {whole, "--resume --label-filter x", 2, "--resume and --label-filter: what is run stands in the campaign"},
-		"a campaign under way":    {held, "--resume", 6, "the campaign 20261130T120000Z-rollback-versions is being run by process "},
+		"another parameter":       {whole, "--resume --set replicas=3", 2, "--resume cannot be combined with --set: it reuses the saved plan"},
+		"another filter":          {whole, "--resume --label-filter x", 2, "--resume cannot be combined with --label-filter: it reuses the saved plan"},
+		"a campaign under way":    {held, "--resume", 6, "campaign 20261130T120000Z-rollback-versions is being run by process "},
 		"a drill that is gone": {completedCampaign(t, func(m *campaign.Manifest) { m.Drill = gone }), "--resume",
-			6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: reading the drill: open " + gone},
+			6, "cannot resume campaign 20261130T120000Z-rollback-versions, so start a new one: reading the drill: open " + gone},
 		"a drill that has changed": {completedCampaign(t, func(m *campaign.Manifest) { m.Overrides.Repetitions = 2 }),
-			"--resume", 6, "the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: cell rollback-window[argo-rollouts=v1.7.2,routing=services]: repetitions was 1 and is 2 (and 9 more)"},
+			"--resume", 6, "cannot resume campaign 20261130T120000Z-rollback-versions, so start a new one: cell rollback-window[argo-rollouts=v1.7.2,routing=services]: repetitions was 1 and is now 2 (and 9 more)"},
 		"a verdict that has changed": {withChangedVerdict(t, completedCampaign(t, nil)), "--resume", 6,
-			"the campaign 20261130T120000Z-rollback-versions cannot go on, begin another: today's models give another verdict on "},
+			"cannot resume campaign 20261130T120000Z-rollback-versions, so start a new one: the current models change the verdict of "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -129,7 +129,7 @@ func TestKillIsCleanedUp(t *testing.T) {
 			}
 			again := p.start("judge", dir)
 			again.expectExit(4)
-			if !strings.Contains(again.stderrText(), "refused") {
+			if !strings.Contains(again.stderrText(), "cannot use the recording") {
 				t.Errorf("a killed run is judged: %s%s", again.stdout.String(), again.stderrText())
 			}
 		})

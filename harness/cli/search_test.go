@@ -115,7 +115,7 @@ func TestSearchRejectsInvalidFlags(t *testing.T) {
 		{"--rollout - --drill found.yaml", "standard input is none"},
 		{"--drill testdata --moves 1", "no search wrote it"},
 		{"--from v1.8.3", "if any flags in the group [from to] are set they must all be set; missing [to]"},
-		{"--from v1.8.3 --to newest", `--to: "newest" is no version, expected one such as v1.9.2`},
+		{"--from v1.8.3 --to newest", `--to: invalid version "newest", expected a release such as v1.9.2`},
 		{"--rollout no/such.yaml", "no/such.yaml"},
 		{"--drill no/such/found.yaml --moves 2", "--drill no/such/found.yaml: stat no/such: no such file or directory"},
 		{"more", `unknown command "more" for "reckon search"`},

@@ -56,10 +56,10 @@ func (a *app) printShards(p *plan.Plan, shards []shardSummary) error {
 		longest = max(longest, s.ExpectedSec)
 		rows = append(rows, []string{s.Shard.String(), strconv.Itoa(len(s.Cells)), formatSeconds(s.ExpectedSec)})
 	}
-	page.PrintParagraph("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s in place of %s, hash %s", p.Drill,
+	page.PrintParagraph("", fmt.Sprintf("drill %s: %d cells in %d shards, about %s instead of %s, hash %s", p.Drill,
 		len(p.Cells), len(shards), formatSeconds(longest), p.ExpectedDuration().Round(time.Second), p.Hash()))
 	page.PrintParagraph("", "")
-	page.PrintTable([]string{"SHARD", "CELLS", "EXPECTED"}, rows...)
+	page.PrintTable([]string{"SHARD", "CELLS", "DURATION"}, rows...)
 	return page.Err()
 }
 

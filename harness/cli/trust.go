@@ -19,9 +19,9 @@ type contextFlags struct{ context, kubeconfig, trust string }
 
 func (f *contextFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.context, "context", "",
-		"kubeconfig context of an existing cluster; the current context is never used implicitly")
-	cmd.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "file that has the context (default: as kubectl finds it)")
-	cmd.Flags().StringVar(&f.trust, "trust", trust.DefaultFile, "file that says what may be touched")
+		"kubeconfig context of an existing cluster (never defaults to the current one)")
+	cmd.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "kubeconfig file (default: the same as kubectl)")
+	cmd.Flags().StringVar(&f.trust, "trust", trust.DefaultFile, "trust file that lists the clusters Reckon may use")
 }
 
 func (a *app) trustConfig(f contextFlags) trust.FilePaths {
@@ -46,15 +46,22 @@ func newTrust(a *app) *cobra.Command {
 	var tier string
 	cmd := &cobra.Command{
 		Use:   "trust --context CONTEXT -n NAMESPACE",
-		Short: "Write down which cluster of yours may be touched, where and how far",
-		Long: `Record in a trust file which namespaces of a cluster Reckon may use, at which tier, and
-until when. The cluster is identified by its address, its certificate authority and the
-UID of its namespace kube-system. watch, run, plan and clean refuse any other cluster.
+		Short: "Allow Reckon to use namespaces of an existing cluster",
+		Long: `Record in a trust file which namespaces of a cluster Reckon may use, and until
+when. Other commands refuse clusters that are not in this file. Run it again to
+renew an entry or change its tier. It writes nothing to the cluster.
 
-Run it again to change the tier or renew the entry. Only the namespaces that you name
-change. This command reads the namespace kube-system and writes nothing to the cluster.
+Tiers:
+  watch     read only
+  status    also abort, retry and promote Rollouts
+  template  also change Rollout specs
+  jobs      only create the Jobs of "reckon run --on"
 
-` + exitCodesHelp(exit.CodePass, exit.CodeUsage, exit.CodeRefused),
+` + exitCodes{
+			exit.CodePass:    "",
+			exit.CodeUsage:   "invalid arguments or input",
+			exit.CodeRefused: "the cluster's identity cannot be verified",
+		}.help(),
 		Example: examples("reckon trust --context stage -n shop",
 			"reckon trust --context stage -n shop --tier template --expires 2027-03-31"),
 		Args: cobra.NoArgs,
@@ -65,11 +72,11 @@ change. This command reads the namespace kube-system and writes nothing to the c
 	}
 	f.add(cmd)
 	cmd.Flags().StringSliceVarP(&c.Namespaces, "namespace", "n", nil,
-		"a namespace that may be touched; several with commas, or the flag again")
+		"namespace that Reckon may use (repeatable, or comma-separated)")
 	cmd.Flags().StringVar(&tier, "tier", string(trust.TierWatch),
-		"how far: watch writes nothing, status also aborts, retries and promotes, template also changes specs; jobs makes those of run --on, and nothing else")
+		"access level: watch, status, template or jobs")
 	cmd.Flags().StringVar(&c.ExpiryDate, "expires", "",
-		fmt.Sprintf("the last day, such as 2027-03-31 (default: in %d days)", defaultTrustDays))
+		fmt.Sprintf("last valid day, such as 2027-03-31 (default: in %d days)", defaultTrustDays))
 	complete(cmd, "tier", trust.TierNames())
 	return cmd
 }
@@ -83,13 +90,13 @@ func (a *app) trust(ctx context.Context, f contextFlags, c trust.Cluster) error 
 	end, err := time.Parse(time.DateOnly, c.ExpiryDate)
 	switch {
 	case err != nil:
-		return exit.UsageError(fmt.Errorf("--expires: %q is no day, expected one such as 2027-01-31", c.ExpiryDate))
+		return exit.UsageError(fmt.Errorf("--expires: invalid date %q, expected YYYY-MM-DD, such as 2027-01-31", c.ExpiryDate))
 	case end.AddDate(0, 0, 1).Before(now):
-		return exit.UsageError(fmt.Errorf("--expires: %s is over", c.ExpiryDate))
+		return exit.UsageError(fmt.Errorf("--expires: %s is in the past", c.ExpiryDate))
 	case !slices.Contains(trust.TierNames(), string(c.Tier)):
 		return exit.UsageError(checkOneOf("tier", string(c.Tier), trust.TierNames()))
 	case len(c.Namespaces) == 0 || slices.Contains(c.Namespaces, ""):
-		return exit.UsageError(errors.New("--namespace is missing: name what may be touched, such as -n shop"))
+		return exit.UsageError(errors.New("--namespace is missing: name the namespaces that Reckon may use, such as -n shop"))
 	}
 	config := a.trustConfig(f)
 	seen, err := config.IdentifyCluster(ctx, f.context)
@@ -106,7 +113,7 @@ func (a *app) trust(ctx context.Context, f contextFlags, c trust.Cluster) error 
 			fmt.Fprintf(a.Out, "%s: the tier changes from %s to %s\n", namespace, tier, c.Tier)
 		}
 	}
-	fmt.Fprintf(a.Out, "%s now trusts %s (%s, kube-system %s) in %s, for the tier %s, until %s: look at it before you commit it\n",
+	fmt.Fprintf(a.Out, "%s now trusts %s (%s, kube-system %s) in %s, for the tier %s, until %s. Review the file before you commit it.\n",
 		f.trust, c.Context, c.Server, c.KubeSystemUID, strings.Join(c.Namespaces, ", "), c.Tier, c.ExpiryDate)
 	return nil
 }

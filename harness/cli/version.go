@@ -19,7 +19,7 @@ func newVersion(a *app) *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Print the versions of reckon, Go and every pinned component",
+		Short: "Print the versions of Reckon, Go and the default components",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			v := currentVersions()

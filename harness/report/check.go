@@ -30,7 +30,7 @@ func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
 	}
 	if o.Verbose {
 		for _, u := range r.Skipped {
-			t.paragraph("not asked: ", fmt.Sprintf("%s, of %s, such as %s", u.TriggerEvent, count(u.NumRollouts, "Rollout"), u.Reason))
+			t.paragraph("skipped: ", fmt.Sprintf("%s, for %s; for example, %s", u.TriggerEvent, count(u.NumRollouts, "Rollout"), u.Reason))
 		}
 		for _, f := range r.AcceptedFindings {
 			t.paragraph("accepted: ", fmt.Sprintf("%s, %s: %s", f.WorkloadName, f.TriggerEvent, f.AcceptReason))
@@ -67,7 +67,7 @@ func (t *textWriter) printDiff(c *findings.ReportDiff) {
 	for _, e := range c.EditedRollouts {
 		text := nameRollouts(e.Rollouts) + ": " + fieldsOf(e)
 		if !e.AffectsFindings {
-			text += "; no situation goes otherwise"
+			text += "; the findings are unchanged"
 		}
 		t.labelled("EDITED", text)
 	}
@@ -177,7 +177,7 @@ func formatViolations(f findings.Finding) string {
 		text += ", of " + f.WorkloadName
 	}
 	if f.MaxSafeReplicas > 0 {
-		text += fmt.Sprintf("; safe up to %d", f.MaxSafeReplicas)
+		text += "; safe up to " + count(f.MaxSafeReplicas, "replica")
 	}
 	return text
 }
@@ -219,7 +219,7 @@ func checkSummary(r *findings.Report) string {
 	if c := r.Diff; c != nil {
 		text += fmt.Sprintf("; %d new and %d gone since %s", len(c.Added), len(c.Resolved), c.From)
 		if n := c.NumDisrupted(); n > 0 {
-			text += fmt.Sprintf("; %d disturbed by %s", n, c.To)
+			text += fmt.Sprintf("; %d disrupted by %s", n, c.To)
 		}
 	}
 	return text

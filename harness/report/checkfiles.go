@@ -120,7 +120,7 @@ func findingLine(f findings.Finding) string {
 		text += fmt.Sprintf("; %s: %s", f.SuggestedEdit.Field, f.SuggestedEdit.Instruction)
 	}
 	if run := f.Command(); run != "" {
-		text += "; prove it with: " + run
+		text += "; reproduce it with: " + run
 	}
 	return text
 }

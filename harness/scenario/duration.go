@@ -22,7 +22,7 @@ func (d Duration) MarshalJSON() ([]byte, error) { return json.Marshal(d.String()
 func (d *Duration) UnmarshalJSON(text []byte) error {
 	var s string
 	if err := json.Unmarshal(text, &s); err != nil {
-		return fmt.Errorf("a duration is text with a unit, such as \"1s\" or \"500ms\", not %s", text)
+		return fmt.Errorf("a duration must be a string with a unit, such as \"1s\" or \"500ms\", got %s", text)
 	}
 	return d.parse(s)
 }
@@ -33,7 +33,7 @@ func (d *Duration) UnmarshalText(text []byte) error { return d.parse(string(text
 func (d *Duration) parse(s string) error {
 	got, err := time.ParseDuration(s)
 	if err != nil {
-		return fmt.Errorf("%q is no duration: give a number with a unit, such as \"1s\" or \"500ms\"", s)
+		return fmt.Errorf("invalid duration %q, expected a number with a unit, such as \"1s\" or \"500ms\"", s)
 	}
 	if got < 0 {
 		return fmt.Errorf("the duration %q is negative", s)

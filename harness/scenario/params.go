@@ -96,7 +96,7 @@ func WithParam(params any, name string, value []byte) (any, error) {
 		out.Elem().FieldByIndex(f.Index).Set(of.Elem())
 		return out.Interface(), nil
 	}
-	return nil, NewFieldError(name, "there is no such parameter")
+	return nil, NewFieldError(name, "unknown parameter")
 }
 
 // CheckBounds validates every field of params against its min, max and enum tags.
@@ -149,7 +149,7 @@ func checkField(f reflect.StructField, v reflect.Value) error {
 		}
 	}
 	if enum := f.Tag.Get("enum"); enum != "" && !slices.Contains(strings.Split(enum, ","), v.String()) {
-		return NewFieldError(name, "%q is unknown, expected %s%s", v.String(), bounds(f),
+		return NewFieldError(name, "unknown value %q, expected %s%s", v.String(), bounds(f),
 			suggest.DidYouMean(v.String(), strings.Split(enum, ",")))
 	}
 	return nil

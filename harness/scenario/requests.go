@@ -9,9 +9,9 @@ import (
 // RequestParams configures the requests that a scenario sends to its workload. It is ignored on
 // clusters whose pods cannot receive traffic.
 type RequestParams struct {
-	RequestsPerSecond int      `json:"rate" min:"0" max:"2000" doc:"requests a second to the workload, where pods are real; 0: none"`
-	Concurrency       int      `json:"concurrency" min:"0" max:"1000" doc:"requests that a pod serves at once, where pods are real; it refuses more; 0: any number"`
-	WorkPerRequest    Duration `json:"work" doc:"how long a pod works on a request, where pods are real"`
+	RequestsPerSecond int      `json:"rate" min:"0" max:"2000" doc:"requests per second sent to real pods; 0 sends none"`
+	Concurrency       int      `json:"concurrency" min:"0" max:"1000" doc:"concurrent requests that a real pod accepts; 0 means unlimited"`
+	WorkPerRequest    Duration `json:"work" doc:"time that a real pod spends on each request"`
 }
 
 // RequestTimeout is how long a request may take before it counts as failed. It is much longer than
@@ -26,7 +26,7 @@ func (r RequestParams) SendsRequests(on cluster.Capabilities) bool {
 // Check rejects a WorkPerRequest duration so long that most requests would time out.
 func (r RequestParams) Check() error {
 	if r.WorkPerRequest.AsTimeDuration() > RequestTimeout/2 {
-		return NewFieldError("work", "expected at most %s, as a request that takes longer than %s counts as failed, got %s",
+		return NewFieldError("work", "expected at most %s, because a request that takes longer than %s counts as failed; got %s",
 			RequestTimeout/2, RequestTimeout, r.WorkPerRequest)
 	}
 	return nil

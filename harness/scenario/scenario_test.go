@@ -99,7 +99,7 @@ func TestCheckBounds(t *testing.T) {
 		"the shortest":                {func(p *params) { p.Ramp = scenario.Duration(200 * time.Millisecond) }, ""},
 		"too short":                   {func(p *params) { p.Ramp = scenario.Duration(time.Millisecond) }, "ramp: 1ms is too short, expected 200ms to 1m"},
 		"too long":                    {func(p *params) { p.Ramp = scenario.Duration(61 * time.Second) }, "ramp: 1m1s is too long, expected 200ms to 1m"},
-		"an unknown word":             {func(p *params) { p.Name = "c" }, `name: "c" is unknown, expected a | b, did you mean "a"?`},
+		"an unknown word":             {func(p *params) { p.Name = "c" }, `name: unknown value "c", expected a | b, did you mean "a"?`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -133,7 +133,7 @@ func TestRecordedBoundsIgnoreDurations(t *testing.T) {
 
 func TestDuration(t *testing.T) {
 	t.Parallel()
-	const unit = `: give a number with a unit, such as "1s" or "500ms"`
+	const unit = `, expected a number with a unit, such as "1s" or "500ms"`
 	for text, c := range map[string]struct {
 		want time.Duration
 		err  string
@@ -142,13 +142,13 @@ func TestDuration(t *testing.T) {
 		`"500ms"`: {want: 500 * time.Millisecond},
 		`"1m30s"`: {want: 90 * time.Second},
 		`"0s"`:    {},
-		`1`:       {err: `a duration is text with a unit, such as "1s" or "500ms", not 1`},
-		`[1]`:     {err: `a duration is text with a unit, such as "1s" or "500ms", not [1]`},
-		`null`:    {err: `"" is no duration` + unit},
-		`""`:      {err: `"" is no duration` + unit},
-		`"1"`:     {err: `"1" is no duration` + unit},
-		`"1 s"`:   {err: `"1 s" is no duration` + unit},
-		`"soon"`:  {err: `"soon" is no duration` + unit},
+		`1`:       {err: `a duration must be a string with a unit, such as "1s" or "500ms", got 1`},
+		`[1]`:     {err: `a duration must be a string with a unit, such as "1s" or "500ms", got [1]`},
+		`null`:    {err: `invalid duration ""` + unit},
+		`""`:      {err: `invalid duration ""` + unit},
+		`"1"`:     {err: `invalid duration "1"` + unit},
+		`"1 s"`:   {err: `invalid duration "1 s"` + unit},
+		`"soon"`:  {err: `invalid duration "soon"` + unit},
 		`"-1s"`:   {err: `the duration "-1s" is negative`},
 	} {
 		var got scenario.Duration

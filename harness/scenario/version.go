@@ -28,7 +28,7 @@ func CheckRelease(field, version string) error {
 	if semver.IsValid(ModelVersion(version)) {
 		return nil
 	}
-	return NewFieldError(field, "%q is no version, expected one such as v1.9.2, or directory@v1.9.2", version)
+	return NewFieldError(field, "invalid version %q, expected a release such as v1.9.2, or DIRECTORY@v1.9.2", version)
 }
 
 // RolloutsUpgradePath lists the Argo Rollouts versions that an upgrade installs, in the form of

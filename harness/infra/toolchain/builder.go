@@ -28,8 +28,8 @@ type Builder struct {
 	GoCommand  string           // go command, a name or a path; default: go
 	Env        []string         // environment for subprocesses; default: os.Environ()
 
-	// AllowedSources lists the allowed sources in the order they are tried. Default: RECKON_FROM in Env,
-	// otherwise SelectableSources().
+	// AllowedSources lists the allowed sources in the order they are tried. Default: RECKON_SOURCE or
+	// its alias RECKON_FROM in Env, otherwise SelectableSources().
 	AllowedSources []string
 	// Mirrors redirect downloads to other hosts. Default: RECKON_MIRRORS in Env.
 	Mirrors []Mirror
@@ -164,8 +164,12 @@ func (b *Builder) newSession() (*session, error) {
 		}
 	}
 	if s.from == nil {
-		if s.from, err = ParseSources(lookup(s.env, "RECKON_FROM")); err != nil {
-			return nil, fmt.Errorf("RECKON_FROM: %w", err)
+		name := "RECKON_SOURCE"
+		if lookup(s.env, name) == "" {
+			name = "RECKON_FROM"
+		}
+		if s.from, err = ParseSources(lookup(s.env, name)); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}
 	if s.mirrors == nil {

@@ -65,10 +65,10 @@ func (s *acceptanceParser) parse(source, text string) map[string]string {
 		switch {
 		case rule == "":
 		case !slices.Contains(s.known, rule):
-			s.report.note("%s: %s: there is no situation %q%s; there are %s", source, AcceptAnnotation, rule,
+			s.report.note("%s: %s: unknown rule %q%s; expected one of %s", source, AcceptAnnotation, rule,
 				suggest.DidYouMean(rule, s.known), strings.Join(s.known, ", "))
 		case reason == "":
-			s.report.note("%s: %s: %s has no reason, and so accepts nothing: write %q", source, AcceptAnnotation, rule, rule+": why")
+			s.report.note("%s: %s: %s is ignored because it gives no reason: write %q", source, AcceptAnnotation, rule, rule+": REASON")
 		default:
 			out[rule] = reason
 		}

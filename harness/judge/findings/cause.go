@@ -75,7 +75,7 @@ func (c Cause) Locations() []WorkloadCount {
 func (c Cause) Edits() []WorkloadCount {
 	return c.tally(func(f Finding) string {
 		if f.SuggestedEdit == nil {
-			return "none is known"
+			return "no known fix"
 		}
 		return f.SuggestedEdit.Instruction
 	})

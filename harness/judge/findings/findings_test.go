@@ -37,9 +37,9 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 		"one where it is decided": {"", "", "# reckon.dev/accept: \"rollback: all do\"", "all do", ""},
 		"of another situation":    {"abort: rare", "", "", "", ""},
 		"without a reason": {"rollback", "", "", "",
-			`annotation of shop/pay: reckon.dev/accept: rollback has no reason, and so accepts nothing: write "rollback: why"`},
-		"with an empty one":       {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback has no reason"},
-		"of an unknown situation": {"rolback: x", "", "", "", `there is no situation "rolback", did you mean "rollback"?`},
+			`annotation of shop/pay: reckon.dev/accept: rollback is ignored because it gives no reason: write "rollback: REASON"`},
+		"with an empty one":       {"", "# reckon.dev/accept: rollback:", "", "", "pay.yaml: reckon.dev/accept: rollback is ignored because it gives no reason"},
+		"of an unknown situation": {"rolback: x", "", "", "", `unknown rule "rolback", did you mean "rollback"?`},
 		// not a comment, so it applies only to its object
 		"an annotation in a file":    {"", "reckon.dev/accept: 'rollback: x'", "", "", ""},
 		"a word in the middle of it": {"", "# see reckon.dev/accept for more", "", "", ""},

@@ -137,7 +137,7 @@ func (s *Driver) WaitUnchanged(ctx context.Context, resource string, d, limit ti
 			return err
 		}
 	}
-	return fmt.Errorf("%s at rest: %w within %s", resource, ErrNotReached, limit)
+	return fmt.Errorf("waiting for %s to stop changing: %w within %s", resource, ErrNotReached, limit)
 }
 
 // heartbeatTimeout is how long a component may send no heartbeat before it counts as dead. Even a
@@ -160,7 +160,7 @@ func (s *Driver) WaitQuietPeriod(ctx context.Context, d time.Duration, away ...s
 				continue
 			}
 			if now-max(begin, signs[len(signs)-1]) > heartbeatTimeout {
-				return fmt.Errorf("a sign of life of %s: %w within %s", part, ErrNotReached, heartbeatTimeout)
+				return fmt.Errorf("waiting for a heartbeat from %s: %w within %s", part, ErrNotReached, heartbeatTimeout)
 			}
 			left = max(left, d-series.Heartbeats(signs).MinUptime(series.Interval{From: begin, To: now}))
 		}

@@ -36,7 +36,7 @@ func TestQuietPeriodExcludesStalledTime(t *testing.T) {
 		want     time.Duration
 		err      error
 	}{
-		"nobody stands still":                 {forever, forever, nil, 6 * time.Second, nil},
+		"no component stalls":                 {forever, forever, nil, 6 * time.Second, nil},
 		"one stands still for a while":        {2 * time.Second, 12 * time.Second, nil, 16 * time.Second, nil},
 		"one stands still for good":           {2 * time.Second, forever, nil, 32 * time.Second, ErrNotReached},
 		"one that stands still is to be away": {0, forever, []string{"b"}, 6 * time.Second, nil},

@@ -77,7 +77,7 @@ func CheckWellFormed(t testing.TB, name string, p judge.Prediction) {
 	ids := map[string]bool{}
 	for _, c := range p.Claims {
 		if ids[c.ID] {
-			t.Errorf("%s: two claims %s", name, c.ID)
+			t.Errorf("%s: duplicate claim %s", name, c.ID)
 		}
 		ids[c.ID] = true
 		if len(c.Basis) == 0 || c.Sentence == "" {
@@ -85,14 +85,14 @@ func CheckWellFormed(t testing.TB, name string, p judge.Prediction) {
 		}
 		for _, b := range c.Basis {
 			if b == "" || strings.Contains(b, ":0 ") || strings.HasPrefix(b, ":") {
-				t.Errorf("%s: claim %s rests on %q", name, c.ID, b)
+				t.Errorf("%s: claim %s has the invalid basis %q", name, c.ID, b)
 			}
 		}
 	}
 	for _, table := range p.Tables {
 		for _, row := range table.Rows {
 			if len(row) != len(table.Head) {
-				t.Errorf("%s: row %q does not fit the head %q", name, row, table.Head)
+				t.Errorf("%s: row %q does not match the table header %q", name, row, table.Head)
 			}
 		}
 	}

@@ -154,7 +154,7 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	}
 	dir, err := makeDir(results, name)
 	if err != nil {
-		return nil, fmt.Errorf("making the campaign's directory: %w", err)
+		return nil, fmt.Errorf("creating the campaign directory: %w", err)
 	}
 	m.ID = filepath.Base(dir)
 	c, err := m.lockDir(dir)
@@ -163,7 +163,7 @@ func (m *Manifest) create(results string) (*Campaign, error) {
 	}
 	if err := atomicfile.WriteJSON(filepath.Join(dir, manifestFile), m); err != nil {
 		c.Unlock()
-		return nil, errors.Join(fmt.Errorf("the campaign's manifest: %w", err), os.RemoveAll(dir))
+		return nil, errors.Join(fmt.Errorf("writing the campaign manifest: %w", err), os.RemoveAll(dir))
 	}
 	return c, nil
 }
@@ -219,11 +219,11 @@ func find(results, name string, kind func(*Manifest) bool) (*Manifest, error) {
 		return nil, err
 	}
 	if i := slices.IndexFunc(all, func(m *Manifest) bool { return m.ID == name }); i >= 0 && !kind(all[i]) {
-		return nil, fmt.Errorf("the campaign %s is one of `reckon %s`, which resumes it", name, all[i].Subcommand())
+		return nil, fmt.Errorf("campaign %s was started by another command; resume it with `reckon %s --resume`", name, all[i].Subcommand())
 	}
 	all = slices.DeleteFunc(all, func(m *Manifest) bool { return !kind(m) })
 	if len(all) == 0 {
-		return nil, fmt.Errorf("no campaign has begun in %s", results)
+		return nil, fmt.Errorf("no campaigns found in %s", results)
 	}
 	var names []string
 	for _, m := range slices.Backward(all) {
@@ -270,7 +270,7 @@ func read(file string) (*Manifest, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if m.Format != ManifestFormat || m.Plan == nil {
-		return nil, fmt.Errorf("%s has the format %q, expected %s: another version of reckon wrote it", file, m.Format, ManifestFormat)
+		return nil, fmt.Errorf("%s has the format %q, expected %s: it was written by another version of reckon", file, m.Format, ManifestFormat)
 	}
 	if err := m.validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote", file, err)

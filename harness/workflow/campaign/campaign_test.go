@@ -112,7 +112,7 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 			add(t, results, c, "1", engine.RecordingFile)
 			add(t, results, c, "2", all...)
 		}},
-		"not what passed before somebody ran it again in vain": {done: true,
+		"not a run that passed before a later attempt failed": {done: true,
 			runs: func(t *testing.T, results string, c *campaign.Campaign) {
 				add(t, results, c, "1", all...)
 				add(t, results, c, "2", engine.RecordingFile)
@@ -121,7 +121,7 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 			runs: func(t *testing.T, results string, c *campaign.Campaign) {
 				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("invalid"))
 			}},
-		"what has an outcome that nobody knows": {again: `its outcome is "fine"`,
+		"a run with an unknown outcome": {again: `its outcome is "fine"`,
 			runs: func(t *testing.T, results string, c *campaign.Campaign) {
 				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("fine"))
 			}},
@@ -144,7 +144,7 @@ func TestProgressFindsPendingRuns(t *testing.T) {
 		"what was killed before it said what it is": {runs: func(t *testing.T, results string, c *campaign.Campaign) {
 			rewrite(t, add(t, results, c, "1", all...), engine.PlanFile, half)
 		}},
-		"nothing, where models judge otherwise today": {differs: "today's models give another verdict on ",
+		"nothing, where models judge otherwise today": {differs: "the current models change the verdict of ",
 			runs: func(t *testing.T, results string, c *campaign.Campaign) {
 				rewrite(t, add(t, results, c, "1", all...), engine.VerdictFile, outcome("fail"))
 			}},
@@ -246,7 +246,7 @@ func TestStaleLockIsIgnored(t *testing.T) {
 func TestACampaignIsFound(t *testing.T) {
 	t.Parallel()
 	results := t.TempDir()
-	if _, err := campaign.Resume(results, campaign.LatestAlias); err == nil || err.Error() != "no campaign has begun in "+results {
+	if _, err := campaign.Resume(results, campaign.LatestAlias); err == nil || err.Error() != "no campaigns found in "+results {
 		t.Errorf("error %v", err)
 	}
 	first, second := begin(t, results), begin(t, results)

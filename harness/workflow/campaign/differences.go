@@ -28,7 +28,7 @@ func (e *MismatchError) Error() string {
 	if n := len(e.Differences) - 1; n > 0 {
 		more = fmt.Sprintf(" (and %d more)", n)
 	}
-	return fmt.Sprintf("the campaign %s cannot go on, begin another: %s%s", e.ID, e.Differences[0], more)
+	return fmt.Sprintf("cannot resume campaign %s, so start a new one: %s%s", e.ID, e.Differences[0], more)
 }
 
 // OverridesForResume returns the overrides that reproduce the campaign's plan. The campaign keeps
@@ -77,7 +77,7 @@ func plansDiffer(then, now []plan.Cell) []string {
 	for _, c := range then {
 		other, ok := byName[c.Name]
 		if !ok {
-			out = append(out, fmt.Sprintf("its drill has no cell %s any more", c.Name))
+			out = append(out, fmt.Sprintf("cell %s was removed from the drill", c.Name))
 			continue
 		}
 		delete(byName, c.Name)
@@ -85,7 +85,7 @@ func plansDiffer(then, now []plan.Cell) []string {
 	}
 	for _, c := range now {
 		if _, added := byName[c.Name]; added {
-			out = append(out, fmt.Sprintf("its drill has a cell %s that it had not", c.Name))
+			out = append(out, fmt.Sprintf("cell %s was added to the drill", c.Name))
 		}
 	}
 	return out
@@ -105,7 +105,7 @@ func cellsDiffer(then, now plan.Cell) []string {
 func settings(c plan.Cell) map[string]string {
 	return map[string]string{
 		"scenario": c.Scenario, "provider": c.Provider, "nodes": fmt.Sprint(c.Nodes), "node image": c.NodeImage,
-		"gate of claims": c.Gate.Claims, "gate of guards": c.Gate.Guards, "repetitions": fmt.Sprint(c.Repetitions),
+		"gate.claims": c.Gate.Claims, "gate.guards": c.Gate.Guards, "repetitions": fmt.Sprint(c.Repetitions),
 	}
 }
 
@@ -176,11 +176,11 @@ func changes(of string, then, now map[string]string) []string {
 		wasText, isText := cmp.Or(was, "empty"), cmp.Or(is, "empty")
 		switch {
 		case !had:
-			out = append(out, fmt.Sprintf("%s%s was not there and is %s", of, name, isText))
+			out = append(out, fmt.Sprintf("%s%s was unset and is now %s", of, name, isText))
 		case !has:
-			out = append(out, fmt.Sprintf("%s%s was %s and is not there", of, name, wasText))
+			out = append(out, fmt.Sprintf("%s%s was %s and is now unset", of, name, wasText))
 		case was != is:
-			out = append(out, fmt.Sprintf("%s%s was %s and is %s", of, name, wasText, isText))
+			out = append(out, fmt.Sprintf("%s%s was %s and is now %s", of, name, wasText, isText))
 		}
 	}
 	return out
@@ -217,11 +217,11 @@ func binariesDiffer(then, now recording.Component) []string {
 	var out []string
 	// The version of a build from a source directory is a hash of its content.
 	if len(then.Digests) > 0 && len(now.Digests) > 0 && then.Version != now.Version {
-		return []string{fmt.Sprintf("%s was %s and is %s", then.Name, then.Version, now.Version)}
+		return []string{fmt.Sprintf("%s was %s and is now %s", then.Name, then.Version, now.Version)}
 	}
 	for _, name := range slices.Sorted(maps.Keys(then.Digests)) {
 		if is, ok := now.Digests[name]; ok && is != then.Digests[name] {
-			out = append(out, fmt.Sprintf("%s %s is another binary: %s was %s and is %s", then.Name, then.Version,
+			out = append(out, fmt.Sprintf("the binaries of %s %s have changed: %s was %s and is now %s", then.Name, then.Version,
 				name, short(then.Digests[name]), short(is)))
 		}
 	}

@@ -23,41 +23,41 @@ func TestCheckReportsDifferences(t *testing.T) {
 		"how many at a time":          {today: plan.Overrides{Parallel: 4}},
 		"how long it is said to take": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].ExpectedDurationSec *= 2 }},
 		"a parameter": {today: plan.Overrides{ParamAssignments: []string{"replicas=7"}},
-			want: "cell " + first + ": parameter replicas was 20 and is 7"},
+			want: "cell " + first + ": parameter replicas was 20 and is now 7"},
 		"a version that the drill pins": {change: func(_ *campaign.Manifest, today *plan.Plan) {
 			today.Cells[0].Versions["kubernetes"] = "v1.34.2"
 		},
-			want: "cell " + first + ": kubernetes was v1.34.3 and is v1.34.2"},
+			want: "cell " + first + ": kubernetes was v1.34.3 and is now v1.34.2"},
 		"a version that is in the cells' names": {today: plan.Overrides{Versions: []string{"argo-rollouts=v1.9.2"}},
-			want: "its drill has no cell " + first + " any more"},
-		"repetitions": {today: plan.Overrides{Repetitions: 3}, want: "cell " + first + ": repetitions was 1 and is 3"},
+			want: "cell " + first + " was removed from the drill"},
+		"repetitions": {today: plan.Overrides{Repetitions: 3}, want: "cell " + first + ": repetitions was 1 and is now 3"},
 		"a cell that is new": {change: func(m *campaign.Manifest, _ *plan.Plan) { m.Plan.Cells = m.Plan.Cells[1:] },
-			want: "its drill has a cell " + first + " that it had not"},
+			want: "cell " + first + " was added to the drill"},
 		"the gate": {change: func(_ *campaign.Manifest, today *plan.Plan) { today.Cells[0].Gate.Guards = "fail" },
-			want: "cell " + first + ": gate of guards was report and is fail"},
+			want: "cell " + first + ": gate.guards was report and is now fail"},
 		"a guard": {change: func(_ *campaign.Manifest, today *plan.Plan) {
 			today.Cells[0].GuardLimits = map[string]float64{"overload": 2}
-		}, want: "cell " + first + ": guard overload was not there and is 2"},
+		}, want: "cell " + first + ": guard overload was unset and is now 2"},
 		"the model": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Model = "rollouts 1.8 as of yesterday" }),
-			want: "cell " + cell + ": the model was rollouts 1.8 as of yesterday and is rollouts 1.8.0-1.8.2"},
+			want: "cell " + cell + ": the model was rollouts 1.8 as of yesterday and is now rollouts 1.8.0-1.8.2"},
 		"a prediction": {change: changePrediction(func(k *campaign.PredictionSummary) {
 			k.PredictedByClaimID["weights"], k.Digests["weights"] = "0 → 5", "other"
 		}),
-			want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
+			want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is now 0 → 100 → 0"},
 		"a reworded prediction": {change: changePrediction(func(k *campaign.PredictionSummary) {
 			k.PredictedByClaimID["weights"] = "0, 100, 0"
 		})},
 		"other values behind the same text": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Digests["weights"] = "other" }),
-			want: "cell " + cell + ": the prediction of claim weights was 0 → 100 → 0 and is 0 → 100 → 0 with other values"},
+			want: "cell " + cell + ": the prediction of claim weights was 0 → 100 → 0 and is now 0 → 100 → 0 with other values"},
 		"a digest that an earlier release stored": {change: changePrediction(func(k *campaign.PredictionSummary) {
 			k.PredictedByClaimID["weights"], k.Digests["weights"] = "0, 100, 0", "cb15c17d859f745b"
 		})},
 		"no digests and the same texts": {change: changePrediction(func(k *campaign.PredictionSummary) { k.Digests = nil })},
 		"no digests and another text": {change: changePrediction(func(k *campaign.PredictionSummary) {
 			k.PredictedByClaimID["weights"], k.Digests = "0 → 5", nil
-		}), want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is 0 → 100 → 0"},
+		}), want: "cell " + cell + ": the prediction of claim weights was 0 → 5 and is now 0 → 100 → 0"},
 		"a claim that is gone": {change: changePrediction(func(k *campaign.PredictionSummary) { k.PredictedByClaimID["peace"] = "always" }),
-			want: "cell " + cell + ": the prediction of claim peace was always and is not there"},
+			want: "cell " + cell + ": the prediction of claim peace was always and is now unset"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -73,7 +73,7 @@ func TestCheckReportsDifferences(t *testing.T) {
 				}
 				return
 			}
-			want := "the campaign " + held.ID + " cannot go on, begin another: " + c.want
+			want := "cannot resume campaign " + held.ID + ", so start a new one: " + c.want
 			if _, ok := errors.AsType[*campaign.MismatchError](err); !ok || !strings.HasPrefix(err.Error(), want) ||
 				strings.Contains(err.Error(), "\n") {
 				t.Errorf("\n got %v\nwant %s", err, want)
@@ -124,10 +124,10 @@ func TestOtherBinariesAreNotMixed(t *testing.T) {
 			now: of("v1.8.2", map[string]string{"controller": "sha256:1"})},
 		"built anew": {then: of("v1.8.2", map[string]string{"controller": "sha256:1"}),
 			now:  of("v1.8.2", map[string]string{"controller": "sha256:2"}),
-			want: "argo-rollouts v1.8.2 is another binary: controller was sha256:1 and is sha256:2"},
+			want: "the binaries of argo-rollouts v1.8.2 have changed: controller was sha256:1 and is now sha256:2"},
 		"a directory that was edited": {thenCell: fork, nowCell: fork, then: of("dir:1", map[string]string{"controller": "sha256:1"}),
 			now:  of("dir:2", map[string]string{"controller": "sha256:2"}),
-			want: "argo-rollouts was dir:1 and is dir:2"},
+			want: "argo-rollouts was dir:1 and is now dir:2"},
 		"another cell's version": {nowCell: fork, then: of("v1.8.2", map[string]string{"controller": "sha256:1"}),
 			now: of("dir:2", map[string]string{"controller": "sha256:2"})},
 		"what nodes bring along": {then: of("v1.37.1", nil), now: of("v1.37.2", nil)},
@@ -139,7 +139,7 @@ func TestOtherBinariesAreNotMixed(t *testing.T) {
 			next := campaign.CellComponents{Cell: plan.Cell{Versions: c.nowCell}, Components: c.now}
 			err := (&campaign.Manifest{ID: "x"}).CheckBinariesUnchanged([]campaign.CompletedRun{done, done}, []campaign.CellComponents{next, next})
 			if c.want == "" && err != nil ||
-				c.want != "" && (err == nil || err.Error() != "the campaign x cannot go on, begin another: "+c.want) {
+				c.want != "" && (err == nil || err.Error() != "cannot resume campaign x, so start a new one: "+c.want) {
 				t.Errorf("%v, want %s", err, c.want)
 			}
 		})

@@ -24,7 +24,7 @@ func (e *LockedError) Error() string {
 	if !e.Holder.IsZero() {
 		who = fmt.Sprintf("process %d", e.Holder.PID)
 	}
-	return fmt.Sprintf("the campaign %s is being run by %s: wait for its end, or interrupt it", e.ID, who)
+	return fmt.Sprintf("campaign %s is being run by %s: wait for it to finish, or interrupt it", e.ID, who)
 }
 
 // lockDir locks a campaign's directory until it is released or this process exits.

@@ -48,7 +48,7 @@ func FindMergeInputs(paths []string) ([]MergeInput, error) {
 			return nil, err
 		}
 		if len(some) == 0 {
-			return nil, fmt.Errorf("%s has no campaign: expected what `reckon run --shard` left below its --results", path)
+			return nil, fmt.Errorf("no campaign found in %s, expected the --results directory of `reckon run --shard`", path)
 		}
 		out = append(out, some...)
 	}
@@ -96,7 +96,7 @@ type MergeError struct {
 }
 
 func (e *MergeError) Error() string {
-	return "these are no pieces of one campaign: " + strings.Join(e.Problems, "; ")
+	return "cannot merge these results into one campaign: " + strings.Join(e.Problems, "; ")
 }
 
 // FindMissingShardsOrCells lists the missing shards or, if no shard is missing, the missing cells. It returns a
@@ -107,16 +107,16 @@ func FindMissingShardsOrCells(inputs []MergeInput) ([]string, error) {
 	has := map[string]string{} // cell name to the input that has it
 	for _, p := range inputs {
 		if p.PlanHash != first.PlanHash {
-			wrong = append(wrong, fmt.Sprintf("%s has the plan %s and %s has %s", first.name(), first.PlanHash, p.name(), p.PlanHash))
+			wrong = append(wrong, fmt.Sprintf("%s has plan hash %s, but %s has %s", first.name(), first.PlanHash, p.name(), p.PlanHash))
 			continue
 		}
 		if p.shardCount() != first.shardCount() || !slices.Equal(p.allCells(), first.allCells()) {
-			wrong = append(wrong, fmt.Sprintf("%s and %s are not of the same deal", first.name(), p.name()))
+			wrong = append(wrong, fmt.Sprintf("%s and %s were sharded differently", first.name(), p.name()))
 			continue
 		}
 		for _, cell := range p.SelectedCells {
 			if other, twice := has[cell]; twice {
-				wrong = append(wrong, fmt.Sprintf("%s and %s both have %s", other, p.name(), cell))
+				wrong = append(wrong, fmt.Sprintf("%s and %s both contain cell %s", other, p.name(), cell))
 				break
 			}
 			has[cell] = p.name()

@@ -130,11 +130,11 @@ func TestIncompatibleShardsAreReported(t *testing.T) {
 	}{
 		"another plan": {func(t *testing.T, dir string) string {
 			return shard(t, dir, 2, 2, plan.Overrides{ParamAssignments: []string{"replicas=7"}})
-		}, " has the plan "},
-		"another deal": {func(t *testing.T, dir string) string { return shard(t, dir, 2, 4, plan.Overrides{}) }, "not of the same deal"},
+		}, " has plan hash "},
+		"another deal": {func(t *testing.T, dir string) string { return shard(t, dir, 2, 4, plan.Overrides{}) }, "were sharded differently"},
 		"the same one": {func(t *testing.T, dir string) string {
 			return shard(t, filepath.Join(dir, "again"), 1, 2, plan.Overrides{})
-		}, " both have "},
+		}, " both contain cell "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

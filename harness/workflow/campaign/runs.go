@@ -228,7 +228,7 @@ func withoutSeries(r report.RunData) report.RunData {
 type verdictChangedError struct{ dir engine.RunDir }
 
 func (e *verdictChangedError) Error() string {
-	return fmt.Sprintf("today's models give another verdict on %s, as `reckon judge` shows", e.dir)
+	return fmt.Sprintf("the current models change the verdict of %s; run `reckon judge` on it for details", e.dir)
 }
 
 func readVerdict(dir engine.RunDir) (judge.Verdict, error) {

@@ -94,7 +94,7 @@ func differences(was, is *manifest.Set, then, now manifest.Object) []findings.Fi
 	}
 	out := diffValues(nil, then.Object, now.Object)
 	if a, b := bounds(was, then), bounds(is, now); a != b {
-		out = append(out, findings.FieldChange{Path: "its autoscaler's bounds", Old: a, New: b})
+		out = append(out, findings.FieldChange{Path: "the autoscaler's replica range", Old: a, New: b})
 	}
 	return out
 }

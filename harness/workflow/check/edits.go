@@ -29,7 +29,7 @@ func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 	}
 	if w := of.spec.RollbackWindow; w != nil {
 		out = append(out, of.applyFix("spec.rollbackWindow", fmt.Sprintf("%d revisions", w.Revisions),
-			"delete it: a rollback then goes the way of any update",
+			"delete it: a rollback then runs all steps like any other update",
 			func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = nil }))
 	}
 	return out

@@ -55,7 +55,7 @@ func (a *evaluator) evaluate(s *rule, of *normalizedSpec, replicas int) evaluati
 }
 
 // errNotApplicable means that the Rollout does not use the feature that the rule tests.
-var errNotApplicable = errors.New("the Rollout has nothing that this is about")
+var errNotApplicable = errors.New("the rule does not apply to this Rollout")
 
 // query holds the scenario parameters for evaluating one rule against one Rollout spec, except for
 // the replica count.

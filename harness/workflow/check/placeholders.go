@@ -12,10 +12,10 @@ import (
 // Placeholders that a rule can use in its parameters and expected final values. They are expanded
 // for each Rollout.
 const (
-	replicasPlaceholder   = "{replicas}"   // the replica count
-	scaledUpPlaceholder   = "{half more}"  // 1.5 times the replica count, up to maxScaleReplicas
-	fullUpdatePlaceholder = "{to the end}" // the actions that update a Rollout and promote it to the end
-	midUpdatePlaceholder  = "{on the way}" // the actions that take an update to its last weight below 100, if any
+	replicasPlaceholder   = "{replicas}"        // the replica count
+	scaledUpPlaceholder   = "{scaled replicas}" // 1.5 times the replica count, up to maxScaleReplicas
+	fullUpdatePlaceholder = "{full update}"     // the actions that update a Rollout and promote it to the end
+	midUpdatePlaceholder  = "{partial update}"  // the actions that take an update to its last weight below 100, if any
 )
 
 // maxScaleReplicas is the highest replica count to which the "rollout" scenario can scale a

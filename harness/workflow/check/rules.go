@@ -40,52 +40,52 @@ type finalValue struct {
 // rolloutRules lists the rules for Rollouts. To add a rule, add an entry.
 var rolloutRules = []rule{
 	{
-		ID: "update", TriggerEvent: "it is updated", Scenario: "rollout", ParamOverrides: []string{"script=[{to the end}]"},
+		ID: "update", TriggerEvent: "it is updated", Scenario: "rollout", ParamOverrides: []string{"script=[{full update}]"},
 		FinalValues: []finalValue{{ClaimID: "stable", Value: "2", FailureText: "the new version is never promoted"}},
 	},
 	{
-		ID: "size", TriggerEvent: "an update has all its pods", Scenario: "canary-sizes",
+		ID: "size", TriggerEvent: "an update has created all its pods", Scenario: "canary-sizes",
 		FinalValues: []finalValue{
 			{ClaimID: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
 			{ClaimID: "canary-sizes", Value: "{replicas}",
-				FailureText: "there are not as many pods as replicas, and so the Rollout is never Healthy"},
+				FailureText: "the number of pods never matches replicas, so the Rollout never becomes Healthy"},
 		},
 	},
 	{
-		ID: "late", TriggerEvent: "the pods of an update are ready late", Scenario: "canary-progress",
+		ID: "late", TriggerEvent: "the pods of an update are slow to become ready", Scenario: "canary-progress",
 		ParamOverrides: []string{"ready=0", "progressDeadlineSeconds=10"},
 	},
 	{
-		ID: "rollback", TriggerEvent: "it is rolled back to the version before", Scenario: "rollback-window",
+		ID: "rollback", TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
 	},
 	{
-		ID: "abort", TriggerEvent: "an update is aborted on its way", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{on the way}, abort]"},
+		ID: "abort", TriggerEvent: "an update is aborted midway", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{partial update}, abort]"},
 		FinalValues:    []finalValue{{ClaimID: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
 	},
 	{
-		ID: "superseded", TriggerEvent: "a newer version comes while an update is on its way", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{on the way}, update]"},
+		ID: "superseded", TriggerEvent: "a newer version is deployed during an update", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{partial update}, update]"},
 	},
 	{
-		ID: "undo", TriggerEvent: "an update is rolled back on its way", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{on the way}, roll back]"},
+		ID: "undo", TriggerEvent: "an update is rolled back midway", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{partial update}, roll back]"},
 	},
 	{
-		ID: "promote-full", TriggerEvent: "promote --full ends an update on its way", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{on the way}, promote full]"},
+		ID: "promote-full", TriggerEvent: "an update is cut short with promote --full", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{partial update}, promote full]"},
 	},
 	{
-		ID: "scaled", TriggerEvent: "it is scaled to half as much again while an update is on its way", Scenario: "rollout",
-		ParamOverrides: []string{"script=[{on the way}, scale {half more}]"},
+		ID: "scaled", TriggerEvent: "it is scaled up by 50 % during an update", Scenario: "rollout",
+		ParamOverrides: []string{"script=[{partial update}, scale {scaled replicas}]"},
 	},
 	{
-		ID: "blue-green-rollback", TriggerEvent: "a blue-green Rollout is rolled back to the version before",
+		ID: "blue-green-rollback", TriggerEvent: "a blue-green Rollout is rolled back to the previous version",
 		Scenario: "blue-green", ParamOverrides: []string{"course=rollback"},
-		FinalValues: []finalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service stays with the version that is fled"}},
+		FinalValues: []finalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service still selects the version that was rolled back"}},
 	},
 	{
-		ID: "rollback-window", TriggerEvent: "it is rolled back to the version before", Scenario: "rollback-window",
+		ID: "rollback-window", TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
 		ParamOverrides: []string{"rollbackWindow=1"},
 		Precondition:   "spec.rollbackWindow is set",
 	},

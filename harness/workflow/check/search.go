@@ -82,7 +82,7 @@ func (w *reportBuilder) searchJobs(groups []*specGroup) []*searchJob {
 // scriptRule returns a rule that evaluates the given sequence of moves.
 func scriptRule(script rollout.Script) *rule {
 	text := strings.Join(lists.Map(script, rollout.ScriptMove.String), ", ")
-	return &rule{ID: searchRulePrefix + text, TriggerEvent: "this happens to it: " + text, Scenario: rollout.Scenario.Name,
+	return &rule{ID: searchRulePrefix + text, TriggerEvent: "these moves are made: " + text, Scenario: rollout.Scenario.Name,
 		ParamOverrides: []string{"script=[" + text + "]"}}
 }
 

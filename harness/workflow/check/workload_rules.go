@@ -45,14 +45,14 @@ var workloadRules = []workloadRule{
 		}, podOwner.drainParams,
 		[]remedy{
 			{"replicas", "make it 2", []string{"replicas=2"}},
-			{"limit", "put maxUnavailable: 1 in its place", []string{"budget=maxUnavailable", "limit=1"}},
-			{"budgets", "let one budget select them", []string{"budgets=1"}},
+			{"limit", "replace it with maxUnavailable: 1", []string{"budget=maxUnavailable", "limit=1"}},
+			{"budgets", "select the pods with only one PodDisruptionBudget", []string{"budgets=1"}},
 		},
 	},
 	{
-		rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at the most", Scenario: "autoscaled-apply"},
+		rule{ID: "apply", TriggerEvent: "it is applied while its autoscaler is at maxReplicas", Scenario: "autoscaled-apply"},
 		podOwner.applyParams,
-		[]remedy{{"replicas", "delete it, at a quiet hour: the first apply without it leaves 1 replica", []string{"field=absent"}}},
+		[]remedy{{"replicas", "delete it, when traffic is low: the first apply without it scales to 1 replica", []string{"field=absent"}}},
 	},
 }
 
@@ -111,10 +111,10 @@ func checkPreStop(pod corev1.PodSpec) (findings.Finding, bool) {
 		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
 		return findings.Finding{
 			Rule: stopRuleID, TriggerEvent: "a pod is stopped",
-			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf("the hook takes all %d s of grace, and the program is killed 2 s after SIGTERM",
+			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf("the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM",
 				grace)}},
 			SuggestedEdit: &findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprintf("a sleep of %d s", seconds),
-				Instruction: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus what the program takes to end", seconds)},
+				Instruction: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds)},
 		}, true
 	}
 	return findings.Finding{}, false

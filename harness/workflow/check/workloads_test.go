@@ -63,13 +63,13 @@ func TestDeploymentsAndStatefulSets(t *testing.T) {
 		"Recreate is meant":  {workloadManifest("Deployment", "", "strategy: {type: Recreate}", ""), ""},
 		"a budget with room": {three + pdbManifest("a", "web", "minAvailable: 2"), ""},
 		"a budget that is rounded up": {three + pdbManifest("a", "web", "minAvailable: 70%"),
-			"drain:16 put maxUnavailable: 1 in its place"},
+			"drain:16 replace it with maxUnavailable: 1"},
 		"a budget of other pods":     {three + pdbManifest("a", "db", "maxUnavailable: 0"), ""},
 		"a budget over the only pod": {one + pdbManifest("a", "web", "minAvailable: 1"), "drain:5 make it 2"},
 		"two budgets": {three + pdbManifest("a", "web", "minAvailable: 1") + pdbManifest("b", "web", "minAvailable: 1"),
-			"drain:19 let one budget select them"},
+			"drain:19 select the pods with only one PodDisruptionBudget"},
 		"a budget over a StatefulSet": {workloadManifest("StatefulSet", "replicas: 3", "updateStrategy: {type: OnDelete}", "") +
-			pdbManifest("a", "web", "maxUnavailable: 0"), "drain:16 put maxUnavailable: 1 in its place"},
+			pdbManifest("a", "web", "maxUnavailable: 0"), "drain:16 replace it with maxUnavailable: 1"},
 		"replicas under an autoscaler": {three + autoscaler, "apply:5 delete it"},
 		"none under an autoscaler":     {workloadManifest("Deployment", "", "", "") + autoscaler, ""},
 		"a short hook":                 {hook(5), ""},
@@ -80,12 +80,12 @@ func TestDeploymentsAndStatefulSets(t *testing.T) {
 		"a budget over two of one pod": {one + strings.Replace(one, "name: web", "name: other", 1) +
 			pdbManifest("a", "web", "minAvailable: 1"), ""},
 		"a budget over hundreds": {workloadManifest("Deployment", "replicas: 300", "", "") +
-			pdbManifest("a", "web", "minAvailable: 300"), "drain:16 put maxUnavailable: 1 in its place"},
+			pdbManifest("a", "web", "minAvailable: 300"), "drain:16 replace it with maxUnavailable: 1"},
 		"and one with room":          {workloadManifest("Deployment", "replicas: 300", "", "") + pdbManifest("a", "web", "minAvailable: 299"), ""},
 		"only the budget says where": {one + pdbManifest("a, namespace: shop", "web", "minAvailable: 1"), "drain:5 make it 2"},
 		"a budget over a Rollout": {strings.Replace(workloadManifest("Rollout", "replicas: 4", "strategy: {canary: {}}", ""),
 			"apps/v1", "argoproj.io/v1alpha1", 1) + pdbManifest("a", "web", "maxUnavailable: 0"),
-			"drain:16 put maxUnavailable: 1 in its place"},
+			"drain:16 replace it with maxUnavailable: 1"},
 		"an autoscaler of thousands": {three + strings.Replace(autoscaler, "30", "3000", 1), "apply:5 delete it"},
 		"one that no server takes":   {three + strings.Replace(autoscaler, "30", "2", 1), "unchecked:1 "},
 		"KEDA": {three +

@@ -30,7 +30,7 @@ type RolloutsAddon struct {
 func (r RolloutsAddon) Install(ctx context.Context, c cluster.Cluster) error {
 	artifact, ok := r.Artifacts[scenario.ArgoRollouts]
 	if !ok {
-		return errors.New("the controller of Argo Rollouts was not built")
+		return errors.New("the Argo Rollouts controller was not built")
 	}
 	var err error
 	if loader, pods := c.(cluster.ImageLoader); pods {

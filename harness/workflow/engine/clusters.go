@@ -55,7 +55,7 @@ func (c *clusterPool) running(ctx context.Context, s *sharedCluster,
 		if err := s.cluster.Down(context.WithoutCancel(ctx)); err != nil {
 			// The error is not wrapped, so it does not count as a cleanup failure yet.
 			// clusterPool.close tries again and reports the cluster if it is still there.
-			return nil, fmt.Errorf("the cluster ended by itself and cannot be removed: %v", err)
+			return nil, fmt.Errorf("the cluster stopped unexpectedly and cannot be removed: %v", err)
 		}
 		s.cluster = nil
 	}
@@ -122,7 +122,7 @@ func (c *clusterPool) runFinished(ctx context.Context, cell plan.Cell, logf func
 		return gone
 	})
 	if err != nil {
-		logf("will try again: %v", err)
+		logf("removing the cluster failed and will be retried: %v", err)
 	}
 }
 

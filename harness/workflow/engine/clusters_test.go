@@ -287,7 +287,7 @@ func TestAnInterruptedRunRemovesItsClusterWithoutEmptyingIt(t *testing.T) {
 		t.Errorf("%d are up, logs were collected %d times; said %q", f.up, f.logs, messages)
 	}
 	for _, line := range messages {
-		if strings.Contains(line, "no further run") {
+		if strings.Contains(line, "will not be reused") {
 			t.Errorf("it was emptied all the same: %q", messages)
 		}
 	}

@@ -133,7 +133,7 @@ func (r *run) istiodPart(version string) (string, error) {
 	}
 	part := artifactKey(r.cell, scenario.Istiod, version)
 	if _, ok := r.parts[part]; !ok {
-		return "", fmt.Errorf("istiod %s is no version of this run", version)
+		return "", fmt.Errorf("istiod %s was not built for this run", version)
 	}
 	return part, nil
 }

@@ -113,7 +113,7 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 		return out, r.markUnreadable(out, err)
 	}
 	if err := WriteReports(dir, out.Run); err != nil {
-		r.progressf("%s, and no report of it: %v", report.ResultLabelsOf(out.Run.Verdict).PlainText(), err)
+		r.progressf("%s; writing the report failed: %v", report.ResultLabelsOf(out.Run.Verdict).PlainText(), err)
 		return out, err
 	}
 	r.progressf("%s: see %s", report.ResultLabelsOf(out.Run.Verdict).PlainText(), dir.FilePath(HTMLFile))
@@ -142,7 +142,7 @@ func (e *Engine) ImportRun(cell plan.Cell, repetition int, recorded []byte) (*Ru
 // CheckRunMatchesCell returns an error unless run is the given repetition of the given cell.
 func CheckRunMatchesCell(run report.RunData, cell plan.Cell, repetition int) error {
 	if h := run.Header; h.Cell != cell.Name || h.Repetition != repetition {
-		return fmt.Errorf("it is run %d of %s, expected run %d of %s", h.Repetition, h.Cell, repetition, cell.Name)
+		return fmt.Errorf("found run %d of %s, expected run %d of %s", h.Repetition, h.Cell, repetition, cell.Name)
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func CheckRunMatchesCell(run report.RunData, cell plan.Cell, repetition int) err
 // because the disk filled up.
 func (r *run) markUnreadable(out *RunResult, cause error) error {
 	if r.fault != nil {
-		cause = fmt.Errorf("%w; and so %w", r.fault, cause)
+		cause = fmt.Errorf("%w; as a result, %w", r.fault, cause)
 	}
 	v := judge.UnreadableVerdict(r.header(), cause.Error())
 	out.Run = report.RunData{Header: r.header(), Verdict: v, ChangedParams: changedParams(r.header())}
@@ -295,7 +295,7 @@ func (r *run) cleanSharedCluster(ctx context.Context) bool {
 	defer cancel()
 	err := r.runtime.cleanUp(ctx)
 	if err != nil && !ended(r.cluster) {
-		r.progressf("no further run gets the cluster: %v", err)
+		r.progressf("cleanup failed, so the cluster will not be reused: %v", err)
 	}
 	return err == nil
 }

@@ -205,7 +205,7 @@ func (s *podRuntime) watchIstiod(rec *recorder.Recorder) error {
 		return err
 	}
 	if len(pods.Items) == 0 {
-		return errors.New("no istiod is there")
+		return errors.New("no istiod pod found")
 	}
 	logf := rec.LogLineRecorder(istio.ComponentName)
 	for i := range pods.Items {

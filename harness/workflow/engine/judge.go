@@ -26,7 +26,7 @@ type PredictFunc func(h recording.Header) (judge.Prediction, error)
 func recordedScenario(h recording.Header) (scenario.Scenario, any, error) {
 	s, err := scenarios.GetIncludingImported(h.Scenario)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the recording is of an %w", err)
+		return nil, nil, fmt.Errorf("reading the recording's header: %w", err)
 	}
 	params := s.Defaults()
 	decoder := json.NewDecoder(bytes.NewReader(h.Params))
@@ -155,7 +155,7 @@ func WriteReports(dir RunDir, run report.RunData) error {
 			return fmt.Errorf("rendering %s: %w", file.name, err)
 		}
 		if err := atomicfile.WriteFile(dir.FilePath(file.name), text.Bytes()); err != nil {
-			return fmt.Errorf("the run's report: %w", err)
+			return fmt.Errorf("writing the report: %w", err)
 		}
 	}
 	return nil

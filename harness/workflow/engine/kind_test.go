@@ -136,7 +136,7 @@ func passes(t *testing.T, r *kindRig) {
 		}
 	}
 	if due < 500 {
-		t.Errorf("only %d requests are told of", due)
+		t.Errorf("only %d requests were reported", due)
 	}
 }
 

@@ -26,7 +26,7 @@ func (r *run) newKubernetes() (driver.Kubernetes, error) {
 	}
 	c, ok := r.cluster.(cluster.ComponentReplacer)
 	if !ok {
-		return nil, fmt.Errorf("provider %s cannot replace parts of the control plane", r.cell.Provider)
+		return nil, fmt.Errorf("provider %s cannot replace control plane components", r.cell.Provider)
 	}
 	return &kubernetesUpgrader{r, c}, nil
 }

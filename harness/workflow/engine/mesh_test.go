@@ -379,7 +379,7 @@ func TestProxyCrashMakesRunInvalid(t *testing.T) {
 		return context.Cause(ctx)
 	})
 	if err := m.record(t.Context()); !errors.Is(err, ErrInvalidRun) ||
-		!strings.Contains(err.Error(), "the fleet of proxies ended by itself") || !strings.Contains(err.Error(), "signal: killed") {
+		!strings.Contains(err.Error(), "the proxy simulator exited unexpectedly") || !strings.Contains(err.Error(), "signal: killed") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -50,7 +50,7 @@ const clusterSetupTimeout = 4 * time.Minute
 
 // setUpCluster loads the images and installs the controllers' cluster-wide parts.
 func (s *podRuntime) setUpCluster(ctx context.Context, c cluster.Cluster) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, clusterSetupTimeout, fmt.Errorf("not equipped within %s", clusterSetupTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, clusterSetupTimeout, fmt.Errorf("cluster setup did not finish within %s", clusterSetupTimeout))
 	defer cancel()
 	loader, ok := c.(cluster.ImageLoader)
 	if !ok {
@@ -89,7 +89,7 @@ func (s *podRuntime) load(ctx context.Context) error {
 		}
 		var err error
 		if images[part], err = s.run.engine.Builder.BuildImage(ctx, artifact, toolchain.ImageSpec{User: user}); err != nil {
-			return fmt.Errorf("the image of %s: %w", part, err)
+			return fmt.Errorf("building the image of %s: %w", part, err)
 		}
 	}
 	s.images = images
@@ -170,7 +170,7 @@ func (s *podRuntime) cleanUp(ctx context.Context) error {
 			return apierrors.IsNotFound(err), nil
 		})
 		if err != nil {
-			return fmt.Errorf("namespace %s is not gone: %w", name, err)
+			return fmt.Errorf("namespace %s still exists: %w", name, err)
 		}
 	}
 	return nil

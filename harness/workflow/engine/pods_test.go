@@ -18,7 +18,7 @@ func TestKubeProxyIsFoundOnProxyNode(t *testing.T) {
 	}
 	kube := fake.NewClientset(pod("kube-dns-1", "kube-dns"))
 	f := &fleetPods{client: &incluster.Client{Kube: kube}, node: "n"}
-	if _, err := f.kubeProxy(t.Context()); err == nil || !strings.Contains(err.Error(), "0 pods of kube-proxy on node n") {
+	if _, err := f.kubeProxy(t.Context()); err == nil || !strings.Contains(err.Error(), "found 0 kube-proxy pods on node n") {
 		t.Errorf("error %v of a node without kube-proxy", err)
 	}
 	if _, err := kube.CoreV1().Pods("kube-system").Create(t.Context(), pod("kube-proxy-1", "kube-proxy"),

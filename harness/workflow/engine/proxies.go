@@ -72,7 +72,7 @@ func (p *proxies) newReader(client string) *trafficReader {
 		p.rec.RecordExternal(f)
 		p.tracker.observe(f)
 	})
-	w.part, w.description = "proxies", "the fleet of proxies"
+	w.part, w.description = "proxies", "the proxy simulator"
 	return w
 }
 
@@ -82,7 +82,7 @@ const fleetName = "fleet"
 // Connect starts the proxies and waits until istiod has admitted each of them.
 func (p *proxies) Connect(ctx context.Context, of driver.ProxyConfig) error {
 	if p.spec != nil {
-		return errors.New("proxies are connected already")
+		return errors.New("the proxies are already connected")
 	}
 	args := []string{
 		"fleet", "-client=" + fleetName, "-cohort=" + fleetName, "-proxies=" + strconv.Itoa(of.Proxies),
@@ -101,7 +101,7 @@ func (p *proxies) Connect(ctx context.Context, of driver.ProxyConfig) error {
 	}
 	p.spec, p.total = &of, of.Proxies
 	limit := of.RampUp + admissionLimit
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not every one of %d proxies was admitted within %s", of.Proxies, limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("istiod did not accept all %d proxies within %s", of.Proxies, limit))
 	defer cancel()
 	return w.await(ctx, p.tracker.reached(p.total, p.total))
 }
@@ -109,17 +109,17 @@ func (p *proxies) Connect(ctx context.Context, of driver.ProxyConfig) error {
 // Grow adds proxies and returns when the last one has started.
 func (p *proxies) Grow(ctx context.Context, more int, over time.Duration) error {
 	if p.spec == nil {
-		return errors.New("no proxies are connected that could become more")
+		return errors.New("cannot add proxies before the first ones are connected")
 	}
 	if more < 1 {
-		return fmt.Errorf("growth by %d proxies, expected 1 or more", more)
+		return fmt.Errorf("cannot add %d proxies, expected 1 or more", more)
 	}
 	if err := p.fleet.grow(ctx, p.total, more, over); err != nil {
 		return err
 	}
 	p.total += more
 	ctx, cancel := context.WithTimeoutCause(ctx, over+beginLimit,
-		fmt.Errorf("not every one of %d more proxies began within %s", more, over+beginLimit))
+		fmt.Errorf("the %d additional proxies did not all start within %s", more, over+beginLimit))
 	defer cancel()
 	return waitClosed(ctx, p.tracker.reached(p.total, 0))
 }
@@ -134,7 +134,7 @@ func (p *proxies) awaitConnected(ctx context.Context, to []string, limit time.Du
 	if err := waitClosed(ctx, p.tracker.reconnected(p.total, to)); !errors.Is(err, driver.ErrNotReached) {
 		return err
 	}
-	return fmt.Errorf("%d proxies connected to %s: %w within %s", p.total, strings.Join(to, ", "), driver.ErrNotReached, limit)
+	return fmt.Errorf("waiting for %d proxies to connect to %s: %w within %s", p.total, strings.Join(to, ", "), driver.ErrNotReached, limit)
 }
 
 // Disconnect stops the proxies and waits until all their output is recorded.
@@ -201,7 +201,7 @@ func (f *fleetProcess) sendCommand(order map[string]any) error {
 	}
 	// If the process has exited, its output reader reports that.
 	if _, err := f.commands.Write(append(line, '\n')); err != nil && f.process.Running() {
-		return fmt.Errorf("the fleet of proxies does not read what it is told: %w", err)
+		return fmt.Errorf("sending a command to the proxy simulator: %w", err)
 	}
 	return nil
 }
@@ -289,7 +289,7 @@ func (f *fleetPods) start(ctx context.Context, args []string, w *trafficReader) 
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, scheduleLimit,
-		fmt.Errorf("the pod of the proxies was not scheduled within %s", scheduleLimit))
+		fmt.Errorf("the proxy simulator's pod was not scheduled within %s", scheduleLimit))
 	defer cancel()
 	if f.node, err = f.client.AwaitNodeName(ctx, f.pods[0].pod); err != nil {
 		return err
@@ -317,7 +317,7 @@ func (f *fleetPods) kubeProxy(ctx context.Context) (incluster.Container, error) 
 	}
 	if n := len(pods.Items); n != 1 {
 		return incluster.Container{},
-			fmt.Errorf("%d pods of kube-proxy on node %s, expected the one that leads the proxies to istiod", n, f.node)
+			fmt.Errorf("found %d kube-proxy pods on node %s, expected exactly one", n, f.node)
 	}
 	return incluster.Container{Namespace: metav1.NamespaceSystem, Pod: pods.Items[0].Name, Name: "kube-proxy"}, nil
 }

@@ -176,7 +176,7 @@ func TestProxyCrashIsAFault(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.awaits("a failure", func() bool { return g.failure() != nil })
-	for _, want := range []string{"proxies: the fleet of proxies ended by itself", "signal: killed"} {
+	for _, want := range []string{"proxies: the proxy simulator exited unexpectedly", "signal: killed"} {
 		if err := g.failure(); !strings.Contains(err.Error(), want) {
 			t.Errorf("failure %v, want %q", err, want)
 		}
@@ -190,7 +190,7 @@ func TestConnectReportsInvalidProxyConfig(t *testing.T) {
 	g := newProxyRig(t)
 	g.fleet.setReady(g.at)
 	err := g.Connect(t.Context(), driver.ProxyConfig{Proxies: 3}) // invalid: needs Together or ConnectionAge
-	if err == nil || !strings.Contains(err.Error(), "ended too early") || !strings.Contains(err.Error(), "-age is 0s") {
+	if err == nil || !strings.Contains(err.Error(), "exited too early") || !strings.Contains(err.Error(), "-age is 0s") {
 		t.Errorf("error %v", err)
 	}
 	g.abandon(t.Context())

@@ -102,7 +102,7 @@ func (p *pushMonitor) AwaitQuiet(ctx context.Context, long, limit time.Duration)
 			return nil
 		}
 		if err := waitClosed(ctx, changed); errors.Is(err, driver.ErrNotReached) {
-			return fmt.Errorf("%s in which no istiod sends anything: %w within %s", long, driver.ErrNotReached, limit)
+			return fmt.Errorf("waiting for %s without a push from istiod: %w within %s", long, driver.ErrNotReached, limit)
 		} else if err != nil {
 			return err
 		}

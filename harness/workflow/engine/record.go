@@ -108,7 +108,7 @@ const (
 func (r *run) record(ctx context.Context) error {
 	f, err := os.Create(r.dir.FilePath(RecordingFile))
 	if err != nil {
-		return fmt.Errorf("%w: making the recording: %w", ErrInvalidRun, err)
+		return fmt.Errorf("%w: creating the recording: %w", ErrInvalidRun, err)
 	}
 	defer f.Close()
 	w, err := recording.NewWriter(f, r.header())
@@ -200,7 +200,7 @@ func (r *run) execute(ctx context.Context, fail context.CancelCauseFunc, rec *re
 	syncCtx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	if err := rec.Sync(syncCtx); err != nil {
-		return r.cause(ctx, &componentFault{"recorder", fmt.Errorf("the end of the run was not seen by every watch: %w", err)})
+		return r.cause(ctx, &componentFault{"recorder", fmt.Errorf("not all watches caught up with the end of the run: %w", err)})
 	}
 	return context.Cause(ctx)
 }
@@ -331,7 +331,7 @@ func NewScriptClient(config *rest.Config) (client.Client, error) {
 	}
 	c, err := klient.NewControllerRuntimeClient(config, scheme)
 	if err != nil {
-		return nil, fmt.Errorf("making the script's client: %w", err)
+		return nil, fmt.Errorf("creating the Kubernetes client for the scenario: %w", err)
 	}
 	return c, nil
 }

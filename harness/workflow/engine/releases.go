@@ -87,18 +87,18 @@ func (c *rolloutsUpgrader) Start(ctx context.Context, version string) error {
 	err := c.start(ctx, version)
 	_, crashed := errors.AsType[*process.ExitError](err)
 	if crashed || errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return fmt.Errorf("a healthy controller: %w: %w", driver.ErrNotReached, err)
+		return fmt.Errorf("waiting for a healthy controller: %w: %w", driver.ErrNotReached, err)
 	}
 	return err
 }
 
 func (c *rolloutsUpgrader) CheckRunning() error {
 	if len(c.running) == 0 {
-		return fmt.Errorf("a controller that lives: %w: none was started", driver.ErrNotReached)
+		return fmt.Errorf("expected a running controller: %w: none was started", driver.ErrNotReached)
 	}
 	for _, r := range c.running {
 		if err := r.Process.Err(); err != nil {
-			return fmt.Errorf("a controller that lives: %w: %w", driver.ErrNotReached, err)
+			return fmt.Errorf("expected a running controller: %w: %w", driver.ErrNotReached, err)
 		}
 	}
 	return nil

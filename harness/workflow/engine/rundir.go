@@ -78,15 +78,15 @@ type RunPlan struct {
 func NewRunDir(results string, p RunPlan, now time.Time) (RunDir, error) {
 	runs := filepath.Join(results, RunsDir)
 	if err := os.MkdirAll(runs, 0o755); err != nil {
-		return "", fmt.Errorf("making the results directory: %w", err)
+		return "", fmt.Errorf("creating the results directory: %w", err)
 	}
 	path, err := MkdirUnique(runs, fmt.Sprintf("%s-%s-%d", now.UTC().Format(DirTimestampFormat), slug(p.Cell), p.Repetition))
 	if err != nil {
-		return "", fmt.Errorf("making the run directory: %w", err)
+		return "", fmt.Errorf("creating the run directory: %w", err)
 	}
 	dir := RunDir(path)
 	if err := atomicfile.WriteJSON(dir.FilePath(PlanFile), p); err != nil {
-		return dir, fmt.Errorf("the run's plan: %w", err)
+		return dir, fmt.Errorf("writing the run's plan: %w", err)
 	}
 	return dir, os.MkdirAll(dir.FilePath(LogDir), 0o755)
 }

@@ -45,7 +45,7 @@ const (
 // generator.
 func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) error {
 	if s.pod != nil {
-		return errors.New("requests are being sent already")
+		return errors.New("the traffic client is already running")
 	}
 	var err error
 	w := s.run.newTrafficReader(s.ctx, s.fail, load.Client, s.rec.RecordExternal)
@@ -60,7 +60,7 @@ func (s *trafficSender) Start(ctx context.Context, load driver.TrafficConfig) er
 // Stop deletes the load generator pod and waits until all of its output is recorded.
 func (s *trafficSender) Stop(ctx context.Context) error {
 	if s.pod == nil {
-		return errors.New("no requests are being sent")
+		return errors.New("the traffic client is not running")
 	}
 	return s.pod.end(ctx)
 }

@@ -40,7 +40,7 @@ func (r *run) newTrafficReader(ctx context.Context, fail context.CancelCauseFunc
 		Now: r.engine.Clock.Now, MaxDelay: logDelay},
 		emit)
 	return &trafficReader{
-		part: "traffic", description: "the client of the traffic", tap: tap, ctx: ctx, fail: fail,
+		part: "traffic", description: "the traffic client", tap: tap, ctx: ctx, fail: fail,
 		stopping: make(chan struct{}), done: make(chan struct{}),
 	}
 }
@@ -60,7 +60,7 @@ func (w *trafficReader) read(lines io.ReadCloser) {
 	case <-w.stopping:
 	case <-w.ctx.Done():
 	default:
-		w.fail(&componentFault{w.part, errors.Join(errors.New(w.description+" ended by itself"), w.err)})
+		w.fail(&componentFault{w.part, errors.Join(errors.New(w.description+" exited unexpectedly"), w.err)})
 	}
 }
 
@@ -70,7 +70,7 @@ func (w *trafficReader) await(ctx context.Context, seen <-chan struct{}) error {
 	case <-seen:
 		return nil
 	case <-w.done:
-		return fmt.Errorf("%s ended too early: %w", w.description, w.err)
+		return fmt.Errorf("%s exited too early: %w", w.description, w.err)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -78,7 +78,7 @@ func (w *trafficReader) await(ctx context.Context, seen <-chan struct{}) error {
 
 // waitDone waits until all output is recorded. Stop the program first.
 func (w *trafficReader) waitDone(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, 2*endTime, fmt.Errorf("%s did not end", w.description))
+	ctx, cancel := context.WithTimeoutCause(ctx, 2*endTime, fmt.Errorf("%s did not exit in time", w.description))
 	defer cancel()
 	if err := waitClosed(ctx, w.done); err != nil {
 		return err
@@ -97,7 +97,7 @@ type podReader struct {
 func startPod(ctx context.Context, client *incluster.Client, pod *corev1.Pod, w *trafficReader) (*podReader, error) {
 	p := &podReader{trafficReader: w, client: client, pod: pod}
 	if _, err := client.Kube.CoreV1().Pods(pod.Namespace).Create(ctx, pod, metav1.CreateOptions{}); err != nil {
-		return nil, fmt.Errorf("making the pod of %s: %w", w.description, err)
+		return nil, fmt.Errorf("creating the pod of %s: %w", w.description, err)
 	}
 	go w.read(p.log())
 	return p, nil
@@ -118,7 +118,7 @@ func (p *podReader) end(ctx context.Context) error {
 	close(p.stopping)
 	err := p.client.Kube.CoreV1().Pods(p.pod.Namespace).Delete(ctx, p.pod.Name, metav1.DeleteOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("ending the pod of %s: %w", p.description, err)
+		return fmt.Errorf("stopping the pod of %s: %w", p.description, err)
 	}
 	return p.waitDone(ctx)
 }

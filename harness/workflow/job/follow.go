@@ -29,9 +29,9 @@ const (
 
 var (
 	// ErrConnectionLost means that the cluster is unreachable. The Job may still be running.
-	ErrConnectionLost = errors.New("the connection is lost")
+	ErrConnectionLost = errors.New("lost the connection to the cluster")
 	// ErrUnusableImage means that no pod can run the work order with this image.
-	ErrUnusableImage = errors.New("the image will not do")
+	ErrUnusableImage = errors.New("the Job's pods cannot use this image")
 )
 
 // OutputListener receives the output of a Job's pods. It must be safe for concurrent use.
@@ -95,7 +95,7 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 	defer cancel()
 	job, err := f.get(reqCtx)
 	if apierrors.IsNotFound(err) {
-		f.once(f.to.ReportProblem, fmt.Sprintf("somebody has removed %s", f.Job))
+		f.once(f.to.ReportProblem, fmt.Sprintf("another client deleted %s", f.Job))
 		return true, nil
 	}
 	if err != nil || !more || job.ResourceVersion == f.version && time.Since(f.listed) < podListInterval {
@@ -107,7 +107,7 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 		return false, err
 	}
 	if len(pods.Items) == 0 && len(f.followed) == 0 && job.ResourceVersion == f.version {
-		f.once(f.to.ReportStatus, fmt.Sprintf("no pod was made yet: `kubectl --context %s -n %s describe job %s` says why",
+		f.once(f.to.ReportStatus, fmt.Sprintf("the Job has not created a pod yet; see `kubectl --context %s -n %s describe job %s`",
 			f.KubeContext, f.Namespace, f.Name))
 	}
 	f.version, f.listed = job.ResourceVersion, time.Now()
@@ -126,7 +126,7 @@ func (f *follower) poll(ctx context.Context, more bool) (over bool, err error) {
 func (f *follower) over(job *batchv1.Job) bool {
 	return slices.ContainsFunc(job.Status.Conditions, func(c batchv1.JobCondition) bool {
 		if c.Status == corev1.ConditionTrue && c.Type == batchv1.JobFailed {
-			f.once(f.to.ReportStatus, fmt.Sprintf("%s has given up: %s", f.Job, c.Message))
+			f.once(f.to.ReportStatus, fmt.Sprintf("%s has failed: %s", f.Job, c.Message))
 			return true
 		}
 		return c.Status == corev1.ConditionTrue && c.Type == batchv1.JobComplete
@@ -151,11 +151,11 @@ func (f *follower) waiting(pod *corev1.Pod) {
 			f.giveUp(fmt.Errorf("%w: %s: %s", ErrUnusableImage, w.Reason, w.Message))
 			return
 		}
-		f.once(f.to.ReportStatus, fmt.Sprintf("%s waits: %s", nameOf(pod), w.Reason))
+		f.once(f.to.ReportStatus, fmt.Sprintf("%s is waiting: %s", nameOf(pod), w.Reason))
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Reason == corev1.PodReasonUnschedulable {
-			f.once(f.to.ReportStatus, "pods wait for room: "+c.Message)
+			f.once(f.to.ReportStatus, "pods cannot be scheduled yet: "+c.Message)
 		}
 	}
 }
@@ -176,7 +176,7 @@ func (f *follower) read(ctx context.Context, pod *corev1.Pod) {
 		}
 		now, getErr := f.client.Kube.CoreV1().Pods(f.Namespace).Get(ctx, pod.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(getErr) || getErr == nil && now.DeletionTimestamp != nil {
-			f.to.ReportStatus(nameOf(pod) + " was taken away")
+			f.to.ReportStatus(nameOf(pod) + " was deleted")
 			return
 		}
 		if getErr == nil && stateOf(now).Terminated != nil {
@@ -201,7 +201,7 @@ func (f *follower) ended(pod *corev1.Pod, log *reader) {
 	case end.ExitCode == exitUsage && log.lastError != "", end.Reason == "StartError":
 		f.giveUp(fmt.Errorf("%w: %s", ErrUnusableImage, log.lastError+end.Message))
 	default:
-		f.to.ReportProblem(strings.TrimSpace(fmt.Sprintf("%s ended with code %d (%s) %s", nameOf(pod),
+		f.to.ReportProblem(strings.TrimSpace(fmt.Sprintf("%s exited with code %d (%s) %s", nameOf(pod),
 			end.ExitCode, end.Reason, log.lastError)))
 	}
 }

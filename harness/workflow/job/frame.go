@@ -82,13 +82,13 @@ func (r *reader) read(line string) (f Frame, ok bool) {
 func (r *reader) damage() string {
 	switch lost := r.highest - len(r.seen); {
 	case r.highest == 0:
-		return "is gone"
+		return "is empty or unavailable"
 	case !r.seen[1]:
-		return "has lost its beginning, as logs do that are rotated"
+		return "is missing its first lines, probably because of log rotation"
 	case lost > 0:
-		return fmt.Sprintf("has lost or damaged %d of its %d lines", lost, r.highest)
+		return fmt.Sprintf("has %d missing or damaged lines out of %d", lost, r.highest)
 	case !r.complete:
-		return fmt.Sprintf("is cut after line %d", r.highest)
+		return fmt.Sprintf("is truncated after line %d", r.highest)
 	}
 	return ""
 }

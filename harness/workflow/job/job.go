@@ -82,7 +82,7 @@ func (j *Job) Start(ctx context.Context, o WorkOrder, keep bool) (found bool, er
 	defer cancel()
 	_, err = j.api().Create(ctx, &unstructured.Unstructured{Object: fields}, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return false, fmt.Errorf("making %s: %w", j, err)
+		return false, fmt.Errorf("creating %s: %w", j, err)
 	}
 	return err != nil, nil
 }
@@ -112,7 +112,7 @@ func (j *Job) Remove(ctx context.Context) error {
 			return apierrors.IsNotFound(last), nil
 		})
 	if err != nil {
-		return fmt.Errorf("%s is still there (%w): `%s` removes it", j, cmp.Or(last, err), j.DeleteCommand())
+		return fmt.Errorf("%s still exists (%w); remove it with `%s`", j, cmp.Or(last, err), j.DeleteCommand())
 	}
 	return nil
 }

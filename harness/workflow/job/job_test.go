@@ -33,11 +33,11 @@ func TestReaderReportsLogDamage(t *testing.T) {
 	}{
 		"whole":             {log, "onetwo", ""},
 		"read again":        {slices.Concat(log[:3], []string{"a warning"}, log), "onetwo", ""},
-		"cut within a line": {slices.Concat(log[:3], []string{log[3][:100]}), "one", "is cut after line 3"},
-		"rotated":           {slices.Concat([]string{log[1][90:]}, log[2:]), "two", "has lost its beginning, as logs do that are rotated"},
+		"cut within a line": {slices.Concat(log[:3], []string{log[3][:100]}), "one", "is truncated after line 3"},
+		"rotated":           {slices.Concat([]string{log[1][90:]}, log[2:]), "two", "is missing its first lines, probably because of log rotation"},
 		"altered": {slices.Concat(log[:1], []string{strings.Replace(log[1], `"a"`, `"b"`, 1)}, log[2:]),
-			"two", "has lost or damaged 1 of its 5 lines"},
-		"empty": {nil, "", "is gone"},
+			"two", "has 1 missing or damaged lines out of 5"},
+		"empty": {nil, "", "is empty or unavailable"},
 	} {
 		r, got := reader{}, ""
 		for _, line := range c.lines {
@@ -108,8 +108,8 @@ func TestPodsSelectNodesThatCanRunTheImage(t *testing.T) {
 
 func TestCheckRunnable(t *testing.T) {
 	for want, c := range map[string]plan.Cell{
-		"no container engine": {Provider: "kind"},
-		"the fleet ./shop":    {Provider: "embedded", Params: json.RawMessage(`{"fleet": "./shop"}`)},
+		"no container engine":   {Provider: "kind"},
+		"manifests from ./shop": {Provider: "embedded", Params: json.RawMessage(`{"fleet": "./shop"}`)},
 		"built from ../fork": {Provider: "embedded", Versions: map[string]string{"argo-rollouts": "v1.8.2"},
 			UpgradeVersions: map[string][]string{"argo-rollouts": {"../fork@v1.9.2"}}},
 	} {

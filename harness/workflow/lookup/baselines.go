@@ -35,7 +35,7 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 	runs := make([]compare.JudgedRun, len(headers))
 	for i, h := range headers {
 		if runs[i], err = engine.ToComparableRun(report.RunData{Header: h}); err != nil {
-			return nil, &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %s: %w", dirs[i], err)}
+			return nil, &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use the recording in %s: %w", dirs[i], err)}
 		}
 	}
 	var of []engine.RunDir
@@ -43,7 +43,8 @@ func recordedCells(ctx context.Context, flag, dir, component, version string, p 
 		of = append(of, dirs[i])
 	}
 	if len(of) == 0 {
-		return nil, exit.UsageError(fmt.Errorf("%s: none of the recordings of %s %s is of a cell of the drill %s, with the same parameters and manifests; without that flag it is run",
+		return nil, exit.UsageError(fmt.Errorf("%s: no recording of %s %s matches the parameters and manifests of a cell in drill %s; "+
+			"remove the flag to run the drill instead",
 			flag, component, version, p.Drill))
 	}
 	return judgeAll(ctx, of)

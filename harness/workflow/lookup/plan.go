@@ -32,5 +32,5 @@ func suggestScenario(arg string, o plan.Overrides, err error) error {
 	if _, alone := plan.New(drills.ForScenario(arg), o); alone != nil {
 		return err
 	}
-	return fmt.Errorf("%w; this is the drill %s, and the scenario of that name can run so: %s%s", err, arg, drills.ScenarioPrefix, arg)
+	return fmt.Errorf("%w; %s is both a drill and a scenario: to use the scenario, pass %s%s", err, arg, drills.ScenarioPrefix, arg)
 }

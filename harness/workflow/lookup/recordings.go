@@ -70,11 +70,11 @@ func parseSource(arg string) (source, error) {
 	for pair := range strings.SplitSeq(list, ",") {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok || value == "" || !slices.Contains(keys, key) {
-			return out, fmt.Errorf("%s: %q is no choice%s; expected KEY=VALUE with a key of %s, or a component",
+			return out, fmt.Errorf("%s: invalid selector %q%s; expected KEY=VALUE, where KEY is a component or one of %s",
 				arg, pair, suggest.DidYouMean(key, keys), strings.Join(selectorKeys, ", "))
 		}
 		if _, err := strconv.Atoi(value); key == "repetition" && err != nil && value != "odd" && value != "even" {
-			return out, fmt.Errorf("%s: repetition %q is none, expected a number, odd or even", arg, value)
+			return out, fmt.Errorf("%s: invalid repetition %q, expected a number, odd or even", arg, value)
 		}
 		out.selectors = append(out.selectors, selector{key, value})
 	}
@@ -112,7 +112,7 @@ func (s source) dirs() ([]engine.RunDir, error) {
 		if m, err := campaign.Find(in, s.path); err == nil {
 			return campaignRunDirs(m, in)
 		}
-		return nil, fmt.Errorf("%s is neither a directory of recordings nor a campaign in %s, which `reckon campaigns` lists", s.path, in)
+		return nil, fmt.Errorf("%s is neither a directory of recordings nor a campaign in %s; see `reckon campaigns`", s.path, in)
 	}
 	if _, err := os.Stat(filepath.Join(s.path, engine.RecordingFile)); err == nil {
 		return []engine.RunDir{engine.RunDir(s.path)}, nil
@@ -163,7 +163,7 @@ func subdirs(dir string) []string {
 func campaignRunDirs(m *campaign.Manifest, results string) ([]engine.RunDir, error) {
 	out, err := m.RunDirsWithVerdict(results)
 	if err == nil && len(out) == 0 {
-		err = fmt.Errorf("the campaign %s has no run with a verdict", m.ID)
+		err = fmt.Errorf("campaign %s has no finished runs", m.ID)
 	}
 	return out, err
 }
@@ -229,7 +229,7 @@ func readParallel(ctx context.Context, n int, read func(i int) error) error {
 		})
 	}
 	if err := g.Wait(); err != nil {
-		return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %w", err)}
+		return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use a recording: %w", err)}
 	}
 	return nil
 }
@@ -247,7 +247,7 @@ func (s source) describeMismatch(hs []recording.Header) string {
 			there = append(there, c.valuesIn(h)...)
 		}
 		slices.Sort(there)
-		return fmt.Sprintf("%s %s; there are %s", c.key, c.value, strings.Join(slices.Compact(there), ", "))
+		return fmt.Sprintf("%s %s; available values: %s", c.key, c.value, strings.Join(slices.Compact(there), ", "))
 	}
 	var all []string
 	for _, c := range s.selectors {

@@ -19,7 +19,7 @@ func TestRecordingsAreNotBlamedForAnInterrupt(t *testing.T) {
 		want int
 	}{
 		"while they are read":   {ended, reading, exit.CodeAborted},
-		"nobody interrupted":    {t.Context(), reading, exit.CodeInvalid},
+		"no interruption":       {t.Context(), reading, exit.CodeInvalid},
 		"one is broken as well": {ended, &exit.Error{Code: exit.CodeInvalid, Err: errors.New("cut")}, exit.CodeInvalid},
 		"something is left":     {ended, &exit.Error{Code: exit.CodeCleanupFailed, Err: context.Canceled}, exit.CodeCleanupFailed},
 	} {

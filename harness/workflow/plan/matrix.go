@@ -53,7 +53,7 @@ func checkMatrixComponents(d *drills.Drill, sc drills.Scenario, node strictyaml.
 	here := scenario.VersionedComponents(s, w.capabilities(d))
 	for _, key := range slices.Sorted(maps.Keys(sc.Matrix)) {
 		if !slices.Contains(here, key) && slices.Contains(scenario.VersionedComponents(s, cluster.AllCapabilities()), key) {
-			return node.Find("matrix", key).Errorf("%s takes no part in scenario %s with the provider %s; the components there are %s",
+			return node.Find("matrix", key).Errorf("%s is not used by scenario %s on provider %s; available components: %s",
 				key, sc.Name, w.providerOf(d), strings.Join(here, ", "))
 		}
 	}
@@ -115,7 +115,7 @@ func applyAxis(cell *Cell, params any, versioned []string, key string, value any
 	if slices.Contains(versioned, key) {
 		version, ok := value.(string)
 		if !ok {
-			return "", at.Errorf("expected a version as text, such as v1.8.2")
+			return "", at.Errorf("expected a version string, such as v1.8.2")
 		}
 		if err := drills.CheckVersion(version); err != nil {
 			return "", at.Errorf("%v", err)

@@ -11,7 +11,7 @@ import (
 // with these parameters.
 func checkNeeds(provider string, s scenario.Scenario, params any) error {
 	if missing := cluster.CapabilitiesOf(provider).Missing(s.RequiredCapabilities(params)); len(missing) > 0 {
-		return fmt.Errorf("scenario %s needs %s, which provider %s does not offer", s.Name, missing, provider)
+		return fmt.Errorf("scenario %s needs %s, which provider %s does not support", s.Name, missing, provider)
 	}
 	return nil
 }
@@ -35,7 +35,8 @@ func checkPodCapacity(cell *Cell, s scenario.Scenario, params any) error {
 	room := nodes*podsPerNode - systemPods
 	if maxPods := s.MaxPods(params); maxPods > room {
 		return scenario.NewFieldError("replicas",
-			"up to %d pods at a time, and %d node(s) of provider %s take %d: %d each, less %d of the system; fewer replicas, more workers, or provider %s",
+			"the run needs up to %d pods, but %d node(s) of provider %s fit only %d (%d per node, minus %d system pods); "+
+				"use fewer replicas, more workers, or provider %s",
 			maxPods, nodes, cell.Provider, room, podsPerNode, systemPods, cluster.SimulatedProviderNames())
 	}
 	return nil
@@ -47,7 +48,7 @@ func CheckSourceBuild(provider, version string) error {
 	if dir, _ := scenario.SplitVersion(version); dir == "" || !runsOnlyReleases(provider) {
 		return nil
 	}
-	return fmt.Errorf("provider %s runs a release of Kubernetes, as its node image has it: a directory is for provider %s",
+	return fmt.Errorf("provider %s can only run released Kubernetes versions; to build from a directory, use provider %s",
 		provider, cluster.CustomBuildProviderNames())
 }
 
@@ -60,7 +61,7 @@ func runsOnlyReleases(provider string) bool {
 // directory if the provider takes the whole control plane from a node image.
 func checkCustomControlPlane(cell *Cell) error {
 	if _, own := cell.Versions[scenario.ControllerManager]; own && runsOnlyReleases(cell.Provider) {
-		return fmt.Errorf("provider %s runs the %s of its node image: a version of its own is for provider %s",
+		return fmt.Errorf("provider %s always runs the %s of its node image; to choose another version, use provider %s",
 			cell.Provider, scenario.ControllerManager, cluster.CustomBuildProviderNames())
 	}
 	return CheckSourceBuild(cell.Provider, cell.Versions[scenario.Kubernetes])

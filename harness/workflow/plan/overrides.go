@@ -61,7 +61,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		return w, fmt.Errorf("--provider: %w", err)
 	}
 	if o.NodeImage != "" && !provider.UsesField(cluster.FieldNodeImage) {
-		return w, fmt.Errorf("--node-image means nothing to the provider %s", provider.Name)
+		return w, fmt.Errorf("--node-image is not supported by provider %s", provider.Name)
 	}
 	if err := cluster.CheckNodeImage(o.NodeImage); err != nil {
 		return w, fmt.Errorf("--node-image: %w", err)
@@ -70,7 +70,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		return w, err
 	}
 	if o.Repetitions < 0 || o.Repetitions > 1000 {
-		return w, fmt.Errorf("--repeat: %d is no number of repetitions, expected 1 to 1000", o.Repetitions)
+		return w, fmt.Errorf("--repeat: invalid number of repetitions %d, expected 1 to 1000", o.Repetitions)
 	}
 	var params, components []string
 	for _, sc := range d.Spec.Scenarios {
@@ -106,7 +106,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		}
 		flag := fmt.Sprintf("--%s %s", own.param, own.file)
 		if !slices.Contains(params, own.param) {
-			return w, fmt.Errorf("%s: %s is not about a %s", flag, d.Metadata.Name, own.kind)
+			return w, fmt.Errorf("%s: %s does not test a %s", flag, d.Metadata.Name, own.kind)
 		}
 		doc, err := strictyaml.ParseValue(flag, own.param, strconv.Quote(own.file))
 		if err != nil {
@@ -119,7 +119,7 @@ func parseOverrides(d *drills.Drill, o Overrides) (parsedOverrides, error) {
 		if err := checkPair("--version "+kv, ok, component, "component", "COMPONENT=VERSION or COMPONENT=DIRECTORY",
 			components); err != nil {
 			if ok && toolchain.ComponentByName(component).Name != "" && slices.Contains(params, "from") {
-				err = fmt.Errorf("%w; the versions of an upgrade are set with --set from=OLD --set to=NEW", err)
+				err = fmt.Errorf("%w; set the versions of an upgrade with --set from=OLD --set to=NEW", err)
 			}
 			return w, err
 		}
@@ -141,7 +141,7 @@ func (w parsedOverrides) checkUnsupportedFields(d *drills.Drill, provider cluste
 	}
 	for _, field := range provider.UnsupportedFields() {
 		if node := d.YAMLNodeAt("spec", "cluster", field); !node.IsZero() {
-			return node.Errorf("means nothing to the provider %s", provider.Name)
+			return node.Errorf("this field is not supported by provider %s", provider.Name)
 		}
 	}
 	return nil
@@ -162,7 +162,7 @@ func (w parsedOverrides) addVersion(component, version, flag string) error {
 		return fmt.Errorf("%s: %w", flag, err)
 	}
 	if _, twice := w.versions[component]; twice {
-		return fmt.Errorf("%s: %s is given twice; a matrix of versions belongs into a drill file", flag, component)
+		return fmt.Errorf("%s: %s is given twice; to test several versions, use a matrix in a drill file", flag, component)
 	}
 	w.versions[component] = versionOverride{version, flag}
 	return nil
@@ -182,9 +182,9 @@ func appendUnique(names, more []string) []string {
 func checkPair(flag string, formed bool, name, noun, form string, names []string) error {
 	switch {
 	case !formed:
-		return fmt.Errorf("%s: expected %s with a %s of %s", flag, form, noun, strings.Join(names, ", "))
+		return fmt.Errorf("%s: expected %s, where the %s is one of %s", flag, form, noun, strings.Join(names, ", "))
 	case !slices.Contains(names, name):
-		return fmt.Errorf("%s: no %s %q%s; there are %s", flag, noun, name, suggest.DidYouMean(name, names), strings.Join(names, ", "))
+		return fmt.Errorf("%s: unknown %s %q%s; expected one of %s", flag, noun, name, suggest.DidYouMean(name, names), strings.Join(names, ", "))
 	}
 	return nil
 }

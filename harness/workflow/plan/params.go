@@ -25,7 +25,7 @@ func finalizeCell(cell *Cell, s scenario.Scenario, params any, node strictyaml.N
 		for _, version := range append([]string{cell.Versions[component]}, cell.UpgradeVersions[component]...) {
 			if dir, base := scenario.SplitVersion(version); dir != "" && base == "" {
 				return atNode(node,
-					"%s=%s: which release is the directory based on? Say %s@v1.8.2 or the like, so that it is held against that model",
+					"%s=%s: add the release that the directory is based on, such as %s@v1.8.2, so that Reckon can predict its behavior",
 					component, dir, dir)
 			}
 		}

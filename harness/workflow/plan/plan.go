@@ -26,7 +26,7 @@ type Plan struct {
 func New(d *drills.Drill, o Overrides) (*Plan, error) {
 	p := &Plan{Drill: d.Metadata.Name, Parallel: cmp.Or(o.Parallel, d.Spec.Parallel)}
 	if o.Parallel < 0 || o.Parallel > drills.MaxParallel {
-		return nil, fmt.Errorf("--parallel: %d is no number of runs at a time, expected 1 to %d", o.Parallel, drills.MaxParallel)
+		return nil, fmt.Errorf("--parallel: invalid number of parallel runs %d, expected 1 to %d", o.Parallel, drills.MaxParallel)
 	}
 
 	overrides, err := parseOverrides(d, o)

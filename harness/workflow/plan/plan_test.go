@@ -101,7 +101,7 @@ func TestParameterPrecedence(t *testing.T) {
 
 func TestOverridesReachTheCells(t *testing.T) {
 	t.Parallel()
-	two := head + "    matrix: {argo-rollouts: [v1.8.2, v1.9.2], routing: [services, subsets]}\n  - name: rollback-window-abort\n    label: way out\n"
+	two := head + "    matrix: {argo-rollouts: [v1.8.2, v1.9.2], routing: [services, subsets]}\n  - name: rollback-window-abort\n    label: recovery\n"
 	for name, c := range map[string]struct {
 		o    plan.Overrides
 		want []string
@@ -111,25 +111,25 @@ func TestOverridesReachTheCells(t *testing.T) {
 			"rollback-window[argo-rollouts=v1.8.2,routing=subsets] v1.8.2 x1",
 			"rollback-window[argo-rollouts=v1.9.2,routing=services] v1.9.2 x1",
 			"rollback-window[argo-rollouts=v1.9.2,routing=subsets] v1.9.2 x1",
-			"rollback-window-abort[way out] v1.8.2 x1",
+			"rollback-window-abort[recovery] v1.8.2 x1",
 		}},
 		"a version replaces the matrix of versions": {plan.Overrides{Versions: []string{"argo-rollouts=v1.10.1"}}, []string{
 			"rollback-window[argo-rollouts=v1.10.1,routing=services] v1.10.1 x1",
 			"rollback-window[argo-rollouts=v1.10.1,routing=subsets] v1.10.1 x1",
-			"rollback-window-abort[way out,argo-rollouts=v1.10.1] v1.10.1 x1",
+			"rollback-window-abort[recovery,argo-rollouts=v1.10.1] v1.10.1 x1",
 		}},
 		"a directory": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@v1.8.2"}, ParamAssignments: []string{"routing=services"}},
 			[]string{
 				"rollback-window[argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
-				"rollback-window-abort[way out,argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
+				"rollback-window-abort[recovery,argo-rollouts=../fork@v1.8.2] ../fork@v1.8.2 x1",
 			}},
 		"repetitions": {plan.Overrides{Repetitions: 7, ParamAssignments: []string{"routing=services"},
 			Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
-			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x7", "rollback-window-abort[way out,argo-rollouts=v1.8.2] v1.8.2 x7",
+			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x7", "rollback-window-abort[recovery,argo-rollouts=v1.8.2] v1.8.2 x7",
 		}},
 		"a parameter that only one scenario has": {plan.Overrides{ParamAssignments: []string{"atWeight=5", "routing=services"},
 			Versions: []string{"argo-rollouts=v1.8.2"}}, []string{
-			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x1", "rollback-window-abort[way out,argo-rollouts=v1.8.2] v1.8.2 x1",
+			"rollback-window[argo-rollouts=v1.8.2] v1.8.2 x1", "rollback-window-abort[recovery,argo-rollouts=v1.8.2] v1.8.2 x1",
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -233,7 +233,7 @@ func TestVersionSkewPolicy(t *testing.T) {
 		}
 	}
 	_, err := plan.New(loadParamFiles(t, head), plan.Overrides{Versions: []string{"kube-controller-manager=./k"}})
-	if want := "--version kube-controller-manager=./k: kube-controller-manager=./k: which release is the directory based on? Say ./k@v1.37.2 or the like, so that the version skew can be checked"; fmt.Sprint(err) != want {
+	if want := "--version kube-controller-manager=./k: kube-controller-manager=./k: add the release that the directory is based on, such as ./k@v1.37.2, so that Reckon can check the version skew"; fmt.Sprint(err) != want {
 		t.Errorf("error\n got %v\nwant %s", err, want)
 	}
 }
@@ -276,9 +276,9 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		want string
 	}{
 		"unknown parameter": {plan.Overrides{ParamAssignments: []string{"replica=5"}},
-			`--set replica=5: no parameter "replica", did you mean "replicas"?; there are ` + names},
+			`--set replica=5: unknown parameter "replica", did you mean "replicas"?; expected one of ` + names},
 		"no equals sign": {plan.Overrides{ParamAssignments: []string{"replicas"}},
-			`--set replicas: expected PARAMETER=VALUE with a parameter of ` + names},
+			`--set replicas: expected PARAMETER=VALUE, where the parameter is one of ` + names},
 		"wrong type": {plan.Overrides{ParamAssignments: []string{"replicas=many"}},
 			`--set replicas=many: replicas: expected a whole number, got "many"`},
 		"no value": {plan.Overrides{ParamAssignments: []string{"replicas="}},
@@ -293,23 +293,23 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		"a value that does not fit": {plan.Overrides{ParamAssignments: []string{"minPodsPerReplicaSet=30"}},
 			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: 30 is more than the 20 replicas: Argo Rollouts v1.8.2 never calls such a Rollout healthy (v1.10 and later do)`},
 		"unknown component": {plan.Overrides{Versions: []string{"argo-rollout=v1.8.2"}},
-			`--version argo-rollout=v1.8.2: no component "argo-rollout", did you mean "argo-rollouts"?; there are argo-rollouts, kubernetes, kube-controller-manager`},
+			`--version argo-rollout=v1.8.2: unknown component "argo-rollout", did you mean "argo-rollouts"?; expected one of argo-rollouts, kubernetes, kube-controller-manager`},
 		"a version on its own": {plan.Overrides{Versions: []string{"v1.8.2"}},
-			`--version v1.8.2: expected COMPONENT=VERSION or COMPONENT=DIRECTORY with a component of argo-rollouts, kubernetes, kube-controller-manager`},
+			`--version v1.8.2: expected COMPONENT=VERSION or COMPONENT=DIRECTORY, where the component is one of argo-rollouts, kubernetes, kube-controller-manager`},
 		"a version without its v": {plan.Overrides{Versions: []string{"argo-rollouts=1.8.2"}},
-			`--version argo-rollouts=1.8.2: "1.8.2" is no version, did you mean "v1.8.2"?`},
+			`--version argo-rollouts=1.8.2: invalid version "1.8.2", did you mean "v1.8.2"?`},
 		"a directory of no release": {plan.Overrides{Versions: []string{"argo-rollouts=../fork@main"}},
-			`--version argo-rollouts=../fork@main: "main" is no version, expected one such as v1.8.2, or a directory`},
+			`--version argo-rollouts=../fork@main: invalid version "main", expected a release such as v1.8.2, or a source directory`},
 		"a short flag without its v": {plan.Overrides{KubernetesVersion: "1.34.2"},
-			`--kubernetes 1.34.2: "1.34.2" is no version, did you mean "v1.34.2"?`},
+			`--kubernetes 1.34.2: invalid version "1.34.2", did you mean "v1.34.2"?`},
 		"kubernetes by both flags": {plan.Overrides{KubernetesVersion: "v1.34.2", Versions: []string{"kubernetes=v1.34.2"}},
-			`--kubernetes v1.34.2: kubernetes is given twice; a matrix of versions belongs into a drill file`},
+			`--kubernetes v1.34.2: kubernetes is given twice; to test several versions, use a matrix in a drill file`},
 		"a controller manager too new": {plan.Overrides{KubernetesVersion: "v1.34.2",
 			Versions: []string{"kube-controller-manager=v1.36.3"}},
 			`--version kube-controller-manager=v1.36.3: kube-controller-manager v1.36.3 cannot run against the kube-apiserver of kubernetes v1.34.2: the version skew policy of Kubernetes allows v1.34 and v1.33`},
 		"unknown provider": {plan.Overrides{Provider: "embed"},
 			`--provider: unknown provider "embed", did you mean "embedded"?; there are embedded, kind`},
-		"fewer than no repetitions": {plan.Overrides{Repetitions: -1}, `--repeat: -1 is no number of repetitions, expected 1 to 1000`},
+		"fewer than no repetitions": {plan.Overrides{Repetitions: -1}, `--repeat: invalid number of repetitions -1, expected 1 to 1000`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -440,8 +440,8 @@ func TestParallel(t *testing.T) {
 		"the most":                       {loadParamFiles(t, four), 64, 64, ""},
 		"a scenario without a file":      {drills.ForScenario("rolling-update"), 0, 1, ""},
 		"the same with the command line": {drills.ForScenario("rolling-update"), 8, 8, ""},
-		"too many":                       {loadParamFiles(t, four), 65, 0, "--parallel: 65 is no number of runs at a time, expected 1 to 64"},
-		"fewer than none":                {loadParamFiles(t, four), -1, 0, "--parallel: -1 is no number of runs at a time, expected 1 to 64"},
+		"too many":                       {loadParamFiles(t, four), 65, 0, "--parallel: invalid number of parallel runs 65, expected 1 to 64"},
+		"fewer than none":                {loadParamFiles(t, four), -1, 0, "--parallel: invalid number of parallel runs -1, expected 1 to 64"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -614,30 +614,30 @@ func TestProviderLimitsAreCheckedWhenPlanning(t *testing.T) {
 		"an option for an image": {drillOn("{provider: kind}", restart),
 			plan.Overrides{NodeImage: "--privileged"}, `--node-image: invalid node image "--privileged"`},
 		"an image for simulated nodes": {drillOn("{provider: embedded, nodeImage: build}", restart),
-			plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: means nothing to the provider embedded"},
+			plan.Overrides{}, "d.yaml:5: spec.cluster.nodeImage: this field is not supported by provider embedded"},
 		"workers of simulated nodes": {drillOn("{provider: embedded, workers: 2}", restart),
-			plan.Overrides{}, "d.yaml:5: spec.cluster.workers: means nothing to the provider embedded"},
+			plan.Overrides{}, "d.yaml:5: spec.cluster.workers: this field is not supported by provider embedded"},
 		"simulated nodes on real ones": {drillOn("{provider: kind, nodes: 2}", restart),
-			plan.Overrides{}, "d.yaml:5: spec.cluster.nodes: means nothing to the provider kind"},
+			plan.Overrides{}, "d.yaml:5: spec.cluster.nodes: this field is not supported by provider kind"},
 		"an image, and another provider by flag": {drillOn("{provider: kind, nodeImage: build}", restart),
 			plan.Overrides{Provider: "embedded"}, ""},
 		"sources of Kubernetes for real nodes": {drillOn("{provider: kind}", restart),
-			plan.Overrides{KubernetesVersion: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind runs a release of Kubernetes"},
+			plan.Overrides{KubernetesVersion: "./k@v1.37.2"}, "--kubernetes ./k@v1.37.2: provider kind can only run released Kubernetes versions"},
 		"istiod where there is none": {drillOn("{provider: embedded}", "{name: rollback-window, matrix: {istiod: [v1.27.0]}}"),
-			plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod takes no part in scenario rollback-window with the provider embedded; the components there are argo-rollouts, kubernetes, kube-controller-manager"},
+			plan.Overrides{}, "spec.scenarios[0].matrix.istiod: istiod is not used by scenario rollback-window on provider embedded; available components: argo-rollouts, kubernetes, kube-controller-manager"},
 		"more pods than a node takes": {drillOn("{provider: kind}", rollback),
 			plan.Overrides{ParamAssignments: []string{"replicas=48"}},
-			"replicas: up to 96 pods at a time, and 1 node(s) of provider kind take 95"},
+			"replicas: the run needs up to 96 pods, but 1 node(s) of provider kind fit only 95"},
 		"as many pods as a node takes": {drillOn("{provider: kind}", rollback), plan.Overrides{ParamAssignments: []string{"replicas=47"}},
 			""},
 		"more pods than a worker takes": {drillOn("{provider: kind, workers: 1}", rollback),
-			plan.Overrides{ParamAssignments: []string{"replicas=48"}}, "1 node(s) of provider kind take 95"},
+			plan.Overrides{ParamAssignments: []string{"replicas=48"}}, "1 node(s) of provider kind fit only 95"},
 		"two workers take more": {drillOn("{provider: kind, workers: 2}", rollback),
 			plan.Overrides{ParamAssignments: []string{"replicas=48"}}, ""},
 		"simulated nodes take any": {drillOn("{provider: embedded}", rollback),
 			plan.Overrides{ParamAssignments: []string{"replicas=400"}}, ""},
 		"an update with its surge": {drillOn("{provider: kind}",
-			"{name: rolling-update, params: {replicas: 80, maxSurge: 20%}}"), plan.Overrides{}, "replicas: up to 96 pods at a time"},
+			"{name: rolling-update, params: {replicas: 80, maxSurge: 20%}}"), plan.Overrides{}, "replicas: the run needs up to 96 pods"},
 		"the least surge of as many": {drillOn("{provider: kind}",
 			"{name: rolling-update, params: {replicas: 80, maxSurge: 1}}"), plan.Overrides{}, ""},
 		"more surge than there are pods to replace": {drillOn("{provider: kind}",

@@ -20,7 +20,7 @@ func ParseShard(text string) (Shard, error) {
 	number, numberErr := strconv.Atoi(numberText)
 	total, totalErr := strconv.Atoi(totalText)
 	if numberErr != nil || totalErr != nil || number < 1 || number > total {
-		return Shard{}, fmt.Errorf("%q is no shard, expected NUMBER/ALL from 1 on, such as 1/8 to 8/8", text)
+		return Shard{}, fmt.Errorf("invalid shard %q, expected NUMBER/TOTAL, such as 1/8 to 8/8", text)
 	}
 	return Shard{number, total}, nil
 }
@@ -41,7 +41,7 @@ func (s *Shard) UnmarshalText(text []byte) (err error) {
 // machine computes the same split. There cannot be more shards than cells.
 func SplitIntoShards(cells []Cell, shards int) ([][]Cell, error) {
 	if shards < 1 || shards > len(cells) {
-		return nil, fmt.Errorf("%d cells cannot be dealt to %d shards, expected 1 to %d", len(cells), shards, len(cells))
+		return nil, fmt.Errorf("cannot split %d cells into %d shards, expected 1 to %d", len(cells), shards, len(cells))
 	}
 	cells = GroupByCluster(cells)
 	low, high := time.Duration(0), TotalDuration(cells)

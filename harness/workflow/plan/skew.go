@@ -25,7 +25,8 @@ func normalizeControllerManager(versions map[string]string) error {
 	}
 	for _, component := range []string{scenario.Kubernetes, scenario.ControllerManager} {
 		if dir, base := scenario.SplitVersion(versions[component]); dir != "" && base == "" {
-			return fmt.Errorf("%s=%s: which release is the directory based on? Say %s@v1.37.2 or the like, so that the version skew can be checked",
+			return fmt.Errorf("%s=%s: add the release that the directory is based on, such as %s@v1.37.2, "+
+				"so that Reckon can check the version skew",
 				component, dir, dir)
 		}
 	}

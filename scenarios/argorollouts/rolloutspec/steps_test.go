@@ -57,7 +57,7 @@ func TestStepForms(t *testing.T) {
 		"seconds as a number": {text: `{"pause":{"duration":300}}`, want: rolloutspec.PauseFor(5 * time.Minute), short: "pause 5m0s"},
 		"seconds as text":     {text: `{"pause":{"duration":"300"}}`, want: rolloutspec.PauseFor(5 * time.Minute), short: "pause 5m0s"},
 		"seconds back in time": {text: `{"pause":{"duration":-5}}`,
-			err: `bad canary step {"pause":{"duration":-5}}: a duration is text with a unit, such as "1s" or "500ms", not -5 (expected ` +
+			err: `bad canary step {"pause":{"duration":-5}}: a duration must be a string with a unit, such as "1s" or "500ms", got -5 (expected ` +
 				forms + `)`},
 		"an analysis in short": {text: `"analysis"`,
 			want: rolloutspec.Step{SkippedStep: rolloutspec.SkippedStep{Analysis: &v1alpha1.RolloutAnalysis{}}}, short: "analysis"},

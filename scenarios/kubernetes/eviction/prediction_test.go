@@ -204,8 +204,8 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 		"unhealthyPodEvictionPolicy: this policy needs a PodDisruptionBudget; set budget to minAvailable or maxUnavailable": params(func(p *eviction.Params) {
 			p.PDBLimitField, p.UnhealthyPodEvictionPolicy = eviction.NoPDB, "AlwaysAllow"
 		}),
-		"replicas: 0 is too small, expected 1 to 100":                                           params(func(p *eviction.Params) { p.Replicas = 0 }),
-		`how: "drains" is unknown, expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.Method = "drains" }),
+		"replicas: 0 is too small, expected 1 to 100":                                              params(func(p *eviction.Params) { p.Replicas = 0 }),
+		`how: unknown value "drains", expected evictions | drain | kubectl, did you mean "drain"?`: params(func(p *eviction.Params) { p.Method = "drains" }),
 	} {
 		if err := eviction.Scenario.Check(p, nil); fmt.Sprint(err) != want {
 			t.Errorf("error %v, want %s", err, want)

@@ -22,7 +22,7 @@ func TestCheckEnforcesVersionSkewPolicy(t *testing.T) {
 		"back":                   {"v1.34.3", nil, "v1.33.4", "to: v1.33.4 is older than v1.34.3"},
 		"two at once":            {"v1.32.3", nil, "v1.34.3", "to: v1.34.3 is 2 minor versions after v1.32.3"},
 		"two at once on the way": {"v1.31.4", []string{"v1.33.4"}, "v1.34.3", "through: v1.33.4 is 2 minor versions after v1.31.4"},
-		"no version":             {"1.33", nil, "v1.34.3", `from: "1.33" is no version`},
+		"no version":             {"1.33", nil, "v1.34.3", `from: invalid version "1.33"`},
 		"a directory's base":     {"../k@v1.33.4", nil, "v1.34.3", ""},
 	} {
 		p := Scenario.Defaults()

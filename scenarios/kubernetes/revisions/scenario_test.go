@@ -160,10 +160,10 @@ func TestInvalidParametersAreRejected(t *testing.T) {
 			p.Action, p.Replicas = revisions.ActionDelete, 0
 		}, "replicas: act=delete needs pods; expected at least 1 replica"},
 		"an unknown act": {func(p *revisions.Params) { p.Action = "undoto" },
-			`act: "undoto" is unknown, expected undo | undo-to | adopt | delete, did you mean "undo-to"?`},
+			`act: unknown value "undoto", expected undo | undo-to | adopt | delete, did you mean "undo-to"?`},
 		"revision 0": {func(p *revisions.Params) { p.ToRevision = 0 }, "toRevision: 0 is too small, expected 1 to 1000"},
 		"an unknown policy": {func(p *revisions.Params) { p.DeletionPropagation = "orphans" },
-			`propagation: "orphans" is unknown, expected background | foreground | orphan, did you mean "orphan"?`},
+			`propagation: unknown value "orphans", expected background | foreground | orphan, did you mean "orphan"?`},
 		"a deadline too early": {func(p *revisions.Params) { p.ProgressDeadlineSeconds, p.MinReadySeconds = 5, 5 },
 			"progressDeadlineSeconds: 5 must be greater than minReadySeconds (5)"},
 	} {

@@ -111,7 +111,7 @@ func (rc *Recording) IndexOfObject(resource string, nth int, match func(o *recor
 			return i
 		}
 	}
-	rc.t.Fatalf("the recording has no such fact about %s", resource)
+	rc.t.Fatalf("the recording has no matching record for %s", resource)
 	return -1
 }
 

@@ -47,7 +47,7 @@ type JournalField struct {
 }
 
 // ErrDrillInProgress means that another process is running a drill on the Rollout.
-var ErrDrillInProgress = errors.New("another drill is at work on it")
+var ErrDrillInProgress = errors.New("another drill is running on this Rollout")
 
 // begin creates the journal's directory and locks the journal.
 func (j *Journal) begin(dir string) error {

@@ -18,16 +18,16 @@ import (
 func (d *Drill) checkPreconditions(o *unstructured.Unstructured, now *infer.RolloutState) error {
 	name := d.Namespace + "/" + d.Name
 	if why, annotated := o.GetAnnotations()[StopAnnotation]; annotated {
-		return trust.Refuse("%s has the annotation %s=%q: drills are stopped there until it is taken away", name, StopAnnotation, why)
+		return trust.Refuse("%s has the annotation %s=%q, which blocks drills; remove it to run one", name, StopAnnotation, why)
 	}
 	paused, _, _ := unstructured.NestedBool(o.Object, "spec", "paused")
 	switch {
 	case paused:
-		return trust.Refuse("%s has spec.paused: its controller does nothing", name)
+		return trust.Refuse("%s is paused (spec.paused); resume it before running a drill", name)
 	case now.Updating || now.Aborted || !now.Idle:
-		return trust.Refuse("%s is not at rest: an update is under way or was aborted. A drill begins where nothing else happens", name)
+		return trust.Refuse("%s has an update that is in progress or aborted; a drill needs a fully promoted, idle Rollout", name)
 	case now.Params.Replicas == 0:
-		return trust.Refuse("%s has no replicas: there is nothing to drill", name)
+		return trust.Refuse("%s has 0 replicas; scale it up before running a drill", name)
 	}
 	for i, m := range d.Script {
 		r, _ := scopeOf(m) // RequiredTier has already rejected unsupported moves.
@@ -35,7 +35,8 @@ func (d *Drill) checkPreconditions(o *unstructured.Unstructured, now *infer.Roll
 		switch {
 		case r.field == nil:
 		case refers && slices.Equal(r.field, templateField):
-			return trust.Refuse("%s has its template from another object, which a drill does not touch: write script[%d] as %q",
+			return trust.Refuse("%s gets its pod template from workloadRef, which a drill never changes; "+
+				"write script[%d] as %q and make the change yourself",
 				name, i, m.String()+" by you")
 		case gitOpsOwner(o) != nil && !d.AllowDrift:
 			tool := gitOpsOwner(o)
@@ -116,22 +117,22 @@ func rollbackCaveats(p *rollout.Params) []string {
 		return nil
 	}
 	var out []string
-	addCaveat := func(text string) { out = append(out, "a roll-back shows little here: "+text) }
+	addCaveat := func(text string) { out = append(out, "a rollback will reveal little here: "+text) }
 	if p.Replicas < 2 {
-		addCaveat("there is one replica, and versions with one pod never lack some of theirs")
+		addCaveat("with one replica, a version is never partly ready")
 	}
 	if p.RollbackWindow == 0 && p.UserRollout.RolloutObject().Spec.Strategy.BlueGreen == nil {
-		addCaveat("there is no rollbackWindow, so it walks the steps as any update")
+		addCaveat("without rollbackWindow, a rollback runs all steps like any other update")
 	}
 	if newer := newerReplicaSets(p.LiveRollout.InitialState); p.RollbackWindow > 0 && newer >= p.RollbackWindow {
 		addCaveat(fmt.Sprintf("%d ReplicaSets are newer than the current one, which puts it outside the rollbackWindow of %d. "+
 			"Deploy a new version first", newer, p.RollbackWindow))
 	}
 	if routing := rollouts.Routing(p.Routing); routing == rollouts.RoutingNone {
-		addCaveat("no traffic is routed, so pods are the weights")
+		addCaveat("without traffic routing, traffic follows the number of ready pods")
 	}
 	if p.ScaleDownDelay > maxScaleDownWait {
-		addCaveat(fmt.Sprintf("the old version keeps its pods for %d s, and the drill does not wait so long", p.ScaleDownDelay))
+		addCaveat(fmt.Sprintf("the old version keeps its pods for %d s, which is longer than the drill waits", p.ScaleDownDelay))
 	}
 	return out
 }

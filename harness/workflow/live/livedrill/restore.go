@@ -31,7 +31,7 @@ const restoreProgress = 10 * time.Second
 // clients made later. It returns a description of the final state for the user, or a
 // *cluster.CleanupError.
 func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, restoreTimeout, fmt.Errorf("it did not come to rest within %s", restoreTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, restoreTimeout, fmt.Errorf("the Rollout did not reach a steady state within %s", restoreTimeout))
 	defer cancel()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -44,7 +44,7 @@ func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
 		return describeRestore(t.journal, t.original, final), nil
 	}
 	return "", &cluster.CleanupError{
-		Resources:      fmt.Sprintf("what a drill changed of %s/%s", d.Namespace, d.Name),
+		Resources:      fmt.Sprintf("the drill's changes to %s/%s", d.Namespace, d.Name),
 		CleanupCommand: cluster.CleanCommand + " --context " + d.Access.Context, Err: cause(ctx, err),
 	}
 }
@@ -81,7 +81,7 @@ func (d *Drill) restoreFields(ctx context.Context, t *target) (*unstructured.Uns
 			return nil, err
 		}
 	}
-	return nil, errors.New("its controller does not come back to what was found")
+	return nil, errors.New("the controller did not return the Rollout to its original state")
 }
 
 // describeWait states what a Rollout that is not in steady state is waiting for.

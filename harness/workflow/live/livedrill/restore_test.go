@@ -75,17 +75,17 @@ func TestRestoreUsesSafestOrder(t *testing.T) {
 		todo []JournalField
 		want string
 	}{
-		"the drill's version is promoted": {rolloutState(t, "b", 2, 0), []JournalField{steps, template}, "roll back to 1"},
-		"only steps are left":             {rolloutState(t, "b", 2, 0), []JournalField{steps}, "edit steps to [5, pause 10s, 100]"},
-		"the drill's version is a canary": {rolloutState(t, "a", 1, 5), []JournalField{template}, "roll back to 1"},
-		"somebody's update is under way":  {rolloutState(t, "a", 1, 5), nil, ""},
+		"the drill's version is promoted":    {rolloutState(t, "b", 2, 0), []JournalField{steps, template}, "roll back to 1"},
+		"only steps are left":                {rolloutState(t, "b", 2, 0), []JournalField{steps}, "edit steps to [5, pause 10s, 100]"},
+		"the drill's version is a canary":    {rolloutState(t, "a", 1, 5), []JournalField{template}, "roll back to 1"},
+		"another client's update is running": {rolloutState(t, "a", 1, 5), nil, ""},
 	} {
 		got := ""
 		if next := nextRestoreStep(c.now, d, j, c.todo); next != nil {
 			got = next.move.String()
 		}
 		if got != c.want {
-			t.Errorf("%s: the way out begins with %q, expected %q", name, got, c.want)
+			t.Errorf("%s: the restore begins with %q, expected %q", name, got, c.want)
 		}
 	}
 }

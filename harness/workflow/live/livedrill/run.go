@@ -86,7 +86,7 @@ func (d *Drill) Execute(ctx context.Context, hash string) (out Result, err error
 		d.Logf("stopping: %v", endErr)
 	case endErr != nil:
 		rec.RecordFault("drill", endErr.Error())
-		d.Logf("ended: %v", endErr)
+		d.Logf("the drill ended early: %v", endErr)
 	}
 	var leftErr error
 	out.RestoredState, leftErr = d.restore(context.WithoutCancel(ctx), t)
@@ -112,7 +112,7 @@ func (d *Drill) prepare(ctx context.Context, rec *livewatch.NamespaceRecorder, i
 		return nil, nil, err
 	}
 	if p.Hash() != hash {
-		return nil, nil, trust.Refuse("the plan has the hash %s, not %s: look at `reckon plan` again", p.Hash(), hash)
+		return nil, nil, trust.Refuse("the plan has changed: its hash is %s, not %s; review it again with `reckon plan`", p.Hash(), hash)
 	}
 	missing, err := d.Access.MissingPermissions(ctx, RequiredPermissions(d.Namespace, d.Name, d.Script))
 	if err != nil {
@@ -249,14 +249,14 @@ func (w *supervisor) check(now *infer.RolloutState, r *infer.MoveDetector) error
 	}
 	for _, g := range now.Params.InitialGuardValues(now.Rules, w.drill.GuardLimits) {
 		if *g.PredictedWorst > g.Limit {
-			return stopped("guard %s is broken: %g, the limit is %g", g.ID, *g.PredictedWorst, g.Limit)
+			return stopped("guard %s exceeded its limit: %g, limit %g", g.ID, *g.PredictedWorst, g.Limit)
 		}
 	}
 	return nil
 }
 
 // errInterference makes a run invalid.
-var errInterference = errors.New("somebody else changed what the drill holds")
+var errInterference = errors.New("another client changed the Rollout during the drill")
 
 // matches reports whether an observed move is the one that the drill is waiting for. Any change of
 // the canary steps matches, but a replica count or revision that the drill specifies must be equal.
@@ -311,7 +311,7 @@ func (d *Drill) monitorConnection(ctx context.Context, fail context.CancelCauseF
 		if err == nil {
 			last = d.Clock.Now()
 		} else if d.Clock.Since(last) > heartbeatTimeout {
-			fail(&EndedEarlyError{Reason: fmt.Sprintf("%s does not answer any more: %v", d.Access.Context, err)})
+			fail(&EndedEarlyError{Reason: fmt.Sprintf("the cluster %s stopped responding: %v", d.Access.Context, err)})
 			return
 		}
 	}

@@ -178,7 +178,7 @@ func (t *target) revision(ctx context.Context, o *unstructured.Unstructured, rev
 		i = slices.IndexFunc(sets, func(u unstructured.Unstructured) bool { return number(u) == revision })
 	}
 	if i < 0 || i >= len(sets) {
-		return nil, errors.New("there is no such version to go back to")
+		return nil, errors.New("the revision to roll back to does not exist")
 	}
 	template, _, _ := unstructured.NestedMap(sets[i].Object, templateField...)
 	if known := t.journal.template(sets[i].GetLabels()[v1alpha1.DefaultRolloutUniqueLabelKey]); known != nil {
@@ -207,7 +207,7 @@ func (t *target) change(ctx context.Context, field []string, value func(*unstruc
 		}
 		now, _, _ := unstructured.NestedFieldNoCopy(o.Object, field...)
 		if i := t.journal.field(field); i >= 0 && t.journal.ChangedFields[i].ownerOf(now) == ownerOther {
-			return fmt.Errorf("%s was changed by somebody else", pointer(field))
+			return fmt.Errorf("%s was changed by another client", pointer(field))
 		}
 		next, err := value(o)
 		if err != nil {

@@ -65,7 +65,8 @@ func (s Site) explainNoDeployment() string {
 	if s.Access.KubeSystemAnnotations[providerAnnotation] == cluster.ProviderEmbedded {
 		return "it has no Deployment, because an embedded cluster from `reckon cluster up` runs controllers as local processes"
 	}
-	return fmt.Sprintf("no Deployment of it was found in the trusted namespaces (%s). If it runs in another namespace, run `reckon trust` for that one",
+	return fmt.Sprintf("its Deployment was not found in the trusted namespaces (%s). "+
+		"If it runs in another namespace, run `reckon trust` for that one",
 		strings.Join(s.Access.Namespaces, ", "))
 }
 

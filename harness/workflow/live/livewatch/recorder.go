@@ -53,7 +53,7 @@ func (s Site) StartRecording(ctx context.Context, path string, onFault func(erro
 		t.names = append(t.names, r.Name())
 	}
 	if t.file, err = os.Create(path); err != nil {
-		return nil, fmt.Errorf("making the recording: %w", err)
+		return nil, fmt.Errorf("creating the recording: %w", err)
 	}
 	if t.writer, err = recording.NewWriter(t.file, recording.Header{StartTime: t.base}); err != nil {
 		return nil, errors.Join(err, t.file.Close())

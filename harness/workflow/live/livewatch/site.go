@@ -122,13 +122,13 @@ func (s Site) recordableResources(ctx context.Context) ([]recorder.Resource, map
 		there := err == nil && slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Name == n.Resource })
 		switch {
 		case err != nil && !apierrors.IsNotFound(err):
-			return nil, nil, fmt.Errorf("asking %s what it serves: %w", s.Access.Context, err)
+			return nil, nil, fmt.Errorf("discovering the API resources of %s: %w", s.Access.Context, err)
 		case !there && n.required:
 			return nil, nil, fmt.Errorf("%s has no %s: Argo Rollouts is not installed there", s.Access.Context, name)
 		case !there:
 			unseen[name] = "the cluster has no " + name
 		case isMissing(n):
-			unseen[name] = "we have no right to watch " + name
+			unseen[name] = "no RBAC permission to watch " + name
 		default:
 			r := recorder.Resource{GVR: n.GroupVersionResource, Namespace: n.namespace}
 			if n.Resource != "pods" {
@@ -173,7 +173,7 @@ func (s Site) queryServer(ctx context.Context) (serverInfo, error) {
 	}
 	version, err := kube.Discovery().ServerVersion()
 	if err != nil {
-		return serverInfo{}, fmt.Errorf("asking %s for its version: %w", s.Access.Context, err)
+		return serverInfo{}, fmt.Errorf("reading the Kubernetes version of %s: %w", s.Access.Context, err)
 	}
 	out := serverInfo{version: version.GitVersion}
 	const exact = 2 * time.Second // the Date header has whole seconds

@@ -33,7 +33,7 @@ func (r Run) watchUpgrade(ctx context.Context, dir engine.RunDir, t *NamespaceRe
 	if err != nil {
 		return report.RunData{}, errors.Join(err, t.Close(ctx))
 	}
-	r.Logf("watching %d Rollouts in %s on %s, under Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.ArgoRolloutsVersion)
+	r.Logf("watching %d Rollouts in %s on %s, which runs Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.ArgoRolloutsVersion)
 	turn, err := r.awaitUpgrade(ctx, t)
 	if err = errors.Join(err, t.Close(ctx)); err != nil {
 		return report.RunData{}, err
@@ -59,7 +59,7 @@ func listRollouts(t *NamespaceRecorder, namespace string) ([]*unstructured.Unstr
 		all = append(all, o)
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("there is no Rollout in %s", namespace)
+		return nil, fmt.Errorf("no Rollouts found in namespace %s", namespace)
 	}
 	return all, nil
 }
@@ -91,11 +91,11 @@ func (r Run) awaitUpgrade(ctx context.Context, t *NamespaceRecorder) (upgradeTim
 	if err != nil {
 		return out, err
 	}
-	r.Logf("Argo Rollouts %s takes the place of %s", out.version, r.ArgoRolloutsVersion)
+	r.Logf("Argo Rollouts %s is replacing %s", out.version, r.ArgoRolloutsVersion)
 	if out.ready, err = await(func(d *appsv1.Deployment) bool { return releaseOf(d) == out.version && ready(d) }); err != nil {
 		return out, err
 	}
-	r.Logf("it is ready; what it does is watched for %s", PostUpgradeWindow)
+	r.Logf("the new controller is ready; watching it for %s", PostUpgradeWindow)
 	select {
 	case <-ctx.Done():
 	case <-r.Clock.After(PostUpgradeWindow):

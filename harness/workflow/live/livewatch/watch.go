@@ -95,7 +95,7 @@ func (r Run) record(dir engine.RunDir, t *NamespaceRecorder, scenarioName string
 	}
 	f, err := os.Create(dir.FilePath(engine.RecordingFile))
 	if err != nil {
-		return fmt.Errorf("making the recording: %w", err)
+		return fmt.Errorf("creating the recording: %w", err)
 	}
 	defer f.Close()
 	w, err := recording.NewWriter(f, recording.Header{
@@ -196,9 +196,9 @@ func (s Site) CheckRolloutExists(t *NamespaceRecorder, name string) error {
 	for _, s := range t.Objects(runner.ResourceRollouts, s.Namespace) {
 		names = append(names, s.Name)
 	}
-	there := "there is none"
+	there := "the namespace has no Rollouts"
 	if len(names) > 0 {
-		there = "there are " + strings.Join(names[:min(len(names), 10)], ", ")
+		there = "available Rollouts: " + strings.Join(names[:min(len(names), 10)], ", ")
 	}
 	return fmt.Errorf("%s has no Rollout %s in %s%s; %s", s.Access.Context, name, s.Namespace, suggest.DidYouMean(name, names), there)
 }

@@ -68,7 +68,7 @@ func (p FilePaths) OpenTrustedCluster(ctx context.Context, now time.Time, w Acce
 	uid := string(system.UID)
 	entries := slices.DeleteFunc(slices.Clone(candidates), func(c Cluster) bool { return c.KubeSystemUID != uid })
 	if len(entries) == 0 {
-		return nil, Refuse("%s is another cluster behind the same address than %s trusts: the UID of its kube-system is %s, not %s",
+		return nil, Refuse("%s has the address of the cluster that %s trusts, but is a different cluster: its kube-system UID is %s, not %s",
 			w.Context, candidates[0].location, uid, candidates[0].KubeSystemUID)
 	}
 	c, err := selectEntry(entries, w)
@@ -98,7 +98,7 @@ func selectEntry(entries []Cluster, w AccessRequest) (Cluster, error) {
 		return w.Namespace != "" && !slices.Contains(c.Namespaces, w.Namespace)
 	})
 	if len(matching) == 0 {
-		return Cluster{}, Refuse("the namespace %s is not among those of %s that %s trusts: %s. To add it: %s",
+		return Cluster{}, Refuse("namespace %s on %s is not trusted; %s lists only %s. To add it: %s",
 			w.Namespace, w.Context, relevant[0].location, strings.Join(namespaces, ", "), remedy)
 	}
 	// If a hand-edited file lists a namespace twice, the first entry decides.
@@ -122,12 +122,12 @@ func (p FilePaths) file() string { return cmp.Or(p.TrustFilePath, DefaultFile) }
 func (f *kubeContext) matchingEntries(trusted []Cluster, file string, now time.Time) ([]Cluster, error) {
 	here := slices.DeleteFunc(slices.Clone(trusted), func(c Cluster) bool { return !sameServer(c.Server, f.server) })
 	if len(here) == 0 {
-		return nil, Refuse("%s does not trust %s (%s): `reckon trust --context %s` writes down what may be touched there",
+		return nil, Refuse("%s does not trust %s (%s); add the cluster with `reckon trust --context %s -n NAMESPACE`",
 			file, f.context, f.server, f.context)
 	}
 	known := slices.DeleteFunc(slices.Clone(here), func(c Cluster) bool { return c.CAFingerprint != f.ca })
 	if len(known) == 0 {
-		return nil, Refuse("%s has another certificate authority than %s trusts: %s, not %s", f.context,
+		return nil, Refuse("the certificate authority of %s differs from the one that %s trusts: %s, not %s", f.context,
 			here[0].location, f.ca, here[0].CAFingerprint)
 	}
 	live := slices.DeleteFunc(slices.Clone(known), func(c Cluster) bool { return c.expired(now) })
@@ -150,7 +150,7 @@ func getKubeSystem(ctx context.Context, name string, config *rest.Config) (*core
 		return nil, Refuse("the context %s may not get the namespace kube-system, whose UID identifies the cluster. "+
 			"`reckon watch -n NAMESPACE -o role` prints the RBAC objects to apply", name)
 	case apierrors.IsUnauthorized(err):
-		return nil, Refuse("%s does not take the credentials of its context: %v", name, err)
+		return nil, Refuse("the cluster rejected the credentials of context %s: %v", name, err)
 	case err != nil:
 		return nil, fmt.Errorf("identifying the cluster of the context %s: %w", name, err)
 	}

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/util/atomicfile"
 )
 
-const header = `# Clusters that Reckon may touch, where and how far: review it as you would a Role.
+const header = `# Clusters and namespaces that Reckon may use. Review changes as you would for an RBAC Role.
 apiVersion: ` + apiVersion + `
 kind: ` + kind + `
 clusters:

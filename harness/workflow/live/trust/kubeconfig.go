@@ -70,26 +70,27 @@ func (p FilePaths) find(context string) (*kubeContext, error) {
 	if context == "" {
 		current := ""
 		if loaded.CurrentContext != "" {
-			current = fmt.Sprintf(", such as %s, which is current", loaded.CurrentContext)
+			current = fmt.Sprintf(" (the current one is %s)", loaded.CurrentContext)
 		}
-		return nil, Refuse("--context is missing: name the cluster%s. The current context is never taken by itself", current)
+		return nil, Refuse("--context is missing: Reckon never uses the current context implicitly%s", current)
 	}
 	of, ok := loaded.Contexts[context]
 	if !ok {
-		return nil, Refuse("%s has no context %q%s; there are %s", strings.Join(files, " and "), context,
+		return nil, Refuse("%s has no context %q%s; available contexts: %s", strings.Join(files, " and "), context,
 			suggest.DidYouMean(context, names), firstNames(names))
 	}
 	cluster, ok := loaded.Clusters[of.Cluster]
 	if !ok {
-		return nil, Refuse("the context %s names the cluster %q, which %s does not have", context, of.Cluster, strings.Join(files, " and "))
+		return nil, Refuse("the context %s refers to the cluster %q, which is not defined in %s", context, of.Cluster, strings.Join(files, " and "))
 	}
 	out := &kubeContext{context: context, server: cluster.Server}
 	switch {
 	case cluster.InsecureSkipTLSVerify:
-		return nil, Refuse("the context %s has insecure-skip-tls-verify: anybody could answer in the cluster's place. Give it the cluster's certificate authority",
+		return nil, Refuse("the context %s sets insecure-skip-tls-verify, so the cluster's identity cannot be verified; "+
+			"configure its certificate authority instead",
 			context)
 	case !strings.HasPrefix(strings.ToLower(cluster.Server), "https://"):
-		return nil, Refuse("the context %s leads to %q, expected an address that begins with https://", context, cluster.Server)
+		return nil, Refuse("the context %s has the server %q, expected an address that begins with https://", context, cluster.Server)
 	}
 	if out.ca, err = fingerprintOf(cluster); err != nil {
 		return nil, fmt.Errorf("the certificate authority of the context %s: %w", context, err)
@@ -151,7 +152,7 @@ func CertificateFingerprint(text []byte) (string, error) {
 		}
 	}
 	if n == 0 {
-		return "", errors.New("it holds no certificate in PEM")
+		return "", errors.New("no PEM certificate found")
 	}
 	return "sha256:" + hex.EncodeToString(sum.Sum(nil)), nil
 }
@@ -186,7 +187,7 @@ func (p FilePaths) pluginPolicy() (api.PluginPolicy, error) {
 		if err := d.Decode(&preference); errors.Is(err, io.EOF) {
 			return api.PluginPolicy{}, nil
 		} else if err != nil { // Refuse access, because the unreadable file might forbid the plugin.
-			return api.PluginPolicy{}, Refuse("%s says which programs may give credentials, and cannot be read: %v", path, err)
+			return api.PluginPolicy{}, Refuse("cannot read %s, which may restrict credential plugins: %v", path, err)
 		}
 		if preference.Policy == "" {
 			continue

@@ -48,7 +48,7 @@ func (a *Access) PermissionError(permissions []Permission) error {
 	for _, r := range permissions {
 		out = append(out, r.String())
 	}
-	return Refuse("the context %s has no right to %s; -o role prints the RBAC objects to apply", a.Context, strings.Join(out, "; "))
+	return Refuse("the context %s has no RBAC permission to %s; -o role prints the RBAC objects to apply", a.Context, strings.Join(out, "; "))
 }
 
 // MissingPermissions returns the permissions that the context does not have, using
@@ -65,7 +65,7 @@ func (a *Access) MissingPermissions(ctx context.Context, permissions []Permissio
 	}
 	all.Wait()
 	if err := cmp.Or(errs...); err != nil {
-		return nil, fmt.Errorf("asking %s what its context may do: %w", a.Context, err)
+		return nil, fmt.Errorf("checking the RBAC permissions of context %s: %w", a.Context, err)
 	}
 	return slices.DeleteFunc(missing, func(r Permission) bool { return len(r.Verbs) == 0 }), nil
 }

@@ -94,7 +94,7 @@ func read(path string) ([]Cluster, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading what is trusted: %w", err)
+		return nil, fmt.Errorf("reading the trust file: %w", err)
 	}
 	return parse(path, text)
 }
@@ -110,7 +110,7 @@ func parse(path string, text []byte) ([]Cluster, error) {
 	}
 	root := doc.Root()
 	if out.APIVersion != apiVersion || out.Kind != kind {
-		return nil, root.Errorf("this is a %q of %q, expected apiVersion: %s and kind: %s", out.Kind, out.APIVersion, apiVersion, kind)
+		return nil, root.Errorf("found kind %q and apiVersion %q, expected apiVersion: %s and kind: %s", out.Kind, out.APIVersion, apiVersion, kind)
 	}
 	for i := range out.Clusters {
 		c, node := &out.Clusters[i], root.Find("clusters").Index(i)
@@ -127,18 +127,18 @@ func (c Cluster) check(node strictyaml.Node) error {
 	for _, f := range []struct{ name, value string }{{"server", c.Server}, {"ca", c.CAFingerprint},
 		{"uid", c.KubeSystemUID}, {"expires", c.ExpiryDate}} {
 		if f.value == "" {
-			return node.Errorf("%s is missing: reckon trust writes it", f.name)
+			return node.Errorf("%s is missing; create the entry with `reckon trust`", f.name)
 		}
 	}
 	if len(c.Namespaces) == 0 {
-		return node.Errorf("namespaces are missing: there is none that may be touched")
+		return node.Errorf("namespaces is missing, expected at least one namespace that Reckon may use")
 	}
 	if !slices.Contains(TierNames(), string(c.Tier)) {
-		return node.FieldAt("tier").Errorf("%q is unknown, expected %s%s", c.Tier, strings.Join(TierNames(), ", "),
+		return node.FieldAt("tier").Errorf("unknown tier %q, expected %s%s", c.Tier, strings.Join(TierNames(), ", "),
 			suggest.DidYouMean(string(c.Tier), TierNames()))
 	}
 	if _, err := c.end(); err != nil {
-		return node.FieldAt("expires").Errorf("%q is no day, expected one such as 2027-01-31", c.ExpiryDate)
+		return node.FieldAt("expires").Errorf("invalid date %q, expected YYYY-MM-DD, such as 2027-01-31", c.ExpiryDate)
 	}
 	return nil
 }

@@ -119,21 +119,21 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 		asked bool
 	}{
 		"a context that is only current": {wish: request(func(w *trust.AccessRequest) { w.Context = "" }),
-			want: "--context is missing: name the cluster, such as stage, which is current"},
+			want: "--context is missing: Reckon never uses the current context implicitly (the current one is stage)"},
 		"a context that there is not": {wish: request(func(w *trust.AccessRequest) { w.Context = "stge" }),
 			want: `has no context "stge", did you mean "stage"?`},
-		"a cluster that nobody wrote down": {
+		"a cluster that is not listed": {
 			entry: func(c *trust.Cluster) { c.Server = "https://elsewhere" }, wish: shop, want: "does not trust stage (https://127.0.0.1",
 		},
 		"another certificate authority": {entry: func(c *trust.Cluster) { c.CAFingerprint = "sha256:00" }, wish: shop,
-			want: "has another certificate authority than"},
+			want: "the certificate authority of stage differs from"},
 		"trust that has ended": {wish: shop, now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC), want: "trusted stage until 2027-01-31"},
 		"another cluster at the same address": {
 			place: func(_ *testing.T, s *server, _ *trust.FilePaths) { s.uid = "other" }, wish: shop, asked: true,
-			want: "is another cluster behind the same address than",
+			want: "but is a different cluster",
 		},
 		"a namespace that is not listed": {wish: request(func(w *trust.AccessRequest) { w.Namespace = "prod" }),
-			want: "the namespace prod is not among those of stage", asked: true},
+			want: "namespace prod on stage is not trusted", asked: true},
 		"more than the tier": {wish: request(func(w *trust.AccessRequest) { w.Tier = trust.TierTemplate }),
 			want:  "for the tier status, but this command needs template. To allow it: reckon trust --context stage -n shop --tier template",
 			asked: true},
@@ -143,14 +143,14 @@ func TestUntrustedAccessIsRefused(t *testing.T) {
 		},
 		"credentials that are not taken": {
 			place: func(_ *testing.T, s *server, _ *trust.FilePaths) { s.code = http.StatusUnauthorized },
-			wish:  shop, asked: true, want: "does not take the credentials",
+			wish:  shop, asked: true, want: "rejected the credentials",
 		},
-		"a server that anybody could be": {
+		"a server that is not verified": {
 			place: func(t *testing.T, s *server, p *trust.FilePaths) {
 				p.Kubeconfig = kubeconfig(t, s, func(c *api.Config) {
 					c.Clusters["c"].InsecureSkipTLSVerify, c.Clusters["c"].CertificateAuthorityData = true, nil
 				})
-			}, wish: shop, want: "has insecure-skip-tls-verify",
+			}, wish: shop, want: "sets insecure-skip-tls-verify",
 		},
 		"a server without TLS": {
 			place: func(t *testing.T, s *server, p *trust.FilePaths) {
@@ -229,7 +229,7 @@ func TestCredentialPluginsFollowKuberc(t *testing.T) {
 			"kind: Preference\napiVersion: kubectl.config.k8s.io/v1alpha1\n---\nkind: Preference\napiVersion: kubectl.config.k8s.io/v1beta1\ncredentialPluginPolicy: Allowlist\ncredentialPluginAllowlist:\n- command: /bin/other\n",
 			"is not permitted",
 		},
-		"what cannot be read allows nothing": {"credentialPluginPolicy: [\n", "cannot be read"},
+		"what cannot be read allows nothing": {"credentialPluginPolicy: [\n", "which may restrict credential plugins"},
 		"all may":                            {"kind: Preference\n", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -280,7 +280,7 @@ func TestAddHandlesHandEditedFiles(t *testing.T) {
 		"a list in one line":            {"apiVersion: reckon/v1\nkind: Trust\nclusters: []\n", more, "add this to it"},
 		"a field that there is not":     {head + strings.Replace(entry, "tier:", "teir:", 1), more, `did you mean "tier"?`},
 		"a tier that there is not":      {head + strings.Replace(entry, "watch", "wach", 1), more, `did you mean "watch"?`},
-		"a day that there is not":       {head + strings.Replace(entry, "01-31", "02-31", 1), more, "is no day"},
+		"a day that there is not":       {head + strings.Replace(entry, "01-31", "02-31", 1), more, "invalid date"},
 		"something that is not trusted": {head + strings.Replace(entry, "  uid: u\n", "", 1), more, "uid is missing"},
 		"something else":                {"apiVersion: v1\nkind: Config\nclusters: []\n", more, "expected apiVersion: reckon/v1 and kind: Trust"},
 	} {

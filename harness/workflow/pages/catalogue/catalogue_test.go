@@ -38,7 +38,7 @@ func TestLoadValidatesCatalogue(t *testing.T) {
 	for name, c := range map[string]struct{ from, old, new, want string }{
 		"nothing": {explained, "", "", ""},
 		"a drill": {list, "[rollback-versions]", "[rollback-version]",
-			`x.yaml:2: drills[0]: no drill file, shipped drill or scenario "rollback-version"`},
+			`x.yaml:2: drills[0]: no drill file, built-in drill or scenario is named "rollback-version"`},
 		"what is covered":  {list, "what: something else", "what: \"\"", "x.yaml:8: situations[1]: what is missing"},
 		"rows or a reason": {list, "  lacks: no drill does it\n", "", "x.yaml:8: situations[1]: rows or lacks is missing"},
 		"a row": {list, "routing=subsets", "routing=subset",

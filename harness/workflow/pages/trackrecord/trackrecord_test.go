@@ -36,7 +36,7 @@ func TestLoadValidatesIssues(t *testing.T) {
 		"a cell that is not": {strings.Replace(runs, "v1.8.2", "v1.8.9", 1),
 			"x.yaml:7: issues[0].runs[0]: the drill rollback-versions has no cell rollback-window[argo-rollouts=v1.8.9,routing=services]"},
 		"a drill that is not": {strings.Replace(runs, "rollback-versions", "rollback-version", 1),
-			`x.yaml:7: issues[0].runs[0]: no drill file, shipped drill or scenario "rollback-version", did you mean "rollback-versions"?`},
+			`x.yaml:7: issues[0].runs[0]: no drill file, built-in drill or scenario is named "rollback-version", did you mean "rollback-versions"?`},
 		"nothing that is shown": {strings.Replace(runs, "[exposure, overload]", "[]", 1), "x.yaml:7: issues[0].runs[0]: shows is missing"},
 		"an unknown field": {strings.Replace(runs, "shows:", "show:", 1),
 			`x.yaml:9: issues[0].runs[0].show: unknown field, did you mean "shows"?`},

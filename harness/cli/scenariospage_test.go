@@ -1,0 +1,177 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/scenarios"
+)
+
+// scenarioFamilies are the sections of the page, by directory below scenarios.
+var scenarioFamilies = []struct{ dir, title string }{
+	{"argorollouts", "Argo Rollouts"}, {"kubernetes", "Kubernetes"}, {"istiod", "istiod"},
+}
+
+// A referenceEntry describes a parameter or a guard.
+type referenceEntry struct {
+	name, meaning string
+	// value is the default of a parameter. It may differ between scenarios that share the entry.
+	value string
+}
+
+func scenariosPage(t *testing.T, w io.Writer) {
+	fmt.Fprintf(w, `# Scenarios
+
+%s
+
+A scenario is one test of a controller. `+"`reckon predict NAME`"+` simulates it, and `+"`reckon run NAME`"+` runs it on a real
+controller. A guard is a safety limit. Set parameters with `+"`--set NAME=VALUE`"+`, and guard limits in a [drill file](drills.md).
+
+Each section first lists the parameters and guards that its scenarios share. Parameters are shown with their defaults.
+`+"`reckon scenarios NAME`"+` also prints their types and ranges, and the exact definition of each guard.
+`, generatedNotice)
+	titles := guardTitles(t)
+	guards := func(s scenario.Scenario) []referenceEntry {
+		return lists.Map(slices.Sorted(maps.Keys(s.Guards)), func(id string) referenceEntry {
+			return referenceEntry{name: id, meaning: cmp.Or(titles[s.Name+"/"+id], s.Guards[id])}
+		})
+	}
+	listed := 0
+	for _, family := range scenarioFamilies {
+		members := lists.Filter(scenarios.All(), func(s scenario.Scenario) bool {
+			return strings.HasPrefix(scenarioDir(s), "scenarios/"+family.dir+"/")
+		})
+		listed += len(members)
+		sharedParams, sharedGuards := sharedEntries(members, parameterEntries), sharedEntries(members, guards)
+		fmt.Fprintf(w, "\n## %s\n", family.title)
+		writeEntries(w, "Shared parameter", sharedParams, nil)
+		writeEntries(w, "Shared guard", sharedGuards, nil)
+		for _, s := range members {
+			writeScenarioHeading(t, w, s)
+			writeEntries(w, "Parameter", parameterEntries(s), sharedParams)
+			writeEntries(w, "Guard", guards(s), sharedGuards)
+		}
+	}
+	if listed != len(scenarios.All()) {
+		t.Errorf("scenarioFamilies covers %d of %d scenarios", listed, len(scenarios.All()))
+	}
+}
+
+func scenarioDir(s scenario.Scenario) string {
+	return strings.TrimPrefix(reflect.TypeOf(s.Defaults()).Elem().PkgPath(), "reckon.dev/reckon/")
+}
+
+func writeScenarioHeading(t *testing.T, w io.Writer, s scenario.Scenario) {
+	page := path.Join(scenarioDir(s), s.Name+".md") // a package with several scenarios has a page for each
+	if _, err := os.Stat(path.Join(root, page)); err != nil {
+		page = path.Join(scenarioDir(s), "README.md")
+	}
+	if _, err := os.Stat(path.Join(root, page)); err != nil {
+		t.Errorf("%s has no page: %v", s.Name, err)
+	}
+	providers := lists.Filter(cluster.Providers(), func(provider string) bool {
+		return len(cluster.CapabilitiesOf(provider).Missing(s.RequiredCapabilities(s.Defaults()))) == 0
+	})
+	summary := strings.ToUpper(s.Summary[:1]) + s.Summary[1:]
+	if !strings.HasSuffix(summary, "?") && !strings.HasSuffix(summary, ".") {
+		summary += "."
+	}
+	fmt.Fprintf(w, "\n### %s\n\n%s [Details](../%s). Providers: %s.\n", s.Name, summary, page, strings.Join(providers, ", "))
+}
+
+func parameterEntries(s scenario.Scenario) []referenceEntry {
+	return lists.Map(scenario.DescribeParams(s.Defaults()), func(p scenario.Param) referenceEntry {
+		choices := strings.Split(p.Bounds, " | ")
+		if len(choices) > 1 && slices.ContainsFunc(choices, func(choice string) bool { return !strings.Contains(p.Doc, choice) }) {
+			p.Doc += " (`" + strings.Join(choices, "`, `") + "`)"
+		}
+		if word := strings.Trim(p.Default, `"`); word != "" && !strings.ContainsAny(word, `" `) {
+			p.Default = word
+		}
+		return referenceEntry{p.Name, p.Doc, p.Default}
+	})
+}
+
+// guardTitles returns the title and unit of each guard, by SCENARIO/ID. Only a prediction has them,
+// and some guards exist only for certain parameters, so it predicts the committed recordings.
+func guardTitles(t *testing.T) map[string]string {
+	files, err := filepath.Glob(filepath.Join(root, "results/baselines/*/*", engine.RecordingFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	titles, seen := map[string]string{}, map[string]bool{}
+	for _, file := range files {
+		f, err := os.Open(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h, err := recording.ReadHeader(f)
+		f.Close()
+		if err != nil {
+			t.Fatal(err)
+		}
+		variant := h.Scenario + h.Cluster.Provider + string(h.Params)
+		if seen[variant] {
+			continue
+		}
+		seen[variant] = true
+		p, err := engine.PredictFromHeader(h)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, g := range p.Guards {
+			if key := h.Scenario + "/" + g.ID; titles[key] == "" && g.Title != "" {
+				titles[key] = fmt.Sprintf("%s (%s)", g.Title, p.SeriesUnit(g.Series))
+			}
+		}
+	}
+	return titles
+}
+
+// sharedEntries returns the entries that several scenarios describe alike, sorted by name. If a name
+// has several such descriptions, it returns the most common one.
+func sharedEntries(all []scenario.Scenario, entriesOf func(scenario.Scenario) []referenceEntry) []referenceEntry {
+	uses, best := map[referenceEntry]int{}, map[string]referenceEntry{}
+	for _, s := range all {
+		for _, e := range entriesOf(s) {
+			e.value = ""
+			if uses[e]++; uses[e] > max(1, uses[best[e.name]]) {
+				best[e.name] = e
+			}
+		}
+	}
+	return lists.Map(slices.Sorted(maps.Keys(best)), func(name string) referenceEntry { return best[name] })
+}
+
+// writeEntries writes a table of entries. Those in shared are only named, in a line below it.
+func writeEntries(w io.Writer, kind string, entries, shared []referenceEntry) {
+	var rows, names []string
+	for _, e := range entries {
+		label := "`" + strings.TrimSuffix(e.name+"="+e.value, "=") + "`"
+		if slices.Contains(shared, referenceEntry{name: e.name, meaning: e.meaning}) {
+			names = append(names, label)
+		} else {
+			rows = append(rows, fmt.Sprintf("| %s | %s |\n", escapeCell(label), escapeCell(e.meaning)))
+		}
+	}
+	if len(rows) > 0 {
+		fmt.Fprintf(w, "\n| %s | Meaning |\n|---|---|\n%s", kind, strings.Join(rows, ""))
+	}
+	if len(names) > 0 {
+		fmt.Fprintf(w, "\nShared %ss: %s\n", strings.ToLower(kind), strings.Join(names, ", "))
+	}
+}
