@@ -59,14 +59,15 @@ func (a *app) newExecutor(f *runFlags) (*executor.Executor, error) {
 		return nil, err
 	}
 	o := executor.Options{
-		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
+		ResultsDir: f.results, KeepAfterRun: f.keep, Parallel: f.Parallel, FailOn: f.FailOn,
+		JUnitPath: f.junit, PrintGinkgoOutput: f.ginkgo,
 		LabelFilter: f.label, SemVerFilter: f.versions, Shard: f.shard,
 		Job: f.pods.JobSpec, Kubeconfig: f.cluster.kubeconfig, TrustFile: f.cluster.trust,
 	}
 	return executor.New(e, progress.NewTracker(st, a.verbose), a.Err, o, executor.Hooks{
 		BeforeBuild: func(cells []plan.Cell) { a.previewPredictions(e.Builder, st, cells) },
-		PrintResults: func(results []suite.Result, page string, codes ...int) error {
-			return a.printResults(results, f.output, page, codes...)
+		PrintResults: func(results []suite.Result, page, resumeHint string, codes ...int) error {
+			return a.printResults(results, f.output, page, resumeHint, codes...)
 		},
 		OpenCluster: func(ctx context.Context, w trust.AccessRequest) (*trust.Access, error) {
 			return a.openTrusted(ctx, f.cluster, w)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -9,7 +10,7 @@ import (
 // by one.
 const maxRepeatedClaims = 3
 
-// collapseClaims replaces consecutive predictions that differ only in their ID with one line, if
+// collapseClaims replaces consecutive predictions that differ only in their name with one line, if
 // there are more than maxRepeatedClaims. This happens, for example, when an upgrade affects none of
 // many Rollouts.
 func collapseClaims(claims []claimPrediction) []claimPrediction {
@@ -21,7 +22,7 @@ func collapseClaims(claims []claimPrediction) []claimPrediction {
 			n++
 		}
 		if n > maxRepeatedClaims {
-			first.ID = fmt.Sprintf("%s and %d more", first.ID, n-1)
+			first.Title = fmt.Sprintf("%s and %d more", cmp.Or(first.Title, first.ID), n-1)
 			out = append(out, first)
 		} else {
 			out = append(out, claims[:n]...)

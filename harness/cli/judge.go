@@ -1,13 +1,13 @@
 package cli
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -62,8 +62,11 @@ func (a *app) judge(dirs []string, output string) error {
 		runs = append(runs, run)
 		codes = append(codes, exit.CodeForOutcome(run.Verdict.Outcome))
 	}
-	code := exit.MostSevereCode(codes)
-	return exitWith(code, errors.Join(a.print(runs, output, code), a.printSummary(runs, 0, output)))
+	end := exit.Summary{Code: exit.MostSevereCode(codes), Verdicts: report.Verdicts(runs), Missing: len(dirs) - len(runs)}
+	if err := a.printRuns(runs, nil, "", output, end); err != nil {
+		return err
+	}
+	return a.finish(end, output)
 }
 
 // checkRunDir returns a usage error if dir does not exist, so that a mistyped path is not reported
@@ -78,14 +81,14 @@ func checkRunDir(dir string) error {
 	return nil
 }
 
-// warnIfVerdictChanged prints a warning if v differs from the verdict stored in dir.
+// warnIfVerdictChanged prints a warning if the results of v differ from those stored in dir.
 func (a *app) warnIfVerdictChanged(dir string, v judge.Verdict) {
 	old, err := bounded.ReadFile(engine.RunDir(dir).FilePath(engine.VerdictFile), engine.MaxJSONSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	var now strings.Builder
-	if err == nil && report.WriteVerdictJSON(&now, v) == nil && string(old) != now.String() {
+	var stored judge.Verdict
+	if err == nil && (json.Unmarshal(old, &stored) != nil || !stored.HasSameResults(v)) {
 		progress.PrintError(a.Err, fmt.Sprintf("%s: the new verdict differs from the one in %s", dir, engine.VerdictFile))
 	}
 }
@@ -118,10 +121,21 @@ func newReport(a *app) *cobra.Command {
 			case "json":
 				return report.WriteVerdictJSON(a.Out, run.Verdict)
 			}
-			runs := []report.RunData{run}
-			return errors.Join(a.print(runs, output, 0), a.printSummary(runs, 0, output))
+			return a.printStoredRun(run, output)
 		},
 	}
 	addOutputFlag(cmd, &output, "text", "json", "markdown", "html", "junit")
 	return cmd
+}
+
+// printStoredRun prints a run for `reckon report`, whose exit code is 0 whatever the result.
+func (a *app) printStoredRun(run report.RunData, output string) error {
+	end := summarizeRun(run)
+	if err := a.printRuns([]report.RunData{run}, nil, "", output, end); err != nil || output == "junit" {
+		return err
+	}
+	if end.Code == exit.CodePass {
+		return a.finish(end, output)
+	}
+	return a.printExitLine("Exit code 0: `reckon report` only shows a result. The run itself did not pass: "+end.Reason()+".", output)
 }

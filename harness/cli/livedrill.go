@@ -54,7 +54,7 @@ func (a *app) journalDir() (string, error) {
 func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*livedrill.Drill, error) {
 	namespace, name, ok := strings.Cut(o.RolloutPath, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
-		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context it names the Rollout there, expected NAMESPACE/NAME, not %q",
+		return nil, exit.UsageError(fmt.Errorf("--rollout: with --context, expected NAMESPACE/NAME of a Rollout on that cluster, not %q",
 			o.RolloutPath))
 	}
 	o.RolloutPath, o.Versions = "", nil // both are read from the cluster later
@@ -63,8 +63,8 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 		return nil, err
 	}
 	if len(p.Cells) != 1 || p.Cells[0].Scenario != rollout.Scenario.Name {
-		return nil, exit.UsageError(fmt.Errorf("%s has %d cells, the first of the scenario %s: on a cluster of yours one script of the scenario %s is played at a time",
-			arg, len(p.Cells), p.Cells[0].Scenario, rollout.Scenario.Name))
+		return nil, exit.UsageError(fmt.Errorf("--context requires a drill with exactly one cell of scenario %s, but %s has %d, starting with %s",
+			rollout.Scenario.Name, arg, len(p.Cells), p.Cells[0].Scenario))
 	}
 	cell := p.Cells[0]
 	var params rollout.Params
@@ -84,7 +84,7 @@ func (a *app) newLiveDrill(ctx context.Context, arg string, o plan.Overrides) (*
 // the level of write access to the cluster, that the drill's steps require.
 func (a *app) loadLiveDrill(ctx context.Context, arg string, o plan.Overrides, allowDrift bool) (*livedrill.Drill, trust.Tier, error) {
 	if o.RolloutPath == "" {
-		return nil, "", exit.UsageError(errors.New("--rollout is missing: name the Rollout there, such as --rollout shop/checkout"))
+		return nil, "", exit.UsageError(errors.New("--rollout is missing: name the Rollout on the cluster, such as --rollout shop/checkout"))
 	}
 	d, err := a.newLiveDrill(ctx, arg, o)
 	if err != nil {
@@ -124,7 +124,7 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 	}
 	var prerequisites []string
 	if !d.Access.Tier.Allows(tier) {
-		prerequisites = append(prerequisites, "raise the tier: "+trust.FormatTrustCommand(f.context, d.Namespace, tier))
+		prerequisites = append(prerequisites, "allow Reckon to make these changes: "+trust.FormatTrustCommand(f.context, d.Namespace, tier))
 	}
 	for _, r := range missing {
 		prerequisites = append(prerequisites, "grant "+r.String()+" (-o role prints the RBAC objects)")
@@ -134,7 +134,7 @@ func (a *app) planLiveDrill(ctx context.Context, arg string, f liveDrillFlags, o
 
 func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	page := a.newPrinter()
-	page.PrintParagraph("", fmt.Sprintf("%s on %s of %s (%s), %d replicas, Argo Rollouts %s, version %s", p.Drill,
+	page.PrintParagraph("", fmt.Sprintf("Drill %s on Rollout %s in context %s (%s): %d replicas, Argo Rollouts %s, pod template hash %s", p.Drill,
 		p.Rollout, p.Context, p.Server, p.Replicas, p.ArgoRolloutsVersion, p.PodTemplateHash))
 	page.PrintParagraph("", "")
 	var rows [][]string
@@ -145,23 +145,23 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 		}
 		rows = append(rows, []string{s.Title(i), s.PerformedBy, s.WrittenField, takes, describeStateAfterCrash(s.StateIfInterrupted)})
 	}
-	page.PrintTable([]string{"MOVE", "MADE BY", "WRITES", "TAKES", "LEFT IF RECKON DIES THEN"}, rows...)
+	page.PrintTable([]string{"MOVE", "MADE BY", "WRITES", "DURATION", "STATE IF RECKON DIES HERE"}, rows...)
 	page.PrintParagraph("", "")
-	page.PrintParagraph("", fmt.Sprintf("duration: about %s, because timed pauses and scale-down delays are waited out. "+
+	page.PrintParagraph("", fmt.Sprintf("duration: about %s, because the drill waits for timed pauses and scale-down delays. "+
 		"Pod start-up, analyses, moves that you make and the restore add to that.", p.PredictedDuration()))
 	if slices.ContainsFunc(p.Steps, func(s livedrill.PlanStep) bool { return s.Skipped }) {
-		page.PrintParagraph("", "skipped: the update will have finished by then. The move is made only if it has not.")
+		page.PrintParagraph("", "skipped: the update is expected to be complete by then. Reckon makes the move only if it is not.")
 	}
 	if slices.ContainsFunc(p.Steps, func(s livedrill.PlanStep) bool { return s.UntilCanaryWeight != nil }) {
-		page.PrintParagraph("", "until: the report shows the weight that was reached, which can be higher.")
+		page.PrintParagraph("", "until: the canary weight can be higher than the target by then. The report shows the actual weight.")
 	}
 	page.PrintParagraph("", "")
-	head, rows := []string{"GUARD", "LIMIT"}, nil
+	head, rows := []string{"SAFETY", "LIMIT"}, nil
 	for i, w := range p.GuardForecasts {
 		row := []string{w.Guard, formatNumber(w.Limit)}
 		for _, at := range w.Points {
 			if i == 0 {
-				head = append(head, strings.ToUpper(fmt.Sprintf("worst at %d replicas", at.Replicas)))
+				head = append(head, strings.ToUpper(fmt.Sprintf("predicted at %d replicas", at.Replicas)))
 			}
 			row = append(row, formatNumber(at.Value))
 		}
@@ -177,7 +177,7 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	for _, w := range p.AllowedWrites {
 		page.PrintParagraph("", "writes: "+w.String())
 	}
-	page.PrintParagraph("", "others who write to it: "+strings.Join(p.OtherFieldManagers, ", "))
+	page.PrintParagraph("", "other field managers of the Rollout: "+strings.Join(p.OtherFieldManagers, ", "))
 	page.PrintParagraph("",
 		"restore: after the last move or a stop, Reckon undoes its own changes to the spec, and may promote the original version")
 	page.PrintParagraph("", "to stop the drill: "+p.StopCommand)
@@ -200,7 +200,7 @@ func describeStateAfterCrash(r livedrill.SteadyState) string {
 	case r.Aborted:
 		text = fmt.Sprintf("%s has all traffic, the update to %s is aborted", r.StableHash, r.DesiredHash)
 	case r.StableHash != r.DesiredHash:
-		text = fmt.Sprintf("%s has %d %%, %s the rest, until somebody promotes", r.DesiredHash, r.CanaryWeight, r.StableHash)
+		text = fmt.Sprintf("%s has %d %%, %s the rest, until the Rollout is promoted", r.DesiredHash, r.CanaryWeight, r.StableHash)
 	}
 	if len(r.ExceededGuards) > 0 {
 		text += "; UNSAFE: " + strings.Join(r.ExceededGuards, ", ")
@@ -212,7 +212,7 @@ func describeStateAfterCrash(r livedrill.SteadyState) string {
 func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f *runFlags) error {
 	if f.planHash == "" {
 		return &exit.Error{Code: exit.CodeRefused,
-			Err: errors.New("--plan is missing: look at `reckon plan` with the same flags first, which prints the hash")}
+			Err: errors.New("--plan is missing: run `reckon plan` with the same flags, review the changes, and pass its hash to --plan")}
 	}
 	d, tier, err := a.loadLiveDrill(ctx, arg, f.Overrides, f.allowDrift)
 	if err != nil {
@@ -233,9 +233,10 @@ func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f
 	if playErr != nil {
 		codes = append(codes, liveDrillExitCode(ctx, playErr))
 	}
-	code := exit.MostSevereCode(codes)
+	end := exit.Summary{Code: exit.MostSevereCode(codes)}
 	if result.JudgedRun.Verdict.Outcome != "" {
-		err = a.printRuns([]report.RunData{result.JudgedRun}, []engine.RunDir{result.Dir}, "", 0, f.output, code)
+		end.Verdicts = append(end.Verdicts, result.JudgedRun.Verdict)
+		err = a.printRuns([]report.RunData{result.JudgedRun}, []engine.RunDir{result.Dir}, "", f.output, end)
 	}
 	if livedrill.IsDeliberateStop(playErr) {
 		progress.PrintError(a.Err, "stopped: "+playErr.Error())
@@ -250,7 +251,13 @@ func (a *app) runLiveDrill(ctx context.Context, arg string, live contextFlags, f
 		}
 		fmt.Fprintln(to, report.Sanitize(result.RestoredState))
 	}
-	return exitWith(code, err)
+	if err != nil {
+		return err
+	}
+	if len(end.Verdicts) == 0 && playErr == nil {
+		return a.printExitLine("Exit code 0: the drill did not change the Rollout, so there is no result.", f.output)
+	}
+	return a.finish(end, f.output)
 }
 
 // liveDrillExitCode returns the exit code of a drill that ended early with err.
@@ -280,7 +287,7 @@ func (a *app) cleanLiveCluster(ctx context.Context, f contextFlags) error {
 		return exit.UsageError(err)
 	}
 	if len(left) == 0 {
-		fmt.Fprintf(a.Out, "no drill left anything on %s\n", access.Context)
+		fmt.Fprintf(a.Out, "nothing to restore on %s: no drill left changes there\n", access.Context)
 		return nil
 	}
 	err = livedrill.UndoUnfinishedDrills(ctx, left, func(j *livedrill.Journal) (*livedrill.Drill, error) {

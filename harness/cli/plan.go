@@ -57,6 +57,7 @@ This needs only read access. -o role prints the RBAC objects for the run.
 	cmd.AddCommand(interruptible(newGatePlan(a)))
 	addOverrideFlags(cmd, &o)
 	addParallelFlag(cmd, &o.Parallel)
+	addFailOnFlag(cmd, &o.FailOn)
 	live.add(cmd)
 	live.rbac.add(cmd)
 	live.rbac.addControllerNamespace(cmd)

@@ -24,10 +24,15 @@ import (
 func newPredict(a *app) *cobra.Command {
 	var o plan.Overrides
 	var output string
-	var basis bool
+	var show predictionDetails
 	cmd := &cobra.Command{
 		Use:   "predict SCENARIO|DRILL",
-		Short: "Print the answer key, without a cluster",
+		Short: "Predict whether a change is safe, from a simulation and without a cluster",
+		Long: `Predict what a scenario or drill would do to a workload. The prediction comes from a
+simulation of the controller version, so it needs no cluster. "reckon run" with the
+same arguments checks it against the real controller.
+
+` + exitCodes{exit.CodePass: "the prediction was printed, whether safe or unsafe", exit.CodeUsage: "invalid arguments or input"}.help(),
 		Example: examples("reckon predict rollback-window --version argo-rollouts=v1.9.2 --set replicas=7",
 			"reckon predict canary-abort --set \"steps=$(yq .spec.strategy.canary.steps rollout.yaml)\""),
 		Args:              requireDrillArg,
@@ -42,31 +47,43 @@ func newPredict(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.predict(p, output, basis)
+			return a.predict(p, output, show)
 		},
 	}
 	addOverrideFlags(cmd, &o)
-	cmd.Flags().BoolVar(&basis, "basis", false, "also print the lines of source that each claim rests on")
+	cmd.Flags().BoolVar(&show.basis, "basis", false, "also print the controller source lines that each claim is derived from")
+	cmd.Flags().BoolVar(&show.trace, "trace", false, "also print the simulation's details, such as each reconcile")
 	addOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
+// predictionDetails selects the optional parts of a prediction's text.
+type predictionDetails struct{ basis, trace, meanings bool }
+
 // cellPrediction is the prediction for one cell, as `reckon predict` prints it.
 type cellPrediction struct {
-	Cell   string            `json:"cell"`
-	Model  string            `json:"model"`
-	Notes  []string          `json:"notes,omitempty"`
-	Claims []claimPrediction `json:"claims"`
-	Guards []guardPrediction `json:"guards"`
-	Tables []judge.Table     `json:"tables"`
+	Cell     string `json:"cell"`
+	Workload string `json:"workload,omitempty"`
+	Event    string `json:"event,omitempty"`
+	// Summary is the first sentence of the text output.
+	Summary string            `json:"summary"`
+	Model   string            `json:"model"`
+	Notes   []string          `json:"notes,omitempty"`
+	Claims  []claimPrediction `json:"claims"`
+	Guards  []guardPrediction `json:"guards"`
+	Tables  []judge.Table     `json:"tables"`
 
-	tablesFirst bool
-	changed     []string
-	turns       []judge.DecisiveParam
+	label, versions string
+	// tablesAreResult is set if the tables state the result, instead of tracing how it comes about.
+	tablesAreResult bool
+	changed         []string
+	decisive        []judge.DecisiveParam
 }
 
 type claimPrediction struct {
 	ID        string   `json:"id"`
+	Title     string   `json:"title,omitempty"`
+	Unit      string   `json:"unit,omitempty"`
 	Sentence  string   `json:"sentence"`
 	Predicted string   `json:"predicted"`
 	Basis     []string `json:"basis"`
@@ -74,91 +91,163 @@ type claimPrediction struct {
 
 type guardPrediction struct {
 	ID       string   `json:"id"`
+	Title    string   `json:"title,omitempty"`
+	Unit     string   `json:"unit,omitempty"`
 	Limit    float64  `json:"limit"`
 	Expected *float64 `json:"expected"`
 
 	meaning string
 }
 
-func (a *app) predict(p *plan.Plan, output string, basis bool) error {
-	var keys []cellPrediction
+func (a *app) predict(p *plan.Plan, output string, show predictionDetails) error {
+	show.trace, show.meanings = show.trace || a.verbose, show.basis || a.verbose
+	var all []cellPrediction
 	for _, c := range p.Cells {
-		s, params, err := c.LoadScenario()
+		k, err := predictCell(c, output == "text" && (a.verbose || len(p.Cells) <= report.MaxDetailedRuns))
 		if err != nil {
 			return exit.UsageError(err)
 		}
-		in := scenario.PredictionInput{Versions: plan.ModelVersions(c.Versions),
-			Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits}
-		prediction, err := scenario.Predict(s, params, in)
-		if err != nil {
-			return exit.UsageError(err)
-		}
-		key := newCellPrediction(c.Name, prediction)
-		if output == "text" {
-			key.Claims, key.changed = collapseClaims(key.Claims), scenario.ChangedParams(s.Defaults(), params)
-			if a.verbose || len(p.Cells) <= report.MaxDetailedRuns { // slow: it repeats the prediction for dozens of parameter values
-				key.turns = scenario.FindDecisiveParams(s, params, in, prediction)
-			}
-		}
-		keys = append(keys, key)
+		all = append(all, k)
 	}
-	return a.printJSONOrText(output, keys, func(page *report.Printer) {
-		for i, k := range keys {
-			if i > 0 {
-				page.PrintParagraph("", "")
-			}
-			printPrediction(page, k, p.Cells[i], basis)
+	return a.printJSONOrText(output, all, func(page *report.Printer) {
+		page.SetColor(a.textOptions().Color)
+		if len(all) > 1 {
+			printPredictionOverview(page, all)
 		}
+		for _, k := range all {
+			printPrediction(page, k, show)
+			page.PrintParagraph("", "")
+		}
+		if !show.trace && slices.ContainsFunc(all, func(k cellPrediction) bool { return len(k.Tables) > 0 && !k.tablesAreResult }) {
+			page.PrintParagraph("", "Use --trace to see the simulation's details, and -v to also explain each claim.")
+		}
+		page.PrintParagraph("", "Exit code 0: this is only a prediction. `reckon run` checks it on a real controller.")
 	})
 }
 
-func newCellPrediction(cell string, p judge.Prediction) cellPrediction {
-	k := cellPrediction{Cell: cell, Model: p.Model, Notes: p.Notes, Tables: p.Tables, tablesFirst: p.TablesFirst}
-	for _, c := range p.Claims {
-		k.Claims = append(k.Claims, claimPrediction{c.ID, c.Sentence, c.Check.Predicted(), c.Basis})
+// predictCell returns the prediction for a cell. withAlternatives also searches for parameter values
+// that change the result, which is slow: it repeats the prediction dozens of times.
+func predictCell(c plan.Cell, withAlternatives bool) (cellPrediction, error) {
+	s, params, err := c.LoadScenario()
+	if err != nil {
+		return cellPrediction{}, err
+	}
+	in := scenario.PredictionInput{Versions: plan.ModelVersions(c.Versions),
+		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: c.GuardLimits}
+	p, err := scenario.Predict(s, params, in)
+	if err != nil {
+		return cellPrediction{}, err
+	}
+	k := cellPrediction{
+		Cell: c.Name, Workload: p.Workload, Event: p.Event, Model: p.Model, Notes: p.Notes, Tables: p.Tables,
+		versions: describeVersions(c), tablesAreResult: p.TablesFirst || len(p.Guards) == 0,
+		changed: scenario.ChangedParams(s.Defaults(), params),
+	}
+	k.label, k.Summary = report.PredictedHeadline(p)
+	for _, cl := range p.Claims {
+		k.Claims = append(k.Claims, claimPrediction{cl.ID, cl.Title, p.ClaimUnit(cl), cl.Sentence, cl.Check.Predicted(), cl.Basis})
 	}
 	for _, g := range p.Guards {
-		k.Guards = append(k.Guards, guardPrediction{g.ID, g.Limit, g.PredictedWorst, cmp.Or(p.SeriesDescription(g.Series), g.Sentence)})
+		k.Guards = append(k.Guards, guardPrediction{g.ID, g.Title, p.SeriesUnit(g.Series), g.Limit, g.PredictedWorst,
+			cmp.Or(p.SeriesDescription(g.Series), g.Sentence)})
 	}
-	return k
+	if withAlternatives {
+		k.decisive = scenario.FindDecisiveParams(s, params, in, p)
+	}
+	return k, nil
 }
 
-func printPrediction(page *report.Printer, k cellPrediction, c plan.Cell, basis bool) {
-	if len(k.changed) == 0 {
-		k.changed = []string{"defaults"}
+// printPredictionOverview prints the worst prediction, followed by one row for each cell.
+func printPredictionOverview(page *report.Printer, all []cellPrediction) {
+	unsafe := lists.Filter(all, func(k cellPrediction) bool { return k.label == report.LabelPredictedUnsafe })
+	unknown := lists.Filter(all, func(k cellPrediction) bool { return k.label != report.LabelPredictedSafe })
+	worst := slices.Concat(unsafe, unknown, all)[0]
+	page.PrintHeadline(worst.label, worst.Summary,
+		fmt.Sprintf("Cells predicted to be unsafe: %d of %d. The first line describes %s.", len(unsafe), len(all), worst.Cell))
+	page.PrintParagraph("", "")
+	page.PrintTable([]string{"RESULT", "CELL", "WHAT WOULD HAPPEN"},
+		lists.Map(all, func(k cellPrediction) []string { return []string{k.label, k.Cell, k.Summary} })...)
+	page.PrintParagraph("", "")
+}
+
+func printPrediction(page *report.Printer, k cellPrediction, show predictionDetails) {
+	details := []string{fmt.Sprintf("%s, %s, simulated with model %s", k.Cell, k.versions, k.Model)}
+	if len(k.changed) > 0 {
+		details = append(details, "Parameters: "+strings.Join(k.changed, " "))
 	}
-	page.PrintParagraph("", fmt.Sprintf("%s, %s, model %s", k.Cell, describeVersions(c), k.Model))
-	page.PrintParagraph("parameters: ", strings.Join(k.changed, " "))
-	if k.tablesFirst {
+	page.PrintHeadline(k.label, k.Summary, details...)
+	for _, n := range k.Notes {
+		page.PrintParagraph("  Note: ", n)
+	}
+	printPredictedGuards(page, k, show)
+	if k.tablesAreResult {
 		printTables(page, k.Tables)
+	}
+	printPredictedClaims(page, collapseClaims(k.Claims), show)
+	if !k.tablesAreResult && show.trace {
+		printTables(page, k.Tables)
+	}
+}
+
+func printPredictedGuards(page *report.Printer, k cellPrediction, show predictionDetails) {
+	var rows [][]string
+	var alternatives []string
+	for _, g := range k.Guards {
+		result := "ok"
+		if g.Expected == nil {
+			result = "not predicted"
+		} else if *g.Expected > g.Limit {
+			result = "EXCEEDED"
+		}
+		rows = append(rows, []string{show.name(g.Title, g.ID), report.FormatOptional(g.Expected, g.Unit),
+			report.FormatValue(g.Limit, g.Unit), result, g.meaning})
+		for _, t := range k.decisive {
+			if t.Guard == g.ID {
+				alternatives = append(alternatives, cmp.Or(g.Title, g.ID)+": "+t.Describe(g.Unit))
+			}
+		}
+	}
+	show.printTable(page, []string{"SAFETY", "PREDICTED", "LIMIT", "RESULT", "MEANING"}, rows)
+	if len(alternatives) > 0 {
 		page.PrintParagraph("", "")
 	}
-	for _, n := range k.Notes {
-		page.PrintParagraph("note: ", n)
+	for _, text := range alternatives {
+		page.PrintParagraph("- ", text)
 	}
+}
+
+func printPredictedClaims(page *report.Printer, claims []claimPrediction, show predictionDetails) {
 	var rows [][]string
-	for _, cl := range k.Claims {
-		rows = append(rows, []string{cl.ID, cl.Predicted, cl.Sentence})
-		if basis {
-			for _, b := range cl.Basis {
+	for _, c := range claims {
+		rows = append(rows, []string{show.name(c.Title, c.ID), judge.FormatClaimValue(c.Predicted, c.Unit), c.Sentence})
+		if show.basis {
+			for _, b := range c.Basis {
 				rows = append(rows, []string{"", "", "basis: " + b})
 			}
 		}
 	}
-	if len(k.Notes) > 0 || !k.tablesFirst {
-		page.PrintParagraph("", "")
+	show.printTable(page, []string{"CLAIM", "PREDICTED", "MEANING"}, rows)
+}
+
+// name returns the title of a claim or guard. Detailed output adds the ID, which drill files and JSON use.
+func (show predictionDetails) name(title, id string) string {
+	if show.meanings && title != "" && title != id {
+		return title + " (" + id + ")"
 	}
-	page.PrintTable([]string{"CLAIM", "PREDICTED", "MEANING"}, rows...)
-	if len(k.Guards) > 0 {
-		page.PrintParagraph("", "")
-		page.PrintTable([]string{"GUARD", "LIMIT", "PREDICTED WORST", "MEANING"}, guardRows(k.Guards)...)
+	return cmp.Or(title, id)
+}
+
+// printTable prints a table whose last column, the meaning, appears only in detailed output.
+func (show predictionDetails) printTable(page *report.Printer, head []string, rows [][]string) {
+	if len(rows) == 0 {
+		return
 	}
-	for _, t := range k.turns {
-		page.PrintParagraph(t.Guard+": ", t.String())
+	if !show.meanings {
+		head = head[:len(head)-1]
+		rows = lists.Map(rows, func(row []string) []string { return row[:len(head)] })
 	}
-	if !k.tablesFirst {
-		printTables(page, k.Tables)
-	}
+	page.PrintParagraph("", "")
+	page.PrintTable(head, rows...)
 }
 
 func printTables(page *report.Printer, tables []judge.Table) {
@@ -167,21 +256,6 @@ func printTables(page *report.Printer, tables []judge.Table) {
 		page.PrintParagraph("", t.Title)
 		page.PrintTable(lists.Map(t.Head, strings.ToUpper), t.Rows...)
 	}
-}
-
-func guardRows(guards []guardPrediction) [][]string {
-	var rows [][]string
-	for _, g := range guards {
-		expected := "-"
-		if g.Expected != nil {
-			expected = fmt.Sprintf("%.4g", *g.Expected)
-			if *g.Expected > g.Limit {
-				expected += " (unsafe)"
-			}
-		}
-		rows = append(rows, []string{g.ID, fmt.Sprintf("%.4g", g.Limit), expected, g.meaning})
-	}
-	return rows
 }
 
 // describeVersions lists a cell's component versions. It omits Kubernetes if the cell tests Argo

@@ -16,7 +16,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/progress"
 )
 
-// previewPredictions prints the predicted results of a few planned runs if their binaries are not
+// previewPredictions prints one line with the prediction for each of a few planned runs if their binaries are not
 // cached yet. This gives the user something to read during a long download or build.
 func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cells []plan.Cell) {
 	if a.quiet || len(cells) > report.MaxDetailedRuns {
@@ -26,11 +26,12 @@ func (a *app) previewPredictions(b *toolchain.Builder, st *progress.Printer, cel
 	if len(lacking) == 0 {
 		return
 	}
-	beside := *a
-	beside.Out = a.Err                                          // standard output is reserved for the results
-	_ = beside.predict(&plan.Plan{Cells: cells}, "text", false) // ignore the error: the runs report it later
-	fmt.Fprintln(a.Err)
-	st.Printf("the runs wait for %s", describeBuildWait(lacking, runtime.GOMAXPROCS(0)))
+	for _, c := range cells {
+		if p, err := predictCell(c, false); err == nil { // the run reports an error later
+			st.Printf("%s: %s  %s", c.Name, p.label, p.Summary)
+		}
+	}
+	st.Printf("fetching %s", describeBuildWait(lacking, runtime.GOMAXPROCS(0)))
 }
 
 // uncachedComponents returns the components that the cells need and that are not in the cache.
@@ -48,6 +49,6 @@ func describeBuildWait(missing []toolchain.Request, processors int) string {
 		names = append(names, req.Component+" "+cmp.Or(req.SourceDir, req.Version, c.Default))
 		compiling += c.CompileTime
 	}
-	return fmt.Sprintf("%s: minutes where they are downloaded, up to about %s where they are compiled",
+	return fmt.Sprintf("%s (first run only): a few minutes to download, or up to about %s to compile",
 		strings.Join(names, ", "), progress.FormatDuration(compiling/time.Duration(processors)))
 }

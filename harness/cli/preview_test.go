@@ -18,9 +18,9 @@ func TestPreviewPredictions(t *testing.T) {
 		quiet bool
 		want  []string // empty: expect no output
 	}{
-		"the default drill":      {"default", false, []string{"\nweights ", "\nfloor ", "the runs wait for etcd v"}},
-		"many cells":             {"rollback-versions", false, nil},
-		"nobody wants to see it": {"default", true, nil},
+		"the default drill": {"default", false, []string{"PREDICTED UNSAFE  ", "a rollback would send", "fetching etcd v"}},
+		"many cells":        {"rollback-versions", false, nil},
+		"quiet":             {"default", true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -64,11 +64,11 @@ func TestRunsWithoutVerdictAreReported(t *testing.T) {
 	t.Parallel()
 	results := []suite.Result{{Err: errors.New("no cluster")},
 		{Outcome: &engine.RunResult{Dir: engine.RunDir(t.TempDir()), Run: report.RunData{Verdict: judge.Verdict{Outcome: judge.Pass}}}}}
-	for output, want := range map[string]string{"text": "\nNOT DONE  1 of 2 runs without a verdict; 1 run as predicted\n",
-		"markdown": "> **NOT DONE**: 1 of 2 runs have no verdict\n"} {
+	for output, want := range map[string]string{"text": "INCOMPLETE  no result for 1 of 2 runs\n",
+		"markdown": "# INCOMPLETE: no result for 1 of 2 runs\n"} {
 		var out strings.Builder
 		a := &app{Environment: Environment{Out: &out, Err: io.Discard}}
-		err := a.printResults(results, output, "")
+		err := a.printResults(results, output, "", "")
 		if code, ok := errors.AsType[*exit.Error](err); !ok || code.Code != exit.CodeInvalid {
 			t.Errorf("%s: %v", output, err)
 		}
@@ -78,7 +78,7 @@ func TestRunsWithoutVerdictAreReported(t *testing.T) {
 	}
 }
 
-func TestRunsThatWereNotBegunAreCounted(t *testing.T) {
+func TestRunsThatWereNotStartedAreCounted(t *testing.T) {
 	t.Parallel()
 	aborted := &engine.AbortError{Cause: errors.New("interrupt signal received")}
 	results := []suite.Result{
@@ -87,7 +87,7 @@ func TestRunsThatWereNotBegunAreCounted(t *testing.T) {
 	}
 	var printed strings.Builder
 	executor.PrintRunErrors(&printed, results)
-	if want := "reckon: a, run 2: aborted: interrupt signal received\nreckon: 2 of 3 runs were not begun\n"; printed.String() != want {
+	if want := "reckon: a, run 2: aborted: interrupt signal received\nreckon: 2 of 3 runs were not started\n"; printed.String() != want {
 		t.Errorf("%q, want %q", printed.String(), want)
 	}
 }
@@ -104,7 +104,7 @@ func TestEachCachedVersionIsListedOnce(t *testing.T) {
 func TestAReportThatCouldNotBeWrittenIsNotNamed(t *testing.T) {
 	t.Parallel()
 	dir := engine.RunDir(t.TempDir())
-	if got, want := executor.FormatReportPath(dir), "report: none could be written in "+string(dir); got != want {
+	if got, want := executor.FormatReportPath(dir), "report: could not be written to "+string(dir); got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if err := os.WriteFile(dir.FilePath(engine.HTMLFile), nil, 0o644); err != nil {

@@ -19,6 +19,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/live/livedrill"
 	"reckon.dev/reckon/harness/workflow/live/livewatch"
 	"reckon.dev/reckon/harness/workflow/live/trust"
+	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/scenarios/argorollouts/infer"
 )
 
@@ -28,6 +29,7 @@ type watchFlags struct {
 	versions                   []string
 	limit                      time.Duration
 	all                        bool
+	failOn                     judge.FailOn
 	rbac                       rbacFlags
 }
 
@@ -46,25 +48,30 @@ func newWatch(a *app) *cobra.Command {
 	var f watchFlags
 	cmd := &cobra.Command{
 		Use:   "watch --context CONTEXT -n NAMESPACE rollout/NAME",
-		Short: "Judge what others do to a Rollout on a cluster of yours, and write nothing there",
-		Long: `Record what others do to a Rollout of yours, such as an update, a rollback or an
-abort, until nothing more follows, and judge the controller by it as if it had been a
-script of the scenario rollout. Ctrl-C ends it too, and what was seen by then is judged.
-The run is an ordinary one: judge and report open it.
+		Short: "Observe a Rollout on your cluster, read-only, and report whether a change was safe",
+		Long: `Record an update, rollback or abort of a Rollout on your cluster while you or your
+tools make it. When the Rollout is idle again, report whether it stayed within its
+safety limits and whether the controller behaved as predicted. Ctrl-C ends the
+recording early and reports on what was recorded. "reckon report" shows it again.
 
-With --all it is about the upgrade of Argo Rollouts itself, under all Rollouts of the
-namespace: which of them does it touch? Its own namespace has to be trusted too.
+With --all, record an upgrade of Argo Rollouts itself, and report which Rollouts in
+the namespace it affected. The controller's namespace must also be trusted.
 
-Nothing is written to the cluster. -o role prints the RBAC objects that watch and plan
-need. With --all they include the controller's namespace, by default argo-rollouts.
+Reckon writes nothing to the cluster. -o role prints the RBAC objects that watch and
+plan need. With --all they include the controller's namespace, by default argo-rollouts.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid, exit.CodeRefused),
+` + exitCodes{
+			exit.CodePass: "the run did not fail; it can still be unsafe unless --fail-on is unsafe or any",
+			exit.CodeFail: "the run was mispredicted or unsafe, as selected by --fail-on", exit.CodeUsage: "invalid arguments, or the cluster is unreachable",
+			exit.CodeInconclusive: "nothing changed, or too little was observed to decide", exit.CodeInvalid: "the recording failed",
+			exit.CodeRefused: "the cluster or namespace is not trusted, or RBAC permissions are missing",
+		}.help(),
 		Example: examples("reckon watch -n shop -o role | kubectl --context stage apply -f -",
 			"reckon watch --context stage -n shop rollout/checkout", "reckon watch --context stage -n shop --all"),
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.namespace == "" {
-				return exit.UsageError(errors.New("--namespace is missing, such as -n shop"))
+				return exit.UsageError(errors.New("--namespace is required, such as -n shop"))
 			}
 			if f.output == roleOutput {
 				return a.printRBAC(f.rbac, f.permissions())
@@ -80,12 +87,13 @@ need. With --all they include the controller's namespace, by default argo-rollou
 	}
 	f.add(cmd)
 	cmd.Flags().StringVarP(&f.namespace, "namespace", "n", "", "namespace of the Rollout")
-	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "release that runs there, "+scenario.ArgoRollouts+
-		"=VERSION (default: as its Deployment says, in a trusted namespace)")
-	cmd.Flags().BoolVar(&f.all, "all", false, "watch all Rollouts there while their controller is replaced by another release")
+	cmd.Flags().StringArrayVar(&f.versions, "version", nil, "installed controller version, as "+scenario.ArgoRollouts+
+		"=VERSION (default: read from its Deployment, if that namespace is trusted)")
+	cmd.Flags().BoolVar(&f.all, "all", false, "watch all Rollouts in the namespace during an upgrade of Argo Rollouts")
 	f.rbac.add(cmd)
 	f.rbac.addControllerNamespace(cmd)
-	cmd.Flags().DurationVar(&f.limit, "for", 0, "end after this time, such as 30m")
+	cmd.Flags().DurationVar(&f.limit, "for", 0, "stop watching after this time, such as 30m")
+	addFailOnFlag(cmd, &f.failOn)
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "junit", roleOutput)
 	return cmd
@@ -100,7 +108,7 @@ func parseRolloutName(arg string) (string, error) {
 	}
 	if !slices.Contains([]string{"rollout", "rollouts", "ro", "rollout.argoproj.io", "rollouts.argoproj.io"}, kind) ||
 		name == "" || strings.Contains(name, "/") {
-		return "", fmt.Errorf("%q is no Rollout, expected one such as rollout/checkout", arg)
+		return "", fmt.Errorf("%q does not name a Rollout; expected rollout/NAME, such as rollout/checkout", arg)
 	}
 	return name, nil
 }
@@ -112,7 +120,7 @@ func parseRolloutsVersion(versions []string) (string, error) {
 	for _, v := range versions {
 		component, version, _ := strings.Cut(v, "=")
 		if component != scenario.ArgoRollouts || scenario.CheckRelease("", version) != nil {
-			return "", fmt.Errorf("--version: %q says nothing of what runs there, expected one such as %s=v1.9.2", v, scenario.ArgoRollouts)
+			return "", fmt.Errorf("--version: invalid value %q; expected the installed release, such as %s=v1.9.2", v, scenario.ArgoRollouts)
 		}
 		out = version
 	}
@@ -165,7 +173,7 @@ func (a *app) watchAll(ctx context.Context, f watchFlags) error {
 func (a *app) newWatchRun(site livewatch.Site, f watchFlags, cell, version string) livewatch.Run {
 	return livewatch.Run{
 		Site: site, Drill: "watch", Cell: fmt.Sprintf("watch[%s]", cell), ArgoRolloutsVersion: version,
-		Gate:       judge.Gate{Claims: "fail", Guards: "report"},
+		Gate:       judge.Gate{Claims: "fail", Guards: "report"}.WithFailOn(f.failOn),
 		ResultsDir: f.results, ReckonVersion: ownVersion(), Logf: a.newStatus().Printf,
 	}
 }
@@ -173,12 +181,18 @@ func (a *app) newWatchRun(site livewatch.Site, f watchFlags, cell, version strin
 // printWatchResult prints the run that a watch recorded, or maps its error to an exit code.
 func (a *app) printWatchResult(out report.RunData, dir engine.RunDir, err error, f watchFlags) error {
 	if errors.Is(err, infer.ErrNoMoves) {
-		return &exit.Error{Code: exit.CodeInconclusive, Err: fmt.Errorf("%s: %w", f.namespace, err)}
+		progress.PrintError(a.Err, fmt.Sprintf("%s: %v", f.namespace, err))
+		fmt.Fprintf(a.Err, "Exit code %d: no change was observed, so there is no result.\n", exit.CodeInconclusive)
+		return &exit.Error{Code: exit.CodeInconclusive}
 	}
 	if err != nil {
 		return exit.WrapClusterAccessError(err)
 	}
-	return a.printObservedRun(out, dir, f.output)
+	end := summarizeRun(out)
+	if err := a.printRuns([]report.RunData{out}, []engine.RunDir{dir}, "", f.output, end); err != nil {
+		return err
+	}
+	return a.finish(end, f.output)
 }
 
 func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
@@ -197,11 +211,4 @@ func (a *app) watch(ctx context.Context, arg string, f watchFlags) error {
 	}
 	dir, out, err := a.newWatchRun(site, f, f.namespace+"/"+name, version).Watch(ctx, name)
 	return a.printWatchResult(out, dir, err, f)
-}
-
-// printObservedRun prints the verdict of a run from `reckon watch` or `reckon import`. It returns
-// an error with the exit code unless the run passed.
-func (a *app) printObservedRun(run report.RunData, dir engine.RunDir, output string) error {
-	code := exit.CodeForOutcome(run.Verdict.Outcome)
-	return exitWith(code, a.printRuns([]report.RunData{run}, []engine.RunDir{dir}, "", 0, output, code))
 }

@@ -39,9 +39,9 @@ func (c BoundCheck) Predicted() string {
 	case c.Extreme == ExtremumMax && math.IsInf(c.Low, -1):
 		return fmt.Sprintf("at most %.6g%s", c.High, c.unit(c.High))
 	case math.IsInf(c.High, 1):
-		return fmt.Sprintf("%s from %.6g%s up", c.Extreme, c.Low, c.unit(c.Low))
+		return fmt.Sprintf("%s at least %.6g%s", c.Extreme, c.Low, c.unit(c.Low))
 	case math.IsInf(c.Low, -1):
-		return fmt.Sprintf("%s up to %.6g%s", c.Extreme, c.High, c.unit(c.High))
+		return fmt.Sprintf("%s at most %.6g%s", c.Extreme, c.High, c.unit(c.High))
 	}
 	return fmt.Sprintf("%s %.6g to %.6g%s", c.Extreme, c.Low, c.High, c.unit(c.High))
 }
@@ -101,7 +101,7 @@ func (c BoundCheck) finding(points []series.Point, samples int) Finding {
 		f.Unit = UnitSeconds
 	}
 	if v < c.Low || v > c.High {
-		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%s was %.6g at the %s; predicted: %s", c.SeriesName, v, c.Extreme, c.Predicted())
+		f.Status, f.Reason = StatusBroken, fmt.Sprintf("the %s value of %s was %.6g; predicted: %s", c.Extreme, c.SeriesName, v, c.Predicted())
 	}
 	return f
 }

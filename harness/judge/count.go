@@ -45,7 +45,7 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 		return Finding{}, err
 	}
 	if s.Kind != series.KindEvent {
-		return Finding{}, fmt.Errorf("%s is a state, only events can be counted", c.SeriesName)
+		return Finding{}, fmt.Errorf("%s is a state series, but only event series can be counted", c.SeriesName)
 	}
 	in, ok := set.ResolveWindow(c.Window)
 	if !ok {
@@ -63,11 +63,11 @@ func (c EventCountCheck) Eval(set *series.Set) (Finding, error) {
 		return noSampleInWindow(c.SeriesName), nil
 	}
 	if why := LivenessProblem(set, in, c.MinWindowLength, ""); why != "" && len(points) <= c.Max {
-		return inconclusive(f.SampleCount, "%s, so there may have been more of %s", why, c.SeriesName), nil
+		return inconclusive(f.SampleCount, "%s, so events of %s may be missing", why, c.SeriesName), nil
 	}
 	if len(points) < c.Min || len(points) > c.Max {
 		f.Status = StatusBroken
-		f.Reason = fmt.Sprintf("%s was seen %s", c.SeriesName, times(len(points)))
+		f.Reason = fmt.Sprintf("%s occurred %s", c.SeriesName, times(len(points)))
 	}
 	if len(points) > c.Max {
 		return f.at(points[c.Max]), nil

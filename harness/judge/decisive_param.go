@@ -13,18 +13,22 @@ type DecisiveParam struct {
 	SafeWithAlternative bool
 }
 
-// maxCurrentLen is the maximum length of the ", not VALUE," clause in a DecisiveParam's text. A
-// longer one is omitted.
-const maxCurrentLen = 20
+// maxCurrentLen is the maximum length of a current value that Describe repeats. Reports list longer
+// ones with the parameters.
+const maxCurrentLen = 14
 
-func (t DecisiveParam) String() string {
-	word := "an unsafe"
+// Describe returns the predicted effect of the change as a sentence. unit is the guard's unit.
+func (t DecisiveParam) Describe(unit string) string {
+	change := t.Param + "=" + t.Alternative
+	if len(t.Current) <= maxCurrentLen {
+		change += " instead of " + t.Current
+	}
+	result := "exceeds the limit"
 	if t.SafeWithAlternative {
-		word = "a safe"
+		result = "is within the limit"
 	}
-	now := fmt.Sprintf(", not %s,", t.Current)
-	if len(now) > maxCurrentLen { // the report lists it with the parameters
-		now = ""
+	if unit == UnitYesNo {
+		return fmt.Sprintf("With %s, the model predicts a result that %s.", change, result)
 	}
-	return fmt.Sprintf("with %s=%s%s the model predicts %s %.4g", t.Param, t.Alternative, now, word, t.Worst)
+	return fmt.Sprintf("With %s, the model predicts %s, which %s.", change, FormatValue(t.Worst, unit), result)
 }

@@ -37,7 +37,7 @@ func (c ConditionalMaxCheck) Predicted() string {
 	if c.AtFirstMax == nil {
 		return fmt.Sprintf("%.6g", c.ExpectedMax)
 	}
-	return fmt.Sprintf("%.6g, first at %.6g %s", c.ExpectedMax, c.AtFirstMax.ExpectedValue, c.AtFirstMax.Unit)
+	return fmt.Sprintf("%.6g, first reached at %.6g %s", c.ExpectedMax, c.AtFirstMax.ExpectedValue, c.AtFirstMax.Unit)
 }
 
 func (c ConditionalMaxCheck) Expected() []series.Value {
@@ -64,7 +64,7 @@ func (c ConditionalMaxCheck) Eval(set *series.Set) (Finding, error) {
 		}
 	}
 	if best == nil {
-		return inconclusive(0, "%s was never seen inside the window", c.WhileCondition), nil
+		return inconclusive(0, "%s was never observed in the checked period", c.WhileCondition), nil
 	}
 	return extremumFinding(set, in, c, best, samples), nil
 }
@@ -79,17 +79,17 @@ func extremumFinding(set *series.Set, in series.Interval, c ConditionalMaxCheck,
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("%s reached %.6g while %s", c.SeriesName, value, c.WhileCondition)
 		if value < c.ExpectedMax {
-			f.Reason = fmt.Sprintf("%s never passed %.6g while %s; %.6g was predicted", c.SeriesName, value,
+			f.Reason = fmt.Sprintf("%s never exceeded %.6g while %s; %.6g was predicted", c.SeriesName, value,
 				c.WhileCondition, c.ExpectedMax)
 		}
 	}
 	if c.AtFirstMax != nil {
 		companion := best.Points[2].Value.Num
-		f.Observed = fmt.Sprintf("%.6g, first at %.6g %s", value, companion, c.AtFirstMax.Unit)
+		f.Observed = fmt.Sprintf("%.6g, first reached at %.6g %s", value, companion, c.AtFirstMax.Unit)
 		f.Values = FloatValues(value, companion)
 		if f.Status == StatusHeld && companion != c.AtFirstMax.ExpectedValue {
 			f.Status = StatusBroken
-			f.Reason = fmt.Sprintf("%s was first reached at %.6g %s", c.SeriesName, companion, c.AtFirstMax.Unit)
+			f.Reason = fmt.Sprintf("the maximum of %s was first reached at %.6g %s", c.SeriesName, companion, c.AtFirstMax.Unit)
 		}
 	}
 	if value > c.ExpectedMax && c.isCertain(set, in, best) {

@@ -24,12 +24,12 @@ func (c FinalValueCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	last, ok := s.At(in.To)
 	if !ok {
-		return inconclusive(0, "no sample of %s before the end of the window", c.SeriesName), nil
+		return inconclusive(0, "no sample of %s before the end of the checked period", c.SeriesName), nil
 	}
 	f := Finding{Status: StatusHeld, Observed: last.Value.String(), Values: []series.Value{last.Value}, SampleCount: 1}.at(last)
 	if last.Value != c.ExpectedValue {
 		f.Status = StatusBroken
-		f.Reason = fmt.Sprintf("%s ended as %s", c.SeriesName, last.Value)
+		f.Reason = fmt.Sprintf("the final value of %s was %s", c.SeriesName, last.Value)
 	}
 	return checkGaps(set, series.Interval{From: in.To, To: in.To}, false, f, c.SeriesName), nil
 }

@@ -36,17 +36,17 @@ func joinSeries(set *series.Set, names []string, w series.Window) ([]series.Join
 	}
 	states, err := set.Join(in, names...)
 	if err == nil && len(states) == 0 {
-		return nil, in, new(inconclusive(0, "%s were never known together inside the window", strings.Join(names, ", "))), nil
+		return nil, in, new(inconclusive(0, "%s never all had a value in the checked period", strings.Join(names, ", "))), nil
 	}
 	return states, in, nil, err
 }
 
 func windowNotReached(w series.Window) Finding {
-	return inconclusive(0, "the script did not run from step %q to the end of step %q", w.FirstStep, w.LastStep)
+	return inconclusive(0, "the run did not complete the steps from %q to %q", w.FirstStep, w.LastStep)
 }
 
 func noSampleInWindow(name string) Finding {
-	return inconclusive(0, "no sample of %s inside the window", name)
+	return inconclusive(0, "no sample of %s in the checked period", name)
 }
 
 // checkGaps makes f inconclusive if a watch interruption could hide a change in the named series.
@@ -70,12 +70,12 @@ func checkGaps(set *series.Set, in series.Interval, timing bool, f Finding, name
 
 func inconclusiveForGap(f Finding, g series.Gap) Finding {
 	f.Status = Inconclusive
-	f.Reason = fmt.Sprintf("%s, which could hide a change", describeGap(g))
+	f.Reason = fmt.Sprintf("%s, so a change may have been missed", describeGap(g))
 	return f
 }
 
 func describeGap(g series.Gap) string {
-	return fmt.Sprintf("the %s was cut from %s to %s (%s)", g.Source(), seconds(g.From), seconds(g.To), g.Reason)
+	return fmt.Sprintf("the %s was interrupted from %s to %s (%s)", g.Source(), seconds(g.From), seconds(g.To), g.Reason)
 }
 
 // straddles reports whether the gap spans the start or end of the interval and the series has a

@@ -41,7 +41,7 @@ func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	first, known := s.At(in.From)
 	if !known {
-		return inconclusive(0, "no sample of %s before the window", c.SeriesName), nil
+		return inconclusive(0, "no sample of %s before the checked period", c.SeriesName), nil
 	}
 	if c.LivenessSeries != "" {
 		alive, err := set.Get(c.LivenessSeries)
@@ -49,19 +49,19 @@ func (c CounterGrowthCheck) Eval(set *series.Set) (Finding, error) {
 			return Finding{}, err
 		}
 		if d := longestSilence(alive, in); d > c.MaxSilence {
-			return inconclusive(0, "%s gave no sign of life for %s, so what %s shows proves nothing",
+			return inconclusive(0, "%s showed no activity for %s, so %s may be out of date",
 				c.LivenessSeries, seconds(d), c.SeriesName), nil
 		}
 	}
 	if why := LivenessProblem(set, in, c.MinWindowLength, ""); why != "" {
-		return inconclusive(0, "%s, so what %s shows proves nothing", why, c.SeriesName), nil
+		return inconclusive(0, "%s, so %s may be out of date", why, c.SeriesName), nil
 	}
 	last, _ := s.At(in.To)
 	by := last.Value.Num - first.Value.Num
 	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("grew by %.6g", by), Values: FloatValues(by), SampleCount: len(s.Changes(in))}
 	switch {
 	case by < 0:
-		return inconclusive(f.SampleCount, "%s fell, so it was reset inside the window", c.SeriesName), nil
+		return inconclusive(f.SampleCount, "the counter %s was reset in the checked period", c.SeriesName), nil
 	case by < c.Min, by > c.Max:
 		f.Status = StatusBroken
 		f.Reason = fmt.Sprintf("%s went from %.6g to %.6g", c.SeriesName, first.Value.Num, last.Value.Num)

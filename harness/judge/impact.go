@@ -1,6 +1,11 @@
 package judge
 
-import "reckon.dev/reckon/harness/recording/series"
+import (
+	"cmp"
+	"fmt"
+
+	"reckon.dev/reckon/harness/recording/series"
+)
 
 // UnitYesNo is the unit of a series that is 1 while a condition holds, and otherwise 0.
 const UnitYesNo = "yes/no"
@@ -30,6 +35,25 @@ type Peak struct {
 	Value float64
 	// State holds the values of other series at that moment, by name. Any of them may be missing.
 	State map[string]float64
+}
+
+// IsPredictedUnsafe reports whether the model predicts a value above the guard's limit.
+func (g Guard) IsPredictedUnsafe() bool {
+	return g.PredictedWorst != nil && *g.PredictedWorst > g.Limit
+}
+
+// PredictedImpact returns the words after "would" for a guard that is predicted to be unsafe: "send
+// 100 % of traffic to 1 of 20 pods". It returns "" for any other guard.
+func (p Prediction) PredictedImpact(g Guard) string {
+	switch unit := p.SeriesUnit(g.Series); {
+	case !g.IsPredictedUnsafe():
+		return ""
+	case g.Impact == nil:
+		return fmt.Sprintf("exceed the limit on %q (%s, limit %s)", cmp.Or(g.Title, g.ID),
+			FormatValue(*g.PredictedWorst, unit), FormatValue(g.Limit, unit))
+	}
+	impact := g.Impact(Peak{Value: *g.PredictedWorst, State: g.PredictedState})
+	return impact.Verb.Base + " " + impact.Object
 }
 
 // valuesAt returns the value of every numeric series in the given state. Series of API objects are

@@ -34,7 +34,7 @@ func RequestGuards(client string, sentences map[string]string, limits map[string
 	}
 	errors = of(ErrorsGuard, series.FailedPercentSeriesName(client), defaultErrors)
 	latency = of(LatencyGuard, series.P99LatencySeriesName(client), defaultLatencyLimit)
-	latency.Basis = []string{"the time of a request and of its way"}
+	latency.Basis = []string{"the processing time of a request plus its network time"}
 	errors.Title, errors.Impact = "Failed requests", func(p Peak) Impact {
 		return Impact{VerbFail, fmt.Sprintf("up to %.3g %% of requests", p.Value)}
 	}

@@ -161,10 +161,10 @@ func (m TrafficMeasure) period(set *series.Set, p Period) (PeriodResult, error) 
 	case err != nil:
 		return r, err
 	case !ok:
-		r.Note = "the script did not get there"
+		r.Note = "the run ended before this period"
 		return r, nil
 	case len(parts) == 0:
-		r.Note = "never so"
+		r.Note = "did not occur"
 		return r, nil
 	}
 	tally := series.NewRequestTally()
@@ -186,7 +186,7 @@ func (m TrafficMeasure) note(set *series.Set, parts []series.Interval, tally *se
 		}
 	}
 	if tally.BinCount == 0 {
-		return "shorter than an interval of the client"
+		return "shorter than the client's reporting interval"
 	}
 	return ""
 }
@@ -272,7 +272,7 @@ func (d PropagationDelay) measure(set *series.Set) (PropagationDelayResult, erro
 	}
 	in, ok := set.ResolveWindow(d.Window)
 	if !ok {
-		r.Note = "the script did not get there"
+		r.Note = "the run ended before this period"
 		return r, nil
 	}
 	if d.ResponseTarget != nil {
@@ -330,7 +330,7 @@ func (d PropagationDelay) measureResponses(set *series.Set, from *series.Series,
 		}
 	}
 	if unseen > 0 {
-		r.Note = fmt.Sprintf("%s at neither 0 nor 100 %% before: no single answer shows them", countOf(unseen, "change"))
+		r.Note = fmt.Sprintf("%s not measurable: the previous weight was neither 0 nor 100 %%", countOf(unseen, "change"))
 	}
 	if few > 0 {
 		r.Note = joinNotes(r.Note, fmt.Sprintf("%s with too few requests", countOf(few, "change")))

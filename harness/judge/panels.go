@@ -8,7 +8,7 @@ import (
 // RequestPanels returns three panels for the series of series.RequestDefinitions: each version's
 // share with its confidence interval and the given weight lines, failures by cause, and latency.
 func RequestPanels(client string, versions []string, weights ...Line) []Panel {
-	shares := Panel{Title: "Share of the requests answered", Unit: "%, in 1 s, with its 95 % interval", Lines: weights}
+	shares := Panel{Title: "Share of successful requests by version", Unit: "% per second, with 95 % confidence interval", Lines: weights}
 	for _, version := range versions {
 		name := series.ShareSeriesName(client, version)
 		shares.Lines = append(shares.Lines,
@@ -18,7 +18,7 @@ func RequestPanels(client string, versions []string, weights ...Line) []Panel {
 	for _, cause := range recording.FailureCauses() {
 		failures.Lines = append(failures.Lines, Line{Series: series.FailureRateSeriesName(client, cause), Label: string(cause), Kind: SparseArea})
 	}
-	latency := Panel{Title: "Latency", Unit: "ms, from when a request was due, in 1 s", Lines: []Line{
+	latency := Panel{Title: "Latency", Unit: "ms since the scheduled send time, per second", Lines: []Line{
 		{Series: series.P99LatencySeriesName(client), Label: "p99"}, {Series: series.MedianLatencySeriesName(client), Label: "median"},
 	}}
 	return []Panel{shares, failures, latency}

@@ -50,14 +50,14 @@ func (c StateTransitionCheck) Eval(set *series.Set) (Finding, error) {
 		}
 	}
 	moves := len(states) - 1
-	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("%d moves, all allowed", moves), Values: IntsToValues(moves),
+	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("%d state changes, all as predicted", moves), Values: IntsToValues(moves),
 		SampleCount: len(states)}
 	if c.Describe != nil {
 		f.Observed, f.Values = c.Describe(all)
 		f.Unit = c.Unit
 	}
 	if moves < c.MinTransitions {
-		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%d moves were seen, at least %d were predicted", moves, c.MinTransitions)
+		f.Status, f.Reason = StatusBroken, fmt.Sprintf("%d state changes were observed, but at least %d were predicted", moves, c.MinTransitions)
 	}
 	return checkGaps(set, in, false, f, c.SeriesNames...), nil
 }
@@ -69,7 +69,7 @@ func (c StateTransitionCheck) broken(set *series.Set, in series.Interval, states
 	last := states[len(states)-1]
 	at := last.Since
 	f := Finding{
-		Status: StatusBroken, Observed: fmt.Sprintf("move %d is not allowed", len(states)-1), Reason: why.Error(),
+		Status: StatusBroken, Observed: fmt.Sprintf("state change %d was not predicted", len(states)-1), Reason: why.Error(),
 		Values: append(TextValues(StatusBroken), IntsToValues(len(states)-1)...), SampleCount: len(states), DecidedAt: &at,
 	}
 	var changed []series.Point

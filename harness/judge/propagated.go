@@ -38,7 +38,7 @@ func (c PropagationCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	all := matchChanges(from, to, in, c.MaxDelay)
 	if len(all) == 0 {
-		return checkGaps(set, in, true, inconclusive(0, "%s never changed inside the window", c.SourceSeries), c.SourceSeries), nil
+		return checkGaps(set, in, true, inconclusive(0, "%s never changed in the checked period", c.SourceSeries), c.SourceSeries), nil
 	}
 	return c.finding(set, in, all), nil
 }
@@ -140,7 +140,7 @@ func (c PropagationCheck) evalChange(set *series.Set, f Finding, p propagation) 
 		return f
 	}
 	f.Status = StatusBroken
-	f.Reason = fmt.Sprintf("%s became %s, and %s did not within %s", c.SourceSeries, p.change.Value, c.FollowerSeries, seconds(c.MaxDelay))
+	f.Reason = fmt.Sprintf("%s became %s, but %s did not follow within %s", c.SourceSeries, p.change.Value, c.FollowerSeries, seconds(c.MaxDelay))
 	return checkGaps(set, when, true, f, c.Series()...)
 }
 
@@ -171,8 +171,8 @@ func describeDelays(all []propagation) (string, []series.Value) {
 		values = append(values, durations(d.shortest, d.longest, d.median)...)
 	}
 	values = append(values, NamedCounts(map[string]int{"overtaken": overtaken, "already": already, "missed": missed})...)
-	return text + countSuffix(int64(overtaken), "overtaken by the next") + countSuffix(int64(already), "back to what is there") +
-		countSuffix(int64(missed), "not within the limit"), values
+	return text + countSuffix(int64(overtaken), "superseded by the next change") + countSuffix(int64(already), "already at that value") +
+		countSuffix(int64(missed), "late or missing"), values
 }
 
 // countOf formats a count with its noun in the singular or plural: "1 change", "2 changes".

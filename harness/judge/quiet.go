@@ -46,11 +46,11 @@ func (p ResponsivenessCheck) missing(set *series.Set) (string, error) {
 	after, _ := s.At(in.To)
 	if known && !p.Cond.Holds(before.Value) && p.Cond.Holds(after.Value) {
 		if g := obscuringGap(set, s, in, after); g != nil {
-			return fmt.Sprintf("%s, which leaves in doubt when %s came true", describeGap(*g), p.Cond), nil
+			return fmt.Sprintf("%s, so it is unknown when %s became true", describeGap(*g), p.Cond), nil
 		}
 		return "", nil
 	}
-	return fmt.Sprintf("%s did not come true when it was asked for afterwards", p.Cond), nil
+	return fmt.Sprintf("the component did not react to a later test change (expected %s)", p.Cond), nil
 }
 
 func (c NoChangeCheck) Series() []string {
@@ -93,7 +93,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 			return deref(early), err
 		}
 		if in.To-in.From < c.MinQuietDuration {
-			return inconclusive(samples, "the quiet period lasted %s only", seconds(in.To-in.From)), nil
+			return inconclusive(samples, "the idle period lasted only %s, which is too short to check", seconds(in.To-in.From)), nil
 		}
 		changes := s.Changes(extendToNextStep(set, in))
 		samples += len(changes)
@@ -104,7 +104,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 			p, gap := firstCertain(set, s, in, changes)
 			f := Finding{Status: StatusBroken, Observed: fmt.Sprintf("%s became %s", name, p.Value), SampleCount: samples}.at(p)
 			f.Values = append(TextValues(name), p.Value)
-			f.Reason = fmt.Sprintf("%s changed %s after the end", name, seconds(p.Time-in.From))
+			f.Reason = fmt.Sprintf("%s changed %s into the period that should be idle", name, seconds(p.Time-in.From))
 			if gap != nil {
 				return inconclusiveForGap(f, *gap), nil
 			}
@@ -113,7 +113,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	in, _ := set.ResolveWindow(c.Window)
 	if why := LivenessProblem(set, in, c.MinQuietDuration, c.AbsentComponent); why != "" {
-		return inconclusive(samples, "%s, so the silence proves nothing", why), nil
+		return inconclusive(samples, "%s, so it may have been stalled instead of idle", why), nil
 	}
 	if c.LivenessSeries != "" {
 		alive, err := set.Get(c.LivenessSeries)
@@ -121,7 +121,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 			return Finding{}, err
 		}
 		if d := longestSilence(alive, in); d > c.MaxSilence {
-			return inconclusive(samples, "%s gave no sign of life for %s, so its silence proves nothing", c.LivenessSeries, seconds(d)), nil
+			return inconclusive(samples, "%s showed no activity for %s, so the component may have been stalled instead of idle", c.LivenessSeries, seconds(d)), nil
 		}
 	}
 	if c.LivenessProof != nil {
@@ -130,7 +130,7 @@ func (c NoChangeCheck) Eval(set *series.Set) (Finding, error) {
 			return Finding{}, err
 		}
 		if why != "" {
-			return inconclusive(samples, "%s, so the silence proves nothing", why), nil
+			return inconclusive(samples, "%s, so it may have been stalled instead of idle", why), nil
 		}
 	}
 	lasted := in.To - in.From

@@ -129,7 +129,7 @@ func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	tally := series.SumBins(whole)
 	if tally.ScheduledRequests == 0 {
-		return checkTrafficGaps(set, c.Client, in, inconclusive(0, "no request of client %s was due inside the window", c.Client)), nil
+		return checkTrafficGaps(set, c.Client, in, inconclusive(0, "client %s had no request scheduled in the checked period", c.Client)), nil
 	}
 	least := c.count(tally)
 	most := least + c.count(series.SumBins(edges))
@@ -144,7 +144,7 @@ func (c RequestCountCheck) Eval(set *series.Set) (Finding, error) {
 		f.Status, f.Reason = StatusBroken, c.why(most)
 	case least < c.Min || most > c.Max:
 		f.Status, f.Reason = Inconclusive,
-			fmt.Sprintf("%d of the requests were due in an interval across the begin or end of the window", most-least)
+			fmt.Sprintf("%d requests were too close to the start or end of the checked period to be counted reliably", most-least)
 	}
 	return checkTrafficGaps(set, c.Client, in, checkGaps(set, in, true, f, c.Series()...)), nil
 }
@@ -217,7 +217,7 @@ func (c RequestCountCheck) broken(f Finding, bins []series.TrafficBin, n int64) 
 		}
 		f = f.at(series.Point{Time: b.Span().From, SourceRef: b.Ref()})
 		if text := c.firstError(b); text != "" {
-			f.Reason += "; the first failed so: " + text
+			f.Reason += "; first error: " + text
 		}
 		break
 	}

@@ -56,12 +56,12 @@ func (c SequenceCheck) compare(set *series.Set, s *series.Series, in series.Inte
 	switch {
 	case i < len(points):
 		f = f.at(points[i])
-		f.Reason = fmt.Sprintf("value %d is %s where %s was predicted", i+1, got[i], orNothing(c.ExpectedValues, i))
+		f.Reason = fmt.Sprintf("value %d of the sequence is %s, but %s was predicted", i+1, got[i], orNothing(c.ExpectedValues, i))
 	case i > 0:
 		f = f.at(points[i-1])
 		f.Reason = fmt.Sprintf("the sequence ends after %s; %s was predicted next", got[i-1], c.ExpectedValues[i])
 	default:
-		f.Reason = fmt.Sprintf("%s was never seen; %s was predicted", c.SeriesName, c.ExpectedValues[i])
+		f.Reason = fmt.Sprintf("%s was never observed; %s was predicted", c.SeriesName, c.ExpectedValues[i])
 	}
 	for _, g := range set.GapsOf(s.Resources, in) {
 		// A missing value may have been lost in a gap, and an extra one may predate the window.

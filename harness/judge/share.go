@@ -46,7 +46,7 @@ func (c TrafficShareCheck) Series() []string {
 }
 
 func (c TrafficShareCheck) Predicted() string {
-	return fmt.Sprintf("%s in proportion to %s, at %s", c.Version, c.WeightSeries, percent(100*c.level()))
+	return fmt.Sprintf("share of %s matches %s (%s confidence)", c.Version, c.WeightSeries, percent(100*c.level()))
 }
 
 func (c TrafficShareCheck) Expected() []series.Value {
@@ -91,7 +91,7 @@ func (c TrafficShareCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	if need := c.requiredRequests(all); int64(f.SampleCount) < need {
 		f.Status, f.Reason = Inconclusive,
-			fmt.Sprintf("%d requests in all stretches together are too few: to tell a share that is off by %.6g points takes %d",
+			fmt.Sprintf("only %d requests were counted; detecting a deviation of %.6g percentage points needs %d",
 				f.SampleCount, c.resolution(), need)
 		return f, nil
 	}
@@ -234,13 +234,13 @@ func (c TrafficShareCheck) finding(all []segment) Finding {
 	}
 	f.Observed = strings.Join(shares, "; ")
 	if judged > maxInlineSegments {
-		f.Observed = fmt.Sprintf("in proportion in %d of %d stretches, %d requests", judged-off, judged, f.SampleCount)
+		f.Observed = fmt.Sprintf("matches the weight in %d of %d periods, %d requests", judged-off, judged, f.SampleCount)
 		f.Values, f.Unit = IntsToValues(judged-off, judged, f.SampleCount), UnitSeconds // longer runs send more requests
 	}
 	if judged == 0 {
 		f.Observed = "-"
 	}
-	f.Observed += countSuffix(races, "client races") + countSuffix(leftOut, "requests left out while the weight was not known")
+	f.Observed += countSuffix(races, "client not ready") + countSuffix(leftOut, "requests ignored while the weight was unknown")
 	f.Values = append(f.Values, NamedCounts(map[string]int{"races": int(races), "left-out": int(leftOut)})...)
 	return f
 }
@@ -248,12 +248,12 @@ func (c TrafficShareCheck) finding(all []segment) Finding {
 func (c TrafficShareCheck) why(st segment, e ShareEstimate) string {
 	switch st.point.Value.Num {
 	case 0:
-		return fmt.Sprintf("%d of %d requests were for %s at a weight of 0 %%, which tolerates none", st.k, st.n, c.Version)
+		return fmt.Sprintf("%d of %d requests went to %s although its weight was 0 %%", st.k, st.n, c.Version)
 	case 100:
-		return fmt.Sprintf("%d of %d requests were not for %s at a weight of 100 %%, which tolerates none",
+		return fmt.Sprintf("%d of %d requests did not go to %s although its weight was 100 %%",
 			st.n-st.k-st.unknown, st.n, c.Version)
 	}
-	return fmt.Sprintf("at a weight of %s, %d of %d requests were for %s, %s (%s)", percent(st.point.Value.Num),
+	return fmt.Sprintf("at a weight of %s, %d of %d requests went to %s: %s (%s)", percent(st.point.Value.Num),
 		e.MatchingRequests, e.TotalRequests, c.Version, percent(e.Percent), e.formatInterval())
 }
 
@@ -270,10 +270,10 @@ func countSuffix(n int64, what string) string {
 
 // title returns the detail table's title, including which requests were ignored and why.
 func (c TrafficShareCheck) title() string {
-	text := fmt.Sprintf("share of %s for each stretch of a constant weight, with binomial intervals at %s over all",
+	text := fmt.Sprintf("share of %s in each period of constant weight, with binomial intervals at %s overall confidence",
 		c.Version, percent(100*c.level()))
 	if c.PropagationDelay > 0 {
-		text += fmt.Sprintf("; %s after each change are left out", seconds(c.PropagationDelay))
+		text += fmt.Sprintf("; the first %s after each change are ignored", seconds(c.PropagationDelay))
 	}
 	if c.PropagationBasis != "" {
 		text += " (" + c.PropagationBasis + ")"
@@ -284,17 +284,17 @@ func (c TrafficShareCheck) title() string {
 func (c TrafficShareCheck) table(all []segment) *Table {
 	t := &Table{
 		Title: c.title(),
-		Head: []string{"from", "for", "weight", "requests", "for " + c.Version, "target unknown", "client races",
+		Head: []string{"start", "duration", "weight", "requests", "to " + c.Version, "target unknown", "client not ready",
 			"share", "interval", "result"},
 	}
 	for _, st := range all {
-		e, result := st.estimate(st.level), "in proportion"
+		e, result := st.estimate(st.level), "matches"
 		share, interval := percent(e.Percent), e.formatInterval()
 		switch {
 		case st.n == 0:
 			share, interval, result = "-", "-", "no requests counted"
 		case !st.holds():
-			result = "not in proportion"
+			result = "does not match"
 		}
 		t.Rows = append(t.Rows, []string{seconds(st.from), seconds(st.to - st.from), percent(st.point.Value.Num), fmt.Sprint(st.n),
 			fmt.Sprint(st.k), fmt.Sprint(st.unknown), fmt.Sprint(st.races), share, interval, result})

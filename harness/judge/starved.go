@@ -29,7 +29,8 @@ func starvationReason(set *series.Set) string {
 			stood -= late[first].Duration()
 		}
 		if from := late[first].From; stood >= starvedFor {
-			return fmt.Sprintf("the pod was throttled or starved: from %s on it stood still for %s of %s, so what broke may be its doing; --cpu gives it more",
+			return fmt.Sprintf("the Job's pod was throttled or starved of CPU: starting at %s, it stalled for %s of %s, "+
+				"which may have caused the failure; raise --cpu",
 				seconds(from), seconds(stood), seconds(l.To-from))
 		}
 	}
@@ -55,5 +56,5 @@ func InconclusiveIfHostSlow(f Finding, set *series.Set, in series.Interval) Find
 	if longest <= acceptLimit {
 		return f
 	}
-	return Inconclusivef("the machine was too slow to tell, it took %.1f s to accept a connection: %s", longest.Seconds(), f.Reason)
+	return Inconclusivef("the machine was too slow for a reliable result (accepting a connection took %.1f s): %s", longest.Seconds(), f.Reason)
 }

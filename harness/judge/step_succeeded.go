@@ -12,7 +12,7 @@ func (StepSucceededCheck) Series() []string         { return nil }
 func (c StepSucceededCheck) Eval(set *series.Set) (Finding, error) {
 	step := set.Step(c.Step)
 	if step == nil || !step.Ended {
-		return Inconclusivef("the script did not reach the end of %q", c.Step), nil
+		return Inconclusivef("the run did not complete step %q", c.Step), nil
 	}
 	at := step.End
 	if step.Error != "" {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/recording/series"
 )
@@ -24,15 +26,6 @@ const (
 	OutcomeInconclusive Outcome = "inconclusive"
 	Invalid             Outcome = "invalid"
 )
-
-// Gate configures whether a wrong prediction (Claims) or an exceeded safety limit (Guards) fails
-// the run ("fail") or is only reported ("report").
-type Gate struct {
-	Claims string `json:"claims,omitempty"`
-	Guards string `json:"guards,omitempty"`
-	// AbortOnBrokenGuard stops a drill on an existing cluster as soon as a guard is broken.
-	AbortOnBrokenGuard bool `json:"abort,omitempty"`
-}
 
 // Verdict is the result of judging one run. It contains no wall-clock time or file path, so judging
 // a recording again produces identical bytes.
@@ -166,6 +159,19 @@ func Judge(h recording.Header, p Prediction, set *series.Set, gate Gate) (Verdic
 	return v, nil
 }
 
+// HasSameResults reports whether two verdicts on one recording agree in everything that decides a
+// result. It ignores texts, which a later release may reword.
+func (v Verdict) HasSameResults(other Verdict) bool {
+	return v.Outcome == other.Outcome && v.Gate == other.Gate && v.RecordCount == other.RecordCount &&
+		slices.EqualFunc(v.Claims, other.Claims, func(x, y ClaimResult) bool {
+			return x.ID == y.ID && x.Status == y.Status && x.Samples == y.Samples
+		}) &&
+		slices.EqualFunc(v.Guards, other.Guards, func(x, y GuardResult) bool {
+			return x.ID == y.ID && x.Status == y.Status && x.Limit == y.Limit && x.SecondsAboveLimit == y.SecondsAboveLimit &&
+				ptr.Equal(x.PredictedWorst, y.PredictedWorst) && ptr.Equal(x.Worst, y.Worst)
+		})
+}
+
 // UnreadableVerdict returns the invalid verdict of a run whose recording cannot be read.
 func UnreadableVerdict(h recording.Header, why string) Verdict {
 	return Verdict{
@@ -179,7 +185,11 @@ func UnreadableVerdict(h recording.Header, why string) Verdict {
 // inconclusive ones. A prediction without claims never passes.
 func (v *Verdict) decide(set *series.Set) {
 	for _, f := range set.Faults {
-		v.Reasons = append(v.Reasons, fmt.Sprintf("%s at %s: %s", f.FailedPart, seconds(f.At), f.Detail))
+		what := f.FailedPart + " failed"
+		if f.FailedPart == recording.FaultStop {
+			what = "stopped"
+		}
+		v.Reasons = append(v.Reasons, fmt.Sprintf("%s at %s: %s", what, seconds(f.At), f.Detail))
 	}
 	broken, unclear := v.count()
 	switch {
@@ -192,7 +202,7 @@ func (v *Verdict) decide(set *series.Set) {
 			v.Outcome, v.Reasons = Invalid, append([]string{why}, broken...)
 		}
 	case len(v.Claims) == 0:
-		v.Outcome, v.Reasons = OutcomeInconclusive, []string{"the prediction makes no claim"}
+		v.Outcome, v.Reasons = OutcomeInconclusive, []string{"the model makes no prediction for this run"}
 	case len(unclear) > 0:
 		v.Outcome, v.Reasons = OutcomeInconclusive, unclear
 	default:
@@ -201,9 +211,9 @@ func (v *Verdict) decide(set *series.Set) {
 }
 
 func (v *Verdict) count() (broken, unclear []string) {
-	note := func(kind, id string, s Status, why, gate string) {
+	note := func(kind, id string, s Status, why string, fails bool) {
 		text := fmt.Sprintf("%s %s: %s", kind, id, why)
-		if s == StatusBroken && gate != "report" {
+		if s == StatusBroken && fails {
 			broken = append(broken, text)
 		}
 		if s == Inconclusive {
@@ -211,10 +221,10 @@ func (v *Verdict) count() (broken, unclear []string) {
 		}
 	}
 	for _, c := range v.Claims {
-		note("claim", c.ID, c.Status, c.Why, v.Gate.Claims)
+		note("claim", c.ID, c.Status, c.Why, v.Gate.FailsOnClaims())
 	}
 	for _, g := range v.Guards {
-		note("guard", g.ID, g.Status, g.Why, v.Gate.Guards)
+		note("guard", g.ID, g.Status, g.Why, v.Gate.FailsOnGuards())
 	}
 	return broken, unclear
 }
@@ -248,10 +258,10 @@ func (g Guard) checkPunctuality(set *series.Set, r *GuardResult) {
 	if late == 0 {
 		return
 	}
-	note := fmt.Sprintf("the client was held up, by %s at most: %d of its %d intervals do not count", seconds(most), late, len(bins))
+	note := fmt.Sprintf("the load client was delayed by up to %s, so %d of its %d reporting intervals are ignored", seconds(most), late, len(bins))
 	r.Notes = append(r.Notes, note)
 	if 2*late > len(bins) {
-		r.Status, r.Why = Inconclusive, note+", which is most of them"
+		r.Status, r.Why = Inconclusive, note+"; too few remain"
 	}
 }
 
@@ -275,7 +285,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		return r, err
 	}
 	if len(states) == 0 {
-		r.Status, r.Why = Inconclusive, fmt.Sprintf("no sample of %s inside the window", g.Series)
+		r.Status, r.Why = Inconclusive, fmt.Sprintf("no sample of %s in the checked period", g.Series)
 		return r, nil
 	}
 	worst, tooLong := worstOf(states, g.Limit)
@@ -288,9 +298,12 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		return r, nil
 	}
 	r.Status = StatusBroken
-	r.Why = fmt.Sprintf("%s reached %.4g, the limit is %.4g", g.Series, value, g.Limit)
+	r.Why = fmt.Sprintf("%s reached %s; the limit is %s", r.Name(), FormatValue(value, r.Unit), FormatValue(g.Limit, r.Unit))
+	if r.Unit == UnitYesNo {
+		r.Why = r.Name() + " occurred, which is not allowed"
+	}
 	if _, gap := firstCertain(set, s, in, above(states, g.Limit)); gap != nil {
-		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so that nobody can tell whether the limit was passed", describeGap(*gap))
+		r.Status, r.Why = Inconclusive, fmt.Sprintf("%s, so it is unknown whether the limit was exceeded", describeGap(*gap))
 		return r, nil
 	}
 	if g.Impact != nil {
@@ -298,7 +311,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		r.Impact = impact.Verb.Past + " " + impact.Object
 	}
 	for _, gap := range set.GapsOf(s.Resources, in) {
-		r.Notes = append(r.Notes, describeGap(gap)+": the time above the limit is uncertain by as much")
+		r.Notes = append(r.Notes, describeGap(gap)+", so the time above the limit may be off by that long")
 	}
 	return r, nil
 }

@@ -100,7 +100,7 @@ func (c WeightAgreementCheck) intendedSeries() string {
 }
 
 func (c WeightAgreementCheck) Predicted() string {
-	return fmt.Sprintf("agree, but for %s (writing), %s (delivery) and %s (answers), or explained",
+	return fmt.Sprintf("no unexplained mismatch longer than %s (VirtualService), %s (istiod) or %s (responses)",
 		seconds(c.Limits.StatusToVirtualService), seconds(c.Limits.VirtualServiceToClient), seconds(c.Limits.ClientToResponses))
 }
 
@@ -148,7 +148,7 @@ type agreementEvaluator struct {
 }
 
 func (w *agreementEvaluator) finding() Finding {
-	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("agree throughout, %d requests", w.due),
+	f := Finding{Status: StatusHeld, Observed: fmt.Sprintf("no mismatch in %d requests", w.due),
 		Values: int64Values(w.due), SampleCount: int(w.due)}
 	slices.SortStableFunc(w.out, func(a, b Disagreement) int { return cmp.Compare(a.at.From, b.at.From) })
 	f.Disagreements = w.out
@@ -159,7 +159,7 @@ func (w *agreementEvaluator) finding() Finding {
 		}
 		if unexplained++; unexplained == 1 {
 			f.Status, f.DecidedAt = StatusBroken, &w.out[i].at.From
-			f.Reason = fmt.Sprintf("%s disagreed for %s, and nothing in the recording says why", d.DisagreeingSources, seconds(d.at.To-d.at.From))
+			f.Reason = fmt.Sprintf("%s disagreed for %s, and the recording shows no cause", d.DisagreeingSources, seconds(d.at.To-d.at.From))
 		}
 	}
 	if n := len(w.out); n > 0 {
@@ -173,7 +173,7 @@ func (w *agreementEvaluator) finding() Finding {
 		return f // a watch gap would have been reported as the cause, so none overlaps
 	}
 	if w.windows == 0 && w.intendedSeries() != "" {
-		return inconclusive(int(w.due), "no requests of client %s at a weight that is known", w.Client)
+		return inconclusive(int(w.due), "client %s sent no requests while the weight was known", w.Client)
 	}
 	// A gap in the watch of the Rollout or the VirtualService can hide a disagreement. An outage of the
 	// stream from istiod causes a disagreement and hides none.

@@ -35,12 +35,12 @@ func (c ElapsedTimeCheck) Eval(set *series.Set) (Finding, error) {
 	}
 	a, ok := firstHolding(from, c.StartCondition, in)
 	if !ok {
-		return inconclusive(0, "%s was never seen inside the window", c.StartCondition), nil
+		return inconclusive(0, "%s was never observed in the checked period", c.StartCondition), nil
 	}
 	b, ok := firstHolding(to, c.EndCondition, series.Interval{From: a.Time, To: in.To})
 	if !ok {
 		f := Finding{Status: StatusBroken, Observed: "never", SampleCount: 1,
-			Reason: fmt.Sprintf("%s was never seen after %s", c.EndCondition, c.StartCondition)}.at(a)
+			Reason: fmt.Sprintf("%s was never observed after %s", c.EndCondition, c.StartCondition)}.at(a)
 		return checkGaps(set, in, true, f, c.Series()...), nil
 	}
 	took := b.Time - a.Time

@@ -68,7 +68,7 @@ func WriteCampaignHTML(w io.Writer, c CampaignPage) error {
 		r.SparklinePath = cmp.Or(r.SparklinePath, SparklinePath(r.RunData))
 		v.HasRepetitions = v.HasRepetitions || r.Verdict.Repetition > 1
 		v.Rows = append(v.Rows, campaignRow{
-			LinkedRun: r, Badges: badges(of), ResultText: of.PlainText(), Summary: headline(r.Verdict),
+			LinkedRun: r, Badges: badges(of), ResultText: of.PlainText(), Summary: runSentence(r.Verdict),
 			Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
 			RunLocation: r.Verdict.Cluster.Properties[recording.RunLocationKey],
 		})

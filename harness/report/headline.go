@@ -124,9 +124,9 @@ func PredictionSentence(v judge.Verdict) string {
 		return "The model makes no prediction for this run."
 	case claims.broken > 0:
 		c := v.Claims[slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.Status == judge.StatusBroken })]
+		predicted, observed := claimValues(c)
 		return fmt.Sprintf("The controller did not behave as predicted (%d of %s wrong). %s: predicted %s, observed %s.",
-			claims.broken, count(claims.all, "claim"), c.Name(),
-			judge.FormatClaimValue(c.Predicted, c.DisplayUnit), judge.FormatClaimValue(c.Observed, c.DisplayUnit))
+			claims.broken, count(claims.all, "claim"), c.Name(), predicted, observed)
 	}
 	matched := fmt.Sprintf("%d of %s", claims.held, count(claims.all, "claim"))
 	text := "The controller behaved as predicted (" + matched + ")"
@@ -141,6 +141,36 @@ func PredictionSentence(v judge.Verdict) string {
 	}
 	return text + "."
 }
+
+// PredictedHeadline returns the label and the sentence of a prediction. The label always says that
+// nothing was observed.
+func PredictedHeadline(p judge.Prediction) (label, sentence string) {
+	start := cmp.Or(p.Workload, "the workload") + ": " + cmp.Or(p.Event, "the scenario")
+	known := lists.Filter(p.Guards, func(g judge.Guard) bool { return g.PredictedWorst != nil })
+	exceeded := lists.Filter(known, judge.Guard.IsPredictedUnsafe)
+	switch {
+	case len(exceeded) > 1:
+		return LabelPredictedUnsafe, fmt.Sprintf("%s would %s and exceed %s", start, p.PredictedImpact(exceeded[0]),
+			count(len(exceeded)-1, "more limit"))
+	case len(exceeded) == 1:
+		return LabelPredictedUnsafe, start + " would " + p.PredictedImpact(exceeded[0])
+	case len(p.Guards) == 0:
+		return labelPrediction, start + " would go as shown below; this scenario has no safety limits"
+	case len(known) == 0:
+		return labelPrediction, start + " would go as shown below; only a run can check its safety limits"
+	case len(known) < len(p.Guards):
+		return labelPrediction, fmt.Sprintf("%s would stay within %d of %d safety limits; only a run can check the rest",
+			start, len(known), len(p.Guards))
+	}
+	return LabelPredictedSafe, start + " would stay within all safety limits"
+}
+
+// The labels of predictions.
+const (
+	LabelPredictedUnsafe = "PREDICTED UNSAFE"
+	LabelPredictedSafe   = "PREDICTED SAFE"
+	labelPrediction      = "PREDICTION"
+)
 
 // HasScriptedReadiness reports whether the run's pods were simulated. Such pods become ready on a
 // timer, so durations that depend on readiness are not measurements of the user's workload.

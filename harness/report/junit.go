@@ -163,7 +163,8 @@ func runCase(v judge.Verdict) junitCase {
 	if v.Outcome == judge.Invalid || v.Outcome == judge.OutcomeInconclusive && len(v.Claims) == 0 {
 		return junitCase{Error: &junitMessage{runSentence(v), string(v.Outcome), xmlLines(v.Reasons...)}}
 	}
-	return junitCase{SystemOut: &junitText{xmlLines(append([]string{ResultLabelsOf(v).String() + ": " + runSentence(v)}, measureLines(v)...)...)}}
+	head := []string{HeadlineOf(v).Label() + ": " + runSentence(v), PredictionSentence(v), setupLine(v)}
+	return junitCase{SystemOut: &junitText{xmlLines(append(head, measureLines(v)...)...)}}
 }
 
 // measureLines returns the traffic statistics as lines of text.
@@ -178,7 +179,7 @@ func measureLines(v judge.Verdict) []string {
 	return out
 }
 
-// namedCells formats a table row as one line: "due 1,200; answered 1,188".
+// namedCells formats a table row as one line: "scheduled 1,200; succeeded 1,188".
 func namedCells(head, row []string) string {
 	parts := make([]string, len(row))
 	for i, cell := range row {
@@ -200,37 +201,43 @@ func disagreementLines(v judge.Verdict, claim string) []string {
 }
 
 func claimCase(v judge.Verdict, c judge.ClaimResult) junitCase {
+	predicted, observed := claimValues(c)
 	parts := []string{c.Sentence,
-		field("predicted", c.Predicted), field("observed", c.Observed), field("why", c.Why), field("at", formatRecordingTime(c.AtSec)),
-		field("basis", strings.Join(c.Basis, "; ")), field("object versions", formatObjectRefs(c.Objects...))}
+		field("predicted", predicted), field("observed", observed), field("reason", c.Why), field("at", formatRecordingTime(c.AtSec)),
+		field("source", strings.Join(c.Basis, "; ")), field("object versions", formatObjectRefs(c.Objects...))}
 	text := xmlLines(append(parts, disagreementLines(v, c.ID)...)...)
-	summary := fmt.Sprintf("predicted %s, observed %s", c.Predicted, c.Observed)
-	return statusCase(v, c.Status, v.Gate.Claims, claimWord(c, v.Gate), summary, c.Why, text)
+	summary := fmt.Sprintf("%s: predicted %s, observed %s", c.Name(), predicted, observed)
+	return statusCase(v, c.Status, v.Gate.FailsOnClaims(), claimWord(c, v.Gate), summary, c.Why, text)
 }
 
 func guardCase(v judge.Verdict, g judge.GuardResult) junitCase {
+	limit, worst := FormatValue(g.Limit, g.Unit), FormatOptional(g.Worst, g.Unit)
 	text := xmlLines(g.Sentence,
-		field("limit", number(g.Limit)), field("predicted worst", optional(g.PredictedWorst)), field("observed worst", optional(g.Worst)),
-		field("above for", formatSeconds(g.SecondsAboveLimit)), field("why", g.Why), field("at", formatRecordingTime(g.AtSec)),
-		field("meaning", guardMeaning(g, v.Gate)),
-		field("basis", strings.Join(g.Basis, "; ")), field("object versions", formatObjectRefs(g.Objects...)))
-	summary := fmt.Sprintf("limit %s, predicted worst %s, observed worst %s", number(g.Limit), optional(g.PredictedWorst), optional(g.Worst))
-	label := guardWord(g)
-	if g.Status == judge.StatusBroken && v.Gate.Guards == "report" {
-		label += " (reported only)"
+		field("limit", limit), field("predicted worst", FormatOptional(g.PredictedWorst, g.Unit)), field("observed worst", worst),
+		field("time above the limit", formatSeconds(g.SecondsAboveLimit)), field("reason", g.Why), field("at", formatRecordingTime(g.AtSec)),
+		field("source", strings.Join(g.Basis, "; ")), field("object versions", formatObjectRefs(g.Objects...)))
+	summary := fmt.Sprintf("%s: observed %s, limit %s", g.Name(), worst, limit)
+	if g.Impact != "" {
+		summary = fmt.Sprintf("%s: %s %s (%s)", v.Workload, v.Event, g.Impact, summary)
 	}
-	return statusCase(v, g.Status, v.Gate.Guards, label, summary, g.Why, text)
+	label := guardWord(g)
+	if g.Status == judge.StatusBroken && !v.Gate.FailsOnGuards() {
+		label += "; this fails the run only with --fail-on unsafe or any"
+	}
+	return statusCase(v, g.Status, v.Gate.FailsOnGuards(), label, summary, g.Why, text)
 }
 
 // statusCase converts the status of a prediction or safety check to a JUnit test case. In an
 // invalid run every case is an error, because its results mean nothing.
-func statusCase(v judge.Verdict, s judge.Status, gate, label, summary, why, text string) junitCase {
+func statusCase(v judge.Verdict, s judge.Status, fails bool, label, summary, why, text string) junitCase {
 	switch {
+	case v.StoppedDeliberately:
+		return junitCase{Error: &junitMessage{"the run is incomplete: " + firstReason(v.Reasons), "invalid", label + "\n" + text}}
 	case v.Outcome == judge.Invalid:
 		return junitCase{Error: &junitMessage{"the run is invalid: " + firstReason(v.Reasons), "invalid", label + "\n" + text}}
 	case s == judge.Inconclusive:
 		return junitCase{Error: &junitMessage{why, "inconclusive", text}}
-	case s == judge.StatusBroken && gate != "report":
+	case s == judge.StatusBroken && fails:
 		return junitCase{Failure: &junitMessage{summary, "broken", text}}
 	}
 	return junitCase{SystemOut: &junitText{label + "\n" + text}}
@@ -247,7 +254,7 @@ func formatRecordingTime(sec *float64) string {
 	if sec == nil {
 		return ""
 	}
-	return formatSeconds(*sec) + " of the recording"
+	return formatSeconds(*sec) + " into the recording"
 }
 
 // xmlLines joins the non-empty parts with newlines. It replaces the characters that XML forbids,

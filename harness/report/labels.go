@@ -2,9 +2,12 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/recording"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // tally counts how many of a run's checks held, broke or were inconclusive.
@@ -50,35 +53,58 @@ func whyTitle(v judge.Verdict) string {
 	return "Why the run is " + string(v.Outcome)
 }
 
-// claimWord returns the status label of a prediction. It adds "(reported only)" if the prediction
-// failed but the drill is configured not to fail on that.
+// The labels of claim and guard results. Upper case marks those that need attention.
+const (
+	labelOK       = "ok"
+	labelWrong    = "WRONG"
+	labelExceeded = "EXCEEDED"
+)
+
+// claimWord returns the label of a claim's result.
 func claimWord(c judge.ClaimResult, gate judge.Gate) string {
-	if c.Status == judge.StatusBroken && gate.Claims == "report" {
-		return word(c.Status) + " (reported only)"
+	switch {
+	case c.Status == judge.StatusHeld:
+		return labelOK
+	case c.Status != judge.StatusBroken:
+		return word(c.Status)
+	case !gate.FailsOnClaims():
+		return labelWrong + " (does not fail the run)"
 	}
-	return word(c.Status)
+	return labelWrong
 }
 
-// guardWord returns the status label of a safety limit, including whether the model predicted that
-// result.
+// guardWord returns the label of a guard's result, including whether the model predicted it.
 func guardWord(g judge.GuardResult) string {
-	if g.PredictedWorst == nil || g.Worst == nil {
-		return word(g.Status)
-	}
-	foreseen := *g.PredictedWorst > g.Limit
+	known := g.PredictedWorst != nil && g.Worst != nil
 	switch {
-	case g.Status == judge.StatusHeld && foreseen:
-		return "HELD (predicted to break)"
+	case g.Status == judge.StatusHeld && known && *g.PredictedWorst > g.Limit:
+		return labelOK + " (predicted unsafe)"
+	case g.Status == judge.StatusHeld:
+		return labelOK
 	case g.Status != judge.StatusBroken:
 		return word(g.Status)
+	case !known:
+		return labelExceeded
 	case asPredicted(g):
-		return "BROKEN (as predicted)"
-	case !foreseen:
-		return "BROKEN (predicted safe)"
+		return labelExceeded + " (as predicted)"
+	case brokeUnexpectedly(g):
+		return labelExceeded + " (predicted safe)"
 	case *g.Worst > *g.PredictedWorst:
-		return "BROKEN (worse than predicted)"
+		return labelExceeded + " (worse than predicted)"
 	}
-	return "BROKEN (milder than predicted)"
+	return labelExceeded + " (milder than predicted)"
+}
+
+// guardOutcome returns the label of a guard's result with its duration, for tables that show the
+// predicted value in a column of its own.
+func guardOutcome(g judge.GuardResult) string {
+	switch {
+	case g.Status != judge.StatusBroken:
+		return guardWord(g)
+	case g.SecondsAboveLimit == 0:
+		return labelExceeded
+	}
+	return labelExceeded + " for " + FormatDuration(g.SecondsAboveLimit)
 }
 
 // asPredicted reports whether the worst value equals the predicted one. It compares formatted
@@ -87,49 +113,8 @@ func asPredicted(g judge.GuardResult) bool {
 	return g.PredictedWorst != nil && g.Worst != nil && number(*g.PredictedWorst) == number(*g.Worst)
 }
 
-// guardMeaning returns a sentence that compares an exceeded safety limit with the prediction. It
-// returns "" if the limit was not exceeded.
-func guardMeaning(g judge.GuardResult, gate judge.Gate) string {
-	if g.Status != judge.StatusBroken || g.Worst == nil {
-		return ""
-	}
-	worst, text := number(*g.Worst), ""
-	switch {
-	case g.PredictedWorst == nil:
-		text = fmt.Sprintf("worst %s is above the limit %s; the model predicts no value", worst, number(g.Limit))
-	case asPredicted(g):
-		text = fmt.Sprintf("worst %s equals the predicted %s: as the model predicts, and unsafe", worst, number(*g.PredictedWorst))
-	case *g.PredictedWorst <= g.Limit:
-		text = fmt.Sprintf("worst %s where the model predicts a safe %s", worst, number(*g.PredictedWorst))
-	default:
-		text = fmt.Sprintf("worst %s where the model predicts %s; both are unsafe", worst, number(*g.PredictedWorst))
-	}
-	if gate.Guards == "report" {
-		text += " (reported only: the gate does not count guards)"
-	}
-	return text
-}
-
-// runSentence summarizes a run in one sentence.
-func runSentence(v judge.Verdict) string {
-	claims := tallyClaims(v)
-	if v.StoppedDeliberately {
-		return "The drill was stopped deliberately, so its results are incomplete: " + firstReason(v.Reasons) + "."
-	}
-	switch v.Outcome {
-	case judge.Invalid:
-		return "The environment or the recorder failed, so the run proves nothing: " + firstReason(v.Reasons) + "."
-	case judge.OutcomeInconclusive:
-		return fmt.Sprintf("Too little was seen to tell: %s.", firstReason(v.Reasons))
-	}
-	if claims.broken > 0 {
-		return brokenClaimClause(v, claims) + guardClause(v, false)
-	}
-	if claims.all == 1 {
-		return "The one claim held" + guardClause(v, true)
-	}
-	return fmt.Sprintf("All %d claims held", claims.all) + guardClause(v, true)
-}
+// runSentence returns the sentence of a run's headline with a final period.
+func runSentence(v judge.Verdict) string { return HeadlineOf(v).Sentence + "." }
 
 func firstReason(reasons []string) string {
 	switch len(reasons) {
@@ -141,63 +126,46 @@ func firstReason(reasons []string) string {
 	return fmt.Sprintf("%s (and %d more)", strings.TrimSuffix(reasons[0], "."), len(reasons)-1)
 }
 
-// brokenClaimClause gives the predicted and observed values of the first broken claim.
-func brokenClaimClause(v judge.Verdict, t tally) string {
-	for _, c := range v.Claims {
-		if c.Status == judge.StatusBroken {
-			return fmt.Sprintf("%d of %s broke: %s was predicted as %s and observed as %s",
-				t.broken, count(t.all, "claim"), c.ID, c.Predicted, c.Observed)
-		}
-	}
-	return ""
+// claimValues returns a claim's predicted and observed values with their unit.
+func claimValues(c judge.ClaimResult) (predicted, observed string) {
+	return judge.FormatClaimValue(c.Predicted, c.DisplayUnit), judge.FormatClaimValue(c.Observed, c.DisplayUnit)
 }
 
-// everyGuardHeld ends the summary sentence of a safe run.
-const everyGuardHeld = "; every guard held."
-
-// headline returns a run's summary sentence for use in a list, without the suffix "every guard
-// held".
-func headline(v judge.Verdict) string {
-	if reported, safe := strings.CutSuffix(runSentence(v), everyGuardHeld); safe {
-		return reported + "."
-	}
-	return runSentence(v)
+// isSurprising reports whether the run contradicts the model, by a wrong claim or by an exceeded
+// limit that was predicted to hold.
+func isSurprising(v judge.Verdict) bool {
+	h := HeadlineOf(v)
+	return h.Mispredicted || h.Word == WordUnsafe && !v.StoppedDeliberately && slices.ContainsFunc(v.Guards, brokeUnexpectedly)
 }
 
-// guardClause returns the part of a run's summary sentence that is about safety limits. If several
-// were exceeded, it prefers one that was not predicted, so that the sentence never understates a
-// surprise.
-func guardClause(v judge.Verdict, claimsHeld bool) string {
-	var broken []judge.GuardResult
-	reported := 0
-	for _, g := range v.Guards {
-		if g.Status != judge.StatusBroken || g.Worst == nil {
-			continue
-		}
-		broken = append(broken, g)
-		if asPredicted(broken[reported]) && !asPredicted(g) || brokeUnexpectedly(g) && !brokeUnexpectedly(broken[reported]) {
-			reported = len(broken) - 1
-		}
-	}
-	unclear := tallyGuards(v).unclear
+// caveat returns the sentence that must directly follow a run's headline: the wrong prediction, or
+// the reason why the run is incomplete. It returns "" if there is none.
+func caveat(v judge.Verdict) string {
 	switch {
-	case len(v.Guards) == 0:
-		return "."
-	case len(broken) == 0 && unclear > 0:
-		return fmt.Sprintf("; %s could not be told.", count(unclear, "guard"))
-	case len(broken) == 0:
-		return everyGuardHeld
+	case isSurprising(v):
+		return PredictionSentence(v)
+	case v.StoppedDeliberately:
+		return "The run was " + firstReason(v.Reasons[:min(1, len(v.Reasons))]) + "."
+	case v.Outcome != judge.OutcomeInconclusive:
+		return ""
 	}
-	g := broken[reported]
-	what := fmt.Sprintf("%s reached %s against a limit of %s, for %s", g.ID, number(*g.Worst), number(g.Limit), formatSeconds(g.SecondsAboveLimit))
-	if brokeUnexpectedly(g) {
-		what += ", although the model predicted it safe"
+	for _, e := range evidenceOf(v) {
+		if e.status == judge.Inconclusive {
+			return fmt.Sprintf("Could not check %q: %s.", e.title, e.why)
+		}
 	}
-	if len(broken) > 1 {
-		what += fmt.Sprintf(" (and %s more)", count(len(broken)-1, "guard"))
+	return "Reason: " + firstReason(v.Reasons) + "."
+}
+
+// scriptedReadinessLabel marks runs whose durations depend on when simulated pods were made ready.
+const scriptedReadinessLabel = "simulated pods (scripted readiness affects durations)"
+
+// setupLine says what was tested: the main versions, the scenario, and whether the pods were simulated.
+func setupLine(v judge.Verdict) string {
+	v.Components = lists.Filter(v.Components, func(c recording.Component) bool { return c.Name != "etcd" && c.Name != "kwok" })
+	parts := append(versions(v), "scenario "+v.Scenario)
+	if HasScriptedReadiness(v) {
+		parts = append(parts, scriptedReadinessLabel)
 	}
-	if claimsHeld && asPredicted(g) {
-		return ", and what the model predicts is unsafe: " + what + "."
-	}
-	return "; " + what + "."
+	return strings.Join(parts, ", ")
 }

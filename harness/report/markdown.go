@@ -12,14 +12,17 @@ import (
 
 // WriteRunsMarkdown writes the runs for a pull request, a job summary or a committed baseline. Its
 // tables diff well line by line.
-func WriteRunsMarkdown(w io.Writer, rs []RunData) error {
+func WriteRunsMarkdown(w io.Writer, rs []RunData) error { return WritePartialRunsMarkdown(w, rs, 0) }
+
+// WritePartialRunsMarkdown is WriteRunsMarkdown for a campaign in which missing runs have no result.
+func WritePartialRunsMarkdown(w io.Writer, rs []RunData, missing int) error {
 	var b strings.Builder
-	if vs := Verdicts(rs); len(vs) > 1 {
-		markdownSummary(&b, vs)
+	if vs := Verdicts(rs); len(vs) > 1 || missing > 0 {
+		markdownSummary(&b, vs, missing)
 		markdownObserved(&b, vs)
 	}
-	for i, r := range rs {
-		if i > 0 || len(rs) > 1 {
+	for _, r := range rs {
+		if b.Len() > 0 {
 			b.WriteString("\n")
 		}
 		if len(rs) > MaxDetailedRuns { // too slow for many runs: it repeats the prediction dozens of times
@@ -31,39 +34,38 @@ func WriteRunsMarkdown(w io.Writer, rs []RunData) error {
 	return err
 }
 
-func markdownSummary(b *strings.Builder, vs []judge.Verdict) {
-	fmt.Fprintf(b, "# %s\n\n", FormatRunTotals(vs))
-	markdownRow(b, "Outcome", "Safety", "Scenario", "Cell", "Repetition", "Claims held", "Guards held")
-	markdownRow(b, "---", "---", "---", "---", "---:", "---:", "---:")
+func markdownSummary(b *strings.Builder, vs []judge.Verdict, missing int) {
+	head := overviewOf(vs, missing)
+	fmt.Fprintf(b, "# %s: %s\n", head.label, md(head.sentence))
+	if len(vs) == 0 {
+		return
+	}
+	fmt.Fprintf(b, "\n%s\n\n", md(strings.Join(head.details, " ")))
+	markdownRow(b, "Result", "Cell", "Repetition", "What happened", "Claims matched")
+	markdownRow(b, "---", "---", "---:", "---", "---:")
 	for _, v := range vs {
-		a, c, g := ResultLabelsOf(v), tallyClaims(v), tallyGuards(v)
-		markdownRow(b, markdownLabel(a.Predicted), markdownLabel(a.SafetyLabel), md(v.Scenario), md(v.Cell), fmt.Sprint(v.Repetition),
-			fmt.Sprintf("%d of %d", c.held, c.all), fmt.Sprintf("%d of %d", g.held, g.all))
+		h, c := HeadlineOf(v), tallyClaims(v)
+		label := h.Label()
+		if needsAttention(v) {
+			label = "**" + label + "**"
+		}
+		markdownRow(b, label, md(v.Cell), fmt.Sprint(v.Repetition), md(h.Sentence), fmt.Sprintf("%d of %d", c.held, c.all))
 	}
-}
-
-// markdownLabel formats a result label for a Markdown table. All labels except "as predicted" and
-// "safe" are bold.
-func markdownLabel(word string) string {
-	switch word {
-	case "":
-		return "-"
-	case predicted, safe:
-		return strings.ToUpper(word)
-	}
-	return "**" + strings.ToUpper(word) + "**"
 }
 
 func markdownRun(b *strings.Builder, r RunData) {
 	v := r.Verdict
-	fmt.Fprintf(b, "## %s: %s\n\n%s\n\n", ResultLabelsOf(v), md(v.Cell), md(runSentence(v)))
-	fmt.Fprintf(b, "- Cell: %s\n- Versions: %s\n- Model: %s\n- Fidelity: %s\n",
-		md(runName(v)), md(strings.Join(versions(v), ", ")), md(v.Model), md(fidelity(v)))
+	h := HeadlineOf(v)
+	fmt.Fprintf(b, "## %s: %s\n\n", h.Label(), md(h.Sentence))
+	if text := strings.Join(lists.Unique([]string{caveat(v), PredictionSentence(v)}), " "); text != "" {
+		fmt.Fprintf(b, "%s\n\n", md(strings.TrimSpace(text)))
+	}
+	fmt.Fprintf(b, "- Tested: %s\n- Cell: %s\n- Model: %s\n- Cluster: %s\n", md(setupLine(v)), md(runName(v)), md(v.Model), md(fidelity(v)))
 	if len(r.ChangedParams) > 0 {
 		fmt.Fprintf(b, "- Parameters changed: %s\n", md(strings.Join(r.ChangedParams, " ")))
 	}
 	for _, e := range sourceEdits(v) {
-		fmt.Fprintf(b, "- Edited before building: %s\n", md(e))
+		fmt.Fprintf(b, "- Source edited before building: %s\n", md(e))
 	}
 	for _, n := range v.Notes {
 		fmt.Fprintf(b, "- Note: %s\n", md(n))
@@ -74,25 +76,39 @@ func markdownRun(b *strings.Builder, r RunData) {
 			fmt.Fprintf(b, "- %s\n", md(r))
 		}
 	}
-	markdownClaims(b, v)
 	markdownGuards(b, r)
+	markdownClaims(b, v)
 	markdownTraffic(b, v)
 	markdownEvidence(b, v)
 	markdownBasis(b, v)
 	markdownBinaries(b, v)
 }
 
+// markdownClaims writes the table of claims, folded if all of them matched.
 func markdownClaims(b *strings.Builder, v judge.Verdict) {
-	if len(v.Claims) == 0 {
+	claims := tallyClaims(v)
+	if claims.all == 0 {
 		return
+	}
+	if claims.held == claims.all {
+		fmt.Fprintf(b, "\n<details><summary>Claims about the controller (%d of %d matched)</summary>\n", claims.held, claims.all)
+		defer b.WriteString("\n</details>\n")
 	}
 	b.WriteString("\n")
 	markdownRow(b, "Claim", "Predicted", "Observed", "Result")
 	markdownRow(b, "---", "---", "---", "---")
 	for _, c := range v.Claims {
-		markdownRow(b, "**"+md(c.ID)+"**: "+md(c.Sentence), md(c.Predicted), md(c.Observed),
-			boldUnlessHeld(c.Status, claimWord(c, v.Gate)))
+		predicted, observed := claimValues(c)
+		markdownRow(b, markdownName(c.Name(), c.ID, c.Sentence), md(predicted), md(observed), boldUnlessHeld(c.Status, claimWord(c, v.Gate)))
 	}
+}
+
+// markdownName formats the title, ID and statement of a claim or guard for a table cell.
+func markdownName(title, id, sentence string) string {
+	if title == id {
+		return "**" + md(id) + "**: " + md(sentence)
+	}
+	return "**" + md(title) + "** (" + md(id) + "): " + md(sentence)
 }
 
 func markdownGuards(b *strings.Builder, r RunData) {
@@ -101,16 +117,16 @@ func markdownGuards(b *strings.Builder, r RunData) {
 		return
 	}
 	b.WriteString("\n")
-	markdownRow(b, "Guard", "Limit", "Predicted worst", "Observed worst", "Above for", "Result")
-	markdownRow(b, "---", "---:", "---:", "---:", "---:", "---")
+	markdownRow(b, "Safety", "Observed", "Limit", "Predicted", "Result")
+	markdownRow(b, "---", "---:", "---:", "---:", "---")
 	for _, g := range v.Guards {
-		markdownRow(b, "**"+md(g.ID)+"**: "+md(g.Sentence), number(g.Limit), optional(g.PredictedWorst), optional(g.Worst),
-			formatSeconds(g.SecondsAboveLimit), boldUnlessHeld(g.Status, guardWord(g)))
+		markdownRow(b, markdownName(g.Name(), g.ID, g.Sentence), md(FormatOptional(g.Worst, g.Unit)), md(FormatValue(g.Limit, g.Unit)),
+			md(FormatOptional(g.PredictedWorst, g.Unit)), boldUnlessHeld(g.Status, guardOutcome(g)))
 	}
-	meanings := r.guardExplanations()
+	explanations := r.guardExplanations()
 	for _, g := range v.Guards {
-		for _, m := range meanings[g.ID] {
-			fmt.Fprintf(b, "\n> %s: %s\n", md(g.ID), md(m))
+		for _, text := range slices.Concat(g.Notes, explanations[g.ID]) {
+			fmt.Fprintf(b, "\n> %s: %s\n", md(g.Name()), md(text))
 		}
 	}
 }
@@ -123,7 +139,7 @@ func markdownTraffic(b *strings.Builder, v judge.Verdict) {
 	}
 	for _, c := range v.Claims {
 		if c.Detail != nil && len(c.Detail.Rows) > 0 {
-			fmt.Fprintf(b, "\n<details><summary>%s: %s</summary>\n\n", md(c.ID), md(c.Detail.Title))
+			fmt.Fprintf(b, "\n<details><summary>%s: %s</summary>\n\n", md(c.Name()), md(c.Detail.Title))
 			markdownTable(b, *c.Detail)
 			b.WriteString("\n</details>\n")
 		}
@@ -153,7 +169,7 @@ func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 		if e.status == judge.StatusHeld {
 			continue
 		}
-		text := fmt.Sprintf("- **%s**: %s", md(e.id), md(e.why))
+		text := fmt.Sprintf("- **%s**: %s", md(e.title), md(e.why))
 		if e.atSec != nil {
 			text += ", at " + formatRecordingTime(e.atSec)
 		}
@@ -163,7 +179,7 @@ func markdownEvidence(b *strings.Builder, v judge.Verdict) {
 		out = append(out, text)
 	}
 	if len(out) > 0 {
-		b.WriteString("\nWhat decided:\n\n" + strings.Join(out, "\n") + "\n")
+		b.WriteString("\nEvidence:\n\n" + strings.Join(out, "\n") + "\n")
 	}
 }
 
@@ -171,11 +187,11 @@ func markdownBasis(b *strings.Builder, v judge.Verdict) {
 	var out []string
 	for _, e := range evidenceOf(v) {
 		for _, s := range e.basis {
-			out = append(out, fmt.Sprintf("- %s: %s", md(e.id), md(s)))
+			out = append(out, fmt.Sprintf("- %s: %s", md(e.title), md(s)))
 		}
 	}
 	if len(out) > 0 {
-		b.WriteString("\n<details><summary>What the predictions rest on</summary>\n\n" + strings.Join(out, "\n") + "\n\n</details>\n")
+		b.WriteString("\n<details><summary>Sources of the predictions</summary>\n\n" + strings.Join(out, "\n") + "\n\n</details>\n")
 	}
 }
 

@@ -21,7 +21,7 @@ func markdownObserved(b *strings.Builder, vs []judge.Verdict) {
 
 func observedTable(b *strings.Builder, vs []judge.Verdict) {
 	ids := resultIDs(vs)
-	t := judge.Table{Head: append([]string{"Cell"}, ids...)}
+	t := judge.Table{Head: append([]string{"Cell"}, lists.Map(ids, func(id string) string { return titleOf(vs, id) })...)}
 	for _, v := range vs {
 		t.Rows = append(t.Rows, append([]string{v.Cell}, lists.Map(ids, func(id string) string { return observedValue(v, id) })...))
 	}
@@ -42,21 +42,33 @@ func resultIDs(vs []judge.Verdict) []string {
 	return append(lists.Unique(claims), lists.Unique(guards)...)
 }
 
+// titleOf returns the title of the first claim or guard with the given ID.
+func titleOf(vs []judge.Verdict, id string) string {
+	for _, v := range vs {
+		for _, e := range evidenceOf(v) {
+			if e.id == id {
+				return e.title
+			}
+		}
+	}
+	return id
+}
+
 // observedValue returns a run's observed value for a claim or guard, with the status of a claim that did
 // not hold.
 func observedValue(v judge.Verdict, id string) string {
 	for _, c := range v.Claims {
-		switch {
+		switch predicted, observed := claimValues(c); {
 		case c.ID != id:
 		case c.Status == judge.StatusHeld:
-			return c.Observed
+			return observed
 		default:
-			return fmt.Sprintf("%s (%s: %s was predicted)", c.Observed, c.Status, c.Predicted)
+			return fmt.Sprintf("%s (%s: predicted %s)", observed, claimWord(c, judge.Gate{}), predicted)
 		}
 	}
 	for _, g := range v.Guards {
 		if g.ID == id {
-			return fmt.Sprintf("worst %s, above %s for %s", optional(g.Worst), number(g.Limit), formatSeconds(g.SecondsAboveLimit))
+			return fmt.Sprintf("%s (limit %s, %s)", FormatOptional(g.Worst, g.Unit), FormatValue(g.Limit, g.Unit), guardOutcome(g))
 		}
 	}
 	return "-"

@@ -22,6 +22,14 @@ func NewPrinter(w io.Writer, width int) *Printer {
 	return &Printer{textWriter{w: w, o: TextOptions{Width: width}}}
 }
 
+// SetColor turns colour on or off. It is off by default.
+func (p *Printer) SetColor(on bool) { p.t.o.Color = on }
+
+// PrintHeadline writes a result's label and first sentence, followed by indented details.
+func (p *Printer) PrintHeadline(label, sentence string, details ...string) {
+	p.t.lead(label, sentence, details...)
+}
+
 // PrintParagraph writes lead and then a paragraph with a hanging indent.
 func (p *Printer) PrintParagraph(lead, text string) {
 	if text = Sanitize(text); utf8.RuneCountInString(lead+text) <= p.t.o.Width {

@@ -31,20 +31,19 @@ type RunData struct {
 	DecisiveParams func() []judge.DecisiveParam
 }
 
-// guardExplanations returns sentences for each safety limit, keyed by its ID, that explain the
-// result and name the parameter changes that would reverse it.
+// guardExplanations returns sentences for each safety limit, keyed by its ID, that name the
+// parameter changes that would reverse its result.
 func (r RunData) guardExplanations() map[string][]string {
 	out := map[string][]string{}
-	for _, g := range r.Verdict.Guards {
-		if m := guardMeaning(g, r.Verdict.Gate); m != "" {
-			out[g.ID] = append(out[g.ID], m)
-		}
-	}
-	if r.DecisiveParams == nil || len(r.Verdict.Guards) == 0 {
+	if r.DecisiveParams == nil {
 		return out
 	}
-	for _, t := range r.DecisiveParams() {
-		out[t.Guard] = append(out[t.Guard], t.String())
+	for _, g := range r.Verdict.Guards {
+		for _, t := range r.DecisiveParams() {
+			if t.Guard == g.ID {
+				out[g.ID] = append(out[g.ID], t.Describe(g.Unit))
+			}
+		}
 	}
 	return out
 }
@@ -110,7 +109,7 @@ func sourceEdits(v judge.Verdict) []string {
 func fidelity(v judge.Verdict) string {
 	switch {
 	case v.Cluster.Fidelity == "":
-		return v.Cluster.Provider + ": nothing is said about its fidelity"
+		return v.Cluster.Provider + ": the recording does not say which parts were simulated"
 	case v.Cluster.Provider == "":
 		return v.Cluster.Fidelity
 	}
@@ -128,7 +127,7 @@ func formatObjectRefs(refs ...string) string {
 	var out []string
 	for ref := range strings.SplitSeq(strings.Join(refs, ", "), ", ") {
 		if resource, none := strings.CutPrefix(ref, "no "); none {
-			ref = "no object of " + resource + " yet"
+			ref = "no " + resource + " object yet"
 		}
 		out = append(out, ref)
 	}
@@ -143,21 +142,21 @@ func Verdicts(runs []RunData) []judge.Verdict {
 // evidence is the result of one check in a run, with the data that supports it. It unifies
 // judge.ClaimResult (a prediction) and judge.GuardResult (a safety limit).
 type evidence struct {
-	kind, id, sentence, why string
-	status                  judge.Status
-	atSec                   *float64
-	objects, basis          []string
-	samples                 int
+	kind, id, title, sentence, why string
+	status                         judge.Status
+	atSec                          *float64
+	objects, basis                 []string
+	samples                        int
 }
 
 // evidenceOf returns the results of a verdict's claims, followed by those of its guards.
 func evidenceOf(v judge.Verdict) []evidence {
 	var out []evidence
 	for _, c := range v.Claims {
-		out = append(out, evidence{"claim", c.ID, c.Sentence, c.Why, c.Status, c.AtSec, c.Objects, c.Basis, c.Samples})
+		out = append(out, evidence{"claim", c.ID, c.Name(), c.Sentence, c.Why, c.Status, c.AtSec, c.Objects, c.Basis, c.Samples})
 	}
 	for _, g := range v.Guards {
-		out = append(out, evidence{"guard", g.ID, g.Sentence, g.Why, g.Status, g.AtSec, g.Objects, g.Basis, g.Samples})
+		out = append(out, evidence{"guard", g.ID, g.Name(), g.Sentence, g.Why, g.Status, g.AtSec, g.Objects, g.Basis, g.Samples})
 	}
 	return out
 }

@@ -23,22 +23,22 @@ func TestGuardLabelShowsPrediction(t *testing.T) {
 		guard judge.GuardResult
 		want  string
 	}{
-		"held":              {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1)}, "HELD"},
-		"held as predicted": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), PredictedWorst: pointerTo(1)}, "HELD"},
+		"held":              {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1)}, "ok"},
+		"held as predicted": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), PredictedWorst: pointerTo(1)}, "ok"},
 		"predicted to break": {judge.GuardResult{Status: judge.StatusHeld, Limit: 1.5, Worst: pointerTo(1), PredictedWorst: pointerTo(20)},
-			"HELD (predicted to break)"},
-		"no prediction": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20)}, "BROKEN"},
+			"ok (predicted unsafe)"},
+		"no prediction": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20)}, "EXCEEDED"},
 		"as predicted": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(20), PredictedWorst: pointerTo(20)},
-			"BROKEN (as predicted)"},
+			"EXCEEDED (as predicted)"},
 		"equal but for digits": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(6.666666666666667),
 			PredictedWorst: pointerTo(20.0 / 3)},
-			"BROKEN (as predicted)"},
+			"EXCEEDED (as predicted)"},
 		"worse": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(21), PredictedWorst: pointerTo(20)},
-			"BROKEN (worse than predicted)"},
+			"EXCEEDED (worse than predicted)"},
 		"milder": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), PredictedWorst: pointerTo(20)},
-			"BROKEN (milder than predicted)"},
+			"EXCEEDED (milder than predicted)"},
 		"predicted safe": {judge.GuardResult{Status: judge.StatusBroken, Limit: 1.5, Worst: pointerTo(2), PredictedWorst: pointerTo(1)},
-			"BROKEN (predicted safe)"},
+			"EXCEEDED (predicted safe)"},
 		"nothing seen": {judge.GuardResult{Status: judge.Inconclusive, Limit: 1.5, PredictedWorst: pointerTo(20)}, "INCONCLUSIVE"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -49,62 +49,51 @@ func TestGuardLabelShowsPrediction(t *testing.T) {
 	}
 }
 
-func TestRunSentenceForEachOutcome(t *testing.T) {
-	noClaim := judge.Verdict{Outcome: judge.OutcomeInconclusive, Reasons: []string{"the prediction makes no claim"}}
+func TestHeadlineSentence(t *testing.T) {
+	guard := func(impact string, predicted, worst float64) judge.GuardResult {
+		return judge.GuardResult{ID: "overload", Unit: "x", Impact: impact, Limit: 1, PredictedWorst: &predicted, Worst: &worst,
+			SecondsAboveLimit: 2, Status: judge.StatusBroken}
+	}
+	foreseen, surprise := guard("overloaded a pod", 20, 20), guard("failed requests", 0, 35)
 	for name, c := range map[string]struct {
-		verdict judge.Verdict
-		want    string
+		guards []judge.GuardResult
+		want   string
 	}{
-		"pass": {passing(t).Verdict,
-			"All 7 claims held, and what the model predicts is unsafe: overload reached 20 against a limit of 1.5, for 19 s."},
-		"fail": {failing(t).Verdict,
-			"1 of 7 claims broke: weights was predicted as 0 → 100 → 0 and observed as 0 → 100 → 50 → 0; overload reached 20 against a limit of 1.5, for 19 s."},
-		"inconclusive": {inconclusive(t).Verdict,
-			"Too little was seen to tell: claim weights: the watch of virtualservices.networking.istio.io was cut from 13.200 s to 17.900 s (410 Gone, listed anew), which could hide a change (and 2 more)."},
-		"invalid": {invalid(t).Verdict,
-			"The environment or the recorder failed, so the run proves nothing: kube-apiserver at 19.700 s: exited with status 2: etcdserver: mvcc: database space exceeded."},
-		"no claim": {noClaim, "Too little was seen to tell: the prediction makes no claim."},
+		"one limit":       {[]judge.GuardResult{foreseen}, "overloaded a pod for 2 s"},
+		"surprise second": {[]judge.GuardResult{foreseen, surprise}, "failed requests for 2 s and exceeded 1 more limit"},
+		"surprise first":  {[]judge.GuardResult{surprise, foreseen}, "failed requests for 2 s and exceeded 1 more limit"},
+		"stored verdict":  {[]judge.GuardResult{guard("", 20, 20)}, `exceeded the limit on "overload" (20x, limit 1x) for 2 s`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := runSentence(c.verdict); got != c.want {
-				t.Errorf("got  %s\nwant %s", got, c.want)
+			got := HeadlineOf(judge.Verdict{Cell: "cell", Guards: c.guards}).Sentence
+			if want := "cell: the run " + c.want; got != want {
+				t.Errorf("got  %s\nwant %s", got, want)
 			}
 		})
 	}
 }
 
-func TestHeadlinePrefersUnpredictedGuard(t *testing.T) {
-	guard := func(id string, expected, worst float64) judge.GuardResult {
-		return judge.GuardResult{ID: id, Limit: 1, PredictedWorst: &expected, Worst: &worst, SecondsAboveLimit: 2, Status: judge.StatusBroken}
-	}
-	foreseen, worse := guard("overload", 20, 20), guard("errors", 0, 35)
-	for name, c := range map[string]struct {
-		guards []judge.GuardResult
+func TestPredictedHeadlineIsNeverPlainlySafe(t *testing.T) {
+	low, high, unknown := judge.Guard{Limit: 1, PredictedWorst: new(1.0)}, judge.Guard{Limit: 1, PredictedWorst: new(2.0)}, judge.Guard{}
+	for _, c := range []struct {
+		guards []judge.Guard
 		want   string
 	}{
-		"one foreseen": {[]judge.GuardResult{foreseen},
-			", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s."},
-		"two foreseen": {[]judge.GuardResult{foreseen, guard("sizes", 3, 3)},
-			", and what the model predicts is unsafe: overload reached 20 against a limit of 1, for 2 s (and 1 guard more)."},
-		"the second": {[]judge.GuardResult{foreseen, worse},
-			"; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
-		"the first": {[]judge.GuardResult{worse, foreseen},
-			"; errors reached 35 against a limit of 1, for 2 s, although the model predicted it safe (and 1 guard more)."},
+		{nil, "PREDICTION"}, {[]judge.Guard{unknown}, "PREDICTION"}, {[]judge.Guard{low, unknown}, "PREDICTION"},
+		{[]judge.Guard{low}, "PREDICTED SAFE"}, {[]judge.Guard{low, unknown, high}, "PREDICTED UNSAFE"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			if got := guardClause(judge.Verdict{Guards: c.guards}, true); got != c.want {
-				t.Errorf("got  %s\nwant %s", got, c.want)
-			}
-		})
+		if label, sentence := PredictedHeadline(judge.Prediction{Guards: c.guards}); label != c.want {
+			t.Errorf("got %s  %s, want %s", label, sentence, c.want)
+		}
 	}
 }
 
 func TestObjectRefsAreDeduplicated(t *testing.T) {
 	for want, refs := range map[string][]string{
-		"":                                  nil,
-		"replicasets.apps/d-1@7, pods/p@9":  {"replicasets.apps/d-1@7", "pods/p@9"},
-		"no object of replicasets.apps yet": {"no replicasets.apps, no replicasets.apps"},
-		"pods/p@9, no object of deployments.apps yet": {"pods/p@9, no deployments.apps", "pods/p@9"},
+		"":                                 nil,
+		"replicasets.apps/d-1@7, pods/p@9": {"replicasets.apps/d-1@7", "pods/p@9"},
+		"no replicasets.apps object yet":   {"no replicasets.apps, no replicasets.apps"},
+		"pods/p@9, no deployments.apps object yet": {"pods/p@9, no deployments.apps", "pods/p@9"},
 	} {
 		if got := formatObjectRefs(refs...); got != want {
 			t.Errorf("%q: got %q, want %q", refs, got, want)
@@ -133,18 +122,14 @@ func TestReadableFormatsShowChangedParams(t *testing.T) {
 }
 
 func TestManyRunsAreSummarized(t *testing.T) {
-	count := func(o TextOptions) (blocks, fidelities int) {
+	for verbose, want := range map[bool]int{false: 5, true: 6} {
 		var b bytes.Buffer
-		if err := WriteRunsText(&b, many(t), o); err != nil {
+		if err := WriteRunsText(&b, many(t), TextOptions{Verbose: verbose}); err != nil {
 			t.Fatal(err)
 		}
-		return strings.Count(b.String(), "\n  recorded  "), strings.Count(b.String(), "fidelity  ")
-	}
-	if blocks, fidelities := count(TextOptions{}); blocks != 5 || fidelities != 1 {
-		t.Errorf("%d runs in full with %d fidelities, want 5 of 6 and 1", blocks, fidelities)
-	}
-	if blocks, fidelities := count(TextOptions{Verbose: true}); blocks != 6 || fidelities != 1 {
-		t.Errorf("verbose: %d runs in full with %d fidelities, want 6 and 1", blocks, fidelities)
+		if got := strings.Count(b.String(), ", scenario "); got != want {
+			t.Errorf("verbose %t: %d of 6 runs are printed in full, want %d", verbose, got, want)
+		}
 	}
 }
 
@@ -313,7 +298,7 @@ func readJUnit(t *testing.T, vs ...judge.Verdict) (out junitSuites) {
 func TestJUnitShowsBrokenReportOnlyGuard(t *testing.T) {
 	for _, c := range readJUnit(t, passing(t).Verdict).Suites[0].Cases {
 		if strings.HasPrefix(c.Name, "guard overload") {
-			if c.SystemOut == nil || !strings.HasPrefix(c.SystemOut.Text, "BROKEN (as predicted) (reported only)") {
+			if c.SystemOut == nil || !strings.HasPrefix(c.SystemOut.Text, "EXCEEDED (as predicted) (reported only)") {
 				t.Errorf("system-out is %v", c.SystemOut)
 			}
 			return

@@ -33,8 +33,7 @@ func predictionLabels() []string {
 }
 
 // ResultLabelsOf derives a run's two result labels from its verdict. An invalid run has no safety
-// label. An inconclusive or stopped run can be unsafe but never safe. Exceeding a limit that was
-// predicted to hold counts as a wrong prediction.
+// label. An inconclusive or stopped run can be unsafe but never safe.
 func ResultLabelsOf(v judge.Verdict) RunResultLabels {
 	claims, guards := tallyClaims(v), tallyGuards(v)
 	out := RunResultLabels{Predicted: predicted}
@@ -45,7 +44,7 @@ func ResultLabelsOf(v judge.Verdict) RunResultLabels {
 		return RunResultLabels{Predicted: string(judge.Invalid)}
 	case v.Outcome == judge.OutcomeInconclusive:
 		out.Predicted = string(judge.OutcomeInconclusive)
-	case claims.broken > 0, slices.ContainsFunc(v.Guards, brokeUnexpectedly), v.Outcome == judge.Fail && guards.broken == 0:
+	case claims.broken > 0, v.Outcome == judge.Fail && guards.broken == 0:
 		out.Predicted = unpredicted
 	case claims.unclear > 0:
 		out.Predicted = string(judge.OutcomeInconclusive)
@@ -96,12 +95,6 @@ func combineSummaries(of []RunResultLabels) RunResultLabels {
 	return out
 }
 
-// FormatRunTotals counts runs by result: "3 runs as predicted, 2 of them unsafe".
-func FormatRunTotals(vs []judge.Verdict) string {
-	first, second := totals("run", lists.Map(vs, ResultLabelsOf))
-	return first + second
-}
-
 // totals returns the two halves of a summary line: how many runs matched their prediction, and how
 // many were safe.
 func totals(noun string, of []RunResultLabels) (first, second string) {
@@ -134,6 +127,6 @@ func safetyTotals(of []RunResultLabels, lead, them string) string {
 	case bad > 0:
 		return fmt.Sprintf("%s%d of %s unsafe", lead, bad, them)
 	default:
-		return fmt.Sprintf("%s%d of %s safe, %d not told", lead, good, them, len(of)-good)
+		return fmt.Sprintf("%s%d of %s safe, %d unknown", lead, good, them, len(of)-good)
 	}
 }

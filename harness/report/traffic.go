@@ -45,12 +45,12 @@ func measureTitle(m judge.TrafficMeasureResult, what string) string {
 }
 
 func periodTable(m judge.TrafficMeasureResult) judge.Table {
-	t := judge.Table{Title: measureTitle(m, "requests"), Head: []string{"period", "for", "due", "answered", "failed"}}
+	t := judge.Table{Title: measureTitle(m, "requests"), Head: []string{"period", "duration", "scheduled", "succeeded", "failed"}}
 	versions := versionsOf(m)
 	for _, version := range versions {
-		t.Head = append(t.Head, "by "+version)
+		t.Head = append(t.Head, "share of "+version)
 	}
-	t.Head = append(t.Head, "p50 / p90 / p99 / max, ms")
+	t.Head = append(t.Head, "p50 / p90 / p99 / max (ms)")
 	for _, p := range m.Periods {
 		row := []string{withNote(p.Name, p.Note), formatSeconds(p.Seconds),
 			groupThousands(p.ScheduledRequests), groupThousands(p.Served), failures(p)}
@@ -130,7 +130,7 @@ func podTable(m judge.TrafficMeasureResult) judge.Table {
 
 func delayTable(m judge.TrafficMeasureResult) judge.Table {
 	t := judge.Table{Title: measureTitle(m, "delays"),
-		Head: []string{"delay", "changes", "measured", "min", "median", "max", "too long by up to"}}
+		Head: []string{"delay", "changes", "measured", "min", "median", "max", "max overestimate"}}
 	for _, d := range m.Delays {
 		row := []string{withNote(d.Name, d.Note), strconv.Itoa(d.WeightChanges), strconv.Itoa(d.MeasuredChanges)}
 		for _, s := range []float64{d.Min, d.Median, d.Max, d.MaxOverestimateSec} {
@@ -148,8 +148,8 @@ func delayTable(m judge.TrafficMeasureResult) judge.Table {
 // disagreementTable lists the periods in which weights and responses did not match.
 func disagreementTable(v judge.Verdict) judge.Table {
 	return judge.Table{
-		Title: "Three-way check: status, VirtualService, istiod, answers",
-		Head:  []string{"from", "for", "status", "VirtualService", "istiod", "answered", "cause"},
+		Title: "Canary weight mismatches between Rollout status, VirtualService, istiod and responses",
+		Head:  []string{"start", "duration", "status", "VirtualService", "istiod", "responses", "cause"},
 		Rows:  lists.Map(v.Disagreements, disagreementRow),
 	}
 }
@@ -157,7 +157,7 @@ func disagreementTable(v judge.Verdict) judge.Table {
 func disagreementRow(d judge.Disagreement) []string {
 	lasted, cause := formatSeconds(d.DurationSec), d.Cause
 	if d.Ongoing {
-		lasted += ", to the end"
+		lasted += ", until the end"
 	}
 	if !d.Explained {
 		cause = strings.ToUpper(cause)
@@ -171,7 +171,7 @@ func disagreementRow(d judge.Disagreement) []string {
 func formatDeliveredWeight(d judge.Disagreement) string {
 	text := weight(d.DeliveredWeight)
 	if d.IntendedWeight != nil && (d.DeliveredWeight == nil || *d.IntendedWeight != *d.DeliveredWeight) {
-		text += " (meant: " + weight(d.IntendedWeight) + ")"
+		text += " (intended: " + weight(d.IntendedWeight) + ")"
 	}
 	return text
 }

@@ -254,7 +254,7 @@ func TestFindDecisiveParams(t *testing.T) {
 			}
 			var got []string
 			for _, turn := range scenario.FindDecisiveParams(leaky, &c.params, scenario.PredictionInput{}, now) {
-				got = append(got, turn.String())
+				got = append(got, turn.Describe(""))
 			}
 			if !reflect.DeepEqual(got, c.want) {
 				t.Errorf("got %q\nwant %q", got, c.want)

@@ -7,10 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-
-	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
@@ -196,26 +193,13 @@ func checkRun(dir engine.RunDir) (run *CompletedRun, again string, err error) {
 	if err != nil {
 		return nil, fmt.Sprintf("its recording cannot be judged: %v", err), nil
 	}
-	if !sameResults(v, r.Verdict) {
+	if !v.HasSameResults(r.Verdict) {
 		return nil, "", &verdictChangedError{dir}
 	}
 	if err := completeReports(dir, r); err != nil {
 		return nil, "", err
 	}
 	return &CompletedRun{Dir: dir, Report: withoutSeries(r)}, "", nil
-}
-
-// sameResults reports whether two verdicts on one recording agree in everything that decides a
-// result. It ignores texts, which a later release may reword.
-func sameResults(a, b judge.Verdict) bool {
-	return a.Outcome == b.Outcome && a.Gate == b.Gate && a.RecordCount == b.RecordCount &&
-		slices.EqualFunc(a.Claims, b.Claims, func(x, y judge.ClaimResult) bool {
-			return x.ID == y.ID && x.Status == y.Status && x.Samples == y.Samples
-		}) &&
-		slices.EqualFunc(a.Guards, b.Guards, func(x, y judge.GuardResult) bool {
-			return x.ID == y.ID && x.Status == y.Status && x.Limit == y.Limit && x.SecondsAboveLimit == y.SecondsAboveLimit &&
-				ptr.Equal(x.PredictedWorst, y.PredictedWorst) && ptr.Equal(x.Worst, y.Worst)
-		})
 }
 
 func withoutSeries(r report.RunData) report.RunData {

@@ -113,10 +113,10 @@ func (e *Engine) Run(ctx context.Context, cell plan.Cell, parts Artifacts, repet
 		return out, r.markUnreadable(out, err)
 	}
 	if err := WriteReports(dir, out.Run); err != nil {
-		r.progressf("%s; writing the report failed: %v", report.ResultLabelsOf(out.Run.Verdict).PlainText(), err)
+		r.progressf("%s; writing the report failed: %v", report.HeadlineOf(out.Run.Verdict).Label(), err)
 		return out, err
 	}
-	r.progressf("%s: see %s", report.ResultLabelsOf(out.Run.Verdict).PlainText(), dir.FilePath(HTMLFile))
+	r.progressf("%s: see %s", report.HeadlineOf(out.Run.Verdict).Label(), dir.FilePath(HTMLFile))
 	return out, dir.UpdateLatestSymlink()
 }
 

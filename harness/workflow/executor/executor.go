@@ -16,6 +16,7 @@ import (
 	"syscall"
 
 	"reckon.dev/reckon/drills"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/atomicfile"
 	"reckon.dev/reckon/harness/workflow/campaign"
@@ -37,6 +38,8 @@ type Options struct {
 	KeepAfterRun bool
 	// Parallel is the number of concurrent runs; 0 means the planned number.
 	Parallel int
+	// FailOn must match the campaign that is resumed, unless it is empty.
+	FailOn judge.FailOn
 	// JUnitPath is the file for Ginkgo's JUnit report. If PrintGinkgoOutput is set, Ginkgo's own output
 	// is printed.
 	JUnitPath         string
@@ -56,8 +59,9 @@ type Hooks struct {
 	// BeforeBuild is called before the components of cells are built.
 	BeforeBuild func(cells []plan.Cell)
 	// PrintResults prints a campaign's results and returns the command's error. page is the path
-	// of the campaign's HTML page, and codes are exit codes that apply to the whole campaign.
-	PrintResults func(results []suite.Result, page string, codes ...int) error
+	// of the campaign's HTML page, resumeHint says how to run what remains and may be empty, and codes
+	// are exit codes that apply to the whole campaign.
+	PrintResults func(results []suite.Result, page, resumeHint string, codes ...int) error
 	// OpenCluster connects to the trusted cluster in which a Job is to run.
 	OpenCluster func(context.Context, trust.AccessRequest) (*trust.Access, error)
 	// RequireLinux returns an error if this machine cannot run cells.
@@ -203,18 +207,17 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 		progress.PrintError(x.Stderr, "interrupted")
 		codes = append(codes, exit.CodeAborted)
 	}
-	err = x.report(x.withEarlierRuns(results), codes...)
-	x.printResumeHint(results)
-	return err
+	return x.report(results, codes...)
 }
 
-// report writes the campaign's page and prints the results.
-func (x *Executor) report(all []suite.Result, codes ...int) error {
+// report writes the campaign's page and prints the results, together with those of earlier runs.
+func (x *Executor) report(results []suite.Result, codes ...int) error {
+	all := x.withEarlierRuns(results)
 	page, err := x.writePage(all)
 	if err != nil {
-		progress.PrintError(x.Stderr, fmt.Sprintf("the campaign's page: %v", err))
+		progress.PrintError(x.Stderr, fmt.Sprintf("cannot write the campaign's HTML page: %v", err))
 	}
-	return x.hooks.PrintResults(all, page, codes...)
+	return x.hooks.PrintResults(all, page, x.resumeHint(results), codes...)
 }
 
 // writePage writes the HTML page that lists all runs, and returns its path.
@@ -256,8 +259,15 @@ func (x *Executor) withEarlierRuns(results []suite.Result) []suite.Result {
 
 // printResumeHint prints the command that resumes the campaign, if any runs remain.
 func (x *Executor) printResumeHint(results []suite.Result) {
+	if hint := x.resumeHint(results); hint != "" {
+		progress.PrintError(x.Stderr, hint)
+	}
+}
+
+// resumeHint returns a message with the command that resumes the campaign, or "" if no runs remain.
+func (x *Executor) resumeHint(results []suite.Result) string {
 	if x.campaign == nil {
-		return
+		return ""
 	}
 	left := x.campaign.RunCount() - len(x.done)
 	for _, r := range results {
@@ -266,7 +276,7 @@ func (x *Executor) printResumeHint(results []suite.Result) {
 		}
 	}
 	if left == 0 {
-		return
+		return ""
 	}
 	in := ""
 	if x.flags.ResultsDir != lookup.DefaultResultsDir {
@@ -278,8 +288,7 @@ func (x *Executor) printResumeHint(results []suite.Result) {
 	if f := x.flags; x.campaign.Job != nil && f.TrustFile != trust.DefaultFile {
 		in += " --trust " + f.TrustFile
 	}
-
-	fmt.Fprintf(x.Stderr, "reckon: %d of %d runs are left: `reckon %s --resume %s%s` goes on\n", left,
+	return fmt.Sprintf("%d of %d runs are left; continue with `reckon %s --resume %s%s`", left,
 		x.campaign.RunCount(), x.campaign.Subcommand(), x.campaign.ID, in)
 }
 
@@ -354,7 +363,7 @@ func PrintRunErrors(stderr io.Writer, results []suite.Result) {
 		}
 	}
 	if notStarted > 0 {
-		fmt.Fprintf(stderr, "reckon: %d of %d runs were not begun\n", notStarted, len(results))
+		fmt.Fprintf(stderr, "reckon: %d of %d runs were not started\n", notStarted, len(results))
 	}
 }
 
@@ -397,7 +406,7 @@ func (x *Executor) runSuite(ctx context.Context, s *suite.Suite) ([]suite.Result
 // written, for example because the disk is full.
 func FormatReportPath(dir engine.RunDir) string {
 	if _, err := os.Stat(dir.FilePath(engine.HTMLFile)); err != nil {
-		return fmt.Sprintf("report: none could be written in %s", dir)
+		return fmt.Sprintf("report: could not be written to %s", dir)
 	}
 	return "report: " + dir.FilePath(engine.HTMLFile)
 }

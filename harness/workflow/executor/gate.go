@@ -49,7 +49,7 @@ func (x *Executor) RunGateSuite(ctx context.Context, s *suite.Suite, decide func
 	}
 	all := x.withEarlierRuns(results)
 	if page, err := x.writePage(all); err != nil {
-		progress.PrintError(x.Stderr, fmt.Sprintf("the campaign's page: %v", err))
+		progress.PrintError(x.Stderr, fmt.Sprintf("cannot write the campaign's HTML page: %v", err))
 	} else {
 		x.progress.Printf("all runs: %s", page)
 	}
@@ -61,7 +61,7 @@ func (x *Executor) RunGateSuite(ctx context.Context, s *suite.Suite, decide func
 		}
 		run, err := engine.Judge(r.Outcome.Dir, engine.PredictFromHeader)
 		if err != nil {
-			return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("refused: %w", err)}
+			return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot judge the recording: %w", err)}
 		}
 		all[i].Outcome = &engine.RunResult{Dir: r.Outcome.Dir, Run: run}
 	}

@@ -23,7 +23,7 @@ func (x *Executor) openJobCluster(ctx context.Context, pods *campaign.JobSpec) (
 		return nil, err
 	}
 	if pods.Namespace == "" && len(access.Namespaces) > 1 {
-		return nil, exit.UsageError(fmt.Errorf("--namespace is missing: expected one of %s", strings.Join(access.Namespaces, ", ")))
+		return nil, exit.UsageError(fmt.Errorf("--namespace is required because several namespaces are trusted: choose one of %s", strings.Join(access.Namespaces, ", ")))
 	}
 	pods.Namespace = cmp.Or(pods.Namespace, access.Namespaces[0])
 	lacks, err := access.MissingPermissions(ctx, job.RequiredPermissions(pods.Namespace))
@@ -90,21 +90,18 @@ func (x *Executor) runInJob(ctx context.Context, access *trust.Access, left []ca
 		return &exit.Error{Code: exit.CodeInvalid, Err: err}
 	}
 	if found {
-		x.progress.Printf("%s is still there: reading its logs", j)
+		x.progress.Printf("%s already exists; reading its logs", j)
 	} else {
-		x.progress.Printf("%s: %d shards", j, len(shards))
+		x.progress.Printf("started %s with %d shards", j, len(shards))
 	}
 	in := newCollector(x, left)
 	followed := j.FollowLogs(ctx, in)
 	x.progress.SetStatusLine("")
 	codes := x.cleanUpJob(ctx, j, followed)
 	if errors.Is(followed, job.ErrUnusableImage) && len(codes) == 0 {
-		return exit.UsageError(fmt.Errorf("--image %s: %w; `reckon build --for DRILL --image FILE` makes one to push", j.Image, followed))
+		return exit.UsageError(fmt.Errorf("--image %s: %w; build an image with `reckon build --for DRILL --image FILE` and push it", j.Image, followed))
 	}
-	results := in.results()
-	err = x.report(x.withEarlierRuns(results), codes...)
-	x.printResumeHint(results)
-	return err
+	return x.report(in.results(), codes...)
 }
 
 // cleanUpJob deletes the Job, unless --keep is set or the connection to it was lost. followed is
@@ -117,9 +114,9 @@ func (x *Executor) cleanUpJob(ctx context.Context, j *job.Job, followed error) (
 	var err error
 	switch {
 	case errors.Is(followed, job.ErrConnectionLost):
-		err = fmt.Errorf("%w; %s goes on, and its logs stay for a day unless `%s` removes it", followed, j, j.DeleteCommand())
+		err = fmt.Errorf("%w; %s keeps running, and its logs are kept for a day. To delete it, run `%s`", followed, j, j.DeleteCommand())
 	case x.flags.KeepAfterRun:
-		progress.PrintError(x.Stderr, fmt.Sprintf("%s stays: `%s` removes it", j, j.DeleteCommand()))
+		progress.PrintError(x.Stderr, fmt.Sprintf("%s was kept because of --keep. To delete it, run `%s`", j, j.DeleteCommand()))
 	default:
 		err = j.Remove(ctx)
 	}

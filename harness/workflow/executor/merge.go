@@ -32,9 +32,7 @@ func (x *Executor) Merge(ctx context.Context, pieces []campaign.MergeInput, lack
 			progress.PrintError(x.Stderr, fmt.Sprintf("run %d of %s is missing", r.Repetition, r.Cell.Name))
 		}
 	}
-	err = x.report(x.withEarlierRuns(missing))
-	x.printResumeHint(missing)
-	return err
+	return x.report(missing)
 }
 
 // missingRuns returns a result with exit.ErrRunMissing for each run that is not done.

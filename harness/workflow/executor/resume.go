@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -23,6 +24,10 @@ func (x *Executor) Resume(ctx context.Context, name string) error {
 	if err != nil {
 		return exit.WrapResumeError(err)
 	}
+	if on := x.flags.FailOn; on != "" && on != c.Overrides.FailOn {
+		c.Unlock()
+		return exit.UsageError(fmt.Errorf("campaign %s was not started with --fail-on %s; omit the flag to resume with the saved setting", c.ID, on))
+	}
 	p, left, err := x.loadProgress(ctx, c, func(c *campaign.Campaign) (*plan.Plan, error) {
 		o := c.OverridesForResume()
 		if x.flags.Parallel > 0 {
@@ -36,7 +41,7 @@ func (x *Executor) Resume(ctx context.Context, name string) error {
 	}
 	if len(left) == 0 {
 		defer c.Unlock()
-		return x.report(x.withEarlierRuns(nil))
+		return x.report(nil)
 	}
 	if c.Job != nil {
 		return x.resumeInJob(ctx, left)
@@ -62,7 +67,7 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 	if err := c.CheckPlanUnchanged(p); err != nil {
 		return nil, nil, err
 	}
-	x.progress.Printf("campaign %s: judging again what is done", c.ID)
+	x.progress.Printf("campaign %s: loading the finished runs", c.ID)
 	left, err := exit.CallInterruptibly(ctx, func() (left []campaign.PendingRun, err error) {
 		x.done, left, err = c.PartitionRuns(x.flags.ResultsDir)
 		return left, err
@@ -72,12 +77,12 @@ func (x *Executor) loadProgress(ctx context.Context, c *campaign.Campaign,
 	}
 	x.setCampaign(c, left, p.Parallel)
 	if now := x.engine.ReckonVersion; c.ReckonVersion != now {
-		x.progress.Printf("reckon %s began it, this is %s: plan, answer keys and verdicts are the same", c.ReckonVersion, now)
+		x.progress.Printf("the campaign was started by reckon %s and continues with %s; its plan, predictions and results are unchanged", c.ReckonVersion, now)
 	}
 	for _, l := range left {
 		if l.RetryReason != "" {
 			why := strings.Join(strings.Fields(l.RetryReason), " ") // the reason may quote several log lines
-			x.progress.Printf("again: %s, run %d: %s", l.Cell.Name, l.Repetition, progress.Truncate(why, maxReasonLength))
+			x.progress.Printf("repeating %s, run %d: %s", l.Cell.Name, l.Repetition, progress.Truncate(why, maxReasonLength))
 		}
 	}
 	return p, left, nil

@@ -48,14 +48,14 @@ type attempt struct {
 }
 
 // errRetry marks a run that the next attempt repeats.
-var errRetry = errors.New("to be run again")
+var errRetry = errors.New("the run will be retried")
 
 func (s *attempt) runAll(ctx context.Context, left []campaign.PendingRun, parallel int) (again []campaign.PendingRun, err error) {
 	runs := suiteForRuns(left, parallel, s.run)
 	for _, c := range runs.Plan.Cells {
 		for _, r := range engine.BuildRequests(c) {
 			if !s.Builder.IsCached(r) {
-				return nil, exit.UsageError(fmt.Errorf("it lacks %s", strings.TrimSpace(r.Component+" "+r.Version)))
+				return nil, exit.UsageError(fmt.Errorf("the image does not contain %s", strings.TrimSpace(r.Component+" "+r.Version)))
 			}
 		}
 	}

@@ -146,7 +146,7 @@ func WrapBuildError(ctx context.Context, err error) error {
 
 // ErrRunMissing means that a planned run has no result, because none of the machines or pods that ran
 // the campaign returned one.
-var ErrRunMissing = errors.New("no piece has it")
+var ErrRunMissing = errors.New("no shard returned a result for this run")
 
 // WrapResumeError assigns an exit code to an error from resuming a campaign: CodeRefused if another
 // process holds the campaign or its plan has changed, otherwise the error's own code or CodeUsage.

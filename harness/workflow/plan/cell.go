@@ -89,7 +89,8 @@ func (w parsedOverrides) cell(d *drills.Drill, sc drills.Scenario, node strictya
 	axes []axis, pick []int) (Cell, error) {
 	cell := Cell{
 		Drill: d.Metadata.Name, Scenario: sc.Name, Provider: w.providerOf(d), Nodes: d.Spec.Cluster.SimulatedNodes,
-		Versions: w.baseVersions(d, s), GuardLimits: sc.GuardLimits, Gate: d.Spec.Gate, Repetitions: cmp.Or(w.Repetitions, d.Spec.Repetitions),
+		Versions: w.baseVersions(d, s), GuardLimits: sc.GuardLimits, Gate: d.Spec.Gate.WithFailOn(w.FailOn),
+		Repetitions: cmp.Or(w.Repetitions, d.Spec.Repetitions),
 	}
 	if provider, _ := cluster.Describe(cell.Provider); provider.UsesField(cluster.FieldWorkers) {
 		cell.Nodes, cell.NodeImage = d.Spec.Cluster.Workers+1, cmp.Or(w.NodeImage, d.Spec.Cluster.NodeImage)

@@ -10,6 +10,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/toolchain"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -38,6 +39,9 @@ type Overrides struct {
 	NodeImage         string `json:"nodeImage,omitempty"`
 	Repetitions       int    `json:"repeat,omitempty"`   // 0 uses the drill's value
 	Parallel          int    `json:"parallel,omitempty"` // 0 uses the drill's value
+	// FailOn replaces the drill's gate. It is recorded with each run, so that resumed, merged and
+	// re-judged runs keep it.
+	FailOn judge.FailOn `json:"failOn,omitempty"`
 	// DefaultKubernetes replaces the built-in default version, which applies where neither the
 	// drill nor a flag names one. A resumed campaign sets it to the version that it began with.
 	DefaultKubernetes string `json:"-"`

@@ -136,7 +136,7 @@ func (s *Printer) Update(e toolchain.BuildEvent) {
 	name := e.Component + " " + e.Version
 	switch e.Phase {
 	case toolchain.PhaseTrustOnFirstUse:
-		s.print("build %s: trusted at first use: %s", name, e.CurrentItem)
+		s.print("build %s: no checksum is pinned, so the first download is trusted: %s", name, e.CurrentItem)
 	case toolchain.PhaseRetry:
 		s.print("build %s: %s", name, e.CurrentItem)
 	case toolchain.PhaseFallback:

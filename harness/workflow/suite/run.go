@@ -26,10 +26,10 @@ type Options struct {
 // CheckFilters validates the filters up front, because Ginkgo exits the process on an invalid one.
 func CheckFilters(labels, versions string) error {
 	if _, err := types.ParseLabelFilter(labels); err != nil {
-		return fmt.Errorf("--label-filter: %q is no label filter; labels such as rollback-window or argo-rollouts-v1.8.2 are joined with &&, ||, ! and ( )", labels)
+		return fmt.Errorf("--label-filter: invalid filter %q; combine labels such as rollback-window or argo-rollouts-v1.8.2 with &&, ||, ! and ( )", labels)
 	}
 	if _, err := types.ParseSemVerFilter(versions); err != nil {
-		return fmt.Errorf("--sem-ver-filter: %q is no version filter, expected one such as argo-rollouts=1.8.2", versions)
+		return fmt.Errorf("--sem-ver-filter: invalid filter %q; expected COMPONENT=VERSION, such as argo-rollouts=1.8.2", versions)
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func (s *Suite) specTimeout() time.Duration {
 
 func spec(ctx ginkgo.SpecContext, runs *Scheduler, cell plan.Cell) {
 	if runs.otherShards[cell.Name] {
-		ginkgo.Skip("another machine runs it")
+		ginkgo.Skip("the cell belongs to another shard")
 	}
 	results := runs.wait(ctx, cell)
 	for _, r := range results {

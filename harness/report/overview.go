@@ -1,0 +1,84 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// worstRun returns the verdict that needs the most attention. vs must not be empty.
+func worstRun(vs []judge.Verdict) judge.Verdict {
+	rank := func(v judge.Verdict) int {
+		if isSurprising(v) {
+			return 2 * HeadlineOf(v).Rank()
+		}
+		return 2*HeadlineOf(v).Rank() + 1
+	}
+	return slices.MinFunc(vs, func(a, b judge.Verdict) int { return rank(a) - rank(b) })
+}
+
+// FormatRunTotals counts runs by result: "3 runs: 2 unsafe, 1 safe; all as predicted".
+func FormatRunTotals(vs []judge.Verdict) string {
+	if len(vs) == 0 {
+		return "0 runs"
+	}
+	headlines := lists.Map(vs, HeadlineOf)
+	var parts []string
+	for _, w := range wordsWorstFirst {
+		if n := lists.Count(headlines, func(h Headline) bool { return h.Word == w }); n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, strings.ToLower(string(w))))
+		}
+	}
+	text := count(len(vs), "run") + ": " + strings.Join(parts, ", ")
+	if n := lists.Count(headlines, func(h Headline) bool { return h.Mispredicted }); n > 0 {
+		return fmt.Sprintf("%s; %d not as predicted", text, n)
+	}
+	if n := lists.Count(vs, isSurprising); n > 0 {
+		return fmt.Sprintf("%s; %d exceeded a limit that was predicted to hold", text, n)
+	}
+	if slices.ContainsFunc(vs, func(v judge.Verdict) bool { return ResultLabelsOf(v).Predicted != predicted }) {
+		return text
+	}
+	return text + "; all as predicted"
+}
+
+// overview is the start of the output for several runs, or for runs of which some have no result.
+type overview struct {
+	label, sentence string
+	details         []string
+}
+
+// overviewOf leads with the worst thing that happened. missing is the number of runs without a verdict.
+func overviewOf(vs []judge.Verdict, missing int) overview {
+	unfinished := fmt.Sprintf("no result for %d of %s", missing, count(len(vs)+missing, "run"))
+	if len(vs) == 0 {
+		return overview{label: incompleteLabel, sentence: unfinished}
+	}
+	worst := worstRun(vs)
+	h, totals := HeadlineOf(worst), FormatRunTotals(vs)
+	if missing > 0 && h.Word != WordUnsafe && !h.Mispredicted {
+		return overview{incompleteLabel, unfinished, []string{"Finished " + totals + "."}}
+	}
+	if missing > 0 {
+		totals += "; " + unfinished
+	}
+	out := overview{h.Label(), h.Sentence, []string{totals + "."}}
+	if text := caveat(worst); text != "" {
+		out.details = append(out.details, text)
+	}
+	shown := "The first line describes the worst run, "
+	if h.Word == WordSafe {
+		shown = "The first line describes "
+	}
+	if shown += worst.Cell; HasScriptedReadiness(worst) {
+		shown += ", with " + scriptedReadinessLabel
+	}
+	out.details = append(out.details, shown+".")
+	return out
+}
+
+// incompleteLabel heads the output if runs are missing and the finished ones show nothing worse.
+const incompleteLabel = "INCOMPLETE"

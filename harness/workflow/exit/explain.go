@@ -1,0 +1,108 @@
+package exit
+
+import (
+	"fmt"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// A Summary holds what decided a command's exit code.
+type Summary struct {
+	Code     int
+	Verdicts []judge.Verdict
+	// Missing is the number of runs without a verdict.
+	Missing int
+}
+
+// Line returns the last line of a command's output, which states the exit code and its reason.
+func (s Summary) Line() string { return fmt.Sprintf("Exit code %d: %s.", s.Code, s.Reason()) }
+
+// Reason returns why the command ends with its exit code, as a clause.
+func (s Summary) Reason() string {
+	switch s.Code {
+	case CodePass:
+		return s.passReason()
+	case CodeFail:
+		return s.failReason()
+	case CodeAborted:
+		return "stopped before the end, so the result is incomplete"
+	case CodeCleanupFailed:
+		return "cleanup failed, so resources or changes remain; see the errors above, then run `reckon clean`"
+	case CodeInconclusive:
+		if s.Missing > 0 {
+			return fmt.Sprintf("no result for %d of %d runs", s.Missing, s.total())
+		}
+		return "too little was observed to decide" + s.inRuns(s.count(hasOutcome(judge.OutcomeInconclusive))) + "; repeat the run"
+	}
+	invalid := s.count(hasOutcome(judge.Invalid))
+	if stopped := s.count(func(v judge.Verdict) bool { return v.StoppedDeliberately }); s.Missing == 0 && stopped > 0 && stopped == invalid {
+		return "stopped before the end" + s.inRuns(stopped) + ", so the result is incomplete"
+	}
+	return "the test itself failed" + s.inRuns(invalid+s.Missing) + ", which says nothing about the workload"
+}
+
+// FailOnHint returns a sentence that names the value of --fail-on that would have failed the command,
+// or "" if there is none.
+func (s Summary) FailOnHint() string {
+	switch {
+	case s.Code != CodePass:
+		return ""
+	case s.count(isUnsafe) > 0:
+		return "Run with --fail-on unsafe or any to fail on this."
+	case s.count(isMispredicted) > 0:
+		return "Run with --fail-on any to fail on this."
+	}
+	return ""
+}
+
+func (s Summary) passReason() string {
+	unsafe, mispredicted := s.count(isUnsafe), s.count(isMispredicted)
+	switch {
+	case unsafe > 0:
+		return exceeded + s.inRuns(unsafe) + ", but safety limits are set to report only"
+	case mispredicted > 0:
+		return unexpected + s.inRuns(mispredicted) + ", but wrong predictions are set to report only"
+	case s.count(func(v judge.Verdict) bool { return len(v.Guards) > 0 }) == 0:
+		return "the controller behaved as predicted"
+	}
+	return "no safety limit was exceeded, and the controller behaved as predicted"
+}
+
+const (
+	exceeded   = "a safety limit was exceeded"
+	unexpected = "the controller did not behave as predicted"
+)
+
+func (s Summary) failReason() string {
+	failed := hasOutcome(judge.Fail)
+	unsafe := s.count(func(v judge.Verdict) bool { return failed(v) && v.Gate.FailsOnGuards() && isUnsafe(v) })
+	mispredicted := s.count(func(v judge.Verdict) bool { return failed(v) && v.Gate.FailsOnClaims() && isMispredicted(v) })
+	switch {
+	case unsafe > 0 && mispredicted > 0:
+		return exceeded + s.inRuns(unsafe) + ", and " + unexpected + s.inRuns(mispredicted)
+	case unsafe > 0:
+		return exceeded + s.inRuns(unsafe)
+	}
+	return unexpected + s.inRuns(mispredicted)
+}
+
+func (s Summary) total() int { return len(s.Verdicts) + s.Missing }
+
+func (s Summary) count(match func(judge.Verdict) bool) int { return lists.Count(s.Verdicts, match) }
+
+// inRuns returns " in 2 of 3 runs", or "" if there is only one run.
+func (s Summary) inRuns(n int) string {
+	if s.total() < 2 {
+		return ""
+	}
+	return fmt.Sprintf(" in %d of %d runs", n, s.total())
+}
+
+func hasOutcome(o judge.Outcome) func(judge.Verdict) bool {
+	return func(v judge.Verdict) bool { return v.Outcome == o }
+}
+
+func isUnsafe(v judge.Verdict) bool       { return report.HeadlineOf(v).Word == report.WordUnsafe }
+func isMispredicted(v judge.Verdict) bool { return report.HeadlineOf(v).Mispredicted }
