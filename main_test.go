@@ -38,7 +38,7 @@ func TestPromisedCommands(t *testing.T) {
 func TestMakeDrill(t *testing.T) {
 	tier.Wide.SkipUnlessEnabled(t) // .ci/run already runs make drill first
 	out := run(t, ".", "make drill")
-	for _, want := range []string{"AS PREDICTED, UNSAFE", "BROKEN (as predicted)", "overload  1.5    20               20"} {
+	for _, want := range []string{"UNSAFE  ", "sent 100 % of traffic to 1 of 20 pods", "behaved as predicted", "Exit code 0: "} {
 		if !strings.Contains(out, want) {
 			t.Errorf("make drill does not print %q:\n%s", want, out)
 		}
@@ -244,7 +244,7 @@ func TestKindDrillOnRealPods(t *testing.T) {
 	reckon := tier.ReckonPathForKind(t)
 	before := run(t, ".", reckon+" cluster list")
 	out := run(t, t.TempDir(), reckon+" run kind --quiet")
-	for _, want := range []string{"3 runs as predicted, ", "Three-way check", "busiest pods (client grpc)"} {
+	for _, want := range []string{"3 runs: ", "; all as predicted", "Canary weight mismatches", "busiest pods (client grpc)"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the drill does not print %q:\n%s", want, out)
 		}

@@ -181,7 +181,7 @@ func (g *guide) watchRollback() {
 // runDrill returns the page's commands that plan and run the drill.
 func (g *guide) runDrill() (plan, run string) {
 	before, plan := g.spec(), g.next("reckon plan")
-	planned := g.succeed(plan, "duration: about", "skipped", "raise the tier", "grant patch rollouts.argoproj.io checkout")
+	planned := g.succeed(plan, "duration: about", "skipped", "allow Reckon to make these changes", "grant patch rollouts.argoproj.io checkout")
 	if writes := g.writes(); len(writes) > 0 || strings.Contains(planned, "production") {
 		g.t.Errorf("watch and plan wrote %v, or the plan assumes a production size", writes)
 	}
@@ -240,7 +240,7 @@ func (g *guide) stopDrill(plan, run string) {
 	c = start()
 	c.signal(syscall.SIGINT)
 	expectStopped(c, "interrupt")
-	g.succeed(g.next("reckon clean"), "no drill left anything")
+	g.succeed(g.next("reckon clean"), "nothing to restore")
 }
 
 // runDrillThroughGit makes each change that the drill prompts for, as Argo CD's field manager.

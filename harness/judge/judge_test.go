@@ -75,13 +75,13 @@ func TestVerdictIdentifiesRun(t *testing.T) {
 		v.Cluster.Provider != "embedded" || !slices.Equal(v.Notes, []string{"note"}) {
 		t.Errorf("verdict %+v", v)
 	}
-	if want := []string{"claim f: weight ended as 100", "guard load: load reached 33.33, the limit is 1.5"}; !slices.Equal(v.Reasons,
-		want) {
+	if want := []string{"claim f: the final value of weight was 100",
+		"guard load: load reached 33.33x; the limit is 1.5x"}; !slices.Equal(v.Reasons, want) {
 		t.Errorf("reasons %q", v.Reasons)
 	}
 	g := v.Guards[0]
 	if g.Series != "load" || g.Unit != "x" || g.Status != judge.StatusBroken || g.SecondsAboveLimit != 5 || *g.AtSec != 4 ||
-		len(g.Notes) != 1 || !strings.Contains(g.Notes[0], "uncertain") {
+		len(g.Notes) != 1 || !strings.Contains(g.Notes[0], "may be off") {
 		t.Errorf("guard %+v", g)
 	}
 }
@@ -113,7 +113,7 @@ func TestChecksReportPredictionAndSeries(t *testing.T) {
 			"100", []string{"w", "available"}},
 		"extremum with its companion": {judge.ConditionalMaxCheck{SeriesName: "w", WhileCondition: below, ExpectedMax: 100,
 			AtFirstMax: &judge.ValueAtFirstMax{SeriesName: "size", ExpectedValue: 2, Unit: "pods"}},
-			"100, first at 2 pods", []string{"w", "available", "size"}},
+			"100, first reached at 2 pods", []string{"w", "available", "size"}},
 		"always":               {judge.AlwaysHoldsCheck{Cond: below}, "always < 20", []string{"available"}},
 		"count":                {judge.EventCountCheck{SeriesName: "e", Min: 1, Max: 1, LivenessSeries: "l"}, "1", []string{"e", "l"}},
 		"count between bounds": {judge.EventCountCheck{SeriesName: "e", Min: 1, Max: 3}, "1 to 3", []string{"e"}},

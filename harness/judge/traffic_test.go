@@ -204,10 +204,10 @@ func TestMeasuresReportPeriods(t *testing.T) {
 	want := `grpc
 drill: 9 s, 1800 due, 1760 answered, 40 failed [{overloaded 36} {client-race 4}] v1: 1160 of 1800, 64.44 % (62.18 to 66.66 %) v2: 600 of 1800, 33.33 % (31.16 to 35.56 %) p99 2 of 1760 [{v1-0 v1 1160 128.89}] 
 while pods are missing: 2 s, 400 due, 360 answered, 40 failed [{overloaded 36} {client-race 4}] v1: 360 of 400, 90 % (86.63 to 92.76 %) v2: 0 of 400, 0 % (0 to 0.92 %) p99 2 of 360 [{v1-0 v1 360 180}] 
-never: 0 s, 0 due, 0 answered, 0 failed [] [] never so
-not there: 0 s, 0 due, 0 answered, 0 failed [] [] the script did not get there
-to the end: 11 s, 2200 due, 2160 answered, 40 failed [{overloaded 36} {client-race 4}] v1: 1360 of 2200, 61.82 % (59.75 to 63.85 %) v2: 800 of 2200, 36.36 % (34.35 to 38.41 %) p99 2 of 2160 [{v1-0 v1 1360 123.64}] the request data of client grpc was cut from 0.000 s to 1.000 s (the client had not started reporting)
-to the first answer: 1 of 2 changes, 1.5 to 1.5 (1.5), error 0.614: 1 change at neither 0 nor 100 % before: no single answer shows them
+never: 0 s, 0 due, 0 answered, 0 failed [] [] did not occur
+not there: 0 s, 0 due, 0 answered, 0 failed [] [] the run ended before this period
+to the end: 11 s, 2200 due, 2160 answered, 40 failed [{overloaded 36} {client-race 4}] v1: 1360 of 2200, 61.82 % (59.75 to 63.85 %) v2: 800 of 2200, 36.36 % (34.35 to 38.41 %) p99 2 of 2160 [{v1-0 v1 1360 123.64}] the request data of client grpc was interrupted from 0.000 s to 1.000 s (the client had not started reporting)
+to the first answer: 1 of 2 changes, 1.5 to 1.5 (1.5), error 0.614: 1 change not measurable: the previous weight was neither 0 nor 100 %
 from the pods to the weight: 0 of 2 changes, 0 to 0 (0), error 0: nothing to measure
 `
 	if diff := cmp.Diff(want, formatMeasure(v.Measures[0])); diff != "" {
@@ -270,7 +270,8 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 	if v.Outcome != judge.Pass || len(v.Disagreements) != 1 || v.Disagreements[0].ClaimID != "weights-agree" {
 		t.Errorf("%s %q %+v", v.Outcome, v.Reasons, v.Disagreements)
 	}
-	title := "share of v2 for each stretch of a constant weight, with binomial intervals at 99.9 % over all; 0.200 s after each change are left out (measured)"
+	title := "share of v2 in each period of constant weight, with binomial intervals at 99.9 % overall confidence; " +
+		"the first 0.200 s after each change are ignored (measured)"
 	if d := v.Claims[1].Detail; d == nil || len(d.Rows) != 2 || len(d.Rows[0]) != len(d.Head) || d.Title != title {
 		t.Errorf("%+v", d)
 	}
@@ -279,7 +280,7 @@ func TestDisagreementsAndDetailsReachTheVerdict(t *testing.T) {
 func TestPredictionsOfTrafficReadWell(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]judge.Check{
-		"v2 in proportion to w, at 99.9 %": judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w",
+		"share of v2 matches w (99.9 % confidence)": judge.TrafficShareCheck{RequestTarget: canary, WeightSeries: "w",
 			PropagationDelay: 500 * time.Millisecond, PropagationBasis: "measured"},
 		"0 failed":                   judge.NoFailedRequestsCheck("grpc", series.Window{}),
 		"0 failed of reset, refused": judge.NoFailedRequestsCheck("grpc", series.Window{}, recording.CauseReset, recording.CauseRefused),
@@ -288,7 +289,7 @@ func TestPredictionsOfTrafficReadWell(t *testing.T) {
 		"at most 5 failed": judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsFailed, Max: 5},
 		"2 to 5 due":       judge.RequestCountCheck{Client: "grpc", CountedKind: judge.RequestsScheduled, Min: 2, Max: 5},
 		"each change of a reaches b within 1.000 s": judge.PropagationCheck{SourceSeries: "a", FollowerSeries: "b", MaxDelay: time.Second},
-		"agree, but for 0.500 s (writing), 1.000 s (delivery) and 2.000 s (answers), or explained": judge.WeightAgreementCheck{
+		"no unexplained mismatch longer than 0.500 s (VirtualService), 1.000 s (istiod) or 2.000 s (responses)": judge.WeightAgreementCheck{
 			Limits: judge.LagLimits{StatusToVirtualService: 500 * time.Millisecond, VirtualServiceToClient: time.Second,
 				ClientToResponses: 2 * time.Second}},
 	} {

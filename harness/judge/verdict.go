@@ -298,7 +298,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 		return r, nil
 	}
 	r.Status = StatusBroken
-	r.Why = fmt.Sprintf("%s reached %s; the limit is %s", r.Name(), FormatValue(value, r.Unit), FormatValue(g.Limit, r.Unit))
+	r.Why = fmt.Sprintf("%s reached %s; the limit is %s", cmp.Or(g.Title, g.Series), FormatValue(value, r.Unit), FormatValue(g.Limit, r.Unit))
 	if r.Unit == UnitYesNo {
 		r.Why = r.Name() + " occurred, which is not allowed"
 	}

@@ -251,7 +251,7 @@ func (w *agreementEvaluator) firstGap(name string, at series.Interval) *series.G
 func (w *agreementEvaluator) watchGapCause(at series.Interval, names ...string) string {
 	for _, name := range names {
 		if g := w.firstGap(name, at); g != nil {
-			return fmt.Sprintf("not known: the %s was cut for %s", g.Source(), seconds(g.To-g.From))
+			return fmt.Sprintf("unknown: the %s was interrupted for %s", g.Source(), seconds(g.To-g.From))
 		}
 	}
 	return ""

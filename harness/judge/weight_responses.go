@@ -217,7 +217,7 @@ func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, leve
 func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.TrafficBin, phases []phase, level float64) string {
 	if g := w.firstGap(w.intendedSeries(), at); g != nil {
 		if g.Resource == recording.XDSStreamGapResource {
-			return "answers lag: stream from istiod was down"
+			return "responses lag: stream from istiod was down"
 		}
 		return w.watchGapCause(at, w.intendedSeries())
 	}
@@ -271,11 +271,11 @@ func (w *agreementEvaluator) failuresExplain(at series.Interval, phases []phase,
 // failureDescriptions holds the text that a disagreement shows for each failure cause.
 var failureDescriptions = map[recording.Cause]string{
 	recording.CauseOverloaded:  "its pods are overloaded",
-	recording.CauseInjected:    "its pods were told to fail them",
+	recording.CauseInjected:    "its pods were configured to fail requests",
 	recording.CauseNoEndpoint:  "no endpoint",
 	recording.CauseRefused:     "connections are refused",
 	recording.CauseReset:       "connections are reset",
-	recording.CauseTimedOut:    "no answer in time",
+	recording.CauseTimedOut:    "requests time out",
 	recording.CauseNoRoute:     "no route",
 	recording.CauseClientLimit: "the client is at its limit",
 	recording.CauseOther:       "other errors",
@@ -291,10 +291,10 @@ func (w *agreementEvaluator) failureCause(t *series.RequestTally) string {
 	}
 	most := mine.CausesByFrequency()[0]
 	if most.Cause == recording.CauseClientRace {
-		return fmt.Sprintf("client race (%d requests)", most.Count)
+		return fmt.Sprintf("client not ready for the new target (%d requests)", most.Count)
 	}
 	words := cmp.Or(failureDescriptions[most.Cause], string(most.Cause))
-	return fmt.Sprintf("requests of that share fail: %s (%d requests)", words, most.Count)
+	return fmt.Sprintf("that version's requests fail: %s (%d requests)", words, most.Count)
 }
 
 // previousWeight returns the intended weight before the last change that preceded the interval.
@@ -324,7 +324,7 @@ const (
 
 // lagCause explains why responses still followed the previous weight.
 func (w *agreementEvaluator) lagCause(at series.Interval) string {
-	const waits = "answers lag: client waits for a cluster that cannot be resolved (watch expiry 15 s)"
+	const waits = "responses lag: client waits for an xDS cluster that cannot be resolved (watch expiry 15 s)"
 	if took := at.To - at.From; took > watchExpiry-watchExpirySlack && took < watchExpiry+watchExpirySlack {
 		return waits
 	}

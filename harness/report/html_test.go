@@ -110,18 +110,18 @@ func TestPageIsSelfContained(t *testing.T) {
 func TestPageShowsKeyResults(t *testing.T) {
 	runs := withTraffic(t)
 	for name, want := range map[string][]string{
-		"pass": {"AS PREDICTED", "UNSAFE", "BROKEN (as predicted)", "as the model predicts, and unsafe",
+		"pass": {"AS PREDICTED", "UNSAFE", "EXCEEDED (as predicted)",
 			"predicted 0 → 100 → 0: followed", "peak 20, as predicted",
 			"safety limit: 1.5", "release one pod a second", "Rollout is healthy", "sha256:5b1f",
 			"simulated by kwok", "DestinationRule is not read", "rollout/sync.go:233"},
 		"fail": {"NOT AS PREDICTED", "departs: 1 value not predicted", "50, not predicted",
-			"value 3 is 50 where 0 was predicted", "virtualservices.networking.istio.io/shop@"},
+			"value 3 of the sequence is 50, but 0 was predicted", "virtualservices.networking.istio.io/shop@"},
 		"inconclusive": {"INCONCLUSIVE", "followed as far as was seen", "changes may be lost", "410 Gone"},
 		"measured": {"its interval", "all of it", "442: no-endpoint 440, client-race 2", "18,000", "busiest pods",
 			"VirtualService to istiod",
-			"Three-way check", "UNEXPLAINED", "requests of that share fail: no endpoint (400 requests)",
+			"Three-way check", "UNEXPLAINED", "requests fail: no endpoint (400 requests)",
 			"xDS stream from istiod was down for 4.400 s",
-			"xDS stream from istiod cut for 4.4 s", "measured: 7 to 190 ms", "not in proportion", "client-race"},
+			"xDS stream from istiod cut for 4.4 s", "measured: 7 to 190 ms", "does not match", "client-race"},
 		"invalid": {"INVALID", "database space exceeded", "not finished", "followed until the run ended, 1 value not reached",
 			"the chart goes to the end of the recording"},
 	} {

@@ -298,7 +298,7 @@ func readJUnit(t *testing.T, vs ...judge.Verdict) (out junitSuites) {
 func TestJUnitShowsBrokenReportOnlyGuard(t *testing.T) {
 	for _, c := range readJUnit(t, passing(t).Verdict).Suites[0].Cases {
 		if strings.HasPrefix(c.Name, "guard overload") {
-			if c.SystemOut == nil || !strings.HasPrefix(c.SystemOut.Text, "EXCEEDED (as predicted) (reported only)") {
+			if c.SystemOut == nil || !strings.HasPrefix(c.SystemOut.Text, "EXCEEDED (as predicted); this fails the run only with --fail-on") {
 				t.Errorf("system-out is %v", c.SystemOut)
 			}
 			return

@@ -237,13 +237,14 @@ func TestFindDecisiveParams(t *testing.T) {
 		want   []string
 	}{
 		"unsafe": {leaks{List: []string{"a", "b", "c"}, Ready: true, Window: 3, Mode: "wet"}, []string{
-			`with list=["a","b"], not ["a","b","c"], the model predicts a safe 2`,
-			"with window=0, not 3, the model predicts a safe 0", "with mode=dry, not wet, the model predicts a safe 0",
+			`With list=["a","b"] instead of ["a","b","c"], the model predicts 2, which is within the limit.`,
+			"With window=0 instead of 3, the model predicts 0, which is within the limit.",
+			"With mode=dry instead of wet, the model predicts 0, which is within the limit.",
 		}},
 		"safe": {leaks{List: []string{"a"}, Ready: true, Window: 3, Mode: "wet"},
-			[]string{"with ready=false, not true, the model predicts an unsafe 10"}},
+			[]string{"With ready=false instead of true, the model predicts 10, which exceeds the limit."}},
 		"safe while unset": {leaks{List: []string{"a", "b", "c"}, Ready: true, Mode: "wet"},
-			[]string{"with window=3, not 0, the model predicts an unsafe 3"}},
+			[]string{"With window=3 instead of 0, the model predicts 3, which exceeds the limit."}},
 		"safe for two causes": {leaks{List: []string{"a", "b", "c"}, Ready: true, Mode: "dry"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {

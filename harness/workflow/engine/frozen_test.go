@@ -112,7 +112,7 @@ func TestPermanentlyFrozenComponentIsInconclusive(t *testing.T) {
 		}}}
 	v := r.judged().Run.Verdict
 	if claim := claimOf(t, v, "quiet"); v.Outcome != judge.OutcomeInconclusive ||
-		!strings.HasPrefix(claim.Why, cluster.ControllerManager+" gave no sign of life") {
+		!strings.HasPrefix(claim.Why, cluster.ControllerManager+" sent no heartbeat") {
 		t.Errorf("%s: %+v", v.Outcome, claim)
 	}
 }
