@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 
@@ -21,15 +22,20 @@ func newBisect(a *app) *cobra.Command {
 	f := &bisectFlags{}
 	cmd := &cobra.Command{
 		Use:   "bisect DRILL --good V --bad V",
-		Short: "Find the first release in which a drill goes otherwise",
-		Long: `Run a drill on the good version and on the bad one, make sure that they differ,
-and halve the releases between them that can be had, each compared with the good
-one. A release whose runs do not tell, or that cannot be built, is passed by.
-Durations do not count. Where a difference comes and goes between the two, a
-release is found in which it begins, and not always the first. With --baselines
-every release is compared, from the good one on.
+		Short: "Find the release in which a controller's behavior changed",
+		Long: `Run a drill on the good and the bad version to confirm that they differ, then
+binary-search the releases between them. Each release is compared with the good
+one. Releases that cannot be built or give inconclusive runs are skipped, and
+differences in timing are ignored.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid, exit.CodeAborted, exit.CodeCleanupFailed),
+If a change was reverted and made again, the search may find the later one. With
+--baselines, every recorded release is compared in order, so the first is found.
+
+` + exitCodes{
+			exit.CodePass:         "the first release that differs was found",
+			exit.CodeInconclusive: "no release was shown to differ, or a skipped release may be the first",
+			exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
+		}.help(),
 		Example: examples("reckon bisect rollback-window --set routing=subsets --good v1.7.2 --bad v1.10.1",
 			"reckon bisect scenario:rollback-window --good v1.7.2 --bad v1.10.1 --baselines"),
 		Args:              baselinesArgs(1),
@@ -38,10 +44,10 @@ every release is compared, from the good one on.
 	}
 	addOverrideFlags(cmd, &f.Overrides)
 	a.addFromFlag(cmd)
-	cmd.Flags().StringVar(&f.GoodVersion, "good", "", "version to compare with")
-	cmd.Flags().StringVar(&f.BadVersion, "bad", "", "later version that differs from it")
-	cmd.Flags().StringVar(&f.Component, "component", "", "component whose versions these are (default: the one that the drill is about)")
-	addBaselinesFlag(cmd, &f.BaselinesDir, "search the versions that this directory has recordings of, and run nothing")
+	cmd.Flags().StringVar(&f.GoodVersion, "good", "", "release that has the old behavior")
+	cmd.Flags().StringVar(&f.BadVersion, "bad", "", "later release that has the new behavior")
+	cmd.Flags().StringVar(&f.Component, "component", "", "component to bisect (default: the controller that the drill tests)")
+	addBaselinesFlag(cmd, &f.BaselinesDir, "compare the recordings in this directory instead of running anything")
 	addResultsFlag(cmd, &f.results)
 	addParallelFlag(cmd, &f.Parallel)
 	addOutputFlag(cmd, &f.output, "text", "json")
@@ -55,10 +61,11 @@ func (a *app) bisect(ctx context.Context, drill string, f *bisectFlags) error {
 		f.Out = io.Discard
 	}
 	result, err := upgrade.Bisect(ctx, drill, &f.BisectOptions)
-	if result != nil && f.output == "json" {
-		if err := report.EncodeJSON(a.Out, result); err != nil {
-			return err
-		}
+	switch {
+	case result == nil:
+		return err
+	case f.output == "json":
+		return cmp.Or(report.EncodeJSON(a.Out, result), err)
 	}
-	return err
+	return exitWith(result.ExitCode, nil) // the text output already explains the code
 }

@@ -15,8 +15,13 @@ func newCampaigns(a *app) *cobra.Command {
 	var results, output string
 	cmd := &cobra.Command{
 		Use:   "campaigns",
-		Short: "List campaigns, and what is left of each",
-		Args:  cobra.NoArgs,
+		Short: "List past and running campaigns with their results",
+		Long: `List the campaigns in the results directory. A campaign holds all runs of one
+reckon run or reckon gate command. Pass its name to --resume to finish it, or to
+reckon compare.
+
+` + exitCodes{exit.CodePass: "the campaigns were listed", exit.CodeUsage: "invalid arguments, or a campaign cannot be read"}.help(),
+		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			all, err := listCampaigns(results)
 			if err != nil {
@@ -51,36 +56,36 @@ func listCampaigns(results string) ([]campaignLine, error) {
 		if err != nil {
 			return nil, err
 		}
-		outcomes, answers := campaign.CountOutcomes(verdicts), "-"
+		outcomes, totals := campaign.CountOutcomes(verdicts), "-"
 		if len(verdicts) > 0 {
-			answers = report.FormatRunTotals(verdicts)
+			totals = report.FormatRunTotals(verdicts)
 		}
 		out = append(out, campaignLine{m.ID, m.Plan.Drill, m.StartTime, m.RunCount(), outcomes.FinalCount(), outcomes,
-			campaignState(results, m, outcomes), answers})
+			campaignState(results, m, outcomes), totals})
 	}
 	return out, err
 }
 
 func printCampaigns(page *report.Printer, results string, all []campaignLine) {
 	if len(all) == 0 {
-		page.PrintParagraph("", "no campaign has begun in "+results)
+		page.PrintParagraph("", "No campaigns in "+results+". Start one with reckon run.")
 		return
 	}
 	var rows [][]string
 	for _, c := range all {
 		rows = append(rows, []string{c.ID, fmt.Sprintf("%d of %d", c.Done, c.Runs), c.totals, c.State})
 	}
-	page.PrintTable([]string{"CAMPAIGN", "DONE", "OUTCOMES", "STATE"}, rows...)
+	page.PrintTable([]string{"CAMPAIGN", "RUNS DONE", "RESULTS", "STATE"}, rows...)
 }
 
 func campaignState(results string, m *campaign.Manifest, outcomes campaign.OutcomeCounts) string {
 	by, running := campaign.RunningProcess(results, m.ID)
 	switch left := m.RunCount() - outcomes.FinalCount(); {
 	case running:
-		return fmt.Sprintf("being run by process %d", by.PID)
+		return fmt.Sprintf("running (process %d)", by.PID)
 	case left == 0:
 		return "complete"
 	default:
-		return fmt.Sprintf("%d left", left)
+		return fmt.Sprintf("incomplete, %d to run", left)
 	}
 }

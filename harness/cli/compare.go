@@ -16,19 +16,24 @@ func newCompare(a *app) *cobra.Command {
 	var output, results string
 	cmd := &cobra.Command{
 		Use:   "compare A B",
-		Short: "Tell what differs between two runs, campaigns or baselines",
-		Long: `Compare recordings: A and B are a run directory, a directory of such, or a
-campaign (its directory, or its name as reckon campaigns lists it). Of several
-runs, NAME@KEY=VALUE,... takes those of a component's version, drill, scenario or
-repetition (a number, odd or even).
+		Short: "Show the differences between two runs, campaigns or baselines",
+		Long: `Compare two sets of recorded runs. A and B are each a run directory, a directory
+of runs, or a campaign (its directory, or its name from reckon campaigns). To
+select some of the runs, write NAME@KEY=VALUE,... KEY is a component (VALUE is
+its version), drill, scenario, or repetition (a number, odd or even).
 
-Cells are paired by scenario and parameters, whatever their versions, and their
-repetitions are laid beside each other by what happened, not by the clock. What
-differs is printed, and nothing where nothing does. What varies between the
-repetitions of one side is no difference (--verbose tells it); durations are
-compared by ranks, with the interval of their shift.
+Runs are paired by scenario and parameters, regardless of component versions, and
+aligned by their events rather than by time. A value that also varies between
+repeated runs of one side does not count as a difference; --verbose lists those
+values. Durations are compared with a rank test and shown with a confidence
+interval.
 
-Exit codes: 0 nothing differs, 1 something does, 3 not all could be compared.`,
+` + exitCodes{
+			exit.CodePass: "A and B do not differ", exit.CodeFail: "A and B differ",
+			exit.CodeUsage:        "invalid arguments, or no runs were found",
+			exit.CodeInconclusive: "no difference was found, but some runs could not be compared",
+			exit.CodeInvalid:      "a recording cannot be read", exit.CodeAborted: "",
+		}.help(),
 		Example: examples("reckon compare results/baselines@argo-rollouts=v1.8.2 results/baselines@argo-rollouts=v1.9.2",
 			"reckon compare 20261223T230000Z-nightly 20261224T230000Z-nightly"),
 		Args:              cobra.ExactArgs(2),
@@ -58,7 +63,7 @@ func (a *app) compare(ctx context.Context, names []string, results, output strin
 	if err := a.printComparison(c, sides[0], sides[1], output, code); err != nil {
 		return err
 	}
-	if !a.quiet {
+	if !a.quiet && output != "text" { // the text output already has the summary
 		fmt.Fprintln(a.Err, report.ComparisonSummary(c))
 	}
 	return exitWith(code, nil)
@@ -81,9 +86,9 @@ func (a *app) printComparison(c compare.Comparison, sideA, sideB []report.RunDat
 	case "json":
 		return report.WriteComparisonJSON(a.Out, c, code)
 	case "markdown":
-		return report.WriteComparisonMarkdown(a.Out, c)
+		return report.WriteComparisonMarkdown(a.Out, c, code)
 	case "html":
 		return report.WriteComparisonHTML(a.Out, c, sideA, sideB)
 	}
-	return report.WriteComparisonText(a.Out, c, a.textOptions())
+	return report.WriteComparisonText(a.Out, c, code, a.textOptions())
 }

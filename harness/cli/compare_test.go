@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -14,45 +15,41 @@ func TestCompare(t *testing.T) {
 	t.Parallel()
 	versions := func(v string) string { return defaultBaselines + "@drill=rollback-versions,argo-rollouts=" + v }
 	for name, c := range map[string]struct {
-		args           []string
-		code           int
-		golden, stderr string
+		args            []string
+		code            int
+		golden, summary string
 	}{
-		"a release against itself prints nothing": {
-			args:   []string{versions("v1.8.2"), versions("v1.8.2")},
-			stderr: "2 cells compared: no difference\n",
+		"a release against itself": {
+			args:    []string{versions("v1.8.2"), versions("v1.8.2")},
+			summary: "SAME  A and B behaved the same in 2 test cases\n",
 		},
 		"two releases that differ": {
 			args: []string{versions("v1.8.2"), versions("v1.8.3")}, code: 1, golden: "compare-releases",
-			stderr: "2 cells compared: ",
+			summary: "Compared 2 test cases: ",
 		},
 		"the same as Markdown": {
 			args: []string{versions("v1.8.2"), versions("v1.8.3"), "-o", "markdown"}, code: 1, golden: "compare-markdown",
-			stderr: "2 cells compared: ",
+			summary: "Compared 2 test cases: ",
 		},
 		"halves of one version": {
-			args:   []string{defaultBaselines + "@drill=istiod,repetition=odd", defaultBaselines + "@drill=istiod,repetition=even"},
-			stderr: "3 cells compared: no difference",
+			args:    []string{defaultBaselines + "@drill=istiod,repetition=odd", defaultBaselines + "@drill=istiod,repetition=even"},
+			summary: "Compared 3 test cases: no difference",
 		},
-		"cells without a partner": {
+		"a cell on one side only": {
 			args: []string{defaultBaselines + "@drill=rollback-versions,argo-rollouts=v1.8.2",
 				defaultBaselines + "/rollback-versions/rollback-window-argo-rollouts-v1.8.2-routing-services-1"},
-			code: 3, golden: "compare-alone", stderr: "1 cell compared: no difference; 1 cell without a partner\n",
+			code: 3, golden: "compare-alone", summary: "no difference; 1 test case ran on one side only",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, append([]string{"compare"}, c.args...)...)
-			if code != c.code || !strings.HasPrefix(stderr, c.stderr) || strings.Count(stderr, "\n") != 1 {
-				t.Errorf("code %d, want %d; stderr %s", code, c.code, stderr)
+			if code != c.code || !strings.Contains(stdout, c.summary) || !strings.Contains(stdout, fmt.Sprintf("\nExit code %d: ", code)) {
+				t.Errorf("code %d, want %d; stderr %s\n%s", code, c.code, stderr, stdout)
 			}
-			if c.golden == "" {
-				if stdout != "" {
-					t.Errorf("printed\n%s", stdout)
-				}
-				return
+			if c.golden != "" {
+				golden.Check(t, c.golden+".golden", []byte(stdout))
 			}
-			golden.Check(t, c.golden+".golden", []byte(stdout))
 		})
 	}
 }
@@ -70,8 +67,8 @@ func TestCompareAsPage(t *testing.T) {
 	if n := strings.Count(stdout, `class="chart"`); code != exit.CodeFail || n != 2 || strings.Contains(stdout, "http") {
 		t.Errorf("code %d, %d timelines", code, n)
 	}
-	for _, want := range []string{"claim exposure: ", "100, first at 2 available", "100, first at 1 available",
-		"as both models predict, worse", "</html>"} {
+	for _, want := range []string{"DIFFERENT", "100, first at 2 available", "100, first at 1 available",
+		"predicted, less safe", "</html>"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("no %q", want)
 		}
@@ -84,45 +81,35 @@ func TestBisectOverRecordings(t *testing.T) {
 	for name, c := range map[string]struct {
 		args   []string
 		code   int
-		stdout string
+		golden string
 		stderr string
 	}{
 		"the first release that differs, though a later one does not": {
-			args: []string{"--set", "routing=subsets", "--good", "v1.7.2", "--bad", "v1.10.1"},
-			stdout: `argo-rollouts v1.7.2 to v1.10.1: 5 releases
-v1.10.1    differs: rollback-window[routing=subsets]: claim exposure was 100, first at 1 available, and is 100, first at 2 available
-v1.8.2     differs: rollback-window[routing=subsets]: claim exposure was 100, first at 1 available, and is 100, first at 2 available
-first release that differs: v1.8.2 (v1.7.2 is the last that does not)
-`,
+			args:   []string{"--set", "routing=subsets", "--good", "v1.7.2", "--bad", "v1.10.1"},
+			golden: "bisect-first",
 		},
 		"a difference that comes and goes between the ends": {
-			args: []string{"--set", "routing=subsets", "--good", "v1.7.2", "--bad", "v1.8.3"},
-			stdout: `argo-rollouts v1.7.2 to v1.8.3: 3 releases
-v1.8.3     the same: 1 cell compared: no difference; too few runs to tell 2 measured numbers from chance (4 against 4 would do)
-v1.8.2     differs: rollback-window[routing=subsets]: claim exposure was 100, first at 1 available, and is 100, first at 2 available
-first release that differs: v1.8.2 (v1.7.2 is the last that does not)
-`,
+			args:   []string{"--set", "routing=subsets", "--good", "v1.7.2", "--bad", "v1.8.3"},
+			golden: "bisect-reverted",
 		},
 		"ends that do not differ": {
 			args: []string{"--set", "routing=services", "--good", "v1.7.2", "--bad", "v1.10.1"}, code: 3,
-			stdout: `argo-rollouts v1.7.2 to v1.10.1: 5 releases
-v1.10.1    the same: 1 cell compared: no difference; too few runs to tell 2 measured numbers from chance (4 against 4 would do)
-v1.8.2     the same: 1 cell compared: no difference; too few runs to tell 3 measured numbers from chance (4 against 4 would do)
-v1.8.3     the same: 1 cell compared: no difference; too few runs to tell 2 measured numbers from chance (4 against 4 would do)
-v1.9.2     the same: 1 cell compared: no difference; too few runs to tell 2 measured numbers from chance (4 against 4 would do)
-`, stderr: "reckon: argo-rollouts v1.7.2 and v1.10.1 do not differ: there is nothing to find\n",
+			golden: "bisect-same",
 		},
 		"a version without a recording": {
 			args: []string{"--good", "v1.7.1", "--bad", "v1.10.1"}, code: 2,
-			stderr: "reckon: --good: argo-rollouts v1.7.1 is not to be had, did you mean \"v1.7.2\"?; there are v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1\n",
+			stderr: "reckon: --good: argo-rollouts v1.7.1 is not available (available releases: v1.7.2, v1.8.2, v1.8.3, v1.9.2, v1.10.1)",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t,
 				append([]string{"bisect", "scenario:rollback-window", "--baselines=" + defaultBaselines}, c.args...)...)
-			if code != c.code || stdout != c.stdout || stderr != c.stderr {
+			if code != c.code || !strings.HasPrefix(stderr, c.stderr) || (stderr == "") == (stdout == "") {
 				t.Errorf("code %d, want %d; stderr %s\n%s", code, c.code, stderr, stdout)
+			}
+			if c.golden != "" {
+				golden.Check(t, c.golden+".golden", []byte(stdout))
 			}
 		})
 	}

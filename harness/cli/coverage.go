@@ -1,9 +1,6 @@
 package cli
 
 import (
-	"cmp"
-
-	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 )
@@ -16,18 +13,6 @@ func planVersionNotes(p *plan.Plan) []string {
 		for component, version := range c.Versions {
 			used.Add(component, version)
 			used.Add(component, c.UpgradeVersions[component]...)
-		}
-	}
-	return used.CoverageNotes()
-}
-
-// runVersionNotes returns a warning for each component version in the runs that Reckon's controller
-// models have not been verified against.
-func runVersionNotes(runs []report.RunData) []string {
-	used := scenario.VersionSet{}
-	for _, r := range runs {
-		for _, c := range r.Header.Components {
-			used.Add(c.Name, cmp.Or(c.BaseRelease, c.Version))
 		}
 	}
 	return used.CoverageNotes()

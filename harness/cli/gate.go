@@ -3,14 +3,11 @@ package cli
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/exit"
-	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/upgrade"
 )
 
@@ -25,23 +22,36 @@ const defaultBaselines = "results/baselines"
 func newGate(a *app) *cobra.Command {
 	f := &gateFlags{}
 	cmd := f.command(a)
-	cmd.Short = "Tell whether a new version may take the old one's place"
-	cmd.Long = `Run the cells of a drill on the old and on the new version (releases, or
-directories as in --version), compare, and class each cell:
+	cmd.Short = "Test whether a controller upgrade is safe"
+	cmd.Long = `Run the same drill on the old and the new version of a component, compare the
+runs, and pass or fail the upgrade. OLD and NEW are releases, or source
+directories as in --version.
 
-  unchanged          nothing differs
-  changed, known     what differs is what the models of both versions predict
-  changed, unknown   something differs that no model predicts: fails
-  guard got worse    a limit is broken with the new version, and worse: fails
-  inconclusive       repetitions disagree or are invalid, or a side has no run; the
-                     repetitions that would tell are said
+Each cell (one test case of the drill) gets one of these results. The name in
+parentheses is the one that -o json uses.
 
-Durations that differ are told and decide nothing. What will be run is told by
-reckon plan gate; all runs are a campaign, and --resume [CAMPAIGN] does what an
-interrupted one left.
+  unchanged          both versions behaved the same
+  expected change    the versions differ as predicted ("changed, known")
+  unexpected change  a difference that was not predicted; fails the gate
+                     ("changed, unknown")
+  less safe          the new version exceeds a safety limit, and by more than
+                     the old one; fails the gate ("guard got worse")
+  inconclusive       runs are missing or invalid, or repeated runs disagree
 
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid,
-		exit.CodeAborted, exit.CodeRefused, exit.CodeCleanupFailed)
+A problem that both versions have does not fail the gate, and neither does a
+difference in timing. A difference with too few runs to rule out chance is shown
+as "no confirmed change", and counts as unchanged.
+
+Use reckon plan gate to preview the runs, and --resume to continue an interrupted
+gate.
+
+` + exitCodes{
+		exit.CodePass:         "passed: nothing became less safe or changed unexpectedly",
+		exit.CodeFail:         "failed: the new version is less safe, or changed unexpectedly",
+		exit.CodeInconclusive: "undecided: runs are missing or invalid, or repeated runs disagree",
+		exit.CodeRefused:      "the campaign cannot be resumed",
+		exit.CodeUsage:        "", exit.CodeInvalid: "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
+	}.help()
 	cmd.Example = examples("reckon gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests",
 		"reckon gate argo-rollouts v1.8.3 v1.9.2 --baselines",
 		"reckon gate kubernetes v1.33.4 v1.34.3 --fleet ./manifests", "reckon gate --resume")
@@ -64,7 +74,7 @@ interrupted one left.
 		return a.resumeGate(cmd.Context(), name, f)
 	}
 	cmd.Flags().StringVar(&f.recorded, "recorded", "",
-		"run nothing: decide anew from this directory of recordings, such as an earlier gate's RESULTS/runs")
+		"decide from the recordings in this directory instead of running anything, such as results/runs of an earlier gate")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "recorded")
 	addResultsFlag(cmd, &f.results)
 	addOutputFlag(cmd, &f.output, "text", "json", "markdown", "html")
@@ -76,7 +86,7 @@ interrupted one left.
 func newGatePlan(a *app) *cobra.Command {
 	f := &gateFlags{}
 	cmd := f.command(a)
-	cmd.Short = "Print what a gate runs"
+	cmd.Short = "List the runs of an upgrade gate without starting them"
 	cmd.Example = examples("reckon plan gate argo-rollouts v1.8.3 v1.9.2 --fleet ./manifests")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.Component, f.OldVersion, f.NewVersion = args[0], args[1], args[2]
@@ -97,13 +107,14 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 	addOverrideFlags(cmd, &f.Overrides)
 	a.addFromFlag(cmd)
 	cmd.Flags().StringVar(&f.Drill, "drill", "",
-		"drill file, shipped drill or scenario (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
+		"drill file, built-in drill or scenario to run on both versions (default: rollouts-upgrade for argo-rollouts, deployments for kubernetes)")
 	cmd.Flags().StringVar(&f.ManifestsPath, "fleet", "",
-		"manifests that live through the change from OLD to NEW too (scenarios upgrade-noop and kubernetes-upgrade): a directory, a file, or - for standard input")
-	addBaselinesFlag(cmd, &f.BaselinesDir, "take the old version's runs from this directory of recordings in place of running it")
+		"also upgrade from OLD to NEW with these manifests deployed, and check that they are not disrupted: "+
+			"a directory, a file, or - for standard input")
+	addBaselinesFlag(cmd, &f.BaselinesDir, "use the recordings in this directory instead of running the old version")
 	addParallelFlag(cmd, &f.Parallel)
 	cmd.Flags().IntVar(&f.MaxSearchedScripts, "search", 0,
-		"argo-rollouts: also run so many of the shortest scripts that end otherwise on NEW, as reckon search finds them")
+		"also run up to this many scripts that reckon search predicts to behave differently on NEW (argo-rollouts only)")
 	cmd.MarkFlagsMutuallyExclusive("baselines", "search")
 	completeBy(cmd, "drill", completeDrills)
 	return cmd
@@ -114,7 +125,7 @@ func (f *gateFlags) command(a *app) *cobra.Command {
 func baselinesArgs(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == n+1 && cmd.Flags().Changed("baselines") {
-			return fmt.Errorf("%d arguments, expected %d: a directory of recordings is given as --baselines=DIR", n+1, n)
+			return fmt.Errorf("got %d arguments, expected %d; to pass a directory to --baselines, write --baselines=DIR", n+1, n)
 		}
 		return cobra.ExactArgs(n)(cmd, args)
 	}
@@ -135,13 +146,17 @@ func (a *app) gate(ctx context.Context, f *gateFlags) error {
 		if err != nil {
 			return err
 		}
-		return a.decide(&f.Gate, sides, nil, f.output)
+		result, err := f.Decide(sides, nil)
+		if err != nil {
+			return err
+		}
+		return a.gatePrinter(f.output)(result, sides)
 	}
 	w, err := a.newExecutor(&runFlags{results: f.results})
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	return f.Run(ctx, w, p, a.decider(f.output))
+	return f.Run(ctx, w, p, a.gatePrinter(f.output))
 }
 
 func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
@@ -149,34 +164,24 @@ func (a *app) resumeGate(ctx context.Context, name string, f *gateFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	return upgrade.ResumeGate(ctx, w, name, a.decider(f.output))
+	return upgrade.ResumeGate(ctx, w, name, a.gatePrinter(f.output))
 }
 
-func (a *app) decider(output string) upgrade.GateDecisionFunc {
-	return func(g *upgrade.Gate, sides upgrade.GateRuns, codes []int) error {
-		return a.decide(g, sides, codes, output)
+// gatePrinter returns a function that prints a gate's result and returns an error with the exit
+// code unless that is 0.
+func (a *app) gatePrinter(output string) upgrade.PrintGateFunc {
+	return func(result report.GateResult, sides upgrade.GateRuns) error {
+		var err error
+		switch output {
+		case "json":
+			err = report.WriteGateJSON(a.Out, result)
+		case "markdown":
+			err = report.WriteGateMarkdown(a.Out, result)
+		case "html":
+			err = report.WriteGateHTML(a.Out, result, sides[0], sides[1])
+		default:
+			err = report.WriteGateText(a.Out, result, a.textOptions())
+		}
+		return exitWith(result.Exit.Code, err)
 	}
-}
-
-// decide compares the runs of the old and the new version, prints whether the upgrade is
-// acceptable, and returns an error with the exit code unless it is.
-func (a *app) decide(f *upgrade.Gate, sides upgrade.GateRuns, codes []int, output string) error {
-	c, err := lookup.CompareRunSets(f.Component+" "+f.OldVersion, sides[0], f.Component+" "+f.NewVersion, sides[1])
-	if err != nil {
-		return err
-	}
-	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[2]))
-	d.Notes = runVersionNotes(slices.Concat(sides[:]...))
-	code := exit.MostSevereCode(append(codes, exit.CodeForOutcome(d.Outcome)))
-	switch output {
-	case "json":
-		err = report.WriteGateJSON(a.Out, d, code)
-	case "markdown":
-		err = report.WriteGateMarkdown(a.Out, d)
-	case "html":
-		err = report.WriteGateHTML(a.Out, d, sides[0], sides[1])
-	default:
-		err = report.WriteGateText(a.Out, d, a.textOptions())
-	}
-	return exitWith(code, err)
 }

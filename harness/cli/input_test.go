@@ -131,18 +131,18 @@ func TestCompareCampaigns(t *testing.T) {
 	results := completedCampaign(t, nil)
 	const name = "20261130T120000Z-rollback-versions"
 	for side, want := range map[string]string{
-		name: "10 cells compared: no difference\n",
-		filepath.Join(results, "campaigns", name) + "@argo-rollouts=v1.8.2": "2 cells compared: no difference\n",
+		name: "Compared 10 test cases: no difference.",
+		filepath.Join(results, "campaigns", name) + "@argo-rollouts=v1.8.2": "Compared 2 test cases: no difference.",
 	} {
 		_, picked, _ := strings.Cut(side, "@")
 		code, stdout, stderr := inProcess(t, "compare", "--results", results, side, strings.TrimSuffix("latest@"+picked, "@"))
-		if code != exit.CodePass || stdout != "" || stderr != want {
+		if code != exit.CodePass || !strings.Contains(stdout, want) || stderr != "" {
 			t.Errorf("%s: code %d, %s%s", side, code, stdout, stderr)
 		}
 	}
-	code, _, stderr := inProcess(t, "compare", "--results", results, name+"@argo-rollouts=v1.8.2", name+"@argo-rollouts=v1.8.3")
-	if code != exit.CodeFail || !strings.HasPrefix(stderr, "2 cells compared: ") {
-		t.Errorf("code %d, %s", code, stderr)
+	code, stdout, stderr := inProcess(t, "compare", "--results", results, name+"@argo-rollouts=v1.8.2", name+"@argo-rollouts=v1.8.3")
+	if code != exit.CodeFail || !strings.Contains(stdout, "Compared 2 test cases: ") {
+		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 	code, _, stderr = inProcess(t, "compare", "--results", results, name, "yesterday")
 	if code != exit.CodeUsage || stderr != "reckon: yesterday is neither a directory of recordings nor a campaign in "+
@@ -164,7 +164,7 @@ func TestGateCampaignIsResumedOnlyByGate(t *testing.T) {
 		"gate --resume":                 "cannot resume campaign " + name + ", so start a new one: ",
 		"gate --resume --drill scaling": "--resume cannot be combined with --drill: it reuses the saved plan",
 		"gate --baselines " + results +
-			" argo v1.8.2 v1.8.3": "4 arguments, expected 3: a directory of recordings is given as --baselines=DIR",
+			" argo v1.8.2 v1.8.3": "got 4 arguments, expected 3; to pass a directory to --baselines, write --baselines=DIR",
 	} {
 		code, stdout, stderr := inProcess(t, append(strings.Fields(args), "--quiet", "--results", results)...)
 		if code == exit.CodePass || stdout != "" || !strings.HasPrefix(stderr, "reckon: "+want) {

@@ -101,12 +101,12 @@ func TestGateFindsPatchedControllers(t *testing.T) {
 			gate.expectExit(1)
 			out := gate.stdout.String()
 			for _, scenario := range scenarios {
-				found := strings.Contains(out, "CHANGED, UNKNOWN  "+scenario+"[")
+				found := strings.Contains(out, "UNEXPECTED CHANGE  "+scenario+"[")
 				if found != (scenario == fork.changes) {
 					t.Errorf("%s found: %v\n%s", scenario, found, out)
 				}
 			}
-			for _, want := range []string{"FAIL", "where its model predicts"} {
+			for _, want := range []string{"FAILED", "not as predicted"} {
 				if !strings.Contains(out, want) {
 					t.Errorf("no %q in\n%s", want, out)
 				}

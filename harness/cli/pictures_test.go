@@ -29,7 +29,7 @@ func TestPictures(t *testing.T) {
 		Title:    "A rollback sent 100 % of traffic to 1 of 20 pods",
 		Subtitle: "Recorded from Argo Rollouts v1.8.2 with rollbackWindow. Pods are simulated: one becomes ready each second.",
 		Panels: []judge.Panel{
-			panel("Canary weight: traffic sent to the restored version", runner.SeriesCanaryWeight),
+			panel("Canary weight. The restored version is the canary until its promotion at 21 s", runner.SeriesCanaryWeight),
 			panel("Ready pods of the restored version", runner.AvailableSeries("v1")),
 			panel("Load per canary pod, relative to normal", runs[0].Verdict.Guards[0].Series),
 		},

@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/executor"
 	"reckon.dev/reckon/harness/workflow/exit"
+	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/progress"
 	"reckon.dev/reckon/harness/workflow/suite"
 )
@@ -78,7 +79,7 @@ func (a *app) printPaths(runs []report.RunData, dirs []engine.RunDir, page strin
 		}
 	}
 	if many {
-		for _, note := range runVersionNotes(runs) { // passing runs were not printed in full
+		for _, note := range lookup.CoverageNotes(runs) { // passing runs were not printed in full
 			fmt.Fprintln(a.Out, "Note: "+note)
 		}
 		fmt.Fprintln(a.Out, "all runs: "+page)

@@ -148,7 +148,7 @@ func withChangedVerdict(t *testing.T, results string) string {
 func TestCampaignsListsRemainingRuns(t *testing.T) {
 	t.Parallel()
 	if code, stdout, _ := inProcess(t, "campaigns", "--results", "no/such"); code != exit.CodePass ||
-		stdout != "no campaign has begun in no/such\n" {
+		stdout != "No campaigns in no/such. Start one with reckon run.\n" {
 		t.Errorf("code %d, %s", code, stdout)
 	}
 	results := completedCampaign(t, nil)
@@ -167,11 +167,11 @@ func TestCampaignsListsRemainingRuns(t *testing.T) {
 	if err := os.Remove(verdicts[0]); err != nil {
 		t.Fatal(err)
 	}
-	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +1 left$`)
+	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +incomplete, 1 to run$`)
 	c, err := campaign.Resume(results, campaign.LatestAlias)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Unlock()
-	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +being run by process [0-9]+$`)
+	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +running \(process [0-9]+\)$`)
 }

@@ -39,21 +39,25 @@ func newSearch(a *app) *cobra.Command {
 	f := &searchFlags{}
 	cmd := &cobra.Command{
 		Use:   "search",
-		Short: "Find the fewest moves after which something goes wrong with a Rollout, a Deployment or a StatefulSet",
-		Long: `Play every script of up to --moves moves on the model of the controller, and tell
-those after which a guard is broken, the workload is stuck for good, or a command
-does the opposite of its name. Nothing can be left out of them. With --from and
---to they are those that end otherwise on the new release, or go wrong there only.
-What is not found takes more moves than that, by the model.
+		Short: "Find the shortest sequence of actions that breaks a workload",
+		Long: `Simulate every sequence of up to --moves moves (actions such as update or abort)
+on a Rollout, Deployment or StatefulSet. No cluster is needed. The search reports
+the shortest sequences that exceed a safety limit, leave the workload stuck, or
+make a command do the opposite of what it should.
 
-The moves of a Rollout: ` + rolloutsearch.MovesDescription + `.
+With --from and --to, it reports sequences that end differently on the new
+release, or cause a problem only there. With --confirm, it also runs each
+reported sequence on the real controller.
 
-Of a Deployment: ` + scripted.SearchMovesHelp + `.
+Moves for a Rollout: ` + rolloutsearch.MovesDescription + `.
 
-With --confirm each script that is told is played on the real controller.
+Moves for a Deployment: ` + scripted.SearchMovesHelp + `.
 
-` + exitCodesHelp(exit.CodePass, exit.CodeFail, exit.CodeUsage, exit.CodeInconclusive, exit.CodeInvalid,
-			exit.CodeAborted, exit.CodeCleanupFailed),
+` + exitCodes{
+			exit.CodePass: "no problem was found within --moves moves", exit.CodeFail: "at least one problem was found",
+			exit.CodeInconclusive: "no problem was found, but the version is not modeled or memory ran out",
+			exit.CodeUsage:        "", exit.CodeAborted: "", exit.CodeCleanupFailed: "",
+		}.help(),
 		Example: examples("reckon search --rollout checkout.yaml",
 			"reckon search --rollout checkout.yaml --from v1.8.3 --to v1.9.2 --confirm",
 			"reckon search --rollout checkout.yaml --guard stuck --moves 6 --drill found.yaml",
@@ -61,22 +65,23 @@ With --confirm each script that is told is played on the real controller.
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.search(cmd.Context(), f) },
 	}
-	cmd.Flags().StringVar(&f.RolloutPath, "rollout", "", "manifest of a Rollout of your own, - for standard input, or FILE#NAMESPACE/NAME")
-	cmd.Flags().StringVar(&f.DeploymentPath, "deployment", "", "a Deployment of your own, likewise")
-	cmd.Flags().StringVar(&f.StatefulSetPath, "statefulset", "", "a StatefulSet of your own, likewise")
+	cmd.Flags().StringVar(&f.RolloutPath, "rollout", "", "Rollout to search: FILE, FILE#NAMESPACE/NAME, or - for standard input")
+	cmd.Flags().StringVar(&f.DeploymentPath, "deployment", "", "Deployment to search, in the same forms as --rollout")
+	cmd.Flags().StringVar(&f.StatefulSetPath, "statefulset", "", "StatefulSet to search, in the same forms as --rollout")
 	cmd.Flags().StringArrayVar(&f.ParamAssignments, "set", nil,
-		"set a parameter of scenario rollout, deployment or statefulset, PARAMETER=YAML")
-	cmd.Flags().StringArrayVar(&f.Versions, "version", nil, "version of the controller, argo-rollouts=VERSION or kubernetes=VERSION")
+		"set a parameter of the rollout, deployment or statefulset scenario, as PARAMETER=YAML")
+	cmd.Flags().StringArrayVar(&f.Versions, "version", nil, "controller version: argo-rollouts=VERSION or kubernetes=VERSION")
 	cmd.Flags().StringArrayVar(&f.Guards, "guard", nil,
-		"look for this only, one of "+strings.Join(search.RolloutGuardNames(), ", ")+", or of the other kinds "+
-			strings.Join(search.WorkloadGuardNames(), ", ")+"; a guard may have a limit, such as overload=2 (default: all but missing)")
-	cmd.Flags().IntVar(&f.MaxMoves, "moves", 5, "most moves of a script")
-	cmd.Flags().IntVar(&f.MaxFaults, "most", 5, "tell so many of what is found, the fewest moves first; 0: all")
-	cmd.Flags().StringVar(&f.OldVersion, "from", "", "release that --to is compared with")
-	cmd.Flags().StringVar(&f.NewVersion, "to", "", "later release of the controller")
-	cmd.Flags().BoolVar(&f.confirm, "confirm", false, "play what is told on the real controller")
+		"search only for this problem, optionally with a limit such as overload=2. For Rollouts: "+
+			strings.Join(search.RolloutGuardNames(), ", ")+". For Deployments and StatefulSets: "+
+			strings.Join(search.WorkloadGuardNames(), ", ")+` (default: all except "missing")`)
+	cmd.Flags().IntVar(&f.MaxMoves, "moves", 5, "maximum number of moves in a sequence")
+	cmd.Flags().IntVar(&f.MaxFaults, "most", 5, "maximum number of sequences to report, shortest first; 0 reports all")
+	cmd.Flags().StringVar(&f.OldVersion, "from", "", "old controller release, to compare with --to")
+	cmd.Flags().StringVar(&f.NewVersion, "to", "", "new controller release, to compare with --from")
+	cmd.Flags().BoolVar(&f.confirm, "confirm", false, "run each reported sequence on the real controller")
 	addResultsFlag(cmd, &f.results)
-	cmd.Flags().StringVar(&f.DrillFile, "drill", "", "write what is told to this drill file, which reckon run and reckon gate take")
+	cmd.Flags().StringVar(&f.DrillFile, "drill", "", "save the reported sequences in this drill file, for reckon run or reckon gate")
 	addOutputFlag(cmd, &f.output, "text", "json")
 	completeBy(cmd, "version", completeVersion)
 	complete(cmd, "guard", lists.Unique(slices.Concat(search.RolloutGuardNames(), search.WorkloadGuardNames())))
@@ -93,25 +98,25 @@ With --confirm each script that is told is played on the real controller.
 func (f *searchFlags) check(cmd *cobra.Command) error {
 	for _, name := range []string{"rollout", "deployment", "statefulset", "from", "to"} {
 		if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
-			return fmt.Errorf("--%s is empty: give it a value, or leave it out", name)
+			return fmt.Errorf("--%s is empty: specify a value or omit the flag", name)
 		}
 	}
 	switch {
 	case f.MaxMoves < 1 || f.MaxMoves > maxMoves:
-		return fmt.Errorf("--moves: %d is no number of moves, expected 1 to %d", f.MaxMoves, maxMoves)
+		return fmt.Errorf("--moves must be between 1 and %d, got %d", maxMoves, f.MaxMoves)
 	case f.MaxFaults < 0:
-		return fmt.Errorf("--most: %d is no number of scripts, expected 1 or more, or 0 for all", f.MaxFaults)
+		return fmt.Errorf("--most must be 1 or more, or 0 for all; got %d", f.MaxFaults)
 	case slices.ContainsFunc(f.Versions, func(v string) bool { return strings.HasPrefix(v, "kube-controller-manager=") }):
-		return errors.New("--version kube-controller-manager: a search is about whole releases, expected kubernetes=VERSION")
+		return errors.New("search does not support --version kube-controller-manager; use --version kubernetes=VERSION")
 	}
 	for _, v := range []struct{ flag, version string }{{"--from", f.OldVersion}, {"--to", f.NewVersion}} {
 		if v.version != "" && !semver.IsValid(scenario.ModelVersion(v.version)) {
-			return fmt.Errorf("%s: %q is no version, expected one such as v1.9.2, or directory@v1.9.2", v.flag, v.version)
+			return fmt.Errorf("%s: %q is not a valid version; expected a release such as v1.9.2, or DIRECTORY@v1.9.2", v.flag, v.version)
 		}
 	}
 	for _, set := range f.ParamAssignments {
 		if strings.HasPrefix(set, "script=") {
-			return errors.New("--set script: it is what is looked for")
+			return errors.New("--set script cannot be used with search, which generates the scripts itself")
 		}
 	}
 	return nil
@@ -140,14 +145,16 @@ func (a *app) search(ctx context.Context, f *searchFlags) error {
 		}
 		codes = append(codes, more...)
 	}
-	out.ExitCode = exit.MostSevereCode(codes)
+	// Write the file first, so that a failure cannot contradict the exit code in the output.
+	if err := s.WriteDrillFile(out.Faults); err != nil {
+		return exit.UsageError(err)
+	}
+	status := exit.Summarize(codes)
+	out.ExitCode = status.Code
 	if f.output == "json" {
 		err = report.EncodeJSON(a.Out, out)
 	} else {
-		err = s.PrintResult(a.newPrinter(), out)
+		err = s.PrintResult(a.newPrinter(), out, status)
 	}
-	if err != nil {
-		return err
-	}
-	return exitWith(out.ExitCode, exit.UsageError(s.WriteDrillFile(out.Faults)))
+	return exitWith(out.ExitCode, err)
 }

@@ -23,11 +23,12 @@ func TestSearchPrintsFaults(t *testing.T) {
 		t.Fatalf("code %d, %s", code, stderr)
 	}
 	for _, want := range []string{
-		"1  STUCK after 2 moves: update, abort\n",
-		"   after the abort v1 does not get back all, the canary weight stays at 50, for good\n",
-		"   on v1.9, v1.10; not on v1.8.3-1.8.5, because of rollout/trafficrouting.go:360 (v1.9.2)",
-		"   not with routing=none, or dynamicStableScale=false, or abortScaleDownDelaySeconds=-1\n",
-		"   reckon run scenario:rollout --set dynamicStableScale=true --set 'steps=[20, 50, 80, pause forever]' --set 'script=[update, abort]' --version argo-rollouts=v1.9.2\n",
+		"UNSAFE  sample Rollout", "\nExit code 1: the search found 1 script with a problem.\n",
+		"1  Stuck rollout after 2 moves: update, abort\n",
+		"   Effect:    after the abort v1 does not get back all, the canary weight stays at 50, for good\n",
+		"   Releases:  affects v1.9, v1.10, but not v1.8.3-1.8.5, because of rollout/trafficrouting.go:360 (v1.9.2)",
+		"   Avoid by:  setting routing=none, or dynamicStableScale=false, or abortScaleDownDelaySeconds=-1\n",
+		"   Reproduce: reckon run scenario:rollout --set dynamicStableScale=true --set 'steps=[20, 50, 80, pause forever]' --set 'script=[update, abort]' --version argo-rollouts=v1.9.2\n",
 	} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("%q is not in\n%s", want, stdout)
@@ -39,7 +40,7 @@ func TestSearchWithoutFaultsPrintsDepth(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, stuckAbortArgs("--version", "argo-rollouts=v1.8.3", "--guard", "stuck", "--moves", "2")...)
 	if code != exit.CodePass || !strings.Contains(stdout,
-		"None: stuck. Played on the model: all scripts of up to 2 moves, which lead to ") {
+		"the search found no problem in scripts of up to 2 moves") {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }
@@ -47,7 +48,7 @@ func TestSearchWithoutFaultsPrintsDepth(t *testing.T) {
 func TestSearchOnUnmodeledReleaseIsInconclusive(t *testing.T) {
 	t.Parallel()
 	code, stdout, _ := inProcess(t, "search", "--deployment", "../../manifests/examples/web.yaml", "--version", "kubernetes=v1.99.0")
-	if code != exit.CodeInconclusive || !strings.Contains(stdout, "The model has not read v1.99.0") {
+	if code != exit.CodeInconclusive || !strings.Contains(stdout, "Exit code 3: Reckon has no model of v1.99.0") {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }
@@ -100,22 +101,22 @@ func TestSearchDrillReproducesFaults(t *testing.T) {
 func TestSearchRejectsInvalidFlags(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ args, want string }{
-		{"--moves 0", "--moves: 0 is no number of moves, expected 1 to 20"},
-		{"--most -1", "--most: -1 is no number of scripts"},
-		{"--guard overlaod", `--guard overlaod: unknown, did you mean "overload"?, expected one of missing, opposite, overload, stuck, to-nobody`},
-		{"--deployment web.yaml --guard overload", "expected one of gap, short, stuck"},
-		{"--guard overload=much", `--guard overload=much: "much" is no limit of overload, expected such as overload=2`},
-		{"--guard stuck=2", `--guard stuck=2: "2" is no limit of stuck`},
-		{"--set script=[update]", "--set script: it is what is looked for"},
+		{"--moves 0", "--moves must be between 1 and 20, got 0"},
+		{"--most -1", "--most must be 1 or more"},
+		{"--guard overlaod", `--guard overlaod: unknown guard (valid guards: missing, opposite, overload, stuck, to-nobody)`},
+		{"--deployment web.yaml --guard overload", "valid guards: gap, short, stuck"},
+		{"--guard overload=much", `--guard overload=much: the limit must be a number of 0 or more, such as overload=2`},
+		{"--guard stuck=2", `--guard stuck=2: this guard does not take a limit`},
+		{"--set script=[update]", "--set script cannot be used with search"},
 		{"--set replicas=many", "--set replicas=many: replicas: expected a whole number"},
-		{"--guard overload=NaN", "is no limit"},
-		{"--deployment web.yaml --guard gap=1", "is no limit"},
+		{"--guard overload=NaN", "the limit must be a number"},
+		{"--deployment web.yaml --guard gap=1", "does not take a limit"},
 		{"--from= --to v1.9.2", "--from is empty"},
-		{"--version kube-controller-manager=v1.35.0", "expected kubernetes=VERSION"},
-		{"--rollout - --drill found.yaml", "standard input is none"},
-		{"--drill testdata --moves 1", "no search wrote it"},
+		{"--version kube-controller-manager=v1.35.0", "use --version kubernetes=VERSION"},
+		{"--rollout - --drill found.yaml", "save the manifest to a file first"},
+		{"--drill testdata --moves 1", "was not written by reckon search"},
 		{"--from v1.8.3", "if any flags in the group [from to] are set they must all be set; missing [to]"},
-		{"--from v1.8.3 --to newest", `--to: invalid version "newest", expected a release such as v1.9.2`},
+		{"--from v1.8.3 --to newest", `--to: "newest" is not a valid version; expected a release such as v1.9.2`},
 		{"--rollout no/such.yaml", "no/such.yaml"},
 		{"--drill no/such/found.yaml --moves 2", "--drill no/such/found.yaml: stat no/such: no such file or directory"},
 		{"more", `unknown command "more" for "reckon search"`},

@@ -159,6 +159,9 @@ type Chart struct {
 type Panel struct {
 	Title string
 	Unit  string
+	// Categories name the values 0, 1, 2 and so on, for series whose numbers stand for things such as
+	// versions. The axis shows these names instead of numbers.
+	Categories []string
 	// AllZeroText is the text shown instead of the plot if every series drawn as a filled area is always
 	// zero.
 	AllZeroText string

@@ -31,7 +31,7 @@ func (b *chartBuilder) addConnectionAges() {
 	if upper == 0 {
 		return
 	}
-	l := lane{Title: "Ages of the open connections"}
+	l := lane{Title: "Age of open connections"}
 	for class := len(columns[0].Counts) - 1; class >= 0; class-- {
 		row := laneRow{Class: "heat", Label: (time.Duration(class) * width).String()}
 		for _, c := range columns {
@@ -39,7 +39,7 @@ func (b *chartBuilder) addConnectionAges() {
 			if n == 0 {
 				continue
 			}
-			title := fmt.Sprintf("%s: %s of %s to %s", b.formatTime(c.At), count(n, "connection"), time.Duration(class)*width,
+			title := fmt.Sprintf("%s: %s aged %s to %s", b.formatTime(c.At), count(n, "connection"), time.Duration(class)*width,
 				time.Duration(class+1)*width)
 			cell := b.x.bar(c.At, min(c.At+every, b.x.in.To), title)
 			cell.Shade = round3(minShade + (1-minShade)*float64(n)/float64(upper))

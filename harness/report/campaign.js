@@ -1,4 +1,4 @@
-// Choosing among the runs. The page says the same without it.
+// Filters the list of runs. The page also works without JavaScript.
 (function () {
   "use strict";
   var form = document.querySelector(".filters"), rows = document.querySelectorAll(".runs tbody tr");

@@ -20,6 +20,8 @@ type CampaignPage struct {
 	Runs      []LinkedRun
 	// RunsWithoutVerdict is the number of runs without a verdict.
 	RunsWithoutVerdict int
+	// Gate is the decision of the upgrade gate that the campaign belongs to, or nil.
+	Gate *GateResult
 }
 
 // LinkedRun is a run with the URL of its report, relative to the campaign page.
@@ -30,8 +32,8 @@ type LinkedRun struct {
 
 type campaignView struct {
 	Campaign        CampaignPage
-	Badges          []badge
-	Summary         string
+	Lead            lead
+	GateCells       []gateRow
 	Fidelities      []string
 	HasRepetitions  bool
 	Rows            []campaignRow
@@ -43,12 +45,13 @@ type campaignView struct {
 // scenario and version.
 type campaignRow struct {
 	LinkedRun
-	Badges      []badge
+	Badges []badge
+	// ResultText lists the labels of Badges, separated by "|".
 	ResultText  string
 	Summary     string
 	Versions    []string
 	RunLocation string
-	rank        int // index in predictionLabels
+	rank        int // see Headline.Rank
 }
 
 // filter is a drop-down menu on the campaign page that hides the rows with other values.
@@ -60,40 +63,51 @@ type filter struct {
 // WriteCampaignHTML writes a self-contained page that lists all runs, worst first, with links to their
 // reports.
 func WriteCampaignHTML(w io.Writer, c CampaignPage) error {
-	v := campaignView{Campaign: c, SparklineHeight: sparklineHeight}
-	var summaries []RunResultLabels
+	v := campaignView{Campaign: c, Lead: c.lead(), SparklineHeight: sparklineHeight}
+	if c.Gate != nil {
+		v.GateCells = c.Gate.cellRows()
+	}
 	for _, r := range c.Runs {
-		of := ResultLabelsOf(r.Verdict)
-		summaries = append(summaries, of)
+		h := HeadlineOf(r.Verdict)
 		r.SparklinePath = cmp.Or(r.SparklinePath, SparklinePath(r.RunData))
 		v.HasRepetitions = v.HasRepetitions || r.Verdict.Repetition > 1
 		v.Rows = append(v.Rows, campaignRow{
-			LinkedRun: r, Badges: badges(of), ResultText: of.PlainText(), Summary: runSentence(r.Verdict),
-			Versions: versions(r.Verdict), rank: slices.Index(predictionLabels(), of.Predicted),
+			LinkedRun: r, Badges: badges(h), ResultText: strings.ReplaceAll(h.Label(), ", ", "|"), Summary: h.Sentence,
+			Versions: versions(r.Verdict), rank: h.Rank(),
 			RunLocation: r.Verdict.Cluster.Properties[recording.RunLocationKey],
 		})
 		v.Fidelities = append(v.Fidelities, fidelity(r.Verdict))
 	}
 	v.Fidelities = lists.Unique(v.Fidelities)
-	first, second := totals("run", summaries)
-	v.Badges, v.Summary = badges(combineSummaries(summaries)), first+second+"."
-	if c.RunsWithoutVerdict > 0 {
-		v.Badges = []badge{{Label: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}}
-		v.Summary = fmt.Sprintf("%s without a verdict; %s", count(c.RunsWithoutVerdict, "run"), v.Summary)
-	}
-	slices.SortStableFunc(v.Rows, func(a, b campaignRow) int {
-		unsafeFirst := strings.Compare(lastBadge(b.Badges).Label, lastBadge(a.Badges).Label)
-		return cmp.Or(cmp.Compare(a.rank, b.rank), unsafeFirst)
-	})
+	slices.SortStableFunc(v.Rows, func(a, b campaignRow) int { return cmp.Compare(a.rank, b.rank) })
 	v.Filters = []filter{
-		{"answer", choices(v.Rows, func(r campaignRow) []string { return []string{r.ResultText} })},
+		{"result", choices(v.Rows, func(r campaignRow) []string { return strings.Split(r.ResultText, "|") })},
 		{"scenario", choices(v.Rows, func(r campaignRow) []string { return []string{r.Verdict.Scenario} })},
 		{"version", choices(v.Rows, func(r campaignRow) []string { return r.Versions })},
 	}
 	return writePage(w, "campaign.html.tmpl", "campaign", v)
 }
 
-func lastBadge(of []badge) badge { return of[len(of)-1] }
+// lead returns the gate's decision, or else the headline of the worst run.
+func (c CampaignPage) lead() lead {
+	vs := lists.Map(c.Runs, func(r LinkedRun) judge.Verdict { return r.Verdict })
+	h := worstHeadline(vs)
+	out := lead{Label: string(h.Word), Tone: h.Word, Sentence: h.Sentence}
+	switch {
+	case c.Gate != nil:
+		out = c.Gate.lead()
+	case c.RunsWithoutVerdict > 0 && h.Word != WordUnsafe:
+		out = lead{Label: "INCOMPLETE", Tone: WordInconclusive, Sentence: c.Drill + ": the campaign has not finished"}
+	}
+	if c.Gate == nil && len(vs) > 0 {
+		out.Details = append(out.Details, FormatRunTotals(vs)+". The most serious results come first.")
+	}
+	if c.RunsWithoutVerdict > 0 {
+		out.Details = append(out.Details, fmt.Sprintf("No result yet for %d of %s.", c.RunsWithoutVerdict,
+			count(len(vs)+c.RunsWithoutVerdict, "run")))
+	}
+	return out
+}
 
 // choices returns the sorted options of a filter menu. It omits values that every row has, because
 // they would hide nothing.

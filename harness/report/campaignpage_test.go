@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/net/html"
+
+	"reckon.dev/reckon/harness/judge"
 )
 
 func campaignOf(t *testing.T, missing int, all ...RunData) []byte {
@@ -25,17 +27,17 @@ func campaignOf(t *testing.T, missing int, all ...RunData) []byte {
 func TestTheWorstRunsOfACampaignComeFirst(t *testing.T) {
 	t.Parallel()
 	var links []string
-	courses := 0
+	sparklines := 0
 	elements(t, campaignOf(t, 0, passing(t), inconclusive(t), failing(t), invalid(t)), func(n *html.Node, attr map[string]string) {
 		switch {
 		case n.Data == "a":
 			links = append(links, strings.Split(attr["href"], "/")[3])
-		case attr["class"] == "course":
-			courses++
+		case attr["class"] == "sparkline":
+			sparklines++
 		}
 	})
-	if want := []string{"c", "d", "b", "a"}; !slices.Equal(links, want) || courses != 4 {
-		t.Errorf("%q with %d courses, want %q", links, courses, want)
+	if want := []string{"c", "a", "b", "d"}; !slices.Equal(links, want) || sparklines != 4 {
+		t.Errorf("%q with %d sparklines, want %q", links, sparklines, want)
 	}
 }
 
@@ -45,9 +47,11 @@ func TestCampaignWithMissingRunsIsIncomplete(t *testing.T) {
 		missing int
 		want    string
 	}{
-		"all": {0, "AS PREDICTED"}, "some": {2, "INCOMPLETE d 2 runs without a verdict; 1 run as predicted"},
+		"all": {0, "SAFE"}, "some": {2, "INCOMPLETE d: the campaign has not finished"},
 	} {
-		text := strings.Join(strings.Fields(plainText(t, campaignOf(t, c.missing, passing(t)))), " ")
+		r := passing(t)
+		r.Verdict.Guards[0].Status = judge.StatusHeld
+		text := strings.Join(strings.Fields(plainText(t, campaignOf(t, c.missing, r))), " ")
 		if !strings.Contains(text, c.want) {
 			t.Errorf("%s: no %q in %s", name, c.want, text)
 		}
@@ -62,7 +66,7 @@ func TestSparklineIsKeptWithoutSeries(t *testing.T) {
 	r.SparklinePath = SparklinePath(r)
 	r.SeriesSet = nil
 	if r.SparklinePath == "" || !bytes.Equal(campaignOf(t, 0, r), want) {
-		t.Error("the page of a run without series is another")
+		t.Error("the page differs if the run has no series")
 	}
 }
 

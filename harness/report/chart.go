@@ -93,13 +93,13 @@ func newChart(r RunData) (*chart, error) {
 
 func (b *chartBuilder) caption() string {
 	w := b.run.Prediction.Chart.Window
-	text := "Seconds since the begin of the recording."
+	text := "Seconds since the start of the recording."
 	if w.FirstStep != "" && b.set.Step(w.FirstStep) != nil {
-		text = fmt.Sprintf("Seconds since the begin of step %s, which was %s into the recording.",
+		text = fmt.Sprintf("Seconds since the start of step %q, which began %s into the recording.",
 			w.FirstStep, formatSeconds(toSeconds(b.x.in.From)))
 	}
 	if !b.reached {
-		text += " The script did not get to the end of the chart's window, so the chart goes to the end of the recording."
+		text += " The script ended early, so the chart goes to the end of the recording."
 	}
 	return text
 }
@@ -144,15 +144,21 @@ func (b *chartBuilder) addSteps() {
 // addFindings adds a lane to the chart that marks when each prediction failed or safety limit was
 // exceeded.
 func (b *chartBuilder) addFindings() {
-	l := lane{Title: "What did not hold"}
-	for _, e := range evidenceOf(b.run.Verdict) {
-		if e.status != judge.StatusBroken || e.atSec == nil {
-			continue
+	l := lane{Title: "Exceeded limits and wrong predictions"}
+	add := func(status judge.Status, atSec *float64, name, why string) {
+		if status != judge.StatusBroken || atSec == nil {
+			return
 		}
-		if t, ok := b.inWindow(*e.atSec); ok {
-			label := e.kind + " " + e.id + ": " + shorten(e.why, 100)
-			l.Rows = append(l.Rows, tickRow("finding", label, []mark{{b.x.percent(t), b.formatTime(max(t, b.x.in.From)) + ": " + e.why}}))
+		if t, ok := b.inWindow(*atSec); ok {
+			title := b.formatTime(max(t, b.x.in.From)) + ": " + why
+			l.Rows = append(l.Rows, tickRow("finding", name+": "+shorten(why, 100), []mark{{b.x.percent(t), title}}))
 		}
+	}
+	for _, g := range b.run.Verdict.Guards {
+		add(g.Status, g.AtSec, g.Name(), g.Why)
+	}
+	for _, c := range b.run.Verdict.Claims {
+		add(c.Status, c.AtSec, c.Name(), c.Why)
 	}
 	b.lane(l)
 }
@@ -160,12 +166,12 @@ func (b *chartBuilder) addFindings() {
 // addRecorderGaps adds a lane to the chart that shows when watches were interrupted and which
 // failures made the run invalid.
 func (b *chartBuilder) addRecorderGaps() {
-	l := lane{Title: "Recorder"}
+	l := lane{Title: "Recording gaps and failures"}
 	for _, g := range b.set.Gaps {
 		if g.From > b.x.in.To || g.To < b.x.in.From || g.Undefined() { // the panel already shows undefined values
 			continue
 		}
-		label := fmt.Sprintf("%s cut for %s: %s", g.Source(), formatSeconds(toSeconds(g.To-g.From)), gapMeaning(g))
+		label := fmt.Sprintf("%s interrupted for %s: %s", g.Source(), formatSeconds(toSeconds(g.To-g.From)), gapMeaning(g))
 		l.Rows = append(l.Rows, barRow("gap", label, b.x.bar(g.From, g.To, label+" ("+g.Reason+")")))
 	}
 	for _, f := range b.set.Faults {
@@ -182,9 +188,9 @@ func gapMeaning(g series.Gap) string {
 		return g.Reason
 	}
 	if g.Lossless {
-		return "no change was lost, times are uncertain"
+		return "no change was lost, but timestamps may be late"
 	}
-	return "changes may be lost"
+	return "changes may have been missed"
 }
 
 // addEvents adds a lane to the chart that marks events and state changes, in time order.
@@ -259,8 +265,8 @@ func (b *chartBuilder) colorOf(label string) int {
 const palette = 6
 
 // formatSequence abbreviates a predicted sequence for a legend.
-func formatSequence(vs []float64) string {
-	text := lists.Map(vs, number)
+func (t track) formatSequence(vs []float64) string {
+	text := lists.Map(vs, t.formatNumber)
 	if n := len(text); n > 8 {
 		text = []string{text[0], text[1], text[2], "…", text[n-1]}
 		return strings.Join(text, " → ") + fmt.Sprintf(" (%d values)", n)

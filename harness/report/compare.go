@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -12,24 +13,91 @@ import (
 	"reckon.dev/reckon/harness/util/stats"
 )
 
-// WriteComparisonText writes a comparison for a terminal. Like diff, it writes nothing if all cells are
-// paired and nothing differs.
-func WriteComparisonText(w io.Writer, c compare.Comparison, o TextOptions) error {
-	t := newTextWriter(w, o)
-	first := true
+// WriteComparisonText writes a comparison for a terminal: the result, the cells that differ, and the
+// exit code.
+func WriteComparisonText(w io.Writer, c compare.Comparison, exitCode int, o TextOptions) error {
+	t, lead := newTextWriter(w, o), comparisonLead(c, exitCode)
+	t.printLead(lead)
 	for _, cell := range c.Cells {
-		if !isNoteworthy(cell) && !(o.Verbose && len(cell.Variations) > 0) {
-			continue
+		if isNoteworthy(cell) || o.Verbose && len(cell.Variations) > 0 {
+			t.compared(formatterFor(c), cell, cellWord(cell))
 		}
-		if !first {
-			t.print("\n")
-		}
-		first = false
-		t.compared(c, cell, cellWord(cell))
 	}
 	t.printUnpaired(c)
+	t.print("\n%s\n", lead.ExitLine)
 	return t.err
 }
+
+func (t *textWriter) printLead(l lead) {
+	defer t.widenForLogs()()
+	t.hanging(t.colored(string(l.Tone), l.Label)+columnGap, len(l.Label+columnGap), l.Sentence)
+	for _, detail := range l.Details {
+		t.paragraph(indent, detail)
+	}
+}
+
+func markdownLead(b *strings.Builder, l lead) {
+	fmt.Fprintf(b, "# %s: %s\n", l.Label, md(l.Sentence))
+	for _, detail := range l.Details {
+		fmt.Fprintf(b, "\n%s\n", md(detail))
+	}
+}
+
+// comparisonLead starts with the most important difference: one in a safety metric, if there is any.
+func comparisonLead(c compare.Comparison, exitCode int) lead {
+	out := lead{Label: "SAME", Tone: WordSafe, Sentence: "A and B behaved the same in " + count(len(c.Cells), "test case")}
+	exitReason := "A and B do not differ"
+	switch cell, d, differs := mainDifference(c); {
+	case differs:
+		out.Label, out.Tone, exitReason = "DIFFERENT", WordUnsafe, "A and B differ"
+		out.Sentence = fmt.Sprintf("%s: %s is %s in A, but %s in B", workloadOf(cell), d.Name(), d.A.Observed, d.B.Observed)
+	case !c.Complete():
+		out.Label, out.Tone = "INCOMPLETE", WordInconclusive
+		out.Sentence = "no difference was found, but some runs could not be compared"
+		exitReason = out.Sentence
+	case slices.ContainsFunc(c.Cells, isNoteworthy):
+		out.Label, out.Sentence = "NO CONFIRMED DIFFERENCE", "A and B may differ, but there are too few runs to rule out chance"
+		exitReason = "no difference between A and B is confirmed"
+	}
+	out.Details = []string{ComparisonSummary(c) + "."}
+	verdicts := slices.Concat(lists.Map(c.Cells, func(cell compare.CellPair) []judge.Verdict { return cell.B.Verdicts })...)
+	if h := worstHeadline(verdicts); h.Word == WordUnsafe && c.DifferenceCount() == 0 {
+		out.Details = slices.Insert(out.Details, 0, "Both exceed a safety limit. For example, "+h.Sentence+".")
+	}
+	out.Details = append(out.Details, "A: "+c.A, "B: "+c.B)
+	out.ExitLine = CommandExit{Code: exitCode}.Line(exitReason)
+	return out
+}
+
+// mainDifference returns the first difference in a guard, or else the first difference of any kind.
+func mainDifference(c compare.Comparison) (in compare.CellPair, main compare.Difference, found bool) {
+	for _, cell := range c.Cells {
+		for _, d := range cell.Differences {
+			if d.Kind == compare.KindGuard {
+				return cell, d, true
+			}
+			if !found {
+				in, main, found = cell, d, true
+			}
+		}
+	}
+	return in, main, found
+}
+
+func workloadOf(c compare.CellPair) string {
+	if len(c.B.Verdicts) == 0 {
+		return c.Cell
+	}
+	return cmp.Or(c.B.Verdicts[0].Workload, c.Cell)
+}
+
+// comparisonFormatter formats the cells of a comparison. nameA and nameB are short names of its sides.
+type comparisonFormatter struct {
+	compare.Comparison
+	nameA, nameB string
+}
+
+func formatterFor(c compare.Comparison) comparisonFormatter { return comparisonFormatter{c, "A", "B"} }
 
 // isNoteworthy reports whether a compared pair of configurations belongs in the report: their
 // results differ, may differ, or could not be compared.
@@ -43,40 +111,39 @@ func nonNumeric(ds []compare.Difference) []compare.Difference {
 	return slices.DeleteFunc(slices.Clone(ds), func(d compare.Difference) bool { return d.Shift != nil })
 }
 
-// cellWord returns the label for the comparison of one configuration, such as "SAME" or "DIFFERS".
+// cellWord returns the label for the comparison of one configuration, such as "SAME" or "DIFFERENT".
 func cellWord(c compare.CellPair) string {
 	switch {
 	case c.NotComparedReason != "":
 		return "NOT COMPARED"
 	case len(c.Differences) > 0:
-		return "DIFFERS"
+		return "DIFFERENT"
 	case len(nonNumeric(c.UnconfirmedDifferences)) > 0:
-		return "UNSETTLED"
+		return "NO CONFIRMED DIFFERENCE"
 	}
 	return "SAME"
 }
 
-func (t *textWriter) compared(c compare.Comparison, cell compare.CellPair, heading string) {
-	t.print("%s  %s\n", t.colored(heading, heading), Sanitize(cell.Cell))
-	a, b := sideLines(cell)
-	t.paragraph(indent+"A  ", a)
-	t.paragraph(indent+"B  ", b)
+func (t *textWriter) compared(f comparisonFormatter, cell compare.CellPair, heading string) {
+	t.print("\n%s  %s\n", t.colored(heading, heading), Sanitize(cell.Cell))
+	t.paragraph(indent+Sanitize(f.nameA)+": ", describeSide(f.nameA, cell.A, cell.B))
+	t.paragraph(indent+Sanitize(f.nameB)+": ", describeSide(f.nameB, cell.B, cell.A))
 	if cell.NotComparedReason != "" {
 		t.paragraph(indent, cell.NotComparedReason)
 	}
-	t.rows(differenceTable(cell.Differences, t.o.Verbose))
-	unsettled := nonNumeric(cell.UnconfirmedDifferences)
+	t.rows(f.differenceTable(cell.Differences, t.o.Verbose))
+	unconfirmed := nonNumeric(cell.UnconfirmedDifferences)
 	if t.o.Verbose {
-		unsettled = cell.UnconfirmedDifferences
+		unconfirmed = cell.UnconfirmedDifferences
 	}
-	if len(unsettled) > 0 {
+	if len(unconfirmed) > 0 {
 		t.print("\n")
-		t.paragraph(indent, unsettledTitle(c, cell)+":")
-		t.rows(differenceTable(unsettled, t.o.Verbose))
+		t.paragraph(indent, f.unconfirmedTitle()+":")
+		t.rows(f.differenceTable(unconfirmed, t.o.Verbose))
 	}
-	if len(cell.Variations) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(nonNumeric(cell.UnconfirmedDifferences)) > 0) {
+	if len(cell.Variations) > 0 && (t.o.Verbose || len(cell.Differences) > 0 || len(unconfirmed) > 0) {
 		t.print("\n")
-		t.paragraph(indent+"varies  ", strings.Join(variations(cell), "; "))
+		t.paragraph(indent, "Varies between repeated runs: "+strings.Join(f.variations(cell), "; "))
 	}
 }
 
@@ -84,7 +151,12 @@ func (t *textWriter) rows(data judge.Table) {
 	if len(data.Rows) == 0 {
 		return
 	}
-	tab := newTable(lists.Map(data.Head, func(head string) column { return column{strings.ToUpper(head), true} }), data.Rows)
+	tab := newTable(lists.Map(data.Head, func(head string) column {
+		if !strings.ContainsAny(head, "0123456789/") { // a version or a path keeps its case
+			head = strings.ToUpper(head)
+		}
+		return column{Sanitize(head), true}
+	}), data.Rows)
 	t.print("\n")
 	t.paintedTable(tab, indent)
 }
@@ -93,35 +165,32 @@ func (t *textWriter) rows(data judge.Table) {
 func (t *textWriter) printUnpaired(c compare.Comparison) {
 	for _, side := range unpairedSides(c) {
 		for _, n := range side.cells {
-			t.print("%s\n", t.colored("ONLY IN", "ONLY IN "+side.name)+"  "+Sanitize(n.Cell)+" ("+Sanitize(n.Provider)+")")
-			if len(n.NearestDifferences) > 0 {
-				t.paragraph(indent+"differs in ", strings.Join(n.NearestDifferences, "; "))
-			}
+			label := "ONLY IN " + side.name
+			t.print("\n")
+			t.hanging(t.colored(label, label)+columnGap, len(label+columnGap), describeUnpaired(n))
 		}
 	}
 }
 
-// sideLines returns a description of each side of a comparison: its number of runs, and the
-// component versions that the other side does not have.
-func sideLines(c compare.CellPair) (a, b string) {
-	line := func(own, other compare.RunSetSummary) string {
-		out := count(own.ValidRunCount, "run")
-		differ := lists.Filter(own.Versions, func(v string) bool { return !slices.Contains(other.Versions, v) })
-		if len(differ) > 0 {
-			out += " of " + strings.Join(differ, ", ")
-		}
-		if own.PredictionModelName != other.PredictionModelName {
-			out += ", model " + own.PredictionModelName
-		}
+// describeSide says what happened to the workload on one side of a cell. It adds the number of runs,
+// and the component versions that neither the other side nor the side's name has.
+func describeSide(name string, own, other compare.RunSetSummary) string {
+	out := count(own.ValidRunCount, "run")
+	differ := lists.Filter(own.Versions, func(v string) bool {
+		return !slices.Contains(other.Versions, v) && !strings.HasSuffix(v, " "+name)
+	})
+	if len(differ) > 0 {
+		out += " on " + strings.Join(differ, ", ")
+	}
+	if len(own.Verdicts) == 0 {
 		return out
 	}
-	return line(c.A, c.B), line(c.B, c.A)
+	return fmt.Sprintf("%s (%s)", worstHeadline(own.Verdicts).Sentence, out)
 }
 
-// unsettledTitle returns the heading for differences that too few runs support to rule out chance.
-func unsettledTitle(c compare.Comparison, cell compare.CellPair) string {
-	return fmt.Sprintf("Not told from chance by %s against %d%s",
-		count(cell.A.ValidRunCount, "run"), cell.B.ValidRunCount, runsNeededHint(c))
+// unconfirmedTitle returns the heading for differences that too few runs support to rule out chance.
+func (f comparisonFormatter) unconfirmedTitle() string {
+	return "Possible differences, with too few runs to rule out chance" + runsNeededHint(f.Comparison)
 }
 
 // unpairedSide lists the cells that only one side of a comparison has.
@@ -140,31 +209,39 @@ func runsNeededHint(c compare.Comparison) string {
 	if c.RunsNeeded == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (%d against %d would do)", c.RunsNeeded, c.RunsNeeded)
+	return fmt.Sprintf(" (needs %s on each side)", count(c.RunsNeeded, "run"))
 }
 
-func differenceTable(ds []compare.Difference, verbose bool) judge.Table {
-	out := judge.Table{Title: "what differs", Head: []string{"What", "A", "B", "How so"}}
+func (f comparisonFormatter) differenceTable(ds []compare.Difference, verbose bool) judge.Table {
+	out := judge.Table{Title: "Differences", Head: []string{"Difference", f.nameA, f.nameB, "Assessment"}}
 	for _, d := range ds {
-		what := string(d.Kind) + " " + d.SubjectID
+		what := d.Name()
 		if verbose && d.Sentence != "" {
 			what += ": " + d.Sentence
 		}
-		out.Rows = append(out.Rows, []string{what, sideText(d.A), sideText(d.B), evidenceText(d)})
+		out.Rows = append(out.Rows, []string{what, sideText(d.Kind, d.A), sideText(d.Kind, d.B), evidenceText(d)})
 	}
 	return out
 }
 
 // sideText returns the value observed on one side of a comparison. If a prediction failed or a
 // limit was exceeded, it adds that status and the predicted value.
-func sideText(s compare.RunSetResult) string {
-	if s.Result == "" || s.Result == string(judge.StatusHeld) || s.Predicted == "" {
+func sideText(kind compare.Kind, s compare.RunSetResult) string {
+	var remarks []string
+	switch judge.Status(s.Result) {
+	case "", judge.StatusHeld:
 		return s.Observed
+	case judge.StatusBroken:
+		if kind == compare.KindGuard {
+			remarks = append(remarks, "over the limit")
+		}
+	default:
+		remarks = append(remarks, s.Result)
 	}
-	if s.Predicted == s.Observed {
-		return s.Observed + " (" + s.Result + ")"
+	if s.Predicted != "" && s.Predicted != s.Observed {
+		remarks = append(remarks, "predicted "+s.Predicted)
 	}
-	return fmt.Sprintf("%s (%s, predicted %s)", s.Observed, s.Result, s.Predicted)
+	return withNote(s.Observed, strings.Join(remarks, ", "))
 }
 
 // evidenceText states whether the controller models predict a difference between two runs, whether
@@ -173,17 +250,17 @@ func evidenceText(d compare.Difference) string {
 	var out []string
 	switch {
 	case d.PredictedByModels:
-		out = append(out, "as both models predict")
+		out = append(out, "predicted")
 	case d.Evidence == compare.EvidenceFromModel:
 		out = append(out, "not as predicted")
 	case d.Evidence == compare.EvidenceFromRuns && d.Shift == nil:
-		out = append(out, "no model says so")
+		out = append(out, "not predicted")
 	}
 	if d.Worse {
-		out = append(out, "worse")
+		out = append(out, "less safe")
 	}
 	if d.Better {
-		out = append(out, "better")
+		out = append(out, "safer")
 	}
 	if s := d.Shift; s != nil && d.Evidence != compare.EvidenceFromModel {
 		out = append(out, shiftText(*s, d.Unit))
@@ -191,24 +268,24 @@ func evidenceText(d compare.Difference) string {
 	return strings.Join(out, ", ")
 }
 
-// shiftText formats the difference between two medians with its confidence interval: "+1.2 s (+0.9
-// to +1.6)".
+// shiftText formats the difference between two medians with its confidence interval.
 func shiftText(s stats.ShiftEstimate, unit string) string {
-	if unit != "" {
-		unit = " " + unit
-	}
-	text := fmt.Sprintf("%+.4g%s", s.MedianDifference, unit)
+	text := strings.TrimSpace(fmt.Sprintf("%+.4g %s", s.MedianDifference, unit))
 	if s.HasInterval {
-		text += fmt.Sprintf(" (%+.4g to %+.4g)", s.ConfidenceLow, s.ConfidenceHigh)
+		text += fmt.Sprintf(" (confidence interval %+.4g to %+.4g)", s.ConfidenceLow, s.ConfidenceHigh)
 	}
 	return text
 }
 
 // variations describes the results that differ between repeated runs of the same configuration.
-func variations(c compare.CellPair) []string {
+func (f comparisonFormatter) variations(c compare.CellPair) []string {
 	var out []string
 	for _, v := range c.Variations {
-		out = append(out, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description))
+		side := f.nameB
+		if v.Side == "A" {
+			side = f.nameA
+		}
+		out = append(out, fmt.Sprintf("%s in %s: %s", v.Name(), side, v.Description))
 	}
 	return out
 }
@@ -222,20 +299,20 @@ func ComparisonSummary(c compare.Comparison) string {
 		}
 		measured += len(cell.UnconfirmedDifferences) - len(nonNumeric(cell.UnconfirmedDifferences))
 	}
-	out := count(len(c.Cells), "cell") + " compared: "
+	out := "Compared " + count(len(c.Cells), "test case") + ": "
 	switch n := c.DifferenceCount(); {
 	case len(c.Cells) == 0:
-		out = "no cell of one side has a partner on the other"
+		out = "Nothing was compared, because no runs have the same scenario and parameters on both sides"
 	case n == 0:
 		out += "no difference"
 	default:
-		out += fmt.Sprintf("%s in %s", count(n, "difference"), count(differing, "cell"))
+		out += fmt.Sprintf("%s in %s", count(n, "difference"), count(differing, "test case"))
 	}
 	if n := len(c.OnlyInBaseline) + len(c.OnlyInCandidate); n > 0 {
-		out += fmt.Sprintf("; %s without a partner", count(n, "cell"))
+		out += fmt.Sprintf("; %s ran on one side only", count(n, "test case"))
 	}
 	if measured > 0 {
-		out += fmt.Sprintf("; too few runs to tell %s from chance%s", count(measured, "measured number"), runsNeededHint(c))
+		out += fmt.Sprintf("; %s may differ by chance%s", count(measured, "measurement"), runsNeededHint(c))
 	}
 	return out
 }
@@ -249,11 +326,12 @@ func WriteComparisonJSON(w io.Writer, c compare.Comparison, exitCode int) error 
 }
 
 // WriteComparisonMarkdown writes a comparison as Markdown for a pull request.
-func WriteComparisonMarkdown(w io.Writer, c compare.Comparison) error {
+func WriteComparisonMarkdown(w io.Writer, c compare.Comparison, exitCode int) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Compared\n\n%s.\n\n- A: %s\n- B: %s\n", md(ComparisonSummary(c)), md(c.A), md(c.B))
+	lead := comparisonLead(c, exitCode)
+	markdownLead(&b, lead)
 	for _, cell := range lists.Filter(c.Cells, isNoteworthy) {
-		markdownCompared(&b, c, cell, cellWord(cell))
+		markdownCompared(&b, formatterFor(c), cell, cellWord(cell))
 	}
 	for _, side := range unpairedSides(c) {
 		if len(side.cells) > 0 {
@@ -263,27 +341,28 @@ func WriteComparisonMarkdown(w io.Writer, c compare.Comparison) error {
 			}
 		}
 	}
+	fmt.Fprintf(&b, "\n%s\n", md(lead.ExitLine))
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-func markdownCompared(b *strings.Builder, c compare.Comparison, cell compare.CellPair, heading string) {
-	lineA, lineB := sideLines(cell)
-	fmt.Fprintf(b, "\n## %s: %s\n\n- A: %s\n- B: %s\n", heading, md(cell.Cell), md(lineA), md(lineB))
+func markdownCompared(b *strings.Builder, f comparisonFormatter, cell compare.CellPair, heading string) {
+	fmt.Fprintf(b, "\n## %s: %s\n\n- %s: %s\n- %s: %s\n", heading, md(cell.Cell),
+		md(f.nameA), md(describeSide(f.nameA, cell.A, cell.B)), md(f.nameB), md(describeSide(f.nameB, cell.B, cell.A)))
 	if cell.NotComparedReason != "" {
 		fmt.Fprintf(b, "- %s\n", md(cell.NotComparedReason))
 	}
-	if t := differenceTable(cell.Differences, true); len(t.Rows) > 0 {
+	if t := f.differenceTable(cell.Differences, true); len(t.Rows) > 0 {
 		b.WriteString("\n")
 		markdownTable(b, t)
 	}
-	if t := differenceTable(nonNumeric(cell.UnconfirmedDifferences), true); len(t.Rows) > 0 {
-		fmt.Fprintf(b, "\n%s:\n\n", unsettledTitle(c, cell))
+	if t := f.differenceTable(nonNumeric(cell.UnconfirmedDifferences), true); len(t.Rows) > 0 {
+		fmt.Fprintf(b, "\n%s:\n\n", f.unconfirmedTitle())
 		markdownTable(b, t)
 	}
-	for i, v := range variations(cell) {
+	for i, v := range f.variations(cell) {
 		if i == 0 {
-			b.WriteString("\nVaries between the repetitions of a side:\n\n")
+			b.WriteString("\nVaries between repeated runs:\n\n")
 		}
 		fmt.Fprintf(b, "- %s\n", md(v))
 	}

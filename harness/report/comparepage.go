@@ -13,12 +13,12 @@ import (
 
 // comparisonView is the template data for the comparison page.
 type comparisonView struct {
-	Title, Headline     string
-	Badges              []badge
-	Summary, A, B       string
-	Reasons, OtherCells []string
-	Cells               []comparedCell
-	Details             []judge.Table
+	Kicker, SideA, SideB string
+	Lead                 lead
+	GateCells            []gateRow
+	Unpaired             []string
+	Cells                []comparedCell
+	Details              []judge.Table
 }
 
 // comparedCell is the template data for one compared configuration, with the timeline of one run
@@ -33,23 +33,14 @@ type comparedCell struct {
 // WriteComparisonHTML writes a self-contained page with each cell's differences and, below them, the
 // timelines of one run from each side.
 func WriteComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) error {
-	v := comparisonView{
-		Title: "Compared", Headline: "A against B", Summary: ComparisonSummary(c) + ".", A: c.A, B: c.B,
-		Badges: []badge{{Label: "SAME", Class: "good"}},
-	}
-	switch {
-	case c.DifferenceCount() > 0:
-		v.Badges[0] = badge{Label: "DIFFERS", Class: "bad"}
-	case !c.Complete():
-		v.Badges[0] = badge{Label: "INCOMPLETE", Class: string(judge.OutcomeInconclusive)}
-	}
+	v := comparisonView{Kicker: "comparison", Lead: comparisonLead(c, 0), SideA: "A", SideB: "B"} // the page shows no exit code
 	for _, side := range unpairedSides(c) {
 		for _, n := range side.cells {
-			v.OtherCells = append(v.OtherCells, "only in "+side.name+": "+describeUnpaired(n))
+			v.Unpaired = append(v.Unpaired, "Only in "+side.name+": "+describeUnpaired(n))
 		}
 	}
 	for _, cell := range lists.Filter(c.Cells, isNoteworthy) {
-		view, err := compareCell(c, cell, cellWord(cell), a, b)
+		view, err := formatterFor(c).cellView(cell, cellWord(cell), a, b)
 		if err != nil {
 			return err
 		}
@@ -58,17 +49,17 @@ func WriteComparisonHTML(w io.Writer, c compare.Comparison, a, b []RunData) erro
 	return writePage(w, "compare.html.tmpl", "comparison", v)
 }
 
-func compareCell(c compare.Comparison, cell compare.CellPair, word string, a, b []RunData) (comparedCell, error) {
-	out := comparedCell{Name: cell.Cell, Label: word, Variations: variations(cell)}
-	out.DescriptionA, out.DescriptionB = sideLines(cell)
+func (f comparisonFormatter) cellView(cell compare.CellPair, word string, a, b []RunData) (comparedCell, error) {
+	out := comparedCell{Name: cell.Cell, Label: word, Variations: f.variations(cell)}
+	out.DescriptionA, out.DescriptionB = describeSide(f.nameA, cell.A, cell.B), describeSide(f.nameB, cell.B, cell.A)
 	if cell.NotComparedReason != "" {
 		out.Notes = append(out.Notes, cell.NotComparedReason)
 	}
-	if t := differenceTable(cell.Differences, true); len(t.Rows) > 0 {
+	if t := f.differenceTable(cell.Differences, true); len(t.Rows) > 0 {
 		out.Differences = &t
 	}
-	if t := differenceTable(cell.UnconfirmedDifferences, true); len(t.Rows) > 0 {
-		t.Title = unsettledTitle(c, cell)
+	if t := f.differenceTable(cell.UnconfirmedDifferences, true); len(t.Rows) > 0 {
+		t.Title = f.unconfirmedTitle()
 		out.UnconfirmedDifferences = &t
 	}
 	var err error
@@ -92,9 +83,9 @@ func chartOf(side compare.RunSetSummary, runs []RunData) (*chart, error) {
 // describeUnpaired describes a configuration that was run on only one side of a comparison, and how
 // it differs from the most similar one on the other side.
 func describeUnpaired(n compare.CellID) string {
-	out := fmt.Sprintf("%s (%s)", n.Cell, n.Provider)
+	out := fmt.Sprintf("%s (%s cluster)", n.Cell, n.Provider)
 	if len(n.NearestDifferences) > 0 {
-		out += ", which differs in " + strings.Join(n.NearestDifferences, "; ")
+		out += "; the closest match on the other side differs in " + strings.Join(n.NearestDifferences, "; ")
 	}
 	return out
 }

@@ -6,78 +6,25 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/judge/compare"
 	"reckon.dev/reckon/harness/judge/gate"
-	"reckon.dev/reckon/harness/util/lists"
 )
 
-// WriteGateText writes the result of an upgrade gate for a terminal: one line per cell, then the
-// differences.
-func WriteGateText(w io.Writer, d gate.Decision, o TextOptions) error {
-	t := newTextWriter(w, o)
-	t.headline(combineSummaries(gateSummaries(d)), gateTitle(d)+": "+gateClassCounts(d))
-	for _, note := range d.Notes {
-		t.paragraph(indent+"note      ", note)
-	}
-	for _, c := range d.Cells {
+// WriteGateText writes the result of an upgrade gate for a terminal: the decision, one line per
+// cell, the differences, and the exit code.
+func WriteGateText(w io.Writer, g GateResult, o TextOptions) error {
+	t, lead := newTextWriter(w, o), g.lead()
+	t.printLead(lead)
+	t.rows(g.cellTable())
+	for _, c := range g.Cells {
 		for _, detail := range c.Details {
 			t.printDetail(c.Cell, detail)
 		}
 	}
-	tab := &table{columns: []column{{"CLASS", false}, {"CELL", true}, {"FINDING", true}}}
-	for _, c := range d.Cells {
-		tab.add(strings.ToUpper(string(c.Class)), c.Cell, cellFinding(d, c))
+	for _, c := range g.changedCells() {
+		t.compared(g.comparer(), g.pair(c), strings.ToUpper(g.label(c)))
 	}
-	t.print("\n")
-	t.paintedTable(tab, indent)
-	for _, c := range d.Cells {
-		if c.PairIndex >= 0 && isNoteworthy(d.Comparison.Cells[c.PairIndex]) {
-			t.print("\n")
-			t.compared(d.Comparison, d.Comparison.Cells[c.PairIndex], strings.ToUpper(string(c.Class)))
-		}
-	}
-	t.print("\n")
-	t.totals("cell", gateSummaries(d))
-	t.print("%s\n", gateEnding(d))
+	t.print("\n%s\n", lead.ExitLine)
 	return t.err
-}
-
-// gateSummaries returns the result labels of each configuration that an upgrade gate ran on the new
-// version. A change that no model predicts counts as "not as predicted", even if each run matched
-// its own prediction.
-func gateSummaries(d gate.Decision) []RunResultLabels {
-	out := make([]RunResultLabels, len(d.Cells))
-	for i, c := range d.Cells {
-		out[i] = combineSummaries(lists.Map(c.Verdicts, ResultLabelsOf))
-		switch c.Class {
-		case gate.UnpredictedChange:
-			out[i].Predicted = unpredicted
-		case gate.Inconclusive:
-			out[i].Predicted = string(judge.OutcomeInconclusive)
-		}
-	}
-	return out
-}
-
-// gateTotals returns the last line of a gate report.
-func gateTotals(d gate.Decision) string {
-	first, second := totals("cell", gateSummaries(d))
-	return first + second + gateEnding(d)
-}
-
-// gateEnding returns the end of an upgrade gate's summary line, which says whether the gate passes.
-// A configuration that was already unsafe on the old version does not fail the gate.
-func gateEnding(d gate.Decision) string {
-	worse := countClass(d, gate.GuardRegression)
-	ending := map[judge.Outcome]string{judge.Pass: ": the gate passes", judge.Fail: ": the gate fails",
-		judge.OutcomeInconclusive: ": the gate is inconclusive"}[d.Outcome]
-	switch {
-	case worse > 0:
-		return fmt.Sprintf(", %d worse than before%s", worse, ending)
-	case combineSummaries(gateSummaries(d)).SafetyLabel == unsafe:
-		return ", none worse than before" + ending
-	}
-	return ending
 }
 
 // detailRows is the maximum number of rows of a detail table shown in a terminal.
@@ -90,13 +37,13 @@ func (t *textWriter) printDetail(cell string, of judge.Table) {
 	t.paragraph("", cell+": "+of.Title)
 	for i, row := range of.Rows {
 		if i == detailRows {
-			t.paragraph(indent, fmt.Sprintf("and %s more, see -o markdown", count(len(of.Rows)-i, "row")))
+			t.paragraph(indent, fmt.Sprintf("%s not shown; -o markdown lists all", count(len(of.Rows)-i, "more row")))
 			return
 		}
 		var parts []string
 		for j, value := range row[1:] {
 			if value != "" {
-				parts = append(parts, of.Head[j+1]+" "+value)
+				parts = append(parts, of.Head[j+1]+": "+value)
 			}
 		}
 		if len(parts) == 0 {
@@ -107,114 +54,68 @@ func (t *textWriter) printDetail(cell string, of judge.Table) {
 	}
 }
 
-func gateTitle(d gate.Decision) string {
-	return fmt.Sprintf("%s %s → %s", d.Component, d.OldVersion, d.NewVersion)
-}
-
-// gateClassCounts formats how many configurations the upgrade left unchanged, changed or made
-// worse.
-func gateClassCounts(d gate.Decision) string {
-	if len(d.Cells) == 0 {
-		return "no cell was compared, so nothing is told"
-	}
-	var parts []string
-	for _, class := range []gate.UpgradeEffect{gate.UnpredictedChange, gate.GuardRegression, gate.Inconclusive,
-		gate.PredictedChange, gate.Unchanged} {
-		if n := countClass(d, class); n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, class))
-		}
-	}
-	return count(len(d.Cells), "cell") + ": " + strings.Join(parts, "; ")
-}
-
-func countClass(d gate.Decision, class gate.UpgradeEffect) int {
-	return lists.Count(d.Cells, func(c gate.CellResult) bool { return c.Class == class })
-}
-
-// cellFinding returns one line on how an upgrade affects a configuration: the first reason for its
-// classification, or else the list of differing results.
-func cellFinding(d gate.Decision, c gate.CellResult) string {
-	var out string
-	switch {
-	case len(c.Reasons) > 0:
-		if out = c.Reasons[0]; len(c.Reasons) > 1 {
-			out += fmt.Sprintf(" (and %d more)", len(c.Reasons)-1)
-		}
-	case c.PairIndex >= 0:
-		var of []string
-		for _, diff := range d.Comparison.Cells[c.PairIndex].Differences {
-			of = append(of, string(diff.Kind)+" "+diff.SubjectID)
-		}
-		out = strings.Join(lists.Unique(of), ", ")
-	}
-	if c.RepetitionsNeeded > 1 {
-		out += fmt.Sprintf("; --repeat %d would tell, should it go on so", c.RepetitionsNeeded)
-	}
-	return out
-}
-
 // WriteGateJSON writes the result of an upgrade gate as JSON, with the command's exit code.
-func WriteGateJSON(w io.Writer, d gate.Decision, exitCode int) error {
+func WriteGateJSON(w io.Writer, g GateResult) error {
 	return EncodeJSON(w, struct {
 		gate.Decision
 		ExitCode int `json:"exitCode"`
-	}{d, exitCode})
+	}{g.Decision, g.Exit.Code})
 }
 
 // WriteGateMarkdown writes the result of an upgrade gate as Markdown for a pull request.
-func WriteGateMarkdown(w io.Writer, d gate.Decision) error {
+func WriteGateMarkdown(w io.Writer, g GateResult) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n%s.\n\n", combineSummaries(gateSummaries(d)), md(gateTitle(d)),
-		md(gateClassCounts(d)), md(gateTotals(d)))
-	for _, note := range d.Notes {
-		fmt.Fprintf(&b, "Note: %s.\n\n", md(note))
-	}
-	for _, c := range d.Cells {
+	lead := g.lead()
+	markdownLead(&b, lead)
+	b.WriteString("\n## Test cases\n\n")
+	markdownTable(&b, g.cellTable())
+	for _, c := range g.Cells {
 		for _, detail := range c.Details {
-			fmt.Fprintf(&b, "## %s: %s\n\n", md(c.Cell), md(detail.Title))
+			fmt.Fprintf(&b, "\n## %s: %s\n\n", md(c.Cell), md(detail.Title))
 			markdownTable(&b, detail)
-			b.WriteString("\n")
 		}
 	}
-	b.WriteString("## Cells\n\n")
-	t := judge.Table{Head: []string{"Class", "Cell", "Finding"}}
-	for _, c := range d.Cells {
-		t.Rows = append(t.Rows, []string{string(c.Class), c.Cell, cellFinding(d, c)})
+	for _, c := range g.changedCells() {
+		markdownCompared(&b, g.comparer(), g.pair(c), strings.ToUpper(g.label(c)))
 	}
-	markdownTable(&b, t)
-	for _, c := range d.Cells {
-		if c.PairIndex >= 0 && isNoteworthy(d.Comparison.Cells[c.PairIndex]) {
-			markdownCompared(&b, d.Comparison, d.Comparison.Cells[c.PairIndex], strings.ToUpper(string(c.Class)))
-		}
-	}
+	fmt.Fprintf(&b, "\n%s\n", md(lead.ExitLine))
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-// WriteGateHTML writes a page with the result of an upgrade gate and each cell's old and new
-// timelines side by side.
-func WriteGateHTML(w io.Writer, d gate.Decision, old, new []RunData) error {
-	all := combineSummaries(gateSummaries(d))
-	v := comparisonView{
-		Title: all.String() + " " + gateTitle(d), Badges: badges(all), Headline: gateTitle(d),
-		Summary: gateClassCounts(d) + ". " + gateTotals(d) + ".", A: d.Comparison.A, B: d.Comparison.B, Reasons: d.Notes,
-	}
-	for _, c := range d.Cells {
+// WriteGateHTML writes a page with the result of an upgrade gate, and the old and new timelines of
+// each changed cell side by side.
+func WriteGateHTML(w io.Writer, g GateResult, old, new []RunData) error {
+	v := comparisonView{Kicker: "upgrade gate", Lead: g.lead(), SideA: g.OldVersion, SideB: g.NewVersion, GateCells: g.cellRows()}
+	for _, c := range g.Cells {
 		v.Details = append(v.Details, c.Details...)
-		var pair compare.CellPair
-		if c.PairIndex >= 0 {
-			pair = d.Comparison.Cells[c.PairIndex]
-		}
-		if c.PairIndex < 0 || !isNoteworthy(pair) && c.Class == gate.Unchanged {
-			v.OtherCells = append(v.OtherCells, strings.TrimSuffix(fmt.Sprintf("%s: %s: %s", c.Cell, c.Class, cellFinding(d, c)), ": "))
-			continue
-		}
-		view, err := compareCell(d.Comparison, pair, string(c.Class), old, new)
+	}
+	for _, c := range g.changedCells() {
+		view, err := g.comparer().cellView(g.pair(c), g.label(c), old, new)
 		if err != nil {
 			return err
 		}
-		view.Notes = append(view.Notes, c.Reasons...)
 		v.Cells = append(v.Cells, view)
 	}
 	return writePage(w, "compare.html.tmpl", "comparison", v)
+}
+
+// gateRow is one cell in the HTML table of a gate's results.
+type gateRow struct {
+	badge
+	Cell, Finding string
+}
+
+func (g GateResult) cellRows() []gateRow {
+	var out []gateRow
+	for _, c := range g.cellsWorstFirst() {
+		tone := WordSafe
+		if c.Class.Fails() {
+			tone = WordUnsafe
+		} else if c.Class == gate.Inconclusive {
+			tone = WordInconclusive
+		}
+		out = append(out, gateRow{newBadge(g.label(c), tone), c.Cell, g.finding(c)})
+	}
+	return out
 }

@@ -27,7 +27,8 @@ func compared() compare.Comparison {
 			A:      compare.RunSetSummary{ValidRunCount: 2, Versions: []string{"argo-rollouts v1", "kubernetes v1.37.2"}, PredictionModelName: "rollouts 1"},
 			B: compare.RunSetSummary{
 				ValidRunCount: 2, Versions: []string{"argo-rollouts v2", "kubernetes v1.37.2"}, PredictionModelName: "rollouts 2",
-				Verdicts: []judge.Verdict{{Outcome: judge.Pass, Guards: []judge.GuardResult{{Status: guard}}}},
+				Verdicts: []judge.Verdict{{Workload: "shop/cart", Event: "a rollback", Outcome: judge.Pass,
+					Guards: []judge.GuardResult{{Status: guard, Impact: "sent 100 % of traffic to 1 of 20 pods"}}}},
 			},
 		}
 	}
@@ -49,12 +50,13 @@ func compared() compare.Comparison {
 		B: compare.RunSetResult{Observed: "0 → 50"},
 	}}
 	worse.Differences = []compare.Difference{{
-		Kind: compare.KindGuard, SubjectID: "overload", Evidence: compare.EvidenceFromModel, PredictedByModels: true, Worse: true,
-		A: compare.RunSetResult{Observed: "worst 10", Predicted: "worst 10", Result: broken},
-		B: compare.RunSetResult{Observed: "worst 20", Predicted: "worst 20", Result: broken},
+		Kind: compare.KindGuard, SubjectID: "overload", Title: "Load per pod",
+		Evidence: compare.EvidenceFromModel, PredictedByModels: true, Worse: true,
+		A: compare.RunSetResult{Observed: "10x", Predicted: "10x", Result: broken},
+		B: compare.RunSetResult{Observed: "20x", Predicted: "20x", Result: broken},
 	}}
 	flaky.Variations = []compare.Variation{{Side: "B", Kind: compare.KindClaim, SubjectID: "weights",
-		Description: "held in 1 of 2, broken in 1 of 2",
+		Description: "held in 1 of 2 runs, broken in 1 of 2 runs",
 		Unreliable:  true, HeldFractions: &[2]compare.Fraction{{Count: 2, Total: 2}, {Count: 1, Total: 2}}}}
 	slower.Differences = []compare.Difference{{
 		Kind: compare.KindDuration, SubjectID: "step go", Evidence: compare.EvidenceFromRuns, A: compare.RunSetResult{Observed: "1 s"},
@@ -81,30 +83,31 @@ func compared() compare.Comparison {
 func TestGatesAndComparisonsMatchTheirGoldenFiles(t *testing.T) {
 	t.Parallel()
 	c := compared()
-	d := gate.Decide("argo-rollouts", "v1", "v2", c, []judge.Verdict{{
+	decision := gate.Decide("argo-rollouts", "v1", "v2", c, []judge.Verdict{{
 		Scenario: "upgrade-noop", Cell: "upgrade-noop", Outcome: judge.Pass,
 		Claims: []judge.ClaimResult{
 			{ID: "loaded", Status: judge.StatusHeld, Observed: "1 problem",
-				Detail: &judge.Table{Title: "Problems of the fleet", Head: []string{"what"}, Rows: [][]string{{"a.yaml:3: no name"}}}},
-			{ID: "fleet under v2", Status: judge.StatusHeld, Observed: "9 untouched, 1 redeployed", Detail: &judge.Table{
+				Detail: &judge.Table{Title: "Problems in the manifests", Head: []string{"what"}, Rows: [][]string{{"a.yaml:3: no name"}}}},
+			{ID: "Rollouts on v2", Status: judge.StatusHeld, Observed: "9 untouched, 1 redeployed", Detail: &judge.Table{
 				Title: "Rollouts, by v2: 9 untouched, 1 redeployed", Head: []string{"rollout", "what to do"},
 				Rows: [][]string{{"shop/cart", "schedule it"}},
 			}},
 		},
 	}})
+	d := report.GateResult{Decision: decision, Exit: report.CommandExit{Code: 1}}
 	for name, write := range map[string]func(w io.Writer) error{
 		"gate.text":       func(w io.Writer) error { return report.WriteGateText(w, d, report.TextOptions{}) },
 		"gate.text-color": func(w io.Writer) error { return report.WriteGateText(w, d, report.TextOptions{Color: true}) },
 		"gate.markdown":   func(w io.Writer) error { return report.WriteGateMarkdown(w, d) },
-		"compared.text":   func(w io.Writer) error { return report.WriteComparisonText(w, c, report.TextOptions{}) },
+		"compared.text":   func(w io.Writer) error { return report.WriteComparisonText(w, c, 1, report.TextOptions{}) },
 		"compared.verbose": func(w io.Writer) error {
-			return report.WriteComparisonText(w, c, report.TextOptions{Verbose: true, Width: 80})
+			return report.WriteComparisonText(w, c, 1, report.TextOptions{Verbose: true, Width: 80})
 		},
-		"compared.markdown": func(w io.Writer) error { return report.WriteComparisonMarkdown(w, c) },
+		"compared.markdown": func(w io.Writer) error { return report.WriteComparisonMarkdown(w, c, 1) },
 		"compared.json":     func(w io.Writer) error { return report.WriteComparisonJSON(w, c, 1) },
 		"compared.one-line": func(w io.Writer) error { _, err := io.WriteString(w, report.ComparisonSummary(c)+"\n"); return err },
 		"compared.none-left": func(w io.Writer) error {
-			return report.WriteComparisonText(w, compare.Comparison{Cells: c.Cells[6:]}, report.TextOptions{})
+			return report.WriteComparisonText(w, compare.Comparison{Cells: c.Cells[6:]}, 0, report.TextOptions{})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -120,18 +123,18 @@ func TestGatesAndComparisonsMatchTheirGoldenFiles(t *testing.T) {
 
 func TestGateAsPageAndAsJSON(t *testing.T) {
 	t.Parallel()
-	d := gate.Decide("argo-rollouts", "v1", "v2", compared(), nil)
+	d := report.GateResult{Decision: gate.Decide("argo-rollouts", "v1", "v2", compared(), nil), Exit: report.CommandExit{Code: 1}}
 	var page, text bytes.Buffer
 	if err := report.WriteGateHTML(&page, d, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"NOT AS PREDICTED", "UNSAFE", "argo-rollouts v1 → v2", "unknown | odd",
-		"changed, unknown", "same: unchanged", "gone: inconclusive: there is no run of it with v2", "</html>"} {
+	for _, want := range []string{"FAILED", "argo-rollouts v1 → v2", "unknown | odd",
+		"unexpected change", "unchanged", "this test case has no run on v2", "</html>"} {
 		if !strings.Contains(page.String(), want) {
 			t.Errorf("no %q on the page", want)
 		}
 	}
-	if err := report.WriteGateJSON(&text, d, 1); err != nil {
+	if err := report.WriteGateJSON(&text, d); err != nil {
 		t.Fatal(err)
 	}
 	var got struct {
@@ -142,5 +145,46 @@ func TestGateAsPageAndAsJSON(t *testing.T) {
 	if err := json.Unmarshal(text.Bytes(), &got); err != nil || got.Outcome != judge.Fail || got.ExitCode != 1 ||
 		len(got.Cells) != len(d.Cells) {
 		t.Errorf("%v: %+v", err, got)
+	}
+}
+
+// The first word and the last line must agree with the exit code, whatever the runs' own results are.
+func TestGateStartsWithItsDecisionAndEndsWithItsExitCode(t *testing.T) {
+	t.Parallel()
+	const worse, flaky, unconfirmed, unsafeOnBoth = 2, 3, 5, 6
+	for name, c := range map[string]struct {
+		cell                int
+		exit                report.CommandExit
+		first, last, absent string
+	}{
+		"unsafe on both versions": {unsafeOnBoth, report.CommandExit{}, "PASSED", "Exit code 0: the gate passed", "UNSAFE"},
+		"possible difference":     {unconfirmed, report.CommandExit{}, "PASSED", "Exit code 0: the gate passed", "unchanged"},
+		"less safe":               {worse, report.CommandExit{Code: 1}, "FAILED", "Exit code 1: the gate failed", "passed"},
+		"runs disagree":           {flaky, report.CommandExit{Code: 3}, "UNDECIDED", "Exit code 3: the gate is undecided", "passed"},
+		"interrupted": {unsafeOnBoth, report.CommandExit{Code: 5, Interrupted: true},
+			"UNDECIDED", "Exit code 5: the command was interrupted", "passed"},
+		"cleanup failed": {unsafeOnBoth, report.CommandExit{Code: 7, CleanupFailed: true},
+			"PASSED", "Exit code 7: cleanup failed", "UNSAFE"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			one := compare.Comparison{Cells: compared().Cells[c.cell : c.cell+1], SignificanceLevel: stats.DefaultSignificanceLevel}
+			result := report.GateResult{Decision: gate.Decide("argo-rollouts", "v1", "v2", one, nil), Exit: c.exit}
+			var text, page strings.Builder
+			if err := report.WriteGateText(&text, result, report.TextOptions{}); err != nil {
+				t.Fatal(err)
+			}
+			lines := strings.Split(strings.TrimSpace(text.String()), "\n")
+			if !strings.HasPrefix(lines[0], c.first) || !strings.HasPrefix(lines[len(lines)-1], c.last) ||
+				strings.Contains(text.String(), c.absent) {
+				t.Errorf("want %q first, %q last and no %q in\n%s", c.first, c.last, c.absent, &text)
+			}
+			if err := report.WriteCampaignHTML(&page, report.CampaignPage{Gate: &result}); err != nil {
+				t.Fatal(err)
+			}
+			if !strings.Contains(page.String(), "<title>"+c.first) {
+				t.Errorf("the campaign page does not start with %s", c.first)
+			}
+		})
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"embed"
-	"encoding/json"
 	"fmt"
 	"html/template"
 	"io"
@@ -26,7 +25,8 @@ var assets embed.FS
 // pageTemplates parses the HTML templates on first use, because most commands write no HTML.
 var pageTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"count": count, "number": number, "optional": optional, "secs": formatSeconds, "visible": Sanitize,
+		"count": count, "value": FormatValue, "optional": FormatOptional, "secs": FormatDuration,
+		"claimValue": judge.FormatClaimValue, "visible": Sanitize,
 		"soft": withSoftBreaks, "seenIn": formatObjectRefs, "unbroken": isShortNumber,
 		"css": readAsset[template.CSS], "script": readAsset[template.JS],
 	}).ParseFS(assets, "*.tmpl"))
@@ -64,8 +64,11 @@ func WriteRunHTML(w io.Writer, r RunData) error {
 type pageView struct {
 	Title                          string
 	Badges                         []badge
-	Summary, Fidelity              string
-	Reasons                        []string
+	Fidelity                       string
+	Sentence, PredictionSentence   string
+	Reasons, Notes                 []string
+	MatchedClaims, OtherClaims     []claimView
+	ParamGroups                    []paramGroup
 	Verdict                        judge.Verdict
 	Versions, SourceEdits          []string
 	RecordingSize, Started         string
@@ -85,26 +88,34 @@ type pageView struct {
 // badge is one result label in the headline.
 type badge struct{ Label, Class, Glyph string }
 
-// badges converts a run's result labels to HTML badges, each with a text, a symbol and a colour.
-func badges(a RunResultLabels) []badge {
-	var out []badge
-	for _, word := range a.words() {
-		b := badge{strings.ToUpper(word), word, "?"}
-		switch word {
-		case predicted, safe:
-			b.Class, b.Glyph = "good", glyph(judge.StatusHeld)
-		case unpredicted, unsafe:
-			b.Class, b.Glyph = "bad", glyph(judge.StatusBroken)
-		}
-		out = append(out, b)
+// newBadge returns a badge with the symbol and colour of a run result.
+func newBadge(label string, tone Word) badge {
+	switch tone {
+	case WordSafe, WordCompleted:
+		return badge{label, "good", glyph(judge.StatusHeld)}
+	case WordUnsafe:
+		return badge{label, "bad", glyph(judge.StatusBroken)}
+	case WordInvalid:
+		return badge{label, "invalid", "?"}
+	}
+	return badge{label, "inconclusive", "?"}
+}
+
+// badges returns the badge of a run's result, and a second one if the prediction was wrong.
+func badges(h Headline) []badge {
+	out := []badge{newBadge(string(h.Word), h.Word)}
+	if h.Mispredicted {
+		out = append(out, newBadge(mispredictedLabel, WordUnsafe))
 	}
 	return out
 }
 
+// Badges returns the lead's label for the templates.
+func (l lead) Badges() []badge { return []badge{newBadge(l.Label, l.Tone)} }
+
 type claimView struct {
 	judge.ClaimResult
 	ElementID, Label, Class, Glyph, At string
-	ShowPrediction                     bool
 }
 
 type guardView struct {
@@ -140,23 +151,39 @@ func binariesOf(v judge.Verdict) []binaryView {
 type pair struct{ Name, Value string }
 
 func newView(r RunData, c *chart) pageView {
-	v := r.Verdict
+	v, h := r.Verdict, HeadlineOf(r.Verdict)
 	out := pageView{
-		Title: ResultLabelsOf(v).String() + " " + v.Cell, Badges: badges(ResultLabelsOf(v)),
-		Summary: runSentence(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), SourceEdits: sourceEdits(v),
-		RecordingSize: count(int(v.RecordCount), "fact") + " in " + formatSeconds(v.DurationSec),
+		Title: h.Label() + " " + h.Sentence, Badges: badges(h), Sentence: h.Sentence, PredictionSentence: PredictionSentence(v),
+		Notes: pageNotes(v), Fidelity: fidelity(v), Verdict: v, Versions: versions(v), SourceEdits: sourceEdits(v),
+		RecordingSize: count(int(v.RecordCount), "record") + " in " + FormatDuration(v.DurationSec),
 		Chart:         c, Tables: r.Prediction.Tables,
-		ClusterProperties: pairs(v.Cluster.Properties), Params: params(r.Header.Params), Run: runPairs(r),
+		ClusterProperties: pairs(v.Cluster.Properties), Run: runPairs(r),
 		ChangedParams: strings.Join(r.ChangedParams, " "), Binaries: binariesOf(v),
 	}
 	if !r.Header.StartTime.IsZero() {
 		out.Started = r.Header.StartTime.UTC().Format("2006-01-02 15:04:05 UTC")
 	}
-	if v.Outcome == judge.Fail || len(v.Reasons) > 1 { // otherwise the summary sentence already gives the only reason
+	out.Params, out.ParamGroups = paramTables(r.Header.Params)
+	if h.Word != WordInvalid || len(v.Reasons) > 1 { // otherwise the headline already gives the only reason
 		out.Reasons = v.Reasons
 	}
 	out.results(r)
 	out.traffic(v)
+	return out
+}
+
+// pageNotes returns everything that limits what the verdict shows.
+func pageNotes(v judge.Verdict) []string {
+	var out []string
+	if HasScriptedReadiness(v) {
+		out = append(out, "Pods are simulated and become ready on a timer, so durations are not measurements of your workload.")
+	}
+	out = append(out, v.Notes...)
+	for _, g := range v.Guards {
+		for _, note := range g.Notes {
+			out = append(out, g.Name()+": "+note)
+		}
+	}
 	return out
 }
 
@@ -169,7 +196,7 @@ func (p *pageView) traffic(v judge.Verdict) {
 	for _, c := range v.Claims {
 		if c.Detail != nil && len(c.Detail.Rows) > 0 {
 			detail := *c.Detail
-			detail.Title = c.ID + ": " + detail.Title
+			detail.Title = c.Name() + ": " + detail.Title
 			p.Details = append(p.Details, detail)
 		}
 	}
@@ -178,14 +205,16 @@ func (p *pageView) traffic(v judge.Verdict) {
 func (p *pageView) results(r RunData) {
 	v := r.Verdict
 	claims, guards := tallyClaims(v), tallyGuards(v)
-	p.ClaimsHeld = fmt.Sprintf("%d of %d held", claims.held, claims.all)
-	p.GuardsHeld = fmt.Sprintf("%d of %d held", guards.held, guards.all)
+	p.ClaimsHeld = fmt.Sprintf("%d of %d claims matched", claims.held, claims.all)
+	p.GuardsHeld = fmt.Sprintf("%d of %d limits met", guards.held, guards.all)
 	for i, c := range v.Claims {
 		p.Claims = append(p.Claims, claimView{
 			ClaimResult: c, ElementID: fmt.Sprintf("claim-%d", i+1), Label: claimWord(c, v.Gate),
-			Class: string(c.Status), Glyph: glyph(c.Status), At: formatInstant(c.AtSec, r), ShowPrediction: c.Status != judge.StatusHeld,
+			Class: string(c.Status), Glyph: glyph(c.Status), At: formatInstant(c.AtSec, r),
 		})
 	}
+	p.MatchedClaims = lists.Filter(p.Claims, func(c claimView) bool { return c.Status == judge.StatusHeld })
+	p.OtherClaims = lists.Filter(p.Claims, func(c claimView) bool { return c.Status != judge.StatusHeld })
 	meanings := r.guardExplanations()
 	for i, g := range v.Guards {
 		p.Guards = append(p.Guards, guardView{
@@ -260,28 +289,6 @@ func pairs(m map[string]string) []pair {
 	return lists.Map(slices.Sorted(maps.Keys(m)), func(k string) pair { return pair{k, m[k]} })
 }
 
-// params returns one pair per parameter if raw is a JSON object.
-func params(raw json.RawMessage) []pair {
-	var m map[string]json.RawMessage
-	if json.Unmarshal(raw, &m) != nil {
-		if text := strings.TrimSpace(string(raw)); text != "" && text != "null" {
-			return []pair{{"parameters", text}}
-		}
-		return nil
-	}
-	var out []pair
-	for _, k := range slices.Sorted(maps.Keys(m)) {
-		var text string
-		if json.Unmarshal(m[k], &text) != nil {
-			var b bytes.Buffer
-			_ = json.Compact(&b, m[k]) // cannot fail: it was parsed above
-			text = b.String()
-		}
-		out = append(out, pair{k, text})
-	}
-	return out
-}
-
 // runPairs returns the fields that identify the run.
 func runPairs(r RunData) []pair {
 	v := r.Verdict
@@ -289,5 +296,11 @@ func runPairs(r RunData) []pair {
 	if r.Header.RunID != "" {
 		out = append(out, pair{"seed", fmt.Sprint(r.Header.Seed)}, pair{"recorded by", "reckon " + r.Header.ReckonVersion})
 	}
-	return append(out, pair{"gate", fmt.Sprintf("claims %s, guards %s", cmp.Or(v.Gate.Claims, "fail"), cmp.Or(v.Gate.Guards, "fail"))})
+	effect := func(setting string) string {
+		if setting == "report" {
+			return "is reported, and by default does not fail the run"
+		}
+		return "fails the run"
+	}
+	return append(out, pair{"wrong prediction", effect(v.Gate.Claims)}, pair{"exceeded limit", effect(v.Gate.Guards)})
 }

@@ -100,7 +100,7 @@ func TestPageIsSelfContained(t *testing.T) {
 			}
 			for _, l := range links {
 				if ids[strings.TrimPrefix(l, "#")] == 0 {
-					t.Errorf("link %q leads nowhere", l)
+					t.Errorf("link %q has no target", l)
 				}
 			}
 		})
@@ -110,26 +110,26 @@ func TestPageIsSelfContained(t *testing.T) {
 func TestPageShowsKeyResults(t *testing.T) {
 	runs := withTraffic(t)
 	for name, want := range map[string][]string{
-		"pass": {"AS PREDICTED", "UNSAFE", "EXCEEDED (as predicted)",
-			"predicted 0 → 100 → 0: followed", "peak 20, as predicted",
+		"pass": {"UNSAFE", "EXCEEDED (as predicted)", "The controller behaved as predicted", "become ready on a timer",
+			"predicted 0 → 100 → 0: matched", "peak 20x, as predicted",
 			"safety limit: 1.5", "release one pod a second", "Rollout is healthy", "sha256:5b1f",
 			"simulated by kwok", "DestinationRule is not read", "rollout/sync.go:233"},
-		"fail": {"NOT AS PREDICTED", "departs: 1 value not predicted", "50, not predicted",
+		"fail": {"NOT AS PREDICTED", "did not match: 1 value not predicted", "50, not predicted",
 			"value 3 of the sequence is 50, but 0 was predicted", "virtualservices.networking.istio.io/shop@"},
-		"inconclusive": {"INCONCLUSIVE", "followed as far as was seen", "changes may be lost", "410 Gone"},
-		"measured": {"its interval", "all of it", "442: no-endpoint 440, client-race 2", "18,000", "busiest pods",
+		"inconclusive": {"matched, but the recording has a gap", "changes may have been missed", "410 Gone"},
+		"measured": {"its confidence interval", "all of it", "442: no-endpoint 440, client-race 2", "18,000", "busiest pods",
 			"VirtualService to istiod",
-			"Three-way check", "UNEXPLAINED", "requests fail: no endpoint (400 requests)",
+			"Routing mismatches", "UNEXPLAINED", "requests fail: no endpoint (400 requests)",
 			"xDS stream from istiod was down for 4.400 s",
-			"xDS stream from istiod cut for 4.4 s", "measured: 7 to 190 ms", "does not match", "client-race"},
-		"invalid": {"INVALID", "database space exceeded", "not finished", "followed until the run ended, 1 value not reached",
+			"xDS stream from istiod interrupted for 4.4 s", "measured: 7 to 190 ms", "does not match", "client-race"},
+		"invalid": {"INVALID", "database space exceeded", "not finished", "matched until the run ended, 1 value not reached",
 			"the chart goes to the end of the recording"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := plainText(t, renderHTML(t, runs[name]))
 			for _, s := range want {
 				if !strings.Contains(text, s) {
-					t.Errorf("the page does not say %q", s)
+					t.Errorf("the page does not contain %q", s)
 				}
 			}
 		})
@@ -167,7 +167,7 @@ func TestHostileTextStaysText(t *testing.T) {
 		}
 	})
 	if scripts != 2 {
-		t.Errorf("the page has %d scripts, want its data and its read-out", scripts)
+		t.Errorf("the page has %d scripts, want only its data and its hover script", scripts)
 	}
 	if bytes.ContainsRune(page, '\x1b') {
 		t.Error("a terminal code got into the page")
@@ -177,7 +177,7 @@ func TestHostileTextStaysText(t *testing.T) {
 func TestPageWithoutSeriesHasNoTimeline(t *testing.T) {
 	r := passing(t)
 	r.SeriesSet = nil
-	if text := plainText(t, renderHTML(t, r)); strings.Contains(text, "Timeline") || !strings.Contains(text, "AS PREDICTED") {
+	if text := plainText(t, renderHTML(t, r)); strings.Contains(text, "Timeline") || !strings.Contains(text, "UNSAFE") {
 		t.Error("want the verdict and no timeline")
 	}
 }
@@ -228,7 +228,7 @@ func TestChartLegendMatchesContent(t *testing.T) {
 	text := plainText(t, renderHTML(t, r))
 	for parts, want := range map[string]bool{
 		"Pale bands": false, "Controller events": false, "Events: argo-rollouts": true, "pods pods": false,
-		"available by the status 20": true,
+		"available by the status: 20": true,
 	} {
 		if strings.Contains(text, parts) != want {
 			t.Errorf("%q: want %t", parts, want)
@@ -323,6 +323,36 @@ func TestMeasuredLinesHaveTheirInterval(t *testing.T) {
 	texts := c.Hover.Lines[shares.Lines[2].ID].V
 	if first, last := texts[0], texts[len(texts)-1]; !regexp.MustCompile(`^0 \(0 to 1\.22\)$`).MatchString(first) ||
 		last != "100 (98.8 to 100)" {
-		t.Errorf("the read-out goes from %q to %q", first, last)
+		t.Errorf("the hover text goes from %q to %q", first, last)
+	}
+}
+
+func TestCategoriesReplaceNumbersOnTheAxis(t *testing.T) {
+	c, err := newChart(newRecordingBuilder(t, header("categories", 1)).run(1, judge.Prediction{
+		SeriesDefinitions: []series.Definition{{Name: "version", Sample: &series.FromSample{MetricName: "version"}}},
+		Chart: judge.Chart{Panels: []judge.Panel{{Title: "Selected version", Categories: []string{"none", "v1", "v2"},
+			Lines: []judge.Line{{Series: "version", Predicted: []float64{0, 2}}}}}},
+	}, judge.Gate{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var labels []string
+	for _, tick := range c.Panels[0].Ticks {
+		labels = append(labels, tick.Label)
+	}
+	if got := c.Panels[0].Lines[0].Predicted; !slices.Equal(labels, []string{"none", "v1", "v2"}) || got != "none → v2" {
+		t.Errorf("axis %q, prediction %q", labels, got)
+	}
+}
+
+func TestParametersBecomeRows(t *testing.T) {
+	rows, groups := paramTables([]byte(`{"replicas":20000000,"steps":[5,"pause"],"probe":{"port":80},"script":[],
+		"manifest":{"a":1,"b":2,"c":3,"d":4,"e":5,"f":[{"g":6},{"g":7}]}}`))
+	want := []pair{{"probe.port", "80"}, {"replicas", "20000000"}, {"script", "(none)"}, {"steps", "5, pause"}}
+	if !slices.Equal(rows, want) {
+		t.Errorf("got rows %q, want %q", rows, want)
+	}
+	if len(groups) != 1 || groups[0].Fields[6] != (pair{"manifest.f[1].g", "7"}) {
+		t.Errorf("got groups %q, want one with the manifest's fields", groups)
 	}
 }

@@ -100,6 +100,8 @@ type track struct {
 	points []series.Point
 	// low and high are the bounds of the confidence interval.
 	low, high []series.Point
+	// categories name the values, as in judge.Panel.
+	categories []string
 }
 
 // alwaysZero reports whether the line is of a kind that is drawn only while it is above zero, and
@@ -111,10 +113,21 @@ func (t track) alwaysZero() bool {
 // format formats a value. Traffic values get three digits, because they come from only a few
 // hundred requests.
 func (t track) format(v series.Value) string {
+	if v.Text == "" && len(t.categories) > 0 {
+		return t.formatNumber(v.Num)
+	}
 	if v.Text == "" && slices.ContainsFunc(t.series.Resources, series.IsTrafficResource) {
 		return formatMeasurement(v.Num)
 	}
 	return v.String()
+}
+
+// formatNumber returns the name of the category that v stands for, or else v itself.
+func (t track) formatNumber(v float64) string {
+	if i := int(v); float64(i) == v && i >= 0 && i < len(t.categories) {
+		return t.categories[i]
+	}
+	return number(v)
 }
 
 func (t track) values() []float64 {
@@ -133,7 +146,10 @@ func (b *chartBuilder) panel(p judge.Panel) error {
 		if err != nil {
 			return err
 		}
-		if out.Unit == "" {
+		if t.categories = p.Categories; len(t.categories) == 0 && t.series.Unit == judge.UnitYesNo {
+			t.categories = []string{"no", "yes"}
+		}
+		if out.Unit == "" && len(t.categories) == 0 {
 			out.Unit = t.series.Unit
 		}
 		if t.alwaysZero() {
@@ -148,7 +164,7 @@ func (b *chartBuilder) panel(p judge.Panel) error {
 	if len(out.Strips) == 1 && len(tracks) == 0 {
 		out.Strips[0].Label = "" // the panel's title already names it
 	}
-	if slices.Contains(strings.Fields(out.Title), out.Unit) {
+	if slices.Contains(strings.Fields(strings.ToLower(out.Title)), strings.ToLower(out.Unit)) {
 		out.Unit = "" // the title already includes it
 	}
 	if len(tracks) == 0 && len(out.Strips) == 0 {
@@ -212,6 +228,10 @@ func (b *chartBuilder) plot(out *panel, tracks []track) {
 	}
 	y := b.scale(tracks)
 	out.Ticks = y.ticks()
+	if categories := tracks[0].categories; len(categories) > 0 {
+		y.hi = max(y.hi, float64(len(categories)-1))
+		out.Ticks = y.categoryTicks(categories)
+	}
 	for _, t := range tracks {
 		out.Lines = append(out.Lines, b.line(out, t, y))
 		b.limits(out, t, y)
@@ -257,7 +277,7 @@ func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
 		Label: t.line.Label, Empty: len(t.points) == 0}
 	b.out.Hover.Lines = append(b.out.Hover.Lines, b.hoverTrack(t))
 	if len(t.line.Predicted) > 0 {
-		l.Predicted = formatSequence(t.line.Predicted)
+		l.Predicted = t.formatSequence(t.line.Predicted)
 	}
 	if l.Empty {
 		l.Result = "nothing was recorded"
@@ -276,7 +296,7 @@ func (b *chartBuilder) line(out *panel, t track, y valueScale) plotLine {
 	}
 	if t.line.Kind != judge.SparseArea || last.Num > 0 {
 		out.EndLabels = append(out.EndLabels,
-			endLabel{y.y(last.Num), shorten(t.line.Label, longestLabel) + " " + t.format(last), fmt.Sprintf("c%d", l.Color)})
+			endLabel{y.y(last.Num), shorten(t.line.Label, longestLabel) + ": " + t.format(last), fmt.Sprintf("c%d", l.Color)})
 	}
 	if len(t.line.Predicted) > 0 {
 		b.out.HasPredictions = true
@@ -392,11 +412,11 @@ func (b *chartBuilder) describeMatch(out *panel, t track, a alignment, y valueSc
 	lost := slices.ContainsFunc(b.set.GapsOf(t.series.Resources, b.x.in), func(g series.Gap) bool { return !g.Lossless })
 	switch {
 	case a.followed() && lost:
-		return true, "followed as far as was seen"
+		return true, "matched, but the recording has a gap"
 	case a.followed():
-		return true, "followed"
+		return true, "matched"
 	case !b.reached && a.truncated():
-		return true, "followed until the run ended, " + count(len(a.missing), "value") + " not reached"
+		return true, "matched until the run ended, " + count(len(a.missing), "value") + " not reached"
 	}
 	return false, b.markDeviations(out, t, a, y)
 }
@@ -414,7 +434,7 @@ func (b *chartBuilder) markDeviations(out *panel, t track, a alignment, y valueS
 		}
 		if extra++; notes < maxNotes {
 			notes++
-			b.note(out, p.Time, y.y(p.Value.Num), p.Value.String()+", not predicted", "departed")
+			b.note(out, p.Time, y.y(p.Value.Num), t.format(p.Value)+", not predicted", "departed")
 		}
 	}
 	for i := 0; i < len(a.missing) && notes < maxNotes; notes++ {
@@ -427,9 +447,9 @@ func (b *chartBuilder) markDeviations(out *panel, t track, a alignment, y valueS
 		if first.after < len(t.points) {
 			when = t.points[first.after].Time
 		}
-		b.note(out, when, y.y(skipped[0]), formatSequence(skipped)+" predicted, not seen", "missing")
+		b.note(out, when, y.y(skipped[0]), t.formatSequence(skipped)+" predicted, not observed", "missing")
 	}
-	return "departs: " + departureWords(extra, len(a.missing))
+	return "did not match: " + departureWords(extra, len(a.missing))
 }
 
 func departureWords(extra, missing int) string {
@@ -438,7 +458,7 @@ func departureWords(extra, missing int) string {
 		parts = append(parts, count(extra, "value")+" not predicted")
 	}
 	if missing > 0 {
-		parts = append(parts, count(missing, "value")+" not seen")
+		parts = append(parts, count(missing, "value")+" not observed")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -466,15 +486,14 @@ func (b *chartBuilder) note(out *panel, t time.Duration, y float64, text, class 
 
 func (b *chartBuilder) limits(out *panel, t track, y valueScale) {
 	for _, g := range b.guardsOf(t) {
-		value := number(g.Limit) + strings.TrimSuffix(" "+t.series.Unit, " ")
-		value = strings.Replace(value, " x", "x", 1)
+		value := FormatValue(g.Limit, t.series.Unit)
 		l := limit{Label: "safety limit: " + value, ShortLabel: "limit " + value, Y: round3(y.y(g.Limit)),
 			Shown: g.Limit <= y.hi && g.Limit >= y.lo}
 		if l.Shown {
 			l.ExceededPath = b.exceededPath(t.points, g.Limit, y)
 			out.EndLabels = append(out.EndLabels, endLabel{y.y(g.Limit), l.ShortLabel, "limit"})
 		} else {
-			l.Label += ", off the scale"
+			l.Label += " (outside the plotted range)"
 		}
 		out.Limits = append(out.Limits, l)
 		b.markWorstValue(out, g, y)
@@ -500,11 +519,11 @@ func (b *chartBuilder) markWorstValue(out *panel, g judge.Guard, y valueScale) {
 			continue
 		}
 		if t, ok := b.inWindow(*r.AtSec); ok {
-			text := "peak " + number(*r.Worst)
+			text := "peak " + FormatValue(*r.Worst, r.Unit)
 			if asPredicted(r) {
 				text += ", as predicted"
 			} else if r.PredictedWorst != nil {
-				text += ", predicted " + number(*r.PredictedWorst)
+				text += ", predicted " + FormatValue(*r.PredictedWorst, r.Unit)
 			}
 			b.note(out, t, y.y(*r.Worst), text, "worst")
 		}
@@ -514,7 +533,7 @@ func (b *chartBuilder) markWorstValue(out *panel, g judge.Guard, y valueScale) {
 // hatchGaps hatches the periods in which the line's watch was interrupted.
 func (b *chartBuilder) hatchGaps(out *panel, t track) {
 	for _, g := range b.set.GapsOf(t.series.Resources, b.x.in) {
-		hatch := b.x.bar(g.From, g.To, g.Source()+" cut: "+gapMeaning(g))
+		hatch := b.x.bar(g.From, g.To, g.Source()+" interrupted: "+gapMeaning(g))
 		if !slices.Contains(out.Gaps, hatch) {
 			out.Gaps = append(out.Gaps, hatch)
 		}

@@ -1,4 +1,4 @@
-// Read-out under the pointer. The page says the same without it.
+// Shows the values under the pointer. The page also works without JavaScript.
 (function () {
   "use strict";
   addEventListener("beforeprint", function () {

@@ -80,6 +80,18 @@ func (s valueScale) ticks() []tick {
 	return out
 }
 
+// categoryTicks returns one tick for each of the values 0, 1, 2 and so on, labelled with its name.
+// If the labels would overlap, it omits some.
+func (s valueScale) categoryTicks(names []string) []tick {
+	var out []tick
+	for i, name := range names {
+		if y := round3(s.y(float64(i))); i == 0 || out[len(out)-1].At-y >= tickGap {
+			out = append(out, tick{At: y, Label: name})
+		}
+	}
+	return out
+}
+
 // tickGap is the minimum distance between axis labels, in pixels.
 const tickGap = 14
 

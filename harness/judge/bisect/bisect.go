@@ -14,6 +14,11 @@ const (
 	OutcomeSkipped Outcome = "not told"
 )
 
+// Title returns the name under which reports show the outcome.
+func (o Outcome) Title() string {
+	return map[Outcome]string{OutcomeSame: "same", OutcomeDiffers: "different", OutcomeSkipped: "skipped"}[o]
+}
+
 // Result is the outcome of a search, as indexes into the list of versions. LastSameIndex is the
 // last version known to behave like the oldest, and FirstDifferentIndex is the first known to
 // differ. Skipped lists the inconclusive versions between them, any of which may be the first to
@@ -32,7 +37,7 @@ type Result struct {
 // differs from its predecessor, which may not be the first such version.
 func Search(n int, trial func(i int) (Outcome, error)) (Result, error) {
 	if n < 2 {
-		return Result{}, fmt.Errorf("%d versions have nothing between them, expected 2 at least", n)
+		return Result{}, fmt.Errorf("bisection needs at least 2 versions, got %d", n)
 	}
 	out := Result{LastSameIndex: 0, FirstDifferentIndex: n - 1}
 	tried := make([]bool, n)

@@ -68,8 +68,8 @@ func TestReleasesDifferAsPredicted(t *testing.T) {
 					}
 					if a == "v1.8.2" && b == "v1.8.3" && differ {
 						for _, want := range []string{
-							later, "claim exposure-size: 100, first at 2 wanted | 100, first at 20 wanted (model, known)",
-							"guard overload: worst 10 | worst 20 (model, known, worse)", "extreme highest overload: 10 | 20 (model, known)",
+							later, "claim exposure-size: 100, first at 2 desired | 100, first at 20 desired (model, known)",
+							"guard overload: 10x | 20x (model, known, worse)", "extreme highest overload: 10 | 20 (model, known)",
 							"transition overload: 0 → 10 → … → 0 | 0 → 20 → 10 → … → 0 (model, known)",
 							"order size.v1 = 20: after available.v1 = 1, available.v1 = 2, weight = 100 | before available.v1 = 1, available.v1 = 2, weight = 100 (model, known)",
 							"order available.v1 = 2: before weight = 100 | after weight = 100 (model, known)",

@@ -50,7 +50,7 @@ func group(side string, runs []JudgedRun, named func(recording.Header) string) (
 			g = &out[len(out)-1]
 		}
 		if len(g.runs) > 0 && versions(g.runs[0].Header) != versions(r.Header) {
-			return nil, fmt.Errorf("%s has %s with several versions, of which one must be chosen: %s, and %s",
+			return nil, fmt.Errorf("%s has runs of %s with different versions (%s; and %s); select one with NAME@COMPONENT=VERSION",
 				side, g.name.Cell, versions(g.runs[0].Header), versions(r.Header))
 		}
 		g.runs = append(g.runs, r)
@@ -133,7 +133,7 @@ func (c cellRuns) missing(side string, valid []JudgedRun) []string {
 	if len(valid) > 0 {
 		return nil
 	}
-	text := fmt.Sprintf("none of the runs of %s is valid", side)
+	text := fmt.Sprintf("%s has no valid run", side)
 	for _, r := range c.runs {
 		if len(r.Verdict.Reasons) > 0 {
 			return []string{text + " (" + r.Verdict.Reasons[0] + ")"}

@@ -18,8 +18,9 @@ func (c *pairComparer) claims() {
 		a, b := inA[id], inB[id]
 		d := Difference{Kind: KindClaim, SubjectID: id, A: claimSummary(a), B: claimSummary(b),
 			series: append(checkedSeries(c.a, id), checkedSeries(c.b, id)...), p: 1}
-		d.Sentence = append(slices.Clone(a), b...)[0].Sentence
-		c.noteUnreliable(KindClaim, id, claimStatuses(a), claimStatuses(b))
+		first := slices.Concat(a, b)[0]
+		d.Title, d.Sentence = first.Title, first.Sentence
+		c.noteUnreliable(KindClaim, id, first.Title, claimStatuses(a), claimStatuses(b))
 		switch {
 		case !samePrediction(a, b):
 			d.Evidence, d.PredictedByModels = EvidenceFromModel, all(claimStatuses(a), judge.StatusHeld) &&
@@ -61,7 +62,7 @@ func checkedSeries(runs []JudgedRun, id string) []string {
 }
 
 // notClaimed is the text shown if a claim is predicted for only one of the two compared versions.
-const notClaimed = "(not claimed)"
+const notClaimed = "(not checked)"
 
 func claimSummary(rs []judge.ClaimResult) RunSetResult {
 	if len(rs) == 0 {
@@ -69,7 +70,8 @@ func claimSummary(rs []judge.ClaimResult) RunSetResult {
 	}
 	var predicted, observed []string
 	for _, r := range rs {
-		predicted, observed = append(predicted, r.Predicted), append(observed, r.Observed)
+		predicted = append(predicted, judge.FormatClaimValue(r.Predicted, r.DisplayUnit))
+		observed = append(observed, judge.FormatClaimValue(r.Observed, r.DisplayUnit))
 	}
 	return RunSetResult{Observed: joinDistinct(observed), Predicted: joinDistinct(predicted), Result: formatStatuses(claimStatuses(rs))}
 }
@@ -79,7 +81,7 @@ func joinDistinct(values []string) string {
 	out := distinct(values)
 	const most = 3
 	if len(out) > most {
-		return strings.Join(out[:most], " or ") + fmt.Sprintf(" or %d others", len(out)-most)
+		return strings.Join(out[:most], " or ") + fmt.Sprintf(" or %d other values", len(out)-most)
 	}
 	return strings.Join(out, " or ")
 }
@@ -88,7 +90,7 @@ func claimStatuses(rs []judge.ClaimResult) []judge.Status {
 	return mapSlice(rs, func(r judge.ClaimResult) judge.Status { return r.Status })
 }
 
-// formatStatuses summarizes statuses: "held", or "held in 2 of 3, broken in 1".
+// formatStatuses summarizes statuses: "held", or "held in 2 of 3 runs, broken in 1 of 3 runs".
 func formatStatuses(statuses []judge.Status) string {
 	if len(statuses) > 0 && all(statuses, statuses[0]) {
 		return string(statuses[0])
@@ -96,7 +98,7 @@ func formatStatuses(statuses []judge.Status) string {
 	var out []string
 	for _, s := range []judge.Status{judge.StatusHeld, judge.StatusBroken, judge.Inconclusive} {
 		if n := count(statuses, s); n > 0 {
-			out = append(out, fmt.Sprintf("%s in %d of %d", s, n, len(statuses)))
+			out = append(out, fmt.Sprintf("%s in %d of %d runs", s, n, len(statuses)))
 		}
 	}
 	return strings.Join(out, ", ")
@@ -123,7 +125,7 @@ func opposed(a, b []judge.Status) bool {
 }
 
 // noteUnreliable records a result that is inconclusive or differs between repetitions.
-func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status) {
+func (c *pairComparer) noteUnreliable(kind Kind, id, title string, a, b []judge.Status) {
 	var held *[2]Fraction
 	if count(a, judge.Inconclusive)+count(b, judge.Inconclusive) == 0 {
 		held = &[2]Fraction{{count(a, judge.StatusHeld), len(a)}, {count(b, judge.StatusHeld), len(b)}}
@@ -131,7 +133,7 @@ func (c *pairComparer) noteUnreliable(kind Kind, id string, a, b []judge.Status)
 	for i, statuses := range [][]judge.Status{a, b} {
 		if len(statuses) > 0 && !all(statuses, judge.StatusHeld) && !all(statuses, judge.StatusBroken) {
 			c.Variations = append(c.Variations,
-				Variation{Side: sideNames[i], Kind: kind, SubjectID: id, Description: formatStatuses(statuses),
+				Variation{Side: sideNames[i], Kind: kind, SubjectID: id, Title: title, Description: formatStatuses(statuses),
 					Unreliable: true, HeldFractions: held})
 		}
 	}
@@ -188,7 +190,7 @@ func (c *pairComparer) compareCategories(d Difference, a, b []judge.ClaimResult)
 		if !allMatch(rs, sameValue) {
 			d.separated = false
 			c.Variations = append(c.Variations,
-				Variation{Side: sideNames[i], Kind: d.Kind, SubjectID: d.SubjectID, Description: claimSummary(rs).Observed})
+				Variation{Side: sideNames[i], Kind: d.Kind, SubjectID: d.SubjectID, Title: d.Title, Description: claimSummary(rs).Observed})
 		}
 	}
 	if d.separated {
@@ -222,26 +224,27 @@ func (c *pairComparer) guards() {
 	inB, idsB := guardsByID(c.b)
 	for _, id := range distinct(append(idsA, idsB...)) {
 		a, b := inA[id], inB[id]
-		c.noteUnreliable(KindGuard, id, guardStatuses(a), guardStatuses(b))
+		first := slices.Concat(a, b)[0]
+		c.noteUnreliable(KindGuard, id, first.Title, guardStatuses(a), guardStatuses(b))
 		if len(a) == 0 || len(b) == 0 {
 			c.add(Difference{Kind: KindGuard, SubjectID: id, A: guardSummary(a), B: guardSummary(b),
-				Sentence: append(slices.Clone(a), b...)[0].Sentence, Evidence: EvidenceFromModel})
+				Title: first.Title, Sentence: first.Sentence, Evidence: EvidenceFromModel})
 			continue
 		}
 		c.guard(id, a, b)
 		above := func(r judge.GuardResult) float64 { return r.SecondsAboveLimit }
-		c.compareDurations("above the limit of "+id, mapSlice(a, above), mapSlice(b, above))
+		c.compareDurations("above the limit of "+id, first.Name()+", time above the limit", mapSlice(a, above), mapSlice(b, above))
 	}
 }
 
 // compareDurations compares two samples of a duration, in seconds, with a rank test.
-func (c *pairComparer) compareDurations(subject string, a, b []float64) {
-	c.compareNumbers(Difference{Kind: KindDuration, SubjectID: subject, A: RunSetResult{Observed: formatRange(a, seconds)},
+func (c *pairComparer) compareDurations(subject, title string, a, b []float64) {
+	c.compareNumbers(Difference{Kind: KindDuration, SubjectID: subject, Title: title, A: RunSetResult{Observed: formatRange(a, seconds)},
 		B: RunSetResult{Observed: formatRange(b, seconds)}, p: 1}, a, b, seconds)
 }
 
 func (c *pairComparer) guard(id string, a, b []judge.GuardResult) {
-	d := Difference{Kind: KindGuard, SubjectID: id, Sentence: a[0].Sentence, A: guardSummary(a), B: guardSummary(b),
+	d := Difference{Kind: KindGuard, SubjectID: id, Title: a[0].Title, Sentence: a[0].Sentence, A: guardSummary(a), B: guardSummary(b),
 		series: []string{a[0].Series}, p: 1}
 	worst, then := worstOf(a), worstOf(b)
 	if len(worst) == 0 || len(then) == 0 {
@@ -281,9 +284,9 @@ func guardSummary(rs []judge.GuardResult) RunSetResult {
 	if len(rs) == 0 {
 		return RunSetResult{Observed: notClaimed, Predicted: notClaimed}
 	}
-	out := RunSetResult{Observed: "worst " + formatRange(worstOf(rs), ""), Result: formatStatuses(guardStatuses(rs))}
+	out := RunSetResult{Observed: formatRange(worstOf(rs), rs[0].Unit), Result: formatStatuses(guardStatuses(rs))}
 	if rs[0].PredictedWorst != nil {
-		out.Predicted = "worst " + number(*rs[0].PredictedWorst)
+		out.Predicted = judge.FormatValue(*rs[0].PredictedWorst, rs[0].Unit)
 	}
 	return out
 }
@@ -322,18 +325,15 @@ func withinPrediction(rs []judge.GuardResult) bool {
 
 func number(v float64) string { return series.Number(v).String() }
 
-// formatRange formats measurements: "2.1 s", or "1.9 to 2.4 s (median 2.1 s)".
+// formatRange formats measurements: "2.1 s", or "1.9 s to 2.4 s (median 2.1 s)".
 func formatRange(values []float64, unit string) string {
 	if len(values) == 0 {
-		return "nothing"
+		return "no value"
 	}
-	if unit != "" {
-		unit = " " + unit
+	sorted := mapSlice(slices.Sorted(slices.Values(values)), func(v float64) string { return judge.FormatValue(v, unit) })
+	lowest, highest := sorted[0], sorted[len(sorted)-1]
+	if lowest == highest {
+		return lowest
 	}
-	least, most := slices.Min(values), slices.Max(values)
-	if number(least) == number(most) {
-		return number(least) + unit
-	}
-	sorted := slices.Sorted(slices.Values(values))
-	return fmt.Sprintf("%s to %s%s (median %s%s)", number(least), number(most), unit, number(sorted[len(sorted)/2]), unit)
+	return fmt.Sprintf("%s to %s (median %s)", lowest, highest, sorted[len(sorted)/2])
 }

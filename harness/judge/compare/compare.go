@@ -136,11 +136,13 @@ type Difference struct {
 	Kind Kind `json:"kind"`
 	// SubjectID identifies what differs: the ID of a claim or guard, or the name of a series or scenario
 	// step.
-	SubjectID string       `json:"of"`
-	Sentence  string       `json:"sentence,omitempty"`
-	A         RunSetResult `json:"a"`
-	B         RunSetResult `json:"b"`
-	Evidence  EvidenceKind `json:"basis"`
+	SubjectID string `json:"of"`
+	// Title names the subject for display, if it has a name other than its ID.
+	Title    string       `json:"title,omitempty"`
+	Sentence string       `json:"sentence,omitempty"`
+	A        RunSetResult `json:"a"`
+	B        RunSetResult `json:"b"`
+	Evidence EvidenceKind `json:"basis"`
 	// PredictedByModels is true if the simulations of the two versions predict this difference, and
 	// both versions behaved as predicted.
 	PredictedByModels bool `json:"known"`
@@ -180,6 +182,7 @@ type Variation struct {
 	Side        string `json:"side"`
 	Kind        Kind   `json:"kind"`
 	SubjectID   string `json:"of"`
+	Title       string `json:"title,omitempty"`
 	Description string `json:"what"`
 	// Unreliable is true if repeated runs disagree on whether a claim, a guard or the whole run
 	// passed.
@@ -210,7 +213,7 @@ func Runs(nameA string, a []JudgedRun, nameB string, b []JudgedRun, o Options) (
 	}
 	for _, g := range before {
 		if other := find(after, g.key); other != nil {
-			out.Cells = append(out.Cells, pair(g, *other))
+			out.Cells = append(out.Cells, pair(nameA, g, nameB, *other))
 		} else {
 			g.name.NearestDifferences = nearestDifferences(g, "B", after)
 			out.OnlyInBaseline = append(out.OnlyInBaseline, g.name)
@@ -309,10 +312,10 @@ func (c *CellPair) partitionDifferences() {
 }
 
 // pair compares the baseline runs and the candidate runs of one scenario with the same parameters.
-func pair(a, b cellRuns) CellPair {
+func pair(nameA string, a cellRuns, nameB string, b cellRuns) CellPair {
 	c := pairComparer{CellPair: CellPair{CellID: a.name, A: a.side(), B: b.side()}, a: a.valid(), b: b.valid()}
 	if len(c.a) == 0 || len(c.b) == 0 {
-		c.NotComparedReason = strings.Join(slices.Concat(a.missing("A", c.a), b.missing("B", c.b)), "; ")
+		c.NotComparedReason = strings.Join(slices.Concat(a.missing(nameA, c.a), b.missing(nameB, c.b)), "; ")
 		return c.CellPair
 	}
 	c.outcomes()
@@ -341,8 +344,9 @@ func (c *pairComparer) outcomes() {
 		flawed := side.Outcomes[judge.Invalid] + side.Outcomes[judge.OutcomeInconclusive]
 		if len(side.Outcomes) > 1 || flawed > 0 {
 			c.Variations = append(c.Variations,
-				Variation{Side: sideNames[i], Kind: KindClaim, SubjectID: "outcome", Description: formatOutcomes(side.Outcomes),
-					Unreliable: true})
+				Variation{Side: sideNames[i], Kind: KindClaim, SubjectID: "outcome", Title: "Outcome of the runs",
+					Description: formatOutcomes(side.Outcomes),
+					Unreliable:  true})
 		}
 	}
 }

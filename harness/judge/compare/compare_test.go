@@ -142,12 +142,12 @@ func TestSides(t *testing.T) {
 		"a value in some runs of a side varies": {
 			a:    append(times(t, 3, "weight 0@1 5@2 100@3"), times(t, 3, "weight 0@1 100@3")...),
 			b:    times(t, 6, "weight 0@1 100@3"),
-			want: "~ transition weight in A: 2 courses in 6 runs",
+			want: "~ transition weight in A: 2 different sequences in 6 runs",
 		},
 		"a side against itself differs in nothing, though it varies": {
 			a:    append(times(t, 1, "weight 0@1 5@2 100@3\nguard load - 7 held"), times(t, 1, "weight 0@1 100@3\nguard load - 8 held")...),
 			b:    append(times(t, 1, "weight 0@1 5@2 100@3\nguard load - 7 held"), times(t, 1, "weight 0@1 100@3\nguard load - 8 held")...),
-			want: "~ transition weight in A: 2 courses in 2 runs\n~ transition weight in B: 2 courses in 2 runs",
+			want: "~ transition weight in A: 2 different sequences in 2 runs\n~ transition weight in B: 2 different sequences in 2 runs",
 		},
 		"two that change places": {
 			a:    times(t, 4, "weight 0@0 100@2\npods 0@0 1@1 2@3"),
@@ -181,12 +181,12 @@ func TestSides(t *testing.T) {
 		"a claim that only one side's model makes": {
 			a:    times(t, 2, "claim dip 1 1 held about weight"),
 			b:    times(t, 2, "claim other 1 1 held about weight"),
-			want: "claim dip: 1 | (not claimed) (model)\nclaim other: (not claimed) | 1 (model)",
+			want: "claim dip: 1 | (not checked) (model)\nclaim other: (not checked) | 1 (model)",
 		},
 		"a result that repetitions disagree on varies": {
 			a:    times(t, 3, "claim c 1 1 held about weight"),
 			b:    append(times(t, 2, "claim c 1 1 held about weight"), times(t, 1, "claim c 1 2 broken about weight")...),
-			want: "~ claim c in B: held in 2 of 3, broken in 1 of 3 (unsure)",
+			want: "~ claim c in B: held in 2 of 3 runs, broken in 1 of 3 runs (unsure)",
 		},
 		"other words for the same values": {
 			a: observing(times(t, 4, "claim c soon fast held about weight"), judge.UnitSeconds, 1),
@@ -204,32 +204,32 @@ func TestSides(t *testing.T) {
 		"a guard that is worse, as both models say": {
 			a:    times(t, 1, "guard load 10 10 broken"),
 			b:    times(t, 1, "guard load 20 20 broken"),
-			want: "guard load: worst 10 | worst 20 (model, known, worse)",
+			want: "guard load: 10 | 20 (model, known, worse)",
 		},
 		"a guard that is better, and milder than its model says": {
 			a:    times(t, 1, "guard load 20 20 broken"),
 			b:    times(t, 1, "guard load 10 8 broken"),
-			want: "guard load: worst 20 | worst 8 (model, known)",
+			want: "guard load: 20 | 8 (model, known)",
 		},
 		"a guard that is better, and worse than its model says": {
 			a:    times(t, 1, "guard load 20 20 broken"),
 			b:    times(t, 1, "guard load 10 12 broken"),
-			want: "guard load: worst 20 | worst 12 (model)",
+			want: "guard load: 20 | 12 (model)",
 		},
 		"a guard that no model predicts wants runs": {
 			a:    times(t, 1, "guard load - 10 broken"),
 			b:    times(t, 1, "guard load - 20 broken"),
-			want: "? guard load: worst 10 | worst 20", enough: 4,
+			want: "? guard load: 10 | 20", enough: 4,
 		},
 		"a guard that breaks on one side": {
 			a:    times(t, 1, "guard load 1 1 held"),
 			b:    times(t, 1, "guard load 1 20 broken"),
-			want: "guard load: worst 1 | worst 20 (model, worse)",
+			want: "guard load: 1 | 20 (model, worse)",
 		},
 		"a step that takes longer": {
 			a:    steps(t, 1, 1.1, 1.2, 1.3, 1.4),
 			b:    steps(t, 2, 2.1, 2.2, 2.3, 2.4),
-			want: "duration step go: 1 to 1.4 s (median 1.2 s) | 2 to 2.4 s (median 2.2 s) (runs)",
+			want: "duration step go: 1 s to 1.4 s (median 1.2 s) | 2 s to 2.4 s (median 2.2 s) (runs)",
 		},
 		"a step that takes a hair longer": {
 			a: steps(t, 1, 1.001, 1.002, 1.003, 1.004), b: steps(t, 1.01, 1.011, 1.012, 1.013, 1.014),
@@ -319,7 +319,8 @@ func TestCellsArePairedByScenarioAndParameters(t *testing.T) {
 		t.Error("complete, with cells that have no partner")
 	}
 	_, err = compare.Runs("old", append(old, cell(`{"n":1}`, "v3", "toy")), "new", new, compare.Options{})
-	if want := "old has toy[n=1] with several versions, of which one must be chosen: argo-rollouts v1, and argo-rollouts v3"; err == nil ||
+	if want := "old has runs of toy[n=1] with different versions (argo-rollouts v1; and argo-rollouts v3); " +
+		"select one with NAME@COMPONENT=VERSION"; err == nil ||
 		err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -334,7 +335,7 @@ func TestInvalidRunsAreLeftOut(t *testing.T) {
 	}
 	invalid.Verdict.Reasons = []string{"set-up: too late"}
 	got, err = compare.Runs("A", []compare.JudgedRun{valid}, "B", []compare.JudgedRun{invalid}, compare.Options{})
-	if err != nil || got.Cells[0].NotComparedReason != "none of the runs of B is valid (set-up: too late)" || got.Complete() {
+	if err != nil || got.Cells[0].NotComparedReason != "B has no valid run (set-up: too late)" || got.Complete() {
 		t.Errorf("no valid run: %+v, %v", got, err)
 	}
 }

@@ -42,7 +42,7 @@ func (h *trajectoryComparer) names() []string {
 		}
 		if slices.ContainsFunc(h.both(), func(t trajectory) bool { return slices.Contains(t.gapped, name) }) {
 			h.Variations = append(h.Variations,
-				Variation{Side: h.cutSide(name), Kind: KindTransition, SubjectID: name, Description: "its watch was cut: not compared"})
+				Variation{Side: h.cutSide(name), Kind: KindTransition, SubjectID: name, Description: "not compared, because its watch was interrupted"})
 			continue
 		}
 		out = append(out, name)
@@ -100,7 +100,7 @@ func (h *trajectoryComparer) varying(name string) {
 		sequences := distinct(mapSlice(ts, func(t trajectory) string { return strings.Join(t.values[name], arrow) }))
 		if len(sequences) > 1 {
 			h.Variations = append(h.Variations, Variation{Side: sideNames[i], Kind: KindTransition, SubjectID: name,
-				Description: fmt.Sprintf("%d courses in %d runs", len(sequences), len(ts))})
+				Description: fmt.Sprintf("%d different sequences in %d runs", len(sequences), len(ts))})
 		}
 	}
 }
@@ -158,7 +158,7 @@ const maxUnabridged = 10
 // those marked in matter.
 func abridged(values []string, name string, matter map[transition]bool) string {
 	if len(values) == 0 {
-		return "(nothing)"
+		return "(no value)"
 	}
 	var out []string
 	for i, tr := range numbered(values, name) {
@@ -179,7 +179,8 @@ func (h *trajectoryComparer) extreme(name, which string, of func(trajectory) map
 		slices.Min(a) == slices.Max(a) && slices.Equal(slices.Compact(slices.Sorted(slices.Values(b))), a[:1]) {
 		return
 	}
-	d := Difference{Kind: KindExtreme, SubjectID: which + " " + name, A: RunSetResult{Observed: formatRange(a, "")},
+	d := Difference{Kind: KindExtreme, SubjectID: which + " " + name, Title: "Series " + name + ", " + which + " value",
+		A: RunSetResult{Observed: formatRange(a, "")},
 		B: RunSetResult{Observed: formatRange(b, "")}, series: []string{name}, p: 1}
 	h.attributeToModel(&d)
 	h.compareNumbers(d, a, b, "")
@@ -191,7 +192,7 @@ func (h *trajectoryComparer) steps() {
 	names := mapSlice(h.pairComparer.a[0].SeriesSet.Steps, func(s series.ScriptStep) string { return s.Name })
 	for _, name := range distinct(names) {
 		if _, ok := h.a[0].steps[name]; ok {
-			h.compareDurations("step "+name, collect(h.a, steps, name), collect(h.b, steps, name))
+			h.compareDurations("step "+name, "", collect(h.a, steps, name), collect(h.b, steps, name))
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // nearestDifferences lists the parameters in which c differs from the most similar entry of others,
-// such as "replicas 3, and 5 in B". It returns nil if others has no runs of the same scenario.
+// such as "replicas (3 here, 5 in B)". It returns nil if others has no runs of the same scenario.
 func nearestDifferences(c cellRuns, side string, others []cellRuns) []string {
 	var least []string
 	for _, other := range others {
@@ -39,7 +39,7 @@ func differing(own, other CellID, side string) []string {
 		case len(a[name])+len(b[name]) > maxValueBytes:
 			out = append(out, name)
 		default:
-			out = append(out, fmt.Sprintf("%s %s, and %s in %s", name, cmp.Or(a[name], "unset"), cmp.Or(b[name], "unset"), side))
+			out = append(out, fmt.Sprintf("%s (%s here, %s in %s)", name, cmp.Or(a[name], "unset"), cmp.Or(b[name], "unset"), side))
 		}
 	}
 	return out

@@ -71,13 +71,26 @@ type CellResult struct {
 // Fails reports whether the class blocks the upgrade.
 func (c UpgradeEffect) Fails() bool { return c == UnpredictedChange || c == GuardRegression }
 
+// Title returns the name under which reports show the class.
+func (c UpgradeEffect) Title() string {
+	switch c {
+	case UnpredictedChange:
+		return "unexpected change"
+	case GuardRegression:
+		return "less safe"
+	case PredictedChange:
+		return "expected change"
+	}
+	return string(c)
+}
+
 // Decide decides whether the upgrade is safe, from a comparison of runs with the old version (side
 // A) and the new one (side B). swaps are the verdicts of runs that upgraded the component in place;
 // each is classified on its own.
 func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verdict) Decision {
 	d := Decision{Format: Format, Component: component, OldVersion: from, NewVersion: to, Comparison: c, Cells: []CellResult{}}
 	for i, cell := range c.Cells {
-		d.Cells = append(d.Cells, classifyPair(i, cell, c.SignificanceLevel))
+		d.Cells = append(d.Cells, d.classifyPair(i, cell))
 	}
 	for _, alone := range []struct {
 		side  string
@@ -85,7 +98,7 @@ func Decide(component, from, to string, c compare.Comparison, swaps []judge.Verd
 	}{{from, c.OnlyInCandidate}, {to, c.OnlyInBaseline}} {
 		for _, n := range alone.names {
 			d.Cells = append(d.Cells,
-				CellResult{CellID: n, Class: Inconclusive, Reasons: []string{"there is no run of it with " + alone.side},
+				CellResult{CellID: n, Class: Inconclusive, Reasons: []string{"this test case has no run on " + alone.side},
 					RepetitionsNeeded: 1, PairIndex: -1})
 		}
 	}
@@ -126,7 +139,7 @@ func classifyUpgrade(v judge.Verdict) CellResult {
 		if c.Detail == nil {
 			continue
 		}
-		found = append(found, c.ID+": "+c.Observed)
+		found = append(found, c.Name()+": "+c.Observed)
 		if len(c.Detail.Rows) > 0 {
 			out.Details = append(out.Details, *c.Detail)
 		}
@@ -134,7 +147,7 @@ func classifyUpgrade(v judge.Verdict) CellResult {
 	for _, g := range v.Guards {
 		if g.Status == judge.StatusBroken {
 			out.Class = GuardRegression
-			out.Reasons = append(out.Reasons, fmt.Sprintf("guard %s: %s", g.ID, g.Why))
+			out.Reasons = append(out.Reasons, g.Name()+": "+g.Why)
 		}
 	}
 	out.Reasons = mergeSummaries(out.Reasons, found)
@@ -158,16 +171,16 @@ func mergeSummaries(reasons, found []string) []string {
 
 // classifyPair determines the effect of the upgrade from the differences between the old and the
 // new version's runs, and from how much repeated runs vary.
-func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
+func (d Decision) classifyPair(i int, c compare.CellPair) CellResult {
 	out := CellResult{CellID: c.CellID, Class: Unchanged, PairIndex: i, Verdicts: c.B.Verdicts}
 	if c.NotComparedReason != "" {
 		out.Class, out.RepetitionsNeeded, out.Reasons = Inconclusive, 1, []string{c.NotComparedReason}
 		return out
 	}
-	for _, d := range c.Differences {
-		out.escalate(classifyDifference(d))
-		if classifyDifference(d).Fails() {
-			out.Reasons = append(out.Reasons, describeFailure(d))
+	for _, diff := range c.Differences {
+		out.escalate(classifyDifference(diff))
+		if classifyDifference(diff).Fails() {
+			out.Reasons = append(out.Reasons, d.describeFailure(diff))
 		}
 	}
 	if out.Class.Fails() {
@@ -176,8 +189,8 @@ func classifyPair(i int, c compare.CellPair, alpha float64) CellResult {
 	for _, v := range c.Variations {
 		if v.Unreliable {
 			out.escalate(Inconclusive)
-			out.Reasons = append(out.Reasons, fmt.Sprintf("%s %s in %s: %s", v.Kind, v.SubjectID, v.Side, v.Description))
-			out.RepetitionsNeeded = max(out.RepetitionsNeeded, repetitionsNeeded(v, c, alpha))
+			out.Reasons = append(out.Reasons, fmt.Sprintf("%s on %s: %s", v.Name(), d.versionOf(v.Side), v.Description))
+			out.RepetitionsNeeded = max(out.RepetitionsNeeded, repetitionsNeeded(v, c, d.Comparison.SignificanceLevel))
 		}
 	}
 	return out
@@ -209,18 +222,26 @@ func classifyDifference(d compare.Difference) UpgradeEffect {
 	return PredictedChange
 }
 
-// describeFailure describes a blocking difference in one line.
-func describeFailure(d compare.Difference) string {
-	text := fmt.Sprintf("%s %s: %s with the old version, %s with the new one", d.Kind, d.SubjectID, d.A.Observed, d.B.Observed)
-	switch {
-	case classifyDifference(d) == GuardRegression:
-		return text + ", as their models predict, and unsafe"
-	case d.B.Result == string(judge.StatusBroken) && d.B.Predicted != "":
-		return text + ", where its model predicts " + d.B.Predicted
-	case d.A.Result == string(judge.StatusBroken) && d.A.Predicted != "":
-		return text + ", which the model of the old one does not explain: it predicts " + d.A.Predicted
+// versionOf returns the version of a side of the comparison.
+func (d Decision) versionOf(side string) string {
+	if side == "A" {
+		return d.OldVersion
 	}
-	return text + ", which no model predicts"
+	return d.NewVersion
+}
+
+// describeFailure describes a blocking difference in one line.
+func (d Decision) describeFailure(diff compare.Difference) string {
+	text := fmt.Sprintf("%s: %s on %s, but %s on %s", diff.Name(), diff.A.Observed, d.OldVersion, diff.B.Observed, d.NewVersion)
+	switch {
+	case classifyDifference(diff) == GuardRegression:
+		return text + ", which exceeds the safety limit"
+	case diff.B.Result == string(judge.StatusBroken) && diff.B.Predicted != "":
+		return fmt.Sprintf("%s (predicted for %s: %s)", text, d.NewVersion, diff.B.Predicted)
+	case diff.A.Result == string(judge.StatusBroken) && diff.A.Predicted != "":
+		return fmt.Sprintf("%s (predicted for %s: %s)", text, d.OldVersion, diff.A.Predicted)
+	}
+	return text + " (no change was predicted)"
 }
 
 // repetitionsNeeded estimates how many runs of each version are needed to get a conclusive answer

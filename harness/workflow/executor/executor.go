@@ -213,18 +213,19 @@ func (x *Executor) runAndReport(ctx context.Context, s *suite.Suite, o suite.Opt
 // report writes the campaign's page and prints the results, together with those of earlier runs.
 func (x *Executor) report(results []suite.Result, codes ...int) error {
 	all := x.withEarlierRuns(results)
-	page, err := x.writePage(all)
+	page, err := x.writePage(all, nil)
 	if err != nil {
 		progress.PrintError(x.Stderr, fmt.Sprintf("cannot write the campaign's HTML page: %v", err))
 	}
 	return x.hooks.PrintResults(all, page, x.resumeHint(results), codes...)
 }
 
-// writePage writes the HTML page that lists all runs, and returns its path.
-func (x *Executor) writePage(all []suite.Result) (string, error) {
+// writePage writes the HTML page that lists all runs, and returns its path. gate may be nil.
+func (x *Executor) writePage(all []suite.Result, gate *report.GateResult) (string, error) {
 	dir := x.campaign.Dir(x.flags.ResultsDir)
 	runs, dirs := JudgedRuns(all)
 	of := report.CampaignPage{ID: x.campaign.ID, Drill: x.campaign.Plan.Drill, RunsWithoutVerdict: x.campaign.RunCount() - len(runs)}
+	of.Gate = gate
 	for i, r := range runs {
 		link, err := filepath.Rel(dir, dirs[i].FilePath(engine.HTMLFile))
 		if err != nil {

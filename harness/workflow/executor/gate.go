@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
@@ -48,11 +49,6 @@ func (x *Executor) RunGateSuite(ctx context.Context, s *suite.Suite, decide func
 		return exit.WrapBuildError(ctx, err)
 	}
 	all := x.withEarlierRuns(results)
-	if page, err := x.writePage(all); err != nil {
-		progress.PrintError(x.Stderr, fmt.Sprintf("cannot write the campaign's HTML page: %v", err))
-	} else {
-		x.progress.Printf("all runs: %s", page)
-	}
 	for i, r := range all {
 		// Runs from before a resume are loaded without their time series. Judge their recordings again
 		// to get them.
@@ -65,7 +61,17 @@ func (x *Executor) RunGateSuite(ctx context.Context, s *suite.Suite, decide func
 		}
 		all[i].Outcome = &engine.RunResult{Dir: r.Outcome.Dir, Run: run}
 	}
-	err = decide(all, codes)
 	x.printResumeHint(results)
-	return err
+	return decide(all, codes)
+}
+
+// WriteGatePage writes the page of a gate's campaign, which starts with the decision unless result is
+// nil. A failure is printed and does not affect the gate.
+func (x *Executor) WriteGatePage(all []suite.Result, result *report.GateResult) {
+	page, err := x.writePage(all, result)
+	if err != nil {
+		progress.PrintError(x.Stderr, fmt.Sprintf("cannot write the campaign's HTML page: %v", err))
+		return
+	}
+	x.progress.Printf("report: %s", page)
 }

@@ -28,13 +28,13 @@ type FaultConfirmation struct {
 }
 
 func (p FaultConfirmation) String() string {
-	text := p.Version + ": as the model says"
+	text := p.Version + ": confirmed"
 	switch p.Outcome {
 	case judge.Pass:
 	case judge.Fail:
-		text = p.Version + ": THE MODEL IS WRONG, " + strings.Join(p.BrokenClaims, "; ")
+		text = p.Version + ": NOT AS PREDICTED: " + strings.Join(p.BrokenClaims, "; ")
 	default:
-		text = fmt.Sprintf("%s: %s, %s", p.Version, p.Outcome, strings.Join(p.Reasons, "; "))
+		text = fmt.Sprintf("%s: not confirmed, the run was %s: %s", p.Version, p.Outcome, strings.Join(p.Reasons, "; "))
 	}
 	if p.ReportPath != "" {
 		text += " (" + p.ReportPath + ")"
@@ -104,7 +104,8 @@ func (s *Search) confirmationFor(r suite.Result) FaultConfirmation {
 	out.Outcome, out.Reasons, out.ReportPath = v.Outcome, v.Reasons, executor.FormatReportPath(r.Outcome.Dir)
 	for _, c := range v.Claims {
 		if c.Status == judge.StatusBroken {
-			out.BrokenClaims = append(out.BrokenClaims, fmt.Sprintf("%s: predicted %s, observed %s", c.ID, c.Predicted, c.Observed))
+			out.BrokenClaims = append(out.BrokenClaims, fmt.Sprintf("%s: predicted %s, observed %s", c.Name(),
+				judge.FormatClaimValue(c.Predicted, c.DisplayUnit), judge.FormatClaimValue(c.Observed, c.DisplayUnit)))
 		}
 	}
 	return out

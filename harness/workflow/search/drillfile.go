@@ -26,7 +26,7 @@ func (f *Options) CheckDrillFile() error {
 		return nil
 	}
 	if path, _, _ := strings.Cut(f.manifest(), "#"); path == manifest.StdinPath {
-		return errors.New("--drill: a drill names its manifest by a file, and standard input is none: save it first")
+		return errors.New("--drill cannot be used with a manifest from standard input; save the manifest to a file first")
 	}
 	if _, err := os.Stat(filepath.Dir(f.DrillFile)); err != nil {
 		return fmt.Errorf("--drill %s: %w", f.DrillFile, err)
@@ -41,7 +41,7 @@ func (f *Options) CheckDrillFile() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("--drill %s is there, and no search wrote it: name another file", f.DrillFile)
+	return fmt.Errorf("--drill %s already exists and was not written by reckon search; choose another path", f.DrillFile)
 }
 
 // drillSummary is the metadata.summary of drill files that a search writes. A later search

@@ -3,16 +3,30 @@ package search
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
-// PrintResult writes the result as text.
-func (s *Search) PrintResult(page *report.Printer, out Result) error {
-	page.PrintParagraph("", s.heading())
+// PrintResult writes the result as text. It starts with the effect on the workload and ends with
+// the exit code.
+func (s *Search) PrintResult(page *report.Printer, out Result, status report.CommandExit) error {
+	word, sentence, exitReason := out.headline()
+	page.PrintParagraph(word+"  ", s.workloadName()+": "+sentence)
+	page.PrintParagraph("  ", s.describeInput())
+	if runs := out.confirmations(); len(runs) > 0 {
+		confirmed := lists.Count(runs, func(c FaultConfirmation) bool { return c.Outcome == judge.Pass })
+		page.PrintParagraph("  ", fmt.Sprintf("The real controller confirmed the prediction in %d of %s.", confirmed, pluralize(len(runs), "run")))
+	}
 	for _, note := range out.Notes {
-		page.PrintParagraph("note: ", note)
+		page.PrintParagraph("  Note: ", note)
 	}
 	for i, w := range out.Faults {
 		page.PrintParagraph("", "")
@@ -20,32 +34,101 @@ func (s *Search) PrintResult(page *report.Printer, out Result) error {
 	}
 	page.PrintParagraph("", "")
 	page.PrintParagraph("", out.summary())
+	page.PrintParagraph("", status.Line(exitReason))
 	return page.Err()
 }
 
-// heading names the workload, parameters and versions that were searched.
-func (s *Search) heading() string {
-	what := strings.Join(append([]string{cmp.Or(s.name(s), "defaults")}, s.ParamAssignments...), ", ")
-	return fmt.Sprintf("%s: %s %s", what, s.title, strings.Join(s.versions, " to "))
+// headline returns the first word and sentence of the output, and the reason for the exit code.
+func (f Result) headline() (word, sentence, exitReason string) {
+	if len(f.Faults) > 0 {
+		first, word := f.Faults[0], string(report.WordUnsafe)
+		if slices.Equal(first.Problems, []string{rolloutsearch.ViolationDiverges}) {
+			word = "DIFFERENT"
+		}
+		return word, fmt.Sprintf("with the script [%s], %s", strings.Join(first.Moves, ", "), first.Descriptions[0]),
+			"the search found " + pluralize(len(f.Faults)+f.OmittedFaultCount, "script") + " with a problem"
+	}
+	none := "no problem"
+	if len(f.Versions) > 1 {
+		none = "no new problem on " + f.Versions[1]
+	}
+	sentence = "the search found " + none + " in " + f.searchedScripts()
+	switch {
+	case f.Interrupted:
+		return string(report.WordStopped), sentence, "the search is incomplete"
+	case len(f.UnmodeledVersions) > 0:
+		return string(report.WordInconclusive), sentence + ", but it simulated a different release",
+			"Reckon has no model of " + strings.Join(f.UnmodeledVersions, " or ")
+	case f.HitMemoryLimit:
+		return string(report.WordInconclusive), sentence, "the search reached its memory limit before the requested number of moves"
+	case len(f.Versions) > 1:
+		return "NO CHANGE", sentence, "the search found " + none
+	}
+	return string(report.WordSafe), sentence, "the search found " + none
+}
+
+func (f Result) confirmations() []FaultConfirmation {
+	return slices.Concat(lists.Map(f.Faults, func(w HarmfulScript) []FaultConfirmation { return w.Confirmations })...)
+}
+
+// workloadName returns the name that the scenario's results use for the workload.
+func (s *Search) workloadName() string {
+	// The search has already evaluated these parameters. After an error, the fallbacks apply.
+	p, _ := scenario.Evaluate(s.scenario, s.params, scenario.PredictionInput{Versions: s.cell.Versions})
+	return cmp.Or(p.Workload, s.manifest(), "sample "+s.scenario.Name)
+}
+
+// describeInput names the versions, manifest and parameters that were searched.
+func (s *Search) describeInput() string {
+	out := fmt.Sprintf("Predicted by simulating %s %s", s.title, strings.Join(s.versions, " and "))
+	if s.manifest() != "" {
+		out += " on " + s.manifest()
+	}
+	if len(s.ParamAssignments) > 0 {
+		out += ", with " + strings.Join(s.ParamAssignments, ", ")
+	}
+	return out + "."
 }
 
 func (s *Search) printFault(page *report.Printer, n int, w HarmfulScript) {
-	page.PrintParagraph(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", strings.ToUpper(strings.Join(w.Problems, ", ")),
+	page.PrintParagraph(fmt.Sprintf("%d  ", n), fmt.Sprintf("%s after %s: %s", problemTitles(w.Problems),
 		pluralize(w.moves, "move"), strings.Join(w.Moves, ", ")))
-	for _, text := range w.Descriptions {
-		page.PrintParagraph("   ", text)
+	field := func(name string, texts ...string) {
+		for _, text := range texts {
+			page.PrintParagraph(fmt.Sprintf("   %-11s", name+":"), text)
+		}
 	}
-	for _, text := range w.SourceCitations {
-		page.PrintParagraph("   decided by ", text)
-	}
-	page.PrintParagraph("   ", w.describeReleases())
+	field("Effect", w.Descriptions...)
+	field("Cause", w.SourceCitations...)
+	field("Releases", w.describeReleases())
 	if len(w.Workarounds) > 0 {
-		page.PrintParagraph("   not with ", strings.Join(w.Workarounds, ", or "))
+		field("Avoid by", "setting "+strings.Join(w.Workarounds, ", or "))
 	}
-	for _, run := range w.Confirmations {
-		page.PrintParagraph("   played on ", run.String())
-	}
-	page.PrintParagraph("   ", s.reproduceCommand(w.Moves))
+	field("Real run", lists.Map(w.Confirmations, FaultConfirmation.String)...)
+	field("Reproduce", s.reproduceCommand(w.Moves))
+}
+
+// titleByProblem has the display name of each problem that a search can find.
+var titleByProblem = map[string]string{
+	runner.GuardOverload:                  "Overloaded pods",
+	runner.GuardNoReadyPodTraffic:         "Traffic with no ready pod",
+	runner.GuardMissingPodsAlias:          "Too few available pods",
+	rolloutsearch.ViolationStuck:          "Stuck rollout",
+	rolloutsearch.ViolationOppositeEffect: "Command with the opposite effect",
+	rolloutsearch.ViolationDiverges:       "Different result on the new release",
+	workload.SeriesAvailabilityShortfall:  "Too few available pods",
+	workload.OutageGuard:                  "No available pod",
+}
+
+// problemTitles lists problems by title. It adds the ID that --guard takes, unless the title contains it.
+func problemTitles(ids []string) string {
+	return strings.Join(lists.Map(ids, func(id string) string {
+		title := cmp.Or(titleByProblem[id], id)
+		if id == rolloutsearch.ViolationDiverges || strings.Contains(strings.ToLower(title), id) {
+			return title
+		}
+		return title + " (" + id + ")"
+	}), ", ")
 }
 
 func pluralize(n int, noun string) string {
@@ -59,9 +142,9 @@ func pluralize(n int, noun string) string {
 func (w HarmfulScript) describeReleases() string {
 	if w.NearestUnaffectedReleases == "" {
 		first, _, _ := strings.Cut(w.AffectedReleases[0], "-")
-		return "on every release that the model knows, v" + first + " to v" + w.AffectedReleases[len(w.AffectedReleases)-1]
+		return "affects every modeled release, v" + first + " to v" + w.AffectedReleases[len(w.AffectedReleases)-1]
 	}
-	out := fmt.Sprintf("on v%s; not on v%s", strings.Join(w.AffectedReleases, ", v"), w.NearestUnaffectedReleases)
+	out := fmt.Sprintf("affects v%s, but not v%s", strings.Join(w.AffectedReleases, ", v"), w.NearestUnaffectedReleases)
 	if len(w.ExplainingSourceLines) > 0 {
 		out += ", because of " + strings.Join(w.ExplainingSourceLines, "; ")
 	}
@@ -89,32 +172,33 @@ func ShellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
+// searchedScripts describes the scripts that the search covered.
+func (f Result) searchedScripts() string {
+	if f.AllStatesExplored {
+		return "scripts of any length"
+	}
+	return "scripts of up to " + pluralize(f.SearchedDepth, "move")
+}
+
 // summary describes how deep the search went and which problems it did not find.
 func (f Result) summary() string {
-	var out []string
+	out := []string{fmt.Sprintf("Simulated all %s (%d states).", f.searchedScripts(), f.StatesReached)}
 	if f.OmittedFaultCount > 0 {
-		out = append(out, fmt.Sprintf("Found: %d more, of as many moves or more (--most 0).", f.OmittedFaultCount))
-	}
-	all := "all scripts of up to " + pluralize(f.SearchedDepth, "move")
-	if f.AllStatesExplored {
-		all = "all scripts, however long"
+		out = append(out, fmt.Sprintf("Not shown: %s with a problem; --most 0 lists all.", pluralize(f.OmittedFaultCount, "more script")))
 	}
 	if len(f.UnmodeledVersions) > 0 {
-		out = append(out, fmt.Sprintf("The model has not read %s, and answers for the nearest release that it has.",
-			strings.Join(f.UnmodeledVersions, " and ")))
+		out = append(out, fmt.Sprintf("Reckon has no model of %s, so it simulated the nearest modeled release.",
+			strings.Join(f.UnmodeledVersions, " or ")))
 	}
 	if f.HitMemoryLimit {
-		out = append(out, "More moves would take too much memory.")
-	}
-	if f.Interrupted {
-		out = append(out, "Interrupted.")
+		out = append(out, "Longer scripts would need too much memory.")
 	}
 	if len(f.ProblemsNotFound) > 0 && f.SearchedDepth > 0 {
-		none := "None"
+		none := "Not found"
 		if len(f.Versions) > 1 {
-			none = "None that is new in " + f.Versions[1]
+			none = "Not found as a new problem on " + f.Versions[1]
 		}
-		out = append(out, fmt.Sprintf("%s: %s.", none, strings.Join(f.ProblemsNotFound, ", ")))
+		out = append(out, fmt.Sprintf("%s: %s.", none, problemTitles(f.ProblemsNotFound)))
 	}
-	return strings.Join(append(out, fmt.Sprintf("Played on the model: %s, which lead to %d states.", all, f.StatesReached)), " ")
+	return strings.Join(out, " ")
 }

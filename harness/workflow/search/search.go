@@ -52,14 +52,16 @@ func (f *Options) limits(q target) (map[string]float64, error) {
 		name, text, given := strings.Cut(guard, "=")
 		limit, known := q.all[name]
 		if !known {
-			return nil, fmt.Errorf("--guard %s: unknown%s, expected one of %s", guard, suggest.DidYouMean(name, q.names()),
-				strings.Join(q.names(), ", "))
+			return nil, fmt.Errorf("--guard %s: unknown guard (valid guards: %s)%s", guard, strings.Join(q.names(), ", "),
+				suggest.DidYouMean(name, q.names()))
 		}
 		if given {
+			if slices.Contains([]string{rolloutsearch.ViolationStuck, rolloutsearch.ViolationOppositeEffect, workload.OutageGuard}, name) {
+				return nil, fmt.Errorf("--guard %s: this guard does not take a limit; use --guard %s", guard, name)
+			}
 			var err error
-			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) ||
-				slices.Contains([]string{rolloutsearch.ViolationStuck, rolloutsearch.ViolationOppositeEffect, workload.OutageGuard}, name) {
-				return nil, fmt.Errorf("--guard %s: %q is no limit of %s, expected such as %s=2", guard, text, name, q.exampleGuard)
+			if limit, err = strconv.ParseFloat(text, 64); err != nil || !(limit >= 0) {
+				return nil, fmt.Errorf("--guard %s: the limit must be a number of 0 or more, such as %s=2", guard, name)
 			}
 		}
 		out[name] = limit

@@ -2,7 +2,6 @@ package search
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 	"reckon.dev/reckon/scenarios/kubernetes/scripted"
-	"reckon.dev/reckon/scenarios/kubernetes/workload"
 )
 
 // A target is a kind of workload that can be searched.
@@ -26,12 +24,8 @@ type target struct {
 	scenario         scenario.Scenario
 	component, title string
 	// all maps each problem that a search can look for to its limit. defaults is the subset that is
-	// used without --guard. exampleGuard names a problem with an adjustable limit, for error
-	// messages.
+	// used without --guard.
 	all, defaults map[string]float64
-	exampleGuard  string
-	// name returns the name of the user's workload, or "" if there is none.
-	name func(*Search) string
 	// isModeled reports whether the model covers a release.
 	isModeled func(version string) bool
 	find      func(context.Context, *Search) Result
@@ -58,16 +52,10 @@ func targetFor(o plan.Overrides) target {
 
 func rolloutTarget() target {
 	q := target{scenario: rollout.Scenario.AsScenario(), component: scenario.ArgoRollouts, title: "Argo Rollouts",
-		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(), exampleGuard: runner.GuardOverload,
+		all: rolloutsearch.DefaultLimits(), defaults: rolloutsearch.DefaultLimits(),
 		find: findInRollout}
 	q.all[runner.GuardMissingPodsAlias] = runner.MissingPodsLimit
 	q.isModeled = modeledBy(rollouts.RulesFor)
-	q.name = func(s *Search) string {
-		if subject := s.params.(*rollout.Params).UserRollout; subject != nil {
-			return fmt.Sprintf("%s of %s", subject.Name, subject.Location)
-		}
-		return ""
-	}
 	return q
 }
 
@@ -115,8 +103,8 @@ func (w *HarmfulScript) add(what, description string, basis ...rollouts.Basis) {
 
 func workloadTarget(of scenario.Scenario) target {
 	return target{scenario: of, component: scenario.Kubernetes, title: "Kubernetes", isModeled: modeledBy(statefulset.RulesFor),
-		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(), exampleGuard: workload.SeriesAvailabilityShortfall,
-		name: (*Search).manifest, find: findInWorkload}
+		all: scripted.DefaultSearchLimits(), defaults: scripted.DefaultSearchLimits(),
+		find: findInWorkload}
 }
 
 func findInWorkload(ctx context.Context, s *Search) Result {

@@ -107,28 +107,36 @@ func Bisect(ctx context.Context, drill string, f *BisectOptions) (*BisectResult,
 	if len(found.Skipped) > 0 {
 		s.codes = append(s.codes, exit.CodeInconclusive)
 	}
-	fmt.Fprintln(s.Out, s.result.conclusion())
-	return s.end(nil)
+	fmt.Fprintf(s.Out, "\n%s\n", s.result.conclusion())
+	if len(found.Skipped) > 0 {
+		return s.end("a skipped release may be the first that differs", nil)
+	}
+	return s.end("the first release that differs was found", nil)
 }
 
-// end sets the exit code and returns the result, with an error unless the code is exit.CodePass.
-func (s *bisection) end(err error) (*BisectResult, error) {
-	s.result.ExitCode = exit.MostSevereCode(s.codes)
+// end sets the exit code and prints it with its reason. It returns the result, with an error unless
+// the code is exit.CodePass.
+func (s *bisection) end(reason string, err error) (*BisectResult, error) {
+	status := exit.Summarize(s.codes)
+	s.result.ExitCode = status.Code
+	fmt.Fprintln(s.Out, status.Line(reason))
 	if s.result.ExitCode == exit.CodePass {
 		return &s.result, nil
 	}
 	return &s.result, &exit.Error{Code: s.result.ExitCode, Err: err}
 }
 
-// conclusion describes the result in one sentence.
+// conclusion describes the result.
 func (s BisectResult) conclusion() string {
-	or := ""
+	out := fmt.Sprintf("FOUND  The behavior of %s changed in %s; %s is the last release without the change.",
+		s.Component, s.FirstDifferentVersion, s.LastSameVersion)
 	if len(s.UndecidedVersions) > 0 {
-		or = fmt.Sprintf(", or one of %s, which could not be told", strings.Join(s.UndecidedVersions, ", "))
+		out = fmt.Sprintf("UNDECIDED  The behavior of %s changed after %s, in %s or in a skipped release (%s).",
+			s.Component, s.LastSameVersion, s.FirstDifferentVersion, strings.Join(s.UndecidedVersions, ", "))
 	}
-	out := fmt.Sprintf("first release that differs: %s%s (%s is the last that does not)", s.FirstDifferentVersion, or, s.LastSameVersion)
 	if len(s.UntriedVersions) > 0 {
-		out += fmt.Sprintf("; not tried: %s, in which the difference may have come and gone", strings.Join(s.UntriedVersions, ", "))
+		out += fmt.Sprintf("\nNot tested: %s. A change that was later reverted could be in those releases.",
+			strings.Join(s.UntriedVersions, ", "))
 	}
 	return out
 }
@@ -143,14 +151,14 @@ func newBisection(ctx context.Context, arg string, f *BisectOptions) (*bisection
 	}
 	for _, v := range []struct{ flag, version string }{{"--good", f.GoodVersion}, {"--bad", f.BadVersion}} {
 		if v.version == "" {
-			return nil, exit.UsageError(fmt.Errorf("%s: the version is missing", v.flag))
+			return nil, exit.UsageError(fmt.Errorf("%s is required: specify a release such as v1.8.2", v.flag))
 		}
 		if !semver.IsValid(v.version) {
-			return nil, exit.UsageError(fmt.Errorf("%s: %q is no release, expected one such as v1.8.2", v.flag, v.version))
+			return nil, exit.UsageError(fmt.Errorf("%s: %q is not a valid release; expected a version such as v1.8.2", v.flag, v.version))
 		}
 	}
 	if semver.Compare(f.GoodVersion, f.BadVersion) >= 0 {
-		return nil, exit.UsageError(fmt.Errorf("--good %s is not before --bad %s", f.GoodVersion, f.BadVersion))
+		return nil, exit.UsageError(fmt.Errorf("--good %s must be an earlier release than --bad %s", f.GoodVersion, f.BadVersion))
 	}
 	if err := f.inferComponent(d); err != nil {
 		return nil, exit.UsageError(err)
@@ -184,7 +192,7 @@ func (f *BisectOptions) inferComponent(d *drills.Drill) error {
 	case len(names) == 1:
 		f.Component = names[0]
 	default:
-		return fmt.Errorf("--component is missing: the drill has %s", strings.Join(names, ", "))
+		return fmt.Errorf("the drill uses several components (%s); choose one with --component", strings.Join(names, ", "))
 	}
 	return nil
 }
@@ -197,8 +205,8 @@ func releasesInRange(ctx context.Context, f *BisectOptions) ([]string, error) {
 	}
 	for _, v := range []struct{ flag, version string }{{"--good", f.GoodVersion}, {"--bad", f.BadVersion}} {
 		if !slices.Contains(all, v.version) {
-			return nil, exit.UsageError(fmt.Errorf("%s: %s %s is not to be had%s; there are %s", v.flag,
-				f.Component, v.version, suggest.DidYouMean(v.version, all), strings.Join(all, ", ")))
+			return nil, exit.UsageError(fmt.Errorf("%s: %s %s is not available (available releases: %s)%s", v.flag,
+				f.Component, v.version, strings.Join(all, ", "), suggest.DidYouMean(v.version, all)))
 		}
 	}
 	return slices.DeleteFunc(all, func(v string) bool {
@@ -221,7 +229,7 @@ func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) 
 		return nil, exit.UsageError(err)
 	}
 	if err != nil {
-		fmt.Fprintf(f.Err, "reckon: %v; searching the releases known to build\n", err)
+		fmt.Fprintf(f.Err, "reckon: %v; using the built-in list of releases instead\n", err)
 	}
 	return all, nil
 }
@@ -229,7 +237,8 @@ func availableReleases(ctx context.Context, f *BisectOptions) ([]string, error) 
 // compareEnds runs the drill on the first and the last release of the range and reports whether
 // they differ.
 func (s *bisection) compareEnds(ctx context.Context) (bisect.Outcome, error) {
-	fmt.Fprintf(s.Out, "%s %s to %s: %d releases\n", s.Component, s.GoodVersion, s.BadVersion, len(s.versions))
+	fmt.Fprintf(s.Out, "Searching %d releases of %s, from %s to %s. Each is compared with %[3]s.\n",
+		len(s.versions), s.Component, s.GoodVersion, s.BadVersion)
 	runs, err := s.runsOn(ctx, s.GoodVersion)
 	if err != nil {
 		return "", err
@@ -240,12 +249,14 @@ func (s *bisection) compareEnds(ctx context.Context) (bisect.Outcome, error) {
 
 // endInconclusive ends a bisection in which the good and the bad version were not shown to differ.
 func (s *bisection) endInconclusive(outcome bisect.Outcome) (*BisectResult, error) {
-	what := "do not differ: there is nothing to find"
+	what := "behave the same in this drill, so there is no change to find"
 	if outcome == bisect.OutcomeSkipped {
-		what = "could not be told apart: --repeat more"
+		what = "could not be compared reliably; run more repetitions with --repeat"
 	}
 	s.codes = append(s.codes, exit.CodeInconclusive)
-	return s.end(fmt.Errorf("%s %s and %s %s", s.Component, s.GoodVersion, s.BadVersion, what))
+	err := fmt.Errorf("%s %s and %s %s", s.Component, s.GoodVersion, s.BadVersion, what)
+	fmt.Fprintf(s.Out, "\nNOT FOUND  %v.\n", err)
+	return s.end("no release was shown to differ", err)
 }
 
 // runsOn runs the drill on a version, or loads its recordings.
@@ -266,7 +277,7 @@ func (s *bisection) runsOn(ctx context.Context, version string) ([]compare.Judge
 		return nil, exit.WrapBuildError(ctx, err)
 	}
 	if s.codes = append(s.codes, codes...); slices.Contains(s.codes, exit.CodeAborted) {
-		return nil, &exit.Error{Code: exit.MostSevereCode(s.codes), Err: fmt.Errorf("interrupted at %s %s", s.Component, version)}
+		return nil, &exit.Error{Code: exit.MostSevereCode(s.codes), Err: fmt.Errorf("interrupted while testing %s %s", s.Component, version)}
 	}
 	ran, _ := executor.JudgedRuns(results)
 	return lookup.ComparableRuns(ran)
@@ -294,19 +305,19 @@ func (s *bisection) tryVersion(ctx context.Context, version string) (bisect.Outc
 // recordTrial adds a trial to the result and prints it immediately.
 func (s *bisection) recordTrial(version string, outcome bisect.Outcome, why string) {
 	s.result.Steps = append(s.result.Steps, BisectStep{version, outcome, why})
-	fmt.Fprintf(s.Out, "%-10s %s: %s\n", version, outcome, report.Sanitize(why))
+	fmt.Fprintf(s.Out, "%-10s %-9s  %s\n", version, outcome.Title(), report.Sanitize(why))
 }
 
 // classify maps a comparison to a bisection result and a reason.
 func classify(c compare.Comparison) (bisect.Outcome, string) {
 	for _, cell := range c.Cells {
 		if ds := cell.BehaviourDifferences(); len(ds) > 0 {
-			why := fmt.Sprintf("%s: %s %s was %s, and is %s", cell.Cell, ds[0].Kind, ds[0].SubjectID, ds[0].A.Observed, ds[0].B.Observed)
+			why := fmt.Sprintf("%s: %s changed from %q to %q", cell.Cell, ds[0].Name(), ds[0].A.Observed, ds[0].B.Observed)
 			return bisect.OutcomeDiffers, why
 		}
 	}
 	if !c.Complete() || slices.ContainsFunc(c.Cells, compare.CellPair.Unreliable) {
-		return bisect.OutcomeSkipped, report.ComparisonSummary(c)
+		return bisect.OutcomeSkipped, "runs are missing, invalid or inconsistent (" + report.ComparisonSummary(c) + ")"
 	}
-	return bisect.OutcomeSame, report.ComparisonSummary(c)
+	return bisect.OutcomeSame, "no difference in behavior"
 }

@@ -8,10 +8,12 @@ import (
 	"io"
 	"slices"
 
+	"reckon.dev/reckon/harness/judge/gate"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/campaign"
 	"reckon.dev/reckon/harness/workflow/executor"
+	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/lookup"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/harness/workflow/progress"
@@ -38,22 +40,32 @@ type Gate struct {
 // GateRuns are a gate's runs: those of the old version, of the new version, and of the upgrade itself.
 type GateRuns [3][]report.RunData
 
-// GateDecisionFunc decides from the finished runs whether an upgrade passes, prints the decision,
-// and returns the command's error. codes are additional exit codes, such as that of an
-// interruption.
-type GateDecisionFunc func(g *Gate, sides GateRuns, codes []int) error
+// PrintGateFunc prints a gate's result and returns the command's error.
+type PrintGateFunc func(result report.GateResult, sides GateRuns) error
 
-// Run runs the gate's plans as a new campaign and calls decide.
-func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, decide GateDecisionFunc) error {
+// Decide compares the runs of the old and the new version and decides whether the upgrade passes.
+// codes are additional exit codes, such as that of an interruption.
+func (f *Gate) Decide(sides GateRuns, codes []int) (report.GateResult, error) {
+	c, err := lookup.CompareRunSets(f.Component+" "+f.OldVersion, sides[0], f.Component+" "+f.NewVersion, sides[1])
+	if err != nil {
+		return report.GateResult{}, err
+	}
+	d := gate.Decide(f.Component, f.OldVersion, f.NewVersion, c, report.Verdicts(sides[2]))
+	d.Notes = lookup.CoverageNotes(slices.Concat(sides[:]...))
+	return report.GateResult{Decision: d, Exit: exit.Summarize(append(codes, exit.CodeForOutcome(d.Outcome)))}, nil
+}
+
+// Run runs the gate's plans as a new campaign and prints the decision.
+func (f *Gate) Run(ctx context.Context, x *executor.Executor, p GatePlan, printResult PrintGateFunc) error {
 	joined, _ := p.Combined(f)
 	of := &campaign.GateSpec{Component: f.Component, OldVersion: f.OldVersion, NewVersion: f.NewVersion,
 		ManifestsPath: f.ManifestsPath, BaselinesDir: f.BaselinesDir, SearchCellCount: f.MaxSearchedScripts}
 	s := x.NewGateSuite(campaign.Manifest{Drill: f.Drill, Overrides: f.Overrides, Gate: of, Plan: joined})
-	return f.runSuite(ctx, x, p, s, decide)
+	return f.runSuite(ctx, x, p, s, printResult)
 }
 
-// ResumeGate runs what remains of a gate's campaign and calls decide with all of its runs.
-func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide GateDecisionFunc) error {
+// ResumeGate runs what remains of a gate's campaign and prints the decision for all of its runs.
+func ResumeGate(ctx context.Context, x *executor.Executor, name string, printResult PrintGateFunc) error {
 	var g *Gate
 	var p GatePlan
 	s, err := x.ResumeGateSuite(ctx, name, func(c *campaign.Campaign) (joined *plan.Plan, err error) {
@@ -71,11 +83,11 @@ func ResumeGate(ctx context.Context, x *executor.Executor, name string, decide G
 	if err != nil {
 		return err
 	}
-	return g.runSuite(ctx, x, p, s, decide)
+	return g.runSuite(ctx, x, p, s, printResult)
 }
 
-// runSuite loads the baselines, runs s, and groups the runs for decide.
-func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s *suite.Suite, decide GateDecisionFunc) error {
+// runSuite loads the baselines, runs s, and decides from its runs.
+func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s *suite.Suite, printResult PrintGateFunc) error {
 	var sides GateRuns
 	if f.BaselinesDir != "" {
 		var err error
@@ -91,7 +103,13 @@ func (f *Gate) runSuite(ctx context.Context, x *executor.Executor, p GatePlan, s
 			runs, _ := executor.JudgedRuns([]suite.Result{r})
 			sides[side] = append(sides[side], runs...)
 		}
-		return decide(f, sides, codes)
+		result, err := f.Decide(sides, codes)
+		if err != nil {
+			x.WriteGatePage(all, nil)
+			return err
+		}
+		x.WriteGatePage(all, &result)
+		return printResult(result, sides)
 	})
 }
 

@@ -55,7 +55,7 @@ func (f *Gate) Plan(ctx context.Context) (GatePlan, error) {
 func (f *Gate) makePlan() (GatePlan, error) {
 	name := cmp.Or(f.Drill, defaultDrills[f.Component])
 	if name == "" {
-		return GatePlan{}, fmt.Errorf("--drill is missing: no drill is the default for %s", f.Component)
+		return GatePlan{}, fmt.Errorf("there is no default drill for %s; choose one with --drill", f.Component)
 	}
 	d, err := drills.Find(name)
 	if err != nil {
@@ -85,7 +85,7 @@ func planVersion(d *drills.Drill, o plan.Overrides, component, version string) (
 	}
 	p.Cells = slices.DeleteFunc(p.Cells, func(c plan.Cell) bool { return c.Versions[component] == "" })
 	if len(p.Cells) == 0 {
-		return nil, fmt.Errorf("%s takes part in no cell of the drill %s", component, d.Metadata.Name)
+		return nil, fmt.Errorf("drill %s does not use %s; choose a drill that does", d.Metadata.Name, component)
 	}
 	return p, nil
 }
@@ -102,7 +102,7 @@ func (f *Gate) planUpgrade(beside *drills.Drill) (*plan.Plan, error) {
 	far := f.Component == scenario.Kubernetes && (len(way) > 0 || !scenario.IsNewerRelease(f.NewVersion, f.OldVersion))
 	if name == "" || far && f.ManifestsPath == "" {
 		if f.ManifestsPath != "" {
-			return nil, fmt.Errorf("--fleet: there is no scenario in which %s is replaced under a fleet", f.Component)
+			return nil, fmt.Errorf("--fleet is not supported for %s; it works only for argo-rollouts and kubernetes", f.Component)
 		}
 		return &plan.Plan{}, nil
 	}
@@ -147,7 +147,7 @@ const gateSearchMoves = 4
 // cells to the plans of both.
 func (f *Gate) addSearchCells(ctx context.Context, p GatePlan) error {
 	if f.Component != scenario.ArgoRollouts || f.MaxSearchedScripts < 0 {
-		return fmt.Errorf("--search: expected a number of scripts, in a gate of %s", scenario.ArgoRollouts)
+		return fmt.Errorf("--search needs a positive number of scripts, and works only for %s", scenario.ArgoRollouts)
 	}
 	o := plan.Overrides{RolloutPath: f.RolloutPath, KubernetesVersion: f.KubernetesVersion, Repetitions: f.Repetitions}
 	s, err := search.New(ctx, &search.Options{Overrides: o, OldVersion: f.OldVersion, NewVersion: f.NewVersion,

@@ -33,6 +33,11 @@ func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
 			judge.Line{Series: AvailableSeries(v), Label: "available"})
 	}
 	panel("load per available pod", "x", judge.Line{Series: p.Guards.selected(limits)[0].Name, Label: "overload"})
+	for i, panel := range out.Panels {
+		if first := panel.Lines[0].Series; first == SeriesActiveVersion || first == SeriesCanaryTarget {
+			out.Panels[i].Categories = append([]string{"none"}, p.Versions...) // as numbered by versionNumber
+		}
+	}
 	return out
 }
 

@@ -1,0 +1,188 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/compare"
+	"reckon.dev/reckon/harness/judge/gate"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// GateResult is the decision of an upgrade gate with the command's exit code.
+type GateResult struct {
+	gate.Decision
+	Exit CommandExit
+}
+
+// A lead is the start of a gate's or a comparison's result, in every output format.
+type lead struct {
+	Label string
+	// Tone is the run result whose colour the label takes.
+	Tone     Word
+	Sentence string
+	// Details are further sentences, the most important first.
+	Details  []string
+	ExitLine string
+}
+
+func (g GateResult) lead() lead {
+	out := lead{Label: "UNDECIDED", Tone: WordInconclusive}
+	of := func(n int) string { return fmt.Sprintf("%d of %s", n, count(len(g.Cells), "test case")) }
+	var why, exitReason string
+	switch {
+	case g.Outcome == judge.Fail:
+		var parts []string
+		if n := len(g.cellsOf(gate.GuardRegression)); n > 0 {
+			parts = append(parts, "is less safe in "+of(n))
+		}
+		if n := len(g.cellsOf(gate.UnpredictedChange)); n > 0 {
+			parts = append(parts, "changed unexpectedly in "+of(n))
+		}
+		out.Label, out.Tone, why = "FAILED", WordUnsafe, "the new version "+strings.Join(parts, " and ")
+		out.Details = g.firstFinding(gate.GuardRegression, gate.UnpredictedChange)
+		exitReason = "the gate failed, because " + why
+	case len(g.Cells) == 0:
+		why = "no test case ran on both versions"
+	case g.Outcome != judge.Pass:
+		why = of(len(g.cellsOf(gate.Inconclusive))) + " gave no reliable result"
+		out.Details = g.firstFinding(gate.Inconclusive)
+	case g.Exit.Interrupted: // cells that ran on neither version are not in the decision
+		why = "some test cases may not have run"
+	default:
+		out.Label, out.Tone = "PASSED", WordSafe
+		why = "nothing became less safe or changed unexpectedly in " + count(len(g.Cells), "test case")
+		exitReason = "the gate passed, because the upgrade made nothing worse"
+	}
+	out.Sentence = fmt.Sprintf("%s %s → %s: %s", g.Component, g.OldVersion, g.NewVersion, why)
+	out.Details = slices.Concat(out.Details, g.existingProblems(), g.resultCounts(),
+		lists.Map(g.Notes, func(note string) string { return "Note: " + note }))
+	out.ExitLine = g.Exit.Line(cmp.Or(exitReason, "the gate is undecided, because "+why))
+	return out
+}
+
+// cellsOf returns the cells of the given classes, in the order of the classes.
+func (g GateResult) cellsOf(classes ...gate.UpgradeEffect) []gate.CellResult {
+	var out []gate.CellResult
+	for _, class := range classes {
+		out = append(out, lists.Filter(g.Cells, func(c gate.CellResult) bool { return c.Class == class })...)
+	}
+	return out
+}
+
+// cellsWorstFirst returns all cells, starting with those that fail the gate.
+func (g GateResult) cellsWorstFirst() []gate.CellResult {
+	return g.cellsOf(gate.GuardRegression, gate.UnpredictedChange, gate.Inconclusive, gate.PredictedChange, gate.Unchanged)
+}
+
+// firstFinding describes the first cell of the given classes: the effect on the workload if the new
+// version is unsafe, and the reason for the class.
+func (g GateResult) firstFinding(classes ...gate.UpgradeEffect) []string {
+	cells := g.cellsOf(classes...)
+	if len(cells) == 0 {
+		return nil
+	}
+	finding := fmt.Sprintf("Test case %s: %s.", cells[0].Cell, g.finding(cells[0]))
+	if h := worstHeadline(cells[0].Verdicts); h.Word == WordUnsafe {
+		return []string{fmt.Sprintf("On %s, %s.", g.NewVersion, h.Sentence), finding}
+	}
+	return []string{finding}
+}
+
+// existingProblems describes the problems that both versions have, which do not fail the gate.
+func (g GateResult) existingProblems() []string {
+	headlines := lists.Map(g.cellsOf(gate.PredictedChange, gate.Unchanged),
+		func(c gate.CellResult) Headline { return worstHeadline(c.Verdicts) })
+	var out []string
+	if exceeded := lists.Filter(headlines, func(h Headline) bool { return h.Word == WordUnsafe }); len(exceeded) > 0 {
+		out = append(out, fmt.Sprintf("Both versions exceed a safety limit in %s, which does not fail the gate. For example, %s.",
+			count(len(exceeded), "test case"), exceeded[0].Sentence))
+	}
+	if n := lists.Count(headlines, func(h Headline) bool { return h.Mispredicted }); n > 0 {
+		out = append(out, fmt.Sprintf("Reckon's prediction was wrong for both versions in %s, which does not fail the gate.",
+			count(n, "test case")))
+	}
+	return out
+}
+
+// resultCounts counts the cells by result, unless all have the same.
+func (g GateResult) resultCounts() []string {
+	labels := lists.Map(g.cellsWorstFirst(), g.label)
+	parts := lists.Map(lists.Unique(labels), func(label string) string {
+		return fmt.Sprintf("%d %s", lists.Count(labels, func(other string) bool { return other == label }), label)
+	})
+	if len(parts) < 2 {
+		return nil
+	}
+	return []string{"Results: " + strings.Join(parts, ", ") + "."}
+}
+
+// pair returns the comparison of a cell's old and new runs. It is empty if they were not compared.
+func (g GateResult) pair(c gate.CellResult) compare.CellPair {
+	if c.PairIndex < 0 {
+		return compare.CellPair{}
+	}
+	return g.Comparison.Cells[c.PairIndex]
+}
+
+// label returns the result of a cell. A cell with a possible difference is not called unchanged.
+func (g GateResult) label(c gate.CellResult) string {
+	if c.Class == gate.Unchanged && len(nonNumeric(g.pair(c).UnconfirmedDifferences)) > 0 {
+		return "no confirmed change"
+	}
+	return c.Class.Title()
+}
+
+// finding returns one line on how the upgrade affects a cell: the first reason for its class, or
+// else what differs.
+func (g GateResult) finding(c gate.CellResult) string {
+	names := func(ds []compare.Difference) string {
+		return strings.Join(lists.Unique(lists.Map(ds, compare.Difference.Name)), ", ")
+	}
+	var out string
+	switch pair := g.pair(c); {
+	case len(c.Reasons) > 0:
+		out = firstReason(c.Reasons)
+	case len(pair.BehaviourDifferences()) > 0:
+		out = "differs in: " + names(pair.Differences)
+	case len(nonNumeric(pair.UnconfirmedDifferences)) > 0:
+		out = "too few runs to rule out chance: " + names(nonNumeric(pair.UnconfirmedDifferences))
+	case len(pair.Differences) > 0:
+		out = "only timing differs: " + names(pair.Differences)
+	}
+	if c.RepetitionsNeeded > 1 {
+		out += fmt.Sprintf("; try --repeat %d", c.RepetitionsNeeded)
+	}
+	return out
+}
+
+// cellTable lists every cell with its result, worst first.
+func (g GateResult) cellTable() judge.Table {
+	t := judge.Table{Title: "Test cases", Head: []string{"Result", "Test case", "Details"}}
+	for _, c := range g.cellsWorstFirst() {
+		t.Rows = append(t.Rows, []string{g.label(c), c.Cell, g.finding(c)})
+	}
+	return t
+}
+
+// changedCells returns the cells whose differences a report shows in detail.
+func (g GateResult) changedCells() []gate.CellResult {
+	return lists.Filter(g.cellsWorstFirst(), func(c gate.CellResult) bool { return isNoteworthy(g.pair(c)) })
+}
+
+// comparer returns a formatter that names the sides by their versions.
+func (g GateResult) comparer() comparisonFormatter {
+	return comparisonFormatter{g.Comparison, g.OldVersion, g.NewVersion}
+}
+
+// worstHeadline returns the headline of the run that needs the most attention, or a zero Headline
+// if there are no runs.
+func worstHeadline(vs []judge.Verdict) Headline {
+	if len(vs) == 0 {
+		return Headline{}
+	}
+	return slices.MinFunc(lists.Map(vs, HeadlineOf), func(a, b Headline) int { return a.Rank() - b.Rank() })
+}
