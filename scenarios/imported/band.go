@@ -54,16 +54,17 @@ func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for _, in := range bounds {
 		p, ok := cov.At(in.at)
 		if !ok {
-			return judge.Inconclusivef("nothing was read at %s", in.at), nil
+			return judge.Inconclusivef("the imported data has no sample at %s", in.at), nil
 		}
 		peak = max(peak, p.Value.Num)
 		if ratio := p.Value.Num / 100; f.Status == judge.StatusHeld && (ratio < in.low || ratio > in.high) {
 			f.Status, f.DecidedAt = judge.StatusBroken, &in.at
-			f.Reason = fmt.Sprintf("a CoV of %.1f %% where the model has %.1f to %.1f %%: are connection age and request limit those of the time, and is each 0 a pod that ran?",
+			f.Reason = fmt.Sprintf("the connection imbalance (CoV) is %.1f %%, expected %.1f to %.1f %%; check that --connection-age and "+
+				"--request-limit match istiod's settings at the time, and that each 0 belongs to a running pod",
 				p.Value.Num, 100*max(0, in.low), 100*in.high)
 		}
 	}
-	f.Observed = fmt.Sprintf("CoV up to %.0f %% in %d readings", peak, len(bounds))
+	f.Observed = fmt.Sprintf("imbalance up to %.0f %% in %d samples", peak, len(bounds))
 	f.Values = judge.RoundToDecimals(0, peak, float64(len(bounds)))
 	return f, nil
 }

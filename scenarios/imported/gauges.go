@@ -48,7 +48,7 @@ type ReplicaLifetime struct {
 // or Grafana, are as evenly balanced as the model predicts.
 var IstiodMetricsScenario = define(scenario.Definition[*GaugeData]{
 	Name:    "imported-gauges",
-	Summary: "connections of each istiod, as Prometheus read them",
+	Summary: "connections per istiod replica, imported from Prometheus or Grafana",
 	Predict: (*GaugeData).predict,
 })
 
@@ -58,38 +58,39 @@ func (f *GaugeData) predict(in scenario.PredictionInput) (judge.Prediction, erro
 	out := judge.Prediction{
 		Workload: "istiod (imported metrics)", Event: "the distribution of proxy connections",
 		Model: connections.ModelName, SeriesDefinitions: f.definitions(),
-		Notes: []string{skippedNote("lives, steady-spread, steady-rate, reconnects, outage, last-outage, all-back, guard "+
-			connections.NoControlPlaneGuard,
-			fmt.Sprintf("gauges every %s show neither single connections nor proxies that have none", f.SampleInterval))},
+		Notes: []string{skippedNote("Connection lifetime, Steady-state connection imbalance, Steady-state reconnect rate, "+
+			"Reconnect rate, Median time without a control plane, Longest time without a control plane, "+
+			"Proxies connected at the end, Proxies without a control plane",
+			fmt.Sprintf("samples taken every %s do not show individual connections or disconnected proxies", f.SampleInterval))},
 		Chart: judge.Chart{Panels: []judge.Panel{
-			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
-			{Title: "Unevenness (CoV)", Unit: "%", Lines: []judge.Line{{Series: series.ConnectionCoVSeries, Label: "observed"}}},
+			{Title: "Connections per istiod replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
+			{Title: "Connection imbalance (coefficient of variation)", Unit: "%", Lines: []judge.Line{{Series: series.ConnectionCoVSeries, Label: "observed"}}},
 		}},
 	}
 	addClaim := func(id, title, sentence string, rule connmodel.Rule, check judge.Check, why string) {
 		if f.ConnectionAge == 0 {
-			why = "gauges do not tell keepaliveMaxServerConnectionAge: --connection-age does"
+			why = "the metrics do not include keepaliveMaxServerConnectionAge; pass it with --connection-age"
 		}
 		if law, _ := connmodel.FormulaFor(rule); why == "" {
 			out.Claims = append(out.Claims, judge.Claim{ID: id, Title: title, Sentence: sentence, Basis: []string{law.String()}, Check: check})
 		} else {
-			out.Notes = append(out.Notes, skippedNote(id, why))
+			out.Notes = append(out.Notes, skippedNote(title, why))
 		}
 	}
 	settings := judge.FloatValues(f.ConnectionAge.AsTimeDuration().Seconds(), f.settings().EffectiveRequestLimit())
 	addClaim("spread", "Connection imbalance",
-		"how uneven the connections are follows the model's course, whenever between two readings replicas came and went",
-		connmodel.RuleImbalancePlateau, covBandCheck{"within the model's runs", settings, f.simulatedBounds}, f.spreadSkipReason())
-	addClaim("even-again", "Connections rebalanced",
-		"once every connection has ended for its age since a replica came or went, they are as even as chance makes them",
+		"the imbalance of connections across istiod replicas follows the simulation over time",
+		connmodel.RuleImbalancePlateau, covBandCheck{"within the simulated range", settings, f.simulatedBounds}, f.spreadSkipReason())
+	addClaim("even-again", "Time to rebalance",
+		"connections are balanced again one connection lifetime after a replica starts or stops",
 		connmodel.RuleRebalanceDeadline, covBandCheck{fmt.Sprintf("after %s", f.settleTime()),
 			judge.FloatValues(f.settleTime().Seconds()), f.steadyStateBounds}, f.evenSkipReason())
 	if f.PeakBusiestToMeanRatio > connections.DefaultBusiestReplicaLimit {
 		out.Guards = []judge.Guard{connections.NewBusiestReplicaGuard(connections.DefaultBusiestReplicaLimit)}
 	} else {
 		out.Notes = append(out.Notes,
-			skippedNote("guard "+connections.BusiestReplicaGuard,
-				fmt.Sprintf("%.2f at the readings, and a peak may lie between two", f.PeakBusiestToMeanRatio)))
+			skippedNote("Load on the busiest replica",
+				fmt.Sprintf("the highest sample is %.2fx the mean, but a peak between samples would not show", f.PeakBusiestToMeanRatio)))
 	}
 	out.Notes = append(out.Notes, f.Notes...)
 	return out, nil
@@ -97,8 +98,8 @@ func (f *GaugeData) predict(in scenario.PredictionInput) (judge.Prediction, erro
 
 func (f *GaugeData) definitions() []series.Definition {
 	out := []series.Definition{
-		sampled(series.ConnectionCoVSeries, "%", "standard deviation of the replicas' connections by their mean"),
-		sampled(series.ConnectionMaxToMeanRatioSeries, "x", "connections of the fullest replica by the mean"),
+		sampled(series.ConnectionCoVSeries, "%", "standard deviation of connections per replica, divided by their mean"),
+		sampled(series.ConnectionMaxToMeanRatioSeries, "x", "connections of the busiest replica, divided by the mean"),
 		sampled(series.ConnectedProxiesSeries, "connections", "connections of all replicas"),
 	}
 	for i, r := range f.Replicas {
@@ -164,22 +165,22 @@ func (f *GaugeData) evenSkipReason() string {
 	if len(f.settledSamples()) > 0 {
 		return ""
 	}
-	return fmt.Sprintf("replicas never stay the same for the %s that it takes", f.settleTime())
+	return fmt.Sprintf("the set of replicas is never stable for the %s that rebalancing takes", f.settleTime())
 }
 
 // spreadSkipReason returns why the samples cannot be simulated, or "" if they can.
 func (f *GaugeData) spreadSkipReason() string {
 	for i, at := range f.SampleTimes {
 		if f.gapBefore(i) {
-			return fmt.Sprintf("nothing was read from %s to %s, or clocks were changed", f.SampleTimes[i-1], at)
+			return fmt.Sprintf("the data has a gap or a clock change from %s to %s", f.SampleTimes[i-1], at)
 		}
 	}
 	switch {
 	case 10*f.PeakConnectionTotal > 11*f.FirstConnectionTotal || 10*f.LastConnectionTotal < 9*f.FirstConnectionTotal:
-		return fmt.Sprintf("proxies came or went: %d connections at first, %d at most, %d at last",
+		return fmt.Sprintf("the number of proxies changed by more than 10 %%: %d at the start, %d at the peak, %d at the end",
 			f.FirstConnectionTotal, f.PeakConnectionTotal, f.LastConnectionTotal)
 	case f.FirstCoV > maxRandomCoV(connmodel.ProxyPool{Connections: f.FirstConnectionTotal, Replicas: f.replicasAt(0)}):
-		return "the first reading is uneven already: export from before what happened"
+		return "connections are already unbalanced in the first sample; export a range that starts before the incident"
 	}
 	return ""
 }

@@ -15,11 +15,11 @@ import (
 )
 
 // SkippedClaimNotePrefix starts each note about a claim that the imported data cannot verify.
-const SkippedClaimNotePrefix = "not asked: "
+const SkippedClaimNotePrefix = "skipped checks: "
 
 func skippedNote(what, why string) string { return SkippedClaimNotePrefix + what + " (" + why + ")" }
 
-var errNotRunnable = errors.New("what was imported cannot be played")
+var errNotRunnable = errors.New("an imported recording can be evaluated, but not run as a drill")
 
 // define completes the definition of an imported scenario, which can be evaluated but not run.
 func define[P any](d scenario.Definition[*P]) scenario.Definition[*P] {

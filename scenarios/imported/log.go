@@ -46,7 +46,7 @@ type RolloutUpdate struct {
 // RolloutsLogScenario evaluates a RolloutUpdate imported from a controller log.
 var RolloutsLogScenario = define(scenario.Definition[*RolloutUpdate]{
 	Name:    "imported-log",
-	Summary: "an update of a Rollout, as its controller logged it",
+	Summary: "an update of a Rollout, imported from the controller's log",
 	Predict: (*RolloutUpdate).predict,
 })
 
@@ -56,20 +56,20 @@ func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, 
 	out := judge.Prediction{
 		Workload: cmp.Or(u.Name, "imported Rollout"), Event: u.describeEvent(),
 		Model: "none",
-		Notes: []string{skippedNote("sizes, selectors, the router's own weight, to-nobody, missing",
-			"a log has the Rollout's status, and no other object")},
+		Notes: []string{skippedNote("ReplicaSet sizes, Service selectors, Router weights, Traffic with no ready pod, Missing pods",
+			"the controller's log shows only the Rollout's status")},
 		SeriesDefinitions: []series.Definition{
 			sampled(CanaryWeightSeries, "%", "canary weight in the Rollout's status"),
-			sampled(AvailableCanaryPodsSeries, "pods", "available pods beyond all those of other versions"),
-			sampled(LoadPerPodSeries, "x", "load on each available canary pod, in units of its fair share"),
+			sampled(AvailableCanaryPodsSeries, "pods", "available canary pods (lower bound)"),
+			sampled(LoadPerPodSeries, "x", "load on each available canary pod, relative to its normal load"),
 		},
 		Chart: judge.Chart{Panels: []judge.Panel{
-			{Title: "canary weight", Unit: "%", Lines: []judge.Line{{Series: CanaryWeightSeries, Label: "status"}}},
-			{Title: "canary", Unit: "pods", Lines: []judge.Line{{Series: AvailableCanaryPodsSeries, Label: "available"}}},
+			{Title: "Canary weight", Unit: "%", Lines: []judge.Line{{Series: CanaryWeightSeries, Label: "status"}}},
+			{Title: "Canary pods", Unit: "pods", Lines: []judge.Line{{Series: AvailableCanaryPodsSeries, Label: "available"}}},
 		}},
 	}
 	if why := u.skipReason(version); why != "" {
-		out.Notes = append(out.Notes, skippedNote("weights", why))
+		out.Notes = append(out.Notes, skippedNote("Canary weights", why))
 	} else {
 		u.addWeightsClaim(&out, version)
 	}
@@ -79,7 +79,7 @@ func (u *RolloutUpdate) predict(in scenario.PredictionInput) (judge.Prediction, 
 			Series:   LoadPerPodSeries, Limit: runner.OverloadLimit, Impact: overloadImpact}}
 	} else {
 		out.Notes = append(out.Notes,
-			skippedNote("guard overload", "it takes weights up to the promotion, and no other version that grows meanwhile"))
+			skippedNote("Load per pod", "the log must show all weights up to the promotion, with no other revision scaling up"))
 	}
 	out.Notes = append(out.Notes, u.String())
 	return out, nil
@@ -100,7 +100,7 @@ func overloadImpact(p judge.Peak) judge.Impact {
 func (u *RolloutUpdate) String() string {
 	text := fmt.Sprintf("revision %d", u.Revision)
 	if u.InRollbackWindow {
-		text += ", a rollback inside the window"
+		text += ", a rollback within rollbackWindow"
 	}
 	if len(u.CanaryWeights) > 0 {
 		text += ": weights " + workload.FormatSequence(u.CanaryWeights)
@@ -115,15 +115,15 @@ func (u *RolloutUpdate) String() string {
 func (u *RolloutUpdate) skipReason(version string) string {
 	switch {
 	case len(u.CanaryWeights) < 2:
-		return "the log shows no weight that changes"
+		return "the log shows no change of the canary weight"
 	case u.InterferingEvent != "":
 		return u.InterferingEvent
 	case u.ManifestParams == nil:
-		return "the steps are not in the log: --rollout FILE gives them"
+		return "the log does not contain the canary steps; pass the manifest with --rollout FILE"
 	case u.InRollbackWindow && u.ManifestParams.ModelSpec().RollbackWindowRevisions == 0:
-		return "the log tells of a rollbackWindow, and the manifest has none: expected that of the time"
+		return "the log shows a rollback within rollbackWindow, but the manifest has none; pass the manifest that was deployed at the time"
 	case version == "":
-		return "the log does not begin with the controller's release: --version " + scenario.ArgoRollouts + "=VERSION names it"
+		return "the log does not contain the controller's version; pass it with --version " + scenario.ArgoRollouts + "=VERSION"
 	}
 	return ""
 }
@@ -133,7 +133,7 @@ func (u *RolloutUpdate) addWeightsClaim(out *judge.Prediction, version string) {
 	out.Model = "rollouts " + string(rules.Group)
 	out.Claims = []judge.Claim{{
 		ID: "weights", Title: "Canary weights",
-		Sentence: "the canary weight takes no other values than these, in this order; quick pods and commands may skip some",
+		Sentence: "the canary weight takes only these values, in this order; fast pods or a promotion can skip some",
 		Basis:    []string{rules.Basis(rollouts.RuleWeightOfPreviousStep).String(), rules.Basis(rollouts.RuleWeightOfCurrentStep).String()},
 		Check:    subsequenceCheck(u.simulate(rules)),
 	}}
@@ -177,7 +177,7 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	points := s.Changes(series.Interval{To: set.End})
 	if len(points) == 0 {
-		return judge.Inconclusivef("no weight was recorded"), nil
+		return judge.Inconclusivef("the log has no canary weight"), nil
 	}
 	f, rest := judge.Finding{Status: judge.StatusHeld, SampleCount: len(points)}, []int(a)
 	var observed []int
@@ -186,7 +186,7 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 		i := slices.Index(rest, int(p.Value.Num))
 		if rest = rest[i+1:]; i < 0 && f.Status == judge.StatusHeld {
 			f.Status, f.DecidedAt, f.Reason = judge.StatusBroken, &p.Time,
-				fmt.Sprintf("the model does not come to %s: is the manifest that of the time?", workload.FormatSequence(observed))
+				fmt.Sprintf("the manifest cannot produce the weights %s; check that it is the one that was deployed at the time", workload.FormatSequence(observed))
 		}
 	}
 	f.Observed, f.Values = workload.FormatSequence(observed), judge.IntsToValues(observed...)

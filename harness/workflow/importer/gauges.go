@@ -36,13 +36,13 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	times, pods := all.completeTimes()
 	switch {
 	case pods == 1:
-		return parsedInput{}, fmt.Errorf("%s has one series, expected one a pod: Grafana exports all with \"Series joined by time\"",
+		return parsedInput{}, fmt.Errorf("%s has only one series, expected one per pod; in Grafana, export with \"Series joined by time\"",
 			names(files))
 	case len(times) < 2:
-		return parsedInput{}, fmt.Errorf("%s has fewer than two readings with connections, expected sum by (pod) (pilot_xds) over a range of time",
+		return parsedInput{}, fmt.Errorf("%s has fewer than two samples with connections; export sum by (pod) (pilot_xds) over a time range",
 			names(files))
 	case time.UnixMilli(times[len(times)-1]).Sub(time.UnixMilli(times[0])) > maxTimeSpan:
-		return parsedInput{}, fmt.Errorf("%s covers more than a day, expected the hours around what happened", names(files))
+		return parsedInput{}, fmt.Errorf("%s covers more than 24 hours; export only the hours around the incident", names(files))
 	}
 	g := gauges{GaugeData: imported.GaugeData{ConnectionAge: scenario.Duration(opts.ConnectionAge),
 		RequestLimit: opts.IstiodStreamsPerSecond, Notes: append(notes, suspects...)}}
@@ -55,9 +55,9 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	}
 	slices.Sort(steps)
 	g.SampleInterval = steps[(len(steps)-1)/2]
-	limits := fmt.Sprintf("%d pods, read every %s", pods, g.SampleInterval)
+	limits := fmt.Sprintf("%d pods, sampled every %s", pods, g.SampleInterval)
 	if n := len(all) - len(times); n > 0 {
-		limits += fmt.Sprintf("; %d readings that lack a pod or have no connection are left out", n)
+		limits += fmt.Sprintf("; %d samples with a missing pod or no connections are ignored", n)
 	}
 	return parsedInput{scenario: imported.IstiodMetricsScenario.AsScenario(), params: g.GaugeData, about: "istiod", limits: limits,
 		base: time.UnixMilli(times[0]), write: g.facts.write}, nil

@@ -44,9 +44,9 @@ type InputKind string
 
 // Supported kinds of input.
 const (
-	KindControllerLog InputKind = "a log of Argo Rollouts"
-	KindKubectlWatch  InputKind = "a watch by kubectl"
-	KindIstiodGauges  InputKind = "gauges of istiod"
+	KindControllerLog InputKind = "an Argo Rollouts log"
+	KindKubectlWatch  InputKind = "kubectl watch output"
+	KindIstiodGauges  InputKind = "an export of istiod metrics"
 )
 
 // signatures lists patterns that identify the kind of an input file by its content. The first match
@@ -109,15 +109,16 @@ func DetectInputKind(files []File) (InputKind, error) {
 		case f.empty():
 			continue
 		case kind == "":
-			return "", fmt.Errorf("%s: expected the log of Argo Rollouts, `kubectl get -w -o json`, a range query of Prometheus, or CSV with a header row, a time column and one column for each pod; the file starts with %s",
+			return "", fmt.Errorf("%s: unknown file format; expected an Argo Rollouts log, the output of `kubectl get -w -o json`, "+
+				"a Prometheus range query result, or CSV with a header row, a time column and one column for each pod; the file starts with %s",
 				f.Name, f.firstLine())
 		case out != "" && kind != out:
-			return "", fmt.Errorf("%s is %s, and %s %s: import them one after the other", files[0].Name, out, f.Name, kind)
+			return "", fmt.Errorf("%s is %s, but %s is %s; import them separately", files[0].Name, out, f.Name, kind)
 		}
 		out = kind
 	}
 	if out == "" {
-		return "", fmt.Errorf("%s: there is nothing in it", names(files))
+		return "", fmt.Errorf("%s: the input is empty", names(files))
 	}
 	return out, nil
 }
@@ -235,10 +236,10 @@ func selectRollout(files []File, all []string, name string) (string, error) {
 	some := func(of []string) string { return strings.Join(of[:min(len(of), 10)], ", ") }
 	switch len(meant) {
 	case 0:
-		return "", fmt.Errorf("%s: nothing happens to a Rollout %s%s; --name takes %s", names(files), name,
+		return "", fmt.Errorf("%s: found no activity of Rollout %s%s; set --name to one of: %s", names(files), name,
 			suggest.DidYouMean(name, all), some(all))
 	case 1:
 		return meant[0], nil
 	}
-	return "", fmt.Errorf("%s: there are %d Rollouts, --name says which: %s", names(files), len(meant), some(meant))
+	return "", fmt.Errorf("%s: found %d Rollouts; select one with --name: %s", names(files), len(meant), some(meant))
 }

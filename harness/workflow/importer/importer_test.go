@@ -72,6 +72,22 @@ func statuses(v judge.Verdict) map[string]judge.Status {
 	return out
 }
 
+// titleOf returns the title of the claim or guard with the given key of statuses.
+func titleOf(t *testing.T, v judge.Verdict, key string) string {
+	t.Helper()
+	titles := map[string]string{}
+	for _, c := range v.Claims {
+		titles[c.ID] = c.Title
+	}
+	for _, g := range v.Guards {
+		titles["guard "+g.ID] = g.Title
+	}
+	if titles[key] == "" {
+		t.Fatalf("%s has no title", key)
+	}
+	return titles[key]
+}
+
 func weights(v judge.Verdict) string {
 	if i := slices.IndexFunc(v.Claims, func(c judge.ClaimResult) bool { return c.ID == "weights" }); i >= 0 {
 		return v.Claims[i].Observed
@@ -142,8 +158,8 @@ func TestImportedGaugesAgreeWithRecording(t *testing.T) {
 			for id, status := range want {
 				if _, evaluated := got[id]; evaluated && got[id] != status {
 					t.Errorf("from %s on: %s is %s, and in the recording %s: %v", phase, id, got[id], status, v.Reasons)
-				} else if !evaluated && !strings.Contains(strings.Join(v.Notes, "\n"), id) {
-					t.Errorf("from %s on: %s is neither answered nor listed", phase, id)
+				} else if !evaluated && !strings.Contains(strings.Join(v.Notes, "\n"), titleOf(t, own.Verdict, id)) {
+					t.Errorf("from %s on: %s is neither evaluated nor listed as skipped", phase, id)
 				}
 			}
 		}
@@ -179,7 +195,7 @@ func TestGaugeVerdicts(t *testing.T) {
 			15 * time.Minute, are{"spread": judge.StatusHeld, "even-again": judge.StatusHeld}},
 		"with a total": {strings.Replace(constantGauges("100,104,204"), ",c", ",Total", 1), 15 * time.Minute,
 			are{"spread": judge.StatusHeld, "even-again": judge.StatusHeld}},
-		"an hour that lacks": {strings.ReplaceAll(constantGauges("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
+		"a gap of one hour": {strings.ReplaceAll(constantGauges("100,104,95"), "14:5", "15:5"), time.Hour, are{}},
 		"proxies that stick": {constantGauges("280,10,10"), 15 * time.Minute,
 			are{"even-again": judge.StatusBroken, hottest: judge.StatusBroken}},
 	} {
@@ -263,7 +279,7 @@ func TestCommonLogFormats(t *testing.T) {
 	}
 	holed := slices.DeleteFunc(slices.Clone(lines), regexp.MustCompile(`New weights: \S+Canary:\w+\{Weight:100`).MatchString)
 	if v := imported(t, opts, strings.Join(holed, "\n")); len(statuses(v)) > 0 {
-		t.Errorf("a log that lacks a weight answers %v", statuses(v))
+		t.Errorf("a log with a missing weight gives %v", statuses(v))
 	}
 	if v := imported(t, importer.Options{}, whole); v.Outcome != judge.OutcomeInconclusive ||
 		!strings.Contains(fmt.Sprint(v.Notes), "weights 0 → 100 → 0") {
@@ -318,25 +334,25 @@ func TestKubectlWatchAgreesWithRecording(t *testing.T) {
 const update = `time="2026-03-01T14:00:00Z" level=info msg="Rollout updated to revision 3" namespace=shop rollout=`
 
 var refused = map[string][]string{
-	"a: expected the log of Argo Rollouts":                 {"kind: Rollout"},
-	"import them one after the other":                      {update + "a", "Time,a"},
-	"--name says which: shop/a, shop/b":                    {update + "a\n" + update + "b"},
+	"a: unknown file format":                               {"kind: Rollout"},
+	"import them separately":                               {update + "a", "Time,a"},
+	"select one with --name: shop/a, shop/b":               {update + "a\n" + update + "b"},
 	"use kubectl logs --all-pods":                          {`time="2026-03-01T14:00:00Z" msg="New leader elected: a"`},
 	"a: no line is a log entry":                            {`{"msg":"hello","ts":1}`},
 	"a:2: this entry reports an update but cannot be read": {"Time,Line\n2026-03-01T14:00:00Z,Rollout updated to revision 3"},
 	"a ends within an object (line 2)":                     {"{\"kind\":\"Rollout\",\n\"metadata\":{\"na\n"},
-	"none of 1 lines says":                                 {`time="2026-03-01T14:00:00Z" msg=hello`},
+	"none of the 1 log entries contains":                   {`time="2026-03-01T14:00:00Z" msg=hello`},
 	"Series joined by time":                                {"Time,a\n1,2\n16,2"},
-	`a:3: "1.2 K" is no number of connections`:             {"Time,a,b\n1,2,3\n16,2,1.2 K"},
-	`a:3: "noon" is no time`:                               {"sep=,\nTime,a,b\nnoon,2,3"},
-	"a:3: 2 cells, expected the 3":                         {"Time,a,b\n1,2,3\n16,2"},
-	"fewer than two readings":                              {"Time,a,b\n1,2,3"},
-	"more than a day":                                      {"Time,a,b\n1,2,3\n100000,2,3"},
-	"the query failed: parse error":                        {`{"status":"error","error":"parse error"}`},
-	"expected a range query":                               {`{"status":"success","data":{"result":[{"metric":{"pod":"a"},"value":[1,"2"]}]}}`},
+	`a:3: "1.2 K" in series "b" is not a connection count`: {"Time,a,b\n1,2,3\n16,2,1.2 K"},
+	`a:3: "noon" is not a valid time`:                      {"sep=,\nTime,a,b\nnoon,2,3"},
+	"a:3: the row has 2 columns, expected 3":               {"Time,a,b\n1,2,3\n16,2"},
+	"fewer than two samples":                               {"Time,a,b\n1,2,3"},
+	"more than 24 hours":                                   {"Time,a,b\n1,2,3\n100000,2,3"},
+	"the Prometheus query failed: parse error":             {`{"status":"error","error":"parse error"}`},
+	"export a range query":                                 {`{"status":"success","data":{"result":[{"metric":{"pod":"a"},"value":[1,"2"]}]}}`},
 	"the files have no replicasets.apps":                   {`{"kind":"Rollout","metadata":{"name":"a","resourceVersion":"1"}}`},
 	"a:1: Rollout a has no resourceVersion":                {`{"kind":"Rollout","metadata":{"name":"a"}}`},
-	"the watch failed here, and what came late":            {`{"type":"ERROR","object":{"kind":"Status"}}`},
+	"the watch failed at this line":                        {`{"type":"ERROR","object":{"kind":"Status"}}`},
 }
 
 func TestUnreadableInputErrors(t *testing.T) {

@@ -60,16 +60,16 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 		if m := starts.FindStringSubmatch(l.text); m != nil && !l.Time.After(lines[0].Time) {
 			version = m[1]
 		} else if m != nil {
-			t.InterferingEvent = "another controller took over on the way"
+			t.InterferingEvent = "the controller restarted during the update"
 		}
 	}
 	if version != "" && opts.ArgoRolloutsVersion != "" && version != opts.ArgoRolloutsVersion {
-		return parsedInput{}, fmt.Errorf("--version is %s, and %s is of %s: leave it out", opts.ArgoRolloutsVersion, names(files), version)
+		return parsedInput{}, fmt.Errorf("--version is %s, but %s was written by %s; remove --version", opts.ArgoRolloutsVersion, names(files), version)
 	}
 	return parsedInput{
 		scenario: imported.RolloutsLogScenario.AsScenario(), params: t.RolloutUpdate,
 		about:  fmt.Sprintf("%s,revision=%d", lines[0].about(), revision),
-		limits: "the order is exact, times are the log's", version: cmp.Or(opts.ArgoRolloutsVersion, version),
+		limits: "the order of events is exact, and times come from the log", version: cmp.Or(opts.ArgoRolloutsVersion, version),
 		base: lines[0].Time, write: t.facts.write,
 	}, nil
 }
@@ -84,7 +84,7 @@ func selectUpdate(files []File, all []line, opts Options) (lines []line, revisio
 		}
 	}
 	if len(rollouts) == 0 {
-		return nil, 0, fmt.Errorf("%s: %w: none of %d lines says %q; expected the log at level info, from before the update on. "+
+		return nil, 0, fmt.Errorf("%s: %w: none of the %d log entries contains %q; export the log at level info, starting before the update. "+
 			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods",
 			names(files), infer.ErrNoMoves, len(all), updateMessage)
 	}
@@ -105,7 +105,7 @@ func selectUpdate(files []File, all []line, opts Options) (lines []line, revisio
 		}
 	}
 	if revision = cmp.Or(opts.Revision, revision); updates[revision] == nil {
-		return nil, 0, fmt.Errorf("%s: %s is not updated to revision %d; --revision takes one of %v", names(files),
+		return nil, 0, fmt.Errorf("%s: found no update of %s to revision %d; set --revision to one of %v", names(files),
 			name, revision, slices.Sorted(maps.Keys(updates)))
 	}
 	return updates[revision], revision, nil
@@ -150,11 +150,11 @@ func (t *logParser) classify(l line) {
 	}
 	switch {
 	case l.Reason == "RolloutAborted", strings.Contains(l.Msg, "isAborted: true"):
-		t.InterferingEvent = "it was aborted"
+		t.InterferingEvent = "the update was aborted"
 	case strings.Contains(l.Msg, "promoteFull: true"), t.PromotionReason == "Full promotion requested":
-		t.InterferingEvent = "somebody promoted it in full"
+		t.InterferingEvent = "the update was fully promoted by a user"
 	case strings.HasPrefix(l.Msg, "Canary steps change detected") && t.Replicas > 0:
-		t.InterferingEvent = "its steps were edited on the way"
+		t.InterferingEvent = "the canary steps were edited during the update"
 	}
 }
 
@@ -162,7 +162,7 @@ func (t *logParser) classify(l line) {
 // the manifest if the log ends before the promotion.
 func (t *logParser) conclude() {
 	if !t.fromNothing {
-		t.InterferingEvent = cmp.Or(t.InterferingEvent, "the version had pods before, and the log does not say how many")
+		t.InterferingEvent = cmp.Or(t.InterferingEvent, "the revision already had pods, and the log does not show how many")
 	}
 	if t.PromotionReason == "" { // the last size seen was an intermediate one
 		t.Replicas = 0
@@ -184,7 +184,7 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 	}
 	if n := numbers(weighed, l.Msg); n != nil && len(t.CanaryWeights) > 0 && strings.HasPrefix(l.Msg, "Previous") &&
 		!slices.Contains(t.CanaryWeights, n[0]) {
-		t.InterferingEvent, t.over, t.HasLoadData = fmt.Sprintf("lines are missing: none sets the weight %d that it had at %s",
+		t.InterferingEvent, t.over, t.HasLoadData = fmt.Sprintf("the log is incomplete: no line sets the weight %d that the Rollout had at %s",
 			n[0], l.Time.Format(time.TimeOnly)), true, false
 	}
 	if completed.MatchString(l.Msg) && !t.over {
@@ -194,7 +194,7 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 	// "Previous weights" message.
 	if n := numbers(weighed, l.Msg); n != nil && (len(t.CanaryWeights) == 0 || strings.HasPrefix(l.Msg, "New")) {
 		if len(t.CanaryWeights) == 0 && n[0] > 0 {
-			t.InterferingEvent, t.over = "another update was on its way", true
+			t.InterferingEvent, t.over = "another update was already in progress", true
 		}
 		t.CanaryWeights = slices.Compact(append(t.CanaryWeights, n[0]))
 		t.facts.add(at, sample(at, imported.CanaryWeightSeries, float64(n[0])))

@@ -65,7 +65,7 @@ func (b *tableBuilder) put(at int64, id seriesID, text string) error {
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || n < 0 || n > maxConnections || n != math.Trunc(n) {
-		return fmt.Errorf("%q is no number of connections, in the series %q: expected sum by (pod) (pilot_xds), from Grafana without \"Formatted data\"",
+		return fmt.Errorf("%q in series %q is not a connection count; export sum by (pod) (pilot_xds), in Grafana without \"Formatted data\"",
 			text, id.pod)
 	}
 	if b.filled[id][at] {
@@ -124,13 +124,13 @@ func (b *tableBuilder) readMatrix(text []byte) error {
 		into = &response.Result
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("expected the answer of /api/v1/query_range: %w", err)
+		return fmt.Errorf("expected a response of Prometheus's /api/v1/query_range: %w", err)
 	}
 	if response.Error != "" {
-		return fmt.Errorf("the query failed: %s", response.Error)
+		return fmt.Errorf("the Prometheus query failed: %s", response.Error)
 	}
 	if len(response.Warnings) > 0 {
-		return fmt.Errorf("the answer may lack pods (%s): ask again", response.Warnings[0])
+		return fmt.Errorf("the Prometheus response has a warning and may be missing pods (%s); run the query again", response.Warnings[0])
 	}
 	result := append(response.Data.Result, response.Result...)
 	if len(result) == 0 {
@@ -142,7 +142,7 @@ func (b *tableBuilder) readMatrix(text []byte) error {
 			pod = cmp.Or(pod, s.Metric[label])
 		}
 		if pod == "" || s.Values == nil || cmp.Or(s.Metric["__name__"], "pilot_xds") != "pilot_xds" {
-			return fmt.Errorf("series %d has no connections of a pod over time: expected a range query of sum by (pod) (pilot_xds)", i+1)
+			return fmt.Errorf("series %d is not the connection count of a pod over time; export a range query of sum by (pod) (pilot_xds)", i+1)
 		}
 		if aggregateName.MatchString(pod) {
 			b.ignore(pod)
@@ -151,7 +151,7 @@ func (b *tableBuilder) readMatrix(text []byte) error {
 		for _, v := range s.Values {
 			seconds, ok := v[0].(float64)
 			if !ok {
-				return fmt.Errorf("%s: %v is no time, expected seconds", pod, v[0])
+				return fmt.Errorf("%s: %v is not a valid time; expected Unix seconds", pod, v[0])
 			}
 			if err := b.put(int64(math.Round(seconds*1000)), seriesID{pod, s.Metric["version"]}, fmt.Sprint(v[1])); err != nil {
 				return fmt.Errorf("series %d (%s): %w", i+1, pod, err)
@@ -194,14 +194,14 @@ func (b *tableBuilder) readCSV(f File) error {
 	timeAt := -1
 	return h.eachRow(f, func(row []string) error {
 		if len(row) != len(ids) {
-			return fmt.Errorf("%d cells, expected the %d of the header in line %d", len(row), len(ids), h.line)
+			return fmt.Errorf("the row has %d columns, expected %d as in the header on line %d", len(row), len(ids), h.line)
 		}
 		if timeAt < 0 {
 			timeAt = max(0, findTimeColumn(h.names, row))
 		}
 		at, err := parseUnixMillis(row[timeAt])
 		if err == nil && b.table[at] != nil {
-			return fmt.Errorf("%s is there twice, expected a row a time and a column a pod", row[timeAt])
+			return fmt.Errorf("time %s appears twice; expected one row per time and one column per pod", row[timeAt])
 		}
 		for i, cell := range row {
 			switch {
@@ -230,5 +230,5 @@ func parseUnixMillis(text string) (int64, error) {
 			return t.UnixMilli(), nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no time, expected milliseconds or one such as 2026-03-01 14:05:15", text)
+	return 0, fmt.Errorf("%q is not a valid time; expected Unix milliseconds, or a time such as 2026-03-01 14:05:15", text)
 }

@@ -63,11 +63,11 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 		}
 	}
 	if why := cmp.Or(unseen[runner.ResourceRollouts], unseen[runner.ResourceReplicaSets]); why != "" {
-		return parsedInput{}, fmt.Errorf("%s: %s; expected a watch of Rollouts and one of ReplicaSets, over the same time",
+		return parsedInput{}, fmt.Errorf("%s: %s; import a watch of Rollouts and a watch of ReplicaSets that cover the same period",
 			names(files), why)
 	}
 	if opts.ArgoRolloutsVersion == "" {
-		return parsedInput{}, fmt.Errorf("--version is missing: objects do not say which release made them, expected one such as %s=v1.9.2",
+		return parsedInput{}, fmt.Errorf("--version is required, because watch output does not show the controller's version; for example, --version %s=v1.9.2",
 			scenario.ArgoRollouts)
 	}
 	about, err := selectRollout(files, rollouts, opts.RolloutName)
@@ -75,7 +75,7 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 		return parsedInput{}, err
 	}
 	if routesEndEarly(states, about) {
-		return parsedInput{}, fmt.Errorf("%s: weights of %s go on changing after the last VirtualService: that watch was cut, leave its file out",
+		return parsedInput{}, fmt.Errorf("%s: the VirtualService watch ended early, while the weights of %s were still changing; import without that file",
 			names(files), about)
 	}
 	namespace, name, _ := strings.Cut(about, "/")
@@ -95,8 +95,9 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 	}
 	return parsedInput{
 		scenario: rollout.Scenario.AsScenario(), params: story.Params, about: about, version: opts.ArgoRolloutsVersion, base: base,
-		limits: "the order is the store's; times are the seconds that objects carry, and a watch that ended between two objects does not show",
-		write:  func(w *recording.Writer) error { return story.WriteRecording(rec, namespace, name, w) },
+		limits: "events are ordered by resourceVersion; times come from object timestamps (1 s precision); " +
+			"a watch that ended early may go undetected",
+		write: func(w *recording.Writer) error { return story.WriteRecording(rec, namespace, name, w) },
 	}, nil
 }
 
@@ -174,7 +175,7 @@ func readStates(f File) (out []recording.Object, cut *truncation, err error) {
 			out, err = appendStates(out, raw, recording.Modified)
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s:%d: %w; expected what `kubectl get -w -o json` prints", f.Name, lineAt(d.InputOffset()), err)
+			return nil, nil, fmt.Errorf("%s:%d: %w; expected the output of `kubectl get -w -o json`", f.Name, lineAt(d.InputOffset()), err)
 		}
 	}
 }
@@ -195,7 +196,7 @@ func appendStates(out []recording.Object, raw json.RawMessage, change recording.
 	case "DELETED":
 		change = recording.Deleted
 	case "ERROR":
-		return nil, errors.New("the watch failed here, and what came later is missing: cut all files there")
+		return nil, errors.New("the watch failed at this line, so later events are missing; truncate all files at this point")
 	case "BOOKMARK":
 		return out, err
 	}

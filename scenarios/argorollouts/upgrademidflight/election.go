@@ -42,7 +42,7 @@ func seriesWrote(process int) string    { return fmt.Sprintf("wrote.%d", process
 var processes = [2]int{1, 2}
 
 func electionDefinitions() []series.Definition {
-	out := []series.Definition{{Name: seriesHolder, Description: "who has the lease of the leader", Object: &series.FromObject{
+	out := []series.Definition{{Name: seriesHolder, Description: "holder of the leader election Lease", Object: &series.FromObject{
 		Resource: leases, Namespace: argorollouts.Namespace, Value: func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Spec.HolderIdentity), v.Metadata.Name == argorollouts.LeaseName
 		},
@@ -54,8 +54,8 @@ func electionDefinitions() []series.Definition {
 			}}
 		}
 		out = append(out,
-			of(seriesIdentity(n), "identity in the election", `"msg":"Leaderelection get id ([^"]+)"`),
-			of(seriesLeads(n), "begin of the lead", `"msg":"I am the new leader: ([^"]+)"`),
+			of(seriesIdentity(n), "leader election identity", `"msg":"Leaderelection get id ([^"]+)"`),
+			of(seriesLeads(n), "start of leadership", `"msg":"I am the new leader: ([^"]+)"`),
 			of(seriesWrote(n), "writes", runner.WriteLogPattern))
 	}
 	return out
@@ -68,15 +68,15 @@ func (k upgradePredictor) electionClaims() []judge.Claim {
 	basis := k.SourceRefs(rollouts.RuleLeaderLease, rollouts.RuleLeaseKeptOnShutdown)
 	return []judge.Claim{
 		{ID: "leaders", Title: "Order of leaders",
-			Sentence: "these controllers have the lease, in this order (1 is the first version, 2 the other)",
+			Sentence: "the old controller (1) holds the leader election Lease first, then the new controller (2)",
 			Basis:    basis, Check: leaderOrderCheck{in}},
 		{
 			ID: "without-a-leader", Title: "Time without a leader", Unit: "s",
-			Sentence: "from when the first version ends until the other leads it takes so long: the lease is not given back, and must be old enough",
+			Sentence: "the old controller does not release its Lease, so there is no leader until the Lease expires",
 			Basis:    basis, Check: leaderGapCheck{end: k.p.stepEnd()},
 		},
 		{ID: "writers", Title: "Writes by the leader only",
-			Sentence: "a controller writes only while it leads", Basis: k.SourceRefs(rollouts.RuleLeaderStart),
+			Sentence: "a controller writes only while it is the leader", Basis: k.SourceRefs(rollouts.RuleLeaderStart),
 			Check: leaderWritesCheck{in: in, end: k.p.stepEnd()}},
 	}
 }
@@ -103,7 +103,7 @@ func (leaderOrderCheck) Series() []string {
 func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(c.in)
 	if !ok {
-		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.FirstStep, c.in.LastStep), nil
+		return judge.Inconclusivef("the run did not complete the steps from %q to %q", c.in.FirstStep, c.in.LastStep), nil
 	}
 	holder, err := set.Get(seriesHolder)
 	if err != nil {
@@ -121,7 +121,7 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	changes := holder.Changes(in)
 	if len(changes) == 0 || len(number) < len(processes) {
-		return judge.Inconclusivef("%d holders of the lease were seen, and the names of %d controllers", len(changes), len(number)), nil
+		return judge.Inconclusivef("cannot determine the order of leaders: the recording has %d Lease holders and the identities of %d of 2 controllers", len(changes), len(number)), nil
 	}
 	var held []string
 	for _, p := range changes {
@@ -131,11 +131,11 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 		SampleCount: len(changes)}
 	for _, g := range set.GapsOf(holder.Resources, in) {
 		if !g.Lossless {
-			return judge.Inconclusivef("the %s was cut from %s to %s, which could hide a leader", g.Source(), g.From, g.To), nil
+			return judge.Inconclusivef("the %s was interrupted from %s to %s, so a change of leader may have been missed", g.Source(), g.From, g.To), nil
 		}
 	}
 	if !slices.Equal(f.Values, c.Expected()) {
-		return markBroken(f, changes[len(changes)-1], "the lease was held by %s", f.Observed), nil
+		return markBroken(f, changes[len(changes)-1], "the Lease was held in the order %s (1 is the old controller, 2 the new one)", f.Observed), nil
 	}
 	return f, nil
 }
@@ -169,14 +169,14 @@ func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	step := set.Step(c.end)
 	if step == nil || !step.Ended {
-		return judge.Inconclusivef("the script did not reach the end of %q", c.end), nil
+		return judge.Inconclusivef("the run ended before step %q finished", c.end), nil
 	}
 	if len(leads.Points) == 0 {
 		if quiet := set.Step(stepQuiet); quiet == nil || !quiet.Ended {
-			return judge.Inconclusivef("the script did not reach the end of %q", stepQuiet), nil
+			return judge.Inconclusivef("the run ended before step %q finished", stepQuiet), nil
 		}
 		return judge.Finding{Status: judge.StatusBroken, Observed: "never", SampleCount: 1,
-			Reason: "the other version never said that it leads"}, nil
+			Reason: "the new controller never logged that it became the leader"}, nil
 	}
 	p := leads.Points[0]
 	took := p.Time - step.Begin
@@ -184,7 +184,7 @@ func (c leaderGapCheck) Eval(set *series.Set) (judge.Finding, error) {
 	f.Values, f.Unit = judge.RoundToDecimals(1, took.Seconds()), judge.UnitSeconds
 	f.DecidedAt = &p.Time
 	if took < minLeaderGap || took > maxLeaderGap {
-		return markBroken(f, p, "it took %.3f s", took.Seconds()), nil
+		return markBroken(f, p, "there was no leader for %.3f s", took.Seconds()), nil
 	}
 	return f, nil
 }
@@ -206,7 +206,7 @@ func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(c.in)
 	end := set.Step(c.end)
 	if !ok || end == nil || !end.Ended {
-		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.in.FirstStep, c.in.LastStep), nil
+		return judge.Inconclusivef("the run did not complete the steps from %q to %q", c.in.FirstStep, c.in.LastStep), nil
 	}
 	total, texts := 0, []string{}
 	for _, n := range processes {
@@ -220,7 +220,7 @@ func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 		points := wrote.Changes(in)
 		if len(points) == 0 || len(leads.Points) == 0 {
-			return judge.Inconclusivef("controller %d said %d times that it leads, and %d times that it wrote",
+			return judge.Inconclusivef("the log of controller %d is incomplete: it has %d leadership messages and %d writes",
 				n, len(leads.Points), len(points)), nil
 		}
 		lead := series.Interval{From: leads.Points[0].Time, To: in.To}
@@ -228,12 +228,12 @@ func (c leaderWritesCheck) Eval(set *series.Set) (judge.Finding, error) {
 			lead.To = end.End
 		}
 		total += len(points)
-		texts = append(texts, fmt.Sprintf("%d by %d", len(points), n))
+		texts = append(texts, fmt.Sprintf("%d by controller %d", len(points), n))
 		writes = append(writes, judge.IntsToValues(len(points), n)...)
 		for _, p := range points {
 			if !lead.Contains(p.Time) {
 				f := judge.Finding{Observed: strings.Join(texts, ", "), Values: writes, SampleCount: total}
-				return markBroken(f, p, "controller %d wrote while it did not lead: %s", n, p.Value.Text), nil
+				return markBroken(f, p, "controller %d wrote while it was not the leader: %s", n, p.Value.Text), nil
 			}
 		}
 	}

@@ -120,18 +120,18 @@ func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	s := c.Machine.Status()
 	rs := c.ReplicaSetOf(s.CurrentVersion)
 	c.RejectIf(p.UpdateStateAtUpgrade != whenRollingBack && s.FullyPromoted(), "steps",
-		"%s never stops, so the update is over when the controller is replaced; expected a pause without end", p.Steps)
+		"%s has no indefinite pause, so the update finishes before the controller is replaced; add one", p.Steps)
 	c.RejectIf(p.UpdateStateAtUpgrade == whenAnalysing && !c.Machine.IsWaitingForAnalysis(), "steps",
-		"with %s and %d replicas the update never gets to its analysis",
+		"with %s and %d replicas, the update never reaches its analysis step; add an indefinite pause, which the analysis replaces",
 		p.Steps, p.Replicas)
-	c.RejectIf(p.UpdateStateAtUpgrade == whenPaused && !s.Paused, "steps", "with %s and %d replicas the update never gets to a pause",
+	c.RejectIf(p.UpdateStateAtUpgrade == whenPaused && !s.Paused, "steps", "with %s and %d replicas, the update never reaches a pause; add an indefinite pause",
 		p.Steps, p.Replicas)
 	c.RejectIf((p.UpdateStateAtUpgrade == whenScaling || p.UpdateStateAtUpgrade == whenRollingBack && p.StopPoint == stopWhenIdle) &&
 		(rs.Available == 0 || rs.Available == rs.SpecReplicas),
-		"steps", "with %s and %d replicas the first weight wants %d pods, of which there is none to wait for; expected one that wants at least 2",
+		"steps", "with %s and %d replicas, the first setWeight step needs %d pods; raise its weight so that it needs at least 2",
 		p.Steps, p.Replicas, rs.SpecReplicas)
 	c.RejectIf(p.UpdateStateAtUpgrade == whenAborting && p.StopPoint == stopWhenIdle && !s.Abort, "steps",
-		"%s: the abort does not last", p.Steps)
+		"with %s, the Rollout does not stay aborted until the controller is replaced; use other steps", p.Steps)
 }
 
 // addShutdownPhase simulates stopping the old controller. If last is set, the controller stops in the

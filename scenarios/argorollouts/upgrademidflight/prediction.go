@@ -23,7 +23,7 @@ const (
 
 func definitions() []series.Definition {
 	number := func(name, resource string) series.Definition {
-		return series.Definition{Name: name, Description: "how many " + resource, Sum: &series.SumOfObjects{
+		return series.Definition{Name: name, Description: "number of " + resource, Sum: &series.SumOfObjects{
 			Resource: resource, Value: func(*series.ObjectView) (float64, bool) { return 1, true },
 		}}
 	}
@@ -59,7 +59,7 @@ func (k upgradePredictor) addTo(out *judge.Prediction) {
 		updateStateNames[k.p.UpdateStateAtUpgrade]
 	out.Model = fmt.Sprintf("rollouts %s and %s", k.from, k.Rules.Group)
 	for i := range out.Tables {
-		out.Tables[i].Title += fmt.Sprintf("; before its start, that of %s", k.from)
+		out.Tables[i].Title += fmt.Sprintf("; until the controller is replaced, the rules of %s apply", k.from)
 	}
 	out.Claims, out.SeriesDefinitions = append(k.takeoverClaims(), out.Claims...), append(out.SeriesDefinitions, definitions()...)
 	if k.p.LeaderElection {
@@ -73,23 +73,23 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 	program := []string{"cmd/rollouts-controller/main.go" + tag}
 	takes, _ := k.PhaseByTitle(k.p.stepTakeover())
 	after := series.Window{FirstStep: k.p.stepStart(), LastStep: stepQuiet}
-	starts := "the version that takes over starts, and comes to rest where the model says"
+	starts := "the new controller starts and reaches the predicted state"
 	if k.p.LeaderElection { // the new controller does no work until it holds the Lease
-		starts = "the version that takes over starts, beside the first one"
+		starts = "the new controller starts while the old one is still running"
 	}
-	resumes, analyses := "the version that takes over goes on with the step that it finds", 1.0
+	resumes, analyses := "the new controller continues the update from its current step", 1.0
 	if k.cause.Effect == rollouts.EffectStepsRestarted { // an update that restarts creates a second AnalysisRun
-		resumes, analyses = "the version that takes over begins again with the first step: "+k.cause.Reason, 2
+		resumes, analyses = "the new controller restarts the update from the first step: "+k.cause.Reason, 2
 	}
 	out := []judge.Claim{
 		{ID: "starts", Title: "Startup of the new controller", Sentence: starts, Basis: program,
 			Check: judge.StepSucceededCheck{Step: k.p.stepStart()}},
 		{ID: "lives", Title: "No crash of the new controller",
-			Sentence: "it runs until the end", Basis: program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
+			Sentence: "the new controller keeps running until the end of the run", Basis: program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
 		{
 			ID: "nobody-writes", Title: "Writes while no controller runs",
-			Sentence: "while no controller runs, nothing that a controller writes is written",
-			Basis:    []string{"formula: nobody else writes weights, selectors and sizes"},
+			Sentence: "weights, selectors and ReplicaSet sizes do not change while no controller runs",
+			Basis:    []string{"formula: only the controller writes weights, selectors and ReplicaSet sizes"},
 			Check: judge.NoChangeCheck{SeriesNames: k.writtenByControllers(), MinQuietDuration: k.p.Downtime.AsTimeDuration(),
 				AbsentComponent: argorollouts.ComponentName,
 				Window:          runner.StepWindow(stepNoController)},
@@ -98,7 +98,7 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		k.AbortStatusClaim("abort-status"),
 		{
 			ID: "revisions", Title: "New revisions after the takeover",
-			Sentence: "with it comes no revision, no ReplicaSet and no other hash", Basis: k.sourceRefs(),
+			Sentence: "the new controller creates no revision or ReplicaSet, and keeps the pod template hash", Basis: k.sourceRefs(),
 			Check: judge.NoChangeCheck{SeriesNames: []string{seriesRevision, seriesSets, seriesHash},
 				MinQuietDuration: k.p.QuietPeriod.AsTimeDuration(), Window: after},
 		},
@@ -109,7 +109,7 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 	}
 	if k.p.UpdateStateAtUpgrade == whenAnalysing {
 		out = append(out, judge.Claim{ID: "analyses", Title: "AnalysisRuns created",
-			Sentence: "how many analyses the step had in the end", Basis: k.sourceRefs(),
+			Sentence: "the analysis step creates the predicted number of AnalysisRuns", Basis: k.sourceRefs(),
 			Check: judge.FinalValueCheck{SeriesName: seriesAnalyses, ExpectedValue: series.Number(analyses), Window: k.DrillWindow()}})
 	}
 	if k.p.LeaderElection {

@@ -16,16 +16,16 @@ import (
 
 // Params holds the parameters of upgrade-mid-flight.
 type Params struct {
-	FromVersion           string            `json:"from" doc:"version that the update begins under: a release, or directory@release"`
-	ToVersion             string            `json:"to" doc:"version that takes its place; the same one is a restart"`
-	UpdateStateAtUpgrade  string            `json:"when" enum:"paused,scaling,analysing,aborting,rolling-back" doc:"what the update is at: in a pause without end, with some pods of its step ready, in an analysis that takes the place of the first pause, aborted, or rolling back inside rollbackWindow with some pods ready"`
-	StopPoint             string            `json:"at" enum:"rest,write" doc:"the first version ends when it is at rest there, or as soon as the weight that it writes next is seen, in the middle of its pass"`
-	StopMethod            string            `json:"how" enum:"graceful,kill" doc:"how the first version ends: it is asked to (SIGTERM), or killed (SIGKILL)"`
-	UnblockDuringDowntime bool              `json:"meanwhile" doc:"what the update waits for comes while no controller runs; otherwise once the other version does"`
-	Downtime              scenario.Duration `json:"away" min:"1s" max:"1m" doc:"how long no controller runs, at the least"`
-	LeaderElection        bool              `json:"election" doc:"the other version is started beside the first one, as a rolling update of the controller does, and works once it has the lease of the leader"`
+	FromVersion           string            `json:"from" doc:"Argo Rollouts version that starts the update: a release, or DIRECTORY@RELEASE"`
+	ToVersion             string            `json:"to" doc:"Argo Rollouts version that replaces it; the same version means a restart"`
+	UpdateStateAtUpgrade  string            `json:"when" enum:"paused,scaling,analysing,aborting,rolling-back" doc:"state of the update when the controller is replaced"`
+	StopPoint             string            `json:"at" enum:"rest,write" doc:"when the old controller stops: while idle (rest), or just after it writes a weight (write)"`
+	StopMethod            string            `json:"how" enum:"graceful,kill" doc:"how the old controller stops: graceful (SIGTERM) or kill (SIGKILL)"`
+	UnblockDuringDowntime bool              `json:"meanwhile" doc:"unblock the update (pods become ready, a promotion) while no controller runs, rather than afterwards"`
+	Downtime              scenario.Duration `json:"away" min:"1s" max:"1m" doc:"minimum time without a running controller"`
+	LeaderElection        bool              `json:"election" doc:"run both controllers with leader election, as in a rolling update of the controller"`
 	canary.Params
-	AbortScaleDownDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none)"`
+	AbortScaleDownDelay int `json:"abortScaleDownDelaySeconds" min:"-1" max:"60" unset:"-1" doc:"how long an aborted canary keeps its pods; -1 leaves it unset (30 s, none with dynamicStableScale)"`
 }
 
 // Values of the "when" parameter, which selects the state of the update when the controller is
@@ -55,7 +55,7 @@ const (
 // progress.
 var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "upgrade-mid-flight",
-	Summary: "replace the controller by another version while a canary scales, pauses, is aborted or rolled back: who takes over what?",
+	Summary: "replace the Argo Rollouts controller during a canary update, abort or rollback: does the new one continue correctly?",
 
 	Guards:                canary.GuardDescriptions(),
 	Defaults:              defaultParams,
@@ -93,23 +93,24 @@ func (p *Params) Check(on runner.Environment) error {
 	case err != nil:
 		return err
 	case p.Replicas < 2:
-		return scenario.NewFieldError("replicas", "expected at least 2: of fewer pods none is missing while another is there")
+		return scenario.NewFieldError("replicas", "expected at least 2, so that some pods can be ready while others are not")
 	case p.AbortScaleDownDelay == 0:
 		return scenario.NewFieldError("abortScaleDownDelaySeconds",
-			"0 is never, so that nothing follows the abort; expected -1 or at least 1")
+			"0 keeps the aborted canary forever, which leaves nothing for the new controller to do; use -1, or 1 or more")
 	case p.UpdateStateAtUpgrade == whenRollingBack && p.DynamicStableScale:
 		return scenario.NewFieldError("dynamicStableScale",
-			"does not go with when: rolling-back here: v2 is scaled down before or after the next pod of v1 is seen")
+			"cannot be combined with when=rolling-back, because the order of the scale-downs would depend on timing")
 	case p.StopPoint == stopWhenIdle:
 		return nil
 	case p.UpdateStateAtUpgrade == whenPaused || p.UpdateStateAtUpgrade == whenAnalysing:
-		return scenario.NewFieldError("at", "write does not go with when: %s, after which pods are made before a weight is written",
+		return scenario.NewFieldError("at", "at=write cannot be combined with when=%s, because the controller creates pods before its next weight change; use at=rest",
 			p.UpdateStateAtUpgrade)
 	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
-		return scenario.NewFieldError("at", "write does not go with routing: none, where no weight is written")
+		return scenario.NewFieldError("at", "at=write cannot be combined with routing=none, because the controller writes no weights; use at=rest")
 	case p.UpdateStateAtUpgrade == whenAborting && (p.DynamicStableScale || p.AbortScaleDownDelay < 0 || p.UnblockDuringDowntime):
 		return scenario.NewFieldError("at",
-			"write and when: aborting go with meanwhile: false, abortScaleDownDelaySeconds and without dynamicStableScale only: the delay begins under the other version")
+			"at=write with when=aborting requires meanwhile=false, dynamicStableScale=false and "+
+				"an abortScaleDownDelaySeconds, because the delay starts under the new controller")
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func (s *upgradeScript) runPhase(ctx context.Context, phase rollouts.ScriptPhase
 		err = s.Driver.Controller.Start(ctx, s.p.ToVersion)
 		s.started = err == nil
 	case s.p.stepTakeover():
-		err = s.Driver.WaitForInNamespace(ctx, argorollouts.Namespace, "another leader", leases,
+		err = s.Driver.WaitForInNamespace(ctx, argorollouts.Namespace, "waiting for the new leader", leases,
 			2*(leaseDuration+maxRetryInterval), func(v *series.ObjectView) bool {
 				return v.Metadata.Name == argorollouts.LeaseName && v.Spec.HolderIdentity != "" && v.Spec.HolderIdentity != s.leader
 			})

@@ -30,7 +30,7 @@ func (t *tally) finding(total int) judge.Finding {
 	case len(t.unclear) > 0:
 		f.Status, f.Reason = judge.Inconclusive, bulkapply.FormatNameList(t.unclear)
 	case total == 0:
-		return judge.Inconclusivef("there is no Rollout")
+		return judge.Inconclusivef("there are no Rollouts to check")
 	}
 	return f
 }
@@ -39,7 +39,7 @@ func (t *tally) finding(total int) judge.Finding {
 func describeLossyGap(set *series.Set, in series.Interval) string {
 	for _, g := range set.GapsOf([]string{rolloutResource, setResource, podResource}, in) {
 		if !g.Lossless {
-			return fmt.Sprintf("the %s was cut from %.3f s to %.3f s, which could hide a change", g.Source(),
+			return fmt.Sprintf("the %s was interrupted from %.3f s to %.3f s, so a change may have been missed", g.Source(),
 				g.From.Seconds(), g.To.Seconds())
 		}
 	}
@@ -72,7 +72,7 @@ func (idleCheck) Series() []string { return []string{seriesPhase} }
 func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(runner.StepWindow(c.upgrades[0].step(stepStop)))
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of the first version"), nil
+		return judge.Inconclusivef("the run ended before the old controller was stopped"), nil
 	}
 	r, t := newRecordingIndex(set), &tally{}
 	for _, m := range c.predictions {
@@ -83,7 +83,7 @@ func (c idleCheck) Eval(set *series.Set) (judge.Finding, error) {
 		case m.isUntestable():
 			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Location, m.UntestableReason))
 		case got == "":
-			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Location))
+			t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) does not exist in the cluster", m.Key(), m.Location))
 		default:
 			t.unclear = append(t.unclear,
 				fmt.Sprintf("%s (%s) is %s, expected %s", m.Key(), m.Location, got, expectedPhase(m.InventoryEntry)))
@@ -120,7 +120,7 @@ func (crdAcceptanceCheck) Series() []string { return []string{bulkapply.SeriesRe
 func (c crdAcceptanceCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(series.Window{FirstStep: c.step(stepCRDs), LastStep: c.step(stepAccept)})
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", c.step(stepAccept)), nil
+		return judge.Inconclusivef("the run ended before step %q finished", c.step(stepAccept)), nil
 	}
 	s, err := set.Get(bulkapply.SeriesRejected)
 	if err != nil {
@@ -162,7 +162,7 @@ func (effectCheck) Series() []string {
 }
 
 // Results for a Rollout that could not be tested, or on which the upgrade had an effect that was not
-// predicted.
+// predicted. Stored verdicts and campaigns contain these values.
 const (
 	untested         = "not tested"
 	unexpectedEffect = "otherwise"
@@ -186,15 +186,16 @@ func countPredictions(of []rolloutPrediction, upgradeIndex int) map[string]int {
 }
 
 func formatCounts(n map[string]int) string {
-	return bulkapply.FormatCounts(n, rollouts.EffectUntouched, rollouts.EffectTemplateRewritten,
+	text := bulkapply.FormatCounts(n, rollouts.EffectUntouched, rollouts.EffectTemplateRewritten,
 		rollouts.EffectStepsRestarted, rollouts.EffectRedeployed,
 		rollouts.EffectOldReplicaSetReused, rollouts.EffectSpecInvalid, rollouts.EffectSpecValidAgain, unexpectedEffect, untested)
+	return strings.Replace(text, unexpectedEffect, "not as predicted", 1)
 }
 
 func (c effectCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
+		return judge.Inconclusivef("the run ended before step %q finished", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
 	r, t := newRecordingIndex(set), &tally{}
 	last := ""
@@ -219,7 +220,7 @@ func (c effectCheck) judge(set *series.Set, r *recordingIndex, m rolloutPredicti
 		t.unclear = append(t.unclear, fmt.Sprintf("%s (%s): %s", m.Key(), m.Location, m.UntestableReason))
 		return untested, untested
 	case !got.existed:
-		t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) is not there", m.Key(), m.Location))
+		t.unclear = append(t.unclear, fmt.Sprintf("%s (%s) does not exist in the cluster", m.Key(), m.Location))
 		return untested, "is not there"
 	case got.matches(want.Effect) && gap == "":
 		t.held++
@@ -245,10 +246,10 @@ func (c summaryCheck) Predicted() string { return formatCounts(countPredictions(
 func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
+		return judge.Inconclusivef("the run ended before step %q finished", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
 	r, t, n := newRecordingIndex(set), &tally{}, map[string]int{}
-	detail := &judge.Table{Head: []string{"rollout", "features", "predicted", "observed", "why", "what to do"}}
+	detail := &judge.Table{Head: []string{"rollout", "features", "predicted", "observed", "reason", "what to do"}}
 	var unclear [][]string // listed after the affected Rollouts
 	for _, m := range c.predictions {
 		found, observed := c.judge(set, r, m, in, t)
@@ -266,7 +267,7 @@ func (c summaryCheck) Eval(set *series.Set) (judge.Finding, error) {
 	detail.Rows = append(detail.Rows, unclear...)
 	f := t.finding(len(c.predictions))
 	f.Observed, f.Values = formatCounts(n), judge.NamedCounts(n)
-	detail.Title = fmt.Sprintf("Rollouts, %s: %s", c.upgrades[c.upgradeIndex].step("by"), f.Observed)
+	detail.Title = fmt.Sprintf("Effect of %s on the Rollouts: %s", c.upgrades[c.upgradeIndex].step("the change to"), f.Observed)
 	f.Detail = detail
 	return f, nil
 }
@@ -284,7 +285,7 @@ func (writeCountCheck) Series() []string         { return []string{seriesWrites}
 func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(c.window(c.upgrades[c.upgradeIndex]))
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
+		return judge.Inconclusivef("the run ended before step %q finished", c.upgrades[c.upgradeIndex].step(stepWatch)), nil
 	}
 	r, t := newRecordingIndex(set), &tally{}
 	maxWrites, total := 0, 0
@@ -296,7 +297,7 @@ func (c writeCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 		total++
 		maxWrites = max(maxWrites, got.writes)
 		if got.writes > maxIdleWrites {
-			t.broken = append(t.broken, fmt.Sprintf("%s was written %d times", m.Key(), got.writes))
+			t.broken = append(t.broken, fmt.Sprintf("the controller updated %s %d times", m.Key(), got.writes))
 			continue
 		}
 		t.held++

@@ -26,7 +26,7 @@ func (s *upgradeScript) deploy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.await(ctx, "every Rollout Healthy", s.members, func(_ InventoryEntry, v *series.ObjectView) bool {
+	return s.await(ctx, "waiting for all Rollouts to be Healthy", s.members, func(_ InventoryEntry, v *series.ObjectView) bool {
 		return v.Status.Phase == string(v1alpha1.RolloutPhaseHealthy) || v.Spec.Paused
 	}, nil)
 }
@@ -51,7 +51,7 @@ func (s *upgradeScript) update(ctx context.Context) error {
 	}
 	updated := func(m InventoryEntry) bool { return m.CreatedByUpdate }
 	promote := s.newPromoter(ctx)
-	return s.await(ctx, "every Rollout promoted or paused", s.filterMembers(updated), func(m InventoryEntry, v *series.ObjectView) bool {
+	return s.await(ctx, "waiting for all Rollouts to be promoted or paused", s.filterMembers(updated), func(m InventoryEntry, v *series.ObjectView) bool {
 		was := before[m.Key()]
 		if !updateStarted(&was, v) {
 			return false
@@ -132,7 +132,7 @@ func (s *upgradeScript) prepare(ctx context.Context) error {
 		}
 		present, older := s.replicaSets(m)
 		if present == nil || m.HasDuplicateReplicaSet && older == nil {
-			return errors.Join(driver.ErrNotReached, fmt.Errorf("the ReplicaSets of %s", m.Key()))
+			return errors.Join(driver.ErrNotReached, fmt.Errorf("Rollout %s does not have the ReplicaSets that the scenario must edit", m.Key()))
 		}
 		name, body := present.Name, `{"spec":{"template":{"spec":{"tolerations":[{"key":"example.com/injected","operator":"Exists"}]}}}}`
 		if m.HasDuplicateReplicaSet {

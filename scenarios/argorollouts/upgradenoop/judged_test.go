@@ -105,7 +105,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	}
 	tp := &syntheticRecording{}
 	tp.step(bulkapply.StepDeploy, "", func(tp *syntheticRecording) {
-		for _, name := range []string{"calm", "other", "redone"} {
+		for _, name := range []string{"idle", "other", "redone"} {
 			tp.rollout(name, "a", 2, 2)
 			tp.set(name, "a")
 			tp.pod(recording.Added, name, "a")
@@ -130,7 +130,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	tp.step(stepPromote, "")
 	params := Scenario.Defaults()
 	params.Inventory = &Inventory{Rollouts: []InventoryEntry{
-		{Namespace: "n", Name: "calm", Location: "a.yaml:1", Strategy: e.strategy,
+		{Namespace: "n", Name: "idle", Location: "a.yaml:1", Strategy: e.strategy,
 			UpgradeTraits: rollouts.UpgradeTraits{CreatedByUpdate: true}},
 		{Namespace: "n", Name: "other", Location: "a.yaml:5", UpgradeTraits: rollouts.UpgradeTraits{CreatedByUpdate: true}},
 		{Namespace: "n", Name: "redone", Location: "a.yaml:9",
@@ -184,18 +184,18 @@ func TestUnpredictedChangeBreaksClaim(t *testing.T) {
 		events events
 		broken []string
 	}{
-		"a pod ends":   {events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "calm", "a") }}, []string{"n/calm", fleet}},
-		"a ReplicaSet": {events{watch: func(tp *syntheticRecording) { tp.set("calm", "b") }}, []string{"n/calm", fleet}},
-		"a revision":   {events{watch: func(tp *syntheticRecording) { tp.rollout("calm", "a", 3, 2) }}, []string{"n/calm", fleet}},
+		"a pod ends":   {events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "idle", "a") }}, []string{"n/idle", fleet}},
+		"a ReplicaSet": {events{watch: func(tp *syntheticRecording) { tp.set("idle", "b") }}, []string{"n/idle", fleet}},
+		"a revision":   {events{watch: func(tp *syntheticRecording) { tp.rollout("idle", "a", 3, 2) }}, []string{"n/idle", fleet}},
 		"a step": {events{watch: func(tp *syntheticRecording) {
-			tp.rollout("calm", "a", 2, 0)
-			tp.rollout("calm", "a", 2, 2)
-		}}, []string{"n/calm", fleet}},
+			tp.rollout("idle", "a", 2, 0)
+			tp.rollout("idle", "a", 2, 2)
+		}}, []string{"n/idle", fleet}},
 		"what was predicted does not": {events{redo: func(tp *syntheticRecording) { tp.set("redone", "b") }}, []string{"n/redone", fleet}},
 		"the version does not start":  {events{start: "not reached: it ended by itself"}, []string{"starts v1.9.2"}},
 		"it writes over and over": {events{watch: func(tp *syntheticRecording) {
 			for range maxIdleWrites + 1 {
-				tp.rollout("calm", "a", 2, 2)
+				tp.rollout("idle", "a", 2, 2)
 			}
 		}}, []string{"status writes under v1.9.2"}},
 	} {
@@ -218,8 +218,8 @@ func TestUnpredictedChangeBreaksClaim(t *testing.T) {
 
 // scalingDownSet records the first Rollout's old ReplicaSet within its scale-down delay.
 func (tp *syntheticRecording) scalingDownSet(size int) {
-	tp.object(recording.Modified, setResource, "calm-o", fmt.Sprintf(
-		`{"metadata":{"name":"calm-o","namespace":"n","generation":1,"annotations":{%q:"2030-01-01T00:00:00Z"},"ownerReferences":[{"kind":"Rollout","name":"calm","controller":true}]},"spec":{"replicas":%d}}`,
+	tp.object(recording.Modified, setResource, "idle-o", fmt.Sprintf(
+		`{"metadata":{"name":"idle-o","namespace":"n","generation":1,"annotations":{%q:"2030-01-01T00:00:00Z"},"ownerReferences":[{"kind":"Rollout","name":"idle","controller":true}]},"spec":{"replicas":%d}}`,
 		deadlineAnnotation, size))
 }
 
@@ -230,7 +230,7 @@ func TestScaleUpCheckCountsPodsByStrategy(t *testing.T) {
 		tp.object(recording.Added, podResource, "calm-a-z",
 			`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"calm-a","controller":true}]}}`)
 	}
-	grows := func(tp *syntheticRecording) { tp.scalingDownSet(2); tp.pod(recording.Added, "calm", "o") }
+	grows := func(tp *syntheticRecording) { tp.scalingDownSet(2); tp.pod(recording.Added, "idle", "o") }
 	for name, c := range map[string]struct {
 		events events
 		want   judge.Status
@@ -242,7 +242,7 @@ func TestScaleUpCheckCountsPodsByStrategy(t *testing.T) {
 		"canary, the stable one alone": {events{strategy: "canary", update: delayed}, judge.StatusHeld},
 		"canary, the old one too":      {events{strategy: "canary", update: delayed, scale: grows}, judge.StatusBroken},
 		"two pods for one replica":     {events{scale: another}, judge.StatusBroken},
-		"in the middle of an update, any of": {events{strategy: "blueGreen", update: func(tp *syntheticRecording) { tp.updating("calm") },
+		"in the middle of an update, any of": {events{strategy: "blueGreen", update: func(tp *syntheticRecording) { tp.updating("idle") },
 			scale: another}, judge.StatusHeld},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -258,10 +258,10 @@ func TestScaleUpCheckCountsPodsByStrategy(t *testing.T) {
 
 func TestTheClaimNamesTheRolloutAndItsManifest(t *testing.T) {
 	t.Parallel()
-	v := verdict(t, events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "calm", "a") }})
+	v := verdict(t, events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "idle", "a") }})
 	for _, c := range v.Claims {
 		if c.ID == "fleet under v1.9.2" && (c.Detail == nil || len(c.Detail.Rows) != 2 ||
-			!strings.Contains(c.Why, "n/calm (a.yaml:1) was predicted to be untouched: 1 pod ended")) {
+			!strings.Contains(c.Why, "n/idle (a.yaml:1) was predicted to be untouched: 1 pod deleted")) {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -274,7 +274,7 @@ func TestWatchGapMakesClaimInconclusive(t *testing.T) {
 			ToNS: int64(tp.now), Reason: "cut"}})
 	}
 	v := verdict(t, events{watch: gap})
-	if got := notHeld(v); v.Outcome != judge.OutcomeInconclusive || got["n/calm"] != judge.Inconclusive {
+	if got := notHeld(v); v.Outcome != judge.OutcomeInconclusive || got["n/idle"] != judge.Inconclusive {
 		t.Errorf("%s, %v", v.Outcome, got)
 	}
 }
@@ -282,10 +282,10 @@ func TestWatchGapMakesClaimInconclusive(t *testing.T) {
 func TestUnsettledRolloutIsInconclusive(t *testing.T) {
 	t.Parallel()
 	v := verdict(t, events{update: func(tp *syntheticRecording) {
-		tp.object(recording.Modified, rolloutResource, "calm",
-			`{"metadata":{"name":"calm","namespace":"n","generation":1},"status":{"phase":"Degraded"}}`)
+		tp.object(recording.Modified, rolloutResource, "idle",
+			`{"metadata":{"name":"idle","namespace":"n","generation":1},"status":{"phase":"Degraded"}}`)
 	}})
-	if got := notHeld(v); got["calm"] != judge.Inconclusive {
+	if got := notHeld(v); got[stepIdle] != judge.Inconclusive {
 		t.Errorf("%s, %v", v.Outcome, got)
 	}
 }

@@ -64,18 +64,19 @@ func (k *predictor) restrictToLive(out judge.Prediction) judge.Prediction {
 		if slices.Contains(evaluated, c.ID) {
 			return false
 		}
-		not = append(not, c.ID)
+		not = append(not, c.Title)
 		return true
 	})
 	out.Guards = slices.DeleteFunc(out.Guards, func(g judge.Guard) bool {
 		if g.ID == guardDisruptedByUpgrade {
 			return false
 		}
-		not = append(not, "guard "+g.ID)
+		not = append(not, g.Title)
 		return true
 	})
-	out.Notes = append(out.Notes, "not asked: "+strings.Join(not, ", ")+
-		" (nobody tries manifests, and nothing is changed but the controller)",
-		"not known: whether somebody edited a ReplicaSet, or an older one has the same template; such a Rollout is redeployed or reverted")
+	out.Notes = append(out.Notes, "skipped checks: "+strings.Join(not, ", ")+
+		" (Reckon only watches this cluster and does not apply or change anything)",
+		"The prediction does not cover edited ReplicaSets, or older ReplicaSets with the same pod template. "+
+			"A Rollout that has one may be redeployed.")
 	return out
 }

@@ -115,7 +115,7 @@ func predictDocs(t *testing.T, docs ...string) judge.Prediction {
 func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 	t.Parallel()
 	const preferred = "antiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: {weight: 1}}"
-	unchanged, redone := manifestText("calm", "", ""), manifestText("redone", preferred, "")
+	unchanged, redone := manifestText("idle", "", ""), manifestText("redone", preferred, "")
 	lost, invalid := manifestText("lost", "stableService: gone", ""), manifestText("invalid", preferred, "replicas: three,")
 	pod := func(name string) string { return "{apiVersion: v1, kind: Pod, metadata: {name: " + name + "}}" }
 	for name, c := range map[string]struct {
@@ -125,26 +125,26 @@ func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 		claims []string // the prediction for each Rollout, in order
 	}{
 		"one of each": {
-			[]string{unchanged, lost, invalid, redone, "- 1"}, "touched by v1.9.2: 1 of 4 Rollouts, drill/redone (redeployed)",
+			[]string{unchanged, lost, invalid, redone, "- 1"}, "affected by v1.9.2: 1 of 4 Rollouts, drill/redone (redeployed)",
 			[]string{
-				"Touched by v1.9.2: 1 of 4 Rollouts (1 untouched, 1 redeployed, 2 not tested)", "drill/redone: preferred anti-affinity",
-				"What to do", "redeployed: before, release it with the rule in the template's own podAntiAffinity",
+				"Affected by v1.9.2: 1 of 4 Rollouts (1 untouched, 1 redeployed, 2 not tested)", "drill/redone: preferred anti-affinity",
+				"What to do", "redeployed: first replace the strategy's antiAffinity with podAntiAffinity in the pod template",
 				"Not tested: 2 of 4 Rollouts", "drill/lost: it refers to Service drill/gone",
 				"drill/invalid: it is not valid: spec.replicas is a string",
-				"Not part of the run", "f.yaml:9: is no object",
+				"Documents that were not loaded", "f.yaml:9: is no object",
 			},
-			[]string{"drill/redone redeployed", "drill/lost not tested", "drill/invalid not tested", "drill/calm untouched"},
+			[]string{"drill/redone redeployed", "drill/lost not tested", "drill/invalid not tested", "drill/idle untouched"},
 		},
 		"nothing tested": {
-			[]string{lost}, "no Rollout can be tested: claims and guards say nothing of this fleet",
-			[]string{"Touched by v1.9.2: not known", "Not tested: 1 of 1 Rollouts", "drill/lost: it refers to Service drill/gone"},
+			[]string{lost}, "none of the Rollouts can be tested, so this result does not show whether the upgrade is safe",
+			[]string{"Affected by v1.9.2: unknown", "Not tested: 1 of 1 Rollouts", "drill/lost: it refers to Service drill/gone"},
 			[]string{"drill/lost not tested"},
 		},
 		"nothing touched": {
-			[]string{unchanged, pod("a"), pod("b"), pod("c")}, "touched by v1.9.2: 0 of 1 Rollouts",
-			[]string{"Touched by v1.9.2: 0 of 1 Rollouts (1 untouched)", "Not part of the run",
+			[]string{unchanged, pod("a"), pod("b"), pod("c")}, "affected by v1.9.2: 0 of 1 Rollouts",
+			[]string{"Affected by v1.9.2: 0 of 1 Rollouts (1 untouched)", "Documents that were not loaded",
 				"f.yaml:3: Pod a (v1): skipped, because Reckon does not load this kind (and 2 more Pod)"},
-			[]string{"drill/calm untouched"},
+			[]string{"drill/idle untouched"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

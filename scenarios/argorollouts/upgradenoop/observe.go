@@ -244,7 +244,7 @@ func (s observation) matches(e rollouts.UpgradeEffect) bool {
 	return false
 }
 
-// String lists what happened, such as "1 new ReplicaSet, 4 pods made, 4 pods ended, revision → 3".
+// String lists what happened, such as "1 new ReplicaSet, 4 pods created, 4 pods deleted, revision → 3".
 func (s observation) String() string {
 	var out []string
 	count := func(n int, one, many string) {
@@ -257,8 +257,8 @@ func (s observation) String() string {
 	}
 	count(s.newSets, "new ReplicaSet", "new ReplicaSets")
 	count(s.changedSets, "ReplicaSet rewritten", "ReplicaSets rewritten")
-	count(s.podsCreated, "pod made", "pods made")
-	count(s.podsDeleted, "pod ended", "pods ended")
+	count(s.podsCreated, "pod created", "pods created")
+	count(s.podsDeleted, "pod deleted", "pods deleted")
 	count(s.runs, "analysis run", "analysis runs")
 	for _, name := range invariantSeries {
 		if name == seriesStable || len(s.changes[name]) == 0 {

@@ -19,8 +19,8 @@ import (
 const (
 	guardDisruptedByUpgrade = "disturbed"
 	guardLostFields         = "lost-fields"
-	disturbedDescription    = "Rollouts that lose a pod, or whose traffic moves, by the change of the controller alone"
-	lostFieldsDescription   = "fields of stored Rollouts that the other version's CRDs take away"
+	disturbedDescription    = "number of Rollouts that lose a pod, shift traffic or become Degraded only because the controller version changed"
+	lostFieldsDescription   = "number of fields that the new version's CRDs remove from stored Rollouts"
 )
 
 // maxIdleWrites is how often an unaffected Rollout may be written while it is watched. It allows
@@ -49,8 +49,8 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		Model: "rollouts " + string(k.from) + " and " + string(k.to), Claims: k.claims(), Guards: k.guards(in.Guards),
 		SeriesDefinitions: definitions(), ComputeExtraSeries: k.computed, Tables: k.tables(), TablesFirst: true, Notes: k.notes(),
 		Chart: judge.Chart{Window: k.window(k.upgrades[0]), Panels: []judge.Panel{{
-			Title: "Rollouts disturbed by the change of the version", Unit: "Rollouts",
-			Lines: []judge.Line{{Series: seriesDisturbed, Label: "disturbed"}},
+			Title: "Rollouts disrupted by the controller change", Unit: "Rollouts",
+			Lines: []judge.Line{{Series: seriesDisturbed, Label: "disrupted"}},
 		}}},
 	}
 	if p.OnLiveCluster {
@@ -124,9 +124,9 @@ func groupOf(version string) rollouts.ReleaseGroup {
 // be tested.
 func (k *predictor) notes() []string {
 	if k.tested() == 0 {
-		out := []string{"no Rollout can be tested: claims and guards say nothing of this fleet"}
+		out := []string{"none of the Rollouts can be tested, so this result does not show whether the upgrade is safe"}
 		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return !c.Rejected }) {
-			out = append(out, "`reckon check PATH --from OLD --to NEW` asks the model about Rollouts without what they refer to")
+			out = append(out, "to predict the upgrade without the objects that the Rollouts reference, use `reckon check PATH --from OLD --to NEW`")
 		}
 		return out
 	}
@@ -136,7 +136,7 @@ func (k *predictor) notes() []string {
 		for _, c := range k.affected(i) {
 			names = append(names, fmt.Sprintf("%s (%s)", c.Key(), c.effects[i].Effect))
 		}
-		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d Rollouts, %s", l.step("touched by"),
+		out = append(out, strings.TrimSuffix(fmt.Sprintf("%s: %d of %d Rollouts, %s", l.step("affected by"),
 			len(names), len(k.predictions), bulkapply.FormatNameList(names)), ", "))
 	}
 	if n := len(k.untested()); n > 0 {
@@ -149,14 +149,15 @@ func (k *predictor) notes() []string {
 		}
 	}
 	if len(promoted) > 0 {
-		out = append(out, "promoted in spite of paused=true, as nothing stops their updates without end, or an analysis or a long pause comes before: "+
+		out = append(out, "these Rollouts were promoted despite paused=true, because they have no indefinite pause, "+
+			"or an analysis or a long pause comes first: "+
 			bulkapply.FormatNameList(promoted))
 	}
 	if n := len(k.Inventory.UnknownDocuments); n > 0 {
-		out = append(out, fmt.Sprintf("%d documents are of kinds that are not loaded, the first is %s", n, k.Inventory.UnknownDocuments[0]))
+		out = append(out, fmt.Sprintf("%d documents were ignored because Reckon does not load their kind; the first is %s", n, k.Inventory.UnknownDocuments[0]))
 	}
 	if k.Inventory.SkippedCount > 0 {
-		out = append(out, fmt.Sprintf("%d objects were left out, as simulated pods do without them", k.Inventory.SkippedCount))
+		out = append(out, fmt.Sprintf("%d objects were not loaded, because simulated pods do not need them", k.Inventory.SkippedCount))
 	}
 	return out
 }
@@ -188,32 +189,32 @@ func (k *predictor) affected(upgradeIndex int) []rolloutPrediction {
 func (k *predictor) claims() []judge.Claim {
 	out := []judge.Claim{
 		claim("loaded", "Manifests loaded",
-			"every document of the fleet was read, and taken by the API server", k.Inventory.loadedCheck(),
-			"formula: the list of problems is empty"),
+			"every manifest is readable and accepted by the API server", k.Inventory.loadedCheck(),
+			"formula: no manifest is unreadable or rejected"),
 		claim("calm", "Rollouts idle before the change",
-			"the fleet lies still under the first version", idleCheck{k},
-			"formula: every Rollout is Healthy, or Paused where it is to be, before the version is changed"),
+			"all Rollouts are idle under the old controller", idleCheck{k},
+			"formula: every Rollout is Healthy, or Paused as intended, before the controller is replaced"),
 	}
 	for i, l := range k.upgrades {
 		tag := " (" + scenario.ModelVersion(l.to) + ")"
 		program := "cmd/rollouts-controller/main.go" + tag
 		out = append(out,
 			claim(l.step("accepted by"), l.step("Manifests accepted by the CRDs of"),
-				"the version's CRDs accept every manifest", crdAcceptanceCheck{k, l},
+				"the new version's CRDs accept every manifest", crdAcceptanceCheck{k, l},
 				"manifests/crds/rollout-crd.yaml"+tag),
 			claim(l.step("starts"), l.step("Startup of controller"),
-				"the version starts", judge.StepSucceededCheck{Step: l.step(stepStart)}, program),
+				"the new controller starts", judge.StepSucceededCheck{Step: l.step(stepStart)}, program),
 			claim(l.step("lives"), l.step("No crash of controller"),
-				"the version runs until it has been watched", judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
+				"the new controller keeps running while the Rollouts are observed", judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
 			claim(l.step("fleet under"), l.step("Rollouts affected by"),
-				"no Rollout is touched but those that the model names", summaryCheck{effectCheck{k, k.predictions, i}},
+				"the new controller changes only the Rollouts that are predicted to change", summaryCheck{effectCheck{k, k.predictions, i}},
 				k.basis(k.predictions, i)...),
 		)
 		out = append(out, k.memberClaims(i, l)...)
 		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.effects[i].Effect == rollouts.EffectUntouched }) {
 			out = append(out, claim(l.step("status writes under"), l.step("Status writes per Rollout under"),
-				fmt.Sprintf("a Rollout that is not touched is written %d times at most", maxIdleWrites), writeCountCheck{k, i},
-				"formula: one write for each pass that finds a difference"))
+				fmt.Sprintf("the controller updates the status of an unaffected Rollout at most %d times", maxIdleWrites), writeCountCheck{k, i},
+				"formula: one status update for each reconcile that finds a difference"))
 		}
 	}
 	return append(out, k.probeClaims()...)
@@ -244,7 +245,7 @@ func (k *predictor) memberClaims(i int, l upgrade) []judge.Claim {
 	}
 	var out []judge.Claim
 	for _, name := range names {
-		sentence := "what the change to " + l.to + " does to it"
+		sentence := "the change to " + l.to + " has the predicted effect"
 		if c := of[name][0]; len(of[name]) == 1 {
 			sentence = cmp.Or(c.UntestableReason, c.effects[i].Reason, sentence)
 		}

@@ -26,7 +26,7 @@ func (k probeCheck) Series() []string         { return k.seriesNames }
 func (k probeCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(runner.StepWindow(k.step))
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", k.step), nil
+		return judge.Inconclusivef("the run ended before step %q finished", k.step), nil
 	}
 	r, t := newRecordingIndex(set), &tally{}
 	if gap := describeLossyGap(set, in); gap != "" {
@@ -37,7 +37,7 @@ func (k probeCheck) Eval(set *series.Set) (judge.Finding, error) {
 		observed, ok := k.holds(c, r, in)
 		switch {
 		case c.isUntestable() || !known:
-			t.unclear = append(t.unclear, c.Key()+" could not be asked")
+			t.unclear = append(t.unclear, c.Key()+" could not be tested")
 		case ok:
 			t.held++
 		default:
@@ -55,24 +55,24 @@ func (k *predictor) probeClaims() []judge.Claim {
 			restarted++
 		}
 		if m.final.IsSpecRejected() {
-			degraded, except = degraded+1, ", but the degraded"
+			degraded, except = degraded+1, ", except Degraded Rollouts"
 		}
 	}
 	untouched, all := k.tested()-restarted, effectCheck{}.Series()
 	reapply := probeCheck{k, stepReapply, fmt.Sprintf("%d untouched, %d restarted", untouched, restarted),
 		judge.IntsToValues(untouched, restarted), all, rolloutPrediction.wasReapplied}
-	scale := probeCheck{k, stepScale, "1 pod more each" + except, judge.IntsToValues(degraded), all, rolloutPrediction.wasScaledUp}
+	scale := probeCheck{k, stepScale, "1 more pod each" + except, judge.IntsToValues(degraded), all, rolloutPrediction.wasScaledUp}
 	promote := probeCheck{k, stepPromote, "all Healthy" + except, judge.IntsToValues(degraded),
 		[]string{seriesPhase, seriesHash, seriesStable}, rolloutPrediction.wasPromoted}
 	last := groupOf(k.upgrades[len(k.upgrades)-1].to)
 	unchanged := runner.AppendSourceRefs(nil, last.NoEffectSourceRefs()...)
 	return []judge.Claim{
 		claim("apply again", "Reapplying manifests afterwards",
-			"applying every manifest again makes no revision", reapply, unchanged...),
+			"reapplying the manifests under the new controller creates no new revision", reapply, unchanged...),
 		claim("scale", "Scaling afterwards",
-			"one replica more is one pod more, and no revision", scale, unchanged...),
+			"adding a replica under the new controller creates one pod and no new revision", scale, unchanged...),
 		claim("promote", "Promotion afterwards",
-			"every Rollout can be promoted", promote, last.Basis(rollouts.RuleShouldFullPromote).String()),
+			"the new controller can promote every Rollout", promote, last.Basis(rollouts.RuleShouldFullPromote).String()),
 	}
 }
 
@@ -115,7 +115,7 @@ func (m rolloutPrediction) wasPromoted(r *recordingIndex, in series.Interval) (o
 		return p.Value.Text
 	}
 	if m.final.IsSpecRejected() {
-		return "ended " + at(seriesPhase), at(seriesPhase) == rollouts.PhaseDegraded
+		return "final phase is " + at(seriesPhase), at(seriesPhase) == rollouts.PhaseDegraded
 	}
-	return "ended " + at(seriesPhase), m.isSpecPaused() || at(seriesPhase) == "Healthy" && at(seriesHash) == at(seriesStable)
+	return "final phase is " + at(seriesPhase), m.isSpecPaused() || at(seriesPhase) == "Healthy" && at(seriesHash) == at(seriesStable)
 }

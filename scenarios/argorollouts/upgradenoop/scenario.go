@@ -15,13 +15,13 @@ import (
 
 // Params holds the parameters of upgrade-noop.
 type Params struct {
-	FromVersion      string            `json:"from" doc:"version that the fleet lives under: a release, or directory@release"`
-	ToVersion        string            `json:"to" doc:"version that takes its place"`
-	RevertAfterwards bool              `json:"back" doc:"put the first version back in its place afterwards"`
-	ManifestPath     string            `json:"fleet" doc:"manifests of your own: a directory, a file, or - for standard input; empty: a generated fleet"`
-	KeepPaused       bool              `json:"paused" doc:"with fleet: Rollouts that come to a pause without end stay there; otherwise all are promoted"`
-	IdlePeriod       scenario.Duration `json:"calm" doc:"how long nothing may have changed before the version is"`
-	WatchDuration    scenario.Duration `json:"watch" min:"1s" doc:"how long the fleet is watched after each change of the version"`
+	FromVersion      string            `json:"from" doc:"initial Argo Rollouts version: a release, or DIRECTORY@RELEASE"`
+	ToVersion        string            `json:"to" doc:"Argo Rollouts version that replaces it"`
+	RevertAfterwards bool              `json:"back" doc:"switch back to the initial version afterwards"`
+	ManifestPath     string            `json:"fleet" doc:"your manifests: a directory, a file, or - for standard input; empty uses sample Rollouts"`
+	KeepPaused       bool              `json:"paused" doc:"leave your Rollouts at an indefinite pause, instead of promoting them before the upgrade"`
+	IdlePeriod       scenario.Duration `json:"calm" doc:"how long the Rollouts must be idle before the controller is replaced"`
+	WatchDuration    scenario.Duration `json:"watch" min:"1s" doc:"how long to observe the Rollouts after each version change"`
 	// Inventory holds what was read from the manifests when the run was planned.
 	Inventory *Inventory `json:"inventory,omitempty" derived:"yes"`
 	// OnLiveCluster is set if the Rollouts already existed on a user's cluster.
@@ -31,7 +31,7 @@ type Params struct {
 // Scenario defines upgrade-noop, which checks whether upgrading the controller changes idle Rollouts.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "upgrade-noop",
-	Summary: "replace the controller by another version while nothing else changes: which Rollouts does that touch?",
+	Summary: "upgrade the Argo Rollouts controller while all Rollouts are idle: which ones get redeployed or restarted?",
 
 	Guards:      map[string]string{guardDisruptedByUpgrade: disturbedDescription, guardLostFields: lostFieldsDescription},
 	Clusterwide: true,
@@ -86,7 +86,7 @@ func (p *Params) validate(map[string]string) error {
 		return err
 	}
 	if p.KeepPaused && p.ManifestPath == "" {
-		return scenario.NewFieldError("paused", "means nothing to a generated fleet, which has both")
+		return scenario.NewFieldError("paused", "applies only to your own manifests; set fleet=PATH or remove it")
 	}
 	return nil
 }

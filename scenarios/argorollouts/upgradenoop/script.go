@@ -179,7 +179,7 @@ func (s *upgradeScript) promote(ctx context.Context) error {
 		v, _ := s.states.of(s.st.Recorder, m.Key())
 		return !m.isSpecPaused() && !v.HasCondition("InvalidSpec", "True")
 	}
-	err := s.await(ctx, "every Rollout promoted", s.filterMembers(awake),
+	err := s.await(ctx, "waiting for all Rollouts to be promoted", s.filterMembers(awake),
 		func(_ InventoryEntry, v *series.ObjectView) bool { return isHealthy(v) }, s.newPromoter(ctx))
 	if err != nil {
 		return err

@@ -43,11 +43,11 @@ func TestALongScaleDownDelayIsNotWaitedFor(t *testing.T) {
 		body string
 		want bool
 	}{
-		"ends within the wait":  {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T11:59:59Z"}},"spec":{"replicas":6}}`, true},
-		"ends after it":         {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T12:09:00Z"}},"spec":{"replicas":6}}`, false},
-		"has ended":             {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T11:00:00Z"}},"spec":{"replicas":0}}`, false},
-		"stays":                 {`{"spec":{"replicas":6}}`, false},
-		"nobody knows how long": {`{"metadata":{"annotations":{"scale-down-deadline":"soon"}},"spec":{"replicas":6}}`, true},
+		"ends within the wait": {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T11:59:59Z"}},"spec":{"replicas":6}}`, true},
+		"ends after it":        {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T12:09:00Z"}},"spec":{"replicas":6}}`, false},
+		"has ended":            {`{"metadata":{"annotations":{"scale-down-deadline":"2030-01-01T11:00:00Z"}},"spec":{"replicas":0}}`, false},
+		"stays":                {`{"spec":{"replicas":6}}`, false},
+		"invalid deadline":     {`{"metadata":{"annotations":{"scale-down-deadline":"soon"}},"spec":{"replicas":6}}`, true},
 	} {
 		if got := scalesDownBefore(view(t, c.body), end); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)

@@ -16,19 +16,19 @@ func (k *predictor) tables() []judge.Table {
 	for i, l := range k.upgrades {
 		out = append(out, k.affectedTables(i, l)...)
 	}
-	again := judge.Table{Title: "Begin again when their manifest is applied under the last version",
-		Head: []string{"rollout", "place", "why"}}
+	again := judge.Table{Title: "Rollouts that restart their canary steps when their manifest is reapplied afterwards",
+		Head: []string{"rollout", "source", "reason"}}
 	for _, c := range k.predictions {
 		if !c.isUntestable() && c.onReapply.Effect != rollouts.EffectUntouched {
 			again.Rows = append(again.Rows, []string{c.Key(), c.Location, c.onReapply.Reason})
 		}
 	}
 	not := judge.Table{Title: fmt.Sprintf("Not tested: %d of %d Rollouts", len(k.untested()), len(k.predictions)),
-		Head: []string{"rollout", "place", "why"}}
+		Head: []string{"rollout", "source", "reason"}}
 	for _, c := range k.untested() {
 		not.Rows = append(not.Rows, []string{c.Key(), c.Location, c.UntestableReason})
 	}
-	unread := judge.Table{Title: "Not part of the run", Head: []string{"place", "what"}, Rows: k.unloadedRows()}
+	unread := judge.Table{Title: "Documents that were not loaded", Head: []string{"source", "problem"}, Rows: k.unloadedRows()}
 	for _, t := range []judge.Table{again, not, unread} {
 		if len(t.Rows) > 0 {
 			out = append(out, t)
@@ -62,12 +62,12 @@ func (k *predictor) unloadedRows() [][]string {
 
 // affectedTables lists the Rollouts that one upgrade affects, and advice for each cause.
 func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
-	touched := judge.Table{Title: fmt.Sprintf("Touched %s: %d of %d Rollouts (%s)", l.step("by"), len(k.affected(i)),
+	touched := judge.Table{Title: fmt.Sprintf("Affected %s: %d of %d Rollouts (%s)", l.step("by"), len(k.affected(i)),
 		len(k.predictions), formatCounts(countPredictions(k.predictions, i)))}
 	if k.tested() == 0 {
-		touched.Title = fmt.Sprintf("Touched %s: not known, as no Rollout can be tested", l.step("by"))
+		touched.Title = fmt.Sprintf("Affected %s: unknown, because no Rollout can be tested", l.step("by"))
 	}
-	causes := judge.Table{Title: "What to do", Head: []string{"becomes", "why", "to avoid or schedule it"}}
+	causes := judge.Table{Title: "What to do", Head: []string{"effect", "reason", "what to do"}}
 	for _, c := range k.affected(i) {
 		cause := []string{string(c.effects[i].Effect), c.effects[i].Reason, c.advice(i)}
 		touched.Rows = append(touched.Rows,
@@ -79,33 +79,33 @@ func (k *predictor) affectedTables(i int, l upgrade) []judge.Table {
 	if len(touched.Rows) == 0 {
 		return []judge.Table{touched}
 	}
-	touched.Head = []string{"rollout", "place", "becomes", "strategy", "state", "features"}
+	touched.Head = []string{"rollout", "source", "effect", "strategy", "state", "features"}
 	return []judge.Table{touched, causes}
 }
 
 // advice returns how a team can avoid or schedule the upgrade's effect on its Rollout, or "" if
 // there is no effect. A redeployment behaves like any other update.
 func (c rolloutPrediction) advice(upgradeIndex int) string {
-	const schedule = "change the version when an update of it suits: it goes through its steps, pauses and analyses"
+	const schedule = "change the controller at a time when this Rollout can go through its steps, pauses and analyses"
 	if c.isUntestable() {
 		return ""
 	}
 	switch effect := c.effects[upgradeIndex].Effect; {
 	case effect == rollouts.EffectRedeployed && c.ReplicaSetTemplateEdited:
-		return "release it anew before, with the edit in the Rollout's template and not in its ReplicaSet's; or " + schedule
+		return "first move the edit from the ReplicaSet into the Rollout's pod template and deploy that; or " + schedule
 	case effect == rollouts.EffectRedeployed:
-		return "before, release it with the rule in the template's own podAntiAffinity, in place of the strategy's antiAffinity; or " +
+		return "first replace the strategy's antiAffinity with podAntiAffinity in the pod template and deploy that; or " +
 			schedule
 	case effect == rollouts.EffectOldReplicaSetReused && c.HasDuplicateReplicaSet && upgradeIndex == 0:
-		return "before, delete the older ReplicaSet with the same template; or " + schedule
+		return "first delete the older ReplicaSet that has the same pod template; or " + schedule
 	case effect == rollouts.EffectOldReplicaSetReused:
 		return schedule
 	case effect == rollouts.EffectStepsRestarted:
-		return "before, promote or abort its update; or let it go through its steps again"
+		return "first promote or abort the update, or accept that it repeats its steps"
 	case effect == rollouts.EffectSpecInvalid:
-		return "before, name the VirtualService as name.namespace: else the Rollout is neither updated nor scaled any more"
+		return "first reference the VirtualService as name.namespace; otherwise the controller stops updating and scaling the Rollout"
 	case effect == rollouts.EffectTemplateRewritten, effect == rollouts.EffectSpecValidAgain:
-		return "nothing: no pod is made or ended"
+		return "no action needed: no pod is created or deleted"
 	}
 	return ""
 }

@@ -117,7 +117,7 @@ func (s *upgradeScript) waitUntilIdle(ctx context.Context) error {
 			return err
 		}
 	}
-	return fmt.Errorf("the fleet at rest: %w within %s", driver.ErrNotReached, s.limit())
+	return fmt.Errorf("waiting for all Rollouts to be idle: %w within %s", driver.ErrNotReached, s.limit())
 }
 
 // isIdle reports whether every Rollout has settled and no ReplicaSet is due to scale down before

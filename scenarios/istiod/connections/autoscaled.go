@@ -24,10 +24,10 @@ import (
 // AutoscaledParams are the parameters of istiod-autoscaled.
 type AutoscaledParams struct {
 	MeshParams
-	MaxReplicas                int               `json:"maxReplicas" min:"2" max:"40" doc:"most replicas of the autoscaler; the least are those at the begin"`
-	StormLoadPercent           int               `json:"storm" min:"100" max:"1000" doc:"what each replica would use during the storm, in percent of the autoscaler's target; the drill writes it, as pushes of a small fleet use next to nothing"`
-	StormDuration              scenario.Duration `json:"stormFor" doc:"how long the storm lasts"`
-	StabilizationWindowSeconds int               `json:"stabilizationWindowSeconds" min:"-1" max:"3600" unset:"-1" doc:"behavior.scaleDown.stabilizationWindowSeconds; -1 leaves behavior unset, which is 300"`
+	MaxReplicas                int               `json:"maxReplicas" min:"2" max:"40" doc:"maxReplicas of the HPA; its minReplicas is the replicas parameter"`
+	StormLoadPercent           int               `json:"storm" min:"100" max:"1000" doc:"simulated load per replica during the push storm, in percent of the HPA's target"`
+	StormDuration              scenario.Duration `json:"stormFor" doc:"duration of the push storm"`
+	StabilizationWindowSeconds int               `json:"stabilizationWindowSeconds" min:"-1" max:"3600" unset:"-1" doc:"the HPA's scale-down stabilization window; -1 leaves it unset (300 s)"`
 }
 
 // Steps specific to istiod-autoscaled.
@@ -41,7 +41,7 @@ const (
 // and then remove them again.
 var AutoscaledScenario = scenario.Definition[*AutoscaledParams]{
 	Name:    "istiod-autoscaled",
-	Summary: "a push storm scales istiod out and in again: which of the new replicas ever carry a connection?",
+	Summary: "an HPA scales istiod out and in during a push storm: do the added replicas get any connections?",
 
 	Guards:               GuardDescriptions(),
 	Defaults:             defaultAutoscaledParams,
@@ -71,12 +71,12 @@ func defaultAutoscaledParams() *AutoscaledParams {
 
 func (p *AutoscaledParams) validate(map[string]string) error {
 	if p.MaxReplicas <= p.Replicas {
-		return scenario.NewFieldError("maxReplicas", "%d are no more than the %d there are at the begin", p.MaxReplicas, p.Replicas)
+		return scenario.NewFieldError("maxReplicas", "got %d, expected more than replicas (%d)", p.MaxReplicas, p.Replicas)
 	}
 	if up := p.scaleUpSizes(); len(up) < 2 {
-		return scenario.NewFieldError("storm", "%d %% make the autoscaler add nothing", p.StormLoadPercent)
+		return scenario.NewFieldError("storm", "a load of %d %% is too low for the HPA to add replicas; raise it", p.StormLoadPercent)
 	} else if lower := time.Duration(len(up)+1) * autoscaling.MaxSyncInterval; p.StormDuration.AsTimeDuration() < lower {
-		return scenario.NewFieldError("stormFor", "%s may be over before the autoscaler has answered, expected %s or more",
+		return scenario.NewFieldError("stormFor", "a storm of %s may end before the HPA reacts; use at least %s",
 			p.StormDuration, lower)
 	}
 	return p.MeshParams.validateMesh()
@@ -186,12 +186,12 @@ func (p *AutoscaledParams) autoscale(ctx context.Context, st *driver.Driver) err
 		}
 	}
 	if err := st.Client.Create(ctx, istiod); err != nil {
-		return fmt.Errorf("creating what is scaled: %w", err)
+		return fmt.Errorf("creating the istiod Deployment: %w", err)
 	}
 	if err := st.Client.Create(ctx, hpa); err != nil {
-		return fmt.Errorf("creating the autoscaler: %w", err)
+		return fmt.Errorf("creating the HPA: %w", err)
 	}
-	return st.WaitFor(ctx, fmt.Sprintf("an autoscaler that wants %d replicas", p.Replicas), autoscaling.ResourceHPAs,
+	return st.WaitFor(ctx, fmt.Sprintf("waiting for the HPA to settle at %d replicas", p.Replicas), autoscaling.ResourceHPAs,
 		autoscaling.DiscoveryTimeout, autoscaling.IsStableAt(p.Replicas))
 }
 
@@ -221,7 +221,7 @@ func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Driver, reading
 		case over && size == p.Replicas:
 			return nil
 		case past > limit:
-			return fmt.Errorf("%d replicas again: %w within %s, there are %d", p.Replicas, driver.ErrNotReached, limit, size)
+			return fmt.Errorf("waiting for istiod to scale back to %d replicas: %w within %s; it has %d", p.Replicas, driver.ErrNotReached, limit, size)
 		}
 		if err := st.Sleep(ctx, scalePollInterval); err != nil {
 			return err
@@ -241,7 +241,7 @@ func (p *AutoscaledParams) desiredReplicas(st *driver.Driver) int {
 }
 
 // metricsStubNote is a caveat shown in every istiod-autoscaled report.
-const metricsStubNote = "the metrics API is a stub: the drill writes what a storm uses; the autoscaler, istiod and its connections are real"
+const metricsStubNote = "Reckon simulates the load through a stub metrics API; the HPA, istiod and its connections are real"
 
 // seriesDesired is the series of the HPA's desired replica count.
 const seriesDesired = "replicas wanted"
@@ -264,7 +264,7 @@ func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Predictio
 	out.Claims = append(steady,
 		judge.Claim{
 			ID: "sizes", Title: "Replica counts", Unit: "replicas",
-			Sentence: "the autoscaler gives istiod exactly these sizes, in this order",
+			Sentence: "the HPA scales istiod to exactly these replica counts, in this order",
 			Basis:    a.SourceRefs(hpa.RuleTolerance, hpa.RuleStabilizationWindow),
 			Check: judge.SequenceCheck{SeriesName: seriesDesired,
 				ExpectedValues: judge.IntsToValues(append(p.scaleUpSizes(), p.Replicas)...), Window: storm},
@@ -272,7 +272,7 @@ func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Predictio
 		a.ScalingActiveClaim(storm),
 		judge.Claim{
 			ID: "unused", Title: "Added replicas that stayed unused", Unit: "replicas",
-			Sentence: "replicas that came and went without ever having a connection",
+			Sentence: "the number of added replicas that never get a connection is within the predicted range",
 			Basis:    basis(connmodel.RuleSteadyReconnectRate, connmodel.RuleScaleOut),
 			Check:    unusedReplicasCheck{fleet: p.MeshParams, nominal: p.unusedProbabilities()},
 		},
@@ -283,7 +283,7 @@ func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Predictio
 	out.Notes = append(out.Notes, metricsStubNote)
 	out.SeriesDefinitions = slices.Concat(out.SeriesDefinitions, autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
 		[]series.Definition{{
-			Name: seriesDesired, Description: "spec.replicas as the autoscaler writes it",
+			Name: seriesDesired, Description: "istiod replicas desired by the HPA",
 			Object: &series.FromObject{Resource: deployments, Value: func(v *series.ObjectView) (series.Value, bool) {
 				if v.Spec.Replicas == nil {
 					return series.Value{}, false
@@ -291,10 +291,10 @@ func (p *AutoscaledParams) predict(in scenario.PredictionInput) (judge.Predictio
 				return series.Number(float64(*v.Spec.Replicas)), true
 			}},
 		}})
-	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0, judge.Panel{Title: "Size of istiod", Unit: "replicas", Lines: []judge.Line{
-		{Series: seriesDesired, Label: "wanted by the autoscaler"}, {Series: series.ReadyIstiodReplicasSeries, Label: "Ready"},
+	out.Chart.Panels = slices.Insert(out.Chart.Panels, 0, judge.Panel{Title: "istiod replicas", Unit: "replicas", Lines: []judge.Line{
+		{Series: seriesDesired, Label: "desired by the HPA"}, {Series: series.ReadyIstiodReplicasSeries, Label: "Ready"},
 	}})
-	out.Tables = []judge.Table{k.nominal.TimelineTable("the fleet after the storm")}
+	out.Tables = []judge.Table{k.nominal.TimelineTable("Connections after the push storm")}
 	return out, nil
 }
 
@@ -342,10 +342,10 @@ func noConnectionProbability(f MeshParams, there time.Duration, replicas int) fl
 func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(series.Window{FirstStep: StepPushStorm, LastStep: StepObserveAfterChange})
 	if !ok {
-		return judge.Inconclusivef("the script did not reach the end of %q", StepObserveAfterChange), nil
+		return judge.Inconclusivef("the run ended before step %q finished", StepObserveAfterChange), nil
 	}
 	if set.ConnectionHistory == nil {
-		return judge.Inconclusivef("no connection was recorded"), nil
+		return judge.Inconclusivef("the recording has no proxy connections"), nil
 	}
 	landed := map[string]int{}
 	for i := range set.ConnectionHistory.Connections {
@@ -364,13 +364,13 @@ func (u unusedReplicasCheck) Eval(set *series.Set) (judge.Finding, error) {
 		}
 	}
 	if len(chances) == 0 {
-		return judge.Inconclusivef("no replica came and went"), nil
+		return judge.Inconclusivef("the HPA did not add and then remove any replica"), nil
 	}
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(chances), Values: judge.IntsToValues(empty, len(chances), int(total)),
-		Observed: fmt.Sprintf("%d of %d, which had %d connections together", empty, len(chances), total)}
+		Observed: fmt.Sprintf("%d of %d unused; the added replicas got %d connections in total", empty, len(chances), total)}
 	if lower, upper := likelyRange(chances); empty < lower || empty > upper {
 		f.Status, f.Reason = judge.StatusBroken,
-			fmt.Sprintf("%d of %d never had a connection, and the model has %d to %d (in all but %.1f %% of its runs)",
+			fmt.Sprintf("%d of %d added replicas never got a connection; expected %d to %d (chance of a false alarm: %.1f %%)",
 				empty, len(chances), lower, upper, 100*significance)
 	}
 	return f, nil

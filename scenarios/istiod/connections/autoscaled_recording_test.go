@@ -33,7 +33,7 @@ func TestTamperedAutoscaledRecordingsBreakClaims(t *testing.T) {
 			}
 		}
 	}, "active")
-	enginetest.AssertTamperingBreaks(t, "nobody finds a new replica", autoscaledRecording, func(tp *enginetest.Recording) {
+	enginetest.AssertTamperingBreaks(t, "no proxy picks a new replica", autoscaledRecording, func(tp *enginetest.Recording) {
 		for i, f := range tp.Records {
 			if f.Connection != nil && f.Connection.Replica == "istiod-5" {
 				elsewhere := *f.Connection

@@ -42,11 +42,11 @@ func (c curveCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	in, ok := set.ResolveWindow(c.window)
 	if !ok {
-		return inconclusive(fmt.Errorf("the script did not reach the end of %q", c.window.LastStep)), nil
+		return inconclusive(fmt.Errorf("the run ended before step %q finished", c.window.LastStep)), nil
 	}
 	observed := c.replay.observed(s, in, c.scale)
 	if len(observed) == 0 {
-		return inconclusive(fmt.Errorf("%s has no value inside the window", c.series)), nil
+		return inconclusive(fmt.Errorf("the recording has no samples of %s in the checked period", c.series)), nil
 	}
 	return c.replay.compareWithRecheck(func(bands *connmodel.Bands) (judge.Finding, bool, error) { return c.compare(observed, bands) })
 }
@@ -58,11 +58,12 @@ func (c curveCheck) compare(observed []connmodel.Observation, bands *connmodel.B
 	}
 	at := c.replay.window.From + out.WorstObservation.At
 	f = judge.Finding{Status: judge.StatusHeld, SampleCount: len(observed), DecidedAt: &at, Observed: fmt.Sprintf(
-		"%.1f sd off the model throughout, %.1f at most", out.RMSDeviation, out.LargestDeviation)}
+		"%.1f standard deviations from the prediction on average, %.1f at most", out.RMSDeviation, out.LargestDeviation)}
 	f.Values, f.Unit = judge.RoundToDecimals(1, out.RMSDeviation, out.LargestDeviation), judge.UnitSeconds // the distance depends on timing
 	if !out.WithinTolerance {
 		f.Status, f.Reason = judge.StatusBroken,
-			fmt.Sprintf("%d readings are %.2f standard deviations off throughout, and %.2f at most: %s was %s where the model has %s (99.9 %% of %d runs of it are at most %.2f and %.2f off)",
+			fmt.Sprintf("%d samples differ from the prediction by %.2f standard deviations on average and %.2f at most: "+
+				"%s was %s, expected %s (99.9 %% of %d simulated runs stay within %.2f and %.2f)",
 				len(observed), out.RMSDeviation, out.LargestDeviation, c.series, c.format(out.WorstObservation.Value),
 				c.format(out.WorstBand.Mean),
 				bands.Runs, out.Tolerance.MaxRMSDeviation, out.Tolerance.MaxSingleDeviation)
@@ -113,9 +114,9 @@ func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.F
 	model := fmt.Sprintf("between %s and %s", q.format(lower-from), q.format(upper-from))
 	switch {
 	case math.IsInf(lower, 1):
-		model = "not by the end"
+		model = "a time after the end of the run"
 	case math.IsInf(upper, 1):
-		model = fmt.Sprintf("from %s on, and in %d of %d runs not by the end", q.format(lower-from), sample.RunsWithoutValue, bands.Runs)
+		model = fmt.Sprintf("%s or more (in %d of %d simulated runs, not before the run ends)", q.format(lower-from), sample.RunsWithoutValue, bands.Runs)
 	}
 	f = judge.Finding{Status: judge.StatusHeld, SampleCount: samples, Observed: cmp.Or(missing, q.format(value-from))}
 	if missing == "" {
@@ -124,9 +125,9 @@ func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.F
 	switch {
 	case missing != "" && sample.RunsWithoutValue > bands.Runs/rareOneIn: // some model runs have no value either
 	case missing != "":
-		f.Status, f.Reason, chance = judge.StatusBroken, "the model has it "+model, sample.RunsWithoutValue > 0
+		f.Status, f.Reason, chance = judge.StatusBroken, "this did not happen during the run; expected "+model, sample.RunsWithoutValue > 0
 	case !q.within(value, lower, upper):
-		f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf("%s, and the model with the same replicas has it %s", f.Observed, model)
+		f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf("observed %s; with the recorded replica start and stop times, the simulation predicts %s", f.Observed, model)
 		low, high := sample.ExtrapolatedRange()
 		chance = q.within(value, low, high)
 	}
@@ -197,10 +198,10 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	switch overdue := l.overdue(set); {
 	case n == 0 && overdue == 0:
-		return inconclusive(fmt.Errorf("no connection was old enough to end")), nil
+		return inconclusive(fmt.Errorf("no connection reached its maximum age during the run")), nil
 	case n == 0:
 		return judge.Finding{Status: judge.StatusBroken, Observed: "none ended", Reason: fmt.Sprintf(
-			"no connection ended for its age, and %d of them were older than %.1f s: was the age given to istiod?",
+			"no connection expired, although %d were older than %.1f s; check that istiod received --keepaliveMaxServerConnectionAge",
 			overdue, l.life.Longest().Seconds())}, nil
 	}
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: n, Observed: fmt.Sprintf("%.1f to %.1f s", lower.Seconds(), upper.Seconds())}
@@ -208,7 +209,8 @@ func (l lifetimeCheck) Eval(set *series.Set) (judge.Finding, error) {
 	if low, high := l.life.Shortest()-maxAdmissionDelay-maxObservationDelay, l.life.Longest()+maxObservationDelay; lower < low ||
 		upper > high {
 		f.Status, f.Reason = l.replay.mismatchStatus(false,
-			fmt.Sprintf("of %d connections that istiod ended, the shortest lived %.2f s and the longest %.2f s, expected %.1f to %.1f s (%s for the admission and %s until it is seen allowed for)",
+			fmt.Sprintf("the %d connections that istiod closed lasted %.2f to %.2f s; expected %.1f to %.1f s "+
+				"(tolerance: %s for admission, %s for observation)",
 				n, lower.Seconds(), upper.Seconds(), l.life.Shortest().Seconds(), l.life.Longest().Seconds(),
 				maxAdmissionDelay, maxObservationDelay))
 	}
@@ -286,7 +288,7 @@ func (b allConnectedCheck) Eval(set *series.Set) (judge.Finding, error) {
 		f.Values = judge.RoundToDecimals(0, n[1], n[0])
 		if n[1] < out.WorstBand.Mean && !out.WithinTolerance {
 			f.Status, f.Reason = judge.StatusBroken,
-				fmt.Sprintf("%.0f proxies are connected at the end, and the model has %.1f", n[1], out.WorstBand.Mean)
+				fmt.Sprintf("%.0f proxies are connected at the end of the run; expected about %.1f", n[1], out.WorstBand.Mean)
 		}
 		return f, out.WithinRandomVariation, err
 	})

@@ -47,10 +47,10 @@ func newClaimBuilder(f MeshParams, in scenario.PredictionInput, events []connmod
 // BasePrediction returns a prediction with the shared series, guards and chart. event names the
 // change to istiod. The caller adds the claims.
 func (k claimBuilder) BasePrediction(event string, limits map[string]float64) judge.Prediction {
-	notes := []string{fmt.Sprintf("What is predicted takes a replica to be Ready %s after its start. Claims are held not against that, "+
-		"but against the model played with the times that were recorded: those are the machine's.", AssumedReplicaStartupTime)}
+	notes := []string{fmt.Sprintf("The predicted values assume that an istiod replica is Ready %.0f s after it starts. "+
+		"Results are checked against a simulation that uses the recorded startup times.", AssumedReplicaStartupTime.Seconds())}
 	if k.kubeProxyRules != nil {
-		notes = append(notes, "And with the rules that kube-proxy wrote, and when it wrote them: they lead connections, and are behind.")
+		notes = append(notes, "The simulation also uses kube-proxy's recorded rules, which route new connections and lag behind pod readiness.")
 	}
 	return judge.Prediction{
 		Workload:           fmt.Sprintf("istiod (%s, %d proxies)", countReplicas(k.fleet.Replicas), k.fleet.Connections),
@@ -77,7 +77,7 @@ func (k claimBuilder) SteadyStateClaims() []judge.Claim {
 	f := connmodel.ProxyPool{Connections: k.fleet.Connections, Replicas: k.fleet.Replicas, Lifetime: k.fleet.ConnectionLifetime()}
 	out := []judge.Claim{{
 		ID: "lives", Title: "Connection lifetime", Unit: "s",
-		Sentence: "a connection that istiod ends lived for its age, a tenth more or less, and the time that its proxy takes",
+		Sentence: "istiod closes each connection at its maximum age (±10 %), plus the time that the proxy takes to disconnect",
 		Basis:    basis(connmodel.RuleConnectionLifetime), Check: lifetimeCheck{k.replay, k.fleet.ConnectionLifetime()},
 	}}
 	if k.fleet.InitialDistribution == StartTogether {
@@ -86,11 +86,11 @@ func (k claimBuilder) SteadyStateClaims() []judge.Claim {
 	steady := series.Window{FirstStep: StepObserveSteadyState, LastStep: StepObserveSteadyState}
 	return append(out,
 		k.curveClaim("steady-spread", "Steady-state connection imbalance",
-			"before anything is done, the connections are as uneven as chance makes them",
+			"before istiod changes, connections per replica vary only as much as random choice explains",
 			connmodel.CoV, series.ConnectionCoVSeries, percent, steady,
 			expectBaselineImbalance(f), connmodel.RuleBaselineCoV),
 		k.curveClaim("steady-rate", "Steady-state reconnect rate",
-			"and as many begin as end for their age", connmodel.MetricConnectRate,
+			"before istiod changes, proxies reconnect at the rate at which their connections expire", connmodel.MetricConnectRate,
 			series.ConnectRateSeries, 1, steady,
 			expectSteadyRate(f, ""), connmodel.RuleSteadyReconnectRate))
 }
@@ -99,7 +99,7 @@ func (k claimBuilder) SteadyStateClaims() []judge.Claim {
 // follows the model. It covers the run from the step named from until the end.
 func (k claimBuilder) ImbalanceClaim(from string, rules ...connmodel.Rule) judge.Claim {
 	return k.curveClaim("spread", "Connection imbalance",
-		"how uneven the connections are follows the model's course", connmodel.CoV,
+		"the imbalance of connections across istiod replicas follows the simulation over time", connmodel.CoV,
 		series.ConnectionCoVSeries, percent,
 		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, k.nominal.expectImbalance(),
 		k.withRoutingRules(rules, connmodel.RuleSimulatedRunSpread)...)
@@ -114,7 +114,7 @@ func (k claimBuilder) withRoutingRules(own []connmodel.Rule, more ...connmodel.R
 // ReconnectsClaim claims that the rate of new connections follows the model.
 func (k claimBuilder) ReconnectsClaim(from string, predicted expectation, rules ...connmodel.Rule) judge.Claim {
 	return k.curveClaim("reconnects", "Reconnect rate",
-		"connections begin at the model's rate, echoes included", connmodel.MetricConnectRate,
+		"proxies reconnect at the simulated rate, including later reconnect waves", connmodel.MetricConnectRate,
 		series.ConnectRateSeries, 1,
 		series.Window{FirstStep: from, LastStep: StepObserveAfterChange}, predicted, k.withRoutingRules(rules, connmodel.RuleSimulatedRunSpread)...)
 }
@@ -129,7 +129,7 @@ func (k claimBuilder) curveClaim(id, title, sentence string, m connmodel.Metric,
 // is measured from the start of the step named since.
 func (k claimBuilder) RebalanceTimeClaim(since string) judge.Claim {
 	return judge.Claim{ID: "even-again", Title: "Time to rebalance", Unit: "s",
-		Sentence: "the connections are as even again as chance makes them when the model's are",
+		Sentence: "connections are balanced across istiod replicas again at the predicted time",
 		Basis:    basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRebalanceDeadline}, connmodel.RuleBalancedThreshold)...),
 		Check: scalarCheck{replay: k.replay, unit: "s", since: since, expectation: k.nominal.expectRebalanceTime(),
 			sample: func(b *connmodel.Bands) connmodel.Sample { return b.SecondsToRebalance }, observe: k.replay.evenAgainTime}}
@@ -171,12 +171,12 @@ func (k claimBuilder) OutageClaims() []judge.Claim {
 	laws := basis(k.withRoutingRules([]connmodel.Rule{connmodel.RuleRequestLimit, connmodel.RuleBackOff})...)
 	return []judge.Claim{
 		{ID: "outage", Title: "Median time without a control plane", Unit: "s",
-			Sentence: "half of the proxies that lose their replica have a control plane again so soon", Basis: laws,
+			Sentence: "half of the proxies that lose their istiod replica reconnect within the predicted time", Basis: laws,
 			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(),
 				expectation: typical, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMedian },
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)/2] })}},
 		{ID: "last-outage", Title: "Longest time without a control plane", Unit: "s",
-			Sentence: "and the one that waits longest, so late", Basis: laws,
+			Sentence: "the last proxy that lost its istiod replica reconnects within the predicted time", Basis: laws,
 			Check: scalarCheck{replay: k.replay, unit: "s", early: timingTolerance.Seconds(), late: maxLateness.Seconds(),
 				expectation: last, sample: func(b *connmodel.Bands) connmodel.Sample { return b.OutageMax },
 				observe: ages(func(all []outage) outage { return byLength(all)[len(all)-1] })}},
@@ -186,7 +186,7 @@ func (k claimBuilder) OutageClaims() []judge.Claim {
 // AllConnectedClaim claims that every proxy is connected at the end.
 func (k claimBuilder) AllConnectedClaim() judge.Claim {
 	return judge.Claim{ID: "all-back", Title: "Proxies connected at the end", Unit: "proxies",
-		Sentence: "at the end every proxy is connected, but for those between two connections",
+		Sentence: "every proxy is connected at the end, except those whose connection has just expired",
 		Basis:    basis(connmodel.RuleSteadyReconnectRate),
 		Check:    allConnectedCheck{k.replay, k.nominal.expectConnectedProxies()}}
 }
@@ -210,8 +210,8 @@ const (
 // GuardDescriptions returns the description of each guard of the connection scenarios, by guard ID.
 func GuardDescriptions() map[string]string {
 	return map[string]string{
-		NoControlPlaneGuard: "proxies without a control plane, in percent: they go on with the configuration that they have, and no change reaches them",
-		BusiestReplicaGuard: "connections of the fullest replica, by the mean of those that are Ready",
+		NoControlPlaneGuard: "percentage of proxies that are not connected to istiod; they keep their configuration but get no updates",
+		BusiestReplicaGuard: "connections of the busiest istiod replica, divided by the mean of all Ready replicas",
 	}
 }
 
@@ -271,16 +271,16 @@ func (k claimBuilder) chart() judge.Chart {
 		Window:                   k.fleet.window(),
 		ConnectionAgeBucketWidth: k.fleet.ConnectionLifetime().Longest() / ageClasses,
 		Panels: []judge.Panel{
-			{Title: "Connections of each replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
-			{Title: "Unevenness (CoV)", Unit: "%, with the band of 5 to 95 % of the model's runs", Lines: []judge.Line{
+			{Title: "Connections per istiod replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
+			{Title: "Connection imbalance (coefficient of variation)", Unit: "%; the band holds 90 % of simulated runs", Lines: []judge.Line{
 				{Series: series.ConnectionCoVSeries, Label: "observed",
 					Band: &judge.ConfidenceBand{LowerBoundSeries: covLow, UpperBoundSeries: covHigh}}}},
-			{Title: "Connections that begin", Unit: "in a second, with the model's band", Lines: []judge.Line{
+			{Title: "New connections", Unit: "per second; the band holds 90 % of simulated runs", Lines: []judge.Line{
 				{Series: series.ConnectRateSeries, Label: "observed",
 					Band: &judge.ConfidenceBand{LowerBoundSeries: connectsLow, UpperBoundSeries: connectsHigh}}}},
 			{Title: "Proxies without a control plane", Unit: "proxies",
 				Lines: []judge.Line{{Series: series.DisconnectedProxiesSeries, Label: "proxies"}}},
-			{Title: "Replicas that are Ready", Unit: "replicas",
+			{Title: "Ready istiod replicas", Unit: "replicas",
 				Lines: []judge.Line{{Series: series.ReadyIstiodReplicasSeries, Label: "replicas"}}},
 		},
 	}

@@ -29,9 +29,9 @@ const (
 // MassEvictionParams are the parameters of istiod-mass-eviction.
 type MassEvictionParams struct {
 	MeshParams
-	ReplicasToEvict int               `json:"evict" min:"1" max:"40" doc:"how many replicas go at once, the oldest first"`
-	RemovalMethod   string            `json:"how" enum:"kill,terminate,evict,stop" doc:"kill: SIGKILL, or of a pod a deletion without grace; terminate: SIGTERM, or a deletion; evict: the Eviction API, which a PodDisruptionBudget may refuse (of a process: SIGTERM); stop: SIGSTOP, as if the node were gone, of processes only"`
-	ReplacedAfter   scenario.Duration `json:"replacedAfter" max:"6h" doc:"how long after that others are started in their place, which a Deployment's pods are at once"`
+	ReplicasToEvict int               `json:"evict" min:"1" max:"40" doc:"number of replicas to remove at once, oldest first"`
+	RemovalMethod   string            `json:"how" enum:"kill,terminate,evict,stop" doc:"kill (SIGKILL), terminate (SIGTERM), evict (Eviction API), or stop (SIGSTOP, like a lost node; embedded only)"`
+	ReplacedAfter   scenario.Duration `json:"replacedAfter" max:"6h" doc:"delay before replacement replicas start (embedded only)"`
 }
 
 // StepEvict is the step that removes the replicas.
@@ -41,7 +41,7 @@ const StepEvict = "evict istiod"
 // and replaced. Their connections move to the survivors and stay there.
 var MassEvictionScenario = scenario.Definition[*MassEvictionParams]{
 	Name:    "istiod-mass-eviction",
-	Summary: "take most replicas of istiod away at once: how uneven do the connections get, for how long, and who is without a control plane?",
+	Summary: "remove most istiod replicas at once: how long are proxies disconnected, and how unbalanced do connections get?",
 
 	Guards:               GuardDescriptions(),
 	Defaults:             defaultMassEvictionParams,
@@ -69,7 +69,7 @@ func defaultMassEvictionParams() *MassEvictionParams {
 
 func (p *MassEvictionParams) validate(map[string]string) error {
 	if p.ReplicasToEvict > p.Replicas {
-		return scenario.NewFieldError("evict", "%d of %d replicas: there are not so many", p.ReplicasToEvict, p.Replicas)
+		return scenario.NewFieldError("evict", "cannot remove %d of %d replicas; lower evict or raise replicas", p.ReplicasToEvict, p.Replicas)
 	}
 	return p.MeshParams.validateMesh()
 }
@@ -100,7 +100,7 @@ func (p *MassEvictionParams) runScript(ctx context.Context, st *driver.Driver) e
 func (p *MassEvictionParams) evict(ctx context.Context, st *driver.Driver) error {
 	victims := st.ControlPlane.Replicas()
 	if len(victims) < p.ReplicasToEvict {
-		return fmt.Errorf("%d replicas of istiod are there, %d are to be taken away", len(victims), p.ReplicasToEvict)
+		return fmt.Errorf("istiod has only %d replicas, but the scenario must remove %d", len(victims), p.ReplicasToEvict)
 	}
 	_, err := st.ControlPlane.Evict(ctx, victims[:p.ReplicasToEvict],
 		component.Eviction{Method: p.removalMethod(st.Capabilities), ReplacementDelay: p.ReplacedAfter.AsTimeDuration()})
@@ -139,7 +139,7 @@ func (p *MassEvictionParams) predict(in scenario.PredictionInput) (judge.Predict
 	if p.RemovalMethod == RemoveByEviction && in.Capabilities.Has(cluster.CapabilityKubelet) {
 		p.addPDBClaims(&out)
 	}
-	out.Tables = append([]judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the eviction")}, p.incidentTables()...)
+	out.Tables = append([]judge.Table{p.formulaTable(), k.nominal.TimelineTable("Connections after the eviction")}, p.incidentTables()...)
 	return out, nil
 }
 
@@ -158,22 +158,22 @@ func (p *MassEvictionParams) formulaTable() judge.Table {
 	}
 	dead, _ := loss.TimeBeforeRebalancing()
 	over, _ := loss.RebalanceTime()
-	admitted := "nobody is left to ask"
+	admitted := "no replica survives"
 	if d, ok := loss.AdmissionTime(p.EffectiveRequestLimit()); ok {
 		admitted = formatSeconds(d)
 	}
 	rate, chance := equilibriumRows(loss.FinalPool(), "")
 	return newFormulaTable(
 		rate, chance,
-		[2]string{"orphans", fmt.Sprintf("%.0f of %d", loss.DisplacedConnections(), p.Connections)},
-		[2]string{fmt.Sprintf("until they are admitted, at %.3g a second and replica, back-off aside", p.EffectiveRequestLimit()),
+		[2]string{"proxies that lose their replica", fmt.Sprintf("%.0f of %d", loss.DisplacedConnections(), p.Connections)},
+		[2]string{fmt.Sprintf("time to admit them at %.3g/s per replica, without backoff", p.EffectiveRequestLimit()),
 			admitted},
-		[2]string{"CoV when the replacements are Ready, if all orphans have landed before", fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
-		[2]string{"replicas that carry the load then",
+		[2]string{"imbalance (CoV) once the replacements are Ready, if all proxies reconnected before", fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
+		[2]string{"replicas that carry the load at that time",
 			fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.FinalPool().Replicas, loss.PeakCoV()), loss.FinalPool().Replicas)},
-		[2]string{"nothing moves an orphan for", formatSeconds(dead)},
-		[2]string{"every orphan has moved after", formatSeconds(over)},
-		[2]string{"the echo, from the one to the other", fmt.Sprintf("%.1f 1/s", loss.FirstWaveReconnectRate())},
+		[2]string{"time until the first of the new connections expires", formatSeconds(dead)},
+		[2]string{"time until the last of the new connections expires", formatSeconds(over)},
+		[2]string{"reconnect rate while they expire", fmt.Sprintf("%.1f/s", loss.FirstWaveReconnectRate())},
 	)
 }
 
@@ -194,22 +194,23 @@ func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 			}}}
 	}
 	out.SeriesDefinitions = append(out.SeriesDefinitions,
-		of(seriesEvictions, "answers of the Eviction API", func(code int) bool { return code != 0 }),
-		of(seriesGranted, "evictions that were granted", func(code int) bool { return code == http.StatusCreated }),
-		of(seriesDenied, "evictions that a budget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
+		of(seriesEvictions, "responses of the Eviction API", func(code int) bool { return code != 0 }),
+		of(seriesGranted, "evictions that the API server allowed", func(code int) bool { return code == http.StatusCreated }),
+		of(seriesDenied, "evictions that the PodDisruptionBudget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
 	lets := min(p.ReplicasToEvict, max(0, p.Replicas-1))
 	if p.Replicas == 1 { // the chart creates no PDB for a single replica
 		lets = p.ReplicasToEvict
 	}
 	count := func(id, title, sentence, of string, n int) judge.Claim {
 		return judge.Claim{ID: id, Title: title, Unit: "evictions", Sentence: sentence,
-			Basis: []string{"Istio's chart: minAvailable 1, for more than one replica (manifests/charts/istio-control/istio-discovery/templates/poddisruptionbudget.yaml, 1.31)"},
+			Basis: []string{"Istio's chart sets minAvailable: 1 if there is more than one replica " +
+				"(manifests/charts/istio-control/istio-discovery/templates/poddisruptionbudget.yaml, 1.31)"},
 			Check: judge.EventCountCheck{SeriesName: of, Min: n, Max: n, LivenessSeries: seriesEvictions,
 				Window: series.Window{FirstStep: StepEvict, LastStep: StepEvict}}}
 	}
 	out.Claims = append(out.Claims,
-		count("granted", "Allowed evictions", "the budget lets every replica go but one", seriesGranted, lets),
-		count("refused", "Refused evictions", "and refuses what is beyond that", seriesDenied, p.ReplicasToEvict-lets))
+		count("granted", "Allowed evictions", "istiod's PodDisruptionBudget allows evicting all replicas but one", seriesGranted, lets),
+		count("refused", "Refused evictions", "istiod's PodDisruptionBudget refuses to evict the last replica", seriesDenied, p.ReplicasToEvict-lets))
 }
 
 // incidentTables compares the model with the production incident that the drill istiod-incident
@@ -220,8 +221,8 @@ func (p *MassEvictionParams) incidentTables() []judge.Table {
 		return nil
 	}
 	t := judge.Table{
-		Title: "what was read in the incident, with connections of 15 minutes, and what the model says for the same",
-		Head:  []string{"read", "seen", "model", "so it is", "because"},
+		Title: "A production incident (connection age 15 minutes) compared with the simulation",
+		Head:  []string{"quantity", "reported", "simulated", "assessment", "reason"},
 	}
 	for _, r := range seen.CompareWithModel() {
 		t.Rows = append(t.Rows, []string{r.ObservedQuantity, r.Observed, r.ModelResult, string(r.ModelAgreement), r.Reason})

@@ -96,9 +96,9 @@ func (n preRunSimulation) medianPeak(m connmodel.Metric, from time.Duration) (pe
 // TimelineTable returns the simulated timeline as a table for reports.
 func (n preRunSimulation) TimelineTable(title string) judge.Table {
 	t := judge.Table{
-		Title: fmt.Sprintf("%s: what %d runs of the model have, if a replica is Ready %s after its start",
+		Title: fmt.Sprintf("%s: median of %d simulated runs, with replicas Ready %s after they start",
 			title, n.bands.Runs, AssumedReplicaStartupTime),
-		Head: []string{"after", "CoV %, 5 to 95 % of runs", "fullest / mean", "connected", "begin in 1 s"},
+		Head: []string{"time", "imbalance in % (5th to 95th percentile)", "busiest / mean", "connected", "new connections/s"},
 	}
 	curves := map[connmodel.Metric][]connmodel.Band{}
 	for _, m := range connmodel.Metrics() {
@@ -133,8 +133,8 @@ func (n preRunSimulation) rowInterval() time.Duration {
 // equilibriumRows returns two rows for newFormulaTable: the steady-state reconnect rate, and the imbalance
 // that random choice alone causes. when is appended to the label of the second row.
 func equilibriumRows(f connmodel.ProxyPool, when string) (rate, chance [2]string) {
-	return [2]string{"reconnects in equilibrium", expectSteadyRate(f, "").text},
-		[2]string{"CoV that chance alone makes" + when, expectBaselineImbalance(f).text}
+	return [2]string{"steady-state reconnect rate", expectSteadyRate(f, "").text},
+		[2]string{"imbalance (CoV) from random choice alone" + when, expectBaselineImbalance(f).text}
 }
 
 // formatSeconds formats a duration for newFormulaTable.
@@ -142,7 +142,7 @@ func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seco
 
 // newFormulaTable returns a table of the model's closed-form results from label and value pairs.
 func newFormulaTable(rows ...[2]string) judge.Table {
-	t := judge.Table{Title: "the connection model's closed forms", Head: []string{"what", "predicted"}}
+	t := judge.Table{Title: "Calculated values", Head: []string{"quantity", "predicted"}}
 	for _, r := range rows {
 		t.Rows = append(t.Rows, r[:])
 	}

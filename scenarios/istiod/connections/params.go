@@ -18,18 +18,18 @@ const (
 
 // MeshParams holds the istiod and proxy parameters that all connection scenarios share.
 type MeshParams struct {
-	Replicas    int `json:"replicas" min:"1" max:"40" doc:"replicas of istiod at the begin"`
-	Connections int `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
+	Replicas    int `json:"replicas" min:"1" max:"40" doc:"initial number of istiod replicas"`
+	Connections int `json:"connections" min:"1" max:"5000" doc:"number of proxies, each with one connection"`
 	// ConnectionAge is istiod's maximum connection age. The Helm chart's default is 30m. Below 10s,
 	// the grace period dominates a connection's lifetime.
-	ConnectionAge       scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"keepaliveMaxServerConnectionAge: after about how long istiod asks a proxy to leave"`
-	CloseOnGoAway       bool              `json:"closeOnGoAway" doc:"proxies leave when they are asked to; pilot-agent waits until istiod cuts it off, 11 s later"`
-	InitialDistribution string            `json:"start" enum:"equilibrium,together" doc:"together: all connections begin at once, and so end in waves; equilibrium: as if they had been there for long"`
-	RequestLimit        float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
+	ConnectionAge       scenario.Duration `json:"connectionAge" min:"10s" max:"30m" doc:"istiod's keepaliveMaxServerConnectionAge, after which it asks a proxy to reconnect"`
+	CloseOnGoAway       bool              `json:"closeOnGoAway" doc:"proxies reconnect on GOAWAY; by default they wait 11 s for istiod to close, like pilot-agent"`
+	InitialDistribution string            `json:"start" enum:"equilibrium,together" doc:"initial connection ages: equilibrium (spread, as in a long-running mesh) or together (all new)"`
+	RequestLimit        float64           `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams per second per replica; 0 uses istiod's default (20 on one core)"`
 	// BaselineDuration and WatchDuration are how long the proxies are observed before and after the
 	// change to istiod. Their upper bounds keep a run within the 7h of samples that the judge retains.
-	BaselineDuration scenario.Duration `json:"steady" max:"6h" doc:"how long the fleet is watched before anything is done to it"`
-	WatchDuration    scenario.Duration `json:"watch" max:"6h" doc:"how long it is watched after; 0: until the model's fleet is even again, and a margin"`
+	BaselineDuration scenario.Duration `json:"steady" max:"6h" doc:"how long to observe before istiod changes"`
+	WatchDuration    scenario.Duration `json:"watch" max:"6h" doc:"how long to observe after istiod changes; 0 waits for the predicted rebalancing"`
 }
 
 // defaultMeshParams returns parameters for a short run. A connection age of 30 s is about the
@@ -95,16 +95,16 @@ func (f MeshParams) rampTime() time.Duration {
 func (f MeshParams) validateMesh() error {
 	if f.InitialDistribution == StartTogether && f.BaselineDuration.AsTimeDuration() >= f.ConnectionLifetime().Shortest() {
 		return scenario.NewFieldError("steady",
-			"%s is no shorter than the %s after which the first connections end, which all began together",
+			"got %s, expected less than %s: with start=together, the first connections expire then",
 			f.BaselineDuration, f.ConnectionLifetime().Shortest())
 	}
 	if lower := float64(f.Connections) / float64(f.Replicas) / time.Hour.Seconds(); f.EffectiveRequestLimit() < lower {
 		return scenario.NewFieldError("requestLimit",
-			"at %g a second %d replicas take more than an hour to admit %d proxies, expected more than %.2g",
+			"at %g streams/s, %d replicas need over an hour to admit %d proxies; use more than %.2g",
 			f.EffectiveRequestLimit(), f.Replicas, f.Connections, lower)
 	}
 	if f.Connections < 2*f.Replicas {
-		return scenario.NewFieldError("connections", "%d on %d replicas are less than two each: how even they are says nothing",
+		return scenario.NewFieldError("connections", "%d connections are too few to measure the balance of %d replicas; use at least 2 per replica",
 			f.Connections, f.Replicas)
 	}
 	return nil

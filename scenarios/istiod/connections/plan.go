@@ -78,10 +78,10 @@ func (f MeshParams) plan(fleet *series.ConnectionHistory, window series.Interval
 	out.Connections -= between
 	out.Events = append(out.Events, connmodel.ConnectionArrivalEvents(between, time.Millisecond, out.MaxReconnectDelay)...)
 	if out.Replicas == 0 {
-		return out, fmt.Errorf("no replica of istiod was Ready at %s", window.From)
+		return out, fmt.Errorf("no istiod replica was Ready at %s", window.From)
 	}
 	if len(at) == 0 {
-		return out, fmt.Errorf("no proxy began")
+		return out, fmt.Errorf("the recording has no connection attempt of any proxy")
 	}
 	var err error
 	if out.RoutingRules, err = routingRules(fleet, replicas, window); err != nil {

@@ -51,7 +51,7 @@ func TestBorderlineResultIsRecheckedWithMoreRuns(t *testing.T) {
 func TestPossiblyRandomMismatchIsInconclusive(t *testing.T) {
 	t.Parallel()
 	v := enginetest.Load(t, networksGone).Verdict()
-	if v.Outcome != judge.OutcomeInconclusive || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "may be chance") {
+	if v.Outcome != judge.OutcomeInconclusive || len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], "small enough to be random") {
 		t.Errorf("%s: %q", v.Outcome, v.Reasons)
 	}
 }
@@ -114,17 +114,17 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				}
 			}
 		}, "lives"},
-		"all orphans choose one replica": {eviction, func(tp *enginetest.Recording) {
+		"all disconnected proxies choose one replica": {eviction, func(tp *enginetest.Recording) {
 			pinToOneReplica(tp, tp.IndexOfStepStart(connections.StepEvict))
 		}, "spread"},
 		"all proxies stick to one replica from the begin": {scaleOut, func(tp *enginetest.Recording) { pinToOneReplica(tp, 0) },
 			"steady-spread"},
-		"nobody reconnects after the scale-out": {scaleOut, func(tp *enginetest.Recording) {
+		"no proxy reconnects after the scale-out": {scaleOut, func(tp *enginetest.Recording) {
 			begin := tp.Records[tp.IndexOfStepStart(connections.StepObserveAfterChange)].ReceivedNS
 			dropProxyEvents(tp, func(c *recording.Connection) bool { return c.Event == recording.GoAway && c.AtNS > begin })
 		}, "reconnects"},
-		"orphans come back three seconds later": {eviction, delayReconnects, "outage"},
-		"nobody knows how long attempts took": {atOnce, func(tp *enginetest.Recording) {
+		"proxies reconnect three seconds late": {eviction, delayReconnects, "outage"},
+		"attempt durations are missing": {atOnce, func(tp *enginetest.Recording) {
 			for _, f := range tp.Records {
 				if f.Connection != nil {
 					f.Connection.AttemptDurationNS, f.Connection.AcceptedNS = 0, 0
@@ -143,7 +143,7 @@ func TestTamperedRecordingsBreakClaims(t *testing.T) {
 				return chosen[c.Proxy]
 			})
 		}, "all-back"},
-		"kube-proxy says that it writes rules ten seconds later than it does": {restartOfPods, func(tp *enginetest.Recording) {
+		"kube-proxy logs its syncs ten seconds late": {restartOfPods, func(tp *enginetest.Recording) {
 			filterKubeProxyLog(tp, func(f *recording.Record, s kubeproxy.LogEntry) bool {
 				if s.Kind != kubeproxy.SliceChanged {
 					const layout = "0102 15:04:05.000000"
@@ -233,10 +233,10 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		want  string
 		of    string
 	}{
-		"the proxies were starved": {insert(recording.Record{LateTick: &recording.LateSamplerTick{Sampler: recording.SimulatedProxiesSampler,
-			DelayNS: int64(800 * time.Millisecond)}}), "starved for 800ms", scaleOut},
-		"orphans come back three seconds later, on a machine that can make them": {delayReconnects,
-			"the machine was too slow to tell, an attempt to connect took", atOnce},
+		"the proxies got no CPU": {insert(recording.Record{LateTick: &recording.LateSamplerTick{Sampler: recording.SimulatedProxiesSampler,
+			DelayNS: int64(800 * time.Millisecond)}}), "got no CPU for 800ms", scaleOut},
+		"proxies reconnect three seconds late on a slow machine": {delayReconnects,
+			"the machine was too slow for a reliable result (one connection attempt took", atOnce},
 		"a proxy is connected twice": {func(tp *enginetest.Recording) {
 			for i, f := range tp.Records[tp.IndexOfStepStart(connections.StepObserveAfterChange):] {
 				if f.Connection != nil && f.Connection.Event == recording.Closed {
@@ -247,11 +247,11 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		}, "the proxy is already connected", scaleOut},
 		"no replica was ever ready": {func(tp *enginetest.Recording) {
 			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return f.Replica == nil })
-		}, "no replica of istiod was Ready", scaleOut},
+		}, "no istiod replica was Ready", scaleOut},
 		"kube-proxy said nothing": {func(tp *enginetest.Recording) {
 			filterKubeProxyLog(tp, func(*recording.Record, kubeproxy.LogEntry) bool { return false })
 		}, "and kube-proxy of 0", restartOfPods},
-		"kube-proxy was not told of a change": {func(tp *enginetest.Recording) {
+		"kube-proxy missed a change": {func(tp *enginetest.Recording) {
 			begin := tp.Records[tp.IndexOfStepStart(connections.StepRestart)].ReceivedAt()
 			gone := false
 			filterKubeProxyLog(tp, func(_ *recording.Record, s kubeproxy.LogEntry) bool {
@@ -264,7 +264,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		}, "EndpointSlice changes from", restartOfPods},
 		"there is no proxy": {func(tp *enginetest.Recording) {
 			tp.KeepRecordsWhere(func(_ int, f *recording.Record) bool { return f.Replica == nil && f.Connection == nil })
-		}, "tells of no proxy", scaleOut},
+		}, "has no proxy connections", scaleOut},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

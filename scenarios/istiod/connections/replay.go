@@ -58,7 +58,7 @@ func (r *replay) load(set *series.Set) error {
 		r.err = r.simulateRecording(set)
 	})
 	if r.of != set {
-		return fmt.Errorf("a prediction is for one recording")
+		return fmt.Errorf("internal error: one prediction was evaluated against two recordings")
 	}
 	return r.err
 }
@@ -66,14 +66,14 @@ func (r *replay) load(set *series.Set) error {
 func (r *replay) simulateRecording(set *series.Set) error {
 	var ok bool
 	if r.window, ok = set.ResolveWindow(r.fleet.window()); !ok {
-		return fmt.Errorf("the script did not reach the end of %q", r.fleet.window().LastStep)
+		return fmt.Errorf("the run ended before step %q finished", r.fleet.window().LastStep)
 	}
 	if set.ConnectionHistory == nil {
-		return fmt.Errorf("the recording tells of no proxy")
+		return fmt.Errorf("the recording has no proxy connections")
 	}
 	for _, l := range set.SamplerDelaysIn(recording.SimulatedProxiesSampler, r.window) {
 		if l.Duration() > maxLateness {
-			return fmt.Errorf("the proxies were starved for %s until %s: their times are not to be trusted", l.Duration(), l.To)
+			return fmt.Errorf("the simulated proxies got no CPU for %s (until %s), so their timing is unreliable; rerun on a less busy machine", l.Duration(), l.To)
 		}
 	}
 	sources := []string{recording.ConnectionsGapResource}
@@ -81,7 +81,7 @@ func (r *replay) simulateRecording(set *series.Set) error {
 		sources = append(sources, series.EndpointSlices)
 	}
 	if gaps := set.GapsOf(sources, r.window); len(gaps) > 0 {
-		return fmt.Errorf("the %s was cut from %s to %s: %s", gaps[0].Source(), gaps[0].From, gaps[0].To, gaps[0].Reason)
+		return fmt.Errorf("the %s was interrupted from %s to %s: %s", gaps[0].Source(), gaps[0].From, gaps[0].To, gaps[0].Reason)
 	}
 	plan, err := r.fleet.plan(set.ConnectionHistory, r.window)
 	if err != nil {
@@ -130,10 +130,10 @@ func (r *replay) mismatchStatus(chance bool, why string) (judge.Status, string) 
 	}
 	switch {
 	case longest > slowAttempt:
-		return judge.Inconclusive, fmt.Sprintf("the machine was too slow to tell, an attempt to connect took %.1f s: %s",
+		return judge.Inconclusive, fmt.Sprintf("the machine was too slow for a reliable result (one connection attempt took %.1f s): %s",
 			longest.Seconds(), why)
 	case chance:
-		return judge.Inconclusive, "so little off that it may be chance, which another run tells: " + why
+		return judge.Inconclusive, "the deviation is small enough to be random, so run the drill again: " + why
 	}
 	return judge.StatusBroken, why
 }

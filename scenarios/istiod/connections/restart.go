@@ -18,8 +18,8 @@ import (
 // RestartParams are the parameters of istiod-restart.
 type RestartParams struct {
 	MeshParams
-	ToVersion string                    `json:"to" doc:"version of istiod that takes the place of the cell's, a release or directory@release; empty: the same again"`
-	MaxSurge  intorpercent.IntOrPercent `json:"maxSurge" doc:"how many replicas there may be beyond the others while they are replaced, a number or a percentage, rounded up; the chart's default is 100%"`
+	ToVersion string                    `json:"to" doc:"istiod version to update to (a release or DIRECTORY@RELEASE); empty restarts the same version"`
+	MaxSurge  intorpercent.IntOrPercent `json:"maxSurge" doc:"extra replicas during the restart, as a number or percentage; Istio's chart uses 100%"`
 }
 
 // StepRestart is the step that replaces the replicas.
@@ -29,7 +29,7 @@ const StepRestart = "restart istiod"
 // restart or an upgrade. All connections move, and those that moved together later expire together.
 var RestartScenario = scenario.Definition[*RestartParams]{
 	Name:    "istiod-restart",
-	Summary: "replace every replica of istiod: how long are proxies without a control plane, and what comes back an age later?",
+	Summary: "restart or upgrade istiod: how long are proxies disconnected, and do they reconnect in waves later?",
 
 	Guards:               GuardDescriptions(),
 	Defaults:             defaultRestartParams,
@@ -48,12 +48,12 @@ func defaultRestartParams() *RestartParams {
 
 func (p *RestartParams) validate(map[string]string) error {
 	if v := scenario.ModelVersion(p.ToVersion); p.ToVersion != "" && !semver.IsValid(v) {
-		return scenario.NewFieldError("to", "%q is no version, expected one that `reckon build --list` has, or directory@version",
+		return scenario.NewFieldError("to", "%q is not a valid version; use one from `reckon build --list`, or DIRECTORY@VERSION",
 			p.ToVersion)
 	}
 	if p.MaxSurge.Value < 1 {
 		return scenario.NewFieldError("maxSurge",
-			"%s lets no replica begin before another has gone, and none goes before: expected at least one replica", p.MaxSurge)
+			"got %s, expected at least 1 replica, because an old replica stops only after a new one is Ready", p.MaxSurge)
 	}
 	return p.MeshParams.validateMesh()
 }
@@ -131,7 +131,7 @@ func (p *RestartParams) predict(in scenario.PredictionInput) (judge.Prediction, 
 		k.RebalanceTimeClaim(StepRestart))
 	out.Claims = append(out.Claims, k.OutageClaims()...)
 	out.Claims = append(out.Claims, k.AllConnectedClaim())
-	out.Tables = []judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the restart")}
+	out.Tables = []judge.Table{p.formulaTable(), k.nominal.TimelineTable("Connections after the restart")}
 	return out, nil
 }
 
@@ -143,10 +143,10 @@ func (p *RestartParams) formulaTable() judge.Table {
 	return newFormulaTable(
 		rate, chance,
 		[2]string{"replicas replaced at once", fmt.Sprintf("%d of %d", p.surge(), p.Replicas)},
-		[2]string{"connections that move",
-			fmt.Sprintf("all %d, those of early replicas to such as go later more than once", p.Connections)},
-		[2]string{"the echo, after a connection was made", fmt.Sprintf("%.1f to %.1f s", from.Seconds(), to.Seconds())},
-		[2]string{"of the herd is left, an age later", fmt.Sprintf("%.1f %%", 100*p.ConnectionLifetime().WaveDampingFactor())},
-		[2]string{"half of it after", half.Round(time.Second).String()},
+		[2]string{"proxies that reconnect",
+			fmt.Sprintf("all %d; those that pick another old replica reconnect again", p.Connections)},
+		[2]string{"time from a reconnect to the next reconnect wave", fmt.Sprintf("%.1f to %.1f s", from.Seconds(), to.Seconds())},
+		[2]string{"height of each wave, relative to the previous one", fmt.Sprintf("%.1f %%", 100*p.ConnectionLifetime().WaveDampingFactor())},
+		[2]string{"time until the waves are half as high", half.Round(time.Second).String()},
 	)
 }

@@ -23,7 +23,7 @@ func routingRules(fleet *series.ConnectionHistory, replicas []readyPeriod, windo
 	first := slices.IndexFunc(written, func(w kubeproxy.RoutingRules) bool { return w.EarliestStart > window.From }) - 1
 	switch {
 	case first == -1:
-		return nil, fmt.Errorf("%s did not say what rules were in force at %s", kubeproxy.LogComponentName, window.From)
+		return nil, fmt.Errorf("the log of %s does not show which rules were in effect at %s", kubeproxy.LogComponentName, window.From)
 	case first < -1:
 		first = len(written) - 1
 	}
@@ -58,7 +58,7 @@ func toModelRules(w kubeproxy.RoutingRules, replicas []readyPeriod, window serie
 			}
 		}
 		if number < 0 {
-			return out, fmt.Errorf("%s led to %s at %s, which was not Ready then nor later", kubeproxy.LogComponentName,
+			return out, fmt.Errorf("%s routed to pod %s at %s, but the recording never shows that pod as Ready", kubeproxy.LogComponentName,
 				pod, w.EarliestStart)
 		}
 		out.Replicas = append(out.Replicas, number)

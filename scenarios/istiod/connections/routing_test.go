@@ -57,12 +57,12 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}, 20 * s: {"b"}}),
 			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0), rules(7*s, 8*s, 0, 1), rules(12*s, 13*s, 1)}, "",
 		},
-		"those last written before the window are in force, and who was led to before that is forgotten": {
+		"only the last rules before the window apply": {
 			[]series.Replica{replica("x", 0, 4*s), replica("a", 0, 50*s), replica("b", 4*s, 50*s)},
 			service(map[time.Duration][]string{0: {"a", "x"}, 5 * s: {"a", "b"}}),
 			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0, 1)}, "",
 		},
-		"a pod that was seen Ready late is led to no sooner": {
+		"a pod gets no traffic before it is seen Ready": {
 			[]series.Replica{replica("a", 0, 50*s), replica("b", 20*s, 50*s)},
 			service(map[time.Duration][]string{0: {"a"}, 15 * s: {"a", "b"}}),
 			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0), rules(10*s, 10*s, 0, 1)}, "",
@@ -78,11 +78,11 @@ func TestRoutingRulesFollowKubeProxy(t *testing.T) {
 			service(map[time.Duration][]string{0: {"a", "b"}, 20 * s: {"b"}, 30 * s: {"a", "b"}}),
 			[]connmodel.KubeProxyEndpoints{rules(0, 0, 0, 1), rules(12*s, 13*s, 1), rules(22*s, 23*s, 2, 1)}, "",
 		},
-		"what was in force at the begin must be known": {
-			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{15 * s: {"a"}}), nil, "in force at 10s",
+		"the initial rules must be known": {
+			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{15 * s: {"a"}}), nil, "in effect at 10s",
 		},
-		"and so must who is led to": {
-			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{0: {"x"}}), nil, "led to x",
+		"a routed pod must be known": {
+			[]series.Replica{replica("a", 0, 50*s)}, service(map[time.Duration][]string{0: {"x"}}), nil, "routed to pod x",
 		},
 		"kube-proxy must have said it": {
 			[]series.Replica{replica("a", 0, 50*s)}, &kubeproxy.ServiceHistory{Changes: []kubeproxy.SliceChange{{FromInitialList: true}}},
@@ -139,7 +139,7 @@ func TestPodDepartureUsesRecordedTimes(t *testing.T) {
 			connmodel.ReplicaDeparture{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,
 				StopsRespondingAfter: connmodel.TimeRange{From: 3 * s, To: 5 * s}},
 		},
-		"or is gone, if nobody said that": {
+		"or is deleted, without a kubelet report": {
 			series.ConnectionHistory{Connections: connections, Replicas: []series.Replica{said(0, 26*s)},
 				ServiceHistory: &kubeproxy.ServiceHistory{}},
 			connmodel.ReplicaDeparture{MinNoticeDelay: 2 * s, MaxNoticeDelay: 3 * s,

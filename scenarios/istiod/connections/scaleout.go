@@ -16,9 +16,9 @@ import (
 // ScaleOutParams are the parameters of istiod-scale-out.
 type ScaleOutParams struct {
 	MeshParams
-	TargetReplicas int               `json:"to" min:"2" max:"40" doc:"replicas of istiod after the scale-out"`
-	AddedProxies   int               `json:"grow" min:"0" max:"5000" doc:"proxies that come with it"`
-	AddProxiesOver scenario.Duration `json:"growOver" max:"6h" doc:"over how long they come, evenly"`
+	TargetReplicas int               `json:"to" min:"2" max:"40" doc:"number of istiod replicas after the scale-out"`
+	AddedProxies   int               `json:"grow" min:"0" max:"5000" doc:"number of proxies to add during the scale-out"`
+	AddProxiesOver scenario.Duration `json:"growOver" max:"6h" doc:"period over which the added proxies connect"`
 }
 
 // StepScale is the step that adds the replicas.
@@ -28,7 +28,7 @@ const StepScale = "scale istiod out"
 // them only when they reach their maximum age.
 var ScaleOutScenario = scenario.Definition[*ScaleOutParams]{
 	Name:    "istiod-scale-out",
-	Summary: "give istiod more replicas: when do they carry their share of the connections?",
+	Summary: "scale istiod out: how long until the new replicas carry their share of the connections?",
 
 	Guards:               GuardDescriptions(),
 	Defaults:             defaultScaleOutParams,
@@ -46,10 +46,10 @@ func defaultScaleOutParams() *ScaleOutParams {
 
 func (p *ScaleOutParams) validate(map[string]string) error {
 	if p.TargetReplicas <= p.Replicas {
-		return scenario.NewFieldError("to", "%d replicas are no more than the %d there are at the begin", p.TargetReplicas, p.Replicas)
+		return scenario.NewFieldError("to", "got %d, expected more than replicas (%d)", p.TargetReplicas, p.Replicas)
 	}
 	if p.AddedProxies == 0 && p.AddProxiesOver > 0 {
-		return scenario.NewFieldError("growOver", "%s for no proxy: set grow too", p.AddProxiesOver)
+		return scenario.NewFieldError("growOver", "%s has no effect without added proxies; also set grow", p.AddProxiesOver)
 	}
 	return p.MeshParams.validateMesh()
 }
@@ -92,7 +92,7 @@ func (p *ScaleOutParams) predict(in scenario.PredictionInput) (judge.Prediction,
 		k.ReconnectsClaim(StepScale, expectSteadyRate(k.nominal.FinalState(), " throughout"), connmodel.RuleSteadyReconnectRate),
 		k.RebalanceTimeClaim(StepScale),
 		k.AllConnectedClaim())
-	out.Tables = []judge.Table{p.formulaTable(), k.nominal.TimelineTable("the fleet after the scale-out")}
+	out.Tables = []judge.Table{p.formulaTable(), k.nominal.TimelineTable("Connections after the scale-out")}
 	return out, nil
 }
 
@@ -104,9 +104,9 @@ func (p *ScaleOutParams) formulaTable() judge.Table {
 	rate, chance := equilibriumRows(f, " at the end")
 	return newFormulaTable(
 		rate, chance,
-		[2]string{"CoV when the new replicas are Ready", fmt.Sprintf("%.0f %%", 100*s.CoV(0))},
-		[2]string{"and half a mean life later", fmt.Sprintf("%.0f %%", 100*s.CoV(life.Mean()/2))},
-		[2]string{"nine in ten connections have chosen anew after", formatSeconds(life.Shortest())},
-		[2]string{"all of them after", formatSeconds(life.Longest())},
+		[2]string{"imbalance (CoV) once the new replicas are Ready", fmt.Sprintf("%.0f %%", 100*s.CoV(0))},
+		[2]string{"imbalance (CoV) half a connection lifetime later", fmt.Sprintf("%.0f %%", 100*s.CoV(life.Mean()/2))},
+		[2]string{"time until about 90 % of proxies have reconnected", formatSeconds(life.Shortest())},
+		[2]string{"time until all proxies have reconnected", formatSeconds(life.Longest())},
 	)
 }

@@ -127,7 +127,7 @@ func (a pushCountCheck) want() [4]float64 {
 
 func (a pushCountCheck) Predicted() string {
 	w := a.want()
-	return fmt.Sprintf("%.0f, then %.0f; %.0f of the second", w[ramp], w[push], w[burst])
+	return fmt.Sprintf("%.0f after the ramp, %.0f after the push, %.0f in the burst", w[ramp], w[push], w[burst])
 }
 
 func (a pushCountCheck) Expected() []series.Value {
@@ -148,16 +148,16 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 	for _, p := range all {
 		if !p.complete {
 			return judge.Finding{Status: judge.Inconclusive, Observed: "-", Detail: f.Detail,
-				Reason: fmt.Sprintf("the recording does not have all of the phase %q", p.name)}, nil
+				Reason: fmt.Sprintf("the recording is missing samples of phase %q", p.name)}, nil
 		}
 	}
-	f.Observed = fmt.Sprintf("%.0f, then %.0f; %.0f of the second", all[ramp].clusters, all[push].clusters, all[burst].clusters)
+	f.Observed = fmt.Sprintf("%.0f after the ramp, %.0f after the push, %.0f in the burst", all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.Values = judge.RoundToDecimals(0, all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.SampleCount, f.DecidedAt = len(all), &all[burst].end
 	for i, want := range a.want() {
 		if all[i].clusters != want && f.Status == judge.StatusHeld {
 			f.Status = judge.StatusBroken
-			f.Reason = fmt.Sprintf("%s has sent %.0f answers with clusters by the end of the phase %q, and %.0f are one for each time that a proxy is due one",
+			f.Reason = fmt.Sprintf("%s had sent %.0f CDS responses by the end of phase %q; expected %.0f (one per proxy for each connection or push)",
 				all[i].replica, all[i].clusters, all[i].name, want)
 		}
 	}
@@ -167,9 +167,9 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 // table returns the resource use of each phase.
 func (a pushCountCheck) table(all []phase) *judge.Table {
 	t := &judge.Table{
-		Title: "what each phase took",
-		Head: []string{"phase", "istiod", "answers with clusters", "sent per proxy", "CPU", "CPU per proxy",
-			"resident", "peak so far", "live heap"},
+		Title: "Resource use by phase",
+		Head: []string{"phase", "istiod", "CDS responses", "sent per proxy", "CPU", "CPU per proxy",
+			"RSS", "peak RSS so far", "live heap"},
 	}
 	for i, p := range all {
 		row := []string{p.name, p.replica, "-", "-", "-", "-", "-", "-", "-"}

@@ -23,15 +23,15 @@ const defaultMemoryLimit = 2048 << 20 / mega
 
 // guardDescriptions holds the description of each guard by ID.
 var guardDescriptions = map[string]string{
-	MemoryGuard: "memory of an istiod in MB, the program's own text included: what a limit of its pod has to leave room for",
+	MemoryGuard: "resident memory of an istiod replica in MB, including its binary; the pod's memory limit must be higher",
 }
 
 // Source references for the claims.
 const (
-	basisLaw         = "fitted law: istiod 1.31, least squares of relative errors over the committed recordings of istiod-cost, with the interval for one more measurement"
-	basisInitialPush = "pilot/pkg/xds/delta.go:310 (1.31): a proxy that connects is sent what it asks for at once"
-	basisPush        = "pilot/pkg/xds/ads.go:590 (1.31): a change of configuration is pushed to every connection that it may concern, once"
-	basisHeap        = "pilot/pkg/xds/delta.go:247 (1.31): of what was sent to a connection, its names stay"
+	basisLaw         = "regression over the committed istiod-cost recordings (istiod 1.31), with the prediction interval for one new run"
+	basisInitialPush = "pilot/pkg/xds/delta.go:310 (1.31): istiod answers a new proxy's requests immediately"
+	basisPush        = "pilot/pkg/xds/ads.go:590 (1.31): istiod pushes a configuration change once to each affected proxy"
+	basisHeap        = "pilot/pkg/xds/delta.go:247 (1.31): istiod keeps only the names of the resources that it sent to a proxy"
 )
 
 // buildPrediction returns the expected connection and push counts, and the memory use that the
@@ -56,21 +56,21 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 		Model:    ModelName, SeriesDefinitions: definitions(), Chart: chart(),
 		Claims: []judge.Claim{
 			p.connected("connected", "Proxies connected after the ramp",
-				"every proxy that comes one by one is connected", StepMeasureRampHeap),
+				"all proxies are connected after connecting one by one", StepMeasureRampHeap),
 			{ID: "services", Title: "Services known to istiod",
-				Sentence: "istiod knows the services of the mesh, and next to none beside", Basis: []string{basisPush},
+				Sentence: "istiod knows the Services that the scenario created, plus at most 3 of the cluster's own", Basis: []string{basisPush},
 				Check: judge.BoundCheck{SeriesName: servicesName, Extreme: judge.ExtremumMax, Low: float64(p.services()),
 					High: float64(p.services() + clusterServices), Window: series.Window{FirstStep: StepIdle, LastStep: StepFullPush}}},
 			{ID: "answers", Title: "CDS responses",
-				Sentence: "a proxy is sent its clusters when it connects, and once by a change that concerns all",
+				Sentence: "each proxy gets one CDS response when it connects, and one for each full push",
 				Basis:    []string{basisInitialPush, basisPush}, Check: pushCountCheck{p.Connections}},
 			p.connected("connected-again", "Proxies connected after the burst",
-				"and every one is connected again after the first istiod was lost", StepMeasureBurstHeap),
+				"all proxies reconnect to the second istiod replica after the first is killed", StepMeasureBurstHeap),
 		},
 	}
 	out.Guards = []judge.Guard{p.guard(limits, laws)}
 	if laws == nil {
-		out.Notes = []string{"Nothing is claimed of memory: too few measurements are committed for a law."}
+		out.Notes = []string{"Memory is not predicted, because there are too few stored measurements to fit a formula."}
 		return out
 	}
 	out.Claims = append(out.Claims, p.memoryClaims(laws)...)
@@ -124,22 +124,22 @@ func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 				Window: series.Window{FirstStep: step, LastStep: step}}}
 	}
 	ramp := claim("ramp", "Peak memory during the ramp",
-		"proxies that come one by one take little memory beside it", memmodel.PeakRSSAfterRamp,
+		"istiod's peak memory is in the predicted range while proxies connect one by one", memmodel.PeakRSSAfterRamp,
 		peakName(first), StepConnectOneByOne)
 	ramp.Check = rampCheck{ramp.Check.(judge.BoundCheck)}
 	return []judge.Claim{
 		claim("live-heap", "Live heap after the ramp",
-			"what the heap holds follows from connections and endpoints", memmodel.LiveHeap,
+			"istiod's live heap matches the formula for this number of connections and endpoints", memmodel.LiveHeap,
 			liveName(heapRamp), StepMeasureRampHeap, basisHeap),
 		claim("live-heap-again", "Live heap after the burst",
-			"and is the same whether they came one by one or at once", memmodel.LiveHeap,
+			"istiod's live heap is the same whether proxies connect one by one or all at once", memmodel.LiveHeap,
 			liveName(heapBurst), StepMeasureBurstHeap, basisHeap),
 		ramp,
 		claim("push", "Peak memory during a full push",
-			"a push to all at once takes more, for as long as what it sends is not garbage that was collected",
+			"istiod's peak memory is in the predicted range during a full push to all proxies",
 			memmodel.PeakRSSAfterPush, peakName(first), StepFullPush),
 		claim("burst", "Peak memory during a reconnect burst",
-			"and so does the connecting of all at once", memmodel.PeakRSSAfterBurst, peakName(second), StepReconnectAllAtOnce),
+			"istiod's peak memory is in the predicted range when all proxies connect at once", memmodel.PeakRSSAfterBurst, peakName(second), StepReconnectAllAtOnce),
 	}
 }
 
@@ -177,10 +177,10 @@ func (p *Params) guard(limits map[string]float64, laws memoryLaws) judge.Guard {
 }
 
 func (p *Params) notes() []string {
-	out := []string{"The laws of memory are of " + memmodel.MeasurementSetup +
-		". Of another istiod, machine or mesh they are an extrapolation."}
+	out := []string{"The memory formulas were fitted to " + memmodel.MeasurementSetup +
+		". For other versions, machines or meshes they are an extrapolation."}
 	if !p.isUnconstrained() {
-		out = append(out, "They are of istiods that admit all proxies at once and have no memory limit: of this one they say the most that it takes.")
+		out = append(out, "The formulas were fitted without request or memory limits. This istiod has one, so predicted peaks are upper bounds.")
 	}
 	return out
 }
@@ -192,13 +192,13 @@ const confidence = 0.95
 // coefficients.
 func (p *Params) tables(laws memoryLaws) []judge.Table {
 	names := memmodel.TermNames()
-	terms := judge.Table{Title: "the laws, with intervals at 95 %",
-		Head: append([]string{"law"}, append(names[:], "exponent", "scatter")...)}
+	terms := judge.Table{Title: "Coefficients of the memory formulas, with 95 % confidence intervals",
+		Head: append([]string{"memory"}, append(names[:], "exponent", "relative error")...)}
 	load := p.load()
 	here := judge.Table{
-		Title: fmt.Sprintf("memory for %d connections, %d endpoints of which a proxy sees %d", load.Connections,
+		Title: fmt.Sprintf("Predicted memory for %d connections and %d endpoints (%d visible to each proxy)", load.Connections,
 			load.Endpoints, load.EndpointsPerProxy),
-		Head: []string{"law", "expected", "one run in 20 is outside", "one in 1000"},
+		Head: []string{"memory", "expected", "95 % of runs", "99.9 % of runs"},
 	}
 	for _, q := range memmodel.MemoryMetrics() {
 		row, l := []string{string(q)}, laws[q]
@@ -210,7 +210,7 @@ func (p *Params) tables(laws memoryLaws) []judge.Table {
 		here.Rows = append(here.Rows, []string{string(q), memmodel.FormatBytes(often.Value), span(often), span(rarely)})
 	}
 	reported := memmodel.FormatBytes(memmodel.OperatorReportedFormula().PredictedBytes(load))
-	here.Rows = append(here.Rows, []string{"240 MB + 400 B x connections x endpoints", reported, "-", "-"})
+	here.Rows = append(here.Rows, []string{"rule of thumb: 240 MB + 400 B x connections x endpoints", reported, "-", "-"})
 	return []judge.Table{here, terms}
 }
 
@@ -229,10 +229,10 @@ func chart() judge.Chart {
 	return judge.Chart{
 		Window: series.Window{FirstStep: StepStartIstiod, LastStep: StepMeasureBurstHeap},
 		Panels: []judge.Panel{
-			{Title: "Memory that is resident", Unit: "MB", Lines: lines(residentName)},
-			{Title: "Proxies that are connected", Unit: "proxies",
+			{Title: "Resident memory", Unit: "MB", Lines: lines(residentName)},
+			{Title: "Connected proxies", Unit: "proxies",
 				Lines: []judge.Line{{Series: series.ConnectedProxiesSeries, Label: "connected"}}},
-			{Title: "Answers with clusters", Unit: "answers", Lines: lines(clustersName)},
+			{Title: "CDS responses sent", Unit: "responses", Lines: lines(clustersName)},
 		},
 	}
 }

@@ -23,14 +23,14 @@ const (
 
 // Params are the scenario's parameters.
 type Params struct {
-	Connections              int     `json:"connections" min:"1" max:"2000" doc:"proxies, with one connection each"`
-	Endpoints                int     `json:"endpoints" min:"0" max:"50000" doc:"endpoints in the mesh"`
-	EndpointsPerService      int     `json:"perService" min:"1" max:"1000" doc:"endpoints of a service"`
-	Namespaces               int     `json:"namespaces" min:"1" max:"100" doc:"namespaces over which the services are spread evenly; the first is that of the proxies"`
-	ServiceVisibility        string  `json:"scope" enum:"all,namespace" doc:"services that proxies are told of: all, or those of their own namespace, by a Sidecar resource"`
-	RampConnectionsPerSecond int     `json:"ramp" min:"1" max:"1000" doc:"connections that begin in a second, while they come one by one"`
-	RequestLimit             float64 `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams a second and replica; 0: istiod's own, which is 20 on one core"`
-	MemoryLimitMiB           int     `json:"limit" min:"0" max:"65536" unset:"0" doc:"memory limit in MiB, of which istiod is told as in a pod (GOMEMLIMIT is nine tenths of it); 0: none"`
+	Connections              int     `json:"connections" min:"1" max:"2000" doc:"number of proxies, each with one connection"`
+	Endpoints                int     `json:"endpoints" min:"0" max:"50000" doc:"number of endpoints in the mesh"`
+	EndpointsPerService      int     `json:"perService" min:"1" max:"1000" doc:"number of endpoints per Service"`
+	Namespaces               int     `json:"namespaces" min:"1" max:"100" doc:"number of namespaces that share the Services; the proxies run in the first"`
+	ServiceVisibility        string  `json:"scope" enum:"all,namespace" doc:"Services that each proxy receives: all, or only its namespace's (through a Sidecar resource)"`
+	RampConnectionsPerSecond int     `json:"ramp" min:"1" max:"1000" doc:"new connections per second during the slow ramp"`
+	RequestLimit             float64 `json:"requestLimit" min:"0" max:"10000" doc:"PILOT_MAX_REQUESTS_PER_SECOND, new streams per second per replica; 0 uses istiod's default (20 on one core)"`
+	MemoryLimitMiB           int     `json:"limit" min:"0" max:"65536" unset:"0" doc:"istiod's memory limit in MiB, which sets GOMEMLIMIT to 90 % of it; 0 means none"`
 }
 
 // unlimitedRequestRate is a request limit high enough to admit all proxies at once.
@@ -39,7 +39,7 @@ const unlimitedRequestRate = 1000
 // Scenario defines istiod-cost.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "istiod-cost",
-	Summary: "connect proxies to one istiod slowly, push everything, then let all come at once: what memory and CPU does it take?",
+	Summary: "how much memory and CPU does istiod need for a slow ramp, a full push and a reconnect burst?",
 
 	Guards:   guardDescriptions,
 	Defaults: defaultParams,
@@ -60,7 +60,7 @@ func defaultParams() *Params {
 
 func (p *Params) validate(map[string]string) error {
 	if p.ServiceVisibility == ScopeNamespace && p.Namespaces == 1 {
-		return scenario.NewFieldError("scope", "with one namespace a proxy's own has all services: set namespaces to 2 or more")
+		return scenario.NewFieldError("scope", "scope=namespace has no effect with a single namespace; set namespaces to 2 or more")
 	}
 	return nil
 }

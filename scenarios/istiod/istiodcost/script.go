@@ -50,7 +50,7 @@ const (
 
 // errUnexpectedReplicas reports replicas with unexpected names. The run cannot continue, because
 // the series select replicas by name.
-var errUnexpectedReplicas = errors.New("the replicas of istiod are not istiod-0 and istiod-1")
+var errUnexpectedReplicas = errors.New("expected the istiod replicas to be named istiod-0 and istiod-1")
 
 // runScript uses one fresh istiod for the ramp and the push, and another for the burst, because a
 // process's earlier memory peak would hide a later one.

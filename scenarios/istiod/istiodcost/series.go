@@ -56,24 +56,24 @@ func definitions() []series.Definition {
 			series.Definition{Name: name, Unit: "MB", Description: doc,
 				Derive: &series.Derived{Inputs: []string{raw}, Value: func(in []float64) float64 { return in[0] / mega }}})
 	}
-	inMB(memoryName, "memory that is resident of the istiod that was sampled last", of(recording.ResidentMemoryMetric))
+	inMB(memoryName, "resident memory of the most recently sampled istiod replica", of(recording.ResidentMemoryMetric))
 	for _, replica := range []string{first, second} {
-		inMB(peakName(replica), "the most memory that was ever resident of "+replica, of(recording.PeakMemoryMetric, "replica", replica))
-		inMB(residentName(replica), "memory that is resident of "+replica, of(recording.ResidentMemoryMetric, "replica", replica))
+		inMB(peakName(replica), "peak resident memory of "+replica, of(recording.PeakMemoryMetric, "replica", replica))
+		inMB(residentName(replica), "resident memory of "+replica, of(recording.ResidentMemoryMetric, "replica", replica))
 		out = append(out,
-			series.Definition{Name: cpuName(replica), Unit: "s", Description: "CPU that " + replica + " has used",
+			series.Definition{Name: cpuName(replica), Unit: "s", Description: "CPU time that " + replica + " has used",
 				Sample: of("process_cpu_seconds_total", "replica", replica)},
-			series.Definition{Name: clustersName(replica), Unit: "answers",
-				Description: "answers with clusters that " + replica + " has sent",
+			series.Definition{Name: clustersName(replica), Unit: "responses",
+				Description: "CDS responses that " + replica + " has sent",
 				Sample:      of("pilot_xds_pushes", "replica", replica, "type", "cds")})
 		for _, typ := range sentOrder {
 			out = append(out, series.Definition{Name: sentName(replica, typ), Unit: "B",
-				Description: "configuration of " + typ + " that " + replica + " has sent",
+				Description: "size of the " + typ + " that " + replica + " has sent",
 				Sample:      of("pilot_xds_config_size_bytes_sum", "replica", replica, "type", sentTypes[typ])})
 		}
 	}
 	for _, occasion := range []string{heapIdle, heapRamp, heapBurst} {
-		inMB(liveName(occasion), "what the heap holds once garbage is collected, "+occasion, of(recording.LiveHeapMetric, "at", occasion))
+		inMB(liveName(occasion), "live heap after garbage collection, "+occasion, of(recording.LiveHeapMetric, "at", occasion))
 	}
 	return append(out, series.Definition{Name: servicesName, Unit: "services", Description: "services that " + first + " knows",
 		Sample: of("pilot_services", "replica", first)})

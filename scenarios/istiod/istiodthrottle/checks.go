@@ -36,7 +36,7 @@ func (c windowCheck) Series() []string         { return c.of }
 func (c windowCheck) Eval(set *series.Set) (judge.Finding, error) {
 	in, ok := set.ResolveWindow(c.window)
 	if !ok {
-		return judge.Inconclusivef("the script did not run from step %q to the end of step %q", c.window.FirstStep, c.window.LastStep), nil
+		return judge.Inconclusivef("the run did not complete the steps from %q to %q", c.window.FirstStep, c.window.LastStep), nil
 	}
 	return c.eval(set, in)
 }
@@ -52,11 +52,11 @@ func (k claimBuilder) checkProcs(set *series.Set, in series.Interval) (judge.Fin
 		return judge.Finding{}, err
 	}
 	if machine == 0 {
-		return judge.Inconclusivef("the recording does not tell how many CPUs the machine has"), nil
+		return judge.Inconclusivef("the recording does not have the machine's CPU count"), nil
 	}
 	seen := s.Changes(in)
 	if len(seen) == 0 {
-		return judge.Inconclusivef("no sample of istiod's GOMAXPROCS"), nil
+		return judge.Inconclusivef("the recording has no sample of istiod's GOMAXPROCS"), nil
 	}
 	f := judge.Finding{Status: judge.StatusHeld, Observed: seen[0].Value.String(), Values: []series.Value{seen[0].Value},
 		SampleCount: len(seen)}
@@ -64,7 +64,7 @@ func (k claimBuilder) checkProcs(set *series.Set, in series.Interval) (judge.Fin
 	if i := slices.IndexFunc(seen, func(p series.Point) bool { return p.Value != want }); i >= 0 {
 		f.Status, f.Observed, f.DecidedAt = judge.StatusBroken, seen[i].Value.String(), &seen[i].Time
 		f.Values[0] = seen[i].Value
-		f.Reason = fmt.Sprintf("GOMAXPROCS is %s, expected %s on %d CPUs: was the limit given to istiod?", seen[i].Value, want, machine)
+		f.Reason = fmt.Sprintf("GOMAXPROCS is %s, expected %s on %d CPUs; check that istiod's CPU limit was applied", seen[i].Value, want, machine)
 	}
 	return f, nil
 }
@@ -108,11 +108,11 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 	case err != nil:
 		return judge.Finding{}, err
 	case set.ConnectionHistory == nil || machine == 0:
-		return judge.Inconclusivef("the recording tells of no proxy, or not of the machine"), nil
+		return judge.Inconclusivef("the recording is missing the proxy connections or the machine's CPU count"), nil
 	}
 	for _, l := range set.SamplerDelaysIn(recording.SimulatedProxiesSampler, in) {
 		if l.Duration() > admissionLag {
-			return judge.Inconclusivef("the proxies were starved for %s until %s: their times are not to be trusted", l.Duration(), l.To),
+			return judge.Inconclusivef("the simulated proxies got no CPU for %s (until %s), so their timing is unreliable; rerun on a less busy machine", l.Duration(), l.To),
 				nil
 		}
 	}
@@ -129,10 +129,10 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 	f.Values = judge.FloatValues(float64(maximum), k.span().Seconds())
 	switch {
 	case len(at) < k.params.Connections:
-		return judge.Inconclusivef("%d connections were made, expected %d", len(at), k.params.Connections), nil
+		return judge.Inconclusivef("only %d of %d proxies connected", len(at), k.params.Connections), nil
 	case float64(maximum) < low || float64(maximum) > high:
 		f.Status, f.Reason = judge.StatusBroken,
-			fmt.Sprintf("%d proxies were admitted within %s, expected %.0f to %.0f: %.0f a second", maximum, k.span(), low, high, limit)
+			fmt.Sprintf("istiod admitted %d proxies within %s; expected %.0f to %.0f, for its limit of %.0f per second", maximum, k.span(), low, high, limit)
 	}
 	return judge.InconclusiveIfHostSlow(f, set, in), nil
 }
@@ -175,7 +175,7 @@ func (k claimBuilder) onCPUSamples(check cpuCheck) func(*series.Set, series.Inte
 		case err != nil:
 			return judge.Finding{}, err
 		case cpus == 0:
-			return judge.Inconclusivef("the recording does not tell how many CPUs the machine has"), nil
+			return judge.Inconclusivef("the recording does not have the machine's CPU count"), nil
 		case why != "":
 			return judge.Inconclusivef("%s", why), nil
 		}
@@ -190,7 +190,7 @@ func (k claimBuilder) checkEnforced(_ *series.Set, rs []cpuSample, _ cpumodel.Cg
 	f.Values = judge.FloatValues(float64(c.Periods), rounded(c.Span).Seconds())
 	if c.Periods < 1 || c.Periods > maximum {
 		f.Status, f.Reason = judge.StatusBroken,
-			fmt.Sprintf("%d periods were counted in %s, expected 1 to %d", c.Periods, rounded(c.Span), maximum)
+			fmt.Sprintf("the kernel counted %d CFS periods in %s; expected 1 to %d", c.Periods, rounded(c.Span), maximum)
 	}
 	return f, nil
 }
@@ -200,7 +200,7 @@ func rounded(d time.Duration) time.Duration { return d.Round(10 * time.Milliseco
 func (k claimBuilder) checkCapped(_ *series.Set, rs []cpuSample, account cpumodel.Cgroup) (judge.Finding, error) {
 	all := splitSpans(rs, time.Second)
 	if len(all) == 0 {
-		return judge.Inconclusivef("no two readings that are a second apart"), nil
+		return judge.Inconclusivef("the recording has less than one second of CPU samples"), nil
 	}
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(all)}
 	worst := 0.0
@@ -212,7 +212,7 @@ func (k claimBuilder) checkCapped(_ *series.Set, rs []cpuSample, account cpumode
 		}
 		if maximum := account.MaxUsage(c.Span + k.sampleSkew()); c.UsedTime > maximum {
 			f.Status, f.DecidedAt = judge.StatusBroken, &s[0].t
-			f.Reason = fmt.Sprintf("%s of CPU time were used in %s, and the limit lets %s pass", c.UsedTime.Round(time.Millisecond),
+			f.Reason = fmt.Sprintf("istiod used %s of CPU time in %s, but its limit allows only %s", c.UsedTime.Round(time.Millisecond),
 				rounded(c.Span), maximum.Round(time.Millisecond))
 			break
 		}
@@ -227,11 +227,11 @@ func (k claimBuilder) checkThrottled(set *series.Set, rs []cpuSample, account cp
 	f := judge.Finding{Status: judge.StatusHeld, SampleCount: len(rs),
 		Values: judge.RoundToDecimals(1, float64(c.ThrottledPeriods), float64(c.Periods), percent(c.ThrottledPeriods, c.Periods),
 			float64(low), float64(high)),
-		Observed: fmt.Sprintf("%d of %d (%.1f %%), %d to %d are possible", c.ThrottledPeriods, c.Periods,
+		Observed: fmt.Sprintf("%d of %d (%.1f %%); CPU use allows %d to %d", c.ThrottledPeriods, c.Periods,
 			percent(c.ThrottledPeriods, c.Periods), low, high)}
 	if c.ThrottledPeriods < low || c.ThrottledPeriods > high {
 		f.Status = judge.StatusBroken
-		f.Reason = fmt.Sprintf("%d of %d periods were throttled, and with %s of CPU time used and %s lost there are %d to %d",
+		f.Reason = fmt.Sprintf("%d of %d CFS periods were throttled; with %s of CPU time used and %s of throttled time, expected %d to %d",
 			c.ThrottledPeriods, c.Periods, c.UsedTime.Round(time.Millisecond), c.ThrottledTime.Round(time.Millisecond), low, high)
 	}
 	var err error

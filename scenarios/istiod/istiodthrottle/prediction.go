@@ -17,7 +17,7 @@ const ModelName = "CPU limits"
 // ThrottledGuard is the ID of the guard on the percentage of throttled CFS periods.
 const ThrottledGuard = "throttling"
 
-const guardSentence = "periods of istiod's limit that are throttled, in percent of those that the kernel counts in a second"
+const guardSentence = "percentage of istiod's CFS periods that are throttled, measured each second"
 
 // defaultThrottledLimit is the threshold of the Kubernetes mixin's CPUThrottlingHigh alert, in
 // percent.
@@ -33,7 +33,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		Event:    fmt.Sprintf("a configuration push every %s", p.PushInterval),
 		Model:    ModelName,
 		Notes: []string{
-			"istiod tells nobody its PushThrottle: it follows from GOMAXPROCS by the formula of its request limit, which shows in how fast it admits proxies.",
+			"istiod does not export its PushThrottle. Reckon checks the rate at which it admits proxies, which has the same formula.",
 		},
 		SeriesDefinitions:  append(definitions(), series.MeshDefinitions()...),
 		ComputeExtraSeries: computed,
@@ -64,23 +64,23 @@ func (k claimBuilder) claims() []judge.Claim {
 	}
 	return []judge.Claim{
 		claim("gomaxprocs", "GOMAXPROCS", "threads",
-			"istiod runs Go code on as many CPUs at a time as its limit makes of it", procsBasis,
+			"istiod's GOMAXPROCS has the value that follows from its CPU limit", procsBasis,
 			k.procsText(), float64(k.params.procs(maxCPUs)), k.checkProcs, step(StepPush), procs, cpus),
 		claim("admissions", "Connection admission rate", "connections",
-			"and admits new streams at the rate that follows", cpumodel.PushThrottleSourceRefs(),
+			"istiod admits new proxies at the rate that follows from its GOMAXPROCS", cpumodel.PushThrottleSourceRefs(),
 			k.admissionsText(), k.params.admissionRate(),
 			k.checkAdmissions, step(connections.StepConnectProxies), series.ConnectedProxiesSeries),
 		claim("in-force", "CPU limit enforcement", "periods",
-			"the kernel enforces the limit in periods of 100 ms, and counts those in which istiod asks for time",
-			cpumodel.CFSPeriodSourceRefs(), "some, and 10 a second at most", 10,
+			"the kernel enforces istiod's CPU limit in CFS periods of 100 ms, and counts those in which istiod is active",
+			cpumodel.CFSPeriodSourceRefs(), "at least 1, at most 10 per second", 10,
 			k.onCPUSamples(k.checkEnforced), step(StepPush), all...),
 		claim("capped", "Peak CPU use", "cores",
-			"in no second istiod uses more than the limit lets pass", cpumodel.CFSPeriodSourceRefs(),
+			"istiod's CPU use stays within its limit in every second", cpumodel.CFSPeriodSourceRefs(),
 			k.cappedText(), k.params.CPULimit.Cores(),
 			k.onCPUSamples(k.checkCapped), series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush},
 			all...),
 		claim("throttled", "Throttled CFS periods", "periods",
-			"as many periods are throttled as the CPU time that was used, and the time that was lost, allow for",
+			"the number of throttled CFS periods is consistent with istiod's CPU use and throttled time",
 			cpumodel.CFSSliceSourceRefs(), k.throttledText(), k.params.CPULimit.QuotaPerPeriod().Seconds(),
 			k.onCPUSamples(k.checkThrottled), step(StepPush), append(all, k.measured()...)...),
 	}
@@ -88,27 +88,27 @@ func (k claimBuilder) claims() []judge.Claim {
 
 func (k claimBuilder) procsText() string {
 	if k.params.GOMAXPROCSSource == GOMAXPROCSFromRuntime {
-		return fmt.Sprintf("%d, or the machine's CPUs if those are fewer", k.params.procs(maxCPUs))
+		return fmt.Sprintf("%d, or the machine's CPU count if that is lower", k.params.procs(maxCPUs))
 	}
 	return fmt.Sprintf("%d", k.params.procs(maxCPUs))
 }
 
 func (k claimBuilder) cappedText() string {
-	return fmt.Sprintf("%.3g cores, and what a period more and CPUs' slices add", k.params.CPULimit.Cores())
+	return fmt.Sprintf("at most %.3g cores, plus accounting tolerance", k.params.CPULimit.Cores())
 }
 
 func (k claimBuilder) throttledText() string {
-	return fmt.Sprintf("each uses %s, less 5 ms for every other CPU", k.params.CPULimit.QuotaPerPeriod())
+	return fmt.Sprintf("each throttled period uses %s, minus up to 5 ms per other CPU", k.params.CPULimit.QuotaPerPeriod())
 }
 
 func chart() judge.Chart {
 	return judge.Chart{
 		Window: series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush},
 		Panels: []judge.Panel{
-			{Title: "CPU that istiod uses", Unit: "cores, in a second", Lines: []judge.Line{{Series: useRate, Label: "used"}}},
-			{Title: "Periods that are throttled", Unit: "% of those counted in a second",
+			{Title: "CPU use of istiod", Unit: "cores, averaged over 1 s", Lines: []judge.Line{{Series: useRate, Label: "used"}}},
+			{Title: "Throttled CFS periods", Unit: "% of active periods",
 				Lines: []judge.Line{{Series: throttledShare, Label: "throttled"}}},
-			{Title: "Proxies connected", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedProxiesSeries, Label: "connected"}}},
+			{Title: "Connected proxies", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedProxiesSeries, Label: "connected"}}},
 		},
 	}
 }

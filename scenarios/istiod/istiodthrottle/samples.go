@@ -56,8 +56,8 @@ func sampled(name, unit, doc, metric string, labels map[string]string) series.De
 
 func (h histogram) definitions() []series.Definition {
 	out := []series.Definition{
-		sampled(h.sum(), "s", h.metric+", their sum", h.metric+"_sum", h.labels),
-		sampled(h.count(), "", h.metric+", how many", h.metric+"_count", h.labels),
+		sampled(h.sum(), "s", h.metric+", sum", h.metric+"_sum", h.labels),
+		sampled(h.count(), "", h.metric+", count", h.metric+"_count", h.labels),
 	}
 	for _, b := range h.bounds {
 		labels := map[string]string{"le": number(b)}
@@ -71,9 +71,9 @@ func definitions() []series.Definition {
 	istiod := map[string]string{recording.ContainerLabel: recording.IstiodContainer}
 	out := []series.Definition{
 		sampled(cpuUse, "s", "CPU time that istiod used", recording.CPUUsageSecondsMetric, istiod),
-		sampled(cpuPeriods, "periods", "periods of its limit that the kernel counted", recording.CPUPeriodsMetric, istiod),
-		sampled(cpuThrottled, "periods", "those that were throttled", recording.CPUThrottledPeriodsMetric, istiod),
-		sampled(cpuLost, "s", "time for which CPUs waited", recording.CPUThrottledSecondsMetric, istiod),
+		sampled(cpuPeriods, "periods", "CFS periods in which istiod was active", recording.CPUPeriodsMetric, istiod),
+		sampled(cpuThrottled, "periods", "CFS periods in which istiod was throttled", recording.CPUThrottledPeriodsMetric, istiod),
+		sampled(cpuLost, "s", "time for which istiod was throttled", recording.CPUThrottledSecondsMetric, istiod),
 		sampled(cpus, "CPUs", "CPUs of the machine", recording.MachineCPUsMetric, nil),
 		sampled(procs, "", "GOMAXPROCS of istiod", "go_sched_gomaxprocs_threads", nil),
 	}
@@ -100,7 +100,7 @@ func readCPUSamples(set *series.Set, in series.Interval) (out []cpuSample, why s
 				ThrottledTime: span(value(3))}}
 		if n := len(out); n > 0 {
 			if c := between(out[n-1], r); c.UsedTime < 0 || c.Periods < 0 || c.ThrottledPeriods < 0 || c.ThrottledTime < 0 {
-				return nil, "the kernel's counts went back: they are of several containers", nil
+				return nil, "the CPU counters decreased, so the samples come from more than one container", nil
 			}
 			if out[n-1].t == r.t {
 				out = out[:n-1]
@@ -109,7 +109,7 @@ func readCPUSamples(set *series.Set, in series.Interval) (out []cpuSample, why s
 		out = append(out, r)
 	}
 	if len(out) < 2 {
-		return nil, fmt.Sprintf("%d readings of istiod's limit, expected 2 or more", len(out)), nil
+		return nil, fmt.Sprintf("the recording has %d samples of istiod's CPU counters; expected at least 2", len(out)), nil
 	}
 	return out, "", nil
 }
@@ -142,9 +142,9 @@ func splitSpans(rs []cpuSample, minimum time.Duration) [][2]cpuSample {
 // computed returns two series with one value per second: istiod's CPU use, and the percentage of
 // throttled CFS periods.
 func computed(set *series.Set) []*series.Series {
-	use := &series.Series{Name: useRate, Unit: "cores", Description: "CPU that istiod used in a second"}
+	use := &series.Series{Name: useRate, Unit: "cores", Description: "CPU use of istiod, averaged over 1 s"}
 	share := &series.Series{Name: throttledShare, Unit: "%",
-		Description: "periods of a second that were throttled, of those that were counted"}
+		Description: "percentage of active CFS periods that were throttled, over 1 s"}
 	out := []*series.Series{use, share}
 	in, ok := set.ResolveWindow(series.Window{FirstStep: StepQuietPeriod, LastStep: StepPush})
 	if !ok {

@@ -22,13 +22,13 @@ const (
 
 // Params are the scenario's parameters.
 type Params struct {
-	CPULimit         cpumodel.Limit    `json:"cpu" doc:"limits.cpu of istiod, which the kernel enforces in periods of 100 ms"`
-	GOMAXPROCSSource string            `json:"procs" enum:"chart,runtime" doc:"who sets GOMAXPROCS: the chart, to the limit rounded up; or Go's runtime, to that and 2 at least, of processes only"`
-	Connections      int               `json:"connections" min:"1" max:"5000" doc:"proxies, with one connection each"`
-	Services         int               `json:"services" min:"1" max:"2000" doc:"ServiceEntries that each proxy has a listener for: what a push costs"`
-	QuietPeriod      scenario.Duration `json:"quiet" doc:"how long nothing is changed before"`
-	PushInterval     scenario.Duration `json:"every" doc:"between two changes of a ServiceEntry, each of which is pushed to all proxies"`
-	PushDuration     scenario.Duration `json:"push" doc:"for how long it is changed"`
+	CPULimit         cpumodel.Limit    `json:"cpu" doc:"istiod's CPU limit (limits.cpu)"`
+	GOMAXPROCSSource string            `json:"procs" enum:"chart,runtime" doc:"source of GOMAXPROCS: Istio's chart, or the Go runtime (at least 2; embedded only)"`
+	Connections      int               `json:"connections" min:"1" max:"5000" doc:"number of proxies, each with one connection"`
+	Services         int               `json:"services" min:"1" max:"2000" doc:"number of ServiceEntries; more of them make each push more expensive"`
+	QuietPeriod      scenario.Duration `json:"quiet" doc:"idle time before the pushes start"`
+	PushInterval     scenario.Duration `json:"every" doc:"interval between configuration changes, each of which is pushed to all proxies"`
+	PushDuration     scenario.Duration `json:"push" doc:"how long the configuration keeps changing"`
 }
 
 // Names of the steps that the scenario's script runs, in order. Recordings store them.
@@ -42,7 +42,7 @@ const (
 // Scenario defines istiod-throttle.
 var Scenario = scenario.Definition[*Params]{
 	Name:    "istiod-throttle",
-	Summary: "push changes from an istiod with a limit on CPU: how often is it throttled, and what does its use say of that?",
+	Summary: "push configuration from an istiod with a CPU limit: how often is it throttled, even at low average use?",
 
 	Guards:               guardDescriptions,
 	Defaults:             defaultParams,
@@ -87,18 +87,18 @@ const (
 
 func (p *Params) validate(map[string]string) error {
 	if p.CPULimit < minCPU || p.CPULimit > maxCPU {
-		return scenario.NewFieldError("cpu", "%s is not between %s (with less, CPU time decides how fast istiod admits proxies) and %s",
+		return scenario.NewFieldError("cpu", "got %s, expected %s to %s; with less CPU, istiod cannot reach its admission rate",
 			p.CPULimit, minCPU, maxCPU)
 	}
 	if minimum := int(minSpan.Seconds() * p.admissionRate() / countedFraction); p.Connections < minimum {
-		return scenario.NewFieldError("connections", "%d are admitted too soon to tell at what rate: expected %d or more",
+		return scenario.NewFieldError("connections", "%d proxies are too few to measure istiod's admission rate; use at least %d",
 			p.Connections, minimum)
 	}
 	if p.PushInterval.AsTimeDuration() < minEvery {
-		return scenario.NewFieldError("every", "%s is less than %s: istiod would push several changes at once", p.PushInterval, minEvery)
+		return scenario.NewFieldError("every", "got %s, expected at least %s; istiod would merge faster changes into one push", p.PushInterval, minEvery)
 	}
 	if p.PushDuration.AsTimeDuration() < max(minPush, p.PushInterval.AsTimeDuration()) {
-		return scenario.NewFieldError("push", "%s is less than %s: too few pushes to measure", p.PushDuration,
+		return scenario.NewFieldError("push", "got %s, expected at least %s; a shorter time has too few pushes to measure", p.PushDuration,
 			max(minPush, p.PushInterval.AsTimeDuration()))
 	}
 	return nil

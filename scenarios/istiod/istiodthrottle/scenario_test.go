@@ -69,12 +69,12 @@ func computedNames(p judge.Prediction) []string {
 func TestParametersThatCannotBeMeasuredAreRefused(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(p *istiodthrottle.Params){
-		"cpu: 200m is not between":              func(p *istiodthrottle.Params) { p.CPULimit = 200 },
-		"cpu: 17 is not between":                func(p *istiodthrottle.Params) { p.CPULimit = 17000 },
-		"connections: 90 are admitted too soon": func(p *istiodthrottle.Params) { p.Connections = 90 },
-		"every: 100ms is less than 200ms":       func(p *istiodthrottle.Params) { p.PushInterval = scenario.Duration(100 * time.Millisecond) },
-		"push: 3s is less than 5s":              func(p *istiodthrottle.Params) { p.PushDuration = scenario.Duration(3 * time.Second) },
-		"push: 10s is less than 20s": func(p *istiodthrottle.Params) {
+		"cpu: got 200m, expected 300m to 16":        func(p *istiodthrottle.Params) { p.CPULimit = 200 },
+		"cpu: got 17, expected 300m to 16":          func(p *istiodthrottle.Params) { p.CPULimit = 17000 },
+		"connections: 90 proxies are too few":       func(p *istiodthrottle.Params) { p.Connections = 90 },
+		"every: got 100ms, expected at least 200ms": func(p *istiodthrottle.Params) { p.PushInterval = scenario.Duration(100 * time.Millisecond) },
+		"push: got 3s, expected at least 5s":        func(p *istiodthrottle.Params) { p.PushDuration = scenario.Duration(3 * time.Second) },
+		"push: got 10s, expected at least 20s": func(p *istiodthrottle.Params) {
 			p.PushDuration, p.PushInterval = scenario.Duration(10*time.Second), scenario.Duration(20*time.Second)
 		},
 	} {
@@ -207,12 +207,12 @@ func TestThrottlingIsReported(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"cores used, mean":                     "0.001 | 0.200",
-		"of the limit, mean":                   "0 % | 33 %",
-		"cores used, most in 100 ms":           "0.010 | 2.000",
-		"periods counted in a second, of 10":   "0.9 | 8.0",
-		"of those, throttled":                  "0.0 % | 37.5 %",
-		"of all periods there were, throttled": "0.0 % | 30.0 %",
-		"time lost, in a throttled period":     "- | 40.0 ms",
+		"mean use / limit":                     "0 % | 33 %",
+		"cores used, peak over 100 ms":         "0.010 | 2.000",
+		"active CFS periods per second, of 10": "0.9 | 8.0",
+		"throttled share of active periods":    "0.0 % | 37.5 %",
+		"throttled share of all periods":       "0.0 % | 30.0 %",
+		"throttled time per throttled period":  "- | 40.0 ms",
 	} {
 		if got[name] != want {
 			t.Errorf("%s: %s, want %s", name, got[name], want)

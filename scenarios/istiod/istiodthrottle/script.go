@@ -107,7 +107,7 @@ func newService(namespace string, i int) (*unstructured.Unstructured, error) {
 	defer file.Close()
 	out := &unstructured.Unstructured{}
 	if err := decoder.Decode(file, out, decoder.MutateNamespace(namespace)); err != nil {
-		return nil, fmt.Errorf("reading the manifest of a ServiceEntry: %w", err)
+		return nil, fmt.Errorf("reading the ServiceEntry manifest: %w", err)
 	}
 	out.SetName(fmt.Sprintf("service-%d", i))
 	for field, value := range map[string]string{

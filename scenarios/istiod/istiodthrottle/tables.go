@@ -26,8 +26,8 @@ func (k claimBuilder) measured() []string {
 
 // table returns the measurements of the quiet and push steps.
 func (k claimBuilder) table(set *series.Set, cgroup cpumodel.Cgroup) (*judge.Table, error) {
-	t := &judge.Table{Title: fmt.Sprintf("what istiod used of its limit of %s on %d CPUs", cgroup.Limit, cgroup.CPUs),
-		Head: []string{"what", StepQuietPeriod, StepPush}}
+	t := &judge.Table{Title: fmt.Sprintf("CPU use of istiod, with a limit of %s on a machine with %d CPUs", cgroup.Limit, cgroup.CPUs),
+		Head: []string{"measurement", StepQuietPeriod, StepPush}}
 	for _, step := range t.Head[1:] {
 		in, ok := set.ResolveWindow(series.Window{FirstStep: step, LastStep: step})
 		if !ok {
@@ -70,19 +70,19 @@ func cpuRows(samples []cpuSample, cgroup cpumodel.Cgroup) []row {
 		lostPerPeriod = fmt.Sprintf("%.1f ms", 1000*c.ThrottledTime.Seconds()/float64(c.ThrottledPeriods))
 	}
 	return []row{
-		{"seconds", fmt.Sprintf("%.1f", span)},
+		{"duration in seconds", fmt.Sprintf("%.1f", span)},
 		{"cores used, mean", fmt.Sprintf("%.3f", cores)},
-		{"of the limit, mean", fmt.Sprintf("%.0f %%", 100*cores/cgroup.Limit.Cores())},
-		{"cores used, most in a second", peakRate(samples, time.Second)},
-		{"cores used, most in 100 ms", peakRate(samples, cpumodel.CFSPeriod-cpumodel.SchedulerTick)},
-		{"periods counted in a second, of 10", fmt.Sprintf("%.1f", float64(c.Periods)/span)},
-		{"of those, throttled", fmt.Sprintf("%.1f %%", percent(c.ThrottledPeriods, c.Periods))},
-		{"of all periods there were, throttled",
+		{"mean use / limit", fmt.Sprintf("%.0f %%", 100*cores/cgroup.Limit.Cores())},
+		{"cores used, peak over 1 s", peakRate(samples, time.Second)},
+		{"cores used, peak over 100 ms", peakRate(samples, cpumodel.CFSPeriod-cpumodel.SchedulerTick)},
+		{"active CFS periods per second, of 10", fmt.Sprintf("%.1f", float64(c.Periods)/span)},
+		{"throttled share of active periods", fmt.Sprintf("%.1f %%", percent(c.ThrottledPeriods, c.Periods))},
+		{"throttled share of all periods",
 			fmt.Sprintf("%.1f %%", 100*float64(c.ThrottledPeriods)/(span/cpumodel.CFSPeriod.Seconds()))},
-		{"throttled, by use and time lost", fmt.Sprintf("%.1f to %.1f %%",
+		{"throttled share that CPU use and throttled time allow", fmt.Sprintf("%.1f to %.1f %%",
 			percent(cgroup.MinThrottledPeriods(c), c.Periods), percent(cgroup.MaxThrottledPeriods(c), c.Periods))},
-		{"time lost, in a second", fmt.Sprintf("%.0f ms", 1000*c.ThrottledTime.Seconds()/span)},
-		{"time lost, in a throttled period", lostPerPeriod},
+		{"throttled time per second", fmt.Sprintf("%.0f ms", 1000*c.ThrottledTime.Seconds()/span)},
+		{"throttled time per throttled period", lostPerPeriod},
 	}
 }
 
@@ -93,11 +93,11 @@ func (k claimBuilder) pushRows(set *series.Set, in series.Interval) ([]row, erro
 	addLatency := func(h histogram, label string) error {
 		mean, meanErr := h.mean(set, in)
 		p99, p99Err := h.quantile(set, in, 0.99)
-		rows = append(rows, row{label + ", mean", mean}, row{label + ", 99 %", p99})
+		rows = append(rows, row{label + ", mean", mean}, row{label + ", p99", p99})
 		return cmp.Or(meanErr, p99Err)
 	}
-	err = cmp.Or(err, addLatency(convergence(), "from a push's begin until a proxy has it"),
-		addLatency(listeners(), "making a proxy's listeners and sending them"))
+	err = cmp.Or(err, addLatency(convergence(), "proxy convergence time"),
+		addLatency(listeners(), "LDS push time"))
 	return rows, err
 }
 
@@ -123,9 +123,9 @@ func (p *Params) tables() []judge.Table {
 
 // limitsTable shows istiod's derived settings for this CPU limit and for 600m, 1 and 2 cores.
 func (p *Params) limitsTable() judge.Table {
-	t := judge.Table{Title: "what a limit makes of istiod",
-		Head: []string{"limits.cpu", "in 100 ms", "GOMAXPROCS by the chart", "by Go, if the chart did not",
-			"PushThrottle", "streams a second"}}
+	t := judge.Table{Title: "istiod's settings by CPU limit",
+		Head: []string{"limits.cpu", "quota per 100 ms", "GOMAXPROCS (chart)", "GOMAXPROCS (Go default)",
+			"PushThrottle", "new streams/s"}}
 	for _, l := range sorted(p.CPULimit, 600, cpumodel.OneCore, 2*cpumodel.OneCore) {
 		n := l.ChartGOMAXPROCS()
 		t.Rows = append(t.Rows, []string{
@@ -146,8 +146,8 @@ func sorted(limits ...cpumodel.Limit) []cpumodel.Limit {
 func (p *Params) burstsTable() judge.Table {
 	n := p.procs(maxCPUs)
 	t := judge.Table{
-		Title: fmt.Sprintf("one push a second at a limit of %s with GOMAXPROCS %d, if nothing else runs", p.CPULimit, n),
-		Head:  []string{"costs", "use, mean", "of the limit", "takes", "throttled periods of ten"},
+		Title: fmt.Sprintf("Throttling with one push per second, a limit of %s and GOMAXPROCS %d, on an idle machine", p.CPULimit, n),
+		Head:  []string{"CPU time per push", "mean use", "mean use / limit", "push duration", "throttled periods, of 10"},
 	}
 	for _, work := range []time.Duration{50, 100, 200, 300, 400} {
 		work *= time.Millisecond
@@ -164,7 +164,7 @@ func (p *Params) burstsTable() judge.Table {
 // over a long time in which every period is active.
 func (p *Params) maxThrottlingTable() judge.Table {
 	machines := []int{2, 4, 8, 16}
-	t := judge.Table{Title: "the most periods that can be throttled, by use; the least is 0", Head: []string{"of the limit, mean"}}
+	t := judge.Table{Title: "Maximum share of throttled CFS periods, by mean CPU use and machine size", Head: []string{"mean use / limit"}}
 	for _, m := range machines {
 		t.Head = append(t.Head, fmt.Sprintf("%d CPUs", m))
 	}

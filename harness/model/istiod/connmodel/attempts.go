@@ -94,7 +94,8 @@ func (p SimulationPlan) validateAttempts() error {
 	_, replicas := p.total()
 	for _, a := range p.Attempts {
 		if a.Replica < 0 || a.Replica >= replicas || min(a.AcceptDelay, a.LimiterDelay, a.FirstResponseDelay, a.RefusalDelay) < 0 {
-			return fmt.Errorf("an attempt to replica %d of %d is accepted after %v, held for %v, admitted after another %v or refused after %v: must not be before it began",
+			return fmt.Errorf("invalid connection attempt to replica %d of %d: the replica must exist, and no delay may be negative "+
+				"(accept %v, limiter %v, first response %v, refusal %v)",
 				a.Replica, replicas, a.AcceptDelay, a.LimiterDelay, a.FirstResponseDelay, a.RefusalDelay)
 		}
 	}

@@ -94,7 +94,7 @@ func TestInvalidAttemptsAreRejected(t *testing.T) {
 		{FirstResponseDelay: -1}, {RefusalDelay: -1}} {
 		plan := SimulationPlan{Connections: 1, Replicas: 2, InitialDistribution: AgesInEquilibrium,
 			ReadingTimes: ReadingTimesEvery(1, 1), Attempts: []ConnectionAttempt{a}}
-		if err := plan.Validate(); err == nil || !strings.Contains(err.Error(), "an attempt to replica") {
+		if err := plan.Validate(); err == nil || !strings.Contains(err.Error(), "invalid connection attempt to replica") {
 			t.Errorf("%+v: %v", a, err)
 		}
 	}

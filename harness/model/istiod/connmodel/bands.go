@@ -75,10 +75,10 @@ type Bands struct {
 // runs rejects twice as often as it should, and one from 10,000 runs 10 % more often.
 func Simulate(ctx context.Context, plan SimulationPlan, runs int, seed uint64) (*Bands, error) {
 	if runs < minRuns {
-		return nil, fmt.Errorf("%d runs: at least %d are needed for a band", runs, minRuns)
+		return nil, fmt.Errorf("%d simulated runs are too few; at least %d are needed", runs, minRuns)
 	}
 	if n := runs * len(plan.ReadingTimes) * len(Metrics()); n > maxNumbers {
-		return nil, fmt.Errorf("%d runs of %d readings are %d numbers, at most %d are kept: take fewer runs or readings",
+		return nil, fmt.Errorf("%d runs of %d samples need %d values, but the maximum is %d; use fewer runs or samples",
 			runs, len(plan.ReadingTimes), n, maxNumbers)
 	}
 	s, err := NewSimulator(plan)

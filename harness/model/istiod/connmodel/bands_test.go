@@ -118,8 +118,8 @@ func TestDifferentPoolIsOutsideBands(t *testing.T) {
 		// After the loss most connections have the same age anyway, so one run barely reveals the
 		// Start mode.
 		if outcome.WithinTolerance || outcome.WithinRandomVariation != (name == "started together") ||
-			!strings.HasPrefix(outcome.String(), string(c.metric)+" outside: ") {
-			t.Errorf("a fleet %s: %v", name, outcome)
+			!strings.HasPrefix(outcome.String(), string(c.metric)+" is outside the tolerance: ") {
+			t.Errorf("a pool %s: %v", name, outcome)
 		}
 	}
 }
@@ -133,11 +133,11 @@ func TestReadingsThatCannotBeJudged(t *testing.T) {
 		observed []Observation
 		want     string
 	}{
-		{CoV, nil, "no reading"},
+		{CoV, nil, "no samples"},
 		{"cov", []Observation{{0, 1}}, "unknown metric"},
-		{CoV, []Observation{{1500 * time.Millisecond, 1}}, "times of the readings"},
-		{CoV, []Observation{{time.Hour, 1}}, "times of the readings"},
-		{CoV, []Observation{{0, math.NaN()}}, "leave out"},
+		{CoV, []Observation{{1500 * time.Millisecond, 1}}, "not one of the plan's ReadingTimes"},
+		{CoV, []Observation{{time.Hour, 1}}, "not one of the plan's ReadingTimes"},
+		{CoV, []Observation{{0, math.NaN()}}, "omit missing samples"},
 	} {
 		if outcome, err := b.CompareObservations(c.metric, c.observed); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v: %v, want an error with %q", outcome, err, c.want)

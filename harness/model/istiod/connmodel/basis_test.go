@@ -22,10 +22,11 @@ func TestEveryFormulaCanBeCited(t *testing.T) {
 		}
 	}
 	if _, ok := FormulaFor("no such rule"); ok {
-		t.Error("a law of no rule")
+		t.Error("found a formula for an unknown rule")
 	}
 	floor, _ := FormulaFor(RuleBaselineCoV)
-	if got := floor.String(); got != "connection model, floor: CoV sqrt((k-1)/N), standard deviation of one reading floor/sqrt(2(k-1))" {
+	if got := floor.String(); got != "connection model, floor: random choice leaves a CoV of sqrt((k-1)/N), "+
+		"for k replicas and N connections; one sample varies by CoV/sqrt(2(k-1))" {
 		t.Errorf("cited as %q", got)
 	}
 	rate, _ := FormulaFor(RuleSteadyReconnectRate)

@@ -177,18 +177,18 @@ func TestLossOfAllReplicas(t *testing.T) {
 	near(t, "CoV before", all.CoV(0), 0, 0)
 	near(t, "CoV after", all.CoV(time.Minute), all.FinalPool().BaselineCoV(), 1e-12)
 	if _, ok := all.AdmissionTime(20); ok {
-		t.Error("nobody admits anybody")
+		t.Error("got an admission time without a surviving replica")
 	}
 	if _, ok := all.AdmissionTime(0); !ok {
 		t.Error("without a limit there is no wait")
 	}
 	all.Replacements = 0
 	if all.Validate() == nil {
-		t.Error("nobody left and none back is accepted")
+		t.Error("a loss without survivors or replacements was accepted")
 	}
-	near(t, "peak of nobody", all.PeakCoV(), 0, 0)
-	near(t, "CoV of nobody", all.CoV(time.Minute), 0, 0)
-	near(t, "kept by nobody", MassReplicaLoss{}.SurvivingFraction(), 0, 0)
+	near(t, "peak without replicas", all.PeakCoV(), 0, 0)
+	near(t, "CoV without replicas", all.CoV(time.Minute), 0, 0)
+	near(t, "surviving fraction without replicas", MassReplicaLoss{}.SurvivingFraction(), 0, 0)
 }
 
 func TestShapesThatAreRefused(t *testing.T) {

@@ -41,7 +41,7 @@ func (m MassReplicaLoss) Validate() error {
 	case m.LostReplicas < 0 || m.LostReplicas > m.Replicas:
 		return fmt.Errorf("%d of %d replicas lost: there are not so many", m.LostReplicas, m.Replicas)
 	case m.Survivors()+m.Replacements == 0:
-		return fmt.Errorf("%d of %d replicas lost and none back: nobody is left to connect to", m.LostReplicas, m.Replicas)
+		return fmt.Errorf("%d of %d replicas lost and none back: no replica is left", m.LostReplicas, m.Replicas)
 	case m.ReplicasTakingReconnects > float64(m.Survivors()+m.Replacements):
 		return fmt.Errorf("%g carriers of %d replicas: there are not so many", m.ReplicasTakingReconnects, m.Survivors()+m.Replacements)
 	}

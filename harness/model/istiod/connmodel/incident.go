@@ -12,11 +12,11 @@ const (
 	// ExplainedByModel marks an observation that the model predicts.
 	ExplainedByModel ModelAgreement = "explained"
 	// MeasurementArtefact marks an observation caused by the measurement method.
-	MeasurementArtefact ModelAgreement = "artefact"
+	MeasurementArtefact ModelAgreement = "measurement artefact"
 	// ContradictedByModel is a conclusion that the source or the model contradicts.
-	ContradictedByModel ModelAgreement = "mistaken"
+	ContradictedByModel ModelAgreement = "contradicted"
 	// UndecidedByModel marks an observation that the known inputs neither confirm nor refute.
-	UndecidedByModel ModelAgreement = "open"
+	UndecidedByModel ModelAgreement = "undecided"
 )
 
 // IncidentFinding compares one observation from the incident with the model.
@@ -82,37 +82,39 @@ func (i Incident) lossRemarks() []IncidentFinding {
 	steady := m.FinalPool().ReconnectRate() * i.ReconnectSumWindow.Seconds()
 	return []IncidentFinding{
 		{"highest CoV after the loss", percent(i.PeakCoV),
-			fmt.Sprintf("%s if all orphans chose among %d survivors; the value seen is that of %.1f replicas",
+			fmt.Sprintf("%s if all proxies chose among %d survivors; the reported value corresponds to %.1f replicas",
 				percent(bare.PeakCoV()), m.Survivors(), m.ReplicasTakingReconnects),
-			ExplainedByModel, "The orphans land on whoever is Ready when they choose. Twelve replicas were Ready half a minute later, so the last orphans had more than the survivors to choose among.",
+			ExplainedByModel, "Proxies pick among the replicas that are Ready when they reconnect. Twelve were Ready after 30 s, " +
+				"so late proxies had more choices than the survivors.",
 			RuleImbalancePlateau},
-		{"connections of the fullest replica", "138, later 156",
+		{"connections of the busiest replica", "138, later 156",
 			fmt.Sprintf("%.0f if %.1f replicas carry the load evenly, %.0f if the survivors alone do",
 				float64(m.Connections)/m.ReplicasTakingReconnects, m.ReplicasTakingReconnects,
 				float64(m.Connections)/float64(m.Survivors())),
-			ExplainedByModel, "The survivors have more than the replicas that became Ready while orphans were still choosing.",
+			ExplainedByModel, "The survivors get more connections than replicas that became Ready while proxies were still reconnecting.",
 			RuleImbalancePlateau},
-		{"the CoV stood there", "about 15 min",
-			fmt.Sprintf("%s after the orphans reconnected, who did until %s after the loss", minutes(dead), minutes(i.TimeToLastReconnect)),
-			ExplainedByModel, "Reconnected orphans are all young: none ends before the shortest life, and only the few connections that had stayed move before.",
+		{"duration of the imbalance", "about 15 min",
+			fmt.Sprintf("%s after the proxies reconnected, which took up to %s", minutes(dead), minutes(i.TimeToLastReconnect)),
+			ExplainedByModel, "The new connections all have about the same age, so none expires early. Until then, only the few surviving connections move.",
 			RuleTimeBeforeRebalancing},
-		{"even again after the loss", "19.2 min",
-			fmt.Sprintf("%s = %s, the longest life, and %s until the last orphan", minutes(over+i.TimeToLastReconnect),
+		{"time to rebalance after the loss", "19.2 min",
+			fmt.Sprintf("%s = %s (longest connection lifetime) + %s (last reconnect)", minutes(over+i.TimeToLastReconnect),
 				minutes(over), minutes(i.TimeToLastReconnect)),
-			ExplainedByModel, "Everything that stood moves within a fifth of the age, and the last connection is that of the last orphan.",
+			ExplainedByModel, "All new connections expire within a fifth of the maximum age. Rebalancing ends when the last one expires.",
 			RuleRebalanceDeadline},
 		{"when the CoV jumped", "when the replicas left",
 			fmt.Sprintf("%s among the survivors, %s once their replacements are Ready",
 				percent(ProxyPool{m.Connections, m.Survivors(), m.Lifetime}.BaselineCoV()), percent(m.PeakCoV())),
-			ContradictedByModel, "The survivors are even. What is uneven are the replacements, empty when they become Ready.",
+			ContradictedByModel, "The survivors are evenly loaded. The imbalance comes from the replacements, which have no connections when they become Ready.",
 			RuleImbalancePlateau},
-		{"the jitter of a tenth", "only widens the window of reconnects",
-			fmt.Sprintf("waves of %.1f a second (%.2f in equilibrium) each %s, half as high after %.1f h",
+		{"effect of the ±10 % age jitter", "only widens the window of reconnects",
+			fmt.Sprintf("waves of %.1f/s (steady state: %.2f/s) every %s, half as high after %.1f h",
 				m.FirstWaveReconnectRate(), m.FinalPool().ReconnectRate(), minutes(m.Lifetime.Mean()), half.Hours()),
-			ContradictedByModel, "Connections made at once end together again for many generations.", RuleWaveDamping},
-		{"all movements against the steady rate, in the quarter of an hour of the loss", "2.6 times",
-			fmt.Sprintf("%.1f times if all left at once, %.1f if one after another", 1+atOnce/steady, 1+oneByOne/steady),
-			UndecidedByModel, "An orphan whose new replica leaves too moves again, which explains it; but a sum of gauge increases also counts an orphan twice, when it is lost and when it lands.",
+			ContradictedByModel, "Connections that open together keep expiring together for many lifetimes.", RuleWaveDamping},
+		{"reconnects in the 15 minutes of the loss, relative to steady state", "2.6 times",
+			fmt.Sprintf("%.1f times if all replicas left at once, %.1f if one after another", 1+atOnce/steady, 1+oneByOne/steady),
+			UndecidedByModel, "A proxy reconnects twice if its new replica also leaves, which would explain it. " +
+				"However, summed gauge increases can also count one reconnect twice.",
 			RuleGaugeIncreaseRate},
 	}
 }
@@ -124,14 +126,15 @@ func (i Incident) scaleOutRemarks() []IncidentFinding {
 	floor := s.FinalPool()
 	return []IncidentFinding{
 		{"CoV when the scale-out began", "25.9 %", percent(s.CoV(0)) + " without a single reconnect",
-			ExplainedByModel, "New connections choose among all replicas: they dilute what sits on the old ones.", RuleProxyGrowth},
+			ExplainedByModel, "New proxies choose among all replicas, which reduces the imbalance.", RuleProxyGrowth},
 		{"CoV when the scale-out ended", "9.8 %",
-			fmt.Sprintf("%s, ± %s for one reading", percent(floor.BaselineCoV()), percent(floor.BaselineCoVStdDev())),
-			ExplainedByModel, "That is the floor of uniform choice. No age makes it lower.", RuleBaselineCoV},
-		{"duration at an age of 15 minutes", "17.5 min", minutes(shortEnd) + " after the last replica at the latest",
-			ExplainedByModel, "5 % over the bound of a step: the replicas came one after another.", RuleRebalanceDeadline},
-		{"duration at an age of 30 minutes", "36.5 min", minutes(longEnd) + " after the last replica at the latest",
-			ExplainedByModel, fmt.Sprintf("10 %% over the bound. The ratio is 2.09 against %.2f: the grace does not scale with the age.",
+			fmt.Sprintf("%s, ± %s for one sample", percent(floor.BaselineCoV()), percent(floor.BaselineCoVStdDev())),
+			ExplainedByModel, "Random choice alone causes this imbalance. A shorter connection age does not reduce it.", RuleBaselineCoV},
+		{"time to rebalance at a connection age of 15 minutes", "17.5 min", minutes(shortEnd) + " or less after the last replica is Ready",
+			ExplainedByModel, "The reported time is 5 % above the bound, because the replicas started one after another.", RuleRebalanceDeadline},
+		{"time to rebalance at a connection age of 30 minutes", "36.5 min", minutes(longEnd) + " or less after the last replica is Ready",
+			ExplainedByModel, fmt.Sprintf("The reported time is 10 %% above the bound. The two times have a ratio of 2.09 (simulated: %.2f); "+
+				"the grace period does not scale with the age.",
 				longEnd.Seconds()/shortEnd.Seconds()), RuleRebalanceDeadline},
 	}
 }
@@ -142,22 +145,23 @@ func (i Incident) countRemarks() []IncidentFinding {
 		return ApparentRateFromGauges(f.ReconnectRate(), f.Replicas, i.ScrapeInterval)
 	}
 	return []IncidentFinding{
-		{"reconnects a second at 30 and at 15 minutes", "0.7 and 1.0, 1.5 times",
+		{"reconnects per second at connection ages of 30 and 15 minutes", "0.7 and 1.0, 1.5 times",
 			fmt.Sprintf("%.2f and %.2f, %.2f times; as a sum of gauge increases %.2f and %.2f, %.1f times",
 				long.ReconnectRate(), short.ReconnectRate(), short.ReconnectRate()/long.ReconnectRate(),
 				observed(long), observed(short), observed(short)/observed(long)),
-			MeasurementArtefact, "Arrivals and departures of one interval cancel in a gauge. What is left grows with the root of the rate. Count the clients' events, or the rate of CDS pushes.",
+			MeasurementArtefact, "Connects and disconnects within one scrape interval cancel out in a gauge. " +
+				"Count client events or CDS pushes instead.",
 			RuleGaugeIncreaseRate},
 		{"push time, 99th percentile", "0.0099 s, then 79 times that",
 			fmt.Sprintf("%.4f s is what every value under the first bucket gives", 0.99*i.PushTime.Seconds()),
-			MeasurementArtefact, "Everything was within the first bucket. The factor has no meaning.", RuleHistogramBuckets},
+			MeasurementArtefact, "All values were within the first histogram bucket, so the factor is meaningless.", RuleHistogramBuckets},
 		{"convergence time, 99th percentile", "0.099 s, then 9.5 times that",
 			fmt.Sprintf("%.3f s is what every value under the first bucket gives", 0.99*i.ConvergenceTime.Seconds()),
-			MeasurementArtefact, "Everything was within the first bucket. The factor has no meaning.", RuleHistogramBuckets},
+			MeasurementArtefact, "All values were within the first histogram bucket, so the factor is meaningless.", RuleHistogramBuckets},
 		{"pilot_xds_pushes", "counts errors", "counts every response, by type",
-			ContradictedByModel, "Its help text speaks of errors; those are the types that end in _senderr.", RulePushCounterSemantics},
+			ContradictedByModel, "The metric's help text mentions errors, but only the types that end in _senderr count errors.", RulePushCounterSemantics},
 		{"pilot_xds_write_timeout and pilot_total_xds_rejects", "do not exist", "exist",
-			ContradictedByModel, "A counter is exported after its first record: none was needed. A scrape cannot show that a name does not exist.",
+			ContradictedByModel, "istiod exports a counter only after its first increment, so a missing metric may still exist.",
 			RuleCounterExportedAfterFirstUse},
 	}
 }

@@ -244,21 +244,21 @@ func (p SimulationPlan) Validate() error {
 	case p.Connections < 0 || p.Replicas < 0:
 		return fmt.Errorf("%d connections on %d replicas: both must be 0 or more", p.Connections, p.Replicas)
 	case p.Connections > 0 && p.Replicas == 0:
-		return fmt.Errorf("%d connections on no replica: let them arrive with Arrive", p.Connections)
+		return fmt.Errorf("%d initial connections need at least one replica; add them with an arrival event instead", p.Connections)
 	case connections > maxConnections || replicas > maxReplicas:
-		return fmt.Errorf("%d connections and %d replicas: at most %d and %d", connections, replicas, maxConnections, maxReplicas)
+		return fmt.Errorf("%d connections and %d replicas exceed the maximum of %d connections and %d replicas", connections, replicas, maxConnections, maxReplicas)
 	case p.InitialDistribution != AgesInEquilibrium && p.InitialDistribution != AllConnectedAtStart:
 		return fmt.Errorf("start %q is neither %q nor %q", p.InitialDistribution, AgesInEquilibrium, AllConnectedAtStart)
 	case p.RequestLimit < 0 || math.IsNaN(p.RequestLimit) || math.IsInf(p.RequestLimit, 0):
-		return fmt.Errorf("request limit %g: must be a number of streams per second, 0 for none", p.RequestLimit)
+		return fmt.Errorf("invalid request limit %g; expected streams per second, or 0 for no limit", p.RequestLimit)
 	case p.MaxReconnectDelay < 0:
-		return fmt.Errorf("reconnect gap %v: must be 0 or more", p.MaxReconnectDelay)
+		return fmt.Errorf("invalid reconnect delay %v; expected 0 or more", p.MaxReconnectDelay)
 	case p.BackOff != (BackOff{}) && (p.BackOff.Base <= 0 || p.BackOff.Cap < p.BackOff.Base):
-		return fmt.Errorf("back-off from %v up to %v: must begin above 0 and not fall", p.BackOff.Base, p.BackOff.Cap)
+		return fmt.Errorf("invalid backoff from %v to %v; the base must be above 0 and at most the cap", p.BackOff.Base, p.BackOff.Cap)
 	case len(p.ReadingTimes) == 0:
-		return fmt.Errorf("no readings: say when the fleet is looked at")
+		return fmt.Errorf("the plan has no sample times; set ReadingTimes")
 	case p.ReadingTimes[0] < 0 || !slices.IsSorted(p.ReadingTimes):
-		return fmt.Errorf("readings must not be before 0 and must be in order of time")
+		return fmt.Errorf("sample times must be 0 or more, in ascending order")
 	}
 	if err := p.validateRules(); err != nil {
 		return err
@@ -273,7 +273,7 @@ func (p SimulationPlan) validateEvents() error {
 	known, gone := p.Replicas, map[int]bool{}
 	for _, e := range p.sorted() {
 		if e.At < 0 {
-			return fmt.Errorf("an event at %v: must not be before 0", e.At)
+			return fmt.Errorf("invalid event time %v; expected 0 or more", e.At)
 		}
 		switch e.Kind {
 		case ReplicaReady:
@@ -284,18 +284,18 @@ func (p SimulationPlan) validateEvents() error {
 			}
 		case ReplicaLeaves:
 			if e.Replica < 0 || e.Replica >= known {
-				return fmt.Errorf("replica %d leaves at %v: only 0 to %d have been Ready by then", e.Replica, e.At, known-1)
+				return fmt.Errorf("replica %d cannot leave at %v: only replicas 0 to %d have been Ready by then", e.Replica, e.At, known-1)
 			}
 			if gone[e.Replica] {
-				return fmt.Errorf("replica %d leaves at %v: it has left before", e.Replica, e.At)
+				return fmt.Errorf("replica %d cannot leave at %v: it has already left", e.Replica, e.At)
 			}
 			if e.Departure.MinNoticeDelay < 0 || e.Departure.MaxNoticeDelay < e.Departure.MinNoticeDelay {
-				return fmt.Errorf("replica %d leaves and is noticed between %v and %v: must be 0 or more, and in order",
+				return fmt.Errorf("replica %d has an invalid detection delay of %v to %v; expected 0 or more, in ascending order",
 					e.Replica, e.Departure.MinNoticeDelay, e.Departure.MaxNoticeDelay)
 			}
 			if stops := e.Departure.StopsRespondingAfter; stops != (TimeRange{}) &&
 				(stops.From < e.Departure.MinNoticeDelay || stops.To < stops.From) {
-				return fmt.Errorf("replica %d leaves and stops to answer between %v and %v: must be in order, and not before connections end",
+				return fmt.Errorf("replica %d stops responding between %v and %v; these times must be in order and not before its connections end",
 					e.Replica, stops.From, stops.To)
 			}
 			gone[e.Replica] = true

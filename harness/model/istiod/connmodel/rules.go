@@ -31,19 +31,19 @@ func (p SimulationPlan) validateRules() error {
 	var before TimeRange
 	for i, r := range p.RoutingRules {
 		if i == 0 && r.EffectiveFrom != before {
-			return fmt.Errorf("the first rules are in force since %v: must be since 0", r.EffectiveFrom.From)
+			return fmt.Errorf("the first routing rules start at %v; they must start at 0", r.EffectiveFrom.From)
 		}
 		if i == 0 && len(r.Replicas) == 0 && p.Connections > 0 {
-			return fmt.Errorf("%d connections at 0, and the rules name no replica", p.Connections)
+			return fmt.Errorf("%d connections exist at time 0, but the routing rules name no replica", p.Connections)
 		}
 		if r.EffectiveFrom.To < r.EffectiveFrom.From || r.EffectiveFrom.From < before.To {
-			return fmt.Errorf("rules are in force since between %v and %v: must be in order, and not before those before them",
+			return fmt.Errorf("routing rules that take effect between %v and %v are out of order",
 				r.EffectiveFrom.From, r.EffectiveFrom.To)
 		}
 		before = r.EffectiveFrom
 		for _, replica := range r.Replicas {
 			if replica < 0 || replica >= len(readyAt) || r.EffectiveFrom.From < readyAt[replica] {
-				return fmt.Errorf("rules since %v name replica %d, which has not been Ready by then", r.EffectiveFrom.From, replica)
+				return fmt.Errorf("the routing rules at %v name replica %d, which is not Ready yet", r.EffectiveFrom.From, replica)
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func TestRulesThatLag(t *testing.T) {
 		plan        SimulationPlan
 		least, most float64 // bounds of the longest outage
 	}{
-		{"nobody chooses it when they do not lag", plan(AbruptDeparture(), since(0, 0, 0, 1), since(5, 5, 0)), 0, 0.5},
+		{"no proxy picks it if the rules do not lag", plan(AbruptDeparture(), since(0, 0, 0, 1), since(5, 5, 0)), 0, 0.5},
 		{"it refuses, and who backs off tries again", plan(ReplicaDeparture{StopsRespondingAfter: TimeRange{at(20), at(20)}}, lag...), 2, 40},
 		{"it does not answer, and who asks waits", plan(ReplicaDeparture{}, lag...), 2 * DialTimeout.Seconds(), 45},
 		{"it accepts until it is cut",
@@ -100,7 +100,7 @@ func TestConnectionsRoutedToLeavingReplicaEndWithIt(t *testing.T) {
 	}
 	for _, reading := range r[7:10] {
 		if reading.StreamsOpened > 0 {
-			t.Errorf("%+v: nobody is led to the new replica yet", reading)
+			t.Errorf("%+v: want no connection to the new replica yet", reading)
 		}
 	}
 	if end := r[len(r)-1]; end.Connected != 140 {

@@ -94,7 +94,7 @@ func TestReconnectWaveRepeats(t *testing.T) {
 	}
 }
 
-func TestHowOrphansLearn(t *testing.T) {
+func TestDetectionDelayAfterReplicaLoss(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		how         ReplicaDeparture
@@ -180,10 +180,10 @@ func TestNoReadyReplicaIsNotBalanced(t *testing.T) {
 		t.Errorf("%+v, %d unserved", last, path.StillDisconnected)
 	}
 	if _, ok := path.RebalancedAt(); ok {
-		t.Error("nobody is even")
+		t.Error("no run rebalanced")
 	}
 	if _, ok := path.LastReconnectAt(); ok {
-		t.Error("nobody came back")
+		t.Error("no proxy reconnected")
 	}
 }
 
@@ -229,46 +229,46 @@ func TestPlansThatAreRefused(t *testing.T) {
 		want   string
 	}{
 		{func(p *SimulationPlan) { p.Connections = -1 }, "0 or more"},
-		{func(p *SimulationPlan) { p.Replicas = 0 }, "on no replica"},
-		{func(p *SimulationPlan) { p.Connections = 1 << 25 }, "at most"},
+		{func(p *SimulationPlan) { p.Replicas = 0 }, "need at least one replica"},
+		{func(p *SimulationPlan) { p.Connections = 1 << 25 }, "exceed the maximum"},
 		{func(p *SimulationPlan) { p.Lifetime.MaxConnectionAge = time.Millisecond }, "at least 1s"},
 		{func(p *SimulationPlan) { p.InitialDistribution = "slow" }, "neither"},
 		{func(p *SimulationPlan) { p.RequestLimit = math.NaN() }, "request limit"},
 		{func(p *SimulationPlan) { p.RequestLimit = -1 }, "request limit"},
-		{func(p *SimulationPlan) { p.MaxReconnectDelay = -1 }, "gap"},
-		{func(p *SimulationPlan) { p.BackOff = BackOff{Cap: time.Second} }, "back-off"},
-		{func(p *SimulationPlan) { p.BackOff = BackOff{Base: 2, Cap: 1} }, "back-off"},
-		{func(p *SimulationPlan) { p.ReadingTimes = nil }, "no readings"},
+		{func(p *SimulationPlan) { p.MaxReconnectDelay = -1 }, "reconnect delay"},
+		{func(p *SimulationPlan) { p.BackOff = BackOff{Cap: time.Second} }, "backoff"},
+		{func(p *SimulationPlan) { p.BackOff = BackOff{Base: 2, Cap: 1} }, "backoff"},
+		{func(p *SimulationPlan) { p.ReadingTimes = nil }, "no sample times"},
 		{func(p *SimulationPlan) { p.ReadingTimes = []time.Duration{2, 1} }, "order"},
-		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, AbruptDeparture(), 2) }, "only 0 to 1"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, AbruptDeparture(), 2) }, "only replicas 0 to 1"},
 		{func(p *SimulationPlan) {
 			p.Events = append(ReplicaLeaveEvents(1, AbruptDeparture(), 2), ReplicaReadyEvents(2)...)
-		}, "only 0 to 1"},
-		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, AbruptDeparture(), 1, 1) }, "left before"},
-		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(-1, AbruptDeparture(), 1) }, "before 0"},
-		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, SilentDeparture(40, 30), 1) }, "in order"},
+		}, "only replicas 0 to 1"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, AbruptDeparture(), 1, 1) }, "already left"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(-1, AbruptDeparture(), 1) }, "invalid event time"},
+		{func(p *SimulationPlan) { p.Events = ReplicaLeaveEvents(1, SilentDeparture(40, 30), 1) }, "invalid detection delay"},
 		{func(p *SimulationPlan) {
 			p.Events = ReplicaLeaveEvents(1, ReplicaDeparture{MinNoticeDelay: 2, MaxNoticeDelay: 2, StopsRespondingAfter: TimeRange{1, 3}}, 1)
-		}, "before connections end"},
+		}, "before its connections end"},
 		{func(p *SimulationPlan) {
 			p.Events = ReplicaLeaveEvents(1, ReplicaDeparture{StopsRespondingAfter: TimeRange{3, 1}}, 1)
-		}, "in order"},
+		}, "must be in order"},
 		{func(p *SimulationPlan) {
 			p.RoutingRules = []KubeProxyEndpoints{{EffectiveFrom: TimeRange{1, 1}, Replicas: FirstReplicaNumbers(2)}}
-		}, "since 0"},
+		}, "must start at 0"},
 		{func(p *SimulationPlan) { p.RoutingRules = []KubeProxyEndpoints{{}} }, "name no replica"},
 		{func(p *SimulationPlan) {
 			p.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{2, 1}}}
-		}, "in order"},
+		}, "out of order"},
 		{func(p *SimulationPlan) {
 			p.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}},
 				{EffectiveFrom: TimeRange{2, 2}}}
-		}, "in order"},
-		{func(p *SimulationPlan) { p.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(3)}} }, "not been Ready"},
+		}, "out of order"},
+		{func(p *SimulationPlan) { p.RoutingRules = []KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(3)}} }, "not Ready yet"},
 		{func(p *SimulationPlan) {
 			p.Events, p.RoutingRules = ReplicaReadyEvents(2),
 				[]KubeProxyEndpoints{{Replicas: FirstReplicaNumbers(2)}, {EffectiveFrom: TimeRange{1, 3}, Replicas: FirstReplicaNumbers(3)}}
-		}, "not been Ready"},
+		}, "not Ready yet"},
 		{func(p *SimulationPlan) { p.Events = []Event{{Kind: ConnectionsArrive, Connections: -1}} }, "arrive"},
 		{func(p *SimulationPlan) { p.Events = []Event{{Kind: "sleeps"}} }, "unknown event"},
 	} {

@@ -84,17 +84,17 @@ func (b *Bands) CompareObservations(m Metric, observed []Observation) (BandCheck
 	case b.values[m] == nil:
 		return BandCheckResult{}, fmt.Errorf("unknown metric %q (known: %v)", m, Metrics())
 	case len(observed) == 0:
-		return BandCheckResult{}, fmt.Errorf("no reading of %s to judge", m)
+		return BandCheckResult{}, fmt.Errorf("there are no samples of %s to compare", m)
 	}
 	readings := make([]int, len(observed))
 	for i, o := range observed {
 		at, ok := slices.BinarySearch(b.Plan.ReadingTimes, o.At)
 		if !ok {
-			return BandCheckResult{}, fmt.Errorf("%s was read at %v, where the simulation was not: give the plan the times of the readings",
+			return BandCheckResult{}, fmt.Errorf("%s was sampled at %v, which is not one of the plan's ReadingTimes",
 				m, o.At)
 		}
 		if math.IsNaN(o.Value) || math.IsInf(o.Value, 0) {
-			return BandCheckResult{}, fmt.Errorf("%s at %v is %g: leave out what was not read", m, o.At, o.Value)
+			return BandCheckResult{}, fmt.Errorf("%s at %v is %g; omit missing samples instead", m, o.At, o.Value)
 		}
 		readings[i] = at
 	}
@@ -130,7 +130,8 @@ func (o BandCheckResult) String() string {
 	if o.WithinTolerance {
 		word = "inside"
 	}
-	return fmt.Sprintf("%s %s: %.0f %% of %d readings off the 5-95 %% band, %.2f sd off throughout (up to %.2f are usual), farthest %.1f sd at %v: %.4g, expected %.4g (up to %.1f sd are usual)",
+	return fmt.Sprintf("%s is %s the tolerance: %.0f %% of %d samples are outside the 5-95 %% band; RMS deviation %.2f sd (limit %.2f); "+
+		"largest deviation %.1f sd at %v: %.4g, expected %.4g (limit %.1f sd)",
 		o.Metric, word, 100*o.FractionOutsideBand, o.Tolerance.ReadingCount, o.RMSDeviation, o.Tolerance.MaxRMSDeviation,
 		o.LargestDeviation, o.WorstObservation.At,
 		o.WorstObservation.Value, o.WorstBand.Mean, o.Tolerance.MaxSingleDeviation)

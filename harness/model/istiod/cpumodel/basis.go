@@ -33,7 +33,7 @@ func ChartGOMAXPROCSSourceRefs() []string {
 // GoRuntimeSourceRefs returns the source location of Go's default GOMAXPROCS.
 func GoRuntimeSourceRefs() []string {
 	return basis(sourceref.Basis{FilePath: "src/runtime/cgroup_linux.go", Line: 112, ReleaseTag: goTag,
-		Note: "adjustCgroupGOMAXPROCS: rounded up, 2 at least"})
+		Note: "adjustCgroupGOMAXPROCS rounds the limit up, to at least 2"})
 }
 
 // PushThrottleSourceRefs returns the source locations of istiod's push and request limits.
@@ -41,19 +41,20 @@ func PushThrottleSourceRefs() []string {
 	return basis(
 		sourceref.Basis{FilePath: "pilot/pkg/features/tuning.go", Line: 55, ReleaseTag: istioTag,
 			Note: "PushThrottle is min(15 + 5*GOMAXPROCS, 100)"},
-		sourceref.Basis{FilePath: "pilot/pkg/features/tuning.go", Line: 74, ReleaseTag: istioTag, Note: "and so is RequestLimit"},
+		sourceref.Basis{FilePath: "pilot/pkg/features/tuning.go", Line: 74, ReleaseTag: istioTag, Note: "RequestLimit has the same formula"},
 		sourceref.Basis{FilePath: "pilot/pkg/xds/discovery.go", Line: 607, ReleaseTag: istioTag,
-			Note: "a stream waits a second for its turn"})
+			Note: "a new stream waits up to 1 s for the rate limiter"})
 }
 
 // CFSPeriodSourceRefs returns the source location where the kernel counts CFS periods.
 func CFSPeriodSourceRefs() []string {
 	return basis(sourceref.Basis{FilePath: "kernel/sched/fair.c", Line: 6292, ReleaseTag: linuxTag,
-		Note: "do_sched_cfs_period_timer counts periods while somebody asks for time, and as throttled those at whose end somebody waits"})
+		Note: "do_sched_cfs_period_timer counts only active periods, and counts one as throttled if a task is waiting at its end"})
 }
 
 // CFSSliceSourceRefs returns the sources that explain how much of a quota other CPUs can hold unused.
 func CFSSliceSourceRefs() []string {
 	return append(CFSPeriodSourceRefs(),
-		"Documentation/scheduler/sched-bwc.rst (v6.18): CPUs take the quota in slices of 5 ms, keep them over periods, and give back all but 1 ms when they are idle")
+		"Documentation/scheduler/sched-bwc.rst (v6.18): CPUs take quota in 5 ms slices, keep it across periods, "+
+			"and return all but 1 ms when idle")
 }

@@ -58,7 +58,7 @@ func (l *Limit) UnmarshalJSON(raw []byte) error {
 		text = string(raw) // an unquoted JSON number
 	}
 	if !pattern.MatchString(text) {
-		return fmt.Errorf("%s is no number of cores: expected thousandths such as \"600m\", or cores such as 1 or \"1.5\"", raw)
+		return fmt.Errorf("%s is not a valid CPU quantity; use millicores such as \"600m\", or cores such as 1 or \"1.5\"", raw)
 	}
 	if text[len(text)-1] == 'm' {
 		n, err := strconv.Atoi(text[:len(text)-1])

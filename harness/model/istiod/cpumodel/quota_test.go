@@ -63,13 +63,13 @@ func TestBurstDurationUnderLimit(t *testing.T) {
 		procs int
 		want  cpumodel.Burst
 	}{
-		"within one quota":                     {600, 50 * ms, 1, cpumodel.Burst{WallTime: 50 * ms}},
-		"exactly one quota, and nobody waits":  {600, 60 * ms, 1, cpumodel.Burst{WallTime: 60 * ms}},
-		"three quotas and a rest":              {600, 200 * ms, 1, cpumodel.Burst{WallTime: 320 * ms, ThrottledPeriods: 3}},
-		"a limit of what its processors use":   {1000, 200 * ms, 1, cpumodel.Burst{WallTime: 200 * ms}},
-		"two processors use it up faster":      {600, 200 * ms, 2, cpumodel.Burst{WallTime: 310 * ms, ThrottledPeriods: 3}},
-		"two processors with two cores":        {2000, 200 * ms, 2, cpumodel.Burst{WallTime: 100 * ms}},
-		"more limit than processors can spend": {2000, 200 * ms, 1, cpumodel.Burst{WallTime: 200 * ms}},
+		"within one quota":                      {600, 50 * ms, 1, cpumodel.Burst{WallTime: 50 * ms}},
+		"exactly one quota, without throttling": {600, 60 * ms, 1, cpumodel.Burst{WallTime: 60 * ms}},
+		"three quotas and a rest":               {600, 200 * ms, 1, cpumodel.Burst{WallTime: 320 * ms, ThrottledPeriods: 3}},
+		"a limit of what its processors use":    {1000, 200 * ms, 1, cpumodel.Burst{WallTime: 200 * ms}},
+		"two processors use it up faster":       {600, 200 * ms, 2, cpumodel.Burst{WallTime: 310 * ms, ThrottledPeriods: 3}},
+		"two processors with two cores":         {2000, 200 * ms, 2, cpumodel.Burst{WallTime: 100 * ms}},
+		"more limit than processors can spend":  {2000, 200 * ms, 1, cpumodel.Burst{WallTime: 200 * ms}},
 	} {
 		if got := c.limit.PredictThrottledBurst(c.work, c.procs); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

@@ -33,7 +33,7 @@ func (h MemoryFormula) Evaluate(all []Observation, level float64) (FormulaCheckR
 	}
 	claimed := [terms]float64{TermBase: h.BaseBytes, TermPerConnEndpointPair: h.BytesPerConnEndpointPair}
 	v := FormulaCheckResult{Accepted: true}
-	for i, name := range [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and endpoint"} {
+	for i, name := range [terms]string{"base", "per endpoint", "per connection", "per connection and endpoint"} {
 		if in := l.CoefficientInterval(i, level); !in.Contains(claimed[i]) {
 			v.Accepted = false
 			v.Mismatches = append(v.Mismatches,

@@ -77,14 +77,14 @@ var measured []byte
 func Measurements() ([]Measurement, error) {
 	var out []Measurement
 	if err := json.Unmarshal(measured, &out); err != nil {
-		return nil, fmt.Errorf("the committed measurements of istiod's memory: %w", err)
+		return nil, fmt.Errorf("reading the embedded istiod memory measurements: %w", err)
 	}
 	return out, nil
 }
 
 // ErrUnknownQuantity is returned for a MemoryMetric that this package does not define, which indicates
 // a programming error.
-var ErrUnknownQuantity = errors.New("unknown quantity of memory")
+var ErrUnknownQuantity = errors.New("unknown memory metric")
 
 // ObservationsOf returns all observations of a quantity, or none if it is unknown.
 func ObservationsOf(q MemoryMetric, all []Measurement) []Observation {
@@ -108,4 +108,4 @@ func FitMemoryMetric(q MemoryMetric, all []Measurement) (Regression, error) {
 }
 
 // MeasurementSetup describes the setup in which the measurements were taken.
-const MeasurementSetup = "istiod 1.31 (of August 2026) on one core of a machine of two, without CA, webhooks and gateways; services of 10 endpoints each"
+const MeasurementSetup = "istiod 1.31 (August 2026) on one of two cores, without CA, webhooks or gateways, with 10 endpoints per Service"

@@ -46,7 +46,7 @@ const (
 
 // TermNames returns the display names of the terms, in index order.
 func TermNames() [terms]string {
-	return [terms]string{"istiod alone", "per endpoint", "per connection", "per connection and visible endpoint (to the exponent)"}
+	return [terms]string{"base", "per endpoint", "per connection", "per connection x (visible endpoints ^ exponent)"}
 }
 
 // Observation is the memory use measured under one load. Bytes must be above 0.
@@ -71,7 +71,7 @@ type Regression struct {
 }
 
 // ErrTooFewMeasurements is returned if the measurements do not determine all coefficients.
-var ErrTooFewMeasurements = errors.New("the measurements do not tell the terms of the law apart")
+var ErrTooFewMeasurements = errors.New("the measurements do not determine all coefficients of the formula")
 
 // Fit fits the memory formula once for each candidate exponent, and returns the fit with the
 // smallest relative error. Choosing the exponent costs one degree of freedom.
@@ -104,7 +104,7 @@ func fit(all []Observation, exponent float64, freedom int) (Regression, error) {
 	var right [terms]float64
 	for _, o := range all {
 		if !(o.Bytes > 0) || math.IsInf(o.Bytes, 0) {
-			return Regression{}, fmt.Errorf("a measurement of %g bytes, expected more than 0", o.Bytes)
+			return Regression{}, fmt.Errorf("invalid measurement of %g bytes; expected more than 0", o.Bytes)
 		}
 		row := o.row(exponent)
 		for i := range terms {
