@@ -35,7 +35,7 @@ func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
 	}{
 		{"requestLimit", "-1", "requestLimit: -1 is too small, expected 0 to 10000", true},
 		{"requestLimit", "10000.5", "requestLimit: 10000.5 is too large, expected 0 to 10000", true},
-		{"requestLimit", "0.001", "requestLimit: at 0.001 a second 4 replicas take more than an hour", true},
+		{"requestLimit", "0.001", "requestLimit: at 0.001 streams/s, 4 replicas need over an hour", true},
 		{"steady", `"2562047h"`, "steady: 2562047h0m0s is too long, expected at most 6h", true},
 		{"replicas", "0", "replicas: 0 is too small", false},
 	} {

@@ -59,7 +59,8 @@ func (b covBandCheck) Eval(set *series.Set) (judge.Finding, error) {
 		peak = max(peak, p.Value.Num)
 		if ratio := p.Value.Num / 100; f.Status == judge.StatusHeld && (ratio < in.low || ratio > in.high) {
 			f.Status, f.DecidedAt = judge.StatusBroken, &in.at
-			f.Reason = fmt.Sprintf("the connection imbalance (CoV) is %.1f %%, expected %.1f to %.1f %%; check that --connection-age and "+
+			f.Reason = fmt.Sprintf("the connection imbalance (CoV) is %.1f %%, expected %.1f to %.1f %%; "+
+				"check that --connection-age and "+
 				"--request-limit match istiod's settings at the time, and that each 0 belongs to a running pod",
 				p.Value.Num, 100*max(0, in.low), 100*in.high)
 		}

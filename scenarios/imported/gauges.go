@@ -64,7 +64,8 @@ func (f *GaugeData) predict(in scenario.PredictionInput) (judge.Prediction, erro
 			fmt.Sprintf("samples taken every %s do not show individual connections or disconnected proxies", f.SampleInterval))},
 		Chart: judge.Chart{Panels: []judge.Panel{
 			{Title: "Connections per istiod replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
-			{Title: "Connection imbalance (coefficient of variation)", Unit: "%", Lines: []judge.Line{{Series: series.ConnectionCoVSeries, Label: "observed"}}},
+			{Title: "Connection imbalance (coefficient of variation)",
+				Unit: "%", Lines: []judge.Line{{Series: series.ConnectionCoVSeries, Label: "observed"}}},
 		}},
 	}
 	addClaim := func(id, title, sentence string, rule connmodel.Rule, check judge.Check, why string) {

@@ -121,7 +121,8 @@ func (u *RolloutUpdate) skipReason(version string) string {
 	case u.ManifestParams == nil:
 		return "the log does not contain the canary steps; pass the manifest with --rollout FILE"
 	case u.InRollbackWindow && u.ManifestParams.ModelSpec().RollbackWindowRevisions == 0:
-		return "the log shows a rollback within rollbackWindow, but the manifest has none; pass the manifest that was deployed at the time"
+		return "the log shows a rollback within rollbackWindow, but the manifest has none; " +
+			"pass the manifest that was deployed at the time"
 	case version == "":
 		return "the log does not contain the controller's version; pass it with --version " + scenario.ArgoRollouts + "=VERSION"
 	}
@@ -186,7 +187,8 @@ func (a subsequenceCheck) Eval(set *series.Set) (judge.Finding, error) {
 		i := slices.Index(rest, int(p.Value.Num))
 		if rest = rest[i+1:]; i < 0 && f.Status == judge.StatusHeld {
 			f.Status, f.DecidedAt, f.Reason = judge.StatusBroken, &p.Time,
-				fmt.Sprintf("the manifest cannot produce the weights %s; check that it is the one that was deployed at the time", workload.FormatSequence(observed))
+				fmt.Sprintf("the manifest cannot produce the weights %s; check that it is the one that was deployed at the time",
+					workload.FormatSequence(observed))
 		}
 	}
 	f.Observed, f.Values = workload.FormatSequence(observed), judge.IntsToValues(observed...)

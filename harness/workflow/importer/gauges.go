@@ -36,11 +36,13 @@ func readGauges(files []File, opts Options) (parsedInput, error) {
 	times, pods := all.completeTimes()
 	switch {
 	case pods == 1:
-		return parsedInput{}, fmt.Errorf("%s has only one series, expected one per pod; in Grafana, export with \"Series joined by time\"",
-			names(files))
+		return parsedInput{},
+			fmt.Errorf("%s has only one series, expected one per pod; in Grafana, export with \"Series joined by time\"",
+				names(files))
 	case len(times) < 2:
-		return parsedInput{}, fmt.Errorf("%s has fewer than two samples with connections; export sum by (pod) (pilot_xds) over a time range",
-			names(files))
+		return parsedInput{},
+			fmt.Errorf("%s has fewer than two samples with connections; export sum by (pod) (pilot_xds) over a time range",
+				names(files))
 	case time.UnixMilli(times[len(times)-1]).Sub(time.UnixMilli(times[0])) > maxTimeSpan:
 		return parsedInput{}, fmt.Errorf("%s covers more than 24 hours; export only the hours around the incident", names(files))
 	}

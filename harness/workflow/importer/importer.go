@@ -110,7 +110,8 @@ func DetectInputKind(files []File) (InputKind, error) {
 			continue
 		case kind == "":
 			return "", fmt.Errorf("%s: unknown file format; expected an Argo Rollouts log, the output of `kubectl get -w -o json`, "+
-				"a Prometheus range query result, or CSV with a header row, a time column and one column for each pod; the file starts with %s",
+				"a Prometheus range query result, or CSV with a header row, a time column and one column for each pod; "+
+				"the file starts with %s",
 				f.Name, f.firstLine())
 		case out != "" && kind != out:
 			return "", fmt.Errorf("%s is %s, but %s is %s; import them separately", files[0].Name, out, f.Name, kind)

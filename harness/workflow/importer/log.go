@@ -64,7 +64,8 @@ func readLog(files []File, opts Options) (parsedInput, error) {
 		}
 	}
 	if version != "" && opts.ArgoRolloutsVersion != "" && version != opts.ArgoRolloutsVersion {
-		return parsedInput{}, fmt.Errorf("--version is %s, but %s was written by %s; remove --version", opts.ArgoRolloutsVersion, names(files), version)
+		return parsedInput{}, fmt.Errorf("--version is %s, but %s was written by %s; remove --version",
+			opts.ArgoRolloutsVersion, names(files), version)
 	}
 	return parsedInput{
 		scenario: imported.RolloutsLogScenario.AsScenario(), params: t.RolloutUpdate,
@@ -84,7 +85,8 @@ func selectUpdate(files []File, all []line, opts Options) (lines []line, revisio
 		}
 	}
 	if len(rollouts) == 0 {
-		return nil, 0, fmt.Errorf("%s: %w: none of the %d log entries contains %q; export the log at level info, starting before the update. "+
+		return nil, 0, fmt.Errorf("%s: %w: none of the %d log entries contains %q; export the log at level info, "+
+			"starting before the update. "+
 			"If the controller has several replicas, only the leader logs updates: use kubectl logs --all-pods",
 			names(files), infer.ErrNoMoves, len(all), updateMessage)
 	}
@@ -184,7 +186,8 @@ func (t *logParser) recordLine(at time.Duration, l line) {
 	}
 	if n := numbers(weighed, l.Msg); n != nil && len(t.CanaryWeights) > 0 && strings.HasPrefix(l.Msg, "Previous") &&
 		!slices.Contains(t.CanaryWeights, n[0]) {
-		t.InterferingEvent, t.over, t.HasLoadData = fmt.Sprintf("the log is incomplete: no line sets the weight %d that the Rollout had at %s",
+		t.InterferingEvent, t.over,
+			t.HasLoadData = fmt.Sprintf("the log is incomplete: no line sets the weight %d that the Rollout had at %s",
 			n[0], l.Time.Format(time.TimeOnly)), true, false
 	}
 	if completed.MatchString(l.Msg) && !t.over {

@@ -65,7 +65,8 @@ func (b *tableBuilder) put(at int64, id seriesID, text string) error {
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || n < 0 || n > maxConnections || n != math.Trunc(n) {
-		return fmt.Errorf("%q in series %q is not a connection count; export sum by (pod) (pilot_xds), in Grafana without \"Formatted data\"",
+		return fmt.Errorf("%q in series %q is not a connection count; export sum by (pod) (pilot_xds), "+
+			"in Grafana without \"Formatted data\"",
 			text, id.pod)
 	}
 	if b.filled[id][at] {
@@ -142,7 +143,8 @@ func (b *tableBuilder) readMatrix(text []byte) error {
 			pod = cmp.Or(pod, s.Metric[label])
 		}
 		if pod == "" || s.Values == nil || cmp.Or(s.Metric["__name__"], "pilot_xds") != "pilot_xds" {
-			return fmt.Errorf("series %d is not the connection count of a pod over time; export a range query of sum by (pod) (pilot_xds)", i+1)
+			return fmt.Errorf("series %d is not the connection count of a pod over time; "+
+				"export a range query of sum by (pod) (pilot_xds)", i+1)
 		}
 		if aggregateName.MatchString(pod) {
 			b.ignore(pod)

@@ -67,16 +67,19 @@ func describeStates(files []File, states []recording.Object, opts Options, cut s
 			names(files), why)
 	}
 	if opts.ArgoRolloutsVersion == "" {
-		return parsedInput{}, fmt.Errorf("--version is required, because watch output does not show the controller's version; for example, --version %s=v1.9.2",
-			scenario.ArgoRollouts)
+		return parsedInput{},
+			fmt.Errorf("--version is required, because watch output does not show the controller's version; for example, "+
+				"--version %s=v1.9.2",
+				scenario.ArgoRollouts)
 	}
 	about, err := selectRollout(files, rollouts, opts.RolloutName)
 	if err != nil {
 		return parsedInput{}, err
 	}
 	if routesEndEarly(states, about) {
-		return parsedInput{}, fmt.Errorf("%s: the VirtualService watch ended early, while the weights of %s were still changing; import without that file",
-			names(files), about)
+		return parsedInput{},
+			fmt.Errorf("%s: the VirtualService watch ended early, while the weights of %s were still changing; import without that file",
+				names(files), about)
 	}
 	namespace, name, _ := strings.Cut(about, "/")
 	all, base := assignTimes(states, about)
@@ -175,7 +178,8 @@ func readStates(f File) (out []recording.Object, cut *truncation, err error) {
 			out, err = appendStates(out, raw, recording.Modified)
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s:%d: %w; expected the output of `kubectl get -w -o json`", f.Name, lineAt(d.InputOffset()), err)
+			return nil, nil, fmt.Errorf("%s:%d: %w; expected the output of `kubectl get -w -o json`",
+				f.Name, lineAt(d.InputOffset()), err)
 		}
 	}
 }

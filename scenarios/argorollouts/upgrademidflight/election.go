@@ -121,7 +121,8 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 	}
 	changes := holder.Changes(in)
 	if len(changes) == 0 || len(number) < len(processes) {
-		return judge.Inconclusivef("cannot determine the order of leaders: the recording has %d Lease holders and the identities of %d of 2 controllers", len(changes), len(number)), nil
+		return judge.Inconclusivef("cannot determine the order of leaders: "+
+			"the recording has %d Lease holders and the identities of %d of 2 controllers", len(changes), len(number)), nil
 	}
 	var held []string
 	for _, p := range changes {
@@ -131,11 +132,13 @@ func (c leaderOrderCheck) Eval(set *series.Set) (judge.Finding, error) {
 		SampleCount: len(changes)}
 	for _, g := range set.GapsOf(holder.Resources, in) {
 		if !g.Lossless {
-			return judge.Inconclusivef("the %s was interrupted from %s to %s, so a change of leader may have been missed", g.Source(), g.From, g.To), nil
+			return judge.Inconclusivef("the %s was interrupted from %s to %s, so a change of leader may have been missed",
+				g.Source(), g.From, g.To), nil
 		}
 	}
 	if !slices.Equal(f.Values, c.Expected()) {
-		return markBroken(f, changes[len(changes)-1], "the Lease was held in the order %s (1 is the old controller, 2 the new one)", f.Observed), nil
+		return markBroken(f, changes[len(changes)-1], "the Lease was held in the order %s (1 is the old controller, 2 the new one)",
+			f.Observed), nil
 	}
 	return f, nil
 }

@@ -124,7 +124,8 @@ func (p *Params) checkUpgradePoint(c *canary.Timeline) {
 	c.RejectIf(p.UpdateStateAtUpgrade == whenAnalysing && !c.Machine.IsWaitingForAnalysis(), "steps",
 		"with %s and %d replicas, the update never reaches its analysis step; add an indefinite pause, which the analysis replaces",
 		p.Steps, p.Replicas)
-	c.RejectIf(p.UpdateStateAtUpgrade == whenPaused && !s.Paused, "steps", "with %s and %d replicas, the update never reaches a pause; add an indefinite pause",
+	c.RejectIf(p.UpdateStateAtUpgrade == whenPaused && !s.Paused, "steps",
+		"with %s and %d replicas, the update never reaches a pause; add an indefinite pause",
 		p.Steps, p.Replicas)
 	c.RejectIf((p.UpdateStateAtUpgrade == whenScaling || p.UpdateStateAtUpgrade == whenRollingBack && p.StopPoint == stopWhenIdle) &&
 		(rs.Available == 0 || rs.Available == rs.SpecReplicas),

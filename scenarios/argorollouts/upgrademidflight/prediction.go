@@ -85,7 +85,8 @@ func (k upgradePredictor) takeoverClaims() []judge.Claim {
 		{ID: "starts", Title: "Startup of the new controller", Sentence: starts, Basis: program,
 			Check: judge.StepSucceededCheck{Step: k.p.stepStart()}},
 		{ID: "lives", Title: "No crash of the new controller",
-			Sentence: "the new controller keeps running until the end of the run", Basis: program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
+			Sentence: "the new controller keeps running until the end of the run",
+			Basis:    program, Check: judge.StepSucceededCheck{Step: stepQuiet}},
 		{
 			ID: "nobody-writes", Title: "Writes while no controller runs",
 			Sentence: "weights, selectors and ReplicaSet sizes do not change while no controller runs",

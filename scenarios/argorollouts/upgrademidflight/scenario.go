@@ -103,10 +103,12 @@ func (p *Params) Check(on runner.Environment) error {
 	case p.StopPoint == stopWhenIdle:
 		return nil
 	case p.UpdateStateAtUpgrade == whenPaused || p.UpdateStateAtUpgrade == whenAnalysing:
-		return scenario.NewFieldError("at", "at=write cannot be combined with when=%s, because the controller creates pods before its next weight change; use at=rest",
+		return scenario.NewFieldError("at",
+			"at=write cannot be combined with when=%s, because the controller creates pods before its next weight change; use at=rest",
 			p.UpdateStateAtUpgrade)
 	case rollouts.Routing(p.Routing) == rollouts.RoutingNone:
-		return scenario.NewFieldError("at", "at=write cannot be combined with routing=none, because the controller writes no weights; use at=rest")
+		return scenario.NewFieldError("at",
+			"at=write cannot be combined with routing=none, because the controller writes no weights; use at=rest")
 	case p.UpdateStateAtUpgrade == whenAborting && (p.DynamicStableScale || p.AbortScaleDownDelay < 0 || p.UnblockDuringDowntime):
 		return scenario.NewFieldError("at",
 			"at=write with when=aborting requires meanwhile=false, dynamicStableScale=false and "+

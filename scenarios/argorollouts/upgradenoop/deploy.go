@@ -51,21 +51,22 @@ func (s *upgradeScript) update(ctx context.Context) error {
 	}
 	updated := func(m InventoryEntry) bool { return m.CreatedByUpdate }
 	promote := s.newPromoter(ctx)
-	return s.await(ctx, "waiting for all Rollouts to be promoted or paused", s.filterMembers(updated), func(m InventoryEntry, v *series.ObjectView) bool {
-		was := before[m.Key()]
-		if !updateStarted(&was, v) {
-			return false
-		}
-		if m.PausedMidUpdate {
-			return v.Status.Phase == string(v1alpha1.RolloutPhasePaused) && s.atIndefinitePause(m, v)
-		}
-		return isHealthy(v)
-	}, func(m InventoryEntry, v *series.ObjectView) error {
-		if m.PausedMidUpdate {
-			return nil
-		}
-		return promote(m, v)
-	})
+	return s.await(ctx, "waiting for all Rollouts to be promoted or paused",
+		s.filterMembers(updated), func(m InventoryEntry, v *series.ObjectView) bool {
+			was := before[m.Key()]
+			if !updateStarted(&was, v) {
+				return false
+			}
+			if m.PausedMidUpdate {
+				return v.Status.Phase == string(v1alpha1.RolloutPhasePaused) && s.atIndefinitePause(m, v)
+			}
+			return isHealthy(v)
+		}, func(m InventoryEntry, v *series.ObjectView) error {
+			if m.PausedMidUpdate {
+				return nil
+			}
+			return promote(m, v)
+		})
 }
 
 // updateStarted reports whether the controller has started an update. The revision does not show
@@ -132,7 +133,8 @@ func (s *upgradeScript) prepare(ctx context.Context) error {
 		}
 		present, older := s.replicaSets(m)
 		if present == nil || m.HasDuplicateReplicaSet && older == nil {
-			return errors.Join(driver.ErrNotReached, fmt.Errorf("Rollout %s does not have the ReplicaSets that the scenario must edit", m.Key()))
+			return errors.Join(driver.ErrNotReached,
+				fmt.Errorf("Rollout %s does not have the ReplicaSets that the scenario must edit", m.Key()))
 		}
 		name, body := present.Name, `{"spec":{"template":{"spec":{"tolerations":[{"key":"example.com/injected","operator":"Exists"}]}}}}`
 		if m.HasDuplicateReplicaSet {

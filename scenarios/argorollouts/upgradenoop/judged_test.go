@@ -184,7 +184,8 @@ func TestUnpredictedChangeBreaksClaim(t *testing.T) {
 		events events
 		broken []string
 	}{
-		"a pod ends":   {events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "idle", "a") }}, []string{"n/idle", fleet}},
+		"a pod ends": {events{watch: func(tp *syntheticRecording) { tp.pod(recording.Deleted, "idle", "a") }}, []string{"n/idle",
+			fleet}},
 		"a ReplicaSet": {events{watch: func(tp *syntheticRecording) { tp.set("idle", "b") }}, []string{"n/idle", fleet}},
 		"a revision":   {events{watch: func(tp *syntheticRecording) { tp.rollout("idle", "a", 3, 2) }}, []string{"n/idle", fleet}},
 		"a step": {events{watch: func(tp *syntheticRecording) {

@@ -19,8 +19,9 @@ import (
 const (
 	guardDisruptedByUpgrade = "disturbed"
 	guardLostFields         = "lost-fields"
-	disturbedDescription    = "number of Rollouts that lose a pod, shift traffic or become Degraded only because the controller version changed"
-	lostFieldsDescription   = "number of fields that the new version's CRDs remove from stored Rollouts"
+	disturbedDescription    = "number of Rollouts that lose a pod, " +
+		"shift traffic or become Degraded only because the controller version changed"
+	lostFieldsDescription = "number of fields that the new version's CRDs remove from stored Rollouts"
 )
 
 // maxIdleWrites is how often an unaffected Rollout may be written while it is watched. It allows
@@ -126,7 +127,8 @@ func (k *predictor) notes() []string {
 	if k.tested() == 0 {
 		out := []string{"none of the Rollouts can be tested, so this result does not show whether the upgrade is safe"}
 		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return !c.Rejected }) {
-			out = append(out, "to predict the upgrade without the objects that the Rollouts reference, use `reckon check PATH --from OLD --to NEW`")
+			out = append(out,
+				"to predict the upgrade without the objects that the Rollouts reference, use `reckon check PATH --from OLD --to NEW`")
 		}
 		return out
 	}
@@ -154,7 +156,8 @@ func (k *predictor) notes() []string {
 			bulkapply.FormatNameList(promoted))
 	}
 	if n := len(k.Inventory.UnknownDocuments); n > 0 {
-		out = append(out, fmt.Sprintf("%d documents were ignored because Reckon does not load their kind; the first is %s", n, k.Inventory.UnknownDocuments[0]))
+		out = append(out, fmt.Sprintf("%d documents were ignored because Reckon does not load their kind; the first is %s",
+			n, k.Inventory.UnknownDocuments[0]))
 	}
 	if k.Inventory.SkippedCount > 0 {
 		out = append(out, fmt.Sprintf("%d objects were not loaded, because simulated pods do not need them", k.Inventory.SkippedCount))
@@ -205,15 +208,18 @@ func (k *predictor) claims() []judge.Claim {
 			claim(l.step("starts"), l.step("Startup of controller"),
 				"the new controller starts", judge.StepSucceededCheck{Step: l.step(stepStart)}, program),
 			claim(l.step("lives"), l.step("No crash of controller"),
-				"the new controller keeps running while the Rollouts are observed", judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
+				"the new controller keeps running while the Rollouts are observed",
+				judge.StepSucceededCheck{Step: l.step(stepWatch)}, program),
 			claim(l.step("fleet under"), l.step("Rollouts affected by"),
-				"the new controller changes only the Rollouts that are predicted to change", summaryCheck{effectCheck{k, k.predictions, i}},
+				"the new controller changes only the Rollouts that are predicted to change",
+				summaryCheck{effectCheck{k, k.predictions, i}},
 				k.basis(k.predictions, i)...),
 		)
 		out = append(out, k.memberClaims(i, l)...)
 		if slices.ContainsFunc(k.predictions, func(c rolloutPrediction) bool { return c.effects[i].Effect == rollouts.EffectUntouched }) {
 			out = append(out, claim(l.step("status writes under"), l.step("Status writes per Rollout under"),
-				fmt.Sprintf("the controller updates the status of an unaffected Rollout at most %d times", maxIdleWrites), writeCountCheck{k, i},
+				fmt.Sprintf("the controller updates the status of an unaffected Rollout at most %d times",
+					maxIdleWrites), writeCountCheck{k, i},
 				"formula: one status update for each reconcile that finds a difference"))
 		}
 	}

@@ -221,7 +221,8 @@ func (p *AutoscaledParams) storm(ctx context.Context, st *driver.Driver, reading
 		case over && size == p.Replicas:
 			return nil
 		case past > limit:
-			return fmt.Errorf("waiting for istiod to scale back to %d replicas: %w within %s; it has %d", p.Replicas, driver.ErrNotReached, limit, size)
+			return fmt.Errorf("waiting for istiod to scale back to %d replicas: %w within %s; it has %d",
+				p.Replicas, driver.ErrNotReached, limit, size)
 		}
 		if err := st.Sleep(ctx, scalePollInterval); err != nil {
 			return err

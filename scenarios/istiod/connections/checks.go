@@ -116,7 +116,8 @@ func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.F
 	case math.IsInf(lower, 1):
 		model = "a time after the end of the run"
 	case math.IsInf(upper, 1):
-		model = fmt.Sprintf("%s or more (in %d of %d simulated runs, not before the run ends)", q.format(lower-from), sample.RunsWithoutValue, bands.Runs)
+		model = fmt.Sprintf("%s or more (in %d of %d simulated runs, not before the run ends)",
+			q.format(lower-from), sample.RunsWithoutValue, bands.Runs)
 	}
 	f = judge.Finding{Status: judge.StatusHeld, SampleCount: samples, Observed: cmp.Or(missing, q.format(value-from))}
 	if missing == "" {
@@ -125,9 +126,11 @@ func (q scalarCheck) compare(set *series.Set, bands *connmodel.Bands) (f judge.F
 	switch {
 	case missing != "" && sample.RunsWithoutValue > bands.Runs/rareOneIn: // some model runs have no value either
 	case missing != "":
-		f.Status, f.Reason, chance = judge.StatusBroken, "this did not happen during the run; expected "+model, sample.RunsWithoutValue > 0
+		f.Status, f.Reason, chance = judge.StatusBroken,
+			"this did not happen during the run; expected "+model, sample.RunsWithoutValue > 0
 	case !q.within(value, lower, upper):
-		f.Status, f.Reason = judge.StatusBroken, fmt.Sprintf("observed %s; with the recorded replica start and stop times, the simulation predicts %s", f.Observed, model)
+		f.Status, f.Reason = judge.StatusBroken,
+			fmt.Sprintf("observed %s; with the recorded replica start and stop times, the simulation predicts %s", f.Observed, model)
 		low, high := sample.ExtrapolatedRange()
 		chance = q.within(value, low, high)
 	}

@@ -50,7 +50,8 @@ func (k claimBuilder) BasePrediction(event string, limits map[string]float64) ju
 	notes := []string{fmt.Sprintf("The predicted values assume that an istiod replica is Ready %.0f s after it starts. "+
 		"Results are checked against a simulation that uses the recorded startup times.", AssumedReplicaStartupTime.Seconds())}
 	if k.kubeProxyRules != nil {
-		notes = append(notes, "The simulation also uses kube-proxy's recorded rules, which route new connections and lag behind pod readiness.")
+		notes = append(notes,
+			"The simulation also uses kube-proxy's recorded rules, which route new connections and lag behind pod readiness.")
 	}
 	return judge.Prediction{
 		Workload:           fmt.Sprintf("istiod (%s, %d proxies)", countReplicas(k.fleet.Replicas), k.fleet.Connections),
@@ -272,9 +273,10 @@ func (k claimBuilder) chart() judge.Chart {
 		ConnectionAgeBucketWidth: k.fleet.ConnectionLifetime().Longest() / ageClasses,
 		Panels: []judge.Panel{
 			{Title: "Connections per istiod replica", Unit: "connections", SeriesPrefix: series.ReplicaConnectionsSeriesName("")},
-			{Title: "Connection imbalance (coefficient of variation)", Unit: "%; the band holds 90 % of simulated runs", Lines: []judge.Line{
-				{Series: series.ConnectionCoVSeries, Label: "observed",
-					Band: &judge.ConfidenceBand{LowerBoundSeries: covLow, UpperBoundSeries: covHigh}}}},
+			{Title: "Connection imbalance (coefficient of variation)", Unit: "%; the band holds 90 % of simulated runs",
+				Lines: []judge.Line{
+					{Series: series.ConnectionCoVSeries, Label: "observed",
+						Band: &judge.ConfidenceBand{LowerBoundSeries: covLow, UpperBoundSeries: covHigh}}}},
 			{Title: "New connections", Unit: "per second; the band holds 90 % of simulated runs", Lines: []judge.Line{
 				{Series: series.ConnectRateSeries, Label: "observed",
 					Band: &judge.ConfidenceBand{LowerBoundSeries: connectsLow, UpperBoundSeries: connectsHigh}}}},

@@ -69,7 +69,8 @@ func defaultMassEvictionParams() *MassEvictionParams {
 
 func (p *MassEvictionParams) validate(map[string]string) error {
 	if p.ReplicasToEvict > p.Replicas {
-		return scenario.NewFieldError("evict", "cannot remove %d of %d replicas; lower evict or raise replicas", p.ReplicasToEvict, p.Replicas)
+		return scenario.NewFieldError("evict", "cannot remove %d of %d replicas; lower evict or raise replicas",
+			p.ReplicasToEvict, p.Replicas)
 	}
 	return p.MeshParams.validateMesh()
 }
@@ -168,7 +169,8 @@ func (p *MassEvictionParams) formulaTable() judge.Table {
 		[2]string{"proxies that lose their replica", fmt.Sprintf("%.0f of %d", loss.DisplacedConnections(), p.Connections)},
 		[2]string{fmt.Sprintf("time to admit them at %.3g/s per replica, without backoff", p.EffectiveRequestLimit()),
 			admitted},
-		[2]string{"imbalance (CoV) once the replacements are Ready, if all proxies reconnected before", fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
+		[2]string{"imbalance (CoV) once the replacements are Ready, if all proxies reconnected before",
+			fmt.Sprintf("%.0f %%", 100*loss.PeakCoV())},
 		[2]string{"replicas that carry the load at that time",
 			fmt.Sprintf("%.1f of %d", connmodel.EffectiveReplicas(loss.FinalPool().Replicas, loss.PeakCoV()), loss.FinalPool().Replicas)},
 		[2]string{"time until the first of the new connections expires", formatSeconds(dead)},
@@ -196,7 +198,8 @@ func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 	out.SeriesDefinitions = append(out.SeriesDefinitions,
 		of(seriesEvictions, "responses of the Eviction API", func(code int) bool { return code != 0 }),
 		of(seriesGranted, "evictions that the API server allowed", func(code int) bool { return code == http.StatusCreated }),
-		of(seriesDenied, "evictions that the PodDisruptionBudget refused", func(code int) bool { return code == http.StatusTooManyRequests }))
+		of(seriesDenied, "evictions that the PodDisruptionBudget refused",
+			func(code int) bool { return code == http.StatusTooManyRequests }))
 	lets := min(p.ReplicasToEvict, max(0, p.Replicas-1))
 	if p.Replicas == 1 { // the chart creates no PDB for a single replica
 		lets = p.ReplicasToEvict
@@ -210,7 +213,8 @@ func (p *MassEvictionParams) addPDBClaims(out *judge.Prediction) {
 	}
 	out.Claims = append(out.Claims,
 		count("granted", "Allowed evictions", "istiod's PodDisruptionBudget allows evicting all replicas but one", seriesGranted, lets),
-		count("refused", "Refused evictions", "istiod's PodDisruptionBudget refuses to evict the last replica", seriesDenied, p.ReplicasToEvict-lets))
+		count("refused", "Refused evictions", "istiod's PodDisruptionBudget refuses to evict the last replica",
+			seriesDenied, p.ReplicasToEvict-lets))
 }
 
 // incidentTables compares the model with the production incident that the drill istiod-incident

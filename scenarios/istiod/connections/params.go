@@ -104,7 +104,8 @@ func (f MeshParams) validateMesh() error {
 			f.EffectiveRequestLimit(), f.Replicas, f.Connections, lower)
 	}
 	if f.Connections < 2*f.Replicas {
-		return scenario.NewFieldError("connections", "%d connections are too few to measure the balance of %d replicas; use at least 2 per replica",
+		return scenario.NewFieldError("connections",
+			"%d connections are too few to measure the balance of %d replicas; use at least 2 per replica",
 			f.Connections, f.Replicas)
 	}
 	return nil

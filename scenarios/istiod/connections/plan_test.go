@@ -64,8 +64,9 @@ func TestReadinessPropagationDelay(t *testing.T) {
 	}{
 		"a starved machine":           {[]connmodel.ConnectionAttempt{starved, {Replica: 1, StartedAt: 2 * s}}, 300 * ms},
 		"one of them tries it sooner": {[]connmodel.ConnectionAttempt{starved, {Replica: 1, StartedAt: s + 100*ms}}, 100 * ms},
-		"no attempt for a second":     {[]connmodel.ConnectionAttempt{{StartedAt: s, AcceptDelay: ms}, {Replica: 1, StartedAt: 2 * s}}, ms},
-		"no attempt was recorded":     {nil, 0},
+		"no attempt for a second": {[]connmodel.ConnectionAttempt{{StartedAt: s, AcceptDelay: ms}, {Replica: 1,
+			StartedAt: 2 * s}}, ms},
+		"no attempt was recorded": {nil, 0},
 	} {
 		if got := connmodel.SortByStart(c.attempts).DiscoveryDelay(1, s); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)

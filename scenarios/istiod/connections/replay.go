@@ -73,7 +73,8 @@ func (r *replay) simulateRecording(set *series.Set) error {
 	}
 	for _, l := range set.SamplerDelaysIn(recording.SimulatedProxiesSampler, r.window) {
 		if l.Duration() > maxLateness {
-			return fmt.Errorf("the simulated proxies got no CPU for %s (until %s), so their timing is unreliable; rerun on a less busy machine", l.Duration(), l.To)
+			return fmt.Errorf("the simulated proxies got no CPU for %s (until %s), so their timing is unreliable; "+
+				"rerun on a less busy machine", l.Duration(), l.To)
 		}
 	}
 	sources := []string{recording.ConnectionsGapResource}

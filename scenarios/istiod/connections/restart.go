@@ -146,7 +146,8 @@ func (p *RestartParams) formulaTable() judge.Table {
 		[2]string{"proxies that reconnect",
 			fmt.Sprintf("all %d; those that pick another old replica reconnect again", p.Connections)},
 		[2]string{"time from a reconnect to the next reconnect wave", fmt.Sprintf("%.1f to %.1f s", from.Seconds(), to.Seconds())},
-		[2]string{"height of each wave, relative to the previous one", fmt.Sprintf("%.1f %%", 100*p.ConnectionLifetime().WaveDampingFactor())},
+		[2]string{"height of each wave, relative to the previous one",
+			fmt.Sprintf("%.1f %%", 100*p.ConnectionLifetime().WaveDampingFactor())},
 		[2]string{"time until the waves are half as high", half.Round(time.Second).String()},
 	)
 }

@@ -58,7 +58,8 @@ func toModelRules(w kubeproxy.RoutingRules, replicas []readyPeriod, window serie
 			}
 		}
 		if number < 0 {
-			return out, fmt.Errorf("%s routed to pod %s at %s, but the recording never shows that pod as Ready", kubeproxy.LogComponentName,
+			return out, fmt.Errorf("%s routed to pod %s at %s, but the recording never shows that pod as Ready",
+				kubeproxy.LogComponentName,
 				pod, w.EarliestStart)
 		}
 		out.Replicas = append(out.Replicas, number)

@@ -179,7 +179,8 @@ func lawsTable(b *bytes.Buffer, laws memoryLaws) {
 }
 
 func verdicts(t *testing.T, b *bytes.Buffer, all []memmodel.Measurement) {
-	b.WriteString("\n## Rule of thumb\n\nThis table tests 240 MB + 400 B x connections x endpoints against a linear fit, at 95 % confidence.\n")
+	b.WriteString("\n## Rule of thumb\n\nThis table tests 240 MB + 400 B x connections x endpoints against a linear fit, " +
+		"at 95 % confidence.\n")
 	table(b, "memory", "verdict", "terms that do not match")
 	for _, q := range memmodel.MemoryMetrics() {
 		v, err := memmodel.OperatorReportedFormula().Evaluate(memmodel.ObservationsOf(q, all), confidence)

@@ -151,13 +151,15 @@ func (a pushCountCheck) Eval(set *series.Set) (judge.Finding, error) {
 				Reason: fmt.Sprintf("the recording is missing samples of phase %q", p.name)}, nil
 		}
 	}
-	f.Observed = fmt.Sprintf("%.0f after the ramp, %.0f after the push, %.0f in the burst", all[ramp].clusters, all[push].clusters, all[burst].clusters)
+	f.Observed = fmt.Sprintf("%.0f after the ramp, %.0f after the push, %.0f in the burst",
+		all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.Values = judge.RoundToDecimals(0, all[ramp].clusters, all[push].clusters, all[burst].clusters)
 	f.SampleCount, f.DecidedAt = len(all), &all[burst].end
 	for i, want := range a.want() {
 		if all[i].clusters != want && f.Status == judge.StatusHeld {
 			f.Status = judge.StatusBroken
-			f.Reason = fmt.Sprintf("%s had sent %.0f CDS responses by the end of phase %q; expected %.0f (one per proxy for each connection or push)",
+			f.Reason = fmt.Sprintf("%s had sent %.0f CDS responses by the end of phase %q; "+
+				"expected %.0f (one per proxy for each connection or push)",
 				all[i].replica, all[i].clusters, all[i].name, want)
 		}
 	}

@@ -58,7 +58,8 @@ func (p *Params) predict(limits map[string]float64, laws memoryLaws) judge.Predi
 			p.connected("connected", "Proxies connected after the ramp",
 				"all proxies are connected after connecting one by one", StepMeasureRampHeap),
 			{ID: "services", Title: "Services known to istiod",
-				Sentence: "istiod knows the Services that the scenario created, plus at most 3 of the cluster's own", Basis: []string{basisPush},
+				Sentence: "istiod knows the Services that the scenario created, plus at most 3 of the cluster's own",
+				Basis:    []string{basisPush},
 				Check: judge.BoundCheck{SeriesName: servicesName, Extreme: judge.ExtremumMax, Low: float64(p.services()),
 					High: float64(p.services() + clusterServices), Window: series.Window{FirstStep: StepIdle, LastStep: StepFullPush}}},
 			{ID: "answers", Title: "CDS responses",
@@ -139,7 +140,8 @@ func (p *Params) memoryClaims(laws memoryLaws) []judge.Claim {
 			"istiod's peak memory is in the predicted range during a full push to all proxies",
 			memmodel.PeakRSSAfterPush, peakName(first), StepFullPush),
 		claim("burst", "Peak memory during a reconnect burst",
-			"istiod's peak memory is in the predicted range when all proxies connect at once", memmodel.PeakRSSAfterBurst, peakName(second), StepReconnectAllAtOnce),
+			"istiod's peak memory is in the predicted range when all proxies connect at once",
+			memmodel.PeakRSSAfterBurst, peakName(second), StepReconnectAllAtOnce),
 	}
 }
 
@@ -180,7 +182,8 @@ func (p *Params) notes() []string {
 	out := []string{"The memory formulas were fitted to " + memmodel.MeasurementSetup +
 		". For other versions, machines or meshes they are an extrapolation."}
 	if !p.isUnconstrained() {
-		out = append(out, "The formulas were fitted without request or memory limits. This istiod has one, so predicted peaks are upper bounds.")
+		out = append(out,
+			"The formulas were fitted without request or memory limits. This istiod has one, so predicted peaks are upper bounds.")
 	}
 	return out
 }

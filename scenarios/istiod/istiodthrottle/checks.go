@@ -64,7 +64,8 @@ func (k claimBuilder) checkProcs(set *series.Set, in series.Interval) (judge.Fin
 	if i := slices.IndexFunc(seen, func(p series.Point) bool { return p.Value != want }); i >= 0 {
 		f.Status, f.Observed, f.DecidedAt = judge.StatusBroken, seen[i].Value.String(), &seen[i].Time
 		f.Values[0] = seen[i].Value
-		f.Reason = fmt.Sprintf("GOMAXPROCS is %s, expected %s on %d CPUs; check that istiod's CPU limit was applied", seen[i].Value, want, machine)
+		f.Reason = fmt.Sprintf("GOMAXPROCS is %s, expected %s on %d CPUs; check that istiod's CPU limit was applied",
+			seen[i].Value, want, machine)
 	}
 	return f, nil
 }
@@ -112,7 +113,8 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 	}
 	for _, l := range set.SamplerDelaysIn(recording.SimulatedProxiesSampler, in) {
 		if l.Duration() > admissionLag {
-			return judge.Inconclusivef("the simulated proxies got no CPU for %s (until %s), so their timing is unreliable; rerun on a less busy machine", l.Duration(), l.To),
+			return judge.Inconclusivef("the simulated proxies got no CPU for %s (until %s), "+
+					"so their timing is unreliable; rerun on a less busy machine", l.Duration(), l.To),
 				nil
 		}
 	}
@@ -132,7 +134,8 @@ func (k claimBuilder) checkAdmissions(set *series.Set, in series.Interval) (judg
 		return judge.Inconclusivef("only %d of %d proxies connected", len(at), k.params.Connections), nil
 	case float64(maximum) < low || float64(maximum) > high:
 		f.Status, f.Reason = judge.StatusBroken,
-			fmt.Sprintf("istiod admitted %d proxies within %s; expected %.0f to %.0f, for its limit of %.0f per second", maximum, k.span(), low, high, limit)
+			fmt.Sprintf("istiod admitted %d proxies within %s; expected %.0f to %.0f, for its limit of %.0f per second",
+				maximum, k.span(), low, high, limit)
 	}
 	return judge.InconclusiveIfHostSlow(f, set, in), nil
 }
@@ -231,7 +234,8 @@ func (k claimBuilder) checkThrottled(set *series.Set, rs []cpuSample, account cp
 			percent(c.ThrottledPeriods, c.Periods), low, high)}
 	if c.ThrottledPeriods < low || c.ThrottledPeriods > high {
 		f.Status = judge.StatusBroken
-		f.Reason = fmt.Sprintf("%d of %d CFS periods were throttled; with %s of CPU time used and %s of throttled time, expected %d to %d",
+		f.Reason = fmt.Sprintf("%d of %d CFS periods were throttled; with %s of CPU time used and %s of throttled time, "+
+			"expected %d to %d",
 			c.ThrottledPeriods, c.Periods, c.UsedTime.Round(time.Millisecond), c.ThrottledTime.Round(time.Millisecond), low, high)
 	}
 	var err error

@@ -108,7 +108,8 @@ func chart() judge.Chart {
 			{Title: "CPU use of istiod", Unit: "cores, averaged over 1 s", Lines: []judge.Line{{Series: useRate, Label: "used"}}},
 			{Title: "Throttled CFS periods", Unit: "% of active periods",
 				Lines: []judge.Line{{Series: throttledShare, Label: "throttled"}}},
-			{Title: "Connected proxies", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedProxiesSeries, Label: "connected"}}},
+			{Title: "Connected proxies", Unit: "proxies", Lines: []judge.Line{{Series: series.ConnectedProxiesSeries,
+				Label: "connected"}}},
 		},
 	}
 }

@@ -95,10 +95,12 @@ func (p *Params) validate(map[string]string) error {
 			p.Connections, minimum)
 	}
 	if p.PushInterval.AsTimeDuration() < minEvery {
-		return scenario.NewFieldError("every", "got %s, expected at least %s; istiod would merge faster changes into one push", p.PushInterval, minEvery)
+		return scenario.NewFieldError("every", "got %s, expected at least %s; istiod would merge faster changes into one push",
+			p.PushInterval, minEvery)
 	}
 	if p.PushDuration.AsTimeDuration() < max(minPush, p.PushInterval.AsTimeDuration()) {
-		return scenario.NewFieldError("push", "got %s, expected at least %s; a shorter time has too few pushes to measure", p.PushDuration,
+		return scenario.NewFieldError("push", "got %s, expected at least %s; a shorter time has too few pushes to measure",
+			p.PushDuration,
 			max(minPush, p.PushInterval.AsTimeDuration()))
 	}
 	return nil

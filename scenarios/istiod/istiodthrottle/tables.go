@@ -164,7 +164,8 @@ func (p *Params) burstsTable() judge.Table {
 // over a long time in which every period is active.
 func (p *Params) maxThrottlingTable() judge.Table {
 	machines := []int{2, 4, 8, 16}
-	t := judge.Table{Title: "Maximum share of throttled CFS periods, by mean CPU use and machine size", Head: []string{"mean use / limit"}}
+	t := judge.Table{Title: "Maximum share of throttled CFS periods, by mean CPU use and machine size",
+		Head: []string{"mean use / limit"}}
 	for _, m := range machines {
 		t.Head = append(t.Head, fmt.Sprintf("%d CPUs", m))
 	}

@@ -23,11 +23,12 @@ func TestIncidentMatchesModel(t *testing.T) {
 		"CoV when the scale-out ended":                        {"10.7 %, ± 1.3 %", ExplainedByModel},
 		"time to rebalance at a connection age of 15 minutes": {"16.7 min", ExplainedByModel},
 		"time to rebalance at a connection age of 30 minutes": {"33.2 min", ExplainedByModel},
-		"reconnects per second at connection ages of 30 and":  {"1.60 and 3.24, 2.02 times; as a sum of gauge increases 0.67 and 0.98, 1.5", MeasurementArtefact},
-		"push time, 99th percentile":                          {"0.0099 s", MeasurementArtefact},
-		"convergence time, 99th percentile":                   {"0.099 s", MeasurementArtefact},
-		"pilot_xds_pushes":                                    {"every response", ContradictedByModel},
-		"pilot_xds_write_timeout and pilot_total_xds_re":      {"exist", ContradictedByModel},
+		"reconnects per second at connection ages of 30 and": {"1.60 and 3.24, 2.02 times; " +
+			"as a sum of gauge increases 0.67 and 0.98, 1.5", MeasurementArtefact},
+		"push time, 99th percentile":                     {"0.0099 s", MeasurementArtefact},
+		"convergence time, 99th percentile":              {"0.099 s", MeasurementArtefact},
+		"pilot_xds_pushes":                               {"every response", ContradictedByModel},
+		"pilot_xds_write_timeout and pilot_total_xds_re": {"exist", ContradictedByModel},
 	}
 	remarks := ReferenceIncident().CompareWithModel()
 	if len(remarks) != len(want) {

@@ -29,7 +29,8 @@ type ConnectionLifetime struct {
 // that the model ignores would matter.
 func (l ConnectionLifetime) Validate() error {
 	if l.MaxConnectionAge < 0 || l.Grace < 0 || l.MaxConnectionAge > 0 && l.MaxConnectionAge < time.Second {
-		return fmt.Errorf("invalid connection age %v or grace period %v: the age must be 0 (unlimited) or at least 1s, and the grace period 0 or more",
+		return fmt.Errorf("invalid connection age %v or grace period %v: the age must be 0 (unlimited) or at least 1s, "+
+			"and the grace period 0 or more",
 			l.MaxConnectionAge, l.Grace)
 	}
 	return nil

@@ -246,7 +246,8 @@ func (p SimulationPlan) Validate() error {
 	case p.Connections > 0 && p.Replicas == 0:
 		return fmt.Errorf("%d initial connections need at least one replica; add them with an arrival event instead", p.Connections)
 	case connections > maxConnections || replicas > maxReplicas:
-		return fmt.Errorf("%d connections and %d replicas exceed the maximum of %d connections and %d replicas", connections, replicas, maxConnections, maxReplicas)
+		return fmt.Errorf("%d connections and %d replicas exceed the maximum of %d connections and %d replicas",
+			connections, replicas, maxConnections, maxReplicas)
 	case p.InitialDistribution != AgesInEquilibrium && p.InitialDistribution != AllConnectedAtStart:
 		return fmt.Errorf("start %q is neither %q nor %q", p.InitialDistribution, AgesInEquilibrium, AllConnectedAtStart)
 	case p.RequestLimit < 0 || math.IsNaN(p.RequestLimit) || math.IsInf(p.RequestLimit, 0):
@@ -284,7 +285,8 @@ func (p SimulationPlan) validateEvents() error {
 			}
 		case ReplicaLeaves:
 			if e.Replica < 0 || e.Replica >= known {
-				return fmt.Errorf("replica %d cannot leave at %v: only replicas 0 to %d have been Ready by then", e.Replica, e.At, known-1)
+				return fmt.Errorf("replica %d cannot leave at %v: only replicas 0 to %d have been Ready by then",
+					e.Replica, e.At, known-1)
 			}
 			if gone[e.Replica] {
 				return fmt.Errorf("replica %d cannot leave at %v: it has already left", e.Replica, e.At)
@@ -295,7 +297,8 @@ func (p SimulationPlan) validateEvents() error {
 			}
 			if stops := e.Departure.StopsRespondingAfter; stops != (TimeRange{}) &&
 				(stops.From < e.Departure.MinNoticeDelay || stops.To < stops.From) {
-				return fmt.Errorf("replica %d stops responding between %v and %v; these times must be in order and not before its connections end",
+				return fmt.Errorf("replica %d stops responding between %v and %v; "+
+					"these times must be in order and not before its connections end",
 					e.Replica, stops.From, stops.To)
 			}
 			gone[e.Replica] = true
