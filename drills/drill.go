@@ -175,7 +175,8 @@ func (d *Drill) validate() error {
 		return cmp.Or(root.Find("kind"), root).Errorf("kind is %q, expected %q", d.Kind, Kind)
 	}
 	if !nameForm.MatchString(d.Metadata.Name) {
-		return cmp.Or(root.Find("metadata", "name"), root).Errorf("the drill name must consist of lower-case letters, digits and dashes, got %q",
+		return cmp.Or(root.Find("metadata", "name"), root).Errorf(
+			"the drill name must consist of lower-case letters, digits and dashes, got %q",
 			d.Metadata.Name)
 	}
 	if node := d.YAMLNodeAt("spec", "repeat"); node.IsZero() {

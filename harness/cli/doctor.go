@@ -125,7 +125,8 @@ func diagnosePlatform() diagnosis {
 }
 
 func (a *app) diagnoseNonLinux(context.Context) []diagnosis {
-	return []diagnosis{{what: fmt.Sprintf("%s/%s: check, predict, search and the commands that read recordings work here. Drills need Linux: %s",
+	return []diagnosis{{what: fmt.Sprintf(
+		"%s/%s: check, predict, search and the commands that read recordings work here. Drills need Linux: %s",
 		a.system(), runtime.GOARCH, dockerRun([]string{"run", "default"}))}}
 }
 

@@ -31,6 +31,8 @@ type referenceEntry struct {
 	name, meaning string
 	// value is the default of a parameter. It may differ between scenarios that share the entry.
 	value string
+	// unit is the unit of a guard's limit.
+	unit string
 }
 
 func scenariosPage(t *testing.T, w io.Writer) {
@@ -40,14 +42,15 @@ func scenariosPage(t *testing.T, w io.Writer) {
 
 A scenario is one test of a controller. `+"`reckon predict NAME`"+` simulates it, and `+"`reckon run NAME`"+` runs it on a real
 controller. A guard is a safety limit. Set parameters with `+"`--set NAME=VALUE`"+`, and guard limits in a [drill file](drills.md).
+Scenarios run on the `+"`embedded`"+` provider (simulated pods) unless their entry lists providers.
 
 Each section first lists the parameters and guards that its scenarios share. Parameters are shown with their defaults.
 `+"`reckon scenarios NAME`"+` also prints their types and ranges, and the exact definition of each guard.
 `, generatedNotice)
-	titles := guardTitles(t)
+	titled := guardEntries(t)
 	guards := func(s scenario.Scenario) []referenceEntry {
 		return lists.Map(slices.Sorted(maps.Keys(s.Guards)), func(id string) referenceEntry {
-			return referenceEntry{name: id, meaning: cmp.Or(titles[s.Name+"/"+id], s.Guards[id])}
+			return cmp.Or(titled[s.Name+"/"+id], referenceEntry{name: id, meaning: s.Guards[id]})
 		})
 	}
 	listed := 0
@@ -90,7 +93,10 @@ func writeScenarioHeading(t *testing.T, w io.Writer, s scenario.Scenario) {
 	if !strings.HasSuffix(summary, "?") && !strings.HasSuffix(summary, ".") {
 		summary += "."
 	}
-	fmt.Fprintf(w, "\n### %s\n\n%s [Details](../%s). Providers: %s.\n", s.Name, summary, page, strings.Join(providers, ", "))
+	if !slices.Equal(providers, []string{cluster.DefaultProvider}) {
+		summary += " Providers: " + strings.Join(providers, ", ") + "."
+	}
+	fmt.Fprintf(w, "\n### [%s](../%s)\n\n%s\n", s.Name, page, summary)
 }
 
 func parameterEntries(s scenario.Scenario) []referenceEntry {
@@ -102,44 +108,55 @@ func parameterEntries(s scenario.Scenario) []referenceEntry {
 		if word := strings.Trim(p.Default, `"`); word != "" && !strings.ContainsAny(word, `" `) {
 			p.Default = word
 		}
-		return referenceEntry{p.Name, p.Doc, p.Default}
+		return referenceEntry{name: p.Name, meaning: p.Doc, value: p.Default}
 	})
 }
 
-// guardTitles returns the title and unit of each guard, by SCENARIO/ID. Only a prediction has them,
-// and some guards exist only for certain parameters, so it predicts the committed recordings.
-func guardTitles(t *testing.T) map[string]string {
+// guardEntries returns the title and unit of each guard, by SCENARIO/ID. Only a prediction has them, and
+// some guards exist only with certain parameters or once a limit is set. So it predicts each committed
+// recording, with a limit for each guard that is still missing.
+func guardEntries(t *testing.T) map[string]referenceEntry {
 	files, err := filepath.Glob(filepath.Join(root, "results/baselines/*/*", engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	titles, seen := map[string]string{}, map[string]bool{}
+	entries := map[string]referenceEntry{}
 	for _, file := range files {
-		f, err := os.Open(file)
+		h := readHeader(t, file)
+		s, err := scenarios.GetIncludingImported(h.Scenario)
 		if err != nil {
 			t.Fatal(err)
 		}
-		h, err := recording.ReadHeader(f)
-		f.Close()
-		if err != nil {
-			t.Fatal(err)
-		}
-		variant := h.Scenario + h.Cluster.Provider + string(h.Params)
-		if seen[variant] {
-			continue
-		}
-		seen[variant] = true
-		p, err := engine.PredictFromHeader(h)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, g := range p.Guards {
-			if key := h.Scenario + "/" + g.ID; titles[key] == "" && g.Title != "" {
-				titles[key] = fmt.Sprintf("%s (%s)", g.Title, p.SeriesUnit(g.Series))
+		for id := range s.Guards {
+			if _, found := entries[s.Name+"/"+id]; found {
+				continue
+			}
+			h.Guards = map[string]float64{id: 1}
+			p, err := engine.PredictFromHeader(h)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, g := range p.Guards {
+				if g.ID == id {
+					entries[s.Name+"/"+id] = referenceEntry{name: id, meaning: g.Title, unit: p.SeriesUnit(g.Series)}
+				}
 			}
 		}
 	}
-	return titles
+	return entries
+}
+
+func readHeader(t *testing.T, file string) recording.Header {
+	f, err := os.Open(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	h, err := recording.ReadHeader(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
 }
 
 // sharedEntries returns the entries that several scenarios describe alike, sorted by name. If a name
@@ -160,16 +177,25 @@ func sharedEntries(all []scenario.Scenario, entriesOf func(scenario.Scenario) []
 // writeEntries writes a table of entries. Those in shared are only named, in a line below it.
 func writeEntries(w io.Writer, kind string, entries, shared []referenceEntry) {
 	var rows, names []string
+	head := "| Meaning |\n|---|---|"
+	hasUnits := slices.ContainsFunc(entries, func(e referenceEntry) bool { return e.unit != "" })
+	if hasUnits {
+		head = "| Meaning | Unit |\n|---|---|---|"
+	}
 	for _, e := range entries {
 		label := "`" + strings.TrimSuffix(e.name+"="+e.value, "=") + "`"
-		if slices.Contains(shared, referenceEntry{name: e.name, meaning: e.meaning}) {
+		if e.value = ""; slices.Contains(shared, e) {
 			names = append(names, label)
-		} else {
-			rows = append(rows, fmt.Sprintf("| %s | %s |\n", escapeCell(label), escapeCell(e.meaning)))
+			continue
 		}
+		row := fmt.Sprintf("| %s | %s |", escapeCell(label), escapeCell(e.meaning))
+		if hasUnits {
+			row += " " + e.unit + " |"
+		}
+		rows = append(rows, row+"\n")
 	}
 	if len(rows) > 0 {
-		fmt.Fprintf(w, "\n| %s | Meaning |\n|---|---|\n%s", kind, strings.Join(rows, ""))
+		fmt.Fprintf(w, "\n| %s %s\n%s", kind, head, strings.Join(rows, ""))
 	}
 	if len(names) > 0 {
 		fmt.Fprintf(w, "\nShared %ss: %s\n", strings.ToLower(kind), strings.Join(names, ", "))

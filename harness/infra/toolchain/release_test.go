@@ -416,3 +416,20 @@ func TestParseSourcesAndMirrors(t *testing.T) {
 		}
 	}
 }
+
+func TestSourcesComeFromTheEnvironment(t *testing.T) {
+	t.Parallel()
+	for env, want := range map[string]string{
+		"RECKON_SOURCE=module":                     "[module]",
+		"RECKON_FROM=release":                      "[release]",
+		"RECKON_FROM=release RECKON_SOURCE=module": "[module]",
+	} {
+		s, err := (&Builder{CacheDir: t.TempDir(), Env: strings.Fields(env)}).newSession()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(s.from); got != want {
+			t.Errorf("%s: sources %s, want %s", env, got, want)
+		}
+	}
+}

@@ -270,7 +270,8 @@ func read(file string) (*Manifest, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	if m.Format != ManifestFormat || m.Plan == nil {
-		return nil, fmt.Errorf("%s has the format %q, expected %s: it was written by another version of reckon", file, m.Format, ManifestFormat)
+		return nil, fmt.Errorf("%s has the format %q, expected %s: it was written by another version of reckon",
+			file, m.Format, ManifestFormat)
 	}
 	if err := m.validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w; restore the file that reckon wrote", file, err)

@@ -82,7 +82,8 @@ var rolloutRules = []rule{
 	{
 		ID: "blue-green-rollback", TriggerEvent: "a blue-green Rollout is rolled back to the previous version",
 		Scenario: "blue-green", ParamOverrides: []string{"course=rollback"},
-		FinalValues: []finalValue{{ClaimID: "active", Value: "1", FailureText: "the active Service still selects the version that was rolled back"}},
+		FinalValues: []finalValue{{ClaimID: "active", Value: "1",
+			FailureText: "the active Service still selects the version that was rolled back"}},
 	},
 	{
 		ID: "rollback-window", TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",

@@ -111,10 +111,12 @@ func checkPreStop(pod corev1.PodSpec) (findings.Finding, bool) {
 		field := fmt.Sprintf("spec.template.spec.containers[%d].lifecycle.preStop", i)
 		return findings.Finding{
 			Rule: stopRuleID, TriggerEvent: "a pod is stopped",
-			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf("the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM",
+			Violations: []findings.Violation{{BadOutcome: fmt.Sprintf(
+				"the preStop hook uses the whole grace period of %d s, so the process is killed 2 s after SIGTERM",
 				grace)}},
 			SuggestedEdit: &findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprintf("a sleep of %d s", seconds),
-				Instruction: fmt.Sprintf("raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds)},
+				Instruction: fmt.Sprintf(
+					"raise terminationGracePeriodSeconds, to %d plus the time that the process needs to exit", seconds)},
 		}, true
 	}
 	return findings.Finding{}, false

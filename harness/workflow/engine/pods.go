@@ -50,7 +50,8 @@ const clusterSetupTimeout = 4 * time.Minute
 
 // setUpCluster loads the images and installs the controllers' cluster-wide parts.
 func (s *podRuntime) setUpCluster(ctx context.Context, c cluster.Cluster) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, clusterSetupTimeout, fmt.Errorf("cluster setup did not finish within %s", clusterSetupTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, clusterSetupTimeout,
+		fmt.Errorf("cluster setup did not finish within %s", clusterSetupTimeout))
 	defer cancel()
 	loader, ok := c.(cluster.ImageLoader)
 	if !ok {

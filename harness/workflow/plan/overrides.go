@@ -188,7 +188,8 @@ func checkPair(flag string, formed bool, name, noun, form string, names []string
 	case !formed:
 		return fmt.Errorf("%s: expected %s, where the %s is one of %s", flag, form, noun, strings.Join(names, ", "))
 	case !slices.Contains(names, name):
-		return fmt.Errorf("%s: unknown %s %q%s; expected one of %s", flag, noun, name, suggest.DidYouMean(name, names), strings.Join(names, ", "))
+		return fmt.Errorf("%s: unknown %s %q%s; expected one of %s",
+			flag, noun, name, suggest.DidYouMean(name, names), strings.Join(names, ", "))
 	}
 	return nil
 }

@@ -242,7 +242,8 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 		return nil, nil, err
 	}
 	if slices.ContainsFunc(left, func(j *Journal) bool { return j.Namespace == d.Namespace && j.RolloutName == d.Name }) {
-		return nil, nil, trust.Refuse("%s/%s: another drill is running or left changes behind; if none is running, run `reckon clean --context %s`",
+		return nil, nil, trust.Refuse(
+			"%s/%s: another drill is running or left changes behind; if none is running, run `reckon clean --context %s`",
 			d.Namespace, d.Name, d.Access.Context)
 	}
 	o, err := t.get(ctx)
@@ -261,7 +262,8 @@ func (d *Drill) plan(ctx context.Context, t *target) (*Plan, *infer.RolloutState
 		return nil, nil, err
 	}
 	if scaler != "" && slices.ContainsFunc(d.Script, func(m rollout.ScriptMove) bool { return m.ScaleTo != nil && m.PerformedBy == "" }) {
-		return nil, nil, trust.Refuse("HorizontalPodAutoscaler %s controls the replicas of %s and would undo the script's scale move", scaler, d.Name)
+		return nil, nil, trust.Refuse(
+			"HorizontalPodAutoscaler %s controls the replicas of %s and would undo the script's scale move", scaler, d.Name)
 	}
 	params := now.Params.WithScript(d.Script)
 	spec, _, _ := unstructured.NestedMap(o.Object, "spec")

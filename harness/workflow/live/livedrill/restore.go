@@ -31,7 +31,8 @@ const restoreProgress = 10 * time.Second
 // clients made later. It returns a description of the final state for the user, or a
 // *cluster.CleanupError.
 func (d *Drill) restore(ctx context.Context, t *target) (string, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, restoreTimeout, fmt.Errorf("the Rollout did not reach a steady state within %s", restoreTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, restoreTimeout,
+		fmt.Errorf("the Rollout did not reach a steady state within %s", restoreTimeout))
 	defer cancel()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -33,7 +33,8 @@ func (r Run) watchUpgrade(ctx context.Context, dir engine.RunDir, t *NamespaceRe
 	if err != nil {
 		return report.RunData{}, errors.Join(err, t.Close(ctx))
 	}
-	r.Logf("watching %d Rollouts in %s on %s, which runs Argo Rollouts %s", len(before), r.Namespace, r.Access.Context, r.ArgoRolloutsVersion)
+	r.Logf("watching %d Rollouts in %s on %s, which runs Argo Rollouts %s",
+		len(before), r.Namespace, r.Access.Context, r.ArgoRolloutsVersion)
 	turn, err := r.awaitUpgrade(ctx, t)
 	if err = errors.Join(err, t.Close(ctx)); err != nil {
 		return report.RunData{}, err

@@ -68,7 +68,8 @@ func (p FilePaths) OpenTrustedCluster(ctx context.Context, now time.Time, w Acce
 	uid := string(system.UID)
 	entries := slices.DeleteFunc(slices.Clone(candidates), func(c Cluster) bool { return c.KubeSystemUID != uid })
 	if len(entries) == 0 {
-		return nil, Refuse("%s has the address of the cluster that %s trusts, but is a different cluster: its kube-system UID is %s, not %s",
+		return nil, Refuse(
+			"%s has the address of the cluster that %s trusts, but is a different cluster: its kube-system UID is %s, not %s",
 			w.Context, candidates[0].location, uid, candidates[0].KubeSystemUID)
 	}
 	c, err := selectEntry(entries, w)

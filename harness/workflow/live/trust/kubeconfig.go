@@ -81,7 +81,8 @@ func (p FilePaths) find(context string) (*kubeContext, error) {
 	}
 	cluster, ok := loaded.Clusters[of.Cluster]
 	if !ok {
-		return nil, Refuse("the context %s refers to the cluster %q, which is not defined in %s", context, of.Cluster, strings.Join(files, " and "))
+		return nil, Refuse("the context %s refers to the cluster %q, which is not defined in %s",
+			context, of.Cluster, strings.Join(files, " and "))
 	}
 	out := &kubeContext{context: context, server: cluster.Server}
 	switch {

@@ -48,7 +48,8 @@ func (a *Access) PermissionError(permissions []Permission) error {
 	for _, r := range permissions {
 		out = append(out, r.String())
 	}
-	return Refuse("the context %s has no RBAC permission to %s; -o role prints the RBAC objects to apply", a.Context, strings.Join(out, "; "))
+	return Refuse("the context %s has no RBAC permission to %s; -o role prints the RBAC objects to apply",
+		a.Context, strings.Join(out, "; "))
 }
 
 // MissingPermissions returns the permissions that the context does not have, using

@@ -110,7 +110,8 @@ func parse(path string, text []byte) ([]Cluster, error) {
 	}
 	root := doc.Root()
 	if out.APIVersion != apiVersion || out.Kind != kind {
-		return nil, root.Errorf("found kind %q and apiVersion %q, expected apiVersion: %s and kind: %s", out.Kind, out.APIVersion, apiVersion, kind)
+		return nil, root.Errorf("found kind %q and apiVersion %q, expected apiVersion: %s and kind: %s",
+			out.Kind, out.APIVersion, apiVersion, kind)
 	}
 	for i := range out.Clusters {
 		c, node := &out.Clusters[i], root.Find("clusters").Index(i)
