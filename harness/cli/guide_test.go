@@ -280,7 +280,7 @@ func (g *guide) watchUpgrade() {
 	c := g.begin(g.next("--all"))
 	c.await("watching 1 Rollouts")
 	g.apply(controllerManifest)
-	c.await("it is ready")
+	c.await("the new controller is ready")
 	c.signal(syscall.SIGINT)
 	g.finish(c, 0, "1 untouched")
 }
