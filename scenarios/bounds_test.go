@@ -10,7 +10,7 @@ import (
 	"reckon.dev/reckon/scenarios/istiod/connections"
 )
 
-func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
+func TestTooShortQuietPeriodIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios.All() {
 		// The quiet period of istiod-throttle precedes the script, and no claim depends on it.
@@ -27,7 +27,7 @@ func TestAQuietPeriodTooShortToTellIsRefused(t *testing.T) {
 	}
 }
 
-func TestAFleetThatCannotBePlayedIsRefused(t *testing.T) {
+func TestInvalidProxyParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, value, want string

@@ -12,7 +12,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/engine/enginetest"
 )
 
-func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
+func TestFailuresInStarvedPodsInvalidateTheRun(t *testing.T) {
 	for name, c := range map[string]struct {
 		broken bool
 		// every is the interval at which the pod stalls for 70 ms.
@@ -42,7 +42,7 @@ func TestWhatBreaksInAStarvedPodIsInvalid(t *testing.T) {
 }
 
 // Both were recorded on a machine that was overloaded twentyfold.
-func TestProxiesThatPileUpTellNothing(t *testing.T) {
+func TestProxyBacklogInvalidatesTheRun(t *testing.T) {
 	for _, dir := range []string{"testdata/istiod-cost-overloaded", "testdata/istiod-throttle-overloaded"} {
 		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.OutcomeInconclusive ||
 			!strings.Contains(v.Reasons[0], "too slow to tell") {

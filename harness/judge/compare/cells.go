@@ -40,7 +40,7 @@ func group(side string, runs []JudgedRun, named func(recording.Header) string) (
 	var out []cellRuns
 	for _, r := range runs {
 		name := nameOf(r)
-		key := strings.Join([]string{name.Scenario, name.Provider, string(name.Params)}, "\x00")
+		key := strings.Join([]string{name.Scenario, name.Provider, string(recording.ParamsWithoutNotes(name.Params))}, "\x00")
 		if name.Cell = named(r.Header); name.Cell != unversionedName(r.Header) {
 			key += "\x00" + name.Cell
 		}

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/recording"
 )
 
 // nearestDifferences lists the parameters in which c differs from the most similar entry of others,
@@ -48,7 +50,7 @@ func differing(own, other CellID, side string) []string {
 // members returns the cell's parameters and provider as JSON text, by name.
 func members(n CellID) map[string]string {
 	raw := map[string]json.RawMessage{}
-	_ = json.Unmarshal(n.Params, &raw) // an old recording may have none
+	_ = json.Unmarshal(recording.ParamsWithoutNotes(n.Params), &raw) // an old recording may have none
 	out := map[string]string{"provider": n.Provider}
 	for name, value := range raw {
 		out[name] = strings.Trim(string(value), `"`)

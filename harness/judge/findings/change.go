@@ -1,6 +1,9 @@
 package findings
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // ReportDiff is the difference between two reports, for two revisions of the manifests or two
 // controller versions.
@@ -58,6 +61,10 @@ func (f Finding) key() key {
 	k := key{f.Rule, f.WorkloadName, f.Manifest.File, ""}
 	if f.Rule == RuleIDUnchecked {
 		k.end = f.Violations[0].BadOutcome
+		// Prefer the field path to the whole message, so that a baseline survives a rewording.
+		if field, _, _ := strings.Cut(k.end, ": "); strings.HasPrefix(field, "spec.") {
+			k.end = field
+		}
 	}
 	return k
 }

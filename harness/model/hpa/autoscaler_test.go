@@ -26,7 +26,7 @@ func TestCalculate(t *testing.T) {
 	}{
 		"at the target":                                      {8, 100, PodCounts{WithMetrics: 8}, 8},
 		"at the target, surged":                              {8, 100, PodCounts{WithMetrics: 10}, 8},
-		"at the target, some without a reading":              {8, 100, PodCounts{WithMetrics: 8, WithoutMetrics: 2}, 8},
+		"at the target, some without metrics":              {8, 100, PodCounts{WithMetrics: 8, WithoutMetrics: 2}, 8},
 		"at the target, some do not run":                     {8, 100, PodCounts{WithMetrics: 8, Pending: 2}, 8},
 		"inside the tolerance, surged":                       {8, 105, PodCounts{WithMetrics: 10}, 8},
 		"at its upper end":                                   {8, 110, PodCounts{WithMetrics: 10}, 8},
@@ -49,12 +49,12 @@ func TestCalculate(t *testing.T) {
 		}
 	}
 	if _, err := newest.RecommendReplicas(8, at(100), PodCounts{WithoutMetrics: 8}); !errors.Is(err, ErrNoMetrics) {
-		t.Errorf("without a reading: %v", err)
+		t.Errorf("without metrics: %v", err)
 	}
 }
 
 // Before 1.33 the upper end of the tolerance was outside, for 1 - 1.1 is a bit more than 0.1.
-func TestTheEndsOfTheTolerance(t *testing.T) {
+func TestToleranceBoundaries(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string][]int{"v1.32.13": {10, 10, 11, 12}, "v1.33.2": {10, 10, 10, 12}, "v1.34.3": {10, 10, 10, 12}} {
 		rules, _ := RulesFor(version)
@@ -62,7 +62,7 @@ func TestTheEndsOfTheTolerance(t *testing.T) {
 			size, err := rules.RecommendReplicas(10, at(percent), PodCounts{WithMetrics: 10})
 			external := rules.RecommendForExternalMetric(ExternalMetric{Total: int64(10 * percent), Target: 100}, 10)
 			if err != nil || size != want[i] || external != want[i] {
-				t.Errorf("%s at %d %%: %d pods, %d of something external, %v, want %d", version, percent, size, external, err, want[i])
+				t.Errorf("%s at %d %%: %d pods, %d with an external metric, %v, want %d", version, percent, size, external, err, want[i])
 			}
 		}
 	}
@@ -221,7 +221,7 @@ func TestSizeIsStableWithinTolerance(t *testing.T) {
 
 // If a pod has no metrics, usage below the target never scales up. TestExplore shows that it can if
 // all pods have metrics.
-func TestMissingReadingsKeepTheDirection(t *testing.T) {
+func TestMissingMetricsKeepTheDirection(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		a, pods := draw(t)
@@ -272,11 +272,11 @@ func TestBasis(t *testing.T) {
 		}
 		for _, rule := range AllRules() {
 			if b := rules.Basis(rule); b == "" || strings.Contains(b, ":0 ") {
-				t.Errorf("%s: %s rests on %q", version, rule, b)
+				t.Errorf("%s: %s cites %q", version, rule, b)
 			}
 		}
 		if b := rules.Basis("unheard of"); b != "" {
-			t.Errorf("an unknown rule rests on %q", b)
+			t.Errorf("an unknown rule cites %q", b)
 		}
 	}
 }

@@ -21,7 +21,7 @@ type PodCounts struct {
 }
 
 // ErrNoMetrics is returned when no pod has metrics. The sync then fails and changes nothing.
-var ErrNoMetrics = errors.New("no pod has a reading")
+var ErrNoMetrics = errors.New("no pod has metrics")
 
 // PodMetricUsage holds the metric value of each pod that has metrics, and the HPA's target value per pod.
 type PodMetricUsage struct{ PerPod, Target int64 }

@@ -101,7 +101,7 @@ func compileSelected(name string, want []string, of func(rollouts.Row) string) (
 
 func (s *state) valid() error {
 	if s.trace.SetUpError != "" {
-		return fmt.Errorf("cannot be played: %s", s.trace.SetUpError)
+		return fmt.Errorf("cannot be simulated: %s", s.trace.SetUpError)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ func TestEveryBehaviourHasASource(t *testing.T) {
 	for i := range fields.NumField() {
 		f := fields.Field(i)
 		if _, known := ruleSources[Rule(f.Tag.Get("rule"))]; !known && f.Name != "Group" {
-			t.Errorf("%s has no rule that there is", f.Name)
+			t.Errorf("%s refers to no known rule", f.Name)
 		}
 	}
 	for _, from := range Groups() {
@@ -20,7 +20,7 @@ func TestEveryBehaviourHasASource(t *testing.T) {
 			a, b := RulesForGroup(from), RulesForGroup(to)
 			got := a.WithBehavioursFrom(b, BehaviourDifferences(a, b)...)
 			if got.Group = to; got != b {
-				t.Errorf("%s with what %s has otherwise is %+v", from, to, got)
+				t.Errorf("%s with the differences of %s applied is %+v", from, to, got)
 			}
 		}
 	}

@@ -85,7 +85,7 @@ func TestEqualFingerprintsBehaveAlike(t *testing.T) {
 		}
 	})
 	if met < courses {
-		t.Errorf("only %d times did one of %d courses come to a form again", met, courses)
+		t.Errorf("only %d repeated fingerprints in %d random scripts", met, courses)
 	}
 }
 

@@ -228,14 +228,14 @@ func (m *Machine) ValidatePauseIsModelled() error {
 	healthy := s.FullyPromoted() && s.Progress.Reason == ReasonAvailable
 	switch {
 	case m.spec.BlueGreen != nil:
-		return errors.New("the model covers spec.paused only for the canary strategy")
+		return errors.New("spec.paused can be simulated only for the canary strategy")
 	case m.controllerDown:
-		return errors.New("the model covers spec.paused only while the controller runs")
+		return errors.New("spec.paused can be simulated only while the controller runs")
 	case m.spec.Replicas == 0 || unready || timedPause || scaleDown || s.Abort || !healthy && !s.Paused:
-		return errors.New("the model covers spec.paused only for a Rollout that is healthy or at an indefinite pause step, " +
+		return errors.New("spec.paused can be simulated only for a Rollout that is healthy or at an indefinite pause step, " +
 			"with at least one pod, all pods ready and no scale-down pending")
 	case healthy && !m.rules.IgnoresPauseWhenCompleted: // the pause also rewrites the Progressing condition
-		return errors.New("for this release, the model covers spec.paused only at an indefinite pause step")
+		return errors.New("for this release, spec.paused can be simulated only at an indefinite pause step")
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func SimulateRollback(rules ReleaseRules, spec Spec, opts RollbackOptions) Simul
 	if rs, _ := p.Machine.ReplicaSet(V2); p.Machine.Status().StableVersion != V2 {
 		p.EndSetUp()
 		out := p.Result()
-		out.SetUpError = fmt.Sprintf("v2 was never promoted: %d of %d pods available, %d wanted (%s)", rs.Available,
+		out.SetUpError = fmt.Sprintf("v2 was never promoted: %d of %d pods are available, but spec.replicas is %d (%s)", rs.Available,
 			rs.SpecReplicas, spec.Replicas, rules.Basis(RulePromoteNeedsAvailablePods))
 		return out
 	}

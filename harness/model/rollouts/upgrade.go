@@ -120,37 +120,38 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 		return l, c
 	case l.IsSpecRejected():
 		return l, UpgradeOutcome{EffectSpecInvalid,
-			"the last part of a VirtualService's name is its namespace from v1.10 on, so it is looked for in the namespace svc",
+			"v1.10 and later read the last part of a VirtualService's name as its namespace, so they look in namespace svc",
 			to.basisOf(RuleRouteName)}
 	case was:
-		c = UpgradeOutcome{EffectSpecValidAgain, "the second part of a VirtualService's name is its namespace, so it is found",
+		c = UpgradeOutcome{EffectSpecValidAgain, "this release reads the second part of a VirtualService's name as its namespace, so it finds the VirtualService",
 			to.basisOf(RuleRouteName)}
 	}
 	switch {
 	case l.label != nil && *l.label == next:
 	case l.older != nil && *l.older == next:
-		c = UpgradeOutcome{EffectOldReplicaSetReused, "the release finds an older ReplicaSet by the hash that it computes itself",
+		c = UpgradeOutcome{EffectOldReplicaSetReused, "this release computes a pod template hash that matches an older ReplicaSet",
 			to.basisOf(RuleFindByHash)}
 		l.HasDuplicateReplicaSet = l.label == nil
 		l.label, l.older, l.PausedMidUpdate = l.older, l.label, l.WaitsForManualPromotion && !l.olderStable
 	case l.HasDuplicateReplicaSet:
 		c = UpgradeOutcome{EffectOldReplicaSetReused,
-			"the hash of every template changes, and of two ReplicaSets with the same template the older is found first",
+			"the pod template hash changes, and the controller picks the older of two ReplicaSets with the same template",
 			to.basisOf(RulePodTemplateHash, RuleFindOldestReplicaSet, RuleFindByEqualTemplate)}
 		l.label, l.older, l.olderStable, l.PausedMidUpdate, l.HasDuplicateReplicaSet = nil, l.label,
 			!l.PausedMidUpdate && l.WaitsForManualPromotion, l.WaitsForManualPromotion, false
 	case l.ReplicaSetTemplateEdited:
 		c = UpgradeOutcome{EffectRedeployed,
-			"the hash of every template changes, and the ReplicaSet's template was edited, so that no ReplicaSet has the Rollout's",
+			"the pod template hash changes, and no ReplicaSet matches the Rollout because the ReplicaSet's template was edited",
 			to.basisOf(RulePodTemplateHash, RuleFindByEqualTemplate)}
 	case l.templateDiffers():
 		c = UpgradeOutcome{EffectRedeployed,
-			"the hash of every template changes, and of the injected preferred anti-affinity an empty podAntiAffinity is left, which the Rollout's template does not have",
+			"the pod template hash changes, and the injected preferred anti-affinity leaves an empty podAntiAffinity " +
+"that makes the ReplicaSet's template differ from the Rollout's",
 			to.basisOf(RulePodTemplateHash, RuleRemoveAffinity, RuleFindByEqualTemplate)}
 	// This case includes a preferred anti-affinity if the template has its own podAntiAffinity.
 	case l.AntiAffinity != AntiAffinityNone && l.CreatedByUpdate && !l.excludes:
 		c = UpgradeOutcome{EffectTemplateRewritten,
-			"the hash of every template changes, so the injected anti-affinity is taken for an old one and made to exclude the ReplicaSet's own pods",
+			"the pod template hash changes, so the controller rewrites the injected anti-affinity to exclude the ReplicaSet's own pods",
 			to.basisOf(RulePodTemplateHash, RuleAffinityUpdate, RuleAffinityWrite)}
 		l.excludes = true
 	}
@@ -163,7 +164,7 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 		l.bare = l.bare && !next.filled
 	case c.Effect == EffectUntouched && l.PausedMidUpdate && l.bare && from.filled != next.filled:
 		c = UpgradeOutcome{EffectStepsRestarted,
-			"the hash of the steps changes: an analysis step is stored without what v1.8 always writes",
+			"the hash of the canary steps changes, because a stored analysis step omits a field that v1.8 always serializes",
 			to.basisOf(RuleStepHash, RuleAnalysisStepTypeField, RuleResetStatus)}
 	}
 	return l, c
@@ -186,7 +187,7 @@ func (l UpgradeHistory) ReapplyManifest() (UpgradeHistory, UpgradeOutcome) {
 	l.bare = l.AnalysisStepOmitsDefaults
 	if l.PausedMidUpdate && l.bare && !was && !l.IsSpecRejected() && !l.at.serialization().filled {
 		return l, UpgradeOutcome{EffectStepsRestarted,
-			"the hash of the steps changes: v1.8 has stored what the manifest leaves out, and applying the manifest takes it away",
+			"the hash of the canary steps changes, because applying the manifest removes a field that v1.8 had added",
 			l.at.basisOf(RuleStepHash, RuleAnalysisStepTypeField, RuleResetStatus)}
 	}
 	return l, UpgradeOutcome{Effect: EffectUntouched}

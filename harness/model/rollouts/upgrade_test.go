@@ -126,7 +126,7 @@ func TestNothingIsTouchedWithoutAReasonAndWithinOneGroup(t *testing.T) {
 		}
 		for _, b := range c.Basis {
 			if b.String() == "" {
-				rt.Fatalf("%+v rests on %+v", c, b)
+				rt.Fatalf("%+v cites %+v", c, b)
 			}
 		}
 	})

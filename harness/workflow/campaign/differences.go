@@ -120,7 +120,7 @@ func text[V any](values map[string]V) map[string]string {
 // fieldsOf returns the fields of a JSON object as compact JSON text.
 func fieldsOf(raw json.RawMessage) map[string]string {
 	var members map[string]json.RawMessage
-	if err := json.Unmarshal(raw, &members); err != nil {
+	if err := json.Unmarshal(recording.ParamsWithoutNotes(raw), &members); err != nil {
 		return map[string]string{"all": string(raw)}
 	}
 	out := map[string]string{}

@@ -15,18 +15,18 @@ import (
 // Params holds the parameters of blue-green.
 type Params struct {
 	rolloutspec.Manifest
-	Variant              string            `json:"course" enum:"update,abort,retry,superseded,superseded-approved,rollback,rollback-early,forward-again,scaled" doc:"what happens: an update; one that is aborted, or aborted and retried; a third version over the second, before or after its approval; a rollback after the old ReplicaSet is gone, or while it is kept; the way forward again after that; spec.replicas raised in the middle"`
-	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"replicas of the Rollout"`
-	PreviewReplicaCount  int               `json:"previewReplicaCount" min:"0" max:"50" unset:"0" doc:"pods of a preview before it is approved; 0 leaves it unset, so that a preview has all"`
-	ApprovalMode         string            `json:"approval" enum:"none,by-hand,seconds" doc:"what an update waits for: nothing; somebody (autoPromotionEnabled: false); or autoPromotionSeconds"`
-	AutoPromotionSeconds int               `json:"autoPromotionSeconds" min:"5" max:"600" doc:"how long approval: seconds waits"`
-	PromoteEarly         bool              `json:"promoteEarly" doc:"with approval: seconds, somebody promotes before they are over"`
-	PromoteFull          bool              `json:"promoteFull" doc:"promote --full at the end of a rollback"`
-	MissingPods          int               `json:"missingPods" min:"0" max:"50" doc:"pods that the old version lacks when it is rolled back to early; they come back afterwards"`
-	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long an old ReplicaSet is kept"`
-	AbortScaleDownDelay  int               `json:"abortScaleDownDelaySeconds" min:"0" max:"600" doc:"how long the preview of an aborted update is kept; 0 keeps it for good"`
+	Variant              string            `json:"course" enum:"update,abort,retry,superseded,superseded-approved,rollback,rollback-early,forward-again,scaled" doc:"what happens during the update; the scenario's page describes each variant"`
+	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"spec.replicas of the Rollout"`
+	PreviewReplicaCount  int               `json:"previewReplicaCount" min:"0" max:"50" unset:"0" doc:"pods of the preview before approval; 0 leaves it unset (all replicas)"`
+	ApprovalMode         string            `json:"approval" enum:"none,by-hand,seconds" doc:"what a promotion waits for: nothing, a manual promote (autoPromotionEnabled: false), or autoPromotionSeconds"`
+	AutoPromotionSeconds int               `json:"autoPromotionSeconds" min:"5" max:"600" doc:"seconds until the automatic promotion with approval=seconds"`
+	PromoteEarly         bool              `json:"promoteEarly" doc:"with approval=seconds, send promote before the time is up"`
+	PromoteFull          bool              `json:"promoteFull" doc:"send promote --full at the end of course=rollback"`
+	MissingPods          int               `json:"missingPods" min:"0" max:"50" doc:"number of v1 pods that are temporarily unready during course=rollback-early"`
+	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"seconds that the old ReplicaSet keeps its pods after a promotion"`
+	AbortScaleDownDelay  int               `json:"abortScaleDownDelaySeconds" min:"0" max:"600" doc:"seconds that an aborted preview keeps its pods; 0 means indefinitely"`
 	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
-	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long the Rollout must stay unchanged after the last move"`
 }
 
 // Values of the course parameter, which selects what happens during the blue-green update.
@@ -52,7 +52,7 @@ const (
 // update.
 var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "blue-green",
-	Summary: "update, abort, supersede or roll back a blue-green Rollout: when does the active Service move, and who approved it?",
+	Summary: "when does a blue-green Rollout switch its active Service, and can it skip the approval?",
 
 	Defaults: defaultParams,
 	// The script must control pod readiness. No service mesh is needed.
@@ -70,21 +70,21 @@ func defaultParams() *Params {
 func (p *Params) Check(runner.Environment) error {
 	switch {
 	case p.PreviewReplicaCount > p.Replicas:
-		return scenario.NewFieldError("previewReplicaCount", "%d is more than the %d replicas", p.PreviewReplicaCount, p.Replicas)
+		return scenario.NewFieldError("previewReplicaCount", "%d exceeds the Rollout's %d replicas", p.PreviewReplicaCount, p.Replicas)
 	case p.Variant == variantSupersededApproved && (p.PreviewReplicaCount == 0 || p.PreviewReplicaCount == p.Replicas ||
 		p.ApprovalMode != approvalManual):
-		return scenario.NewFieldError("course", "%s needs a preview that is smaller than replicas, and approval: %s",
+		return scenario.NewFieldError("course", "%s needs a previewReplicaCount from 1 to replicas - 1, and approval=%s",
 			p.Variant, approvalManual)
 	case p.PromoteEarly && p.ApprovalMode != approvalTimed:
-		return scenario.NewFieldError("promoteEarly", "goes with approval: %s only", approvalTimed)
+		return scenario.NewFieldError("promoteEarly", "requires approval=%s", approvalTimed)
 	case p.PromoteFull && p.Variant != variantRollback:
-		return scenario.NewFieldError("promoteFull", "goes with course: %s only", variantRollback)
+		return scenario.NewFieldError("promoteFull", "requires course=%s", variantRollback)
 	case p.MissingPods > 0 && p.Variant != variantRollbackEarly:
-		return scenario.NewFieldError("missingPods", "goes with course: %s only", variantRollbackEarly)
+		return scenario.NewFieldError("missingPods", "requires course=%s", variantRollbackEarly)
 	case p.MissingPods > p.Replicas:
-		return scenario.NewFieldError("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
+		return scenario.NewFieldError("missingPods", "%d exceeds the Rollout's %d replicas", p.MissingPods, p.Replicas)
 	case p.Variant == variantRetry && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minAbortDelay:
-		return scenario.NewFieldError("abortScaleDownDelaySeconds", "%d may be over before the retry, expected 0 or at least %d",
+		return scenario.NewFieldError("abortScaleDownDelaySeconds", "%d s could expire before the retry; use 0 or at least %d",
 			p.AbortScaleDownDelay, minAbortDelay)
 	}
 	return nil

@@ -69,14 +69,14 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 	// replaced still has all its pods.
 	if (p.Variant == variantRollback || p.Variant == variantRollbackEarly) && plan.FinalRow().ActiveSelector != runner.V1 {
 		plan.Notes = append(plan.Notes,
-			"the rollback is stuck, whatever the guards say: the active Service stays with v2, the version that is fled")
+			"the rollback is stuck: the active Service keeps selecting v2, although no safety limit is exceeded")
 	}
 	// In these variants the old ReplicaSet must not be scaled down before the last action. Allow two
 	// seconds for each action.
 	if minDelay := 2 * len(drill); p.ScaleDownDelay < minDelay &&
 		slices.Contains([]string{variantSuperseded, variantSupersededApproved, variantRollbackEarly, variantRollForwardAgain}, p.Variant) {
 		plan.ValidationErr = scenario.NewFieldError("scaleDownDelaySeconds",
-			"%d may be over before the moves of course %s are, expected at least %d", p.ScaleDownDelay, p.Variant, minDelay)
+			"%d s could expire before course=%s finishes; use at least %d", p.ScaleDownDelay, p.Variant, minDelay)
 	}
 	return plan
 }

@@ -15,11 +15,11 @@ import (
 // AbortParams holds the parameters of canary-abort.
 type AbortParams struct {
 	Params
-	AbortScaleDownDelay  int    `json:"abortScaleDownDelaySeconds" min:"-1" max:"600" unset:"-1" doc:"how long the aborted canary is kept once v1 is whole; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 is said to keep it for good"`
-	UnreadyStablePods    int    `json:"stableMissing" min:"0" max:"200" doc:"pods of v1 that are not ready when the abort comes; they become so afterwards"`
-	UnreadyCanaryPods    int    `json:"canaryMissing" min:"0" max:"200" doc:"pods of v2 that are not ready when the abort comes; those that still exist become so afterwards"`
+	AbortScaleDownDelay  int    `json:"abortScaleDownDelaySeconds" min:"-1" max:"600" unset:"-1" doc:"seconds that the aborted canary keeps its pods once v1 is available; -1 leaves it unset"`
+	UnreadyStablePods    int    `json:"stableMissing" min:"0" max:"200" doc:"number of v1 pods that are unready during the abort and recover afterwards"`
+	UnreadyCanaryPods    int    `json:"canaryMissing" min:"0" max:"200" doc:"number of v2 pods that are unready during the abort and recover afterwards"`
 	RetryMode            string `json:"retry" enum:"none,at-once,after" doc:"retry the update: never, right after the abort, or once the abort has settled"`
-	AbortAgainAfterRetry bool   `json:"again" doc:"abort once more when the retried update has come as far as before"`
+	AbortAgainAfterRetry bool   `json:"again" doc:"abort again when the retried update reaches the same pause"`
 }
 
 // Values of the retry parameter, which selects when the aborted update is retried.
@@ -33,7 +33,7 @@ const (
 // and optionally retries it.
 var AbortScenario = runner.DefineScenario(scenario.Definition[*AbortParams]{
 	Name:    "canary-abort",
-	Summary: "abort a canary update, with pods missing or not, and retry it: who carries the traffic meanwhile?",
+	Summary: "which pods get the traffic when a canary update is aborted, and then retried?",
 
 	Guards:   GuardDescriptions(),
 	Defaults: defaultAbortParams,
@@ -96,19 +96,19 @@ func (p *AbortParams) event() string {
 // nothing to abort.
 func (p *AbortParams) timelineBeforeAbort(on runner.Environment) *Timeline {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
-	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to abort")
+	c.RejectIf(p.Replicas < 1, "replicas", "must be at least 1, because a Rollout without pods has no update to abort")
 	c.RejectIf(p.RetryMode == retryAtOnce && p.AbortScaleDownDelay > 0 && p.AbortScaleDownDelay < minDelayForImmediateRetry,
-		"abortScaleDownDelaySeconds", "%d s are too short to retry in, expected at least %d", p.AbortScaleDownDelay,
+		"abortScaleDownDelaySeconds", "%d s is too short for retry=at-once; use at least %d", p.AbortScaleDownDelay,
 		minDelayForImmediateRetry)
-	c.RejectIf(p.AbortAgainAfterRetry && p.RetryMode == retryNone, "again", "wants a retry, expected retry: at-once or after")
+	c.RejectIf(p.AbortAgainAfterRetry && p.RetryMode == retryNone, "again", "a second abort needs a retry; set retry to at-once or after")
 	c.UpdateToV2()
-	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "%s never stops, so nothing is left to abort; expected a pause without end",
+	c.RejectIf(c.Machine.Status().FullyPromoted(), "steps", "the update with steps %s finishes before the abort; add \"pause forever\"",
 		p.Steps)
-	c.RejectIf(!c.Machine.Status().Paused, "steps", "with %s and %d replicas Argo Rollouts %s never gets to a pause",
+	c.RejectIf(!c.Machine.Status().Paused, "steps", "with steps %s and %d replicas, Argo Rollouts %s never reaches a pause",
 		p.Steps, p.Replicas, on.Version)
 	lose := func(field, version string, pods int) {
 		if has := c.ReplicaSetOf(version).Available; pods > 0 {
-			c.RejectIf(pods > has, field, "%d is more than the %d pods that %s has when the abort comes", pods, has, version)
+			c.RejectIf(pods > has, field, "%d exceeds the %d pods that %s has at the time of the abort", pods, has, version)
 			c.AddPhase(version+" loses pods", rollouts.AllowReadyPods(version, max(0, has-pods)))
 		}
 	}

@@ -15,11 +15,11 @@ import (
 // AutoscaledParams holds the parameters of canary-autoscaled.
 type AutoscaledParams struct {
 	Params
-	MinReplicas        int    `json:"minReplicas" min:"1" max:"200" doc:"least replicas of the autoscaler"`
-	MaxReplicas        int    `json:"maxReplicas" min:"1" max:"200" doc:"most replicas of the autoscaler"`
-	InitialLoadPercent int    `json:"load" min:"1" max:"20000" doc:"what all pods carry together before and while v2 comes, in percent of what the autoscaler wants one pod to carry"`
-	NewLoadPercent     int    `json:"newLoad" min:"1" max:"20000" doc:"what they carry from some time on"`
-	LoadChangePoint    string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before the first pod of v2 is ready, at the first pause, or before those are that v2 gets after the last one"`
+	MinReplicas        int    `json:"minReplicas" min:"1" max:"200" doc:"minReplicas of the HPA"`
+	MaxReplicas        int    `json:"maxReplicas" min:"1" max:"200" doc:"maxReplicas of the HPA"`
+	InitialLoadPercent int    `json:"load" min:"1" max:"20000" doc:"initial total load, as a percentage of the HPA's target for one pod"`
+	NewLoadPercent     int    `json:"newLoad" min:"1" max:"20000" doc:"total load after the change, in the same unit as load"`
+	LoadChangePoint    string `json:"when" enum:"scaling,paused,finishing" doc:"when the load changes: before v2 is ready, at the first pause, or after the last"`
 }
 
 // Values of the "when" parameter, which selects the point of the update at which the load changes.
@@ -33,7 +33,7 @@ const (
 // during a canary update.
 var AutoscaledScenario = runner.DefineScenario(scenario.Definition[*AutoscaledParams]{
 	Name:    "canary-autoscaled",
-	Summary: "an autoscaler scales a Rollout in the middle of a canary update: does the traffic move before the pods are there?",
+	Summary: "does traffic shift before pods are ready when an HPA scales a Rollout during a canary update?",
 
 	Guards:           autoscaledGuardDescriptions(),
 	Defaults:         defaultAutoscaledParams,
@@ -75,11 +75,11 @@ func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := p.simulate(on.Rules)
 	c.Event = "a load change during an autoscaled update"
 	c.RejectIf(c.Machine.Status().StableVersion != runner.V2 || c.Machine.HasUnavailablePods(runner.V2), "steps",
-		"with %s and %d replicas the update does not come to its end", p.Steps, p.Replicas)
+		"with steps %s and %d replicas, the update never completes", p.Steps, p.Replicas)
 	plan := p.BuildPlan(c.Timeline, func(plan *runner.RolloutPlan, out *judge.Prediction) { p.addHPAPrediction(plan, on, out) })
 	if d := estimateHPADuration(plan); d > hpa.StabilizationWindow-time.Minute && plan.ValidationErr == nil {
 		plan.ValidationErr = scenario.NewFieldError("ramp",
-			"the run would take %s, expected a minute less than the %s after which the autoscaler forgets what it proposed",
+			"the run would take %s, but must end a minute before the HPA's %s stabilization window does; use a shorter ramp",
 			d.Round(time.Second), hpa.StabilizationWindow)
 	}
 	return plan
@@ -89,23 +89,23 @@ func (p *AutoscaledParams) Plan(on runner.Environment) *runner.RolloutPlan {
 func (p *AutoscaledParams) Check(on runner.Environment) error {
 	if _, timed := p.Steps.WithIndefinitePauses(); timed != nil {
 		return scenario.NewFieldError("steps",
-			"%s: a pause with an end may be over before the autoscaler looks, expected pauses without one", p.Steps)
+			"%s has a timed pause, which could end before the HPA syncs; use \"pause forever\"", p.Steps)
 	}
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
-		return scenario.NewFieldError("routing", "%q leaves no weight to hold against pods, expected services or subsets", p.Routing)
+		return scenario.NewFieldError("routing", "%q is not supported, because this scenario checks traffic weights; use services or subsets", p.Routing)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
-		return scenario.NewFieldError("replicas", "%d is outside the autoscaler's bounds, expected %d to %d",
+		return scenario.NewFieldError("replicas", "%d is outside the HPA's range of %d to %d replicas",
 			p.Replicas, p.MinReplicas, p.MaxReplicas)
 	}
 	load := autoscaling.LoadToExternalMetric(p.InitialLoadPercent)
 	if n := p.initialHPA().SyncWithExternalMetric(load, p.Replicas).CurrentReplicas; n != p.Replicas {
 		return scenario.NewFieldError("load",
-			"at %d %% the autoscaler makes %d of %d replicas before the update begins, expected a load at which it rests",
+			"at %d %%, the HPA would scale to %d replicas before the update starts; choose a load that keeps it at %d",
 			p.InitialLoadPercent, n, p.Replicas)
 	}
 	if p.QuietPeriod.AsTimeDuration() < 2*autoscaling.SyncPeriod {
-		return scenario.NewFieldError("quiet", "%s has hardly a sync in it, expected at least %s", p.QuietPeriod, 2*autoscaling.SyncPeriod)
+		return scenario.NewFieldError("quiet", "%s is too short for two HPA syncs; use at least %s", p.QuietPeriod, 2*autoscaling.SyncPeriod)
 	}
 	return p.Params.Check(on)
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // stubMetricsNote tells the reader of a report that the load metric is scripted, not measured.
-const stubMetricsNote = "the external metrics API is a stub: the script writes the load, and a custom resource definition serves it; no pod carries anything"
+const stubMetricsNote = "the external metrics API is a stub: the script sets the load that the HPA reads, and the pods serve no real traffic"
 
 // Names of the time series that the canary-autoscaled scenario derives from a recording.
 const (
@@ -23,7 +23,7 @@ const (
 	seriesExcessReplicas = "excess"  // replicas beyond those that the higher load needs
 )
 
-const excessDescription = "replicas above those that the greater of both loads needs; by default none"
+const excessDescription = "number of replicas beyond what the higher of the two loads needs"
 
 // autoscaledGuardDescriptions returns the canary guards and the guard on excess replicas.
 func autoscaledGuardDescriptions() map[string]string {
@@ -52,7 +52,7 @@ func (p *AutoscaledParams) addHPAPrediction(plan *runner.RolloutPlan, on runner.
 	})
 	out.Chart.Panels = append([]judge.Panel{{Title: "replicas", Unit: "pods", Lines: []judge.Line{
 		{Series: runner.SeriesReplicas, Label: "spec.replicas"},
-		{Series: autoscaling.SeriesDesiredReplicas, Label: "wanted by the autoscaler"},
+		{Series: autoscaling.SeriesDesiredReplicas, Label: "desired by the HPA"},
 	}}}, out.Chart.Panels...)
 }
 
@@ -62,9 +62,9 @@ func excessImpact(peak judge.Peak) judge.Impact {
 
 func (p *AutoscaledParams) definitions() []series.Definition {
 	return append(autoscaling.HPASeriesDefinitions(autoscaling.HeartbeatValue),
-		autoscaling.DefineHPASeries(seriesAverageLoad, "load of a pod as the autoscaler computed it",
+		autoscaling.DefineHPASeries(seriesAverageLoad, "average load per pod, as computed by the HPA",
 			autoscaling.MetricValueReader(autoscaling.AverageLoadValue)),
-		runner.DefineDerivedSeries(seriesExcessReplicas, "pods", "replicas above those that the greater load needs",
+		runner.DefineDerivedSeries(seriesExcessReplicas, "pods", excessDescription,
 			func(in []float64) float64 { return max(0, in[0]-float64(p.neededReplicas())) }, runner.SeriesReplicas),
 	)
 }

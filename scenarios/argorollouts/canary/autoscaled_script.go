@@ -46,7 +46,7 @@ func (s *hpaScript) sendMove(ctx context.Context, stop rollouts.MoveResult) erro
 		return nil
 	case isUserCommand(stop):
 		if err := s.waitForSync(ctx); err != nil {
-			return fmt.Errorf("before it: %v", err)
+			return fmt.Errorf("before sending the command: %v", err)
 		}
 	}
 	return s.SendMove(ctx, stop.Move)
@@ -58,7 +58,7 @@ func (s *hpaScript) waitForSync(ctx context.Context) error {
 	s.ForEachObject(autoscaling.ResourceHPAs, func(v *series.ObjectView) {
 		before, _ = autoscaling.MetricValueReader(autoscaling.HeartbeatValue)(v)
 	})
-	return s.Driver.WaitFor(ctx, "a look of the autoscaler", autoscaling.ResourceHPAs, hpaSyncTimeout, func(v *series.ObjectView) bool {
+	return s.Driver.WaitFor(ctx, "an HPA sync", autoscaling.ResourceHPAs, hpaSyncTimeout, func(v *series.ObjectView) bool {
 		now, ok := autoscaling.MetricValueReader(autoscaling.HeartbeatValue)(v)
 		return ok && now != before
 	})
@@ -71,12 +71,12 @@ func (s *hpaScript) createHPA(ctx context.Context) error {
 		return err
 	}
 	if err := s.Driver.Client.Create(ctx, hpa); err != nil {
-		return fmt.Errorf("creating the autoscaler: %w", err)
+		return fmt.Errorf("creating the HPA: %w", err)
 	}
-	what := fmt.Sprintf("an autoscaler that wants %d pods", s.Replicas)
+	what := fmt.Sprintf("an HPA with %d desired replicas", s.Replicas)
 	if err := s.Driver.WaitFor(ctx, what, autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
 		autoscaling.IsStableAt(s.Replicas)); err != nil {
-		return fmt.Errorf("the set-up failed: %v", err)
+		return fmt.Errorf("setting up the scenario failed: %v", err)
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func (c *hpaTimeline) growTo(name, version string, maxReady int) {
 	for _, r := range c.Result().Rows[before:] {
 		n := c.autoscaler.SyncWithExternalMetric(c.load, r.TotalDesiredPods()).CurrentReplicas
 		c.RejectIf(n != c.autoscaler.CurrentReplicas, "steps",
-			"while %s there are %d pods, at which the autoscaler makes %d of %d replicas: the rest would depend on when it looks",
+			"the result would depend on HPA timing: step %q has %d pods, at which the HPA would set %d replicas instead of %d",
 			name, r.TotalDesiredPods(), n, c.autoscaler.CurrentReplicas)
 	}
 	c.syncHPA()

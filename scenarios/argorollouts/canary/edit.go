@@ -13,11 +13,11 @@ import (
 // EditParams holds the parameters of canary-steps-edited.
 type EditParams struct {
 	runner.CanaryParams
-	EditedField               string            `json:"edit" enum:"steps,replicas" doc:"what is edited while v2 is paused at its first weight"`
-	NewSteps                  rolloutspec.Steps `json:"newSteps" doc:"the steps after edit: steps, as steps above"`
-	NewReplicas               int               `json:"newReplicas" min:"0" max:"50" doc:"replicas after edit: replicas"`
-	RestoreReplicasAfterwards bool              `json:"scaleBack" doc:"after edit: replicas, go back to replicas when v2 is promoted"`
-	QuietPeriod               scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	EditedField               string            `json:"edit" enum:"steps,replicas" doc:"field that is edited while v2 is paused at its first weight"`
+	NewSteps                  rolloutspec.Steps `json:"newSteps" doc:"canary steps that edit=steps applies"`
+	NewReplicas               int               `json:"newReplicas" min:"0" max:"50" doc:"replica count that edit=replicas applies"`
+	RestoreReplicasAfterwards bool              `json:"scaleBack" doc:"with edit=replicas, restore the original replica count after v2 is promoted"`
+	QuietPeriod               scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long the Rollout must stay unchanged after the last move"`
 }
 
 // Values of the edit parameter, which selects the Rollout field that is changed during the pause.
@@ -30,7 +30,7 @@ const (
 // canary is paused.
 var EditScenario = runner.DefineScenario(scenario.Definition[*EditParams]{
 	Name:    "canary-steps-edited",
-	Summary: "edit the steps or the replicas of a canary while it is paused: what becomes of its weight and pods?",
+	Summary: "what happens to traffic and pods when a paused canary's steps or replicas are edited?",
 
 	Defaults: defaultEditParams,
 })
@@ -50,16 +50,16 @@ func (p *EditParams) Check(on runner.Environment) error {
 	}
 	switch {
 	case p.EditedField == editSteps && p.NewSteps.String() == p.Steps.String():
-		return scenario.NewFieldError("newSteps", "are the same as steps")
+		return scenario.NewFieldError("newSteps", "must differ from steps")
 	case p.EditedField == editReplicas && p.NewReplicas == p.Replicas:
-		return scenario.NewFieldError("newReplicas", "are as many as replicas")
+		return scenario.NewFieldError("newReplicas", "must differ from replicas")
 	case p.EditedField == editReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
 		return scenario.NewFieldError("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
 	case p.EditedField == editReplicas && p.DynamicStableScale:
-		return scenario.NewFieldError("dynamicStableScale", "does not go with edit: %s: both ReplicaSets would change their sizes at once",
+		return scenario.NewFieldError("dynamicStableScale", "cannot be combined with edit=%s, because both ReplicaSets would be resized at once",
 			editReplicas)
 	case p.RestoreReplicasAfterwards && p.EditedField != editReplicas:
-		return scenario.NewFieldError("scaleBack", "goes with edit: %s only", editReplicas)
+		return scenario.NewFieldError("scaleBack", "requires edit=%s", editReplicas)
 	case p.EditedField == editSteps && len(p.NewSteps) > 0:
 		return runner.ValidateCanarySteps("newSteps", p.NewSteps)
 	}

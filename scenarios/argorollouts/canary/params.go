@@ -22,15 +22,15 @@ func GuardDescriptions() map[string]string { return defaultGuards.Descriptions()
 // Params holds the Rollout settings and timings that several canary scenarios share.
 type Params struct {
 	rolloutspec.Manifest
-	Replicas             int               `json:"replicas" min:"0" max:"200" doc:"replicas of the Rollout"`
-	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"200" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
-	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout (setWeight, pause, setCanaryScale), or short: [20, pause forever]; the update stops at the first pause without end"`
-	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
+	Replicas             int               `json:"replicas" min:"0" max:"200" doc:"spec.replicas of the Rollout"`
+	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"200" unset:"0" doc:"minimum pods of a ReplicaSet that is not scaled to zero; 0 leaves it unset"`
+	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps, in Rollout syntax or short form: [20, pause forever]"`
+	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"Istio traffic splitting: two Services, DestinationRule subsets, or none (split by pod count)"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	// PodReadyInterval is the time between two pods becoming ready. The minimum is 200 ms, which the
 	// controller can still follow on a busy machine.
-	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"one more pod of a version becomes ready each"`
-	QuietPeriod      scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1m" doc:"interval at which new pods become ready"`
+	QuietPeriod      scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long the Rollout must stay unchanged after the last move"`
 }
 
 // DefaultParams returns the parameters of a canary update with 10 replicas that pauses at 50 % of the
@@ -67,12 +67,12 @@ func (p *Params) Check(runner.Environment) error {
 	}
 	if p.DynamicStableScale {
 		return scenario.NewFieldError("dynamicStableScale",
-			"does not go with routing: none, which always scales the stable ReplicaSet down")
+			"needs traffic routing; with routing=none, the stable ReplicaSet always scales down")
 	}
 	for i, step := range p.Steps {
 		if step.SetCanaryScale != nil {
 			return scenario.NewFieldError(fmt.Sprintf("steps[%d].setCanaryScale", i),
-				"does not go with routing: none, where pods are the weights")
+				"needs traffic routing; with routing=none, setWeight determines the pod counts")
 		}
 	}
 	return nil

@@ -14,11 +14,11 @@ import (
 // ProgressParams holds the parameters of canary-progress.
 type ProgressParams struct {
 	Params
-	ProgressDeadlineSeconds int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"how long an update may go without progress"`
-	ProgressDeadlineAbort   bool   `json:"progressDeadlineAbort" doc:"abort the update then"`
-	ReadyCanaryPods         int    `json:"ready" min:"0" max:"200" doc:"pods of v2 that become ready; the others do so after everything else"`
-	ThresholdUnit           string `json:"threshold" enum:"none,pods,percent" doc:"the unit of replicaProgressThreshold, which v1.9 and later know; none leaves it unset"`
-	ThresholdValue          int    `json:"enough" min:"0" max:"200" doc:"the value of replicaProgressThreshold: pods, or percent of those wanted"`
+	ProgressDeadlineSeconds int    `json:"progressDeadlineSeconds" min:"6" max:"600" doc:"seconds that an update may make no progress before it is Degraded"`
+	ProgressDeadlineAbort   bool   `json:"progressDeadlineAbort" doc:"abort the update when the progress deadline is exceeded"`
+	ReadyCanaryPods         int    `json:"ready" min:"0" max:"200" doc:"number of v2 pods that become ready before the update stalls"`
+	ThresholdUnit           string `json:"threshold" enum:"none,pods,percent" doc:"unit of replicaProgressThreshold (v1.9 and later); none leaves it unset"`
+	ThresholdValue          int    `json:"enough" min:"0" max:"200" doc:"value of replicaProgressThreshold, in pods or as a percentage of the desired pods"`
 }
 
 // Values of the threshold parameter, which selects the unit of the Rollout's replicaProgressThreshold.
@@ -34,7 +34,7 @@ const progressAbortDelay = 5
 // the update proceeds anyway, when it times out, and which events the controller logs.
 var ProgressScenario = runner.DefineScenario(scenario.Definition[*ProgressParams]{
 	Name:    "canary-progress",
-	Summary: "not all pods of a canary update become ready: replicaProgressThreshold and the progress deadline",
+	Summary: "does a canary update continue, time out or abort when some of its pods never become ready?",
 
 	Guards:   GuardDescriptions(),
 	Defaults: defaultProgressParams,
@@ -56,11 +56,11 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	}
 	c := NewTimeline(on.Rules, spec)
 	c.Event = "an update with unready pods"
-	c.RejectIf(p.ThresholdUnit == thresholdPercent && p.ThresholdValue > 100, "enough", "%d %% is more than all pods", p.ThresholdValue)
-	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready", "%d is more than the %d replicas", p.ReadyCanaryPods, p.Replicas)
+	c.RejectIf(p.ThresholdUnit == thresholdPercent && p.ThresholdValue > 100, "enough", "%d %% exceeds 100 %%", p.ThresholdValue)
+	c.RejectIf(p.ReadyCanaryPods > p.Replicas, "ready", "%d exceeds the Rollout's %d replicas", p.ReadyCanaryPods, p.Replicas)
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	c.RejectIf(p.ReadyCanaryPods > c.ReplicaSetOf(runner.V2).SpecReplicas, "ready",
-		"%d is more than the %d pods that v2 has in its first step",
+		"%d exceeds the %d pods that v2 has at its first step",
 		p.ReadyCanaryPods, c.ReplicaSetOf(runner.V2).SpecReplicas)
 	if p.ReadyCanaryPods > 0 {
 		c.MakePodsReady("some pods of v2 become ready", runner.V2, p.ReadyCanaryPods)

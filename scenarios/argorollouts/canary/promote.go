@@ -11,9 +11,9 @@ import (
 // PromoteParams holds the parameters of canary-promote.
 type PromoteParams struct {
 	Params
-	Command             string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"what is sent: promote, or promote with --full, --skip-current-step or --skip-all-steps"`
-	PromotePoint        string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"when: in the first pause without end, after it while the next step has one of its new pods, before v2 has any ready pod, or in an aborted update"`
-	AbortScaleDownDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"how long an aborted canary is kept; the command comes inside it"`
+	Command             string `json:"command" enum:"promote,promote-full,skip-step,skip-all" doc:"command to send: promote, optionally with --full, --skip-current-step or --skip-all-steps"`
+	PromotePoint        string `json:"when" enum:"paused,scaling,no-pods,aborted" doc:"state of the update when the command is sent"`
+	AbortScaleDownDelay int    `json:"abortScaleDownDelaySeconds" min:"5" max:"600" doc:"seconds that an aborted canary keeps its pods; the command is sent within this time"`
 }
 
 // Values of the "when" parameter, which selects the state of the update in which the promote command
@@ -47,7 +47,7 @@ var (
 // at a chosen point of an update.
 var PromoteScenario = runner.DefineScenario(scenario.Definition[*PromoteParams]{
 	Name:    "canary-promote",
-	Summary: "promote a canary update, paused or not: does the traffic wait for the pods?",
+	Summary: "does traffic wait for the new pods when a canary update is promoted?",
 
 	Guards:   GuardDescriptions(),
 	Defaults: defaultPromoteParams,
@@ -64,19 +64,19 @@ func defaultPromoteParams() *PromoteParams {
 func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c := NewTimeline(on.Rules, p.ModelSpec(p.AbortScaleDownDelay))
 	c.Event = promoteEvents[p.Command] + " " + promotePoints[p.PromotePoint]
-	c.RejectIf(p.Replicas < 1, "replicas", "expected at least 1: without pods there is nothing to promote")
-	c.RejectIf(len(p.Steps) == 0, "steps", "expected at least one: without steps an update promotes itself")
+	c.RejectIf(p.Replicas < 1, "replicas", "must be at least 1, because a Rollout without pods has nothing to promote")
+	c.RejectIf(len(p.Steps) == 0, "steps", "must not be empty, because an update without steps is promoted automatically")
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	if p.PromotePoint != promoteWithoutPods {
 		c.MakePodsReady(phaseV2Ready, runner.V2, 0)
-		c.RejectIf(!c.Machine.Status().Paused, "steps", "%s has no pause without end to send the command in or after", p.Steps)
+		c.RejectIf(!c.Machine.Status().Paused, "steps", "%s has no indefinite pause at which to send the command; add \"pause forever\"", p.Steps)
 	}
 	switch p.PromotePoint {
 	case promoteWhileScaling:
 		c.AddPhase("promote past the pause", rollouts.MoveOfKind(rollouts.MovePromote))
 		rs := c.ReplicaSetOf(runner.V2)
 		c.RejectIf(rs.SpecReplicas < rs.Available+2, "when",
-			"scaling wants a step after the first pause that adds two pods at least; with %s and %d replicas it adds %d",
+			"\"scaling\" needs the step after the first pause to add at least 2 pods; with steps %s and %d replicas, it adds %d",
 			p.Steps, p.Replicas, rs.SpecReplicas-rs.Available)
 		c.AddPhase("one more pod of v2 becomes ready", rollouts.AllowReadyPods(runner.V2, rs.Available+1))
 	case promoteWhileAborted:

@@ -12,12 +12,12 @@ import (
 // RoutingParams holds the parameters of canary-routing.
 type RoutingParams struct {
 	runner.CanaryParams
-	RouteListing        string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists its route, or omits it: the VirtualService then has one route only, with a name"`
-	VirtualServiceCount int               `json:"virtualServices" min:"1" max:"2" doc:"how many VirtualServices the Rollout names"`
-	HeaderRouteMode     string            `json:"header" enum:"none,first,scaled,removed" doc:"a managed route by setHeaderRoute: none; as the first step; after a setCanaryScale of one pod, with a pause behind it; and removed again by a step after that pause"`
-	Variant             string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens at the first pause: promotions; v3 comes; somebody edits the VirtualService's weight; no pod of v2 is available for a moment. Or v2 begins while a pod of v1 is missing"`
-	EditedWeight        int               `json:"weight" min:"0" max:"100" doc:"what course: edited writes"`
-	QuietPeriod         scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	RouteListing        string            `json:"routes" enum:"listed,omitted" doc:"whether the Rollout lists the VirtualService's named route or omits it"`
+	VirtualServiceCount int               `json:"virtualServices" min:"1" max:"2" doc:"number of VirtualServices that the Rollout references"`
+	HeaderRouteMode     string            `json:"header" enum:"none,first,scaled,removed" doc:"setHeaderRoute step: none, first, after a setCanaryScale, or added and later removed"`
+	Variant             string            `json:"course" enum:"promoted,third,edited,canary-lost,degraded" doc:"what happens during the update; the scenario's page describes each variant"`
+	EditedWeight        int               `json:"weight" min:"0" max:"100" doc:"canary weight that course=edited writes to the VirtualService"`
+	QuietPeriod         scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long the Rollout must stay unchanged after the last move"`
 }
 
 // Values of the course parameter, which selects what happens during the update.
@@ -52,7 +52,7 @@ const routesOmitted = "omitted"
 // VirtualServices, a managed header route, or an edit by another client.
 var RoutingScenario = runner.DefineScenario(scenario.Definition[*RoutingParams]{
 	Name:    "canary-routing",
-	Summary: "one named route, two VirtualServices, a managed route, an edit by somebody else: does a canary's weight arrive?",
+	Summary: "do canary weights and header routes reach the VirtualService, and stay there?",
 
 	Defaults: defaultRoutingParams,
 })
@@ -72,15 +72,15 @@ func (p *RoutingParams) Check(on runner.Environment) error {
 	}
 	switch {
 	case p.Routing != string(rollouts.RoutingServices):
-		return scenario.NewFieldError("routing", "this scenario knows %s only", rollouts.RoutingServices)
+		return scenario.NewFieldError("routing", "this scenario supports only routing=%s", rollouts.RoutingServices)
 	case p.DynamicStableScale:
-		return scenario.NewFieldError("dynamicStableScale", "this scenario is about routes")
+		return scenario.NewFieldError("dynamicStableScale", "this scenario does not support it; set it to false")
 	case p.RouteListing == routesOmitted && p.VirtualServiceCount > 1:
-		return scenario.NewFieldError("virtualServices", "go with routes: listed only")
+		return scenario.NewFieldError("virtualServices", "a second VirtualService needs routes=listed")
 	case p.Variant == routingWeightEdited && p.HeaderRouteMode != headerRouteNone:
-		return scenario.NewFieldError("header", "goes with other courses than %s", routingWeightEdited)
+		return scenario.NewFieldError("header", "cannot be combined with course=%s", routingWeightEdited)
 	case p.Variant == routingWeightEdited && (p.RouteListing == routesOmitted || p.EditedWeight == *p.Steps[0].SetWeight):
-		return scenario.NewFieldError("weight", "course %s needs a listed route and another weight than the first step's",
+		return scenario.NewFieldError("weight", "course=%s needs routes=listed and a weight that differs from the first step's",
 			routingWeightEdited)
 	}
 	return nil

@@ -12,8 +12,8 @@ import (
 // SizesParams holds the parameters of canary-sizes.
 type SizesParams struct {
 	Params
-	MaxSurge       int `json:"maxSurge" min:"-1" max:"200" unset:"-1" doc:"pods above the replicas that the basic canary may have; -1 leaves it unset, that is 25 %"`
-	MaxUnavailable int `json:"maxUnavailable" min:"-1" max:"200" unset:"-1" doc:"pods below the replicas that the basic canary may lack; -1 leaves it unset, that is 25 %"`
+	MaxSurge       int `json:"maxSurge" min:"-1" max:"200" unset:"-1" doc:"extra pods allowed with routing=none; -1 leaves it unset (25 %)"`
+	MaxUnavailable int `json:"maxUnavailable" min:"-1" max:"200" unset:"-1" doc:"unavailable pods allowed with routing=none; -1 leaves it unset (25 %)"`
 }
 
 // SizesScenario defines canary-sizes: it runs an update through all steps and checks the
@@ -21,7 +21,7 @@ type SizesParams struct {
 // maxUnavailable.
 var SizesScenario = runner.DefineScenario(scenario.Definition[*SizesParams]{
 	Name:    "canary-sizes",
-	Summary: "how many pods each version has at each step of a canary update, with and without traffic routing",
+	Summary: "how many pods does each version have at each step of a canary update?",
 
 	Guards:   GuardDescriptions(),
 	Defaults: defaultSizesParams,
@@ -40,7 +40,7 @@ func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec.MaxSurge, spec.MaxUnavailable = runner.NilIfNegative(p.MaxSurge), runner.NilIfNegative(p.MaxUnavailable)
 	c := NewTimeline(on.Rules, spec)
 	c.RejectIf(p.MaxSurge == 0 && p.MaxUnavailable == 0, "maxUnavailable",
-		"is 0 and so is maxSurge: Argo Rollouts refuses the two together (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
+		"cannot be 0 when maxSurge is 0; Argo Rollouts rejects that (pkg/apis/rollouts/validation/validation.go, v1.8.2)")
 	c.UpdateToV2()
 	for range p.Steps {
 		if s := c.Machine.Status(); s.Paused && s.CurrentStepIndex < len(p.Steps) {
@@ -48,7 +48,7 @@ func (p *SizesParams) Plan(on runner.Environment) *runner.RolloutPlan {
 			c.MakePodsReady(fmt.Sprintf("v2 becomes ready after step %d", s.CurrentStepIndex+1), runner.V2, 0)
 		}
 	}
-	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with %s and %d replicas the update does not come to rest",
+	c.RejectIf(c.Machine.HasUnavailablePods(runner.V2), "steps", "with steps %s and %d replicas, the update never reaches a steady state",
 		p.Steps, p.Replicas)
 	return p.BuildPlan(c, nil)
 }

@@ -12,10 +12,10 @@ import (
 // SupersededParams holds the parameters of canary-superseded.
 type SupersededParams struct {
 	runner.CanaryParams
-	Variant        string            `json:"course" enum:"third,third-then-second,third-then-first,back-to-first,back-to-older,degraded" doc:"what comes while v2 is paused: v3; v3, and after its promotion v2 or v1 again; or v1 again. Or v2 is promoted, and v1 comes again while v3 is paused. Or nothing, and v2 begins with the pods missing"`
-	MissingPods    int               `json:"missingPods" min:"0" max:"50" doc:"pods of v1 that are not available when that comes; they are back when its own first pods are"`
+	Variant        string            `json:"course" enum:"third,third-then-second,third-then-first,back-to-first,back-to-older,degraded" doc:"which versions are deployed during the pause; the scenario's page describes each variant"`
+	MissingPods    int               `json:"missingPods" min:"0" max:"50" doc:"number of v1 pods that are unready when the next version is deployed"`
 	RollbackWindow int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
-	QuietPeriod    scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
+	QuietPeriod    scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long the Rollout must stay unchanged after the last move"`
 }
 
 // Values of the course parameter, which selects the versions that are deployed during the paused
@@ -42,7 +42,7 @@ var supersededEvents = map[string]string{
 // version or the first one again, optionally with unready stable pods.
 var SupersededScenario = runner.DefineScenario(scenario.Definition[*SupersededParams]{
 	Name:    "canary-superseded",
-	Summary: "a third version, or the first again, while a canary is paused: who gets its traffic meanwhile?",
+	Summary: "where does the canary's traffic go when another version is deployed during a pause?",
 
 	Defaults: defaultSupersededParams,
 })
@@ -59,14 +59,14 @@ func (p *SupersededParams) Check(on runner.Environment) error {
 	}
 	switch {
 	case p.MissingPods > p.Replicas:
-		return scenario.NewFieldError("missingPods", "%d is more than the %d replicas", p.MissingPods, p.Replicas)
+		return scenario.NewFieldError("missingPods", "%d exceeds the Rollout's %d replicas", p.MissingPods, p.Replicas)
 	case p.MissingPods > 0 && p.Variant == supersededByOlder:
-		return scenario.NewFieldError("missingPods", "course %s has no pods of v1 to miss", supersededByOlder)
+		return scenario.NewFieldError("missingPods", "must be 0 with course=%s, in which v1 has no pods", supersededByOlder)
 	case p.MissingPods == 0 && p.Variant == supersededStableDegraded:
-		return scenario.NewFieldError("missingPods", "course %s needs some", supersededStableDegraded)
+		return scenario.NewFieldError("missingPods", "must be at least 1 with course=%s", supersededStableDegraded)
 	case p.MissingPods > 0 && p.DynamicStableScale:
 		return scenario.NewFieldError("missingPods",
-			"does not go with dynamicStableScale: the stable ReplicaSet changes its size meanwhile")
+			"cannot be combined with dynamicStableScale, which resizes the stable ReplicaSet during the update")
 	}
 	return nil
 }

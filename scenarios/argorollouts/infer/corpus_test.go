@@ -84,7 +84,7 @@ var releaseSuffix = regexp.MustCompile(`-argo-rollouts-v[0-9.]+|-[0-9]$`)
 // unsupportedRecordings maps the recordings whose script cannot be inferred to the reason.
 var unsupportedRecordings = map[string]string{
 	"canary-promote-aborted-argo-rollouts-":              "without managedFields a skipped step looks like one that is done",
-	"canary-routing-two-VirtualServices-and-an-edit-":    "without managedFields nobody can tell who wrote the weight",
+	"canary-routing-two-VirtualServices-and-an-edit-":    "the writer of the weight is unknown without managedFields",
 	"canary-routing-4055-with-a-managed-route-argo-roll": "the model does not know which route has the weight",
 }
 
@@ -110,7 +110,7 @@ func TestScriptIsInferredFromRecording(t *testing.T) {
 			}
 			if want, got := expectedScripts[releaseSuffix.ReplaceAllString(filepath.Base(dir), "")],
 				script(story.Params.Script); want != "" && got != want {
-				t.Errorf("somebody did %q, and what is told is %q", want, got)
+				t.Errorf("the script ran %q, but %q was inferred", want, got)
 			}
 			if run.Verdict.Outcome != judge.Pass || len(run.Verdict.Claims) < 5 {
 				t.Errorf("%s, %d claims: %s", run.Verdict.Outcome, len(run.Verdict.Claims), strings.Join(run.Verdict.Reasons, "\n"))

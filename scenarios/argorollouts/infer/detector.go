@@ -43,7 +43,7 @@ func (a ObservedMove) IsResolved() bool { return !a.pending }
 func (a ObservedMove) String() string {
 	text := a.Move.String()
 	if a.hash != "" {
-		text += ", to template " + a.hash
+		text += ", to pod template hash " + a.hash
 	}
 	return text + by(a.FieldManager)
 }
@@ -148,7 +148,7 @@ func (r *MoveDetector) trackPodLoss(at time.Duration, name string, before snapsh
 		return
 	}
 	if had, has := was.Status.AvailableReplicas, now.Status.AvailableReplicas; has < had && has < sizeOf(now) {
-		what := fmt.Sprintf("ReplicaSet %s lost pods: %d of %d are available, %d were", name, has, sizeOf(now), had)
+		what := fmt.Sprintf("ReplicaSet %s lost pods: %d of %d are available, down from %d", name, has, sizeOf(now), had)
 		r.losses = append(r.losses, podLoss{at: at, what: what, set: name, had: had, before: before, after: r.now.clone()})
 	}
 }
@@ -167,7 +167,7 @@ func (r *MoveDetector) unsupportedChange(o recording.Object) string {
 	switch o.Resource {
 	case runner.ResourceAnalysisRuns:
 		if slices.Contains([]string{"Failed", "Error", "Inconclusive"}, v.Status.Phase) {
-			return fmt.Sprintf("analysis %s ended as %s", o.Name, v.Status.Phase)
+			return fmt.Sprintf("AnalysisRun %s ended with phase %s", o.Name, v.Status.Phase)
 		}
 	case runner.ResourceVirtualServices, runner.ResourceDestinationRules, runner.ResourceServices:
 		was := r.now.routes[o.Resource+"/"+o.Name]
@@ -186,7 +186,7 @@ func (r *MoveDetector) observeRollout(at time.Duration, o recording.Object) erro
 	}
 	next := &v1alpha1.Rollout{}
 	if err := json.Unmarshal(o.Body, next); err != nil {
-		return fmt.Errorf("the Rollout %s: %w", o.Name, err)
+		return fmt.Errorf("decoding Rollout %s: %w", o.Name, err)
 	}
 	was := r.now.rollout
 	if r.begun {
@@ -234,14 +234,14 @@ func (r *MoveDetector) detectSpecChanges(observed ObservedMove, o recording.Obje
 		if steps, err := stepsOf(y.Steps); err == nil {
 			add(rollout.ScriptMove{MoveArguments: rollout.MoveArguments{Steps: &steps}}, "spec", "strategy", "canary", "steps")
 		} else {
-			r.stop(observed.ObservedAt, "its steps were changed to some that the model does not know: %v", err)
+			r.stop(observed.ObservedAt, "the Rollout's steps were changed to steps that Reckon cannot simulate: %v", err)
 		}
 		x.Steps, y.Steps = nil, nil
 	}
 	template := !equality.Semantic.DeepEqual(a.Template, b.Template)
 	a.Replicas, b.Replicas, a.Template = nil, nil, b.Template
 	if !equality.Semantic.DeepEqual(a, b) {
-		r.stop(observed.ObservedAt, "its spec was changed in other fields than replicas, steps and template%s",
+		r.stop(observed.ObservedAt, "a field of the Rollout's spec other than replicas, steps or template was changed%s",
 			by(changedBy(r.now.body, o.Body, "spec")))
 		return
 	}

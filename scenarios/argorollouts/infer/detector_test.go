@@ -85,7 +85,7 @@ func TestManagedFieldsIdentifyWhoAdvancedTheStep(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s by %s", a.Move, a.FieldManager))
 		}
 		if text := strings.Join(got, ", "); text != want {
-			t.Errorf("the index was written by %s, and what is told is %q, expected %q", by, text, want)
+			t.Errorf("the index was written by %s, inferred %q, want %q", by, text, want)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestWeightWrittenByAnotherClientStopsDetection(t *testing.T) {
 	for by, want := range map[string]bool{"rollouts-controller": false, "kubectl-edit": true} {
 		r := detectorAfter(t, scale, weight(by))
 		if got := r.StopReason(); (got != "") != want || want && !strings.Contains(got, by) {
-			t.Errorf("%s wrote the weight, and the story's end is %q", by, got)
+			t.Errorf("%s wrote the weight, stop reason %q", by, got)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (o *snapshot) put(x recording.Object) error {
 	case x.Resource == runner.ResourceReplicaSets:
 		set := &appsv1.ReplicaSet{}
 		if err := json.Unmarshal(x.Body, set); err != nil {
-			return fmt.Errorf("ReplicaSet %s: %w", x.Name, err)
+			return fmt.Errorf("decoding ReplicaSet %s: %w", x.Name, err)
 		}
 		o.sets[x.Name] = set
 	case x.Resource == workloads:
@@ -66,7 +66,7 @@ func (o *snapshot) put(x recording.Object) error {
 	case slices.Contains(routingResources, x.Resource):
 		v := &series.ObjectView{}
 		if err := json.Unmarshal(x.Body, v); err != nil {
-			return fmt.Errorf("%s %s: %w", x.Resource, x.Name, err)
+			return fmt.Errorf("decoding %s %s: %w", x.Resource, x.Name, err)
 		}
 		o.routes[x.Resource+"/"+x.Name] = v
 	}

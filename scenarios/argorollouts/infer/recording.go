@@ -88,7 +88,7 @@ func (s *InferredScript) alignMoveTimes(all []receivedObject) {
 			if o.at >= a.ObservedAt {
 				s.late = append(s.late, recording.Gap{
 					Resource: o.Resource, FromNS: int64(a.ObservedAt - 1), ToNS: int64(o.at), Lossless: true,
-					Reason: "what came before a move was received after it",
+					Reason: "a change that preceded a move was received after the move",
 				})
 			}
 		}

@@ -22,7 +22,7 @@ import (
 )
 
 // ErrNoMoves is returned if no move was made on the Rollout.
-var ErrNoMoves = errors.New("nothing was done to the Rollout")
+var ErrNoMoves = errors.New("no update, rollback or command was observed on the Rollout")
 
 // InferredScript holds the moves made on a Rollout, as parameters for the rollout scenario.
 type InferredScript struct {
@@ -50,13 +50,13 @@ func (r *MoveDetector) InferScript(version string, base time.Time, until time.Du
 		out.CoveredUntil = r.stoppedAt - 1
 	}
 	if i := r.pendingIndex(); i >= 0 && r.moves[i].ObservedAt <= out.CoveredUntil {
-		out.StopReason, out.CoveredUntil = "the controller had not answered a change of the spec yet", r.moves[i].ObservedAt-1
+		out.StopReason, out.CoveredUntil = "the controller had not yet reacted to a change of the spec", r.moves[i].ObservedAt-1
 	}
 	if len(r.moves) == 0 || r.moves[0].ObservedAt > out.CoveredUntil {
 		if out.StopReason == "" {
 			return nil, ErrNoMoves
 		}
-		return nil, fmt.Errorf("%w that can be told: %s", ErrNoMoves, out.StopReason)
+		return nil, fmt.Errorf("%w before observation stopped: %s", ErrNoMoves, out.StopReason)
 	}
 	t, err := newScriptBuilder(r.moves[0].before, r.moves[0].ObservedAt, nameVersions(r.moves[0].before, r.moves), version, base)
 	if err != nil {
@@ -117,7 +117,7 @@ func newScriptBuilder(first snapshot, at time.Duration, names versionNames, vers
 	p.LiveRollout = &rollout.LiveRollout{TemplateHashByVersion: names.involved}
 	p.LiveRollout.SoleRouteName = p.PlanWithoutMoves().DefaultRouteName(first.each)
 	if p.LiveRollout.SoleRouteName != "" && p.Steps.HasManagedRoute() {
-		return nil, errors.New("the Rollout does not name the route of its VirtualService, and its steps make others: the model does not know which one has the weight")
+		return nil, errors.New("cannot identify the weighted route: the Rollout lists no VirtualService routes, and its steps add managed routes")
 	}
 	p.LiveRollout.InitialState = t.world(first, at)
 	t.now = *p

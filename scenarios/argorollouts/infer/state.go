@@ -37,7 +37,7 @@ type RolloutState struct {
 func (r *MoveDetector) StateAt(version string, base time.Time, at time.Duration) (*RolloutState, error) {
 	ro := r.now.rollout
 	if ro == nil {
-		return nil, errors.New("the Rollout was not seen yet")
+		return nil, errors.New("the Rollout has not been observed yet")
 	}
 	t, err := newScriptBuilder(r.now, at, nameVersions(r.now, nil), version, base)
 	if err != nil {

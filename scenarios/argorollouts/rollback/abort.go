@@ -13,7 +13,7 @@ import (
 // AbortParams holds the parameters of rollback-window-abort.
 type AbortParams struct {
 	Params
-	Intervention  string `json:"escape" enum:"abort,promote-full" doc:"what is tried: abort once the weight is reached, or promote --full before the first pod is available"`
+	Intervention  string `json:"escape" enum:"abort,promote-full" doc:"command to send: abort at atWeight, or promote --full before the first pod is ready"`
 	AbortAtWeight int    `json:"atWeight" min:"0" max:"100" doc:"canary weight at which abort is sent"`
 }
 
@@ -27,7 +27,7 @@ const (
 // rollback inside rollbackWindow.
 var AbortScenario = define(scenario.Definition[*AbortParams]{
 	Name:    "rollback-window-abort",
-	Summary: "abort (or promote --full) during a rollback inside rollbackWindow: does it help?",
+	Summary: "does abort or promote --full stop the overload of a rollback inside rollbackWindow?",
 
 	Defaults: defaultAbortParams,
 })
@@ -43,10 +43,10 @@ func (p *AbortParams) Check(on runner.Environment) error {
 	}
 	if p.DynamicStableScale {
 		return scenario.NewFieldError("escape",
-			"abort does not go with dynamicStableScale yet: the controller scales v2 before or after it sees the abort, and the model knows one order only")
+			"abort cannot be simulated with dynamicStableScale, because it races with the scaling of v2; use escape=promote-full")
 	}
 	if reached := slices.Max(p.Params.Plan(on).WeightSequence()); p.AbortAtWeight > reached {
-		return scenario.NewFieldError("atWeight", "%d is never reached: with steps %s the model of %s goes to %d at most",
+		return scenario.NewFieldError("atWeight", "the canary weight never reaches %d %%: with steps %s, Argo Rollouts %s stops at %d %%",
 			p.AbortAtWeight, p.Steps, on.Version, reached)
 	}
 	return nil

@@ -17,18 +17,18 @@ import (
 // Params holds the parameters that the rollback scenarios share.
 type Params struct {
 	rolloutspec.Manifest
-	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"replicas of the Rollout"`
-	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
-	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout (setWeight, pause, setCanaryScale), or short: [5, pause, 100], where pause is one second; a pause without end is promoted by the script"`
-	Routing              string            `json:"routing" enum:"services,subsets" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule"`
-	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset, so a rollback walks the steps"`
-	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
+	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"spec.replicas of the Rollout"`
+	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"minimum pods of a ReplicaSet that is not scaled to zero; 0 leaves it unset"`
+	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps, in Rollout syntax or short form: [5, pause, 100]; a plain pause lasts 1 s"`
+	Routing              string            `json:"routing" enum:"services,subsets" doc:"Istio traffic splitting: two Services, or DestinationRule subsets"`
+	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves it unset, so a rollback runs every step"`
+	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"seconds that the old ReplicaSet keeps its pods after a promotion"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	OldReplicaSetState   string            `json:"oldReplicaSet" enum:"gone,running" doc:"roll back after the old ReplicaSet went to 0, or while it still runs inside scaleDownDelaySeconds"`
+	OldReplicaSetState   string            `json:"oldReplicaSet" enum:"gone,running" doc:"whether the old ReplicaSet is scaled to zero or still running when the rollback starts"`
 	// PodReadyInterval is the time between two pods becoming ready. The minimum is 200 ms, which the
 	// controller can still follow on a busy machine.
-	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"one more pod of the old version becomes ready each"`
-	QuietPeriod      scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long nothing may change after the end"`
+	PodReadyInterval scenario.Duration `json:"ramp" min:"200ms" max:"1h" doc:"interval at which pods of the old version become ready"`
+	QuietPeriod      scenario.Duration `json:"quiet" min:"1s" max:"24h" doc:"how long the Rollout must stay unchanged after the last move"`
 	scenario.RequestParams
 }
 
@@ -72,11 +72,11 @@ func (p *Params) Remarks() []string {
 // finish.
 func (p *Params) Check(on runner.Environment) error {
 	if p.OldReplicaSetState == oldReplicaSetRunning && p.ScaleDownDelay < 30 {
-		return scenario.NewFieldError("scaleDownDelaySeconds", "%d is too short for oldReplicaSet: running, expected at least 30",
+		return scenario.NewFieldError("scaleDownDelaySeconds", "%d s is too short for oldReplicaSet=running; use at least 30",
 			p.ScaleDownDelay)
 	}
 	if p.OldReplicaSetState == oldReplicaSetRunning && p.DynamicStableScale {
-		return scenario.NewFieldError("oldReplicaSet", "running does not go with dynamicStableScale, which keeps no old ReplicaSet")
+		return scenario.NewFieldError("oldReplicaSet", "\"running\" cannot be combined with dynamicStableScale, which leaves no old pods running")
 	}
 	return cmp.Or(p.Steps.Check(), p.RequestParams.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
 }

@@ -27,7 +27,7 @@ func (p *Params) planWithIntervention(on runner.Environment, opts rollouts.Rollb
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
 	plan.Event = "a rollback"
 	if plan.SetUpError != "" {
-		plan.ValidationErr = scenario.NewFieldError("steps", "the set-up cannot end on Argo Rollouts %s: %s", on.Version, plan.SetUpError)
+		plan.ValidationErr = scenario.NewFieldError("steps", "the rollback cannot be set up on Argo Rollouts %s: %s", on.Version, plan.SetUpError)
 	}
 	// Make real pods that start together become ready one by one, like the simulated pods.
 	plan.App = driver.AppConfig{ReadyStaggerInterval: plan.PodReadyInterval, ReadyStaggerSlots: max(p.Replicas, 1),

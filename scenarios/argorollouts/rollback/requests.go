@@ -32,7 +32,7 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 	out.Claims, out.Guards, out.TrafficMeasures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.definitions()...)
 	out.Chart.Panels = append(judge.RequestPanels(driver.GRPCClient, k.Versions,
-		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"}, judge.Line{Series: seriesDeliveredWeight, Label: "istiod"}),
+		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"}, judge.Line{Series: seriesDeliveredWeight, Label: "delivered by istiod"}),
 		out.Chart.Panels...)
 }
 
@@ -41,16 +41,16 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 func (k requestPredictor) definitions() []series.Definition {
 	defs := []series.Definition{
 		runner.DefineStatusWeight(seriesStatusWeight),
-		{Name: seriesDeliveredStableWeight, Unit: "%", Description: "stable weight as istiod delivered it", Sample: &series.FromSample{
+		{Name: seriesDeliveredStableWeight, Unit: "%", Description: "stable weight that istiod delivered to the client", Sample: &series.FromSample{
 			MetricName:  recording.DeliveredWeightMetric,
 			Labels:      map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
 			GapResource: recording.XDSStreamGapResource,
 		}},
 		// Derive the canary weight from the stable weight, because istiod omits a destination with
 		// weight 0.
-		runner.DefineDerivedSeries(seriesDeliveredWeight, "%", "canary weight as istiod delivered it",
+		runner.DefineDerivedSeries(seriesDeliveredWeight, "%", "canary weight that istiod delivered to the client",
 			func(in []float64) float64 { return 100 - in[0] }, seriesDeliveredStableWeight),
-		runner.DefineDerivedSeries(seriesExpectedV1Share, "%", "share of the requests that is meant for v1", func(in []float64) float64 {
+		runner.DefineDerivedSeries(seriesExpectedV1Share, "%", "share of requests that the delivered routes assign to v1", func(in []float64) float64 {
 			return in[0]*runner.BoolToSeriesValue(in[1] == 1).Num + (100-in[0])*runner.BoolToSeriesValue(in[2] == 1).Num
 		}, seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
 	}
@@ -86,13 +86,13 @@ const (
 	responseLag = time.Second
 )
 
-const responseLagBasis = "0.2 s were measured between a delivery and the first answer that follows it"
+const responseLagBasis = "responses followed a newly delivered weight within 0.2 s in measured runs"
 
 // claims returns the predictions that istiod delivers the weights that the controller writes, and that
 // the responses follow the delivered weights.
 func (k requestPredictor) claims() []judge.Claim {
 	debounce := []string{"istiod: PILOT_DEBOUNCE_AFTER 100 ms, PILOT_DEBOUNCE_MAX 10 s (pilot/pkg/features/tuning.go)"}
-	picks := []string{"grpc-go picks the target of each request at random by its weight (internal/wrr/random.go, v1.85.0): the share is binomial"}
+	picks := []string{"grpc-go picks each request's target at random by weight, so the share is binomial (internal/wrr/random.go, v1.85.0)"}
 	// These series all change when v1 is promoted from canary to stable, although the share of the
 	// requests that v1 receives stays the same.
 	moving := []string{seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget}
@@ -138,14 +138,14 @@ func (k requestPredictor) measures() []judge.TrafficMeasure {
 		Periods: []judge.Period{
 			{Name: "before", Window: runner.StepWindow(stepBefore)},
 			{Name: "rollback", Window: during},
-			{Name: "while v1 is sent some and short of pods", WhileConditions: v1Incomplete, Window: during},
-			{Name: "v1 promoted, v2 still there", WhileConditions: v2Remains, Window: during},
+			{Name: "v1 has traffic but too few pods", WhileConditions: v1Incomplete, Window: during},
+			{Name: "v1 promoted, v2 still running", WhileConditions: v2Remains, Window: during},
 			{Name: "after", Window: runner.StepWindow(runner.StepQuietPeriod)},
 		},
 		PropagationDelays: []judge.PropagationDelay{
-			{Name: "VirtualService to istiod's delivery", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
+			{Name: "from VirtualService update to delivery by istiod", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
 				MaxWait: deliverLimit, Window: k.DrillWindow()},
-			{Name: "VirtualService to the first answer that follows it", WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
+			{Name: "from VirtualService update to the first response with the new weight", WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
 				MaxWait: deliverLimit, Window: k.DrillWindow()},
 		},
 	}}
@@ -155,13 +155,14 @@ func (k requestPredictor) measures() []judge.TrafficMeasure {
 const errorLimit = 1
 
 var requestGuardDescriptions = map[string]string{
-	judge.ErrorsGuard:  "failed requests, in percent of those of one second",
-	judge.LatencyGuard: "the 99th percentile of one second's answers, in milliseconds from when they were due",
+	judge.ErrorsGuard:  "percentage of requests that fail in any one second",
+	judge.LatencyGuard: "p99 latency in any one second, in milliseconds from each request's scheduled send time",
 }
 
 func (k requestPredictor) guards(limits map[string]float64) []judge.Guard {
 	errors, latency := judge.RequestGuards(driver.GRPCClient, requestGuardDescriptions, limits, errorLimit, k.DrillWindow())
-	errors.Basis = []string{"what the available pods cannot take of what is sent to them, if they cannot take it all: rate x weight/100 - available x concurrency x (1 s/work - 1), in one second"}
+	errors.Basis = []string{"requests per second beyond the capacity of the available pods: " +
+		"rate x weight/100 - available x concurrency x (1 s/work - 1)"}
 	if expected, ok := k.maxRejectedPercent(); ok {
 		errors.PredictedWorst = &expected
 	}

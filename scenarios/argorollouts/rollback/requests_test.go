@@ -80,7 +80,7 @@ func TestAlteredRequestsBreakTheirClaims(t *testing.T) {
 			_, after := rampIntervals(tp)
 			tp.MoveResponses(after[len(after)-20:], runner.V1, runner.V2, 20)
 		}, "weights-agree"},
-		"istiod delivers a weight that nobody has written": {incident, func(tp *enginetest.Recording) {
+		"istiod delivers a weight that was never written": {incident, func(tp *enginetest.Recording) {
 			for _, i := range append(deliveredWeightRecords(tp, "drill-canary")[:1], deliveredWeightRecords(tp, "drill-stable")[1]) {
 				sample := *tp.Records[i].Sample
 				sample.Value = 50
@@ -120,7 +120,7 @@ func TestMissingRequestDataIsInconclusive(t *testing.T) {
 			dropDeliveredWeights(tp)
 			tp.Records = slices.Insert(tp.Records, i, recording.Record{ReceivedNS: tp.Records[i].ReceivedNS, Gap: &recording.Gap{
 				Resource: recording.XDSStreamGapResource, FromNS: at - int64(time.Second), ToNS: at + int64(20*time.Second),
-				Reason: "doctored",
+				Reason: "tampered",
 			}})
 		}, []string{"delivered"}},
 	} {

@@ -6,7 +6,7 @@ import "reckon.dev/reckon/harness/scenario"
 // to a version whose ReplicaSet is scaled to zero.
 var WindowScenario = define(scenario.Definition[*Params]{
 	Name:    "rollback-window",
-	Summary: "roll a canary back inside its rollbackWindow: how much traffic do the first pods get?",
+	Summary: "how much traffic do the first pods get when a canary is rolled back inside rollbackWindow?",
 
 	Defaults: defaultParams,
 })

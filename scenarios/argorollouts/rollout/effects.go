@@ -12,7 +12,7 @@ import (
 func (c *Simulation) setFields(move ScriptMove) {
 	spec := move.SetFields.applyTo(c.Machine().Spec())
 	c.rejectIf((spec.DynamicStableScale || move.SetFields.MinPodsPerReplicaSet != nil) &&
-		(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "expected of a canary with traffic routing")
+		(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "dynamicStableScale and minPodsPerReplicaSet need a canary with traffic routing")
 	c.do(rollouts.RolloutMove{Kind: rollouts.MoveEditSpec, Spec: spec})
 }
 
@@ -31,10 +31,11 @@ func (c *Simulation) restartPods(ScriptMove) {
 	w := c.Machine().World()
 	rs, _ := c.Machine().ReplicaSet(w.TemplateVersion)
 	other := func(o rollouts.ReplicaSet) bool { return o.SpecReplicas > 0 && o.Version != rs.Version }
-	if c.rejectIf(c.Machine().IsControllerDown(), "no controller runs that would") || c.rejectIf(rs.SpecReplicas == 0, "there are none") ||
-		c.rejectIf(c.currentPhase.SkipWait, "no move can follow it at once") ||
+	if c.rejectIf(c.Machine().IsControllerDown(), "the controller is stopped, so it cannot restart pods") ||
+		c.rejectIf(rs.SpecReplicas == 0, "the Rollout has no pods to restart") ||
+		c.rejectIf(c.currentPhase.SkipWait, "the move after a restart cannot be \"at once\"") ||
 		c.rejectIf(!w.Status.FullyPromoted() || rs.Available < rs.SpecReplicas || slices.ContainsFunc(w.ReplicaSets, other),
-			"expected while there is one version, with all pods ready: they go by their names, so that it would be chance which are first") {
+			"a restart needs a single version with all pods ready; otherwise the result depends on random pod names") {
 		return
 	}
 	c.do(rollouts.AdvanceClock(rollouts.CreationGapSeconds)) // a pod created in the same second does not count as older than restartAt
@@ -54,14 +55,14 @@ func (c *Simulation) dropLastWeight(ScriptMove) {
 			return
 		}
 	}
-	c.noteNoOp("no step sets a weight, so nothing happens")
+	c.noteNoOp("the Rollout has no setWeight step, so the move has no effect")
 }
 
 func (c *Simulation) rollBack(move ScriptMove) {
 	if version, ok := rollouts.UndoTarget(c.Machine().World().ReplicaSets, move.RollbackRevision); ok {
 		c.deploy(version)
 	} else {
-		c.noteNoOp("there is no version to go back to, so nothing happens")
+		c.noteNoOp("there is no revision to roll back to, so the move has no effect")
 	}
 }
 
@@ -69,14 +70,14 @@ func (c *Simulation) rollBack(move ScriptMove) {
 // is none.
 func (c *Simulation) expectUpdate(ScriptMove) {
 	if c.Machine().Status().FullyPromoted() {
-		c.noteNoOp("no update is under way then%s", c.finishedUpdateHint())
+		c.noteNoOp("no update is in progress at this point, so the move has no effect%s", c.finishedUpdateHint())
 	}
 }
 
 // expectAnalysis warns the script's author if a move ends an analysis while none is running.
 func (c *Simulation) expectAnalysis(ScriptMove) {
 	if !c.Machine().IsWaitingForAnalysis() {
-		c.noteNoOp("no analysis runs then%s", c.finishedUpdateHint())
+		c.noteNoOp("no analysis is running at this point, so the move has no effect%s", c.finishedUpdateHint())
 	}
 }
 
@@ -87,7 +88,7 @@ func (c *Simulation) finishedUpdateHint() string {
 	if first < 0 || c.manifestSpec.BlueGreen != nil || len(c.versions) == 1 || !c.Machine().Status().FullyPromoted() {
 		return ""
 	}
-	return fmt.Sprintf(", as the update is over; `update, until %d` stops on its way", *c.steps[first].SetWeight)
+	return fmt.Sprintf("; the update has already finished, so use `update, until %d` to act earlier", *c.steps[first].SetWeight)
 }
 
 // deploy sets the pod template to version.
@@ -121,10 +122,10 @@ func (c *Simulation) reapplyManifest(ScriptMove) {
 	}
 	switch c.modelMoves - made {
 	case 0:
-		c.noteNoOp("the Rollout is as the manifest has it, so nothing happens")
+		c.noteNoOp("the Rollout already matches the manifest, so the move has no effect")
 	case 1:
 	default:
-		c.note("it differs in more than one field; they are written one after the other")
+		c.note("the Rollout differs from the manifest in several fields, which the script updates one at a time")
 	}
 }
 
@@ -143,12 +144,12 @@ func (c *Simulation) versionInRole(role string) string {
 func (c *Simulation) lose(pods PodSelection) {
 	rs, ok := c.Machine().ReplicaSet(c.versionInRole(pods.Role))
 	if !ok || rs.Available == 0 {
-		c.noteNoOp("there is no ready pod of a %s version then%s", pods.Role, c.finishedUpdateHint())
+		c.noteNoOp("no %s pod is ready at this point, so the move has no effect%s", pods.Role, c.finishedUpdateHint())
 		return
 	}
 	n := min(pods.outOf(rs.Available), rs.Available)
 	if n < pods.Count {
-		c.note("there are %d then, and all of them are lost", n)
+		c.note("the number of ready pods is only %d at this point, so all of them are made unready", n)
 	}
 	// Remove pods one at a time. No API call removes several atomically, so the controller could
 	// see any intermediate count. Showing it every count keeps the run deterministic.
@@ -163,7 +164,7 @@ func (c *Simulation) regain(pods PodSelection) {
 	version := c.versionInRole(pods.Role)
 	switch {
 	case c.lost[version] == 0:
-		c.noteNoOp("no pod of a %s version is lost then", pods.Role)
+		c.noteNoOp("no %s pod has been lost at this point, so the move has no effect", pods.Role)
 	case pods.Count == 0 && pods.Percent == 0:
 		c.setLost(version, 0)
 	default:

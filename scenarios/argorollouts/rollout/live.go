@@ -60,9 +60,9 @@ func (f *LiveRollout) checkUnchanged(p *Params) error {
 	routed := ro.Spec.Strategy.Canary != nil && ro.Spec.Strategy.Canary.TrafficRouting != nil
 	switch {
 	case ro.Spec.Replicas != nil && int(*ro.Spec.Replicas) != p.Replicas:
-		return scenario.NewFieldError("replicas", "the Rollout was found with %d", *ro.Spec.Replicas)
+		return scenario.NewFieldError("replicas", "cannot be overridden: the Rollout in the cluster has %d replicas", *ro.Spec.Replicas)
 	case routed && (rollouts.Routing(p.Routing) == rollouts.RoutingServices) != (ro.Spec.Strategy.Canary.CanaryService != ""):
-		return scenario.NewFieldError("routing", "the Rollout was found with another one than %s", p.Routing)
+		return scenario.NewFieldError("routing", "cannot be overridden: the Rollout in the cluster does not route traffic by %s", p.Routing)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 			continue
 		}
 		next := p.planOf(p.simulate(rules, pace)).Predict(limits)
-		not.skip(&out, "they depend on how fast pods become ready", func(claim judge.Claim) bool {
+		not.skip(&out, "the result depends on how fast pods become ready", func(claim judge.Claim) bool {
 			return !slices.ContainsFunc(next.Claims, func(c judge.Claim) bool {
 				return c.ID == claim.ID && reflect.DeepEqual(c.Check, claim.Check)
 			})
@@ -94,7 +94,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 			}
 		}
 	}
-	not.skip(&out, "a move came before the controller had answered the one before", func(claim judge.Claim) bool {
+	not.skip(&out, "a move was made before the controller had reacted to the previous one", func(claim judge.Claim) bool {
 		return p.LiveRollout.MovesOverlap && (strings.HasPrefix(claim.ID, "size-") || claim.ID == "most-pods")
 	})
 	for i := range out.Guards { // guards also cover the part of the recording that has no prediction
@@ -106,7 +106,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	}
 	if n := len(p.Script); p.LiveRollout.Truncated && n > 0 && p.Script[n-1].UntilWeight != nil {
 		// The writes that the model expects next may be missing only because the file ends.
-		not.skip(&out, "a file ends while the controller is still working", func(judge.Claim) bool { return true })
+		not.skip(&out, "an input file ends while the controller is still working", func(judge.Claim) bool { return true })
 	}
 	blind := p.LiveRollout.unrecordedSeries(out.SeriesDefinitions)
 	for _, reason := range slices.Sorted(maps.Keys(blind)) {
@@ -128,7 +128,7 @@ func (p *Params) predictLive(version string, limits map[string]float64) judge.Pr
 	}
 	out.Chart.EventMarkSeries = nil // marks come from the controller log, which was not recorded
 	if p.LiveRollout.StopReason != "" {
-		out.Notes = append(out.Notes, "what came later is not judged: "+p.LiveRollout.StopReason)
+		out.Notes = append(out.Notes, "the prediction covers only the first part of the recording, because "+p.LiveRollout.StopReason)
 		// Guards are evaluated on the whole recording, but only its first part was simulated. Do not
 		// predict that they stay within their limits.
 		for i, g := range out.Guards {
@@ -159,7 +159,7 @@ func (n skippedClaims) skip(p *judge.Prediction, reason string, out func(judge.C
 func (n skippedClaims) notes() []string {
 	var out []string
 	for _, reason := range slices.Sorted(maps.Keys(n)) {
-		out = append(out, fmt.Sprintf("not asked: %s (%s)", strings.Join(n[reason], ", "), reason))
+		out = append(out, fmt.Sprintf("skipped checks: %s (%s)", strings.Join(n[reason], ", "), reason))
 	}
 	return out
 }
@@ -196,11 +196,11 @@ func (f *LiveRollout) versionLegend() string {
 	for _, version := range slices.Sorted(maps.Keys(f.TemplateHashByVersion)) {
 		text := version + " is " + f.TemplateHashByVersion[version]
 		if i := slices.IndexFunc(f.InitialState.ReplicaSets, func(rs rollouts.ReplicaSet) bool { return rs.Version == version }); i >= 0 {
-			text += fmt.Sprintf(" (revision %d before)", f.InitialState.ReplicaSets[i].Revision)
+			text += fmt.Sprintf(" (initially revision %d)", f.InitialState.ReplicaSets[i].Revision)
 		}
 		out = append(out, text)
 	}
-	return "versions by their template's hash: " + strings.Join(out, ", ")
+	return "pod template hashes: " + strings.Join(out, ", ")
 }
 
 // PlanWithoutMoves returns a plan without moves. It describes only the Rollout and its routing objects.

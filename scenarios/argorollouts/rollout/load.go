@@ -35,7 +35,7 @@ type hpaSync struct {
 const (
 	podUsageGuardID  = "usage"
 	usageLimit       = 110
-	usageDescription = "what a pod of the busiest version uses in the step of a load, in percent of the autoscaler's target"
+	usageDescription = "usage of the busiest pod during a \"load\" move, as a percentage of the HPA target"
 )
 
 // guardDescriptions returns the common Rollout guards and podUsageGuardID.
@@ -55,8 +55,8 @@ func (c *Simulation) simulateLoad(percent int) {
 		each := int(meter.TrafficShares()[i] / 100 * float64(percent*l.replicas) / float64(max(rs.Available, 1)))
 		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.SpecReplicas
 	}
-	if c.rejectIf(meter.Spec.BlueGreen != nil, "expected of a canary: the autoscaler of a blue-green Rollout sees the active pods only") ||
-		c.rejectIf(c.hpaSync != nil, "expected once in a script") || c.rejectIf(total == 0, "no ready pod has anything of it to carry") {
+	if c.rejectIf(meter.Spec.BlueGreen != nil, "this move needs a canary Rollout; the HPA of a blue-green Rollout sees only the active pods") ||
+		c.rejectIf(c.hpaSync != nil, "a script can contain only one load move") || c.rejectIf(total == 0, "no ready pod receives traffic at this point, so the HPA has nothing to measure") {
 		return
 	}
 	rules, _ := hpa.RulesFor("newest")
@@ -64,8 +64,8 @@ func (c *Simulation) simulateLoad(percent int) {
 	l.mean, l.desired = total/pods,
 		rules.NewAutoscaler(hpa.ReplicaBounds{Min: 1, Max: maxReplicas}, usage,
 			l.replicas).Sync(hpa.PodCounts{WithMetrics: pods}).CurrentReplicas
-	c.note("the busiest pods use %d %% of the target and the mean of all %d is %d %%, so the autoscaler wants %d replicas: beyond its tolerance mean x pods, at most "+
-		"twice as many as before (or 4) and %d, whatever one of yours allows; the metrics API is a stub",
+	c.note("the busiest pods are at %d %% of the HPA target and the mean of all %d pods is %d %%, so the HPA requests %d replicas. "+
+		"The test HPA reads stub metrics, scales to at most twice the size (or 4), and has maxReplicas %d, regardless of your own HPA",
 		l.busiest, pods, l.mean, l.desired, maxReplicas)
 	c.hpaSync = &l
 	c.do(rollouts.Scale(l.desired))
@@ -147,7 +147,7 @@ func (l hpaSync) run(ctx context.Context, s *runner.Executor) error {
 	if err := st.Client.Create(ctx, hpa); err != nil {
 		return err
 	}
-	looked := st.WaitFor(ctx, "a look of the autoscaler", autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
+	looked := st.WaitFor(ctx, "an HPA sync", autoscaling.ResourceHPAs, autoscaling.DiscoveryTimeout,
 		func(v *series.ObjectView) bool {
 			return autoscaling.IsStableAt(v.Status.DesiredReplicas)(v)
 		})

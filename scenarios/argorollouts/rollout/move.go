@@ -86,7 +86,7 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&out); err != nil {
-		return fmt.Errorf("bad move %s: %s; %s", text, strings.TrimPrefix(err.Error(), "json: "), syntaxHint())
+		return fmt.Errorf("invalid move %s: %s; %s", text, strings.TrimPrefix(err.Error(), "json: "), syntaxHint())
 	}
 	given := 0
 	for _, def := range moveTable {
@@ -95,7 +95,7 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 		}
 	}
 	if given != 1 {
-		return fmt.Errorf("bad move %s: a mapping has exactly one of %s; %s", text, strings.Join(mappingKeys, ", "), syntaxHint())
+		return fmt.Errorf("invalid move %s: a mapping must have exactly one of the keys %s; %s", text, strings.Join(mappingKeys, ", "), syntaxHint())
 	}
 	*m = ScriptMove{MoveArguments: out}
 	return m.check()
@@ -105,7 +105,7 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 func (m ScriptMove) check() error {
 	for _, pods := range []*PodSelection{m.MakeUnready, m.MakeReadyAgain} {
 		if pods != nil && !slices.Contains(VersionRoles(), pods.Role) {
-			return fmt.Errorf("%q is no version whose pods can be named, expected %s%s", pods.Role,
+			return fmt.Errorf("unknown pod group %q, expected %s%s", pods.Role,
 				strings.Join(VersionRoles(), " or "), suggest.DidYouMean(pods.Role, VersionRoles()))
 		}
 		if pods != nil && pods.Percent != 0 && (pods.Percent < 0 || pods.Percent > 100 || pods.Count != 0) {
@@ -113,7 +113,7 @@ func (m ScriptMove) check() error {
 		}
 	}
 	if m.PerformedBy != "" && !slices.Contains(externalActors(), m.PerformedBy) {
-		return fmt.Errorf("by %s: expected %s%s", m.PerformedBy, strings.Join(externalActors(), " or "),
+		return fmt.Errorf("unknown actor %q after \"by\", expected %s%s", m.PerformedBy, strings.Join(externalActors(), " or "),
 			suggest.DidYouMean(m.PerformedBy, externalActors()))
 	}
 	if check := m.definition().check; check != nil {
@@ -147,7 +147,7 @@ func (m *ScriptMove) parse(phrase string) error {
 	if revision, ok := strings.CutPrefix(text, MoveRollBack+" to "); ok {
 		n, err := strconv.Atoi(revision)
 		m.Keyword, m.RollbackRevision = MoveRollBack, n
-		return errorIf(err != nil || n < 1, "roll back to %s: expected a revision, such as %q", revision, MoveRollBack+" to 12")
+		return errorIf(err != nil || n < 1, "roll back to %s: expected a revision number, such as %q", revision, MoveRollBack+" to 12")
 	}
 	verb, rest, _ := strings.Cut(text, " ")
 	return m.parsePhrase(verb, slices.DeleteFunc(strings.Fields(rest), func(word string) bool { return slices.Contains(fillers, word) }))
@@ -172,7 +172,7 @@ func (m *ScriptMove) parsePhrase(verb string, args []string) error {
 		}
 	}
 	text := strings.Join(append([]string{verb}, args...), " ")
-	return fmt.Errorf("%q is no move%s; %s", text, suggest.DidYouMean(text, names), syntaxHint())
+	return fmt.Errorf("unknown move %q%s; %s", text, suggest.DidYouMean(text, names), syntaxHint())
 }
 
 // parseNumber parses a single number, which may end with a percent sign.
@@ -182,12 +182,12 @@ func parseNumber(into **int, args []string) error {
 	}
 	n, err := strconv.Atoi(strings.TrimSuffix(args[0], "%"))
 	*into = &n
-	return errorIf(err != nil, "%q is no number", args[0])
+	return errorIf(err != nil, "%q is not a whole number", args[0])
 }
 
 // parsePods parses "3 canary", "canary 3", "80% canary" or "canary".
 func parsePods(into **PodSelection, args []string) error {
-	const hint = `, expected one like "` + loseExample + `"`
+	const hint = `; write it like "` + loseExample + `"`
 	var out PodSelection
 	for _, arg := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), " %", "%")) {
 		digits, percent := strings.CutSuffix(arg, "%")
@@ -206,7 +206,7 @@ func parsePods(into **PodSelection, args []string) error {
 		}
 	}
 	*into = &out
-	return errorIf(out.Role == "", "whose pods? Say %s%s", strings.Join(VersionRoles(), " or "), hint)
+	return errorIf(out.Role == "", "specify %s pods%s", strings.Join(VersionRoles(), " or "), hint)
 }
 
 // MarshalJSON encodes the move as a phrase, or as a mapping if it has no phrase form.
@@ -246,5 +246,5 @@ func (m ScriptMove) Action() rollouts.MoveKind { return m.definition().action }
 func (m ScriptMove) WriteTarget() (MoveWriteTarget, error) {
 	def := m.definition()
 	return def.live, errorIf(def.live == liveRefused, "%s: %s", m,
-		cmp.Or(def.refusal, "that is made on clusters of Reckon's own only; leave out --context"))
+		cmp.Or(def.refusal, "this move works only on clusters that Reckon creates; omit --context"))
 }

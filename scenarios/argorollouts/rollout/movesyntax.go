@@ -35,8 +35,8 @@ func syntaxHint() string {
 			examples = append(examples, def.example)
 		}
 	}
-	return "expected " + strings.Join(MoveKeywords(), ", ") + "; one like " + strings.Join(examples, ", ") +
-		`, roll back to 12; or {steps: [...]}, {set: {rollbackWindow: 3}}; each but until may end with "by git", "by you" or "at once"`
+	return "valid moves are " + strings.Join(MoveKeywords(), ", ") + ", " + strings.Join(examples, ", ") +
+		`, roll back to 12, {steps: [...]} and {set: {rollbackWindow: 3}}; any move except until may end with "by git", "by you" or "at once"`
 }
 
 // MovePattern returns a regular expression that matches move phrases. Editors use it through the

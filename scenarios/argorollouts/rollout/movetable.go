@@ -113,62 +113,61 @@ func (d *moveDefinition) isMappingOnly() bool { return d.isSet != nil && d.parse
 const (
 	loseExample       = "lose 3 canary"
 	podsArguments     = `( [0-9]+( ?%)?)?( (pods?|of))* (canary|stable)( pods?)?`
-	podsRefusal       = "pods are not ours there, and nobody decides over their readiness"
-	controllerRefusal = "the controller there is not ours; `reckon watch --all` judges its upgrade"
+	podsRefusal       = "Reckon cannot control pod readiness on an existing cluster"
+	controllerRefusal = "Reckon does not manage an existing cluster's controller; use `reckon watch --all` to check an upgrade"
 )
 
 // moveTable defines all moves, in the order of the help. Run `make pages` after changing it.
 var moveTable = []*moveDefinition{
 	{
 		name: MoveUpdate, live: WritesTemplate, simulate: (*Simulation).update,
-		help: "applies a new version of the template: v2, then v3 and so on; v1 is deployed before the script starts",
+		help: "deploys the next version: v2, then v3",
 	},
 	{
 		name: MoveRollBack, aliases: []string{"rollback", "undo"}, arguments: ` to [0-9]+`,
 		live: WritesTemplate, simulate: (*Simulation).rollBack,
-		help: "applies the previous version, as `kubectl argo rollouts undo` does; `roll back to 3` applies that revision",
+		help: "deploys the previous revision; also `roll back to 3`",
 	},
 	{
 		name: MovePromote, live: WritesStatus, action: rollouts.MovePromote,
-		help: "`kubectl argo rollouts promote`",
+		help: "ends a pause step",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().Status().Paused {
-				c.note("nothing is paused then: the command skips a step, if there is one left")
+				c.note("the Rollout is not paused at this point, so promote skips the current step, if there is one")
 			}
 		},
 	},
 	{
 		name: MovePromoteFull, aliases: []string{"promote --full"},
 		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MovePromoteFull,
-		help: "skips the remaining steps, pauses and analyses",
+		help: "skips remaining steps and analyses",
 	},
 	{
 		name: MoveSkipStep, aliases: []string{"promote --skip-current-step"},
 		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MoveSkipCurrentStep,
-		help: "moves the step index forward by one",
+		help: "advances the step index",
 	},
 	{
 		name: MoveSkipAll, aliases: []string{"promote --skip-all-steps"},
 		live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MoveSkipAllSteps,
-		help: "moves the step index to the end",
+		help: "jumps past the last step",
 	},
 	{
 		name: MoveAbort, live: WritesStatus, simulate: (*Simulation).expectUpdate, action: rollouts.MoveAbort,
-		help: "`kubectl argo rollouts abort`",
+		help: "aborts the update",
 	},
 	{
 		name: MoveRetry, live: WritesStatus, action: rollouts.MoveRetry,
-		help: "`kubectl argo rollouts retry rollout`",
+		help: "retries an aborted update",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().Status().Abort {
-				c.noteNoOp("nothing is aborted then")
+				c.noteNoOp("the Rollout is not aborted at this point, so the move has no effect")
 			}
 		},
 	},
 	{
 		name: "pause", action: rollouts.MovePause, execute: patchPaused(true),
-		help: "sets `spec.paused`, as `kubectl argo rollouts pause` does. Only for a canary that is healthy or at an indefinite " +
-			"pause step, with all pods ready. Only `scale` and `wait` may follow before `resume`",
+		help: "sets `spec.paused` on an idle canary; only `scale`, `wait` or `resume` may follow",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			err := c.Machine().ValidatePauseIsModelled()
 			c.rejectIf(err != nil, "%v", err)
@@ -177,7 +176,7 @@ var moveTable = []*moveDefinition{
 	},
 	{
 		name: "resume", whilePaused: true, action: rollouts.MoveResume, execute: patchPaused(false),
-		help: "clears `spec.paused`. Unlike `promote`, it does not end a pause step",
+		help: "clears `spec.paused`",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			if !c.Machine().IsSpecPaused() {
 				c.noteNoOp("spec.paused is not set, so nothing happens; use promote to end a pause step")
@@ -186,25 +185,24 @@ var moveTable = []*moveDefinition{
 	},
 	{
 		name: "lose", example: loseExample, arguments: podsArguments, refusal: podsRefusal,
-		help: "makes that many pods unready, one after the other, as when their node fails. Also `lose 80% stable` " +
-			"(of the ready pods, rounded up) and `{lose: {pods: 3, of: canary}}`",
+		help:   "makes pods unready, one by one; also `lose 80% stable` (rounded up)",
 		isSet:  func(d MoveArguments) bool { return d.MakeUnready != nil },
 		parse:  func(d *MoveArguments, args []string) error { return parsePods(&d.MakeUnready, args) },
 		format: func(d MoveArguments) string { return "lose " + d.MakeUnready.String() },
 		check: func(m ScriptMove) error {
 			return errorIf(m.MakeUnready.Count < 1 && m.MakeUnready.Percent == 0,
-				"lose: how many pods? Expected at least 1, such as %q", loseExample)
+				"lose: specify at least 1 pod, as in %q", loseExample)
 		},
 		simulate: func(c *Simulation, m ScriptMove) { c.lose(*m.MakeUnready) },
 	},
 	{
 		name: "regain", example: "regain canary", arguments: podsArguments, refusal: podsRefusal,
-		help:   "makes the lost pods ready again. `regain 2 canary` and `regain 50% stable` (rounded up) restore some of them",
+		help:   "restores lost pods; accepts a count or percentage",
 		isSet:  func(d MoveArguments) bool { return d.MakeReadyAgain != nil },
 		parse:  func(d *MoveArguments, args []string) error { return parsePods(&d.MakeReadyAgain, args) },
 		format: func(d MoveArguments) string { return "regain " + d.MakeReadyAgain.String() },
 		check: func(m ScriptMove) error {
-			return errorIf(m.MakeReadyAgain.Count < 0, "regain: %d is no number of pods", m.MakeReadyAgain.Count)
+			return errorIf(m.MakeReadyAgain.Count < 0, "regain: the number of pods cannot be negative, got %d", m.MakeReadyAgain.Count)
 		},
 		simulate: func(c *Simulation, m ScriptMove) { c.regain(*m.MakeReadyAgain) },
 	},
@@ -216,13 +214,13 @@ var moveTable = []*moveDefinition{
 		format: func(d MoveArguments) string { return fmt.Sprintf("scale %d", *d.ScaleTo) },
 		check: func(m ScriptMove) error {
 			return errorIf(*m.ScaleTo < 0 || *m.ScaleTo > maxReplicas,
-				"scale: %d is no number of replicas, expected 0 to %d", *m.ScaleTo, maxReplicas)
+				"scale: %d replicas is out of range, expected 0 to %d", *m.ScaleTo, maxReplicas)
 		},
 		simulate: func(c *Simulation, m ScriptMove) { c.do(rollouts.Scale(*m.ScaleTo)) },
 	},
 	{
 		name: MoveDropLastWeight, live: WritesSteps, simulate: (*Simulation).dropLastWeight,
-		help: "removes the last `setWeight` from the steps",
+		help: "removes the last `setWeight`",
 	},
 	{
 		name: "wait", example: "wait 30s", arguments: ` [0-9a-zµ.]+`, live: WritesNothing, whilePaused: true,
@@ -239,38 +237,36 @@ var moveTable = []*moveDefinition{
 	},
 	{
 		name: untilName, example: "until 25", arguments: ` [0-9]+%?`, live: WritesNothing,
-		help:   "starts the next move as soon as the canary has reached that weight; see below",
+		help:   "starts the next move at that canary weight",
 		isSet:  func(d MoveArguments) bool { return d.UntilWeight != nil },
 		parse:  func(d *MoveArguments, args []string) error { return parseNumber(&d.UntilWeight, args) },
 		format: func(d MoveArguments) string { return fmt.Sprintf("until %d", *d.UntilWeight) },
 		check: func(m ScriptMove) error {
 			return cmp.Or(errorIf(*m.UntilWeight < 0 ||
-				*m.UntilWeight > 100, "until: %d is no weight to wait for, expected 0 to 100", *m.UntilWeight),
-				errorIf(m.WithoutWaiting, "until waits, and so cannot be at once"))
+				*m.UntilWeight > 100, "until: weight %d is out of range, expected 0 to 100", *m.UntilWeight),
+				errorIf(m.WithoutWaiting, "\"until\" waits for a weight, so it cannot be combined with \"at once\""))
 		},
 	},
 	{
 		name: MoveReapplyManifest, simulate: (*Simulation).reapplyManifest,
-		refusal: "there is no manifest here; write what it changes, and by git if Git applies it",
-		help:    "applies the manifest of the last update, which restores its replicas, steps, fields and version",
+		refusal: "Reckon has no manifest to apply on an existing cluster; list its changes as moves, with \"by git\" if Git applies them",
+		help:    "reapplies the last update's manifest",
 	},
 	{
 		name: "restart pods", aliases: []string{"restart"}, simulate: (*Simulation).restartPods,
-		help: "`kubectl argo rollouts restart`. Only between updates and with all pods ready; the next move waits for its end",
+		help: "restarts all pods, between updates",
 	},
 	{
 		name: MoveAnalysisSucceeds, simulate: (*Simulation).expectAnalysis, action: rollouts.MoveAnalysisPasses,
-		help: "ends the running analysis as successful. In a script with this move or the next, each analysis or experiment " +
-			"step and a `prePromotionAnalysis` wait for one of them",
+		help: "ends the running analysis as Successful",
 	},
 	{
 		name: MoveAnalysisFails, simulate: (*Simulation).expectAnalysis, action: rollouts.MoveAnalysisFails,
-		help: "ends the running analysis as failed",
+		help: "ends the running analysis as Failed",
 	},
 	{
 		name: "load", example: "load 150", arguments: ` [0-9]+%?`,
-		help: "sets the traffic to 150 % of what the replicas are sized for; each pod carries its share. A real autoscaler " +
-			"evaluates their mean once and may scale. Once in a script, canaries only",
+		help:   "runs one HPA sync at 150 % of the target load; once per script",
 		isSet:  func(d MoveArguments) bool { return d.HPALoadPercent != nil },
 		parse:  func(d *MoveArguments, args []string) error { return parseNumber(&d.HPALoadPercent, args) },
 		format: func(d MoveArguments) string { return fmt.Sprintf("load %d", *d.HPALoadPercent) },
@@ -282,30 +278,29 @@ var moveTable = []*moveDefinition{
 	},
 	{
 		name: "unpin stable", action: rollouts.MoveUnpinStableSelector, execute: (*runner.Executor).RemoveStableSelectorHash,
-		help: "removes the hash from the selector of the stable or active Service, as when it is replaced from Git or has " +
-			"just become ping or pong",
+		help: "removes the hash from the stable or active Service's selector",
 		simulate: func(c *Simulation, _ ScriptMove) {
-			c.note("the script wakes the controller, which by itself takes no notice until its next pass, up to 15 minutes later")
-			c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices, "no Service tells the versions apart with routing: %s",
+			c.note("the script triggers a reconcile; without one, the controller can take up to 15 minutes to notice the changed selector")
+			c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices, "this move needs a stable Service, which routing=%s does not use",
 				c.manifestSpec.Routing)
 		},
 	},
 	{
 		name: "stop controller", refusal: controllerRefusal, action: rollouts.MoveStopController,
-		help: "shuts the controller down gracefully; no controller reacts to the following moves",
+		help: "stops the controller gracefully",
 	},
 	{
 		name: "kill controller", refusal: controllerRefusal, action: rollouts.MoveKillController,
-		help: "terminates the controller immediately; no controller reacts to the following moves",
+		help: "terminates the controller immediately",
 	},
 	{
 		name: MoveRestartController, aliases: []string{"start controller"}, refusal: controllerRefusal,
 		action: rollouts.MoveReplaceController,
-		help:   "stops the controller if it is running, and starts it again",
+		help:   "starts the controller again",
 	},
 	{
 		name: "controller", example: "controller v1.9.2", arguments: ` [^ ]+`, refusal: controllerRefusal,
-		help:  "replaces the controller with that release",
+		help:  "switches to that release",
 		isSet: func(d MoveArguments) bool { return d.ControllerRelease != "" },
 		parse: func(d *MoveArguments, args []string) error {
 			if len(args) == 1 { // otherwise the phrase is reported as an unknown move
@@ -316,7 +311,7 @@ var moveTable = []*moveDefinition{
 		format: func(d MoveArguments) string { return "controller " + d.ControllerRelease },
 		check: func(m ScriptMove) error {
 			return errorIf(scenario.CheckRelease("", m.ControllerRelease) != nil,
-				"controller: %q is no version, expected one such as v1.9.2, or directory@v1.9.2", m.ControllerRelease)
+				"controller: %q is not a valid version, expected a form such as v1.9.2 or DIRECTORY@v1.9.2", m.ControllerRelease)
 		},
 		simulate: func(c *Simulation, m ScriptMove) {
 			c.do(rollouts.RolloutMove{Kind: rollouts.MoveReplaceController, Version: m.ControllerRelease})
@@ -324,15 +319,14 @@ var moveTable = []*moveDefinition{
 	},
 	{
 		name: "steps", example: "{steps: [...]}", live: WritesSteps,
-		help:     "changes the steps: `{steps: [20, pause forever, 100]}`",
+		help:     "replaces the canary steps",
 		isSet:    func(d MoveArguments) bool { return d.Steps != nil },
 		format:   func(d MoveArguments) string { return "edit steps to " + d.Steps.String() },
 		simulate: func(c *Simulation, m ScriptMove) { c.editSteps(*m.Steps) },
 	},
 	{
 		name: "set", example: "{set: {...}}", simulate: (*Simulation).setFields,
-		help: "changes `rollbackWindow`, `minPodsPerReplicaSet`, `dynamicStableScale`, `scaleDownDelaySeconds` or " +
-			"`abortScaleDownDelaySeconds`: `{set: {rollbackWindow: 3}}`",
+		help:   "edits a field: `{set: {rollbackWindow: 3}}`",
 		isSet:  func(d MoveArguments) bool { return d.SetFields != nil },
 		format: func(d MoveArguments) string { return "set " + d.SetFields.String() },
 		check:  func(m ScriptMove) error { return m.SetFields.check() },
@@ -369,7 +363,7 @@ func (m ScriptMove) definition() *moveDefinition {
 // dispatch translates a script move into model moves and applies them.
 func (c *Simulation) dispatch(move ScriptMove) {
 	def := move.definition()
-	c.rejectIf(c.Machine().IsSpecPaused() && !def.whilePaused, "the model does not cover this move while spec.paused is set; resume first")
+	c.rejectIf(c.Machine().IsSpecPaused() && !def.whilePaused, "this move cannot be simulated while spec.paused is set; resume first")
 	if def.simulate != nil {
 		def.simulate(c, move)
 	}

@@ -36,14 +36,18 @@ func (p *Params) WithReplicas(replicas int) *Params {
 
 // PredictGuards returns the guards with the worst values that the model predicts for the script.
 func (p *Params) PredictGuards(version string, limits map[string]float64) ([]judge.Guard, error) {
+	out, err := p.predictScript(version, limits)
+	return out.Guards, err
+}
+
+func (p *Params) predictScript(version string, limits map[string]float64) (judge.Prediction, error) {
 	scriptOnly := *p
 	if p.LiveRollout != nil { // events recorded after the last move do not matter here
 		scriptOnly.LiveRollout = new(*p.LiveRollout)
 		scriptOnly.LiveRollout.StopReason = ""
 	}
-	out, err := scriptOnly.predict(scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
+	return scriptOnly.predict(scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 		Guards: limits})
-	return out.Guards, err
 }
 
 // InitialGuardValues returns the safety metrics (guards), such as the load per pod, before the

@@ -278,7 +278,7 @@ func TestHintsIgnoreChangesThatMakeMovesNoOps(t *testing.T) {
 	t.Parallel()
 	const script = `replicas: 12, script: [update, promote, lose 3 canary, abort, retry]`
 	if over := predict(t, `{steps: [10, pause forever, 25], `+script+`}`, "v1.8.2"); over.NoOpMoves != 3 {
-		t.Errorf("%d moves are in vain after the update is over, want 3", over.NoOpMoves)
+		t.Errorf("%d moves have no effect after the update is over, want 3", over.NoOpMoves)
 	}
 	params := `{steps: [10, pause forever, 25, pause forever], ` + script + `}`
 	in := scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: "v1.8.2"},

@@ -30,17 +30,17 @@ const maxScriptMoves = 200
 // Params holds the parameters of the rollout scenario.
 type Params struct {
 	rolloutspec.Manifest
-	Script               Script            `json:"script" asked:"yes" doc:"what happens to the Rollout, one move after the other"`
-	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"replicas of the Rollout"`
-	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
-	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps as in a Rollout, or short: [50, pause forever, 100]"`
-	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule; none is the basic canary, whose pods are its weights"`
+	Script               Script            `json:"script" asked:"yes" doc:"moves to apply to the Rollout, in order"`
+	Replicas             int               `json:"replicas" min:"0" max:"500" doc:"spec.replicas of the Rollout"`
+	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"500" unset:"0" doc:"minimum pods of a ReplicaSet that is not scaled to zero; 0 leaves it unset"`
+	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps, in Rollout syntax or short form: [50, pause forever, 100]"`
+	Routing              string            `json:"routing" enum:"services,subsets,none" doc:"Istio traffic splitting: two Services, DestinationRule subsets, or none (split by pod count)"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
 	RollbackWindow       int               `json:"rollbackWindow" min:"0" max:"100" unset:"0" doc:"rollbackWindow.revisions; 0 leaves rollbackWindow unset"`
-	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"86400" doc:"how long the old ReplicaSet is kept after a promotion"`
-	AbortScaleDownDelay  int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"how long an aborted canary is kept; -1 leaves it unset (30 s, and with dynamicStableScale none), 0 keeps it for good"`
-	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long nothing may change after the end"`
-	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"replicas in production: a note tells the guards' worst with so many; 0: none does"`
+	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"86400" doc:"seconds that the old ReplicaSet keeps its pods after a promotion"`
+	AbortScaleDownDelay  int               `json:"abortScaleDownDelaySeconds" min:"-1" max:"86400" unset:"-1" doc:"seconds that an aborted canary keeps its pods; -1 leaves it unset, 0 means indefinitely"`
+	QuietPeriod          scenario.Duration `json:"quiet" min:"5s" max:"1h" doc:"how long the Rollout must stay unchanged after the last move"`
+	ProductionReplicas   int               `json:"productionReplicas,omitempty" asked:"yes" min:"0" max:"1000" doc:"also predict the guards for this production replica count, in a note; 0 disables it"`
 	// LiveRollout is set if the Rollout already existed on a user's cluster.
 	LiveRollout *LiveRollout `json:"found,omitempty" derived:"yes"`
 }
@@ -57,7 +57,7 @@ func (s Script) endsAnalyses() bool {
 // Scenario defines the scenario named "rollout", which runs a user-written script against a Rollout.
 var Scenario = runner.DefineScenario(scenario.Definition[*Params]{
 	Name:    "rollout",
-	Summary: "write down what happens to a Rollout, move by move: what does the controller make of it, and is it safe?",
+	Summary: "is your own sequence of updates, aborts, rollbacks and pod failures safe for a Rollout?",
 
 	Guards:                 guardDescriptions(),
 	Defaults:               defaultParams,
@@ -113,7 +113,7 @@ func (p *Params) Remarks() []string {
 // Check rejects an invalid script and parameters that the controller would reject.
 func (p *Params) Check(on runner.Environment) error {
 	if len(p.Script) == 0 {
-		return scenario.NewFieldError("script", "has no move; %s", syntaxHint())
+		return scenario.NewFieldError("script", "the script is empty; %s", syntaxHint())
 	}
 	if len(p.Script) > maxScriptMoves && p.LiveRollout == nil {
 		return scenario.NewFieldError("script", "%d moves exceed the limit of %d; split the script", len(p.Script), maxScriptMoves)
@@ -125,7 +125,7 @@ func (p *Params) Check(on runner.Environment) error {
 			}
 		}
 		if move.UntilWeight != nil && (i == 0 || p.Script[i-1].UntilWeight != nil) {
-			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%s: expected after a move, such as [update, until 25, abort]",
+			return scenario.NewFieldError(fmt.Sprintf("script[%d]", i), "%q must follow another move, as in [update, until 25, abort]",
 				move)
 		}
 	}
@@ -143,7 +143,7 @@ func (p *Params) Plan(on runner.Environment) *runner.RolloutPlan {
 		plan.ValidationErr = cmp.Or(c.validationErr, plan.CheckReachesSteadyState(on.Version))
 	}
 	if _, requested := on.Guards[podUsageGuardID]; requested && c.hpaSync == nil {
-		plan.Notes = append(plan.Notes, "guard usage is not judged: the script has no load")
+		plan.Notes = append(plan.Notes, "the usage guard is skipped, because the script has no \"load\" move")
 	}
 	if c.hpaSync != nil {
 		plan.AddClaims = func(out *judge.Prediction) {
@@ -196,18 +196,18 @@ func (p *Params) productionNotes(version string, limits map[string]float64) []st
 	}
 	there := p.WithReplicas(p.ProductionReplicas)
 	there.ProductionReplicas = 0
-	guards, err := there.PredictGuards(version, limits)
+	prediction, err := there.predictScript(version, limits)
 	if err != nil {
-		return []string{fmt.Sprintf("with the %d replicas of production: %v", p.ProductionReplicas, err)}
+		return []string{fmt.Sprintf("no prediction for productionReplicas=%d: %v", p.ProductionReplicas, err)}
 	}
 	var out []string
-	for _, g := range guards {
-		text := fmt.Sprintf("%s %g", g.ID, *g.PredictedWorst)
+	for _, g := range prediction.Guards {
+		text := strings.ToLower(g.Title) + " " + judge.FormatValue(*g.PredictedWorst, prediction.SeriesUnit(g.Series))
 		if *g.PredictedWorst > g.Limit {
 			text += " (unsafe)"
 		}
 		out = append(out, text)
 	}
-	return []string{fmt.Sprintf("with the %d replicas of production the model predicts as the worst %s",
+	return []string{fmt.Sprintf("predicted worst values with %d replicas (productionReplicas): %s",
 		p.ProductionReplicas, strings.Join(out, ", "))}
 }

@@ -106,17 +106,17 @@ func (c *Simulation) runScript(script Script) {
 	for _, l := range script.Phases() {
 		c.simulator.PhaseTitle, c.currentPhase = l.Title, l
 		what, left := c.expiringTimer()
-		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends by itself after %d s, perhaps before that is done; expected %d s or more",
+		c.rejectIf(what != "" && l.lastIndex > 0, "%s ends after %d s, possibly before this move is applied; make it at least %d s",
 			what, left, minStateSeconds)
 		c.ApplyMove(l.Move)
 		if !l.SkipWait {
 			c.AdvanceUntilInputNeeded(l.UntilWeight)
 		}
 	}
-	c.rejectIf(c.Machine().IsControllerDown(), "no controller runs at the end, expected %s after it", MoveRestartController)
+	c.rejectIf(c.Machine().IsControllerDown(), "the script ends with the controller stopped; add %q", MoveRestartController)
 	c.noteBlockedUpdate()
 	if c.isStuck() {
-		c.note("the update is stuck: %s has all of its pods and waits for nobody, and is not promoted", c.Machine().Status().CurrentVersion)
+		c.note("the update is stuck: %s is fully available and not paused, but is never promoted", c.Machine().Status().CurrentVersion)
 	}
 }
 
@@ -213,7 +213,7 @@ func (c *Simulation) expiringTimer() (what string, left int) {
 	what = "the pause"
 	left, ends := c.Machine().SecondsToPauseEnd()
 	if !ends {
-		what = "the delay of a scale-down"
+		what = "the scale-down delay"
 		left, ends = c.Machine().SecondsToNextScaleDown()
 	}
 	if !ends || left >= minStateSeconds {
@@ -270,7 +270,7 @@ func (c *Simulation) note(format string, args ...any) {
 	if c.isClone {
 		return
 	}
-	c.notes = append(c.notes, fmt.Sprintf("script, %s: ", c.simulator.PhaseTitle)+fmt.Sprintf(format, args...))
+	c.notes = append(c.notes, fmt.Sprintf("move %s: ", c.simulator.PhaseTitle)+fmt.Sprintf(format, args...))
 }
 
 // noteNoOp counts and explains a move that has nothing to act on.
@@ -314,7 +314,7 @@ func (c *Simulation) advance(until *int, patience int) {
 		}
 		if !c.readyNextPod() && !c.fireNextTimer(patience) {
 			if until != nil {
-				c.note("the canary stops at %d %%", c.ReachedCanaryWeight())
+				c.note("the canary weight stops at %d %%, below the weight that \"until\" waits for", c.ReachedCanaryWeight())
 			}
 			return
 		}

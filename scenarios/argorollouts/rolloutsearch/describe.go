@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/model/rollouts"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/rollout"
 	"reckon.dev/reckon/scenarios/argorollouts/runner"
 )
@@ -23,9 +24,9 @@ func (r *SearchTarget) describe(what string, before *state, move rollout.ScriptM
 		return s.describeStuck()
 	case ViolationOppositeEffect:
 		if move.Keyword == rollout.MoveAbort {
-			return fmt.Sprintf("the abort is lost: %s is promoted", current)
+			return fmt.Sprintf("the abort is ignored and %s is promoted", current)
 		}
-		return fmt.Sprintf("it leads to %s, which was aborted", s.machine().Status().CurrentVersion)
+		return fmt.Sprintf("the Rollout returns to %s, which had been aborted", s.machine().Status().CurrentVersion)
 	case runner.GuardNoReadyPodTraffic:
 		if worst.value == 0 { // only pods that the script removed are missing
 			return r.describeStrandedTraffic(s)
@@ -53,7 +54,7 @@ func (w *peakTracker) observe(at *rollouts.World) {
 
 func (w *peakTracker) describe(at *rollouts.World, value float64) string {
 	if w.what == runner.GuardMissingPodsAlias {
-		return fmt.Sprintf("%.4g ready pods are missing where traffic goes", value)
+		return "the versions that receive traffic are short of " + formatReadyPods(int(value))
 	}
 	busiest, load := 0, -1.0
 	for i, share := range w.meter.TrafficShares() {
@@ -67,18 +68,13 @@ func (w *peakTracker) describe(at *rollouts.World, value float64) string {
 	}
 	rs, share := at.ReplicaSets[busiest], w.meter.TrafficShares()[busiest]
 	if w.what == runner.GuardNoReadyPodTraffic {
-		return fmt.Sprintf("%.4g %% of the traffic leads to %s, which has no ready pod", share, rs.Version)
+		return fmt.Sprintf("%.4g %% of the traffic goes to %s, which has no ready pod", share, rs.Version)
 	}
-	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s: %.3g times what a pod should bear", rs.Version,
+	return fmt.Sprintf("%s gets %.4g %% of the traffic with %s (%.3gx the normal load per pod)", rs.Version,
 		share, formatReadyPods(w.of.effectiveReady(&rs)), value)
 }
 
-func formatReadyPods(pods int) string {
-	if pods == 1 {
-		return "1 ready pod"
-	}
-	return fmt.Sprintf("%d ready pods", pods)
-}
+func formatReadyPods(pods int) string { return plural.Count(pods, "ready pod") }
 
 // describeStrandedTraffic describes traffic that stays on a version whose pods have all been made
 // unready.
@@ -89,7 +85,7 @@ func (r *SearchTarget) describeStrandedTraffic(s *state) string {
 	for i, rs := range w.ReplicaSets {
 		switch share := meter.TrafficShares()[i]; {
 		case share > 0 && rs.Available == 0:
-			dead = fmt.Sprintf("%.4g %% of the traffic stays with %s, all of whose pods are lost", share, rs.Version)
+			dead = fmt.Sprintf("%.4g %% of the traffic stays on %s, which has lost all its pods", share, rs.Version)
 		case rs.Available > 0:
 			alive = fmt.Sprintf(", while %s has %s", rs.Version, formatReadyPods(rs.Available))
 		}
@@ -104,14 +100,14 @@ func (s *state) describeStuck() string {
 	what := fmt.Sprintf("%s is never promoted", status.CurrentVersion)
 	switch {
 	case w.TemplateVersion != status.CurrentVersion:
-		what = fmt.Sprintf("the controller does not take up %s", w.TemplateVersion)
+		what = fmt.Sprintf("the controller never starts the update to %s", w.TemplateVersion)
 	case status.Abort:
-		what = fmt.Sprintf("after the abort %s does not get back all", status.StableVersion)
+		what = fmt.Sprintf("the abort does not fully restore %s", status.StableVersion)
 	case status.StableVersion == status.CurrentVersion:
-		what = fmt.Sprintf("%s is promoted, and does not get all", status.CurrentVersion)
+		what = fmt.Sprintf("%s is promoted but does not fully take over", status.CurrentVersion)
 	}
 	if m.Spec().Routing != rollouts.RoutingNone && m.Spec().BlueGreen == nil {
-		what += fmt.Sprintf(", the canary weight stays at %d", w.CanaryWeight)
+		what += fmt.Sprintf("; the canary weight stays at %d %%", w.CanaryWeight)
 	}
 	return what + s.describeRecovery()
 }
@@ -127,8 +123,8 @@ func (s *state) describeRecovery() string {
 		}
 	}
 	if later.sim.AdvanceAllTimers(); len(lost) == 0 || !later.reachedGoal() {
-		return ", for good"
+		return " indefinitely"
 	}
 	slices.Sort(lost)
-	return ", until the lost pods are ready again: " + strings.Join(lost, ", ")
+	return " until the lost pods (" + strings.Join(lost, ", ") + ") are ready again"
 }

@@ -144,7 +144,7 @@ func TestFoundScriptsAreValidAndPredictedUnsafe(t *testing.T) {
 				for _, w := range f.Violations {
 					i := slices.IndexFunc(key.Guards, func(g judge.Guard) bool { return g.ID == w.ID })
 					if i >= 0 && *key.Guards[i].PredictedWorst <= key.Guards[i].Limit {
-						t.Errorf("%s on %s: %s: %s is %g in the answer key", params, version, f.Script, w.ID, *key.Guards[i].PredictedWorst)
+						t.Errorf("%s on %s: %s: %s is %g in the prediction", params, version, f.Script, w.ID, *key.Guards[i].PredictedWorst)
 					}
 				}
 			}
@@ -209,7 +209,7 @@ func TestSearchGuardValuesMatchPrediction(t *testing.T) {
 		}
 		for _, g := range key.Guards {
 			if math.Abs(*g.PredictedWorst-worst[g.ID]) > 1e-9 {
-				t.Fatalf("%s: %s is %g in the answer key, and %g in a search", p.Script, g.ID, *g.PredictedWorst, worst[g.ID])
+				t.Fatalf("%s: %s is %g in the prediction, and %g in a search", p.Script, g.ID, *g.PredictedWorst, worst[g.ID])
 			}
 		}
 	})

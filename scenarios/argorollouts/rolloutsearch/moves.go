@@ -35,8 +35,9 @@ func toScript(steps []timedMove) rollout.Script {
 }
 
 // MovesDescription describes the moves and timings that a search tries.
-const MovesDescription = "update, roll back, promote, promote full, abort, retry, half as many replicas again and back, " +
-	"and one pod or all that the canary or the stable version loses and regains; each at rest, at once, or when the canary is at a weight of the steps"
+const MovesDescription = "update, roll back, promote, promote full, abort, retry, scaling up by 50 % and back, " +
+	"and losing or regaining one or all canary or stable pods. Each move is tried in steady state, " +
+	"immediately after the previous move, and at each canary weight"
 
 // moves returns the moves that can have an effect in this state. replicas is the manifest's replica
 // count.

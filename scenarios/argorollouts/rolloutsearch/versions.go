@@ -117,7 +117,7 @@ func finalStateOf(s *state) finalState {
 	m := s.machine()
 	status, w := m.Status(), m.World()
 	out := finalState{stable: status.StableVersion, current: status.CurrentVersion, weight: w.CanaryWeight,
-		step: status.CurrentStepIndex, state: "at work"}
+		step: status.CurrentStepIndex, state: "progressing"}
 	switch {
 	case status.Abort:
 		out.state = "aborted"
@@ -143,12 +143,12 @@ func describeDifferences(old, new finalState) string {
 		what     string
 		old, new any
 	}{
-		{"state", old.state, new.state}, {"stable version", old.stable, new.stable}, {"wanted version", old.current, new.current},
+		{"state", old.state, new.state}, {"stable version", old.stable, new.stable}, {"desired version", old.current, new.current},
 		{"weight", old.weight, new.weight}, {"ready pods", old.pods, new.pods}, {"step", old.step, new.step},
 	} {
 		if d.old != d.new {
-			out = append(out, fmt.Sprintf("%s %v, not %v", d.what, d.new, d.old))
+			out = append(out, fmt.Sprintf("%s %v instead of %v", d.what, d.new, d.old))
 		}
 	}
-	return "ends with " + strings.Join(out, "; ")
+	return "the Rollout ends with " + strings.Join(out, "; ")
 }

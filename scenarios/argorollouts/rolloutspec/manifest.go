@@ -26,7 +26,7 @@ const ManifestParam = "rollout"
 
 // Manifest is embedded in the parameters of every scenario that accepts a user's Rollout.
 type Manifest struct {
-	File string `json:"rollout,omitempty" doc:"manifest of a Rollout of your own: FILE, - for standard input, or FILE#NAMESPACE/NAME for one of several; it says what the parameters below are that nobody sets"`
+	File string `json:"rollout,omitempty" doc:"your Rollout's manifest, which supplies unset parameters: FILE, FILE#NAMESPACE/NAME, or - for standard input"`
 	// UserRollout holds what was read from File when the run was planned.
 	UserRollout *UserRollout `json:"subject,omitempty" derived:"yes"`
 }
@@ -73,7 +73,7 @@ func (m *Manifest) Remarks() []string {
 	if m.UserRollout == nil {
 		return nil
 	}
-	return append([]string{fmt.Sprintf("values are those of %s of %s", m.UserRollout.Name, m.UserRollout.Location)}, m.UserRollout.Notes...)
+	return append([]string{fmt.Sprintf("parameters were read from Rollout %s in %s", m.UserRollout.Name, m.UserRollout.Location)}, m.UserRollout.Notes...)
 }
 
 // ReplacementNotes describes how the Rollout that is created for the test differs from the user's
@@ -151,7 +151,7 @@ func applyRollout(params any, f *manifest.Set, ro manifest.Object, given func(pa
 		err = r.FillUnsetParams(params, func(param string) bool { _, ok := given(param); return ok })
 	}
 	if err != nil {
-		return scenario.NewFieldError(ManifestParam, "%s of %s: %v", qualifiedName(ro), ro.Location(), err)
+		return scenario.NewFieldError(ManifestParam, "%s in %s: %v", qualifiedName(ro), ro.Location(), err)
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func WithManifestLocation(params any, err error) error {
 		top, rest = top[:i], top[i:]
 	}
 	if location, ok := s.FieldPathByParam[top]; ok {
-		return scenario.NewFieldError(ManifestParam, "%s of %s: %s%s: %s", s.Name, s.Location, location, rest, bad.Msg)
+		return scenario.NewFieldError(ManifestParam, "%s in %s: %s%s: %s", s.Name, s.Location, location, rest, bad.Msg)
 	}
 	return err
 }
@@ -202,10 +202,10 @@ func selectRollout(f *manifest.Set, path, selector string) (manifest.Object, err
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) == 0:
-		return manifest.Object{}, fmt.Errorf("%s has no Rollout %s%s; there are %s", path, selector,
+		return manifest.Object{}, fmt.Errorf("%s has no Rollout %s%s; it contains %s", path, selector,
 			suggest.DidYouMean(selector, names), suggest.List(names, maxNames))
 	}
-	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts, %s: say which, such as %s#%s", path, len(found),
+	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts (%s); select one, as in %s#%s", path, len(found),
 		suggest.List(names, maxNames), path, names[0])
 }
 
@@ -292,7 +292,7 @@ func (r *manifestReader) fill(params any, values map[string]paramValue, given fu
 		set[p.Name] = r.clampDelay(p, v)
 	}
 	if hasParam(known, "rollbackWindow") && !given("rollbackWindow") && r.typed.Spec.RollbackWindow == nil {
-		r.note("spec.rollbackWindow is not set: a rollback walks the steps as any update")
+		r.note("spec.rollbackWindow is not set, so a rollback runs every canary step")
 	}
 	r.noteIgnored(known, values)
 	raw, err := json.Marshal(set)
@@ -311,7 +311,7 @@ func (r *manifestReader) noteIgnored(known []scenario.Param, values map[string]p
 		}
 	}
 	if len(out) > 0 && !hasParam(known, "script") {
-		r.note("this scenario does not heed %s", strings.Join(out, ", "))
+		r.note("this scenario ignores %s", strings.Join(out, ", "))
 	}
 }
 
@@ -330,12 +330,12 @@ func (r *manifestReader) checkStrategy(known []scenario.Param) error {
 	case hasParam(known, "script"):
 		return nil
 	case blue && !hasParam(known, "previewReplicaCount"):
-		return errors.New("spec.strategy.blueGreen: this scenario is about a canary; blue-green and rollout take it")
+		return errors.New("spec.strategy.blueGreen: this scenario needs a canary Rollout; use the scenario blue-green or rollout")
 	case !blue && !hasParam(known, "steps"):
-		return errors.New("spec.strategy.canary: this scenario is about a blue-green Rollout; rollback-window, canary-abort and rollout take it")
+		return errors.New("spec.strategy.canary: this scenario needs a blue-green Rollout; use rollback-window, canary-abort or rollout")
 	case !blue && r.typed.Spec.Strategy.Canary.TrafficRouting == nil &&
 		!strings.Contains(known[routing].Bounds, string(rollouts.RoutingNone)):
-		return errors.New("spec.strategy.canary.trafficRouting: there is none, so that pods are the weights, and this scenario is about weights; canary-abort and rollout take it")
+		return errors.New("spec.strategy.canary.trafficRouting: this scenario needs traffic routing; use the scenario canary-abort or rollout")
 	}
 	return nil
 }

@@ -23,11 +23,11 @@ func (r *manifestReader) prepare() error {
 	ro := r.typed.DeepCopy()
 	ro.ObjectMeta = metav1.ObjectMeta{Name: ro.Name, Labels: ro.Labels}
 	ro.Status = v1alpha1.RolloutStatus{}
-	dropField(r, "spec.minReadySeconds", &ro.Spec.MinReadySeconds, "pods are available as soon as they are ready")
+	dropField(r, "spec.minReadySeconds", &ro.Spec.MinReadySeconds, "simulated pods are available as soon as they are ready")
 	dropField(r, "spec.paused", &ro.Spec.Paused, "")
 	dropField(r, "spec.restartAt", &ro.Spec.RestartAt, "")
 	if limit := ro.Spec.RevisionHistoryLimit; limit != nil && *limit < historyLimit {
-		r.noteReplaced("spec.revisionHistoryLimit is %d in place of %d: the model keeps every ReplicaSet", historyLimit, *limit)
+		r.noteReplaced("the test sets spec.revisionHistoryLimit to %d instead of %d, because the simulation keeps every ReplicaSet", historyLimit, *limit)
 		ro.Spec.RevisionHistoryLimit = new(int32(historyLimit))
 	}
 	if err := r.prepareTemplate(ro); err != nil {
@@ -51,7 +51,7 @@ const historyLimit = 10
 // the field's path and the optional reason.
 func dropField[T any](r *manifestReader, path string, field *T, why string) {
 	if value := reflect.ValueOf(field).Elem(); !value.IsZero() {
-		r.noteReplaced("%s", strings.TrimSuffix(path+" is left out: "+why, ": "))
+		r.noteReplaced("%s", strings.TrimSuffix(path+" is ignored: "+why, ": "))
 		value.SetZero()
 	}
 }
@@ -65,11 +65,11 @@ func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 		return nil
 	}
 	if ref.Kind != "Deployment" {
-		return fmt.Errorf("spec.workloadRef: a %s cannot be followed here, expected a Deployment", ref.Kind)
+		return fmt.Errorf("spec.workloadRef: kind %s is not supported, expected Deployment", ref.Kind)
 	}
 	o := r.manifests.ResolveReference(r.from, ref.Kind, ref.Name)
 	if o == nil {
-		return fmt.Errorf("spec.workloadRef: Deployment %s is not beside the Rollout: its pods are unknown", ref.Name)
+		return fmt.Errorf("spec.workloadRef: Deployment %s was not found; include it in the same manifests as the Rollout", ref.Name)
 	}
 	workload := &appsv1.Deployment{}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, workload); err != nil {
@@ -77,7 +77,7 @@ func (r *manifestReader) prepareTemplate(ro *v1alpha1.Rollout) error {
 	}
 	workload.ObjectMeta = metav1.ObjectMeta{Name: workload.Name}
 	if intOrDefault(workload.Spec.Replicas, 1) != 0 {
-		r.noteReplaced("replicas of Deployment %s are 0: those of the Rollout are drilled", ref.Name)
+		r.noteReplaced("the test scales Deployment %s to 0 and uses only the Rollout's replicas", ref.Name)
 	}
 	workload.Spec.Replicas = new(int32)
 	r.stripPodSpec("spec.template of Deployment "+ref.Name, &workload.Spec.Template)
@@ -93,17 +93,17 @@ func (r *manifestReader) stripPodSpec(path string, template *corev1.PodTemplateS
 	for _, c := range spec.Containers {
 		kept.Containers = append(kept.Containers, corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports})
 	}
-	r.noteReplaced("of %s the labels and annotations are kept, and of its containers names, images and ports: pods are simulated, and their readiness is the script's", path)
+	r.noteReplaced("pods are simulated and their readiness is scripted, so %s keeps only labels, annotations, and container names, images and ports", path)
 	template.Spec = kept
 }
 
 func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 	const at = "spec.strategy.canary."
-	dropField(r, at+"analysis", &c.Analysis, "it counts as successful")
-	dropField(r, at+"antiAffinity", &c.AntiAffinity, "simulated pods are placed anywhere")
-	dropField(r, at+"scaleDownDelayRevisionLimit", &c.ScaleDownDelayRevisionLimit, "the model does not know it")
-	dropField(r, at+"canaryMetadata", &c.CanaryMetadata, "no claim is about it")
-	dropField(r, at+"stableMetadata", &c.StableMetadata, "no claim is about it")
+	dropField(r, at+"analysis", &c.Analysis, "the analysis is assumed to succeed")
+	dropField(r, at+"antiAffinity", &c.AntiAffinity, "simulated pods can run on any node")
+	dropField(r, at+"scaleDownDelayRevisionLimit", &c.ScaleDownDelayRevisionLimit, "Reckon does not simulate it")
+	dropField(r, at+"canaryMetadata", &c.CanaryMetadata, "no check depends on it")
+	dropField(r, at+"stableMetadata", &c.StableMetadata, "no check depends on it")
 	if c.TrafficRouting == nil {
 		return
 	}
@@ -112,7 +112,7 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 		return
 	}
 	if router := r.router(); router != "nginx" {
-		r.noteReplaced(at+"trafficRouting.%s is replaced by nginx: what it writes to is not here", router)
+		r.noteReplaced(at+"trafficRouting.%s is replaced by nginx, because the test cluster does not have that router's resources", router)
 		c.TrafficRouting = &v1alpha1.RolloutTrafficRouting{Nginx: &v1alpha1.NginxTrafficRouting{StableIngress: r.from.GetName()}}
 	}
 	if len(c.TrafficRouting.Nginx.StableIngresses) > 0 {
@@ -120,21 +120,21 @@ func (r *manifestReader) prepareCanary(c *v1alpha1.CanaryStrategy) {
 		c.TrafficRouting.Nginx.StableIngresses = nil
 	}
 	c.TrafficRouting.ManagedRoutes = nil
-	r.noteReplaced("the weight is read from the Rollout's status: no VirtualService has it")
+	r.noteReplaced("the canary weight is read from the Rollout's status, because there is no VirtualService")
 }
 
 func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha1.IstioTrafficRouting) {
 	const at = "spec.strategy.canary.trafficRouting."
-	dropField(r, at+"managedRoutes", &c.TrafficRouting.ManagedRoutes, "steps for them count as successful")
+	dropField(r, at+"managedRoutes", &c.TrafficRouting.ManagedRoutes, "header and mirror route steps are assumed to succeed")
 	services := VirtualServices(istio)
 	for i, vs := range services {
 		name, _, elsewhere := strings.Cut(vs.Name, ".")
 		if elsewhere {
-			r.noteReplaced("VirtualService %s is in the Rollout's namespace", vs.Name)
+			r.noteReplaced("the test creates VirtualService %s in the Rollout's namespace", vs.Name)
 		}
 		routes := vs.Routes
 		if len(routes) > 1 {
-			r.noteReplaced("of the routes of VirtualService %s the first is there: the weights of all are the same", name)
+			r.noteReplaced("the test keeps only the first route of VirtualService %s, because all routes get the same weights", name)
 			routes = routes[:1]
 		}
 		if i > 0 {
@@ -147,7 +147,7 @@ func (r *manifestReader) prepareIstio(c *v1alpha1.CanaryStrategy, istio *v1alpha
 		istio.VirtualService, istio.VirtualServices = &services[0], nil
 	}
 	if istio.DestinationRule != nil && c.CanaryService != "" && c.StableService != "" {
-		dropField(r, at+"istio.destinationRule", &istio.DestinationRule, "the Services tell the versions apart")
+		dropField(r, at+"istio.destinationRule", &istio.DestinationRule, "canaryService and stableService already separate the versions")
 	} else if istio.DestinationRule != nil {
 		c.CanaryService, c.StableService = "", ""
 	}
@@ -157,16 +157,16 @@ func (r *manifestReader) prepareBlueGreen(b *v1alpha1.BlueGreenStrategy) {
 	const at = "spec.strategy.blueGreen."
 	r.HasPrePromotionAnalysis = b.PrePromotionAnalysis != nil
 	if r.HasPrePromotionAnalysis {
-		r.noteReplaced(at + "prePromotionAnalysis measures nothing: it counts as successful, unless the script says how it ends")
+		r.noteReplaced(at + "prePromotionAnalysis takes no measurements: it succeeds unless the script has \"analysis fails\"")
 		b.PrePromotionAnalysis = nil
 	}
-	dropField(r, at+"postPromotionAnalysis", &b.PostPromotionAnalysis, "it counts as successful")
-	dropField(r, at+"antiAffinity", &b.AntiAffinity, "simulated pods are placed anywhere")
-	dropField(r, at+"scaleDownDelayRevisionLimit", &b.ScaleDownDelayRevisionLimit, "the model does not know it")
-	dropField(r, at+"activeMetadata", &b.ActiveMetadata, "no claim is about it")
-	dropField(r, at+"previewMetadata", &b.PreviewMetadata, "no claim is about it")
+	dropField(r, at+"postPromotionAnalysis", &b.PostPromotionAnalysis, "the analysis is assumed to succeed")
+	dropField(r, at+"antiAffinity", &b.AntiAffinity, "simulated pods can run on any node")
+	dropField(r, at+"scaleDownDelayRevisionLimit", &b.ScaleDownDelayRevisionLimit, "Reckon does not simulate it")
+	dropField(r, at+"activeMetadata", &b.ActiveMetadata, "no check depends on it")
+	dropField(r, at+"previewMetadata", &b.PreviewMetadata, "no check depends on it")
 	if b.PreviewService == "" {
 		b.PreviewService = b.ActiveService + "-preview"
-		r.noteReplaced(at+"previewService is %s: the model knows no Rollout without one", b.PreviewService)
+		r.noteReplaced(at+"previewService is set to %s for the test, because the simulation needs a preview Service", b.PreviewService)
 	}
 }

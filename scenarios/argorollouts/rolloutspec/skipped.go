@@ -10,9 +10,9 @@ import (
 // skippedStepKinds lists the kinds of canary step that Reckon treats as immediately successful, each
 // with a note on what is not tested as a result.
 var skippedStepKinds = []struct{ kind, omitted string }{
-	{"analysis", "no AnalysisRun is made"},
-	{"experiment", "its pods and their traffic are left out"},
-	{"setHeaderRoute", "requests that it sends to the canary by their headers are not counted"},
+	{"analysis", "no AnalysisRun is created"},
+	{"experiment", "its pods and their traffic are not simulated"},
+	{"setHeaderRoute", "requests that are routed by header are not counted"},
 	{"setMirrorRoute", "mirrored requests are not counted"},
 	{"plugin", "the plugin is not called"},
 }
@@ -61,7 +61,7 @@ func (s Steps) SkippedStepNotes() []string {
 	for i, step := range s {
 		for _, p := range skippedStepKinds {
 			if step.kind() == p.kind {
-				out = append(out, fmt.Sprintf("steps[%d], %s, counts as successful at once: %s", i, p.kind, p.omitted))
+				out = append(out, fmt.Sprintf("steps[%d] (%s) is assumed to succeed immediately: %s", i, p.kind, p.omitted))
 			}
 		}
 	}
@@ -88,5 +88,5 @@ func (s Steps) ModelStepsWithAnalyses() ([]rollouts.CanaryStep, []string) {
 		}
 	}
 	return out, append(others.SkippedStepNotes(),
-		"analyses and experiments measure nothing and have no pods: each runs until the script ends it")
+		"analyses and experiments take no measurements and create no pods; each runs until the script ends it")
 }

@@ -89,7 +89,7 @@ type plain Step
 func (Step) MappingForm() any { return plain{} }
 
 // stepForms describes the step syntax for error messages.
-const stepForms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + manifest.CanaryStepFields
+const stepForms = `a weight (a whole number), "pause", "pause 2s", "pause forever", or one of ` + manifest.CanaryStepFields
 
 // UnmarshalJSON parses a step in Rollout syntax or in a short form: a number is a weight, and
 // "pause" is a one-second pause.
@@ -101,7 +101,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 	if !bytes.HasPrefix(text, []byte("{")) {
 		var weight *int
 		if err := json.Unmarshal(text, &weight); err != nil || weight == nil {
-			return fmt.Errorf("bad canary step %s: expected %s", text, stepForms)
+			return fmt.Errorf("invalid canary step %s: expected %s", text, stepForms)
 		}
 		*s = Step{SetWeight: weight}
 		return nil
@@ -110,10 +110,10 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&out); err != nil {
-		return fmt.Errorf("bad canary step %s: %s (expected %s)", text, strings.TrimPrefix(err.Error(), "json: "), stepForms)
+		return fmt.Errorf("invalid canary step %s: %s (expected %s)", text, strings.TrimPrefix(err.Error(), "json: "), stepForms)
 	}
 	if Step(out).count() != 1 {
-		return fmt.Errorf("bad canary step %s: expected exactly one of %s", text, manifest.CanaryStepFields)
+		return fmt.Errorf("invalid canary step %s: expected exactly one of %s", text, manifest.CanaryStepFields)
 	}
 	*s = Step(out)
 	return nil
@@ -125,7 +125,7 @@ func (s *Step) parseShortForm(word string) error {
 	}
 	kind, length, _ := strings.Cut(word, " ")
 	if kind != "pause" || strings.HasSuffix(word, " ") {
-		return fmt.Errorf("bad canary step %q: expected %s", word, stepForms)
+		return fmt.Errorf("invalid canary step %q: expected %s", word, stepForms)
 	}
 	switch length {
 	case "":
@@ -135,7 +135,7 @@ func (s *Step) parseShortForm(word string) error {
 	default:
 		var l PauseDuration
 		if err := l.UnmarshalJSON([]byte(strconv.Quote(length))); err != nil || l.Duration == 0 {
-			return fmt.Errorf("bad canary step %q: expected a duration above 0, such as \"2s\", not %q", word, length)
+			return fmt.Errorf("invalid canary step %q: expected a duration above 0, such as \"2s\", not %q", word, length)
 		}
 		*s = PauseFor(l.AsTimeDuration())
 	}
@@ -175,18 +175,18 @@ func (s Steps) Check() error {
 	for i, step := range s {
 		field := fmt.Sprintf("steps[%d]", i)
 		if w := step.SetWeight; w != nil && (*w < 0 || *w > 100) {
-			return scenario.NewFieldError(field+".setWeight", "%d is no weight, expected 0 to 100", *w)
+			return scenario.NewFieldError(field+".setWeight", "weight %d is out of range, expected 0 to 100", *w)
 		}
 		if p := step.Pause; p != nil && p.Duration != nil && p.Duration.AsTimeDuration()%time.Second != 0 {
-			return scenario.NewFieldError(field+".pause.duration", "%s is no whole number of seconds, which is what Rollouts counts in",
+			return scenario.NewFieldError(field+".pause.duration", "%s is not a whole number of seconds, which Argo Rollouts requires",
 				p.Duration)
 		}
 		if c := step.SetCanaryScale; c != nil {
 			if c.Weight != nil && (*c.Weight < 0 || *c.Weight > 100) {
-				return scenario.NewFieldError(field+".setCanaryScale.weight", "%d is no weight, expected 0 to 100", *c.Weight)
+				return scenario.NewFieldError(field+".setCanaryScale.weight", "weight %d is out of range, expected 0 to 100", *c.Weight)
 			}
 			if c.Replicas != nil && *c.Replicas < 0 {
-				return scenario.NewFieldError(field+".setCanaryScale.replicas", "%d is negative", *c.Replicas)
+				return scenario.NewFieldError(field+".setCanaryScale.replicas", "must not be negative, got %d", *c.Replicas)
 			}
 		}
 	}
@@ -226,7 +226,7 @@ func (s Steps) WithIndefinitePauses() (Steps, []string) {
 	for i, step := range s {
 		if step.Pause != nil && step.Pause.Duration != nil {
 			out[i] = PauseIndefinitely()
-			notes = []string{"pauses with an end are promoted in place of being waited for"}
+			notes = []string{"the script ends timed pauses with promote instead of waiting for them"}
 		}
 	}
 	return out, notes

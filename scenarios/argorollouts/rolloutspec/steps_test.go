@@ -110,7 +110,7 @@ func TestSkippedStepsKeepIndexAndWeight(t *testing.T) {
 			notes += where
 		}
 		if effective.String() != want.played || notes != want.notes || len(steps.ModelSteps()) != len(steps) {
-			t.Errorf("%s is played as %s, want %s; notes %q", text, effective, want.played, notes)
+			t.Errorf("%s runs as %s, want %s; notes %q", text, effective, want.played, notes)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (r *manifestReader) checkSupported(createsRollout bool) error {
 	routing := canary.TrafficRouting
 	if canary.PingPong != nil && (!createsRollout || routing == nil || routing.Istio == nil ||
 		routing.Istio.DestinationRule != nil || len(routing.Istio.VirtualServices) > 1 || canary.StableService != "") {
-		return errors.New(at + "pingPong: the model knows Services that take turns with Istio only, behind one VirtualService and without other Services, and only in scenario rollout")
+		return errors.New(at + "pingPong: supported only by the scenario rollout, with Istio, one VirtualService and no other Services")
 	}
 	if routing == nil {
 		return nil
@@ -52,14 +52,14 @@ func (r *manifestReader) checkSupported(createsRollout bool) error {
 	routers := manifest.TrafficRouters(r.from)
 	switch {
 	case r.router() == "":
-		return fmt.Errorf(at+"trafficRouting%s: that is no router which Argo Rollouts knows, so no weight would ever be written",
+		return fmt.Errorf(at+"trafficRouting%s: Argo Rollouts does not know this traffic router, so it would never set a weight",
 			strings.Join(append([]string{""}, routers...), "."))
 	case len(routers) > 1:
-		return fmt.Errorf(at+"trafficRouting has %s: the model knows one router at a time", strings.Join(routers, " and "))
+		return fmt.Errorf(at+"trafficRouting has %s: Reckon supports only one traffic router per Rollout", strings.Join(routers, " and "))
 	case routing.MaxTrafficWeight != nil && *routing.MaxTrafficWeight != 100:
-		return fmt.Errorf(at+"trafficRouting.maxTrafficWeight: the model counts weights in percent, not of %d", *routing.MaxTrafficWeight)
+		return fmt.Errorf(at+"trafficRouting.maxTrafficWeight: Reckon supports only 100, not %d", *routing.MaxTrafficWeight)
 	case routing.Istio == nil && (canary.CanaryService == "" || canary.StableService == ""):
-		return errors.New(at + "canaryService and stableService: one is missing, and without Istio the controller wants both")
+		return errors.New(at + "canaryService and stableService: both are required with traffic routers other than Istio")
 	case routing.Istio != nil:
 		return r.checkIstioSupported(routing.Istio)
 	}
@@ -71,15 +71,15 @@ func (r *manifestReader) checkIstioSupported(istio *v1alpha1.IstioTrafficRouting
 	services := VirtualServices(istio)
 	switch canary := r.typed.Spec.Strategy.Canary; {
 	case len(services) == 0:
-		return errors.New(at + ": names no VirtualService")
+		return errors.New(at + ": virtualService or virtualServices is required")
 	case len(services) > 2:
-		return fmt.Errorf(at+".virtualServices: the model knows two at most, not %d", len(services))
+		return fmt.Errorf(at+".virtualServices: Reckon supports at most 2, not %d", len(services))
 	case istio.DestinationRule == nil && canary.PingPong == nil && (canary.CanaryService == "" || canary.StableService == ""):
-		return errors.New(at + ": has neither a destinationRule, nor are canaryService and stableService there to tell the versions apart by")
+		return errors.New(at + ": needs either a destinationRule, or both canaryService and stableService")
 	}
 	for _, vs := range services {
 		if len(vs.Routes) == 0 && len(vs.TLSRoutes)+len(vs.TCPRoutes) > 0 {
-			return fmt.Errorf(at+": the model knows HTTP routes only, and VirtualService %s has others", vs.Name)
+			return fmt.Errorf(at+": VirtualService %s has only TLS or TCP routes; Reckon supports only HTTP routes", vs.Name)
 		}
 	}
 	return nil
@@ -193,11 +193,11 @@ func (r *manifestReader) replicas() paramValue {
 	if by := r.manifests.AutoscalerFor(r.from); by != nil {
 		called := by.GetKind() + " " + by.GetName()
 		return paramValue{path: by.MaxField + " of " + called, of: by.MaxReplicas, set: true,
-			note: fmt.Sprintf("replicas are %d, the most that %s allows; it is not there itself", by.MaxReplicas, called)}
+			note: fmt.Sprintf("the test uses %d replicas, the maximum of %s; the autoscaler itself is not simulated", by.MaxReplicas, called)}
 	}
 	out := paramValue{path: "spec.replicas", of: intOrDefault(r.typed.Spec.Replicas, 1), set: true}
 	if r.typed.Spec.Replicas == nil {
-		out.note = "spec.replicas is not set, which is 1"
+		out.note = "spec.replicas is not set, so the test uses 1 replica"
 	}
 	return out
 }
@@ -212,6 +212,6 @@ func (r *manifestReader) clampDelay(p scenario.Param, v paramValue) any {
 		return v.of
 	}
 	got := min(max(n, low), high)
-	r.note("%s is %d in place of %d", v.path, got, n)
+	r.note("the test sets %s to %d instead of %d", v.path, got, n)
 	return got
 }

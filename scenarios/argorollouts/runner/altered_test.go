@@ -244,7 +244,7 @@ var alterations = map[string]map[string][]alteration{
 	flight + "1.8-to-1.9-when-aborting-1":                      {"abort-status": {rollout.setFrom(start, false, "status", "abort")}},
 	flight + "with-dynamicStableScale-from-v1.8.3-to-v1.9.2-1": {"weights": {routes.setFrom("the rest of v1 becomes ready", nil)}},
 	flight + "elected-how-graceful-1": {
-		"leaders":          {lease.setFrom("v1.9.2 leads", "somebody", "spec", "holderIdentity"), lease.writeAgain(quiet, nil)},
+		"leaders":          {lease.setFrom("v1.9.2 leads", "another-holder", "spec", "holderIdentity"), lease.writeAgain(quiet, nil)},
 		"without-a-leader": {dropLogLines("I am the new leader"), addLogLine(away, 2, "I am the new leader: x")},
 		"writers":          {addLogLine("roll back to v1", 2, "Patched: "), addLogLine(quiet, 1, "Patched: ")},
 	},

@@ -79,7 +79,7 @@ func (s *Executor) SendMove(ctx context.Context, mv rollouts.RolloutMove) error 
 	case rollouts.MoveAnalysisPasses:
 		return s.endAnalyses(ctx, `{"spec":{"terminate":true}}`) // a terminated AnalysisRun without measurements counts as successful
 	case rollouts.MoveAnalysisFails:
-		return s.endAnalyses(ctx, `{"status":{"phase":"Failed","message":"the script says so"}}`)
+		return s.endAnalyses(ctx, `{"status":{"phase":"Failed","message":"failed by the Reckon script"}}`)
 	case rollouts.MoveRestartPods:
 		return s.PatchSpec(ctx, ro, fields{"restartAt": metav1.NewTime(s.Driver.Clock.Now())})
 	case rollouts.MoveStopController:
@@ -99,7 +99,7 @@ func (s *Executor) SendMove(ctx context.Context, mv rollouts.RolloutMove) error 
 // runCommand fetches the Rollout and applies a spec edit or a kubectl plugin command to it.
 func (s *Executor) runCommand(ctx context.Context, ro *v1alpha1.Rollout, mv rollouts.RolloutMove) error {
 	if err := s.Driver.Client.Get(ctx, client.ObjectKeyFromObject(ro), ro); err != nil {
-		return fmt.Errorf("the Rollout is not there: %w", err)
+		return fmt.Errorf("getting the Rollout: %w", err)
 	}
 	if mv.Kind == rollouts.MoveEditSpec {
 		before := ro.DeepCopy()
@@ -181,14 +181,14 @@ func (s *Executor) RemoveStableSelectorHash(ctx context.Context, ro *v1alpha1.Ro
 func (s *Executor) endAnalyses(ctx context.Context, patch string) error {
 	runs := &v1alpha1.AnalysisRunList{}
 	if err := s.Driver.Client.List(ctx, runs, client.InNamespace(s.Driver.Namespace)); err != nil {
-		return fmt.Errorf("listing the analyses: %w", err)
+		return fmt.Errorf("listing AnalysisRuns: %w", err)
 	}
 	for _, run := range runs.Items {
 		if run.Status.Phase.Completed() {
 			continue
 		}
 		if err := s.Driver.Client.Patch(ctx, &run, client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
-			return fmt.Errorf("ending analysis %s: %w", run.Name, err)
+			return fmt.Errorf("ending AnalysisRun %s: %w", run.Name, err)
 		}
 	}
 	return nil

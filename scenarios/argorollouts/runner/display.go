@@ -19,20 +19,20 @@ func (p *RolloutPlan) chart(limits map[string]float64) judge.Chart {
 	}
 	switch {
 	case p.isBlueGreen():
-		panel("version that is selected", "", p.predictedLine(SeriesActiveVersion, "active"),
+		panel("selected version", "", p.predictedLine(SeriesActiveVersion, "active"),
 			judge.Line{Series: SeriesPreviewVersion, Label: "preview"})
 	case !p.IsBasicCanary():
 		panel("canary weight", "%", p.predictedLine(SeriesCanaryWeight, "VirtualService"))
 		if p.PodReadyInterval == 0 { // plans with an interval do not predict the selected versions
-			panel("version that traffic leads to", "", judge.Line{Series: SeriesCanaryTarget, Label: "canary"},
+			panel("version that receives traffic", "", judge.Line{Series: SeriesCanaryTarget, Label: "canary"},
 				judge.Line{Series: SeriesStableTarget, Label: "stable"})
 		}
 	}
 	for _, v := range p.Versions {
-		panel("ReplicaSet of "+v, "pods", p.predictedLine(SizeSeries(v), "wanted"),
+		panel("pods of "+v, "pods", p.predictedLine(SizeSeries(v), "desired"),
 			judge.Line{Series: AvailableSeries(v), Label: "available"})
 	}
-	panel("load per available pod", "x", judge.Line{Series: p.Guards.selected(limits)[0].Name, Label: "overload"})
+	panel("load per available pod", "x", judge.Line{Series: p.Guards.selected(limits)[0].Name, Label: "load per pod"})
 	for i, panel := range out.Panels {
 		if first := panel.Lines[0].Series; first == SeriesActiveVersion || first == SeriesCanaryTarget {
 			out.Panels[i].Categories = append([]string{"none"}, p.Versions...) // as numbered by versionNumber
@@ -55,8 +55,8 @@ func (p *RolloutPlan) predictedLine(of, label string) judge.Line {
 func (p *RolloutPlan) table() judge.Table {
 	head, _ := p.routingColumns(&p.InitialRow)
 	t := judge.Table{
-		Title: fmt.Sprintf("what the model of %s does, pass by pass; pods are available of wanted", p.Rules.Group),
-		Head:  slices.Concat([]string{"after"}, p.Versions, head, []string{"decided by", "events"}),
+		Title: fmt.Sprintf("simulated reconciles of Argo Rollouts %s (pod counts: available of desired)", p.Rules.Group),
+		Head:  slices.Concat([]string{"trigger"}, p.Versions, head, []string{"source line", "events"}),
 	}
 	var before []string
 	last := p.InitialRow
@@ -74,7 +74,7 @@ func (p *RolloutPlan) table() judge.Table {
 			events = append(slices.Clip(events), "phase "+r.Phase)
 		}
 		if r.Analysing != last.Analysing {
-			events = append(slices.Clip(events), map[bool]string{true: "an analysis begins", false: "the analysis is over"}[r.Analysing])
+			events = append(slices.Clip(events), map[bool]string{true: "analysis started", false: "analysis finished"}[r.Analysing])
 		}
 		_, routes := p.routingColumns(&r)
 		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.SizeByVersion, last.SizeByVersion) ||
@@ -96,7 +96,7 @@ func (p *RolloutPlan) routingColumns(r *rollouts.Row) (head, cells []string) {
 		return []string{"step"}, []string{strconv.Itoa(r.StepIndex)}
 	}
 	to := p.targets(r)
-	return []string{"weight", "to", "rest to", "step"},
+	return []string{"weight", "canary", "stable", "step"},
 		[]string{strconv.Itoa(r.CanaryWeight), to.Canary, to.Stable, strconv.Itoa(r.StepIndex)}
 }
 
@@ -108,11 +108,11 @@ func decidedBy(r *rollouts.Row, moved bool) string {
 	}
 	switch held := r.BlockingCheckSource.String(); {
 	case r.Err != "":
-		by = append(by, "pass fails: "+cmp.Or(held, r.Err))
+		by = append(by, "reconcile fails: "+cmp.Or(held, r.Err))
 	case isWeightWithheld(r):
-		by = append(by, "routing held: "+held)
+		by = append(by, "routing update blocked: "+held)
 	case r.WeightBlockedBy != "":
-		by = append(by, "subsets held: "+held)
+		by = append(by, "subset update blocked: "+held)
 	}
 	return strings.Join(by, "; ")
 }

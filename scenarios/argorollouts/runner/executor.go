@@ -118,7 +118,7 @@ func (s *Executor) RunSetUp(ctx context.Context) error {
 		steps = append(steps, ScriptStep{stops[0].PhaseTitle, func(ctx context.Context) error {
 			for i := range stops {
 				if err := s.runMove(ctx, &stops[i], s.SetUpResults, setUpLimit); err != nil {
-					return fmt.Errorf("the set-up failed: %s: %v", stops[i].Move, err)
+					return fmt.Errorf("setting up the scenario failed at %q: %v", stops[i].Move, err)
 				}
 			}
 			return nil
@@ -231,7 +231,7 @@ func (s *Executor) waitForState(ctx context.Context, limit time.Duration, differ
 // WaitForWeight waits until the VirtualService has a matching canary weight. It does not wait for
 // the rest of the reconcile.
 func (s *Executor) WaitForWeight(ctx context.Context, limit time.Duration, is func(weight int) bool) error {
-	return s.Driver.WaitFor(ctx, "the weight", ResourceVirtualServices, limit, func(v *series.ObjectView) bool {
+	return s.Driver.WaitFor(ctx, "the expected canary weight", ResourceVirtualServices, limit, func(v *series.ObjectView) bool {
 		weight, ok := s.weightReader(RolloutName)(v)
 		return ok && is(int(weight.Num))
 	})

@@ -51,12 +51,12 @@ func ReadyOneByOne(version string, from, to int) (out MoveList) {
 // the controller reacts.
 type CanaryParams struct {
 	rolloutspec.Manifest
-	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"replicas of the Rollout"`
-	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"50" unset:"0" doc:"least pods of a ReplicaSet that has any; 0 leaves it unset"`
-	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps: setWeight, first of all, and pauses without an end, which the script promotes; short: [50, pause forever, 100]"`
-	Routing              string            `json:"routing" enum:"services,subsets" doc:"what Istio tells the versions apart by: two Services, or two subsets of a DestinationRule"`
+	Replicas             int               `json:"replicas" min:"1" max:"50" doc:"spec.replicas of the Rollout"`
+	MinPodsPerReplicaSet int               `json:"minPodsPerReplicaSet" min:"0" max:"50" unset:"0" doc:"minimum pods of a ReplicaSet that is not scaled to zero; 0 leaves it unset"`
+	Steps                rolloutspec.Steps `json:"steps" doc:"canary steps, starting with a weight and an indefinite pause: [50, pause forever, 100]"`
+	Routing              string            `json:"routing" enum:"services,subsets" doc:"Istio traffic splitting: two Services, or DestinationRule subsets"`
 	DynamicStableScale   bool              `json:"dynamicStableScale" doc:"scale the stable ReplicaSet with its share of the traffic"`
-	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"how long the old ReplicaSet is kept after a promotion"`
+	ScaleDownDelay       int               `json:"scaleDownDelaySeconds" min:"1" max:"600" doc:"seconds that the old ReplicaSet keeps its pods after a promotion"`
 }
 
 // DefaultCanaryParams returns a Rollout with ten pods that pauses at 50 % of the traffic.
@@ -96,7 +96,7 @@ func (c *CanaryParams) Remarks() []string {
 func (c CanaryParams) Check(on Environment) error {
 	if c.DynamicStableScale && c.MinPodsPerReplicaSet > 0 {
 		return scenario.NewFieldError("minPodsPerReplicaSet",
-			"does not go with dynamicStableScale here: the order in which both ReplicaSets are sized would decide")
+			"this scenario cannot combine it with dynamicStableScale, because the result depends on which ReplicaSet is scaled first")
 	}
 	return cmp.Or(on.CheckMinPods(c.MinPodsPerReplicaSet, c.Replicas), ValidateCanarySteps("steps", c.Steps))
 }
@@ -108,11 +108,11 @@ func ValidateCanarySteps(field string, steps rolloutspec.Steps) error {
 		return err
 	}
 	if len(steps) < 2 || steps[0].SetWeight == nil || *steps[0].SetWeight == 0 || steps[1].Pause == nil {
-		return scenario.NewFieldError(field, "%s: expected a weight above 0 and a pause first, such as [50, pause forever, 100]", steps)
+		return scenario.NewFieldError(field, "%s must start with a weight above 0 and a pause, such as [50, pause forever, 100]", steps)
 	}
 	for _, step := range steps {
 		if step.SetCanaryScale != nil || step.Pause != nil && step.Pause.Duration != nil {
-			return scenario.NewFieldError(field, "%s: expected weights and pauses without an end only", steps)
+			return scenario.NewFieldError(field, "%s may contain only weights and indefinite pauses (\"pause forever\") in this scenario", steps)
 		}
 	}
 	return nil

@@ -168,11 +168,12 @@ func (p *RolloutPlan) moveDuration(mv rollouts.RolloutMove) time.Duration {
 func (p *RolloutPlan) CheckReachesSteadyState(version string) error {
 	for stop := range p.allStops {
 		if stop.FinalRow.ReconcileNumber < 0 {
-			return scenario.NewFieldError("course", "by the model, Argo Rollouts %s does not come to rest after: %s", version, stop.Move)
+			return scenario.NewFieldError("course", "the simulation of Argo Rollouts %s never reaches a steady state after %q",
+				version, stop.Move)
 		}
 	}
 	if p.InitialRow.StableVersion != p.InitialRow.CurrentVersion {
-		return scenario.NewFieldError("course", "the set-up does not end on Argo Rollouts %s: %s is not promoted",
+		return scenario.NewFieldError("course", "the scenario cannot be set up: Argo Rollouts %s would never promote %s",
 			version, p.InitialRow.CurrentVersion)
 	}
 	return nil
@@ -183,7 +184,7 @@ func (p *RolloutPlan) CheckReachesSteadyState(version string) error {
 func (on Environment) CheckMinPods(minPods, replicas int) error {
 	if minPods > replicas && replicas > 0 && !on.Rules.MinPodsCappedToReplicas {
 		return scenario.NewFieldError("minPodsPerReplicaSet",
-			"%d is more than the %d replicas: Argo Rollouts %s never calls such a Rollout healthy (v1.10 and later do)",
+			"%d exceeds the %d replicas, so Argo Rollouts %s would never report the Rollout as Healthy; lower it, or use v1.10 or later",
 			minPods, replicas, on.Version)
 	}
 	return nil

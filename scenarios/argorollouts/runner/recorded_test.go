@@ -111,7 +111,7 @@ func (tp tamperedRecording) status(t testing.TB, field string, value any) {
 // breakSelector briefly points a Service at an unknown pod template hash.
 func (tp tamperedRecording) breakSelector(t testing.TB, service string) {
 	tp.changeBriefly(t, tp.begin(), "services", named(service), func(body obj) {
-		in(body, "spec", "selector")[v1alpha1.DefaultRolloutUniqueLabelKey] = "nobody"
+		in(body, "spec", "selector")[v1alpha1.DefaultRolloutUniqueLabelKey] = "unknown-hash"
 	})
 }
 
@@ -120,7 +120,7 @@ func (tp tamperedRecording) breakSubset(t testing.TB, name string) {
 	tp.changeBriefly(t, tp.begin(), "destinationrules.networking.istio.io", anything, func(body obj) {
 		for _, s := range in(body, "spec")["subsets"].([]any) {
 			if s := s.(obj); s["name"] == name {
-				in(s, "labels")[v1alpha1.DefaultRolloutUniqueLabelKey] = "nobody"
+				in(s, "labels")[v1alpha1.DefaultRolloutUniqueLabelKey] = "unknown-hash"
 			}
 		}
 	})
@@ -179,11 +179,11 @@ func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 	case "active", "preview", "canary-to", "stable-to":
 		return tp.breakTarget(t, kind)
 	case "paused":
-		tp.status(t, "pauseConditions", []obj{{"reason": "nobody knows"}})
+		tp.status(t, "pauseConditions", []obj{{"reason": "unknown reason"}})
 	case "abort":
 		tp.status(t, "abort", true)
 	case "stable":
-		tp.status(t, "stableRS", "nobody")
+		tp.status(t, "stableRS", "unknown-hash")
 	case "steps":
 		tp.status(t, "currentStepIndex", 77)
 	case "weights":
@@ -195,7 +195,7 @@ func (tp tamperedRecording) alter(t testing.TB, claim string) bool {
 	case "header-at-pause":
 		tp.toggleHeaderRoute(t)
 	case "promotions":
-		addLogLine(runner.StepWaitUntilIdle, 0, "Rollout completed update to revision 9 (abc): Nobody asked")(tp.Recording)
+		addLogLine(runner.StepWaitUntilIdle, 0, "Rollout completed update to revision 9 (abc): Unexpected reason")(tp.Recording)
 	case "quiet":
 		tp.sized(t, tp.IndexOfStepStart(runner.StepQuietPeriod)+1, runner.V1, more)
 	case "calm":

@@ -133,7 +133,7 @@ func TestPredictionsAreWellFormed(t *testing.T) {
 				scenariotest.CheckWellFormed(t, name, key)
 				written, err := json.Marshal(in.Params)
 				if err != nil || text(key) != text(predict(t, s, input(t, s, version, string(written[1:len(written)-1])))) {
-					t.Errorf("%s: written and read again it predicts otherwise (%v)", name, err)
+					t.Errorf("%s: the prediction differs after a JSON round trip (%v)", name, err)
 				}
 			}
 		}

@@ -111,50 +111,50 @@ func (p *RolloutPlan) definitions() []series.Definition {
 		DefineRolloutSeries(SeriesStepIndex, "status.currentStepIndex", func(v *series.ObjectView) (series.Value, bool) {
 			return intValue(v.Status.CurrentStepIndex), true
 		}),
-		DefineRolloutFlag(SeriesPaused, "1 while the status has a pause condition",
+		DefineRolloutFlag(SeriesPaused, "1 while the Rollout's status has a pause condition",
 			func(v *series.ObjectView) bool { return len(v.Status.PauseConditions) > 0 }),
-		DefineRolloutFlag(SeriesAbort, "status.abort", func(v *series.ObjectView) bool { return v.Status.Abort }),
+		DefineRolloutFlag(SeriesAbort, "1 while status.abort is set", func(v *series.ObjectView) bool { return v.Status.Abort }),
 		DefineRolloutSeries(SeriesPhase, "status.phase", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Status.Phase), v.Status.Phase != ""
 		}),
-		DefineRolloutSeries(SeriesPromoted, "1 when the wanted ReplicaSet is the stable one",
+		DefineRolloutSeries(SeriesPromoted, "1 while the current version is fully promoted",
 			func(v *series.ObjectView) (series.Value, bool) {
 				return BoolToSeriesValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
 			}),
-		defineLogSeries(SeriesCompleted, "reason of a completed update",
+		defineLogSeries(SeriesCompleted, "reason that the controller logged for a promotion",
 			`"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
 		defineLogSeries(SeriesAbortEvents, "RolloutAborted events", `"event_reason":"RolloutAborted"`),
-		defineLogSeries(SeriesEvents, "messages of the controller's events", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
-		defineLogSeries(SeriesWrites, "what the controller wrote", WriteLogPattern),
-		defineLogSeries(SeriesReconciles, "passes", `"msg":"(Reconciliation completed)"`),
-		defineLogSeries(SeriesSelectorSwitches, "selectors that the controller moved", `"event_reason":"SwitchService"`),
-		defineLogSeries(SeriesRestartedPods, "pods that the controller evicts for a restart", `restarting Pod that's older`),
-		{Name: SeriesRunningAnalyses, Description: "analyses that run",
+		defineLogSeries(SeriesEvents, "messages of the events that the controller emitted", `"event_reason":"[^"]*","level":"[^"]*","msg":"([^"]*)"`),
+		defineLogSeries(SeriesWrites, "API writes that the controller logged", WriteLogPattern),
+		defineLogSeries(SeriesReconciles, "completed reconciles", `"msg":"(Reconciliation completed)"`),
+		defineLogSeries(SeriesSelectorSwitches, "Service selector changes by the controller", `"event_reason":"SwitchService"`),
+		defineLogSeries(SeriesRestartedPods, "pods that the controller evicted for a restart", `restarting Pod that's older`),
+		{Name: SeriesRunningAnalyses, Description: "number of running AnalysisRuns",
 			Sum: &series.SumOfObjects{Resource: ResourceAnalysisRuns, Value: func(v *series.ObjectView) (float64, bool) {
 				return BoolToSeriesValue(isAnalysisRunning(v)).Num, true
 			}}},
 		defineLogSeries(SeriesLogLines, "lines of the controller's log", `^.`),
-		{Name: SeriesControllerCPU, Unit: "s", Description: "CPU seconds of the controller",
+		{Name: SeriesControllerCPU, Unit: "s", Description: "CPU time used by the controller",
 			Sample: &series.FromSample{MetricName: "process_cpu_seconds_total"}},
 	}
 	size := func(v *series.ObjectView) series.Value { return intValue(v.Spec.Replicas) }
 	for _, v := range p.Versions {
-		defs = append(defs, p.defineReplicaSetSeries(SizeSeries(v), "spec.replicas of "+v, v, size),
-			p.defineReplicaSetSeries(AvailableSeries(v), "status.availableReplicas of "+v, v, func(v *series.ObjectView) series.Value {
+		defs = append(defs, p.defineReplicaSetSeries(SizeSeries(v), "desired pods of "+v, v, size),
+			p.defineReplicaSetSeries(AvailableSeries(v), "available pods of "+v, v, func(v *series.ObjectView) series.Value {
 				return intValue(&v.Status.AvailableReplicas)
 			}),
 			p.definePodSeries("pods."+v, v),
-			DefineDerivedSeries(servingSeries(v), "pods", "available pods of "+v+" that have not ended",
+			DefineDerivedSeries(servingSeries(v), "pods", "available pods of "+v+", excluding deleted pods",
 				slices.Min, AvailableSeries(v), "pods."+v),
-			p.defineReplicaSetSeries("hash."+v, "hash, as a number, of "+v, v, func(v *series.ObjectView) series.Value {
+			p.defineReplicaSetSeries("hash."+v, "numeric pod template hash of "+v, v, func(v *series.ObjectView) series.Value {
 				return hashValue(v.Metadata.Labels[hashLabel])
 			}))
 	}
-	return slices.Concat(append(defs, p.defineReplicaSetSeries(SeriesTotalPods, "wanted pods of all versions", "", size)),
+	return slices.Concat(append(defs, p.defineReplicaSetSeries(SeriesTotalPods, "desired pods of all versions", "", size)),
 		p.defineVersionSeries(SeriesStableVersion, "the stable version", ResourceRollouts, func(v *series.ObjectView) (string, bool) {
 			return v.Status.StableRS, true
 		}),
-		p.defineVersionSeries(SeriesCurrentVersion, "the wanted version", ResourceRollouts,
+		p.defineVersionSeries(SeriesCurrentVersion, "the desired version", ResourceRollouts,
 			func(v *series.ObjectView) (string, bool) { return v.Status.CurrentPodHash, true }),
 		p.routingSeries())
 }
@@ -164,10 +164,10 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 	names := p.names()
 	to := func(name, role, service, subset string) []series.Definition {
 		if p.RoutesBySubsets() {
-			return p.defineVersionSeries(name, "the version that the "+role+" subset leads to", ResourceDestinationRules,
+			return p.defineVersionSeries(name, "the version that the "+role+" subset selects", ResourceDestinationRules,
 				func(v *series.ObjectView) (string, bool) { return subsetHash(v, subset) })
 		}
-		return p.defineVersionSeries(name, "the version that the "+role+" Service leads to", ResourceServices,
+		return p.defineVersionSeries(name, "the version that the "+role+" Service selects", ResourceServices,
 			func(v *series.ObjectView) (string, bool) { return selectorHash(v), v.Metadata.Name == service })
 	}
 	switch {
@@ -181,7 +181,7 @@ func (p *RolloutPlan) routingSeries() []series.Definition {
 			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.weightReader(names.virtualService)}},
 		{Name: SeriesSecondCanaryWeight, Unit: "%", Description: "canary weight of the second VirtualService",
 			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: p.weightReader(names.second)}},
-		{Name: SeriesHeaderRoute, Description: "1 while the VirtualService has the managed route",
+		{Name: SeriesHeaderRoute, Description: "1 while the VirtualService has the managed header route",
 			Object: &series.FromObject{Resource: ResourceVirtualServices, Value: func(v *series.ObjectView) (series.Value, bool) {
 				return BoolToSeriesValue(hasHeader(v)), v.Metadata.Name == names.virtualService
 			}}},
@@ -204,11 +204,11 @@ func pingPongSeries() []series.Definition {
 	pick := func(in []float64) float64 { return in[1+int(in[0])] }
 	return []series.Definition{
 		DefineRolloutFlag(turned, "1 while ping is the stable Service", pingIsStable),
-		DefineDerivedSeries(SeriesCanaryWeight, "%", "weight of the canary's Service", func(in []float64) float64 {
+		DefineDerivedSeries(SeriesCanaryWeight, "%", "weight of the Service that is currently the canary", func(in []float64) float64 {
 			return pick([]float64{in[0], in[1], 100 - in[1]})
 		}, turned, "weight-ping"),
-		DefineDerivedSeries(SeriesCanaryTarget, "", "the version that the canary's Service leads to", pick, turned, "ping", "pong"),
-		DefineDerivedSeries(SeriesStableTarget, "", "the version that the stable Service leads to", pick, turned, "pong", "ping"),
+		DefineDerivedSeries(SeriesCanaryTarget, "", "the version that the canary Service selects", pick, turned, "ping", "pong"),
+		DefineDerivedSeries(SeriesStableTarget, "", "the version that the stable Service selects", pick, turned, "pong", "ping"),
 	}
 }
 
@@ -246,7 +246,7 @@ func (p *RolloutPlan) defineVersionSeries(name, doc, resource string, hash func(
 		inputs = append(inputs, "hash."+v)
 	}
 	return []series.Definition{
-		{Name: inputs[0], Description: "hash, as a number, of " + doc,
+		{Name: inputs[0], Description: "numeric pod template hash of " + doc,
 			Object: &series.FromObject{Resource: resource, Value: func(v *series.ObjectView) (series.Value, bool) {
 				text, ok := hash(v)
 				return hashValue(text), ok

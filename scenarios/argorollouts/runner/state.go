@@ -57,14 +57,14 @@ type differences []string
 
 func (d *differences) compare(what string, got, want any) {
 	if got != want {
-		*d = append(*d, fmt.Sprintf("%s is %v, not %v", what, got, want))
+		*d = append(*d, fmt.Sprintf("%s is %v (expected %v)", what, got, want))
 	}
 }
 
 // diffCurrent reports whether the version in status.currentPodHash differs from the predicted one. It
 // ignores all other state.
 func (st observedState) diffCurrent(want *rollouts.Row) (d differences) {
-	d.compare("current", st.versions[st.rollout.Status.CurrentPodHash], want.CurrentVersion)
+	d.compare("the current version", st.versions[st.rollout.Status.CurrentPodHash], want.CurrentVersion)
 	return d
 }
 
@@ -74,34 +74,34 @@ func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d diffe
 	want, status := &stop.FinalRow, &st.rollout.Status
 	for _, version := range p.Versions {
 		rs := st.sets[version]
-		d.compare("size of "+version, ptr.Deref(rs.Spec.Replicas, 0), want.SizeByVersion[version])
-		d.compare("pods of "+version, rs.Status.Replicas, want.SizeByVersion[version])
-		d.compare("available of "+version, rs.Status.AvailableReplicas, want.AvailableByVersion[version])
+		d.compare("the desired pod count of "+version, ptr.Deref(rs.Spec.Replicas, 0), want.SizeByVersion[version])
+		d.compare("the pod count of "+version, rs.Status.Replicas, want.SizeByVersion[version])
+		d.compare("the available pod count of "+version, rs.Status.AvailableReplicas, want.AvailableByVersion[version])
 	}
 	if stop.ControllerDown {
 		return d
 	}
 	d = append(d, st.diffCurrent(want)...)
 	if want.Err == "" { // a failed reconcile does not write the status
-		d.compare("generation", strings.Trim(string(status.ObservedGeneration), `"`), fmt.Sprint(st.rollout.Metadata.Generation))
+		d.compare("status.observedGeneration", strings.Trim(string(status.ObservedGeneration), `"`), fmt.Sprint(st.rollout.Metadata.Generation))
 	}
-	d.compare("replicas", ptr.Deref(st.rollout.Spec.Replicas, 0), want.Replicas)
-	d.compare("stable", st.versions[status.StableRS], want.StableVersion)
+	d.compare("spec.replicas", ptr.Deref(st.rollout.Spec.Replicas, 0), want.Replicas)
+	d.compare("the stable version", st.versions[status.StableRS], want.StableVersion)
 	d.compare("paused", len(status.PauseConditions) > 0, want.Paused)
-	d.compare("abort", status.Abort, want.Abort)
-	d.compare("analyses that run", st.analyses, boolToInt(want.Analysing))
+	d.compare("status.abort", status.Abort, want.Abort)
+	d.compare("the number of running AnalysisRuns", st.analyses, boolToInt(want.Analysing))
 	d.compare("restarting", st.rollout.Spec.RestartAt != status.RestartedAt, want.Restarting)
-	d.compare("step", ptr.Deref(status.CurrentStepIndex, want.StepIndex), want.StepIndex)
+	d.compare("the step index", ptr.Deref(status.CurrentStepIndex, want.StepIndex), want.StepIndex)
 	if p.PodReadyInterval > 0 {
 		d.compare("phase", status.Phase, want.Phase)
 	}
 	// An unchanged status does not prove that the controller has reconciled: reconciles that fail
 	// on subsets are retried up to 10 s later.
 	if (p.PodReadyInterval > 0 || p.RoutesBySubsets()) && want.Err == "" {
-		d.compare("available by the status", status.AvailableReplicas, want.TotalAvailablePods())
+		d.compare("status.availableReplicas", status.AvailableReplicas, want.TotalAvailablePods())
 	}
 	if p.RoutesBySubsets() && want.Paused {
-		d.compare("the reason of Progressing", ProgressingReason(&st.rollout), rollouts.ReasonPaused)
+		d.compare("the reason of the Progressing condition", ProgressingReason(&st.rollout), rollouts.ReasonPaused)
 	}
 	if !p.IsBasicCanary() {
 		d.compareRouting(&st.routes, stop)
@@ -112,14 +112,14 @@ func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d diffe
 // compareRouting records how the traffic routing differs from the routing predicted after a move.
 func (d *differences) compareRouting(got *rollouts.World, stop *rollouts.MoveResult) {
 	want := &stop.FinalRow
-	d.compare("active", got.ActiveService.Selector, want.ActiveSelector)
-	d.compare("preview", got.PreviewService.Selector, want.PreviewSelector)
-	d.compare("weight", got.CanaryWeight, want.CanaryWeight)
-	d.compare("second weight", got.SecondCanaryWeight, want.SecondCanaryWeight)
-	d.compare("header", got.HasHeaderRoute, want.HasHeaderRoute)
-	d.compare("subsets", got.Subsets, want.Subsets)
-	d.compare("stable Service", got.StableService.Selector, want.StableService)
+	d.compare("the active Service's version", got.ActiveService.Selector, want.ActiveSelector)
+	d.compare("the preview Service's version", got.PreviewService.Selector, want.PreviewSelector)
+	d.compare("the canary weight", got.CanaryWeight, want.CanaryWeight)
+	d.compare("the second VirtualService's canary weight", got.SecondCanaryWeight, want.SecondCanaryWeight)
+	d.compare("header route present", got.HasHeaderRoute, want.HasHeaderRoute)
+	d.compare("the subset selection", got.Subsets, want.Subsets)
+	d.compare("the stable Service's version", got.StableService.Selector, want.StableService)
 	if !stop.ReconcilesForever {
-		d.compare("canary Service", got.CanaryService.Selector, want.CanaryService)
+		d.compare("the canary Service's version", got.CanaryService.Selector, want.CanaryService)
 	}
 }
