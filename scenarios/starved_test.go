@@ -42,7 +42,7 @@ func TestFailuresInStarvedPodsInvalidateTheRun(t *testing.T) {
 }
 
 // Both were recorded on a machine that was overloaded twentyfold.
-func TestProxyBacklogInvalidatesTheRun(t *testing.T) {
+func TestProxyBacklogIsInconclusive(t *testing.T) {
 	for _, dir := range []string{"testdata/istiod-cost-overloaded", "testdata/istiod-throttle-overloaded"} {
 		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.OutcomeInconclusive ||
 			!strings.Contains(v.Reasons[0], "too slow to tell") {

@@ -25,7 +25,7 @@ func TestSearchPrintsFaults(t *testing.T) {
 	for _, want := range []string{
 		"UNSAFE  sample Rollout", "\nExit code 1: the search found 1 script with a problem.\n",
 		"1  Stuck rollout after 2 moves: update, abort\n",
-		"   Effect:    after the abort v1 does not get back all, the canary weight stays at 50, for good\n",
+		"   Effect:    the abort does not fully restore v1; the canary weight stays at 50 % indefinitely\n",
 		"   Releases:  affects v1.9, v1.10, but not v1.8.3-1.8.5, because of rollout/trafficrouting.go:360 (v1.9.2)",
 		"   Avoid by:  setting routing=none, or dynamicStableScale=false, or abortScaleDownDelaySeconds=-1\n",
 		"   Reproduce: reckon run scenario:rollout --set dynamicStableScale=true --set 'steps=[20, 50, 80, pause forever]' --set 'script=[update, abort]' --version argo-rollouts=v1.9.2\n",

@@ -289,9 +289,9 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 		"out of bounds": {plan.Overrides{ParamAssignments: []string{"replicas=501"}},
 			`--set replicas=501: replicas: 501 is too large, expected 0 to 500`},
 		"a step out of bounds": {plan.Overrides{ParamAssignments: []string{"steps=[5, 101]"}},
-			`--set steps=[5, 101]: steps[1].setWeight: 101 is no weight, expected 0 to 100`},
+			`--set steps=[5, 101]: steps[1].setWeight: weight 101 is out of range, expected 0 to 100`},
 		"a value that does not fit": {plan.Overrides{ParamAssignments: []string{"minPodsPerReplicaSet=30"}},
-			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: 30 is more than the 20 replicas: Argo Rollouts v1.8.2 never calls such a Rollout healthy (v1.10 and later do)`},
+			`--set minPodsPerReplicaSet=30: minPodsPerReplicaSet: 30 exceeds the 20 replicas, so Argo Rollouts v1.8.2 would never report the Rollout as Healthy; lower it, or use v1.10 or later`},
 		"unknown component": {plan.Overrides{Versions: []string{"argo-rollout=v1.8.2"}},
 			`--version argo-rollout=v1.8.2: unknown component "argo-rollout", did you mean "argo-rollouts"?; expected one of argo-rollouts, kubernetes, kube-controller-manager`},
 		"a version on its own": {plan.Overrides{Versions: []string{"v1.8.2"}},
@@ -330,9 +330,9 @@ func TestInvalidValueErrorHasLocation(t *testing.T) {
 		"the matrix": {"    params: {ramp: 1s}\n    matrix:\n      ramp:\n      - 1s\n      - 1ms\n",
 			`d.yaml:11: spec.scenarios[0].matrix.ramp[1]: 1ms is too short, expected 200ms to 1h`},
 		"a step of the matrix": {"    matrix:\n      steps:\n      - [5]\n      - - 5\n        - pause 1500ms\n",
-			`d.yaml:11: spec.scenarios[0].matrix.steps[1][1].pause.duration: 1.5s is no whole number of seconds, which is what Rollouts counts in`},
+			`d.yaml:11: spec.scenarios[0].matrix.steps[1][1].pause.duration: 1.5s is not a whole number of seconds, which Argo Rollouts requires`},
 		"the nearest part of the file, when a default does not fit": {"    params: {minPodsPerReplicaSet: 1}\n    matrix: {replicas: [1], oldReplicaSet: [running]}\n",
-			`d.yaml:7: spec.scenarios[0].params.scaleDownDelaySeconds: 1 is too short for oldReplicaSet: running, expected at least 30`},
+			`d.yaml:7: spec.scenarios[0].params.scaleDownDelaySeconds: 1 s is too short for oldReplicaSet=running; use at least 30`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -186,24 +186,24 @@ func TestAPercentageOfPodsIsRoundedUp(t *testing.T) {
 func TestSyntaxErrorsGiveLocationAndSuggestion(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
-		"- update\n- abrot":                `p:3: script[1]: "abrot" is no move, did you mean "abort"?`,
-		"- update\n- lose 3 canari":        `p:3: script[1]: "canari" is no version whose pods can be named, expected canary or stable, did you mean "canary"?`,
-		"- lose canary":                    `p:2: script[0]: lose: how many pods?`,
-		"- lose 3":                         `p:2: script[0]: lose: whose pods? Say canary or stable`,
+		"- update\n- abrot":                `p:3: script[1]: unknown move "abrot", did you mean "abort"?`,
+		"- update\n- lose 3 canari":        `p:3: script[1]: unknown pod group "canari", expected canary or stable, did you mean "canary"?`,
+		"- lose canary":                    `p:2: script[0]: lose: specify at least 1 pod`,
+		"- lose 3":                         `p:2: script[0]: lose: specify canary or stable pods`,
 		"- lose 3 4 canary":                `p:2: script[0]: lose: unexpected "4"`,
 		"- lose 120% stable":               `p:2: script[0]: lose: "120%" is not a number of pods or a whole percentage from 1 to 100`,
 		"- lose 0.8 stable":                `p:2: script[0]: lose: "0.8" is not a number of pods`,
 		"- {lose: {pods: 3, off: canary}}": `p:2: script[0].lose.off: unknown field, did you mean "of"?`,
 		"- {loose: {pods: 3, of: canary}}": `p:2: script[0].loose: unknown field, did you mean "lose"?`,
-		"- {scale: 3, until: 5}":           `p:2: script[0]: bad move {"scale":3,"until":5}: a mapping has exactly one of`,
+		"- {scale: 3, until: 5}":           `p:2: script[0]: invalid move {"scale":3,"until":5}: a mapping must have exactly one of`,
 		"- wait 3":                         `p:2: script[0]: wait: invalid duration "3", expected a number with a unit`,
-		"- scale up":                       `p:2: script[0]: scale: "up" is no number`,
-		"- controller 1.9.2":               `p:2: script[0]: controller: invalid version "1.9.2", expected a release such as v1.9.2`,
-		"- until 101":                      `p:2: script[0]: until: 101 is no weight to wait for, expected 0 to 100`,
-		"- update by gti":                  `p:2: script[0]: by gti: expected git or you, did you mean "git"?`,
-		"- roll back to v1":                `p:2: script[0]: roll back to v1: expected a revision, such as "roll back to 12"`,
+		"- scale up":                       `p:2: script[0]: scale: "up" is not a whole number`,
+		"- controller 1.9.2":               `p:2: script[0]: controller: "1.9.2" is not a valid version, expected a form such as v1.9.2`,
+		"- until 101":                      `p:2: script[0]: until: weight 101 is out of range, expected 0 to 100`,
+		"- update by gti":                  `p:2: script[0]: unknown actor "gti" after "by", expected git or you, did you mean "git"?`,
+		"- roll back to v1":                `p:2: script[0]: roll back to v1: expected a revision number, such as "roll back to 12"`,
 		"- {steps: [{setWeigth: 5}]}":      `p:2: script[0].steps[0].setWeigth: unknown field, did you mean "setWeight"?`,
-		"- 3":                              `p:2: script[0]: bad move 3`,
+		"- 3":                              `p:2: script[0]: invalid move 3`,
 	} {
 		doc, err := strictyaml.Parse("p", []byte("script:\n"+script+"\n"))
 		if err == nil {
@@ -218,12 +218,12 @@ func TestSyntaxErrorsGiveLocationAndSuggestion(t *testing.T) {
 func TestInvalidParametersAreRejected(t *testing.T) {
 	t.Parallel()
 	for params, want := range map[string]string{
-		`{script: []}`:               "script: has no move",
-		`{script: [until 5]}`:        "script[0]: until 5: expected after a move, such as [update, until 25, abort]",
-		`{steps: [101]}`:             "steps[0].setWeight: 101 is no weight, expected 0 to 100",
-		`{minPodsPerReplicaSet: 11}`: "minPodsPerReplicaSet: 11 is more than the 10 replicas",
-		`{steps: [50, pause 5s, 100], script: [update, until 50, abort]}`: "script[2]: abort: the pause ends by itself after 5 s, perhaps before that is done; expected 10 s or more",
-		`{script: [update, abort, retry at once]}`:                        "script[2]: retry at once: the delay of a scale-down ends by itself after 5 s",
+		`{script: []}`:               "script: the script is empty",
+		`{script: [until 5]}`:        `script[0]: "until 5" must follow another move, as in [update, until 25, abort]`,
+		`{steps: [101]}`:             "steps[0].setWeight: weight 101 is out of range, expected 0 to 100",
+		`{minPodsPerReplicaSet: 11}`: "minPodsPerReplicaSet: 11 exceeds the 10 replicas",
+		`{steps: [50, pause 5s, 100], script: [update, until 50, abort]}`: "script[2]: abort: the pause ends after 5 s, possibly before this move is applied; make it at least 10 s",
+		`{script: [update, abort, retry at once]}`:                        "script[2]: retry at once: the scale-down delay ends after 5 s",
 		`{quiet: 1s}`: "quiet: 1s is too short, expected 5s",
 	} {
 		err := rollout.Scenario.Check(paramsWith(t, params), map[string]string{scenario.ArgoRollouts: "v1.8.2"})

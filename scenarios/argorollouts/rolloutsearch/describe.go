@@ -97,7 +97,7 @@ func (r *SearchTarget) describeStrandedTraffic(s *state) string {
 func (s *state) describeStuck() string {
 	m := s.machine()
 	status, w := m.Status(), m.World()
-	what := fmt.Sprintf("%s is never promoted", status.CurrentVersion)
+	what := fmt.Sprintf("%s is not promoted", status.CurrentVersion)
 	switch {
 	case w.TemplateVersion != status.CurrentVersion:
 		what = fmt.Sprintf("the controller never starts the update to %s", w.TemplateVersion)

@@ -21,7 +21,7 @@ func TestStepForms(t *testing.T) {
 	t.Parallel()
 	three := 3
 	const kinds = "setWeight, pause, setCanaryScale, analysis, experiment, setHeaderRoute, setMirrorRoute, plugin"
-	const forms = `a whole weight, "pause", "pause 2s", "pause forever", or one of ` + kinds
+	const forms = `a weight (a whole number), "pause", "pause 2s", "pause forever", or one of ` + kinds
 	for name, c := range map[string]struct {
 		text  string
 		want  rolloutspec.Step
@@ -38,26 +38,26 @@ func TestStepForms(t *testing.T) {
 		"a canary scale": {text: `{"setCanaryScale":{"replicas":3}}`,
 			want: rolloutspec.Step{SetCanaryScale: &rolloutspec.CanaryScale{Replicas: &three}}, short: `scale {"replicas":3}`},
 		"space around":              {text: " 5\n", want: rolloutspec.SetWeight(5), short: "5"},
-		"null":                      {text: `null`, err: `bad canary step null: expected ` + forms},
-		"a fraction":                {text: `1.5`, err: `bad canary step 1.5: expected ` + forms},
-		"a list":                    {text: `[5]`, err: `bad canary step [5]: expected ` + forms},
-		"a truth value":             {text: `true`, err: `bad canary step true: expected ` + forms},
-		"an unknown word":           {text: `"wait"`, err: `bad canary step "wait": expected ` + forms},
-		"a pause with a space only": {text: `"pause "`, err: `bad canary step "pause ": expected ` + forms},
+		"null":                      {text: `null`, err: `invalid canary step null: expected ` + forms},
+		"a fraction":                {text: `1.5`, err: `invalid canary step 1.5: expected ` + forms},
+		"a list":                    {text: `[5]`, err: `invalid canary step [5]: expected ` + forms},
+		"a truth value":             {text: `true`, err: `invalid canary step true: expected ` + forms},
+		"an unknown word":           {text: `"wait"`, err: `invalid canary step "wait": expected ` + forms},
+		"a pause with a space only": {text: `"pause "`, err: `invalid canary step "pause ": expected ` + forms},
 		"a pause of no length": {text: `"pause 0s"`,
-			err: `bad canary step "pause 0s": expected a duration above 0, such as "2s", not "0s"`},
+			err: `invalid canary step "pause 0s": expected a duration above 0, such as "2s", not "0s"`},
 		"a pause in seconds": {text: `"pause 5"`, want: rolloutspec.PauseFor(5 * time.Second), short: "pause 5s"},
 		"a pause back in time": {text: `"pause -5s"`,
-			err: `bad canary step "pause -5s": expected a duration above 0, such as "2s", not "-5s"`},
-		"nothing": {text: `{}`, err: `bad canary step {}: expected exactly one of ` + kinds},
+			err: `invalid canary step "pause -5s": expected a duration above 0, such as "2s", not "-5s"`},
+		"nothing": {text: `{}`, err: `invalid canary step {}: expected exactly one of ` + kinds},
 		"two in one": {text: `{"setWeight":5,"pause":{}}`,
-			err: `bad canary step {"setWeight":5,"pause":{}}: expected exactly one of ` + kinds},
+			err: `invalid canary step {"setWeight":5,"pause":{}}: expected exactly one of ` + kinds},
 		"an unknown field": {text: `{"setWeigth":5}`,
-			err: `bad canary step {"setWeigth":5}: unknown field "setWeigth" (expected ` + forms + `)`},
+			err: `invalid canary step {"setWeigth":5}: unknown field "setWeigth" (expected ` + forms + `)`},
 		"seconds as a number": {text: `{"pause":{"duration":300}}`, want: rolloutspec.PauseFor(5 * time.Minute), short: "pause 5m0s"},
 		"seconds as text":     {text: `{"pause":{"duration":"300"}}`, want: rolloutspec.PauseFor(5 * time.Minute), short: "pause 5m0s"},
 		"seconds back in time": {text: `{"pause":{"duration":-5}}`,
-			err: `bad canary step {"pause":{"duration":-5}}: a duration must be a string with a unit, such as "1s" or "500ms", got -5 (expected ` +
+			err: `invalid canary step {"pause":{"duration":-5}}: a duration must be a string with a unit, such as "1s" or "500ms", got -5 (expected ` +
 				forms + `)`},
 		"an analysis in short": {text: `"analysis"`,
 			want: rolloutspec.Step{SkippedStep: rolloutspec.SkippedStep{Analysis: &v1alpha1.RolloutAnalysis{}}}, short: "analysis"},
@@ -106,7 +106,7 @@ func TestSkippedStepsKeepIndexAndWeight(t *testing.T) {
 		}
 		notes := ""
 		for _, n := range steps.SkippedStepNotes() {
-			where, _, _ := strings.Cut(n, "counts as successful at once")
+			where, _, _ := strings.Cut(n, "is assumed to succeed immediately")
 			notes += where
 		}
 		if effective.String() != want.played || notes != want.notes || len(steps.ModelSteps()) != len(steps) {

@@ -202,8 +202,8 @@ func TestNotesExplainSurprisingScripts(t *testing.T) {
 	s, _ := scenarios.Get("rollout")
 	for script, want := range map[string]string{
 		"update, {set: {minPodsPerReplicaSet: 20}}, promote": "the update is stuck",
-		"update, promote full, abort":                        "as the update is over; `update, until ",
-		"update, analysis fails":                             "no analysis runs then",
+		"update, promote full, abort":                        "the update has already finished, so use `update, until ",
+		"update, analysis fails":                             "no analysis is running at this point",
 	} {
 		if notes := predict(t, s, input(t, s, "v1.8.2", "script: ["+script+"]")).Notes; !strings.Contains(strings.Join(notes, "; "), want) {
 			t.Errorf("%s: %q", script, notes)

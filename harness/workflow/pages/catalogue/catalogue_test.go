@@ -114,7 +114,7 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 		want     []string
 	}{
 		"no recording": {list, nil, []string{
-			"| [rollback-window](#rollback-window) | roll a canary back inside its rollbackWindow: how much traffic do the first pods get? | 2 | 1 |\n",
+			"| [rollback-window](#rollback-window) | how much traffic do the first pods get when a canary is rolled back inside rollbackWindow? | 2 | 1 |\n",
 			"| routing=services | all | " + one + "; not run |\n",
 			"| routing=subsets | v1.7.2, v1.8.3 | " + one + "; not run |\n|  | v1.8.2, v1.9.2, v1.10.1 | " + two + "; not run |\n",
 			"10 cells in 2 rows, 1 of them with versions that differ. Recorded: 0; as predicted: 0; otherwise: 0.",
