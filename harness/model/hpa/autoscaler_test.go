@@ -26,7 +26,7 @@ func TestCalculate(t *testing.T) {
 	}{
 		"at the target":                                      {8, 100, PodCounts{WithMetrics: 8}, 8},
 		"at the target, surged":                              {8, 100, PodCounts{WithMetrics: 10}, 8},
-		"at the target, some without metrics":              {8, 100, PodCounts{WithMetrics: 8, WithoutMetrics: 2}, 8},
+		"at the target, some without metrics":                {8, 100, PodCounts{WithMetrics: 8, WithoutMetrics: 2}, 8},
 		"at the target, some do not run":                     {8, 100, PodCounts{WithMetrics: 8, Pending: 2}, 8},
 		"inside the tolerance, surged":                       {8, 105, PodCounts{WithMetrics: 10}, 8},
 		"at its upper end":                                   {8, 110, PodCounts{WithMetrics: 10}, 8},

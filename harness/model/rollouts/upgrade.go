@@ -146,7 +146,7 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 	case l.templateDiffers():
 		c = UpgradeOutcome{EffectRedeployed,
 			"the pod template hash changes, and the injected preferred anti-affinity leaves an empty podAntiAffinity " +
-"that makes the ReplicaSet's template differ from the Rollout's",
+				"that makes the ReplicaSet's template differ from the Rollout's",
 			to.basisOf(RulePodTemplateHash, RuleRemoveAffinity, RuleFindByEqualTemplate)}
 	// This case includes a preferred anti-affinity if the template has its own podAntiAffinity.
 	case l.AntiAffinity != AntiAffinityNone && l.CreatedByUpdate && !l.excludes:

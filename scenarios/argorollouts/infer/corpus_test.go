@@ -115,6 +115,9 @@ func TestScriptIsInferredFromRecording(t *testing.T) {
 			if run.Verdict.Outcome != judge.Pass || len(run.Verdict.Claims) < 5 {
 				t.Errorf("%s, %d claims: %s", run.Verdict.Outcome, len(run.Verdict.Claims), strings.Join(run.Verdict.Reasons, "\n"))
 			}
+			if !strings.Contains(run.Verdict.Workload, "/") {
+				t.Errorf("workload %q, want the namespace and name of the observed Rollout", run.Verdict.Workload)
+			}
 		})
 	}
 }

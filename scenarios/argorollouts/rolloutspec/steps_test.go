@@ -89,10 +89,10 @@ func TestSkippedStepsKeepIndexAndWeight(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]struct{ played, notes string }{
 		`["analysis",20,{"setCanaryScale":{"replicas":3}},"experiment",50,"plugin"]`: {
-			`[0, 20, scale {"replicas":3}, 20, 50, 50]`, "steps[0], analysis, steps[3], experiment, steps[5], plugin, ",
+			`[0, 20, scale {"replicas":3}, 20, 50, 50]`, "steps[0] (analysis) steps[3] (experiment) steps[5] (plugin) ",
 		},
 		`[10,"setHeaderRoute","pause","setMirrorRoute"]`: {"[10, 10, pause 1s, 10]",
-			"steps[1], setHeaderRoute, steps[3], setMirrorRoute, "},
+			"steps[1] (setHeaderRoute) steps[3] (setMirrorRoute) "},
 		`[5,"pause",100]`: {"[5, pause 1s, 100]", ""},
 	} {
 		var steps rolloutspec.Steps
