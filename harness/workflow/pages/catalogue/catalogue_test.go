@@ -12,6 +12,7 @@ import (
 	"reckon.dev/reckon/harness/workflow/pages/catalogue"
 	"reckon.dev/reckon/harness/workflow/pages/trackrecord"
 	"reckon.dev/reckon/harness/workflow/plan"
+	"reckon.dev/reckon/scenarios/argorollouts/rollback"
 )
 
 const list = `component: argo-rollouts
@@ -39,7 +40,7 @@ func TestLoadValidatesCatalogue(t *testing.T) {
 		"nothing": {explained, "", "", ""},
 		"a drill": {list, "[rollback-versions]", "[rollback-version]",
 			`x.yaml:2: drills[0]: no drill file, built-in drill or scenario is named "rollback-version"`},
-		"what is covered":  {list, "what: something else", "what: \"\"", "x.yaml:8: situations[1]: what is missing"},
+		"what is covered":  {list, "what: something else", "what: \"\"", `x.yaml:8: situations[1]: the field "what" is missing`},
 		"rows or a reason": {list, "  lacks: no drill does it\n", "", "x.yaml:8: situations[1]: rows or lacks is missing"},
 		"a row": {list, "routing=subsets", "routing=subset",
 			`x.yaml:7: situations[0].rows[0]: the drill rollback-versions has no row "rollback-window[routing=subset]", did you mean`},
@@ -48,7 +49,7 @@ func TestLoadValidatesCatalogue(t *testing.T) {
 		"a scenario": {list, "rollback-window: [", "rollback-windows: [",
 			"x.yaml:4: tells.rollback-windows: no drill of the catalogue has the scenario rollback-windows, did you mean"},
 		"an explanation's cause": {explained, "  why: the model counts pods that are ready, the controller those that are available\n",
-			"", "x.yaml:11: disagreements[0]: expected cells, of, why and source"},
+			"", `x.yaml:11: disagreements[0]: expected the fields "cells", "of", "why" and "source"`},
 		"an explanation's cell": {explained, "v1.8.2,", "v1.8.9,",
 			`x.yaml:12: disagreements[0].cells[0]: the drill rollback-versions has no cell "rollback-window[argo-rollouts=v1.8.9,routing=subsets]"`},
 		"an explanation's drill": {explained, "- drill: rollback-versions", "- drill: rollback-controls",
@@ -105,8 +106,8 @@ func worst(value float64, s judge.Status) func(*judge.Verdict) {
 func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 	t.Parallel()
 	const (
-		one = "weights 0 → 100 → 0; exposure 100, first at 1 available; **overload 20**"
-		two = "weights 0 → 100 → 0; exposure 100, first at 2 available; **overload 10**"
+		one = "Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100, first reached at 1 available; **Load per pod: 20x**"
+		two = "Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100, first reached at 2 available; **Load per pod: 10x**"
 	)
 	for name, c := range map[string]struct {
 		list     string
@@ -114,27 +115,28 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 		want     []string
 	}{
 		"no recording": {list, nil, []string{
-			"| [rollback-window](#rollback-window) | how much traffic do the first pods get when a canary is rolled back inside rollbackWindow? | 2 | 1 |\n",
+			"| [rollback-window](#rollback-window) | " + rollback.WindowScenario.Summary + " | 2 | 1 |\n",
 			"| routing=services | all | " + one + "; not run |\n",
 			"| routing=subsets | v1.7.2, v1.8.3 | " + one + "; not run |\n|  | v1.8.2, v1.9.2, v1.10.1 | " + two + "; not run |\n",
-			"10 cells in 2 rows, 1 of them with versions that differ. Recorded: 0; as predicted: 0; otherwise: 0.",
-			"Nowhere: every committed recording is as predicted.",
+			"Versions differ in 1 of 2 cases.", "there are 10 cells.", "Recorded: 0; as predicted: 0; not as predicted: 0.",
+			"None: every committed recording matches its prediction.",
 			"| a rollback in its window | [rollback-window](#rollback-window): routing=subsets |  |\n",
 			"| something else | none | no drill does it |\n",
 		}},
 		"a recording of another version": {list, recorded(t, func(v *judge.Verdict) { v.Components[0].Version = "v1.8.3" }),
 			[]string{"Recorded: 0;"}},
 		"a recording": {list, recorded(t, asPredicted), []string{
-			"|  | v1.8.2 | " + two + " |\n|  | v1.9.2, v1.10.1 | " + two + "; not run |\n", "Recorded: 1; as predicted: 1; otherwise: 0.",
+			"|  | v1.8.2 | " + two + " |\n|  | v1.9.2, v1.10.1 | " + two + "; not run |\n", "Recorded: 1; as predicted: 1; not as predicted: 0.",
 		}},
-		"a guard that broke by less": {list, recorded(t, worst(9, judge.StatusBroken)), []string{"**overload 9** |", "otherwise: 0."}},
+		"a guard that broke by less": {list, recorded(t, worst(9, judge.StatusBroken)), []string{"**Load per pod: 9x** |", "not as predicted: 0."}},
 		"a claim that broke": {explained, recorded(t, broken), []string{
-			`| v1.8.2 | weights 0 → 100 → 0; exposure 100, first at 2 available, observed 100, first at 1 \| 2; **overload 10**; exposure [not as predicted](#where-they-differ) |`,
-			"Recorded: 1; as predicted: 0; otherwise: 1.",
+			`| v1.8.2 | Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100, first reached at 2 available, observed 100, first at 1 \| 2; ` +
+				`**Load per pod: 10x**; Peak weight before ready: [not as predicted](#prediction-mismatches) |`,
+			"Recorded: 1; as predicted: 0; not as predicted: 1.",
 			"| rollback-window[argo-rollouts=v1.8.2,routing=subsets] of rollback-versions | exposure | the model counts pods that are ready, the controller those that are available | `rollout/trafficrouting.go:217 (v1.8.2)` |\n",
 		}},
 		"one of two runs that broke": {explained, append(recorded(t, asPredicted), recorded(t, broken)...),
-			[]string{"exposure [not as predicted]"}},
+			[]string{"Peak weight before ready: [not as predicted]"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -160,21 +162,21 @@ func TestExplanationsMustMatchMismatches(t *testing.T) {
 		want     string
 	}{
 		"a claim that broke": {list, recorded(t, broken),
-			cell + `: exposure was predicted as "100, first at 2 available" and observed as "100, first at 1 | 2": disagreements has no explanation of it`},
+			cell + `: exposure was predicted as "100, first reached at 2 available" and observed as "100, first at 1 | 2": add an explanation under disagreements`},
 		"an inconclusive claim": {list, recorded(t, func(v *judge.Verdict) { v.Claims[0].Status = judge.Inconclusive }),
 			cell + ": weights was predicted"},
 		"a guard that broke by more": {list, recorded(t, worst(11, judge.StatusBroken)),
 			cell + `: overload was predicted as "worst 10" and observed as "worst 11"`},
 		"a guard that held against expectation": {list, recorded(t, worst(1, judge.StatusHeld)), cell + ": overload was predicted"},
-		"a run that proves nothing": {list, recorded(t, func(v *judge.Verdict) { v.Outcome = judge.Invalid }),
+		"an invalid run": {list, recorded(t, func(v *judge.Verdict) { v.Outcome = judge.Invalid }),
 			cell + ": outcome was predicted"},
 		"an explanation of another claim": {strings.Replace(explained, "[exposure]", "[weights]", 1),
 			recorded(t, broken), cell + ": exposure was predicted"},
 		"an explanation of what agrees": {explained, recorded(t, asPredicted),
-			"disagreements explains exposure of " + cell + ", where no recording differs from its prediction"},
+			"disagreements explains exposure of " + cell + ", but it matches its prediction"},
 		"an explanation of what was not run": {explained, nil, "disagreements explains exposure of " + cell},
-		"a claim that tells most and is not one": {strings.Replace(list, "[weights, exposure]", "[weights, exposition]", 1),
-			nil, `tells: rollback-window makes no claim "exposition", did you mean "exposure"?`},
+		"an unknown key claim": {strings.Replace(list, "[weights, exposure]", "[weights, exposition]", 1),
+			nil, `tells: scenario rollback-window has no claim "exposition", did you mean "exposure"?`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -200,8 +202,9 @@ situations: []
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"| one pod of v1 missing | v1.7.2 | weights 0 → 50 → 0; abort-weights 50 → 0; not run |\n" +
-			"|  | v1.8.2, v1.8.3, v1.9.2, v1.10.1 | weights 0 → 50 → 0; v1-becomes-ready-again-weights 50 → 0; not run |\n",
+		"| one pod of v1 missing | v1.7.2 | Canary weights: 0 → 50 → 0 %; Canary weights (abort): 50 → 0 %; not run |\n" +
+			"|  | v1.8.2, v1.8.3, v1.9.2, v1.10.1 | Canary weights: 0 → 50 → 0 %; " +
+			"Canary weights (v1 becomes ready again): 50 → 0 %; not run |\n",
 		"| basic canary | all | not run |\n",
 	} {
 		if !strings.Contains(got, want) {

@@ -24,7 +24,8 @@ the case, then your version.
 
 - "all" means that every tested version behaved the same.
 - A result in bold, such as **Load per pod: 20x**, is the worst value of a measure that exceeded its safety limit.
-- In a result, v1, v2 and v3 are successive revisions of the test application, and arrows show how a value changed over time.
+- Arrows show how a value changed over time.
+- v1, v2 and v3 are successive revisions of the test application. Traffic targets and Service versions show them as 1, 2 and 3.
 - A number such as #3941 links to the public bug report that the case reproduces.
 - Results are predictions that a recording of the real controller confirmed, unless marked "not run" or "not as predicted".
 

@@ -16,10 +16,11 @@ const head = `# Track record
 This page compares public bug reports with recordings of real controllers. Each section lists the test cases (cells) that reproduce
 one report, their results, and the commands to run them again.
 
-- A result matched Reckon's prediction unless a different predicted value follows it in parentheses.
-- A result in bold exceeded its safety limit.
+- Reckon's prediction follows a result in parentheses if it is a range or a different value.
+- A number in bold exceeded its safety limit.
 - A cell marked "not run" has no recording and shows only the prediction.
-- In a result, v1, v2 and v3 are successive revisions of the test application, and arrows show how a value changed over time.
+- Arrows show how a value changed over time.
+- v1, v2 and v3 are successive revisions of the test application. Traffic targets and Service versions show them as 1, 2 and 3.
 - The commands use the drill's Kubernetes version. Each linked recording states the version that it ran on.
 
 ` + "`make track-record`" + ` generates this page from [public-issues.yaml](public-issues.yaml)

@@ -57,7 +57,7 @@ func recorded(version string, repetition int) trackrecord.Baseline {
 	return trackrecord.Baseline{Dir: fmt.Sprintf("baselines/run-%d", repetition), Verdict: judge.Verdict{
 		Drill: "rollback-versions", Cell: "rollback-window[argo-rollouts=v1.8.2,routing=services]",
 		Scenario: "rollback-window", Repetition: repetition,
-		Claims: []judge.ClaimResult{{ID: "exposure", Predicted: "100, first at 1 available",
+		Claims: []judge.ClaimResult{{ID: "exposure", Predicted: "100, first reached at 1 available",
 			Observed: "100, first at 2 | 3", Status: judge.StatusBroken}},
 		Guards: []judge.GuardResult{{ID: "overload", Limit: 1.5, PredictedWorst: &expected, Worst: &worst,
 			SecondsAboveLimit: 12.5, Status: judge.StatusBroken}},
@@ -75,16 +75,17 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 	}{
 		"the list": {issue, nil, "| [argoproj/argo-rollouts#3941](#argoprojargo-rollouts3941) | all traffic to one pod |\n"},
 		"no drill": {issue, []trackrecord.Baseline{recorded("v1.8.2", 1)},
-			"): all traffic to one pod.\n\n- Bad: v1 | v2.\n- Good: none.\n\nNo drill shows it yet.\n"},
+			"): all traffic to one pod.\n\n- Reported as affected: v1 | v2.\n- Reported as not affected: none.\n\nNo drill reproduces this report yet.\n"},
 		"no recording": {runs, nil,
-			cell + "not run; exposure predicted 100, first at 1 available; overload predicted 20 |\n\n```sh\nreckon run "},
+			cell + "not run; Peak weight before ready: predicted 100, first reached at 1 available; Load per pod: predicted 20x |\n\n```sh\nreckon run "},
 		"a recording of another version": {runs, []trackrecord.Baseline{recorded("v1.8.3", 1)}, "| not run; "},
 		"a recording": {runs, []trackrecord.Baseline{recorded("v1.8.2", 1)},
-			cell + "exposure 100, first at 2 \\| 3 **BROKEN** (predicted 100, first at 1 available); overload 19, above 1.5 for 12.5 s (predicted 20); [recorded](baselines/run-1) |\n"},
-		"a source that says otherwise": {strings.Replace(runs, "  runs:", "  source: a.go:7\n  runs:", 1),
-			nil, "- Good: none.\n- The source says: a.go:7.\n"},
+			cell + "Peak weight before ready: 100, first at 2 \\| 3 **BROKEN** (predicted 100, first reached at 1 available); " +
+				"Load per pod: **19x**, above the limit of 1.5x for 12.5 s (predicted 20x); [recording](baselines/run-1) |\n"},
+		"a contradicting source": {strings.Replace(runs, "  runs:", "  source: a.go:7\n  runs:", 1),
+			nil, "- Reported as not affected: none.\n- According to the source code: a.go:7.\n"},
 		"several recordings": {runs, []trackrecord.Baseline{recorded("v1.8.2", 2), recorded("v1.8.2", 1)},
-			"; [recorded](baselines/run-1), first of 2 |\n"},
+			"; [recording](baselines/run-1) (first of 2 runs) |\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -161,7 +162,7 @@ func wantCell(t *testing.T, command string, want plan.Cell) {
 		case "--provider":
 			o.Provider = value
 		default:
-			t.Fatalf("%s: %s is no flag", command, words[i])
+			t.Fatalf("%s: unknown flag %s", command, words[i])
 		}
 	}
 	d, err := drills.Find(words[2])
