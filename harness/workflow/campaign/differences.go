@@ -127,6 +127,12 @@ func fieldsOf(raw json.RawMessage) map[string]string {
 	for name, v := range members {
 		out[name] = compact(v)
 	}
+	// An inventory describes the user's manifests, partly in messages that a release may reword. Its
+	// digest identifies them.
+	var inventory struct{ Digest string }
+	if json.Unmarshal(members["inventory"], &inventory) == nil && inventory.Digest != "" {
+		out["inventory"] = inventory.Digest
+	}
 	return out
 }
 

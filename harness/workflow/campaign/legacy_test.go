@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/workflow/plan"
 )
 
 func TestClaimsStoredWithoutDigestAreComparedByTheirNumbers(t *testing.T) {
@@ -31,6 +32,20 @@ func TestClaimsStoredWithoutDigestAreComparedByTheirNumbers(t *testing.T) {
 			Digests: map[string]string{"id": digest(judge.FloatValues(c.now...))}}
 		if got := predictionsDiffer("cell", then, now); (len(got) == 0) != c.same {
 			t.Errorf("stored %q, now %v: got differences %q", c.stored, c.now, got)
+		}
+	}
+}
+
+func TestInventoriesAreComparedByDigest(t *testing.T) {
+	t.Parallel()
+	stored := plan.Cell{Params: []byte(`{"inventory":{"digest":"a","problems":["old wording"]}}`)}
+	for params, same := range map[string]bool{
+		`{"inventory":{"digest":"a","problems":["new wording"]}}`: true,
+		`{"inventory":{"digest":"b","problems":["old wording"]}}`: false,
+		`{}`: false,
+	} {
+		if got := cellsDiffer(stored, plan.Cell{Params: []byte(params)}); (len(got) == 0) != same {
+			t.Errorf("%s: got differences %q", params, got)
 		}
 	}
 }

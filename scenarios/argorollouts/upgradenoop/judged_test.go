@@ -120,7 +120,7 @@ func verdict(t *testing.T, e events) judge.Verdict {
 	tp.step(l.step(stepWatch), "", e.redo, e.watch)
 	tp.step(stepReapply, "")
 	tp.step(stepScale, "", func(tp *syntheticRecording) {
-		for _, name := range []string{"calm-a", "other-a", "redone-b"} {
+		for _, name := range []string{"idle-a", "other-a", "redone-b"} {
 			rollout, hash, _ := strings.Cut(name, "-")
 			tp.object(recording.Added, podResource, name+"-y",
 				fmt.Sprintf(`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"%s-%s","controller":true}]}}`, rollout, hash))
@@ -228,8 +228,8 @@ func TestScaleUpCheckCountsPodsByStrategy(t *testing.T) {
 	t.Parallel()
 	delayed := func(tp *syntheticRecording) { tp.scalingDownSet(1) }
 	another := func(tp *syntheticRecording) {
-		tp.object(recording.Added, podResource, "calm-a-z",
-			`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"calm-a","controller":true}]}}`)
+		tp.object(recording.Added, podResource, "idle-a-z",
+			`{"metadata":{"ownerReferences":[{"kind":"ReplicaSet","name":"idle-a","controller":true}]}}`)
 	}
 	grows := func(tp *syntheticRecording) { tp.scalingDownSet(2); tp.pod(recording.Added, "idle", "o") }
 	for name, c := range map[string]struct {

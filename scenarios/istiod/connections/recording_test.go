@@ -250,7 +250,7 @@ func TestMissingDataIsInconclusive(t *testing.T) {
 		}, "no istiod replica was Ready", scaleOut},
 		"kube-proxy said nothing": {func(tp *enginetest.Recording) {
 			filterKubeProxyLog(tp, func(*recording.Record, kubeproxy.LogEntry) bool { return false })
-		}, "and kube-proxy of 0", restartOfPods},
+		}, "but kube-proxy logged 0", restartOfPods},
 		"kube-proxy missed a change": {func(tp *enginetest.Recording) {
 			begin := tp.Records[tp.IndexOfStepStart(connections.StepRestart)].ReceivedAt()
 			gone := false
