@@ -80,7 +80,7 @@ Use --export and --import to move components to an offline machine.
 		}
 		return nil
 	})
-	a.addFromFlag(cmd)
+	a.addSourceFlag(cmd)
 	for _, flag := range []string{"export", "into", "image", "for"} {
 		cmd.MarkFlagsMutuallyExclusive("list", "import", flag)
 	}

@@ -71,7 +71,7 @@ namespaces of an embedded cluster, and the default namespace of a kind cluster.
 			return a.clusterUp(cmd.Context(), f)
 		},
 	}
-	a.addFromFlag(cmd)
+	a.addSourceFlag(cmd)
 	cmd.Flags().StringVar(&f.name, "name", "", "cluster name (default: random)")
 	cmd.Flags().StringVar(&f.provider, "provider", cluster.DefaultProvider,
 		"embedded (simulated pods) or kind (real pods)")

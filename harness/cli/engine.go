@@ -53,9 +53,9 @@ func (a *app) engine(results string, keep bool, st *progress.Printer) (*engine.E
 	}, nil
 }
 
-// addFromFlag registers --source, and its hidden alias --from, on a command that downloads or builds
+// addSourceFlag registers --source, and its hidden alias --from, on a command that downloads or builds
 // components.
-func (a *app) addFromFlag(cmd *cobra.Command) {
+func (a *app) addSourceFlag(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&a.sources, "source", "", "where to get components, in order of preference (default "+
 		strings.Join(toolchain.SelectableSources(), ",")+")")

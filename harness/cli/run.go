@@ -99,7 +99,7 @@ changes with "reckon plan" and the same flags, then pass its hash to --plan.
 	f.pods.add(cmd)
 	f.rbac.add(cmd)
 	addAllowDriftFlag(cmd, &f.allowDrift)
-	a.addFromFlag(cmd)
+	a.addSourceFlag(cmd)
 	addResultsFlag(cmd, &f.results)
 	cmd.Flags().StringVar(&f.label, "label-filter", "",
 		"run only cells whose scenario, provider or version matches, such as 'rollback-window && argo-rollouts-v1.8.2'")

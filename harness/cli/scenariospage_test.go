@@ -13,11 +13,14 @@ import (
 	"strings"
 	"testing"
 
+	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
+	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -114,25 +117,19 @@ func parameterEntries(s scenario.Scenario) []referenceEntry {
 
 // guardEntries returns the title and unit of each guard, by SCENARIO/ID. Only a prediction has them, and
 // some guards exist only with certain parameters or once a limit is set. So it predicts each committed
-// recording, with a limit for each guard that is still missing.
+// recording and then the defaults, with a limit for each guard that is still missing.
 func guardEntries(t *testing.T) map[string]referenceEntry {
 	files, err := filepath.Glob(filepath.Join(root, "results/baselines/*/*", engine.RecordingFile))
 	if err != nil {
 		t.Fatal(err)
 	}
 	entries := map[string]referenceEntry{}
-	for _, file := range files {
-		h := readHeader(t, file)
-		s, err := scenarios.GetIncludingImported(h.Scenario)
-		if err != nil {
-			t.Fatal(err)
-		}
+	add := func(s scenario.Scenario, predict func(limits map[string]float64) (judge.Prediction, error)) {
 		for id := range s.Guards {
 			if _, found := entries[s.Name+"/"+id]; found {
 				continue
 			}
-			h.Guards = map[string]float64{id: 1}
-			p, err := engine.PredictFromHeader(h)
+			p, err := predict(map[string]float64{id: 1})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -143,7 +140,33 @@ func guardEntries(t *testing.T) map[string]referenceEntry {
 			}
 		}
 	}
+	for _, file := range files {
+		h := readHeader(t, file)
+		if s, err := scenarios.Get(h.Scenario); err == nil { // imported runs are not on the page
+			add(s, func(limits map[string]float64) (judge.Prediction, error) {
+				h.Guards = limits
+				return engine.PredictFromHeader(h)
+			})
+		}
+	}
+	for _, s := range scenarios.All() {
+		add(s, func(limits map[string]float64) (judge.Prediction, error) { return predictDefaults(s, limits) })
+	}
 	return entries
+}
+
+func predictDefaults(s scenario.Scenario, limits map[string]float64) (judge.Prediction, error) {
+	p, err := plan.New(drills.ForScenario(s.Name), plan.Overrides{})
+	if err != nil {
+		return judge.Prediction{}, err
+	}
+	c := p.Cells[0]
+	_, params, err := c.LoadScenario()
+	if err != nil {
+		return judge.Prediction{}, err
+	}
+	return s.Predict(params, scenario.PredictionInput{Versions: plan.ModelVersions(c.Versions),
+		Capabilities: cluster.CapabilitiesOf(c.Provider), Guards: limits})
 }
 
 func readHeader(t *testing.T, file string) recording.Header {
