@@ -23,7 +23,6 @@ type Verb struct{ Past, Base string }
 // The verbs of impacts.
 var (
 	VerbCause   = Verb{"caused", "cause"}
-	VerbFail    = Verb{"failed", "fail"}
 	VerbLeave   = Verb{"left", "leave"}
 	VerbRaise   = Verb{"raised", "raise"}
 	VerbRestart = Verb{"restarted", "restart"}
