@@ -123,7 +123,8 @@ func (l UpgradeHistory) ChangeVersion(to ReleaseGroup) (UpgradeHistory, UpgradeO
 			"v1.10 and later read the last part of a VirtualService's name as its namespace, so they look in namespace svc",
 			to.basisOf(RuleRouteName)}
 	case was:
-		c = UpgradeOutcome{EffectSpecValidAgain, "this release reads the second part of a VirtualService's name as its namespace, so it finds the VirtualService",
+		c = UpgradeOutcome{EffectSpecValidAgain,
+			"this release reads the second part of a VirtualService's name as its namespace, so it finds the VirtualService",
 			to.basisOf(RuleRouteName)}
 	}
 	switch {

@@ -92,7 +92,8 @@ func (p *AutoscaledParams) Check(on runner.Environment) error {
 			"%s has a timed pause, which could end before the HPA syncs; use \"pause forever\"", p.Steps)
 	}
 	if rollouts.Routing(p.Routing) == rollouts.RoutingNone {
-		return scenario.NewFieldError("routing", "%q is not supported, because this scenario checks traffic weights; use services or subsets", p.Routing)
+		return scenario.NewFieldError("routing",
+			"%q is not supported, because this scenario checks traffic weights; use services or subsets", p.Routing)
 	}
 	if p.Replicas < p.MinReplicas || p.Replicas > p.MaxReplicas {
 		return scenario.NewFieldError("replicas", "%d is outside the HPA's range of %d to %d replicas",
@@ -105,7 +106,8 @@ func (p *AutoscaledParams) Check(on runner.Environment) error {
 			p.InitialLoadPercent, n, p.Replicas)
 	}
 	if p.QuietPeriod.AsTimeDuration() < 2*autoscaling.SyncPeriod {
-		return scenario.NewFieldError("quiet", "%s is too short for two HPA syncs; use at least %s", p.QuietPeriod, 2*autoscaling.SyncPeriod)
+		return scenario.NewFieldError("quiet", "%s is too short for two HPA syncs; use at least %s", p.QuietPeriod,
+			2*autoscaling.SyncPeriod)
 	}
 	return p.Params.Check(on)
 }

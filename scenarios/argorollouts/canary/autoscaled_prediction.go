@@ -15,7 +15,8 @@ import (
 )
 
 // stubMetricsNote tells the reader of a report that the load metric is scripted, not measured.
-const stubMetricsNote = "the external metrics API is a stub: the script sets the load that the HPA reads, and the pods serve no real traffic"
+const stubMetricsNote = "the external metrics API is a stub: the script sets the load that the HPA reads, " +
+	"and the pods serve no real traffic"
 
 // Names of the time series that the canary-autoscaled scenario derives from a recording.
 const (

@@ -56,7 +56,8 @@ func (p *EditParams) Check(on runner.Environment) error {
 	case p.EditedField == editReplicas && p.NewReplicas > 0 && p.NewReplicas < p.MinPodsPerReplicaSet:
 		return scenario.NewFieldError("newReplicas", "%d is less than minPodsPerReplicaSet", p.NewReplicas)
 	case p.EditedField == editReplicas && p.DynamicStableScale:
-		return scenario.NewFieldError("dynamicStableScale", "cannot be combined with edit=%s, because both ReplicaSets would be resized at once",
+		return scenario.NewFieldError("dynamicStableScale",
+			"cannot be combined with edit=%s, because both ReplicaSets would be resized at once",
 			editReplicas)
 	case p.RestoreReplicasAfterwards && p.EditedField != editReplicas:
 		return scenario.NewFieldError("scaleBack", "requires edit=%s", editReplicas)

@@ -52,7 +52,8 @@ func (p *ProgressParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	spec := p.ModelSpec(progressAbortDelay)
 	spec.ProgressDeadlineSeconds, spec.ProgressDeadlineAbort = p.ProgressDeadlineSeconds, p.ProgressDeadlineAbort
 	if p.ThresholdUnit != thresholdNone {
-		spec.ReplicaProgressThreshold = &rollouts.ReplicaProgressThreshold{Type: rollouts.ThresholdType(p.ThresholdUnit), Value: p.ThresholdValue}
+		spec.ReplicaProgressThreshold = &rollouts.ReplicaProgressThreshold{Type: rollouts.ThresholdType(p.ThresholdUnit),
+			Value: p.ThresholdValue}
 	}
 	c := NewTimeline(on.Rules, spec)
 	c.Event = "an update with unready pods"
@@ -102,6 +103,7 @@ func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
 	return p.NewClaim("deadline", "Progress deadline", sentence, judge.ElapsedTimeCheck{
 		StartCondition: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual,
 			phase.InitialRow.AvailableByVersion[runner.V2]), EndCondition: degraded,
-		Min: wait - time.Second, Max: wait + maxDeadlineLag, Window: series.Window{FirstStep: PhaseTitleUpdateToV2, LastStep: phaseDeadline},
+		Min: wait - time.Second, Max: wait + maxDeadlineLag,
+		Window: series.Window{FirstStep: PhaseTitleUpdateToV2, LastStep: phaseDeadline},
 	}, rules...)
 }

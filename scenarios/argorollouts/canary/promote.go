@@ -69,7 +69,8 @@ func (p *PromoteParams) Plan(on runner.Environment) *runner.RolloutPlan {
 	c.AddPhase(PhaseTitleUpdateToV2, rollouts.Deploy(runner.V2))
 	if p.PromotePoint != promoteWithoutPods {
 		c.MakePodsReady(phaseV2Ready, runner.V2, 0)
-		c.RejectIf(!c.Machine.Status().Paused, "steps", "%s has no indefinite pause at which to send the command; add \"pause forever\"", p.Steps)
+		c.RejectIf(!c.Machine.Status().Paused, "steps",
+			"%s has no indefinite pause at which to send the command; add \"pause forever\"", p.Steps)
 	}
 	switch p.PromotePoint {
 	case promoteWhileScaling:

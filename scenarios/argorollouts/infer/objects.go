@@ -150,7 +150,8 @@ func (o snapshot) status(s modelClock, version func(string) string) rollouts.Sta
 		Paused: len(in.PauseConditions) > 0, ActiveSelector: version(in.BlueGreen.ActiveSelector),
 		PreviewSelector:          version(in.BlueGreen.PreviewSelector),
 		ScaleUpPreviewCheckPoint: in.BlueGreen.ScaleUpPreviewCheckPoint,
-		PodCounts:                rollouts.StatusPodCounts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas), Available: int(in.AvailableReplicas)},
+		PodCounts: rollouts.StatusPodCounts{Replicas: int(in.Replicas), Updated: int(in.UpdatedReplicas),
+			Available: int(in.AvailableReplicas)},
 	}
 	if out.Paused {
 		out.PausedAt = s.at(in.PauseConditions[0].StartTime.Time)

@@ -117,7 +117,8 @@ func newScriptBuilder(first snapshot, at time.Duration, names versionNames, vers
 	p.LiveRollout = &rollout.LiveRollout{TemplateHashByVersion: names.involved}
 	p.LiveRollout.SoleRouteName = p.PlanWithoutMoves().DefaultRouteName(first.each)
 	if p.LiveRollout.SoleRouteName != "" && p.Steps.HasManagedRoute() {
-		return nil, errors.New("cannot identify the weighted route: the Rollout lists no VirtualService routes, and its steps add managed routes")
+		return nil,
+			errors.New("cannot identify the weighted route: the Rollout lists no VirtualService routes, and its steps add managed routes")
 	}
 	p.LiveRollout.InitialState = t.world(first, at)
 	t.now = *p

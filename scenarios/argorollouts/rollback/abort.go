@@ -70,7 +70,8 @@ func (p *AbortParams) Plan(on runner.Environment) *runner.RolloutPlan {
 			return
 		}
 		const condition = "abort-condition"
-		out.Claims = append(out.Claims, plan.NewClaim(condition, "Abort condition", "the Progressing condition never reports RolloutAborted",
+		out.Claims = append(out.Claims, plan.NewClaim(condition, "Abort condition",
+			"the Progressing condition never reports RolloutAborted",
 			judge.AlwaysHoldsCheck{Cond: runner.NewCondition(condition, judge.Equal, 0), Window: plan.DrillWindow()}, rules...))
 		out.SeriesDefinitions = append(out.SeriesDefinitions,
 			runner.DefineRolloutFlag(condition, "1 while the Progressing condition has the reason RolloutAborted",

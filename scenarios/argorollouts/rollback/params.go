@@ -76,7 +76,8 @@ func (p *Params) Check(on runner.Environment) error {
 			p.ScaleDownDelay)
 	}
 	if p.OldReplicaSetState == oldReplicaSetRunning && p.DynamicStableScale {
-		return scenario.NewFieldError("oldReplicaSet", "\"running\" cannot be combined with dynamicStableScale, which leaves no old pods running")
+		return scenario.NewFieldError("oldReplicaSet",
+			"\"running\" cannot be combined with dynamicStableScale, which leaves no old pods running")
 	}
 	return cmp.Or(p.Steps.Check(), p.RequestParams.Check(), on.CheckMinPods(p.MinPodsPerReplicaSet, p.Replicas))
 }

@@ -27,7 +27,8 @@ func (p *Params) planWithIntervention(on runner.Environment, opts rollouts.Rollb
 	plan.PodReadyInterval, plan.Guards = p.PodReadyInterval.AsTimeDuration(), defaultGuards
 	plan.Event = "a rollback"
 	if plan.SetUpError != "" {
-		plan.ValidationErr = scenario.NewFieldError("steps", "the rollback cannot be set up on Argo Rollouts %s: %s", on.Version, plan.SetUpError)
+		plan.ValidationErr = scenario.NewFieldError("steps", "the rollback cannot be set up on Argo Rollouts %s: %s",
+			on.Version, plan.SetUpError)
 	}
 	// Make real pods that start together become ready one by one, like the simulated pods.
 	plan.App = driver.AppConfig{ReadyStaggerInterval: plan.PodReadyInterval, ReadyStaggerSlots: max(p.Replicas, 1),
@@ -50,11 +51,14 @@ func rollbackClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 			p.ReplicaCountsClaim("stable-sizes", runner.V2)},
 		exposureClaims(p, on), []judge.Claim{
 			p.PromotionClaim(),
-			p.FinalValueClaim("final-weight", "Final canary weight", "the canary weight ends at the predicted value", runner.SeriesCanaryWeight,
+			p.FinalValueClaim("final-weight", "Final canary weight", "the canary weight ends at the predicted value",
+				runner.SeriesCanaryWeight,
 				rollouts.RuleWeightWhenFullyPromoted),
-			p.FinalValueClaim("final-canary", "Final desired pods of v1", "the v1 ReplicaSet ends at the predicted size", runner.SizeSeries(runner.V1),
+			p.FinalValueClaim("final-canary", "Final desired pods of v1", "the v1 ReplicaSet ends at the predicted size",
+				runner.SizeSeries(runner.V1),
 				rollouts.RuleDesiredReplicaCounts),
-			p.FinalValueClaim("final-stable", "Final desired pods of v2", "the v2 ReplicaSet ends at the predicted size", runner.SizeSeries(runner.V2),
+			p.FinalValueClaim("final-stable", "Final desired pods of v2", "the v2 ReplicaSet ends at the predicted size",
+				runner.SizeSeries(runner.V2),
 				rollouts.RuleScaleDownDelay),
 			p.FinalValueClaim("final-promoted", "Final promotion state",
 				"v1 ends up promoted or not, as predicted (1 = promoted)", runner.SeriesPromoted, rollouts.RuleShouldFullPromote),

@@ -32,7 +32,8 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 	out.Claims, out.Guards, out.TrafficMeasures = append(out.Claims, k.claims()...), append(out.Guards, k.guards(limits)...), k.measures()
 	out.SeriesDefinitions = append(out.SeriesDefinitions, k.definitions()...)
 	out.Chart.Panels = append(judge.RequestPanels(driver.GRPCClient, k.Versions,
-		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"}, judge.Line{Series: seriesDeliveredWeight, Label: "delivered by istiod"}),
+		judge.Line{Series: runner.SeriesCanaryWeight, Label: "VirtualService"},
+		judge.Line{Series: seriesDeliveredWeight, Label: "delivered by istiod"}),
 		out.Chart.Panels...)
 }
 
@@ -41,18 +42,20 @@ func (k requestPredictor) addTo(out *judge.Prediction, limits map[string]float64
 func (k requestPredictor) definitions() []series.Definition {
 	defs := []series.Definition{
 		runner.DefineStatusWeight(seriesStatusWeight),
-		{Name: seriesDeliveredStableWeight, Unit: "%", Description: "stable weight that istiod delivered to the client", Sample: &series.FromSample{
-			MetricName:  recording.DeliveredWeightMetric,
-			Labels:      map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
-			GapResource: recording.XDSStreamGapResource,
-		}},
+		{Name: seriesDeliveredStableWeight, Unit: "%", Description: "stable weight that istiod delivered to the client",
+			Sample: &series.FromSample{
+				MetricName:  recording.DeliveredWeightMetric,
+				Labels:      map[string]string{"route": runner.RouteName, "target": k.target(runner.StableService, runner.StableSubset)},
+				GapResource: recording.XDSStreamGapResource,
+			}},
 		// Derive the canary weight from the stable weight, because istiod omits a destination with
 		// weight 0.
 		runner.DefineDerivedSeries(seriesDeliveredWeight, "%", "canary weight that istiod delivered to the client",
 			func(in []float64) float64 { return 100 - in[0] }, seriesDeliveredStableWeight),
-		runner.DefineDerivedSeries(seriesExpectedV1Share, "%", "share of requests that the delivered routes assign to v1", func(in []float64) float64 {
-			return in[0]*runner.BoolToSeriesValue(in[1] == 1).Num + (100-in[0])*runner.BoolToSeriesValue(in[2] == 1).Num
-		}, seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
+		runner.DefineDerivedSeries(seriesExpectedV1Share, "%", "share of requests that the delivered routes assign to v1",
+			func(in []float64) float64 {
+				return in[0]*runner.BoolToSeriesValue(in[1] == 1).Num + (100-in[0])*runner.BoolToSeriesValue(in[2] == 1).Num
+			}, seriesDeliveredWeight, runner.SeriesCanaryTarget, runner.SeriesStableTarget),
 	}
 	return append(defs, series.RequestDefinitions(driver.GRPCClient, k.Versions...)...)
 }
@@ -105,8 +108,9 @@ func (k requestPredictor) claims() []judge.Claim {
 		},
 		{
 			ID: "weights-agree", Title: "Weight consistency",
-			Sentence: "the Rollout's status, the VirtualService, istiod and the responses agree on the canary weight, apart from explained delays",
-			Basis:    append(debounce, picks...),
+			Sentence: "the Rollout's status, the VirtualService, " +
+				"istiod and the responses agree on the canary weight, apart from explained delays",
+			Basis: append(debounce, picks...),
 			Check: judge.WeightAgreementCheck{
 				RequestTarget: k.v1Requests(), RolloutStatusSeries: seriesStatusWeight, VirtualServiceSeries: runner.SeriesCanaryWeight,
 				DeliveredSeries: seriesDeliveredWeight, IntendedSeries: seriesExpectedV1Share, TargetSeries: moving,
@@ -143,9 +147,11 @@ func (k requestPredictor) measures() []judge.TrafficMeasure {
 			{Name: "after", Window: runner.StepWindow(runner.StepQuietPeriod)},
 		},
 		PropagationDelays: []judge.PropagationDelay{
-			{Name: "from VirtualService update to delivery by istiod", WeightSeries: runner.SeriesCanaryWeight, FollowerSeries: seriesDeliveredWeight,
-				MaxWait: deliverLimit, Window: k.DrillWindow()},
-			{Name: "from VirtualService update to the first response with the new weight", WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
+			{Name: "from VirtualService update to delivery by istiod", WeightSeries: runner.SeriesCanaryWeight,
+				FollowerSeries: seriesDeliveredWeight,
+				MaxWait:        deliverLimit, Window: k.DrillWindow()},
+			{Name: "from VirtualService update to the first response with the new weight",
+				WeightSeries: runner.SeriesCanaryWeight, ResponseTarget: &aim,
 				MaxWait: deliverLimit, Window: k.DrillWindow()},
 		},
 	}}

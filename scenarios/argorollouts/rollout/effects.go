@@ -12,7 +12,8 @@ import (
 func (c *Simulation) setFields(move ScriptMove) {
 	spec := move.SetFields.applyTo(c.Machine().Spec())
 	c.rejectIf((spec.DynamicStableScale || move.SetFields.MinPodsPerReplicaSet != nil) &&
-		(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil), "dynamicStableScale and minPodsPerReplicaSet need a canary with traffic routing")
+		(spec.Routing == rollouts.RoutingNone || spec.BlueGreen != nil),
+		"dynamicStableScale and minPodsPerReplicaSet need a canary with traffic routing")
 	c.do(rollouts.RolloutMove{Kind: rollouts.MoveEditSpec, Spec: spec})
 }
 

@@ -55,8 +55,10 @@ func (c *Simulation) simulateLoad(percent int) {
 		each := int(meter.TrafficShares()[i] / 100 * float64(percent*l.replicas) / float64(max(rs.Available, 1)))
 		l.usage[rs.Version], l.busiest, total, pods = each, max(l.busiest, each), total+each*rs.Available, pods+rs.SpecReplicas
 	}
-	if c.rejectIf(meter.Spec.BlueGreen != nil, "this move needs a canary Rollout; the HPA of a blue-green Rollout sees only the active pods") ||
-		c.rejectIf(c.hpaSync != nil, "a script can contain only one load move") || c.rejectIf(total == 0, "no ready pod receives traffic at this point, so the HPA has nothing to measure") {
+	if c.rejectIf(meter.Spec.BlueGreen != nil,
+		"this move needs a canary Rollout; the HPA of a blue-green Rollout sees only the active pods") ||
+		c.rejectIf(c.hpaSync != nil, "a script can contain only one load move") ||
+		c.rejectIf(total == 0, "no ready pod receives traffic at this point, so the HPA has nothing to measure") {
 		return
 	}
 	rules, _ := hpa.RulesFor("newest")

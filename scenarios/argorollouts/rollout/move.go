@@ -95,7 +95,8 @@ func (m *ScriptMove) UnmarshalJSON(text []byte) error {
 		}
 	}
 	if given != 1 {
-		return fmt.Errorf("invalid move %s: a mapping must have exactly one of the keys %s; %s", text, strings.Join(mappingKeys, ", "), syntaxHint())
+		return fmt.Errorf("invalid move %s: a mapping must have exactly one of the keys %s; %s", text,
+			strings.Join(mappingKeys, ", "), syntaxHint())
 	}
 	*m = ScriptMove{MoveArguments: out}
 	return m.check()

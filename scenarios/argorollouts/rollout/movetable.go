@@ -281,7 +281,8 @@ var moveTable = []*moveDefinition{
 		help: "removes the hash from the stable or active Service's selector",
 		simulate: func(c *Simulation, _ ScriptMove) {
 			c.note("the script triggers a reconcile; without one, the controller can take up to 15 minutes to notice the changed selector")
-			c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices, "this move needs a stable Service, which routing=%s does not use",
+			c.rejectIf(c.manifestSpec.Routing != rollouts.RoutingServices,
+				"this move needs a stable Service, which routing=%s does not use",
 				c.manifestSpec.Routing)
 		},
 	},

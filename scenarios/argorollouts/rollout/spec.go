@@ -88,7 +88,8 @@ type SpecEdits struct {
 
 func (f SpecEdits) check() error {
 	if f == (SpecEdits{}) {
-		return errors.New("set: specify at least one of minPodsPerReplicaSet, dynamicStableScale, rollbackWindow, scaleDownDelaySeconds or abortScaleDownDelaySeconds")
+		return errors.New("set: specify at least one of minPodsPerReplicaSet, dynamicStableScale, rollbackWindow, " +
+			"scaleDownDelaySeconds or abortScaleDownDelaySeconds")
 	}
 	as := defaultParams()
 	text, _ := json.Marshal(f)

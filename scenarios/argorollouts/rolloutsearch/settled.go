@@ -61,7 +61,8 @@ func getsAllTraffic(m *rollouts.Machine, version string) bool {
 	case spec.BlueGreen != nil:
 		return w.ActiveService.Selector == version
 	case spec.Routing == rollouts.RoutingNone:
-		return !slices.ContainsFunc(w.ReplicaSets, func(rs rollouts.ReplicaSet) bool { return rs.Version != version && rs.SpecReplicas > 0 })
+		return !slices.ContainsFunc(w.ReplicaSets,
+			func(rs rollouts.ReplicaSet) bool { return rs.Version != version && rs.SpecReplicas > 0 })
 	case spec.Routing == rollouts.RoutingSubsets:
 		return w.CanaryWeight == 0 && w.Subsets.Stable == version
 	}

@@ -73,7 +73,8 @@ func (m *Manifest) Remarks() []string {
 	if m.UserRollout == nil {
 		return nil
 	}
-	return append([]string{fmt.Sprintf("parameters were read from Rollout %s in %s", m.UserRollout.Name, m.UserRollout.Location)}, m.UserRollout.Notes...)
+	return append([]string{fmt.Sprintf("parameters were read from Rollout %s in %s", m.UserRollout.Name,
+		m.UserRollout.Location)}, m.UserRollout.Notes...)
 }
 
 // ReplacementNotes describes how the Rollout that is created for the test differs from the user's
@@ -335,7 +336,8 @@ func (r *manifestReader) checkStrategy(known []scenario.Param) error {
 		return errors.New("spec.strategy.canary: this scenario needs a blue-green Rollout; use rollback-window, canary-abort or rollout")
 	case !blue && r.typed.Spec.Strategy.Canary.TrafficRouting == nil &&
 		!strings.Contains(known[routing].Bounds, string(rollouts.RoutingNone)):
-		return errors.New("spec.strategy.canary.trafficRouting: this scenario needs traffic routing; use the scenario canary-abort or rollout")
+		return errors.New("spec.strategy.canary.trafficRouting: this scenario needs traffic routing; " +
+			"use the scenario canary-abort or rollout")
 	}
 	return nil
 }

@@ -27,7 +27,8 @@ func (r *manifestReader) prepare() error {
 	dropField(r, "spec.paused", &ro.Spec.Paused, "")
 	dropField(r, "spec.restartAt", &ro.Spec.RestartAt, "")
 	if limit := ro.Spec.RevisionHistoryLimit; limit != nil && *limit < historyLimit {
-		r.noteReplaced("the test sets spec.revisionHistoryLimit to %d instead of %d, because the simulation keeps every ReplicaSet", historyLimit, *limit)
+		r.noteReplaced("the test sets spec.revisionHistoryLimit to %d instead of %d, because the simulation keeps every ReplicaSet",
+			historyLimit, *limit)
 		ro.Spec.RevisionHistoryLimit = new(int32(historyLimit))
 	}
 	if err := r.prepareTemplate(ro); err != nil {
@@ -93,7 +94,8 @@ func (r *manifestReader) stripPodSpec(path string, template *corev1.PodTemplateS
 	for _, c := range spec.Containers {
 		kept.Containers = append(kept.Containers, corev1.Container{Name: c.Name, Image: c.Image, Ports: c.Ports})
 	}
-	r.noteReplaced("pods are simulated and their readiness is scripted, so %s keeps only labels, annotations, and container names, images and ports", path)
+	r.noteReplaced("pods are simulated and their readiness is scripted, so %s keeps only labels, annotations, "+
+		"and container names, images and ports", path)
 	template.Spec = kept
 }
 

@@ -193,7 +193,8 @@ func (r *manifestReader) replicas() paramValue {
 	if by := r.manifests.AutoscalerFor(r.from); by != nil {
 		called := by.GetKind() + " " + by.GetName()
 		return paramValue{path: by.MaxField + " of " + called, of: by.MaxReplicas, set: true,
-			note: fmt.Sprintf("the test uses %d replicas, the maximum of %s; the autoscaler itself is not simulated", by.MaxReplicas, called)}
+			note: fmt.Sprintf("the test uses %d replicas, the maximum of %s; the autoscaler itself is not simulated",
+				by.MaxReplicas, called)}
 	}
 	out := paramValue{path: "spec.replicas", of: intOrDefault(r.typed.Spec.Replicas, 1), set: true}
 	if r.typed.Spec.Replicas == nil {

@@ -67,7 +67,8 @@ type Executor struct {
 
 // NewExecutor plans params and returns an executor for the plan.
 func NewExecutor(params DrillParams, st *driver.Driver) *Executor {
-	return &Executor{RolloutPlan: params.Plan(NewEnvironment(scenario.PredictionInput{Capabilities: st.Capabilities, Versions: st.Versions})),
+	return &Executor{RolloutPlan: params.Plan(NewEnvironment(scenario.PredictionInput{Capabilities: st.Capabilities,
+		Versions: st.Versions})),
 		Driver: st, controllerVersion: st.Versions[scenario.ArgoRollouts]}
 }
 
@@ -160,7 +161,8 @@ func (s *Executor) runMove(ctx context.Context, stop *rollouts.MoveResult, ahead
 	switch {
 	case mv.UntilWeight != nil && stop.FinalRow.CanaryWeight >= *mv.UntilWeight:
 		return s.WaitForWeight(ctx, limit+s.pendingDelay, func(weight int) bool { return weight >= *mv.UntilWeight })
-	case s.Driver.Readiness == nil && stop.FinalRow.TotalAvailablePods() < stop.FinalRow.TotalDesiredPods(): // the script cannot hold real pods unready
+	case s.Driver.Readiness == nil && stop.FinalRow.TotalAvailablePods() < stop.FinalRow.TotalDesiredPods():
+		// the script cannot hold real pods unready
 		return s.waitForState(ctx, limit, func(now observedState) differences { return now.diffCurrent(&stop.FinalRow) })
 	case mv.Kind == rollouts.MoveAdvanceClock && idle:
 		return s.Driver.Sleep(ctx, s.moveDuration(mv))

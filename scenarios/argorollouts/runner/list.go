@@ -112,7 +112,8 @@ func ValidateCanarySteps(field string, steps rolloutspec.Steps) error {
 	}
 	for _, step := range steps {
 		if step.SetCanaryScale != nil || step.Pause != nil && step.Pause.Duration != nil {
-			return scenario.NewFieldError(field, "%s may contain only weights and indefinite pauses (\"pause forever\") in this scenario", steps)
+			return scenario.NewFieldError(field,
+				"%s may contain only weights and indefinite pauses (\"pause forever\") in this scenario", steps)
 		}
 	}
 	return nil

@@ -66,12 +66,14 @@ func (p *RolloutPlan) analysisAndRestartClaims() (out []judge.Claim) {
 			minAvailable, all := float64(slices.Min(phase.ValueSequence(rollouts.Row.TotalAvailablePods))),
 				phase.InitialRow.TotalDesiredPods()
 			out = append(out,
-				p.NewClaim("restarted-"+n, "Pods restarted by move "+n, fmt.Sprintf("the controller evicts every pod during step %q", phase.Title),
+				p.NewClaim("restarted-"+n, "Pods restarted by move "+n,
+					fmt.Sprintf("the controller evicts every pod during step %q", phase.Title),
 					judge.EventCountCheck{SeriesName: SeriesRestartedPods, Min: all, Max: all, LivenessSeries: SeriesLogLines, Window: in},
 					rollouts.RuleRestart),
 				p.NewClaim("least-"+n, "Minimum available pods during move "+n,
 					"the available pods drop to the predicted minimum during the restart",
-					judge.BoundCheck{SeriesName: AvailableSeries(phase.InitialRow.CurrentVersion), Extreme: judge.ExtremumMin, Low: minAvailable,
+					judge.BoundCheck{SeriesName: AvailableSeries(phase.InitialRow.CurrentVersion),
+						Extreme: judge.ExtremumMin, Low: minAvailable,
 						High: minAvailable, Unit: "pods", Window: in}, rollouts.RuleRestart))
 		}
 	}
@@ -116,8 +118,9 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 	if i := slices.IndexFunc(p.MoveResults, func(s rollouts.MoveResult) bool { return s.Move.Kind == rollouts.MovePromote }); i > 0 {
 		out = append(out, p.NewClaim("header-at-pause", "Header route at the first pause",
 			"the managed header route is present or absent as predicted before the first promotion (1 = present)",
-			judge.FinalValueCheck{SeriesName: SeriesHeaderRoute, ExpectedValue: BoolToSeriesValue(p.MoveResults[i-1].FinalRow.HasHeaderRoute),
-				Window: series.Window{FirstStep: p.DrillWindow().FirstStep, LastStep: p.MoveResults[i-1].PhaseTitle}}, rules...))
+			judge.FinalValueCheck{SeriesName: SeriesHeaderRoute,
+				ExpectedValue: BoolToSeriesValue(p.MoveResults[i-1].FinalRow.HasHeaderRoute),
+				Window:        series.Window{FirstStep: p.DrillWindow().FirstStep, LastStep: p.MoveResults[i-1].PhaseTitle}}, rules...))
 	}
 	return out
 }
