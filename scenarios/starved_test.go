@@ -45,7 +45,7 @@ func TestFailuresInStarvedPodsInvalidateTheRun(t *testing.T) {
 func TestProxyBacklogIsInconclusive(t *testing.T) {
 	for _, dir := range []string{"testdata/istiod-cost-overloaded", "testdata/istiod-throttle-overloaded"} {
 		if v := enginetest.Load(t, dir).Verdict(); v.Outcome != judge.OutcomeInconclusive ||
-			!strings.Contains(v.Reasons[0], "too slow to tell") {
+			!strings.Contains(v.Reasons[0], "too slow for a reliable result") {
 			t.Errorf("%s: %s: %q", dir, v.Outcome, v.Reasons)
 		}
 	}

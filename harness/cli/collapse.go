@@ -22,7 +22,7 @@ func collapseClaims(claims []claimPrediction) []claimPrediction {
 			n++
 		}
 		if n > maxRepeatedClaims {
-			first.Title = fmt.Sprintf("%s and %d more", cmp.Or(first.Title, first.ID), n-1)
+			first.ID, first.Title = fmt.Sprintf("%s and %d more", cmp.Or(first.Title, first.ID), n-1), ""
 			out = append(out, first)
 		} else {
 			out = append(out, claims[:n]...)

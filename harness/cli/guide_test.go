@@ -169,7 +169,7 @@ func (g *guide) watchRollback() {
 	c.await("watching shop/checkout")
 	g.edit("kubectl-rollout", setImage("1"))
 	g.finish(c, 0, "found Argo Rollouts v1.8.2 in Deployment argo-rollouts/argo-rollouts", "roll back",
-		"AS PREDICTED", "pods simulated by kwok", "log was not recorded")
+		"behaved as predicted", "simulated pods", "log was not recorded")
 	if notes := strings.Join(g.lastVerdict().Notes, "\n"); strings.Contains(notes, "based on the status of ReplicaSets") {
 		g.t.Errorf("the watch did not use the pods: %s", notes)
 	}
@@ -189,7 +189,7 @@ func (g *guide) runDrill() (plan, run string) {
 	run = g.remaining[1]
 	g.finish(g.begin(run), 6, "this command needs template")
 	g.succeed(g.next("--tier template"), "from watch to template")
-	ran := g.succeed(g.next("reckon run"), "2: promote full (skipped", "AS PREDICTED", "the spec is the same as before the drill")
+	ran := g.succeed(g.next("reckon run"), "2: promote full (skipped", "behaved as predicted", "the spec is the same as before the drill")
 	steps := func(pattern, output string) (titles []string) {
 		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(output, -1) {
 			titles = append(titles, m[1])
@@ -266,7 +266,7 @@ func (g *guide) runDrillThroughGit(directPlan string) {
 		c.await("then commit and sync")
 		g.edit(argoCD, change)
 	}
-	g.finish(c, 0, "AS PREDICTED", "Another client changed spec.strategy.canary.steps,")
+	g.finish(c, 0, "behaved as predicted", "Another client changed spec.strategy.canary.steps,")
 	g.expectRollbacks()
 	if writes := g.writes()[earlier:]; slices.Contains(writes, "patch rollouts.argoproj.io shop/checkout") {
 		g.t.Errorf("Reckon changed the spec: %v", writes)

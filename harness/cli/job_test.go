@@ -118,7 +118,7 @@ func TestACampaignAsAJob(t *testing.T) {
 	y.start("trust", "-n", y.namespace, "--tier", "template").expectExit(0)
 	y.expectEnd(y.campaign(1, 1), exit.CodeRefused, "this command needs jobs")
 	y.start("trust", "-n", y.namespace, "--tier", "jobs").expectExit(0)
-	y.expectEnd(y.campaign(1, 1, "--kubernetes", "v1.33.4"), exit.CodeUsage, "it lacks kubernetes v1.33.4")
+	y.expectEnd(y.campaign(1, 1, "--kubernetes", "v1.33.4"), exit.CodeUsage, "the image does not contain kubernetes v1.33.4")
 	y.expectEnd(y.campaign(1, 1, "--image", "No/Name"), exit.CodeUsage, "InvalidImageName")
 
 	c := y.campaign(8, 1)

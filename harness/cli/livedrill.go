@@ -14,6 +14,7 @@ import (
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/report"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/workflow/engine"
 	"reckon.dev/reckon/harness/workflow/exit"
 	"reckon.dev/reckon/harness/workflow/live/livedrill"
@@ -143,7 +144,8 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 		if s.Skipped {
 			takes = "skipped"
 		}
-		rows = append(rows, []string{s.Title(i), s.PerformedBy, s.WrittenField, takes, describeStateAfterCrash(s.StateIfInterrupted)})
+		rows = append(rows, []string{s.Title(i), s.PerformedBy, s.WrittenField, takes,
+			describeStateAfterCrash(s.StateIfInterrupted, p.GuardForecasts)})
 	}
 	page.PrintTable([]string{"MOVE", "MADE BY", "WRITES", "DURATION", "STATE IF RECKON DIES HERE"}, rows...)
 	page.PrintParagraph("", "")
@@ -158,12 +160,12 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	page.PrintParagraph("", "")
 	head, rows := []string{"SAFETY", "LIMIT"}, nil
 	for i, w := range p.GuardForecasts {
-		row := []string{w.Guard, formatNumber(w.Limit)}
+		row := []string{w.Title, report.FormatValue(w.Limit, w.Unit)}
 		for _, at := range w.Points {
 			if i == 0 {
 				head = append(head, strings.ToUpper(fmt.Sprintf("predicted at %d replicas", at.Replicas)))
 			}
-			row = append(row, formatNumber(at.Value))
+			row = append(row, report.FormatValue(at.Value, w.Unit))
 		}
 		rows = append(rows, row)
 	}
@@ -192,9 +194,19 @@ func (a *app) printLivePlan(p *livedrill.Plan, prerequisites []string) error {
 	return page.Err()
 }
 
-func formatNumber(v float64) string { return strconv.FormatFloat(v, 'g', 4, 64) }
+// describeExceededGuard rewrites an entry of SteadyState.ExceededGuards, "ID VALUE", with the guard's
+// title and unit.
+func describeExceededGuard(entry string, guards []livedrill.GuardForecast) string {
+	id, text, _ := strings.Cut(entry, " ")
+	value, err := strconv.ParseFloat(text, 64)
+	i := slices.IndexFunc(guards, func(g livedrill.GuardForecast) bool { return g.Guard == id })
+	if err != nil || i < 0 {
+		return entry
+	}
+	return guards[i].Title + " " + report.FormatValue(value, guards[i].Unit)
+}
 
-func describeStateAfterCrash(r livedrill.SteadyState) string {
+func describeStateAfterCrash(r livedrill.SteadyState, guards []livedrill.GuardForecast) string {
 	text := fmt.Sprintf("%s has all traffic", r.StableHash)
 	switch {
 	case r.Aborted:
@@ -203,7 +215,7 @@ func describeStateAfterCrash(r livedrill.SteadyState) string {
 		text = fmt.Sprintf("%s has %d %%, %s the rest, until the Rollout is promoted", r.DesiredHash, r.CanaryWeight, r.StableHash)
 	}
 	if len(r.ExceededGuards) > 0 {
-		text += "; UNSAFE: " + strings.Join(r.ExceededGuards, ", ")
+		text += "; UNSAFE: " + strings.Join(lists.Map(r.ExceededGuards, func(e string) string { return describeExceededGuard(e, guards) }), ", ")
 	}
 	return text
 }

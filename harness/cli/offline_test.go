@@ -50,7 +50,7 @@ func TestOutputsMatchTheirGoldenFiles(t *testing.T) {
 		"plan-default-json":     "plan default -o json",
 		"plan-skewed":           "plan default --kubernetes v1.37.2 --version kube-controller-manager=v1.36.3",
 		"predict-services":      "predict rollback-window",
-		"predict-subsets":       "predict rollback-window --set routing=subsets",
+		"predict-subsets":       "predict rollback-window --set routing=subsets --trace",
 		"predict-1.7":           "predict rollback-window --version argo-rollouts=v1.7.2",
 		"predict-abort-json":    "predict rollback-window-abort -o json",
 		"predict-unknown":       "predict rollback-window --version argo-rollouts=v1.11.0",
@@ -149,7 +149,7 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 		"unknown format": {[]string{"report", "x", "--format", "pdf"}, 2,
 			`reckon: unknown output "pdf", expected one of text, json, markdown, html, junit`},
 		"no runs at a time": {[]string{"run", "default", "--parallel", "0"}, 2,
-			`reckon: --parallel: 0 is no number of runs at a time, expected 1 to 64`},
+			`reckon: --parallel: invalid value 0, expected 1 to 64`},
 		"a number that is none": {[]string{"run", "default", "--repeat", "x"}, 2, `reckon: invalid argument "x" for "--repeat" flag: `},
 		"nothing to compare with": {[]string{"compare", "x"}, 2,
 			`reckon: accepts 2 arg(s), received 1 (usage: reckon compare A B [flags])`},
@@ -187,7 +187,7 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 			2, `reckon: --good v1.9.2 must be an earlier release than --bad v1.8.3`},
 		"a drill of several": {[]string{"bisect", "rollback-requests", "--good", "v1.8.2", "--bad", "v1.9.2"},
 			2, `reckon: the drill uses several components (argo-rollouts, istiod, kubernetes); choose one with --component`},
-		"another plan's hash": {[]string{"run", "default", "--plan", "abc"}, 6, `reckon: the plan has the hash `},
+		"another plan's hash": {[]string{"run", "default", "--plan", "abc"}, 6, `reckon: the plan has changed: its hash is `},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -348,7 +348,8 @@ func TestJudgeRefusesCorruptRecordings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			code, stdout, stderr := inProcess(t, "judge", c.dir)
-			if code != exit.CodeInvalid || stdout != "" || !strings.HasPrefix(stderr, "reckon: cannot use the recording: ") ||
+			if code != exit.CodeInvalid || !strings.HasPrefix(stdout, "INCOMPLETE  no result for 1 of 1 run\n\nExit code 4: ") ||
+				!strings.HasPrefix(stderr, "reckon: cannot use the recording: ") ||
 				!strings.Contains(stderr, c.want) || strings.Count(stderr, "\n") != 1 {
 				t.Errorf("code %d\nstdout %s\nstderr %s", code, stdout, stderr)
 			}

@@ -47,7 +47,7 @@ func TestPatchedControllerBreaksClaims(t *testing.T) {
 			!strings.Contains(c.Objects[0], "virtualservices.networking.istio.io/drill@") {
 			t.Fatalf("claim weights: %+v", c)
 		}
-		for _, want := range []string{"weights", c.Observed, c.Objects[0], "BROKEN"} {
+		for _, want := range []string{c.Name(), c.Observed, c.Objects[0], "WRONG"} {
 			if !strings.Contains(cmd.stdout.String(), want) {
 				t.Errorf("no %q in the report:\n%s", want, cmd.stdout.String())
 			}

@@ -171,7 +171,7 @@ func printPredictionOverview(page *report.Printer, all []cellPrediction) {
 }
 
 func printPrediction(page *report.Printer, k cellPrediction, show predictionDetails) {
-	details := []string{fmt.Sprintf("%s, %s, simulated with model %s", k.Cell, k.versions, k.Model)}
+	details := []string{fmt.Sprintf("%s, %s; not run, only simulated (%s)", k.Cell, k.versions, k.Model)}
 	if len(k.changed) > 0 {
 		details = append(details, "Parameters: "+strings.Join(k.changed, " "))
 	}

@@ -69,7 +69,7 @@ func TestFirstAndLastLinesOfResults(t *testing.T) {
 		unsafe = "shop/checkout: a rollback sent all traffic to 1 pod for 12 s\n"
 		setup  = "  argo-rollouts v1.8.2, scenario rollback, simulated pods (scripted readiness affects durations)\n"
 		wrong  = "  The controller did not behave as predicted (1 of 1 claim wrong). Final canary weight: predicted 0 %, observed 50 %.\n"
-		hint   = ", but safety limits are set to report only. Run with --fail-on unsafe or any to fail on this."
+		hint   = ", but by default that does not fail a run. Run with --fail-on unsafe to fail on it."
 	)
 	type runs = []rollbackRun
 	for name, c := range map[string]struct {
@@ -83,13 +83,13 @@ func TestFirstAndLastLinesOfResults(t *testing.T) {
 		"unsafe, --fail-on unsafe": {runs{{load: 20, failOn: judge.FailOnUnsafe}}, 1, "UNSAFE  " + unsafe + setup,
 			"Exit code 1: a safety limit was exceeded."},
 		"unsafe although predicted safe": {runs{{load: 20, predictedLoad: 1}}, 0, "UNSAFE  " + unsafe +
-			"  The model did not predict this impact (Load per pod: predicted 1x, observed 20x). " +
+			"  A limit that was predicted to hold was exceeded (Load per pod: predicted 1x, observed 20x). " +
 			"Otherwise the controller behaved as predicted (1 of 1 claim).\n" + setup, "Exit code 0: a safety limit was exceeded" + hint},
 		"mispredicted": {runs{{load: 1, weight: 50}}, 1, "SAFE, NOT AS PREDICTED  " + safe + wrong + setup,
 			"Exit code 1: the controller did not behave as predicted."},
 		"mispredicted, --fail-on unsafe": {runs{{load: 1, weight: 50, failOn: judge.FailOnUnsafe}}, 0,
 			"SAFE, NOT AS PREDICTED  " + safe + wrong + setup, "Exit code 0: the controller did not behave as predicted, " +
-				"but wrong predictions are set to report only. Run with --fail-on any to fail on this."},
+				"but this run is set to ignore wrong predictions. Run with --fail-on any to fail on them."},
 		"both, --fail-on any": {runs{{load: 20, weight: 50, failOn: judge.FailOnAny}}, 1, "UNSAFE, NOT AS PREDICTED  " + unsafe + wrong + setup,
 			"Exit code 1: a safety limit was exceeded, and the controller did not behave as predicted."},
 		"no safety limits": {runs{{noGuard: true}}, 0,

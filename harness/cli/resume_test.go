@@ -83,7 +83,7 @@ func TestResumeCompletedCampaign(t *testing.T) {
 			out.Runs[0].Cell != "rollback-window[argo-rollouts=v1.7.2,routing=services]" {
 			t.Errorf("%s: code %d, %s, %d runs\n%s", name, code, out.Outcome, len(out.Runs), stderr)
 		}
-		for _, want := range []string{"10 of 10 runs are done", "reckon another began it"} {
+		for _, want := range []string{"10 of 10 runs are done", "started by reckon another"} {
 			if !strings.Contains(stderr, want) {
 				t.Errorf("%s: no %q in %s", name, want, stderr)
 			}
@@ -112,8 +112,10 @@ func TestResumeErrorsAreOneLine(t *testing.T) {
 		"two campaigns":           {whole, "--resume=a b", 2, "--resume takes one campaign, got a and b"},
 		"an empty name":           {whole, "--resume=", 2, "--resume: the campaign is missing"},
 		"another parameter":       {whole, "--resume --set replicas=3", 2, "--resume cannot be combined with --set: it reuses the saved plan"},
-		"another filter":          {whole, "--resume --label-filter x", 2, "--resume cannot be combined with --label-filter: it reuses the saved plan"},
-		"a campaign under way":    {held, "--resume", 6, "campaign 20261130T120000Z-rollback-versions is being run by process "},
+		"another --fail-on": {completedCampaign(t, nil), "--resume --fail-on unsafe", 2,
+			"campaign 20261130T120000Z-rollback-versions was not started with --fail-on unsafe"},
+		"another filter":       {whole, "--resume --label-filter x", 2, "--resume cannot be combined with --label-filter: it reuses the saved plan"},
+		"a campaign under way": {held, "--resume", 6, "campaign 20261130T120000Z-rollback-versions is being run by process "},
 		"a drill that is gone": {completedCampaign(t, func(m *campaign.Manifest) { m.Drill = gone }), "--resume",
 			6, "cannot resume campaign 20261130T120000Z-rollback-versions, so start a new one: reading the drill: open " + gone},
 		"a drill that has changed": {completedCampaign(t, func(m *campaign.Manifest) { m.Overrides.Repetitions = 2 }),
@@ -159,7 +161,7 @@ func TestCampaignsListsRemainingRuns(t *testing.T) {
 			t.Errorf("code %d, %s%s, want %s", code, stdout, stderr, want)
 		}
 	}
-	list(`(?m)^20261130T120000Z-rollback-versions +10 of 10 +10 runs as predicted, all unsafe +complete$`)
+	list(`(?m)^20261130T120000Z-rollback-versions +10 of 10 +10 runs: [0-9]+ unsafe; all as predicted +complete$`)
 	verdicts, err := filepath.Glob(filepath.Join(results, "runs", "*", engine.VerdictFile))
 	if err != nil {
 		t.Fatal(err)
@@ -167,11 +169,11 @@ func TestCampaignsListsRemainingRuns(t *testing.T) {
 	if err := os.Remove(verdicts[0]); err != nil {
 		t.Fatal(err)
 	}
-	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +incomplete, 1 to run$`)
+	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs: [0-9]+ unsafe; all as predicted +incomplete, 1 to run$`)
 	c, err := campaign.Resume(results, campaign.LatestAlias)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Unlock()
-	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs as predicted, all unsafe +running \(process [0-9]+\)$`)
+	list(`(?m)^20261130T120000Z-rollback-versions +9 of 10 +9 runs: [0-9]+ unsafe; all as predicted +running \(process [0-9]+\)$`)
 }

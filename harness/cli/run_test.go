@@ -156,7 +156,7 @@ func TestKilledControllerIsInvalid(t *testing.T) {
 			t.Errorf("no %q in the reasons: %v", want, v.Reasons)
 		}
 	}
-	if !strings.Contains(cmd.stdout.String(), "INVALID") || strings.Contains(cmd.stdout.String(), "AS PREDICTED") {
+	if !strings.Contains(cmd.stdout.String(), "INVALID") || strings.Contains(cmd.stdout.String(), "behaved as predicted") {
 		t.Errorf("standard output:\n%s", cmd.stdout.String())
 	}
 	p.expectNoLeaks(nil)
@@ -409,7 +409,7 @@ func TestInterruptedCampaignResumes(t *testing.T) {
 			p := newSandbox(t)
 			// the filter avoids building a second release
 			first := p.run(quickDrill(t), "--sem-ver-filter", "argo-rollouts=1.8.2", "--repeat", "2")
-			first.await("2 of 4  AS PREDICTED")
+			first.await("2 of 4  SAFE  ")
 			first.await(": deploy v1")
 			first.signal(c.signal)
 			first.expectExit(c.code)
@@ -419,12 +419,12 @@ func TestInterruptedCampaignResumes(t *testing.T) {
 
 			rest := p.run("--resume")
 			rest.expectExit(0)
-			for _, want := range []string{"2 of 4 runs are done", "again: ", "it was interrupted", "4 of 4  AS PREDICTED"} {
+			for _, want := range []string{"2 of 4 runs are done", "repeating ", "it was interrupted", "4 of 4  SAFE  "} {
 				if !strings.Contains(rest.stderrText(), want) {
 					t.Errorf("no %q in\n%s", want, rest.stderrText())
 				}
 			}
-			if got := rest.stdout.String(); !strings.Contains(got, "4 runs as predicted, all safe") {
+			if got := rest.stdout.String(); !strings.Contains(got, "4 runs: 4 safe; all as predicted") {
 				t.Errorf("standard output:\n%s", got)
 			}
 			if n := len(p.runDirs()) - len(before); n != 2 {

@@ -25,6 +25,9 @@ type ValueAtFirstMax struct {
 	Unit          string
 }
 
+// firstReachedAt separates the maximum from the value of the second series in text.
+const firstReachedAt = ", first reached at "
+
 func (c ConditionalMaxCheck) Series() []string {
 	names := []string{c.SeriesName, c.WhileCondition.Series}
 	if c.AtFirstMax != nil {
@@ -37,7 +40,7 @@ func (c ConditionalMaxCheck) Predicted() string {
 	if c.AtFirstMax == nil {
 		return fmt.Sprintf("%.6g", c.ExpectedMax)
 	}
-	return fmt.Sprintf("%.6g, first reached at %.6g %s", c.ExpectedMax, c.AtFirstMax.ExpectedValue, c.AtFirstMax.Unit)
+	return fmt.Sprintf("%.6g%s%.6g %s", c.ExpectedMax, firstReachedAt, c.AtFirstMax.ExpectedValue, c.AtFirstMax.Unit)
 }
 
 func (c ConditionalMaxCheck) Expected() []series.Value {
@@ -85,7 +88,7 @@ func extremumFinding(set *series.Set, in series.Interval, c ConditionalMaxCheck,
 	}
 	if c.AtFirstMax != nil {
 		companion := best.Points[2].Value.Num
-		f.Observed = fmt.Sprintf("%.6g, first reached at %.6g %s", value, companion, c.AtFirstMax.Unit)
+		f.Observed = fmt.Sprintf("%.6g%s%.6g %s", value, firstReachedAt, companion, c.AtFirstMax.Unit)
 		f.Values = FloatValues(value, companion)
 		if f.Status == StatusHeld && companion != c.AtFirstMax.ExpectedValue {
 			f.Status = StatusBroken

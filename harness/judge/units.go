@@ -27,6 +27,9 @@ var bareNumbers = regexp.MustCompile(`^((at most|at least|exactly|always|[<>=≤
 // FormatClaimValue adds the unit to a claim's predicted or observed text: "0 → 20 → 100 %". Text that
 // is more than numbers is returned unchanged.
 func FormatClaimValue(text, unit string) string {
+	if first, rest, found := strings.Cut(text, firstReachedAt); found {
+		return FormatClaimValue(first, unit) + firstReachedAt + rest
+	}
 	switch {
 	case !bareNumbers.MatchString(text):
 		return text

@@ -8,7 +8,7 @@ func TestValuesAreShownWithTheirUnit(t *testing.T) {
 		{FormatValue(1, "pods"), "1 pod"}, {FormatValue(0, UnitYesNo), "no"}, {FormatValue(1, UnitYesNo), "yes"},
 		{FormatClaimValue("0 → 100 → 0", "%"), "0 → 100 → 0 %"}, {FormatClaimValue("at least 1", "pods"), "at least 1 pod"},
 		{FormatClaimValue("0 → 1", UnitYesNo), "no → yes"}, {FormatClaimValue("no change for 10 s", "%"), "no change for 10 s"},
-		{FormatClaimValue("-", "pods"), "-"},
+		{FormatClaimValue("-", "pods"), "-"}, {FormatClaimValue("100, first reached at 1 available", "%"), "100 %, first reached at 1 available"},
 	} {
 		if c.got != c.want {
 			t.Errorf("got %q, want %q", c.got, c.want)

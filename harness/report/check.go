@@ -105,7 +105,7 @@ func fieldsOf(e findings.EditedRollouts) string {
 
 // labelled writes wrapped text after a coloured label.
 func (t *textWriter) labelled(word, text string) {
-	label := t.colored(map[string]string{"UNSAFE": unsafe, "NEW": unsafe, "GONE": safe}[word], word)
+	label := t.colored(string(map[string]Word{"UNSAFE": WordUnsafe, "NEW": WordUnsafe, "GONE": WordSafe}[word]), word)
 	t.hanging(label+columnGap, len(word+columnGap), text)
 }
 

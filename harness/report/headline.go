@@ -88,12 +88,10 @@ func describeRun(v judge.Verdict) (Word, string) {
 	return WordSafe, event + " stayed within all safety limits"
 }
 
-// exceededGuards returns the guards whose limit was exceeded. Those that were predicted to hold come
-// first, so that a headline never hides a surprise.
+// exceededGuards returns the guards whose limit was exceeded, in the scenario's order, which puts the
+// most important first.
 func exceededGuards(v judge.Verdict) []judge.GuardResult {
-	all := lists.Filter(v.Guards, func(g judge.GuardResult) bool { return g.Status == judge.StatusBroken })
-	expected := lists.Filter(all, func(g judge.GuardResult) bool { return !brokeUnexpectedly(g) })
-	return append(lists.Filter(all, brokeUnexpectedly), expected...)
+	return lists.Filter(v.Guards, func(g judge.GuardResult) bool { return g.Status == judge.StatusBroken })
 }
 
 // describeImpact says what the first of the exceeded limits did, and for how long.
@@ -135,7 +133,7 @@ func PredictionSentence(v judge.Verdict) string {
 	}
 	if i := slices.IndexFunc(v.Guards, brokeUnexpectedly); i >= 0 {
 		g := v.Guards[i]
-		return fmt.Sprintf("The model did not predict this impact (%s: predicted %s, observed %s). %s.",
+		return fmt.Sprintf("A limit that was predicted to hold was exceeded (%s: predicted %s, observed %s). %s.",
 			g.Name(), FormatOptional(g.PredictedWorst, g.Unit), FormatOptional(g.Worst, g.Unit),
 			strings.Replace(text, "The ", "Otherwise the ", 1))
 	}

@@ -137,7 +137,7 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	put("run", v.RunID)
 	put("drill", v.Drill)
 	put("scenario", v.Scenario)
-	put("answers", ResultLabelsOf(v).PlainText())
+	put("answers", answersProperty(v))
 	put("model", v.Model)
 	for _, c := range v.Components {
 		put("version "+c.Name, c.Version)
@@ -156,6 +156,26 @@ func (s *junitSuite) properties(v judge.Verdict) {
 	for _, n := range v.Notes {
 		put("note", n)
 	}
+}
+
+// answersProperty returns the value of the property "answers": whether the run went as predicted and,
+// if that is known, whether it was safe, as in "as predicted, unsafe". CI scripts may match these words.
+func answersProperty(v judge.Verdict) string {
+	h, text := HeadlineOf(v), "as predicted"
+	switch {
+	case h.Word == WordInvalid:
+		return "invalid"
+	case v.StoppedDeliberately:
+		text = "stopped"
+	case h.Mispredicted:
+		text = "not as predicted"
+	case !matchesPrediction(v):
+		text = "inconclusive"
+	}
+	if h.Word == WordSafe || h.Word == WordUnsafe {
+		text += ", " + strings.ToLower(string(h.Word))
+	}
+	return text
 }
 
 // runCase returns the "run" test case. It is an error if the run is invalid or has no claims.

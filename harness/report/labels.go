@@ -131,6 +131,17 @@ func claimValues(c judge.ClaimResult) (predicted, observed string) {
 	return judge.FormatClaimValue(c.Predicted, c.DisplayUnit), judge.FormatClaimValue(c.Observed, c.DisplayUnit)
 }
 
+// matchesPrediction reports whether the run was complete and all of its claims held.
+func matchesPrediction(v judge.Verdict) bool {
+	claims := tallyClaims(v)
+	return (v.Outcome == judge.Pass || v.Outcome == judge.Fail) && claims.held == claims.all
+}
+
+// brokeUnexpectedly reports whether g broke although the model predicted a value within its limit.
+func brokeUnexpectedly(g judge.GuardResult) bool {
+	return g.Status == judge.StatusBroken && g.PredictedWorst != nil && *g.PredictedWorst <= g.Limit
+}
+
 // isSurprising reports whether the run contradicts the model, by a wrong claim or by an exceeded
 // limit that was predicted to hold.
 func isSurprising(v judge.Verdict) bool {
@@ -160,9 +171,12 @@ func caveat(v judge.Verdict) string {
 // scriptedReadinessLabel marks runs whose durations depend on when simulated pods were made ready.
 const scriptedReadinessLabel = "simulated pods (scripted readiness affects durations)"
 
+// supportComponents are part of the test environment, and never the subject of a test.
+var supportComponents = []string{"etcd", "kwok", "traffic"}
+
 // setupLine says what was tested: the main versions, the scenario, and whether the pods were simulated.
 func setupLine(v judge.Verdict) string {
-	v.Components = lists.Filter(v.Components, func(c recording.Component) bool { return c.Name != "etcd" && c.Name != "kwok" })
+	v.Components = lists.Filter(v.Components, func(c recording.Component) bool { return !slices.Contains(supportComponents, c.Name) })
 	parts := append(versions(v), "scenario "+v.Scenario)
 	if HasScriptedReadiness(v) {
 		parts = append(parts, scriptedReadinessLabel)

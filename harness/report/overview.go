@@ -39,7 +39,7 @@ func FormatRunTotals(vs []judge.Verdict) string {
 	if n := lists.Count(vs, isSurprising); n > 0 {
 		return fmt.Sprintf("%s; %d exceeded a limit that was predicted to hold", text, n)
 	}
-	if slices.ContainsFunc(vs, func(v judge.Verdict) bool { return ResultLabelsOf(v).Predicted != predicted }) {
+	if slices.ContainsFunc(vs, func(v judge.Verdict) bool { return !matchesPrediction(v) }) {
 		return text
 	}
 	return text + "; all as predicted"

@@ -60,7 +60,7 @@ func TestHeadlineSentence(t *testing.T) {
 		want   string
 	}{
 		"one limit":       {[]judge.GuardResult{foreseen}, "overloaded a pod for 2 s"},
-		"surprise second": {[]judge.GuardResult{foreseen, surprise}, "failed requests for 2 s and exceeded 1 more limit"},
+		"surprise second": {[]judge.GuardResult{foreseen, surprise}, "overloaded a pod for 2 s and exceeded 1 more limit"},
 		"surprise first":  {[]judge.GuardResult{surprise, foreseen}, "failed requests for 2 s and exceeded 1 more limit"},
 		"stored verdict":  {[]judge.GuardResult{guard("", 20, 20)}, `exceeded the limit on "overload" (20x, limit 1x) for 2 s`},
 	} {

@@ -91,8 +91,11 @@ func (t *textWriter) setup(r RunData) {
 	if len(r.ChangedParams) > 0 {
 		t.paragraph(indent+"Parameters: ", strings.Join(r.ChangedParams, " "))
 	}
-	for _, e := range sourceEdits(v) {
-		t.paragraph(indent+"Source edited before building: ", e)
+	for _, e := range lists.Unique(sourceEdits(v)) {
+		// Every local build has the edit that binds to loopback, and it cannot affect a result.
+		if t.o.Verbose || !strings.Contains(e, "loopback") {
+			t.paragraph(indent+"Source edited: ", e)
+		}
 	}
 	if t.o.Verbose || !HasScriptedReadiness(v) {
 		t.paragraph(indent+"Cluster: ", fidelity(v))
@@ -173,6 +176,7 @@ const maxUnwrappedCell = 14
 
 // traffic writes the weight disagreements and the traffic statistics.
 func (t *textWriter) traffic(v judge.Verdict) {
+	defer t.widenForLogs()()
 	for _, data := range trafficTables(v) {
 		tab := newTable(nil, data.Rows)
 		for i, head := range data.Head {

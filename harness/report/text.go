@@ -7,9 +7,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/util/lists"
 )
 
 // TextOptions configures terminal output. A Width of 0 means 100 columns.
@@ -20,13 +17,6 @@ type TextOptions struct {
 	Verbose bool
 	// RunsWithoutVerdict is the number of planned runs that have no result.
 	RunsWithoutVerdict int
-}
-
-// totals writes the prediction counts and the safety counts, each in its own colour.
-func (t *textWriter) totals(noun string, of []RunResultLabels) {
-	first, second := totals(noun, of)
-	all := combineSummaries(of)
-	t.print("%s%s", t.colored(strings.ToUpper(all.Predicted), first), t.colored(strings.ToUpper(all.SafetyLabel), second))
 }
 
 const indent = "  "
@@ -96,13 +86,13 @@ func (t *textWriter) colored(result, text string) string {
 		return text
 	}
 	code := "33"
-	switch result = strings.ToLower(result); {
-	case slices.Contains([]string{predicted, safe, "predicted safe", "completed", string(judge.StatusHeld), labelOK}, result):
+	startsWith := func(prefix string) bool { return strings.HasPrefix(result, prefix) }
+	switch {
+	case slices.Contains([]string{string(WordSafe), string(WordCompleted), LabelPredictedSafe, labelOK}, result):
 		code = "32"
-	case result == string(judge.Invalid):
+	case result == string(WordInvalid):
 		code = "35"
-	case result == unpredicted, result == "predicted unsafe", slices.ContainsFunc([]string{unsafe, "broken", "exceeded", "wrong"},
-		func(prefix string) bool { return strings.HasPrefix(result, prefix) }):
+	case slices.ContainsFunc([]string{string(WordUnsafe), LabelPredictedUnsafe, labelExceeded, labelWrong}, startsWith):
 		code = "31"
 	}
 	return "\x1b[1;" + code + "m" + text + "\x1b[0m"
@@ -124,10 +114,4 @@ func (t *textWriter) widenForLogs() (restore func()) {
 	width := t.o.Width
 	t.o.Width = max(width, t.headlineWidth)
 	return func() { t.o.Width = width }
-}
-
-// headline writes a run's result labels, each in its colour, followed by a title.
-func (t *textWriter) headline(a RunResultLabels, title string) {
-	labels := lists.Map(a.words(), func(word string) string { return t.colored(word, strings.ToUpper(word)) })
-	t.hanging(strings.Join(labels, ", ")+columnGap, len(a.PlainText()+columnGap), title)
 }

@@ -38,7 +38,7 @@ func measureTables(v judge.Verdict) []judge.Table {
 }
 
 func measureTitle(m judge.TrafficMeasureResult, what string) string {
-	if m.Title != "" {
+	if m.Title != "" && !strings.EqualFold(m.Title, what) {
 		what = m.Title + ": " + what
 	}
 	return what + " (client " + m.Client + ")"

@@ -92,8 +92,8 @@ func TestPrintResumeHint(t *testing.T) {
 	}{
 		"nothing":                     {all(judge.Pass, nil), "results", ""},
 		"nothing of what failed":      {all(judge.Fail, nil), "results", ""},
-		"what was invalid or aborted": {mixed, "results", "reckon: 2 of 9 runs are left: `reckon run --resume x` goes on\n"},
-		"all of it, elsewhere":        {nil, "/r", "reckon: 9 of 9 runs are left: `reckon run --resume x --results /r` goes on\n"},
+		"what was invalid or aborted": {mixed, "results", "reckon: 2 of 9 runs are left; continue with `reckon run --resume x`\n"},
+		"all of it, elsewhere":        {nil, "/r", "reckon: 9 of 9 runs are left; continue with `reckon run --resume x --results /r`\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

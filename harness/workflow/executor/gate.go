@@ -57,7 +57,7 @@ func (x *Executor) RunGateSuite(ctx context.Context, s *suite.Suite, decide func
 		}
 		run, err := engine.Judge(r.Outcome.Dir, engine.PredictFromHeader)
 		if err != nil {
-			return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot judge the recording: %w", err)}
+			return &exit.Error{Code: exit.CodeInvalid, Err: fmt.Errorf("cannot use the recording: %w", err)}
 		}
 		all[i].Outcome = &engine.RunResult{Dir: r.Outcome.Dir, Run: run}
 	}

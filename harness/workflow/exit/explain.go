@@ -50,9 +50,9 @@ func (s Summary) FailOnHint() string {
 	case s.Code != CodePass:
 		return ""
 	case s.count(isUnsafe) > 0:
-		return "Run with --fail-on unsafe or any to fail on this."
+		return "Run with --fail-on unsafe to fail on it."
 	case s.count(isMispredicted) > 0:
-		return "Run with --fail-on any to fail on this."
+		return "Run with --fail-on any to fail on them."
 	}
 	return ""
 }
@@ -61,9 +61,9 @@ func (s Summary) passReason() string {
 	unsafe, mispredicted := s.count(isUnsafe), s.count(isMispredicted)
 	switch {
 	case unsafe > 0:
-		return exceeded + s.inRuns(unsafe) + ", but safety limits are set to report only"
+		return exceeded + s.inRuns(unsafe) + ", but by default that does not fail a run"
 	case mispredicted > 0:
-		return unexpected + s.inRuns(mispredicted) + ", but wrong predictions are set to report only"
+		return unexpected + s.inRuns(mispredicted) + ", but this run is set to ignore wrong predictions"
 	case s.count(func(v judge.Verdict) bool { return len(v.Guards) > 0 }) == 0:
 		return "the controller behaved as predicted"
 	}

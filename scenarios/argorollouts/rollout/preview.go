@@ -34,13 +34,8 @@ func (p *Params) WithReplicas(replicas int) *Params {
 	return &out
 }
 
-// PredictGuards returns the guards with the worst values that the model predicts for the script.
-func (p *Params) PredictGuards(version string, limits map[string]float64) ([]judge.Guard, error) {
-	out, err := p.predictScript(version, limits)
-	return out.Guards, err
-}
-
-func (p *Params) predictScript(version string, limits map[string]float64) (judge.Prediction, error) {
+// PredictScript returns the prediction for the script alone.
+func (p *Params) PredictScript(version string, limits map[string]float64) (judge.Prediction, error) {
 	scriptOnly := *p
 	if p.LiveRollout != nil { // events recorded after the last move do not matter here
 		scriptOnly.LiveRollout = new(*p.LiveRollout)

@@ -196,7 +196,7 @@ func (p *Params) productionNotes(version string, limits map[string]float64) []st
 	}
 	there := p.WithReplicas(p.ProductionReplicas)
 	there.ProductionReplicas = 0
-	prediction, err := there.predictScript(version, limits)
+	prediction, err := there.PredictScript(version, limits)
 	if err != nil {
 		return []string{fmt.Sprintf("no prediction for productionReplicas=%d: %v", p.ProductionReplicas, err)}
 	}

@@ -120,7 +120,10 @@ type SteadyState struct {
 // GuardForecast holds the worst value that a guard (a safety limit) is predicted to reach during the
 // drill, for several replica counts.
 type GuardForecast struct {
-	Guard  string          `json:"guard"`
+	Guard string `json:"guard"`
+	// Title and Unit are for display. They are left out of JSON so that they do not affect the plan's hash.
+	Title  string          `json:"-"`
+	Unit   string          `json:"-"`
 	Limit  float64         `json:"limit"`
 	Points []ForecastPoint `json:"at"`
 }
@@ -336,13 +339,13 @@ func steadyState(p *rollout.Params, left rollout.InterruptedState) SteadyState {
 func (d *Drill) worst(p *rollout.Params, sizes []ForecastPoint) ([]GuardForecast, error) {
 	var out []GuardForecast
 	for _, size := range sizes {
-		guards, err := p.WithReplicas(size.Replicas).PredictGuards(d.ArgoRolloutsVersion, d.GuardLimits)
+		prediction, err := p.WithReplicas(size.Replicas).PredictScript(d.ArgoRolloutsVersion, d.GuardLimits)
 		if err != nil {
 			return nil, err
 		}
-		for i, g := range guards {
+		for i, g := range prediction.Guards {
 			if len(out) <= i {
-				out = append(out, GuardForecast{Guard: g.ID, Limit: g.Limit})
+				out = append(out, GuardForecast{Guard: g.ID, Title: g.Title, Unit: prediction.SeriesUnit(g.Series), Limit: g.Limit})
 			}
 			size.Value = *g.PredictedWorst
 			out[i].Points = append(out[i].Points, size)

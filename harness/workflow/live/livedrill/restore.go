@@ -255,11 +255,11 @@ func (d *Drill) cost(p *rollout.Params, way []restoreStep) cost {
 		script = append(script, s.move)
 	}
 	on := p.WithScript(script)
-	guards, err := on.PredictGuards(d.ArgoRolloutsVersion, d.GuardLimits)
+	prediction, err := on.PredictScript(d.ArgoRolloutsVersion, d.GuardLimits)
 	if err != nil {
 		return cost{waits: 2} // the model cannot simulate this order
 	}
-	for _, g := range guards {
+	for _, g := range prediction.Guards {
 		out.harm += max(0, *g.PredictedWorst-g.Limit)
 	}
 	lefts := on.InterruptedStates(d.ArgoRolloutsVersion, d.GuardLimits)

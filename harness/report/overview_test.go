@@ -1,6 +1,7 @@
 package report
 
 import (
+	"strings"
 	"testing"
 
 	"reckon.dev/reckon/harness/judge"
@@ -18,7 +19,7 @@ func verdictOf(o judge.Outcome, claims, guards []judge.Status) judge.Verdict {
 	return v
 }
 
-func TestSummarize(t *testing.T) {
+func TestJUnitAnswersProperty(t *testing.T) {
 	type all = []judge.Status
 	const held, broken, unclear = judge.StatusHeld, judge.StatusBroken, judge.Inconclusive
 	for name, c := range map[string]struct {
@@ -39,7 +40,7 @@ func TestSummarize(t *testing.T) {
 		"invalid hides other results":                  {judge.Invalid, all{broken}, all{broken}, "INVALID"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := ResultLabelsOf(verdictOf(c.outcome, c.claims, c.guards)).String(); got != c.want {
+			if got := strings.ToUpper(answersProperty(verdictOf(c.outcome, c.claims, c.guards))); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}
 		})
