@@ -283,7 +283,7 @@ func (w *agreementEvaluator) undeliveredCause(at series.Interval, states []serie
 		return why
 	}
 	if g := w.firstGap(w.DeliveredSeries, at); g != nil {
-		return fmt.Sprintf("not delivered: stream from istiod was down for %s", seconds(g.To-g.From))
+		return fmt.Sprintf("not delivered: xDS stream from istiod was down for %s", seconds(g.To-g.From))
 	}
 	if newer(states[0].Points[1], states[0].Points[0]) {
 		return CauseUnexplained // istiod delivered a weight that was never stored

@@ -217,7 +217,7 @@ func (w *agreementEvaluator) recordPart(at series.Interval, phases []phase, leve
 func (w *agreementEvaluator) responseCause(at series.Interval, bins []series.TrafficBin, phases []phase, level float64) string {
 	if g := w.firstGap(w.intendedSeries(), at); g != nil {
 		if g.Resource == recording.XDSStreamGapResource {
-			return "responses lag: stream from istiod was down"
+			return "responses lag: xDS stream from istiod was down"
 		}
 		return w.watchGapCause(at, w.intendedSeries())
 	}

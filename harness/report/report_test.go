@@ -460,7 +460,7 @@ func TestEveryFormatRendersARunThatCannotBeRead(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if n := strings.Count(b.String(), "the recording was cut"); n < 5 {
+	if n := strings.Count(b.String(), "the recording is truncated"); n < 5 {
 		t.Errorf("the reason is given %d times in five formats", n)
 	}
 }
