@@ -67,7 +67,7 @@ func TestCompareAsPage(t *testing.T) {
 	if n := strings.Count(stdout, `class="chart"`); code != exit.CodeFail || n != 2 || strings.Contains(stdout, "http") {
 		t.Errorf("code %d, %d timelines", code, n)
 	}
-	for _, want := range []string{"DIFFERENT", "100, first reached at 2 available", "100, first reached at 1 available",
+	for _, want := range []string{"DIFFERENT", "100 %, first reached at 2 available", "100 %, first reached at 1 available",
 		"predicted, less safe", "</html>"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("no %q", want)

@@ -226,7 +226,7 @@ func (g *guide) stopDrill(plan, run string) {
 		return c
 	}
 	expectStopped := func(c *command, reason string) {
-		output := g.finish(c, 5, "STOPPED", reason, "the spec is the same as before the drill")
+		output := g.finish(c, 5, "The run was stopped", "Exit code 5: ", reason, "the spec is the same as before the drill")
 		if v := g.lastVerdict(); v.Outcome != judge.Invalid || !v.StoppedDeliberately || strings.Contains(output, "INVALID") {
 			g.t.Errorf("outcome %s, stopped %t", v.Outcome, v.StoppedDeliberately)
 		}
@@ -282,5 +282,10 @@ func (g *guide) watchUpgrade() {
 	g.apply(controllerManifest)
 	c.await("the new controller is ready")
 	c.signal(syscall.SIGINT)
-	g.finish(c, 0, "1 untouched")
+	g.finish(c, 0, "stayed within all safety limits")
+	if claims := g.lastVerdict().Claims; !slices.ContainsFunc(claims, func(c judge.ClaimResult) bool {
+		return strings.Contains(c.Observed, "1 untouched")
+	}) {
+		g.t.Errorf("no claim observed 1 untouched Rollout: %+v", claims)
+	}
 }

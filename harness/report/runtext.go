@@ -19,6 +19,7 @@ const MaxDetailedRuns = 4
 // text.
 func WriteRunsText(w io.Writer, rs []RunData, o TextOptions) error {
 	t := newTextWriter(w, o)
+	t.repeated = slices.ContainsFunc(rs, func(r RunData) bool { return r.Verdict.Repetition > 1 })
 	several := len(rs) > 1 || o.RunsWithoutVerdict > 0
 	if several {
 		head := overviewOf(Verdicts(rs), o.RunsWithoutVerdict)
@@ -50,15 +51,14 @@ func needsAttention(v judge.Verdict) bool {
 
 // runList writes one row per run.
 func (t *textWriter) runList(rs []RunData) {
-	repeated := slices.ContainsFunc(rs, func(r RunData) bool { return r.Verdict.Repetition > 1 })
 	tab := &table{columns: []column{{"RESULT", false}, {"CELL", true}, {"WHAT HAPPENED", true}}}
-	if repeated {
+	if t.repeated {
 		tab.columns = slices.Insert(tab.columns, 2, column{"REPETITION", false})
 	}
 	for _, r := range rs {
 		h := HeadlineOf(r.Verdict)
 		row := []string{h.Label(), r.Verdict.Cell, h.Sentence}
-		if repeated {
+		if t.repeated {
 			row = slices.Insert(row, 2, strconv.Itoa(r.Verdict.Repetition))
 		}
 		tab.add(row...)
@@ -83,7 +83,7 @@ func (t *textWriter) run(r RunData) {
 // setup writes the rest of what was tested, and the notes that limit the result.
 func (t *textWriter) setup(r RunData) {
 	v := r.Verdict
-	if v.Repetition > 1 || t.o.Verbose {
+	if t.repeated || t.o.Verbose {
 		t.paragraph(indent+"Cell: ", runName(v))
 	} else if v.Cell != v.Scenario {
 		t.paragraph(indent+"Cell: ", v.Cell)

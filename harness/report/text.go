@@ -29,7 +29,9 @@ type textWriter struct {
 	// headlineWidth is the width of a result's first lines. Logs do not wrap them, so that they can be
 	// read with head or grep.
 	headlineWidth int
-	err           error
+	// repeated is set if a cell ran more than once, so that each run must show its repetition.
+	repeated bool
+	err      error
 }
 
 func newTextWriter(w io.Writer, o TextOptions) *textWriter {
