@@ -15,6 +15,9 @@ const UnitYesNo = "yes/no"
 type Impact struct {
 	Verb   Verb
 	Object string
+	// Cumulative is set if Object counts events, such as disrupted Rollouts. A count never falls, so
+	// its time above the limit is not reported as a duration of the impact.
+	Cumulative bool
 }
 
 // A Verb has a past tense for observed results, and a base form for predictions ("would send").

@@ -36,10 +36,10 @@ func RequestGuards(client string, sentences map[string]string, limits map[string
 	latency = of(LatencyGuard, series.P99LatencySeriesName(client), defaultLatencyLimit)
 	latency.Basis = []string{"the processing time of a request plus its network time"}
 	errors.Title, errors.Impact = "Failed requests", func(p Peak) Impact {
-		return Impact{VerbCause, fmt.Sprintf("up to %.3g %% of requests to fail", p.Value)}
+		return Impact{Verb: VerbCause, Object: fmt.Sprintf("up to %.3g %% of requests to fail", p.Value)}
 	}
 	latency.Title, latency.Impact = "Request latency (p99)", func(p Peak) Impact {
-		return Impact{VerbRaise, fmt.Sprintf("p99 latency to %.0f ms", p.Value)}
+		return Impact{Verb: VerbRaise, Object: fmt.Sprintf("p99 latency to %.0f ms", p.Value)}
 	}
 	return errors, latency
 }

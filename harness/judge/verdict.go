@@ -98,6 +98,8 @@ type GuardResult struct {
 	Worst          *float64 `json:"worst,omitempty"`
 	// Impact says what the exceeded limit did to the workload: "sent 100 % of traffic to 1 of 20 pods".
 	Impact string `json:"impact,omitempty"`
+	// ImpactIsCumulative is Impact.Cumulative of the guard.
+	ImpactIsCumulative bool `json:"-"`
 	// SecondsAboveLimit is how long the limit was exceeded, in seconds, by the recorder's clock.
 	SecondsAboveLimit float64  `json:"aboveSeconds"`
 	Status            Status   `json:"status"`
@@ -308,7 +310,7 @@ func (g Guard) evalLimit(set *series.Set) (GuardResult, error) {
 	}
 	if g.Impact != nil {
 		impact := g.Impact(Peak{Value: value, State: valuesAt(set, in, worst)})
-		r.Impact = impact.Verb.Past + " " + impact.Object
+		r.Impact, r.ImpactIsCumulative = impact.Verb.Past+" "+impact.Object, impact.Cumulative
 	}
 	for _, gap := range set.GapsOf(s.Resources, in) {
 		r.Notes = append(r.Notes, describeGap(gap)+", so the time above the limit may be off by that long")

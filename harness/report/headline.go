@@ -101,7 +101,7 @@ func describeImpact(exceeded []judge.GuardResult) string {
 	if text == "" {
 		text = fmt.Sprintf("exceeded the limit on %q (%s, limit %s)", g.Name(), FormatOptional(g.Worst, g.Unit), FormatValue(g.Limit, g.Unit))
 	}
-	if g.SecondsAboveLimit > 0 {
+	if g.SecondsAboveLimit > 0 && !g.ImpactIsCumulative {
 		text += " for " + FormatDuration(g.SecondsAboveLimit)
 	}
 	if len(exceeded) > 1 {

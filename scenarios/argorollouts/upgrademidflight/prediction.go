@@ -55,8 +55,8 @@ var updateStateNames = map[string]string{
 }
 
 func (k upgradePredictor) addTo(out *judge.Prediction) {
-	out.Event = runner.DescribeControllerChange(k.p.FromVersion, k.p.ToVersion) + " during " +
-		updateStateNames[k.p.UpdateStateAtUpgrade]
+	out.Event = updateStateNames[k.p.UpdateStateAtUpgrade] + " interrupted by " +
+		runner.DescribeControllerChange(k.p.FromVersion, k.p.ToVersion)
 	out.Model = fmt.Sprintf("rollouts %s and %s", k.from, k.Rules.Group)
 	for i := range out.Tables {
 		out.Tables[i].Title += fmt.Sprintf("; until the controller is replaced, the rules of %s apply", k.from)

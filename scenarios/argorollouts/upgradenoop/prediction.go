@@ -320,7 +320,7 @@ func (k *predictor) disruptionImpact(p judge.Peak) judge.Impact {
 	if len(k.predictions) == 1 {
 		object = "the Rollout"
 	}
-	return judge.Impact{Verb: judge.Verb{Past: "disrupted", Base: "disrupt"}, Object: object}
+	return judge.Impact{Verb: judge.Verb{Past: "disrupted", Base: "disrupt"}, Object: object, Cumulative: true}
 }
 
 func pruningImpact(p judge.Peak) judge.Impact {
@@ -328,7 +328,7 @@ func pruningImpact(p judge.Peak) judge.Impact {
 	if p.Value == 1 {
 		object = "1 field from a stored Rollout"
 	}
-	return judge.Impact{Verb: judge.Verb{Past: "removed", Base: "remove"}, Object: object}
+	return judge.Impact{Verb: judge.Verb{Past: "removed", Base: "remove"}, Object: object, Cumulative: true}
 }
 
 // computed returns the series that count disturbed Rollouts and pruned fields.

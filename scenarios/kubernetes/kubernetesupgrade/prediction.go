@@ -61,7 +61,7 @@ func (p *Params) workloadName() string {
 }
 
 func restartImpact(p judge.Peak) judge.Impact {
-	return judge.Impact{Verb: judge.VerbRestart, Object: workload.FormatCount(p.Value, "pods")}
+	return judge.Impact{Verb: judge.VerbRestart, Object: workload.FormatCount(p.Value, "pods"), Cumulative: true}
 }
 
 // predictEffect returns the upgrade's effect on an object. Only a controller manager upgrade can
