@@ -120,7 +120,7 @@ func TestUsageErrorsAreOneLine(t *testing.T) {
 			2, `reckon: --version kube-controller-manager=v1.32.3: kube-controller-manager v1.32.3 cannot run against the kube-apiserver of kubernetes v1.34.3: the version skew policy of Kubernetes allows v1.34 and v1.33`},
 		"a bad provider": {[]string{"plan", "default", "--provider", "minikube"}, 2, `reckon: --provider: unknown provider "minikube"`},
 		"no such provider": {[]string{"cluster", "up", "--provider", "kimd"}, 2,
-			`reckon: unknown provider "kimd", did you mean "kind"?; there are embedded, kind`},
+			`reckon: unknown provider "kimd", did you mean "kind"?; available providers: embedded, kind`},
 		"another provider's flag": {[]string{"cluster", "up", "--workers", "2"}, 2,
 			`reckon: --workers is not supported by provider embedded`},
 		"nodes that are workers": {[]string{"cluster", "up", "--provider", "kind", "--nodes", "2"}, 2,

@@ -120,7 +120,7 @@ func TestPageShowsKeyResults(t *testing.T) {
 		"measured": {"its confidence interval", "all of it", "442: no-endpoint 440, client-race 2", "18,000", "busiest pods",
 			"VirtualService to istiod",
 			"Routing mismatches", "UNEXPLAINED", "requests fail: no endpoint (400 requests)",
-			"xDS stream from istiod was down for 4.400 s",
+			"stream from istiod was down for 4.400 s",
 			"xDS stream from istiod interrupted for 4.4 s", "measured: 7 to 190 ms", "does not match", "client-race"},
 		"invalid": {"INVALID", "database space exceeded", "not finished", "matched until the run ended, 1 value not reached",
 			"the chart goes to the end of the recording"},

@@ -308,7 +308,7 @@ func TestInvalidOverridesAreRejected(t *testing.T) {
 			Versions: []string{"kube-controller-manager=v1.36.3"}},
 			`--version kube-controller-manager=v1.36.3: kube-controller-manager v1.36.3 cannot run against the kube-apiserver of kubernetes v1.34.2: the version skew policy of Kubernetes allows v1.34 and v1.33`},
 		"unknown provider": {plan.Overrides{Provider: "embed"},
-			`--provider: unknown provider "embed", did you mean "embedded"?; there are embedded, kind`},
+			`--provider: unknown provider "embed", did you mean "embedded"?; available providers: embedded, kind`},
 		"fewer than no repetitions": {plan.Overrides{Repetitions: -1}, `--repeat: invalid number of repetitions -1, expected 1 to 1000`},
 	} {
 		t.Run(name, func(t *testing.T) {
