@@ -101,6 +101,7 @@ func (c CampaignPage) lead() lead {
 	}
 	if c.Gate == nil && len(vs) > 0 {
 		out.Details = append(out.Details, FormatRunTotals(vs)+". The most serious results come first.")
+		out.Details = append(out.Details, readinessNote(vs)...)
 	}
 	if c.RunsWithoutVerdict > 0 {
 		out.Details = append(out.Details, fmt.Sprintf("No result yet for %d of %s.", c.RunsWithoutVerdict,

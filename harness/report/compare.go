@@ -62,9 +62,9 @@ func comparisonLead(c compare.Comparison, exitCode int) lead {
 	out.Details = []string{ComparisonSummary(c) + "."}
 	verdicts := slices.Concat(lists.Map(c.Cells, func(cell compare.CellPair) []judge.Verdict { return cell.B.Verdicts })...)
 	if h := worstHeadline(verdicts); h.Word == WordUnsafe && c.DifferenceCount() == 0 {
-		out.Details = slices.Insert(out.Details, 0, "Both exceed a safety limit. For example, "+h.Sentence+".")
+		out.Details = slices.Insert(out.Details, 0, "Both exceed a safety limit. Example: "+h.Sentence+".")
 	}
-	out.Details = append(out.Details, "A: "+c.A, "B: "+c.B)
+	out.Details = slices.Concat(out.Details, []string{"A: " + c.A, "B: " + c.B}, readinessNote(verdicts))
 	out.ExitLine = CommandExit{Code: exitCode}.Line(exitReason)
 	return out
 }

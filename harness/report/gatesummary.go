@@ -58,7 +58,7 @@ func (g GateResult) lead() lead {
 		exitReason = "the gate passed, because the upgrade made nothing worse"
 	}
 	out.Sentence = fmt.Sprintf("%s %s → %s: %s", g.Component, g.OldVersion, g.NewVersion, why)
-	out.Details = slices.Concat(out.Details, g.existingProblems(), g.resultCounts(),
+	out.Details = slices.Concat(out.Details, g.existingProblems(), g.resultCounts(), readinessNote(g.verdicts()),
 		lists.Map(g.Notes, func(note string) string { return "Note: " + note }))
 	out.ExitLine = g.Exit.Line(cmp.Or(exitReason, "the gate is undecided, because "+why))
 	return out
@@ -87,7 +87,7 @@ func (g GateResult) firstFinding(classes ...gate.UpgradeEffect) []string {
 	}
 	finding := fmt.Sprintf("Test case %s: %s.", cells[0].Cell, g.finding(cells[0]))
 	if h := worstHeadline(cells[0].Verdicts); h.Word == WordUnsafe {
-		return []string{fmt.Sprintf("On %s, %s.", g.NewVersion, h.Sentence), finding}
+		return []string{fmt.Sprintf("%s (on %s).", h.Sentence, g.NewVersion), finding}
 	}
 	return []string{finding}
 }
@@ -98,14 +98,28 @@ func (g GateResult) existingProblems() []string {
 		func(c gate.CellResult) Headline { return worstHeadline(c.Verdicts) })
 	var out []string
 	if exceeded := lists.Filter(headlines, func(h Headline) bool { return h.Word == WordUnsafe }); len(exceeded) > 0 {
-		out = append(out, fmt.Sprintf("Both versions exceed a safety limit in %s, which does not fail the gate. For example, %s.",
+		out = append(out, fmt.Sprintf("Both versions exceed a safety limit in %s, which does not count against the upgrade. Example: %s.",
 			count(len(exceeded), "test case"), exceeded[0].Sentence))
 	}
 	if n := lists.Count(headlines, func(h Headline) bool { return h.Mispredicted }); n > 0 {
-		out = append(out, fmt.Sprintf("Reckon's prediction was wrong for both versions in %s, which does not fail the gate.",
+		out = append(out, fmt.Sprintf("Reckon's prediction was wrong for both versions in %s, which does not count against the upgrade.",
 			count(n, "test case")))
 	}
 	return out
+}
+
+// verdicts returns the verdicts of all runs on the new version.
+func (g GateResult) verdicts() []judge.Verdict {
+	return slices.Concat(lists.Map(g.Cells, func(c gate.CellResult) []judge.Verdict { return c.Verdicts })...)
+}
+
+// readinessNote returns scriptedReadinessNote if a run's headline has a duration that depends on
+// simulated pods.
+func readinessNote(vs []judge.Verdict) []string {
+	if slices.ContainsFunc(vs, func(v judge.Verdict) bool { return HasScriptedReadiness(v) && len(exceededGuards(v)) > 0 }) {
+		return []string{scriptedReadinessNote}
+	}
+	return nil
 }
 
 // resultCounts counts the cells by result, unless all have the same.

@@ -172,11 +172,13 @@ func newView(r RunData, c *chart) pageView {
 	return out
 }
 
+const scriptedReadinessNote = "Pods are simulated and become ready on a timer, so durations are not measurements of your workload."
+
 // pageNotes returns everything that limits what the verdict shows.
 func pageNotes(v judge.Verdict) []string {
 	var out []string
 	if HasScriptedReadiness(v) {
-		out = append(out, "Pods are simulated and become ready on a timer, so durations are not measurements of your workload.")
+		out = append(out, scriptedReadinessNote)
 	}
 	out = append(out, v.Notes...)
 	for _, g := range v.Guards {
@@ -205,8 +207,8 @@ func (p *pageView) traffic(v judge.Verdict) {
 func (p *pageView) results(r RunData) {
 	v := r.Verdict
 	claims, guards := tallyClaims(v), tallyGuards(v)
-	p.ClaimsHeld = fmt.Sprintf("%d of %d claims matched", claims.held, claims.all)
-	p.GuardsHeld = fmt.Sprintf("%d of %d limits met", guards.held, guards.all)
+	p.ClaimsHeld = fmt.Sprintf("%d of %s matched", claims.held, count(claims.all, "claim"))
+	p.GuardsHeld = fmt.Sprintf("%d of %s met", guards.held, count(guards.all, "limit"))
 	for i, c := range v.Claims {
 		p.Claims = append(p.Claims, claimView{
 			ClaimResult: c, ElementID: fmt.Sprintf("claim-%d", i+1), Label: claimWord(c, v.Gate),

@@ -51,14 +51,6 @@ func (r RunData) guardExplanations() map[string][]string {
 // number formats a value without needless digits.
 func number(v float64) string { return series.Number(v).String() }
 
-// optional formats v, or returns "-" if it is nil.
-func optional(v *float64) string {
-	if v == nil {
-		return "-"
-	}
-	return number(*v)
-}
-
 // formatSeconds formats seconds, which the judge has already rounded to milliseconds.
 func formatSeconds(s float64) string { return strconv.FormatFloat(s, 'f', -1, 64) + " s" }
 

@@ -61,10 +61,8 @@ func (f Result) headline() (word, sentence, exitReason string) {
 			"Reckon has no model of " + strings.Join(f.UnmodeledVersions, " or ")
 	case f.HitMemoryLimit:
 		return string(report.WordInconclusive), sentence, "the search reached its memory limit before the requested number of moves"
-	case len(f.Versions) > 1:
-		return "NO CHANGE", sentence, "the search found " + none
 	}
-	return string(report.WordSafe), sentence, "the search found " + none
+	return "NOTHING FOUND", sentence, "the search found " + none
 }
 
 func (f Result) confirmations() []FaultConfirmation {
