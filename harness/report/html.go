@@ -158,7 +158,7 @@ func newView(r RunData, c *chart) pageView {
 		RecordingSize: count(int(v.RecordCount), "record") + " in " + FormatDuration(v.DurationSec),
 		Chart:         c, Tables: r.Prediction.Tables,
 		ClusterProperties: pairs(v.Cluster.Properties), Run: runPairs(r),
-		ChangedParams: strings.Join(r.ChangedParams, " "), Binaries: binariesOf(v),
+		ChangedParams: strings.Join(lists.Map(r.ChangedParams, paramName), ", "), Binaries: binariesOf(v),
 	}
 	if !r.Header.StartTime.IsZero() {
 		out.Started = r.Header.StartTime.UTC().Format("2006-01-02 15:04:05 UTC")

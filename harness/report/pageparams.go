@@ -76,3 +76,9 @@ func isNested(value any) bool {
 	}
 	return false
 }
+
+// paramName returns the name in an assignment NAME=VALUE.
+func paramName(assignment string) string {
+	name, _, _ := strings.Cut(assignment, "=")
+	return name
+}

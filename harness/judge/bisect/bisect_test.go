@@ -20,7 +20,7 @@ func TestSearch(t *testing.T) {
 		"two versions need no trial":                  {"sd", Result{LastSameIndex: 0, FirstDifferentIndex: 1}, 0},
 		"the first that differs is found":             {"sssddddd", Result{LastSameIndex: 2, FirstDifferentIndex: 3}, 3},
 		"a version that is not told is passed by":     {"sss-dddd", Result{LastSameIndex: 2, FirstDifferentIndex: 4, Skipped: []int{3}}, 3},
-		"all inconclusive versions are listed":            {"s---d", Result{LastSameIndex: 0, FirstDifferentIndex: 4, Skipped: []int{1, 2, 3}}, 3},
+		"all inconclusive versions are listed":        {"s---d", Result{LastSameIndex: 0, FirstDifferentIndex: 4, Skipped: []int{1, 2, 3}}, 3},
 		"one that is not told elsewhere costs a step": {"s-ssdd-d", Result{LastSameIndex: 3, FirstDifferentIndex: 4}, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
