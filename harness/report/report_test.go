@@ -114,8 +114,12 @@ func TestReadableFormatsShowChangedParams(t *testing.T) {
 			if err := render(&b); err != nil {
 				t.Fatal(err)
 			}
-			if !strings.Contains(b.String(), "replicas=7 maxSurge=30%") {
-				t.Error("the changed parameters are not said")
+			want := "replicas=7 maxSurge=30%"
+			if name == "html" { // the page has the values in its table of parameters
+				want = "Changed from the defaults: replicas, maxSurge"
+			}
+			if !strings.Contains(b.String(), want) {
+				t.Error("the changed parameters are not shown")
 			}
 		})
 	}
