@@ -64,7 +64,8 @@ func (h Headline) Rank() int {
 func HeadlineOf(v judge.Verdict) Headline {
 	workload := cmp.Or(v.Workload, v.Cell)
 	if v.Outcome == judge.Invalid && !v.StoppedDeliberately {
-		return Headline{Word: WordInvalid, Sentence: workload + ": no result, because the test itself failed: " + firstReason(v.Reasons)}
+		reason, _, _ := strings.Cut(firstReason(v.Reasons), "\n") // further lines quote a log
+		return Headline{Word: WordInvalid, Sentence: workload + ": no result, because the test itself failed: " + reason}
 	}
 	word, text := describeRun(v)
 	return Headline{Word: word, Mispredicted: tallyClaims(v).broken > 0 && !v.StoppedDeliberately, Sentence: workload + ": " + text}

@@ -189,9 +189,9 @@ func (t *textWriter) traffic(v judge.Verdict) {
 	}
 }
 
-// reasons lists the faults of an invalid run, unless its headline already gives the only one.
+// reasons lists the faults of an invalid run, unless its headline already says everything.
 func (t *textWriter) reasons(v judge.Verdict) {
-	if !isUnusable(v) || len(v.Reasons) < 2 {
+	if !isUnusable(v) || !strings.Contains(strings.Join(v.Reasons, "\n"), "\n") {
 		return
 	}
 	t.print("\n%s%s:\n", indent, whyTitle(v))
