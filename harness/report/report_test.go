@@ -233,7 +233,7 @@ func TestJSONCanBeReadAgain(t *testing.T) {
 			back.Claims[i].Expected, back.Claims[i].Values, back.Claims[i].Unit = c.Expected, c.Values, c.Unit
 		}
 		if !reflect.DeepEqual(back, r.Verdict) {
-			t.Errorf("%s: the verdict changed on its way through JSON", name)
+			t.Errorf("%s: the verdict changed in a JSON round trip", name)
 		}
 	}
 }

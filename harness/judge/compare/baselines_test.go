@@ -45,7 +45,7 @@ func recorded(t testing.TB, pattern string) []compare.JudgedRun {
 // (rollout/trafficrouting/istio/istio.go:323 at v1.8.2, :356 at v1.9.2, removed at v1.8.3).
 func TestReleasesDifferAsPredicted(t *testing.T) {
 	t.Parallel()
-	const later = "claim exposure: 100, first reached at 2 available | 100, first reached at 1 available (model, known)"
+	const later = "claim exposure: 100 %, first reached at 2 available | 100 %, first reached at 1 available (model, known)"
 	one, two := []string{"v1.7.2", "v1.8.3"}, []string{"v1.8.2", "v1.9.2", "v1.10.1"}
 	releases := slices.Concat(one, two)
 	for _, routing := range []string{"services", "subsets"} {
@@ -68,7 +68,7 @@ func TestReleasesDifferAsPredicted(t *testing.T) {
 					}
 					if a == "v1.8.2" && b == "v1.8.3" && differ {
 						for _, want := range []string{
-							later, "claim exposure-size: 100, first reached at 2 desired | 100, first reached at 20 desired (model, known)",
+							later, "claim exposure-size: 100 %, first reached at 2 desired | 100 %, first reached at 20 desired (model, known)",
 							"guard overload: 10x | 20x (model, known, worse)", "extreme highest overload: 10 | 20 (model, known)",
 							"transition overload: 0 → 10 → … → 0 | 0 → 20 → 10 → … → 0 (model, known)",
 							"order size.v1 = 20: after available.v1 = 1, available.v1 = 2, weight = 100 | before available.v1 = 1, available.v1 = 2, weight = 100 (model, known)",

@@ -77,7 +77,7 @@ func TestForResult(t *testing.T) {
 		"error while cleaning up":  {suite.Result{Err: fmt.Errorf("down: %w", left)}, CodeCleanupFailed},
 		"aborted, and not cleaned up": {suite.Result{Outcome: outcome("", left), Err: &engine.AbortError{Cause: context.Canceled}},
 			CodeCleanupFailed},
-		"an outcome nobody knows of": {suite.Result{Outcome: outcome("perhaps", nil)}, CodeInvalid},
+		"an unknown outcome": {suite.Result{Outcome: outcome("perhaps", nil)}, CodeInvalid},
 	} {
 		if got := MostSevereCode(CodesForResult(c.result)); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)

@@ -63,13 +63,13 @@ func TestALogHasALineForEachRun(t *testing.T) {
 		p.EndRun(u, i+1, c.out, c.err)
 	}
 	want := `   0.0s  scaling: quiet
-  20.0s  3 of 8  SAFE  scaling, run 1, in 20s; about 50s left, ending around 12:01
+  20.0s  3 of 8  SAFE  scaling, run 1, in 20s; about 50s left, ETA 12:01
   20.0s  scaling: quiet
-  60.0s  4 of 8  SAFE, NOT AS PREDICTED  scaling, run 2, in 40s; 50s to 1m10s left, ending around 12:02
+  60.0s  4 of 8  SAFE, NOT AS PREDICTED  scaling, run 2, in 40s; 50s to 1m10s left, ETA 12:02
   60.0s  scaling: quiet
-  61.0s  5 of 8  INVALID  scaling, run 3, in 1s; 38s to 53s left, ending around 12:01
+  61.0s  5 of 8  INVALID  scaling, run 3, in 1s; 38s to 53s left, ETA 12:01
   61.0s  scaling: quiet
-  62.0s  6 of 8  NO RESULT  scaling, run 4, in 1s; 25s to 35s left, ending around 12:01
+  62.0s  6 of 8  NO RESULT  scaling, run 4, in 1s; 25s to 35s left, ETA 12:01
   62.0s  scaling: quiet
   63.0s  6 of 8  INTERRUPTED  scaling, run 5, in 1s
   63.0s  scaling: quiet
@@ -92,14 +92,14 @@ func TestTerminalKeepsOneStatusLine(t *testing.T) {
 	p.EndRun(u, 2, outcomeOf(judge.Fail), nil)
 	p.SetStatusLine("")
 	screen := screenOf(out.String())
-	want := []string{"  40.0s  2 of 6  SAFE, NOT AS PREDICTED  scaling, run 2, in 20s; about 1m20s left, ending around 12:02", ""}
+	want := []string{"  40.0s  2 of 6  SAFE, NOT AS PREDICTED  scaling, run 2, in 20s; about 1m20s left, ETA 12:02", ""}
 	if strings.Join(screen, "\n") != strings.Join(want, "\n") {
 		t.Errorf("the screen at the end\n%q\nwant\n%q", screen, want)
 	}
 	for _, line := range []string{
-		"0 of 6 runs done, 1 in progress; about 1m left, ending around 12:01",
-		"0 of 6 runs done, 1 in progress; about 1m left, ending around 12:01 · scaling: quiet",
-		"1 of 6 runs done, 0 in progress; about 1m40s left, ending around 12:02",
+		"0 of 6 runs done, 1 running; about 1m left, ETA 12:01",
+		"0 of 6 runs done, 1 running; about 1m left, ETA 12:01 · scaling: quiet",
+		"1 of 6 runs done, 0 running; about 1m40s left, ETA 12:02",
 	} {
 		if !strings.Contains(out.String(), "\r\x1b[K"+line) && !strings.HasPrefix(out.String(), line) {
 			t.Errorf("never on the screen: %q in %q", line, out.String())
@@ -113,7 +113,7 @@ func TestSmallCampaignShowsStepsOnTerminal(t *testing.T) {
 	p.StartRun(tenSeconds)
 	p.ReportStep(engine.Progress{Cell: "scaling", Text: "quiet"})
 	screen := screenOf(out.String())
-	if len(screen) != 2 || screen[0] != "   0.0s  scaling: quiet" || !strings.HasPrefix(screen[1], "0 of 4 runs done, 1 in progress") {
+	if len(screen) != 2 || screen[0] != "   0.0s  scaling: quiet" || !strings.HasPrefix(screen[1], "0 of 4 runs done, 1 running") {
 		t.Errorf("screen %q", screen)
 	}
 }

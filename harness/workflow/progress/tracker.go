@@ -126,7 +126,7 @@ func (p *Tracker) ReportStep(e engine.Progress) {
 // updateStatusLine redraws the last line of a terminal.
 func (p *Tracker) updateStatusLine(detail string) {
 	if p.all > 1 {
-		p.SetStatusLine(fmt.Sprintf("%d of %d runs done, %d in progress%s%s", p.done, p.all, len(p.active), p.eta("; "), detail))
+		p.SetStatusLine(fmt.Sprintf("%d of %d runs done, %d running%s%s", p.done, p.all, len(p.active), p.eta("; "), detail))
 	}
 }
 
@@ -144,7 +144,7 @@ func (p *Tracker) eta(lead string) string {
 		return ""
 	}
 	span := p.durations.EstimateRemaining(left, p.parallel)
-	return lead + formatSpan(span) + " left, ending around " + now.Add(span.Median).Format("15:04")
+	return lead + formatSpan(span) + " left, ETA " + now.Add(span.Median).Format("15:04")
 }
 
 // formatSpan returns a range such as "3m10s to 4m50s", or "about 4m" if both ends round equally.

@@ -106,8 +106,8 @@ func worst(value float64, s judge.Status) func(*judge.Verdict) {
 func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 	t.Parallel()
 	const (
-		one = "Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100, first reached at 1 available; **Load per pod: 20x**"
-		two = "Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100, first reached at 2 available; **Load per pod: 10x**"
+		one = "Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100 %, first reached at 1 available; **Load per pod: 20x**"
+		two = "Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100 %, first reached at 2 available; **Load per pod: 10x**"
 	)
 	for name, c := range map[string]struct {
 		list     string
@@ -130,7 +130,7 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 		}},
 		"a guard that broke by less": {list, recorded(t, worst(9, judge.StatusBroken)), []string{"**Load per pod: 9x** |", "not as predicted: 0."}},
 		"a claim that broke": {explained, recorded(t, broken), []string{
-			`| v1.8.2 | Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100, first reached at 2 available, observed 100, first at 1 \| 2; ` +
+			`| v1.8.2 | Canary weights: 0 → 100 → 0 %; Peak weight before ready: 100 %, first reached at 2 available, observed 100, first at 1 \| 2; ` +
 				`**Load per pod: 10x**; Peak weight before ready: [not as predicted](#prediction-mismatches) |`,
 			"Recorded: 1; as predicted: 0; not as predicted: 1.",
 			"| rollback-window[argo-rollouts=v1.8.2,routing=subsets] of rollback-versions | exposure | the model counts pods that are ready, the controller those that are available | `rollout/trafficrouting.go:217 (v1.8.2)` |\n",
