@@ -27,6 +27,11 @@ type Object struct {
 	// RenderingID distinguishes objects with the same name that were rendered with different values,
 	// such as those of two environments. It is empty for plain manifests.
 	RenderingID string
+	// DeployedAs names the overlay, Application or release that deploys the object, such as
+	// "apps/orders/overlays/prod". It is empty for plain manifests.
+	DeployedAs string
+	// Application is the Argo CD Application that deploys the object, or nil.
+	Application *Object
 	// InvalidReason is why the API server or the controller would reject a Rollout, or "".
 	InvalidReason string
 	// UnhealthyReason is why a Rollout cannot become healthy with the objects in the set, or "".
@@ -81,6 +86,8 @@ type Set struct {
 	// UnavailableSources lists deployed sources that cannot be read here, such as charts in other
 	// repositories.
 	UnavailableSources []Remark
+	// Unrendered lists the sources whose objects are missing from the set.
+	Unrendered []UnrenderedSource
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
 	// ReadPaths.
 	Digest string
@@ -153,6 +160,7 @@ func generated(objects []*unstructured.Unstructured) []Object {
 type ParseResult struct {
 	Objects                      []Object
 	Problems, UnavailableSources []Remark
+	Unrendered                   []UnrenderedSource
 	// ChartDirs are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
 	ChartDirs []string
@@ -181,7 +189,7 @@ func Parse(name string, text []byte) *ParseResult {
 // GroupIntoSet sorts the objects into a Set. Objects without a namespace get the given one. It fails if
 // there is no Rollout, Deployment or StatefulSet.
 func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
-	f := &Set{Problems: found.Problems, UnavailableSources: found.UnavailableSources}
+	f := &Set{Problems: found.Problems, UnavailableSources: found.UnavailableSources, Unrendered: found.Unrendered}
 	f.classify(found.Objects, namespace)
 	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads) == 0 {
 		return nil, f.noRollout()

@@ -37,18 +37,18 @@ func GroupByCause(findings []Finding) []Cause {
 		out[i].Findings = append(out[i].Findings, f)
 	}
 	for _, c := range out {
-		slices.SortStableFunc(c.Findings, func(a, b Finding) int { return cmp.Compare(b.Severity(), a.Severity()) })
+		slices.SortStableFunc(c.Findings, func(a, b Finding) int { return cmp.Compare(b.Magnitude(), a.Magnitude()) })
 	}
 	slices.SortStableFunc(out, func(a, b Cause) int {
-		return cmp.Or(cmp.Compare(b.Findings[0].Severity(), a.Findings[0].Severity()), cmp.Compare(len(b.Findings), len(a.Findings)))
+		return cmp.Or(cmp.Compare(b.Findings[0].Magnitude(), a.Findings[0].Magnitude()), cmp.Compare(len(b.Findings), len(a.Findings)))
 	})
 	return out
 }
 
-// Severity returns how far the finding exceeds its safety limits: the highest ratio of a worst
+// Magnitude returns how far the finding exceeds its safety limits: the highest ratio of a worst
 // value to its limit, or the value itself if the limit is 0. A violation without a number, such as
 // a bad final state, counts as 0.
-func (f Finding) Severity() float64 {
+func (f Finding) Magnitude() float64 {
 	worst := 0.0
 	for _, h := range f.Violations {
 		if h.Limit > 0 {

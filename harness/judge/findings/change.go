@@ -74,11 +74,11 @@ func (f Finding) key() key {
 func newOrWorse(findings, others []Finding) []Finding {
 	worst := map[key]float64{}
 	for _, f := range others {
-		worst[f.key()] = max(worst[f.key()], f.Severity())
+		worst[f.key()] = max(worst[f.key()], f.Magnitude())
 	}
 	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool {
 		before, there := worst[f.key()]
-		return there && f.Severity() <= before
+		return there && f.Magnitude() <= before
 	})
 }
 

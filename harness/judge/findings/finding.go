@@ -21,6 +21,18 @@ type Finding struct {
 	// Rule is the rule's ID, and TriggerEvent describes the event that the rule simulates.
 	Rule         string `json:"situation"`
 	TriggerEvent string `json:"when"`
+	// Severity decides whether the finding fails the check. Reports of older releases have none.
+	Severity Severity `json:"severity,omitempty"`
+	// Summary says in one sentence, with units, what happens to the workload.
+	Summary string `json:"summary,omitempty"`
+	// CauseKey is the same for the findings of one workload that have the same cause, if it is set.
+	CauseKey string `json:"cause,omitempty"`
+	// DeployedAs names the overlay, Application or release that deploys the workload, if any.
+	DeployedAs string `json:"deployedAs,omitempty"`
+	// Fixes are alternative ways to remove the finding.
+	Fixes []Fix `json:"fixes,omitempty"`
+	// FixedInVersion is the first release of Argo Rollouts without the fault, if the release causes it.
+	FixedInVersion string `json:"fixedIn,omitempty"`
 	// Kind is the workload's kind. It is empty for a Rollout.
 	Kind string `json:"kind,omitempty"`
 	// WorkloadName is the workload's "namespace/name", prefixed with Kind if that is set.
@@ -108,6 +120,16 @@ func (h Violation) String() string {
 		return h.BadOutcome
 	}
 	return fmt.Sprintf("%s %.4g, limit %.4g", h.Guard, h.Worst, h.Limit)
+}
+
+// A Fix is one way to remove a finding.
+type Fix struct {
+	// Description says what to change, and Cost what the owner gives up for it.
+	Description string `json:"description"`
+	Cost        string `json:"cost,omitempty"`
+	// Diff is a unified diff of the repository's files. With it applied, rendering and checking again
+	// removed the finding. It is empty if the change could not be written as a diff.
+	Diff string `json:"diff,omitempty"`
 }
 
 // Edit is a suggested change to one field of a manifest.
