@@ -77,10 +77,10 @@ func TestWriteShowsOnlyMatchingRecordings(t *testing.T) {
 		"no drill": {issue, []trackrecord.Baseline{recorded("v1.8.2", 1)},
 			"): all traffic to one pod.\n\n- Reported as affected: v1 | v2.\n- Reported as not affected: none.\n\nNo drill reproduces this report yet.\n"},
 		"no recording": {runs, nil,
-			cell + "not run; Peak weight before ready: predicted 100, first reached at 1 available; Load per pod: predicted 20x |\n\n```sh\nreckon run "},
+			cell + "not run; Peak weight before ready: predicted 100 %, first reached at 1 available; Load per pod: predicted 20x |\n\n```sh\nreckon run "},
 		"a recording of another version": {runs, []trackrecord.Baseline{recorded("v1.8.3", 1)}, "| not run; "},
 		"a recording": {runs, []trackrecord.Baseline{recorded("v1.8.2", 1)},
-			cell + "Peak weight before ready: 100, first at 2 \\| 3 **BROKEN** (predicted 100, first reached at 1 available); " +
+			cell + "Peak weight before ready: 100, first at 2 \\| 3 **BROKEN** (predicted 100 %, first reached at 1 available); " +
 				"Load per pod: **19x**, above the limit of 1.5x for 12.5 s (predicted 20x); [recording](baselines/run-1) |\n"},
 		"a contradicting source": {strings.Replace(runs, "  runs:", "  source: a.go:7\n  runs:", 1),
 			nil, "- Reported as not affected: none.\n- According to the source code: a.go:7.\n"},
