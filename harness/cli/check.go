@@ -67,6 +67,7 @@ Argo CD Applications.
 		"namespace for objects without one (default: the one used in their file, or default)")
 	flags.StringArrayVar(&f.AllowDirs, "allow-dir", nil,
 		"directory outside the repository that symlinks and chart dependencies may use (repeatable)")
+	flags.Var(&f.RepoMap, "repo", "local directory with the content of a Git repository, Helm repository or chart (repeatable)")
 	flags.DurationVar(&f.RenderCPULimit, "render-timeout", 0,
 		"CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
 	flags.StringVar(&f.version, "version", toolchain.ComponentByName(scenario.ArgoRollouts).Default, "Argo Rollouts version")

@@ -33,8 +33,9 @@ const (
 
 // chartCache loads each chart of a repository once.
 type chartCache struct {
-	repo *repofs.FS
-	helm *helmPool
+	repoMap RepoMap // relative to Options.BaseDir
+	repo    *repofs.FS
+	helm    *helmPool
 	// timeout is the CPU time limit of one release; 0 selects the default.
 	timeout time.Duration
 	all     map[chartKey]*loadedChart

@@ -43,6 +43,8 @@ type Options struct {
 	Namespace string
 	// AllowDirs are directories outside the repository that links and dependencies may lead to.
 	AllowDirs []string
+	// RepoMap gives local directories for sources in other repositories. They become readable.
+	RepoMap RepoMap
 	// RenderCPULimit is the CPU time that rendering one release may take. Zero selects a limit by the
 	// size of the chart.
 	RenderCPULimit time.Duration
@@ -85,6 +87,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 	}
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
 	s := &Result{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
+	s.charts.repoMap = o.RepoMap.open(repo)
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()
 		return nil, err
