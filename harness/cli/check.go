@@ -188,7 +188,7 @@ func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Repo
 		defer source.Close()
 		r := check.Run(source.Objects,
 			check.Options{ArgoRolloutsVersion: f.version, FaultSearchDuration: f.deep, LocateField: source.FieldOrigin})
-		r.AcceptAnnotated(check.AcceptableRuleIDs(), source.FileContent)
+		r.AcceptAnnotated(findings.RuleIDs(), source.FileContent)
 		r.AcceptKnown(known, "it is in "+f.baseline)
 		switch {
 		case f.from != "":

@@ -20,7 +20,7 @@ var acceptComment = regexp.MustCompile(`(?m)#[ \t]*` + regexp.QuoteMeta(AcceptAn
 // comment in its manifest or in the file to fix. text returns a file's content. An unknown rule or
 // a missing reason accepts nothing and adds a note.
 func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) {
-	s := acceptanceParser{report: r, known: append(slices.Clone(rules), RuleIDUnchecked), bySource: map[string]map[string]string{}}
+	s := acceptanceParser{report: r, known: rules, bySource: map[string]map[string]string{}}
 	r.Accept(func(f Finding) string {
 		if reason := s.parse("annotation of "+f.WorkloadName, f.AcceptAnnotation)[f.Rule]; reason != "" {
 			return reason

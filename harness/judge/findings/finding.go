@@ -29,6 +29,8 @@ type Finding struct {
 	CauseKey string `json:"cause,omitempty"`
 	// DeployedAs names the overlay, Application or release that deploys the workload, if any.
 	DeployedAs string `json:"deployedAs,omitempty"`
+	// Source is set if the finding is about a source that was not rendered, and not about a workload.
+	Source *UnrenderedSource `json:"source,omitempty"`
 	// Fixes are alternative ways to remove the finding.
 	Fixes []Fix `json:"fixes,omitempty"`
 	// FixedInVersion is the first release of Argo Rollouts without the fault, if the release causes it.

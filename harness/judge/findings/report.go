@@ -6,16 +6,19 @@ import "slices"
 type Report struct {
 	// ArgoRolloutsVersion is the Argo Rollouts version.
 	ArgoRolloutsVersion string `json:"version"`
+	// VersionSource is the file or flag that sets the version. It is empty for the default version.
+	VersionSource string `json:"versionSource,omitempty"`
+	// Coverage tells what was checked and what was not.
+	Coverage Coverage `json:"coverage"`
 	// Rollouts lists all Rollouts in the manifests.
 	Rollouts []WorkloadRef `json:"rollouts"`
 	// Workloads lists all Deployments and StatefulSets.
 	Workloads []WorkloadRef `json:"workloads,omitempty"`
-	// Findings lists the violations and the objects that could not be checked.
+	// Findings lists the errors, including the objects that could not be checked.
 	Findings []Finding `json:"findings"`
 	// AcceptedFindings lists the findings that the user has accepted.
 	AcceptedFindings []Finding `json:"accepted,omitempty"`
-	// Advisories are findings that do not fail the check. They either have a Precondition or cannot
-	// be fixed by editing the workload.
+	// Advisories lists the warnings and the information.
 	Advisories []Finding `json:"aside,omitempty"`
 	// Skipped lists the rules whose scenarios do not support some Rollouts.
 	Skipped []SkippedRule `json:"unasked,omitempty"`
@@ -62,6 +65,8 @@ func (r *Report) AllNotes() []string {
 type WorkloadRef struct {
 	Name     string   `json:"name"`
 	Manifest Location `json:"manifest"`
+	// DeployedAs names the overlay, Application or release that deploys the workload, if any.
+	DeployedAs string `json:"deployedAs,omitempty"`
 }
 
 // SkippedRule is a rule that could not be evaluated for some Rollouts.
@@ -75,6 +80,18 @@ type SkippedRule struct {
 
 // RuleIDUnchecked is the rule ID of a finding about an object that could not be checked.
 const RuleIDUnchecked = "unchecked"
+
+// UncheckedEvent is the TriggerEvent of such a finding.
+const UncheckedEvent = "it cannot be checked"
+
+// Add adds a finding to the list for its severity.
+func (r *Report) Add(f Finding) {
+	if f.Severity == SeverityError {
+		r.Findings = append(r.Findings, f)
+	} else {
+		r.Advisories = append(r.Advisories, f)
+	}
+}
 
 // Counts returns the number of unsafe workloads and of objects that could not be checked.
 func (r *Report) Counts() (unsafe, unchecked int) {
@@ -90,7 +107,7 @@ func (r *Report) Counts() (unsafe, unchecked int) {
 }
 
 // Workload returns the workload that the finding is about.
-func (f Finding) Workload() WorkloadRef { return WorkloadRef{f.WorkloadName, f.Manifest} }
+func (f Finding) Workload() WorkloadRef { return WorkloadRef{f.WorkloadName, f.Manifest, f.DeployedAs} }
 
 // Accept moves each finding for which reason returns a non-empty string to r.AcceptedFindings.
 func (r *Report) Accept(reason func(Finding) string) {

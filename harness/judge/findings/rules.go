@@ -1,5 +1,11 @@
 package findings
 
+import (
+	"slices"
+
+	"reckon.dev/reckon/harness/util/lists"
+)
+
 // Severity tells how much attention a finding needs. Only errors fail a check.
 type Severity string
 
@@ -22,4 +28,15 @@ type Rule struct {
 }
 
 // Rules lists every rule of "reckon check".
-var Rules = []Rule{}
+var Rules = slices.Concat(rolloutRules, manifestRules)
+
+// RuleIDs returns the IDs of all rules.
+func RuleIDs() []string { return lists.Map(Rules, func(r Rule) string { return r.ID }) }
+
+// RuleByID returns the rule with the given ID.
+func RuleByID(id string) (Rule, bool) {
+	if i := slices.IndexFunc(Rules, func(r Rule) bool { return r.ID == id }); i >= 0 {
+		return Rules[i], true
+	}
+	return Rule{ID: id, Title: id}, false
+}

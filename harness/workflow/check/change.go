@@ -62,7 +62,7 @@ func DiffRollouts(was, is *manifest.Set, before, after *findings.Report) []findi
 }
 
 func rolloutOf(o manifest.Object) findings.WorkloadRef {
-	return findings.WorkloadRef{Name: nameOf(o), Manifest: findings.Location{File: o.File, Line: o.Line}}
+	return findings.WorkloadRef{Name: nameOf(o), DeployedAs: o.DeployedAs, Manifest: findings.Location{File: o.File, Line: o.Line}}
 }
 
 // byNameAndFile indexes the Rollouts by name and file.

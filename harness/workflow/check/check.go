@@ -20,6 +20,9 @@ import (
 type Options struct {
 	// ArgoRolloutsVersion is the Argo Rollouts version.
 	ArgoRolloutsVersion string
+	// VersionSource tells where the version comes from: a file that pins it, or a flag. It is empty for
+	// the default version.
+	VersionSource string
 	// FaultSearchDuration is how long to search the model for sequences of moves that cause harm, in
 	// addition to checking the fixed rules.
 	FaultSearchDuration time.Duration
@@ -39,16 +42,40 @@ type rolloutEntry struct {
 
 // Run checks all workloads in the manifests.
 func Run(f *manifest.Set, o Options) *findings.Report {
+	w := newReportBuilder(o, &evaluator{version: o.ArgoRolloutsVersion})
+	found := w.evaluateRules(f)
+	w.verifyFixes(f, found)
+	return w.buildReport(f, found)
+}
+
+// evaluateRules returns the findings of all rules, with fixes that are only proposed.
+func (w *reportBuilder) evaluateRules(f *manifest.Set) []ruleFinding {
+	groups := w.evaluateRollouts(f)
+	w.report.Skipped = skippedRules(groups)
+	found := slices.Concat(
+		w.modelFindings(groups),
+		w.workloadFindings(f),
+	)
+	if w.FaultSearchDuration > 0 {
+		found = append(found, w.searchFindings(groups)...)
+	}
+	for i := range found {
+		found[i].identify()
+	}
+	return found
+}
+
+// evaluateRollouts groups the Rollouts by spec and evaluates rolloutRules for each group.
+func (a *evaluator) evaluateRollouts(f *manifest.Set) []*specGroup {
 	all := slices.Concat(f.Rollouts, f.DuplicateRollouts)
 	members := make([]rolloutEntry, len(all))
 	parallel.For(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
 	groups := groupBySpec(members)
-	a := &evaluator{version: o.ArgoRolloutsVersion}
 	parallel.For(len(groups)*len(rolloutRules), func(i int) {
 		k, at := groups[i/len(rolloutRules)], i%len(rolloutRules)
 		k.results[at] = a.evaluateSizes(&rolloutRules[at], k.normalizedSpec, k.sizes)
 	})
-	return buildReport(f, o, a, groups)
+	return groups
 }
 
 // readRollout normalizes a Rollout and determines its replica range.

@@ -3,14 +3,13 @@ package check
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/util/parallel"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/scenarios"
 )
 
@@ -18,137 +17,81 @@ import (
 type reportBuilder struct {
 	Options
 	*evaluator
+	coverageGaps
+	// report receives notes and caveats while rules are evaluated.
+	report *findings.Report
 }
 
-// buildReport collects the findings for all workloads.
-func buildReport(f *manifest.Set, o Options, a *evaluator, groups []*specGroup) *findings.Report {
-	out := &findings.Report{ArgoRolloutsVersion: o.ArgoRolloutsVersion, Findings: []findings.Finding{},
-		GuardDescriptions: map[string]string{}}
+// newReportBuilder returns a builder for one set of manifests. Builders may share an evaluator.
+func newReportBuilder(o Options, a *evaluator) *reportBuilder {
+	return &reportBuilder{Options: o, evaluator: a, report: &findings.Report{
+		ArgoRolloutsVersion: o.ArgoRolloutsVersion, VersionSource: o.VersionSource, Findings: []findings.Finding{},
+		GuardDescriptions: map[string]string{}}}
+}
+
+// buildReport sorts the findings by severity and adds the coverage.
+func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findings.Report {
+	out := w.report
 	used := scenario.VersionSet{}
-	used.Add(scenario.ArgoRollouts, o.ArgoRolloutsVersion)
+	used.Add(scenario.ArgoRollouts, w.ArgoRolloutsVersion)
 	used.Add(scenario.Kubernetes, kubernetesVersion)
 	out.AddCaveats(findings.Location{}, used.CoverageNotes()...)
+	out.Rollouts, out.Workloads = lists.Map(slices.Concat(f.Rollouts, f.DuplicateRollouts), rolloutOf), lists.Map(f.Workloads, rolloutOf)
+	out.Coverage, out.Warnings = w.coverage(f, found), w.warnings(f)
 	for _, p := range f.Problems {
 		if p.MayHideWorkload() { // the unreadable document may have been a Rollout
-			out.Findings = append(out.Findings, unchecked("", parseLocation(p.Location), p.Text))
+			out.Add(unchecked("", parseLocation(p.Location), p.Text))
 		}
-	}
-	var members []rolloutEntry
-	var of []*specGroup
-	for _, k := range groups {
-		for _, m := range k.members {
-			members, of = append(members, m), append(of, k)
-		}
-	}
-	w := &reportBuilder{o, a}
-	found := make([][]findings.Finding, len(members))
-	parallel.For(len(members), func(i int) { found[i] = w.rolloutFindings(members[i], of[i]) })
-	for i, m := range members {
-		out.Rollouts = append(out.Rollouts, rolloutOf(m.Object))
-		for _, one := range found[i] {
-			w.addFinding(out, one)
-		}
-	}
-	if w.addWorkloadFindings(f, out); o.FaultSearchDuration > 0 {
-		w.addSearchFindings(groups, out)
 	}
 	for _, r := range f.UnavailableSources {
 		out.Notes = append(out.Notes, "not checked: "+r.String())
 	}
-	out.Skipped, out.Warnings = skippedRules(groups), w.warnings(f)
+	for _, s := range out.Coverage.Unrendered {
+		if s.Risk == findings.RiskBroken {
+			out.Add(s.Finding())
+		}
+	}
+	for _, one := range found {
+		out.Add(one.Finding)
+		describeGuards(out.GuardDescriptions, w.ArgoRolloutsVersion, one.Finding)
+	}
 	return out
 }
 
-// addFinding adds f to the report. It becomes an advisory, which does not fail the check, if it is
-// hypothetical or has no known fix.
-func (w *reportBuilder) addFinding(to *findings.Report, f findings.Finding) {
-	if f.Rule == findings.RuleIDUnchecked || f.Precondition == "" && f.SuggestedEdit != nil {
-		to.Findings = append(to.Findings, f)
-	} else {
-		to.Advisories = append(to.Advisories, f)
-	}
-	describeGuards(to.GuardDescriptions, w.ArgoRolloutsVersion, f)
-}
-
-func parseLocation(text string) findings.Location {
-	if i := strings.LastIndexByte(text, ':'); i > 0 {
-		if line, err := strconv.Atoi(text[i+1:]); err == nil {
-			return findings.Location{File: text[:i], Line: line}
+// identify fills in what a finding's workload determines, and the severity if the rule set none.
+func (f *ruleFinding) identify() {
+	if o := f.workload; o.Unstructured != nil {
+		at := rolloutOf(o)
+		f.WorkloadName, f.Manifest, f.DeployedAs = at.Name, at.Manifest, o.DeployedAs
+		f.FixLocation = cmp.Or(f.FixLocation, at.Manifest)
+		f.AcceptAnnotation = cmp.Or(f.AcceptAnnotation, o.GetAnnotations()[findings.AcceptAnnotation])
+		if o.GetKind() != "Rollout" {
+			f.Kind = o.GetKind()
 		}
 	}
-	return findings.Location{File: text, Line: 1}
+	switch {
+	case f.Severity != "":
+	case f.Precondition != "":
+		f.Severity = findings.SeverityInfo
+	case f.Rule == findings.RuleIDUnchecked || f.SuggestedEdit != nil:
+		f.Severity = findings.SeverityError
+	default:
+		f.Severity = findings.SeverityWarning
+	}
 }
 
 func nameOf(ro manifest.Object) string { return strings.TrimPrefix(ro.String(), "Rollout ") }
 
+// uncheckedWorkload returns the finding for a workload for which no rule could be evaluated. Use
+// markPartial if some could.
+func uncheckedWorkload(o manifest.Object, why string) ruleFinding {
+	return ruleFinding{Finding: unchecked(nameOf(o), rolloutOf(o).Manifest, why), workload: o}
+}
+
 func unchecked(name string, at findings.Location, why string) findings.Finding {
 	return findings.Finding{
-		Rule: findings.RuleIDUnchecked, TriggerEvent: "it cannot be checked", WorkloadName: name, Manifest: at, FixLocation: at,
-		Violations: []findings.Violation{{BadOutcome: why}},
-	}
-}
-
-// skippedRules returns the rules whose scenarios reject some Rollouts.
-func skippedRules(groups []*specGroup) []findings.SkippedRule {
-	var out []findings.SkippedRule
-	for i, s := range rolloutRules {
-		one := findings.SkippedRule{Rule: s.ID, TriggerEvent: s.TriggerEvent}
-		for _, k := range groups {
-			for _, m := range k.members {
-				if why := cmp.Or(k.results[i].unsupported[m.maxReplicas], k.results[i].unsupported[m.minReplicas]); why != nil {
-					one.NumRollouts++
-					one.Reason = cmp.Or(one.Reason, nameOf(m.Object)+": "+why.Error())
-				}
-			}
-		}
-		if one.NumRollouts > 0 && s.Precondition == "" {
-			out = append(out, one)
-		}
-	}
-	return out
-}
-
-// rolloutFindings returns the findings for one Rollout.
-func (w *reportBuilder) rolloutFindings(m rolloutEntry, k *specGroup) []findings.Finding {
-	if problem := cmp.Or(m.problem, k.validationProblem(), k.unsupportedReason(m.maxReplicas)); problem != "" {
-		return []findings.Finding{unchecked(nameOf(m.Object), rolloutOf(m.Object).Manifest, problem)}
-	}
-	var out []findings.Finding
-	for _, s := range k.results {
-		if f, violated := w.finding(m, s); violated {
-			out = append(out, f)
-		}
-	}
-	return out
-}
-
-// finding returns a rule's finding for a Rollout at its maximum replica count, or else at its
-// minimum.
-func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Finding, violated bool) {
-	at := m.maxReplicas
-	if len(s.violations[at]) == 0 {
-		at = m.minReplicas
-	}
-	if len(s.violations[at]) == 0 {
-		return out, false
-	}
-	out = m.finding(s.rule)
-	out.Violations, out.Replicas, out.MaxSafeReplicas, out.ReproduceArgs = s.violations[at], s.evaluated[at], s.maxSafeReplicas,
-		w.reproduceArgs(s.rule, m, at)
-	if e := s.fixes[at]; e != nil {
-		out.SuggestedEdit = &e.Edit
-		w.locateFix(&out, m.Object)
-	}
-	return out, true
-}
-
-// finding returns a finding that identifies the Rollout and the rule. The caller fills in the
-// violations.
-func (m rolloutEntry) finding(s *rule) findings.Finding {
-	at := rolloutOf(m.Object)
-	return findings.Finding{
-		Rule: s.ID, TriggerEvent: s.TriggerEvent, Precondition: s.Precondition, WorkloadName: at.Name, Manifest: at.Manifest,
-		FixLocation: at.Manifest, AcceptAnnotation: m.GetAnnotations()[findings.AcceptAnnotation],
+		Rule: findings.RuleIDUnchecked, TriggerEvent: findings.UncheckedEvent, Severity: findings.SeverityError, Summary: why,
+		WorkloadName: name, Manifest: at, FixLocation: at, Violations: []findings.Violation{{BadOutcome: why}},
 	}
 }
 
@@ -165,6 +108,9 @@ func describeGuards(known map[string]string, version string, f findings.Finding)
 		return
 	}
 	i := slices.IndexFunc(allRules(), func(s rule) bool { return s.ID == f.Rule })
+	if i < 0 {
+		return
+	}
 	scene, err := scenarios.Get(allRules()[i].Scenario)
 	if err != nil {
 		return

@@ -1,11 +1,9 @@
 package check
 
 import (
-	"maps"
 	"slices"
 
 	"reckon.dev/reckon/harness/util/lists"
-	"reckon.dev/reckon/scenarios/argorollouts/rolloutsearch"
 )
 
 // rule tests one event that every workload meets sooner or later, such as a rollback. It evaluates
@@ -100,18 +98,4 @@ var defaultGuards = []string{"overload", "nowhere", "to-nobody"}
 // allRules returns the rules for all kinds of workloads.
 func allRules() []rule {
 	return slices.Concat(rolloutRules, lists.Map(workloadRules, func(r workloadRule) rule { return r.rule }))
-}
-
-// AcceptableRuleIDs returns the rule IDs that a user can accept findings for.
-func AcceptableRuleIDs() []string {
-	var out []string
-	for _, s := range allRules() {
-		if s.Precondition == "" {
-			out = append(out, s.ID)
-		}
-	}
-	for _, what := range slices.Sorted(maps.Keys(rolloutsearch.DefaultLimits())) {
-		out = append(out, searchRulePrefix+what)
-	}
-	return append(out, stopRuleID)
 }

@@ -30,10 +30,10 @@ type searchJob struct {
 	result   rolloutsearch.SearchResult
 }
 
-// addSearchFindings simulates ever longer sequences of user actions until FaultSearchDuration has
+// searchFindings simulates ever longer sequences of user actions until FaultSearchDuration has
 // passed, and reports the harmful ones. All Rollouts are searched to the same depth, so that
 // findings do not depend on their order in the manifests.
-func (w *reportBuilder) addSearchFindings(groups []*specGroup, to *findings.Report) {
+func (w *reportBuilder) searchFindings(groups []*specGroup) (out []ruleFinding) {
 	ctx, cancel := context.WithTimeout(context.Background(), w.FaultSearchDuration)
 	defer cancel()
 	jobs, moves := w.searchJobs(groups), 0
@@ -41,22 +41,23 @@ func (w *reportBuilder) addSearchFindings(groups []*specGroup, to *findings.Repo
 		moves++
 	}
 	if moves == 0 {
-		to.Findings = append(to.Findings, unchecked("", rolloutOf(jobs[0].members[0].Object).Manifest,
-			fmt.Sprintf("--deep: %s is too short for a single move", w.FaultSearchDuration)))
-		return
+		return []ruleFinding{{Finding: unchecked("", rolloutOf(jobs[0].members[0].Object).Manifest,
+			fmt.Sprintf("--deep: %s is too short for a single move", w.FaultSearchDuration))}}
 	}
-	to.Notes = append(to.Notes, fmt.Sprintf("searched: all scripts of up to %d moves, at up to %d replicas", moves, maxReproduceReplicas))
+	w.report.Notes = append(w.report.Notes,
+		fmt.Sprintf("searched: all scripts of up to %d moves, at up to %d replicas", moves, maxReproduceReplicas))
 	for _, d := range jobs {
 		reported := map[string]bool{}
 		for _, f := range d.result.Faults {
 			for _, wrong := range f.Violations {
 				if !reported[wrong.ID] { // report each problem once, with its shortest script
 					reported[wrong.ID], f.Violations = true, []rolloutsearch.Violation{wrong}
-					w.addFault(d, f, to)
+					out = append(out, w.faultFindings(d, f)...)
 				}
 			}
 		}
 	}
+	return out
 }
 
 // searchJobs returns one job per spec and maximum replica count, capped at maxReproduceReplicas.
@@ -113,8 +114,8 @@ func (a *evaluator) searchAll(ctx context.Context, jobs []*searchJob, moves int)
 	return true
 }
 
-// addFault adds a finding for each Rollout of the job that has the fault.
-func (w *reportBuilder) addFault(d *searchJob, f rolloutsearch.HarmfulScript, to *findings.Report) {
+// faultFindings returns a finding for each Rollout of the job that has the fault.
+func (w *reportBuilder) faultFindings(d *searchJob, f rolloutsearch.HarmfulScript) (out []ruleFinding) {
 	s, all := scriptRule(f.Script), candidateFixes(d.normalizedSpec, d.replicas)
 	fixIndex := slices.IndexFunc(all, func(e candidateFix) bool {
 		then := w.searchTarget(e.normalizedSpec, d.replicas)
@@ -133,6 +134,7 @@ func (w *reportBuilder) addFault(d *searchJob, f rolloutsearch.HarmfulScript, to
 			one.SuggestedEdit = &all[fixIndex].Edit
 			w.locateFix(&one, m.Object)
 		}
-		w.addFinding(to, one)
+		out = append(out, ruleFinding{Finding: one, workload: m.Object})
 	}
+	return out
 }

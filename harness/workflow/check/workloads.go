@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -60,24 +59,19 @@ func readPodOwners(f *manifest.Set) []podOwner {
 	return all
 }
 
-// addWorkloadFindings adds the findings of workloadRules.
-func (w *reportBuilder) addWorkloadFindings(f *manifest.Set, to *findings.Report) {
+// workloadFindings returns the findings of workloadRules.
+func (w *reportBuilder) workloadFindings(f *manifest.Set) []ruleFinding {
 	all := readPodOwners(f)
 	found := make([][]findings.Finding, len(all))
 	parallel.For(len(all), func(i int) { found[i] = w.workload(all[i]) })
+	var out []ruleFinding
 	for i, o := range all {
-		at, kind := rolloutOf(o.Object), ""
-		if o.GetKind() != "Rollout" {
-			to.Workloads, kind = append(to.Workloads, at), o.GetKind()
-		}
-		to.AddCaveats(at.Manifest, statefulSetNotes(o)...)
+		w.report.AddCaveats(rolloutOf(o.Object).Manifest, statefulSetNotes(o)...)
 		for _, one := range found[i] {
-			one.Kind, one.WorkloadName, one.Manifest = kind, at.Name, at.Manifest
-			one.FixLocation, one.AcceptAnnotation = cmp.Or(one.FixLocation, at.Manifest),
-				cmp.Or(one.AcceptAnnotation, o.GetAnnotations()[findings.AcceptAnnotation])
-			w.addFinding(to, one)
+			out = append(out, ruleFinding{Finding: one, workload: o.Object})
 		}
 	}
+	return out
 }
 
 func (w *reportBuilder) workload(o podOwner) []findings.Finding {

@@ -1,0 +1,85 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+// coverageGaps records why workloads are checked only in part. It is safe for concurrent use.
+type coverageGaps struct {
+	mu      sync.Mutex
+	reasons map[*unstructured.Unstructured][]string
+}
+
+// markPartial records that some rules could not be evaluated for a workload. The reason must not name
+// the workload, so that reports can count the workloads that share it.
+func (g *coverageGaps) markPartial(workload manifest.Object, reason string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.reasons == nil {
+		g.reasons = map[*unstructured.Unstructured][]string{}
+	}
+	g.reasons[workload.Unstructured] = append(g.reasons[workload.Unstructured], reason)
+}
+
+// coverage counts the workloads. One with an "unchecked" finding is not checked.
+func (g *coverageGaps) coverage(f *manifest.Set, found []ruleFinding) findings.Coverage {
+	skipped := map[*unstructured.Unstructured]bool{}
+	for _, one := range found {
+		if one.Rule == findings.RuleIDUnchecked {
+			skipped[one.workload.Unstructured] = true
+		}
+	}
+	out := findings.Coverage{Kinds: []findings.KindCoverage{}, Unrendered: lists.Map(f.Unrendered, unrenderedSource)}
+	for _, o := range slices.Concat(f.Rollouts, f.DuplicateRollouts, f.Workloads) {
+		i := slices.IndexFunc(out.Kinds, func(k findings.KindCoverage) bool { return k.Kind == o.GetKind() })
+		if i < 0 {
+			i, out.Kinds = len(out.Kinds), append(out.Kinds, findings.KindCoverage{Kind: o.GetKind()})
+		}
+		if out.Kinds[i].Total++; skipped[o.Unstructured] {
+			continue
+		}
+		out.Kinds[i].Checked++
+		reasons := slices.Compact(slices.Sorted(slices.Values(g.reasons[o.Unstructured])))
+		out.Kinds[i].Partial += min(1, len(reasons))
+		for _, reason := range reasons {
+			out.Partial = append(out.Partial, findings.WorkloadNote{Workload: rolloutOf(o), Text: reason})
+		}
+		if manifest.MapAt(o.Object, "spec")["replicas"] == nil && f.AutoscalerFor(o) == nil {
+			out.Assumed = append(out.Assumed, findings.WorkloadNote{Workload: rolloutOf(o),
+				Text: "1 replica, because there is neither spec.replicas nor an autoscaler"})
+		}
+	}
+	slices.SortStableFunc(out.Kinds, func(a, b findings.KindCoverage) int {
+		return cmp.Compare(slices.Index(workloadKinds, a.Kind), slices.Index(workloadKinds, b.Kind))
+	})
+	return out
+}
+
+// workloadKinds is the order of kinds in reports.
+var workloadKinds = []string{"Rollout", "Deployment", "StatefulSet"}
+
+func unrenderedSource(s manifest.UnrenderedSource) findings.UnrenderedSource {
+	risks := map[manifest.Risk]findings.Risk{
+		manifest.RiskBroken: findings.RiskBroken, manifest.RiskExternal: findings.RiskExternal, manifest.RiskNone: findings.RiskNone}
+	return findings.UnrenderedSource{Location: parseLocation(s.Location), Name: s.Name, Cause: s.Cause, Detail: s.Detail,
+		Remedy: s.Remedy, Risk: risks[s.Risk], Digest: s.Digest}
+}
+
+func parseLocation(text string) findings.Location {
+	if i := strings.LastIndexByte(text, ':'); i > 0 {
+		if line, err := strconv.Atoi(text[i+1:]); err == nil {
+			return findings.Location{File: text[:i], Line: line}
+		}
+	}
+	return findings.Location{File: text, Line: 1}
+}
