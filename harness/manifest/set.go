@@ -32,6 +32,12 @@ type Object struct {
 	DeployedAs string
 	// Application is the Argo CD Application that deploys the object, or nil.
 	Application *Object
+	// PartialReason names what is missing from the overlay or release that deploys the object, such as
+	// a remote base. Objects that it refers to may be in the missing part. It is usually empty.
+	PartialReason string
+	// DroppedByPatch is set if a Kustomize patch replaced the object's list of containers, and so lost
+	// parts of the base without asking for it.
+	DroppedByPatch *ContainerLoss
 	// InvalidReason is why the API server or the controller would reject a Rollout, or "".
 	InvalidReason string
 	// UnhealthyReason is why a Rollout cannot become healthy with the objects in the set, or "".
@@ -42,6 +48,18 @@ type Object struct {
 	textRef *textRef
 	// duplicates lists the keys that occur twice in its text; nil if there are none.
 	duplicates *[]FieldWarning
+}
+
+// ContainerLoss describes what a strategic merge patch removed from a Rollout's containers. Without
+// an OpenAPI schema for Rollouts, Kustomize replaces lists instead of merging them.
+type ContainerLoss struct {
+	// File and Line locate the patch's list of containers.
+	File string
+	Line int
+	// Containers are the names of the base's containers that are gone.
+	Containers []string
+	// Fields are what the remaining containers lost, such as "app.readinessProbe".
+	Fields []string
 }
 
 // WithoutSource returns the object without its source location and text. Use it for an object that

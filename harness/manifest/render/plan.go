@@ -25,7 +25,7 @@ type planner struct {
 	// dependencies, both by real path. seen holds the manifest directories already read.
 	files       map[string]*values
 	taken, seen map[string]bool
-	planned     []*rendering
+	planned     []unit
 	names       map[string]bool // of all planned renderings
 	rounds      int
 	// stages are the planning steps that have not run yet.
@@ -52,11 +52,11 @@ func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner 
 // maxRounds limits how deeply Applications can create Applications.
 const maxRounds = 20
 
-// next returns the next batch of Helm releases to render, or nil when all are done.
-func (p *planner) next() ([]*rendering, error) {
+// next returns the next batch of units to render, or nil when all are done.
+func (p *planner) next() ([]unit, error) {
 	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
 		p.found.Problems = append(p.found.Problems,
-			manifest.Remark{Location: p.planned[0].with, Text: "is not rendered: Applications make others without an end"})
+			manifest.Remark{Location: p.planned[0].identity().name, Text: "is not rendered: Applications make others without an end"})
 		p.planned = nil
 	}
 	for len(p.planned) == 0 && len(p.stages) > 0 {
@@ -219,6 +219,7 @@ func (p *planner) values(name string) (*values, error) {
 	if err != nil {
 		return nil, fmt.Errorf("values file %s", oneLine(err))
 	}
+	v.reread = func(files replacedFiles) (*values, error) { return readValues(v.from, files[name], 1) }
 	p.files[real] = v
 	return v, nil
 }

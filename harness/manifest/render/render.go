@@ -56,6 +56,7 @@ type Result struct {
 
 	charts  *chartCache
 	origins map[*unstructured.Unstructured]objectRef
+	units   map[string]unit // by name
 
 	mu     sync.Mutex
 	traces []*trace // the most recent ones
@@ -87,6 +88,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 	}
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
 	s := &Result{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
+	s.units = map[string]unit{}
 	s.charts.repoMap = o.RepoMap.open(repo)
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()
@@ -142,8 +144,8 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	return f, err
 }
 
-// render runs renderings in parallel and returns their objects in order.
-func (s *Result) render(ctx context.Context, all []*rendering, failed *problems) ([]manifest.Object, error) {
+// render renders units in parallel and returns their objects in order.
+func (s *Result) render(ctx context.Context, all []unit, failed *problems) ([]manifest.Object, error) {
 	made := make([][]output, len(all))
 	errs := make([]error, len(all))
 	parallel.For(len(all), func(i int) {
@@ -155,15 +157,17 @@ func (s *Result) render(ctx context.Context, all []*rendering, failed *problems)
 		return nil, context.Cause(ctx)
 	}
 	var out []manifest.Object
-	for i, r := range all {
+	for i, u := range all {
+		s.units[u.identity().name] = u
+		r, isRelease := u.(*rendering)
+		if !isRelease {
+			continue
+		}
 		failed.add(r, errs[i])
 		for _, one := range made[i] {
 			failed.add(r, one.err)
 			for item, o := range one.objects {
-				o.File, o.Line, o.RenderingID = r.file, r.line, r.name
-				if o.GetNamespace() == "" {
-					o.SetNamespace(r.namespace)
-				}
+				r.identity().mark(&o)
 				out = append(out, o)
 				s.origins[o.Unstructured] = objectRef{r, one.template, item}
 			}

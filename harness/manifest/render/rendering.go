@@ -21,6 +21,9 @@ type rendering struct {
 	// it, if any. file and line are its location.
 	name, with, file string
 	line             int
+	// deployedAs and application become the fields of manifest.Object with those names.
+	deployedAs  string
+	application *manifest.Object
 
 	charts             *chartCache
 	chart              *loadedChart
@@ -109,7 +112,9 @@ func (r *rendering) output(name, text string) output {
 	found := manifest.Parse(name, []byte(text+"\n")) // the output may not end with a newline
 	out := output{template: name}
 	for _, o := range found.Objects {
-		out.objects = append(out.objects, o.WithoutSource())
+		o = o.WithoutSource()
+		o.File, o.Line = r.file, r.line
+		out.objects = append(out.objects, o)
 	}
 	if len(found.Problems) > 0 {
 		first := found.Problems[0]
@@ -141,8 +146,8 @@ func (r *rendering) templateFile(template string) string {
 // source returns the source file of a template that Helm names by chart, such as
 // "web/charts/db/templates/x.yaml".
 func (r *rendering) source(c *chart.Chart, template string) *file {
-	if f := find(c, template); f != nil {
-		return r.charts.files[f]
+	if f := r.charts.files[find(c, template)]; f != nil {
+		return f
 	}
 	return &file{name: path.Join(r.chart.dir, template)}
 }

@@ -26,6 +26,8 @@ type values struct {
 	set func(into map[string]any) error
 	// find returns the position of a path.
 	find func(path ...string) yamlpos.Position
+	// reread, if not nil, returns the values after their file was replaced.
+	reread func(replacedFiles) (*values, error)
 }
 
 // readValues parses values as Helm does. The text starts at the given line of its file.
