@@ -230,7 +230,7 @@ func TestManifestInput(t *testing.T) {
 		"check unsafe.yaml --baseline bom.json":      {exit.CodePass, "1 finding accepted"},
 		"check unsafe.yaml --baseline utf16.json":    {exit.CodePass, "1 finding accepted"},
 		"check unsafe.yaml --allow-dir missing":      {exit.CodeUsage, "allowed directory missing: no such file"},
-		"check piped":                                {exit.CodeFail, "piped/p.yaml:1: cannot be read: is no regular file"},
+		"check piped":                                {exit.CodeFail, "piped/p.yaml:1: cannot be read: not a regular file"},
 		"check large.yaml":                           {exit.CodeUsage, "limit of 512 MiB"},
 		"check .":                                    {exit.CodeFail, "large.yaml:1: cannot be read: the file is larger than the limit of 128 MiB"},
 		"predict rollout --rollout large.yaml":       {exit.CodeUsage, "limit of 512 MiB"},

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -76,7 +77,7 @@ func (f *Set) classify(all []Object, namespace string) {
 			if first.UnhealthyReason != "" && o.UnhealthyReason == "" { // prefer the complete object to its patch
 				*first, o = o, *first
 			}
-			f.Problems = append(f.Problems, Remark{o.Location(), duplicateMessage(o, *first)})
+			f.Problems = append(f.Problems, duplicateProblem(o, *first))
 			if o.GetKind() == "Rollout" {
 				f.DuplicateRollouts = append(f.DuplicateRollouts, o)
 			}
@@ -85,7 +86,7 @@ func (f *Set) classify(all []Object, namespace string) {
 				": skipped, because simulated pods do not need it"})
 		case o.GroupVersionKind().Group == argo && strings.EqualFold(strings.Trim(o.GetKind(), ".s"), "Rollout"):
 			f.Problems = append(f.Problems,
-				Remark{o.Location(), fmt.Sprintf("%s: there is no kind %s, did you mean Rollout?", o, o.GetKind())})
+				invalidObject(o, o.Location(), fmt.Sprintf(`%s: unknown kind %q; did you mean "Rollout"?`, o, o.GetKind())))
 		default:
 			f.UnknownKindObjects = append(f.UnknownKindObjects,
 				Remark{o.Location(), fmt.Sprintf("%s (%s): skipped, because Reckon does not load this kind", o, o.GetAPIVersion())})
@@ -104,14 +105,14 @@ func (f *Set) classify(all []Object, namespace string) {
 	})
 }
 
-const notLoaded = "is not loaded"
+// duplicateProblem explains why an object is skipped in favour of another with the same name.
+func duplicateProblem(o, loaded Object) Problem {
+	why := cmp.Or(o.UnhealthyReason, "it is already defined at "+loaded.Location())
+	return Problem{Remark: Remark{o.Location(), fmt.Sprintf("%s is skipped: %s", o, why)}, Kind: ProblemDuplicate}
+}
 
-// duplicateMessage explains why an object is skipped in favour of another with the same name.
-func duplicateMessage(o, loaded Object) string {
-	if o.UnhealthyReason != "" {
-		return fmt.Sprintf("%s %s: %s", o, notLoaded, o.UnhealthyReason)
-	}
-	return fmt.Sprintf("%s was read from %s already: this one %s", o, loaded.Location(), notLoaded)
+func invalidObject(o Object, location, text string) Problem {
+	return Problem{Remark: Remark{location, text}, Kind: ProblemInvalid, digest: DigestOf(o.Object)}
 }
 
 // normalize sets an object's default namespace and removes the fields that a server adds.
@@ -154,7 +155,7 @@ func (f *Set) resolveReferences() {
 			}
 		}
 		if len(missing) > 0 && ro.UnhealthyReason == "" {
-			f.Rollouts[i].UnhealthyReason = fmt.Sprintf("it refers to %s, which the fleet does not have", strings.Join(missing, " and "))
+			f.Rollouts[i].UnhealthyReason = fmt.Sprintf("it refers to %s, which the manifests do not contain", strings.Join(missing, " and "))
 		}
 	}
 	workloads := []string{"Deployment", "ReplicaSet", "PodTemplate"}

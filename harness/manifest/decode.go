@@ -45,7 +45,7 @@ func toJSONValue(value any) (any, error) {
 		for key, below := range v {
 			name, ok := keyText(key)
 			if !ok {
-				return nil, fmt.Errorf("a key is no text: %v", key)
+				return nil, fmt.Errorf("a mapping key is not a string: %v", key)
 			}
 			if out[name], err = toJSONValue(below); err != nil {
 				return nil, err

@@ -58,11 +58,11 @@ func TestReview(t *testing.T) {
 		"valid":           {neighbour: hpa},
 		"not a manifest":  {neighbour: "replicas: 3\n"},
 		"large lock file": {neighbour: "packages: " + padding + "\n"},
-		"kustomization":   {neighbour: "resources: [a.yaml]\n", note: "b.yaml:1: is a kustomization"},
+		"kustomization":   {neighbour: "resources: [a.yaml]\n", note: "b.yaml:1: this is a kustomization"},
 		"two autoscalers": {neighbour: hpa + "---\n" + hpa,
-			note: "b.yaml:8: HorizontalPodAutoscaler shop/cart was read from b.yaml:1 already"},
+			note: "b.yaml:8: HorizontalPodAutoscaler shop/cart is skipped: it is already defined at b.yaml:1"},
 		"syntax error": {neighbour: hpa + "\tminReplicas: 2\n", err: "b.yaml:7: yaml: "},
-		"no kind":      {neighbour: strings.Replace(hpa, "kind: Hor", "knid: Hor", 1), err: "b.yaml:1: has metadata and a spec, but not both"},
+		"no kind":      {neighbour: strings.Replace(hpa, "kind: Hor", "knid: Hor", 1), err: "b.yaml:1: the object has metadata and a spec, but"},
 		"misspelt kind": {neighbour: strings.Replace(hpa, "Autoscaler", "AutoScaler", 1),
 			err: `b.yaml:2: unknown kind "HorizontalPodAutoScaler"`},
 		"misspelt group":       {neighbour: strings.Replace(hpa, "autoscaling", "autoscalling", 1), err: "expected the group autoscaling"},
@@ -97,7 +97,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		found := Parse("f", []byte(text))
-		for _, note := range append(FormatFieldWarnings(found.Objects...), texts(found.Problems)...) {
+		for _, note := range append(FormatFieldWarnings(found.Objects...), texts(Remarks(found.Problems))...) {
 			if !strings.HasPrefix(note, "f:") {
 				t.Errorf("%q does not name the file", note)
 			}

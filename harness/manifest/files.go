@@ -157,6 +157,9 @@ func (r *reader) add(name string, text []byte) {
 func (r *reader) readDirectory(name string) error {
 	from := len(r.files)
 	entries, err := r.repo.ReadDir(name)
+	if r.skipCharts && isReckonOutput(name, entries) {
+		return err
+	}
 	hasChart := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == chartFile })
 	if hasChart && r.skipCharts {
 		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
@@ -172,6 +175,17 @@ func (r *reader) readDirectory(name string) error {
 	return err
 }
 
+// outputMarkers maps the directories in Reckon's results directory to a file that each of their
+// subdirectories has.
+var outputMarkers = map[string][]string{"runs": {"plan.json", "verdict.json"}, "campaigns": {"campaign.json"}}
+
+// isReckonOutput reports whether a directory holds the results of a run or a campaign. The objects
+// in it were recorded, and are not deployed.
+func isReckonOutput(dir string, entries []fs.DirEntry) bool {
+	markers := outputMarkers[filepath.Base(filepath.Dir(dir))]
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return slices.Contains(markers, e.Name()) })
+}
+
 // chartFile marks a directory as a Helm chart.
 const chartFile = "Chart.yaml"
 
@@ -180,14 +194,14 @@ const chartFile = "Chart.yaml"
 func (c chart) summarizeProblems(files []*file) {
 	count := 0
 	for _, f := range files {
-		others := slices.DeleteFunc(f.Problems, func(p Remark) bool { return isChartPart(strings.TrimPrefix(p.Location, c.dir+"/")) })
+		others := slices.DeleteFunc(f.Problems, func(p Problem) bool { return isChartPart(strings.TrimPrefix(p.Location, c.dir+"/")) })
 		count += len(f.Problems) - len(others)
 		f.Problems = others
 	}
 	if count > 0 {
 		last := files[len(files)-1]
-		last.Problems = append(last.Problems,
-			Remark{path.Join(c.dir, chartFile), fmt.Sprintf("%s (unread as they stand: %d of its documents)", isChart, count)})
+		remark := Remark{path.Join(c.dir, chartFile), fmt.Sprintf("%s (documents skipped: %d)", errChartFile, count)}
+		last.Problems = append(last.Problems, Problem{Remark: remark, Kind: ProblemChart})
 	}
 }
 
@@ -210,7 +224,8 @@ func (r *reader) visit(name string, entry fs.DirEntry) {
 	}
 	info, err := r.repo.Stat(name)
 	if err != nil {
-		if manifest || mayBeDirectory(entry.Name(), err) {
+		// Build tools leave links to their caches, such as bazel-out, which are never committed.
+		if (manifest || mayBeDirectory(entry.Name(), err)) && !(linked && r.repo.IsGitIgnored(name)) {
 			r.unreadable(name, err)
 		}
 		return
@@ -245,12 +260,12 @@ func mayBeDirectory(link string, err error) bool {
 }
 
 func (r *reader) unreadable(name string, err error) {
-	r.files = append(r.files, &file{ParseResult: ParseResult{Problems: []Remark{UnreadableFileRemark(name, err)}}})
+	r.files = append(r.files, &file{ParseResult: ParseResult{Problems: []Problem{UnreadableFile(name, err)}}})
 }
 
-// UnreadableFileRemark returns a Remark that reports that a file could not be read.
-func UnreadableFileRemark(name string, err error) Remark {
-	return Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}
+// UnreadableFile returns the Problem for a file that could not be read.
+func UnreadableFile(name string, err error) Problem {
+	return Problem{Remark: Remark{filepath.ToSlash(name), fmt.Sprintf("cannot be read: %v", err)}, Kind: ProblemUnreadable}
 }
 
 // normalizeText converts a file to UTF-8 with LF line endings and no byte order mark. Editors and
@@ -258,7 +273,7 @@ func UnreadableFileRemark(name string, err error) Remark {
 func normalizeText(text []byte) ([]byte, error) {
 	text, err := strictyaml.ToUTF8(bytes.TrimPrefix(text, []byte("\ufeff"))) // decoding after a BOM would hide invalid bytes
 	if err != nil || !utf8.Valid(text) {
-		return nil, errors.New("is not UTF-8: save it in that encoding")
+		return nil, errors.New("the file is not UTF-8; save it in that encoding")
 	}
 	if bytes.IndexByte(text, '\r') >= 0 {
 		text = bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))

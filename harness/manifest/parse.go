@@ -103,7 +103,8 @@ var bulkyKinds = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "Pr
 // behaviourKinds are the kinds that affect how a workload rolls out or scales, and so are always
 // parsed in full.
 var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet",
-	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet"}
+	"PodTemplate", "HorizontalPodAutoscaler", "ScaledObject", "Application", "ApplicationSet",
+	"HelmRelease", "Kustomization", "GitRepository", "HelmChart"}
 
 // kindOf returns the value of a "kind:" line if it is a plain word, or "".
 func kindOf(line []byte) string {
@@ -146,7 +147,7 @@ func (d document) headerOnly(namesOnly bool) document {
 func (f *file) parse() {
 	text, err := normalizeText(f.text)
 	if err != nil {
-		f.Problems = append(f.Problems, Remark{f.name, err.Error()})
+		f.Problems = append(f.Problems, Problem{Remark{f.name, err.Error()}, problemKind(f.text, err), DigestOf(f.text)})
 		return
 	}
 	for _, d := range splitDocuments(text) {
@@ -162,7 +163,7 @@ func (f *file) parse() {
 		for _, one := range d.splitConcatenated() {
 			values, uniqueKeys, err := one.headerOnly(f.namesOnly).parseYAML()
 			if err != nil && helmPlaceholder.Match(one.text) {
-				err = errors.New("is a Helm template: render it first")
+				err = errors.New("this is a Helm template; render it first")
 			}
 			f.addDocument(one, values, uniqueKeys, err)
 		}
@@ -189,7 +190,7 @@ func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error)
 
 func (f *file) keep(o Object, uniqueKeys bool) {
 	if field, err := invalidCompanion(o); err != nil {
-		f.Problems = append(f.Problems, Remark{fmt.Sprintf("%s:%d", f.name, o.FieldPosition(field...).Line), err.Error()})
+		f.Problems = append(f.Problems, invalidObject(o, fmt.Sprintf("%s:%d", f.name, o.FieldPosition(field...).Line), err.Error()))
 		return
 	}
 	if !uniqueKeys {
@@ -209,7 +210,7 @@ func (d document) parseYAML() (values []any, uniqueKeys bool, err error) {
 	case errors.Is(err, errDocumentTooLarge) && itemErr != nil:
 		return nil, false, itemErr
 	case errors.Is(err, errDocumentTooLarge) && !mayBeManifest.Match(d.text):
-		return nil, false, errors.New(noKind) // such as a lock file
+		return nil, false, errNoKind // such as a lock file
 	case err != nil:
 		return nil, false, err
 	}
@@ -335,27 +336,27 @@ func toObject(content any) (*unstructured.Unstructured, error) {
 		return nil, nil
 	}
 	if text, ok := content.(string); ok && kubectlTable.MatchString(text) {
-		return nil, errors.New("is a table as kubectl get prints it: add -o yaml there")
+		return nil, errKubectlTable
 	}
 	fields, ok := content.(map[string]any)
 	if !ok {
-		return nil, errors.New(noObject)
+		return nil, errNotMapping
 	}
 	o := &unstructured.Unstructured{Object: fields}
 	_, resources := fields["resources"].([]any)
 	switch {
 	case strings.HasPrefix(o.GetAPIVersion(), "kustomize.config.k8s.io/") || o.GetKind() == "" && resources:
-		return nil, errors.New(isKustomization)
+		return nil, errKustomization
 	case o.GetKind() == "" && o.GetAPIVersion() != "" && fields["name"] != nil && fields["version"] != nil:
-		return nil, errors.New(isChartFile)
+		return nil, errChartFile
 	case o.GetKind() == "" && o.GroupVersionKind().Group == argo:
-		return nil, errors.New("has no kind: expected one, such as Rollout")
+		return nil, errors.New("kind is missing; expected a kind such as Rollout")
 	case o.GetKind() == "Rollout" && o.GetAPIVersion() == "":
-		return nil, errors.New("is a Rollout without apiVersion: expected " + argo + "/v1alpha1")
+		return nil, errors.New("the Rollout has no apiVersion; expected " + argo + "/v1alpha1")
 	case (o.GetAPIVersion() == "") != (o.GetKind() == "") && o.GetName() != "" && fields["spec"] != nil:
-		return nil, errors.New("has metadata and a spec, but not both apiVersion and kind")
+		return nil, errors.New("the object has metadata and a spec, but apiVersion or kind is missing")
 	case o.GetAPIVersion() == "" || o.GetKind() == "":
-		return nil, errors.New(noKind)
+		return nil, errNoKind
 	case o.GetName() == "":
 		return nil, fmt.Errorf("%s has no metadata.name", o.GetKind())
 	}
@@ -383,7 +384,7 @@ func splitLine(err error) (line int, text string) {
 	return line, text
 }
 
-func (d document) problem(file string, err error) Remark {
+func (d document) problem(file string, err error) Problem {
 	line, text := splitLine(err)
 	if strings.HasPrefix(text, "yaml: ") {
 		for _, at := range []int{line, line - 1, 1} { // the parser may report the line after the cause
@@ -393,5 +394,6 @@ func (d document) problem(file string, err error) Remark {
 			}
 		}
 	}
-	return Remark{fmt.Sprintf("%s:%d", file, d.line+line-1), strings.Join(strings.Fields(text), " ")}
+	remark := Remark{fmt.Sprintf("%s:%d", file, d.line+line-1), strings.Join(strings.Fields(text), " ")}
+	return Problem{remark, problemKind(d.text, err), DigestOf(d.text)}
 }

@@ -1,43 +1,116 @@
 package manifest
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"reckon.dev/reckon/harness/util/suggest"
 )
 
-// Messages for YAML documents that are not Kubernetes objects.
-const (
-	noObject = "is no object: expected apiVersion, kind and metadata"
-	noKind   = "has no apiVersion or no kind: expected a Kubernetes object"
-)
-
-// Messages for Kustomize and Helm input that must be rendered before Reckon can read it.
-const (
-	isKustomization = "is a kustomization: render it first, with kustomize build"
-	isChartFile     = "is the Chart.yaml of a Helm chart: render it first, with helm template"
-	isChart         = "is a Helm chart: render it first, with helm template"
-)
-
-// MayHideWorkload reports whether the document that this problem is about may contain a workload
-// that was not read. That is not so for documents that are not manifests, or for duplicates, which
-// are in Set.DuplicateRollouts.
-func (r Remark) MayHideWorkload() bool {
-	return r.Text != noObject && r.Text != noKind && !strings.Contains(r.Text, notLoaded)
+// A Problem is a file or document that was not loaded.
+type Problem struct {
+	Remark
+	Kind ProblemKind
+	// digest is the hash of the document, if it was read.
+	digest string
 }
 
+// ProblemKind classifies a Problem by what the document may contain.
+type ProblemKind int
+
+const (
+	// ProblemInvalid is a malformed document that may contain a workload, or an object that affects one.
+	ProblemInvalid ProblemKind = iota
+	// ProblemUnreadable is a file or directory that could not be read.
+	ProblemUnreadable
+	// ProblemTemplate is a template outside a chart that may produce a workload.
+	ProblemTemplate
+	// ProblemKustomization and ProblemChart are input that must be rendered first.
+	ProblemKustomization
+	ProblemChart
+	// ProblemDuplicate is an object with the same name as one that was loaded.
+	ProblemDuplicate
+	// ProblemUnrelated is a document that cannot contain a workload, such as another tool's
+	// configuration.
+	ProblemUnrelated
+)
+
+// MayHideWorkload reports whether the document may contain a workload that was not read.
+func (p Problem) MayHideWorkload() bool {
+	return p.Kind != ProblemDuplicate && p.Kind != ProblemUnrelated
+}
+
+// Remarks returns the locations and messages of problems.
+func Remarks(problems []Problem) []Remark {
+	var out []Remark
+	for _, p := range problems {
+		out = append(out, p.Remark)
+	}
+	return out
+}
+
+// A documentError is a parse error whose ProblemKind does not depend on the document's text.
+type documentError struct {
+	kind ProblemKind
+	text string
+}
+
+func (e *documentError) Error() string { return e.text }
+
+var (
+	errNotMapping    = &documentError{ProblemUnrelated, "not a Kubernetes object: expected apiVersion, kind and metadata"}
+	errNoKind        = &documentError{ProblemUnrelated, "not a Kubernetes object: apiVersion or kind is missing"}
+	errKustomization = &documentError{ProblemKustomization, "this is a kustomization; render it first with kustomize build"}
+	errChartFile     = &documentError{ProblemChart, "this is a Helm chart; render it first with helm template"}
+	errKubectlTable  = &documentError{ProblemInvalid, "this is kubectl's table output; add -o yaml to kubectl get"}
+)
+
+// workloadMention matches the kind of a workload, of an object that affects or deploys one, or a
+// kind that a template fills in. It tolerates broken syntax.
+var workloadMention = regexp.MustCompile(`(?i)\bkind(\W{1,8}(Rollout|Deployment|StatefulSet|HorizontalPodAutoscaler|ScaledObject|` +
+	`PodDisruptionBudget|Application|ApplicationSet|HelmRelease|Kustomization|List)(List|s)?\b|["']?: *["']?(\{\{|\$))`)
+
+// MentionsWorkload reports whether a text, such as a template or broken YAML, may define a workload,
+// an autoscaler, a PodDisruptionBudget, or an object that deploys others.
+func MentionsWorkload(text []byte) bool { return workloadMention.Match(text) }
+
+// workloadAPI matches the API version of a workload, an autoscaler or a PodDisruptionBudget.
+var workloadAPI = regexp.MustCompile(`apiVersion\W+(apps|autoscaling|policy|keda\.sh|argoproj\.io)/`)
+
+// kindKey matches the key "kind" at the top level of a document.
+var kindKey = regexp.MustCompile(`(?m)^["']?kind["']? *:`)
+
+// problemKind classifies the error of a document.
+func problemKind(text []byte, err error) ProblemKind {
+	if known, ok := errors.AsType[*documentError](err); ok {
+		return known.kind
+	}
+	switch {
+	case !MentionsWorkload(text) && (kindKey.Match(text) || !workloadAPI.Match(text)):
+		return ProblemUnrelated
+	case helmPlaceholder.Match(text) || templateLine.Match(text):
+		return ProblemTemplate
+	}
+	return ProblemInvalid
+}
+
+// templateLine matches an action of Go templates, Jinja, ERB or Terraform in a place where it breaks
+// YAML: at the start of a line or of an unquoted value.
+var templateLine = regexp.MustCompile(`(?m)(^[ -]*|^[ -]*[\w./-]+: +)(\{\{|\{%|<%|%\{)|^ *\$\{`)
+
 // TriageProblems splits the problems found while reading manifests into warnings and an error. An
-// unreadable document is an error, because it may be the workload's autoscaler or
-// PodDisruptionBudget, without which an unsafe workload could look safe. Unrendered Kustomize or
-// Helm input and duplicate objects are only warnings.
-func TriageProblems(problems []Remark) (notes []string, err error) {
+// unreadable document is an error if it may be the workload's autoscaler or PodDisruptionBudget,
+// without which an unsafe workload could look safe. Unrendered Kustomize or Helm input and
+// duplicate objects are only warnings.
+func TriageProblems(problems []Problem) (notes []string, err error) {
 	const maxNotes = 3
 	for _, p := range problems {
-		switch {
-		case p.Text == noObject || p.Text == noKind:
-		case !p.MayHideWorkload() || p.Text == isKustomization || p.Text == isChartFile || strings.HasPrefix(p.Text, isChart):
+		switch p.Kind {
+		case ProblemUnrelated:
+		case ProblemDuplicate, ProblemKustomization, ProblemChart:
 			notes = append(notes, p.String())
 		default:
 			return nil, fmt.Errorf("%s; fix or remove this document, because it may affect the result", p)

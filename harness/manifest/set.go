@@ -100,11 +100,9 @@ type Set struct {
 	// UnknownKindObjects lists objects of kinds that Reckon does not load.
 	UnknownKindObjects []Remark
 	// Problems lists unreadable documents and duplicate objects.
-	Problems []Remark
-	// UnavailableSources lists deployed sources that cannot be read here, such as charts in other
-	// repositories.
-	UnavailableSources []Remark
-	// Unrendered lists the sources whose objects are missing from the set.
+	Problems []Problem
+	// Unrendered lists the sources whose objects are missing from the set. It includes the Problems
+	// that may hide a workload.
 	Unrendered []UnrenderedSource
 	// Digest is a hash of the loaded objects and their locations. It is empty for the result of
 	// ReadPaths.
@@ -176,9 +174,9 @@ func generated(objects []*unstructured.Unstructured) []Object {
 
 // ParseResult holds objects in the order in which they were read, before they are grouped.
 type ParseResult struct {
-	Objects                      []Object
-	Problems, UnavailableSources []Remark
-	Unrendered                   []UnrenderedSource
+	Objects    []Object
+	Problems   []Problem
+	Unrendered []UnrenderedSource
 	// ChartDirs are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
 	ChartDirs []string
@@ -205,11 +203,12 @@ func Parse(name string, text []byte) *ParseResult {
 }
 
 // GroupIntoSet sorts the objects into a Set. Objects without a namespace get the given one. It fails if
-// there is no Rollout, Deployment or StatefulSet.
+// there is neither a Rollout, Deployment or StatefulSet nor an unrendered source.
 func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
-	f := &Set{Problems: found.Problems, UnavailableSources: found.UnavailableSources, Unrendered: found.Unrendered}
+	f := &Set{Problems: found.Problems}
 	f.classify(found.Objects, namespace)
-	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads) == 0 {
+	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
+	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
 		return nil, f.noRollout()
 	}
 	return f, nil
@@ -237,12 +236,17 @@ func (found *ParseResult) groupWithDigest(namespace string) (*Set, error) {
 // firstProblem describes the most likely reason why nothing was loaded. Input that must be rendered
 // first takes precedence.
 func (f *Set) firstProblem() string {
-	all := slices.Concat(f.Problems, f.UnavailableSources, f.UnknownKindObjects)
+	all := slices.Concat(Remarks(f.Problems), f.UnknownKindObjects)
 	if len(all) == 0 {
 		return ""
 	}
-	tell := all[max(0, slices.IndexFunc(all, func(r Remark) bool { return strings.Contains(r.Text, "render") }))]
-	return fmt.Sprintf("; skipped documents: %d, for example %s", len(all), tell)
+	first := slices.IndexFunc(f.Problems, func(p Problem) bool {
+		return p.Kind == ProblemChart || p.Kind == ProblemKustomization || p.Kind == ProblemTemplate
+	})
+	if first < 0 {
+		first = max(0, slices.IndexFunc(f.Problems, Problem.MayHideWorkload))
+	}
+	return fmt.Sprintf("; skipped documents: %d, for example %s", len(all), all[first])
 }
 
 func digest(objects []Object) string {

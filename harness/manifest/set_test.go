@@ -106,9 +106,9 @@ func TestWhatIsNotLoadedIsListedWithItsLine(t *testing.T) {
 		list []Remark
 		want []string
 	}{
-		{f.Problems, []string{
-			"a.yaml:9: has no apiVersion", "a.yaml:13: ", "a.yaml:15: is a Helm template: render it first", "a.yaml:17: is no object",
-			"b.yaml:1: Rollout shop/cart was read from a.yaml:1 already",
+		{Remarks(f.Problems), []string{
+			"a.yaml:9: not a Kubernetes object", "a.yaml:13: ", "a.yaml:15: this is a Helm template; render it first", "a.yaml:17: not a Kubernetes object",
+			"b.yaml:1: Rollout shop/cart is skipped: it is already defined at a.yaml:1",
 		}},
 		{f.UnknownKindObjects, []string{"c.yaml:1: KafkaTopic orders"}},
 		{f.UnneededObjects, []string{"c.yaml:5: Secret", "c.yaml:9: Deployment drill/other: skipped, because no Rollout refers to it"}},
@@ -138,7 +138,7 @@ func TestWithoutARolloutThereIsNoFleet(t *testing.T) {
 			"x.yaml:1: yaml: mapping values are not allowed in this context; a comment begins with #"},
 		"a web page's": {"apiVersion:\u00a0v1\nkind: List\n",
 			"x.yaml:1: yaml: mapping values are not allowed in this context; the line has a no-break space"},
-		"small letters": {strings.Replace(rollout, "Rollout", "rollout", 1), "there is no kind rollout, did you mean Rollout?"},
+		"small letters": {strings.Replace(rollout, "Rollout", "rollout", 1), `unknown kind "rollout"; did you mean "Rollout"?`},
 	} {
 		if _, err := read(t, map[string]string{"x.yaml": c.text}); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: error %v", name, err)
@@ -277,8 +277,8 @@ func TestAPatchDoesNotTakeThePlaceOfItsRollout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := texts(f.Problems); rollouts(f) != "cart" || len(got) != 1 ||
-		!strings.HasPrefix(got[0], "a/patch.yaml:1: Rollout shop/cart is not loaded: it has neither") {
+	if got := texts(Remarks(f.Problems)); rollouts(f) != "cart" || len(got) != 1 ||
+		!strings.HasPrefix(got[0], "a/patch.yaml:1: Rollout shop/cart is skipped: it has neither") {
 		t.Errorf("read %q, problems %q", rollouts(f), got)
 	}
 }
@@ -323,10 +323,10 @@ func TestOneBadFileDoesNotEndTheFleet(t *testing.T) {
 		t.Errorf("read %q", got)
 	}
 	want := []string{
-		"broken.yaml: cannot be read: no such file or directory", "latin.yaml: is not UTF-8: save it in that encoding",
-		"nowhere: cannot be read: no such file or directory", "pipe.yaml: cannot be read: is no regular file",
+		"broken.yaml: cannot be read: no such file or directory", "latin.yaml: the file is not UTF-8; save it in that encoding",
+		"nowhere: cannot be read: no such file or directory", "pipe.yaml: cannot be read: not a regular file",
 	}
-	if got := texts(f.Problems); !slices.Equal(got, want) {
+	if got := texts(Remarks(f.Problems)); !slices.Equal(got, want) {
 		t.Errorf("problems %q, want %q", got, want)
 	}
 }
@@ -354,10 +354,10 @@ func TestAnUnrenderedDirectorySaysHowToRenderIt(t *testing.T) {
 		"a chart": {
 			map[string]string{"Chart.yaml": "apiVersion: v2\nname: x\n", "values.yaml": "a: b\n",
 				"templates/r.yaml": "kind: {{ .Values.a }}\n"},
-			"skipped documents: 1, for example Chart.yaml: is a Helm chart: render it first, with helm template (unread as they stand: 3 of its documents)",
+			"skipped documents: 1, for example Chart.yaml: this is a Helm chart; render it first with helm template (documents skipped: 3)",
 		},
 		"a chart behind other files": {map[string]string{".ci.yml": "a: b\n", "x/Chart.yaml": "name: x\n"},
-			"skipped documents: 2, for example x/Chart.yaml: is a Helm chart"},
+			"skipped documents: 2, for example x/Chart.yaml: this is a Helm chart"},
 		"a kustomization": {map[string]string{"kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [../base]\n"},
 			"kustomize build"},
 		"a kustomization of few words": {map[string]string{"kustomization.yaml": "resources: [../base]\n"}, "kustomize build"},
@@ -378,9 +378,9 @@ func TestAChartBesideManifests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := texts(f.Problems)
+	got := texts(Remarks(f.Problems))
 	if rollouts(f) != "a b" || len(got) != 2 || !strings.HasPrefix(got[0], "web/rendered/c.yaml:") ||
-		!strings.HasPrefix(got[1], "web/Chart.yaml: is a Helm chart") {
+		!strings.HasPrefix(got[1], "web/Chart.yaml: this is a Helm chart") {
 		t.Errorf("read %q, problems %q", rollouts(f), got)
 	}
 }

@@ -1,10 +1,19 @@
 package manifest
 
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
 // An UnrenderedSource is a file, chart, overlay or Application whose objects could not be determined.
 type UnrenderedSource struct {
 	// Location is the file, and the line if it is known: "apps/web.yaml:12".
 	Location string
-	// Name identifies the source for people, such as "Application argocd/web".
+	// Name identifies the source for people, such as "Application argocd/web". It is empty for a file.
 	Name string
 	// Cause is a short phrase that all sources with the same problem share, so that a report can count
 	// them in one line: "the chart is in another repository". Detail is specific to this source.
@@ -30,3 +39,41 @@ const (
 	// gets a note.
 	RiskNone
 )
+
+// String returns the location, the name and the most specific description of the problem.
+func (u UnrenderedSource) String() string {
+	parts := []string{u.Location, u.Name, cmp.Or(u.Detail, u.Cause)}
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ": ")
+}
+
+// DigestOf returns a value for UnrenderedSource.Digest. The parts must be serializable as JSON.
+func DigestOf(parts ...any) string {
+	sum := sha256.New()
+	_ = json.NewEncoder(sum).Encode(parts) // anything read from YAML can be marshalled
+	return hex.EncodeToString(sum.Sum(nil))
+}
+
+// unrenderedSources returns the problems that may hide a workload.
+func unrenderedSources(problems []Problem) []UnrenderedSource {
+	var out []UnrenderedSource
+	for _, p := range problems {
+		u := UnrenderedSource{Location: p.Location, Detail: p.Text, Digest: cmp.Or(p.digest, DigestOf(p.Text))}
+		switch p.Kind {
+		case ProblemInvalid:
+			u.Cause, u.Remedy = "the manifest is not valid", "Fix or remove the document."
+		case ProblemUnreadable:
+			u.Cause, u.Remedy = "the file cannot be read", "Make the file readable, or check only the directories that you deploy."
+		case ProblemTemplate:
+			u.Cause, u.Remedy = "the file is a template outside a Helm chart", "Render it and pipe the output to: reckon check -"
+			u.Risk = RiskExternal
+		case ProblemKustomization:
+			u.Cause, u.Remedy = "the kustomization was not built", "Check its directory, or run: kustomize build DIR | reckon check -"
+		case ProblemChart:
+			u.Cause, u.Remedy = "the chart was not rendered", "Check its directory, or run: helm template DIR | reckon check -"
+		default:
+			continue
+		}
+		out = append(out, u)
+	}
+	return out
+}

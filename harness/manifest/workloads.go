@@ -13,9 +13,10 @@ type Workloads struct {
 	Objects []Object
 	// ScaledObjects are KEDA's autoscalers, which are not created.
 	ScaledObjects []Object
-	// SkippedObjects lists objects that have an owner or that simulated pods do not need. Problems lists
-	// unreadable documents.
-	SkippedObjects, Problems []Remark
+	// SkippedObjects lists objects that have an owner or that simulated pods do not need.
+	SkippedObjects []Remark
+	// Problems lists unreadable documents and duplicate objects.
+	Problems []Problem
 	// Digest is a hash of the objects and their locations.
 	Digest string
 }
@@ -79,7 +80,7 @@ func workloadsOf(all []Object, namespace string) *Workloads {
 		}
 		normalize(&o, namespace)
 		if first, twice := seen[o.String()]; twice {
-			out.Problems = append(out.Problems, Remark{o.Location(), duplicateMessage(o, first)})
+			out.Problems = append(out.Problems, duplicateProblem(o, first))
 			continue
 		}
 		seen[o.String()] = o

@@ -58,7 +58,7 @@ metadata: {name: shop}
 		t.Errorf("%q, want %q", names, want)
 	}
 	if len(got.SkippedObjects) != 3 || len(got.Problems) != 1 ||
-		!strings.Contains(got.Problems[0].Text, "was read from all.yaml:15 already") {
+		!strings.Contains(got.Problems[0].Text, "already defined at all.yaml:15") {
 		t.Errorf("left out %q, problems %q", got.SkippedObjects, got.Problems)
 	}
 }

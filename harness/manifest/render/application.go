@@ -87,17 +87,12 @@ func (p *planner) addObjects(objects []manifest.Object) {
 
 // addProblem records an error in an object, at the line of a field.
 func (p *planner) addProblem(o manifest.Object, text string, field ...string) {
-	p.found.Problems = append(p.found.Problems, notRendered(o, text, field))
+	p.addUnrendered(o, causeInvalidSource, text, field...)
 }
 
 // addUnavailable records that an object deploys something that is not in the repository.
 func (p *planner) addUnavailable(o manifest.Object, text string, field ...string) {
-	p.found.UnavailableSources = append(p.found.UnavailableSources, notRendered(o, text, field))
-}
-
-func notRendered(o manifest.Object, text string, field []string) manifest.Remark {
-	return manifest.Remark{Location: fmt.Sprintf("%s:%d", o.File, o.FieldPosition(field...).Line),
-		Text: fmt.Sprintf("%s is not rendered: %s", o, text)}
+	p.addUnrendered(o, causeExternalSource, text, field...)
 }
 
 // remoteError is the error for a source in another repository.

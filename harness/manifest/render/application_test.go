@@ -120,7 +120,7 @@ func TestApplicationsAreRendered(t *testing.T) {
 				"apps/templates/apps.yaml": app("{{ .Release.Name }}x", "path: apps"),
 			},
 			want:     []string{"default/base base/Chart.yaml:1"},
-			problems: []string{"apps/Chart.yaml:1: is not rendered: Applications make others without an end"},
+			problems: []string{"apps/Chart.yaml:1:: Applications are nested more than 20 levels deep"},
 		},
 		"what is elsewhere": {
 			files: map[string]string{
@@ -136,16 +136,16 @@ func TestApplicationsAreRendered(t *testing.T) {
 			},
 			want: []string{"default/till x.yaml:1"},
 			problems: []string{
-				"argocd/a.yaml:27: Application argocd/c is not rendered: the repository has no directory gone",
-				"argocd/d.yaml:11: Application argocd/d is not rendered: values file base/gone.yaml: no such file or directory",
-				"argocd/d.yaml:23: Application argocd/e is not rendered: values file ../../out.yaml is not in the repository",
+				"argocd/a.yaml:27: Application argocd/c: the repository has no directory gone",
+				"argocd/d.yaml:11: Application argocd/d: values file base/gone.yaml: no such file or directory",
+				"argocd/d.yaml:23: Application argocd/e: values file ../../out.yaml is not in the repository",
 			},
 			unseen: []string{
-				"argocd/a.yaml:17: Application argocd/b is not rendered: https://git.example.com/acme/shop.git is another repository",
-				"argocd/a.yaml:8: Application argocd/a is not rendered: chart redis from https://git.example.com/acme/deploy.git is not in this repository; pass the output of helm template",
-				"argocd/d.yaml:35: Application argocd/f is not rendered: values file https://example.com/values.yaml is a URL, and Reckon does not download files",
-				"argocd/d.yaml:45: Application argocd/g is not rendered: it uses a config management plugin, which Reckon does not run",
-				"argocd/set.yaml:1: ApplicationSet all is not rendered: Reckon does not expand ApplicationSets; pass the output of argocd appset generate -o yaml",
+				"argocd/a.yaml:17: Application argocd/b: https://git.example.com/acme/shop.git is another repository",
+				"argocd/a.yaml:8: Application argocd/a: chart redis from https://git.example.com/acme/deploy.git is not in this repository; pass the output of helm template",
+				"argocd/d.yaml:35: Application argocd/f: values file https://example.com/values.yaml is a URL, and Reckon does not download files",
+				"argocd/d.yaml:45: Application argocd/g: it uses a config management plugin, which Reckon does not run",
+				"argocd/set.yaml:1: ApplicationSet all: Reckon does not expand ApplicationSets; pass the output of argocd appset generate -o yaml",
 			},
 		},
 	} {
@@ -162,10 +162,10 @@ func TestApplicationsAreRendered(t *testing.T) {
 			if got := names(s.Objects); !slices.Equal(got, c.want) {
 				t.Errorf("Rollouts %q, want %q", got, c.want)
 			}
-			if got := texts(s.Objects.Problems); !slices.Equal(got, c.problems) {
+			if got := broken(s); !slices.Equal(got, c.problems) {
 				t.Errorf("problems %q, want %q", got, c.problems)
 			}
-			if got := texts(s.Objects.UnavailableSources); !slices.Equal(got, c.unseen) {
+			if got := notBroken(s); !slices.Equal(got, c.unseen) {
 				t.Errorf("unseen %q, want %q", got, c.unseen)
 			}
 			for field, want := range c.origins {
@@ -189,8 +189,8 @@ func TestApplicationsNameFilesFromTheTop(t *testing.T) {
 		t.Fatal(err)
 	}
 	ro := s.Objects.Rollouts[0]
-	if got := s.FieldOrigin(ro, "spec.replicas"); len(s.Objects.Problems) > 0 || got.File != "values.yaml" {
-		t.Errorf("%+v, problems %q", got, s.Objects.Problems)
+	if got := s.FieldOrigin(ro, "spec.replicas"); len(s.Objects.Unrendered) > 0 || got.File != "values.yaml" {
+		t.Errorf("%+v, problems %q", got, s.Objects.Unrendered)
 	}
 	if got := s.FieldOrigin(ro, "spec.strategy.canary.steps").File; got != "../base/values.yaml" {
 		t.Error(got)

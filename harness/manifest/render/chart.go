@@ -19,7 +19,6 @@ import (
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 	"helm.sh/helm/v4/pkg/ignore"
 
-	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
@@ -39,9 +38,9 @@ type chartCache struct {
 	// timeout is the CPU time limit of one release; 0 selects the default.
 	timeout time.Duration
 	all     map[chartKey]*loadedChart
-	// problems are the dependencies that are missing.
-	problems []manifest.Remark
-	size     int // of all texts, in bytes
+	// missing lists the dependencies that are not in the repository, by the Chart.yaml that declares them.
+	missing map[*common.File][]missingDependency
+	size    int // of all texts, in bytes
 	// files maps chart files to their source files. same and archives index files and packed charts
 	// by content.
 	files    map[*common.File]*file
@@ -85,13 +84,16 @@ type loadedChart struct {
 	// used lists the directories of its file:// dependencies.
 	used  []string
 	usage usage
+
+	digestOnce    sync.Once
+	contentDigest string
 }
 
 func newChartCache(repo *repofs.FS, helm *helmPool, timeout time.Duration) *chartCache {
 	return &chartCache{
 		repo: repo, helm: helm, timeout: timeout,
 		all: map[chartKey]*loadedChart{}, files: map[*common.File]*file{}, same: map[digest]*file{}, archives: map[digest]*chart.Chart{},
-		values: map[*common.File]*values{}, marked: map[*common.File]*common.File{},
+		values: map[*common.File]*values{}, marked: map[*common.File]*common.File{}, missing: map[*common.File][]missingDependency{},
 	}
 }
 
@@ -245,7 +247,7 @@ func (c *chartCache) file(chart, name string, f *common.File, copied bool) *file
 }
 
 // addLocalDependencies resolves the dependencies that are not below charts/. It takes file://
-// dependencies from their directories, as `helm dependency build` would, and reports the others.
+// dependencies from their directories, as `helm dependency build` would, and records the others.
 func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 	for i, want := range l.chart.Metadata.Dependencies {
 		if slices.ContainsFunc(l.chart.Dependencies(), func(there *chart.Chart) bool {
@@ -253,7 +255,7 @@ func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 		}) {
 			continue
 		}
-		why := "which is not below charts/: run helm dependency build"
+		why, detail := causeRemoteDependency, "is not in charts/"
 		if dir, local := strings.CutPrefix(want.Repository, "file://"); local {
 			if !path.IsAbs(dir) {
 				dir = path.Join(l.dir, dir)
@@ -266,13 +268,12 @@ func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 				}
 				continue
 			}
-			if repofs.IsOutsideAllowedDirs(sub.err) {
-				why = "which was not read: " + oneLine(sub.err)
-			}
+			why, detail = causeBrokenDependency, "cannot be loaded: "+oneLine(sub.err)
 		}
-		c.problems = append(c.problems, manifest.Remark{
-			Location: fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i))),
-			Text:     fmt.Sprintf("the chart is rendered without its dependency %s %s, %s", want.Name, want.Version, why),
+		key := rawFile(l.chart, chartFile)
+		c.missing[key] = append(c.missing[key], missingDependency{
+			Dependency: want, cause: why, detail: fmt.Sprintf("dependency %s %s %s", want.Name, want.Version, detail),
+			location: fmt.Sprintf("%s:%d", path.Join(l.dir, chartFile), l.line("dependencies", fmt.Sprint(i))),
 		})
 	}
 	return nil
@@ -280,13 +281,16 @@ func (c *chartCache) addLocalDependencies(l *loadedChart) error {
 
 // line returns the line of a field in Chart.yaml.
 func (l *loadedChart) line(field ...string) int {
-	for _, f := range l.chart.Raw {
-		if f.Name == chartFile {
-			text, _ := yamlpos.Parse(f.Data, 1) // Helm has parsed it
-			return text.Find(field...).Line
-		}
+	text, _ := yamlpos.Parse(rawFile(l.chart, chartFile).Data, 1) // Helm has parsed it
+	return text.Find(field...).Line
+}
+
+// rawFile returns a file of a chart, or nil. Every chart that Helm has loaded has a Chart.yaml.
+func rawFile(c *chart.Chart, name string) *common.File {
+	if i := slices.IndexFunc(c.Raw, func(f *common.File) bool { return f.Name == name }); i >= 0 {
+		return c.Raw[i]
 	}
-	return 1
+	return nil
 }
 
 // countRendering notes that one more release uses the templates and values.yaml of a chart and its

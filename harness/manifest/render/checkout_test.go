@@ -57,8 +57,8 @@ func TestTwoStatesOfARepository(t *testing.T) {
 		cart := rollout(t, s.Objects, "cart")
 		replicas, _ := valueAt(cart.Object, []string{"spec", "replicas"})
 		got = append(got, append(names(s.Objects), describeOrigin(t, from, s.FieldOrigin(cart, "spec.replicas"))))
-		if want := map[string]int64{state.Dir: 3, here: 5}[from]; replicas != want || len(s.Objects.Problems) > 0 {
-			t.Errorf("%v replicas, want %d; problems %q", replicas, want, s.Objects.Problems)
+		if want := map[string]int64{state.Dir: 3, here: 5}[from]; replicas != want || len(s.Objects.Unrendered) > 0 {
+			t.Errorf("%v replicas, want %d; problems %q", replicas, want, s.Objects.Unrendered)
 		}
 	}
 	if last := len(got[0]) - 1; !slices.Equal(got[0][:last], got[1][:last]) || got[0][last] != "cart.yaml: replicas: 3 (replicas)" ||

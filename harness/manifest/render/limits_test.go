@@ -67,7 +67,7 @@ func TestChartLimits(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := texts(s.Objects.Problems); len(got) != 1 || !strings.HasPrefix(got[0], "bad/") ||
+			if got := broken(s); len(got) != 1 || !strings.HasPrefix(got[0], "bad/") ||
 				!strings.Contains(got[0], c.want) || strings.Contains(got[0], "\n") {
 				t.Errorf("problems %q, want %s", got, c.want)
 			}
@@ -124,7 +124,7 @@ func TestLinkedSubchartsDoNotMultiply(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := texts(s.Objects.Problems); len(got) != 1 || !strings.Contains(got[0], "limit of 1000 subcharts") {
+	if got := broken(s); len(got) != 1 || !strings.Contains(got[0], "limit of 1000 subcharts") {
 		t.Errorf("problems %q", got)
 	}
 }
@@ -168,9 +168,9 @@ func TestChartOverALimitIsNotRenderedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "and 309 more: it needs more than the limit of 300ms of CPU time"
-	if got := texts(s.Objects.Problems); len(got) != 1 ||
-		!strings.HasPrefix(got[0], "base/Chart.yaml: cannot be rendered with services/s000/values.yaml ") ||
+	want := ": it needs more than the limit of 300ms of CPU time"
+	if got := broken(s); len(got) != 310 ||
+		!strings.HasPrefix(got[0], "base/Chart.yaml: chart base with services/s000/values.yaml") ||
 		!strings.Contains(got[0], want) {
 		t.Errorf("problems %q", got)
 	}
@@ -191,7 +191,7 @@ func TestLinksAndPipesInAChart(t *testing.T) {
 		t.Errorf("%+v, %v", s, err)
 	}
 	if _, err := Read(t.Context(), []string{"base"}, Options{BaseDir: dir, ValuesFiles: []string{"values"}}); err == nil ||
-		!strings.Contains(err.Error(), "values file values: is no regular file") {
+		!strings.Contains(err.Error(), "values file values: not a regular file") {
 		t.Error(err)
 	}
 }

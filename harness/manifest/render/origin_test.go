@@ -187,8 +187,8 @@ func TestChartsBelowOthersHaveTheirValues(t *testing.T) {
 					t.Errorf("%s: %s, want %s", field, got, want)
 				}
 			}
-			if len(s.Objects.Problems) > 0 {
-				t.Errorf("problems %q", s.Objects.Problems)
+			if len(s.Objects.Unrendered) > 0 {
+				t.Errorf("problems %v", s.Objects.Unrendered)
 			}
 		})
 	}

@@ -55,8 +55,8 @@ const maxRounds = 20
 // next returns the next batch of units to render, or nil when all are done.
 func (p *planner) next() ([]unit, error) {
 	if p.rounds++; p.rounds > maxRounds && len(p.planned) > 0 {
-		p.found.Problems = append(p.found.Problems,
-			manifest.Remark{Location: p.planned[0].identity().name, Text: "is not rendered: Applications make others without an end"})
+		p.report(causeEndlessNesting.at(p.planned[0].identity().location(), "",
+			fmt.Sprintf("Applications are nested more than %d levels deep", maxRounds)))
 		p.planned = nil
 	}
 	for len(p.planned) == 0 && len(p.stages) > 0 {
@@ -80,8 +80,7 @@ func (p *planner) load() {
 			p.taken[p.charts.repo.RealPath(beside)] = true
 		}
 		if l.err != nil {
-			p.found.Problems = append(p.found.Problems,
-				manifest.Remark{Location: path.Join(dir, chartFile), Text: "the chart cannot be loaded: " + oneLine(l.err)})
+			p.report(causeInvalidChart.at(path.Join(dir, chartFile), "", "the chart cannot be loaded: "+oneLine(l.err)))
 		} else if l.chart.Metadata.Type != "library" {
 			p.free = append(p.free, l)
 		}
@@ -142,9 +141,7 @@ func (p *planner) reportUnusedValues() {
 			}
 		}
 		if len(left) > 0 {
-			p.found.UnavailableSources = append(p.found.UnavailableSources,
-				manifest.Remark{Location: path.Join(dir, chartFile), Text: "the chart was not rendered with " +
-					strings.Join(left, ", ") + "; use --values to list the files that you deploy it with"})
+			p.report(causeUnusedValues.at(path.Join(dir, chartFile), "", "the chart was not rendered with "+strings.Join(left, ", ")))
 		}
 	}
 }
@@ -170,7 +167,7 @@ func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 		}
 		v, err := p.values(file)
 		if outside, ok := errors.AsType[*repofs.OutsideAllowedDirsError](err); ok { // a wildcard found it
-			if problem := manifest.UnreadableFileRemark(file, outside); !slices.Contains(p.found.Problems, problem) {
+			if problem := manifest.UnreadableFile(file, outside); !slices.Contains(p.found.Problems, problem) {
 				p.found.Problems = append(p.found.Problems, problem)
 			}
 			return nil
@@ -225,7 +222,7 @@ func (p *planner) values(name string) (*values, error) {
 }
 
 // isAboutValuesFile reports whether a problem only says that a values file is not a manifest.
-func (p *planner) isAboutValuesFile(problem manifest.Remark) bool {
+func (p *planner) isAboutValuesFile(problem manifest.Problem) bool {
 	file, _, _ := strings.Cut(problem.Location, ":")
 	return p.files[p.charts.repo.RealPath(file)] != nil
 }

@@ -8,9 +8,7 @@ package render
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -120,7 +118,6 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 		found.InferMissingNamespaces()
 	}
 	p := newPlanner(o, s.charts, found)
-	var failed problems
 	for {
 		planned, err := p.next()
 		if err != nil {
@@ -129,14 +126,14 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 		if planned == nil {
 			break
 		}
-		made, err := s.render(ctx, planned, &failed)
+		made, err := s.render(ctx, planned, found)
 		if err != nil {
 			return nil, err
 		}
 		p.addObjects(made)
 	}
 	p.reportUnusedValues()
-	found.Problems = slices.Concat(slices.DeleteFunc(found.Problems, p.isAboutValuesFile), s.charts.problems, failed.remarks())
+	found.Problems = slices.DeleteFunc(found.Problems, p.isAboutValuesFile)
 	f, err := found.GroupIntoSet(o.Namespace)
 	if err != nil && len(p.names) > 0 {
 		return nil, fmt.Errorf("no chart produces a Rollout with these values (charts rendered: %d); %w", len(p.names), err)
@@ -145,7 +142,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 }
 
 // render renders units in parallel and returns their objects in order.
-func (s *Result) render(ctx context.Context, all []unit, failed *problems) ([]manifest.Object, error) {
+func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseResult) ([]manifest.Object, error) {
 	made := make([][]output, len(all))
 	errs := make([]error, len(all))
 	parallel.For(len(all), func(i int) {
@@ -163,9 +160,8 @@ func (s *Result) render(ctx context.Context, all []unit, failed *problems) ([]ma
 		if !isRelease {
 			continue
 		}
-		failed.add(r, errs[i])
+		found.Unrendered = append(found.Unrendered, r.unrendered(made[i], errs[i])...)
 		for _, one := range made[i] {
-			failed.add(r, one.err)
 			for item, o := range one.objects {
 				r.identity().mark(&o)
 				out = append(out, o)
@@ -174,45 +170,6 @@ func (s *Result) render(ctx context.Context, all []unit, failed *problems) ([]ma
 		}
 	}
 	return out, nil
-}
-
-// problems groups rendering errors, because many releases often fail for the same reason.
-type problems struct {
-	order []manifest.Remark
-	with  map[manifest.Remark][]string
-}
-
-func (p *problems) add(r *rendering, err error) {
-	if err == nil {
-		return
-	}
-	remark := manifest.Remark{Location: path.Join(r.chart.dir, chartFile), Text: oneLine(err)}
-	if failed, ok := errors.AsType[*templateError](err); ok {
-		remark.Location, remark.Text = failed.place, failed.text
-	}
-	if p.with == nil {
-		p.with = map[manifest.Remark][]string{}
-	}
-	if p.with[remark] == nil {
-		p.order = append(p.order, remark)
-	}
-	p.with[remark] = append(p.with[remark], r.with)
-}
-
-func (p *problems) remarks() []manifest.Remark {
-	var out []manifest.Remark
-	for _, remark := range p.order {
-		with := p.with[remark]
-		text := "cannot be rendered"
-		if with[0] != "" {
-			text += " with " + with[0]
-		}
-		if len(with) > 1 {
-			text += fmt.Sprintf(" and %d more", len(with)-1)
-		}
-		out = append(out, manifest.Remark{Location: remark.Location, Text: text + ": " + remark.Text})
-	}
-	return out
 }
 
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }

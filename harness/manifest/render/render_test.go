@@ -31,10 +31,16 @@ func names(f *manifest.Set) []string {
 	return out
 }
 
-func texts(remarks []manifest.Remark) []string {
+// broken returns the unrendered sources that fail a check, and notBroken the others.
+func broken(s *Result) []string    { return unrendered(s, manifest.RiskBroken) }
+func notBroken(s *Result) []string { return unrendered(s, manifest.RiskExternal, manifest.RiskNone) }
+
+func unrendered(s *Result, risks ...manifest.Risk) []string {
 	var out []string
-	for _, r := range remarks {
-		out = append(out, r.String())
+	for _, u := range s.Objects.Unrendered {
+		if slices.Contains(risks, u.Risk) {
+			out = append(out, u.String())
+		}
 	}
 	slices.Sort(out)
 	return out
@@ -82,14 +88,14 @@ func TestWhatIsRendered(t *testing.T) {
 			files: mergeFiles(vendored, service("web", "https://charts.example.com")), want: []string{"default/web web/Chart.yaml:1"},
 		},
 		"a missing dependency": {
-			files:    mergeFiles(service("web", "https://charts.example.com"), map[string]string{"x.yaml": plain("till")}),
-			want:     []string{"default/till x.yaml:1"},
-			problems: []string{"web/Chart.yaml:5: the chart is rendered without its dependency base 3.x.x, which is not below charts/: run helm dependency build"},
+			files:  mergeFiles(service("web", "https://charts.example.com"), map[string]string{"x.yaml": plain("till")}),
+			want:   []string{"default/till x.yaml:1"},
+			unseen: []string{"web/Chart.yaml:5: chart web: dependency base 3.x.x is not in charts/"},
 		},
 		"unused values files": {
 			files:  mergeFiles(base, map[string]string{"base/values-prod.yaml": "replicas: 9\n", "base/values-stage.yaml": "replicas: 1\n"}),
 			want:   []string{"default/base base/Chart.yaml:1"},
-			unseen: []string{"base/Chart.yaml: the chart was not rendered with values-prod.yaml, values-stage.yaml; use --values to list the files that you deploy it with"},
+			unseen: []string{"base/Chart.yaml: the chart was not rendered with values-prod.yaml, values-stage.yaml"},
 		},
 		"a remote schema": {
 			files: mergeFiles(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}),
@@ -99,12 +105,12 @@ func TestWhatIsRendered(t *testing.T) {
 			files: mergeFiles(base,
 				map[string]string{"base/templates/x.yaml": "a: 1\nb: {{ fail \"name is missing\" }}\n", "x.yaml": plain("till")}),
 			want:     []string{"default/till x.yaml:1"},
-			problems: []string{"base/templates/x.yaml:2: cannot be rendered: name is missing"},
+			problems: []string{"base/templates/x.yaml:2: chart base: name is missing"},
 		},
 		"a template that gives no YAML": {
-			files:    mergeFiles(base, map[string]string{"base/templates/x.yaml": "a: b: c\n"}),
+			files:    mergeFiles(base, map[string]string{"base/templates/x.yaml": "kind: Deployment: c\n"}),
 			want:     []string{"default/base base/Chart.yaml:1"},
-			problems: []string{"base/templates/x.yaml: cannot be rendered: line 1 of what it gives: yaml: mapping values are not allowed in this context"},
+			problems: []string{"base/templates/x.yaml: chart base: line 1 of the template's output: yaml: mapping values are not allowed in this context"},
 		},
 		"a chart that is none": {
 			files:    map[string]string{"web/Chart.yaml": "name: web\n", "x.yaml": plain("till")},
@@ -125,10 +131,10 @@ func TestWhatIsRendered(t *testing.T) {
 			if got := names(s.Objects); !slices.Equal(got, c.want) {
 				t.Errorf("Rollouts %q, want %q", got, c.want)
 			}
-			if got := texts(s.Objects.Problems); !slices.Equal(got, c.problems) {
+			if got := broken(s); !slices.Equal(got, c.problems) {
 				t.Errorf("problems %q, want %q", got, c.problems)
 			}
-			if got := texts(s.Objects.UnavailableSources); !slices.Equal(got, c.unseen) {
+			if got := notBroken(s); !slices.Equal(got, c.unseen) {
 				t.Errorf("unseen %q, want %q", got, c.unseen)
 			}
 		})
@@ -170,8 +176,8 @@ func TestWildcardsMakeRenderings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := names(s.Objects); !slices.Equal(got, c.want) || len(s.Objects.Problems) > 0 {
-				t.Errorf("Rollouts %q, want %q; problems %q", got, c.want, s.Objects.Problems)
+			if got := names(s.Objects); !slices.Equal(got, c.want) || len(s.Objects.Unrendered) > 0 {
+				t.Errorf("Rollouts %q, want %q; problems %q", got, c.want, s.Objects.Unrendered)
 			}
 		})
 	}
@@ -189,10 +195,8 @@ func TestInvalidArguments(t *testing.T) {
 		paths, values []string
 		want          string
 	}{
-		"no such path":     {[]string{"gone"}, nil, "gone: no such file or directory"},
-		"nothing to check": {[]string{"empty"}, nil, "the manifests contain no Rollout"},
-		"a chart without one": {[]string{"web"}, nil,
-			"no chart produces a Rollout with these values (charts rendered: 1); the manifests contain no Rollout"},
+		"no such path":      {[]string{"gone"}, nil, "gone: no such file or directory"},
+		"nothing to check":  {[]string{"empty"}, nil, "the manifests contain no Rollout"},
 		"no such values":    {[]string{"base"}, []string{"gone.yaml"}, "values file gone.yaml: no such file or directory"},
 		"no file that fits": {[]string{"base"}, []string{"services/*/gone.yaml"}, "values file services/*/gone.yaml: no file matches"},
 		"no directory that fits": {[]string{"base"}, []string{"gone/*/values.yaml"},

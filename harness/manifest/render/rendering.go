@@ -116,10 +116,10 @@ func (r *rendering) output(name, text string) output {
 		o.File, o.Line = r.file, r.line
 		out.objects = append(out.objects, o)
 	}
-	if len(found.Problems) > 0 {
-		first := found.Problems[0]
+	if i := slices.IndexFunc(found.Problems, manifest.Problem.MayHideWorkload); i >= 0 {
+		first := found.Problems[i]
 		out.err = &templateError{r.templateFile(name),
-			fmt.Sprintf("line %s of what it gives: %s", strings.TrimPrefix(first.Location, name+":"), first.Text)}
+			fmt.Sprintf("line %s of the template's output: %s", strings.TrimPrefix(first.Location, name+":"), first.Text)}
 	}
 	return out
 }

@@ -183,8 +183,8 @@ func TestOneCommandRendersEveryService(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(s.Objects.Rollouts) != 310 || len(s.Objects.Problems) > 0 {
-		t.Fatalf("%d Rollouts, problems %v", len(s.Objects.Rollouts), s.Objects.Problems)
+	if len(s.Objects.Rollouts) != 310 || len(s.Objects.Unrendered) > 0 {
+		t.Fatalf("%d Rollouts, problems %v", len(s.Objects.Rollouts), s.Objects.Unrendered)
 	}
 	first := s.Objects.Rollouts[0]
 	if first.String() != "Rollout default/s000" || first.Location() != "services/s000/values.yaml:1" || first.UnhealthyReason != "" {

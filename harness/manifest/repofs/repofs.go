@@ -230,7 +230,7 @@ func (f *FS) ReadFile(name string, limit bounded.Size) ([]byte, error) {
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, errors.New("is no regular file")
+		return nil, errors.New("not a regular file")
 	}
 	content, err := bounded.ReadAll(file, "the file", limit)
 	return content, UnwrapPathError(err)

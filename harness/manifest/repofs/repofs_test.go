@@ -100,7 +100,7 @@ func TestReadFileStaysInTheRepository(t *testing.T) {
 		{"plain", "chart", "", "../secret", outside},
 		{"repo", ".", "", "missing", "no such file"},
 		{"repo", ".", "", "loop", "too many links"},
-		{"repo", ".", "", "pipe", "is no regular file"},
+		{"repo", ".", "", "pipe", "not a regular file"},
 		{"repo", ".", "", "large", "larger than the limit of 1 KiB"},
 	} {
 		var allowed []string

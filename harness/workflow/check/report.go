@@ -38,14 +38,6 @@ func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findi
 	out.AddCaveats(findings.Location{}, used.CoverageNotes()...)
 	out.Rollouts, out.Workloads = lists.Map(slices.Concat(f.Rollouts, f.DuplicateRollouts), rolloutOf), lists.Map(f.Workloads, rolloutOf)
 	out.Coverage, out.Warnings = w.coverage(f, found), w.warnings(f)
-	for _, p := range f.Problems {
-		if p.MayHideWorkload() { // the unreadable document may have been a Rollout
-			out.Add(unchecked("", parseLocation(p.Location), p.Text))
-		}
-	}
-	for _, r := range f.UnavailableSources {
-		out.Notes = append(out.Notes, "not checked: "+r.String())
-	}
 	for _, s := range out.Coverage.Unrendered {
 		if s.Risk == findings.RiskBroken {
 			out.Add(s.Finding())

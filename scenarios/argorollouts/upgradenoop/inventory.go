@@ -48,7 +48,8 @@ func (m InventoryEntry) Key() string { return m.Namespace + "/" + m.Name }
 
 // inventory builds the Inventory of f.
 func (p *Params) inventory(f *manifest.Set) *Inventory {
-	out := &Inventory{Digest: f.Digest, Problems: f.Problems, UnknownDocuments: f.UnknownKindObjects, SkippedCount: len(f.UnneededObjects)}
+	out := &Inventory{Digest: f.Digest, Problems: manifest.Remarks(f.Problems), UnknownDocuments: f.UnknownKindObjects,
+		SkippedCount: len(f.UnneededObjects)}
 	for _, ro := range f.Rollouts {
 		m := newInventoryEntry(ro)
 		by := f.AutoscalerFor(ro)

@@ -131,7 +131,7 @@ func TestPredictionListsAffectedRolloutsFirst(t *testing.T) {
 				"What to do", "redeployed: first replace the strategy's antiAffinity with podAntiAffinity in the pod template",
 				"Not tested: 2 of 4 Rollouts", "drill/lost: it refers to Service drill/gone",
 				"drill/invalid: it is not valid: spec.replicas is a string",
-				"Documents that were not loaded", "f.yaml:9: is no object",
+				"Documents that were not loaded", "f.yaml:9: not a Kubernetes object",
 			},
 			[]string{"drill/redone redeployed", "drill/lost not tested", "drill/invalid not tested", "drill/idle untouched"},
 		},

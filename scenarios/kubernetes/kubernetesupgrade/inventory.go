@@ -40,7 +40,7 @@ var resourceByKind = map[string]string{
 }
 
 func inventory(f *manifest.Workloads) *Inventory {
-	out := &Inventory{Digest: f.Digest, Problems: f.Problems, SkippedCount: len(f.SkippedObjects)}
+	out := &Inventory{Digest: f.Digest, Problems: manifest.Remarks(f.Problems), SkippedCount: len(f.SkippedObjects)}
 	var scalers []manifest.Autoscaler
 	for _, o := range f.Objects {
 		if s, is := manifest.AsAutoscaler(o); is {
