@@ -81,6 +81,16 @@ func Groups() (out []ReleaseGroup) {
 	return out
 }
 
+// ReleasesWithChangesAfter returns the first release of each group that is newer than the group of
+// version, oldest first.
+func ReleasesWithChangesAfter(version string) (out []string) {
+	rules, _ := RulesFor(version)
+	for _, l := range releaseLines[rules.Group.index()+1:] {
+		out = append(out, l.first)
+	}
+	return out
+}
+
 // index returns the group's position in releaseLines. An unknown group maps to the newest.
 func (g ReleaseGroup) index() (i int) {
 	for i < len(releaseLines)-1 && releaseLines[i].group != g {

@@ -7,6 +7,7 @@ package check
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"reckon.dev/reckon/harness/judge/findings"
@@ -102,6 +103,8 @@ type specGroup struct {
 	members []rolloutEntry
 	sizes   []int
 	results []ruleResult
+	// diagnoses caches the explanation of results for each replica range.
+	diagnoses sync.Map
 }
 
 // validationProblem explains why the model rejects the group's spec, or returns "".

@@ -7,73 +7,198 @@ import (
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/plural"
 	"reckon.dev/reckon/scenarios/argorollouts/rolloutspec"
 )
 
-// candidateFix is an edit together with the spec that results from it.
+// candidateFix is a change to a Rollout together with the spec that results from it.
 type candidateFix struct {
 	findings.Edit
+	// proposedFix has edits without an object, because Rollouts with equal specs share a candidate.
+	proposedFix
+	// kind names the setting that the fix changes. Alternative fixes differ in kind.
+	kind string
 	*normalizedSpec
 }
 
-// candidateFixes returns edits that may fix a Rollout, smallest first: disabling a feature,
-// deleting weights, lowering weights, and deleting rollbackWindow. lower is the Rollout's minimum
-// replica count.
+// Kinds of fixes that are not named after a single field.
+const (
+	surgeFixKind   = "maxUnavailable"
+	weightsFixKind = "setWeight"
+)
+
+const (
+	strategy   = "spec.strategy.canary."
+	stepsField = strategy + "steps"
+)
+
+// candidateFixes returns changes that may fix a Rollout, in the order of preference. lower is the
+// Rollout's minimum replica count.
 func candidateFixes(of *normalizedSpec, lower int) []candidateFix {
 	var out []candidateFix
-	if c := of.spec.Strategy.Canary; c != nil {
-		out = append(featureFixes(of, *c, lower), weightFixes(of, c.Steps)...)
+	c := of.spec.Strategy.Canary
+	if c != nil {
+		out = slices.Concat(canaryScaleFixes(of, c.Steps), featureFixes(of, *c, lower), weightFixes(of, c.Steps))
 	}
 	if w := of.spec.RollbackWindow; w != nil {
-		out = append(out, of.applyFix("spec.rollbackWindow", fmt.Sprintf("%d revisions", w.Revisions),
-			"delete it: a rollback then runs all steps like any other update",
-			func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = nil }))
+		const field = "spec.rollbackWindow"
+		out = append(out, candidateFix{
+			kind: "rollbackWindow",
+			Edit: editOf(field, fmt.Sprintf("%d revisions", w.Revisions), "delete it: a rollback then runs all steps like any other update"),
+			proposedFix: proposedFix{"remove rollbackWindow",
+				"a rollback walks all steps" + formatStepsLength(of.steps()) + "; promote --full skips them",
+				[]render.Edit{{Op: render.EditDelete, Field: field}}},
+			normalizedSpec: of.with(func(spec *v1alpha1.RolloutSpec) { spec.RollbackWindow = nil }),
+		})
+	}
+	if c != nil && c.TrafficRouting == nil {
+		out = append(out, surgeFix(of, *c))
 	}
 	return out
 }
 
-// applyFix returns a candidate fix in which change is applied to a copy of the spec. now is the
-// field's current value, and do is the instruction for the user.
-func (of *normalizedSpec) applyFix(field string, now any, do string, change func(*v1alpha1.RolloutSpec)) candidateFix {
+func editOf(field string, now any, instruction string) findings.Edit {
+	return findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprint(now), Instruction: instruction}
+}
+
+// with returns a copy of the spec to which change was applied.
+func (of *normalizedSpec) with(change func(*v1alpha1.RolloutSpec)) *normalizedSpec {
 	spec := of.spec.DeepCopy()
 	change(spec)
-	return candidateFix{findings.Edit{Field: field, OffendingPath: field, CurrentValue: fmt.Sprint(now), Instruction: do},
-		newNormalizedSpec(*spec)}
+	return newNormalizedSpec(*spec)
 }
 
-// combinedWith combines e with a second fix that was applied on top of it.
+func (of *normalizedSpec) withCanary(change func(*v1alpha1.CanaryStrategy)) *normalizedSpec {
+	return of.with(func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) })
+}
+
+// combinedWith combines e with a fix of another field that was applied on top of it.
 func (e candidateFix) combinedWith(second candidateFix) candidateFix {
 	e.Instruction += fmt.Sprintf(", and of %s %s: %s", second.Field, second.CurrentValue, second.Instruction)
-	return candidateFix{e.Edit, second.normalizedSpec}
+	e.proposedFix = proposedFix{e.description + ", and " + second.description, e.cost + "; " + second.cost,
+		slices.Concat(e.edits, second.edits)}
+	e.kind, e.normalizedSpec = e.kind+"+"+second.kind, second.normalizedSpec
+	return e
 }
 
-const strategy = "spec.strategy.canary."
+// proposedFor returns the fix with its edits directed at a Rollout.
+func (e *candidateFix) proposedFor(ro manifest.Object) proposedFix {
+	out := e.proposedFix
+	out.edits = lists.Map(out.edits, func(edit render.Edit) render.Edit {
+		edit.Object = ro
+		return edit
+	})
+	return out
+}
 
 // featureFixes returns the fixes that disable or reduce an optional canary feature.
 func featureFixes(of *normalizedSpec, c v1alpha1.CanaryStrategy, lower int) []candidateFix {
 	var out []candidateFix
-	add := func(field string, now any, do string, change func(*v1alpha1.CanaryStrategy)) {
-		out = append(out, of.applyFix(strategy+field, now, do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) }))
+	remove := func(name string, now any, cost string, change func(*v1alpha1.CanaryStrategy)) {
+		out = append(out, candidateFix{editOf(strategy+name, now, "delete it"),
+			proposedFix{"remove " + name, cost, []render.Edit{{Op: render.EditDelete, Field: strategy + name}}},
+			name, of.withCanary(change)})
 	}
 	if t := c.ReplicaProgressThreshold; t != nil {
-		add("replicaProgressThreshold", fmt.Sprintf("%d %s", t.Value, t.Type), "delete it",
+		remove("replicaProgressThreshold", fmt.Sprintf("%d %s", t.Value, t.Type), "each step waits until all its pods are available",
 			func(c *v1alpha1.CanaryStrategy) { c.ReplicaProgressThreshold = nil })
 	}
 	if d := c.AbortScaleDownDelaySeconds; d != nil {
-		add("abortScaleDownDelaySeconds", *d, "delete it", func(c *v1alpha1.CanaryStrategy) { c.AbortScaleDownDelaySeconds = nil })
+		remove("abortScaleDownDelaySeconds", *d, "the pods of an aborted update are deleted within 30 s",
+			func(c *v1alpha1.CanaryStrategy) { c.AbortScaleDownDelaySeconds = nil })
 	}
 	if c.DynamicStableScale {
-		add("dynamicStableScale", true, "delete it", func(c *v1alpha1.CanaryStrategy) { c.DynamicStableScale = false })
+		remove("dynamicStableScale", true, "an update runs up to twice as many pods",
+			func(c *v1alpha1.CanaryStrategy) { c.DynamicStableScale = false })
 	}
 	if n := c.MinPodsPerReplicaSet; n != nil && int(*n) > lower {
-		add("minPodsPerReplicaSet", *n, fmt.Sprintf("make it %d, no more than replicas", lower),
-			func(c *v1alpha1.CanaryStrategy) { c.MinPodsPerReplicaSet = new(int32(lower)) })
+		const name = "minPodsPerReplicaSet"
+		out = append(out, candidateFix{editOf(strategy+name, *n, fmt.Sprintf("make it %d, no more than replicas", lower)),
+			proposedFix{fmt.Sprintf("lower %s to %d", name, lower), "a canary may run with only " + plural.Count(lower, "pod"),
+				[]render.Edit{{Field: strategy + name, Value: int64(lower)}}},
+			name, of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.MinPodsPerReplicaSet = new(int32(lower)) })})
 	}
 	return out
 }
+
+// surgeFix returns the fix that makes a canary without traffic routing start a new pod before it
+// stops an old one.
+func surgeFix(of *normalizedSpec, c v1alpha1.CanaryStrategy) candidateFix {
+	out := candidateFix{
+		kind: surgeFixKind, Edit: editOf(strategy+"maxUnavailable", "25%", "make it 0"),
+		proposedFix: proposedFix{"set maxUnavailable to 0", "an update needs room for the pods of maxSurge, and may take longer",
+			[]render.Edit{{Field: strategy + "maxUnavailable", Value: int64(0)}}},
+	}
+	if c.MaxUnavailable != nil {
+		out.CurrentValue = c.MaxUnavailable.String()
+	}
+	if forbidsSurge(c) {
+		out.Instruction += ", with a maxSurge of 1"
+		out.description += " and maxSurge to 1"
+		out.cost = "an update runs 1 extra pod"
+		out.edits = append(out.edits, render.Edit{Field: strategy + "maxSurge", Value: int64(1)})
+		if c.MaxUnavailable == nil {
+			out.OffendingPath = strategy + "maxSurge"
+		}
+	}
+	out.normalizedSpec = of.withCanary(func(c *v1alpha1.CanaryStrategy) {
+		if c.MaxUnavailable = new(intstr.FromInt32(0)); forbidsSurge(*c) {
+			c.MaxSurge = new(intstr.FromInt32(1))
+		}
+	})
+	return out
+}
+
+func forbidsSurge(c v1alpha1.CanaryStrategy) bool {
+	return c.MaxSurge != nil && strings.TrimSuffix(c.MaxSurge.String(), "%") == "0"
+}
+
+// canaryScaleFixes returns the fix that makes a canary follow its traffic weight again. It releases
+// each setCanaryScale before the first weight that it is in force for.
+func canaryScaleFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix {
+	var fixed []v1alpha1.CanaryStep
+	var edits []render.Edit
+	pin, firstPin := -1, -1 // the indexes of the setCanaryScale in force, and of the first one that is released
+	for i, step := range steps {
+		if s := step.SetCanaryScale; s != nil {
+			if pin = i; s.MatchTrafficWeight {
+				pin = -1
+			}
+		}
+		if pin >= 0 && step.SetWeight != nil && *step.SetWeight > 0 {
+			release := &v1alpha1.SetCanaryScale{MatchTrafficWeight: true}
+			value := map[string]any{"matchTrafficWeight": true}
+			if pin == i {
+				step.SetCanaryScale = release
+				edits = append(edits, render.Edit{Field: stepField(i) + ".setCanaryScale", Value: value})
+			} else {
+				fixed = append(fixed, v1alpha1.CanaryStep{SetCanaryScale: release})
+				edits = append(edits, render.Edit{Op: render.EditInsert, Field: stepField(i), Value: map[string]any{"setCanaryScale": value}})
+			}
+			if firstPin < 0 {
+				firstPin = pin
+			}
+			pin = -1
+		}
+		fixed = append(fixed, step)
+	}
+	if len(edits) == 0 {
+		return nil
+	}
+	const description = "release setCanaryScale with matchTrafficWeight: true before the canary gets traffic"
+	edit := editOf(stepsField, formatSteps(steps), description)
+	edit.OffendingPath = stepField(firstPin)
+	return []candidateFix{{edit, proposedFix{description, "the canary runs as many pods as its weight needs", edits},
+		"setCanaryScale", of.withCanary(func(c *v1alpha1.CanaryStrategy) { c.Steps = fixed })}}
+}
+
+func stepField(index int) string { return fmt.Sprintf("%s[%d]", stepsField, index) }
 
 // commonWeights are setWeight values that users typically write. A suggested fix tries them in this
 // order.
@@ -91,27 +216,43 @@ func weightFixes(of *normalizedSpec, steps []v1alpha1.CanaryStep) []candidateFix
 	if len(at) == 0 {
 		return nil
 	}
+	first, current := *steps[at[0]].SetWeight, formatSteps(steps)
 	var out []candidateFix
-	add := func(do string, change func(*v1alpha1.CanaryStrategy)) {
-		e := of.applyFix(strategy+"steps", formatSteps(steps), do, func(spec *v1alpha1.RolloutSpec) { change(spec.Strategy.Canary) })
-		e.OffendingPath += fmt.Sprintf("[%d]", at[len(at)-1])
-		out = append(out, e)
+	// add keeps the first kept setWeight steps, and gives the first of them the weight start.
+	add := func(instruction string, kept int, start int32) {
+		fix := candidateFix{kind: weightsFixKind, Edit: editOf(stepsField, current, instruction)}
+		fix.OffendingPath = stepField(at[len(at)-1])
+		fix.description, fix.cost = instruction, "the new version gets no traffic before it is promoted"
+		if kept > 0 {
+			last := start
+			if kept > 1 {
+				last = *steps[at[kept-1]].SetWeight
+			}
+			fix.description = fmt.Sprintf("end the steps at %d %%", last)
+			fix.cost = fmt.Sprintf("updates go from %d %% straight to 100 %%", last)
+		}
+		if start != first {
+			fix.edits = []render.Edit{{Field: stepField(at[0]) + ".setWeight", Value: int64(start)}}
+		}
+		for _, i := range at[kept:] {
+			fix.edits = append(fix.edits, render.Edit{Op: render.EditDelete, Field: stepField(i)})
+		}
+		fix.normalizedSpec = of.withCanary(func(c *v1alpha1.CanaryStrategy) {
+			c.Steps[at[0]].SetWeight = &start
+			c.Steps = without(c.Steps, at[kept:])
+		})
+		out = append(out, fix)
 	}
-	first := *steps[at[0]].SetWeight
-	for n := 1; n < len(at) || n == len(at) && first == 100; n++ { // keep at least one canary weight
-		last := at[len(at)-n:]
-		add("delete "+weightsAt(steps, last), func(c *v1alpha1.CanaryStrategy) { c.Steps = without(c.Steps, last) })
+	for kept := len(at) - 1; kept > 0 || kept == 0 && first == 100; kept-- { // keep at least one canary weight
+		add("delete "+weightsAt(steps, at[kept:]), kept, first)
 	}
 	for _, w := range commonWeights {
-		do := fmt.Sprintf("make the first setWeight %d", w)
+		instruction := fmt.Sprintf("make the first setWeight %d", w)
 		if len(at) > 1 {
-			do += " and delete " + weightsAt(steps, at[1:])
+			instruction += " and delete " + weightsAt(steps, at[1:])
 		}
 		if w < first {
-			add(do, func(c *v1alpha1.CanaryStrategy) {
-				c.Steps[at[0]].SetWeight = new(w)
-				c.Steps = without(c.Steps, at[1:])
-			})
+			add(instruction, 1, w)
 		}
 	}
 	return out
@@ -149,4 +290,31 @@ func formatSteps(steps []v1alpha1.CanaryStep) string {
 		return string(raw)
 	}
 	return out.String()
+}
+
+// formatStepsLength returns how long the steps wait, such as " (15 min and 1 manual promotion)", or
+// "" if they have no pause.
+func formatStepsLength(steps []v1alpha1.CanaryStep) string {
+	seconds := 0
+	for _, step := range steps {
+		if step.Pause != nil {
+			seconds += max(0, int(step.Pause.DurationSeconds()))
+		}
+	}
+	var parts []string
+	switch {
+	case seconds >= 2*3600:
+		parts = append(parts, fmt.Sprintf("%.3g h", float64(seconds)/3600))
+	case seconds >= 120:
+		parts = append(parts, fmt.Sprintf("%d min", (seconds+30)/60))
+	case seconds > 0:
+		parts = append(parts, fmt.Sprintf("%d s", seconds))
+	}
+	if n := manualPauses(steps); n > 0 {
+		parts = append(parts, plural.Count(n, "manual promotion"))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(parts, " and ") + ")"
 }

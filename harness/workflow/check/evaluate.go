@@ -23,6 +23,8 @@ import (
 type evaluation struct {
 	violations  []findings.Violation
 	unsupported error
+	// impacts describes the violated guards, by ID.
+	impacts map[string]judge.Impact
 	// replicas is the evaluated replica count, capped at the scenario's maximum.
 	replicas int
 }
@@ -158,7 +160,8 @@ func (q query) evaluate(version string, replicas int) evaluation {
 	if err != nil {
 		return evaluation{unsupported: err}
 	}
-	return evaluation{violations: q.violations(p, replicas), replicas: replicas}
+	violations := q.violations(p, replicas)
+	return evaluation{violations: violations, impacts: guardImpacts(p, violations), replicas: replicas}
 }
 
 // kubernetesVersion is the release whose model is used for Deployments and StatefulSets.

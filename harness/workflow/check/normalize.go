@@ -51,6 +51,14 @@ func newNormalizedSpec(spec v1alpha1.RolloutSpec) *normalizedSpec {
 		read: sync.OnceValues(func() (*rolloutspec.ParsedRollout, error) { return parseSpec(spec) })}
 }
 
+// steps returns the canary steps, or nil for a blue-green Rollout.
+func (of *normalizedSpec) steps() []v1alpha1.CanaryStep {
+	if c := of.spec.Strategy.Canary; c != nil {
+		return c.Steps
+	}
+	return nil
+}
+
 // parseSpec converts a normalized spec to the form that scenarios read.
 func parseSpec(spec v1alpha1.RolloutSpec) (*rolloutspec.ParsedRollout, error) {
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Rollout{

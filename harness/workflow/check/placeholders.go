@@ -30,10 +30,7 @@ func sizeReplacer(replicas int) *strings.Replacer {
 
 // movesReplacer expands the placeholders that depend on the Rollout's steps.
 func (of *normalizedSpec) movesReplacer() *strings.Replacer {
-	var steps []v1alpha1.CanaryStep
-	if c := of.spec.Strategy.Canary; c != nil {
-		steps = c.Steps
-	}
+	steps := of.steps()
 	promotions := manualPauses(steps)
 	if b := of.spec.Strategy.BlueGreen; b != nil && b.AutoPromotionEnabled != nil && !*b.AutoPromotionEnabled {
 		promotions++

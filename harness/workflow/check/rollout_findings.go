@@ -2,9 +2,11 @@ package check
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 )
 
@@ -47,36 +49,30 @@ func (w *reportBuilder) rolloutFindings(m rolloutEntry, k *specGroup) []ruleFind
 	if problem := cmp.Or(m.problem, k.validationProblem(), k.unsupportedReason(m.maxReplicas)); problem != "" {
 		return []ruleFinding{uncheckedWorkload(m.Object, problem)}
 	}
-	var out []ruleFinding
 	for _, s := range k.results {
 		if why := cmp.Or(s.unsupported[m.maxReplicas], s.unsupported[m.minReplicas]); why != nil && s.rule.Precondition == "" {
 			w.markPartial(m.Object, why.Error())
 		}
-		if f, violated := w.finding(m, s); violated {
-			out = append(out, ruleFinding{Finding: f, workload: m.Object})
-		}
 	}
-	return out
+	all := once(&k.diagnoses, fmt.Sprint(m.minReplicas, m.maxReplicas), func() []*diagnosis {
+		return w.diagnose(k.normalizedSpec, k.results, m.minReplicas, m.maxReplicas)
+	})
+	return lists.Map(all, func(d *diagnosis) ruleFinding { return w.diagnosedFinding(m, d) })
 }
 
-// finding returns a rule's finding for a Rollout at its maximum replica count, or else at its
-// minimum.
-func (w *reportBuilder) finding(m rolloutEntry, s ruleResult) (out findings.Finding, violated bool) {
-	at := m.maxReplicas
-	if len(s.violations[at]) == 0 {
-		at = m.minReplicas
+// diagnosedFinding returns a rule's finding for a Rollout at its maximum replica count, or else at
+// its minimum.
+func (w *reportBuilder) diagnosedFinding(m rolloutEntry, d *diagnosis) ruleFinding {
+	out, n := ruleFinding{Finding: m.finding(d.rule), workload: m.Object}, d.replicas()
+	out.Violations, out.Replicas, out.MaxSafeReplicas = d.violations[n], d.evaluated[n], d.maxSafeReplicas
+	out.Severity, out.Summary = d.severity(m.normalizedSpec), d.rule.summary(d.violations[n], d.impacts[n])
+	out.CauseKey, out.FixedInVersion, out.ReproduceArgs = d.causeKey, d.fixedIn, w.reproduceArgs(d.rule, m, n)
+	if d.smallestFix != nil {
+		out.SuggestedEdit = &d.smallestFix.Edit
+		w.locateFix(&out.Finding, m.Object)
 	}
-	if len(s.violations[at]) == 0 {
-		return out, false
-	}
-	out = m.finding(s.rule)
-	out.Violations, out.Replicas, out.MaxSafeReplicas, out.ReproduceArgs = s.violations[at], s.evaluated[at], s.maxSafeReplicas,
-		w.reproduceArgs(s.rule, m, at)
-	if e := s.fixes[at]; e != nil {
-		out.SuggestedEdit = &e.Edit
-		w.locateFix(&out, m.Object)
-	}
-	return out, true
+	out.proposed = lists.Map(d.fixes, func(fix *candidateFix) proposedFix { return fix.proposedFor(m.Object) })
+	return out
 }
 
 // finding returns a finding that identifies the Rollout and the rule. The caller fills in the

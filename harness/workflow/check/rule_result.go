@@ -4,16 +4,16 @@ import (
 	"errors"
 	"slices"
 
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/judge/findings"
 )
 
 // ruleResult holds the results of one rule for one spec, by replica count.
 type ruleResult struct {
 	rule *rule
-	// violations and fixes are keyed by the replica counts that violate the rule. A fix is nil if
-	// none is known.
+	// violations and impacts are keyed by the replica counts that violate the rule.
 	violations map[int][]findings.Violation
-	fixes      map[int]*candidateFix
+	impacts    map[int]map[string]judge.Impact
 	// evaluated maps each requested replica count to the count that was simulated, which is lower
 	// if the scenario has a maximum.
 	evaluated map[int]int
@@ -23,10 +23,10 @@ type ruleResult struct {
 	maxSafeReplicas int
 }
 
-// evaluateSizes evaluates a rule for each replica count in ascending order, and searches for fixes
-// if any is unsafe.
+// evaluateSizes evaluates a rule for each replica count in ascending order.
 func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) ruleResult {
-	out := ruleResult{rule: s, violations: map[int][]findings.Violation{}, evaluated: map[int]int{}, unsupported: map[int]error{}}
+	out := ruleResult{rule: s, violations: map[int][]findings.Violation{}, evaluated: map[int]int{}, unsupported: map[int]error{},
+		impacts: map[int]map[string]judge.Impact{}}
 	var violated []int
 	for _, n := range sizes {
 		switch found := a.evaluate(s, of, n); {
@@ -35,6 +35,7 @@ func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) rule
 			out.unsupported[n] = found.unsupported
 		case len(found.violations) > 0:
 			out.violations[n], out.evaluated[n], violated = found.violations, found.replicas, append(violated, n)
+			out.impacts[n] = found.impacts
 		default:
 			out.evaluated[n] = found.replicas
 		}
@@ -48,9 +49,6 @@ func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) rule
 				out.maxSafeReplicas = n
 			}
 		}
-		if s.Precondition == "" {
-			out.fixes = a.findFixes(s, of, violated)
-		}
 	}
 	return out
 }
@@ -59,40 +57,6 @@ func (a *evaluator) evaluateSizes(s *rule, of *normalizedSpec, sizes []int) rule
 func (a *evaluator) safe(s *rule, of *normalizedSpec, replicas int) bool {
 	found := a.evaluate(s, of, replicas)
 	return found.unsupported == nil && len(found.violations) == 0
-}
-
-// findFixes finds, for each unsafe replica count, the first edit that satisfies the rule without
-// making another rule worse. If no single edit works, it tries pairs.
-func (a *evaluator) findFixes(s *rule, of *normalizedSpec, violated []int) map[int]*candidateFix {
-	out := map[int]*candidateFix{}
-	try := func(e candidateFix) {
-		var fixed []int
-		for _, n := range violated {
-			if !a.safe(s, e.normalizedSpec, n) {
-				break // the edit is unlikely to fix larger counts either
-			}
-			fixed = append(fixed, n)
-		}
-		if len(fixed) == 0 || a.worsens(of, e.normalizedSpec, fixed[0]) || a.worsens(of, e.normalizedSpec, fixed[len(fixed)-1]) {
-			return
-		}
-		for _, n := range fixed {
-			out[n] = &e
-		}
-		violated = violated[len(fixed):]
-	}
-	all := candidateFixes(of, violated[0])
-	for i := 0; i < len(all) && len(violated) > 0; i++ {
-		try(all[i])
-	}
-	for i := 0; i < len(all) && len(violated) > 0; i++ {
-		for _, e := range candidateFixes(all[i].normalizedSpec, violated[0]) {
-			if e.Field != all[i].Field && len(violated) > 0 {
-				try(all[i].combinedWith(e))
-			}
-		}
-	}
-	return out
 }
 
 // worsens reports whether an edit makes the result of any rule worse.

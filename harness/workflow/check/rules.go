@@ -13,6 +13,8 @@ type rule struct {
 	ID string
 	// TriggerEvent describes the event to the user.
 	TriggerEvent string
+	// Subject names the event as the subject of a finding's summary: "a rollback".
+	Subject string
 	// Scenario is evaluated with the parameters in ParamOverrides, written as NAME=VALUE like
 	// --set. Placeholders in braces are expanded for each Rollout; see placeholders.go.
 	Scenario       string
@@ -38,11 +40,13 @@ type finalValue struct {
 // rolloutRules lists the rules for Rollouts. To add a rule, add an entry.
 var rolloutRules = []rule{
 	{
-		ID: "update", TriggerEvent: "it is updated", Scenario: "rollout", ParamOverrides: []string{"script=[{full update}]"},
+		ID: "update", Subject: "every update",
+		TriggerEvent: "it is updated", Scenario: "rollout", ParamOverrides: []string{"script=[{full update}]"},
 		FinalValues: []finalValue{{ClaimID: "stable", Value: "2", FailureText: "the new version is never promoted"}},
 	},
 	{
-		ID: "size", TriggerEvent: "an update has created all its pods", Scenario: "canary-sizes",
+		ID: "size", Subject: "an update",
+		TriggerEvent: "an update has created all its pods", Scenario: "canary-sizes",
 		FinalValues: []finalValue{
 			{ClaimID: "final-promoted", Value: "1", FailureText: "the new version is never promoted"},
 			{ClaimID: "canary-sizes", Value: "{replicas}",
@@ -50,41 +54,50 @@ var rolloutRules = []rule{
 		},
 	},
 	{
-		ID: "late", TriggerEvent: "the pods of an update are slow to become ready", Scenario: "canary-progress",
+		ID: "late", Subject: "an update whose pods start slowly",
+		TriggerEvent: "the pods of an update are slow to become ready", Scenario: "canary-progress",
 		ParamOverrides: []string{"ready=0", "progressDeadlineSeconds=10"},
 	},
 	{
-		ID: "rollback", TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
+		ID: "rollback", Subject: "a rollback",
+		TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
 	},
 	{
-		ID: "abort", TriggerEvent: "an update is aborted midway", Scenario: "rollout",
+		ID: "abort", Subject: "an update that is aborted midway",
+		TriggerEvent: "an update is aborted midway", Scenario: "rollout",
 		ParamOverrides: []string{"script=[{partial update}, abort]"},
 		FinalValues:    []finalValue{{ClaimID: "weights", Value: "0", FailureText: "the aborted version keeps a part of the traffic"}},
 	},
 	{
-		ID: "superseded", TriggerEvent: "a newer version is deployed during an update", Scenario: "rollout",
+		ID: "superseded", Subject: "a second update during an update",
+		TriggerEvent: "a newer version is deployed during an update", Scenario: "rollout",
 		ParamOverrides: []string{"script=[{partial update}, update]"},
 	},
 	{
-		ID: "undo", TriggerEvent: "an update is rolled back midway", Scenario: "rollout",
+		ID: "undo", Subject: "an update that is rolled back midway",
+		TriggerEvent: "an update is rolled back midway", Scenario: "rollout",
 		ParamOverrides: []string{"script=[{partial update}, roll back]"},
 	},
 	{
-		ID: "promote-full", TriggerEvent: "an update is cut short with promote --full", Scenario: "rollout",
+		ID: "promote-full", Subject: "an update with promote --full",
+		TriggerEvent: "an update is cut short with promote --full", Scenario: "rollout",
 		ParamOverrides: []string{"script=[{partial update}, promote full]"},
 	},
 	{
-		ID: "scaled", TriggerEvent: "it is scaled up by 50 % during an update", Scenario: "rollout",
+		ID: "scaled", Subject: "scaling up by 50 % during an update",
+		TriggerEvent: "it is scaled up by 50 % during an update", Scenario: "rollout",
 		ParamOverrides: []string{"script=[{partial update}, scale {scaled replicas}]"},
 	},
 	{
-		ID: "blue-green-rollback", TriggerEvent: "a blue-green Rollout is rolled back to the previous version",
-		Scenario: "blue-green", ParamOverrides: []string{"course=rollback"},
+		ID: "blue-green-rollback", Subject: "a rollback",
+		TriggerEvent: "a blue-green Rollout is rolled back to the previous version",
+		Scenario:     "blue-green", ParamOverrides: []string{"course=rollback"},
 		FinalValues: []finalValue{{ClaimID: "active", Value: "1",
 			FailureText: "the active Service still selects the version that was rolled back"}},
 	},
 	{
-		ID: "rollback-window", TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
+		ID: "rollback-window", Subject: "if you set rollbackWindow, a rollback",
+		TriggerEvent: "it is rolled back to the previous version", Scenario: "rollback-window",
 		ParamOverrides: []string{"rollbackWindow=1"},
 		Precondition:   "spec.rollbackWindow is set",
 	},

@@ -130,11 +130,14 @@ func (w *reportBuilder) faultFindings(d *searchJob, f rolloutsearch.HarmfulScrip
 		one := m.finding(s)
 		one.Rule, one.Violations = searchRulePrefix+f.Violations[0].ID, []findings.Violation{{BadOutcome: f.Violations[0].Description}}
 		one.Replicas, one.ReproduceArgs = d.replicas, w.reproduceArgs(s, m, d.replicas)
+		one.Severity, one.Summary = findings.SeverityWarning, s.summary(one.Violations, nil)
+		var proposed []proposedFix
 		if fixIndex >= 0 {
+			one.Severity, proposed = findings.SeverityError, []proposedFix{all[fixIndex].proposedFor(m.Object)}
 			one.SuggestedEdit = &all[fixIndex].Edit
 			w.locateFix(&one, m.Object)
 		}
-		out = append(out, ruleFinding{Finding: one, workload: m.Object})
+		out = append(out, ruleFinding{Finding: one, workload: m.Object, proposed: proposed})
 	}
 	return out
 }

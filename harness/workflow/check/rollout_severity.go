@@ -1,0 +1,66 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/scenarios/argorollouts/runner"
+)
+
+// severity returns how much attention a violated rule needs.
+func (d *diagnosis) severity(of *normalizedSpec) findings.Severity {
+	switch {
+	case d.rule.Precondition != "":
+		return findings.SeverityInfo
+	case d.smallestFix == nil:
+		return findings.SeverityWarning
+	case d.smallestFix.kind == surgeFixKind && (!isOutage(d.violations[d.replicas()]) || of.emulatesRecreate()):
+		return findings.SeverityWarning // the owner chose how many pods may be unavailable
+	}
+	return findings.SeverityError
+}
+
+// isOutage reports whether no traffic at all reaches a ready pod.
+func isOutage(violations []findings.Violation) bool {
+	return slices.ContainsFunc(violations, func(v findings.Violation) bool { return v.Guard == runner.GuardNoReadyPodTraffic && v.Worst >= 100 })
+}
+
+// emulatesRecreate reports whether a canary is configured like a Deployment's Recreate strategy,
+// which is how a singleton avoids running two pods at once.
+func (of *normalizedSpec) emulatesRecreate() bool {
+	c := of.spec.Strategy.Canary
+	return c != nil && forbidsSurge(*c) && c.MaxUnavailable != nil && c.MaxUnavailable.String() == "100%"
+}
+
+// guardImpacts returns what each violated guard does to the workload, by guard ID.
+func guardImpacts(p judge.Prediction, violations []findings.Violation) map[string]judge.Impact {
+	if len(violations) == 0 {
+		return nil
+	}
+	out := map[string]judge.Impact{}
+	for _, g := range p.Guards {
+		if g.IsPredictedUnsafe() && g.Impact != nil {
+			out[g.ID] = g.Impact(judge.Peak{Value: *g.PredictedWorst, State: g.PredictedState})
+		}
+	}
+	return out
+}
+
+// summary describes the worst of a rule's violations in one sentence.
+func (s *rule) summary(violations []findings.Violation, impacts map[string]judge.Impact) string {
+	worst := violations[max(0, slices.IndexFunc(violations, func(v findings.Violation) bool { return v.Guard == runner.GuardNoReadyPodTraffic }))]
+	impact, described := impacts[worst.Guard]
+	if !described {
+		return fmt.Sprintf("When %s, %s.", s.TriggerEvent, cmp.Or(worst.BadOutcome, worst.String()))
+	}
+	text := fmt.Sprintf("%s %ss %s", s.Subject, impact.Verb.Base, impact.Object)
+	if worst.Guard == runner.GuardOverload && impact.Verb == judge.VerbSend {
+		text += fmt.Sprintf(" (%gx the normal load)", math.Round(10*worst.Worst)/10)
+	}
+	return strings.ToUpper(text[:1]) + text[1:] + "."
+}
