@@ -45,8 +45,7 @@ func writeRollouts(b *testing.B, n int) string {
 			steps[pick(0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 2, 3, 4, 5, 5, 6, 7, 8)])
 		text := manifest(name, pick(1, 1, 1, 2, 2, 2, 3, 3, 4, 5, 6, 8, 10, 12, 20), spec, canary)
 		if i%2 == 0 {
-			text += fmt.Sprintf("apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: %s, namespace: shop}\nspec: {minReplicas: %d, maxReplicas: %d, scaleTargetRef: {kind: Rollout, name: %s}}\n",
-				name, pick(1, 2, 2, 3), pick(3, 4, 5, 6, 8, 10, 10, 12, 15, 20, 20, 30, 40, 50, 60, 100), name)
+			text += autoscalerOf(name, pick(1, 2, 2, 3), pick(3, 4, 5, 6, 8, 10, 10, 12, 15, 20, 20, 30, 40, 50, 60, 100))
 		}
 		if err := os.WriteFile(filepath.Join(dir, name+".yaml"), []byte(text), 0o644); err != nil {
 			b.Fatal(err)
@@ -55,18 +54,68 @@ func writeRollouts(b *testing.B, n int) string {
 	return dir
 }
 
+// writeDifferentRollouts writes n Rollouts, one per file, that share no list of steps, so that no
+// result can be reused. Every second one has an HPA.
+func writeDifferentRollouts(b *testing.B, n int) string {
+	b.Helper()
+	dir := b.TempDir()
+	random := rand.New(rand.NewPCG(3, 4))
+	for i := range n {
+		var steps []string
+		for weight, left := 0, 2+random.IntN(3); left > 0; left-- {
+			weight += 1 + random.IntN(24)
+			steps = append(steps, fmt.Sprintf("{setWeight: %d}, {pause: {duration: %ds}}", weight, 30+i))
+		}
+		if random.IntN(2) == 0 {
+			steps = append(steps, "{setWeight: 100}")
+		}
+		spec := window
+		if random.IntN(4) == 0 {
+			spec = ""
+		}
+		name := fmt.Sprintf("service-%d", i)
+		text := manifest(name, 2+random.IntN(29), spec,
+			fmt.Sprintf("dynamicStableScale: %t\nsteps: [%s]", random.IntN(10) == 0, strings.Join(steps, ", ")))
+		if i%2 == 0 {
+			text += autoscalerOf(name, 2+random.IntN(3), 10+random.IntN(51))
+		}
+		if err := os.WriteFile(filepath.Join(dir, name+".yaml"), []byte(text), 0o644); err != nil {
+			b.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func autoscalerOf(name string, minReplicas, maxReplicas int) string {
+	return fmt.Sprintf(`apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: %[1]s, namespace: shop}
+spec: {minReplicas: %[2]d, maxReplicas: %[3]d, scaleTargetRef: {kind: Rollout, name: %[1]s}}
+`, name, minReplicas, maxReplicas)
+}
+
+// benchmarkInputs are the repositories that the benchmarks check.
+var benchmarkInputs = []struct {
+	name     string
+	rollouts int
+	write    func(b *testing.B, n int) string
+}{
+	{"1", 1, writeRollouts}, {"100", 100, writeRollouts}, {"10000", 10000, writeRollouts},
+	{"different-300", 300, writeDifferentRollouts}, {"different-3000", 3000, writeDifferentRollouts},
+}
+
 // BenchmarkCheck measures a whole check, from files to findings.
 func BenchmarkCheck(b *testing.B) {
-	for _, n := range []int{1, 100, 10000} {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			dir := writeRollouts(b, n)
+	for _, in := range benchmarkInputs {
+		b.Run(in.name, func(b *testing.B) {
+			dir := in.write(b, in.rollouts)
 			for b.Loop() {
 				source, err := render.Read(b.Context(), []string{dir}, render.Options{})
 				if err != nil {
 					b.Fatal(err)
 				}
 				if r := check.Run(source.Objects,
-					check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin}); len(r.Rollouts) != n {
+					check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin}); len(r.Rollouts) != in.rollouts {
 					b.Fatal(len(r.Rollouts))
 				}
 			}
@@ -81,19 +130,20 @@ func BenchmarkBesideLinters(b *testing.B) {
 		{"kube-linter", "lint"},
 		{"kubeconform", "-ignore-missing-schemas", "-schema-location", rolloutSchema(b) + "/{{.ResourceKind}}.json"},
 	}
-	for _, n := range []int{1, 100, 10000} {
-		dir := writeRollouts(b, n)
+	for _, in := range benchmarkInputs {
 		for _, p := range programs {
-			b.Run(fmt.Sprint(filepath.Base(p[0]), "/", n), func(b *testing.B) {
+			b.Run(filepath.Base(p[0])+"/"+in.name, func(b *testing.B) {
 				if _, err := exec.LookPath(p[0]); err != nil {
 					b.Skip(err)
 				}
+				dir := in.write(b, in.rollouts)
 				for b.Loop() {
 					cmd := exec.Command(p[0], append(p[1:], dir)...)
 					if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != 1 { // exit code 1 means findings
 						b.Fatal(err)
 					}
 					b.ReportMetric(float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024, "MiB")
+					b.ReportMetric((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), "CPU-s")
 				}
 			})
 		}
