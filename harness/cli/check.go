@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -19,10 +18,7 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
-	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/util/bounded"
-	"reckon.dev/reckon/harness/util/strictyaml"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
@@ -106,7 +102,8 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	r, err := f.report(ctx, paths)
+	r, err := check.Repository(ctx, check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from,
+		Against: f.against, BaselineFile: f.baseline, FaultSearchDuration: f.deep})
 	if err != nil {
 		return err
 	}
@@ -163,79 +160,4 @@ func (f *checkFlags) validatePaths(paths []string) error {
 		}
 	}
 	return nil
-}
-
-// report loads the manifests, checks them, and separates the accepted findings.
-func (f *checkFlags) report(ctx context.Context, paths []string) (*findings.Report, error) {
-	known, err := exit.CallInterruptibly(ctx, func() ([]findings.Finding, error) { return readBaseline(f.baseline) })
-	if err != nil {
-		return nil, exit.UsageError(err)
-	}
-	dir := f.against
-	if info, err := os.Stat(dir); dir != "" && (err != nil || !info.IsDir()) {
-		state, err := render.Checkout(ctx, "", f.against)
-		if err != nil {
-			return nil, exit.UsageError(fmt.Errorf("--against %s: %w", f.against, err))
-		}
-		defer state.Remove()
-		dir = state.Dir
-	}
-	return exit.CallInterruptibly(ctx, func() (*findings.Report, error) {
-		source, err := render.Read(ctx, paths, f.Options)
-		if err != nil {
-			return nil, exit.UsageError(err)
-		}
-		defer source.Close()
-		r := check.Run(source.Objects,
-			check.Options{ArgoRolloutsVersion: f.version, FaultSearchDuration: f.deep, LocateField: source.FieldOrigin})
-		r.AcceptAnnotated(findings.RuleIDs(), source.FileContent)
-		r.AcceptKnown(known, "it is in "+f.baseline)
-		switch {
-		case f.from != "":
-			was := check.Run(source.Objects, check.Options{ArgoRolloutsVersion: f.from, LocateField: source.FieldOrigin})
-			r.Compare(was, f.from, f.to)
-			for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
-				r.AddCaveats(c.Location, c.Text)
-			}
-			r.Diff.UpgradeEffects = check.PredictUpgradeEffects(source.Objects, f.from, f.to)
-		case dir != "":
-			o := f.Options
-			o.BaseDir = dir
-			old, err := render.Read(ctx, paths, o)
-			if err != nil {
-				return nil, exit.UsageError(fmt.Errorf("reading the same paths in --against %s: %w", f.against, err))
-			}
-			defer old.Close()
-			was := check.Run(old.Objects, check.Options{ArgoRolloutsVersion: f.version, LocateField: old.FieldOrigin})
-			r.Compare(was, f.against, "here")
-			r.Diff.EditedRollouts = check.DiffRollouts(old.Objects, source.Objects, was, r)
-		}
-		return r, nil
-	})
-}
-
-// maxBaselineSize limits the file that --baseline names. It leaves room for the findings of 100,000
-// workloads.
-const maxBaselineSize = 256 * bounded.MiB
-
-// readBaseline reads the known findings from file. An empty file name returns none.
-func readBaseline(file string) ([]findings.Finding, error) {
-	if file == "" {
-		return nil, nil
-	}
-	text, err := bounded.ReadFileOrPipe(file, maxBaselineSize)
-	if err == nil {
-		text, err = strictyaml.ToUTF8(text) // PowerShell's > writes UTF-16
-	}
-	if err != nil {
-		return nil, fmt.Errorf("--baseline: %w", err)
-	}
-	var known struct {
-		Format string `json:"format"`
-		findings.Report
-	}
-	if err := json.Unmarshal(text, &known); err != nil || known.Format != report.CheckJSONFormat {
-		return nil, errors.Join(fmt.Errorf("--baseline %s: expected a file written by reckon check -o json=%s", file, file), err)
-	}
-	return slices.Concat(known.Findings, known.AcceptedFindings), nil
 }

@@ -209,9 +209,16 @@ func (found *ParseResult) GroupIntoSet(namespace string) (*Set, error) {
 	f.classify(found.Objects, namespace)
 	f.Unrendered = slices.Concat(unrenderedSources(f.Problems), found.Unrendered)
 	if f.indexWorkloads(found.Objects, namespace); len(f.Rollouts)+len(f.Workloads)+len(f.Unrendered) == 0 {
-		return nil, f.noRollout()
+		return nil, &NoWorkloadError{f.noRollout(), f.Unrendered}
 	}
 	return f, nil
+}
+
+// NoWorkloadError reports that the manifests were read and contain no workload.
+type NoWorkloadError struct {
+	error
+	// Unrendered lists the sources that might contain one.
+	Unrendered []UnrenderedSource
 }
 
 func (f *Set) noRollout() error {

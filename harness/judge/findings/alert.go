@@ -45,7 +45,9 @@ func (a Alert) Fingerprint() string {
 	if worst.SuggestedEdit != nil {
 		parts = append(parts, worst.SuggestedEdit.Field)
 	}
-	if !worst.FixLineIsShared {
+	if worst.WrittenAs.Manifest.File == a.FixLocation.File {
+		parts = append(parts, worst.WrittenAs.Name) // the same for all overlays of a base
+	} else if !worst.FixLineIsShared {
 		parts = append(parts, worst.WorkloadName)
 	}
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\n")))

@@ -29,6 +29,9 @@ type Finding struct {
 	CauseKey string `json:"cause,omitempty"`
 	// DeployedAs names the overlay, Application or release that deploys the workload, if any.
 	DeployedAs string `json:"deployedAs,omitempty"`
+	// WrittenAs is the workload's name and location in a plain manifest, if an overlay or Application
+	// deploys that manifest. Fingerprints use it, and so do baselines without severities.
+	WrittenAs WorkloadRef `json:"-"`
 	// Source is set if the finding is about a source that was not rendered, and not about a workload.
 	Source *UnrenderedSource `json:"source,omitempty"`
 	// Fixes are alternative ways to remove the finding.

@@ -75,7 +75,7 @@ func TestBaselineFailsOnlyNewOrWorseFindings(t *testing.T) {
 	r.Findings[0].FixLocation.Line = 70 // lines move
 	was := &Report{Findings: known}
 	now := &Report{Findings: slices.Clone(r.Findings)}
-	r.AcceptKnown(known, "known")
+	r.AcceptKnown(was, "known")
 	if got, want := names(r.Findings), "rollback shop/cart, abort shop/pay, rollback shop/pay"; got != want {
 		t.Errorf("left are %s, want %s", got, want)
 	}

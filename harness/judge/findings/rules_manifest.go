@@ -28,6 +28,14 @@ var manifestRules = []Rule{
 		Remedy: "Set terminationGracePeriodSeconds to the sleep plus the time that the process needs to exit.",
 	},
 	{
+		ID: "selector-changed", Title: "A change edits the selector of an existing workload",
+		Explanation: "With --against, Reckon compares spec.selector with the older state. The API server rejects a changed " +
+			"selector of a Deployment, a StatefulSet or, since Argo Rollouts v1.9, a Rollout. Older releases accept it, " +
+			"skip all steps, and leave the old ReplicaSet running. Kustomize's commonLabels also edits selectors.",
+		Remedy: "Add new labels only to the pod template, or deploy the workload under a new name and delete the old " +
+			"one afterwards.",
+	},
+	{
 		ID: "unchecked", Title: "A workload or source could not be checked",
 		Explanation: "A file, chart or overlay that may deploy a workload failed to render, or no rule could be evaluated " +
 			"for a workload. Reckon does not report as safe what it has not examined.",

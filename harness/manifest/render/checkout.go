@@ -11,7 +11,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+
+	"reckon.dev/reckon/harness/manifest"
 )
 
 // Snapshot is a temporary copy of a commit's files. Creating it changes neither the repository nor
@@ -24,9 +27,6 @@ type Snapshot struct {
 
 // Remove deletes the files.
 func (s *Snapshot) Remove() error { return os.RemoveAll(s.top) }
-
-// maxFile is the size limit of a file in the commit, in bytes. Larger files are skipped.
-const maxFile = 8 << 20
 
 // Checkout copies a commit, branch or tag of the repository that contains dir; an empty dir is the
 // working directory. It needs git and fetches nothing.
@@ -42,42 +42,69 @@ func Checkout(ctx context.Context, dir, commit string) (*Snapshot, error) {
 		return nil, fmt.Errorf("commit %s is not in this repository; check the name, or fetch it first", commit)
 	}
 	g.dir = where[0]
-	list, err := g.run("ls-tree", "-r", "-z", "-l", strings.TrimSpace(string(id)))
-	if err != nil {
-		return nil, err
-	}
 	top, err := os.MkdirTemp("", "reckon-state-")
 	if err != nil {
 		return nil, err
 	}
 	s := &Snapshot{Dir: filepath.Join(top, filepath.FromSlash(where[1])), top: top}
-	if err := errors.Join(g.write(parseTree(list), top),
+	if err := errors.Join(g.copyCommit(strings.TrimSpace(string(id)), top),
 		os.WriteFile(filepath.Join(top, ".git"), []byte("gitdir: "+where[2]+"\n"), 0o600)); err != nil {
 		return nil, errors.Join(err, s.Remove())
 	}
 	return s, nil
 }
 
-// blob is a file of a commit.
-type blob struct {
-	id, path string
-	link     bool
-}
-
-// parseTree parses the output of `git ls-tree -l -z`.
-func parseTree(list []byte) []blob {
-	var out []blob
-	for line := range strings.SplitSeq(string(list), "\x00") {
-		about, path, _ := strings.Cut(line, "\t")
-		fields := strings.Fields(about) // mode, type, id, size
-		var size int
-		if len(fields) == 4 && fields[1] == "blob" {
-			if _, err := fmt.Sscan(fields[3], &size); err == nil && size <= maxFile {
-				out = append(out, blob{fields[2], path, fields[0] == "120000"})
+// copyCommit writes a commit's files into dir, with those of the submodules that are checked out.
+func (g git) copyCommit(id, dir string) error {
+	list, err := g.run("ls-tree", "-r", "-z", "-l", id)
+	if err != nil {
+		return err
+	}
+	files, submodules := parseTree(list)
+	for _, module := range submodules {
+		sub := git{g.ctx, filepath.Join(g.dir, filepath.FromSlash(module.path))}
+		if _, err := os.Stat(filepath.Join(sub.dir, ".git")); err != nil || !filepath.IsLocal(module.path) {
+			continue
+		}
+		// A shallow clone may lack the commit. The submodule's findings then count as new.
+		if list, err := sub.run("ls-tree", "-r", "-z", "-l", module.id); err == nil {
+			inner, _ := parseTree(list)
+			for i := range inner {
+				inner[i].path = module.path + "/" + inner[i].path
+			}
+			if err := sub.write(inner, g.dir, dir); err != nil {
+				return err
 			}
 		}
 	}
-	return out
+	return g.write(files, g.dir, dir)
+}
+
+// blob is a file or a submodule of a commit.
+type blob struct {
+	id, path string
+	link     bool
+	size     int64
+}
+
+// isTooLarge reports whether no reader would accept the file.
+func (f blob) isTooLarge() bool { return f.size > int64(manifest.MaxFileSize) }
+
+// parseTree parses the output of `git ls-tree -l -z`.
+func parseTree(list []byte) (files, submodules []blob) {
+	for line := range strings.SplitSeq(string(list), "\x00") {
+		about, path, _ := strings.Cut(line, "\t")
+		fields := strings.Fields(about) // mode, type, id, size
+		if len(fields) != 4 {
+			continue
+		}
+		if size, err := strconv.ParseInt(fields[3], 10, 64); err == nil && fields[1] == "blob" {
+			files = append(files, blob{fields[2], path, fields[0] == "120000", size})
+		} else if fields[1] == "commit" {
+			submodules = append(submodules, blob{id: fields[2], path: path})
+		}
+	}
+	return files, submodules
 }
 
 type git struct {
@@ -117,8 +144,8 @@ func (g git) failed(err error, said string) error {
 	return fmt.Errorf("git: %w: %s", err, first)
 }
 
-// write writes files into dir. No path can escape from dir.
-func (g git) write(files []blob, dir string) error {
+// write writes files of workTree into dir. No path can escape from dir.
+func (g git) write(files []blob, workTree, dir string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
@@ -126,7 +153,9 @@ func (g git) write(files []blob, dir string) error {
 	defer root.Close()
 	var ids strings.Builder
 	for _, f := range files {
-		ids.WriteString(f.id + "\n")
+		if !f.isTooLarge() {
+			ids.WriteString(f.id + "\n")
+		}
 	}
 	var stderr bytes.Buffer
 	cmd := g.command("cat-file", "--batch", "--buffer")
@@ -140,7 +169,7 @@ func (g git) write(files []blob, dir string) error {
 	}
 	from := bufio.NewReaderSize(out, 1<<20)
 	for _, f := range files {
-		if err = f.write(root, from, g.dir); err != nil {
+		if err = f.write(root, from, workTree); err != nil {
 			break
 		}
 	}
@@ -151,29 +180,46 @@ func (g git) write(files []blob, dir string) error {
 	return err
 }
 
-// write copies one file from the output of `git cat-file --batch`: a header line with the size, the
-// content, and a newline.
+// write copies one file from the output of `git cat-file --batch`: a header line, the content, and
+// a newline. A file that is too large gets only its size, so that readers reject it as they reject
+// the original.
 func (f blob) write(root *os.Root, from *bufio.Reader, workTree string) error {
+	if err := root.MkdirAll(filepath.Dir(filepath.FromSlash(f.path)), 0o700); err != nil {
+		return err
+	}
+	if f.isTooLarge() {
+		return f.create(root, func(to *os.File) error { return to.Truncate(f.size) })
+	}
 	line, err := from.ReadString('\n')
 	if err != nil {
 		return err
 	}
-	var id, kind string
-	var size int
-	if _, err := fmt.Sscan(line, &id, &kind, &size); err != nil || kind != "blob" {
-		return fmt.Errorf("%s is not in this clone, which has no more than a part of the repository", f.path)
-	}
-	text := make([]byte, size+1)
-	if _, err := io.ReadFull(from, text); err != nil {
-		return err
-	}
-	if err := root.MkdirAll(filepath.Dir(filepath.FromSlash(f.path)), 0o700); err != nil {
-		return err
+	if !strings.HasPrefix(line, f.id+" blob ") {
+		return fmt.Errorf("%s is missing from this partial clone; fetch the commit with its files", f.path)
 	}
 	if f.link {
-		return root.Symlink(relocate(string(text[:size]), f.path, workTree, root.Name()), f.path)
+		var target strings.Builder
+		if _, err = io.CopyN(&target, from, f.size); err == nil {
+			err = root.Symlink(relocate(target.String(), f.path, workTree, root.Name()), f.path)
+		}
+	} else {
+		err = f.create(root, func(to *os.File) error {
+			_, err := io.CopyN(to, from, f.size)
+			return err
+		})
 	}
-	return root.WriteFile(f.path, text[:size], 0o600)
+	if err == nil {
+		_, err = from.Discard(1)
+	}
+	return err
+}
+
+func (f blob) create(root *os.Root, fill func(*os.File) error) error {
+	file, err := root.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(fill(file), file.Close())
 }
 
 // relocate returns the target that a link needs in a copy of the working tree. It leads to the

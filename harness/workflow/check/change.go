@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 
@@ -17,9 +16,9 @@ import (
 	"reckon.dev/reckon/scenarios/argorollouts/upgradenoop"
 )
 
-// PredictUpgradeEffects returns the Rollouts that a controller upgrade changes by itself, grouped by
+// predictUpgradeEffects returns the Rollouts that a controller upgrade changes by itself, grouped by
 // effect.
-func PredictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
+func predictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeEffect {
 	var out []findings.UpgradeEffect
 	for _, t := range upgradenoop.PredictImpacts(f, from, to) {
 		i := slices.IndexFunc(out, func(same findings.UpgradeEffect) bool {
@@ -34,29 +33,37 @@ func PredictUpgradeEffects(f *manifest.Set, from, to string) []findings.UpgradeE
 	return out
 }
 
-// DiffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped by
+// diffRollouts returns the Rollouts that differ between two revisions of the manifests, grouped by
 // identical changes. before and after are the check reports of the revisions, which show whether a
 // change affects the findings.
-func DiffRollouts(was, is *manifest.Set, before, after *findings.Report) []findings.EditedRollouts {
-	then, now := byNameAndFile(was), byNameAndFile(is)
-	all := maps.Clone(then)
-	maps.Copy(all, now)
-	worst := [2]map[string]string{outcomes(before), outcomes(after)}
+func diffRollouts(was, is *manifest.Set, before, after *findings.Report) []findings.EditedRollouts {
+	pairs := after.PairWorkloads(before)
+	changedNow, changedBefore := after.ChangedResults(before, pairs)
 	var out []findings.EditedRollouts
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		fields := differences(was, is, then[key], now[key])
+	groups := map[string]int{}
+	add := func(ro manifest.Object, fields []findings.FieldChange, matters bool) {
 		if len(fields) == 0 {
-			continue
+			return
 		}
-		matters := worst[0][key] != worst[1][key]
-		i := slices.IndexFunc(out, func(same findings.EditedRollouts) bool {
-			return same.AffectsFindings == matters && slices.Equal(same.Fields, fields)
-		})
-		if i < 0 {
-			i = len(out)
+		key := fmt.Sprintf("%t %q", matters, fields)
+		i, seen := groups[key]
+		if !seen {
+			i, groups[key] = len(out), len(out)
 			out = append(out, findings.EditedRollouts{Fields: fields, AffectsFindings: matters})
 		}
-		out[i].Rollouts = append(out[i].Rollouts, rolloutOf(all[key]))
+		out[i].Rollouts = append(out[i].Rollouts, rolloutOf(ro))
+	}
+	previous := slices.Concat(was.Rollouts, was.DuplicateRollouts)
+	unpaired := byReference(previous)
+	for _, ro := range slices.Concat(is.Rollouts, is.DuplicateRollouts) {
+		from := pairs[rolloutOf(ro)]
+		add(ro, differences(was, is, unpaired[from], ro), changedNow.Has(rolloutOf(ro)))
+		delete(unpaired, from)
+	}
+	for _, ro := range previous {
+		if _, removed := unpaired[rolloutOf(ro)]; removed {
+			add(ro, differences(was, is, ro, manifest.Object{}), changedBefore.Has(rolloutOf(ro)))
+		}
 	}
 	return out
 }
@@ -65,21 +72,10 @@ func rolloutOf(o manifest.Object) findings.WorkloadRef {
 	return findings.WorkloadRef{Name: nameOf(o), DeployedAs: o.DeployedAs, Manifest: findings.Location{File: o.File, Line: o.Line}}
 }
 
-// byNameAndFile indexes the Rollouts by name and file.
-func byNameAndFile(f *manifest.Set) map[string]manifest.Object {
-	out := map[string]manifest.Object{}
-	for _, ro := range slices.Concat(f.Rollouts, f.DuplicateRollouts) {
-		out[nameOf(ro)+" "+ro.File] = ro
-	}
-	return out
-}
-
-// outcomes returns each Rollout's findings as a string, keyed by name and file, so that two reports
-// can be compared.
-func outcomes(r *findings.Report) map[string]string {
-	out := map[string]string{}
-	for _, f := range slices.Concat(r.Findings, r.AcceptedFindings, r.Advisories) {
-		out[f.WorkloadName+" "+f.Manifest.File] += fmt.Sprintln(f.Rule, f.Violations)
+func byReference(workloads []manifest.Object) map[findings.WorkloadRef]manifest.Object {
+	out := map[findings.WorkloadRef]manifest.Object{}
+	for _, o := range workloads {
+		out[rolloutOf(o)] = o
 	}
 	return out
 }

@@ -1,0 +1,186 @@
+package findings
+
+import (
+	"slices"
+	"strings"
+)
+
+// Compare computes the difference between an older report and this one, and stores it in this
+// report. An error is new unless the same workload had the same finding, at least as large.
+func (r *Report) Compare(old *Report, from, to string) {
+	r.Diff = &ReportDiff{From: from, To: to, Added: []Finding{}, Resolved: []Finding{}}
+	pairs := r.PairWorkloads(old)
+	known, sources := newKnownFindings(old, pairs), newKnownSources(old.Coverage.Hiding())
+	// Another version can offer a fix for the same harm, which turns a warning into an error.
+	known.ignoreSeverity = old.ArgoRolloutsVersion != r.ArgoRolloutsVersion
+	for _, f := range r.Findings {
+		if f.Source != nil && !sources.take(*f.Source) || f.Source == nil && !known.take(f) {
+			r.Diff.Added = append(r.Diff.Added, f)
+		}
+	}
+
+	reversed := map[WorkloadRef]WorkloadRef{}
+	for now, was := range pairs {
+		reversed[was] = now
+	}
+	left, sources := newKnownFindings(r, reversed), newKnownSources(r.Coverage.Hiding())
+	left.ignoreSeverity, left.ignoreMagnitude = true, true // a finding that only became milder is not resolved
+	for _, f := range slices.Concat(old.Findings, old.AcceptedFindings) {
+		if f.Source != nil && !sources.take(*f.Source) && !sources.hasFile(f.Manifest.File) || f.Source == nil && !left.take(f) {
+			r.Diff.Resolved = append(r.Diff.Resolved, f)
+		}
+	}
+}
+
+// FailChangedSources adds an error for each source that needs another repository or tool and that
+// differs from the old report. Sources that fail to render are errors already.
+func (r *Report) FailChangedSources(old *Report) {
+	sources := newKnownSources(old.Coverage.Hiding())
+	for _, s := range r.Coverage.Hiding() {
+		if s.Risk == RiskExternal && !sources.take(s) {
+			f := s.Finding()
+			f.Summary = "This change edits a source that is not rendered. " + f.Summary
+			r.Add(f)
+		}
+	}
+}
+
+// AcceptKnown accepts each error that a baseline already has, at least as large.
+func (r *Report) AcceptKnown(baseline *Report, reason string) {
+	known := newKnownFindings(baseline, r.PairWorkloads(baseline))
+	unrated := !slices.ContainsFunc(baseline.all(), func(f Finding) bool { return f.Severity != "" })
+	known.ignoreSeverity = unrated || baseline.ArgoRolloutsVersion != r.ArgoRolloutsVersion
+	var broken []UnrenderedSource
+	for _, f := range baseline.all() {
+		if f.Source != nil {
+			broken = append(broken, *f.Source)
+		} else if f.WorkloadName == "" {
+			broken = append(broken, UnrenderedSource{Location: f.Manifest})
+		}
+	}
+	sources := newKnownSources(broken)
+	r.Accept(func(f Finding) string {
+		if f.Source != nil && (sources.take(*f.Source) || sources.hasFile(f.Manifest.File)) ||
+			f.Source == nil && (known.take(f) || unrated && known.hasAsWritten(f)) {
+			return reason
+		}
+		return ""
+	})
+}
+
+// knownFindings holds the findings of another report, by the workload that they are about.
+type knownFindings struct {
+	// pairs maps a workload to the same workload in the other report.
+	pairs map[WorkloadRef]WorkloadRef
+	// unused holds the findings that take has not matched yet. byFile holds all, without line numbers.
+	unused, byFile                  map[WorkloadRef][]Finding
+	ignoreSeverity, ignoreMagnitude bool
+}
+
+func newKnownFindings(r *Report, pairs map[WorkloadRef]WorkloadRef) *knownFindings {
+	k := &knownFindings{pairs: pairs, unused: map[WorkloadRef][]Finding{}, byFile: map[WorkloadRef][]Finding{}}
+	for _, f := range r.all() {
+		if f.Source != nil {
+			continue
+		}
+		at, file := f.Workload(), f.Workload().withoutLine()
+		if f.WorkloadName == "" {
+			at = file
+		}
+		k.unused[at], k.byFile[file] = append(k.unused[at], f), append(k.byFile[file], f)
+	}
+	return k
+}
+
+func (w WorkloadRef) withoutLine() WorkloadRef {
+	w.Manifest.Line = 0
+	return w
+}
+
+// take reports whether a known finding covers f. Each one covers only one finding, so that a
+// second fault of the same kind is new.
+func (k *knownFindings) take(f Finding) bool {
+	at := k.pairs[f.Workload()]
+	if f.WorkloadName == "" {
+		at = f.Workload().withoutLine()
+	}
+	i := slices.IndexFunc(k.unused[at], func(known Finding) bool { return k.covers(known, f) })
+	if i >= 0 {
+		k.unused[at] = slices.Delete(k.unused[at], i, i+1)
+	}
+	return i >= 0
+}
+
+// hasAsWritten reports whether a known finding covers f under the name and file that the workload
+// is written with. Baselines without severities list a Kustomize base in place of its overlays.
+func (k *knownFindings) hasAsWritten(f Finding) bool {
+	return f.WrittenAs.Name != "" &&
+		slices.ContainsFunc(k.byFile[f.WrittenAs.withoutLine()], func(known Finding) bool { return k.covers(known, f) })
+}
+
+// covers reports whether f adds nothing to a known finding about the same workload. It compares no
+// messages, because those change between releases.
+func (k *knownFindings) covers(known, f Finding) bool {
+	switch {
+	case known.Rule == RuleIDUnchecked && known.Severity == "" && f.Rule == ruleIDRejected:
+		return true // baselines without severities list a rejected spec as unchecked
+	case known.Rule != f.Rule || differ(known.subject(), f.subject()):
+		return false
+	case k.ignoreMagnitude:
+		return true
+	case k.ignoreSeverity || known.Severity == f.Severity || known.Severity == "":
+		return f.Magnitude() <= known.Magnitude()
+	}
+	return f.Magnitude() < known.Magnitude() // a warning became an error
+}
+
+// ruleIDRejected is the ID of the rule for specs that the controller or the API server rejects.
+const ruleIDRejected = "invalid-spec"
+
+func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
+// subject distinguishes the findings of one rule about one workload, such as two missing Services.
+// It is empty for a simulated harm, which a rule reports once, and if it is unknown.
+func (f Finding) subject() string {
+	switch {
+	case slices.ContainsFunc(f.Violations, func(v Violation) bool { return v.Guard != "" || v.OutcomeClaim != "" }):
+		return ""
+	case f.Rule != RuleIDUnchecked:
+		return f.CauseKey
+	case len(f.Violations) > 0 && strings.HasPrefix(f.Violations[0].BadOutcome, "spec."):
+		field, _, _ := strings.Cut(f.Violations[0].BadOutcome, ": ")
+		return field
+	}
+	return ""
+}
+
+// knownSources holds the unrendered sources of another report.
+type knownSources struct {
+	unused map[string]int
+	files  map[string]bool
+}
+
+func newKnownSources(all []UnrenderedSource) knownSources {
+	k := knownSources{map[string]int{}, map[string]bool{}}
+	for _, s := range all {
+		k.unused[s.identity()]++
+		k.files[s.Location.File] = true
+	}
+	return k
+}
+
+// identity is the same for a source that is unchanged or was only moved.
+func (s UnrenderedSource) identity() string {
+	if s.Digest != "" {
+		return s.Digest
+	}
+	return s.Location.File + "\n" + s.Name + "\n" + s.Cause
+}
+
+// take reports whether s is known. Each known source matches once, so that a copy is new.
+func (k knownSources) take(s UnrenderedSource) bool {
+	k.unused[s.identity()]--
+	return k.unused[s.identity()] >= 0
+}
+
+func (k knownSources) hasFile(name string) bool { return k.files[name] }

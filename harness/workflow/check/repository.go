@@ -1,0 +1,164 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/workflow/exit"
+)
+
+// A Request specifies the files to check and what to compare them with.
+type Request struct {
+	Paths  []string
+	Render render.Options
+	// Version is the Argo Rollouts version.
+	Version string
+	// FromVersion, if set, is an older version. Only what Version adds to its findings is new.
+	FromVersion string
+	// Against, if set, is a Git revision or a directory with an older state of the files.
+	Against string
+	// BaselineFile, if set, is a JSON report whose findings are accepted.
+	BaselineFile        string
+	FaultSearchDuration time.Duration
+}
+
+// Repository renders and checks the requested files, accepts the known findings, and compares the
+// result with the older state or version. Its errors carry an exit code.
+func Repository(ctx context.Context, q Request) (*findings.Report, error) {
+	oldDir := q.Against
+	if info, err := os.Stat(oldDir); oldDir != "" && (err != nil || !info.IsDir()) {
+		state, err := render.Checkout(ctx, q.Render.BaseDir, q.Against)
+		if ctx.Err() != nil && err != nil {
+			return nil, exit.ErrInterrupted
+		} else if err != nil {
+			return nil, exit.UsageError(fmt.Errorf("--against %s: %w", q.Against, err))
+		}
+		defer state.Remove() // outside of the call below, which an interrupt abandons
+		oldDir = state.Dir
+	}
+	return exit.CallInterruptibly(ctx, func() (*findings.Report, error) {
+		r, err := q.run(ctx, oldDir)
+		if err != nil {
+			return nil, exit.UsageError(err)
+		}
+		return r, nil
+	})
+}
+
+func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, error) {
+	baseline, err := readBaseline(q.BaselineFile)
+	if err != nil {
+		return nil, err
+	}
+	now, err := readRevision(ctx, q.Paths, q.Render)
+	if err != nil {
+		return nil, err
+	}
+	defer now.close()
+	var old *revision
+	if oldDir != "" {
+		if old, err = q.readOldRevision(ctx, oldDir); err != nil {
+			return nil, fmt.Errorf("--against %s: %w", q.Against, err)
+		}
+		defer old.close()
+	}
+	if now.emptyErr != nil && (old == nil || old.source == nil) { // a change may remove the last workload
+		return nil, now.emptyErr
+	}
+
+	r := now.check(q, q.Version)
+	var was *findings.Report
+	if old != nil {
+		was = old.check(q, q.Version)
+		r.FailChangedSources(was)
+		addSelectorChanges(old, now, was, r)
+	}
+	setWrittenNames(r, now.fileContent)
+	r.AcceptAnnotated(findings.RuleIDs(), now.fileContent)
+	if baseline != nil {
+		r.AcceptKnown(baseline, "it is in "+q.BaselineFile)
+	}
+	switch {
+	case q.FromVersion != "":
+		was = now.check(q, q.FromVersion)
+		r.Compare(was, q.FromVersion, q.Version)
+		for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
+			r.AddCaveats(c.Location, c.Text)
+		}
+		r.Diff.UpgradeEffects = predictUpgradeEffects(now.objects, q.FromVersion, q.Version)
+	case old != nil:
+		r.Compare(was, q.Against, "here")
+		r.Diff.EditedRollouts = diffRollouts(old.objects, now.objects, was, r)
+		r.Notes = append(r.Notes, old.notes...)
+	}
+	return r, nil
+}
+
+// revision is one rendered state of the files.
+type revision struct {
+	objects *manifest.Set
+	// source is nil if the files have no workload. emptyErr then explains that.
+	source   *render.Result
+	emptyErr error
+	notes    []string
+}
+
+func readRevision(ctx context.Context, paths []string, o render.Options) (*revision, error) {
+	source, err := render.Read(ctx, paths, o)
+	if empty, ok := errors.AsType[*manifest.NoWorkloadError](err); ok {
+		return &revision{objects: &manifest.Set{Unrendered: empty.Unrendered}, emptyErr: err}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return &revision{objects: source.Objects, source: source}, nil
+}
+
+// readOldRevision reads the requested paths that exist in dir. If they cannot be read, the
+// revision is empty, so that a change can repair them and every error counts as new.
+func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, error) {
+	paths := slices.DeleteFunc(slices.Clone(q.Paths), func(path string) bool {
+		_, err := os.Lstat(filepath.Join(dir, path))
+		return errors.Is(err, fs.ErrNotExist)
+	})
+	if len(paths) == 0 {
+		return &revision{objects: &manifest.Set{}}, nil
+	}
+	o := q.Render
+	o.BaseDir = dir
+	old, err := readRevision(ctx, paths, o)
+	if err != nil && ctx.Err() == nil {
+		return &revision{objects: &manifest.Set{},
+			notes: []string{fmt.Sprintf("all findings count as new, because %s cannot be read: %v", q.Against, err)}}, nil
+	}
+	return old, err
+}
+
+func (v *revision) check(q Request, version string) *findings.Report {
+	o := Options{ArgoRolloutsVersion: version, FaultSearchDuration: q.FaultSearchDuration}
+	if v.source != nil {
+		o.LocateField = v.source.FieldOrigin
+	}
+	return Run(v.objects, o)
+}
+
+func (v *revision) fileContent(file string) string {
+	if v.source == nil {
+		return ""
+	}
+	return v.source.FileContent(file)
+}
+
+func (v *revision) close() {
+	if v.source != nil {
+		v.source.Close()
+	}
+}
