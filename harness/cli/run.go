@@ -139,11 +139,11 @@ func (a *app) startRun(cmd *cobra.Command, drill string, f *runFlags) error {
 func addOverrideFlags(cmd *cobra.Command, o *plan.Overrides) {
 	cmd.Flags().StringArrayVar(&o.ParamAssignments, "set", nil, "set a scenario parameter, as NAME=VALUE with a YAML value (repeatable)")
 	cmd.Flags().StringVar(&o.RolloutPath, "rollout", "",
-		"your Rollout to test: FILE, FILE#NAMESPACE/NAME, or - for standard input; with --context, NAMESPACE/NAME")
+		"your Rollout to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input; with --context, NAMESPACE/NAME")
 	cmd.Flags().StringVar(&o.DeploymentPath, "deployment", "",
-		"your Deployment to test: FILE, FILE#NAMESPACE/NAME, or - for standard input")
+		"your Deployment to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
 	cmd.Flags().StringVar(&o.StatefulSetPath, "statefulset", "",
-		"your StatefulSet to test: FILE, FILE#NAMESPACE/NAME, or - for standard input")
+		"your StatefulSet to test: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
 	cmd.Flags().StringArrayVar(&o.Versions, "version", nil, "version of a component, as COMPONENT=VERSION or COMPONENT=SOURCE-DIR")
 	cmd.Flags().StringVar(&o.KubernetesVersion, "kubernetes", "", "short for --version kubernetes=VERSION")
 	cmd.Flags().StringVar(&o.Provider, "provider", "", "cluster provider: embedded (simulated pods) or kind (real pods)")

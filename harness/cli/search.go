@@ -65,7 +65,7 @@ Moves for a Deployment: ` + scripted.SearchMovesHelp + `.
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.search(cmd.Context(), f) },
 	}
-	cmd.Flags().StringVar(&f.RolloutPath, "rollout", "", "Rollout to search: FILE, FILE#NAMESPACE/NAME, or - for standard input")
+	cmd.Flags().StringVar(&f.RolloutPath, "rollout", "", "Rollout to search: a file, chart, overlay or repository, as PATH or PATH#NAMESPACE/NAME, or - for standard input")
 	cmd.Flags().StringVar(&f.DeploymentPath, "deployment", "", "Deployment to search, in the same forms as --rollout")
 	cmd.Flags().StringVar(&f.StatefulSetPath, "statefulset", "", "StatefulSet to search, in the same forms as --rollout")
 	cmd.Flags().StringArrayVar(&f.ParamAssignments, "set", nil,

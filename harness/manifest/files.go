@@ -26,6 +26,9 @@ var extensions = []string{".yaml", ".yml", ".json"}
 // StdinPath is the path that stands for standard input.
 const StdinPath = "-"
 
+// StdinName is the file name of objects that were read from standard input.
+const StdinName = "stdin"
+
 // Size limits of manifests. docs/limits.md lists them.
 const (
 	// MaxFileSize is the size limit for a file that the user names, and for standard input. It
@@ -94,7 +97,7 @@ func (r *reader) open(name string) error {
 		if err != nil {
 			return fmt.Errorf("standard input: %w", err)
 		}
-		r.add("stdin", text)
+		r.add(StdinName, text)
 		return nil
 	}
 	info, err := r.repo.Stat(name)

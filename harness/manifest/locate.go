@@ -3,7 +3,6 @@ package manifest
 import (
 	"os"
 	"path/filepath"
-	"strings"
 )
 
 // ResolveDrillPath resolves a path in a drill file. It tries the file's directory first, then the working
@@ -28,20 +27,4 @@ func ResolveRelativePath(dir, path string) string {
 		return path
 	}
 	return filepath.Join(dir, path)
-}
-
-// SelectByKindAndName returns the objects of a kind whose name or namespace/name equals name. An empty name
-// matches all of them. For error messages, it also returns the namespace/name of every object of
-// that kind.
-func SelectByKindAndName(objects []Object, kind, name string) (found []Object, names []string) {
-	for _, o := range objects {
-		if o.GetKind() != kind {
-			continue
-		}
-		full := strings.TrimPrefix(o.String(), kind+" ")
-		if names = append(names, full); name == "" || name == full || name == o.GetName() {
-			found = append(found, o)
-		}
-	}
-	return found, names
 }

@@ -52,6 +52,10 @@ type Options struct {
 type Result struct {
 	Objects *manifest.Set
 
+	// input holds the arguments of Read, and namesakes caches sourcesByName.
+	input     WorkloadReference
+	namesakes func() map[string][]string
+
 	charts  *chartCache
 	origins map[*unstructured.Unstructured]objectRef
 	units   map[string]unit // by name
@@ -87,6 +91,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
 	s := &Result{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
 	s.units = map[string]unit{}
+	s.input, s.namesakes = WorkloadReference{Paths: paths, Options: o}, sync.OnceValue(s.sourcesByName)
 	s.charts.repoMap = o.RepoMap.open(repo)
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
 		s.Close()

@@ -115,7 +115,7 @@ func BenchmarkCheck(b *testing.B) {
 					b.Fatal(err)
 				}
 				if r := check.Run(source.Objects,
-					check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin}); len(r.Rollouts) != in.rollouts {
+					check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin, ReferenceTo: source.ReferenceTo}); len(r.Rollouts) != in.rollouts {
 					b.Fatal(len(r.Rollouts))
 				}
 			}

@@ -29,6 +29,9 @@ type Options struct {
 	FaultSearchDuration time.Duration
 	// LocateField returns the source line that sets a field of an object, such as "spec.replicas".
 	LocateField func(o manifest.Object, field string) render.Origin
+	// ReferenceTo returns the value of --rollout or --deployment that selects a workload. Without it,
+	// findings have no command that reproduces them.
+	ReferenceTo func(o manifest.Object) render.WorkloadReference
 }
 
 // rolloutEntry is one Rollout to check.

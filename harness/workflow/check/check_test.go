@@ -54,7 +54,7 @@ func checkedAt(t testing.TB, version string, o render.Options, paths ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return check.Run(source.Objects, check.Options{ArgoRolloutsVersion: version, LocateField: source.FieldOrigin})
+	return check.Run(source.Objects, check.Options{ArgoRolloutsVersion: version, LocateField: source.FieldOrigin, ReferenceTo: source.ReferenceTo})
 }
 
 const window = "rollbackWindow: {revisions: 3}"

@@ -15,7 +15,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
-	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
 	"reckon.dev/reckon/scenarios"
@@ -130,20 +130,19 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 	})
 }
 
-// A printed reproduction command must parse and must predict the same violations, even if the
-// Rollout has no manifest file of its own.
+// A printed reproduction command must parse and must predict the same violations, whether it names
+// the Rollout's file or repeats the options of the check.
 func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 	t.Parallel()
 	const file = "../../../manifests/examples/checkout.yaml"
-	for _, rendering := range []string{"", "with values"} {
-		f, err := manifest.Read(file, "default")
+	for _, namespace := range []string{"", "other"} {
+		source, err := render.Read(t.Context(), []string{file}, render.Options{Namespace: namespace})
 		if err != nil {
 			t.Fatal(err)
 		}
-		ro := f.Rollouts[0]
-		ro.File, ro.RenderingID = file, rendering
-		m := readRollout(f, ro)
-		a := &evaluator{version: "v1.9.2"}
+		defer source.Close()
+		m := readRollout(source.Objects, source.Objects.Rollouts[0])
+		a := newReportBuilder(Options{ReferenceTo: source.ReferenceTo}, &evaluator{version: "v1.9.2"})
 		proven := 0
 		for i := range rolloutRules {
 			s := a.evaluateSizes(&rolloutRules[i], m.normalizedSpec, []int{12})

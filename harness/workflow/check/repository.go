@@ -145,7 +145,7 @@ func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, er
 func (v *revision) check(q Request, version string) *findings.Report {
 	o := Options{ArgoRolloutsVersion: version, FaultSearchDuration: q.FaultSearchDuration}
 	if v.source != nil {
-		o.LocateField = v.source.FieldOrigin
+		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 	}
 	return Run(v.objects, o)
 }

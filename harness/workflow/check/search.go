@@ -45,7 +45,7 @@ func (w *reportBuilder) searchFindings(groups []*specGroup) (out []ruleFinding) 
 			fmt.Sprintf("--deep: %s is too short for a single move", w.FaultSearchDuration))}}
 	}
 	w.report.Notes = append(w.report.Notes,
-		fmt.Sprintf("searched: all scripts of up to %d moves, at up to %d replicas", moves, maxReproduceReplicas))
+		fmt.Sprintf("searched: all scripts of up to %d moves, at up to %d replicas", moves, maxSearchReplicas))
 	for _, d := range jobs {
 		reported := map[string]bool{}
 		for _, f := range d.result.Faults {
@@ -60,13 +60,16 @@ func (w *reportBuilder) searchFindings(groups []*specGroup) (out []ruleFinding) 
 	return out
 }
 
-// searchJobs returns one job per spec and maximum replica count, capped at maxReproduceReplicas.
+// maxSearchReplicas limits the replica count of a search. More pods add states but no new faults.
+const maxSearchReplicas = 20
+
+// searchJobs returns one job per spec and maximum replica count, capped at maxSearchReplicas.
 func (w *reportBuilder) searchJobs(groups []*specGroup) []*searchJob {
 	var out []*searchJob
 	for _, k := range groups {
 		bySize := map[int]*searchJob{}
 		for _, m := range k.members {
-			n := min(m.maxReplicas, maxReproduceReplicas)
+			n := min(m.maxReplicas, maxSearchReplicas)
 			if k.normalizedSpec == nil || n == 0 || w.searchTarget(k.normalizedSpec, n) == nil {
 				continue
 			}

@@ -115,7 +115,7 @@ func TestEnvironmentsKeepTheirPDBsAndHPAs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := check.Run(source.Objects, check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin}).Findings
+	got := check.Run(source.Objects, check.Options{ArgoRolloutsVersion: "v1.8.2", LocateField: source.FieldOrigin, ReferenceTo: source.ReferenceTo}).Findings
 	if briefly(got) != "apply:5 delete it" || got[0].FixLocation.File != "prod/web.yaml" {
 		t.Errorf("%+v", got)
 	}
@@ -136,7 +136,7 @@ func TestADeepCheck(t *testing.T) {
 	for budget, want := range map[time.Duration]string{time.Hour: "search-overload:", time.Nanosecond: "unchecked:1"} {
 		if r := check.Run(source.Objects,
 			check.Options{ArgoRolloutsVersion: "v1.8.2", FaultSearchDuration: budget,
-				LocateField: source.FieldOrigin}); !strings.Contains(briefly(r.Findings), want) {
+				LocateField: source.FieldOrigin, ReferenceTo: source.ReferenceTo}); !strings.Contains(briefly(r.Findings), want) {
 			t.Errorf("in %s: %q, want %q; aside are %q", budget, briefly(r.Findings), want, briefly(r.Advisories))
 		}
 	}

@@ -16,9 +16,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/util/suggest"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // ManifestParam is the name of the parameter that holds the manifest's path.
@@ -26,7 +27,7 @@ const ManifestParam = "rollout"
 
 // Manifest is embedded in the parameters of every scenario that accepts a user's Rollout.
 type Manifest struct {
-	File string `json:"rollout,omitempty" doc:"your Rollout's manifest, which supplies unset parameters: FILE, FILE#NAMESPACE/NAME, or - for standard input"`
+	File string `json:"rollout,omitempty" doc:"your Rollout, which supplies unset parameters: PATH, PATH#NAMESPACE/NAME, or - for standard input"`
 	// UserRollout holds what was read from File when the run was planned.
 	UserRollout *UserRollout `json:"subject,omitempty" derived:"yes"`
 }
@@ -119,11 +120,7 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 		return nil
 	}
 	dir, _ := given(ManifestParam)
-	f, ro, err := findRollout(holder.Source().File, dir)
-	if err != nil {
-		return scenario.NewFieldError(ManifestParam, "%v", err)
-	}
-	notes, err := manifest.TriageProblems(f.Problems)
+	f, ro, notes, err := findRollout(holder.Source().File, dir)
 	if err != nil {
 		return scenario.NewFieldError(ManifestParam, "%v", err)
 	}
@@ -135,8 +132,9 @@ func Load(params any, given func(param string) (dir string, ok bool)) error {
 	}
 	// Also report unknown fields of autoscalers: a typo may be why one does not seem to target the
 	// Rollout.
+	companions := lists.Filter(f.AutoscalersAndPDBs, func(o manifest.Object) bool { return o.RenderingID == ro.RenderingID })
 	read := holder.Source().UserRollout
-	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(f.AutoscalersAndPDBs...), notes)
+	read.Notes = slices.Concat(read.Notes, manifest.FormatFieldWarnings(ro), manifest.FormatFieldWarnings(companions...), notes)
 	return nil
 }
 
@@ -179,35 +177,27 @@ func WithManifestLocation(params any, err error) error {
 	return err
 }
 
-// findRollout reads a FILE or FILE#NAME reference and returns the manifests and the selected
-// Rollout.
-func findRollout(named, dir string) (*manifest.Set, manifest.Object, error) {
-	path, selector := named, ""
-	if i := strings.LastIndex(named, "#"); i >= 0 {
-		path, selector = named[:i], named[i+1:]
-	}
-	path = manifest.ResolveRelativePath(dir, path)
-	f, err := manifest.Read(path, "")
+// findRollout reads a render.WorkloadReference. It returns the manifests, the selected Rollout, and
+// notes about input that was not used.
+func findRollout(reference, dir string) (f *manifest.Set, ro manifest.Object, notes []string, err error) {
+	ref, err := render.ParseWorkloadReference(reference, dir)
 	if err != nil {
-		return nil, manifest.Object{}, fmt.Errorf("%s: %w", path, err)
+		return nil, ro, nil, err
 	}
-	ro, err := selectRollout(f, path, selector)
-	return f, ro, err
-}
-
-// selectRollout returns the Rollout with the given name, or the only Rollout if the name is empty.
-func selectRollout(f *manifest.Set, path, selector string) (manifest.Object, error) {
-	const maxNames = 5
-	found, names := manifest.SelectByKindAndName(f.Rollouts, "Rollout", selector)
-	switch {
-	case len(found) == 1:
-		return found[0], nil
-	case len(found) == 0:
-		return manifest.Object{}, fmt.Errorf("%s has no Rollout %s%s; it contains %s", path, selector,
-			suggest.DidYouMean(selector, names), suggest.List(names, maxNames))
+	if f, err = ref.Render(); err != nil {
+		return nil, ro, nil, err
+	} else if f != nil {
+		ro, err = ref.SelectRendered(f, "Rollout")
+		return f, ro, render.UnrenderedNotes(f), err
 	}
-	return manifest.Object{}, fmt.Errorf("%s has %d Rollouts (%s); select one, as in %s#%s", path, len(found),
-		suggest.List(names, maxNames), path, names[0])
+	if f, err = manifest.Read(ref.Paths[0], ""); err != nil {
+		return nil, ro, nil, fmt.Errorf("%s: %w", ref.Paths[0], err)
+	}
+	if ro, err = ref.Select(f.Rollouts, "Rollout"); err != nil {
+		return nil, ro, nil, err
+	}
+	notes, err = manifest.TriageProblems(f.Problems)
+	return f, ro, notes, err
 }
 
 // ParsedRollout is a validated Rollout that can fill the parameters of any number of scenarios.

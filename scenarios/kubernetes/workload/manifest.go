@@ -18,19 +18,19 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
-	"reckon.dev/reckon/harness/util/suggest"
 )
 
 // DeploymentSource is embedded in parameters that can be read from a user's Deployment manifest.
 type DeploymentSource struct {
-	File   string  `json:"deployment,omitempty" doc:"your Deployment manifest, which fills unset parameters: FILE, FILE#NAMESPACE/NAME, or - for standard input"`
+	File   string  `json:"deployment,omitempty" doc:"your Deployment, which fills unset parameters: PATH, PATH#NAMESPACE/NAME, or - for standard input"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
 
 // StatefulSetSource is embedded in parameters that can be read from a user's StatefulSet manifest.
 type StatefulSetSource struct {
-	File   string  `json:"statefulset,omitempty" doc:"your StatefulSet manifest, which fills unset parameters: FILE, FILE#NAMESPACE/NAME, or - for standard input"`
+	File   string  `json:"statefulset,omitempty" doc:"your StatefulSet, which fills unset parameters: PATH, PATH#NAMESPACE/NAME, or - for standard input"`
 	Origin *Origin `json:"origin,omitempty" derived:"yes"`
 }
 
@@ -172,30 +172,40 @@ func (m *Manifest) FormatValue(param string) string {
 	return strings.Trim(string(raw), `"`)
 }
 
-// findWorkload reads FILE or FILE#NAME and selects the named object, or the only one of the given
-// kind.
-func findWorkload(kind, named, dir string) (*Manifest, error) {
-	path, name, _ := strings.Cut(named, "#")
-	path = manifest.ResolveRelativePath(dir, path)
-	all, err := manifest.ReadWorkloads(path, "")
+// findWorkload reads the workload that a render.WorkloadReference names.
+func findWorkload(kind, reference, dir string) (*Manifest, error) {
+	ref, err := render.ParseWorkloadReference(reference, dir)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, err
+	}
+	rendered, err := ref.Render()
+	if err != nil {
+		return nil, err
+	} else if rendered != nil {
+		o, err := ref.SelectRendered(rendered, kind)
+		if err != nil {
+			return nil, err
+		}
+		return readWithNotes(o, rendered.PodTemplate(o), rendered.AutoscalerAndPDBsOf(o), render.UnrenderedNotes(rendered))
+	}
+	all, err := manifest.ReadWorkloads(ref.Paths[0], "")
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", ref.Paths[0], err)
 	}
 	notes, err := manifest.TriageProblems(all.Problems)
 	if err != nil {
 		return nil, err
 	}
-	found, names := manifest.SelectByKindAndName(all.Objects, kind, name)
-	switch {
-	case len(names) == 0:
-		return nil, fmt.Errorf("%s contains no %s", path, kind)
-	case len(found) == 0:
-		return nil, fmt.Errorf("%s contains no %s named %s (found: %s)%s", path, kind, name, strings.Join(names, ", "),
-			suggest.DidYouMean(name, names))
-	case len(found) > 1:
-		return nil, fmt.Errorf("%s contains %d %ss; select one by name, such as %s#%s", path, len(found), kind, path, names[0])
+	o, err := ref.Select(all.Objects, kind)
+	if err != nil {
+		return nil, err
 	}
-	m, err := ReadWorkload(found[0], manifest.MapAt(found[0].Object, "spec", "template"), append(all.Objects, all.ScaledObjects...))
+	return readWithNotes(o, manifest.MapAt(o.Object, "spec", "template"), append(all.Objects, all.ScaledObjects...), notes)
+}
+
+// readWithNotes calls ReadWorkload, and adds notes and the warnings about unknown fields.
+func readWithNotes(o manifest.Object, template map[string]any, others []manifest.Object, notes []string) (*Manifest, error) {
+	m, err := ReadWorkload(o, template, others)
 	if err != nil {
 		return nil, err
 	}
