@@ -3,12 +3,10 @@ package scenarios_test
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/recording"
-	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/workflow/engine"
 )
 
@@ -26,7 +24,7 @@ func missingDisplayTexts(p judge.Prediction) (out []string) {
 		if g.Title == "" || g.Impact == nil || g.Impact(judge.Peak{Value: g.Limit + 1}).Object == "" {
 			out = append(out, "guard "+g.ID+" has no title or no impact")
 		}
-		if slices.ContainsFunc(p.SeriesDefinitions, func(d series.Definition) bool { return d.Name == g.Series && d.Unit == "" }) {
+		if p.GuardUnit(g) == "" {
 			out = append(out, "guard "+g.ID+" has no unit")
 		}
 	}

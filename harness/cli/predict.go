@@ -148,7 +148,7 @@ func predictCell(c plan.Cell, withAlternatives bool) (cellPrediction, error) {
 		k.Claims = append(k.Claims, claimPrediction{cl.ID, cl.Title, p.ClaimUnit(cl), cl.Sentence, cl.Check.Predicted(), cl.Basis})
 	}
 	for _, g := range p.Guards {
-		k.Guards = append(k.Guards, guardPrediction{g.ID, g.Title, p.SeriesUnit(g.Series), g.Limit, g.PredictedWorst,
+		k.Guards = append(k.Guards, guardPrediction{g.ID, g.Title, p.GuardUnit(g), g.Limit, g.PredictedWorst,
 			cmp.Or(p.SeriesDescription(g.Series), g.Sentence)})
 	}
 	if withAlternatives {

@@ -135,7 +135,7 @@ func guardEntries(t *testing.T) map[string]referenceEntry {
 			}
 			for _, g := range p.Guards {
 				if g.ID == id {
-					entries[s.Name+"/"+id] = referenceEntry{name: id, meaning: g.Title, unit: p.SeriesUnit(g.Series)}
+					entries[s.Name+"/"+id] = referenceEntry{name: id, meaning: g.Title, unit: p.GuardUnit(g)}
 				}
 			}
 		}

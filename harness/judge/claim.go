@@ -7,6 +7,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,8 +57,10 @@ func CheckedSeries(c Check) []string {
 // Guard is a safety limit on a series.
 type Guard struct {
 	ID string
-	// Title is shown in place of ID, such as "Load per pod". The unit is that of Series.
-	Title    string
+	// Title is shown in place of ID, such as "Load per pod".
+	Title string
+	// Unit defaults to the unit in the definition of Series. A computed series has no definition.
+	Unit     string
 	Sentence string
 	Basis    []string
 	Series   string
@@ -128,6 +131,9 @@ func (p Prediction) SeriesUnit(name string) string {
 	}
 	return ""
 }
+
+// GuardUnit returns the unit of a guard's values.
+func (p Prediction) GuardUnit(g Guard) string { return cmp.Or(g.Unit, p.SeriesUnit(g.Series)) }
 
 // ClaimUnit returns the unit of a claim's numbers, or "" if they have none.
 func (p Prediction) ClaimUnit(c Claim) string {

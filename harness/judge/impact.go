@@ -47,7 +47,7 @@ func (g Guard) IsPredictedUnsafe() bool {
 // PredictedImpact returns the words after "would" for a guard that is predicted to be unsafe: "send
 // 100 % of traffic to 1 of 20 pods". It returns "" for any other guard.
 func (p Prediction) PredictedImpact(g Guard) string {
-	switch unit := p.SeriesUnit(g.Series); {
+	switch unit := p.GuardUnit(g); {
 	case !g.IsPredictedUnsafe():
 		return ""
 	case g.Impact == nil:

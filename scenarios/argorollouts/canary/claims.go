@@ -36,8 +36,8 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 		p.NewClaim("final-phase", "Final phase", "the Rollout ends in the predicted phase",
 			judge.FinalValueCheck{SeriesName: runner.SeriesPhase, ExpectedValue: series.Text(p.FinalRow().Phase), Window: p.DrillWindow()},
 			rollouts.RuleStatusPhase),
-		p.FinalValueClaim("final-promoted", "Final promotion state",
-			p.FinalRow().CurrentVersion+" ends up promoted or not, as predicted (1 = promoted)",
+		p.FinalValueClaim("final-promoted", "Promoted at the end",
+			p.FinalRow().CurrentVersion+" ends up promoted or not, as predicted",
 			runner.SeriesPromoted, rollouts.RuleShouldFullPromote))
 	if len(p.Spec.Steps) > 0 {
 		out = append(out, p.FinalValueClaim("final-index", "Final step index",

@@ -60,8 +60,8 @@ func rollbackClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 			p.FinalValueClaim("final-stable", "Final desired pods of v2", "the v2 ReplicaSet ends at the predicted size",
 				runner.SizeSeries(runner.V2),
 				rollouts.RuleScaleDownDelay),
-			p.FinalValueClaim("final-promoted", "Final promotion state",
-				"v1 ends up promoted or not, as predicted (1 = promoted)", runner.SeriesPromoted, rollouts.RuleShouldFullPromote),
+			p.FinalValueClaim("final-promoted", "Promoted at the end",
+				"v1 ends up promoted or not, as predicted", runner.SeriesPromoted, rollouts.RuleShouldFullPromote),
 			p.UnchangedClaim("quiet", "Steady state", "the Rollout does not change after the last move", p.ProgressSeries()...),
 		})
 }

@@ -202,7 +202,7 @@ func (p *Params) productionNotes(version string, limits map[string]float64) []st
 	}
 	var out []string
 	for _, g := range prediction.Guards {
-		text := strings.ToLower(g.Title) + " " + judge.FormatValue(*g.PredictedWorst, prediction.SeriesUnit(g.Series))
+		text := strings.ToLower(g.Title) + " " + judge.FormatValue(*g.PredictedWorst, prediction.GuardUnit(g))
 		if *g.PredictedWorst > g.Limit {
 			text += " (unsafe)"
 		}

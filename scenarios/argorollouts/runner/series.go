@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/infra/component/argorollouts"
+	"reckon.dev/reckon/harness/judge"
 	"reckon.dev/reckon/harness/model/rollouts"
 	"reckon.dev/reckon/harness/recording/series"
 	"reckon.dev/reckon/harness/scenario/driver"
@@ -117,10 +118,10 @@ func (p *RolloutPlan) definitions() []series.Definition {
 		DefineRolloutSeries(SeriesPhase, "status.phase", func(v *series.ObjectView) (series.Value, bool) {
 			return series.Text(v.Status.Phase), v.Status.Phase != ""
 		}),
-		DefineRolloutSeries(SeriesPromoted, "1 while the current version is fully promoted",
-			func(v *series.ObjectView) (series.Value, bool) {
+		{Name: SeriesPromoted, Unit: judge.UnitYesNo, Description: "1 while the current version is fully promoted",
+			Object: &series.FromObject{Resource: ResourceRollouts, Value: func(v *series.ObjectView) (series.Value, bool) {
 				return BoolToSeriesValue(v.Status.StableRS == v.Status.CurrentPodHash), v.Status.CurrentPodHash != ""
-			}),
+			}}},
 		defineLogSeries(SeriesCompleted, "reason that the controller logged for a promotion",
 			`"msg":"Rollout completed update to revision \d+ \([^)]*\): ([^"]+)"`),
 		defineLogSeries(SeriesAbortEvents, "RolloutAborted events", `"event_reason":"RolloutAborted"`),

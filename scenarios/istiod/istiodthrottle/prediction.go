@@ -39,7 +39,7 @@ func (p *Params) predict(in scenario.PredictionInput) (judge.Prediction, error) 
 		ComputeExtraSeries: computed,
 		Claims:             k.claims(),
 		Guards: []judge.Guard{{
-			ID: ThrottledGuard, Title: "CPU throttling", Sentence: guardSentence, Series: throttledShare,
+			ID: ThrottledGuard, Title: "CPU throttling", Unit: "%", Sentence: guardSentence, Series: throttledShare,
 			Impact: func(peak judge.Peak) judge.Impact {
 				return judge.Impact{Verb: judge.VerbCause, Object: fmt.Sprintf("CPU throttling in up to %.0f %% of CFS periods", peak.Value)}
 			},

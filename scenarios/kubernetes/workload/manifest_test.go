@@ -54,8 +54,8 @@ func TestManifestFillsUnsetParameters(t *testing.T) {
 			d.Replicas, d.MaxSurge, d.MaxUnavailable, d.MinReadySeconds = 20, deployment.Int(0), deployment.Percent(10), 5
 		}},
 		"scaled": {want: func(d *workload.DeploymentParams) { d.Replicas, d.Strategy = 3, workload.Recreate }},
-		"Web":    {refuse: `contains no Deployment named Web (found: bare, web, scaled), did you mean "web"?`},
-		"":       {refuse: "contains 3 Deployments; select one by name"},
+		"Web":    {refuse: `has no Deployment Web, did you mean "web"?; it contains bare, web, scaled`},
+		"":       {refuse: "has 3 Deployments (bare, web, scaled); select one"},
 	} {
 		got, want := workload.DefaultDeployment(7), workload.DefaultDeployment(7)
 		got.File = file + "#" + name

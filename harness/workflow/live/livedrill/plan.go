@@ -345,7 +345,7 @@ func (d *Drill) worst(p *rollout.Params, sizes []ForecastPoint) ([]GuardForecast
 		}
 		for i, g := range prediction.Guards {
 			if len(out) <= i {
-				out = append(out, GuardForecast{Guard: g.ID, Title: g.Title, Unit: prediction.SeriesUnit(g.Series), Limit: g.Limit})
+				out = append(out, GuardForecast{Guard: g.ID, Title: g.Title, Unit: prediction.GuardUnit(g), Limit: g.Limit})
 			}
 			size.Value = *g.PredictedWorst
 			out[i].Points = append(out[i].Points, size)
