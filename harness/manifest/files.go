@@ -52,6 +52,7 @@ type reader struct {
 	// ReadPaths.
 	skipCharts bool
 	charts     []chart
+	toolFiles  map[Tool][]string
 	// seen holds the real paths of the files and directories already visited.
 	seen map[string]bool
 }
@@ -75,7 +76,7 @@ type chart struct {
 // parseAll parses the files that were read.
 func (r *reader) parseAll() *ParseResult {
 	parallel.For(len(r.files), func(i int) { r.files[i].parse() })
-	all := &ParseResult{}
+	all := &ParseResult{ToolFiles: r.toolFiles}
 	for _, c := range r.charts {
 		if r.skipCharts {
 			all.ChartDirs = append(all.ChartDirs, c.dir)
@@ -222,6 +223,12 @@ func isChartPart(file string) bool {
 func (r *reader) visit(name string, entry fs.DirEntry) {
 	manifest := slices.Contains(extensions, strings.ToLower(filepath.Ext(name)))
 	linked := entry.Type()&fs.ModeSymlink != 0
+	if tool := toolOf(filepath.ToSlash(name)); tool != "" && !entry.IsDir() {
+		if r.toolFiles == nil {
+			r.toolFiles = map[Tool][]string{}
+		}
+		r.toolFiles[tool] = append(r.toolFiles[tool], filepath.ToSlash(name))
+	}
 	if !manifest && !linked && !entry.IsDir() {
 		return
 	}

@@ -2,7 +2,9 @@ package manifest
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -21,6 +23,9 @@ type Autoscaler struct {
 func (s Autoscaler) Scales(o Object) bool {
 	return s.Target.Kind == o.GetKind() && s.Target.Namespace == o.GetNamespace() && s.Target.Name == o.GetName()
 }
+
+// pausedReplicas is the annotation with which KEDA holds a workload at a fixed size.
+const pausedReplicas = "autoscaling.keda.sh/paused-replicas"
 
 // AsAutoscaler returns o as an autoscaler, and false if it is not one. Unset bounds get the defaults of
 // autoscaling/v2 and of KEDA (https://keda.sh/docs/latest/reference/scaledobject-spec/).
@@ -42,6 +47,12 @@ func AsAutoscaler(o Object) (Autoscaler, bool) {
 	}
 	if n, ok := spec[most].(int64); ok {
 		from.MaxReplicas = int(n)
+	}
+	// A workload that is paused at zero has no pods to check, so the bounds after the pause count.
+	paused, err := strconv.Atoi(fmt.Sprint(MapAt(o.Object, "metadata", "annotations")[pausedReplicas]))
+	if err == nil && paused > 0 && o.GetKind() == "ScaledObject" {
+		field := "metadata.annotations[" + pausedReplicas + "]"
+		from.MinReplicas, from.MaxReplicas, from.MinField, from.MaxField = paused, paused, field, field
 	}
 	return from, true
 }

@@ -180,6 +180,8 @@ type ParseResult struct {
 	// ChartDirs are the directories of Helm charts. Their files were not read; the caller renders
 	// them.
 	ChartDirs []string
+	// ToolFiles are the files that look like the input of other tools.
+	ToolFiles map[Tool][]string
 }
 
 // ReadPaths reads several files and directories, or standard input. Paths are relative to the base

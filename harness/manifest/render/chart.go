@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"helm.sh/helm/v4/pkg/chart/common"
@@ -84,6 +85,9 @@ type loadedChart struct {
 	// used lists the directories of its file:// dependencies.
 	used  []string
 	usage usage
+
+	// rendered and hasRollout report whether any of its releases rendered, and had a Rollout.
+	rendered, hasRollout atomic.Bool
 
 	digestOnce    sync.Once
 	contentDigest string

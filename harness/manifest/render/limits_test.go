@@ -44,7 +44,7 @@ func TestChartLimits(t *testing.T) {
 		"cyclic dict":               {template: `{{ $d := dict }}{{ $_ := set $d "a" $d }}{{ $d }}`, want: "limit of 64 MiB of stack"},
 		"long error":                {template: `{{ fail (repeat 1000000 "x") }}`, want: "x (truncated)"},
 		"include that calls itself": {template: `{{ define "a" }}{{ include "a" . }}{{ end }}{{ include "a" . }}`, want: "x.yaml"},
-		"nested brackets":           {template: strings.Repeat("[", 100_000), want: "x.yaml"},
+		"nested brackets":           {template: "kind: Deployment\nspec: " + strings.Repeat("[", 100_000), want: "x.yaml"},
 		"nested YAML aliases": {files: map[string]string{"values.yaml": "a: &a [x, x, x, x, x, x, x, x, x]\n" + aliases("abcdefghij")},
 			want: "excessive aliasing"},
 		"large values": {files: map[string]string{"values.yaml": strings.Repeat("#", maxValuesSize+1)}, want: "limit of 8 MiB"},
@@ -55,7 +55,8 @@ func TestChartLimits(t *testing.T) {
 		"nested archives": {files: map[string]string{"charts/sub.tgz": nestedArchives(t, 80)}, want: memory},
 	} {
 		t.Run(name, func(t *testing.T) { // not in parallel, to keep the test's memory small
-			files := mergeFiles(base, map[string]string{"bad/Chart.yaml": chartNamed("bad"), "bad/templates/x.yaml": c.template})
+			files := mergeFiles(base, map[string]string{"bad/Chart.yaml": chartNamed("bad"), "bad/templates/x.yaml": c.template,
+				"bad/templates/_web.tpl": "kind: Deployment\n"})
 			for name, text := range c.files {
 				files["bad/"+name] = text
 			}
@@ -67,7 +68,7 @@ func TestChartLimits(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := broken(s); len(got) != 1 || !strings.HasPrefix(got[0], "bad/") ||
+			if got := broken(s); len(got) == 0 || !strings.HasPrefix(got[0], "bad/") ||
 				!strings.Contains(got[0], c.want) || strings.Contains(got[0], "\n") {
 				t.Errorf("problems %q, want %s", got, c.want)
 			}

@@ -38,6 +38,7 @@ func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner 
 	p.stages = []func() error{
 		func() error {
 			p.load()
+			p.reportTools()
 			read := found.Objects
 			found.Objects = nil
 			p.addObjects(read)
@@ -116,6 +117,10 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 			continue
 		}
 		p.taken[p.charts.repo.RealPath(l.dir)] = true
+		if len(p.ValuesFiles) == 0 {
+			p.planEnvironments(l)
+			continue
+		}
 		for _, s := range all {
 			if err := p.planRelease(l, s); err != nil {
 				return err
@@ -123,27 +128,6 @@ func (p *planner) planUnclaimed(which func(*loadedChart) bool) error {
 		}
 	}
 	return nil
-}
-
-// reportUnusedValues warns about a chart's values-*.yaml files that no release was rendered with,
-// because they are probably used in a deployment.
-func (p *planner) reportUnusedValues() {
-	for _, dir := range p.found.ChartDirs {
-		l := p.charts.load(dir)
-		if l.err != nil || l.chart.Metadata.Type == "library" {
-			continue
-		}
-		var left []string
-		for _, f := range l.chart.Raw {
-			file := path.Join(dir, f.Name)
-			if other, _ := path.Match("values?*.yaml", f.Name); other && p.files[p.charts.repo.RealPath(file)] == nil {
-				left = append(left, f.Name)
-			}
-		}
-		if len(left) > 0 {
-			p.report(causeUnusedValues.at(path.Join(dir, chartFile), "", "the chart was not rendered with "+strings.Join(left, ", ")))
-		}
-	}
 }
 
 // owner returns the innermost chart directory that contains a file, or "".
@@ -160,7 +144,7 @@ func (p *planner) owner(file string) string {
 // planRelease queues a release of a chart with a set of values files, unless those files belong to
 // another chart.
 func (p *planner) planRelease(l *loadedChart, s fileSet) error {
-	r := &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir}
+	r := p.newRelease(l, nil)
 	for _, file := range s.files {
 		if owner := p.owner(file); owner != "" && owner != l.dir {
 			continue
@@ -176,16 +160,36 @@ func (p *planner) planRelease(l *loadedChart, s fileSet) error {
 		}
 		r.values = append(r.values, v)
 		if slices.Contains(s.matched, file) {
-			r.file, r.with, r.name = file, file, l.dir+" with "+file
+			r.distinguishBy(file)
 		}
 	}
 	if len(s.matched) > 0 && r.with == "" {
 		return nil
 	}
-	r.release = cmp.Or(s.names["release"], s.name(), p.ReleaseName, l.chart.Name())
+	r.release = cmp.Or(s.names["release"], s.name(), r.release)
 	r.namespace = cmp.Or(s.names["namespace"], p.Namespace)
 	p.add(r)
 	return nil
+}
+
+// newRelease returns a release of a chart that nothing in the repository deploys.
+func (p *planner) newRelease(l *loadedChart, with []*values) *rendering {
+	return &rendering{chart: l, charts: p.charts, file: path.Join(l.dir, chartFile), line: 1, name: l.dir, deployedAs: l.label(),
+		values: with, release: cmp.Or(p.ReleaseName, l.chart.Name()), namespace: p.Namespace}
+}
+
+// label returns the chart's directory, or "chart" for the base directory.
+func (l *loadedChart) label() string {
+	if l.dir == "." {
+		return "chart"
+	}
+	return l.dir
+}
+
+// distinguishBy names a release after the values file that only it uses.
+func (r *rendering) distinguishBy(file string) {
+	r.file, r.with, r.name = file, file, r.chart.dir+" with "+file
+	r.deployedAs = r.chart.label() + " with " + strings.TrimPrefix(file, r.chart.dir+"/")
 }
 
 // add queues a release for rendering, unless one with the same name was queued before. That stops

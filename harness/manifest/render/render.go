@@ -18,6 +18,7 @@ import (
 
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
 	"reckon.dev/reckon/harness/util/sandbox"
 )
@@ -138,6 +139,8 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 		p.addObjects(made)
 	}
 	p.reportUnusedValues()
+	p.reportDisabledRollouts()
+	found.Unrendered = lists.Unique(found.Unrendered)
 	found.Problems = slices.DeleteFunc(found.Problems, p.isAboutValuesFile)
 	f, err := found.GroupIntoSet(o.Namespace)
 	if err != nil && len(p.names) > 0 {

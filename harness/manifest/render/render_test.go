@@ -93,9 +93,11 @@ func TestWhatIsRendered(t *testing.T) {
 			unseen: []string{"web/Chart.yaml:5: chart web: dependency base 3.x.x is not in charts/"},
 		},
 		"unused values files": {
-			files:  mergeFiles(base, map[string]string{"base/values-prod.yaml": "replicas: 9\n", "base/values-stage.yaml": "replicas: 1\n"}),
-			want:   []string{"default/base base/Chart.yaml:1"},
-			unseen: []string{"base/Chart.yaml: the chart was not rendered with values-prod.yaml, values-stage.yaml"},
+			files: mergeFiles(base, map[string]string{"base/values-prod.yaml": "replicas: 9\n", "base/values-stage.yaml": "replicas: 1\n",
+				"a.yaml": "{}\n"}),
+			options: Options{ValuesFiles: []string{"a.yaml"}},
+			want:    []string{"default/base base/Chart.yaml:1"},
+			unseen:  []string{"base/Chart.yaml: the chart was not rendered with values-prod.yaml, values-stage.yaml"},
 		},
 		"a remote schema": {
 			files: mergeFiles(base, map[string]string{"base/values.schema.json": `{"$ref": "https://schemas.example.invalid/x.json"}`}),

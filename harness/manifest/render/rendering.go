@@ -29,6 +29,8 @@ type rendering struct {
 	chart              *loadedChart
 	values             []*values
 	release, namespace string
+	// failureCause, if not nil, replaces the cause of a template's error. It is set if the values are a guess.
+	failureCause *cause
 }
 
 // output holds the objects that one Helm template produced, or its error.
@@ -102,6 +104,10 @@ func (r *rendering) objects() ([]output, error) {
 			out = append(out, r.output(name, text))
 			objects = append(objects, out[len(out)-1].objects...)
 		}
+	}
+	r.chart.rendered.Store(true)
+	if slices.ContainsFunc(objects, func(o manifest.Object) bool { return isArgo(o, "Rollout") }) {
+		r.chart.hasRollout.Store(true)
 	}
 	r.chart.usage.addOutput(outputSize(files), len(objects),
 		slices.ContainsFunc(objects, func(o manifest.Object) bool { return isArgo(o, "Application") }))

@@ -9,16 +9,24 @@ import (
 	"text/template/parse"
 )
 
-// literalTexts returns the parts of a template that are outside of actions, in order. It returns
-// nil after a syntax error, which Helm reports.
-func literalTexts(text []byte) []*parse.TextNode {
-	tree, all := parse.New("template"), map[string]*parse.Tree{}
+// rootTemplate is the name that parseTemplates gives to the part of a file outside named templates.
+const rootTemplate = "template"
+
+// parseTemplates returns the templates of a file by name, or nil after a syntax error.
+func parseTemplates(text []byte) map[string]*parse.Tree {
+	tree, all := parse.New(rootTemplate), map[string]*parse.Tree{}
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse(string(text), "", "", all); err != nil {
 		return nil
 	}
+	return all
+}
+
+// literalTexts returns the parts of a template that are outside of actions, in order. It returns
+// nil after a syntax error, which Helm reports.
+func literalTexts(text []byte) []*parse.TextNode {
 	var out []*parse.TextNode
-	for _, t := range all {
+	for _, t := range parseTemplates(text) {
 		out = append(out, textNodes(t.Root)...)
 	}
 	slices.SortFunc(out, func(a, b *parse.TextNode) int { return cmp.Compare(a.Pos, b.Pos) })

@@ -27,6 +27,13 @@ var (
 	causeInvalidChart   = cause{manifest.RiskBroken, "the chart cannot be loaded", "Fix the chart; helm lint shows the same error."}
 	causeRenderFailed   = cause{manifest.RiskBroken, "the chart fails to render",
 		"Fix the template, or pass the values that it needs with --values."}
+	causeRolloutFailed = cause{manifest.RiskBroken, "a chart with a Rollout fails to render", causeRenderFailed.remedy}
+	causeInvalidValues = cause{manifest.RiskBroken, "the values file is not valid", "Fix the file."}
+	causePartialValues = cause{manifest.RiskExternal, "the chart does not render with this values file alone",
+		"Pass all the files of a release with --values."}
+	causeIncompleteDefaults = cause{manifest.RiskNone, "the chart does not render without the values of an environment", ""}
+	causeDisabledRollout    = cause{manifest.RiskNone, "the chart's Rollout is switched off",
+		"To check it, pass values that switch it on with --values."}
 	causeUnrelatedChart   = cause{manifest.RiskNone, "a chart without workloads fails to render", ""}
 	causeRemoteDependency = cause{manifest.RiskExternal, "a dependency of the chart is not in this repository",
 		"Run helm dependency build in the chart's directory first."}
@@ -98,8 +105,13 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 	location, detail := path.Join(r.chart.dir, chartFile), oneLine(err)
 	why := causeRenderFailed
 	if failed, ok := errors.AsType[*templateError](err); ok {
-		if location, detail = failed.place, failed.text; !r.mayDeployWorkload() {
+		switch location, detail = failed.place, failed.text; {
+		case !r.mayDeployWorkload():
 			why = causeUnrelatedChart
+		case r.failureCause != nil:
+			why = *r.failureCause
+		case hasRolloutTemplate(r.chart.chart):
+			why = causeRolloutFailed
 		}
 	}
 	return why.at(location, r.title(), detail, r.content())
@@ -107,10 +119,13 @@ func (r *rendering) failure(err error) manifest.UnrenderedSource {
 
 // title names the release for people.
 func (r *rendering) title() string {
-	if r.with == "" {
+	switch {
+	case r.with == "":
 		return "chart " + r.chart.chart.Name()
+	case r.with == r.file: // a values file
+		return "chart " + r.chart.chart.Name() + " with " + r.with
 	}
-	return "chart " + r.chart.chart.Name() + " with " + r.with
+	return cmp.Or(r.deployedAs, r.with)
 }
 
 // content returns the templates and values of a release, for a digest.
