@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
-	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -11,175 +11,250 @@ import (
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// WriteCheckText writes the findings of a check for a terminal, grouped by cause, worst first.
+// MaxCheckLines is the maximum length of a check's text report without --verbose.
+const MaxCheckLines = 100
+
+// checkDetail limits how much of each part a text report shows.
+type checkDetail struct {
+	// fixes and diffs are per error. others and otherWarnings limit the further workloads that are listed
+	// for an error and for a warning.
+	fixes, diffs, others, otherWarnings int
+	// remarks is per label, and textLength is in characters.
+	remarks, textLength int
+	reproduce           bool
+}
+
+// checkDetails are tried in order until the report fits. Errors lose their details last.
+var checkDetails = []checkDetail{
+	{fixes: 3, diffs: 3, others: 8, otherWarnings: 3, remarks: 8, textLength: 600, reproduce: true},
+	{fixes: 3, diffs: 2, others: 5, remarks: 5, textLength: 400, reproduce: true},
+	{fixes: 2, diffs: 1, others: 3, remarks: 3, textLength: 400, reproduce: true},
+	{fixes: 1, others: 2, remarks: 2, textLength: 280, reproduce: true},
+	{remarks: 1, textLength: 190},
+}
+
+var fullDetail = checkDetail{math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, math.MaxInt, true}
+
+// WriteCheckText writes the result of a check for a terminal: errors, warnings, what limits the
+// result, and one line with the totals.
 func WriteCheckText(w io.Writer, r *findings.Report, o TextOptions) error {
-	t := newTextWriter(w, o)
-	if r.Diff == nil {
-		t.printCauses("UNSAFE", r.Findings)
-	} else {
-		t.printDiff(r.Diff)
-	}
-	for _, c := range findings.GroupByCause(r.Advisories) {
-		worst := c.Findings[0]
-		when := worst.TriggerEvent
-		if c.Precondition != "" {
-			when = "once " + c.Precondition + ", and " + when
-		}
-		t.labelled("ASIDE", fmt.Sprintf("%s: %s: %s", count(c.NumWorkloads(), c.Kind()), when, formatViolations(worst)))
-		t.print("\n")
-	}
+	v, details := newCheckView(r), checkDetails
 	if o.Verbose {
-		for _, u := range r.Skipped {
-			t.paragraph("skipped: ", fmt.Sprintf("%s, for %s; for example, %s", u.TriggerEvent, count(u.NumRollouts, "Rollout"), u.Reason))
-		}
-		for _, f := range r.AcceptedFindings {
-			t.paragraph("accepted: ", fmt.Sprintf("%s, %s: %s", f.WorkloadName, f.TriggerEvent, f.AcceptReason))
-		}
+		details = []checkDetail{fullDetail}
 	}
-	for _, n := range r.AllNotes() {
-		t.paragraph("note: ", n)
-	}
-	reported := slices.Concat(r.Failing(), r.Advisories)
-	if r.Diff != nil {
-		reported = append(reported, r.Diff.Resolved...)
-	}
-	for _, guard := range slices.Sorted(maps.Keys(r.GuardDescriptions)) {
-		harmed := func(f findings.Finding) bool {
-			return slices.ContainsFunc(f.Violations, func(h findings.Violation) bool { return h.Guard == guard })
-		}
-		if slices.ContainsFunc(reported, harmed) {
-			t.paragraph(guard+": ", r.GuardDescriptions[guard])
+	var p *checkPage
+	for _, detail := range details {
+		if p = newCheckPage(v, o, detail); p.fits() {
+			break
 		}
 	}
-	t.paragraph("", checkSummary(r))
-	return t.err
+	p.dropUntilFits()
+	_, err := io.WriteString(w, p.text())
+	return err
 }
 
-// printDiff prints the findings that were added and resolved compared with another git revision or
-// controller version.
-func (t *textWriter) printDiff(c *findings.ReportDiff) {
-	t.printCauses("NEW", c.Added)
-	for _, gone := range findings.GroupByCause(c.Resolved) {
-		t.labelled("GONE", fmt.Sprintf("%s: %s; %s: %s", count(gone.NumWorkloads(), gone.Kind()), causeTitle(gone),
-			gone.Findings[0].TriggerEvent, formatViolations(gone.Findings[0])))
-		t.print("\n")
+// checkPage is a text report at one level of detail.
+type checkPage struct {
+	checkView
+	checkDetail
+	o TextOptions
+	// groups and notes hold rendered blocks of lines, the most important first.
+	groups, notes []string
+	// shortened reports that details are left out. droppedGroups counts whole blocks.
+	shortened     bool
+	droppedGroups int
+	lastLine      string
+}
+
+func newCheckPage(v checkView, o TextOptions, detail checkDetail) *checkPage {
+	p := &checkPage{checkView: v, checkDetail: detail, o: o}
+	p.addGroups(v.failing, "", true)
+	p.addGroups(v.warnings, "", o.Verbose)
+	p.addGroups(v.resolved, labelResolved, false)
+	if o.Verbose {
+		p.addGroups(v.existing, "existing", true)
+		p.addGroups(v.infos, "", true)
 	}
-	for _, e := range c.EditedRollouts {
-		text := nameRollouts(e.Rollouts) + ": " + fieldsOf(e)
-		if !e.AffectsFindings {
-			text += "; the findings are unchanged"
+	p.addRemarks()
+	p.lastLine = p.block(func(t *textWriter) {
+		if v.NothingChecked() {
+			t.lead(labelError, nothingCheckedText)
 		}
-		t.labelled("EDITED", text)
-	}
-	for _, touched := range c.UpgradeEffects {
-		t.labelled("TOUCHED", fmt.Sprintf("%s: %s by %s alone: %s", nameRollouts(touched.Rollouts), touched.Effect, c.To, touched.Reason))
-	}
-	if len(c.EditedRollouts)+len(c.UpgradeEffects) > 0 {
-		t.print("\n")
-	}
+		defer t.widenForLogs()()
+		t.paragraph("", v.summary())
+	})
+	return p
 }
 
-// nameRollouts returns the name of the first Rollout, together with the total if there are several.
-func nameRollouts(all []findings.WorkloadRef) string {
-	if len(all) == 1 {
-		return all[0].Name
-	}
-	return fmt.Sprintf("%s, such as %s", count(len(all), "Rollout"), all[0].Name)
+// block returns the text that write produces.
+func (p *checkPage) block(write func(*textWriter)) string {
+	var b strings.Builder
+	write(newTextWriter(&b, p.o))
+	return b.String()
 }
 
-// fieldsOf describes the changed fields of a group of Rollouts.
-func fieldsOf(e findings.EditedRollouts) string {
-	var out []string
-	for _, f := range e.Fields {
-		switch {
-		case f.Old == "":
-			out = append(out, fmt.Sprintf("%s is new: %s", f.Path, f.New))
-		case f.New == "":
-			out = append(out, fmt.Sprintf("%s is gone: %s", f.Path, f.Old))
-		default:
-			out = append(out, fmt.Sprintf("%s is %s, not %s", f.Path, f.New, f.Old))
+// addGroups adds one block per group. An empty label stands for the severity.
+func (p *checkPage) addGroups(problems []findings.Problem, label string, full bool) {
+	for _, g := range findings.GroupProblems(problems) {
+		parts := []findings.Group{g}
+		if p.o.Verbose {
+			parts = g.ByLine()
+		}
+		for _, part := range parts {
+			p.groups = append(p.groups, p.block(func(t *textWriter) { p.writeGroup(t, part, label, full) }))
 		}
 	}
-	return strings.Join(out, "; ")
 }
 
-// labelled writes wrapped text after a coloured label.
-func (t *textWriter) labelled(word, text string) {
-	label := t.colored(string(map[string]Word{"UNSAFE": WordUnsafe, "NEW": WordUnsafe, "GONE": WordSafe}[word]), word)
-	t.hanging(label+columnGap, len(word+columnGap), text)
+func (p *checkPage) writeGroup(t *textWriter, g findings.Group, label string, full bool) {
+	first := g[0]
+	if label == "" {
+		label = severityOf(first.Finding)
+	}
+	t.print("%s  %s  %s\n", t.colored(label, label), Sanitize(first.Rule), Sanitize(groupSubject(g)))
+	t.paragraph(indent, p.clip(statementOf(first.Finding)))
+	t.print("%s%s\n", indent, Sanitize(first.FixLocation.String()))
+	others := p.otherWarnings
+	if full {
+		p.writeAdvice(t, first)
+		others = p.others
+	}
+	for _, other := range g[1 : 1+p.limit(len(g)-1, others)] {
+		t.paragraph(indent+"Also: ", p.clip(otherText(first, other)))
+	}
+	if left := len(g) - 1 - others; left > 0 && others > 0 {
+		t.print("%sAlso: %s more\n", indent, groupThousands(int64(left)))
+	}
+	t.print("\n")
 }
 
-// printCauses groups findings by the manifest field that causes them, and prints each group with
-// its effects, source locations, fixes and a command to reproduce it.
-func (t *textWriter) printCauses(word string, found []findings.Finding) {
-	for _, c := range findings.GroupByCause(found) {
-		if c.Findings[0].Rule == findings.RuleIDUnchecked {
-			t.labelled("NOT CHECKED", "")
-			for _, f := range c.Findings {
-				t.paragraph("  ", strings.TrimSpace(f.Manifest.String()+" "+f.WorkloadName)+": "+f.Violations[0].BadOutcome)
+// writeAdvice writes a problem's fixes and the command that reproduces it.
+func (p *checkPage) writeAdvice(t *textWriter, first findings.Problem) {
+	if len(first.OtherRules) > 0 && p.fixes > 0 {
+		t.paragraph(indent, otherRulesText(first))
+	}
+	fixes := fixesOf(first.Finding)
+	for i, fix := range fixes[:p.limit(len(fixes), p.fixes)] {
+		t.paragraph(indent, p.clip(fixText(fixes, i)))
+		lines := changedLines(fix.Diff, first.FixLocation.File, maxDiffLines)
+		if p.o.Verbose && fix.Diff != "" {
+			lines = strings.Split(strings.TrimSuffix(fix.Diff, "\n"), "\n")
+		} else if i >= p.diffs && len(lines) > 0 {
+			lines, p.shortened = nil, true
+		}
+		for _, line := range lines {
+			t.print("%s%s\n", indent+indent, t.coloredDiffLine(Sanitize(line)))
+		}
+	}
+	if words := first.CommandWords(); len(words) > 0 && p.reproduce {
+		t.command(indent+"Reproduce: ", words)
+	} else if len(words) > 0 {
+		p.shortened = true
+	}
+}
+
+func (t *textWriter) coloredDiffLine(line string) string {
+	switch {
+	case strings.HasPrefix(line, "+"):
+		return t.colored(labelResolved, line)
+	case strings.HasPrefix(line, "-"):
+		return t.colored(labelError, line)
+	}
+	return line
+}
+
+func (p *checkPage) addRemarks() {
+	all := p.checkView.remarks(p.o.Verbose)
+	if p.o.Verbose {
+		for _, f := range p.AcceptedFindings {
+			all = append(all, checkRemark{label: "accepted", text: fmt.Sprintf("%s: %s: %s", f.Rule, subjectOf(f), f.AcceptReason)})
+		}
+	} else {
+		groups := lists.GroupBy(all, func(r checkRemark) string { return r.label })
+		for i, same := range groups {
+			if n := p.limit(len(same), p.checkDetail.remarks); n < len(same) {
+				groups[i] = append(same[:n], checkRemark{label: same[0].label, text: fmt.Sprintf("%d more", len(same)-n)})
 			}
-			t.print("\n")
-			continue
 		}
-		t.labelled(word, count(c.NumWorkloads(), c.Kind())+": "+causeTitle(c))
-		for _, f := range c.WorstPerRule() {
-			t.paragraph("  when   ", f.TriggerEvent+": "+formatViolations(f))
-		}
-		upper := maxListed
-		if t.o.Verbose {
-			upper = len(c.Findings)
-		}
-		t.paragraph("  at     ", formatCounts(c.Locations(), upper))
-		if c.Field != "" {
-			t.paragraph("  edit   ", formatCounts(c.Edits(), upper))
-		}
-		if f := c.WorstReproducible(); f != nil {
-			t.command("  prove  ", f.CommandWords())
-		}
-		t.print("\n")
+		all = slices.Concat(groups...)
+	}
+	for _, r := range all {
+		p.notes = append(p.notes, p.block(func(t *textWriter) {
+			if r.label == "" { // belongs to the remark above
+				t.paragraph(indent, r.text)
+				return
+			}
+			for i, line := range wrap(Sanitize(r.label+": "+p.clip(r.text)), t.o.Width-len(indent)) {
+				t.print("%s%s\n", indent[:min(i, 1)*len(indent)], line)
+			}
+		}))
 	}
 }
 
-// causeTitle returns the manifest field that causes a group of findings, with its value. Without
-// such a field it returns the event that triggers them.
-func causeTitle(c findings.Cause) string {
-	if c.Field == "" {
-		return c.Findings[0].TriggerEvent
-	}
-	return c.Field + " is " + c.CurrentValue
+// limit returns how many of n items to show, and records whether any are left out.
+func (p *checkPage) limit(n, upper int) int {
+	p.shortened = p.shortened || n > upper
+	return min(n, upper)
 }
 
-// maxListed is the maximum number of locations and fixes listed without --verbose.
-const maxListed = 3
+// clip shortens a long text in the middle, because error messages end with their cause.
+func (p *checkPage) clip(text string) string {
+	runes := []rune(text)
+	n := p.limit(len(runes), p.textLength)
+	if n == len(runes) {
+		return text
+	}
+	return string(runes[:n/2]) + " ... " + string(runes[len(runes)-n/2:])
+}
 
-// formatCounts lists the first values, each with its number of workloads.
-func formatCounts(of []findings.WorkloadCount, upper int) string {
-	var out []string
-	for _, c := range of[:min(upper, len(of))] {
-		text := c.SharedValue
-		if len(of) > 1 {
-			text += fmt.Sprintf(" (%s)", groupThousands(int64(c.NumWorkloads)))
+// hint tells what the report leaves out, and how to learn more.
+func (p *checkPage) hint() string {
+	var hidden, out []string
+	if p.droppedGroups > 0 {
+		hidden = append(hidden, count(p.droppedGroups, "more finding"))
+	}
+	if p.shortened {
+		hidden = append(hidden, "the details that were left out")
+	}
+	if len(p.existing) > 0 {
+		hidden = append(hidden, "existing findings")
+	}
+	if len(p.infos) > 0 {
+		hidden = append(hidden, "info findings")
+	}
+	if len(hidden) > 0 && !p.o.Verbose {
+		out = append(out, "Use -v to see "+joinWithAnd(hidden)+".")
+	}
+	if len(p.failing)+len(p.warnings) > 0 {
+		out = append(out, "To explain a rule: reckon check --explain RULE")
+	}
+	if len(out) == 0 {
+		return ""
+	}
+	return p.block(func(t *textWriter) { t.paragraph("", strings.Join(out, " ")) })
+}
+
+func (p *checkPage) text() string {
+	notes := strings.Join(p.notes, "")
+	if notes != "" {
+		notes += "\n"
+	}
+	return strings.Join(p.groups, "") + notes + p.hint() + p.lastLine
+}
+
+func (p *checkPage) fits() bool { return p.o.Verbose || strings.Count(p.text(), "\n") <= MaxCheckLines }
+
+// dropUntilFits drops the least important blocks. It keeps the first note, which says what was not
+// rendered, for as long as there is more than one finding.
+func (p *checkPage) dropUntilFits() {
+	for !p.fits() && len(p.groups)+len(p.notes) > 0 {
+		if len(p.notes) > 1 || len(p.notes) == 1 && len(p.groups) <= 1 {
+			p.notes, p.shortened = p.notes[:len(p.notes)-1], true
+		} else {
+			p.groups = p.groups[:len(p.groups)-1]
+			p.droppedGroups++
 		}
-		out = append(out, text)
 	}
-	if left := len(of) - upper; left > 0 {
-		out = append(out, fmt.Sprintf("%d more", left))
-	}
-	return strings.Join(out, ", ")
-}
-
-// formatViolations describes a finding's violations and the replica count at which they occur.
-func formatViolations(f findings.Finding) string {
-	text := strings.Join(lists.Map(f.Violations, findings.Violation.String), "; ")
-	if f.Replicas > 0 {
-		text += fmt.Sprintf(", at %s (%s)", count(f.Replicas, "replica"), f.WorkloadName)
-	} else if f.Kind != "" {
-		text += ", of " + f.WorkloadName
-	}
-	if f.MaxSafeReplicas > 0 {
-		text += "; safe up to " + count(f.MaxSafeReplicas, "replica")
-	}
-	return text
 }
 
 // command writes a shell command that can be copied, with line continuations if needed. A flag
@@ -202,32 +277,18 @@ func (t *textWriter) command(lead string, words []string) {
 	t.print("%s%s\n", lead, Sanitize(line))
 }
 
-// checkSummary returns the last line of a check's report.
-func checkSummary(r *findings.Report) string {
-	bad, not := r.Counts()
-	text := fmt.Sprintf("%s on Argo Rollouts %s", count(len(r.Rollouts), "Rollout"), r.ArgoRolloutsVersion)
-	if n := len(r.Workloads); n > 0 {
-		text += " and " + count(n, "other workload")
-	}
-	text += fmt.Sprintf(": %d unsafe", bad)
-	if not > 0 {
-		text += fmt.Sprintf(", %d not checked", not)
-	}
-	if n := len(r.AcceptedFindings); n > 0 {
-		text += fmt.Sprintf("; %s accepted", count(n, "finding"))
-	}
-	if c := r.Diff; c != nil {
-		text += fmt.Sprintf("; %d new and %d gone since %s", len(c.Added), len(c.Resolved), c.From)
-		if n := c.NumDisrupted(); n > 0 {
-			text += fmt.Sprintf("; %d disrupted by %s", n, c.To)
+// WriteRules writes the documentation of rules for a terminal.
+func WriteRules(w io.Writer, rules []findings.Rule, o TextOptions) error {
+	t := newTextWriter(w, o)
+	for i, r := range rules {
+		if i > 0 {
+			t.print("\n")
 		}
+		t.paragraph(r.ID+": ", r.Title)
+		t.print("\n")
+		t.paragraph(indent, r.Explanation)
+		t.print("\n")
+		t.paragraph(indent, "How to fix it: "+r.Remedy)
 	}
-	return text
-}
-
-func yesNo(yes bool) string {
-	if yes {
-		return "yes"
-	}
-	return "no"
+	return t.err
 }

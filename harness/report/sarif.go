@@ -1,12 +1,15 @@
 package report
 
 import (
+	"fmt"
 	"io"
 	"net/url"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // The subset of SARIF that GitHub code scanning reads
@@ -41,6 +44,9 @@ type (
 	sarifRule struct {
 		ID               string    `json:"id"`
 		ShortDescription sarifText `json:"shortDescription"`
+		FullDescription  sarifText `json:"fullDescription"`
+		Help             sarifText `json:"help"`
+		HelpURI          string    `json:"helpUri,omitempty"`
 	}
 	sarifText struct {
 		Text string `json:"text"`
@@ -64,43 +70,69 @@ type (
 		URI string `json:"uri"`
 	}
 	sarifRegion struct {
-		StartLine int `json:"startLine"`
+		StartLine   int `json:"startLine"`
+		StartColumn int `json:"startColumn"`
+		EndLine     int `json:"endLine"`
 	}
 )
 
-// WriteCheckSARIF writes the findings of a check as SARIF, with one result per rule and offending line.
+// WriteCheckSARIF writes the errors and warnings of a check as SARIF. Each rule has its own result
+// for a line, so that an alert keeps its identity when another rule starts or stops reporting the line.
 func WriteCheckSARIF(w io.Writer, r *findings.Report) error {
 	driver := sarifDriver{Name: "reckon", Rules: []sarifRule{}}
 	results := []sarifResult{}
-	for _, a := range findings.GroupByLine(r.Findings) {
+	all := slices.Concat(r.Findings, r.Advisories, upgradeFindings(r))
+	if r.Diff != nil { // a changed source that needs another repository is a finding only in the comparison
+		all = append(all, lists.Filter(r.Diff.Added, func(f findings.Finding) bool {
+			return f.Source != nil && !slices.ContainsFunc(r.Findings, func(g findings.Finding) bool { return g.Manifest == f.Manifest })
+		})...)
+	}
+	for _, a := range findings.GroupByLine(lists.Filter(all, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })) {
 		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == a.RuleID })
 		if rule < 0 {
-			rule = len(driver.Rules)
-			driver.Rules = append(driver.Rules, sarifRule{a.RuleID, sarifText{"Unsafe when " + a.Findings[0].TriggerEvent}})
+			rule, driver.Rules = len(driver.Rules), append(driver.Rules, newSARIFRule(a.RuleID, r.RulesURL))
 		}
-		level := "error"
-		if a.RuleID == findings.RuleIDUnchecked {
-			level = "warning"
-		}
+		lines := groupLines(lists.Map(a.Findings, func(f findings.Finding) findings.Problem { return findings.Problem{Finding: f} }))
+		uri, line := url.URL{Path: filepath.ToSlash(repositoryPath(r, a.FixLocation.File))}, max(1, a.FixLocation.Line)
 		results = append(results, sarifResult{
-			RuleID: a.RuleID, RuleIndex: rule, Level: level, Message: sarifText{Sanitize(alertMessage(a))},
-			Locations: []sarifLocation{{sarifPhysical{sarifArtifact{(&url.URL{Path: filepath.ToSlash(a.FixLocation.File)}).String()},
-				sarifRegion{a.FixLocation.Line}}}},
+			RuleID: a.RuleID, RuleIndex: rule, Level: severityOf(a.Findings[0]), Message: sarifMessage(lines...),
+			Locations:    []sarifLocation{{sarifPhysical{sarifArtifact{uri.String()}, sarifRegion{line, 1, line}}}},
 			Fingerprints: map[string]string{"reckon/v1": a.Fingerprint()},
 		})
 	}
 	return EncodeJSON(w, sarifLog{"https://json.schemastore.org/sarif-2.1.0.json", "2.1.0",
-		[]sarifRun{{sarifTool{driver}, sarifInvocations(r.Caveats), results}}})
+		[]sarifRun{{sarifTool{driver}, []sarifInvocation{newSARIFInvocation(newCheckView(r))}, results}}})
 }
 
-// sarifInvocations returns caveats as notifications, which do not create alerts.
-func sarifInvocations(caveats []findings.Warning) []sarifInvocation {
-	if len(caveats) == 0 {
-		return nil
+// sarifMessage joins lines into a message. It breaks up "](", because SARIF viewers show
+// [text](target) in a message as a link.
+func sarifMessage(lines ...string) sarifText {
+	return sarifText{strings.ReplaceAll(strings.Join(lists.Map(lines, Sanitize), "\n"), "](", `\](`)}
+}
+
+func newSARIFRule(id, rulesURL string) sarifRule {
+	rule, _ := findings.RuleByID(id)
+	out := sarifRule{ID: id, ShortDescription: sarifText{rule.Title}, FullDescription: sarifText{rule.Explanation}}
+	page := "docs/rules.md#" + id + " in Reckon's repository"
+	if rulesURL != "" {
+		page = rulesURL + "#" + id
+		out.HelpURI = page
 	}
-	out := sarifInvocation{Successful: true}
-	for _, c := range caveats {
-		out.Notifications = append(out.Notifications, sarifNotification{"warning", sarifText{Sanitize(c.Text)}})
+	out.Help = sarifText{fmt.Sprintf("%s\n\nHow to fix it: %s\n\nSee %s, or run: reckon check --explain %s",
+		rule.Explanation, rule.Remedy, page, id)}
+	return out
+}
+
+// newSARIFInvocation returns the remarks and the totals as notifications, which do not create alerts.
+func newSARIFInvocation(v checkView) sarifInvocation {
+	out := sarifInvocation{Successful: !v.NothingChecked()}
+	for _, remark := range v.remarks(false) {
+		level := "note"
+		if remark.limiting {
+			level = "warning"
+		}
+		out.Notifications = append(out.Notifications, sarifNotification{level, sarifMessage(remark.plainText())})
 	}
-	return []sarifInvocation{out}
+	out.Notifications = append(out.Notifications, sarifNotification{"note", sarifMessage(v.summary())})
+	return out
 }

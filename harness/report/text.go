@@ -90,11 +90,11 @@ func (t *textWriter) colored(result, text string) string {
 	code := "33"
 	startsWith := func(prefix string) bool { return strings.HasPrefix(result, prefix) }
 	switch {
-	case slices.Contains([]string{string(WordSafe), string(WordCompleted), LabelPredictedSafe, labelOK}, result):
+	case slices.Contains([]string{string(WordSafe), string(WordCompleted), LabelPredictedSafe, labelOK, labelResolved}, result):
 		code = "32"
 	case result == string(WordInvalid):
 		code = "35"
-	case slices.ContainsFunc([]string{string(WordUnsafe), LabelPredictedUnsafe, labelExceeded, labelWrong}, startsWith):
+	case slices.ContainsFunc([]string{string(WordUnsafe), LabelPredictedUnsafe, labelExceeded, labelWrong, labelError}, startsWith):
 		code = "31"
 	}
 	return "\x1b[1;" + code + "m" + text + "\x1b[0m"

@@ -10,7 +10,7 @@ import (
 )
 
 // AcceptAnnotation is the annotation, or YAML comment, by which a user accepts findings. Its value
-// lists rules with reasons: "rollback: we roll forward; abort: ...".
+// lists rules with reasons: "rollback: we roll forward; abort, undo: ...".
 const AcceptAnnotation = "reckon.dev/accept"
 
 // acceptComment matches the comment form of AcceptAnnotation.
@@ -21,7 +21,7 @@ var acceptComment = regexp.MustCompile(`(?m)#[ \t]*` + regexp.QuoteMeta(AcceptAn
 // a missing reason accepts nothing and adds a note.
 func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) {
 	s := acceptanceParser{report: r, known: rules, bySource: map[string]map[string]string{}}
-	r.Accept(func(f Finding) string {
+	accepted := func(f Finding) string {
 		if reason := s.parse("annotation of "+f.WorkloadName, f.AcceptAnnotation)[f.Rule]; reason != "" {
 			return reason
 		}
@@ -31,7 +31,8 @@ func (r *Report) AcceptAnnotated(rules []string, text func(file string) string) 
 			}
 		}
 		return ""
-	})
+	}
+	r.Findings, r.Advisories = r.acceptFrom(r.Findings, accepted), r.acceptFrom(r.Advisories, accepted)
 }
 
 // acceptanceParser parses AcceptAnnotation values and caches the reasons by source and rule.
@@ -60,17 +61,19 @@ func (s *acceptanceParser) parse(source, text string) map[string]string {
 	out := map[string]string{}
 	s.bySource[source] = out
 	for one := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ';' || r == '\n' }) {
-		rule, reason, _ := strings.Cut(one, ":")
-		rule, reason = strings.TrimSpace(rule), strings.TrimSpace(reason)
-		switch {
-		case rule == "":
-		case !slices.Contains(s.known, rule):
-			s.report.note("%s: %s: unknown rule %q%s; expected one of %s", source, AcceptAnnotation, rule,
-				suggest.DidYouMean(rule, s.known), strings.Join(s.known, ", "))
-		case reason == "":
-			s.report.note("%s: %s: %s is ignored because it gives no reason: write %q", source, AcceptAnnotation, rule, rule+": REASON")
-		default:
-			out[rule] = reason
+		rules, reason, _ := strings.Cut(one, ":")
+		reason = strings.TrimSpace(reason)
+		for rule := range strings.SplitSeq(rules, ",") {
+			switch rule = strings.TrimSpace(rule); {
+			case rule == "":
+			case !slices.Contains(s.known, rule):
+				s.report.note("%s: %s: unknown rule %q%s; see: reckon check --explain all", source, AcceptAnnotation, rule,
+					suggest.DidYouMean(rule, s.known))
+			case reason == "":
+				s.report.note("%s: %s: %s is ignored because it gives no reason: write %q", source, AcceptAnnotation, rule, rule+": REASON")
+			default:
+				out[rule] = reason
+			}
 		}
 	}
 	return out

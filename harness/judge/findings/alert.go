@@ -1,9 +1,13 @@
 package findings
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Alert groups the findings of one rule that point to the same line, so that a code review shows
@@ -15,27 +19,25 @@ type Alert struct {
 	Findings []Finding
 }
 
-// GroupByLine groups findings into alerts, in the order of GroupByCause.
+// GroupByLine groups findings into alerts, worst first.
 func GroupByLine(findings []Finding) []Alert {
-	type at struct {
-		situation string
-		decided   Location
-		field     string
+	type key struct {
+		rule, field string
+		severity    Severity
+		at          Location
 	}
-	number := map[at]int{}
-	var out []Alert
-	for _, c := range GroupByCause(findings) {
-		for _, f := range c.Findings {
-			k := at{f.Rule, f.FixLocation, c.Field}
-			i, seen := number[k]
-			if !seen {
-				i, number[k] = len(out), len(out)
-				out = append(out, Alert{RuleID: f.Rule, FixLocation: f.FixLocation})
-			}
-			out[i].Findings = append(out[i].Findings, f)
+	findings = slices.Clone(findings)
+	slices.SortStableFunc(findings, func(a, b Finding) int {
+		return cmp.Or(a.Severity.Compare(b.Severity), cmp.Compare(b.Magnitude(), a.Magnitude()))
+	})
+	groups := lists.GroupBy(findings, func(f Finding) key {
+		k := key{rule: f.Rule, severity: f.Severity, at: f.FixLocation}
+		if f.SuggestedEdit != nil {
+			k.field = f.SuggestedEdit.Field
 		}
-	}
-	return out
+		return k
+	})
+	return lists.Map(groups, func(same []Finding) Alert { return Alert{same[0].Rule, same[0].FixLocation, same} })
 }
 
 // Fingerprint returns an ID that does not change when lines move or more Rollouts inherit the line.

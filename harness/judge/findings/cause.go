@@ -3,46 +3,93 @@ package findings
 import (
 	"cmp"
 	"slices"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Cause groups the findings that are fixed by editing the same field with the same value. Findings
-// without a known fix are grouped by rule.
-type Cause struct {
-	// Field and CurrentValue are the field to edit and its value. They are empty if no fix is
-	// known.
-	Field, CurrentValue string
-	// Precondition is the manifest change, if any, that must happen before these findings affect the
-	// workloads.
-	Precondition string
-	// Findings has one entry per rule and workload, worst first.
-	Findings []Finding
+// A Problem is one cause in one workload. It is what reports count as one error or warning.
+type Problem struct {
+	// Finding is the most severe finding with this cause, and among those the first.
+	Finding
+	// OtherRules lists the further rules that report the same cause with the same severity.
+	OtherRules []string
 }
 
-// GroupByCause groups findings by cause, worst first.
-func GroupByCause(findings []Finding) []Cause {
-	type key struct{ field, now, behind, rule, kind string }
-	number := map[key]int{}
-	var out []Cause
+// causeID identifies a cause within one workload.
+type causeID struct {
+	workload  WorkloadRef
+	key, rule string
+}
+
+func (f Finding) causeID() causeID {
+	switch {
+	case f.Rule == RuleIDUnchecked:
+		return causeID{f.Workload(), f.Sentence(), f.Rule}
+	case f.CauseKey != "":
+		return causeID{workload: f.Workload(), key: f.CauseKey}
+	case f.SuggestedEdit != nil:
+		return causeID{workload: f.Workload(), key: f.SuggestedEdit.Field}
+	}
+	return causeID{f.Workload(), f.Sentence(), f.Rule}
+}
+
+// MergeByCause merges the findings of each workload that have the same cause.
+func MergeByCause(findings []Finding) []Problem {
+	findings = slices.Clone(findings)
+	slices.SortStableFunc(findings, func(a, b Finding) int { return a.Severity.Compare(b.Severity) })
+	index := map[causeID]int{}
+	var out []Problem
 	for _, f := range findings {
-		k := key{behind: f.Precondition, rule: f.Rule}
-		if f.SuggestedEdit != nil {
-			k = key{field: f.SuggestedEdit.Field, now: f.SuggestedEdit.CurrentValue, behind: f.Precondition}
-		}
-		k.kind = f.Kind
-		i, seen := number[k]
+		i, seen := index[f.causeID()]
 		if !seen {
-			i, number[k] = len(out), len(out)
-			out = append(out, Cause{Field: k.field, CurrentValue: k.now, Precondition: k.behind})
+			index[f.causeID()], out = len(out), append(out, Problem{Finding: f})
+		} else if p := &out[i]; f.Severity == p.Severity && f.Rule != p.Rule && !slices.Contains(p.OtherRules, f.Rule) {
+			p.OtherRules = append(p.OtherRules, f.Rule)
 		}
-		out[i].Findings = append(out[i].Findings, f)
 	}
-	for _, c := range out {
-		slices.SortStableFunc(c.Findings, func(a, b Finding) int { return cmp.Compare(b.Magnitude(), a.Magnitude()) })
-	}
-	slices.SortStableFunc(out, func(a, b Cause) int {
-		return cmp.Or(cmp.Compare(b.Findings[0].Magnitude(), a.Findings[0].Magnitude()), cmp.Compare(len(b.Findings), len(a.Findings)))
-	})
 	return out
+}
+
+// WithoutCauses returns the problems whose cause is not among the others.
+func WithoutCauses(problems, others []Problem) []Problem {
+	known := map[causeID]bool{}
+	for _, p := range others {
+		known[p.causeID()] = true
+	}
+	return lists.Filter(problems, func(p Problem) bool { return !known[p.causeID()] })
+}
+
+// A Group lists problems of one rule and severity that have the same kind of cause, worst first.
+type Group []Problem
+
+// GroupProblems groups problems across workloads. The most severe group comes first, and what could
+// not be checked comes after what is known to be wrong.
+func GroupProblems(problems []Problem) []Group {
+	type key struct {
+		severity    Severity
+		rule, cause string
+	}
+	problems = slices.Clone(problems)
+	rank := func(p Problem) int { return slices.Index([]string{RuleIDUnchecked}, p.Rule) }
+	slices.SortStableFunc(problems, func(a, b Problem) int {
+		return cmp.Or(a.Severity.Compare(b.Severity), cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Magnitude(), a.Magnitude()))
+	})
+	return groupBy(problems, func(p Problem) key {
+		k := key{severity: p.Severity, rule: p.Rule}
+		if p.Source != nil {
+			k.cause = p.Source.Cause
+		} else if p.SuggestedEdit != nil {
+			k.cause = p.SuggestedEdit.Field
+		}
+		return k
+	})
+}
+
+// ByLine splits the group by the line that causes each problem.
+func (g Group) ByLine() []Group { return groupBy(g, func(p Problem) Location { return p.FixLocation }) }
+
+func groupBy[K comparable](problems []Problem, key func(Problem) K) []Group {
+	return lists.Map(lists.GroupBy(problems, key), func(same []Problem) Group { return same })
 }
 
 // Magnitude returns how far the finding exceeds its safety limits: the highest ratio of a worst
@@ -58,80 +105,4 @@ func (f Finding) Magnitude() float64 {
 		}
 	}
 	return worst
-}
-
-// WorkloadCount is the number of workloads that share a value, such as a location or a fix.
-type WorkloadCount struct {
-	SharedValue  string
-	NumWorkloads int
-}
-
-// Locations returns the lines to fix, each with its number of workloads.
-func (c Cause) Locations() []WorkloadCount {
-	return c.tally(func(f Finding) string { return f.FixLocation.String() })
-}
-
-// Edits returns the suggested fixes, each with its number of workloads.
-func (c Cause) Edits() []WorkloadCount {
-	return c.tally(func(f Finding) string {
-		if f.SuggestedEdit == nil {
-			return "no known fix"
-		}
-		return f.SuggestedEdit.Instruction
-	})
-}
-
-// tally counts workloads by a property of their findings, in descending order.
-func (c Cause) tally(of func(Finding) string) []WorkloadCount {
-	type pair struct {
-		rollout WorkloadRef
-		of      string
-	}
-	seen := map[pair]bool{}
-	number := map[string]int{}
-	var out []WorkloadCount
-	for _, f := range c.Findings {
-		p := pair{f.Workload(), of(f)}
-		if seen[p] {
-			continue
-		}
-		seen[p] = true
-		i, known := number[p.of]
-		if !known {
-			i, number[p.of] = len(out), len(out)
-			out = append(out, WorkloadCount{SharedValue: p.of})
-		}
-		out[i].NumWorkloads++
-	}
-	slices.SortStableFunc(out, func(a, b WorkloadCount) int { return cmp.Compare(b.NumWorkloads, a.NumWorkloads) })
-	return out
-}
-
-// NumWorkloads returns the number of affected workloads.
-func (c Cause) NumWorkloads() int { return c.tally(func(Finding) string { return "" })[0].NumWorkloads }
-
-// Kind returns the Kubernetes kind of the affected workloads.
-func (c Cause) Kind() string { return cmp.Or(c.Findings[0].Kind, "Rollout") }
-
-// WorstPerRule returns the worst finding of each rule.
-func (c Cause) WorstPerRule() []Finding {
-	seen := map[string]bool{}
-	var out []Finding
-	for _, f := range c.Findings {
-		if !seen[f.Rule] {
-			seen[f.Rule] = true
-			out = append(out, f)
-		}
-	}
-	return out
-}
-
-// WorstReproducible returns the worst finding that has a command to reproduce it, or nil.
-func (c Cause) WorstReproducible() *Finding {
-	for i := range c.Findings {
-		if len(c.Findings[i].ReproduceArgs) > 0 {
-			return &c.Findings[i]
-		}
-	}
-	return nil
 }

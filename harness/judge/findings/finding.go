@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"reckon.dev/reckon/harness/util/lists"
 )
 
 // Location is a line in a file. Lines are numbered from 1.
@@ -63,6 +65,15 @@ type Finding struct {
 	AcceptReason string `json:"accepted,omitempty"`
 	// AcceptAnnotation is the value of the workload's reckon.dev/accept annotation.
 	AcceptAnnotation string `json:"-"`
+}
+
+// Sentence returns the Summary, or else the event and its violations.
+func (f Finding) Sentence() string {
+	if f.Summary != "" {
+		return f.Summary
+	}
+	event := joinNonEmpty(" and ", f.Precondition, f.TriggerEvent)
+	return fmt.Sprintf("When %s: %s.", event, strings.Join(lists.Map(f.Violations, Violation.String), "; "))
 }
 
 // Command returns the shell command that reproduces the finding, or "" if there is none.

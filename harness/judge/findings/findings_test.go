@@ -33,6 +33,7 @@ func TestAReasonAcceptsFindings(t *testing.T) {
 	}{
 		"an annotation":           {"rollback: we roll forward", "", "", "we roll forward", ""},
 		"one of several":          {"abort: rare; rollback: we roll forward", "", "", "we roll forward", ""},
+		"a list of rules":         {"abort, rollback: we roll forward", "", "", "we roll forward", ""},
 		"a comment of its file":   {"", "a: b\n  # reckon.dev/accept: rollback: we roll forward\r\n", "", "we roll forward", ""},
 		"one where it is decided": {"", "", "# reckon.dev/accept: \"rollback: all do\"", "all do", ""},
 		"of another situation":    {"abort: rare", "", "", "", ""},
@@ -97,13 +98,14 @@ func TestGroupByCause(t *testing.T) {
 	}
 	other := newFinding("size", "shop/0", "0.yaml", 0)
 	other.SuggestedEdit = &Edit{Field: "spec.strategy.canary.minPodsPerReplicaSet", CurrentValue: "2", Instruction: "make it 1"}
-	causes := GroupByCause(append(all, other))
-	if len(causes) != 2 || causes[0].NumWorkloads() != 5 || len(causes[0].WorstPerRule()) != 2 ||
-		causes[0].Findings[0].WorkloadName != "shop/4" {
-		t.Errorf("%+v", causes)
+	hypothetical := all[0]
+	hypothetical.Rule, hypothetical.Severity = "rollback-window", SeverityInfo
+	groups := GroupProblems(MergeByCause(slices.Concat([]Finding{hypothetical}, all, []Finding{other})))
+	if len(groups) != 2 || len(groups[0]) != 5 || groups[0][0].WorkloadName != "shop/4" || len(groups[0].ByLine()) != 1 {
+		t.Fatalf("%+v", groups)
 	}
-	if want := []WorkloadCount{{"base.yaml:7", 5}}; !reflect.DeepEqual(causes[0].Locations(), want) {
-		t.Errorf("places %v, want %v", causes[0].Locations(), want)
+	if p := groups[0][4]; p.Rule != "rollback" || !reflect.DeepEqual(p.OtherRules, []string{"abort"}) {
+		t.Errorf("merged %s with %q, want rollback with abort", p.Rule, p.OtherRules)
 	}
 	if alerts := GroupByLine(all); len(alerts) != 2 || len(alerts[0].Findings) != 5 {
 		t.Errorf("%d alerts", len(alerts))

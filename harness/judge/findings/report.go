@@ -8,17 +8,19 @@ type Report struct {
 	ArgoRolloutsVersion string `json:"version"`
 	// VersionSource is the file or flag that sets the version. It is empty for the default version.
 	VersionSource string `json:"versionSource,omitempty"`
+	// FailOn is the mildest severity that fails the check. Empty means SeverityError.
+	FailOn Severity `json:"failOn,omitempty"`
 	// Coverage tells what was checked and what was not.
 	Coverage Coverage `json:"coverage"`
 	// Rollouts lists all Rollouts in the manifests.
 	Rollouts []WorkloadRef `json:"rollouts"`
 	// Workloads lists all Deployments and StatefulSets.
 	Workloads []WorkloadRef `json:"workloads,omitempty"`
-	// Findings lists the errors, including the objects that could not be checked.
+	// Findings lists what fails the check, including the objects that could not be checked.
 	Findings []Finding `json:"findings"`
 	// AcceptedFindings lists the findings that the user has accepted.
 	AcceptedFindings []Finding `json:"accepted,omitempty"`
-	// Advisories lists the warnings and the information.
+	// Advisories lists the findings that are milder than FailOn.
 	Advisories []Finding `json:"aside,omitempty"`
 	// Skipped lists the rules whose scenarios do not support some Rollouts.
 	Skipped []SkippedRule `json:"unasked,omitempty"`
@@ -34,6 +36,11 @@ type Report struct {
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Diff is the difference from another revision or version, or nil if none was compared.
 	Diff *ReportDiff `json:"change,omitempty"`
+	// RepositoryPath returns a file's path from the top of its Git repository, which is how code review
+	// tools name files. If it is nil, files keep their names.
+	RepositoryPath func(file string) string `json:"-"`
+	// RulesURL is the address of the page that documents the rules, or empty if it is unknown.
+	RulesURL string `json:"-"`
 }
 
 // Warning is a remark about one line of a file.
@@ -50,15 +57,6 @@ func (r *Report) AddCaveats(at Location, texts ...string) {
 			r.Caveats, r.Notes = append(r.Caveats, caveat), append(r.Notes, text)
 		}
 	}
-}
-
-// AllNotes returns the warnings, each with its location, and then the notes.
-func (r *Report) AllNotes() []string {
-	var out []string
-	for _, w := range r.Warnings {
-		out = append(out, w.Location.String()+": "+w.Text)
-	}
-	return append(out, r.Notes...)
 }
 
 // WorkloadRef identifies a checked workload and its manifest.
@@ -86,32 +84,31 @@ const UncheckedEvent = "it cannot be checked"
 
 // Add adds a finding to the list for its severity.
 func (r *Report) Add(f Finding) {
-	if f.Severity == SeverityError {
+	if r.Fails(f.Severity) {
 		r.Findings = append(r.Findings, f)
 	} else {
 		r.Advisories = append(r.Advisories, f)
 	}
 }
 
-// Counts returns the number of unsafe workloads and of objects that could not be checked.
-func (r *Report) Counts() (unsafe, unchecked int) {
-	seen := map[WorkloadRef]bool{}
-	for _, f := range r.Findings {
-		if f.Rule == RuleIDUnchecked {
-			unchecked++
-		} else {
-			seen[f.Workload()] = true
-		}
-	}
-	return len(seen), unchecked
+// Fails reports whether findings of a severity fail the check.
+func (r *Report) Fails(s Severity) bool { return s.Compare(r.FailOn) <= 0 }
+
+// NothingChecked reports whether no workload was checked, unless the user has accepted that.
+func (r *Report) NothingChecked() bool {
+	sum := r.Coverage.Total()
+	return sum.Checked == 0 && (sum.Total == 0 || len(r.AcceptedFindings) == 0)
 }
 
 // Workload returns the workload that the finding is about.
 func (f Finding) Workload() WorkloadRef { return WorkloadRef{f.WorkloadName, f.Manifest, f.DeployedAs} }
 
 // Accept moves each finding for which reason returns a non-empty string to r.AcceptedFindings.
-func (r *Report) Accept(reason func(Finding) string) {
-	r.Findings = slices.DeleteFunc(r.Findings, func(f Finding) bool {
+func (r *Report) Accept(reason func(Finding) string) { r.Findings = r.acceptFrom(r.Findings, reason) }
+
+// acceptFrom returns the findings of a list that are not accepted.
+func (r *Report) acceptFrom(list []Finding, reason func(Finding) string) []Finding {
+	return slices.DeleteFunc(list, func(f Finding) bool {
 		if f.AcceptReason = reason(f); f.AcceptReason == "" {
 			return false
 		}

@@ -1,12 +1,13 @@
 package findings
 
 import (
+	"cmp"
 	"slices"
 
 	"reckon.dev/reckon/harness/util/lists"
 )
 
-// Severity tells how much attention a finding needs. Only errors fail a check.
+// Severity tells how much attention a finding needs. By default only errors fail a check.
 type Severity string
 
 const (
@@ -18,6 +19,12 @@ const (
 	SeverityInfo Severity = "info"
 )
 
+// Compare orders severities, the most severe first. An empty severity counts as an error.
+func (s Severity) Compare(other Severity) int {
+	milder := []Severity{SeverityWarning, SeverityInfo}
+	return cmp.Compare(slices.Index(milder, s), slices.Index(milder, other))
+}
+
 // A Rule documents one kind of finding.
 type Rule struct {
 	// ID is stable. It names the rule in reports, baselines and annotations.
@@ -28,7 +35,18 @@ type Rule struct {
 }
 
 // Rules lists every rule of "reckon check".
-var Rules = slices.Concat(rolloutRules, manifestRules)
+var Rules = slices.Concat(rolloutRules, manifestRules, []Rule{upgradeRule})
+
+// RuleIDUpgrade is the rule ID under which reports show an UpgradeEffect.
+const RuleIDUpgrade = "upgrade"
+
+var upgradeRule = Rule{
+	ID: RuleIDUpgrade, Title: "Upgrading the controller disrupts a Rollout",
+	Explanation: "With --from and --to, Reckon predicts what the new controller does to Rollouts that nobody has edited. " +
+		"The rule reports pods that are replaced and traffic that shifts.",
+	Remedy: "Plan the upgrade as an update of these Rollouts, and test it first with reckon gate. The annotation " +
+		AcceptAnnotation + " does not apply to this rule.",
+}
 
 // RuleIDs returns the IDs of all rules.
 func RuleIDs() []string { return lists.Map(Rules, func(r Rule) string { return r.ID }) }

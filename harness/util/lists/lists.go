@@ -34,3 +34,18 @@ func Unique[T comparable](s []T) []T {
 		return first
 	})
 }
+
+// GroupBy returns the elements with equal keys together, in the order in which they first occur.
+func GroupBy[T any, K comparable](s []T, key func(T) K) [][]T {
+	index := map[K]int{}
+	var out [][]T
+	for _, e := range s {
+		k := key(e)
+		i, seen := index[k]
+		if !seen {
+			i, index[k], out = len(out), len(out), append(out, nil)
+		}
+		out[i] = append(out[i], e)
+	}
+	return out
+}

@@ -24,6 +24,10 @@ type Options struct {
 	// VersionSource tells where the version comes from: a file that pins it, or a flag. It is empty for
 	// the default version.
 	VersionSource string
+	// FailOn is the mildest severity that fails the check. Empty means errors only.
+	FailOn findings.Severity
+	// Strict makes it an error that a source needs another repository or another tool.
+	Strict bool
 	// FaultSearchDuration is how long to search the model for sequences of moves that cause harm, in
 	// addition to checking the fixed rules.
 	FaultSearchDuration time.Duration

@@ -25,7 +25,7 @@ type reportBuilder struct {
 // newReportBuilder returns a builder for one set of manifests. Builders may share an evaluator.
 func newReportBuilder(o Options, a *evaluator) *reportBuilder {
 	return &reportBuilder{Options: o, evaluator: a, report: &findings.Report{
-		ArgoRolloutsVersion: o.ArgoRolloutsVersion, VersionSource: o.VersionSource, Findings: []findings.Finding{},
+		ArgoRolloutsVersion: o.ArgoRolloutsVersion, VersionSource: o.VersionSource, FailOn: o.FailOn, Findings: []findings.Finding{},
 		GuardDescriptions: map[string]string{}}}
 }
 
@@ -39,7 +39,7 @@ func (w *reportBuilder) buildReport(f *manifest.Set, found []ruleFinding) *findi
 	out.Rollouts, out.Workloads = lists.Map(slices.Concat(f.Rollouts, f.DuplicateRollouts), rolloutOf), lists.Map(f.Workloads, rolloutOf)
 	out.Coverage, out.Warnings = w.coverage(f, found), w.warnings(f)
 	for _, s := range out.Coverage.Unrendered {
-		if s.Risk == findings.RiskBroken {
+		if s.Risk == findings.RiskBroken || s.Risk == findings.RiskExternal && w.Strict {
 			out.Add(s.Finding())
 		}
 	}

@@ -1,0 +1,355 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/util/lists"
+)
+
+const (
+	labelError    = string(findings.SeverityError)
+	labelResolved = "resolved"
+)
+
+// checkView holds the facts that every output format of a check shows.
+type checkView struct {
+	*findings.Report
+	// failing fails the check, and warnings and infos do not. After a comparison, failing has only what
+	// is new or worse, and existing has the rest.
+	failing, warnings, infos, existing, resolved []findings.Problem
+}
+
+func newCheckView(r *findings.Report) checkView {
+	v := checkView{Report: r}
+	for _, p := range findings.MergeByCause(slices.Concat(r.Findings, r.Advisories, upgradeFindings(r))) {
+		switch {
+		case r.Fails(p.Severity):
+			v.failing = append(v.failing, p)
+		case p.Severity == findings.SeverityWarning:
+			v.warnings = append(v.warnings, p)
+		default:
+			v.infos = append(v.infos, p)
+		}
+	}
+	if r.Diff == nil {
+		return v
+	}
+	all := v.failing
+	v.failing = findings.MergeByCause(slices.Concat(r.Failing(), lists.Filter(upgradeFindings(r),
+		func(f findings.Finding) bool { return r.Fails(f.Severity) })))
+	v.existing, v.resolved = findings.WithoutCauses(all, v.failing), findings.MergeByCause(r.Diff.Resolved)
+	return v
+}
+
+// upgradeFindings returns the effects of a controller upgrade as findings.
+func upgradeFindings(r *findings.Report) []findings.Finding {
+	if r.Diff == nil {
+		return nil
+	}
+	var out []findings.Finding
+	for _, e := range r.Diff.UpgradeEffects {
+		severity := findings.SeverityInfo
+		if e.Disruptive {
+			severity = findings.SeverityError
+		}
+		for _, ro := range e.Rollouts {
+			out = append(out, findings.Finding{
+				Rule: findings.RuleIDUpgrade, Severity: severity, WorkloadName: ro.Name, DeployedAs: ro.DeployedAs, Manifest: ro.Manifest,
+				FixLocation: ro.Manifest, Summary: fmt.Sprintf("Effect of the upgrade to %s: %s (%s).", r.Diff.To, e.Effect, e.Reason)})
+		}
+	}
+	return out
+}
+
+// summary returns the last line of a report: what was checked, and what was found.
+func (v checkView) summary() string {
+	kinds := v.Coverage.Kinds
+	if len(kinds) == 0 || kinds[0].Kind != "Rollout" {
+		kinds = append([]findings.KindCoverage{{Kind: "Rollout"}}, kinds...)
+	}
+	checked := lists.Map(kinds, func(k findings.KindCoverage) string {
+		text := fmt.Sprintf("%s of %s", groupThousands(int64(k.Checked)), count(k.Total, k.Kind))
+		if k.Partial > 0 {
+			text += fmt.Sprintf(" (%s only in part)", groupThousands(int64(k.Partial)))
+		}
+		return text
+	})
+	origin := "the default"
+	if v.VersionSource != "" {
+		origin = "from " + v.VersionSource
+	}
+	text := fmt.Sprintf("Checked %s against Argo Rollouts %s (%s): %s", joinWithAnd(checked), v.ArgoRolloutsVersion, origin, v.counts())
+	if n := len(v.Coverage.Hiding()); n > 0 {
+		text += "; " + count(n, "source") + " not rendered"
+	}
+	return text + "."
+}
+
+// counts returns the number of problems of each severity.
+func (v checkView) counts() string {
+	errors := lists.Count(v.failing, func(p findings.Problem) bool { return p.Severity != findings.SeverityWarning })
+	out := []string{count(errors, "error")}
+	if v.Diff != nil {
+		out[0] = count(errors, "new error") + " since " + v.Diff.From
+	}
+	if n := len(v.warnings) + len(v.failing) - errors; n > 0 {
+		out = append(out, count(n, "warning"))
+	}
+	for _, c := range []struct {
+		n    int
+		what string
+	}{
+		{len(v.infos), "info"}, {len(v.existing), "existing"}, {len(v.resolved), labelResolved},
+		{len(findings.MergeByCause(v.AcceptedFindings)), "accepted"},
+	} {
+		if c.n > 0 {
+			out = append(out, groupThousands(int64(c.n))+" "+c.what)
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+func joinWithAnd(words []string) string {
+	if n := len(words); n > 1 {
+		return strings.Join(words[:n-1], ", ") + " and " + words[n-1]
+	}
+	return strings.Join(words, "")
+}
+
+// nothingCheckedText explains the exit code of a check that examined no workload.
+const nothingCheckedText = "No Rollout, Deployment or StatefulSet was checked."
+
+// A checkRemark qualifies the result of a check without being a finding.
+type checkRemark struct {
+	label, text string
+	// at is zero if the remark has no single location.
+	at findings.Location
+	// limiting reports that the check may have missed a problem because of it.
+	limiting bool
+}
+
+// Labels of remarks.
+const (
+	labelNotRendered = "not rendered"
+	labelNote        = "note"
+	labelCaveat      = "caveat"
+	labelAssumed     = "assumed"
+)
+
+// remarks returns what limits the result, and then other notes. Unless each is set, sources and
+// workloads with the same cause share one remark.
+func (v checkView) remarks(each bool) []checkRemark {
+	out := v.sourceRemarks(each, findings.RiskExternal)
+	out = append(out, workloadRemarks("checked in part", v.Coverage.Partial, each)...)
+	for _, c := range v.Caveats {
+		out = append(out, checkRemark{labelCaveat, c.Text, c.Location, true})
+	}
+	for _, r := range workloadRemarks(labelAssumed, v.Coverage.Assumed, each) {
+		out = append(out, checkRemark{label: r.label, text: r.text})
+	}
+	out = append(out, v.sourceRemarks(each, findings.RiskNone)...)
+	for _, w := range v.Warnings {
+		out = append(out, checkRemark{labelNote, w.Location.String() + ": " + w.Text, w.Location, true})
+	}
+	for _, n := range v.Notes {
+		if !slices.ContainsFunc(v.Caveats, func(c findings.Warning) bool { return c.Text == n }) {
+			out = append(out, checkRemark{label: labelNote, text: n})
+		}
+	}
+	if v.Diff != nil {
+		for _, e := range v.Diff.EditedRollouts {
+			out = append(out, checkRemark{label: "edited", text: editText(e)})
+		}
+	}
+	return out
+}
+
+// sourceRemarks describes the unrendered sources with a risk, except those that fail the check.
+func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
+	shown := map[findings.UnrenderedSource]bool{}
+	for _, p := range v.failing {
+		if p.Source != nil {
+			shown[*p.Source] = true
+		}
+	}
+	sources := lists.Filter(v.Coverage.Unrendered, func(s findings.UnrenderedSource) bool { return s.Risk == risk && !shown[s] })
+	groups := lists.GroupBy(sources, func(s findings.UnrenderedSource) string { return s.Cause })
+	slices.SortStableFunc(groups, func(a, b []findings.UnrenderedSource) int { return cmp.Compare(len(b), len(a)) })
+	label := labelNote
+	if risk != findings.RiskNone {
+		label = labelNotRendered
+	}
+	var out []checkRemark
+	for _, same := range groups {
+		r := checkRemark{label: label, at: same[0].Location, limiting: risk != findings.RiskNone}
+		first, remedy := same[0], ""
+		if first.Remedy != "" {
+			remedy = " " + sentence(first.Remedy)
+		}
+		switch {
+		case len(same) == 1:
+			r.text = fmt.Sprintf("%s: %s.%s", first.Cause, sourceText(first), remedy)
+		case each:
+			r.text = fmt.Sprintf("%s (%s).%s", first.Cause, count(len(same), "source"), remedy)
+		default:
+			r.text = fmt.Sprintf("%s (%s, such as %s).%s", first.Cause, count(len(same), "source"), sourceText(first), remedy)
+		}
+		if out = append(out, r); each && len(same) > 1 {
+			out = append(out, lists.Map(same, func(s findings.UnrenderedSource) checkRemark { return checkRemark{text: sourceText(s)} })...)
+		}
+	}
+	return out
+}
+
+// sourceText returns an unrendered source's location, name and specific problem.
+func sourceText(s findings.UnrenderedSource) string {
+	text := s.Location.String()
+	if s.Name != "" && s.Name != s.Location.File {
+		text = s.Name + " at " + text
+	}
+	if s.Detail != "" {
+		text += ": " + strings.TrimSuffix(s.Detail, ".")
+	}
+	return text
+}
+
+func workloadRemarks(label string, notes []findings.WorkloadNote, each bool) []checkRemark {
+	var out []checkRemark
+	for _, same := range lists.GroupBy(notes, func(n findings.WorkloadNote) string { return n.Text }) {
+		refs := lists.Map(same, func(n findings.WorkloadNote) findings.WorkloadRef { return n.Workload })
+		names := nameWorkloads(refs)
+		if each {
+			names = strings.Join(lists.Map(refs, workloadLabel), ", ")
+		}
+		out = append(out, checkRemark{label, names + ": " + same[0].Text, refs[0].Manifest, true})
+	}
+	return out
+}
+
+// workloadLabel returns a workload's name and what deploys it.
+func workloadLabel(w findings.WorkloadRef) string {
+	if w.DeployedAs == "" {
+		return w.Name
+	}
+	return fmt.Sprintf("%s (%s)", w.Name, w.DeployedAs)
+}
+
+// nameWorkloads returns the name of the first workload, together with the total if there are several.
+func nameWorkloads(all []findings.WorkloadRef) string {
+	if len(all) == 1 {
+		return workloadLabel(all[0])
+	}
+	return fmt.Sprintf("%s, such as %s", count(len(all), "workload"), all[0].Name)
+}
+
+// editText describes the changed fields of a group of Rollouts.
+func editText(e findings.EditedRollouts) string {
+	out := lists.Map(e.Fields, func(f findings.FieldChange) string {
+		switch {
+		case f.Old == "":
+			return fmt.Sprintf("%s is new: %s", f.Path, f.New)
+		case f.New == "":
+			return fmt.Sprintf("%s is gone: %s", f.Path, f.Old)
+		}
+		return fmt.Sprintf("%s is %s, not %s", f.Path, f.New, f.Old)
+	})
+	if !e.AffectsFindings {
+		out = append(out, "the findings are unchanged")
+	}
+	return nameWorkloads(e.Rollouts) + ": " + strings.Join(out, "; ")
+}
+
+// subjectOf returns the workload or source that a finding is about.
+func subjectOf(f findings.Finding) string {
+	if f.WorkloadName != "" {
+		return workloadLabel(f.Workload())
+	}
+	if f.Source != nil && f.Source.Name != "" {
+		return f.Source.Name
+	}
+	return f.Manifest.File
+}
+
+// groupSubject returns the first subject of a group, and the number of the others.
+func groupSubject(g findings.Group) string {
+	if len(g) == 1 {
+		return subjectOf(g[0].Finding)
+	}
+	return fmt.Sprintf("%s and %s more", subjectOf(g[0].Finding), groupThousands(int64(len(g)-1)))
+}
+
+// statementOf returns what happens, and which release fixes it.
+func statementOf(f findings.Finding) string {
+	text := f.Sentence()
+	if s := f.Source; s != nil {
+		text = strings.TrimSuffix("Not rendered: "+s.Cause+": "+s.Detail, ": ")
+	}
+	text = strings.TrimSuffix(text, ".") + "."
+	if f.FixedInVersion != "" && !strings.Contains(text, f.FixedInVersion) {
+		text += fmt.Sprintf(" Argo Rollouts %s fixes this.", f.FixedInVersion)
+	}
+	return text
+}
+
+// otherText describes a further problem of a group whose first problem is shown in full.
+func otherText(first, p findings.Problem) string {
+	text := subjectOf(p.Finding)
+	if p.FixLocation != first.FixLocation {
+		text += " at " + p.FixLocation.String()
+	}
+	switch {
+	case p.Source != nil && first.Source != nil && p.Source.Detail != first.Source.Detail:
+		text += ": " + p.Source.Detail
+	case p.Source == nil && p.FixLocation != first.FixLocation && p.Sentence() != first.Sentence():
+		text += ": " + p.Sentence()
+	}
+	return text
+}
+
+// fixesOf returns a finding's fixes, or the remedy of an unrendered source.
+func fixesOf(f findings.Finding) []findings.Fix {
+	if f.Source != nil && f.Source.Remedy != "" {
+		return []findings.Fix{{Description: f.Source.Remedy}}
+	}
+	return f.Fixes
+}
+
+// fixText describes the i-th of the fixes without its diff.
+func fixText(fixes []findings.Fix, i int) string {
+	text := "Fix: "
+	if len(fixes) > 1 {
+		text = fmt.Sprintf("Fix %d: ", i+1)
+	}
+	text += strings.TrimSuffix(fixes[i].Description, ".") + "."
+	if cost := fixes[i].Cost; cost != "" {
+		text += " Cost: " + strings.TrimSuffix(cost, ".") + "."
+	}
+	return text
+}
+
+func otherRulesText(p findings.Problem) string {
+	return "The same cause breaks these rules: " + strings.Join(p.OtherRules, ", ") + "."
+}
+
+// problemLines describes a problem in unescaped lines, for formats that carry plain text.
+func problemLines(p findings.Problem) []string {
+	out := []string{statementOf(p.Finding)}
+	if len(p.OtherRules) > 0 {
+		out = append(out, otherRulesText(p))
+	}
+	fixes := fixesOf(p.Finding)
+	for i, fix := range fixes {
+		out = append(append(out, fixText(fixes, i)), changedLines(fix.Diff, p.FixLocation.File, maxDiffLines)...)
+	}
+	if command := p.Command(); command != "" {
+		out = append(out, "Reproduce: "+command)
+	}
+	return out
+}
+
+// severityOf returns a finding's severity as a label.
+func severityOf(f findings.Finding) string { return cmp.Or(string(f.Severity), labelError) }
