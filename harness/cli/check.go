@@ -18,7 +18,9 @@ import (
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/scenario"
+	"reckon.dev/reckon/harness/util/suggest"
 	"reckon.dev/reckon/harness/workflow/check"
 	"reckon.dev/reckon/harness/workflow/exit"
 )
@@ -27,6 +29,8 @@ import (
 type checkFlags struct {
 	render.Options
 	version, from, to, against, baseline string
+	failOn, explain                      string
+	strict                               bool
 	outputs                              []string
 	deep                                 time.Duration
 }
@@ -40,20 +44,31 @@ func newCheck(a *app) *cobra.Command {
 scale-up, at its minimum and maximum replica count. Deployments and StatefulSets
 are checked for restarts, applies and node drains. No cluster is needed.
 
-A PATH is a manifest, a Helm chart, or a directory with manifests, charts and
-Argo CD Applications.
+A PATH is a manifest, a Helm chart, a Kustomize overlay, or a directory. In a
+directory, Reckon renders what Argo CD, Flux, Kustomize and Helm would deploy.
+The last line of the report tells how much of that was checked.
 
 ` + exitCodes{
-			exit.CodePass:    "nothing is unsafe, apart from accepted findings",
-			exit.CodeFail:    "a workload is unsafe, or could not be checked",
-			exit.CodeUsage:   "invalid arguments or input",
+			exit.CodePass:    "no errors, apart from accepted findings",
+			exit.CodeFail:    "an error was found, or a workload could not be checked",
+			exit.CodeUsage:   "invalid arguments or input, or no workload to check",
 			exit.CodeAborted: "",
 		}.help(),
 		Example: examples("reckon check ./manifests", "reckon check charts/base --values 'services/*/values.yaml'",
 			"kustomize build overlays/prod | reckon check -", "reckon check . --against origin/main -o github",
-			"reckon check . --from v1.8.3 --to v1.9.2"),
-		Args: cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.check(cmd.Context(), args, f) },
+			"reckon check . --from v1.8.3 --to v1.9.2", "reckon check --explain rollback"),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("explain") {
+				return cobra.MaximumNArgs(0)(cmd, args)
+			}
+			return cobra.MinimumNArgs(1)(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("explain") {
+				return a.explainRule(f.explain)
+			}
+			return a.check(cmd.Context(), args, f)
+		},
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.ValuesFiles, "values", nil,
@@ -76,7 +91,12 @@ Argo CD Applications.
 		strings.Join(checkFormats(), ", ")+"; or FORMAT=FILE (repeatable; default: text)")
 	flags.DurationVar(&f.deep, "deep", 0, "also search for unsafe sequences of moves for this long, such as --deep=5m")
 	flags.Lookup("deep").NoOptDefVal = "30s"
+	flags.StringVar(&f.failOn, "fail-on", string(findings.SeverityError), "mildest severity that fails the check: error or warning")
+	flags.BoolVar(&f.strict, "strict", false, "also fail on sources that need another repository or tool")
+	flags.StringVar(&f.explain, "explain", "", "describe the rule with this ID, or all rules, and exit")
 	complete(cmd, "output", checkFormats())
+	complete(cmd, "fail-on", failingSeverities)
+	complete(cmd, "explain", append(findings.RuleIDs(), allRules))
 	cmd.MarkFlagsRequiredTogether("from", "to")
 	cmd.MarkFlagsMutuallyExclusive("from", "version")
 	cmd.MarkFlagsMutuallyExclusive("from", "against", "deep") // two time-limited searches may reach different depths
@@ -91,7 +111,7 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	outputs, err := a.parseCheckOutputs(f.outputs, slices.Concat(paths, f.ValuesFiles))
 	if err == nil {
-		err = cmp.Or(f.validateVersions(), f.validatePaths(paths))
+		err = cmp.Or(f.validateVersions(), f.validatePaths(paths), checkOneOf("--fail-on value", f.failOn, failingSeverities))
 	}
 	if f.deep < 0 {
 		err = fmt.Errorf("--deep: %s is negative, expected a duration such as --deep=5m", f.deep)
@@ -103,14 +123,12 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 		return exit.UsageError(err)
 	}
 	r, err := check.Repository(ctx, check.Request{Paths: paths, Render: f.Options, Version: f.version, FromVersion: f.from,
-		Against: f.against, BaselineFile: f.baseline, FaultSearchDuration: f.deep})
+		Against: f.against, BaselineFile: f.baseline, FaultSearchDuration: f.deep, FailOn: findings.Severity(f.failOn), Strict: f.strict})
 	if err != nil {
 		return err
 	}
-	code := exit.CodePass
-	if shouldFail(r) {
-		code = exit.CodeFail
-	}
+	r.RepositoryPath, r.RulesURL = repositoryPaths(paths[0]), a.Getenv(rulesURLEnvVar)
+	code := checkExitCode(r)
 	for _, o := range outputs {
 		if err := o.write(r, code); err != nil {
 			return err
@@ -119,11 +137,35 @@ func (a *app) check(ctx context.Context, paths []string, f *checkFlags) error {
 	return exitWith(code, nil)
 }
 
-// shouldFail reports whether r has an unsafe finding that is not accepted, or a workload that the
-// controller upgrade alone would disturb.
-func shouldFail(r *findings.Report) bool {
-	return len(r.Failing()) > 0 || r.Diff != nil && r.Diff.NumDisrupted() > 0
+// checkExitCode returns the exit code for a report. A check that examined nothing does not pass.
+func checkExitCode(r *findings.Report) int {
+	switch {
+	case r.NothingChecked() && r.Coverage.Total().Total == 0 && r.Diff == nil:
+		return exit.CodeUsage
+	case len(r.Failing()) > 0 || r.Diff != nil && r.Diff.NumDisrupted() > 0:
+		return exit.CodeFail
+	case r.NothingChecked():
+		return exit.CodeUsage
+	}
+	return exit.CodePass
 }
+
+// explainRule prints the documentation of one rule, or of all.
+func (a *app) explainRule(id string) error {
+	rules := findings.Rules
+	if rule, known := findings.RuleByID(id); known {
+		rules = []findings.Rule{rule}
+	} else if id != allRules {
+		return exit.UsageError(fmt.Errorf("unknown rule %q%s; see: reckon check --explain %s", id,
+			suggest.DidYouMean(id, findings.RuleIDs()), allRules))
+	}
+	return report.WriteRules(a.Out, rules, a.textOptions())
+}
+
+// allRules is the value of --explain that selects every rule.
+const allRules = "all"
+
+var failingSeverities = []string{string(findings.SeverityError), string(findings.SeverityWarning)}
 
 // validateVersions validates --version, --from and --to, and sets f.version to the version to
 // check.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/report"
 	"reckon.dev/reckon/harness/util/atomicfile"
 )
@@ -51,6 +52,29 @@ func (a *app) parseCheckOutputs(given, taken []string) ([]checkOutput, error) {
 		out = append(out, checkOutput{"text", "", a})
 	}
 	return out, nil
+}
+
+// rulesURLEnvVar holds the address of docs/rules.md, for links in SARIF and Markdown.
+const rulesURLEnvVar = "RECKON_RULES_URL"
+
+// repositoryPaths returns a function that names files from the top of the Git repository that contains
+// path, with symbolic links resolved. It returns nil if there is no such repository.
+func repositoryPaths(path string) func(file string) string {
+	repo, err := repofs.New("")
+	if err != nil {
+		return nil
+	}
+	defer repo.Close() // the methods used below need no open directory
+	top, ok := repo.GitRoot(path)
+	if !ok {
+		return nil
+	}
+	return func(file string) string {
+		if rel, err := filepath.Rel(repo.RealPath(top), repo.RealPath(file)); err == nil && filepath.IsLocal(rel) {
+			return rel
+		}
+		return file
+	}
 }
 
 func (o checkOutput) write(r *findings.Report, code int) error {

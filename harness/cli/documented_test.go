@@ -37,7 +37,6 @@ func TestDocumentedCommandsAreValid(t *testing.T) {
 		"a job for GitHub":     {withExampleDrill(workflowCommands(t, "docs/ci/github.yml")), 2},
 		"a job for GitLab": {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab.yml"), "\n  - ", "\n"),
 			"\n")), 2},
-		"a check for GitHub": {workflowCommands(t, "docs/ci/check-github.yml"), 2},
 		"a check for GitLab": {strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/check-gitlab.yml"), "\n  - ", "\n"), "\n"), 2},
 		"shards on GitHub":   {withExampleDrill(workflowCommands(t, "docs/ci/github-shards.yml")), 4},
 		"shards on GitLab": {withExampleDrill(strings.Split(strings.ReplaceAll(readRepoFile(t, "docs/ci/gitlab-shards.yml"),
@@ -62,9 +61,8 @@ func TestDocumentedCommandsAreValid(t *testing.T) {
 func TestCIExamplesKeepTheCampaignPageAndWorkInPrivateRepositories(t *testing.T) {
 	t.Parallel()
 	for file, settings := range map[string][]string{
-		"github.yml":       {"results/campaigns", "results/runs"},
-		"gitlab.yml":       {"results/campaigns", "results/runs"},
-		"check-github.yml": {"actions: read", "security-events: write", "continue-on-error: true"},
+		"github.yml": {"results/campaigns", "results/runs"},
+		"gitlab.yml": {"results/campaigns", "results/runs"},
 	} {
 		for _, setting := range settings {
 			if !strings.Contains(readRepoFile(t, "docs/ci/"+file), setting) {

@@ -12,6 +12,7 @@ import (
 
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/testutil/golden"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -21,7 +22,7 @@ import (
 func TestPages(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*testing.T, io.Writer){
-		"commands.md": commandsPage, "scenarios.md": scenariosPage, "shipped-drills.md": drillsPage,
+		"commands.md": commandsPage, "scenarios.md": scenariosPage, "shipped-drills.md": drillsPage, "rules.md": rulesPage,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -52,6 +53,18 @@ func publicCommands(parent *cobra.Command) (out []*cobra.Command) {
 }
 
 func commandName(c *cobra.Command) string { return strings.TrimPrefix(c.CommandPath(), "reckon ") }
+
+func rulesPage(_ *testing.T, w io.Writer) {
+	fmt.Fprintf(w, "# Rules\n\n%s\n\nEach finding of [`reckon check`](check.md) names one of these rules. "+
+		"`reckon check --explain RULE` prints the same text.\n\n| Rule | Finding |\n|---|---|\n", generatedNotice)
+	escape := strings.NewReplacer("<", "&lt;", "*", `\*`, "|", `\|`).Replace
+	for _, r := range findings.Rules {
+		fmt.Fprintf(w, "| [`%s`](#%[1]s) | %s |\n", r.ID, escape(r.Title))
+	}
+	for _, r := range findings.Rules {
+		fmt.Fprintf(w, "\n## %s\n\n%s.\n\n%s\n\n**How to fix it:** %s\n", r.ID, escape(r.Title), escape(r.Explanation), escape(r.Remedy))
+	}
+}
 
 func commandsPage(_ *testing.T, w io.Writer) {
 	top := offlineRoot()

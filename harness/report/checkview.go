@@ -188,7 +188,7 @@ func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
 		r := checkRemark{label: label, at: same[0].Location, limiting: risk != findings.RiskNone}
 		first, remedy := same[0], ""
 		if first.Remedy != "" {
-			remedy = " " + sentence(first.Remedy)
+			remedy = " To check it: " + strings.TrimSuffix(first.Remedy, ".") + "."
 		}
 		switch {
 		case len(same) == 1:

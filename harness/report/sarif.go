@@ -82,11 +82,6 @@ func WriteCheckSARIF(w io.Writer, r *findings.Report) error {
 	driver := sarifDriver{Name: "reckon", Rules: []sarifRule{}}
 	results := []sarifResult{}
 	all := slices.Concat(r.Findings, r.Advisories, upgradeFindings(r))
-	if r.Diff != nil { // a changed source that needs another repository is a finding only in the comparison
-		all = append(all, lists.Filter(r.Diff.Added, func(f findings.Finding) bool {
-			return f.Source != nil && !slices.ContainsFunc(r.Findings, func(g findings.Finding) bool { return g.Manifest == f.Manifest })
-		})...)
-	}
 	for _, a := range findings.GroupByLine(lists.Filter(all, func(f findings.Finding) bool { return f.Severity != findings.SeverityInfo })) {
 		rule := slices.IndexFunc(driver.Rules, func(r sarifRule) bool { return r.ID == a.RuleID })
 		if rule < 0 {

@@ -2,10 +2,8 @@ package check
 
 import (
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
@@ -15,6 +13,7 @@ import (
 	"reckon.dev/reckon/drills"
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/judge"
+	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/manifest/render"
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/workflow/plan"
@@ -182,20 +181,11 @@ func TestReproduceCommandsPredictSameViolations(t *testing.T) {
 	}
 }
 
-// docs/check.md must list every rule with the wording of rolloutRules.
-func TestDocsListAllRules(t *testing.T) {
+func TestEveryRuleIsDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/check.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var rows strings.Builder
-	for _, s := range rolloutRules {
-		if s.Precondition == "" {
-			fmt.Fprintf(&rows, "| `%s` | %s |\n", s.ID, s.TriggerEvent)
+	for _, s := range allRules() {
+		if r, _ := findings.RuleByID(s.ID); r.Explanation == "" || r.Remedy == "" {
+			t.Errorf("findings.Rules does not explain %s", s.ID)
 		}
-	}
-	if !strings.Contains(string(page), "|---|---|\n"+rows.String()+"\n") {
-		t.Errorf("docs/check.md does not have\n%s", rows.String())
 	}
 }

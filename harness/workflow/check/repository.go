@@ -29,6 +29,9 @@ type Request struct {
 	// BaselineFile, if set, is a JSON report whose findings are accepted.
 	BaselineFile        string
 	FaultSearchDuration time.Duration
+	// FailOn and Strict are as in Options.
+	FailOn findings.Severity
+	Strict bool
 }
 
 // Repository renders and checks the requested files, accepts the known findings, and compares the
@@ -143,7 +146,7 @@ func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, er
 }
 
 func (v *revision) check(q Request, version string) *findings.Report {
-	o := Options{ArgoRolloutsVersion: version, FaultSearchDuration: q.FaultSearchDuration}
+	o := Options{ArgoRolloutsVersion: version, FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 	}
