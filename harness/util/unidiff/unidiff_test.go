@@ -1,0 +1,37 @@
+package unidiff_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"reckon.dev/reckon/harness/util/unidiff"
+)
+
+func TestGitAppliesDiff(t *testing.T) {
+	t.Parallel()
+	middle := strings.Repeat("same\n", 9)
+	for name, c := range map[string]struct{ before, after string }{
+		"two hunks":        {"a\n" + middle + "b\n", "c\n" + middle + "b\nd\n"},
+		"repeated lines":   {middle, middle + "same\n"},
+		"no final newline": {"a\nb", "a\nb\nc"},
+		"CRLF":             {"\ufeffa\r\nb\r\n", "\ufeffb\r\n"},
+		"emptied":          {"a\n", ""},
+		"filled":           {"", "a\n"},
+		`"quoted"`:         {"a\n", "b\n"},
+	} {
+		file := filepath.Join(t.TempDir(), name)
+		if err := os.WriteFile(file, []byte(c.before), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		diff := unidiff.Diff(name, c.before, c.after)
+		git := exec.CommandContext(t.Context(), "git", "apply")
+		git.Dir, git.Stdin = filepath.Dir(file), strings.NewReader(diff)
+		output, err := git.CombinedOutput()
+		if got, _ := os.ReadFile(file); err != nil || string(got) != c.after {
+			t.Errorf("%s: got %q, want %q: %s\n%s", name, got, c.after, output, diff)
+		}
+	}
+}
