@@ -146,6 +146,8 @@ type Fix struct {
 	// Diff is a unified diff of the repository's files. With it applied, rendering and checking again
 	// removed the finding. It is empty if the change could not be written as a diff.
 	Diff string `json:"diff,omitempty"`
+	// Unverified is set if the workload was not checked again with the change.
+	Unverified bool `json:"unverified,omitempty"`
 }
 
 // Edit is a suggested change to one field of a manifest.

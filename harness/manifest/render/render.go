@@ -60,6 +60,9 @@ type Result struct {
 	charts  *chartCache
 	origins map[*unstructured.Unstructured]objectRef
 	units   map[string]unit // by name
+	index   func() *objectIndex
+	// editable caches the texts of the files that TryEdits has read, by name.
+	editable sync.Map
 
 	mu     sync.Mutex
 	traces []*trace // the most recent ones
@@ -142,6 +145,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 	p.reportDisabledRollouts()
 	found.Unrendered = lists.Unique(found.Unrendered)
 	found.Problems = slices.DeleteFunc(found.Problems, p.isAboutValuesFile)
+	s.index = sync.OnceValue(func() *objectIndex { return newObjectIndex(found.Objects) })
 	f, err := found.GroupIntoSet(o.Namespace)
 	if err != nil && len(p.names) > 0 {
 		return nil, fmt.Errorf("no chart produces a Rollout with these values (charts rendered: %d); %w", len(p.names), err)

@@ -102,7 +102,9 @@ func (r *rendering) withFiles(files replacedFiles) (unit, error) {
 			continue
 		}
 		if v.reread == nil {
-			return nil, fmt.Errorf("the values in %s cannot be read again", v.from.name)
+			before, _ := r.charts.repo.ReadFile(v.from.name, maxValuesSize) // it was read to be replaced
+			out.values[i] = v.rereadInline(before, files[v.from.name])
+			continue
 		}
 		var err error
 		if out.values[i], err = v.reread(files); err != nil {

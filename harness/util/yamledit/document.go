@@ -12,7 +12,7 @@ import (
 )
 
 // maxDocumentSize limits the text that is parsed. The parser needs up to 100 times a text's size.
-const maxDocumentSize = 8 << 20
+const maxDocumentSize = 1 << 20
 
 // document is one parsed YAML document. Offsets refer to the whole text.
 type document struct {
@@ -28,7 +28,13 @@ type document struct {
 
 // documentAt parses the document that contains a line. The other documents may be invalid.
 func documentAt(text []byte, line int) (*document, error) {
-	from := len(text) - len(bytes.TrimPrefix(text, []byte("\ufeff")))
+	from, to, first := DocumentBounds(text, line)
+	return parse(text, from, to, first)
+}
+
+// DocumentBounds returns the offsets and the first line of the document that contains a line.
+func DocumentBounds(text []byte, line int) (from, to, firstLine int) {
+	from = len(text) - len(bytes.TrimPrefix(text, []byte("\ufeff")))
 	at, first := from, 1
 	for now := 1; at < len(text); now++ {
 		next := nextLine(text, at)
@@ -44,7 +50,7 @@ func documentAt(text []byte, line int) (*document, error) {
 		}
 		at = next
 	}
-	return parse(text, from, at, first)
+	return from, at, first
 }
 
 // parse parses text[from:to], which starts at the beginning of the line with the number first.

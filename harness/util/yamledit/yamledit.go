@@ -74,6 +74,16 @@ func (d *document) fieldsAt(parent *yaml.Node, above []string, line int) []Field
 	return out
 }
 
+// ValueAt returns the value at a path in the document that contains a line, or nil if there is none.
+func ValueAt(text []byte, line int, path []string) any {
+	if d, err := documentAt(text, line); err == nil {
+		if value, depth, _ := d.valueAt(path); depth == len(path) {
+			return value
+		}
+	}
+	return nil
+}
+
 // Apply returns the text with a change applied.
 func Apply(text []byte, c Change) ([]byte, error) { return ApplyMasked(text, text, c) }
 

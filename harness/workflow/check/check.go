@@ -36,6 +36,8 @@ type Options struct {
 	// ReferenceTo returns the value of --rollout or --deployment that selects a workload. Without it,
 	// findings have no command that reproduces them.
 	ReferenceTo func(o manifest.Object) render.WorkloadReference
+	// FixSource is where the manifests were read. If it is nil, fixes are not verified and have no diffs.
+	FixSource *render.Result
 }
 
 // rolloutEntry is one Rollout to check.

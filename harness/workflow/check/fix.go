@@ -19,12 +19,3 @@ type proposedFix struct {
 	description, cost string
 	edits             []render.Edit
 }
-
-// verifyFixes sets the Fixes of each finding from its proposed fixes.
-func (w *reportBuilder) verifyFixes(_ *manifest.Set, found []ruleFinding) {
-	for i, f := range found {
-		for _, p := range f.proposed {
-			found[i].Fixes = append(found[i].Fixes, findings.Fix{Description: p.description, Cost: p.cost})
-		}
-	}
-}

@@ -78,10 +78,10 @@ func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, erro
 		return nil, now.emptyErr
 	}
 
-	r := now.check(q, q.Version)
+	r := now.check(q, q.Version, now.source)
 	var was *findings.Report
 	if old != nil {
-		was = old.check(q, q.Version)
+		was = old.check(q, q.Version, nil)
 		r.FailChangedSources(was)
 		addSelectorChanges(old, now, was, r)
 	}
@@ -92,7 +92,7 @@ func (q Request) run(ctx context.Context, oldDir string) (*findings.Report, erro
 	}
 	switch {
 	case q.FromVersion != "":
-		was = now.check(q, q.FromVersion)
+		was = now.check(q, q.FromVersion, nil)
 		r.Compare(was, q.FromVersion, q.Version)
 		for _, c := range was.Caveats { // the comparison is only as reliable as both versions' models
 			r.AddCaveats(c.Location, c.Text)
@@ -145,8 +145,10 @@ func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, er
 	return old, err
 }
 
-func (v *revision) check(q Request, version string) *findings.Report {
-	o := Options{ArgoRolloutsVersion: version, FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict}
+// check checks the revision. A report that is only compared with another needs no fixSource.
+func (v *revision) check(q Request, version string, fixSource *render.Result) *findings.Report {
+	o := Options{ArgoRolloutsVersion: version, FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
+		FixSource: fixSource}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 	}

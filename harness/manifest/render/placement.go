@@ -1,0 +1,134 @@
+package render
+
+import (
+	"slices"
+	"strconv"
+
+	"reckon.dev/reckon/harness/util/yamledit"
+	"reckon.dev/reckon/harness/util/yamlpos"
+)
+
+// placement is one guess at how to write an edit into files. Rendering shows whether it is right.
+type placement struct {
+	changes []fileChange
+	// effect is the edit, or an equivalent one.
+	effect Edit
+}
+
+// fileChange is a change of one field in a file.
+type fileChange struct {
+	yamledit.Change
+	file string
+	// inTemplate is set for a Helm template. The path then starts at the block on the change's line.
+	inTemplate bool
+	shared     bool
+}
+
+// placements returns the ways to write an edit, least invasive first: the line that decides the
+// field, then the template that writes it.
+func (s *Result) placements(e Edit) []placement {
+	if e.Object.ExportedFromCluster || e.Field == "" {
+		return nil
+	}
+	var out []placement
+	for _, c := range s.changesAt(s.FieldOrigin(e.Object, e.Field), e) {
+		out = append(out, placement{[]fileChange{c}, e})
+	}
+	if s.units[e.Object.RenderingID] == nil {
+		return out
+	}
+	if e.Op == EditDelete && len(out) > 0 && !endsWithIndex(e.change().Path) {
+		out = append(out, overridesOf(out[0])...)
+	}
+	if c, ok := s.templateChange(e); ok {
+		out = append(out, placement{[]fileChange{c}, e})
+	}
+	return out
+}
+
+// overridesOf returns the alternatives to deleting a line, for when that brings back a default.
+// False turns a switch off, and null removes a Helm value or a field that a patch merges.
+func overridesOf(deletion placement) []placement {
+	e, c := deletion.effect, deletion.changes[0]
+	c.Op, c.Value = EditSet, nil
+	out := []placement{{[]fileChange{c}, e}}
+	if now, _ := valueAt(e.Object.Object, e.change().Path); now == true {
+		c.Value, e.Op, e.Value = false, EditSet, false
+		out = slices.Insert(out, 0, placement{[]fileChange{c}, e})
+	}
+	return out
+}
+
+// changesAt returns the changes of a YAML file that may have the effect of an edit, likeliest first.
+// It aligns each field on the origin's line with the edited field or one of its ancestors.
+func (s *Result) changesAt(at Origin, e Edit) []fileChange {
+	content, want := s.editableText(at.File), e.change()
+	_, _, want.Line = yamledit.DocumentBounds(content, at.Line)
+	// The kinds of evidence that a field of the file corresponds to a field of the object.
+	const isOrigin, sameValue, sameName, decides = 0, 1, 2, 3
+	var ranked [decides + 1][]fileChange
+	add := func(rank int, value any, path ...[]string) {
+		c := fileChange{Change: want, file: at.File, shared: at.SharedByReleases}
+		c.Path, c.Value = slices.Concat(path...), value
+		ranked[rank] = append(ranked[rank], c)
+	}
+	originPath := yamlpos.SplitPath(at.Field)
+	for _, f := range yamledit.FieldsAt(content, at.Line) {
+		onPath := len(originPath) > 0 && commonSuffixLength(f.Path, originPath) == len(originPath)
+		for depth := len(want.Path); depth > 0; depth-- {
+			value, exists := valueAt(e.Object.Object, want.Path[:depth])
+			named, same := f.Path[len(f.Path)-1] == want.Path[depth-1], exists && equal(value, f.Value)
+			switch {
+			case onPath && (same || named):
+				add(isOrigin, e.Value, f.Path, want.Path[depth:])
+			case same:
+				add(sameValue, e.Value, f.Path, want.Path[depth:])
+			case named && !endsWithIndex(f.Path):
+				add(sameName, e.Value, f.Path, want.Path[depth:])
+			}
+		}
+		if onPath {
+			add(decides, e.Value, f.Path)
+		}
+		switch item, name, ok := valueHolder(f); {
+		case !ok:
+		case e.Op == EditDelete:
+			add(decides, nil, item)
+		case slices.Contains(item, "parameters"): // Argo CD accepts only text
+			add(isOrigin, text(e.Value), item, []string{name})
+		default:
+			add(decides, e.Value, item, []string{name})
+		}
+	}
+	var out []fileChange
+	for _, c := range slices.Concat(ranked[:]...) {
+		if !slices.ContainsFunc(out, func(other fileChange) bool { return slices.Equal(c.Path, other.Path) }) {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// valueHolder recognizes a list item that names a field and holds its value: a Helm parameter of an
+// Application, an operation of a JSON patch, or an entry of Kustomize's replicas. It returns the
+// item's path and the name of the field with the value.
+func valueHolder(f yamledit.Field) (item []string, name string, ok bool) {
+	fields, _ := f.Value.(map[string]any)
+	for _, name := range []string{"value", "count"} {
+		if _, has := fields[name]; has && endsWithIndex(f.Path) {
+			return f.Path, name, true
+		}
+		if last := len(f.Path) - 1; f.Path[last] == name && endsWithIndex(f.Path[:last]) {
+			return f.Path[:last], name, true
+		}
+	}
+	return nil, "", false
+}
+
+func endsWithIndex(path []string) bool {
+	if len(path) == 0 {
+		return false
+	}
+	_, err := strconv.Atoi(path[len(path)-1])
+	return err == nil
+}

@@ -1,0 +1,231 @@
+package render
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/unidiff"
+	"reckon.dev/reckon/harness/util/yamledit"
+)
+
+// A Patch is a change of the repository's files.
+type Patch struct {
+	// Diff is a unified diff. Its paths are relative to Options.BaseDir or, for files outside of it, to
+	// the top of their repository.
+	Diff string
+	// SharedFiles are the changed files that other releases or overlays also use.
+	SharedFiles []string
+	// Objects are rendered from the changed files.
+	Objects EditedObjects
+}
+
+// maxRendersPerPatch limits how many changes of files TryEdits renders.
+const maxRendersPerPatch = 12
+
+var errNoPatch = errors.New("no change of the files gives the edited object")
+
+// TryEdits finds a change of the files that has the effect of the edits. It tries the places that may
+// decide each field, and renders the changed files in memory. It may be called concurrently.
+func (s *Result) TryEdits(edits []Edit) (Patch, error) {
+	candidates := make([][]placement, len(edits))
+	for i, e := range edits {
+		if candidates[i] = s.placements(e); len(candidates[i]) == 0 {
+			return Patch{}, errNoPatch
+		}
+	}
+	t := &patchSearch{Result: s}
+	chosen := lists.Map(candidates, func(of []placement) placement { return of[0] })
+	patch, err := t.try(chosen)
+	if err == nil {
+		return patch, nil
+	}
+	for i, of := range candidates {
+		if len(edits) == 1 {
+			of = of[1:]
+		}
+		at := slices.IndexFunc(of, func(p placement) bool {
+			patch, err = t.try([]placement{p})
+			return err == nil
+		})
+		if at < 0 {
+			return Patch{}, errNoPatch
+		}
+		chosen[i] = of[at]
+	}
+	if len(edits) == 1 {
+		return patch, nil
+	}
+	return t.try(chosen)
+}
+
+// patchSearch is the state of one call of TryEdits.
+type patchSearch struct {
+	*Result
+	renders int
+}
+
+// try returns the patch that consists of the placements, or an error if it does not have their
+// effects.
+func (t *patchSearch) try(chosen []placement) (Patch, error) {
+	var changes []fileChange
+	for _, p := range chosen {
+		changes = append(changes, p.changes...)
+	}
+	files, err := t.changeFiles(changes)
+	if err != nil {
+		return Patch{}, err
+	}
+	effects := lists.Map(chosen, func(p placement) Edit { return p.effect })
+	want, err := ApplyEdits(effects)
+	if t.renders++; err != nil || t.renders > maxRendersPerPatch {
+		return Patch{}, errNoPatch
+	}
+	out := Patch{Objects: EditedObjects{}}
+	for _, e := range effects {
+		if _, done := out.Objects[e.Object.Unstructured]; !done {
+			if err := t.readAgain(e.Object, files, out.Objects); err != nil {
+				return Patch{}, err
+			}
+		}
+		if !hasEffect(e, want.Of(e.Object).Object, out.Objects.Of(e.Object).Object) {
+			return Patch{}, errNoPatch
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		out.Diff += unidiff.Diff(t.diffName(name), string(t.editableText(name)), string(files[name]))
+		if slices.ContainsFunc(changes, func(c fileChange) bool { return c.file == name && c.shared }) {
+			out.SharedFiles = append(out.SharedFiles, name)
+		}
+	}
+	return out, nil
+}
+
+// changeFiles returns the new texts of the changed files.
+func (s *Result) changeFiles(changes []fileChange) (replacedFiles, error) {
+	files := replacedFiles{}
+	for _, c := range inApplyOrder(changes, func(c fileChange) yamledit.Change { return c.Change }) {
+		text, changed := files[c.file]
+		if !changed {
+			text = s.editableText(c.file)
+		}
+		masked := text
+		if c.inTemplate {
+			masked = maskTemplate(text, c.Line)
+		}
+		var err error
+		if files[c.file], err = yamledit.ApplyMasked(text, masked, c.Change); err != nil {
+			return nil, fmt.Errorf("%s: %w", c.file, err)
+		}
+	}
+	return files, nil
+}
+
+// editableText returns the content of a file, or nil for a pipe or a file in an archive.
+func (s *Result) editableText(file string) []byte {
+	cached, ok := s.editable.Load(file)
+	if !ok {
+		text, _ := s.charts.repo.ReadFile(file, maxValuesSize)
+		cached, _ = s.editable.LoadOrStore(file, text)
+	}
+	return cached.([]byte)
+}
+
+// diffName returns the name of a file in a diff. Git patches no symbolic links, and no paths that
+// are absolute or start with "..".
+func (s *Result) diffName(file string) string {
+	repo := s.charts.repo
+	real := repo.RealPath(file)
+	if name := repo.Rel(real); filepath.IsLocal(name) {
+		return name
+	}
+	top, _ := repo.GitRoot(real)
+	return filepath.ToSlash(strings.TrimPrefix(real, top+string(filepath.Separator)))
+}
+
+// readAgain adds the versions of o and of the objects that are rendered with it, as the replaced
+// files give them. It fails if one of these objects is gone.
+func (s *Result) readAgain(o manifest.Object, files replacedFiles, to EditedObjects) error {
+	before := append(slices.Clip(s.index().byUnit[o.RenderingID]), o)
+	after, err := s.renderAgain(o, files)
+	if errors.Is(err, errNotRendered) {
+		before, after = []manifest.Object{o}, s.parseAgain(o, files[o.File])
+	} else if err != nil {
+		return err
+	}
+	for _, old := range before {
+		i := slices.IndexFunc(after, func(n manifest.Object) bool {
+			return n.GetKind() == old.GetKind() && n.GetName() == old.GetName() &&
+				(n.GetNamespace() == old.GetNamespace() || n.GetNamespace() == "" || old.GetNamespace() == "")
+		})
+		if i < 0 {
+			return fmt.Errorf("the change removes %s", old)
+		}
+		edited := old
+		edited.Unstructured, edited.DroppedByPatch = after[i].Unstructured, after[i].DroppedByPatch
+		edited.SetNamespace(old.GetNamespace())
+		to[old.Unstructured] = edited
+	}
+	return nil
+}
+
+// parseAgain returns the objects in the new text of o's document. It leaves out the other documents
+// of the file, which may be thousands.
+func (s *Result) parseAgain(o manifest.Object, text []byte) []manifest.Object {
+	old := s.editableText(o.File)
+	start, _, _ := yamledit.DocumentBounds(old, o.Line)
+	if !bytes.HasPrefix(text, old[:start]) { // an earlier document changed too
+		return manifest.Parse(o.File, text).Objects
+	}
+	from, to, _ := yamledit.DocumentBounds(text, o.Line)
+	return manifest.Parse(o.File, text[from:to]).Objects
+}
+
+// hasEffect reports whether a rendered object has the desired spec, or else the desired field if the
+// edit is outside of the spec. Pod annotations may differ, because they often hold checksums.
+func hasEffect(e Edit, want, got map[string]any) bool {
+	path := e.change().Path
+	if path[0] == "spec" {
+		path = path[:1]
+	}
+	compared := func(object map[string]any) any {
+		if !strings.HasPrefix(e.Field, "spec.template.metadata") {
+			trimmed, _ := yamledit.Change{Path: []string{"spec", "template", "metadata", "annotations"}, Op: EditDelete}.ApplyToValue(object)
+			object, _ = trimmed.(map[string]any)
+		}
+		value, _ := valueAt(object, path)
+		return value
+	}
+	return matches(compared(want), compared(got))
+}
+
+// matches reports whether a rendered value is the desired one. Unlike equal, it tells a number from
+// its text, and accepts a missing list in place of an empty one.
+func matches(want, got any) bool {
+	switch want := want.(type) {
+	case map[string]any:
+		got, ok := got.(map[string]any)
+		for name := range got {
+			if _, wanted := want[name]; !wanted {
+				return false
+			}
+		}
+		for name, below := range want {
+			ok = ok && matches(below, got[name])
+		}
+		return ok
+	case []any:
+		items, ok := got.([]any)
+		return (ok || got == nil) && slices.EqualFunc(want, items, matches)
+	case string:
+		return got == want
+	}
+	_, isText := got.(string)
+	return !isText && equal(want, got)
+}

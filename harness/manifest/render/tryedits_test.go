@@ -1,0 +1,152 @@
+package render
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+const editedRollout = `apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: {name: cart}
+spec:
+  replicas: 4
+  selector: {matchLabels: {app: cart}}
+  template: {metadata: {labels: {app: cart}}, spec: {containers: [{name: app, image: cart}]}}
+  strategy:
+    canary:
+      dynamicStableScale: true
+      steps:
+      - setWeight: 10 # first
+      - pause: {}
+      - setWeight: 50
+      - setWeight: 100
+`
+
+var editedChart = map[string]string{
+	"chart/Chart.yaml":  "apiVersion: v2\nname: cart\nversion: 1.0.0\n",
+	"chart/values.yaml": "size: 2\nshrink: true\nwindow: {revisions: 2}\nsteps:\n- setWeight: 5\n- setWeight: 100\n",
+	"chart/templates/rollout.yaml": `apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata:
+  name: {{ .Release.Name }}
+spec:
+  replicas: {{ .Values.size }}
+  {{- with .Values.window }}
+  rollbackWindow:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  selector: {matchLabels: {app: cart}}
+  template: {metadata: {labels: {app: cart}}, spec: {containers: [{name: app, image: cart}]}}
+  strategy:
+    canary:
+      dynamicStableScale: {{ .Values.shrink }}
+      steps: {{- toYaml .Values.steps | nindent 8 }}
+`,
+}
+
+func chartApplication(helm string) map[string]string {
+	return mergeFiles(editedChart, map[string]string{"app.yaml": `apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: cart}
+spec:
+  destination: {namespace: shop}
+  source:
+    repoURL: https://git.example.com/shop.git
+    path: chart
+    helm:
+      ` + strings.ReplaceAll(helm, "\n", "\n      ") + "\n"})
+}
+
+func TestTryEdits(t *testing.T) {
+	t.Parallel()
+	const canary = "spec.strategy.canary."
+	remove := func(field string) Edit { return Edit{Op: EditDelete, Field: field} }
+	resize := []Edit{{Field: "spec.replicas", Value: int64(6)}}
+	withValues := func(text string) map[string]string {
+		return mergeFiles(editedChart, map[string]string{"env/prod.yaml": text})
+	}
+	for name, c := range map[string]struct {
+		files  map[string]string
+		edits  []Edit
+		want   string // the changed lines, without indentation; empty if there is no patch
+		shared []string
+	}{
+		"several edits of a list": {
+			files: map[string]string{"all.yaml": "# none\n---\n" + strings.ReplaceAll(editedRollout, "\n", "\r\n")},
+			edits: []Edit{remove(canary + "steps[2]"), {Field: canary + "steps[0].setWeight", Value: int64(5)}, remove(canary + "steps[3]"),
+				{Op: EditInsert, Field: canary + "steps[4]", Value: map[string]any{"setWeight": int64(9)}}},
+			want: "all.yaml|-- setWeight: 10 # first|+- setWeight: 5 # first|-- setWeight: 50|-- setWeight: 100|+- setWeight: 9",
+		},
+		"a new field": {
+			files: map[string]string{"all.yaml": editedRollout}, edits: []Edit{{Field: canary + "maxSurge", Value: "10%"}},
+			want: "all.yaml|+maxSurge: 10%",
+		},
+		"an export from a cluster": {
+			files: map[string]string{"all.yaml": strings.Replace(editedRollout, "name: cart", "name: cart, uid: u", 1)}, edits: resize,
+		},
+		"a value with another name": {files: withValues("size: 3\n"), edits: resize, want: "env/prod.yaml|-size: 3|+size: 6"},
+		"a default of the chart": {
+			files: withValues("{}\n"), edits: []Edit{remove(canary + "steps[1]")}, want: "chart/values.yaml|-- setWeight: 100",
+		},
+		"deleting an override brings back the default": {
+			files: withValues("size: 3\n"), edits: []Edit{remove("spec.replicas")},
+			want: "chart/templates/rollout.yaml|-replicas: {{ .Values.size }}",
+		},
+		"null removes a default": {
+			files: withValues("window: {revisions: 5}\n"), edits: []Edit{remove("spec.rollbackWindow")},
+			want: "env/prod.yaml|-window: {revisions: 5}|+window: null",
+		},
+		"a switch is turned off": {
+			files: withValues("shrink: true\n"), edits: []Edit{remove(canary + "dynamicStableScale")},
+			want: "env/prod.yaml|-shrink: true|+shrink: false",
+		},
+		"a field that no value sets": {
+			files: withValues("{}\n"), edits: []Edit{{Field: canary + "maxUnavailable", Value: int64(0)}},
+			want: "chart/templates/rollout.yaml|+maxUnavailable: 0",
+		},
+		"a file that releases share": {
+			files: mergeFiles(withValues("{}\n"), map[string]string{"env/test.yaml": "{}\n"}), edits: resize,
+			want: "chart/values.yaml|-size: 2|+size: 6", shared: []string{"chart/values.yaml"},
+		},
+		"values of an Application":       {files: chartApplication("values: |\n  size: 3"), edits: resize, want: "app.yaml|-size: 3|+size: 6"},
+		"valuesObject of an Application": {files: chartApplication("valuesObject:\n  size: 3"), edits: resize, want: "app.yaml|-size: 3|+size: 6"},
+		"a parameter of an Application": {
+			files: chartApplication("parameters:\n- name: size\n  value: '3'"), edits: resize, want: "app.yaml|-value: '3'|+value: '6'",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := Options{BaseDir: write(t, c.files)}
+			if c.files["env/prod.yaml"] != "" {
+				o.ValuesFiles = []string{"env/*.yaml"}
+			}
+			s, err := Read(t.Context(), []string{"."}, o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer s.Close()
+			edits := slices.Clone(c.edits)
+			for i := range edits {
+				edits[i].Object = s.Objects.Rollouts[0]
+			}
+			patch, err := s.TryEdits(edits)
+			if got := changedLines(patch.Diff); got != c.want || !slices.Equal(patch.SharedFiles, c.shared) {
+				t.Errorf("got %q in shared files %v (%v), want %q", got, patch.SharedFiles, err, c.want)
+			}
+		})
+	}
+}
+
+// changedLines returns the file names and the changed lines of a diff, separated by "|".
+func changedLines(diff string) string {
+	var out []string
+	for line := range strings.Lines(diff) {
+		if file, ok := strings.CutPrefix(line, "+++ b/"); ok {
+			out = append(out, strings.TrimSpace(file))
+		} else if !strings.HasPrefix(line, "--- a/") && strings.ContainsAny(line[:1], "+-") {
+			out = append(out, line[:1]+strings.TrimSpace(line[1:]))
+		}
+	}
+	return strings.Join(out, "|")
+}

@@ -1,0 +1,206 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"reckon.dev/reckon/harness/judge/findings"
+	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/render"
+	"reckon.dev/reckon/harness/util/lists"
+	"reckon.dev/reckon/harness/util/parallel"
+)
+
+// maxFixTrials limits how many fixes one run verifies. docs/limits.md lists it.
+const maxFixTrials = 200
+
+// fixTrial is one set of edits for one workload. Findings with the same cause share it.
+type fixTrial struct {
+	workload manifest.Object
+	edits    []render.Edit
+	// patch has no diff if the edits could only be applied in memory.
+	patch render.Patch
+	// before and after are the findings of the workload and its related objects.
+	before, after []ruleFinding
+	err           error
+}
+
+// verifyFixes sets the Fixes of each finding to those of its proposed fixes that remove it and cause
+// no new error.
+func (w *reportBuilder) verifyFixes(f *manifest.Set, found []ruleFinding) {
+	var trials []*fixTrial
+	var byKey map[string]*fixTrial
+	if w.FixSource != nil {
+		var skipped int
+		if trials, byKey, skipped = planTrials(found); skipped > 0 {
+			w.report.Notes = append(w.report.Notes, fmt.Sprintf(
+				"fixes without a diff or verification: %d, because one run verifies at most %d; check fewer paths at a time",
+				skipped, maxFixTrials))
+		}
+	}
+	v := &fixVerifier{w, f, sync.OnceValue(func() pdbIndex { return workloadsByPDB(f) })}
+	parallel.For(len(trials), func(i int) { v.run(trials[i]) })
+	for i, one := range found {
+		for _, p := range one.proposed {
+			fix := findings.Fix{Description: p.description, Cost: p.cost}
+			switch t := byKey[trialKey(one, p)]; {
+			case t == nil || t.err == nil && !t.reproduces(one):
+				fix.Unverified = true
+			case t.err != nil || !t.removes(one) || t.addsError():
+				continue
+			default:
+				fix.Diff, fix.Cost = t.patch.Diff, withSharedFiles(p.cost, t.patch.SharedFiles)
+			}
+			found[i].Fixes = append(found[i].Fixes, fix)
+		}
+	}
+}
+
+// planTrials selects the fixes to verify: errors before warnings, and within a severity the best fix
+// of every finding before the alternatives. It also returns the number of fixes beyond the limit.
+func planTrials(found []ruleFinding) (trials []*fixTrial, byKey map[string]*fixTrial, skipped int) {
+	type proposal struct{ severity, rank, finding int }
+	severities := []findings.Severity{findings.SeverityError, findings.SeverityWarning, findings.SeverityInfo}
+	var all []proposal
+	for i, f := range found {
+		for rank, p := range f.proposed {
+			if len(p.edits) > 0 && f.workload.Unstructured != nil {
+				all = append(all, proposal{slices.Index(severities, f.Severity), rank, i})
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b proposal) int { return cmp.Or(a.severity-b.severity, a.rank-b.rank) })
+	byKey = map[string]*fixTrial{}
+	for _, at := range all {
+		f := found[at.finding]
+		key := trialKey(f, f.proposed[at.rank])
+		if _, planned := byKey[key]; planned {
+			continue
+		}
+		if byKey[key] = nil; len(trials) < maxFixTrials {
+			byKey[key] = &fixTrial{workload: f.workload, edits: f.proposed[at.rank].edits}
+			trials = append(trials, byKey[key])
+		}
+	}
+	return trials, byKey, len(byKey) - len(trials)
+}
+
+// trialKey is equal for equal edits of the same objects.
+func trialKey(f ruleFinding, p proposedFix) string {
+	key := fmt.Sprintf("%p", f.workload.Unstructured)
+	for _, e := range p.edits {
+		key += fmt.Sprintf("\n%p %d %q %#v", e.Object.Unstructured, e.Op, e.Field, e.Value)
+	}
+	return key
+}
+
+func withSharedFiles(cost string, files []string) string {
+	if len(files) == 0 {
+		return cost
+	}
+	return strings.TrimPrefix(strings.TrimSuffix(cost, ".")+"; other releases or overlays also use "+strings.Join(files, " and "), "; ")
+}
+
+// sameRule returns the findings with the rule and the workload of f.
+func sameRule(f ruleFinding, in []ruleFinding) []ruleFinding {
+	return lists.Filter(in, func(other ruleFinding) bool {
+		return other.Rule == f.Rule && other.WorkloadName == f.WorkloadName && other.Manifest == f.Manifest &&
+			other.DeployedAs == f.DeployedAs
+	})
+}
+
+// reproduces reports whether the trial can tell if a finding is gone. A trial does not repeat the
+// search for harmful moves, which has tried its own fixes already.
+func (t *fixTrial) reproduces(f ruleFinding) bool {
+	return strings.HasPrefix(f.Rule, searchRulePrefix) || len(sameRule(f, t.before)) > 0
+}
+
+// removes reports whether the edits remove a finding. Other findings of its rule may remain, such as
+// a second missing reference.
+func (t *fixTrial) removes(f ruleFinding) bool {
+	left := sameRule(f, t.after)
+	return len(left) == 0 || len(left) < len(sameRule(f, t.before)) &&
+		!slices.ContainsFunc(left, func(other ruleFinding) bool { return other.Summary == f.Summary })
+}
+
+// addsError reports whether a rule has more errors for a workload after the edits than before.
+func (t *fixTrial) addsError() bool {
+	isError := func(f ruleFinding) bool { return f.Severity == findings.SeverityError }
+	return slices.ContainsFunc(t.after, func(f ruleFinding) bool {
+		return lists.Count(sameRule(f, t.after), isError) > lists.Count(sameRule(f, t.before), isError)
+	})
+}
+
+// fixVerifier runs trials for one set of manifests.
+type fixVerifier struct {
+	*reportBuilder
+	objects *manifest.Set
+	byPDB   func() pdbIndex
+}
+
+func (v *fixVerifier) run(t *fixTrial) {
+	if t.patch, t.err = v.FixSource.TryEdits(t.edits); t.err != nil {
+		if t.patch.Objects, t.err = render.ApplyEdits(t.edits); t.err != nil {
+			return
+		}
+	}
+	related := v.relatedObjects(t)
+	if t.before, t.err = v.checkCopies(related); t.err == nil {
+		t.after, t.err = v.checkCopies(lists.Map(related, t.patch.Objects.Of))
+	}
+}
+
+// relatedObjects returns a trial's workload with the objects that its findings can depend on, before
+// and after the edits. Checking only these keeps a trial cheap in a large repository.
+func (v *fixVerifier) relatedObjects(t *fixTrial) []manifest.Object {
+	scalers := v.objects.AutoscalerAndPDBsOf(t.workload)
+	all := slices.Concat([]manifest.Object{t.workload}, scalers,
+		v.FixSource.Related(t.workload), v.FixSource.Related(t.patch.Objects.Of(t.workload)))
+	for _, e := range t.edits {
+		all = append(all, e.Object)
+	}
+	for _, o := range scalers {
+		all = append(all, v.byPDB()[o.Unstructured]...)
+	}
+	seen := map[*unstructured.Unstructured]bool{}
+	return slices.DeleteFunc(all, func(o manifest.Object) bool {
+		repeated := seen[o.Unstructured]
+		seen[o.Unstructured] = true
+		return repeated
+	})
+}
+
+// checkCopies evaluates all rules for copies of the objects, because grouping modifies them.
+func (v *fixVerifier) checkCopies(objects []manifest.Object) ([]ruleFinding, error) {
+	copies := lists.Map(objects, render.CloneObject)
+	set, err := (&manifest.ParseResult{Objects: copies, Unrendered: v.objects.Unrendered}).GroupIntoSet(objects[0].GetNamespace())
+	if err != nil {
+		return nil, err
+	}
+	o := Options{ArgoRolloutsVersion: v.ArgoRolloutsVersion, VersionSource: v.VersionSource,
+		LocateField: func(manifest.Object, string) render.Origin { return render.Origin{} }}
+	return newReportBuilder(o, v.evaluator).evaluateRules(set), nil
+}
+
+// pdbIndex has the workloads whose pods each PodDisruptionBudget may select.
+type pdbIndex map[*unstructured.Unstructured][]manifest.Object
+
+// maxWorkloadsPerPDB limits the workloads that a trial checks because they share a budget.
+const maxWorkloadsPerPDB = 20
+
+func workloadsByPDB(f *manifest.Set) pdbIndex {
+	out := pdbIndex{}
+	for _, w := range workloadsOf(f) {
+		for _, o := range f.AutoscalerAndPDBsOf(w) {
+			if o.GetKind() == "PodDisruptionBudget" && len(out[o.Unstructured]) < maxWorkloadsPerPDB {
+				out[o.Unstructured] = append(out[o.Unstructured], w)
+			}
+		}
+	}
+	return out
+}
