@@ -78,7 +78,7 @@ func newCheckPage(v checkView, o TextOptions, detail checkDetail) *checkPage {
 	p.addRemarks()
 	p.lastLine = p.block(func(t *textWriter) {
 		if v.NothingChecked() {
-			t.lead(labelError, nothingCheckedText)
+			t.paragraph("", nothingCheckedText)
 		}
 		defer t.widenForLogs()()
 		t.paragraph("", v.summary())
@@ -130,10 +130,10 @@ func (p *checkPage) writeGroup(t *textWriter, g findings.Group, label string, fu
 
 // writeAdvice writes a problem's fixes and the command that reproduces it.
 func (p *checkPage) writeAdvice(t *textWriter, first findings.Problem) {
-	if len(first.OtherRules) > 0 && p.fixes > 0 {
-		t.paragraph(indent, otherRulesText(first))
+	remarks, fixes := remarksOn(first), first.Fixes
+	for _, text := range remarks[:p.limit(len(remarks), p.fixes)] {
+		t.paragraph(indent, p.clip(text))
 	}
-	fixes := fixesOf(first.Finding)
 	for i, fix := range fixes[:p.limit(len(fixes), p.fixes)] {
 		t.paragraph(indent, p.clip(fixText(fixes, i)))
 		lines := changedLines(fix.Diff, first.FixLocation.File, maxDiffLines)

@@ -45,12 +45,11 @@ func markdownGroup(b *strings.Builder, g findings.Group, rulesURL string) {
 	// Each paragraph starts with fixed text, so that a user's text cannot start a list or a heading.
 	fmt.Fprintf(b, "\n## %s %s: %s\n\nAt %s: %s\n", severityOf(first.Finding), rule, md(groupSubject(g)), md(first.FixLocation.String()),
 		md(statementOf(first.Finding)))
-	if len(first.OtherRules) > 0 {
-		fmt.Fprintf(b, "\n%s\n", md(otherRulesText(first)))
+	for _, text := range remarksOn(first) {
+		fmt.Fprintf(b, "\n%s\n", md(text))
 	}
-	fixes := fixesOf(first.Finding)
-	for i, fix := range fixes {
-		fmt.Fprintf(b, "\n%s\n", md(fixText(fixes, i)))
+	for i, fix := range first.Fixes {
+		fmt.Fprintf(b, "\n%s\n", md(fixText(first.Fixes, i)))
 		markdownCode(b, "diff", changedLines(fix.Diff, "", maxMarkdownItems))
 	}
 	if command := first.Command(); command != "" {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"reckon.dev/reckon/harness/judge/findings"
 	"reckon.dev/reckon/harness/util/lists"
@@ -121,7 +123,7 @@ func joinWithAnd(words []string) string {
 }
 
 // nothingCheckedText explains the exit code of a check that examined no workload.
-const nothingCheckedText = "No Rollout, Deployment or StatefulSet was checked."
+const nothingCheckedText = "The check fails, because no Rollout, Deployment or StatefulSet was checked."
 
 // A checkRemark qualifies the result of a check without being a finding.
 type checkRemark struct {
@@ -188,7 +190,7 @@ func (v checkView) sourceRemarks(each bool, risk findings.Risk) []checkRemark {
 		r := checkRemark{label: label, at: same[0].Location, limiting: risk != findings.RiskNone}
 		first, remedy := same[0], ""
 		if first.Remedy != "" {
-			remedy = " To check it: " + strings.TrimSuffix(first.Remedy, ".") + "."
+			remedy = " " + asSentence(first.Remedy)
 		}
 		switch {
 		case len(same) == 1:
@@ -218,6 +220,15 @@ func sourceText(s findings.UnrenderedSource) string {
 }
 
 func workloadRemarks(label string, notes []findings.WorkloadNote, each bool) []checkRemark {
+	if !each { // a workload's further reasons are usually variations of the first
+		byWorkload := lists.GroupBy(notes, func(n findings.WorkloadNote) findings.WorkloadRef { return n.Workload })
+		notes = lists.Map(byWorkload, func(same []findings.WorkloadNote) findings.WorkloadNote {
+			if len(same) > 1 {
+				same[0].Text += fmt.Sprintf(" (and %s)", count(len(same)-1, "more reason"))
+			}
+			return same[0]
+		})
+	}
 	var out []checkRemark
 	for _, same := range lists.GroupBy(notes, func(n findings.WorkloadNote) string { return n.Text }) {
 		refs := lists.Map(same, func(n findings.WorkloadNote) findings.WorkloadRef { return n.Workload })
@@ -285,8 +296,10 @@ func groupSubject(g findings.Group) string {
 // statementOf returns what happens, and which release fixes it.
 func statementOf(f findings.Finding) string {
 	text := f.Sentence()
-	if s := f.Source; s != nil {
-		text = strings.TrimSuffix("Not rendered: "+s.Cause+": "+s.Detail, ": ")
+	if s := f.Source; s != nil { // the headline has the source's name
+		text = strings.TrimSuffix(text, s.Finding().Summary) + strings.TrimSuffix("Not rendered: "+s.Cause+": "+s.Detail, ": ")
+	} else if f.Rule == findings.RuleIDUnchecked {
+		text = "Not checked: " + text
 	}
 	text = strings.TrimSuffix(text, ".") + "."
 	if f.FixedInVersion != "" && !strings.Contains(text, f.FixedInVersion) {
@@ -298,7 +311,9 @@ func statementOf(f findings.Finding) string {
 // otherText describes a further problem of a group whose first problem is shown in full.
 func otherText(first, p findings.Problem) string {
 	text := subjectOf(p.Finding)
-	if p.FixLocation != first.FixLocation {
+	if text == p.FixLocation.File {
+		text = p.FixLocation.String()
+	} else if p.FixLocation != first.FixLocation {
 		text += " at " + p.FixLocation.String()
 	}
 	switch {
@@ -310,12 +325,25 @@ func otherText(first, p findings.Problem) string {
 	return text
 }
 
-// fixesOf returns a finding's fixes, or the remedy of an unrendered source.
-func fixesOf(f findings.Finding) []findings.Fix {
-	if f.Source != nil && f.Source.Remedy != "" {
-		return []findings.Fix{{Description: f.Source.Remedy}}
+// asSentence capitalizes a phrase and ends it with a full stop, unless it ends with a command.
+func asSentence(phrase string) string {
+	first, size := utf8.DecodeRuneInString(phrase)
+	text := string(unicode.ToUpper(first)) + phrase[size:]
+	if strings.Contains(text, ": ") {
+		return text
 	}
-	return f.Fixes
+	return strings.TrimSuffix(text, ".") + "."
+}
+
+// remarksOn returns the sentences that follow a problem's location.
+func remarksOn(p findings.Problem) (out []string) {
+	if len(p.OtherRules) > 0 {
+		out = append(out, "Other rules with this cause: "+strings.Join(p.OtherRules, ", ")+".")
+	}
+	if p.Source != nil && p.Source.Remedy != "" {
+		out = append(out, asSentence(p.Source.Remedy))
+	}
+	return out
 }
 
 // fixText describes the i-th of the fixes without its diff.
@@ -331,19 +359,11 @@ func fixText(fixes []findings.Fix, i int) string {
 	return text
 }
 
-func otherRulesText(p findings.Problem) string {
-	return "The same cause breaks these rules: " + strings.Join(p.OtherRules, ", ") + "."
-}
-
 // problemLines describes a problem in unescaped lines, for formats that carry plain text.
 func problemLines(p findings.Problem) []string {
-	out := []string{statementOf(p.Finding)}
-	if len(p.OtherRules) > 0 {
-		out = append(out, otherRulesText(p))
-	}
-	fixes := fixesOf(p.Finding)
-	for i, fix := range fixes {
-		out = append(append(out, fixText(fixes, i)), changedLines(fix.Diff, p.FixLocation.File, maxDiffLines)...)
+	out := append([]string{statementOf(p.Finding)}, remarksOn(p)...)
+	for i, fix := range p.Fixes {
+		out = append(append(out, fixText(p.Fixes, i)), changedLines(fix.Diff, p.FixLocation.File, maxDiffLines)...)
 	}
 	if command := p.Command(); command != "" {
 		out = append(out, "Reproduce: "+command)
