@@ -4,6 +4,7 @@ package scenarios
 
 import (
 	"fmt"
+	"sync"
 
 	"reckon.dev/reckon/harness/scenario"
 	"reckon.dev/reckon/harness/util/suggest"
@@ -74,11 +75,13 @@ func Names() []string {
 	return out
 }
 
+var registered = sync.OnceValue(All)
+
 // Get returns the scenario with a name. Its error suggests the closest name.
 func Get(name string) (scenario.Scenario, error) {
-	for _, s := range All() {
+	for _, s := range registered() {
 		if s.Name == name {
-			return s, nil
+			return new(*s), nil
 		}
 	}
 	return nil, fmt.Errorf("unknown scenario %q%s", name, suggest.DidYouMean(name, Names()))

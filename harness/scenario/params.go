@@ -1,12 +1,15 @@
 package scenario
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 
@@ -27,23 +30,28 @@ type Param struct {
 func DescribeParams(defaults any) []Param {
 	var out []Param
 	value := reflect.Indirect(reflect.ValueOf(defaults))
-	for _, f := range fields(value.Type()) {
-		if f.Tag.Get("derived") != "" {
+	for _, f := range typeOf(value).fields {
+		if f.derived {
 			continue
 		}
-		def, err := json.Marshal(value.FieldByIndex(f.Index).Interface())
+		p, of := f.Param, value.FieldByIndex(f.Index).Interface()
+		def, err := json.Marshal(of)
 		if err != nil {
 			def = []byte("?")
 		}
-		doc := f.Tag.Get("doc")
-		if values, ok := value.FieldByIndex(f.Index).Interface().(interface{ ValueHelp() string }); ok {
-			doc += ": " + values.ValueHelp()
+		if values, ok := of.(interface{ ValueHelp() string }); ok {
+			p.Doc += ": " + values.ValueHelp()
 		}
-		out = append(out, Param{
-			Name: fieldName(f), Type: typeName(f.Type), Default: string(def), Bounds: bounds(f), Doc: doc,
-		})
+		p.Default = string(def)
+		out = append(out, p)
 	}
 	return out
+}
+
+// DeclaredParams is a faster form of DescribeParams that omits what depends on values, such as the
+// defaults. The caller must not modify the result.
+func DeclaredParams(params any) []Param {
+	return typeOf(reflect.Indirect(reflect.ValueOf(params))).declared
 }
 
 // ParamNames lists the parameter names of a defaults struct.
@@ -83,20 +91,46 @@ func unquoteWord(value string) string {
 // WithParam returns a copy of params in which the named parameter is set to the JSON value.
 func WithParam(params any, name string, value []byte) (any, error) {
 	old := reflect.Indirect(reflect.ValueOf(params))
-	for _, f := range fields(old.Type()) {
-		if fieldName(f) != name {
-			continue
-		}
-		of := reflect.New(f.Type)
-		if err := json.Unmarshal(value, of.Interface()); err != nil {
-			return nil, NewFieldError(name, "%v", err)
-		}
-		out := reflect.New(old.Type())
-		out.Elem().Set(old)
-		out.Elem().FieldByIndex(f.Index).Set(of.Elem())
-		return out.Interface(), nil
+	f := typeOf(old).byName[name]
+	if f == nil {
+		return nil, NewFieldError(name, "unknown parameter")
 	}
-	return nil, NewFieldError(name, "unknown parameter")
+	of := reflect.New(f.StructField.Type)
+	if err := json.Unmarshal(value, of.Interface()); err != nil {
+		return nil, NewFieldError(name, "%v", err)
+	}
+	out := CopyParams(params)
+	reflect.ValueOf(out).Elem().FieldByIndex(f.Index).Set(of.Elem())
+	return out, nil
+}
+
+// CopyParams returns a pointer to a shallow copy of params.
+func CopyParams(params any) any {
+	old := reflect.Indirect(reflect.ValueOf(params))
+	out := reflect.New(old.Type())
+	out.Elem().Set(old)
+	return out.Interface()
+}
+
+// ParamValue returns the value of a parameter, which must exist.
+func ParamValue(params any, name string) any {
+	value := reflect.Indirect(reflect.ValueOf(params))
+	return value.FieldByIndex(typeOf(value).byName[name].Index).Interface()
+}
+
+// AssignParam sets a parameter to a value of exactly its type, and reports whether it did. It
+// copies a list, but not what the elements point to.
+func AssignParam(params any, name string, value any) bool {
+	to, from := reflect.ValueOf(params).Elem(), reflect.ValueOf(value)
+	f := typeOf(to).byName[name]
+	if f == nil || f.StructField.Type != reflect.TypeOf(value) {
+		return false
+	}
+	if from.Kind() == reflect.Slice && from.Len() > 0 {
+		from = reflect.AppendSlice(reflect.Zero(from.Type()), from)
+	}
+	to.FieldByIndex(f.Index).Set(from)
+	return true
 }
 
 // CheckBounds validates every field of params against its min, max and enum tags.
@@ -109,8 +143,8 @@ func CheckRecordedBounds(params any) error { return checkFields(params, false) }
 
 func checkFields(params any, all bool) error {
 	value := reflect.Indirect(reflect.ValueOf(params))
-	for _, f := range fields(value.Type()) {
-		if !all && (isDuration(f.Type) || f.Type.Kind() == reflect.Float64) {
+	for _, f := range typeOf(value).fields {
+		if t := f.StructField.Type; f.Bounds == "" || !all && (isDuration(t) || t.Kind() == reflect.Float64) {
 			continue
 		}
 		if err := checkField(f, value.FieldByIndex(f.Index)); err != nil {
@@ -133,26 +167,72 @@ func NewFieldError(field, format string, args ...any) error {
 	return &FieldError{Field: field, Msg: fmt.Sprintf(format, args...)}
 }
 
-func checkField(f reflect.StructField, v reflect.Value) error {
-	name := fieldName(f)
+func checkField(f *paramField, v reflect.Value) error {
+	name := f.Param.Name
 	small, large := "small", "large"
-	if isDuration(f.Type) {
+	if isDuration(v.Type()) {
 		small, large = "short", "long"
 	}
-	if v.CanInt() || v.CanFloat() {
-		n := v.Convert(reflect.TypeFor[float64]()).Float()
-		if low, ok := limit(f, "min"); ok && n < float64(low) {
-			return NewFieldError(name, "%v is too %s, expected %s", v, small, bounds(f))
-		}
-		if high, ok := limit(f, "max"); ok && n > float64(high) {
-			return NewFieldError(name, "%v is too %s, expected %s", v, large, bounds(f))
-		}
+	var n float64
+	if v.CanInt() {
+		n = float64(v.Int())
+	} else if v.CanFloat() {
+		n = v.Float()
 	}
-	if enum := f.Tag.Get("enum"); enum != "" && !slices.Contains(strings.Split(enum, ","), v.String()) {
-		return NewFieldError(name, "unknown value %q, expected %s%s", v.String(), bounds(f),
-			suggest.DidYouMean(v.String(), strings.Split(enum, ",")))
+	switch number := v.CanInt() || v.CanFloat(); {
+	case number && n < f.low:
+		return NewFieldError(name, "%v is too %s, expected %s", v, small, f.Bounds)
+	case number && n > f.high:
+		return NewFieldError(name, "%v is too %s, expected %s", v, large, f.Bounds)
+	case f.enum != nil && !slices.Contains(f.enum, v.String()):
+		return NewFieldError(name, "unknown value %q, expected %s%s", v.String(), f.Bounds, suggest.DidYouMean(v.String(), f.enum))
 	}
 	return nil
+}
+
+// paramType holds the parsed field tags of a parameter struct.
+type paramType struct {
+	fields   []*paramField
+	byName   map[string]*paramField
+	declared []Param
+}
+
+type paramField struct {
+	reflect.StructField
+	Param
+	derived bool
+	// low and high are infinite if the field has no such bound.
+	low, high float64
+	enum      []string
+}
+
+// paramTypes caches a *paramType for each reflect.Type.
+var paramTypes sync.Map
+
+func typeOf(params reflect.Value) *paramType {
+	if known, ok := paramTypes.Load(params.Type()); ok {
+		return known.(*paramType)
+	}
+	out := &paramType{byName: map[string]*paramField{}}
+	for _, f := range fields(params.Type()) {
+		one := &paramField{StructField: f, derived: f.Tag.Get("derived") != "", low: math.Inf(-1), high: math.Inf(1),
+			Param: Param{Name: fieldName(f), Type: typeName(f.Type), Bounds: bounds(f), Doc: f.Tag.Get("doc")}}
+		if n, ok := limit(f, "min"); ok {
+			one.low = float64(n)
+		}
+		if n, ok := limit(f, "max"); ok {
+			one.high = float64(n)
+		}
+		if enum := f.Tag.Get("enum"); enum != "" {
+			one.enum = strings.Split(enum, ",")
+		}
+		out.fields, out.byName[fieldName(f)] = append(out.fields, one), cmp.Or(out.byName[fieldName(f)], one)
+		if !one.derived {
+			out.declared = append(out.declared, one.Param)
+		}
+	}
+	paramTypes.Store(params.Type(), out)
+	return out
 }
 
 func fields(t reflect.Type) []reflect.StructField {

@@ -53,6 +53,10 @@ type PredictionInput struct {
 	Capabilities cluster.Capabilities
 	// Guards maps guard ids to the limits that the drill sets. Each scenario defines its own ids.
 	Guards map[string]float64
+	// OnlyClaims, if it is not nil, lists the IDs of the only claims that the caller of Evaluate
+	// reads. A scenario may then omit other claims, source references, and the guards that need real
+	// requests or an autoscaler. Runs never set it.
+	OnlyClaims []string
 }
 
 // Evaluate validates the parameters and returns a prediction. Callers may rely only on its claims

@@ -3,12 +3,12 @@ package rollouts
 import "math"
 
 // basic reports whether the canary has no traffic routing, so that pod counts set the weights.
-func (s Spec) basic() bool { return s.Routing == RoutingNone }
+func (s *Spec) basic() bool { return s.Routing == RoutingNone }
 
 // surgeAndUnavailable returns maxSurge (rounded up) and maxUnavailable (rounded down) in pods. Both
 // default to 25 %. If both are 0, one pod may be unavailable. utils/replicaset/replicaset.go:407
 // (v1.8.2)
-func (s Spec) surgeAndUnavailable() (surge, unavailable int) {
+func (s *Spec) surgeAndUnavailable() (surge, unavailable int) {
 	surge, unavailable = (s.Replicas+3)/4, s.Replicas/4
 	if s.MaxSurge != nil {
 		surge = *s.MaxSurge

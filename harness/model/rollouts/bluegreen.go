@@ -37,7 +37,7 @@ func (p *reconciler) selects(svc *Service, name, version string) {
 		return
 	}
 	*svc = Service{Selector: version, ManagedByController: true}
-	p.event(EventSwitchService, "%s to %s", name, version)
+	p.event(EventSwitchService, name, " to ", version)
 }
 
 // scaleBlueGreen sizes the stable, new and old ReplicaSets of a blue-green Rollout (upstream's

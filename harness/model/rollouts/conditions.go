@@ -32,7 +32,7 @@ type StatusPodCounts struct {
 // every reconcile (upstream's checkPausedConditions). A pause stops the progress deadline timer; a
 // resume or retry restarts it. rollout/sync.go:487 (v1.8.2)
 func (p *reconciler) checkPaused() {
-	s := p.start.Status
+	s := &p.start.Status
 	reason := s.Progress.Reason
 	switch aborted := reason == ReasonAborted; {
 	case aborted && !s.Abort:
@@ -52,7 +52,7 @@ func (p *reconciler) checkPaused() {
 
 // conditions marks the update as healthy, progressing or timed out (calculateRolloutConditions).
 // rollout/sync.go:588 (v1.8.2)
-func (p *reconciler) conditions(s *Status, was Status) {
+func (p *reconciler) conditions(s, was *Status) {
 	v := p.view()
 	s.PodCounts = p.start.podCounts()
 	became := was.Healthy
@@ -74,12 +74,12 @@ func (p *reconciler) conditions(s *Status, was Status) {
 	switch {
 	case p.healthy(s):
 		set(ReasonAvailable)
-	case progresses(was, *s) || became:
+	case progresses(was, s) || became:
 		s.Progress = ProgressingCondition{Reason: ReasonUpdated, DeadlineStartSeconds: p.start.NowSeconds}
 		if became && s.StableVersion == s.CurrentVersion {
 			s.Progress.Reason = ReasonNotReady
 		}
-	case !p.indefinite(v) && !p.scalingDown(v) && p.timedOut(*s):
+	case !p.indefinite(v) && !p.scalingDown(v) && p.timedOut(s):
 		if set(ReasonTimedOut) || p.m.spec.ProgressDeadlineAbort {
 			p.deadlineAbort(s, v)
 		}
@@ -124,7 +124,7 @@ func (p *reconciler) healthy(s *Status) bool {
 
 // progresses reports whether the status change counts as progress (RolloutProgressing).
 // utils/conditions/conditions.go:253 (v1.8.2)
-func progresses(was, s Status) bool {
+func progresses(was, s *Status) bool {
 	return s.PodCounts.Updated != was.PodCounts.Updated ||
 		s.PodCounts.Replicas-s.PodCounts.Updated < was.PodCounts.Replicas-was.PodCounts.Updated ||
 		s.PodCounts.Available > was.PodCounts.Available ||
@@ -146,7 +146,7 @@ func (p *reconciler) scalingDown(v View) bool {
 
 // timedOut reports whether the update has exceeded progressDeadlineSeconds (upstream's
 // RolloutTimedOut). utils/conditions/conditions.go:341 (v1.8.2)
-func (p *reconciler) timedOut(s Status) bool {
+func (p *reconciler) timedOut(s *Status) bool {
 	switch s.Progress.Reason {
 	case "", ReasonAborted, ReasonPaused:
 		return false
@@ -158,7 +158,7 @@ func (p *reconciler) timedOut(s Status) bool {
 
 // SecondsToProgressDeadline returns the seconds until the progress deadline expires, or false if none is pending.
 func (m *Machine) SecondsToProgressDeadline() (seconds int, ok bool) {
-	p := &reconciler{m: m, rules: m.rules, start: m.World()}
+	p := &reconciler{m: m, rules: m.rules, start: m.world}
 	s, v := m.Status(), p.view()
 	switch s.Progress.Reason {
 	case "", ReasonAborted, ReasonPaused, ReasonTimedOut, ReasonAvailable:

@@ -227,8 +227,10 @@ func field(r rollouts.Row, key string) string {
 	case "stableSubset":
 		return cmp.Or(r.Subsets.Stable, "none")
 	}
-	if size, ok := r.SizeByVersion[key]; ok {
-		return strconv.Itoa(size)
+	for _, size := range r.SizeByVersion {
+		if size.Version == key {
+			return strconv.Itoa(size.Pods)
+		}
 	}
 	return "unknown"
 }

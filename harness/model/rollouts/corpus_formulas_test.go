@@ -15,7 +15,7 @@ func compileCount(words []string) (runFunc, error) {
 	if len(words) == 2 && words[0] == "steady" {
 		want, err := maxNumber.Parse(words[1])
 		return func(s *state) error {
-			v := rollouts.View{Spec: s.c.Spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v1"}}
+			v := rollouts.View{Spec: &s.c.Spec, Status: &rollouts.Status{StableVersion: "v1", CurrentVersion: "v1"}}
 			got, _ := s.rules.DesiredReplicaCounts(v, nil)
 			return corpustest.Compare("steady size", []int{got}, []int{want})
 		}, err
@@ -45,9 +45,9 @@ func compileCount(words []string) (runFunc, error) {
 func counts(s *state, weight int, wants map[string]int) error {
 	spec := s.c.Spec
 	spec.Steps = []rollouts.CanaryStep{rollouts.SetWeight(weight)}
-	v := rollouts.View{Spec: spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v2"}}
+	v := rollouts.View{Spec: &spec, Status: &rollouts.Status{StableVersion: "v1", CurrentVersion: "v2"}}
 	canary, stable := s.rules.DesiredReplicaCounts(v, nil)
-	got := map[string]int{"canary": canary, "stable": stable, "needs": s.rules.RequiredStablePods(spec, weight)}
+	got := map[string]int{"canary": canary, "stable": stable, "needs": s.rules.RequiredStablePods(&spec, weight)}
 	for name, want := range wants {
 		if got[name] != want {
 			return fmt.Errorf("weight %d: %s is %d, want %d", weight, name, got[name], want)
@@ -78,7 +78,7 @@ func compileBasic(words []string) (runFunc, error) {
 	return func(s *state) error {
 		spec := s.c.Spec
 		spec.Steps = []rollouts.CanaryStep{rollouts.SetWeight(weight)}
-		v := rollouts.View{Spec: spec, Status: rollouts.Status{StableVersion: "v1", CurrentVersion: "v2"},
+		v := rollouts.View{Spec: &spec, Status: &rollouts.Status{StableVersion: "v1", CurrentVersion: "v2"},
 			NewReplicaSet: &canary, StableReplicaSet: &stable}
 		gotCanary, gotStable := s.rules.BasicCanaryReplicaCounts(v)
 		return corpustest.Compare("canary and stable", []int{gotCanary, gotStable}, want)

@@ -33,5 +33,5 @@ func (t Trace) Errors() []string {
 
 // SizeSequence returns the successive values of a version's spec.replicas.
 func (t Trace) SizeSequence(version string) []int {
-	return t.ValueSequence(func(r Row) int { return r.SizeByVersion[version] })
+	return t.ValueSequence(func(r Row) int { return r.SizeByVersion.Of(version) })
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 )
 
 // Service holds a Service's selector. ManagedByController is true once the controller has adopted
@@ -69,6 +70,13 @@ type Machine struct {
 	by      decisionSource
 	// before, start and others are scratch buffers for a reconcile's copies of the ReplicaSets.
 	before, start, others []ReplicaSet
+	// lastBasis is the cache of basisOf.
+	lastBasis struct {
+		rule   Rule
+		branch string
+		group  ReleaseGroup
+		Basis
+	}
 }
 
 // NewMachine returns a Machine without ReplicaSets. Call Deploy to create the first version.
@@ -182,7 +190,8 @@ func (m *Machine) Trace() Trace {
 
 // ResetTrace starts a new trace at the present state.
 func (m *Machine) ResetTrace() {
-	m.trace = &Trace{Rules: m.rules, Spec: *m.spec, InitialRow: m.row()}
+	m.trace = &Trace{Rules: m.rules, Spec: *m.spec}
+	m.describe(&m.trace.InitialRow, &Row{})
 	m.trace.InitialRow.Trigger = "start"
 }
 
@@ -250,12 +259,9 @@ func (m *Machine) EditWeightExternally(weight int) {
 // recordExternalWrite adds a trace row for another client's write, as a watch sees it before the
 // controller reacts.
 func (m *Machine) recordExternalWrite(move string) {
-	if m.watcher != nil {
-		return
+	if m.watcher == nil {
+		m.addRow(move)
 	}
-	row := m.row()
-	row.Trigger, row.ReconcileNumber = move, len(m.trace.Rows)+1
-	m.trace.Rows = append(m.trace.Rows, row)
 }
 
 // MakePodsAvailable makes n pods of a version available, or as many as its ReplicaSet has.
@@ -265,13 +271,17 @@ func (m *Machine) MakePodsAvailable(version string, n int) {
 		return
 	}
 	rs.Available = max(0, min(n, rs.StatusReplicas))
-	m.wake("ready %s %d", version, rs.Available)
+	if m.watcher == nil { // the most frequent move, for which wake is too slow
+		m.woken = "ready " + version + " " + strconv.Itoa(rs.Available)
+	}
 }
 
 // AdvanceClock advances the clock. Pauses and scale-down deadlines expire in the next reconcile.
 func (m *Machine) AdvanceClock(seconds int) {
 	m.world.NowSeconds += seconds
-	m.wake("elapse %ds", seconds)
+	if m.watcher == nil {
+		m.woken = "elapse " + strconv.Itoa(seconds) + "s"
+	}
 }
 
 // wake records the description of the action that triggers the next reconcile, for the trace.
@@ -290,8 +300,9 @@ func (m *Machine) Reconcile() bool {
 		return false
 	}
 	m.before = append(m.before[:0], m.world.ReplicaSets...)
-	before := World{ReplicaSets: m.before, State: m.world.State}
-	p := &reconciler{m: m, rules: m.rules, start: before}
+	before := m.world.State
+	p := &reconciler{m: m, rules: m.rules}
+	p.start.ReplicaSets, p.start.State = m.before, before
 	p.notifyWatcher()
 	if !m.specPaused { // see ValidatePauseIsModelled
 		p.reconcile()
@@ -299,14 +310,14 @@ func (m *Machine) Reconcile() bool {
 	p.notifyWatcher()
 	m.syncPods()
 	p.notifyWatcher()
-	changed := before.State != m.world.State || !slices.EqualFunc(before.ReplicaSets, m.world.ReplicaSets, ReplicaSet.same)
+	changed := before != m.world.State || !slices.EqualFunc(m.before, m.world.ReplicaSets, ReplicaSet.same)
 	if m.specPaused {
 		m.world.Phase = PhasePaused // utils/rollout/rolloututil.go:102 (v1.8.2)
 	} else if p.err == "" {
 		m.world.Phase = m.phase()
 	}
 	if m.watcher == nil {
-		m.record(p, before)
+		m.record(p, m.before)
 	}
 	if m.spec.PingPong && before.Status.StableVersion != m.world.Status.StableVersion {
 		m.world.SwapPingPong()
@@ -347,52 +358,50 @@ func (m *Machine) syncPods() {
 	}
 }
 
-func (m *Machine) record(p *reconciler, before World) {
-	row := m.row()
-	row.Trigger, m.woken = m.woken, ""
-	if row.Trigger == "" {
-		row.Trigger = TriggerOwnWrite
-	}
-	row.ReconcileNumber = len(m.trace.Rows) + 1
-	row.SizesWhenWeightWritten = byVersion(before.ReplicaSets, ReplicaSet.size, m.trace.FinalRow().SizeByVersion)
+func (m *Machine) record(p *reconciler, before []ReplicaSet) {
+	sizesBefore := byVersion(before, (*ReplicaSet).size, m.trace.lastRow().SizeByVersion)
+	row := m.addRow(cmp.Or(m.woken, TriggerOwnWrite))
+	m.woken, row.SizesWhenWeightWritten = "", sizesBefore
 	row.WeightDecisionBranch, row.DesiredWeight = p.decision.Branch, p.decision.DesiredWeight
-	row.Basis = p.rules.Basis(cmp.Or(p.rule, ruleOf(p.decision.Branch)))
+	row.Basis = m.basisOf(p.rule, p.decision.Branch)
 	row.WeightBlockedBy, row.Events, row.Err = p.held, p.events, p.err
 	row.WeightWrittenBeforeSubsets = p.weightFirst
-	if held := heldBy[p.held]; held != "" {
-		row.BlockingCheckSource = p.rules.Basis(held)
-	}
-	m.trace.Rows = append(m.trace.Rows, row)
-}
-
-func (m *Machine) row() Row {
-	w, last := &m.world, Row{}
-	if m.trace != nil {
-		last = m.trace.FinalRow()
-	}
-	sizes := byVersion(w.ReplicaSets, ReplicaSet.size, last.SizeByVersion)
-	return Row{
-		AtSeconds: w.NowSeconds, Replicas: m.spec.Replicas, CanaryWeight: w.CanaryWeight, StatusWeight: w.Status.Weights.Canary,
-		SecondCanaryWeight: w.SecondCanaryWeight, HasHeaderRoute: w.HasHeaderRoute,
-		SizeByVersion: sizes, SizesWhenWeightWritten: sizes,
-		AvailableByVersion: byVersion(w.ReplicaSets, ReplicaSet.available, last.AvailableByVersion),
-		StepIndex:          w.Status.CurrentStepIndex, StableVersion: w.Status.StableVersion, CurrentVersion: w.Status.CurrentVersion,
-		Abort: w.Status.Abort, Paused: w.Status.Paused, Analysing: m.IsWaitingForAnalysis(), Restarting: w.PodsAwaitingRestart > 0,
-		CanaryService: w.CanaryService.Selector, StableService: w.StableService.Selector,
-		Subsets: w.Subsets, ActiveSelector: w.ActiveService.Selector, PreviewSelector: w.PreviewService.Selector, Phase: w.Phase,
+	if p.held != "" {
+		row.BlockingCheckSource = p.rules.Basis(heldBy[p.held])
 	}
 }
 
-// byVersion maps each version to a value of its ReplicaSet. It reuses the previous row's map if
-// nothing changed, because checking many Rollouts produces millions of rows.
-func byVersion(sets []ReplicaSet, of func(ReplicaSet) int, last map[string]int) map[string]int {
-	differs := func(rs ReplicaSet) bool { n, there := last[rs.Version]; return !there || n != of(rs) }
-	if last != nil && len(last) == len(sets) && !slices.ContainsFunc(sets, differs) {
-		return last
+// basisOf returns the source location of a rule, or else of a branch of WeightDecision. It caches
+// the last result, because consecutive reconciles mostly decide alike.
+func (m *Machine) basisOf(rule Rule, branch string) Basis {
+	if c := &m.lastBasis; c.rule != rule || c.branch != branch || c.group != m.rules.Group {
+		c.rule, c.branch, c.group, c.Basis = rule, branch, m.rules.Group, m.rules.Basis(cmp.Or(rule, ruleOf(branch)))
 	}
-	out := make(map[string]int, len(sets))
-	for _, rs := range sets {
-		out[rs.Version] = of(rs)
-	}
-	return out
+	return m.lastBasis.Basis
+}
+
+// addRow appends the present state to the trace and returns the new row.
+func (m *Machine) addRow(trigger string) *Row {
+	t := m.trace
+	last := t.lastRow()
+	t.Rows = append(t.Rows, Row{})
+	row := &t.Rows[len(t.Rows)-1]
+	m.describe(row, last)
+	row.Trigger, row.ReconcileNumber = trigger, len(t.Rows)
+	return row
+}
+
+// describe writes the present state into an empty row. It shares unchanged pod counts with last.
+func (m *Machine) describe(r, last *Row) {
+	w := &m.world
+	r.AtSeconds, r.Replicas, r.Phase = w.NowSeconds, m.spec.Replicas, w.Phase
+	r.CanaryWeight, r.StatusWeight = w.CanaryWeight, w.Status.Weights.Canary
+	r.SecondCanaryWeight, r.HasHeaderRoute = w.SecondCanaryWeight, w.HasHeaderRoute
+	r.SizeByVersion = byVersion(w.ReplicaSets, (*ReplicaSet).size, last.SizeByVersion)
+	r.SizesWhenWeightWritten = r.SizeByVersion
+	r.AvailableByVersion = byVersion(w.ReplicaSets, (*ReplicaSet).available, last.AvailableByVersion)
+	r.StepIndex, r.StableVersion, r.CurrentVersion = w.Status.CurrentStepIndex, w.Status.StableVersion, w.Status.CurrentVersion
+	r.Abort, r.Paused, r.Analysing, r.Restarting = w.Status.Abort, w.Status.Paused, m.IsWaitingForAnalysis(), w.PodsAwaitingRestart > 0
+	r.CanaryService, r.StableService, r.Subsets = w.CanaryService.Selector, w.StableService.Selector, w.Subsets
+	r.ActiveSelector, r.PreviewSelector = w.ActiveService.Selector, w.PreviewService.Selector
 }

@@ -36,7 +36,7 @@ func TestCountsRespectFloorAndBounds(t *testing.T) {
 		spec.DynamicStableScale = rapid.Bool().Draw(t, "dynamicStableScale")
 		weight := rapid.IntRange(0, 100).Draw(t, "weight")
 		spec.Steps = []CanaryStep{SetWeight(weight)}
-		v := View{Spec: spec, Status: Status{StableVersion: "v1", CurrentVersion: "v2"}}
+		v := View{Spec: &spec, Status: &Status{StableVersion: "v1", CurrentVersion: "v2"}}
 		canary, stable := rules.DesiredReplicaCounts(v, nil)
 		minimum := spec.MinPodsPerReplicaSet
 		if rules.MinPodsCappedToReplicas {
@@ -63,7 +63,7 @@ func TestCanaryGrowsWithWeight(t *testing.T) {
 		last := 0
 		for weight := range 101 {
 			spec.Steps = []CanaryStep{SetWeight(weight)}
-			n, _ := rules.DesiredReplicaCounts(View{Spec: spec, Status: Status{StableVersion: "v1", CurrentVersion: "v2"}}, nil)
+			n, _ := rules.DesiredReplicaCounts(View{Spec: &spec, Status: &Status{StableVersion: "v1", CurrentVersion: "v2"}}, nil)
 			if n < last {
 				t.Fatalf("weight %d has %d pods, %d had %d", weight, n, weight-1, last)
 			}
@@ -164,11 +164,12 @@ func checkRow(t *rapid.T, spec Spec, row Row) {
 	if row.CanaryWeight < 0 || row.CanaryWeight > 100 && row.WeightDecisionBranch != "E" && !spec.DynamicStableScale {
 		t.Fatalf("weight out of range: %s", row)
 	}
-	for version, size := range row.SizeByVersion {
+	for _, rs := range row.SizeByVersion {
+		version, size := rs.Version, rs.Pods
 		if size < 0 || size > max(spec.Replicas, spec.MinPodsPerReplicaSet) {
 			t.Fatalf("size of %s out of range: %s", version, row)
 		}
-		if n := row.AvailableByVersion[version]; n < 0 || n > size {
+		if n := row.AvailableByVersion.Of(version); n < 0 || n > size {
 			t.Fatalf("available of %s out of range: %s", version, row)
 		}
 	}

@@ -1,6 +1,6 @@
 package rollouts
 
-import "fmt"
+import "strconv"
 
 // Reasons of the Kubernetes events that the Argo Rollouts controller emits.
 const (
@@ -24,6 +24,8 @@ type reconciler struct {
 	m     *Machine
 	rules ReleaseRules
 	start World
+	// cachedView holds the part of view that depends only on the ReplicaSets in start.
+	cachedView View
 
 	newStatus Status
 	decision  WeightDecision
@@ -58,8 +60,8 @@ func (p *reconciler) notifyWatcher() {
 func (p *reconciler) reconcile() {
 	w := &p.m.world
 	p.checkPaused()
-	s := p.start.Status
-	p.newStatus = s
+	s := &p.start.Status
+	p.newStatus = *s
 	if p.m.spec.BlueGreen != nil {
 		p.blueGreen()
 		return
@@ -103,7 +105,7 @@ func (p *reconciler) findNew(endsEarly bool) {
 		}
 		w.ReplicaSets = append(w.ReplicaSets, ReplicaSet{Version: w.TemplateVersion, CreatedAtSeconds: w.NowSeconds})
 		rs = &w.ReplicaSets[len(w.ReplicaSets)-1]
-		p.event(EventNewReplicaSetCreated, "%s", rs.Version)
+		p.event(EventNewReplicaSetCreated, rs.Version)
 	}
 	for _, other := range w.ReplicaSets {
 		if other.Version != rs.Version && other.Revision >= rs.Revision {
@@ -112,24 +114,31 @@ func (p *reconciler) findNew(endsEarly bool) {
 	}
 	rs.Revision = max(rs.Revision, 1)
 	p.m.start = append(p.m.start[:0], w.ReplicaSets...)
-	p.start.ReplicaSets = p.m.start
+	p.start.ReplicaSets, p.cachedView = p.m.start, View{}
 }
 
 // view returns the spec, status and ReplicaSets as they were at the start of the reconcile.
 func (p *reconciler) view() View {
-	s := p.start.Status
-	v := View{
-		Spec: *p.m.spec, Status: s, Aborted: p.aborted(),
-		NewReplicaSet: find(p.start.ReplicaSets, p.start.TemplateVersion), StableReplicaSet: find(p.start.ReplicaSets, s.StableVersion),
+	if p.cachedView.Spec == nil {
+		p.buildView()
 	}
-	p.m.others = p.m.others[:0] // identical for all views of one reconcile
-	for _, rs := range p.start.ReplicaSets {
-		if rs.Version != p.start.TemplateVersion && rs.Version != s.StableVersion {
-			p.m.others = append(p.m.others, rs)
+	v := p.cachedView
+	v.Status, v.Aborted = &p.start.Status, p.aborted()
+	return v
+}
+
+func (p *reconciler) buildView() {
+	v := &p.cachedView
+	v.Spec = p.m.spec
+	v.NewReplicaSet = find(p.start.ReplicaSets, p.start.TemplateVersion)
+	v.StableReplicaSet = find(p.start.ReplicaSets, p.start.Status.StableVersion)
+	p.m.others = p.m.others[:0]
+	for i := range p.start.ReplicaSets {
+		if rs := &p.start.ReplicaSets[i]; rs != v.NewReplicaSet && rs != v.StableReplicaSet {
+			p.m.others = append(p.m.others, *rs)
 		}
 	}
 	v.OtherReplicaSets = p.m.others
-	return v
 }
 
 func (p *reconciler) aborted() bool { return (p.start.Status.Abort || p.failed) && !p.removeAbort }
@@ -150,14 +159,20 @@ func (p *reconciler) scaled() bool {
 	return false
 }
 
-func (p *reconciler) event(reason, format string, args ...any) {
-	if p.m.watcher == nil {
-		p.events = append(p.events, reason+": "+fmt.Sprintf(format, args...))
+// event records an event whose message consists of the given parts.
+func (p *reconciler) event(reason string, parts ...string) {
+	if p.m.watcher != nil {
+		return
 	}
+	text := append(append(make([]byte, 0, 128), reason...), ": "...)
+	for _, part := range parts {
+		text = append(text, part...)
+	}
+	p.events = append(p.events, string(text))
 }
 
 func (p *reconciler) inWindow() bool {
-	s := p.start
+	s := &p.start
 	return IsInRollbackWindow(s.ReplicaSets, s.TemplateVersion, s.Status.StableVersion, p.m.spec.RollbackWindowRevisions)
 }
 
@@ -187,7 +202,7 @@ func (p *reconciler) ensureService(svc *Service, name string, rs *ReplicaSet, ch
 		return
 	}
 	*svc = Service{Selector: rs.Version, ManagedByController: true}
-	p.event(EventSwitchService, "%s to %s", name, rs.Version)
+	p.event(EventSwitchService, name, " to ", rs.Version)
 }
 
 // reconcileTraffic updates the routing and returns false if an error ends the reconcile.
@@ -224,7 +239,7 @@ func (p *reconciler) reconcileTraffic() bool {
 	p.setWeight(want)
 	weights := Weights{Canary: want, Stable: v.Spec.maxWeight() - want, CanaryVersion: canary, StableVersion: stable}
 	if !v.Status.HasWeights || v.Status.Weights != weights {
-		p.event(EventWeightUpdated, "from %d to %d", v.Status.Weights.Canary, want)
+		p.event(EventWeightUpdated, "from ", strconv.Itoa(v.Status.Weights.Canary), " to ", strconv.Itoa(want))
 		p.newStatus.HasWeights, p.newStatus.Weights = true, weights
 	}
 	return true
@@ -299,7 +314,7 @@ func (p *reconciler) updateSubsets(v View, canary, stable string) bool {
 	}
 	if next := (Subsets{Canary: canary, Stable: stable}); p.m.world.Subsets != next {
 		p.m.world.Subsets = next
-		p.event(EventSubsetUpdate, "canary %s, stable %s", canary, stable)
+		p.event(EventSubsetUpdate, "canary ", canary, ", stable ", stable)
 	}
 	return true
 }

@@ -10,7 +10,7 @@ func ReplicasForWeight(replicas, weight, maxWeight int) int {
 
 // ApplyMinPods raises a non-zero count to minPodsPerReplicaSet. utils/replicaset/canary.go:327
 // (v1.8.2), :357 (v1.10.1)
-func (r ReleaseRules) ApplyMinPods(spec Spec, count int) int {
+func (r ReleaseRules) ApplyMinPods(spec *Spec, count int) int {
 	if count == 0 || spec.MinPodsPerReplicaSet == 0 {
 		return count
 	}
@@ -135,7 +135,7 @@ func (r ReleaseRules) counts(v View, weights *Weights) (canary, stable int) {
 // thresholdMet reports whether a ReplicaSet has enough of its desired pods available to satisfy
 // replicaProgressThreshold (upstream's ReplicaProgressThresholdMet). Without a threshold, both the
 // size and the available pods must equal want. utils/replicaset/canary.go:36 (v1.9.2), :23 (v1.8.2)
-func (r ReleaseRules) thresholdMet(spec Spec, rs *ReplicaSet, want int) bool {
+func (r ReleaseRules) thresholdMet(spec *Spec, rs *ReplicaSet, want int) bool {
 	t := spec.ReplicaProgressThreshold
 	if !r.SupportsProgressThreshold || t == nil || rs == nil || t.Value < 0 {
 		return rs != nil && rs.SpecReplicas == want && rs.Available == want

@@ -3,6 +3,7 @@ package rollouts
 import (
 	"cmp"
 	"slices"
+	"strconv"
 )
 
 // scale sizes the ReplicaSets of a canary Rollout (upstream's reconcileCanaryReplicaSets). It
@@ -34,7 +35,7 @@ func (p *reconciler) resize(rs *ReplicaSet, size int) bool {
 	if live.SpecReplicas == size {
 		return false
 	}
-	p.event(EventScalingReplicaSet, "%s from %d to %d", rs.Version, live.SpecReplicas, size)
+	p.event(EventScalingReplicaSet, rs.Version, " from ", strconv.Itoa(live.SpecReplicas), " to ", strconv.Itoa(size))
 	live.SpecReplicas = size
 	if size == 0 && !p.delaysAbort(p.view()) {
 		live.ScaleDownDeadline = nil
@@ -45,8 +46,7 @@ func (p *reconciler) resize(rs *ReplicaSet, size int) bool {
 // annotateDesiredReplicas sets the desired-replicas annotation, which accompanies every resize.
 // rollout/sync.go:371 (v1.8.2)
 func (p *reconciler) annotateDesiredReplicas(live *ReplicaSet) {
-	replicas := p.m.spec.Replicas
-	live.DesiredReplicasAnnotation = &replicas
+	live.DesiredReplicasAnnotation = &p.m.spec.Replicas // an edit replaces the spec, so the value is constant
 }
 
 // scaleStable sizes the stable ReplicaSet from the previous reconcile's weights, so that traffic
@@ -128,6 +128,9 @@ func (p *reconciler) abortDelay(v View) (keep, down bool) {
 // rollout/canary.go:168 (v1.8.2)
 func (p *reconciler) scaleOthers() bool {
 	v := p.view()
+	if len(v.OtherReplicaSets) == 0 {
+		return false
+	}
 	others := p.others(v)
 	scaled := p.removeUnhealthy(others)
 	_, unavailable := v.Spec.surgeAndUnavailable()
@@ -191,7 +194,7 @@ func (p *reconciler) otherSize(v View, rs *ReplicaSet) int {
 // referenced reports whether traffic may still reach version (isReplicaSetReferenced).
 // rollout/replicaset.go:321 (v1.8.2), :397 (v1.9.2)
 func (p *reconciler) referenced(version string) bool {
-	s, w := p.start.Status, p.m.world
+	s, w := &p.start.Status, &p.m.world
 	names := []string{s.StableVersion, s.CurrentVersion}
 	if s.HasWeights {
 		names = append(names, s.Weights.CanaryVersion, s.Weights.StableVersion)

@@ -29,6 +29,8 @@ type Simulation struct {
 	SetUpResults, MoveResults []MoveResult
 	// Trace covers the drill, without the set-up.
 	Trace
+
+	buffers *buffers
 }
 
 // ScriptPhase holds consecutive moves with the same title and the controller's reaction to them. It

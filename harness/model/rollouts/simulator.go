@@ -36,11 +36,13 @@ type Simulator struct {
 	PhaseTitle string
 
 	setUp, stops []MoveResult
+	buffers      *buffers
 }
 
 // NewSimulator returns a Simulator for m that keeps the current number of ready pods.
 func NewSimulator(m *Machine) *Simulator {
 	p := &Simulator{Machine: m, ReadyLimits: map[string]int{}}
+	p.borrowBuffers()
 	for _, rs := range m.ReplicaSets() {
 		p.ReadyLimits[rs.Version] = rs.Available
 	}
@@ -51,6 +53,7 @@ func NewSimulator(m *Machine) *Simulator {
 // through explicit moves.
 func NewDeployedSimulator(rules ReleaseRules, spec Spec) *Simulator {
 	p := &Simulator{Machine: NewMachine(rules, spec)}
+	p.borrowBuffers()
 	p.StartPhase(PhaseTitleDeployV1, Deploy(V1))
 	p.readyAll(V1)
 	p.Apply(AdvanceClock(CreationGapSeconds))
@@ -67,13 +70,23 @@ func (p *Simulator) Clone() *Simulator {
 // EndSetUp marks all moves so far as preparation, and starts a new trace for the moves of the drill
 // itself.
 func (p *Simulator) EndSetUp() {
-	p.setUp, p.stops = append(p.setUp, p.stops...), nil
+	if p.setUp == nil {
+		p.setUp = slices.Clip(p.stops)
+	} else {
+		p.setUp = append(p.setUp, p.stops...)
+	}
+	p.stops = p.stops[len(p.stops):]
+	var spare []Row
+	if t := p.Machine.trace; t != nil {
+		spare = t.Rows[len(t.Rows):]
+	}
 	p.Machine.ResetTrace()
+	p.Machine.trace.Rows = spare
 }
 
 // Result returns everything simulated so far.
 func (p *Simulator) Result() Simulation {
-	return Simulation{SetUpResults: p.setUp, MoveResults: p.stops, Trace: *p.Machine.trace}
+	return Simulation{SetUpResults: p.setUp, MoveResults: p.stops, Trace: *p.Machine.trace, buffers: p.buffers}
 }
 
 // StartPhase starts a new phase and applies the given moves.
@@ -96,23 +109,25 @@ func (p *Simulator) RecordPhaseIfEmpty() {
 // state. The machine must keep a trace.
 func (p *Simulator) Apply(mv RolloutMove) bool {
 	trace := p.Machine.trace
-	last, before := trace.FinalRow().AvailableByVersion, len(trace.Rows)
+	last, before := trace.lastRow().AvailableByVersion, len(trace.Rows)
 	rest := p.ApplyUnrecorded(mv)
 	// The next reconcile may still see pods that this one removed.
 	flips, had := false, last
 	for i := before; i < len(trace.Rows); i++ {
 		r := &trace.Rows[i]
 		flips = flips || r.Abort && r.CanaryService != "" && r.CanaryService != r.CurrentVersion &&
-			had[r.CurrentVersion]+last[r.CurrentVersion] > 0
+			had.Of(r.CurrentVersion)+last.Of(r.CurrentVersion) > 0
 		had, last = last, r.AvailableByVersion
 	}
-	out := MoveResult{ServiceFlaps: flips, ControllerDown: p.Machine.controllerDown, Move: mv, PhaseTitle: p.PhaseTitle,
-		FinalRow: p.Machine.row(), TraceLength: len(trace.Rows), ReconcilesForever: trace.IsHotLooping()}
-	out.FinalRow.Err = trace.FinalRow().Err
+	p.stops = append(p.stops, MoveResult{})
+	out, final := &p.stops[len(p.stops)-1], trace.lastRow()
+	out.Move, out.PhaseTitle, out.TraceLength = mv, p.PhaseTitle, len(trace.Rows)
+	out.ServiceFlaps, out.ControllerDown, out.ReconcilesForever = flips, p.Machine.controllerDown, final.isHotLooping()
+	p.Machine.describe(&out.FinalRow, final)
+	out.FinalRow.Err = final.Err
 	if !rest {
 		out.FinalRow.ReconcileNumber = -1
 	}
-	p.stops = append(p.stops, out)
 	return rest
 }
 

@@ -3,6 +3,7 @@ package rollouts
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -83,11 +84,11 @@ func AnalysisStep() CanaryStep { return CanaryStep{Analysis: true} }
 func (s CanaryStep) String() string {
 	switch {
 	case s.SetWeight != nil:
-		return fmt.Sprint(*s.SetWeight)
+		return strconv.Itoa(*s.SetWeight)
 	case s.Pause != nil && s.Pause.Indefinite:
 		return "pause=forever"
 	case s.Pause != nil:
-		return fmt.Sprintf("pause=%ds", s.Pause.Seconds)
+		return "pause=" + strconv.Itoa(s.Pause.Seconds) + "s"
 	case s.SetCanaryScale != nil && s.SetCanaryScale.Replicas != nil:
 		return fmt.Sprintf("scale=%d", *s.SetCanaryScale.Replicas)
 	case s.SetCanaryScale != nil && s.SetCanaryScale.Weight != nil:
@@ -181,16 +182,16 @@ const (
 	defaultDeadline       = 600
 )
 
-func (s Spec) maxWeight() int { return cmp.Or(s.MaxTrafficWeight, 100) }
+func (s *Spec) maxWeight() int { return cmp.Or(s.MaxTrafficWeight, 100) }
 
-func (s Spec) progressDeadline() int { return cmp.Or(s.ProgressDeadlineSeconds, defaultDeadline) }
+func (s *Spec) progressDeadline() int { return cmp.Or(s.ProgressDeadlineSeconds, defaultDeadline) }
 
-func (s Spec) scaleDownDelay() int { return cmp.Or(s.ScaleDownDelaySeconds, defaultScaleDownDelay) }
+func (s *Spec) scaleDownDelay() int { return cmp.Or(s.ScaleDownDelaySeconds, defaultScaleDownDelay) }
 
 // abortDelay returns abortScaleDownDelaySeconds or its default (upstream's
 // GetAbortScaleDownDelaySecondsOrDefault). never means that the canary stays up, and set that the
 // user specified the field. utils/defaults/defaults.go:208 (v1.8.2)
-func (s Spec) abortDelay() (seconds int, never, set bool) {
+func (s *Spec) abortDelay() (seconds int, never, set bool) {
 	switch d := s.AbortScaleDownDelaySeconds; {
 	case d == nil:
 		return defaultScaleDownDelay, false, false

@@ -37,12 +37,11 @@ type Status struct {
 // utils/rollout/rolloututil.go:19 (v1.8.2)
 func (s Status) FullyPromoted() bool { return s.StableVersion == s.CurrentVersion }
 
-func (s Status) weights() *Weights {
+func (s *Status) weights() *Weights {
 	if !s.HasWeights {
 		return nil
 	}
-	w := s.Weights
-	return &w
+	return &s.Weights
 }
 
 // A ReplicaSet holds the pod counts and annotations of one revision of a Rollout.
@@ -63,8 +62,8 @@ type ReplicaSet struct {
 	BelongsToExperiment bool `json:"experiment,omitempty"`
 }
 
-func (rs ReplicaSet) size() int      { return rs.SpecReplicas }
-func (rs ReplicaSet) available() int { return rs.Available }
+func (rs *ReplicaSet) size() int      { return rs.SpecReplicas }
+func (rs *ReplicaSet) available() int { return rs.Available }
 
 // same reports whether two ReplicaSets are equal, comparing pointer fields by value.
 func (rs ReplicaSet) same(other ReplicaSet) bool {
@@ -94,7 +93,7 @@ const (
 // phase computes the Rollout's status.phase (upstream's CalculateRolloutPhase).
 // utils/rollout/rolloututil.go:91 (v1.8.2)
 func (m *Machine) phase() string {
-	s, pods := m.world.Status, m.world.podCounts()
+	s, pods := &m.world.Status, m.world.podCounts()
 	switch {
 	case s.Progress.Reason == ReasonAborted, s.Progress.Reason == ReasonTimedOut:
 		return PhaseDegraded
@@ -110,8 +109,8 @@ func (m *Machine) phase() string {
 
 // View is the snapshot from which one reconcile computes weights and sizes.
 type View struct {
-	Spec   Spec
-	Status Status
+	Spec   *Spec
+	Status *Status
 	// NewReplicaSet and StableReplicaSet are nil if the ReplicaSet does not exist. They may be the same
 	// ReplicaSet.
 	NewReplicaSet, StableReplicaSet *ReplicaSet

@@ -1,6 +1,6 @@
 package rollouts
 
-import "fmt"
+import "strconv"
 
 // resetStatus models the first reconcile after the template or the steps change, which does nothing
 // else. rollout/canary.go:372 (v1.8.2)
@@ -57,7 +57,7 @@ func (p *reconciler) syncStatus() {
 		s.CurrentStepIndex++
 		p.endPause = true
 		p.m.world.AnalysisPhase = ""
-		p.event(EventStepCompleted, "%d/%d (%s)", s.CurrentStepIndex, n, step)
+		p.event(EventStepCompleted, strconv.Itoa(s.CurrentStepIndex), "/", strconv.Itoa(n), " (", step.String(), ")")
 	}
 	p.patch()
 }
@@ -80,7 +80,7 @@ func (p *reconciler) promoteReason(v View) string {
 	case p.rules.FastRollback && v.Status.StableVersion == v.NewReplicaSet.Version:
 		return "Fast rollback"
 	case len(v.Spec.Steps) == 0 || v.Status.CurrentStepIndex == len(v.Spec.Steps):
-		return fmt.Sprintf("Completed all %d canary steps", len(v.Spec.Steps))
+		return "Completed all " + strconv.Itoa(len(v.Spec.Steps)) + " canary steps"
 	}
 	return ""
 }
@@ -100,7 +100,7 @@ func (p *reconciler) promote(reason string) {
 	s.CurrentStepIndex = len(p.m.spec.Steps)
 	if s.StableVersion != s.CurrentVersion {
 		s.StableVersion = s.CurrentVersion
-		p.event(EventCompleted, "%s", reason)
+		p.event(EventCompleted, reason)
 	}
 }
 
@@ -141,7 +141,7 @@ func (p *reconciler) pause() {
 // patch stores the new status (persistRolloutStatus, CalculatePauseStatus). rollout/pause.go:59
 // (v1.8.2)
 func (p *reconciler) patch() {
-	s, was := &p.newStatus, p.start.Status
+	s, was := &p.newStatus, &p.start.Status
 	p.conditions(s, was)
 	s.Abort = p.aborted() || p.addAbort
 	s.Paused, s.ControllerPause, s.PausedAt = false, false, 0
@@ -153,7 +153,7 @@ func (p *reconciler) patch() {
 		s.Paused, s.ControllerPause, s.PausedAt = true, true, p.m.world.NowSeconds
 	}
 	if s.Paused && !was.Paused {
-		p.event(EventPaused, "%s", p.pauseReason())
+		p.event(EventPaused, p.pauseReason())
 	} else if was.Paused && !s.Paused && !s.Abort {
 		p.event(EventResumed, "Rollout is resumed")
 	}

@@ -2,7 +2,6 @@ package rollouts
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -22,15 +21,15 @@ type Row struct {
 	SecondCanaryWeight int
 	HasHeaderRoute     bool
 	// SizeByVersion is each ReplicaSet's spec.replicas, by version.
-	SizeByVersion map[string]int
+	SizeByVersion PodsByVersion
 	// Replicas is spec.replicas of the Rollout.
 	Replicas int
 	// WeightWrittenBeforeSubsets is true if the weight was written before the subsets.
 	WeightWrittenBeforeSubsets bool
 	// SizesWhenWeightWritten holds each version's spec.replicas at the moment the weight was written. It can
 	// differ from SizeByVersion, because a reconcile updates routing before it scales.
-	SizesWhenWeightWritten map[string]int
-	AvailableByVersion     map[string]int
+	SizesWhenWeightWritten PodsByVersion
+	AvailableByVersion     PodsByVersion
 	StepIndex              int
 	StableVersion          string
 	CurrentVersion         string
@@ -100,13 +99,13 @@ func (t Trace) MaxWeightBelowAvailablePods(version string, availableBelow int) (
 	for _, r := range t.Rows {
 		written := r.CanaryWeight != before
 		before = r.CanaryWeight
-		if r.CurrentVersion != version || r.AvailableByVersion[version] >= availableBelow || r.CanaryWeight <= weight {
+		if r.CurrentVersion != version || r.AvailableByVersion.Of(version) >= availableBelow || r.CanaryWeight <= weight {
 			continue
 		}
 		weight = r.CanaryWeight
-		availableAtFirst, sizeAtFirst = r.AvailableByVersion[version], r.SizeByVersion[version]
+		availableAtFirst, sizeAtFirst = r.AvailableByVersion.Of(version), r.SizeByVersion.Of(version)
 		if written {
-			sizeAtFirst = r.SizesWhenWeightWritten[version]
+			sizeAtFirst = r.SizesWhenWeightWritten.Of(version)
 		}
 	}
 	return weight, availableAtFirst, sizeAtFirst
@@ -125,11 +124,13 @@ func (t Trace) CompletionMessage() (reason string, ok bool) {
 }
 
 // FinalRow returns the last row, or InitialRow if there are no rows.
-func (t Trace) FinalRow() Row {
+func (t Trace) FinalRow() Row { return *t.lastRow() }
+
+func (t *Trace) lastRow() *Row {
 	if len(t.Rows) == 0 {
-		return t.InitialRow
+		return &t.InitialRow
 	}
-	return t.Rows[len(t.Rows)-1]
+	return &t.Rows[len(t.Rows)-1]
 }
 
 // CountEvents returns the number of events with the given reason.
@@ -149,25 +150,23 @@ func (t Trace) CountEvents(reason string) int {
 // changing the state, which triggers the next. For example, with an aborted canary that still has
 // pods, each reconcile points the canary Service at the canary and back (rollout/service.go:281,
 // rollout/trafficrouting.go:206, v1.8.2).
-func (t Trace) IsHotLooping() bool { return t.FinalRow().HasEvent(EventSwitchService) }
+func (t Trace) IsHotLooping() bool { return t.lastRow().isHotLooping() }
+
+func (r *Row) isHotLooping() bool { return hasEvent(r.Events, EventSwitchService) }
 
 // TotalDesiredPods returns the desired pods of all versions.
-func (r Row) TotalDesiredPods() int { return sum(r.SizeByVersion) }
+func (r Row) TotalDesiredPods() int { return r.SizeByVersion.Total() }
 
 // TotalAvailablePods returns the available pods of all versions.
-func (r Row) TotalAvailablePods() int { return sum(r.AvailableByVersion) }
-
-func sum(byVersion map[string]int) (total int) {
-	for _, n := range byVersion {
-		total += n
-	}
-	return total
-}
+func (r Row) TotalAvailablePods() int { return r.AvailableByVersion.Total() }
 
 // HasEvent reports whether the reconcile emitted an event with the given reason.
-func (r Row) HasEvent(reason string) bool {
-	return slices.ContainsFunc(r.Events, func(e string) bool {
-		return e == reason || strings.HasPrefix(e, reason+": ")
+func (r Row) HasEvent(reason string) bool { return hasEvent(r.Events, reason) }
+
+func hasEvent(events []string, reason string) bool {
+	return slices.ContainsFunc(events, func(e string) bool {
+		rest, ok := strings.CutPrefix(e, reason)
+		return ok && (rest == "" || strings.HasPrefix(rest, ": "))
 	})
 }
 
@@ -177,8 +176,9 @@ func (r Row) String() string {
 	fmt.Fprintf(&b, "%3d %-16s weight=%-3d want=%-3d branch=%-2s%-1s index=%d stable=%s current=%s",
 		r.ReconcileNumber, r.Trigger, r.CanaryWeight, r.DesiredWeight, r.WeightDecisionBranch, r.WeightBlockedBy,
 		r.StepIndex, r.StableVersion, r.CurrentVersion)
-	for _, v := range slices.Sorted(maps.Keys(r.SizeByVersion)) {
-		fmt.Fprintf(&b, " %s=%d/%d", v, r.AvailableByVersion[v], r.SizeByVersion[v])
+	byName := func(a, b VersionPods) int { return strings.Compare(a.Version, b.Version) }
+	for _, size := range slices.SortedFunc(slices.Values(r.SizeByVersion), byName) {
+		fmt.Fprintf(&b, " %s=%d/%d", size.Version, r.AvailableByVersion.Of(size.Version), size.Pods)
 	}
 	if r.Abort {
 		b.WriteString(" aborted")

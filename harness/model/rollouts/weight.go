@@ -122,7 +122,7 @@ func (r ReleaseRules) ladderWeight(v View, unserved, served int) int {
 
 // RequiredStablePods returns how many stable pods must be available before the controller applies a
 // canary weight, rounded down. rollout/trafficrouting.go:138 (v1.8.2)
-func (r ReleaseRules) RequiredStablePods(spec Spec, want int) int {
+func (r ReleaseRules) RequiredStablePods(spec *Spec, want int) int {
 	if !r.WaitsForStablePods {
 		return 0
 	}

@@ -81,9 +81,10 @@ func (a *evaluator) evaluateRollouts(f *manifest.Set) []*specGroup {
 	members := make([]rolloutEntry, len(all))
 	parallel.For(len(all), func(i int) { members[i] = readRollout(f, all[i]) })
 	groups := groupBySpec(members)
-	parallel.For(len(groups)*len(rolloutRules), func(i int) {
-		k, at := groups[i/len(rolloutRules)], i%len(rolloutRules)
-		k.results[at] = a.evaluateSizes(&rolloutRules[at], k.normalizedSpec, k.sizes)
+	parallel.For(len(groups), func(i int) {
+		for at := range rolloutRules {
+			groups[i].results[at] = a.evaluateSizes(&rolloutRules[at], groups[i].normalizedSpec, groups[i].sizes)
+		}
 	})
 	return groups
 }
@@ -121,7 +122,7 @@ func (k *specGroup) validationProblem() string {
 	if k.normalizedSpec == nil {
 		return ""
 	}
-	if _, err := k.read(); err != nil {
+	if err := k.parse().err; err != nil {
 		return err.Error()
 	}
 	return ""
@@ -151,7 +152,7 @@ func groupBySpec(members []rolloutEntry) []*specGroup {
 	for _, m := range members {
 		key := m.problem
 		if m.normalizedSpec != nil {
-			key = m.normalizedSpec.key
+			key = string(m.normalizedSpec.key[:])
 		}
 		k := of[key]
 		if k == nil {

@@ -3,10 +3,13 @@ package check
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+
+	"k8s.io/utils/ptr"
 
 	"reckon.dev/reckon/harness/infra/cluster"
 	"reckon.dev/reckon/harness/infra/toolchain"
@@ -40,20 +43,52 @@ func (a evaluation) worseThan(than evaluation) bool {
 
 // evaluator evaluates rules against the model of one Argo Rollouts version and caches the results.
 type evaluator struct {
-	version          string
-	queries, results sync.Map
+	version string
+	// bySpec holds a *specResults for each specKey. results holds those of other workloads.
+	bySpec, results sync.Map
+}
+
+// specResults holds the evaluations of one spec.
+type specResults struct {
+	mu  sync.Mutex
+	all []specResult
+}
+
+type specResult struct {
+	ruleID   string
+	replicas int
+	// result is nil for the most common case: safe at the requested replica count.
+	result *evaluation
 }
 
 // once returns the cached result for key, calling do at most once even under concurrency.
 func once[T any](m *sync.Map, key string, do func() T) T {
-	first, _ := m.LoadOrStore(key, sync.OnceValue(do))
+	first, ok := m.Load(key)
+	if !ok {
+		first, _ = m.LoadOrStore(key, sync.OnceValue(do))
+	}
 	return first.(func() T)()
 }
 
 func (a *evaluator) evaluate(s *rule, of *normalizedSpec, replicas int) evaluation {
-	return once(&a.results, fmt.Sprintf("%s %d %s", s.ID, replicas, of.key), func() evaluation {
-		return a.queryFor(s, of).evaluate(a.version, replicas)
-	})
+	entry, ok := a.bySpec.Load(of.key)
+	if !ok {
+		entry, _ = a.bySpec.LoadOrStore(of.key, &specResults{})
+	}
+	known := entry.(*specResults)
+	known.mu.Lock()
+	defer known.mu.Unlock()
+	for _, r := range known.all {
+		if r.replicas == replicas && r.ruleID == s.ID {
+			return ptr.Deref(r.result, evaluation{replicas: replicas})
+		}
+	}
+	out, stored := a.queryFor(s, of).evaluate(a.version, replicas), specResult{ruleID: s.ID, replicas: replicas}
+	if out.unsupported != nil || len(out.violations) > 0 || out.replicas != replicas {
+		stored.result = new(out)
+	}
+	known.all = append(known.all, stored)
+	return out
 }
 
 // errNotApplicable means that the Rollout does not use the feature that the rule tests.
@@ -73,47 +108,47 @@ type query struct {
 	err         error
 }
 
-// queryFor returns the cached scenario parameters for evaluating a rule against a Rollout spec. The
-// spec supplies the parameters that the rule does not set.
+// queryFor returns the scenario parameters for evaluating a rule against a Rollout spec. The spec
+// supplies the parameters that the rule does not set.
 func (a *evaluator) queryFor(s *rule, of *normalizedSpec) query {
-	return once(&a.queries, s.ID+" "+of.key, func() query {
+	parsed := of.parse()
+	return once(&parsed.queries, s.ID, func() query {
 		out := query{rule: s}
-		out.err = out.init(of)
+		out.err = out.init(parsed)
 		return out
 	})
 }
 
-func (q *query) init(of *normalizedSpec) (err error) {
+func (q *query) init(of *parsedSpec) (err error) {
 	if q.scenario, err = scenarios.Get(q.Scenario); err != nil {
 		return err
 	}
-	read, err := of.read()
-	if err != nil {
-		return fmt.Errorf("%w: %w", errNotApplicable, err)
+	if of.err != nil {
+		return fmt.Errorf("%w: %w", errNotApplicable, of.err)
 	}
 	q.params = q.scenario.Defaults()
-	for _, p := range scenario.DescribeParams(q.params) {
-		if p.Name == "replicas" {
-			if _, err := fmt.Sscanf(p.Bounds, "%d to %d", new(int), &q.maxReplicas); err != nil {
+	for _, p := range scenario.DeclaredParams(q.params) {
+		if _, upper, _ := strings.Cut(p.Bounds, " to "); p.Name == "replicas" {
+			if q.maxReplicas, err = strconv.Atoi(upper); err != nil {
 				return fmt.Errorf("replicas of %s: %w", q.Scenario, err)
 			}
 		}
 	}
 	given := []string{"replicas"}
 	for _, set := range q.ParamOverrides {
-		set = of.movesReplacer().Replace(set)
+		set = of.moves.Replace(set)
 		name, _, _ := strings.Cut(set, "=")
-		if q.Precondition != "" && read.SetsParam(name) || strings.Contains(set, midUpdatePlaceholder) {
+		if q.Precondition != "" && of.rollout.SetsParam(name) || strings.Contains(set, midUpdatePlaceholder) {
 			return errNotApplicable
 		}
 		q.sets, given = append(q.sets, set), append(given, name)
 		if !strings.Contains(set, "{") {
-			if q.params, err = withParam(q.params, set); err != nil {
+			if err = setParam(q.params, set); err != nil {
 				return err
 			}
 		}
 	}
-	err = read.FillUnsetParams(q.params, func(param string) bool { return slices.Contains(given, param) })
+	err = of.rollout.FillUnsetParams(q.params, func(param string) bool { return slices.Contains(given, param) })
 	if errors.As(err, new(rolloutspec.StrategyMismatchError)) {
 		return errNotApplicable
 	}
@@ -125,14 +160,42 @@ func (q query) paramsFor(replicas int) (params any, sets []string, err error) {
 	if q.err != nil {
 		return nil, nil, q.err
 	}
-	params, err = scenario.WithParam(q.params, "replicas", strconv.AppendInt(nil, int64(replicas), 10))
+	params = scenario.CopyParams(q.params)
+	if !scenario.AssignParam(params, "replicas", replicas) {
+		err = setParam(params, "replicas="+strconv.Itoa(replicas))
+	}
 	for _, set := range q.sets {
-		whole := sizeReplacer(replicas).Replace(set)
+		whole := expandSizes(set, replicas)
 		if sets = append(sets, whole); err == nil && whole != set {
-			params, err = withParam(params, whole)
+			err = setParam(params, whole)
 		}
 	}
 	return params, sets, err
+}
+
+// parsedSettings caches the value of each NAME=VALUE setting, by settingKey.
+var parsedSettings sync.Map
+
+type settingKey struct {
+	params reflect.Type
+	set    string
+}
+
+// setParam applies one NAME=VALUE setting to params.
+func setParam(params any, set string) error {
+	name, _, _ := strings.Cut(set, "=")
+	key := settingKey{reflect.TypeOf(params), set}
+	value, ok := parsedSettings.Load(key)
+	if !ok {
+		changed, err := withParam(params, set)
+		if err != nil {
+			return err
+		}
+		value = scenario.ParamValue(changed, name)
+		parsedSettings.Store(key, value)
+	}
+	scenario.AssignParam(params, name, value)
+	return nil
 }
 
 // withParam returns params with one NAME=VALUE setting applied.
@@ -156,12 +219,23 @@ func (q query) evaluate(version string, replicas int) evaluation {
 	if err != nil {
 		return evaluation{unsupported: err}
 	}
-	p, err := scenario.Evaluate(q.scenario, params, input(version))
+	in := input(version)
+	in.OnlyClaims = q.claimIDs()
+	p, err := scenario.Evaluate(q.scenario, params, in)
 	if err != nil {
 		return evaluation{unsupported: err}
 	}
 	violations := q.violations(p, replicas)
 	return evaluation{violations: violations, impacts: guardImpacts(p, violations), replicas: replicas}
+}
+
+// claimIDs returns the claims that the rule reads. The list is never nil.
+func (s *rule) claimIDs() []string {
+	out := make([]string, len(s.FinalValues))
+	for i, end := range s.FinalValues {
+		out[i] = end.ClaimID
+	}
+	return out
 }
 
 // kubernetesVersion is the release whose model is used for Deployments and StatefulSets.
@@ -189,7 +263,7 @@ func (s *rule) violations(p judge.Prediction, replicas int) []findings.Violation
 			continue
 		}
 		values := strings.Split(p.Claims[i].Check.Predicted(), " → ")
-		if last := values[len(values)-1]; last != sizeReplacer(replicas).Replace(end.Value) {
+		if last := values[len(values)-1]; last != expandSizes(end.Value, replicas) {
 			out = append(out, findings.Violation{BadOutcome: end.FailureText, OutcomeClaim: fmt.Sprintf("%s is %s", end.ClaimID, last)})
 		}
 	}

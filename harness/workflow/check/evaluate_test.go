@@ -91,7 +91,9 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 			}
 			in := scenario.PredictionInput{Versions: map[string]string{scenario.ArgoRollouts: version},
 				Capabilities: cluster.CapabilitiesOf(cluster.ProviderEmbedded)}
-			quick, quickErr := scenario.Evaluate(q.scenario, params, in)
+			narrow := in
+			narrow.OnlyClaims = q.claimIDs()
+			quick, quickErr := scenario.Evaluate(q.scenario, params, narrow)
 			slowErr := scenario.CheckBounds(params)
 			if slowErr == nil {
 				slowErr = q.scenario.Check(params, in.Versions)
@@ -117,6 +119,9 @@ func TestFastPathMatchesCheckAndPredict(t *testing.T) {
 					g.ID) && !reflect.DeepEqual(quick.Guards[at].PredictedWorst, g.PredictedWorst) {
 					t.Fatalf("%s: guard %s differs", q.ID, g.ID)
 				}
+			}
+			if got, want := q.violations(quick, replicas), q.violations(slow, replicas); !reflect.DeepEqual(got, want) {
+				t.Fatalf("%s: got %v, want %v", q.ID, got, want)
 			}
 			for _, end := range q.FinalValues {
 				if i := slices.IndexFunc(claims(slow), func(c string) bool {

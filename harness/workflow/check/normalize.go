@@ -1,10 +1,13 @@
 package check
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"strings"
 	"sync"
+	"weak"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
 	corev1 "k8s.io/api/core/v1"
@@ -20,8 +23,35 @@ import (
 // Rollouts with equal normalized specs are evaluated once.
 type normalizedSpec struct {
 	spec v1alpha1.RolloutSpec
-	key  string
-	read func() (*rolloutspec.ParsedRollout, error)
+	key  specKey
+
+	mu sync.Mutex
+	// parsed is weak because it is large, is needed for a short time, and is cheap to compute again.
+	parsed weak.Pointer[parsedSpec]
+}
+
+// specKey is a hash that identifies a normalized spec.
+type specKey [sha256.Size]byte
+
+// parsedSpec is a normalized spec in the form that scenarios read.
+type parsedSpec struct {
+	rollout *rolloutspec.ParsedRollout
+	err     error
+	moves   *strings.Replacer
+	// queries holds a query for each rule ID.
+	queries sync.Map
+}
+
+func (of *normalizedSpec) parse() *parsedSpec {
+	of.mu.Lock()
+	defer of.mu.Unlock()
+	out := of.parsed.Value()
+	if out == nil {
+		out = &parsedSpec{moves: of.movesReplacer()}
+		out.rollout, out.err = parseSpec(of.spec)
+		of.parsed = weak.Make(out)
+	}
+	return out
 }
 
 // normalizeRollout returns a Rollout's normalized spec and replica count. It fails if the object
@@ -47,8 +77,7 @@ func newNormalizedSpec(spec v1alpha1.RolloutSpec) *normalizedSpec {
 	if err != nil {
 		panic(err) // the value was decoded from JSON
 	}
-	return &normalizedSpec{spec: spec, key: string(key),
-		read: sync.OnceValues(func() (*rolloutspec.ParsedRollout, error) { return parseSpec(spec) })}
+	return &normalizedSpec{spec: spec, key: sha256.Sum256(key)}
 }
 
 // steps returns the canary steps, or nil for a blue-green Rollout.

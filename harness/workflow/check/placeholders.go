@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/argoproj/argo-rollouts/pkg/apis/rollouts/v1alpha1"
@@ -22,10 +23,13 @@ const (
 // Rollout.
 const maxScaleReplicas = 500
 
-// sizeReplacer expands the placeholders that depend on the replica count.
-func sizeReplacer(replicas int) *strings.Replacer {
-	return strings.NewReplacer(replicasPlaceholder, fmt.Sprint(replicas), scaledUpPlaceholder,
-		fmt.Sprint(min(replicas*3/2, maxScaleReplicas)))
+// expandSizes expands the placeholders that depend on the replica count.
+func expandSizes(text string, replicas int) string {
+	if !strings.Contains(text, "{") {
+		return text
+	}
+	text = strings.ReplaceAll(text, replicasPlaceholder, strconv.Itoa(replicas))
+	return strings.ReplaceAll(text, scaledUpPlaceholder, strconv.Itoa(min(replicas*3/2, maxScaleReplicas)))
 }
 
 // movesReplacer expands the placeholders that depend on the Rollout's steps.

@@ -129,7 +129,7 @@ func addAbortClaims(p *runner.RolloutPlan, out *judge.Prediction) {
 		p.AbortEventsClaim("abort-events", rollouts.RuleWeightWhenAborted, rollouts.RuleSubsetGuard))
 	for _, a := range []abortPhases{firstAbort, secondAbort} {
 		phase, ok := p.PhaseByTitle(a.delay)
-		if !ok || phase.InitialRow.SizeByVersion[runner.V2] == 0 || phase.FinalRow().SizeByVersion[runner.V2] > 0 {
+		if !ok || phase.InitialRow.SizeByVersion.Of(runner.V2) == 0 || phase.FinalRow().SizeByVersion.Of(runner.V2) > 0 {
 			continue
 		}
 		wait := time.Duration(phase.FirstMove().Count) * time.Second

@@ -69,7 +69,7 @@ func (c *hpaTimeline) grow(name, version string) {
 // script step, so that its effect can be checked separately.
 func (c *hpaTimeline) readyStableToThreshold() {
 	rules := c.Machine.Rules()
-	at := rollouts.View{Spec: c.Machine.Spec(), Status: c.Machine.Status()}
+	at := rollouts.View{Spec: new(c.Machine.Spec()), Status: new(c.Machine.Status())}
 	needs := rules.RequiredStablePods(at.Spec, at.CurrentSetWeight())
 	for n := max(1, needs-1); n <= needs; n++ {
 		if rs := c.ReplicaSetOf(runner.V1); rs.Available < n && n < rs.SpecReplicas {

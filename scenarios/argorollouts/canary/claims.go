@@ -20,6 +20,10 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 		out = append(out, p.CanaryWeightsClaim())
 	}
 	out = append(out, p.ReplicaCountsClaim("canary-sizes", runner.V2), p.ReplicaCountsClaim("stable-sizes", runner.V1))
+	final := finalClaims(p)
+	if short := slices.Concat(out, final); p.HasAllWantedClaims(short) {
+		return short
+	}
 	phases := p.Phases()
 	for _, phase := range phases {
 		out = append(out, phaseClaims(p, phase)...)
@@ -27,6 +31,11 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 	if p.Spec.Routing == rollouts.RoutingServices {
 		out = append(out, selectorClaims(p, phases)...)
 	}
+	return slices.Concat(out, final, steadyStateClaims(p))
+}
+
+// finalClaims predicts the state in which the Rollout ends.
+func finalClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 	if !p.IsBasicCanary() {
 		out = append(out, p.FinalValueClaim("final-weight", "Final canary weight",
 			"the canary weight ends at the predicted value", runner.SeriesCanaryWeight,
@@ -44,7 +53,7 @@ func commonClaims(p *runner.RolloutPlan) (out []judge.Claim) {
 			"status.currentStepIndex ends at the predicted value", runner.SeriesStepIndex,
 			rollouts.RuleShouldFullPromote, rollouts.RuleRemoveAbort))
 	}
-	return append(out, steadyStateClaims(p)...)
+	return out
 }
 
 // phaseClaims predicts the canary weights and ReplicaSet sizes within one script step, for those

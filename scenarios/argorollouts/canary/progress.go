@@ -102,7 +102,7 @@ func deadlineClaim(p *runner.RolloutPlan) judge.Claim {
 	sentence := fmt.Sprintf("the Rollout becomes Degraded %s after it last made progress", wait)
 	return p.NewClaim("deadline", "Progress deadline", sentence, judge.ElapsedTimeCheck{
 		StartCondition: runner.NewCondition(runner.AvailableSeries(runner.V2), judge.GreaterEqual,
-			phase.InitialRow.AvailableByVersion[runner.V2]), EndCondition: degraded,
+			phase.InitialRow.AvailableByVersion.Of(runner.V2)), EndCondition: degraded,
 		Min: wait - time.Second, Max: wait + maxDeadlineLag,
 		Window: series.Window{FirstStep: PhaseTitleUpdateToV2, LastStep: phaseDeadline},
 	}, rules...)

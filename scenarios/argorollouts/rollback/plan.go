@@ -73,8 +73,8 @@ func exposureClaims(p *runner.RolloutPlan, on cluster.Capabilities) []judge.Clai
 	if replicas == 0 { // no pod can be overloaded
 		return nil
 	}
-	if p.InitialRow.AvailableByVersion[runner.V1] >= replicas &&
-		!slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.AvailableByVersion[runner.V1] < replicas }) {
+	if p.InitialRow.AvailableByVersion.Of(runner.V1) >= replicas &&
+		!slices.ContainsFunc(p.Rows, func(r rollouts.Row) bool { return r.AvailableByVersion.Of(runner.V1) < replicas }) {
 		whole := judge.AlwaysHoldsCheck{Cond: runner.NewCondition(runner.AvailableSeries(runner.V1), judge.GreaterEqual, replicas),
 			Window: p.DrillWindow()}
 		return []judge.Claim{p.NewClaim("exposure", "Available canary pods",

@@ -190,7 +190,7 @@ func (k requestPredictor) maxRejectedPercent() (float64, bool) {
 	perPod := float64(k.Concurrency) / k.WorkPerRequest.AsTimeDuration().Seconds()
 	worst := 0.0
 	for _, r := range k.Rows {
-		pods, sent := float64(r.AvailableByVersion[runner.V1]), float64(k.RequestsPerSecond)*float64(r.CanaryWeight)/100
+		pods, sent := float64(r.AvailableByVersion.Of(runner.V1)), float64(k.RequestsPerSecond)*float64(r.CanaryWeight)/100
 		if sent > pods*perPod {
 			worst = max(worst, 100*(sent-pods*(perPod-float64(k.Concurrency)))/float64(k.RequestsPerSecond))
 		}

@@ -27,13 +27,13 @@ func (p *Params) ModelSpec() rollouts.Spec {
 		out.Steps, _ = p.Steps.ModelStepsWithAnalyses()
 	}
 	if p.UserRollout != nil {
-		p.addManifestFields(&out, p.UserRollout.RolloutObject().Spec)
+		p.addManifestFields(&out, p.UserRollout.Spec())
 	}
 	return out
 }
 
 // addManifestFields copies the fields that only a user's manifest can set into out.
-func (p *Params) addManifestFields(out *rollouts.Spec, spec v1alpha1.RolloutSpec) {
+func (p *Params) addManifestFields(out *rollouts.Spec, spec *v1alpha1.RolloutSpec) {
 	out.ProgressDeadlineSeconds = int(ptr.Deref(spec.ProgressDeadlineSeconds, 0))
 	out.ProgressDeadlineAbort = spec.ProgressDeadlineAbort
 	if b := spec.Strategy.BlueGreen; b != nil {

@@ -99,6 +99,14 @@ func (s *UserRollout) RolloutObject() *v1alpha1.Rollout {
 	return out
 }
 
+// Spec returns the spec of RolloutObject without copying it. The caller must not modify it.
+func (s *UserRollout) Spec() *v1alpha1.RolloutSpec {
+	if s.object != nil {
+		return &s.object.Spec
+	}
+	return &s.RolloutObject().Spec
+}
+
 // Deployment returns the Deployment in the Rollout's workloadRef, or nil if the Rollout has an
 // inline template.
 func (s *UserRollout) Deployment() *appsv1.Deployment {
@@ -266,7 +274,7 @@ func (r *ParsedRollout) FillUnsetParams(params any, given func(param string) boo
 
 // fill sets the unspecified parameters and notes the fields that the scenario has no parameter for.
 func (r *manifestReader) fill(params any, values map[string]paramValue, given func(string) bool) error {
-	known := scenario.DescribeParams(params)
+	known := scenario.DeclaredParams(params)
 	if err := r.checkStrategy(known); err != nil {
 		return StrategyMismatchError{err}
 	}
@@ -280,12 +288,16 @@ func (r *manifestReader) fill(params any, values map[string]paramValue, given fu
 		if v.note != "" {
 			r.note("%s", v.note)
 		}
-		set[p.Name] = r.clampDelay(p, v)
+		if value := r.clampDelay(p, v); !scenario.AssignParam(params, p.Name, value) {
+			set[p.Name] = value
+		}
 	}
 	if hasParam(known, "rollbackWindow") && !given("rollbackWindow") && r.typed.Spec.RollbackWindow == nil {
 		r.note("spec.rollbackWindow is not set, so a rollback runs every canary step")
 	}
-	r.noteIgnored(known, values)
+	if r.noteIgnored(known, values); len(set) == 0 {
+		return nil
+	}
 	raw, err := json.Marshal(set)
 	if err != nil {
 		return err

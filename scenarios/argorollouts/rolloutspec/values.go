@@ -1,6 +1,7 @@
 package rolloutspec
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -147,7 +148,7 @@ func (r *manifestReader) canary(out map[string]paramValue, canary v1alpha1.Canar
 	if steps == nil {
 		steps = []v1alpha1.CanaryStep{}
 	}
-	put("steps", steps, len(steps) > 0)
+	put("steps", convertSteps(steps), len(steps) > 0)
 	put("minPodsPerReplicaSet", intOrDefault(canary.MinPodsPerReplicaSet, 0), canary.MinPodsPerReplicaSet != nil)
 	put("dynamicStableScale", canary.DynamicStableScale, canary.DynamicStableScale)
 	put("scaleDownDelaySeconds", intOrDefault(canary.ScaleDownDelaySeconds, scaleDownDelay), canary.ScaleDownDelaySeconds != nil)
@@ -166,6 +167,16 @@ func (r *manifestReader) canary(out map[string]paramValue, canary v1alpha1.Canar
 		routing = rollouts.RoutingSubsets
 	}
 	out["routing"] = newParamValue("spec.strategy.canary.trafficRouting", routing, canary.TrafficRouting != nil)
+}
+
+// convertSteps returns steps as Steps, so that each scenario need not decode them again. It returns
+// invalid steps unchanged: decoding them into a parameter reports the error.
+func convertSteps(steps []v1alpha1.CanaryStep) any {
+	var out Steps
+	if raw, err := json.Marshal(steps); err != nil || json.Unmarshal(raw, &out) != nil {
+		return steps
+	}
+	return out
 }
 
 func (r *manifestReader) blueGreen(out map[string]paramValue, blue v1alpha1.BlueGreenStrategy) {
@@ -208,8 +219,10 @@ func (r *manifestReader) replicas() paramValue {
 func (r *manifestReader) clampDelay(p scenario.Param, v paramValue) any {
 	var low, high int
 	n, isNumber := v.of.(int)
-	if _, err := fmt.Sscanf(p.Bounds, "%d to %d", &low, &high); err != nil || !isNumber ||
-		!strings.HasSuffix(p.Name, "DelaySeconds") || low <= n && n <= high {
+	if !isNumber || !strings.HasSuffix(p.Name, "DelaySeconds") {
+		return v.of
+	}
+	if _, err := fmt.Sscanf(p.Bounds, "%d to %d", &low, &high); err != nil || low <= n && n <= high {
 		return v.of
 	}
 	got := min(max(n, low), high)

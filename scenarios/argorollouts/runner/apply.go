@@ -49,7 +49,7 @@ func (s *Executor) updateReadiness(ctx context.Context, mv rollouts.RolloutMove)
 	}
 	defer pods.KeepReady(mv.Version, mv.Count)
 	if left := s.PodReadyInterval - s.Driver.Clock.Since(s.lastMoveAt); left > 0 &&
-		mv.Count == s.previousRow.AvailableByVersion[mv.Version]+1 {
+		mv.Count == s.previousRow.AvailableByVersion.Of(mv.Version)+1 {
 		return s.Driver.Sleep(ctx, left)
 	}
 	return nil

@@ -23,17 +23,35 @@ func (p *RolloutPlan) Predict(limits map[string]float64) judge.Prediction {
 func (p *RolloutPlan) addClaimsAndGuards(out judge.Prediction, limits map[string]float64) judge.Prediction {
 	out.Workload, out.Event = p.workloadName(), p.Event
 	out.Guards, out.NoOpMoves = p.PredictGuards(limits), p.NoOpMoves
-	if p.AddClaims != nil {
+	switch {
+	case p.onlyClaims != nil && len(p.onlyClaims) == 0:
+	case p.AddClaims != nil:
 		p.AddClaims(&out)
-	} else {
+	default:
 		out.Claims = p.DefaultClaims()
 	}
+	out.Claims = slices.DeleteFunc(out.Claims, func(c judge.Claim) bool { return !p.WantsClaim(c.ID) })
 	return out
+}
+
+// WantsClaim reports whether the prediction includes a claim. Other claims need not be computed.
+func (p *RolloutPlan) WantsClaim(id string) bool {
+	return p.onlyClaims == nil || slices.Contains(p.onlyClaims, id)
+}
+
+// HasAllWantedClaims reports whether further claims would be dropped from the prediction.
+func (p *RolloutPlan) HasAllWantedClaims(claims []judge.Claim) bool {
+	return p.onlyClaims != nil && !slices.ContainsFunc(p.onlyClaims, func(id string) bool {
+		return !slices.ContainsFunc(claims, func(c judge.Claim) bool { return c.ID == id })
+	})
 }
 
 // SourceRefs returns the upstream source locations of rules. It skips rules that the release does
 // not have.
 func (p *RolloutPlan) SourceRefs(rules ...rollouts.Rule) (out []string) {
+	if p.onlyClaims != nil {
+		return nil
+	}
 	for _, r := range rules {
 		if b := p.Rules.Basis(r); b.Line > 0 && (r != rollouts.RuleSubsetGuard || p.RoutesBySubsets()) {
 			out = append(out, b.String())
@@ -66,6 +84,9 @@ func (p *RolloutPlan) SequenceCheck(trace rollouts.Trace, window series.Window, 
 
 // SequenceClaim claims that the named series takes exactly the simulated values, in order.
 func (p *RolloutPlan) SequenceClaim(id, title, sentence, of string, rules ...rollouts.Rule) judge.Claim {
+	if !p.WantsClaim(id) {
+		return judge.Claim{ID: id}
+	}
 	return p.NewClaim(id, title, sentence, p.SequenceCheck(p.Trace, p.DrillWindow(), of), rules...)
 }
 
@@ -86,6 +107,9 @@ func (p *RolloutPlan) CanaryWeightsClaim() judge.Claim {
 
 // WeightSourceRefs returns the source locations of the rules that chose the weights in t, in order.
 func (p *RolloutPlan) WeightSourceRefs(t rollouts.Trace) (out []string) {
+	if p.onlyClaims != nil {
+		return nil
+	}
 	var seen []rollouts.Basis
 	for i, weight := 0, t.InitialRow.CanaryWeight; i < len(t.Rows); i++ {
 		r := &t.Rows[i]

@@ -101,6 +101,9 @@ func PredictQuickly[P DrillParams](p P, in scenario.PredictionInput) (judge.Pred
 	if err != nil {
 		return judge.Prediction{}, err
 	}
+	if plan.onlyClaims = in.OnlyClaims; in.OnlyClaims != nil {
+		defer plan.Recycle()
+	}
 	return plan.addClaimsAndGuards(judge.Prediction{}, in.Guards), nil
 }
 

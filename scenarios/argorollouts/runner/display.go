@@ -3,7 +3,6 @@ package runner
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -65,9 +64,9 @@ func (p *RolloutPlan) table() judge.Table {
 			!slices.Contains([]string{"", "own", "ready", "elapse", "edited"}, strings.Split(r.Trigger, " ")[0]) &&
 				r.Trigger != last.Trigger
 		for _, v := range p.Versions {
-			cells = append(cells, fmt.Sprintf("%d of %d", r.AvailableByVersion[v], r.SizeByVersion[v]))
-			moved = moved || r.AvailableByVersion[v] < last.AvailableByVersion[v] ||
-				r.AvailableByVersion[v] > last.AvailableByVersion[v] && r.AvailableByVersion[v] == r.SizeByVersion[v]
+			cells = append(cells, fmt.Sprintf("%d of %d", r.AvailableByVersion.Of(v), r.SizeByVersion.Of(v)))
+			moved = moved || r.AvailableByVersion.Of(v) < last.AvailableByVersion.Of(v) ||
+				r.AvailableByVersion.Of(v) > last.AvailableByVersion.Of(v) && r.AvailableByVersion.Of(v) == r.SizeByVersion.Of(v)
 		}
 		events := r.Events
 		if r.Phase == rollouts.PhaseDegraded && last.Phase != r.Phase {
@@ -77,7 +76,7 @@ func (p *RolloutPlan) table() judge.Table {
 			events = append(slices.Clip(events), map[bool]string{true: "analysis started", false: "analysis finished"}[r.Analysing])
 		}
 		_, routes := p.routingColumns(&r)
-		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !maps.Equal(r.SizeByVersion, last.SizeByVersion) ||
+		if moved || len(events) > 0 || r.Err != last.Err || r.Abort != last.Abort || !slices.Equal(r.SizeByVersion, last.SizeByVersion) ||
 			!slices.Equal(routes, before) {
 			t.Rows = append(t.Rows,
 				slices.Concat(cells, routes, []string{decidedBy(&r, r.CanaryWeight != last.CanaryWeight), strings.Join(events, "; ")}))

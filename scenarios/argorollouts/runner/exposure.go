@@ -28,7 +28,7 @@ func (p *RolloutPlan) PredictMaxCanaryWeights() ([]judge.Claim, []series.Definit
 	for i, phase := range phases {
 		weight, seen := 0, false
 		for _, r := range phase.Rows {
-			if n := r.AvailableByVersion[r.CurrentVersion]; r.StableVersion != r.CurrentVersion && !r.Abort && 0 < n && n < r.Replicas {
+			if n := r.AvailableByVersion.Of(r.CurrentVersion); r.StableVersion != r.CurrentVersion && !r.Abort && 0 < n && n < r.Replicas {
 				weight, seen = max(weight, r.StatusWeight), true
 			}
 		}

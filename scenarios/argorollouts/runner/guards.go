@@ -190,7 +190,7 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 	l, sure := &trafficLoad{share: make([]float64, len(p.Versions)), available: make([]float64, len(p.Versions))}, true
 	show := func(r *rollouts.Row) {
 		for i, v := range p.Versions {
-			l.replicas, l.share[i], l.available[i] = float64(r.Replicas), 0, float64(r.AvailableByVersion[v])
+			l.replicas, l.share[i], l.available[i] = float64(r.Replicas), 0, float64(r.AvailableByVersion.Of(v))
 		}
 		to := p.targets(r)
 		l.route(&p.Spec, p.versionNumber(r.ActiveSelector)-1, p.versionNumber(to.Canary)-1, p.versionNumber(to.Stable)-1, r.CanaryWeight)
@@ -200,6 +200,9 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 	show(&mid)
 	for i := range p.Rows {
 		r := &p.Rows[i]
+		if i > 0 && hasSameLoad(&p.Rows[i-1], r) && sure {
+			continue // most reconciles only confirm a state
+		}
 		mid.AvailableByVersion = p.availableBeforeScaling(&mid, r)
 		show(&mid) // pod availability changes before the controller reacts
 		mid.ActiveSelector, mid.CanaryService, mid.StableService = r.ActiveSelector, r.CanaryService, r.StableService
@@ -207,22 +210,34 @@ func (p *RolloutPlan) forEachLoad(yield func(l *trafficLoad, sure bool)) {
 			mid.CanaryWeight = r.CanaryWeight
 			show(&mid)
 		}
-		mid.Subsets = r.Subsets
-		show(&mid)
+		if mid.Subsets = r.Subsets; i == 0 || !hasSameTargets(&p.Rows[i-1], r) {
+			show(&mid)
+		}
 		sure = i+1 == len(p.Rows) || p.Rows[i+1].Trigger != rollouts.TriggerOwnWrite ||
-			maps.Equal(mid.AvailableByVersion, r.AvailableByVersion)
+			slices.Equal(mid.AvailableByVersion, r.AvailableByVersion)
 		show(r)
 		mid = *r
 	}
 }
 
+// hasSameTargets reports whether the Services and subsets select the same versions in two rows.
+func hasSameTargets(a, b *rollouts.Row) bool {
+	return a.ActiveSelector == b.ActiveSelector && a.CanaryService == b.CanaryService && a.StableService == b.StableService &&
+		a.Subsets == b.Subsets
+}
+
+// hasSameLoad reports whether two rows have the same pods and routing.
+func hasSameLoad(a, b *rollouts.Row) bool {
+	return a.CanaryWeight == b.CanaryWeight && a.Replicas == b.Replicas && slices.Equal(a.AvailableByVersion, b.AvailableByVersion) &&
+		slices.Equal(a.SizeByVersion, b.SizeByVersion) && hasSameTargets(a, b)
+}
+
 // availableBeforeScaling returns the available pods of row r before its reconcile scaled any down.
-func (p *RolloutPlan) availableBeforeScaling(last, r *rollouts.Row) map[string]int {
+func (p *RolloutPlan) availableBeforeScaling(last, r *rollouts.Row) rollouts.PodsByVersion {
 	out := r.AvailableByVersion
 	for _, v := range p.Versions {
-		if n := last.AvailableByVersion[v]; r.SizeByVersion[v] < last.SizeByVersion[v] && out[v] != n {
-			out = maps.Clone(out)
-			out[v] = n
+		if n := last.AvailableByVersion.Of(v); r.SizeByVersion.Of(v) < last.SizeByVersion.Of(v) && out.Of(v) != n {
+			out = out.With(v, n)
 		}
 	}
 	return out

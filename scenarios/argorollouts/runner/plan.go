@@ -58,6 +58,8 @@ type RolloutPlan struct {
 	// paramSource is the user's Rollout that the parameters were read from, if any.
 	paramSource *rolloutspec.UserRollout
 	cachedNames *objectNames
+	// onlyClaims is the value of scenario.PredictionInput.OnlyClaims.
+	onlyClaims []string
 }
 
 // V1, V2 and V3 are versions of the workload.

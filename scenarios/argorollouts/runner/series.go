@@ -78,8 +78,8 @@ func (p *RolloutPlan) modelValue(of string) func(rollouts.Row) int {
 }
 
 var rowValues = map[string]func(p *RolloutPlan, r rollouts.Row, version string) int{
-	"size":                   func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.SizeByVersion[v] },
-	"available":              func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.AvailableByVersion[v] },
+	"size":                   func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.SizeByVersion.Of(v) },
+	"available":              func(_ *RolloutPlan, r rollouts.Row, v string) int { return r.AvailableByVersion.Of(v) },
 	SeriesReplicas:           func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.Replicas },
 	SeriesCanaryWeight:       func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.CanaryWeight },
 	SeriesSecondCanaryWeight: func(_ *RolloutPlan, r rollouts.Row, _ string) int { return r.SecondCanaryWeight },

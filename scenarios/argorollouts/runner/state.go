@@ -74,9 +74,9 @@ func (st observedState) diff(p *RolloutPlan, stop *rollouts.MoveResult) (d diffe
 	want, status := &stop.FinalRow, &st.rollout.Status
 	for _, version := range p.Versions {
 		rs := st.sets[version]
-		d.compare("the desired pod count of "+version, ptr.Deref(rs.Spec.Replicas, 0), want.SizeByVersion[version])
-		d.compare("the pod count of "+version, rs.Status.Replicas, want.SizeByVersion[version])
-		d.compare("the available pod count of "+version, rs.Status.AvailableReplicas, want.AvailableByVersion[version])
+		d.compare("the desired pod count of "+version, ptr.Deref(rs.Spec.Replicas, 0), want.SizeByVersion.Of(version))
+		d.compare("the pod count of "+version, rs.Status.Replicas, want.SizeByVersion.Of(version))
+		d.compare("the available pod count of "+version, rs.Status.AvailableReplicas, want.AvailableByVersion.Of(version))
 	}
 	if stop.ControllerDown {
 		return d

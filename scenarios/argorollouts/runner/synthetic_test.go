@@ -90,8 +90,8 @@ func (tp *syntheticRecording) weight(name string, weight int, header bool) {
 // Rollout's status, and ReplicaSet sizes.
 func (tp *syntheticRecording) row(r, before rollouts.Row) {
 	for _, v := range tp.Versions {
-		if r.SizeByVersion[v] >= before.SizeByVersion[v] || r.AvailableByVersion[v] > before.AvailableByVersion[v] {
-			tp.set(v, before.SizeByVersion[v], r.AvailableByVersion[v])
+		if r.SizeByVersion.Of(v) >= before.SizeByVersion.Of(v) || r.AvailableByVersion.Of(v) > before.AvailableByVersion.Of(v) {
+			tp.set(v, before.SizeByVersion.Of(v), r.AvailableByVersion.Of(v))
 		}
 	}
 	for _, s := range [][2]string{{"preview", r.PreviewSelector}, {"active", r.ActiveSelector},
@@ -111,7 +111,7 @@ func (tp *syntheticRecording) row(r, before rollouts.Row) {
 		"abort": r.Abort, "pauseConditions": make([]obj, int(runner.BoolToSeriesValue(r.Paused).Num))}
 	tp.object(runner.ResourceRollouts, runner.RolloutName, obj{"spec": obj{"replicas": r.Replicas}, "status": status})
 	for _, v := range tp.Versions {
-		tp.set(v, r.SizeByVersion[v], r.AvailableByVersion[v])
+		tp.set(v, r.SizeByVersion.Of(v), r.AvailableByVersion.Of(v))
 	}
 	for _, e := range r.Events {
 		reason, _, _ := strings.Cut(e, ": ")

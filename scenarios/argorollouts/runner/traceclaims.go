@@ -14,7 +14,15 @@ import (
 // DefaultClaims returns the default predictions for a whole run: traffic routing, ReplicaSet sizes,
 // Rollout status and the final state.
 func (p *RolloutPlan) DefaultClaims() []judge.Claim {
+	stable := p.SequenceClaim("stable", "Stable versions", "versions become stable in the predicted order (1 = v1)",
+		SeriesStableVersion, p.promotionRules()...)
+	if only := []judge.Claim{stable}; p.HasAllWantedClaims(only) {
+		return only
+	}
 	out := p.routingClaims()
+	if p.HasAllWantedClaims(append(slices.Clip(out), stable)) {
+		return append(out, stable)
+	}
 	for _, v := range p.Versions {
 		out = append(out, p.ReplicaCountsClaim("size-"+v, v))
 	}
@@ -31,8 +39,7 @@ func (p *RolloutPlan) DefaultClaims() []judge.Claim {
 			p.ReplicaCountRules()...),
 		p.SequenceClaim("paused", "Pauses", "the Rollout pauses and resumes in the predicted order (1 = paused)", SeriesPaused, pauses...),
 		p.AbortStatusClaim("abort"),
-		p.SequenceClaim("stable", "Stable versions", "versions become stable in the predicted order (1 = v1)",
-			SeriesStableVersion, p.promotionRules()...),
+		stable,
 		p.promotionReasonsClaim("promotions", "the controller logs the predicted reason for each promotion"))
 	for _, v := range p.Versions {
 		out = append(out, p.FinalValueClaim("final-"+v, "Final available pods of "+v,
@@ -101,7 +108,11 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 		rule = rollouts.RulePingPong
 	}
 	selects := target + " selects the predicted versions, in order (1 = v1)"
-	out := append([]judge.Claim{p.CanaryWeightsClaim(), p.StepIndexClaim()}, p.canaryTargetClaims("the canary "+selects, rule)...)
+	out := []judge.Claim{p.CanaryWeightsClaim(), p.StepIndexClaim()}
+	if p.HasAllWantedClaims(out) {
+		return out
+	}
+	out = append(out, p.canaryTargetClaims("the canary "+selects, rule)...)
 	out = append(out, p.SequenceClaim("stable-to", "Stable traffic targets", "the stable "+selects, SeriesStableTarget, rule),
 		p.noReadyPodClaim(rollouts.RuleWeightWithoutCanaryPods, rollouts.RuleWeightBeforeSubsets, rollouts.RuleSubsetGuard))
 	if p.Spec.HasSecondVirtualService {
@@ -128,6 +139,9 @@ func (p *RolloutPlan) routingClaims() []judge.Claim {
 // noReadyPodClaim claims the highest percentage of traffic that is routed to a version without an
 // available pod.
 func (p *RolloutPlan) noReadyPodClaim(rules ...rollouts.Rule) judge.Claim {
+	if !p.WantsClaim("to-nobody") {
+		return judge.Claim{ID: "to-nobody"}
+	}
 	check := judge.BoundCheck{SeriesName: GuardNoReadyPodTraffic, Extreme: judge.ExtremumMax, Unit: "%", Window: p.DrillWindow()}
 	p.forEachLoad(func(l *trafficLoad, sure bool) {
 		check.High = max(check.High, l.noReadyPodTraffic())
