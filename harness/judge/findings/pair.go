@@ -21,7 +21,8 @@ func (r *Report) PairWorkloads(old *Report) map[WorkloadRef]WorkloadRef {
 			current = slices.DeleteFunc(current, func(now WorkloadRef) bool {
 				i := slices.IndexFunc(previous, func(was WorkloadRef) bool { return same(now, was) })
 				if i >= 0 {
-					out[now], previous = previous[i], slices.Delete(previous, i, i+1)
+					out[now] = previous[i]
+					previous = slices.Delete(previous, i, i+1)
 				}
 				return i >= 0
 			})
