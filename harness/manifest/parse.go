@@ -100,6 +100,10 @@ func topLevelKey(line []byte) string {
 // manifests together, and only their names are needed.
 var bulkyKinds = []string{"CustomResourceDefinition", "ConfigMap", "Secret", "PrometheusRule"}
 
+// clusterSecretLabel marks a Secret that registers a cluster with Argo CD. ApplicationSets need its
+// name and server.
+var clusterSecretLabel = regexp.MustCompile(`argocd\.argoproj\.io/secret-type\W+cluster\b`)
+
 // behaviourKinds are the kinds that affect how a workload rolls out or scales, and so are always
 // parsed in full.
 var behaviourKinds = []string{"Rollout", "Deployment", "StatefulSet", "PodDisruptionBudget", "ReplicaSet",
@@ -135,6 +139,9 @@ func (d document) headerOnly(namesOnly bool) document {
 		if within {
 			head = append(head, line...)
 		}
+	}
+	if kind == "Secret" && clusterSecretLabel.Match(head) {
+		return d
 	}
 	if slices.Contains(bulkyKinds, kind) ||
 		namesOnly && kind != "" && !slices.Contains(behaviourKinds, kind) && !strings.HasSuffix(kind, "List") {
@@ -183,7 +190,7 @@ func (f *file) addDocument(d document, values []any, uniqueKeys bool, err error)
 		case err != nil:
 			f.Problems = append(f.Problems, d.problem(f.name, err))
 		case o != nil:
-			f.keep(Object{Unstructured: o, File: f.name, Line: d.line, textRef: &textRef{of, i}}, uniqueKeys)
+			f.keep(Object{Unstructured: o, File: f.name, Line: d.line, textRef: &textRef{source: of, item: i}}, uniqueKeys)
 		}
 	}
 }

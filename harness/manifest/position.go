@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"sync"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -26,6 +28,18 @@ type source struct {
 type textRef struct {
 	*source
 	item int
+	// below is the path of the template that the object was generated from, if any.
+	below []string
+}
+
+// GeneratedFrom returns an object that was generated from the template at a path in o. Its fields are
+// located in that template.
+func (o Object) GeneratedFrom(content *unstructured.Unstructured, template ...string) Object {
+	o.Unstructured, o.duplicates = content, nil
+	if o.textRef != nil {
+		o.textRef = &textRef{o.textRef.source, o.textRef.item, slices.Concat(o.textRef.below, template)}
+	}
+	return o
 }
 
 // FieldPosition returns the position of a field, or of its nearest ancestor if the field is not set.
@@ -53,7 +67,7 @@ func (w *textRef) parse() (parsed *yamlpos.Source, above []string) {
 	for len(above) > 0 && parsed.Find(above...).MatchedDepth < len(above) {
 		above = above[1:]
 	}
-	return parsed, above
+	return parsed, slices.Concat(above, w.below)
 }
 
 // text returns the smallest text that holds the object, and the object's index in it.

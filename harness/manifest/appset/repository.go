@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/bounded"
@@ -23,11 +24,9 @@ type Repository struct {
 	fs   *repofs.FS
 	root string
 
-	listed      bool
+	listed sync.Once
 	dirs, files []string // relative to root, sorted
 	err         error
-	// ParameterFiles are the files that generators have read, as names in the file system.
-	ParameterFiles []string
 }
 
 // NewRepository returns the checkout whose top directory is root.
@@ -63,10 +62,10 @@ func (q gitQuery) run(r *Repository, budget *bounded.Size) gitResult {
 	if r == nil {
 		return gitResult{Failure: &Failure{Reason: NeedsRepository, Detail: q.RepoURL}}
 	}
-	if !r.listed {
-		r.listed, r.err = true, r.list(".")
+	r.listed.Do(func() {
+		r.err = r.list(".")
 		slices.Sort(r.files)
-	}
+	})
 	if r.err != nil {
 		return gitResult{Failure: &Failure{Detail: r.err.Error()}}
 	}
@@ -83,7 +82,7 @@ func (q gitQuery) run(r *Repository, budget *bounded.Size) gitResult {
 		if err != nil {
 			return gitResult{Failure: &Failure{Detail: fmt.Sprintf("%s: %v", name, err)}}
 		}
-		out.Contents, r.ParameterFiles = append(out.Contents, text), append(r.ParameterFiles, name)
+		out.Contents = append(out.Contents, text)
 	}
 	return out
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/Masterminds/sprig/v3"
 	"sigs.k8s.io/yaml"
+
+	"reckon.dev/reckon/harness/util/mergepatch"
 )
 
 // templater fills parameters into strings, with either of Argo CD's two syntaxes.
@@ -45,7 +47,9 @@ func (t *templater) renderApplication(template map[string]any, patch string, val
 	if err != nil {
 		return nil, fmt.Errorf("templatePatch: %w", err)
 	}
-	return applyPatch(rendered, changes), nil
+	// Argo CD uses a strategic merge patch, but no list in an Application's spec has a merge key.
+	app, _ := rendered.(map[string]any)
+	return mergepatch.Apply(app, changes), nil
 }
 
 // renderValue returns a copy of a JSON value with all strings rendered, including keys.
@@ -110,26 +114,6 @@ var errorPosition = regexp.MustCompile(`^template: [\d:]+ (executing "\d+" )?`)
 
 func withoutPosition(err error) error {
 	return fmt.Errorf("template: %s", errorPosition.ReplaceAllString(err.Error(), ""))
-}
-
-// applyPatch applies a JSON merge patch. Argo CD uses a strategic merge patch, which is the same for
-// the spec of an Application, because none of its lists has a merge key.
-func applyPatch(target any, patch map[string]any) map[string]any {
-	out, ok := target.(map[string]any)
-	if !ok {
-		out = map[string]any{}
-	}
-	for key, value := range patch {
-		switch value := value.(type) {
-		case nil:
-			delete(out, key)
-		case map[string]any:
-			out[key] = applyPatch(out[key], value)
-		default:
-			out[key] = value
-		}
-	}
-	return out
 }
 
 // overlay returns base with the fields of over that are not empty. It modifies neither.

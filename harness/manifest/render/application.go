@@ -5,60 +5,93 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/runtime"
-
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/appset"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
-// application holds the fields of an Argo CD Application that select what it deploys
-// (https://argo-cd.readthedocs.io/en/stable/user-guide/application-specification/).
+var (
+	causeRemoteChart      = cause{manifest.RiskExternal, "the chart is in another repository", repoMapRemedy}
+	causeRemoteRepository = cause{manifest.RiskExternal, "the source is in another repository", repoMapRemedy}
+	causeRemoteValues     = cause{manifest.RiskExternal, "a values file is in another repository", repoMapRemedy}
+	causePlugin           = cause{manifest.RiskExternal, "the Application uses a config management plugin",
+		"Run the plugin and pipe the output to: reckon check -"}
+	causeOtherRevision = cause{manifest.RiskExternal, "the Application deploys another Git revision",
+		"Check out that revision and check it there."}
+	causeAssumedRevision = cause{manifest.RiskNone, "rendered from this checkout, but the Application deploys another Git revision",
+		"Check out that revision to check what is deployed now."}
+)
+
+// argoState is what the planner knows about Argo CD's objects.
+type argoState struct {
+	expander *appset.Expander
+	// pendingSets are the ApplicationSets that are not expanded yet.
+	pendingSets []manifest.Object
+	clusters    []appset.Cluster
+	// repositories caches repositoryOf by directory.
+	repositories map[string]repository
+	checkouts *checkoutCache
+	// planned holds the Applications and ApplicationSets so far. An app of apps finds them repeatedly.
+	planned map[string]bool
+	// labels counts the uses of each value for Object.DeployedAs.
+	labels map[string]int
+	// sources are all queued sources, by the name of their unit.
+	sources map[string]*appSource
+	// claimed holds the absolute paths of the manifests that Applications deploy.
+	claimed map[string]bool
+	// fileNames maps the absolute paths of the manifests that were found to their names.
+	fileNames map[string]string
+}
+
+func newArgoState(found *manifest.ParseResult, repo *repofs.FS) argoState {
+	a := argoState{repositories: map[string]repository{}, planned: map[string]bool{},
+		checkouts: &checkoutCache{byRoot: map[string]*appset.Repository{}},
+		labels: map[string]int{}, sources: map[string]*appSource{}, claimed: map[string]bool{}, fileNames: map[string]string{}}
+	for _, o := range found.Objects {
+		a.fileNames[repo.AbsPath(o.File)] = o.File
+	}
+	return a
+}
+
+// isNew reports whether an Application or ApplicationSet is seen for the first time.
+func (a *argoState) isNew(o manifest.Object) bool {
+	key := manifest.DigestOf(o.GetKind(), o.GetName(), o.Location(), o.Object["spec"])
+	seen := a.planned[key]
+	a.planned[key] = true
+	return !seen
+}
+
+// label returns a unique value for Object.DeployedAs. Environments often reuse an Application's name.
+func (a *argoState) label(o manifest.Object) string {
+	label := o.String()
+	if a.labels[label]++; a.labels[label] > 1 {
+		label += " in " + cmp.Or(o.DeployedAs, o.File)
+		if a.labels[label]++; a.labels[label] > 1 {
+			label += fmt.Sprintf(" (%d)", a.labels[label])
+		}
+	}
+	return label
+}
+
+// application is an Argo CD Application that is being planned.
 type application struct {
-	Spec struct {
-		Source      *source  `json:"source"`
-		Sources     []source `json:"sources"`
-		Destination struct {
-			Namespace string `json:"namespace"`
-		} `json:"destination"`
-	} `json:"spec"`
-}
-
-type source struct {
-	RepoURL string `json:"repoURL"`
-	Path    string `json:"path"`
-	Chart   string `json:"chart"`
-	Ref     string `json:"ref"`
-	Helm    struct {
-		ReleaseName             string         `json:"releaseName"`
-		Namespace               string         `json:"namespace"`
-		ValueFiles              []string       `json:"valueFiles"`
-		IgnoreMissingValueFiles bool           `json:"ignoreMissingValueFiles"`
-		Values                  string         `json:"values"`
-		ValuesObject            map[string]any `json:"valuesObject"`
-		Parameters              []struct {
-			Name        string `json:"name"`
-			Value       string `json:"value"`
-			ForceString bool   `json:"forceString"`
-		} `json:"parameters"`
-		FileParameters []any `json:"fileParameters"`
-	} `json:"helm"`
-	Plugin map[string]any `json:"plugin"`
-}
-
-// appSource is one entry of an Argo CD Application's sources, with the Application and the Git
-// repository that contain it.
-type appSource struct {
 	manifest.Object
-	source
-	application
-	repository
-	// at is the path of the source in the Application.
-	at []string
+	// reload returns the object as it is after files were replaced.
+	reload func(replacedFiles) (manifest.Object, error)
+	// assumesCluster is set if it was generated for a cluster about which nothing is known.
+	assumesCluster bool
+
+	label string
+	// missing describes a source that is not rendered, or is empty.
+	missing string
+}
+
+func reloadFromFile(o manifest.Object) func(replacedFiles) (manifest.Object, error) {
+	return func(files replacedFiles) (manifest.Object, error) { return files.object(o) }
 }
 
 // isArgo reports whether an object has the given Argo kind.
@@ -71,138 +104,212 @@ func isArgo(o manifest.Object, kind string) bool {
 func (p *planner) addObjects(objects []manifest.Object) {
 	var all []manifest.Object
 	for _, o := range objects {
+		p.observe(o)
 		switch {
 		case isArgo(o, "Application"):
 			all = append(all, o)
 		case isArgo(o, "ApplicationSet"):
-			p.addUnavailable(o, "Reckon does not expand ApplicationSets; pass the output of argocd appset generate -o yaml")
+			p.argo.pendingSets = append(p.argo.pendingSets, o)
 		default:
 			p.found.Objects = append(p.found.Objects, o)
 		}
 	}
 	for _, o := range all {
-		p.planApplication(o)
+		p.planApplication(&application{Object: o, reload: reloadFromFile(o)})
 	}
 }
 
-// addProblem records an error in an object, at the line of a field.
-func (p *planner) addProblem(o manifest.Object, text string, field ...string) {
-	p.addUnrendered(o, causeInvalidSource, text, field...)
+// observe collects what an object tells about clusters and about the controller's version.
+func (p *planner) observe(o manifest.Object) {
+	p.findPinInObject(o)
+	if c, ok := appset.ClusterOf(o.Unstructured); ok {
+		others := slices.DeleteFunc(p.argo.clusters, func(known appset.Cluster) bool { return known.Name == c.Name })
+		p.argo.clusters = append(others, c) // an overlay comes after its base
+	}
 }
 
-// addUnavailable records that an object deploys something that is not in the repository.
-func (p *planner) addUnavailable(o manifest.Object, text string, field ...string) {
-	p.addUnrendered(o, causeExternalSource, text, field...)
+// A sourceError is the reason why a source of an Application is not rendered.
+type sourceError struct {
+	cause
+	detail string
+	// field is the path in the source that the error is about.
+	field []string
 }
 
-// remoteError is the error for a source in another repository.
-type remoteError string
+func (e *sourceError) Error() string { return e.detail }
 
-func (e remoteError) Error() string { return string(e) }
+// atField attributes an error to a field of a source. Unless it has a cause, the source is invalid.
+func atField(err error, field ...string) error {
+	if known, ok := errors.AsType[*sourceError](err); ok {
+		return &sourceError{known.cause, known.detail, field}
+	}
+	return &sourceError{causeInvalidSource, oneLine(err), field}
+}
 
-// planApplication queues the Helm releases that an Argo CD Application deploys, and reports the
-// sources that cannot be rendered.
-func (p *planner) planApplication(o manifest.Object) {
-	var app application
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &app); err != nil {
-		p.addProblem(o, oneLine(err), "spec")
+// planApplication queues what an Application deploys, and reports the sources that cannot be rendered.
+func (p *planner) planApplication(app *application) {
+	if !p.argo.isNew(app.Object) {
 		return
 	}
-	repository := p.charts.repositoryOf(o.File)
-	all := []appSource{}
-	for i, s := range app.Spec.Sources {
-		all = append(all, appSource{o, s, app, repository, []string{"spec", "sources", fmt.Sprint(i)}})
+	sources, err := decodeSources(app, app.Object)
+	if err != nil {
+		p.addUnrendered(app.Object, causeInvalidSource, oneLine(err), "spec")
+		return
 	}
-	if len(all) == 0 && app.Spec.Source != nil {
-		all = append(all, appSource{o, *app.Spec.Source, app, repository, []string{"spec", "source"}})
-	}
-	for _, d := range all {
-		field, err := p.planSource(d)
-		if _, ok := errors.AsType[remoteError](err); ok {
-			p.addUnavailable(o, err.Error(), slices.Concat(d.at, field)...)
-		} else if err != nil {
-			p.addProblem(o, err.Error(), slices.Concat(d.at, field)...)
+	app.label = p.argo.label(app.Object)
+	for _, d := range sources {
+		p.findPinInSource(d)
+		if d.Ref != "" && d.Path == "" && d.Chart == "" {
+			continue // this source only provides values files
+		}
+		if err := p.planSource(d); err != nil {
+			p.reportSource(d, err)
+		} else if p.argo.sources[d.identity(p).name] = d; d.deploysOtherRevision() {
+			p.report(causeAssumedRevision.at(d.location("targetRevision"), d.String(), "targetRevision is "+d.TargetRevision))
 		}
 	}
 }
 
-// planSource queues the chart or reads the manifests of one source of an Argo CD Application. On
-// failure it also returns the path of the field that caused the error.
-func (p *planner) planSource(d appSource) (field []string, err error) {
-	dir := p.charts.repo.Rel(path.Join(d.root, d.env(d.source.Path)))
+// reportSource records that a source is not rendered.
+func (p *planner) reportSource(d *appSource, err error) {
+	e, known := errors.AsType[*sourceError](err)
+	if !known {
+		e = &sourceError{cause: causeInvalidSource, detail: oneLine(err)}
+	}
+	// The source may well be valid in the place that it is really deployed from.
+	if e.cause == causeInvalidSource && d.deploysOtherRevision() {
+		e = &sourceError{causeOtherRevision, fmt.Sprintf("it deploys revision %s; in this checkout, %s", d.TargetRevision, e.detail), e.field}
+	} else if e.cause == causeInvalidSource && d.app.assumesCluster {
+		e = &sourceError{causeUnknownClusters, "for the cluster in-cluster: " + e.detail, e.field}
+	}
+	d.app.missing = cmp.Or(d.app.missing, "a source of "+d.String())
+	p.report(e.at(d.location(e.field...), d.String(), e.detail, d.layers[0].content, d.destinationNamespace, p.readableValues(d)))
+}
+
+// planSource queues the chart, kustomization or manifests of one source.
+func (p *planner) planSource(d *appSource) error {
+	if err := p.locateSource(d); err != nil {
+		return err
+	}
+	if err := d.applyOverrides(p.charts.repo, nil); err != nil {
+		return err
+	}
+	if d.Plugin != nil {
+		return &sourceError{causePlugin, "it uses a config management plugin, which Reckon does not run", []string{"plugin"}}
+	}
+	isChart := p.charts.isChart(d.dir)
 	switch {
-	case d.Ref != "" && d.source.Path == "" && d.Chart == "":
-		return nil, nil // this source only provides values files
-	case d.Chart != "":
-		return []string{"chart"}, remoteError(fmt.Sprintf("chart %s from %s is not in this repository; pass the output of helm template",
-			d.Chart, withoutCredentials(d.RepoURL)))
-	case !d.matchesURL(d.RepoURL):
-		return []string{"repoURL"}, remoteError(withoutCredentials(d.RepoURL) + " is another repository")
-	case d.Plugin != nil:
-		return []string{"plugin"}, remoteError("it uses a config management plugin, which Reckon does not run")
+	case d.Directory.Include != "" || d.Directory.Exclude != "":
+	case p.isKustomization(d.dir) && (!isChart || d.layers[0].content["helm"] == nil):
+		return p.planAppKustomization(d)
+	case isChart:
+		return p.planAppChart(d)
 	}
-	inside := d.contains(path.Join(d.root, d.env(d.source.Path)))
-	if info, err := p.charts.repo.Stat(dir); inside && repofs.IsOutsideAllowedDirs(err) {
-		return []string{"path"}, fileError(dir, err)
-	} else if !inside || err != nil || !info.IsDir() {
-		return []string{"path"}, fmt.Errorf("the repository has no directory %s", d.source.Path)
+	return p.planDirectory(d)
+}
+
+// locateSource finds the repository and the directory of a source.
+func (p *planner) locateSource(d *appSource) error {
+	address := withoutCredentials(d.RepoURL)
+	if d.Chart != "" || strings.HasPrefix(d.RepoURL, "oci://") {
+		dir, ok := p.charts.mappedDir(d.RepoURL, d.Chart)
+		if !ok {
+			return &sourceError{causeRemoteChart, fmt.Sprintf("chart %s from %s is not in this repository",
+				cmp.Or(d.Chart, path.Base(address)), address), []string{"chart"}}
+		}
+		if d.repository = (repository{root: dir, mapped: true}); d.Chart != "" {
+			if d.dir = dir; !p.charts.isChart(dir) {
+				return atField(fmt.Errorf("--repo maps chart %s to %s, which has no %s", d.Chart, dir, chartFile), "chart")
+			}
+			return nil
+		}
+	} else if found, ok := p.openRepository(d.Object, d.RepoURL); ok {
+		d.repository = found
+	} else {
+		return &sourceError{causeRemoteRepository, address + " is another repository", []string{"repoURL"}}
 	}
-	if !p.charts.isChart(dir) {
-		return []string{"path"}, p.addManifests(dir, d)
+	name := path.Join(d.root, d.env(d.Path))
+	d.dir = p.charts.repo.Rel(name)
+	info, err := p.charts.repo.Stat(d.dir)
+	switch {
+	case d.contains(name) && repofs.IsOutsideAllowedDirs(err):
+		return atField(fileError(d.dir, err), "path")
+	case d.contains(name) && err == nil && info.IsDir():
+		return nil
+	case d.contains(name) && !d.mapped && len(d.names) == 0:
+		return &sourceError{causeRemoteRepository,
+			fmt.Sprintf("there is no directory %s here, and no Git remote shows that this is %s", d.Path, address), []string{"path"}}
 	}
-	l := p.charts.load(dir)
-	p.taken[p.charts.repo.RealPath(dir)] = true
+	return atField(fmt.Errorf("the repository has no directory %s", d.Path), "path")
+}
+
+// openRepository returns the checkout of a Git repository that an object refers to.
+func (p *planner) openRepository(from manifest.Object, address string) (repository, bool) {
+	if dir, ok := p.charts.mappedDir(address, ""); ok {
+		return repository{root: dir, mapped: true}, true
+	}
+	own, cached := p.argo.repositories[path.Dir(from.File)]
+	if !cached {
+		own = p.charts.repositoryOf(from.File)
+		p.argo.repositories[path.Dir(from.File)] = own
+	}
+	return own, own.matchesURL(address)
+}
+
+func (d *appSource) identity(p *planner) identity {
+	return identity{name: d.app.label + " of " + d.Location() + " " + yamlpos.JoinPath(d.at), deployedAs: d.app.label,
+		application: &d.app.Object, namespace: cmp.Or(d.destinationNamespace, p.Namespace)}
+}
+
+// planAppChart queues the Helm release of a source.
+func (p *planner) planAppChart(d *appSource) error {
+	l := p.charts.load(d.dir)
+	p.taken[p.charts.repo.RealPath(d.dir)] = true
 	if l.err != nil {
-		return []string{"path"}, fmt.Errorf("the chart cannot be loaded: %s", oneLine(l.err))
+		return atField(fmt.Errorf("the chart cannot be loaded: %w", l.err), "path")
 	}
+	for _, dependency := range l.used {
+		p.taken[p.charts.repo.RealPath(dependency)] = true
+	}
+	id := d.identity(p)
 	r := &rendering{
 		chart: l, charts: p.charts, file: d.File, line: d.Line, with: d.Location(),
-		name:    d.String() + " of " + d.Location() + " " + yamlpos.JoinPath(d.at),
-		release: cmp.Or(d.Helm.ReleaseName, d.GetName()), namespace: cmp.Or(d.Helm.Namespace, d.Spec.Destination.Namespace, p.Namespace),
+		name: id.name, deployedAs: id.deployedAs, application: id.application,
+		release: cmp.Or(d.Helm.ReleaseName, d.GetName()), namespace: cmp.Or(d.Helm.Namespace, id.namespace),
+		cluster: clusterAPIs{KubeVersion: d.Helm.KubeVersion, APIVersions: d.Helm.APIVersions},
 	}
-	if field, err := p.addAppValues(d, r); err != nil {
-		return append([]string{"helm"}, field...), err
+	if _, err := r.cluster.capabilities(); err != nil {
+		return atField(err, "helm", "kubeVersion")
 	}
+	if err := p.addAppValues(d, r); err != nil {
+		return err
+	}
+	p.noteHelm3Difference(d, l)
 	p.add(r)
-	return nil, nil
-}
-
-// addManifests reads a directory of plain manifests unless it was read already, and sets the
-// Application's destination namespace on its objects.
-func (p *planner) addManifests(dir string, d appSource) error {
-	within := func(o manifest.Object) bool { return dir == "." || strings.HasPrefix(o.File, dir+"/") }
-	if !p.seen[dir] && !slices.ContainsFunc(p.found.Objects, within) {
-		p.seen[dir] = true // an Application may deploy its own directory
-		more, err := manifest.ReadPaths(p.charts.repo, dir)
-		if err != nil {
-			return err
-		}
-		p.found.Problems = append(p.found.Problems, more.Problems...)
-		p.addObjects(more.Objects)
-	}
-	for _, o := range p.found.Objects {
-		if within(o) && o.GetNamespace() == "" && d.Spec.Destination.Namespace != "" {
-			o.SetNamespace(d.Spec.Destination.Namespace)
-		}
-	}
 	return nil
 }
 
-// buildVariable matches the environment variables that Argo CD sets
-// (https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/).
-var buildVariable = regexp.MustCompile(`\$\{?(ARGOCD_APP_\w+)\}?`)
-
-func (d appSource) env(text string) string {
-	return buildVariable.ReplaceAllStringFunc(text, func(found string) string {
-		switch buildVariable.FindStringSubmatch(found)[1] {
-		case "ARGOCD_APP_NAME":
-			return d.GetName()
-		case "ARGOCD_APP_NAMESPACE":
-			return d.Spec.Destination.Namespace
-		case "ARGOCD_APP_SOURCE_PATH":
-			return d.source.Path
+// finishApplications removes the objects that Applications supersede: plain manifests that an
+// Application deploys, and objects that a later source of the same Application defines again
+// (https://argo-cd.readthedocs.io/en/stable/user-guide/multiple_sources/).
+func (p *planner) finishApplications() {
+	type objectKey struct {
+		app         *application
+		group, name string
+	}
+	keyOf := func(d *appSource, o manifest.Object) objectKey { return objectKey{d.app, o.GroupVersionKind().Group, o.String()} }
+	last := map[objectKey]int{}
+	for i, o := range p.found.Objects {
+		if d := p.argo.sources[o.RenderingID]; d != nil && len(d.siblings) > 1 {
+			last[keyOf(d, o)] = max(last[keyOf(d, o)], d.index)
+			p.found.Objects[i].PartialReason = cmp.Or(o.PartialReason, d.app.missing)
 		}
-		return found
+	}
+	p.found.Objects = slices.DeleteFunc(p.found.Objects, func(o manifest.Object) bool {
+		if d := p.argo.sources[o.RenderingID]; d != nil {
+			return len(d.siblings) > 1 && d.index < last[keyOf(d, o)]
+		}
+		return o.RenderingID == "" && p.argo.claimed[p.charts.repo.AbsPath(o.File)]
 	})
 }
 

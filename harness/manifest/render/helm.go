@@ -37,6 +37,7 @@ type helmJob struct {
 type release struct {
 	Name, Namespace string
 	Chart           chartTree
+	Cluster clusterAPIs
 	// Values are the user's values. If Prepared is set, Chart and Values are the results of
 	// prepare.
 	Values   map[string]any
@@ -85,8 +86,8 @@ func (r *release) render() (map[string]string, error) {
 	var top common.Values
 	var err error
 	if !r.Prepared {
-		top, err = prepare(c, r.Values, r.Name, r.Namespace)
-	} else if top, err = topLevel(&chart.Chart{Metadata: c.Metadata}, nil, r.Name, r.Namespace); err == nil {
+		top, err = prepare(c, r.Values, r.Name, r.Namespace, r.Cluster)
+	} else if top, err = topLevel(&chart.Chart{Metadata: c.Metadata}, nil, r.Name, r.Namespace, r.Cluster); err == nil {
 		top["Values"] = r.Values
 	}
 	if err != nil {
@@ -108,14 +109,18 @@ func outputSize(files map[string]string) (bytes int) {
 
 // prepare changes a chart as Helm does for the user's values, and returns the object that the
 // templates get as ".".
-func prepare(c *chart.Chart, values map[string]any, name, namespace string) (common.Values, error) {
+func prepare(c *chart.Chart, values map[string]any, name, namespace string, cluster clusterAPIs) (common.Values, error) {
 	if err := chartutil.ProcessDependencies(c, values); err != nil {
 		return nil, err
 	}
-	return topLevel(c, values, name, namespace)
+	return topLevel(c, values, name, namespace, cluster)
 }
 
-func topLevel(c *chart.Chart, values map[string]any, name, namespace string) (common.Values, error) {
+func topLevel(c *chart.Chart, values map[string]any, name, namespace string, cluster clusterAPIs) (common.Values, error) {
+	capabilities, err := cluster.capabilities()
+	if err != nil {
+		return nil, err
+	}
 	options := common.ReleaseOptions{Name: name, Namespace: namespace, Revision: 1, IsInstall: true}
 	const skipSchemas = true // Helm would fetch the schemas that they refer to
 	return util.ToRenderValuesWithSchemaValidation(c, values, options, capabilities, skipSchemas)

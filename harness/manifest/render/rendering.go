@@ -29,6 +29,7 @@ type rendering struct {
 	chart              *loadedChart
 	values             []*values
 	release, namespace string
+	cluster clusterAPIs
 	// failureCause, if not nil, replaces the cause of a template's error. It is set if the values are a guess.
 	failureCause *cause
 }
@@ -45,22 +46,6 @@ type templateError struct{ place, text string }
 
 func (e *templateError) Error() string { return e.place + ": " + e.text }
 
-// capabilities describes a current cluster with the APIs that Rollouts commonly use. Charts omit
-// objects whose API the cluster does not have.
-var capabilities = &common.Capabilities{
-	KubeVersion: common.KubeVersion{Version: "v1.34.0", Major: "1", Minor: "34"},
-	HelmVersion: common.DefaultCapabilities.HelmVersion,
-	APIVersions: slices.Concat(common.DefaultVersionSet, common.VersionSet{
-		"argoproj.io/v1alpha1", "argoproj.io/v1alpha1/Rollout", "argoproj.io/v1alpha1/AnalysisTemplate",
-		"argoproj.io/v1alpha1/ClusterAnalysisTemplate",
-		"networking.istio.io/v1", "networking.istio.io/v1/VirtualService", "networking.istio.io/v1/DestinationRule",
-		"networking.istio.io/v1beta1", "networking.istio.io/v1beta1/VirtualService", "networking.istio.io/v1beta1/DestinationRule",
-		"networking.istio.io/v1alpha3", "networking.istio.io/v1alpha3/VirtualService", "networking.istio.io/v1alpha3/DestinationRule",
-		"autoscaling/v2/HorizontalPodAutoscaler", "policy/v1/PodDisruptionBudget", "networking.k8s.io/v1/Ingress",
-		"keda.sh/v1alpha1", "keda.sh/v1alpha1/ScaledObject", "monitoring.coreos.com/v1", "monitoring.coreos.com/v1/ServiceMonitor",
-	}),
-}
-
 // prepare returns the chart after Helm has processed its dependencies, and the merged values that
 // its templates see. It runs without resource limits, so call it only after the same release has
 // rendered in the sandbox.
@@ -70,7 +55,7 @@ func (r *rendering) prepare() (*chart.Chart, common.Values, error) {
 	if err != nil {
 		return c, nil, err
 	}
-	top, err := prepare(c, config, r.release, r.namespace)
+	top, err := prepare(c, config, r.release, r.namespace, r.cluster)
 	values, _ := top["Values"].(common.Values)
 	return c, values, err
 }
@@ -82,7 +67,8 @@ func (r *rendering) run(c *chart.Chart, values map[string]any, prepared bool) (m
 		return nil, err
 	}
 	timeout := cmp.Or(r.charts.timeout, defaultTimeout(r.chart.chart))
-	job := helmJob{Release: &release{Name: r.release, Namespace: r.namespace, Chart: treeOf(c), Values: values, Prepared: prepared}}
+	job := helmJob{Release: &release{Name: r.release, Namespace: r.namespace, Chart: treeOf(c), Values: values, Prepared: prepared,
+		Cluster: r.cluster}}
 	files, cpu, err := r.charts.helm.Call(job, timeout)
 	return files, r.chart.usage.addCall(cpu, timeout, err)
 }

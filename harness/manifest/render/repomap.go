@@ -19,7 +19,7 @@ type RepoMap []RepoMapping
 type RepoMapping struct{ URL, Dir string }
 
 // repoMapRemedy is the remedy for a source that a RepoMap can make available.
-const repoMapRemedy = "check out the repository or unpack the chart, and pass --repo URL=DIR"
+const repoMapRemedy = "Check out the repository or unpack the chart, and pass --repo URL=DIR."
 
 // Set adds a mapping of the form URL=DIR.
 func (m *RepoMap) Set(text string) error {

@@ -16,6 +16,10 @@ type repository struct {
 	root string
 	// names are the last path elements of its remotes' URLs. It is empty if they are unknown.
 	names []string
+	// branches are the branch that is checked out and the default branch, as far as they are known.
+	branches []string
+	// mapped is set for a directory from Options.RepoMap.
+	mapped bool
 }
 
 // repositoryOf returns the repository that contains a file. Without Git, Options.BaseDir is its
@@ -25,18 +29,43 @@ func (c *chartCache) repositoryOf(file string) repository {
 	if !ok {
 		return repository{root: "."}
 	}
-	return repository{c.repo.Rel(top), remotes(filepath.Join(top, ".git"))}
+	own, common := gitDirs(top)
+	return repository{root: c.repo.Rel(top), names: remotes(common), branches: []string{
+		refTarget(filepath.Join(own, "HEAD"), "refs/heads/"),
+		refTarget(filepath.Join(common, "refs/remotes/origin/HEAD"), "refs/remotes/origin/"),
+	}}
+}
+
+// gitDirs returns Git's directory for a working tree, and the one that all worktrees share.
+func gitDirs(top string) (own, common string) {
+	own = filepath.Join(top, ".git")
+	if text, err := os.ReadFile(own); err == nil { // in a linked worktree or a submodule, .git is a file
+		if own = strings.TrimSpace(strings.TrimPrefix(string(text), "gitdir:")); !filepath.IsAbs(own) {
+			own = filepath.Join(top, own)
+		}
+		if text, err := os.ReadFile(filepath.Join(own, "commondir")); err == nil {
+			return own, filepath.Join(own, strings.TrimSpace(string(text)))
+		}
+	}
+	return own, own
+}
+
+// refTarget returns the branch that a symbolic reference names, or the commit of a detached one.
+func refTarget(file, prefix string) string {
+	text, _ := os.ReadFile(file) // the branch is then unknown
+	return strings.TrimPrefix(strings.TrimSpace(string(text)), "ref: "+prefix)
+}
+
+// isAt reports whether the working tree stands for a revision. A pull request is checked on another
+// branch than the one that it changes, so the usual names of default branches count too.
+func (r repository) isAt(revision string) bool {
+	revision = strings.TrimPrefix(revision, "refs/heads/")
+	return r.mapped || slices.Contains([]string{"", "HEAD", "main", "master"}, revision) || slices.Contains(r.branches, revision)
 }
 
 // remotes returns the repository names of a clone's remotes. It does not keep the URLs, which may
 // contain passwords.
 func remotes(git string) []string {
-	if text, err := os.ReadFile(git); err == nil { // in a linked worktree, .git is a file
-		git = strings.TrimSpace(strings.TrimPrefix(string(text), "gitdir:"))
-		if common, err := os.ReadFile(filepath.Join(git, "commondir")); err == nil {
-			git = filepath.Join(git, strings.TrimSpace(string(common)))
-		}
-	}
 	config, _ := os.ReadFile(filepath.Join(git, "config")) // an unpacked archive may have none
 	var out []string
 	within := false

@@ -68,8 +68,8 @@ type fileSet struct {
 	matched []string
 }
 
-// wildcard matches **, *, ? and {name} in a pattern.
-var wildcard = regexp.MustCompile(`\*\*/?|\*|\?|\{[A-Za-z][\w-]*\}`)
+// wildcardSyntax matches **, *, ? and {name} in a pattern.
+var wildcardSyntax = regexp.MustCompile(`\*\*/?|\*|\?|\{[A-Za-z][\w-]*\}`)
 
 // wildcardRegexps translates wildcards. The remaining ones, * and {name}, match one path element.
 var wildcardRegexps = map[string]string{"**/": `((?:[^/]+/)*)`, "**": `(.+)`, "?": `([^/])`}
@@ -86,7 +86,7 @@ func compile(text string) pattern {
 	p := pattern{text: text}
 	var out strings.Builder
 	from, stars := 0, 0
-	for _, at := range wildcard.FindAllStringIndex(text, -1) {
+	for _, at := range wildcardSyntax.FindAllStringIndex(text, -1) {
 		out.WriteString(regexp.QuoteMeta(text[from:at[0]]))
 		found := text[at[0]:at[1]]
 		from = at[1]
@@ -106,7 +106,7 @@ func compile(text string) pattern {
 // fixedPart returns the file that a pattern without wildcards names, or else the directory before
 // the first wildcard.
 func (p pattern) fixedPart() string {
-	if at := wildcard.FindStringIndex(p.text); at != nil {
+	if at := wildcardSyntax.FindStringIndex(p.text); at != nil {
 		return path.Dir(p.text[:at[0]] + "x")
 	}
 	return p.text

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 
 	"helm.sh/helm/v4/pkg/chart/loader/archive"
 	"helm.sh/helm/v4/pkg/ignore"
@@ -41,14 +40,14 @@ func (w *walk) files(name string) error {
 		return fileError(dir, err)
 	}
 	for _, entry := range entries {
-		if err := w.visit(path.Join(name, entry.Name()), entry); err != nil {
+		if err := w.visit(path.Join(name, entry.Name())); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *walk) visit(name string, entry fs.DirEntry) error {
+func (w *walk) visit(name string) error {
 	file := path.Join(w.dir, name)
 	info, err := w.repo.Stat(file)
 	if err != nil {
@@ -58,7 +57,7 @@ func (w *walk) visit(name string, entry fs.DirEntry) error {
 		}
 		return fileError(file, err)
 	}
-	if name == subcharts || w.rules.Ignore(name, info) || info.IsDir() && strings.HasPrefix(entry.Name(), ".") {
+	if name == subcharts || w.rules.Ignore(name, info) {
 		return nil
 	}
 	if w.entries, w.size = w.entries+1, w.size+info.Size(); w.entries > maxChartFiles || w.size > maxChartSize {
