@@ -28,6 +28,7 @@ import (
 // checkFlags are the flags of `reckon check`.
 type checkFlags struct {
 	render.Options
+	versionGiven                         bool
 	version, from, to, against, baseline string
 	failOn, explain                      string
 	strict                               bool
@@ -67,6 +68,7 @@ The last line of the report tells how much of that was checked.
 			if cmd.Flags().Changed("explain") {
 				return a.explainRule(f.explain)
 			}
+			f.versionGiven = cmd.Flags().Changed("version")
 			return a.check(cmd.Context(), args, f)
 		},
 	}
@@ -81,7 +83,8 @@ The last line of the report tells how much of that was checked.
 	flags.Var(&f.RepoMap, "repo", "local directory with the content of a Git repository, Helm repository or chart (repeatable)")
 	flags.DurationVar(&f.RenderCPULimit, "render-timeout", 0,
 		"CPU time limit for rendering one release of a chart (default: 5s, more for large charts)")
-	flags.StringVar(&f.version, "version", toolchain.ComponentByName(scenario.ArgoRollouts).Default, "Argo Rollouts version")
+	flags.StringVar(&f.version, "version", "",
+		"Argo Rollouts version (default: the one that the files pin, or "+toolchain.ComponentByName(scenario.ArgoRollouts).Default+")")
 	flags.StringVar(&f.from, "from", "", "compare two Argo Rollouts versions: the old version")
 	flags.StringVar(&f.to, "to", "", "the new version for --from")
 	flags.StringVar(&f.against, "against", "",
@@ -168,14 +171,14 @@ const allRules = "all"
 var failingSeverities = []string{string(findings.SeverityError), string(findings.SeverityWarning)}
 
 // validateVersions validates --version, --from and --to, and sets f.version to the version to
-// check.
+// check, if one was given.
 func (f *checkFlags) validateVersions() error {
 	if (f.from == "") != (f.to == "") { // probably an unset shell variable
 		return errors.New("--from and --to: one of the two versions is missing")
 	}
 	f.version = cmp.Or(f.to, strings.TrimPrefix(f.version, scenario.ArgoRollouts+"="))
 	for _, given := range []struct{ flag, version string }{{"--version", f.version}, {"--from", f.from}, {"--to", f.to}} {
-		if given.version == "" && given.flag == "--version" {
+		if given.version == "" && given.flag == "--version" && f.versionGiven {
 			return errors.New("--version: the version is missing")
 		} else if given.version == "" {
 			continue

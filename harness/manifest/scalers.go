@@ -3,6 +3,7 @@ package manifest
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,13 +73,38 @@ func (f *Set) AutoscalerFor(w Object) *Autoscaler {
 // if it comes from another Helm release, or if a workload with the same name is closer to it in the
 // directory tree.
 func (f *Set) sameEnvironment(o, w Object) bool {
-	if o.RenderingID != "" {
-		return o.RenderingID == w.RenderingID
+	if deployedTogether(o, w) {
+		return true
+	} else if !isPlainFor(o, w) {
+		return false
 	}
 	near := commonPrefixLength(o.File, w.File)
 	return o.File == w.File || !slices.ContainsFunc(f.filesByName[w.String()], func(file string) bool {
 		return commonPrefixLength(o.File, file) > near
 	})
+}
+
+// deployedTogether reports whether two objects come from the same rendering or Application.
+func deployedTogether(a, b Object) bool {
+	return a.RenderingID != "" && a.RenderingID == b.RenderingID || a.Application != nil && a.Application == b.Application
+}
+
+// isPlainFor reports whether o is a plain manifest that may be in the same cluster as w.
+func isPlainFor(o, w Object) bool {
+	if o.RenderingID == "" || !o.IsPlainManifest || w.Application == nil {
+		return o.RenderingID == "" || o.IsPlainManifest
+	}
+	return destinationCluster(o.Application) == destinationCluster(w.Application)
+}
+
+// destinationCluster returns the name or the address of an Application's cluster, or "" for Argo CD's own.
+func destinationCluster(app *Object) string {
+	destination := MapAt(app.Object, "spec", "destination")
+	cluster := StringAt(destination, "name") + StringAt(destination, "server")
+	if cluster == "in-cluster" || cluster == "https://kubernetes.default.svc" {
+		return ""
+	}
+	return cluster
 }
 
 // ResolveReference returns the object of a kind and name that a Rollout refers to, or nil. Among several it
@@ -101,7 +127,9 @@ func nearestObject(n int, object func(i int) Object, ro Object) int {
 		switch {
 		case o.RenderingID == ro.RenderingID && o.RenderingID != "":
 			return i
-		case o.RenderingID == "":
+		case deployedTogether(o, ro):
+			near = math.MaxInt
+		case isPlainFor(o, ro):
 			near = 1 + commonPrefixLength(o.File, ro.File)
 		}
 		if near > best {

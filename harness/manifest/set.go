@@ -32,6 +32,8 @@ type Object struct {
 	DeployedAs string
 	// Application is the Argo CD Application that deploys the object, or nil.
 	Application *Object
+	// IsPlainManifest reports that an Application deploys the object as it is written in File.
+	IsPlainManifest bool
 	// PartialReason names what is missing from the overlay or release that deploys the object, such as
 	// a remote base. Objects that it refers to may be in the missing part. It is usually empty.
 	PartialReason string

@@ -24,7 +24,7 @@ type Repository struct {
 	fs   *repofs.FS
 	root string
 
-	listed sync.Once
+	listed      sync.Once
 	dirs, files []string // relative to root, sorted
 	err         error
 }

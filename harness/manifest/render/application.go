@@ -11,6 +11,7 @@ import (
 	"reckon.dev/reckon/harness/manifest"
 	"reckon.dev/reckon/harness/manifest/appset"
 	"reckon.dev/reckon/harness/manifest/repofs"
+	"reckon.dev/reckon/harness/util/bounded"
 	"reckon.dev/reckon/harness/util/yamlpos"
 )
 
@@ -34,7 +35,7 @@ type argoState struct {
 	clusters    []appset.Cluster
 	// repositories caches repositoryOf by directory.
 	repositories map[string]repository
-	checkouts *checkoutCache
+	checkouts    *checkoutCache
 	// planned holds the Applications and ApplicationSets so far. An app of apps finds them repeatedly.
 	planned map[string]bool
 	// labels counts the uses of each value for Object.DeployedAs.
@@ -45,12 +46,15 @@ type argoState struct {
 	claimed map[string]bool
 	// fileNames maps the absolute paths of the manifests that were found to their names.
 	fileNames map[string]string
+	// deployedSize and deployedEntries count what the Applications of plain manifests have read.
+	deployedSize    bounded.Size
+	deployedEntries int
 }
 
 func newArgoState(found *manifest.ParseResult, repo *repofs.FS) argoState {
 	a := argoState{repositories: map[string]repository{}, planned: map[string]bool{},
 		checkouts: &checkoutCache{byRoot: map[string]*appset.Repository{}},
-		labels: map[string]int{}, sources: map[string]*appSource{}, claimed: map[string]bool{}, fileNames: map[string]string{}}
+		labels:    map[string]int{}, sources: map[string]*appSource{}, claimed: map[string]bool{}, fileNames: map[string]string{}}
 	for _, o := range found.Objects {
 		a.fileNames[repo.AbsPath(o.File)] = o.File
 	}
@@ -297,7 +301,9 @@ func (p *planner) finishApplications() {
 		app         *application
 		group, name string
 	}
-	keyOf := func(d *appSource, o manifest.Object) objectKey { return objectKey{d.app, o.GroupVersionKind().Group, o.String()} }
+	keyOf := func(d *appSource, o manifest.Object) objectKey {
+		return objectKey{d.app, o.GroupVersionKind().Group, o.String()}
+	}
 	last := map[objectKey]int{}
 	for i, o := range p.found.Objects {
 		if d := p.argo.sources[o.RenderingID]; d != nil && len(d.siblings) > 1 {

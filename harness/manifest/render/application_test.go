@@ -120,7 +120,7 @@ func TestApplicationsAreRendered(t *testing.T) {
 				"apps/templates/apps.yaml": app("{{ .Release.Name }}x", "path: apps"),
 			},
 			want:     []string{"default/base base/Chart.yaml:1"},
-			problems: []string{"apps/Chart.yaml:1:: Applications are nested more than 20 levels deep"},
+			problems: []string{"apps/Chart.yaml:1: Applications are nested more than 20 levels deep"},
 		},
 		"what is elsewhere": {
 			files: map[string]string{
@@ -142,10 +142,10 @@ func TestApplicationsAreRendered(t *testing.T) {
 			},
 			unseen: []string{
 				"argocd/a.yaml:17: Application argocd/b: https://git.example.com/acme/shop.git is another repository",
-				"argocd/a.yaml:8: Application argocd/a: chart redis from https://git.example.com/acme/deploy.git is not in this repository; pass the output of helm template",
+				"argocd/a.yaml:8: Application argocd/a: chart redis from https://git.example.com/acme/deploy.git is not in this repository",
 				"argocd/d.yaml:35: Application argocd/f: values file https://example.com/values.yaml is a URL, and Reckon does not download files",
 				"argocd/d.yaml:45: Application argocd/g: it uses a config management plugin, which Reckon does not run",
-				"argocd/set.yaml:1: ApplicationSet all: Reckon does not expand ApplicationSets; pass the output of argocd appset generate -o yaml",
+				"argocd/set.yaml:4: ApplicationSet all: its generators match nothing in this checkout",
 			},
 		},
 	} {

@@ -69,7 +69,9 @@ func (p *planner) expandSet(set manifest.Object) {
 		p.addUnrendered(set, causeEmptySet, "its generators match nothing in this checkout", "spec", "generators")
 	}
 	for _, app := range apps {
-		app.reload = func(files replacedFiles) (manifest.Object, error) { return p.regenerate(set, inputs, files, app.GetName()) }
+		app.reload = func(files replacedFiles) (manifest.Object, error) {
+			return p.regenerate(set, inputs, files, app.GetName())
+		}
 		p.planApplication(app)
 	}
 }
@@ -140,7 +142,9 @@ func (p *planner) claimTemplateCharts(set manifest.Object) {
 		if !setsValues || d.Path == "" || p.locateSource(d) != nil {
 			continue
 		}
-		beside := func(file string) bool { return strings.HasPrefix(file, "values") && path.Base(file) == file && file != valuesFile }
+		beside := func(file string) bool {
+			return strings.HasPrefix(file, "values") && path.Base(file) == file && file != valuesFile
+		}
 		if !slices.ContainsFunc(d.Helm.ValueFiles, beside) {
 			p.taken[p.charts.repo.RealPath(d.dir)] = true
 		}

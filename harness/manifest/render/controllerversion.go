@@ -126,6 +126,18 @@ func (p *planner) findPinInSource(d *appSource) {
 	}
 }
 
+// findPinsInFiles looks at the charts and kustomizations that were found.
+func (p *planner) findPinsInFiles() {
+	for _, dir := range p.found.ChartDirs {
+		p.findPinInChart(p.charts.load(dir))
+	}
+	for _, problem := range p.found.Problems {
+		if problem.Kind == manifest.ProblemKustomization {
+			p.findPinInKustomization(problem.Location[:strings.LastIndex(problem.Location, ":")])
+		}
+	}
+}
+
 // findPinInChart looks at the dependencies of a chart.
 func (p *planner) findPinInChart(l *loadedChart) {
 	if l.err != nil {

@@ -37,7 +37,7 @@ type helmJob struct {
 type release struct {
 	Name, Namespace string
 	Chart           chartTree
-	Cluster clusterAPIs
+	Cluster         clusterAPIs
 	// Values are the user's values. If Prepared is set, Chart and Values are the results of
 	// prepare.
 	Values   map[string]any

@@ -22,21 +22,24 @@ type planner struct {
 	found  *manifest.ParseResult
 	free   []*loadedChart
 	// files caches values files, and taken holds the charts that are already planned or used as
-	// dependencies, both by real path. seen holds the manifest directories already read.
-	files       map[string]*values
-	taken, seen map[string]bool
-	planned     []unit
-	names       map[string]bool // of all planned renderings
-	rounds      int
+	// dependencies, both by real path.
+	files   map[string]*values
+	taken   map[string]bool
+	planned []unit
+	names   map[string]bool // of all planned renderings
+	rounds  int
+	argo    argoState
+	pins    []ControllerPin
 	// stages are the planning steps that have not run yet.
 	stages []func() error
 }
 
 func newPlanner(o Options, c *chartCache, found *manifest.ParseResult) *planner {
 	p := &planner{Options: o, charts: c, found: found, files: map[string]*values{}, taken: map[string]bool{},
-		seen: map[string]bool{}, names: map[string]bool{}}
+		names: map[string]bool{}, argo: newArgoState(found, c.repo)}
 	p.stages = []func() error{
 		func() error {
+			p.findPinsInFiles()
 			p.load()
 			p.reportTools()
 			read := found.Objects
@@ -60,7 +63,11 @@ func (p *planner) next() ([]unit, error) {
 			fmt.Sprintf("Applications are nested more than %d levels deep", maxRounds)))
 		p.planned = nil
 	}
-	for len(p.planned) == 0 && len(p.stages) > 0 {
+	for len(p.planned) == 0 && len(p.argo.pendingSets)+len(p.stages) > 0 {
+		if len(p.argo.pendingSets) > 0 {
+			p.expandPendingSets()
+			continue
+		}
 		stage := p.stages[0]
 		p.stages = p.stages[1:]
 		if err := stage(); err != nil {

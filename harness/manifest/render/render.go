@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"reckon.dev/reckon/harness/manifest"
+	"reckon.dev/reckon/harness/manifest/appset"
 	"reckon.dev/reckon/harness/manifest/repofs"
 	"reckon.dev/reckon/harness/util/lists"
 	"reckon.dev/reckon/harness/util/parallel"
@@ -52,6 +53,8 @@ type Options struct {
 // Result holds rendered objects and can trace their fields to files.
 type Result struct {
 	Objects *manifest.Set
+	// ControllerPins lists where the files fix the version of Argo Rollouts, oldest version first.
+	ControllerPins []ControllerPin
 
 	// input holds the arguments of Read, and namesakes caches sourcesByName.
 	input     WorkloadReference
@@ -60,6 +63,7 @@ type Result struct {
 	charts  *chartCache
 	origins map[*unstructured.Unstructured]objectRef
 	units   map[string]unit // by name
+	appsets *appset.Expander
 	index   func() *objectIndex
 	// editable caches the texts of the files that TryEdits has read, by name.
 	editable sync.Map
@@ -94,7 +98,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 	}
 	helm := sandbox.NewPool[helmJob, map[string]string](ctx, helmSandbox)
 	s := &Result{charts: newChartCache(repo, helm, o.RenderCPULimit), origins: map[*unstructured.Unstructured]objectRef{}}
-	s.units = map[string]unit{}
+	s.units, s.appsets = map[string]unit{}, appset.NewExpander(ctx)
 	s.input, s.namesakes = WorkloadReference{Paths: paths, Options: o}, sync.OnceValue(s.sourcesByName)
 	s.charts.repoMap = o.RepoMap.open(repo)
 	if s.Objects, err = s.read(ctx, paths, o); err != nil {
@@ -107,6 +111,7 @@ func Read(ctx context.Context, paths []string, o Options) (*Result, error) {
 // Close ends the child processes and releases the repository.
 func (s *Result) Close() {
 	s.charts.helm.Close()
+	s.appsets.Close()
 	s.charts.repo.Close()
 }
 
@@ -127,6 +132,7 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 		found.InferMissingNamespaces()
 	}
 	p := newPlanner(o, s.charts, found)
+	p.argo.expander = s.appsets
 	for {
 		planned, err := p.next()
 		if err != nil {
@@ -141,6 +147,8 @@ func (s *Result) read(ctx context.Context, paths []string, o Options) (*manifest
 		}
 		p.addObjects(made)
 	}
+	p.finishApplications()
+	s.ControllerPins = p.sortedPins()
 	p.reportUnusedValues()
 	p.reportDisabledRollouts()
 	found.Unrendered = lists.Unique(found.Unrendered)
@@ -168,6 +176,9 @@ func (s *Result) render(ctx context.Context, all []unit, found *manifest.ParseRe
 	var out []manifest.Object
 	for i, u := range all {
 		s.units[u.identity().name] = u
+		if plain, ok := u.(*directory); ok {
+			out = append(out, plain.collect(made[i][0], found)...)
+		}
 		r, isRelease := u.(*rendering)
 		if !isRelease {
 			continue

@@ -29,7 +29,7 @@ type rendering struct {
 	chart              *loadedChart
 	values             []*values
 	release, namespace string
-	cluster clusterAPIs
+	cluster            clusterAPIs
 	// failureCause, if not nil, replaces the cause of a template's error. It is set if the values are a guess.
 	failureCause *cause
 }
@@ -38,6 +38,8 @@ type rendering struct {
 type output struct {
 	template string
 	objects  []manifest.Object
+	// problems are the unreadable documents among plain manifests.
+	problems []manifest.Problem
 	err      error
 }
 

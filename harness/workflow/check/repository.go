@@ -20,7 +20,7 @@ import (
 type Request struct {
 	Paths  []string
 	Render render.Options
-	// Version is the Argo Rollouts version.
+	// Version is the Argo Rollouts version. Empty means the one that the files pin, or else the default.
 	Version string
 	// FromVersion, if set, is an older version. Only what Version adds to its findings is new.
 	FromVersion string
@@ -147,12 +147,18 @@ func (q Request) readOldRevision(ctx context.Context, dir string) (*revision, er
 
 // check checks the revision. A report that is only compared with another needs no fixSource.
 func (v *revision) check(q Request, version string, fixSource *render.Result) *findings.Report {
-	o := Options{ArgoRolloutsVersion: version, FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
+	selected := v.selectVersion(version)
+	o := Options{ArgoRolloutsVersion: selected.version, VersionSource: selected.source,
+		FaultSearchDuration: q.FaultSearchDuration, FailOn: q.FailOn, Strict: q.Strict,
 		FixSource: fixSource}
 	if v.source != nil {
 		o.LocateField, o.ReferenceTo = v.source.FieldOrigin, v.source.ReferenceTo
 	}
-	return Run(v.objects, o)
+	r := Run(v.objects, o)
+	if len(r.Rollouts) > 0 {
+		r.AddCaveats(findings.Location{}, selected.caveats...)
+	}
+	return r
 }
 
 func (v *revision) fileContent(file string) string {
